@@ -89,7 +89,7 @@ func (l *lane) awaitIn(tx *store.Tx, j *job, past store.Past, answer string) (en
 	wait := l.remote.PendingFor.Milliseconds() - past.AcceptedMS
 	if wait <= 0 {
 		why := fmt.Sprintf("still pending at the target after %s: ask it how this has ended, and resolve it", l.remote.PendingFor)
-		return parkIn(tx, j, withLast(why, answer))
+		return parkIn(tx, j, store.NewWhy(withLast(why, answer), store.CauseStillPending, "after", l.remote.PendingFor.String(), "answer", answer))
 	}
 	if l.remote.CanLookup || l.remote.CanFollow {
 		pace := store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, slowestFollowUp)}
@@ -100,13 +100,13 @@ func (l *lane) awaitIn(tx *store.Tx, j *job, past store.Past, answer string) (en
 }
 
 // park sends the ticket to review when the rows of its attempts already tell the cause.
-func (l *lane) park(j *job, why string) *end {
+func (l *lane) park(j *job, why store.Why) *end {
 	return l.toReview(j, func(tx *store.Tx) (end, error) { return parkIn(tx, j, why) })
 }
 
-func parkIn(tx *store.Tx, j *job, why string) (end, error) {
-	ours, err := tx.Park(j.claim.Token, j.ticket.ID, why)
-	return end{outcome: orLost(ours, outcomeReview), detail: why}, err
+func parkIn(tx *store.Tx, j *job, why store.Why) (end, error) {
+	ours, err := tx.ParkFor(j.claim.Token, j.ticket.ID, why)
+	return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
 }
 
 // parkAs sends the ticket to review and adds an attempt with the given outcome to its story.
@@ -136,20 +136,20 @@ func (l *lane) toReview(j *job, park func(*store.Tx) (end, error)) *end {
 }
 
 // parkFailedIn parks a ticket of which the target says that its effect has failed, so it is known not to have happened.
-func parkFailedIn(tx *store.Tx, j *job, why string) (end, error) {
-	ours, err := tx.ParkFailed(j.claim.Token, j.ticket.ID, why)
-	return end{outcome: orLost(ours, outcomeReview), detail: why}, err
+func parkFailedIn(tx *store.Tx, j *job, why store.Why) (end, error) {
+	ours, err := tx.ParkFailedFor(j.claim.Token, j.ticket.ID, why)
+	return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
 }
 
 // stop ends a ticket that the gate has refused, and that has no unknown send. A refund goes to review, and a line is dead.
-func (l *lane) stop(j *job, why string) *end {
+func (l *lane) stop(j *job, why store.Why) *end {
 	outcome := outcomeDead
 	if store.IsRefund(j.ticket.EffectType) {
 		outcome = outcomeReview
 	}
 	return l.finish(j, func(tx *store.Tx) (end, error) {
-		ours, err := shopOf(tx).Stop(j.claim.Token, j.ticket, why)
-		return end{outcome: orLost(ours, outcome), detail: why}, err
+		ours, err := shopOf(tx).StopFor(j.claim.Token, j.ticket, why)
+		return end{outcome: orLost(ours, outcome), detail: why.Detail}, err
 	})
 }
 

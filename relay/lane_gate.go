@@ -7,18 +7,19 @@ const notSentAgain = "it may have gone out, so ask the target whether it happene
 
 // atTheGate is the step for a ticket that is ready to be sent. It runs in the transaction that begins the send.
 func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
-	why, err := shopOf(tx).Gate(j.ticket) // why the ticket is no longer wanted, or ""
+	why, err := shopOf(tx).AskGate(j.ticket)
 	if err != nil {
 		return step{}, err
 	}
+	isRefused := why != store.Why{}
 	// A ticket with an unknown send may have happened, so it can't simply be stopped.
 	switch {
-	case why != "" && past.Unknown > 0 && l.remote.CanLookup:
+	case isRefused && past.Unknown > 0 && l.remote.CanLookup:
 		return step{do: stepLookup}, nil
-	case why != "" && past.Unknown > 0:
-		return step{do: stepPark, why: notSentAgain + why}, nil
-	case why != "":
-		return step{do: stepStop, why: why}, nil
+	case isRefused && past.Unknown > 0:
+		return parks(inDoubt(notSentAgain+why.Detail, "")), nil
+	case isRefused:
+		return step{do: stepStop, why: why.Detail, cause: why.Cause}, nil
 	}
 	if store.IsRefund(j.ticket.EffectType) {
 		return l.refundMayGo(tx, j, past)
@@ -48,7 +49,7 @@ func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) 
 	}
 	if limit != "" {
 		why := "nothing was sent: it would exceed the refund limit of " + limit + ". If it is right, retry it with --confirm 'send again', or in the console"
-		return step{do: stepPark, why: why}, nil
+		return parks(store.NewWhy(why, store.CauseOverLimit, "limit", limit)), nil
 	}
 	return step{do: stepSend}, nil
 }

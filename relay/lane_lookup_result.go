@@ -138,7 +138,7 @@ func (l *lane) applyUnclear(tx *store.Tx, j *job, past store.Past, a lookupResul
 	if sendWasAnswered && !past.Accepted {
 		why += ". It had answered " + past.LastAnswer
 	}
-	return parkIn(tx, j, why)
+	return parkIn(tx, j, inDoubt(why, a.Detail))
 }
 
 // mayBeAtWork reports whether the target may not have finished a recent send: it gave no answer, or only its proxy did.
@@ -155,9 +155,9 @@ func applyAbsent(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, er
 		return requeueIn(tx, j, outcomeRetried, again)
 	}
 	if past.MadeBefore {
-		return parkIn(tx, j, madeBefore+a.Detail)
+		return parkIn(tx, j, madeBefore(a.Detail))
 	}
-	return parkIn(tx, j, "it was sent again and again, and the target does not know it: ask there why")
+	return parkIn(tx, j, store.NewWhy("it was sent again and again, and the target does not know it: ask there why", store.CauseOther))
 }
 
 // applyFailedLookup settles a ticket whose target could not be asked, though it is not offline.
@@ -168,7 +168,8 @@ func (l *lane) applyFailedLookup(tx *store.Tx, j *job, past store.Past, a lookup
 		again.Lookups = 1
 	}
 	if j.ticket.Lookups+again.Lookups >= lookupBudget {
-		return parkIn(tx, j, fmt.Sprintf("could not ask the target %d times whether it happened, last: %s", lookupBudget, a.Detail))
+		why := fmt.Sprintf("could not ask the target %d times whether it happened, last: %s", lookupBudget, a.Detail)
+		return parkIn(tx, j, inDoubt(why, a.Detail))
 	}
 	return requeueIn(tx, j, outcomeRetried, again)
 }

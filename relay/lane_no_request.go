@@ -18,13 +18,13 @@ func (l *lane) endWithoutRequest(j *job, next step, past store.Past) *end {
 		return e
 	case stepPark:
 		l.noteListed(j)
-		return l.park(j, next.why)
+		return l.park(j, next.reason())
 	case stepAskOfList:
 		l.noteListed(j)
 		return l.askOfList(j, next.why)
 	case stepStop:
 		l.noteListed(j)
-		return l.stop(j, next.why)
+		return l.stop(j, next.reason())
 	case stepWait:
 		j.wait.through = next.through
 		return l.keepWaiting(j, next.why)

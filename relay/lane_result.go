@@ -113,9 +113,9 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline b
 	case doAwait:
 		return l.awaitIn(tx, j, past, v.detail)
 	case doPark:
-		return parkIn(tx, j, v.detail)
+		return parkIn(tx, j, v.reason())
 	case doFail:
-		return parkFailedIn(tx, j, v.detail)
+		return parkFailedIn(tx, j, v.reason())
 	case doBury:
 		return l.buryIn(tx, j, past, v.detail)
 	}

@@ -12,7 +12,18 @@ import (
 type step struct {
 	do      stepKind
 	why     string
-	through int64 // of stepWait: the last delivery that the refund waits for, as in store.Wait
+	cause   store.TicketCause // of stepPark and stepStop
+	through int64             // of stepWait: the last delivery that the refund waits for, as in store.Wait
+}
+
+// parks is the step that sends a ticket to review.
+func parks(why store.Why) step { return step{do: stepPark, why: why.Detail, cause: why.Cause} }
+
+func (s step) reason() store.Why { return store.Why{Detail: s.why, Cause: s.cause} }
+
+// inDoubt is the reason of a ticket of which it is not known whether it happened. answer is the target's last word, or "".
+func inDoubt(sentence, answer string) store.Why {
+	return store.NewWhy(sentence, store.CauseUnknown, "answer", answer)
 }
 
 type stepKind string
@@ -39,23 +50,24 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	case p.Unknown == 0:
 		return step{do: stepSend}
 	case p.Elsewhere != "":
-		return step{do: stepPark, why: fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere)}
+		return parks(inDoubt(fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere), ""))
 	case p.Doubtful != "":
-		return step{do: stepPark, why: p.Doubtful}
+		return parks(inDoubt(p.Doubtful, p.Doubtful))
 	case r.prefersLookup(p):
 		return step{do: stepLookup}
 	case p.Accepted:
 		return step{do: stepAwait}
 	case p.Presumed:
-		return step{do: stepPark, why: store.PerhapsSent}
+		return parks(store.NewWhy(store.PerhapsSent, store.CausePerhapsSent))
 	case r.inCode() && int64(p.Unknown) >= budget: // calls that ended the process count too
-		return step{do: stepPark, why: withLast(fmt.Sprintf("gave up after %d calls that failed or did not end", p.Unknown), p.LastAnswer)}
+		return parks(inDoubt(withLast(fmt.Sprintf("gave up after %d calls that failed or did not end", p.Unknown), p.LastAnswer), p.LastAnswer))
 	case r.inCode():
 		return step{do: stepSend}
 	case p.MadeBefore:
-		return step{do: stepPark, why: madeBefore + t.Detail}
+		return parks(madeBefore(t.Detail))
 	case p.LastReplayed:
-		return step{do: stepPark, why: "the target repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail}
+		why := "the target repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail
+		return parks(inDoubt(why, t.Detail))
 	case p.Age == store.AgeAwaitsClock && r.KeyTTL > 0:
 		return step{do: stepClock, why: "sent before the machine restarted; waits for the clock to be synchronised, to prove that its key is still good"}
 	case r.remembers(p) && t.Failures < budget:
@@ -63,7 +75,7 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	case r.CanLookup:
 		return step{do: stepLookup}
 	}
-	return step{do: stepPark, why: r.whyPark(t, budget)}
+	return parks(inDoubt(r.whyPark(t, budget), t.Detail))
 }
 
 // prefersLookup reports whether an unknown send is looked up even though the target may still honour its key.
@@ -76,7 +88,10 @@ func (r Remote) prefersLookup(p store.Past) bool {
 	return r.CanLookup && (repeatWouldNotTell || ageInDoubt)
 }
 
-const madeBefore = "the target says that this was done before, and it is not known to be ours: look there, and resolve it; last: "
+func madeBefore(answer string) store.Why {
+	why := "the target says that this was done before, and it is not known to be ours: look there, and resolve it; last: " + answer
+	return store.NewWhy(why, store.CauseMadeBefore, "answer", answer)
+}
 
 // whyPark tells the operator why the ticket is not sent again, with the last answer.
 func (r Remote) whyPark(t store.Ticket, budget int64) string {

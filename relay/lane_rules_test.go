@@ -54,7 +54,7 @@ func TestPlan(t *testing.T) {
 			c.past.KeyTTL = day
 		}
 		got := r.plan(store.Ticket{Failures: c.failed}, c.past, 12)
-		if got.do != c.want || (got.do == stepPark && got.why == "") {
+		if got.do != c.want || (got.do == stepPark && (got.why == "" || got.cause.Code == "")) {
 			t.Errorf("%s: %+v, want %s", c.name, got, c.want)
 		}
 	}

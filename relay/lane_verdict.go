@@ -17,7 +17,10 @@ type verdict struct {
 	pauses  bool          // the target is to be paused, and detail says why
 	proves  bool          // the address has taken an effect
 	detail  string
+	cause   store.TicketCause // of doPark and doFail
 }
+
+func (v verdict) reason() store.Why { return store.Why{Detail: v.detail, Cause: v.cause} }
 
 type verdictKind string
 
@@ -48,9 +51,10 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 		v.do = doBury
 	case store.Failed:
 		v.do = doFail
-		v.detail = hasFailed(reply.Detail)
+		failed := hasFailed(reply.Detail)
+		v.detail, v.cause = failed.Detail, failed.Cause
 	case store.Doubtful:
-		v.do = doPark
+		return v.parked(store.CauseUnknown, "", reply.Detail)
 	case store.NotSent:
 		if !reach.Offline {
 			v.requeue.WaitMS = max(1, wait.Milliseconds())
@@ -70,24 +74,26 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 func (r Remote) turnedAway(v verdict, p store.Past, reply store.Reply) verdict {
 	switch {
 	case reply.OwnPlace && store.IsOwnEffect(r.Name):
-		return v.parked("the target does not know what the address names: check it there, and the target's url: " + reply.Detail)
+		return v.parked(store.CauseNoPlace, "the target does not know what the address names: check it there, and the target's url: ", reply.Detail)
 	case reply.OwnPlace:
-		return v.parked("the target does not know the payment or article in the address: check the order there, and the target's url: " + reply.Detail)
+		return v.parked(store.CauseNoPlace, "the target does not know the payment or article in the address: check the order there, and the target's url: ", reply.Detail)
 	case p.RefusedAlone:
-		return v.parked("the target takes other tickets and refuses this one: " + reply.Detail)
+		return v.parked(store.CauseRefusedAlone, "the target takes other tickets and refuses this one: ", reply.Detail)
 	}
 	v.pauses = true
 	return v
 }
 
-func (v verdict) parked(why string) verdict {
+// parked sends the ticket to review. Its detail is the sentence, followed by the target's answer.
+func (v verdict) parked(code store.CauseCode, sentence, answer string) verdict {
 	v.do = doPark
-	v.detail = why
+	v.detail = sentence + answer
+	v.cause = store.TicketCause{Code: code, Args: store.NewArgs("answer", answer)}
 	return v
 }
 
-func hasFailed(answer string) string {
-	return "it has failed at the target (" + answer + "): " + store.AdviceAfterFailure
+func hasFailed(answer string) store.Why {
+	return store.NewWhy("it has failed at the target ("+answer+"): "+store.AdviceAfterFailure, store.CauseFailed, "answer", answer)
 }
 
 // inLightOf corrects the evidence of a reply by the ticket's earlier sends.
@@ -115,7 +121,7 @@ func (r Remote) unknown(v verdict, p store.Past, reply store.Reply, wait time.Du
 	switch {
 	case reply.MadeBefore: // due at once, for its lookup
 	case !canAsk && !canRepeat:
-		return v.parked("it is not known whether it happened, and the target honours no keys: ask it before it is sent again. " + reply.Detail)
+		return v.parked(store.CauseUnknown, "it is not known whether it happened, and the target honours no keys: ask it before it is sent again. ", reply.Detail)
 	case reach.Offline:
 		v.hold = reply.RetryAfter
 	default:

@@ -13,7 +13,7 @@ type shopSide interface {
 	// Before a send.
 	LeftToShop(t store.Ticket) (bool, error)
 	Goods(t store.Ticket) (string, error)
-	Gate(t store.Ticket) (why string, err error)
+	AskGate(t store.Ticket) (store.Why, error)
 	RefundWait(w store.Waiter) (store.Wait, error)
 	WantLists(w store.Waiter) (store.Wait, error)
 	WishRecords(w store.RecordWish, running time.Duration) (store.RecordsWait, error)
@@ -42,7 +42,7 @@ type shopSide interface {
 	EndRechecks(c store.Recheck) error
 
 	// To end a claim.
-	Stop(token string, t store.Ticket, why string) (bool, error)
+	StopFor(token string, t store.Ticket, why store.Why) (bool, error)
 	AskOfList(token string, ticket int64, detail string) (bool, error)
 	BuryLine(token string, ticket int64, detail string) (bool, error)
 }
