@@ -96,7 +96,7 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 		return err
 	}
 	s.Causes, err = store.Map(tx, causes, func(c store.Cause) (_ stuckCause, err error) {
-		one := stuckCause{Cause: c, Reason: v.lang.reason(c.EffectType, c.Detail, c.Stopped()), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
+		one := stuckCause{Cause: c, Reason: v.lang.reason(c.EffectType, c.Why(), c.Stopped()), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
 			Owed: capitalized(v.lang.series(v.lang.owedClauses("say.stuck.", sumOwed(c.Tickets)))), More: max(0, len(c.Tickets)-shownLines)}
 		advice, offered := remedy(c)
 		one.Advice, one.Acts = v.lang.say("attention.do."+advice, "Party", v.lang.party(c.EffectType)), offered
@@ -111,7 +111,7 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 // remedy returns the advice for a cause, and the acts that can end it.
 func remedy(c store.Cause) (advice string, offered []string) {
 	_, sold := till.NumberOf(c.OrderID)
-	switch word := reasonWord(c.Detail, c.Stopped()); {
+	switch word := reasonWord(c.Why(), c.Stopped()); {
 	case c.Happened, c.EffectState == store.EffectInDoubt:
 		return "in_doubt", []string{store.ActResolve}
 	case c.EffectState == store.EffectPending:

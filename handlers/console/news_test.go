@@ -159,9 +159,9 @@ func TestALineThatIsStoppedOnADoubtSaysSo(t *testing.T) {
 	s := newShop(t)
 	s.sell("A")
 	s.told("A", atGateway("re_1", "500.00"), atShop("7", "500.00"))
-	line := s.statement("A").GateGoods(book.LineOut, "", "MUG", 1)
-	if line != perhapsAllBack {
-		t.Fatalf("the gate says %q", line)
+	line := s.statement("A").StopOfGoods(book.LineOut, "", "MUG", 1)
+	if line.Ground != book.ForPerhapsAllBack {
+		t.Fatalf("the gate says %+v", line)
 	}
 	s.get("/orders/A").wants(200, "Stopped, because all the money of this order may have gone back")
 }

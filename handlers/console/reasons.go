@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -28,59 +29,111 @@ func (l *language) party(name string) string {
 	return text
 }
 
-// knownReasons map phrases of a ticket's detail to the shop's words; the first match counts. Doubts come before
-// refusals, which a doubtful ticket may quote. They only choose a sentence: no act depends on them.
-var knownReasons = []struct {
+// reason says in the shop's words why a ticket is stuck: "The warehouse says that it is out of stock".
+func (l *language) reason(effectType string, why store.Why, stopped bool) string {
+	word := reasonWord(why, stopped)
+	// Of a line that is stopped on a doubt, "refunded" would say too much.
+	if stopped && why.Cause.Args.Get("ground") == string(book.ForPerhapsAllBack) {
+		word = "perhaps_all_back"
+	}
+	return capitalized(l.say("reason."+word, "Party", l.party(effectType)))
+}
+
+// reasonWord chooses the sentence for a stuck ticket. A doubt comes before a refusal, which a doubtful ticket may quote.
+func reasonWord(why store.Why, stopped bool) string {
+	code, args := why.Cause.Code, why.Cause.Args.All()
+	switch {
+	case stopped:
+		return "stopped"
+	case code == store.CausePerhapsTwice, code == store.CausePaidBothWays:
+		return "twice"
+	case args[store.ArgTooLate] != "":
+		return "after_all"
+	case args[store.ArgOvertaken] != "":
+		return "overtaken"
+	case code == store.CauseDidNotHappen:
+		return "not_happened"
+	case code == store.CauseDiscardUndone:
+		return "undone"
+	case code == store.CauseOverLimit:
+		return "limit"
+	case args["topic"] == string(book.AskInstead), args["topic"] == string(book.AskUncovered):
+		return "outside"
+	case code == store.CausePerhapsSent, code == store.CausePartAfterGap, args[store.ArgPerhapsSent] != "":
+		return "restored"
+	case code == store.CauseAwaitsCatchUp:
+		return "restore_list"
+	}
+	return wordOfAnswer(code, answerIn(why))
+}
+
+// answerIn is the target's own answer, or "" if the ticket is stuck for another cause.
+func answerIn(why store.Why) string {
+	switch why.Cause.Code {
+	case store.CauseOther: // a rejection is stored as it came
+		return why.Detail
+	case store.CauseUnknown, store.CauseStillPending, store.CauseNoPlace, store.CauseRefusedAlone, store.CauseFailed, store.CauseFailedLater:
+		if why.Cause.Args == "" { // an older release kept it only within its sentence
+			return why.Detail
+		}
+		return why.Cause.Args.Get("answer")
+	}
+	return ""
+}
+
+// wordOfAnswer is reasonWord for a ticket that is stuck by what its target has said.
+func wordOfAnswer(code store.CauseCode, answer string) string {
+	said := phraseIn(answer)
+	switch {
+	case code == store.CauseMadeBefore, said == "already":
+		return "already"
+	case code == store.CauseStillPending:
+		return "slow"
+	case said == "declined":
+		return "declined"
+	case code == store.CauseUnknown:
+		return "unknown"
+	case code == store.CauseGarbledList:
+		return "garbled"
+	case code == store.CauseNoPlace:
+		return "not_found"
+	case said != "" && said != "refused":
+		return said
+	case code == store.CauseFailed, code == store.CauseFailedLater:
+		return "failed"
+	case code == store.CauseRefusedAlone, said == "refused":
+		return "refused"
+	}
+	return "other"
+}
+
+// vendorsPhrases map the words of targets' answers to the shop's, since vendors share no codes. The first match counts.
+// They only choose a sentence and the order of its buttons.
+var vendorsPhrases = []struct {
 	word    string
 	phrases []string // folded, with spaces for _ and -
 }{
-	{"twice", []string{"went out twice"}},
-	{"after_all", []string{"it happened after all"}},
-	{"overtaken", []string{"gone out before this one"}},
-	{"not_happened", []string{"it did not happen:"}},
-	{"undone", []string{"and undid that"}},
-	{"limit", []string{"exceed the refund limit"}},
-	{"outside", []string{"returned outside comanda", "more than is left of its order"}},
-	{"restored", []string{"restored or copied"}},
-	{"restore_list", []string{"this file was restored, and the gateway does not know"}},
 	{"already", []string{"already refunded", "already been refunded", "done before", "fully refunded"}},
-	{"slow", []string{"still pending at the target"}},
 	{"declined", []string{"has declined the refund"}},
-	{"unknown", []string{"whether it happened", "may have been carried out", "look there"}},
-	{"garbled", []string{"has not been understood for an hour"}},
 	{"stock", []string{"out of stock", "sold out", "insufficient stock", "not enough stock", "agotado", "sin existencia"}},
 	{"funds", []string{"insufficient funds", "balance insufficient", "insufficient balance", "saldo insuficiente", "fondos insuficientes"}},
 	{"card", []string{"card closed", "account closed", "expired card", "card expired", "canceled card", "stolen card", "tarjeta cancelada"}},
 	{"disputed", []string{"dispute", "chargeback", "contracargo"}},
 	{"too_old", []string{"too old", "time limit exceeded", "period expired"}},
 	{"amount", []string{"amount too large", "amount exceed", "invalid amount"}},
-	{"not_found", []string{"not found", "no such", "resource missing", "unknown sku", "does not know the payment"}},
+	{"not_found", []string{"not found", "no such", "resource missing", "unknown sku"}},
 	{"denied", []string{"unauthorized", "forbidden"}},
 	{"failed", []string{"has failed"}},
-	{"refused", []string{"rejected", "declined", "refuses this one", "unprocessable", "bad request", "conflict", "payment required"}},
+	{"refused", []string{"rejected", "declined", "unprocessable", "bad request", "conflict", "payment required"}},
 }
 
-// reason says in the shop's words why a ticket is stuck: "The warehouse says that it is out of stock".
-func (l *language) reason(effectType, detail string, stopped bool) string {
-	word := reasonWord(detail, stopped)
-	if stopped && strings.Contains(detail, perhapsAllBack) {
-		word = "perhaps_all_back"
-	}
-	return capitalized(l.say("reason."+word, "Party", l.party(effectType)))
-}
-
-// perhapsAllBack is the gate's reason for a line that is stopped on a doubt, of which "refunded" would say too much.
-const perhapsAllBack = "all the money of this order may have gone back, and not all of it by comanda"
-
-func reasonWord(detail string, stopped bool) string {
-	if stopped {
-		return "stopped"
-	}
-	text := store.Fold(strings.NewReplacer("_", " ", "-", " ").Replace(detail))
-	for _, r := range knownReasons {
-		if slices.ContainsFunc(r.phrases, func(p string) bool { return strings.Contains(text, p) }) {
-			return r.word
+// phraseIn returns the shop's word for an answer, or "".
+func phraseIn(answer string) string {
+	text := store.Fold(strings.NewReplacer("_", " ", "-", " ").Replace(answer))
+	for _, known := range vendorsPhrases {
+		if slices.ContainsFunc(known.phrases, func(p string) bool { return strings.Contains(text, p) }) {
+			return known.word
 		}
 	}
-	return "other"
+	return ""
 }

@@ -77,8 +77,8 @@ func (a Args) All() map[string]string {
 // Get returns one argument, or "".
 func (a Args) Get(name string) string { return a.All()[name] }
 
-// veiled takes secret paths out, since a target's answer may repeat its address.
-func (a Args) veiled(effect, address string) Args {
+// VeilArgs takes secret paths out, since a target's answer may repeat its address.
+func VeilArgs(effect, address string, a Args) Args {
 	if a == "" {
 		return ""
 	}

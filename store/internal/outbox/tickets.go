@@ -52,7 +52,7 @@ func ScanTicket(scan func(...any) error, t *Ticket) error {
 		(*string)(&t.Cause.Code), (*string)(&t.Cause.Args), &address)
 	t.DueAt = t.ownDue()
 	t.Detail = Veil(t.EffectType, address, t.Detail)
-	t.Cause.Args = t.Cause.Args.veiled(t.EffectType, address)
+	t.Cause.Args = VeilArgs(t.EffectType, address, t.Cause.Args)
 	t.Cause = Why{t.Detail, t.Cause}.orOther().Cause // another program may have written the detail
 	return err
 }

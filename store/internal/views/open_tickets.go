@@ -27,6 +27,7 @@ type OpenTicket struct {
 	Asked   bool // its order has an open question
 	Outside bool // others than comanda have told of a refund of its order
 
+	cause   outbox.Cause
 	stopped bool
 	decided bool // its aggregate is a decided order
 }
@@ -36,6 +37,9 @@ func (t OpenTicket) OfOrder() bool { return t.decided || !outbox.IsOwnEffect(t.E
 
 // Stopped reports whether the order's book keeps the ticket from leaving, so that its effect may not be owed.
 func (t OpenTicket) Stopped() bool { return t.stopped }
+
+// Why is the detail of a ticket that is dead or in review, with its cause.
+func (t OpenTicket) Why() outbox.Why { return outbox.Why{Detail: t.Detail, Cause: t.cause} }
 
 // MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.
 const MostOpen = 1000
@@ -47,12 +51,12 @@ const (
 
 	sqlStuckKinds = `SELECT status, effect_type FROM ticket_counts WHERE status IN ('dead', 'review') AND n > 0 ORDER BY status, effect_type`
 	// By outbox_aside.
-	sqlStuckTickets = `SELECT ` + openColumns + `detail, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + `),
+	sqlStuckTickets = `SELECT ` + openColumns + `detail, outbox.cause, cause_args, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + `),
 	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), ` + isAsked + `,
 	EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda')` + openRows + `status = $2 AND effect_type = $3` + outbox.AndAside + ` ORDER BY id DESC LIMIT $1`
 	// By outbox_pending and outbox_processing.
-	sqlQueuedTickets  = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 AND NOT (` + outbox.ScheduledAfter + `$3) LIMIT $1`
-	sqlCarriedTickets = `SELECT ` + openColumns + `'', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
+	sqlQueuedTickets  = `SELECT ` + openColumns + `'', '', '', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 AND NOT (` + outbox.ScheduledAfter + `$3) LIMIT $1`
+	sqlCarriedTickets = `SELECT ` + openColumns + `'', '', '', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
 )
 
 // StuckTickets lists the tickets that are dead or in review: of each type and state the newest MostOpen, newest first.
@@ -127,8 +131,9 @@ func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 	some, err := engine.Collect(tx.sql, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
 		var compensating int64
 		var address string
-		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.decided, &address, &t.Detail, &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
+		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.decided, &address, &t.Detail, (*string)(&t.cause.Code), (*string)(&t.cause.Args), &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
 		t.Detail = outbox.Veil(t.EffectType, address, t.Detail)
+		t.cause.Args = outbox.VeilArgs(t.EffectType, address, t.cause.Args)
 		t.TakenBack = compensating == 1 && t.EffectType == outbox.TicketInventorySync
 		return err
 	})
