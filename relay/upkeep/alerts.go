@@ -181,8 +181,14 @@ func (a *Alerts) over(ctx context.Context, k store.Alert) bool {
 		ours, err = tx.EndAlert(k.Cause)
 		return err
 	})
-	if err != nil || !ours || k.ToldAt == 0 || a.tell(ctx, Notice{Cause: k.Cause, State: "over", Since: time.UnixMilli(k.Since)}) {
-		return err == nil
+	if err != nil {
+		return false
+	}
+	if !ours || k.ToldAt == 0 { // another process tells of its end, or nobody was told of its onset
+		return true
+	}
+	if a.tell(ctx, Notice{Cause: k.Cause, State: "over", Since: time.UnixMilli(k.Since)}) {
+		return true
 	}
 	_ = a.DB.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.RestoreAlert(k) })
 	return false

@@ -146,7 +146,7 @@ func (b *Backups) make(ctx context.Context, extra bool) bool {
 	}
 	b.change(func(s *store.BackupState) {
 		s.Doing, s.Failure = "", ""
-		if err != nil && ctx.Err() == nil {
+		if hasFailed(ctx, err) {
 			s.Failure = err.Error() // the watchdog logs it
 		}
 	})

@@ -75,7 +75,7 @@ func (b *BootReport) Run(ctx context.Context) {
 	b.Log.Log(ctx, level, report, "in_flight", len(b.Stop.InFlight), "resumed", resumed, "for_a_person", parked,
 		"lost", found.Lost+b.Stop.Missing, "contradictions", found.Contradicts, "damage", found.Damage, "took", time.Since(began))
 	err = b.DB.Update(ctx, func(tx *store.Tx) error { return tx.StopChecked(b.Stop.ID, report, found) })
-	if err != nil && ctx.Err() == nil {
+	if hasFailed(ctx, err) {
 		b.Log.Warn("the report of an unclean stop was not recorded; the next start verifies the file again", "error", err)
 	}
 }
@@ -87,11 +87,15 @@ func (b *BootReport) whereabouts(ctx context.Context) (resumed, parked int, err 
 			resumed, parked, err = tx.Whereabouts(b.Stop.InFlight)
 			return err
 		})
-		if err == nil {
-			err = ctx.Err()
-		}
-		if err != nil || resumed+parked >= len(b.Stop.InFlight) || time.Now().After(giveUp) {
+		if err != nil {
 			return resumed, parked, err
+		}
+		if err := ctx.Err(); err != nil {
+			return resumed, parked, err
+		}
+		allFound := resumed+parked >= len(b.Stop.InFlight)
+		if allFound || time.Now().After(giveUp) {
+			return resumed, parked, nil
 		}
 	}
 }

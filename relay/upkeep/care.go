@@ -91,20 +91,23 @@ func (c Care) runIfDue(ctx context.Context, t Task) (checked bool) {
 		return true
 	}
 	mine, err := c.begin(ctx, t.Name, tick, now)
-	if err != nil && ctx.Err() == nil {
+	if hasFailed(ctx, err) {
 		c.Log.Warn("task not begun; the next check tries again", "task", t.Name, "error", err)
 	}
-	if err == nil && mine {
+	if err != nil {
+		return false
+	}
+	if mine {
 		c.run(ctx, t, tick)
 	}
-	return err == nil
+	return true
 }
 
 // run runs a reserved task, and records its outcome.
 func (c Care) run(ctx context.Context, t Task, tick time.Time) {
 	began := time.Now()
 	outcome, err := c.try(ctx, t)
-	if ctx.Err() != nil && err != nil { // stopped, not failed: the next start runs it
+	if wasStopped(ctx, err) { // the next start runs it
 		_ = c.write(ctx, func(tx *store.Tx) error { return tx.ForgetRun(t.Name, tick.UnixMilli()) })
 		return
 	}
@@ -126,8 +129,11 @@ func (c Care) begin(ctx context.Context, task string, tick, now time.Time) (mine
 		due = !found || tick.UnixMilli() > last
 		return err
 	})
-	if err != nil || !due {
+	if err != nil {
 		return false, err
+	}
+	if !due {
+		return false, nil
 	}
 	err = c.DB.Update(ctx, func(tx *store.Tx) (err error) {
 		mine, err = tx.BeginTask(task, tick.UnixMilli(), now.UnixMilli())

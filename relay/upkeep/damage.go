@@ -27,7 +27,7 @@ func WatchDamage(ctx context.Context, db *store.DB, log *slog.Logger) {
 // checkFile runs the check and reports whether it came to its end. The watchdog tells of damage.
 func checkFile(ctx context.Context, db *store.DB, log *slog.Logger, suspected bool) (store.Verified, bool) {
 	found, err := db.CheckFile(ctx, suspected)
-	if err != nil && ctx.Err() == nil {
+	if hasFailed(ctx, err) {
 		log.Error("the file could not be verified; run `comanda doctor`", "error", err)
 	}
 	if found.Rebuilt > 0 {

@@ -20,7 +20,7 @@ func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
 	wait, failing := forwardAfter, false
 	db.Jobs().Run(ctx, wake.Job{Own: forwardAfter, Others: forwardAfter, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		s, err := forwardOnce(ctx, db, before)
-		if err != nil && !failing && ctx.Err() == nil && before.On {
+		if hasFailed(ctx, err) && !failing && before.On {
 			log.Warn("no report for the centre can be made for now, and nothing is lost: see `comanda doctor`", "error", err)
 		}
 		switch failing = err != nil; {

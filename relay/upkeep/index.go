@@ -27,7 +27,7 @@ func KeepIndex(ctx context.Context, db *store.DB, log *slog.Logger) {
 			_ = wake.Sleep(ctx, rest)
 			began = time.Now()
 		})
-		if err != nil && !failing && ctx.Err() == nil {
+		if hasFailed(ctx, err) && !failing {
 			log.Warn("orders can't be indexed for now, so search and totals may fall behind: see `comanda doctor`", "error", err)
 		}
 		failing = err != nil

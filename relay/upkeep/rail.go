@@ -43,7 +43,7 @@ func (r *Rail) Run(ctx context.Context) {
 		if panicked := wake.Guarded(func() { err = r.runOnce(ctx) }); panicked != nil {
 			err = panicked
 		}
-		if err != nil && !failed && ctx.Err() == nil {
+		if hasFailed(ctx, err) && !failed {
 			r.log.Warn("the check of the rail failed; it is tried again", "error", err)
 		}
 		if failed = err != nil; failed || len(r.check.DB.SkippedTickets()) > 0 {
