@@ -135,10 +135,12 @@ func (l *lane) applyUnclear(tx *store.Tx, j *job, past store.Past, a lookupResul
 	}
 	why := "the target was asked whether it happened and did not say: " + a.Detail
 	sendWasAnswered := past.LastStatus != 0
+	answers := a.Detail
 	if sendWasAnswered && !past.Accepted {
 		why += ". It had answered " + past.LastAnswer
+		answers = past.LastAnswer + "; " + a.Detail
 	}
-	return parkIn(tx, j, inDoubt(why, a.Detail))
+	return parkIn(tx, j, inDoubt(why, answers))
 }
 
 // mayBeAtWork reports whether the target may not have finished a recent send: it gave no answer, or only its proxy did.

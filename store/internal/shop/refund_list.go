@@ -67,7 +67,15 @@ func (tx *Tx) EndGarbled(ticket int64) error { return tx.sql.Do(sqlEndGarbled, t
 
 // AskOfList parks a claimed refund with the question whether to send it without looking. false means that the claim was lost.
 func (tx *Tx) AskOfList(token string, ticket int64, detail string) (bool, error) {
-	ours, err := tx.ParkFor(token, ticket, outbox.NewWhy(detail, outbox.CauseGarbledList))
+	mayHaveGoneOut, err := tx.HasUnknown(ticket)
+	if err != nil {
+		return false, err
+	}
+	code := outbox.CauseGarbledList
+	if mayHaveGoneOut { // a person must settle that doubt first
+		code = outbox.CauseUnknown
+	}
+	ours, err := tx.ParkFor(token, ticket, outbox.NewWhy(detail, code))
 	if err != nil {
 		return false, err
 	}
