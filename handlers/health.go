@@ -3,6 +3,7 @@ package handlers
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -59,7 +60,10 @@ func (s *Server) TroubleList() trouble.List {
 		known = s.opt.Troubles()
 	}
 	if s.opt.Watch != nil {
-		quoted = trouble.QuoteAll(s.opt.Watch())
+		faults, warnings := s.opt.Watch()
+		quoted = trouble.QuoteAll(faults, warnings)
+		// A sentence has no code by which its repeat could be known.
+		ofFile = slices.DeleteFunc(slices.Clone(ofFile), func(t trouble.Trouble) bool { return slices.Contains(faults, t.String()) })
 	}
 	return trouble.Gather(known, quoted, ofFile)
 }

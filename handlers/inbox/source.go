@@ -93,7 +93,7 @@ func (settingsError) Is(target error) bool { return target == ErrSettings }
 
 // apiKey is an API whose key is read from a file.
 type apiKey interface {
-	TroubleList() trouble.List
+	Trouble() string
 	Watch(ctx context.Context, log *slog.Logger)
 }
 
@@ -104,8 +104,11 @@ func (s *Source) TroubleList() trouble.List {
 			return stale
 		}
 	}
-	if key, has := s.API.(apiKey); has {
+	if key, has := s.API.(interface{ TroubleList() trouble.List }); has {
 		return key.TroubleList()
+	}
+	if key, has := s.API.(apiKey); has && key.Trouble() != "" { // another program's API has only the sentence
+		return trouble.List{trouble.Quote(trouble.Warning, "secrets not replaced", key.Trouble())}
 	}
 	return nil
 }

@@ -73,6 +73,9 @@ var actions = map[ActCode]string{
 // codeOfPlain is the code of a line that came without one. The first word of an action names the kind of its subject, and
 // forgetting a customer must find the lines about their orders and tickets.
 func codeOfPlain(action string) ActCode {
+	if action == "credit set" { // its subject is a customer, whom forget must find
+		return LogCreditSet
+	}
 	switch {
 	case strings.HasPrefix(action, "order "):
 		return LogOnOrder

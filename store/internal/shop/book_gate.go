@@ -164,7 +164,10 @@ func (tx *Tx) Stop(token string, t outbox.Ticket, why string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return tx.StopFor(token, t, outbox.Why{Detail: why, Cause: refusal.Cause})
+	if why != refusal.Detail { // the caller's own reason must not put a refund on the list of a restore
+		return tx.StopFor(token, t, outbox.Plainly(why))
+	}
+	return tx.StopFor(token, t, refusal)
 }
 
 // StopFor ends the claim of a ticket that AskGate has refused; false means that the claim was lost. A refund goes to review,
