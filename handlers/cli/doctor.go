@@ -97,7 +97,11 @@ func (c *doctorCmd) print(s *session, r doctorReport) {
 // troubles are those in the database of which alerts tell. They need a person and say nothing against the database, so they
 // count as no check. The checks have reported a database that can't be read.
 func (c *doctorCmd) troubles(s *session) (all trouble.List) {
-	_ = s.open(c.DB, store.Options{MustExist: true}, func(db *store.DB) error {
+	options := store.Options{MustExist: true}
+	if store.IsURL(c.DB) {
+		options.Synchronous = "OFF" // a server that does not sync is a finding of the checks, and no reason to stay out
+	}
+	_ = s.open(c.DB, options, func(db *store.DB) error {
 		return db.View(s.ctx, func(tx *store.Tx) (err error) {
 			all, err = tx.TroubleList()
 			return err
