@@ -83,7 +83,7 @@ func (p *localPass) markDone(ctx context.Context, b *batch) (more bool, err erro
 	if err != nil {
 		return false, r.settleLast(ctx, b) // the fault may have been the next claim's
 	}
-	r.setBackIgnored(b.claim.Token, settled)
+	r.setBackIfWriteIgnored(b.claim.Token, settled)
 	r.watch.Drop(p.token)
 	p.next = &next
 	p.token = next.Token

@@ -31,7 +31,8 @@ func (r *Runner) runLocal(ctx context.Context, goOnFor time.Duration) (Tally, er
 		}
 		r.opt.Crash("relay.claimed")
 
-		// 3. Carry each one out, by the effect that its type names. No transaction is open.
+		// 3. Carry each one out, by the effect that its type names. No transaction is open. A simulated effect only has
+		// its payload checked here, and step 4 writes it.
 		r.carryAll(ctx, b)
 
 		// 4. Mark them done. The same transaction writes each ledger row and, if that row is new, the simulated effect.

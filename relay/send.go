@@ -41,7 +41,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 		return l.leaveToShop(j)
 	}
 
-	// 2. Read first whatever may speak against the send, and make the letter.
+	// 2. Read first whatever may speak against the send, and make the letter: the request that every try repeats.
 	if ended := l.readFirst(ctx, j); ended != nil {
 		return ended
 	}
@@ -51,8 +51,8 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	sending, cancel := timeoutAcrossSleep(ctx, l.remote.Timeout, l.r.opt.DB.Boot)
 	defer cancel()
 
-	// 3. Plan by the earlier sends and ask the gate, and 4. write the attempt. This is one transaction, so that no
-	// news can come between the gate's answer and the attempt.
+	// 3. Plan by the earlier sends and ask the gate, which is the shop's own check that the ticket may still go, and
+	// 4. write the attempt. This is one transaction, so that no news can come between the gate's answer and the attempt.
 	next, err := l.planAndBegin(ctx, j)
 	if errors.Is(err, errNothingSent) {
 		return l.release(j)

@@ -25,9 +25,9 @@ func (r *Runner) logSetback(s store.Setback, fate store.Fate) {
 	r.opt.Log.Error("ticket not claimed", "id", s.Ticket, "outcome", string(fate), "error", s.Cause)
 }
 
-// setBackIgnored examines the settlements that changed nothing. If the claim still stands, the file has ignored the write,
+// setBackIfWriteIgnored examines the settlements that changed nothing. If the claim still stands, the file has ignored the write,
 // and the ticket would be freed and claimed again without a pause.
-func (r *Runner) setBackIgnored(token string, settled []settlement) {
+func (r *Runner) setBackIfWriteIgnored(token string, settled []settlement) {
 	for i, s := range settled {
 		if s.outcome != outcomeLost {
 			continue

@@ -97,7 +97,7 @@ func (r *Runner) settleSome(b *batch, results []result) error {
 			return err
 		})
 		if err == nil {
-			r.setBackIgnored(b.claim.Token, settled)
+			r.setBackIfWriteIgnored(b.claim.Token, settled)
 			r.count(b, settled)
 			r.log(settled)
 			return nil

@@ -106,7 +106,7 @@ func pauseAfter(tries int) time.Duration {
 	return min(firstPause<<min(tries, 10), mostPause)
 }
 
-// takesBack reports whether the shop says that an order was cancelled, or that money of it went back.
+// takesBack reports whether the shop says that an order was cancelled or disputed, or that money of it went back.
 func (r reading) takesBack() bool {
 	if r.err != nil {
 		return false

@@ -179,7 +179,7 @@ func storedSale(row store.Sale) (sale *mapping.Sale, readable bool) {
 
 // decide is the deciding transaction.
 func (s *sale) decide(tx *store.Tx) error {
-	row, known, err := s.find(tx)
+	row, known, err := s.matchStored(tx)
 	if err != nil {
 		return err
 	}

@@ -9,8 +9,9 @@ import (
 	"comanda/store"
 )
 
-// find is the sale of this order as it stands. Its articles keep the SKUs under which they are known.
-func (s *sale) find(tx *store.Tx) (row store.Sale, known bool, err error) {
+// matchStored returns the stored sale of this order, and changes s to agree with it: its order's id, its payment's id and
+// the SKUs under which its articles are known.
+func (s *sale) matchStored(tx *store.Tx) (row store.Sale, known bool, err error) {
 	row, known, err = s.findByPayment(tx)
 	if err != nil {
 		return store.Sale{}, false, err

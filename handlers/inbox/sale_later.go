@@ -331,7 +331,7 @@ func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []st
 
 // isKnown reports whether the file has this very sale, so that deciding it would change nothing. It only reads.
 func (s *sale) isKnown(tx *store.Tx) (bool, error) {
-	row, known, err := s.find(tx)
+	row, known, err := s.matchStored(tx)
 	if err != nil {
 		return false, err
 	}

@@ -86,15 +86,16 @@ func (d *Director) Triage(ctx context.Context, from Arrival, body []byte) (Answe
 	// 2. Classify the order.
 	class := classOf(in.order, d.Rules)
 
-	// 3. Check credit, and wait for the answer. No transaction is open meanwhile.
-	verdict, err := d.checkCredit(ctx, in, first)
+	// 3. Check credit. A source outside is asked now, with no transaction open. The local book is read by readCredit, in
+	// the transaction below.
+	readCredit, err := d.checkCredit(ctx, in, first)
 	if err != nil {
 		return Answer{}, err
 	}
 
 	answer, err := d.decideOnce(ctx, in, first, func(tx *store.Tx) (Answer, error) {
 		// 4. If there is credit, decide the inventory discount, and otherwise a refund.
-		credit, err := verdict(tx)
+		credit, err := readCredit(tx)
 		if err != nil {
 			return Answer{}, err
 		}

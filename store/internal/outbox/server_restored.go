@@ -20,7 +20,8 @@ func (db *DB) noteDump(ctx context.Context) error {
 	})
 }
 
-// moveInOnServer is MoveIn for a database that is at home on every machine.
+// moveInOnServer is MoveIn for PostgreSQL. If the database was loaded from a dump it begins an epoch, and if that fails
+// it keeps the relay off.
 func (db *DB) moveInOnServer(ctx context.Context) (Arrival, error) {
 	err := db.Update(ctx, func(tx *Tx) error {
 		loaded, err := tx.fromDump() // again: of several starts, one begins the epoch

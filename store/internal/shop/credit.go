@@ -77,7 +77,7 @@ const sqlTerms = `SELECT k.id, c.customer_id IS NOT NULL, coalesce(l.limit_amoun
 
 // Terms finds an order's customer by id, byte for byte, or else by folded name, with its source in front or without.
 func (tx *Tx) Terms(customer, currency string) (Terms, error) {
-	terms, known, err := tx.termsAs(customer, customer, currency)
+	terms, known, err := tx.termsByIDOrName(customer, customer, currency)
 	if err != nil {
 		return terms, err
 	}
@@ -85,7 +85,7 @@ func (tx *Tx) Terms(customer, currency string) (Terms, error) {
 	if known || name == "" {
 		return terms, nil
 	}
-	terms, _, err = tx.termsAs(customer, name, currency)
+	terms, _, err = tx.termsByIDOrName(customer, name, currency)
 	return terms, err
 }
 
@@ -101,8 +101,8 @@ func nameAtSource(id string) string {
 	return name
 }
 
-// termsAs looks for the id first, and then for the name. known says that either has found a customer, or several.
-func (tx *Tx) termsAs(customer, name, currency string) (terms Terms, known bool, err error) {
+// termsByIDOrName looks for the id first, and then for the name. known says that either has found a customer, or several.
+func (tx *Tx) termsByIDOrName(customer, name, currency string) (terms Terms, known bool, err error) {
 	var named []Terms
 	err = tx.sql.Each(sqlTerms, []any{customer, currency, Fold(name)}, func(scan func(...any) error) error {
 		var t Terms

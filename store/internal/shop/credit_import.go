@@ -25,23 +25,24 @@ const (
 
 func customerRow(id, name string) []string { return []string{id, name, Fold(id), Fold(name)} }
 
-// SetCredits is SetCredit and NameCustomer for a list, in a few statements. It has no customer twice in one currency.
+// SetCredits is SetCredit and NameCustomer for a list, in a few statements. The list must not hold a customer twice
+// in one currency.
 func (tx *Tx) SetCredits(changes []CreditChange, who string) error {
 	changes = slices.Clone(changes) // in the order of the tables' keys, far fewer pages are written
 	slices.SortStableFunc(changes, func(a, b CreditChange) int { return strings.Compare(a.CustomerID, b.CustomerID) })
-	var limits, added, named [][]string
-	var acts [][2]string
+	var limits, addIfMissing, named [][]string
+	var logLines [][2]string
 	name := "" // the last that the list gives this customer
 	for i, c := range changes {
 		if c.Limit != c.LimitBefore {
 			limits = append(limits, []string{c.CustomerID, c.Currency, c.Limit})
-			acts = append(acts, [2]string{c.CustomerID, c.Limit + " " + c.Currency})
+			logLines = append(logLines, [2]string{c.CustomerID, c.Limit + " " + c.Currency})
 		}
 		if c.Name != c.NameBefore && c.Name != name {
 			name = c.Name
 			isNew := c.LimitBefore == "" && c.NameBefore == ""
 			if !isNew || name != nameIn(c.CustomerID) { // SetCredit names a new customer by its id too, and logs nothing of that
-				acts = append(acts, [2]string{c.CustomerID, "name: " + name})
+				logLines = append(logLines, [2]string{c.CustomerID, "name: " + name})
 			}
 		}
 		lastOfCustomer := i+1 == len(changes) || changes[i+1].CustomerID != c.CustomerID
@@ -51,15 +52,15 @@ func (tx *Tx) SetCredits(changes []CreditChange, who string) error {
 		if name != "" {
 			named = append(named, customerRow(c.CustomerID, name))
 		} else {
-			added = append(added, customerRow(c.CustomerID, nameIn(c.CustomerID)))
+			addIfMissing = append(addIfMissing, customerRow(c.CustomerID, nameIn(c.CustomerID)))
 		}
 		name = ""
 	}
 	return tx.Together(
 		func() error { return tx.sql.ExecRows(sqlPutLimits, limits, tx.Now()) },
-		func() error { return tx.sql.ExecRows(sqlAddCustomers, added) },
+		func() error { return tx.sql.ExecRows(sqlAddCustomers, addIfMissing) },
 		func() error { return tx.sql.ExecRows(sqlPutCustomers, named) },
-		func() error { return outbox.LogAll(tx.outboxTx, who, outbox.LogCreditSet, acts) })
+		func() error { return outbox.LogAll(tx.outboxTx, who, outbox.LogCreditSet, logLines) })
 }
 
 const (

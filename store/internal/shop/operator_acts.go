@@ -136,7 +136,7 @@ func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() 
 		return outbox.LogDiscarded, func() error { return tx.giveUp(t, whyDiscarded(a.Reason)) }
 	case a.Do == outbox.ActFail:
 		failure := outbox.Failure{Ticket: t.ID, Says: a.Reason, Args: outbox.NewArgs("reason", a.Reason)}
-		return outbox.LogFailed, func() error { return tx.failLater(failure) }
+		return outbox.LogFailed, func() error { return tx.recordLateFailure(failure) }
 	case a.Do == outbox.ActResolve && a.Happened:
 		return outbox.LogHappened, func() error { return tx.itHappened(t, a) }
 	case a.Do == outbox.ActResolve:

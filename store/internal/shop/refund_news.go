@@ -140,7 +140,7 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	case paidByHand && !failed && !foreign:
 		return tx.hearOfSettled(ticket, n)
 	case n.Outcome == outbox.Failed && failureIsNews:
-		return tx.failLater(outbox.Failure{Ticket: ticket, Says: n.sentence(), Args: outbox.NewArgs("answer", n.Says)})
+		return tx.recordLateFailure(outbox.Failure{Ticket: ticket, Says: n.sentence(), Args: outbox.NewArgs("answer", n.Says)})
 	case n.Outcome == outbox.Failed, failed, foreign, how != "":
 		return nil
 	case n.Outcome == outbox.Accepted:
