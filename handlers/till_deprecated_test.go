@@ -31,7 +31,6 @@ func TestBookSaleWithADecider(t *testing.T) {
 				_, err := tx.Record(store.Decision{Event: event, Order: triage.Row(o, triage.Decide(o, true), triage.SourceNobody, nil)})
 				return err
 			}
-			//lint:ignore SA1019 the released call is what is tested
 			return tx.BookSale(cart, func(till.Entry) (func(till.Entry) error, error) { return record, refusal })
 		})
 	}

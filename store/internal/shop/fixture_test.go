@@ -6,13 +6,9 @@ var layer = &outboxtest.Layer[*DB]{Opener: Open} // a new database has no older 
 
 // The shared fixtures, for this package's Tx.
 var (
-	byHand       = layer.ByHand
-	emptyPath    = outboxtest.EmptyPath
 	migratedPath = layer.MigratedPath
-	mustMigrate  = layer.Migrate
 	newPath      = layer.NewPath
 	open         = layer.Open
 	put          = outboxtest.Put[*Tx]
-	steps        = outboxtest.Steps
 	update       = outboxtest.Update[*Tx]
 )
