@@ -53,7 +53,7 @@ func TestSkipLockedBesideOneWriter(t *testing.T) {
 		}
 
 		rejected := first.claim(way.lock)
-		first.rows(sqlText("outbox.sqlBury"), rejected, "token", "out of stock", 1, 1)
+		first.rows(sqlText("outbox.sqlBury"), rejected, "token", 1, 1, "out of stock", string(CauseOther), "")
 		first.rows(sqlText("shop.sqlStartCompensating"), "O")
 		releases := first.rows(sqlText("shop.sqlDoneLines"), "O")
 
