@@ -114,9 +114,6 @@ func (s *actSheet) preview(v *visit) error {
 	}
 	if s.Do == store.ActRetry {
 		s.Unsure = slices.ContainsFunc(s.Report.Tickets, acts.One.NeedsSendAgain)
-		if err := s.readTargets(v); err != nil {
-			return err
-		}
 	}
 	s.Things, s.Waits, s.LeftAlone = v.lang.things(s.Report.Tickets), v.lang.waitTexts(s.Report.Waits), v.lang.leftAlone(s.Report.Refused)
 	for _, t := range s.Report.Refused {
@@ -124,7 +121,9 @@ func (s *actSheet) preview(v *visit) error {
 			s.Doubtful = append(s.Doubtful, t.ID)
 		}
 	}
-	return v.view(func(tx *store.Tx) error { return s.readLines(v, tx) })
+	return v.view(func(tx *store.Tx) error {
+		return tx.Together(func() error { return s.readLines(v, tx) }, func() error { return s.readTargets(v, tx) })
+	})
 }
 
 // readLines reads each ticket's customer and amount. Among several, a line leads to the same act for itself alone.
@@ -175,15 +174,16 @@ func (s *actSheet) readAsked(v *visit, tx *store.Tx) error {
 }
 
 // readTargets reads the targets that retried tickets would go to.
-func (s *actSheet) readTargets(v *visit) error {
-	return v.view(func(tx *store.Tx) error {
-		targets, err := acts.Targets(tx, v.console.opt.TargetNames)
-		s.Targets = make(map[string]acts.Target, len(targets))
-		for _, t := range targets {
-			s.Targets[t.Name] = t
-		}
-		return err
-	})
+func (s *actSheet) readTargets(v *visit, tx *store.Tx) error {
+	if s.Do != store.ActRetry {
+		return nil
+	}
+	targets, err := acts.Targets(tx, v.console.opt.TargetNames)
+	s.Targets = make(map[string]acts.Target, len(targets))
+	for _, t := range targets {
+		s.Targets[t.Name] = t
+	}
+	return err
 }
 
 // act is POST /rail/act: it carries out the confirmed act and leads back.

@@ -65,14 +65,10 @@ func (tx *Tx) asideTroubles() (trouble.List, error) {
 }
 
 func (tx *Tx) refusedTroubles() (trouble.List, error) {
-	refused, err := tx.RefusedCount()
-	if err != nil {
-		return nil, err
-	}
-	if refused == 0 {
-		return nil, nil
-	}
-	tooLarge, err := shop.BodiesTooLarge(tx.shopTx)
+	var refused int64
+	var tooLarge trouble.List
+	err := tx.Together(engine.Into(&refused, tx.RefusedCount),
+		func() (err error) { tooLarge, err = shop.BodiesTooLarge(tx.shopTx); return err })
 	return counted(trouble.OrdersRefused, refused, "TooLarge", tooLarge), err
 }
 
