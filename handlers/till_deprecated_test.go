@@ -44,10 +44,10 @@ func TestBookSaleWithADecider(t *testing.T) {
 		t.Fatal(err)
 	}
 	reads(t, []any{first.Total, first.Number.N, first.Repeat, recorded > 0}, "[120.00 1 false true]")
-	recorded = 0
 	again, err := sell(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	reads(t, []any{again.Number == first.Number, again.Repeat, recorded}, "[true true 0]")
+	// The rows are counted, and not the calls: a draft on PostgreSQL first runs with guessed reads.
+	reads(t, []any{again.Number == first.Number, again.Repeat, c.column(`SELECT count(*) FROM events`)}, "[true true 1]")
 }

@@ -73,6 +73,7 @@ func (q *quoter) cleanUp() {
 	q.note("verdict: %s", Judge(q.story("ORD-1")).Code)
 	q.restart()
 	pruned, err := q.db.Prune(q.t.Context(), store.Pruning{Seal: Seal, TrustClock: true})
+	pruned.BytesBefore, pruned.BytesAfter = 0, 0 // a server's size depends on the tests beside this one
 	q.note("pruned: %v, %v", pruned, err)
 	_, err = q.db.Forget(q.t.Context(), "CUS-7", "ana", Seal)
 	q.note("forgotten: %t", err == nil)
