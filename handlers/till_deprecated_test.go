@@ -49,5 +49,9 @@ func TestBookSaleWithADecider(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The rows are counted, and not the calls: a draft on PostgreSQL first runs with guessed reads.
-	reads(t, []any{again.Number == first.Number, again.Repeat, c.column(`SELECT count(*) FROM events`)}, "[true true 1]")
+	events, err := c.srv.opt.DB.Query(t.Context(), `SELECT count(*) FROM events`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reads(t, []any{again.Number == first.Number, again.Repeat, events.Rows}, "[true true [[1]]]")
 }
