@@ -2,7 +2,6 @@ package handlers
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -63,8 +62,12 @@ func otherwiseDecided(tx *store.Tx, t store.NewTicket) (string, error) {
 	if against[o.Decision] != t.EffectType {
 		return "", err
 	}
-	if sale, atTill, err := tx.TillEntry(t.OrderID); err != nil || (atTill && sale.OrderID == t.OrderID) {
-		return "", cmp.Or(err, store.ErrAtTill)
+	sale, atTill, tillErr := tx.TillEntry(t.OrderID)
+	if tillErr != nil {
+		return "", tillErr
+	}
+	if atTill && sale.OrderID == t.OrderID {
+		return "", store.ErrAtTill
 	}
 	return o.Decision, err
 }

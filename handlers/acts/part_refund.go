@@ -48,7 +48,10 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 		if r.Restocks, err = Restocks(tx, r.GivenBack.Statement.OrderID, r.Part.Lines); err != nil {
 			return err
 		}
-		if r.Connected, err = ReadConnected(tx); err == nil && r.Part.Status == store.StatusPending && r.Sent() {
+		if r.Connected, err = ReadConnected(tx); err != nil {
+			return err
+		}
+		if r.Part.Status == store.StatusPending && r.Sent() {
 			r.Waits, err = refundWaits(tx)
 		}
 		return err

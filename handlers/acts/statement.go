@@ -32,7 +32,9 @@ func Figures(s book.Statement) []Figure {
 		{owed, s.Owed, false}, {"owed_by_customer", s.Owes, false}, {"given_up", s.Waived, false},
 		{"left", s.Left, false}, {"beyond", s.Beyond, true}, {"in_doubt", s.InDoubt, false},
 	}, func(f Figure) bool {
-		return (f.Amount.IsZero() && f.Name != "paid" && f.Name != "left") || (s.AtTill && f.Name == "deposit")
+		alwaysShown := f.Name == "paid" || f.Name == "left"
+		depositAtTill := s.AtTill && f.Name == "deposit"
+		return (f.Amount.IsZero() && !alwaysShown) || depositAtTill
 	})
 }
 

@@ -224,11 +224,14 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 	} else {
 		err = a.recordServer(ctx, write)
 	}
-	if err == nil && len(a.standIn) == 0 {
+	if err != nil {
+		return err
+	}
+	if len(a.standIn) == 0 {
 		settings.LogShop(ctx, a.db, a.log)
 		warnOfRules(a.log)
 	}
-	return err
+	return nil
 }
 
 // arrive registers the process, and examines the database after an unclean stop. What it finds is a warning, or keeps the

@@ -94,9 +94,15 @@ func (c *articlesListCmd) Run(s *session) error {
 	words := strings.Join(c.Words, " ")
 	next := func(tx *store.Tx, last till.Article) ([]till.Article, error) {
 		if len(c.Words) == 1 && !c.Low && !c.Archived {
-			if coded, err := tx.ArticlesCoded(words); err != nil || (len(coded) > 0 && last.SKU == "") {
+			coded, err := tx.ArticlesCoded(words)
+			if err != nil {
 				return coded, err
-			} else if len(coded) > 0 {
+			}
+			isFirstPage := last.SKU == ""
+			if len(coded) > 0 && isFirstPage {
+				return coded, nil
+			}
+			if len(coded) > 0 {
 				return nil, nil
 			}
 		}

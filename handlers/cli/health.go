@@ -90,9 +90,15 @@ func (c *healthCmd) Run(s *session) error {
 // base is the address to ask at, without a slash at its end. A server that listens everywhere listens here too.
 func (c *healthCmd) base() (string, error) {
 	if c.URL != "" {
+		noBase := Usage(errors.New("--url must be the server's base address such as https://shop.example:8443"))
 		u, err := url.Parse(c.URL)
-		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-			return "", Usage(errors.New("--url must be the server's base address such as https://shop.example:8443"))
+		if err != nil {
+			return "", noBase
+		}
+		isWebAddress := (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
+		hasExtras := u.User != nil || u.RawQuery != "" || u.Fragment != ""
+		if !isWebAddress || hasExtras {
+			return "", noBase
 		}
 		return strings.TrimRight(u.String(), "/"), nil
 	}
@@ -213,7 +219,9 @@ func readiness(status int, body []byte) (readinessAnswer, bool) {
 	if json.Unmarshal(body, &said) != nil || said.Ready == nil {
 		return readinessAnswer{}, false
 	}
-	ok := (*said.Ready && status == http.StatusOK && said.Reason == "") || (!*said.Ready && status == http.StatusServiceUnavailable && said.Reason != "")
+	clearYes := *said.Ready && status == http.StatusOK && said.Reason == ""
+	clearNo := !*said.Ready && status == http.StatusServiceUnavailable && said.Reason != ""
+	ok := clearYes || clearNo
 	return readinessAnswer{Ready: *said.Ready, Reason: said.Reason, Warnings: said.Warnings}, ok
 }
 
