@@ -184,7 +184,7 @@ func (a *Alerts) over(ctx context.Context, k store.Alert) bool {
 	if err != nil {
 		return false
 	}
-	if !ours || k.ToldAt == 0 { // another process tells of its end, or nobody was told of its onset
+	if !ours || k.ToldAt == 0 { // another process tells of its end, or its onset was never sent
 		return true
 	}
 	if a.tell(ctx, Notice{Cause: k.Cause, State: "over", Since: time.UnixMilli(k.Since)}) {

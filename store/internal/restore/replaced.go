@@ -86,7 +86,7 @@ const (
 	sqlOldClosedTickets = `SELECT t.detail = 'it was not sent: its return is paid in another way, or under another key'` + fromClosedTickets
 )
 
-// closedTickets takes a ticket that was done by hand as paid in full, in a way that nobody named.
+// closedTickets takes a ticket that was done by hand as paid in full, with no way of payment.
 func (f replacedFile) closedTickets() (all []shop.ClosedRefund, err error) {
 	err = f.each(f.either(sqlClosedTickets, sqlOldClosedTickets), nil, func(scan func(...any) error) error {
 		var c shop.ClosedRefund
