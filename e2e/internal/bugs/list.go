@@ -68,7 +68,7 @@ var All = []Bug{
 	change("the till sells beyond an account's limit", "handlers/triage/till_credit.go", "c.OK && !sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
 
 	// The file, the relay and the HTTP client.
-	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "db.joiner.commit(tx)); err != nil", "OLD && !BUG",
+	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "tx.conn.exec(tx.ctx, sqlCommit)); err != nil", "OLD && !BUG",
 		byTests(Test{"store/internal/engine", "TestCommitThatFails"}, Test{"handlers", "TestCommitThatErrsIsFoundOut"})),
 	change("a write transaction begins deferred", "store/internal/engine/seam_file.go", "err := translate(tx.conn.exec(tx.ctx, sqlBeginWrite))",
 		`if BUG { return translate(tx.conn.exec(tx.ctx, "BEGIN TRANSACTION")) }; OLD`,

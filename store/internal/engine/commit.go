@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
@@ -47,9 +48,6 @@ func (db *DB) update(ctx context.Context, keys []string, fn func(*Tx) error) err
 		return ErrClosed
 	default:
 	}
-	if db.commitOwn(m) {
-		return <-m.done
-	}
 	select {
 	case db.queue <- m:
 		db.ring()
@@ -80,7 +78,10 @@ func (db *DB) update(ctx context.Context, keys []string, fn func(*Tx) error) err
 func (db *DB) Queued() int { return len(db.queue) }
 
 func (db *DB) gather(first *member) []*member {
-	letOthersQueue()
+	// On one processor no other goroutine may run during a short commit, so every group would have one member.
+	if runtime.GOMAXPROCS(0) == 1 {
+		runtime.Gosched()
+	}
 	group := make([]*member, 0, db.opt.GroupMax)
 	for m := first; ; {
 		if m.state.CompareAndSwap(waiting, started) {

@@ -43,7 +43,6 @@ type DB struct {
 	turn     chan struct{} // full while a goroutine is the writer
 	bell     chan struct{} // wakes commitLoop
 	wal      walKeeper
-	joiner   *joiner // nil unless each COMMIT syncs a file
 	others   listening
 	jobs     *wake.Runner
 	once     sync.Once // closes closing
@@ -125,9 +124,6 @@ func openOnce(ctx context.Context, full string, opt Options) (*DB, error) {
 	db.hadWAL = db.WALBytes() > 0
 	if err := db.connect(ctx); err != nil {
 		return nil, errors.Join(unlessInterrupted(ctx, full, err), db.closeConns())
-	}
-	if opt.Synchronous == "FULL" {
-		db.joiner = newJoiner()
 	}
 	go db.commitLoop()
 	return db, nil
@@ -324,7 +320,6 @@ func (db *DB) Close() error {
 		return ErrClosed
 	}
 	<-db.stopped
-	db.joiner.free()
 	for range db.opt.Readers {
 		<-db.readers.free // a running View still has its connection
 	}

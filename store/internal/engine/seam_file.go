@@ -36,7 +36,7 @@ func (db onFile) commit(tx *Tx) error {
 		return err
 	}
 	db.activity.enter(Syncing)
-	if err := translate(db.joiner.commit(tx)); err != nil {
+	if err := translate(tx.conn.exec(tx.ctx, sqlCommit)); err != nil {
 		db.rollback(tx.conn)
 		return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"os"
 	"os/exec"
-	"runtime"
-	"runtime/debug"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -14,18 +12,6 @@ import (
 
 	"comanda/store/testrun"
 )
-
-func TestLoneCallerIsTheWriter(t *testing.T) {
-	inBubble(t, Options{}, func(t *testing.T, db *DB) {
-		synctest.Wait()
-		update(t, db, func(*Tx) error {
-			if stack := string(debug.Stack()); !strings.Contains(stack, t.Name()) || strings.Contains(stack, "commitLoop") {
-				t.Errorf("the transaction ran in another goroutine:\n%s", stack)
-			}
-			return nil
-		})
-	})
-}
 
 // An errand waits for a caller's transaction, and gives up when its context ends.
 func TestErrandWaitsForItsTurn(t *testing.T) {
@@ -39,17 +25,6 @@ func TestErrandWaitsForItsTurn(t *testing.T) {
 		}
 		letGo()
 		<-ran
-	})
-}
-
-// A caller that ends its goroutine in a transaction leaves neither its writes nor the file's lock behind.
-func TestGoexitInATransaction(t *testing.T) {
-	inBubble(t, Options{}, func(t *testing.T, db *DB) {
-		synctest.Wait()
-		later(t.Context(), db, func(tx *Tx) error { _ = credit("gone")(tx); runtime.Goexit(); return nil })
-		update(t, open(t, db.Path(), Options{}), credit("other"))
-		update(t, db, credit("next"))
-		wantNumber(t, db, 2, sqlCreditCount)
 	})
 }
 

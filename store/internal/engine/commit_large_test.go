@@ -4,37 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"testing"
 
 	"comanda/store/crashdisk"
 )
 
-func TestCommitIsOneWrite(t *testing.T) {
-	disk, err := crashdisk.New()
-	if err != nil {
-		t.Fatal(err)
-	}
-	db := open(t, migratedPath(t), Options{VFS: disk.VFS()})
-	update(t, db, credit("begins the -wal"))
-	disk.Reset(0)
-	update(t, db, credit("a"))
-	var got []crashdisk.Kind
-	for _, op := range disk.Log() {
-		got = append(got, op.Kind)
-	}
-	if want := []crashdisk.Kind{crashdisk.Write, crashdisk.Sync}; !slices.Equal(got, want) {
-		t.Errorf("the disk got %v, want %v", got, want)
-	}
-}
-
 // Another connection finds a commit whole, and so does a start after a kill, which trusts only the -wal's checksums.
-func TestJoinedWritesArrive(t *testing.T) {
+func TestLargeCommitArrivesWhole(t *testing.T) {
 	for name, c := range map[string]struct {
 		synchronous      string
 		cachePages, rows int
 	}{
-		"more than one write takes": {"FULL", 2000, 100},
+		"a hundred pages":           {"FULL", 2000, 100},
 		"more than the cache takes": {"FULL", 10, 100},
 		"without a sync":            {"NORMAL", 2000, 1},
 	} {
@@ -61,8 +42,8 @@ func TestJoinedWritesArrive(t *testing.T) {
 	}
 }
 
-// A commit of 300 kB is three writes. None of its bytes may reach the -wal with the next commit.
-func TestJoinedWriteThatFails(t *testing.T) {
+// Nothing of a commit whose write has failed may reach the -wal with the next commit.
+func TestWriteOfACommitThatFails(t *testing.T) {
 	for failing := range 3 {
 		disk, err := crashdisk.New()
 		if err != nil {
