@@ -1,8 +1,9 @@
 // Package journal knows what happens at the shop's own tills: sales, returns, payments of debt, cash that goes in and out,
 // and closings. Each act is one numbered row that is never changed, and moves the sums of its till's drawer.
 //
-// Start at act in journal.go. The reckoning is in schema/till. A sale is decided by the director in handlers/triage, which
-// calls the steps of sales.go in turn.
+// Every act goes one way: it is planned unless it is a repeat, takes its number, writes the book or an account if it has
+// to, and enters the journal. Start at BookReturn in returns.go; the shared steps are in journal.go, and the reckoning is
+// in schema/till. A sale is decided by the director in handlers/triage, which calls the steps of sales.go in turn.
 //
 // It writes its own tables, and through package shop the book and the customers' accounts. It reads articles from package
 // stock, and moves none: tickets do that.

@@ -33,7 +33,7 @@ func (tx *Tx) Drawers() ([]till.Drawer, error) {
 // drawer returns a till's drawer in a currency. Its ID is 0 if it is not open. The currency "" stands for that of the till's
 // one open drawer, or else for the shop's.
 func (tx *Tx) drawer(name string, c till.Currency) (till.Drawer, error) {
-	name, _ = till.TillName(name) // act has checked it
+	name, _ = till.TillName(name) // planUnlessRepeat has checked it
 	open, err := engine.Collect(tx.sql, sqlDrawersOf, []any{name}, scanDrawer)
 	if err != nil {
 		return till.Drawer{}, err
@@ -72,18 +72,32 @@ func (tx *Tx) moveDrawer(e *till.Entry) error {
 // MoveCash books a float, cash that goes in or out, or a closing. The preview of a closing tells nothing of the drawer,
 // so that the count comes first.
 func (tx *Tx) MoveCash(c till.CashAct, preview bool) (Outcome, error) {
-	return tx.act(request{c.Kind, c.Request, c.Digest(), preview}, func() (p plan, err error) {
-		d, err := tx.drawer(c.Till, c.Currency)
-		if err != nil {
-			return p, err
-		}
-		if err := stock.RefuseCode(tx.stockTx, c.Amount); err != nil {
-			return p, err
-		}
-		p.Entry, err = c.Reckon(d)
-		if preview {
-			p.Closing = nil
-		}
+	r := request{c.Kind, c.Request, c.Digest()}
+	p, err := tx.planUnlessRepeat(r, func() (plan, error) { return tx.planCash(c, preview) })
+	if err != nil {
+		return p.Outcome, err
+	}
+	if p.Repeat || preview {
+		return p.Outcome, nil
+	}
+	if err := tx.number(&p.Entry, r.digest); err != nil {
+		return p.Outcome, err
+	}
+	err = tx.enter(&p.Entry)
+	return p.Outcome, err
+}
+
+func (tx *Tx) planCash(c till.CashAct, preview bool) (p plan, err error) {
+	d, err := tx.drawer(c.Till, c.Currency)
+	if err != nil {
 		return p, err
-	})
+	}
+	if err := stock.RefuseCode(tx.stockTx, c.Amount); err != nil {
+		return p, err
+	}
+	p.Entry, err = c.Reckon(d)
+	if preview {
+		p.Closing = nil
+	}
+	return p, err
 }

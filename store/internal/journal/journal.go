@@ -12,64 +12,44 @@ type Outcome struct {
 	Repeat bool `json:"repeat"` // it had been booked before, and nothing has changed
 }
 
-// plan is an act that may be booked.
+// plan is an act that may be booked, or the first entry of a repeat.
 type plan struct {
-	till.Entry
-	write func(numbered *till.Entry) error // books all but the journal and the drawer; may be nil
+	Outcome
+	back givenBack // only a return has it
 }
 
 // request names an act: a known id is its repeat if the digest is the same.
 type request struct {
 	kind till.Kind
 	till.Request
-	digest  string
-	preview bool
+	digest string
 }
 
-// act answers a repeat with its first entry, and otherwise plans the act and books it. A preview only plans.
-func (tx *Tx) act(r request, planAct func() (plan, error)) (Outcome, error) {
+// planUnlessRepeat answers a repeat with its first entry, and otherwise plans the act. It writes nothing, so a preview ends
+// after it.
+func (tx *Tx) planUnlessRepeat(r request, planAct func() (plan, error)) (plan, error) {
 	if err := r.Check(); err != nil {
-		return Outcome{}, err
+		return plan{}, err
 	}
 	first, repeat, err := tx.TillEntryByID(r.kind, r.ID)
 	if err != nil {
-		return Outcome{}, err
+		return plan{}, err
 	}
-	if repeat && first.Digest != r.digest {
-		return Outcome{first, true}, till.Refuse(till.IDReused, first.Number.String(), "",
+	if !repeat {
+		return planAct()
+	}
+	p := plan{Outcome: Outcome{Entry: first, Repeat: true}}
+	if first.Digest != r.digest {
+		return p, till.Refuse(till.IDReused, first.Number.String(), "",
 			"the id %q is that of %s, which has other content: a new %s needs an id of its own", r.ID, first.Number, r.kind)
 	}
-	if repeat {
-		return Outcome{first, true}, nil
-	}
-	p, err := planAct()
-	if err != nil {
-		return Outcome{Entry: p.Entry}, err
-	}
-	if r.preview {
-		return Outcome{Entry: p.Entry}, nil
-	}
-	p.Digest = r.digest
-	err = tx.book(&p)
-	return Outcome{Entry: p.Entry}, err
+	return p, nil
 }
 
-// book gives an act its number, and writes it.
-func (tx *Tx) book(p *plan) error {
-	if err := tx.number(&p.Entry); err != nil {
-		return err
-	}
-	if p.write != nil {
-		if err := p.write(&p.Entry); err != nil {
-			return err
-		}
-	}
-	return tx.enter(&p.Entry)
-}
-
-// number gives an entry its number and its time. The entry must be written in this transaction, or the next one gets the
-// same number.
-func (tx *Tx) number(e *till.Entry) (err error) {
+// number gives an entry its number, its time and the digest of its request. The entry must be written in this transaction,
+// or the next one gets the same number.
+func (tx *Tx) number(e *till.Entry, digest string) (err error) {
+	e.Digest = digest
 	if e.Number, err = tx.nextNumber(e.Kind); err != nil {
 		return err
 	}

@@ -11,36 +11,52 @@ import (
 
 // BookPayment books a payment of a customer's debt, in the drawer and on the account. There its id is its number.
 func (tx *Tx) BookPayment(asked till.DebtPayment, preview bool) (Outcome, error) {
-	return tx.act(request{till.Payment, asked.Request, asked.Digest(), preview}, func() (p plan, err error) {
-		customer, err := tx.customer(asked.CustomerID)
-		if err != nil {
-			return p, err
-		}
-		s, err := tx.TillShop()
-		if err != nil {
-			return p, err
-		}
-		currency := cmp.Or(asked.Currency, s.Currency)
-		if err := currency.Check(); err != nil {
-			return p, err
-		}
-		balance, err := tx.Balance(customer.ID, string(currency))
-		if err != nil {
-			return p, err
-		}
-		owes, err := money.Parse(balance)
-		if err != nil {
-			return p, err
-		}
-		p.Entry, err = asked.Reckon(currency, customer.Label(), owes, s)
-		p.CustomerID = customer.ID
-		p.write = tx.notePayment
-		return p, err
-	})
+	r := request{till.Payment, asked.Request, asked.Digest()}
+	p, err := tx.planUnlessRepeat(r, func() (plan, error) { return tx.planPayment(asked) })
+	if err != nil {
+		return p.Outcome, err
+	}
+	if p.Repeat || preview {
+		return p.Outcome, nil
+	}
+	if err := tx.number(&p.Entry, r.digest); err != nil {
+		return p.Outcome, err
+	}
+	if err := tx.notePayment(p.Entry); err != nil {
+		return p.Outcome, err
+	}
+	err = tx.enter(&p.Entry)
+	return p.Outcome, err
 }
 
-func (tx *Tx) notePayment(e *till.Entry) error {
-	payment := shop.Entry{Kind: shop.EntryPayment, CustomerID: e.CustomerID, Currency: string(e.Currency), Amount: e.Total.String(), Who: whoAt(*e)}
+func (tx *Tx) planPayment(asked till.DebtPayment) (p plan, err error) {
+	customer, err := tx.customer(asked.CustomerID)
+	if err != nil {
+		return p, err
+	}
+	s, err := tx.TillShop()
+	if err != nil {
+		return p, err
+	}
+	currency := cmp.Or(asked.Currency, s.Currency)
+	if err := currency.Check(); err != nil {
+		return p, err
+	}
+	balance, err := tx.Balance(customer.ID, string(currency))
+	if err != nil {
+		return p, err
+	}
+	owes, err := money.Parse(balance)
+	if err != nil {
+		return p, err
+	}
+	p.Entry, err = asked.Reckon(currency, customer.Label(), owes, s)
+	p.CustomerID = customer.ID
+	return p, err
+}
+
+func (tx *Tx) notePayment(e till.Entry) error {
+	payment := shop.Entry{Kind: shop.EntryPayment, CustomerID: e.CustomerID, Currency: string(e.Currency), Amount: e.Total.String(), Who: whoAt(e)}
 	_, added, err := tx.NoteEntry(e.Number.String(), payment)
 	if err != nil {
 		return err
@@ -84,5 +100,8 @@ func (tx *Tx) takeOutOfDrawer(id, who string) error {
 	e.Kind = till.Unpayment
 	e.ID = id
 	e.Who = who
-	return tx.book(&plan{Entry: e})
+	if err := tx.number(&e, e.Digest); err != nil {
+		return err
+	}
+	return tx.enter(&e)
 }

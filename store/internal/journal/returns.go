@@ -13,28 +13,69 @@ import (
 	"comanda/store/internal/shop"
 )
 
-// BookReturn books goods that come back at a till, with their money and their stock.
+// BookReturn books goods that come back at a till, with their money and their stock. All that may refuse the return comes
+// before its number, so a refusal uses none up.
 func (tx *Tx) BookReturn(b till.Back, preview bool) (Outcome, error) {
-	return tx.act(request{till.Return, b.Request, b.Digest(), preview}, func() (p plan, err error) {
-		sale, atTill, err := tx.TillEntry(b.Sale)
-		if err != nil {
-			return p, err
-		}
-		s, err := tx.TillShop()
-		if err != nil {
-			return p, err
-		}
-		if atTill && sale.Kind == till.Sale {
-			p, err = tx.planReturn(b, sale, s)
-		} else {
-			p, err = tx.planOrdersReturn(b, s)
-		}
-		return p, atTheTill(err)
-	})
+	r := request{till.Return, b.Request, b.Digest()}
+	p, err := tx.planUnlessRepeat(r, func() (plan, error) { return tx.planReturn(b) })
+	if err != nil {
+		return p.Outcome, err
+	}
+	if p.Repeat || preview {
+		return p.Outcome, nil
+	}
+	if err := tx.number(&p.Entry, r.digest); err != nil {
+		return p.Outcome, err
+	}
+	if err := tx.writeReturn(p.back, p.Entry); err != nil {
+		return p.Outcome, err
+	}
+	err = tx.enter(&p.Entry)
+	return p.Outcome, err
 }
 
-// planReturn gives back a part of a sale of the till, or all of it.
-func (tx *Tx) planReturn(b till.Back, sale till.Entry, s till.Shop) (p plan, err error) {
+// givenBack is what a return at the till writes into its order's book. One of its fields is set.
+type givenBack struct {
+	ofSale *book.Return   // a return of a sale of the till
+	paying *shop.MoneyAct // the payment of a return that another order has already
+	part   *shop.NewPart  // a new return of another order
+}
+
+// writeReturn puts a return into its order's book, where its id is its number.
+func (tx *Tx) writeReturn(back givenBack, e till.Entry) (err error) {
+	switch {
+	case back.ofSale != nil:
+		err = shop.BookTillReturn(tx.shopTx, *back.ofSale, e)
+	case back.paying != nil:
+		back.paying.ID = e.Number.String()
+		_, err = tx.DoMoney(*back.paying)
+	default:
+		back.part.ID = e.Number.String()
+		_, err = tx.GiveBack(*back.part)
+	}
+	return err
+}
+
+// planReturn checks and reckons a return, be it of a sale of the till or of another order.
+func (tx *Tx) planReturn(b till.Back) (p plan, err error) {
+	sale, atTill, err := tx.TillEntry(b.Sale)
+	if err != nil {
+		return p, err
+	}
+	s, err := tx.TillShop()
+	if err != nil {
+		return p, err
+	}
+	if atTill && sale.Kind == till.Sale {
+		p, err = tx.planSalesReturn(b, sale, s)
+	} else {
+		p, err = tx.planOrdersReturn(b, s)
+	}
+	return p, atTheTill(err)
+}
+
+// planSalesReturn gives back a part of a sale of the till, or all of it.
+func (tx *Tx) planSalesReturn(b till.Back, sale till.Entry, s till.Shop) (p plan, err error) {
 	earlier, err := tx.TillReturns(sale.OrderID)
 	if err != nil {
 		return p, err
@@ -49,11 +90,11 @@ func (tx *Tx) planReturn(b till.Back, sale till.Entry, s till.Shop) (p plan, err
 	if p.Entry, err = b.Reckon(sale, earlier, its.Owes, s); err != nil {
 		return p, err
 	}
-	write, err := shop.PlanTillReturn(tx.shopTx, its, p.Entry, b.Restock)
+	r, err := shop.PlanTillReturn(tx.shopTx, its, p.Entry, b.Restock)
 	if err != nil {
 		return p, err
 	}
-	p.write = func(e *till.Entry) error { return write(*e) }
+	p.back.ofSale = &r
 	return p, nil
 }
 
@@ -127,11 +168,7 @@ func (tx *Tx) planPaying(p *plan, b till.Back) error {
 	if err := asksOwner(r.Statement); err != nil {
 		return err
 	}
-	p.write = func(e *till.Entry) error {
-		act.ID = e.Number.String()
-		_, err := tx.DoMoney(act)
-		return err
-	}
+	p.back.paying = &act
 	return nil
 }
 
@@ -179,11 +216,7 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
 	if !offDebt.IsZero() {
 		p.Payments = append(p.Payments, till.Paid{Way: till.Account, Amount: offDebt})
 	}
-	p.write = func(e *till.Entry) error {
-		part.ID = e.Number.String()
-		_, err := tx.GiveBack(part)
-		return err
-	}
+	p.back.part = &part
 	return nil
 }
 

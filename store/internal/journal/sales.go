@@ -19,16 +19,15 @@ type PricedSale struct {
 // PriceSale answers a repeat with its first entry, and otherwise prices the cart. It writes nothing. In a preview, a cart
 // without payments is paid in cash.
 func (tx *Tx) PriceSale(c till.Cart, preview bool) (PricedSale, error) {
-	// To act every sale is a preview, since the director has to decide it before it is booked.
-	r := request{kind: till.Sale, Request: c.Request, digest: c.Digest(), preview: true}
+	r := request{till.Sale, c.Request, c.Digest()}
 	if preview && len(c.Payments) == 0 {
 		c.Payments = []till.Offer{{Way: till.Cash}}
 	}
-	out, err := tx.act(r, func() (plan, error) {
-		e, err := tx.price(c)
-		return plan{Entry: e}, err
+	p, err := tx.planUnlessRepeat(r, func() (p plan, err error) {
+		p.Entry, err = tx.price(c)
+		return p, err
 	})
-	sale := PricedSale{Outcome: out, tx: tx, cartDigest: r.digest}
+	sale := PricedSale{Outcome: p.Outcome, tx: tx, cartDigest: r.digest}
 	if err != nil {
 		return sale, err
 	}
@@ -42,8 +41,7 @@ func (tx *Tx) PriceSale(c till.Cart, preview bool) (PricedSale, error) {
 
 // TakeNumber gives the sale its number, and with that the id of its order. The sale can't be refused afterwards.
 func (s *PricedSale) TakeNumber() error {
-	s.Digest = s.cartDigest
-	if err := s.tx.number(&s.Entry); err != nil {
+	if err := s.tx.number(&s.Entry, s.cartDigest); err != nil {
 		return err
 	}
 	s.OrderID = s.Number.OrderID()

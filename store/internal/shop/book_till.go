@@ -71,34 +71,34 @@ func BookTillSale(tx *Tx, sale till.Entry) error {
 	return tx.insertMovements(tillMovements(sale, book.Payment)...)
 }
 
-// PlanTillReturn checks a return of a sale against its order's book. It returns a *PartRefusal, or the write.
-func PlanTillReturn(tx *Tx, b *OrderBook, e till.Entry, restock bool) (func(numbered till.Entry) error, error) {
+// PlanTillReturn checks a return of a sale against its order's book, and writes nothing. It may return a *PartRefusal.
+func PlanTillReturn(tx *Tx, b *OrderBook, e till.Entry, restock bool) (r book.Return, err error) {
 	var goods []PartLine
 	for _, l := range e.Goods() {
 		goods = append(goods, PartLine{SKU: l.SKU, Quantity: quantityOf(l.Quantity)})
 	}
-	r := book.Return{Cause: book.ForPart, Amount: e.Total, ToAccount: e.By(till.Account), Restock: restock && len(goods) > 0, Promise: book.Stands}
-	var err error
-	if r.Lines, err = tx.planLines(b, goods, r.Restock); err != nil {
-		return nil, err
+	r = book.Return{Cause: book.ForPart, Amount: e.Total, ToAccount: e.By(till.Account), Restock: restock && len(goods) > 0, Promise: book.Stands}
+	r.Lines, err = tx.planLines(b, goods, r.Restock)
+	return r, err
+}
+
+// BookTillReturn puts a planned return and its money into the book. Its entry must have its number by now.
+func BookTillReturn(tx *Tx, r book.Return, e till.Entry) (err error) {
+	r.ID, r.At = e.Number.String(), e.At
+	r.Key = outbox.Key(outbox.LedgerPartRefund, e.OrderID, r.ID)
+	if r.Seq, err = tx.sql.Seq(); err != nil {
+		return err
 	}
-	return func(e till.Entry) (err error) {
-		r.ID, r.At = e.Number.String(), e.At
-		r.Key = outbox.Key(outbox.LedgerPartRefund, e.OrderID, r.ID)
-		if r.Seq, err = tx.sql.Seq(); err != nil {
-			return err
-		}
-		paid := slices.DeleteFunc(tillMovements(e, book.Refunded), func(m book.Movement) bool { return m.Way == book.ByDebt })
-		for i, m := range paid {
-			paid[i].OwnID, paid[i].Pays = r.ID+" "+string(m.Way), r.Key
-		}
-		tx.touch(e.OrderID)
-		if err := tx.write(unwritten{[]OfOrder[book.Return]{{e.OrderID, r}}, paid}); err != nil {
-			return err
-		}
-		if err := tx.restock(e.OrderID, r); err != nil {
-			return err
-		}
-		return tx.followTouched()
-	}, nil
+	paid := slices.DeleteFunc(tillMovements(e, book.Refunded), func(m book.Movement) bool { return m.Way == book.ByDebt })
+	for i, m := range paid {
+		paid[i].OwnID, paid[i].Pays = r.ID+" "+string(m.Way), r.Key
+	}
+	tx.touch(e.OrderID)
+	if err := tx.write(unwritten{[]OfOrder[book.Return]{{e.OrderID, r}}, paid}); err != nil {
+		return err
+	}
+	if err := tx.restock(e.OrderID, r); err != nil {
+		return err
+	}
+	return tx.followTouched()
 }
