@@ -41,8 +41,8 @@ var ErrFindings = backup.ErrFindings
 var ErrNoRoom = backup.ErrNoRoom
 
 // NewBackupSchedule is [backup.NewSchedule].
-func NewBackupSchedule(every time.Duration, now func() time.Time) *BackupSchedule {
-	return backup.NewSchedule(every, now)
+func NewBackupSchedule(db *DB, every time.Duration) *BackupSchedule {
+	return backup.NewSchedule(db.backupDB, every)
 }
 
 // NewScratch is [backup.NewScratch].

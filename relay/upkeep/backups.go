@@ -16,6 +16,7 @@ import (
 type Backups struct {
 	series   store.Series
 	schedule *store.BackupSchedule
+	every    time.Duration // 0: only on request
 	log      *slog.Logger
 	now      func() time.Time
 	failures int // in a row; only the schedule's turn reads and writes it
@@ -33,13 +34,13 @@ const (
 // For PostgreSQL it makes none.
 func NewBackups(db *store.DB, dir string, every time.Duration, keep int, log *slog.Logger) *Backups {
 	if db.Folder() == "" {
-		return &Backups{now: db.Now, schedule: store.NewBackupSchedule(0, db.Now)}
+		return &Backups{now: db.Now, schedule: store.NewBackupSchedule(db, 0)}
 	}
 	if dir == "" {
 		dir, every = db.Folder(), 0
 	}
 	return &Backups{series: store.Series{DB: db, Dir: dir, Keep: cmp.Or(keep, 1)}, log: log, now: db.Now,
-		schedule: store.NewBackupSchedule(every, db.Now), state: store.BackupState{Dir: dir, Scheduled: every > 0}}
+		every: every, schedule: store.NewBackupSchedule(db, every), state: store.BackupState{Dir: dir, Scheduled: every > 0}}
 }
 
 // Ask has a backup made now, unless one is being made.
@@ -90,23 +91,20 @@ func (b *Backups) Run(ctx context.Context) {
 	if b.series.DB == nil {
 		return
 	}
-	b.schedule.Run(ctx, b.series.DB.Jobs(), b.turn)
+	b.schedule.Run(ctx, b.turn)
 }
 
 // turn reads the time of the last backup from the directory, so a fresh stick gets one at the next safety look.
 func (b *Backups) turn(ctx context.Context, why wake.Cause) wake.Next {
 	last, _ := b.series.Latest(ctx) // Add reports a file that can't be read
 	b.found(last)
-	every := b.schedule.Every
-	left := b.schedule.Left(last.MadeAt)
-	scheduled := every > 0
-	owed := b.failures > 0 || left <= 0
-	due := scheduled && owed && b.series.DB.Grounded() == ""
+	scheduled := b.every > 0
+	due, next := b.schedule.Due(last.MadeAt, b.failures > 0)
 	if due || why.Has(wake.Rung) {
 		extra := scheduled && !due
 		if b.make(ctx, extra) {
 			b.failures = 0
-			left = every
+			next = wake.In(b.every)
 		} else {
 			b.failures++
 		}
@@ -115,11 +113,9 @@ func (b *Backups) turn(ctx context.Context, why wake.Cause) wake.Next {
 	case !scheduled:
 		return wake.Asleep()
 	case b.failures > 0:
-		return wake.Pause(min(every, backupAgain<<min(b.failures-1, 6)))
-	case left <= 0: // the process is grounded
-		return wake.Asleep()
+		return wake.Pause(min(b.every, backupAgain<<min(b.failures-1, 6)))
 	}
-	return wake.In(left)
+	return next
 }
 
 // found notes the newest backup.

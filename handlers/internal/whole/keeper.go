@@ -33,7 +33,7 @@ type Keeper struct {
 // NewKeeper keeps that many daily backups on a stick, and as many of those that were asked for. line may be nil.
 func NewKeeper(db *store.DB, line *settings.CommandLine, keep int, disk store.Options) *Keeper {
 	return &Keeper{db: db, line: line, keep: max(keep, 1), disk: store.Options{Now: db.Now, Space: disk.Space},
-		schedule: store.NewBackupSchedule(day, db.Now)}
+		schedule: store.NewBackupSchedule(db, day)}
 }
 
 func (k *Keeper) record(ctx context.Context) (r Record, err error) {
@@ -112,7 +112,7 @@ const (
 )
 
 // Run writes the daily backups until ctx ends. It does not wait for a stick that hangs.
-func (k *Keeper) Run(ctx context.Context) { k.schedule.Run(ctx, k.db.Jobs(), k.daily) }
+func (k *Keeper) Run(ctx context.Context) { k.schedule.Run(ctx, k.daily) }
 
 // daily reads the time of the last daily backup from the operator log, so an idle stick is not touched.
 func (k *Keeper) daily(ctx context.Context, _ wake.Cause) wake.Next {
@@ -120,13 +120,13 @@ func (k *Keeper) daily(ctx context.Context, _ wake.Cause) wake.Next {
 	if err != nil {
 		return wake.Pause(tryAgain)
 	}
-	if r.Stick.Detail == "" || k.db.Grounded() != "" {
+	if r.Stick.Detail == "" {
 		return wake.Asleep()
 	}
-	left := k.schedule.Left(time.UnixMilli(r.Daily.At))
 	opensWithTodaysKey := r.Daily.ID > r.Key.ID
-	if left > 0 && opensWithTodaysKey {
-		return wake.In(left)
+	due, next := k.schedule.Due(time.UnixMilli(r.Daily.At), !opensWithTodaysKey)
+	if !due {
+		return next
 	}
 	if !k.writing.TryLock() {
 		return wake.Pause(time.Minute)
