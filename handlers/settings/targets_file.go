@@ -11,10 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/alecthomas/kong"
-
 	"comanda/handlers/config"
-	"comanda/handlers/internal/cmdline"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
 	"comanda/handlers/target"
@@ -121,35 +118,6 @@ func (e inTable) Error() string { return e.In("en") }
 
 func (e inTable) In(lang string) string {
 	return strings.ReplaceAll(translate.In(e.err, lang), e.prefix, "")
-}
-
-// set puts a table's settings into the flags, as the command line would. An effect begins with the defaults.
-func (f *targetFlags) set(table config.Target) error {
-	if table.Flags == nil {
-		return nil
-	}
-	k, err := kong.New(f, kong.Vars{"target": table.Name, "accept": usualAccept(table.Name)})
-	if err != nil {
-		return err
-	}
-	if table.Effect {
-		if _, err := k.Parse(nil); err != nil {
-			return err
-		}
-	}
-	for _, flag := range k.Model.Flags {
-		s, given := table.Flags[flag.Name]
-		if !given {
-			continue
-		}
-		if err := cmdline.Decode(flag, s, flag.Target); err != nil {
-			return fmt.Errorf("%s: %w", flag.Name, err)
-		}
-		if flag.Enum != "" && !flag.EnumMap()[s.Text()] {
-			return fmt.Errorf("%s must be one of %s, not %q", flag.Name, flag.Enum, s.Text())
-		}
-	}
-	return nil
 }
 
 // readCredential checks the credential of a target with a table, and sets Credential.

@@ -69,7 +69,8 @@ func (e *Environment) contradiction(parsed *kong.Context) error {
 // isSame compares a flag's value with that of the file, both as they are understood: 2m is 120s.
 func isSame(f *kong.Flag, setting config.Setting) (bool, error) {
 	inFile := reflect.New(f.Target.Type()).Elem()
-	if err := Decode(f, setting, inFile); err != nil {
+	scan := kong.Scan().PushTyped(setting.Value, kong.FlagValueToken)
+	if err := f.Mapper.Decode(&kong.DecodeContext{Value: f.Value, Scan: scan}, inFile); err != nil {
 		return false, err
 	}
 	if IsPath(f) && !store.IsURL(inFile.String()) {
@@ -77,12 +78,4 @@ func isSame(f *kong.Flag, setting config.Setting) (bool, error) {
 		return err == nil && given == inFile.String(), nil
 	}
 	return reflect.DeepEqual(inFile.Interface(), f.Target.Interface()), nil
-}
-
-// Decode reads a setting of the file as its flag would read it on the command line, so both take the same values and
-// refuse others in the same words. into has the flag's type.
-func Decode(f *kong.Flag, setting config.Setting, into reflect.Value) error {
-	into.SetZero() // a list would be added to
-	scan := kong.Scan().PushTyped(setting.Value, kong.FlagValueToken)
-	return f.Mapper.Decode(&kong.DecodeContext{Value: f.Value, Scan: scan}, into)
 }
