@@ -11,7 +11,7 @@ import (
 // After its mapping was mended a delivery that was set aside is read again, and its order decided.
 func TestRetryDelivery(t *testing.T) {
 	shop := shopSource(t, func(c *source.Config) { c.Map = `error("no such field")` })
-	r := newShop(t, shop)
+	r := newRigWithSources(t, shop)
 	r.deliver(`{"id":1,` + line + `}`)
 	r.get("/api/sources").wants(200, `"name":"shop"`, `"in_settings":true,"deliveries":{"aside":1},"last_delivery":1,"last_at":1`, `"found_by_pull":0`)
 	r.get("/api/deliveries/1").wants(200, `"body":"{\"id\":1,`, `"asked":null,"sale":null`, `no such field`)
@@ -36,7 +36,7 @@ func TestRetryDelivery(t *testing.T) {
 
 // Each refusal says what to do instead, and changes nothing.
 func TestDeliveriesThatAreNotRetried(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRigWithSources(t, shopSource(t))
 	r.deliver(`{"id":1}`, `{"id":2,"given_back":"1.00"}`, `[{"id":3},{"bad":"x"}]`, `{"news":{"state":"failed"}}`, `{"skip":"a test"}`)
 	r.exec(`UPDATE deliveries SET has_body = 0 WHERE state = 'skipped'`)
 	r.exec(`INSERT INTO deliveries (source, came_by, received_at, digest) VALUES ('till', 'webhook', 1, ` + storetest.Blob(strings.Repeat("0", 32)) + `)`)
@@ -56,7 +56,7 @@ func TestDeliveriesThatAreNotRetried(t *testing.T) {
 
 // An order that waits for a person is shown, previewed with its sum, and decided once.
 func TestDecideOrders(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRigWithSources(t, shopSource(t))
 	r.deliver(`{"id":1,"payment":"p",`+line+`}`, `{"id":2,"payment":"p",`+line+`}`)
 	r.deliver(`{"id":3,"given_back":"2.00"}`)
 	r.deliver(`{"id":1,"gone":"cancelled"}`)
@@ -96,7 +96,7 @@ func TestDecideOrders(t *testing.T) {
 
 // An unreadable or unknown field does nothing.
 func TestSalesThatMakeNoSense(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRigWithSources(t, shopSource(t))
 	r.deliver(`{"id":1,"given_back":"1.00"}`, `{"bad":"x"}`)
 	before := r.outcome()
 	for path, bodies := range map[string][]string{
@@ -126,7 +126,7 @@ func TestSalesThatMakeNoSense(t *testing.T) {
 
 // After a person's choice or the shop's cancellation, neither the order nor its deliveries are held.
 func TestNothingWaitsAfterAChoice(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRigWithSources(t, shopSource(t))
 	r.deliver(`{"id":1,"given_back":"1.00"}`, `{"id":1,"given_back":"2.00"}`, `{"id":2,"given_back":"1.00"}`, `{"id":3,"given_back":"1.00"}`, `{"id":4,"given_back":"1.00"}`)
 	r.act("/api/orders/decide", `{"orders":["shop/1"],"choice":"accept"}`).wants(200)
 	r.act("/api/orders/decide", `{"orders":["shop/2"],"choice":"nothing"}`).wants(200)
@@ -139,7 +139,7 @@ func TestNothingWaitsAfterAChoice(t *testing.T) {
 
 // A delivery that no mapping will ever read stops asking for a person once it is closed. Others can't be closed.
 func TestCloseDeliveries(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRigWithSources(t, shopSource(t))
 	r.deliver(`{"id":1}`, `{"bad":"junk"}`)
 	r.act("/api/deliveries/close", `{"ids":[1,2],"preview":true}`).wants(200, "this closes 1 message", `"state":"aside"`)
 	r.act("/api/deliveries/close", `{"ids":[1,2]}`).wants(200, "1 left alone", "only a message that was set aside")

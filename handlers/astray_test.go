@@ -9,7 +9,7 @@ import (
 
 // An order that went to the wrong address hears where orders go.
 func TestOrdersGoneAstray(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRigWithSources(t, shopSource(t))
 	for path, want := range map[string]string{
 		"/": "POST /webhooks/orders", "/orders": "POST /webhooks/orders", "/webhooks/orders/": "POST /webhooks/orders", "/webhook": "POST /webhooks/orders",
 		"/webhooks/shop": "POST /webhooks/shop/orders", "/webhooks/shop/orders/": "POST /webhooks/shop/orders", "/nothing": "nothing at this address",

@@ -19,7 +19,7 @@ func TestWhatADeliveryIsAnswered(t *testing.T) {
 		t.Fatal(err)
 	}
 	signed := func(c *source.Config) { c.Signature, c.SecretFile = "woocommerce", secret }
-	r := newShop(t, shopSource(t, signed))
+	r := newRigWithSources(t, shopSource(t, signed))
 	post := func(body string, headers ...string) reply {
 		t.Helper()
 		return r.do("POST", "/webhooks/shop/orders", body, headers...)
@@ -32,7 +32,7 @@ func TestWhatADeliveryIsAnswered(t *testing.T) {
 	if n := r.count(`SELECT count(*) FROM deliveries`); n != 0 {
 		t.Errorf("%d deliveries were kept", n)
 	}
-	open := newShop(t, shopSource(t))
+	open := newRigWithSources(t, shopSource(t))
 	for _, body := range []string{"", "no JSON", "[]", "\x00\xff", `{"bad":"order"}`, strings.Repeat("[", 100_000)} {
 		open.do("POST", "/webhooks/shop/orders", body).wants(200)
 	}
@@ -45,7 +45,7 @@ func TestWhatADeliveryIsAnswered(t *testing.T) {
 
 // A source without a secret must not have an address that takes unsigned orders.
 func TestSourceByListHasNoAddress(t *testing.T) {
-	r := newShop(t, shopSource(t, func(c *source.Config) { c.Signature, c.TokenFile, c.Pull = "shopify", "x", &source.Pull{List: `"x"`} }))
+	r := newRigWithSources(t, shopSource(t, func(c *source.Config) { c.Signature, c.TokenFile, c.Pull = "shopify", "x", &source.Pull{List: `"x"`} }))
 	r.do("POST", "/webhooks/shop/orders", `{"id":1}`).wants(404)
 }
 
@@ -56,7 +56,7 @@ func TestSignedDeliveryWithAByteOrderMark(t *testing.T) {
 	if err := os.WriteFile(secret, []byte(key), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r := newShop(t, shopSource(t, func(c *source.Config) { c.Signature, c.SecretFile = "woocommerce", secret }))
+	r := newRigWithSources(t, shopSource(t, func(c *source.Config) { c.Signature, c.SecretFile = "woocommerce", secret }))
 	mac := hmac.New(sha256.New, []byte(key))
 	mac.Write([]byte(body))
 	signature := base64.StdEncoding.EncodeToString(mac.Sum(nil))

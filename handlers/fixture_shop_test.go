@@ -10,8 +10,8 @@ import (
 	"comanda/handlers/source"
 )
 
-// newShop is a server with sources whose inbox has started and does nothing by itself.
-func newShop(t testing.TB, sources ...*inbox.Source) *rig {
+// newRigWithSources is a server with sources whose inbox has started and does nothing by itself.
+func newRigWithSources(t testing.TB, sources ...*inbox.Source) *rig {
 	t.Helper()
 	r := newRig(t, func(o *Options) { o.Sources = sources })
 	if err := r.srv.Inbox().Start(t.Context()); err != nil {

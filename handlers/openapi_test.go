@@ -207,7 +207,7 @@ func TestOpenAPIAnswers(t *testing.T) {
 	signed := answered{newRig(t, asks(senderWith(t, "", shopSecret), senderWith(t, "shop2", otherSecret))), a.came}
 	signed.do("POST", "/webhooks/orders", contractBody, 401)
 	signed.do("POST", "/webhooks/shop2/orders", contractBody, 401)
-	answered{newShop(t, shopSource(t)), a.came}.sales()
+	answered{newRigWithSources(t, shopSource(t)), a.came}.sales()
 	for path, item := range document().Paths.Map() {
 		for method, op := range item.Operations() {
 			for status := range op.Responses.Map() {

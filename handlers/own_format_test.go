@@ -24,7 +24,7 @@ func TestCreditOfOwnFormat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := newShop(t, s)
+		r := newRigWithSources(t, s)
 		r.do("PUT", "/api/customers/CUS-LOW/credit", `{"limit":"1.00","currency":"MXN"}`, "Content-Type", "application/json").wants(200)
 		r.do("POST", "/webhooks/shop/orders", contractBody, "Content-Type", "application/json").wants(200, `"decision":`+c.unknown)
 		low := strings.NewReplacer("EVT-1", "EVT-2", "ORD-2041", "ORD-2042", "CUS-7", "CUS-LOW").Replace(contractBody)

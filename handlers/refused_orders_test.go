@@ -66,7 +66,7 @@ func TestUnsignedOrderCountsAndJunkDoesNot(t *testing.T) {
 }
 
 func TestRefusedDeliveryCountsUntilItArrives(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRigWithSources(t, shopSource(t))
 	r.do("POST", "/webhooks/shop/orders", `{"id":2}`, "X-Forwarded-For", "203.0.113.7").wants(401)
 	r.do("POST", "/webhooks/shop/orders", `{"id":1}`).wants(200)
 	r.wantsRefused(t, 1, 1)
@@ -90,7 +90,7 @@ func TestRefusalPaceIsBounded(t *testing.T) {
 }
 
 func TestAlertNamesTheSourceOfALargeBody(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRigWithSources(t, shopSource(t))
 	r.do("POST", "/webhooks/shop/orders", strings.Repeat(" ", 1500<<10), "Content-Length", fmt.Sprint(1500<<10)).wants(413)
 	r.wantsRefused(t, 1, 1)
 	err := r.db.View(t.Context(), func(tx *store.Tx) error {

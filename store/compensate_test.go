@@ -27,7 +27,7 @@ type lineShop struct {
 	tokens []string
 }
 
-func newShop(t *testing.T) *lineShop {
+func newLineShop(t *testing.T) *lineShop {
 	t.Helper()
 	return fillShop(t, open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1}))
 }
@@ -145,7 +145,7 @@ func TestCompensationMatrix(t *testing.T) {
 					}
 					name := fmt.Sprintf("%s then %s, %s then %s", b, endB, c, endC)
 					t.Run(name, func(t *testing.T) {
-						s := newShop(t)
+						s := newLineShop(t)
 						s.bring(1, b)
 						s.bring(2, c)
 						s.do(func(tx *Tx) error {
@@ -224,7 +224,7 @@ func TestBuryLineElsewhere(t *testing.T) {
 
 // Local lines take part too: one that is settled in the lab gets its release in the same transaction.
 func TestLocalLineInACompensatingOrder(t *testing.T) {
-	s := newShop(t)
+	s := newLineShop(t)
 	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
 	for i := 1; i < 3; i++ {
 		s.do(func(tx *Tx) error {
@@ -246,7 +246,7 @@ func TestLocalLineInACompensatingOrder(t *testing.T) {
 
 // A worker that has lost its claim takes no order back.
 func TestLateWorkerTakesNothingBack(t *testing.T) {
-	s := newShop(t)
+	s := newLineShop(t)
 	line, before := ticket(t, s.db, 1), dump(t, s.db)
 	s.do(func(tx *Tx) error {
 		ours, err := tx.BuryLine("another claim", line.ID, "late")

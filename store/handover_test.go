@@ -13,7 +13,7 @@ import (
 
 // The scenes are in package app. This is their SQL, on either database.
 func TestHandoverInTheStore(t *testing.T) {
-	db := newShop(t).db
+	db := newLineShop(t).db
 	tell := func(tx *Tx, at int64, street string) error {
 		return tx.NoteDetails("H", Details{Source: "shop", At: at, Sale: `{"line_items":[]}`, Buyer: `{"street":"` + street + `"}`})
 	}
@@ -69,7 +69,7 @@ func TestHandoverInTheStore(t *testing.T) {
 }
 
 func TestUndoneDiscardOfAHandoverKeepsItsTurn(t *testing.T) {
-	db := newShop(t).db
+	db := newLineShop(t).db
 	for at, street := range []string{"Tinoco", "Porfirio", "Juárez"} {
 		update(t, db, func(tx *Tx) (err error) {
 			if at == 0 {

@@ -205,7 +205,7 @@ func TestByHandInACompensatingOrder(t *testing.T) {
 		{"review", TicketAct{Do: ActResolve, Happened: true, Reason: "r"}, "done", 1},
 		{"review", TicketAct{Do: ActResolve, Reason: "r"}, "dead", 0},
 	} {
-		s := newShop(t)
+		s := newLineShop(t)
 		s.bring(1, c.state)
 		s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
 		s.bring(2, "done")
@@ -229,7 +229,7 @@ func TestByHandInACompensatingOrder(t *testing.T) {
 
 // The release and the refund of such an order are no lines of it: a person may send them again.
 func TestCompensationsMayBeRetried(t *testing.T) {
-	s := newShop(t)
+	s := newLineShop(t)
 	s.bring(1, "done")
 	s.bring(2, "done")
 	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })

@@ -18,7 +18,7 @@ import (
 
 // soldShop has the order O of 2154.00, whose line A has gone out.
 func soldShop(t *testing.T) *lineShop {
-	s := newShop(t)
+	s := newLineShop(t)
 	mustExec(t, raw(t, s.db.Path()), `UPDATE orders SET line_items = '[{"sku":"A","quantity":2},{"sku":"B","quantity":2}]'`)
 	s.bring(0, "done")
 	return s

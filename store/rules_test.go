@@ -42,7 +42,7 @@ func addRefund(tx *Tx) error {
 
 // The rules are set through another connection, after this one has read that there are none.
 func TestRulesThroughACompensation(t *testing.T) {
-	s := newShop(t)
+	s := newLineShop(t)
 	ruleAll(t, open(t, s.db.Path(), Options{Synchronous: "OFF"}))
 	s.bring(1, "done")
 	s.bring(2, "pending")

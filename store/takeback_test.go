@@ -55,7 +55,7 @@ func TestLastByteWithoutABoot(t *testing.T) {
 
 // A line that another client has put into the ledger went out, though its ticket waits: it is released, not thrown away.
 func TestPendingLineThatTheLedgerKnows(t *testing.T) {
-	s := newShop(t)
+	s := newLineShop(t)
 	s.bring(1, "pending")
 	s.bring(2, "pending")
 	mustExec(t, raw(t, s.db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'inventory', 'done' FROM outbox WHERE id = $1`, s.ids[1])
@@ -74,7 +74,7 @@ func TestPendingLineThatTheLedgerKnows(t *testing.T) {
 // A success that comes for a line that has ended is in the ledger, and the invariant shows it until a person
 // has resolved it; then it is released.
 func TestLateSuccessOfABuriedLine(t *testing.T) {
-	s := newShop(t)
+	s := newLineShop(t)
 	both := `SELECT count(*) FROM (` + strings.TrimSuffix(doctor.SQLNoOrderBothWays, ";") + `) AS broken`
 	s.bring(1, "pending")
 	s.bring(2, "pending")
@@ -105,7 +105,7 @@ func TestLateSuccessOfABuriedLine(t *testing.T) {
 // An order whose lines end one way or another is refunded only where it is taken back.
 func TestOnlyCompensationRefunds(t *testing.T) {
 	for _, name := range []string{"bury", "did not", "discard"} {
-		s := newShop(t)
+		s := newLineShop(t)
 		for i := range s.ids {
 			s.do(func(tx *Tx) error {
 				var err error
@@ -169,7 +169,7 @@ func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
 				continue // the line did not go out
 			}
 			t.Run(name+" "+failing, func(t *testing.T) {
-				s := newShop(t)
+				s := newLineShop(t)
 				s.bring(2, "pending")
 				s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
 				other := raw(t, s.db.Path())

@@ -15,14 +15,14 @@ import (
 	"comanda/store/testrun"
 )
 
-// shop is a file with one order of 1,000, and a relay that sends its refunds by a preset.
-type shop struct {
+// presetShop is a file with one order of 1,000, and a relay that sends its refunds by a preset.
+type presetShop struct {
 	*testing.T
 	db     *store.DB
 	runner *relay.Runner
 }
 
-func newShop(t *testing.T, name, payment string, client relay.Client) *shop {
+func newPresetShop(t *testing.T, name, payment string, client relay.Client) *presetShop {
 	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() } // or simulated time would be a clock that was set
 	db := storetest.New(t, store.Options{Synchronous: "OFF", Boot: boot})
 	holder, err := db.NewHolder(t.Context(), 1)
@@ -40,26 +40,26 @@ func newShop(t *testing.T, name, payment string, client relay.Client) *shop {
 	}))
 	failsWithin, err := c.Dialect.Config.CanFailFor()
 	check(t, err)
-	return &shop{t, db, relay.NewRunner(relay.Options{DB: db, Holder: holder, Effects: relay.Effects{store.TicketPartRefund: effects.PartRefund{}},
+	return &presetShop{t, db, relay.NewRunner(relay.Options{DB: db, Holder: holder, Effects: relay.Effects{store.TicketPartRefund: effects.PartRefund{}},
 		RetryBase: time.Millisecond, RetryMax: time.Millisecond, Remotes: []relay.Remote{{Name: store.LedgerRefund, Address: store.Address(c.URL), Client: client,
 			Timeout: c.Timeout, KeyTTL: c.KeyTTL, CanLookup: c.LookupURL != "", CanFollow: c.Dialect.At.Follow != "", Concurrency: 1,
 			FailsWithin: failsWithin, Knows: c.Dialect.Knows}}})}
 }
 
-func (s *shop) part(id string) {
+func (s *presetShop) part(id string) {
 	check(s.T, s.db.Update(s.Context(), func(tx *store.Tx) error {
 		_, err := tx.GiveBack(store.NewPart{OrderID: "P", ID: id, Amount: "300"})
 		return err
 	}))
 }
 
-func (s *shop) pass() {
+func (s *presetShop) pass() {
 	_, err := s.runner.RunOnce(s.Context())
 	check(s.T, err)
 }
 
 // ends makes passes until no ticket is pending, and checks the tickets, the money that has gone back and the questions.
-func (s *shop) ends(want string) {
+func (s *presetShop) ends(want string) {
 	s.Helper()
 	var got string
 	for deadline := time.Now().Add(20 * time.Second); got == "" || (strings.Contains(got, "pending") && time.Now().Before(deadline)); {
@@ -92,7 +92,7 @@ func TestRefundByHandInAnOutage(t *testing.T) {
 	for name, payment := range map[string]string{"stripe": "pi_7", "square": "7", "mercadopago": "7", "paypal": "7", "shopify": "812", "woocommerce": "812"} {
 		t.Run(name, func(t *testing.T) {
 			gateway := newStandIn(t, name, payment)
-			s := newShop(t, name, payment, gateway)
+			s := newPresetShop(t, name, payment, gateway)
 			s.part("a")
 			s.part("b")
 			s.ends("600.00 done done")
@@ -116,7 +116,7 @@ func TestLostAnswerIsInTheList(t *testing.T) {
 	for name, payment := range map[string]string{"stripe": "ch_7", "square": "7", "mercadopago": "7", "paypal": "7", "shopify": "812", "woocommerce": "812"} {
 		t.Run(name, func(t *testing.T) {
 			gateway := newStandIn(t, name, payment)
-			s := newShop(t, name, payment, gateway)
+			s := newPresetShop(t, name, payment, gateway)
 			gateway.ask("PUT", "/faults", `{"faults":["refund:perform-then-500"]}`)
 			s.part("a")
 			s.ends(map[bool]string{false: "300.00 done", true: "300.00 review ours?"}[name == "mercadopago"])
@@ -127,7 +127,7 @@ func TestLostAnswerIsInTheList(t *testing.T) {
 // stripe-mock lists a refund of another payment, and answers every send alike. Neither holds up a refund.
 func TestPartsAtStripeMock(t *testing.T) {
 	base, c := startStripeMock(t), readPreset(t, "refund", "stripe")
-	s := newShop(t, "stripe", "pi_1", effects.NewTarget(effects.TargetConfig{URL: c.URL, Timeout: c.Timeout, Token: c.Token, UUIDKey: true, Dialect: c.Dialect}, movedTo(base)))
+	s := newPresetShop(t, "stripe", "pi_1", effects.NewTarget(effects.TargetConfig{URL: c.URL, Timeout: c.Timeout, Token: c.Token, UUIDKey: true, Dialect: c.Dialect}, movedTo(base)))
 	s.part("a")
 	s.part("b")
 	s.ends("600.00 done done")

@@ -15,7 +15,7 @@ import (
 func TestPartsOfAMercadoPagoOrder(t *testing.T) {
 	testrun.Slow(t, "a stand-in")
 	gateway := newStandIn(t, "mercadopago", "ORD7")
-	s := newShop(t, "mercadopago", "ORD7", gateway)
+	s := newPresetShop(t, "mercadopago", "ORD7", gateway)
 	s.part("a")
 	s.part("b")
 	s.ends("600.00 done done")
@@ -39,7 +39,7 @@ func TestPayPalWithoutOurKey(t *testing.T) {
 	gateway, r := newStandIn(t, "paypal", "7"), newRig(t, "refund/paypal@2")
 	gateway.Target = effects.NewTarget(effects.TargetConfig{URL: r.config.URL, Timeout: r.config.Timeout, Token: "lab-until-99999999999999",
 		KeyHeader: r.config.KeyHeader, UUIDKey: true, Dialect: r.config.Dialect}, gateway)
-	s := newShop(t, "paypal@2", "7", gateway)
+	s := newPresetShop(t, "paypal@2", "7", gateway)
 	s.part("a")
 	s.ends("300.00 done")
 	gateway.ask("PUT", "/faults", `{"faults":["refund:perform-then-500"]}`)

@@ -27,7 +27,7 @@ func TestCostOfCheckingARefund(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			gateway := newStandIn(t, c.name, c.payment)
-			s := newShop(t, c.name, c.payment, gateway)
+			s := newPresetShop(t, c.name, c.payment, gateway)
 			s.part("a")
 			s.pass()
 			gateway.ask("POST", "/settle", "")
@@ -52,7 +52,7 @@ func TestCostOfCheckingARefund(t *testing.T) {
 }
 
 // hearsByWebhook has a source that stays in use tell of the order's refund.
-func (s *shop) hearsByWebhook() {
+func (s *presetShop) hearsByWebhook() {
 	check(s.T, s.db.Update(s.Context(), func(tx *store.Tx) error {
 		statement, err := tx.Statement("P")
 		if err != nil {

@@ -55,7 +55,7 @@ func TestOptionalLookup(t *testing.T) {
 }
 
 func TestOptionalLookupNeedsNoKey(t *testing.T) {
-	r := newShop(t, shopSource(t, optionalAsk))
+	r := newRig(t, shopSource(t, optionalAsk))
 	r.deliver(`{"id":1}`)
 	r.wants("decided shop/1 | ")
 }

@@ -103,7 +103,7 @@ func run(t *testing.T, b *Inbox) (stop func()) {
 // timedShop is a shop whose time since the boot is virtual too, so that it sees no step of the clock.
 func timedShop(t *testing.T, s *Source) *rig {
 	boot := time.Now()
-	return newShopOn(t, store.Options{Synchronous: "OFF", Boot: func() (string, int64) { return "first", time.Since(boot).Milliseconds() }}, s)
+	return newRigOn(t, store.Options{Synchronous: "OFF", Boot: func() (string, int64) { return "first", time.Since(boot).Milliseconds() }}, s)
 }
 
 // running is a shop whose inbox has run for half a minute.

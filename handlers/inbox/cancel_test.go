@@ -13,7 +13,7 @@ import (
 
 // The shop cancels a decided order: tickets that have not begun are stopped.
 func TestCancelledAfterItWasDecided(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.deliver(`{"id":1,` + line + `}`)
 	r.deliver(`{"id":1,"gone":"cancelled"}`)
 	r.wants("decided shop/1; gone shop/1 cancelled | inventory:shop/1:A dead")
@@ -25,7 +25,7 @@ func TestCancelledAfterItWasDecided(t *testing.T) {
 
 // A cancellation names the shop's own id, and covers a held order with that id and another payment.
 func TestCancelledWithAnotherPayment(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.deliver(`{"id":1,"payment":"p",` + line + `}`)
 	r.deliver(`{"id":1,"payment":"q",` + line + `}`)
 	r.deliver(`{"id":1,"gone":"cancelled"}`)
@@ -44,7 +44,7 @@ func TestCancelledAfterATry(t *testing.T) {
 		{"offline", `{"id":1,"given_back":"1.00"}`, "review", "made in place of this one"},
 		{"unknown", `{"id":1,"given_back":"1.00"}`, "pending", ""},
 	} {
-		r := newShop(t, shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund }))
+		r := newRig(t, shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund }))
 		r.deliver(`{"id":1}`)
 		r.exec(`UPDATE outbox SET attempts = 1, wire_key = idempotency_key, wire_body = ` + storetest.Blob("{}"))
 		r.exec(`INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, kind, outcome) VALUES (1, 't', 1, 2, 'send', '` + c.outcome + `')`)
@@ -58,7 +58,7 @@ func TestCancelledAfterATry(t *testing.T) {
 
 // A person hears of a cancelled order even if no ticket was left to stop, and not again at the shop's next edit.
 func TestCancellationIsToldOnce(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.deliver(`{"id":1}`)
 	r.deliver(`{"id":1,"gone":"cancelled"}`)
 	seen, err := triage.Choice{Orders: []string{"shop/1"}, Do: triage.ChooseNothing}.Carry(t.Context(), r.db)
@@ -74,7 +74,7 @@ func TestCancellationIsToldOnce(t *testing.T) {
 // The shop reports comanda's own refund while the receipt of it is still on the rail.
 func TestOwnRefundKeepsItsReceipt(t *testing.T) {
 	for _, later := range []string{`{"id":1,"gone":"refunded"}`, `{"id":1,"given_back":"5.00"}`} {
-		r := newShop(t, shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund }))
+		r := newRig(t, shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund }))
 		r.exec(`INSERT INTO rules VALUES ('refund.done', 'receipt'), ('refund.decided', 'receipt')`)
 		r.exec(`INSERT INTO targets (name, mode) VALUES ('receipt', 'real')`)
 		r.deliver(`{"id":1}`)
@@ -89,7 +89,7 @@ func TestOwnRefundKeepsItsReceipt(t *testing.T) {
 
 // The shop cancels an order and takes that back. Its own times tell which came last, however late both arrive.
 func TestReinstatedByTheShopsTime(t *testing.T) {
-	r := newShop(t, shopSource(t, func(c *source.Config) {
+	r := newRig(t, shopSource(t, func(c *source.Config) {
 		c.Map = `if .ended then gone({order_id: .id, why: "cancelled", is: "cancelled", updated_at: .at}) else .at as $at | (` + c.Map + `) + {updated_at: $at} end`
 	}))
 	for i, step := range []struct {

@@ -30,7 +30,7 @@ func newWrongClock(t *testing.T, change ...func(*source.Config)) *wrongClock {
 	w.boot.Store("first")
 	w.source = shopSource(t, append(change, func(c *source.Config) { c.Pull, c.TokenFile = &source.Pull{List: `"x"`}, "x" })...)
 	w.source.API = &w.list
-	w.rig = newShopOn(t, store.Options{
+	w.rig = newRigOn(t, store.Options{
 		Now:          func() time.Time { return time.Now().Add(time.Duration(w.off.Load())) },
 		Boot:         func() (string, int64) { return w.boot.Load().(string), time.Since(began).Milliseconds() },
 		Synchronised: func() (bool, error) { return false, nil },

@@ -104,7 +104,7 @@ func TestDeadlyDeliveries(t *testing.T) {
 		"items of a list": {nil, `{"id":1} ` + one + ` ` + two + ` {"id":2}`, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newShop(t, deadlyShop(t))
+			r := newRig(t, deadlyShop(t))
 			r.keep(c.webhooks...)
 			if n := r.deaths("LIFE_LIST=" + c.list); n <= c.deadly || n > 2*c.deadly {
 				t.Errorf("%d deaths", n)
@@ -122,7 +122,7 @@ func TestDeadlyDeliveries(t *testing.T) {
 // A kill makes a suspect, which the next process decides and does not hand on.
 func TestKillChargesNoDelivery(t *testing.T) {
 	testrun.Slow(t, "starts processes")
-	r := newShop(t, deadlyShop(t))
+	r := newRig(t, deadlyShop(t))
 	r.keep(`{"id":1}`)
 	if _, lived := r.life("LIFE_KILLED=1"); lived {
 		t.Fatal("it was not killed")
@@ -137,7 +137,7 @@ func TestKillChargesNoDelivery(t *testing.T) {
 
 // A suspect's mark accuses it alone, so no other mapping may run beside it.
 func TestSuspectIsMappedAlone(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	holder, err := r.db.NewHolder(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)

@@ -41,7 +41,7 @@ func TestOrderThatHadEndedGetsItsBook(t *testing.T) {
 
 // A mapping need not say what was paid.
 func TestBareEndGetsItsBookFromNews(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.deliver(`{"id":1,"gone":"refunded","payment":"p"}`)
 	r.deliver(refundOfP("re_1", "succeeded", "5.00"))
 	if n := r.count(`SELECT count(*) FROM questions`); n != 0 {

@@ -17,12 +17,12 @@ type rig struct {
 	inbox *Inbox
 }
 
-func newShop(t testing.TB, sources ...*Source) *rig {
+func newRig(t testing.TB, sources ...*Source) *rig {
 	t.Helper()
-	return newShopOn(t, store.Options{}, sources...)
+	return newRigOn(t, store.Options{}, sources...)
 }
 
-func newShopOn(t testing.TB, opt store.Options, sources ...*Source) *rig {
+func newRigOn(t testing.TB, opt store.Options, sources ...*Source) *rig {
 	t.Helper()
 	db := storetest.New(t, opt)
 	r := &rig{t: t, db: db}

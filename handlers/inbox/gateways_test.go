@@ -129,7 +129,7 @@ func TestATillsRefundLowersADebtByItsOwnAmount(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newShop(t, s)
+	r := newRig(t, s)
 	r.deliver(`{"receipt_type": "SALE", "receipt_number": "1", "customer_id": "C", "total_money": 900, "line_items": [{"sku": "A", "quantity": 1}], "payments": [{"name": "Fiado"}]}`)
 	r.deliver(`{"receipt_type": "REFUND", "receipt_number": "2", "refund_for": "1", "total_money": 50, "payments": [{"name": "Cash"}]}`)
 	if got := r.moneyOf("shop/1"); got != "850.00" || r.count(`SELECT count(*) FROM outbox WHERE status = 'pending'`) != 1 {
@@ -188,7 +188,7 @@ func TestASaleByListAndByWebhookIsOne(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := newShop(t, s)
+		r := newRig(t, s)
 		r.deliver(now.Replace(c.webhook))
 		if _, err := r.inbox.pull(t.Context(), s); err != nil {
 			t.Fatal(err)

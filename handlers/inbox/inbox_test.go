@@ -46,7 +46,7 @@ func TestInbox(t *testing.T) {
 			if c.change == nil {
 				c.change = func(*source.Config) {}
 			}
-			r := newShop(t, shopSource(t, c.change))
+			r := newRig(t, shopSource(t, c.change))
 			r.deliver(c.bodies...)
 			if got := r.outcome(); got != c.want {
 				t.Errorf("got  %s\nwant %s", got, c.want)
@@ -57,7 +57,7 @@ func TestInbox(t *testing.T) {
 
 // A delivery that the file will never take is told to a person, and the others are decided.
 func TestAgainstRules(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.exec(pgtest.Trigger("oranges", `BEFORE INSERT ON sales`, `NEW.order_id LIKE 'shop/o%'`, pgtest.Refuse("oranges")))
 	r.deliver(`[{"id":"o1"},{"id":"o2","gone":"cancelled"},{"id":3}]`)
 	says := " comanda could not write down what follows from it, which is a fault of comanda: report it, and see to the order by hand (" +
@@ -69,7 +69,7 @@ func TestAgainstRules(t *testing.T) {
 func TestExpressionsThatTakeTooLong(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
 	t.Parallel()
-	r := newShop(t, shopSource(t, func(c *source.Config) { c.Map = `last(repeat(1))` }))
+	r := newRig(t, shopSource(t, func(c *source.Config) { c.Map = `last(repeat(1))` }))
 	r.deliver(`{}`)
 	for range mostTriesToMap {
 		if got := r.outcome(); !strings.HasPrefix(got, "waiting map did not end") {
@@ -86,7 +86,7 @@ func TestExpressionsThatTakeTooLong(t *testing.T) {
 // Two servers on one file take the same deliveries at the same time: each order is decided once.
 func TestTwoInboxes(t *testing.T) {
 	const orders = 200
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	other := r.another(shopSource(t))
 	r.update(func(tx *store.Tx) error {
 		for i := range orders {

@@ -11,7 +11,7 @@ import (
 // A postponed delivery is decided at its time, though nothing polls for it.
 func TestPostponedDeliveryIsDue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newShop(t, shopSource(t))
+		r := newRig(t, shopSource(t))
 		defer r.db.Jobs().Listening()()
 		r.keep(`{"id":"1",` + line + `}`)
 		r.exec(fmt.Sprint(`UPDATE deliveries SET due_at = `, r.db.Now().Add(time.Minute).UnixMilli()))

@@ -36,7 +36,7 @@ func TestRestAfterTheShopsRefunds(t *testing.T) {
 		"only cancelled":         {[]string{`{"id":1,"gone":"cancelled"}`, paidByP}, "5.00"},
 		"under another id":       {[]string{`{"id":2,"payment":"p","given_back":"1.00"}`, paidByP}, "4.00"},
 	} {
-		r := newShop(t, shopSource(t, withUnknown(UnknownReview)))
+		r := newRig(t, shopSource(t, withUnknown(UnknownReview)))
 		for _, body := range c.bodies {
 			r.deliver(body)
 		}
@@ -58,7 +58,7 @@ func TestNoRefundBesideTheShops(t *testing.T) {
 	news := refundOfP("a", "succeeded", "5")
 	for _, bodies := range [][2]string{{paidByP, news}, {news, paidByP}, {paidByP, refundOfP("a", "pending", "1")},
 		{paidByP, other}, {other, paidByP}} {
-		r := newShop(t, shopSource(t, withUnknown(UnknownRefund)))
+		r := newRig(t, shopSource(t, withUnknown(UnknownRefund)))
 		r.deliver(bodies[0])
 		r.deliver(bodies[1])
 		told := r.count(`SELECT count(*) FROM sales_v WHERE order_id = 'shop/1' AND (state IN ('held', 'gone') OR notice <> '')`)
@@ -87,7 +87,7 @@ func TestRefundedInFullByNews(t *testing.T) {
 		UnknownReview: "gone shop/1 cancelled before it was decided; news shop/1 succeeded; news shop/1 succeeded | ",
 		UnknownAccept: "decided shop/1; news shop/1 succeeded; news shop/1 succeeded | inventory:shop/1:A dead",
 	} {
-		r := newShop(t, shopSource(t, withUnknown(unknown)))
+		r := newRig(t, shopSource(t, withUnknown(unknown)))
 		r.deliver(`{"id":1,"payment":"p",` + line + `}`)
 		r.deliver(refundOfP("a", "succeeded", "2"), refundOfP("b", "succeeded", "3"))
 		r.wants(want)
@@ -97,7 +97,7 @@ func TestRefundedInFullByNews(t *testing.T) {
 // The shop takes an article out of a paid order. No money has moved, so all that was paid goes back.
 func TestLowerTotalIsNoRefund(t *testing.T) {
 	for _, unknown := range []string{UnknownRefund, UnknownReview} {
-		r := newShop(t, shopSource(t, withUnknown(unknown)))
+		r := newRig(t, shopSource(t, withUnknown(unknown)))
 		r.deliver(paidByP)
 		r.deliver(`{"id":1,"payment":"p","amount":"1.00"}`)
 		if _, err := (triage.Choice{Orders: []string{"shop/1"}, Do: triage.ChooseRefund}).Carry(t.Context(), r.db); err != nil {
@@ -111,7 +111,7 @@ func TestLowerTotalIsNoRefund(t *testing.T) {
 
 // A waiting order that a refund has ended waits again when that refund fails.
 func TestFailedRefundReopensTheSale(t *testing.T) {
-	r := newShop(t, shopSource(t, withUnknown(UnknownReview)))
+	r := newRig(t, shopSource(t, withUnknown(UnknownReview)))
 	for _, step := range [][2]string{{paidByP, "held"}, {refundOfP("a", "pending", "5"), "gone"}, {refundOfP("a", "failed", "5"), "held"}, {refundOfP("a", "succeeded", "5"), "held"}} {
 		r.deliver(step[0])
 		if r.value(`SELECT state FROM sales`) != step[1] {
@@ -123,7 +123,7 @@ func TestFailedRefundReopensTheSale(t *testing.T) {
 // The second payment of an order goes back. The first, and its goods, stand.
 func TestNewsOfOnePaymentTouchesItAlone(t *testing.T) {
 	for _, second := range [][]string{{`{"id":1,"payment":"q",` + line + `}`}, nil} {
-		r := newShop(t, shopSource(t))
+		r := newRig(t, shopSource(t))
 		r.deliver(`{"id":1,"payment":"p",` + line + `}`)
 		r.deliver(second...)
 		r.deliver(`{"id":1,"gone":"refunded","payment":"q"}`)

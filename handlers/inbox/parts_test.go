@@ -29,7 +29,7 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 		"no room for a retry":   {"2", []string{reportOf("4.50")}, "left 0.00, 2 stopped, no retry"},
 		"the shop's is all":     {"2", []string{refunded}, "left 0.00, 2 stopped, no retry"},
 	} {
-		r := newShop(t, shopSource(t))
+		r := newRig(t, shopSource(t))
 		r.deliver(reportOf("0"))
 		var unsent store.PartResult
 		var first store.PartResult
@@ -65,7 +65,7 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 
 // newPartShop has an order of 5.00, of which a part of 1.50 was paid in one of the ledger's ways.
 func newPartShop(t *testing.T, how string) *rig {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.deliver(reportOf("0"))
 	r.update(func(tx *store.Tx) error {
 		p, err := tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "a", Amount: "1.50"})

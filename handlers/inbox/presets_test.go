@@ -28,7 +28,7 @@ func tell(t *testing.T, preset string, story ...vendorSays) *rig {
 	}
 	api := &orderList{}
 	s.API = api
-	r := newShop(t, s)
+	r := newRig(t, s)
 	now := time.Now().UTC().Add(time.Second)
 	times := strings.NewReplacer("NOW_GMT", now.Format("2006-01-02T15:04:05"), "NOW_UNIX", fmt.Sprint(now.Unix()), "NOW", now.Format(time.RFC3339))
 	for i, says := range story {

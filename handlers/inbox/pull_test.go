@@ -48,7 +48,7 @@ func pullingShop(t *testing.T, change ...func(*source.Config)) (*rig, *Source, *
 	l := &orderList{}
 	s := shopSource(t, append(change, func(c *source.Config) { c.Pull = &source.Pull{List: `"x"`}; c.TokenFile = "x" })...)
 	s.API = l
-	return newShop(t, s), s, l
+	return newRig(t, s), s, l
 }
 
 // pull reads the list as if it were due, and decides what it found.
@@ -172,7 +172,7 @@ func TestOlderDeliveryComesLast(t *testing.T) {
 
 // A changed mapping that would give decided orders other ids is refused: the next word of each would be a new order.
 func TestChangedMapping(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.deliver(`{"id":1,"name":"#1001"}`, `{"id":"a~b"}`)
 	restart := func(change func(*source.Config)) error {
 		return r.another(shopSource(t, change)).Start(t.Context())
@@ -196,7 +196,7 @@ func TestChangedMapping(t *testing.T) {
 // Orders that a person decided or closed keep their ids too.
 func TestChangedMappingOfWhatAPersonDecided(t *testing.T) {
 	for _, do := range []string{triage.ChooseAccept, triage.ChooseNothing} {
-		r := newShop(t, shopSource(t))
+		r := newRig(t, shopSource(t))
 		r.deliver(`{"id":1,"given_back":"1.00"}`)
 		other := func() error {
 			return r.another(shopSource(t, func(c *source.Config) { c.Map = strings.Replace(c.Map, "order_id: .id", `order_id: "#\(.id)"`, 1) })).Start(t.Context())
@@ -212,7 +212,7 @@ func TestChangedMappingOfWhatAPersonDecided(t *testing.T) {
 
 // After its time nothing of a customer is in the file any more, not in what SQLite has freed either.
 func TestForget(t *testing.T) {
-	r := newShop(t, shopSource(t, func(c *source.Config) { c.KeepBodies = source.Duration{Given: true} }))
+	r := newRig(t, shopSource(t, func(c *source.Config) { c.KeepBodies = source.Duration{Given: true} }))
 	long := strings.Repeat("Doña Lupe, lupe@correo.example; ", 500)
 	r.deliver(`{"id":1,"address":"`+long+`"}`, `{"bad":"`+strings.Repeat("kept ", 2000)+`"}`)
 	r.exec(`UPDATE deliveries SET settled_at = settled_at - 1 WHERE settled_at IS NOT NULL`)

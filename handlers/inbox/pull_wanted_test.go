@@ -23,7 +23,7 @@ func (r *rig) listIs(list store.ListState) {
 
 // A list that a refund wants is read long before its time, and its failure lets the refund go too.
 func TestWantedListIsReadAtOnce(t *testing.T) {
-	newShop(t, shopSource(t)).wantsList(store.NoList)
+	newRig(t, shopSource(t)).wantsList(store.NoList)
 	synctest.Test(t, func(t *testing.T) {
 		r, s, l := pullingShop(t)
 		r.wantsList(store.ListWanted)

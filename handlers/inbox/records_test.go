@@ -40,7 +40,7 @@ func shopWithKey(t *testing.T, preset string, api answersByPath) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newShop(t, s)
+	return newRig(t, s)
 }
 
 // readRecordsOf grants a relay's wish for an order's records, and reads what that brings.

@@ -28,7 +28,7 @@ func TestHeldOrdersOutlastTheSettings(t *testing.T) {
 		CauseTrial:           func(c *source.Config) { c.Trial = true },
 		CauseUnknownCustomer: func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownReview },
 	} {
-		r := newShop(t, shopSource(t, before))
+		r := newRig(t, shopSource(t, before))
 		r.deliver(`{"id":1}`)
 		r.keep(`{"id":2}`)
 		r.inbox = r.another(shopSource(t))
@@ -56,7 +56,7 @@ func TestRemoteCreditOfDeliveries(t *testing.T) {
 			_, _ = io.WriteString(w, c.answer)
 		}))
 		t.Cleanup(lender.Close)
-		r := newShop(t, shopSource(t, func(s *source.Config) { s.Credit, s.Unknown = nil, c.unknown }))
+		r := newRig(t, shopSource(t, func(s *source.Config) { s.Credit, s.Unknown = nil, c.unknown }))
 		r.inbox.director.Credit = triage.NewRemoteCredit(triage.RemoteCreditConfig{URL: lender.URL, Timeout: time.Minute}, lender.Client().Transport)
 		r.deliver(`{"id":1,"customer":7,` + line + `}`)
 		r.wants("waiting shop/1 no answer about credit: the credit source answered 502 | ")
@@ -68,7 +68,7 @@ func TestRemoteCreditOfDeliveries(t *testing.T) {
 
 // An order that was paid during a second trial is not decided by itself after it.
 func TestSecondTrial(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.exec(`UPDATE sources SET live_at = live_at - 86400000`)
 	trial := r.another(shopSource(t, func(c *source.Config) { c.Trial = true }))
 	if err := errors.Join(trial.Start(t.Context()), r.inbox.Start(t.Context())); err != nil {

@@ -22,7 +22,7 @@ func TestPaymentNamedLater(t *testing.T) {
 		"no more once decided":   {[]string{`{"id":1,"payment":"p"}`, `{"id":1,"amount":"6.00"}`, `{"id":2,"payment":"p"}`}, "decided shop/1; known shop/1 says otherwise: [amount]; held shop/2 same payment | "},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newShop(t, shopSource(t))
+			r := newRig(t, shopSource(t))
 			for _, body := range c.bodies {
 				r.deliver(body)
 			}
@@ -35,7 +35,7 @@ func TestPaymentNamedLater(t *testing.T) {
 
 // The second order under the longest id finds room in the file too.
 func TestLongIDUsedAgain(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	id := strings.Repeat("é", 95)
 	r.deliver(`{"id":"`+id+`","payment":"p"}`, `{"id":"`+id+`","payment":"q"}`)
 	r.wants("decided shop/" + id + "; held shop/" + id[:2*93] + "~2 other payment | ")
@@ -55,7 +55,7 @@ func TestPartRefundInAnyOrder(t *testing.T) {
 		"before":         {part, paid},
 		"behind a queue": {"[" + paid + "," + strings.Join(queue, ",") + "," + part + "]"},
 	} {
-		r := newShop(t, shopSource(t))
+		r := newRig(t, shopSource(t))
 		r.deliver(bodies...)
 		would, err := triage.Choice{Orders: []string{"shop/1"}, Do: triage.ChooseRefund}.Preview(t.Context(), r.db)
 		if want := "this gives back the money of 1 order: 3.00 USD"; err != nil || would.Text != want {
@@ -65,7 +65,7 @@ func TestPartRefundInAnyOrder(t *testing.T) {
 }
 
 func TestTwoPaymentsAtAGatewayInOneSecond(t *testing.T) {
-	r := newShop(t, shopSource(t, func(c *source.Config) {
+	r := newRig(t, shopSource(t, func(c *source.Config) {
 		c.Map = `{order_id: 1, customer_id: null, amount: "5.00", currency: "MXN", created_at: "2100-01-01T00:00:00Z", line_items: [],
 			refs: {order: "1", payment, gateway: "adyen"}}`
 	}))

@@ -10,7 +10,7 @@ import (
 
 // Deliveries of a source that was taken out of the settings wait, and a person hears of it.
 func TestSourceTakenAway(t *testing.T) {
-	r := newShop(t, shopSource(t))
+	r := newRig(t, shopSource(t))
 	r.deliver(`{"id":1}`)
 	r.exec(`UPDATE deliveries SET state = 'waiting', settled_at = NULL`)
 	without := r.another()
@@ -27,7 +27,7 @@ func TestSourceTakenAway(t *testing.T) {
 
 // While refunds are real a source has to say who has credit, and without any source an empty credit book is told.
 func TestRealRefundsWantToKnow(t *testing.T) {
-	r := newShop(t)
+	r := newRig(t)
 	r.update(func(tx *store.Tx) error {
 		_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: "https://gateway.example"}}, "start")
 		return err

@@ -14,7 +14,7 @@ const onCredit = `{"id":1,"customer":7,"unpaid":true}` // 5.00
 
 // newAccountShop has an account of 8.00 that onCredit has drawn down.
 func newAccountShop(t *testing.T) *rig {
-	r := newShop(t, shopSource(t, func(c *source.Config) { c.Map = strings.Replace(c.Map, "given_back,", "given_back, unpaid,", 1) }))
+	r := newRig(t, shopSource(t, func(c *source.Config) { c.Map = strings.Replace(c.Map, "given_back,", "given_back, unpaid,", 1) }))
 	r.update(func(tx *store.Tx) error {
 		return errors.Join(tx.SetCredit(store.Credit{CustomerID: "shop/7", Currency: "USD", Limit: "8.00"}, "ana"), tx.SetBookMode(store.ModeAccount, "ana"))
 	})

@@ -26,7 +26,7 @@ type wooShop struct {
 
 func newWooShop(t *testing.T, preset string, change ...func(*source.Config)) *wooShop {
 	w := &wooShop{at: time.Now().UTC().Add(time.Minute), site: "https://shop.example/"}
-	w.rig = newShop(t, w.source(t, preset, change...))
+	w.rig = newRig(t, w.source(t, preset, change...))
 	w.order = map[string]any{"id": 1, "status": "processing", "total": "100.00", "currency": "MXN", "customer_id": 0, "payment_method": "stripe", "transaction_id": "ch_1",
 		"date_created_gmt": w.now(), "date_paid_gmt": w.now(), "refunds": []any{}, "line_items": []any{map[string]any{"sku": "A", "quantity": 2}}}
 	return w

@@ -11,7 +11,7 @@ var sendAgain = store.TicketAct{Do: store.ActRetry, SendAgain: true}
 
 // refundAnswered is a shop whose refund of ORD-1, ticket 1, was sent once.
 func refundAnswered(t *testing.T, outcome store.Evidence) *shop {
-	s := newShop(t)
+	s := newShopAtNoon(t)
 	s.real()
 	s.refund("ORD-1")
 	s.send("refund", outcome, "rf_1")

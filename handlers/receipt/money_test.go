@@ -182,7 +182,7 @@ func TestReceiptsReadTheStatement(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
 	for _, p := range moneyPlays {
 		t.Run(p.name, func(t *testing.T) {
-			s := newShop(t)
+			s := newShopAtNoon(t)
 			p.play(s)
 			checkQueries(t, s, Of(s.story(theOrder)))
 			for _, when := range []string{"before pruning", "after pruning"} {
@@ -203,7 +203,7 @@ func TestReceiptsReadTheStatement(t *testing.T) {
 }
 
 func TestRefundMadeElsewhereHasOneLine(t *testing.T) {
-	s := newShop(t)
+	s := newShopAtNoon(t)
 	moneyPlays[0].play(s)
 	text := Of(s.story(theOrder)).Text
 	if strings.Count(text, " money ") != 1 || !strings.Contains(text, ` money "refund" origin="outside" way="gateway" amount="300.00" state="done" counts=true reference="re_1" pays=""`+"\n") {
@@ -229,7 +229,7 @@ func TestEchoesAndCarriedRowsChangeNoByte(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newShop(t)
+			s := newShopAtNoon(t)
 			c.before(s)
 			want := Of(s.story(theOrder))
 			c.after(s)

@@ -112,7 +112,7 @@ var plays = []struct {
 func TestGolden(t *testing.T) {
 	for _, p := range plays {
 		t.Run(p.name, func(t *testing.T) {
-			s := newShop(t)
+			s := newShopAtNoon(t)
 			p.play(s)
 			r := Of(s.story(p.order))
 			if r.Verdict.Code != p.code || r.Verdict.N != p.n || strings.Contains(r.Text, "\nopen: ") != p.open {
@@ -147,7 +147,7 @@ func TestTheReceiptStays(t *testing.T) {
 			continue
 		}
 		t.Run(p.name, func(t *testing.T) {
-			s := newShop(t)
+			s := newShopAtNoon(t)
 			p.play(s)
 			before := Of(s.story(p.order))
 			s.restart()
@@ -173,7 +173,7 @@ func TestTheReceiptStays(t *testing.T) {
 
 // Failed tries of a waiting ticket change columns, and no line.
 func TestWaitingAgainIsNoNews(t *testing.T) {
-	s := newShop(t)
+	s := newShopAtNoon(t)
 	s.refund("ORD-1")
 	before := Of(s.story("ORD-1"))
 	for range 2 {
@@ -193,7 +193,7 @@ func TestQueriesListTheRows(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
 	for _, p := range plays {
 		t.Run(p.name, func(t *testing.T) {
-			s := newShop(t)
+			s := newShopAtNoon(t)
 			s.refund("ORD-other")
 			s.local(store.LedgerRefund)
 			p.play(s)
@@ -235,7 +235,7 @@ var forged = []string{
 
 // No id makes a line, hides one or passes for another id, and its queries still find its rows.
 func TestForgedIDs(t *testing.T) {
-	s := newShop(t)
+	s := newShopAtNoon(t)
 	s.put("ORD-1", store.TicketIssueRefund, "refund:ORD-1")
 	texts := map[string]string{}
 	for _, id := range forged {

@@ -23,7 +23,7 @@ type shop struct {
 	keySuffix string // of the next key that is frozen
 }
 
-func newShop(t *testing.T) *shop {
+func newShopAtNoon(t *testing.T) *shop {
 	t.Helper()
 	s := &shop{t: t, path: storetest.Path(t), now: noon}
 	s.open()

@@ -14,7 +14,7 @@ func after(t *testing.T, name string, spoil func(s *store.Story)) store.Story {
 	t.Helper()
 	for _, p := range plays {
 		if p.name == name {
-			s := newShop(t)
+			s := newShopAtNoon(t)
 			p.play(s)
 			story := s.story(p.order)
 			spoil(&story)
@@ -141,7 +141,7 @@ func TestNeverOnceWithoutProof(t *testing.T) {
 func TestVerdictAt(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
 	for _, p := range plays {
-		s := newShop(t)
+		s := newShopAtNoon(t)
 		p.play(s)
 		story := s.story(p.order)
 		want := int64(0)

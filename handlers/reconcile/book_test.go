@@ -10,7 +10,7 @@ import (
 )
 
 // told books a vendor's report of a refund or a chargeback of the order shop/N, whose payment is also called ch_N.
-func (s *shop) told(n string, m book.Movement) {
+func (s *refundingShop) told(n string, m book.Movement) {
 	s.Helper()
 	s.update(func(tx *store.Tx) error {
 		return tx.Book("shop/"+n, "vendor", book.Report{Movements: []book.Movement{m}, Payments: []string{"pi_" + n, "ch_" + n}})
@@ -22,7 +22,7 @@ func rowsOf(rows string) string {
 }
 
 func TestRefundsMadeElsewhere(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	for _, n := range []string{"1", "2", "3", "4"} {
 		s.order(n, "500.00", "inventory", "")
 	}
@@ -53,7 +53,7 @@ func TestRefundsMadeElsewhere(t *testing.T) {
 }
 
 func TestChargebacks(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.order("1", "500.00", "inventory", "")
 	s.order("2", "500.00", "inventory", "")
 	s.told("1", book.Movement{Kind: book.Chargeback, Teller: book.Gateway, State: book.Done, Amount: "500", GatewayID: "dp_1"})

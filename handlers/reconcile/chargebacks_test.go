@@ -8,7 +8,7 @@ import (
 	"comanda/store"
 )
 
-func (s *shop) hasBack(n, want string) {
+func (s *refundingShop) hasBack(n, want string) {
 	s.Helper()
 	s.update(func(tx *store.Tx) error {
 		st, err := tx.Statement("shop/" + n)
@@ -20,7 +20,7 @@ func (s *shop) hasBack(n, want string) {
 }
 
 func TestRefundAndChargeback(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.refund("1", "300.00", "")
 	s.order("2", "300.00", "inventory", "")
 	s.part("2", "100.00", "re_2")
@@ -35,7 +35,7 @@ func TestRefundAndChargeback(t *testing.T) {
 }
 
 func TestDisputesAreBookedOnce(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	for _, n := range []string{"1", "2", "3"} {
 		s.order(n, "500.00", "inventory", "")
 	}
@@ -73,7 +73,7 @@ func TestDisputesAreBookedOnce(t *testing.T) {
 }
 
 func TestDisputesOfVendors(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.order("1", "500.00", "inventory", "")
 	const paypal = "Date,Type,Gross,Transaction ID,Reference Txn ID\n2026-03-13,Hold on Balance for Dispute Investigation,-500,H1,pi_1\n"
 	const released = paypal + "2026-03-14,Cancellation of Hold for Dispute Resolution,500,H2,H1\n"
@@ -89,7 +89,7 @@ func TestDisputesOfVendors(t *testing.T) {
 }
 
 func TestSupplierAndRowsWithoutIDs(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.refund("1", "50.00", "")
 	s.wants("Fecha,Descripción,Bruto,Id. de transacción,Id. de referencia de trans.\n2026-03-14,Reembolso de pago,50,X1,X0", Options{}, "0 missing:1")
 	s.wants("Fecha,Concepto,Importe,Saldo,Referencia\n2026-03-14,Venta,50,50,pi_1", Options{}, "0 missing:1")

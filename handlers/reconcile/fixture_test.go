@@ -11,14 +11,14 @@ import (
 	"comanda/store/storetest"
 )
 
-type shop struct {
+type refundingShop struct {
 	testing.TB
 	db  *store.DB
 	now atomic.Int64
 }
 
-func newShop(t testing.TB) *shop {
-	s := &shop{TB: t}
+func newRefundingShop(t testing.TB) *refundingShop {
+	s := &refundingShop{TB: t}
 	s.on(14)
 	s.db = storetest.New(t, store.Options{Synchronous: "OFF", Readers: 1, Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
 	s.update(func(tx *store.Tx) error {
@@ -32,19 +32,24 @@ func newShop(t testing.TB) *shop {
 const address = "https://pay.example/refunds"
 
 // on sets the clock to noon of a day of March 2026.
-func (s *shop) on(day int) { s.now.Store(time.Date(2026, 3, day, 12, 0, 0, 0, time.UTC).UnixMilli()) }
+func (s *refundingShop) on(day int) {
+	s.now.Store(time.Date(2026, 3, day, 12, 0, 0, 0, time.UTC).UnixMilli())
+}
 
-func (s *shop) check(err error) {
+func (s *refundingShop) check(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s *shop) update(fn func(*store.Tx) error) { s.Helper(); s.check(s.db.Update(s.Context(), fn)) }
+func (s *refundingShop) update(fn func(*store.Tx) error) {
+	s.Helper()
+	s.check(s.db.Update(s.Context(), fn))
+}
 
 // order decides the order shop/N, paid as pi_N. decision is "refund" or "inventory".
-func (s *shop) order(n, amount, decision, gateway string) {
+func (s *refundingShop) order(n, amount, decision, gateway string) {
 	id := "shop/" + n
 	d := store.Decision{
 		Event:   store.Event{EventID: id, OrderID: id, Body: store.Text(fmt.Sprintf(`{"refs":{"payment":"pi_%s","gateway":%q}}`, n, gateway)), Digest: make([]byte, 32), Outcome: "decided"},
@@ -58,12 +63,12 @@ func (s *shop) order(n, amount, decision, gateway string) {
 }
 
 // refund has an order refunded as re_N.
-func (s *shop) refund(n, amount, gateway string) {
+func (s *refundingShop) refund(n, amount, gateway string) {
 	s.order(n, amount, "refund", gateway)
 	s.send(store.LedgerRefund, "re_"+n)
 }
 
-func (s *shop) part(n, amount, receipt string) {
+func (s *refundingShop) part(n, amount, receipt string) {
 	s.update(func(tx *store.Tx) error {
 		_, err := tx.GiveBack(store.NewPart{OrderID: "shop/" + n, ID: "id" + receipt, Amount: amount, Who: "test"})
 		return err
@@ -72,7 +77,7 @@ func (s *shop) part(n, amount, receipt string) {
 }
 
 // send makes the pending refund done: by hand if it has no receipt.
-func (s *shop) send(ledgerType, receipt string) {
+func (s *refundingShop) send(ledgerType, receipt string) {
 	h, err := s.db.NewHolder(s.Context(), 1)
 	s.check(err)
 	defer h.Close()
@@ -93,7 +98,7 @@ func (s *shop) send(ledgerType, receipt string) {
 }
 
 // wants compares a statement. want is the number that agree and each finding, or the beginning of the first fault.
-func (s *shop) wants(file string, opt Options, want string) *Report {
+func (s *refundingShop) wants(file string, opt Options, want string) *Report {
 	s.Helper()
 	opt.Zone = time.UTC
 	r, err := Run(s.Context(), s.db, []byte(file), opt)
@@ -114,7 +119,7 @@ func (s *shop) wants(file string, opt Options, want string) *Report {
 }
 
 // number gives the order shop/N its number at the shop.
-func (s *shop) number(n, number string) {
+func (s *refundingShop) number(n, number string) {
 	s.update(func(tx *store.Tx) error {
 		return tx.PutSale(store.Sale{OrderID: "shop/" + n, Source: "shop", CameBy: store.ByWebhook, State: store.SaleDecided, FirstAt: tx.Now(), SettledAt: new(tx.Now()), OrderName: store.OrderName{Number: number}})
 	})

@@ -60,7 +60,7 @@ pi_8,8,2026-03-14 15:00:00,CET,RefundedReversed,re_8,MXN,,20.00,
 }
 
 func TestStatementsOfGateways(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.refund("1", "1200.50", "")
 	s.refund("2", "70.00", "")
 	s.number("1", "#1001")
@@ -75,7 +75,7 @@ func TestStatementsOfGateways(t *testing.T) {
 const head = "type,refund id,payment id,amount,date\ncharge,,pi_0,5,2026-03-13\ncharge,,pi_0,5,2026-03-15\n"
 
 func TestFindings(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.on(1)
 	s.refund("old", "30.00", "stripe")
 	s.on(14)
@@ -110,7 +110,7 @@ func TestFindings(t *testing.T) {
 }
 
 func TestPeriodAndGateway(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.refund("1", "10.00", "stripe")
 	s.refund("2", "20.00", "paypal")
 	s.on(16)
@@ -129,7 +129,7 @@ func TestPeriodAndGateway(t *testing.T) {
 }
 
 func TestPartsBeforeAndAfterPruning(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.order("1", "500.00", "inventory", "")
 	s.part("1", "50.00", "re_a")
 	s.part("1", "50.00", "re_b")
@@ -153,7 +153,7 @@ func TestPartsBeforeAndAfterPruning(t *testing.T) {
 }
 
 func TestColumnsAreChosenOnce(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.refund("1", "1200.00", "")
 	const file = "Banco\nTag;Art;Beleg;Betrag\n12.03.2026;Erstattung;re_1;1.200\n12.03.2026;Zahlung;z;5"
 	s.wants(file, Options{}, "Choose the column of the amount. The file has: Tag, Art, Beleg, Betrag")
@@ -169,7 +169,7 @@ func TestColumnsAreChosenOnce(t *testing.T) {
 
 // BenchmarkMonth compares a statement of 10,000 rows, 500 of them refunds.
 func BenchmarkMonth(b *testing.B) {
-	s := newShop(b)
+	s := newRefundingShop(b)
 	file := head + strings.Repeat("charge,,pi_0,5.00,2026-03-14 10:00\n", 9500)
 	for n := range 500 {
 		s.refund(fmt.Sprint(n), "10.00", "")
@@ -181,7 +181,7 @@ func BenchmarkMonth(b *testing.B) {
 }
 
 func TestCutRowAndSimulatedRefundAreNoted(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.order("1", "100.00", "refund", "")
 	s.update(func(tx *store.Tx) error { _, err := tx.TargetLocal("refund", "test"); return err })
 	s.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerRefund, "local"); return err })
@@ -199,7 +199,7 @@ func TestEveryKindSpeaks(t *testing.T) {
 }
 
 func TestTwoShopsUseOneNumber(t *testing.T) {
-	s := newShop(t)
+	s := newRefundingShop(t)
 	s.refund("a", "10.00", "paypal")
 	s.order("b", "10.00", "inventory", "shopify_payments")
 	s.number("a", "1001")

@@ -16,31 +16,31 @@ import (
 	"comanda/store/storetest"
 )
 
-type shop struct {
+type articleShop struct {
 	testing.TB
 	db  *store.DB
 	opt Options
 }
 
-func newShop(t testing.TB) *shop {
+func newArticleShop(t testing.TB) *articleShop {
 	db := storetest.New(t, store.Options{Synchronous: "OFF", Readers: 1})
-	return &shop{t, db, Options{Currency: "MXN"}}
+	return &articleShop{t, db, Options{Currency: "MXN"}}
 }
 
-func (s *shop) update(fn func(*store.Tx) error) {
+func (s *articleShop) update(fn func(*store.Tx) error) {
 	s.Helper()
 	if err := s.db.Update(s.Context(), fn); err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s *shop) put(f till.ArticleForm) {
+func (s *articleShop) put(f till.ArticleForm) {
 	s.Helper()
 	s.update(func(tx *store.Tx) error { _, _, err := tx.PutArticle(f, "test"); return err })
 }
 
 // apply imports a file, and checks the texts of the plan.
-func (s *shop) apply(file string, says ...string) Plan {
+func (s *articleShop) apply(file string, says ...string) Plan {
 	s.Helper()
 	p, err := Read([]byte(file), s.opt).Import(s.Context(), s.db, "", "test")
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *shop) apply(file string, says ...string) Plan {
 	return p
 }
 
-func (s *shop) export(lang string) string {
+func (s *articleShop) export(lang string) string {
 	s.Helper()
 	var out strings.Builder
 	table, err := Export(s.Context(), s.db, lang)
@@ -69,7 +69,7 @@ func (s *shop) export(lang string) string {
 }
 
 // has compares all articles, as the rows of their export. A code that the import made is written as *.
-func (s *shop) has(want ...string) {
+func (s *articleShop) has(want ...string) {
 	s.Helper()
 	var got []string
 	for _, line := range strings.Split(strings.TrimSpace(s.export("en")), "\n")[1:] {
@@ -124,7 +124,7 @@ func TestExportsOfOtherTills(t *testing.T) {
 			[]string{"'7501000000012,Agua,12.50,1200,,piece,16%,'7501000000012", "96385074,Agua,20.00,3,,piece,0%,96385074 | 7501000000029", "*,Arroz,31.00,2.5,,kilo,0%,"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newShop(t)
+			s := newArticleShop(t)
 			s.opt, s.opt.Currency = c.opt, "mxn"
 			s.apply(c.file, c.says, `"applied":true`)
 			s.has(c.want...)
@@ -134,7 +134,7 @@ func TestExportsOfOtherTills(t *testing.T) {
 }
 
 func TestAllFaultsAndNothingHalf(t *testing.T) {
-	s := newShop(t)
+	s := newArticleShop(t)
 	s.opt.Currency = ""
 	s.apply("sku,name,price\nA,Agua,5\nB,Pan,x", "which currency", "line 3: “x”")
 	s.put(till.ArticleForm{SKU: "OLD", Name: "Sal", Currency: "MXN", Barcodes: []string{"012345678905"}})
@@ -154,7 +154,7 @@ func TestAllFaultsAndNothingHalf(t *testing.T) {
 }
 
 func TestSecondImport(t *testing.T) {
-	s := newShop(t)
+	s := newArticleShop(t)
 	s.apply("sku,name,price,stock,unit,barcode,tax,minimum\n007,Queso,100,10,kg,012345678905,16,2\nB,Pan,5,-3,,22222222,,\n,Sal,9,1,,,,")
 	s.update(func(tx *store.Tx) error {
 		moves, err := tx.StockMoves("B", 0, 9)
@@ -185,7 +185,7 @@ func TestSecondImport(t *testing.T) {
 }
 
 func TestPlanThatHasGoneStale(t *testing.T) {
-	s := newShop(t)
+	s := newArticleShop(t)
 	list := Read([]byte("sku,name,price,stock\nA,Agua,5,9"), s.opt)
 	p, err := list.Preview(t.Context(), s.db)
 	if err != nil {
@@ -203,7 +203,7 @@ func TestPlanThatHasGoneStale(t *testing.T) {
 }
 
 func TestExportIsReadBack(t *testing.T) {
-	s := newShop(t)
+	s := newArticleShop(t)
 	for i, name := range []string{"=1+1", "a; -b;=c", "'80s", "1/2", `"Ñ", <b>`, "Total", "@x"} {
 		s.put(till.ArticleForm{SKU: "0" + name, Name: name, Price: "1250", Currency: "CLP", Unit: till.Kilo, TaxRate: "0.5", Minimum: "1.255", Archived: i == 3,
 			Barcodes: []string{fmt.Sprint("0750100000001", i), fmt.Sprint("X-", i)}[:i%3]})
@@ -214,7 +214,7 @@ func TestExportIsReadBack(t *testing.T) {
 	}
 	for _, lang := range []string{"en", "es"} {
 		s.apply(s.export(lang), `"new":0,"changed":0,"unchanged":7`)
-		other := newShop(t)
+		other := newArticleShop(t)
 		other.apply(s.export(lang))
 		if diff := cmp.Diff(want, other.export("en")); diff != "" {
 			t.Errorf("%s (-exported +imported):\n%s", lang, diff)
@@ -249,7 +249,7 @@ func TestTillWaitsForAnotherProcess(t *testing.T) {
 // BenchmarkLargestList prints for how long the first import of the largest list, and then one of new prices, keeps sales waiting.
 func BenchmarkLargestList(b *testing.B) {
 	for b.Loop() {
-		s := newShop(b)
+		s := newArticleShop(b)
 		for _, step := range []string{"first", "prices"} {
 			file := []byte("sku,name,price,stock,barcode\n")
 			for i := range MostArticles {
@@ -269,7 +269,7 @@ func BenchmarkLargestList(b *testing.B) {
 }
 
 func TestTaxIsAddedToNetPrices(t *testing.T) {
-	s := newShop(t)
+	s := newArticleShop(t)
 	s.opt.Tax, s.opt.AddTax = "16", true
 	const file = "sku,name,price,tax\nA,Mug,100,\nB,Cap,86.21,\nC,Bread,20,0"
 	s.apply(file, `"116.00"`, `"100.00"`, `"20.00"`, "The tax is added")
