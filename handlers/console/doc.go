@@ -3,8 +3,9 @@
 //
 // The server renders each page from templates/NAME.html inside templates/layout.html. With JavaScript, one stream per
 // browser (GET /events) reports changes, and the page reloads its <main> (static/live.js). The console decides nothing:
-// an operator's acts go through package acts, as they do from the API and the command line. The till's pages are
-// scripts that use the public API; start at static/till.js.
+// an operator's acts on tickets and money go through package acts, and a choice on a waiting order through package
+// triage, as they do from the API and the command line. The till's pages are scripts that use the public API; start at
+// static/till.js.
 //
 // Invariants, and the tests that hold them:
 //

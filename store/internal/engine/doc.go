@@ -1,7 +1,7 @@
 // Package engine keeps one SQLite file: it opens and migrates it, commits writes in groups, serves reads from a pool,
 // keeps the -wal short and survives a full disk. Behind seam.go it does the same work on a PostgreSQL server, through
-// package postgres. It knows no orders or tickets. Of a file's tables it uses only schema_steps and sequence.
-// store/DESIGN.md has the reasons for the design.
+// package postgres. It knows no orders or tickets. Of a file's tables it uses schema_steps and sequence, and
+// before an upgrade it looks into three more to learn whether the file was ever used. store/DESIGN.md has the reasons for the design.
 //
 // All writes of a process share one connection, which one goroutine at a time uses (turn.go). Calls of [DB.Update] that arrive together are the
 // members of a group: one BEGIN IMMEDIATE, one fsync, and an answer to each after the commit. [DB.View] reads one

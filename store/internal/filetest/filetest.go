@@ -1,4 +1,5 @@
-// Package filetest has the helpers that the tests of store and of its engine share.
+// Package filetest has the helpers that tests share below the front door of store: new files, and another
+// program's view of them. Tests elsewhere get them through package storetest.
 package filetest
 
 import (

@@ -1,4 +1,4 @@
-// Package shoptest makes the orders that the tests of the shop's higher layers share.
+// Package shoptest opens the databases, and makes the orders, that the tests of the shop's higher layers share.
 package shoptest
 
 import (
