@@ -24,6 +24,7 @@ import (
 
 	"comanda/schema/retryafter"
 	"comanda/schema/translate"
+	"comanda/store"
 )
 
 // How much of an answer is read, in bytes.
@@ -216,26 +217,43 @@ func (a *answer) says() string { return a.reason().Error() }
 
 // reason is says for a person who may speak another language.
 func (a *answer) reason() error {
+	_, sentence := a.explain()
+	return sentence
+}
+
+// why is says with its cause.
+func (a *answer) why() store.Why {
+	cause, sentence := a.explain()
+	return store.Why{Detail: sentence.Error(), Cause: cause}
+}
+
+// explain words an answer. The cause is the zero value if all the words are the target's.
+func (a *answer) explain() (none store.TicketCause, sentence error) {
 	s := a.statusLine()
 	cause := translate.Phrase(a.cause)
 	m := a.message()
 	switch {
 	case a.location != "" && cause == "":
-		return translate.Errorf("the target moved to %s (%s)", a.location, s)
+		return a.moved(), translate.Errorf("the target moved to %s (%s)", a.location, s)
 	case a.location != "":
-		return translate.Errorf("the target moved to %s (%s): %s", a.location, s, cause)
+		return a.moved(), translate.Errorf("the target moved to %s (%s): %s", a.location, s, cause)
 	case cause != "":
-		return translate.Errorf("%s: %s", s, cause)
+		return store.NewCause(store.CauseAnswered, "kind", "explained", "answer", s, "hint", a.cause), translate.Errorf("%s: %s", s, cause)
 	case m != "":
-		return errors.New(s + ": " + m)
+		return none, errors.New(s + ": " + m)
 	case a.cut != nil:
-		return translate.Errorf("%s, but its body did not arrive whole: %s", s, translate.Phrase(plain(a.cut)))
+		return store.NewCause(store.CauseAnswered, "kind", "cut", "answer", s, "failure", plain(a.cut)),
+			translate.Errorf("%s, but its body did not arrive whole: %s", s, translate.Phrase(plain(a.cut)))
 	case !utf8.Valid(a.body):
-		return translate.Errorf("%s, in an unknown character set", s)
+		return store.NewCause(store.CauseAnswered, "kind", "charset", "answer", s), translate.Errorf("%s, in an unknown character set", s)
 	case !a.isJSON() && a.status != http.StatusNoContent:
-		return translate.Errorf("%s, and not a JSON object", s)
+		return store.NewCause(store.CauseAnswered, "kind", "not_json", "answer", s), translate.Errorf("%s, and not a JSON object", s)
 	}
-	return errors.New(s)
+	return none, errors.New(s)
+}
+
+func (a *answer) moved() store.TicketCause {
+	return store.NewCause(store.CauseAnswered, "kind", "moved", "address", a.location, "answer", a.statusLine(), "hint", a.cause)
 }
 
 // message is the target's own sentence in its answer, or "".

@@ -10,7 +10,7 @@ import (
 // weighCentre classifies a centre's answer. Only one that names the report's key is a success, and none ends the ticket
 // otherwise: the centre's refusal pauses the target, and anything else counts as being offline.
 func weighCentre(a *answer, l store.Letter) store.Reply {
-	r := store.Reply{Evidence: store.Unknown, Status: a.status, Detail: a.says()}
+	r := store.Reply{Evidence: store.Unknown, Status: a.status}.Saying(a.why())
 	receipt := centreReceipt(a, l)
 	switch {
 	case receipt != "":
@@ -20,7 +20,7 @@ func weighCentre(a *answer, l store.Letter) store.Reply {
 		r.Evidence = store.Denied
 	case a.ok():
 		r.Unreachable = true
-		r.Detail += ": this is no answer of a centre, so check its url"
+		r = r.Saying(after(r.Why(), remarkNoCentre))
 	default:
 		r.Unreachable = true
 	}

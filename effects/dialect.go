@@ -48,15 +48,15 @@ func (a *answer) readable() bool {
 }
 
 // told is a word's detail and receipt, fit for a ticket's story. An expression that failed is the word "unknown".
-func (a *answer) told(w store.Word, err error) (is, detail, receipt string) {
+func (a *answer) told(w store.Word, err error) (is string, why store.Why, receipt string) {
 	if err != nil {
 		w = store.Word{Is: "unknown", Says: err.Error()}
 	}
-	detail = a.says()
+	why = a.why()
 	if w.Says != "" && a.cause == "" {
-		detail = a.statusLine() + ": " + clean(a.hide(w.Says), 300)
+		why = store.Why{Detail: a.statusLine() + ": " + clean(a.hide(w.Says), 300)}
 	}
-	return w.Is, detail, clean(a.hide(w.Receipt), 200)
+	return w.Is, why, clean(a.hide(w.Receipt), 200)
 }
 
 // weighWord corrects the reply r, which the status alone gave, by the dialect's word; false means that it has none. A word
@@ -65,11 +65,11 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 	if !a.readable() {
 		return r, false
 	}
-	is, detail, receipt := a.told(t.conf.Dialect.Answer(key, a.status, a.header, a.body))
+	is, why, receipt := a.told(t.conf.Dialect.Answer(key, a.status, a.header, a.body))
 	if is == "" {
 		return r, false
 	}
-	r.Detail = detail
+	r = r.Saying(why)
 	rejectedByStatus := r.Evidence == store.Rejected
 	// The status alone would have ended the ticket.
 	decisive := a.ok() || rejectedByStatus
@@ -121,14 +121,14 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 		return f, true
 	}
 	word, err := t.conf.Dialect.Found(o, a.status, a.header, a.body)
-	is, detail, receipt := a.told(word, err)
+	is, why, receipt := a.told(word, err)
 	if is == "unclear" && a.ok() {
 		f.Next = word.Next
 	}
 	if is == "" {
 		return f, false
 	}
-	f.Detail = "the lookup answered " + detail
+	f = f.Saying(before(remarkOfLookup, why))
 	statusAllowsWord := a.ok() || (a.status == http.StatusNotFound && is == "absent")
 	if statusAllowsWord {
 		f.Knowledge = cmp.Or(findings[is], store.Unclear)

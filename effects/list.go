@@ -42,9 +42,9 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 	}
 	pages := []string{""} // how each page is asked for; a page that is read may add more
 	begun := false        // a page of the list itself has been read
-	for i := 0; i < len(pages) && l.Outage == nil && l.Unusable == ""; i++ {
+	for i := 0; i < len(pages) && l.Outage == nil && l.Understood(); i++ {
 		if i == mostPages {
-			l.Unusable = fmt.Sprintf("it has more than %d pages", mostPages)
+			unusable(&l, store.NewWhy(fmt.Sprintf("it has more than %d pages", mostPages), store.CauseAnswered, "kind", "many_pages", "pages", fmt.Sprint(mostPages)))
 			break
 		}
 		page := t.readPage(ctx, d, o, i+1, pages[i], &l)
@@ -54,13 +54,18 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 		begun = begun || !page.Leads
 		for _, next := range page.Next {
 			if slices.Contains(pages, next) {
-				l.Unusable = "listed gave the same next twice"
+				unusable(&l, store.NewWhy("listed gave the same next twice", store.CauseAnswered, "kind", "same_page"))
 			} else if len(pages) <= mostPages {
 				pages = append(pages, next)
 			}
 		}
 	}
 	return l
+}
+
+func unusable(l *store.Listing, why store.Why) {
+	l.Unusable = why.Detail
+	l.Cause = why.Cause
 }
 
 // readPage adds one page to l. It returns the zero value if there was none to understand.
@@ -79,11 +84,11 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 		r := x.unanswered(q.URL)
 		if r.Evidence == store.Denied { // the send will be refused too, and pauses the target
 			l.Status = r.Status
-			l.Unusable = r.Detail
+			unusable(l, r.Why())
 			l.Refused = store.ReadDenied
 			return none
 		}
-		l.Outage = &store.Reply{Evidence: store.NotSent, Unreachable: true, Detail: "asked " + x.failureAt(q.URL)}
+		l.Outage = new(store.Reply{Evidence: store.NotSent, Unreachable: true}.Saying(x.askedInVain(q.URL)))
 		return none
 	}
 	l.Status = a.status
@@ -95,7 +100,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 		return none
 	}
 	if !a.ok() || !a.json || a.ambiguous {
-		l.Unusable = "it was answered " + a.says()
+		unusable(l, before(remarkOfList, a.why()))
 		l.Refused = a.refusesList()
 		return none
 	}
@@ -109,7 +114,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 	case page.Miss != "":
 		l.Outage = new(a.outage(page.Miss))
 	case page.Refused != "":
-		l.Unusable = "it was answered " + a.says()
+		unusable(l, before(remarkOfList, a.why()))
 		l.Refused = page.Refused
 	}
 	return page

@@ -13,9 +13,7 @@ import (
 
 // Lookup asks the target what has become of a ticket's key.
 func (t *Target) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
-	f := t.search(ctx, o)
-	f.Detail = t.veil(f.Detail)
-	return f
+	return t.search(ctx, o).Hiding(t.veil)
 }
 
 // search makes a lookup's request, and one for each further page that the dialect names.
@@ -55,7 +53,7 @@ func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter) s
 	x := t.request(ctx, t.lookups, q)
 	if x.answer == nil {
 		r := x.unanswered(q.URL)
-		return store.Finding{Knowledge: store.CouldNotAsk, Detail: "asked " + x.failureAt(q.URL), Status: r.Status, Unreachable: r.Unreachable}
+		return store.Finding{Knowledge: store.CouldNotAsk, Status: r.Status, Unreachable: r.Unreachable}.Saying(x.askedInVain(q.URL))
 	}
 	return t.tell(x.answer, o)
 }
@@ -89,7 +87,7 @@ func lookupAddress(pattern string, o store.Outgoing) string {
 
 // tell interprets the answer to a lookup.
 func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
-	f := store.Finding{Knowledge: store.Unclear, Status: a.status, Detail: "the lookup answered " + a.says(), RetryAfter: a.retryAfter}
+	f := store.Finding{Knowledge: store.Unclear, Status: a.status, RetryAfter: a.retryAfter}.Saying(before(remarkOfLookup, a.why()))
 	miss := a.miss()
 	denied := a.status == http.StatusUnauthorized || a.status == http.StatusForbidden
 	if miss != "" || denied {
@@ -129,7 +127,7 @@ func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
 	s := t.statement(a)
 	f.Receipt = s.receipt
 	if s.state > stateDone {
-		f.Detail += ", but " + s.because
+		f = f.Saying(after(f.Why(), s.but()))
 	}
 	if !t.namesEffect(a, s) || s.state == stateError || a.holdsNothing() {
 		return f
@@ -140,7 +138,7 @@ func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
 	case t.conf.AcceptAny, s.taught:
 		f.Knowledge = store.Found
 	case s.state == stateStrange:
-		f.Detail += t.strangeWord()
+		f = f.Saying(after(f.Why(), t.strangeWord()))
 	case s.state > stateDone, t.onlyAccepts(a):
 		f.Knowledge = store.FoundPending
 	default:

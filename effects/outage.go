@@ -53,5 +53,5 @@ func (a *answer) outageWithin() (miss store.Evidence, says string) {
 
 // outage is the reply that a read's answer is, if it shows an outage.
 func (a *answer) outage(miss store.Evidence) store.Reply {
-	return store.Reply{Evidence: miss, Status: a.status, Unreachable: miss == store.NotSent, RetryAfter: a.retryAfter, Detail: a.says()}
+	return store.Reply{Evidence: miss, Status: a.status, Unreachable: miss == store.NotSent, RetryAfter: a.retryAfter}.Saying(a.why())
 }

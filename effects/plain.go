@@ -74,39 +74,40 @@ func (a *answer) isPage() bool {
 	return bytes.HasPrefix(body, []byte("<")) && strings.Contains(a.header.Get("Content-Type")+http.DetectContentType(body), "html")
 }
 
-// doubt says why a whole 2xx that names no state may not be a success, or returns "". Such an answer would come again, so the
+// doubt says why a whole 2xx that names no state may not be a success, or returns the zero value. Such an answer would come again, so the
 // request is not repeated.
-func (a *answer) doubt() string {
+func (a *answer) doubt() store.Why {
 	badObject := a.object == nil && a.beginsAsObject()
 	badList := listOfObjects.Match(a.body) && !json.Valid(a.body)
 	switch {
 	case a.tooLong:
-		return "it is too long to be read"
+		return store.NewWhy(", but it is too long to be read", store.CauseAnswered, "kind", "too_long")
 	case a.isPage():
-		return "it is a web page, which may come from a login or a proxy"
+		return store.NewWhy(", but it is a web page, which may come from a login or a proxy", store.CauseAnswered, "kind", "web_page")
 	case badObject, badList:
-		return "its JSON can't be read for certain"
+		return store.NewWhy(", but its JSON can't be read for certain", store.CauseAnswered, "kind", "bad_json")
 	case stateOf(bare(a.firstWord()), nil) >= stateError:
-		return "it says " + clean(a.hide(a.firstWord()), 30)
+		word := clean(a.hide(a.firstWord()), 30)
+		return store.NewWhy(", but it says "+word, store.CauseAnswered, "kind", "word", "answer", word)
 	}
-	return ""
+	return store.Why{}
 }
 
 // weighPlain classifies a 2xx that names no failure.
-func (t *Target) weighPlain(a *answer, s statement) (_ store.Evidence, but string) {
+func (t *Target) weighPlain(a *answer, s statement) (_ store.Evidence, but []store.Why) {
 	switch {
 	case s.taught:
-		return store.Happened, ""
-	case a.doubt() != "":
-		return store.Doubtful, a.doubt() + `: ask the target and resolve it; if it means success, give "any" to ` + t.setting("accept")
+		return store.Happened, nil
+	case a.doubt().Cause.Code != "":
+		return store.Doubtful, []store.Why{a.doubt(), t.askOrAccept()}
 	case s.state == stateStrange:
-		return store.Doubtful, s.because + t.strangeWord()
+		return store.Doubtful, []store.Why{s.but(), t.strangeWord()}
 	case s.state == statePending, s.state == stateReceived && !t.conf.Done202:
-		return store.Accepted, s.because + t.ifSuccess()
+		return store.Accepted, []store.Why{s.but(), t.ifSuccess()}
 	case t.onlyAccepts(a):
-		return store.Accepted, ""
+		return store.Accepted, nil
 	}
-	return store.Happened, ""
+	return store.Happened, nil
 }
 
 // tellPlain interprets the answer to a lookup that is no JSON. A 2xx without a word may mean "found" or "nothing found".

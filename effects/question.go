@@ -39,7 +39,7 @@ func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.
 	if a == nil {
 		r := x.unanswered(q.URL)
 		if r.Evidence == store.Unknown { // only the question has left, so the story must not say "sent"
-			r.Detail = x.failureAt(q.URL)
+			r = r.Saying(x.failedAt(q.URL, store.NewWhy("", store.CauseUnanswered, "kind", "question")))
 		}
 		return nil, unprepared(r)
 	}
@@ -68,6 +68,6 @@ func unprepared(r store.Reply) error {
 		r.Evidence = store.NotSent
 		r.Unreachable = true
 	}
-	r.Detail = "nothing was sent, since ask failed: " + r.Detail
+	r = r.Saying(before(remarkAskFailed, r.Why()))
 	return &store.Unprepared{Reply: r}
 }

@@ -110,16 +110,28 @@ func sameHost(u *url.URL, address string) bool {
 // unanswered is the reply of an exchange that has no answer.
 func (x exchange) unanswered(address string) store.Reply {
 	if isWrongCredential(x.err) {
-		return store.Reply{Evidence: store.Denied, Status: http.StatusUnauthorized, Detail: plain(x.err)}
+		why := store.NewWhy(plain(x.err), store.CauseUnanswered, "kind", "no_token", "answer", plain(x.err))
+		return store.Reply{Evidence: store.Denied, Status: http.StatusUnauthorized}.Saying(why)
 	}
 	if !x.sent {
-		return store.Reply{Evidence: store.NotSent, Detail: "not sent to " + x.failureAt(address), Unreachable: true}
+		why := x.failedAt(address, store.NewWhy("not sent to ", store.CauseUnanswered, "kind", "not_sent"))
+		return store.Reply{Evidence: store.NotSent, Unreachable: true}.Saying(why)
 	}
-	return store.Reply{Evidence: store.Unknown, Detail: "sent to " + x.failureAt(address), Unreachable: true}
+	why := x.failedAt(address, store.NewWhy("sent to ", store.CauseUnanswered, "kind", "sent"))
+	return store.Reply{Evidence: store.Unknown, Unreachable: true}.Saying(why)
 }
 
-// failureAt names the host and the error of an exchange that has no answer.
-func (x exchange) failureAt(address string) string { return host(address) + ": " + plain(x.err) }
+// askedInVain is the reason of a read that has no answer.
+func (x exchange) askedInVain(address string) store.Why {
+	return x.failedAt(address, store.NewWhy("asked ", store.CauseUnanswered, "kind", "asked"))
+}
+
+// failedAt ends a reason with the host and the error of an exchange that has no answer.
+func (x exchange) failedAt(address string, why store.Why) store.Why {
+	why.Detail += host(address) + ": " + plain(x.err)
+	why.Cause.Args = why.Cause.Args.With("host", host(address)).With("failure", plain(x.err))
+	return why
+}
 
 // isWrongCredential reports whether err says that Tokens will get no token, however often it tries.
 func isWrongCredential(err error) bool {

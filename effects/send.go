@@ -14,8 +14,7 @@ func (t *Target) Send(ctx context.Context, l store.Letter) store.Reply {
 	if r.Evidence != store.Happened && r.Evidence != store.Accepted {
 		t.startAfresh()
 	}
-	r.Detail = t.veil(r.Detail)
-	return r
+	return r.Hiding(t.veil)
 }
 
 // veil takes the secret paths of the target's addresses out of a text, since answers repeat them.
@@ -32,7 +31,8 @@ func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
 	case x.answer == nil:
 		return x.unanswered(t.conf.URL)
 	case x.kept && x.answer.isToAnother(l.Key):
-		return store.Reply{Evidence: store.Unknown, Status: x.answer.status, Detail: "what came back is the answer to another key", Unreachable: true}
+		why := store.NewWhy("what came back is the answer to another key", store.CauseUnanswered, "kind", "other_key")
+		return store.Reply{Evidence: store.Unknown, Status: x.answer.status, Unreachable: true}.Saying(why)
 	}
 	return t.weigh(x.answer, l)
 }

@@ -64,14 +64,25 @@ func bare(s string) string {
 // statement is the reading of a body.
 type statement struct {
 	state   state
-	because string // the part of the body that says so
+	because sign   // the part of the body that says so
 	receipt string // the target's own id of the effect
 	amount  string // as written
 	taught  bool   // the target's own word of success has overruled all others
 }
 
+// sign is a member of a body that names a state.
+type sign struct {
+	text   string // for the ticket's story: "its status is failed"
+	member string
+	word   string // its value; "" if the member's presence says all
+}
+
+func itsValue(member, word string) sign { return sign{"its " + member + " is " + word, member, word} }
+
+func itsFlag(member, word string) sign { return sign{member + " is " + word, member, word} }
+
 // note keeps the highest state that a body names.
-func (s *statement) note(is state, because string) {
+func (s *statement) note(is state, because sign) {
 	if is > s.state {
 		s.state = is
 		s.because = because
@@ -95,7 +106,8 @@ func (a *answer) statement(more []string) statement {
 	if a.json {
 		s.read(bytes.TrimSpace(a.body), more, stateDepth)
 	}
-	s.because = clean(a.hide(s.because), 80)
+	fit := func(text string) string { return clean(a.hide(text), 80) }
+	s.because = sign{fit(s.because.text), fit(s.because.member), fit(s.because.word)}
 	s.receipt = clean(a.hide(s.receipt), 200)
 	return s
 }
@@ -153,7 +165,7 @@ func (s *statement) readBelow(members []member, more []string, depth int) (relat
 		switch {
 		case atTop && likeState.MatchString(name) && oneWord.MatchString(text):
 			is := stateOf(bare(text), more)
-			because := "its " + m.name + " is " + text
+			because := itsValue(m.name, text)
 			if is == stateFailed && !strings.HasPrefix(name, "order") { // a refunded order may well be "cancelled"
 				s.note(is, because)
 			}
@@ -192,25 +204,25 @@ func (s *statement) readMember(m member, more []string) {
 	case slices.Contains(errorNames, name):
 		empty := slices.Contains([]string{"null", "[]", "{}", `""`}, string(m.value))
 		if !no && !empty {
-			s.note(stateError, "it names "+m.folded)
+			s.note(stateError, sign{"it names " + m.folded, m.folded, ""})
 		}
 	case slices.Contains(okNames, name) && no:
-		s.note(stateError, m.folded+" is false")
+		s.note(stateError, itsFlag(m.folded, "false"))
 	case slices.Contains(yesNames, name) && no:
-		s.note(stateFailed, m.folded+" is false")
+		s.note(stateFailed, itsFlag(m.folded, "false"))
 	case (name == "code" || name == "statuscode") && httpFault.MatchString(word):
-		s.note(stateError, "its "+m.name+" is "+text)
+		s.note(stateError, itsValue(m.name, text))
 	case slices.Contains(stateNames, name) && m.value[0] == '[':
-		s.note(stateStrange, "its "+m.name+" is a list")
+		s.note(stateStrange, sign{"its " + m.name + " is a list", m.name, "[…]"})
 	case slices.Contains(stateNames, name) && m.value[0] == '{': // {"status":{"code":"FAILED"}}
 		var inner struct{ Code, Value, Name json.RawMessage }
 		_ = json.Unmarshal(m.value, &inner) // an object always fits
 		text = cmp.Or(scalar(inner.Value), scalar(inner.Name), scalar(inner.Code))
-		s.note(stateOf(bare(text), more), "its "+m.name+" is "+text)
+		s.note(stateOf(bare(text), more), itsValue(m.name, text))
 	case slices.Contains(stateNames, name), slices.Contains(resultNames, name) && is != stateStrange:
-		s.note(is, "its "+m.name+" is "+text)
+		s.note(is, itsValue(m.name, text))
 	case word == "true" && (slices.Contains(pendingWords, name) || slices.Contains(failedWords, name)):
-		s.note(stateOf(name, more), m.folded+" is true")
+		s.note(stateOf(name, more), itsFlag(m.folded, "true"))
 	}
 }
 

@@ -32,7 +32,7 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 
 // weighStatus is the reply that an answer's status gives. A 2xx stays unknown here, since its body decides.
 func (t *Target) weighStatus(a *answer) store.Reply {
-	r := store.Reply{Evidence: store.Unknown, Status: a.status, Detail: a.says(), RetryAfter: a.retryAfter, Unreachable: !a.isJSON()}
+	r := store.Reply{Evidence: store.Unknown, Status: a.status, RetryAfter: a.retryAfter, Unreachable: !a.isJSON()}.Saying(a.why())
 	switch {
 	case a.ok():
 		return r
@@ -44,7 +44,7 @@ func (t *Target) weighStatus(a *answer) store.Reply {
 		r.Unreachable = false
 	case t.rejects(a) && keyReused.Match(a.body):
 		r.Evidence = store.Doubtful
-		r.Detail = "the target knows this key with another request: look there whose it is. It answered " + r.Detail
+		r = r.Saying(before(remarkKeyReused, r.Why()))
 	case t.rejects(a):
 		r.Evidence = store.Rejected
 		r.Final = true
@@ -65,7 +65,7 @@ var keyReused = regexp.MustCompile(`(?i)"(idempotency_error|(idempotency_)?key_r
 func asStored(r store.Reply) store.Reply {
 	r.Replayed = true
 	r.Unreachable = false
-	r.Detail += " (replayed)"
+	r = r.Saying(after(r.Why(), remarkReplayed))
 	switch r.Evidence {
 	case store.NotYet, store.NotSent, store.Denied, store.NoPlace:
 		r.Evidence = store.Unknown
@@ -81,7 +81,7 @@ func asStored(r store.Reply) store.Reply {
 func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Reply {
 	s := t.statement(a)
 	if t.conf.AcceptPlain && !a.isJSON() && a.isWhole() { // such a body is no fault there, so the story does not mention it
-		r.Detail = a.statusLine()
+		r = r.Saying(store.Why{Detail: a.statusLine()})
 	}
 
 	// What speaks against a success, whichever answers the target's settings accept.
@@ -90,21 +90,21 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 		return r
 	case s.state == stateFailed && s.receipt != "": // without an id, the word may speak of the request alone
 		r.Final = true
-		return s.reply(r, store.Failed, s.because)
+		return s.reply(r, store.Failed, s.but())
 	case s.state >= stateError:
 		r.Final = s.state == stateFailed || a.replayed
-		return s.reply(r, store.Unknown, s.because)
+		return s.reply(r, store.Unknown, s.but())
 	case a.replayed && otherAmount(s.amount, l):
 		r.Final = true
-		return s.reply(r, store.Doubtful, "for the amount "+clean(s.amount, 30)+": look at the target whether that effect is this ticket's")
+		return s.reply(r, store.Doubtful, remarkOtherAmount(clean(s.amount, 30)))
 	}
 
 	switch {
 	case t.conf.AcceptAny:
-		return s.reply(r, store.Happened, "")
+		return s.reply(r, store.Happened)
 	case t.conf.AcceptPlain && (a.isWhole() || a.tooLong):
 		evidence, but := t.weighPlain(a, s)
-		return s.reply(r, evidence, but)
+		return s.reply(r, evidence, but...)
 	case !a.isWhole(): // the rest may have named an error. An application's service has shown by its status that it is up
 		r.Unreachable = r.Unreachable && !t.conf.AcceptPlain
 		return r
@@ -117,18 +117,17 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 func (t *Target) weighStrictly(a *answer, s statement, r store.Reply) store.Reply {
 	switch {
 	case t.onlyAccepts(a) && a.isBlank():
-		return s.reply(r, store.Accepted, "")
+		return s.reply(r, store.Accepted)
 	case !a.isJSON():
-		r.Detail += `: if the target itself answers so, give it accept = "any"`
-		return r
+		return r.Saying(after(r.Why(), remarkAcceptAny))
 	case s.state == stateStrange:
-		return s.reply(r, store.Doubtful, s.because+t.strangeWord())
+		return s.reply(r, store.Doubtful, s.but(), t.strangeWord())
 	case s.state == statePending, s.state == stateReceived && a.status != http.StatusAccepted:
-		return s.reply(r, store.Accepted, s.because)
+		return s.reply(r, store.Accepted, s.but())
 	case t.onlyAccepts(a):
-		return s.reply(r, store.Accepted, "")
+		return s.reply(r, store.Accepted)
 	}
-	return s.reply(r, store.Happened, "")
+	return s.reply(r, store.Happened)
 }
 
 // onlyAccepts reports whether an answer is a 202 that means "not finished", as it does unless the settings say otherwise.
@@ -136,23 +135,15 @@ func (t *Target) onlyAccepts(a *answer) bool {
 	return a.status == http.StatusAccepted && !t.conf.Done202
 }
 
-// reply completes r with the evidence that the statement gives. but says what keeps it from being a success, or is "".
-func (s statement) reply(r store.Reply, e store.Evidence, but string) store.Reply {
+// reply completes r with the evidence that the statement gives. but says what keeps it from being a success.
+func (s statement) reply(r store.Reply, e store.Evidence, but ...store.Why) store.Reply {
 	r.Evidence = e
 	r.Receipt = s.receipt
 	r.Unreachable = false
-	if but != "" {
-		r.Detail += ", but " + but
+	if len(but) == 0 {
+		return r
 	}
-	return r
-}
-
-func (t *Target) strangeWord() string {
-	return ", an unknown word: ask the target and resolve it" + t.ifSuccess()
-}
-
-func (t *Target) ifSuccess() string {
-	return "; if the word means success, add it to " + t.setting("success-words")
+	return r.Saying(after(r.Why(), but...))
 }
 
 // setting names one of the target's settings in a piece of advice.

@@ -30,7 +30,8 @@ func (s *Server) pauseRelay(c echo.Context) error { return s.setPaused(c, true) 
 func (s *Server) resumeRelay(c echo.Context) error { return s.setPaused(c, false) }
 
 func (s *Server) setPaused(c echo.Context, paused bool) error {
-	if why := s.opt.DB.Grounded(); why != "" && !paused {
+	if s.opt.DB.IsGrounded() && !paused {
+		why := s.opt.DB.Grounded()
 		return notNow("disk", 30, why, nil)
 	}
 	err := s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) error { return tx.Pause(paused, who(c)) })

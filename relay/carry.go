@@ -3,7 +3,6 @@ package relay
 import (
 	"context"
 	"errors"
-	"fmt"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -99,7 +98,7 @@ func (r *Runner) check(effect Effect, res *result) {
 	checker, checks := effect.(Checker)
 	_, carries := effect.(Carrier)
 	if !checks && !carries {
-		res.park("unknown type", fmt.Errorf("no effect of this program carries out %q", res.ticket.EffectType))
+		res.park("unknown type", errUnknownType(res.ticket.EffectType))
 		return
 	}
 	res.ledgerType = effect.Kind().LedgerType
@@ -128,7 +127,7 @@ func (r *Runner) check(effect Effect, res *result) {
 		return
 	}
 	if res.err != nil {
-		res.park("undecodable", res.err)
+		res.park("undecodable", failure(undecodable(res.err.Error())))
 	}
 }
 
@@ -189,7 +188,7 @@ func (r *Runner) carry(ctx context.Context, res *result) {
 		return
 	}
 	if errors.Is(res.err, store.ErrUndecodable) {
-		res.park("undecodable", res.err)
+		res.park("undecodable", failure(undecodable(res.err.Error())))
 		return
 	}
 	if context.Cause(ctx) == errStopped { // being stopped is not failing, so the ticket is released
@@ -198,7 +197,7 @@ func (r *Runner) carry(ctx context.Context, res *result) {
 		return
 	}
 	if ctx.Err() != nil {
-		res.err = errors.New("it took longer than its lease")
+		res.err = errTooSlow
 	}
 }
 
@@ -220,7 +219,7 @@ func (r *Runner) call(res *result, method func() error) {
 	defer func() {
 		res.took = time.Since(res.began)
 		if p := recover(); p != nil {
-			res.park("panicked", fmt.Errorf("the effect panicked: %v", p))
+			res.park("panicked", errPanicked(p))
 			r.opt.Log.Error("effect panicked", "id", res.ticket.ID, "panic", p, "stack", string(debug.Stack()))
 		}
 	}()
@@ -238,8 +237,6 @@ func (r *Runner) wasSent(t *store.Ticket) (sent bool, err error) {
 	})
 	return sent, err
 }
-
-var errSentBefore = errors.New("sent to an address that is no longer configured, and what may have happened there is not simulated: ask there, and resolve it")
 
 // errStopped is why an effect's context ends when the process was asked to stop.
 var errStopped = errors.New("the process stops")

@@ -125,7 +125,7 @@ func TestPlanAfterAnAnswerThatSaysMore(t *testing.T) {
 		"pending":          {store.Past{Accepted: true}, stepAwait, stepLookup},
 		"made before":      {store.Past{MadeBefore: true}, stepPark, stepLookup},
 		"a stored failure": {store.Past{LastReplayed: true}, stepPark, stepLookup},
-		"doubtful":         {store.Past{Doubtful: "why"}, stepPark, stepPark},
+		"doubtful":         {store.Past{NeedsPerson: true}, stepPark, stepPark},
 		"awaits the clock": {store.Past{Age: store.AgeAwaitsClock}, stepClock, stepLookup},
 	} {
 		c.past.Unknown, c.past.KeyTTL = 1, time.Hour.Milliseconds()

@@ -21,7 +21,7 @@ func (l *lane) lookup(ctx context.Context, o store.Outgoing) lookupResult {
 	ctx, cancel := context.WithTimeout(ctx, l.remote.Timeout)
 	defer cancel()
 	f := l.remote.Client.Lookup(ctx, o)
-	f.Detail = o.Hide(f.Detail)
+	f = f.Hiding(o.Hide)
 	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Knowledge), time.Since(began))
 	return lookupResult{Finding: f, interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
 }

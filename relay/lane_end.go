@@ -81,21 +81,22 @@ func requeueIn(tx *store.Tx, j *job, outcome string, again store.Requeue) (end, 
 const slowestFollowUp = time.Hour
 
 // awaitIn has a ticket whose effect is pending at the target wait for its next lookup, or for the end of PendingFor.
-// After that a person is asked. answer is the target's last word, or "".
-func (l *lane) awaitIn(tx *store.Tx, j *job, past store.Past, answer string) (end, error) {
+// After that a person is asked. last is the target's last word, or the zero value.
+func (l *lane) awaitIn(tx *store.Tx, j *job, past store.Past, last store.Why) (end, error) {
 	if err := tx.Accepted(j.ticket.ID); err != nil {
 		return end{}, err
 	}
 	wait := l.remote.PendingFor.Milliseconds() - past.AcceptedMS
 	if wait <= 0 {
 		why := fmt.Sprintf("still pending at the target after %s: ask it how this has ended, and resolve it", l.remote.PendingFor)
-		return parkIn(tx, j, store.NewWhy(withLast(why, answer), store.CauseStillPending, "after", l.remote.PendingFor.String(), "answer", answer))
+		return parkIn(tx, j, withLast(store.NewWhy(why, store.CauseStillPending, "after", l.remote.PendingFor.String()), last))
 	}
 	if l.remote.CanLookup || l.remote.CanFollow {
 		pace := store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, slowestFollowUp)}
 		wait = min(wait, pace.After(past.AcceptedMS).Milliseconds())
 	}
-	again := store.Requeue{WaitMS: max(1, wait), Detail: withLast("accepted there, and not finished", answer)}
+	accepted := store.NewWhy("accepted there, and not finished", store.CauseWaits, "kind", "accepted")
+	again := store.Requeue{WaitMS: max(1, wait)}.For(withLast(accepted, last))
 	return requeueIn(tx, j, outcomePending, again)
 }
 
@@ -110,18 +111,18 @@ func parkIn(tx *store.Tx, j *job, why store.Why) (end, error) {
 }
 
 // parkAs sends the ticket to review and adds an attempt with the given outcome to its story.
-func (l *lane) parkAs(j *job, attemptOutcome, why string) *end {
+func (l *lane) parkAs(j *job, attemptOutcome string, why store.Why) *end {
 	return l.toReview(j, func(tx *store.Tx) (end, error) {
-		ours, err := tx.Review(j.claim.Token, j.ticket.ID, attemptOutcome, why)
-		return end{outcome: orLost(ours, outcomeReview), detail: why}, err
+		ours, err := tx.ReviewFor(j.claim.Token, j.ticket.ID, attemptOutcome, why)
+		return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
 	})
 }
 
 // askOfList parks a refund so that a person's confirmation sends it without its list.
-func (l *lane) askOfList(j *job, why string) *end {
+func (l *lane) askOfList(j *job, why store.Why) *end {
 	return l.toReview(j, func(tx *store.Tx) (end, error) {
-		ours, err := shopOf(tx).AskOfList(j.claim.Token, j.ticket.ID, why)
-		return end{outcome: orLost(ours, outcomeReview), detail: why}, err
+		ours, err := shopOf(tx).AskOfListFor(j.claim.Token, j.ticket.ID, why)
+		return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
 	})
 }
 
@@ -154,20 +155,20 @@ func (l *lane) stop(j *job, why store.Why) *end {
 }
 
 // buryIn ends a ticket that the target has rejected for good.
-func (l *lane) buryIn(tx *store.Tx, j *job, past store.Past, why string) (end, error) {
+func (l *lane) buryIn(tx *store.Tx, j *job, past store.Past, why store.Why) (end, error) {
 	var ours bool
 	var err error
 	outcome := outcomeDead
 	switch {
 	case j.ticket.EffectType == store.TicketInventoryRelease: // a compensation is never compensated
 		outcome = outcomeReview
-		ours, err = tx.Park(j.claim.Token, j.ticket.ID, why)
+		ours, err = tx.ParkFor(j.claim.Token, j.ticket.ID, why)
 	case l.r.opt.Compensate:
-		ours, err = shopOf(tx).BuryLine(j.claim.Token, j.ticket.ID, why)
+		ours, err = shopOf(tx).BuryLineFor(j.claim.Token, j.ticket.ID, why)
 	default:
-		ours, err = tx.Bury(j.claim.Token, j.ticket.ID, why)
+		ours, err = tx.BuryFor(j.claim.Token, j.ticket.ID, why)
 	}
-	e := end{outcome: orLost(ours, outcome), detail: why}
+	e := end{outcome: orLost(ours, outcome), detail: why.Detail}
 	if err != nil {
 		return e, err
 	}

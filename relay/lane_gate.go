@@ -11,15 +11,15 @@ func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
 	if err != nil {
 		return step{}, err
 	}
-	isRefused := why != store.Why{}
+	isRefused := why.Cause.Code != ""
 	// A ticket with an unknown send may have happened, so it can't simply be stopped.
 	switch {
 	case isRefused && past.Unknown > 0 && l.remote.CanLookup:
 		return step{do: stepLookup}, nil
 	case isRefused && past.Unknown > 0:
-		return parks(inDoubt(notSentAgain+why.Detail, "")), nil
+		return parks(followedBy(store.NewWhy(notSentAgain, store.CauseUnknown, "kind", "held_back"), why)), nil
 	case isRefused:
-		return step{do: stepStop, why: why.Detail, cause: why.Cause}, nil
+		return stepFor(stepStop, why), nil
 	}
 	if store.IsRefund(j.ticket.EffectType) {
 		return l.refundMayGo(tx, j, past)
@@ -34,8 +34,8 @@ func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) 
 		return step{}, err
 	}
 	switch {
-	case w.Why != "":
-		return step{do: stepWait, why: w.Why, through: w.Through}, nil
+	case w.Waits():
+		return step{do: stepWait, why: w.Why, cause: w.Cause, through: w.Through}, nil
 	case l.lacksRead(j, w):
 		return step{do: stepRelease}, nil
 	case j.reads.garbledTooLong:
@@ -43,13 +43,13 @@ func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) 
 	case past.Unknown > 0: // a repeat counts against no limit again
 		return step{do: stepSend}, nil
 	}
-	limit, err := shopOf(tx).OverLimit(j.ticket, l.r.opt.RefundLimits)
+	limit, err := shopOf(tx).ExceededLimit(j.ticket, l.r.opt.RefundLimits)
 	if err != nil {
 		return step{}, err
 	}
-	if limit != "" {
-		why := "nothing was sent: it would exceed the refund limit of " + limit + ". If it is right, retry it with --confirm 'send again', or in the console"
-		return parks(store.NewWhy(why, store.CauseOverLimit, "limit", limit)), nil
+	if limit != nil {
+		why := "nothing was sent: it would exceed the refund limit of " + limit.Text + ". If it is right, retry it with --confirm 'send again', or in the console"
+		return parks(store.NewWhy(why, store.CauseOverLimit, "limit", limit.Text)), nil
 	}
 	return step{do: stepSend}, nil
 }
@@ -64,13 +64,13 @@ func (l *lane) lacksRead(j *job, w store.Wait) bool {
 // withoutList is the step, in place of a send, for a refund whose list has been garbled for too long. A person is asked
 // whether to send only once the gateway has said, if it can, that no earlier send has made the refund.
 func (l *lane) withoutList(j *job, past store.Past) step {
-	why := "the gateway's list of this payment's refunds has not been understood for an hour. See there whether the money has gone back already. " +
-		"To send it without looking, retry it with --confirm 'send again', or in the console; last: " + j.reads.whyGarbled
+	const why = "the gateway's list of this payment's refunds has not been understood for an hour. See there whether the money has gone back already. " +
+		"To send it without looking, retry it with --confirm 'send again', or in the console; last: "
 	switch {
 	case past.Unknown == 0:
-		return step{do: stepAskOfList, why: "nothing was sent: " + why}
+		return stepFor(stepAskOfList, followedBy(store.NewWhy("nothing was sent: "+why, store.CauseGarbledList), j.reads.whyGarbled))
 	case l.remote.CanLookup:
 		return step{do: stepLookup}
 	}
-	return step{do: stepAskOfList, why: notSentAgain + why}
+	return stepFor(stepAskOfList, followedBy(store.NewWhy(notSentAgain+why, store.CauseUnknown, "kind", "garbled_list"), j.reads.whyGarbled))
 }

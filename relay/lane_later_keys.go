@@ -15,7 +15,8 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 	o.Receipt = ""
 	for range keyBudget {
 		if l.noTimeLeft(ctx, j.claim) {
-			unasked := store.Finding{Knowledge: store.CouldNotAsk, Detail: "no time was left to ask for later keys"}
+			why := store.NewWhy("no time was left to ask for later keys", store.CauseLookup, "kind", "no_time_for_later_keys")
+			unasked := store.Finding{Knowledge: store.CouldNotAsk}.Saying(why)
 			return lookupResult{Finding: unasked, interrupted: ctx.Err() != nil}, nil
 		}
 		o.Retired++

@@ -20,12 +20,12 @@ func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 	var unprepared *store.Unprepared
 	if errors.As(err, &unprepared) {
 		read := missedRead{reply: unprepared.Reply, mayCharge: true}
-		read.reply.Detail = j.outgoing.Hide(read.reply.Detail)
+		read.reply = read.reply.Hiding(j.outgoing.Hide)
 		read.interrupted = interrupted()
 		return l.endByMissedRead(j, read)
 	}
 	if err != nil {
-		return l.parkAs(j, "undecodable", j.outgoing.Hide(err.Error()))
+		return l.parkAs(j, "undecodable", undecodable(j.outgoing.Hide(err.Error())))
 	}
 	j.letter = letter
 	return nil

@@ -40,13 +40,14 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 			return nil
 		}
 		read := missedRead{reply: *list.Outage, interrupted: interrupted(), mayCharge: j.ticket.Attempts > 1}
-		read.reply.Detail = waitsForList + read.reply.Detail
+		read.reply = read.reply.Saying(followedBy(store.NewWhy(waitsForList, store.CauseWaits, "kind", "list"), read.reply.Why()))
 		return l.endByMissedRead(j, read)
 	}
 
 	list.Unusable = j.outgoing.Hide(list.Unusable)
+	list.Cause.Args = list.Cause.Args.Hiding(j.outgoing.Hide)
 	j.reads.listed = true
-	j.reads.understood = list.Unusable == ""
+	j.reads.understood = list.Understood()
 	if ended := l.bookList(j, list); ended != nil {
 		return ended
 	}
@@ -55,16 +56,16 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 	}
 	if j.reads.garbled.Overdue() { // the gate asks a person
 		j.reads.garbledTooLong = true
-		j.reads.whyGarbled = list.Unusable
+		j.reads.whyGarbled = list.Why()
 		return nil
 	}
-	return l.tryListAgain(j, list.Unusable, time.Since(began))
+	return l.tryListAgain(j, list.Why(), time.Since(began))
 }
 
 const waitsForList = "waits for the list of the payment's refunds: "
 
 // isGarbled reports whether the gateway's answer is neither a list nor a clear refusal of one.
-func isGarbled(list store.Listing) bool { return list.Unusable != "" && list.Refused == "" }
+func isGarbled(list store.Listing) bool { return !list.Understood() && list.Refused == "" }
 
 // bookList writes what a read has shown. The usual one, which finds no refund and ends no trouble, writes nothing.
 func (l *lane) bookList(j *job, list store.Listing) *end {
@@ -124,11 +125,12 @@ func (l *lane) endOldTrouble(j *job) error {
 // tryListAgain puts a refund back whose list could not be understood. The gateway has answered, so this is no outage, and
 // the ticket is charged nothing. Its pauses grow with the time for which that has lasted. Its next try goes before
 // new tickets, so a slow read is followed by a long pause, which leaves the workers to those.
-func (l *lane) tryListAgain(j *job, why string, took time.Duration) *end {
+func (l *lane) tryListAgain(j *job, garbled store.Why, took time.Duration) *end {
 	l.noteListed(j)
 	pace := store.Pace{Least: max(soonestLook, l.r.opt.RetryBase), Most: max(soonestLook, min(latestList, l.r.opt.RetryMax))}
 	pause := max(pace.After(j.reads.garbled.For.Milliseconds()/4), min(pauseForSlowRead*took, latestList))
-	again := store.Requeue{WaitMS: pause.Milliseconds(), Detail: waitsForList + "it can't be understood: " + why}
+	why := store.NewWhy(waitsForList+"it can't be understood: ", store.CauseWaits, "kind", "garbled_list")
+	again := store.Requeue{WaitMS: pause.Milliseconds()}.For(followedBy(why, garbled))
 	return l.requeue(j, outcomeWaiting, again)
 }
 

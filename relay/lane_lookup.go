@@ -45,18 +45,19 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) *end {
 // control tests a "not found" by asking for a key that is known to be done: a mistyped lookup address finds no key at
 // all.
 func (l *lane) control(ctx context.Context, j *job, a lookupResult) lookupResult {
-	instead := func(k store.Knowledge, detail string) lookupResult {
-		return lookupResult{Finding: store.Finding{Knowledge: k, Status: a.Status, Detail: detail}, interrupted: ctx.Err() != nil}
+	instead := func(k store.Knowledge, why store.Why) lookupResult {
+		return lookupResult{Finding: store.Finding{Knowledge: k, Status: a.Status}.Saying(why), interrupted: ctx.Err() != nil}
 	}
 	done, err := l.controlTicket(j)
 	if errors.Is(err, store.ErrNotFound) {
-		return instead(store.Unclear, "the lookup says that it never happened, and there is no finished one to test the lookup with")
+		const why = "the lookup says that it never happened, and there is no finished one to test the lookup with"
+		return instead(store.Unclear, store.NewWhy(why, store.CauseLookup, "kind", "no_control"))
 	}
 	if err != nil {
-		return instead(store.CouldNotAsk, "no key to test the lookup with could be read from the file")
+		return instead(store.CouldNotAsk, store.NewWhy("no key to test the lookup with could be read from the file", store.CauseLookup, "kind", "control_unread"))
 	}
 	if l.noTimeLeft(ctx, j.claim) {
-		return instead(store.CouldNotAsk, "no time was left to test the lookup")
+		return instead(store.CouldNotAsk, store.NewWhy("no time was left to test the lookup", store.CauseLookup, "kind", "no_time_to_test"))
 	}
 	done.Receipt = "" // it must be found in the same way, by its key
 	test := l.lookup(ctx, done)
@@ -66,7 +67,8 @@ func (l *lane) control(ctx context.Context, j *job, a lookupResult) lookupResult
 	case store.CouldNotAsk:
 		return test
 	}
-	return instead(store.Unclear, "the lookup says that it never happened, but it does not find "+done.Key+" either, which is done")
+	why := "the lookup says that it never happened, but it does not find " + done.Key + " either, which is done"
+	return instead(store.Unclear, store.NewWhy(why, store.CauseLookup, "kind", "control_missing", "key", done.Key))
 }
 
 func (l *lane) controlTicket(j *job) (done store.Outgoing, err error) {

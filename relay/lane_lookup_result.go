@@ -74,14 +74,16 @@ func ownFinding(tx *store.Tx, j *job, f store.Finding) (store.Finding, error) {
 		return f, err
 	}
 	if ofEarlierKey {
-		f = store.Finding{Knowledge: store.Unclear, Status: f.Status, Detail: "the lookup finds " + f.Receipt + ", which is of an earlier key"}
+		why := store.NewWhy("the lookup finds "+f.Receipt+", which is of an earlier key", store.CauseLookup, "kind", "earlier_key", "receipt", f.Receipt)
+		f = store.Finding{Knowledge: store.Unclear, Status: f.Status}.Saying(why)
 	}
 	ofAnotherRefund, err := shopOf(tx).OfAnotherRefund(j.ticket, f.Receipt)
 	if err != nil {
 		return f, err
 	}
 	if ofAnotherRefund {
-		f = store.Finding{Knowledge: store.Unclear, Status: f.Status, Detail: "the lookup finds " + f.Receipt + ", which is another refund of this order"}
+		why := store.NewWhy("the lookup finds "+f.Receipt+", which is another refund of this order", store.CauseLookup, "kind", "other_refund", "receipt", f.Receipt)
+		f = store.Finding{Knowledge: store.Unclear, Status: f.Status}.Saying(why)
 	}
 	return f, nil
 }
@@ -107,18 +109,18 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 	case store.Found:
 		return closeAndMarkDoneIn(tx, j)
 	case store.FoundFailed:
-		return parkFailedIn(tx, j, hasFailed(a.Detail))
+		return parkFailedIn(tx, j, hasFailed(a.Why()))
 	case store.Unclear:
 		return l.applyUnclear(tx, j, past, a)
 	}
 	if a.interrupted || reach.Offline {
-		return requeueIn(tx, j, outcomeOffline, store.Requeue{Detail: a.Detail})
+		return requeueIn(tx, j, outcomeOffline, store.Requeue{}.For(a.Why()))
 	}
 	// An accepted effect stays pending until the target says otherwise. But a lookup that is denied would never learn that.
 	denied := a.Status == http.StatusUnauthorized || a.Status == http.StatusForbidden
 	stillAccepted := past.Accepted && !denied
 	if a.Knowledge == store.FoundPending || stillAccepted {
-		return l.awaitIn(tx, j, past, a.Detail)
+		return l.awaitIn(tx, j, past, a.Why())
 	}
 	if a.Knowledge == store.Absent {
 		return applyAbsent(tx, j, past, a)
@@ -130,17 +132,16 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 func (l *lane) applyUnclear(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, error) {
 	if a.graceLeft > 0 && l.remote.mayBeAtWork(past) {
 		pace := store.Pace{Least: l.r.opt.RetryBase, Most: a.graceLeft}
-		why := "the target may still be working on it, and is asked again; " + a.Detail
-		return requeueIn(tx, j, outcomeRetried, store.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1, Detail: why})
+		why := followedBy(store.NewWhy("the target may still be working on it, and is asked again; ", store.CauseWaits, "kind", "at_work"), a.Why())
+		return requeueIn(tx, j, outcomeRetried, store.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1}.For(why))
 	}
-	why := "the target was asked whether it happened and did not say: " + a.Detail
+	why := followedBy(store.NewWhy("the target was asked whether it happened and did not say: ", store.CauseUnknown, "kind", "not_said"), a.Why())
 	sendWasAnswered := past.LastStatus != 0
-	answers := a.Detail
 	if sendWasAnswered && !past.Accepted {
-		why += ". It had answered " + past.LastAnswer
-		answers = past.LastAnswer + "; " + a.Detail
+		why.Detail += ". It had answered " + past.LastAnswer
+		why.Cause.Args = why.Cause.Args.With("answer", past.LastAnswer)
 	}
-	return parkIn(tx, j, inDoubt(why, answers))
+	return parkIn(tx, j, why)
 }
 
 // mayBeAtWork reports whether the target may not have finished a recent send: it gave no answer, or only its proxy did.
@@ -153,25 +154,26 @@ func (r Remote) mayBeAtWork(p store.Past) bool {
 // applyAbsent settles a ticket that the target does not know, and that may not be sent anew all the same.
 func applyAbsent(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, error) {
 	if a.graceLeft > 0 {
-		again := store.Requeue{WaitMS: a.graceLeft.Milliseconds() + 1, Detail: "the target does not know it yet; asked again after the grace"}
+		why := store.NewWhy("the target does not know it yet; asked again after the grace", store.CauseWaits, "kind", "grace")
+		again := store.Requeue{WaitMS: a.graceLeft.Milliseconds() + 1}.For(why)
 		return requeueIn(tx, j, outcomeRetried, again)
 	}
 	if past.MadeBefore {
-		return parkIn(tx, j, madeBefore(a.Detail))
+		return parkIn(tx, j, madeBefore(a.Why()))
 	}
-	return parkIn(tx, j, store.NewWhy("it was sent again and again, and the target does not know it: ask there why", store.CauseOther))
+	return parkIn(tx, j, store.NewWhy("it was sent again and again, and the target does not know it: ask there why", store.CauseNeverArrives))
 }
 
 // applyFailedLookup settles a ticket whose target could not be asked, though it is not offline.
 func (l *lane) applyFailedLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, reach store.Reach) (end, error) {
 	wait := cmp.Or(a.RetryAfter, l.r.opt.Backoff(max(j.ticket.Lookups, reach.Missed-1)))
-	again := store.Requeue{WaitMS: max(1, wait.Milliseconds()), Detail: a.Detail}
+	again := store.Requeue{WaitMS: max(1, wait.Milliseconds())}.For(a.Why())
 	if charged(past, reach) {
 		again.Lookups = 1
 	}
 	if j.ticket.Lookups+again.Lookups >= lookupBudget {
 		why := fmt.Sprintf("could not ask the target %d times whether it happened, last: %s", lookupBudget, a.Detail)
-		return parkIn(tx, j, inDoubt(why, a.Detail))
+		return parkIn(tx, j, store.NewWhy(why, store.CauseUnknown, "kind", "not_asked", "times", fmt.Sprint(lookupBudget)).Quoting(a.Why()))
 	}
 	return requeueIn(tx, j, outcomeRetried, again)
 }

@@ -21,18 +21,18 @@ func (l *lane) endWithoutRequest(j *job, next step, past store.Past) *end {
 		return l.park(j, next.reason())
 	case stepAskOfList:
 		l.noteListed(j)
-		return l.askOfList(j, next.why)
+		return l.askOfList(j, next.reason())
 	case stepStop:
 		l.noteListed(j)
 		return l.stop(j, next.reason())
 	case stepWait:
 		j.wait.through = next.through
-		return l.keepWaiting(j, next.why)
+		return l.keepWaiting(j, next.reason())
 	case stepAwait:
-		return l.finish(j, func(tx *store.Tx) (end, error) { return l.awaitIn(tx, j, past, "") })
+		return l.finish(j, func(tx *store.Tx) (end, error) { return l.awaitIn(tx, j, past, store.Why{}) })
 	case stepClock:
 		wait := min(clockPoll, l.r.opt.RetryMax)
-		return l.requeue(j, outcomeReleased, store.Requeue{WaitMS: wait.Milliseconds(), Detail: next.why})
+		return l.requeue(j, outcomeReleased, store.Requeue{WaitMS: wait.Milliseconds()}.For(next.reason()))
 	default: // stepRelease
 		return l.release(j)
 	}

@@ -19,7 +19,7 @@ type reads struct {
 	listed         bool // the gateway has answered the request for its list
 	understood     bool // and that list could be used
 	garbledTooLong bool // it could not, for so long that a person is asked
-	whyGarbled     string
+	whyGarbled     store.Why
 
 	sawShop bool // the wait for the shop's records has ended, however it has
 }

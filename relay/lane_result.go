@@ -27,7 +27,7 @@ func (l *lane) judgeAndRecord(j *job, past store.Past, attempt int64, reply stor
 		}
 		v = l.remote.judge(past, reply, l.backoffAfter(j, reply, reach), reach)
 		if cutShort { // being stopped is not failing
-			v.requeue = store.Requeue{Detail: "the process was stopped before an answer came"}
+			v.requeue = store.Requeue{}.For(store.NewWhy("the process was stopped before an answer came", store.CauseUnanswered, "kind", "stopped"))
 		}
 		row = store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail,
 			Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
@@ -111,13 +111,13 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline b
 		}
 		return markDoneIn(tx, j)
 	case doAwait:
-		return l.awaitIn(tx, j, past, v.detail)
+		return l.awaitIn(tx, j, past, v.reason())
 	case doPark:
 		return parkIn(tx, j, v.reason())
 	case doFail:
 		return parkFailedIn(tx, j, v.reason())
 	case doBury:
-		return l.buryIn(tx, j, past, v.detail)
+		return l.buryIn(tx, j, past, v.reason())
 	}
 	if offline {
 		return requeueIn(tx, j, outcomeOffline, v.requeue)

@@ -12,19 +12,16 @@ import (
 type step struct {
 	do      stepKind
 	why     string
-	cause   store.TicketCause // of stepPark and stepStop
+	cause   store.TicketCause // of why, where the ticket keeps that
 	through int64             // of stepWait: the last delivery that the refund waits for, as in store.Wait
 }
 
 // parks is the step that sends a ticket to review.
-func parks(why store.Why) step { return step{do: stepPark, why: why.Detail, cause: why.Cause} }
+func parks(why store.Why) step { return stepFor(stepPark, why) }
+
+func stepFor(do stepKind, why store.Why) step { return step{do: do, why: why.Detail, cause: why.Cause} }
 
 func (s step) reason() store.Why { return store.Why{Detail: s.why, Cause: s.cause} }
-
-// inDoubt is the reason of a ticket of which it is not known whether it happened. answer is the target's last word, or "".
-func inDoubt(sentence, answer string) store.Why {
-	return store.NewWhy(sentence, store.CauseUnknown, "answer", answer)
-}
 
 type stepKind string
 
@@ -50,9 +47,12 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	case p.Unknown == 0:
 		return step{do: stepSend}
 	case p.Elsewhere != "":
-		return parks(inDoubt(fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere), ""))
-	case p.Doubtful != "":
-		return parks(inDoubt(p.Doubtful, p.Doubtful))
+		why := fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere)
+		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "elsewhere", "address", p.Elsewhere))
+	case p.Renamed:
+		return parks(store.NewWhy(p.Doubtful, store.CauseUnknown, "kind", "renamed"))
+	case p.NeedsPerson:
+		return parks(unclear(store.Why{Detail: p.Doubtful}))
 	case r.prefersLookup(p):
 		return step{do: stepLookup}
 	case p.Accepted:
@@ -60,22 +60,25 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	case p.Presumed:
 		return parks(store.NewWhy(store.PerhapsSent, store.CausePerhapsSent))
 	case r.inCode() && int64(p.Unknown) >= budget: // calls that ended the process count too
-		return parks(inDoubt(withLast(fmt.Sprintf("gave up after %d calls that failed or did not end", p.Unknown), p.LastAnswer), p.LastAnswer))
+		sentence := fmt.Sprintf("gave up after %d calls that failed or did not end", p.Unknown)
+		why := store.NewWhy(sentence, store.CauseUnknown, "kind", "calls", "times", fmt.Sprint(p.Unknown))
+		return parks(withLast(why, store.Why{Detail: p.LastAnswer}))
 	case r.inCode():
 		return step{do: stepSend}
 	case p.MadeBefore:
-		return parks(madeBefore(t.Detail))
+		return parks(madeBefore(t.Why()))
 	case p.LastReplayed:
 		why := "the target repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail
-		return parks(inDoubt(why, t.Detail))
+		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "stored_failure").Quoting(t.Why()))
 	case p.Age == store.AgeAwaitsClock && r.KeyTTL > 0:
-		return step{do: stepClock, why: "sent before the machine restarted; waits for the clock to be synchronised, to prove that its key is still good"}
+		const why = "sent before the machine restarted; waits for the clock to be synchronised, to prove that its key is still good"
+		return stepFor(stepClock, store.NewWhy(why, store.CauseWaits, "kind", "clock"))
 	case r.remembers(p) && t.Failures < budget:
 		return step{do: stepSend}
 	case r.CanLookup:
 		return step{do: stepLookup}
 	}
-	return parks(inDoubt(r.whyPark(t, budget), t.Detail))
+	return parks(withLast(r.whyPark(t, budget), t.Why()))
 }
 
 // prefersLookup reports whether an unknown send is looked up even though the target may still honour its key.
@@ -88,29 +91,44 @@ func (r Remote) prefersLookup(p store.Past) bool {
 	return r.CanLookup && (repeatWouldNotTell || ageInDoubt)
 }
 
-func madeBefore(answer string) store.Why {
-	why := "the target says that this was done before, and it is not known to be ours: look there, and resolve it; last: " + answer
-	return store.NewWhy(why, store.CauseMadeBefore, "answer", answer)
+// unclear is the reason of a ticket whose answer needs a person.
+func unclear(answer store.Why) store.Why {
+	return store.NewWhy(answer.Detail, store.CauseUnknown, "kind", "unclear").Quoting(answer)
 }
 
-// whyPark tells the operator why the ticket is not sent again, with the last answer.
-func (r Remote) whyPark(t store.Ticket, budget int64) string {
-	why := "it is not known whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
+func madeBefore(last store.Why) store.Why {
+	why := "the target says that this was done before, and it is not known to be ours: look there, and resolve it; last: " + last.Detail
+	return store.NewWhy(why, store.CauseMadeBefore).Quoting(last)
+}
+
+const honoursNoKeys = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
+
+// whyPark tells the operator why the ticket is not sent again.
+func (r Remote) whyPark(t store.Ticket, budget int64) store.Why {
 	switch {
 	case r.KeyTTL == 0:
-		why = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
+		return store.NewWhy(honoursNoKeys, store.CauseUnknown, "kind", "no_keys")
 	case t.Failures >= budget:
-		why = fmt.Sprintf("gave up after %d answers that tell nothing: ask the target whether it happened", t.Failures)
+		why := fmt.Sprintf("gave up after %d answers that tell nothing: ask the target whether it happened", t.Failures)
+		return store.NewWhy(why, store.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures))
 	}
-	return withLast(why, t.Detail)
+	const why = "it is not known whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
+	return store.NewWhy(why, store.CauseUnknown, "kind", "key_forgotten")
 }
 
-// withLast adds the target's last answer to a sentence, if there is one.
-func withLast(sentence, answer string) string {
-	if answer == "" {
-		return sentence
+// withLast adds the target's last answer to a reason, if there is one.
+func withLast(why, last store.Why) store.Why {
+	if last.Detail == "" {
+		return why
 	}
-	return sentence + "; last: " + answer
+	why.Detail += "; last: "
+	return followedBy(why, last)
+}
+
+// followedBy ends a reason with the one that it quotes.
+func followedBy(why, last store.Why) store.Why {
+	why.Detail += last.Detail
+	return why.Quoting(last)
 }
 
 // refused reports whether the repeat of an unknown send was refused. Only a lookup can then tell whether the first one

@@ -92,7 +92,11 @@ func TestJudge(t *testing.T) {
 		{"time-out, offline", timedOut, known, true, verdict{outcome: "unknown", do: doRequeue}},
 	} {
 		got := Remote{KeyTTL: time.Hour}.judge(c.past, c.reply, time.Minute, store.Reach{Offline: c.offline})
-		got.requeue.Detail = ""
+		if got.detail != "" && got.cause.Code == "" {
+			t.Errorf("%s: %q has no cause", c.name, got.detail)
+		}
+		got.requeue = got.requeue.For(store.Why{})
+		got.cause = store.TicketCause{}
 		if !got.pauses { // of a pause it is what the target keeps
 			got.detail = ""
 		}

@@ -17,7 +17,7 @@ type verdict struct {
 	pauses  bool          // the target is to be paused, and detail says why
 	proves  bool          // the address has taken an effect
 	detail  string
-	cause   store.TicketCause // of doPark and doFail
+	cause   store.TicketCause // of detail
 }
 
 func (v verdict) reason() store.Why { return store.Why{Detail: v.detail, Cause: v.cause} }
@@ -39,7 +39,8 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 	if !r.inCode() {
 		reply = inLightOf(p, reply)
 	}
-	v := verdict{outcome: reply.Evidence, final: reply.Final, do: doRequeue, detail: reply.Detail, requeue: store.Requeue{Detail: reply.Detail}}
+	answer := reply.Why()
+	v := verdict{outcome: reply.Evidence, final: reply.Final, do: doRequeue, detail: answer.Detail, cause: answer.Cause, requeue: store.Requeue{}.For(answer)}
 	switch reply.Evidence {
 	case store.Happened:
 		v.do = doMarkDone
@@ -51,10 +52,10 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 		v.do = doBury
 	case store.Failed:
 		v.do = doFail
-		failed := hasFailed(reply.Detail)
+		failed := hasFailed(answer)
 		v.detail, v.cause = failed.Detail, failed.Cause
 	case store.Doubtful:
-		return v.parked(store.CauseUnknown, "", reply.Detail)
+		return v.parked(unclear(answer))
 	case store.NotSent:
 		if !reach.Offline {
 			v.requeue.WaitMS = max(1, wait.Milliseconds())
@@ -74,26 +75,28 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 func (r Remote) turnedAway(v verdict, p store.Past, reply store.Reply) verdict {
 	switch {
 	case reply.OwnPlace && store.IsOwnEffect(r.Name):
-		return v.parked(store.CauseNoPlace, "the target does not know what the address names: check it there, and the target's url: ", reply.Detail)
+		const why = "the target does not know what the address names: check it there, and the target's url: "
+		return v.parked(followedBy(store.NewWhy(why, store.CauseNoPlace, "kind", "own_effect"), reply.Why()))
 	case reply.OwnPlace:
-		return v.parked(store.CauseNoPlace, "the target does not know the payment or article in the address: check the order there, and the target's url: ", reply.Detail)
+		const why = "the target does not know the payment or article in the address: check the order there, and the target's url: "
+		return v.parked(followedBy(store.NewWhy(why, store.CauseNoPlace, "kind", "order"), reply.Why()))
 	case p.RefusedAlone:
-		return v.parked(store.CauseRefusedAlone, "the target takes other tickets and refuses this one: ", reply.Detail)
+		return v.parked(followedBy(store.NewWhy("the target takes other tickets and refuses this one: ", store.CauseRefusedAlone), reply.Why()))
 	}
 	v.pauses = true
 	return v
 }
 
-// parked sends the ticket to review. Its detail is the sentence, followed by the target's answer.
-func (v verdict) parked(code store.CauseCode, sentence, answer string) verdict {
+// parked sends the ticket to review.
+func (v verdict) parked(why store.Why) verdict {
 	v.do = doPark
-	v.detail = sentence + answer
-	v.cause = store.TicketCause{Code: code, Args: store.NewArgs("answer", answer)}
+	v.detail = why.Detail
+	v.cause = why.Cause
 	return v
 }
 
-func hasFailed(answer string) store.Why {
-	return store.NewWhy("it has failed at the target ("+answer+"): "+store.AdviceAfterFailure, store.CauseFailed, "answer", answer)
+func hasFailed(answer store.Why) store.Why {
+	return store.NewWhy("it has failed at the target ("+answer.Detail+"): "+store.AdviceAfterFailure, store.CauseFailed).Quoting(answer)
 }
 
 // inLightOf corrects the evidence of a reply by the ticket's earlier sends.
@@ -104,10 +107,12 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 		// A look-up by this key would find the same effect, so only a person can tell whose it is.
 		reply.Evidence = store.Doubtful
 		reply.Final = true
-		reply.Detail = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered " + reply.Detail
+		const why = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered "
+		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, "kind", "key_known"), reply.Why()))
 	case refusal && p.Unknown > 0:
 		reply.Evidence = store.Unknown
-		reply.Detail = "refused, but an earlier try may have been carried out: " + reply.Detail
+		const why = "refused, but an earlier try may have been carried out: "
+		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, "kind", "refused_repeat"), reply.Why()))
 	case reply.Evidence == store.NoPlace && p.Proven && reply.Unreachable: // a proxy's page, not the target's answer
 		reply.Evidence = store.Unknown
 	}
@@ -121,7 +126,7 @@ func (r Remote) unknown(v verdict, p store.Past, reply store.Reply, wait time.Du
 	switch {
 	case reply.MadeBefore: // due at once, for its lookup
 	case !canAsk && !canRepeat:
-		return v.parked(store.CauseUnknown, "it is not known whether it happened, and the target honours no keys: ask it before it is sent again. ", reply.Detail)
+		return v.parked(followedBy(store.NewWhy(honoursNoKeys+". ", store.CauseUnknown, "kind", "no_keys"), reply.Why()))
 	case reach.Offline:
 		v.hold = reply.RetryAfter
 	default:

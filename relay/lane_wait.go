@@ -95,12 +95,12 @@ func (l *lane) awaitNews(ctx context.Context, j *job, linger time.Duration) *end
 		if err != nil {
 			return endByError(err)
 		}
-		if w.Why == "" {
+		if !w.Waits() {
 			return nil
 		}
 		stopped := ctx.Err() != nil
 		if stopped || !time.Now().Before(giveUp) {
-			return l.keepWaiting(j, w.Why)
+			return l.keepWaiting(j, store.Why{Detail: w.Why, Cause: w.Cause})
 		}
 		time.Sleep(lingerEvery)
 	}
@@ -143,6 +143,7 @@ func (l *lane) lookAhead(j *job) (store.Wait, error) {
 	next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
 	if next.do != stepSend { // only a send moves money, so no other step waits for news or records
 		w.Why = ""
+		w.Cause = store.TicketCause{}
 		w.Shop = ""
 	}
 	j.wait.through = w.Through
@@ -153,12 +154,12 @@ func (l *lane) lookAhead(j *job) (store.Wait, error) {
 }
 
 // keepWaiting puts a refund back, with no charge, until its next look. Its pauses grow with the time that it has waited.
-func (l *lane) keepWaiting(j *job, why string) *end {
+func (l *lane) keepWaiting(j *job, why store.Why) *end {
 	if j.wait.since.IsZero() {
 		j.wait.since = time.Now()
 	}
 	l.waits.put(j.ticket.ID, j.wait)
 	pace := store.Pace{Least: soonestLook, Most: max(soonestLook, min(latestLook, l.r.opt.RetryMax))}
 	pause := pace.After(time.Since(j.wait.since).Milliseconds() / 4)
-	return l.requeue(j, outcomeWaiting, store.Requeue{WaitMS: pause.Milliseconds(), Detail: why})
+	return l.requeue(j, outcomeWaiting, store.Requeue{WaitMS: pause.Milliseconds()}.For(why))
 }

@@ -69,16 +69,17 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 	if at == nil {
 		return comparison{}, nil
 	}
-	later := func(after time.Duration, why string) comparison {
-		detail := "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; " + why
-		return comparison{waits: true, wait: store.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds(), Detail: detail}}
+	later := func(after time.Duration, last store.Why) comparison {
+		detail := "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; "
+		why := followedBy(store.NewWhy(detail, store.CauseWaits, "kind", "other_decision", "target", at.remote.Name), last)
+		return comparison{waits: true, wait: store.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds()}.For(why)}
 	}
-	if other.targetState == "paused" || other.targetState == "held" {
-		return later(compareAgain(t), "it is "+other.targetState), nil
+	if other.targetState == store.TargetPaused || other.targetState == store.TargetHeld {
+		return later(compareAgain(t), store.NewWhy("it is "+other.targetState, store.CauseLookup, "kind", "target_halted", "state", other.targetState)), nil
 	}
 	for _, o := range withLaterKeys(other.tickets) {
 		if at.noTimeLeft(ctx, claim) {
-			return later(time.Second, "no time was left to ask"), nil
+			return later(time.Second, store.NewWhy("no time was left to ask", store.CauseLookup, "kind", "no_time")), nil
 		}
 		o.Key = at.remote.Client.Key(o)
 		a := at.lookup(ctx, o)
@@ -86,7 +87,7 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 		case store.Found, store.FoundPending:
 			return comparison{asked: true, found: true}, nil
 		case store.CouldNotAsk:
-			return later(max(compareAgain(t), a.RetryAfter), a.Detail), nil
+			return later(max(compareAgain(t), a.RetryAfter), a.Why()), nil
 		}
 	}
 	return comparison{asked: true}, nil

@@ -50,7 +50,7 @@ func (a ask) readList(ctx context.Context) answer {
 		return answer{rows: list.Rows}
 	}
 	denied := list.Refused == store.ReadDenied
-	understood := list.Unusable == ""
+	understood := list.Understood()
 	wasAsked := list.Status != 0 // a dialect may have no request for this payment
 	return answer{rows: list.Rows, incomplete: !understood, trouble: list.Unusable, away: denied, denied: denied, listed: understood && wasAsked}
 }

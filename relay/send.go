@@ -73,7 +73,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	reply := l.remote.Client.Send(sending, next.attempt.Letter)
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), time.Since(began))
 	l.r.opt.Crash("effect.after_send")
-	reply.Detail = j.outgoing.Hide(reply.Detail)
+	reply = reply.Hiding(j.outgoing.Hide)
 
 	// 6. Judge the reply, and 7. record it. A success writes the ledger row and marks the ticket done.
 	return l.judgeAndRecord(j, next.past, next.attempt.ID, reply, interrupted())
@@ -85,7 +85,8 @@ func (l *lane) carry(ctx context.Context, j *job) (sum Tally) {
 	defer func() {
 		if p := recover(); p != nil {
 			l.log.Error("sending panicked", "id", j.ticket.ID, "panic", p, "stack", string(debug.Stack()))
-			parked := l.parkAs(j, "panicked", fmt.Sprintf("sending it panicked: %v", p))
+			why := store.NewWhy(fmt.Sprintf("sending it panicked: %v", p), store.CauseEffectFailed, "kind", "send_panicked", "error", fmt.Sprint(p))
+			parked := l.parkAs(j, "panicked", why)
 			sum = l.report(j, parked, began)
 		}
 	}()

@@ -185,15 +185,16 @@ func (r *Runner) writeOne(tx *store.Tx, token string, res result, did map[int64]
 		return outcomeReleased, nil
 	}
 	if res.parked() {
-		ours, err := tx.Review(token, res.ticket.ID, res.parkAs, res.err.Error())
+		ours, err := tx.ReviewFor(token, res.ticket.ID, res.parkAs, whyOf(res.err))
 		return orLost(ours, outcomeReview), err
 	}
 	budgetSpent := res.ticket.Failures+1 >= int64(r.opt.RetryBudget)
 	if budgetSpent {
-		ours, err := tx.Review(token, res.ticket.ID, "gave up", fmt.Sprintf("failed %d times, last: %v", r.opt.RetryBudget, res.err))
+		why := store.NewWhy(fmt.Sprintf("failed %d times, last: ", r.opt.RetryBudget), store.CauseEffectFailed, "kind", "gave_up", "times", fmt.Sprint(r.opt.RetryBudget))
+		ours, err := tx.ReviewFor(token, res.ticket.ID, "gave up", followedBy(why, whyOf(res.err)))
 		return orLost(ours, outcomeReview), err
 	}
-	ours, err := tx.Retry(token, res.ticket.ID, r.opt.Backoff(res.ticket.Failures).Milliseconds(), res.err.Error())
+	ours, err := tx.RetryFor(token, res.ticket.ID, r.opt.Backoff(res.ticket.Failures).Milliseconds(), whyOf(res.err))
 	return orLost(ours, outcomeRetried), err
 }
 

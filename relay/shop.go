@@ -21,7 +21,7 @@ type shopSide interface {
 	EndWish(w store.RecordWish, cause store.ReadCause, detail string) error
 	Garbled(ticket int64) (store.Garbled, error)
 	ListTrouble(target string) (store.ReadCause, error)
-	OverLimit(t store.Ticket, limits []store.Limit) (string, error)
+	ExceededLimit(t store.Ticket, limits []store.Limit) (*store.Limit, error)
 	OtherDecision(t store.Ticket) ([]store.Outgoing, error)
 
 	// After a target's answer, or the lack of one.
@@ -43,8 +43,8 @@ type shopSide interface {
 
 	// To end a claim.
 	StopFor(token string, t store.Ticket, why store.Why) (bool, error)
-	AskOfList(token string, ticket int64, detail string) (bool, error)
-	BuryLine(token string, ticket int64, detail string) (bool, error)
+	AskOfListFor(token string, ticket int64, why store.Why) (bool, error)
+	BuryLineFor(token string, ticket int64, why store.Why) (bool, error)
 }
 
 func shopOf(tx *store.Tx) shopSide { return tx }

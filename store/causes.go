@@ -52,6 +52,16 @@ const (
 	CauseNoPlace       = outbox.CauseNoPlace
 	CauseRefusedAlone  = outbox.CauseRefusedAlone
 	CauseFailed        = outbox.CauseFailed
+	CauseNeverArrives  = outbox.CauseNeverArrives
+	CauseAnswered      = outbox.CauseAnswered
+	CauseUnanswered    = outbox.CauseUnanswered
+	CauseLookup        = outbox.CauseLookup
+	CauseWaits         = outbox.CauseWaits
+	CauseEffectFailed  = outbox.CauseEffectFailed
+	ArgSays            = outbox.ArgSays
+	LogOnOrder         = outbox.LogOnOrder
+	LogCreditSet       = outbox.LogCreditSet
+	LogArticleSet      = outbox.LogArticleSet
 	ArgPerhapsSent     = outbox.ArgPerhapsSent
 	ArgOvertaken       = outbox.ArgOvertaken
 	ArgTooLate         = outbox.ArgTooLate
@@ -64,3 +74,9 @@ func NewWhy(detail string, code CauseCode, args ...string) Why {
 
 // NewArgs takes names and values in turn, and leaves empty values out.
 func NewArgs(namesAndValues ...string) Args { return outbox.NewArgs(namesAndValues...) }
+
+// NewCause is the cause of NewWhy alone.
+func NewCause(code CauseCode, args ...string) TicketCause { return outbox.NewCause(code, args...) }
+
+// Says makes the arguments from which a page words the detail of a line of the operator log.
+func Says(sentence string, args ...string) Args { return outbox.Says(sentence, args...) }

@@ -142,11 +142,11 @@ func TestGateGivesItsCause(t *testing.T) {
 	}
 	c.part("a", "500")
 	c.gateway("re_1", "300", book.Done)
-	wants(2, "question amount=300.00 currency=MXN of=500.00 topic=instead")
+	wants(2, "question amount=300.00 currency=MXN of=500.00 topic=instead unsent=parked")
 	c.gateway("re_1", "300", book.Failed)
 	wants(2, "")
 	c.gateway("re_2", "1000", book.Done)
-	wants(1, "goods_stopped ground=all_back")
+	wants(1, "goods_stopped ground=all_back unsent=stopped")
 }
 
 func TestReasonReleasesNothingAfterARestore(t *testing.T) {

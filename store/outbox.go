@@ -96,6 +96,12 @@ const (
 	SeveralGateways        = outbox.SeveralGateways
 	InCode                 = outbox.InCode
 	OldBoxOff              = outbox.OldBoxOff
+	GroundHeld             = outbox.GroundHeld
+	GroundForeign          = outbox.GroundForeign
+	TargetUp               = outbox.TargetUp
+	TargetPaused           = outbox.TargetPaused
+	TargetOffline          = outbox.TargetOffline
+	TargetHeld             = outbox.TargetHeld
 	OnHold                 = outbox.OnHold
 	NotAdopted             = outbox.NotAdopted
 	StatusPending          = outbox.StatusPending

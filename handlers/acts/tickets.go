@@ -69,12 +69,13 @@ func (p Problem) Error() string { return string(p) }
 
 // check refuses incomplete acts.
 func (a Act) check() error {
+	needsReason := a.Do != store.ActRetry && a.Do != store.ActUndo
 	switch {
 	case len(a.IDs) == 0:
 		return Problem("name at least one ticket")
 	case len(a.IDs) > MostAtOnce:
 		return Problem(fmt.Sprintf("name at most %d tickets at once", MostAtOnce))
-	case a.Do != store.ActRetry && strings.TrimSpace(a.Reason) == "":
+	case needsReason && strings.TrimSpace(a.Reason) == "":
 		return Problem("give a reason: it is kept in the operator log")
 	case a.Way != "" && !a.Happened:
 		return Problem("a way is given only for a refund that was paid")

@@ -38,7 +38,7 @@ func (l *language) waitTexts(waits []acts.Wait) (all []string) {
 		word := "waits.away"
 		if w.Target == "" {
 			word = "waits.relays"
-		} else if w.State == "paused" {
+		} else if w.State == store.TargetPaused {
 			word = "waits.paused"
 		}
 		all = append(all, capitalized(l.say(word, "Target", l.party(w.Target))))
@@ -83,8 +83,8 @@ func (s *actSheet) result(v *visit) *flash {
 
 // undoForm returns the button that takes the act back, or nil if it would not help.
 func (s *actSheet) undoForm(v *visit) *undo {
-	fields := url.Values{"reason": {s.Reason}, "reference": {s.Reference}, "back": {s.Back}}
-	back := actSheet{Do: store.ActUndo, Reason: s.Reason, Reference: s.Reference, Seen: map[int64]string{}}
+	fields := url.Values{"back": {s.Back}}
+	back := actSheet{Do: store.ActUndo, Seen: map[int64]string{}}
 	for _, t := range s.Report.Tickets {
 		fields.Add("id", strconv.FormatInt(t.ID, 10))
 		fields.Add("seen", fmt.Sprint(t.ID, " ", t.Version))
@@ -103,7 +103,7 @@ func (c *Console) undoAct(v *visit) error {
 	if err != nil {
 		return err
 	}
-	s := actSheet{Do: store.ActUndo, Reason: f.Get("reason"), Reference: f.Get("reference")}
+	s := actSheet{Do: store.ActUndo}
 	if s.IDs, err = readIDs(f); err != nil {
 		return err
 	}

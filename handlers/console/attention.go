@@ -74,8 +74,8 @@ func (c *Console) attention(v *visit) error {
 			func() error { return cmp.Or(s.readStuck(v, tx), s.readRestored(v, tx)) },
 			func() error { return s.readOrders(v, tx) })
 	})
-	s.Paused = s.Paused && c.opt.DB.Grounded() == "" // that is among the reasons
-	s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == "up" })
+	s.Paused = s.Paused && !c.opt.DB.IsGrounded() // that is among the reasons
+	s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == store.TargetUp })
 	if err != nil {
 		return err
 	}

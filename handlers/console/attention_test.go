@@ -120,7 +120,7 @@ func TestSettledRefundIsNeverSent(t *testing.T) {
 		s.get("/").wants(200, "Returned MXN "+[]string{"0.00", "2,154.00"}[rows])
 		s.get("/orders/ORD-1/receipt").wants(200).never("contradiction")
 		s.get("/rail/confirm?do=retry&id=1").wants(200).never("/rail/act")
-		done.press("/rail/undo").wants(200, "Undone", "<small>rejected: card closed</small>")
+		done.press("/rail/undo").wants(200, "Undone", `<small><span lang="en">rejected: card closed</span></small>`)
 		done.press("/rail/undo").wants(200, "Too late")
 		if s.count(`SELECT count(*) FROM ledger`) != 0 {
 			t.Error("the undone refund is still claimed")

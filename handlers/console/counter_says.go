@@ -2,7 +2,6 @@ package console
 
 import (
 	"slices"
-	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/schema/trouble"
@@ -34,7 +33,7 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 		stop.Text = joined(": ", stop.Text, l.series(v.neededClauses(s, slices.Concat(s.Stuck, s.Waiting))))
 		all, waiting = append(all, stop), ""
 	case len(needed) > 0:
-		all = append(all, sentence{"bad", l.say("say.need_you", "N", subjects(needed), "Text", l.series(needed)), "", "/attention"})
+		all = append(all, sentence{"bad", l.say("say.need_you", "N", subjects(s.Needs, sumOwed(unasked(s.Stuck))), "Text", l.series(needed)), "", "/attention"})
 	}
 	calm := len(all) == 0
 	all = slices.Concat(all, l.troubleSentences(faults), v.targetSentences(s, troubles), v.sourceSentences(troubles), v.unreadSentences(s, troubles))
@@ -59,9 +58,11 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 	return slices.Concat(all, l.troubleSentences(warnings), v.centreSentences(s))
 }
 
-// subjects is 1 if the clauses speak of a single customer or order, and otherwise 2: a Spanish verb agrees with them.
-func subjects(clauses []string) int {
-	if len(clauses) == 1 && strings.HasPrefix(clauses[0], "1 ") {
+// subjects is 1 if neededClauses speaks of a single customer or order, and otherwise 2: a Spanish verb agrees with them.
+func subjects(n needs, o owed) int {
+	orders := n.Asked + n.Refused + n.Held + n.Noticed + n.Differ + n.Aside
+	behindTickets := o.Customers + o.Warehouse + o.Others + o.Tickets
+	if orders+int64(behindTickets) == 1 && !o.Partial {
 		return 1
 	}
 	return 2
@@ -97,10 +98,14 @@ func (v *visit) calmSentence(s *counterSheet, warnings trouble.List) sentence {
 	return sentence{"good", v.lang.say("say.well"), "", ""}
 }
 
+// unasked leaves out the tickets whose order has a question, which is told in their place.
+func unasked(tickets []store.OpenTicket) []store.OpenTicket {
+	return slices.DeleteFunc(slices.Clone(tickets), func(t store.OpenTicket) bool { return t.Asked })
+}
+
 // neededClauses lists the people and money behind tickets, and the orders that need a person.
 func (v *visit) neededClauses(s *counterSheet, tickets []store.OpenTicket) []string {
-	tickets = slices.DeleteFunc(slices.Clone(tickets), func(t store.OpenTicket) bool { return t.Asked })
-	all := append(v.lang.askedClauses(s.Needs), v.lang.owedClauses("say.stuck.", sumOwed(tickets))...)
+	all := append(v.lang.askedClauses(s.Needs), v.lang.owedClauses("say.stuck.", sumOwed(unasked(tickets)))...)
 	for _, c := range []struct {
 		word string
 		n    int64

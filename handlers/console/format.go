@@ -28,6 +28,7 @@ func (l *language) funcs() template.FuncMap {
 		"inenglish": func() bool { return l.code == "en" }, "region": func() region { return l.region }, "regions": regionsOf,
 		"papers": func() []string { return papers }, "papername": paperName, "accountpath": accountPath,
 		"slippath": slipPath, "vendor": vendorName, "vendors": vendors, "stepafter": stepAfter,
+		"why": l.why, "attemptsays": l.attemptSays, "loggedaction": l.loggedAction, "loggedsubject": l.loggedSubject, "loggeddetail": l.loggedDetail,
 		"refusal": l.refusalSentences, "about": l.about, "where": l.where,
 		"deref": func(n *int64) int64 {
 			if n == nil {
@@ -63,11 +64,10 @@ func (l *language) moment(m store.Moment) template.HTML {
 	if m.Detail == "" {
 		return text
 	}
-	lang := "en"
-	if m.Kind == "operator" || m.Kind == "discarded" {
-		lang = "" // a person's own words
+	if m.Act != nil {
+		return text + ": " + l.loggedDetail(*m.Act)
 	}
-	return text + ": " + inWords(lang, m.Detail)
+	return text + ": " + l.why(store.Why{Detail: m.Detail, Cause: m.Cause})
 }
 
 // momentValue translates a value of a moment if there are words for it. Other pages show outcomes and acts too, so those
@@ -77,10 +77,7 @@ func (l *language) momentValue(name, value string) string {
 	case "Outcome":
 		return l.sayOr("outcome."+value, value)
 	case "Action":
-		if do, ofMoney := strings.CutPrefix(value, store.MoneyAction); ofMoney {
-			return l.say("money.action", "Act", l.sayOr("money.offer."+do, do))
-		}
-		return l.sayOr("action."+value, value)
+		return l.action(value)
 	}
 	id := name + "." + value
 	if words := l.timeline.Say(id, nil); words != id {

@@ -11,14 +11,15 @@ import (
 // hold says why this server sends nothing, as the end of a message's id; "" if it may send.
 func (c *Console) hold() string {
 	loss, looking := c.opt.Recovery.State()
-	switch why := c.opt.DB.Grounded(); {
+	ground := c.opt.DB.Grounding().Ground
+	switch {
 	case looking:
 		return "looks"
 	case loss != nil:
 		return "lost"
-	case why == store.OnHold:
+	case ground == store.GroundHeld:
 		return "held"
-	case why == store.NotAdopted:
+	case ground == store.GroundForeign:
 		return "foreign"
 	}
 	return ""

@@ -27,8 +27,7 @@ type needs struct {
 }
 
 func readNeeds(tx *store.Tx) (n needs, err error) {
-	var paused bool
-	err = tx.Together(store.Into(&n.troubles, tx.ShopTroubles), store.Into(&n.Differ, tx.DifferingCount), store.Into(&paused, tx.Paused),
+	err = tx.Together(store.Into(&n.troubles, tx.ShopTroubles),
 		func() (err error) { n.Stuck, n.Partial, err = tx.StuckOrders(); return err })
 	stopped := n.number(trouble.TakenBack, "Stopped") // the pages show these as questions
 	n.Asked = n.number(trouble.MoneyQuestions, "N") + stopped
@@ -36,10 +35,8 @@ func readNeeds(tx *store.Tx) (n needs, err error) {
 	n.Held = n.number(trouble.OrdersHeld, "N")
 	n.Aside = n.number(trouble.DeliveriesAside, "N")
 	n.Refused = n.number(trouble.OrdersRefused, "N")
-	n.Pauses = int64(len(n.troubles.Only(trouble.TargetRefuses, trouble.TargetPaused)))
-	if paused {
-		n.Pauses++
-	}
+	n.Differ = n.number(trouble.EventsDiffer, "N")
+	n.Pauses = int64(len(n.troubles.Only(trouble.TargetRefuses, trouble.TargetPaused, trouble.RelayPaused)))
 	return n, err
 }
 

@@ -92,7 +92,7 @@ func (v *visit) stuckSteps(tx *store.Tx, story store.Story, back string) (all []
 
 // stuckStep offers a retry only where nothing can have happened, and the shop has not seen to it by itself.
 func (v *visit) stuckStep(tx *store.Tx, t store.Ticket, stopped bool) stuckStep {
-	s := stuckStep{Ticket: t, Why: v.lang.reason(t.EffectType, store.Why{Detail: t.Detail, Cause: t.Cause}, stopped)}
+	s := stuckStep{Ticket: t, Why: v.lang.reason(t.EffectType, t.Why(), stopped)}
 	may := func(do string) bool {
 		_, refused := tx.MayAct(t.ID, store.TicketAct{Do: do, SendAgain: true})
 		return refused == nil

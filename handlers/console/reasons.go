@@ -67,16 +67,14 @@ func reasonWord(why store.Why, stopped bool) string {
 	return wordOfAnswer(code, answerIn(why))
 }
 
-// answerIn is the target's own answer, or "" if the ticket is stuck for another cause.
+// answerIn is the target's own words, or "" if the ticket is stuck for another cause.
 func answerIn(why store.Why) string {
-	switch why.Cause.Code {
-	case store.CauseOther: // a rejection is stored as it came
+	if answers := why.Cause.Answers(); len(answers) > 0 {
+		return strings.Join(answers, "; ")
+	}
+	quoting := []store.CauseCode{store.CauseOther, store.CauseUnknown, store.CauseStillPending, store.CauseNoPlace, store.CauseRefusedAlone, store.CauseFailed, store.CauseFailedLater}
+	if why.OnlyInWords() && slices.Contains(quoting, why.Cause.Code) { // an older release kept them only within its sentence
 		return why.Detail
-	case store.CauseUnknown, store.CauseStillPending, store.CauseNoPlace, store.CauseRefusedAlone, store.CauseFailed, store.CauseFailedLater:
-		if why.Cause.Args == "" { // an older release kept it only within its sentence
-			return why.Detail
-		}
-		return why.Cause.Args.Get("answer")
 	}
 	return ""
 }

@@ -24,6 +24,8 @@ func TestReasonFollowsTheCause(t *testing.T) {
 		{store.NewWhy("", store.CauseUnknown, "answer", "charge has already been refunded"), "already"},
 		{store.NewWhy("", store.CauseFailed, "answer", "expired_card"), "card"},
 		{store.NewWhy("it has failed at the target (expired_card)", store.CauseFailed), "card"},
+		{store.NewWhy("", store.CauseFailed).Quoting(store.Why{Detail: "402: expired_card"}), "card"},
+		{store.NewWhy("not sent to pay: no such host", store.CauseUnanswered, "kind", "not_sent", "failure", "no such host"), "other"},
 		{store.NewWhy("422 Unprocessable Entity: out_of_stock", store.CauseOther), "stock"},
 	} {
 		if got := reasonWord(c.why, false); got != c.want {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/store"
@@ -16,7 +15,7 @@ const logRows = 50
 type relaySheet struct {
 	Relays     []store.Relay
 	Paused     bool
-	Grounded   string         // why no resume would help, or ""
+	Grounded   []sentence     // why no resume would help
 	Processing []store.Ticket // the newest tickets first, pageRows at the most
 	Names      aggregates     // of Processing
 	Targets    []acts.Target
@@ -30,19 +29,8 @@ type relaySheet struct {
 	Backup     store.BackupState
 }
 
-// storedWords are the names under which the operator log stores a user and a source's message.
-var storedWords = map[string]string{"account": "user", "delivery": "message"}
-
-// inGlossaryWords rewrites an action or a subject, such as "delivery 7", that begins with one of storedWords.
-func inGlossaryWords(stored string) string {
-	if first, rest, more := strings.Cut(stored, " "); more && storedWords[first] != "" {
-		return storedWords[first] + " " + rest
-	}
-	return stored
-}
-
 func (c *Console) relay(v *visit) error {
-	s := relaySheet{Settings: v.settingsInForce(), File: c.opt.DB.Path(), Folder: c.opt.DB.Folder(), Grounded: c.opt.DB.Grounded()}
+	s := relaySheet{Settings: v.settingsInForce(), File: c.opt.DB.Path(), Folder: c.opt.DB.Folder(), Grounded: v.lang.troubleSentences(c.opt.DB.GroundTroubles())}
 	first, err := before(v)
 	if err != nil {
 		return err
@@ -65,9 +53,6 @@ func (c *Console) relay(v *visit) error {
 	if len(s.Log) > logRows {
 		s.Log = s.Log[:logRows]
 		s.Older = s.Log[logRows-1].ID
-	}
-	for i, a := range s.Log {
-		s.Log[i].Action, s.Log[i].Subject = inGlossaryWords(a.Action), inGlossaryWords(a.Subject)
 	}
 	every := 15
 	if c.opt.Backups != nil {

@@ -6,7 +6,8 @@ import "comanda/schema/trouble"
 // shown by its own text, so a new one needs nothing here.
 var inOwnWords = []trouble.Code{
 	trouble.NotAdopted, trouble.OnHold, trouble.BackupOpen, trouble.FileGone, trouble.FileRestored, // hold.go
-	trouble.DeliveriesAside, trouble.OrdersRefused, trouble.TakenBack, trouble.MoneyQuestions, trouble.OrdersHeld, // needs.go
+	trouble.DeliveriesAside, trouble.OrdersRefused, trouble.TakenBack, trouble.MoneyQuestions, trouble.OrdersHeld, trouble.EventsDiffer, // needs.go
+	trouble.RelayPaused,                                                                                          // stopSentence
 	trouble.TargetRefuses, trouble.TargetPaused, trouble.FamilyPaused, trouble.TargetOffline, trouble.TargetHeld, // targetSentences
 	trouble.ReadDenied, trouble.ReadNoList, trouble.ReadFailed, trouble.ReadLate, // unreadSentences
 }

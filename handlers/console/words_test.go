@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -97,7 +98,9 @@ func TestNoDeadWords(t *testing.T) {
 		said += `"receipt.` + m[1] + `" "aggregate.receipt.` + m[1] + `"`
 	}
 	for id := range readWords(t, "en") {
-		if !strings.Contains(said, `"`+id+`"`) && !madeOf(id, said, literals) && !strings.HasPrefix(id, "where.") { // TestPresetsSpeakSpanish has those
+		// TestPresetsSpeakSpanish, TestEveryCauseHasItsTexts and TestEveryActHasItsTexts have those.
+		hasOwnTest := strings.HasPrefix(id, "where.") || strings.HasPrefix(id, "why.") || strings.HasPrefix(id, "logged.") || slices.Contains(joinedWords, id)
+		if !strings.Contains(said, `"`+id+`"`) && !madeOf(id, said, literals) && !hasOwnTest {
 			t.Errorf("the message %q is unused", id)
 		}
 	}
@@ -217,7 +220,7 @@ func TestWordsOfOthers(t *testing.T) {
 	})
 	chosen := url.Values{"id": {fmt.Sprint(id)}}
 	s.submit("/rail/act", url.Values{"id": chosen["id"], "seen": s.shown(chosen), "do": {"discard"}, "reason": {"lo pidió el banco"}}).wants(200)
-	p := s.get("/orders/ORD-1").wants(200, `Comanda 1: rechazado: <span lang="en">no such card</span>`, `>rechazado <`, `<span class="what">comanda descartada por console `, `<span lang="">was dead: rejected: 422; lo pidió el banco</span>`)
+	p := s.get("/orders/ORD-1").wants(200, `Comanda 1: rechazado: <span lang="en">no such card</span>`, `>rechazado <`, `<span class="what">comanda descartada por console `, `estado anterior: fallida: <span lang="en">rejected: 422</span>; <q lang="">lo pidió el banco</q>`)
 	if strings.Contains(p.body, "0xc0") {
 		t.Error("the page shows where something lies in memory")
 	}

@@ -165,7 +165,8 @@ func (p Plan) write(tx *store.Tx, who string) (Plan, error) {
 	if err := tx.SetCredits(changes, who); err != nil {
 		return p, err
 	}
-	return p, tx.Log(who, "credit import", "", fmt.Sprintf("%d changed, %d unchanged", len(p.Changes), p.Unchanged))
+	return p, tx.LogAct(store.OperatorAct{Who: who, Action: "credit import", Detail: fmt.Sprintf("%d changed, %d unchanged", len(p.Changes), p.Unchanged),
+		Args: store.Says("limits", "changed", fmt.Sprint(len(p.Changes)), "unchanged", fmt.Sprint(p.Unchanged))})
 }
 
 // outlineBook looks at maxLimits limits at most. A larger book gives no currency, and fewer doubts.

@@ -56,11 +56,25 @@ func Compile(r Rules) (*Mapping, error) {
 	if m.mapped == nil && faults[3] == nil {
 		faults[3] = errors.New("map is missing: give a jq expression that makes an order of a body, or a preset that has one")
 	}
+	for i, setting := range []string{"minor-units", "each", "ask", "map"} {
+		if faults[i] != nil {
+			faults[i] = settingFault{faults[i], setting}
+		}
+	}
 	if err := errors.Join(faults[:]...); err != nil {
 		return nil, err
 	}
 	return m, nil
 }
+
+// settingFault is an error of Compile, with the setting that is wrong.
+type settingFault struct {
+	error
+	setting string
+}
+
+func (f settingFault) Unwrap() error   { return f.error }
+func (f settingFault) Setting() string { return f.setting }
 
 // object is a table of texts as jq sees it.
 func object(texts map[string]string) map[string]any {

@@ -1,8 +1,6 @@
 package source
 
 import (
-	"strings"
-
 	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/mapping"
 )
@@ -40,10 +38,8 @@ func (c Config) checkRules(all *problems) {
 	}
 	for _, fault := range faults {
 		key := "map"
-		for _, other := range []string{"each", "ask", "minor-units"} {
-			if strings.HasPrefix(fault.Error(), other) {
-				key = other
-			}
+		if named, knows := fault.(interface{ Setting() string }); knows {
+			key = named.Setting()
 		}
 		all.add(key, "%s", fault)
 	}

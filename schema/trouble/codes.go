@@ -46,6 +46,7 @@ var (
 	NotAdopted     = Code{"not_adopted", Fault, "file not adopted"}
 	OnHold         = Code{"on_hold", Fault, "file not adopted"}
 	CopyUnrecorded = Code{"copy_unrecorded", Fault, "file not adopted"}
+	DumpUnrecorded = Code{"dump_unrecorded", Fault, "file not adopted"}
 	BackupOpen     = Code{"backup_open", Fault, "file not served"}
 	FileGone       = Code{"file_gone", Fault, "file not served"}
 	FileRestored   = Code{"file_restored", Warning, "file restored"}
@@ -55,6 +56,7 @@ var (
 
 // The relay, and the tickets that it can't reach.
 var (
+	RelayPaused       = Code{"relay_paused", Notice, ""}
 	LoopStalled       = Code{"loop_stalled", Wedged, "relay stalled"}
 	LaneStalled       = Code{"lane_stalled", Wedged, "relay stalled"}
 	RelayPanicked     = Code{"relay_panicked", Warning, "relay panicked"}
@@ -73,6 +75,7 @@ var (
 	OrdersRefused    = Code{"orders_refused", Warning, "orders refused"}
 	TakenBack        = Code{"taken_back", Warning, "cancelled after a decision"}
 	MoneyQuestions   = Code{"money_questions", Warning, "questions about money"}
+	EventsDiffer     = Code{"events_differ", Notice, ""}
 	OrdersHeld       = Code{"orders_held", Warning, "orders wait for a person"}
 )
 

@@ -3,6 +3,7 @@ package apiversion
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"strconv"
@@ -24,6 +25,21 @@ const (
 	sunset     = "ending"
 	deprecated = "deprecated"
 )
+
+// clauses has the trouble of each kind, and the name of its one argument.
+var clauses = map[string]struct {
+	code     trouble.Code
+	argument string
+}{replaced: {trouble.APIReplaced, "Served"}, sunset: {trouble.APISunset, "Day"}, deprecated: {trouble.APIDeprecated, "Why"}}
+
+// noticeIn is the clause that a line of the operator log has kept. An older release kept only its sentence.
+func noticeIn(line store.OperatorAct, kind string) trouble.Trouble {
+	named := line.Args.Get("named")
+	if named == "" {
+		return trouble.Quote(trouble.Notice, "", line.Detail)
+	}
+	return trouble.New(clauses[kind].code, "", clauses[kind].argument, named)
+}
 
 // notices reads an answer's headers: Shopify's own, Sunset (RFC 8594) and Deprecation (RFC 9745). It gives a clause for
 // each kind.
@@ -63,7 +79,7 @@ func (v Version) action(kind string) string {
 	return strings.Join(strings.Fields("api version "+v.Name()+" "+kind), " ")
 }
 
-// codeOf is the code of a kind of notice in the operator log. Its argument is the version.
+// codeOf is the code of a kind of notice in the operator log. Its arguments are the version, and what the vendor has named.
 func codeOf(kind string) store.ActCode { return store.ActCode("api." + kind) }
 
 // Watch keeps the vendors' notices in the operator log, where the doctor finds them. DB must be set before the first request.
@@ -95,7 +111,7 @@ func (w *Watch) Add(v Version) Heard {
 	return func(req *http.Request, h http.Header) {
 		for kind, says := range notices(req, h) {
 			if !v.isLeftBehind(req) && w.isNew(one, kind, says) {
-				w.keep(req.Context(), v, kind, says.String())
+				w.keep(req.Context(), v, kind, says)
 			}
 		}
 	}
@@ -121,9 +137,12 @@ func (w *Watch) isNew(one watched, kind string, says trouble.Trouble) bool {
 	return true
 }
 
-func (w *Watch) keep(ctx context.Context, v Version, kind, says string) {
+func (w *Watch) keep(ctx context.Context, v Version, kind string, notice trouble.Trouble) {
+	says := notice.String()
+	named := fmt.Sprint(notice.Args[clauses[kind].argument])
 	w.Log.Warn("a vendor gives notice about its API", "of", v.Of, "version", v.Name(), "says", says)
-	line := store.OperatorAct{Who: "comanda", Code: codeOf(kind), Action: v.action(kind), Subject: v.Of, Detail: says, Args: store.NewArgs("version", v.Name())}
+	line := store.OperatorAct{Who: "comanda", Code: codeOf(kind), Action: v.action(kind), Subject: v.Of, Detail: says,
+		Args: store.Says("api_notice", "version", v.Name(), "kind", kind, "named", named)}
 	if err := w.DB.Update(ctx, func(tx *store.Tx) error { return tx.LogAct(line) }); err != nil {
 		w.Log.Warn("the notice could not be kept for the doctor", "error", err)
 	}

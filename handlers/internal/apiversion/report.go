@@ -58,7 +58,7 @@ func (v Version) heard(tx *store.Tx, now time.Time) (all trouble.List, err error
 		}
 		acts = slices.DeleteFunc(acts, func(a store.OperatorAct) bool { return a.Args.Get("version") != v.Name() })
 		if n := len(acts); n > 0 && now.Sub(time.UnixMilli(acts[n-1].At)) < noteLasts {
-			all = append(all, trouble.Quote(trouble.Notice, "", acts[n-1].Detail))
+			all = append(all, noticeIn(acts[n-1], kind))
 		}
 	}
 	return all, nil

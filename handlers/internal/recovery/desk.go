@@ -291,7 +291,8 @@ func (d *Desk) BeginAnew(visitor store.NewSession) Step {
 		Do: func(ctx context.Context) error {
 			d.stopLooking()
 			s, err := d.newFile(ctx, func(tx *store.Tx) error {
-				return errors.Join(tx.Log(visitor.Who, "begun anew", "", "the file before this one was lost"), tx.LetIn(visitor))
+				line := store.OperatorAct{Who: visitor.Who, Action: "begun anew", Detail: "the file before this one was lost", Args: store.Says("file_lost")}
+				return errors.Join(tx.LogAct(line), tx.LetIn(visitor))
 			})
 			if err != nil {
 				return err

@@ -11,7 +11,7 @@ import (
 )
 
 func checkEpoch(ctx context.Context, db *DB) (all []Check) {
-	if off := views.RelayOff(db.Grounded()); len(off) > 0 && !outbox.FailedOver(db.outboxDB) {
+	if off := views.RelayOff(db.Grounding()); len(off) > 0 && !outbox.FailedOver(db.outboxDB) {
 		all = append(all, Check{Name: "machine", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: off.String()})
 	}
 	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read

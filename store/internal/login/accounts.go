@@ -62,7 +62,7 @@ func (tx *Tx) SetAccount(name, role, password, who string) error {
 	if _, err := tx.sql.Exec(sqlEndAccountSessions, name); err != nil {
 		return err
 	}
-	return tx.logChange(who, "password set", "account "+name, "role "+role)
+	return tx.logChange(who, "password set", "account "+name, role)
 }
 
 const sqlSetRole = `UPDATE accounts SET role = $2 WHERE name = $1 AND role <> $2`
@@ -73,7 +73,7 @@ func (tx *Tx) SetRole(name, role, who string) error {
 	if err != nil || n == 0 {
 		return err
 	}
-	return tx.logChange(who, "role set", "account "+name, "role "+role)
+	return tx.logChange(who, "role set", "account "+name, role)
 }
 
 const sqlRemoveAccount = `DELETE FROM accounts WHERE name = $1`

@@ -3,6 +3,8 @@ package login
 import (
 	"context"
 	"errors"
+
+	"comanda/store/internal/outbox"
 )
 
 // ErrNoOwner is returned by a change that would leave a cashier without a user of the role operate. While a cashier
@@ -39,9 +41,12 @@ func (tx *Tx) CheckOwner() error {
 }
 
 // logChange ends a change of users or tokens. Its ErrNoOwner must fail the transaction.
-func (tx *Tx) logChange(who, action, subject, detail string) error {
+func (tx *Tx) logChange(who, action, subject, role string) error {
 	if err := tx.CheckOwner(); err != nil {
 		return err
 	}
-	return tx.Log(who, action, subject, detail)
+	if role == "" {
+		return tx.Log(who, action, subject, "")
+	}
+	return tx.LogAct(outbox.OperatorAct{Who: who, Action: action, Subject: subject, Detail: "role " + role, Args: outbox.Says("role", "role", role)})
 }

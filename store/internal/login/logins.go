@@ -74,7 +74,7 @@ func (tx *Tx) ChargeLogin(debts []LoginDebt, who string) (wait time.Duration, er
 			err = tx.owe(d, owed[i]+d.Cost.Milliseconds(), told[i])
 		case d.over(owed[i]) > 0 && !told[i]:
 			if err = tx.owe(d, owed[i], true); err == nil {
-				err = tx.Log(who, "logins refused", d.Kind+" "+d.Subject, "too many tries")
+				err = outbox.LogSaying(tx.outboxTx, who, "logins refused", d.Kind+" "+d.Subject, "too many tries", outbox.Says("too_many_tries"))
 			}
 		}
 		if err != nil {

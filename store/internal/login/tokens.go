@@ -55,7 +55,7 @@ func (tx *Tx) PutToken(t Token, secret [32]byte, who string) (bool, error) {
 	if err != nil || n == 0 {
 		return false, err
 	}
-	return true, tx.logChange(who, "token added", "token "+t.Name, "role "+t.Allowed())
+	return true, tx.logChange(who, "token added", "token "+t.Name, t.Allowed())
 }
 
 // TokenRefundsAdvice is the warning of a token that TokensThatRefund lists, in a shop with real refunds.

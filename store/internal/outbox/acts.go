@@ -21,13 +21,18 @@ type Remarks struct {
 	SendAgain bool
 }
 
+const (
+	beforeReason    = "; "
+	beforeReference = " (reference "
+)
+
 // String is their part of the log's sentence.
 func (r Remarks) String() (s string) {
 	if r.Reason != "" {
-		s += "; " + r.Reason
+		s += beforeReason + r.Reason
 	}
 	if r.Reference != "" {
-		s += " (reference " + r.Reference + ")"
+		s += beforeReference + r.Reference + ")"
 	}
 	if r.SendAgain {
 		s += " (send again)"
@@ -37,12 +42,28 @@ func (r Remarks) String() (s string) {
 
 // LogOnTicket logs an act with the state in which it found the ticket, which the act wipes from the ticket itself.
 func LogOnTicket(tx *Tx, who string, code ActCode, was Ticket, r Remarks) error {
-	detail := "was " + was.Status
-	if was.Detail != "" {
-		detail += ": " + was.Detail
-	}
+	detail := wasSentence(was.Status, was.Detail)
 	return tx.LogAct(OperatorAct{Who: who, Code: code, Subject: TicketSubject(was.ID), Detail: detail + r.String(),
-		Confirmed: r.SendAgain, WasStatus: was.Status, WasWhy: Why{was.Detail, was.Cause}})
+		Args: r.Places(Says("was", "status", was.Status), detail), Confirmed: r.SendAgain, WasStatus: was.Status, WasWhy: was.Why()})
+}
+
+func wasSentence(status, detail string) string {
+	if detail == "" {
+		return "was " + status
+	}
+	return "was " + status + ": " + detail
+}
+
+// Places adds to a line's arguments where the reason and the reference stand in a detail that is before, followed by r.
+func (r Remarks) Places(args Args, before string) Args {
+	if r.Reason != "" {
+		args = WithPlace(args, "reason", before+beforeReason, r.Reason)
+		before += beforeReason + r.Reason
+	}
+	if r.Reference != "" {
+		args = WithPlace(args, "reference", before+beforeReference, r.Reference)
+	}
+	return args
 }
 
 // By operator_log_subject.

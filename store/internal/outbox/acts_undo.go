@@ -1,5 +1,7 @@
 package outbox
 
+import "strings"
+
 // An undo never sends anything: it puts a ticket back among those that need a person.
 
 // leftBy maps the acts that can be undone to the state that they leave a ticket in.
@@ -43,9 +45,24 @@ func Undo(tx *Tx, t Ticket, last OperatorAct) error {
 		why := NewWhy("a person discarded it and undid that: retry it to have it go out", CauseDiscardUndone)
 		return tx.endByPerson(sqlUndoToDead, t, tx.now, why)
 	case StatusDead:
-		return tx.endByPerson(sqlUndoToDead, t, tx.now, last.WasWhy)
+		return tx.endByPerson(sqlUndoToDead, t, tx.now, last.whyBefore())
 	}
-	return tx.endByPerson(sqlUndoToReview, t, nil, last.WasWhy)
+	return tx.endByPerson(sqlUndoToReview, t, nil, last.whyBefore())
+}
+
+// whyBefore is the detail and the cause that an act has found. Schema step 53 gave an older line no arguments, so the
+// warnings of such a line are read from its sentence, as the step reads those of a ticket.
+func (a OperatorAct) whyBefore() Why {
+	why := a.WasWhy
+	if a.Args != "" {
+		return why
+	}
+	for name, warning := range map[string]string{ArgPerhapsSent: PerhapsSent, ArgOvertaken: overtaken, ArgTooLate: tooLate} {
+		if strings.Contains(why.Detail, warning) {
+			why.Cause.Args = why.Cause.Args.With(name, "yes")
+		}
+	}
+	return why
 }
 
 const overtaken = "a later ticket may have gone out before this one; "

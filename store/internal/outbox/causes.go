@@ -16,8 +16,11 @@ type Why struct {
 
 // NewWhy is a sentence with the code of its cause. args are names and values in turn.
 func NewWhy(detail string, code CauseCode, args ...string) Why {
-	return Why{Detail: detail, Cause: Cause{Code: code, Args: NewArgs(args...)}}
+	return Why{Detail: detail, Cause: NewCause(code, args...)}
 }
+
+// NewCause is the cause of NewWhy alone.
+func NewCause(code CauseCode, args ...string) Cause { return Cause{Code: code, Args: NewArgs(args...)} }
 
 // Plainly is a sentence of which no cause is known.
 func Plainly(detail string) Why { return Why{Detail: detail}.orOther() }
@@ -79,13 +82,13 @@ func (a Args) Get(name string) string { return a.All()[name] }
 
 // VeilArgs takes secret paths out, since a target's answer may repeat its address.
 func VeilArgs(effect, address string, a Args) Args {
-	if a == "" {
-		return ""
-	}
+	return a.Hiding(func(text string) string { return Veil(effect, address, text) })
+}
+
+// With returns the arguments with one more.
+func (a Args) With(name, value string) Args {
 	all := a.All()
-	for name, value := range all {
-		all[name] = Veil(effect, address, value)
-	}
+	all[name] = value
 	return argsOf(all)
 }
 
@@ -103,7 +106,8 @@ const (
 )
 
 // CauseCode names a cause. The codes are stored, so none is ever changed. Each is listed with its arguments. An argument may be
-// missing: a row from before schema step 53 has few, and one of a forgotten customer none.
+// missing: a row from before schema step 53 has few, and one of a forgotten customer none. The argument kind chooses among
+// the sentences of one cause, and is as lasting as a code. The console has a text for each, which TestEveryCauseHasItsTexts holds.
 type CauseCode string
 
 // CauseOther is the cause of a sentence that came without one.
@@ -137,7 +141,7 @@ const (
 	CauseClosedBefore CauseCode = "closed_before" // the file that a restore replaced had closed it
 )
 
-// The causes for which a shop's gate lets a ticket not go.
+// The causes for which a shop's gate lets a ticket not go. The argument unsent, "parked" or "stopped", says that no send is in doubt.
 const (
 	CauseQuestion      CauseCode = "question"     // topic and hold: the book's; amount: the question's; of: the refund's; currency
 	CauseAwaitsOther   CauseCode = "awaits_other" // another refund's outcome; report: the id of the report that may be of it
@@ -155,17 +159,27 @@ const (
 	CauseNoRelease     CauseCode = "no_release"     // the settings have no way to put stock back
 )
 
-// The causes that a relay gives. answer is the target's own last word.
+// The causes for which a relay leaves a ticket to a person. Most quote the target's last word: see Why.Quoting.
 const (
 	CauseOverLimit    CauseCode = "over_limit"    // limit
 	CausePerhapsSent  CauseCode = "perhaps_sent"  // by the original of a restored file
-	CauseStillPending CauseCode = "still_pending" // at the target; after: how long; answer
-	CauseUnknown      CauseCode = "unknown"       // whether it happened; answer
-	CauseMadeBefore   CauseCode = "made_before"   // says the target, and perhaps not by us; answer
+	CauseStillPending CauseCode = "still_pending" // at the target; after: how long
+	CauseUnknown      CauseCode = "unknown"       // whether it happened; kind
+	CauseMadeBefore   CauseCode = "made_before"   // says the target, and perhaps not by us
 	CauseGarbledList  CauseCode = "garbled_list"  // the gateway's list of refunds can't be understood
-	CauseNoPlace      CauseCode = "no_place"      // the target does not know the payment or the article; answer
-	CauseRefusedAlone CauseCode = "refused_alone" // the target takes other tickets; answer
-	CauseFailed       CauseCode = "failed"        // at the target; answer
+	CauseNoPlace      CauseCode = "no_place"      // the target does not know the payment or the article; kind
+	CauseRefusedAlone CauseCode = "refused_alone" // the target takes other tickets
+	CauseFailed       CauseCode = "failed"        // at the target
+	CauseNeverArrives CauseCode = "never_arrives" // it was sent anew many times, and the target still does not know it
+)
+
+// The causes that tell how a try has ended. Each has a kind, except a target's answer that stands by itself.
+const (
+	CauseAnswered     CauseCode = "answered"      // answer: the target's own words
+	CauseUnanswered   CauseCode = "unanswered"    // host; failure: the network's
+	CauseLookup       CauseCode = "lookup"        // what a lookup has found
+	CauseWaits        CauseCode = "waits"         // for something that comes by itself
+	CauseEffectFailed CauseCode = "effect_failed" // in this process; answer: the effect's error
 )
 
 // Replaced reports whether a refund was discarded while its return stands, since that is paid otherwise.

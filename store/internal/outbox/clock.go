@@ -85,7 +85,8 @@ func FollowClock(tx *Tx) error {
 	if err := tx.hooks.ClockSet(step, change.boot); err != nil {
 		return err
 	}
-	return tx.Log(ClockWho, "clock set", "", stepText(step)+"; times up to here were written before that")
+	detail := stepText(step) + "; times up to here were written before that"
+	return LogSaying(tx, ClockWho, "clock set", "", detail, Says("clock_set", "step_ms", fmt.Sprint(step)))
 }
 
 // Since is the age of a time in milliseconds. One in the future was written by a wrong clock of an earlier boot, and

@@ -34,7 +34,7 @@ type DB struct {
 	alone       bool        // neither a -wal nor a lock file lay beside the file
 	overwritten atomic.Bool // by an older copy, and no epoch has begun for it
 	movedIn     atomic.Bool
-	grounded    atomic.Pointer[string]
+	grounded    atomic.Pointer[Grounding]
 }
 
 // Open is [engine.Open], and notes the signs by which MoveIn tells a copy from the original.

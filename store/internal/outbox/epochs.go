@@ -84,7 +84,7 @@ func BeginEpoch(tx *Tx, cause string, knownAt int64, who string) (doubted int, e
 			return 0, err
 		}
 	}
-	return len(tickets), tx.Log(who, "epoch begun", "", "the file was "+cause)
+	return len(tickets), LogSaying(tx, who, "epoch begun", "", "the file was "+cause, Says("epoch", "how", cause))
 }
 
 // An epoch whose clock was never synchronised, or plainly wrong, has no better beginning than this moment.

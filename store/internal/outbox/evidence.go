@@ -39,7 +39,7 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	return Lost, nil
 }
 
-const sqlTooLate = `UPDATE outbox SET detail = 'it happened after all, and this ticket had ended otherwise: ' || detail, ` + addWarning + ArgTooLate + endWarning + `
+const sqlTooLate = `UPDATE outbox SET detail = '` + tooLate + `' || detail, ` + addWarning + ArgTooLate + endWarning + `
 	WHERE id = $1 AND status IN ('dead', 'discarded')`
 
 func (tx *Tx) noteTooLate(ticket int64) error {
@@ -93,3 +93,5 @@ func (tx *Tx) Accepted(ticket int64) error {
 
 // Confirmed is the outcome of the attempt that news of a success adds to a ticket's story.
 const Confirmed = "confirmed"
+
+const tooLate = "it happened after all, and this ticket had ended otherwise: "

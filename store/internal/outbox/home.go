@@ -128,18 +128,18 @@ func (tx *Tx) moveIn(h *Holder, machine string, inode int64, adopt bool) (Arriva
 // groundForeign keeps this process from claiming tickets of a file that is held, or is another machine's.
 func (db *DB) groundForeign(a Arrival) {
 	if a.Held {
-		db.grounded.Store(new(OnHold))
+		db.grounded.Store(&Grounding{Ground: GroundHeld})
 	} else if a.Foreign {
-		db.grounded.Store(new(NotAdopted))
+		db.grounded.Store(&Grounding{Ground: GroundForeign})
 	}
 }
 
 // groundUnrecorded keeps this process from claiming tickets of a copy whose epoch could not be written.
 func (db *DB) groundUnrecorded(a Arrival, failure error) {
 	if a.Held {
-		db.grounded.Store(new(OnHold))
+		db.grounded.Store(&Grounding{Ground: GroundHeld})
 	} else if a.Copied || a.Foreign {
-		db.grounded.Store(new("this file is a copy, and that could not be recorded, so its relay is off: mend the cause and restart (" + failure.Error() + ")"))
+		db.grounded.Store(&Grounding{Ground: GroundUnrecordedCopy, Err: failure})
 	}
 }
 
@@ -188,29 +188,6 @@ func (tx *Tx) moveOut() error {
 		return err
 	}
 	return tx.watermarkOnCommit()
-}
-
-// Grounded says why this process claims no ticket, or is "". It does not block.
-func (db *DB) Grounded() string {
-	if FailedOver(db) {
-		return fmt.Sprint(db.Damage())
-	}
-	if why := db.grounded.Load(); why != nil {
-		return *why
-	}
-	return ""
-}
-
-// Held reports whether the file was restored with a hold, and has not been adopted. Beyond being Grounded, its process
-// must make no connection, change no backup and take no order.
-func (db *DB) Held() bool { return db.Grounded() == OnHold }
-
-// Unadopted is Grounded without a failover's loss, which Damage tells.
-func (db *DB) Unadopted() string {
-	if db.OnServer() && db.Damage() != nil {
-		return ""
-	}
-	return db.Grounded()
 }
 
 // Adopt gives the file to a machine, in a new epoch; "" is the machine that starts it next. On a server it states that

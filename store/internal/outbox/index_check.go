@@ -137,7 +137,7 @@ func Reindex(ctx context.Context, db *DB, name string) error {
 		if _, err := tx.sql.Exec(`REINDEX ` + engine.Quote(name)); err != nil {
 			return err
 		}
-		return tx.Log("relay", "index rebuilt", name, "it disagreed with its table")
+		return LogSaying(tx, "relay", "index rebuilt", name, "it disagreed with its table", Says("index_disagreed"))
 	})
 	if err != nil {
 		return fmt.Errorf("rebuild %s: %w", name, err)

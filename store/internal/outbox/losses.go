@@ -65,7 +65,9 @@ func AcceptLost(ctx context.Context, db *DB, lost int64, who string) error {
 		if _, err := BeginEpoch(tx, ByLoss, 0, who); err != nil {
 			return err
 		}
-		return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged changes are missing, %d orders are incomplete", max(missing, unheard), lost))
+		changes := max(missing, unheard)
+		detail := fmt.Sprintf("%d acknowledged changes are missing, %d orders are incomplete", changes, lost)
+		return LogSaying(tx, who, "loss accepted", "", detail, Says("changes_missing", "changes", fmt.Sprint(changes), "orders", fmt.Sprint(lost)))
 	})
 	db.dismiss(heard, err == nil)
 	if err != nil {

@@ -66,6 +66,22 @@ func (tx *Tx) LastActOf(subject string, code ActCode) (OperatorAct, error) {
 	return last, err
 }
 
+// By operator_log_subject.
+const sqlActsOnOrder = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND ` + IsOnOrder + ` ORDER BY id`
+
+// ActsOnOrder lists the lines of the operator log about an order, oldest first.
+func ActsOnOrder(tx *Tx, order string) ([]OperatorAct, error) {
+	return engine.Collect(tx.sql, sqlActsOnOrder, []any{order}, ScanAct)
+}
+
+// By operator_log_subject.
+const sqlAllOnTicket = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND ` + IsOnTicket + ` ORDER BY id`
+
+// ActsOnTicket lists those about a ticket.
+func ActsOnTicket(tx *Tx, ticket int64) ([]OperatorAct, error) {
+	return engine.Collect(tx.sql, sqlAllOnTicket, []any{TicketSubject(ticket)}, ScanAct)
+}
+
 // By operator_log_subject. $2 is the prefix of the actions: a customer or a target may be called like the order.
 const sqlActs = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND substr(action, 1, length($2)) = $2 ORDER BY id`
 
@@ -104,7 +120,12 @@ func (tx *Tx) OperatorLog(before int64, limit int) ([]OperatorAct, error) {
 
 // Log appends a line to the operator log for which no rule looks, whatever it says.
 func (tx *Tx) Log(who, action, subject, detail string) error {
-	return tx.LogAct(OperatorAct{Who: who, Code: codeOfPlain(action), Action: action, Subject: subject, Detail: detail})
+	return LogSaying(tx, who, action, subject, detail, "")
+}
+
+// LogSaying is Log for a detail that comanda has worded. says comes from Says.
+func LogSaying(tx *Tx, who, action, subject, detail string, says Args) error {
+	return tx.LogAct(OperatorAct{Who: who, Code: codeOfPlain(action), Action: action, Subject: subject, Detail: detail, Args: says})
 }
 
 // LogAs appends a line with one of the store's own codes.

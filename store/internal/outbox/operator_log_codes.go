@@ -36,6 +36,8 @@ const (
 	LogTargetReal        ActCode = "target.real"
 	LogTargetLocal       ActCode = "target.local"
 	LogTargetRemoved     ActCode = "target.removed"
+	LogTargetOrdered     ActCode = "target.ordered"
+	LogTargetUnordered   ActCode = "target.unordered"
 	LogCreditSet         ActCode = "credit.set"
 	LogCustomerForgotten ActCode = "customer.forgotten"
 	LogArticleSet        ActCode = "article.set"
@@ -62,6 +64,8 @@ var actions = map[ActCode]string{
 	LogTargetReal:        "target is real",
 	LogTargetLocal:       "target is local",
 	LogTargetRemoved:     "target removed",
+	LogTargetOrdered:     "target is ordered",
+	LogTargetUnordered:   "target is no longer ordered",
 	LogCreditSet:         "credit set",
 	LogCustomerForgotten: "customer forgotten",
 	LogArticleSet:        "article set",

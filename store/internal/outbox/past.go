@@ -1,5 +1,7 @@
 package outbox
 
+import "cmp"
+
 // Past sums up a ticket's earlier sends and the state of its target. Durations are milliseconds.
 type Past struct {
 	InLedger bool // the effect is known to have happened: by the ledger, or by a send that says so
@@ -14,7 +16,9 @@ type Past struct {
 	LastAnswer   string // that answer, or why there was none
 	LastReplayed bool   // that answer was a stored one, and final
 	MadeBefore   bool   // that answer said that the effect was made before
-	Doubtful     string // the answer to one of them that needs a person; ""
+	NeedsPerson  bool   // one of them has had an unclear answer, or the shop was renamed since
+	Renamed      bool   // the latter
+	Doubtful     string // that answer, or RenamedSince; for people
 	Elsewhere    string // the address of one that is not today's; ""
 	FirstMS      int64  // age of the oldest
 	Age          Proof  // how sure that age is
@@ -108,8 +112,9 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, target, address string) error {
 		if u.address != address {
 			p.Elsewhere = Veil(target, u.address, u.address)
 		}
-		if u.doubtful && p.LastAnswer != "" {
-			p.Doubtful = p.LastAnswer
+		if u.doubtful {
+			p.NeedsPerson = true
+			p.Doubtful = cmp.Or(p.LastAnswer, p.Doubtful)
 		}
 		return nil
 	})

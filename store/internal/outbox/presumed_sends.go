@@ -135,6 +135,8 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 		return err
 	}
 	if renamed {
+		p.NeedsPerson = true
+		p.Renamed = true
 		p.Doubtful = RenamedSince
 	}
 	if u.address != "" && u.address != address {

@@ -90,7 +90,7 @@ func (tx *Tx) forgetRelay(holder string) error {
 func (tx *Tx) Paused() (bool, error) {
 	var paused bool
 	_, err := tx.sql.Find(`SELECT paused <> 0 FROM relay_state WHERE id = 1`, nil, &paused)
-	return paused || tx.db.Grounded() != "", err
+	return paused || tx.db.IsGrounded(), err
 }
 
 // Grounded is DB.Grounded.

@@ -32,6 +32,7 @@ type Reply struct {
 	Final       bool          // the target has answered this key for good: a refusal, or a stored answer
 	MadeBefore  bool          // of Unknown: the target says that the effect was made before, so it is looked up, not sent again
 	OwnPlace    bool          // of NoPlace: the address names this ticket's payment or article, so the target itself is fine
+	Cause       Cause         // of Detail; the zero value if that is the target's own words
 }
 
 // Unprepared is the error of a letter that needs an answer from its target first, and got none. Its evidence is NotSent,
@@ -74,4 +75,5 @@ type Finding struct {
 	Detail      string
 	RetryAfter  time.Duration
 	Unreachable bool
+	Cause       Cause // as in Reply
 }

@@ -79,5 +79,6 @@ func (tx *Tx) acceptFailover(who string) error {
 	if err := tx.db.server().Writer.AcceptLoss(context.Background()); err != nil {
 		return err
 	}
-	return tx.Log(who, "loss accepted", "", fmt.Sprintf("%d acknowledged orders were lost in a failover, and %d messages", t.LostOrders, t.LostDeliveries))
+	detail := fmt.Sprintf("%d acknowledged orders were lost in a failover, and %d messages", t.LostOrders, t.LostDeliveries)
+	return LogSaying(tx, who, "loss accepted", "", detail, Says("lost_in_failover", "orders", fmt.Sprint(t.LostOrders), "messages", fmt.Sprint(t.LostDeliveries)))
 }

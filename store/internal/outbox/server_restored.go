@@ -40,7 +40,7 @@ func (db *DB) moveInOnServer(ctx context.Context) (Arrival, error) {
 		return a, nil
 	}
 	if a.Copied {
-		db.grounded.Store(new("this database was loaded from a dump and its epoch could not be begun, so the relay is off: mend the cause in the log, and restart comanda"))
+		db.grounded.Store(&Grounding{Ground: GroundUnrecordedDump})
 	}
 	return a, err
 }

@@ -149,6 +149,13 @@ type Requeue struct {
 	Cause    Cause // of the detail; CauseOther if there is none
 }
 
+// For returns the same wait and charges with a detail and its cause.
+func (r Requeue) For(why Why) Requeue {
+	r.Detail = why.Detail
+	r.Cause = why.Cause
+	return r
+}
+
 // Requeue puts a claimed ticket back on the rail; false means that the claim was lost.
 func (tx *Tx) Requeue(token string, id int64, r Requeue) (ours bool, err error) {
 	var due int64
@@ -168,7 +175,7 @@ func (tx *Tx) Retry(token string, id, waitMS int64, detail string) (bool, error)
 
 // RetryFor puts a ticket back with a wait (milliseconds) after a try that failed; false means the claim was lost.
 func (tx *Tx) RetryFor(token string, id, waitMS int64, why Why) (bool, error) {
-	ours, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1, Detail: why.Detail, Cause: why.Cause})
+	ours, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1}.For(why))
 	if err != nil {
 		return false, err
 	}

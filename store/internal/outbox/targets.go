@@ -37,17 +37,25 @@ func (t Target) Real() bool { return t.Mode == "real" }
 // IsAt reports whether the target has an address, which is given as [Address] makes it.
 func (t Target) IsAt(address string) bool { return t.url == address }
 
-// State is one word for how the target fares: "paused", "offline", "held" or "up".
+// The states of a target.
+const (
+	TargetUp      = "up"
+	TargetPaused  = "paused"
+	TargetOffline = "offline"
+	TargetHeld    = "held" // it has asked to be left alone
+)
+
+// State is one of those.
 func (t Target) State(now int64) string {
 	switch {
 	case t.Paused != nil || t.familyPaused:
-		return "paused"
+		return TargetPaused
 	case t.OfflineSince != nil:
-		return "offline"
+		return TargetOffline
 	case t.held(now):
-		return "held"
+		return TargetHeld
 	}
-	return "up"
+	return TargetUp
 }
 
 // held reports whether the target's wish to be left alone still stands. One that ends further ahead than the longest wait
@@ -231,7 +239,7 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 	if wasRefused {
 		return nil
 	}
-	return tx.resume(m.Name, who, "started with another credential")
+	return tx.resume(m.Name, who, "started with another credential", Says("other_credential"))
 }
 
 func fingerprint(credential string) []byte {
@@ -259,7 +267,8 @@ func (tx *Tx) TargetLocal(name, who string) (bool, error) {
 		return false, err
 	}
 	tx.wake = true
-	return true, LogAs(tx, who, LogTargetLocal, name, "from now on its effects are simulated in this file")
+	return true, tx.LogAct(OperatorAct{Who: who, Code: LogTargetLocal, Subject: name,
+		Detail: "from now on its effects are simulated in this file", Args: Says("simulated")})
 }
 
 // By operator_log_subject.

@@ -30,7 +30,7 @@ func (tx *Tx) PauseTarget(name, who, why string) error {
 const sqlResumeTarget = `UPDATE targets SET paused = NULL, paused_at = NULL, paused_why = '', paused_credential = NULL, probe_at = 0
 	WHERE name = $1 AND paused IS NOT NULL`
 
-func (tx *Tx) resume(name, who, why string) error {
+func (tx *Tx) resume(name, who, why string, says Args) error {
 	n, err := tx.sql.Exec(sqlResumeTarget, name)
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (tx *Tx) resume(name, who, why string) error {
 		return nil
 	}
 	tx.wake = true
-	return tx.Log(who, "target resumed", name, why)
+	return LogSaying(tx, who, "target resumed", name, why, says)
 }
 
 // PauseByAnswer pauses a target that does not let us in, until it is resumed by hand, by a start with another credential,
@@ -77,7 +77,7 @@ func (tx *Tx) Answered(name string, took bool) error {
 	if t.Paused == nil || *t.Paused != "answer" {
 		return nil
 	}
-	if err := tx.resume(name, "relay", "it answered"); err != nil {
+	if err := tx.resume(name, "relay", "it answered", Says("answered")); err != nil {
 		return err
 	}
 	if !took {
@@ -142,7 +142,7 @@ func (tx *Tx) EndWaits(name, who string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if err := tx.resume(name, who, ""); err != nil {
+	if err := tx.resume(name, who, "", ""); err != nil {
 		return false, err
 	}
 	gateways, err := tx.resumeGateways(name, who)
@@ -162,7 +162,7 @@ func (tx *Tx) EndWaits(name, who string) (bool, error) {
 		return resumed, nil
 	}
 	tx.wake = true
-	return true, tx.Log(who, "target resumed", name, "its wait was ended")
+	return true, LogSaying(tx, who, "target resumed", name, "its wait was ended", Says("wait_ended"))
 }
 
 // LongUnreachable is how long a target may be paused by an operator, offline or held, before that is worth an alert.

@@ -97,9 +97,9 @@ const (
 func (tx *Tx) setOrdered(effects []TargetAddress, who string) error {
 	newlyOrdered := false
 	for _, e := range effects {
-		text, action := sqlUnorderType, "target is no longer ordered"
+		text, code := sqlUnorderType, LogTargetUnordered
 		if e.Ordered {
-			text, action = sqlOrderType, "target is ordered"
+			text, code = sqlOrderType, LogTargetOrdered
 		}
 		n, err := tx.sql.Exec(text, e.Name)
 		if err != nil {
@@ -109,7 +109,7 @@ func (tx *Tx) setOrdered(effects []TargetAddress, who string) error {
 			continue
 		}
 		newlyOrdered = newlyOrdered || e.Ordered
-		if err := tx.Log(who, action, e.Name, ""); err != nil {
+		if err := LogAs(tx, who, code, e.Name, ""); err != nil {
 			return err
 		}
 	}

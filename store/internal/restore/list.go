@@ -1,7 +1,9 @@
 package restore
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
@@ -75,10 +77,16 @@ func (tx *Tx) catchUp(who string, released backup.GapRefunds) (changed bool, err
 		return false, nil
 	}
 	var detail string
+	var says outbox.Args
 	if len(released) > 0 {
 		detail = "lets go " + released.Total()
+		var sums []string
+		for _, s := range released.Sums() {
+			sums = append(sums, s.Amount.String()+" "+s.Currency)
+		}
+		says = outbox.Says("lets_go", "refunds", fmt.Sprint(len(released)), "sums", strings.Join(sums, " + "))
 	}
-	if err := tx.Log(who, "epoch caught up", "", detail); err != nil {
+	if err := outbox.LogSaying(tx.outboxTx, who, "epoch caught up", "", detail, says); err != nil {
 		return false, err
 	}
 	for _, r := range released {

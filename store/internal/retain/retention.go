@@ -1,6 +1,10 @@
 package retain
 
-import "fmt"
+import (
+	"fmt"
+
+	"comanda/store/internal/outbox"
+)
 
 // Retention says how long finished orders are kept whole.
 type Retention struct {
@@ -38,5 +42,9 @@ func (tx *Tx) SetRetention(r Retention, who string) error {
 	if _, err := tx.sql.Exec(sqlSetRetention, r.Nightly, r.BodiesDays, r.TicketsDays); err != nil {
 		return err
 	}
-	return tx.Log(who, "pruning set", "", r.String())
+	says := outbox.Says("pruning_off")
+	if r.Nightly {
+		says = outbox.Says("pruning_on", "bodies", fmt.Sprint(r.BodiesDays), "tickets", fmt.Sprint(r.TicketsDays))
+	}
+	return outbox.LogSaying(tx.outboxTx, who, "pruning set", "", r.String(), says)
 }

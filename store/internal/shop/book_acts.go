@@ -84,8 +84,9 @@ func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
 	if r.Repeat {
 		return r, nil
 	}
-	detail := r.Amount.String() + " " + b.Currency + " as " + a.ID + outbox.Remarks{Reason: a.Reason, Reference: a.Reference}.String()
-	if err := tx.Log(a.Who, MoneyAction+string(a.Do), a.OrderID, detail); err != nil {
+	detail, says := moneyLine(r.Amount.String(), b.Currency, a.ID)
+	remarks := outbox.Remarks{Reason: a.Reason, Reference: a.Reference}
+	if err := outbox.LogSaying(tx.outboxTx, a.Who, MoneyAction+string(a.Do), a.OrderID, detail+remarks.String(), remarks.Places(says, detail)); err != nil {
 		return r, err
 	}
 	if err := tx.Remark(a.OrderID, book.Remark{Says: book.Acted, Word: a.ID, Names: []string{a.digest()}, Amount: r.Amount}); err != nil {
@@ -370,4 +371,11 @@ func (tx *Tx) planJoin(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, e
 		return plannedAct{}, errProven
 	}
 	return tx.remarking(b, r.Amount, book.Remark{Says: book.Joined, Refund: m.Seq, With: host.ID})
+}
+
+// moneyLine begins the detail of an act on an order's money in the operator log.
+func moneyLine(amount, currency, id string) (detail string, says outbox.Args) {
+	sum := amount + " " + currency + " as "
+	says = outbox.Says("money", "amount", amount, "currency", currency)
+	return sum + id, outbox.WithPlace(says, "id", sum, id)
 }

@@ -38,11 +38,11 @@ func (tx *Tx) BuryLineFor(token string, id int64, why outbox.Why) (bool, error) 
 	if !ours || t.EffectType != outbox.TicketInventorySync {
 		return ours, nil
 	}
-	return true, tx.takeBack(t, why.Detail)
+	return true, tx.takeBack(t, why)
 }
 
 // takeBack begins the compensation of a rejected line's order.
-func (tx *Tx) takeBack(rejected outbox.Ticket, detail string) error {
+func (tx *Tx) takeBack(rejected outbox.Ticket, why outbox.Why) error {
 	orderID := rejected.AggregateID
 	sold, err := tx.soldAtTill(orderID)
 	if err != nil {
@@ -61,7 +61,9 @@ func (tx *Tx) takeBack(rejected outbox.Ticket, detail string) error {
 	if err := outbox.MindGapOf(tx.outboxTx, orderID); err != nil {
 		return err
 	}
-	if err := tx.Log("relay", "order compensating", orderID, rejected.Key+" was rejected: "+detail); err != nil {
+	line := outbox.OperatorAct{Who: "relay", Code: outbox.LogOnOrder, Action: "order compensating", Subject: orderID,
+		Detail: rejected.Key + " was rejected: " + why.Detail, Args: outbox.Says("line_rejected", "ticket", Digits(rejected.ID)), WasWhy: why}
+	if err := tx.LogAct(line); err != nil {
 		return err
 	}
 	if err := outbox.DiscardLines(tx.outboxTx, orderID); err != nil {

@@ -54,7 +54,8 @@ func (tx *Tx) undoInBook(t outbox.Ticket) error {
 }
 
 func (tx *Tx) undo(t outbox.Ticket, last outbox.OperatorAct, who string) error {
-	if err := outbox.LogAs(tx.outboxTx, who, outbox.LogUndone, outbox.TicketSubject(t.ID), "was "+t.Status); err != nil {
+	line := outbox.OperatorAct{Who: who, Code: outbox.LogUndone, Subject: outbox.TicketSubject(t.ID), Detail: "was " + t.Status, Args: outbox.Says("was", "status", t.Status)}
+	if err := tx.LogAct(line); err != nil {
 		return err
 	}
 	if err := tx.endedTicketChanged(t.ID); err != nil {

@@ -209,7 +209,10 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 	if r.Repeat {
 		return r, nil
 	}
-	if err := tx.Log(n.Who, "order part given back", n.OrderID, r.Part.Amount+" "+b.Currency+" as "+n.ID+Because(n.Reason)+outbox.Remarks{Reference: n.Reference}.String()); err != nil {
+	sum, says := moneyLine(r.Part.Amount, b.Currency, n.ID)
+	detail := sum + Because(n.Reason) + outbox.Remarks{Reference: n.Reference}.String()
+	says = outbox.Remarks{Reason: n.Reason, Reference: n.Reference}.Places(says, sum) // Because sets a reason off by as many bytes as Remarks does
+	if err := outbox.LogSaying(tx.outboxTx, n.Who, "order part given back", n.OrderID, detail, says); err != nil {
 		return r, err
 	}
 	if err := tx.promise(b, &promised, n.Wait); err != nil {

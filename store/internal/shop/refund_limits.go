@@ -45,16 +45,16 @@ const (
 	sqlHeldNoMore = `DELETE FROM limited_refunds WHERE ticket_id = $1 AND counted_at IS NULL`
 )
 
-// OverLimit counts a refund that is about to be sent, or returns the text of a limit that it would exceed. Called in the
+// ExceededLimit counts a refund that is about to be sent, or returns a limit that it would exceed. Called in the
 // transaction that begins the send, it lets no two workers take the same remainder.
-func (tx *Tx) OverLimit(t outbox.Ticket, limits []Limit) (exceeded string, err error) {
+func (tx *Tx) ExceededLimit(t outbox.Ticket, limits []Limit) (exceeded *Limit, err error) {
 	if len(limits) == 0 || !outbox.IsRefund(t.EffectType) {
-		return "", nil
+		return nil, nil
 	}
 	tx.sql.Uses("refund limits")
 	released, err := tx.sql.Find(sqlReleased, []any{t.ID}, new(int64))
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	countedAt := new(tx.Now())
 	for _, l := range limits {
@@ -69,13 +69,22 @@ func (tx *Tx) OverLimit(t outbox.Ticket, limits []Limit) (exceeded string, err e
 			return err
 		})
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		if sum.Cmp(l.Most) > 0 {
-			exceeded = l.Text
+			exceeded = &l
 			countedAt = nil // a refund that is held takes nothing of any limit
 		}
 	}
 	_, err = tx.sql.Exec(sqlWeighed, t.ID, countedAt)
 	return exceeded, err
+}
+
+// OverLimit is ExceededLimit with the limit's text, or "".
+func (tx *Tx) OverLimit(t outbox.Ticket, limits []Limit) (exceeded string, err error) {
+	limit, err := tx.ExceededLimit(t, limits)
+	if limit == nil {
+		return "", err
+	}
+	return limit.Text, err
 }

@@ -24,7 +24,14 @@ type Listing struct {
 	Unusable string        // why rows may be missing although it did; without secrets
 	Refused  ReadCause     // ReadDenied or ReadNoList if that answer was clear, so that another try would not help
 	Status   int           // of the last answer; 0 if nothing was asked
+	Cause    outbox.Cause  // of Unusable; the zero value if that is the words of the target or of its settings
 }
+
+// Understood reports whether no row can be missing for a fault of the list. Another program's Lister sets Unusable alone.
+func (l Listing) Understood() bool { return l.Why() == outbox.Why{} }
+
+// Why is Unusable with its cause.
+func (l Listing) Why() outbox.Why { return outbox.Reply{Detail: l.Unusable, Cause: l.Cause}.Why() }
 
 // garbledFor is how long a list that can't be understood is tried before a person is asked.
 const garbledFor = time.Hour
@@ -65,17 +72,21 @@ func (tx *Tx) NoteGarbled(ticket int64) error {
 // EndGarbled forgets that, and a person's word on it, since the gateway has given a clear answer.
 func (tx *Tx) EndGarbled(ticket int64) error { return tx.sql.Do(sqlEndGarbled, ticket) }
 
-// AskOfList parks a claimed refund with the question whether to send it without looking. false means that the claim was lost.
+// AskOfList is AskOfListFor for a sentence without arguments.
 func (tx *Tx) AskOfList(token string, ticket int64, detail string) (bool, error) {
+	return tx.AskOfListFor(token, ticket, outbox.NewWhy(detail, outbox.CauseGarbledList))
+}
+
+// AskOfListFor parks a claimed refund with the question whether to send it without looking. false means that the claim was lost.
+func (tx *Tx) AskOfListFor(token string, ticket int64, why outbox.Why) (bool, error) {
 	mayHaveGoneOut, err := tx.HasUnknown(ticket)
 	if err != nil {
 		return false, err
 	}
-	code := outbox.CauseGarbledList
 	if mayHaveGoneOut { // a person must settle that doubt first
-		code = outbox.CauseUnknown
+		why.Cause.Code = outbox.CauseUnknown
 	}
-	ours, err := tx.ParkFor(token, ticket, outbox.NewWhy(detail, code))
+	ours, err := tx.ParkFor(token, ticket, why)
 	if err != nil {
 		return false, err
 	}

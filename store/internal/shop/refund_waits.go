@@ -31,11 +31,20 @@ type Waiter struct {
 
 // Wait is what a refund waits for.
 type Wait struct {
-	HasOrder bool   // without one it has no statement, and waits for nothing
-	Why      string // "" if it need not wait
-	Through  int64  // the newest delivery that counts; 0 while a list is awaited
-	Shop     string // the order's source, if that can be asked for the order's records
+	HasOrder bool         // without one it has no statement, and waits for nothing
+	Why      string       // "" if it need not wait
+	Cause    outbox.Cause // of Why
+	Through  int64        // the newest delivery that counts; 0 while a list is awaited
+	Shop     string       // the order's source, if that can be asked for the order's records
 	behind   []string
+}
+
+// Waits reports whether there is anything to wait for.
+func (w Wait) Waits() bool { return w.Cause.Code != "" }
+
+func (w *Wait) await(why outbox.Why) {
+	w.Why = why.Detail
+	w.Cause = why.Cause
 }
 
 // By the primary keys.
@@ -52,20 +61,18 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 		return w, nil
 	}
 	if r.Keyless {
-		w.Why, err = tx.otherWithoutID(r)
-		if err != nil {
+		if err := tx.awaitOtherWithoutID(&w, r); err != nil {
 			return w, err
 		}
-		if w.Why != "" {
+		if w.Waits() {
 			return w, nil
 		}
 	}
 	if own != "" {
-		w.Why, err = tx.awaitSetAside(r.Ticket)
-		if err != nil {
+		if err := tx.awaitSetAside(&w, r.Ticket); err != nil {
 			return w, err
 		}
-		if w.Why != "" {
+		if w.Waits() {
 			return w, nil
 		}
 	}
@@ -83,7 +90,7 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 		}
 	}
 	tx.awaitLists(&w, sources, r)
-	if w.Why != "" || len(sources) == 0 {
+	if w.Waits() || len(sources) == 0 {
 		return w, nil
 	}
 	err = tx.awaitDeliveries(&w, sources, r)
@@ -114,7 +121,7 @@ func (tx *Tx) WantLists(r Waiter) (Wait, error) {
 		return w, err
 	}
 	for _, name := range w.behind {
-		w.Why = awaitsList(name)
+		w.await(awaitsList(name))
 		w.Through = 0
 		if err := tx.SetListState(name, ListWanted); err != nil {
 			return w, err
@@ -141,8 +148,9 @@ func (tx *Tx) within(at int64, d time.Duration) bool {
 	return outbox.Since(tx.outboxTx, at) < d.Milliseconds()
 }
 
-func awaitsList(source string) string {
-	return "waits until the list of the source " + source + " has been read, which may tell of another refund"
+func awaitsList(source string) outbox.Why {
+	sentence := "waits until the list of the source " + source + " has been read, which may tell of another refund"
+	return outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "list_of_source", "source", source)
 }
 
 // awaitLists has a refund wait for a list that is about to be read, and notes the lists that should be.
@@ -154,7 +162,7 @@ func (tx *Tx) awaitLists(w *Wait, sources []listener, r Waiter) {
 		case tx.listIsBehind(s, r):
 			w.behind = append(w.behind, s.name)
 		case aboutToBegin || underWay:
-			w.Why = awaitsList(s.name)
+			w.await(awaitsList(s.name))
 		}
 	}
 }
@@ -201,7 +209,8 @@ func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {
 			return err
 		}
 		if unread {
-			w.Why = fmt.Sprintf("waits until message %d of the source %s has been read, which may tell of another refund", id, s.name)
+			sentence := fmt.Sprintf("waits until message %d of the source %s has been read, which may tell of another refund", id, s.name)
+			w.await(outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "message", "message", Digits(id), "source", s.name))
 			return nil
 		}
 	}
@@ -214,17 +223,19 @@ const sqlSetAsideSince = `SELECT id, source FROM deliveries WHERE order_id = $1 
 
 // awaitSetAside holds a refund for a later message about its order that could not be used. That may be the shop's word of
 // cash, with a sum such as "300,00". Only a person ends this wait, who is told of the message.
-func (tx *Tx) awaitSetAside(t outbox.Ticket) (why string, err error) {
+func (tx *Tx) awaitSetAside(w *Wait, t outbox.Ticket) error {
 	var id int64
 	var source string
 	found, err := tx.sql.Find(sqlSetAsideSince, []any{t.AggregateID, t.ID}, &id, &source)
 	if err != nil {
-		return "", err
+		return err
 	}
 	if !found {
-		return "", nil
+		return nil
 	}
-	return fmt.Sprintf("waits for message %d of the source %s, which was set aside and may tell of another refund: have it read again, or close it", id, source), nil
+	sentence := fmt.Sprintf("waits for message %d of the source %s, which was set aside and may tell of another refund: have it read again, or close it", id, source)
+	w.await(outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "set_aside", "message", Digits(id), "source", source))
+	return nil
 }
 
 // By outbox_order_id and attempts_unknown. A send that is under way is unknown too.
@@ -232,12 +243,12 @@ const sqlWithoutID = `SELECT t.id FROM outbox AS t WHERE t.aggregate_id = $1 AND
 	AND t.status || '' IN ('pending', 'processing', 'review')
 	AND (SELECT max(length(receipt)) FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `) = 0 LIMIT 1`
 
-// otherWithoutID keeps a payment to one refund whose id is not known. With two, nobody could tell whose a new id is.
-func (tx *Tx) otherWithoutID(r Waiter) (why string, err error) {
+// awaitOtherWithoutID keeps a payment to one refund whose id is not known. With two, nobody could tell whose a new id is.
+func (tx *Tx) awaitOtherWithoutID(w *Wait, r Waiter) (err error) {
 	var orders []string
 	if payment := r.Outgoing.Refs()["payment"]; payment != "" {
 		if orders, err = tx.OrdersPaidBy(payment); err != nil {
-			return "", err
+			return err
 		}
 	}
 	if !slices.Contains(orders, r.Ticket.AggregateID) {
@@ -247,11 +258,13 @@ func (tx *Tx) otherWithoutID(r Waiter) (why string, err error) {
 		var other int64
 		found, err := tx.sql.Find(sqlWithoutID, []any{order, r.Ticket.ID}, &other)
 		if err != nil {
-			return "", err
+			return err
 		}
 		if found {
-			return fmt.Sprintf("waits until it is known how ticket %d has ended: this gateway's refunds of one payment can't be told apart", other), nil
+			sentence := fmt.Sprintf("waits until it is known how ticket %d has ended: this gateway's refunds of one payment can't be told apart", other)
+			w.await(outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "other_refund", "ticket", Digits(other)))
+			return nil
 		}
 	}
-	return "", nil
+	return nil
 }

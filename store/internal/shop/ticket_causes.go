@@ -61,11 +61,13 @@ func whyStopped(s book.Stop) outbox.Why {
 // asParked words an objection for a ticket that goes to review unsent.
 func asParked(why outbox.Why) outbox.Why {
 	why.Detail = nothingSent + why.Detail
+	why.Cause.Args = why.Cause.Args.With("unsent", "parked")
 	return why
 }
 
 // asStopped words an objection for a ticket that becomes dead unsent.
 func asStopped(why outbox.Why) outbox.Why {
 	why.Detail += stoppedAdvice
+	why.Cause.Args = why.Cause.Args.With("unsent", "stopped")
 	return why
 }

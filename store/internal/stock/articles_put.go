@@ -78,7 +78,8 @@ func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (d
 	if err := tx.put(changes, who); err != nil {
 		return false, err
 	}
-	return true, outbox.LogAs(tx.outboxTx, who, outbox.LogArticlesImported, "", fmt.Sprintf("%d new or changed", len(changes)))
+	return true, tx.LogAct(outbox.OperatorAct{Who: who, Code: outbox.LogArticlesImported, Detail: fmt.Sprintf("%d new or changed", len(changes)),
+		Args: outbox.Says("articles", "changed", fmt.Sprint(len(changes)))})
 }
 
 const (

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -13,8 +14,8 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// Cause is why tickets are dead or in review: those of one effect type whose details differ in nothing but numbers
-// and ids.
+// Cause is why tickets are dead or in review: those of one effect type and cause, whose arguments differ in nothing but
+// numbers and ids.
 type Cause struct {
 	OpenTicket                     // the newest
 	EffectState outbox.EffectState // of the newest one's effect
@@ -43,24 +44,38 @@ func (tx *Tx) Causes(limit int) ([]Cause, error) {
 
 // Key names the cause in an address. It stays the same while tickets come and go.
 func (c Cause) Key() string {
-	sum := sha256.Sum256(fmt.Append(nil, c.alike(common(c.Detail))))
+	sum := sha256.Sum256(fmt.Append(nil, c.alike()))
 	return hex.EncodeToString(sum[:8])
 }
 
 // alike is the part of a ticket that all tickets of its cause share.
-func (t OpenTicket) alike(detail string) OpenTicket {
+func (t OpenTicket) alike() OpenTicket {
 	var sale string // a sale at the till needs other advice
 	if _, is := till.NumberOf(t.OrderID); is {
 		sale = till.OrderPrefix
 	}
-	return OpenTicket{OrderID: sale, Status: t.Status, EffectType: t.EffectType, Detail: detail, InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack,
-		Asked: t.Asked, stopped: t.stopped}
+	return OpenTicket{OrderID: sale, Status: t.Status, EffectType: t.EffectType, Detail: commonWords(t.Why()), InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack,
+		Asked: t.Asked, stopped: t.stopped, cause: outbox.Cause{Code: t.cause.Code}}
+}
+
+// commonWords is what tells two tickets of one cause apart, such as a target's answer. Where there are no arguments to
+// hold that, the sentence does.
+func commonWords(why outbox.Why) string {
+	if why.OnlyInWords() {
+		return common(why.Detail)
+	}
+	var words strings.Builder
+	args := why.Cause.Args.All()
+	for _, name := range slices.Sorted(maps.Keys(args)) {
+		words.WriteString(name + "=" + common(args[name]))
+	}
+	return words.String()
 }
 
 func byCause(tickets []OpenTicket) (all []Cause) {
 	index := map[OpenTicket]int{}
 	for _, t := range tickets {
-		key := t.alike(common(t.Detail))
+		key := t.alike()
 		i, known := index[key]
 		if !known {
 			i, index[key] = len(all), len(all)
@@ -71,17 +86,17 @@ func byCause(tickets []OpenTicket) (all []Cause) {
 	return all
 }
 
-// commonLength is how many bytes of a detail's words tell its cause.
+// commonLength is how many bytes of a text's words tell its cause.
 const commonLength = 300
 
-// common is a detail's words without those that tell one ticket from another. A word with a digit is a number or an id.
+// common is a text's words without those that tell one ticket from another. A word with a digit is a number or an id.
 // An HTTP status is still told by its text: "Unprocessable Entity" and "Not Found" are two causes.
-func common(detail string) string {
+func common(text string) string {
 	between := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_%./-", r)
 	}
 	words := make([]byte, 0, commonLength)
-	for word := range strings.FieldsFuncSeq(detail, between) {
+	for word := range strings.FieldsFuncSeq(text, between) {
 		if len(words) >= commonLength {
 			break
 		}

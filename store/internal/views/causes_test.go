@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
+
+	"comanda/store/internal/outbox"
 )
 
 // Details that differ in numbers and ids alone are one cause; what a target answered is another.
@@ -38,5 +40,23 @@ func TestCauses(t *testing.T) {
 		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1001) SELECT 'O', 'x', '{}', 'many' || i, 'dead', 1 FROM n`)
 	if got := view(t, db, func(tx *Tx) ([]Cause, error) { return tx.Causes(10) }); len(got) != 5 || len(got[0].Tickets) != MostOpen || !got[0].Partial || got[1].Partial {
 		t.Errorf("a flood of one type leaves %d causes, the first with %d tickets", len(got), len(got[0].Tickets))
+	}
+}
+
+// Where a ticket has a cause, that and its arguments group it, whatever its sentence says.
+func TestCausesGoByCodeAndArguments(t *testing.T) {
+	failed := func(sentence, answer string) outbox.Why {
+		return outbox.NewWhy(sentence, outbox.CauseFailed).Quoting(outbox.Why{Detail: answer})
+	}
+	var tickets []OpenTicket
+	for _, why := range []outbox.Why{
+		failed("one wording", "card 12 expired"), failed("another wording", "card 34 expired"), failed("one wording", "no funds"),
+		outbox.NewWhy("one wording", outbox.CauseNotOwed), outbox.NewWhy("one wording", outbox.CausePaidAlready),
+	} {
+		tickets = append(tickets, OpenTicket{Detail: why.Detail, cause: why.Cause})
+	}
+	causes := byCause(tickets)
+	if len(causes) != 4 || len(causes[0].Tickets) != 2 || causes[2].Key() == causes[3].Key() {
+		t.Errorf("the causes are %+v", causes)
 	}
 }

@@ -134,6 +134,9 @@ func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.decided, &address, &t.Detail, (*string)(&t.cause.Code), (*string)(&t.cause.Args), &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
 		t.Detail = outbox.Veil(t.EffectType, address, t.Detail)
 		t.cause.Args = outbox.VeilArgs(t.EffectType, address, t.cause.Args)
+		if t.cause.Code == "" && t.Detail != "" { // another program has written the detail
+			t.cause.Code = outbox.CauseOther
+		}
 		t.TakenBack = compensating == 1 && t.EffectType == outbox.TicketInventorySync
 		return err
 	})

@@ -107,7 +107,7 @@ func (tx *Tx) storyRows(s *Story, orderID string) error {
 		func() (err error) { s.Told, err = tx.OrderDeliveries(orderID); return err },
 		func() (err error) { s.Copies, err = shop.CopiesOf(tx.shopTx, orderID); return err },
 		func() (err error) { s.Pruned, err = shop.PrunedOf(tx.shopTx, orderID); return err },
-		func() (err error) { s.Acts, err = outbox.OperatorActs(tx.outboxTx, "order ", orderID); return err },
+		func() (err error) { s.Acts, err = outbox.ActsOnOrder(tx.outboxTx, orderID); return err },
 		func() error {
 			sale, found, err := tx.Sale(orderID)
 			if found {
@@ -179,7 +179,7 @@ func (tx *Tx) ticketStories(s *Story) error {
 		err = tx.Together(
 			func() (err error) { one.Attempts, err = tx.Attempts(t.ID); return err },
 			func() (err error) {
-				one.Acts, err = outbox.OperatorActs(tx.outboxTx, "ticket ", outbox.TicketSubject(t.ID))
+				one.Acts, err = outbox.ActsOnTicket(tx.outboxTx, t.ID)
 				return err
 			})
 		if err == nil && len(one.Attempts) > 0 {

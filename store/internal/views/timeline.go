@@ -22,6 +22,9 @@ type Moment struct {
 	Phrase string `json:"-"`
 	Names  []any  `json:"-"`
 	Detail string `json:"-"`
+	// From these a page words Detail in its own language.
+	Cause outbox.Cause        `json:"-"` // of a ticket's end
+	Act   *outbox.OperatorAct `json:"-"` // of a line of the operator log
 }
 
 // saying returns the moment with a phrase of the catalogue. Its text is that phrase in English, and then its detail.
@@ -156,7 +159,7 @@ func endMoments(t outbox.Ticket, at int64) []Moment {
 	if onRail || t.EndedSeq <= 0 {
 		return nil
 	}
-	m := Moment{Seq: t.EndedSeq, At: at, Kind: t.Status, Detail: t.Detail}
+	m := Moment{Seq: t.EndedSeq, At: at, Kind: t.Status, Detail: t.Detail, Cause: t.Cause}
 	return []Moment{m.saying("is_"+t.Status, "Ticket", shop.Digits(t.ID))}
 }
 
@@ -185,6 +188,9 @@ func attemptMoments(a outbox.Attempt) []Moment {
 		answer += ", reference " + a.Receipt
 	}
 	result := Moment{Seq: a.EndedSeq, At: *a.EndedAt, Kind: a.Kind, Detail: strings.TrimPrefix(answer, ", ")}
+	if a.Presumed() {
+		result.Cause = outbox.Cause{Code: outbox.CausePerhapsSent}
+	}
 	return []Moment{begun, withOutcome(result, a, answer)}
 }
 
@@ -220,7 +226,7 @@ func (s *Story) ledgerMoment(l outbox.LedgerRow) Moment {
 }
 
 func actMoment(a outbox.OperatorAct) Moment {
-	return Moment{Seq: a.Seq, At: a.At, Kind: "operator", Detail: a.Detail}.saying("operator", "Action", a.Action, "Who", a.Who)
+	return Moment{Seq: a.Seq, At: a.At, Kind: "operator", Detail: a.Detail, Act: &a}.saying("operator", "Action", a.Action, "Who", a.Who)
 }
 
 // lastAt is when a ticket came to its present state; review has no time of its own, so its last

@@ -12,7 +12,8 @@ import (
 	"comanda/store/internal/shop"
 )
 
-// TroubleList reads the troubles that stand in the database, which are the same for every process.
+// TroubleList reads the troubles that stand in the database, which are the same for every process. A grounded one counts
+// its own relay as paused.
 func (tx *Tx) TroubleList() (trouble.List, error) {
 	ofTickets, err := tx.ticketTroubles()
 	if err != nil {
@@ -25,7 +26,8 @@ func (tx *Tx) TroubleList() (trouble.List, error) {
 // ShopTroubles is TroubleList without the counts of tickets, for a page that tells those as customers and money.
 // Every page reads it, so each of its finders must be quick.
 func (tx *Tx) ShopTroubles() (trouble.List, error) {
-	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles}
+	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles,
+		tx.differingTroubles, tx.pauseTroubles}
 	found, err := engine.Map(tx.sql, finders, func(find func() (trouble.List, error)) (trouble.List, error) { return find() })
 	return trouble.Gather(found...), err
 }
@@ -92,6 +94,19 @@ func (tx *Tx) noticeTroubles() (trouble.List, error) {
 	), nil
 }
 
+func (tx *Tx) differingTroubles() (trouble.List, error) {
+	differing, err := tx.DifferingCount()
+	return counted(trouble.EventsDiffer, differing), err
+}
+
+func (tx *Tx) pauseTroubles() (trouble.List, error) {
+	paused, err := tx.Paused()
+	if !paused {
+		return nil, err
+	}
+	return trouble.List{trouble.New(trouble.RelayPaused, "")}, err
+}
+
 // quietCauses are those for which orders wait for a person without urgency.
 var quietCauses = []string{"trial", "before go-live"}
 
@@ -132,7 +147,7 @@ func (tx *Tx) troublesOf(t outbox.Target) (all trouble.List) {
 		add(trouble.New(trouble.TargetRefuses, t.Name), true)
 	case t.Paused != nil:
 		add(trouble.New(trouble.TargetPaused, t.Name), longAgo(*t.PausedAt))
-	case t.State(tx.Now()) == "paused":
+	case t.State(tx.Now()) == outbox.TargetPaused:
 		add(trouble.New(trouble.FamilyPaused, t.Name), false)
 	}
 	if t.OfflineSince != nil {
@@ -146,21 +161,28 @@ func (tx *Tx) troublesOf(t outbox.Target) (all trouble.List) {
 
 // HomeTroubles has what a move or a restore has left: a relay that is off, and an epoch that is open. It does not block.
 func (db *DB) HomeTroubles(e outbox.Epoch) trouble.List {
-	return slices.Concat(RelayOff(db.Unadopted()), Restored(e))
+	return slices.Concat(RelayOff(outbox.UnadoptedFor(db.outboxDB)), Restored(e))
 }
 
-// RelayOff is the trouble behind an answer of DB.Unadopted. The outbox has no codes, since it imports nothing of schema.
-func RelayOff(why string) trouble.List {
-	switch why {
-	case "":
-		return nil
-	case outbox.NotAdopted:
+// RelayOff is the trouble of a process that claims no ticket. The outbox has no troubles, since it imports nothing of schema.
+func RelayOff(g outbox.Grounding) trouble.List {
+	switch g.Ground {
+	case outbox.GroundForeign:
 		return trouble.List{trouble.New(trouble.NotAdopted, "")}
-	case outbox.OnHold:
+	case outbox.GroundHeld:
 		return trouble.List{trouble.New(trouble.OnHold, "")}
+	case outbox.GroundUnrecordedCopy:
+		return trouble.List{trouble.New(trouble.CopyUnrecorded, "", "Error", g.Err)}
+	case outbox.GroundUnrecordedDump:
+		return trouble.List{trouble.New(trouble.DumpUnrecorded, "")}
+	case outbox.GroundFailover:
+		return trouble.List{trouble.New(trouble.FileDamaged, "", "Note", g.Err)}
 	}
-	return trouble.List{trouble.New(trouble.CopyUnrecorded, "", "Note", why)}
+	return nil
 }
+
+// GroundTroubles is RelayOff for this process. It does not block.
+func (db *DB) GroundTroubles() trouble.List { return RelayOff(db.Grounding()) }
 
 // Restored is the trouble of an epoch that is open.
 func Restored(e outbox.Epoch) trouble.List {

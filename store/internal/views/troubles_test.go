@@ -1,16 +1,20 @@
 package views
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
+	"comanda/schema/trouble"
 	"comanda/store/internal/outbox"
 )
 
 // The outbox has released sentences of its own for these, which commands print.
 func TestHomeTroublesKeepTheOutboxsWords(t *testing.T) {
-	for _, why := range []string{"", outbox.NotAdopted, outbox.OnHold, "this file is a copy"} {
-		if got := RelayOff(why).String(); got != why {
+	for ground := outbox.NotGrounded; ground <= outbox.GroundFailover; ground++ {
+		why := outbox.Grounding{Ground: ground, Err: errors.New(outbox.OnHold)}
+		got := RelayOff(why)
+		if got.String() != why.String() || got.Has(trouble.OnHold, "") != (ground == outbox.GroundHeld) {
 			t.Errorf("%q, want %q", got, why)
 		}
 	}

@@ -1,0 +1,57 @@
+package effects
+
+import "comanda/store"
+
+// A remark is words of comanda's that stand before or after a target's answer, with a cause from which a page words them.
+
+// before puts a remark before a sentence.
+func before(remark, sentence store.Why) store.Why {
+	remark.Detail += sentence.Detail
+	return remark.Quoting(sentence)
+}
+
+// after puts remarks after a sentence.
+func after(sentence store.Why, remarks ...store.Why) store.Why {
+	for _, remark := range remarks {
+		remark.Detail = sentence.Detail + remark.Detail
+		sentence = remark.Quoting(sentence)
+	}
+	return sentence
+}
+
+var (
+	remarkReplayed  = store.NewWhy(" (replayed)", store.CauseAnswered, "kind", "replayed")
+	remarkKeyReused = store.NewWhy("the target knows this key with another request: look there whose it is. It answered ", store.CauseAnswered, "kind", "key_reused")
+	remarkAcceptAny = store.NewWhy(`: if the target itself answers so, give it accept = "any"`, store.CauseAnswered, "kind", "accept_any")
+	remarkNoCentre  = store.NewWhy(": this is no answer of a centre, so check its url", store.CauseAnswered, "kind", "no_centre")
+	remarkOfList    = store.NewWhy("it was answered ", store.CauseAnswered, "kind", "of_list")
+	remarkAskFailed = store.NewWhy("nothing was sent, since ask failed: ", store.CauseAnswered, "kind", "ask_failed")
+	remarkOfLookup  = store.NewWhy("the lookup answered ", store.CauseLookup, "kind", "answered")
+)
+
+// but is the remark that names the part of a body which keeps it from being a success.
+func (s statement) but() store.Why {
+	return store.NewWhy(", but "+s.because.text, store.CauseAnswered, "kind", "state", "member", s.because.member, "answer", s.because.word)
+}
+
+func remarkOtherAmount(amount string) store.Why {
+	sentence := ", but for the amount " + amount + ": look at the target whether that effect is this ticket's"
+	return store.NewWhy(sentence, store.CauseAnswered, "kind", "other_amount", "amount", amount)
+}
+
+func (t *Target) strangeWord() store.Why {
+	advice := t.ifSuccess()
+	setting := t.setting("success-words")
+	return store.NewWhy(", an unknown word: ask the target and resolve it"+advice.Detail, store.CauseAnswered, "kind", "strange_word", "setting", setting)
+}
+
+func (t *Target) ifSuccess() store.Why {
+	setting := t.setting("success-words")
+	return store.NewWhy("; if the word means success, add it to "+setting, store.CauseAnswered, "kind", "if_success", "setting", setting)
+}
+
+func (t *Target) askOrAccept() store.Why {
+	setting := t.setting("accept")
+	sentence := `: ask the target and resolve it; if it means success, give "any" to ` + setting
+	return store.NewWhy(sentence, store.CauseAnswered, "kind", "ask_or_accept", "setting", setting)
+}
