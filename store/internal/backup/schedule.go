@@ -36,7 +36,7 @@ func (s *Schedule) Due(last time.Time, owed bool) (due bool, next wake.Next) {
 	if left > 0 && !owed {
 		return false, wake.In(left)
 	}
-	return s.db.Grounded() == "", wake.Asleep()
+	return !s.db.IsGrounded(), wake.Asleep()
 }
 
 // Stuck reports whether a running backup has taken so long that its disk must be hanging.
