@@ -14,8 +14,7 @@ import (
 )
 
 // Three days without a network: nothing dies, nothing is charged, one ticket knocks now and then, and on its
-// return everything goes out in order at the target's pace. The quick run has one hour, or 15 minutes on a server,
-// where the poll of each second costs round trips.
+// return everything goes out in order at the target's pace. The slow run has one hour, or 15 minutes on a server.
 func TestThreeDaysOffline(t *testing.T) {
 	testrun.Slow(t, "a long simulated time")
 	for name, reply := range map[string]store.Reply{"not sent": notSent, "bytes out": timedOut} {
@@ -23,6 +22,7 @@ func TestThreeDaysOffline(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				orders, minutes := testrun.Size(pgtest.Either(200, 100), 3000), testrun.Size(pgtest.Either(60, 15), 72*60)
 				db, g := openRemote(t, "test"), newGateway()
+				defer db.Jobs().Listening()() // as in a server; else the relay polls the file every second
 				put(t, db, 1)
 				runOnce(t, remoteRunner(t, db, remoteOf(g))) // by which a lookup can be tested
 				remote := remoteOf(g)

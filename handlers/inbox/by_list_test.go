@@ -100,10 +100,13 @@ func run(t *testing.T, b *Inbox) (stop func()) {
 	return stop
 }
 
-// timedShop is a shop whose time since the boot is virtual too, so that it sees no step of the clock.
+// timedShop is a shop whose time since the boot is virtual too, so that it sees no step of the clock. Its jobs wait to
+// be woken, as a server's do. Without a listener they would poll the file, up to five times a second.
 func timedShop(t *testing.T, s *Source) *rig {
 	boot := time.Now()
-	return newRigOn(t, store.Options{Synchronous: "OFF", Boot: func() (string, int64) { return "first", time.Since(boot).Milliseconds() }}, s)
+	r := newRigOn(t, store.Options{Synchronous: "OFF", Boot: func() (string, int64) { return "first", time.Since(boot).Milliseconds() }}, s)
+	t.Cleanup(r.db.Jobs().Listening())
+	return r
 }
 
 // running is a shop whose inbox has run for half a minute.
