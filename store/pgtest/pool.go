@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -101,19 +102,61 @@ type session struct {
 	t testing.TB
 }
 
+// spare holds the sessions that earlier tests have used. One that has read the catalogue before empties a schema in a
+// fraction of a new one's time. They are kept as bare connections, since a PgConn's timer and channels belong to the
+// synctest bubble that made them.
+var spare struct {
+	sync.Mutex
+	conns []*pgconn.HijackedConn
+}
+
+// takeSpare returns nil if there is none.
+func takeSpare() *pgconn.HijackedConn {
+	spare.Lock()
+	defer spare.Unlock()
+	if len(spare.conns) == 0 {
+		return nil
+	}
+	first := spare.conns[0]
+	spare.conns = spare.conns[1:]
+	return first
+}
+
 func connect(t testing.TB) session {
 	t.Helper()
-	c, err := pgconn.Connect(context.Background(), Database(t))
+	url := Database(t)
+	if bare := takeSpare(); bare != nil {
+		c, err := pgconn.Construct(bare)
+		check(t, err, "")
+		return session{c, t}
+	}
+	c, err := pgconn.Connect(context.Background(), url)
 	check(t, err, "")
 	s := session{c, t}
 	s.ask(`SET lock_timeout = '30s'; SET client_min_messages = error; SET synchronous_commit = off; SET jit = off`)
 	return s
 }
 
-// close unlocks first, since the server ends a session some time after Close has returned.
+// close gives the borrowed schema back, and keeps the session for another test unless it is broken.
 func (s session) close() {
-	_ = s.Exec(context.Background(), `SELECT pg_advisory_unlock_all()`).Close()
-	_ = s.Close(context.Background())
+	bare, err := s.release()
+	if err != nil {
+		_ = s.Close(context.Background())
+		return
+	}
+	spare.Lock()
+	defer spare.Unlock()
+	spare.conns = append(spare.conns, bare)
+}
+
+func (s session) release() (*pgconn.HijackedConn, error) {
+	if err := s.Exec(context.Background(), `SELECT pg_advisory_unlock_all()`).Close(); err != nil {
+		return nil, err
+	}
+	if err := s.SyncConn(context.Background()); err != nil {
+		return nil, err
+	}
+	return s.Hijack()
 }
 
 // ask returns the first value of the answer, if any.
