@@ -82,7 +82,7 @@ func bookOf(t *testing.T, file string) string {
 // and until then no command reads it.
 func TestReleasedUpgradeSurvivesKills(t *testing.T) {
 	testrun.Long(t, "kills many upgrades of a large file")
-	calm := largeOldShop(t, 200_000)
+	calm := largeOldShop(t, testrun.FullSize(40_000, 200_000))
 	file := filepath.Join(t.TempDir(), "killed.db")
 	if err := os.WriteFile(file, must(os.ReadFile(calm))(t), 0o600); err != nil {
 		t.Fatal(err)

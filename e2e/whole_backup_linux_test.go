@@ -13,15 +13,16 @@ import (
 	"comanda/store/testrun"
 )
 
-// A file of 1 GiB is backed up and restored in less than 128 MB.
+// A file of 1 GiB is backed up and restored in less than 128 MB. The usual file has 256 MiB, which is still twice the cap.
 func TestWholeBackupUnderACap(t *testing.T) {
-	testrun.Long(t, "writes 5 GB")
+	testrun.Long(t, "writes gigabytes")
+	mib := testrun.FullSize[int64](256, 1024)
 	p := onFile(t, builtProgram(t))
 	if err := p.makeFile(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	o := must(openOutside(p.file))(t)
-	for range 16 {
+	for range mib / 64 {
 		must(o.exec(t.Context(), `INSERT INTO operator_log (at, who, action, detail)
 			WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 256) SELECT 1, 'test', 'fill', CAST(zeroblob(262144) AS TEXT) FROM n`))(t)
 	}
@@ -40,7 +41,7 @@ func TestWholeBackupUnderACap(t *testing.T) {
 			t.Fatalf("%v: %s", err, &said)
 		}
 	}
-	if size := must(os.Stat(restored))(t).Size(); size < 1<<30 {
+	if size := must(os.Stat(restored))(t).Size(); size < mib<<20 {
 		t.Errorf("the restored file has %d bytes", size)
 	}
 }

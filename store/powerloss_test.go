@@ -328,26 +328,34 @@ func TestPowerLoss(t *testing.T) {
 	pgtest.FileOnly(t, "a simulated disk")
 	t.Run("FULL", func(t *testing.T) {
 		l := newLab(t, "FULL")
-		from := l.disk.At() // an image from before this has to be migrated, which is slow
-		if !testrun.Quick() {
-			from = 0
-		}
-		if lost := l.lostInADay(from, testrun.Size(50, 1500)); len(lost) > 0 {
+		if lost := l.lostInADay(testrun.Size(50, 1500)); len(lost) > 0 {
 			t.Errorf("lost %s", firstOf(lost))
 		}
+	})
+	t.Run("FULL, while the file is made", func(t *testing.T) {
+		testrun.Slow(t, "each image has to be migrated")
+		l := newLab(t, "FULL")
+		defer l.db.Close()
+		l.lostByCuts(0, testrun.Size(30, testrun.FullSize(120, 1500))) // nothing is promised yet
 	})
 	t.Run("NORMAL", func(t *testing.T) {
 		testrun.Slow(t, "many power cuts")
 		l := newLab(t, "NORMAL")
-		if lost := l.lostInADay(l.disk.At(), testrun.Size(60, 200)); len(lost) == 0 {
+		if lost := l.lostInADay(testrun.Size(60, 200)); len(lost) == 0 {
 			t.Error("nothing is lost without syncs: this test can't see a loss")
 		}
 	})
 }
 
-// lostInADay runs a day, and returns what power cuts from an operation on lose. No cut may corrupt the file or leave a half.
-func (l *lab) lostInADay(from, budget int) (lost []string) {
+// lostInADay runs a day, and returns what power cuts in it lose.
+func (l *lab) lostInADay(budget int) (lost []string) {
+	from := l.disk.At()
 	l.run()
+	return l.lostByCuts(from, budget)
+}
+
+// lostByCuts returns what power cuts from an operation on lose. No cut may corrupt the file or leave a half.
+func (l *lab) lostByCuts(from, budget int) (lost []string) {
 	const seed = 1
 	images, lost, corrupt, half := l.cutEverywhere(from, seed, budget)
 	l.t.Logf("%d operations, %d acknowledgements, %d images (seed %d): lost %d, corrupt %d, half %d", l.disk.At(), len(l.acks), images, seed, len(lost), len(corrupt), len(half))
