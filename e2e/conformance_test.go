@@ -40,8 +40,9 @@ func TestConformance(t *testing.T) {
 	if end, has := t.Deadline(); has {
 		limit = time.Until(end) * 9 / 10 // so that a test that hangs is named
 	}
-	// One command runs all suites, so that no processor waits for the longest package of a suite.
-	cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=2", "-parallel=2", "-timeout="+limit.String())
+	// One command runs all suites, so that no processor waits for the longest package of a suite. A package waits
+	// for its server over a third of the time, so three run on two cores.
+	cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=3", "-parallel=2", "-timeout="+limit.String())
 	cmd.Env = append(os.Environ(), testrun.Var+"=slow", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
 	suiteOf := map[string]int{}
 	for i, suite := range suites {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 )
 
@@ -27,6 +28,7 @@ type tillShop struct {
 // inTillShop runs a test on a shop that has sold nothing yet. It is 06:00 there.
 func inTillShop(t *testing.T, test func(*tillShop), flags ...string) {
 	t.Helper()
+	pgtest.FileOnly(t, "the rig's file")
 	file := storetest.File(t, "shop.db")
 	synctest.Test(t, func(t *testing.T) {
 		s := &tillShop{rig: newRig(t)}

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -67,6 +68,7 @@ type handingShop struct {
 
 func inHandingShop(t *testing.T, settings string, test func(*handingShop)) {
 	t.Helper()
+	pgtest.FileOnly(t, "the rig's file")
 	file := storetest.File(t, "shop.db")
 	synctest.Test(t, func(t *testing.T) {
 		s := &handingShop{tillShop: tillShop{rig: newRig(t)}, keys: map[string]string{}}

@@ -15,6 +15,7 @@ import (
 	"comanda/effects"
 	"comanda/handlers/app"
 	"comanda/relay"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -32,6 +33,7 @@ func ownTable(header, answer string, more ...string) string {
 
 func inApplication(t *testing.T, settings string, test func(*application)) {
 	testrun.Slow(t, "starts a server")
+	pgtest.FileOnly(t, "the rig's file")
 	file := storetest.File(t, "app.db")
 	synctest.Test(t, func(t *testing.T) {
 		a := &application{rig: newRig(t)}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"comanda/handlers/access"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -40,6 +41,7 @@ type box struct {
 // inBoxes runs a test in which each call of newBox gives another machine, with an empty database.
 func inBoxes(t *testing.T, test func(newBox func() *box)) {
 	testrun.Slow(t, "starts several servers")
+	pgtest.FileOnly(t, "the rig's file")
 	empty := readFile(t, storetest.File(t, "shop.db"))
 	synctest.Test(t, func(t *testing.T) {
 		test(func() *box {

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -31,6 +32,7 @@ type shopify struct {
 
 func inShopify(t *testing.T, test func(*shopify)) {
 	testrun.Slow(t, "runs a server for many minutes of its clock")
+	pgtest.FileOnly(t, "the rig's file")
 	file := storetest.File(t, "shop.db")
 	synctest.Test(t, func(t *testing.T) {
 		s := &shopify{rig: newRig(t)}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"comanda/e2e/world/standin"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 )
 
@@ -141,6 +142,7 @@ const (
 
 func inStockShop(t *testing.T, settings string, test func(*stockShop)) {
 	t.Helper()
+	pgtest.FileOnly(t, "the rig's file")
 	file := storetest.File(t, "shop.db")
 	synctest.Test(t, func(t *testing.T) {
 		s := &stockShop{rig: newRig(t)}

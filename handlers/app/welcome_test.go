@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -32,6 +33,7 @@ const (
 // inEmptyShop runs a test on a new shop, beside a Shopify that knows the token "right".
 func inEmptyShop(t *testing.T, test func(*tillShop)) {
 	testrun.Slow(t, "hashes passwords, and starts a server several times")
+	pgtest.FileOnly(t, "the rig's file")
 	file := storetest.File(t, "shop.db")
 	synctest.Test(t, func(t *testing.T) {
 		s := &tillShop{rig: newRig(t)}
