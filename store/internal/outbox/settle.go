@@ -50,13 +50,15 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 	if err != nil {
 		return nil, err
 	}
-	ours, err := tx.claimedDone(tickets, token, seq)
+	// Mark them done, but only those that this claim still holds. Another relay may have taken the rest over.
+	ours, err := tx.markClaimedDone(tickets, token, seq)
 	if err != nil {
 		return settled, err
 	}
 	if len(ours) == 0 {
 		return settled, nil
 	}
+	// Write their ledger rows. out are the tickets whose key was new there: only their effects go out.
 	out, err := tx.insertLedger(ours, ledgerType, seq)
 	if err != nil {
 		return nil, err
@@ -67,9 +69,11 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 	for _, id := range out {
 		settled[id] = Done
 	}
+	// WithLedgerCheck is a constant, and true. Only the proof of why the check is needed runs without it.
 	if !engine.WithLedgerCheck {
 		out = ours
 	}
+	// Make the effects. A simulated refund or stock movement is its row in external_effects_log.
 	if err = tx.sql.Do(sqlInsertEffects, engine.IDList(out), ledgerType, tx.now, seq); err != nil {
 		return nil, err
 	}
@@ -90,7 +94,9 @@ func (tx *Tx) insertLedger(ids []int64, ledgerType string, seq int64) ([]int64, 
 	return engine.Collect(tx.sql, sqlNewInLedger, []any{engine.IDList(ids), seq}, engine.ScanID)
 }
 
-func (tx *Tx) claimedDone(tickets []Ticket, token string, seq int64) ([]int64, error) {
+// markClaimedDone makes done the tickets that are still claimed under token, and returns their ids. On PostgreSQL a
+// draft goes on before the server has answered, so it is told to expect all of them.
+func (tx *Tx) markClaimedDone(tickets []Ticket, token string, seq int64) ([]int64, error) {
 	if err := tx.hooks.BeforeDone(); err != nil {
 		return nil, err
 	}

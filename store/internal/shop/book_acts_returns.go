@@ -215,7 +215,7 @@ func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
 	if v.refuses() {
 		return nil
 	}
-	_, err = tx.Act(t.ID, TicketAct{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason, followsNo: true})
+	_, err = tx.Act(t.ID, TicketAct{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason, onlyAnswersBook: true})
 	if conflict, refused := err.(*outbox.Conflict); refused {
 		return &PartRefusal{Code: "in_doubt", Why: conflict.Why}
 	}

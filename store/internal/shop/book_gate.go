@@ -33,24 +33,30 @@ func (tx *Tx) AskGate(t outbox.Ticket) (outbox.Why, error) {
 	if err != nil {
 		return outbox.Why{}, err
 	}
-	refund := outbox.IsRefund(t.EffectType)
-	if !v.refuses() {
-		if refund {
-			return tx.gateOfGap(t)
-		}
-		return outbox.Why{}, nil
+	if v.refuses() {
+		return tx.wordRefusal(t, v.why)
 	}
-	unknown, err := tx.HasUnknown(t.ID)
+	// The book has nothing against it. But a restored file may have forgotten that this money has gone back already.
+	if outbox.IsRefund(t.EffectType) {
+		return tx.gateOfGap(t)
+	}
+	return outbox.Why{}, nil
+}
+
+// wordRefusal adds to the gate's reason that nothing was sent, if that is certain. StopFor then leaves a refund in
+// review and makes goods dead, so each has its own words.
+func (tx *Tx) wordRefusal(t outbox.Ticket, why outbox.Why) (outbox.Why, error) {
+	mayHaveGoneOut, err := tx.HasUnknown(t.ID)
 	if err != nil {
-		return v.why, err
+		return why, err
 	}
 	switch {
-	case unknown: // something may have been sent
-		return v.why, nil
-	case refund:
-		return asParked(v.why), nil
+	case mayHaveGoneOut:
+		return why, nil
+	case outbox.IsRefund(t.EffectType):
+		return asParked(why), nil
 	}
-	return asStopped(v.why), nil
+	return asStopped(why), nil
 }
 
 // sqlHasBook is all that the gate costs a plain order's line.

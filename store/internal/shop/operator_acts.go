@@ -22,9 +22,9 @@ type TicketAct struct {
 	LedgerType string // of the ticket's effect type
 	Seen       string // the ticket's Version as the operator saw it; "" accepts any
 
-	// followsNo marks the retry after a No, which answers only its own question. The person has not been shown that a restore
-	// holds the refund, or that its gateway's list is garbled, so either still stops it.
-	followsNo bool
+	// onlyAnswersBook marks the retry that follows a person's No to a question of the order's book. The person has not been
+	// shown that a restore holds the refund, or that its gateway's list is garbled, so either still stops it.
+	onlyAnswersBook bool
 }
 
 // ticketFacts are the facts that an act is checked against.
@@ -145,14 +145,16 @@ func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() 
 	return "", nil
 }
 
-// retryByOperator lifts what the person's word answers, and makes the ticket due.
+// retryByOperator makes a ticket due. First it lifts each hold that the person has decided on, or the ticket would only
+// be stopped again: the gate's question, the gap after a restore, a refund limit, and a garbled list of refunds.
 func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	if err := tx.confirm(t, a); err != nil {
 		return err
 	}
 	// Without a confirmation, a ticket that is on its way or pending at its target is only made due.
 	onlyDue := t.Status == outbox.StatusPending || t.AcceptedAt != nil
-	if (a.SendAgain || !onlyDue) && !a.followsNo {
+	wantsItSent := a.SendAgain || !onlyDue
+	if wantsItSent && !a.onlyAnswersBook {
 		if err := ReleaseFromGap(tx, t.ID); err != nil {
 			return err
 		}
@@ -161,10 +163,11 @@ func (tx *Tx) retryByOperator(t outbox.Ticket, a TicketAct) error {
 	if err != nil {
 		return err
 	}
-	if _, err := tx.sql.Exec(sqlReleaseHeld, t.ID); err != nil {
+	if _, err := tx.sql.Exec(sqlReleaseFromLimits, t.ID); err != nil {
 		return err
 	}
-	if err := tx.retryGarbled(t, a.SendAgain && !a.followsNo, newKey); err != nil {
+	waivesList := a.SendAgain && !a.onlyAnswersBook
+	if err := tx.retryGarbled(t, waivesList, newKey); err != nil {
 		return err
 	}
 	return outbox.RetryByPerson(tx.outboxTx, t)

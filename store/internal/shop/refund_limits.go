@@ -40,7 +40,7 @@ const (
 	WHERE id = ticket_id AND counted_at > CAST($2 AS BIGINT) - $3 AND ticket_id <> $1 AND status <> 'dead' AND status <> 'discarded'`
 	sqlWeighed = `INSERT INTO limited_refunds (ticket_id, counted_at) VALUES ($1, $2) ON CONFLICT (ticket_id) DO UPDATE SET counted_at = excluded.counted_at`
 	// A person's retry of a held refund lets it out.
-	sqlReleaseHeld = `UPDATE limited_refunds SET released = 1 WHERE ticket_id = $1 AND counted_at IS NULL`
+	sqlReleaseFromLimits = `UPDATE limited_refunds SET released = 1 WHERE ticket_id = $1 AND counted_at IS NULL`
 	// After a person has called a held refund "not made", their retry is no consent to pass the limit, so it is weighed again.
 	sqlHeldNoMore = `DELETE FROM limited_refunds WHERE ticket_id = $1 AND counted_at IS NULL`
 )

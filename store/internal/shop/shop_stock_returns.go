@@ -302,6 +302,7 @@ func (b *OrderBook) linesLeft() (all []book.Line) {
 	return all
 }
 
+// hasRelease reports whether a ticket exists that puts a line of this return back into the stock.
 func (tx *Tx) hasRelease(orderID string, r book.Return) (bool, error) {
 	for _, l := range r.Lines {
 		_, found, err := outbox.TicketByKey(tx.outboxTx, outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID))
