@@ -94,12 +94,18 @@ func offer(tick chan<- struct{}) {
 func (l *Loop) wakeUp(ctx context.Context, why wake.Cause) wake.Next {
 	db := l.runner.opt.DB
 	tick := l.alarm.due(db.Now(), db.Jobs().Uptime())
-	switch {
-	case l.expectsTickets(ctx, why):
-		l.round(ctx, false)
-	case tick, why.Has(wake.Clock):
-		l.round(ctx, true)
+	expectsTickets := l.expectsTickets(ctx, why)
+	if expectsTickets || tick || why.Has(wake.Clock) {
+		mayBeEmpty := !expectsTickets
+		l.round(ctx, mayBeEmpty)
 	}
+	return l.nextWakeUp()
+}
+
+// nextWakeUp is the earlier of the retry of a failed pass and the schedule's next tick. With neither, the loop sleeps
+// until it is woken.
+func (l *Loop) nextWakeUp() wake.Next {
+	db := l.runner.opt.DB
 	in := l.failedPasses.wait() // 0 if no retry is needed
 	if !l.alarm.next.IsZero() {
 		untilTick := l.alarm.in(db.Now(), db.Jobs().Uptime())
