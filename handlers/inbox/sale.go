@@ -129,8 +129,8 @@ type sale struct {
 
 	taken order.Amount // what was paid, if the order was decided with a former reading of its amount
 
-	renamed   bool   // the shop names a refund in the place of the payment
-	corrected string // the id by which the shop has replaced that of the payment, or ""
+	namesRefund bool   // the shop names a refund in the place of the payment
+	corrected   string // the id by which the shop has replaced that of the payment, or ""
 }
 
 func (b *Inbox) newSale(r reading) *sale {
@@ -225,7 +225,7 @@ func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) erro
 			return err
 		}
 	}
-	return tx.Book(row.OrderID, s.source.Name, s.refunds())
+	return tx.Book(row.OrderID, s.source.Name, s.reportWithoutTotal())
 }
 
 // holdAgain has an undecided sale wait with this delivery's version of it.
@@ -316,7 +316,7 @@ func (s *sale) put(tx *store.Tx, state, cause string) error {
 	if err := s.noteDetails(tx); err != nil {
 		return err
 	}
-	r := s.refunds()
+	r := s.reportWithoutTotal()
 	total := cmp.Or(s.result.Report.Total, &s.result.Sale.Order.Amount)
 	if !total.Equal(s.Order.Amount) { // the sale is stored with another amount than the message has
 		r.Total = total

@@ -57,7 +57,7 @@ func (s *sale) findByPayment(tx *store.Tx) (store.Sale, bool, error) {
 	paidAtSameMoment := first.PaidAt != nil && *first.PaidAt == s.PaidAt.UnixMilli()
 	switch {
 	case paidAtSameMoment && listsRefunds(*s.result.Report): // some plug-ins overwrite that id with a refund's
-		s.renamed = true
+		s.namesRefund = true
 	case s.madeWith(first): // staff can correct it
 		s.corrected = s.Refs["payment"]
 	default:

@@ -175,42 +175,51 @@ func (s *sale) reasonFor(c change) string {
 
 // report is the delivery's report on the money of an order that is decided in a currency. A total in another one is left out.
 func (s *sale) report(currency string) book.Report {
-	r := s.refunds()
+	r := s.reportWithoutTotal()
 	if s.Order.Currency == currency {
 		r.Total = cmp.Or(s.result.Report.Total, &s.Order.Amount)
 	}
 	return r
 }
 
-// refunds is the delivery's report without a total. A payment's name is never replaced: a refund's id is left out, and a corrected
-// one is a further name.
-func (s *sale) refunds() book.Report {
+// reportWithoutTotal is what the delivery tells the book of payments and refunds.
+func (s *sale) reportWithoutTotal() book.Report {
 	r := *s.result.Report
 	r.Total = nil
-	if s.renamed {
+
+	// A payment keeps the id under which the file knows it, whatever the shop calls it now (see findByPayment).
+	if s.namesRefund { // that id is not the payment's
 		r.Payments = nil
-	} else if s.corrected != "" {
+	} else if s.corrected != "" { // the new id becomes a further name, after the known one
 		r.Payments = append([]string{s.Refs["payment"]}, r.Payments...)
 		r.Corrects = true
 	}
 	if s.NetLines {
 		r.Movements = linesSince(s.decidedLines, s.Order.Lines, r.Movements)
 	}
-	paid := book.Movement{Kind: book.Payment, State: book.Done, Currency: s.Order.Currency}
+	paid, needed := s.missingPayment(r.Payments)
+	if needed {
+		r.Movements = append(slices.Clip(r.Movements), paid)
+	}
+	return r
+}
+
+// missingPayment returns a payment that the book would not learn from the order itself. names are its ids in the report.
+func (s *sale) missingPayment(names []string) (paid book.Movement, needed bool) {
+	paid = book.Movement{Kind: book.Payment, State: book.Done, Currency: s.Order.Currency}
 	switch {
-	case !s.taken.IsZero(): // see keepAmount
+	case !s.taken.IsZero(): // the order has kept another amount than was paid: see keepAmount
 		paid.Teller = book.Gateway
 		paid.GatewayID = cmp.Or(s.Refs["payment"], s.Order.OrderID)
 		paid.Amount = s.taken.String()
-	case s.payment() == nil && len(r.Payments) > 0: // no refund is sent against it, but the vendor's own name it
+	case s.payment() == nil && len(names) > 0: // we send no refund against it, but the vendor's own refunds name it
 		paid.Teller = book.Shop
-		paid.GatewayID = r.Payments[0]
+		paid.GatewayID = names[0]
 		paid.Amount = s.Order.Amount.String()
 	default:
-		return r
+		return book.Movement{}, false
 	}
-	r.Movements = append(slices.Clip(r.Movements), paid)
-	return r
+	return paid, true
 }
 
 // decidedBefore records how a later delivery differs from its decided order, if it does.
@@ -274,7 +283,7 @@ func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
 	if err := s.bookPayment(tx, standing, c); err != nil {
 		return err
 	}
-	return tx.Book(standing.OrderID, s.source.Name, s.refunds())
+	return tx.Book(standing.OrderID, s.source.Name, s.reportWithoutTotal())
 }
 
 // bookPayment books the money that the shop has got since the order's last message.
@@ -360,7 +369,7 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 	if s.changesUndecided(row) {
 		return false, nil
 	}
-	books, err := tx.WouldBook(row.OrderID, s.source.Name, s.refunds())
+	books, err := tx.WouldBook(row.OrderID, s.source.Name, s.reportWithoutTotal())
 	if err != nil {
 		return false, err
 	}

@@ -23,7 +23,8 @@ func WithinLimit(terms store.Terms, balance string, amount order.Amount, currenc
 	return store.SignOf(above) <= 0, nil
 }
 
-// askBook is the book's answer. Only an unpaid order on an account counts the balance, and costs a second statement.
+// askBook is the lesson's check-credit: there is credit if the amount is within the customer's limit in the local book.
+// Only an unpaid order on an account counts the balance, and costs a second statement.
 func askBook(tx *store.Tx, q CreditQuestion, source string) (Credit, error) {
 	terms, err := tx.Terms(q.CustomerID, q.Currency)
 	if err != nil {
