@@ -155,8 +155,8 @@ func object(body []byte) map[string]json.RawMessage {
 // reused connection, the second answer would otherwise pass for that of the next request.
 func (a *answer) isToAnother(key string) bool { return a.key != "" && a.key != key }
 
-// isJSON reports whether the body is one JSON object. The field json is true of other JSON too.
-func (a *answer) isJSON() bool { return a.object != nil }
+// isObject reports whether the body is one JSON object. The field json is true of other JSON too.
+func (a *answer) isObject() bool { return a.object != nil }
 
 func (a *answer) ok() bool { return a.status >= 200 && a.status < 300 }
 
@@ -246,7 +246,7 @@ func (a *answer) explain() (none store.TicketCause, sentence error) {
 			translate.Errorf("%s, but its body did not arrive whole: %s", s, translate.Phrase(plain(a.cut)))
 	case !utf8.Valid(a.body):
 		return store.NewCause(store.CauseAnswered, "kind", "charset", "answer", s), translate.Errorf("%s, in an unknown character set", s)
-	case !a.isJSON() && a.status != http.StatusNoContent:
+	case !a.isObject() && a.status != http.StatusNoContent:
 		return store.NewCause(store.CauseAnswered, "kind", "not_json", "answer", s), translate.Errorf("%s, and not a JSON object", s)
 	}
 	return none, errors.New(s)

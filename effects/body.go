@@ -19,26 +19,26 @@ func Body(payload, orderID, effectType, effectKey string) ([]byte, error) {
 	if err != nil {
 		return nil, undecodable("%v", err)
 	}
-	own := store.IsOwnEffect(effectType)
-	if twice && !own {
+	ofApplication := store.IsOwnEffect(effectType)
+	if twice && !ofApplication {
 		return nil, undecodable("a member stands in it twice")
 	}
-	var ours []member
+	var ids []member
 	for _, id := range []struct{ name, text string }{{"order_id", orderID}, {"effect_type", effectType}, {"effect_key", effectKey}} {
 		if !utf8.ValidString(id.text) { // JSON encoding could make two such values equal
 			return nil, undecodable("what names it is not valid UTF-8")
 		}
 		value := []byte(quoted(id.text))
 		overrules := func(m member) bool { return m.name == id.name && !bytes.Equal(m.value, value) }
-		if own && slices.ContainsFunc(members, overrules) {
+		if ofApplication && slices.ContainsFunc(members, overrules) {
 			continue
 		}
-		ours = append(ours, member{name: id.name, value: value})
-		// Many receivers ignore case, and take the last.
-		givesWay := func(m member) bool { return m.name == id.name || (!own && m.folded == id.name) }
+		ids = append(ids, member{name: id.name, value: value})
+		// Many receivers ignore case and take the last member, so "Order_ID" in a payload would overrule order_id too.
+		givesWay := func(m member) bool { return m.name == id.name || (!ofApplication && m.folded == id.name) }
 		members = slices.DeleteFunc(members, givesWay)
 	}
-	return objectOf(append(ours, members...)), nil
+	return objectOf(append(ids, members...)), nil
 }
 
 // objectOf writes members as a compact JSON object.

@@ -47,5 +47,5 @@ func centreRefuses(a *answer) bool {
 	clientError := a.status >= 400 && a.status < 500
 	// A report is always JSON, so one that was not has been damaged on the way.
 	mayPass := a.status == http.StatusTooManyRequests || a.text("type") == "/problems/bad-json"
-	return a.isJSON() && clientError && !mayPass
+	return a.isObject() && clientError && !mayPass
 }

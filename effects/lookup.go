@@ -85,14 +85,15 @@ func lookupAddress(pattern string, o store.Outgoing) string {
 	return fill(path, url.PathEscape) + "?" + fill(query, url.QueryEscape)
 }
 
-// tell interprets the answer to a lookup.
+// tell interprets the answer to a lookup. Absent can let the ticket be sent again, so only the target's own word counts
+// as that. An answer that fits no rule stays Unclear.
 func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	f := store.Finding{Knowledge: store.Unclear, Status: a.status, RetryAfter: a.retryAfter}.Saying(before(remarkOfLookup, a.why()))
-	miss := a.miss()
+	outage := a.miss()
 	denied := a.status == http.StatusUnauthorized || a.status == http.StatusForbidden
-	if miss != "" || denied {
+	if outage != "" || denied {
 		f.Knowledge = store.CouldNotAsk
-		f.Unreachable = miss == store.NotSent
+		f.Unreachable = outage == store.NotSent
 		return f
 	}
 	if a.ok() && a.tooLong { // it will be as long the next time
@@ -112,7 +113,7 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 		return byWord
 	}
 	switch {
-	case a.ok() && a.isJSON():
+	case a.ok() && a.isObject():
 		return t.tellFound(a, f)
 	case a.ok() && t.conf.AcceptPlain:
 		return t.tellPlain(a, f)

@@ -32,7 +32,7 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 
 // weighStatus is the reply that an answer's status gives. A 2xx stays unknown here, since its body decides.
 func (t *Target) weighStatus(a *answer) store.Reply {
-	r := store.Reply{Evidence: store.Unknown, Status: a.status, RetryAfter: a.retryAfter, Unreachable: !a.isJSON()}.Saying(a.why())
+	r := store.Reply{Evidence: store.Unknown, Status: a.status, RetryAfter: a.retryAfter, Unreachable: !a.isObject()}.Saying(a.why())
 	switch {
 	case a.ok():
 		return r
@@ -80,7 +80,7 @@ func asStored(r store.Reply) store.Reply {
 // weighSuccess completes the reply r for a 2xx by what its body says. Where r is returned as it came, the outcome is unknown.
 func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Reply {
 	s := t.statement(a)
-	if t.conf.AcceptPlain && !a.isJSON() && a.isWhole() { // such a body is no fault there, so the story does not mention it
+	if t.conf.AcceptPlain && !a.isObject() && a.isWhole() { // such a body is no fault there, so the story does not mention it
 		r = r.Saying(store.Why{Detail: a.statusLine()})
 	}
 
@@ -118,7 +118,7 @@ func (t *Target) weighStrictly(a *answer, s statement, r store.Reply) store.Repl
 	switch {
 	case t.onlyAccepts(a) && a.isBlank():
 		return s.reply(r, store.Accepted)
-	case !a.isJSON():
+	case !a.isObject():
 		return r.Saying(after(r.Why(), remarkAcceptAny))
 	case s.state == stateStrange:
 		return s.reply(r, store.Doubtful, s.but(), t.strangeWord())
@@ -187,7 +187,7 @@ func (t *Target) rejects(a *answer) bool {
 	if !slices.Contains(rejecting, a.status) {
 		return false
 	}
-	if a.isJSON() {
+	if a.isObject() {
 		return true
 	}
 	// An application's own service refuses by its status, as it succeeds by it. A web page may be a proxy's.
