@@ -183,7 +183,8 @@ func PaymentOf(tx *Tx, orderID string) (payment string, err error) {
 	return payment, err
 }
 
-// reportedMovements are a report's movements, and its word that all money is back as one more.
+// reportedMovements returns a report's movements with their defaults filled in. If the report says that all money is back,
+// that is one more movement.
 func reportedMovements(r book.Report) (all []book.Movement) {
 	for _, m := range r.Movements {
 		m.Kind = cmp.Or(m.Kind, book.Refunded)
@@ -193,6 +194,7 @@ func reportedMovements(r book.Report) (all []book.Movement) {
 		if m.Teller == book.Gateway {
 			m.Way = cmp.Or(m.Way, book.ByGateway)
 		}
+		// This shop never records a refund that was made elsewhere, so the book must not take its refunds for copies.
 		if r.Original && m.Teller == book.Shop {
 			m.Original = m.Kind == book.Refunded || m.Kind == book.Sum
 		}

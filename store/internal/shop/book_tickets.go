@@ -23,7 +23,8 @@ type RefundTicket struct {
 	Decision, Currency, Payment        string // of its order
 	TakenBack                          bool
 	sentSynchronised                   bool // the clock was, at its first send
-	hasReturn, hasMovement, asked      bool
+	hasReturn, hasMovement             bool // in the book already
+	orderHasQuestion                   bool
 }
 
 const (
@@ -58,7 +59,7 @@ const (
 
 func scanRefundTicket(scan func(...any) error, t *RefundTicket) error {
 	return scan(&t.ID, &t.Key, &t.Status, &t.Unknown, &t.SentSeq, &t.SentAt, &t.sentSynchronised, &t.OrderID, &t.Payload, &t.WireKey, &t.Receipt, &t.CreatedAt, &t.Seq,
-		&t.How, &t.DoneAt, &t.LedgerSeq, &t.Decision, &t.Currency, &t.TakenBack, &t.Payment, &t.hasReturn, &t.hasMovement, &t.asked)
+		&t.How, &t.DoneAt, &t.LedgerSeq, &t.Decision, &t.Currency, &t.TakenBack, &t.Payment, &t.hasReturn, &t.hasMovement, &t.orderHasQuestion)
 }
 
 // RefundMoney reads a refund's payload. amount is "" if it has none.
@@ -139,7 +140,8 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 	var u unwritten
 	for _, t := range tickets {
 		m := t.Movement(state)
-		if r, is := t.AsReturn(); is && !t.hasReturn {
+		r, isReturn := t.AsReturn()
+		if isReturn && !t.hasReturn {
 			u.returns = append(u.returns, OfOrder[book.Return]{t.OrderID, r})
 		}
 		booked, err := tx.isBooked(t, m)
@@ -149,7 +151,8 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 		if !booked {
 			u.movements = append(u.movements, m)
 		}
-		if m.Way == book.Simulated && !t.asked { // nothing follows from it
+		// Touching an order has its book followed. A simulated refund moves no money, so it matters only to an open question.
+		if m.Way == book.Simulated && !t.orderHasQuestion {
 			continue
 		}
 		tx.touch(t.OrderID)
