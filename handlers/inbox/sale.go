@@ -52,7 +52,7 @@ func groupSales(sales []reading) [][]reading {
 // decideOne asks for credit, where that is asked for outside, and decides. The delivery's new state and the decision are
 // one transaction.
 func (b *Inbox) decideOne(ctx context.Context, r reading) error {
-	verdict, err := b.verdict(ctx, b.newSale(r))
+	verdict, err := b.askCredit(ctx, b.newSale(r))
 	if err != nil {
 		return b.postpone(ctx, r, err)
 	}
@@ -91,11 +91,13 @@ func (b *Inbox) orAside(ctx context.Context, r reading, err error) error {
 	return b.director.DB.Update(ctx, func(tx *store.Tx) error { return r.settle(tx) })
 }
 
-// verdict asks the credit source, unless the order needs no credit or is known.
-func (b *Inbox) verdict(ctx context.Context, s *sale) (triage.Verdict, error) {
+// askCredit asks the credit source before the deciding transaction. The verdict is nil if nothing was asked: the order
+// needs no credit, its buyer is a guest whom no source knows, or the file has the sale already.
+func (b *Inbox) askCredit(ctx context.Context, s *sale) (triage.Verdict, error) {
 	if s.noCredit() || s.Guest {
 		return nil, nil
 	}
+	// The look saves a request to a source outside. The local book is not read until its verdict is used.
 	if b.director.Credit != nil {
 		var known bool
 		err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
