@@ -78,16 +78,18 @@ func bookOf(t *testing.T, file string) string {
 	return digest.String()
 }
 
-// Two processes upgrade one file, and both are killed whenever its cursor has moved. The book ends up as without a kill,
+// Two processes upgrade one file, and both are killed again and again, once its cursor has moved. The book ends up as without a kill,
 // and until then no command reads it.
 func TestReleasedUpgradeSurvivesKills(t *testing.T) {
 	testrun.Long(t, "kills many upgrades of a large file")
-	calm := largeOldShop(t, testrun.FullSize(40_000, 200_000))
+	calm := largeOldShop(t, testrun.FullSize(40_000, 1_000_000))
 	file := filepath.Join(t.TempDir(), "killed.db")
 	if err := os.WriteFile(file, must(os.ReadFile(calm))(t), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	began := time.Now()
 	must(upgradeOf(t, calm).Output())(t)
+	life := time.Since(began) / 30 // of each process, so that a larger file gets no more kills
 
 	kills := 0
 	for at := ""; ; kills++ {
@@ -98,7 +100,7 @@ func TestReleasedUpgradeSurvivesKills(t *testing.T) {
 			}
 		}
 		nextCursor(t, file, at)
-		time.Sleep(time.Duration(kills%4) * 50 * time.Millisecond) // to strike at different places of a batch
+		time.Sleep(life + time.Duration(kills%4)*50*time.Millisecond) // to strike at different places of a batch
 		for _, cmd := range both {
 			_ = cmd.Process.Kill() // it may have finished
 			if err := cmd.Wait(); cmd.ProcessState.ExitCode() > 0 {
@@ -137,15 +139,15 @@ func nextCursor(t *testing.T, file, before string) string {
 	return at
 }
 
-// What the upgrade of a released program's file with 100,000 orders costs, without its backup.
+// What the upgrade of a released program's file with 1,000,000 orders costs, without its backup.
 func BenchmarkUpgrade(b *testing.B) {
-	file := largeOldShop(b, scaled(100_000))
+	file := largeOldShop(b, scaled(1_000_000))
 	cmd, size, began := upgradeOf(b, file), must(os.Stat(file))(b).Size(), time.Now()
 	peakKB, err := runForPeak(cmd)
 	if err != nil {
 		b.Fatalf("%v: %s", err, cmd.Stderr)
 	}
-	printFigures(b, [][]figure{{{"the upgrade of 100,000 orders, s", time.Since(began).Seconds()}, {"its most memory, MiB", float64(peakKB) / 1024},
+	printFigures(b, [][]figure{{{"the upgrade of 1,000,000 orders, s", time.Since(began).Seconds()}, {"its most memory, MiB", float64(peakKB) / 1024},
 		{"the growth of the file by it, %", 100 * float64(must(os.Stat(file))(b).Size()-size) / float64(size)}}})
 }
 
