@@ -63,10 +63,7 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 	return l
 }
 
-func unusable(l *store.Listing, why store.Why) {
-	l.Unusable = why.Detail
-	l.Cause = why.Cause
-}
+func unusable(l *store.Listing, why store.Why) { *l = l.Saying(why) }
 
 // readPage adds one page to l. It returns the zero value if there was none to understand.
 func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoing, number int, at string, l *store.Listing) (none store.ListPage) {

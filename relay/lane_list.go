@@ -44,8 +44,7 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 		return l.endByMissedRead(j, read)
 	}
 
-	list.Unusable = j.outgoing.Hide(list.Unusable)
-	list.Cause.Args = list.Cause.Args.Hiding(j.outgoing.Hide)
+	list = list.Saying(list.Why().Hiding(j.outgoing.Hide))
 	j.reads.listed = true
 	j.reads.understood = list.Understood()
 	if ended := l.bookList(j, list); ended != nil {

@@ -116,36 +116,58 @@ func (w Why) OnlyInWords() bool {
 // Why is the ticket's detail with its cause.
 func (t Ticket) Why() Why { return Why{t.Detail, t.Cause} }
 
+// Caused is the sentence that w's cause stands for, or "" if it has no cause.
+func Caused(w Why) string {
+	if w.Cause.Code == "" {
+		return ""
+	}
+	return w.Detail
+}
+
+// UnlessRewritten drops a cause that stands for another sentence than w's. Another program's client may wrap ours and rewrite
+// a detail, perhaps to take a secret out. The cause would keep the old words, and pages would show those.
+func UnlessRewritten(w Why, caused string) Why {
+	if caused != "" && caused != w.Detail {
+		return Why{Detail: w.Detail}
+	}
+	return w
+}
+
+// Hiding returns w after hide has taken secrets out of its detail and its cause.
+func (w Why) Hiding(hide func(string) string) Why {
+	w.Detail = hide(w.Detail)
+	w.Cause.Args = w.Cause.Args.Hiding(hide)
+	return w
+}
+
+func (r Reply) said() Why { return UnlessRewritten(Why{r.Detail, r.Cause}, r.caused) }
+
 // Why is the reply's detail with its cause.
-func (r Reply) Why() Why { return Why{r.Detail, r.Cause}.orAnswer() }
+func (r Reply) Why() Why { return r.said().orAnswer() }
 
 // Saying returns the reply with another detail and cause.
 func (r Reply) Saying(why Why) Reply {
 	r.Detail = why.Detail
 	r.Cause = why.Cause
+	r.caused = Caused(why)
 	return r
 }
 
 // Hiding returns the reply after hide has taken secrets out of its detail and its cause.
-func (r Reply) Hiding(hide func(string) string) Reply {
-	r.Detail = hide(r.Detail)
-	r.Cause.Args = r.Cause.Args.Hiding(hide)
-	return r
-}
+func (r Reply) Hiding(hide func(string) string) Reply { return r.Saying(r.said().Hiding(hide)) }
+
+func (f Finding) said() Why { return UnlessRewritten(Why{f.Detail, f.Cause}, f.caused) }
 
 // Why is the finding's detail with its cause.
-func (f Finding) Why() Why { return Why{f.Detail, f.Cause}.orAnswer() }
+func (f Finding) Why() Why { return f.said().orAnswer() }
 
 // Saying returns the finding with another detail and cause.
 func (f Finding) Saying(why Why) Finding {
 	f.Detail = why.Detail
 	f.Cause = why.Cause
+	f.caused = Caused(why)
 	return f
 }
 
 // Hiding returns the finding after hide has taken secrets out of its detail and its cause.
-func (f Finding) Hiding(hide func(string) string) Finding {
-	f.Detail = hide(f.Detail)
-	f.Cause.Args = f.Cause.Args.Hiding(hide)
-	return f
-}
+func (f Finding) Hiding(hide func(string) string) Finding { return f.Saying(f.said().Hiding(hide)) }

@@ -33,6 +33,8 @@ type Reply struct {
 	MadeBefore  bool          // of Unknown: the target says that the effect was made before, so it is looked up, not sent again
 	OwnPlace    bool          // of NoPlace: the address names this ticket's payment or article, so the target itself is fine
 	Cause       Cause         // of Detail; the zero value if that is the target's own words
+
+	caused string // the Detail that Saying has given with Cause
 }
 
 // Unprepared is the error of a letter that needs an answer from its target first, and got none. Its evidence is NotSent,
@@ -76,4 +78,6 @@ type Finding struct {
 	RetryAfter  time.Duration
 	Unreachable bool
 	Cause       Cause // as in Reply
+
+	caused string // as in Reply
 }

@@ -25,13 +25,26 @@ type Listing struct {
 	Refused  ReadCause     // ReadDenied or ReadNoList if that answer was clear, so that another try would not help
 	Status   int           // of the last answer; 0 if nothing was asked
 	Cause    outbox.Cause  // of Unusable; the zero value if that is the words of the target or of its settings
+
+	caused string // the Unusable that Saying has given with Cause
 }
 
-// Understood reports whether no row can be missing for a fault of the list. Another program's Lister sets Unusable alone.
-func (l Listing) Understood() bool { return l.Why() == outbox.Why{} }
+// Understood reports whether no row can be missing for a fault of the list. Another program's Lister sets or clears Unusable alone.
+func (l Listing) Understood() bool { return l.Unusable == "" }
 
 // Why is Unusable with its cause.
-func (l Listing) Why() outbox.Why { return outbox.Reply{Detail: l.Unusable, Cause: l.Cause}.Why() }
+func (l Listing) Why() outbox.Why {
+	said := outbox.UnlessRewritten(outbox.Why{Detail: l.Unusable, Cause: l.Cause}, l.caused)
+	return outbox.Reply{}.Saying(said).Why()
+}
+
+// Saying returns the listing with another Unusable and cause.
+func (l Listing) Saying(why outbox.Why) Listing {
+	l.Unusable = why.Detail
+	l.Cause = why.Cause
+	l.caused = outbox.Caused(why)
+	return l
+}
 
 // garbledFor is how long a list that can't be understood is tried before a person is asked.
 const garbledFor = time.Hour
