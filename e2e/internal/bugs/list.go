@@ -101,7 +101,7 @@ var All = []Bug{
 		byTests(Test{"effects", "TestEvilGateway"})),
 	change("the HTTP client repeats a request by itself", "effects/target.go", "req.GetBody = nil", "if !BUG { OLD }",
 		byTests(Test{"effects", "TestNothingIsSentTwice"})),
-	change("a captive portal's 200 is a success", "effects/weigh.go", "case !a.isJSON()", "OLD && !BUG",
+	change("a captive portal's 200 is a success", "effects/weigh.go", "case !a.isObject()", "OLD && !BUG",
 		byTests(Test{"effects", "TestEvilGateway"})),
 
 	// The guards.
