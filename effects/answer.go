@@ -173,10 +173,12 @@ func (a *answer) beginsAsObject() bool { return bytes.HasPrefix(bytes.TrimSpace(
 // text is a member as text, without our secrets.
 func (a *answer) text(name string) string { return a.hide(scalar(a.object[name])) }
 
-// hide removes our secrets from a target's text.
+// hide removes our secrets from a target's text, also as they would stand in an address.
 func (a *answer) hide(s string) string {
 	for _, secret := range a.secrets {
-		s = strings.ReplaceAll(s, secret, "[token]")
+		for _, written := range []string{secret, url.QueryEscape(secret), url.PathEscape(secret)} {
+			s = strings.ReplaceAll(s, written, "[token]")
+		}
 	}
 	return s
 }

@@ -41,12 +41,14 @@ func TestTokenIsNotRepeated(t *testing.T) {
 		"message":     answers(401, `{"message":"Bearer tok\/3f9c is revoked"}`),
 		"inner":       answers(422, `{"error":{"message":"tok/3f9c"}}`),
 		"at the edge": answers(422, `{"message":"`+strings.Repeat("x", 195)+`tok/3f9c"}`),
+		"encoded":     answers(401, `{"message":"no access for tok%2F3f9c"}`),
 		"receipt":     answers(200, `{"id":"tok/3f9c"}`),
 		"redirect":    answers(302, ``, "Location: /login/tok/3f9c"),
 	} {
 		e := rawGateway(t, do)
 		r := NewTarget(TargetConfig{URL: e.url, Timeout: time.Second, Token: token}, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
-		if r.Status == 0 || strings.Contains(r.Detail+r.Receipt, "tok/") {
+		kept := r.Detail + r.Receipt + string(r.Cause.Args)
+		if r.Status == 0 || strings.Contains(kept, "tok/") || strings.Contains(kept, "3f9c") {
 			t.Errorf("%s: %+v", name, r)
 		}
 	}

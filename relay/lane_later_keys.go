@@ -42,9 +42,10 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) *end {
 	last := len(keys) - 1
 	detail := a.Detail + "; the original may have gone on with the later key " + keys[last]
+	why := store.NewWhy(detail, store.CauseLookup, "kind", "later_key", "key", keys[last]).Quoting(a.Why())
 	var ours bool
 	err := l.write(j, func(tx *store.Tx) (err error) {
-		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail}
+		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail, Cause: why.Cause}
 		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}

@@ -33,7 +33,7 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 		if err != nil {
 			return err
 		}
-		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail,
+		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Cause: a.Why().Cause,
 			Final: a.Knowledge == store.FoundFailed}
 		if err := tx.EndAttempt(row); err != nil {
 			return err
@@ -139,9 +139,18 @@ func (l *lane) applyUnclear(tx *store.Tx, j *job, past store.Past, a lookupResul
 	sendWasAnswered := past.LastStatus != 0
 	if sendWasAnswered && !past.Accepted {
 		why.Detail += ". It had answered " + past.LastAnswer
-		why.Cause.Args = why.Cause.Args.With("answer", past.LastAnswer)
+		why.Cause.Args = why.Cause.Args.With("answer", ownWords(past))
 	}
 	return parkIn(tx, j, why)
+}
+
+// ownWords is the last answer to a send without comanda's remarks on it, since a cause can quote only one other.
+func ownWords(past store.Past) string {
+	answers := past.LastCause.Answers()
+	if len(answers) == 0 {
+		return past.LastAnswer
+	}
+	return answers[len(answers)-1]
 }
 
 // mayBeAtWork reports whether the target may not have finished a recent send: it gave no answer, or only its proxy did.

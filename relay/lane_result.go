@@ -29,7 +29,7 @@ func (l *lane) judgeAndRecord(j *job, past store.Past, attempt int64, reply stor
 		if cutShort { // being stopped is not failing
 			v.requeue = store.Requeue{}.For(store.NewWhy("the process was stopped before an answer came", store.CauseUnanswered, "kind", "stopped"))
 		}
-		row = store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail,
+		row = store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Cause: v.cause,
 			Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
 		if err := tx.EndAttempt(row); err != nil {
 			return err
@@ -84,7 +84,7 @@ func (l *lane) backoffAfter(j *job, reply store.Reply, reach store.Reach) time.D
 func (l *lane) noteTarget(tx *store.Tx, j *job, v verdict, reply store.Reply) error {
 	name := l.remote.Name
 	if v.pauses {
-		return tx.PauseByAnswer(name, v.detail, l.remote.Credential, l.refusedPace(reply.Status))
+		return tx.PauseByAnswerFor(name, v.reason(), l.remote.Credential, l.refusedPace(reply.Status))
 	}
 	if v.hold > 0 {
 		if err := tx.HoldTarget(name, v.hold.Milliseconds()); err != nil {

@@ -52,7 +52,7 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	case p.Renamed:
 		return parks(store.NewWhy(p.Doubtful, store.CauseUnknown, "kind", "renamed"))
 	case p.NeedsPerson:
-		return parks(unclear(store.Why{Detail: p.Doubtful}))
+		return parks(unclear(store.Why{Detail: p.Doubtful, Cause: p.DoubtCause}))
 	case r.prefersLookup(p):
 		return step{do: stepLookup}
 	case p.Accepted:
@@ -62,7 +62,7 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	case r.inCode() && int64(p.Unknown) >= budget: // calls that ended the process count too
 		sentence := fmt.Sprintf("gave up after %d calls that failed or did not end", p.Unknown)
 		why := store.NewWhy(sentence, store.CauseUnknown, "kind", "calls", "times", fmt.Sprint(p.Unknown))
-		return parks(withLast(why, store.Why{Detail: p.LastAnswer}))
+		return parks(withLast(why, store.Why{Detail: p.LastAnswer, Cause: p.LastCause}))
 	case r.inCode():
 		return step{do: stepSend}
 	case p.MadeBefore:

@@ -181,3 +181,21 @@ func TestArgumentsAreVeiled(t *testing.T) {
 		t.Errorf("%q with %+v", got.Detail, got.Cause)
 	}
 }
+
+func TestDamagedArgumentsDoNotStopARestore(t *testing.T) {
+	for _, damaged := range []string{"not json", "{", "null", "[1]"} {
+		db := openNew(t)
+		id := put(t, db, "refund", 1)[0]
+		c := startAndClaim(t, db)
+		update(t, db, func(tx *Tx) error {
+			why := Why{Detail: "refused", Cause: TicketCause{Code: CauseAnswered, Args: Args(damaged)}}
+			_, err := tx.BuryFor(c.Token, id, why)
+			return err
+		})
+		markRefund(t, db)
+		update(t, db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test"); return err })
+		if got := ticket(t, db, id).Cause; said(string(got.Code), got.Args) != "answered perhaps_sent=yes" {
+			t.Errorf("%s has become %+v", damaged, got)
+		}
+	}
+}

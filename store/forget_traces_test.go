@@ -68,6 +68,11 @@ func TestForgetClearsTicketsThatNameTheCustomer(t *testing.T) {
 	if _, err := s.db.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending); !errors.Is(err, ErrStillOpen) {
 		t.Fatalf("beside a pending ticket: %v", err)
 	}
+	update(t, s.db, func(tx *Tx) error {
+		_, err := tx.exec(`INSERT INTO attempts (ticket_id, claim_token, begun_at, detail, cause, cause_args)
+			SELECT id, 't', 1, 'no third@', 'answered', '{"answer":"no third@"}' FROM outbox WHERE idempotency_key = 'mail:C-GONE'`)
+		return err
+	})
 	finishAll(t, s.db)
 	e, err := s.db.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending)
 	if err != nil || e.ForgetReport != (ForgetReport{Orders: 1, Tickets: 2}) || e.Remnants[0].Kind != "key" {

@@ -67,6 +67,9 @@ func (l *language) moment(m store.Moment) template.HTML {
 	if m.Act != nil {
 		return text + ": " + l.loggedDetail(*m.Act)
 	}
+	if m.Attempt != nil {
+		return text + ": " + l.attemptMoment(m)
+	}
 	return text + ": " + l.why(store.Why{Detail: m.Detail, Cause: m.Cause})
 }
 

@@ -46,6 +46,10 @@ func (l *language) loggedDetail(a store.OperatorAct) template.HTML {
 	}
 	args := a.Args.All()
 	pairs := append(l.arguments(args), "id", escaped(a.WordsAt("id")), "why", l.why(a.WasWhy))
+	quoted := store.TicketCause{Args: a.Args}.Last()
+	if last, worded := l.cause(quoted); worded {
+		pairs = append(pairs, "last", last)
+	}
 	if step, err := strconv.ParseInt(args["step_ms"], 10, 64); err == nil {
 		pairs = append(pairs, "back", step < 0, "step", l.age(max(step, -step)))
 	}

@@ -44,7 +44,11 @@ func (l *language) cause(c store.TicketCause) (text template.HTML, worded bool) 
 		return "", false
 	}
 	if args["unsent"] != "" {
-		said = l.say("why.unsent."+args["unsent"], "text", said)
+		id = "why.unsent." + args["unsent"]
+		said = l.say(id, "text", said)
+		if said == id {
+			return "", false
+		}
 	}
 	for _, name := range warnings {
 		if args[name] != "" && name != string(c.Code) { // the cause perhaps_sent is its own warning
@@ -101,14 +105,24 @@ func escaped(text string) template.HTML {
 	return template.HTML(template.HTMLEscapeString(visible(text)))
 }
 
-// attemptSays words the detail of an attempt whose kind and outcome tell all of it. It is "" for the others, whose detail is the
-// record of an exchange, and has no cause.
-func (l *language) attemptSays(a store.Attempt) string {
-	if a.Presumed() {
-		return l.say("why.perhaps_sent")
+// attemptSays words an attempt's detail from its cause. It is "" where the stored sentence is shown: in English, and for a
+// row that has no cause.
+func (l *language) attemptSays(a store.Attempt) template.HTML {
+	why := a.Why()
+	if l.code == "en" || why.OnlyInWords() {
+		return ""
 	}
-	if a.Kind == "claim" && a.Outcome != nil && l.code != "en" {
-		return l.sayOr("attempt.says."+*a.Outcome, "")
+	return l.why(why)
+}
+
+// attemptMoment words the detail of an attempt's result, which ends with the target's reference.
+func (l *language) attemptMoment(m store.Moment) template.HTML {
+	said := l.attemptSays(*m.Attempt)
+	if said == "" {
+		return inWords("en", m.Detail)
 	}
-	return ""
+	if m.Attempt.Receipt == "" {
+		return said
+	}
+	return said + " " + escaped(l.say("logged.reference", "Reference", m.Attempt.Receipt))
 }

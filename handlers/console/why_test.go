@@ -54,7 +54,7 @@ func everyCause(t *testing.T) map[string]store.TicketCause {
 		codes[m[0]] = store.CauseCode(m[1])
 	}
 	var causes []store.TicketCause
-	for _, m := range matches(t, `\.(Cause\w+), "(kind|by)", "(\w+)"`, source) {
+	for _, m := range matches(t, `\b(Cause\w+), "(kind|by)", "(\w+)"`, source) {
 		causes = append(causes, store.NewCause(codes[m[0]], m[1], m[2]))
 	}
 	for _, m := range matches(t, `Ground = "(\w+)"`, readFile(t, "../../schema/book/gate_goods.go")) {
@@ -228,5 +228,17 @@ func TestQuotedWordsStay(t *testing.T) {
 	for _, path := range []string{"/relay", "/orders/ORD-2"} {
 		s.get(path).wants(200, "comanda descartada", "estado anterior: fallida: ", said, `; <q lang="">pagó aquí (send again)</q> (referencia R-7)`).
 			lacks("was dead", "failed at the target", "enviar de nuevo")
+	}
+}
+
+// A code that the catalogue lacks, as in a damaged row or one of a later release, never reaches a page as markup.
+func TestUnknownCodesShowTheStoredSentence(t *testing.T) {
+	t.Parallel()
+	spanish := newShop(t).console.shown()["es"]
+	for _, name := range []string{"kind", "topic", "ground", "by", "hold", "unsent", "last.cause"} {
+		said := spanish.why(store.NewWhy("stored", store.CauseAnswered, "answer", "a", name, "<b>"))
+		if said != `<span lang="en">stored</span>` {
+			t.Errorf("with an unknown %s it says %s", name, said)
+		}
 	}
 }

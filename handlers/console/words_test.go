@@ -228,7 +228,7 @@ func TestWordsOfOthers(t *testing.T) {
 	s.update(func(tx *store.Tx) error {
 		return tx.PauseByAnswer("refund", "401 bad token", "", store.Pace{Least: time.Hour, Most: time.Hour})
 	})
-	s.get("/").wants(200, "La pasarela nos niega el acceso", `<span class="said" lang="en">401 bad token</span>`)
+	s.get("/").wants(200, "La pasarela nos niega el acceso", `<span class="said"><span lang="en">401 bad token</span></span>`)
 	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "me", "inventario anual") })
 	s.get("/").wants(200, "La pasarela está en pausa", `<span class="said" lang="">inventario anual</span>`)
 	s.console.ready = func() ([]string, []string) { return []string{"the disk is full"}, []string{"the clock is odd"} }

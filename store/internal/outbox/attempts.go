@@ -114,13 +114,14 @@ type Ended struct {
 	Status  int
 	Receipt string
 	Detail  string
+	Cause   Cause // of Detail
 
 	Replayed, Final, MadeBefore bool // as in Reply
 }
 
 // An attempt's result is written even if another claim has the ticket by now: evidence is not fenced.
 const sqlEndAttempt = `UPDATE attempts SET outcome = $2, http_status = $3, receipt = $4, detail = $5, ended_at = $6, ended_seq = $7, ended_boot_ms = $8,
-	replayed = $9, final = $10, made_before = $11 WHERE id = $1 AND ended_at IS NULL`
+	replayed = $9, final = $10, made_before = $11, cause = $12, cause_args = $13 WHERE id = $1 AND ended_at IS NULL`
 
 // EndAttempt writes the result of an attempt, late or not.
 func (tx *Tx) EndAttempt(e Ended) error {
@@ -129,7 +130,8 @@ func (tx *Tx) EndAttempt(e Ended) error {
 		return err
 	}
 	_, ms := tx.boot()
-	_, err = tx.sql.Exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms, e.Replayed, e.Final, e.MadeBefore)
+	_, err = tx.sql.Exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms, e.Replayed, e.Final, e.MadeBefore,
+		string(e.Cause.Code), string(e.Cause.Args))
 	if err != nil {
 		return err
 	}

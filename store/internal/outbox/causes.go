@@ -99,9 +99,11 @@ const (
 	ArgTooLate     = "too_late"     // it happened after it had ended otherwise
 )
 
-// addWarning sets the cause of a row that gets a warning. The name of the argument and endWarning follow it.
+// addWarning sets the cause of a row that gets a warning. The name of the argument and endWarning follow it. Arguments that
+// are no JSON object are dropped, or one damaged row would fail a restore.
 const (
-	addWarning = `cause = CASE cause WHEN '' THEN 'other' ELSE cause END, cause_args = json_set(CASE cause_args WHEN '' THEN '{}' ELSE cause_args END, '$.`
+	addWarning = `cause = CASE cause WHEN '' THEN 'other' ELSE cause END, 
+	cause_args = json_set(CASE WHEN substr(cause_args, 1, 1) = '{' AND json_valid(cause_args) THEN cause_args ELSE '{}' END, '$.`
 	endWarning = `', 'yes')`
 )
 
@@ -180,6 +182,7 @@ const (
 	CauseLookup       CauseCode = "lookup"        // what a lookup has found
 	CauseWaits        CauseCode = "waits"         // for something that comes by itself
 	CauseEffectFailed CauseCode = "effect_failed" // in this process; answer: the effect's error
+	CauseNoted        CauseCode = "noted"         // in a ticket's story, without a request; answer: a gateway's; reason: a person's
 )
 
 // Replaced reports whether a refund was discarded while its return stands, since that is paid otherwise.

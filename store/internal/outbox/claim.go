@@ -249,10 +249,11 @@ func (tx *Tx) choose(c *Claim, r ClaimRequest, kinds []string) ([]int64, error) 
 }
 
 // The columns that the relay needs. With all 22 a drain took 6 % more processor time.
-const claimedColumns = `id, aggregate_id, effect_type, payload, idempotency_key, attempts, failures, detail, wire_key, lookups`
+const claimedColumns = `id, aggregate_id, effect_type, payload, idempotency_key, attempts, failures, detail, cause, cause_args, wire_key, lookups`
 
 func scanClaimed(scan func(...any) error, t *Ticket) error {
-	return scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Attempts, &t.Failures, &t.Detail, &t.WireKey, &t.Lookups)
+	return scan(&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Attempts, &t.Failures, &t.Detail,
+		(*string)(&t.Cause.Code), (*string)(&t.Cause.Args), &t.WireKey, &t.Lookups)
 }
 
 // Claims the tickets that this transaction found due; the status is checked all the same. The concatenation keeps the

@@ -69,7 +69,8 @@ func (tx *Tx) chargeCrash(id int64, token string) (parked bool, err error) {
 	if charged == 0 {
 		return false, nil
 	}
-	if err := tx.noteAttempt(id, token, "crashed", "the process died while it carried this ticket out"); err != nil {
+	died := NewWhy("the process died while it carried this ticket out", CauseNoted, "kind", "crashed")
+	if err := tx.noteAttempt(id, token, "crashed", died); err != nil {
 		return false, err
 	}
 	seq, err := tx.sql.Seq()

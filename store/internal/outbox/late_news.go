@@ -11,12 +11,11 @@ const AdviceAfterFailure = "mend the cause and send it again, or do it by hand a
 // Failure says that an effect has failed which its target had accepted or confirmed.
 type Failure struct {
 	Ticket int64
-	Says   string // for the ticket's story
-	Args   Args   // of CauseFailedLater
+	Says   Why // for the ticket's story, with the argument reason or answer
 }
 
-const sqlNoteFailure = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, detail, seq, ended_seq, final)
-	VALUES ($1, 'none', $2, $2, '` + FailedLater + `', $3, $4, $4, 1)`
+const sqlNoteFailure = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, seq, ended_seq, final, detail, cause, cause_args)
+	VALUES ($1, 'none', $2, $2, '` + FailedLater + `', $3, $3, 1, $4, $5, $6)`
 
 // NoteFailure adds a failure to a ticket's story, which spends its key. ReopenFailed follows. In between, the caller can
 // still read the success that has failed.
@@ -28,7 +27,7 @@ func NoteFailure(tx *Tx, f Failure) (seq int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	_, err = tx.sql.Exec(sqlNoteFailure, f.Ticket, tx.now, f.Says, seq)
+	_, err = tx.sql.Exec(sqlNoteFailure, f.Says.after(f.Ticket, tx.now, seq)...)
 	return seq, err
 }
 
@@ -47,7 +46,8 @@ func ReopenFailed(tx *Tx, f Failure, seq int64) error {
 	if _, err := tx.sql.Exec(SQLUnledger, f.Ticket); err != nil {
 		return err
 	}
-	why := Why{Detail: "it has failed after all (" + f.Says + "): " + AdviceAfterFailure, Cause: Cause{CauseFailedLater, f.Args}}
+	said := f.Says.Cause.Args
+	why := NewWhy("it has failed after all ("+f.Says.Detail+"): "+AdviceAfterFailure, CauseFailedLater, "reason", said.Get("reason"), "answer", said.Get("answer"))
 	if err := Reopen(tx, f.Ticket, why, seq); err != nil {
 		return err
 	}

@@ -44,6 +44,7 @@ func ScanAct(scan func(...any) error, a *OperatorAct) error {
 	}
 	if strings.HasPrefix(a.Action, "target ") { // with or without a code: a secret is hidden whoever wrote the line
 		a.Detail = Veil(a.Subject, address, a.Detail)
+		a.Args = VeilArgs(a.Subject, address, a.Args)
 	}
 	return err
 }

@@ -1,7 +1,5 @@
 package outbox
 
-import "cmp"
-
 // Past sums up a ticket's earlier sends and the state of its target. Durations are milliseconds.
 type Past struct {
 	InLedger bool // the effect is known to have happened: by the ledger, or by a send that says so
@@ -14,11 +12,13 @@ type Past struct {
 	KeyTTL       int64  // the shortest time for which the target was said to honour a key when one went out
 	LastStatus   int    // the HTTP status that the newest was answered with; 0 when it was not
 	LastAnswer   string // that answer, or why there was none
+	LastCause    Cause  // of LastAnswer
 	LastReplayed bool   // that answer was a stored one, and final
 	MadeBefore   bool   // that answer said that the effect was made before
 	NeedsPerson  bool   // one of them has had an unclear answer, or the shop was renamed since
 	Renamed      bool   // the latter
 	Doubtful     string // that answer, or RenamedSince; for people
+	DoubtCause   Cause  // of Doubtful, if that is an answer
 	Elsewhere    string // the address of one that is not today's; ""
 	FirstMS      int64  // age of the oldest
 	Age          Proof  // how sure that age is
@@ -80,7 +80,8 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 
 // By attempts_unknown.
 const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
-	http_status, replayed <> 0 AND final <> 0, made_before, coalesce(detail, ''), outcome IS NOT DISTINCT FROM 'unclear', outcome IS NOT DISTINCT FROM 'pending'
+	http_status, replayed <> 0 AND final <> 0, made_before, coalesce(detail, ''), cause, cause_args,
+	outcome IS NOT DISTINCT FROM 'unclear', outcome IS NOT DISTINCT FROM 'pending'
 	FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` ORDER BY id`
 
 type unknownSend struct {
@@ -95,7 +96,8 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, target, address string) error {
 	return tx.sql.Each(sqlUnknown, []any{ticket}, func(scan func(...any) error) error {
 		var u unknownSend
 		err := scan(&u.address, &u.boot, &u.bootMS, &u.wall, &u.synchronised, &u.ended, &u.endMS, &u.keyTTL, &u.timeout,
-			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &p.LastAnswer, &u.doubtful, &u.pending)
+			&p.LastStatus, &p.LastReplayed, &p.MadeBefore, &p.LastAnswer, (*string)(&p.LastCause.Code), (*string)(&p.LastCause.Args),
+			&u.doubtful, &u.pending)
 		if err != nil {
 			return err
 		}
@@ -114,7 +116,10 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, target, address string) error {
 		}
 		if u.doubtful {
 			p.NeedsPerson = true
-			p.Doubtful = cmp.Or(p.LastAnswer, p.Doubtful)
+		}
+		if u.doubtful && p.LastAnswer != "" {
+			p.Doubtful = p.LastAnswer
+			p.DoubtCause = p.LastCause
 		}
 		return nil
 	})

@@ -140,7 +140,7 @@ func (tx *Tx) setBack(s Setback, p Patience, form setbackForm) (Fate, error) {
 	}
 	why := NewWhy(sentence+s.Cause.Error(), CauseWriteRefused, "error", s.Cause.Error())
 	if form.inStory && s.Token != "" {
-		if err := tx.noteAttempt(s.Ticket, s.Token, "failed", why.Detail); err != nil {
+		if err := tx.noteAttempt(s.Ticket, s.Token, "failed", why); err != nil {
 			return "", err
 		}
 	}

@@ -188,7 +188,7 @@ func (tx *Tx) RetryFor(token string, id, waitMS int64, why Why) (bool, error) {
 	if !ours {
 		return false, nil
 	}
-	return true, tx.noteAttempt(id, token, "failed", why.Detail)
+	return true, tx.noteAttempt(id, token, "failed", why)
 }
 
 const sqlPark = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
@@ -254,7 +254,7 @@ func (tx *Tx) ReviewFor(token string, id int64, outcome string, why Why) (bool, 
 	if !ours {
 		return false, nil
 	}
-	_, err = tx.sql.Exec(sqlInsertAttempt, id, token, tx.now, outcome, why.Detail, tried)
+	_, err = tx.sql.Exec(sqlInsertAttempt, why.after(id, token, tx.now, outcome, tried)...)
 	return true, err
 }
 

@@ -24,6 +24,7 @@ type Target struct {
 
 	url, provenURL          string // as they are kept
 	credential              []byte
+	pausedCause             Cause
 	missed, risked          int64
 	unsent                  bool // the last miss was a request that never left
 	reachedSeq, admittedSeq int64
@@ -33,6 +34,9 @@ type Target struct {
 
 // Real reports whether this file sends the target's effects out for real.
 func (t Target) Real() bool { return t.Mode == "real" }
+
+// WhyPaused is PausedWhy with its cause.
+func (t Target) WhyPaused() Why { return Why{t.PausedWhy, t.pausedCause} }
 
 // IsAt reports whether the target has an address, which is given as [Address] makes it.
 func (t Target) IsAt(address string) bool { return t.url == address }
@@ -65,17 +69,18 @@ func (t Target) held(now int64) bool {
 }
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
-	missed, risked, reached_seq, admitted_seq, held_since, unsent <> 0`
+	missed, risked, reached_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
-		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince, &t.unsent)
+		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args))
 	if err != nil {
 		return err
 	}
 	t.Address = Veil(t.Name, t.url, t.url)
 	t.Proven = Veil(t.Name, t.provenURL, t.provenURL)
 	t.PausedWhy = Veil(t.Name, t.url, t.PausedWhy)
+	t.pausedCause.Args = VeilArgs(t.Name, t.url, t.pausedCause.Args)
 	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
 	if t.Mode != "lab" {
 		t.Mode = "real"
@@ -247,8 +252,8 @@ func fingerprint(credential string) []byte {
 	return sum[:]
 }
 
-const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL, paused_at = NULL, paused_why = '', paused_credential = NULL,
-	probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0 WHERE name = $1 AND mode = 'real'`
+const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL, paused_at = NULL, paused_why = '', paused_cause = '', paused_cause_args = '',
+	paused_credential = NULL, probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0 WHERE name = $1 AND mode = 'real'`
 
 // TargetLocal undoes MakeReal: from now on the effect is simulated. False means that it was not real.
 func (tx *Tx) TargetLocal(name, who string) (bool, error) {

@@ -2,22 +2,23 @@ package outbox
 
 import "time"
 
-const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_why, paused_credential, probe_at) VALUES ($1, $2, $3, $4, $5, 0)
+const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_credential, paused_why, paused_cause, paused_cause_args, probe_at)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, 0)
 	ON CONFLICT (name) DO UPDATE SET paused = excluded.paused, paused_at = excluded.paused_at, paused_why = excluded.paused_why,
-	paused_credential = excluded.paused_credential, probe_at = excluded.probe_at
+	paused_cause = excluded.paused_cause, paused_cause_args = excluded.paused_cause_args, paused_credential = excluded.paused_credential, probe_at = excluded.probe_at
 	WHERE targets.paused IS NULL OR (targets.paused = 'answer' AND excluded.paused = 'operator')`
 
 // pause follows the clock first, or a step since the last claim would move the new pause's beginning.
-func (tx *Tx) pause(name, by, why string, credential any) (int64, error) {
+func (tx *Tx) pause(name, by string, why Why, credential any) (int64, error) {
 	if err := FollowClock(tx); err != nil {
 		return 0, err
 	}
-	return tx.sql.Exec(sqlPauseTarget, name, by, tx.now, why, credential)
+	return tx.sql.Exec(sqlPauseTarget, why.after(name, by, tx.now, credential)...)
 }
 
 // PauseTarget keeps everything from being sent to a target, until an operator resumes it.
 func (tx *Tx) PauseTarget(name, who, why string) error {
-	n, err := tx.pause(name, "operator", why, nil)
+	n, err := tx.pause(name, "operator", Plainly(why), nil)
 	if err != nil {
 		return err
 	}
@@ -27,8 +28,8 @@ func (tx *Tx) PauseTarget(name, who, why string) error {
 	return tx.Log(who, "target paused", name, why)
 }
 
-const sqlResumeTarget = `UPDATE targets SET paused = NULL, paused_at = NULL, paused_why = '', paused_credential = NULL, probe_at = 0
-	WHERE name = $1 AND paused IS NOT NULL`
+const sqlResumeTarget = `UPDATE targets SET paused = NULL, paused_at = NULL, paused_why = '', paused_cause = '', paused_cause_args = '',
+	paused_credential = NULL, probe_at = 0 WHERE name = $1 AND paused IS NOT NULL`
 
 func (tx *Tx) resume(name, who, why string, says Args) error {
 	n, err := tx.sql.Exec(sqlResumeTarget, name)
@@ -42,9 +43,14 @@ func (tx *Tx) resume(name, who, why string, says Args) error {
 	return LogSaying(tx, who, "target resumed", name, why, says)
 }
 
-// PauseByAnswer pauses a target that does not let us in, until it is resumed by hand, by a start with another credential,
-// or by a probe that is let in. The next probe waits as long as the pause has lasted, within the bounds of pace.
+// PauseByAnswer is PauseByAnswerFor with CauseOther.
 func (tx *Tx) PauseByAnswer(name, why, credential string, pace Pace) error {
+	return tx.PauseByAnswerFor(name, Plainly(why), credential, pace)
+}
+
+// PauseByAnswerFor pauses a target that does not let us in, until it is resumed by hand, by a start with another credential,
+// or by a probe that is let in. The next probe waits as long as the pause has lasted, within the bounds of pace.
+func (tx *Tx) PauseByAnswerFor(name string, why Why, credential string, pace Pace) error {
 	n, err := tx.pause(name, "answer", why, fingerprint(credential))
 	if err != nil {
 		return err
@@ -62,7 +68,8 @@ func (tx *Tx) PauseByAnswer(name, why, credential string, pace Pace) error {
 	if n == 0 { // it was paused already
 		return nil
 	}
-	return tx.Log("relay", "target paused", name, why)
+	says := Why{Cause: Cause{Args: Says("refused")}}.Quoting(why)
+	return LogSaying(tx, "relay", "target paused", name, why.Detail, says.Cause.Args)
 }
 
 const sqlAdmitted = `UPDATE targets SET admitted_seq = $2 WHERE name = $1`

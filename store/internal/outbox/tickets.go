@@ -198,17 +198,37 @@ type Attempt struct {
 	Seq        int64   `json:"seq"`
 	EndedSeq   int64   `json:"ended_seq"`
 	ClosedSeq  int64   `json:"closed_seq"` // not 0: its outcome was cleared up
+
+	cause Cause // of Detail; none in a row from before schema step 54
+}
+
+// Why is the attempt's detail with its cause. Some outcomes are their own cause.
+func (a Attempt) Why() Why {
+	switch {
+	case a.cause.Code != "" || a.Outcome == nil:
+		return Why{a.Detail, a.cause}
+	case a.Presumed():
+		return NewWhy(a.Detail, CausePerhapsSent)
+	case *a.Outcome == "crashed":
+		return NewWhy(a.Detail, CauseNoted, "kind", "crashed")
+	case *a.Outcome == "interrupted":
+		return NewWhy(a.Detail, CauseNoted, "kind", "interrupted")
+	}
+	return Why{Detail: a.Detail}
 }
 
 // AttemptColumns are those that ScanAttempt reads.
 const AttemptColumns = `id, ticket_id, number, kind, claim_token, target, address, begun_at, ended_at, outcome, http_status, receipt, detail,
-	seq, ended_seq, closed_seq`
+	seq, ended_seq, closed_seq, cause, cause_args`
 
 // ScanAttempt reads a row of AttemptColumns.
 func ScanAttempt(scan func(...any) error, a *Attempt) error {
 	err := scan(&a.ID, &a.TicketID, &a.Number, &a.Kind, &a.ClaimToken, &a.Target, &a.Address, &a.BegunAt, &a.EndedAt, &a.Outcome,
-		&a.HTTPStatus, &a.Receipt, &a.Detail, &a.Seq, &a.EndedSeq, &a.ClosedSeq)
-	a.Address, a.Detail = Veil(a.Target, a.Address, a.Address), Veil(cmp.Or(a.Target, LedgerRefund), a.Address, a.Detail) // a claim names no target
+		&a.HTTPStatus, &a.Receipt, &a.Detail, &a.Seq, &a.EndedSeq, &a.ClosedSeq, (*string)(&a.cause.Code), (*string)(&a.cause.Args))
+	target := cmp.Or(a.Target, LedgerRefund) // a claim names no target
+	a.Detail = Veil(target, a.Address, a.Detail)
+	a.cause.Args = VeilArgs(target, a.Address, a.cause.Args)
+	a.Address = Veil(a.Target, a.Address, a.Address)
 	return err
 }
 
@@ -227,16 +247,16 @@ func (tx *Tx) Attempts(ticketID int64) ([]Attempt, error) {
 	return all, err
 }
 
-const sqlInsertAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, detail, seq, ended_seq)
-	VALUES ($1, $2, $3, $3, $4, $5, $6, $6)`
+const sqlInsertAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, seq, ended_seq, detail, cause, cause_args)
+	VALUES ($1, $2, $3, $3, $4, $5, $5, $6, $7, $8)`
 
 // noteAttempt writes down a try that has ended.
-func (tx *Tx) noteAttempt(ticketID int64, token, outcome, detail string) error {
+func (tx *Tx) noteAttempt(ticketID int64, token, outcome string, why Why) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	_, err = tx.sql.Exec(sqlInsertAttempt, ticketID, token, tx.now, outcome, detail, seq)
+	_, err = tx.sql.Exec(sqlInsertAttempt, why.after(ticketID, token, tx.now, outcome, seq)...)
 	return err
 }
 

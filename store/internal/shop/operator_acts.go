@@ -135,7 +135,7 @@ func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() 
 	case a.Do == outbox.ActDiscard, a.Do == outbox.ActSettle:
 		return outbox.LogDiscarded, func() error { return tx.giveUp(t, whyDiscarded(a.Reason)) }
 	case a.Do == outbox.ActFail:
-		failure := outbox.Failure{Ticket: t.ID, Says: a.Reason, Args: outbox.NewArgs("reason", a.Reason)}
+		failure := outbox.Failure{Ticket: t.ID, Says: outbox.NewWhy(a.Reason, outbox.CauseNoted, "kind", "by_person", "reason", a.Reason)}
 		return outbox.LogFailed, func() error { return tx.recordLateFailure(failure) }
 	case a.Do == outbox.ActResolve && a.Happened:
 		return outbox.LogHappened, func() error { return tx.itHappened(t, a) }

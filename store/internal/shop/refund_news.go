@@ -16,12 +16,12 @@ type News struct {
 	Asked   bool // it came in a list or a lookup, and not by webhook
 }
 
-// sentence is the news in a ticket's story.
-func (n News) sentence() string {
+// why is the news in a ticket's story.
+func (n News) why() outbox.Why {
 	if n.Asked {
-		return "the gateway was asked and says " + n.Says
+		return outbox.NewWhy("the gateway was asked and says "+n.Says, outbox.CauseNoted, "kind", "asked", "answer", n.Says)
 	}
-	return "the gateway's webhook says " + n.Says
+	return outbox.NewWhy("the gateway's webhook says "+n.Says, outbox.CauseNoted, "kind", "by_webhook", "answer", n.Says)
 }
 
 const (
@@ -140,7 +140,7 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	case paidByHand && !failed && !foreign:
 		return tx.hearOfSettled(ticket, n)
 	case n.Outcome == outbox.Failed && failureIsNews:
-		return tx.recordLateFailure(outbox.Failure{Ticket: ticket, Says: n.sentence(), Args: outbox.NewArgs("answer", n.Says)})
+		return tx.recordLateFailure(outbox.Failure{Ticket: ticket, Says: n.why()})
 	case n.Outcome == outbox.Failed, failed, foreign, how != "":
 		return nil
 	case n.Outcome == outbox.Accepted:
@@ -156,8 +156,8 @@ func (tx *Tx) applyNews(ticket int64, n News) error {
 	return err
 }
 
-const sqlNoteNews = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, receipt, detail, seq, ended_seq)
-	VALUES ($1, 'none', $2, $2, $3, $4, $5, $6, $6)`
+const sqlNoteNews = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, receipt, seq, ended_seq, detail, cause, cause_args)
+	VALUES ($1, 'none', $2, $2, $3, $4, $5, $5, $6, $7, $8)`
 
 // NoteNews adds a gateway's news to a ticket's story.
 func NoteNews(tx *Tx, ticket int64, outcome string, n News) (seq int64, err error) {
@@ -165,7 +165,8 @@ func NoteNews(tx *Tx, ticket int64, outcome string, n News) (seq int64, err erro
 	if err != nil {
 		return seq, err
 	}
-	_, err = tx.sql.Exec(sqlNoteNews, ticket, tx.Now(), outcome, n.Receipt, n.sentence(), seq)
+	why := n.why()
+	_, err = tx.sql.Exec(sqlNoteNews, ticket, tx.Now(), outcome, n.Receipt, seq, why.Detail, string(why.Cause.Code), string(why.Cause.Args))
 	return seq, err
 }
 

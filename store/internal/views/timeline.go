@@ -23,8 +23,9 @@ type Moment struct {
 	Names  []any  `json:"-"`
 	Detail string `json:"-"`
 	// From these a page words Detail in its own language.
-	Cause outbox.Cause        `json:"-"` // of a ticket's end
-	Act   *outbox.OperatorAct `json:"-"` // of a line of the operator log
+	Cause   outbox.Cause        `json:"-"` // of a ticket's end
+	Act     *outbox.OperatorAct `json:"-"` // of a line of the operator log
+	Attempt *outbox.Attempt     `json:"-"` // of an attempt's result
 }
 
 // saying returns the moment with a phrase of the catalogue. Its text is that phrase in English, and then its detail.
@@ -188,14 +189,12 @@ func attemptMoments(a outbox.Attempt) []Moment {
 		answer += ", reference " + a.Receipt
 	}
 	result := Moment{Seq: a.EndedSeq, At: *a.EndedAt, Kind: a.Kind, Detail: strings.TrimPrefix(answer, ", ")}
-	if a.Presumed() {
-		result.Cause = outbox.Cause{Code: outbox.CausePerhapsSent}
-	}
 	return []Moment{begun, withOutcome(result, a, answer)}
 }
 
 // withOutcome has a moment say how an attempt ended.
 func withOutcome(m Moment, a outbox.Attempt, answer string) Moment {
+	m.Attempt = &a
 	m.Phrase = "outcome"
 	m.Names = []any{"Ticket", shop.Digits(a.TicketID), "Outcome", *a.Outcome}
 	m.Text = english("text.outcome", append(m.Names, "Detail", answer)...)
