@@ -112,7 +112,8 @@ func TestLanesShareOneLook(t *testing.T) {
 			}
 			one, eight := cost("a"), cost("a", "b", "c", "d", "e", "f", "g", "h")
 			t.Logf("%d transactions with one lane, %d with eight", one, eight)
-			if eight > one+2 { // two wake-ups at one moment may get one look or two
+			// Two wake-ups at one moment may get one look or two. A single look that is not shared costs seven more.
+			if eight >= one+7 {
 				t.Error("the lanes do not share their look")
 			}
 		})
