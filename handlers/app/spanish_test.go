@@ -28,7 +28,7 @@ func (r *rig) answering(address string, status int, body string) {
 	r.Cleanup(func() { _ = l.Close() })
 }
 
-var inEnglish = regexp.MustCompile(`lang="en">[^<]*|but its status|not a JSON`)
+var inEnglish = regexp.MustCompile(`lang="en">[^<]*|, but it|not a JSON`)
 
 // What comanda remarks on a gateway's answer is Spanish wherever a Spanish page shows it: in the ticket, its attempts, the
 // order's story, the target's pause and the operator log.
