@@ -217,9 +217,15 @@ func (a Attempt) Why() Why {
 	return Why{Detail: a.Detail}
 }
 
-// AttemptColumns are those that ScanAttempt reads.
-const AttemptColumns = `id, ticket_id, number, kind, claim_token, target, address, begun_at, ended_at, outcome, http_status, receipt, detail,
-	seq, ended_seq, closed_seq, cause, cause_args`
+const (
+	// AttemptColumns are those that ScanAttempt reads.
+	AttemptColumns = attemptFacts + `, cause, cause_args`
+	// OldAttemptColumns stand in for them in a database from before schema step 54.
+	OldAttemptColumns = attemptFacts + `, '', ''`
+
+	attemptFacts = `id, ticket_id, number, kind, claim_token, target, address, begun_at, ended_at, outcome, http_status, receipt, detail,
+	seq, ended_seq, closed_seq`
+)
 
 // ScanAttempt reads a row of AttemptColumns.
 func ScanAttempt(scan func(...any) error, a *Attempt) error {

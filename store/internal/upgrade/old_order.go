@@ -186,8 +186,11 @@ func (tx *transaction) readOldRefunds(o *oldOrder) (err error) {
 	return nil
 }
 
+// By attempts_ticket_id. `upgrade --check` runs it on a release's own schema.
+const sqlOldAttempts = `SELECT ` + outbox.OldAttemptColumns + ` FROM attempts WHERE ticket_id = $1 ORDER BY id`
+
 func (tx *transaction) readOldTries(r *oldRefund) (err error) {
-	r.attempts, err = tx.Attempts(r.ID)
+	r.attempts, err = engine.Collect(tx.sql, sqlOldAttempts, []any{r.ID}, outbox.ScanAttempt)
 	if err != nil {
 		return err
 	}
