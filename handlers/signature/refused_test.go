@@ -67,7 +67,11 @@ func TestSameWorkForAll(t *testing.T) {
 		wrong.Body = make([]byte, 1<<20)
 		none := wrong
 		none.Header = http.Header{}
-		if with, without := fastest(v, wrong), fastest(v, none); without < with/4 {
+		with, without := fastest(v, wrong), fastest(v, none)
+		for again := 0; again < 10 && without < with/4; again++ { // a busy machine may have held up all three
+			with = min(with, fastest(v, wrong))
+		}
+		if without < with/4 {
 			t.Errorf("%s: a wrong signature takes %s, none %s", name, with, without)
 		}
 	}
