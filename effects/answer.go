@@ -214,16 +214,13 @@ func (a *answer) statusLine() string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s", a.status, http.StatusText(a.status)))
 }
 
-// says is the status with the target's message.
-func (a *answer) says() string { return a.reason().Error() }
-
-// reason is says for a person who may speak another language.
+// reason is the status with the target's message, for a person who may speak another language.
 func (a *answer) reason() error {
 	_, sentence := a.explain()
 	return sentence
 }
 
-// why is says with its cause.
+// why is the same in English, with its cause.
 func (a *answer) why() store.Why {
 	cause, sentence := a.explain()
 	return store.Why{Detail: sentence.Error(), Cause: cause}
