@@ -261,10 +261,12 @@ func TestWatch(t *testing.T) {
 	var said log
 	ended := make(chan struct{})
 	go func() { defer close(ended); p.Watch(ctx, slog.New(slog.NewTextHandler(&said, nil))) }()
-	f.put("two.example", year)
+	cert, key := pair(t, "two.example", time.Now().Add(-time.Hour), time.Now().Add(year))
+	f.write(f.key, key)
 	if err := os.Chmod(f.key, 0o644); err != nil {
 		t.Fatal(err)
 	}
+	f.write(f.cert, cert) // last, since the key's mode is looked at when the pair comes into force
 	testrun.Await(t, "the new certificate, and a complaint of the open key", func() bool {
 		return p.Certifies("two.example") && said.count("chmod 600") > 0
 	})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -82,14 +83,19 @@ func (r *rig) life(env ...string) (said []byte, lived bool) {
 // deaths starts processes until one lives.
 func (r *rig) deaths(env ...string) (n int) {
 	for ; n < 9; n++ {
-		if said, lived := r.life(env...); lived {
+		said, lived := r.life(env...)
+		if lived {
 			break
-		} else if !bytes.Contains(said, []byte("out of memory")) {
+		}
+		if !lacksMemory.Match(said) {
 			r.t.Fatalf("it ended for another reason: %.2000s", said)
 		}
 	}
 	return n
 }
+
+// lacksMemory is what the runtime says when it gets no more, without and with the race detector.
+var lacksMemory = regexp.MustCompile(`out of memory|too many address space collisions`)
 
 func TestDeadlyDeliveries(t *testing.T) {
 	testrun.Slow(t, "starts processes")
