@@ -40,7 +40,8 @@ func given(t *testing.T, variable string) string {
 	return path
 }
 
-// boot starts a box that sees the release in /given/new and the one before in /given/old.
+// boot starts a box that sees the release in /given/new, the one before in /given/old, and in /given/closed the last one
+// that did not listen on the network.
 func boot(t *testing.T) box {
 	t.Helper()
 	root := filepath.Join(t.TempDir(), "box")
@@ -49,7 +50,7 @@ func boot(t *testing.T) box {
 		"--quiet", "--register=no", "--keep-unit", "--link-journal=no", "--resolv-conf=off", "--console=read-only",
 		"--system-call-filter=adjtimex clock_adjtime", // as on a real machine; the box can't set the clock
 		"--bind-ro", given(t, "RELEASE")+":/given/new", "--bind-ro", given(t, "RELEASE_BEFORE")+":/given/old",
-		"--bind-ro", given(t, "LITESTREAM")+":/usr/local/bin/litestream")
+		"--bind-ro", given(t, "RELEASE_CLOSED")+":/given/closed", "--bind-ro", given(t, "LITESTREAM")+":/usr/local/bin/litestream")
 	cmd.Stderr, cmd.SysProcAttr = t.Output(), &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

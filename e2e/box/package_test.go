@@ -40,10 +40,10 @@ func TestBoxFirstSale(t *testing.T) {
 	says(t, out, "--- PASS")
 }
 
-// An upgrade leaves the settings as they were installed, and the box closed to the network.
+// An upgrade leaves the settings as they were installed, so a box that was closed to the network stays so.
 func TestBoxUpgradeOpensNothing(t *testing.T) {
 	b := boot(t)
-	b.run("sudo apt-get install -y /given/old/comanda_*_amd64.deb; sudo cat /etc/comanda/comanda.toml >before")
+	b.run("sudo apt-get install -y /given/closed/comanda_*_amd64.deb; sudo cat /etc/comanda/comanda.toml >before")
 	b.run(install+alias(t)+`comanda health --wait 1m; sudo cat /etc/comanda/comanda.toml | diff before -
 		curl -s `+lan+` || echo curl $?; comanda code || true`, "1 upgraded", "curl 7", "there is no code")
 	b.run("sudo apt-get purge -y comanda; sudo test ! -e /etc/comanda/comanda.toml")
