@@ -11,7 +11,7 @@ func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
 	if err != nil {
 		return step{}, err
 	}
-	isRefused := why.Cause.Code != ""
+	isRefused := why != store.Why{} // also without a cause, so that a forgotten one lets nothing go
 	// A ticket with an unknown send may have happened, so it can't simply be stopped.
 	switch {
 	case isRefused && past.Unknown > 0 && l.remote.CanLookup:
