@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/schema/book"
@@ -210,9 +211,11 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 		return r, nil
 	}
 	sum, says := moneyLine(r.Part.Amount, b.Currency, n.ID)
-	detail := sum + Because(n.Reason) + outbox.Remarks{Reference: n.Reference}.String()
-	says = outbox.Remarks{Reason: n.Reason, Reference: n.Reference}.Places(says, sum) // Because sets a reason off by as many bytes as Remarks does
-	if err := outbox.LogSaying(tx.outboxTx, n.Who, "order part given back", n.OrderID, detail, says); err != nil {
+	withReason := sum + Because(n.Reason)
+	says = outbox.WithPlace(says, "reason", strings.TrimSuffix(withReason, n.Reason), n.Reason)
+	reference := outbox.Remarks{Reference: n.Reference}
+	says = reference.Places(says, withReason)
+	if err := outbox.LogSaying(tx.outboxTx, n.Who, "order part given back", n.OrderID, withReason+reference.String(), says); err != nil {
 		return r, err
 	}
 	if err := tx.promise(b, &promised, n.Wait); err != nil {
