@@ -54,7 +54,7 @@ func wasSentence(status, detail string) string {
 	return "was " + status + ": " + detail
 }
 
-// Places adds to a line's arguments where the reason and the reference stand in a detail that is before, followed by r.
+// Places notes in a line's arguments where the reason and the reference stand. The line's detail is before + r.String().
 func (r Remarks) Places(args Args, before string) Args {
 	if r.Reason != "" {
 		args = WithPlace(args, "reason", before+beforeReason, r.Reason)

@@ -102,7 +102,7 @@ const (
 // addWarning sets the cause of a row that gets a warning. The name of the argument and endWarning follow it. Arguments that
 // are no JSON object are dropped, or one damaged row would fail a restore.
 const (
-	addWarning = `cause = CASE cause WHEN '' THEN 'other' ELSE cause END, 
+	addWarning = `cause = CASE cause WHEN '' THEN 'other' ELSE cause END,
 	cause_args = json_set(CASE WHEN substr(cause_args, 1, 1) = '{' AND json_valid(cause_args) THEN cause_args ELSE '{}' END, '$.`
 	endWarning = `', 'yes')`
 )

@@ -248,7 +248,7 @@ func (tx *Tx) choose(c *Claim, r ClaimRequest, kinds []string) ([]int64, error) 
 	return []int64{id}, err
 }
 
-// The columns that the relay needs. With all 22 a drain took 6 % more processor time.
+// The columns that the relay needs. With all of them a drain took 6 % more processor time.
 const claimedColumns = `id, aggregate_id, effect_type, payload, idempotency_key, attempts, failures, detail, cause, cause_args, wire_key, lookups`
 
 func scanClaimed(scan func(...any) error, t *Ticket) error {

@@ -8,8 +8,8 @@ const ArgSays = "says"
 // Says makes the arguments from which a page words a line's detail. args are names and values in turn, and never personal.
 func Says(sentence string, args ...string) Args { return NewArgs(args...).With(ArgSays, sentence) }
 
-// WithPlace adds to a line's arguments where a person's words stand in its detail: behind before. The words may be personal, so
-// only the detail has them, which can be blotted out.
+// WithPlace notes in a line's arguments where a person's words stand in its detail, which begins with before + words. The
+// words may be personal, so only the detail has them: it can be blotted out, and the arguments can't.
 func WithPlace(args Args, name, before, words string) Args {
 	return args.With(name+"_at", fmt.Sprint(len(before), len(before)+len(words)))
 }
