@@ -199,3 +199,24 @@ func TestDamagedArgumentsDoNotStopARestore(t *testing.T) {
 		}
 	}
 }
+
+// A page takes a person's words out of the line's sentence by their places.
+func TestLineOfAPartKnowsItsWords(t *testing.T) {
+	for _, reason := range []string{"taza rota: ñ", ""} {
+		s := soldShop(t)
+		var lines []OperatorAct
+		s.do(func(tx *Tx) error {
+			_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "R-1", Amount: "1", Reason: reason, Reference: "T-7"})
+			if err != nil {
+				return err
+			}
+			lines, err = outbox.ActsOnOrder(tx.outboxTx, "O")
+			return err
+		})
+		line := lines[len(lines)-1]
+		got := []string{line.WordsAt("id"), line.WordsAt("reason"), line.WordsAt("reference")}
+		if want := []string{"R-1", reason, "T-7"}; !slices.Equal(got, want) {
+			t.Errorf("%q has the words %q, want %q", line.Detail, got, want)
+		}
+	}
+}
