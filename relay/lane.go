@@ -21,6 +21,7 @@ type lane struct {
 	log          *slog.Logger
 	probing      atomic.Bool // a probe is under way, and no other is claimed
 	pace         *rate.Limiter
+	backoff      func(failures int64) time.Duration
 	workers      workers
 	poke         chan struct{} // a ticket may have become due
 	halted       atomic.Value  // the store.Halt of the last poll
@@ -35,7 +36,8 @@ type lane struct {
 }
 
 func newLane(r *Runner, remote Remote) *lane {
-	remote = remote.withDefaults()
+	hasOwnWaits := remote.RetryBase != 0 || remote.RetryMax != 0
+	remote = remote.withDefaults().withRetriesOf(r.opt)
 	l := &lane{
 		remote: remote, r: r, log: r.opt.Log.With("target", remote.Name),
 		pace:    rate.NewLimiter(rate.Inf, 1),
@@ -44,6 +46,10 @@ func newLane(r *Runner, remote Remote) *lane {
 		pulse:   newPulse(),
 	}
 	l.failedPasses.log = l.log
+	l.backoff = r.opt.Backoff
+	if hasOwnWaits {
+		l.backoff = backoff(remote.RetryBase, remote.RetryMax)
+	}
 	if remote.Rate > 0 {
 		l.pace.SetLimit(rate.Limit(remote.Rate))
 	}

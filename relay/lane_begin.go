@@ -35,7 +35,7 @@ func (l *lane) planAndBeginIn(tx *store.Tx, j *job, stopped bool) (planned, erro
 	if err != nil {
 		return planned{}, err
 	}
-	next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
+	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
 
 	needsRequest := next.do == stepSend || next.do == stepLookup
 	inTime := !stopped && j.claim.Left() >= l.remote.Timeout // the lease must outlast the request

@@ -92,7 +92,7 @@ func (l *lane) awaitIn(tx *store.Tx, j *job, past store.Past, last store.Why) (e
 		return parkIn(tx, j, withLast(store.NewWhy(why, store.CauseStillPending, "after", l.remote.PendingFor.String()), last))
 	}
 	if l.remote.CanLookup || l.remote.CanFollow {
-		pace := store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, slowestFollowUp)}
+		pace := store.Pace{Least: l.remote.RetryBase, Most: min(l.remote.RetryMax, slowestFollowUp)}
 		wait = min(wait, pace.After(past.AcceptedMS).Milliseconds())
 	}
 	accepted := store.NewWhy("accepted there, and not finished", store.CauseWaits, "kind", "accepted")

@@ -126,7 +126,7 @@ func (l *lane) endOldTrouble(j *job) error {
 // new tickets, so a slow read is followed by a long pause, which leaves the workers to those.
 func (l *lane) tryListAgain(j *job, garbled store.Why, took time.Duration) *end {
 	l.noteListed(j)
-	pace := store.Pace{Least: max(soonestLook, l.r.opt.RetryBase), Most: max(soonestLook, min(latestList, l.r.opt.RetryMax))}
+	pace := store.Pace{Least: max(soonestLook, l.remote.RetryBase), Most: max(soonestLook, min(latestList, l.remote.RetryMax))}
 	pause := max(pace.After(j.reads.garbled.For.Milliseconds()/4), min(pauseForSlowRead*took, latestList))
 	why := store.NewWhy(waitsForList+"it can't be understood: ", store.CauseWaits, "kind", "garbled_list")
 	again := store.Requeue{WaitMS: pause.Milliseconds()}.For(followedBy(why, garbled))

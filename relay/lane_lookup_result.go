@@ -131,7 +131,7 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 // applyUnclear settles a ticket whose target has answered the lookup, and did not say.
 func (l *lane) applyUnclear(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, error) {
 	if a.graceLeft > 0 && l.remote.mayBeAtWork(past) {
-		pace := store.Pace{Least: l.r.opt.RetryBase, Most: a.graceLeft}
+		pace := store.Pace{Least: l.remote.RetryBase, Most: a.graceLeft}
 		why := followedBy(store.NewWhy("the target may still be working on it, and is asked again; ", store.CauseWaits, "kind", "at_work"), a.Why())
 		return requeueIn(tx, j, outcomeRetried, store.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1}.For(why))
 	}
@@ -175,7 +175,7 @@ func applyAbsent(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, er
 
 // applyFailedLookup settles a ticket whose target could not be asked, though it is not offline.
 func (l *lane) applyFailedLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, reach store.Reach) (end, error) {
-	wait := cmp.Or(a.RetryAfter, l.r.opt.Backoff(max(j.ticket.Lookups, reach.Missed-1)))
+	wait := cmp.Or(a.RetryAfter, l.backoff(max(j.ticket.Lookups, reach.Missed-1)))
 	again := store.Requeue{WaitMS: max(1, wait.Milliseconds())}.For(a.Why())
 	if charged(past, reach) {
 		again.Lookups = 1

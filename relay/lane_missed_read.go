@@ -19,7 +19,7 @@ func (l *lane) endByMissedRead(j *job, read missedRead) *end {
 		if err != nil {
 			return err
 		}
-		v := l.remote.judge(noSends, read.reply, l.r.opt.Backoff(max(j.ticket.Failures, reach.Missed)), reach)
+		v := l.remote.judge(noSends, read.reply, l.backoff(max(j.ticket.Failures, reach.Missed)), reach)
 		// The request before this one got through, so the fault may be this ticket's own.
 		missedAlone := read.mayCharge && reach.Missed == 1
 		// A probe only meets a pause that stands already.
@@ -27,7 +27,7 @@ func (l *lane) endByMissedRead(j *job, read missedRead) *end {
 		if missedAlone || causedPause {
 			v.requeue.Failures = 1
 		}
-		if j.ticket.Failures+v.requeue.Failures >= int64(l.r.opt.RetryBudget) {
+		if j.ticket.Failures+v.requeue.Failures >= int64(l.remote.RetryBudget) {
 			v.do = doPark
 		}
 		if err := l.noteTarget(tx, j, v, read.reply); err != nil {

@@ -31,7 +31,7 @@ func (l *lane) endWithoutRequest(j *job, next step, past store.Past) *end {
 	case stepAwait:
 		return l.finish(j, func(tx *store.Tx) (end, error) { return l.awaitIn(tx, j, past, store.Why{}) })
 	case stepClock:
-		wait := min(clockPoll, l.r.opt.RetryMax)
+		wait := min(clockPoll, l.remote.RetryMax)
 		return l.requeue(j, outcomeReleased, store.Requeue{WaitMS: wait.Milliseconds()}.For(next.reason()))
 	default: // stepRelease
 		return l.release(j)

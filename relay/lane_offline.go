@@ -19,7 +19,7 @@ func (l *lane) refusedPace(status int) store.Pace {
 	if status == http.StatusUnauthorized {
 		return store.Pace{Least: store.LongestProbeWait, Most: store.LongestProbeWait}
 	}
-	return store.Pace{Least: max(time.Second, l.r.opt.RetryBase), Most: refusedProbing}
+	return store.Pace{Least: max(time.Second, l.remote.RetryBase), Most: refusedProbing}
 }
 
 // contactOf is what a reply shows of its target.
@@ -50,7 +50,7 @@ func (l *lane) noteContact(tx *store.Tx, c store.Contact, interrupted bool) (sto
 			return store.Reach{}, err
 		}
 	}
-	c.Pace = store.Pace{Least: l.r.opt.RetryBase, Most: min(l.r.opt.RetryMax, l.r.opt.DB.Jobs().Stretch(offlineProbing))}
+	c.Pace = store.Pace{Least: l.remote.RetryBase, Most: min(l.remote.RetryMax, l.r.opt.DB.Jobs().Stretch(offlineProbing))}
 	return tx.NoteContact(l.remote.Name, c)
 }
 

@@ -73,11 +73,11 @@ func (l *lane) saveReply(j *job, reply store.Reply, row store.Ended, err error) 
 func (l *lane) backoffAfter(j *job, reply store.Reply, reach store.Reach) time.Duration {
 	switch reply.Evidence {
 	case store.NotSent:
-		return l.r.opt.Backoff(reach.Missed)
+		return l.backoff(reach.Missed)
 	case store.NotYet:
-		return l.r.opt.Backoff(0)
+		return l.backoff(0)
 	}
-	return l.r.opt.Backoff(max(j.ticket.Failures, reach.Missed-1))
+	return l.backoff(max(j.ticket.Failures, reach.Missed-1))
 }
 
 // noteTarget records the verdict's consequences for the target.

@@ -140,7 +140,7 @@ func (l *lane) lookAhead(j *job) (store.Wait, error) {
 	if err != nil {
 		return store.Wait{}, err
 	}
-	next := l.remote.plan(j.ticket, past, int64(l.r.opt.RetryBudget))
+	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
 	if next.do != stepSend { // only a send moves money, so no other step waits for news or records
 		w.Why = ""
 		w.Cause = store.TicketCause{}
@@ -159,7 +159,7 @@ func (l *lane) keepWaiting(j *job, why store.Why) *end {
 		j.wait.since = time.Now()
 	}
 	l.waits.put(j.ticket.ID, j.wait)
-	pace := store.Pace{Least: soonestLook, Most: max(soonestLook, min(latestLook, l.r.opt.RetryMax))}
+	pace := store.Pace{Least: soonestLook, Most: max(soonestLook, min(latestLook, l.remote.RetryMax))}
 	pause := pace.After(time.Since(j.wait.since).Milliseconds() / 4)
 	return l.requeue(j, outcomeWaiting, store.Requeue{WaitMS: pause.Milliseconds()}.For(why))
 }

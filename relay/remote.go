@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -47,9 +48,21 @@ type Remote struct {
 	Own         bool                      // it is an application's own service, which single tickets may crash
 	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
 
+	// Its own patience with a ticket. Each 0 means the value of Options.
+	RetryBudget         int
+	RetryBase, RetryMax time.Duration
+
 	// For the checks of refunds that count.
 	FailsWithin time.Duration                     // how long a refund that is done there can still fail; 0 makes no check
 	Knows       func(refs map[string]string) bool // whether it can be asked about the payment with these ids; nil says yes
+}
+
+// withRetriesOf fills in the retry settings that the target does not have itself.
+func (r Remote) withRetriesOf(o Options) Remote {
+	r.RetryBudget = cmp.Or(r.RetryBudget, o.RetryBudget)
+	r.RetryBase = cmp.Or(r.RetryBase, o.RetryBase)
+	r.RetryMax = cmp.Or(r.RetryMax, o.RetryMax)
+	return r
 }
 
 func (r Remote) withDefaults() Remote {
