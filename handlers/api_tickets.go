@@ -49,7 +49,7 @@ func (s *Server) postTicket(c echo.Context) error {
 		return refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
 	case added:
 		return writeJSON(c, http.StatusCreated, t)
-	case !ticketform.Same(asked, t.Ticket, s.opt.DB.Now()):
+	case !store.SameTicket(asked, t.Ticket, s.opt.DB.Now()):
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d has this key and other content: a new ticket needs a key of its own", t.ID))
 	}
 	return ok(c, t, nil)

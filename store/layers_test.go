@@ -30,10 +30,11 @@ var layers = map[string][]string{
 	"stock":   {"outbox"},
 	"backup":  {"outbox"},
 	"login":   {"outbox"},
-	"outbox":  {},
+	"outbox":  {"outbox/form"},
 	"engine":  {},
 
 	"upgrade/oldbook": {},
+	"outbox/form":     {},
 }
 
 // outboxTables are the only tables that the outbox's SQL may name. The table shop has the file's name, a part of its keys.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/outbox/guest"
 )
 
 // The types of package outbox. They are documented there.
@@ -191,17 +190,6 @@ func MovesOrder(effect string) bool { return outbox.MovesOrder(effect) }
 
 // CheckEffectName refuses the name of an own effect that begins with a built-in one and a dot, such as refund.done.
 func CheckEffectName(name string) error { return outbox.CheckEffectName(name) }
-
-// Host is what an application's transaction in the process of an open database must fit.
-type Host = guest.Host
-
-// HostOf reads that.
-func HostOf(ctx context.Context, db *DB) (Host, error) { return guest.HostOf(ctx, db.outboxDB) }
-
-// InsertWithin is the SQL of package handlers/ticket, which applications call instead.
-func InsertWithin(ctx context.Context, tx any, schema string, n NewTicket) (has Ticket, added bool, err error) {
-	return guest.Insert(ctx, tx, schema, n)
-}
 
 // TargetOf is the target of a built-in or configured effect, by its name in the ledger.
 func TargetOf(ledgerType string) string { return outbox.TargetOf(ledgerType) }

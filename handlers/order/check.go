@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"comanda/schema/ident"
 )
 
 // The bounds of an order's lines.
@@ -212,7 +214,7 @@ func readID(t token, src string) (string, string) {
 		return "", detail
 	}
 	id := t.text(src)
-	if detail := idFault(id); detail != "" {
+	if detail := ident.Fault(id); detail != "" {
 		return "", detail
 	}
 	// A short id must not keep a whole body in memory.

@@ -5,12 +5,10 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
-)
 
-// maxIDLength is the longest id or SKU, in code points.
-const maxIDLength = 100
+	"comanda/schema/ident"
+)
 
 // CheckID is the rule for event, order and customer ids and for SKUs: 1 to
 // 100 code points of valid UTF-8, none of category Cc, not only white space.
@@ -18,25 +16,8 @@ const maxIDLength = 100
 // no full stop: "customer id must not be empty". Ids are compared byte for
 // byte and never trimmed or normalised.
 func CheckID(name, id string) string {
-	if fault := idFault(id); fault != "" {
+	if fault := ident.Fault(id); fault != "" {
 		return name + " " + fault
-	}
-	return ""
-}
-
-// idFault says what is wrong with an id, or nothing.
-func idFault(id string) string {
-	switch {
-	case id == "":
-		return "must not be empty"
-	case !utf8.ValidString(id):
-		return "must be valid Unicode, without half of a surrogate pair"
-	case utf8.RuneCountInString(id) > maxIDLength:
-		return "must have at most 100 characters"
-	case strings.ContainsFunc(id, unicode.IsControl):
-		return "must not hold control characters"
-	case strings.TrimFunc(id, unicode.IsSpace) == "":
-		return "must not be only white space"
 	}
 	return ""
 }
@@ -51,7 +32,7 @@ func (from Sender) own(id string) (own string, faults []string) {
 	if from.Prefix == "" {
 		return id, faults
 	}
-	if most := maxIDLength - utf8.RuneCountInString(from.Prefix); utf8.RuneCountInString(id) > most {
+	if most := ident.Longest - utf8.RuneCountInString(from.Prefix); utf8.RuneCountInString(id) > most {
 		faults = append(faults, fmt.Sprintf("must have at most %d characters from this sender, before which %s stands", most, from.Prefix))
 	}
 	return from.Prefix + id, faults
@@ -59,7 +40,7 @@ func (from Sender) own(id string) (own string, faults []string) {
 
 // ID returns an id as comanda keeps it: with the sender's prefix. The error goes on where the field's name stops.
 func (from Sender) ID(id string) (string, error) {
-	if fault := idFault(id); fault != "" {
+	if fault := ident.Fault(id); fault != "" {
 		return "", errors.New(fault)
 	}
 	own, faults := from.own(id)
@@ -72,7 +53,7 @@ func (from Sender) ID(id string) (string, error) {
 // Numbered is the id of the n-th sale that came under one id: "shop/1001~2". A long id gives way at its end.
 func Numbered(id string, n int) string {
 	suffix := "~" + strconv.Itoa(n)
-	if most := maxIDLength - len(suffix); utf8.RuneCountInString(id) > most {
+	if most := ident.Longest - len(suffix); utf8.RuneCountInString(id) > most {
 		id = string([]rune(id)[:most])
 	}
 	return id + suffix
@@ -102,7 +83,7 @@ func shorten(text string) string {
 
 // Kept is a sender's id as comanda would keep it; "" if it is no valid one.
 func (s Sender) Kept(id string) string {
-	if own, faults := s.own(id); idFault(id) == "" && len(faults) == 0 {
+	if own, faults := s.own(id); ident.Fault(id) == "" && len(faults) == 0 {
 		return own
 	}
 	return ""

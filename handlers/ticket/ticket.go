@@ -1,97 +1,31 @@
-// Package ticket adds a ticket inside a Go program's own transaction, so that the program's rows and the ticket are saved
-// together or not at all. The database may be SQLite or PostgreSQL.
+// Package ticket has the tickets and errors of a Go program that runs comanda by package app. Importing it registers
+// comanda's driver "sqlite" with database/sql.
 //
-// A program that also runs comanda calls Appliance.Add of package app, which knows the schema and the effects.
+// A program that only adds tickets imports package enqueue, which has the same types and errors and links far less.
 package ticket
 
 import (
-	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"net/url"
-	"time"
-	"unicode/utf8"
 
-	"comanda/handlers/internal/ticketform"
-	"comanda/handlers/order"
-	"comanda/store"
+	_ "comanda/store" // registers the driver
+	"comanda/store/enqueue"
 )
 
-// Ticket is one effect that is to happen.
-type Ticket struct {
-	// Type is the name of its effect: that of an app.Func, or of a table [effect.NAME].
-	Type string
-	// Key is its idempotency key, such as "welcome:42". No two tickets share one, whatever their types.
-	Key string
-	// AggregateID names what it is about, such as a user or an order, in at most 100 characters.
-	AggregateID string
-	// Payload is JSON of at most 1 MiB, and is kept byte for byte. nil is {}. An [effect.NAME] that is not verbatim needs
-	// an object.
-	Payload json.RawMessage
-	// NotBefore is the time until which it waits; the zero time means none. A repeat must name the same time. An
-	// app.Func is not told it.
-	NotBefore time.Time
-}
+type (
+	// Ticket is one effect that is to happen.
+	Ticket = enqueue.Ticket
+	// Outbox is comanda's table of tickets, in the database of the caller's transaction. The zero value is usable.
+	Outbox = enqueue.Outbox
+)
 
 var (
 	// ErrInvalid is Add's answer to a ticket that can't be carried out. The transaction is as it was.
-	ErrInvalid = errors.New("invalid ticket")
-	// ErrKeyTaken is Add's answer if the key belongs to a ticket with other content. The
-	// transaction is as it was.
-	ErrKeyTaken = errors.New("the key belongs to a ticket with other content")
+	ErrInvalid = enqueue.ErrInvalid
+	// ErrKeyTaken is Add's answer if the key belongs to a ticket with other content. The transaction is as it was.
+	ErrKeyTaken = enqueue.ErrKeyTaken
 	// ErrPermanent is wrapped by an effect's error if no other try can succeed. The ticket is then dead.
 	ErrPermanent = errors.New("refused for good")
 )
 
-// Outbox is comanda's table of tickets, in the database of the caller's transaction. The zero value is usable.
-type Outbox struct {
-	// Schema is that of comanda's tables on PostgreSQL. Without it they must be on the connection's search_path.
-	Schema string
-}
-
-const largestPayload = 1 << 20
-
-// Add adds t inside tx, which is a *sql.Tx or a pgx.Tx. The ticket is carried out once tx has committed. added is false
-// if the same ticket was there already, which is no error.
-//
-// An error other than ErrInvalid and ErrKeyTaken wraps the driver's, and tx must be rolled back. Above READ COMMITTED that
-// is a serialization failure if another transaction has added the key since tx began. On PostgreSQL, Add needs the rights
-// INSERT and SELECT on outbox. It does not know the effects, so a ticket of an unknown type goes to review.
-func (o Outbox) Add(ctx context.Context, tx any, t Ticket) (added bool, err error) {
-	asked := store.NewTicket{OrderID: t.AggregateID, EffectType: t.Type, Key: t.Key, Payload: cmp.Or(string(t.Payload), "{}"), NotBefore: t.NotBefore}
-	if err := check(asked); err != nil {
-		return false, fmt.Errorf("%w: %w", ErrInvalid, err)
-	}
-	has, added, err := store.InsertWithin(ctx, tx, o.Schema, asked)
-	if err == nil && !added && !ticketform.Same(asked, has, time.Now()) {
-		err = ErrKeyTaken
-	}
-	if err != nil {
-		return false, fmt.Errorf("add the ticket %q: %w", t.Key, err)
-	}
-	return added, nil
-}
-
-func check(t store.NewTicket) error {
-	switch fault := order.CheckID("effect_type", t.EffectType); {
-	case fault != "":
-		return errors.New(fault)
-	case !store.IsOwnEffect(t.EffectType):
-		return fmt.Errorf("%s is one of comanda's own effects, whose tickets are weighed against their order: use the API", t.EffectType)
-	case len(t.Payload) > largestPayload || !utf8.ValidString(t.Payload) || !json.Valid([]byte(t.Payload)):
-		return errors.New("payload must be JSON in UTF-8, of at most 1 MiB")
-	}
-	if _, err := t.NotBeforeMS(); err != nil {
-		return errors.New(err.Error()) // it is no refusal of the database
-	}
-	return cmp.Or(store.CheckEffectName(t.EffectType), ticketform.Check(t, ticketform.Effect{LedgerType: t.EffectType, Verbatim: true}))
-}
-
-// SQLiteDSN is the name by which sql.Open("sqlite", …) shares the file at path with comanda. A transaction takes the write
-// lock at its start, waits up to 5 s for it, and is synced. Foreign keys are enforced, and checkpoints are left to comanda.
-// The file is never made this way, since comanda refuses a file that another program has begun.
-func SQLiteDSN(path string) string {
-	return "file:" + url.PathEscape(path) + "?mode=rw&_txlock=immediate&_busy_timeout=5000&_synchronous=FULL&_foreign_keys=ON&_pragma=wal_autocheckpoint(0)"
-}
+// SQLiteDSN is the name by which sql.Open("sqlite", …) shares the file at path with comanda: see [enqueue.SQLiteDSN].
+func SQLiteDSN(path string) string { return enqueue.SQLiteDSN(path) }

@@ -2,21 +2,16 @@ package outbox
 
 import (
 	"slices"
-	"strings"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox/form"
 )
 
 // A shop with several gateways has a target for each, such as refund.stripe, so that one outage holds up no other. They
 // share the tickets of their family, refund, and an operator's pause of it.
 
 // Family is the target whose tickets a target takes: refund for refund.stripe, and any other name itself.
-func Family(target string) string {
-	if strings.HasPrefix(target, LedgerRefund+".") {
-		return LedgerRefund
-	}
-	return target
-}
+func Family(target string) string { return form.Family(target) }
 
 // SeveralGateways is the address of a family that has no lane of its own.
 const SeveralGateways = "several gateways"

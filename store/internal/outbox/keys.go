@@ -1,44 +1,32 @@
 package outbox
 
-import (
-	"fmt"
-	"slices"
-	"strings"
-)
+import "comanda/store/internal/outbox/form"
 
 // The effect types of tickets, and the ledger's names for them.
 const (
-	TicketIssueRefund   = "issue_refund"
-	TicketInventorySync = "inventory_sync"
-	LedgerRefund        = "refund"
-	LedgerInventory     = "inventory"
+	TicketIssueRefund   = form.TicketIssueRefund
+	TicketInventorySync = form.TicketInventorySync
+	LedgerRefund        = form.LedgerRefund
+	LedgerInventory     = form.LedgerInventory
 
 	// The effect with which a compensation takes back a line that went out.
-	TicketInventoryRelease = "inventory_release"
-	LedgerRelease          = "release"
+	TicketInventoryRelease = form.TicketInventoryRelease
+	LedgerRelease          = form.LedgerRelease
 
 	// A refund of a part of a delivered order. An order may have several.
-	TicketPartRefund = "part_refund"
-	LedgerPartRefund = "part_refund"
+	TicketPartRefund = form.TicketPartRefund
+	LedgerPartRefund = form.LedgerPartRefund
 )
 
-// builtIn are the targets that come with comanda, and the types of their tickets.
-var builtIn = []string{LedgerRefund, LedgerInventory, LedgerRelease, Centre, TicketIssueRefund, TicketPartRefund, TicketInventorySync, TicketInventoryRelease}
-
 // IsOwnEffect reports whether a target's name or a ticket's type is that of an effect that an application has added.
-func IsOwnEffect(effect string) bool { return !slices.Contains(builtIn, Family(effect)) }
+func IsOwnEffect(effect string) bool { return form.IsOwnEffect(effect) }
 
 // MovesOrder reports whether a ticket's type or a name in the ledger is that of a refund or of stock. Only then is the
 // aggregate sure to be an order.
-func MovesOrder(effect string) bool { return effect != Centre && slices.Contains(builtIn, effect) }
+func MovesOrder(effect string) bool { return effect != Centre && form.IsBuiltIn(effect) }
 
 // CheckEffectName refuses the name of an own effect that begins with a built-in one and a dot, as a gateway's name does.
-func CheckEffectName(name string) error {
-	if prefix, _, dotted := strings.Cut(name, "."); dotted && slices.Contains(builtIn, prefix) {
-		return fmt.Errorf("an effect can't be called %.50q: names that begin with %q are comanda's own, so put a word in front, such as app.%s", name, prefix+".", prefix)
-	}
-	return nil
-}
+func CheckEffectName(name string) error { return form.CheckEffectName(name) }
 
 // IsRefund reports whether tickets of a type give money back.
 func IsRefund(ticketType string) bool {
@@ -62,20 +50,10 @@ func TargetOf(ledgerType string) string {
 // Key builds an idempotency key: the prefix and its parts joined by colons, "inventory:ORD-1:SKU-9".
 // '%' and ':' inside a part are percent-encoded, so that two lists of parts never share a key
 // (TestKeyIsInjective).
-func Key(prefix string, parts ...string) string {
-	var b strings.Builder
-	b.WriteString(prefix)
-	for _, p := range parts {
-		b.WriteByte(':')
-		keyEscaper.WriteString(&b, p)
-	}
-	return b.String()
-}
-
-var keyEscaper = strings.NewReplacer("%", "%25", ":", "%3A")
+func Key(prefix string, parts ...string) string { return form.Key(prefix, parts...) }
 
 // Centre is the name of the target to which a box reports, and the type of those tickets.
-const Centre = "centre"
+const Centre = form.Centre
 
 // SQLShop is the query of Tx.Shop.
 const SQLShop = `SELECT name FROM shop WHERE id = 1`

@@ -1,9 +1,8 @@
 package outbox
 
 import (
-	"time"
-
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox/form"
 )
 
 // A ticket that waits until a given time has that time in not_before, and the schema's triggers copy it to due_at. So it
@@ -31,18 +30,13 @@ func (t Ticket) Scheduled() bool {
 	return t.Status == StatusPending && t.NotBefore > 0 && t.DueAt == t.NotBefore
 }
 
-// The bounds of the constraint outbox_not_before.
-const earliestNotBefore, latestNotBefore = 100_000_000_000, 253_402_300_799_999
-
 // NotBeforeMS is NotBefore as the column not_before takes it. It returns ErrRefused for a time that does not fit.
 func (t NewTicket) NotBeforeMS() (int64, error) {
-	switch {
-	case t.NotBefore.IsZero():
-		return 0, nil
-	case t.NotBefore.Before(time.UnixMilli(earliestNotBefore)) || t.NotBefore.After(time.UnixMilli(latestNotBefore)):
-		return 0, engine.Refuse("not_before must lie between the years 1974 and 9999, not in %d", t.NotBefore.Year())
+	at, err := form.NotBeforeMS(t.NotBefore)
+	if err != nil {
+		return 0, engine.Refuse("%s", err)
 	}
-	return t.NotBefore.Add(time.Millisecond - 1).UnixMilli(), nil
+	return at, nil
 }
 
 // The sequence number tells a new ticket from one that had the key before.

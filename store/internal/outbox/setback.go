@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox/form"
 )
 
 // ErrIgnored says that a statement left a ticket unchanged without an error.
-var ErrIgnored = errors.New("a change of its row was ignored: a trigger skips it, or an index is out of date")
+var ErrIgnored = form.ErrIgnored
 
 // IsRowFault reports whether err may be the fault of single rows or pages, so that other tickets can still be written.
 func IsRowFault(err error) bool {
@@ -83,10 +84,10 @@ type setbackForm struct{ park, inStory bool }
 // SetBack takes a ticket out of the way of the others: it gets a growing pause, and in the end goes to review with the
 // cause. The file may refuse that too, so ever smaller writes are tried, and last the pause is kept in memory.
 func (db *DB) SetBack(ctx context.Context, s Setback, p Patience) (Fate, error) {
-	for _, form := range []setbackForm{{inStory: true}, {}, {park: true}} {
+	for _, way := range []setbackForm{{inStory: true}, {}, {park: true}} {
 		var fate Fate
 		err := db.Update(ctx, func(tx *Tx) (err error) {
-			fate, err = tx.setBack(s, p, form)
+			fate, err = tx.setBack(s, p, way)
 			return err
 		})
 		if err == nil {
@@ -117,7 +118,7 @@ const (
 	sqlSetAside = `UPDATE outbox SET status = 'review', due_at = 0, ended_seq = $2, ` + setBack
 )
 
-func (tx *Tx) setBack(s Setback, p Patience, form setbackForm) (Fate, error) {
+func (tx *Tx) setBack(s Setback, p Patience, way setbackForm) (Fate, error) {
 	impossible, err := tx.parkImpossible(s.Ticket)
 	if err != nil {
 		return FateReview, err
@@ -133,13 +134,13 @@ func (tx *Tx) setBack(s Setback, p Patience, form setbackForm) (Fate, error) {
 	if !found {
 		return FateLost, nil
 	}
-	tryAgain := !form.park && failures < p.Tries-1
+	tryAgain := !way.park && failures < p.Tries-1
 	sentence := "the file refuses a write for this ticket; mend the cause, then retry it: "
 	if tryAgain {
 		sentence = "the file refuses a write for this ticket: "
 	}
 	why := NewWhy(sentence+s.Cause.Error(), CauseWriteRefused, "error", s.Cause.Error())
-	if form.inStory && s.Token != "" {
+	if way.inStory && s.Token != "" {
 		if err := tx.noteAttempt(s.Ticket, s.Token, "failed", why); err != nil {
 			return "", err
 		}

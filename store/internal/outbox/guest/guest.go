@@ -1,5 +1,6 @@
 // Package guest inserts a ticket inside a transaction that an application has begun on a connection of its own, by
-// database/sql or by pgx. Its statements name no table but outbox.
+// database/sql or by pgx. Its statements name no table but outbox. Applications link it through package enqueue, so it
+// imports no driver.
 package guest
 
 import (
@@ -11,10 +12,7 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/form"
 )
 
 // guest is such a transaction, whichever its driver is.
@@ -33,7 +31,6 @@ type (
 		Rollback() error
 	}
 	pgxTx interface {
-		Exec(context.Context, string, ...any) (pgconn.CommandTag, error)
 		Rollback(context.Context) error
 	}
 )
@@ -43,10 +40,10 @@ func guestOf(ctx context.Context, tx any) (guest, error) {
 	case sqlTx:
 		return sqlGuest(ctx, tx), nil
 	case pgxTx:
-		// No interface can name QueryRow without package pgx, which every program would then contain.
-		queryRow := reflect.ValueOf(tx).MethodByName("QueryRow")
-		if queryRow.IsValid() {
-			return pgxGuest(ctx, tx, queryRow), nil
+		// No interface can name these two without package pgx, which every program would then contain.
+		exec, queryRow := reflect.ValueOf(tx).MethodByName("Exec"), reflect.ValueOf(tx).MethodByName("QueryRow")
+		if fits[commandTag](exec, 2) && fits[scanner](queryRow, 1) {
+			return pgxGuest(ctx, exec, queryRow), nil
 		}
 	}
 	return guest{}, fmt.Errorf("a %T is no transaction: give a *sql.Tx or a pgx.Tx", tx)
@@ -65,16 +62,30 @@ func sqlGuest(ctx context.Context, tx sqlTx) guest {
 	}
 }
 
-func pgxGuest(ctx context.Context, tx pgxTx, queryRow reflect.Value) guest {
+// commandTag is the first result of pgx's Exec.
+type commandTag interface{ RowsAffected() int64 }
+
+// fits reports whether a method takes a context, a statement and its arguments, and has so many results, the first a T.
+func fits[T any](method reflect.Value, results int) bool {
+	if !method.IsValid() {
+		return false
+	}
+	its := method.Type()
+	takesStatement := its.IsVariadic() && its.NumIn() == 3
+	return takesStatement && its.NumOut() == results && its.Out(0).Implements(reflect.TypeFor[T]())
+}
+
+func pgxGuest(ctx context.Context, exec, queryRow reflect.Value) guest {
+	call := func(method reflect.Value, text string, args []any) []reflect.Value {
+		return method.CallSlice([]reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(text), reflect.ValueOf(args)})
+	}
 	return guest{
 		exec: func(text string, args ...any) (int64, error) {
-			tag, err := tx.Exec(ctx, text, args...)
-			return tag.RowsAffected(), err
+			results := call(exec, text, args)
+			err, _ := results[1].Interface().(error)
+			return results[0].Interface().(commandTag).RowsAffected(), err
 		},
-		row: func(text string, args ...any) scanner {
-			results := queryRow.CallSlice([]reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(text), reflect.ValueOf(args)})
-			return results[0].Interface().(scanner)
-		},
+		row: func(text string, args ...any) scanner { return call(queryRow, text, args)[0].Interface().(scanner) },
 	}
 }
 
@@ -94,7 +105,7 @@ const (
 // Above READ COMMITTED, ON CONFLICT fails if the key's row has changed since the snapshot, as it does when a relay claims
 // it. Reading the key first would make SERIALIZABLE transactions with neighbouring keys fail each other. So there the
 // insert comes first too, behind a savepoint.
-func Insert(ctx context.Context, tx any, schema string, n outbox.NewTicket) (has outbox.Ticket, added bool, err error) {
+func Insert(ctx context.Context, tx any, schema string, n form.Ticket) (has form.Ticket, added bool, err error) {
 	g, err := guestOf(ctx, tx)
 	if err != nil {
 		return has, false, err
@@ -103,13 +114,10 @@ func Insert(ctx context.Context, tx any, schema string, n outbox.NewTicket) (has
 		if schema == "" {
 			return text
 		}
-		return strings.Replace(text, " outbox ", " "+engine.Quote(schema)+".outbox ", 1)
+		quoted := `"` + strings.ReplaceAll(schema, `"`, `""`) + `"`
+		return strings.Replace(text, " outbox ", " "+quoted+".outbox ", 1)
 	}
-	notBefore, err := n.NotBeforeMS()
-	if err != nil {
-		return has, false, err
-	}
-	args := []any{n.OrderID, n.EffectType, n.Payload, n.Key, notBefore}
+	args := []any{n.AggregateID, n.EffectType, n.Payload, n.Key, n.NotBefore}
 	rows, err := g.exec(in(sqlInsertIfSafe), args...)
 	if err != nil {
 		return has, false, withAdvice(err)
@@ -126,7 +134,7 @@ func Insert(ctx context.Context, tx any, schema string, n outbox.NewTicket) (has
 	}
 	err = g.row(in(sqlHas), n.Key).Scan(&has.AggregateID, &has.EffectType, &has.Payload, &has.NotBefore)
 	if errors.Is(err, sql.ErrNoRows) {
-		err = cmp.Or(refused, outbox.ErrIgnored)
+		err = cmp.Or(refused, form.ErrIgnored)
 	}
 	return has, false, withAdvice(err)
 }
@@ -156,7 +164,7 @@ func withAdvice(err error) error {
 	case errors.As(err, &server) && server.SQLState() == "42501":
 		return fmt.Errorf("%w: the role needs USAGE on comanda's schema, and INSERT and SELECT on its table outbox", err)
 	case errors.As(err, &file) && file.Code()&0xff == sqliteBusy:
-		return fmt.Errorf("%w: a transaction must begin IMMEDIATE and wait for the lock, as with ticket.SQLiteDSN", err)
+		return fmt.Errorf("%w: a transaction must begin IMMEDIATE and wait for the lock, as with SQLiteDSN", err)
 	}
 	return err
 }

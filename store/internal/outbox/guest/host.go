@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-
-	"comanda/store/internal/outbox"
 )
 
 // Host is what a guest in the process of an open database must fit.
@@ -20,17 +18,17 @@ const (
 	FROM pragma_database_list WHERE name = 'main'`
 )
 
-// HostOf reads what the guests of db must fit.
-func HostOf(ctx context.Context, db *outbox.DB) (Host, error) {
+// HostOf reads what the guests of a database must fit. firstRow asks that database.
+func HostOf(onServer bool, firstRow func(text string) ([]any, error)) (Host, error) {
 	text := sqlFile
-	if db.OnServer() {
+	if onServer {
 		text = sqlSchema
 	}
-	a, err := db.Query(ctx, text)
+	row, err := firstRow(text)
 	if err != nil {
 		return Host{}, fmt.Errorf("ask where the tables are: %w", err)
 	}
-	return Host{fmt.Sprint(a.Rows[0][0]), fmt.Sprint(a.Rows[0][1]), fmt.Sprint(a.Rows[0][2])}, nil
+	return Host{fmt.Sprint(row[0]), fmt.Sprint(row[1]), fmt.Sprint(row[2])}, nil
 }
 
 // Admit refuses a transaction on another file, or of another copy of SQLite. Two copies in one process do not see each
