@@ -206,9 +206,10 @@ func TestFileHeldByAnother(t *testing.T) {
 		t.Errorf("/healthz: %s", a)
 	}
 	must(o.exec(t.Context(), `ROLLBACK`))(t)
-	if a := must(p.client.do(t.Context(), http.MethodGet, s.url+"/readyz", ""))(t); a.code != http.StatusOK {
-		t.Errorf("/readyz when the file is free: %s", a)
-	}
+	// The writer polls for the lock, so the very next request may still be told that it waits.
+	testrun.Await(t, "/readyz when the file is free", func() bool {
+		return must(p.client.do(t.Context(), http.MethodGet, s.url+"/readyz", ""))(t).code == http.StatusOK
+	})
 	if a := must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "5", line{"A", 1})))(t); a.code != http.StatusOK || a.body.Status != "accepted" {
 		t.Errorf("the same order again: %s", a)
 	}
