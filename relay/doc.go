@@ -23,6 +23,7 @@
 //   - Nothing is sent blindly after the target may have forgotten the key: TestPlan, TestKeyExpires.
 //   - A success is written down however late it comes: TestLateSuccessAfterALostLease.
 //   - Offline is a state and no ticket's failure: TestThreeDaysOffline.
+//   - A bad ticket holds up no other: TestArrivalBehindBadTickets, TestBadTicketSpendsItsOwnBudget, TestBadTicketsStandAtTheBack.
 //   - Probes that did not get through leave few rows: TestOutageKeepsFewAttempts.
 //   - An idle lane does not poll, and is not late for that: TestIdleLaneSleeps.
 //   - A commit costs an idle relay one look, however many lanes it has: TestLanesShareOneLook.

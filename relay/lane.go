@@ -19,7 +19,6 @@ type lane struct {
 	remote       Remote
 	r            *Runner
 	log          *slog.Logger
-	probing      atomic.Bool // a probe is under way, and no other is claimed
 	pace         *rate.Limiter
 	backoff      func(failures int64) time.Duration
 	workers      workers
@@ -33,6 +32,7 @@ type lane struct {
 	foundDue     atomic.Bool         // the lookout has made the poll of this pass
 	failing      atomic.Bool         // the last pass failed, and the next waits for its backoff
 	waits        waits
+	back         backOfLine
 }
 
 func newLane(r *Runner, remote Remote) *lane {
@@ -97,9 +97,6 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	}
 	l.pulse.asleep.Store(true)
 	l.nap.Store(&nap{})
-	if l.probing.Load() { // the end of a probe pokes the lane
-		return wake.Asleep()
-	}
 	return whenDue(time.Duration(l.soon.Load()))
 }
 
@@ -118,10 +115,7 @@ func (l *lane) limit() time.Duration {
 // voidEvery is enough.
 func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (claimed int, err error) {
 	mustPoll := time.Since(*polled) > voidEvery
-	scope := l.remote.scope()
-	if l.probing.Load() {
-		return 0, nil
-	}
+	scope := l.scope()
 	if mustPoll {
 		due, err := l.poll(ctx, scope)
 		if err != nil {
@@ -139,7 +133,7 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	defer func() { l.workers.free(idle) }()
 
 	want := l.r.newRequest(workers)
-	want.Scope = scope
+	want.Scope = l.back.narrow(scope, l.remote.Concurrency)
 	var claim store.Claim
 	if mustPoll {
 		claim, err = l.r.freeAndClaim(ctx, want)
@@ -174,17 +168,15 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 // start gives each ticket of a claim to a worker.
 func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, running *sync.WaitGroup) {
 	sends, cancel := l.r.graceful(ctx, claim)
-	l.probing.Store(claim.Probe)
 	var left sync.WaitGroup
 	for _, t := range claim.Tickets {
 		left.Add(1)
+		ended := l.back.begin(claim, t.ID)
 		running.Go(func() {
 			defer left.Done()
 			defer l.pokeAfterTicket()
 			defer l.workers.free(1)
-			if claim.Probe {
-				defer l.probing.Store(false)
-			}
+			defer ended()
 			sum.add(l.carry(sends, &job{claim: claim, ticket: t, stopping: ctx.Done()}))
 		})
 	}

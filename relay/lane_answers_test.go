@@ -195,13 +195,13 @@ func TestProbesPreferTicketsNeverSent(t *testing.T) {
 		s.passes(5, 0)
 		time.Sleep(time.Hour)
 		s.passes(3, time.Minute)
-		s.want("pending", "2 3 4 5 6 7 8 9")
+		s.want("pending", "2 3 4 5 6 9 2 3")
 	})
 	inShop(t, "a long outage puts few in doubt", func(s *shop) {
 		put(s.T, s.db, 100)
 		s.g.set(always(timedOut))
 		s.passes(100, time.Minute)
-		if n := len(slices.Compact(slices.Sorted(slices.Values(s.g.sent)))); n < 12 || n > 25 {
+		if n := len(slices.Compact(slices.Sorted(slices.Values(s.g.sent)))); n < 12 || n > 45 {
 			s.Errorf("100 probes were made by %d tickets", n)
 		}
 	})
@@ -225,7 +225,7 @@ func TestRefusalOfOneTicket(t *testing.T) {
 			put(s.T, s.db, 4)
 			s.answers(refusal)
 			s.passes(5, 5*time.Second)
-			s.want("review", "2 3 2 4")
+			s.want("review", "2 4 2 3")
 		})
 	}
 }

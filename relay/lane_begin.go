@@ -89,7 +89,7 @@ func mayRequest(begun store.Begun, err error) error {
 // attempt describes the row of a request; kind is the value of attempts.kind.
 func (l *lane) attempt(j *job, kind string) store.Begin {
 	return store.Begin{
-		Ticket: j.ticket.ID, Token: j.claim.Token, Letter: j.letter, Probe: j.claim.Probe, Early: j.claim.Early(),
+		Ticket: j.ticket.ID, Token: j.claim.Token, Letter: j.letter, Probe: j.claim.Probe,
 		Kind: kind, Target: l.remote.Name, Address: l.remote.Address,
 		KeyTTL: l.remote.KeyTTL.Milliseconds(), Timeout: l.remote.Timeout.Milliseconds(),
 	}

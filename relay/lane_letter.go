@@ -19,7 +19,7 @@ func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 	letter, err := l.checkedLetter(ctx, j)
 	var unprepared *store.Unprepared
 	if errors.As(err, &unprepared) {
-		read := missedRead{reply: unprepared.Reply, mayCharge: true}
+		read := missedRead{reply: unprepared.Reply}
 		read.reply = read.reply.Hiding(j.outgoing.Hide)
 		read.interrupted = interrupted()
 		return l.endByMissedRead(j, read)

@@ -39,7 +39,7 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 		if waived {
 			return nil
 		}
-		read := missedRead{reply: *list.Outage, interrupted: interrupted(), mayCharge: j.ticket.Attempts > 1}
+		read := missedRead{reply: *list.Outage, interrupted: interrupted()}
 		read.reply = read.reply.Saying(followedBy(store.NewWhy(waitsForList, store.CauseWaits, "kind", "list"), read.reply.Why()))
 		return l.endByMissedRead(j, read)
 	}

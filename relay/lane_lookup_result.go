@@ -20,12 +20,13 @@ const (
 // recordLookup records the result of a lookup and acts on it. It returns nil if the ticket is to be sent anew.
 func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookupResult) *end {
 	a := asked
-	var reach store.Reach
+	reply := asReply(asked.Finding).Saying(asked.Why())
+	var blame store.Blame
 	var sendAnew bool
 	var e end
 	err := l.writeEvidence(j, func(tx *store.Tx) (err error) {
 		sendAnew = false // the transaction may run more than once
-		reach, err = l.noteContact(tx, store.Contact{Missed: asked.Unreachable}, asked.interrupted)
+		blame, err = l.noteTry(tx, j, l.readOf(j, reply), asked.interrupted)
 		if err != nil {
 			return err
 		}
@@ -43,7 +44,7 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 			e = end{outcome: orLost(sendAnew, outcomeRetried), detail: a.Detail}
 			return err
 		}
-		e, err = l.applyLookup(tx, j, past, a, reach)
+		e, err = l.applyLookup(tx, j, past, a, blame)
 		if err != nil {
 			return err
 		}
@@ -57,7 +58,7 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 	if err != nil {
 		return e.with(err)
 	}
-	l.logReach(reach, a.Detail)
+	l.logTarget(blame, reply)
 	if !sendAnew {
 		return &e
 	}
@@ -104,7 +105,7 @@ func (l *lane) maySendAnew(j *job, past store.Past, a lookupResult) bool {
 }
 
 // applyLookup settles a ticket that is not to be sent now.
-func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, reach store.Reach) (end, error) {
+func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, blame store.Blame) (end, error) {
 	switch a.Knowledge {
 	case store.Found:
 		return closeAndMarkDoneIn(tx, j)
@@ -113,7 +114,7 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 	case store.Unclear:
 		return l.applyUnclear(tx, j, past, a)
 	}
-	if a.interrupted || reach.Offline {
+	if a.interrupted || blame.WaitsForProbe() {
 		return requeueIn(tx, j, outcomeOffline, store.Requeue{}.For(a.Why()))
 	}
 	// An accepted effect stays pending until the target says otherwise. But a lookup that is denied would never learn that.
@@ -125,7 +126,7 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 	if a.Knowledge == store.Absent {
 		return applyAbsent(tx, j, past, a)
 	}
-	return l.applyFailedLookup(tx, j, past, a, reach)
+	return l.applyFailedLookup(tx, j, a, blame)
 }
 
 // applyUnclear settles a ticket whose target has answered the lookup, and did not say.
@@ -173,11 +174,11 @@ func applyAbsent(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, er
 	return parkIn(tx, j, store.NewWhy("it was sent again and again, and the target does not know it: ask there why", store.CauseNeverArrives))
 }
 
-// applyFailedLookup settles a ticket whose target could not be asked, though it is not offline.
-func (l *lane) applyFailedLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, reach store.Reach) (end, error) {
-	wait := cmp.Or(a.RetryAfter, l.backoff(max(j.ticket.Lookups, reach.Missed-1)))
+// applyFailedLookup settles a ticket whose target could not be asked, though the trouble is not known to be the target's.
+func (l *lane) applyFailedLookup(tx *store.Tx, j *job, a lookupResult, blame store.Blame) (end, error) {
+	wait := cmp.Or(a.RetryAfter, l.backoffAfter(j.ticket.Lookups, blame))
 	again := store.Requeue{WaitMS: max(1, wait.Milliseconds())}.For(a.Why())
-	if charged(past, reach) {
+	if blame.Charge {
 		again.Lookups = 1
 	}
 	if j.ticket.Lookups+again.Lookups >= lookupBudget {

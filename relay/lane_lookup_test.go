@@ -123,7 +123,7 @@ func TestLookupThatCannotBeAskedIsLeftToAPersonAfterFiveTimes(t *testing.T) {
 		remote := remoteOf(g)
 		remote.CanLookup, remote.KeyTTL = true, 0
 		g.lookup = func(context.Context, string) store.Finding {
-			return store.Finding{Knowledge: store.CouldNotAsk, Status: 429, Detail: "429"}
+			return store.Finding{Knowledge: store.CouldNotAsk, Status: 403, Detail: "403"}
 		}
 		r := remoteRunner(t, db, remote)
 		put(t, db, 1)

@@ -6,36 +6,31 @@ import "comanda/store"
 type missedRead struct {
 	reply       store.Reply
 	interrupted bool // the process was stopped or paused during it
-	mayCharge   bool // it may count against the ticket
 }
 
 // endByMissedRead records a missed read for the target, and puts the ticket back or, with its budget spent, parks it.
 func (l *lane) endByMissedRead(j *job, read missedRead) *end {
 	var noSends store.Past // a read says nothing of earlier sends
-	var reach store.Reach
+	var blame store.Blame
 	var e end
 	err := l.write(j, func(tx *store.Tx) (err error) {
-		reach, err = l.noteContact(tx, l.contactOf(j, noSends, read.reply), read.interrupted)
+		blame, err = l.noteTry(tx, j, l.readOf(j, read.reply), read.interrupted)
 		if err != nil {
 			return err
 		}
-		v := l.remote.judge(noSends, read.reply, l.backoff(max(j.ticket.Failures, reach.Missed)), reach)
-		// The request before this one got through, so the fault may be this ticket's own.
-		missedAlone := read.mayCharge && reach.Missed == 1
-		// A probe only meets a pause that stands already.
-		causedPause := v.pauses && !j.claim.Probe
-		if missedAlone || causedPause {
+		answer := read.reply.Why()
+		v := verdict{do: doRequeue, detail: answer.Detail, cause: answer.Cause, requeue: store.Requeue{}.For(answer)}
+		v = v.again(read.reply, l.backoffAfter(j.ticket.Failures, blame), blame)
+		// A read leaves no attempt by which its next refusal could be known as a repeat, so each pause that it causes is charged.
+		if blame.After == store.TargetPaused && !j.claim.Probe && read.reply.Evidence == store.Denied {
 			v.requeue.Failures = 1
 		}
 		if j.ticket.Failures+v.requeue.Failures >= int64(l.remote.RetryBudget) {
 			v.do = doPark
 		}
-		if err := l.noteTarget(tx, j, v, read.reply); err != nil {
-			return err
-		}
-		e, err = l.apply(tx, j, v, noSends, reach.Offline)
+		e, err = l.apply(tx, j, v, noSends, blame)
 		return err
 	})
-	l.logReach(reach, read.reply.Detail)
+	l.logTarget(blame, read.reply)
 	return e.with(err)
 }

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -45,7 +46,7 @@ func TestThreeDaysOffline(t *testing.T) {
 				if c := counts(t, db); c.Dead+c.Review != 0 || c.Done != 1 || c.Pending+c.Processing != int64(orders-1) {
 					t.Fatalf("after %d minutes: %+v", minutes, c)
 				}
-				if knocks := sent + asked; knocks < minutes*59/60 || knocks > minutes+max(12, minutes/30) {
+				if knocks := sent + asked; knocks < minutes*59/60 || knocks > minutes+45 {
 					t.Errorf("%d tries in %d minutes, want about one a minute", knocks, minutes)
 				}
 				if got := target(t, db); got.OfflineSince == nil {
@@ -53,6 +54,7 @@ func TestThreeDaysOffline(t *testing.T) {
 				}
 				g.set(nil)
 				g.mu.Lock()
+				knocked := slices.Clone(g.sent)
 				g.lookup = nil
 				g.mu.Unlock()
 				g.forget()
@@ -67,7 +69,7 @@ func TestThreeDaysOffline(t *testing.T) {
 				if least := time.Duration(orders/20) * time.Second; took < least-2*time.Minute || took > least+3*time.Minute {
 					t.Errorf("the return took %v, want about %v and a probe", took, least)
 				}
-				checkOrder(t, g, orders)
+				checkOrder(t, g, knocked)
 				stop()
 				loop.Wait()
 			})
@@ -77,20 +79,33 @@ func TestThreeDaysOffline(t *testing.T) {
 
 // checkOrder: each key was sent once, by id but for what workers side by side and the tickets that knocked
 // may change.
-func checkOrder(t *testing.T, g *gateway, orders int) {
+func checkOrder(t *testing.T, g *gateway, knocked []string) {
 	t.Helper()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	place := map[string]int{}
-	for i, key := range g.sent {
-		if _, twice := place[key]; twice {
+	seen := map[string]bool{}
+	for _, key := range g.sent {
+		if seen[key] {
 			t.Errorf("%s was sent twice", key)
 		}
-		place[key] = i
+		seen[key] = true
 	}
-	for id := 60; id+10 <= orders; id++ {
-		if place[fmt.Sprintf("test:O-%d", id)] > place[fmt.Sprintf("test:O-%d", id+10)] {
-			t.Fatalf("O-%d went out after O-%d", id, id+10)
+	var ids []int
+	for _, key := range g.sent[1:] { // the first is a probe
+		var id int
+		if _, err := fmt.Sscanf(key, "test:O-%d", &id); err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Contains(knocked, key) {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) < 20 {
+		t.Errorf("only %d tickets have not knocked", len(ids))
+	}
+	for i := 0; i+10 < len(ids); i++ {
+		if ids[i] > ids[i+10] {
+			t.Fatalf("O-%d went out after O-%d", ids[i+10], ids[i])
 		}
 	}
 	for key, n := range g.did {

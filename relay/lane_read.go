@@ -43,8 +43,11 @@ func (l *lane) readForRefund(ctx context.Context, j *job) *end {
 	j.reads = reads{}
 	j.wait = l.waits.take(j.ticket.ID)
 	linger := lingerFor
-	if !j.wait.since.IsZero() { // it was put back before, so its news are not of the quick kind
+	switch {
+	case !j.wait.since.IsZero(): // it was put back before, so its news are not of the quick kind
 		linger = 0
+	case j.claim.Probe:
+		linger = probeLingersFor
 	}
 	if ended := l.awaitNews(ctx, j, linger); ended != nil {
 		return ended

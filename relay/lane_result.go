@@ -3,29 +3,30 @@ package relay
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"comanda/store"
 )
 
 // judgeAndRecord judges the reply to a send and records it. This is one transaction, since the verdict depends on whether
-// the target is offline after this request. The attempt, the target and a success are always written; any other change
+// the trouble is the target's. The attempt, the target and a success are always written; any other change
 // of the ticket needs the claim to be still ours. interrupted means that the process was stopped or paused during the send.
 func (l *lane) judgeAndRecord(j *job, past store.Past, attempt int64, reply store.Reply, interrupted bool) *end {
 	toldNothing := reply.Evidence == store.Unknown || reply.Evidence == store.NotSent
 	cutShort := interrupted && toldNothing
-	contact := l.contactOf(j, past, reply)
+	if !l.remote.inCode() {
+		reply = inLightOf(past, reply)
+	}
 
-	var reach store.Reach
+	var blame store.Blame
 	var v verdict
 	var row store.Ended
 	var e end
 	err := l.writeEvidence(j, func(tx *store.Tx) (err error) {
-		reach, err = l.noteContact(tx, contact, cutShort)
+		blame, err = l.noteTry(tx, j, l.tryOf(j, past, reply), cutShort)
 		if err != nil {
 			return err
 		}
-		v = l.remote.judge(past, reply, l.backoffAfter(j, reply, reach), reach)
+		v = l.remote.judge(j.ticket, past, reply, l.backoffAfter(j.ticket.Failures, blame), blame)
 		if cutShort { // being stopped is not failing
 			v.requeue = store.Requeue{}.For(store.NewWhy("the process was stopped before an answer came", store.CauseUnanswered, "kind", "stopped"))
 		}
@@ -34,10 +35,12 @@ func (l *lane) judgeAndRecord(j *job, past store.Past, attempt int64, reply stor
 		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}
-		if err := l.noteTarget(tx, j, v, reply); err != nil {
-			return err
+		if v.proves {
+			if err := tx.ProveAddress(l.remote.Name, l.remote.Address); err != nil {
+				return err
+			}
 		}
-		e, err = l.apply(tx, j, v, past, reach.Offline)
+		e, err = l.apply(tx, j, v, past, blame)
 		if err != nil {
 			return err
 		}
@@ -46,8 +49,7 @@ func (l *lane) judgeAndRecord(j *job, past store.Past, attempt int64, reply stor
 	if err != nil {
 		return e.with(l.saveReply(j, reply, row, err))
 	}
-	l.logReach(reach, reply.Detail)
-	l.logTarget(v)
+	l.logTarget(blame, reply)
 	return &e
 }
 
@@ -68,42 +70,8 @@ func (l *lane) saveReply(j *job, reply store.Reply, row store.Ended, err error) 
 	return fmt.Errorf("its send ended as %q: %w", row.Outcome, err)
 }
 
-// backoffAfter is the wait after a reply. NotSent and NotYet are no failures of the ticket, so its count plays no part in
-// theirs.
-func (l *lane) backoffAfter(j *job, reply store.Reply, reach store.Reach) time.Duration {
-	switch reply.Evidence {
-	case store.NotSent:
-		return l.backoff(reach.Missed)
-	case store.NotYet:
-		return l.backoff(0)
-	}
-	return l.backoff(max(j.ticket.Failures, reach.Missed-1))
-}
-
-// noteTarget records the verdict's consequences for the target.
-func (l *lane) noteTarget(tx *store.Tx, j *job, v verdict, reply store.Reply) error {
-	name := l.remote.Name
-	if v.pauses {
-		return tx.PauseByAnswerFor(name, v.reason(), l.remote.Credential, l.refusedPace(reply.Status))
-	}
-	if v.hold > 0 {
-		if err := tx.HoldTarget(name, v.hold.Milliseconds()); err != nil {
-			return err
-		}
-	}
-	if v.proves {
-		if err := tx.ProveAddress(name, l.remote.Address); err != nil {
-			return err
-		}
-	}
-	if j.claim.Probe && !reply.Unreachable {
-		return tx.Answered(name, v.proves)
-	}
-	return nil
-}
-
 // apply records the verdict's consequence for the ticket.
-func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline bool) (end, error) {
+func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, blame store.Blame) (end, error) {
 	switch v.do {
 	case doMarkDone:
 		if past.Unknown > 0 {
@@ -119,7 +87,7 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, offline b
 	case doBury:
 		return l.buryIn(tx, j, past, v.reason())
 	}
-	if offline {
+	if blame.Offline && !blame.Charge {
 		return requeueIn(tx, j, outcomeOffline, v.requeue)
 	}
 	return requeueIn(tx, j, outcomeRetried, v.requeue)
@@ -131,14 +99,4 @@ func applyNews(tx *store.Tx, j *job) error {
 		return nil
 	}
 	return shopOf(tx).ApplyNews(j.ticket.ID)
-}
-
-// logTarget logs a committed change of the target's state.
-func (l *lane) logTarget(v verdict) {
-	if v.pauses {
-		l.log.Error("target is paused; its tickets wait until it lets us in", "why", l.veil(v.detail))
-	}
-	if v.hold > 0 {
-		l.log.Warn("target asked to be left alone", "for", v.hold)
-	}
 }

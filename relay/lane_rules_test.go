@@ -66,48 +66,50 @@ func TestJudge(t *testing.T) {
 	html404.Unreachable = true
 	later := vague
 	later.RetryAfter = 3 * time.Hour
+	busy := store.Reply{Evidence: store.NotYet, RetryAfter: time.Hour}
+	open, its, targets := store.Blame{}, store.Blame{Charge: true}, store.Blame{Failing: true}
+	charged := store.Requeue{WaitMS: 60_000, Failures: 1}
 	for _, c := range []struct {
-		name    string
-		reply   store.Reply
-		past    store.Past
-		offline bool
-		want    verdict
+		name     string
+		reply    store.Reply
+		past     store.Past
+		failures int64
+		blame    store.Blame
+		want     verdict
 	}{
-		{"done", store.Reply{Evidence: store.Happened}, known, false, verdict{outcome: "done", do: doMarkDone, proves: true}},
-		{"done after an unknown one", store.Reply{Evidence: store.Happened}, unsure, false, verdict{outcome: "done", do: doMarkDone, proves: true}},
-		{"not sent", notSent, known, false, verdict{outcome: "not sent", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000}}},
-		{"not sent, offline", notSent, known, true, verdict{outcome: "not sent", do: doRequeue}},
-		{"429", store.Reply{Evidence: store.NotYet}, known, false, verdict{outcome: "not yet", do: doRequeue, hold: time.Minute}},
-		{"429 with a wait", store.Reply{Evidence: store.NotYet, RetryAfter: 20 * time.Hour}, unsure, false, verdict{outcome: "not yet", do: doRequeue, hold: 20 * time.Hour}},
-		{"rejected", rejected, known, false, verdict{outcome: "rejected", do: doBury}},
-		{"rejected after an unknown one", rejected, unsure, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
-		{"401", denied, unsure, false, verdict{outcome: "denied", do: doRequeue, pauses: true, detail: "401: who are you"}},
-		{"404 at an address that never answered", noPlace, known, false, verdict{outcome: "no place", do: doRequeue, pauses: true, detail: "404"}},
-		{"404 at one that did", noPlace, proven, false, verdict{outcome: "no place", do: doRequeue, pauses: true, detail: "404"}},
-		{"the same after an unknown one", noPlace, unsure, false, verdict{outcome: "no place", do: doRequeue, pauses: true, detail: "404"}},
-		{"404 in HTML at one that did", html404, proven, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
-		{"409", vague, known, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000, Failures: 1}}},
-		{"503 with a wait", later, known, false, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 3 * 3600_000, Failures: 1}}},
-		{"503 with a wait, offline", later, known, true, verdict{outcome: "unknown", do: doRequeue, hold: 3 * time.Hour}},
-		{"time-out, offline", timedOut, known, true, verdict{outcome: "unknown", do: doRequeue}},
+		{"done", store.Reply{Evidence: store.Happened}, known, 0, its, verdict{outcome: "done", do: doMarkDone, proves: true}},
+		{"done after an unknown one", store.Reply{Evidence: store.Happened}, unsure, 0, its, verdict{outcome: "done", do: doMarkDone, proves: true}},
+		{"not sent", notSent, known, 0, open, verdict{outcome: "not sent", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000}}},
+		{"not sent, offline", notSent, known, 0, targets, verdict{outcome: "not sent", do: doRequeue}},
+		{"429 to all", busy, known, 2, targets, verdict{outcome: "not yet", do: doRequeue}},
+		{"429 to it alone", busy, known, 1, its, verdict{outcome: "not yet", do: doRequeue, requeue: store.Requeue{WaitMS: 3660_000, Failures: 1}}},
+		{"its last 429", busy, known, 2, its, verdict{outcome: "not yet", do: doPark, requeue: store.Requeue{WaitMS: 3660_000, Failures: 1}}},
+		{"the same after an unknown one", busy, unsure, 2, its, verdict{outcome: "not yet", do: doRequeue, requeue: store.Requeue{WaitMS: 3660_000, Failures: 1}}},
+		{"rejected", rejected, known, 0, its, verdict{outcome: "rejected", do: doBury}},
+		{"rejected after an unknown one", rejected, unsure, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: charged}},
+		{"401", denied, unsure, 0, targets, verdict{outcome: "denied", do: doRequeue}},
+		{"404 at an address that has answered", noPlace, proven, 0, targets, verdict{outcome: "no place", do: doRequeue}},
+		{"404 for it alone", noPlace, proven, 0, store.Blame{ToPerson: true}, verdict{outcome: "no place", do: doPark}},
+		{"404 in HTML at one that did", html404, proven, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: charged}},
+		{"409", vague, known, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: charged}},
+		{"503 with a wait", later, known, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 3 * 3600_000, Failures: 1}}},
+		{"time-out, offline", timedOut, known, 0, targets, verdict{outcome: "unknown", do: doRequeue}},
 	} {
-		got := Remote{KeyTTL: time.Hour}.judge(c.past, c.reply, time.Minute, store.Reach{Offline: c.offline})
+		got := Remote{KeyTTL: time.Hour, RetryBudget: 3}.judge(store.Ticket{Failures: c.failures}, c.past, inLightOf(c.past, c.reply), time.Minute, c.blame)
 		if got.detail != "" && got.cause.Code == "" {
 			t.Errorf("%s: %q has no cause", c.name, got.detail)
 		}
 		got.requeue = got.requeue.For(store.Why{})
 		got.cause = store.TicketCause{}
-		if !got.pauses { // of a pause it is what the target keeps
-			got.detail = ""
-		}
+		got.detail = ""
 		if diff := cmp.Diff(c.want, got, cmp.AllowUnexported(verdict{})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}
 	}
-	if got := (Remote{}).judge(known, timedOut, time.Minute, store.Reach{}); got.do != doPark {
+	if got := (Remote{}).judge(store.Ticket{}, known, timedOut, time.Minute, open); got.do != doPark {
 		t.Errorf("an unknown answer of a target that honours no keys: %+v, want review", got)
 	}
-	if got := (Remote{CanLookup: true}).judge(known, timedOut, time.Minute, store.Reach{}); got.do != doRequeue {
+	if got := (Remote{CanLookup: true}).judge(store.Ticket{}, known, timedOut, time.Minute, open); got.do != doRequeue {
 		t.Errorf("the same where it can be asked: %+v, want another look", got)
 	}
 }

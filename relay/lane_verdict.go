@@ -2,20 +2,19 @@ package relay
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"comanda/store"
 )
 
-// verdict is the consequence of a reply for the attempt, the ticket and the target.
+// verdict is the consequence of a reply for the attempt and the ticket.
 type verdict struct {
 	outcome store.Evidence // of the attempt
 	final   bool           // the key is spent
 	do      verdictKind
 	requeue store.Requeue
-	hold    time.Duration // leave the target alone for so long
-	pauses  bool          // the target is to be paused, and detail says why
-	proves  bool          // the address has taken an effect
+	proves  bool // the address has taken an effect
 	detail  string
 	cause   store.TicketCause // of detail
 }
@@ -33,12 +32,8 @@ const (
 	doBury     verdictKind = "bury"
 )
 
-// judge derives the verdict from a reply and the ticket's earlier sends; wait is the backoff. An offline target's tickets
-// get no wait, since probes have their own pace.
-func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach store.Reach) verdict {
-	if !r.inCode() {
-		reply = inLightOf(p, reply)
-	}
+// judge derives the verdict from a reply, the ticket's earlier sends, and whose trouble it is; wait is the backoff.
+func (r Remote) judge(t store.Ticket, p store.Past, reply store.Reply, wait time.Duration, blame store.Blame) verdict {
 	answer := reply.Why()
 	v := verdict{outcome: reply.Evidence, final: reply.Final, do: doRequeue, detail: answer.Detail, cause: answer.Cause, requeue: store.Requeue{}.For(answer)}
 	switch reply.Evidence {
@@ -56,23 +51,49 @@ func (r Remote) judge(p store.Past, reply store.Reply, wait time.Duration, reach
 		v.detail, v.cause = failed.Detail, failed.Cause
 	case store.Doubtful:
 		return v.parked(unclear(answer))
-	case store.NotSent:
-		if !reach.Offline {
-			v.requeue.WaitMS = max(1, wait.Milliseconds())
-		}
-	case store.NotYet:
-		v.hold = cmp.Or(reply.RetryAfter, wait)
+	case store.NotSent, store.NotYet:
+		return r.notTaken(v.again(reply, wait, blame), t, p)
 	case store.Denied, store.NoPlace:
-		return r.turnedAway(v, p, reply)
+		return r.turnedAway(v, reply, blame)
 	default:
-		return r.unknown(v, p, reply, wait, reach)
+		return r.unknown(v, reply, wait, blame)
 	}
 	return v
 }
 
-// turnedAway completes the verdict for a reply that refuses our credential or our address. That pauses the whole target,
-// unless something shows that it concerns this ticket alone.
-func (r Remote) turnedAway(v verdict, p store.Past, reply store.Reply) verdict {
+// again gives a ticket that is to be tried again its wait and its charge. If the trouble is its target's it gets neither,
+// since probes have their own pace.
+func (v verdict) again(reply store.Reply, wait time.Duration, blame store.Blame) verdict {
+	if blame.WaitsForProbe() {
+		return v
+	}
+	if reply.Evidence == store.NotYet { // all tickets wait for its Retry-After, and the others are to go first then
+		wait += reply.RetryAfter
+	} else {
+		wait = cmp.Or(reply.RetryAfter, wait)
+	}
+	v.requeue.WaitMS = max(1, wait.Milliseconds())
+	if blame.Charge {
+		v.requeue.Failures = 1
+	}
+	return v
+}
+
+// notTaken completes the verdict for a reply by which nothing has happened. If an earlier send is in doubt, plan minds the
+// budget.
+func (r Remote) notTaken(v verdict, t store.Ticket, p store.Past) verdict {
+	failures := t.Failures + v.requeue.Failures
+	budgetSpent := v.requeue.Failures > 0 && failures >= int64(r.RetryBudget)
+	if !budgetSpent || p.Unknown > 0 {
+		return v
+	}
+	why := fmt.Sprintf("the target takes other tickets, and has not taken this one in %d tries: ", failures)
+	return v.parked(followedBy(store.NewWhy(why, store.CauseRefusedAlone, "kind", "budget", "times", fmt.Sprint(failures)), v.reason()))
+}
+
+// turnedAway completes the verdict for a reply that refuses our credential or our address. The ticket waits with its
+// paused target, unless something shows that the refusal concerns it alone.
+func (r Remote) turnedAway(v verdict, reply store.Reply, blame store.Blame) verdict {
 	switch {
 	case reply.OwnPlace && store.IsOwnEffect(r.Name):
 		const why = "the target does not know what the address names: check it there, and the target's url: "
@@ -80,10 +101,9 @@ func (r Remote) turnedAway(v verdict, p store.Past, reply store.Reply) verdict {
 	case reply.OwnPlace:
 		const why = "the target does not know the payment or article in the address: check the order there, and the target's url: "
 		return v.parked(followedBy(store.NewWhy(why, store.CauseNoPlace, "kind", "order"), reply.Why()))
-	case p.RefusedAlone:
+	case blame.ToPerson:
 		return v.parked(followedBy(store.NewWhy("the target takes other tickets and refuses this one: ", store.CauseRefusedAlone), reply.Why()))
 	}
-	v.pauses = true
 	return v
 }
 
@@ -120,20 +140,14 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 }
 
 // unknown completes the verdict for a reply that does not show whether the effect happened.
-func (r Remote) unknown(v verdict, p store.Past, reply store.Reply, wait time.Duration, reach store.Reach) verdict {
+func (r Remote) unknown(v verdict, reply store.Reply, wait time.Duration, blame store.Blame) verdict {
 	canAsk := r.CanLookup || r.canList()
 	canRepeat := r.KeyTTL != 0 || r.inCode()
 	switch {
 	case reply.MadeBefore: // due at once, for its lookup
+		return v
 	case !canAsk && !canRepeat:
 		return v.parked(followedBy(store.NewWhy(honoursNoKeys+". ", store.CauseUnknown, "kind", "no_keys"), reply.Why()))
-	case reach.Offline:
-		v.hold = reply.RetryAfter
-	default:
-		v.requeue.WaitMS = max(1, cmp.Or(reply.RetryAfter, wait).Milliseconds())
-		if charged(p, reach) {
-			v.requeue.Failures = 1
-		}
 	}
-	return v
+	return v.again(reply, wait, blame)
 }

@@ -14,11 +14,12 @@ import (
 
 // The pace of a refund that waits for news.
 const (
-	lingerFor   = time.Second // it keeps its claim, since most deliveries are read within milliseconds
-	lingerEvery = 20 * time.Millisecond
-	soonestLook = 250 * time.Millisecond
-	latestLook  = 30 * time.Second
-	forgetWait  = 5 * time.Minute // another process has taken the ticket
+	lingerFor       = time.Second     // it keeps its claim, since most deliveries are read within milliseconds
+	probeLingersFor = 4 * time.Second // each failed probe has the lists read anew, and the next ticket would take its turn
+	lingerEvery     = 20 * time.Millisecond
+	soonestLook     = 250 * time.Millisecond
+	latestLook      = 30 * time.Second
+	forgetWait      = 5 * time.Minute // another process has taken the ticket
 )
 
 // waits remembers, from one claim of a refund to the next, which deliveries it waits for. Losing that costs only time.

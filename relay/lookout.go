@@ -53,7 +53,6 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 		nap := l.nap.Load()
 		switch {
 		case l.failing.Load(): // it keeps to its backoff
-		case l.probing.Load(): // the end of the probe pokes it
 		case nap == nil:
 			offer(l.poke)
 		default:
@@ -83,7 +82,7 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 func (o lookout) read(ctx context.Context, sleepers []sleeper) (outlooks []store.Outlook, err error) {
 	var scopes []store.Scope
 	for _, s := range sleepers {
-		scopes = append(scopes, s.lane.remote.scope())
+		scopes = append(scopes, s.lane.scope())
 	}
 	err = o.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
 		outlooks, err = tx.Outlooks(scopes, o.r.targetOf)

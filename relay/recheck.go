@@ -144,7 +144,7 @@ func (g *recheckedGateway) closedFor(tx *store.Tx) (time.Duration, error) {
 	if allPaused || target.Paused != nil { // not even as a probe: a wrong credential may lock an account
 		return time.Hour, nil
 	}
-	tickets, err := tx.Outlook(g.remote.scope(), g.r.targetOf)
+	tickets, err := tx.Outlook(g.scope(), g.r.targetOf)
 	if err != nil {
 		return 0, err
 	}

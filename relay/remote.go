@@ -82,11 +82,6 @@ func (r Remote) repeatable() bool { return r.Name == store.Centre }
 // refusal is final whatever came before.
 func (r Remote) inCode() bool { return r.Address == store.InCode }
 
-// scope is whose tickets the lane claims. Without keys, each probe that fails would need a person, so none goes early.
-func (r Remote) scope() store.Scope {
-	return store.RealTarget(r.Name, r.Address).Serving(r.Serves).ProbingEarly(r.Own && r.KeyTTL > 0)
-}
-
 // canList reports whether the target can list a payment's refunds.
 func (r Remote) canList() bool {
 	can, _ := r.lists()

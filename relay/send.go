@@ -19,13 +19,16 @@ type job struct {
 	// Set by load.
 	effect      Effect
 	outgoing    store.Outgoing
-	takenByShop bool // it is a line that the target has taken off its stock by itself
-	restored    bool // the file has had an epoch
+	takenByShop bool   // it is a line that the target has taken off its stock by itself
+	restored    bool   // the file has had an epoch
+	credential  string // with which its requests go, as Remote.Credential
 
 	// Set by readFirst.
 	letter store.Letter // empty if an earlier try has frozen one
 	wait   wait
 	reads  reads
+
+	tried bool // a request of it has shown how its target is
 }
 
 // send takes a claimed ticket to its real target, and returns how the job has ended. The process may die between any two
@@ -95,5 +98,6 @@ func (l *lane) carry(ctx context.Context, j *job) (sum Tally) {
 		ended = l.send(ctx, j)
 	}
 	ended = l.orSetBack(j, ended)
+	l.returnUnusedProbe(j)
 	return l.report(j, ended, began)
 }

@@ -20,6 +20,7 @@ type (
 	Conflict      = outbox.Conflict
 	Objection     = outbox.Objection
 	ActCode       = outbox.ActCode
+	Blame         = outbox.Blame
 	Contact       = outbox.Contact
 	EffectRow     = outbox.EffectRow
 	EffectState   = outbox.EffectState
@@ -44,7 +45,9 @@ type (
 	Past          = outbox.Past
 	Patience      = outbox.Patience
 	Proof         = outbox.Proof
+	Probing       = outbox.Probing
 	Reach         = outbox.Reach
+	Try           = outbox.Try
 	Relay         = outbox.Relay
 	Reply         = outbox.Reply
 	Requeue       = outbox.Requeue

@@ -35,8 +35,12 @@ func plans() []struct{ name, text, want string } {
 		{"park a ticket", sqlText("outbox.sqlPark"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"bury", sqlText("outbox.sqlBury"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"soonest wait", sqlText("outbox.sqlSoonest"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)"},
-		{"an early probe", sqlText("outbox.sqlNewest"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at<?) | LIST SUBQUERY 2 | SCAN attempts USING INDEX attempts_unknown" +
-			" | CORRELATED SCALAR SUBQUERY 1 | SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | CREATE BLOOM FILTER"},
+		{"the newest untried", sqlText("outbox.sqlNewestUntried"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at=?)"},
+		{"the newest that has become due", sqlText("outbox.sqlNewestOfDelayed"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)"},
+		{"the oldest untried", sqlText("outbox.sqlOldestUntried"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at<?)"},
+		{"tried longest ago", sqlText("outbox.sqlLongestTried"), "SEARCH outbox USING INDEX outbox_failed (effect_type=? AND failed_seq>?)"},
+		{"the front of the line", sqlText("outbox.sqlFrontNew"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at=?)"},
+		{"the back of the line", sqlText("outbox.sqlBackOfLine"), "SEARCH outbox USING INDEX outbox_failed (effect_type=? AND failed_seq>?)"},
 		{"freeze", sqlText("outbox.sqlFreeze"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"end an attempt", sqlText("outbox.sqlEndAttempt"), "SEARCH attempts USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"unknown sends", sqlText("outbox.sqlUnknown"), "SEARCH attempts USING INDEX attempts_unknown (ticket_id=?)"},
@@ -157,7 +161,7 @@ func passesBy(plan string) bool {
 			strings.Contains(step, "INDEX outbox_effect_type (effect_type=? AND id<?)") || step == "SEARCH outbox" // its largest id
 		waiting := strings.Contains(step, "INDEX outbox_pending") || strings.Contains(step, "INDEX outbox_processing") || strings.Contains(step, "INDEX outbox_dead") ||
 			strings.Contains(step, "INDEX outbox_review") || strings.Contains(step, "INDEX outbox_aside") || strings.Contains(step, "INDEX outbox_accepted") ||
-			strings.Contains(step, "INDEX outbox_backoff")
+			strings.Contains(step, "INDEX outbox_backoff") || strings.Contains(step, "INDEX outbox_failed")
 		if strings.Contains(step+" ", " outbox ") && !named && !waiting {
 			return false
 		}

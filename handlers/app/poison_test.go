@@ -95,8 +95,8 @@ func TestTicketThatCrashesTheService(t *testing.T) {
 	})
 	withMailer(t, "several", "", func(m *mailer) {
 		m.answer("b", 500)
-		m.add(8, "bad#", 3*time.Minute)
-		m.add(3, "good#", 3*time.Second)
+		m.add(8, "bad#", time.Minute)
+		m.add(3, "good#", 10*time.Second)
 		m.stand("b pending 8; g done 3")
 		time.Sleep(3 * time.Minute)
 		m.stand("b review 8; g done 3")
@@ -109,7 +109,7 @@ func TestTicketThatCrashesTheService(t *testing.T) {
 			m.answer("b", 502)
 			m.add(bad.tickets, bad.aggregate, 3*time.Minute)
 			m.wantRows(sqlIsOffline, "1")
-			m.add(3, "good#", 3*time.Second)
+			m.add(3, "good#", 3*time.Minute)
 			m.stand(fmt.Sprintf("b pending %d; g done 3", bad.tickets))
 		})
 	}
@@ -119,7 +119,7 @@ func TestTicketThatCrashesTheService(t *testing.T) {
 			m.add(1, "bad", time.Second)
 		}
 		m.add(1, "good", 0)
-		m.add(1, "bad", 3*time.Second)
+		m.add(1, "bad", 20*time.Second)
 		m.stand("b pending 41; g done 1")
 	})
 }
@@ -129,7 +129,7 @@ func TestOutageOfOwnService(t *testing.T) {
 	for _, c := range []struct {
 		name, settings         string
 		status, tickets, tried int
-	}{{"500", "", 500, 60, 30}, {"503", "", 503, 60, 30}, {"503 for one ticket", "", 503, 1, 1}, {"refused", "", 0, 60, 6}, {"no keys", "key-ttl = '0s'", 503, 60, 18}} {
+	}{{"500", "", 500, 60, 46}, {"503", "", 503, 60, 46}, {"503 for one ticket", "", 503, 1, 1}, {"refused", "", 0, 60, 12}, {"no keys", "key-ttl = '0s'", 503, 60, 18}} {
 		withMailer(t, c.name, c.settings, func(m *mailer) {
 			m.answer("a", c.status)
 			if c.status == 0 {

@@ -66,6 +66,9 @@ func whyWaiting(t acts.Target) string {
 	if t.OfflineSince != nil {
 		all = append(all, "not reached since "+instant(*t.OfflineSince))
 	}
+	if t.Cautious() {
+		all = append(all, "other tickets wait, since each try that fails may need a person: `comanda targets resume "+t.Name+"` tries the next")
+	}
 	if t.Until > 0 {
 		all = append(all, "it asked for a wait until "+instant(t.Until))
 	}

@@ -90,8 +90,10 @@ func (c *Console) setTarget(v *visit) error {
 	if err := acts.CheckReason(reason); err != nil {
 		return actRefusal(err)
 	}
-	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
-		if _, err := acts.FindTarget(tx, c.opt.TargetNames, name); err != nil {
+	var was acts.Target
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		was, err = acts.FindTarget(tx, c.opt.TargetNames, name)
+		if err != nil {
 			return err
 		}
 		if paused {
@@ -101,6 +103,10 @@ func (c *Console) setTarget(v *visit) error {
 	})
 	if err != nil {
 		return err
+	}
+	if !paused && was.Cautious() {
+		back := ownPath(cmp.Or(v.Request().PostFormValue("back"), "/relay"))
+		return v.done(back, capitalized(v.lang.say("result.tries_next", "Target", capitalized(v.lang.party(name)))))
 	}
 	return v.tellPause("/targets/"+url.PathEscape(name), paused, v.lang.party(name))
 }

@@ -22,6 +22,15 @@ func TestTargetsOfTheSettings(t *testing.T) {
 	cutOff := func(name string) { s.update(func(tx *store.Tx) error { return tx.Offline(name, true) }) }
 	cutOff("refund.stripe")
 	s.get("/").wants(200, "The gateway (stripe) is out of reach")
+	s.get("/attention").wants(200, "all goes out by itself")
+	s.update(func(tx *store.Tx) error { // a 500 of a gateway without keys
+		crashed := store.Reply{Evidence: store.Unknown, Status: 500, Unreachable: true}
+		_, err := tx.NoteTry(store.Try{Scope: store.RealTarget("refund.stripe", "http://127.0.0.1/a"), Reply: crashed, Probe: true})
+		return err
+	})
+	for _, page := range []string{"/attention", "/relay"} {
+		s.get(page).wants(200, "Other tickets wait", "Try the next ticket")
+	}
 	cutOff("receipt")
 	s.get("/").wants(200, "Internet down", "nothing lost · ")
 	s.do("POST", "/targets/receipt", url.Values{"do": {"pause"}}).wants(303)

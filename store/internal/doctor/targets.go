@@ -24,7 +24,7 @@ func checkTargets(ctx context.Context, db *DB) []Check {
 		for _, t := range targets {
 			if t.HoldEnds(tx.Now()) != 0 {
 				all = append(all, Check{Name: "target " + t.Name + " held", Level: LevelWarning,
-					Answer: "until " + time.UnixMilli(t.HoldUntil).UTC().Format(time.RFC3339),
+					Answer: "until " + time.UnixMilli(t.HoldEnds(tx.Now())).UTC().Format(time.RFC3339),
 					Detail: "it asked for this wait; `comanda targets resume " + t.Name + "` ends it"})
 			}
 		}

@@ -112,7 +112,7 @@ func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
 
 // A ticket that is sent early waits from now on, unless the clock shows a time that not_before does not take.
 const sqlRetryByPerson = `UPDATE outbox SET status = 'pending', due_at = ` + endOfOvertaker + `,
-	failures = 0, lookups = 0, crashes = 0, processed_at = NULL, ` + noWhy + `,
+	failures = 0, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, processed_at = NULL, ` + noWhy + `,
 	not_before = CASE WHEN not_before > $3 THEN CASE WHEN $3 >= 100000000000 THEN $3 ELSE 0 END ELSE not_before END
 	WHERE id = $1 AND status || '' = $2 AND status || '' IN ('pending', 'review', 'dead')`
 

@@ -3,7 +3,6 @@ package outbox
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"comanda/store/internal/engine"
 )
@@ -18,8 +17,8 @@ type Begin struct {
 	Letter  Letter // frozen now unless an earlier attempt froze another
 	KeyTTL  int64  // how long the target is said to honour a key, in milliseconds
 	Timeout int64  // how long after its row bytes of it can leave at the most, in milliseconds
-	Probe   bool   // goes out although the target is offline, or an answer has paused it
-	Early   bool   // as Claim.Early
+	Probe   bool   // as Claim.Probe
+	Early   bool   // has no effect
 }
 
 // Begun is an attempt whose row is on disk when the transaction has committed.
@@ -49,15 +48,15 @@ func (tx *Tx) drawAttempt(b Begin) (id int64, err error) {
 	return id, err
 }
 
-// haltedBy reports whether the state of its target forbids the attempt. The arguments are the results of Scope.halt.
-func (b Begin) haltedBy(halt Halt, onlyProbe bool) bool {
-	if onlyProbe && !b.Probe {
-		return true
+// halted reports whether the state of its target forbids the attempt.
+func (b Begin) halted(targets map[string]Target, now int64) bool {
+	if b.Probe { // its own claim has set the time of the next one
+		t := targets[b.Target]
+		t.ProbeAt = 0
+		targets[b.Target] = t
 	}
-	if halt == HaltOffline { // an early probe does not wait until the next one is due
-		return !b.Early
-	}
-	return halt != NotHalted
+	halt, onlyProbe := RealTarget(b.Target, b.Address).halt(targets, now)
+	return halt != NotHalted || (onlyProbe && !b.Probe)
 }
 
 // BeginAttempt writes the row without which no byte leaves. The caller has made sure that its lease
@@ -68,8 +67,7 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 	if err != nil {
 		return begun, err
 	}
-	halt, probe := RealTarget(b.Target, b.Address).halt(targets, tx.now)
-	if b.haltedBy(halt, probe) || FailedOver(tx.db) {
+	if b.halted(targets, tx.now) || FailedOver(tx.db) {
 		begun.Halted = true
 		return begun, nil
 	}
@@ -86,11 +84,6 @@ func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
 		return begun, nil
 	}
 	tx.sql.Wrote()
-	if probe { // no other process probes meanwhile
-		if err := tx.ProbeIn(b.Target, time.Duration(b.Timeout)*time.Millisecond); err != nil {
-			return begun, err
-		}
-	}
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return begun, err

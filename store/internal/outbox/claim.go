@@ -46,7 +46,7 @@ type Claim struct {
 	Parked  int      // of these, sent to review because they keep crashing the process
 	Paused  bool     // nothing was claimed because the relay is paused
 	Halted  Halt     // why nothing was claimed for a real target
-	Probe   bool     // one ticket was claimed to try a target that is offline, or that an answer has paused
+	Probe   bool     // one ticket was claimed to try a target that is failing
 	// Elsewhere are the real targets whose pending tickets a claim of local effects left alone.
 	Elsewhere []string
 
@@ -54,13 +54,11 @@ type Claim struct {
 	made  reading
 	boot  engine.BootClock
 
-	timeline postgres.Timeline // see Outlived
-	chosen   []int64           // by a draft, before it had the lock
-	early    int64             // the ticket of an early probe
+	timeline  postgres.Timeline // see Outlived
+	chosen    []int64           // by a draft, before it had the lock
+	slot      probeSlot         // of a probe
+	failAlone []int64           // see FailsAlone
 }
-
-// Early reports whether the claim is a probe that goes before its time.
-func (c Claim) Early() bool { return c.early != 0 }
 
 // Left is how much of the lease is left, by Go's clock and by the time since boot, whichever is further.
 func (c Claim) Left() time.Duration {
@@ -185,16 +183,13 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	if err != nil {
 		return err
 	}
-	kinds, err := tx.typesInScope(all, r, c)
-	if err != nil {
-		return err
-	}
+	kinds := tx.typesInScope(all, r, c)
 	if c.Halted != NotHalted {
 		return nil
 	}
 	var ids []int64
 	err = tx.sql.Glance(func() (err error) {
-		ids, err = tx.choose(c, r, kinds)
+		ids, err = tx.choose(c, r, all, kinds)
 		return err
 	})
 	if err != nil {
@@ -202,6 +197,11 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	}
 	if len(ids) == 0 {
 		return nil
+	}
+	if c.Probe {
+		if err := tx.takeSlot(r.Scope.target, c.slot); err != nil {
+			return err
+		}
 	}
 	if tx.sql.Drafted() {
 		return tx.claimAmong(c, ids, r)
@@ -220,32 +220,39 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 }
 
 // choose returns the tickets for a claim. A draft may get more than it takes.
-func (tx *Tx) choose(c *Claim, r ClaimRequest, kinds []string) ([]int64, error) {
-	if c.Early() {
-		return tx.together([]int64{c.early})
+func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]int64, error) {
+	if c.Probe {
+		id, err := tx.chooseProbe(c, r.Scope, all.targets[r.Scope.target], kinds)
+		if err != nil {
+			return nil, err
+		}
+		if id == 0 {
+			return nil, nil
+		}
+		ids, _, err := tx.together([]int64{id})
+		return ids, err
 	}
 	limit := r.Limit
-	if c.Probe {
-		limit = probesAmong
-	} else if tx.sql.Drafted() && tx.db.contested.Load() {
+	if tx.sql.Drafted() && tx.db.contested.Load() {
 		limit *= spareTimes
 	}
 	due, err := tx.dueIn(r.Scope, kinds, limit)
 	if err != nil {
 		return nil, err
 	}
-	if len(due) == 0 {
-		return nil, nil
-	}
-	ids, err := tx.together(due)
+	ids, someFailAlone, err := tx.together(due)
 	if err != nil {
-		return ids, err
+		return nil, err
 	}
-	if !c.Probe {
+	if !someFailAlone || !r.Scope.back.applies {
 		return ids, nil
 	}
-	id, err := tx.chooseProbe(r.Scope.target, due)
-	return []int64{id}, err
+	due, c.failAlone, err = tx.frontFirst(r.Scope, kinds, r.Limit)
+	if err != nil {
+		return nil, err
+	}
+	ids, _, err = tx.together(due)
+	return ids, err
 }
 
 // The columns that the relay needs. With all of them a drain took 6 % more processor time.

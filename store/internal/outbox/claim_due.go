@@ -53,27 +53,33 @@ func (tx *Tx) due(kinds []string, limit int) ([]int64, error) {
 	return ids[:min(len(ids), limit)], nil
 }
 
-// Those of some tickets that must be claimed alone, or not at all.
-const sqlSuspects = `SELECT id, ` + IsImpossible + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1)) AND (crashes >= $2 OR ` + IsImpossible + `)`
+// Those of some tickets that must be claimed alone, or last, or not at all.
+const sqlSuspects = `SELECT id, crashes >= $2, fails_alone <> 0, ` + IsImpossible + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1))
+	AND (crashes >= $2 OR fails_alone <> 0 OR ` + IsImpossible + `)`
 
-// together returns the first ids that may share a claim. A ticket with aloneAfter crashes is claimed alone, and an
-// impossible row is an error.
-func (tx *Tx) together(ids []int64) ([]int64, error) {
+// together returns the first ids that may share a claim, and whether any of the given ones fails alone. A ticket with
+// aloneAfter crashes is claimed alone, and an impossible row is an error.
+func (tx *Tx) together(ids []int64) (first []int64, someFailAlone bool, err error) {
+	if len(ids) == 0 {
+		return nil, false, nil
+	}
 	n := len(ids)
-	err := tx.forTickets(ids, "", func(some []int64) error {
+	err = tx.forTickets(ids, "", func(some []int64) error {
 		return tx.sql.Each(sqlSuspects, []any{engine.IDList(some), aloneAfter}, func(scan func(...any) error) error {
 			var id int64
-			var impossible bool
-			if err := scan(&id, &impossible); err != nil {
+			var crashes, failsAlone, impossible bool
+			if err := scan(&id, &crashes, &failsAlone, &impossible); err != nil {
 				return err
 			}
 			if impossible {
 				return errImpossible
 			}
-			// The claim ends before this ticket, or has it alone if it is the first.
-			n = min(n, max(1, slices.Index(ids, id)))
+			someFailAlone = someFailAlone || failsAlone
+			if crashes { // the claim ends before this ticket, or has it alone if it is the first
+				n = min(n, max(1, slices.Index(ids, id)))
+			}
 			return nil
 		})
 	})
-	return ids[:n], err
+	return ids[:n], someFailAlone, err
 }

@@ -69,10 +69,7 @@ type survey struct {
 
 func (s survey) outlook(scope Scope) (Outlook, error) {
 	var c Claim
-	kinds, err := s.tx.typesInScope(s.all, ClaimRequest{Scope: scope, TargetOf: s.targetOf}, &c)
-	if err != nil {
-		return Outlook{}, err
-	}
+	kinds := s.tx.typesInScope(s.all, ClaimRequest{Scope: scope, TargetOf: s.targetOf}, &c)
 	if c.Halted != NotHalted {
 		t := s.all.targets[scope.target]
 		until := t.ProbeAt

@@ -10,7 +10,8 @@ type Scope struct {
 	real            bool
 	target, address string
 	serves          func(gateway string) bool // see Serving
-	early           bool                      // see ProbingEarly
+	probing         Probing
+	back            backOfLine
 }
 
 // LocalEffects is the scope of all targets that are not real in this file.
@@ -19,12 +20,6 @@ func LocalEffects() Scope { return Scope{} }
 // RealTarget is the scope of one real target. address is where this process sends; tickets are claimed only while it
 // is the address in the file, which is that of the process that was started last.
 func RealTarget(name, address string) Scope { return Scope{real: true, target: name, address: address} }
-
-// ProbingEarly lets new tickets try an offline target before its next probe is due.
-func (s Scope) ProbingEarly(early bool) Scope {
-	s.early = early
-	return s
-}
 
 // Halt is the reason why no ticket of a real target may be claimed.
 type Halt string
@@ -59,27 +54,14 @@ func (tx *Tx) overview() (all overview, err error) {
 }
 
 // typesInScope returns the ticket types that a claim may take, and sets c.Halted, c.Probe and c.Elsewhere.
-func (tx *Tx) typesInScope(all overview, r ClaimRequest, c *Claim) (kinds []string, err error) {
+func (tx *Tx) typesInScope(all overview, r ClaimRequest, c *Claim) (kinds []string) {
 	if !r.Scope.real {
-		return localTypes(all, r, c), nil
+		return localTypes(all, r, c)
 	}
 	family := Family(r.Scope.target)
 	kinds = slices.DeleteFunc(slices.Clone(all.pending), func(kind string) bool { return r.TargetOf[kind] != family })
 	c.Halted, c.Probe = r.Scope.halt(all.targets, tx.now)
-	if c.Halted == HaltOffline && r.Scope.early {
-		err = tx.sql.Glance(func() (err error) {
-			c.early, err = tx.earlyProbe(all.targets[r.Scope.target], kinds)
-			return err
-		})
-		if err != nil {
-			return nil, err
-		}
-	}
-	if c.early != 0 {
-		c.Halted = NotHalted
-		c.Probe = true
-	}
-	return kinds, nil
+	return kinds
 }
 
 // localTypes is typesInScope for the targets that are not real. It adds the real ones that have tickets to c.Elsewhere.
@@ -118,6 +100,8 @@ func (s Scope) halt(all map[string]Target, now int64) (why Halt, probe bool) {
 		return HaltHeld, false
 	case t.OfflineSince != nil:
 		return HaltOffline, false
+	case t.busy:
+		return HaltHeld, false
 	}
 	return NotHalted, false
 }

@@ -55,7 +55,7 @@ const (
 	held_since    = CASE WHEN held_since    BETWEEN 1 AND $3 THEN max(1, held_since + $1)    ELSE held_since    END,
 	offline_since = CASE WHEN offline_since BETWEEN 1 AND $3 THEN max(1, offline_since + $1) ELSE offline_since END,
 	paused_at     = CASE WHEN paused_at     BETWEEN 1 AND $3 THEN max(1, paused_at + $1)     ELSE paused_at     END
-	WHERE probe_at > 0 OR hold_until > 0 OR offline_since IS NOT NULL OR paused_at IS NOT NULL`
+	WHERE probe_at > 0 OR hold_until > 0 OR held_since > 0 OR offline_since IS NOT NULL OR paused_at IS NOT NULL`
 )
 
 // FollowClock shifts due times after the wall clock was set, so that each wait keeps its length. It notes that in the

@@ -17,7 +17,7 @@ func Family(target string) string { return form.Family(target) }
 const SeveralGateways = "several gateways"
 
 // The outage or refusal of a shop's one gateway ends when it gets several: no probe would ever end it.
-const sqlFamilyHasNoLane = `UPDATE targets SET offline_since = NULL, hold_until = 0, held_since = 0, missed = 0, risked = 0, paused_credential = NULL
+const sqlFamilyHasNoLane = `UPDATE targets SET offline_since = NULL, hold_until = 0, held_since = 0, busy = 0, missed = 0, risked = 0, paused_credential = NULL
 	WHERE name = $1 AND url = '` + SeveralGateways + `'`
 
 func (t Target) isGateway() bool { return Family(t.Name) != t.Name }

@@ -30,7 +30,7 @@ type Past struct {
 	Restarts     int  // how often a look-up has had it sent anew since a person last saw it
 	MayBeStored  bool // the target may have stored an answer to an earlier send of this key
 	RefusedAlone bool // its last request was refused, and the target has taken another ticket since
-	Unreached    bool // it was tried before, and no request has reached the target after a miss since
+	Unreached    bool // it was tried before, and the target is not known to have taken a ticket since
 }
 
 // By the ledger's key and attempts_ticket_id. A success that has failed later is closed.
@@ -66,7 +66,7 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 	}
 	tookAnotherSince := known.admittedSeq > seq && known.Paused == nil
 	p.RefusedAlone = refused && tookAnotherSince
-	p.Unreached = known.reachedSeq < seq
+	p.Unreached = known.admittedSeq < seq
 	if accepted != nil { // a clock that was set back must not keep a person waiting for ever
 		p.Accepted = true
 		p.AcceptedMS = Since(tx, *accepted)

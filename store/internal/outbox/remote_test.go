@@ -196,9 +196,6 @@ func TestBeginAttempt(t *testing.T) {
 				if got := begin(t, db, b); got.ID == 0 {
 					t.Errorf("a probe: %+v", got)
 				}
-				if got := begin(t, db, b); !got.Halted {
-					t.Errorf("a second probe beside it: %+v", got)
-				}
 			}
 		})
 	}

@@ -17,19 +17,21 @@ type Target struct {
 	Paused       *string `json:"paused"`  // "operator" or "answer"; nil when it is not
 	PausedAt     *int64  `json:"paused_at"`
 	PausedWhy    string  `json:"paused_why"`
-	ProbeAt      int64   `json:"probe_at"`   // when one ticket may try a target that is offline, or that an answer has paused
+	ProbeAt      int64   `json:"probe_at"`   // when one ticket may try a target that is failing
 	HoldUntil    int64   `json:"hold_until"` // the target asked to be left alone until then
 	OfflineSince *int64  `json:"offline_since"`
 	Proven       string  `json:"proven"` // the address that has answered 2xx
 
-	url, provenURL          string // as they are kept
-	credential              []byte
-	pausedCause             Cause
-	missed, risked          int64
-	unsent                  bool // the last miss was a request that never left
-	reachedSeq, admittedSeq int64
-	heldSince               int64
-	familyPaused            bool // set by AllTargets
+	url, provenURL         string // as they are kept
+	credential             []byte
+	pausedCause            Cause
+	missed, risked         int64
+	unsent                 bool // the last miss has left nothing in doubt
+	failedSeq, admittedSeq int64
+	busy, cautious         bool
+	turn                   probeTurn
+	heldSince              int64
+	familyPaused           bool // set by AllTargets
 }
 
 // Real reports whether this file sends the target's effects out for real.
@@ -56,7 +58,7 @@ func (t Target) State(now int64) string {
 		return TargetPaused
 	case t.OfflineSince != nil:
 		return TargetOffline
-	case t.held(now):
+	case t.held(now), t.busyLately(now):
 		return TargetHeld
 	}
 	return TargetUp
@@ -69,11 +71,12 @@ func (t Target) held(now int64) bool {
 }
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
-	missed, risked, reached_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args`
+	missed, risked, failed_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args, busy <> 0, cautious <> 0, probe_turn`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
-		&t.missed, &t.risked, &t.reachedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args))
+		&t.missed, &t.risked, &t.failedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args),
+		&t.busy, &t.cautious, (*int64)(&t.turn))
 	if err != nil {
 		return err
 	}
@@ -253,7 +256,7 @@ func fingerprint(credential string) []byte {
 }
 
 const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL, paused_at = NULL, paused_why = '', paused_cause = '', paused_cause_args = '',
-	paused_credential = NULL, probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0 WHERE name = $1 AND mode = 'real'`
+	paused_credential = NULL, probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0, busy = 0 WHERE name = $1 AND mode = 'real'`
 
 // TargetLocal undoes MakeReal: from now on the effect is simulated. False means that it was not real.
 func (tx *Tx) TargetLocal(name, who string) (bool, error) {

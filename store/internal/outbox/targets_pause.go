@@ -43,26 +43,11 @@ func (tx *Tx) resume(name, who, why string, says Args) error {
 	return LogSaying(tx, who, "target resumed", name, why, says)
 }
 
-// PauseByAnswer is PauseByAnswerFor with CauseOther.
-func (tx *Tx) PauseByAnswer(name, why, credential string, pace Pace) error {
-	return tx.PauseByAnswerFor(name, Plainly(why), credential, pace)
-}
-
-// PauseByAnswerFor pauses a target that does not let us in, until it is resumed by hand, by a start with another credential,
-// or by a probe that is let in. The next probe waits as long as the pause has lasted, within the bounds of pace.
-func (tx *Tx) PauseByAnswerFor(name string, why Why, credential string, pace Pace) error {
+// pauseByAnswer pauses a target that does not let us in, until it is resumed by hand, by another credential, or by a probe
+// that is let in.
+func (tx *Tx) pauseByAnswer(name string, why Why, credential string) error {
 	n, err := tx.pause(name, "answer", why, fingerprint(credential))
 	if err != nil {
-		return err
-	}
-	t, err := tx.Target(name)
-	if err != nil {
-		return err
-	}
-	if *t.Paused != "answer" {
-		return nil
-	}
-	if err := tx.ProbeIn(name, pace.After(Since(tx, *t.PausedAt))); err != nil {
 		return err
 	}
 	if n == 0 { // it was paused already
@@ -70,32 +55,6 @@ func (tx *Tx) PauseByAnswerFor(name string, why Why, credential string, pace Pac
 	}
 	says := Why{Cause: Cause{Args: Says("refused")}}.Quoting(why)
 	return LogSaying(tx, "relay", "target paused", name, why.Detail, says.Cause.Args)
-}
-
-const sqlAdmitted = `UPDATE targets SET admitted_seq = $2 WHERE name = $1`
-
-// Answered notes that a target let a probe in: a pause by answer ends. took means that it also took the probe's effect,
-// which shows that its refusals may be about single tickets.
-func (tx *Tx) Answered(name string, took bool) error {
-	t, err := tx.Target(name)
-	if err != nil {
-		return err
-	}
-	if t.Paused == nil || *t.Paused != "answer" {
-		return nil
-	}
-	if err := tx.resume(name, "relay", "it answered", Says("answered")); err != nil {
-		return err
-	}
-	if !took {
-		return nil
-	}
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return err
-	}
-	_, err = tx.sql.Exec(sqlAdmitted, name, seq)
-	return err
 }
 
 const sqlHold = `INSERT INTO targets (name, hold_until, held_since) VALUES ($1, $2, $4) ON CONFLICT (name) DO UPDATE SET hold_until = excluded.hold_until,
@@ -112,12 +71,21 @@ func (tx *Tx) HoldTarget(name string, waitMS int64) error {
 	return err
 }
 
-// HoldEnds is the end of the target's hold in Unix milliseconds, also behind a pause or an outage; 0 without one.
+// HoldEnds is the end of the target's hold in Unix milliseconds, also behind a pause or an outage; 0 without one. After a 429
+// that names no time, it is the time of the next probe.
 func (t Target) HoldEnds(now int64) int64 {
-	if !t.held(now) {
-		return 0
+	switch {
+	case t.held(now):
+		return t.HoldUntil
+	case t.busyLately(now) && t.ProbeAt > now:
+		return t.ProbeAt
 	}
-	return t.HoldUntil
+	return 0
+}
+
+// busyLately reports whether the target's probes get a 429. That is no news once it has had no ticket to probe with for a minute.
+func (t Target) busyLately(now int64) bool {
+	return t.busy && t.Paused == nil && now < t.ProbeAt+time.Minute.Milliseconds()
 }
 
 // HeldLong reports whether one hold, or several in a row, last long enough for an alert. The gap between two counts too.
@@ -126,11 +94,19 @@ func (t Target) HeldLong(now int64) bool {
 	if since == 0 {
 		since = now
 	}
-	return (t.held(now) || t.held(now-time.Minute.Milliseconds())) && t.HoldUntil-since > LongUnreachable.Milliseconds()
+	long := LongUnreachable.Milliseconds()
+	heldLately := t.held(now) || t.held(now-time.Minute.Milliseconds())
+	return (heldLately && t.HoldUntil-since > long) || (t.busyLately(now) && now-since > long)
 }
 
+// Cautious reports whether other tickets wait for longer than usual, because each probe may leave a send that only a person
+// can clear up. ResumeTarget then lets the next one go.
+func (t Target) Cautious() bool { return t.cautious && t.OfflineSince != nil && t.Paused == nil }
+
 const (
-	sqlEndWaits = `UPDATE targets SET hold_until = 0, held_since = 0, probe_at = 0 WHERE name = $1 AND (hold_until > $2 OR probe_at > $2)`
+	// An offline target stays so, and its next probe is the one that the person has asked for.
+	sqlEndWaits = `UPDATE targets SET hold_until = 0, held_since = 0, busy = 0, probe_at = 0, probe_turn = CASE WHEN offline_since IS NULL THEN 0 ELSE $3 + 0 END
+	WHERE name = $1 AND (hold_until > $2 OR probe_at > $2 OR busy <> 0)`
 	// By outbox_backoff and attempts_ticket_id. The Retry-After of a 503 is in its ticket's due time. A refund that waits to read
 	// its payment's list has no attempt yet; its cause tells it from one that waits so that it can be undone.
 	sqlDueAtOnce = `UPDATE outbox SET due_at = 0 WHERE ` + isBackoff + ` AND due_at > $2
@@ -156,7 +132,7 @@ func (tx *Tx) EndWaits(name, who string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	held, err := tx.sql.Exec(sqlEndWaits, name, tx.now)
+	held, err := tx.sql.Exec(sqlEndWaits, name, tx.now, int64(turnAskedFor))
 	if err != nil {
 		return false, err
 	}

@@ -189,7 +189,7 @@ func TestOperatorBeatsAnswer(t *testing.T) {
 
 var hourly = outbox.Pace{Least: time.Hour, Most: time.Hour}
 
-// A target that an answer has paused is tried by its tickets in turn, and a clock that jumps costs at most one try.
+// A target that an answer has paused is tried by one ticket at a time, and a clock that jumps costs at most one try.
 func TestProbeOnceAnHour(t *testing.T) {
 	db, clock := openAt(t)
 	clock.Boot = "" // it has only a wall clock
@@ -200,7 +200,6 @@ func TestProbeOnceAnHour(t *testing.T) {
 		t.Fatalf("with nothing to send the claim was %+v", c)
 	}
 	ids := put(t, db, outbox.TicketIssueRefund, 3)
-	turn := 0
 	probes := func(what string, jump time.Duration, want bool) {
 		t.Helper()
 		clock.Wall = clock.Wall.Add(jump)
@@ -209,8 +208,6 @@ func TestProbeOnceAnHour(t *testing.T) {
 			t.Errorf("%s: the claim is %+v", what, c)
 		}
 		if want {
-			wantIDs(t, what, c.Tickets, ids[turn%len(ids)])
-			turn++
 			update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401 still", "k", hourly) })
 		}
 		update(t, db, func(tx *outbox.Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })

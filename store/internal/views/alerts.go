@@ -41,6 +41,9 @@ func (tx *Tx) ConditionsChangeIn() (in time.Duration, err error) {
 		at(t.PausedAt, outbox.LongUnreachable)
 		at(t.OfflineSince, outbox.LongUnreachable)
 		at(&t.HoldUntil, time.Minute)
+		if t.State(tx.Now()) == outbox.TargetHeld {
+			at(&t.ProbeAt, time.Minute)
+		}
 	}
 	return in, err
 }

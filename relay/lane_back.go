@@ -1,0 +1,34 @@
+package relay
+
+import (
+	"sync/atomic"
+
+	"comanda/store"
+)
+
+// backOfLine keeps the tickets that fail while others succeed out of the way of those others.
+type backOfLine struct {
+	sending  atomic.Int64 // such tickets that have a worker
+	overtook atomic.Int64 // other tickets that were claimed since the last such one
+}
+
+// mostOvertaking is how many other tickets may pass before one from the back goes. Otherwise it would wait out a long
+// backlog, while the target forgets its key.
+const mostOvertaking = 100
+
+// narrow gives a claim its share of such tickets. They may hang until their timeout, so they leave one worker free.
+func (b *backOfLine) narrow(scope store.Scope, concurrency int) store.Scope {
+	room := max(1, concurrency-1) - int(b.sending.Load())
+	return scope.WithRoomForFailing(room, b.overtook.Load() >= mostOvertaking)
+}
+
+// begin counts a claimed ticket. The function that it returns is called when the ticket has ended.
+func (b *backOfLine) begin(claim store.Claim, ticket int64) (ended func()) {
+	if !claim.FailsAlone(ticket) {
+		b.overtook.Add(1)
+		return func() {}
+	}
+	b.overtook.Store(0)
+	b.sending.Add(1)
+	return func() { b.sending.Add(-1) }
+}
