@@ -8,7 +8,7 @@ import (
 	"comanda/store"
 )
 
-// The store says whose trouble a failed request is (store/internal/blame). This file tells it of each request.
+// The store says whose trouble a failed request is (store/internal/outbox/blame). This file tells it of each request.
 
 // scope is whose tickets the lane claims, and how they probe the target while it fails.
 func (l *lane) scope() store.Scope {

@@ -30,11 +30,12 @@ var layers = map[string][]string{
 	"stock":   {"outbox"},
 	"backup":  {"outbox"},
 	"login":   {"outbox"},
-	"outbox":  {"outbox/form"},
+	"outbox":  {"outbox/form", "outbox/blame"},
 	"engine":  {},
 
 	"upgrade/oldbook": {},
 	"outbox/form":     {},
+	"outbox/blame":    {},
 }
 
 // outboxTables are the only tables that the outbox's SQL may name. The table shop has the file's name, a part of its keys.
@@ -114,7 +115,7 @@ func testRelayCalls(t *testing.T) {
 	above := map[string]string{} // "Tx.Gate", "store.Fold" → their layer
 	for _, f := range readDirs(layerDirs()...).files {
 		for _, d := range f.Decls {
-			if fn, ok := d.(*ast.FuncDecl); ok && f.Name.Name != "outbox" && f.Name.Name != "engine" {
+			if fn, ok := d.(*ast.FuncDecl); ok && !slices.Contains([]string{"outbox", "form", "blame", "engine"}, f.Name.Name) {
 				above[receiver(fn)+"."+fn.Name.Name] = f.Name.Name
 			}
 		}

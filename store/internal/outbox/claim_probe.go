@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store/internal/blame"
+	"comanda/store/internal/outbox/blame"
 )
 
 // While a target is failing, a claim takes one ticket to probe it: in turns the newest that was never tried, and the one

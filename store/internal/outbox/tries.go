@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"comanda/store/internal/blame"
+	"comanda/store/internal/outbox/blame"
 )
 
 // Try is a request for a claimed ticket that has ended.
