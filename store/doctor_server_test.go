@@ -81,6 +81,27 @@ func TestDoctorOnServer(t *testing.T) {
 		"wrong setting fsync", "off", "warning heartbeats", "gone (process 7", "wrong invariant: no effect twice", "k 2")
 }
 
+func TestStorageIsTrustedOnlyIfTheAddressSaysSo(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	url := ownedDatabase(t, pgtest.Server(t, "fsync=off", "full_page_writes=off", "synchronous_commit=off"))
+	for parameter, want := range map[string]string{
+		"":                   "such as Neon, add the parameter trust_storage=on",
+		"?trust_storage=off": "such as Neon, add the parameter trust_storage=on",
+		"?trust_storage=yes": "must be on or off",
+	} {
+		_, err := Open(t.Context(), url+parameter, Options{Synchronous: "FULL"})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("with %q: %v, want %q", parameter, err, want)
+		}
+	}
+	url += "?trust_storage=on"
+	db := open(t, url, Options{Synchronous: "FULL"})
+	noError(t, db.Update(t.Context(), func(tx *Tx) error { return tx.PauseTarget("refund", "ana", "") }))
+	wantFindings(t, url, "ok setting fsync", "trusted to keep every commit", "ok setting full_page_writes", "trusted to write pages whole",
+		"warning setting synchronous_commit", "off")
+}
+
 func TestDoctorOnReplication(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()

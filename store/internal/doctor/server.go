@@ -27,6 +27,14 @@ func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
 
 const endSession = "end the session with pg_terminate_backend(PID)"
 
+const orTrust = ", or add " + postgres.TrustStorage + " to the address of a hosted service such as Neon"
+
+// leftToStorage says of each setting that trust_storage excuses what is then taken on trust.
+var leftToStorage = map[string]string{
+	"fsync":            "the server's storage is trusted to keep every commit through a power cut, since the address has " + postgres.TrustStorage,
+	"full_page_writes": "the server's storage is trusted to write pages whole, since the address has " + postgres.TrustStorage,
+}
+
 // serverSettings are judged as this role has them.
 var serverSettings = []struct {
 	name   string
@@ -35,8 +43,8 @@ var serverSettings = []struct {
 	detail string
 }{
 	{name: "server_version"},
-	{"fsync", []string{"off"}, LevelWrong, "a power cut could lose acknowledged orders, so none is taken: switch it on in postgresql.conf"},
-	{"full_page_writes", []string{"off"}, LevelWrong, "a power cut could break pages, so no order is taken: switch it on in postgresql.conf"},
+	{"fsync", []string{"off"}, LevelWrong, "a power cut could lose acknowledged orders, so none is taken: switch it on in postgresql.conf" + orTrust},
+	{"full_page_writes", []string{"off"}, LevelWrong, "a power cut could break pages, so no order is taken: switch it on in postgresql.conf" + orTrust},
 	{"synchronous_commit", []string{"off", "local", "remote_write"}, LevelWarning, "comanda switches it on for its own commits, but tickets from your programs can be lost: set it to on for the role, the database and the server"},
 	{"session_replication_role", []string{"replica"}, LevelWrong, "no trigger runs for this role: reset the setting with ALTER ROLE"},
 	{"autovacuum", []string{"off"}, LevelWarning, "finished tickets leave dead rows, and claims get ever slower: switch it on"},
@@ -45,7 +53,12 @@ var serverSettings = []struct {
 }
 
 func checkSettings(ctx context.Context, db *DB) (all []Check) {
+	trustsStorage := outbox.TrustsStorage(db.outboxDB)
 	for _, s := range serverSettings {
+		trusted, excused := leftToStorage[s.name]
+		if excused && trustsStorage {
+			s.level, s.detail = LevelOK, trusted
+		}
 		all = append(all, db.ask(ctx, "setting "+s.name, postgres.SQLSetting+"'"+s.name+"'", func(a engine.Answer, c *Check) {
 			if c.Answer = firstValue(a); slices.Contains(s.bad, c.Answer) {
 				c.Level, c.Detail = s.level, s.detail

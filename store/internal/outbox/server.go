@@ -82,3 +82,6 @@ func (tx *Tx) acceptFailover(who string) error {
 	detail := fmt.Sprintf("%d acknowledged orders were lost in a failover, and %d messages", t.LostOrders, t.LostDeliveries)
 	return LogSaying(tx, who, "loss accepted", "", detail, Says("lost_in_failover", "orders", fmt.Sprint(t.LostOrders), "messages", fmt.Sprint(t.LostDeliveries)))
 }
+
+// TrustsStorage reports whether the address of a database on a server has postgres.TrustStorage.
+func TrustsStorage(db *DB) bool { return db.server().TrustsStorage() }

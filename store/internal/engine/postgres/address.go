@@ -25,7 +25,13 @@ type address struct {
 	config *pgconn.Config
 	schema string        // the parameter search_path, or "" for the role's own
 	latest *atomic.Int32 // the host of the latest session, as an index for connect
+
+	trustsStorage bool // the parameter trust_storage
 }
+
+// TrustStorage is how an address says that the server's storage makes commits durable without fsync. It is part of the
+// address because it is a fact about one server, which every command that opens it must know.
+const TrustStorage = "trust_storage=on"
 
 const connectWithin = 3 * time.Second
 
@@ -38,11 +44,17 @@ func parseAddress(url string) (address, error) {
 		return address{}, refuse("the address of the database can't be read: write postgres://USER:PASSWORD@HOST:5432/DATABASE, " +
 			"percent-encode signs such as / ? # @ %% in the password, and check the parameters and the files that they name")
 	}
-	a := address{config, config.RuntimeParams["search_path"], new(atomic.Int32)}
+	a := address{config: config, schema: config.RuntimeParams["search_path"], latest: new(atomic.Int32)}
 	if strings.Contains(a.schema, ",") || strings.HasPrefix(a.schema, "pg_") {
 		return address{}, refuse("search_path must name one schema, and none of PostgreSQL's own: write search_path=comanda")
 	}
 	delete(config.RuntimeParams, "search_path") // PgBouncer refuses it at a session's start
+	trust, given := config.RuntimeParams["trust_storage"]
+	if given && trust != "on" && trust != "off" {
+		return address{}, refuse("trust_storage in the address of the database must be on or off")
+	}
+	a.trustsStorage = trust == "on"
+	delete(config.RuntimeParams, "trust_storage") // no server knows it
 	config.RuntimeParams["client_encoding"] = "UTF8"
 	if config.RuntimeParams["application_name"] == "" {
 		config.RuntimeParams["application_name"] = "comanda"

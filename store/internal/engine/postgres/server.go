@@ -94,7 +94,15 @@ func (s *Server) Close() error {
 
 const sqlSyncs = `current_setting('fsync') = 'on' AND current_setting('full_page_writes') = 'on'`
 
-const adviceSyncs = "has fsync or full_page_writes off, so a power cut could lose acknowledged orders: switch both on in postgresql.conf"
+const adviceSyncs = "has fsync or full_page_writes off, so a power cut could lose acknowledged orders: switch both on in postgresql.conf. " +
+	"If it is a hosted service whose own storage makes commits durable, such as Neon, add the parameter " + TrustStorage + " to its address"
+
+// TrustsStorage reports whether the address has [TrustStorage].
+func (s *Server) TrustsStorage() bool { return s.address.trustsStorage }
+
+// mustSync reports whether the server is refused without fsync and full_page_writes. Storage that makes commits durable
+// by itself tears no pages either, so such services switch both off.
+func (s *Server) mustSync() bool { return s.config.Durable && !s.TrustsStorage() }
 
 // admit checks the server on a session without settings, which a pooler would hand to other clients.
 func (s *Server) admit(ctx context.Context) error {
@@ -109,7 +117,7 @@ func (s *Server) admit(ctx context.Context) error {
 		{`current_setting('server_version_num')::int >= 150000`, "is older than PostgreSQL 15: upgrade the server"},
 		{`current_setting('server_encoding') = 'UTF8'`, "does not store UTF-8: make a database with `createdb --encoding UTF8 --template template0`"},
 		{`current_setting('transaction_read_only') = 'off'`, "is read-only: switch default_transaction_read_only off for this role"},
-		{sqlSyncs + ` OR NOT ` + strconv.FormatBool(s.config.Durable), adviceSyncs},
+		{sqlSyncs + ` OR NOT ` + strconv.FormatBool(s.mustSync()), adviceSyncs},
 	} {
 		if holds, err := oneText(ctx, c, `SELECT `+need.holds); err != nil {
 			return s.address.whyNotConnected(err)

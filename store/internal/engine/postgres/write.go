@@ -84,7 +84,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 		err = w.address.pooled(Away)
 	case len(all[1].rows) == 0:
 		err = failure{fmt.Errorf("the row of the table writer is gone from %s, so writes can't be ordered: restore the database", w.server), Sick}
-	case all[2].number(0) == 0 && w.server.config.Durable:
+	case all[2].number(0) == 0 && w.server.mustSync():
 		err = failure{fmt.Errorf("%s %s", w.server, adviceSyncs), Sick}
 	case w.mustCompare():
 		if err = w.recordLoss(ctx); err == nil {
