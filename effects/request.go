@@ -26,6 +26,9 @@ type Tokens func(ctx context.Context, refused string) (string, error)
 func (t *Target) request(ctx context.Context, by channel, l store.Letter) exchange {
 	ctx, cancel := context.WithTimeout(ctx, t.conf.Timeout)
 	defer cancel()
+	if t.conf.CurrentToken != nil {
+		return t.requestWith(ctx, by, l, t.conf.CurrentToken())
+	}
 	if t.conf.Tokens == nil {
 		return t.requestWith(ctx, by, l, t.conf.Token)
 	}

@@ -40,6 +40,8 @@ type TargetConfig struct {
 	// Sign adds the headers of Standard Webhooks to each request to the host of URL, as it leaves; may be nil.
 	Sign func(h http.Header, id string, at time.Time, body []byte)
 
+	CurrentToken func() string // in place of Token, for one that can be replaced; may be nil
+
 	Heard func(*http.Request, http.Header) // is shown each request with the headers of its answer; may be nil
 
 	Setting func(key string) string // how a person writes a setting of this target, such as success-words; may be nil

@@ -57,10 +57,6 @@ func (r *result) park(attemptOutcome string, why error) {
 	r.err = why
 }
 
-// stopGrace is how long a running effect may go on after the process was asked to stop; the whole
-// stop is given 10 s.
-const stopGrace = 8 * time.Second
-
 // carryAll fills in the results of a batch. Payloads are checked in this goroutine; only a Carrier gets a worker.
 func (r *Runner) carryAll(ctx context.Context, b *batch) {
 	if mustRelease(ctx, b.claim) {
@@ -150,11 +146,11 @@ func (r *Runner) carryInCode(ctx context.Context, claim store.Claim, results []*
 	running.Wait()
 }
 
-// graceful returns a context that ends with the lease, or stopGrace after ctx.
+// graceful returns a context that ends with the lease, or Options.StopWait after ctx.
 func (r *Runner) graceful(ctx context.Context, claim store.Claim) (context.Context, context.CancelFunc) {
 	leased, over := timeoutAcrossSleep(context.WithoutCancel(ctx), claim.Left(), r.opt.DB.Boot)
 	effects, cancel := context.WithCancelCause(leased)
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(stopGrace, func() { cancel(errStopped) }) })
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(r.opt.StopWait, func() { cancel(errStopped) }) })
 	return effects, func() {
 		stop()
 		cancel(nil)

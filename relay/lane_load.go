@@ -9,7 +9,7 @@ import (
 // load reads a job's ticket afresh, and brings the record of its earlier sends up to date.
 func (l *lane) load(j *job) error {
 	j.effect = l.r.opt.Effects[j.ticket.EffectType]
-	j.credential = l.remote.Credential
+	j.credential = l.credential()
 	var epoch store.Epoch
 	err := l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) (err error) {
 		epoch, err = readTicket(tx, j)

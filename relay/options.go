@@ -22,6 +22,8 @@ type Options struct {
 
 	Listen time.Duration // between polls for commits of other processes, see ListenEvery; 0 leaves them to the schedule
 
+	StopWait time.Duration // how long a send or a Carry may go on after the relay was asked to stop; 0 means 8 s
+
 	Remotes      []Remote      // the targets that have an address; the effects of others are local
 	RetryBase    time.Duration // 0 means 5 s
 	RetryMax     time.Duration // 0 means 6 h
@@ -40,6 +42,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.Workers == 0 {
 		o.Workers = 4
+	}
+	if o.StopWait == 0 {
+		o.StopWait = 8 * time.Second
 	}
 	if o.Crash == nil {
 		o.Crash = func(string) {}

@@ -48,6 +48,9 @@ type Remote struct {
 	Own         bool                      // it is an application's own service, which single tickets may crash
 	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
 
+	// Renewable is nil unless the credential can change while the process runs. It then takes the place of Credential.
+	Renewable Renewable
+
 	// Its own patience with a ticket. Each 0 means the value of Options.
 	RetryBudget         int
 	RetryBase, RetryMax time.Duration

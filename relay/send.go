@@ -21,7 +21,7 @@ type job struct {
 	outgoing    store.Outgoing
 	takenByShop bool   // it is a line that the target has taken off its stock by itself
 	restored    bool   // the file has had an epoch
-	credential  string // with which its requests go, as Remote.Credential
+	credential  string // with which its requests go, see lane.credential
 
 	// Set by readFirst.
 	letter store.Letter // empty if an earlier try has frozen one
@@ -85,6 +85,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 // carry is a worker's whole task: it sends a ticket and reports how that has ended. A panic parks the ticket.
 func (l *lane) carry(ctx context.Context, j *job) (sum Tally) {
 	began := time.Now()
+	defer l.resumeIfOutdated(j, l.credential())
 	defer func() {
 		if p := recover(); p != nil {
 			l.log.Error("sending panicked", "id", j.ticket.ID, "panic", p, "stack", string(debug.Stack()))

@@ -33,6 +33,8 @@ type Appliance struct {
 	crash   func(string)
 	metrics *metrics.Metrics
 
+	credentials []*credential // of the targets whose secrets are read again
+
 	standIn trouble.List // why config.DB is a held file in the database's place; empty if it is not
 
 	db       *store.DB
@@ -59,7 +61,8 @@ func New(ctx context.Context, c settings.ServeConfig, env Env) (*Appliance, erro
 // newServer is an appliance that is yet to start. Without a host it has listeners of its own, and is never restarted.
 func newServer(c settings.ServeConfig, env Env, h *host) *Appliance {
 	return &Appliance{env: env.withDefaults(), server: &server{config: c, host: h}, config: settings.RelayConfig{
-		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, Remote: c.Remote, Home: c.Home, Log: c.Log,
+		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
+		Remote: c.Remote, Home: c.Home, Log: c.Log,
 	}}
 }
 
@@ -125,7 +128,7 @@ func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remo
 	if err := remote.CheckAddresses(effects.CheckAddress); err != nil {
 		return nil, nil, err
 	}
-	if remotes, err = remotesOf(remote.Targets, a.network, a.versions); err != nil {
+	if remotes, err = a.remotesOf(remote.Targets); err != nil {
 		return nil, nil, settings.Usage(err)
 	}
 	if schedule, err = relay.ParseSchedule(a.config.Schedule); err != nil {
@@ -189,7 +192,7 @@ func (a *Appliance) buildRelay(ctx context.Context, schedule cron.Schedule, remo
 		return err
 	}
 	a.runner = relay.NewRunner(relay.Options{
-		DB: a.db, Holder: a.holder, Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers,
+		DB: a.db, Holder: a.holder, Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: a.stopWait(),
 		Remotes: remotes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
 		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash, Log: a.log,
 		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent}, Listen: relay.ListenEvery,

@@ -24,8 +24,8 @@ type Func struct {
 	Type string
 	// Do carries out one ticket, with no transaction open. After an error or a crash it is called again with the same
 	// ticket, so it hands t.Key to the outside as an idempotency key. An error that wraps ticket.ErrPermanent makes the
-	// ticket dead. A panic, or as many failures as --retry-budget, sends it to review.
-	// ctx ends after Timeout, or 8 s after the appliance is told to stop.
+	// ticket dead. A panic, or as many failures as RetryBudget, sends it to review.
+	// ctx ends after Timeout, or --stop-wait after the appliance is told to stop.
 	Do func(ctx context.Context, t ticket.Ticket) error
 
 	// Ordered has the tickets of one aggregate carried out one by one, in the order of their commits. All ordered effects
@@ -35,6 +35,28 @@ type Func struct {
 	Concurrency int           // calls at once in this process; 0 means --workers
 	Rate        float64       // calls a second in this process; 0 means no limit
 	Timeout     time.Duration // of one call, at most half of --lease; 0 means that half
+
+	RetryBudget int           // failed calls before the ticket goes to review, at most 1000; 0 means --retry-budget
+	RetryBase   time.Duration // the longest wait after the first failure, which then doubles; 0 means --retry-base
+	RetryMax    time.Duration // the longest wait between two calls, at most 24 h; 0 means --retry-max
+}
+
+// checkRetries holds the function's retry settings to the bounds of the flags, which fill in those that it lacks.
+func (f Func) checkRetries(flags settings.RetryConfig) error {
+	if f.RetryBudget < 0 || f.RetryBudget > 1000 {
+		return fmt.Errorf("the effect %s has a RetryBudget of %d: give 1 to 1000, or 0 for --retry-budget", f.Type, f.RetryBudget)
+	}
+	for _, wait := range []time.Duration{f.RetryBase, f.RetryMax} {
+		if wait != 0 && (wait < time.Millisecond || wait > 24*time.Hour) {
+			return fmt.Errorf("the effect %s has a RetryBase or RetryMax of %s: give 1ms to 24h, or 0 for the flag's value", f.Type, wait)
+		}
+	}
+	base, most := cmp.Or(f.RetryBase, flags.Base), cmp.Or(f.RetryMax, flags.Max)
+	if most != 0 && base > most { // settings that were made in code may leave the flags at 0
+		return fmt.Errorf("the effect %s would first wait up to %s, and at most %s: give it a RetryBase that is at most its RetryMax "+
+			"(one that is 0 counts as --retry-base or --retry-max)", f.Type, base, most)
+	}
+	return nil
 }
 
 // withFuncs adds a target for each function to those of the settings.
@@ -63,9 +85,13 @@ func (e Env) funcRemotes(c settings.RelayConfig) (all []relay.Remote, err error)
 		case f.Timeout > longest:
 			return nil, fmt.Errorf("the effect %s may take %s, so --lease must be at least %s", f.Type, f.Timeout, 2*f.Timeout)
 		}
+		if err := f.checkRetries(c.Remote.Retry); err != nil {
+			return nil, err
+		}
 		taken = append(taken, f.Type)
 		all = append(all, relay.Remote{Name: f.Type, Address: store.InCode, Client: caller{f}, Ordered: f.Ordered,
-			Timeout: cmp.Or(f.Timeout, longest), Concurrency: cmp.Or(f.Concurrency, c.Workers), Rate: f.Rate})
+			Timeout: cmp.Or(f.Timeout, longest), Concurrency: cmp.Or(f.Concurrency, c.Workers), Rate: f.Rate,
+			RetryBudget: f.RetryBudget, RetryBase: f.RetryBase, RetryMax: f.RetryMax})
 	}
 	return all, nil
 }

@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"slices"
 	"sync"
-	"time"
 
 	"comanda/handlers/console"
 	"comanda/handlers/endpoint"
@@ -39,7 +38,7 @@ func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
 	h := &host{env: e, board: endpoint.NewBoard(e.Listen), wanted: make(chan struct{}, 1)}
 	h.desk = &recovery.Desk{Disk: e.Disk}
 	defer h.desk.Close()
-	defer h.board.Close(stopWithin - time.Second)
+	defer h.board.Close(answerWithin)
 	a, err := h.start(ctx, c, nil)
 	for first := true; err == nil; first = false {
 		if err = a.runCommand(ctx, first); !errors.Is(err, errRestart) {
@@ -151,7 +150,7 @@ func (h *host) startWith(ctx context.Context, old settings.ServeConfig, asked []
 // serveHTTP answers requests until the appliance stops. Before a restart it lets the running ones finish while the other
 // services still work, and leaves the listeners open.
 func (a *Appliance) serveHTTP(ctx context.Context) error {
-	s, grace := a.server, stopWithin-time.Second
+	s := a.server
 	var restart <-chan struct{}
 	if s.host != nil {
 		restart = s.host.wanted
@@ -161,12 +160,12 @@ func (a *Appliance) serveHTTP(ctx context.Context) error {
 	select {
 	case <-restart:
 		s.pages.EndStreams()
-		s.board.Drain(grace)
+		s.board.Drain(answerWithin)
 		return errRestart
 	case err = <-s.board.Failed():
 	case <-ctx.Done():
 	}
 	s.pages.EndStreams()
-	s.board.Close(grace)
+	s.board.Close(answerWithin)
 	return err
 }

@@ -16,9 +16,6 @@ import (
 	"comanda/store/wake"
 )
 
-// stopWithin is how long a stopping appliance may take to finish its requests and to settle or release its tickets.
-const stopWithin = 10 * time.Second
-
 // service works until its context ends, or until it has no more to do. An error stops the appliance.
 type service func(context.Context) error
 
@@ -59,13 +56,11 @@ func (a *Appliance) services() (all []service) {
 		all = append(all, a.serveHTTP)
 		add(func(ctx context.Context) { s.keys.Watch(ctx, a.log)() })
 	}
-	for _, t := range a.config.Remote.Targets {
-		if t.Signer != nil {
-			add(func(ctx context.Context) { t.Signer.Watch(ctx, a.log) })
-		}
+	for _, c := range a.credentials {
+		add(func(ctx context.Context) { c.watch(ctx, a.log) })
 	}
 	if a.loop != nil {
-		add(func(ctx context.Context) { a.overdue = !a.loop.Start(ctx, stopWithin)() })
+		add(a.runRelay)
 	} else { // a relay listens by itself
 		add(func(ctx context.Context) { _, _ = a.db.Listen(ctx, time.Second) }) // after an error the jobs poll
 	}
@@ -125,7 +120,7 @@ func (a *Appliance) report(ctx context.Context) {
 	})
 	<-ctx.Done()
 	if !errors.Is(context.Cause(ctx), errRestart) {
-		manager.Tell(systemd.ServiceStopping)
+		manager.Stopping(a.stopWait())
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"comanda/effects"
 	"comanda/handlers/graph"
 	"comanda/handlers/inbox"
-	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
 	"comanda/relay"
@@ -67,13 +66,19 @@ func (e Env) graph(c settings.RemoteConfig) graph.Graph {
 }
 
 // remotesOf gives each target the client that sends there.
-func remotesOf(targets []settings.TargetConfig, network *effects.Network, versions *apiversion.Watch) (all []relay.Remote, err error) {
+func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remote, err error) {
 	for _, t := range targets {
-		client, err := clientOf(t, network)
+		client, err := clientOf(t, a.network)
 		if err != nil {
 			return nil, err
 		}
-		client.Heard = versions.Add(t.Table().Version(t.Name))
+		var renewable relay.Renewable
+		c := renew(&client, t, a.network)
+		if c.hasFiles() {
+			renewable = c
+			a.credentials = append(a.credentials, c)
+		}
+		client.Heard = a.versions.Add(t.Table().Version(t.Name))
 		failsWithin, err := t.Table().CanFailFor()
 		if err != nil {
 			return nil, err
@@ -84,9 +89,10 @@ func remotesOf(targets []settings.TargetConfig, network *effects.Network, versio
 		}
 		all = append(all, relay.Remote{
 			Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
-			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Credential, PendingFor: t.PendingFor, Client: network.Target(client),
+			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Presents(), Renewable: renewable, PendingFor: t.PendingFor, Client: a.network.Target(client),
 			CanFollow: t.Dialect != nil && t.Dialect.At.Follow != "", Serves: t.Serves(), Ordered: t.Ordered, Own: store.IsOwnEffect(t.Name),
 			Shops:       t.Shops,
+			RetryBudget: t.Retry.Budget, RetryBase: t.Retry.Base, RetryMax: t.Retry.Max,
 			FailsWithin: failsWithin, Knows: knows,
 		})
 	}

@@ -32,10 +32,11 @@ func TestATargetKeepsItsSettings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	remotes, err := remotesOf([]settings.TargetConfig{set}, network, new(apiversion.Watch))
+	remotes, err := (&Appliance{network: network, versions: new(apiversion.Watch)}).remotesOf([]settings.TargetConfig{set})
 	if err != nil {
 		t.Fatal(err)
 	}
+	set.Credential = set.Presents() // the relay gets it with all else by which a request is let in
 	for _, to := range []reflect.Value{reflect.ValueOf(client), reflect.ValueOf(remotes[0])} {
 		for field, got := range to.Fields() {
 			if want := from.FieldByName(field.Name); want.IsValid() && want.Type() == field.Type && !reflect.DeepEqual(got.Interface(), want.Interface()) {

@@ -8,7 +8,7 @@ import (
 
 // troubles asks each part of the appliance for the watchdog, in the order in which /readyz tells them. No part may block.
 func (a *Appliance) troubles() trouble.List {
-	return slices.Concat(a.startTroubles(), a.versions.TroubleList(), a.signerTroubles(), a.server.troubles())
+	return slices.Concat(a.startTroubles(), a.versions.TroubleList(), a.credentialTroubles(), a.server.troubles())
 }
 
 // startTroubles says how the start found the database. A stand-in is always held, which is no news beside its own reason.
@@ -19,15 +19,10 @@ func (a *Appliance) startTroubles() trouble.List {
 	return a.boot.TroubleList()
 }
 
-// signerTroubles has the targets' files of secrets that could not be read again.
-func (a *Appliance) signerTroubles() (all trouble.List) {
-	for _, t := range a.config.Remote.Targets {
-		if t.Signer == nil {
-			continue
-		}
-		if stale := t.Signer.TroubleList(); len(stale) > 0 {
-			all = append(all, trouble.New(trouble.SignerStale, t.Name, "Secrets", stale))
-		}
+// credentialTroubles has the targets' files of secrets that could not be read again.
+func (a *Appliance) credentialTroubles() (all trouble.List) {
+	for _, c := range a.credentials {
+		all = append(all, c.troubles()...)
 	}
 	return all
 }

@@ -80,7 +80,7 @@ func (b *bench) failed(t *testing.T, code int, what string, args ...string) {
 var backupDefaults = BackupConfig{Every: 24 * time.Hour, Keep: 7}
 
 var serveDefaults = ServeConfig{
-	DB: "comanda.db", Addr: "127.0.0.1:8080", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4,
+	DB: "comanda.db", Addr: "127.0.0.1:8080", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, StopWait: 8 * time.Second,
 	Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "text", Level: "info"},
 }
 
@@ -110,10 +110,10 @@ func TestFlagsReachTheCommands(t *testing.T) {
 		args string
 		asks any
 	}{
-		{"serve --db a.db --addr [::1]:0 --host Shop.LAN --host 192.168.1.5 --tls-cert c.pem --tls-key k.pem --schedule @daily --batch 1 --lease 100ms --workers 256 --no-relay --insecure --log-format json --log-level debug",
-			ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, NoRelay: true, Insecure: true,
+		{"serve --db a.db --addr [::1]:0 --host Shop.LAN --host 192.168.1.5 --tls-cert c.pem --tls-key k.pem --schedule @daily --batch 1 --lease 100ms --workers 256 --stop-wait 24h --no-relay --insecure --log-format json --log-level debug",
+			ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, StopWait: 24 * time.Hour, NoRelay: true, Insecure: true,
 				Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "json", Level: "debug"}}},
-		{"relay --db a.db --batch 10000 --lease 24h", RelayConfig{DB: "a.db", Schedule: "@every 10s", Batch: 10000, Lease: 24 * time.Hour, Workers: 4, Remote: RemoteConfig{Retry: retryDefaults}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}},
+		{"relay --db a.db --batch 10000 --lease 24h", RelayConfig{DB: "a.db", Schedule: "@every 10s", Batch: 10000, Lease: 24 * time.Hour, Workers: 4, StopWait: 8 * time.Second, Remote: RemoteConfig{Retry: retryDefaults}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}},
 		{"demo --log-level warn --lang es", DemoConfig{LogConfig{Format: "text", Level: "warn"}, "es"}},
 		{"prove", ProveConfig{Lang: "en"}},
 		{"prove c RELAYS A C --json --dir /d --keep /k", ProveConfig{Names: []string{"C", "relays", "A"}, JSON: true, Dir: "/d", Keep: "/k", Lang: "en"}},
@@ -135,6 +135,7 @@ func TestSettingsAreChecked(t *testing.T) {
 	for args, what := range map[string]string{
 		"serve --batch 0": "--batch", "serve --batch 10001": "--batch", "serve --batch many": "--batch", "relay --batch -1": "",
 		"serve --workers 0": "--workers", "relay --workers 257": "--workers",
+		"serve --stop-wait 0": "--stop-wait", "relay --stop-wait 25h": "--stop-wait",
 		"serve --lease 99ms": "--lease", "serve --lease 24h1s": "--lease", "serve --lease 5": "--lease", "relay --lease soon": "--lease",
 		"serve --schedule TZ=UTC": "--schedule", "serve --schedule CRON_TZ=Mars/1 ": "--schedule", "serve --schedule @sometimes": "--schedule", "relay --schedule @every": "--schedule",
 		"serve --addr 8080": "--addr", "serve --addr 127.0.0.1": "--addr", "serve --addr 127.0.0.1:70000": "--addr", "serve --addr 127.0.0.1:http": "--addr", "serve --addr 127.0.0.1:": "--addr",
@@ -240,7 +241,7 @@ func TestTwins(t *testing.T) {
 	b := newBench("COMANDA_DB=t.db", "COMANDA_ADDR=127.0.0.1:9", "COMANDA_SCHEDULE=@every 1m", "COMANDA_BATCH=7", "COMANDA_LEASE=3s",
 		"COMANDA_WORKERS=2", "COMANDA_NO_RELAY=1", "COMANDA_INSECURE=true", "COMANDA_LOG_FORMAT=json", "COMANDA_LOG_LEVEL=error", "DB=other",
 		"COMANDA_HOST=shop.lan,fd12::1", "COMANDA_TLS_CERT=c.pem", "COMANDA_TLS_KEY=k.pem")
-	want := ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, NoRelay: true, Insecure: true,
+	want := ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, StopWait: 8 * time.Second, NoRelay: true, Insecure: true,
 		Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "json", Level: "error"}}
 	b.run()
 	if !cmp.Equal(any(want), b.asked) {

@@ -80,8 +80,11 @@ func TestOutsideReachesServeAndRelay(t *testing.T) {
 	tokens := tokenFlags(t)
 	relayArgs := append(strings.Fields(outside), tokens[:6]...)
 	serveArgs := append(strings.Fields(outside+creditOutside), tokens...)
-	serve, relay := serveDefaults, RelayConfig{DB: "comanda.db", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, Remote: RemoteConfig{}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}
+	serve, relay := serveDefaults, RelayConfig{DB: "comanda.db", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, StopWait: 8 * time.Second, Remote: RemoteConfig{}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}
 	serve.Remote = outsideConfig([3]string{"token-of-refund", "token-of-inventory", "token-of-release"})
+	for i := range serve.Remote.Targets {
+		serve.Remote.Targets[i].TokenFile = tokens[2*i+1]
+	}
 	serve.Credit = CreditConfig{URL: "https://c.example/credit", Timeout: 15 * time.Second, Token: "token-of-credit", FallbackToBook: true, InsecureHTTP: true}
 	relay.Remote = serve.Remote
 	twins := twinsOf(serveArgs)

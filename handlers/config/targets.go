@@ -120,6 +120,11 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	if t.Config.Ordered && (!t.Effect || t.Name == store.Centre) {
 		d.problems.add(d.keyLines.line(at(path, "ordered")), "%s: only an [effect.NAME] can be ordered", cmp.Or(t.Name, kind))
 	}
+	for _, key := range []string{"retry-base", "retry-budget", "retry-max"} {
+		if table[key] != nil && (!t.Effect || t.Name == store.Centre) {
+			d.problems.add(d.keyLines.line(at(path, key)), "%s: only an [effect.NAME] has a %s of its own: write it before the first table, where it counts for all targets", cmp.Or(t.Name, kind), key)
+		}
+	}
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)
 	}

@@ -19,6 +19,8 @@ type Watcher struct {
 	Take    func([][]byte) error     // brings the texts into force; its errors quote none of them
 	InForce [][]byte                 // the texts that Take took last
 
+	OnChange func() // is called once other texts are in force; may be nil
+
 	Paths   []string // of the files; without them they are read each second
 	Setting string   // names the setting in the log
 	Private string   // the path of the file that other users should not be able to read
@@ -62,6 +64,9 @@ func (w *Watcher) Reread(log *slog.Logger) {
 	case changed:
 		log.Info(w.Says.Changed, "setting", w.Setting)
 		w.WarnIfOpen(log)
+		if w.OnChange != nil {
+			w.OnChange()
+		}
 	case troubled:
 		log.Info(w.Says.AsBefore, "setting", w.Setting)
 	}

@@ -22,7 +22,8 @@ type ServeConfig struct {
 	Schedule string // a cron spec that robfig/cron's ParseStandard takes
 	Batch    int    // 1 to 10,000
 	Lease    time.Duration
-	Workers  int // 1 to 256
+	Workers  int           // 1 to 256
+	StopWait time.Duration // for a send that is under way; 0 means 8 s
 	NoRelay  bool
 	Insecure bool
 	// RequireLogin asks for a login or a token at this machine too.
@@ -52,6 +53,7 @@ type RelayConfig struct {
 	Batch    int
 	Lease    time.Duration
 	Workers  int
+	StopWait time.Duration
 	Remote   RemoteConfig
 	Home     HomeConfig
 	Log      LogConfig

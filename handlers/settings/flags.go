@@ -26,6 +26,7 @@ type relayFlags struct {
 	Batch    int           `default:"100" placeholder:"N" help:"How many tickets a relay claims at once, 1 to 10000."`
 	Lease    time.Duration `default:"2m" placeholder:"DURATION" help:"How long a claim lasts, 100ms to 24h."`
 	Workers  int           `default:"4" placeholder:"N" help:"How many effects of your own Go code run at the same time, 1 to 256."`
+	StopWait time.Duration `default:"8s" placeholder:"DURATION" help:"How long a stop waits for a send that is under way before it cuts the send off, 100ms to 24h."`
 	remoteFlags
 	HomeConfig
 }
@@ -60,7 +61,7 @@ type RelayFlags struct {
 func (f *ServeFlags) Checked(db string, file *config.File) (ServeConfig, error) {
 	c := ServeConfig{
 		DB: db, Addr: cmp.Or(f.SetupAddr, f.Addr), ByCode: f.SetupAddr != "", Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers,
-		NoRelay: f.NoRelay, Insecure: f.Insecure, RequireLogin: f.RequireLogin, AdminPasswordFile: f.AdminPasswordFile,
+		StopWait: f.StopWait, NoRelay: f.NoRelay, Insecure: f.Insecure, RequireLogin: f.RequireLogin, AdminPasswordFile: f.AdminPasswordFile,
 		Log: f.logFlags.config(), Home: f.HomeConfig,
 	}
 	var wrong [9]error
@@ -83,7 +84,8 @@ func (f *RelayFlags) Checked(db string, file *config.File) (RelayConfig, error) 
 	}
 	remote, err := f.remoteFlags.config(file, f.Lease)
 	return RelayConfig{
-		DB: db, Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers, Remote: remote, Home: f.HomeConfig, Log: f.logFlags.config(),
+		DB: db, Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers, StopWait: f.StopWait,
+		Remote: remote, Home: f.HomeConfig, Log: f.logFlags.config(),
 	}, err
 }
 
@@ -128,6 +130,9 @@ func (f relayFlags) check() error {
 	}
 	if f.Lease < minLease || f.Lease > maxLease {
 		return Usage(fmt.Errorf("--lease must be between %s and %s, not %s", minLease, "24h", f.Lease))
+	}
+	if f.StopWait < minLease || f.StopWait > maxLease { // no send outlasts its lease
+		return Usage(fmt.Errorf("--stop-wait must be between %s and %s, not %s", minLease, "24h", f.StopWait))
 	}
 	if err := checkSchedule(f.Schedule, time.Now()); err != nil {
 		return Usage(fmt.Errorf("--schedule %q %w: try '@every 10s' or a cron spec such as '*/5 * * * *'", f.Schedule, err))

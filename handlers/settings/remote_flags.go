@@ -95,10 +95,33 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 		}
 	}
 	c.Retry = RetryConfig{Base: f.RetryBase, Max: f.RetryMax, Budget: f.RetryBudget}
+	for _, t := range c.Targets {
+		if err := t.checkWaits(c.Retry); err != nil {
+			return c, Usage(err)
+		}
+	}
 	c.AlertURL, c.AlertPlain = f.AlertURL, f.AlertFormat == "text"
 	c.AlertInsecureHTTP = f.AlertInsecure
 	return c, nil
 }
+
+// checkWaits refuses a first wait that is longer than the longest. A table that has only one of them gets the other from
+// the flags.
+func (t TargetConfig) checkWaits(flags RetryConfig) error {
+	base, baseFrom := t.Retry.Base, t.Setting("retry-base")
+	if base == 0 {
+		base, baseFrom = flags.Base, "--retry-base"
+	}
+	most, mostFrom := t.Retry.Max, t.Setting("retry-max")
+	if most == 0 {
+		most, mostFrom = flags.Max, "--retry-max"
+	}
+	if base <= most {
+		return nil
+	}
+	return fmt.Errorf("%s is %s, which is longer than the %s of %s: give the effect a retry-base that is at most its retry-max", baseFrom, base, most, mostFrom)
+}
+
 func (c RemoteConfig) hasAddress(target string) bool {
 	return slices.ContainsFunc(c.Targets, func(t TargetConfig) bool { return t.Name == target })
 }

@@ -102,8 +102,10 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 		return c, err
 	}
 	c.Effect, c.Ordered = table.Effect, table.Config.Ordered
+	retries, _ := table.Config.Retries() // the file's reader has told of their faults
+	c.Retry = RetryConfig(retries)
 	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {
-		err = c.readSecrets()
+		c.Signer, err = signature.Open("secret-file of "+c.Name, table.Config.SecretFile)
 	}
 	return c, err
 }
@@ -130,7 +132,7 @@ func (t *TargetConfig) readCredential() error {
 			return err
 		}
 		text, err := os.ReadFile(c.ClientFile)
-		t.Credential = string(text)
+		t.Credential = secretsIn(string(text))
 		return err
 	case t.Token == "" && c.TokenURL != "":
 		return translate.Errorf("client-file is missing: name a file with the client's id in its first line and the secret in its second, or a token-file")
@@ -140,16 +142,6 @@ func (t *TargetConfig) readCredential() error {
 		return translate.Errorf("token-file has no colon: write NAME:PASSWORD, for WooCommerce the ck_… key, a colon and the cs_… secret")
 	}
 	return nil
-}
-
-// readSecrets sets Signer. A signature joins Credential, so that a start with other secrets ends the pause after a 401.
-func (t *TargetConfig) readSecrets() (err error) {
-	if t.Signer, err = signature.Open("secret-file of "+t.Name, t.Dialect.Config.SecretFile); err == nil {
-		mark := http.Header{}
-		t.Signer.Sign(mark, "", time.Time{}, nil)
-		t.Credential += mark.Get(signature.HeaderSignature)
-	}
-	return err
 }
 
 // Tokens returns the source of the target's expiring tokens, which are fetched over rt; nil if it has no client-file.

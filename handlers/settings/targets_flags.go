@@ -78,6 +78,7 @@ type TargetConfig struct {
 	URL         string
 	Timeout     time.Duration
 	Token       string
+	TokenFile   string        // from which Token was read
 	KeyTTL      time.Duration // 0: keys are not honoured
 	LookupURL   string        // with {key} in it; "" when it can't be asked
 	LookupGrace time.Duration
@@ -95,10 +96,12 @@ type TargetConfig struct {
 	Done202      bool
 	PendingFor   time.Duration
 
+	Retry RetryConfig // of its table; each 0 leaves it to RemoteConfig.Retry
+
 	Dialect    *target.Dialect // of its table in the file; nil without one
 	Effect     bool            // it is an [effect.NAME]
 	Ordered    bool            // see store.TargetAddress
-	Credential string          // its token, or its client's id and secret, and what tells its signing secrets from others
+	Credential string          // its token, or its client's id and secret; see Presents
 	Signer     *signature.Ring // nil unless its table has a secret-file
 
 	InsecureHTTP bool // plain http will do for URL and LookupURL
@@ -159,7 +162,7 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 		return c, translate.Errorf("--lease %s is under twice %s %s, and a claim must outlast its request: make the lease longer or the timeout shorter", lease, flag("timeout"), f.Timeout)
 	}
 	c.Token, err = ReadSecret(flag("token-file"), f.TokenFile)
-	c.Credential = c.Token
+	c.Credential, c.TokenFile = c.Token, f.TokenFile
 	return c, err
 }
 

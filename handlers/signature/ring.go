@@ -56,6 +56,9 @@ func (r *Ring) Trouble() string { return r.TroubleList().String() }
 // be read, or holds no good secrets, changes nothing and is said once.
 func (r *Ring) Watch(ctx context.Context, log *slog.Logger) { r.file.Watch(ctx, log) }
 
+// OnChange has Watch call changed whenever other secrets have come into force. It must be called before Watch.
+func (r *Ring) OnChange(changed func()) { r.file.OnChange = changed }
+
 // standardForm is "whsec_" and the base64 of at least 24 bytes.
 var standardForm = form{"whsec_ and base64", func(number int, line string) ([]byte, error) {
 	secret, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(line, "whsec_"))

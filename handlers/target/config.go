@@ -79,6 +79,11 @@ type Config struct {
 	Keyless bool   `toml:"keyless"`  // the list's rows never have our key
 
 	FailsWithin string `toml:"fails-within"` // how long a refund that is done can still fail, such as "720h"
+
+	// An own effect's values in place of the settings of the same names.
+	RetryBudget *int   `toml:"retry-budget"`
+	RetryBase   string `toml:"retry-base"`
+	RetryMax    string `toml:"retry-max"`
 }
 
 // Version is that of the vendor's API, for the target of this name.
@@ -119,6 +124,8 @@ func (c Config) Check() (all []Problem) {
 	if _, err := c.CanFailFor(); err != nil {
 		all = append(all, problem("fails-within", err))
 	}
+	_, ofRetries := c.Retries()
+	all = append(all, ofRetries...)
 	if c.Serves != nil && len(c.Serves) == 0 {
 		add("serves", `serves is empty: name some gateways, or write ["*"] for all`)
 	}

@@ -154,7 +154,7 @@ func (c Care) try(ctx context.Context, t Task) (outcome string, err error) {
 	}
 }
 
-// lastWriteWithin fits into the 10 s that a stop may take.
+// lastWriteWithin fits into the 10 s that a stop may take by default.
 const lastWriteWithin = 8 * time.Second
 
 // write commits even while the process is stopping.

@@ -64,3 +64,10 @@ func (s *Service) KeepFed() (done func()) {
 	}()
 	return cancel
 }
+
+// Stopping tells the service manager that the process stops, and asks it to allow for a wait beside the usual time. A
+// manager whose own timeout is longer keeps that.
+func (s *Service) Stopping(wait time.Duration) {
+	s.Tell(ServiceStopping)
+	s.Tell(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (wait + moreTime).Microseconds()))
+}

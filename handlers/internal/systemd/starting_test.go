@@ -24,3 +24,13 @@ func TestLongStartKeepsAskingForTime(t *testing.T) {
 		t.Error(log.String())
 	}
 }
+
+func TestAStopAsksForItsTime(t *testing.T) {
+	socket := manager(t, "", "")
+	NewService().Stopping(10 * time.Minute)
+	for _, want := range []string{"STOPPING=1", "EXTEND_TIMEOUT_USEC=690000000"} {
+		if got := heard(t, socket); got != want {
+			t.Errorf("heard %q, want %q", got, want)
+		}
+	}
+}

@@ -1,8 +1,6 @@
 package outbox
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"maps"
 	"slices"
 
@@ -166,7 +164,7 @@ const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $
 
 // MakeReal makes the marked targets real for ever: an effect that a file once sent out for real is
 // never simulated. It returns the names that have an address in the file and none here; then nothing is
-// marked, unless the file MayLackSettings. A target that an answer has paused goes on with another credential.
+// marked, unless the file MayLackSettings. A target that an answer has paused goes on with another credential or address.
 func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string, err error) {
 	known, err := tx.Targets()
 	if err != nil {
@@ -221,6 +219,10 @@ const sqlProbeAtStart = `UPDATE targets SET probe_at = 0 WHERE name = $1 AND pau
 
 // MakeOneReal is MakeReal for one target, whatever addresses the file knows.
 func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
+	before, err := tx.Target(m.Name)
+	if err != nil {
+		return err
+	}
 	n, err := tx.sql.Exec(sqlMakeReal, m.Name, Address(m.URL))
 	if err != nil {
 		return err
@@ -236,23 +238,14 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 	if _, err := tx.sql.Exec(sqlProbeAtStart, m.Name); err != nil {
 		return err
 	}
-	t, err := tx.Target(m.Name)
-	if err != nil {
-		return err
+	hasMoved := before.url != "" && m.URL != "" && !before.IsAt(Address(m.URL))
+	if hasMoved {
+		return tx.leaveAddress(before, who)
 	}
-	if !t.pausedByAnswer() {
-		return nil
-	}
-	wasRefused := bytes.Equal(t.credential, fingerprint(m.Credential))
-	if wasRefused {
+	if !before.pausedForOther(m.Credential) {
 		return nil
 	}
 	return tx.resume(m.Name, who, "started with another credential", Says("other_credential"))
-}
-
-func fingerprint(credential string) []byte {
-	sum := sha256.Sum256([]byte("comanda credential\x00" + credential))
-	return sum[:]
 }
 
 const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL, paused_at = NULL, paused_why = '', paused_cause = '', paused_cause_args = '',

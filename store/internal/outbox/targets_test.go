@@ -355,3 +355,26 @@ func TestPauseOutlivesItsGatewaysName(t *testing.T) {
 	makeAllReal(t, db, outbox.TargetAddress{Name: "refund", URL: gate})
 	wantPaused(t, db, "it is the only one now", "refund", "operator")
 }
+
+func TestNewAddressEndsTheOldOnesTroubles(t *testing.T) {
+	const troubled = `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR hold_until <> 0 OR missed <> 0`
+	db := openNew(t)
+	start := func(url string) {
+		makeAllReal(t, db, outbox.TargetAddress{Name: "refund", URL: url, Credential: "same"})
+	}
+	start(gate)
+	for _, url := range []string{gate + "/v2", gate + "/v2?key=1", gate + "/v2?key=2"} {
+		update(t, db, func(tx *outbox.Tx) error { return tx.Offline("refund", true) })
+		update(t, db, func(tx *outbox.Tx) error { return tx.HoldTarget("refund", 60_000) })
+		update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401", "same", hourly) })
+		start(url)
+		wantPaused(t, db, "at "+url, "refund", "")
+		wantNumber(t, db, 0, troubled)
+	}
+	update(t, db, func(tx *outbox.Tx) error { return tx.HoldTarget("refund", 60_000) })
+	start(gate + "/v2?key=2")
+	wantNumber(t, db, 1, troubled)
+	update(t, db, func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "olga", "stocktaking") })
+	start(gate)
+	wantPaused(t, db, "what an operator paused", "refund", "operator")
+}
