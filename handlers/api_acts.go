@@ -1,6 +1,7 @@
 package handlers
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -18,45 +19,104 @@ const sendAgain = "send again"
 // actOn is POST /api/tickets/{id}/retry|discard|resolve|fail|settle: it answers the ticket as it stands then, or 409.
 func (s *Server) actOn(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
-		id, err := strconv.ParseInt(pathID(c), 10, 64)
-		if err != nil {
-			return notFound("a ticket's id is a whole number")
-		}
 		if c.QueryParams().Has("preview") {
 			return badRequest("one ticket is not previewed here: POST /api/tickets/" + do + "?preview=1 with its id in ids")
 		}
-		act, _, err := s.readAct(c, do)
-		if err != nil {
+		if _, err := s.actOnOne(c, do); err != nil {
 			return err
-		}
-		act.IDs = []int64{id}
-		r, err := act.Carry(c.Request().Context(), s.opt.DB)
-		switch {
-		case err != nil:
-			return actProblem(err)
-		case len(r.Refused) > 0:
-			return refusalProblem(r.Refused[0].State, r.Refused[0].Why)
 		}
 		return s.getTicket(c)
 	}
 }
 
+// resendTicket is POST /api/tickets/{id}/resend: 201 with the new ticket, and 200 with the same one for a repeat.
+func (s *Server) resendTicket(c echo.Context) error {
+	one, err := s.actOnOne(c, store.ActResend)
+	if err != nil {
+		return err
+	}
+	var t ticketStory
+	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, one.ResentAs) })
+	if err != nil {
+		return err
+	}
+	if one.Repeat {
+		return ok(c, t, nil)
+	}
+	return writeJSON(c, http.StatusCreated, t)
+}
+
+// actOnOne carries an act out on the ticket of the path.
+func (s *Server) actOnOne(c echo.Context, do string) (acts.One, error) {
+	id, err := strconv.ParseInt(pathID(c), 10, 64)
+	if err != nil {
+		return acts.One{}, notFound("a ticket's id is a whole number")
+	}
+	asked, err := s.readAct(c, do)
+	if err != nil {
+		return acts.One{}, err
+	}
+	asked.IDs = []int64{id}
+	r, err := asked.Carry(c.Request().Context(), s.opt.DB)
+	if err != nil {
+		return acts.One{}, actProblem(err)
+	}
+	if len(r.Refused) > 0 {
+		return acts.One{}, refusalProblem(r.Refused[0].State, r.Refused[0].Why)
+	}
+	return r.Tickets[0], nil
+}
+
 // actOnMany is POST /api/tickets/retry|discard|resolve|fail|settle {"ids":[…]}: over exactly these tickets, each of which
-// may be refused for itself; with "preview":true or ?preview=1 it only tells what it would do.
+// may be refused for itself; with "preview":true or ?preview=1 it only tells what it would do. A retry and a discard take
+// "match" in place of the ids.
 func (s *Server) actOnMany(do string) echo.HandlerFunc {
+	fields := []string{"ids", "preview"}
+	if do == store.ActRetry || do == store.ActDiscard {
+		fields = append(fields, "match", "previewed")
+	}
 	return func(c echo.Context) error {
-		act, preview, err := s.readAct(c, do, "ids", "preview")
+		asked, err := s.readAct(c, do, fields...)
 		if err != nil {
 			return err
 		}
 		var r acts.Report
-		if preview {
-			r, err = act.Preview(c.Request().Context(), s.opt.DB)
-		} else {
-			r, err = act.Carry(c.Request().Context(), s.opt.DB)
+		switch {
+		case asked.match != nil:
+			r, err = s.actOnMatching(c, asked)
+		case asked.previewed != "":
+			return badRequest(`"previewed" belongs to "match"`)
+		case asked.preview:
+			r, err = asked.Preview(c.Request().Context(), s.opt.DB)
+		default:
+			r, err = asked.Carry(c.Request().Context(), s.opt.DB)
 		}
 		return ok(c, r, actProblem(err))
 	}
+}
+
+func (s *Server) actOnMatching(c echo.Context, asked askedAct) (acts.Report, error) {
+	if asked.IDs != nil || asked.Seen != nil {
+		return acts.Report{}, badRequest(`give "match", or "ids" and "seen", and not both`)
+	}
+	m := acts.Match{Act: asked.Act, Most: acts.MostAtOnce}
+	into := map[string]any{"status": &m.Status, "effect_type": &m.EffectType, "aggregate_id": &m.AggregateID, "before": &m.Before}
+	for name, value := range asked.match {
+		if into[name] == nil { // a filter that is passed over would match too much
+			return acts.Report{}, badRequest(fmt.Sprintf(`"match" has no field %.50q: it takes status, effect_type, aggregate_id and before`, name))
+		}
+		if err := json.Unmarshal(value, into[name]); err != nil {
+			return acts.Report{}, badRequest(fmt.Sprintf(`%q of "match" is not what it should be`, name))
+		}
+	}
+	if asked.preview {
+		return m.Preview(c.Request().Context(), s.opt.DB)
+	}
+	r, err := m.Carry(c.Request().Context(), s.opt.DB, asked.previewed)
+	if errors.Is(err, acts.ErrPreviewOutdated) {
+		return r, refusalProblem("changed", err.Error())
+	}
+	return r, err
 }
 
 // actProblem tells an act that makes no sense from a fault of ours.
@@ -80,34 +140,44 @@ func refusalProblem(state, why string) error {
 var actFields = map[string][]string{
 	store.ActRetry:   {"confirm", "reason", "seen"},
 	store.ActDiscard: {"reason", "seen"},
+	store.ActResend:  {"id", "reason"},
 	store.ActFail:    {"reason", "seen"},
 	store.ActResolve: {"happened", "way", "reference", "reason", "seen"},
 	store.ActSettle:  {"happened", "way", "reference", "reason", "seen"},
 }
 
+// askedAct is the body of an act.
+type askedAct struct {
+	acts.Act
+	preview   bool
+	match     map[string]json.RawMessage
+	previewed string
+}
+
 // readAct reads the body of an act. Nothing but the fields of that act may stand in it: a mistyped "confirm"
 // must not pass for none.
-func (s *Server) readAct(c echo.Context, do string, more ...string) (act acts.Act, preview bool, err error) {
+func (s *Server) readAct(c echo.Context, do string, more ...string) (act askedAct, err error) {
 	known := append(append([]string{}, actFields[do]...), more...)
-	act = acts.Act{TicketAct: store.TicketAct{Do: do, Who: who(c)}, LedgerTypes: s.opt.LedgerTypes}
+	act.Act = acts.Act{TicketAct: store.TicketAct{Do: do, Who: who(c)}, LedgerTypes: s.opt.LedgerTypes}
 	var confirm string
 	var happened *bool
-	preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
-		"way": &act.Way, "happened": &happened, "preview": new(bool), "ids": &act.IDs, "seen": &act.Seen})
+	act.preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
+		"way": &act.Way, "happened": &happened, "preview": new(bool), "ids": &act.IDs, "seen": &act.Seen,
+		"id": &act.ResendID, "match": &act.match, "previewed": &act.previewed})
 	if err != nil {
-		return act, false, err
+		return act, err
 	}
 	for _, version := range act.Seen {
 		if version == "" { // an empty version would match the ticket in any state
-			return act, false, badRequest(`"seen" names the mark of each ticket, as a preview shows it`)
+			return act, badRequest(`"seen" names the mark of each ticket, as a preview shows it`)
 		}
 	}
 	if confirm != "" && confirm != sendAgain {
-		return act, false, badRequest(fmt.Sprintf("to confirm, %q must be %q", "confirm", sendAgain))
+		return act, badRequest(fmt.Sprintf("to confirm, %q must be %q", "confirm", sendAgain))
 	}
 	act.SendAgain, act.Happened = confirm != "", happened != nil && *happened
 	if (do == store.ActResolve || do == store.ActSettle) && happened == nil {
-		return act, false, badRequest(`say whether it happened: "happened" must be true or false`)
+		return act, badRequest(`say whether it happened: "happened" must be true or false`)
 	}
-	return act, preview, nil
+	return act, nil
 }

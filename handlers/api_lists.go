@@ -1,6 +1,7 @@
 package handlers
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
@@ -154,25 +155,59 @@ func (s *Server) findOrders(c echo.Context) error {
 	return ok(c, found, err)
 }
 
-// listTickets is GET /api/tickets, newest first, with ?status=, ?effect_type= and ?order_id=.
+// ticketPage is a page of tickets.
+type ticketPage struct {
+	page[store.Ticket]
+	Pruned *store.LedgerRow `json:"pruned,omitempty"` // of the key that was asked for, if its ticket is gone
+}
+
+// mostPayloads is how many bytes of payloads a page of tickets holds. It ends early at that.
+const mostPayloads = 4 << 20
+
+// listTickets is GET /api/tickets, newest first. order_id is the older name of aggregate_id.
 func (s *Server) listTickets(c echo.Context) error {
-	l, err := readList(c, "status", "effect_type", "order_id")
+	l, err := readList(c, "status", "effect_type", "aggregate_id", "order_id", "idempotency_key")
 	if err != nil {
 		return err
 	}
-	f := store.TicketFilter{Status: l.values.Get("status"), EffectType: l.values.Get("effect_type"), OrderID: l.values.Get("order_id")}
+	if l.values.Has("aggregate_id") && l.values.Has("order_id") {
+		return badRequest("aggregate_id and order_id are one filter: give one of them")
+	}
+	f := store.TicketFilter{Status: l.values.Get("status"), EffectType: l.values.Get("effect_type"), Key: l.values.Get("idempotency_key"),
+		OrderID: cmp.Or(l.values.Get("aggregate_id"), l.values.Get("order_id")), Brief: true}
 	if f.Status != "" && !store.IsStatus(f.Status) {
 		return badRequest("status must be pending, processing, done, dead, review or discarded")
+	}
+	if l.values.Has("idempotency_key") && f.Key == "" {
+		return badRequest("idempotency_key must not be empty")
 	}
 	if f.Before, err = l.before("tickets"); err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "tickets", func(t store.Ticket) string { return number(t.ID) },
-		func(tx *store.Tx, limit int) ([]store.Ticket, error) {
+	var p ticketPage
+	p.page, err = readPage(c.Request().Context(), s.opt.DB, l, "tickets", func(t store.Ticket) string { return number(t.ID) },
+		func(tx *store.Tx, limit int) (_ []store.Ticket, err error) {
+			if p.Pruned, err = tx.PrunedTicket(f.Key); err != nil {
+				return nil, err
+			}
 			f.Limit = limit
 			return tx.Tickets(f)
 		})
+	p.endAtMostPayloads()
 	return ok(c, p, err)
+}
+
+// endAtMostPayloads keeps at least one ticket, since no listed payload is as large as the bound.
+func (p *ticketPage) endAtMostPayloads() {
+	size := 0
+	for i, t := range p.Items {
+		size += len(t.Payload)
+		if size > mostPayloads {
+			next := cursor("tickets", number(p.Items[i-1].ID))
+			p.Items, p.Next = p.Items[:i], &next
+			return
+		}
+	}
 }
 
 // listLedger is GET /api/ledger, by key.

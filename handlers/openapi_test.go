@@ -288,6 +288,15 @@ func (a answered) tickets() {
 	a.do("POST", "/api/tickets", receiptTicket, 201)
 	a.do("POST", "/api/tickets", receiptTicket, 200)
 	a.do("POST", "/api/tickets", strings.Replace(receiptTicket, "ana", "eva", 1), 409)
+	receipt := fmt.Sprint("/api/tickets/", a.r.count(`SELECT id FROM outbox WHERE effect_type = 'receipt'`))
+	a.do("POST", receipt+"/resend", "", 409)
+	a.r.exec(`UPDATE outbox SET status = 'done', processed_at = 1 WHERE effect_type = 'receipt'`)
+	a.do("POST", receipt+"/resend", "", 201)
+	a.do("POST", receipt+"/resend", "", 200)
+	a.do("POST", "/api/tickets/99/resend", "", 404)
+	for _, act := range []string{"retry", "discard"} {
+		a.do("POST", "/api/tickets/"+act, `{"match":{},"reason":"r","previewed":"1.1.1.1.1.other"}`, 409)
+	}
 	a.do("POST", "/api/tickets/3/fail", `{"reason":"r"}`, 409)
 	a.r.exec(`UPDATE outbox SET accepted_at = 1 WHERE id = 1`)
 	a.do("POST", "/api/tickets/1/fail", `{"reason":"r"}`, 200)

@@ -49,6 +49,7 @@ func (s *Server) routes() []access.Route {
 		view("/api/centre/orders", s.listBoxOrders),
 
 		act(http.MethodPost, "/api/tickets", s.postTicket),
+		act(http.MethodPost, "/api/tickets/:id/resend", s.resendTicket),
 		act(http.MethodPut, "/api/customers/:id/credit", s.putCredit),
 		act(http.MethodPut, "/api/customers/:id/account", s.putAccount),
 		act(http.MethodPost, "/api/customers/:id/payments", s.postEntry(store.EntryPayment)),

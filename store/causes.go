@@ -18,6 +18,7 @@ const (
 	CauseWriteRefused  = outbox.CauseWriteRefused
 	CauseImpossible    = outbox.CauseImpossible
 	CauseDiscarded     = outbox.CauseDiscarded
+	CauseGivenUp       = outbox.CauseGivenUp
 	CauseDidNotHappen  = outbox.CauseDidNotHappen
 	CauseDiscardUndone = outbox.CauseDiscardUndone
 	CauseFailedLater   = outbox.CauseFailedLater

@@ -60,6 +60,7 @@ type (
 	TargetAddress = outbox.TargetAddress
 	Ticket        = outbox.Ticket
 	TicketFilter  = outbox.TicketFilter
+	TicketTrace   = outbox.TicketTrace
 	UncleanStop   = outbox.UncleanStop
 	Unprepared    = outbox.Unprepared
 	VoidLease     = outbox.VoidLease
@@ -76,6 +77,7 @@ const (
 	ActSettle              = outbox.ActSettle
 	ActUndo                = outbox.ActUndo
 	ActFail                = outbox.ActFail
+	ActResend              = outbox.ActResend
 	AdviceAfterFailure     = outbox.AdviceAfterFailure
 	LogRetried             = outbox.LogRetried
 	AgeProven              = outbox.AgeProven

@@ -93,6 +93,7 @@ func plans() []struct{ name, text, want string } {
 		{"claimed tickets", outbox.TicketLists["processing"].All, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN outbox USING COVERING INDEX outbox_processing | USE TEMP B-TREE FOR ORDER BY"},
 		{"claimed tickets of a type", outbox.TicketLists["processing"].OfType, "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR ORDER BY"},
 		{"an order's tickets in a state", sqlText("outbox.sqlTicketsOrder"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=? AND rowid<?)"},
+		{"a ticket by its key", sqlText("outbox.sqlTicketsKey"), "SEARCH outbox USING INDEX sqlite_autoindex_outbox_1 (idempotency_key=?)"},
 		{"counts of what is open", sqlText("views.sqlCountsOpen"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SCAN outbox USING COVERING INDEX outbox_pending | UNION ALL | SCAN outbox USING COVERING INDEX outbox_processing"},
 		{"counts of what rests", sqlText("views.sqlCountsRest"), "SCAN ticket_counts | USE TEMP B-TREE FOR GROUP BY"},
 		{"a type's counts of what is open", sqlText("views.sqlTypeOpen"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=?) | UNION ALL | SCAN outbox USING INDEX outbox_processing"},

@@ -102,6 +102,9 @@ func unpaidEntries(p *book.Promised) []Entry {
 	default:
 		e.State, e.Acts = "owed", []book.Act{book.ActRest, book.ActPaid}
 	}
+	if p.InDoubt() { // paid another way, it might be paid twice
+		e.Acts = nil
+	}
 	if e.Amount.IsZero() && (len(p.Lines) == 0 || !p.Amount.IsZero()) {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -38,9 +39,13 @@ type One struct {
 	Version string `json:"mark,omitempty"`  // how it stands: another one when anything has happened to it
 	Why     string `json:"reason,omitzero"` // of a refusal
 
+	MayHaveHappened bool  `json:"may_have_happened,omitempty"` // it is discarded although a send is in doubt
+	ResentAs        int64 `json:"resent_as,omitempty"`         // the new ticket of a resend
+	Repeat          bool  `json:"repeat,omitempty"`            // the same resend was made before
+
 	OrderID   string          `json:"-"`
 	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
-	Payload   string          `json:"-"`
+	Payload   string          `json:"-"` // of a refund or of stock
 	retry     retry
 }
 
@@ -53,6 +58,10 @@ type Report struct {
 	Preview bool   `json:"preview"`
 	Tickets []One  `json:"tickets"` // those that the act is for
 	Refused []One  `json:"refused"` // those whose state does not allow it
+
+	Previewed string `json:"previewed,omitempty"`   // of a Match's preview: the mark that its act needs
+	Older     int64  `json:"next_before,omitempty"` // of a Match: more may match below this id
+	Changed   int    `json:"changed,omitempty"`     // of a Match: tickets that are left out since they are in motion
 
 	Waits    []Wait            `json:"-"` // of a retry
 	Kinds    []Kind            `json:"-"` // the calls of a retry, by effect
@@ -69,12 +78,21 @@ func (p Problem) Error() string { return string(p) }
 
 // check refuses incomplete acts.
 func (a Act) check() error {
-	needsReason := a.Do != store.ActRetry && a.Do != store.ActUndo
 	switch {
 	case len(a.IDs) == 0:
 		return Problem("name at least one ticket")
 	case len(a.IDs) > MostAtOnce:
 		return Problem(fmt.Sprintf("name at most %d tickets at once", MostAtOnce))
+	}
+	return a.checkWords()
+}
+
+// checkWords refuses what a person has said with an act, whichever tickets it is for.
+func (a Act) checkWords() error {
+	needsReason := !slices.Contains([]string{store.ActRetry, store.ActUndo, store.ActResend}, a.Do)
+	switch {
+	case a.ResendID != "" && !resendID.MatchString(a.ResendID):
+		return Problem("the id of a resend may have up to 64 letters, digits, dots, dashes and underscores")
 	case needsReason && strings.TrimSpace(a.Reason) == "":
 		return Problem("give a reason: it is kept in the operator log")
 	case a.Way != "" && !a.Happened:
@@ -82,6 +100,8 @@ func (a Act) check() error {
 	}
 	return errors.Join(checkWay(a.Way), CheckReason(a.Reason), CheckReason(a.Reference))
 }
+
+var resendID = regexp.MustCompile(`^[A-Za-z0-9._-]{1,64}$`)
 
 // longestReason bounds a reason in the operator log, in bytes.
 const longestReason = 1000
@@ -203,19 +223,82 @@ func (a Act) sumUp(r *Report) {
 
 // try does or previews the act on one ticket. A refusal is no error.
 func (a Act) try(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.Ticket, error)) (One, error) {
-	plan, err := a.planRetry(tx, id) // first: the act retires the key
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return One{}, err
-	}
-	t, err := do(id, a.on(id))
+	one, err := a.tryFound(tx, id, do)
 	var conflict *store.Conflict
 	switch {
 	case errors.Is(err, store.ErrNotFound):
 		return One{ID: id, State: "unknown", Objection: NoTicket, Why: fmt.Sprintf("there is no ticket %d", id)}, nil
 	case errors.As(err, &conflict):
-		return One{ID: id, Key: t.Key, Effect: t.EffectType, State: conflict.State, Objection: conflict.Objection, Why: conflict.Why, OrderID: t.AggregateID}, nil
+		return One{ID: id, Key: one.Key, Effect: one.Effect, State: conflict.State, Objection: conflict.Objection, Why: conflict.Why, OrderID: one.OrderID}, nil
 	}
-	return One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, retry: plan, Payload: t.Payload}, err
+	return one, err
+}
+
+func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.Ticket, error)) (One, error) {
+	plan, err := a.planRetry(tx, id) // first: the act retires the key
+	if err != nil {
+		return One{}, err
+	}
+	copyBefore, err := a.resentAs(tx, id)
+	if err != nil {
+		return One{}, err
+	}
+	t, err := do(id, a.on(id))
+	one := One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, retry: plan, Repeat: copyBefore != 0}
+	if err != nil {
+		return one, err
+	}
+	if store.MovesOrder(t.EffectType) { // an own effect's may have any size
+		one.Payload = t.Payload
+	}
+	if a.Do == store.ActDiscard && store.IsOwnEffect(t.EffectType) {
+		one.MayHaveHappened, err = tx.MayHaveHappened(t)
+		one.MayHaveHappened = one.MayHaveHappened || t.Cause.Code == store.CauseGivenUp
+		return one, err
+	}
+	one.ResentAs, err = a.resentAs(tx, id)
+	return one, err
+}
+
+// resentAs returns the ticket that this resend has added for a ticket. It is 0 if there is none, or the act is no resend.
+func (a Act) resentAs(tx *store.Tx, id int64) (int64, error) {
+	if a.Do != store.ActResend {
+		return 0, nil
+	}
+	t, err := tx.Ticket(id)
+	if err != nil {
+		return 0, err
+	}
+	resent, _, err := tx.ResentAs(t, a.ResendID)
+	return resent.ID, err
+}
+
+// InDoubtDiscarded is how many of the tickets are discarded although they may have happened.
+func (r Report) InDoubtDiscarded() int { return r.count(func(t One) bool { return t.MayHaveHappened }) }
+
+// Repeats is how many of the tickets the same resend has sent before.
+func (r Report) Repeats() int { return r.count(func(t One) bool { return t.Repeat }) }
+
+func (r Report) count(is func(One) bool) (n int) {
+	for _, t := range r.Tickets {
+		if is(t) {
+			n++
+		}
+	}
+	return n
+}
+
+func (r Report) resendText() string {
+	const known = " sent again under this id before: for one more, give another id"
+	repeats := r.Repeats()
+	if repeats == len(r.Tickets) {
+		return "this sends nothing; " + count(repeats, "ticket") + known
+	}
+	s := fmt.Sprintf("this sends %s again, each as a new ticket with a new key", count(len(r.Tickets)-repeats, "ticket"))
+	if repeats > 0 {
+		s += "; " + count(repeats, "ticket") + known
+	}
+	return s
 }
 
 func reportOf(all []One) Report {
@@ -239,6 +322,8 @@ func (a Act) says(r Report) string {
 		s = "this does nothing"
 	case a.Do == store.ActRetry:
 		s = r.retryText()
+	case a.Do == store.ActResend:
+		s = r.resendText()
 	case a.Do == store.ActFail:
 		s = fmt.Sprintf("this notes %s as failed at the gateway; the tickets go to review, and nothing is sent for them", count(n, "refund"))
 	case a.Do == store.ActUndo:
@@ -250,11 +335,20 @@ func (a Act) says(r Report) string {
 	default:
 		s = fmt.Sprintf("this notes %s as not happened; the tickets become dead, and a retry would send them", count(n, "effect"))
 	}
+	if r.InDoubtDiscarded() > 0 {
+		s += fmt.Sprintf("; %d may have happened already", r.InDoubtDiscarded())
+	}
 	if len(r.Sums) > 0 {
 		s += "; " + sumsText(r.Sums) + " in all"
 	}
 	if len(r.Refused) > 0 {
 		s += fmt.Sprintf("; %s left alone", count(len(r.Refused), "ticket"))
+	}
+	if r.Changed > 0 {
+		s += fmt.Sprintf("; %s left out as being tried just now, or changed since the preview", count(r.Changed, "ticket"))
+	}
+	if r.Older > 0 {
+		s += fmt.Sprintf("; more may match before ticket %d", r.Older)
 	}
 	if r.Stored {
 		s += "; the same key may get the target's stored answer again"

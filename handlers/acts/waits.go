@@ -22,9 +22,10 @@ func (w Wait) String() string {
 	return w.Target + " is " + w.State + ": its tickets will wait until it is back"
 }
 
-// waits returns the pauses and outages that these tickets meet, if the act is a retry.
+// waits returns the pauses and outages that these tickets meet, if the act sends them.
 func (a Act) waits(tx *store.Tx, tickets []One) (all []Wait, err error) {
-	if a.Do != store.ActRetry || len(tickets) == 0 {
+	sends := a.Do == store.ActRetry || a.Do == store.ActResend
+	if !sends || len(tickets) == 0 {
 		return nil, nil
 	}
 	paused, err := tx.Paused()

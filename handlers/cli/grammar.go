@@ -184,7 +184,8 @@ type ticketsCmd struct {
 	Show ticketShowCmd `cmd:"" help:"Show a ticket and its attempts."`
 
 	Retry   ticketRetryCmd   `cmd:"" help:"Retry dead tickets, or end the wait of pending ones. Tickets in review need --confirm."`
-	Discard ticketDiscardCmd `cmd:"" help:"Give up on tickets that were not carried out."`
+	Discard ticketDiscardCmd `cmd:"" help:"Give up on tickets. One of your own effect may be given up although it may have happened."`
+	Resend  ticketResendCmd  `cmd:"" help:"Send done tickets of your own effects again, as new tickets."`
 	Resolve ticketResolveCmd `cmd:"" help:"Record whether tickets with an unknown or pending outcome were carried out."`
 	Settle  ticketSettleCmd  `cmd:"" help:"Record that you have done the work of failed tickets by hand, such as a refund in cash."`
 	Fail    ticketFailCmd    `cmd:"" help:"Record that done or pending refunds have failed at the gateway. They go to review."`

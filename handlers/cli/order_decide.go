@@ -102,13 +102,10 @@ func (c *orderDecideCmd) Run(s *session) error {
 	}); err != nil {
 		return err
 	}
-	switch {
-	case preview:
+	if preview {
 		return errPreview
-	case len(r.Refused) > 0:
-		return fmt.Errorf("order %s: %s", r.Refused[0].OrderID, r.Refused[0].Why)
 	}
-	return nil
+	return leftAlone(len(r.Refused))
 }
 
 // rules are those by which a server with these settings classifies orders.

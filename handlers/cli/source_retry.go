@@ -78,13 +78,10 @@ func (c *sourceRetryCmd) run(s *session, act acts.DeliveryAct) error {
 	}); err != nil {
 		return err
 	}
-	switch {
-	case preview:
+	if preview {
 		return errPreview
-	case len(r.Refused) > 0:
-		return errors.New(r.Refused[0].Why)
 	}
-	return nil
+	return leftAlone(len(r.Refused))
 }
 
 // ids are those that were named, or all of the source in the state, page by page.

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -13,6 +14,8 @@ type ticketListCmd struct {
 	Status     string `placeholder:"STATUS" help:"List only tickets in this state: pending, processing, done, dead, review or discarded."`
 	EffectType string `placeholder:"TYPE" help:"List only tickets of this effect type, such as issue_refund."`
 	Order      string `placeholder:"ORDER_ID" help:"List only the tickets of this order, or of another aggregate."`
+	Aggregate  string `env:"-" placeholder:"ID" help:"Only the tickets with this aggregate_id."`
+	Key        string `env:"-" placeholder:"KEY" help:"List only the ticket with this idempotency key, or say that it was pruned."`
 	Limit      int    `default:"100" placeholder:"N" help:"The most tickets to list, 1 to 1000000."`
 	fileFlag
 	jsonFlag
@@ -33,9 +36,21 @@ func (c *ticketListCmd) Run(s *session) error {
 	if c.Limit < 1 || c.Limit > maxTickets {
 		return Usage(fmt.Errorf("--limit must be between 1 and %d, not %d", maxTickets, c.Limit))
 	}
+	if c.Order != "" && c.Aggregate != "" {
+		return Usage(errors.New("--order and --aggregate are one filter: give one of them"))
+	}
 	out, more := newStream(s, c.JSON, ticketHead(), ticketCells), false
-	f := store.TicketFilter{Status: c.Status, EffectType: c.EffectType, OrderID: c.Order, Limit: c.Limit + 1}
-	err := s.withOrder(c.DB, &f.OrderID, func(db *store.DB) error {
+	f := store.TicketFilter{Status: c.Status, EffectType: c.EffectType, Key: c.Key, Limit: c.Limit + 1, Brief: true}
+	var pruned *store.LedgerRow
+	err := s.withOrder(c.DB, &c.Order, func(db *store.DB) error {
+		f.OrderID = cmp.Or(c.Aggregate, c.Order)
+		err := db.View(s.ctx, func(tx *store.Tx) (err error) {
+			pruned, err = tx.PrunedTicket(c.Key)
+			return err
+		})
+		if err != nil {
+			return err
+		}
 		return db.EachTicket(s.ctx, f, func(t store.Ticket) error {
 			if more = out.rows == c.Limit; more {
 				return nil
@@ -46,7 +61,15 @@ func (c *ticketListCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	err = out.end("no such tickets")
+	none := "no such tickets"
+	if pruned != nil {
+		none = fmt.Sprintf("the ticket with this key was pruned; the ledger has it as %s at %s, for %s of %s, so the key sends nothing again",
+			pruned.Status, instant(pruned.CreatedAt), pruned.EffectType, pruned.OrderID)
+	}
+	if pruned != nil && c.JSON {
+		fmt.Fprintln(s.program.Stderr, s.show(none))
+	}
+	err = out.end(none)
 	if more && !c.JSON {
 		s.printf("\nthere are older ones: --limit %d shows more\n", min(c.Limit*10, maxTickets))
 	}

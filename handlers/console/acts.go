@@ -17,7 +17,7 @@ import (
 // sendAgain is the value of the checkbox that allows sending a ticket with an unknown outcome.
 const sendAgain = "send again"
 
-var doable = []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail, store.ActSettle}
+var doable = []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail, store.ActSettle, store.ActResend}
 
 // actSheet is an act over tickets, before it is done or after.
 type actSheet struct {
@@ -31,6 +31,7 @@ type actSheet struct {
 	Way       string // of a refund that was paid by hand
 	Happened  string // "yes", "no" or "" for not said
 	SendAgain bool
+	ResendID  string // the same for each submission of one form, so that it sends once
 	Unsure    bool   // some tickets are in review or in doubt, so a retry needs sendAgain
 	Wrong     string // the form's error, or ""
 	Back      string // where the visitor came from
@@ -79,6 +80,9 @@ func (c *Console) confirm(v *visit) error {
 	}
 	if err != nil {
 		return err
+	}
+	if s.Do == store.ActResend {
+		s.ResendID = newFormID()
 	}
 	return v.askToConfirm(http.StatusOK, s)
 }
@@ -200,7 +204,7 @@ func (c *Console) act(v *visit) error {
 		return err
 	}
 	s.Seen, s.Next, s.Happened, s.SendAgain = readSeen(f, s.IDs), nextOf(f), f.Get("happened"), f.Get("confirm") == sendAgain
-	s.Reason, s.Reference = f.Get("reason"), f.Get("reference")
+	s.Reason, s.Reference, s.ResendID = f.Get("reason"), f.Get("reference"), f.Get("resend")
 	if s.Happened == "yes" {
 		s.Way = f.Get("way")
 	}
@@ -219,12 +223,16 @@ func (c *Console) act(v *visit) error {
 	case err != nil:
 		return actRefusal(err)
 	}
+	if len(s.Report.Tickets) == 1 && s.Do == store.ActResend {
+		s.Back = "/tickets/" + strconv.FormatInt(s.Report.Tickets[0].ResentAs, 10)
+	}
 	return v.tell(s.Back, s.result(v))
 }
 
 func (s *actSheet) act(v *visit) acts.Act {
 	return acts.Act{IDs: s.IDs, Seen: s.Seen, LedgerTypes: v.console.opt.LedgerTypes, TicketAct: store.TicketAct{
 		Do: s.Do, Reason: s.Reason, Way: book.Way(s.Way), Reference: s.Reference, SendAgain: s.SendAgain, Happened: s.Happened == "yes", Who: v.who(),
+		ResendID: s.ResendID,
 	}}
 }
 

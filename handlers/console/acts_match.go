@@ -90,7 +90,7 @@ func openTickets(tx *store.Tx, f store.TicketFilter) (ids []int64, err error) {
 			continue
 		}
 		f.Status, f.Limit = status, acts.MostAtOnce+1
-		tickets, err := tx.Tickets(f)
+		tickets, err := tx.TicketTraces(f)
 		if err != nil {
 			return nil, err
 		}
@@ -105,6 +105,9 @@ func openTickets(tx *store.Tx, f store.TicketFilter) (ids []int64, err error) {
 
 // Matching is how many tickets under the rail's filter can be chosen.
 func (s *railSheet) Matching() (n int64) {
+	if s.Filter.Key != "" { // the tabs count without it
+		return 0
+	}
 	for _, t := range s.Tabs {
 		if slices.Contains(choosable, t.Status) && (t.Here || s.Filter.Status == "") {
 			n += t.N

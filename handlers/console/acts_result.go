@@ -75,6 +75,9 @@ func (s *actSheet) result(v *visit) *flash {
 		word = map[string]string{"done": "result.happened", "dead": "result.not_happened", "discarded": "result.discard"}[r.Tickets[0].State]
 	}
 	f.Text = l.say(word, "Things", joined(", ", l.things(r.Tickets), l.sumsText(r.Sums)))
+	if r.InDoubtDiscarded() > 0 {
+		f.Text = l.say("result.given_up", "Things", l.things(r.Tickets))
+	}
 	if s.Do != store.ActRetry || len(r.Waits) > 0 { // otherwise it leaves at once
 		f.Undo = s.undoForm(v)
 	}

@@ -98,7 +98,10 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 	s.Causes, err = store.Map(tx, causes, func(c store.Cause) (_ stuckCause, err error) {
 		one := stuckCause{Cause: c, Reason: v.lang.reason(c.EffectType, c.Why(), c.Stopped()), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
 			Owed: capitalized(v.lang.series(v.lang.owedClauses("say.stuck.", sumOwed(c.Tickets)))), More: max(0, len(c.Tickets)-shownLines)}
-		advice, offered := remedy(c)
+		advice, offered, err := allowedRemedy(tx, c)
+		if err != nil {
+			return one, err
+		}
 		one.Advice, one.Acts = v.lang.say("attention.do."+advice, "Party", v.lang.party(c.EffectType)), offered
 		one.Lines, err = store.Map(tx, c.Tickets[:len(c.Tickets)-one.More], func(t store.OpenTicket) (orderLine, error) {
 			return v.ticketLine(tx, t.OrderID, t.EffectType, t.Payload)
@@ -106,6 +109,22 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 		return one, err
 	})
 	return err
+}
+
+// allowedRemedy is remedy without a retry that the order of a single refund would refuse.
+func allowedRemedy(tx *store.Tx, c store.Cause) (advice string, offered []string, err error) {
+	advice, offered = remedy(c)
+	if !store.IsRefund(c.EffectType) || !slices.Contains(offered, store.ActRetry) {
+		return advice, offered, nil
+	}
+	if len(c.Tickets) > 1 { // the confirmation sorts them
+		return advice, offered, nil
+	}
+	allowed, err := tx.TicketOffers(c.Tickets[0].ID)
+	if slices.Contains(allowed, store.ActRetry) {
+		return advice, offered, err
+	}
+	return "check", []string{store.ActSettle}, err
 }
 
 // remedy returns the advice for a cause, and the acts that can end it.

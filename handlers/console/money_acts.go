@@ -35,6 +35,7 @@ type moneySheet struct {
 	topic    book.Topic
 	restocks bool // a real warehouse takes stock back
 	goods    bool // the question holds goods, and no refund
+	barred   bool // nothing that the form could say would be taken
 	to       acts.Connected
 }
 
@@ -47,6 +48,9 @@ var moneyField = regexp.MustCompile(`^(order|do|id|question|return|refund|with|a
 
 // HasForm reports whether the act needs more than a confirmation.
 func (s *moneySheet) HasForm() bool {
+	if s.barred {
+		return false
+	}
 	return slices.Contains([]book.Act{book.ActPaid, book.ActNote, book.ActJoin}, s.Do) || (s.Do == book.ActCancel && s.topic == "")
 }
 
@@ -147,8 +151,25 @@ func (c *Console) moneyForm(v *visit) error {
 		if err := s.preview(v); err != nil {
 			return v.refuseMoneyAct(s, err)
 		}
+	case s.Do == book.ActPaid:
+		if err := s.refuseInDoubt(v); err != nil {
+			return v.refuseMoneyAct(s, err)
+		}
 	}
 	return v.show(http.StatusOK, "money", sheet{Title: s.Title, Body: s})
+}
+
+// refuseInDoubt says before the form is filled in that a return can't be paid another way while its refund is in doubt.
+func (s *moneySheet) refuseInDoubt(v *visit) error {
+	trial := s.act("")
+	trial.Way, trial.Reference = book.ByCash, ""
+	_, err := trial.Carry(v.Request().Context(), v.console.opt.DB, true)
+	refused := acts.PartRefusal(err)
+	if refused != nil && refused.Code == "in_doubt" {
+		s.barred = true
+		return err
+	}
+	return nil // the next step tells of any other refusal
 }
 
 func (s *moneySheet) preview(v *visit) error {

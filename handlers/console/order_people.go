@@ -93,17 +93,15 @@ func (v *visit) stuckSteps(tx *store.Tx, story store.Story, back string) (all []
 // stuckStep offers a retry only where nothing can have happened, and the shop has not seen to it by itself.
 func (v *visit) stuckStep(tx *store.Tx, t store.Ticket, stopped bool) stuckStep {
 	s := stuckStep{Ticket: t, Why: v.lang.reason(t.EffectType, t.Why(), stopped)}
-	may := func(do string) bool {
-		_, refused := tx.MayAct(t.ID, store.TicketAct{Do: do, SendAgain: true})
-		return refused == nil
-	}
+	offers, _ := tx.TicketOffers(t.ID) // a failed read offers nothing, and fails the transaction
+	may := func(do string) bool { return slices.Contains(offers, do) }
 	switch {
-	case !may(store.ActSettle):
-		s.Acts = []string{store.ActResolve}
-	case !may(store.ActRetry) || stopped:
-		s.Acts = []string{store.ActSettle}
-	default:
+	case may(store.ActSettle) && may(store.ActRetry) && !stopped:
 		s.Acts = []string{store.ActRetry, store.ActSettle}
+	case may(store.ActSettle):
+		s.Acts = []string{store.ActSettle}
+	case may(store.ActResolve):
+		s.Acts = []string{store.ActResolve}
 	}
 	return s
 }

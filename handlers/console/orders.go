@@ -135,10 +135,14 @@ func (c *Console) search(v *visit) error {
 	}
 	var hit store.Hit
 	var found bool
+	var pruned *store.LedgerRow
 	var paper till.Entry // one that belongs to no order, such as a closing
 	err := v.view(func(tx *store.Tx) (err error) {
 		if hit, found, err = tx.Find(q); err == nil && !found {
 			paper, _, err = tx.TillEntry(q)
+		}
+		if err == nil && hit.ID != q { // a pruned ticket's key leads to its aggregate, which may have no page
+			pruned, err = tx.PrunedTicket(q)
 		}
 		if err == nil && found && strings.Trim(q, "#0123456789 ") == "" {
 			var list store.OrderList
@@ -157,6 +161,8 @@ func (c *Console) search(v *visit) error {
 		return err
 	case paper.Seq != 0:
 		return v.back("/till/paper/" + paper.Number.String())
+	case pruned != nil && !store.MovesOrder(pruned.EffectType):
+		return v.back("/rail?" + url.Values{"key": {q}}.Encode())
 	case !found:
 		return v.back("/orders?" + url.Values{"q": {q}}.Encode())
 	case hit.Kind == "ticket":

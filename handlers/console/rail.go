@@ -24,7 +24,8 @@ type railSheet struct {
 	Tabs    []tab
 	Types   []string // effect types to choose from
 	Tickets []store.Ticket
-	Older   int64 // the id that the next page begins below; 0 on the last page
+	Pruned  *store.LedgerRow // of the key that was asked for, if its ticket is gone
+	Older   int64            // the id that the next page begins below; 0 on the last page
 	Now     int64
 }
 
@@ -36,7 +37,8 @@ type tab struct {
 }
 
 func (c *Console) rail(v *visit) error {
-	f := store.TicketFilter{Status: v.QueryParam("status"), EffectType: v.QueryParam("type"), OrderID: v.QueryParam("order"), Limit: pageRows + 1}
+	f := store.TicketFilter{Status: v.QueryParam("status"), EffectType: v.QueryParam("type"), OrderID: v.QueryParam("order"),
+		Key: v.QueryParam("key"), Limit: pageRows + 1, Brief: true}
 	if f.Status != "" && !store.IsStatus(f.Status) {
 		return refusal{http.StatusBadRequest, "error.filter", ""}
 	}
@@ -62,6 +64,9 @@ func (c *Console) rail(v *visit) error {
 		if s.Tickets, err = tx.Tickets(f); err != nil {
 			return err
 		}
+		if s.Pruned, err = tx.PrunedTicket(f.Key); err != nil {
+			return err
+		}
 		s.Names, err = nameAggregates(tx, s.Tickets...)
 		return err
 	})
@@ -73,6 +78,32 @@ func (c *Console) rail(v *visit) error {
 		s.Older = s.Tickets[pageRows-1].ID
 	}
 	return v.show(http.StatusOK, "rail", sheet{Live: f.Before == 0, Every: 30, Body: &s})
+}
+
+// Acts are the buttons below the list: those that the state of some ticket may allow. The confirmation has the last word.
+func (s *railSheet) Acts() (offered []string) {
+	some := func(is func(store.Ticket) bool) bool { return slices.ContainsFunc(s.Tickets, is) }
+	stuck := func(t store.Ticket) bool { return t.Status == store.StatusReview || t.Status == store.StatusDead }
+	open := func(t store.Ticket) bool { return slices.Contains(choosable, t.Status) }
+	discardable := func(t store.Ticket) bool {
+		needsOutcome := t.AtTarget() || (t.Status == store.StatusReview && !store.IsOwnEffect(t.EffectType))
+		return open(t) && !needsOutcome
+	}
+	resolvable := func(t store.Ticket) bool { return t.Status == store.StatusReview || t.AtTarget() }
+	moreMatch := s.Older != 0 && s.Matching() > 1
+	if some(open) || moreMatch {
+		offered = append(offered, store.ActRetry)
+	}
+	if some(discardable) || moreMatch {
+		offered = append(offered, store.ActDiscard)
+	}
+	if some(resolvable) {
+		offered = append(offered, store.ActResolve)
+	}
+	if some(stuck) {
+		offered = append(offered, store.ActSettle)
+	}
+	return offered
 }
 
 func (s *railSheet) tabs(c store.Counts) {
@@ -106,7 +137,7 @@ type ticketSheet struct {
 	Ticket    store.Ticket
 	Attempts  []store.Attempt
 	Retired   []store.RetiredKey
-	MayFail   bool
+	Acts      []string // that its state allows
 	Now       int64
 }
 
@@ -126,11 +157,7 @@ func (c *Console) ticket(v *visit) error {
 			func() (err error) { s.Retired, err = tx.RetiredKeys(id); return err },
 			func() (err error) { s.Attempts, err = tx.Attempts(id); return err },
 			func() error { return s.readMoney(v, tx) },
-			func() error {
-				_, objection := tx.MayAct(id, store.TicketAct{Do: store.ActFail})
-				s.MayFail = objection == nil
-				return nil
-			})
+			func() (err error) { s.Acts, err = tx.TicketOffers(id); return err })
 	})
 	if err != nil {
 		return err

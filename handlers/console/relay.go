@@ -39,7 +39,7 @@ func (c *Console) relay(v *visit) error {
 		s.Now = tx.Now()
 		return tx.Together(store.Into(&s.Shop, tx.Shop), store.Into(&s.Relays, tx.Relays), store.Into(&s.Paused, tx.Paused),
 			func() (err error) {
-				if s.Processing, err = tx.Tickets(store.TicketFilter{Status: store.StatusProcessing, Limit: pageRows}); err == nil {
+				if s.Processing, err = tx.Tickets(store.TicketFilter{Status: store.StatusProcessing, Limit: pageRows, Brief: true}); err == nil {
 					s.Names, err = nameAggregates(tx, s.Processing...)
 				}
 				return err

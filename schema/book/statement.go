@@ -59,6 +59,9 @@ type Promised struct {
 	pending   money.Amount // of Paid: ours, and not finished
 }
 
+// InDoubt reports whether the return's own ticket is unfinished, and may have made the refund.
+func (p Promised) InDoubt() bool { return p.ticket.Open() && p.ticket.Unknown }
+
 // Origin is who made a refund.
 type Origin string
 

@@ -143,14 +143,11 @@ func CheckTickets(ctx context.Context, db *DB) []Check {
 			}
 		}
 	}
-	waiting := LevelWarning
-	if db.relaysKeepUp(ctx) {
-		waiting = LevelOK
-	}
+	waiting, adviceOnWaiting := db.judgeWaiting(ctx)
 	return []Check{
 		db.ask(ctx, "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing') AND accepted_at IS NULL
 AND NOT (due_at = not_before AND due_at > /*SQLite*/ unixepoch() * 1000 /*PostgreSQL now_ms()*/)`,
-			some(waiting, "`comanda serve` or `comanda relay` carries them out")),
+			some(waiting, adviceOnWaiting)),
 		db.ask(ctx, "tickets pending at their target", outbox.SQLAtTarget,
 			some(LevelOK, "accepted there and not finished: a lookup settles them, or `comanda tickets resolve`")),
 		db.ask(ctx, "tickets dead", `SELECT count(*) FROM outbox WHERE status = 'dead'`,
@@ -164,7 +161,7 @@ AND NOT (due_at = not_before AND due_at > /*SQLite*/ unixepoch() * 1000 /*Postgr
 		db.ask(ctx, "effects that happened though their ticket had ended otherwise", `SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')`,
 			some(LevelWarning, "they need attention (a dead one: `comanda tickets resolve ID --happened`): `comanda sql \"SELECT id, idempotency_key FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')\"`")),
 		db.ask(ctx, "sends with an unknown outcome", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+outbox.IsUnknown+` AND outbox.status <> 'done' AND accepted_at IS NULL
-AND NOT (outcome IS NULL AND outbox.status = 'processing')`,
+AND NOT (outcome IS NULL AND outbox.status = 'processing') AND outbox.status <> 'discarded'`,
 			some(LevelWarning, "the relay clears them up, or leaves them in review")),
 		db.ask(ctx, "targets out of reach or paused", `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR paused IS NOT NULL`,
 			some(LevelWarning, "their tickets wait: `comanda targets list` says since when and why")),
@@ -175,8 +172,9 @@ AND NOT (outcome IS NULL AND outbox.status = 'processing')`,
 
 const sqlOverdue = `SELECT 1 FROM outbox WHERE status = 'pending' AND accepted_at IS NULL AND created_at < $1 AND (due_at < $1 OR failures > 0) LIMIT 1`
 
-// relaysKeepUp reports whether a relay lives, and no ticket has been due or failing for more than a minute.
-func (db *DB) relaysKeepUp(ctx context.Context) bool {
+// judgeWaiting says what waiting tickets mean. They are fine if a relay lives, and none has been due or failing for more
+// than a minute.
+func (db *DB) judgeWaiting(ctx context.Context) (level Level, advice string) {
 	var relays []outbox.Relay
 	var overdue bool
 	err := db.View(ctx, func(tx *Tx) (err error) {
@@ -185,7 +183,17 @@ func (db *DB) relaysKeepUp(ctx context.Context) bool {
 		}
 		return err
 	})
-	return err == nil && !overdue && slices.ContainsFunc(relays, func(r outbox.Relay) bool { return outbox.HolderLives(db.outboxDB, r.Holder) })
+	if err != nil {
+		return LevelWarning, "it can't be read whether a relay runs: " + err.Error()
+	}
+	running := slices.ContainsFunc(relays, func(r outbox.Relay) bool { return outbox.HolderLives(db.outboxDB, r.Holder) })
+	switch {
+	case !running:
+		return LevelWarning, "`comanda serve` or `comanda relay` carries them out"
+	case overdue:
+		return LevelWarning, "a relay is running, and some have waited for over a minute: `comanda tickets list --status pending` and `comanda targets list` say why"
+	}
+	return LevelOK, "a relay is running, and carries them out"
 }
 
 // checkLeases tells of each claim whether its holder lives. It asks for the holder's lock the way a

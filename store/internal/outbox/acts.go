@@ -11,7 +11,8 @@ const (
 	ActResolve = "resolve"
 	ActSettle  = "settle" // it was done by hand, or is given up
 	ActUndo    = "undo"
-	ActFail    = "fail" // a refund that was done or pending has failed at the gateway
+	ActFail    = "fail"   // a refund that was done or pending has failed at the gateway
+	ActResend  = "resend" // a done ticket of an own effect goes out again, as a new ticket
 )
 
 // Remarks are what a person adds to an act.
@@ -142,6 +143,11 @@ func (tx *Tx) endByPerson(text string, t Ticket, endedAt any, why Why) error {
 
 // Discard ends a ticket that is no longer wanted.
 func Discard(tx *Tx, t Ticket, why Why) error { return tx.endByPerson(sqlDiscard, t, tx.now, why) }
+
+// WhyGivenUp is the cause of a ticket that is discarded while a send of it is in doubt.
+func WhyGivenUp(reason string) Why {
+	return NewWhy("given up, and it may have happened: "+reason, CauseGivenUp, "reason", reason)
+}
 
 // DidNotHappen makes a ticket dead by a person's word.
 func DidNotHappen(tx *Tx, t Ticket, reason string) error {

@@ -1,6 +1,10 @@
 package outbox
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
 
 // Wish is the act that a person asks for.
 type Wish struct {
@@ -47,7 +51,7 @@ const sqlSpentInDoubt = `SELECT final = 1 AND (replayed <> 0 OR outcome IS NOT D
 func ReadActFacts(tx *Tx, t Ticket, more ...func() error) (ActFacts, error) {
 	f := ActFacts{Ticket: t}
 	reads := []func() error{
-		func() (err error) { f.Unknown, err = tx.mayHaveHappened(t); return err },
+		func() (err error) { f.Unknown, err = tx.MayHaveHappened(t); return err },
 		func() (err error) { f.effect, err = tx.EffectState(t); return err },
 		func() (err error) { f.InLedger, err = tx.sql.Find(SQLInLedger, []any{t.Key}, &f.simulated); return err },
 		func() (err error) { _, err = tx.sql.Find(sqlSpentInDoubt, []any{t.ID}, &f.keySpent); return err },
@@ -56,8 +60,9 @@ func ReadActFacts(tx *Tx, t Ticket, more ...func() error) (ActFacts, error) {
 	return f, err
 }
 
-// mayHaveHappened counts the presumed send that a pending ticket gets only before its first request.
-func (tx *Tx) mayHaveHappened(t Ticket) (bool, error) {
+// MayHaveHappened reports whether a send of a ticket is in doubt. It counts the presumed send that a pending ticket
+// gets only before its first request.
+func (tx *Tx) MayHaveHappened(t Ticket) (bool, error) {
 	unknown, err := tx.HasUnknown(t.ID)
 	if err != nil {
 		return false, err
@@ -75,7 +80,7 @@ func (f ActFacts) Object(w Wish) *Conflict {
 		return nil
 	}
 	why := fmt.Sprintf("ticket %d %s", f.Ticket.ID, sentences[o])
-	if o == HasQuestion || o == moreThanPaid || o == orderUnreadable {
+	if o == HasQuestion || o == moreThanPaid || o == parkedBeyond || o == orderUnreadable {
 		why += ". The cause: " + f.Gate.Says
 	}
 	return &Conflict{State: state, Objection: o, Why: why}
@@ -87,14 +92,20 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 	if w.Do == ActUndo {
 		return f.againstUndo(), state
 	}
-	if w.Seen != "" && w.Seen != f.Ticket.Version() {
+	if f.hasChanged(w) {
 		return changedSince, state
+	}
+	if w.Do == ActResend {
+		return f.againstResend(), state
 	}
 	if w.Do == ActFail && state != StatusProcessing {
 		return f.againstFail(), state
 	}
 	switch state {
 	case StatusDone:
+		if f.isOwn() {
+			return doneAndOwn, state
+		}
 		return alreadyDone, state
 	case StatusDiscarded:
 		return alreadyDiscarded, state
@@ -116,6 +127,30 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 		return f.againstDiscard(), state
 	}
 	return f.againstResolve(), state
+}
+
+func (f ActFacts) isOwn() bool { return IsOwnEffect(f.Ticket.EffectType) }
+
+// hasChanged reports whether the ticket is another than the person saw. Further tries don't count against giving up an own
+// effect's ticket, or one that is retried every few seconds would always change while the reason is typed.
+func (f ActFacts) hasChanged(w Wish) bool {
+	if w.Seen == "" || w.Seen == f.Ticket.Version() {
+		return false
+	}
+	stillRetried := f.Ticket.Status == StatusPending && strings.HasPrefix(w.Seen, StatusPending+".")
+	givesUp := w.Do == ActDiscard && f.isOwn()
+	return !givesUp || !stillRetried
+}
+
+// againstResend keeps refunds and stock from moving twice.
+func (f ActFacts) againstResend() Objection {
+	switch {
+	case !f.isOwn():
+		return notOwn
+	case f.Ticket.Status != StatusDone:
+		return notDone
+	}
+	return ""
 }
 
 func (f ActFacts) againstUndo() Objection {
@@ -142,14 +177,8 @@ func (f ActFacts) againstRetry(w Wish) Objection {
 		return ""
 	}
 	switch {
-	case f.Gate.Beyond && f.Unknown && f.mayResolve(): // only then can its rest be sent
-		return resolveFirst
-	case f.Gate.Beyond && f.Gate.Waits:
-		return awaitsOther
-	case f.Gate.Beyond:
-		return moreThanPaid
-	case f.Gate.Deaf:
-		return orderUnreadable
+	case f.Gate.Beyond || f.Gate.Deaf:
+		return f.barredByGate()
 	case f.keySpent && f.mayResolve(): // only a person's word that nothing has happened makes a new key safe
 		return keyIsSpent
 	case f.keySpent && w.SendAgain:
@@ -158,6 +187,25 @@ func (f ActFacts) againstRetry(w Wish) Objection {
 		return ""
 	}
 	return f.needsConfirmation()
+}
+
+// barredByGate returns the objection to a retry that no confirmation lets go. Its advice depends on how the ticket can be ended.
+func (f ActFacts) barredByGate() Objection {
+	switch {
+	case f.Unknown && f.mayResolve(): // only then can its rest be sent
+		return resolveFirst
+	case f.Gate.Beyond && f.Gate.Waits:
+		return awaitsOther
+	case f.Unknown:
+		return findingOut
+	case f.Gate.Beyond && f.Ticket.Status == StatusReview:
+		return parkedBeyond
+	case f.Gate.Beyond:
+		return moreThanPaid
+	case f.Ticket.Status == StatusPending:
+		return onItsWay
+	}
+	return orderUnreadable
 }
 
 func (f ActFacts) needsConfirmation() Objection {
@@ -180,8 +228,9 @@ func (f ActFacts) Failed() bool {
 }
 
 func (f ActFacts) againstFail() Objection {
-	if f.Failed() {
-		return hasFailed
+	if f.Failed() { // hasFailed advises a retry, so an objection to that comes first
+		toRetry, _ := f.against(Wish{Do: ActRetry, SendAgain: true})
+		return cmp.Or(toRetry, hasFailed)
 	}
 	reallyDone := f.Ticket.Status == StatusDone && !f.simulated
 	taken := reallyDone || f.Ticket.AcceptedAt != nil
@@ -195,8 +244,8 @@ func (f ActFacts) againstFail() Objection {
 // happen twice.
 func (f ActFacts) againstSettle(w Wish) Objection {
 	switch {
-	case f.Ticket.Status == StatusPending:
-		return onItsWay
+	case f.Ticket.Status == StatusPending: // onItsWay advises a discard, so an objection to that comes first
+		return cmp.Or(f.againstDiscard(), onItsWay)
 	case f.Unknown || f.Ticket.AcceptedAt != nil:
 		return resolveFirst
 	case w.Happened && f.TakenBack:
@@ -205,10 +254,13 @@ func (f ActFacts) againstSettle(w Wish) Objection {
 	return ""
 }
 
+// againstDiscard lets a person give up an own effect whose outcome is unknown. For money and stock the outcome must be stated.
 func (f ActFacts) againstDiscard() Objection {
 	switch {
 	case f.Ticket.AtTarget():
 		return stillPending
+	case f.isOwn() && f.Ticket.AcceptedAt == nil:
+		return ""
 	case f.Unknown && f.Ticket.Status == StatusPending:
 		return findingOut
 	case f.Unknown:
@@ -223,6 +275,8 @@ func (f ActFacts) againstResolve() Objection {
 	switch {
 	case f.mayResolve():
 		return ""
+	case f.Unknown && f.isOwn():
+		return beingRetried
 	case f.Unknown:
 		return findingOut
 	}
@@ -233,4 +287,16 @@ func (f ActFacts) againstResolve() Objection {
 func (f ActFacts) mayResolve() bool {
 	deadInDoubt := f.Ticket.Status == StatusDead && (f.Unknown || f.InLedger)
 	return f.Ticket.Status == StatusReview || f.Ticket.AcceptedAt != nil || deadInDoubt
+}
+
+// Offers lists the acts that a person can take on the ticket now, with the right answer or confirmation.
+func (f ActFacts) Offers() (acts []string) {
+	for _, do := range []string{ActRetry, ActDiscard, ActResolve, ActSettle, ActFail, ActResend} {
+		plain, _ := f.against(Wish{Do: do})
+		affirmed, _ := f.against(Wish{Do: do, SendAgain: true, Happened: true})
+		if plain == "" || affirmed == "" {
+			acts = append(acts, do)
+		}
+	}
+	return acts
 }

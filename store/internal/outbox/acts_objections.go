@@ -41,9 +41,15 @@ const (
 	onItsWay         Objection = "on_its_way"     // against settling
 	pastUndoing      Objection = "past_undoing"
 	changedSince     Objection = "changed" // since the operator saw it
+	doneAndOwn       Objection = "done_own"
+	beingRetried     Objection = "being_retried"         // against resolving
+	parkedBeyond     Objection = "more_than_paid_review" // against a retry
+	notOwn           Objection = "not_own"               // against a resend
+	notDone          Objection = "not_done"              // against a resend
+	resentAndPruned  Objection = "resent"
 )
 
-// sentences say each objection of a ticket.
+// sentences say each objection of a ticket. A step that one names is allowed wherever it is given (TestAdviceCanBeFollowed).
 var sentences = map[Objection]string{
 	alreadyDone:      "is done, and a done ticket is never run again",
 	alreadyDiscarded: "was discarded, and stays so",
@@ -70,6 +76,12 @@ var sentences = map[Objection]string{
 	changedSince:    "is not as it was when you looked: look again",
 	notConfirmed:    "is no refund that a gateway has accepted or confirmed, so it can't have failed there",
 	nothingOpen:     "has nothing to resolve: its outcome is known",
+	doneAndOwn:      "is done, and a done ticket is never run again: to have it go out as a new ticket, resend it",
+	beingRetried:    "is being retried, and may have happened: wait for its end, or discard it",
+	parkedBeyond:    "would give back more than is left of its order: send only the rest from the order's page, or resolve it as not happened and then discard it",
+	notOwn:          "is no ticket of an effect of your own, and only those are sent again as new tickets",
+	notDone:         "is not done, and only a done ticket is sent again as a new one",
+	resentAndPruned: "was sent again under this id before, and that ticket is pruned: for one more, give another id",
 }
 
 // AsksToResolve reports whether the ticket has to be resolved instead.

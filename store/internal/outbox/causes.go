@@ -126,6 +126,7 @@ const (
 // The causes that a person's act, or a gateway's late news, gives a ticket.
 const (
 	CauseDiscarded     CauseCode = "discarded"      // reason
+	CauseGivenUp       CauseCode = "given_up"       // reason; it was discarded while a send was in doubt
 	CauseDidNotHappen  CauseCode = "did_not_happen" // reason
 	CauseDiscardUndone CauseCode = "discard_undone"
 	CauseFailedLater   CauseCode = "failed_later"   // reason: a person's; or answer: the gateway's

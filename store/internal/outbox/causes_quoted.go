@@ -81,6 +81,7 @@ var neededArgs = map[CauseCode][]string{
 	CauseWriteRefused:  {"error"},
 	CauseImpossible:    {"rule"},
 	CauseDiscarded:     {"reason"},
+	CauseGivenUp:       {"reason"},
 	CauseDidNotHappen:  {"reason"},
 	CauseFailedLater:   {"reason", "answer"},
 	CauseQuestion:      {"currency"},

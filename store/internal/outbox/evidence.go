@@ -11,7 +11,7 @@ const sqlLedgerByEvidence = `INSERT INTO ledger (effect_key, order_id, effect_ty
 
 // Remember records that a ticket's effect happened at its target: the ledger row and, unless the ticket has ended, 'done'.
 // It names no token, because a late success is still a success. how is "remote", "by hand" or "shop". It returns Done, or
-// AlreadyDone if the ledger had the key. For a ticket that had ended it returns TooLate if the ledger row is new, else Lost.
+// AlreadyDone if the ledger had the key. For a ticket that had ended it returns Lost unless the ledger row is new: see doneAfterItsEnd.
 func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
@@ -34,7 +34,7 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	case len(done) > 0:
 		return AlreadyDone, tx.hooks.Done(done, ledgerType)
 	case fresh > 0:
-		return TooLate, tx.noteTooLate(ticket)
+		return tx.doneAfterItsEnd(ticket, seq)
 	}
 	return Lost, nil
 }
@@ -42,12 +42,24 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 const sqlTooLate = `UPDATE outbox SET detail = '` + tooLate + `' || detail, ` + addWarning + ArgTooLate + endWarning + `
 	WHERE id = $1 AND status IN ('dead', 'discarded')`
 
-func (tx *Tx) noteTooLate(ticket int64) error {
+const sqlGivenUpDone = `UPDATE outbox SET status = 'done', processed_at = $2, ended_seq = $3, ` + noWhy + `
+	WHERE id = $1 AND status || '' = 'discarded' AND cause = '` + string(CauseGivenUp) + `' RETURNING id, effect_type`
+
+// doneAfterItsEnd takes the success of a ticket that is dead or discarded. One that was given up in doubt becomes Done,
+// since the person knew that it might have happened. Any other is TooLate, and gets a warning.
+func (tx *Tx) doneAfterItsEnd(ticket, seq int64) (Settled, error) {
 	if err := tx.hooks.DoneTooLate(ticket); err != nil {
-		return err
+		return "", err
 	}
-	_, err := tx.sql.Exec(sqlTooLate, ticket)
-	return err
+	done, err := tx.makeDone(sqlGivenUpDone, ticket, tx.now, seq)
+	if err != nil {
+		return "", err
+	}
+	if len(done) > 0 {
+		return Done, nil
+	}
+	_, err = tx.sql.Exec(sqlTooLate, ticket)
+	return TooLate, err
 }
 
 const sqlResetCharges = `UPDATE outbox SET failures = 0, lookups = 0 WHERE id = $1 AND status = 'processing' AND claim_token = $2`

@@ -25,6 +25,7 @@ const (
 	LogPaidOtherwise ActCode = "ticket.paid_otherwise"
 	LogClosedAgain   ActCode = "ticket.closed_again"
 	LogUndone        ActCode = "ticket.undone"
+	LogResent        ActCode = "ticket.resent"
 )
 
 // The other lines that the store reads.
@@ -57,6 +58,7 @@ var actions = map[ActCode]string{
 	LogPaidOtherwise:     "ticket resolved: paid another way",
 	LogClosedAgain:       "ticket closed as before the restore",
 	LogUndone:            "ticket act undone",
+	LogResent:            "ticket sent again",
 	LogSettingsMissing:   "settings missing",
 	LogSettingsComplete:  "settings complete",
 	LogTookOver:          "copy took over",

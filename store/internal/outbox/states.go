@@ -43,6 +43,7 @@ var Moves = []Move{
 
 	// Evidence, which needs no claim.
 	{from(StatusPending, StatusProcessing, StatusReview), StatusDone, "a success, or a person's word for it", sqlDoneByEvidence},
+	{from(StatusDiscarded), StatusDone, "a success of a ticket that was given up in doubt", sqlGivenUpDone},
 	{anyState, StatusReview, "a late failure, or a second payment", sqlReopen},
 
 	// A person.

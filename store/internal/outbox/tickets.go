@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"comanda/store/internal/engine"
 )
@@ -36,10 +37,15 @@ type Ticket struct {
 	EndedSeq    int64   `json:"ended_seq"`
 	NotBefore   int64   `json:"not_before"` // the time that it was told to wait for; 0 without one
 	Cause       Cause   `json:"-"`          // of Detail
+
+	// PayloadOmitted is the size in bytes of a payload that a brief list has left out; Payload is then "".
+	PayloadOmitted int64 `json:"payload_omitted,omitempty"`
 }
 
 // TicketColumns are those that ScanTicket reads.
-const TicketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), idempotency_key, status, attempts, created_at, processed_at,
+const TicketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), ` + afterPayload
+
+const afterPayload = `idempotency_key, status, attempts, created_at, processed_at,
 	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq, not_before,
 	cause, cause_args, ` + FrozenFor
 
@@ -66,6 +72,9 @@ type TicketFilter struct {
 	Limit      int
 	// Unscheduled leaves the tickets that are scheduled for later out of a list of pending ones.
 	Unscheduled bool
+	Key         string // the idempotency key
+	// Brief leaves out payloads of more than 64 KiB, which are then not even read.
+	Brief bool
 }
 
 // The lists of tickets run newest first. $1 is the id below which they begin, $2 the effect type, $3 the limit.
@@ -126,23 +135,17 @@ const sqlUnscheduled = `SELECT ` + ticketsWhere + `status = 'pending' AND ($2 = 
 // IsStatus reports whether s is one of the six states of a ticket.
 func IsStatus(s string) bool { return slices.Contains(anyState, s) }
 
+// By the unique index of the keys.
+const sqlTicketsKey = `SELECT ` + TicketColumns + ` FROM outbox WHERE idempotency_key = $1 AND +id < $2
+	AND ($3 = '' OR effect_type = $3) AND ($4 = '' OR aggregate_id = $4) AND ($5 = '' OR status = $5)`
+
 // Tickets lists tickets newest first; of a state that does not exist there are none.
 func (tx *Tx) Tickets(f TicketFilter) ([]Ticket, error) {
-	lists, known := TicketLists[f.Status]
-	if !known {
+	if f.Status != "" && !IsStatus(f.Status) {
 		return []Ticket{}, nil
 	}
-	before := f.Before
-	if before == 0 {
-		before = math.MaxInt64
-	}
-	if f.Unscheduled && f.Status == StatusPending {
-		return engine.Collect(tx.sql, sqlUnscheduled, []any{before, f.EffectType, f.Limit, f.OrderID, tx.now}, ScanTicket)
-	}
-	if f.OrderID != "" {
-		return engine.Collect(tx.sql, sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.OrderID, f.Status}, ScanTicket)
-	}
-	if f.Status == StatusDone { // the one state that is walked to: not past two million for nothing
+	walksBack := f.Status == StatusDone && f.OrderID == "" && f.Key == ""
+	if walksBack { // not past two million for nothing
 		n, err := tx.doneOf(f.EffectType)
 		if err != nil {
 			return []Ticket{}, err
@@ -151,11 +154,42 @@ func (tx *Tx) Tickets(f TicketFilter) ([]Ticket, error) {
 			return []Ticket{}, nil
 		}
 	}
-	text := lists.All
-	if f.EffectType != "" {
-		text = lists.OfType
+	text, args := f.query(tx.now)
+	return tx.readTickets(text, args, f.Brief)
+}
+
+// query returns the statement that reads the TicketColumns of the filter's tickets.
+func (f TicketFilter) query(now int64) (text string, args []any) {
+	before := cmp.Or(f.Before, math.MaxInt64)
+	switch {
+	case f.Key != "":
+		return sqlTicketsKey, []any{f.Key, before, f.EffectType, f.OrderID, f.Status}
+	case f.Unscheduled && f.Status == StatusPending:
+		return sqlUnscheduled, []any{before, f.EffectType, f.Limit, f.OrderID, now}
+	case f.OrderID != "":
+		return sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.OrderID, f.Status}
+	case f.EffectType != "":
+		return TicketLists[f.Status].OfType, []any{before, f.EffectType, f.Limit}
 	}
-	return engine.Collect(tx.sql, text, []any{before, f.EffectType, f.Limit}, ScanTicket)
+	return TicketLists[f.Status].All, []any{before, f.EffectType, f.Limit}
+}
+
+// briefColumns are TicketColumns without a long payload, and then its size. Neither database reads a text for octet_length.
+const (
+	isLongPayload = `octet_length(payload) > 65536`
+	briefColumns  = `id, aggregate_id, effect_type, CASE WHEN ` + isLongPayload + ` THEN '' ELSE coalesce(payload, '') END, ` + afterPayload + `,
+	CASE WHEN ` + isLongPayload + ` THEN octet_length(payload) ELSE 0 END`
+)
+
+// readTickets runs a statement that selects TicketColumns.
+func (tx *Tx) readTickets(text string, args []any, brief bool) ([]Ticket, error) {
+	if !brief {
+		return engine.Collect(tx.sql, text, args, ScanTicket)
+	}
+	text = strings.Replace(text, TicketColumns, briefColumns, 1)
+	return engine.Collect(tx.sql, text, args, func(scan func(...any) error, t *Ticket) error {
+		return ScanTicket(func(into ...any) error { return scan(append(into, &t.PayloadOmitted)...) }, t)
+	})
 }
 
 const sqlDoneOf = `SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done' AND ($1 = '' OR effect_type = $1)`
@@ -291,6 +325,33 @@ const sqlLedgerPage = `SELECT ` + LedgerColumns + ` FROM ledger WHERE effect_key
 // Ledger lists the ledger by key, beginning after the given one.
 func (tx *Tx) Ledger(afterKey string, limit int) ([]LedgerRow, error) {
 	return engine.Collect(tx.sql, sqlLedgerPage, []any{afterKey, limit}, ScanLedger)
+}
+
+const sqlLedgerOfKey = `SELECT ` + LedgerColumns + ` FROM ledger WHERE effect_key = $1`
+
+// LedgerOfKey returns the ledger's row for an idempotency key. It outlasts a ticket that is pruned.
+func (tx *Tx) LedgerOfKey(key string) (LedgerRow, bool, error) {
+	return engine.First(tx.sql, sqlLedgerOfKey, []any{key}, ScanLedger)
+}
+
+// PrunedTicket returns the ledger's row of a key whose ticket is gone. It is nil for "", and for a key that has a ticket
+// or never had one.
+func (tx *Tx) PrunedTicket(key string) (*LedgerRow, error) {
+	if key == "" {
+		return nil, nil
+	}
+	kept, err := tx.Tickets(TicketFilter{Key: key, Brief: true})
+	if err != nil {
+		return nil, err
+	}
+	if len(kept) > 0 {
+		return nil, nil
+	}
+	row, found, err := tx.LedgerOfKey(key)
+	if !found {
+		return nil, err
+	}
+	return &row, err
 }
 
 // EffectRow is one effect that went out into the lab's world.

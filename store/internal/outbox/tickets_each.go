@@ -14,7 +14,8 @@ const ticketsAtOnce = 500
 // outside any transaction, so the list may be long and do slow.
 func (db *DB) EachTicket(ctx context.Context, f TicketFilter, do func(Ticket) error) error {
 	next := pagesByID(f)
-	if f.Status == StatusPending && f.OrderID == "" && !f.Unscheduled && f.Limit > ticketsAtOnce {
+	byState := f.OrderID == "" && f.Key == "" && !f.Unscheduled
+	if f.Status == StatusPending && byState && f.Limit > ticketsAtOnce {
 		next = pendingPages(f)
 	}
 	for more := true; more; {
@@ -64,7 +65,7 @@ func pendingPages(f TicketFilter) ticketPages {
 			return nil, len(ids) > 0, err
 		}
 		rest := max(0, len(ids)-ticketsAtOnce)
-		page, err = engine.Collect(tx.sql, sqlStillPending, []any{engine.IDList(ids[rest:])}, ScanTicket)
+		page, err = tx.readTickets(sqlStillPending, []any{engine.IDList(ids[rest:])}, f.Brief)
 		ids = ids[:rest]
 		return page, rest > 0, err
 	}

@@ -21,6 +21,7 @@ type TicketAct struct {
 	Who        string
 	LedgerType string // of the ticket's effect type
 	Seen       string // the ticket's Version as the operator saw it; "" accepts any
+	ResendID   string // resend: one with the same id is a repeat, and adds nothing; "" is the id "1"
 
 	// onlyAnswersBook marks the retry that follows a person's No to a question of the order's book. The person has not been
 	// shown that a restore holds the refund, or that its gateway's list is garbled, so either still stops it.
@@ -57,6 +58,15 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
 	return t, err
 }
 
+// TicketOffers lists the acts that a person can take on a ticket now. A page offers these and no others.
+func (tx *Tx) TicketOffers(id int64) ([]string, error) {
+	s, err := tx.ticketFacts(id)
+	if err != nil {
+		return nil, err
+	}
+	return s.Offers(), nil
+}
+
 // checkAct is MayAct. For an undo it also returns the act that is taken back.
 func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.OperatorAct, err error) {
 	s, err := tx.ticketFacts(id)
@@ -71,6 +81,10 @@ func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.Oper
 		}
 	}
 	conflict := s.Object(outbox.Wish{Do: a.Do, SendAgain: a.SendAgain, Happened: a.Happened, Seen: a.Seen})
+	if conflict == nil && a.Do == outbox.ActResend {
+		_, _, err := tx.ResentAs(t, a.ResendID)
+		return t, last, err
+	}
 	if conflict == nil {
 		return t, last, checkWay(a.Way, "")
 	}
@@ -91,9 +105,12 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	if err != nil {
 		return t, err
 	}
-	if a.Do == outbox.ActUndo {
+	switch a.Do {
+	case outbox.ActUndo:
 		err = tx.undo(t, last, a.Who)
-	} else {
+	case outbox.ActResend:
+		err = tx.resend(t, a)
+	default:
 		err = tx.logAndDo(t, a)
 	}
 	if err != nil {
@@ -133,7 +150,7 @@ func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() 
 	case a.Do == outbox.ActSettle && a.Happened:
 		return outbox.LogDoneByHand, func() error { return tx.itHappened(t, a) }
 	case a.Do == outbox.ActDiscard, a.Do == outbox.ActSettle:
-		return outbox.LogDiscarded, func() error { return tx.giveUp(t, whyDiscarded(a.Reason)) }
+		return outbox.LogDiscarded, func() error { return tx.discardByOperator(t, a.Reason) }
 	case a.Do == outbox.ActFail:
 		failure := outbox.Failure{Ticket: t.ID, Says: outbox.NewWhy(a.Reason, outbox.CauseNoted, "kind", "by_person", "reason", a.Reason)}
 		return outbox.LogFailed, func() error { return tx.recordLateFailure(failure) }
@@ -189,6 +206,35 @@ func (tx *Tx) confirm(t outbox.Ticket, a TicketAct) error {
 // whyDiscarded has a person's own words as its detail.
 func whyDiscarded(reason string) outbox.Why {
 	return outbox.NewWhy(reason, outbox.CauseDiscarded, "reason", reason)
+}
+
+// discardByOperator notes a send that is in doubt, which only a ticket of an own effect can have here. The doubt stays
+// open, so that a late success still counts.
+func (tx *Tx) discardByOperator(t outbox.Ticket, reason string) error {
+	inDoubt, err := tx.MayHaveHappened(t)
+	if err != nil {
+		return err
+	}
+	if inDoubt {
+		return tx.discard(t, outbox.WhyGivenUp(reason))
+	}
+	return tx.giveUp(t, whyDiscarded(reason))
+}
+
+// resend adds the copy of a done ticket, unless the same resend has done so before.
+func (tx *Tx) resend(t outbox.Ticket, a TicketAct) error {
+	_, repeat, err := tx.ResentAs(t, a.ResendID)
+	if err != nil {
+		return err
+	}
+	if repeat {
+		return nil
+	}
+	if err := outbox.LogOnTicket(tx.outboxTx, a.Who, outbox.LogResent, t, outbox.Remarks{Reason: a.Reason}); err != nil {
+		return err
+	}
+	_, _, err = tx.AddTicket(outbox.CopyOf(t, a.ResendID), a.Who)
+	return err
 }
 
 // giveUp discards a ticket, and gives a refund's return up with it.

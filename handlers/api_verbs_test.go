@@ -1,0 +1,188 @@
+package handlers
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+	"comanda/store/testrun"
+)
+
+// mails adds n tickets of an own effect to an aggregate. Their keys are the aggregate, a dash and a number from 0.
+func (r *rig) mails(aggregate string, n int, payload string) {
+	r.t.Helper()
+	tickets := make([]store.NewTicket, n)
+	for i := range tickets {
+		tickets[i] = store.NewTicket{OrderID: aggregate, EffectType: "mail", Payload: payload, Key: fmt.Sprint(aggregate, "-", i)}
+	}
+	r.write(func(tx *store.Tx) error { _, err := tx.InsertTickets(tickets...); return err })
+}
+
+func (r *rig) write(fn func(*store.Tx) error) {
+	r.t.Helper()
+	if err := r.srv.opt.DB.Update(r.t.Context(), fn); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rig) succeeds(id int64) (end store.Settled) {
+	r.t.Helper()
+	r.write(func(tx *store.Tx) (err error) { end, err = tx.Remember(id, "mail", "remote"); return err })
+	return end
+}
+
+func (r *rig) wantsCount(want int64, query string) {
+	r.t.Helper()
+	if got := r.count(query); got != want {
+		r.t.Errorf("%s: %d, want %d", query, got, want)
+	}
+}
+
+func TestFindTicket(t *testing.T) {
+	r := newHandsRig(t)
+	r.mails("ana", 2, "{}")
+	r.mails("eva", 1, "{}")
+	for query, want := range map[string]int{"idempotency_key=ana-1": 1, "idempotency_key=ana": 0, "idempotency_key=ana-1&status=dead": 0,
+		"idempotency_key=ana-1&aggregate_id=eva": 0, "aggregate_id=ana": 2, "order_id=eva": 1} {
+		var p ticketPage
+		r.get("/api/tickets?" + query).wants(200).into(&p)
+		if len(p.Items) != want || p.Pruned != nil {
+			t.Errorf("%s: %+v", query, p)
+		}
+	}
+	r.get("/api/tickets?idempotency_key=").wants(400)
+	r.succeeds(1)
+	r.exec(`DELETE FROM outbox WHERE id = 1`)
+	r.get("/api/tickets?idempotency_key=ana-0").wants(200, `"items":[]`, `"pruned":{"effect_key":"ana-0","order_id":"ana"`)
+}
+
+func TestTicketListIsBounded(t *testing.T) {
+	r := newHandsRig(t)
+	ofSize := func(n int) string { return `"` + strings.Repeat("x", n-2) + `"` }
+	r.mails("ana", 70, ofSize(65536))
+	r.mails("eva", 1, ofSize(65537))
+	var first, second ticketPage
+	r.get("/api/tickets?limit=500").wants(200).into(&first)
+	if len(first.Items) != 65 || first.Next == nil {
+		t.Fatalf("%d tickets, next %v", len(first.Items), first.Next)
+	}
+	if long := first.Items[0]; long.Payload != "" || long.PayloadOmitted != 65537 {
+		t.Errorf("%d bytes are listed, and %d omitted", len(long.Payload), long.PayloadOmitted)
+	}
+	r.get("/api/tickets?limit=500&cursor=" + *first.Next).wants(200).into(&second)
+	if len(second.Items) != 6 || second.Next != nil || second.Items[0].Payload != ofSize(65536) {
+		t.Errorf("%d tickets, next %v", len(second.Items), second.Next)
+	}
+	r.get("/api/tickets/71").wants(200, strings.Repeat("x", 65535))
+}
+
+func TestGiveUpInDoubt(t *testing.T) {
+	r := newHandsRig(t)
+	r.exec(`INSERT INTO ordered_types (effect_type) VALUES ('mail')`)
+	r.mails("ana", 2, "{}")
+	r.state(1, "pending", true)
+	r.wantsCount(1, `SELECT count(*) FROM turns`)
+	r.act("/api/tickets/discard?preview=1", `{"ids":[1],"reason":"poison"}`).wants(200, `"may_have_happened":true`, `"mark":"pending.0.0"`)
+	r.exec(`UPDATE outbox SET attempts = 1 WHERE id = 1`) // it was tried once more meanwhile
+	r.act("/api/tickets/1/discard", `{"reason":"poison","seen":{"1":"pending.0.0"}}`).wants(200, `"status":"discarded"`, "may have happened: poison")
+	r.wantsCount(0, `SELECT count(*) FROM turns`)
+
+	if end := r.succeeds(1); end != store.Done {
+		t.Errorf("its late success is %s", end)
+	}
+	r.get("/api/tickets/1").wants(200, `"status":"done"`, `"detail":""`)
+	r.wantsCount(1, `SELECT sum(n) FROM ticket_counts WHERE status = 'done'`)
+	r.wantsCount(0, `SELECT sum(n) FROM ticket_counts WHERE status = 'discarded'`)
+
+	r.act("/api/tickets/2/discard", `{"reason":"not wanted"}`).wants(200, `"detail":"not wanted"`)
+	if end := r.succeeds(2); end != store.TooLate {
+		t.Errorf("the success of a ticket that was not in doubt is %s", end)
+	}
+}
+
+func TestResend(t *testing.T) {
+	r := newHandsRig(t)
+	r.mails("ana", 1, `{"to":"ana"}`)
+	r.act("/api/tickets/1/resend", `{}`).wants(409, "is not done")
+	r.succeeds(1)
+	r.act("/api/tickets/1/resend", `{}`).wants(201, `"id":2`, `"idempotency_key":"ana-0:resend:1"`, `"status":"pending"`, `{\"to\":\"ana\"}`)
+	r.act("/api/tickets/1/resend", `{}`).wants(200, `"id":2`)
+	r.act("/api/tickets/1/resend", `{"id":"b"}`).wants(201, `"id":3`)
+	r.act("/api/tickets/1/resend", `{"id":"a\nb"}`).wants(400)
+	r.succeeds(2)
+	r.exec(`DELETE FROM outbox WHERE id = 2`)
+	r.act("/api/tickets/1/resend", `{}`).wants(409, "pruned")
+	r.wantsCount(2, `SELECT count(*) FROM outbox`)
+	r.wantsCount(2, `SELECT count(*) FROM operator_log WHERE act = 'ticket.resent'`)
+}
+
+// previewed returns the body that carries out what a preview of it has shown.
+func (r *rig) previewed(do, fields string, tickets int) (body string, report acts.Report) {
+	r.t.Helper()
+	r.act("/api/tickets/"+do+"?preview=1", "{"+fields+"}").wants(200).into(&report)
+	if len(report.Tickets) != tickets {
+		r.t.Errorf("the preview has %d tickets, want %d: %s", len(report.Tickets), tickets, report.Text)
+	}
+	return fmt.Sprintf(`{%s,"previewed":%q}`, fields, report.Previewed), report
+}
+
+func TestMatchActsOnlyOnItsPreview(t *testing.T) {
+	r := newHandsRig(t)
+	r.mails("ana", 6, "{}")
+	r.mails("eva", 1, "{}")
+	r.state(2, "dead", false)
+	r.state(3, "processing", false)
+	r.exec(`UPDATE outbox SET claimed_seq = 5 WHERE id = 3`)
+	const fields = `"match":{"status":"pending","aggregate_id":"ana"},"reason":"r"`
+	body, _ := r.previewed("discard", fields, 4)
+	r.act("/api/tickets/discard", "{"+fields+"}").wants(400, "preview it first")
+	r.act("/api/tickets/discard", strings.Replace(body, "ana", "eva", 1)).wants(409)
+	r.act("/api/tickets/discard", strings.Replace(body, "aggregate_id", "aggregate", 1)).wants(400)
+
+	// Three more come to match, and three of the preview no longer do.
+	r.act("/api/tickets/2/retry", "").wants(200)
+	r.state(3, "pending", false)
+	r.mails("ana", 7, "{}")
+	for _, id := range []int64{1, 4, 5} {
+		r.succeeds(id)
+	}
+	r.act("/api/tickets/discard", body).wants(200, "this discards 1 ticket", `"changed":2`)
+	r.wantsCount(6, `SELECT sum(id) FROM outbox WHERE status = 'discarded'`)
+}
+
+func TestMatchNeedsTheSameConfirmation(t *testing.T) {
+	r := newHandsRig(t)
+	r.mails("ana", 3, "{}")
+	r.state(1, "dead", false)
+	r.state(2, "review", true)
+	r.exec(`UPDATE outbox SET not_before = 253402300799999 WHERE id = 3`)
+	plain, _ := r.previewed("retry", `"match":{}`, 1)
+	r.act("/api/tickets/retry", `{"confirm":"send again",`+plain[1:]).wants(409)
+	confirmed, _ := r.previewed("retry", `"match":{},"confirm":"send again"`, 2)
+	r.act("/api/tickets/retry", confirmed).wants(200, "this sends 2 calls")
+	r.act("/api/tickets/retry", confirmed).wants(200, "this does nothing")
+	r.wantsCount(1, `SELECT count(*) FROM outbox WHERE due_at > 0`)
+}
+
+func TestMatchOfRefundsIsExact(t *testing.T) {
+	r := newHandsRig(t)
+	r.exec(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) VALUES
+		('A', 'issue_refund', '{"amount":2,"currency":"MXN"}', 'refund:A', 'dead', 1), ('B', 'issue_refund', '{"amount":9,"currency":"MXN"}', 'refund:B', 'dead', 1)`)
+	r.state(2, "dead", true)
+	body, _ := r.previewed("discard", `"match":{},"reason":"r"`, 1)
+	r.state(1, "dead", true)
+	r.state(2, "dead", false)
+	r.act("/api/tickets/discard", body).wants(409, "preview it again")
+}
+
+func TestMatchGoesOnBelowItsLimit(t *testing.T) {
+	testrun.Slow(t, "a thousand tickets")
+	r := newHandsRig(t)
+	r.mails("ana", acts.MostAtOnce+2, "{}")
+	body, report := r.previewed("discard", `"match":{"effect_type":"mail"},"reason":"r"`, acts.MostAtOnce)
+	r.succeeds(500) // which makes no room for an older one
+	r.act("/api/tickets/discard", body).wants(200, "this discards 999 tickets")
+	r.previewed("discard", fmt.Sprintf(`"match":{"before":%d},"reason":"r"`, report.Older), 2)
+}

@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"comanda/store/testrun"
+)
+
+func TestTicketsThatMatch(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
+	path := deadTickets(t, 3)
+	run := commandsOn(t, path)
+	run(2, "--all", "tickets", "retry")
+	run(2, "not by both", "tickets", "retry", "1", "--status", "dead")
+	run(2, "pending, review or dead", "tickets", "retry", "--status", "done")
+	run(2, "--reason", "tickets", "discard", "--all")
+	run(1, "add --previewed", "tickets", "retry", "--all", "--yes")
+
+	b := newBench()
+	b.run("tickets", "retry", "--status", "dead", "--db", path)
+	advice := regexp.MustCompile(`add (--previewed \S+)`).FindStringSubmatch(b.err.String())
+	if advice == nil {
+		t.Fatal(b.err.String())
+	}
+	inserts(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) VALUES ('ana', 'mail', '{}', 'k', 'dead', 1)`)
+	run(0, "this sends 3 calls", strings.Fields("tickets retry --status dead "+advice[1])...)
+	run(0, "dead", "tickets", "list", "--key", "k")
+	run(0, "dead", "tickets", "list", "--aggregate", "ana")
+
+	run(0, "as happened", "tickets", "settle", "4", "--reason", "by hand")
+	run(0, "sent again as ticket 5", "tickets", "resend", "4")
+	run(0, "this sends nothing", "tickets", "resend", "4")
+	run(0, "sent again as ticket 6", "tickets", "resend", "4", "--id", "2")
+	inserts(t, path, `DELETE FROM outbox WHERE id = 4`)
+	run(0, "was pruned", "tickets", "list", "--key", "k")
+}
+
+func TestRefusalIsPrintedOnce(t *testing.T) {
+	b := newBench()
+	code := b.run("tickets", "resend", "1", "--db", deadTickets(t, 1))
+	said := b.out.String() + b.err.String()
+	if code != 1 || strings.Count(said, "no ticket of an effect of your own") != 1 {
+		t.Errorf("exit code %d: %s", code, said)
+	}
+}

@@ -1,0 +1,43 @@
+package store
+
+import (
+	"fmt"
+	"testing"
+)
+
+const insertMillion = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000000)
+	INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at, seq)
+	SELECT 'user-' || (i / 10), 'mail', '{}', 'mail:' || i, 'dead', 1, i FROM n`
+
+// BenchmarkFindTicket finds tickets among 1,000,000, and the newest 20,000 for an act on all that match.
+func BenchmarkFindTicket(b *testing.B) {
+	db := openNew(b)
+	if _, err := raw(b, db.Path()).ExecContext(b.Context(), insertMillion); err != nil {
+		b.Fatal(err)
+	}
+	measure := func(name string, want int, find func(tx *Tx, i int) (int, error)) {
+		b.Run(name, func(b *testing.B) {
+			i := 0
+			for b.Loop() {
+				i = (i + 7919) % 99_999
+				if got := view(b, db, func(tx *Tx) (int, error) { return find(tx, i+1) }); got != want {
+					b.Fatalf("%d tickets, want %d", got, want)
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed().Microseconds())/1000/float64(b.N), "ms")
+			b.ReportMetric(0, "ns/op")
+		})
+	}
+	measure("key", 1, func(tx *Tx, i int) (int, error) {
+		found, err := tx.Tickets(TicketFilter{Key: fmt.Sprint("mail:", 10*i), Limit: 51, Brief: true})
+		return len(found), err
+	})
+	measure("aggregate", 10, func(tx *Tx, i int) (int, error) {
+		found, err := tx.Tickets(TicketFilter{OrderID: fmt.Sprint("user-", i), Limit: 51, Brief: true})
+		return len(found), err
+	})
+	measure("matches", 20_000, func(tx *Tx, _ int) (int, error) {
+		found, err := tx.TicketTraces(TicketFilter{Status: StatusDead, EffectType: "mail", Limit: 20_000})
+		return len(found), err
+	})
+}

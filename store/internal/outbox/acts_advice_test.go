@@ -1,0 +1,82 @@
+package outbox
+
+import (
+	"regexp"
+	"slices"
+	"testing"
+)
+
+// everyFacts returns each state that a ticket can be in, as acts see it.
+func everyFacts() (all []ActFacts) {
+	gates := []GateFacts{{}, {Refuses: true}, {Refuses: true, Beyond: true}, {Refuses: true, Beyond: true, Waits: true}, {Refuses: true, Deaf: true}}
+	for _, status := range anyState {
+		sends := []ActFacts{{effect: EffectUntaken}, {effect: EffectFailed}, {effect: EffectInDoubt, Unknown: true}, {effect: EffectInDoubt, Unknown: true, keySpent: true}}
+		if slices.Contains([]string{StatusPending, StatusProcessing, StatusReview}, status) {
+			sends = append(sends, ActFacts{effect: EffectPending, Unknown: true, Ticket: Ticket{AcceptedAt: new(int64)}})
+		}
+		for _, f := range sends {
+			f.Ticket.Status = status
+			for _, f.InLedger = range []bool{false, true} {
+				f.Ticket.EffectType = TicketIssueRefund
+				for _, f.Gate = range gates {
+					all = append(all, f)
+				}
+				f.Gate = GateFacts{}
+				f.Ticket.EffectType = TicketInventorySync
+				for _, f.TakenBack = range []bool{true, false} {
+					all = append(all, f)
+				}
+				f.Ticket.EffectType = "mail"
+				all = append(all, f)
+			}
+		}
+	}
+	return all
+}
+
+// Every step that a refusal names is allowed in the state in which the refusal is given.
+func TestAdviceCanBeFollowed(t *testing.T) {
+	steps := map[*regexp.Regexp]Wish{
+		regexp.MustCompile(`or discard it`):                        {Do: ActDiscard},
+		regexp.MustCompile(`resolve it|resolving it`):              {Do: ActResolve, Happened: true},
+		regexp.MustCompile(`resolve it as not happened`):           {Do: ActResolve},
+		regexp.MustCompile(`settle it`):                            {Do: ActSettle, Happened: true},
+		regexp.MustCompile(`resend it`):                            {Do: ActResend},
+		regexp.MustCompile(`(confirm|retry it) with "send again"`): {Do: ActRetry, SendAgain: true},
+		regexp.MustCompile(`retry it without "send again"`):        {Do: ActRetry},
+	}
+	wishes := []Wish{{Do: ActRetry}, {Do: ActRetry, SendAgain: true}, {Do: ActDiscard}, {Do: ActResolve}, {Do: ActResolve, Happened: true},
+		{Do: ActSettle}, {Do: ActSettle, Happened: true}, {Do: ActFail}, {Do: ActResend}}
+	taken := map[*regexp.Regexp]bool{}
+	for _, f := range everyFacts() {
+		for _, w := range wishes {
+			refused := f.Object(w)
+			if refused == nil {
+				continue
+			}
+			for words, step := range steps {
+				if !words.MatchString(refused.Why) {
+					continue
+				}
+				taken[words] = true
+				if again := f.Object(step); again != nil {
+					t.Errorf("%s %s, in doubt %t, %+v: %+v hears %q, and then %q", f.Ticket.Status, f.Ticket.EffectType, f.Unknown, f.Gate, w, refused, again)
+				}
+			}
+		}
+	}
+	if len(taken) != len(steps) {
+		t.Errorf("only these steps were advised: %v", taken)
+	}
+}
+
+// No state lets a person discard money or stock that is in doubt, or send it anew.
+func TestOnlyOwnEffectsAreGivenUpOrResent(t *testing.T) {
+	for _, f := range everyFacts() {
+		offers := f.Offers()
+		givesUpDoubt := f.Unknown && slices.Contains(offers, ActDiscard)
+		if !f.isOwn() && (givesUpDoubt || slices.Contains(offers, ActResend)) {
+			t.Errorf("%+v offers %v", f, offers)
+		}
+	}
+}
