@@ -138,6 +138,9 @@ func TestDoctorSeesALivingHolderAndLetsItBe(t *testing.T) {
 	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelOK || !strings.Contains(c.Answer, "alive") {
 		t.Errorf("a living holder: %+v", c)
 	}
+	if c := doctored(t, db)["tickets waiting"]; c.Answer != "1" || strings.Contains(c.Detail, "comanda serve") {
+		t.Errorf("a relay is running, and the doctor says: %+v", c)
+	}
 	if void, err := db.NewWatch("another").Void(t.Context()); err != nil || len(void) != 0 {
 		t.Errorf("after the doctor %d leases are void: %v", len(void), err)
 	}

@@ -55,7 +55,7 @@ func TestCompletionInBash(t *testing.T) {
 		return strings.Fields(string(out))
 	}
 	for _, want := range []struct{ words, answer string }{
-		{"wa", "watch"}, {"credit ", "set get list customers history name mode pay undo charge import"}, {"credit s", "set"}, {"tickets re", "retry resolve"}, {"prove --ke", "--keep"},
+		{"wa", "watch"}, {"credit ", "set get list customers history name mode pay undo charge import"}, {"credit s", "set"}, {"tickets re", "retry resend resolve"}, {"prove --ke", "--keep"},
 		{"watch --s", "--since"}, {"graph --format ", "text mermaid svg json"}, {"graph --format m", "mermaid"}, {"graph --format = s", "svg"}, {"graph --format =", "text mermaid svg json"},
 		{"order show ORD-1 --d", "--db"}, {"doctor --db sh", "shop.db"}, {"completion ", "bash zsh fish"}, {"--no-r", "--no-relay"}, {"serve --batch ", ""},
 		{"order show credit --l", ""}, {"health --wa", "--wait"}, {"nonsense --nothing", ""},

@@ -224,6 +224,12 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		} else if (f.Command == "prune" || f.Command == "replay" || (strings.HasPrefix(f.Command, "order ") && f.Command != "order held" && f.Command != "order find") || f.Command == "centre orders" || (f.Command == "move" && f.Name != "--machine")) && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {
 			want = ""
 		}
+		actsOnTickets := slices.Contains([]string{"tickets retry", "tickets discard", "tickets resend"}, f.Command)
+		choosesTickets := actsOnTickets && !slices.Contains([]string{"--db", "--config", "--json", "--lang"}, f.Name)
+		findsTicket := f.Command == "tickets list" && (f.Name == "--key" || f.Name == "--aggregate")
+		if choosesTickets || findsTicket {
+			want = ""
+		}
 		if f.Twin != want {
 			t.Errorf("%s of %s has the twin %q instead of %q", f.Name, f.Command, f.Twin, want)
 		}
@@ -328,7 +334,7 @@ func TestHelpListsWhatExists(t *testing.T) {
 	want := []string{"serve", "relay", "demo", "prove", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
 		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit undo", "credit charge", "credit import", "order show", "order find", "order held", "order decide", "order refund", "order undo",
 		"order money", "order answer", "order paid-back", "order note-refund", "order send-rest", "order give-up", "order cancel", "order strike", "order separate", "order join", "order pay-for-real",
-		"receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resolve", "tickets settle", "tickets fail",
+		"receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resend", "tickets resolve", "tickets settle", "tickets fail",
 		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "code", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "upgrade", "move", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
 		"centre add", "centre revoke", "centre boxes", "centre orders", "centre report", "centre resend", "articles import", "articles list", "articles export", "till export", "reconcile", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()

@@ -129,7 +129,7 @@ func TestSourceAndOrderActs(t *testing.T) {
 	run(0, "3", "sql", "SELECT count(*) FROM sales WHERE state = 'held'")
 	run(0, "this gives back the money of 2 orders: 5.00 USD", "order", "decide", "shop/1", "shop/2", "refund", "--yes", "--reason", "sold out")
 	run(0, "this closes 1 order", "order", "decide", "shop/3", "nothing", "--json")
-	run(1, "order shop/1: is not held", "order", "decide", "shop/1", "refund")
+	run(1, "shop/1  is not held", "order", "decide", "shop/1", "refund")
 	run(0, "order refunded by cli", "order", "show", "shop/1")
 	run(0, "2", "sql", "SELECT count(*) FROM outbox WHERE effect_type = 'issue_refund'")
 }

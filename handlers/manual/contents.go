@@ -16,7 +16,7 @@ var groups = []struct {
 	{"Connect and install", "Conecte e instale", []string{
 		"box", "connect", "gateway", "handover", "access", "operate", "backup", "upgrading", "forget", "litestream", "postgres", "move", "centre",
 	}},
-	{"Program against it", "Programe con comanda", []string{"orders", "till", "api", "sales", "problems", "mapping", "effects", "go", "services", "answers", "file"}},
+	{"Program against it", "Programe con comanda", []string{"orders", "till", "api", "sales", "problems", "mapping", "effects", "tickets", "go", "services", "answers", "file"}},
 	{"Reference", "Referencia", []string{"glossary", "commands", "settings", "metrics", "limits"}},
 }
 

@@ -275,7 +275,7 @@ func (f ActFacts) againstResolve() Objection {
 	switch {
 	case f.mayResolve():
 		return ""
-	case f.Unknown && f.isOwn():
+	case f.Unknown && f.isOwn() && !f.InLedger:
 		return beingRetried
 	case f.Unknown:
 		return findingOut
