@@ -110,6 +110,10 @@ func TestTicketThatCrashesTheService(t *testing.T) {
 			m.add(bad.tickets, bad.aggregate, 3*time.Minute)
 			m.wantRows(sqlIsOffline, "1")
 			m.add(3, "good#", 3*time.Minute)
+			if bad.tickets == 1 { // too few to be taken for an outage, so it has spent its budget
+				m.stand("b review 1; g done 3")
+				return
+			}
 			m.stand(fmt.Sprintf("b pending %d; g done 3", bad.tickets))
 		})
 	}
