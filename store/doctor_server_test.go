@@ -97,7 +97,7 @@ func TestStorageIsTrustedOnlyIfTheAddressSaysSo(t *testing.T) {
 	}
 	url += "?trust_storage=on"
 	db := open(t, url, Options{Synchronous: "FULL"})
-	noError(t, db.Update(t.Context(), func(tx *Tx) error { return tx.PauseTarget("refund", "ana", "") }))
+	noError(t, db.Update(t.Context(), func(tx *Tx) error { return tx.Log("ana", "target resumed", "refund", "") }))
 	wantFindings(t, url, "ok setting fsync", "trusted to keep every commit", "ok setting full_page_writes", "trusted to write pages whole",
 		"warning setting synchronous_commit", "off")
 }
