@@ -292,6 +292,25 @@ func TestProbesKeepToRetryAfterAndRate(t *testing.T) {
 	besidePicky(t, "rate", forbidden, func(r *Remote) { r.Rate = 0.1 }, func(p *picky) { wantGaps(p, 10*time.Second) })
 }
 
+func TestLookupKeepsThePaceOfAWrongCredential(t *testing.T) {
+	besidePicky(t, "401", denied, func(r *Remote) { r.CanLookup, r.KeyTTL = true, 0 }, func(p *picky) {
+		p.g.lookup = func(context.Context, string) store.Finding {
+			return store.Finding{Knowledge: store.CouldNotAsk, Status: 401}
+		}
+		p.set(func() { p.reply = broken })
+		p.add(1, "bad", atOnce)
+		synctest.Wait()
+		write(p.T, p.db, func(tx *store.Tx) error {
+			return tx.PauseByAnswer("test", "401", "token", store.Pace{Least: time.Minute, Most: time.Minute})
+		})
+		p.g.forget()
+		time.Sleep(30 * time.Minute)
+		if _, asked, _ := p.g.seen(); asked != 1 {
+			p.Errorf("%d lookups in half an hour", asked)
+		}
+	})
+}
+
 // Without keys and a lookup, each probe that fails needs a person.
 func TestCautiousProbes(t *testing.T) {
 	besidePicky(t, "no keys", broken, func(r *Remote) { r.KeyTTL, r.Concurrency = 0, 1 }, func(p *picky) {

@@ -238,7 +238,7 @@ func (tx *Tx) timeNextProbe(was Target, is blame.Target, try Try, plan blame.Pla
 	case !is.Failing():
 		tx.wake = tx.wake || wasFailing
 		return tx.sql.Do(sqlNoProbes, was.Name)
-	case try.outcome() == blame.LockedOut:
+	case is.Refuses && try.Reply.Status == http.StatusUnauthorized: // also of a lookup, which by itself pauses nothing
 		gap = blame.LockedOutGap
 	case !wasFailing, pauseHasEnded, try.Probe && plan.Costly:
 		gap = plan.Gap

@@ -79,7 +79,7 @@ func (p Probing) Plan(o Outage) Plan {
 func doubling(lasted, least, most time.Duration) time.Duration { return min(most, max(least, lasted)) }
 
 // mayRisk reports whether one more ticket may be put in doubt. Each waits a quarter longer than the one before, so three days
-// risk some forty. spare allows so many more.
+// risk some forty. spare allows so many more. It only chooses: if no tried ticket is due, a new one has to probe.
 func (o Outage) mayRisk(spare int64) bool {
 	return float64(o.Misses+1) >= math.Pow(1.25, float64(o.Risked-spare))
 }
