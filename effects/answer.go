@@ -44,7 +44,7 @@ type answer struct {
 	json       bool                       // it is JSON of some kind
 	ambiguous  bool                       // it is an object that names a member twice, and may say anything
 	retryAfter time.Duration
-	location   string   // of a redirect, without its query
+	location   string   // of a redirect, without its query; it may hold a secret
 	cause      string   // why the vendor answers so, where the status misleads; ""
 	key        string   // the idempotency key that it says it belongs to; "" when it names none
 	cut        error    // the body did not arrive whole, or is too long
@@ -56,7 +56,7 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: retryafter.Read(res.Header, t.now()), secrets: t.secrets,
 		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`), replayed: isReplay(res.Header)}
 	if a.isRedirect() {
-		a.location = a.hide(whereTo(res))
+		a.location = whereTo(res)
 	}
 	if res.StatusCode < 200 { // a switch of protocols: the body is the bare connection, which knows no deadline
 		a.cut = errors.New("it speaks another protocol")
@@ -233,9 +233,9 @@ func (a *answer) explain() (none store.TicketCause, sentence error) {
 	m := a.message()
 	switch {
 	case a.location != "" && cause == "":
-		return a.moved(), translate.Errorf("the target moved to %s (%s)", a.location, s)
+		return a.moved(), translate.Errorf("the target moved to %s (%s)", a.hide(a.location), s)
 	case a.location != "":
-		return a.moved(), translate.Errorf("the target moved to %s (%s): %s", a.location, s, cause)
+		return a.moved(), translate.Errorf("the target moved to %s (%s): %s", a.hide(a.location), s, cause)
 	case cause != "":
 		return store.NewCause(store.CauseAnswered, "kind", "explained", "answer", s, "hint", a.cause), translate.Errorf("%s: %s", s, cause)
 	case m != "":
@@ -252,7 +252,7 @@ func (a *answer) explain() (none store.TicketCause, sentence error) {
 }
 
 func (a *answer) moved() store.TicketCause {
-	return store.NewCause(store.CauseAnswered, "kind", "moved", "address", a.location, "answer", a.statusLine(), "hint", a.cause)
+	return store.NewCause(store.CauseAnswered, "kind", "moved", "address", a.hide(a.location), "answer", a.statusLine(), "hint", a.cause)
 }
 
 // message is the target's own sentence in its answer, or "".

@@ -45,11 +45,16 @@ func TestTokenIsNotRepeated(t *testing.T) {
 		"receipt":     answers(200, `{"id":"tok/3f9c"}`),
 		"redirect":    answers(302, ``, "Location: /login/tok/3f9c"),
 	} {
-		e := rawGateway(t, do)
-		r := NewTarget(TargetConfig{URL: e.url, Timeout: time.Second, Token: token}, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
-		kept := r.Detail + r.Receipt + string(r.Cause.Args)
-		if r.Status == 0 || strings.Contains(kept, "tok/") || strings.Contains(kept, "3f9c") {
-			t.Errorf("%s: %+v", name, r)
+		for kind, c := range map[string]TargetConfig{
+			"fixed":    {Token: token},
+			"replaced": {Token: "the-old-one", CurrentToken: func() string { return token }},
+		} {
+			c.URL, c.Timeout = rawGateway(t, do).url, time.Second
+			r := NewTarget(c, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
+			kept := r.Detail + r.Receipt + string(r.Cause.Args)
+			if r.Status == 0 || strings.Contains(kept, "tok/") || strings.Contains(kept, "3f9c") {
+				t.Errorf("%s, with a %s token: %+v", name, kind, r)
+			}
 		}
 	}
 }

@@ -13,9 +13,9 @@ import (
 // Preview is the request by which a ticket would be sent to a target, as it goes over the wire. Nothing is sent, and
 // the token and the signature are hidden.
 func Preview(ctx context.Context, c TargetConfig, o store.Outgoing) ([]byte, error) {
-	if c.Token != "" || c.Tokens != nil {
+	if c.Token != "" || c.Tokens != nil || c.CurrentToken != nil {
 		c.Token = "(hidden)"
-		c.Tokens = nil
+		c.Tokens, c.CurrentToken = nil, nil
 	}
 	var shown show
 	t := NewTarget(c, &shown)

@@ -94,7 +94,8 @@ func (t *Target) authorize(req *http.Request, token string) []string {
 	case "basic":
 		encoded := base64.StdEncoding.EncodeToString([]byte(token))
 		req.Header.Set("Authorization", "Basic "+encoded)
-		return slices.DeleteFunc(append(strings.Split(token, ":"), encoded), func(s string) bool { return len(s) < shortestKey })
+		parts := slices.DeleteFunc(append(strings.Split(token, ":"), encoded), func(s string) bool { return len(s) < shortestKey })
+		return append([]string{token}, parts...)
 	default:
 		req.Header.Set(t.conf.Auth, token)
 	}
