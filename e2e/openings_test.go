@@ -85,13 +85,13 @@ var allowed = map[string]map[string]string{
 		"ReadFile: os.Open(path)": "a certificate or its key: a plain file of at most 256 KiB, and of a database's size only when it is named by mistake, before any is open, or replaced by one",
 	},
 	"handlers/settings/targets_file.go": {
-		"readCredential: os.ReadFile(c.ClientFile)": "a client's secret, read with the settings, before any file of ours is open",
+		"readCredential: os.ReadFile(c.ClientFile)": "a client's secret, read before any file of ours is open, and later only once secret.Read has taken the file",
 	},
 	"e2e/proof_world_as.go": {
 		"writeFiles: os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)": "settings and secrets of a proof, in its own directory",
 	},
 	"handlers/settings/flag_values.go": {
-		"ReadSecret: os.ReadFile(path)": "a token, read with the settings, before any file of ours is open",
+		"ReadSecret: os.ReadFile(path)": "a token, read before any file of ours is open, and later only once secret.Read has taken the file",
 	},
 	"handlers/cli/spreadsheet.go": {
 		"content: os.Open(f.File)": "a spreadsheet, read and closed before the database is opened",

@@ -40,7 +40,8 @@ func newMailShop(t *testing.T, more string) *mailShop {
 	s.proof = onFile(t, builtProgram(t))
 	s.file = filepath.Join(s.term.dir, "comanda.db")
 	intro, _, _ := strings.Cut(s.page, "\n## ")
-	settings := lastBlock(s.page, "toml") + lastBlock(intro, "toml") + more
+	upToRule, _, _ := strings.Cut(s.page, "\n## By an INSERT\n")
+	settings := lastBlock(upToRule, "toml") + lastBlock(intro, "toml") + more
 	s.write("comanda.toml", strings.NewReplacer("https://mail.example", service.URL, "GATEWAY", service.URL).Replace(settings))
 	s.write("mail.token", "token-of-the-mail-service")
 	s.server = must(s.serve(""))(t)
