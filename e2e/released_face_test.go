@@ -34,6 +34,10 @@ var releases = []struct {
 var widened = strings.NewReplacer(
 	"comanda order refund ORDER_ID AMOUNT", "comanda order refund ORDER_ID [AMOUNT]",
 	"/refunds\ttakes application/json\t"+`needs ["amount" "id"]`, "/refunds\ttakes application/json\t"+`needs ["id"]`,
+	"comanda tickets retry ID...", "comanda tickets retry [ID...]",
+	"comanda tickets discard ID...", "comanda tickets discard [ID...]",
+	"/tickets/retry\ttakes application/json\t"+`needs ["ids"]`, "/tickets/retry\ttakes application/json\tneeds []",
+	"/tickets/discard\ttakes application/json\t"+`needs ["ids" "reason"]`, "/tickets/discard\ttakes application/json\t"+`needs ["reason"]`,
 )
 
 // The public face of each released program (commands, flags, their environment names and defaults, settings, exit codes,
