@@ -264,6 +264,27 @@ func TestEndedOrderIsNotHandedOnUnannounced(t *testing.T) {
 	})
 }
 
+// No second cancellation would follow the copy, so the courier would deliver.
+func TestCancelledOrderIsNotResentAsAccepted(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	inHandingShop(t, rulesFor(courier), func(s *handingShop) {
+		s.tell("1", 1, street)
+		s.got("courier 1 accepted")
+		accepted := s.ticket("courier:order.accepted:shop/1")
+		s.run("tickets resend " + accepted)
+		s.got("courier 1 accepted; courier 1 accepted")
+		s.taken = nil
+		s.tell("1", 2, `"gone":true`)
+		s.got("courier 1 cancelled")
+		code, said := s.try("tickets resend " + accepted + " --id 2")
+		if code != 1 || !strings.Contains(said, "has had a cancellation") {
+			s.Errorf("the resend ends with %d: %s", code, said)
+		}
+		s.run("tickets resend " + s.ticket("courier:order.cancelled:shop/1"))
+		s.got("courier 1 cancelled; courier 1 cancelled")
+	})
+}
+
 // An invoice must not be cancelled for a dispute that may yet be won.
 func TestDisputeOfAHandedOrder(t *testing.T) {
 	testrun.Slow(t, "runs a shop")

@@ -27,7 +27,9 @@ func everyFacts() (all []ActFacts) {
 					all = append(all, f)
 				}
 				f.Ticket.EffectType = "mail"
-				all = append(all, f)
+				for _, f.Outdated = range []bool{true, false} {
+					all = append(all, f)
+				}
 			}
 		}
 	}

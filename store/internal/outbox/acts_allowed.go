@@ -28,6 +28,7 @@ type ActFacts struct {
 	TakenBack bool // it is a line of an order that is being taken back
 	Gate      GateFacts
 	Undoable  bool // its last act can still be undone
+	Outdated  bool // it is done, and what it told was called off since
 }
 
 // GateFacts say whether a layer above would keep a ticket from going out. The zero value lets it go.
@@ -103,7 +104,7 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 	}
 	switch state {
 	case StatusDone:
-		if f.isOwn() {
+		if f.againstResend() == "" {
 			return doneAndOwn, state
 		}
 		return alreadyDone, state
@@ -149,6 +150,8 @@ func (f ActFacts) againstResend() Objection {
 		return notOwn
 	case f.Ticket.Status != StatusDone:
 		return notDone
+	case f.Outdated:
+		return calledOff
 	}
 	return ""
 }

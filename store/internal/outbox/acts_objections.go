@@ -46,6 +46,7 @@ const (
 	parkedBeyond     Objection = "more_than_paid_review" // against a retry
 	notOwn           Objection = "not_own"               // against a resend
 	notDone          Objection = "not_done"              // against a resend
+	calledOff        Objection = "called_off"            // against a resend
 	resentAndPruned  Objection = "resent"
 )
 
@@ -81,6 +82,7 @@ var sentences = map[Objection]string{
 	parkedBeyond:    "would give back more than is left of its order: send only the rest from the order's page, or resolve it as not happened and then discard it",
 	notOwn:          "is no ticket of an effect of your own, and only those are sent again as new tickets",
 	notDone:         "is not done, and only a done ticket is sent again as a new one",
+	calledOff:       "is not the newest word on an order that has had a cancellation, so it is not sent again",
 	resentAndPruned: "was sent again under this id before, and that ticket is pruned: for one more, give another id",
 }
 

@@ -282,6 +282,23 @@ func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
 	return b.StopOfHandover(t.Key, objection), nil
 }
 
+// isOutdatedHandover reports whether a done ticket told an earlier version of an order that has had a cancellation. The
+// receiver would take a copy as new, and no later ticket would put that right.
+func (tx *Tx) isOutdatedHandover(t outbox.Ticket) (bool, error) {
+	if t.Status != outbox.StatusDone || momentOf(t) == "" {
+		return false, nil
+	}
+	h, _, err := tx.handover(t.AggregateID)
+	if err != nil {
+		return false, err
+	}
+	var told struct {
+		Version int `json:"version"`
+	}
+	_ = json.Unmarshal([]byte(t.Payload), &told) // without a version it counts as the oldest
+	return h.cancellations > 0 && told.Version < h.version, nil
+}
+
 // stopHandovers ends the waiting tickets that the gate would refuse.
 func (tx *Tx) stopHandovers(b *OrderBook) error {
 	waiting, err := engine.Collect(tx.sql, sqlWaitingHandovers, []any{b.OrderID}, func(scan func(...any) error, t *outbox.Ticket) error {

@@ -40,11 +40,13 @@ func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 		return s, err
 	}
 	var gate verdict
-	var compensating bool
+	var compensating, outdated bool
 	s.ActFacts, err = outbox.ReadActFacts(tx.outboxTx, t,
 		func() (err error) { gate, err = tx.gate(t); return err },
+		func() (err error) { outdated, err = tx.isOutdatedHandover(t); return err },
 		func() (err error) { s.epoch, err = tx.Epoch(); return err },
 		func() (err error) { compensating, err = tx.Compensating(t.AggregateID); return err })
+	s.Outdated = outdated
 	// In an order that is taken back only the lines are not sent again; its releases and its refund may be.
 	s.TakenBack = compensating && t.EffectType == outbox.TicketInventorySync
 	s.Gate = outbox.GateFacts{Refuses: gate.refuses(), Says: gate.why.Detail, Beyond: gate.beyond, Waits: gate.asked.Waits,
