@@ -38,11 +38,14 @@ type answer struct {
 	status     int
 	header     http.Header
 	tooLong    bool
-	body       []byte
+	body       []byte                     // in UTF-8; nil unless it is whole
+	raw        []byte                     // all that came of the body, as it came
+	from       *Target                    // may be nil
 	replayed   bool                       // it is marked as a stored answer
 	object     map[string]json.RawMessage // nil when the body is not one JSON object
 	json       bool                       // it is JSON of some kind
 	ambiguous  bool                       // it is an object that names a member twice, and may say anything
+	worded     bool                       // the dialect has picked its reason from the body
 	retryAfter time.Duration
 	location   string   // of a redirect, without its query; it may hold a secret
 	cause      string   // why the vendor answers so, where the status misleads; ""
@@ -53,7 +56,7 @@ type answer struct {
 
 // read takes in a response, and at most so many bytes of its body.
 func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer {
-	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: retryafter.Read(res.Header, t.now()), secrets: t.secrets,
+	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: retryafter.Read(res.Header, t.now()), secrets: t.secrets, from: t,
 		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`), replayed: isReplay(res.Header)}
 	if a.isRedirect() {
 		a.location = whereTo(res)
@@ -63,6 +66,7 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 		return a
 	}
 	body, err := io.ReadAll(io.LimitReader(res.Body, int64(most)+1))
+	a.raw = body
 	if err != nil {
 		a.cut = cmp.Or(ctx.Err(), err) // the end of the time says more than the broken read that it causes
 		return a
@@ -231,6 +235,9 @@ func (a *answer) explain() (none store.TicketCause, sentence error) {
 	s := a.statusLine()
 	cause := translate.Phrase(a.cause)
 	m := a.message()
+	if m == "" && a.status >= 400 && a.isWhole() {
+		m = a.beginning()
+	}
 	switch {
 	case a.location != "" && cause == "":
 		return a.moved(), translate.Errorf("the target moved to %s (%s)", a.hide(a.location), s)
@@ -258,14 +265,14 @@ func (a *answer) moved() store.TicketCause {
 // message is the target's own sentence in its answer, or "".
 func (a *answer) message() string {
 	for _, name := range []string{"message", "error", "detail", "title", "code"} {
-		if m := clean(a.text(name), 200); m != "" {
+		if m := clean(a.conceal(scalar(a.object[name])), 200); m != "" {
 			return m
 		}
 	}
 	if _, says := a.outageWithin(); says != "" {
-		return clean(a.hide(says), 200)
+		return clean(a.conceal(says), 200)
 	}
-	if m := clean(a.text("errors"), 200); m != "" {
+	if m := clean(a.conceal(scalar(a.object["errors"])), 200); m != "" {
 		return m
 	}
 	var inner struct{ Message string }
@@ -275,7 +282,7 @@ func (a *answer) message() string {
 	if inner.Message == "" {
 		return ""
 	}
-	return clean(a.hide(inner.Message), 200)
+	return clean(a.conceal(inner.Message), 200)
 }
 
 // RetryAfter reads the header of that name.

@@ -54,7 +54,7 @@ func (a *answer) told(w store.Word, err error) (is string, why store.Why, receip
 	}
 	why = a.why()
 	if w.Says != "" && a.cause == "" {
-		why = store.Why{Detail: a.statusLine() + ": " + clean(a.hide(w.Says), 300)}
+		why = store.Why{Detail: a.statusLine() + ": " + clean(a.conceal(w.Says), 300)}
 	}
 	return w.Is, why, clean(a.hide(w.Receipt), 200)
 }
@@ -65,11 +65,14 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 	if !a.readable() {
 		return r, false
 	}
-	is, why, receipt := a.told(t.conf.Dialect.Answer(key, a.status, a.header, a.body))
+	word, err := t.conf.Dialect.Answer(key, a.status, a.header, a.body)
+	is, why, receipt := a.told(word, err)
+	a.worded = err == nil && word.Says != "" && a.cause == ""
+	r = r.Saying(why)
 	if is == "" {
+		r.Receipt = receipt
 		return r, false
 	}
-	r = r.Saying(why)
 	rejectedByStatus := r.Evidence == store.Rejected
 	// The status alone would have ended the ticket.
 	decisive := a.ok() || rejectedByStatus

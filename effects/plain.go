@@ -30,6 +30,32 @@ func (t *Target) statement(a *answer) statement {
 	return s
 }
 
+// statementOnSend reads the answer to a letter. In the plain reading only its top level counts, without the members that
+// repeat the letter: below that, a service shows its own records, whose states are not the request's.
+func (t *Target) statementOnSend(a *answer, l store.Letter) statement {
+	whole := t.statement(a)
+	if !t.conf.AcceptPlain || whole.state <= stateDone {
+		return whole
+	}
+	members, _, _ := objectMembers(a.body) // a list has none
+	members = slices.DeleteFunc(members, valuesOf(l).has)
+	top := statement{receipt: whole.receipt, amount: whole.amount}
+	top.readTop(members, slices.Concat(t.conf.SuccessWords, plainWords))
+	if top.state <= stateDone && t.follows() && t.isUnfinished(whole) { // that is no failure, and the lookup will tell
+		return whole
+	}
+	top.because = a.shown(top.because)
+	return top
+}
+
+// follows reports whether the settings expect effects that end after their answer.
+func (t *Target) follows() bool { return t.conf.LookupURL != "" || !t.conf.Done202 }
+
+// isUnfinished reports whether a statement of the plain reading says that the work goes on.
+func (t *Target) isUnfinished(s statement) bool {
+	return s.state == statePending || (s.state == stateReceived && !t.conf.Done202)
+}
+
 // saysOneOf reports whether an answer's own state, at its top, is one of some words, with no error beside it.
 func (a *answer) saysOneOf(words []string) bool {
 	says := isAmong(bare(a.loneWord()), words)
@@ -71,6 +97,9 @@ func (a *answer) firstWord() string {
 // isPage reports whether the body is HTML. Its Content-Type alone does not tell: Express, Flask and PHP call "ok" text/html.
 func (a *answer) isPage() bool {
 	body := bytes.TrimSpace(a.body)
+	if !a.isWhole() {
+		body = bytes.TrimSpace(a.raw)
+	}
 	return bytes.HasPrefix(body, []byte("<")) && strings.Contains(a.header.Get("Content-Type")+http.DetectContentType(body), "html")
 }
 
@@ -94,15 +123,15 @@ func (a *answer) doubt() store.Why {
 }
 
 // weighPlain classifies a 2xx that names no failure.
-func (t *Target) weighPlain(a *answer, s statement) (_ store.Evidence, but []store.Why) {
+func (t *Target) weighPlain(a *answer, l store.Letter, s statement) (_ store.Evidence, but []store.Why) {
 	switch {
 	case s.taught:
 		return store.Happened, nil
-	case a.doubt().Cause.Code != "":
+	case a.doubt().Cause.Code != "" && (a.tooLong || !a.repeats(l)):
 		return store.Doubtful, []store.Why{a.doubt(), t.askOrAccept()}
 	case s.state == stateStrange:
 		return store.Doubtful, []store.Why{s.but(), t.strangeWord()}
-	case s.state == statePending, s.state == stateReceived && !t.conf.Done202:
+	case t.isUnfinished(s):
 		return store.Accepted, []store.Why{s.but(), t.ifSuccess()}
 	case t.onlyAccepts(a):
 		return store.Accepted, nil

@@ -34,6 +34,10 @@ func (s statement) but() store.Why {
 	return store.NewWhy(", but "+s.because.text, store.CauseAnswered, "kind", "state", "member", s.because.member, "answer", s.because.word)
 }
 
+func remarkBeginning(text string) store.Why {
+	return store.NewWhy("; the answer begins: "+text, store.CauseAnswered, "kind", "begins", "text", text)
+}
+
 func remarkOtherAmount(amount string) store.Why {
 	sentence := ", but for the amount " + amount + ": look at the target whether that effect is this ticket's"
 	return store.NewWhy(sentence, store.CauseAnswered, "kind", "other_amount", "amount", amount)

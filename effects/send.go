@@ -46,6 +46,11 @@ func (t *Target) posted(l store.Letter) store.Letter {
 	for name, value := range l.Header {
 		l.Header[name] = strings.ReplaceAll(value, "{key}", l.Key)
 	}
+	for name, value := range l.PayloadHeader {
+		if _, ours := l.Header[name]; !ours { // the settings may have changed since the letter was frozen
+			l.Header[name] = value
+		}
+	}
 	if _, query, has := strings.Cut(t.conf.URL, "?"); has {
 		l.URL += "?" + query
 	}

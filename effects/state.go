@@ -106,10 +106,31 @@ func (a *answer) statement(more []string) statement {
 	if a.json {
 		s.read(bytes.TrimSpace(a.body), more, stateDepth)
 	}
-	fit := func(text string) string { return clean(a.hide(text), 80) }
-	s.because = sign{fit(s.because.text), fit(s.because.member), fit(s.because.word)}
+	s.because = a.shown(s.because)
 	s.receipt = clean(a.hide(s.receipt), 200)
 	return s
+}
+
+// shown is a sign as a ticket's story may keep it.
+func (a *answer) shown(because sign) sign {
+	fit := func(text string) string { return clean(a.hide(text), 80) }
+	return sign{fit(because.text), fit(because.member), fit(because.word)}
+}
+
+// readTop notes the states that the members of an answer's top level name by themselves.
+func (s *statement) readTop(members []member, more []string) {
+	var related statement
+	var status string
+	for _, m := range members {
+		s.readMember(m, more)
+		if isLikeState(m) {
+			s.readLikeState(m, more, &related)
+		}
+		if bare(m.name) == "status" {
+			status = scalar(m.value)
+		}
+	}
+	s.noteRelated(related, status)
 }
 
 // read notes the states within a JSON value, down to depth levels below it.
@@ -149,8 +170,12 @@ func (s *statement) readObject(value []byte, more []string, depth int) {
 	}
 	s.amount = cmp.Or(s.amount, scalars["amount"])
 
-	related := s.readBelow(members, more, depth)
-	mereEnvelope := slices.Contains(envelopeWords, bare(scalars["status"])) && s.receipt == ""
+	s.noteRelated(s.readBelow(members, more, depth), scalars["status"])
+}
+
+// noteRelated notes a state that counts only if an object names no other, or if its status may speak of the request alone.
+func (s *statement) noteRelated(related statement, status string) {
+	mereEnvelope := slices.Contains(envelopeWords, bare(status)) && s.receipt == ""
 	if s.state == stateUnnamed || mereEnvelope {
 		s.note(related.state, related.because)
 	}
@@ -161,15 +186,9 @@ func (s *statement) readBelow(members []member, more []string, depth int) (relat
 	atTop := depth == stateDepth
 	for _, m := range members {
 		name := bare(m.name)
-		text := scalar(m.value)
 		switch {
-		case atTop && likeState.MatchString(name) && oneWord.MatchString(text):
-			is := stateOf(bare(text), more)
-			because := itsValue(m.name, text)
-			if is == stateFailed && !strings.HasPrefix(name, "order") { // a refunded order may well be "cancelled"
-				s.note(is, because)
-			}
-			related.note(is, because)
+		case atTop && isLikeState(m):
+			s.readLikeState(m, more, &related)
 		case depth == 0, isForeign(name):
 			continue
 		case slices.Contains(relatedNames, name):
@@ -183,6 +202,21 @@ func (s *statement) readBelow(members []member, more []string, depth int) (relat
 		}
 	}
 	return related
+}
+
+func isLikeState(m member) bool {
+	return likeState.MatchString(bare(m.name)) && oneWord.MatchString(scalar(m.value))
+}
+
+// readLikeState notes such a member's word in related, and a failure in s too.
+func (s *statement) readLikeState(m member, more []string, related *statement) {
+	text := scalar(m.value)
+	is := stateOf(bare(text), more)
+	because := itsValue(m.name, text)
+	if is == stateFailed && !strings.HasPrefix(bare(m.name), "order") { // a refunded order may well be "cancelled"
+		s.note(is, because)
+	}
+	related.note(is, because)
 }
 
 func isForeign(name string) bool {

@@ -24,8 +24,9 @@ type TargetConfig struct {
 	Timeout      time.Duration // of one send or lookup, from before its first byte to the last of the answer
 	Token        string        // sent to the host of URL and to no other; "" sends none. It stands in no error and no detail
 	LookupURL    string        // {key} in it becomes the key; "" when the target can't be asked
-	AcceptAny    bool          // a 2xx is done unless it reports a failure
-	AcceptPlain  bool          // a 2xx is done unless it names another state, or is a web page
+	AcceptAny    bool          // an own effect's 2xx is done; a refund's or stock's unless it reports a failure
+	AcceptPlain  bool          // a 2xx is done unless its top level names another state, or it is a web page
+	Webhook      bool          // with AcceptPlain: no body makes a failure of a 2xx, as Standard Webhooks has it
 	RejectCodes  []string      // the values of "code" that make a 404, 405 or 409 a rejection
 	SuccessWords []string      // states that mean done, beside the usual ones
 	Done202      bool          // a 202 is done, not pending

@@ -1,6 +1,7 @@
 package effects
 
 import (
+	"cmp"
 	"net/http"
 	"regexp"
 	"slices"
@@ -12,12 +13,15 @@ import (
 // weigh classifies the answer to a letter, without regard to earlier sends.
 func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 	if t.conf.Name == store.Centre {
-		return weighCentre(a, l)
+		return a.withBeginning(weighCentre(a, l))
 	}
 	r := t.weighStatus(a)
 	r, judged := t.weighWord(a, l.Key, r)
 	if !judged && a.ok() {
 		r = t.weighSuccess(a, l, r)
+	}
+	if !a.worded {
+		r = a.withBeginning(r)
 	}
 	// The address names this ticket's payment or article, so its 404 says nothing against the target.
 	if l.Own && a.status == http.StatusNotFound && r.Evidence == store.NoPlace {
@@ -79,12 +83,17 @@ func asStored(r store.Reply) store.Reply {
 
 // weighSuccess completes the reply r for a 2xx by what its body says. Where r is returned as it came, the outcome is unknown.
 func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Reply {
-	s := t.statement(a)
-	if t.conf.AcceptPlain && !a.isObject() && a.isWhole() { // such a body is no fault there, so the story does not mention it
+	s := t.statementOnSend(a, l)
+	byStatus := t.statusDecides(a)
+	anyBodyWillDo := byStatus || (t.conf.AcceptPlain && a.isWhole())
+	if anyBodyWillDo && !a.isObject() && !a.worded { // such a body is no fault there, so the story does not call it one
 		r = r.Saying(store.Why{Detail: a.statusLine()})
 	}
+	if byStatus {
+		return t.weighByStatus(a, s, r)
+	}
 
-	// What speaks against a success, whichever answers the target's settings accept.
+	// What speaks against a success in every other reading.
 	switch {
 	case a.ambiguous && !t.conf.AcceptPlain:
 		return r
@@ -103,13 +112,34 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 	case t.conf.AcceptAny:
 		return s.reply(r, store.Happened)
 	case t.conf.AcceptPlain && (a.isWhole() || a.tooLong):
-		evidence, but := t.weighPlain(a, s)
+		evidence, but := t.weighPlain(a, l, s)
 		return s.reply(r, evidence, but...)
 	case !a.isWhole(): // the rest may have named an error. An application's service has shown by its status that it is up
 		r.Unreachable = r.Unreachable && !t.conf.AcceptPlain
 		return r
 	}
 	return t.weighStrictly(a, s, r)
+}
+
+// statusDecides reports whether a 2xx is a success whatever its body says. Money and stock are never taken on trust so.
+func (t *Target) statusDecides(a *answer) bool {
+	if t.conf.AcceptAny {
+		return t.conf.Name != "" && store.IsOwnEffect(t.conf.Name)
+	}
+	// A written answer is there to judge the body. One that it could not read may have held a failure.
+	dialect, canTell := t.conf.Dialect.(interface{ HasAnswer() bool })
+	unjudged := canTell && dialect.HasAnswer() && !a.readable()
+	return t.conf.Webhook && !unjudged
+}
+
+// weighByStatus completes the reply r for a 2xx whose body can't speak against it. A webhook that is followed by lookups
+// may still be unfinished.
+func (t *Target) weighByStatus(a *answer, s statement, r store.Reply) store.Reply {
+	unfinished := t.onlyAccepts(a) || (t.follows() && t.isUnfinished(s))
+	if unfinished && !t.conf.AcceptAny && !s.taught {
+		return s.reply(r, store.Accepted)
+	}
+	return s.reply(r, store.Happened)
 }
 
 // weighStrictly classifies the whole 2xx of a gateway or a warehouse, which names no failure. Only a JSON object is a
@@ -138,7 +168,7 @@ func (t *Target) onlyAccepts(a *answer) bool {
 // reply completes r with the evidence that the statement gives. but says what keeps it from being a success.
 func (s statement) reply(r store.Reply, e store.Evidence, but ...store.Why) store.Reply {
 	r.Evidence = e
-	r.Receipt = s.receipt
+	r.Receipt = cmp.Or(r.Receipt, s.receipt)
 	r.Unreachable = false
 	if len(but) == 0 {
 		return r
@@ -192,5 +222,6 @@ func (t *Target) rejects(a *answer) bool {
 	}
 	// An application's own service refuses by its status, as it succeeds by it. A web page may be a proxy's.
 	speaksByStatus := (t.conf.AcceptPlain || t.conf.AcceptAny) && store.IsOwnEffect(t.conf.Name)
-	return speaksByStatus && a.isWhole() && !a.isPage()
+	brokeOff := !a.isWhole() && !a.tooLong
+	return speaksByStatus && !brokeOff && !a.isPage()
 }

@@ -102,7 +102,7 @@ func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remo
 func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.TargetConfig, err error) {
 	c = effects.TargetConfig{
 		Name: t.Name, URL: t.URL, Timeout: t.Timeout, Token: t.Token, LookupURL: t.LookupURL,
-		AcceptAny: t.AcceptAny, AcceptPlain: t.AcceptPlain, Setting: t.Setting, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
+		AcceptAny: t.AcceptAny, AcceptPlain: t.AcceptPlain, Webhook: t.Webhook, Setting: t.Setting, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
 		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202,
 	}
 	if t.Dialect != nil {

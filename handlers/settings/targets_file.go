@@ -89,6 +89,11 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if table.Config.Verbatim && f.KeyHeader == "body" {
 		return c, errors.New(`key = "body" would change a verbatim payload: name a header for the key`)
 	}
+	for name := range table.Config.PayloadHeaders {
+		if strings.EqualFold(strings.ReplaceAll(name, "_", "-"), strings.ReplaceAll(f.KeyHeader, "_", "-")) {
+			return c, fmt.Errorf("payload-headers: %s carries the key, which no payload may change: take another name", name)
+		}
+	}
 	var configs []target.Config
 	for _, t := range family {
 		configs = append(configs, t.Config)
@@ -104,6 +109,8 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	c.Effect, c.Ordered = table.Effect, table.Config.Ordered
 	retries, _ := table.Config.Retries() // the file's reader has told of their faults
 	c.Retry = RetryConfig(retries)
+	_, namesAccept := table.Flags["accept"]
+	c.Webhook = table.Effect && table.Config.SecretFile != "" && !namesAccept
 	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {
 		c.Signer, err = signature.Open("secret-file of "+c.Name, table.Config.SecretFile)
 	}

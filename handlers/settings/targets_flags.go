@@ -86,6 +86,7 @@ type TargetConfig struct {
 	Concurrency int
 	AcceptAny   bool
 	AcceptPlain bool
+	Webhook     bool // it is signed and names no accept, so the status of its answers decides
 	RejectCodes []string
 	Shops       []string // see relay.Remote
 	QuoteKey    bool

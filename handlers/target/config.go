@@ -49,6 +49,8 @@ type Config struct {
 	MinorUnits string            `toml:"minor-units"`
 	Verbatim   bool              `toml:"verbatim"` // the body is the payload, byte for byte
 
+	PayloadHeaders map[string]string `toml:"payload-headers"` // jq for each header of an own effect: its value, from the payload
+
 	WrittenFor string `toml:"written-for"` // the version of the vendor's API that addresses or headers name
 	APIVersion string `toml:"api-version"` // another version, which is sent in its place
 	APIEnds    string `toml:"api-ends"`    // when the vendor's support ends: a day, or "12 months" from the version's date
@@ -155,7 +157,8 @@ func (c Config) Check() (all []Problem) {
 		}
 	}
 	_, faults := c.compile()
-	return append(all, faults...)
+	_, headerFaults := c.compilePayloadHeaders()
+	return slices.Concat(all, faults, headerFaults)
 }
 
 var credentialHeader = regexp.MustCompile(`(?i)authorization|cookie|api-?key|token|secret|password`)

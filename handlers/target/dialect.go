@@ -29,16 +29,20 @@ type Dialect struct {
 	with     map[string]any
 	causes   source.Causes      // of the source preset of its vendor
 	version  apiversion.Version // it changes new requests and not At, so that frozen ones stay this target's
+
+	headerFormulas map[string]*mapping.Formula // of payload-headers, by the header's name
 }
 
 // New compiles family[index], with its flags url and lookup-url. family are the tables that share one kind of tickets.
 func New(family []Config, index int, url, lookupURL string) (d *Dialect, err error) {
 	c := family[index]
 	formulas, faults := c.compile()
+	headerFormulas, headerFaults := c.compilePayloadHeaders()
+	faults = append(faults, headerFaults...)
 	if len(faults) > 0 {
 		return nil, faults[0].Why
 	}
-	d = &Dialect{Config: c, family: family, index: index, formulas: formulas, with: object(c.With), version: c.Version("")}
+	d = &Dialect{Config: c, family: family, index: index, formulas: formulas, with: object(c.With), version: c.Version(""), headerFormulas: headerFormulas}
 	if same, err := source.Preset(c.Vendor); err == nil {
 		d.causes = same.Causes
 	}
@@ -195,6 +199,10 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 		return l, err
 	}
 	l = store.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
+	l.PayloadHeader, err = d.payloadHeaders(o)
+	if err != nil {
+		return l, err
+	}
 	l.URL, err = fill(d.version.Address(d.At.Send), t.values())
 	if d.Config.Verbatim {
 		l.Body, l.Mapped = []byte(o.Payload), true
@@ -252,6 +260,12 @@ func (d *Dialect) Found(o store.Outgoing, status int, h http.Header, body []byte
 	return d.word("found", t, status, h, body)
 }
 
+// HasAnswer reports whether the table judges the answers to its sends itself.
+func (d *Dialect) HasAnswer() bool { return d.Config.Answer != "" }
+
+// asUsual is the word by which a table leaves an answer to comanda's own reading.
+const asUsual = "as usual"
+
 func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body []byte) (w store.Word, err error) {
 	if d.formulas[formula] == nil {
 		return w, nil
@@ -261,13 +275,14 @@ func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body
 		return w, err
 	}
 	result, err := d.run(formula, answer, t)
-	if result == "as usual" {
-		return w, nil
-	}
 	fields, _ := result.(map[string]any)
 	w = store.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"]), Next: text(fields["next"])}
+	if w.Is == asUsual {
+		w.Is = ""
+		return w, nil
+	}
 	if err == nil && !slices.Contains(store.Words, w.Is) {
-		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s`, formula, w.Is, strings.Join(store.Words, ", "))
+		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s, %s`, formula, w.Is, strings.Join(store.Words, ", "), asUsual)
 	}
 	return w, err
 }

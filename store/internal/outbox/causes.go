@@ -178,7 +178,7 @@ const (
 
 // The causes that tell how a try has ended. Each has a kind, except a target's answer that stands by itself.
 const (
-	CauseAnswered     CauseCode = "answered"      // answer: the target's own words
+	CauseAnswered     CauseCode = "answered"      // answer: the target's own words; text: the beginning of its body
 	CauseUnanswered   CauseCode = "unanswered"    // host; failure: the network's
 	CauseLookup       CauseCode = "lookup"        // what a lookup has found
 	CauseWaits        CauseCode = "waits"         // for something that comes by itself

@@ -19,7 +19,13 @@ type Letter struct {
 	Own      bool              `json:"own_place,omitempty"` // its path names the ticket's payment or article
 	Restocks bool              `json:"restocks,omitempty"`  // it is a refund that puts its goods back into stock
 	For      string            `json:"for"`                 // the target's address when it was frozen
+
+	// PayloadHeader has the headers whose values are the payload's. They are sent as they are, while {key} in Header is filled in.
+	PayloadHeader map[string]string `json:"payload_header,omitempty"`
 }
+
+// HasLetterData selects the tickets whose frozen letter holds something of their payload. A private body stands elsewhere.
+const HasLetterData = `(wire_body IS NOT NULL OR coalesce(wire_head, '') LIKE '%"payload_header":%')`
 
 // Outgoing is a ticket as a target's client sees it, to make its letter or to look it up.
 type Outgoing struct {
@@ -131,6 +137,9 @@ func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
 	inOwnFormat := !was.Mapped && !l.Mapped
 	if inDoubt || hasNoNewLetter || inOwnFormat {
 		l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
+	}
+	if inDoubt || hasNoNewLetter {
+		l.PayloadHeader = was.PayloadHeader
 	}
 	return tx.writeLetter(b, l, private)
 }

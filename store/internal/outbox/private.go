@@ -22,7 +22,8 @@ func withPrivate(payload, private string) string {
 	return payload
 }
 
-var word = regexp.MustCompile(`[\pL\pN]{3,}`)
+// word includes the mark that follows where a text was shortened.
+var word = regexp.MustCompile(`[\pL\pN]{3,}…?`)
 
 // Hide takes the words of a ticket's personal data out of a text, such as a target's reason for a refusal.
 func (o Outgoing) Hide(text string) string {
@@ -36,18 +37,32 @@ func (o Outgoing) Hide(text string) string {
 	hidden := map[string]bool{}
 	collectWords(private, hidden)
 	return word.ReplaceAllStringFunc(text, func(w string) string {
-		if hidden[strings.ToLower(w)] {
+		if isHidden(strings.ToLower(w), hidden) {
 			return "…"
 		}
 		return w
 	})
 }
 
+// isHidden reports whether a word is a private one, or what is left of one in a text that was shortened.
+func isHidden(w string, hidden map[string]bool) bool {
+	start, shortened := strings.CutSuffix(w, "…")
+	if !shortened {
+		return hidden[w]
+	}
+	for private := range hidden {
+		if strings.HasPrefix(private, start) {
+			return true
+		}
+	}
+	return false
+}
+
 func collectWords(v any, into map[string]bool) {
 	switch v := v.(type) {
 	case string:
 		for _, w := range word.FindAllString(strings.ToLower(v), -1) {
-			into[w] = true
+			into[strings.TrimSuffix(w, "…")] = true
 		}
 	case map[string]any:
 		for _, member := range v {

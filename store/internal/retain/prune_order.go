@@ -30,7 +30,7 @@ const (
 	// A refund of the last week may count against a limit.
 	isCounted = `EXISTS (SELECT 1 FROM limited_refunds WHERE ticket_id = $1 AND counted_at > $3 - 7 * 86400000)`
 
-	sqlTicketNeeds = `SELECT wire_body IS NOT NULL, ` + isDisputed + ` OR ` + isControl + `, ` + isCounted + `,
+	sqlTicketNeeds = `SELECT ` + outbox.HasLetterData + `, ` + isDisputed + ` OR ` + isControl + `, ` + isCounted + `,
 	(SELECT count(*) FROM attempts WHERE ticket_id = $1) FROM outbox WHERE id = $1`
 )
 
@@ -91,7 +91,7 @@ var (
 	sqlPruneLetter = []string{
 		`UPDATE attempts SET closed_seq = (SELECT ended_seq + 1 FROM outbox WHERE id = $1) WHERE ticket_id = $1 AND ` + outbox.IsUnknown,
 		`UPDATE outbox SET id = id, wire_body = NULL, wire_head = json_set('{}', '$.for', coalesce(json_extract(wire_head, '$.for'), ''))
-		WHERE id = $1 AND wire_body IS NOT NULL`,
+		WHERE id = $1 AND ` + outbox.HasLetterData,
 		`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
 	}
 )

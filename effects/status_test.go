@@ -1,0 +1,155 @@
+package effects
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"unicode/utf8"
+
+	"comanda/store"
+)
+
+// breaksOff at the end of a body in these tests stands for a connection that ends there.
+const breaksOff = "\x01"
+
+// answered is the reply to a letter that a target answers with a status and a body.
+func answered(t *testing.T, c TargetConfig, l store.Letter, status int, contentType, body string) store.Reply {
+	body, cut := strings.CutSuffix(body, breaksOff)
+	var from io.Reader = strings.NewReader(body)
+	if cut {
+		from = io.MultiReader(from, iotest.ErrReader(io.ErrUnexpectedEOF))
+	}
+	target := NewTarget(c, failing{})
+	res := &http.Response{StatusCode: status, Header: http.Header{"Content-Type": {contentType}}, Body: io.NopCloser(from)}
+	return target.weigh(target.read(t.Context(), res, maxAnswer), l).Hiding(target.veil)
+}
+
+// judging is the dialect of a table with an answer, which leaves each to comanda.
+type judging struct{ ownFormat }
+
+func (judging) HasAnswer() bool { return true }
+
+func TestStatusDecides(t *testing.T) {
+	webhook := TargetConfig{Name: "mail", AcceptPlain: true, Webhook: true, Done202: true}
+	for _, body := range []string{`{"id":1,"status":"failed"}`, `{"ok":false}`, `{"error":"no"}`, `{"status":"pending"}`, `{"status":"parked"}`,
+		`{"a":1,"a":2}`, `<html>Log in`, `Error: no`, `{"id":` + breaksOff, strings.Repeat("a", maxAnswer+1)} {
+		for _, c := range []TargetConfig{{Name: "mail", AcceptAny: true}, webhook} {
+			if r := answered(t, c, store.Letter{}, 200, "", body); r.Evidence != store.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
+				t.Errorf("%.40q is %+v for %+v", body, r, c)
+			}
+		}
+	}
+	followed, written := webhook, webhook
+	followed.Done202 = false
+	written.Dialect = judging{}
+	for _, c := range []struct {
+		conf   TargetConfig
+		status int
+		body   string
+		want   store.Evidence
+	}{
+		{TargetConfig{Name: "refund", AcceptAny: true}, 200, `{"refund":{"id":1,"status":"failed"}}`, store.Failed},
+		{TargetConfig{Name: "refund.stripe", AcceptAny: true}, 200, `{"ok":false}`, store.Unknown},
+		{TargetConfig{Name: "inventory", AcceptAny: true}, 200, `{"ok":false}`, store.Unknown},
+		{TargetConfig{Name: "mail"}, 200, `{"data":{"id":1,"status":"failed"}}`, store.Failed},
+		{TargetConfig{Name: "mail", AcceptAny: true, Dialect: stubborn{word: "failed"}}, 200, `{}`, store.Failed},
+		{followed, 202, ``, store.Accepted},
+		{followed, 200, `{"status":"queued"}`, store.Accepted},
+		{followed, 200, `{"status":"canceled"}`, store.Happened},
+		{written, 200, `{"status":"canceled"}`, store.Happened},
+		{written, 200, `{"ok":` + breaksOff, store.Unknown},
+		{webhook, 422, strings.Repeat("a", maxAnswer+1), store.Rejected},
+		{webhook, 422, "<html>" + strings.Repeat("a", maxAnswer), store.Unknown},
+	} {
+		if r := answered(t, c.conf, store.Letter{}, c.status, "", c.body); r.Evidence != c.want {
+			t.Errorf("%d %.40s is %s for %+v, want %s", c.status, c.body, r.Evidence, c.conf, c.want)
+		}
+	}
+}
+
+func TestRepeatedPayloadIsNoFailure(t *testing.T) {
+	for _, c := range []struct {
+		sent, answer string
+		want         store.Evidence
+	}{
+		{`{"status":"canceled"}`, `{"id":7,"status":"canceled"}`, store.Happened},
+		{`{"data":{"payment_status":"failed"}}`, `{"paymentStatus":"FAILED"}`, store.Happened},
+		{`{"error":{"a":"\u00e9","b":1},"success":false}`, `{"success":"false","error":{"b":1,"a":"é"}}`, store.Happened},
+		{`{"status":"pending","state":"CA"}`, `{"state":"CA","status":"pending"}`, store.Happened},
+		{`{"text":"Error: disk full"}`, `Error: disk full`, store.Happened},
+		{`false`, `false`, store.Happened},
+		{`data%5Bstatus%5D=failed`, `{"status":"failed"}`, store.Happened},
+		{`{"id":7,"status":"canceled"}`, `{"id":7,"status":"failed"}`, store.Failed},
+		{`{"status":"canceled"}`, `{"status":"canceled","error":"no such user"}`, store.Unknown},
+		{`{"urgent":false}`, `{"ok":false}`, store.Unknown},
+		{`{"urgent":false}`, `false`, store.Doubtful},
+	} {
+		l := store.Letter{Body: []byte(c.sent)}
+		if strings.Contains(c.sent, "=") {
+			l.Header = map[string]string{"Content-Type": "application/x-www-form-urlencoded"}
+		}
+		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want {
+			t.Errorf("%s is %+v after %s, want %s", c.answer, r, c.sent, c.want)
+		}
+	}
+}
+
+func TestBeginningOfARefusal(t *testing.T) {
+	const why = "email is not valid"
+	for _, c := range []struct{ contentType, body, want string }{
+		{"", why + "\n", why},
+		{"", `{"detail":[{"loc":["body","email"],"msg":"` + why + `"}]}`, why},
+		{"", `{"error":"Bad Request","message":["` + why + `"]}`, why},
+		{"", `{"code":"E1","reason":"` + why + `"}`, why},
+		{"", `["direcci\u00f3n"]`, "dirección"},
+		{"text/xml", `<?xml version="1.0"?><e xmlns="urn:x" why="` + why + `"/>`, `<e why="` + why},
+		{"text/html", "<html><style>" + strings.Repeat("p{}", 9000) + "</style><h1>No</h1>\n<p>" + why + " &amp; more", "No " + why + " & more"},
+		{"text/plain; charset=Shift_JIS", "\x82\xa0", "あ"},
+		{"text/plain", "direcci\xf3n", "dirección"},
+		{"", "<?xml version='1.0' encoding='koi8-r'?><e>\xce\xc5\xd4</e>", "нет"},
+		{"", "\xff\xfen\x00o\x00!\x00", "no!"},
+		{"", why + strings.Repeat(" and so on", maxAnswer), why},
+		{"", why + breaksOff, why + "…"},
+		{"", "año \xc3" + breaksOff, "año…"},
+		{"", "a\x1b[2J\r\nb\u202ec", "a [2J b c"},
+	} {
+		for _, conf := range []TargetConfig{{Name: "refund"}, {Name: store.Centre}, {Name: "mail", AcceptPlain: true}} {
+			for _, status := range []int{403, 422, 500} {
+				r := answered(t, conf, store.Letter{}, status, c.contentType, c.body)
+				bounded := utf8.RuneCountInString(r.Detail) < 2*shownRunes
+				if !strings.Contains(r.Detail, c.want) || !bounded {
+					t.Errorf("%s shows %d %.60q as %.200q, want %q in it", conf.Name, status, c.body, r.Detail, c.want)
+				}
+			}
+		}
+	}
+	for _, body := range []string{"Error: " + why, `{"ok":false,"why":"` + why + `"}`} {
+		if r := answered(t, plainService, store.Letter{}, 200, "", body); r.Why().Cause.Args.Get("text") != body {
+			t.Errorf("200 %s is shown as %+v", body, r)
+		}
+	}
+	if r := answered(t, TargetConfig{}, store.Letter{}, 422, "", `{"code":"bad","message":"`+why+`"}`); r.Detail != "422 Unprocessable Entity: "+why {
+		t.Errorf("a message that says all is shown as %q", r.Detail)
+	}
+}
+
+// Wherever the bound or the connection cuts an answer, and however it is escaped, no telling part of a secret is left.
+func TestBeginningHoldsNoSecret(t *testing.T) {
+	conf := TargetConfig{Name: "mail", AcceptPlain: true, Token: "QZXJ/KV&W9", URL: "http://127.0.0.1/in/QZXH00K1234"}
+	private := store.Outgoing{Private: `{"name":"Qzxéñez"}`}
+	for _, secret := range []string{"QZXJ/KV&W9", `QZXJ\/KV\u0026W9`, "QZXJ&#47;KV&amp;W9", "QZXJ%2fKV%26W9", "QZXH00K1234", `\nQzx\u00e9\u00f1ez`, "%20Qzx%C3%A9%C3%B1ez"} {
+		var bodies []string
+		for n := range len(secret) + 1 {
+			bodies = append(bodies, `["`+strings.Repeat(".", shownRunes-n)+secret+`"]`, `{"message":"`+strings.Repeat(".", 200-n)+secret+`"}`)
+			bodies = append(bodies, `["`+secret[:n]+breaksOff)
+		}
+		for _, body := range bodies {
+			r := answered(t, conf, store.Letter{}, 422, "", body).Hiding(private.Hide)
+			if kept := r.Detail + string(r.Cause.Args); strings.Contains(strings.ToUpper(kept), "QZX") {
+				t.Errorf("%s is kept as %s", strings.ReplaceAll(body, "..", ""), strings.ReplaceAll(kept, "..", ""))
+			}
+		}
+	}
+}
