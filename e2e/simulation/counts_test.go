@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 // counts say how often each thing has happened, in one run or in several. The world's lock guards them.
@@ -13,12 +14,14 @@ type counts struct {
 	Days  float64
 	CPU   float64 // seconds
 	Of    map[string]int
+	Waits []time.Duration // of an application's healthy tickets
 }
 
 func (c *counts) add(name string) { c.Of[name]++ }
 
 func (c *counts) merge(more counts) {
 	c.Seeds, c.Days, c.CPU = c.Seeds+more.Seeds, c.Days+more.Days, c.CPU+more.CPU
+	c.Waits = append(c.Waits, more.Waits...)
 	for name, n := range more.Of {
 		c.Of[name] += n
 	}
@@ -81,6 +84,7 @@ func (c *counts) String() string {
 			fmt.Fprintf(&text, "%9d  %s\n", c.Of[name], name)
 		}
 	}
+	text.WriteString(c.measures())
 	faults := c.Of["a process is killed"] + c.Of["the power is cut"] + c.Of["an outage begins"] + c.Of["the disk fills up"] + c.Of["the clock steps"]
 	for _, name := range named("mishap: ", allMishaps...) {
 		faults += c.Of[name]

@@ -24,9 +24,13 @@ const (
 	neverEnds        rule = "work that neither ends nor is told to a person"
 	needlessQuestion rule = "a needless question"
 	refusesWork      rule = "ordinary work is refused"
+	heldUp           rule = "a ticket is held up"
+	outOfTurn        rule = "a ticket leaves out of turn"
+	overruns         rule = "a limit of a target is not kept"
 )
 
-var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, silence, wrongSum, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork}
+var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, silence, wrongSum, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork,
+	heldUp, outOfTurn, overruns}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
 func (w *walk) breaks(r rule, format string, args ...any) {

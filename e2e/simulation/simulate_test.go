@@ -29,6 +29,7 @@ var (
 	controlFlag = flag.String("control", "", "keys or sync: breaks a condition of the program's promises, so that the run must be red")
 	goOnFlag    = flag.Bool("go-on", false, "goes on after a fault that is about one order, and prints all at the end")
 	oftenFlag   = flag.String("often", "", "makes the steps frequent whose names match this regular expression")
+	outboxFlag  = flag.Bool("outbox", false, "an application uses the box as its outbox, in place of a shop")
 	traceFlag   = flag.String("trace", "", "a file for every request, answer, story and line of the log")
 	countsFlag  = flag.String("counts", "", "a file for the counts; for TestSum, a pattern of such files")
 )
@@ -55,6 +56,9 @@ func simulate(t *testing.T, s scenario, trace io.Writer) (r result) {
 		w.jitter = w.stream("jitter")
 		w.watch()
 		w.drawSettings()
+		if s.outbox {
+			w.openApplication()
+		}
 		w.box = openSite(w, dir)
 		defer w.box.close()
 		w.run()
@@ -82,6 +86,9 @@ func (s scenario) again() string {
 	if s.often != "" {
 		command += " --often '" + s.often + "'"
 	}
+	if s.outbox {
+		command += " --outbox"
+	}
 	if s.goOn {
 		command += " --go-on"
 	}
@@ -95,7 +102,7 @@ func (r result) report(s scenario) string {
 // TestSimulate is the command .ci/simulate. Without flags it is two stormy days. A plain `go test` can't repeat a history,
 // so a fault that it found by chance could not be looked into: there it is a calm day.
 func TestSimulate(t *testing.T) {
-	s := scenario{seed: *seedFlag, stir: *stirFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag, often: *oftenFlag}
+	s := scenario{seed: *seedFlag, stir: *stirFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag, often: *oftenFlag, outbox: *outboxFlag}
 	byCommand := false
 	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
 	if !byCommand {

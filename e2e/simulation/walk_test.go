@@ -24,6 +24,7 @@ type scenario struct {
 	control   control
 	goOn      bool   // after a fault that is about one order
 	often     string // a pattern for the names of steps that are made frequent
+	outbox    bool   // an application uses the box, and no shop
 }
 
 // control breaks a condition of the program's promises, so that the judge must find a fault.
@@ -41,7 +42,8 @@ type walk struct {
 	settings settings
 	box      *box
 	centre   *centre
-	weights  []int // of the steps, this week
+	app      *application // nil for a shop
+	weights  []int        // of the steps, this week
 
 	dice     *rand.Rand // of this turn
 	turnName string
@@ -98,9 +100,15 @@ func (w *walk) run() {
 		}
 	}()
 	w.calm = w.faultless
-	w.openShop()
+	if w.app == nil {
+		w.openShop()
+	}
 	w.began = time.Now()
 	defer func() { w.counts.Days = time.Since(w.began).Hours() / 24 }()
+	if w.app != nil {
+		w.runApplication()
+		return
+	}
 	calendar := w.stream("calendar")
 	meanPause := float64(day) / float64(w.scenario.orders*(1+w.storm))
 	last := time.Duration(w.days * float64(day))
