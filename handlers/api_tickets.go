@@ -28,15 +28,26 @@ func (s *Server) postTicket(c echo.Context) error {
 		return err
 	}
 	var t ticketStory
-	var added bool
+	var added, pruned bool
 	var decided string
 	err = s.opt.DB.AcceptDraft(c.Request().Context(), []string{asked.Key, asked.OrderID}, func(tx *store.Tx) (err error) {
 		if decided, err = otherwiseDecided(tx, asked); err != nil || decided != "" {
 			return err
 		}
 		t = ticketStory{History: []store.Attempt{}, Retired: []store.RetiredKey{}}
-		if added, err = tx.PutTicket(&t.Ticket, asked, who(c)); err == nil && !added {
-			err = t.read(tx, t.ID)
+		added, err = tx.PutTicket(&t.Ticket, asked, who(c))
+		if err != nil {
+			return err
+		}
+		if added {
+			return nil
+		}
+		remains := t
+		err = t.read(tx, t.ID)
+		pruned = errors.Is(err, store.ErrNotFound) || (err == nil && t.Key != asked.Key) // another client may have reused the id
+		if pruned {
+			t = remains
+			return nil
 		}
 		return err
 	})
@@ -49,10 +60,26 @@ func (s *Server) postTicket(c echo.Context) error {
 		return refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
 	case added:
 		return writeJSON(c, http.StatusCreated, t)
+	case pruned:
+		return s.answerPruned(c, asked, t)
 	case !store.SameTicket(asked, t.Ticket, s.opt.DB.Now()):
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d has this key and other content: a new ticket needs a key of its own", t.ID))
 	}
 	return ok(c, t, nil)
+}
+
+// answerPruned answers the repeat of a ticket that was pruned. Its payload can't be compared, but the ledger has the
+// aggregate and the effect of one that was done.
+func (s *Server) answerPruned(c echo.Context, asked store.NewTicket, t ticketStory) error {
+	differs := t.AggregateID != asked.OrderID || t.EffectType != s.opt.LedgerTypes[asked.EffectType]
+	if t.Status == store.StatusDone && differs {
+		return refusalProblem(t.Status, fmt.Sprintf("ticket %d had this key and other content: a new ticket needs a key of its own", t.ID))
+	}
+	t.AggregateID, t.EffectType = asked.OrderID, asked.EffectType
+	return ok(c, struct {
+		ticketStory
+		Pruned bool `json:"pruned"`
+	}{t, true}, nil)
 }
 
 // otherwiseDecided is the decision on a ticket's order if the ticket would contradict it, or "".

@@ -206,6 +206,7 @@ var impossible = []struct {
 	{"a ticket that comes after itself", insert("turns", "after_id", "2"), "turns_of_two"},
 	{"a garbled list in no known state", insert("garbled_lists", "state", "'x'"), "garbled_lists_state"},
 	{"a wish in no known state", insert("record_reads", "state", "'x'"), "record_reads_state"},
+	{"a keep below nothing", insert("effect_retention", "keep_ms", "-1"), "effect_retention_keep"},
 	{"a target with a source's trouble", insert("read_troubles", "cause", "'late'"), "read_troubles_cause"},
 	{"one ticket in two lines", insert("lines") + "; " + insert("lines", "aggregate_id", "'p'"), "UNIQUE constraint failed: lines.ticket_id"},
 	{"two epochs of one series", insert("till_series") + "; " + insert("till_series", "epoch", "1"), "UNIQUE constraint failed: till_series.series"},

@@ -186,6 +186,8 @@ var good = map[string][]string{
 	"turns":            {"ticket_id", "2", "after_id", "1"},
 	"lines":            {"aggregate_id", "'o'", "place", "1", "ticket_id", "1"},
 	"ordered_types":    {"effect_type", "'note'"},
+	"pruned_keys":      {"effect_key", "'gone'", "ticket_id", "9", "withdrawn", "0"},
+	"effect_retention": {"effect_type", "'note'", "keep_ms", "1", "looked_up", "0"},
 	"private_letters":  {"ticket_id", "1", "body", "X'7B7D'"},
 	"handovers":        {"order_id", "'o'"},
 	"handover_details": {"order_id", "'o'", "source", "'shop'", "noted_at", "1", "sale", "'{}'", "buyer", "''"},

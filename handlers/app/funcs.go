@@ -31,6 +31,8 @@ type Func struct {
 	// Ordered has the tickets of one aggregate carried out one by one, in the order of their commits. All ordered effects
 	// share that order.
 	Ordered bool
+	// Keep is for how long its done and discarded tickets stay, from 1 ms to 36500 days. 0 means the days of `comanda prune`.
+	Keep time.Duration
 
 	Concurrency int           // calls at once in this process; 0 means --workers
 	Rate        float64       // calls a second in this process; 0 means no limit
@@ -63,7 +65,7 @@ func (f Func) checkRetries(flags settings.RetryConfig) error {
 func (e Env) withFuncs(targets []settings.TargetConfig) []settings.TargetConfig {
 	targets = slices.Clone(targets)
 	for _, f := range e.Funcs {
-		targets = append(targets, settings.TargetConfig{Name: f.Type, URL: store.InCode, Effect: true, Ordered: f.Ordered})
+		targets = append(targets, settings.TargetConfig{Name: f.Type, URL: store.InCode, Effect: true, Ordered: f.Ordered, Keep: f.Keep})
 	}
 	return targets
 }
@@ -82,6 +84,8 @@ func (e Env) funcRemotes(c settings.RelayConfig) (all []relay.Remote, err error)
 			return nil, fmt.Errorf("the effect %s has no function Do", f.Type)
 		case f.Concurrency < 0 || f.Timeout < 0 || !(f.Rate >= 0):
 			return nil, fmt.Errorf("the effect %s has a negative Concurrency, Rate or Timeout", f.Type)
+		case f.Keep != 0 && (f.Keep < time.Millisecond || f.Keep > 36500*24*time.Hour):
+			return nil, fmt.Errorf("the effect %s has a Keep of %s: give 1ms to 36500 days, or 0 for the days of `comanda prune`", f.Type, f.Keep)
 		case f.Timeout > longest:
 			return nil, fmt.Errorf("the effect %s may take %s, so --lease must be at least %s", f.Type, f.Timeout, 2*f.Timeout)
 		}

@@ -66,7 +66,8 @@ func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
 		p.GiveWay = store.PruneGivesWay
 	}
 	r, err := db.Prune(s.ctx, p)
-	if err == nil && !p.DryRun && r.Orders > 0 {
+	tookSome := r.Orders+r.Bodies+r.Tickets > 0
+	if err == nil && !p.DryRun && tookSome {
 		err = db.Update(s.ctx, func(tx *store.Tx) error { return tx.Log(who(), "file pruned", "", r.String()) })
 	}
 	if err != nil {

@@ -128,6 +128,9 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 			d.problems.add(d.keyLines.line(at(path, key)), "%s: only an [effect.NAME] has a %s of its own: write it before the first table, where it counts for all targets", cmp.Or(t.Name, kind), key)
 		}
 	}
+	if table["keep"] != nil && (!t.Effect || t.Name == store.Centre) {
+		d.problems.add(d.keyLines.line(at(path, "keep")), "%s: only an [effect.NAME] has a keep: `comanda prune` sets the days of all others", cmp.Or(t.Name, kind))
+	}
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)
 	}

@@ -68,6 +68,7 @@ func (f facts) ledgerAgainst() string {
 // outside says whether a target has confirmed a key's effect, and whether one may have done it.
 func (f facts) outside(key string) (did, doubt bool) {
 	_, did = f.prunedSuccess(key)
+	did = did || f.prunedOwnSuccess(key)
 	t, ok := f.tickets[key]
 	for _, a := range f.Attempts {
 		if !ok || a.TicketID != t.ID {

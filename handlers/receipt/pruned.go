@@ -3,6 +3,7 @@ package receipt
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 
 	"comanda/store"
 )
@@ -39,4 +40,11 @@ func (f facts) prunedSuccess(key string) (store.PrunedTicket, bool) {
 		}
 	}
 	return store.PrunedTicket{}, false
+}
+
+// prunedOwnSuccess reports whether a target confirmed an application's ticket whose attempts are gone. Only the ledger
+// tells of that.
+func (f facts) prunedOwnSuccess(key string) bool {
+	_, pruned := slices.BinarySearch(f.PrunedKeys, key)
+	return pruned && f.ledger[key].How == "remote"
 }

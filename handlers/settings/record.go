@@ -32,7 +32,8 @@ func targetAddresses(targets []TargetConfig) (all []store.TargetAddress) {
 	given := map[string]bool{}
 	for _, t := range targets {
 		given[t.Name] = true
-		all = append(all, store.TargetAddress{Name: t.Name, URL: t.URL, Credential: t.Presents(), Ordered: t.Ordered})
+		all = append(all, store.TargetAddress{Name: t.Name, URL: t.URL, Credential: t.Presents(), Ordered: t.Ordered,
+			Keep: t.Keep, LookedUp: t.LookupURL != ""})
 		if family := store.Family(t.Name); !given[family] {
 			given[family] = true
 			all = append(all, store.TargetAddress{Name: family, URL: store.SeveralGateways})

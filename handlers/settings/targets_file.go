@@ -111,6 +111,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	c.Retry = RetryConfig(retries)
 	_, namesAccept := table.Flags["accept"]
 	c.Webhook = table.Effect && table.Config.SecretFile != "" && !namesAccept
+	c.Keep, _ = table.Config.KeptFor() // the file's reader has told of its fault
 	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {
 		c.Signer, err = signature.Open("secret-file of "+c.Name, table.Config.SecretFile)
 	}

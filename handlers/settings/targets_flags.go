@@ -102,6 +102,7 @@ type TargetConfig struct {
 	Dialect    *target.Dialect // of its table in the file; nil without one
 	Effect     bool            // it is an [effect.NAME]
 	Ordered    bool            // see store.TargetAddress
+	Keep       time.Duration   // see store.TargetAddress
 	Credential string          // its token, or its client's id and secret; see Presents
 	Signer     *signature.Ring // nil unless its table has a secret-file
 

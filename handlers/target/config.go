@@ -39,6 +39,7 @@ type Config struct {
 	Needs      []string          `toml:"needs"`       // names that With must have
 	With       map[string]string `toml:"with"`        // $with, and placeholders
 	Ordered    bool              `toml:"ordered"`     // an own effect's tickets of one aggregate go out in the order of their commits
+	Keep       string            `toml:"keep"`        // for how long an own effect's finished tickets stay, such as "7d"
 	TakesStock *bool             `toml:"takes-stock"` // false: the vendor has not moved the stock of its own orders
 
 	Path       string            `toml:"path"`   // below url
@@ -128,6 +129,9 @@ func (c Config) Check() (all []Problem) {
 	}
 	_, ofRetries := c.Retries()
 	all = append(all, ofRetries...)
+	if _, err := c.KeptFor(); err != nil {
+		all = append(all, problem("keep", err))
+	}
 	if c.Serves != nil && len(c.Serves) == 0 {
 		add("serves", `serves is empty: name some gateways, or write ["*"] for all`)
 	}

@@ -221,3 +221,18 @@ func TestErrorsNameTheirCause(t *testing.T) {
 		says(t, a.outbox, a.begin(sql.LevelDefault).tx, "the role needs")
 	})
 }
+
+func TestAddOfAPrunedKey(t *testing.T) {
+	test := func(a *application) {
+		must(a.admin.Exec(`INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) VALUES ('pruned', 900, 0)`))
+		for _, level := range []sql.IsolationLevel{sql.LevelDefault, sql.LevelSerializable} {
+			in := a.begin(level)
+			a.want(in, mail("pruned"), false, nil)
+			a.want(in, mail(level.String()), true, nil)
+			a.commit(in)
+		}
+		a.has(`TRUE`, 2)
+	}
+	t.Run("file", func(t *testing.T) { test(onFile(t)) })
+	onEachServer(t, test)
+}

@@ -53,7 +53,7 @@ type Outbox struct {
 const largestPayload = 1 << 20
 
 // Add adds t inside tx, which is a *sql.Tx or a pgx.Tx. The ticket is carried out once tx has committed. added is false
-// if the same ticket was there already, which is no error.
+// if the same ticket was there already, or if the ticket with its key was pruned. Neither is an error.
 //
 // An error other than ErrInvalid and ErrKeyTaken wraps the driver's, and tx must be rolled back. Above READ COMMITTED that
 // is a serialization failure if another transaction has added the key since tx began. On PostgreSQL, Add needs the rights

@@ -29,9 +29,10 @@ const (
 	// A real target's finished tickets have an attempt, unless they were pruned.
 	sqlSendsForReal = `SELECT EXISTS (SELECT 1 FROM targets WHERE mode = 'real') AND EXISTS (SELECT 1 FROM outbox WHERE status <> 'done' AND status <> 'discarded')
 	OR EXISTS (SELECT 1 FROM attempts WHERE target <> '' AND kind <> 'claim')`
-	sqlHasPruned = `SELECT EXISTS (SELECT 1 FROM pruned_orders) AND EXISTS (SELECT 1 FROM targets WHERE mode = 'real')`
-	sqlHasBooked = `SELECT EXISTS (SELECT 1 FROM till_series)`
-	sqlAnOwner   = `SELECT name, password FROM accounts WHERE role = 'operate' ORDER BY name <> 'admin', name LIMIT 1`
+	sqlHasPruned     = `SELECT EXISTS (SELECT 1 FROM pruned_orders) AND EXISTS (SELECT 1 FROM targets WHERE mode = 'real')`
+	sqlHasPrunedKeys = `SELECT EXISTS (SELECT 1 FROM pruned_keys) AND EXISTS (SELECT 1 FROM targets WHERE mode = 'real')`
+	sqlHasBooked     = `SELECT EXISTS (SELECT 1 FROM till_series)`
+	sqlAnOwner       = `SELECT name, password FROM accounts WHERE role = 'operate' ORDER BY name <> 'admin', name LIMIT 1`
 )
 
 // GlanceAt reads a file of any schema, which may be in use, and changes nothing.
@@ -54,7 +55,7 @@ func GlanceAt(ctx context.Context, path string) (g Glance, err error) {
 		ask(`SELECT count(*) FROM articles`, &g.Articles)
 		ask(`SELECT decided_at FROM orders ORDER BY rowid DESC LIMIT 1`, &g.LastOrderAt)
 		ask(sqlAnOwner, &g.Owner, &g.OwnersPassword)
-		g.Traded = is(sqlHasBooked) || is(sqlHasPruned) || is(sqlSendsForReal)
+		g.Traded = is(sqlHasBooked) || is(sqlHasPruned) || is(sqlHasPrunedKeys) || is(sqlSendsForReal)
 		g.Matters = g.Traded || is(sqlHasRealTarget) || is(SQLUsesTill)
 		return errors.Join(errs...)
 	})

@@ -25,7 +25,7 @@ func CopyOf(t Ticket, resendID string) NewTicket {
 	return NewTicket{OrderID: t.AggregateID, EffectType: t.EffectType, Payload: t.Payload, Key: key}
 }
 
-// ResentAs returns the copy that a resend has added, if it was made. It returns a *Conflict if only the ledger still knows it.
+// ResentAs returns the copy that a resend has added, if it was made. It returns a *Conflict if only its key is left.
 func (tx *Tx) ResentAs(t Ticket, resendID string) (resent Ticket, found bool, err error) {
 	key := CopyOf(t, resendID).Key
 	resent, found, err = TicketByKey(tx, key)
@@ -39,7 +39,11 @@ func (tx *Tx) ResentAs(t Ticket, resendID string) (resent Ticket, found bool, er
 	if err != nil {
 		return resent, false, err
 	}
-	if remembered {
+	_, pruned, err := PrunedByKey(tx, key) // a copy that was discarded has no row in the ledger
+	if err != nil {
+		return resent, false, err
+	}
+	if remembered || pruned {
 		why := fmt.Sprintf("ticket %d %s", t.ID, sentences[resentAndPruned])
 		return resent, false, &Conflict{State: t.Status, Objection: resentAndPruned, Why: why}
 	}

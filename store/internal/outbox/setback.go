@@ -8,11 +8,10 @@ import (
 	"time"
 
 	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox/form"
 )
 
 // ErrIgnored says that a statement left a ticket unchanged without an error.
-var ErrIgnored = form.ErrIgnored
+var ErrIgnored = errors.New("a change of its row was ignored: a trigger skips it, or an index is out of date")
 
 // IsRowFault reports whether err may be the fault of single rows or pages, so that other tickets can still be written.
 func IsRowFault(err error) bool {

@@ -3,6 +3,7 @@ package outbox
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"comanda/store/internal/engine"
 )
@@ -156,6 +157,9 @@ type TargetAddress struct {
 	URL        string // "" makes it real without an address: it is neither simulated nor sent
 	Credential string // compared with the one that was refused, never kept
 	Ordered    bool   // of an own effect: within an aggregate, the tickets of all such effects go out in the order of their commits
+
+	Keep     time.Duration // of an own effect: for how long its finished tickets stay; 0 leaves that to the file's days
+	LookedUp bool          // of an own effect: it has a look-up, so pruning leaves its last success
 }
 
 const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $2)
@@ -188,6 +192,9 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 		if err := MakeOneReal(tx, m, who); err != nil {
 			return nil, err
 		}
+	}
+	if err := tx.setRetention(addresses); err != nil {
+		return nil, err
 	}
 	if err := tx.setOrdered(addresses, who); err != nil {
 		return nil, err

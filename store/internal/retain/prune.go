@@ -26,6 +26,7 @@ type Pruning struct {
 
 	bodies, tickets Horizon
 	courtesy        *courtesy
+	onlyByKeep      bool // the file's pruning is off, and only the effects that have a keep are pruned
 }
 
 // PruneGivesWay is the usual Pruning.GiveWay.
@@ -63,13 +64,14 @@ const sqlPrunable = `SELECT order_id FROM orders AS o WHERE o.rowid > $1 AND o.r
 const sqlPruneRefused = `UPDATE refused_bodies SET body = ` + noBytes + `, detail = '' WHERE length(body) > 0 AND seq < $1 AND received_at <= $2
 	AND id NOT IN (` + shop.SQLOpenRefusals + `)`
 
-// Prune removes the old bodies, attempts and done tickets of orders with nothing open, and shrinks the file. Each order is
-// pruned in one transaction, so a run may end anywhere. It returns ErrDamaged for a file that is.
+// Prune removes the old bodies, attempts and done tickets of orders with nothing open, and an application's old finished
+// tickets, and shrinks the file. Each order or ticket is pruned in one transaction, so a run may end anywhere.
+// It returns ErrDamaged for a file that is.
 func (db *DB) Prune(ctx context.Context, p Pruning) (r PruneReport, err error) {
-	if p.bodies, err = db.horizonOf(ctx, p.BodiesDays, p.TrustClock); err != nil {
+	if p.bodies, err = db.horizonOf(ctx, inDays(p.BodiesDays), p.TrustClock); err != nil {
 		return r, err
 	}
-	if p.tickets, err = db.horizonOf(ctx, p.TicketsDays, p.TrustClock); err != nil {
+	if p.tickets, err = db.horizonOf(ctx, inDays(p.TicketsDays), p.TrustClock); err != nil {
 		return r, err
 	}
 	p.courtesy = &courtesy{patience: p.GiveWay}
@@ -78,52 +80,82 @@ func (db *DB) Prune(ctx context.Context, p Pruning) (r PruneReport, err error) {
 		return r, err
 	}
 	r.BytesAfter = r.BytesBefore
-	err = outbox.BySlice(ctx, db.outboxDB, backup.SQLOrderSlice, sqlPrunable, []any{p.bodies.youngSeq, p.tickets.youngSeq}, func(orders []string) error {
-		if len(orders) == 0 { // the years that are pruned already must not use the patience up
-			return db.rest(ctx, &courtesy{}, min(p.GiveWay, restAfterRead))
+	if !p.onlyByKeep {
+		if err := db.pruneShop(ctx, p, &r); err != nil {
+			return r, err
 		}
-		if err := db.rest(ctx, p.courtesy, 0); err != nil {
-			return err
-		}
-		return db.pruneOrders(ctx, p, orders, &r)
-	})
-	if err != nil || p.DryRun {
+	}
+	// These come second, so that the seal of an order covers the tickets that go in the same run.
+	if err := db.pruneOwnEffects(ctx, p, &r); err != nil {
 		return r, err
 	}
-	err = db.Update(ctx, func(tx *Tx) error {
-		_, err := tx.sql.Exec(sqlPruneRefused, p.bodies.youngSeq, p.bodies.Before())
-		return err
-	})
-	if err == nil {
-		err = db.shrink(ctx, p.courtesy)
+	if p.DryRun {
+		return r, nil
 	}
+	err = db.shrink(ctx, p.courtesy)
 	if err == nil || errors.Is(err, errLitestreamReads) { // Litestream's own checkpoint shrinks the file
 		r.BytesAfter, err = db.bytes(ctx)
 	}
 	return r, err
 }
 
-// PruneNightly is the task of the nightly care. It returns a line for the log.
+// pruneShop prunes the orders and the refused requests.
+func (db *DB) pruneShop(ctx context.Context, p Pruning, r *PruneReport) error {
+	err := outbox.BySlice(ctx, db.outboxDB, backup.SQLOrderSlice, sqlPrunable, []any{p.bodies.youngSeq, p.tickets.youngSeq}, func(orders []string) error {
+		if len(orders) == 0 { // the years that are pruned already must not use the patience up
+			return db.rest(ctx, &courtesy{}, min(p.GiveWay, restAfterRead))
+		}
+		if err := db.rest(ctx, p.courtesy, 0); err != nil {
+			return err
+		}
+		return db.pruneOrders(ctx, p, orders, r)
+	})
+	if err != nil {
+		return err
+	}
+	if p.DryRun {
+		return nil
+	}
+	return db.Update(ctx, func(tx *Tx) error {
+		_, err := tx.sql.Exec(sqlPruneRefused, p.bodies.youngSeq, p.bodies.Before())
+		return err
+	})
+}
+
+const sqlAnyKeep = `SELECT 1 FROM effect_retention WHERE keep_ms > 0 LIMIT 1`
+
+// PruneNightly is the task of the nightly care. It returns a line for the log. An effect's keep is a wish of its own,
+// so it counts also while the file's pruning is off.
 func (db *DB) PruneNightly(ctx context.Context, seal Seal) (string, error) {
 	p := Pruning{Seal: seal, GiveWay: PruneGivesWay}
+	var anyKeep bool
 	err := db.Update(ctx, func(tx *Tx) (err error) {
 		if p.Retention, err = tx.Retention(); err != nil {
 			return err
 		}
+		if anyKeep, err = tx.sql.Find(sqlAnyKeep, nil, new(int)); err != nil {
+			return err
+		}
 		return tx.NoteNight()
 	})
-	if err != nil || !p.Nightly {
-		return "off: `comanda prune --nightly on` begins it", err
+	if err != nil {
+		return "", err
 	}
+	if !p.Nightly && !anyKeep {
+		return "off: `comanda prune --nightly on` begins it", nil
+	}
+	p.onlyByKeep = !p.Nightly
 	r, err := db.Prune(ctx, p)
 	return r.String(), err
 }
 
-func (db *DB) horizonOf(ctx context.Context, days int, trustClock bool) (Horizon, error) {
-	if trustClock || days == 0 {
-		return byClockAlone(db.Options().Now().UnixMilli(), int64(days)*dayMS), nil
+func inDays(days int) time.Duration { return time.Duration(days) * 24 * time.Hour }
+
+func (db *DB) horizonOf(ctx context.Context, keep time.Duration, trustClock bool) (Horizon, error) {
+	if trustClock || keep <= time.Millisecond { // no clock can be wrong about keeping nothing
+		return byClockAlone(db.Options().Now().UnixMilli(), keep.Milliseconds()), nil
 	}
-	return db.Horizon(ctx, time.Duration(days)*24*time.Hour)
+	return db.Horizon(ctx, keep)
 }
 
 // The chart shows differences of the number of done tickets, which a deleted one must not change.

@@ -59,6 +59,9 @@ func (tx *Tx) planCut(s views.Story, bodies Horizon, ticketsToo bool) (c Cut, er
 		if !needed && attempts > 0 {
 			c.AttemptsOf, c.Attempts = append(c.AttemptsOf, t.ID), c.Attempts+attempts
 		}
+		if outbox.IsOwnEffect(t.EffectType) { // its row goes by its own age: see prune_own.go
+			continue
+		}
 		if !needed && !counted && ticketsToo && t.Status == outbox.StatusDone { // any other has no ledger row to guard its key
 			c.WholeTickets = append(c.WholeTickets, t.ID)
 		}
@@ -75,6 +78,7 @@ const (
 	sqlSealOrder = `INSERT INTO pruned_orders (order_id, receipt_sha256, pruned_at, seq, refs) VALUES ($1, $2, $3, $4,
 	(SELECT CASE WHEN json_valid(` + shop.BodyText + `) THEN ` + shop.BodyText + ` -> '$.refs' END FROM events
 		WHERE event_id = (SELECT event_id FROM orders WHERE order_id = $1) AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = $1))) ON CONFLICT DO NOTHING`
+	noLetter       = `id = id, wire_body = NULL, wire_head = json_set('{}', '$.for', coalesce(json_extract(wire_head, '$.for'), ''))`
 	sqlPruneEvents = `UPDATE events SET rowid = rowid, body = ` + noBytes + ` WHERE event_id = $1`
 )
 
@@ -90,8 +94,7 @@ var (
 	// together with its head, once no send is in doubt.
 	sqlPruneLetter = []string{
 		`UPDATE attempts SET closed_seq = (SELECT ended_seq + 1 FROM outbox WHERE id = $1) WHERE ticket_id = $1 AND ` + outbox.IsUnknown,
-		`UPDATE outbox SET id = id, wire_body = NULL, wire_head = json_set('{}', '$.for', coalesce(json_extract(wire_head, '$.for'), ''))
-		WHERE id = $1 AND ` + outbox.HasLetterData,
+		`UPDATE outbox SET ` + noLetter + ` WHERE id = $1 AND ` + outbox.HasLetterData,
 		`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
 	}
 )

@@ -10,6 +10,7 @@ import (
 var ErrUnpaid = errors.New("this order was never paid, so no money is refunded for it")
 
 // AddTicket puts an operator's ticket on the rail unless its key is taken, and returns the ticket that has the key.
+// Of a ticket that was pruned, that is no more than its remains: see [outbox.PrunedByKey].
 func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added bool, err error) {
 	if err := tx.sql.NoDraft(); err != nil {
 		return t, false, err
@@ -21,7 +22,7 @@ func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added 
 // PutTicket is AddTicket for a draft, which fills a new ticket in only after its commit.
 func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added bool, err error) {
 	var found bool
-	*t, found, err = outbox.TicketByKey(tx.outboxTx, n.Key)
+	*t, found, err = outbox.KeyTakenBy(tx.outboxTx, n.Key)
 	if err != nil {
 		return false, err
 	}

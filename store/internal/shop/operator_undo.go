@@ -37,8 +37,11 @@ func (tx *Tx) actToUndo(s ticketFacts, seen string) (last outbox.OperatorAct, un
 	if !s.MayUndo(last, seen) {
 		return last, false, nil
 	}
-	moved, err := tx.movedOn(s.Ticket.AggregateID, last.Seq, last.At)
-	return last, !moved, err
+	var moved, pruned bool
+	err = tx.Together(
+		func() (err error) { moved, err = tx.movedOn(s.Ticket.AggregateID, last.Seq, last.At); return err },
+		func() (err error) { _, pruned, err = outbox.PrunedByKey(tx.outboxTx, s.Ticket.Key); return err })
+	return last, !moved && !pruned, err
 }
 
 // undoInBook has a discarded refund's return stand again, or strikes the note that it was paid by hand.

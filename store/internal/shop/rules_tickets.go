@@ -114,7 +114,7 @@ func (tx *Tx) addRuleTickets(rules []Rule, stage string, causes []outbox.Ticket)
 func (tx *Tx) ruleKey(r Rule, stage string, cause outbox.Ticket) (string, error) {
 	key := r.Ticket + ":" + stage + ":" + cause.Key
 	for n := 2; ; n++ {
-		earlier, found, err := outbox.TicketByKey(tx.outboxTx, key)
+		earlier, found, err := outbox.KeyTakenBy(tx.outboxTx, key)
 		if err != nil {
 			return "", err
 		}

@@ -11,7 +11,8 @@ import (
 var ErrShopNamed = errors.New("this file has sent keys under another name")
 
 const (
-	sqlAnySend  = `SELECT 1 FROM attempts WHERE kind = 'send' AND NOT ` + outbox.IsPresumed + ` UNION ALL SELECT 1 FROM pruned_tickets LIMIT 1`
+	sqlAnySend = `SELECT 1 FROM attempts WHERE kind = 'send' AND NOT ` + outbox.IsPresumed + ` UNION ALL SELECT 1 FROM pruned_tickets
+	UNION ALL SELECT 1 FROM pruned_keys AS p CROSS JOIN ledger AS l WHERE l.effect_key = p.effect_key AND l.how <> 'local' LIMIT 1`
 	sqlNameShop = `INSERT INTO shop (id, name) VALUES (1, $1) ON CONFLICT (id) DO UPDATE SET name = excluded.name`
 )
 

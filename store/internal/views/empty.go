@@ -1,7 +1,7 @@
 package views
 
 const sqlAnythingOfAShop = `SELECT 1 WHERE EXISTS (SELECT 1 FROM accounts) OR EXISTS (SELECT 1 FROM orders) OR EXISTS (SELECT 1 FROM outbox)
-	OR EXISTS (SELECT 1 FROM pruned_orders) OR EXISTS (SELECT 1 FROM pruned_tickets)
+	OR EXISTS (SELECT 1 FROM pruned_orders) OR EXISTS (SELECT 1 FROM pruned_tickets) OR EXISTS (SELECT 1 FROM pruned_keys)
 	OR EXISTS (SELECT 1 FROM customers) OR EXISTS (SELECT 1 FROM credit_limits) OR EXISTS (SELECT 1 FROM credit_entries)
 	OR EXISTS (SELECT 1 FROM articles) OR EXISTS (SELECT 1 FROM boxes) OR EXISTS (SELECT 1 FROM sources)
 	OR EXISTS (SELECT 1 FROM targets WHERE mode = 'real')`

@@ -33,6 +33,8 @@ type Story struct {
 
 	Money *book.Statement `json:"-"` // nil unless the order is decided or waits
 
+	PrunedKeys []string `json:"-"` // the keys in Ledger of an application's tickets whose attempts were pruned, sorted
+
 	// Simulated are the keys of stock movements that were carried out in this file alone while refunds went out for real:
 	// the shop's stock was not moved by them.
 	Simulated map[string]bool `json:"-"`
@@ -67,9 +69,11 @@ func (s Story) HexLiteral(text string) string {
 
 // The rows of an order, by index in each table.
 const (
-	sqlOrderEvents  = `SELECT ` + shop.EventColumns + ` FROM events WHERE ` + shop.EventOfOrder + ` ORDER BY seq`
-	sqlOrderLedger  = `SELECT ` + outbox.LedgerColumns + ` FROM ledger WHERE ` + shop.EffectOfOrder + ` ORDER BY seq, effect_key`
-	sqlOrderEffects = `SELECT ` + outbox.EffectColumns + ` FROM external_effects_log WHERE ` + shop.EffectOfOrder + ` ORDER BY +id`
+	sqlOrderEvents     = `SELECT ` + shop.EventColumns + ` FROM events WHERE ` + shop.EventOfOrder + ` ORDER BY seq`
+	sqlOrderLedger     = `SELECT ` + outbox.LedgerColumns + ` FROM ledger WHERE ` + shop.EffectOfOrder + ` ORDER BY seq, effect_key`
+	sqlOrderEffects    = `SELECT ` + outbox.EffectColumns + ` FROM external_effects_log WHERE ` + shop.EffectOfOrder + ` ORDER BY +id`
+	sqlOrderPrunedKeys = `SELECT effect_key FROM ledger WHERE ` + shop.EffectOfOrder + `
+	AND (SELECT count(*) FROM pruned_keys AS p WHERE p.effect_key = ledger.effect_key) > 0 ORDER BY effect_key || ''`
 )
 
 // Story returns the story of an order, or ErrNotFound.
@@ -102,6 +106,7 @@ func (tx *Tx) storyRows(s *Story, orderID string) error {
 		engine.CollectInto(&s.Tickets, tx.sql, outbox.SQLOrderTickets, args, outbox.ScanTicket),
 		engine.CollectInto(&s.Ledger, tx.sql, sqlOrderLedger, args, outbox.ScanLedger),
 		engine.CollectInto(&s.Effects, tx.sql, sqlOrderEffects, args, outbox.ScanEffect),
+		engine.CollectInto(&s.PrunedKeys, tx.sql, sqlOrderPrunedKeys, args, engine.ScanText),
 		engine.CollectInto(&s.Refused, tx.sql, shop.SQLOrderRefused, args, shop.ScanRefused),
 		engine.Into(&usesTill, journal.In(tx.outboxTx).UsesTill),
 		func() (err error) { s.Told, err = tx.OrderDeliveries(orderID); return err },

@@ -20,9 +20,6 @@ type Ticket struct {
 	NotBefore   int64 // as NotBeforeMS returns it
 }
 
-// ErrIgnored says that a statement left a ticket unchanged without an error.
-var ErrIgnored = errors.New("a change of its row was ignored: a trigger skips it, or an index is out of date")
-
 // The bounds of the constraint outbox_not_before.
 const earliestNotBefore, latestNotBefore = 100_000_000_000, 253_402_300_799_999
 

@@ -4,7 +4,6 @@
 package guest
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -133,10 +132,14 @@ func Insert(ctx context.Context, tx any, schema string, n form.Ticket) (has form
 		return has, true, nil
 	}
 	err = g.row(in(sqlHas), n.Key).Scan(&has.AggregateID, &has.EffectType, &has.Payload, &has.NotBefore)
-	if errors.Is(err, sql.ErrNoRows) {
-		err = cmp.Or(refused, form.ErrIgnored)
+	if !errors.Is(err, sql.ErrNoRows) {
+		return has, false, withAdvice(err)
 	}
-	return has, false, withAdvice(err)
+	if refused != nil {
+		return has, false, withAdvice(refused)
+	}
+	// The schema has ignored the key of a pruned ticket. No content is left to differ from n.
+	return n, false, nil
 }
 
 // attempt runs a statement whose own error, refused, leaves the transaction usable.

@@ -1,0 +1,89 @@
+package retain
+
+import (
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// ownCut lists what a set of an application's tickets loses.
+type ownCut struct {
+	PruneReport
+	thinned, deleted []int64 // ids of the tickets that lose only their requests, and of those that go
+	done             int64   // how many of the latter are done
+}
+
+// planOwnCut reads the tickets again under the write lock, since an undo may have brought one back.
+func (tx *Tx) planOwnCut(e ownEffect, ids []int64) (c ownCut, err error) {
+	tickets, err := engine.Collect(tx.sql, sqlOwnTickets, []any{engine.IDList(ids)}, scanOwnTicket)
+	if err != nil {
+		return c, err
+	}
+	for _, t := range tickets {
+		requests, row := e.loses(t)
+		switch {
+		case row:
+			c.deleted = append(c.deleted, t.id)
+		case requests:
+			c.thinned = append(c.thinned, t.id)
+		default:
+			continue
+		}
+		c.Attempts += t.attempts
+		if t.hasLetter {
+			c.Bodies++
+		}
+		if row && t.done {
+			c.done++
+		}
+	}
+	c.Tickets = len(c.deleted)
+	return c, nil
+}
+
+// The statements for the tickets whose ids are the JSON array $1. Each finds its rows by a key or an index.
+const (
+	inSet        = ` IN (SELECT value FROM json_each($1))`
+	subjectInSet = `subject IN (SELECT 'ticket ' || value FROM json_each($1))`
+
+	sqlKeepKeys = `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn)
+	SELECT idempotency_key, id, CASE WHEN ` + outbox.IsWithdrawn + ` THEN 1 ELSE 0 END FROM outbox WHERE id` + inSet + ` ON CONFLICT DO NOTHING`
+	sqlDropAttempts       = `DELETE FROM attempts WHERE ticket_id` + inSet
+	sqlDropRetiredKeys    = `DELETE FROM retired_keys WHERE ticket_id` + inSet
+	sqlDropPrivateLetters = `DELETE FROM private_letters WHERE ticket_id` + inSet
+)
+
+var (
+	sqlThinOwn = []string{
+		sqlKeepKeys, sqlDropAttempts, sqlDropRetiredKeys,
+		`UPDATE outbox SET ` + noLetter + ` WHERE id` + inSet + ` AND wire_key IS NOT NULL`,
+	}
+	// A person's acts stay in the log, without their free words: forget could no longer find them by the ticket.
+	sqlDeleteOwn = []string{
+		sqlKeepKeys, sqlDropAttempts, sqlDropRetiredKeys,
+		`DELETE FROM outbox WHERE id` + inSet,
+		`DELETE FROM operator_log WHERE ` + subjectInSet + ` AND ` + outbox.IsAddition,
+		`UPDATE operator_log SET ` + blotOut + ` WHERE ` + subjectInSet + ` AND ` + outbox.IsOnTicket,
+	}
+)
+
+func (tx *Tx) applyOwnCut(c ownCut) error {
+	if err := tx.cutSet(sqlThinOwn, c.thinned); err != nil {
+		return err
+	}
+	return tx.cutSet(sqlDeleteOwn, c.deleted)
+}
+
+func (tx *Tx) cutSet(statements []string, ids []int64) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	if _, err := tx.sql.Seq(); err != nil { // the sequence links a -wal to its file
+		return err
+	}
+	set := engine.IDList(ids)
+	err := outbox.Overwriting(tx.outboxTx, func() error { return tx.sql.Do(sqlDropPrivateLetters, set) })
+	if err != nil {
+		return err
+	}
+	return tx.sql.ExecAll(statements, set)
+}
