@@ -87,7 +87,7 @@ func (m *move) checkRows(ctx context.Context) error {
 	}
 	for _, t := range m.tables {
 		m.Progress("checking " + t.name)
-		if err := t.findObstacles(ctx, m.from, note); err != nil {
+		if err := t.findObstacles(ctx, m.from, m.to, note); err != nil {
 			return fmt.Errorf("check %s: %w", t.name, err)
 		}
 	}
@@ -97,8 +97,12 @@ func (m *move) checkRows(ctx context.Context) error {
 	return nil
 }
 
-func (t table) findObstacles(ctx context.Context, s *side, note func(string, ...any)) error {
-	err := s.stream(ctx, `SELECT `+list(t.columns, "")+`, `+t.brokenRule()+` FROM `+t.name, nil, func(row []any) error {
+func (t table) findObstacles(ctx context.Context, s, to *side, note func(string, ...any)) error {
+	indexed, err := to.texts(ctx, sqlIndexedColumns, t.name)
+	if err != nil {
+		return err
+	}
+	err = s.stream(ctx, `SELECT `+list(t.columns, "")+`, `+t.brokenRule()+` FROM `+t.name, nil, func(row []any) error {
 		for i, column := range t.columns {
 			if text, is := row[i].(string); is && postgres.Storable(text) != text {
 				note("%s: %s has NUL or broken UTF-8", t.rowName(row), column)
@@ -107,7 +111,11 @@ func (t table) findObstacles(ctx context.Context, s *side, note func(string, ...
 		if rule := row[len(t.columns)]; rule != nil {
 			note("%s: breaks the rule %s", t.rowName(row), rule)
 		}
-		return nil
+		column, err := t.tooLong(ctx, to, indexed, row)
+		if column != "" {
+			note("%.100s: %s is too long for an index", t.rowName(row), column)
+		}
+		return err
 	})
 	if err != nil {
 		return err

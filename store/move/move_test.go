@@ -326,6 +326,18 @@ func TestObstaclesAreListed(t *testing.T) {
 	refused(t, r, "orders.mine")
 }
 
+func TestValueTooLongForAnIndexIsListed(t *testing.T) {
+	r := there(t)
+	insert := `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES `
+	byHand(t, r.From, insert+`(9001, hex(randomblob(4000)), 'mail', '{}', 'random'), (9002, hex(zeroblob(4000)), 'mail', '{}', 'compressed')`)
+	got := refused(t, r, "can't hold").Obstacles
+	if len(got) != 1 || !strings.Contains(got[0], "9001") || !strings.HasSuffix(got[0], "aggregate_id is too long for an index") {
+		t.Errorf("the obstacles are %q", got)
+	}
+	byHand(t, r.From, `UPDATE outbox SET aggregate_id = 'short' WHERE id = 9001`)
+	moved(t, r)
+}
+
 func TestUnequalTargetStaysClosed(t *testing.T) {
 	r := there(t)
 	refused(t, r.at("setting ids", func() { byHand(t, r.To, `UPDATE retired_keys SET wire_body = NULL`) }), "retired_keys has 2 rows")

@@ -21,7 +21,7 @@ func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
 	if held.Level != LevelOK {
 		return []Check{held}, ctx.Err()
 	}
-	return db.run(ctx, checkSettings, checkReplication, checkSessions, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkCashiers, checkCentre,
+	return db.run(ctx, checkSettings, checkReplication, checkSessions, CheckAdmission, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkCashiers, checkCentre,
 		CheckImpossible, twice(checkHeartbeats), twice(checkLeases), twice(checkStops), checkLosses, checkEpoch, checkTasks, checkClock)
 }
 
@@ -117,6 +117,12 @@ func checkSessions(ctx context.Context, db *DB) []Check {
 			}
 		}),
 	}
+}
+
+// CheckAdmission finds a ticket of another client that stays first among the arrivals while comanda runs.
+func CheckAdmission(ctx context.Context, db *DB) []Check {
+	return []Check{db.checkHolders(ctx, "inserted tickets that are not taken up", postgres.SQLFirstUnadmitted, LevelWrong,
+		"it can't go out, and later ones may wait behind it: end a transaction that holds its row or the write lock, or mend the error in comanda's log, which SELECT admit_tickets() in psql also shows")}
 }
 
 // checkObjects is checkSchema for a server. It compares names, not definitions.

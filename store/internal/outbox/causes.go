@@ -120,6 +120,7 @@ const (
 	CauseAfterTicket  CauseCode = "after_ticket"  // ticket: the id of the one that it waits for
 	CauseCrashes      CauseCode = "crashes"       // times
 	CauseWriteRefused CauseCode = "write_refused" // error
+	CauseNotAdmitted  CauseCode = "not_admitted"  // error; the function park_unadmitted of a server writes it
 	CauseImpossible   CauseCode = "impossible"    // status: what the row said, in SQL's quotes; rule: the constraint that it broke
 )
 

@@ -79,6 +79,7 @@ var neededArgs = map[CauseCode][]string{
 	CauseAfterTicket:   {"ticket"},
 	CauseCrashes:       {"times"},
 	CauseWriteRefused:  {"error"},
+	CauseNotAdmitted:   {"error"},
 	CauseImpossible:    {"rule"},
 	CauseDiscarded:     {"reason"},
 	CauseGivenUp:       {"reason"},

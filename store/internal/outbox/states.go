@@ -63,7 +63,7 @@ var Moves = []Move{
 	{from(StatusPending), StatusDiscarded, "an order that is taken back", sqlDiscardLines},
 	{from(StatusPending), StatusDiscarded, "news that is no longer true", sqlWithdraw},
 
-	// A bad row.
+	// A bad row. On a server, the schema's function park_unadmitted also takes one from pending to review.
 	{from(StatusPending, StatusProcessing), StatusPending, "a refused write", sqlSetBack},
 	{from(StatusPending, StatusProcessing), StatusReview, "too many refused writes", sqlSetAside},
 	{anyState, StatusReview, "an impossible row", sqlParkImpossible},

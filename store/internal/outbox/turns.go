@@ -125,9 +125,11 @@ const (
 		UNION ALL SELECT id FROM outbox WHERE status = 'dead' UNION ALL SELECT id FROM outbox WHERE status = 'review')
 	AND seq <> 0 AND +effect_type IN (SELECT effect_type FROM ordered_types) AND NOT EXISTS (SELECT 1 FROM lines WHERE ticket_id = outbox.id)
 	AND NOT EXISTS (SELECT 1 FROM turns WHERE after_id = outbox.id) ORDER BY seq, id`
+	// It returns the error by which a server refuses this one ticket, or the empty text.
 	sqlJoinLine = `/*SQLite*/ INSERT INTO lines (aggregate_id, place, ticket_id)
-	SELECT aggregate_id, (SELECT coalesce(max(place), 0) + 1 FROM lines WHERE aggregate_id = outbox.aggregate_id), id FROM outbox WHERE id = $1
-	/*PostgreSQL SELECT join_line($1)*/`
+	SELECT aggregate_id, (SELECT coalesce(max(place), 0) + 1 FROM lines WHERE aggregate_id = outbox.aggregate_id), id FROM outbox WHERE id = $1 RETURNING ''
+	/*PostgreSQL SELECT try_line($1)*/`
+	sqlParkUnadmitted = `SELECT /*SQLite*/ $1, $2, $3 /*PostgreSQL park_unadmitted($1, $2, $3)*/`
 )
 
 // lineUpBacklog puts the tickets in line that were added before their effect was ordered.
@@ -137,9 +139,28 @@ func (tx *Tx) lineUpBacklog() error {
 		return err
 	}
 	for _, id := range ids {
-		if _, err := tx.sql.Exec(sqlJoinLine, id); err != nil {
+		if err := tx.joinLineOrPark(id); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// joinLineOrPark sends a pending ticket that its line refuses to review, as its admission would have.
+func (tx *Tx) joinLineOrPark(id int64) error {
+	var refusal string
+	if _, err := tx.sql.Find(sqlJoinLine, []any{id}, &refusal); err != nil {
+		return err
+	}
+	if refusal == "" {
+		return nil
+	}
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	if _, err := tx.sql.Exec(sqlParkUnadmitted, id, seq, refusal); err != nil {
+		return err
+	}
+	return tx.hooks.Changed(id)
 }

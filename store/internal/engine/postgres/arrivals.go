@@ -4,10 +4,17 @@ import "context"
 
 // Another client's ticket arrives without a sequence number, and no claim takes it so. The poll for other commits has the
 // schema's function admit_tickets number it. That takes the write lock and commits within one round trip.
+// It sends a ticket that fails by its own fault to review, so an error that it returns is no single ticket's.
 
 const (
 	hasArrivals = `EXISTS (SELECT 1 FROM arrivals WHERE seq = 0) AND has_table_privilege('arrivals', 'UPDATE')`
 	sqlAdmit    = `SELECT admit_tickets()`
+
+	// SQLFirstUnadmitted has the columns of SQLHeld, for the first arrival if that is not new and a process runs that
+	// should have admitted it.
+	SQLFirstUnadmitted = `SELECT 'ticket ' || ticket_id, place FROM (SELECT ticket_id, place FROM arrivals WHERE seq = 0 ORDER BY place LIMIT 1) AS first
+	WHERE NOT EXISTS (SELECT 1 FROM outbox WHERE id = ticket_id AND created_at > now_ms() - 10000)
+	AND EXISTS (SELECT 1 FROM heartbeats WHERE beat_at > now_ms() - 5000)`
 )
 
 // admit admits the first arrivals. After an error the next poll tries again.
