@@ -211,6 +211,19 @@ func TestBadTicketSpendsItsOwnBudget(t *testing.T) {
 	}
 }
 
+func TestLookupGivesABadTicketNoNewBudget(t *testing.T) {
+	besidePicky(t, "500", broken, func(r *Remote) { r.RetryBudget, r.CanLookup = 4, true }, func(p *picky) {
+		p.add(1, "bad", atOnce)
+		synctest.Wait()
+		p.add(1, "good", atOnce)
+		time.Sleep(20 * time.Minute)
+		names, _ := p.sends()
+		if got := ticket(p.T, p.db, 1); got.Status != store.StatusReview || len(names) > 5 {
+			p.Errorf("it is %s after the sends %v", got.Status, names)
+		}
+	})
+}
+
 func TestBadTicketsStandAtTheBack(t *testing.T) {
 	const knownToBeBad = `UPDATE outbox SET failed_seq = seq, fails_alone = 1; UPDATE targets SET failed_seq = 1`
 	besidePicky(t, "and leave a worker free", timedOut, nil, func(p *picky) {

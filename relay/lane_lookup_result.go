@@ -95,7 +95,9 @@ func (l *lane) maySendAnew(j *job, past store.Past, a lookupResult) bool {
 		return false
 	}
 	if !past.Confirmed {
-		withinBudget := j.outgoing.Retired < keyBudget && past.Restarts < restartBudget
+		// Sending anew begins the count of failures anew, so a ticket that fails alone would spend its budget many times.
+		spentAlone := j.claim.FailsAlone(j.ticket.ID) && j.ticket.Failures >= int64(l.remote.RetryBudget)
+		withinBudget := j.outgoing.Retired < keyBudget && past.Restarts < restartBudget && !spentAlone
 		return a.Knowledge == store.Absent && withinBudget
 	}
 	// The budgets bound only what the relay does by itself. An answer that names no refund is no news for the person who
