@@ -180,7 +180,9 @@ func (tx *Tx) changeStanding(was Target, is blame.Target, try Try) error {
 	}
 	// A 429 speaks for the whole target. Another answer's wait may be for its ticket alone, until the target fails.
 	waitIsForAll := try.Reply.Evidence == NotYet || is.Failing()
-	if try.Reply.RetryAfter > 0 && waitIsForAll {
+	// The pause after a 401 covers a shorter wait, and ends with the credential that it concerns. A hold would outlast that.
+	pauseCoversWait := try.outcome() == blame.LockedOut && try.Reply.RetryAfter <= blame.LockedOutGap
+	if try.Reply.RetryAfter > 0 && waitIsForAll && !pauseCoversWait {
 		if err := tx.HoldTarget(t.Name, try.Reply.RetryAfter.Milliseconds()); err != nil {
 			return err
 		}
