@@ -70,7 +70,8 @@ func everyCause(t *testing.T) map[string]store.TicketCause {
 	}
 	for _, code := range codes {
 		varies := slices.ContainsFunc(causes, func(c store.TicketCause) bool { return c.Code == code })
-		if code != store.CauseOther && (!varies || code == store.CauseAnswered) {
+		alsoPlain := code == store.CauseAnswered || code == store.CauseRefusedAlone
+		if code != store.CauseOther && (!varies || alsoPlain) {
 			causes = append(causes, store.NewCause(code))
 		}
 	}

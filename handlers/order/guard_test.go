@@ -47,8 +47,10 @@ func TestNoFloatNoEncodingJSON(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		// Amounts are whole numbers in money, and ident knows no numbers.
+		text := strings.NewReplacer(`"comanda/schema/money"`, "", `"comanda/schema/ident"`, "").Replace(string(source))
 		for _, word := range []string{"float32", "float64", "ParseFloat", `"encoding/json"`, `"comanda/`} {
-			if strings.Contains(strings.ReplaceAll(string(source), `"comanda/schema/money"`, ""), word) {
+			if strings.Contains(text, word) {
 				t.Errorf("%s holds %s", name, word)
 			}
 		}

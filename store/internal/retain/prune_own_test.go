@@ -28,7 +28,11 @@ type application struct {
 }
 
 func newApplication(t *testing.T, effects ...outbox.TargetAddress) *application {
-	a := &application{T: t, Machine: outboxtest.NewMachine(), path: migratedPath(t)}
+	return applicationAt(t, migratedPath(t), effects...)
+}
+
+func applicationAt(t *testing.T, path string, effects ...outbox.TargetAddress) *application {
+	a := &application{T: t, Machine: outboxtest.NewMachine(), path: path}
 	a.db = open(t, a.path, a.Options())
 	a.client = layer.Client(t, a.path)
 	a.start(effects...)
@@ -195,11 +199,10 @@ func TestPrunedKeyAddsNoTicket(t *testing.T) {
 	}
 }
 
+// A file has one writer, whose snapshot is never old, so this needs a server.
 func TestRepeatFromAnOldSnapshot(t *testing.T) {
-	if !pgtest.On() {
-		t.Skip("a file has one writer, whose snapshot is never old")
-	}
-	a := newApplication(t, outbox.TargetAddress{Name: "mail", Ordered: true})
+	pgtest.Long(t)
+	a := applicationAt(t, pgtest.URL(t), outbox.TargetAddress{Name: "mail", Ordered: true})
 	old, err := a.client.BeginTx(t.Context(), nil)
 	noError(t, err)
 	defer func() { _ = old.Rollback() }()
