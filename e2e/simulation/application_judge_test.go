@@ -196,6 +196,13 @@ const measurePrefix = "healthy tickets that "
 func (w *walk) measureJobs() {
 	for _, id := range slices.Sorted(maps.Keys(w.app.byID)) {
 		j := w.app.byID[id]
+		// During an outage a bad ticket looks like any other. So the caution of probes shows only in a count of both kinds.
+		if j.exposed {
+			w.counts.add("tickets, healthy or bad, that an outage put in doubt")
+		}
+		if j.exposed && j.backend.cautious() {
+			w.counts.add("tickets, healthy or bad, that an outage put in doubt without keys and lookup")
+		}
 		if j.wasBad {
 			continue
 		}

@@ -34,7 +34,8 @@ type job struct {
 	key     string   // under which it was carried out
 	takenAt time.Time
 	endedAt time.Time // the program was last told that it is done or given up
-	doubted bool      // an outage has left a send of it in doubt
+	doubted bool      // an outage has left a send of it in doubt while it had no flaw
+	exposed bool      // the same, with or without a flaw
 	stopped bool      // it has needed a person
 }
 
@@ -103,6 +104,9 @@ func (b *backend) respond(r *http.Request, body []byte, _ mishap) reply {
 	if v.failure == noFailure {
 		b.carryOut(v.job, key)
 		return b.confirm(v.job)
+	}
+	if b.outage.leavesDoubt() {
+		v.job.exposed = true
 	}
 	if v.job.flaw == noFailure && v.failure.leavesDoubt() {
 		v.job.doubted = true
