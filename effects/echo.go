@@ -2,6 +2,7 @@ package effects
 
 import (
 	"bytes"
+	"maps"
 	"net/url"
 	"reflect"
 	"slices"
@@ -13,40 +14,84 @@ import (
 // Many services answer with the record that they were sent. Its "status": "canceled" is then the application's news, and
 // says nothing about the request.
 
-// sentValues are the values in a letter's body at any depth, by their bare names.
-type sentValues map[string][]any
-
-func valuesOf(l store.Letter) sentValues {
-	sent := sentValues{}
-	if l.Header["Content-Type"] == "application/x-www-form-urlencoded" {
-		form, _ := url.ParseQuery(string(l.Body)) // comanda has written it
-		for field, values := range form {
-			name := bare(strings.TrimSuffix(field[strings.LastIndex(field, "[")+1:], "]")) // status, of data[status]
-			sent[name] = append(sent[name], values[0])
-		}
-		return sent
-	}
-	walk(decoded(l.Body), "", func(name string, value any) {
-		sent[bare(name)] = append(sent[bare(name)], value)
-	})
-	return sent
+// sentRecord is one object in a letter's body.
+type sentRecord struct {
+	values map[string]any // by their bare names
+	isMain bool           // it is the body's top level, or stands in a member that only wraps it
 }
 
-// has reports whether a member of an answer was sent with the same value. A service may change its case, or make a text
-// of a number.
-func (sent sentValues) has(m member) bool {
-	answered := decoded(m.value)
-	written := strings.Trim(string(m.value), `"`)
-	return slices.ContainsFunc(sent[bare(m.name)], func(value any) bool {
-		if reflect.DeepEqual(value, answered) {
-			return true
+// wrapperNames are the members in which a request usually carries its record.
+var wrapperNames = strings.Fields(`data payload attributes properties fields record object body`)
+
+func isWrapper(name string) bool { return name == "" || slices.Contains(wrapperNames, bare(name)) }
+
+func recordsOf(l store.Letter) (all []sentRecord) {
+	if l.Header["Content-Type"] == "application/x-www-form-urlencoded" {
+		return recordsOfForm(string(l.Body))
+	}
+	walk(decoded(l.Body), "", func(name string, value any) {
+		object, isObject := value.(map[string]any)
+		if !isObject {
+			return
 		}
-		text, isText := value.(string)
-		if isText {
-			return strings.EqualFold(text, written)
+		record := sentRecord{values: map[string]any{}, isMain: isWrapper(name)}
+		for name, value := range object {
+			record.values[bare(name)] = value
 		}
-		return reflect.DeepEqual(value, decoded([]byte(written)))
+		all = append(all, record)
 	})
+	return all
+}
+
+// recordsOfForm takes data[status] for the member status of the record data.
+func recordsOfForm(body string) []sentRecord {
+	form, _ := url.ParseQuery(body) // comanda has written it
+	byPath := map[string]sentRecord{}
+	for field, values := range form {
+		bracket := strings.LastIndex(field, "[")
+		path := field[:max(0, bracket)]
+		if _, known := byPath[path]; !known {
+			byPath[path] = sentRecord{values: map[string]any{}, isMain: isWrapper(path)}
+		}
+		byPath[path].values[bare(strings.TrimSuffix(field[bracket+1:], "]"))] = values[0]
+	}
+	return slices.Collect(maps.Values(byPath))
+}
+
+// has reports whether the record was sent with the value of an answer's member. A service may change its case, or make a
+// text of a number.
+func (r sentRecord) has(m member) bool {
+	value, sent := r.values[bare(m.name)]
+	if !sent {
+		return false
+	}
+	if reflect.DeepEqual(value, decoded(m.value)) {
+		return true
+	}
+	written := strings.Trim(string(m.value), `"`)
+	text, isText := value.(string)
+	if isText {
+		return strings.EqualFold(text, written)
+	}
+	return reflect.DeepEqual(value, decoded([]byte(written)))
+}
+
+// withoutRepeated drops the members of an answer that repeat a record of the letter. One word in common with a record that
+// lies deeper, such as an entry of a history, is chance: {"ok": false} is then a real failure.
+func withoutRepeated(members []member, l store.Letter) []member {
+	rest := slices.Clone(members)
+	for _, record := range recordsOf(l) {
+		shared := 0
+		for _, m := range members {
+			if record.has(m) {
+				shared++
+			}
+		}
+		if record.isMain || shared > 1 {
+			rest = slices.DeleteFunc(rest, record.has)
+		}
+	}
+	return rest
 }
 
 // repeats reports whether a whole answer is the letter's body, or one of its texts.
@@ -56,9 +101,11 @@ func (a *answer) repeats(l store.Letter) bool {
 		return true
 	}
 	text := string(bytes.Trim(body, `"`))
-	for _, values := range valuesOf(l) {
-		if slices.Contains(values, any(text)) {
-			return true
+	for _, record := range recordsOf(l) {
+		for _, value := range record.values {
+			if value == any(text) {
+				return true
+			}
 		}
 	}
 	return false

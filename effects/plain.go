@@ -38,7 +38,7 @@ func (t *Target) statementOnSend(a *answer, l store.Letter) statement {
 		return whole
 	}
 	members, _, _ := objectMembers(a.body) // a list has none
-	members = slices.DeleteFunc(members, valuesOf(l).has)
+	members = withoutRepeated(members, l)
 	top := statement{receipt: whole.receipt, amount: whole.amount}
 	top.readTop(members, slices.Concat(t.conf.SuccessWords, plainWords))
 	if top.state <= stateDone && t.follows() && t.isUnfinished(whole) { // that is no failure, and the lookup will tell

@@ -83,6 +83,10 @@ func TestRepeatedPayloadIsNoFailure(t *testing.T) {
 		{`data%5Bstatus%5D=failed`, `{"status":"failed"}`, store.Happened},
 		{`{"id":7,"status":"canceled"}`, `{"id":7,"status":"failed"}`, store.Failed},
 		{`{"status":"canceled"}`, `{"status":"canceled","error":"no such user"}`, store.Unknown},
+		{`{"user":{"name":"Ana","status":"failed"}}`, `{"id":7,"name":"Ana","status":"failed"}`, store.Happened},
+		{`{"to":"Ana","prev":{"ok":false}}`, `{"ok":false}`, store.Unknown},
+		{`{"history":[{"at":1,"status":"failed"}]}`, `{"id":7,"status":"failed"}`, store.Failed},
+		{`prev%5Bok%5D=false`, `{"ok":false}`, store.Unknown},
 		{`{"urgent":false}`, `{"ok":false}`, store.Unknown},
 		{`{"urgent":false}`, `false`, store.Doubtful},
 	} {
