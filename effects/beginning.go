@@ -180,16 +180,17 @@ func (a *answer) withBeginning(r store.Reply) store.Reply {
 	return r.Saying(after(r.Why(), remarkBeginning(beginning)))
 }
 
-// labelNames are members that sort or number an answer, as bare writes them. They give no reason that its message lacks.
-var labelNames = strings.Fields(`code type title status state id reference instance requestid traceid timestamp`)
-
-// saysMoreThan reports whether a JSON answer has a text that a sentence about it lacks.
+// saysMoreThan reports whether a JSON answer has a text or a number that a sentence about it lacks.
 func (a *answer) saysMoreThan(sentence string) (more bool) {
-	walk(decoded(a.body), "", func(name string, value any) {
-		text, isText := value.(string)
-		if isText && !more && !slices.Contains(labelNames, bare(name)) {
-			more = !strings.Contains(sentence, strings.TrimSpace(text))
+	walk(decoded(a.body), "", func(_ string, value any) {
+		var text string
+		switch value := value.(type) {
+		case string:
+			text = strings.TrimSpace(value)
+		case json.Number:
+			text = value.String()
 		}
+		more = more || !strings.Contains(sentence, text)
 	})
 	return more
 }

@@ -107,6 +107,8 @@ func TestBeginningOfARefusal(t *testing.T) {
 		{"", `{"detail":[{"loc":["body","email"],"msg":"` + why + `"}]}`, why},
 		{"", `{"error":"Bad Request","message":["` + why + `"]}`, why},
 		{"", `{"code":"E1","reason":"` + why + `"}`, why},
+		{"", `{"message":"Bad request","code":"mailbox_full"}`, "mailbox_full"},
+		{"", `{"message":"Invalid","errors":{"max_length":160}}`, `"max_length":160`},
 		{"", `["direcci\u00f3n"]`, "dirección"},
 		{"text/xml", `<?xml version="1.0"?><e xmlns="urn:x" why="` + why + `"/>`, `<e why="` + why},
 		{"text/html", "<html><style>" + strings.Repeat("p{}", 9000) + "</style><h1>No</h1>\n<p>" + why + " &amp; more", "No " + why + " & more"},
@@ -134,7 +136,7 @@ func TestBeginningOfARefusal(t *testing.T) {
 			t.Errorf("200 %s is shown as %+v", body, r)
 		}
 	}
-	if r := answered(t, TargetConfig{}, store.Letter{}, 422, "", `{"code":"bad","message":"`+why+`"}`); r.Detail != "422 Unprocessable Entity: "+why {
+	if r := answered(t, TargetConfig{}, store.Letter{}, 422, "", `{"status":422,"message":"`+why+`"}`); r.Detail != "422 Unprocessable Entity: "+why {
 		t.Errorf("a message that says all is shown as %q", r.Detail)
 	}
 }
