@@ -355,3 +355,22 @@ func TestProbeWithoutARequestTakesNoTurn(t *testing.T) {
 		}
 	})
 }
+
+// Forget clears a refusal on its ticket. It does not reach the target's row, or the operator log's lines about the target.
+func TestPauseKeepsNoWordsAboutATicket(t *testing.T) {
+	refusal := store.Reply{Evidence: store.Denied, Status: 403, Detail: "403 Forbidden: no mailbox ana@example.org"}
+	besidePicky(t, "403", refusal, func(r *Remote) { r.Own = true }, func(p *picky) {
+		p.add(1, "bad", atOnce)
+		time.Sleep(time.Second / 2)
+		for from, want := range map[string]int64{
+			`outbox WHERE detail LIKE '%ana@%'`:                   1,
+			`targets WHERE paused_why = '403 Forbidden'`:          1,
+			`targets WHERE paused_cause_args LIKE '%ana@%'`:       0,
+			`operator_log WHERE detail || act_args LIKE '%ana@%'`: 0,
+		} {
+			if got := p.number(`SELECT count(*) FROM ` + from); got != want {
+				p.Errorf("%d rows in %s, want %d", got, from, want)
+			}
+		}
+	})
+}

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"fmt"
 	"net/http"
 	"time"
 
@@ -220,11 +221,23 @@ func (t Target) after(is blame.Target, try Try, now int64) Target {
 func (tx *Tx) changePause(was Target, is blame.Target, try Try) error {
 	switch {
 	case is.Refuses && !was.pausedByAnswer():
-		return tx.pauseByAnswer(was.Name, try.Reply.Why(), try.Credential)
+		return tx.pauseByAnswer(was.Name, try.whyPaused(), try.Credential)
 	case !is.Refuses && was.pausedByAnswer():
 		return tx.resume(was.Name, "relay", "it answered", Says("answered"))
 	}
 	return nil
+}
+
+// whyPaused is the refusal as the target's row and the operator log keep it. An application's service may refuse one ticket
+// in words about its customer, and forget clears those only on the ticket. So there the status stands alone.
+func (t Try) whyPaused() Why {
+	status := t.Reply.Status
+	mayConcernTicket := status != http.StatusUnauthorized && status >= http.StatusBadRequest
+	if !t.Scope.probing.OwnService || !mayConcernTicket {
+		return t.Reply.Why()
+	}
+	line := fmt.Sprintf("%d %s", status, http.StatusText(status))
+	return NewWhy(line, CauseAnswered, "answer", line)
 }
 
 const sqlNoProbes = `UPDATE targets SET probe_at = 0 WHERE name = $1`
