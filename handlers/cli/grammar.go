@@ -54,7 +54,7 @@ type grammar struct {
 
 	Reconcile reconcileCmd `cmd:"" help:"Compare a gateway's statement with comanda's refunds. The exit code is 1 if they differ."`
 
-	Prune  pruneCmd  `cmd:"" help:"Remove old bodies, attempts and done tickets of finished orders, and shrink the file."`
+	Prune  pruneCmd  `cmd:"" help:"Remove old bodies, attempts and finished tickets, and shrink the file."`
 	Replay replayCmd `cmd:"" help:"Decide past orders again with today's settings, and show what would change. It works on a copy and sends nothing."`
 	Forget forgetCmd `cmd:"" help:"Remove one customer's personal data. Order ids, keys and amounts stay."`
 

@@ -83,7 +83,7 @@ func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
 		DryRun bool `json:"dry_run"`
 	}{r, keep, p.DryRun}
 	err = s.told(c.JSON, answer, text+r.String(), func(row func(...string)) {
-		row(fmt.Sprintf("kept: bodies and attempts of %s, done tickets of %d", plural(keep.BodiesDays, "day"), keep.TicketsDays))
+		row(fmt.Sprintf("kept: bodies and attempts of %s, done tickets of %d, unless an effect has a keep of its own", plural(keep.BodiesDays, "day"), keep.TicketsDays))
 		if r.UncountedDays > 0 {
 			row(fmt.Sprintf("not counted: %s without orders or nightly care; if the clock did not jump, add --trust-clock", plural(int(r.UncountedDays), "day")))
 		}

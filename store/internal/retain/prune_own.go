@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"comanda/store/internal/engine"
@@ -58,7 +59,7 @@ const (
 	sqlLastSuccess = `SELECT ticket_id FROM attempts WHERE target = $1 AND (outcome = 'done' OR outcome = 'found') AND closed_seq = 0 ORDER BY id DESC LIMIT 1`
 
 	// A discarded ticket whose effect has happened after all does not count as discarded: it is shown to a person.
-	ownColumns = `id, max(seq, ended_seq), coalesce(processed_at, 0), status = 'done',
+	ownColumns = `id, seq, max(seq, ended_seq), coalesce(processed_at, 0), status = 'done',
 	CASE status WHEN 'discarded' THEN (SELECT count(*) FROM ledger WHERE effect_key = idempotency_key) = 0 ELSE FALSE END,
 	` + outbox.HasLetterData + ` OR (SELECT count(*) FROM private_letters WHERE ticket_id = outbox.id) > 0,
 	coalesce(octet_length(payload), 0) + coalesce(octet_length(wire_body), 0), (SELECT count(*) FROM attempts WHERE ticket_id = outbox.id)`
@@ -69,14 +70,15 @@ const (
 
 // ownTicket is what pruning reads of a ticket.
 type ownTicket struct {
-	id, endedSeq, endedAt int64
-	done, discarded       bool
-	hasLetter             bool
-	bytes, attempts       int
+	id, seq           int64
+	endedSeq, endedAt int64
+	done, discarded   bool
+	hasLetter         bool
+	bytes, attempts   int
 }
 
 func scanOwnTicket(scan func(...any) error, t *ownTicket) error {
-	return scan(&t.id, &t.endedSeq, &t.endedAt, &t.done, &t.discarded, &t.hasLetter, &t.bytes, &t.attempts)
+	return scan(&t.id, &t.seq, &t.endedSeq, &t.endedAt, &t.done, &t.discarded, &t.hasLetter, &t.bytes, &t.attempts)
 }
 
 // loses says what goes of a ticket. Its requests never outlast its row.
@@ -115,7 +117,7 @@ func (db *DB) pruneOwnEffect(ctx context.Context, p Pruning, e ownEffect, r *Pru
 		if err != nil {
 			return err
 		}
-		if len(slice) == 0 {
+		if !e.mayHoldOld(slice) {
 			return nil
 		}
 		after = slice[len(slice)-1].id
@@ -123,6 +125,13 @@ func (db *DB) pruneOwnEffect(ctx context.Context, p Pruning, e ownEffect, r *Pru
 			return err
 		}
 	}
+}
+
+// mayHoldOld reports whether a slice has a ticket that was added before the horizons. If a whole slice came later, so did
+// the tickets behind it, and a night need not read all that are kept.
+func (e ownEffect) mayHoldOld(slice []ownTicket) bool {
+	youngSeq := max(e.requests.youngSeq, e.rows.youngSeq)
+	return slices.ContainsFunc(slice, func(t ownTicket) bool { return t.seq < youngSeq })
 }
 
 // The bounds of the tickets that share their statements. Sends wait for them.

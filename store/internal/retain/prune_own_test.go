@@ -278,3 +278,12 @@ func TestLargeTicketsGoInSmallSets(t *testing.T) {
 		t.Errorf("sets %s", got)
 	}
 }
+
+func TestWalkEndsAtASliceOfYoungTickets(t *testing.T) {
+	e := ownEffect{requests: Horizon{youngSeq: 20}, rows: Horizon{youngSeq: 10}}
+	for lowest, want := range map[int64]bool{0: true, 19: true, 20: false} {
+		if got := e.mayHoldOld([]ownTicket{{seq: 30}, {seq: lowest}}); got != want {
+			t.Errorf("a slice whose lowest sequence number is %d: %v", lowest, got)
+		}
+	}
+}
