@@ -20,7 +20,7 @@ type namedTickets struct {
 // actFlags are shared by the acts on tickets.
 type actFlags struct {
 	Reason string `env:"-" placeholder:"TEXT" help:"Your reason, for the operator log."`
-	Yes    bool   `env:"-" help:"Really do it. Without this flag several tickets are only previewed."`
+	Yes    bool   `env:"-" help:"Really do it to the tickets whose ids you give. Without this flag several are only previewed."`
 	fileFlag
 	jsonFlag
 }
