@@ -25,7 +25,7 @@ const maxPayloadHeaders = 4096
 
 // reservedHeader matches the headers that comanda writes, and those that steer the connection or say how the body is read.
 var reservedHeader = regexp.MustCompile(`^(accept|accept-encoding|connection|expect|host|idempotency-key|keep-alive|te|trailer|` +
-	`transfer-encoding|upgrade|user-agent|content-(type|length|encoding|range|digest|md5)|proxy-.*|webhook-(id|timestamp|signature))$`)
+	`transfer-encoding|upgrade|user-agent|content-(type|length|encoding|range|digest|md5)|proxy-.*|x-(http-)?method(-override)?|webhook-(id|timestamp|signature))$`)
 
 // headerName is a name as a receiver may see it: CGI and its heirs don't tell _ from -.
 func headerName(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "-")) }
