@@ -70,6 +70,9 @@ func (t *Target) requestWith(ctx context.Context, by channel, l store.Letter, to
 		t.conf.Sign(req.Header, messageID(l.Key), t.now(), l.Body)
 		secrets = append(secrets, strings.Fields(req.Header.Get(signatureHeader))...)
 	}
+	if t.conf.SignsWith != nil {
+		secrets = append(secrets, t.conf.SignsWith()...)
+	}
 	x := t.roundTrip(ctx, by, req)
 	if x.answer != nil {
 		x.answer.secrets = slices.Concat(x.answer.secrets, secrets)

@@ -61,7 +61,7 @@ func signedRig(t *testing.T, statuses ...int) (r *rig, got func() []signedReques
 			if all = append(all, one); len(all) <= len(statuses) {
 				w.Header().Set("Retry-After", "400")
 				w.WriteHeader(statuses[len(all)-1])
-				fmt.Fprintf(w, `{"message":"not now, %s"}`, one.signature)
+				fmt.Fprintf(w, `{"message":"not now, %s is not by %s"}`, one.signature, whsec("a"))
 				return
 			}
 			_, _ = io.WriteString(w, `{"id":"1"}`)

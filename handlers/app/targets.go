@@ -110,6 +110,7 @@ func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.Targ
 	}
 	if t.Signer != nil {
 		c.Sign = t.Signer.Sign
+		c.SignsWith = t.Signer.Written
 	}
 	c.Tokens, err = t.TokensAt(network.PooledTransport(1), network.Now)
 	return c, err

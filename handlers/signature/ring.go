@@ -59,6 +59,14 @@ func (r *Ring) Watch(ctx context.Context, log *slog.Logger) { r.file.Watch(ctx, 
 // OnChange has Watch call changed whenever other secrets have come into force. It must be called before Watch.
 func (r *Ring) OnChange(changed func()) { r.file.OnChange = changed }
 
+// Written returns the secrets in base64 without prefix and padding, so that a text can be searched for them.
+func (r *Ring) Written() (all []string) {
+	for _, secret := range *r.secrets.Load() {
+		all = append(all, base64.RawStdEncoding.EncodeToString(secret))
+	}
+	return all
+}
+
 // standardForm is "whsec_" and the base64 of at least 24 bytes.
 var standardForm = form{"whsec_ and base64", func(number int, line string) ([]byte, error) {
 	secret, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(line, "whsec_"))
