@@ -158,7 +158,7 @@ func (s *Server) findOrders(c echo.Context) error {
 // ticketPage is a page of tickets.
 type ticketPage struct {
 	page[store.Ticket]
-	Pruned *store.LedgerRow `json:"pruned,omitempty"` // of the key that was asked for, if its ticket is gone
+	Pruned *store.PrunedKey `json:"pruned,omitempty"` // of the key that was asked for, if its ticket is gone
 }
 
 // mostPayloads is how many bytes of payloads a page of tickets holds. It ends early at that.

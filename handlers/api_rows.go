@@ -28,7 +28,7 @@ func pathID(c echo.Context) string {
 func (s *Server) getOrder(c echo.Context) error {
 	var story store.Story
 	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		story, err = tx.Story(pathID(c))
+		story, err = tx.BriefStory(pathID(c))
 		return err
 	})
 	if errors.Is(err, store.ErrNotFound) {

@@ -25,6 +25,7 @@ func TestPostPrunedTicket(t *testing.T) {
 	}
 	r.act("/api/tickets", receiptTicket).wants(200, `"pruned":true`, `"id":1`, `"status":"done"`)
 	r.act("/api/tickets", unwanted).wants(200, `"pruned":true`, `"id":2`, `"status":"discarded"`)
+	r.get("/api/tickets?idempotency_key=receipt:unwanted").wants(200, `"pruned":{"idempotency_key":"receipt:unwanted","status":"discarded"}`)
 	r.act("/api/tickets", strings.Replace(receiptTicket, `"O"`, `"P"`, 1)).wants(409, "other content")
 	if n := r.count(`SELECT count(*) FROM outbox`); n != 0 {
 		t.Errorf("%d tickets", n)

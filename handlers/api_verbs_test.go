@@ -55,7 +55,7 @@ func TestFindTicket(t *testing.T) {
 	r.get("/api/tickets?idempotency_key=").wants(400)
 	r.succeeds(1)
 	r.exec(`DELETE FROM outbox WHERE id = 1`)
-	r.get("/api/tickets?idempotency_key=ana-0").wants(200, `"items":[]`, `"pruned":{"effect_key":"ana-0","order_id":"ana"`)
+	r.get("/api/tickets?idempotency_key=ana-0").wants(200, `"items":[]`, `"pruned":{"idempotency_key":"ana-0","status":"done","aggregate_id":"ana"`)
 }
 
 func TestTicketListIsBounded(t *testing.T) {
@@ -107,7 +107,7 @@ func TestResend(t *testing.T) {
 	r.mails("ana", 1, `{"to":"ana"}`)
 	r.act("/api/tickets/1/resend", `{}`).wants(409, "is not done")
 	r.succeeds(1)
-	r.act("/api/tickets/1/resend", `{}`).wants(201, `"id":2`, `"idempotency_key":"ana-0:resend:1"`, `"status":"pending"`, `{\"to\":\"ana\"}`)
+	r.act("/api/tickets/1/resend", `{}`).wants(201, `"id":2`, `"idempotency_key":"ana-0:comanda.resend:1"`, `"status":"pending"`, `{\"to\":\"ana\"}`)
 	r.act("/api/tickets/1/resend", `{}`).wants(200, `"id":2`)
 	r.act("/api/tickets/1/resend", `{"id":"b"}`).wants(201, `"id":3`)
 	r.act("/api/tickets/1/resend", `{"id":"a\nb"}`).wants(400)
@@ -116,6 +116,89 @@ func TestResend(t *testing.T) {
 	r.act("/api/tickets/1/resend", `{}`).wants(409, "pruned")
 	r.wantsCount(2, `SELECT count(*) FROM outbox`)
 	r.wantsCount(2, `SELECT count(*) FROM operator_log WHERE act = 'ticket.resent'`)
+}
+
+func TestResendAndKeysOfTheApplication(t *testing.T) {
+	r := newHandsRig(t)
+	r.mails("ana", 1, "{}")
+	r.succeeds(1)
+	adds := func(key string) (added int) {
+		r.write(func(tx *store.Tx) (err error) {
+			added, err = tx.InsertTickets(store.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: key})
+			return err
+		})
+		return added
+	}
+	adds("ana-0:resend:1")
+	r.act("/api/tickets/1/resend", `{}`).wants(201, `"id":3`)
+	r.act("/api/tickets/1/resend", `{"id":"2"}`).wants(201, `"id":4`)
+	if adds("ana-0:resend:2") != 1 {
+		t.Error("a copy has taken the application's key")
+	}
+
+	adds("ana-0:comanda.resend:kept")
+	r.exec(`INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) VALUES ('ana-0:comanda.resend:gone', 900, 0)`)
+	r.act("/api/tickets/1/resend", `{"id":"kept"}`).wants(409, "another ticket has taken the key")
+	r.act("/api/tickets/1/resend", `{"id":"gone"}`).wants(409, "another ticket has taken the key")
+	r.wantsCount(2, `SELECT count(*) FROM operator_log WHERE act = 'ticket.resent'`)
+}
+
+// The box never had this ticket, so nobody else could send it again.
+func TestCentreResendsItsOwnTicket(t *testing.T) {
+	r := newHandsRig(t)
+	r.mails("norte:7", 1, "{}")
+	r.succeeds(1)
+	r.write(func(tx *store.Tx) error { _, err := tx.AddBox("norte", [32]byte{1}, "test"); return err })
+	r.act("/api/tickets/1/resend", `{}`).wants(201, `"aggregate_id":"norte:7"`)
+}
+
+func TestStoryIsBounded(t *testing.T) {
+	r := newHandsRig(t)
+	ofSize := func(n int) string { return `"` + strings.Repeat("x", n-2) + `"` }
+	r.mails("ana", 1, ofSize(65537))
+	r.mails("ana", 66, ofSize(65536))
+	var story store.Story
+	r.get("/api/orders/ana").wants(200).into(&story)
+	if len(story.Tickets) != 66 {
+		t.Fatalf("%d tickets", len(story.Tickets))
+	}
+	for i, want := range map[int][2]int{0: {0, 65537}, 1: {65536, 0}, 64: {65536, 0}, 65: {0, 65536}} {
+		ticket := story.Tickets[i]
+		if got := [2]int{len(ticket.Payload), int(ticket.PayloadOmitted)}; got != want {
+			t.Errorf("ticket %d: %v bytes are listed and omitted, want %v", ticket.ID, got, want)
+		}
+	}
+}
+
+func TestActsAndAttentionReadNoLongPayload(t *testing.T) {
+	r := newHandsRig(t)
+	long := `{"amount":2,"currency":"MXN","note":"` + strings.Repeat("x", 70_000) + `"}`
+	r.mails("ana", 2, long)
+	r.state(1, "dead", false)
+	r.write(func(tx *store.Tx) error {
+		stuck, err := tx.StuckTickets()
+		if err != nil {
+			return err
+		}
+		waiting, err := tx.WaitingTickets()
+		if err != nil {
+			return err
+		}
+		checked, err := tx.MayAct(1, store.TicketAct{Do: store.ActRetry})
+		if read := len(stuck[0].Payload) + len(waiting[0].Payload) + len(checked.Payload); read > 0 {
+			t.Errorf("%d bytes of payloads were read", read)
+		}
+		return err
+	})
+
+	// A copy needs the whole payload, and a refund's money counts whatever stands beside it.
+	r.succeeds(2)
+	r.act("/api/tickets/2/resend", `{}`).wants(201, strings.Repeat("x", 70_000))
+	r.write(func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(store.NewTicket{OrderID: "A", EffectType: store.TicketIssueRefund, Payload: long, Key: "refund:A"})
+		return err
+	})
+	r.act("/api/tickets/discard?preview=1", `{"ids":[4],"reason":"r"}`).wants(200, "MXN in all")
 }
 
 // previewed returns the body that carries out what a preview of it has shown.

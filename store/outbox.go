@@ -43,6 +43,7 @@ type (
 	Outlook       = outbox.Outlook
 	Pace          = outbox.Pace
 	Past          = outbox.Past
+	PrunedKey     = outbox.PrunedKey
 	Patience      = outbox.Patience
 	Proof         = outbox.Proof
 	Probing       = outbox.Probing

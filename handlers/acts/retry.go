@@ -49,7 +49,7 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 	if a.Do != store.ActRetry {
 		return retry{}, nil
 	}
-	t, err := tx.Ticket(id)
+	t, err := tx.LightTicket(id)
 	if err != nil || t.AcceptedAt != nil {
 		return retry{way: lookedUp}, err
 	}

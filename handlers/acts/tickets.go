@@ -170,7 +170,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 
 func (a Act) carryIn(tx *store.Tx) func(int64, store.TicketAct) (store.Ticket, error) {
 	return func(id int64, act store.TicketAct) (store.Ticket, error) {
-		t, err := tx.Ticket(id)
+		t, err := tx.LightTicket(id)
 		if err != nil {
 			return t, err
 		}
@@ -185,7 +185,7 @@ func byOrder(ctx context.Context, db *store.DB, ids []int64) (groups [][]int, er
 	if len(ids) > 1 {
 		err = db.View(ctx, func(tx *store.Tx) (err error) {
 			orders, err = store.Map(tx, ids, func(id int64) (string, error) {
-				t, err := tx.Ticket(id)
+				t, err := tx.LightTicket(id)
 				if errors.Is(err, store.ErrNotFound) {
 					return "", nil
 				}
@@ -248,7 +248,7 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 	if err != nil {
 		return one, err
 	}
-	if store.MovesOrder(t.EffectType) { // an own effect's may have any size
+	if store.MovesOrder(t.EffectType) {
 		one.Payload = t.Payload
 	}
 	if a.Do == store.ActDiscard && store.IsOwnEffect(t.EffectType) {
@@ -265,12 +265,11 @@ func (a Act) resentAs(tx *store.Tx, id int64) (int64, error) {
 	if a.Do != store.ActResend {
 		return 0, nil
 	}
-	t, err := tx.Ticket(id)
+	t, err := tx.LightTicket(id)
 	if err != nil {
 		return 0, err
 	}
-	resent, _, err := tx.ResentAs(t, a.ResendID)
-	return resent.ID, err
+	return tx.ResentAs(t, a.ResendID)
 }
 
 // InDoubtDiscarded is how many of the tickets are discarded although they may have happened.

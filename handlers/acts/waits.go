@@ -6,7 +6,7 @@ import (
 	"comanda/store"
 )
 
-// Wait is a reason why retried tickets do not go out now.
+// Wait is a reason why tickets do not go out now.
 type Wait struct {
 	Target string // "" for all relays
 	State  string // as Target.State
@@ -23,11 +23,20 @@ func (w Wait) String() string {
 }
 
 // waits returns the pauses and outages that these tickets meet, if the act sends them.
-func (a Act) waits(tx *store.Tx, tickets []One) (all []Wait, err error) {
+func (a Act) waits(tx *store.Tx, tickets []One) ([]Wait, error) {
 	sends := a.Do == store.ActRetry || a.Do == store.ActResend
 	if !sends || len(tickets) == 0 {
 		return nil, nil
 	}
+	effects := make([]string, len(tickets))
+	for i, t := range tickets {
+		effects[i] = a.ledgerType(t.Effect)
+	}
+	return WaitsOf(tx, effects...)
+}
+
+// WaitsOf returns the pauses and outages that tickets of these effects meet. The names are the ledger's.
+func WaitsOf(tx *store.Tx, effects ...string) (all []Wait, err error) {
 	paused, err := tx.Paused()
 	if err != nil {
 		return nil, err
@@ -37,8 +46,9 @@ func (a Act) waits(tx *store.Tx, tickets []One) (all []Wait, err error) {
 	}
 	targets, err := tx.Targets()
 	for _, t := range targets {
-		goesThere := func(o One) bool { return store.TargetOf(a.ledgerType(o.Effect)) == store.Family(t.Name) }
-		if state := t.State(tx.Now()); state != "up" && slices.ContainsFunc(tickets, goesThere) {
+		goesThere := func(effect string) bool { return store.TargetOf(effect) == store.Family(t.Name) }
+		state := t.State(tx.Now())
+		if state != store.TargetUp && slices.ContainsFunc(effects, goesThere) {
 			all = append(all, Wait{t.Name, state})
 		}
 	}

@@ -285,6 +285,19 @@ func TestCancelledOrderIsNotResentAsAccepted(t *testing.T) {
 	})
 }
 
+func TestResentHandoverTakesItsTurn(t *testing.T) {
+	inHandingShop(t, rulesFor(courier), func(s *handingShop) {
+		s.answers(func(h handed) int { return map[int]int{2: 422}[h.Version] })
+		s.tell("1", 1, street)
+		s.tell("1", 2, another)
+		s.run("tickets resend " + s.ticket("courier:order.accepted:shop/1"))
+		s.got("courier 1 accepted")
+		s.answers(nil)
+		s.run("tickets retry 3 --yes")
+		s.got("courier 1 accepted; courier 1 changed buyer; courier 1 accepted")
+	})
+}
+
 // An invoice must not be cancelled for a dispute that may yet be won.
 func TestDisputeOfAHandedOrder(t *testing.T) {
 	testrun.Slow(t, "runs a shop")

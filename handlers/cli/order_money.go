@@ -25,7 +25,7 @@ func (c *orderMoneyCmd) Run(s *session) error {
 		if err != nil {
 			return err
 		}
-		if story, err = tx.Story(c.Order); err != nil {
+		if story, err = tx.BriefStory(c.Order); err != nil {
 			return err
 		}
 		story.Money = &statement

@@ -28,7 +28,7 @@ type eventShowCmd struct {
 func (c *orderShowCmd) Run(s *session) error {
 	var story store.Story
 	err := s.viewOrder(c.DB, &c.Order, func(tx *store.Tx) (err error) {
-		story, err = tx.Story(c.Order)
+		story, err = tx.BriefStory(c.Order)
 		return err
 	})
 	switch {

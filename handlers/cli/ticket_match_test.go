@@ -37,6 +37,12 @@ func TestTicketsThatMatch(t *testing.T) {
 	run(0, "was pruned", "tickets", "list", "--key", "k")
 }
 
+func TestKeyOfAPrunedDiscard(t *testing.T) {
+	path := deadTickets(t, 1)
+	inserts(t, path, `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) VALUES ('k', 900, 0)`)
+	commandsOn(t, path)(0, "was discarded, and later it was pruned", "tickets", "list", "--key", "k")
+}
+
 func TestRefusalIsPrintedOnce(t *testing.T) {
 	b := newBench()
 	code := b.run("tickets", "resend", "1", "--db", deadTickets(t, 1))

@@ -41,7 +41,7 @@ func (c *ticketListCmd) Run(s *session) error {
 	}
 	out, more := newStream(s, c.JSON, ticketHead(), ticketCells), false
 	f := store.TicketFilter{Status: c.Status, EffectType: c.EffectType, Key: c.Key, Limit: c.Limit + 1, Brief: true}
-	var pruned *store.LedgerRow
+	var pruned *store.PrunedKey
 	err := s.withOrder(c.DB, &c.Order, func(db *store.DB) error {
 		f.OrderID = cmp.Or(c.Aggregate, c.Order)
 		err := db.View(s.ctx, func(tx *store.Tx) (err error) {
@@ -63,8 +63,7 @@ func (c *ticketListCmd) Run(s *session) error {
 	}
 	none := "no such tickets"
 	if pruned != nil {
-		none = fmt.Sprintf("the ticket with this key was pruned; the ledger has it as %s at %s, for %s of %s, so the key sends nothing again",
-			pruned.Status, instant(pruned.CreatedAt), pruned.EffectType, pruned.OrderID)
+		none = prunedText(*pruned)
 	}
 	if pruned != nil && c.JSON {
 		fmt.Fprintln(s.program.Stderr, s.show(none))
@@ -74,6 +73,14 @@ func (c *ticketListCmd) Run(s *session) error {
 		s.printf("\nthere are older ones: --limit %d shows more\n", min(c.Limit*10, maxTickets))
 	}
 	return err
+}
+
+func prunedText(p store.PrunedKey) string {
+	if p.Status == store.StatusDiscarded {
+		return "the ticket with this key was discarded, and later it was pruned; the key is remembered, so a new ticket under it is ignored"
+	}
+	return fmt.Sprintf("the ticket with this key was pruned; the ledger has it as done at %s, for %s of %s, so the key sends nothing again",
+		instant(p.ProcessedAt), p.EffectType, p.AggregateID)
 }
 
 func ticketHead() []string {

@@ -35,15 +35,19 @@ func (l *language) things(tickets []acts.One) string {
 // waitTexts says why retried tickets do not go out now.
 func (l *language) waitTexts(waits []acts.Wait) (all []string) {
 	for _, w := range waits {
-		word := "waits.away"
-		if w.Target == "" {
-			word = "waits.relays"
-		} else if w.State == store.TargetPaused {
-			word = "waits.paused"
-		}
-		all = append(all, capitalized(l.say(word, "Target", l.party(w.Target))))
+		all = append(all, l.waitText(w))
 	}
 	return all
+}
+
+func (l *language) waitText(w acts.Wait) string {
+	word := "waits.away"
+	if w.Target == "" {
+		word = "waits.relays"
+	} else if w.State == store.TargetPaused {
+		word = "waits.paused"
+	}
+	return capitalized(l.say(word, "Target", l.party(w.Target)))
 }
 
 // leftAlone says for each refused ticket why.

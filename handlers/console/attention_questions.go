@@ -26,7 +26,7 @@ func (s *attentionSheet) readAsked(v *visit, tx *store.Tx, below int64) error {
 }
 
 func (v *visit) askedOrder(tx *store.Tx, orderID string) (one askedOrder, err error) {
-	story, err := tx.Story(orderID)
+	story, err := tx.BriefStory(orderID)
 	if err != nil {
 		return one, err
 	}

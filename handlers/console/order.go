@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"comanda/handlers/receipt"
 	"comanda/store"
@@ -15,7 +16,7 @@ type orderSheet struct {
 	Number  string // the shop's, or ""
 	Story   store.Story
 	Verdict receipt.Verdict
-	Hash    string // of the receipt
+	Hash    string // of the receipt; "" if the story lacks a payload, which the hash covers
 	Now     int64
 	Begun   bool // the order has rows besides its source's sale
 
@@ -33,7 +34,7 @@ func (c *Console) orderOf(v *visit, id string) error {
 	s := orderSheet{ID: id}
 	err := v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
-		if s.Story, err = tx.Story(s.ID); err == nil && s.Story.Order != nil && s.Story.Money != nil {
+		if s.Story, err = tx.BriefStory(s.ID); err == nil && s.Story.Order != nil && s.Story.Money != nil {
 			s.People, err = v.readForPeople(tx, s.Story)
 		}
 		if err == nil && s.Story.Money != nil {
@@ -50,7 +51,11 @@ func (c *Console) orderOf(v *visit, id string) error {
 		return err
 	}
 	s.Begun = s.Story.Order != nil || len(s.Story.Events)+len(s.Story.Tickets)+len(s.Story.Ledger)+len(s.Story.Effects) > 0
-	s.Verdict, s.Hash = receipt.Judge(s.Story), receipt.Of(s.Story).SHA256
+	s.Verdict = receipt.Judge(s.Story)
+	lacksPayload := slices.ContainsFunc(s.Story.Tickets, func(t store.Ticket) bool { return t.PayloadOmitted > 0 })
+	if !lacksPayload {
+		s.Hash = receipt.Of(s.Story).SHA256
+	}
 	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: v.lang.say(s.Story.Noun()+".heading", "ID", visible(cmp.Or(s.Number, s.ID))), Body: &s})
 }
 

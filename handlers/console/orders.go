@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"net/url"
@@ -126,6 +127,12 @@ func (s *ordersSheet) readBeside(tx *store.Tx, f store.OrderFilter) error {
 	return err
 }
 
+// findPruned looks a key up as Find does: as it was typed, and then without the spaces around it.
+func findPruned(tx *store.Tx, q string) (*store.PrunedKey, error) {
+	each, err := store.Map(tx, slices.Compact([]string{q, strings.TrimSpace(q)}), tx.PrunedTicket)
+	return cmp.Or(each...), err
+}
+
 // search is GET /search?q=. An exact id or key leads straight to its page. A bare number does so only if it is
 // no other order's amount or number. Any other text leads to the list.
 func (c *Console) search(v *visit) error {
@@ -135,14 +142,14 @@ func (c *Console) search(v *visit) error {
 	}
 	var hit store.Hit
 	var found bool
-	var pruned *store.LedgerRow
+	var pruned *store.PrunedKey
 	var paper till.Entry // one that belongs to no order, such as a closing
 	err := v.view(func(tx *store.Tx) (err error) {
 		if hit, found, err = tx.Find(q); err == nil && !found {
 			paper, _, err = tx.TillEntry(q)
 		}
 		if err == nil && hit.ID != q { // a pruned ticket's key leads to its aggregate, which may have no page
-			pruned, err = tx.PrunedTicket(q)
+			pruned, err = findPruned(tx, q)
 		}
 		if err == nil && found && strings.Trim(q, "#0123456789 ") == "" {
 			var list store.OrderList
@@ -162,7 +169,7 @@ func (c *Console) search(v *visit) error {
 	case paper.Seq != 0:
 		return v.back("/till/paper/" + paper.Number.String())
 	case pruned != nil && !store.MovesOrder(pruned.EffectType):
-		return v.back("/rail?" + url.Values{"key": {q}}.Encode())
+		return v.back("/rail?" + url.Values{"key": {pruned.Key}}.Encode())
 	case !found:
 		return v.back("/orders?" + url.Values{"q": {q}}.Encode())
 	case hit.Kind == "ticket":

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"comanda/handlers/acts"
 	"comanda/schema/book"
 	"comanda/store"
 )
@@ -24,9 +25,10 @@ type railSheet struct {
 	Tabs    []tab
 	Types   []string // effect types to choose from
 	Tickets []store.Ticket
-	Pruned  *store.LedgerRow // of the key that was asked for, if its ticket is gone
+	Pruned  *store.PrunedKey // of the key that was asked for, if its ticket is gone
 	Older   int64            // the id that the next page begins below; 0 on the last page
 	Now     int64
+	Offers  railOffers
 }
 
 // tab is a status with the number of its tickets under the other filters.
@@ -67,43 +69,18 @@ func (c *Console) rail(v *visit) error {
 		if s.Pruned, err = tx.PrunedTicket(f.Key); err != nil {
 			return err
 		}
-		s.Names, err = nameAggregates(tx, s.Tickets...)
-		return err
+		if len(s.Tickets) > pageRows {
+			s.Tickets = s.Tickets[:pageRows]
+			s.Older = s.Tickets[pageRows-1].ID
+		}
+		return tx.Together(
+			func() (err error) { s.Names, err = nameAggregates(tx, s.Tickets...); return err },
+			func() (err error) { s.Offers, err = s.readOffers(tx); return err })
 	})
 	if err != nil {
 		return err
 	}
-	if len(s.Tickets) > pageRows {
-		s.Tickets = s.Tickets[:pageRows]
-		s.Older = s.Tickets[pageRows-1].ID
-	}
 	return v.show(http.StatusOK, "rail", sheet{Live: f.Before == 0, Every: 30, Body: &s})
-}
-
-// Acts are the buttons below the list: those that the state of some ticket may allow. The confirmation has the last word.
-func (s *railSheet) Acts() (offered []string) {
-	some := func(is func(store.Ticket) bool) bool { return slices.ContainsFunc(s.Tickets, is) }
-	stuck := func(t store.Ticket) bool { return t.Status == store.StatusReview || t.Status == store.StatusDead }
-	open := func(t store.Ticket) bool { return slices.Contains(choosable, t.Status) }
-	discardable := func(t store.Ticket) bool {
-		needsOutcome := t.AtTarget() || (t.Status == store.StatusReview && !store.IsOwnEffect(t.EffectType))
-		return open(t) && !needsOutcome
-	}
-	resolvable := func(t store.Ticket) bool { return t.Status == store.StatusReview || t.AtTarget() }
-	moreMatch := s.Older != 0 && s.Matching() > 1
-	if some(open) || moreMatch {
-		offered = append(offered, store.ActRetry)
-	}
-	if some(discardable) || moreMatch {
-		offered = append(offered, store.ActDiscard)
-	}
-	if some(resolvable) {
-		offered = append(offered, store.ActResolve)
-	}
-	if some(stuck) {
-		offered = append(offered, store.ActSettle)
-	}
-	return offered
 }
 
 func (s *railSheet) tabs(c store.Counts) {
@@ -138,6 +115,7 @@ type ticketSheet struct {
 	Attempts  []store.Attempt
 	Retired   []store.RetiredKey
 	Acts      []string // that its state allows
+	Waits     []ticketWait
 	Now       int64
 }
 
@@ -147,6 +125,7 @@ func (c *Console) ticket(v *visit) error {
 		return store.ErrNotFound
 	}
 	var s ticketSheet
+	var waits []acts.Wait
 	err = v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
 		if s.Ticket, err = tx.Ticket(id); err != nil {
@@ -157,11 +136,13 @@ func (c *Console) ticket(v *visit) error {
 			func() (err error) { s.Retired, err = tx.RetiredKeys(id); return err },
 			func() (err error) { s.Attempts, err = tx.Attempts(id); return err },
 			func() error { return s.readMoney(v, tx) },
+			func() (err error) { waits, err = c.waitsOf(tx, s.Ticket); return err },
 			func() (err error) { s.Acts, err = tx.TicketOffers(id); return err })
 	})
 	if err != nil {
 		return err
 	}
+	s.Waits = v.lang.ticketWaits(waits, s.Attempts)
 	return v.show(http.StatusOK, "ticket", sheet{Live: true, Every: 30,
 		Title: v.lang.say("ticket.heading", "ID", strconv.FormatInt(id, 10)), Body: &s})
 }

@@ -63,6 +63,98 @@ func TestOfferedActsAreTaken(t *testing.T) {
 	}
 }
 
+func (p page) offeredActs() (all []string) {
+	for _, button := range offeredAct.FindAllStringSubmatch(p.body, -1) {
+		all = append(all, button[1])
+	}
+	return all
+}
+
+func TestRailOffersOnlyWhatIsAllowed(t *testing.T) {
+	s := newShop(t)
+	for _, c := range []struct {
+		effect, status string
+		inDoubt        bool
+		want           string
+	}{
+		{store.TicketIssueRefund, store.StatusPending, true, "retry"},
+		{store.TicketIssueRefund, store.StatusDead, true, "retry resolve"},
+		{store.TicketIssueRefund, store.StatusDead, false, "retry discard settle"},
+		{"mail", store.StatusReview, true, "retry discard resolve"},
+		{"mail", store.StatusDone, false, ""},
+	} {
+		id := s.ticketIn(c.effect, c.status, c.inDoubt)
+		rail := s.get(fmt.Sprint("/rail?key=k", id)).wants(200)
+		if got := strings.Join(rail.offeredActs(), " "); got != c.want {
+			t.Errorf("%+v: the rail offers %q", c, got)
+		}
+	}
+	s.get("/rail").wants(200, `data-acts="retry resolve" name="id" value="2"`)
+}
+
+func TestViewerIsOfferedNoAct(t *testing.T) {
+	s := newShop(t)
+	s.ticketIn("mail", store.StatusDead, false)
+	s.account("eve", store.RoleView)
+	eve := s.login("eve")
+	for _, path := range []string{"/rail", "/tickets/1"} {
+		s.do("GET", path, nil, keyed(eve)).wants(200).never(`name="do"`)
+	}
+}
+
+func TestRailOffersForMatchesOffThePage(t *testing.T) {
+	s := newShop(t)
+	s.ticketIn(store.TicketIssueRefund, store.StatusDead, true)
+	s.ticketIn(store.TicketIssueRefund, store.StatusDead, true)
+	storetest.Exec(t, s.db.Path(), `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 50)
+		INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) SELECT 'a', 'mail', '{}', 'm' || i, 'discarded', 1 FROM n`)
+	rail := s.get("/rail").wants(200, `data-acts="retry resolve" name="all"`)
+	if got := strings.Join(rail.offeredActs(), " "); got != "retry resolve" {
+		t.Errorf("the rail offers %q", got)
+	}
+}
+
+func TestTicketSaysWhatItWaitsFor(t *testing.T) {
+	s := newShop(t)
+	s.ticketIn("mail", store.StatusPending, false)
+	s.ticketIn("mail", store.StatusDone, false)
+	s.ticketIn("sms", store.StatusPending, false)
+	s.update(func(tx *store.Tx) error { return tx.PauseTarget("mail", "ana", "") })
+	s.get("/tickets/1").wants(200, "state-paused", "will wait until it is resumed")
+	s.get("/tickets/2").wants(200).never("will wait")
+	s.get("/tickets/3").wants(200).never("will wait")
+	var now int64
+	s.update(func(tx *store.Tx) error { now = tx.Now(); return nil })
+	storetest.Exec(t, s.db.Path(), `UPDATE targets SET paused = NULL, paused_at = NULL, hold_until = $1 WHERE name = 'mail'`, now+600_000)
+	s.get("/tickets/1").wants(200, "asked to wait", "will wait until it is back")
+	storetest.Exec(t, s.db.Path(), `UPDATE targets SET hold_until = 0, offline_since = 1 WHERE name = 'mail'`)
+	s.get("/tickets/1").wants(200, "out of reach", "will wait until it is back")
+	s.update(func(tx *store.Tx) error { return tx.Pause(true, "ana") })
+	s.get("/tickets/3").wants(200, "Everything is paused: this will wait")
+}
+
+func TestRefundWaitsOnlyForItsOwnGateway(t *testing.T) {
+	s := newShop(t)
+	s.ticketIn(store.TicketIssueRefund, store.StatusPending, false)
+	s.ticketIn(store.TicketIssueRefund, store.StatusPending, true)
+	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund.stripe", "ana", "") })
+	s.get("/tickets/1").wants(200, "If this refund goes through")
+	storetest.Exec(t, s.db.Path(), `UPDATE attempts SET target = 'refund.stripe'`)
+	s.get("/tickets/2").wants(200, "(stripe) is paused: this will wait")
+	storetest.Exec(t, s.db.Path(), `UPDATE attempts SET target = 'refund.conekta'`)
+	s.get("/tickets/2").wants(200).never("will wait")
+}
+
+// A hash of a story that lacks a payload would differ from the audit trail's.
+func TestPageOfALongPayloadShowsNoHash(t *testing.T) {
+	s := newShop(t)
+	s.ticketIn("mail", store.StatusPending, false)
+	s.get("/orders/of-k1").wants(200, `class="quiet hash"`)
+	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET payload = $1`, `"`+strings.Repeat("x", 70_000)+`"`)
+	s.get("/orders/of-k1").wants(200).never(`class="quiet hash"`)
+	s.get("/orders/of-k1/receipt").wants(200, strings.Repeat("x", 70_000))
+}
+
 func TestOneFormResendsOnce(t *testing.T) {
 	s := newShop(t)
 	s.ticketIn("mail", store.StatusDone, false)
@@ -93,6 +185,8 @@ func TestRailFindsByKey(t *testing.T) {
 	storetest.Exec(t, s.db.Path(), `DELETE FROM outbox WHERE id = 1`)
 	s.get("/search?"+url.Values{"q": {"k1"}}.Encode()).follow().wants(200, "was pruned", "of-k1")
 	s.get("/rail?key=k9").wants(200, "No ticket matches").never("was pruned")
+	storetest.Exec(t, s.db.Path(), `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) VALUES ('k9', 9, 0)`)
+	s.get("/search?q=+k9").follow().wants(200, "was discarded, and later it was pruned")
 }
 
 func TestRefundInDoubtIsNotOfferedAnotherWay(t *testing.T) {

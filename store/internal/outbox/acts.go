@@ -43,9 +43,13 @@ func (r Remarks) String() (s string) {
 
 // LogOnTicket logs an act with the state in which it found the ticket, which the act wipes from the ticket itself.
 func LogOnTicket(tx *Tx, who string, code ActCode, was Ticket, r Remarks) error {
+	return tx.LogAct(lineOnTicket(who, code, was, r))
+}
+
+func lineOnTicket(who string, code ActCode, was Ticket, r Remarks) OperatorAct {
 	detail := wasSentence(was.Status, was.Detail)
-	return tx.LogAct(OperatorAct{Who: who, Code: code, Subject: TicketSubject(was.ID), Detail: detail + r.String(),
-		Args: r.Places(Says("was", "status", was.Status), detail), Confirmed: r.SendAgain, WasStatus: was.Status, WasWhy: was.Why()})
+	return OperatorAct{Who: who, Code: code, Subject: TicketSubject(was.ID), Detail: detail + r.String(),
+		Args: r.Places(Says("was", "status", was.Status), detail), Confirmed: r.SendAgain, WasStatus: was.Status, WasWhy: was.Why()}
 }
 
 func wasSentence(status, detail string) string {

@@ -48,6 +48,7 @@ const (
 	notDone          Objection = "not_done"              // against a resend
 	calledOff        Objection = "called_off"            // against a resend
 	resentAndPruned  Objection = "resent"
+	copyKeyTaken     Objection = "key_taken" // against a resend
 )
 
 // sentences say each objection of a ticket. A step that one names is allowed wherever it is given (TestAdviceCanBeFollowed).
@@ -84,6 +85,7 @@ var sentences = map[Objection]string{
 	notDone:         "is not done, and only a done ticket is sent again as a new one",
 	calledOff:       "is not the newest word on an order that has had a cancellation, so it is not sent again",
 	resentAndPruned: "was sent again under this id before, and that ticket is pruned: for one more, give another id",
+	copyKeyTaken:    "is not sent again under this id, since another ticket has taken the key that its copy would get: give another id",
 }
 
 // AsksToResolve reports whether the ticket has to be resolved instead.

@@ -25,6 +25,42 @@ func PrunedByKey(tx *Tx, key string) (Ticket, bool, error) {
 	})
 }
 
+// PrunedKey is what remains of a ticket that was pruned. Of one that was discarded, that is only its key and status.
+type PrunedKey struct {
+	Key         string `json:"idempotency_key"`
+	Status      string `json:"status"` // done or discarded
+	AggregateID string `json:"aggregate_id,omitempty"`
+	EffectType  string `json:"effect_type,omitempty"` // as the ledger calls it
+	ProcessedAt int64  `json:"processed_at,omitempty"`
+}
+
+// PrunedTicket returns what remains under a key whose ticket is gone. It is nil for "", and for a key that has a ticket
+// or never had one.
+func (tx *Tx) PrunedTicket(key string) (*PrunedKey, error) {
+	if key == "" {
+		return nil, nil
+	}
+	var kept []Ticket
+	var row LedgerRow
+	var done, pruned bool
+	err := tx.Together(
+		func() (err error) { kept, err = tx.Tickets(TicketFilter{Key: key, Brief: true}); return err },
+		func() (err error) { row, done, err = tx.LedgerOfKey(key); return err },
+		func() (err error) { _, pruned, err = PrunedByKey(tx, key); return err })
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case len(kept) > 0:
+		return nil, nil
+	case done: // a refund or a change of stock is in the ledger alone
+		return &PrunedKey{Key: key, Status: StatusDone, AggregateID: row.OrderID, EffectType: row.EffectType, ProcessedAt: row.CreatedAt}, nil
+	case pruned:
+		return &PrunedKey{Key: key, Status: StatusDiscarded}, nil
+	}
+	return nil, nil
+}
+
 // KeyTakenBy is TicketByKey, or else PrunedByKey, in one round trip.
 func KeyTakenBy(tx *Tx, key string) (t Ticket, taken bool, err error) {
 	var remains Ticket

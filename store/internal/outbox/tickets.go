@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"comanda/store/internal/engine"
 )
@@ -38,7 +37,7 @@ type Ticket struct {
 	NotBefore   int64   `json:"not_before"` // the time that it was told to wait for; 0 without one
 	Cause       Cause   `json:"-"`          // of Detail
 
-	// PayloadOmitted is the size in bytes of a payload that a brief list has left out; Payload is then "".
+	// PayloadOmitted is the size in bytes of a payload that was left out; Payload is then "".
 	PayloadOmitted int64 `json:"payload_omitted,omitempty"`
 }
 
@@ -172,24 +171,6 @@ func (f TicketFilter) query(now int64) (text string, args []any) {
 		return TicketLists[f.Status].OfType, []any{before, f.EffectType, f.Limit}
 	}
 	return TicketLists[f.Status].All, []any{before, f.EffectType, f.Limit}
-}
-
-// briefColumns are TicketColumns without a long payload, and then its size. Neither database reads a text for octet_length.
-const (
-	isLongPayload = `octet_length(payload) > 65536`
-	briefColumns  = `id, aggregate_id, effect_type, CASE WHEN ` + isLongPayload + ` THEN '' ELSE coalesce(payload, '') END, ` + afterPayload + `,
-	CASE WHEN ` + isLongPayload + ` THEN octet_length(payload) ELSE 0 END`
-)
-
-// readTickets runs a statement that selects TicketColumns.
-func (tx *Tx) readTickets(text string, args []any, brief bool) ([]Ticket, error) {
-	if !brief {
-		return engine.Collect(tx.sql, text, args, ScanTicket)
-	}
-	text = strings.Replace(text, TicketColumns, briefColumns, 1)
-	return engine.Collect(tx.sql, text, args, func(scan func(...any) error, t *Ticket) error {
-		return ScanTicket(func(into ...any) error { return scan(append(into, &t.PayloadOmitted)...) }, t)
-	})
 }
 
 const sqlDoneOf = `SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done' AND ($1 = '' OR effect_type = $1)`
@@ -332,26 +313,6 @@ const sqlLedgerOfKey = `SELECT ` + LedgerColumns + ` FROM ledger WHERE effect_ke
 // LedgerOfKey returns the ledger's row for an idempotency key. It outlasts a ticket that is pruned.
 func (tx *Tx) LedgerOfKey(key string) (LedgerRow, bool, error) {
 	return engine.First(tx.sql, sqlLedgerOfKey, []any{key}, ScanLedger)
-}
-
-// PrunedTicket returns the ledger's row of a key whose ticket is gone. It is nil for "", and for a key that has a ticket
-// or never had one.
-func (tx *Tx) PrunedTicket(key string) (*LedgerRow, error) {
-	if key == "" {
-		return nil, nil
-	}
-	kept, err := tx.Tickets(TicketFilter{Key: key, Brief: true})
-	if err != nil {
-		return nil, err
-	}
-	if len(kept) > 0 {
-		return nil, nil
-	}
-	row, found, err := tx.LedgerOfKey(key)
-	if !found {
-		return nil, err
-	}
-	return &row, err
 }
 
 // EffectRow is one effect that went out into the lab's world.

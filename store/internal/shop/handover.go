@@ -227,18 +227,35 @@ func (tx *Tx) addHandovers(orderID, moment, name string, whole wholeOrder) error
 		if r.On != moment {
 			continue
 		}
-		var earlier []int64
-		for _, t := range open {
-			if rules.related(t.EffectType, r.Ticket) {
-				earlier = append(earlier, t.ID)
-			}
-		}
 		t := outbox.NewTicket{OrderID: orderID, EffectType: r.Ticket, Payload: string(payload), Key: r.Ticket + ":" + name + ":" + orderID}
-		if err := tx.addInTurn(t, earlier); err != nil {
+		if err := tx.addInTurn(t, rules.before(r.Ticket, open)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// before returns the ids of those of an order's open handovers that a new one of an effect must wait for.
+func (all orderRules) before(effect string, open []outbox.Ticket) (earlier []int64) {
+	for _, t := range open {
+		if all.related(t.EffectType, effect) {
+			earlier = append(earlier, t.ID)
+		}
+	}
+	return earlier
+}
+
+// handoversBeforeCopy returns the tickets that the copy of a ticket must wait for, if that hands an order on.
+func (tx *Tx) handoversBeforeCopy(t outbox.Ticket) ([]int64, error) {
+	if momentOf(t) == "" {
+		return nil, nil
+	}
+	rules, err := tx.orderRules()
+	if err != nil {
+		return nil, err
+	}
+	open, err := engine.Collect(tx.sql, sqlOpenHandovers, []any{t.AggregateID}, outbox.ScanTicket)
+	return rules.before(t.EffectType, open), err
 }
 
 func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
@@ -292,11 +309,18 @@ func (tx *Tx) isOutdatedHandover(t outbox.Ticket) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	if h.cancellations == 0 {
+		return false, nil
+	}
+	whole, err := tx.Ticket(t.ID) // t may lack its payload
+	if err != nil {
+		return false, err
+	}
 	var told struct {
 		Version int `json:"version"`
 	}
-	_ = json.Unmarshal([]byte(t.Payload), &told) // without a version it counts as the oldest
-	return h.cancellations > 0 && told.Version < h.version, nil
+	_ = json.Unmarshal([]byte(whole.Payload), &told) // without a version it counts as the oldest
+	return told.Version < h.version, nil
 }
 
 // stopHandovers ends the waiting tickets that the gate would refuse.

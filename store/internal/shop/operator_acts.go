@@ -35,7 +35,7 @@ type ticketFacts struct {
 }
 
 func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
-	t, err := tx.Ticket(id)
+	t, err := tx.LightTicket(id)
 	if err != nil {
 		return s, err
 	}
@@ -54,7 +54,7 @@ func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 	return s, err
 }
 
-// MayAct returns the ticket if the act is allowed now, a *Conflict if it is not, and ErrNotFound.
+// MayAct returns the LightTicket if the act is allowed now, a *Conflict if it is not, and ErrNotFound.
 func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
 	t, _, err := tx.checkAct(id, a)
 	return t, err
@@ -84,7 +84,7 @@ func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.Oper
 	}
 	conflict := s.Object(outbox.Wish{Do: a.Do, SendAgain: a.SendAgain, Happened: a.Happened, Seen: a.Seen})
 	if conflict == nil && a.Do == outbox.ActResend {
-		_, _, err := tx.ResentAs(t, a.ResendID)
+		_, err := tx.ResentAs(t, a.ResendID)
 		return t, last, err
 	}
 	if conflict == nil {
@@ -100,7 +100,7 @@ func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.Oper
 	return t, last, conflict
 }
 
-// Act carries out an operator's act on one ticket and returns the ticket as it stands then. It returns a
+// Act carries out an operator's act on one ticket and returns the LightTicket as it stands then. It returns a
 // *Conflict if the state does not allow it, or ErrNotFound.
 func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	t, last, err := tx.checkAct(id, a)
@@ -111,7 +111,7 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	case outbox.ActUndo:
 		err = tx.undo(t, last, a.Who)
 	case outbox.ActResend:
-		err = tx.resend(t, a)
+		err = tx.resend(id, a)
 	default:
 		err = tx.logAndDo(t, a)
 	}
@@ -121,7 +121,7 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	if err := tx.followTouched(); err != nil {
 		return t, err
 	}
-	return tx.Ticket(id)
+	return tx.LightTicket(id)
 }
 
 func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {
@@ -223,20 +223,33 @@ func (tx *Tx) discardByOperator(t outbox.Ticket, reason string) error {
 	return tx.giveUp(t, whyDiscarded(reason))
 }
 
-// resend adds the copy of a done ticket, unless the same resend has done so before.
-func (tx *Tx) resend(t outbox.Ticket, a TicketAct) error {
-	_, repeat, err := tx.ResentAs(t, a.ResendID)
+// resend adds the copy of a done ticket, unless the same resend has done so before. The refusals of AddTicket are for new
+// promises, and do not apply to one that this outbox has carried out before.
+func (tx *Tx) resend(id int64, a TicketAct) error {
+	t, err := tx.Ticket(id) // with its payload
 	if err != nil {
 		return err
 	}
-	if repeat {
-		return nil
-	}
-	if err := outbox.LogOnTicket(tx.outboxTx, a.Who, outbox.LogResent, t, outbox.Remarks{Reason: a.Reason}); err != nil {
+	copyID, err := tx.ResentAs(t, a.ResendID)
+	if err != nil {
 		return err
 	}
-	_, _, err = tx.AddTicket(outbox.CopyOf(t, a.ResendID), a.Who)
-	return err
+	if copyID != 0 {
+		return nil
+	}
+	if err := outbox.LogResend(tx.outboxTx, a.Who, t, a.ResendID, a.Reason); err != nil {
+		return err
+	}
+	earlier, err := tx.handoversBeforeCopy(t)
+	if err != nil {
+		return err
+	}
+	again := outbox.CopyOf(t, a.ResendID)
+	if err := tx.addInTurn(again, earlier); err != nil {
+		return err
+	}
+	tx.touch(t.AggregateID)
+	return outbox.LogOnKey(tx.outboxTx, a.Who, "ticket added", again.Key)
 }
 
 // giveUp discards a ticket, and gives a refund's return up with it.

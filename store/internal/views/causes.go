@@ -34,7 +34,7 @@ func (tx *Tx) Causes(limit int) ([]Cause, error) {
 	})
 	all = all[:min(max(limit, 0), len(all))]
 	return all, tx.sql.ForAll(len(all), func(i int) error {
-		t, err := tx.Ticket(all[i].ID)
+		t, err := tx.LightTicket(all[i].ID)
 		if err == nil {
 			all[i].EffectState, err = tx.EffectState(t)
 		}

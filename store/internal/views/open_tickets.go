@@ -15,7 +15,7 @@ type OpenTicket struct {
 	EffectType string
 	OrderID    string
 	Customer   string // "" for a ticket without an order
-	Payload    string
+	Payload    string // "" for an own effect's of more than 4 KiB
 	Detail     string
 	CreatedAt  int64
 	InDoubt    bool // a send may have had its effect; only read for dead tickets and those in review
@@ -45,7 +45,7 @@ func (t OpenTicket) Why() outbox.Why { return outbox.Why{Detail: t.Detail, Cause
 const MostOpen = 1000
 
 const (
-	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), coalesce(payload, ''), created_at, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
+	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), ` + outbox.LightPayload + `, created_at, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
 	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
 	isAsked     = `EXISTS (SELECT 1 FROM questions WHERE order_id = aggregate_id)`
 
@@ -74,7 +74,7 @@ func (tx *Tx) StuckTickets() (all []OpenTicket, err error) {
 }
 
 // By the primary keys: those of the tickets whose order has anything in its book that could stop them.
-const sqlPerhapsStopped = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1))
+const sqlPerhapsStopped = `SELECT ` + outbox.LightColumns + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1))
 	AND (EXISTS (SELECT 1 FROM remarks WHERE order_id = aggregate_id) OR EXISTS (SELECT 1 FROM returns WHERE order_id = aggregate_id AND cause <> 'refused')
 	OR EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda'))`
 
@@ -89,7 +89,7 @@ func (tx *Tx) markStopped(all []OpenTicket) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	tickets, err := engine.Collect(tx.sql, sqlPerhapsStopped, []any{engine.IDList(ids)}, outbox.ScanTicket)
+	tickets, err := engine.Collect(tx.sql, sqlPerhapsStopped, []any{engine.IDList(ids)}, outbox.ScanBrief)
 	if err != nil || len(tickets) == 0 {
 		return err
 	}

@@ -76,11 +76,16 @@ const (
 	AND (SELECT count(*) FROM pruned_keys AS p WHERE p.effect_key = ledger.effect_key) > 0 ORDER BY effect_key || ''`
 )
 
-// Story returns the story of an order, or ErrNotFound.
-func (tx *Tx) Story(orderID string) (Story, error) {
+// Story returns the story of an order, or ErrNotFound. It has every payload, as an audit trail needs them.
+func (tx *Tx) Story(orderID string) (Story, error) { return tx.story(orderID, false) }
+
+// BriefStory is Story for showing it. It leaves out payloads of more than 64 KiB, and all after the first 4 MiB.
+func (tx *Tx) BriefStory(orderID string) (Story, error) { return tx.story(orderID, true) }
+
+func (tx *Tx) story(orderID string, brief bool) (Story, error) {
 	s := Story{OnServer: outbox.DBOf(tx.outboxTx).OnServer()}
 	var b *shop.OrderBook
-	err := tx.Together(func() error { return tx.storyRows(&s, orderID) }, func() (err error) { b, err = tx.moneyStory(&s, orderID); return err })
+	err := tx.Together(func() error { return tx.storyRows(&s, orderID, brief) }, func() (err error) { b, err = tx.moneyStory(&s, orderID); return err })
 	if err != nil {
 		return s, err
 	}
@@ -96,14 +101,18 @@ func (tx *Tx) Story(orderID string) (Story, error) {
 }
 
 // storyRows reads the rows that name the order, and then those that follow from them.
-func (tx *Tx) storyRows(s *Story, orderID string) error {
+func (tx *Tx) storyRows(s *Story, orderID string, brief bool) error {
 	args := []any{orderID}
+	sqlTickets, scanTicket := outbox.SQLOrderTickets, outbox.ScanTicket
+	if brief {
+		sqlTickets, scanTicket = outbox.SQLOrderTicketsBrief, outbox.ScanBrief
+	}
 	var orders []shop.Order
 	var usesTill bool
 	err := tx.Together(
 		engine.CollectInto(&orders, tx.sql, shop.SQLOrder, args, shop.ScanOrder),
 		engine.CollectInto(&s.Events, tx.sql, sqlOrderEvents, args, shop.ScanEvent),
-		engine.CollectInto(&s.Tickets, tx.sql, outbox.SQLOrderTickets, args, outbox.ScanTicket),
+		engine.CollectInto(&s.Tickets, tx.sql, sqlTickets, args, scanTicket),
 		engine.CollectInto(&s.Ledger, tx.sql, sqlOrderLedger, args, outbox.ScanLedger),
 		engine.CollectInto(&s.Effects, tx.sql, sqlOrderEffects, args, outbox.ScanEffect),
 		engine.CollectInto(&s.PrunedKeys, tx.sql, sqlOrderPrunedKeys, args, engine.ScanText),

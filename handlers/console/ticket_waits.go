@@ -1,0 +1,39 @@
+package console
+
+import (
+	"cmp"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+)
+
+// ticketWait is a pause or an outage that keeps a ticket from going out.
+type ticketWait struct {
+	State string // as acts.Target.State
+	Text  string
+}
+
+func (c *Console) waitsOf(tx *store.Tx, t store.Ticket) ([]acts.Wait, error) {
+	if t.Status != store.StatusPending {
+		return nil, nil
+	}
+	return acts.WaitsOf(tx, cmp.Or(c.opt.LedgerTypes[t.EffectType], t.EffectType))
+}
+
+// ticketWaits words the waits of one ticket. Which of several gateways takes a refund is known only from its attempts.
+func (l *language) ticketWaits(waits []acts.Wait, attempts []store.Attempt) (all []ticketWait) {
+	var triedAt string
+	for _, a := range attempts {
+		triedAt = cmp.Or(a.Target, triedAt)
+	}
+	for _, w := range waits {
+		oneOfSeveral := store.Family(w.Target) != w.Target
+		switch {
+		case !oneOfSeveral, w.Target == triedAt:
+			all = append(all, ticketWait{w.State, l.waitText(w)})
+		case store.Family(triedAt) == triedAt: // it has been at none of them
+			all = append(all, ticketWait{w.State, l.say("waits.perhaps", "Target", l.party(w.Target))})
+		}
+	}
+	return all
+}
