@@ -49,7 +49,7 @@ func (w *walk) onTicket(o *order, t ticket, do string, body object) bool {
 func (w *walk) tryTicket(o *order, t ticket, do string, body object) answer {
 	w.tell(o, "the staff %s the ticket %s, which is %s %v", do, t.Key, t.Status, body)
 	body["reason"] = "asked"
-	a := w.box.post(fmt.Sprintf("/api/tickets/%d/%s", t.ID, do), body)
+	a := w.postOnTicket(t, do, body)
 	if wanted := map[any]string{true: "done", false: "discarded"}[body["happened"]]; do == "settle" && a.repeated {
 		var now ticket // the first try may have been committed, and its answer lost
 		w.box.get(fmt.Sprint("/api/tickets/", t.ID), &now)

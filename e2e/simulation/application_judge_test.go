@@ -56,14 +56,19 @@ func (b *backend) judgeTurn(j *job) {
 	if time.Now().Before(j.dueAt) {
 		b.w.breaks(outOfTurn, "%s leaves %v before its time", j.id, time.Until(j.dueAt))
 	}
-	if j.follows != nil && j.follows.endedAt.IsZero() {
-		b.w.breaks(outOfTurn, "%s overtakes %s", j.id, j.follows.id)
+	for _, earlier := range j.follows {
+		if earlier.endedAt.IsZero() && earlier.underAct != "discard" {
+			b.w.breaks(outOfTurn, "%s overtakes %s", j.id, earlier.id)
+		}
+	}
+	if j.over {
+		b.w.breaks(doubled, "%s is sent after it was done or discarded", j.id)
 	}
 }
 
 // judgeSilence holds the pace of probes: how long a ticket that was never tried has seen no request, with a worker free.
 func (b *backend) judgeSilence() {
-	untried := those(b.jobs, func(j *job) bool { return len(j.visits) == 0 && !j.readyAt().IsZero() })
+	untried := those(b.jobs, func(j *job) bool { return len(j.visits) == 0 && !j.dropped && !j.readyAt().IsZero() })
 	if len(untried) == 0 || len(b.visits) == 0 || b.w.offline {
 		return
 	}
@@ -95,7 +100,7 @@ func (b *backend) judgeSilence() {
 func (b *backend) await(j *job) {
 	b.awaited, b.overtaken = nil, 0
 	newest := !slices.ContainsFunc(b.jobs, func(other *job) bool { return len(other.visits) == 0 && other.dueAt.After(time.Now()) })
-	if !newest || j.follows != nil || j.dueAt.After(time.Now()) || b.cautious() || b.findsKeys || b.w.offline {
+	if !newest || len(j.follows) > 0 || j.dueAt.After(time.Now()) || b.cautious() || b.findsKeys || b.w.offline {
 		return
 	}
 	for _, target := range items[struct{ Name, State string }](b.w.box, "/api/targets?") {
@@ -121,10 +126,10 @@ func (b *backend) judgeArrival(v *visit) {
 	}
 }
 
-// failedAlone counts a job's failures that came after an earlier one, and after another ticket's success in between.
-func (b *backend) failedAlone(j *job) (times int) {
-	for i := 1; i < len(j.visits); i++ {
-		before, again := j.visits[i-1], j.visits[i]
+// failedAlone counts the failures among a job's sends that came after an earlier one, and after another ticket's success in between.
+func (b *backend) failedAlone(sends []*visit) (times int) {
+	for i := 1; i < len(sends); i++ {
+		before, again := sends[i-1], sends[i]
 		othersTaken := slices.ContainsFunc(b.visits, func(v *visit) bool {
 			return v.job != nil && v.failure == noFailure && v.from.After(before.to) && !v.to.IsZero() && v.to.Before(again.from)
 		})
@@ -136,12 +141,13 @@ func (b *backend) failedAlone(j *job) (times int) {
 }
 
 // judgeRetry holds that a bad ticket goes to a person: at once if it is refused again, and otherwise by its budget.
+// A person's retry begins that anew.
 func (b *backend) judgeRetry(j *job) {
-	if j.flaw == noFailure || len(j.visits) < 2 || !b.steadySince(j.visits[0].from) {
+	if j.flaw == noFailure || j.underAct == "retry" || len(j.visits) < 2 || !b.steadySince(j.visits[0].from) {
 		return
 	}
 	onlyRefused := !slices.ContainsFunc(j.visits, func(v *visit) bool { return !v.failure.refuses() })
-	times := b.failedAlone(j)
+	times := b.failedAlone(j.visits[j.triesBefore:])
 	if (onlyRefused && times > 0) || times > jobBudget {
 		b.w.breaks(neverEnds, "%s is sent again, although it has failed %d times after others have succeeded", j.id, times)
 	}
@@ -156,7 +162,7 @@ func (b *backend) judgeStop(j *job, t ticket) {
 	switch {
 	case b.cautious() && (j.doubted || !b.steadySince(j.dueAt)):
 		b.w.countQuestion("a send without keys is in doubt", true)
-	case b.failedAlone(j) > 0:
+	case b.failedAlone(j.visits) > 0:
 		b.w.countQuestion("a healthy ticket has met two outages, with successes between them", false)
 	case len(crashes) > 0 && b.crashedSince(crashes[0].from) < 5:
 		b.w.countQuestion("an outage of 500s has met fewer than five tickets", false)
@@ -215,7 +221,7 @@ func (w *walk) measureJobs() {
 		}
 		if j.stopped {
 			w.counts.add(measurePrefix + "needed a person")
-		} else if j.key != "" {
+		} else if j.key != "" && !j.dropped {
 			w.counts.Waits = append(w.counts.Waits, j.wait())
 		}
 	}

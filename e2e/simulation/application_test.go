@@ -11,6 +11,8 @@ import (
 type application struct {
 	backends   []*backend
 	byID       map[string]*job
+	resends    []resend
+	pruned     []ticket  // as they were last listed
 	steadyFrom time.Time // the box and its line have been sound since
 	over       bool      // the box is about to be taken down
 }
@@ -25,6 +27,11 @@ var applicationSteps = []step{
 	{"the application's service is back", 15, ordinary, (*walk).openBackends},
 	{"see to the application's tickets", 8, ordinary, (*walk).seeToJobs},
 	{"give up a ticket that is retried", 4, ordinary, (*walk).giveUpJob},
+	{"resend a done ticket", 6, ordinary, (*walk).resendJob},
+	{"repeat a resend", 3, ordinary, (*walk).repeatSomeResend},
+	{"retry all that match", 4, ordinary, (*walk).retryMatching},
+	{"discard all that match", 3, ordinary, (*walk).discardMatching},
+	{"prune, and repeat pruned keys", 3, ordinary, (*walk).pruneJobs},
 	{"the application's box goes down", 2, ordinary, (*walk).strikeBox},
 }
 
@@ -99,17 +106,24 @@ func (w *walk) addJob(b *backend, flaw failure, delay time.Duration) {
 	j.aggregate = j.id
 	if b.ordered && len(b.jobs) > 0 && w.chance(50) {
 		j.aggregate = oneOf(w, b.jobs[max(0, len(b.jobs)-5):]...).aggregate
-		line := those(b.jobs, func(other *job) bool { return other.aggregate == j.aggregate })
-		j.follows = line[len(line)-1]
 	}
-	body := object{"aggregate_id": j.aggregate, "effect_type": b.name, "idempotency_key": j.id, "payload": object{"job": j.id}}
+	body := j.request()
 	if delay > 0 {
 		body["not_before"] = j.dueAt.Format(time.RFC3339Nano)
 	}
-	b.await(j)
-	b.jobs, w.app.byID[j.id] = append(b.jobs, j), j
+	w.expect(j)
 	w.must(w.box.post("/api/tickets", body))
 	w.pass(5 * time.Millisecond)
+}
+
+// expect books a job that is about to be added, at the end of its aggregate's line.
+func (w *walk) expect(j *job) {
+	b := j.backend
+	if b.ordered {
+		j.follows = those(b.jobs, func(other *job) bool { return other.aggregate == j.aggregate })
+	}
+	b.await(j)
+	b.jobs, w.app.byID[j.id] = append(b.jobs, j), j
 }
 
 // closeBackend begins a real outage. If no connection can be made, that holds for all services.
@@ -178,23 +192,27 @@ func (w *walk) onJob(t ticket, act string, body object) bool {
 func (w *walk) seeToJobs() bool {
 	stopped := w.ticketsIn("review", "dead")
 	for _, t := range stopped {
-		j := w.app.byID[t.Key]
-		j.backend.judgeStop(j, t)
-		j.stopped, j.backend.awaited = true, nil
-		happened := j.key != ""
-		if happened || j.flaw != noFailure {
-			j.endedAt = time.Now()
-		}
-		w.onJob(t, "resolve", object{"happened": happened, "reason": "asked"})
-		switch {
-		case happened:
-		case j.flaw != noFailure:
-			w.onJob(t, "discard", object{"reason": "bad"})
-		default:
-			w.onJob(t, "retry", object{})
-		}
+		w.seeToJob(t)
 	}
 	return len(stopped) > 0
+}
+
+func (w *walk) seeToJob(t ticket) {
+	j := w.app.byID[t.Key]
+	j.backend.judgeStop(j, t)
+	j.stopped, j.backend.awaited = true, nil
+	happened := j.key != ""
+	if happened || j.flaw != noFailure {
+		j.endedAt = time.Now()
+	}
+	w.onJob(t, "resolve", object{"happened": happened, "reason": "asked"})
+	switch {
+	case happened:
+	case j.flaw != noFailure:
+		w.onJob(t, "discard", object{"reason": "bad"})
+	default:
+		w.onJob(t, "retry", object{})
+	}
 }
 
 // giveUpJob discards the oldest bad ticket that is being retried. That is refused only while it is being sent.
@@ -238,7 +256,7 @@ func (w *walk) finishJobs() {
 		w.seeToJobs()
 	}
 	for _, b := range w.app.backends {
-		for _, j := range those(b.jobs, func(j *job) bool { return !j.wasBad && j.key == "" }) {
+		for _, j := range those(b.jobs, func(j *job) bool { return !j.wasBad && !j.dropped && j.key == "" }) {
 			w.breaks(lostAcknowledged, "no ticket is open, and %s was never carried out", j.id)
 		}
 	}

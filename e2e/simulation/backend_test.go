@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -26,7 +27,7 @@ type job struct {
 	id, aggregate string
 	backend       *backend
 	flaw          failure   // it fails so until the run's end
-	follows       *job      // in an ordered aggregate
+	follows       []*job    // the earlier ones of an ordered aggregate
 	wasBad        bool      // it had a flaw until then
 	dueAt         time.Time // when it was added, or its not_before
 
@@ -37,17 +38,51 @@ type job struct {
 	doubted bool      // an outage has left a send of it in doubt while it had no flaw
 	exposed bool      // the same, with or without a flaw
 	stopped bool      // it has needed a person
+
+	copyOf      *job   // the one that the application has added, if this is a resend
+	copies      []*job // its resends, and theirs
+	underAct    string // "retry" or "discard", while such an act on all that match is not answered yet
+	triesBefore int    // its sends before the last retry of all that match
+	dropped     bool   // a discard of all that match has taken it
+	over        bool   // the program has shown it as done or discarded
+	pruned      bool
+}
+
+// source is the job that its payload names.
+func (j *job) source() *job { return cmp.Or(j.copyOf, j) }
+
+func (j *job) newest() *job {
+	if len(j.copies) == 0 {
+		return j
+	}
+	return j.copies[len(j.copies)-1]
+}
+
+// sentUnder tells a job from its copies, which have the same payload: a key that was not carried out yet is the newest one's.
+func (j *job) sentUnder(key string) *job {
+	for _, one := range append([]*job{j}, j.copies...) {
+		if one.key == key {
+			return one
+		}
+	}
+	return j.newest()
+}
+
+// request adds its ticket by the API.
+func (j *job) request() object {
+	return object{"aggregate_id": j.aggregate, "effect_type": j.backend.name, "idempotency_key": j.id, "payload": object{"job": j.source().id}}
 }
 
 // readyAt is since when nothing but the program has held a job back; the zero time while its aggregate does.
 func (j *job) readyAt() time.Time {
-	switch {
-	case j.follows == nil:
-		return j.dueAt
-	case j.follows.endedAt.IsZero():
-		return time.Time{}
+	ready := j.dueAt
+	for _, earlier := range j.follows {
+		if earlier.endedAt.IsZero() {
+			return time.Time{}
+		}
+		ready = later(ready, earlier.endedAt)
 	}
-	return later(j.dueAt, j.follows.endedAt)
+	return ready
 }
 
 // visit is a request at a backend.
@@ -85,10 +120,11 @@ type backend struct {
 
 func (b *backend) respond(r *http.Request, body []byte, _ mishap) reply {
 	v := &visit{from: time.Now(), failure: b.outage}
+	key := r.Header.Get("Idempotency-Key")
 	if r.Method == http.MethodPost {
 		var payload struct{ Job string }
 		check(json.Unmarshal(body, &payload))
-		v.job = b.w.app.byID[payload.Job]
+		v.job = b.w.app.byID[payload.Job].sentUnder(key)
 		if v.failure == noFailure {
 			v.failure = v.job.flaw
 		}
@@ -100,7 +136,6 @@ func (b *backend) respond(r *http.Request, body []byte, _ mishap) reply {
 		return b.lookUp(r.URL.Query().Get("key"), v.failure)
 	}
 	v.job.visits = append(v.job.visits, v)
-	key := r.Header.Get("Idempotency-Key")
 	if v.failure == noFailure {
 		b.carryOut(v.job, key)
 		return b.confirm(v.job)

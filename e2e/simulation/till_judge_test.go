@@ -242,7 +242,7 @@ func (w *walk) seeToSaleLines() (found bool) {
 		w.countQuestion("a line of a sale has stopped", true)
 		on := func(do string, body object) {
 			body["reason"] = "asked"
-			w.tellTill("the staff %s %s, which is %s (%s): %.200v", do, t.Key, t.Status, t.Detail, w.box.post(fmt.Sprintf("/api/tickets/%d/%s", t.ID, do), body))
+			w.tellTill("the staff %s %s, which is %s (%s): %.200v", do, t.Key, t.Status, t.Detail, w.postOnTicket(t, do, body))
 		}
 		on("resolve", object{"happened": w.warehouse.done[t.Key]})
 		if strings.Contains(t.Detail, "out_of_stock") {

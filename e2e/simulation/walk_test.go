@@ -25,6 +25,7 @@ type scenario struct {
 	goOn      bool   // after a fault that is about one order
 	often     string // a pattern for the names of steps that are made frequent
 	outbox    bool   // an application uses the box, and no shop
+	matching  bool   // the shop's staff often retry and discard by a filter
 }
 
 // control breaks a condition of the program's promises, so that the judge must find a fault.
