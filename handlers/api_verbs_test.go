@@ -170,7 +170,7 @@ func TestStoryIsBounded(t *testing.T) {
 	}
 }
 
-func TestActsAndAttentionReadNoLongPayload(t *testing.T) {
+func TestOnlyListsOmitALongPayload(t *testing.T) {
 	r := newHandsRig(t)
 	long := `{"amount":2,"currency":"MXN","note":"` + strings.Repeat("x", 70_000) + `"}`
 	r.mails("ana", 2, long)
@@ -184,9 +184,17 @@ func TestActsAndAttentionReadNoLongPayload(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		checked, err := tx.MayAct(1, store.TicketAct{Do: store.ActRetry})
-		if read := len(stuck[0].Payload) + len(waiting[0].Payload) + len(checked.Payload); read > 0 {
+		if read := len(stuck[0].Payload) + len(waiting[0].Payload); read > 0 {
 			t.Errorf("%d bytes of payloads were read", read)
+		}
+		retry := store.TicketAct{Do: store.ActRetry, Who: "ana"}
+		checked, err := tx.MayAct(1, retry)
+		if err != nil {
+			return err
+		}
+		retried, err := tx.Act(1, retry)
+		if checked.Payload != long || retried.Payload != long {
+			t.Errorf("a check returns %d bytes of the payload, and an act %d", len(checked.Payload), len(retried.Payload))
 		}
 		return err
 	})

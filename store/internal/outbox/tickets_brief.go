@@ -37,7 +37,7 @@ const SQLOrderTicketsBrief = `SELECT id, aggregate_id, effect_type, CASE WHEN om
 		FROM (SELECT id AS sized_id, octet_length(payload) AS bytes, ` + isLongPayload + ` AS is_long FROM outbox WHERE aggregate_id = $1) AS sized
 	) AS summed CROSS JOIN outbox WHERE id = sized_id ORDER BY id`
 
-// Acts and the list of open tickets read a thousand tickets at once. They need the payloads of refunds and stock, whose
+// Lists of open tickets, and of the acts that they allow, read up to a thousand at once. They need the payloads of refunds and stock, whose
 // money and articles count. Of any other they show no more than an article that a rule has copied into it.
 const (
 	isNeedless = `octet_length(payload) > 4096 AND effect_type || '' NOT IN ('` + TicketIssueRefund + `', '` + TicketPartRefund + `', '` +

@@ -35,10 +35,14 @@ type ticketFacts struct {
 }
 
 func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
-	t, err := tx.LightTicket(id)
+	t, err := tx.Ticket(id)
 	if err != nil {
 		return s, err
 	}
+	return tx.factsOf(t)
+}
+
+func (tx *Tx) factsOf(t outbox.Ticket) (s ticketFacts, err error) {
 	var gate verdict
 	var compensating, outdated bool
 	s.ActFacts, err = outbox.ReadActFacts(tx.outboxTx, t,
@@ -54,7 +58,7 @@ func (tx *Tx) ticketFacts(id int64) (s ticketFacts, err error) {
 	return s, err
 }
 
-// MayAct returns the LightTicket if the act is allowed now, a *Conflict if it is not, and ErrNotFound.
+// MayAct returns the ticket if the act is allowed now, a *Conflict if it is not, and ErrNotFound.
 func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
 	t, _, err := tx.checkAct(id, a)
 	return t, err
@@ -62,7 +66,11 @@ func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
 
 // TicketOffers lists the acts that a person can take on a ticket now. A page offers these and no others.
 func (tx *Tx) TicketOffers(id int64) ([]string, error) {
-	s, err := tx.ticketFacts(id)
+	t, err := tx.LightTicket(id) // a list asks this for each of its rows
+	if err != nil {
+		return nil, err
+	}
+	s, err := tx.factsOf(t)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +108,7 @@ func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.Oper
 	return t, last, conflict
 }
 
-// Act carries out an operator's act on one ticket and returns the LightTicket as it stands then. It returns a
+// Act carries out an operator's act on one ticket and returns the ticket as it stands then. It returns a
 // *Conflict if the state does not allow it, or ErrNotFound.
 func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	t, last, err := tx.checkAct(id, a)
@@ -111,7 +119,7 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	case outbox.ActUndo:
 		err = tx.undo(t, last, a.Who)
 	case outbox.ActResend:
-		err = tx.resend(id, a)
+		err = tx.resend(t, a)
 	default:
 		err = tx.logAndDo(t, a)
 	}
@@ -121,7 +129,7 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	if err := tx.followTouched(); err != nil {
 		return t, err
 	}
-	return tx.LightTicket(id)
+	return tx.Ticket(id)
 }
 
 func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {
@@ -225,11 +233,7 @@ func (tx *Tx) discardByOperator(t outbox.Ticket, reason string) error {
 
 // resend adds the copy of a done ticket, unless the same resend has done so before. The refusals of AddTicket are for new
 // promises, and do not apply to one that this outbox has carried out before.
-func (tx *Tx) resend(id int64, a TicketAct) error {
-	t, err := tx.Ticket(id) // with its payload
-	if err != nil {
-		return err
-	}
+func (tx *Tx) resend(t outbox.Ticket, a TicketAct) error {
 	copyID, err := tx.ResentAs(t, a.ResendID)
 	if err != nil {
 		return err
