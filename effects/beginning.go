@@ -182,7 +182,7 @@ func (a *answer) withBeginning(r store.Reply) store.Reply {
 
 // saysMoreThan reports whether a JSON answer has a text or a number that a sentence about it lacks.
 func (a *answer) saysMoreThan(sentence string) (more bool) {
-	walk(decoded(a.body), "", func(_ string, value any) {
+	walk(decoded(a.body), func(value any) {
 		var text string
 		switch value := value.(type) {
 		case string:
@@ -205,17 +205,17 @@ func decoded(text []byte) (value any) {
 	return value
 }
 
-// walk visits a decoded value and all within it, each with its member's name. The items of a list have the list's.
-func walk(value any, name string, visit func(name string, value any)) {
-	visit(name, value)
+// walk visits a decoded value and all within it.
+func walk(value any, visit func(value any)) {
+	visit(value)
 	switch value := value.(type) {
 	case map[string]any:
-		for name, inner := range value {
-			walk(inner, name, visit)
+		for _, inner := range value {
+			walk(inner, visit)
 		}
 	case []any:
 		for _, item := range value {
-			walk(item, name, visit)
+			walk(item, visit)
 		}
 	}
 }

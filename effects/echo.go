@@ -17,29 +17,36 @@ import (
 // sentRecord is one object in a letter's body.
 type sentRecord struct {
 	values map[string]any // by their bare names
-	isMain bool           // it is the body's top level, or stands in a member that only wraps it
+	isMain bool           // it is the body's top level, or only wrappers lie between that and it
 }
 
 // wrapperNames are the members in which a request usually carries its record.
 var wrapperNames = strings.Fields(`data payload attributes properties fields record object body`)
 
-func isWrapper(name string) bool { return name == "" || slices.Contains(wrapperNames, bare(name)) }
+func isWrapper(name string) bool { return slices.Contains(wrapperNames, bare(name)) }
 
-func recordsOf(l store.Letter) (all []sentRecord) {
+func recordsOf(l store.Letter) []sentRecord {
 	if l.Header["Content-Type"] == "application/x-www-form-urlencoded" {
 		return recordsOfForm(string(l.Body))
 	}
-	walk(decoded(l.Body), "", func(name string, value any) {
-		object, isObject := value.(map[string]any)
-		if !isObject {
-			return
-		}
-		record := sentRecord{values: map[string]any{}, isMain: isWrapper(name)}
-		for name, value := range object {
-			record.values[bare(name)] = value
+	return recordsIn(decoded(l.Body), true)
+}
+
+// recordsIn returns the objects of a decoded value, at any depth. No item of a list is the main record.
+func recordsIn(value any, isMain bool) (all []sentRecord) {
+	switch value := value.(type) {
+	case map[string]any:
+		record := sentRecord{values: map[string]any{}, isMain: isMain}
+		for name, inner := range value {
+			record.values[bare(name)] = inner
+			all = append(all, recordsIn(inner, isMain && isWrapper(name))...)
 		}
 		all = append(all, record)
-	})
+	case []any:
+		for _, item := range value {
+			all = append(all, recordsIn(item, false)...)
+		}
+	}
 	return all
 }
 
@@ -51,7 +58,7 @@ func recordsOfForm(body string) []sentRecord {
 		bracket := strings.LastIndex(field, "[")
 		path := field[:max(0, bracket)]
 		if _, known := byPath[path]; !known {
-			byPath[path] = sentRecord{values: map[string]any{}, isMain: isWrapper(path)}
+			byPath[path] = sentRecord{values: map[string]any{}, isMain: path == "" || isWrapper(path)}
 		}
 		byPath[path].values[bare(strings.TrimSuffix(field[bracket+1:], "]"))] = values[0]
 	}
@@ -76,8 +83,8 @@ func (r sentRecord) has(m member) bool {
 	return reflect.DeepEqual(value, decoded([]byte(written)))
 }
 
-// withoutRepeated drops the members of an answer that repeat a record of the letter. One word in common with a record that
-// lies deeper, such as an entry of a history, is chance: {"ok": false} is then a real failure.
+// withoutRepeated drops the members of an answer that repeat a record of the letter. One member in common with another record
+// than the main one, such as an entry of a history, may be chance. So {"ok": false} then counts as a failure.
 func withoutRepeated(members []member, l store.Letter) []member {
 	rest := slices.Clone(members)
 	for _, record := range recordsOf(l) {

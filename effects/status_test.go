@@ -86,6 +86,8 @@ func TestRepeatedPayloadIsNoFailure(t *testing.T) {
 		{`{"user":{"name":"Ana","status":"failed"}}`, `{"id":7,"name":"Ana","status":"failed"}`, store.Happened},
 		{`{"to":"Ana","prev":{"ok":false}}`, `{"ok":false}`, store.Unknown},
 		{`{"history":[{"at":1,"status":"failed"}]}`, `{"id":7,"status":"failed"}`, store.Failed},
+		{`{"history":[{"data":{"status":"failed"}}]}`, `{"id":7,"status":"failed"}`, store.Failed},
+		{`{"data":[{"ok":false},{"ok":true}]}`, `{"ok":false}`, store.Unknown},
 		{`prev%5Bok%5D=false`, `{"ok":false}`, store.Unknown},
 		{`{"urgent":false}`, `{"ok":false}`, store.Unknown},
 		{`{"urgent":false}`, `false`, store.Doubtful},
