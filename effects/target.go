@@ -40,7 +40,7 @@ type TargetConfig struct {
 
 	// Sign adds the headers of Standard Webhooks to each request to the host of URL, as it leaves; may be nil.
 	Sign func(h http.Header, id string, at time.Time, body []byte)
-	// SignsWith returns Sign's secrets as text, to be hidden if the target, which has them too, tells them; may be nil.
+	// SignsWith returns Sign's secrets as text, so that they can be hidden in the target's answers; may be nil.
 	SignsWith func() []string
 
 	CurrentToken func() string // in place of Token, for one that can be replaced; may be nil

@@ -34,14 +34,24 @@ func (c *Console) orderOf(v *visit, id string) error {
 	s := orderSheet{ID: id}
 	err := v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
-		if s.Story, err = tx.BriefStory(s.ID); err == nil && s.Story.Order != nil && s.Story.Money != nil {
-			s.People, err = v.readForPeople(tx, s.Story)
-		}
-		if err == nil && s.Story.Money != nil {
-			s.Money, err = v.readMoney(tx, s.Story, s.People)
-		}
-		if err != nil || s.Story.Sale == nil {
+		s.Story, err = tx.BriefStory(s.ID)
+		if err != nil {
 			return err
+		}
+		if s.Story.Order != nil && s.Story.Money != nil {
+			s.People, err = v.readForPeople(tx, s.Story)
+			if err != nil {
+				return err
+			}
+		}
+		if s.Story.Money != nil {
+			s.Money, err = v.readMoney(tx, s.Story, s.People)
+			if err != nil {
+				return err
+			}
+		}
+		if s.Story.Sale == nil {
+			return nil
 		}
 		s.Sale, s.Number = newMappedSale(*s.Story.Sale), s.Story.Sale.Number
 		s.SamePaid, err = samePaid(tx, *s.Story.Sale)
