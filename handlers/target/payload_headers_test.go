@@ -36,7 +36,7 @@ func TestPayloadHeaders(t *testing.T) {
 
 func TestPayloadHeadersThatAreRefused(t *testing.T) {
 	for _, name := range []string{"Authorization", "X-Auth", "idempotency_key", "Webhook-Signature", "webhook-id", "Content-Type", "Content-Length", "Host",
-		"Connection", "Transfer-Encoding", "Proxy-Connection", "Cookie", "x-fixed", "a b"} {
+		"Connection", "Transfer-Encoding", "Proxy-Connection", "Cookie", "X-HTTP-Method-Override", "x-fixed", "a b"} {
 		c := Config{Auth: "x-auth", Headers: map[string]string{"X-Fixed": "1"}, PayloadHeaders: map[string]string{name: ".a"}}
 		if faults := c.Check(); len(faults) != 1 || !strings.Contains(faults[0].Says, name) {
 			t.Errorf("%s has the faults %v", name, faults)
