@@ -47,7 +47,7 @@ func comandaKind(exe string, tickets int) kind {
 		how:  "the built program with its standard settings (batch 100) over HTTP on loopback, keep-alive; its log, a line a request and a ticket, goes to a file",
 		less: "event, order, tickets, credit check, history; claim, lease, ledger and effect row of every ticket",
 		open: func(ctx context.Context, path string) (peer, error) {
-			return (&comanda{exe: exe, site: site{filepath.Dir(path), path, path}}).open(ctx, 1)
+			return (&comanda{exe: exe, site: site{dir: filepath.Dir(path), path: path, direct: path}}).open(ctx, 1)
 		},
 	}
 }
@@ -66,6 +66,7 @@ type site struct {
 	dir    string // for logs and settings
 	path   string // by which the measured reach it; may be a URL
 	direct string // by which it is checked
+	schema string // on PostgreSQL
 }
 
 // open starts so many servers, and gives the orders' customer credit.
@@ -114,6 +115,8 @@ func (c *comanda) ask(ctx context.Context, method, path, body string, headers ..
 func (c *comanda) put(ctx context.Context, o order) error {
 	return c.servers[o.caller%len(c.servers)].client.order(ctx, o)
 }
+
+func (c *comanda) working() bool { return c.relays }
 
 // worked waits until the relays have done n tickets, and wants each of them done once and no other.
 func (c *comanda) worked(ctx context.Context, n int) error {
@@ -172,12 +175,15 @@ func openOthers(path string) (*sql.DB, error) {
 	return sql.Open("sqlite", "file:"+(&url.URL{Path: path}).EscapedPath()+"?"+q.Encode())
 }
 
-// close ends the program and has its own doctor look at the file: pragmas, integrity and what must
-// never be.
 func (c *comanda) close() error {
 	if err := c.stop(); err != nil {
 		return err
 	}
+	return c.doctor()
+}
+
+// doctor has the program look at its database: pragmas, integrity and what must never be.
+func (c *comanda) doctor() error {
 	cmd := exec.Command(c.exe, "doctor")
 	cmd.Dir = c.site.dir
 	cmd.Env = append(scrubbed(), "COMANDA_DB="+c.site.direct)

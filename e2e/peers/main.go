@@ -1,10 +1,12 @@
 // Command peers measures comanda beside what a shop could pick instead. On SQLite these are River, goqite, backlite, the
 // plain version by hand with a transaction each, and on request PocketBase. All get the same tickets, the same pragmas
-// and a fresh file in the same directory. On PostgreSQL it is River, a plain table, and fewer servers (ratios.go).
+// and a fresh file in the same directory. A table of ratios follows (ratios.go): real deliveries beside River's on both
+// databases, and orders on PostgreSQL beside River, a plain table, and fewer servers.
 // They are measured in turns, and medians are printed.
 // It is a module of its own, so that none of them is ever a dependency of comanda.
 //
-//	cd e2e/peers && go run . [-short] [-lone | -postgres | -rows A,B] [-program FILE]… [-rounds N] [-time D] [-pocketbase] [-dir DIR]
+//	cd e2e/peers && go run . [-short] [-lone | -table | -rows A,B] [-program FILE]… [-rounds N] [-time D]
+//		[-tickets N] [-limit D] [-done N] [-pocketbase] [-dir DIR]
 package main
 
 import (
@@ -29,18 +31,24 @@ type plan struct {
 	ours    int           // that comanda works: it would be done with the others' before the clock has turned
 	backlog int           // refunds or orders whose round trips are counted
 
+	deliveries int           // tickets in a backlog of real deliveries
+	limit      time.Duration // of one trial of deliveries; what has arrived by then counts
+	done       int           // tickets in a large database
+
 	sqlite     bool  // the comparison with all others on SQLite is made
 	rows       []row // of the table
 	pocketbase bool  // is measured too; it takes minutes to build
 }
 
 var (
-	full = plan{rounds: 3, accept: time.Second, tickets: 1_500, ours: 9_000, backlog: 200, sqlite: true, rows: table()}
+	full = plan{rounds: 3, accept: time.Second, tickets: 1_500, ours: 9_000, backlog: 200,
+		deliveries: 5_000, limit: 4 * time.Second, done: 1_000_000, sqlite: true, rows: table()}
 	lone = plan{rounds: 7, accept: 700 * time.Millisecond, tickets: 300, ours: 3_000, sqlite: true}
 )
 
 func (p plan) short() plan {
 	p.rounds, p.accept, p.tickets, p.ours, p.backlog = 1, 50*time.Millisecond, 90, 90, 20
+	p.deliveries, p.limit, p.done = 50, time.Second, 500
 	return p
 }
 
@@ -48,9 +56,9 @@ func main() {
 	p, programs := full, []string(nil)
 	brief := flag.Bool("short", false, "only show that everything runs; the figures mean nothing")
 	alone := flag.Bool("lone", false, "only one caller on SQLite, in more rounds")
-	server := flag.Bool("postgres", false, "only the table of ratios, on a PostgreSQL that it starts")
-	flag.Func("rows", "only these rows of that table, with commas between: "+keys(table()), func(list string) (err error) {
-		*server = true
+	onlyTable := flag.Bool("table", false, "only the table of ratios; it starts a PostgreSQL")
+	flag.Func("rows", "only these rows of that table, with commas between: "+keys(table())+"; or "+allDeliveries+" for those up to memory", func(list string) (err error) {
+		*onlyTable = true
 		p.rows, err = choose(table(), list)
 		return err
 	})
@@ -65,10 +73,13 @@ func main() {
 	pocketbase := flag.Bool("pocketbase", false, "PocketBase too, which takes minutes to build")
 	rounds := flag.Int("rounds", 0, "how often each is measured (default 3, and 7 with -lone)")
 	each := flag.Duration("time", 0, "how long orders are sent for one figure (default 1s)")
+	tickets := flag.Int("tickets", 0, "tickets in a backlog of deliveries; a fifth as many refunds, and fewer if the answers are slow (default 5000)")
+	limit := flag.Duration("limit", 0, "how long a trial of deliveries lasts at most; what has arrived by then counts (default 4s)")
+	done := flag.Int("done", 0, "done tickets in a large database (default 1000000)")
 	dir := flag.String("dir", "", "directory of the files; its disk is what is measured (default: the system's for temporary files)")
 	flag.Parse()
 	switch {
-	case *server:
+	case *onlyTable:
 		p.sqlite = false
 	case *alone:
 		p, callers, columns = lone, callers[:1], 2
@@ -77,6 +88,7 @@ func main() {
 		p = p.short()
 	}
 	p.rounds, p.accept, p.pocketbase = cmp.Or(max(*rounds, 0), p.rounds), cmp.Or(max(*each, 0), p.accept), *pocketbase
+	p.deliveries, p.limit, p.done = cmp.Or(max(*tickets, 0), p.deliveries), cmp.Or(max(*limit, 0), p.limit), cmp.Or(max(*done, 0), p.done)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	if err := run(ctx, p, programs, *dir); err != nil {

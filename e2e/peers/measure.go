@@ -65,8 +65,15 @@ func measureOne(ctx context.Context, p plan, k kind, column int, dir string) (ra
 	return rate, errors.Join(err, x.close())
 }
 
+// relayed is a peer that can carry tickets out while it accepts orders.
+type relayed interface {
+	working() bool
+	// worked waits until n tickets are done, and wants each of them done once and no other.
+	worked(ctx context.Context, n int) error
+}
+
 // accept returns how many orders a second are promised to so many callers.
-func accept(ctx context.Context, x peer, callers int, d time.Duration) (float64, error) {
+func accept(ctx context.Context, x acceptor, callers int, d time.Duration) (float64, error) {
 	warm, _, err := putAll(ctx, x.put, "W", callers, d/2, 1<<30)
 	if err != nil {
 		return 0, err
@@ -76,8 +83,8 @@ func accept(ctx context.Context, x peer, callers int, d time.Duration) (float64,
 		return 0, err
 	}
 	all := (warm + n) * perOrder
-	if c, ok := x.(*comanda); ok && c.relays {
-		return float64(n) / took.Seconds(), c.worked(ctx, all)
+	if r, ok := x.(relayed); ok && r.working() {
+		return float64(n) / took.Seconds(), r.worked(ctx, all)
 	}
 	return float64(n) / took.Seconds(), check(ctx, x, rows{put: all, keys: all})
 }
@@ -129,7 +136,7 @@ func work(ctx context.Context, x peer, n int) (float64, error) {
 }
 
 // check compares what the file holds with what was promised.
-func check(ctx context.Context, x peer, want rows) error {
+func check(ctx context.Context, x acceptor, want rows) error {
 	got, err := x.rows(ctx)
 	if err == nil && got != want {
 		err = fmt.Errorf("the file holds %+v instead of %+v", got, want)

@@ -28,14 +28,19 @@ const (
 	aQueue   = "the tickets alone, called in this process"
 )
 
-// peer is one of them on a fresh file.
-type peer interface {
+// acceptor takes orders into a fresh database.
+type acceptor interface {
 	// put promises the tickets of one order, all or none: they are on disk when it returns.
 	put(ctx context.Context, o order) error
+	// rows says what the database holds.
+	rows(ctx context.Context) (rows, error)
+}
+
+// peer is one of them on a fresh file.
+type peer interface {
+	acceptor
 	// work carries out the n tickets there are and returns when the file says that all are done.
 	work(ctx context.Context, n int) error
-	// rows says what the file holds.
-	rows(ctx context.Context) (rows, error)
 	close() error
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -9,40 +10,87 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 )
 
 // row is one line of the table of ratios.
 type row struct {
 	key, name string
 	cells     []cell
+	more      string // what comanda does in it that River does not
 }
 
 // cell is a trial's figure as a share of another's, or the figure itself if there is no other.
-type cell struct{ of, by trial }
+type cell struct {
+	of, by trial
+	aside  string // names one of the further figures of the trial, which then stands in place of its own
+}
 
-func table() []row {
+func table() []row { return append(deliveryRows(), orderRows()...) }
+
+// deliveryRows are what an application gets: it commits a ticket, and a request arrives.
+func deliveryRows() []row {
+	const (
+		attempt = "each attempt is on disk before its send"
+		gate    = attempt + "; the order's book, and the gate"
+		slowly  = 20 * time.Millisecond
+	)
+	hooks := func(at distance, workers int, delay time.Duration) delivery {
+		return delivery{at: at, errand: hook{}, workers: workers, delay: delay}
+	}
+	refunds := func(at distance) delivery { return delivery{at: at, errand: refund{}, workers: 16} }
+	besideRiver := func(measure func(delivery) trial, d delivery) []cell {
+		return []cell{{of: measure(d), by: measure(d.byRiver())}}
+	}
+	besideFresh := func(fresh delivery) []cell {
+		large := fresh
+		large.large = true
+		return []cell{{of: backlog(large), by: backlog(fresh)}}
+	}
+	memory := func(at distance) cell { return cell{of: backlog(hooks(at, 64, 0)), aside: asideMemory} }
+	return []row{
+		{"sqlite-4", "SQLite, backlog, 4 at once, answered at once, beside River", besideRiver(backlog, hooks(inFile, 4, 0)), attempt},
+		{"sqlite-64", "SQLite, backlog, 64 at once, answered at once, beside River", besideRiver(backlog, hooks(inFile, 64, 0)), attempt},
+		{"pg-slow-4", "PostgreSQL, backlog, 4 at once, answered after 20 ms, beside River", besideRiver(backlog, hooks(near, 4, slowly)), attempt},
+		{"pg-slow-64", "PostgreSQL, backlog, 64 at once, answered after 20 ms, beside River", besideRiver(backlog, hooks(near, 64, slowly)), attempt},
+		{"pg-64", "PostgreSQL, backlog, 64 at once, answered at once, beside River", besideRiver(backlog, hooks(near, 64, 0)), attempt},
+		{"sqlite-large", "SQLite, backlog, 4 at once: a large database as a share of a fresh one", besideFresh(hooks(inFile, 4, 0)), ""},
+		{"pg-large", "PostgreSQL, backlog, 4 at once: a large database as a share of a fresh one", besideFresh(hooks(near, 4, 0)), ""},
+		{"sqlite-latency", "SQLite, from COMMIT to arrival at 20 a second, as a multiple of River's", besideRiver(latency, hooks(inFile, 4, 0)), attempt},
+		{"pg-latency", "PostgreSQL, from COMMIT to arrival at 20 a second, as a multiple of River's", besideRiver(latency, hooks(near, 4, 0)), attempt},
+		{"sqlite-refunds", "SQLite, backlog of orders' refunds, 16 at once, beside River", besideRiver(backlog, refunds(inFile)), gate},
+		{"pg-refunds", "PostgreSQL, backlog of orders' refunds, 16 at once, beside River", besideRiver(backlog, refunds(near)), gate},
+		{"memory", "a server's own memory with 64 at once, MiB: SQLite, PostgreSQL", []cell{memory(inFile), memory(near)}, ""},
+	}
+}
+
+// orderRows are a shop's orders on PostgreSQL. Their effects are simulated, except in the count of a refund's round trips.
+func orderRows() []row {
+	const request = "HTTP, decoding, the log and the order index"
 	const shares, share = ": two and four servers, as a share of one", ": four servers, as a share of one"
 	several := func(relays bool, senders func(servers int) int, servers ...int) (cells []cell) {
 		for _, n := range servers {
-			cells = append(cells, cell{orders(far, n, senders(n), relays), orders(far, 1, senders(1), relays)})
+			cells = append(cells, cell{of: orders(far, n, senders(n), relays), by: orders(far, 1, senders(1), relays)})
 		}
 		return cells
 	}
 	inAll, each := func(int) int { return 32 }, func(servers int) int { return servers }
-	besideRiver := func(d distance) []cell {
-		return []cell{{orders(d, 1, 1, false), riverOrders(d, 1)}, {orders(d, 1, 64, false), riverOrders(d, 64)}}
+	besideRiver := func(d distance, relays bool, senders ...int) (cells []cell) {
+		for _, n := range senders {
+			cells = append(cells, cell{of: orders(d, 1, n, relays), by: riverOrders(d, n, relays)})
+		}
+		return cells
 	}
 	return []row{
-		{"servers", "2.5 ms away, 32 senders in all, relays off" + shares, several(false, inAll, 2, 4)},
-		{"servers-relays", "2.5 ms away, 32 senders in all, relays on" + shares, several(true, inAll, 2, 4)},
-		{"each", "2.5 ms away, one sender for each server, relays off" + share, several(false, each, 4)},
-		{"each-relays", "2.5 ms away, one sender for each server, relays on" + share, several(true, each, 4)},
-		{"river", "orders beside River, 2.5 ms away: one sender, 64 senders", besideRiver(far)},
-		{"river-near", "orders beside River, on the same machine: one sender, 64 senders", besideRiver(near)},
-		{"work", "tickets worked beside River: 2.5 ms away, on the same machine", []cell{{tickets(far), riverTickets(far)}, {tickets(near), riverTickets(near)}}},
-		{"trips", "round trips: a lone order, and in a backlog a real refund and a shop's order", []cell{{of: loneTrips}, {of: refundTrips}, {of: shopTrips}}},
-		{"application", "an application's transactions with a ticket, as a share of those with a plain table", []cell{{application("outbox"), application("plain")}}},
-		{"sqlite", "SQLite, tickets alone, one caller, beside backlite (this tree, whatever the program)", []cell{{onFile(calledKinds(0)[1]), onFile(backliteKind)}}},
+		{"river-relay", "orders beside River, 2.5 ms away: one sender, relay and workers on", besideRiver(far, true, 1), request},
+		{"river", "orders beside River, 2.5 ms away: one sender, 64 senders", besideRiver(far, false, 1, 64), request},
+		{"river-near", "orders beside River, on the same machine: one sender, 64 senders", besideRiver(near, false, 1, 64), request},
+		{"servers", "2.5 ms away, 32 senders in all, relays off" + shares, several(false, inAll, 2, 4), ""},
+		{"servers-relays", "2.5 ms away, 32 senders in all, relays on" + shares, several(true, inAll, 2, 4), ""},
+		{"each", "2.5 ms away, one sender for each server, relays off" + share, several(false, each, 4), ""},
+		{"each-relays", "2.5 ms away, one sender for each server, relays on" + share, several(true, each, 4), ""},
+		{"trips", "round trips: a lone order, and in a backlog a real refund and a shop's order", []cell{{of: loneTrips}, {of: refundTrips}, {of: shopTrips}}, ""},
+		{"application", "an application's transactions with a ticket, as a share of those with a plain table", []cell{{of: application("outbox"), by: application("plain")}}, ""},
 	}
 }
 
@@ -54,9 +102,16 @@ func keys(rows []row) string {
 	return strings.Join(all, ", ")
 }
 
+// allDeliveries stands for the keys of all deliveryRows.
+const allDeliveries = "deliveries"
+
 // choose returns the rows whose keys are in a list with commas.
 func choose(rows []row, list string) (chosen []row, err error) {
 	for key := range strings.SplitSeq(list, ",") {
+		if strings.TrimSpace(key) == allDeliveries {
+			chosen = append(chosen, deliveryRows()...)
+			continue
+		}
 		i := slices.IndexFunc(rows, func(r row) bool { return r.key == strings.TrimSpace(key) })
 		if i < 0 {
 			return nil, fmt.Errorf("there is no row %q: choose from %s", key, keys(rows))
@@ -80,29 +135,16 @@ func trials(rows []row) (all []trial) {
 	return all
 }
 
-// runTable takes every trial with every program, in turns, on a PostgreSQL of its own.
-func runTable(ctx context.Context, w io.Writer, p plan, programs []string, dir string) error {
-	l, err := newLab(ctx, p, dir)
-	if err != nil {
-		return err
-	}
-	defer l.server.Close()
+// runTable takes every trial with every program, in turns.
+func runTable(ctx context.Context, w io.Writer, p plan, programs []string, dir string) (err error) {
+	l := &lab{plan: p, dir: dir, large: map[string]site{}}
+	defer func() { err = errors.Join(err, l.close()) }()
 	all, got := trials(p.rows), figures{}
-	for _, t := range all {
-		got[t.name] = make([][]float64, len(programs))
-	}
 	for round := range p.rounds {
 		fmt.Fprintf(os.Stderr, "round %d of %d\n", round+1, p.rounds)
 		for _, t := range all {
-			var figure float64
-			for i := range programs {
-				column := (i + round) % len(programs)
-				if i == 0 || !t.foreign {
-					if figure, err = l.take(ctx, t, programs[column]); err != nil {
-						return fmt.Errorf("%s: %w", t.name, err)
-					}
-				}
-				got[t.name][column] = append(got[t.name][column], figure)
+			if err := l.takeWithEach(ctx, t, programs, round, got); err != nil {
+				return fmt.Errorf("%s: %w", t.name, err)
 			}
 		}
 		slices.Reverse(all) // nobody is always first, and the two sides of a ratio stay close in time
@@ -110,29 +152,55 @@ func runTable(ctx context.Context, w io.Writer, p plan, programs []string, dir s
 	if err := printTable(w, p, programs, got); err != nil {
 		return err
 	}
-	return l.describe(ctx, w)
+	return l.describe(ctx, w, all)
+}
+
+// takeWithEach adds a trial's figures of one round to every program's column. A foreign trial is taken once for all.
+func (l *lab) takeWithEach(ctx context.Context, t trial, programs []string, round int, got figures) (err error) {
+	var taken map[string]float64
+	for i := range programs {
+		column := (i + round) % len(programs)
+		if i == 0 || !t.foreign {
+			if taken, err = l.take(ctx, t, programs[column]); err != nil {
+				return err
+			}
+		}
+		for name, figure := range taken {
+			if got[name] == nil {
+				got[name] = make([][]float64, len(programs))
+			}
+			got[name][column] = append(got[name][column], figure)
+		}
+	}
+	return nil
 }
 
 func printTable(w io.Writer, p plan, programs []string, got figures) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	line := func(name string, text func(column int) string) {
+	line := func(name string, text func(column int) string, remark string) {
 		fmt.Fprint(t, name)
 		for column := range programs {
 			fmt.Fprint(t, "\t", text(column))
 		}
-		fmt.Fprintln(t)
+		fmt.Fprintln(t, "\t"+remark)
+	}
+	spread := func(name string) func(column int) string {
+		return func(column int) string {
+			rounds := got[name][column]
+			return fmt.Sprintf("%s (%s–%s)", number(median(rounds)), number(slices.Min(rounds)), number(slices.Max(rounds)))
+		}
 	}
 	program := func(column int) string { return filepath.Base(programs[column]) }
-	line(fmt.Sprintf("\nmedian of %d rounds", p.rounds), program)
+	line(fmt.Sprintf("\nmedian of %d rounds", p.rounds), program, "what comanda does and River does not")
 	for _, r := range p.rows {
-		line(r.name, func(column int) string { return r.text(got, column) })
+		line(r.key+": "+r.name, func(column int) string { return r.text(got, column) }, r.more)
 	}
-	line("\nthe figures behind them: median (least–most)", program)
+	line("\nthe figures behind them: median (least–most)", program, "")
 	for _, one := range trials(p.rows) {
-		line(one.name, func(column int) string {
-			rounds := got[one.name][column]
-			return fmt.Sprintf("%s (%s–%s)", number(median(rounds)), number(slices.Min(rounds)), number(slices.Max(rounds)))
-		})
+		line(one.name, spread(one.name), "")
+		for _, name := range one.asides {
+			line("    "+name, spread(one.aside(name)), "")
+		}
 	}
 	return t.Flush()
 }
@@ -140,10 +208,13 @@ func printTable(w io.Writer, p plan, programs []string, got figures) error {
 func (r row) text(got figures, column int) string {
 	var all []string
 	for _, c := range r.cells {
-		if of := got[c.of.name][column]; c.by.take == nil {
-			all = append(all, number(median(of)))
-		} else {
-			all = append(all, ratio(of, got[c.by.name][column]))
+		switch {
+		case c.aside != "":
+			all = append(all, number(median(got[c.of.aside(c.aside)][column])))
+		case c.by.take == nil:
+			all = append(all, number(median(got[c.of.name][column])))
+		default:
+			all = append(all, ratio(got[c.of.name][column], got[c.by.name][column]))
 		}
 	}
 	return strings.Join(all, ", ")

@@ -5,11 +5,11 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"time"
 
 	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/riverdriver/riversqlite"
 	"github.com/riverqueue/river/rivermigrate"
 )
@@ -39,32 +39,33 @@ func openRiver(ctx context.Context, path string) (peer, error) {
 		return nil, err
 	}
 	p := &riverPeer{db: db}
-	if err := p.prepare(ctx); err != nil {
+	p.client, err = newRiver(ctx, riversqlite.New(db), riverWorkers, time.Millisecond, func(_ context.Context, j *river.Job[riverTicket]) error {
+		p.tally.worked(j.Args.Key)
+		return nil
+	})
+	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return p, nil
 }
 
-func (p *riverPeer) prepare(ctx context.Context) error {
-	quiet := slog.New(slog.NewTextHandler(io.Discard, &slog.HandlerOptions{Level: slog.LevelError}))
-	driver := riversqlite.New(p.db)
+// newRiver makes River's tables, and a client that is not started. fetchEvery is its fetch cooldown and its poll.
+func newRiver[Tx any, Args river.JobArgs](ctx context.Context, driver riverdriver.Driver[Tx], atOnce int, fetchEvery time.Duration,
+	work func(context.Context, *river.Job[Args]) error) (*river.Client[Tx], error) {
+	quiet := slog.New(slog.DiscardHandler)
 	m, err := rivermigrate.New(driver, &rivermigrate.Config{Logger: quiet})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if _, err := m.Migrate(ctx, rivermigrate.DirectionUp, nil); err != nil {
-		return err
+		return nil, err
 	}
 	workers := river.NewWorkers()
-	river.AddWorker(workers, river.WorkFunc(func(_ context.Context, j *river.Job[riverTicket]) error {
-		p.tally.worked(j.Args.Key)
-		return nil
-	}))
-	p.client, err = river.NewClient(driver, &river.Config{
-		Logger: quiet, Workers: workers, Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: riverWorkers}},
-		FetchCooldown: time.Millisecond, FetchPollInterval: time.Millisecond,
+	river.AddWorker(workers, river.WorkFunc(work))
+	return river.NewClient(driver, &river.Config{
+		Logger: quiet, Workers: workers, Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: atOnce}},
+		FetchCooldown: fetchEvery, FetchPollInterval: fetchEvery,
 	})
-	return err
 }
 
 func (p *riverPeer) put(ctx context.Context, o order) error {

@@ -6,14 +6,12 @@ import (
 	"database/sql"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
-	"github.com/riverqueue/river/rivermigrate"
 
 	"comanda/store"
 )
@@ -39,7 +37,7 @@ const (
 	INSERT INTO external_effects_log (effect_key, effect_type, order_id, seq) SELECT * FROM entry`
 )
 
-func openRiverOnServer(ctx context.Context, at site) (peer, error) {
+func openRiverOnServer(ctx context.Context, at site) (*riverOnServer, error) {
 	db, err := store.Open(ctx, at.direct, store.Options{})
 	if err != nil {
 		return nil, err
@@ -52,32 +50,15 @@ func openRiverOnServer(ctx context.Context, at site) (peer, error) {
 	if p.pool, err = pgxpool.New(ctx, at.path+"&pool_max_conns=32&pool_min_conns=32"); err != nil {
 		return nil, err
 	}
-	if err := p.prepare(ctx); err != nil {
-		return nil, errors.Join(err, p.close())
-	}
-	return p, nil
-}
-
-func (p *riverOnServer) prepare(ctx context.Context) error {
-	quiet, driver := slog.New(slog.DiscardHandler), riverpgxv5.New(p.pool)
-	m, err := rivermigrate.New(driver, &rivermigrate.Config{Logger: quiet})
-	if err == nil {
-		_, err = m.Migrate(ctx, rivermigrate.DirectionUp, nil)
-	}
-	if err != nil {
-		return err
-	}
-	workers := river.NewWorkers()
-	river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, j *river.Job[riverTicket]) error {
+	p.client, err = newRiver(ctx, riverpgxv5.New(p.pool), riverWorkers, time.Millisecond, func(ctx context.Context, j *river.Job[riverTicket]) error {
 		defer p.tally.worked(j.Args.Key)
 		_, err := p.pool.Exec(ctx, riverCarries, j.Args.Key, j.Args.Order)
 		return err
-	}))
-	p.client, err = river.NewClient(driver, &river.Config{
-		Logger: quiet, Workers: workers, Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: riverWorkers}},
-		FetchCooldown: 10 * time.Millisecond, FetchPollInterval: 10 * time.Millisecond,
 	})
-	return err
+	if err != nil {
+		return nil, errors.Join(err, p.close())
+	}
+	return p, nil
 }
 
 func (p *riverOnServer) put(ctx context.Context, o order) error {
@@ -98,17 +79,19 @@ func (p *riverOnServer) put(ctx context.Context, o order) error {
 	})
 }
 
-func (p *riverOnServer) work(ctx context.Context, n int) error {
-	p.tally = newTally(n)
-	if err := p.client.Start(ctx); err != nil {
-		return err
-	}
-	if err := p.tally.await(ctx); err != nil {
-		return err
-	}
-	return withDB(p.url, func(db *sql.DB) error {
+// start has the workers carry out the tickets as they come.
+func (p *riverOnServer) start(ctx context.Context) error {
+	p.tally = newTally(0) // their number is not known, and the database tells when they are done
+	return p.client.Start(ctx)
+}
+
+func (p *riverOnServer) working() bool { return p.tally != nil }
+
+func (p *riverOnServer) worked(ctx context.Context, n int) error {
+	err := withDB(p.url, func(db *sql.DB) error {
 		return until(ctx, db, `SELECT count(*) FROM river_job WHERE state = 'completed'`, n)
 	})
+	return errors.Join(err, check(ctx, p, rows{put: n, keys: n, done: n, most: 1}))
 }
 
 func (p *riverOnServer) rows(ctx context.Context) (r rows, err error) {

@@ -1,0 +1,188 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// courier takes an application's tickets to the receiver. It is comanda or River, and runs before any ticket is there.
+type courier interface {
+	// commit adds the named tickets at once, and returns the time at which it began to commit them.
+	commit(ctx context.Context, names []string) (time.Time, error)
+	// stop lets the requests under way end, and returns what the database then says of the committed tickets.
+	stop(ctx context.Context) (states, error)
+}
+
+// states counts tickets.
+type states struct{ done, waiting int }
+
+// delivery is the setting of a trial.
+type delivery struct {
+	at      distance
+	errand  errand
+	workers int           // requests at once
+	delay   time.Duration // of the receiver's answers
+	river   bool          // River is the courier
+	large   bool          // the database has the plan's done tickets
+}
+
+// The figures that a trial of deliveries takes beside its own.
+const (
+	asideFirst  = "ms until the first arrival"
+	asideShare  = "% that arrived within the limit"
+	asideMemory = "the server's own memory at its most (RssAnon), MiB"
+)
+
+func (d delivery) byRiver() delivery {
+	d.river = true
+	return d
+}
+
+func (d delivery) trial(figure string, take func(context.Context, bench, courier, *receiver) (float64, error)) trial {
+	name := fmt.Sprintf("%s, %s, %d at once", figure, d.at.database(), d.workers)
+	if d.delay > 0 {
+		name += fmt.Sprint(", answered after ", d.delay)
+	}
+	if d.large {
+		name += ", large"
+	}
+	if d.river {
+		name += ", River"
+	}
+	return trial{name: name, at: d.at, foreign: d.river, large: d.large, take: func(ctx context.Context, b bench) (float64, error) {
+		return d.run(ctx, b, func(c courier, r *receiver) (float64, error) { return take(ctx, b, c, r) })
+	}}
+}
+
+// run starts a receiver and a courier, warms them up, takes a figure, and compares what arrived with the database.
+func (d delivery) run(ctx context.Context, b bench, take func(courier, *receiver) (float64, error)) (float64, error) {
+	r := newReceiver(d.errand, d.delay)
+	defer r.server.Close()
+	open := openComandaCourier
+	if d.river {
+		open = openRiverCourier
+	}
+	c, err := open(ctx, b, d, r.server.URL)
+	if err != nil {
+		return 0, err
+	}
+	var figure float64
+	err = deliverAll(ctx, c, r, newNames(d.workers))
+	if err == nil {
+		figure, err = take(c, r)
+	}
+	stored, stopErr := c.stop(ctx)
+	if err := errors.Join(err, stopErr); err != nil {
+		return 0, err
+	}
+	return figure, agree(r, stored)
+}
+
+func deliverAll(ctx context.Context, c courier, r *receiver, names []string) error {
+	r.expect(names)
+	if _, err := c.commit(ctx, names); err != nil {
+		return err
+	}
+	return r.await(ctx, time.Now().Add(patience))
+}
+
+// agree wants every ticket that has arrived to be done, and every other one still waiting.
+func agree(r *receiver, stored states) error {
+	arrived, missing, fault := r.state()
+	if fault != nil {
+		return fault
+	}
+	if stored != (states{done: arrived, waiting: missing}) {
+		return fmt.Errorf("%d requests arrived and %d did not, but the database has %d done and %d waiting", arrived, missing, stored.done, stored.waiting)
+	}
+	return nil
+}
+
+// newNames returns names that rise, as an application's ids do, and that no earlier trial has used.
+func newNames(n int) []string {
+	prefix := "T" + strconv.FormatInt(time.Now().UnixNano(), 36)
+	names := make([]string, n)
+	for i := range names {
+		names[i] = fmt.Sprintf("%s-%07d", prefix, i)
+	}
+	return names
+}
+
+// backlog counts arrivals a second, from the COMMIT of all tickets to the last arrival, or else to the plan's limit.
+func backlog(d delivery) trial {
+	figure := "deliveries/s"
+	if d.errand == (refund{}) {
+		figure = "refunds/s"
+	}
+	t := d.trial(figure, func(ctx context.Context, b bench, c courier, r *receiver) (float64, error) {
+		names := newNames(d.size(b.plan))
+		r.expect(names)
+		began, err := c.commit(ctx, names)
+		if err != nil {
+			return 0, err
+		}
+		err = r.await(ctx, began.Add(b.limit))
+		cutShort := errors.Is(err, errMissing)
+		if err != nil && !cutShort {
+			return 0, err
+		}
+		waits := r.since(began, names...)
+		took := time.Since(began)
+		if !cutShort {
+			took = slices.Max(waits)
+		}
+		b.aside[asideShare] = 100 * float64(len(waits)) / float64(len(names))
+		b.aside[asideFirst] = milliseconds(slices.Min(append(waits, took)))
+		return float64(len(waits)) / took.Seconds(), nil
+	})
+	t.asides = []string{asideFirst, asideShare}
+	return t
+}
+
+// size is the number of tickets in a backlog.
+func (d delivery) size(p plan) int {
+	n := p.deliveries
+	if d.errand == (refund{}) {
+		n /= 5 // each is made by an order, which takes longer than the trial
+	}
+	if d.delay > 0 {
+		n = min(n, d.workers*int(p.limit/d.delay)/2) // what the receiver can answer in half of the limit
+	}
+	return max(n, 1)
+}
+
+// latency is the median time from a lone ticket's COMMIT to its arrival. The tickets come at random, 20 a second, since
+// an even pace could keep step with a poll. Every trial has the same gaps.
+func latency(d delivery) trial {
+	const meanGap = 50 * time.Millisecond
+	return d.trial("ms from COMMIT to arrival", func(ctx context.Context, b bench, c courier, r *receiver) (float64, error) {
+		names := newNames(int(b.limit/meanGap) + 1)
+		r.expect(names)
+		gaps, next := rand.New(rand.NewPCG(1, 2)), time.Now()
+		committed := map[string]time.Time{}
+		for _, name := range names {
+			next = next.Add(time.Duration(gaps.ExpFloat64() * float64(meanGap)))
+			time.Sleep(time.Until(next))
+			at, err := c.commit(ctx, []string{name})
+			if err != nil {
+				return 0, err
+			}
+			committed[name] = at
+		}
+		if err := r.await(ctx, time.Now().Add(patience)); err != nil {
+			return 0, err
+		}
+		var waits []float64
+		for name, at := range committed {
+			waits = append(waits, milliseconds(r.since(at, name)[0]))
+		}
+		return median(waits), nil
+	})
+}
+
+func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
