@@ -25,11 +25,14 @@ const (
 	// The original may have known the order: it is older than epoch e by the file or by its own time, or it has no
 	// time to compare and came before the senders had caught up. No sender repeats an act of the till: a sale or
 	// a return that came after the epoch is new, and so are its keys. So are those of later handovers.
-	inGap = `(NOT ` + isLaterHandover + ` AND (min(outbox.seq, ` + orderCame + `) < e.seq AND NOT ` + ofLaterReturn + ` OR NOT ` + ofSale + ` AND coalesce(
+	inGap = `(` + epochByKey + ` NOT ` + isLaterHandover + ` AND (min(outbox.seq, ` + orderCame + `) < e.seq AND NOT ` + ofLaterReturn + ` OR NOT ` + ofSale + ` AND coalesce(
 		CASE WHEN e.synchronised <> 0 AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL THEN ` + orderTime + ` <= e.began_at END,
 		e.caught_up_seq IS NULL OR ` + orderCame + ` < e.caught_up_seq
 			OR EXISTS (SELECT 1 FROM sales WHERE order_id = outbox.aggregate_id AND first_at < e.caught_up_at))))`
 	ofSale        = `EXISTS (SELECT 1 FROM events WHERE event_id = outbox.aggregate_id AND source = '` + book.Till + `')`
 	ofLaterReturn = `(` + ofSale + ` AND EXISTS (SELECT 1 FROM returns AS back WHERE back.order_id = outbox.aggregate_id AND back.seq > e.seq
 		AND outbox.idempotency_key LIKE '%:' || back.return_id))`
+
+	// Always true. It lets PostgreSQL read the epochs by their key, since a sequential scan would spoil the rest of the plan.
+	epochByKey = `/*SQLite*/ /*PostgreSQL e.id > 0 AND*/`
 )

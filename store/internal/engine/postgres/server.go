@@ -49,6 +49,8 @@ const (
 	SET default_transaction_isolation = 'read committed'; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3`
 
 	// The store's statements are written for an index each. A plan that was made while a table was small would scan it.
+	// Before PostgreSQL 18 a sequential scan then costs 10^10, and all plans that have one seem equally good. So a statement
+	// that reads a large table must have an index condition on each of its small tables too.
 	// A bitmap scan never clears the entries of finished tickets: cheap random reads leave it to conditions with OR.
 	// Without hashing, IN, UNION and GROUP BY yield their rows sorted, as SQLite's do.
 	byIndex = `SET enable_seqscan = off; SET random_page_cost = 1; SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_hashagg = off;
