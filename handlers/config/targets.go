@@ -131,6 +131,11 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	if table["keep"] != nil && (!t.Effect || t.Name == store.Centre) {
 		d.problems.add(d.keyLines.line(at(path, "keep")), "%s: only an [effect.NAME] has a keep: `comanda prune` sets the days of all others", cmp.Or(t.Name, kind))
 	}
+	for _, key := range []string{"keep", "retry-base", "retry-max"} { // Config can't tell an empty text from a missing key
+		if table[key] == "" {
+			d.problems.add(d.keyLines.line(at(path, key)), `%s: %s is empty: write a time such as "12h", or leave it out`, cmp.Or(t.Name, kind), key)
+		}
+	}
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)
 	}
