@@ -16,6 +16,9 @@ type Target struct {
 	Till  bool   `json:"-"`     // the shop uses its till, so a target that is not real is no trial
 }
 
+// NamedItsWait reports whether Until is a time that the target has asked for. Otherwise it is that of the next probe.
+func (t Target) NamedItsWait() bool { return t.Until > 0 && t.Until == t.HoldUntil }
+
 // OwnStock reports whether this file's levels stand in the target's place.
 func (t Target) OwnStock() bool {
 	return t.Till && !t.Real() && (t.Name == store.LedgerInventory || t.Name == store.LedgerRelease)

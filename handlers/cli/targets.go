@@ -69,8 +69,11 @@ func whyWaiting(t acts.Target) string {
 	if t.Cautious() {
 		all = append(all, "other tickets wait, since each try that fails may need a person: `comanda targets resume "+t.Name+"` tries the next")
 	}
-	if t.Until > 0 {
+	switch {
+	case t.NamedItsWait():
 		all = append(all, "it asked for a wait until "+instant(t.Until))
+	case t.Until > 0:
+		all = append(all, "it is busy and has named no time; the next try is at "+instant(t.Until))
 	}
 	return strings.Join(all, "; ")
 }

@@ -22,11 +22,17 @@ func checkTargets(ctx context.Context, db *DB) []Check {
 	err := db.View(ctx, func(tx *Tx) error {
 		targets, err := tx.Targets()
 		for _, t := range targets {
-			if t.HoldEnds(tx.Now()) != 0 {
-				all = append(all, Check{Name: "target " + t.Name + " held", Level: LevelWarning,
-					Answer: "until " + time.UnixMilli(t.HoldEnds(tx.Now())).UTC().Format(time.RFC3339),
-					Detail: "it asked for this wait; `comanda targets resume " + t.Name + "` ends it"})
+			until := t.HoldEnds(tx.Now())
+			if until == 0 {
+				continue
 			}
+			why := "it asked for this wait"
+			if until != t.HoldUntil {
+				why = "it is busy and has named no time, so this is the wait for the next try"
+			}
+			all = append(all, Check{Name: "target " + t.Name + " held", Level: LevelWarning,
+				Answer: "until " + time.UnixMilli(until).UTC().Format(time.RFC3339),
+				Detail: why + "; `comanda targets resume " + t.Name + "` ends it"})
 		}
 		if err != nil || !slices.ContainsFunc(targets, func(t outbox.Target) bool { return t.Real() && outbox.Family(t.Name) == outbox.LedgerRefund }) {
 			return err
