@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"net/url"
 	"slices"
@@ -161,8 +162,8 @@ type ticketPage struct {
 	Pruned *store.PrunedKey `json:"pruned,omitempty"` // of the key that was asked for, if its ticket is gone
 }
 
-// mostPayloads is how many bytes of payloads a page of tickets holds. It ends early at that.
-const mostPayloads = 4 << 20
+// mostPageBytes is how many bytes of tickets a page holds, as JSON. It ends early at that.
+const mostPageBytes = 4 << 20
 
 // listTickets is GET /api/tickets, newest first. order_id is the older name of aggregate_id.
 func (s *Server) listTickets(c echo.Context) error {
@@ -193,21 +194,29 @@ func (s *Server) listTickets(c echo.Context) error {
 			f.Limit = limit
 			return tx.Tickets(f)
 		})
-	p.endAtMostPayloads()
+	if err != nil {
+		return err
+	}
+	err = p.endAtMostBytes()
 	return ok(c, p, err)
 }
 
-// endAtMostPayloads keeps at least one ticket, since no listed payload is as large as the bound.
-func (p *ticketPage) endAtMostPayloads() {
+// endAtMostBytes keeps at least one ticket, so that the next page begins further on.
+func (p *ticketPage) endAtMostBytes() error {
 	size := 0
 	for i, t := range p.Items {
-		size += len(t.Payload)
-		if size > mostPayloads {
+		encoded, err := json.Marshal(t)
+		if err != nil {
+			return err
+		}
+		size += len(encoded)
+		if size > mostPageBytes && i > 0 {
 			next := cursor("tickets", number(p.Items[i-1].ID))
 			p.Items, p.Next = p.Items[:i], &next
-			return
+			return nil
 		}
 	}
+	return nil
 }
 
 // listLedger is GET /api/ledger, by key.

@@ -26,13 +26,19 @@ func pathID(c echo.Context) string {
 
 // getOrder is GET /api/orders/{order_id}: the story of an order.
 func (s *Server) getOrder(c echo.Context) error {
-	var story store.Story
+	var story struct {
+		store.Story
+		AllTickets string `json:"all_tickets,omitempty"` // the paged list, if the story is cut
+	}
 	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		story, err = tx.BriefStory(pathID(c))
+		story.Story, err = tx.BriefStory(pathID(c))
 		return err
 	})
 	if errors.Is(err, store.ErrNotFound) {
 		return notFound("nothing is known of this order")
+	}
+	if story.IsCut() {
+		story.AllTickets = "/api/tickets?" + url.Values{"aggregate_id": {pathID(c)}}.Encode()
 	}
 	return ok(c, story, err)
 }

@@ -1,12 +1,14 @@
 package handlers
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -65,14 +67,14 @@ func TestTicketListIsBounded(t *testing.T) {
 	r.mails("eva", 1, ofSize(65537))
 	var first, second ticketPage
 	r.get("/api/tickets?limit=500").wants(200).into(&first)
-	if len(first.Items) != 65 || first.Next == nil {
+	if len(first.Items) != 64 || first.Next == nil {
 		t.Fatalf("%d tickets, next %v", len(first.Items), first.Next)
 	}
 	if long := first.Items[0]; long.Payload != "" || long.PayloadOmitted != 65537 {
 		t.Errorf("%d bytes are listed, and %d omitted", len(long.Payload), long.PayloadOmitted)
 	}
 	r.get("/api/tickets?limit=500&cursor=" + *first.Next).wants(200).into(&second)
-	if len(second.Items) != 6 || second.Next != nil || second.Items[0].Payload != ofSize(65536) {
+	if len(second.Items) != 7 || second.Next != nil || second.Items[0].Payload != ofSize(65536) {
 		t.Errorf("%d tickets, next %v", len(second.Items), second.Next)
 	}
 	r.get("/api/tickets/71").wants(200, strings.Repeat("x", 65535))
@@ -276,4 +278,74 @@ func TestMatchGoesOnBelowItsLimit(t *testing.T) {
 	r.succeeds(500) // which makes no room for an older one
 	r.act("/api/tickets/discard", body).wants(200, "this discards 999 tickets")
 	r.previewed("discard", fmt.Sprintf(`"match":{"before":%d},"reason":"r"`, report.Older), 2)
+}
+
+func TestListsShortenLongIDs(t *testing.T) {
+	pgtest.FileOnly(t, "no index of a server takes such ids")
+	r := newHandsRig(t)
+	long := strings.Repeat("A", 200_000)
+	longest := long[:4096]
+	r.write(func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(
+			store.NewTicket{OrderID: long + "1", EffectType: "mail", Payload: "{}", Key: "1"},
+			store.NewTicket{OrderID: long + "2", EffectType: "mail", Payload: "{}", Key: "2"},
+			store.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: long},
+			store.NewTicket{OrderID: "ana", EffectType: long, Payload: "{}", Key: "4"},
+			store.NewTicket{OrderID: longest, EffectType: "mail", Payload: "{}", Key: longest})
+		return err
+	})
+	r.succeeds(3)
+	for _, a := range []reply{r.get("/api/tickets"), r.get("/api/orders/ana"), r.act("/api/tickets/discard?preview=1", `{"ids":[1,2,3,4],"reason":"long"}`)} {
+		var body json.RawMessage
+		a.wants(200, "shortened from 200000 bytes").into(&body)
+		if len(body) > 20_000 {
+			t.Errorf("%d bytes: %.200s", len(body), body)
+		}
+	}
+	var p ticketPage
+	r.get("/api/tickets").into(&p)
+	if whole := p.Items[0]; whole.Shortened || whole.AggregateID != longest || whole.Key != longest {
+		t.Errorf("an id of 4 KiB is listed as %.200s", whole.AggregateID)
+	}
+	first, second := p.Items[4], p.Items[3]
+	if !first.Shortened || first.AggregateID == second.AggregateID {
+		t.Errorf("two aggregates are listed as %.200s and %.200s", first.AggregateID, second.AggregateID)
+	}
+	r.act("/api/tickets/retry", `{"match":{"aggregate_id":"`+first.AggregateID+`"},"preview":true}`).wants(400, "by their numbers")
+
+	r.succeeds(1)
+	r.act("/api/tickets/1/resend", `{}`).wants(201, `"aggregate_id":"`+long+`1"`)
+	r.get("/api/tickets/3").wants(200, long)
+}
+
+func TestStoryHasOnlyItsNewestRows(t *testing.T) {
+	r := newHandsRig(t)
+	r.mails("ana & eva", 500, "{}")
+	var story struct {
+		store.Story
+		AllTickets string `json:"all_tickets"`
+	}
+	const path = "/api/orders/ana%20&%20eva"
+	r.get(path).wants(200).into(&story)
+	if story.IsCut() || story.AllTickets != "" {
+		t.Errorf("a story of 500 tickets is cut, and points to %q", story.AllTickets)
+	}
+	r.mails("ana & eva", 503, "{}")
+	r.exec(`INSERT INTO ledger (effect_key, order_id, effect_type, status, seq) SELECT idempotency_key, aggregate_id, 'mail', 'done', id FROM outbox`)
+	r.exec(`INSERT INTO external_effects_log (effect_key, order_id, effect_type) SELECT idempotency_key, aggregate_id, 'mail' FROM outbox ORDER BY id`)
+	r.get(path).wants(200, `"tickets_omitted":3,"ledger_omitted":3,"effects_omitted":3`).into(&story)
+	oldest := [3]string{story.Tickets[0].Key, story.Ledger[0].EffectKey, story.Effects[0].EffectKey}
+	if want := "ana & eva-3"; oldest != [3]string{want, want, want} {
+		t.Errorf("the oldest rows are %q", oldest)
+	}
+	r.get(story.AllTickets).wants(200, `"ana & eva-502"`)
+}
+
+func TestHangingTicketIsDiscardedAfterAPause(t *testing.T) {
+	r := newHandsRig(t)
+	r.mails("ana", 1, "{}")
+	r.exec(`UPDATE outbox SET status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 60000, claimed_at = 1`)
+	r.act("/api/tickets/1/discard", `{"reason":"hangs"}`).wants(409, "comanda targets pause", "/api/targets/NAME/pause")
+	r.act("/api/tickets/1/discard", `{"reason":"hangs","seen":{"1":"pending.0.0"}}`).wants(409, "comanda targets pause")
+	r.act("/api/tickets/discard", `{"match":{"effect_type":"mail"},"reason":"hangs","preview":true}`).wants(200, "comanda targets pause")
 }

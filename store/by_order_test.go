@@ -55,3 +55,19 @@ func TestPlansByOrderScanNoTable(t *testing.T) {
 		}
 	}
 }
+
+// An order's articles are told from its tickets, so those stay however many newer ones an application adds.
+func TestBriefStoryKeepsAnOrdersStock(t *testing.T) {
+	c := newCounter(t, "A")
+	c.settle("inventory:O:A", "local")
+	mustExec(t, raw(t, c.db.Path()), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
+		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 502) SELECT 'O', 'mail', '{}', 'k' || i FROM n;
+		INSERT INTO ledger (effect_key, order_id, effect_type, status, seq) SELECT idempotency_key, 'O', 'mail', 'done', 1000000 + id FROM outbox WHERE effect_type = 'mail'`)
+	s := view(t, c.db, func(tx *Tx) (Story, error) { return tx.BriefStory("O") })
+	if s.Tickets[0].Key != "inventory:O:A" || s.Tickets[1].Key != "k3" || s.TicketsOmitted != 2 {
+		t.Errorf("the tickets begin with %s and %s, and %d are omitted", s.Tickets[0].Key, s.Tickets[1].Key, s.TicketsOmitted)
+	}
+	if s.Ledger[0].EffectKey != "inventory:O:A" || s.LedgerOmitted != 2 {
+		t.Errorf("the ledger begins with %s, and %d rows are omitted", s.Ledger[0].EffectKey, s.LedgerOmitted)
+	}
+}

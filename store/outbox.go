@@ -191,6 +191,12 @@ func IsRefund(ticketType string) bool { return outbox.IsRefund(ticketType) }
 // IsOwnEffect reports whether a target's name or a ticket's type is that of an effect that an application has added.
 func IsOwnEffect(effect string) bool { return outbox.IsOwnEffect(effect) }
 
+// Shortened returns an id or another text as a list of tickets shows it: one of more than 4 KiB is cut, and says so.
+func Shortened(text string) string { return outbox.Shortened(text) }
+
+// IsShortened reports whether Shortened has cut a text, which then names nothing.
+func IsShortened(text string) bool { return outbox.IsShortened(text) }
+
 // MovesOrder reports whether a ticket's type or a name in the ledger is that of a refund or of stock.
 func MovesOrder(effect string) bool { return outbox.MovesOrder(effect) }
 

@@ -41,6 +41,8 @@ func (m Match) check() error {
 		return Problem("only a retry and a discard take all tickets that match")
 	case m.Status != "" && !slices.Contains(unfinished, m.Status):
 		return Problem("the status to match must be pending, review or dead")
+	case store.IsShortened(m.AggregateID), store.IsShortened(m.EffectType):
+		return Problem("that id was shortened for a list: name the tickets by their numbers")
 	case m.Before < 0:
 		return Problem("before must be the id of a ticket")
 	}

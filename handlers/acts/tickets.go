@@ -189,7 +189,7 @@ func byOrder(ctx context.Context, db *store.DB, ids []int64) (groups [][]int, er
 				if errors.Is(err, store.ErrNotFound) {
 					return "", nil
 				}
-				return t.AggregateID, err
+				return store.Shortened(t.AggregateID), err
 			})
 			return err
 		})
@@ -244,7 +244,9 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 		return One{}, err
 	}
 	t, err := do(id, a.on(id))
-	one := One{ID: id, Key: t.Key, Effect: t.EffectType, State: t.Status, Version: t.Version(), OrderID: t.AggregateID, retry: plan, Repeat: copyBefore != 0}
+	// A report lists many tickets, so their ids are shortened. The act itself has read them whole.
+	one := One{ID: id, Key: store.Shortened(t.Key), Effect: store.Shortened(t.EffectType), OrderID: store.Shortened(t.AggregateID),
+		State: t.Status, Version: t.Version(), retry: plan, Repeat: copyBefore != 0}
 	if err != nil {
 		return one, err
 	}
@@ -345,6 +347,9 @@ func (a Act) says(r Report) string {
 	}
 	if r.Changed > 0 {
 		s += fmt.Sprintf("; %s left out as being tried just now, or changed since the preview", count(r.Changed, "ticket"))
+	}
+	if r.Changed > 0 && a.Do == store.ActDiscard {
+		s += "; to keep tickets from being tried, pause their target first (`comanda targets pause NAME`)"
 	}
 	if r.Older > 0 {
 		s += fmt.Sprintf("; more may match before ticket %d", r.Older)

@@ -55,6 +55,10 @@ func (s *session) story(id string, story store.Story) error {
 	if err := s.storyMoney(story.Money); err != nil {
 		return err
 	}
+	if story.IsCut() {
+		s.printf("\nonly the newest part is shown, without %s and %s: `comanda tickets list --aggregate` with this id lists the tickets\n",
+			plural(int(story.TicketsOmitted), "older ticket"), plural(int(story.LedgerOmitted), "older ledger row"))
+	}
 	if len(story.Tickets) > 0 {
 		s.printf("\n")
 		if err := s.tickets(story.Tickets); err != nil {
@@ -68,6 +72,9 @@ func (s *session) story(id string, story store.Story) error {
 			row(strconv.FormatInt(m.Seq, 10), instant(m.At), m.Kind, m.Text)
 		}
 	})
+	if story.IsCut() { // a count of the newest effects would read as that of all
+		return err
+	}
 	s.printf("\n%s\n", s.show(effectCount(story)))
 	return err
 }

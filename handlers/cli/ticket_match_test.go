@@ -51,3 +51,21 @@ func TestRefusalIsPrintedOnce(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, said)
 	}
 }
+
+func TestTicketSaysThatItsTargetIsPaused(t *testing.T) {
+	path := deadTickets(t, 0)
+	run := commandsOn(t, path)
+	inserts(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('ana', 'mail', '{}', 'k')`)
+	inserts(t, path, `INSERT INTO targets (name, mode, busy, probe_at) VALUES ('mail', 'lab', 1, 4102444800000)`)
+	run(0, "it is busy and has named no time; the next try is at 2100", "targets", "list")
+	run(0, "paused", "targets", "pause", "mail")
+	run(0, "mail is paused", "tickets", "show", "1")
+	run(0, "mail is paused", "tickets", "show", "1", "--json")
+}
+
+func TestLongStoryPointsToTheList(t *testing.T) {
+	path := deadTickets(t, 0)
+	inserts(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
+		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 502) SELECT 'ana', 'mail', '{}', 'k' || i FROM n`)
+	commandsOn(t, path)(0, "without 2 older tickets and 0 older ledger rows: `comanda tickets list --aggregate`", "order", "show", "ana")
+}

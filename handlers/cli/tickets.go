@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"comanda/handlers/acts"
 	"comanda/store"
 )
 
@@ -109,6 +110,7 @@ func (c *ticketShowCmd) Run(s *session) error {
 		Ticket   store.Ticket       `json:"ticket"`
 		Attempts []store.Attempt    `json:"attempts"`
 		Retired  []store.RetiredKey `json:"retired_keys"`
+		Waits    []string           `json:"waits,omitempty"`
 	}
 	var ofOrder map[int64]bool
 	err := s.view(c.DB, fmt.Sprintf("there is no ticket %d in %s: see `comanda tickets list`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
@@ -121,6 +123,9 @@ func (c *ticketShowCmd) Run(s *session) error {
 		if answer.Retired, err = tx.RetiredKeys(c.ID); err != nil {
 			return err
 		}
+		if answer.Waits, err = s.waitsOf(tx, answer.Ticket); err != nil {
+			return err
+		}
 		answer.Attempts, err = tx.Attempts(c.ID)
 		return err
 	})
@@ -130,10 +135,22 @@ func (c *ticketShowCmd) Run(s *session) error {
 	case c.JSON:
 		return s.json(answer)
 	}
-	return errors.Join(s.ticket(answer.Ticket, ofOrder[c.ID], answer.Retired), s.attempts(answer.Attempts))
+	return errors.Join(s.ticket(answer.Ticket, ofOrder[c.ID], answer.Retired, answer.Waits), s.attempts(answer.Attempts))
 }
 
-func (s *session) ticket(t store.Ticket, ofOrder bool, retired []store.RetiredKey) error {
+// waitsOf words the pauses and outages that keep a ticket from its next try.
+func (s *session) waitsOf(tx *store.Tx, t store.Ticket) (texts []string, err error) {
+	if t.Status != store.StatusPending && t.Status != store.StatusProcessing {
+		return nil, nil
+	}
+	waits, err := acts.WaitsOf(tx, cmp.Or(s.program.LedgerTypes[t.EffectType], t.EffectType))
+	for _, w := range waits {
+		texts = append(texts, w.String())
+	}
+	return texts, err
+}
+
+func (s *session) ticket(t store.Ticket, ofOrder bool, retired []store.RetiredKey, waits []string) error {
 	s.printf("ticket %d: %s\n", t.ID, t.State())
 	return s.table(func(row func(...string)) {
 		row(map[bool]string{true: "  order", false: "  aggregate"}[ofOrder], t.AggregateID)
@@ -168,6 +185,9 @@ func (s *session) ticket(t store.Ticket, ofOrder bool, retired []store.RetiredKe
 		}
 		if t.Detail != "" {
 			row("  detail", t.Detail)
+		}
+		for _, wait := range waits {
+			row("  waits", wait)
 		}
 	})
 }

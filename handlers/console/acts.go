@@ -133,7 +133,7 @@ func (s *actSheet) preview(v *visit) error {
 // readLines reads each ticket's customer and amount. Among several, a line leads to the same act for itself alone.
 func (s *actSheet) readLines(v *visit, tx *store.Tx) error {
 	lines, err := store.Map(tx, s.Report.Tickets, func(t acts.One) (orderLine, error) {
-		line, err := v.ticketLine(tx, t.OrderID, t.Effect, t.Payload)
+		line, err := v.lineOfTicket(tx, t.ID, t.OrderID, t.Effect, t.Payload)
 		if len(s.Report.Tickets) > 1 {
 			line.Link = "/rail/confirm?" + string(queryWith("do", s.Do, "id", t.ID, "back", s.Back))
 		}

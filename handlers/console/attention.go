@@ -104,7 +104,7 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 		}
 		one.Advice, one.Acts = v.lang.say("attention.do."+advice, "Party", v.lang.party(c.EffectType)), offered
 		one.Lines, err = store.Map(tx, c.Tickets[:len(c.Tickets)-one.More], func(t store.OpenTicket) (orderLine, error) {
-			return v.ticketLine(tx, t.OrderID, t.EffectType, t.Payload)
+			return v.lineOfTicket(tx, t.ID, t.OrderID, t.EffectType, t.Payload)
 		})
 		return one, err
 	})

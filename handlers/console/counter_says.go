@@ -141,8 +141,12 @@ func (v *visit) targetSentences(s *counterSheet, troubles trouble.List) (all []s
 			offline = append(offline, line("warn", "say.target_offline", t, first.Number("Since")))
 			since = min(since, first.Number("Since"))
 		case trouble.TargetHeld:
-			if until := first.Number("Until"); until > 0 {
+			until := first.Number("Until")
+			switch {
+			case until > 0 && t.NamedItsWait():
 				all = append(all, line("warn", "say.target_held", t, until))
+			case until > 0:
+				all = append(all, line("warn", "say.target_busy", t, until))
 			}
 		}
 	}

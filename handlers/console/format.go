@@ -23,7 +23,7 @@ func (l *language) funcs() template.FuncMap {
 		"path": url.PathEscape, "list": func(all ...any) []any { return all }, "visible": visible, "pretty": pretty,
 		"query":  queryWith,
 		"moment": l.moment, "toint64": func(n int) int64 { return int64(n) },
-		"ids": idList, "shell": shellQuoted, "db": dbArgument, "orderpath": orderPath, "receiptpath": receiptPath,
+		"ids": idList, "shell": shellQuoted, "db": dbArgument, "orderpath": orderPath, "shortened": store.IsShortened, "receiptpath": receiptPath,
 		"date": l.date, "minute": l.minute, "minutein": l.minuteIn, "datelayout": func() string { return l.region.day },
 		"inenglish": func() bool { return l.code == "en" }, "region": func() region { return l.region }, "regions": regionsOf,
 		"papers": func() []string { return papers }, "papername": paperName, "accountpath": accountPath,

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
-	"slices"
 
 	"comanda/handlers/receipt"
 	"comanda/store"
@@ -15,8 +14,8 @@ type orderSheet struct {
 	ID      string
 	Number  string // the shop's, or ""
 	Story   store.Story
-	Verdict receipt.Verdict
-	Hash    string // of the receipt; "" if the story lacks a payload, which the hash covers
+	Verdict receipt.Verdict // none if the story is cut
+	Hash    string          // of the receipt; "" if the story lacks something that the hash covers
 	Now     int64
 	Begun   bool // the order has rows besides its source's sale
 
@@ -61,9 +60,10 @@ func (c *Console) orderOf(v *visit, id string) error {
 		return err
 	}
 	s.Begun = s.Story.Order != nil || len(s.Story.Events)+len(s.Story.Tickets)+len(s.Story.Ledger)+len(s.Story.Effects) > 0
-	s.Verdict = receipt.Judge(s.Story)
-	lacksPayload := slices.ContainsFunc(s.Story.Tickets, func(t store.Ticket) bool { return t.PayloadOmitted > 0 })
-	if !lacksPayload {
+	if !s.Story.IsCut() {
+		s.Verdict = receipt.Judge(s.Story)
+	}
+	if s.Story.IsWhole() {
 		s.Hash = receipt.Of(s.Story).SHA256
 	}
 	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: v.lang.say(s.Story.Noun()+".heading", "ID", visible(cmp.Or(s.Number, s.ID))), Body: &s})

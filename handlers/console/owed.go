@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -116,6 +117,7 @@ type orderLine struct {
 	Customer string
 	Amount   string // formatted, or ""
 	Link     string
+	Ticket   int64 // its number, shown where no customer heads the line; 0 if the line is of no ticket
 }
 
 // ticketLine shows a refund with its own amount, and any other ticket with its article.
@@ -130,6 +132,16 @@ func (v *visit) ticketLine(tx *store.Tx, orderID, effectType, payload string) (o
 		line.Amount = v.lang.amount(number, code)
 	} else if json.Unmarshal([]byte(payload), &article) == nil && article.SKU != "" {
 		line.Amount = article.Quantity.String() + " × " + o.Articles.Of(article.SKU)
+	}
+	return line, err
+}
+
+// lineOfTicket is a ticketLine that knows its ticket. It leads there if the aggregate is shortened, since no page has that id.
+func (v *visit) lineOfTicket(tx *store.Tx, id int64, orderID, effectType, payload string) (orderLine, error) {
+	line, err := v.ticketLine(tx, orderID, effectType, payload)
+	line.Ticket = id
+	if store.IsShortened(orderID) {
+		line.Link = fmt.Sprint("/tickets/", id)
 	}
 	return line, err
 }

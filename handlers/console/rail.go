@@ -147,6 +147,12 @@ func (c *Console) ticket(v *visit) error {
 		Title: v.lang.say("ticket.heading", "ID", strconv.FormatInt(id, 10)), Body: &s})
 }
 
+// MayHang reports whether an own effect's ticket is being sent. Its page has no buttons then, and says how to give it up.
+func (s *ticketSheet) MayHang() bool {
+	t := s.Ticket
+	return t.Status == store.StatusProcessing && store.IsOwnEffect(t.EffectType) && t.AcceptedAt == nil
+}
+
 // readMoney reads what the order's statement says of the ticket.
 func (s *ticketSheet) readMoney(v *visit, tx *store.Tx) error {
 	t := s.Ticket

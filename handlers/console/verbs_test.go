@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -126,7 +127,7 @@ func TestTicketSaysWhatItWaitsFor(t *testing.T) {
 	var now int64
 	s.update(func(tx *store.Tx) error { now = tx.Now(); return nil })
 	storetest.Exec(t, s.db.Path(), `UPDATE targets SET paused = NULL, paused_at = NULL, hold_until = $1 WHERE name = 'mail'`, now+600_000)
-	s.get("/tickets/1").wants(200, "asked to wait", "will wait until it is back")
+	s.get("/tickets/1").wants(200, ">busy<", "will wait until it is back")
 	storetest.Exec(t, s.db.Path(), `UPDATE targets SET hold_until = 0, offline_since = 1 WHERE name = 'mail'`)
 	s.get("/tickets/1").wants(200, "out of reach", "will wait until it is back")
 	s.update(func(tx *store.Tx) error { return tx.Pause(true, "ana") })
@@ -199,4 +200,67 @@ func TestRefundInDoubtIsNotOfferedAnotherWay(t *testing.T) {
 	storetest.Exec(t, s.db.Path(), `INSERT INTO attempts (ticket_id, claim_token, begun_at, kind, target, address) VALUES ($1, 't', 1, 'send', 'refund', 'https://g')`, id)
 	s.get("/orders/O").wants(200).never("do=paid")
 	s.get(paid).follow().wants(422).never(`name="step"`)
+}
+
+// A list of tickets stays small whatever ids an application has inserted, and links to no page that can't exist.
+func TestPagesShortenLongIDs(t *testing.T) {
+	pgtest.FileOnly(t, "no index of a server takes such ids")
+	s := newShop(t)
+	for range 3 {
+		s.ticketIn("mail", store.StatusDead, false)
+	}
+	long := strings.Repeat("A", 200_000)
+	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET aggregate_id = $1 || id, idempotency_key = $1 || id, detail = $1`, long)
+	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET effect_type = $1 WHERE id = 3`, long)
+	for _, path := range []string{"/rail", "/attention", "/rail/confirm?do=retry&id=1,2,3", "/rail/confirm?do=discard&id=1", "/rail/confirm?do=resend&id=1"} {
+		p := s.get(path).wants(200, "shortened from 200001 bytes")
+		p.never(long[:100])
+		p.never(`href="/orders/A`)
+	}
+}
+
+func TestPageOfALongStorySaysThatItIsCut(t *testing.T) {
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error {
+		tickets := make([]store.NewTicket, 502)
+		for i := range tickets {
+			tickets[i] = store.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: fmt.Sprint("k", i)}
+		}
+		_, err := tx.InsertTickets(tickets...)
+		return err
+	})
+	p := s.get("/orders/ana").wants(200, "Only the newest part", "Older tickets left out: 2.", `<a href="/rail?order=ana">`, `"/tickets/3"`)
+	p.never(`"/tickets/2"`)
+	p.never(`class="quiet hash"`)
+	p.never("v-in_progress")
+}
+
+func TestHangingTicketSaysHowToGiveItUp(t *testing.T) {
+	s := newShop(t)
+	s.ticketIn("mail", store.StatusPending, false)
+	const advice = "first pause its target"
+	s.get("/tickets/1").wants(200).never(advice)
+	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 60000, claimed_at = 1`)
+	s.get("/tickets/1").wants(200, advice)
+	s.get("/rail/confirm?do=discard&id=1").wants(200, advice)
+}
+
+// After a 429 without Retry-After the time is that of comanda's own next probe.
+func TestBusyTargetHasAskedForNoTime(t *testing.T) {
+	s := newShop(t)
+	var now int64
+	s.update(func(tx *store.Tx) error { now = tx.Now(); return tx.HoldTarget("refund", 1) })
+	storetest.Exec(t, s.db.Path(), `UPDATE targets SET hold_until = 0, busy = 1, held_since = 1, probe_at = $1 WHERE name = 'refund'`, now+600_000)
+	s.get("/?try").wants(200, "takes nothing for now, and the next try is at", "next try:").never("to wait until")
+	s.get("/attention").wants(200, "it is busy").never("asked")
+	s.lang = "es"
+	s.get("/?try").wants(200, "próximo intento").never("pidió")
+}
+
+// An aggregate may have many tickets, so its id alone does not say which of them an act is for.
+func TestPreviewNamesEachTicket(t *testing.T) {
+	s := newShop(t)
+	s.ticketIn("mail", store.StatusDead, false)
+	s.ticketIn("mail", store.StatusDead, false)
+	s.get("/rail/confirm?do=retry&id=1,2").wants(200, "of-k1", ">Ticket 1<", ">Ticket 2<")
 }

@@ -82,3 +82,22 @@ func TestOnlyOwnEffectsAreGivenUpOrResent(t *testing.T) {
 		}
 	}
 }
+
+// Whoever is told to pause a target can discard the ticket once its send has ended.
+func TestPauseIsAdvisedOnlyWhereItHelps(t *testing.T) {
+	advised := 0
+	for _, f := range everyFacts() {
+		refused := f.Object(Wish{Do: ActDiscard})
+		if refused == nil || refused.Objection != pauseFirst {
+			continue
+		}
+		advised++
+		f.Ticket.Status = StatusPending
+		if again := f.Object(Wish{Do: ActDiscard}); again != nil {
+			t.Errorf("%+v hears %q, and then %q", f, refused, again)
+		}
+	}
+	if advised == 0 {
+		t.Error("a pause is never advised")
+	}
+}

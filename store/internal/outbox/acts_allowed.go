@@ -93,6 +93,9 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 	if w.Do == ActUndo {
 		return f.againstUndo(), state
 	}
+	if w.Do == ActDiscard && f.isGivenUpAfterPause() { // also if it was pending when the person looked
+		return pauseFirst, state
+	}
 	if f.hasChanged(w) {
 		return changedSince, state
 	}
@@ -131,6 +134,13 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 }
 
 func (f ActFacts) isOwn() bool { return IsOwnEffect(f.Ticket.EffectType) }
+
+// isGivenUpAfterPause reports whether only the send under way keeps a ticket from being discarded. One that hangs is nearly
+// always being sent, unless its target is paused.
+func (f ActFacts) isGivenUpAfterPause() bool {
+	unconfirmed := f.Ticket.AcceptedAt == nil && !f.InLedger
+	return f.Ticket.Status == StatusProcessing && f.isOwn() && unconfirmed
+}
 
 // hasChanged reports whether the ticket is another than the person saw. Further tries don't count against giving up an own
 // effect's ticket, or one that is retried every few seconds would always change while the reason is typed.

@@ -20,6 +20,7 @@ const (
 	alreadyDone      Objection = "done"
 	alreadyDiscarded Objection = "discarded"
 	beingCarried     Objection = "in_hand"
+	pauseFirst       Objection = "pause_first"    // against a discard
 	didHappen        Objection = "happened"       // a person may say so
 	willBeDone       Objection = "happened_alone" // the relay will
 	beingTakenBack   Objection = "taken_back"
@@ -56,19 +57,21 @@ var sentences = map[Objection]string{
 	alreadyDone:      "is done, and a done ticket is never run again",
 	alreadyDiscarded: "was discarded, and stays so",
 	beingCarried:     "is being carried out; look again when that has ended",
-	didHappen:        "has its effect in the ledger: it happened; resolve it as that",
-	willBeDone:       "has its effect in the ledger: it happened, and the relay notes it as done when its turn comes",
-	beingTakenBack:   "is an article of an order that is being taken back",
-	underReview:      `is in review: if it was sent, ask the target whether it happened and resolve it; to have it go out, confirm with "send again" (--confirm)`,
-	unclearSend:      `has a send whose outcome is unknown: resolve it, or confirm with "send again"`,
-	findingOut:       "has a send whose outcome is unknown, and the relay is finding out: look again when that has ended",
-	stillPending:     "is pending at the target: wait for its end, or resolve it",
-	hasFailed:        `has failed at the target: mend the cause and retry it with "send again", or do it by hand and resolve it`,
-	resolveFirst:     "has a send whose outcome is unknown: resolve it first",
-	resolveIt:        "is in review: resolve it",
-	moreThanPaid:     "would give back more than is left of its order: send only the rest from the order's page, or discard it",
-	awaitsOther:      "waits until it is known whether another refund of its order was made: see to that one first",
-	HasQuestion:      `waits for a person's answer: to have it go out all the same, confirm with "send again" (--confirm)`,
+	pauseFirst: "is being carried out: discard it when that has ended. If it keeps hanging, pause its target first, " +
+		"with `comanda targets pause NAME` or POST /api/targets/NAME/pause, so that it is not sent again",
+	didHappen:      "has its effect in the ledger: it happened; resolve it as that",
+	willBeDone:     "has its effect in the ledger: it happened, and the relay notes it as done when its turn comes",
+	beingTakenBack: "is an article of an order that is being taken back",
+	underReview:    `is in review: if it was sent, ask the target whether it happened and resolve it; to have it go out, confirm with "send again" (--confirm)`,
+	unclearSend:    `has a send whose outcome is unknown: resolve it, or confirm with "send again"`,
+	findingOut:     "has a send whose outcome is unknown, and the relay is finding out: look again when that has ended",
+	stillPending:   "is pending at the target: wait for its end, or resolve it",
+	hasFailed:      `has failed at the target: mend the cause and retry it with "send again", or do it by hand and resolve it`,
+	resolveFirst:   "has a send whose outcome is unknown: resolve it first",
+	resolveIt:      "is in review: resolve it",
+	moreThanPaid:   "would give back more than is left of its order: send only the rest from the order's page, or discard it",
+	awaitsOther:    "waits until it is known whether another refund of its order was made: see to that one first",
+	HasQuestion:    `waits for a person's answer: to have it go out all the same, confirm with "send again" (--confirm)`,
 	notSentAgain: `is pending at the target, so it is not sent again: retry it without "send again" to have it looked up. ` +
 		"If the target shows it as failed, say so and retry it then: with `comanda tickets fail` for a refund, or else by resolving it",
 	keyIsSpent:      "would only get the target's stored answer again: ask the target whether it happened, and resolve it. If it did not, a retry then gets a new key",

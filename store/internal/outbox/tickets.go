@@ -39,6 +39,8 @@ type Ticket struct {
 
 	// PayloadOmitted is the size in bytes of a payload that was left out; Payload is then "".
 	PayloadOmitted int64 `json:"payload_omitted,omitempty"`
+	// Shortened says that a list has shortened one of the other texts, such as the aggregate or the key.
+	Shortened bool `json:"shortened,omitempty"`
 }
 
 // TicketColumns are those that ScanTicket reads.
@@ -72,7 +74,7 @@ type TicketFilter struct {
 	// Unscheduled leaves the tickets that are scheduled for later out of a list of pending ones.
 	Unscheduled bool
 	Key         string // the idempotency key
-	// Brief leaves out payloads of more than 64 KiB, which are then not even read.
+	// Brief leaves out payloads of more than 64 KiB, which are then not even read, and shortens other texts of more than 4 KiB.
 	Brief bool
 }
 

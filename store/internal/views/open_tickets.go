@@ -8,7 +8,7 @@ import (
 	"comanda/store/internal/shop"
 )
 
-// OpenTicket is an unfinished ticket with the facts that a shop asks for.
+// OpenTicket is an unfinished ticket with the facts that a shop asks for. Its long texts are shortened.
 type OpenTicket struct {
 	ID         int64
 	Status     string
@@ -132,8 +132,10 @@ func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 		var compensating int64
 		var address string
 		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.decided, &address, &t.Detail, (*string)(&t.cause.Code), (*string)(&t.cause.Args), &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
-		t.Detail = outbox.Veil(t.EffectType, address, t.Detail)
-		t.cause.Args = outbox.VeilArgs(t.EffectType, address, t.cause.Args)
+		t.Detail = outbox.Shortened(outbox.Veil(t.EffectType, address, t.Detail))
+		t.cause.Args = outbox.ShortenedArgs(outbox.VeilArgs(t.EffectType, address, t.cause.Args))
+		t.EffectType = outbox.Shortened(t.EffectType)
+		t.OrderID = outbox.Shortened(t.OrderID)
 		if t.cause.Code == "" && t.Detail != "" { // another program has written the detail
 			t.cause.Code = outbox.CauseOther
 		}

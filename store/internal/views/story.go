@@ -31,6 +31,12 @@ type Story struct {
 	Pruned   *shop.Pruned         `json:"pruned,omitempty"`     // nil while the order is whole
 	Back     *shop.GivenBack      `json:"given_back,omitempty"` // nil unless the order has parts or is taken back
 
+	// These count the older rows that BriefStory has left out.
+	TicketsOmitted int64 `json:"tickets_omitted,omitempty"`
+	LedgerOmitted  int64 `json:"ledger_omitted,omitempty"`
+	EffectsOmitted int64 `json:"effects_omitted,omitempty"`
+	shortened      bool  // BriefStory has shortened a text outside the tickets
+
 	Money *book.Statement `json:"-"` // nil unless the order is decided or waits
 
 	PrunedKeys []string `json:"-"` // the keys in Ledger of an application's tickets whose attempts were pruned, sorted
@@ -72,15 +78,12 @@ const (
 	sqlOrderEvents     = `SELECT ` + shop.EventColumns + ` FROM events WHERE ` + shop.EventOfOrder + ` ORDER BY seq`
 	sqlOrderLedger     = `SELECT ` + outbox.LedgerColumns + ` FROM ledger WHERE ` + shop.EffectOfOrder + ` ORDER BY seq, effect_key`
 	sqlOrderEffects    = `SELECT ` + outbox.EffectColumns + ` FROM external_effects_log WHERE ` + shop.EffectOfOrder + ` ORDER BY +id`
-	sqlOrderPrunedKeys = `SELECT effect_key FROM ledger WHERE ` + shop.EffectOfOrder + `
-	AND (SELECT count(*) FROM pruned_keys AS p WHERE p.effect_key = ledger.effect_key) > 0 ORDER BY effect_key || ''`
+	sqlOrderPrunedKeys = `SELECT effect_key FROM ledger WHERE ` + shop.EffectOfOrder + ` AND ` + isPrunedKey + ` ORDER BY effect_key || ''`
+	isPrunedKey        = `(SELECT count(*) FROM pruned_keys AS p WHERE p.effect_key = ledger.effect_key) > 0`
 )
 
 // Story returns the story of an order, or ErrNotFound. It has every payload, as an audit trail needs them.
 func (tx *Tx) Story(orderID string) (Story, error) { return tx.story(orderID, false) }
-
-// BriefStory is Story for showing it. It leaves out payloads of more than 64 KiB, and all after the first 4 MiB.
-func (tx *Tx) BriefStory(orderID string) (Story, error) { return tx.story(orderID, true) }
 
 func (tx *Tx) story(orderID string, brief bool) (Story, error) {
 	s := Story{OnServer: outbox.DBOf(tx.outboxTx).OnServer()}
@@ -96,6 +99,9 @@ func (tx *Tx) story(orderID string, brief bool) (Story, error) {
 			return s, err
 		}
 	}
+	if brief {
+		s.shortenHistory()
+	}
 	s.Timeline = s.timeline()
 	return s, nil
 }
@@ -103,19 +109,16 @@ func (tx *Tx) story(orderID string, brief bool) (Story, error) {
 // storyRows reads the rows that name the order, and then those that follow from them.
 func (tx *Tx) storyRows(s *Story, orderID string, brief bool) error {
 	args := []any{orderID}
-	sqlTickets, scanTicket := outbox.SQLOrderTickets, outbox.ScanTicket
+	readRows := tx.wholeRows
 	if brief {
-		sqlTickets, scanTicket = outbox.SQLOrderTicketsBrief, outbox.ScanBrief
+		readRows = tx.briefRows
 	}
 	var orders []shop.Order
 	var usesTill bool
 	err := tx.Together(
 		engine.CollectInto(&orders, tx.sql, shop.SQLOrder, args, shop.ScanOrder),
 		engine.CollectInto(&s.Events, tx.sql, sqlOrderEvents, args, shop.ScanEvent),
-		engine.CollectInto(&s.Tickets, tx.sql, sqlTickets, args, scanTicket),
-		engine.CollectInto(&s.Ledger, tx.sql, sqlOrderLedger, args, outbox.ScanLedger),
-		engine.CollectInto(&s.Effects, tx.sql, sqlOrderEffects, args, outbox.ScanEffect),
-		engine.CollectInto(&s.PrunedKeys, tx.sql, sqlOrderPrunedKeys, args, engine.ScanText),
+		func() error { return readRows(s, orderID) },
 		engine.CollectInto(&s.Refused, tx.sql, shop.SQLOrderRefused, args, shop.ScanRefused),
 		engine.Into(&usesTill, journal.In(tx.outboxTx).UsesTill),
 		func() (err error) { s.Told, err = tx.OrderDeliveries(orderID); return err },
@@ -148,6 +151,16 @@ func (tx *Tx) storyRows(s *Story, orderID string, brief bool) error {
 		return err
 	}
 	return tx.simulated(s)
+}
+
+// wholeRows reads all tickets of an order, and all that they have left in the ledger and in the lab's world.
+func (tx *Tx) wholeRows(s *Story, orderID string) error {
+	args := []any{orderID}
+	return tx.Together(
+		engine.CollectInto(&s.Tickets, tx.sql, outbox.SQLOrderTickets, args, outbox.ScanTicket),
+		engine.CollectInto(&s.Ledger, tx.sql, sqlOrderLedger, args, outbox.ScanLedger),
+		engine.CollectInto(&s.Effects, tx.sql, sqlOrderEffects, args, outbox.ScanEffect),
+		engine.CollectInto(&s.PrunedKeys, tx.sql, sqlOrderPrunedKeys, args, engine.ScanText))
 }
 
 // moneyStory adds the statement, and returns the order's book, or nil.
