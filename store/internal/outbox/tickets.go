@@ -44,9 +44,10 @@ type Ticket struct {
 }
 
 // TicketColumns are those that ScanTicket reads.
-const TicketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), ` + afterPayload
+const TicketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), ` + AfterPayload
 
-const afterPayload = `idempotency_key, status, attempts, created_at, processed_at,
+// AfterPayload are the TicketColumns that follow the payload.
+const AfterPayload = `idempotency_key, status, attempts, created_at, processed_at,
 	due_at, claim_token, lease_holder, lease_ms, claimed_at, failures, crashes, detail, wire_key, lookups, accepted_at, seq, claimed_seq, ended_seq, not_before,
 	cause, cause_args, ` + FrozenFor
 

@@ -14,16 +14,30 @@ import (
 // mostInStory is how many of the newest tickets, ledger rows and effects a brief story has.
 const mostInStory = 500
 
+// movesDecidedOrder selects a ticket, a ledger row or an effect of a refund or of stock, if $1 is a decided order.
+const movesDecidedOrder = `(EXISTS (SELECT 1 FROM orders WHERE orders.order_id = $1) AND effect_type || '' IN ('` +
+	outbox.TicketIssueRefund + `', '` + outbox.TicketPartRefund + `', '` + outbox.TicketInventorySync + `', '` + outbox.TicketInventoryRelease + `', '` +
+	outbox.LedgerRefund + `', '` + outbox.LedgerInventory + `', '` + outbox.LedgerRelease + `'))`
+
+// sqlBriefTickets is SQLOrderTickets for ScanListed, with only the newest $2 and those that move the order. This list has
+// no pages, so it also leaves out the payloads after the first 4 MiB.
+const sqlBriefTickets = `SELECT id, aggregate_id, effect_type, CASE WHEN omitted THEN '' ELSE coalesce(payload, '') END, ` + outbox.AfterPayload + `,
+	CASE WHEN omitted THEN coalesce(octet_length(payload), 0) ELSE 0 END
+	FROM (SELECT sized_id, is_long OR sum(CASE WHEN is_long THEN 0 ELSE bytes END) OVER (ORDER BY sized_id) > 4194304 AS omitted
+		FROM (SELECT id AS sized_id, octet_length(payload) AS bytes, ` + outbox.IsLongPayload + ` AS is_long FROM outbox WHERE aggregate_id = $1
+			AND (+id IN (SELECT id FROM outbox WHERE aggregate_id = $1 ORDER BY +id DESC LIMIT $2) OR ` + movesDecidedOrder + `)) AS sized
+	) AS summed CROSS JOIN outbox WHERE id = sized_id ORDER BY id`
+
 // $1 is the aggregate and $2 is mostInStory. The plus and the concatenation keep the planners to the indexes by aggregate.
 const (
 	briefLedger = ` FROM ledger WHERE ` + shop.EffectOfOrder + `
 	AND (effect_key || '' IN (SELECT effect_key FROM ledger WHERE ` + shop.EffectOfOrder + ` ORDER BY seq DESC, effect_key || '' DESC LIMIT $2)
-		OR ` + outbox.MovesDecidedOrder + `)`
+		OR ` + movesDecidedOrder + `)`
 	sqlBriefLedger     = `SELECT ` + outbox.LedgerColumns + briefLedger + ` ORDER BY seq, effect_key`
 	sqlBriefPrunedKeys = `SELECT effect_key` + briefLedger + ` AND ` + isPrunedKey
 
 	sqlBriefEffects = `SELECT ` + outbox.EffectColumns + ` FROM external_effects_log WHERE ` + shop.EffectOfOrder + `
-	AND (+id IN (SELECT id FROM external_effects_log WHERE ` + shop.EffectOfOrder + ` ORDER BY +id DESC LIMIT $2) OR ` + outbox.MovesDecidedOrder + `) ORDER BY +id`
+	AND (+id IN (SELECT id FROM external_effects_log WHERE ` + shop.EffectOfOrder + ` ORDER BY +id DESC LIMIT $2) OR ` + movesDecidedOrder + `) ORDER BY +id`
 )
 
 // BriefStory is Story for showing it. It has the newest 500 tickets, ledger rows and effects, and counts the others. It
@@ -43,7 +57,7 @@ func (s Story) IsWhole() bool {
 func (tx *Tx) briefRows(s *Story, orderID string) error {
 	args := []any{orderID, mostInStory}
 	err := tx.Together(
-		engine.CollectInto(&s.Tickets, tx.sql, outbox.SQLOrderTicketsBrief, args, outbox.ScanListed),
+		engine.CollectInto(&s.Tickets, tx.sql, sqlBriefTickets, args, outbox.ScanListed),
 		engine.CollectInto(&s.Ledger, tx.sql, sqlBriefLedger, args, func(scan func(...any) error, l *outbox.LedgerRow) error {
 			defer s.shorten(&l.EffectKey, &l.OrderID, &l.EffectType)
 			return outbox.ScanLedger(scan, l)
