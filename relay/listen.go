@@ -7,8 +7,8 @@ import (
 	"comanda/store"
 )
 
-// ListenEvery is how often a relay polls for commits of other processes on a system without inotify: often enough to
-// begin their tickets within 100 ms.
+// ListenEvery is how often a relay polls for commits of other processes on PostgreSQL, and on a system without
+// inotify: often enough to begin their tickets within 100 ms.
 const ListenEvery = 75 * time.Millisecond
 
 // localDue says whether a claim of local effects would find a ticket.

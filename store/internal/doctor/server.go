@@ -109,7 +109,7 @@ func checkSessions(ctx context.Context, db *DB) []Check {
 		db.ask(ctx, "idle transactions", postgres.SQLIdleTransactions, warn("they have been open and silent for over a minute: "+endSession)),
 		db.ask(ctx, "old snapshots", postgres.SQLOldSnapshots, warn("dead rows can't be cleared meanwhile, so tables grow and slow down: let a pg_dump finish, and end any other")),
 		db.ask(ctx, "connections", postgres.SQLConnections, func(a engine.Answer, c *Check) {
-			const perProcess = 12
+			const perProcess = 13
 			used, most := numberAt(a, 0), numberAt(a, 1)
 			c.Answer = fmt.Sprintf("%d of %d", used, most)
 			if most-used < perProcess {

@@ -109,6 +109,7 @@ func (db *DB) commitGroup(group []*member) (err error) {
 	}
 	answer(group, err)
 	if db.health.groups.Load() != commits || db.health.last.Load() != failure {
+		db.sawCommit()
 		db.jobs.Changed()
 	}
 	return err

@@ -2,23 +2,11 @@ package engine
 
 import (
 	"context"
-	"runtime"
 	"sync/atomic"
 	"time"
 
+	"comanda/store/internal/engine/postgres"
 	"comanda/store/wake"
-
-	"github.com/fsnotify/fsnotify"
-)
-
-// The pauses between two polls for commits of other processes, with inotify. A commit becomes visible some time after
-// its last write to the -wal: after the sync and an update of shared memory, which cause no event. So the first poll
-// comes firstPoll after a write, and the pause then doubles up to lastPoll. A sync that outlasts slowestSync is left to
-// the safety look.
-const (
-	firstPoll   = 10 * time.Millisecond
-	lastPoll    = time.Second
-	slowestSync = 10 * time.Second
 )
 
 // listening is the state of Listen.
@@ -26,16 +14,20 @@ type listening struct {
 	version int64 // of the last poll; only the writer uses it
 	changed chan struct{}
 	often   atomic.Int32 // listeners that poll oftenEnough
+
+	lastCommit atomic.Int64  // the DB's age at its own last commit, or when a poll last found another's
+	unheard    chan struct{} // a poll has admitted tickets that a server's bell did not announce
 }
 
 // Jobs returns the runner of the process's background work. It hears of this DB's commits, and during Listen of others'.
 func (db *DB) Jobs() *wake.Runner { return db.jobs }
 
 // Listen signals commits of other processes and clients, and wakes the jobs that wait for them, until the file is closed
-// or ctx ends. With inotify (Linux) the signal follows the write closely; without, every is the polling interval. The
-// signal is a hint, for one listener. It returns ErrClosed or ctx's error.
+// or ctx ends. With inotify (Linux) the signal follows the write closely; without, every is the polling interval. It is
+// that on a server too, but if it is 100 ms or less, another client's ticket is also heard of at its commit. The signal
+// is a hint, for one listener. It returns ErrClosed or ctx's error.
 func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan struct{}, err error) {
-	ctx, stop := context.WithCancel(ctx)
+	ctx, stop := db.untilClosed(ctx)
 	var written <-chan struct{}
 	switch { // before the first poll, so that no write comes between
 	case db.OnServer():
@@ -56,48 +48,18 @@ func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan s
 			db.others.often.Add(1)
 			defer db.others.often.Add(-1)
 		}
-		db.keepPolling(ctx, written, every)
+		if written != nil {
+			db.followWAL(ctx, written)
+		} else {
+			db.keepPolling(ctx, db.followBell(ctx, every), every)
+		}
 	}()
 	return db.others.changed, nil
 }
 
-// inotify is the usual Options.WatchWAL. No other watch will do: kqueue opens the file, and Windows reports only when
-// it is closed.
-func inotify(ctx context.Context, path string) <-chan struct{} {
-	if runtime.GOOS != "linux" {
-		return nil
-	}
-	w, err := fsnotify.NewWatcher()
-	if err != nil {
-		return nil // the user's limit of inotify instances is reached
-	}
-	if err := w.Add(path); err != nil {
-		_ = w.Close()
-		return nil
-	}
-	written := make(chan struct{})
-	go func() {
-		defer func() { _ = w.Close() }()
-		for ctx.Err() == nil {
-			select {
-			case <-ctx.Done():
-			case <-w.Events:
-			case <-w.Errors: // the kernel's queue overflowed
-			}
-			select { // no event is read meanwhile, so the kernel merges them into one
-			case <-ctx.Done():
-			case written <- struct{}{}:
-			}
-		}
-	}()
-	return written
-}
-
-// keepPolling polls until ctx ends or the file is closed: after each write that is reported, and
-// without reports at every interval.
-func (db *DB) keepPolling(ctx context.Context, written <-chan struct{}, every time.Duration) {
+// untilClosed returns a context that also ends when the DB is closed.
+func (db *DB) untilClosed(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
-	defer stop()
 	go func() {
 		select {
 		case <-ctx.Done():
@@ -105,25 +67,43 @@ func (db *DB) keepPolling(ctx context.Context, written <-chan struct{}, every ti
 			stop()
 		}
 	}()
-	var wrote time.Time
-	db.jobs.Run(ctx, wake.Job{Bell: written, Glance: db.OnServer(), Do: func(ctx context.Context, why wake.Cause) wake.Next {
+	return ctx, stop
+}
+
+// followBell returns a channel on which a server's bell asks for polls until ctx ends, or nil. The bell takes a
+// connection, so a listener goes without it that is in no hurry, or whose command only inspects the database.
+func (db *DB) followBell(ctx context.Context, every time.Duration) <-chan struct{} {
+	inHurry := every <= oftenEnough && !db.opt.MustExist
+	if !db.OnServer() || !inHurry || db.opt.WatchWAL != nil {
+		return nil
+	}
+	rung := make(chan struct{}, 1)
+	go db.server.FollowBell(ctx, postgres.Listener{Poll: func() { offer(rung) }, Unheard: db.others.unheard, LongestRest: every})
+	return rung
+}
+
+// keepPolling polls at every interval and at each signal of rung, until ctx ends or the file is closed.
+func (db *DB) keepPolling(ctx context.Context, rung <-chan struct{}, every time.Duration) {
+	ctx, stop := db.untilClosed(ctx)
+	defer stop()
+	db.jobs.Run(ctx, wake.Job{Bell: rung, Glance: db.OnServer(), Do: func(ctx context.Context, why wake.Cause) wake.Next {
 		if why.Has(wake.Look) && db.OnServer() { // a client's UPDATE leaves no trace there that a poll would find
 			db.jobs.OthersChanged()
 		}
-		if why.Has(wake.Rung | wake.Start) { // a commit may be under way at the start
-			wrote = time.Now()
-			_ = wake.Sleep(ctx, min(firstPoll, every))
+		var admitted postgres.Admission
+		_ = db.asWriter(ctx, func() { // fails only at the end
+			db.pollOthers()
+			if db.OnServer() {
+				admitted = db.server.Writer.Admitted
+			}
+		})
+		if admitted.Full() { // a backlog gets half of the write lock's time, and claims and orders the rest
+			return wake.In(min(admitted.Took, every))
 		}
-		_ = db.asWriter(ctx, db.pollOthers) // fails only at the end
-		switch since := time.Since(wrote); {
-		case written == nil:
-			return wake.In(every)
-		case since < lastPoll:
-			return wake.In(since)
-		case since < slowestSync:
-			return wake.Poll(lastPoll)
+		if admitted.Tickets > 0 && !why.Has(wake.Rung) {
+			offer(db.others.unheard)
 		}
-		return wake.Asleep()
+		return wake.In(every)
 	}})
 }
 
@@ -134,9 +114,15 @@ func (db *DB) pollOthers() {
 		return
 	}
 	db.others.version = version
+	db.sawCommit()
 	db.jobs.OthersChanged()
+	offer(db.others.changed)
+}
+
+// offer gives a signal, unless one is pending.
+func offer(signals chan<- struct{}) {
 	select {
-	case db.others.changed <- struct{}{}:
-	default: // a signal is pending
+	case signals <- struct{}{}:
+	default:
 	}
 }

@@ -1,11 +1,14 @@
 package engine
 
 import (
+	"context"
 	"runtime"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store/crashdisk"
+	"comanda/store/pgtest"
 )
 
 // Polling alone signals commits of other processes, and not those of this one.
@@ -45,7 +48,7 @@ func TestListenIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-changed
-	for _, sync := range []time.Duration{0, 15 * firstPoll} {
+	for _, sync := range []time.Duration{0, 15 * gatherFor} {
 		d.Break(func(op crashdisk.Op) crashdisk.Verdict {
 			if op.Kind == crashdisk.Sync {
 				time.Sleep(sync)
@@ -55,6 +58,43 @@ func TestListenIsTold(t *testing.T) {
 		update(t, other, touch)
 		awaitChange(t, changed)
 	}
+}
+
+// A lone commit is noticed after a millisecond, and those of a rush a hundred times a second.
+func TestListenIsPromptAndGathersARush(t *testing.T) {
+	pgtest.FileOnly(t, "the watch of its -wal")
+	path := migratedPath(t)
+	synctest.Test(t, func(t *testing.T) {
+		written := make(chan struct{}, 1)
+		mine := open(t, path, Options{WatchWAL: func(context.Context, string) <-chan struct{} { return written }})
+		other := open(t, path, Options{})
+		changed, err := mine.Listen(t.Context(), time.Hour)
+		if err != nil {
+			t.Fatal(err)
+		}
+		<-changed
+		time.Sleep(time.Minute)
+		signals := func(commits int) (n int) {
+			for range commits {
+				update(t, other, touch)
+				offer(written)
+				synctest.Wait()
+				time.Sleep(time.Millisecond)
+				synctest.Wait()
+				if len(changed) > 0 {
+					<-changed
+					n++
+				}
+			}
+			return n
+		}
+		if signals(1) != 1 {
+			t.Error("a lone commit is not noticed within a millisecond")
+		}
+		if n := signals(100); n < 8 || n > 11 {
+			t.Errorf("100 ms of commits gave %d signals", n)
+		}
+	})
 }
 
 func awaitChange(t *testing.T, changed <-chan struct{}) {

@@ -40,7 +40,7 @@ type Options struct {
 	OpenWAL func(name string) (WALFile, error)
 	// WatchWAL reports each write of any process to the -wal at path, until ctx ends; nil is inotify. Several writes may
 	// give one signal. A nil channel says that the file can't be watched, and it is then polled. With a
-	// WatchWAL no other file is watched by inotify either.
+	// WatchWAL no other file is watched by inotify either, and no session waits for a server's notifications.
 	WatchWAL func(ctx context.Context, path string) <-chan struct{}
 	// Idle stretches each look that is only a safety net to at least this long; 0 stretches none. Work that has a due
 	// time or a wake-up is not delayed.

@@ -71,9 +71,4 @@ func (db *DB) endTurn() (long bool) {
 	return db.wal.long
 }
 
-func (db *DB) ring() {
-	select {
-	case db.bell <- struct{}{}:
-	default: // it has rung already
-	}
-}
+func (db *DB) ring() { offer(db.bell) }

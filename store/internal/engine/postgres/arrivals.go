@@ -1,6 +1,9 @@
 package postgres
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Another client's ticket arrives without a sequence number, and no claim takes it so. The poll for other commits has the
 // schema's function admit_tickets number it. That takes the write lock and commits within one round trip.
@@ -17,12 +20,26 @@ const (
 	AND EXISTS (SELECT 1 FROM heartbeats WHERE beat_at > now_ms() - 5000)`
 )
 
+// Admission is what one poll has admitted.
+type Admission struct {
+	Tickets int64
+	Took    time.Duration
+}
+
+// admittedAtOnce is the limit in the schema's function number_arrivals.
+const admittedAtOnce = 500
+
+// Full reports whether more tickets are likely to wait.
+func (a Admission) Full() bool { return a.Tickets >= admittedAtOnce }
+
 // admit admits the first arrivals. After an error the next poll tries again.
 func (w *Writer) admit(ctx context.Context) {
+	began := time.Now()
 	all, err := w.Send(ctx, Statement{Text: sqlAdmit}, Statement{Text: sqlNewest})
 	switch fault := FaultOf(err); {
 	case err == nil:
 		w.newest, w.admitFails = all[1].number(0), false
+		w.Admitted = Admission{all[0].number(0), time.Since(began)}
 	case fault != Busy && fault != Lost && !w.admitFails:
 		w.admitFails = true
 		w.server.config.Log.Error("tickets that other programs have inserted can't be taken up, and wait: run `comanda doctor`", "error", err)

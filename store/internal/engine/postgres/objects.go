@@ -22,7 +22,7 @@ const SQLObjects = `WITH t AS (SELECT oid, relname, relkind FROM pg_class WHERE 
 // Objects names the objects that the steps make, such as "index outbox_pending". Unique keys mostly have no name, and are
 // counted. It reads the steps' text, since a role may have no right to apply them a second time.
 func Objects(steps []schema.Step) (all []string) {
-	const skipped = `--.*|CREATE UNLOGGED (?s:.*?)\);\n`
+	const skipped = `--.*|CREATE UNLOGGED TABLE (?s:.*?)\);\n`
 	clause := regexp.MustCompile(skipped + `|\b(CREATE|ALTER|DROP) (?:OR REPLACE |UNIQUE |CONSTRAINT )?(TABLE|VIEW|INDEX|TRIGGER|FUNCTION|CONSTRAINT) (\w+)|\bCONSTRAINT (\w+)|\b(PRIMARY KEY|UNIQUE)\b`)
 	table, keys := "", map[string]int{}
 	for _, step := range steps {

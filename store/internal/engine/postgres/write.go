@@ -22,6 +22,8 @@ type Writer struct {
 	recorded Timeline // of the commit before it
 	witness
 
+	Admitted Admission // by the last call of Others
+
 	admitFails   bool // and the log says so
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
@@ -212,6 +214,7 @@ func (w *Writer) findOut(ctx context.Context, token int64, draft bool, cause err
 // Others returns a number that changes when another process or client has committed. It runs between transactions, and
 // on a new session records lost commits as Begin does. It admits other clients' tickets.
 func (w *Writer) Others(ctx context.Context) (int64, error) {
+	w.Admitted = Admission{}
 	all, err := w.first(ctx, Statement{Text: sqlWatch})
 	w.logOutage(err)
 	if err != nil {

@@ -1,0 +1,1 @@
+-- A file needs no bell: inotify reports the writes to its -wal.
