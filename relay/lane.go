@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -19,7 +17,7 @@ type lane struct {
 	remote       Remote
 	r            *Runner
 	log          *slog.Logger
-	pace         *rate.Limiter
+	pace         *pacer
 	backoff      func(failures int64) time.Duration
 	workers      workers
 	poke         chan struct{} // a ticket may have become due
@@ -40,7 +38,7 @@ func newLane(r *Runner, remote Remote) *lane {
 	remote = remote.withDefaults().withRetriesOf(r.opt)
 	l := &lane{
 		remote: remote, r: r, log: r.opt.Log.With("target", remote.Name),
-		pace:    rate.NewLimiter(rate.Inf, 1),
+		pace:    newPacer(remote),
 		workers: make(workers, remote.Concurrency),
 		poke:    make(chan struct{}, 1),
 		pulse:   newPulse(),
@@ -49,9 +47,6 @@ func newLane(r *Runner, remote Remote) *lane {
 	l.backoff = r.opt.Backoff
 	if hasOwnWaits {
 		l.backoff = backoff(remote.RetryBase, remote.RetryMax)
-	}
-	if remote.Rate > 0 {
-		l.pace.SetLimit(rate.Limit(remote.Rate))
 	}
 	return l
 }
@@ -131,6 +126,7 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	}
 	idle := workers
 	defer func() { l.workers.free(idle) }()
+	defer func() { l.pace.giveBack(idle) }()
 
 	want := l.r.newRequest(workers)
 	want.Scope = l.back.narrow(scope, l.remote.Concurrency)
@@ -242,12 +238,12 @@ func (l *lane) takeWorkers(ctx context.Context, limit int) (n int) {
 	if limit < 1 || !l.workers.take(ctx) {
 		return 0
 	}
-	if l.pace.Wait(ctx) != nil {
+	if !l.pace.await(ctx) {
 		l.workers.free(1)
 		return 0
 	}
 	for n = 1; n < limit && l.workers.tryTake(); n++ {
-		if !l.pace.Allow() {
+		if l.pace.take(1) == 0 {
 			l.workers.free(1)
 			return n
 		}

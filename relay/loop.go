@@ -43,6 +43,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	}
 	for _, lane := range l.runner.lanes {
 		lanes.Go(func() { lane.run(ctx, l.fell(lane.log, "lane begins again")) })
+		lanes.Go(func() { lane.watchRate(ctx, l.fell(lane.log, "lane begins again")) })
 		lanes.Go(func() { lane.followCredential(ctx, l.fell(lane.log, "lane begins again")) })
 	}
 	if len(l.runner.lanes) > 0 {

@@ -152,7 +152,7 @@ func (g *recheckedGateway) closedFor(tx *store.Tx) (time.Duration, error) {
 		return max(tickets.NextIn, closedGatewayWait), nil
 	}
 	sending := tickets.Due || len(g.workers) > 0
-	rateIsSpent := g.remote.Rate > 0 && g.pace.Tokens() < 1
+	rateIsSpent := g.pace.next() > 0
 	if sending || rateIsSpent {
 		return busyGatewayWait, nil
 	}

@@ -48,6 +48,10 @@ type Remote struct {
 	Own         bool                      // it is an application's own service, which single tickets may crash
 	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
 
+	// RateSetting names Rate with its value, as a person writes it. The log and the console show it while the rate holds
+	// tickets back.
+	RateSetting string
+
 	// Renewable is nil unless the credential can change while the process runs. It then takes the place of Credential.
 	Renewable Renewable
 

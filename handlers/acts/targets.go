@@ -14,6 +14,7 @@ type Target struct {
 	State string `json:"state"` // "up", "paused", "offline" or "held"
 	Until int64  `json:"-"`     // see store.Target.HoldEnds
 	Till  bool   `json:"-"`     // the shop uses its till, so a target that is not real is no trial
+	Rate  string `json:"-"`     // the setting of the rate that holds its tickets back, or ""
 }
 
 // NamedItsWait reports whether Until is a time that the target has asked for. Otherwise it is that of the next probe.
@@ -30,7 +31,7 @@ func Targets(tx *store.Tx, names []string) ([]Target, error) {
 	till, unread := tx.UsesTill()
 	all := make([]Target, len(known))
 	for i, t := range known {
-		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now()), till}
+		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now()), till, t.HeldByRate(tx.Now())}
 	}
 	return all, cmp.Or(err, unread)
 }

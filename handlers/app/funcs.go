@@ -94,7 +94,7 @@ func (e Env) funcRemotes(c settings.RelayConfig) (all []relay.Remote, err error)
 		}
 		taken = append(taken, f.Type)
 		all = append(all, relay.Remote{Name: f.Type, Address: store.InCode, Client: caller{f}, Ordered: f.Ordered,
-			Timeout: cmp.Or(f.Timeout, longest), Concurrency: cmp.Or(f.Concurrency, c.Workers), Rate: f.Rate,
+			Timeout: cmp.Or(f.Timeout, longest), Concurrency: cmp.Or(f.Concurrency, c.Workers), Rate: f.Rate, RateSetting: fmt.Sprint("app.Func.Rate = ", f.Rate),
 			RetryBudget: f.RetryBudget, RetryBase: f.RetryBase, RetryMax: f.RetryMax})
 	}
 	return all, nil

@@ -75,6 +75,9 @@ func whyWaiting(t acts.Target) string {
 	case t.Until > 0:
 		all = append(all, "it is busy and has named no time; the next try is at "+instant(t.Until))
 	}
+	if t.Rate != "" {
+		all = append(all, "the rate holds tickets back: "+t.Rate)
+	}
 	return strings.Join(all, "; ")
 }
 

@@ -29,6 +29,7 @@ type railSheet struct {
 	Older   int64            // the id that the next page begins below; 0 on the last page
 	Now     int64
 	Offers  railOffers
+	Rates   []string // the settings of the rates that hold the chosen effect's tickets back
 }
 
 // tab is a status with the number of its tickets under the other filters.
@@ -75,6 +76,7 @@ func (c *Console) rail(v *visit) error {
 		}
 		return tx.Together(
 			func() (err error) { s.Names, err = nameAggregates(tx, s.Tickets...); return err },
+			func() (err error) { s.Rates, err = c.ratesThatHold(tx, f.EffectType); return err },
 			func() (err error) { s.Offers, err = s.readOffers(tx); return err })
 	})
 	if err != nil {

@@ -20,6 +20,25 @@ func (c *Console) waitsOf(tx *store.Tx, t store.Ticket) ([]acts.Wait, error) {
 	return acts.WaitsOf(tx, cmp.Or(c.opt.LedgerTypes[t.EffectType], t.EffectType))
 }
 
+// ratesThatHold returns the settings of the rates that hold an effect's tickets back. Refunds may have several gateways.
+func (c *Console) ratesThatHold(tx *store.Tx, effectType string) (settings []string, err error) {
+	if effectType == "" {
+		return nil, nil
+	}
+	targets, err := tx.Targets()
+	if err != nil {
+		return nil, err
+	}
+	name := cmp.Or(c.opt.LedgerTypes[effectType], effectType)
+	for _, t := range targets {
+		setting := t.HeldByRate(tx.Now())
+		if setting != "" && store.Family(t.Name) == name {
+			settings = append(settings, setting)
+		}
+	}
+	return settings, nil
+}
+
 // ticketWaits words the waits of one ticket. Which of several gateways takes a refund is known only from its attempts.
 func (l *language) ticketWaits(waits []acts.Wait, attempts []store.Attempt) (all []ticketWait) {
 	var triedAt string

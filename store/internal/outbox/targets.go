@@ -30,6 +30,8 @@ type Target struct {
 	busy, cautious         bool
 	turn                   probeTurn
 	heldSince              int64
+	rateSetting            string
+	rateNotedAt            int64
 	familyPaused           bool // set by AllTargets
 }
 
@@ -70,12 +72,13 @@ func (t Target) held(now int64) bool {
 }
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
-	missed, risked, failed_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args, busy <> 0, cautious <> 0, probe_turn`
+	missed, risked, failed_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args, busy <> 0, cautious <> 0, probe_turn,
+	rate_setting, coalesce(rate_noted_at, 0)`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.failedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args),
-		&t.busy, &t.cautious, (*int64)(&t.turn))
+		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt)
 	if err != nil {
 		return err
 	}
@@ -244,6 +247,11 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 	}
 	if _, err := tx.sql.Exec(sqlProbeAtStart, m.Name); err != nil {
 		return err
+	}
+	if before.rateSetting != "" { // this start may bring another rate
+		if err := tx.NoteHeldByRate(m.Name, ""); err != nil {
+			return err
+		}
 	}
 	hasMoved := before.url != "" && m.URL != "" && !before.IsAt(Address(m.URL))
 	if hasMoved {

@@ -1,0 +1,120 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"comanda/store/wake"
+)
+
+// pacer keeps a lane to its target's rate. A ticket needs a turn to begin, and no window of time has more than burst turns.
+//
+// An own effect's window is a second, so that tickets which come together go out together. A token bucket of that size
+// would let twice the rate through in its first second, which a service with that very limit refuses. Refunds and stock
+// have a burst of one, which is an even pace.
+type pacer struct {
+	burst  int // 0 means no limit
+	window time.Duration
+	waited chan struct{} // rings at the first wait since hasWaited has said no
+
+	mu          sync.Mutex
+	turns       []time.Time // those of the last window, oldest first
+	waitedUntil time.Time   // the end of the latest wait for a turn
+	watched     bool        // waited has rung
+}
+
+const (
+	// largestBurst bounds the memory of a pacer. A higher rate has a shorter window.
+	largestBurst = 100_000
+	// timerSlack is how late a turn may be taken and still count as on time. Timers end late, and at a high rate those
+	// delays would add up to a large share of it.
+	timerSlack = 2 * time.Millisecond
+)
+
+func newPacer(r Remote) *pacer {
+	p := &pacer{waited: make(chan struct{}, 1)}
+	if r.Rate <= 0 {
+		return p
+	}
+	p.burst = 1
+	if r.Own || r.inCode() {
+		p.burst = int(min(max(r.Rate, 1), largestBurst))
+	}
+	p.window = time.Duration(float64(p.burst) / r.Rate * float64(time.Second))
+	return p
+}
+
+// take returns how many tickets may begin now, up to n, and counts their turns. It never waits.
+func (p *pacer) take(n int) int {
+	if p.burst == 0 {
+		return n
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	at := now
+	if len(p.turns) == p.burst {
+		free := p.turns[0].Add(p.window)
+		if free.Before(now) && now.Sub(free) < timerSlack {
+			at = free
+		}
+	}
+	for len(p.turns) > 0 && now.Sub(p.turns[0]) >= p.window {
+		p.turns = p.turns[1:]
+	}
+	n = min(n, p.burst-len(p.turns))
+	p.turns = append(p.turns, slices.Repeat([]time.Time{at}, n)...)
+	return n
+}
+
+// giveBack returns n turns that were just taken, and for which the claim has found no ticket.
+func (p *pacer) giveBack(n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.turns = p.turns[:max(len(p.turns)-n, 0)]
+}
+
+// next is the time until the next turn, or 0 if a ticket may begin now.
+func (p *pacer) next() time.Duration {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.burst == 0 || len(p.turns) < p.burst {
+		return 0
+	}
+	return max(time.Until(p.turns[0].Add(p.window)), 0)
+}
+
+// await takes one turn, and returns false if ctx ends first. The caller has a free worker, so a wait here is the rate's
+// doing alone.
+func (p *pacer) await(ctx context.Context) bool {
+	for ctx.Err() == nil {
+		if p.take(1) == 1 {
+			return true
+		}
+		wait := p.next()
+		p.noteWait(wait)
+		_ = wake.Sleep(ctx, wait) // the loop sees that ctx has ended
+	}
+	return false
+}
+
+func (p *pacer) noteWait(wait time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.waitedUntil = time.Now().Add(wait)
+	if !p.watched {
+		p.watched = true
+		offer(p.waited)
+	}
+}
+
+// hasWaited reports whether the lane waits for a turn, or did so within the last second. Between two waits of a backlog
+// lies a burst, which is shorter than that.
+func (p *pacer) hasWaited() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.watched = time.Since(p.waitedUntil) < time.Second
+	return p.watched
+}
