@@ -180,6 +180,7 @@ func (r *round) commit(all []*drafting) error {
 			d.done <- err
 			continue
 		}
+		d.logInVain(r.opt.Log)
 		d.tx.next, d.tx.used = done.Seq, done.Seq > 0
 		r.announce(d.tx)
 		d.done <- d.readLate(translate(done.Late))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 
 	"comanda/store/internal/engine/postgres"
@@ -55,6 +56,16 @@ func (d *drafting) run(c *conn, db *DB) {
 func (d *drafting) confirm() {
 	for ; d.Sure() && d.err == nil && len(d.whenSure) > 0; d.whenSure = d.whenSure[1:] {
 		d.err = runMember(d.tx, &member{fn: func(*Tx) error { d.whenSure[0](); return nil }})
+	}
+}
+
+// logInVain names the statements that a wrong guess has led a finished draft to. Each has cost the server some work.
+func (d *drafting) logInVain(log *slog.Logger) {
+	if !log.Enabled(context.Background(), slog.LevelDebug) {
+		return
+	}
+	for _, text := range d.InVain() {
+		log.Debug("a statement was rehearsed in vain", "statement", text)
 	}
 }
 

@@ -105,3 +105,7 @@ func appendJSON(b []byte, text string) []byte {
 
 // Seq hands out the next number of the one sequence over all tables.
 func (tx *Tx) Seq() (int64, error) { return tx.Seqs(1) }
+
+// Sorted stands before an id in ORDER BY where another index finds a few rows. PostgreSQL then sorts those. Without
+// statistics it would take them for many, and walk the primary key to meet them in order.
+const Sorted = `/*SQLite*/ /*PostgreSQL +*/`

@@ -144,7 +144,7 @@ const keptAlike = 10
 // unknown send is evidence, except at a centre, which takes any report again.
 const sqlAlike = `SELECT a.id, a.outcome IS NOT DISTINCT FROM e.outcome AND a.kind = e.kind AND a.address = e.address AND a.http_status = e.http_status
 	AND a.receipt = '' AND a.final = 0 AND (a.outcome <> 'unknown' OR a.target = '` + Centre + `')
-	FROM attempts AS a, attempts AS e WHERE e.id = $1 AND a.ticket_id = (SELECT ticket_id FROM attempts WHERE id = $1) AND a.id <= $1 ORDER BY a.id DESC LIMIT $2`
+	FROM attempts AS a, attempts AS e WHERE e.id = $1 AND a.ticket_id = (SELECT ticket_id FROM attempts WHERE id = $1) AND a.id <= $1 ORDER BY ` + engine.Sorted + `a.id DESC LIMIT $2`
 
 // thinAttempts deletes the middle of a run of attempts that told nothing. An outage adds one every minute, and every
 // send reads the attempts of its ticket under the write lock.

@@ -13,6 +13,10 @@ const sqlLedgerByEvidence = `INSERT INTO ledger (effect_key, order_id, effect_ty
 // It names no token, because a late success is still a success. how is "remote", "by hand" or "shop". It returns Done, or
 // AlreadyDone if the ledger had the key. For a ticket that had ended it returns Lost unless the ledger row is new: see doneAfterItsEnd.
 func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
+	open, err := tx.openForDraft(ticket)
+	if err != nil {
+		return "", err
+	}
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return "", err
@@ -24,6 +28,7 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 	if err := tx.hooks.BeforeDone(); err != nil {
 		return "", err
 	}
+	tx.sql.Expect(len(open), open...)
 	done, err := tx.makeDone(sqlDoneByEvidence, ticket, tx.now, seq, how)
 	if err != nil {
 		return "", err
@@ -37,6 +42,24 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 		return tx.doneAfterItsEnd(ticket, seq)
 	}
 	return Lost, nil
+}
+
+const sqlTypeIfOpen = `SELECT effect_type FROM outbox WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review')`
+
+// openForDraft returns the rows that a draft may expect of sqlDoneByEvidence.
+func (tx *Tx) openForDraft(ticket int64) ([][]any, error) {
+	if !tx.sql.Drafted() {
+		return nil, nil
+	}
+	var kind string
+	found, err := tx.sql.Find(sqlTypeIfOpen, []any{ticket}, &kind)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, nil
+	}
+	return [][]any{{ticket, kind}}, nil
 }
 
 const sqlTooLate = `UPDATE outbox SET detail = '` + tooLate + `' || detail, ` + addWarning + ArgTooLate + endWarning + `

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+
+	"comanda/store/internal/engine"
 )
 
 // Letter is the request to a target, as it was frozen with the ticket's first attempt. The same letter goes out at every
@@ -66,7 +68,7 @@ func (o Outgoing) Refs() map[string]string {
 }
 
 // LastReceipt is Outgoing.Receipt for ticket $1, by attempts_ticket_id.
-const LastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + UnderKey + ` AND +receipt <> '' ORDER BY id DESC LIMIT 1), '')`
+const LastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + UnderKey + ` AND +receipt <> '' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), '')`
 
 const sqlOutgoing = `SELECT aggregate_id, payload, idempotency_key, created_at, ` + orderRefs + `, coalesce(wire_key, ''),
 	coalesce(json_extract(wire_head, '$.for'), ''), coalesce((` + SQLShop + `), ''), (SELECT count(*) FROM retired_keys WHERE ticket_id = $1),

@@ -1,5 +1,7 @@
 package outbox
 
+import "comanda/store/internal/engine"
+
 // Past sums up a ticket's earlier sends and the state of its target. Durations are milliseconds.
 type Past struct {
 	InLedger bool // the effect is known to have happened: by the ledger, or by a send that says so
@@ -35,13 +37,13 @@ type Past struct {
 
 // By the ledger's key and attempts_ticket_id. A success that has failed later is closed.
 const sqlHappened = `SELECT 1 FROM ledger WHERE effect_key = $1
-	UNION ALL SELECT 1 FROM attempts WHERE ticket_id = $2 AND kind = 'send' AND outcome = 'done' AND closed_seq = 0 LIMIT 1`
+	UNION ALL SELECT 1 FROM attempts WHERE ticket_id = $2 AND kind = 'send' AND +outcome = 'done' AND closed_seq = 0 LIMIT 1`
 
 // The newest request of a ticket, by attempts_ticket_id.
 const sqlLastRequest = `SELECT max(seq, ended_seq), coalesce(outcome, '') IN ('denied', 'no place'), (SELECT accepted_at FROM outbox WHERE id = $1),
 	EXISTS (SELECT 1 FROM attempts WHERE ` + UnderKey + ` AND kind = 'send' AND replayed = 0 AND ` + leftOpen + `),
 	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
-	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY id DESC LIMIT 1`
+	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1`
 
 // Past reads the facts that decide whether a ticket may be sent. It runs before every send, so its cost does not depend on
 // other tickets.

@@ -32,7 +32,7 @@ const (
 const (
 	sqlAwaitsPresumed = `SELECT 1 FROM outbox WHERE id = $1 AND ` + awaitsPresumed
 	sqlNeedsPresumed  = `SELECT 1 FROM outbox WHERE id = $1 AND (` + lacksPresumed + `
-	OR $2 AND (SELECT ` + IsPresumed + ` AND closed_seq > 0 FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY id DESC LIMIT 1))`
+	OR $2 AND (SELECT ` + IsPresumed + ` AND closed_seq > 0 FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1))`
 	sqlPresumeSend = `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, detail, seq, ended_seq)
 	VALUES ($1, '` + PresumedToken + `', 'send', $2, $2, 'unknown', '` + PerhapsSent + `', $3, $3)`
 )
@@ -108,7 +108,7 @@ const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json
 
 // The attempt before the open presumed send is a closed one. No request lies between them, so a person has closed it.
 const sqlConfirmed = `SELECT ` + IsPresumed + ` AND closed_seq > (SELECT max(seq) FROM epochs) FROM attempts WHERE ticket_id = $1 AND kind <> 'claim'
-	AND id < (SELECT min(id) FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + `) ORDER BY id DESC LIMIT 1`
+	AND id < (SELECT min(id) FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + `) ORDER BY ` + engine.Sorted + `id DESC LIMIT 1`
 
 // addPresumed adds an open presumed send to p. It has no age, and its last byte left before the epoch began.
 func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err error) {

@@ -38,12 +38,12 @@ const (
 	sendsOfTicket = `attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send' AND NOT (` + neverMade + `)
 		AND coalesce(a.outcome, '') NOT IN ('not sent', 'not yet', 'denied', 'no place')`
 	// When the first of them began, which nobody knows of a presumed one, and whether the clock was synchronised then.
-	firstSend   = ` FROM ` + sendsOfTicket + ` ORDER BY a.id LIMIT 1)`
+	firstSend   = ` FROM ` + sendsOfTicket + ` ORDER BY ` + engine.Sorted + `a.id LIMIT 1)`
 	firstSendAt = `coalesce((SELECT CASE WHEN ` + outbox.IsPresumed + ` THEN 0 ELSE a.begun_at END` + firstSend + `, 0), coalesce((SELECT a.clock_synchronised` + firstSend + `, 1)`
 
 	refundTicketIn = `SELECT t.id, t.idempotency_key, t.status, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
 	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM ` + sendsOfTicket + `), 0), ` + firstSendAt + `,
-	t.aggregate_id, coalesce(t.payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY a.id DESC LIMIT 1), ''),
+	t.aggregate_id, coalesce(t.payload, ''), coalesce(t.wire_key, ''), coalesce((SELECT a.receipt FROM attempts AS a WHERE ` + ofTicket + ` AND +a.receipt <> '' ORDER BY ` + engine.Sorted + `a.id DESC LIMIT 1), ''),
 	t.created_at, t.seq, coalesce(l.how, ''), coalesce(l.created_at, 0), coalesce(l.seq, 0), o.decision, o.currency, o.compensating = 1,
 	coalesce((SELECT thing FROM names WHERE name = s.payment_id), s.payment_id, (SELECT payment FROM movements WHERE order_id = o.order_id AND kind = 'payment' AND +payment <> '' LIMIT 1), ''),
 	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id AND effect_key = t.idempotency_key),
@@ -53,7 +53,7 @@ const (
 	WHERE o.order_id = t.aggregate_id AND t.effect_type || '' IN ` + outbox.RefundTypeList
 
 	// By outbox_order_id, and by the primary key.
-	sqlOrdersRefundTickets = refundTicketIn + ` AND t.aggregate_id` + InTexts + ` ORDER BY t.id`
+	sqlOrdersRefundTickets = refundTicketIn + ` AND t.aggregate_id` + InTexts + ` ORDER BY ` + engine.Sorted + `t.id`
 	sqlRefundTickets       = refundTicketIn + ` AND t.id IN (SELECT value FROM json_each($1)) ORDER BY t.id`
 )
 

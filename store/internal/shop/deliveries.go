@@ -242,8 +242,9 @@ const ListedColumns = `id, source, came_by, received_at, NULL, NULL, NULL, has_b
 
 // The lists of deliveries, newest first: of all, of a source, and of a source in a state.
 const (
-	sqlDeliveriesPage  = `SELECT ` + ListedColumns + ` FROM deliveries WHERE id < $1 ORDER BY id DESC LIMIT $2`
-	sqlDeliveriesOf    = `SELECT ` + ListedColumns + ` FROM deliveries WHERE source = $3 AND state = $4 AND id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesPage = `SELECT ` + ListedColumns + ` FROM deliveries WHERE id < $1 ORDER BY id DESC LIMIT $2`
+	sqlDeliveriesOf   = `SELECT ` + ListedColumns + ` FROM deliveries WHERE source = $3 AND id < $1
+	AND /*SQLite*/ state = $4 ORDER BY /*PostgreSQL state BETWEEN $4 AND $4 ORDER BY state DESC,*/ id DESC LIMIT $2` // only deliveries_of has this order
 	sqlDeliveriesIn    = `SELECT ` + ListedColumns + ` FROM deliveries WHERE state = $3 AND id < $1 ORDER BY id DESC LIMIT $2`
 	sqlDeliveriesFrom  = `SELECT ` + ListedColumns + ` FROM deliveries WHERE +source = $3 AND id < $1 ORDER BY id DESC LIMIT $2` // the + has it read by id
 	sqlDeliveriesAside = `SELECT ` + ListedColumns + ` FROM deliveries WHERE state = 'aside' AND id < $1 ORDER BY id DESC LIMIT $2`

@@ -36,8 +36,9 @@ func (l Limit) share(payload string) *big.Rat {
 const (
 	sqlReleased = `SELECT 1 FROM limited_refunds WHERE ticket_id = $1 AND released = 1`
 	// By limited_refunds_counted. Times ahead count too, since the clock may have been set back.
-	sqlCounted = `SELECT payload FROM limited_refunds CROSS JOIN outbox
-	WHERE id = ticket_id AND counted_at > CAST($2 AS BIGINT) - $3 AND ticket_id <> $1 AND status <> 'dead' AND status <> 'discarded'`
+	sqlCounted = `SELECT payload FROM limited_refunds CROSS JOIN
+	/*SQLite*/ outbox /*PostgreSQL LATERAL (SELECT id, payload, status FROM outbox WHERE id = ticket_id LIMIT 1) AS its*/
+	WHERE /*SQLite*/ id = ticket_id AND /*PostgreSQL*/ counted_at > CAST($2 AS BIGINT) - $3 AND ticket_id <> $1 AND status <> 'dead' AND status <> 'discarded'`
 	sqlWeighed = `INSERT INTO limited_refunds (ticket_id, counted_at) VALUES ($1, $2) ON CONFLICT (ticket_id) DO UPDATE SET counted_at = excluded.counted_at`
 	// A person's retry of a held refund lets it out.
 	sqlReleaseFromLimits = `UPDATE limited_refunds SET released = 1 WHERE ticket_id = $1 AND counted_at IS NULL`

@@ -155,7 +155,8 @@ func (tx *Tx) Articles(f ArticleFilter) ([]till.Article, error) {
 	return slices.DeleteFunc(all, func(a till.Article) bool { return !a.Low }), err
 }
 
-const sqlArticlesCurrency = `SELECT currency FROM (SELECT currency FROM articles WHERE archived = 0 ORDER BY sku LIMIT 25) AS sample
+// Without statistics PostgreSQL would take `archived = 0` for rare, and sort all articles.
+const sqlArticlesCurrency = `SELECT currency FROM (SELECT currency FROM articles WHERE archived < 1 ORDER BY sku LIMIT 25) AS sample
 	GROUP BY currency ORDER BY count(*) DESC, currency LIMIT 1`
 
 // ArticlesCurrency is the currency of the shop's articles, or "" if it has none for sale. It is the commonest among

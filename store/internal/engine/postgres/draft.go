@@ -34,11 +34,14 @@ type Draft struct {
 
 	guesses *Guesses
 	known   map[stepKey]Result // from rehearsals
+	tried   []string           // the costly statements that were rehearsed
 	steps   []step
 	writes  []int // the places of the steps that write
 	settled int   // so many writes follow from no open guess
 	open    int   // steps whose result is a mere guess
 	hint    *Result
+
+	openWrite bool // one of the open steps is a write
 }
 
 type step struct {
@@ -48,6 +51,7 @@ type step struct {
 	key    stepKey
 	result Result // that the caller was given
 	open   bool
+	costly bool // it is rehearsed under the lock, or follows a write whose result is a mere guess
 	asks   bool // it is open, and the next rehearsal can answer it
 }
 
@@ -65,11 +69,13 @@ func NewDraft(g *Guesses) *Draft {
 // Restart forgets the last run, and keeps the answers of the rehearsals.
 func (d *Draft) Restart() {
 	d.steps, d.writes, d.settled, d.open, d.hint, d.Alone = d.steps[:0], d.writes[:0], 0, 0, nil, false
+	d.openWrite = false
 }
 
 // Outdate drops the answers too.
 func (d *Draft) Outdate() {
 	clear(d.known)
+	d.tried = nil
 	d.Restart()
 }
 
@@ -85,6 +91,18 @@ func (d *Draft) Writes() bool { return len(d.writes) > 0 }
 
 // Sure reports whether the last run needs no further rehearsal.
 func (d *Draft) Sure() bool { return d.open == 0 }
+
+// InVain returns the costly statements that were rehearsed, and that the last run has not made with any arguments. Other
+// reads are left out: they take no lock, and asking them on a guess is how a draft saves round trips.
+func (d *Draft) InVain() (texts []string) {
+	for _, text := range d.tried {
+		made := slices.ContainsFunc(d.steps, func(s step) bool { return s.Text == text })
+		if !made && !slices.Contains(texts, text) {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
 
 // Size is about how many bytes the draft sends.
 func (d *Draft) Size() (bytes int) {
@@ -159,6 +177,8 @@ func (d *Draft) Answer(use Use, text string, args []any) (_ Result, err error) {
 		s.open, s.asks = true, s.key.after <= d.settled
 		d.open++
 	}
+	s.costly = s.key.after > 0 || d.openWrite
+	d.openWrite = d.openWrite || (s.open && s.writes())
 	if !d.repeats(s) {
 		d.steps = append(d.steps, s)
 	}

@@ -115,6 +115,9 @@ func (c *Conn) rehearse(b *batch, send func([]Statement) ([]Result, error)) erro
 	}
 	for i, parts := range b.parts {
 		for n, p := range parts {
+			if p.costly {
+				p.draft.tried = append(p.draft.tried, p.Text)
+			}
 			if !p.asks {
 				continue
 			}
