@@ -54,7 +54,7 @@ func TestPastOfRows(t *testing.T) {
 		{"refused, and another taken", row("send", "denied") + row("claim", "interrupted") + admitted, alone},
 		{"refused, and none taken", row("send", "denied"), together},
 		{"not refused", row("send", "not sent") + admitted, together},
-		{"paused again", row("send", "denied") + admitted + `UPDATE targets SET paused = 'answer', paused_at = 1`, together},
+		{"paused again", row("send", "denied") + admitted + `UPDATE targets SET paused = 'answer', paused_at = 1`, alone},
 	} {
 		mustExec(t, client, `DELETE FROM attempts; UPDATE targets SET admitted_seq = 0;`+one.rows)
 		update(t, db, func(tx *outbox.Tx) error {

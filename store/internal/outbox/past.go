@@ -66,7 +66,7 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 	if !tried {
 		return p, nil
 	}
-	tookAnotherSince := known.admittedSeq > seq && known.Paused == nil
+	tookAnotherSince := known.admittedSeq > seq
 	p.RefusedAlone = refused && tookAnotherSince
 	p.Unreached = known.admittedSeq < seq
 	if accepted != nil { // a clock that was set back must not keep a person waiting for ever

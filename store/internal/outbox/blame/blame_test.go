@@ -40,6 +40,8 @@ func TestJudge(t *testing.T) {
 		{"so does a 401", up, fresh, send(LockedOut), Verdict{Target: refusing}},
 		{"a refusal keeps the age of a hold", busy, fresh, probe(Refused), Verdict{Target: Target{Refuses: true, Busy: true}}},
 		{"refused again after another's success", up, Ticket{RefusedAlone: true}, send(Refused), Verdict{Target: up, ToPerson: true}},
+		{"also while another has paused the target", refusing, Ticket{RefusedAlone: true}, probe(Refused), Verdict{Target: refusing, ToPerson: true}},
+		{"but not by a 401", refusing, Ticket{RefusedAlone: true}, probe(LockedOut), Verdict{Target: refusing}},
 
 		{"what has not left is no ticket's fault", up, proven, send(Unsent), Verdict{Target: once}},
 		{"not even a bad ticket's", shaky, known, send(Unsent), Verdict{Target: offline, FailsAlone: true}},

@@ -60,8 +60,11 @@ func Judge(target Target, ticket Ticket, r Request) Verdict {
 		v.Charge = true
 	case Refused, LockedOut:
 		v.Target = target.answering(r)
-		if ticket.RefusedAlone {
+		// A 401 that other tickets get too is about the credential, whatever this ticket has got before.
+		allLockedOut := r.Outcome == LockedOut && target.Refuses
+		if ticket.RefusedAlone && !allLockedOut {
 			v.ToPerson = true
+			v.Target.Refuses = target.Refuses // another ticket's refusal is still unexplained
 			return v
 		}
 		v.Target.Refuses = true
