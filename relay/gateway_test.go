@@ -116,7 +116,8 @@ const gatewayAddress = "https://gateway.example/refunds"
 
 // remoteOf is a target of the tests, patient and fast.
 func remoteOf(g *gateway) Remote {
-	return Remote{Name: "test", Address: gatewayAddress, Client: g, Timeout: 20 * time.Second, KeyTTL: 24 * time.Hour, Concurrency: 1, Credential: "token"}
+	return Remote{Name: "test", Address: gatewayAddress, Client: g, Timeout: 20 * time.Second, KeyTTL: 24 * time.Hour, Concurrency: 1, Credential: "token",
+		PlainLetters: true}
 }
 
 // fakeBoot is a machine that was started when the test's clock began.

@@ -34,10 +34,12 @@ func TestSendNeedsALeaseThatOutlastsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 1)
-		spare := time.Minute - remoteOf(g).Timeout
-		runOnce(t, remoteRunner(t, db, remoteOf(g), stallAfterClaim(spare+time.Second)))
+		remote := remoteOf(g)
+		remote.PlainLetters = false // so that time can pass between claim and attempt
+		spare := time.Minute - remote.Timeout
+		runOnce(t, remoteRunner(t, db, remote, stallAfterClaim(spare+time.Second)))
 		wantReleased(t, db, 1)
-		if got := runOnce(t, remoteRunner(t, db, remoteOf(g), stallAfterClaim(spare-time.Second))); got.Done != 1 {
+		if got := runOnce(t, remoteRunner(t, db, remote, stallAfterClaim(spare-time.Second))); got.Done != 1 {
 			t.Errorf("with a second to spare: %+v", got)
 		}
 	})

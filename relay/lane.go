@@ -31,6 +31,11 @@ type lane struct {
 	failing      atomic.Bool         // the last pass failed, and the next waits for its backoff
 	waits        waits
 	back         backOfLine
+	backlog      atomic.Pointer[backlog] // nil while claims are not full
+	claiming     turn                    // claims take turns, so that each knows the tickets of those before it
+	claims       int64                   // so far; guarded by claiming
+
+	loads, begins, results gathering
 }
 
 func newLane(r *Runner, remote Remote) *lane {
@@ -42,6 +47,9 @@ func newLane(r *Runner, remote Remote) *lane {
 		workers: make(workers, remote.Concurrency),
 		poke:    make(chan struct{}, 1),
 		pulse:   newPulse(),
+
+		claiming: newTurn(),
+		loads:    gathering{turn: newTurn()}, begins: gathering{turn: newTurn()}, results: gathering{turn: newTurn()},
 	}
 	l.failedPasses.log = l.log
 	l.backoff = r.opt.Backoff
@@ -76,9 +84,14 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	slept := l.nap.Swap(nil)
 	l.foundDue.Store(slept != nil && slept.due.Load())
 	l.failing.Store(false)
-	claimed, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, running)
+	started, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, running)
 	if ctx.Err() != nil {
 		return wake.End()
+	}
+	if err == nil && !polled.IsZero() {
+		l.backlog.Store(&backlog{ctx: ctx, running: running, polled: *polled})
+	} else {
+		l.backlog.Store(nil)
 	}
 	if err != nil {
 		l.failedPasses.failed(err)
@@ -87,7 +100,7 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	}
 	l.failedPasses.passed()
 	l.pulse.beat()
-	if claimed > 0 {
+	if started > 0 {
 		return wake.In(0)
 	}
 	l.pulse.asleep.Store(true)
@@ -108,11 +121,10 @@ func (l *lane) limit() time.Duration {
 // pass waits for a free worker and for the target's pace, claims at most limit tickets for the free workers, and starts
 // them in running. polled is when the lane last polled and freed void leases: while claims come back full, once in
 // voidEvery is enough.
-func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (claimed int, err error) {
+func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (started int, err error) {
 	mustPoll := time.Since(*polled) > voidEvery
-	scope := l.scope()
 	if mustPoll {
-		due, err := l.poll(ctx, scope)
+		due, err := l.poll(ctx, l.scope())
 		if err != nil {
 			return 0, err
 		}
@@ -128,14 +140,12 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	defer func() { l.workers.free(idle) }()
 	defer func() { l.pace.giveBack(idle) }()
 
-	want := l.r.newRequest(workers)
-	want.Scope = l.back.narrow(scope, l.remote.Concurrency)
-	var claim store.Claim
-	if mustPoll {
-		claim, err = l.r.freeAndClaim(ctx, want)
-	} else {
-		claim, err = l.r.opt.DB.Claim(ctx, want)
-	}
+	claim, err := l.inTurn(workers, func(want store.ClaimRequest) (claimed, error) {
+		if mustPoll {
+			return l.freeAndClaim(ctx, want)
+		}
+		return l.claim(ctx, want)
+	})
 	n := len(claim.Tickets)
 	moreMayBeDue := n >= workers && !claim.Probe
 	if !moreMayBeDue {
@@ -144,11 +154,9 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 		*polled = time.Now()
 	}
 	if err != nil {
-		l.r.watch.Drop(want.Token)
 		return 0, err
 	}
 	if n == 0 {
-		l.r.watch.Drop(want.Token)
 		if !mustPoll {
 			offer(l.poke) // the next pass polls, to learn when a ticket is due
 		}
@@ -156,24 +164,25 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	}
 	idle -= n
 	sum.add(Tally{Claimed: n})
-	l.r.opt.Crash("relay.claimed")
 	l.start(ctx, claim, sum, running)
 	return n, nil
 }
 
 // start gives each ticket of a claim to a worker.
-func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, running *sync.WaitGroup) {
-	sends, cancel := l.r.graceful(ctx, claim)
+func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *sync.WaitGroup) {
+	l.r.opt.Crash("relay.claimed")
+	sends, cancel := l.r.graceful(ctx, claim.Claim)
 	var left sync.WaitGroup
-	for _, t := range claim.Tickets {
+	for _, j := range claim.jobs {
+		j.stopping = ctx.Done()
+		j.running = running
 		left.Add(1)
-		ended := l.back.begin(claim, t.ID)
 		running.Go(func() {
 			defer left.Done()
 			defer l.pokeAfterTicket()
-			defer l.workers.free(1)
-			defer ended()
-			sum.add(l.carry(sends, &job{claim: claim, ticket: t, stopping: ctx.Done()}))
+			defer l.freeWorkerOf(j)
+			defer l.back.end(j)
+			sum.add(l.carry(sends, j))
 		})
 	}
 	running.Go(func() {
@@ -181,6 +190,12 @@ func (l *lane) start(ctx context.Context, claim store.Claim, sum *tallies, runni
 		cancel()
 		l.r.watch.Drop(claim.Token)
 	})
+}
+
+func (l *lane) freeWorkerOf(j *job) {
+	if !j.handedOn {
+		l.workers.free(1)
+	}
 }
 
 // pokeAfterTicket wakes this lane, since a worker is free and its ticket may be pending again, and those in which the

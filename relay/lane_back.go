@@ -22,13 +22,19 @@ func (b *backOfLine) narrow(scope store.Scope, concurrency int) store.Scope {
 	return scope.WithRoomForFailing(room, b.overtook.Load() >= mostOvertaking)
 }
 
-// begin counts a claimed ticket. The function that it returns is called when the ticket has ended.
-func (b *backOfLine) begin(claim store.Claim, ticket int64) (ended func()) {
-	if !claim.FailsAlone(ticket) {
+// begin counts a claimed ticket.
+func (b *backOfLine) begin(j *job) {
+	if !j.claim.FailsAlone(j.ticket.ID) {
 		b.overtook.Add(1)
-		return func() {}
+		return
 	}
 	b.overtook.Store(0)
 	b.sending.Add(1)
-	return func() { b.sending.Add(-1) }
+}
+
+// end follows begin when the job has ended.
+func (b *backOfLine) end(j *job) {
+	if j.claim.FailsAlone(j.ticket.ID) {
+		b.sending.Add(-1)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"comanda/store"
 )
@@ -15,44 +16,67 @@ var errNothingSent = errors.New("nothing was sent")
 type planned struct {
 	step
 	past    store.Past
-	attempt store.Begun // of stepSend: the attempt's row, and the frozen letter
+	attempt store.Begun   // of stepSend: the attempt's row, and the frozen letter
+	at      time.Duration // the uptime before that row was written
 }
 
-// planAndBegin chooses the ticket's next step. If that is a send, the same transaction writes the attempt's row, which
-// is on disk when planAndBegin returns no error.
-func (l *lane) planAndBegin(ctx context.Context, j *job) (planned, error) {
-	stopped := ctx.Err() != nil
-	var next planned
-	err := l.update(j, func(tx *store.Tx) (err error) {
-		next, err = l.planAndBeginIn(tx, j, stopped)
-		return err
-	})
-	return next, mayRequest(next.attempt, err)
-}
-
-func (l *lane) planAndBeginIn(tx *store.Tx, j *job, stopped bool) (planned, error) {
-	past, err := tx.Past(j.ticket, l.remote.Name, l.remote.Address)
-	if err != nil {
-		return planned{}, err
+// planAndBegin sets j.next. If that is a send, the same transaction writes the attempt's row, which is on disk when
+// planAndBegin returns no error.
+func (l *lane) planAndBegin(ctx context.Context, j *job) error {
+	j.stopped = ctx.Err() != nil
+	if l.sharesSteps() {
+		err := l.begins.join(j, len(j.letter.Body), func(jobs []*job) error {
+			return l.updateSet(jobs, func(tx *store.Tx) error { return l.planAndBeginIn(tx, jobs) })
+		})
+		if err == nil || mayBeWritten(err) {
+			return mayRequest(j.next.attempt, err)
+		}
 	}
-	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
+	err := l.update(j, func(tx *store.Tx) error { return l.planAndBeginIn(tx, []*job{j}) })
+	return mayRequest(j.next.attempt, err)
+}
 
+func (l *lane) planAndBeginIn(tx *store.Tx, jobs []*job) error {
+	now := l.uptime()
+	pasts, err := tx.Pasts(idsOf(jobs), l.remote.Name, l.remote.Address)
+	if err != nil {
+		return err
+	}
+	var sending []*job
+	var rows []store.Begin
+	for _, j := range jobs {
+		j.next = planned{past: pasts[j.ticket.ID], at: now}
+		j.next.step, err = l.nextStep(tx, j, j.next.past)
+		if err != nil {
+			return err
+		}
+		if j.next.do == stepSend {
+			sending = append(sending, j)
+			rows = append(rows, l.attempt(j, "send"))
+		}
+	}
+	begun, err := tx.BeginAttempts(rows)
+	if err != nil {
+		return err
+	}
+	for i, j := range sending {
+		j.next.attempt = begun[i]
+	}
+	return nil
+}
+
+// nextStep plans by the earlier sends, and asks the gate about a send.
+func (l *lane) nextStep(tx *store.Tx, j *job, past store.Past) (step, error) {
+	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
 	needsRequest := next.do == stepSend || next.do == stepLookup
-	inTime := !stopped && j.claim.Left() >= l.remote.Timeout // the lease must outlast the request
+	inTime := !j.stopped && j.claim.Left() >= l.remote.Timeout // the lease must outlast the request
 	if needsRequest && !inTime {
 		next.do = stepRelease
 	}
-	if next.do == stepSend {
-		next, err = l.atTheGate(tx, j, past)
-		if err != nil {
-			return planned{}, err
-		}
-	}
 	if next.do != stepSend {
-		return planned{step: next, past: past}, nil
+		return next, nil
 	}
-	attempt, err := tx.BeginAttempt(l.attempt(j, "send"))
-	return planned{step: next, past: past, attempt: attempt}, err
+	return l.atTheGate(tx, j, past)
 }
 
 // beginLookup writes a lookup's row. When it returns no error, the row is on disk and the letter is the frozen one.
@@ -70,8 +94,7 @@ func (l *lane) beginLookup(j *job) (store.Begun, error) {
 // mayRequest reads the result of the transaction that precedes a request. If it returns an error, the request must not
 // be sent.
 func mayRequest(begun store.Begun, err error) error {
-	commitInDoubt := errors.Is(err, store.ErrUnknownOutcome) && !store.IsRowFault(err)
-	if commitInDoubt { // if the row is on disk, it counts as an unknown send
+	if mayBeWritten(err) { // if the row is on disk, it counts as an unknown send
 		return fmt.Errorf("%w: %w", errNothingSent, err)
 	}
 	if err != nil {

@@ -107,7 +107,7 @@ func (l *lane) logTarget(blame store.Blame, reply store.Reply) {
 	case store.TargetPaused:
 		l.log.Error("target is paused; its tickets wait until it lets us in", "why", l.veil(reply.Detail))
 	case store.TargetHeld:
-		l.log.Warn("target asked to be left alone", "why", l.veil(reply.Detail))
+		l.log.Warn("target is busy; single tickets probe it", "why", l.veil(reply.Detail))
 	default:
 		l.log.Info("target is back")
 	}

@@ -2,6 +2,8 @@ package relay
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"comanda/store"
@@ -35,26 +37,41 @@ func (l *lane) finish(j *job, write func(*store.Tx) (end, error)) *end {
 	return e.with(err)
 }
 
-// markDoneIn writes the ledger row of an effect that happened at the target, and marks its ticket done. A success is a
-// fact and needs no claim token. Every other end is fenced by it.
-func markDoneIn(tx *store.Tx, j *job) (end, error) {
-	settled, err := tx.Remember(j.ticket.ID, j.effect.Kind().LedgerType, "remote")
-	return end{outcome: string(settled)}, err
+// markDoneIn writes the ledger rows of effects that happened at the target, marks their tickets done, and returns the ends by
+// ticket. A success is a fact and needs no claim token. Every other end is fenced by it.
+func markDoneIn(tx *store.Tx, jobs []*job) (map[int64]end, error) {
+	byLedgerType := map[string][]store.Ticket{}
+	for _, j := range jobs {
+		ledgerType := j.effect.Kind().LedgerType
+		byLedgerType[ledgerType] = append(byLedgerType[ledgerType], j.ticket)
+	}
+	ends := make(map[int64]end, len(jobs))
+	for _, ledgerType := range slices.Sorted(maps.Keys(byLedgerType)) {
+		settled, err := tx.RememberAll(byLedgerType[ledgerType], ledgerType, "remote")
+		if err != nil {
+			return nil, err
+		}
+		for id, how := range settled {
+			ends[id] = end{outcome: string(how)}
+		}
+	}
+	return ends, nil
 }
 
-// closeAndMarkDoneIn is markDoneIn for a ticket with unknown sends, which the success has cleared up.
+// closeAndMarkDoneIn is markDoneIn for a ticket with unknown sends, which the news of its success has cleared up.
 func closeAndMarkDoneIn(tx *store.Tx, j *job) (end, error) {
 	if err := tx.CloseUnknown(j.ticket.ID); err != nil {
 		return end{}, err
 	}
-	return markDoneIn(tx, j)
+	ends, err := markDoneIn(tx, []*job{j})
+	return ends[j.ticket.ID], err
 }
 
 // leaveToShop marks a line done that the shop has taken off its stock by itself.
 func (l *lane) leaveToShop(j *job) *end {
 	return l.finish(j, func(tx *store.Tx) (end, error) {
-		settled, err := tx.Remember(j.ticket.ID, store.LedgerInventory, store.ByShop)
-		return end{outcome: string(settled), detail: "left to the shop"}, err
+		settled, err := tx.RememberAll([]store.Ticket{j.ticket}, store.LedgerInventory, store.ByShop)
+		return end{outcome: string(settled[j.ticket.ID]), detail: "left to the shop"}, err
 	})
 }
 

@@ -8,18 +8,9 @@ import (
 
 // load reads a job's ticket afresh, and brings the record of its earlier sends up to date.
 func (l *lane) load(j *job) error {
-	j.effect = l.r.opt.Effects[j.ticket.EffectType]
-	j.credential = l.credential()
-	var epoch store.Epoch
-	err := l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) (err error) {
-		epoch, err = readTicket(tx, j)
-		return err
-	})
-	if err != nil {
+	if err := l.read(j); err != nil {
 		return err
 	}
-	j.restored = epoch.Number > 0
-
 	if l.remote.repeatable() {
 		if !j.outgoing.WentOut {
 			return nil
@@ -34,31 +25,57 @@ func (l *lane) load(j *job) error {
 	return nil
 }
 
+// read reads a job's ticket, with those of other jobs if it can.
+func (l *lane) read(j *job) error {
+	view := func(jobs []*job) error {
+		return l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) error { return l.readTickets(tx, jobs) })
+	}
+	if l.sharesSteps() {
+		err := l.loads.join(j, 0, view)
+		if err == nil {
+			return nil
+		}
+	}
+	return view([]*job{j})
+}
+
 // changeAndReload changes the ticket and reads it again, in one transaction.
 func (l *lane) changeAndReload(j *job, change func(*store.Tx) error) error {
 	return l.write(j, func(tx *store.Tx) error {
 		if err := change(tx); err != nil {
 			return err
 		}
-		_, err := readTicket(tx, j)
-		return err
+		return l.readTickets(tx, []*job{j})
 	})
 }
 
-// readTicket fills in j.outgoing and j.takenByShop, and returns the file's epoch.
-func readTicket(tx *store.Tx, j *job) (store.Epoch, error) {
+// readTickets fills in the fields of jobs that load sets.
+func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 	epoch, err := tx.Epoch()
 	if err != nil {
-		return epoch, err
+		return err
 	}
-	j.outgoing, err = tx.Outgoing(j.ticket.ID, j.effect.Kind().LedgerType)
+	all, err := tx.Outgoings(idsOf(jobs))
 	if err != nil {
-		return epoch, err
+		return err
 	}
-	j.outgoing.Goods, err = shopOf(tx).Goods(j.ticket)
-	if err != nil {
-		return epoch, err
+	for _, j := range jobs {
+		outgoing, found := all[j.ticket.ID]
+		if !found {
+			return store.ErrNotFound
+		}
+		j.effect = l.r.opt.Effects[j.ticket.EffectType]
+		j.restored = epoch.Number > 0
+		j.outgoing = outgoing
+		j.outgoing.LedgerType = j.effect.Kind().LedgerType
+		j.outgoing.Goods, err = shopOf(tx).Goods(j.ticket)
+		if err != nil {
+			return err
+		}
+		j.takenByShop, err = shopOf(tx).LeftToShop(j.ticket)
+		if err != nil {
+			return err
+		}
 	}
-	j.takenByShop, err = shopOf(tx).LeftToShop(j.ticket)
-	return epoch, err
+	return nil
 }

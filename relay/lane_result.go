@@ -1,56 +1,119 @@
 package relay
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"comanda/store"
 )
 
+// sendResult is the reply to a job's send, and what the transaction that records it has made of it.
+type sendResult struct {
+	reply    store.Reply
+	cutShort bool // the process was stopped or paused, and the reply tells nothing
+
+	blame   store.Blame
+	verdict verdict
+	row     store.Ended
+	end     end
+}
+
 // judgeAndRecord judges the reply to a send and records it. This is one transaction, since the verdict depends on whether
 // the trouble is the target's. The attempt, the target and a success are always written; any other change
 // of the ticket needs the claim to be still ours. interrupted means that the process was stopped or paused during the send.
-func (l *lane) judgeAndRecord(j *job, past store.Past, attempt int64, reply store.Reply, interrupted bool) *end {
+func (l *lane) judgeAndRecord(j *job, reply store.Reply, interrupted bool) *end {
 	toldNothing := reply.Evidence == store.Unknown || reply.Evidence == store.NotSent
-	cutShort := interrupted && toldNothing
 	if !l.remote.inCode() {
-		reply = inLightOf(past, reply)
+		reply = inLightOf(j.next.past, reply)
+	}
+	j.result = sendResult{reply: reply, cutShort: interrupted && toldNothing}
+
+	if err := l.record(j); err != nil {
+		return j.result.end.with(l.saveReply(j, reply, j.result.row, err))
+	}
+	l.logTarget(j.result.blame, reply)
+	return &j.result.end
+}
+
+// record writes a job's result. Only plain successes share a set: a failure changes how the next reply is judged, and no
+// ticket may be claimed before the target's row tells of it.
+func (l *lane) record(j *job) error {
+	plainSuccess := j.result.reply.Evidence == store.Happened && j.next.past.Unknown == 0 && !j.claim.Probe
+	if plainSuccess && l.sharesSteps() {
+		err := l.results.join(j, 0, l.recordAndClaim)
+		if err == nil {
+			return nil
+		}
+	}
+	return l.writeEvidence(j, func(tx *store.Tx) error { return l.recordIn(tx, []*job{j}) })
+}
+
+// recordIn records one result of any kind, or several plain successes.
+func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
+	// A success counts for its target from its claim on, so the one that was claimed last speaks for all.
+	last := slices.MaxFunc(jobs, func(a, b *job) int { return cmp.Compare(a.place, b.place) })
+	blame, err := l.noteTry(tx, last, l.tryOf(last, last.next.past, last.result.reply), last.result.cutShort)
+	if err != nil {
+		return err
+	}
+	last.result.blame = blame
+
+	var rows []store.Ended
+	var firstProof bool
+	for _, j := range jobs {
+		l.weigh(j, blame)
+		rows = append(rows, j.result.row)
+		firstProof = firstProof || (j.result.verdict.proves && !j.next.past.Proven)
+	}
+	if err := tx.EndAttempts(rows); err != nil {
+		return err
+	}
+	if firstProof {
+		if err := tx.ProveAddress(l.remote.Name, l.remote.Address); err != nil {
+			return err
+		}
 	}
 
-	var blame store.Blame
-	var v verdict
-	var row store.Ended
-	var e end
-	err := l.writeEvidence(j, func(tx *store.Tx) (err error) {
-		blame, err = l.noteTry(tx, j, l.tryOf(j, past, reply), cutShort)
-		if err != nil {
-			return err
-		}
-		v = l.remote.judge(j.ticket, past, reply, l.backoffAfter(j.ticket.Failures, blame), blame)
-		if cutShort { // being stopped is not failing
-			v.requeue = store.Requeue{}.For(store.NewWhy("the process was stopped before an answer came", store.CauseUnanswered, "kind", "stopped"))
-		}
-		row = store.Ended{ID: attempt, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Cause: v.cause,
-			Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
-		if err := tx.EndAttempt(row); err != nil {
-			return err
-		}
-		if v.proves {
-			if err := tx.ProveAddress(l.remote.Name, l.remote.Address); err != nil {
-				return err
-			}
-		}
-		e, err = l.apply(tx, j, v, past, blame)
-		if err != nil {
-			return err
-		}
-		return applyNews(tx, j)
-	})
-	if err != nil {
-		return e.with(l.saveReply(j, reply, row, err))
+	if last.result.verdict.do == doMarkDone {
+		err = succeededIn(tx, jobs)
+	} else {
+		last.result.end, err = l.apply(tx, last, last.result.verdict, last.next.past, blame)
 	}
-	l.logTarget(blame, reply)
-	return &e
+	if err != nil {
+		return err
+	}
+	return applyNews(tx, last)
+}
+
+// weigh sets a job's verdict, and the end of its attempt.
+func (l *lane) weigh(j *job, blame store.Blame) {
+	reply := j.result.reply
+	v := l.remote.judge(j.ticket, j.next.past, reply, l.backoffAfter(j.ticket.Failures, blame), blame)
+	if j.result.cutShort { // being stopped is not failing
+		v.requeue = store.Requeue{}.For(store.NewWhy("the process was stopped before an answer came", store.CauseUnanswered, "kind", "stopped"))
+	}
+	j.result.verdict = v
+	j.result.row = store.Ended{ID: j.next.attempt.ID, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Cause: v.cause,
+		Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
+}
+
+// succeededIn ends the jobs whose sends have succeeded. That also clears up their earlier unknown sends.
+func succeededIn(tx *store.Tx, jobs []*job) error {
+	for _, j := range jobs {
+		if j.next.past.Unknown == 0 {
+			continue
+		}
+		if err := tx.CloseUnknown(j.ticket.ID); err != nil {
+			return err
+		}
+	}
+	ends, err := markDoneIn(tx, jobs)
+	for _, j := range jobs {
+		j.result.end = ends[j.ticket.ID]
+	}
+	return err
 }
 
 // saveReply keeps what it can of a reply whose transaction has failed with err, and returns the error for the log. row is
@@ -70,14 +133,9 @@ func (l *lane) saveReply(j *job, reply store.Reply, row store.Ended, err error) 
 	return fmt.Errorf("its send ended as %q: %w", row.Outcome, err)
 }
 
-// apply records the verdict's consequence for the ticket.
+// apply records the consequence for the ticket of any verdict but a success.
 func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, blame store.Blame) (end, error) {
 	switch v.do {
-	case doMarkDone:
-		if past.Unknown > 0 {
-			return closeAndMarkDoneIn(tx, j)
-		}
-		return markDoneIn(tx, j)
 	case doAwait:
 		return l.awaitIn(tx, j, past, v.reason())
 	case doPark:

@@ -18,9 +18,13 @@ const overslept = 500 * time.Millisecond
 
 // timeRequest starts timing a request. interrupted reports whether this process was stopped, paused or asleep during it.
 func (l *lane) timeRequest(ctx context.Context) (interrupted func() bool) {
-	up := l.r.opt.DB.Jobs().Uptime
-	began := up()
-	return func() bool {
-		return context.Cause(ctx) == errStopped || up()-began > l.remote.Timeout+overslept
-	}
+	began := l.uptime()
+	return func() bool { return l.interruptedSince(ctx, began) }
 }
+
+func (l *lane) interruptedSince(ctx context.Context, began time.Duration) bool {
+	return context.Cause(ctx) == errStopped || l.uptime()-began > l.remote.Timeout+overslept
+}
+
+// uptime includes the time that the machine has slept.
+func (l *lane) uptime() time.Duration { return l.r.opt.DB.Jobs().Uptime() }

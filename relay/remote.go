@@ -52,6 +52,10 @@ type Remote struct {
 	// tickets back.
 	RateSetting string
 
+	// PlainLetters says that the effect's Check and the client's Letter are quick and make no request. They then run inside
+	// the transaction that claims a ticket, which saves a commit.
+	PlainLetters bool
+
 	// Renewable is nil unless the credential can change while the process runs. It then takes the place of Credential.
 	Renewable Renewable
 

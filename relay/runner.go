@@ -27,6 +27,7 @@ type Runner struct {
 	rechecker *rechecker
 	made      time.Time
 	stopping  sync.Once
+	closed    atomic.Bool // Stopped was called
 	stopped   chan struct{}
 }
 
@@ -91,6 +92,7 @@ func (r *Runner) Stop(within time.Duration) bool {
 // Stopped lets no new pass or request begin, and is closed once the running ones have ended.
 func (r *Runner) Stopped() <-chan struct{} {
 	r.stopping.Do(func() {
+		r.closed.Store(true)
 		r.stopped = make(chan struct{})
 		go func() {
 			defer close(r.stopped)
@@ -105,19 +107,28 @@ func (r *Runner) Stopped() <-chan struct{} {
 
 // freeAndClaim frees void leases and claims tickets in one transaction.
 func (r *Runner) freeAndClaim(ctx context.Context, want store.ClaimRequest) (claim store.Claim, err error) {
+	err = r.withVoidLeases(ctx, func(void []store.VoidLease) (_ store.Claim, err error) {
+		want.Void = void
+		claim, err = r.opt.DB.Claim(ctx, want)
+		return claim, err
+	})
+	return claim, err
+}
+
+// withVoidLeases finds the void leases for a claim that frees them.
+func (r *Runner) withVoidLeases(ctx context.Context, makeClaim func([]store.VoidLease) (store.Claim, error)) error {
 	void, err := r.watch.Void(ctx)
 	if err != nil {
-		return claim, err
+		return err
 	}
 	freed := false
 	defer func() { r.watch.Done(void, freed) }() // also after an error: a dead holder's lock must be given back
-	want.Void = void
-	claim, err = r.opt.DB.Claim(ctx, want)
+	claim, err := makeClaim(void)
 	freed = err == nil
 	if claim.Freed > 0 {
 		r.opt.Log.Info("leases freed", "tickets", claim.Freed, "parked", claim.Parked)
 	}
-	return claim, err
+	return err
 }
 
 // newRequest asks for up to limit tickets under a new token. The token counts as in use from before its claim is

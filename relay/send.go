@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"sync"
 	"time"
 
 	"comanda/store"
@@ -12,23 +13,36 @@ import (
 
 // job is one ticket of a real target, with the claim under which a worker sends it.
 type job struct {
-	claim    store.Claim
-	ticket   store.Ticket
+	claim  store.Claim
+	ticket store.Ticket
+	place  int64 // of its claim among the lane's
+
+	// Set by start.
 	stopping <-chan struct{} // closed when the process is told to stop
+	running  *sync.WaitGroup // of the loop or the single pass that waits for it
+
+	credential string // with which its requests go, see lane.credential
 
 	// Set by load.
 	effect      Effect
 	outgoing    store.Outgoing
-	takenByShop bool   // it is a line that the target has taken off its stock by itself
-	restored    bool   // the file has had an epoch
-	credential  string // with which its requests go, see lane.credential
+	takenByShop bool // it is a line that the target has taken off its stock by itself
+	restored    bool // the file has had an epoch
 
 	// Set by readFirst.
 	letter store.Letter // empty if an earlier try has frozen one
 	wait   wait
 	reads  reads
 
-	tried bool // a request of it has shown how its target is
+	// Set by planAndBegin.
+	stopped bool // the time for which a stop waits was over
+	next    planned
+
+	result sendResult // set by judgeAndRecord
+
+	begunWithClaim bool // its claim's transaction has taken it through steps 1 to 4
+	tried          bool // a request of it has shown how its target is
+	handedOn       bool // its worker has gone to a ticket that was claimed with its result
 }
 
 // send takes a claimed ticket to its real target, and returns how the job has ended. The process may die between any two
@@ -36,50 +50,54 @@ type job struct {
 //
 // It returns nil if a lookup has cleared up the ticket's earlier sends, so that it is to be run again.
 func (l *lane) send(ctx context.Context, j *job) *end {
-	// 1. Load the ticket.
-	if err := l.load(j); err != nil {
-		return endByError(err)
-	}
-	if j.takenByShop && !j.outgoing.WentOut { // the ticket was written under other settings
-		return l.leaveToShop(j)
+	j.credential = l.credential()
+
+	// A ticket that has nothing to read in step 2 has taken the first four steps with its claim: see beginWithClaim.
+	if !j.begunWithClaim {
+		// 1. Load the ticket.
+		if err := l.load(j); err != nil {
+			return endByError(err)
+		}
+		if j.takenByShop && !j.outgoing.WentOut { // the ticket was written under other settings
+			return l.leaveToShop(j)
+		}
+
+		// 2. Read first whatever may speak against the send, and make the letter: the request that every try repeats.
+		if ended := l.readFirst(ctx, j); ended != nil {
+			return ended
+		}
+
+		// 3. Plan by the earlier sends and ask the gate, which is the shop's own check that the ticket may still go, and
+		// 4. write the attempt. This is one transaction, so that no news can come between the gate's answer and the attempt.
+		err := l.planAndBegin(ctx, j)
+		if errors.Is(err, errNothingSent) {
+			return l.release(j)
+		}
+		if err != nil {
+			return endByError(err)
+		}
+		if j.next.do == stepLookup {
+			return l.findOut(ctx, j, j.next.past)
+		}
+		if j.next.do != stepSend {
+			return l.endWithoutRequest(j, j.next.step, j.next.past)
+		}
 	}
 
-	// 2. Read first whatever may speak against the send, and make the letter: the request that every try repeats.
-	if ended := l.readFirst(ctx, j); ended != nil {
-		return ended
-	}
-
-	// The timeout starts before the attempt is written, so the attempt's row bounds the time in which bytes can leave.
-	interrupted := l.timeRequest(ctx)
-	sending, cancel := timeoutAcrossSleep(ctx, l.remote.Timeout, l.r.opt.DB.Boot)
+	// 5. Send the letter once, with no transaction open. The timeout counts from before the attempt was written, so the
+	// attempt's row bounds the time in which bytes can leave.
+	timeLeft := l.remote.Timeout - (l.uptime() - j.next.at)
+	sending, cancel := timeoutAcrossSleep(ctx, timeLeft, l.r.opt.DB.Boot)
 	defer cancel()
-
-	// 3. Plan by the earlier sends and ask the gate, which is the shop's own check that the ticket may still go, and
-	// 4. write the attempt. This is one transaction, so that no news can come between the gate's answer and the attempt.
-	next, err := l.planAndBegin(ctx, j)
-	if errors.Is(err, errNothingSent) {
-		return l.release(j)
-	}
-	if err != nil {
-		return endByError(err)
-	}
-	if next.do == stepLookup {
-		return l.findOut(ctx, j, next.past)
-	}
-	if next.do != stepSend {
-		return l.endWithoutRequest(j, next.step, next.past)
-	}
-
-	// 5. Send the letter once, with no transaction open.
 	l.r.opt.Crash("effect.before_send")
 	began := time.Now()
-	reply := l.remote.Client.Send(sending, next.attempt.Letter)
+	reply := l.remote.Client.Send(sending, j.next.attempt.Letter)
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), time.Since(began))
 	l.r.opt.Crash("effect.after_send")
 	reply = reply.Hiding(j.outgoing.Hide)
 
 	// 6. Judge the reply, and 7. record it. A success writes the ledger row and marks the ticket done.
-	return l.judgeAndRecord(j, next.past, next.attempt.ID, reply, interrupted())
+	return l.judgeAndRecord(j, reply, l.interruptedSince(ctx, j.next.at))
 }
 
 // carry is a worker's whole task: it sends a ticket and reports how that has ended. A panic parks the ticket.

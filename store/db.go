@@ -168,6 +168,13 @@ func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
 	return db.outboxDB.Standby(withLayers(fn))
 }
 
+// ClaimWith claims tickets and runs with in the same transaction: see [outbox.ClaimWith].
+func (db *DB) ClaimWith(ctx context.Context, r ClaimRequest, keys []string, with func(*Tx, Claim) error) (Claim, error) {
+	return outbox.ClaimWith(ctx, db.outboxDB, r, keys, func(tx *outbox.Tx, c Claim) error {
+		return withLayers(func(tx *Tx) error { return with(tx, c) })(tx)
+	})
+}
+
 func withLayers(fn func(*Tx) error) func(*outbox.Tx) error {
 	return func(tx *outbox.Tx) error {
 		return fn(&Tx{tx, login.In(tx), stock.In(tx), journal.In(tx), backup.In(tx), shop.In(tx), restore.In(tx), views.In(tx), centre.In(tx), retain.In(tx), doctor.In(tx)})

@@ -71,6 +71,13 @@ func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
 	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.OrderID)
 }
 
+// Plain reports whether a letter is made without a request and without a formula, which may run for long.
+func (d *Dialect) Plain() bool {
+	asks := d.At.Ask != "" || d.At.Also != ""
+	hasFormula := d.Config.Send != "" || d.Config.Refs != "" || d.Config.Paths != "" || len(d.headerFormulas) > 0
+	return !asks && !hasFormula
+}
+
 // Cause explains an answer whose status misleads, or returns "".
 func (d *Dialect) Cause(status int, body []byte) string { return d.causes.Of(status, body) }
 

@@ -135,7 +135,7 @@ func (r *round) next() (next []*drafting, sure bool) {
 		if len(next) > 0 && (d.refusals > 0 || bytes > mostBytes) {
 			break
 		}
-		if free(d) && (d.tx == nil || !d.Sure()) {
+		if free(d) && d.mustRun() {
 			d.run(r.writer, r.DB)
 		}
 		if free(d) {

@@ -23,6 +23,7 @@ type drafting struct {
 	err      error
 	asked    int
 	glancing bool
+	cutShort bool // by AwaitAnswers
 	late     []func() error
 	whenSure []func()
 	canned   *postgres.Result // the result of the Late statement that is being read
@@ -46,11 +47,15 @@ func (d *drafting) run(c *conn, db *DB) {
 	}
 	d.Restart()
 	d.late, d.whenSure, d.asked, d.glancing = nil, nil, 0, false
+	d.cutShort = false
 	d.tx = &Tx{conn: c, ctx: context.Background(), now: d.now, draft: d, next: d.Before, read: true}
 	d.err = runMember(d.tx, d.member)
 	d.Taken = d.tx.next - d.Before
 	c.session.Answer(nil)
 }
+
+// mustRun reports whether the last run, if there was one, can't stand.
+func (d *drafting) mustRun() bool { return d.tx == nil || d.cutShort || !d.Sure() }
 
 // confirm calls the functions of WhenSure, if their time has come.
 func (d *drafting) confirm() {
@@ -113,6 +118,21 @@ func (tx *Tx) WhenSure(fn func()) {
 	}
 	tx.draft.whenSure = append(tx.draft.whenSure, fn)
 }
+
+var errAwaitsAnswers = errors.New("the draft runs again when its reads are answered")
+
+// AwaitAnswers ends a run of a draft that has guessed a result, and has the draft run again with the true ones. It comes
+// before work that is of no use with wrong rows. Elsewhere it returns nil.
+func (tx *Tx) AwaitAnswers() error {
+	if !tx.Guessing() {
+		return nil
+	}
+	tx.draft.cutShort = true
+	return tx.fail(errAwaitsAnswers)
+}
+
+// Guessing reports whether this is a run of a draft that has guessed a result so far.
+func (tx *Tx) Guessing() bool { return tx.draft != nil && !tx.draft.Sure() }
 
 // Drafted reports whether this is a run of a draft.
 func (tx *Tx) Drafted() bool { return tx.draft != nil }

@@ -35,7 +35,7 @@ func (db *DB) viewDrafts(ctx context.Context, all []*drafting) {
 		}
 		for open := slices.Clone(all); ; {
 			open = slices.DeleteFunc(open, func(d *drafting) bool {
-				if d.tx == nil || !d.Sure() {
+				if d.mustRun() {
 					d.run(tx.conn, db)
 				}
 				if d.runs > mostRuns || d.Writes() {

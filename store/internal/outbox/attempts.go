@@ -1,8 +1,9 @@
 package outbox
 
 import (
-	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 
 	"comanda/store/internal/engine"
 )
@@ -29,28 +30,10 @@ type Begun struct {
 	Halted bool   // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
 }
 
-const sqlBeginAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, seq, kind, target, address, boot, boot_ms, key_ttl_ms, timeout_ms,
-	clock_synchronised, id) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, /*SQLite*/ nullif($13, 0) /*PostgreSQL coalesce(nullif($13, 0), nextval('attempts_id_seq'))*/)
-	RETURNING id`
-
-// The argument keeps the drafts of a batch from sharing one answer.
-const sqlDrawAttempt = `SELECT /*SQLite*/ 0 /*PostgreSQL nextval('attempts_id_seq')*/ WHERE $1 <> ''`
-
-// drawAttempt gives a draft the id of its attempt, which its caller needs. Elsewhere it returns 0, and the INSERT draws one.
-func (tx *Tx) drawAttempt(b Begin) (id int64, err error) {
-	if !tx.sql.Drafted() {
-		return 0, nil
-	}
-	err = tx.sql.Glance(func() error {
-		_, err := tx.sql.Find(sqlDrawAttempt, []any{fmt.Sprint(b.Token, b.Ticket)}, &id)
-		return err
-	})
-	return id, err
-}
-
 // halted reports whether the state of its target forbids the attempt.
 func (b Begin) halted(targets map[string]Target, now int64) bool {
 	if b.Probe { // its own claim has set the time of the next one
+		targets = maps.Clone(targets)
 		t := targets[b.Target]
 		t.ProbeAt = 0
 		targets[b.Target] = t
@@ -59,45 +42,133 @@ func (b Begin) halted(targets map[string]Target, now int64) bool {
 	return halt != NotHalted || (onlyProbe && !b.Probe)
 }
 
-// BeginAttempt writes the row without which no byte leaves. The caller has made sure that its lease
-// outlasts the timeout.
+// BeginAttempt is BeginAttempts for one.
 func (tx *Tx) BeginAttempt(b Begin) (Begun, error) {
-	var begun Begun
+	all, err := tx.BeginAttempts([]Begin{b})
+	if err != nil {
+		return Begun{}, err
+	}
+	return all[0], nil
+}
+
+// BeginAttempts writes the rows without which no byte leaves, for different tickets, and returns them in the same order. The
+// caller has made sure that its leases outlast the timeouts.
+func (tx *Tx) BeginAttempts(all []Begin) ([]Begun, error) {
+	if len(all) == 0 {
+		return nil, nil
+	}
 	targets, err := tx.targetsByName()
 	if err != nil {
-		return begun, err
+		return nil, err
 	}
-	if b.halted(targets, tx.now) || FailedOver(tx.db) {
-		begun.Halted = true
+	tickets := make([]int64, len(all))
+	for i, b := range all {
+		tickets[i] = b.Ticket
+	}
+	rows, err := tx.readFrozen(tickets)
+	if err != nil {
+		return nil, err
+	}
+	drawn, err := tx.drawAttempts(all[0].Token, tickets)
+	if err != nil {
+		return nil, err
+	}
+
+	begun := make([]Begun, len(all))
+	var letters []freezing
+	var allowed []Begin
+	for i, b := range all {
+		switch {
+		case b.halted(targets, tx.now), FailedOver(tx.db):
+			begun[i].Halted = true
+			continue
+		case rows[b.Ticket].token != b.Token && !tx.claiming.has(b.Token, b.Ticket):
+			begun[i].Lost = true
+			continue
+		}
+		letter, err := tx.letterOf(b, rows[b.Ticket])
+		if err != nil {
+			return nil, err
+		}
+		begun[i].Letter = letter.letter
+		letters = append(letters, letter)
+		allowed = append(allowed, b)
+	}
+	if len(allowed) == 0 {
 		return begun, nil
 	}
-	if begun.ID, err = tx.drawAttempt(b); err != nil {
-		return begun, err
+
+	if err := tx.markClaiming(); err != nil { // an attempt takes its number from its ticket's claims
+		return nil, err
 	}
-	letter, ours, err := tx.freeze(b)
-	begun.Letter = letter
-	begun.Lost = !ours
+	if err := tx.freeze(letters); err != nil {
+		return nil, err
+	}
+	ids, err := tx.insertAttempts(allowed, drawn)
 	if err != nil {
-		return begun, err
+		return nil, err
 	}
-	if begun.Lost {
-		return begun, nil
-	}
-	tx.sql.Wrote()
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return begun, err
-	}
-	boot, ms := tx.boot()
-	tx.sql.Expect(1, []any{begun.ID})
-	written, err := tx.sql.Find(sqlBeginAttempt, []any{b.Ticket, b.Token, tx.now, seq, b.Kind, b.Target, b.Address, boot, ms, b.KeyTTL, b.Timeout, Synchronised(tx), begun.ID}, &begun.ID)
-	if err != nil {
-		return begun, err
-	}
-	if !written {
-		return begun, ErrIgnored
+	for i, b := range all {
+		begun[i].ID = ids[b.Ticket]
 	}
 	return begun, nil
+}
+
+// The first argument keeps the drafts of a batch from sharing one answer.
+const sqlDrawAttempts = `SELECT /*SQLite*/ $2 /*PostgreSQL nextval('attempts_id_seq') FROM generate_series(1, $2::bigint)*/ WHERE $1 <> ''`
+
+// drawAttempts gives a draft the ids of its attempts by ticket, since its caller needs them. Elsewhere the INSERT draws them.
+func (tx *Tx) drawAttempts(token string, tickets []int64) (map[int64]int64, error) {
+	if !tx.sql.Drafted() {
+		return nil, nil
+	}
+	var ids []int64
+	err := tx.sql.Glance(func() (err error) {
+		ids, err = engine.Collect(tx.sql, sqlDrawAttempts, []any{token + decimal(tickets[0]), len(tickets)}, engine.ScanID)
+		return err
+	})
+	drawn := make(map[int64]int64, len(ids))
+	for i, id := range ids {
+		drawn[tickets[i]] = id
+	}
+	return drawn, err
+}
+
+const sqlBeginAttempts = `INSERT INTO attempts (id, seq, ticket_id, claim_token, kind, target, address, key_ttl_ms, timeout_ms,
+	begun_at, boot, boot_ms, clock_synchronised)
+	SELECT coalesce(nullif(CAST(value ->> 0 AS BIGINT), 0), /*SQLite*/ NULL /*PostgreSQL nextval('attempts_id_seq')*/), $2 + CAST(value ->> 1 AS BIGINT),
+	CAST(value ->> 2 AS BIGINT), value ->> 3, value ->> 4, value ->> 5, value ->> 6, CAST(value ->> 7 AS BIGINT), CAST(value ->> 8 AS BIGINT),
+	$3, $4, $5, $6` + engine.InRows + ` RETURNING ticket_id, id`
+
+// insertAttempts returns the ids of the new rows by ticket.
+func (tx *Tx) insertAttempts(all []Begin, drawn map[int64]int64) (map[int64]int64, error) {
+	tx.sql.Wrote()
+	firstSeq, err := tx.sql.Seqs(int64(len(all)))
+	if err != nil {
+		return nil, err
+	}
+	rows := make([][]string, len(all))
+	expected := make([][]any, len(all))
+	for i, b := range all {
+		rows[i] = []string{decimal(drawn[b.Ticket]), strconv.Itoa(i), decimal(b.Ticket), b.Token, b.Kind, b.Target, b.Address, decimal(b.KeyTTL), decimal(b.Timeout)}
+		expected[i] = []any{b.Ticket, drawn[b.Ticket]}
+	}
+	boot, ms := tx.boot()
+	ids := make(map[int64]int64, len(all))
+	tx.sql.Expect(len(all), expected...)
+	err = tx.sql.Each(sqlBeginAttempts, []any{engine.RowList(rows), firstSeq, tx.now, boot, ms, Synchronised(tx)}, func(scan func(...any) error) error {
+		var ticket, id int64
+		err := scan(&ticket, &id)
+		ids[ticket] = id
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(ids) < len(all) {
+		return nil, ErrIgnored
+	}
+	return ids, nil
 }
 
 // Ended is the result of an attempt.
@@ -113,23 +184,36 @@ type Ended struct {
 }
 
 // An attempt's result is written even if another claim has the ticket by now: evidence is not fenced.
-const sqlEndAttempt = `UPDATE attempts SET outcome = $2, http_status = $3, receipt = $4, detail = $5, ended_at = $6, ended_seq = $7, ended_boot_ms = $8,
-	replayed = $9, final = $10, made_before = $11, cause = $12, cause_args = $13 WHERE id = $1 AND ended_at IS NULL`
+const sqlEndAttempts = `UPDATE attempts SET ended_at = $2, ended_boot_ms = $3, ended_seq = $4 + CAST(result ->> 1 AS BIGINT), outcome = result ->> 2,
+	http_status = CAST(result ->> 3 AS BIGINT), receipt = result ->> 4, detail = result ->> 5, cause = result ->> 6, cause_args = result ->> 7,
+	replayed = CAST(result ->> 8 AS BIGINT), final = CAST(result ->> 9 AS BIGINT), made_before = CAST(result ->> 10 AS BIGINT)
+	FROM (SELECT value AS result` + engine.InRows + `) AS results WHERE id = CAST(result ->> 0 AS BIGINT) AND ended_at IS NULL`
 
-// EndAttempt writes the result of an attempt, late or not.
-func (tx *Tx) EndAttempt(e Ended) error {
-	seq, err := tx.sql.Seq()
+// EndAttempt is EndAttempts for one.
+func (tx *Tx) EndAttempt(e Ended) error { return tx.EndAttempts([]Ended{e}) }
+
+// EndAttempts writes the results of attempts, late or not.
+func (tx *Tx) EndAttempts(all []Ended) error {
+	firstSeq, err := tx.sql.Seqs(int64(len(all)))
 	if err != nil {
 		return err
+	}
+	rows := make([][]string, len(all))
+	for i, e := range all {
+		rows[i] = []string{decimal(e.ID), strconv.Itoa(i), e.Outcome, strconv.Itoa(e.Status), e.Receipt, e.Detail, string(e.Cause.Code), string(e.Cause.Args),
+			bit(e.Replayed), bit(e.Final), bit(e.MadeBefore)}
 	}
 	_, ms := tx.boot()
-	_, err = tx.sql.Exec(sqlEndAttempt, e.ID, e.Outcome, e.Status, e.Receipt, e.Detail, tx.now, seq, ms, e.Replayed, e.Final, e.MadeBefore,
-		string(e.Cause.Code), string(e.Cause.Args))
-	if err != nil {
+	if err := tx.sql.Do(sqlEndAttempts, engine.RowList(rows), tx.now, ms, firstSeq); err != nil {
 		return err
 	}
-	if slices.Contains(fruitless, e.Outcome) {
-		return tx.thinAttempts(e.ID)
+	for _, e := range all {
+		if !slices.Contains(fruitless, e.Outcome) {
+			continue
+		}
+		if err := tx.thinAttempts(e.ID); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -153,55 +153,12 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	if r.Token == "" {
 		r.Token = NewToken()
 	}
-	*c = Claim{Token: r.Token, timeline: tx.timeline(), until: made.at.Add(r.Lease), made: made, boot: tx.boot}
-	if err := NotePass(tx, r.Holder, BusyNoteAfter); err != nil {
-		return err
-	}
-	if err := FollowClock(tx); err != nil {
-		return err
-	}
-	if err := tx.checkFloors(); err != nil {
-		return err
-	}
-	for _, v := range r.Void {
-		freed, parked, err := Free(tx, v)
-		if err != nil {
-			return err
-		}
-		c.Freed += freed
-		c.Parked += parked
-	}
-	var err error
-	c.Paused, err = tx.Paused()
-	if err != nil {
-		return err
-	}
-	if c.Paused {
-		return nil
-	}
-	all, err := tx.overview()
-	if err != nil {
-		return err
-	}
-	kinds := tx.typesInScope(all, r, c)
-	if c.Halted != NotHalted {
-		return nil
-	}
-	var ids []int64
-	err = tx.sql.Glance(func() (err error) {
-		ids, err = tx.choose(c, r, all, kinds)
-		return err
-	})
+	ids, err := tx.openClaim(c, r, made)
 	if err != nil {
 		return err
 	}
 	if len(ids) == 0 {
 		return nil
-	}
-	if c.Probe {
-		if err := tx.takeSlot(r.Scope.target, c.slot); err != nil {
-			return err
-		}
 	}
 	if tx.sql.Drafted() {
 		return tx.claimAmong(c, ids, r)
@@ -219,6 +176,59 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	})
 }
 
+// emptyClaim is a claim before it has any tickets.
+func (tx *Tx) emptyClaim(r ClaimRequest, made reading) Claim {
+	return Claim{Token: r.Token, timeline: tx.timeline(), until: made.at.Add(r.Lease), made: made, boot: tx.boot}
+}
+
+// openClaim does all of a claim but to mark its tickets, and returns those that it has chosen.
+func (tx *Tx) openClaim(c *Claim, r ClaimRequest, made reading) (ids []int64, err error) {
+	*c = tx.emptyClaim(r, made)
+	if err := NotePass(tx, r.Holder, BusyNoteAfter); err != nil {
+		return nil, err
+	}
+	if err := FollowClock(tx); err != nil {
+		return nil, err
+	}
+	if err := tx.checkFloors(); err != nil {
+		return nil, err
+	}
+	for _, v := range r.Void {
+		freed, parked, err := Free(tx, v)
+		if err != nil {
+			return nil, err
+		}
+		c.Freed += freed
+		c.Parked += parked
+	}
+	c.Paused, err = tx.Paused()
+	if err != nil {
+		return nil, err
+	}
+	if c.Paused {
+		return nil, nil
+	}
+	all, err := tx.overview()
+	if err != nil {
+		return nil, err
+	}
+	kinds := tx.typesInScope(all, r, c)
+	if c.Halted != NotHalted {
+		return nil, nil
+	}
+	err = tx.sql.Glance(func() (err error) {
+		ids, err = tx.choose(c, r, all, kinds)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(ids) > 0 && c.Probe {
+		return ids, tx.takeSlot(r.Scope.target, c.slot)
+	}
+	return ids, nil
+}
+
 // choose returns the tickets for a claim. A draft may get more than it takes.
 func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]int64, error) {
 	if c.Probe {
@@ -233,11 +243,14 @@ func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]
 		return ids, err
 	}
 	limit := r.Limit
-	if tx.sql.Drafted() && tx.db.contested.Load() {
+	if tx.sql.Drafted() && tx.claiming == nil && tx.db.contested.Load() {
 		limit *= spareTimes
 	}
 	due, err := tx.dueIn(r.Scope, kinds, limit)
 	if err != nil {
+		return nil, err
+	}
+	if err := tx.sql.AwaitAnswers(); err != nil { // the guess is the last claim's tickets
 		return nil, err
 	}
 	ids, someFailAlone, err := tx.together(due)

@@ -23,8 +23,9 @@ type DB struct {
 	wake   chan struct{}
 	passes sync.Map // the last pass of each relay of this process, by holder, in Unix milliseconds
 
-	floorsChecked atomic.Int64 // see checkFloors
-	contested     atomic.Bool  // another relay took tickets of the last draft of a claim
+	floorsChecked atomic.Int64              // see checkFloors
+	contested     atomic.Bool               // another relay took tickets of the last draft of a claim
+	overtakenAt   atomic.Pointer[time.Time] // when that last happened to a ClaimWith
 
 	skipped skipList
 	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
@@ -149,6 +150,7 @@ type Tx struct {
 	readOnly    bool
 	overwriting bool // see Overwriting
 
+	claiming   *claiming // nil outside ClaimWith
 	oneByOne   bool      // see forTickets
 	claimBegan time.Time // pauses that end after it still count, so that one claim tries a skipped ticket once
 }

@@ -1,65 +1,70 @@
 package outbox
 
-// Makes an open ticket done, also one of another claim, whose token goes with it.
+import (
+	"slices"
+
+	"comanda/store/internal/engine"
+)
+
+// Makes open tickets done, also those of another claim, whose token goes with them.
 const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $3, ` + noWhy + `,
-	accepted_at = NULL WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR cause <> '` + string(CausePerhapsTwice) + `')
+	accepted_at = NULL WHERE ` + isAmong + ` AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR cause <> '` + string(CausePerhapsTwice) + `')
 	RETURNING id, effect_type`
 
-const sqlLedgerByEvidence = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
-	SELECT idempotency_key, aggregate_id, $2, 'done', $3, $4, $5 FROM outbox WHERE id = $1
-	ON CONFLICT (effect_key) DO NOTHING`
-
-// Remember records that a ticket's effect happened at its target: the ledger row and, unless the ticket has ended, 'done'.
-// It names no token, because a late success is still a success. how is "remote", "by hand" or "shop". It returns Done, or
-// AlreadyDone if the ledger had the key. For a ticket that had ended it returns Lost unless the ledger row is new: see doneAfterItsEnd.
+// Remember is RememberAll for one ticket.
 func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
-	open, err := tx.openForDraft(ticket)
-	if err != nil {
-		return "", err
-	}
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return "", err
-	}
-	fresh, err := tx.sql.Exec(sqlLedgerByEvidence, ticket, ledgerType, tx.now, how, seq)
-	if err != nil {
-		return "", err
-	}
-	if err := tx.hooks.BeforeDone(); err != nil {
-		return "", err
-	}
-	tx.sql.Expect(len(open), open...)
-	done, err := tx.makeDone(sqlDoneByEvidence, ticket, tx.now, seq, how)
-	if err != nil {
-		return "", err
-	}
-	switch {
-	case len(done) > 0 && fresh > 0:
-		return Done, tx.hooks.Done(done, ledgerType)
-	case len(done) > 0:
-		return AlreadyDone, tx.hooks.Done(done, ledgerType)
-	case fresh > 0:
-		return tx.doneAfterItsEnd(ticket, seq)
-	}
-	return Lost, nil
+	settled, err := tx.RememberAll([]Ticket{{ID: ticket}}, ledgerType, how)
+	return settled[ticket], err
 }
 
-const sqlTypeIfOpen = `SELECT effect_type FROM outbox WHERE id = $1 AND status || '' IN ('pending', 'processing', 'review')`
-
-// openForDraft returns the rows that a draft may expect of sqlDoneByEvidence.
-func (tx *Tx) openForDraft(ticket int64) ([][]any, error) {
-	if !tx.sql.Drafted() {
-		return nil, nil
-	}
-	var kind string
-	found, err := tx.sql.Find(sqlTypeIfOpen, []any{ticket}, &kind)
+// RememberAll records that the effects of tickets happened at their target: the ledger rows and, unless a ticket has ended,
+// 'done'. It names no token, because a late success is still a success. how is "remote", "by hand" or "shop".
+//
+// It returns by id Done, or AlreadyDone if the ledger had the key. A ticket that had ended is Lost unless its ledger row is
+// new: see doneAfterItsEnd.
+func (tx *Tx) RememberAll(tickets []Ticket, ledgerType, how string) (map[int64]Settled, error) {
+	seq, err := tx.sql.Seq()
 	if err != nil {
 		return nil, err
 	}
-	if !found {
-		return nil, nil
+	ids := idsOf(tickets)
+	fresh, err := tx.insertLedger(ids, ledgerType, how, seq)
+	if err != nil {
+		return nil, err
 	}
-	return [][]any{{ticket, kind}}, nil
+	if err := tx.hooks.BeforeDone(); err != nil {
+		return nil, err
+	}
+	tx.expectDone(tickets)
+	done, err := tx.makeDone(sqlDoneByEvidence, engine.IDList(ids), tx.now, seq, how)
+	if err != nil {
+		return nil, err
+	}
+	if len(done) > 0 {
+		slices.Sort(done) // RETURNING promises no order
+		if err := tx.hooks.Done(done, ledgerType); err != nil {
+			return nil, err
+		}
+	}
+
+	settled := make(map[int64]Settled, len(ids))
+	for _, id := range ids {
+		isDone, isFresh := slices.Contains(done, id), slices.Contains(fresh, id)
+		switch {
+		case isDone && isFresh:
+			settled[id] = Done
+		case isDone:
+			settled[id] = AlreadyDone
+		case isFresh:
+			settled[id], err = tx.doneAfterItsEnd(id, seq)
+		default:
+			settled[id] = Lost
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return settled, nil
 }
 
 const sqlTooLate = `UPDATE outbox SET detail = '` + tooLate + `' || detail, ` + addWarning + ArgTooLate + endWarning + `

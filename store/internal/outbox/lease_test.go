@@ -88,6 +88,9 @@ func TestStoppedHolderFreedAfterItsLease(t *testing.T) {
 	wantIDs(t, "taken over", got.Tickets, ids...)
 	wantEnds(t, "settled", settleAll(t, db, got, got.Tickets...), outbox.Done, outbox.Done)
 	before := dump(t, db)
+	if alive, err := outbox.HasLock(db, holder); !alive { // before it goes on, since it ends when it has settled
+		t.Errorf("a living holder's sign of life was removed: %v", err)
+	}
 	c.Signal(syscall.SIGCONT)
 	c.Say("settle")
 	if words := c.Hear(); !slices.Equal(words, []string{"lost", "lost"}) {
@@ -95,9 +98,6 @@ func TestStoppedHolderFreedAfterItsLease(t *testing.T) {
 	}
 	if after := dump(t, db); after != before {
 		t.Errorf("the stopped holder changed\n%s\nto\n%s", before, after)
-	}
-	if alive, err := outbox.HasLock(db, holder); !alive {
-		t.Errorf("a living holder's sign of life was removed: %v", err)
 	}
 }
 

@@ -70,16 +70,19 @@ func (o Outgoing) Refs() map[string]string {
 // LastReceipt is Outgoing.Receipt for ticket $1, by attempts_ticket_id.
 const LastReceipt = `coalesce((SELECT receipt FROM attempts WHERE ` + UnderKey + ` AND +receipt <> '' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), '')`
 
-const sqlOutgoing = `SELECT aggregate_id, payload, idempotency_key, created_at, ` + orderRefs + `, coalesce(wire_key, ''),
-	coalesce(json_extract(wire_head, '$.for'), ''), coalesce((` + SQLShop + `), ''), (SELECT count(*) FROM retired_keys WHERE ticket_id = $1),
-	` + LastReceipt + `, EXISTS (` + sqlHasUnknown + `) OR EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key),
-	` + orderPrivate + ` FROM outbox WHERE id = $1`
+// For an EXISTS, PostgreSQL might hash the whole table.
+const sqlOutgoing = `SELECT id, aggregate_id, payload, idempotency_key, created_at, ` + orderRefs + `, coalesce(wire_key, ''),
+	coalesce(json_extract(wire_head, '$.for'), ''), coalesce((` + SQLShop + `), ''), (SELECT count(*) FROM retired_keys WHERE ticket_id = outbox.id),
+	coalesce((SELECT receipt FROM attempts WHERE ticket_id = outbox.id AND +receipt <> ''
+		AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = outbox.id), -1) ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), ''),
+	coalesce((SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + ` LIMIT 1), (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), 0) = 1,
+	` + orderPrivate + ` FROM outbox WHERE ` + isAmong + ` ORDER BY id`
 
-// Outgoing reads a ticket for its target's client, or returns ErrNotFound.
+// Outgoing is Outgoings for one ticket, or returns ErrNotFound.
 func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
-	o := Outgoing{LedgerType: ledgerType}
-	found, err := tx.sql.Find(tx.db.orders.Fill(sqlOutgoing), []any{ticket}, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.Private)
-	o.Payload = withPrivate(o.Payload, o.Private)
+	all, err := tx.Outgoings([]int64{ticket})
+	o, found := all[ticket]
+	o.LedgerType = ledgerType
 	if err != nil {
 		return o, err
 	}
@@ -89,76 +92,18 @@ func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 	return o, nil
 }
 
-const (
-	sqlFrozen = `SELECT coalesce(wire_key, ''), coalesce(wire_body, apart.body), coalesce(wire_head, '{}'), apart.body IS NOT NULL OR ` + orderPrivate + ` <> ''
-	FROM outbox LEFT JOIN private_letters AS apart ON apart.ticket_id = id WHERE id = $1 AND status = 'processing' AND claim_token = $2`
-	// The trigger outbox_wire_is_frozen guards the letter from then on.
-	sqlFreeze = `UPDATE outbox SET wire_key = $2, wire_body = $3, wire_head = $4 WHERE id = $1`
-)
-
-// freeze returns the letter that a claimed ticket must send: the frozen one, or b's if none was frozen for this address.
-// ours is false if the claim has lost the ticket.
-func (tx *Tx) freeze(b Begin) (l Letter, ours bool, err error) {
-	var was Letter
-	var head []byte
-	var private bool
-	ours, err = tx.sql.Find(tx.db.orders.Fill(sqlFrozen), []any{b.Ticket, b.Token}, &was.Key, &was.Body, &head, &private)
-	if err != nil {
-		return Letter{}, false, err
-	}
-	if !ours {
-		return Letter{}, false, nil
-	}
-	l = b.Letter
-	if b.Kind == "lookup" {
-		if was.Key != "" {
-			err = json.Unmarshal(head, &was)
-			return was, true, err
-		}
-		// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
-		n, err := tx.sql.Exec(sqlTakeKey, b.Ticket, l.Key)
-		return l, n > 0, err
-	}
-	atMostKey := was.Body == nil && string(head) == "{}"
-	if was.Key == "" || atMostKey { // no letter is frozen yet
-		return tx.writeLetter(b, l, private)
-	}
-	if err := json.Unmarshal(head, &was); err != nil {
-		return was, true, err
-	}
-	if was.For == b.Address {
-		return was, true, nil
-	}
-	// The target has a new address. The letter keeps its key and body, unless it is surely unsent and a vendor's format
-	// asks for a new one.
-	inDoubt, err := tx.HasUnknown(b.Ticket)
-	if err != nil {
-		return l, true, err
-	}
-	hasNoNewLetter := l.Key == ""
-	inOwnFormat := !was.Mapped && !l.Mapped
-	if inDoubt || hasNoNewLetter || inOwnFormat {
-		l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
-	}
-	if inDoubt || hasNoNewLetter {
-		l.PayloadHeader = was.PayloadHeader
-	}
-	return tx.writeLetter(b, l, private)
-}
-
-// writeLetter freezes l for b's address, and returns as freeze does. A private body is kept apart from the ticket's row.
-func (tx *Tx) writeLetter(b Begin, l Letter, private bool) (frozen Letter, ours bool, err error) {
-	l.For = b.Address
-	head, _ := json.Marshal(l) // texts always can be
-	body := l.Body
-	if private {
-		if err := tx.freezeApart(b.Ticket, l.Body); err != nil {
-			return l, true, err
-		}
-		body = nil
-	}
-	n, err := tx.sql.Exec(sqlFreeze, b.Ticket, l.Key, body, string(head))
-	return l, n > 0, err
+// Outgoings reads tickets for their target's client, by id. The caller adds LedgerType.
+func (tx *Tx) Outgoings(tickets []int64) (map[int64]Outgoing, error) {
+	all := make(map[int64]Outgoing, len(tickets))
+	err := tx.sql.Each(tx.db.orders.Fill(sqlOutgoing), []any{engine.IDList(tickets)}, func(scan func(...any) error) error {
+		var id int64
+		var o Outgoing
+		err := scan(&id, &o.OrderID, &o.Payload, &o.EffectKey, &o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.Private)
+		o.Payload = withPrivate(o.Payload, o.Private)
+		all[id] = o
+		return err
+	})
+	return all, err
 }
 
 const sqlThaw = `UPDATE outbox SET wire_head = json_set(wire_head, '$.for', '') WHERE id = $1 AND wire_head IS NOT NULL AND NOT EXISTS (` + sqlWasSent + `)`

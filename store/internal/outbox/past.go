@@ -35,9 +35,12 @@ type Past struct {
 	Unreached    bool // it was tried before, and the target is not known to have taken a ticket since
 }
 
-// By the ledger's key and attempts_ticket_id. A success that has failed later is closed.
-const sqlHappened = `SELECT 1 FROM ledger WHERE effect_key = $1
-	UNION ALL SELECT 1 FROM attempts WHERE ticket_id = $2 AND kind = 'send' AND +outcome = 'done' AND closed_seq = 0 LIMIT 1`
+// Whether a ticket's effect has happened, and whether it has had a request, by the ledger's key and attempts_ticket_id. A
+// success that has failed later is closed. For an EXISTS, PostgreSQL might hash the whole table.
+const sqlHappened = `SELECT id, coalesce((SELECT 1 FROM ledger WHERE effect_key = idempotency_key),
+		(SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND kind = 'send' AND +outcome = 'done' AND closed_seq = 0 LIMIT 1), 0) = 1,
+	(SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND kind <> 'claim' LIMIT 1) IS NOT NULL
+	FROM outbox WHERE ` + isAmong + ` ORDER BY id`
 
 // The newest request of a ticket, by attempts_ticket_id.
 const sqlLastRequest = `SELECT max(seq, ended_seq), coalesce(outcome, '') IN ('denied', 'no place'), (SELECT accepted_at FROM outbox WHERE id = $1),
@@ -45,26 +48,54 @@ const sqlLastRequest = `SELECT max(seq, ended_seq), coalesce(outcome, '') IN ('d
 	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
 	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1`
 
-// Past reads the facts that decide whether a ticket may be sent. It runs before every send, so its cost does not depend on
-// other tickets.
-func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
-	if p.InLedger, err = tx.sql.Find(sqlHappened, []any{t.Key, t.ID}, new(int64)); err != nil {
-		return p, err
-	}
+// Past is Pasts for one ticket.
+func (tx *Tx) Past(t Ticket, target, address string) (Past, error) {
+	all, err := tx.Pasts([]int64{t.ID}, target, address)
+	return all[t.ID], err
+}
+
+// Pasts reads the facts that decide whether tickets of one target may be sent, by id. It runs before every send, so its cost
+// does not depend on other tickets. Only a ticket that was tried before costs statements of its own.
+func (tx *Tx) Pasts(tickets []int64, target, address string) (map[int64]Past, error) {
 	known, err := tx.Target(target)
 	if err != nil {
-		return p, err
+		return nil, err
 	}
-	p.Proven = known.provenURL != "" && known.provenURL == address
+	rows, err := tx.readHappened(tickets)
+	if err != nil {
+		return nil, err
+	}
+	all := make(map[int64]Past, len(rows))
+	for _, row := range rows {
+		p := Past{InLedger: row.happened, Proven: known.provenURL != "" && known.provenURL == address}
+		if row.tried {
+			if err := tx.addTries(&p, row.ticket, known, address); err != nil {
+				return nil, err
+			}
+		}
+		all[row.ticket] = p
+	}
+	return all, nil
+}
+
+type happenedRow struct {
+	ticket          int64
+	happened, tried bool
+}
+
+func (tx *Tx) readHappened(tickets []int64) ([]happenedRow, error) {
+	return engine.Collect(tx.sql, sqlHappened, []any{engine.IDList(tickets)}, func(scan func(...any) error, row *happenedRow) error {
+		return scan(&row.ticket, &row.happened, &row.tried)
+	})
+}
+
+// addTries adds a ticket's earlier requests to p.
+func (tx *Tx) addTries(p *Past, ticket int64, known Target, address string) error {
 	var seq int64
 	var refused bool
 	var accepted *int64
-	tried, err := tx.sql.Find(sqlLastRequest, []any{t.ID}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts)
-	if err != nil {
-		return p, err
-	}
-	if !tried {
-		return p, nil
+	if _, err := tx.sql.Find(sqlLastRequest, []any{ticket}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts); err != nil {
+		return err
 	}
 	tookAnotherSince := known.admittedSeq > seq
 	p.RefusedAlone = refused && tookAnotherSince
@@ -73,11 +104,10 @@ func (tx *Tx) Past(t Ticket, target, address string) (p Past, err error) {
 		p.Accepted = true
 		p.AcceptedMS = Since(tx, *accepted)
 	}
-	if err := tx.sumUnknown(&p, t.ID, target, address); err != nil {
-		return p, err
+	if err := tx.sumUnknown(p, ticket, known.Name, address); err != nil {
+		return err
 	}
-	err = tx.addPresumed(&p, t.ID, target, address)
-	return p, err
+	return tx.addPresumed(p, ticket, known.Name, address)
 }
 
 // By attempts_unknown.

@@ -28,7 +28,7 @@ const sqlDoneUnfenced = `UPDATE outbox SET status = 'done', processed_at = $3, c
 
 // The ledger is the lock of the effect: a row that is there already is not new, and nothing goes out.
 const sqlInsertLedger = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
-	SELECT idempotency_key, aggregate_id, $2, 'done', $3, 'local', $4 FROM outbox WHERE id IN (SELECT value FROM json_each($1))
+	SELECT idempotency_key, aggregate_id, $2, 'done', $3, $5, $4 FROM outbox WHERE ` + isAmong + `
 	ON CONFLICT (effect_key) DO NOTHING`
 
 // The tickets whose ledger row has this sequence number, one for each key.
@@ -59,7 +59,7 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 		return settled, nil
 	}
 	// Write their ledger rows. out are the tickets whose key was new there: only their effects go out.
-	out, err := tx.insertLedger(ours, ledgerType, seq)
+	out, err := tx.insertLedger(ours, ledgerType, "local", seq)
 	if err != nil {
 		return nil, err
 	}
@@ -82,9 +82,9 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 
 // insertLedger writes the ledger rows of tickets and returns the tickets whose row is new. Nearly always that is all of
 // them, which the row count tells more cheaply than RETURNING.
-func (tx *Tx) insertLedger(ids []int64, ledgerType string, seq int64) ([]int64, error) {
+func (tx *Tx) insertLedger(ids []int64, ledgerType, how string, seq int64) ([]int64, error) {
 	tx.sql.Expect(len(ids))
-	n, err := tx.sql.Exec(sqlInsertLedger, engine.IDList(ids), ledgerType, tx.now, seq)
+	n, err := tx.sql.Exec(sqlInsertLedger, engine.IDList(ids), ledgerType, tx.now, seq, how)
 	if err != nil {
 		return ids, err
 	}
@@ -94,26 +94,32 @@ func (tx *Tx) insertLedger(ids []int64, ledgerType string, seq int64) ([]int64, 
 	return engine.Collect(tx.sql, sqlNewInLedger, []any{engine.IDList(ids), seq}, engine.ScanID)
 }
 
-// markClaimedDone makes done the tickets that are still claimed under token, and returns their ids. On PostgreSQL a
-// draft goes on before the server has answered, so it is told to expect all of them.
+// markClaimedDone makes done the tickets that are still claimed under token, and returns their ids.
 func (tx *Tx) markClaimedDone(tickets []Ticket, token string, seq int64) ([]int64, error) {
 	if err := tx.hooks.BeforeDone(); err != nil {
 		return nil, err
 	}
-	ids := make([]int64, len(tickets))
-	var rows [][]any
-	for i, t := range tickets {
-		ids[i] = t.ID
-		if tx.sql.Drafted() {
-			rows = append(rows, []any{t.ID, t.EffectType})
-		}
-	}
-	tx.sql.Expect(len(rows), rows...)
 	text := sqlDone
 	if !engine.WithFence {
 		text = sqlDoneUnfenced
 	}
-	return tx.makeDone(text, engine.IDList(ids), token, tx.now, seq)
+	tx.expectDone(tickets)
+	return tx.makeDone(text, engine.IDList(idsOf(tickets)), token, tx.now, seq)
+}
+
+// expectDone tells a draft that the next statement makes all the tickets done, since it goes on before the server has answered.
+func (tx *Tx) expectDone(tickets []Ticket) {
+	if !tx.sql.Drafted() {
+		return
+	}
+	rows := make([][]any, len(tickets))
+	for i, t := range tickets {
+		if t.EffectType == "" { // the caller knows only the id, so the server is asked
+			return
+		}
+		rows[i] = []any{t.ID, t.EffectType}
+	}
+	tx.sql.Expect(len(rows), rows...)
 }
 
 // Tickets that become done with a new sequence number are counted here; the outbox's triggers count all other changes.

@@ -33,6 +33,7 @@ var Moves = []Move{
 	// A relay.
 	{from(StatusPending), StatusProcessing, "a claim", sqlSetClaimed},
 	{from(StatusPending), StatusProcessing, "a claim as a draft", sqlClaimAmong},
+	{from(StatusPending), StatusProcessing, "a claim that shares its transaction", sqlMarkClaiming},
 	{from(StatusProcessing), StatusDone, "a local effect", sqlDone},
 	{from(StatusProcessing), StatusPending, "a try that is to be repeated", sqlRequeue},
 	{from(StatusProcessing), StatusPending, "a relay that stops", sqlRelease},

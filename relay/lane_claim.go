@@ -1,0 +1,203 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"comanda/store"
+)
+
+// A send needs three writes: claim, attempt and result. Where nothing is read in between, the attempt joins the claim. In a
+// backlog that claim joins the results which free its workers, so a whole set of tickets costs one commit. Tickets are
+// still claimed for free workers only, so a crash puts no more in doubt than there are workers.
+
+// claimed is a claim with a job for each of its tickets.
+type claimed struct {
+	store.Claim
+	jobs []*job
+}
+
+func withJobs(claim store.Claim) claimed {
+	c := claimed{Claim: claim}
+	for _, t := range claim.Tickets {
+		c.jobs = append(c.jobs, &job{claim: claim, ticket: t})
+	}
+	return c
+}
+
+// inTurn has makeClaim claim up to limit tickets, and counts them. Their token stays in the watch until start drops it.
+func (l *lane) inTurn(limit int, makeClaim func(store.ClaimRequest) (claimed, error)) (claimed, error) {
+	defer l.claiming.take()()
+	want := l.r.newRequest(limit)
+	want.Scope = l.back.narrow(l.scope(), l.remote.Concurrency)
+	c, err := makeClaim(want)
+	if err != nil {
+		l.r.watch.Drop(want.Token)
+		return claimed{}, err
+	}
+	if len(c.jobs) == 0 {
+		l.r.watch.Drop(want.Token)
+		return c, nil
+	}
+	l.claims++
+	for _, j := range c.jobs {
+		j.place = l.claims
+		l.back.begin(j)
+	}
+	return c, nil
+}
+
+// freeAndClaim is claim, and frees void leases in the same transaction.
+func (l *lane) freeAndClaim(ctx context.Context, want store.ClaimRequest) (c claimed, err error) {
+	err = l.r.withVoidLeases(ctx, func(void []store.VoidLease) (_ store.Claim, err error) {
+		want.Void = void
+		c, err = l.claim(ctx, want)
+		return c.Claim, err
+	})
+	return c, err
+}
+
+// claim claims tickets for a pass, and begins those that it can.
+func (l *lane) claim(ctx context.Context, want store.ClaimRequest) (claimed, error) {
+	if l.beginsWithClaim() {
+		c, err := l.claimAndBegin(ctx, want, nil)
+		if err == nil || mayBeWritten(err) {
+			return c, err
+		}
+	}
+	claim, err := l.r.opt.DB.Claim(ctx, want) // it finds a faulty ticket, and takes the others
+	return withJobs(claim), err
+}
+
+// claimAndBegin claims tickets, begins those that it can, and records the successes of earlier jobs, in one transaction.
+func (l *lane) claimAndBegin(ctx context.Context, want store.ClaimRequest, succeeded []*job) (claimed, error) {
+	var c claimed
+	_, err := l.r.opt.DB.ClaimWith(ctx, want, aggregatesOf(succeeded), func(tx *store.Tx, claim store.Claim) error {
+		c = withJobs(claim)
+		if err := l.beginWithClaim(ctx, tx, c); err != nil {
+			return err
+		}
+		if len(succeeded) == 0 {
+			return nil
+		}
+		if anyOutlived(tx, succeeded) {
+			return errOutlived
+		}
+		return l.recordIn(tx, succeeded)
+	})
+	if err != nil {
+		return claimed{}, err
+	}
+	return c, nil
+}
+
+// beginsWithClaim reports whether the lane's tickets need no read between their claim and their attempt.
+func (l *lane) beginsWithClaim() bool {
+	return l.remote.PlainLetters && l.sharesSteps() && !l.remote.repeatable()
+}
+
+// beginWithClaim takes the ordinary tickets of a claim through steps 1 to 4 of send. Any other is left as it is, and its worker
+// begins with step 1.
+func (l *lane) beginWithClaim(ctx context.Context, tx *store.Tx, c claimed) error {
+	if !l.beginsWithClaim() || c.Probe {
+		return nil
+	}
+	jobs := withinBytes(c.jobs)
+	if len(jobs) == 0 {
+		return nil
+	}
+	if err := l.readTickets(tx, jobs); err != nil {
+		return err
+	}
+	var ordinary []*job
+	for _, j := range jobs {
+		if j.restored || j.takenByShop || j.outgoing.WentOut {
+			continue
+		}
+		letter, err := l.checkedLetter(ctx, j)
+		if err != nil { // its worker meets the same error, and parks it
+			continue
+		}
+		j.letter = letter
+		ordinary = append(ordinary, j)
+	}
+	if len(ordinary) == 0 {
+		return nil
+	}
+	if err := l.planAndBeginIn(tx, ordinary); err != nil {
+		return err
+	}
+	for _, j := range ordinary {
+		j.begunWithClaim = j.next.attempt.ID != 0
+	}
+	return nil
+}
+
+// withinBytes returns those of the jobs whose payloads fit into one set.
+func withinBytes(jobs []*job) (fitting []*job) {
+	room := mostSetBytes
+	for _, j := range jobs {
+		if len(j.ticket.Payload) <= room {
+			room -= len(j.ticket.Payload)
+			fitting = append(fitting, j)
+		}
+	}
+	return fitting
+}
+
+// backlog says that the claims of a lane's loop come back full, and has what it takes to start more of its jobs.
+type backlog struct {
+	ctx     context.Context // the loop's
+	running *sync.WaitGroup
+	polled  time.Time
+}
+
+// standingBacklog returns nil unless results may claim the next tickets. Once in voidEvery they leave that to a pass, which
+// also frees void leases and shows that the lane lives.
+func (l *lane) standingBacklog() *backlog {
+	b := l.backlog.Load()
+	if b == nil {
+		return nil
+	}
+	stopping := b.ctx.Err() != nil || l.r.closed.Load()
+	if stopping || time.Since(b.polled) > voidEvery {
+		return nil
+	}
+	return b
+}
+
+// recordAndClaim records a set of plain successes. In a backlog their workers go on to the next tickets.
+func (l *lane) recordAndClaim(succeeded []*job) error {
+	b := l.standingBacklog()
+	if b != nil {
+		recorded, err := l.handOn(b, succeeded)
+		if recorded || mayBeWritten(err) {
+			return err
+		}
+	}
+	return l.updateSet(succeeded, func(tx *store.Tx) error { return l.recordIn(tx, succeeded) })
+}
+
+// handOn records successes, claims as many tickets for their workers as the pace allows, and starts those.
+func (l *lane) handOn(b *backlog, succeeded []*job) (recorded bool, err error) {
+	ofLoop := slices.DeleteFunc(slices.Clone(succeeded), func(j *job) bool { return j.running != b.running })
+	workers := l.pace.take(min(len(ofLoop), l.r.opt.Batch))
+	if workers == 0 {
+		return false, nil
+	}
+	c, err := l.inTurn(workers, func(want store.ClaimRequest) (claimed, error) { return l.claimAndBegin(b.ctx, want, succeeded) })
+	l.pace.giveBack(workers - len(c.jobs))
+	if len(c.jobs) < workers || c.Probe {
+		l.backlog.CompareAndSwap(b, nil)
+	}
+	if len(c.jobs) == 0 {
+		return err == nil, err
+	}
+	for _, j := range ofLoop[:len(c.jobs)] {
+		j.handedOn = true
+	}
+	l.start(b.ctx, c, &tallies{}, b.running)
+	return true, nil
+}

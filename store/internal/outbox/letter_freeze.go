@@ -1,0 +1,130 @@
+package outbox
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"comanda/store/internal/engine"
+)
+
+// A ticket's letter is frozen with its first attempt. The trigger outbox_wire_is_frozen guards it from then on.
+
+// frozen is what a ticket's row holds of its letter.
+type frozen struct {
+	token      string // of the claim that has the ticket; "" if none does
+	key        string
+	body, head []byte
+	private    bool // its body is kept apart from the row
+}
+
+const sqlFrozen = `SELECT id, CASE status WHEN 'processing' THEN coalesce(claim_token, '') ELSE '' END, coalesce(wire_key, ''),
+	coalesce(wire_body, apart.body), coalesce(wire_head, '{}'), apart.body IS NOT NULL OR ` + orderPrivate + ` <> ''
+	FROM outbox LEFT JOIN private_letters AS apart ON apart.ticket_id = id WHERE ` + isAmong + ` ORDER BY id`
+
+func (tx *Tx) readFrozen(tickets []int64) (map[int64]frozen, error) {
+	all := make(map[int64]frozen, len(tickets))
+	err := tx.sql.Each(tx.db.orders.Fill(sqlFrozen), []any{engine.IDList(tickets)}, func(scan func(...any) error) error {
+		var id int64
+		var f frozen
+		err := scan(&id, &f.token, &f.key, &f.body, &f.head, &f.private)
+		all[id] = f
+		return err
+	})
+	return all, err
+}
+
+// freezing is the letter that an attempt must send, and how much of it the ticket's row still lacks.
+type freezing struct {
+	ticket  int64
+	letter  Letter
+	lacks   lack
+	private bool
+}
+
+type lack int
+
+const (
+	lacksNothing lack = iota
+	lacksKey
+	lacksLetter
+)
+
+// letterOf chooses the letter of an attempt: the frozen one, or b's if none was frozen for this address. It only reads.
+func (tx *Tx) letterOf(b Begin, row frozen) (freezing, error) {
+	fresh := freezing{ticket: b.Ticket, letter: b.Letter, lacks: lacksLetter, private: row.private}
+	// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
+	if b.Kind == "lookup" && row.key == "" {
+		fresh.lacks = lacksKey
+		return fresh, nil
+	}
+	fresh.letter.For = b.Address
+	atMostKey := row.body == nil && string(row.head) == "{}"
+	if b.Kind != "lookup" && (row.key == "" || atMostKey) { // no letter is frozen yet
+		return fresh, nil
+	}
+	was := Letter{Key: row.key, Body: row.body}
+	if err := json.Unmarshal(row.head, &was); err != nil {
+		return freezing{}, err
+	}
+	if b.Kind == "lookup" || was.For == b.Address {
+		return freezing{ticket: b.Ticket, letter: was}, nil
+	}
+
+	// The target has a new address. The letter keeps its key and body, unless it is surely unsent and a vendor's format
+	// asks for a new one.
+	inDoubt, err := tx.HasUnknown(b.Ticket)
+	if err != nil {
+		return freezing{}, err
+	}
+	l := &fresh.letter
+	hasNoNewLetter := l.Key == ""
+	inOwnFormat := !was.Mapped && !l.Mapped
+	if inDoubt || hasNoNewLetter || inOwnFormat {
+		l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
+	}
+	if inDoubt || hasNoNewLetter {
+		l.PayloadHeader = was.PayloadHeader
+	}
+	return fresh, nil
+}
+
+// Each row of $1 is a ticket, its key, its head, and the place and length of its body in $2. JSON can't hold the bodies.
+const sqlFreeze = `UPDATE outbox SET wire_key = letters.wire_key, wire_head = letters.wire_head,
+	wire_body = CASE WHEN body_length >= 0 THEN substr(/*SQLite*/ $2 /*PostgreSQL $2::bytea*/, body_place, body_length) END
+	FROM (SELECT CAST(value ->> 0 AS BIGINT) AS ticket, value ->> 1 AS wire_key, value ->> 2 AS wire_head,
+		CAST(value ->> 3 AS INT) AS body_place, CAST(value ->> 4 AS INT) AS body_length` + engine.InRows + `) AS letters
+	WHERE id = ticket`
+
+// freeze writes what the rows lack of their letters.
+func (tx *Tx) freeze(all []freezing) error {
+	var rows [][]string
+	bodies := []byte{0} // SQLite would take the part of an empty blob for NULL
+	for _, f := range all {
+		if f.lacks == lacksKey {
+			if err := tx.changeAll(1, sqlTakeKey, f.ticket, f.letter.Key); err != nil {
+				return err
+			}
+		}
+		if f.lacks != lacksLetter {
+			continue
+		}
+		body := f.letter.Body
+		if f.private {
+			if err := tx.freezeApart(f.ticket, body); err != nil {
+				return err
+			}
+			body = nil
+		}
+		length := len(body)
+		if body == nil {
+			length = -1
+		}
+		head, _ := json.Marshal(f.letter) // texts always can be
+		rows = append(rows, []string{decimal(f.ticket), f.letter.Key, string(head), strconv.Itoa(len(bodies) + 1), strconv.Itoa(length)})
+		bodies = append(bodies, body...)
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	return tx.changeAll(len(rows), sqlFreeze, engine.RowList(rows), bodies)
+}
