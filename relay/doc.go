@@ -21,6 +21,8 @@
 //   - A late worker settles nothing: TestLateRelayChangesNothing.
 //   - A loop that panics is started again and says so: TestLoopOutlivesAPanic.
 //   - Nothing is sent blindly after the target may have forgotten the key: TestPlan, TestKeyExpires.
+//   - No request leaves before its attempt, and a crash puts few in doubt: TestKillFindsEverySendAndFewDoubts.
+//   - A ticket of a set holds up no other: TestSlowRequestHoldsUpNoOtherResult, TestBrokenTicketOfASet.
 //   - A success is written down however late it comes: TestLateSuccessAfterALostLease.
 //   - Offline is a state and no ticket's failure: TestThreeDaysOffline.
 //   - A bad ticket holds up no other: TestArrivalBehindBadTickets, TestBadTicketSpendsItsOwnBudget, TestBadTicketsStandAtTheBack.
