@@ -20,7 +20,7 @@ func rateSetting(t settings.TargetConfig) string {
 	case store.Family(t.Name) != t.Name:
 		return fmt.Sprintf("[[refund]] (%s) rate = %q", strings.TrimPrefix(t.Name, "refund."), rate)
 	}
-	return fmt.Sprintf("--%s-rate %s", t.Name, rate)
+	return t.Setting("rate") + " " + rate
 }
 
 // rateText gives a rate in the shortest unit in which it is a whole number.
