@@ -2,7 +2,13 @@
 
 -- It counts the arrivals since a listener has set it to 0, and only the first of them notifies. A sequence does that
 -- without a lock that lasts, and at every isolation level. Its owner takes it along to another schema.
-CREATE UNLOGGED SEQUENCE arrivals_bell MINVALUE 0 START 2 OWNED BY arrivals.ticket_id;
+CREATE UNLOGGED SEQUENCE arrivals_bell MINVALUE 0 START 2;
+
+-- An administrator may run this step. The sequence must have its table's owner all the same.
+DO $$ BEGIN
+  EXECUTE format('ALTER SEQUENCE arrivals_bell OWNER TO %s', (SELECT relowner::regrole FROM pg_class WHERE oid = 'arrivals'::regclass));
+END $$;
+ALTER SEQUENCE arrivals_bell OWNED BY arrivals.ticket_id;
 
 -- The bell must never fail a commit. A transaction that has notified can't be prepared, so where that is allowed, only
 -- a plain COMMIT notifies. Nor can it commit once another program's listener has let the server's queue fill up.
