@@ -78,11 +78,12 @@ func (tx *Tx) BeginAttempts(all []Begin) ([]Begun, error) {
 	var letters []freezing
 	var allowed []Begin
 	for i, b := range all {
+		holdsTicket := b.Token != "" && rows[b.Ticket].token == b.Token
 		switch {
 		case b.halted(targets, tx.now), FailedOver(tx.db):
 			begun[i].Halted = true
 			continue
-		case rows[b.Ticket].token != b.Token && !tx.claiming.has(b.Token, b.Ticket):
+		case !holdsTicket && !tx.claiming.has(b.Token, b.Ticket):
 			begun[i].Lost = true
 			continue
 		}

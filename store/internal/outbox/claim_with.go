@@ -35,7 +35,7 @@ func (db *DB) mustClaimApart(r ClaimRequest) bool {
 	return contested || len(r.Void) > 0 || db.floorsInDoubt(db.Now().UnixMilli())
 }
 
-// ClaimWith claims tickets under r.Token and runs with in the same transaction, also if it has claimed none. with may begin
+// ClaimWith claims tickets and runs with in the same transaction, also if it has claimed none. with may begin
 // the attempts of the claim's tickets, and after that end other tickets. It is a draft with the given keys.
 //
 // It searches for no faulty ticket and frees no lease. After any error but an unknown outcome, nothing was written, and
@@ -43,6 +43,9 @@ func (db *DB) mustClaimApart(r ClaimRequest) bool {
 func ClaimWith(ctx context.Context, db *DB, r ClaimRequest, keys []string, with func(*Tx, Claim) error) (Claim, error) {
 	if db.mustClaimApart(r) {
 		return Claim{}, errClaimApart
+	}
+	if r.Token == "" {
+		r.Token = NewToken()
 	}
 	engine.AdmitArrivals(ctx, db.file)
 	made, began := readClocks(db.opt.Boot), time.Now()

@@ -48,11 +48,26 @@ const sqlLastRequest = `SELECT max(seq, ended_seq), coalesce(outcome, '') IN ('d
 	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
 	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1`
 
-// Past is Pasts for one ticket.
+// Past is Pasts for one ticket. Of one that has no row, the ledger may still know the key.
 func (tx *Tx) Past(t Ticket, target, address string) (Past, error) {
 	all, err := tx.Pasts([]int64{t.ID}, target, address)
-	return all[t.ID], err
+	if err != nil {
+		return Past{}, err
+	}
+	p, hasRow := all[t.ID]
+	if hasRow {
+		return p, nil
+	}
+	known, err := tx.Target(target)
+	if err != nil {
+		return Past{}, err
+	}
+	p.Proven = known.isProvenAt(address)
+	p.InLedger, err = tx.sql.Find(SQLInLedger, []any{t.Key}, new(bool))
+	return p, err
 }
+
+func (t Target) isProvenAt(address string) bool { return t.provenURL != "" && t.provenURL == address }
 
 // Pasts reads the facts that decide whether tickets of one target may be sent, by id. It runs before every send, so its cost
 // does not depend on other tickets. Only a ticket that was tried before costs statements of its own.
@@ -67,7 +82,7 @@ func (tx *Tx) Pasts(tickets []int64, target, address string) (map[int64]Past, er
 	}
 	all := make(map[int64]Past, len(rows))
 	for _, row := range rows {
-		p := Past{InLedger: row.happened, Proven: known.provenURL != "" && known.provenURL == address}
+		p := Past{InLedger: row.happened, Proven: known.isProvenAt(address)}
 		if row.tried {
 			if err := tx.addTries(&p, row.ticket, known, address); err != nil {
 				return nil, err

@@ -166,7 +166,12 @@ func sending(t *testing.T) (m *machine, db *outbox.DB, c outbox.Claim, b outbox.
 // No row, no byte: nothing may be sent when the claim is gone, or the target is not to be sent to.
 func TestBeginAttempt(t *testing.T) {
 	for name, change := range map[string]func(tx *outbox.Tx, b *outbox.Begin) error{
-		"lost":   func(_ *outbox.Tx, b *outbox.Begin) error { b.Token = "another"; return nil },
+		"lost": func(_ *outbox.Tx, b *outbox.Begin) error { b.Token = "another"; return nil },
+		"no claim": func(tx *outbox.Tx, b *outbox.Begin) error {
+			_, err := tx.Release(b.Token, []int64{b.Ticket})
+			b.Token = ""
+			return err
+		},
 		"paused": func(tx *outbox.Tx, _ *outbox.Begin) error { return tx.PauseTarget(outbox.LedgerRefund, "me", "") },
 		"held":   func(tx *outbox.Tx, _ *outbox.Begin) error { return tx.HoldTarget(outbox.LedgerRefund, 1000) },
 		"local": func(tx *outbox.Tx, _ *outbox.Begin) error {
@@ -185,7 +190,7 @@ func TestBeginAttempt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m, db, _, b := sending(t)
 			update(t, db, func(tx *outbox.Tx) error { return change(tx, &b) })
-			if got := begin(t, db, b); got.ID != 0 || got.Lost == got.Halted || got.Lost != (name == "lost") {
+			if got := begin(t, db, b); got.ID != 0 || got.Lost == got.Halted || got.Lost != (name == "lost" || name == "no claim") {
 				t.Errorf("%s: %+v", name, got)
 			}
 			wantNumber(t, db, 0, `SELECT count(*) FROM attempts`)
