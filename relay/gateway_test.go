@@ -157,6 +157,7 @@ func remoteRunner(t *testing.T, db *store.DB, remote Remote, change ...func(*Opt
 	t.Helper()
 	return newRunner(t, db, nil, append([]func(*Options){func(o *Options) {
 		o.Remotes = []Remote{remote}
+		o.Effects["test"] = checked(func(string) error { return nil })
 		o.Backoff = func(int64) time.Duration { return time.Minute }
 		o.Log = slog.New(slog.NewTextHandler(testLog{t}, &slog.HandlerOptions{Level: slog.LevelError}))
 	}}, change...)...)

@@ -138,7 +138,6 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	}
 	idle := workers
 	defer func() { l.workers.free(idle) }()
-	defer func() { l.pace.giveBack(idle) }()
 
 	claim, err := l.inTurn(workers, func(want store.ClaimRequest) (claimed, error) {
 		if mustPoll {

@@ -182,3 +182,38 @@ func TestTimeoutCountsFromTheAttempt(t *testing.T) {
 		}
 	})
 }
+
+// A probe that ends without a request must not make the next one wait for the rate.
+func TestUnusedProbeCostsNoTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, g := openRemote(t, "test"), newGateway()
+		g.set(always(store.Reply{Evidence: store.NotYet, Status: 429}))
+		put(t, db, 5)
+		outside(t, db, `UPDATE outbox SET payload = 'poison' WHERE id > 2`)
+		remote := remoteOf(g)
+		remote.Rate = 0.5
+		startLoop(t, remoteRunner(t, db, remote))
+		time.Sleep(3 * time.Second)
+		if sent, _, _ := g.seen(); sent != 2 || counts(t, db).Review != 3 {
+			t.Errorf("%d requests and %+v, want the second request right after three unusable probes", sent, counts(t, db))
+		}
+	})
+}
+
+// An effect that has only Carry is checked by it, and may write to the database there.
+func TestCarryRunsOutsideTheClaim(t *testing.T) {
+	db, g := openRemote(t, "test"), newGateway()
+	put(t, db, 1)
+	writes := effect{kind: "test", carry: func(ctx context.Context, _ store.Work) error {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+		defer cancel()
+		err := db.Update(ctx, func(*store.Tx) error { return nil })
+		if err != nil {
+			t.Errorf("Carry could not write: %v", err)
+		}
+		return err
+	}}
+	if got := runOnce(t, remoteRunner(t, db, remoteOf(g), func(o *Options) { o.Effects["test"] = writes })); got.Done != 1 {
+		t.Errorf("%+v", got)
+	}
+}

@@ -76,6 +76,26 @@ func (p *pacer) giveBack(n int) {
 	p.turns = p.turns[:max(len(p.turns)-n, 0)]
 }
 
+// lateClaim is how long a claim may take before its tickets count as begun later than their turns.
+const lateClaim = 50 * time.Millisecond
+
+// claimed follows a claim of n tickets whose turns were taken by the time taken. If it has had to wait for the database,
+// those turns move to the present. Otherwise the next window's requests would follow too closely.
+func (p *pacer) claimed(n int, taken time.Time) {
+	if p.burst == 0 || time.Since(taken) < lateClaim {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	older := len(p.turns)
+	for older > 0 && p.turns[older-1].After(taken) {
+		older--
+	}
+	p.turns = slices.Delete(p.turns, max(older-n, 0), older)
+	p.turns = append(p.turns, slices.Repeat([]time.Time{time.Now()}, n)...)
+	p.turns = p.turns[max(len(p.turns)-p.burst, 0):]
+}
+
 // next is the time until the next turn, or 0 if a ticket may begin now.
 func (p *pacer) next() time.Duration {
 	p.mu.Lock()

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -44,6 +45,20 @@ func TestLoneTicketsWithinTheRateDoNotWait(t *testing.T) {
 			if sent, _ := p.sends(); len(sent) != i+1 {
 				p.Fatalf("%d sends of %d tickets", len(sent), i+1)
 			}
+		}
+	})
+}
+
+// A claim that has waited for the database sends its burst late. The next burst must still be a whole window away.
+func TestLateClaimMovesItsTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPacer(Remote{Own: true, Rate: 20})
+		taken := time.Now()
+		n := p.take(20)
+		time.Sleep(900 * time.Millisecond)
+		p.claimed(n, taken)
+		if wait := p.next(); wait != time.Second {
+			t.Errorf("the next turn is in %v, want a second", wait)
 		}
 	})
 }
