@@ -254,6 +254,9 @@ var allowed = map[string]map[string]string{
 	"store/internal/engine/fs_linux.go": {
 		`mounts: os.ReadFile("/proc/self/mountinfo")`: "the kernel's",
 	},
+	"store/internal/engine/inotify_linux.go": {
+		`inotify: os.NewFile(uintptr(fd), "inotify")`: "the kernel's queue of events; a watch opens no file",
+	},
 	"store/internal/engine/header.go": {
 		"readHeader: sql.Open(DriverName, dsn)":                   "SQLite itself",
 		`ReadAsItIs: sql.Open(DriverName, probeDSN(full, false))`: "SQLite itself",
