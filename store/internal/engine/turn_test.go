@@ -35,7 +35,9 @@ func TestWritersPanicEndsTheProcess(t *testing.T) {
 		defer func() { _ = recover() }()
 		db := open(t, path, Options{})
 		db.BetweenWrites(func() {})
-		update(t, db, func(tx *Tx) error { tx.OnCommit(func() { panic("oranges") }); return nil })
+		// The writer may tell its caller that it has stopped before its panic has ended the process.
+		_ = db.Update(t.Context(), func(tx *Tx) error { tx.OnCommit(func() { panic("oranges") }); return nil })
+		time.Sleep(10 * time.Second)
 		return
 	}
 	child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=1m")
