@@ -32,7 +32,7 @@ type lane struct {
 	waits        waits
 	back         backOfLine
 	backlog      atomic.Pointer[backlog] // nil while claims are not full
-	claiming     turn                    // claims take turns, so that each knows the tickets of those before it
+	claiming     chanLock                // one claim at a time, so that each knows the tickets of those before it
 	claims       int64                   // so far; guarded by claiming
 
 	loads, begins, results gathering
@@ -48,8 +48,10 @@ func newLane(r *Runner, remote Remote) *lane {
 		poke:    make(chan struct{}, 1),
 		pulse:   newPulse(),
 
-		claiming: newTurn(),
-		loads:    gathering{turn: newTurn()}, begins: gathering{turn: newTurn()}, results: gathering{turn: newTurn()},
+		claiming: newChanLock(),
+		loads:    gathering{serving: newChanLock()},
+		begins:   gathering{serving: newChanLock()},
+		results:  gathering{serving: newChanLock()},
 	}
 	l.failedPasses.log = l.log
 	l.backoff = r.opt.Backoff
@@ -88,15 +90,17 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	if ctx.Err() != nil {
 		return wake.End()
 	}
-	if err == nil && !polled.IsZero() {
-		l.backlog.Store(&backlog{ctx: ctx, running: running, polled: *polled})
-	} else {
-		l.backlog.Store(nil)
-	}
 	if err != nil {
+		l.backlog.Store(nil)
 		l.failedPasses.failed(err)
 		l.failing.Store(true)
 		return wake.Pause(l.failedPasses.wait())
+	}
+	claimsAreFull := !polled.IsZero()
+	if claimsAreFull {
+		l.backlog.Store(&backlog{ctx: ctx, running: running, polled: *polled})
+	} else {
+		l.backlog.Store(nil)
 	}
 	l.failedPasses.passed()
 	l.pulse.beat()
@@ -139,7 +143,7 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	idle := workers
 	defer func() { l.workers.free(idle) }()
 
-	claim, err := l.inTurn(workers, func(want store.ClaimRequest) (claimed, error) {
+	claim, err := l.claimBy(workers, func(want store.ClaimRequest) (claimed, error) {
 		if mustPoll {
 			return l.freeAndClaim(ctx, want)
 		}

@@ -27,15 +27,16 @@ func withJobs(claim store.Claim) claimed {
 	return c
 }
 
-// inTurn has makeClaim claim up to limit tickets, and counts them. Their token stays in the watch until start drops it. The
+// claimBy has makeClaim claim up to limit tickets, and counts them. Their token stays in the watch until start drops it. The
 // caller has taken limit turns of the pace, and those that find no ticket are given back.
-func (l *lane) inTurn(limit int, makeClaim func(store.ClaimRequest) (claimed, error)) (c claimed, err error) {
+func (l *lane) claimBy(limit int, makeClaim func(store.ClaimRequest) (claimed, error)) (c claimed, err error) {
 	taken := time.Now()
 	defer func() {
 		l.pace.giveBack(limit - len(c.jobs))
 		l.pace.claimed(len(c.jobs), taken)
 	}()
-	defer l.claiming.take()()
+	l.claiming.lock()
+	defer l.claiming.unlock()
 	want := l.r.newRequest(limit)
 	want.Scope = l.back.narrow(l.scope(), l.remote.Concurrency)
 	c, err = makeClaim(want)
@@ -119,8 +120,8 @@ func (l *lane) beginWithClaim(ctx context.Context, tx *store.Tx, c claimed) erro
 	}
 	var ordinary []*job
 	for _, j := range jobs {
-		_, onlyChecks := j.effect.(Checker) // Carry must not run inside a transaction
-		if !onlyChecks || j.restored || j.takenByShop || j.outgoing.WentOut {
+		_, isChecker := j.effect.(Checker) // Carry must not run inside a transaction
+		if !isChecker || j.restored || j.takenByShop || j.outgoing.WentOut {
 			continue
 		}
 		letter, err := l.checkedLetter(ctx, j)
@@ -194,7 +195,7 @@ func (l *lane) handOn(b *backlog, succeeded []*job) (recorded bool, err error) {
 	if workers == 0 {
 		return false, nil
 	}
-	c, err := l.inTurn(workers, func(want store.ClaimRequest) (claimed, error) { return l.claimAndBegin(b.ctx, want, succeeded) })
+	c, err := l.claimBy(workers, func(want store.ClaimRequest) (claimed, error) { return l.claimAndBegin(b.ctx, want, succeeded) })
 	if len(c.jobs) < workers || c.Probe {
 		l.backlog.CompareAndSwap(b, nil)
 	}

@@ -19,9 +19,9 @@ func (l *lane) sharesSteps() bool { return store.Family(l.remote.Name) != store.
 
 // gathering forms the sets of one step.
 type gathering struct {
-	turn turn // taken while a set is served
-	mu   sync.Mutex
-	next *jobSet
+	serving chanLock // held while a set is served
+	mu      sync.Mutex
+	next    *jobSet
 }
 
 type jobSet struct {
@@ -31,18 +31,18 @@ type jobSet struct {
 	err    error
 }
 
-// turn is a lock that is held across a transaction. It is a channel, since a test's virtual clock stands still while a mutex
+// chanLock is a lock that is held across a transaction. It is a channel, since a test's virtual clock stands still while a mutex
 // is waited for.
-type turn chan struct{}
+type chanLock chan struct{}
 
-func newTurn() turn { return make(turn, 1) }
+func newChanLock() chanLock { return make(chanLock, 1) }
 
-func (t turn) take() (end func()) {
-	t <- struct{}{}
-	return func() { <-t }
-}
+func (c chanLock) lock() { c <- struct{}{} }
 
-// mostSetBytes bounds the payloads of a set that has several jobs. PostgreSQL takes a larger one under its lock, in many round trips.
+func (c chanLock) unlock() { <-c }
+
+// mostSetBytes bounds the payloads of a set that has several jobs. A larger set could not go as a draft, and would
+// hold PostgreSQL's write lock across many round trips.
 const mostSetBytes = 48 << 10
 
 var errSetPanicked = errors.New("another ticket of the set has caused a panic")
@@ -55,7 +55,8 @@ func (g *gathering) join(j *job, bytes int, serve func([]*job) error) error {
 		return set.err
 	}
 	defer close(set.served)
-	defer g.turn.take()()
+	g.serving.lock()
+	defer g.serving.unlock()
 	g.seal(set)
 	set.err = serve(set.jobs)
 	return set.err
