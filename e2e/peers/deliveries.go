@@ -128,7 +128,10 @@ func backlog(d delivery) trial {
 		}
 		err = r.await(ctx, began.Add(b.limit))
 		cutShort := errors.Is(err, errMissing)
-		if err != nil && !cutShort {
+		if cutShort { // the time limit has ended the trial, which then counts what has arrived
+			err = nil
+		}
+		if err != nil {
 			return 0, err
 		}
 		waits := r.since(began, names...)
