@@ -219,8 +219,7 @@ var allowed = map[string]map[string]string{
 		"lockWithSlots: os.Remove(h.path)":                        "the same",
 		"Close: os.Remove(h.path)":                                "the same",
 		"notesIn: os.ReadFile(path)":                              "a dead relay's lock file",
-		"sweepLocks: flock.New(name, flock.SetFlag(os.O_RDWR))":   "a lock file: the pattern asks for its ending",
-		"sweepLocks: os.Remove(name)":                             "the same",
+		"sweepLocks: os.Remove(name)":                             "a lock file: the pattern asks for its ending",
 	},
 	"store/internal/engine/ballast.go": {
 		"reserve: os.OpenFile(b.path, os.O_RDWR|os.O_CREATE|noFollow, 0o600)": "the ballast: its name is the database's with more behind it, and no link is followed",

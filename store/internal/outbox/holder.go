@@ -249,7 +249,7 @@ func (db *DB) holderOf(lockFile string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(lockFile, db.Path()+".relay-"), lockSuffix)
 }
 
-// HolderLives reports whether a holder has its lock. Another relay that asks in the same moment looks like a holder, so
+// HolderLives reports whether a holder has its lock. A start that sweeps in the same moment looks like a holder, so
 // a lock that is taken is asked for again.
 func HolderLives(db *DB, holder string) bool {
 	if db.OnServer() {
@@ -315,8 +315,8 @@ func (db *DB) sweepLocks(ctx context.Context) error {
 		if held[name] {
 			continue
 		}
-		lock := flock.New(name, flock.SetFlag(os.O_RDWR))
-		if !tryLock(lock) {
+		lock := lockOfDead(name)
+		if lock == nil {
 			continue
 		}
 		if seq, _ := witnessIn(name); seq == 0 {

@@ -208,7 +208,8 @@ func (c holderCheck) isDead(holder string) (dead bool, lock *flock.Flock) {
 	return dead, lock
 }
 
-// takeIfDead reports whether a holder is dead, and takes its lock if it has left one. A missing lock file is a dead holder.
+// takeIfDead reports whether a holder is dead, and shares its lock if it has left one. A missing lock file is a dead holder.
+// A lock that is taken whole would make the holder seem alive to a start, which would then not examine its crash.
 func (db *DB) takeIfDead(holder string) (dead bool, lock *flock.Flock) {
 	if db.OnServer() {
 		return !HolderLives(db, holder), nil
@@ -221,7 +222,7 @@ func (db *DB) takeIfDead(holder string) (dead bool, lock *flock.Flock) {
 		return true, nil
 	}
 	lock = flock.New(path, flock.SetFlag(os.O_RDWR))
-	taken, err := lock.TryLock()
+	taken, err := lock.TryRLock()
 	if err != nil { // any other error proves no death
 		return errors.Is(err, os.ErrNotExist), nil
 	}

@@ -45,10 +45,12 @@ func TestDeadHolderFreedAtOnce(t *testing.T) {
 	if len(v) != 1 || v[0].Token != token || v[0].Holder != holder || !v[0].Dead || !slices.Equal(v[0].Begun, ids[:1]) {
 		t.Fatalf("void are %+v, want %s of %s with ticket %d begun", v, token, holder, ids[0])
 	}
-	if other := lookForVoid(t, db.NewWatch("another")); len(other) != 0 && !db.OnServer() { // there the token alone decides
-		t.Errorf("two watchers take the same dead holder: %+v", other)
-	}
+	rival := db.NewWatch("a third")
+	seenToo := lookForVoid(t, rival)
 	got := takeOver(t, db, watch, v)
+	if late := takeOver(t, db, rival, seenToo); late.Freed != 0 || len(late.Tickets) != 0 {
+		t.Errorf("a second watcher has freed %d and claimed %d of the same tickets", late.Freed, len(late.Tickets))
+	}
 	wantIDs(t, "taken over", got.Tickets, ids...)
 	if got.Freed != 3 || got.Parked != 0 {
 		t.Errorf("freed %d, parked %d", got.Freed, got.Parked)

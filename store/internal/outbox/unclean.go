@@ -51,7 +51,7 @@ func (tx *Tx) processes() ([]process, error) {
 func (db *DB) Arrive(ctx context.Context, h *Holder) (stop UncleanStop, err error) {
 	flights := db.inFlight(ctx)
 	heard := db.testimonies()
-	if len(heard) == 0 { // another start has noted them meanwhile
+	if len(heard) == 0 && len(Unheard(db)) == 0 { // another start has noted them meanwhile
 		h.missing = 0
 	}
 	if n := max(h.missing, MissingCommits(ctx, db, heard)); n > 0 { // also if the write below fails

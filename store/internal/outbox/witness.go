@@ -51,17 +51,37 @@ func (db *DB) testimonies() (heard []Testimony) {
 	return heard
 }
 
-// lockOfDead takes the lock of a dead process. A process that only probes it shares it for a moment, so it is tried again.
+// sharersWait is how long a start waits for the processes that share a dead holder's lock. The slowest of them frees that
+// holder's tickets, which takes one commit.
+const sharersWait = 5 * time.Second
+
+// lockOfDead takes the lock of a dead process for this one alone. It returns nil if the holder lives, or if another start
+// keeps the lock. Only a dead holder's lock can be shared, so sharers are waited for. A start that sweeps has the lock
+// for a moment only, so it is tried three times.
 func lockOfDead(name string) *flock.Flock {
 	lock := flock.New(name, flock.SetFlag(os.O_RDWR))
-	for range 3 {
+	began := time.Now()
+	for refusals := 0; refusals < 3 && time.Since(began) < sharersWait; {
 		if tryLock(lock) {
 			return lock
+		}
+		if !canShare(lock) {
+			refusals++
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
 	_ = lock.Close()
 	return nil
+}
+
+// canShare reports whether a lock is free or shared. It does not keep the lock.
+func canShare(lock *flock.Flock) bool {
+	shared, err := lock.TryRLock()
+	if err != nil {
+		return false
+	}
+	_ = lock.Unlock()
+	return shared
 }
 
 // dismiss gives the locks back. If the testimonies were noted in the database, it removes the witness lines.
