@@ -20,6 +20,10 @@ func (l *lane) resumePace(ctx context.Context) error {
 		ages, err = tx.RecentRequests(l.remote.Name, l.pace.window, l.pace.burst)
 		return err
 	})
+	if store.IsDamage(err) { // a bad page must not stop the lane, and the rate is kept if every turn counts as just taken
+		l.pace.resume(make([]time.Duration, l.pace.burst))
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("read the target's recent requests: %w", err)
 	}

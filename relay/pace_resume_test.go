@@ -1,9 +1,15 @@
 package relay
 
 import (
+	"errors"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
 )
 
 // The first process uses three of four turns. The second has the one that is left, and each other when its window is over.
@@ -35,4 +41,58 @@ func TestRateHoldsAcrossARestart(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A page of old attempts can't be read. The lane waits for one window, and then sends.
+func TestBadPageOfAttemptsStopsNoLane(t *testing.T) {
+	pgtest.FileOnly(t, "its pages")
+	synctest.Test(t, func(t *testing.T) {
+		const earlier = 80 // their attempts fill several pages
+		db, g := openRemote(t, "test"), newGateway()
+		remote := remoteOf(g)
+		put(t, db, earlier)
+		_, stop := startLoop(t, remoteRunner(t, db, remote))
+		time.Sleep(time.Minute)
+		stop()
+		db = withoutFirstPageOf(t, db, "attempts")
+
+		remote.Own, remote.Rate = true, 4
+		put(t, db, earlier+1) // only the last is new
+		began := time.Now()
+		_, stop = startLoop(t, remoteRunner(t, db, remote))
+		time.Sleep(2 * time.Second)
+		stop()
+
+		if len(g.at) != earlier+1 {
+			t.Fatalf("%d sends, want %d", len(g.at), earlier+1)
+		}
+		if waited := g.at[earlier].Sub(began); waited < time.Second {
+			t.Errorf("the send came after %v, although the window may have been full", waited)
+		}
+	})
+}
+
+// withoutFirstPageOf closes a file, wipes the page with a table's oldest rows, and opens it again.
+func withoutFirstPageOf(t *testing.T, db *store.DB, table string) *store.DB {
+	t.Helper()
+	client := storetest.Client(t, db.Path())
+	var offset, size int
+	err := client.QueryRow(`SELECT pgoffset, pgsize FROM dbstat WHERE name = $1 AND pagetype = 'leaf' ORDER BY path LIMIT 1`, table).Scan(&offset, &size)
+	if err := errors.Join(err, client.Close(), db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.ReadFile(db.Path())
+	if err != nil {
+		t.Fatal(err)
+	}
+	clear(file[offset : offset+size])
+	if err := os.WriteFile(db.Path(), file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	db, err = storetest.Open(t, db.Path(), store.Options{Boot: fakeBoot, Synchronous: "OFF"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = db.Close() })
+	return db
 }
