@@ -126,8 +126,7 @@ func (l *lane) beginWithClaim(ctx context.Context, tx *store.Tx, c claimed) erro
 	}
 	var ordinary []*job
 	for _, j := range jobs {
-		_, isChecker := j.effect.(Checker) // Carry must not run inside a transaction
-		if !isChecker || j.restored || j.takenByShop || j.outgoing.WentOut {
+		if !j.isOrdinary() {
 			continue
 		}
 		letter, err := l.checkedLetter(ctx, j)
@@ -147,6 +146,17 @@ func (l *lane) beginWithClaim(ctx context.Context, tx *store.Tx, c claimed) erro
 		j.begunWithClaim = j.next.attempt.ID != 0
 	}
 	return nil
+}
+
+// isOrdinary reports whether a job's attempt can be written from what its claim has read.
+func (j *job) isOrdinary() bool {
+	_, isChecker := j.effect.(Checker)
+	if !isChecker { // Carry must not run inside a transaction
+		return false
+	}
+	mayNeedALookup := j.restored || j.outgoing.WentOut
+	needsNoRequest := j.takenByShop
+	return !mayNeedALookup && !needsNoRequest
 }
 
 // withinBytes returns those of the jobs whose payloads fit into one set.
@@ -187,8 +197,11 @@ func (l *lane) recordAndClaim(succeeded []*job) error {
 	b := l.standingBacklog()
 	if b != nil {
 		recorded, err := l.handOn(b, succeeded)
-		if recorded || mayBeWritten(err) {
+		if mayBeWritten(err) {
 			return err
+		}
+		if recorded {
+			return nil
 		}
 	}
 	return l.updateSet(succeeded, func(tx *store.Tx) error { return l.recordIn(tx, succeeded) })
