@@ -1,6 +1,7 @@
 package store
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -72,6 +73,23 @@ func TestCommonTrigramHidesNobody(t *testing.T) {
 	mustExec(t, raw(t, db.Path()), `WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 2000)
 		INSERT INTO customer_trigrams SELECT 0, 'a' || i, 1, 1 FROM n`)
 	wantCustomers(t, db, "a", "C-1")
+}
+
+// A search of two words goes on past any number of customers who have only the first.
+func TestSecondWordIsFoundFarDown(t *testing.T) {
+	t.Parallel()
+	db := openNew(t)
+	update(t, db, func(tx *Tx) error {
+		for i := range 700 {
+			if err := tx.NameCustomer(fmt.Sprintf("C-%03d", i), "María Luna", "test"); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	nameCustomer(t, db, "Z-1", "María Zúñiga")
+	wantCustomers(t, db, "maria zu", "Z-1")
+	wantCustomers(t, db, "maria 99", "C-099", "C-199", "C-299")
 }
 
 // The list of balances has the customers that are indexed and those that are not, each once.

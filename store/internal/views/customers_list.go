@@ -32,7 +32,8 @@ const (
 	sqlCustomersAmong = `WITH ` + candidatesAsC + `SELECT ` + shop.CustomerColumns + ` FROM c WHERE` + customersPage
 )
 
-// Customers lists customers of the book.
+// Customers lists customers of the book. The database compares only the first word, so it is asked for twice as many rows
+// each time, until the page is full.
 func (tx *Tx) Customers(q CustomerQuery) (_ []shop.Customer, err error) {
 	var after shop.Customer
 	if q.After != "" {
@@ -40,37 +41,57 @@ func (tx *Tx) Customers(q CustomerQuery) (_ []shop.Customer, err error) {
 			return nil, err
 		}
 	}
-	words, which := strings.Split(shop.Fold(q.Text), " "), "all"
-	if q.Open {
-		which = "open"
-	}
-	pattern := "%" + strings.NewReplacer("!", "!!", "%", "!%", "_", "!_").Replace(words[0]) + "%"
-	rows := q.Limit
-	if len(words) > 1 || rows < 0 {
-		rows = math.MaxInt32
-	}
+	words := strings.Split(shop.Fold(q.Text), " ")
 	among, err := tx.candidatesFor(words, q.Open)
 	if err != nil {
 		return nil, err
 	}
+	rows := q.Limit
+	if rows < 0 {
+		rows = math.MaxInt32
+	} else if len(words) > 1 {
+		rows = max(rows, fewestRowsForWords)
+	}
+	page := []shop.Customer{}
+	for ; len(page) != q.Limit; rows *= 2 {
+		read, err := tx.customersAfter(after, among, words[0], q.Open, rows)
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range read {
+			if len(page) != q.Limit && hasAllWords(c, words) {
+				page = append(page, c)
+			}
+		}
+		if len(read) < rows {
+			break
+		}
+		after = read[len(read)-1]
+	}
+	return page, nil
+}
+
+// fewestRowsForWords spares most searches of several words a second statement.
+const fewestRowsForWords = 200
+
+// customersAfter reads the next candidates that have a word, in their order.
+func (tx *Tx) customersAfter(after shop.Customer, among candidates, word string, withBalance bool, rows int) ([]shop.Customer, error) {
 	statement := sqlCustomersAmong
 	if among.anyone {
 		statement = sqlCustomers
 	}
-	page := []shop.Customer{}
-	err = tx.sql.Each(statement, []any{engine.IDList(among.numbers), shop.Fold(after.Label()), after.ID, which, rows, pattern}, func(scan func(...any) error) error {
-		if len(page) == q.Limit {
-			return engine.ErrEnough
-		}
-		var c shop.Customer
-		err := shop.ScanCustomer(scan, &c)
-		text := shop.Fold(c.Name + " " + c.ID)
-		if !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) }) {
-			page = append(page, c)
-		}
-		return err
-	})
-	return page, err
+	which := "all"
+	if withBalance {
+		which = "open"
+	}
+	pattern := "%" + strings.NewReplacer("!", "!!", "%", "!%", "_", "!_").Replace(word) + "%"
+	args := []any{engine.IDList(among.numbers), shop.Fold(after.Label()), after.ID, which, rows, pattern}
+	return engine.Collect(tx.sql, statement, args, shop.ScanCustomer)
+}
+
+func hasAllWords(c shop.Customer, words []string) bool {
+	text := shop.Fold(c.Name + " " + c.ID)
+	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 }
 
 // candidatesFor narrows a list down by its words, or else by the balances.
