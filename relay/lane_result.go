@@ -32,7 +32,7 @@ func (l *lane) judgeAndRecord(j *job, reply store.Reply, interrupted bool) *end 
 	j.result = sendResult{reply: reply, cutShort: interrupted && toldNothing}
 
 	if err := l.record(j); err != nil {
-		return j.result.end.with(l.saveReply(j, reply, j.result.row, err))
+		return j.result.end.with(l.saveReply(j, err))
 	}
 	l.logTarget(j.result.blame, reply)
 	return &j.result.end
@@ -48,7 +48,17 @@ func (l *lane) record(j *job) error {
 			return nil
 		}
 	}
-	return l.writeEvidence(j, func(tx *store.Tx) error { return l.recordIn(tx, []*job{j}) })
+	alone := func(tx *store.Tx) error { return l.recordIn(tx, []*job{j}) }
+	return l.writeWhile(evidenceFor, j, alone, func(err error) bool {
+		// A held row is not awaited, since that would keep the worker for as long as another client likes.
+		return fileUnavailable(err) && !j.canSaveReplyAlone(err)
+	})
+}
+
+// canSaveReplyAlone reports whether the job's reply is judged, and what has failed may be another row than its attempt's.
+func (j *job) canSaveReplyAlone(err error) bool {
+	mayBeAnotherRow := store.IsRowFault(err) || store.IsRowHeld(err)
+	return mayBeAnotherRow && j.result.row.ID != 0
 }
 
 // otherResultsIn is how soon the other workers are likely to have results. In a backlog whose tickets begin with their
@@ -134,19 +144,16 @@ func succeededIn(tx *store.Tx, jobs []*job) error {
 	return err
 }
 
-// saveReply keeps what it can of a reply whose transaction has failed with err, and returns the error for the log. row is
-// the end of the attempt, and is empty if the transaction did not get that far.
-func (l *lane) saveReply(j *job, reply store.Reply, row store.Ended, err error) error {
+// saveReply keeps what it can of a reply whose transaction has failed with err, and returns the error for the log.
+func (l *lane) saveReply(j *job, err error) error {
+	reply, row := j.result.reply, j.result.row
 	if errors.Is(err, errOutlived) {
 		return fmt.Errorf("its send ended as %q, reference %q: %w", reply.Evidence, reply.Receipt, err)
 	}
-	if !store.IsRowFault(err) {
+	if !j.canSaveReplyAlone(err) {
 		return err
 	}
-	if row.ID == 0 {
-		return err
-	}
-	// The fault may lie in another row. The reply alone spares the next try a send; without it the send counts as unknown.
+	// The reply alone spares the next try a send; without it the send counts as unknown.
 	_ = l.writeEvidence(j, func(tx *store.Tx) error { return tx.EndAttempt(row) })
 	return fmt.Errorf("its send ended as %q: %w", row.Outcome, err)
 }

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -29,7 +30,7 @@ func startOnServer(t *testing.T, url string, g *gateway) *store.DB {
 	markReal(t, db, "test")
 	remote := remoteOf(g)
 	remote.Concurrency = setWorkers
-	startLoop(t, remoteRunner(t, db, remote))
+	startLoopBy(t, remoteRunner(t, db, remote), "@every 1s") // a tick frees the tickets that were held
 	return db
 }
 
@@ -74,6 +75,39 @@ func TestHeldTicketOfASet(t *testing.T) {
 	if _, err := holder.Exec(t.Context(), `COMMIT`); err != nil {
 		t.Fatal(err)
 	}
-	put(t, db, 41) // only the last is new, and wakes the lane
-	wantEachSentOnce(t, db, g, 41)
+	wantEachSentOnce(t, db, g, 40)
+}
+
+// Every worker's ticket is held during its send, and the tickets behind them still go.
+func TestHeldTicketsKeepNoWorker(t *testing.T) {
+	pgtest.Long(t)
+	const behind = 20
+	url, g := pgtest.URL(t), newGateway()
+	holder, err := pgx.Connect(t.Context(), url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = holder.Close(context.Background()) }()
+	var arrived atomic.Int64
+	held := make(chan struct{})
+	g.set(func(ctx context.Context, l store.Letter) store.Reply {
+		if arrived.Add(1) == setWorkers {
+			if _, err := holder.Exec(ctx, `BEGIN; SELECT FROM outbox WHERE status = 'processing' FOR UPDATE`); err != nil {
+				t.Error(err)
+			}
+			close(held)
+		}
+		select {
+		case <-held:
+		case <-ctx.Done():
+		}
+		return g.perform(l)
+	})
+	db := startOnServer(t, url, g)
+	put(t, db, setWorkers+behind)
+	testrun.Await(t, "the others to be done", func() bool { return counts(t, db).Done == behind })
+	if _, err := holder.Exec(t.Context(), `COMMIT`); err != nil {
+		t.Fatal(err)
+	}
+	wantEachSentOnce(t, db, g, setWorkers+behind)
 }

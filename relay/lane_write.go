@@ -12,20 +12,22 @@ import (
 const evidenceFor = 10 * time.Minute
 
 func (l *lane) writeEvidence(j *job, fn func(*store.Tx) error) error {
-	return l.writeWithin(evidenceFor, j, fn)
+	return l.writeWhile(evidenceFor, j, fn, fileUnavailable)
 }
 
-func (l *lane) write(j *job, fn func(*store.Tx) error) error { return l.writeWithin(settleFor, j, fn) }
+func (l *lane) write(j *job, fn func(*store.Tx) error) error {
+	return l.writeWhile(settleFor, j, fn, fileUnavailable)
+}
 
-// writeWithin retries for d while the file can't be written. A send whose reply is never recorded counts as unknown.
-func (l *lane) writeWithin(d time.Duration, j *job, fn func(*store.Tx) error) error {
+// writeWhile retries for d while the error is worth waiting out. A send whose reply is never recorded counts as unknown.
+func (l *lane) writeWhile(d time.Duration, j *job, fn func(*store.Tx) error, worthWaiting func(error) bool) error {
 	giveUp := time.Now().Add(d)
 	for again := settleAgain; ; again = min(2*again, settleSlowest) {
 		err := l.update(j, fn)
 		if err == nil {
 			return nil
 		}
-		if !fileUnavailable(err) {
+		if !worthWaiting(err) {
 			return err
 		}
 		if time.Now().After(giveUp) {

@@ -27,7 +27,12 @@ func TestParseSchedule(t *testing.T) {
 // startLoop runs a loop on an hourly schedule, so that only wake-ups drive it.
 func startLoop(t *testing.T, r *Runner) (l *Loop, stop func()) {
 	t.Helper()
-	schedule, err := ParseSchedule("@every 1h")
+	return startLoopBy(t, r, "@every 1h")
+}
+
+func startLoopBy(t *testing.T, r *Runner, spec string) (l *Loop, stop func()) {
+	t.Helper()
+	schedule, err := ParseSchedule(spec)
 	if err != nil {
 		t.Fatal(err)
 	}

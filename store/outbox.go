@@ -218,6 +218,9 @@ func TicketSubject(id int64) string { return outbox.TicketSubject(id) }
 // IsRowFault reports whether err may be the fault of single rows or pages, so that other tickets can still be written.
 func IsRowFault(err error) bool { return outbox.IsRowFault(err) }
 
+// IsRowHeld reports whether err is the ErrBusy of a row that another client's open transaction holds on PostgreSQL.
+func IsRowHeld(err error) bool { return outbox.IsRowHeld(err) }
+
 // Address is how an address is kept: without its query, which may hold a secret, but telling two queries apart.
 func Address(raw string) string { return outbox.Address(raw) }
 

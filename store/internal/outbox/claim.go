@@ -87,7 +87,7 @@ func (db *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
 	return c, nil
 }
 
-func mayBeOneRow(err error) bool { return IsRowFault(err) || isHeld(err) }
+func mayBeOneRow(err error) bool { return IsRowFault(err) || IsRowHeld(err) }
 
 // claimOneByOne repeats a claim until no single ticket makes it fail.
 func (db *DB) claimOneByOne(ctx context.Context, r ClaimRequest, began time.Time) (c Claim, err error) {
@@ -97,7 +97,7 @@ func (db *DB) claimOneByOne(ctx context.Context, r ClaimRequest, began time.Time
 		if !mayBeOneRow(err) || !errors.As(err, &s) {
 			return c, err
 		}
-		if isHeld(err) {
+		if IsRowHeld(err) {
 			if err := db.skipHeld(ctx, *s); err != nil {
 				return Claim{}, err
 			}

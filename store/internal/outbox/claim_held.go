@@ -11,7 +11,8 @@ import (
 	"comanda/store/internal/engine"
 )
 
-func isHeld(err error) bool { return errors.Is(err, engine.ErrHeld) }
+// IsRowHeld reports whether err is the ErrBusy of a row that another client's open transaction holds.
+func IsRowHeld(err error) bool { return errors.Is(err, engine.ErrHeld) }
 
 // The other held tickets among the next of ticket $1's type, by outbox_pending. A file has no locks on rows.
 const sqlHeldBeside = `SELECT id FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = (SELECT effect_type FROM outbox WHERE id = $1)
