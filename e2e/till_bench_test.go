@@ -16,8 +16,8 @@ import (
 var sqlTillYears = []string{
 	`PRAGMA synchronous = OFF`, `PRAGMA cache_size = -400000`,
 	`WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 19999)
-		INSERT INTO articles (sku, sku_key, name, name_fold, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, low, counted_seq)
-		SELECT 'A' || i, 'A' || i, 'Salsa ' || i, 'salsa ' || i, '["' || (7500000000000 + i) || '"]', 'piece', '23.20', 'MXN', '16', '', 0, '1000', 0, 0 FROM n`,
+		INSERT INTO articles (id, sku, sku_key, name, name_fold, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, low, counted_seq)
+		SELECT 'A' || i, 'A' || i, 'A' || i, 'Salsa ' || i, 'salsa ' || i, '["' || (7500000000000 + i) || '"]', 'piece', '23.20', 'MXN', '16', '', 0, '1000', 0, 0 FROM n`,
 	`INSERT INTO article_codes (code, sku) SELECT barcodes ->> 0, sku FROM articles`,
 	`INSERT INTO till_series (epoch, series) VALUES (0, 'KDRTV')`,
 	`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < $1)

@@ -62,6 +62,8 @@ const (
 	ArgSays            = outbox.ArgSays
 	LogOnOrder         = outbox.LogOnOrder
 	LogCreditSet       = outbox.LogCreditSet
+	LogLineMatched     = outbox.LogLineMatched
+	LogLineNoStock     = outbox.LogLineNoStock
 	LogArticleSet      = outbox.LogArticleSet
 	ArgPerhapsSent     = outbox.ArgPerhapsSent
 	ArgOvertaken       = outbox.ArgOvertaken

@@ -19,6 +19,18 @@ type (
 	ArticleFilter = stock.ArticleFilter
 	JournalFilter = journal.JournalFilter
 	TillOutcome   = journal.Outcome
+	ArticleID     = stock.ArticleID
+	UnmatchedLine = stock.UnmatchedLine
+	LineState     = stock.LineState
+	LineMatch     = stock.LineMatch
+	MatchedLine   = stock.MatchedLine
+)
+
+// The states of an UnmatchedLine.
+const (
+	LineOpen    = stock.LineOpen
+	LineMatched = stock.LineMatched
+	LineNoStock = stock.LineNoStock
 )
 
 // TakeBackPayment takes back, once, the payment that was noted for a customer under an id. See [journal.TakeBackPayment].

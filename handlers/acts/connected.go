@@ -1,10 +1,6 @@
 package acts
 
-import (
-	"slices"
-
-	"comanda/store"
-)
+import "comanda/store"
 
 // Connected says which effects go out for real. The others are only noted in the file.
 type Connected struct{ Gateway, Warehouse bool }
@@ -29,9 +25,5 @@ func Restocks(tx *store.Tx, orderID string, lines []store.PartLine) (bool, error
 	for i, l := range lines {
 		skus[i] = l.SKU
 	}
-	articles, err := tx.ArticlesWith(skus)
-	if err != nil || slices.ContainsFunc(skus, func(sku string) bool { return articles[sku].Stock == nil }) {
-		return false, err
-	}
-	return true, nil
+	return tx.KeepsStockOf(orderID, skus)
 }

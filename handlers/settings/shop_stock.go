@@ -13,7 +13,7 @@ import (
 // shopStocks says for each source which targets are the very shop that has taken the stock of its orders.
 func shopStocks(sources []source.Config, targets []TargetConfig) (all []store.ShopStock, err error) {
 	for _, s := range sources {
-		stock := store.ShopStock{Source: s.Name}
+		stock := store.ShopStock{Source: s.Name, Vendor: vendorOf(s)}
 		for _, t := range targets {
 			at := map[string]*string{store.LedgerInventory: &stock.Inventory, store.LedgerRelease: &stock.Release, store.LedgerRefund: &stock.Refund}[store.Family(t.Name)]
 			if at == nil || (at == &stock.Refund && t.Table().Restocks == "") || slices.ContainsFunc(targets, t.deniesStock) {

@@ -30,6 +30,8 @@ type Article struct {
 	Archived bool          `json:"archived"` // scans and searches pass it by
 	Stock    *money.Amount `json:"stock"`    // nil while a real warehouse keeps the stock
 	Low      bool          `json:"low"`
+
+	FormerCodes []string `json:"former_codes,omitempty"` // it still answers to them; oldest first
 }
 
 // IsLow reports whether a level is below 0, or not above the article's minimum.
@@ -56,6 +58,9 @@ type ArticleForm struct {
 	TaxRate  Typed    `json:"tax_rate"`
 	Minimum  Typed    `json:"minimum"`
 	Archived bool     `json:"archived"`
+
+	NewSKU      string   `json:"new_sku"`      // renames the article that SKU names
+	ForgetCodes []string `json:"forget_codes"` // former codes that it is to answer to no longer
 }
 
 // MostBarcodes is how many an article may have.

@@ -76,6 +76,7 @@ var (
 	TakenBack        = Code{"taken_back", Warning, "cancelled after a decision"}
 	MoneyQuestions   = Code{"money_questions", Warning, "questions about money"}
 	EventsDiffer     = Code{"events_differ", Notice, ""}
+	LinesUnmatched   = Code{"lines_unmatched", Notice, ""}
 	OrdersHeld       = Code{"orders_held", Warning, "orders wait for a person"}
 )
 

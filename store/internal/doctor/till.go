@@ -15,8 +15,8 @@ import (
 const (
 	// Quantities have five decimals at most. By stock_moves_sku.
 	sqlNoLevelWrong = `SELECT a.sku FROM articles AS a WHERE round(CAST(a.stock AS NUMERIC) * 100000)
-  <> coalesce((SELECT sum(round(CAST(m.change AS NUMERIC) * 100000)) FROM stock_moves AS m WHERE m.sku = a.sku), 0)
-UNION ALL SELECT DISTINCT m.sku FROM stock_moves AS m WHERE NOT EXISTS (SELECT 1 FROM articles WHERE sku = m.sku);`
+  <> coalesce((SELECT sum(round(CAST(m.change AS NUMERIC) * 100000)) FROM stock_moves AS m WHERE m.sku = a.id), 0)
+UNION ALL SELECT DISTINCT m.sku FROM stock_moves AS m WHERE NOT EXISTS (SELECT 1 FROM articles WHERE id = m.sku);`
 
 	sqlNoNumberMissing = `SELECT series, kind, max(n) - count(*) FROM till_journal AS j GROUP BY kind, series
 HAVING count(*) <> max(n) OR NOT EXISTS (SELECT 1 FROM till_series AS s WHERE s.series = j.series);`

@@ -36,6 +36,7 @@ type Outgoing struct {
 	CreatedAt  int64  // Unix milliseconds
 	SaleRefs   string // the vendor's ids of its order, as a JSON object; "" if it names none
 	Goods      string // the goods of a refund or a release as a JSON object, which the shop's layer adds; or ""
+	Article    string // the article of a movement of stock with its names at the target, likewise
 	Shop       string // see Tx.Shop
 	Retired    int    // how many keys of this ticket were retired; each makes the next key another one
 	Key        string // of its frozen letter; "" before the first send

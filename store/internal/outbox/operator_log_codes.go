@@ -43,6 +43,8 @@ const (
 	LogCustomerForgotten ActCode = "customer.forgotten"
 	LogArticleSet        ActCode = "article.set"
 	LogArticlesImported  ActCode = "article.imported"
+	LogLineMatched       ActCode = "article.line_matched" // its subject is the line's SKU, and its detail the article's code
+	LogLineNoStock       ActCode = "article.line_no_stock"
 	LogSetUpBegun        ActCode = "set_up.begun"     // way, currency
 	LogStepDismissed     ActCode = "set_up.dismissed" // its detail is the step
 )
@@ -72,6 +74,8 @@ var actions = map[ActCode]string{
 	LogCustomerForgotten: "customer forgotten",
 	LogArticleSet:        "article set",
 	LogArticlesImported:  "articles import",
+	LogLineMatched:       "line matched",
+	LogLineNoStock:       "line without stock",
 	LogSetUpBegun:        "set-up begun",
 	LogStepDismissed:     "set-up step dismissed",
 }

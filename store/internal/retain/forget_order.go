@@ -39,6 +39,7 @@ var sqlForgetOrder = []string{
 	// A reference that a person typed is free words, unless a vendor knows a refund by it.
 	`UPDATE movements SET gateway_id = '' WHERE order_id = $1 AND teller = 'person' AND +gateway_id <> ''
 		AND NOT EXISTS (SELECT 1 FROM movements AS told WHERE told.order_id = $1 AND told.teller <> 'person' AND +movements.gateway_id IN (told.gateway_id, told.own_id))`,
+	`UPDATE unmatched_lines SET name = '' WHERE order_id = $1`,
 	`UPDATE refused_bodies SET body = ` + noBytes + `, detail = '' WHERE order_id = $1`,
 	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
 	`UPDATE operator_log SET ` + blotOut + `

@@ -13,15 +13,17 @@ const ByShop = "shop"
 
 // ShopStock is a source whose shop takes the stock of its own orders. Each address is that of a target which is the same
 // shop, or "". Refund names only a target whose refunds put stock back.
-type ShopStock struct{ Source, Inventory, Release, Refund string }
+// Vendor is the name of its preset, or "".
+type ShopStock struct{ Source, Inventory, Release, Refund, Vendor string }
 
-const sqlSetShopStock = `INSERT INTO shop_stocks (source, inventory_url, release_url, refund_url) VALUES ($1, $2, $3, $4)
-	ON CONFLICT (source) DO UPDATE SET inventory_url = excluded.inventory_url, release_url = excluded.release_url, refund_url = excluded.refund_url`
+const sqlSetShopStock = `INSERT INTO shop_stocks (source, inventory_url, release_url, refund_url, vendor) VALUES ($1, $2, $3, $4, $5)
+	ON CONFLICT (source) DO UPDATE SET inventory_url = excluded.inventory_url, release_url = excluded.release_url, refund_url = excluded.refund_url,
+	vendor = excluded.vendor`
 
 // SetShopStocks records these sources for all processes of the file. It keeps the others, whose orders may still come back.
 func (tx *Tx) SetShopStocks(all []ShopStock) error {
 	for _, s := range all {
-		if _, err := tx.sql.Exec(sqlSetShopStock, s.Source, outbox.Address(s.Inventory), outbox.Address(s.Release), outbox.Address(s.Refund)); err != nil {
+		if _, err := tx.sql.Exec(sqlSetShopStock, s.Source, outbox.Address(s.Inventory), outbox.Address(s.Release), outbox.Address(s.Refund), s.Vendor); err != nil {
 			return err
 		}
 	}

@@ -11,36 +11,59 @@ import (
 )
 
 // The done tickets that move goods, as far as their ledger rows came with this settling and not from a warehouse.
-const sqlGoodsMoved = `SELECT t.effect_type, t.aggregate_id, coalesce(t.payload, ''), t.idempotency_key, t.seq FROM outbox AS t CROSS JOIN ledger AS l
+const sqlGoodsMoved = `SELECT t.effect_type, t.aggregate_id, coalesce(t.payload, ''), t.idempotency_key, t.seq, ` + sellerColumns + `
+	FROM outbox AS t CROSS JOIN ledger AS l
 	WHERE t.id IN (SELECT value FROM json_each($1)) AND t.effect_type || '' IN ('` + outbox.TicketInventorySync + `', '` + outbox.TicketInventoryRelease + `')
 	AND l.effect_key = t.idempotency_key AND l.seq = t.ended_seq AND l.how <> 'remote' ORDER BY t.id`
 
+// goodsTicket is a row of sqlGoodsMoved.
+type goodsTicket struct {
+	outbox.Ticket
+	seller
+}
+
 // moveStock changes the levels of the articles of tickets that have become done.
 func (tx *Tx) moveStock(ids []int64) error {
-	tickets, err := engine.Collect(tx.sql, sqlGoodsMoved, []any{engine.IDList(ids)}, func(scan func(...any) error, t *outbox.Ticket) error {
-		return scan(&t.EffectType, &t.AggregateID, &t.Payload, &t.Key, &t.Seq)
+	tickets, err := engine.Collect(tx.sql, sqlGoodsMoved, []any{engine.IDList(ids)}, func(scan func(...any) error, t *goodsTicket) error {
+		return scan(&t.EffectType, &t.AggregateID, &t.Payload, &t.Key, &t.Seq, &t.source, &t.vendor)
 	})
 	if err != nil {
 		return err
 	}
 	var moved []stock.Goods
 	for _, t := range tickets {
-		l, readable := lineOf(t)
+		l, readable := lineOf(t.Ticket)
 		if !readable { // a person has resolved a ticket that no effect could read
 			continue
 		}
-		m := till.Move{SKU: l.SKU, Kind: till.Sold, Quantity: l.Quantity.Short(), OrderID: t.AggregateID}
-		cause := t.Seq
-		if t.EffectType == outbox.TicketInventoryRelease {
-			m.Kind = till.Returned
-			cause, err = tx.cameBackAt(t, l.SKU)
-			if err != nil {
-				return err
-			}
+		g, err := tx.goodsOfTicket(t, l)
+		if err != nil {
+			return err
 		}
-		moved = append(moved, stock.Goods{Move: m, Key: t.Key, Cause: cause})
+		moved = append(moved, g)
 	}
 	return stock.Carried(stock.In(tx.outboxTx), moved)
+}
+
+func (tx *Tx) goodsOfTicket(t goodsTicket, l book.Line) (g stock.Goods, err error) {
+	g = stock.Goods{Move: till.Move{Kind: till.Sold, Quantity: l.Quantity.Short(), OrderID: t.AggregateID}, Key: t.Key, Cause: t.Seq}
+	lineKey := outbox.Key(outbox.LedgerInventory, t.AggregateID, l.SKU)
+	if lineKey != t.Key {
+		g.LineKey = lineKey
+	}
+	var refs map[string]string
+	if t.vendor != "" {
+		refs = ownRefs(t.Ticket)
+	}
+	g.Line, err = tx.lineNames(t.seller, t.AggregateID, l.SKU, refs)
+	if err != nil {
+		return g, err
+	}
+	if t.EffectType == outbox.TicketInventoryRelease {
+		g.Move.Kind = till.Returned
+		g.Cause, err = tx.cameBackAt(t.Ticket, l.SKU)
+	}
+	return g, err
 }
 
 // lineOf reads the article and the quantity in a ticket's payload.

@@ -23,29 +23,43 @@ func (tx *Tx) KeepsStock() (bool, error) {
 // shelf is an article with its level, whether that is shown or not.
 type shelf struct {
 	till.Article
+	id         string // never changes; its movements and its vendors' ids are kept under it
 	level      money.Amount
 	countedSeq int64
+	addedSeq   int64
 	shown      bool
 }
 
-const selectArticles = `SELECT sku, name, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, counted_seq,
-	NOT EXISTS (SELECT 1 FROM targets WHERE targets.name = '` + outbox.LedgerInventory + `' AND mode = 'real') FROM articles`
+// show gives the article its level, if that counts.
+func (s *shelf) show() {
+	if s.shown {
+		s.Stock, s.Low = new(s.level), s.IsLow(s.level)
+	}
+}
+
+const (
+	isOwnStock     = `NOT EXISTS (SELECT 1 FROM targets WHERE targets.name = '` + outbox.LedgerInventory + `' AND mode = 'real')`
+	selectArticles = `SELECT id, sku, name, barcodes, former_codes, unit, price, currency, tax_rate, minimum, archived, stock, counted_seq, added_seq,
+	` + isOwnStock + ` FROM articles`
+)
 
 func scanShelf(scan func(...any) error, s *shelf) error {
-	var barcodes, price, rate, minimum, level string
-	err := scan(&s.SKU, &s.Name, &barcodes, (*string)(&s.Unit), &price, (*string)(&s.Currency), &rate, &minimum, &s.Archived, &level, &s.countedSeq, &s.shown)
+	var barcodes, former, price, rate, minimum, level string
+	err := scan(&s.id, &s.SKU, &s.Name, &barcodes, &former, (*string)(&s.Unit), &price, (*string)(&s.Currency), &rate, &minimum, &s.Archived, &level,
+		&s.countedSeq, &s.addedSeq, &s.shown)
 	if err != nil {
 		return err
 	}
-	var faults [5]error
+	var faults [6]error
 	faults[0] = json.Unmarshal([]byte(barcodes), &s.Barcodes)
 	s.Price, faults[1] = optional(price)
 	s.Minimum, faults[2] = optional(minimum)
 	s.TaxRate, faults[3] = money.Parse(rate)
 	s.level, faults[4] = money.Parse(level)
-	if s.shown {
-		s.Stock, s.Low = new(s.level), s.IsLow(s.level)
+	if former != "[]" {
+		faults[5] = json.Unmarshal([]byte(former), &s.FormerCodes)
 	}
+	s.show()
 	if err := cmp.Or(faults[:]...); err != nil {
 		return fmt.Errorf("read the article %q: %w", s.SKU, err)
 	}
@@ -83,22 +97,67 @@ func bit(b bool) int64 {
 
 const sqlArticle = selectArticles + ` WHERE sku = $1`
 
-// Article returns the article with a code, byte for byte.
+// Article returns the article with a present or former code, byte for byte.
 func (tx *Tx) Article(sku string) (till.Article, bool, error) {
-	return engine.First(tx.sql, sqlArticle, []any{sku}, scanArticle)
+	s, found, err := tx.shelf(sku)
+	return s.Article, found, err
 }
 
-const sqlArticlesIn = selectArticles + ` WHERE sku IN (SELECT value FROM json_each($1, '$'))`
+func (tx *Tx) shelf(sku string) (shelf, bool, error) {
+	s, found, err := engine.First(tx.sql, sqlArticle, []any{sku}, scanShelf)
+	if err != nil || found {
+		return s, found, err
+	}
+	coded, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.CodeKey(sku)}, scanShelf)
+	for _, s := range coded {
+		if slices.Contains(s.FormerCodes, sku) {
+			return s, true, err
+		}
+	}
+	return shelf{}, false, err
+}
 
-// ArticlesWith returns those of some codes that are articles.
+const (
+	sqlArticlesIn = selectArticles + ` WHERE sku IN (SELECT value FROM json_each($1, '$'))`
+	// By the primary key of article_codes.
+	sqlArticlesOnceIn = selectArticles + ` WHERE sku /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/
+	(SELECT (SELECT c.sku FROM article_codes AS c WHERE c.code = value) FROM json_each($1, '$')) /*SQLite*/ /*PostgreSQL )*/ ORDER BY sku`
+)
+
+// ArticlesWith returns the articles of those codes that are an article's present or former one.
 func (tx *Tx) ArticlesWith(skus []string) (map[string]till.Article, error) {
-	list, _ := json.Marshal(slices.DeleteFunc(append([]string{}, skus...), func(sku string) bool { return strings.ContainsRune(sku, 0) })) // texts always can be
-	all, err := engine.Collect(tx.sql, sqlArticlesIn, []any{string(list)}, scanArticle)
-	bySKU := make(map[string]till.Article, len(all))
-	for _, a := range all {
+	skus = slices.DeleteFunc(append([]string{}, skus...), func(sku string) bool { return strings.ContainsRune(sku, 0) })
+	var present, once []till.Article
+	read := func(into *[]till.Article, text string, codes []string) func() error {
+		return func() (err error) {
+			list, _ := json.Marshal(codes) // texts always can be
+			*into, err = engine.Collect(tx.sql, text, []any{string(list)}, scanArticle)
+			return err
+		}
+	}
+	err := tx.sql.Together(read(&present, sqlArticlesIn, skus), read(&once, sqlArticlesOnceIn, codeKeys(skus)))
+	bySKU := make(map[string]till.Article, len(present))
+	for _, a := range once {
+		for _, code := range a.FormerCodes {
+			if slices.Contains(skus, code) {
+				bySKU[code] = a
+			}
+		}
+	}
+	for _, a := range present {
 		bySKU[a.SKU] = a
 	}
 	return bySKU, err
+}
+
+// codeKeys are the different keys of some codes, sorted.
+func codeKeys(codes []string) []string {
+	keys := make([]string, len(codes))
+	for i, code := range codes {
+		keys[i] = till.CodeKey(code)
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
 }
 
 // By the primary key of article_codes, and articles_by_key.

@@ -4,6 +4,9 @@
 // It writes only its own tables. Of the outbox it uses the operator log, and asks whether a real warehouse keeps the stock.
 // It knows no order: package shop tells it of each ticket that has moved goods, in the transaction of the ledger's row.
 //
+// An article has several names, and find in names.go leads from a line to its article. The tickets of lines that name none
+// wait in missed_moves until a person, an import or a later order gives the name (match.go).
+//
 // A count stays right while sales go on and tickets wait: see count in moves.go, and TestCountWhileTicketsWait.
 package stock
 

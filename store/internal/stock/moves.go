@@ -11,7 +11,10 @@ import (
 )
 
 const (
-	moveColumns   = `seq, sku, kind, quantity, change, order_id, note, who, at`
+	moveColumns = `seq, sku, kind, quantity, change, order_id, note, who, at`
+	// A movement is kept under its article's id, and shown with the present code.
+	selectMoves = `SELECT seq, coalesce((SELECT a.sku FROM articles AS a WHERE a.id = m.sku), m.sku), kind, quantity, change, order_id, note, who, at FROM stock_moves AS m`
+
 	sqlInsertMove = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) ON CONFLICT (move_key) DO NOTHING`
 	sqlSetLevel   = `UPDATE articles SET stock = $2, low = $3, counted_seq = $4 WHERE sku = $1`
 )
@@ -31,7 +34,7 @@ func (tx *Tx) add(s *shelf, m *till.Move, key string, cause int64) (err error) {
 		return err
 	}
 	m.At, m.Change = tx.Now(), m.Change.Short()
-	n, err := tx.sql.Exec(sqlInsertMove, m.Seq, s.SKU, string(m.Kind), m.Quantity.String(), m.Change.String(), m.OrderID, m.Note, m.Who, m.At, key, cmp.Or(cause, m.Seq))
+	n, err := tx.sql.Exec(sqlInsertMove, m.Seq, s.id, string(m.Kind), m.Quantity.String(), m.Change.String(), m.OrderID, m.Note, m.Who, m.At, key, cmp.Or(cause, m.Seq))
 	if err != nil || n == 0 {
 		return err
 	}
@@ -40,54 +43,10 @@ func (tx *Tx) add(s *shelf, m *till.Move, key string, cause int64) (err error) {
 	return err
 }
 
-// Goods are the movement of a ticket that was carried out.
-type Goods struct {
-	till.Move
-	Key   string
-	Cause int64 // the sequence number at which they left the shelf or came back to it
-}
-
-// Carried moves the stock of the known articles. It reads all of them first, so that a draft needs no round trip for each.
-func Carried(tx *Tx, all []Goods) error {
-	shelves := map[string]*shelf{}
-	for _, g := range all {
-		if shelves[g.SKU] != nil {
-			continue
-		}
-		tx.sql.Uses("article " + g.SKU)
-		s, _, err := engine.First(tx.sql, sqlArticle, []any{g.SKU}, scanShelf)
-		shelves[g.SKU] = &s
-		if err != nil {
-			return err
-		}
-	}
-	for _, g := range all {
-		if s := shelves[g.SKU]; s.shown {
-			if err := tx.carry(s, g.Move, g.Key, g.Cause); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// carry moves the stock of one ticket. A count that was made after its cause has included the goods, and is corrected.
-func (tx *Tx) carry(s *shelf, m till.Move, key string, cause int64) error {
-	m.Change = m.Quantity
-	if m.Kind == till.Sold {
-		m.Change = m.Quantity.Neg()
-	}
-	if err := tx.add(s, &m, key, cause); err != nil || cause > s.countedSeq {
-		return err
-	}
-	m.Kind, m.Change = till.Counted, m.Change.Neg()
-	return tx.add(s, &m, outbox.Key("in count", key), cause)
-}
-
 // StockMark is the present place in the sequence of all changes. A count names the mark at which the shelf was counted.
 func (tx *Tx) StockMark() (int64, error) { return tx.sql.CommittedSeq() }
 
-const sqlMoveByKey = `SELECT ` + moveColumns + ` FROM stock_moves WHERE move_key = $1`
+const sqlMoveByKey = selectMoves + ` WHERE move_key = $1`
 
 // StockMoved returns the movement that the ticket with a key has made, if it has made one.
 func (tx *Tx) StockMoved(key string) (till.Move, bool, error) {
@@ -97,7 +56,7 @@ func (tx *Tx) StockMoved(key string) (till.Move, bool, error) {
 // MoveStock books a person's word on an article's stock, once for its id. It returns the movement that stands, or a
 // *till.Refusal before anything is written.
 func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move, added bool, err error) {
-	s, known, err := engine.First(tx.sql, sqlArticle, []any{sku}, scanShelf)
+	s, known, err := tx.shelf(sku)
 	switch {
 	case err != nil:
 		return m, false, err
@@ -110,7 +69,7 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 		return m, false, err
 	}
 	m.Who = who
-	key := outbox.Key("by hand", sku, act.ID)
+	key := outbox.Key("by hand", s.id, act.ID)
 	if first, repeat, err := tx.StockMoved(key); err != nil || repeat {
 		if repeat && (first.Kind != m.Kind || !first.Quantity.Equal(m.Quantity)) {
 			err = till.Refuse(till.IDReused, "", "", "the id %q is that of another movement of this article: a new one needs an id of its own", act.ID)
@@ -145,7 +104,7 @@ func (tx *Tx) count(s *shelf, m *till.Move, given *int64) (int64, error) {
 	if mark < s.countedSeq {
 		return 0, till.Refuse(till.CountedSince, s.Name, "", "%q was counted again after this count began: count it anew, if the level is still wrong", s.Name)
 	}
-	since, err := engine.Collect(tx.sql, sqlMovesAfter, []any{s.SKU, mark}, scanMove)
+	since, err := engine.Collect(tx.sql, sqlMovesAfter, []any{s.id, mark}, scanMove)
 	m.Change, s.countedSeq = m.Quantity.Sub(s.level), mark
 	for _, later := range since {
 		m.Change = m.Change.Add(later.Change)
@@ -154,15 +113,18 @@ func (tx *Tx) count(s *shelf, m *till.Move, given *int64) (int64, error) {
 }
 
 // By stock_moves_sku.
-const sqlMoves = `SELECT ` + moveColumns + ` FROM stock_moves WHERE sku = $1 AND seq < $2 ORDER BY seq DESC LIMIT $3`
+const sqlMoves = selectMoves + ` WHERE m.sku = (SELECT id FROM articles WHERE sku = $1) AND seq < $2 ORDER BY seq DESC LIMIT $3`
 
-// StockMoves lists an article's movements, newest first, below a sequence number; 0 means all.
+// below is the bound of a page that begins below a sequence number, or with 0 at the newest row.
+func below(seq int64) int64 { return cmp.Or(seq, math.MaxInt64) }
+
+// StockMoves lists the movements of the article with a present code, newest first, below a sequence number; 0 means all.
 func (tx *Tx) StockMoves(sku string, before int64, limit int) ([]till.Move, error) {
-	return engine.Collect(tx.sql, sqlMoves, []any{sku, cmp.Or(before, math.MaxInt64), limit}, scanMove)
+	return engine.Collect(tx.sql, sqlMoves, []any{sku, below(before), limit}, scanMove)
 }
 
 // By the primary key. The second bound keeps an old mark from reading the movements of years.
-const sqlMovesByHand = `SELECT ` + moveColumns + ` FROM stock_moves WHERE seq > $1 AND seq > (SELECT max(seq) FROM stock_moves) - 100000
+const sqlMovesByHand = selectMoves + ` WHERE seq > $1 AND seq > (SELECT max(seq) FROM stock_moves) - 100000
 	AND kind = $2 AND order_id = '' ORDER BY seq DESC LIMIT $3`
 
 // StockMovesByHand lists the recent movements of one kind that people have entered after a mark, newest first.

@@ -7,6 +7,7 @@ import (
 
 	"comanda/schema/till"
 	"comanda/store/internal/journal"
+	"comanda/store/internal/outbox"
 	"comanda/store/internal/stock"
 )
 
@@ -43,8 +44,8 @@ func (tx *Tx) tillStory(s *Story, orderID string) error {
 	if sale.OrderID == orderID {
 		s.Till = slices.Insert(s.Till, 0, sale)
 	}
-	for sku, a := range articles {
-		s.Stocked[sku] = a.Stock != nil
+	for _, sku := range skus { // a line that has moved stock may have found its article by another name
+		s.Stocked[sku] = articles[sku].Stock != nil || s.Moved[outbox.Key(outbox.LedgerInventory, orderID, sku)]
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
+	"comanda/store/internal/stock"
 )
 
 // TroubleList reads the troubles that stand in the database, which are the same for every process. A grounded one counts
@@ -27,7 +28,7 @@ func (tx *Tx) TroubleList() (trouble.List, error) {
 // Every page reads it, so each of its finders must be quick.
 func (tx *Tx) ShopTroubles() (trouble.List, error) {
 	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles,
-		tx.differingTroubles, tx.pauseTroubles}
+		tx.differingTroubles, tx.unmatchedTroubles, tx.pauseTroubles}
 	found, err := engine.Map(tx.sql, finders, func(find func() (trouble.List, error)) (trouble.List, error) { return find() })
 	return trouble.Gather(found...), err
 }
@@ -97,6 +98,11 @@ func (tx *Tx) noticeTroubles() (trouble.List, error) {
 func (tx *Tx) differingTroubles() (trouble.List, error) {
 	differing, err := tx.DifferingCount()
 	return counted(trouble.EventsDiffer, differing), err
+}
+
+func (tx *Tx) unmatchedTroubles() (trouble.List, error) {
+	open, err := stock.OpenLines(stock.In(tx.outboxTx))
+	return counted(trouble.LinesUnmatched, open), err
 }
 
 func (tx *Tx) pauseTroubles() (trouble.List, error) {

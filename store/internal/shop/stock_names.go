@@ -1,0 +1,140 @@
+package shop
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"comanda/schema/till"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/stock"
+)
+
+// seller is the source of an order, with its vendor. Both are "" for an order in comanda's own format.
+type seller struct{ source, vendor string }
+
+// sellerColumns are those of a seller, for a row t with the order's id in aggregate_id.
+const (
+	sourceOfOrder = `(SELECT source FROM sales WHERE order_id = t.aggregate_id)`
+	sellerColumns = `coalesce(` + sourceOfOrder + `, ''), coalesce((SELECT vendor FROM shop_stocks WHERE source = ` + sourceOfOrder + `), '')`
+	sqlSeller     = `SELECT ` + sellerColumns + ` FROM (SELECT CAST($1 AS TEXT) AS aggregate_id) AS t`
+)
+
+// lineNames gathers what an order's line says of its article. refs are the line's own.
+func (tx *Tx) lineNames(by seller, orderID, sku string, refs map[string]string) (stock.Line, error) {
+	l := stock.Line{Source: by.source, SKU: sku, Name: func() (string, error) { return tx.lineName(orderID, sku) }}
+	if by.vendor == "" {
+		return l, nil
+	}
+	id := refs["variant"]
+	if by.vendor == till.WooCommerce { // a simple product has no variation
+		id = cmp.Or(id, refs["product"])
+	}
+	if id == "0" { // WooCommerce calls every deleted product so, and only the name tells them apart
+		name, err := l.Name()
+		l.Apart = cmp.Or(name, orderID)
+		return l, err
+	}
+	if IsPlain(id, 1, 100) {
+		l.VendorID = till.VendorID{Vendor: by.vendor, ID: id}
+	}
+	return l, nil
+}
+
+const sqlLinesOfOrder = `SELECT coalesce((SELECT CAST(sale AS TEXT) FROM sales WHERE order_id = $1), ''), coalesce((SELECT line_items FROM orders WHERE order_id = $1), '')`
+
+// lineName is the name under which an order has sold a SKU, or "".
+func (tx *Tx) lineName(orderID, sku string) (string, error) {
+	var sale, decided string
+	if _, err := tx.sql.Find(sqlLinesOfOrder, []any{orderID}, &sale, &decided); err != nil {
+		return "", err
+	}
+	var told struct {
+		Lines []SoldLine `json:"line_items"`
+	}
+	_ = json.Unmarshal([]byte(sale), &told) // an order in comanda's own format has no sale
+	for _, l := range slices.Concat(told.Lines, Order{LineItems: []byte(decided)}.SoldLines()) {
+		if l.SKU == sku && IsPlain(l.Name, 1, len(l.Name)) {
+			return l.Name, nil
+		}
+	}
+	return "", nil
+}
+
+// articleOfLine finds the article that an order's line names.
+func (tx *Tx) articleOfLine(orderID, sku string, refs map[string]string) (till.Article, bool, error) {
+	var by seller
+	if _, err := tx.sql.Find(sqlSeller, []any{orderID}, &by.source, &by.vendor); err != nil {
+		return till.Article{}, false, err
+	}
+	l, err := tx.lineNames(by, orderID, sku, refs)
+	if err != nil {
+		return till.Article{}, false, err
+	}
+	return stock.Named(stock.In(tx.outboxTx), l)
+}
+
+// KeepsStockOf reports whether each of these SKUs of an order names an article whose level this database keeps.
+func (tx *Tx) KeepsStockOf(orderID string, skus []string) (bool, error) {
+	sale, err := tx.saleRefs(orderID)
+	if err != nil {
+		return false, err
+	}
+	kept := true
+	err = tx.sql.ForAll(len(skus), func(i int) error {
+		a, _, err := tx.articleOfLine(orderID, skus[i], sale.ofLine(skus[i]))
+		kept = kept && a.Stock != nil
+		return err
+	})
+	return kept, err
+}
+
+// vendorsArticle is $article in a target's formulas.
+type vendorsArticle struct {
+	SKU    string `json:"sku"`
+	Name   string `json:"name"`
+	ID     string `json:"id,omitempty"`     // at the target's vendor
+	Sure   bool   `json:"sure"`             // the target's own shop has named that id, and not an export or another shop
+	Handle string `json:"handle,omitempty"` // in Shopify's export
+}
+
+const sqlIsStockTarget = `SELECT 1 FROM shop_stocks WHERE source = $1 AND length(inventory_url || release_url) > 0`
+
+// ArticleAt is Outgoing.Article for a ticket that goes to a vendor. It is "" if the ticket names no article.
+func (tx *Tx) ArticleAt(t outbox.Ticket, vendor string) (string, error) {
+	line, readable := lineOf(t)
+	if !readable {
+		return "", nil
+	}
+	a, found, err := tx.articleOfLine(t.AggregateID, line.SKU, ownRefs(t))
+	if err != nil || !found {
+		return "", err
+	}
+	ids, err := stock.In(tx.outboxTx).ArticleIDs(a.SKU)
+	if err != nil {
+		return "", err
+	}
+	at := vendorsArticle{SKU: a.SKU, Name: a.Name}
+	for _, id := range ids {
+		if id.Vendor == till.ShopifyHandle {
+			at.Handle = id.ID
+		}
+		if id.Vendor != vendor || at.Sure {
+			continue
+		}
+		at.Sure, err = tx.sql.Find(sqlIsStockTarget, []any{id.Source}, new(int64))
+		if err != nil {
+			return "", err
+		}
+		if at.Sure || at.ID == "" {
+			at.ID = id.ID
+		}
+	}
+	text, err := json.Marshal(at)
+	return string(text), err
+}
+
+// ownRefs are the vendor's ids in a ticket's payload.
+func ownRefs(t outbox.Ticket) map[string]string {
+	return outbox.Outgoing{Work: outbox.Work{Payload: t.Payload}}.Refs()
+}
