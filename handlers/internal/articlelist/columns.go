@@ -94,6 +94,8 @@ type columns struct {
 	taxes []taxColumn
 	shops []string // that have columns of their own
 	shop  string   // the one that is read
+
+	codeIsID bool // the sheet has no codes, so its ids serve as such
 }
 
 // taxColumn says with yes or no whether one tax applies.
@@ -158,7 +160,7 @@ func (c *columns) settle() {
 	}
 	c.of[price] = slices.Concat(c.of[price], c.of[defaultPrice], c.of[regularPrice])
 	if len(c.of[code]) == 0 {
-		c.of[code], c.of[vendorID] = c.of[vendorID], nil
+		c.of[code], c.codeIsID = c.of[vendorID], true
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/base32"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +22,10 @@ type Change struct {
 	till.Article
 	Was    *till.Article `json:"was"`               // nil for a new one; without its stock, which sales change
 	Fields []string      `json:"changed,omitempty"` // by their names in JSON
+
+	VendorID till.VendorID `json:"vendor_id,omitzero"` // if that is new to it
+
+	takesID bool
 }
 
 // Plan is the difference between a list and the shop's articles. With Faults it has no Changes.
@@ -80,7 +83,7 @@ func (p *Plan) write(ctx context.Context, db *store.DB, who string) error {
 	}
 	changes := make([]store.ArticleChange, len(p.Changes))
 	for i, c := range p.Changes {
-		changes[i] = store.ArticleChange{Article: c.Article, Was: c.Was}
+		changes[i] = store.ArticleChange{Article: c.Article, Was: c.Was, VendorID: c.VendorID, TakesID: c.takesID}
 	}
 	return db.Accept(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
 		p.Applied, err = tx.ImportArticles(changes, p.mark, who)
@@ -96,13 +99,16 @@ type planner struct {
 
 	known  []*till.Article
 	bySKU  map[string]*till.Article
-	byKey  map[string]*till.Article   // by the keys of codes and barcodes; one for sale goes before an archived one
+	byKey  map[string]*till.Article   // by the keys of all their codes; one for sale goes before an archived one
 	byName map[string][]*till.Article // made when a row needs it
+	ids    knownIDs
 
-	listed  map[string]spreadsheet.Place // by SKU
-	results []result
-	added   []Change
-	counts  map[spreadsheet.Phrase]int // of the rows that a note is true of
+	given       map[string]string            // see givenCodes
+	listed      map[string]spreadsheet.Place // by the code after the import
+	listedKnown map[*till.Article]spreadsheet.Place
+	results     []result
+	added       []Change
+	counts      map[spreadsheet.Phrase]int // of the rows that a note is true of
 }
 
 // result is an article as a row leaves it.
@@ -115,17 +121,23 @@ type result struct {
 // Preview compares the list with the shop's articles.
 func (l List) Preview(ctx context.Context, db *store.DB) (Plan, error) {
 	p := planner{Plan: Plan{Faults: slices.Clone(l.report.Faults), Notes: slices.Clone(l.report.Notes), Skipped: l.skipped}, opt: l.opt,
-		bySKU: map[string]*till.Article{}, byKey: map[string]*till.Article{}, listed: map[string]spreadsheet.Place{}, counts: map[spreadsheet.Phrase]int{}}
+		bySKU: map[string]*till.Article{}, byKey: map[string]*till.Article{}, listed: map[string]spreadsheet.Place{}, counts: map[spreadsheet.Phrase]int{},
+		listedKnown: map[*till.Article]spreadsheet.Place{}}
 	if len(l.entries) > 0 {
 		if err := p.readShop(ctx, db); err != nil {
 			return Plan{}, err
 		}
+		if err := p.readIDs(ctx, db, l.vendors); err != nil {
+			return Plan{}, err
+		}
 	}
-	for _, e := range l.entries {
-		p.add(e)
+	meanings := p.identify(l.entries)
+	p.given = givenCodes(l.entries, meanings)
+	for i, e := range l.entries {
+		p.add(e, meanings[i])
 	}
 	p.checkCodes()
-	for _, note := range []spreadsheet.Phrase{codesMade, pricesOpen, NoTax, kilosGuessed, stockKept, stockElsewhere} {
+	for _, note := range []spreadsheet.Phrase{renamed, codesMade, needMatch, pricesOpen, NoTax, kilosGuessed, stockKept, stockElsewhere} {
 		if n := p.counts[note]; n > 0 {
 			p.Notes = append(p.Notes, note.With(n))
 		}
@@ -154,97 +166,88 @@ func (p *planner) readShop(ctx context.Context, db *store.DB) error {
 	return each(ctx, db, func(a till.Article) {
 		a.Stock, a.Low = nil, false
 		p.known, p.bySKU[a.SKU] = append(p.known, &a), &a
-		for _, code := range codesOf(a.SKU, a.Barcodes) {
+		for _, code := range a.Codes() {
 			p.byKey[till.CodeKey(code)] = cmp.Or(p.byKey[till.CodeKey(code)], &a)
 		}
 	})
 }
 
-func codesOf(sku string, barcodes []string) []string { return append([]string{sku}, barcodes...) }
-
-// find returns the known article that a row means, or nil and the code of a new one.
-func (p *planner) find(e entry) (*till.Article, string) {
-	if e.SKU != "" {
-		if a := cmp.Or(p.bySKU[e.SKU], p.byKey[till.CodeKey(e.SKU)]); a != nil && till.CodeKey(a.SKU) == till.CodeKey(e.SKU) {
-			return a, ""
-		}
-		if a := p.named(e.Name); a != nil && strings.TrimLeft(a.SKU, "0") == e.SKU { // a spreadsheet has made 7 of 007
-			return a, ""
-		}
-		return nil, e.SKU
-	}
-	sum := sha256.Sum256([]byte(cmp.Or(e.identity, store.Fold(e.Name))))
-	made := "A-" + base32.StdEncoding.EncodeToString(sum[:])[:10]
-	if e.identity != "" && p.bySKU[made] != nil {
-		return p.bySKU[made], ""
-	}
-	for _, code := range e.Barcodes {
-		if a := p.byKey[till.CodeKey(code)]; a != nil {
-			return a, ""
+// givenCodes has the keys of the codes and barcodes that the list gives, each with the code of its article.
+func givenCodes(entries []entry, meanings []meaning) map[string]string {
+	given := make(map[string]string, len(entries))
+	for i, e := range entries {
+		for _, code := range append([]string{meanings[i].sku}, e.Barcodes...) {
+			given[till.CodeKey(code)] = meanings[i].sku
 		}
 	}
-	if a := cmp.Or(p.bySKU[made], p.named(e.Name)); a != nil && e.identity == "" && (len(a.Barcodes) == 0 || len(e.Barcodes) == 0) {
-		return a, ""
-	}
-	if e.identity == "" && len(e.Barcodes) > 0 {
-		return nil, e.Barcodes[0]
-	}
-	return nil, made
+	return given
 }
 
-// named returns the only known article with a name, or nil.
-func (p *planner) named(name string) *till.Article {
-	if p.byName == nil {
-		p.byName = map[string][]*till.Article{}
-		for _, a := range p.known {
-			p.byName[store.Fold(a.Name)] = append(p.byName[store.Fold(a.Name)], a)
-		}
-	}
-	if all := p.byName[store.Fold(name)]; len(all) == 1 {
-		return all[0]
-	}
-	return nil
-}
-
-func (p *planner) add(e entry) {
+func (p *planner) add(e entry, m meaning) {
 	p.Faults.Add(e.at, e.faults...)
-	if e.SKU == "" && e.Name == "" && len(e.Barcodes) == 0 {
+	if !e.namesSomething() {
 		if e.faults == nil {
 			p.Faults.Add(e.at, noName.With())
 		}
 		return
 	}
-	was, sku := p.find(e)
 	var form till.ArticleForm
-	if was != nil {
-		form = p.over(e, *was)
+	if m.was != nil {
+		form = p.over(e, *m.was)
 	} else {
-		form = p.fresh(e, sku)
+		form = p.fresh(e)
 	}
+	form.SKU = m.sku
 	if p.opt.AddTax && e.Price != "" {
 		form.Price = withTax(form)
 	}
-	if first, twice := p.listed[form.SKU]; twice {
-		p.Faults.Add(e.at, listedTwice.With(cmp.Or(e.SKU, e.Name, form.SKU), first))
+	first, twice := p.listed[m.sku]
+	if !twice {
+		first, twice = p.listedKnown[m.was]
+	}
+	if twice {
+		p.Faults.Add(e.at, listedTwice.With(cmp.Or(e.SKU, e.Name, m.sku), first))
 		return
 	}
-	p.listed[form.SKU] = e.at
-	if !form.Archived {
-		p.results = append(p.results, result{e.at, form.Name, codesOf(form.SKU, form.Barcodes)})
-	}
+	p.listed[m.sku] = e.at
 	a, ok := p.check(e.at, form)
-	switch c := (Change{Article: a, Was: was, Fields: differences(was, a)}); {
-	case !ok:
-	case was == nil:
+	if m.was != nil {
+		p.listedKnown[m.was] = e.at
+		a.KeepCodes(*m.was, func(code string) bool { return cmp.Or(p.given[till.CodeKey(code)], m.sku) != m.sku })
+	}
+	if !form.Archived {
+		p.results = append(p.results, result{e.at, form.Name, slices.Concat([]string{m.sku}, form.Barcodes, a.FormerCodes)})
+	}
+	if ok {
+		p.addChange(e, m, a)
+	}
+}
+
+func (p *planner) addChange(e entry, m meaning, a till.Article) {
+	c := Change{Article: a, Was: m.was, Fields: differences(m.was, a), takesID: m.takesID}
+	hasID := m.was != nil && p.ids.imported[e.id] == m.was
+	if e.id.ID != "" && !hasID {
+		c.VendorID = e.id
+	}
+	hasOwnCode := e.SKU != "" || (m.was != nil && m.sku != till.MadeCode(cmp.Or(e.identity, store.Fold(e.Name))))
+	hasOrdersID := e.id.ID != "" && !e.id.IsHandle()
+	p.count(needMatch, !hasOwnCode && !hasOrdersID && p.keepsStock)
+	if m.was == nil {
 		if p.keepsStock {
 			c.Stock = e.stock
 		}
 		p.added = append(p.added, c)
-	case len(c.Fields) > 0:
-		p.Changes = append(p.Changes, c)
-	default:
-		p.Unchanged++
+		return
 	}
+	if c.VendorID.ID != "" {
+		c.Fields = append(c.Fields, "vendor_id")
+	}
+	p.count(renamed, m.was.SKU != a.SKU)
+	if len(c.Fields) == 0 {
+		p.Unchanged++
+		return
+	}
+	p.Changes = append(p.Changes, c)
 }
 
 // withTax is a form's price with its tax added. The form's check names a price or a rate that can't be read.
@@ -265,14 +268,14 @@ func (p *planner) count(note spreadsheet.Phrase, applies bool) {
 }
 
 // fresh is the form of a new article.
-func (p *planner) fresh(e entry, sku string) till.ArticleForm {
+func (p *planner) fresh(e entry) till.ArticleForm {
 	for _, fault := range e.ifNew {
 		if fault.Phrase != noPriceColumn || !p.Faults.Has(noPriceColumn) {
 			p.Faults.Add(e.at, fault)
 		}
 	}
 	f := e.ArticleForm
-	f.SKU, f.Archived = sku, e.archived != nil && *e.archived
+	f.Archived = e.archived != nil && *e.archived
 	f.Currency, f.TaxRate = cmp.Or(f.Currency, till.Currency(p.opt.Currency), p.currency), cmp.Or(f.TaxRate, till.Typed(p.opt.Tax))
 	if f.Unit == "" && e.stock != nil && e.stock.Places() > 0 {
 		f.Unit = till.Kilo
@@ -287,7 +290,7 @@ func (p *planner) fresh(e entry, sku string) till.ArticleForm {
 
 // over is the form of a known article, with what the row gives.
 func (p *planner) over(e entry, was till.Article) till.ArticleForm {
-	f := till.ArticleForm{SKU: was.SKU, Name: cmp.Or(e.Name, was.Name), Barcodes: was.Barcodes, Unit: cmp.Or(e.Unit, was.Unit), Price: typed(was.Price), Currency: was.Currency,
+	f := till.ArticleForm{Name: cmp.Or(e.Name, was.Name), Barcodes: was.Barcodes, Unit: cmp.Or(e.Unit, was.Unit), Price: typed(was.Price), Currency: was.Currency,
 		TaxRate: cmp.Or(e.TaxRate, typed(&was.TaxRate)), Minimum: cmp.Or(e.Minimum, typed(was.Minimum)), Archived: *cmp.Or(e.archived, &was.Archived)}
 	if e.Price != "" || e.openPrice {
 		f.Price, f.Currency = e.Price, cmp.Or(e.Currency, till.Currency(p.opt.Currency), was.Currency)
@@ -341,6 +344,7 @@ func differences(was *till.Article, a till.Article) (fields []string) {
 		name string
 		same bool
 	}{
+		{"sku", was.SKU == a.SKU}, {"former_codes", was.SKU != a.SKU || slices.Equal(was.FormerCodes, a.FormerCodes)},
 		{"name", was.Name == a.Name}, {"price", typed(was.Price) == typed(a.Price)}, {"currency", was.Currency == a.Currency},
 		{"barcodes", slices.Equal(was.Barcodes, a.Barcodes)}, {"unit", was.Unit == a.Unit}, {"tax_rate", was.TaxRate.Equal(a.TaxRate)},
 		{"minimum", typed(was.Minimum) == typed(a.Minimum)}, {"archived", was.Archived == a.Archived},
@@ -356,9 +360,9 @@ func differences(was *till.Article, a till.Article) (fields []string) {
 func (p *planner) checkCodes() {
 	owners := make(map[string]*result, 2*len(p.results))
 	for _, a := range p.known {
-		if _, listed := p.listed[a.SKU]; !listed && !a.Archived {
+		if _, listed := p.listedKnown[a]; !listed && !a.Archived {
 			owner := &result{name: a.Name}
-			for _, code := range codesOf(a.SKU, a.Barcodes) {
+			for _, code := range a.Codes() {
 				owners[till.CodeKey(code)] = owner
 			}
 		}

@@ -5,7 +5,8 @@
 // article takes its stock from a list, and an empty or missing cell leaves a known article as it is
 // (TestSecondImport).
 //
-// No vendor is recognised. Each of their habits follows from the columns that a sheet has.
+// Each habit of a vendor follows from the columns that a sheet has. So does the vendor whose ids it has (ids.go), and
+// identify.go finds each row's article by these and its other names.
 package articlelist
 
 import (
@@ -28,6 +29,7 @@ type Options struct {
 	Shop     string // whose prices and stock are read, if the file has several; "" means the first
 	Tax      string // the rate of new articles that have none in the file
 	AddTax   bool   // the file's prices lack the tax
+	IDs      string // FollowIDs or IgnoreIDs; with "", an id that contradicts the shop's articles is a fault
 }
 
 // List is a file that was read.
@@ -36,6 +38,7 @@ type List struct {
 
 	opt     Options
 	entries []entry
+	vendors []string // whose ids it has
 	report  listimport.Report
 	skipped spreadsheet.Remarks
 }
@@ -48,6 +51,9 @@ func Read(data []byte, opt Options) List {
 	}
 	if _, err := till.Typed(opt.Tax).Rate(); err != nil {
 		return List{report: listimport.Refusal(badTax.With(opt.Tax))}
+	}
+	if !slices.Contains([]string{"", FollowIDs, IgnoreIDs}, opt.IDs) {
+		return List{report: listimport.Refusal(badIDs.With(opt.IDs))}
 	}
 	sheets, report := listimport.Read(data, strings.Fields(strings.Join(headers[:vendorID], " ")))
 	rows := 0
@@ -74,6 +80,7 @@ func Read(data []byte, opt Options) List {
 			l.readSheet(s, c)
 		}
 	}
+	l.checkIDs()
 	l.report.End(len(l.entries), noRows)
 	return l
 }
@@ -83,6 +90,7 @@ type reader struct {
 	*List
 	columns
 	header  []string
+	vendor  string // see vendorOf
 	numbers [fields]spreadsheet.Numbers
 	firsts  map[string]spreadsheet.Row // the row with the name, by handle
 	parents map[string]spreadsheet.Row // the rows with variations, by both names that a variation may give them
@@ -100,6 +108,10 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 		l.report.Notes.Add(at, FirstShop.With(strings.Join(c.shops, ", "), c.shop))
 	}
 	r := reader{List: l, columns: c, header: s.Header, firsts: map[string]spreadsheet.Row{}, parents: map[string]spreadsheet.Row{}, noted: map[string]bool{}}
+	r.vendor = vendorOf(c, s.Header)
+	if r.vendor != "" && !slices.Contains(l.vendors, r.vendor) {
+		l.vendors = append(l.vendors, r.vendor)
+	}
 	r.numbers[price] = s.Numbers(l.opt.Decimal, slices.Concat(c.of[price], c.of[salePrice])...)
 	mark := r.quantityMark()
 	r.numbers[stock], r.numbers[minimum] = s.Numbers(mark, c.of[stock]...), s.Numbers(mark, c.of[minimum]...)

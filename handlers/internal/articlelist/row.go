@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"golang.org/x/text/unicode/norm"
 
@@ -17,8 +18,10 @@ import (
 type entry struct {
 	at spreadsheet.Place
 	till.ArticleForm
-	identity  string // by which its vendor knows it, or ""
-	openPrice bool   // the row says that the price is asked for at each sale
+	identity  string        // by which the list knows it, or ""
+	id        till.VendorID // that identity, if a vendor knows it too
+	codeIsID  bool
+	openPrice bool // the row says that the price is asked for at each sale
 	archived  *bool
 	stock     *money.Amount
 	faults    spreadsheet.Remarks
@@ -107,7 +110,7 @@ func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 	e.SKU, e.Name = asCode(r.text(row, code)), cmp.Or(r.text(row, name), r.text(r.firsts[r.text(row, handle)], name))
 	var options []string
 	for _, f := range []field{option1, option2, option3} {
-		if value := r.text(row, f); value != "" && value != "Default Title" && (value != "Regular" || !r.has(vendorID)) {
+		if value := r.text(row, f); value != "" && value != "Default Title" && (value != "Regular" || !r.has(vendorID) || r.codeIsID) {
 			options = append(options, value)
 		}
 	}
@@ -115,9 +118,7 @@ func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 		e.Name += " - " + strings.Join(options, " / ")
 	}
 	e.Name = norm.NFC.String(e.Name)
-	if e.identity = r.text(row, vendorID); e.identity == "" && r.text(row, handle) != "" {
-		e.identity = strings.Join(append(options, r.text(row, handle)), "/")
-	}
+	r.readID(row, e, options)
 	cells := []string{e.SKU, e.Name}
 	for _, i := range r.of[barcode] {
 		cells, e.Barcodes = append(cells, row.Cell(i).Text), append(e.Barcodes, splitBarcodes(row.Cell(i).Text)...)
@@ -139,6 +140,27 @@ func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 		e.ifNew = append(e.ifNew, noName.With())
 	}
 }
+
+func (r *reader) readID(row spreadsheet.Row, e *entry, options []string) {
+	if r.opt.IDs == IgnoreIDs {
+		return
+	}
+	e.identity, e.codeIsID = r.text(row, vendorID), r.codeIsID
+	id := till.VendorID{Vendor: r.vendor, ID: e.identity}
+	if e.identity == "" && r.text(row, handle) != "" {
+		e.identity = strings.Join(append(options, r.text(row, handle)), "/")
+	}
+	if id.IsHandle() {
+		id.ID = e.identity
+	}
+	isPlain := len(id.ID) <= mostIDBytes && !strings.ContainsFunc(id.ID, unicode.IsControl)
+	if id.Vendor != "" && id.ID != "" && isPlain {
+		e.id = id
+	}
+}
+
+// mostIDBytes is far more than any vendor's id has, and fits into an index.
+const mostIDBytes = 600
 
 // formatted finds a long code that a spreadsheet has written as a number: 7,501,234,567,890 or 7501234567890.00.
 var formatted = regexp.MustCompile(`^(\d{1,3}(?:,\d{3}){3,}|\d{8,})(?:[.,]00?)?$`)

@@ -13,9 +13,11 @@ var phrase = spreadsheet.Phrases(catalogues)
 
 // The remarks that a field of Options answers.
 var (
-	NoCurrency = phrase("no_currency")
-	FirstShop  = phrase("first_shop")
-	NoTax      = phrase("no_tax")
+	NoCurrency  = phrase("no_currency")
+	FirstShop   = phrase("first_shop")
+	NoTax       = phrase("no_tax")
+	OtherShop   = phrase("other_shop")
+	IDOfAnother = phrase("id_of_another")
 )
 
 // Faults.
@@ -37,6 +39,8 @@ var (
 	badText         = phrase("bad_text")
 	manyBarcodes    = phrase("many_barcodes")
 	listedTwice     = phrase("listed_twice")
+	idTwice         = phrase("id_twice")
+	badIDs          = phrase("bad_ids")
 	codeShared      = phrase("code_shared")
 	codeTaken       = phrase("code_taken")
 )
@@ -58,6 +62,8 @@ var (
 	otherTaxClass  = phrase("other_tax_class")
 	otherUnit      = phrase("other_unit")
 	codesMade      = phrase("codes_made")
+	renamed        = phrase("renamed")
+	needMatch      = phrase("need_match")
 	pricesOpen     = phrase("prices_open")
 	kilosGuessed   = phrase("kilos_guessed")
 	stockKept      = phrase("stock_kept")

@@ -1,0 +1,94 @@
+package articlelist
+
+import (
+	"context"
+	"slices"
+
+	"comanda/handlers/spreadsheet"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// The answers to a list whose ids contradict the shop's articles.
+const (
+	FollowIDs = "follow" // it is this shop's export, and its products have changed
+	IgnoreIDs = "ignore" // it is another shop's
+)
+
+// vendorOf says whose ids a sheet has, or "" if no vendor would know them.
+func vendorOf(c columns, header []string) string {
+	switch {
+	case c.has(vendorID) && spreadsheet.Key(header[c.of[vendorID][0]]) == "token":
+		return till.Square
+	case c.has(vendorID) && c.has(regularPrice):
+		return till.WooCommerce
+	case c.has(vendorID) || !c.has(handle):
+		return ""
+	case c.has(byWeight):
+		return till.LoyverseHandle
+	}
+	return till.ShopifyHandle
+}
+
+// checkIDs refuses a vendor's id in two rows. A handle that several rows share names none of them.
+func (l *List) checkIDs() {
+	firsts := map[till.VendorID]*entry{}
+	for i := range l.entries {
+		e := &l.entries[i]
+		first := firsts[e.id]
+		switch {
+		case e.id.ID == "":
+		case first == nil:
+			firsts[e.id] = e
+		case e.id.IsHandle():
+			first.id, e.id = till.VendorID{}, till.VendorID{}
+		default:
+			e.faults = append(e.faults, idTwice.With(e.id.ID, first.at))
+			e.id = till.VendorID{}
+		}
+	}
+}
+
+// knownIDs are the ids that the shop's articles have at the vendors of a list.
+type knownIDs struct {
+	imported map[till.VendorID]*till.Article
+	taught   map[till.VendorID][]*till.Article // by the orders of sources
+	sources  map[string][]string               // that have taught any, by vendor
+}
+
+// readIDs reads each page in a transaction of its own.
+func (p *planner) readIDs(ctx context.Context, db *store.DB, vendors []string) error {
+	const pageSize = 2000
+	p.ids = knownIDs{imported: map[till.VendorID]*till.Article{}, taught: map[till.VendorID][]*till.Article{}, sources: map[string][]string{}}
+	for _, vendor := range vendors {
+		last := store.ArticleID{VendorID: till.VendorID{Vendor: vendor}}
+		for more := true; more; {
+			var page []store.ArticleID
+			err := db.View(ctx, func(tx *store.Tx) (err error) {
+				page, err = tx.ArticleIDsAfter(last, pageSize)
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			for _, last = range page {
+				p.ids.add(last, p.bySKU[last.SKU])
+			}
+			more = len(page) == pageSize
+		}
+	}
+	return nil
+}
+
+func (k knownIDs) add(id store.ArticleID, a *till.Article) {
+	switch {
+	case a == nil: // it was set while the shop was read, so this plan is not written
+	case id.Source == "":
+		k.imported[id.VendorID] = a
+	default:
+		k.taught[id.VendorID] = append(k.taught[id.VendorID], a)
+		if !slices.Contains(k.sources[id.Vendor], id.Source) {
+			k.sources[id.Vendor] = append(k.sources[id.Vendor], id.Source)
+		}
+	}
+}
