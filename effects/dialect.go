@@ -30,6 +30,13 @@ type TwiceAskingDialect interface {
 	LetterAfter(o store.Outgoing, asked, also []byte) (store.Letter, error)
 }
 
+// ArticleAskingDialect is a Dialect that can ask for an article by another name, if its question has found none.
+type ArticleAskingDialect interface {
+	Dialect
+	// ArticleQuestion is that read-only request, after the answer to Question. Without a URL there is nothing to ask.
+	ArticleQuestion(o store.Outgoing, asked []byte) (store.Letter, error)
+}
+
 // ownFormat is the Dialect of a target that flags alone describe.
 type ownFormat struct{}
 

@@ -13,6 +13,10 @@ func (t *Target) askedLetter(ctx context.Context, o store.Outgoing) (none store.
 	if err != nil {
 		return none, err
 	}
+	asked, err = t.askForArticle(ctx, o, asked)
+	if err != nil {
+		return none, err
+	}
 	d, twice := t.conf.Dialect.(TwiceAskingDialect)
 	if !twice {
 		return t.conf.Dialect.Letter(o, asked)
@@ -22,6 +26,23 @@ func (t *Target) askedLetter(ctx context.Context, o store.Outgoing) (none store.
 		return none, err
 	}
 	return d.LetterAfter(o, asked, also)
+}
+
+// askForArticle returns the answer about an article's other name, or else the first answer. That stands too if the target
+// no longer has such an article, so that a person reads why the first question failed.
+func (t *Target) askForArticle(ctx context.Context, o store.Outgoing, asked []byte) ([]byte, error) {
+	d, asks := t.conf.Dialect.(ArticleAskingDialect)
+	if !asks {
+		return asked, nil
+	}
+	found, err := t.ask(ctx, o, func(o store.Outgoing) (store.Letter, error) { return d.ArticleQuestion(o, asked) })
+	if _, mayPass := errors.AsType[*store.Unprepared](err); mayPass {
+		return nil, err
+	}
+	if found == nil {
+		return asked, nil
+	}
+	return found, nil
 }
 
 // ask puts a question of the dialect, if it has one, and returns the answer. The error is a *store.Unprepared if another

@@ -70,6 +70,12 @@ func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 		if err != nil {
 			return err
 		}
+		if l.remote.Vendor != "" {
+			j.outgoing.Article, err = shopOf(tx).ArticleAt(j.ticket, l.remote.Vendor)
+			if err != nil {
+				return err
+			}
+		}
 		j.takenByShop, err = shopOf(tx).LeftToShop(j.ticket)
 		if err != nil {
 			return err

@@ -48,6 +48,9 @@ type Remote struct {
 	Own         bool                      // it is an application's own service, which single tickets may crash
 	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
 
+	// Vendor is set for a warehouse whose letters find an article by its names at that vendor.
+	Vendor string
+
 	// RateSetting names Rate with its value, as a person writes it. The log and the console show it while the rate holds
 	// tickets back.
 	RateSetting string

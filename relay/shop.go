@@ -13,6 +13,7 @@ type shopSide interface {
 	// Before a send.
 	LeftToShop(t store.Ticket) (bool, error)
 	Goods(t store.Ticket) (string, error)
+	ArticleAt(t store.Ticket, vendor string) (string, error)
 	AskGate(t store.Ticket) (store.Why, error)
 	RefundWait(w store.Waiter) (store.Wait, error)
 	WantLists(w store.Waiter) (store.Wait, error)

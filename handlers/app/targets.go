@@ -93,10 +93,18 @@ func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remo
 			CanFollow: t.Dialect != nil && t.Dialect.At.Follow != "", Serves: t.Serves(), Ordered: t.Ordered, Own: store.IsOwnEffect(t.Name),
 			Shops: t.Shops, RateSetting: t.SettingWith("rate", rateText(t.Rate)), PlainLetters: t.Dialect == nil || t.Dialect.Plain(),
 			RetryBudget: t.Retry.Budget, RetryBase: t.Retry.Base, RetryMax: t.Retry.Max,
-			FailsWithin: failsWithin, Knows: knows,
+			FailsWithin: failsWithin, Knows: knows, Vendor: vendorOfArticles(t),
 		})
 	}
 	return all, nil
+}
+
+// vendorOfArticles is relay.Remote.Vendor.
+func vendorOfArticles(t settings.TargetConfig) string {
+	if t.Name != store.LedgerInventory && t.Name != store.LedgerRelease {
+		return ""
+	}
+	return t.Table().Vendor
 }
 
 func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.TargetConfig, err error) {

@@ -13,7 +13,7 @@ import (
 
 // Addresses are the complete addresses of a target, with the placeholders of tickets still in them; "" is none.
 type Addresses struct {
-	Send, Ask, Also, Lookup, Follow, Test, Token, List string
+	Send, Ask, Also, Article, Lookup, Follow, Test, Token, List string
 
 	base string // in front of an address that begins with /
 }
@@ -59,6 +59,7 @@ func (c Config) addresses(given, lookup string) (a Addresses, err error) {
 	a.Ask, a.Lookup, a.Test = complete(c.AskURL, c.Ask), complete(lookup, c.Lookup), complete(c.TrialURL, c.Test)
 	a.Follow, a.Token = complete(c.FollowURL, ""), complete(c.TokenURL, "")
 	a.List, a.Also, a.base = complete(c.ListURL, c.List), complete(c.AlsoURL, ""), base
+	a.Article = complete(c.ArticleURL, "")
 	if strings.Contains(a.Lookup, "{receipt}") {
 		a.Follow, a.Lookup = a.Lookup, ""
 	}
@@ -69,12 +70,12 @@ func (c Config) addresses(given, lookup string) (a Addresses, err error) {
 func (a Addresses) Base() string { return a.base }
 
 func (a Addresses) check() error {
-	for _, address := range []string{a.Send, a.Ask, a.Also, a.Lookup, a.Follow, a.Test, a.Token, a.List} {
+	for _, address := range []string{a.Send, a.Ask, a.Also, a.Article, a.Lookup, a.Follow, a.Test, a.Token, a.List} {
 		if name := placeholder.FindString(originPart.FindString(address)); name != "" {
 			return translate.Errorf(`%s stands in the host of an address, which no ticket may choose: write it out, or give with = { %s = "…" }`, name, name[1:len(name)-1])
 		}
 	}
-	for _, address := range []string{a.Ask, a.Also, a.Follow, a.Test, a.List} {
+	for _, address := range []string{a.Ask, a.Also, a.Article, a.Follow, a.Test, a.List} {
 		if address != "" && !strings.EqualFold(originPart.FindString(address), originPart.FindString(a.Send)) {
 			return translate.Errorf("list-url, ask-url, follow-url and test-url must be at the host of url: begin them with /")
 		}

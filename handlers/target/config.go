@@ -22,12 +22,13 @@ import (
 // Config is the part of a target's table that no flag can give. The rest, such as url and key-ttl, are its flags.
 //
 // Addresses that begin with / are below the target's base: see Addresses. {name} in one is a value of With, or else of the
-// ticket: key, effect_key, order_id, sku, receipt, or a ref. A part in (/…) or (&…) is left out if it lacks a value.
+// ticket: key, effect_key, order_id, sku, article_id, article_sku, receipt, or a ref.
+// A part in (/…) or (&…) is left out if it lacks a value.
 //
 // Ask, Refs, Send and Lookup see the ticket: its payload with key, effect_key, effect_type, order_id, at and refs, and
 // beside an amount and a currency amount_minor and amount_text. None of these replaces a member of an own effect's payload.
 // Answer and Found see {status, headers, body}, and give one of store.Words, or {is, receipt, says}.
-// All have $with, $key, $aggregate_id, $receipt, $asked, $also, $goods and $ticket, where these are known.
+// All have $with, $key, $aggregate_id, $receipt, $asked, $also, $goods, $article and $ticket, where these are known.
 type Config struct {
 	Name   string `toml:"name"`   // tells several [[refund]] apart; the preset's name unless given
 	Preset string `toml:"preset"` // with its version, once it is merged
@@ -62,19 +63,20 @@ type Config struct {
 	TokenAuth  string `toml:"token-auth"`  // how the client names itself there: form unless given, or basic
 	SecretFile string `toml:"secret-file"` // secrets by which its requests are signed as Standard Webhooks
 
-	AskURL    string `toml:"ask-url"`    // a GET before the letter is made; with Ask a POST, by default to url
-	Ask       string `toml:"ask"`        // jq: its JSON body; null asks nothing
-	AlsoURL   string `toml:"also-url"`   // a second GET, for a ticket whose goods matter; its answer is $also
-	Refs      string `toml:"refs"`       // jq: further refs, from $asked; in a table that asks nothing, for lookups too
-	Send      string `toml:"send"`       // jq: the body
-	Amend     string `toml:"amend"`      // jq: changes the result of send, so that a table can build on a preset's
-	Restocks  string `toml:"restocks"`   // jq: whether a refund with this body puts its goods back into stock
-	Answer    string `toml:"answer"`     // jq: the outcome of a send; "as usual" reads it as comanda's own format
-	Lookup    string `toml:"lookup"`     // jq: the JSON body that makes a lookup a POST, by default to url
-	FollowURL string `toml:"follow-url"` // in place of lookup-url once {receipt} is known
-	Found     string `toml:"found"`      // jq: the outcome of a lookup
-	TrialURL  string `toml:"test-url"`   // a GET that needs the credential and changes nothing; with Test a POST
-	Test      string `toml:"test"`       // jq: its JSON body
+	AskURL     string `toml:"ask-url"`     // a GET before the letter is made; with Ask a POST, by default to url
+	Ask        string `toml:"ask"`         // jq: its JSON body; null asks nothing
+	ArticleURL string `toml:"article-url"` // a GET whose answer replaces an empty list from ask-url, if $article has another name
+	AlsoURL    string `toml:"also-url"`    // a second GET, for a ticket whose goods matter; its answer is $also
+	Refs       string `toml:"refs"`        // jq: further refs, from $asked; in a table that asks nothing, for lookups too
+	Send       string `toml:"send"`        // jq: the body
+	Amend      string `toml:"amend"`       // jq: changes the result of send, so that a table can build on a preset's
+	Restocks   string `toml:"restocks"`    // jq: whether a refund with this body puts its goods back into stock
+	Answer     string `toml:"answer"`      // jq: the outcome of a send; "as usual" reads it as comanda's own format
+	Lookup     string `toml:"lookup"`      // jq: the JSON body that makes a lookup a POST, by default to url
+	FollowURL  string `toml:"follow-url"`  // in place of lookup-url once {receipt} is known
+	Found      string `toml:"found"`       // jq: the outcome of a lookup
+	TrialURL   string `toml:"test-url"`    // a GET that needs the credential and changes nothing; with Test a POST
+	Test       string `toml:"test"`        // jq: its JSON body
 
 	ListURL string `toml:"list-url"` // a GET of the payment's refunds before each send; with List a POST, by default to url
 	List    string `toml:"list"`     // jq: its JSON body, from the ticket and next

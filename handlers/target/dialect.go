@@ -56,7 +56,7 @@ func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"amend", c.Amend}, {"restocks", c.Restocks}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
 		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}} {
 		var err error
-		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id"); err != nil {
+		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id", "$article"); err != nil {
 			faults = append(faults, problem(f[0], err))
 		}
 	}
@@ -68,7 +68,7 @@ func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
 	if t.Receipt != "" {
 		receipt = t.Receipt
 	}
-	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.OrderID)
+	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.OrderID, t.article)
 }
 
 // Plain reports whether a letter is made without a request and without a formula, which may run for long.
@@ -122,6 +122,22 @@ func (d *Dialect) Also(o store.Outgoing) (none store.Letter, _ error) {
 		return none, nil
 	}
 	q, err := d.readOnly(d.At.Also, "", o)
+	return q, unsent(err)
+}
+
+// ArticleQuestion implements effects.ArticleAskingDialect.
+func (d *Dialect) ArticleQuestion(o store.Outgoing, asked []byte) (none store.Letter, _ error) {
+	if d.At.Article == "" || string(bytes.TrimSpace(asked)) != "[]" {
+		return none, nil
+	}
+	t, err := d.ticket(o)
+	if err != nil {
+		return none, unsent(err)
+	}
+	if len(t.otherNames()) == 0 {
+		return none, nil
+	}
+	q, err := d.request(d.At.Article, "", t)
 	return q, unsent(err)
 }
 

@@ -23,6 +23,7 @@ type ticket struct {
 	refs        map[string]string
 	asked, also any
 	goods       map[string]any
+	article     any // nil if the ticket names none
 }
 
 // movesGoods reports whether a request may have to name the lines of its order.
@@ -41,6 +42,7 @@ func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 	t := ticket{Outgoing: o, fields: fields, refs: o.Refs()}
 	goods, _ := mapping.Decode([]byte(o.Goods)) // other tickets have none
 	t.goods, _ = goods.(map[string]any)
+	t.article, _ = mapping.Decode([]byte(o.Article))
 	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.OrderID
 	fields["at"], fields["refs"] = t.at(), object(t.refs)
 	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && store.TargetOf(o.LedgerType) == store.LedgerRefund {
@@ -107,7 +109,21 @@ func (d *Dialect) addAsked(t *ticket, asked []byte) (err error) {
 func (t ticket) values() map[string]string {
 	all := maps.Clone(t.refs)
 	maps.Copy(all, map[string]string{"receipt": t.Receipt, "key": t.Key, "effect_key": t.EffectKey, "order_id": t.OrderID, "at": t.at(), "sku": text(t.fields["sku"])})
+	maps.Copy(all, t.otherNames())
 	return all
+}
+
+// otherNames are the placeholders for the names that the ticket's article has beside the ticket's SKU.
+func (t ticket) otherNames() map[string]string {
+	article, _ := t.article.(map[string]any)
+	names := map[string]string{}
+	if id := text(article["id"]); id != "" {
+		names["article_id"] = id
+	}
+	if sku := text(article["sku"]); sku != "" && sku != text(t.fields["sku"]) {
+		names["article_sku"] = sku
+	}
+	return names
 }
 
 func object(texts map[string]string) map[string]any {
