@@ -40,7 +40,8 @@ func (s *Server) listArticles(c echo.Context) error {
 // markedArticle is an article with the mark that a count of its shelf names.
 type markedArticle struct {
 	till.Article
-	Mark int64 `json:"mark"`
+	Mark      int64             `json:"mark"`
+	VendorIDs []store.ArticleID `json:"vendor_ids,omitempty"`
 }
 
 func (m *markedArticle) read(tx *store.Tx, sku string) (err error) {
@@ -50,6 +51,10 @@ func (m *markedArticle) read(tx *store.Tx, sku string) (err error) {
 	}
 	if err != nil || !found {
 		return cmp.Or[error](err, notFound("no article has this code"))
+	}
+	m.VendorIDs, err = tx.ArticleIDs(m.SKU)
+	if err != nil {
+		return err
 	}
 	m.Mark, err = tx.StockMark()
 	return err
@@ -122,10 +127,11 @@ func (s *Server) listStockMoves(c echo.Context) error {
 	}
 	p, err := readPage(c.Request().Context(), s.opt.DB, l, "stock", func(m till.Move) string { return number(m.Seq) },
 		func(tx *store.Tx, limit int) ([]till.Move, error) {
-			if err := new(markedArticle).read(tx, pathID(c)); err != nil {
+			var a markedArticle
+			if err := a.read(tx, pathID(c)); err != nil {
 				return nil, err
 			}
-			return tx.StockMoves(pathID(c), before, limit)
+			return tx.StockMoves(a.SKU, before, limit)
 		})
 	return ok(c, p, err)
 }

@@ -27,6 +27,7 @@ func (s *Server) tillRoutes() []access.Route {
 		{Method: get, Path: "/api/articles", Level: access.TillView, Handler: s.listArticles},
 		{Method: get, Path: "/api/articles/:id", Level: access.TillView, Handler: s.getArticle},
 		{Method: get, Path: "/api/articles/:id/stock", Level: access.View, Handler: s.listStockMoves},
+		{Method: get, Path: "/api/unmatched-lines", Level: access.View, Handler: s.listUnmatched},
 
 		{Method: post, Path: "/api/till/sales", Level: access.Till, Handler: s.postSale},
 		{Method: post, Path: "/api/till/returns", Level: access.Till, Handler: s.postReturn},
@@ -36,6 +37,7 @@ func (s *Server) tillRoutes() []access.Route {
 		{Method: put, Path: "/api/till", Level: access.Operate, Handler: s.putTill},
 		{Method: put, Path: "/api/articles/:id", Level: access.Operate, Handler: s.putArticle},
 		{Method: post, Path: "/api/articles/:id/stock", Level: access.Operate, Handler: s.postStockMove},
+		{Method: put, Path: "/api/unmatched-lines/:id", Level: access.Operate, Handler: s.matchLine},
 	}
 }
 

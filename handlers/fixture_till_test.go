@@ -179,4 +179,5 @@ func (a answered) till() {
 		a.do("GET", "/api/"+path, "", 404)
 	}
 	a.do("POST", "/api/articles/x/stock", `{"id":"1","kind":"lost","quantity":"1"}`, 404)
+	a.unmatchedLines()
 }

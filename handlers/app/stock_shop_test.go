@@ -25,6 +25,9 @@ type wooShop struct {
 	effects []standin.Effect
 	fault   string    // of the next refund through the gateway: "reject", "decline", "lose" or "slow"
 	thaws   time.Time // until then it answers 402
+
+	// withoutSKUs has the names of the only products by their ids, if no search for a SKU is to find any.
+	withoutSKUs map[string]string
 }
 
 func (w *wooShop) Grant() (string, int) { return "", 0 }
@@ -80,6 +83,9 @@ func (r *rig) wooShop(address string) *wooShop {
 					return
 				}
 				a := route(&standin.Call{Request: req, Books: w, Raw: body, Currency: "MXN"})
+				if w.withoutSKUs != nil && req.Method == http.MethodGet && strings.Contains(req.URL.Path, "/products") {
+					a = w.withoutSKU(req.PathValue("id"), a)
+				}
 				out.Header().Set("Content-Type", "application/json")
 				out.WriteHeader(a.Status)
 				_ = json.NewEncoder(out).Encode(a.Body)

@@ -17,6 +17,7 @@ type articlesImportCmd struct {
 	Tax      string `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
 	AddTax   bool   `env:"-" help:"Add the tax to the list's prices, which lack it."`
 	Shop     string `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
+	IDs      string `name:"ids" env:"-" placeholder:"follow|ignore" help:"What to do with ids that contradict your articles: follow them, or ignore all ids of another shop's export."`
 	fileFlag
 	jsonFlag
 }
@@ -26,7 +27,7 @@ func (c *articlesImportCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	list := articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax})
+	list := articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax, IDs: c.IDs})
 	job := listImport[articlelist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, list: list, show: s.articlesPlan}
 	return job.run(s.ctx, s)
 }
@@ -40,6 +41,9 @@ func (s *session) articlesPlan(plan articlelist.Plan) error {
 		before, change := "", "new"
 		if c.Was != nil {
 			before, change = priceOf(*c.Was), strings.Join(c.Fields, ", ")
+		}
+		if c.Was != nil && c.Was.SKU != c.SKU {
+			change += " (was " + c.Was.SKU + ")"
 		}
 		return []string{c.SKU, c.Name, before, priceOf(c.Article), c.TaxRate.String() + "%", amountOr(c.Stock, ""), change}
 	})

@@ -152,6 +152,9 @@ type articlesCmd struct {
 	Import articlesImportCmd `cmd:"" help:"Add and change articles from a CSV or xlsx file. It only shows the changes until you add --yes."`
 	List   articlesListCmd   `cmd:"" help:"List or find articles, with price and stock."`
 	Export articlesExportCmd `cmd:"" help:"Print all articles with their stock as CSV, which import can read."`
+
+	Unmatched articlesUnmatchedCmd `cmd:"" help:"List the lines of orders that name no article, each with its likely one."`
+	Match     articlesMatchCmd     `cmd:"" help:"Say which article such a line is, and book what its stock has missed."`
 }
 
 type orderCmd struct {

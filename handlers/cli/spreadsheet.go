@@ -59,6 +59,8 @@ var choiceFlags = map[spreadsheet.Phrase]string{
 	creditlist.AtSource:         " (--source=- if they are your own)",
 	articlelist.NoCurrency:      " (--currency MXN)",
 	articlelist.FirstShop:       " (--shop NAME)",
+	articlelist.OtherShop:       " (--ids ignore, or follow)",
+	articlelist.IDOfAnother:     " (--ids ignore, or follow)",
 	articlelist.NoTax:           " (--tax 16)",
 	reconcile.NoAmountColumn:    " (--column amount=NAME)",
 	reconcile.NoIDColumn:        " (--column reference=NAME)",

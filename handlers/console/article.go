@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,6 +24,7 @@ type articleView struct {
 	Back       string // where a new one leads, if it was missed at a scan or is the shop's first
 	KeepsStock bool
 	Problem    string
+	IDs        []till.VendorID // that orders name
 	Moves      []till.Move
 	Names      orderNames // of their orders
 	Older      int64      // the next page of movements begins below it
@@ -73,7 +75,10 @@ func (c *Console) showArticle(v *visit, sku string, s articleView) error {
 			return cmp.Or(err, store.ErrNotFound)
 		}
 		s.Article = &a
-		if s.Moves, err = tx.StockMoves(sku, before, articlesOnAPage+1); err != nil {
+		if s.IDs, err = idsInOrders(tx, a.SKU); err != nil {
+			return err
+		}
+		if s.Moves, err = tx.StockMoves(a.SKU, before, articlesOnAPage+1); err != nil {
 			return err
 		}
 		s.Names, err = nameOrders(tx, s.Moves, func(m till.Move) string { return m.OrderID })
@@ -95,6 +100,16 @@ func (c *Console) showArticle(v *visit, sku string, s articleView) error {
 		s.Form = formOf(*s.Article)
 	}
 	return v.show(status, "article", sheet{Title: title, Path: articlePath(sku), Body: s})
+}
+
+func idsInOrders(tx *store.Tx, sku string) (ids []till.VendorID, err error) {
+	all, err := tx.ArticleIDs(sku)
+	for _, id := range all {
+		if !id.IsHandle() && !slices.Contains(ids, id.VendorID) {
+			ids = append(ids, id.VendorID)
+		}
+	}
+	return ids, err
 }
 
 // saveArticle is POST /article. A new article's form has an id, and a known one's has none.
@@ -126,6 +141,8 @@ func (c *Console) saveArticle(v *visit) error {
 	next, word := articlePath(a.SKU), "article.saved"
 	if strings.HasPrefix(s.Back, stockPath+"?") {
 		next = s.Back + "&" + string(queryWith("sku", a.SKU))
+	} else if strings.HasPrefix(s.Back, unmatchedPath+"?") {
+		next = s.Back + "&" + string(queryWith("q", a.SKU))
 	} else if s.Back == tillPath {
 		next, word = tillPath, "step.articles_done"
 	}
@@ -139,6 +156,10 @@ func readArticleForm(f url.Values) till.ArticleForm {
 	typed := func(name string) till.Typed { return till.Typed(strings.TrimSpace(f.Get(name))) }
 	a := till.ArticleForm{SKU: f.Get("sku"), Name: f.Get("name"), Unit: till.Unit(f.Get("unit")), Price: till.Typed(strings.Trim(f.Get("price"), moneySigns)), Currency: till.Currency(typed("currency")),
 		TaxRate: typed("tax"), Minimum: typed("minimum"), Archived: f.Get("do") == "archive" || (f.Get("archived") != "" && f.Get("do") != "restore")}
+	a.ForgetCodes = f["forget-code"]
+	if code := strings.TrimSpace(f.Get("new-sku")); code != strings.TrimSpace(a.SKU) { // an old form must not undo a renaming
+		a.NewSKU = code
+	}
 	for line := range strings.Lines(f.Get("barcodes")) {
 		if line = strings.TrimSpace(line); line != "" {
 			a.Barcodes = append(a.Barcodes, line)

@@ -24,6 +24,8 @@ func (c *Console) articleRoutes() []access.Route {
 		c.post("/articles/import", c.withUpload(c.importArticles)),
 		c.route(http.MethodGet, "/articles/stock", access.Operate, c.stockPage),
 		c.post("/articles/stock", c.moveStock),
+		c.get(unmatchedPath, c.unmatchedPage),
+		c.post(unmatchedPath, c.matchLine),
 		c.get("/article", c.article),
 		c.post("/article", c.saveArticle),
 	}

@@ -14,6 +14,7 @@ type articlesImportView struct {
 	listView[articlelist.Plan]
 	Options articlelist.Options
 	Shops   []string
+	AsksIDs bool
 	Changes clipped[articlelist.Change]
 	Skipped clipped[string]
 }
@@ -34,13 +35,14 @@ func (c *Console) articlesImportPage(v *visit) error {
 }
 
 // articleQuestions are the faults and notes that the form of choices answers.
-var articleQuestions = []spreadsheet.Phrase{articlelist.NoCurrency, articlelist.FirstShop, articlelist.NoTax, spreadsheet.AmbiguousNumber}
+var articleQuestions = []spreadsheet.Phrase{articlelist.NoCurrency, articlelist.FirstShop, articlelist.NoTax, articlelist.OtherShop, articlelist.IDOfAnother,
+	spreadsheet.AmbiguousNumber}
 
 // importArticles shows what a list would change. With the digest of that preview, it makes the changes.
 func (c *Console) importArticles(v *visit, file *upload) error {
 	f := file.Fields
 	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
-		AddTax: f.Get("add-tax") != ""}
+		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids")}
 	list := articlelist.Read(file.data, opt)
 	view, err := importList(v, file, list)
 	if err != nil {
@@ -57,5 +59,6 @@ func (c *Console) importArticles(v *visit, file *upload) error {
 	mayHaveChosenWrong := len(p.Faults) > 0 && opt != articlelist.Options{}
 	view.Asks = hasQuestion || mayHaveChosenWrong
 	page := articlesImportView{listView: view, Options: opt, Shops: list.Shops, Changes: clip(p.Changes), Skipped: v.lang.remarks(p.Skipped)}
+	page.AsksIDs = opt.IDs != "" || p.Faults.Has(articlelist.OtherShop) || p.Faults.Has(articlelist.IDOfAnother)
 	return v.show(view.status(), "articles_import", sheet{Path: "/articles/import", Body: page})
 }

@@ -52,6 +52,9 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 	if s.AtTarget > 0 {
 		all = append(all, sentence{"good", l.say("say.at_target", "N", s.AtTarget), "", "/orders?state=waits_gateway"})
 	}
+	if n := s.Needs.number(trouble.LinesUnmatched, "N"); n > 0 {
+		all = append(all, sentence{"warn", l.say("unmatched.waiting", "N", n), "", unmatchedPath})
+	}
 	if s.Unbacked {
 		all = append(all, sentence{"warn", l.say("backups.missing"), "", backupsPath})
 	}

@@ -26,7 +26,7 @@ func (l *language) loggedAction(a store.OperatorAct) string {
 
 // loggedSubject words a subject such as "delivery 7" or "recovery key". Where the subject is a name that a shop has chosen, it stays.
 func (l *language) loggedSubject(a store.OperatorAct) string {
-	if slices.Contains([]store.ActCode{store.LogOnOrder, store.LogCreditSet, store.LogArticleSet}, a.Code) {
+	if slices.Contains([]store.ActCode{store.LogOnOrder, store.LogCreditSet, store.LogArticleSet, store.LogLineMatched, store.LogLineNoStock}, a.Code) {
 		return a.Subject
 	}
 	if whole := l.sayOr("subject.is."+a.Subject, ""); whole != "" {

@@ -20,10 +20,11 @@ var helpSections = map[string]string{
 	"posting":       "credit#payments-and-charges",
 	"payment":       "credit#payments-and-charges",
 
-	"articles":        "articles",
-	"article":         "articles",
-	"articles_stock":  "articles#keep-the-stock",
-	"articles_import": "articles#import-your-list",
+	"articles":           "articles",
+	"article":            "articles",
+	"articles_stock":     "articles#keep-the-stock",
+	"articles_unmatched": "articles#lines-without-an-article",
+	"articles_import":    "articles#import-your-list",
 
 	"backups":       "backup#make-a-backup",
 	"restore":       "backup#restore",

@@ -7,6 +7,7 @@ import "comanda/schema/trouble"
 var inOwnWords = []trouble.Code{
 	trouble.NotAdopted, trouble.OnHold, trouble.BackupOpen, trouble.FileGone, trouble.FileRestored, // hold.go
 	trouble.DeliveriesAside, trouble.OrdersRefused, trouble.TakenBack, trouble.MoneyQuestions, trouble.OrdersHeld, trouble.EventsDiffer, // needs.go
+	trouble.LinesUnmatched,                                                                                       // sentences
 	trouble.RelayPaused,                                                                                          // stopSentence
 	trouble.TargetRefuses, trouble.TargetPaused, trouble.FamilyPaused, trouble.TargetOffline, trouble.TargetHeld, // targetSentences
 	trouble.ReadDenied, trouble.ReadNoList, trouble.ReadFailed, trouble.ReadLate, // unreadSentences
