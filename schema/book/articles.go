@@ -1,14 +1,14 @@
 package book
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 
 	"comanda/schema/money"
 )
 
 // AddedBeyond is the remark which says what an edited order has beyond its decided lines.
+//
+// Deprecated: use EditedTo, which also says what the order has lost.
 func AddedBeyond(decided, now []Line) Remark {
 	had := make(map[string]money.Amount, len(decided))
 	for _, l := range decided {
@@ -24,27 +24,44 @@ func AddedBeyond(decided, now []Line) Remark {
 	return r
 }
 
-// articles are the order's lines, with those that the shop has added since the decision.
+// articles are the order's lines with their decided quantities, and those that the shop has added since with none.
 func (w *work) articles() []Article {
 	all := make([]Article, len(w.Order.Lines))
+	known := make(map[string]bool, len(all))
 	for i, l := range w.Order.Lines {
 		all[i] = Article{SKU: l.SKU, Quantity: l.Quantity}
+		known[l.SKU] = true
 	}
-	for _, name := range w.newest(Added).Names {
-		number, sku, _ := strings.Cut(name, " ")
-		more, _ := money.Parse(number) // an unreadable quantity adds nothing
-		i := slices.IndexFunc(all, func(a Article) bool { return a.SKU == sku })
-		if i < 0 {
-			i = len(all)
-			all = append(all, Article{SKU: sku})
+	for _, r := range w.Remarks {
+		if r.Says != Edited && r.Says != Added {
+			continue
 		}
-		all[i].Quantity, all[i].Added = all[i].Quantity.Add(more), more
+		for _, l := range namedLines(r) {
+			if !known[l.SKU] {
+				all = append(all, Article{SKU: l.SKU})
+				known[l.SKU] = true
+			}
+		}
 	}
 	return all
 }
 
+// quantitiesNow are those of the shop's newest version. Earlier releases noted only what an edit had added.
+func (w *work) quantitiesNow(name func(Line) string) (now, mirrored pieces) {
+	edit := w.newest(Edited, Added)
+	if edit.Says == Edited {
+		return w.editedQuantities(name)
+	}
+	now = make(pieces, len(w.Order.Lines))
+	for _, l := range slices.Concat(w.Order.Lines, namedLines(edit)) {
+		now[l.SKU] = now[l.SKU].Add(l.Quantity)
+	}
+	return now, nil
+}
+
 // countArticles counts the articles that returns and outside refunds name. Of five mugs, two come back: three are left.
-// They stay back when their money is given up, since they stand on the shelf all the same.
+// They stay back when their money is given up, since they stand on the shelf all the same, and when the shop takes their
+// line out of the order.
 func (w *work) countArticles() {
 	s := w.statement
 	s.Articles = w.articles()
@@ -52,13 +69,19 @@ func (w *work) countArticles() {
 	for i, a := range s.Articles {
 		bySKU[a.SKU] = &s.Articles[i]
 	}
+	name := func(l Line) string {
+		if l.Alias != "" && bySKU[l.Alias] != nil {
+			return l.Alias
+		}
+		return l.SKU
+	}
 	add := func(lines []Line) {
 		for _, l := range lines {
-			a := cmp.Or(bySKU[l.Alias], bySKU[l.SKU])
+			a := bySKU[name(l)]
 			if a == nil {
 				continue
 			}
-			a.Back = money.Min(a.Back.Add(l.Quantity), a.Quantity).Short()
+			a.Back = a.Back.Add(l.Quantity)
 			a.PutBack = a.PutBack.Add(l.PutBack).Short()
 		}
 	}
@@ -70,9 +93,31 @@ func (w *work) countArticles() {
 	for _, e := range w.live() {
 		add(w.ownLines(e))
 	}
-	for i, a := range s.Articles {
-		s.Articles[i].Left = a.Quantity.Less(a.Back).Short()
+	var now, mirrored pieces
+	if w.newest(Edited, Added).Seq != 0 {
+		now, mirrored = w.quantitiesNow(name)
 	}
+	w.named = pieces{}
+	for i := range s.Articles {
+		a := &s.Articles[i]
+		if !a.Back.IsZero() {
+			w.named[a.SKU] = a.Back
+		}
+		if now != nil {
+			a.follow(now[a.SKU])
+			a.Mirrored = mirrored[a.SKU].Short()
+		}
+		a.Back = money.Min(a.Back, a.Quantity).Short()
+		a.Left = a.Quantity.Less(a.Back).Short()
+	}
+}
+
+// follow gives a decided article the quantity that its shop has now.
+func (a *Article) follow(now money.Amount) {
+	decided := a.Quantity
+	a.Quantity = money.Max(now, money.Min(a.Back, decided)).Short()
+	a.Added = a.Quantity.Less(decided).Short()
+	a.Removed = decided.Less(a.Quantity).Short()
 }
 
 // ownLines are the articles that a refund names, unless a return that it pays has counted them.

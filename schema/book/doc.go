@@ -33,5 +33,6 @@
 //     have been paid twice (twice.go, dates.go).
 //
 // Some shops report only the sum of their refunds (rises.go, sums.go). An order on credit has a debt (debt.go). Goods have
-// a gate of their own (gate_goods.go, holds.go), and questions.go lists all that waits for a person.
+// a gate of their own (gate_goods.go, holds.go). An order follows its shop's edits (version.go), and questions.go lists all
+// that waits for a person.
 package book

@@ -196,7 +196,10 @@ const (
 	PaidUp     Says = "paid"       // an order on credit is paid
 	ToCollect  Says = "collect"    // it counts as paid, and its money is still to be collected
 	Collected  Says = "collected"  // the shop has collected Amount for it
-	Added      Says = "added"      // beyond its decision the order now has the articles Names, each a quantity, a space and a SKU
+	Edited     Says = "edited"     // the order now has the articles Names, each a quantity, a space and a SKU
+	Added      Says = "added"      // of earlier releases: beyond its decision the order now has the articles Names
+	OnHold     Says = "on_hold"    // nothing of it is to be sent for now
+	OffHold    Says = "off_hold"   // it goes on after a hold
 	Listed     Says = "listed"     // at the time At the source Word had the refunds Names, and no others
 )
 
@@ -230,7 +233,7 @@ type Remark struct {
 	Says    Says         `json:"says"`
 	Return  string       `json:"return,omitempty"`
 	Refund  int64        `json:"refund,omitempty"` // the Seq of any of its movements
-	With    int64        `json:"with,omitempty"`   // of a cancellation, its end and a new total: the time at the shop, or 0
+	With    int64        `json:"with,omitempty"`   // of a shop's remark: the time at the shop, or 0
 	Word    string       `json:"word,omitempty"`
 	Names   []string     `json:"names,omitempty"`
 	Amount  money.Amount `json:"amount,omitzero"`

@@ -42,6 +42,7 @@ const (
 	ForUntoldEnd Ground = "untold_end" // the order has ended, and no rule would tell of that
 	ForDispute   Ground = "disputed"
 	ForNoAddress Ground = "no_address"
+	ForNoStreet  Ground = "no_street"
 )
 
 // GateGoods is the Text of StopOfGoods.

@@ -11,7 +11,7 @@ import (
 // Topics lists all topics, the gravest first.
 func Topics() []Topic {
 	return []Topic{AskTwice, AskOverpaid, AskInstead, AskOurs, AskDispute, AskFailed, AskUncovered, AskRest, AskDoubt, AskHeld, AskUncollected, AskFlawed, AskMissing,
-		AskCorrected, AskPaidLate, AskStopped, AskAccount}
+		AskCorrected, AskPaidLate, AskCheaper, AskDearer, AskStopped, AskAccount}
 }
 
 // questions lists the open questions, the gravest first.
@@ -26,6 +26,7 @@ func (w *work) questions() []Question {
 		asked = append(asked, w.askOfRefund(e)...)
 	}
 	asked = append(asked, w.askOfOrder()...)
+	asked = append(asked, w.askOfEdit()...)
 
 	open := slices.DeleteFunc(asked, func(q Question) bool { return w.seen(q.ID) })
 	for i := range open {
@@ -233,16 +234,30 @@ func (w *work) askOfOrder() (all []Question) {
 	return all
 }
 
-// cancellationIsNews reports whether the shop has cancelled an accepted order, other than in answer to our own refund of
-// all its money.
+// cancellationIsNews reports whether the shop has cancelled an accepted order, and there is money to decide about: the
+// customer has paid some that has not gone back. Or the shop loses money, perhaps without meaning to: the trash ends a debt
+// although staff may only tidy up, and an authorisation expires by itself.
 func (w *work) cancellationIsNews() bool {
 	s, said := w.statement, w.cancellation()
 	if said.Seq == 0 || said.Carried || w.Order.Standing != Accepted {
 		return false
 	}
-	allBackByUs := s.Left.IsZero() && s.Outside.IsZero() && s.Voided.IsZero()
-	shopLoweredDebt := slices.ContainsFunc(s.Reduced, func(r Reduced) bool { return r.Return == "" })
-	return !allBackByUs || shopLoweredDebt
+	mayBeUnmeant := s.Trashed || said.Says == Released
+	if mayBeUnmeant && w.Order.Amount.Above(w.givenBackOrPromised()) {
+		return true
+	}
+	return !s.Left.IsZero() || !w.paidOff.IsZero()
+}
+
+// givenBackOrPromised is the share of the order that returns and refunds have taken.
+func (w *work) givenBackOrPromised() money.Amount {
+	taken := w.gone.Add(w.statement.Owed)
+	for _, r := range w.Returns {
+		if r.Promise != Undone {
+			taken = taken.Add(r.ToAccount)
+		}
+	}
+	return taken
 }
 
 // askTexts are the sentences of the topics that a remark raises.

@@ -14,6 +14,7 @@ type Report struct {
 	Total     *money.Amount // the order's total now, if that may differ from the amount that was paid
 	NamedSum  *money.Amount // the vendor's sum of refunds, if it gives one and all of that has names; it shows a fall
 	Ends      Says          // Cancelled, Released or ""
+	Trashed   bool          // it is Cancelled only in that it was moved to the trash
 	AllBack   bool          // all money of the payment has gone back, whatever Movements say
 	Dispute   *Movement     // a chargeback without a name, of a shop that only says how a dispute stands; Failed if there is none
 	Corrects  bool          // the shop has replaced the first of Payments by the others

@@ -31,6 +31,9 @@ type work struct {
 	uncollected bool         // held is still to be collected
 	doubts      []doubt
 	stopSeq     int64 // since when no line leaves
+
+	named        pieces // by returns and refunds, even beyond what the order has
+	someUnlisted bool   // the shop's newest lines lack articles because they came back
 }
 
 // doubt is money that may have gone back without a report.
@@ -53,6 +56,7 @@ func State(f Facts) Statement {
 	w.findUntied()
 	w.addUp()
 	w.countArticles()
+	w.readVersion()
 	w.makeLists()
 	w.statement.Questions = w.questions()
 	return *w.statement
@@ -136,6 +140,7 @@ func (w *work) readCancellation() {
 	}
 	w.statement.Cancelled = said.Seq != 0
 	w.statement.CancelledAt = said.At
+	w.statement.Trashed = w.isOnlyTrashed()
 	w.stop(said.Seq)
 }
 

@@ -33,6 +33,11 @@ type Statement struct {
 	CancelledAt int64 `json:"cancelled_at,omitempty"`
 	Stopped     bool  `json:"stopped"` // no line leaves: it is cancelled, or others have given back all its money
 
+	// By the shop's newest version of the order.
+	Total   *money.Amount `json:"total,omitempty"`   // what it costs since an edit; nil while that is Amount
+	OnHold  bool          `json:"on_hold,omitempty"` // nothing of it is to be sent for now
+	Trashed bool          `json:"trashed,omitempty"` // it is Cancelled only in that it lies in the trash, where staff also put delivered orders
+
 	Returns   []Promised `json:"returns"`
 	Refunds   []Refund   `json:"refunds"`
 	Reduced   []Reduced  `json:"debt_reductions"`
@@ -111,11 +116,13 @@ type Reduced struct {
 	Return string       `json:"return,omitempty"` // "" if the shop took it off
 }
 
-// Article is a line of the order, and how much of it has come back.
+// Article is a line of the order as its shop has it now, and how much of it has come back.
 type Article struct {
 	SKU      string       `json:"sku"`
 	Quantity money.Amount `json:"quantity"`
-	Added    money.Amount `json:"added,omitzero"` // of Quantity: the shop added it after the decision, so comanda took no stock for it
+	Added    money.Amount `json:"added,omitzero"`   // of Quantity: the shop added it after the decision, so comanda took no stock for it
+	Removed  money.Amount `json:"removed,omitzero"` // beside Quantity: the shop took it out after the decision
+	Mirrored money.Amount `json:"-"`                // of Back: the shop has no record of that return, and staff took the pieces out by an edit
 	Back     money.Amount `json:"given_back"`
 	PutBack  money.Amount `json:"put_back"` // returns to the stock, or has
 	Left     money.Amount `json:"left"`
@@ -146,6 +153,8 @@ const (
 	AskFlawed    Topic = "flawed"    // The refund Refund has a Flaw.
 	AskAccount   Topic = "account"   // The shop reports the order as paid, and an earlier payment may have been for it or for another.
 	AskPaidLate  Topic = "paid_late" // It was paid at the shop after it was declined, cancelled or taken back.
+	AskCheaper   Topic = "cheaper"   // The shop has lowered the order, and Amount was paid beyond its new total.
+	AskDearer    Topic = "dearer"    // The shop has raised the order, and no payment or debt covers Amount of it.
 	AskCorrected Topic = "corrected" // The shop has replaced the id of its payment; it parks the tickets of waiting returns.
 )
 
