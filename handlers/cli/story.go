@@ -102,11 +102,38 @@ func (s *session) sale(story store.Story) error {
 			return err
 		}
 	}
+	if story.Money != nil {
+		if err := s.table(func(row func(...string)) { versionRows(*story.Money, row) }); err != nil {
+			return err
+		}
+	}
 	if len(story.Told) == 0 {
 		return nil
 	}
 	s.printf("\n")
 	return s.deliveries(story.Told)
+}
+
+// versionRows say what the shop has made of an order since its decision. They are as wide as the rows of that.
+func versionRows(m book.Statement, row func(...string)) {
+	if m.Edition() != 0 {
+		var lines []string
+		for _, a := range m.Articles {
+			if !a.Quantity.IsZero() {
+				lines = append(lines, a.Quantity.String()+" × "+a.SKU)
+			}
+		}
+		row("  edited to ", textOrDash(strings.Join(lines, ", ")))
+	}
+	if m.Total != nil {
+		row("  total now ", m.Total.String()+" "+m.Currency)
+	}
+	if m.OnHold {
+		row("  the shop  ", "has it on hold")
+	}
+	if m.Trashed {
+		row("  the shop  ", "has it in the trash")
+	}
 }
 
 func saleRows(sale store.Sale, decided bool, row func(...string)) {

@@ -108,22 +108,31 @@ func (v *visit) stuckStep(tx *store.Tx, t store.Ticket, stopped bool) stuckStep 
 
 // Headline is the id of the sentence that says how the order stands.
 func (p *orderForPeople) Headline() string {
-	if p.Sale != nil && p.Summary.State == store.OrderDelivered {
+	state := p.Summary.State
+	isDone := state == store.OrderDelivered
+	isSettled := isDone || p.readsRefunded()
+	onAccount := p.Sale == nil && p.Unpaid && p.CreditOK && isSettled
+	switch {
+	case p.Sale != nil && isDone:
 		return "order.is.sold"
-	}
-	if state := p.Summary.State; p.Sale == nil && p.Unpaid && p.CreditOK && (state == store.OrderDelivered || state == store.OrderPartRefunded || state == store.OrderRefunded) {
-		if p.Back.All() {
-			return "order.is.taken_back"
-		}
+	case p.Money.OnHold && (isDone || state == store.OrderPartRefunded):
+		return "order.is.on_hold"
+	case p.Money.Trashed && isDone:
+		return "order.is.trashed"
+	case onAccount && p.Back.All():
+		return "order.is.taken_back"
+	case onAccount && p.Summary.FromShop:
+		return "order.is.accepted_on_account"
+	case onAccount:
 		return "order.is.on_account"
-	}
-	if p.onlySimulated() {
+	case p.onlySimulated():
 		return "order.is.simulated"
-	}
-	if p.Money.Cancelled && p.Summary.State == store.OrderDelivered {
+	case p.Money.Cancelled && isDone:
 		return "order.is.cancelled"
+	case p.Summary.FromShop && isDone: // comanda does not hear when its goods arrive
+		return "order.is.accepted"
 	}
-	return "order.is." + p.Summary.State
+	return "order.is." + state
 }
 
 // HeadlineSum is the money that has gone back. With a deposit, the summary's sum also has the rest, which was never paid.

@@ -14,7 +14,8 @@ import (
 // orderedLine is a line on an order's page.
 type orderedLine struct {
 	store.SoldLine
-	Back string // the quantity that has come back
+	Back           string // the quantity that has come back
+	Added, Removed string // by the shop since the decision, or ""
 }
 
 // readLines takes those of a sale's receipt, or else the order's articles with the names and prices that it keeps.
@@ -24,19 +25,26 @@ func (p *orderForPeople) readLines(story store.Story) {
 		for i, l := range p.Sale.Lines {
 			sold := store.SoldLine{Name: l.Name, Price: l.Price.String(), Total: l.Total.String()}
 			sold.SKU, sold.Quantity = l.SKU, json.Number(l.Quantity.String())
-			p.Lines = append(p.Lines, orderedLine{sold, l.Quantity.Sub(left[i]).Short().String()})
+			p.Lines = append(p.Lines, orderedLine{SoldLine: sold, Back: l.Quantity.Sub(left[i]).Short().String()})
 		}
 		return
 	}
-	sold := make([]store.SoldLine, len(p.Back.Articles))
-	for i, a := range p.Back.Articles {
+	sold := newestLines(p.Back)
+	p.Prices = sumPrices(sold, story.Sale, p.Money.Worth().String())
+	for i, a := range p.Back.Statement.Articles {
+		added, removed := unlessZero(a.Added), unlessZero(a.Removed)
+		p.Lines = append(p.Lines, orderedLine{sold[i], string(p.Back.Articles[i].Back), added, removed})
+	}
+}
+
+// newestLines are an order's articles as its shop has them now. One that it has taken out has the quantity 0.
+func newestLines(g store.GivenBack) []store.SoldLine {
+	sold := make([]store.SoldLine, len(g.Articles))
+	for i, a := range g.Articles {
 		sold[i] = store.SoldLine{Name: a.Name, Price: a.Price, Total: a.Total, Tax: a.Tax}
 		sold[i].SKU, sold[i].Quantity = a.SKU, a.Quantity
 	}
-	p.Prices = sumPrices(sold, story.Sale, p.Amount)
-	for i, l := range sold {
-		p.Lines = append(p.Lines, orderedLine{l, string(p.Back.Articles[i].Back)})
-	}
+	return sold
 }
 
 // ReturnPath leads to the till's return of a sale, or is "" if all of it has come back.

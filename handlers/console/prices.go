@@ -11,6 +11,9 @@ type priceSums struct {
 	Discount string // by which the lines and the shipping exceed the amount
 	Charges  string // by which they fall short of it: fees and tips
 	Tax      string // included in the lines and the shipping
+
+	// On a receipt, whose total stays the amount that was paid: by how much the shop has changed the order since.
+	Lowered, Raised string
 }
 
 // sumPrices gives each line that has a price its total. It tells a sum only if every line has what that needs.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"comanda/handlers/mapping"
@@ -110,11 +111,33 @@ func (s *slipSheet) read(tx *store.Tx) error {
 	}
 	s.Lines, s.Articles = sold.SoldLines(), articleNamesOf(sold)
 	s.Prices = sumPrices(s.Lines, story.Sale, s.Amount)
+	if err := s.followEdit(tx, story); err != nil {
+		return err
+	}
 	customer, err := tx.CustomerOf(*sold)
 	if (!sale.Guest || customer.Buyer != "") && o.CustomerID != store.Forgotten {
 		s.Customer = customer.Label()
 	}
 	return err
+}
+
+// followEdit gives the receipt the articles of an order that its shop has edited.
+func (s *slipSheet) followEdit(tx *store.Tx, story store.Story) error {
+	if story.Money == nil || story.Money.Edition() == 0 {
+		return nil
+	}
+	back, err := tx.GivenBackOf(s.OrderID)
+	if err != nil {
+		return err
+	}
+	s.Lines = slices.DeleteFunc(newestLines(back), func(l store.SoldLine) bool { return l.Quantity == "0" })
+	for _, l := range s.Lines {
+		s.Articles[l.SKU] = l.Name
+	}
+	amount, worth := story.Money.Amount, story.Money.Worth()
+	s.Prices = sumPrices(s.Lines, story.Sale, worth.String())
+	s.Prices.Lowered, s.Prices.Raised = unlessZero(amount.Less(worth)), unlessZero(worth.Less(amount))
+	return nil
 }
 
 // readSale adds the facts from the shop's own system. The sale is empty if there is none.

@@ -59,6 +59,9 @@ func (r reading) cancel(tx *store.Tx) error {
 
 // endSale books the end of one sale.
 func (r reading) endSale(tx *store.Tx, row store.Sale) error {
+	if r.isUndoneBy(row) {
+		return tx.Book(row.OrderID, r.delivery.Source, lateReport(*r.result.Report))
+	}
 	if err := r.noteCollected(tx, &row); err != nil {
 		return err
 	}
@@ -209,6 +212,9 @@ func (r reading) endWaiting(tx *store.Tx, row store.Sale) error {
 	row.State = store.SaleGone
 	row.Cause = r.result.Why
 	row.DeliveryID = max(row.DeliveryID, r.delivery.ID)
+	if r.result.Report.Ends == book.Cancelled {
+		row.AsOf = r.result.Report.At
+	}
 	if err := tx.PutSale(row); err != nil {
 		return err
 	}

@@ -216,10 +216,10 @@ func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery)
 
 // changesNothing reports whether a mapped item is skipped, or is an order that the file has just so. It only reads.
 func (b *Inbox) changesNothing(ctx context.Context, r reading) (known bool, err error) {
-	if r.result.Kind == mapping.Skip {
+	if r.result.Kind == mapping.Skip && !r.isOnlyVersion() {
 		return true, nil
 	}
-	if r.result.Kind != mapping.Order { // its digest tells whether it has come before
+	if !r.isOrder() { // its digest tells whether it has come before
 		return false, nil
 	}
 	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {

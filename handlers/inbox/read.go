@@ -120,12 +120,12 @@ func (r reading) takesBack() bool {
 	return false
 }
 
-// isOrder reports whether the mapping has made an order of the delivery.
+// isOrder reports whether the mapping has made an order of the delivery, if only as a version of one that is decided.
 func (r reading) isOrder() bool {
 	if r.err != nil {
 		return false
 	}
-	return r.result.Kind == mapping.Order
+	return r.result.Kind == mapping.Order || r.isOnlyVersion()
 }
 
 // disputed reports whether the shop says that a dispute of the order is open or lost.

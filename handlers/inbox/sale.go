@@ -57,20 +57,34 @@ func (b *Inbox) decideOne(ctx context.Context, r reading) error {
 		return b.postpone(ctx, r, err)
 	}
 	crashed := false
-	err = b.director.DB.AcceptDraft(ctx, nil, func(tx *store.Tx) error {
+	var last *lastVersion // once the transaction has asked for it
+	var wanted int64
+	decide := func(tx *store.Tx) error {
 		s := b.newSale(r) // anew, since the transaction may run more than once
-		s.verdict = verdict
-		if err := s.decide(tx); err != nil {
+		s.verdict, s.last = verdict, last
+		err := s.decide(tx)
+		wanted = s.wantsRead
+		if err != nil {
 			return err
 		}
-		if !crashed {
+		if !crashed && wanted == 0 {
 			tx.WhenSure(func() {
 				b.director.CrashAt("triage.before_commit")
 				crashed = true
 			})
 		}
 		return nil
-	})
+	}
+	for {
+		err = b.director.DB.AcceptDraft(ctx, nil, decide)
+		if err != nil || wanted == 0 {
+			break
+		}
+		last, err = b.readAgain(ctx, r.source, wanted)
+		if err != nil {
+			return b.postpone(ctx, r, err)
+		}
+	}
 	if errors.Is(err, triage.ErrNoCreditAnswer) || errors.Is(err, triage.ErrDecisionGone) {
 		return b.postpone(ctx, r, err)
 	}
@@ -94,7 +108,7 @@ func (b *Inbox) orAside(ctx context.Context, r reading, err error) error {
 // askCredit asks the credit source before the deciding transaction. The verdict is nil if nothing was asked: the order
 // needs no credit, its buyer is a guest whom no source knows, or the file has the sale already.
 func (b *Inbox) askCredit(ctx context.Context, s *sale) (triage.Verdict, error) {
-	if s.noCredit() || s.Guest {
+	if s.noCredit() || s.Guest || s.isOnlyVersion() {
 		return nil, nil
 	}
 	// The look saves a request to a source outside. The local book is not read until its verdict is used.
@@ -129,7 +143,12 @@ type sale struct {
 
 	decidedLines []order.Line // nil while the order is not decided
 
-	taken order.Amount // what was paid, if the order was decided with a former reading of its amount
+	// For an order whose source has had another mapping: see sale_remapped.go.
+	last      *lastVersion      // nil unless it was read again
+	wantsRead int64             // the delivery that must be read again before anything is written, or 0
+	sameTotal bool              // the shop has not changed the total, whatever it reads as now
+	taken     order.Amount      // what was paid, if the order was decided with a former reading of its amount
+	knownSKUs map[string]string // by which the order knows the articles that this delivery calls otherwise
 
 	namesRefund bool   // the shop names a refund in the place of the payment
 	corrected   string // the id by which the shop has replaced that of the payment, or ""
@@ -162,7 +181,7 @@ func (s *sale) payment() *string {
 // row is the sale as the file keeps it.
 func (s *sale) row(state, cause string) store.Sale {
 	row := store.Sale{OrderID: s.Order.OrderID, Source: s.source.Name, PaymentID: s.payment(), DeliveryID: s.delivery.ID, CameBy: s.delivery.CameBy,
-		Sale: s.JSON(), State: state, Cause: cause, OrderName: store.OrderName{Number: s.Number}}
+		Sale: s.JSON(), State: state, Cause: cause, AsOf: s.result.Report.At, OrderName: store.OrderName{Number: s.Number}}
 	if !s.PaidAt.IsZero() {
 		at := s.PaidAt.UnixMilli()
 		row.PaidAt = &at
@@ -193,9 +212,11 @@ func (s *sale) decide(tx *store.Tx) error {
 	if standing.CustomerID == store.Forgotten || forgottenUndecided {
 		s.forgetCustomer()
 	}
-	// A later delivery can overtake this one while it waits for something, or is set aside.
-	overtaken := known && row.DeliveryID > s.delivery.ID
+	overtaken := known && s.isOvertakenBy(row)
 	switch {
+	case s.isOnlyVersion() && (overtaken || !decided):
+		_, err := s.settled(tx, store.DeliverySkipped, s.result.Why)
+		return err
 	case overtaken && row.State == store.SaleGone:
 		return s.outdated(tx, row, store.DeliveryGone, "cancelled before it was decided")
 	case overtaken:
@@ -227,7 +248,7 @@ func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) erro
 			return err
 		}
 	}
-	return tx.Book(row.OrderID, s.source.Name, s.reportWithoutTotal())
+	return tx.Book(row.OrderID, s.source.Name, lateReport(s.reportWithoutTotal()))
 }
 
 // holdAgain has an undecided sale wait with this delivery's version of it.

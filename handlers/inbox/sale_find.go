@@ -16,12 +16,16 @@ func (s *sale) matchStored(tx *store.Tx) (row store.Sale, known bool, err error)
 	if err != nil {
 		return store.Sale{}, false, err
 	}
-	if known && s.HasAliases() {
-		if before, readable := storedSale(row); readable {
-			s.KeepSKUs(before.Order.Lines)
-		}
+	if !known {
+		return row, false, nil
 	}
-	return row, known, nil
+	if s.last != nil && s.last.delivery != row.DeliveryID { // another server has followed a version meanwhile
+		s.last = nil
+	}
+	if before, readable := storedSale(row); readable {
+		s.keepSKUs(before)
+	}
+	return row, true, nil
 }
 
 // findByPayment finds the sale that has this order's id and payment. An order whose id comes back with another payment gets

@@ -19,11 +19,13 @@ type change struct {
 	collected  bool     // its money was still to be collected, and the shop has it now
 	instalment bool     // it is still unpaid, and the shop has got more of it
 	reinstated bool     // the shop has changed it since its cancellation
-	differs    []string // the fields in which it contradicts the decision
+	differs    []string // the fields in which it differs from the shop's last version
 	payment    *string  // the order's payment, if it is named for the first time
 	twice      []string // the orders that were told with that payment before
 	corrects   bool     // it gives another number or another buyer's name
 	books      bool     // its report adds to the book
+	repriced   bool     // its total is another than the book has
+	hold       bool     // the shop has put it on hold, or taken it off
 	gaveMore   bool     // the shop has given back more of it
 }
 
@@ -34,13 +36,15 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	}
 	before := triage.Standing(standing)
 	s.decidedLines = before.Lines
-	s.keepAmount(before)
 	if old, readable := storedSale(row); readable { // the shop's last version, so that each change counts once
 		before = old.Order
+		s.keepUnchanged(old, standing)
+		c.hold = s.OnHold != old.OnHold
 		c.collected = s.followCollecting(old)
 		s.keepCustomer(old)
 		c.gaveMore = s.GivenBack.Above(old.GivenBack)
 	} else {
+		s.keepUnchanged(&mapping.Sale{Order: before}, standing)
 		s.keepCustomer(&mapping.Sale{Order: before})
 	}
 	if err := s.keepDebt(tx, standing); err != nil {
@@ -67,6 +71,12 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 		return c, err
 	}
 	c.books, err = tx.WouldBook(standing.OrderID, s.source.Name, s.report(standing.Currency))
+	if err != nil {
+		return c, err
+	}
+	if c.books {
+		c.repriced, err = tx.WouldBook(standing.OrderID, s.source.Name, s.totalAlone(standing.Currency))
+	}
 	return c, err
 }
 
@@ -118,20 +128,6 @@ func (s *sale) keepCustomer(known *mapping.Sale) {
 	}
 }
 
-// keepAmount leaves an order with the amount that an earlier version of its mapping has read. The book learns what was paid.
-func (s *sale) keepAmount(decided *order.Order) {
-	former := s.FormerAmount
-	if former.IsZero() || s.Order.Currency != decided.Currency {
-		return
-	}
-	decidedWithFormer := former.Equal(decided.Amount)
-	readOtherwiseNow := !former.Equal(s.Order.Amount)
-	if decidedWithFormer && readOtherwiseNow {
-		s.taken = s.Order.Amount
-		s.Order.Amount = decided.Amount
-	}
-}
-
 // keepDebt leaves an order unpaid that the shop had marked as paid before its mapping began to follow that mark. The
 // owner has kept that debt in comanda since, and a repeated message must not erase it.
 func (s *sale) keepDebt(tx *store.Tx, standing store.Order) error {
@@ -152,7 +148,7 @@ func (s *sale) keepDebt(tx *store.Tx, standing store.Order) error {
 func (c change) any() bool {
 	contradicts := len(c.twice) > 0 || len(c.differs) > 0
 	moneyMoved := c.paid || c.collected || c.instalment || c.gaveMore
-	addsFacts := c.payment != nil || c.books || c.reinstated || c.corrects
+	addsFacts := c.payment != nil || c.books || c.reinstated || c.corrects || c.hold
 	return contradicts || moneyMoved || addsFacts
 }
 
@@ -176,10 +172,15 @@ func (s *sale) reasonFor(c change) string {
 // report is the delivery's report on the money of an order that is decided in a currency. A total in another one is left out.
 func (s *sale) report(currency string) book.Report {
 	r := s.reportWithoutTotal()
-	if s.Order.Currency == currency {
+	if s.Order.Currency == currency && !s.sameTotal {
 		r.Total = cmp.Or(s.result.Report.Total, &s.Order.Amount)
 	}
 	return r
+}
+
+// totalAlone is the report without its payments and refunds.
+func (s *sale) totalAlone(currency string) book.Report {
+	return book.Report{Total: s.report(currency).Total, At: s.result.Report.At}
 }
 
 // reportWithoutTotal is what the delivery tells the book of payments and refunds.
@@ -194,6 +195,7 @@ func (s *sale) reportWithoutTotal() book.Report {
 		r.Payments = append([]string{s.Refs["payment"]}, r.Payments...)
 		r.Corrects = true
 	}
+	r.Movements = s.withKnownSKUs(r.Movements)
 	if s.NetLines {
 		r.Movements = linesSince(s.decidedLines, s.Order.Lines, r.Movements)
 	}
@@ -208,7 +210,7 @@ func (s *sale) reportWithoutTotal() book.Report {
 func (s *sale) missingPayment(names []string) (paid book.Movement, needed bool) {
 	paid = book.Movement{Kind: book.Payment, State: book.Done, Currency: s.Order.Currency}
 	switch {
-	case !s.taken.IsZero(): // the order has kept another amount than was paid: see keepAmount
+	case !s.taken.IsZero(): // the order has kept another amount than was paid: see keepUnchanged
 		paid.Teller = book.Gateway
 		paid.GatewayID = cmp.Or(s.Refs["payment"], s.Order.OrderID)
 		paid.Amount = s.taken.String()
@@ -228,6 +230,14 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 	if err != nil {
 		return err
 	}
+	if s.mustReadAgain(c) {
+		return s.askForReading(tx, row, standing, c)
+	}
+	return s.followChange(tx, row, standing, c)
+}
+
+// followChange settles a later delivery, and makes it the order's newest version.
+func (s *sale) followChange(tx *store.Tx, row store.Sale, standing store.Order, c change) error {
 	first, err := s.settled(tx, store.DeliveryKnown, s.reasonFor(c))
 	if err != nil {
 		return err
@@ -239,7 +249,7 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 		return err
 	}
 	if !c.any() {
-		return nil
+		return s.dateVersion(tx, row)
 	}
 	if len(c.differs) > 0 {
 		if err := s.recordDifference(tx, standing, c.differs); err != nil {
@@ -251,6 +261,7 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 		row.DeliveryID = s.delivery.ID
 		row.PaymentID = s.payment()
 		row.Number = s.Number
+		row.AsOf = s.result.Report.At
 		if err := tx.PutSale(row); err != nil {
 			return err
 		}
@@ -264,26 +275,23 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 }
 
 // bookChange books a new total before a payment, since that settles what is left, and the refunds after it, since they are
-// money only once the shop has some.
+// money only once the shop has some. The lines come last, since they may be net of those refunds.
 func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
-	if slices.Contains(c.differs, "line_items") {
-		if err := tx.Remark(standing.OrderID, book.AddedBeyond(bookLines(s.decidedLines), bookLines(s.Order.Lines))); err != nil {
-			return err
-		}
-	}
 	if c.reinstated {
 		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Reinstated, With: s.result.Report.At}); err != nil {
 			return err
 		}
 	}
-	total := book.Report{Total: s.report(standing.Currency).Total, At: s.result.Report.At}
-	if err := tx.Book(standing.OrderID, s.source.Name, total); err != nil {
+	if err := tx.Book(standing.OrderID, s.source.Name, s.totalAlone(standing.Currency)); err != nil {
 		return err
 	}
 	if err := s.bookPayment(tx, standing, c); err != nil {
 		return err
 	}
-	return tx.Book(standing.OrderID, s.source.Name, s.reportWithoutTotal())
+	if err := tx.Book(standing.OrderID, s.source.Name, s.reportWithoutTotal()); err != nil {
+		return err
+	}
+	return s.bookVersion(tx, c)
 }
 
 // bookPayment books the money that the shop has got since the order's last message.
@@ -321,7 +329,8 @@ func bookLines(lines []order.Line) []book.Line {
 	return all
 }
 
-// recordDifference keeps a changed order as an event. A change back to the decided order settles the earlier ones.
+// recordDifference keeps a changed order as an event. A change back to the decided order settles the earlier ones. The book
+// follows an edit, and asks about its money. It can't follow another currency, nor a debt that moves to another customer.
 func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []string) error {
 	fromDecided, err := triage.Differs(tx, *triage.Standing(standing), *s.Order)
 	if err != nil {
@@ -334,8 +343,14 @@ func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []st
 	if err != nil {
 		return err
 	}
-	_, err = tx.Record(store.Decision{Event: event})
-	return err
+	if _, err := tx.Record(store.Decision{Event: event}); err != nil {
+		return err
+	}
+	movesDebt := standing.Unpaid && slices.Contains(differs, "customer_id")
+	if len(differs) == 0 || movesDebt || slices.Contains(differs, "currency") {
+		return nil
+	}
+	return tx.FollowedDifference(event.EventID)
 }
 
 // isKnown reports whether the file has this very sale, so that deciding it would change nothing. It only reads.
@@ -345,11 +360,18 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 		return false, err
 	}
 	if !known {
-		return false, nil
+		return s.isOnlyVersion(), nil
 	}
 	standing, decided, err := tx.Order(row.OrderID)
 	if err != nil {
 		return false, err
+	}
+	if s.isOnlyVersion() && !decided {
+		return true, nil
+	}
+	// A late webhook must find the time of this version, even if the shop has only undone a change that it will tell of.
+	if s.result.Report.At > row.AsOf && row.AsOf != 0 && !s.source.ByList() {
+		return false, nil
 	}
 	newDetails, err := s.hasNewDetails(tx)
 	if err != nil {

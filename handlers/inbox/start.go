@@ -216,20 +216,13 @@ func decidedBy(tx *store.Tx, source string) ([]store.Delivery, error) {
 
 // checkMapped maps one decided delivery again, and compares the ids of its order.
 func (b *Inbox) checkMapped(ctx context.Context, s *Source, id int64) error {
-	r := reading{source: s}
-	err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-		r.delivery, err = tx.Delivery(id)
-		return err
-	})
+	r, err := b.storedReading(ctx, s, id)
 	if err != nil {
 		return err
 	}
 	if r.delivery.Body == nil { // Forget has dropped it
 		return nil
 	}
-	r.asked = r.delivery.Asked
-	r.event = b.batches(ctx, []store.Delivery{r.delivery})[r.delivery.Batch]
-	b.single(ctx, &r) // for r.parts: a batch of one is mapped as its part
 	result, err := b.mapOne(ctx, r)
 	if err != nil {
 		b.log.Warn("by its changed mapping a message that was decided would be set aside", "source", s.Name, "delivery", id, "error", err)

@@ -64,7 +64,7 @@ func TestAccountAboveItsLimitWaitsForAPerson(t *testing.T) {
 func TestAnotherSpellingIsNoDifference(t *testing.T) {
 	r := newAccountShop(t)
 	r.update(func(tx *store.Tx) error { return tx.NameCustomer("shop/7", "shop/Lupe", "ana") })
-	for i, rest := range []string{`"lupe"`, `"lupe",` + line, `"LUPE"`, `"Lupe"`} {
+	for i, rest := range []string{`"lupe"`, `"other"`, `"LUPE"`, `"Lupe"`} {
 		r.deliver(`{"id":2,"unpaid":true,"customer":` + rest + `}`)
 		if i == 0 {
 			if _, err := (triage.Choice{Orders: []string{"shop/2"}, Do: triage.ChooseAccept, Who: "ana"}).Carry(t.Context(), r.db); err != nil {

@@ -116,8 +116,8 @@ func TestNoMoneyGoesBackBeforeItIsCollected(t *testing.T) {
 	w.change(`"total": "80.00"`)
 	w.change(w.completed())
 	w.stands("paid 80.00, left 50.00, refund pending")
-	w.change(onDelivery + `, "status": "processing", "total": "90.00"`) // an old message
-	w.stands("paid 80.00, left 50.00, refund pending")
+	w.change(onDelivery + `, "status": "processing", "total": "90.00"`) // no later message takes the payment back
+	w.stands("paid 80.00, left 50.00 dearer, refund pending")
 }
 
 // The statement is the same whether or not a message came between the collection and the end.
@@ -339,7 +339,7 @@ func TestDisputesAtWooCommerce(t *testing.T) {
 	const wooPayments, open, none = `"payment_method": "woocommerce_payments", `, "0.00 dispute", "100.00"
 	for name, story := range map[string][][2]string{
 		"won":            {{held, open}, {`"status": "processing", ` + final, none}, {`"status": "on-hold"`, none}},
-		"lost":           {{held, open}, {`"status": "failed", ` + final, open + " stopped"}},
+		"lost":           {{held, open}, {`"status": "failed", ` + final, open}},
 		"held by staff":  {{`"status": "on-hold"`, none}},
 		"twice":          {{wooPayments + `"status": "on-hold"`, open}, {`"status": "completed"`, none}, {`"status": "on-hold"`, open}},
 		"an old message": {{held, open}, {`"status": "processing", "date_modified_gmt": "2020-01-01T00:00:00"`, open}},

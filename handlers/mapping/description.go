@@ -1,14 +1,18 @@
 package mapping
 
 import (
+	"cmp"
 	"html"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"comanda/handlers/order"
 )
 
 // The fields that describe an order to people. No decision depends on them, so an odd value is left out and is no fault.
 const (
-	descriptionFields = "number customer_name email phone shipping shipping_address billing_address"
+	descriptionFields = "number customer_name email phone shipping shipping_address billing_address note ships"
 	soldFields        = "name price price_minor total total_minor tax tax_minor"
 	addressFields     = "name company line1 line2 city region postal_code country phone"
 )
@@ -20,6 +24,7 @@ type Buyer struct {
 	Phone    string  `json:"phone,omitempty"`
 	Shipping Address `json:"shipping_address,omitzero"`
 	Billing  Address `json:"billing_address,omitzero"`
+	Note     string  `json:"note,omitempty"` // what the buyer wrote at the checkout
 }
 
 // Address is a postal address as the vendor wrote it.
@@ -40,7 +45,32 @@ func (r *reader) describe(s *Sale) {
 	s.Number = nameOf(r.fields["number"])
 	s.Shipping = r.sold(r.object("shipping", soldFields), s.Order.Currency)
 	s.Buyer = Buyer{nameOf(r.fields["customer_name"]), nameOf(r.fields["email"]), nameOf(r.fields["phone"]),
-		r.address("shipping_address"), r.address("billing_address")}
+		r.address("shipping_address"), r.address("billing_address"), noteOf(r.fields["note"])}
+	shipTo := cmp.Or(s.Buyer.Shipping, s.Buyer.Billing)
+	s.NoStreet = r.fields["ships"] == true && shipTo.Line1 == "" && shipTo.Line2 == ""
+}
+
+// maxNoteLength is how many characters of a buyer's note are kept.
+const maxNoteLength = 2000
+
+// noteOf is a text with its lines, without other control characters and those that reverse the text around them.
+func noteOf(v any) string {
+	text, _ := v.(string)
+	text = strings.TrimSpace(strings.Map(func(r rune) rune {
+		switch {
+		case r == '\n':
+			return r
+		case r == '\t':
+			return ' '
+		case unicode.IsControl(r), r == utf8.RuneError, unicode.Is(unicode.Bidi_Control, r):
+			return -1
+		}
+		return r
+	}, text))
+	if utf8.RuneCountInString(text) > maxNoteLength {
+		return string([]rune(text)[:maxNoteLength-1]) + "…"
+	}
+	return strings.Clone(text)
 }
 
 // object is a field's members, or nil if it is no object. A wrong member's name is the mapping's slip, and so a fault.

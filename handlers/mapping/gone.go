@@ -53,12 +53,14 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 	switch is, _ := fields["is"].(string); is {
 	case "cancelled":
 		result.Report.Ends = book.Cancelled
+	case "trashed":
+		result.Report.Ends, result.Report.Trashed = book.Cancelled, true
 	case "released":
 		result.Report.Ends = book.Released
 	case "refunded":
 		result.Report.AllBack = len(result.Report.Movements) == 0
 	default:
-		r.note(fmt.Errorf(`is must be "cancelled", "refunded" or "released", not %s`, found(fields["is"])))
+		r.note(fmt.Errorf(`is must be "cancelled", "trashed", "refunded" or "released", not %s`, found(fields["is"])))
 	}
 	return result, r.err()
 }

@@ -180,6 +180,8 @@ func (m *Mapping) mapUnless(ctx context.Context, d Delivery, from order.Sender, 
 	}
 	switch {
 	case err != nil:
+	case v != nil && v.kind == Skip && v.item != nil:
+		r = m.skippedVersion(v, from)
 	case v != nil:
 		r, err = v.result(from, m.units)
 	default:

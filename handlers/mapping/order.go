@@ -11,7 +11,7 @@ import (
 
 // The names of an order's fields, as a mapping gives them.
 const (
-	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid collect refs line_items " +
+	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid collect on_hold refs line_items " +
 		"customer_inferred former_unpaid former_amount former_amount_minor line_items_net total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields + " " + descriptionFields
 	lineFields = "sku alias quantity refs " + soldFields
 )
@@ -34,6 +34,7 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 	s.Order.Unpaid = r.flag("unpaid", false)
 	r.deposit(s.Order)
 	s.Collect = r.flag("collect", false) && !s.Order.Unpaid
+	s.OnHold = r.flag("on_hold", false)
 	s.Refs = r.refs(fields["refs"], "refs")
 	r.lines(s)
 	r.describe(s)
@@ -52,6 +53,16 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 		return Result{OrderID: s.Order.OrderID}, err
 	}
 	return result, nil
+}
+
+// skippedVersion reads skip_if_new("why"; order). Most such orders are never decided, so one that can't be read is only skipped.
+func (m *Mapping) skippedVersion(v *verdict, from order.Sender) Result {
+	result, err := m.sale(v.item, from)
+	if err != nil {
+		result = Result{}
+	}
+	result.Kind, result.Why = Skip, v.why
+	return result
 }
 
 // id reads an id that must be there.

@@ -109,7 +109,7 @@ func TestFaultsOfReports(t *testing.T) {
 		with(`amount: minus("1"; "x")`):                                            "map stopped: minus needs plain decimal numbers",
 		with(`amount: times("4294967296"; "4294967296")`):                          "map stopped: times gives a number that is too large",
 		with(`amount: share("1"; "1"; "0"; "MXN")`):                                "map stopped: share can't divide by 0",
-		`gone({ order_id: 1 })`:                                                    `is must be "cancelled", "refunded" or "released", not null`,
+		`gone({ order_id: 1 })`:                                                    `is must be "cancelled", "trashed", "refunded" or "released", not null`,
 		`gone({ order_id: 1, is: "refunded", refunds: [{ id: 1, amount: "1" }] })`: "refunds[0].amount is there and no currency",
 		`gone("1")`: "gone was given the text",
 	} {

@@ -18,6 +18,8 @@ type Sale struct {
 	Order     *order.Order        // ids with the sender's prefix; EventID is "" when the vendor has none; it may have no lines
 	Guest     bool                // no customer at the vendor: CustomerID is NAME/guest-ORDER, a customer of its own
 	Collect   bool                // it counts as paid, and its money is still to be collected
+	OnHold    bool                // nothing of it is to be sent for now
+	NoStreet  bool                // it is to be shipped, and the vendor gave no street
 	PaidAt    time.Time           // UTC; zero when not given
 	CreatedAt time.Time           // UTC; zero when not given
 	GivenBack order.Amount        // the sum of the vendor's refunds that count; Result.Report has them one by one
@@ -63,6 +65,8 @@ type stored struct {
 	Number     string            `json:"number,omitempty"`
 	Shipping   order.Sold        `json:"shipping,omitzero"`
 	NetLines   bool              `json:"line_items_net,omitempty"`
+	OnHold     bool              `json:"on_hold,omitempty"`
+	NoStreet   bool              `json:"no_street,omitempty"`
 }
 
 type storedLine struct {
@@ -77,7 +81,7 @@ func (s *Sale) JSON() []byte {
 	o := s.Order
 	form := stored{EventID: o.EventID, OrderID: o.OrderID, CustomerID: o.CustomerID, Guest: s.Guest, Amount: o.Amount.String(), Currency: o.Currency,
 		Unpaid: o.Unpaid, Collect: s.Collect, PaidAt: s.PaidAt.UTC(), CreatedAt: s.CreatedAt.UTC(), Refs: s.Refs, Lines: make([]storedLine, len(o.Lines)),
-		Number: s.Number, Shipping: s.Shipping, NetLines: s.NetLines}
+		Number: s.Number, Shipping: s.Shipping, NetLines: s.NetLines, OnHold: s.OnHold, NoStreet: s.NoStreet}
 	if !o.Deposit.IsZero() {
 		form.Deposit = o.Deposit.String()
 	}
@@ -107,7 +111,7 @@ func Read(text []byte) (*Sale, error) {
 	}
 	o := &order.Order{EventID: form.EventID, OrderID: form.OrderID, CustomerID: form.CustomerID, Currency: form.Currency, Unpaid: form.Unpaid, RawLines: len(form.Lines)}
 	s := &Sale{Order: o, Guest: form.Guest, Collect: form.Collect, PaidAt: form.PaidAt, CreatedAt: form.CreatedAt, Refs: form.Refs,
-		Number: form.Number, Shipping: form.Shipping, NetLines: form.NetLines}
+		Number: form.Number, Shipping: form.Shipping, NetLines: form.NetLines, OnHold: form.OnHold, NoStreet: form.NoStreet}
 	var err error
 	if o.Amount, err = order.ParseAmount(form.Amount, form.Currency); err != nil {
 		return nil, fmt.Errorf("read a stored order: amount %w", err)

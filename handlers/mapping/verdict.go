@@ -16,7 +16,7 @@ type Kind string
 // The kinds of a Result.
 const (
 	Order Kind = "order" // Sale is set
-	Skip  Kind = "skip"  // no order, for the reason in Why
+	Skip  Kind = "skip"  // no order to decide, for the reason in Why; Sale is set if it is a version for an order that is decided
 	Gone  Kind = "gone"  // the order OrderID was cancelled, voided or given back: Why
 	News  Kind = "news"  // a word on a refund: News is set
 )
@@ -29,7 +29,7 @@ type Result struct {
 	Payment string // for Gone and News: the id of the payment that it is about, or ""
 	News    *NewsItem
 	Sale    *Sale
-	Report  *book.Report // all that the delivery says of money; nil for Skip alone. Its movements have no Source yet.
+	Report  *book.Report // all that the delivery says of money; nil for a Skip without a Sale. Its movements have no Source yet.
 
 	Refs      *map[string]string // for Gone: the vendor's ids, as those of an order, or nil. A map itself would keep Results from being compared.
 	Collected *order.Amount      // for Gone: what the shop had got for the order; nil if nothing, or if that can't be read
@@ -43,7 +43,7 @@ const maxWhy = 500
 type verdict struct {
 	kind Kind
 	why  string // of skip
-	item any    // the object of gone or news
+	item any    // the object of gone or news, or the order of skip_if_new
 }
 
 // halt makes the one error that no try, ? or // of jq can catch.
@@ -65,6 +65,10 @@ func (v *verdict) end() any {
 }
 
 func skip(_ any, args []any) any { return (&verdict{kind: Skip, why: text(args[0])}).end() }
+
+func skipIfNew(_ any, args []any) any {
+	return (&verdict{kind: Skip, why: text(args[0]), item: args[1]}).end()
+}
 
 func news(_ any, args []any) any { return (&verdict{kind: News, item: args[0]}).end() }
 

@@ -67,12 +67,13 @@ type Pull struct {
 	Headers  map[string]string `toml:"headers"` // with which each item is mapped, as its webhook would come
 	Refunds  *RefundList       `toml:"refunds"`
 	Disputes *RefundList       `toml:"disputes"`
+	Trash    *RefundList       `toml:"trash"`
 
 	// Wider says that the list may hold sales that the webhook leaves out on purpose. Beside one it is read only if Every is given.
 	Wider bool `toml:"wider"`
 }
 
-// RefundList is a further list, for a vendor whose list of orders does not bring their refunds or disputes. Its fields are those of Pull.
+// RefundList is a further list, for a vendor whose list of orders does not bring their refunds, their disputes or the trash. Its fields are those of Pull.
 type RefundList struct {
 	List  string `toml:"list"`
 	Items string `toml:"items"`

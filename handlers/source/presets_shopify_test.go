@@ -52,13 +52,13 @@ func TestShopifyBuyerAndShipping(t *testing.T) {
 	const courier = `"shipping_lines": [{"title": "Old", "is_removed": true, "price_set": $9.00},
 		{"title": "Courier", "price_set": $5.00, "discount_allocations": [{"amount_set": $1.00}], "tax_lines": [{"price_set": $0.64}]}]`
 	for patch, want := range map[string]string{
-		courier:                              "#1001 {Courier 4.64 0.64} { ana@example.com { } { }}",
-		courier + `, "taxes_included": true`: "#1001 {Courier 4.00 0.64} { ana@example.com { } { }}",
+		courier:                              "#1001 {Courier 4.64 0.64} { ana@example.com { } { } }",
+		courier + `, "taxes_included": true`: "#1001 {Courier 4.00 0.64} { ana@example.com { } { } }",
 		`"customer": {"first_name": "Ana", "last_name": "Uno"}, "email": "", "phone": "+52 1", "shipping_address": {"name": "Bo", "company": "Co",
-			"address1": "Calle 5", "address2": "B", "city": "Oaxaca", "province_code": "OAX", "zip": "68000", "country_code": "MX", "phone": "2"}`: "#1001 { } {Ana Uno ana@example.com +52 1 {Bo Co Calle 5 B Oaxaca OAX 68000 MX 2} { }}",
-		`"customer": null, "billing_address": {"name": "Guest"}`: "#1001 { } {Guest { } {Guest }}",
+			"address1": "Calle 5", "address2": "B", "city": "Oaxaca", "province_code": "OAX", "zip": "68000", "country_code": "MX", "phone": "2"}`: "#1001 { } {Ana Uno ana@example.com +52 1 {Bo Co Calle 5 B Oaxaca OAX 68000 MX 2} { } }",
+		`"customer": null, "billing_address": {"name": "Guest"}, "note": "Ring\u0007 twice"`: "#1001 { } {Guest { } {Guest } Ring twice}",
 		`"name": {}, "customer": {"first_name": 5, "last_name": []}, "email": [], "billing_address": "x", "shipping_address": 7,
-			"shipping_lines": [3, {"title": "Post", "price_set": "free"}], "line_items": [{"id": {}, "sku": "A", "quantity": 1}]`: "{Post } { ana@example.com { } { }}",
+			"shipping_lines": [3, {"title": "Post", "price_set": "free"}], "line_items": [{"id": {}, "sku": "A", "quantity": 1}]`: "{Post } { ana@example.com { } { } }",
 	} {
 		s := shopifySale(t, nil, "{"+patch+"}")
 		if got := strings.Join(strings.Fields(fmt.Sprintln(s.Number, s.Shipping, s.Buyer)), " "); got != want {
@@ -88,6 +88,20 @@ func TestShopifyOrderThatEndsWasCapturedOrNot(t *testing.T) {
 		r, err := m.Map(t.Context(), mapping.Delivery{Body: body(t, patch)}, order.Sender{Prefix: "s/"})
 		if err != nil || r.Kind != mapping.Gone || (r.Collected != nil) != captured || (captured && r.Collected.String() != "1.00") {
 			t.Errorf("%s: %+v, %v", status, r, err)
+		}
+	}
+}
+
+func TestShopifyOrdersThatLackAStreet(t *testing.T) {
+	const basic, mug = `"shipping_address": {"province_code": "OAX", "country_code": "MX"}`, `"line_items": [{"sku": "A", "quantity": 1, "requires_shipping": true}]`
+	for patch, want := range map[string]bool{
+		basic + ", " + mug: true,
+		basic + `, "line_items": [{"sku": "A", "quantity": 1, "requires_shipping": false}]`: false,
+		`"shipping_address": {"address1": "Calle 5"}, ` + mug:                               false,
+		`"shipping_address": null, ` + mug:                                                  false, // it is picked up
+	} {
+		if got := shopifySale(t, nil, "{"+patch+"}").NoStreet; got != want {
+			t.Errorf("%s: %v", patch, got)
 		}
 	}
 }

@@ -34,9 +34,9 @@ func TestWooCommerceDescribesAnOrder(t *testing.T) {
 		  "billing": {"first_name": "Ana", "last_name": "O&#039;Hara", "email": "a@b.test", "phone": "55", "city": "León"},
 		  "shipping": {"first_name": "Eva", "last_name": "", "address_1": "Sur 1", "country": "MX"},
 		  "line_items": [{"id": 20, "sku": "A", "name": "Cup &amp; lid", "quantity": 3, "subtotal": "749.70", "subtotal_tax": "119.95", "total": "674.73", "total_tax": "107.96"}]}`: `"A-812" ` +
-			`{Ana O'Hara a@b.test 55 {Eva  Sur 1     MX } {Ana O'Hara    León    55}} {Pick & go  114.84 15.84} {Cup & lid 289.88 782.69 107.96} 20`,
+			`{Ana O'Hara a@b.test 55 {Eva  Sur 1     MX } {Ana O'Hara    León    55} } {Pick & go  114.84 15.84} {Cup & lid 289.88 782.69 107.96} 20`,
 		`{"number": [], "billing": "x", "shipping": [], "shipping_lines": 7,
-		  "line_items": [{"id": {}, "sku": "A", "name": {}, "quantity": 1, "subtotal": 1, "total": "x", "total_tax": true}]}`: `"" {   {        } {        }} {   } {   } `,
+		  "line_items": [{"id": {}, "sku": "A", "name": {}, "quantity": 1, "subtotal": 1, "total": "x", "total_tax": true}]}`: `"" {   {        } {        } } {   } {   } `,
 	} {
 		s := wooResult(t, "woocommerce", patch).Sale
 		if got := fmt.Sprintf("%q %v %v %v %s", s.Number, s.Buyer, s.Shipping, s.Order.Lines[0].Sold, s.LineRefs[0]["line"]); got != want {

@@ -48,6 +48,12 @@ func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
 	if s.Collect {
 		remarks = []book.Remark{{Says: book.ToCollect}}
 	}
+	if s.OnHold {
+		remarks = append(remarks, book.Remark{Says: book.OnHold})
+	}
+	if err := tx.RetrySkipped(o.OrderID); err != nil {
+		return err
+	}
 	return credit.record(tx, store.Decision{Event: event, Order: Row(&o, d, credit.Source, rules), Tickets: d.Tickets, Delivered: true, Remarks: remarks})
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -229,7 +230,7 @@ func refusesAmount(err error) bool {
 // asksOwner refuses cash for an order whose money may have gone back elsewhere, or is held. A cashier can't look into that.
 func asksOwner(s book.Statement) error {
 	for _, q := range s.Questions {
-		harmless := q.Topic == book.AskRest || q.Topic == book.AskFailed || q.Topic == book.AskStopped
+		harmless := slices.Contains([]book.Topic{book.AskRest, book.AskFailed, book.AskStopped, book.AskCheaper, book.AskDearer}, q.Topic)
 		if !harmless || q.Maybe {
 			return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s", q.Text)
 		}

@@ -167,6 +167,7 @@ func (tx *Tx) SeeNotices(orderID string) error {
 	if err != nil {
 		return err
 	}
+	tx.touch(orderID) // the index may have a question that only an earlier release asked
 	for _, q := range b.Questions {
 		if !q.MayBeSeen() {
 			continue

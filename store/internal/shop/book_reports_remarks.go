@@ -17,6 +17,7 @@ const (
 type shopsWords struct {
 	ends    book.Says // the last of Cancelled, Released and Reinstated, or ""
 	endsAt  int64
+	trashed bool   // that end is only the trash
 	total   string // the last that it gave, or ""
 	totalAt int64
 	lists   []recordList
@@ -42,7 +43,7 @@ func (tx *Tx) readShopsWords(orderID string) (w shopsWords, err error) {
 		case book.Listed:
 			w.lists = append(w.lists, recordList{at, names})
 		default:
-			w.ends, w.endsAt = says, atShop
+			w.ends, w.endsAt, w.trashed = says, atShop, word == book.InTrash
 		}
 		return nil
 	})
@@ -66,7 +67,11 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 		}
 	}
 	if known.isNewEnd(r) {
-		fresh = append(fresh, book.Remark{Says: r.Ends, With: r.At})
+		end := book.Remark{Says: r.Ends, With: r.At}
+		if r.Trashed {
+			end.Word = book.InTrash
+		}
+		fresh = append(fresh, end)
 	}
 	isNew, err := tx.isNewTotal(orderID, known, r)
 	if err != nil {
@@ -112,7 +117,9 @@ func (tx *Tx) isNewList(orderID string, known []recordList, listed book.Remark) 
 
 // isNewEnd reports whether a report changes how the order has ended. A payment that was released does not come back.
 func (known shopsWords) isNewEnd(r book.Report) bool {
-	if r.Ends == "" || r.Ends == known.ends || known.ends == book.Released {
+	cancelledInTrash := known.trashed && !r.Trashed // before it was put there, or after it was taken out
+	repeats := r.Ends == known.ends && !cancelledInTrash
+	if r.Ends == "" || repeats || known.ends == book.Released {
 		return false
 	}
 	reinstatedSince := known.ends == book.Reinstated && r.At != 0 && r.At < known.endsAt

@@ -91,8 +91,6 @@ type LeftLine struct {
 	Tax   string `json:"tax,omitempty"`
 }
 
-func (b *OrderBook) soldLines() []SoldLine { return Order{LineItems: JSON(b.lineItems)}.SoldLines() }
-
 // AnyLeft reports whether Left is above 0.
 func (g GivenBack) AnyLeft() bool { return SignOf(g.Left) > 0 }
 
@@ -201,8 +199,12 @@ func GivenBackOf(tx *Tx, b *OrderBook) (g GivenBack, err error) {
 	if !s.OwedAll() && b.Rows.Order.Standing != book.Refused {
 		g.Left = s.Left.String()
 	}
+	lines, err := tx.soldLines(b)
+	if err != nil {
+		return g, err
+	}
 	sold := map[string]SoldLine{}
-	for _, l := range b.soldLines() {
+	for _, l := range lines {
 		sold[l.SKU] = l
 	}
 	for _, a := range s.Articles {

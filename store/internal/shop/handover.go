@@ -86,6 +86,11 @@ const (
 // unsure reports whether the last version may be one of the original's.
 func (h handover) unsure() bool { return h.version < h.floor }
 
+// lacksStreet reports whether the shop's newest word is of an order that is to be shipped, and has no street.
+func (h handover) lacksStreet() bool {
+	return strings.Contains(h.sale, `"no_street"`) && objectOf(h.sale)["no_street"] == true // few sales need to be decoded
+}
+
 const sqlAcceptHandover = `INSERT INTO handovers (order_id, accepted) VALUES ($1, 1) ON CONFLICT (order_id) DO UPDATE SET accepted = 1`
 
 // beginHandover has a newly accepted order handed on at the end of the transaction, when its sale and book are written.
@@ -171,7 +176,8 @@ func (h *handover) next(whole wholeOrder, now map[string]string) (moment, name s
 func (h handover) changedFields(now map[string]string) (changed []string) {
 	tellAnew := h.unsure() && h.sale != ""
 	for _, field := range handedFields {
-		if now[field] != h.told[field] || (tellAnew && field != "cancelled") {
+		isState := field == "cancelled" || field == "on_hold"
+		if now[field] != h.told[field] || (tellAnew && !isState) {
 			changed = append(changed, field)
 		}
 	}
@@ -295,6 +301,8 @@ func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
 		objection = book.Stop{Ground: book.ForDispute, Text: "the customer disputes the payment of this order"}
 	case moment == OrderAccepted && buyerDropped:
 		objection = book.Stop{Ground: book.ForNoAddress, Text: "the address of this order is no longer kept"}
+	case moment == OrderAccepted && !ended && h.lacksStreet():
+		objection = book.Stop{Ground: book.ForNoStreet, Text: "this order is to be shipped, and the shop gave no street for it"}
 	}
 	return b.StopOfHandover(t.Key, objection), nil
 }

@@ -16,7 +16,7 @@ import (
 type wholeOrder map[string]any
 
 // handedFields are the fields whose change is worth a ticket.
-var handedFields = []string{"cancelled", "line_items", "amount", "given_back", "disputed", "unpaid", "collect", "shipping", "buyer"}
+var handedFields = []string{"cancelled", "on_hold", "line_items", "amount", "given_back", "disputed", "unpaid", "collect", "shipping", "buyer"}
 
 // wholeOrder is an order as it stands: its shop's newest word, less what has been given back since.
 func (tx *Tx) wholeOrder(b *OrderBook, h handover) (wholeOrder, error) {
@@ -36,12 +36,16 @@ func (tx *Tx) wholeOrder(b *OrderBook, h handover) (wholeOrder, error) {
 		}
 		whole["amount"], whole["unpaid"] = o.Amount, o.Unpaid
 	}
-	whole["line_items"] = wantedLines(whole["line_items"], b.Articles, whole["line_items_net"] == true)
+	whole["line_items"] = wantedLines(whole["line_items"], b.Wanted(), whole["line_items_net"] == true || b.Edition() != 0)
 	whole["order_id"], whole["customer_id"], whole["currency"] = o.OrderID, o.CustomerID, o.Currency
 	whole["given_back"] = b.Back().String()
 	whole["cancelled"] = b.Ended() != ""
 	if !b.Disputed().IsZero() {
 		whole["disputed"] = true
+	}
+	delete(whole, "on_hold")
+	if b.OnHold {
+		whole["on_hold"] = true
 	}
 	if sale.Source != "" {
 		whole["source"] = sale.Source
@@ -50,6 +54,7 @@ func (tx *Tx) wholeOrder(b *OrderBook, h handover) (wholeOrder, error) {
 		whole["reason"] = b.Ended()
 	}
 	delete(whole, "event_id")
+	delete(whole, "no_street") // the address joins a request as it is when that leaves
 	delete(whole, "line_items_net")
 	return whole, nil
 }
@@ -64,7 +69,8 @@ func objectOf(text string) (object map[string]any) {
 	return object
 }
 
-// wantedLines takes the articles that were given back out of an order's lines. Net lines lack those that their shop knows of.
+// wantedLines takes the articles that were given back out of an order's lines. Net and edited lines may lack some of them
+// already, so the book says what is left.
 func wantedLines(lines any, articles []book.Article, net bool) []map[string]any {
 	bySKU := make(map[any]book.Article, len(articles))
 	for _, a := range articles {
@@ -103,6 +109,9 @@ func (whole wholeOrder) digests(buyer string) map[string]string {
 	all := map[string]string{}
 	for _, field := range handedFields {
 		all[field] = digestOf(whole[field])
+	}
+	if whole["on_hold"] == nil { // as in the digests of earlier releases, which keys are made of
+		delete(all, "on_hold")
 	}
 	var lines []string
 	for _, l := range whole["line_items"].([]map[string]any) {

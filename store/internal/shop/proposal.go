@@ -37,7 +37,11 @@ func (s Sale) Shipping() SoldLine {
 
 func (tx *Tx) pricesOf(b *OrderBook) (prices, error) {
 	p := prices{lines: map[string]money.Amount{}}
-	for _, l := range b.soldLines() {
+	lines, err := tx.soldLines(b)
+	if err != nil {
+		return p, err
+	}
+	for _, l := range lines {
 		if total, known := l.Worth(b.Amount.Places()); known {
 			p.lines[l.SKU] = total
 			p.listed = p.listed.Add(total)
@@ -58,10 +62,13 @@ func (p prices) worth(b *OrderBook, further map[string]money.Amount) money.Amoun
 	var before, part money.Amount
 	places := b.Amount.Places()
 	for _, a := range b.Articles {
+		if a.Quantity.IsZero() { // the shop has taken it out
+			continue
+		}
 		before = before.Add(p.lines[a.SKU].Of(a.Back, a.Quantity, places))
 		part = part.Add(p.lines[a.SKU].Share(a.Back, further[a.SKU], a.Quantity, places))
 	}
-	if paid := b.Amount.Less(p.shipping); p.listed.Above(paid) {
+	if paid := b.Worth().Less(p.shipping); p.listed.Above(paid) {
 		return paid.Share(before, part, p.listed, places)
 	}
 	return part

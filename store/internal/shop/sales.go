@@ -29,16 +29,17 @@ type Sale struct {
 	FirstAt    int64   `json:"first_at"`
 	SettledAt  *int64  `json:"settled_at"`
 	Seq        int64   `json:"seq"`
+	AsOf       int64   `json:"-"` // the shop's time of its newest version; 0 if it has given none
 
 	OrderName // PutSale writes the number; the buyer comes with a Delivery
 }
 
 const saleColumns = `order_id, source, payment_id, coalesce(delivery_id, 0), came_by, sale, paid_at, state, cause, notice, first_at, settled_at, seq,
-	number, ` + buyerOf + `sales` + newestName
+	as_of, number, ` + buyerOf + `sales` + newestName
 
 func scanSale(scan func(...any) error, s *Sale) error {
 	return scan(&s.OrderID, &s.Source, &s.PaymentID, &s.DeliveryID, &s.CameBy, (*[]byte)(&s.Sale), &s.PaidAt, &s.State, &s.Cause, &s.Notice, &s.FirstAt, &s.SettledAt, &s.Seq,
-		&s.Number, &s.Buyer)
+		&s.AsOf, &s.Number, &s.Buyer)
 }
 
 const sqlSale = `SELECT ` + saleColumns + ` FROM sales WHERE order_id = $1`
@@ -56,11 +57,12 @@ func (tx *Tx) SalesPaidBy(payment string) ([]Sale, error) {
 	return engine.Collect(tx.sql, sqlSalesPaidBy, []any{payment}, scanSale)
 }
 
-const sqlPutSale = `INSERT INTO sales (order_id, source, payment_id, delivery_id, came_by, sale, paid_at, state, cause, notice, first_at, settled_at, seq, number, number_fold)
-	VALUES ($1, $2, $3, NULLIF($4, 0), $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)
+const sqlPutSale = `INSERT INTO sales (order_id, source, payment_id, delivery_id, came_by, sale, paid_at, state, cause, notice, first_at, settled_at, seq, number, number_fold, as_of)
+	VALUES ($1, $2, $3, NULLIF($4, 0), $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)
 	ON CONFLICT (order_id) DO UPDATE SET payment_id = coalesce(excluded.payment_id, sales.payment_id), delivery_id = excluded.delivery_id, sale = excluded.sale, paid_at = excluded.paid_at,
 	state = excluded.state, cause = excluded.cause, notice = excluded.notice, settled_at = excluded.settled_at, seq = excluded.seq,
-	number = coalesce(nullif(excluded.number, ''), sales.number), number_fold = coalesce(nullif(excluded.number_fold, ''), sales.number_fold)`
+	number = coalesce(nullif(excluded.number, ''), sales.number), number_fold = coalesce(nullif(excluded.number_fold, ''), sales.number_fold),
+	as_of = max(excluded.as_of, sales.as_of)`
 
 // PutSale writes a sale, with the transaction's time and a new seq. A payment that was named once stays with the order, so
 // that no other order is decided with it. A number stays until another is given.
@@ -80,7 +82,7 @@ func (tx *Tx) PutSale(s Sale) error {
 		settled = tx.Now()
 	}
 	_, err = tx.sql.Exec(sqlPutSale, s.OrderID, s.Source, s.PaymentID, s.DeliveryID, s.CameBy, string(s.Sale), s.PaidAt, s.State, s.Cause, s.Notice, tx.Now(), settled, seq,
-		s.Number, foldNumber(s.Number))
+		s.Number, foldNumber(s.Number), s.AsOf)
 	if err != nil {
 		return err
 	}

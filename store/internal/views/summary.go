@@ -45,6 +45,7 @@ const (
 type OrderSummary struct {
 	shop.Order
 	Source     string
+	FromShop   bool // a shop's own system has told of it, so OrderDelivered only says that it was accepted
 	State      string
 	Refunds    []RefundSummary
 	Payment    string   // the gateway's id of it, or ""
@@ -121,7 +122,8 @@ func (tx *Tx) Summary(orderID string) (OrderSummary, bool, error) {
 
 // An order in comanda's own format has its payment's id in the body alone.
 const sqlSummaries = `SELECT o.rowid, o.order_id, o.customer_id, o.amount, o.currency, o.decision, o.decided_at, o.line_items, o.compensating, o.unpaid,
-	coalesce(e.source, ''), coalesce(s.payment_id, ''), coalesce(s.notice, ''), coalesce(s.number, ''), CASE WHEN s.order_id IS NULL AND length(e.body) < 65536 THEN e.body END,
+	coalesce(e.source, ''), coalesce(s.payment_id, ''), coalesce(s.notice, ''), coalesce(s.number, ''), s.order_id IS NOT NULL,
+	CASE WHEN s.order_id IS NULL AND length(e.body) < 65536 THEN e.body END,
 	CASE WHEN p.order_id IS NOT NULL THEN coalesce(p.refs, '{}') END,
 	EXISTS (SELECT 1 FROM returns WHERE order_id = o.order_id) OR EXISTS (SELECT 1 FROM remarks WHERE order_id = o.order_id)
 	OR EXISTS (SELECT 1 FROM movements WHERE order_id = o.order_id AND (kind <> 'payment' OR teller = 'gateway')),
@@ -137,7 +139,7 @@ func scanSummary(scan func(...any) error, s *OrderSummary) error {
 	var body, prunedRefs, withFreeLines []byte
 	var deposit bool
 	err := scan(&s.number, &s.OrderID, &s.CustomerID, &s.Amount, &s.Currency, &s.Decision, &s.DecidedAt, (*[]byte)(&s.LineItems), &compensating, &unpaid,
-		&s.Source, &payment, &notice, &s.Number, &body, &prunedRefs, &s.hasBook, &deposit, &withFreeLines)
+		&s.Source, &payment, &notice, &s.Number, &s.FromShop, &body, &prunedRefs, &s.hasBook, &deposit, &withFreeLines)
 	s.free = freeNames(withFreeLines)
 	var sent struct{ Refs struct{ Payment string } }
 	if s.pruned = prunedRefs != nil; s.pruned {

@@ -97,7 +97,8 @@ func (b bookStory) remarkMoment(r book.Remark) Moment {
 	if r.Refund != 0 {
 		amount, detail = b.refunds[r.Refund].Amount, b.refunds[r.Refund].Reference
 	}
-	if r.Says == book.Listed || r.Says == book.Added || r.Word == string(book.AskCorrected) {
+	hasList := r.Says == book.Listed || r.Says == book.Added || r.Says == book.Edited
+	if hasList || r.Word == string(book.AskCorrected) {
 		detail = strings.Join(r.Names, ", ")
 	}
 	phrase := "remark_" + string(r.Says)

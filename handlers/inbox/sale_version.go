@@ -1,0 +1,70 @@
+package inbox
+
+import (
+	"slices"
+
+	"comanda/handlers/mapping"
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// Each message about an order is a version of it, and the newest one counts. Vendors deliver late, twice and out of order,
+// so that goes by the shop's own time. Only where it gives none, or the same, does the order of arrival tell.
+
+// isOnlyVersion reports whether the delivery counts only for an order that is decided, as one that is on hold does.
+func (r reading) isOnlyVersion() bool {
+	return r.result.Kind == mapping.Skip && r.result.Sale != nil
+}
+
+// isOvertakenBy reports whether a stored sale is a newer version than the delivery. A later delivery can overtake one that
+// waits for something, or is set aside.
+func (r reading) isOvertakenBy(row store.Sale) bool {
+	at := r.result.Report.At
+	cameLater := row.DeliveryID > r.delivery.ID
+	switch {
+	case at == 0, row.AsOf == 0, at == row.AsOf:
+		return cameLater
+	case row.State == store.SaleGone: // its end may have had no time
+		return cameLater || at < row.AsOf
+	}
+	return at < row.AsOf
+}
+
+// isUndoneBy reports whether a cancellation is older than a version in which the order goes on.
+func (r reading) isUndoneBy(row store.Sale) bool {
+	report := r.result.Report
+	return report.Ends == book.Cancelled && report.At != 0 && report.At < row.AsOf && row.State != store.SaleGone
+}
+
+// lateReport is what an outdated version still tells: the money that has moved, and not how the order stands.
+func lateReport(r book.Report) book.Report {
+	r.Total, r.Ends, r.Trashed = nil, "", false
+	return r
+}
+
+// dateVersion notes the time of a version that changes nothing. The shop may have made and undone a change before it, whose
+// message is still to come.
+func (s *sale) dateVersion(tx *store.Tx, row store.Sale) error {
+	if s.result.Report.At <= row.AsOf {
+		return nil
+	}
+	return tx.DateSale(row.OrderID, s.result.Report.At)
+}
+
+// bookVersion tells the book of an edit and of a hold.
+func (s *sale) bookVersion(tx *store.Tx, c change) error {
+	at := s.result.Report.At
+	if c.repriced || slices.Contains(c.differs, "line_items") {
+		if err := tx.Remark(s.Order.OrderID, book.EditedTo(bookLines(s.Order.Lines), s.NetLines, at)); err != nil {
+			return err
+		}
+	}
+	if !c.hold {
+		return nil
+	}
+	says := book.OffHold
+	if s.OnHold {
+		says = book.OnHold
+	}
+	return tx.Remark(s.Order.OrderID, book.Remark{Says: says, With: at})
+}

@@ -1,0 +1,79 @@
+package shop
+
+import (
+	"encoding/json"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+)
+
+// An order's row keeps its decision. Its sale is the shop's newest version of it.
+
+const sqlDateSale = `UPDATE sales SET as_of = $2 WHERE order_id = $1 AND as_of < $2`
+
+// DateSale notes that a sale was still as it is stored at a time of its shop.
+func (tx *Tx) DateSale(orderID string, at int64) error { return tx.sql.Do(sqlDateSale, orderID, at) }
+
+// By deliveries_order.
+const sqlRetrySkipped = `UPDATE deliveries SET state = 'waiting', settled_at = NULL, reason = '', tries = 0, due_at = 0
+	WHERE order_id = $1 AND order_id <> '' AND state || '' = 'skipped' AND has_body = 1`
+
+// RetrySkipped has the versions of an order read again that were skipped since it was not decided. The message of a hold may
+// have overtaken that of the payment.
+func (tx *Tx) RetrySkipped(orderID string) error { return tx.sql.Do(sqlRetrySkipped, orderID) }
+
+const sqlFollowedDifference = `UPDATE events SET settled_seq = seq WHERE event_id = $1 AND ` + IsDiffering
+
+// FollowedDifference settles a differing event that the book has followed, so that it needs no person.
+func (tx *Tx) FollowedDifference(eventID string) error {
+	return tx.sql.Do(sqlFollowedDifference, eventID)
+}
+
+// soldLines are an order's articles with their names and prices, by the shop's newest version.
+func (tx *Tx) soldLines(b *OrderBook) ([]SoldLine, error) {
+	decided := Order{LineItems: JSON(b.lineItems)}.SoldLines()
+	if b.Edition() == 0 {
+		return decided, nil
+	}
+	sale, _, err := tx.Sale(b.OrderID)
+	if err != nil {
+		return nil, err
+	}
+	var newest struct {
+		Lines []SoldLine `json:"line_items"`
+	}
+	_ = json.Unmarshal(sale.Sale, &newest) // without them the decided prices count
+	told := map[string][]SoldLine{}
+	for _, l := range append(newest.Lines, decided...) {
+		told[l.SKU] = append(told[l.SKU], l)
+	}
+	lines := make([]SoldLine, len(b.Articles))
+	for i, a := range b.Articles {
+		lines[i] = soldAs(a, told[a.SKU], b.Amount.Places())
+	}
+	return lines, nil
+}
+
+// soldAs prices an article by the versions of its line, the newest first. The newest may lack the pieces that came back.
+func soldAs(a book.Article, versions []SoldLine, places int) SoldLine {
+	article := Article{SKU: a.SKU, Quantity: quantityOf(a.Quantity)}
+	if len(versions) == 0 {
+		return SoldLine{Article: article}
+	}
+	for _, l := range versions {
+		if l.Same(article) {
+			return l
+		}
+	}
+	line := versions[0]
+	sold, _ := money.Parse(string(line.Quantity)) // it was read as a quantity
+	share := func(sum string) string {
+		all, err := money.Parse(sum)
+		if err != nil || sold.IsZero() {
+			return ""
+		}
+		return all.Of(a.Quantity, sold, places).String()
+	}
+	line.Article, line.Total, line.Tax = article, share(line.Total), share(line.Tax)
+	return line
+}
