@@ -156,6 +156,7 @@ var good = map[string][]string{
 	"nights":          {"at", "1"},
 	"pruned_orders":   {"order_id", "'O'", "receipt_sha256", "X''", "pruned_at", "1", "seq", "1"},
 	"forgettings":     {"digest", "'00'"},
+	"shop_books":      {"source", "'shop'", "record_url", "''"},
 	"shop_stocks":     {"source", "'shop'", "inventory_url", "''", "release_url", "''", "refund_url", "''"},
 	"rules":           {"moment", "'refund.done'", "ticket", "'receipt'"},
 	"clock":           {"id", "2"},

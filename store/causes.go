@@ -43,6 +43,7 @@ const (
 	CauseAwaitsCatchUp = outbox.CauseAwaitsCatchUp
 	CausePartAfterGap  = outbox.CausePartAfterGap
 	CauseShopRestocked = outbox.CauseShopRestocked
+	CauseNoRecord      = outbox.CauseNoRecord
 	CauseNoRelease     = outbox.CauseNoRelease
 	CauseOverLimit     = outbox.CauseOverLimit
 	CausePerhapsSent   = outbox.CausePerhapsSent

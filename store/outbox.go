@@ -123,6 +123,7 @@ const (
 	LedgerRelease          = outbox.LedgerRelease
 	TicketPartRefund       = outbox.TicketPartRefund
 	LedgerPartRefund       = outbox.LedgerPartRefund
+	TicketRecord           = outbox.Record
 	PendingAtTarget        = outbox.PendingAtTarget
 	PerhapsSent            = outbox.PerhapsSent
 	Confirmed              = outbox.Confirmed

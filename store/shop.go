@@ -60,6 +60,7 @@ type (
 	Refused        = shop.Refused
 	RefusedBody    = shop.RefusedBody
 	Rule           = shop.Rule
+	ShopBooks      = shop.ShopBooks
 	ShopStock      = shop.ShopStock
 	Sale           = shop.Sale
 	Proposal       = shop.Proposal
@@ -179,6 +180,9 @@ func Page[T any](rows []T, limit int) (page []T, more bool) { return shop.Page(r
 
 // ByShop is the ledger's word for a movement of stock that the order's own shop has made: at its checkout, or with a refund.
 const ByShop = shop.ByShop
+
+// RecordRoute begins refs.gateway of a ticket of the type TicketRecord. The name of its order's source follows.
+const RecordRoute = shop.RecordRoute
 
 // Moments are the values of Rule.On: an effect's name in the ledger, and a stage of one of its tickets.
 func Moments() []string { return shop.Moments() }

@@ -46,7 +46,7 @@ const (
 
 var usualAsked = map[string]string{
 	"refund/shopify": shopifyPaid, "refund/woocommerce": wooOrder, "effect/woocommerce-cancel": wooOrder,
-	"refund/shopify@2": shopifySold, "refund/woocommerce@2": wooSold, "release/woocommerce@2": wooArticle,
+	"refund/shopify@2": shopifySold, "refund/woocommerce@2": wooSold, "refund/woocommerce@3": wooSold, "release/woocommerce@2": wooArticle,
 	"inventory/shopify": shopifyArticle, "inventory/square": squareArticle, "inventory/woocommerce": wooArticle,
 	"release/shopify": shopifyArticle, "release/square": squareArticle, "release/woocommerce": wooArticle,
 }
@@ -61,7 +61,7 @@ func newRig(t *testing.T, preset string) *rig {
 		KeyHeader: c.KeyHeader, UUIDKey: c.UUIDKey, Auth: c.Dialect.Config.Auth, Dialect: c.Dialect}, r)
 	r.ticket = store.Outgoing{LedgerType: kind, Shop: "centro", CreatedAt: 1793636100000, SaleRefs: `{"order":"812","payment":"P1"}`,
 		Work: store.Work{OrderID: "shop/812", EffectKey: kind + ":shop/812", Payload: `{"amount":19.90,"currency":"USD"}`}}
-	if kind == "refund" && (name == "shopify@2" || name == "woocommerce@2") {
+	if kind == "refund" && (name == "shopify@2" || name == "woocommerce@2" || name == "woocommerce@3") {
 		r.giveBack("282.00", "", article("MUG", 2, ""))
 	}
 	if kind == "inventory" || kind == "release" {

@@ -23,7 +23,7 @@ type wooShop struct {
 	http.ServeMux
 	mu      sync.Mutex
 	effects []standin.Effect
-	fault   string    // of the next refund through the gateway: "reject", "decline", "lose" or "slow"
+	fault   string    // of the next refund through the gateway: "reject", "decline", "drop", "lose" or "slow"; after "record ", of a manual one
 	thaws   time.Time // until then it answers 402
 
 	// withoutSKUs has the names of the only products by their ids, if no search for a SKU is to find any.
@@ -37,7 +37,10 @@ func (w *wooShop) Make(_ string, e standin.Effect) standin.Made {
 	if e.Fields["api_refund"] == true {
 		fault, w.fault = w.fault, ""
 	}
-	if refused := map[string]standin.Cause{"reject": http.StatusBadRequest, "decline": standin.Declined}[fault]; refused != 0 {
+	if ofRecord, is := strings.CutPrefix(w.fault, "record "); is && e.Kind == "refund" {
+		fault, w.fault = ofRecord, ""
+	}
+	if refused := map[string]standin.Cause{"reject": http.StatusBadRequest, "decline": standin.Declined, "drop": http.StatusBadGateway}[fault]; refused != 0 {
 		return standin.Made{Refused: refused}
 	}
 	e.ID, e.State, e.At = int64(100+len(w.effects)), standin.Done, today
@@ -125,6 +128,16 @@ func (w *wooShop) failNext(fault string) {
 	w.fault = fault
 	if fault == "frozen" {
 		w.thaws = time.Now().Add(time.Minute)
+	}
+}
+
+func (w *wooShop) deleteRefunds() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i, e := range w.effects {
+		if e.Kind == "refund" {
+			w.effects[i].Kind = "deleted"
+		}
 	}
 }
 

@@ -20,6 +20,9 @@ import (
 func effectsOf(inCode relay.Effects, targets []settings.TargetConfig) relay.Effects {
 	all := maps.Clone(inCode)
 	for _, t := range targets {
+		if t.Records() {
+			all[store.TicketRecord] = effects.Record{}
+		}
 		if t.URL == store.InCode {
 			all[t.Name] = effects.Configured{Name: t.Name, About: "calls a Go function", Host: "this program", Verbatim: true}
 		} else if t.Effect {

@@ -113,6 +113,9 @@ func notesOn(t TargetConfig) (all []string) {
 	if len(c.Serves) > 0 {
 		all = append(all, "serves payments by "+strings.Join(c.Serves, ", ")+"; others go to another gateway, or to review")
 	}
+	if t.Records() {
+		all = append(all, "money that goes back by hand for this shop's orders is recorded there, and not paid out")
+	}
 	if t.Dialect != nil && t.Dialect.At.List != "" {
 		all = append(all, "before each send the payment's refunds are read")
 	}

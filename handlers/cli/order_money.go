@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"comanda/handlers/acts"
@@ -105,7 +106,12 @@ func entryNotes(e acts.Entry, story store.Story, to acts.Connected) (notes []str
 		} else if r.Origin == book.Elsewhere {
 			notes = append(notes, "made outside comanda")
 		}
-		if r.Flaw != "" {
+		if slices.ContainsFunc(r.Movements, book.Movement.IsOurRecord) {
+			notes = append(notes, "recorded at the shop")
+		}
+		if r.Flaw == book.Zero {
+			notes = append(notes, "articles only")
+		} else if r.Flaw != "" {
 			notes = append(notes, "flaw: "+strings.ReplaceAll(string(r.Flaw), "_", " "))
 		}
 		for _, record := range r.Joined {

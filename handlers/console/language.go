@@ -131,7 +131,7 @@ func (l *language) sayOr(id, text string, pairs ...any) string {
 
 // target returns a target's translated name: "reembolso (stripe)" for refund.stripe. An effect of the settings keeps its own.
 func (l *language) target(name string) string {
-	if family, gateway, several := strings.Cut(name, "."); several && !store.IsOwnEffect(name) {
+	if family, gateway, several := strings.Cut(name, "."); several && store.Family(name) != name {
 		return l.target(family) + " (" + gateway + ")"
 	}
 	return l.sayOr("ledger."+name, name)

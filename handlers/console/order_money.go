@@ -114,8 +114,13 @@ func (l *language) refundNotes(r book.Refund, s book.Statement) (notes []string)
 	if r.OrderID != "" && r.OrderID != s.OrderID {
 		notes = append(notes, l.say("money.other_order", "ID", visible(r.OrderID)))
 	}
-	if r.Flaw != "" {
+	if r.Flaw == book.Zero {
+		notes = append(notes, l.say("money.only_articles"))
+	} else if r.Flaw != "" {
 		notes = append(notes, l.say("money.flawed"))
+	}
+	if slices.ContainsFunc(r.Movements, book.Movement.IsOurRecord) {
+		notes = append(notes, l.say("money.recorded"))
 	}
 	if inPlace(r) {
 		notes = append(notes, l.say("money.in_place"))

@@ -21,6 +21,9 @@ func partyOf(name string) string {
 
 // party names it within a sentence: "the gateway (stripe)".
 func (l *language) party(name string) string {
+	if name == store.TicketRecord {
+		return l.say("party.shop")
+	}
 	kind := partyOf(name)
 	text := l.say("party."+kind, "Name", name)
 	if _, gateway, several := strings.Cut(name, "."); several && kind == "gateway" {

@@ -98,6 +98,9 @@ func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 	if lacks, err := tx.LacksSettings(); err != nil || (lacks && len(c.ShopStocks) == 0) {
 		return err
 	}
+	if err := tx.SetShopBooks(c.ShopBooks); err != nil {
+		return err
+	}
 	return tx.SetShopStocks(c.ShopStocks)
 }
 

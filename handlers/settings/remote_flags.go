@@ -41,6 +41,7 @@ type RemoteConfig struct {
 	ShopOfFile   bool           // Shop stands in comanda.toml
 	Rules        []store.Rule
 	ShopStocks   []store.ShopStock
+	ShopBooks    []store.ShopBooks
 	Retry        RetryConfig
 	Compensate   bool
 	RefundLimits []store.Limit
@@ -67,6 +68,7 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 		if c.ShopStocks, err = shopStocks(file.Sources, c.Targets); err != nil {
 			return c, Usage(err)
 		}
+		c.ShopBooks = shopBooks(file.Sources, c.Targets)
 		tellOfOriginals(file.Sources, c.Targets)
 	}
 	if c.Shop = strings.ToLower(f.Shop); c.Shop != "" && (len(c.Shop) > 40 || !shopName.MatchString(c.Shop)) {

@@ -71,6 +71,7 @@ type Config struct {
 	Send       string `toml:"send"`        // jq: the body
 	Amend      string `toml:"amend"`       // jq: changes the result of send, so that a table can build on a preset's
 	Restocks   string `toml:"restocks"`    // jq: whether a refund with this body puts its goods back into stock
+	Record     string `toml:"record"`      // jq: turns the body of a refund into one that only records money paid by hand
 	Answer     string `toml:"answer"`      // jq: the outcome of a send; "as usual" reads it as comanda's own format
 	Lookup     string `toml:"lookup"`      // jq: the JSON body that makes a lookup a POST, by default to url
 	FollowURL  string `toml:"follow-url"`  // in place of lookup-url once {receipt} is known
@@ -122,6 +123,9 @@ func (c Config) Check() (all []Problem) {
 	}
 	if c.Verbatim && c.Send != "" {
 		add("verbatim", "verbatim sends the payload as it is, and send makes another body: leave one of them out")
+	}
+	if c.Record != "" && c.Send == "" {
+		add("record", "record changes the result of send, which is missing")
 	}
 	if c.ListURL+c.List != "" && c.Listed == "" {
 		add("list-url", "a list of refunds needs listed, which reads its answer")

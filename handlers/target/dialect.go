@@ -22,6 +22,8 @@ type Dialect struct {
 
 	// CopyNothing names the sources that are set to copy nothing. A shop's records in the list of one of their orders are Original.
 	CopyNothing []string
+	// Recorders are the tables that record money paid by hand, by the name of the source whose shop each is.
+	Recorders map[string]*Dialect
 
 	family   []Config
 	index    int
@@ -53,7 +55,7 @@ func New(family []Config, index int, url, lookupURL string) (d *Dialect, err err
 func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	formulas := map[string]*mapping.Formula{}
 	var faults []Problem
-	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"amend", c.Amend}, {"restocks", c.Restocks}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
+	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"amend", c.Amend}, {"restocks", c.Restocks}, {"record", c.Record}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
 		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}} {
 		var err error
 		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id", "$article"); err != nil {
@@ -83,7 +85,7 @@ func (d *Dialect) Cause(status int, body []byte) string { return d.causes.Of(sta
 
 // Claims reports whether this target's lane takes the tickets of a gateway. The first one also takes those that none
 // serves, to send them to review.
-func (d *Dialect) Claims(gateway string) bool { return max(0, Route(d.family, gateway)) == d.index }
+func (d *Dialect) Claims(gateway string) bool { return max(0, d.route(gateway)) == d.index }
 
 // Question implements effects.Dialect.
 func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
@@ -91,7 +93,12 @@ func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
 	if store.TargetOf(o.LedgerType) == store.LedgerRefund {
 		byHand = "give it back by hand"
 	}
-	if Route(d.family, refs["gateway"]) != d.index {
+	if o.LedgerType == store.TicketRecord {
+		if d.Config.Record == "" || d.route(refs["gateway"]) != d.index {
+			return none, errNoRecorder
+		}
+		byHand = "record it at the shop by hand"
+	} else if Route(d.family, refs["gateway"]) != d.index {
 		if refs["gateway"] == "" {
 			return none, fmt.Errorf(`nothing was sent: its order has no refs.gateway: %s, or add "" to the serves of one gateway`, byHand)
 		}
@@ -267,10 +274,19 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 
 func (d *Dialect) body(t ticket) (any, error) {
 	body, err := d.run("send", t.fields, t)
-	if err != nil || d.Config.Amend == "" {
-		return body, err
+	if err != nil {
+		return nil, err
 	}
-	return d.run("amend", body, t)
+	if d.Config.Amend != "" {
+		body, err = d.run("amend", body, t)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if t.LedgerType == store.TicketRecord {
+		return d.run("record", body, t)
+	}
+	return body, nil
 }
 
 // Answer implements effects.Dialect.

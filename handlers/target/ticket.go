@@ -40,6 +40,9 @@ func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 	fields := map[string]any{}
 	maps.Copy(fields, given)
 	t := ticket{Outgoing: o, fields: fields, refs: o.Refs()}
+	if o.LedgerType == store.TicketRecord {
+		withOrdersGateway(t.refs, o)
+	}
 	goods, _ := mapping.Decode([]byte(o.Goods)) // other tickets have none
 	t.goods, _ = goods.(map[string]any)
 	t.article, _ = mapping.Decode([]byte(o.Article))

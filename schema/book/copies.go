@@ -96,7 +96,7 @@ func (w *work) mayBeRecordOf(record, e *entry) bool {
 		return false
 	case byGateway && (e.Origin == Ours || e.Way.ByHand()): // ours would have our key, and cash passes no gateway
 		return false
-	case !byGateway && record.Movements[0].Original:
+	case !byGateway && record.Movements[0].Original && !w.wasAskedFor(record, e):
 		return false
 	case len(record.Pays) > 0 && !w.mayPayTheSame(record, e):
 		return false

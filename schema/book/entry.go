@@ -242,5 +242,14 @@ func (w *work) amountOf(m Movement) (money.Amount, Flaw) {
 	return amount, ""
 }
 
+// isShown reports whether a statement lists it. A refund of 0 is listed only if it gives back articles of its own. That by
+// which comanda has restocked a return does not.
+func (e *entry) isShown() bool {
+	if e.Flaw == Zero {
+		return slices.ContainsFunc(e.Movements, func(m Movement) bool { return len(m.Lines) > 0 })
+	}
+	return !e.Amount.IsZero() || e.Flaw != ""
+}
+
 // isFlawed reports whether a person must look at its amount. A refund of 0 is only a shop's way to put stock back.
 func (e *entry) isFlawed() bool { return e.Flaw != "" && e.Flaw != Zero }

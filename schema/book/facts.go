@@ -167,7 +167,7 @@ type Movement struct {
 	Lines    []Line   `json:"line_items,omitempty"`
 
 	// Its names.
-	Key       string `json:"wire_key,omitempty"`   // ours, as it went over the wire
+	Key       string `json:"wire_key,omitempty"`   // ours, as it went over the wire, or a RecordName
 	GatewayID string `json:"gateway_id,omitempty"` // holds across sources
 	OwnID     string `json:"own_id,omitempty"`     // a shop's id, which holds within Source, or that of a person's act
 	Payment   string `json:"payment,omitempty"`    // a name of the payment that it belongs to
@@ -220,6 +220,7 @@ const (
 const (
 	Held     Says = "held"     // for the reason Word, a Hold, the ticket Return or else each of the order waits for a person
 	Ask      Says = "ask"      // a person must see to the matter Word, a Topic
+	ToRecord Says = "record"   // the ticket Return has the shop record the note Refund
 	Shared   Says = "shared"   // the order says that other orders have its payment too
 	Closed   Says = "closed"   // the file that a restore has replaced had closed the ticket Return, in the manner Word
 	Compared Says = "compared" // after a restore, the keys of the order's other decision were looked up

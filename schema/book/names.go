@@ -28,6 +28,9 @@ const mostNames = 4
 
 // names adds those of a movement to a list. A person's reference is none, since it may be any text: see nameNotes.
 func (m Movement) names(all []name) []name {
+	if m.isForShop() {
+		all = append(all, name{ourKey, m.Key})
+	}
 	if m.Teller == Person {
 		return append(all, name{actsID, m.OwnID})
 	}

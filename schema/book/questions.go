@@ -11,7 +11,7 @@ import (
 // Topics lists all topics, the gravest first.
 func Topics() []Topic {
 	return []Topic{AskTwice, AskOverpaid, AskInstead, AskOurs, AskDispute, AskFailed, AskUncovered, AskRest, AskDoubt, AskHeld, AskUncollected, AskFlawed, AskMissing,
-		AskCorrected, AskPaidLate, AskCheaper, AskDearer, AskStopped, AskAccount}
+		AskCorrected, AskPaidLate, AskCheaper, AskDearer, AskStopped, AskAccount, AskRecord, AskUnrecord}
 }
 
 // questions lists the open questions, the gravest first.
@@ -24,6 +24,7 @@ func (w *work) questions() []Question {
 	asked = append(asked, w.askMaybeTwice()...)
 	for _, e := range w.live() {
 		asked = append(asked, w.askOfRefund(e)...)
+		asked = append(asked, w.askOfHandPayment(e)...)
 	}
 	asked = append(asked, w.askOfOrder()...)
 	asked = append(asked, w.askOfEdit()...)
@@ -181,7 +182,11 @@ func (w *work) isMissing(e *entry) bool {
 	if !onlyRecorded || !e.Counts || e.Amount.IsZero() {
 		return false
 	}
-	first := e.Movements[0]
+	return w.isUnlisted(e.Movements[0])
+}
+
+// isUnlisted reports whether the shop's newest list of refunds lacks a record, of which first is the first report.
+func (w *work) isUnlisted(first Movement) bool {
 	var firstListed, lastListed, lastLacked int64
 	for _, r := range w.Remarks {
 		if r.Says != Listed {

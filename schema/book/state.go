@@ -168,7 +168,7 @@ func (w *work) makeLists() {
 	for _, e := range live {
 		like(&e.Amount, &e.Free)
 		e.Joined = append([]int64{}, e.Joined...)
-		if !e.Amount.IsZero() || e.Flaw != "" {
+		if e.isShown() {
 			s.Refunds = append(s.Refunds, e.Refund)
 		}
 	}

@@ -155,6 +155,8 @@ const (
 	AskPaidLate  Topic = "paid_late" // It was paid at the shop after it was declined, cancelled or taken back.
 	AskCheaper   Topic = "cheaper"   // The shop has lowered the order, and Amount was paid beyond its new total.
 	AskDearer    Topic = "dearer"    // The shop has raised the order, and no payment or debt covers Amount of it.
+	AskRecord    Topic = "record"    // The shop has no record of the refund Refund, which was paid by hand.
+	AskUnrecord  Topic = "unrecord"  // The shop still has our record of the refund Refund, which was struck.
 	AskCorrected Topic = "corrected" // The shop has replaced the id of its payment; it parks the tickets of waiting returns.
 )
 

@@ -128,7 +128,7 @@ func (s sending) mayBeDoubledBy(e *entry) bool {
 	case !e.echoed.IsZero(): // the answer to another send may yet name it, but none names a shop's nameless record
 		isNameless := e.onlyBy(Shop) && e.gatewayID == ""
 		return isNameless && s.rulesOutCopy(e)
-	case e.onlyBy(Person):
+	case e.onlyBy(Person), e.noted && e.Way.ByHand(): // our record of it at the shop tells nothing new
 		return s.mayBeDoubledByNote(e)
 	case e.Origin == ShopsWord:
 		return s.mayBeDoubledByRecord(e)

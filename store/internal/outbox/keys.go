@@ -16,6 +16,9 @@ const (
 	// A refund of a part of a delivered order. An order may have several.
 	TicketPartRefund = form.TicketPartRefund
 	LedgerPartRefund = form.LedgerPartRefund
+
+	// The record at a web shop of money that went back by hand. It is the type of its tickets, and their name in the ledger.
+	Record = form.Record
 )
 
 // IsOwnEffect reports whether a target's name or a ticket's type is that of an effect that an application has added.
@@ -41,7 +44,7 @@ const RefundTypeList = `('` + TicketIssueRefund + `', '` + TicketPartRefund + `'
 
 // TargetOf is the target of a built-in or configured effect, by its name in the ledger.
 func TargetOf(ledgerType string) string {
-	if ledgerType == LedgerPartRefund {
+	if ledgerType == LedgerPartRefund || ledgerType == Record {
 		return LedgerRefund
 	}
 	return ledgerType

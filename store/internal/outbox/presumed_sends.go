@@ -21,7 +21,7 @@ const (
 	// The rest are conditions on a row of outbox.
 	ofRealTarget = `EXISTS (SELECT 1 FROM targets WHERE mode = 'real' AND name <> '` + Centre + `' AND name IN (outbox.effect_type, CASE outbox.effect_type
 		WHEN '` + TicketIssueRefund + `' THEN '` + LedgerRefund + `' WHEN '` + TicketInventorySync + `' THEN '` + LedgerInventory + `'
-		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `'
+		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `' WHEN '` + Record + `' THEN '` + LedgerRefund + `'
 		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE substr(outbox.idempotency_key, 1, CAST(max(1, instr(outbox.idempotency_key, ':')) AS INT) - 1) END))`
 
 	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE ` + orderInGap + ` AND NOT ` + aheadOfEpoch + `

@@ -268,12 +268,7 @@ func (tx *Tx) planNote(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	for i := range note.Lines {
 		note.Lines[i].PutBack = money.Amount{} // an outside refund moves no stock
 	}
-	p.do = func() error {
-		if err := tx.insertMovements(note); err != nil {
-			return err
-		}
-		return tx.touchPaidBy(b.payment)
-	}
+	p.do = func() error { return tx.addNotes(b, note) }
 	return p, nil
 }
 

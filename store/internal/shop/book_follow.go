@@ -74,7 +74,7 @@ func (tx *Tx) follow(orderID string) error {
 			return err
 		}
 	}
-	for _, step := range []func(*OrderBook) error{tx.leaveLines, tx.restockAwaited, tx.parkRefunds, tx.stopGoods, tx.followDebt, tx.handOn, tx.indexQuestions} {
+	for _, step := range []func(*OrderBook) error{tx.leaveLines, tx.followHandPayments, tx.restockAwaited, tx.parkRefunds, tx.stopGoods, tx.followDebt, tx.handOn, tx.indexQuestions} {
 		if err := step(b); err != nil {
 			return err
 		}
@@ -164,7 +164,8 @@ func (b *OrderBook) inDoubt(key string) bool {
 const isInCode = `+effect_type NOT IN (SELECT name FROM targets)`
 
 // By outbox_order_id.
-const sqlWaitingGoods = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND NOT ` + outbox.IsRefundType + ` AND ` + isInCode
+const sqlWaitingGoods = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND NOT ` + outbox.IsRefundType + `
+	AND +effect_type <> '` + outbox.Record + `' AND ` + isInCode
 
 // stopGoods ends the waiting tickets of goods that the gate would refuse. They are dead: a person discards them, or sends
 // them after all.

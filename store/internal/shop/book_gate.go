@@ -66,7 +66,7 @@ const sqlHasBook = `SELECT 1 FROM remarks WHERE order_id = $1 UNION ALL SELECT 1
 // meetsGate reports whether its order's book may have something against a ticket.
 func (tx *Tx) meetsGate(t outbox.Ticket) (bool, error) {
 	switch {
-	case outbox.IsRefund(t.EffectType), momentOf(t) != "":
+	case outbox.IsRefund(t.EffectType), t.EffectType == outbox.Record, momentOf(t) != "":
 		return true, nil
 	case t.EffectType == outbox.TicketInventorySync, t.EffectType == outbox.TicketInventoryRelease:
 		return tx.sql.Find(sqlHasBook, []any{t.AggregateID}, new(int64))
@@ -98,6 +98,8 @@ func (tx *Tx) gate(t outbox.Ticket) (verdict, error) {
 		return withoutOrder(t), nil
 	case refund:
 		return tx.gateRefund(b, t)
+	case t.EffectType == outbox.Record:
+		return gateRecord(b, t), nil
 	case momentOf(t) != "":
 		stop, err := tx.gateHandover(b, t)
 		return verdict{why: whyStopped(stop), book: b}, err
@@ -111,7 +113,7 @@ func (tx *Tx) gate(t outbox.Ticket) (verdict, error) {
 
 // withoutOrder lets another program's ticket go, but for a part, which has nothing to be a part of.
 func withoutOrder(t outbox.Ticket) verdict {
-	if t.EffectType == outbox.TicketPartRefund {
+	if t.EffectType == outbox.TicketPartRefund || t.EffectType == outbox.Record {
 		return verdict{why: outbox.NewWhy("it is a part of no known order", outbox.CauseNoOrder), beyond: true}
 	}
 	return verdict{}
@@ -241,6 +243,9 @@ func (tx *Tx) OfAnotherRefund(t outbox.Ticket, receipt string) (bool, error) {
 
 // StoppedBy reports whether its order's statement keeps a ticket from leaving.
 func StoppedBy(t outbox.Ticket, s book.Statement) bool {
+	if t.EffectType == outbox.Record { // following the book ends it, and no person's word sends it
+		return false
+	}
 	if outbox.IsRefund(t.EffectType) {
 		_, isReturn := s.Return(t.Key)
 		return isReturn && s.Gate(t.Key) != nil

@@ -174,9 +174,9 @@ func (tx *Tx) isBooked(t RefundTicket, m book.Movement) (bool, error) {
 	return tx.sql.Find(sqlKnowsOurMovement, []any{t.OrderID, m.Key, string(m.State), m.GatewayID, t.Key}, new(int64))
 }
 
-const sqlRefundOrder = `SELECT aggregate_id FROM outbox WHERE id = $1 AND ` + outbox.IsRefundType
+const sqlRefundOrder = `SELECT aggregate_id FROM outbox WHERE id = $1 AND (` + outbox.IsRefundType + ` OR effect_type || '' = '` + outbox.Record + `')`
 
-// touchTicket is touch for the order of a ticket, if that is a refund.
+// touchTicket is touch for the order of a ticket, if that is a refund or a record.
 func (tx *Tx) touchTicket(id int64) error {
 	orders, err := engine.Collect(tx.sql, sqlRefundOrder, []any{id}, engine.ScanText)
 	tx.touch(orders...)

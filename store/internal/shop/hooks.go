@@ -38,6 +38,9 @@ func (h hooks) Changed(ticket int64) error { return h.tx.touchTicket(ticket) }
 func (h hooks) BeforeDone() error { return h.tx.noteMinute() }
 
 func (h hooks) Done(tickets []int64, ledgerType string) error {
+	if ledgerType == outbox.Record {
+		return h.tx.recordsDone(tickets...)
+	}
 	if outbox.TargetOf(ledgerType) == outbox.LedgerRefund {
 		if err := h.tx.bookTickets(book.Done, tickets...); err != nil {
 			return err
@@ -54,6 +57,9 @@ func (h hooks) DoneTooLate(ticket int64) error {
 		return err
 	}
 	if err := h.tx.bookTickets(book.Done, ticket); err != nil {
+		return err
+	}
+	if err := h.tx.recordsDone(ticket); err != nil {
 		return err
 	}
 	return h.tx.applyRules(stageDone, ticket)

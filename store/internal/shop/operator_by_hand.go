@@ -39,6 +39,9 @@ func (tx *Tx) noteByHand(b *OrderBook, t outbox.Ticket, a TicketAct) error {
 
 // addNotes books a person's notes of refunds. They count in every order that shares the payment.
 func (tx *Tx) addNotes(b *OrderBook, notes ...book.Movement) error {
+	if err := tx.nameForShop(b.OrderID, notes); err != nil {
+		return err
+	}
 	if err := tx.insertMovements(notes...); err != nil {
 		return err
 	}

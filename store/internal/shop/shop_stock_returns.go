@@ -89,7 +89,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 	if twice { // the other warehouse has a count of its own, which no refund changes
 		return byReleases, nil
 	}
-	refund, _, err := outbox.TicketByKey(tx.outboxTx, r.Key)
+	refund, err := tx.refundOf(r)
 	if err != nil {
 		return wayBack{}, err
 	}
@@ -110,7 +110,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 			return wayBack{}, err
 		}
 	}
-	how, err := tx.ledgerHow(r.Key)
+	how, err := tx.ledgerHow(refund.Key)
 	if err != nil {
 		return wayBack{}, err
 	}
@@ -131,7 +131,8 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 		return wayBack{}, err
 	}
 	letterMayHaveArrived := sent.letter.Restocks && (sent.recorded || facts.Unknown)
-	mayBeRefundedAtShop := sent.presumed || letterMayHaveArrived || b.paidAtShop(r.Key)
+	personRecorded := (refund.EffectType == outbox.Record && how == "by hand") || b.recordedByHand(r.Key)
+	mayBeRefundedAtShop := sent.presumed || letterMayHaveArrived || personRecorded || b.paidAtShop(r.Key)
 	switch {
 	case b.GateGoods(book.LineBack, "", "", 0) != "":
 		w.ask = whyRestockedByCancel
@@ -200,6 +201,8 @@ type goods struct {
 	Restock  bool        `json:"restock"`  // this request is to put the lines back into the stock of the order's own shop
 	Released bool        `json:"released"` // a release has told that shop of the lines
 	Recorded bool        `json:"recorded"` // the target has a record of an earlier try
+
+	Known []string `json:"known,omitempty"` // of a record: the shop's ids and our names of the order's other refunds
 }
 
 type goodsLine struct {
@@ -207,10 +210,10 @@ type goodsLine struct {
 	Refs map[string]string `json:"refs,omitempty"`
 }
 
-// Goods is Outgoing.Goods for a refund or a release, and "" for other tickets.
+// Goods is Outgoing.Goods for a refund, a record or a release, and "" for other tickets.
 func (tx *Tx) Goods(t outbox.Ticket) (string, error) {
 	refund := outbox.IsRefund(t.EffectType)
-	if !refund && t.EffectType != outbox.TicketInventoryRelease {
+	if !refund && t.EffectType != outbox.Record && t.EffectType != outbox.TicketInventoryRelease {
 		return "", nil
 	}
 	at, err := tx.placesOf(t.AggregateID)
@@ -218,12 +221,16 @@ func (tx *Tx) Goods(t outbox.Ticket) (string, error) {
 		return "", err
 	}
 	g := goods{Lines: []goodsLine{}}
-	if refund {
-		if err := tx.goodsOfRefund(&g, t, at); err != nil {
-			return "", err
-		}
-	} else {
+	switch {
+	case refund:
+		err = tx.goodsOfRefund(&g, t, at)
+	case t.EffectType == outbox.Record:
+		err = tx.goodsOfRecord(&g, t, at)
+	default:
 		g.Restock = at.releases
+	}
+	if err != nil {
+		return "", err
 	}
 	text, err := json.Marshal(g)
 	return string(text), err

@@ -29,6 +29,8 @@ var (
 	whyPartAfterGap  = outbox.NewWhy(nothingSent+"this file was restored or copied, and may have forgotten other parts of this order: "+
 		"check the payment's refunds at the gateway, then send it again", outbox.CausePartAfterGap)
 
+	whyNoRecordNeeded = outbox.NewWhy("the shop needs no record of this money: it has one, or the money does not count", outbox.CauseNoRecord)
+
 	whyRestockedByCancel = outbox.NewWhy("the shop has cancelled this order, and may have put its stock back"+lookFirst, outbox.CauseShopRestocked, "by", "cancellation")
 	whyRestockedByRefund = outbox.NewWhy("a refund at the shop may have put these articles back"+lookFirst, outbox.CauseShopRestocked, "by", "refund")
 	whyNoRelease         = outbox.NewWhy("no refund has put these articles back, and the settings have no [release]: put them back by hand, then settle this ticket as done", outbox.CauseNoRelease)

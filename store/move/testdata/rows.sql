@@ -26,6 +26,7 @@ INSERT INTO pruned_orders VALUES ('pruned', randomblob(32), NULL, 1, 1);
 INSERT INTO pruned_tickets VALUES ('pruned', 'pruned', 900, 'k', 'r', NULL);
 INSERT INTO targets (name, paused, paused_at, paused_credential) VALUES ('mail', 'answer', 1, X'00');
 INSERT INTO forgettings VALUES ('00');
+INSERT INTO shop_books VALUES ('shop', 'https://shop.example');
 INSERT INTO shop_stocks (source, inventory_url, release_url, refund_url) VALUES ('shop', 'https://shop.example', '', '');
 INSERT INTO article_ids VALUES ('woocommerce', '5', 'shop', 'ñ', 1);
 INSERT INTO unmatched_lines VALUES ('0a', 'shop', 'woocommerce', '6', 'product-6', 'PRODUCT-6', 'Té', 'shop/2', 'open', '', '2', '0', 1, 1);

@@ -20,13 +20,16 @@ const (
 	LedgerInventory  = "inventory"
 	LedgerRelease    = "release"
 
+	// Record has a name that CheckEffectName has always refused to applications.
+	Record = "part_refund.record"
+
 	Centre = "centre"
 )
 
 // IsBuiltIn reports whether a name is that of a target that comes with comanda, or of a type of its tickets.
 func IsBuiltIn(name string) bool { return slices.Contains(builtIn, name) }
 
-var builtIn = []string{LedgerRefund, LedgerInventory, LedgerRelease, Centre, TicketIssueRefund, TicketPartRefund, TicketInventorySync, TicketInventoryRelease}
+var builtIn = []string{LedgerRefund, LedgerInventory, LedgerRelease, Centre, TicketIssueRefund, TicketPartRefund, TicketInventorySync, TicketInventoryRelease, Record}
 
 // Family is the target whose tickets a target takes: refund for refund.stripe, and any other name itself.
 func Family(target string) string {

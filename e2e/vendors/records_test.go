@@ -1,0 +1,76 @@
+package vendors
+
+import (
+	"strings"
+	"testing"
+
+	"comanda/handlers/target"
+	"comanda/store"
+)
+
+// record makes the rig's ticket one that records a mug which was paid in cash.
+func (r *rig) record(known string) {
+	r.giveBack("38.66", `,"known":[`+known+`]`, article("MUG", 1, ""))
+	r.ticket.LedgerType = store.TicketRecord
+	r.ticket.Payload = `{"amount":38.66,"currency":"USD","record":"hand-1","refs":{"gateway":"` + store.RecordRoute + `shop"}}`
+	r.config.Dialect.Recorders = map[string]*target.Dialect{"shop": r.config.Dialect}
+}
+
+func TestOnlyAPresetThatRecordsTakesARecord(t *testing.T) {
+	for _, preset := range append(vendorPresets(), "refund/n8n", "refund/rest") {
+		if !strings.HasPrefix(preset, "refund/") || preset == "refund/woocommerce@3" {
+			continue
+		}
+		r := newRig(t, preset)
+		r.record("")
+		if l, err := r.letter(t); err == nil {
+			t.Errorf("%s would pay a record out: %s", preset, l.Body)
+		}
+	}
+}
+
+func TestWooCommerceRecordsAndPaysNothing(t *testing.T) {
+	const manual = `{"id":70,"amount":"38.66","refunded_payment":false,"date_created_gmt":"2026-11-02T10:00:00"`
+	for name, c := range map[string]struct{ earlier, known, modified, refusal string }{
+		"the first":                 {},
+		"beside a paid one":         {earlier: `{"id":70,"amount":"38.66","refunded_payment":true}`},
+		"beside other cash":         {earlier: manual + `}`, known: `"70"`},
+		"beside our other record":   {earlier: manual + `,"meta_data":[{"key":"comanda","value":"hand-2"}]}`, known: `"hand-2"`},
+		"beside an unfinished one":  {earlier: manual + `}`, modified: `"date_modified_gmt":"2026-11-02T09:00:00",`},
+		"a person has recorded it":  {earlier: manual + `}`, modified: `"date_modified_gmt":"2026-11-02T10:00:00",`, refusal: "manual refund 70"},
+		"the button refunded a lot": {earlier: `{"id":70,"amount":"610.95","refunded_payment":true}`, refusal: "less than 38.66"},
+	} {
+		r := newRig(t, "refund/woocommerce@3")
+		r.asked, r.also = "{"+c.modified+wooSold[1:], "["+c.earlier+"]"
+		r.record(c.known)
+		l, err := r.letter(t)
+		if c.refusal != "" {
+			if err == nil || !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("%s: %v, %s", name, err, l.Body)
+			}
+			continue
+		}
+		want := `{"amount":"38.66","api_refund":false,"api_restock":true,"line_items":[{"id":1,"quantity":1,"refund_tax":[{"id":1,"refund_total":"5.33"}],"refund_total":"33.33"}],` +
+			`"meta_data":[{"key":"comanda","value":"hand-1"},{"key":"comanda_record","value":"` + l.Key + `"}]}`
+		if err != nil || string(l.Body) != want || !l.Restocks {
+			t.Errorf("%s: %v\n got %s\nwant %s", name, err, l.Body, want)
+		}
+	}
+}
+
+func TestWooCommerceLacksARecordOnlyIfNoneMayBeOurs(t *testing.T) {
+	for listed, want := range map[string]store.Knowledge{
+		`[]`: store.Absent,
+		`[{"id":70,"amount":"38.66","refunded_payment":false}]`:                                                       store.Absent,
+		`[{"id":71,"amount":"38.66","refunded_payment":false}]`:                                                       store.Unclear,
+		`[{"id":71,"amount":"38.66","refunded_payment":false,"meta_data":[{"key":"comanda_record","value":"$KEY"}]}]`: store.Found,
+		`[{"id":71,"amount":"38.66","refunded_payment":true,"meta_data":[{"key":"comanda_record","value":"$KEY"}]}]`:  store.Unclear,
+	} {
+		r := newRig(t, "refund/woocommerce@3")
+		r.record(`"70"`)
+		r.status, r.answer = 200, strings.ReplaceAll(listed, "$KEY", r.ticket.Key)
+		if got := r.Lookup(t.Context(), r.ticket); got.Knowledge != want {
+			t.Errorf("%s: %+v, want %s", listed, got, want)
+		}
+	}
+}

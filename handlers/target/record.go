@@ -1,0 +1,33 @@
+package target
+
+import (
+	"errors"
+	"strings"
+
+	"comanda/store"
+)
+
+// A refund's table with the formula record can also have its shop record money that went back by hand.
+
+// route is the index of the table that takes the tickets of a gateway, or the records of a source; -1 if there is none.
+func (d *Dialect) route(gateway string) int {
+	source, isRecord := strings.CutPrefix(gateway, store.RecordRoute)
+	if !isRecord {
+		return Route(d.family, gateway)
+	}
+	if d.Recorders[source] == nil {
+		return -1
+	}
+	return d.Recorders[source].index
+}
+
+var errNoRecorder = errors.New("nothing was sent: no gateway of the settings records refunds at this order's shop: record it there by hand")
+
+// withOrdersGateway gives a record's ticket the gateway of its order, in place of its route.
+func withOrdersGateway(refs map[string]string, o store.Outgoing) {
+	delete(refs, "gateway")
+	gateway := store.Outgoing{SaleRefs: o.SaleRefs}.Refs()["gateway"]
+	if gateway != "" {
+		refs["gateway"] = gateway
+	}
+}
