@@ -14,18 +14,25 @@ import (
 
 // The fields of an entry of refunds, and of its lines.
 const (
-	refundFields     = "id gateway_id key is amount amount_minor currency at line_items payment chargeback keyless"
+	refundFields     = "id gateway_id key is amount amount_minor currency at line_items payment chargeback ends_dispute keyless"
 	refundLineFields = "sku alias quantity"
 )
 
 const maxRefunds = 5_000
 
-// refunds reads the entries of the field refunds. code is the currency of those that name none, or "".
-func (r *reader) refunds(code string) (all []book.Movement) {
+// refunds reads the entries of the field refunds. code is the currency of those that name none, or "". endDispute is
+// that of a book.Report.
+func (r *reader) refunds(code string) (all []book.Movement, endDispute []string) {
 	for i, v := range r.list("refunds", maxRefunds) {
-		r.within(fmt.Sprintf("refunds[%d]", i), v, refundFields, func(entry *reader) { all = append(all, entry.refund(code)) })
+		r.within(fmt.Sprintf("refunds[%d]", i), v, refundFields, func(entry *reader) {
+			m := entry.refund(code)
+			all = append(all, m)
+			if entry.flag("ends_dispute", false) && m.OwnID != "" {
+				endDispute = append(endDispute, m.OwnID)
+			}
+		})
 	}
-	return all
+	return all, endDispute
 }
 
 // refund reads one entry.

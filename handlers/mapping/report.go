@@ -23,7 +23,9 @@ func (r *reader) report(payment, code string, givenBack order.Amount) (report *b
 	report.Dispute = r.dispute(code)
 	var named, nameless order.Amount
 	var unclear []book.Movement
-	for _, m := range r.refunds(code) {
+	var refunds []book.Movement
+	refunds, report.EndDispute = r.refunds(code)
+	for _, m := range refunds {
 		amount, counts := counting(m, code)
 		switch {
 		case m.OwnID != "" || m.GatewayID != "" || m.Key != "":

@@ -171,6 +171,12 @@ func TestStripeMoney(t *testing.T) {
 		{name: "an open dispute", body: dispute("needs_response"), want: news + "chargeback pending 19.90 USD gateway=du_1 of=pi_1 at 16:30"},
 		{name: "a lost dispute", body: dispute("lost"), want: news + "chargeback done 19.90 USD gateway=du_1 of=pi_1 at 16:30"},
 		{name: "a won dispute", body: dispute("won"), want: news + "chargeback failed 19.90 USD gateway=du_1 of=pi_1 at 16:30"},
+		{name: "a dispute that is blocked", body: dispute(`prevented", "payment_method_details": {"card": {"case_type": "block"}}, "reason": "x`),
+			want: news + "chargeback failed 19.90 USD gateway=du_1 of=pi_1 at 16:30"},
+		{name: "a dispute that is resolved", body: dispute(`prevented", "payment_method_details": {"card": {"case_type": "resolution"}}, "reason": "x`),
+			want: news + "chargeback done 19.90 USD gateway=du_1 of=pi_1 at 16:30"},
+		{name: "a prevented dispute with a debit", body: dispute(`prevented", "balance_transactions": [{"amount": -1990}], "reason": "x`),
+			want: news + "chargeback done 19.90 USD gateway=du_1 of=pi_1 at 16:30"},
 		{name: "an inquiry", body: dispute("warning_needs_response"), want: "skip: an inquiry: no money was taken"},
 		{name: "a closed inquiry", body: dispute("warning_closed"), want: "skip: an inquiry: no money was taken"},
 	})

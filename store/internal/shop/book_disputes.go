@@ -2,8 +2,10 @@ package shop
 
 import (
 	"cmp"
+	"slices"
 
 	"comanda/schema/book"
+	"comanda/store/internal/engine"
 )
 
 // By movements_order.
@@ -36,4 +38,45 @@ func (tx *Tx) nextDispute(orderID string, r book.Report) ([]book.Movement, error
 		m.OwnID, m.Amount = last.OwnID, last.Amount
 	}
 	return []book.Movement{m}, nil
+}
+
+// withLostDispute makes a chargeback of the record by which a shop tells of a lost dispute. Nothing but its words sets it
+// apart from a person's record, and those are translated. So a new record counts as the loss if it comes with the end of
+// the open dispute, and a known one stays what it was booked as.
+func (tx *Tx) withLostDispute(orderID string, r book.Report) (book.Report, error) {
+	tellsOfDisputes := r.Dispute != nil || len(r.EndDispute) > 0
+	if orderID == "" || !tellsOfDisputes || !slices.ContainsFunc(r.Movements, isShopsRecord) {
+		return r, nil
+	}
+	known, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList([]string{orderID}), TextList(nil)}, ScanMovement)
+	if err != nil {
+		return r, err
+	}
+	news, err := tx.nextDispute(orderID, r)
+	if err != nil {
+		return r, err
+	}
+	disputeEnds := len(news) > 0 && news[0].State == book.Failed
+	r.Movements = slices.Clone(r.Movements)
+	for i, m := range r.Movements {
+		if !isShopsRecord(m) {
+			continue
+		}
+		first := slices.IndexFunc(known, func(k book.Movement) bool { return k.Teller == book.Shop && k.OwnID == m.OwnID })
+		lostBefore := first >= 0 && known[first].Kind == book.Chargeback
+		lostNow := first < 0 && disputeEnds && slices.Contains(r.EndDispute, m.OwnID)
+		if !lostBefore && !lostNow {
+			continue
+		}
+		m.Kind, m.Way, m.State = book.Chargeback, book.ByGateway, book.Done
+		r.Movements[i] = m
+		if lostBefore { // an order that is on hold after its loss has no new dispute
+			r.Dispute = nil
+		}
+	}
+	return r, nil
+}
+
+func isShopsRecord(m book.Movement) bool {
+	return m.Kind == book.Refunded && m.Teller == book.Shop && m.OwnID != ""
 }

@@ -77,6 +77,10 @@ const (
 
 // planBooking only reads. It finds what a report is about, and keeps of it what the book does not have.
 func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err error) {
+	r, err = tx.withLostDispute(orderID, r)
+	if err != nil {
+		return b, err
+	}
 	dispute, err := tx.nextDispute(orderID, r)
 	if err != nil {
 		return b, err
