@@ -12,4 +12,6 @@
 //
 // Money and quantities are the digits that the vendor sent. A number that jq calculated is refused: it went through a
 // float, or might have. Sums, decimal points and units are Go's: TestCalculatedNumbersAreRefused.
+//
+// Bytes that are not UTF-8 may stand in names and addresses, and decide nothing: TestStrayBytes.
 package mapping

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
+	"comanda/handlers/internal/stray"
 	"comanda/handlers/order"
 )
 
@@ -90,7 +92,7 @@ func (m *Mapping) Split(ctx context.Context, body []byte) ([][]byte, error) {
 	if m.each == nil {
 		return [][]byte{body}, nil
 	}
-	in, err := m.input(Delivery{Body: body})
+	in, err := m.input(Delivery{Body: stray.Wrap(body)})
 	if err != nil {
 		return nil, err
 	}
@@ -102,8 +104,12 @@ func (m *Mapping) Split(ctx context.Context, body []byte) ([][]byte, error) {
 		return nil, fmt.Errorf("each has no use for %s: it gives the parts of a batch, and map says what each part is", v.kind)
 	}
 	items := make([][]byte, len(results))
+	wrapped := !utf8.Valid(body)
 	for i, item := range results {
 		items[i] = encode(item)
+		if wrapped {
+			items[i] = stray.Unwrap(items[i])
+		}
 	}
 	return items, nil
 }
@@ -125,15 +131,27 @@ func (m *Mapping) Lookup(ctx context.Context, d Delivery) (l Lookup, skip *Resul
 	if m.ask == nil {
 		return l, nil, nil
 	}
-	in, err := m.input(d)
-	if err != nil {
-		return l, nil, err
-	}
-	l, v, err := m.lookup(ctx, in)
-	if err == nil && v != nil && v.kind == Skip {
-		return l, &Result{Kind: Skip, Why: v.why}, nil
+	r, l, err := m.readTwice(d, func(d Delivery) (Result, Lookup, error) { return m.skipOrLookup(ctx, d) })
+	if r.Kind == Skip {
+		return l, &r, nil
 	}
 	return l, nil, err
+}
+
+// skipOrLookup is Lookup for a delivery in UTF-8. The result has no Kind unless it is skipped.
+func (m *Mapping) skipOrLookup(ctx context.Context, d Delivery) (Result, Lookup, error) {
+	in, err := m.input(d)
+	if err != nil {
+		return Result{}, Lookup{}, err
+	}
+	l, v, err := m.lookup(ctx, in)
+	if err != nil {
+		return Result{}, Lookup{}, err
+	}
+	if v != nil && v.kind == Skip {
+		return Result{Kind: Skip, Why: v.why}, l, nil
+	}
+	return Result{}, l, nil
 }
 
 // lookup runs ask. Gone and news are Map's to tell, which knows the sender: there is nothing to ask for them.
@@ -165,7 +183,12 @@ func (m *Mapping) MapOrLookup(ctx context.Context, d Delivery, from order.Sender
 }
 
 // mapUnless maps a delivery, or returns its unanswered look-up if that is to be made first.
-func (m *Mapping) mapUnless(ctx context.Context, d Delivery, from order.Sender, first func(Lookup) bool) (r Result, none Lookup, err error) {
+func (m *Mapping) mapUnless(ctx context.Context, d Delivery, from order.Sender, first func(Lookup) bool) (Result, Lookup, error) {
+	return m.readTwice(d, func(d Delivery) (Result, Lookup, error) { return m.mapUTF8(ctx, d, from, first) })
+}
+
+// mapUTF8 is mapUnless for a delivery in UTF-8.
+func (m *Mapping) mapUTF8(ctx context.Context, d Delivery, from order.Sender, first func(Lookup) bool) (r Result, none Lookup, err error) {
 	in, err := m.input(d)
 	var v *verdict
 	if err == nil && m.ask != nil && d.Asked == nil {

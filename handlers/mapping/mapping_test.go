@@ -127,10 +127,9 @@ func TestVariables(t *testing.T) {
 
 func TestBodiesThatAreNoJSON(t *testing.T) {
 	for body, want := range map[string]string{
-		"":                  "the body is no JSON: it is empty",
-		"webhook_id=5":      "the body is no JSON: invalid character 'w' looking for beginning of value",
-		"{} {}":             "the body is no JSON: something follows its JSON value",
-		"{\"id\":\"\xff\"}": "the body is no JSON: it holds bytes that are not UTF-8",
+		"":             "the body is no JSON: it is empty",
+		"webhook_id=5": "the body is no JSON: invalid character 'w' looking for beginning of value",
+		"{} {}":        "the body is no JSON: something follows its JSON value",
 	} {
 		if got := mapped(t, `.`, body); got != want+"; set the webhook's format to JSON at the vendor" {
 			t.Errorf("%q: %s", body, got)
