@@ -53,7 +53,7 @@ var notForPrograms = []string{
 	"GET /", "GET /rail", "GET /tickets/:id", "GET /orders", "GET /orders/:id", "GET /orders/:id/receipt", "GET /attention", "GET /day",
 	"GET /graph", "GET /truth", "GET /relay", "GET /search", "GET /manual", "GET /manual/:id", "GET /problems/:id", "GET /language", "GET /events", "GET /static/:id",
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",
-	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /waiting/confirm", "POST /waiting/act",
+	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /sources/gap", "POST /waiting/confirm", "POST /waiting/act",
 	"GET /customers", "GET /customers/:id", "POST /customers", "GET /credit/confirm", "GET /credit/slip", "POST /credit/undo", "POST /credit/mode", "POST /credit/note",
 	"GET /rail/confirm", "GET /waiting/confirm", "GET /attention/confirm", "POST /attention/settle", "POST /attention/undo", "POST /rail/undo", "POST /waiting/undo",
 	"GET /code", "POST /code", "GET /network", "POST /network",

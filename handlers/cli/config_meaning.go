@@ -42,6 +42,8 @@ type sourceMeaning struct {
 	Every     string `json:"every,omitempty"` // between two pulls
 	Trial     bool   `json:"trial"`
 
+	QuickEvery string `json:"quick_every,omitempty"` // between two pulls while orders come, where that is less
+
 	CopiesNothing bool `json:"copies_nothing"`
 }
 
@@ -137,6 +139,9 @@ func meaningOf(c source.Config) sourceMeaning {
 	}
 	if m.ByList {
 		m.Address, m.AtVendor, m.Signature = "", "", ""
+		if pace, lasts := c.QuickPace(); lasts > 0 {
+			m.QuickEvery = pace.String()
+		}
 	}
 	if newest := source.Newest(c.Preset); newest != c.Preset {
 		m.Newer = newest
@@ -206,6 +211,9 @@ func (s *session) explainSource(one sourceMeaning) {
 		line("source "+one.Name, "orders come from the vendor's list, which is read every "+one.Every)
 	} else {
 		line("source "+one.Name, "orders come to POST "+one.Address)
+	}
+	if one.QuickEvery != "" {
+		line("", "that keeps within the vendor's allowance of requests; while orders come, it is read every "+one.QuickEvery)
 	}
 	switch {
 	case one.Newer != "":

@@ -23,7 +23,7 @@ type sentence struct {
 // the worst other news and the customers that it keeps waiting.
 func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentence) {
 	l := v.lang
-	others := troubles.Without(inOwnWords...).Without(trouble.ListFails, trouble.WebhookSilent)
+	others := troubles.Without(inOwnWords...).Without(trouble.ListFails, trouble.ListGap, trouble.WebhookSilent)
 	faults, warnings := others.AtLeast(trouble.Fault), others.Below(trouble.Fault)
 	stop := v.stopSentence(s, faults)
 	waiting := l.series(l.owedClauses("say.waiting.", sumOwed(s.Waiting)))

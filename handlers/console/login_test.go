@@ -216,7 +216,7 @@ func TestViewRole(t *testing.T) {
 	eve := s.login("eve")
 	s.hold("shop/1", "same payment", "")
 	s.do("POST", "/waiting/act", url.Values{"do": {"refund"}, "order": {"1 shop/1"}, "reason": {"r"}}, keyed(eve)).wants(403)
-	for _, path := range []string{"/deliveries/retry", "/rail/undo", "/waiting/undo", "/attention/settle", "/attention/undo", "/credit/import", "/reconcile"} {
+	for _, path := range []string{"/deliveries/retry", "/sources/gap", "/rail/undo", "/waiting/undo", "/attention/settle", "/attention/undo", "/credit/import", "/reconcile"} {
 		s.do("POST", path, url.Values{"source": {"shop"}}, keyed(eve)).wants(403)
 	}
 	for _, path := range everyPage {

@@ -69,6 +69,7 @@ func (c *Console) actRoutes() []access.Route {
 		c.post("/rail/undo", c.undoAct),
 		c.post("/rail/act", c.act),
 		c.post("/deliveries/retry", c.retryDeliveries),
+		c.post("/sources/gap", c.closeGap),
 		c.post("/waiting/confirm", c.toConfirmation),
 		c.post("/waiting/act", c.choose),
 		c.post("/waiting/undo", c.undoChoice),

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"comanda/handlers/acts"
 	"comanda/schema/trouble"
@@ -23,7 +24,9 @@ type sourceSheet struct {
 	AsideN  int64
 	Retry   int64 // how many of them one press of the button retries
 	Waiting int64
-	Silent  bool // no running server has this source
+	Silent  bool   // no running server has this source
+	Late    string // how long an order can take, in words
+	Gap     string // the days that its list no longer had, in words
 }
 
 func (c *Console) sources(v *visit) error {
@@ -42,6 +45,12 @@ func (c *Console) sources(v *visit) error {
 	})
 	if err != nil {
 		return err
+	}
+	for i, s := range all {
+		all[i].Late = v.lang.lateness(s.Source)
+		if s.HasGap() {
+			all[i].Gap = v.lang.gap(s.Name, s.GapFrom, s.GapTo)
+		}
 	}
 	return v.show(http.StatusOK, "sources", sheet{Live: true, Every: 30, Body: all})
 }
@@ -76,17 +85,61 @@ func readSource(tx *store.Tx, known store.Source, counts []store.DeliveryCount) 
 	return s, err
 }
 
-// sourceSentences reports failing lists and silent webhooks. A source with both is told by its list, since no order arrives.
+// sourceSentences reports failing lists, their gaps and silent webhooks. A failing list hides the silent webhook of its
+// source, since no order arrives.
 func (v *visit) sourceSentences(troubles trouble.List) (all []sentence) {
 	for _, t := range troubles {
 		switch {
 		case t.Code == trouble.ListFails:
 			all = append(all, sentence{"bad", v.lang.say("say.list_fails", "Name", t.Subject), "", "/sources"})
+		case t.Code == trouble.ListGap:
+			all = append(all, sentence{"warn", v.lang.gap(t.Subject, t.Number("FromMS"), t.Number("ToMS")), "", "/sources"})
 		case t.Code == trouble.WebhookSilent && !troubles.Has(trouble.ListFails, t.Subject):
 			all = append(all, sentence{"warn", v.lang.say("say.webhook_silent", "Name", t.Subject), "", "/sources"})
 		}
 	}
 	return all
+}
+
+// gap says which days a source's list no longer had.
+func (l *language) gap(source string, from, to int64) string {
+	return l.say("say.list_gap", "Name", source, "From", l.time(from, l.region.day), "To", l.time(to, l.region.day))
+}
+
+// lateness says how long an order of a source's list can take to arrive; "" without a list.
+func (l *language) lateness(s store.Source) string {
+	if s.PaceMS == 0 {
+		return ""
+	}
+	minutes := (s.PaceMS + time.Minute.Milliseconds() - 1) / time.Minute.Milliseconds()
+	if s.ReliesOnList() {
+		return l.say("sources.late.list", "N", minutes)
+	}
+	return l.say("sources.late.webhook", "N", minutes)
+}
+
+// closeGap is POST /sources/gap, by which a person says that the days which a list no longer had are seen to.
+func (c *Console) closeGap(v *visit) error {
+	f, err := v.form()
+	if err != nil {
+		return err
+	}
+	to, err := strconv.ParseInt(f.Get("to"), 10, 64)
+	if err != nil {
+		return refusal{http.StatusBadRequest, "error.form", ""}
+	}
+	var closed bool
+	err = c.opt.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		closed, err = tx.CloseGap(v.who(), f.Get("source"), to)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if !closed {
+		return v.done("/sources", v.lang.say("result.nothing"))
+	}
+	return v.done("/sources", v.lang.say("sources.gap.closed"))
 }
 
 // retryDeliveries is POST /deliveries/retry. It takes a delivery's id, or a source's name for its newest set-aside

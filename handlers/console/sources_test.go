@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/handlers/inbox"
 	"comanda/handlers/triage"
@@ -232,4 +234,23 @@ func TestListsSpeakOnTheFirstPage(t *testing.T) {
 	s.get("/sources").wants(200, "without a webhook", "401 of the shop", "that your tunnel runs")
 	s.lang = "es"
 	s.get("/").wants(200, "No están llegando los pedidos de web", "El webhook de till").never("do not arrive")
+}
+
+func TestWhatAListLeavesOutIsShown(t *testing.T) {
+	t.Parallel()
+	from := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	web := store.Source{Name: "web", ByList: true, PaceMS: 300_000, GapFrom: from.UnixMilli(), GapTo: from.AddDate(0, 0, 10).UnixMilli(), ListDenied: "403 of the shop"}
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error {
+		web.SeenAt = tx.Now()
+		return errors.Join(tx.PutSource(web), tx.PutSource(store.Source{Name: "hooked", SeenAt: tx.Now(), PaceMS: 900_000}))
+	})
+	s.get("/").wants(200, "Orders and refunds of web from", "may be missing")
+	s.get("/sources").wants(200, "within 5 minutes", "within 15 minutes if its webhook is lost", "403 of the shop", "I have seen to those days")
+	s.lang = "es"
+	s.get("/sources").wants(200, "en 5 minutos", "Pueden faltar pedidos")
+	s.lang = "en"
+	s.do("POST", "/sources/gap", url.Values{"source": {"web"}}).wants(400)
+	s.do("POST", "/sources/gap", url.Values{"source": {"web"}, "to": {strconv.FormatInt(web.GapTo, 10)}})
+	s.get("/sources").wants(200).never("may be missing")
 }

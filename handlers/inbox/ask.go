@@ -72,22 +72,6 @@ func (b *Inbox) mapWithAnswer(ctx context.Context, r *reading, address string) (
 	return b.mapOne(ctx, *r)
 }
 
-// withoutRefundList is the error of a pull, unless it only says that the list of refunds is unusable. That is warned of once.
-func (b *Inbox) withoutRefundList(s *Source, err error) error {
-	if err == nil {
-		s.refundListFails.Store(false)
-		return nil
-	}
-	if !errors.Is(err, vendor.ErrRefundList) {
-		return err
-	}
-	warned := s.refundListFails.Swap(true)
-	if !warned {
-		b.log.Warn("refunds whose webhook never came are not found", "source", s.Name, "error", err)
-	}
-	return nil
-}
-
 // worthAnotherTry reports whether a failed look-up may succeed later: the shop is down, or refuses a key that can be
 // replaced. An order that it does not find turns up within minutes or never.
 func worthAnotherTry(err error, tries int) bool {

@@ -5,12 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -263,61 +259,5 @@ func TestOrderTooLargeIsSetAside(t *testing.T) {
 	r.settle()
 	if !strings.HasPrefix(r.outcome(), "aside this order of the shop's list has 9.5 MiB") {
 		t.Error(r.outcome())
-	}
-}
-
-// idleVendor has no orders, in the shape of every vendor's list. Its tokens live as long as the vendor's.
-type idleVendor struct{ requests atomic.Int64 }
-
-func (v *idleVendor) RoundTrip(r *http.Request) (*http.Response, error) {
-	v.requests.Add(1)
-	w := httptest.NewRecorder()
-	switch {
-	case r.Method == http.MethodPost && strings.Contains(r.URL.Host, "zettle"):
-		fmt.Fprint(w, `{"access_token":"t","expires_in":7200}`)
-	case r.Method == http.MethodPost:
-		fmt.Fprint(w, `{"access_token":"t","expires_in":86399}`)
-	case strings.Contains(r.URL.Path, "wp-json"):
-		fmt.Fprint(w, `[]`)
-	default:
-		fmt.Fprint(w, `{"orders":[],"data":[],"receipts":[],"purchases":[],"results":[],"disputes":[],"paging":{"total":0,"offset":0,"limit":30}}`)
-	}
-	return w.Result(), nil
-}
-
-// With -v it prints the requests of a day without orders.
-func TestIdleDayByList(t *testing.T) {
-	testrun.Long(t, "a day in virtual time for each vendor")
-	for _, preset := range source.Presets() {
-		c, err := source.Config{Name: "shop", Preset: preset, With: map[string]string{"currency": "MXN"}}.Merged()
-		if err != nil || !c.HasList() || preset != source.Newest(preset) {
-			continue
-		}
-		file, key := &c.TokenFile, "name:key\n"
-		if c.TokenURL != "" {
-			file, key = &c.ClientFile, "id\nsecret\n"
-		}
-		if *file = filepath.Join(t.TempDir(), "key"); os.WriteFile(*file, []byte(key), 0o600) != nil {
-			t.Fatal("the key can't be written")
-		}
-		if c.URL == "" {
-			c.URL = "https://shop.example"
-		}
-		day := func(t *testing.T) {
-			var api idleVendor
-			s, err := OpenSource(c, &api)
-			if err != nil {
-				t.Fatal(err)
-			}
-			r := timedShop(t, s)
-			run(t, r.inbox)
-			pass(24*time.Hour - time.Second)
-			n := api.requests.Load()
-			t.Logf("%-14s %d requests a day", preset, n)
-			if n < 1440 || n > 3000 || s.refundListFails.Load() || r.value(`SELECT pull_error FROM sources`) != "" {
-				t.Errorf("the list ended with %q", r.value(`SELECT pull_error FROM sources`))
-			}
-		}
-		t.Run(preset, func(t *testing.T) { synctest.Test(t, day) })
 	}
 }

@@ -74,39 +74,51 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 		return t.wait, nil
 	}
 	found := 0
-	failure := s.readList(ctx, t, func(item []byte, headers map[string]string) error {
-		fresh, err := b.keepPulled(ctx, s, t, item, headers)
-		if fresh {
+	got, failure := s.readList(ctx, t, func(item []byte, headers map[string]string) error {
+		is, err := b.keepPulled(ctx, s, t, item, headers)
+		if is != nothingNew {
 			found++
+		}
+		if is == anOrder {
+			s.reader.lastOrder = time.Now()
 		}
 		return err
 	})
-	failure = b.withoutRefundList(s, failure)
+	failure = b.withoutRefundList(s, t, got, failure)
 	if found > 0 {
 		b.Wake()
 		b.log.Info("orders found in the shop's list", "source", s.Name, "new_or_changed", found)
 	}
-	wait, err = b.endTurn(ctx, s, t, failure)
+	wait, err = b.endTurn(ctx, s, t, got, failure)
 	if err != nil {
 		b.findTroubles(ctx)
 		return wait, err
 	}
-	if t.row.PullError != "" { // the read before had failed, and that trouble is over
+	failedBefore := t.row.PullError != ""
+	if failedBefore || got.gapTo != 0 { // a trouble is over, or has begun
 		b.findTroubles(ctx)
 	}
 	return wait, nil
 }
 
-// quickAPI is an API that can make a read cheaper if a thorough one follows soon.
-type quickAPI interface {
-	Glance(ctx context.Context, since time.Time, take func(item []byte, headers map[string]string) error) (pages int, err error)
+// readingAPI is an API that can make a read cheaper if a thorough one follows soon, and tells what it has left out.
+type readingAPI interface {
+	Read(ctx context.Context, q vendor.Query, take func(item []byte, headers map[string]string) error) (vendor.Reading, error)
+}
+
+func (s *Source) query(ctx context.Context, q vendor.Query, take func([]byte, map[string]string) error) (vendor.Reading, error) {
+	if api, can := s.API.(readingAPI); can {
+		return api.Read(ctx, q, take)
+	}
+	pages, err := s.API.Pull(ctx, q.Since, take)
+	return vendor.Reading{Pages: pages}, err
 }
 
 // readList asks the vendor, unless its Retry-After still holds. A read that a refund waits for is never a quick one.
-func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[string]string) error) error {
+func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[string]string) error) (haul, error) {
 	r := &s.reader
 	if t.start.Before(r.refusedUntil) {
-		return r.refusal
+		return haul{}, r.refusal
 	}
 	noRefundWaits := t.list == store.ListRead
 	thoroughIsDue := t.start.Sub(r.thorough) >= thoroughEvery
@@ -117,11 +129,7 @@ func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[str
 	} else if quick {
 		overlap = quickOverlap
 	}
-	read := s.API.Pull
-	if api, can := s.API.(quickAPI); can && quick {
-		read = api.Glance
-	}
-	_, err := read(ctx, time.UnixMilli(t.from).Add(-overlap), take)
+	reading, err := s.query(ctx, vendor.Query{Since: time.UnixMilli(t.from).Add(-overlap), Glance: quick}, take)
 	if refused, is := errors.AsType[*vendor.Refused](err); is && vendor.IsOutage(err) {
 		r.refusal = err
 		r.refusedUntil = time.Now().Add(min(refused.RetryAfter, mostRetryAfter))
@@ -130,23 +138,33 @@ func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[str
 	if ordersWereRead && !quick {
 		r.thorough = t.start
 	}
-	return err
+	return s.haulOf(t, !quick, reading, err), err
 }
 
+// finding is what an item of a list is to comanda.
+type finding int
+
+const (
+	nothingNew finding = iota
+	otherNews          // such as a refund, a cancellation, or an item that can't be read
+	anOrder            // new or changed; so counts each item that can't be read without its look-up
+)
+
 // keepPulled stores one order of the list as a delivery, unless it says nothing new.
-func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, headers map[string]string) (fresh bool, err error) {
+func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, headers map[string]string) (finding, error) {
 	kept, err := json.Marshal(headers)
 	if err != nil {
-		return false, fmt.Errorf("keep the headers of a pulled order: %w", err)
+		return nothingNew, fmt.Errorf("keep the headers of a pulled order: %w", err)
 	}
 	d := store.Delivery{Source: s.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
-	old, err := b.saysNothingNew(ctx, s, d)
+	is, err := b.examine(ctx, s, d)
 	if err != nil {
-		return false, err
+		return nothingNew, err
 	}
-	if old {
-		return false, nil
+	if is == nothingNew {
+		return nothingNew, nil
 	}
+	var fresh bool
 	err = b.director.DB.Accept(ctx, func(tx *store.Tx) (err error) {
 		if err := s.noteLongStop(tx, t); err != nil {
 			return err
@@ -154,7 +172,10 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 		fresh, err = tx.KeepDelivery(d)
 		return err
 	})
-	return fresh, err
+	if !fresh {
+		return nothingNew, err
+	}
+	return is, err
 }
 
 // noteLongStop records the end of a long stop, if the last whole read of the list is older than the source's catch-up.
@@ -176,42 +197,52 @@ func (s *Source) noteLongStop(tx *store.Tx, t turn) error {
 	return tx.PutSource(row)
 }
 
-// saysNothingNew reports whether an order of the list is stored already, is unpaid, or would change neither its sale nor the
-// book. It only reads. One that needs a look-up counts as new until it is stored.
-func (b *Inbox) saysNothingNew(ctx context.Context, s *Source, d store.Delivery) (bool, error) {
+// examine finds nothing new in an item of the list that is stored already, is unpaid, or would change neither its sale nor
+// the book. It only reads. One that needs a look-up counts as new until it is stored.
+func (b *Inbox) examine(ctx context.Context, s *Source, d store.Delivery) (finding, error) {
 	var stored bool
 	err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
 		stored, err = tx.HasDelivery(d.Source, d.Digest)
 		return err
 	})
 	if err != nil {
-		return false, err
+		return nothingNew, err
 	}
 	if stored {
-		return true, nil
+		return nothingNew, nil
 	}
 	if b.deaths.suspects(d) { // its lane finds out
-		return false, nil
+		return otherNews, nil
 	}
 	r := reading{delivery: d, source: s}
 	if !b.single(ctx, &r) {
-		return false, nil
+		return otherNews, nil
 	}
 	lookup, skipped, err := b.lookup(ctx, r)
 	if skipped != nil {
-		return true, nil
+		return nothingNew, nil
 	}
 	if err != nil {
-		return false, nil //nolint:nilerr // the same error sets the delivery aside, where a person sees it
+		return otherNews, nil //nolint:nilerr // the same error sets the delivery aside, where a person sees it
 	}
 	if lookup.Address != "" && !lookup.Optional {
-		return false, nil
+		return anOrder, nil
 	}
 	r.result, err = b.mapOne(ctx, r)
 	if err != nil {
-		return false, nil //nolint:nilerr // as above
+		return otherNews, nil //nolint:nilerr // as above
 	}
-	return b.changesNothing(ctx, r)
+	known, err := b.changesNothing(ctx, r)
+	if err != nil {
+		return nothingNew, err
+	}
+	switch {
+	case known:
+		return nothingNew, nil
+	case r.isOrder():
+		return anOrder, nil
+	}
+	return otherNews, nil
 }
 
 // changesNothing reports whether a mapped item is skipped, or is an order that the file has just so. It only reads.

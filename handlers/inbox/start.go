@@ -73,7 +73,10 @@ func (s *Source) start(tx *store.Tx) error {
 		}
 		if !s.hasList() {
 			row.PullError, row.PullFailures = "", 0
+			row.PaceMS, row.ListDenied = 0, ""
+			return
 		}
+		row.PaceMS = s.Pace(row.ReliesOnList()).Milliseconds()
 	})
 	if err != nil {
 		return err

@@ -16,11 +16,7 @@ func (s *Source) TryList(ctx context.Context, since time.Time) error {
 	if !s.hasList() {
 		return ErrNoList
 	}
-	read := s.API.Pull
-	if api, can := s.API.(quickAPI); can {
-		read = api.Glance
-	}
-	_, err := read(ctx, since, func([]byte, map[string]string) error { return nil })
+	_, err := s.query(ctx, vendor.Query{Since: since, Glance: true}, func([]byte, map[string]string) error { return nil })
 	if errors.Is(err, vendor.ErrRefundList) { // a server goes on without that list
 		return nil
 	}

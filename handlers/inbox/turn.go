@@ -9,8 +9,8 @@ import (
 )
 
 // One server at a time reads a shop's list: it moves sources.pull_at ahead, and the others wait until then. A list that is
-// relied on is read every minute. Its server therefore reserves it for several reads, which write nothing unless they find
-// an order or fail.
+// relied on is mostly read every minute. Its server therefore reserves it for several reads, which write nothing unless they
+// find an order or fail.
 const (
 	reserveFor   = 5 * time.Minute
 	reserveSpare = 30 * time.Second // for the read that is under way
@@ -24,10 +24,12 @@ const (
 
 // reader is what a server remembers between two reads of a list. One goroutine uses it.
 type reader struct {
-	until  int64 // the pull_at of its reservation, or 0
-	from   int64 // when the last whole read under that reservation began, or 0
-	byShop bool  // from is by the shop's clock
+	until  int64         // the pull_at of its reservation, or 0
+	pace   time.Duration // for which that reservation was made
+	from   int64         // when the last whole read under that reservation began, or 0
+	byShop bool          // from is by the shop's clock
 
+	lastOrder    time.Time // when a read last found an order
 	thorough     time.Time // when the last whole read with the long overlap began
 	refusal      error     // with a Retry-After
 	refusedUntil time.Time
@@ -36,6 +38,7 @@ type reader struct {
 // turn is one server's right to read a list.
 type turn struct {
 	wait  time.Duration   // until the next one is due; 0 is now
+	pace  time.Duration   // that its lease allows for
 	began int64           // Unix milliseconds
 	start time.Time       // the same moment, for measuring
 	from  int64           // when the last whole pull began
@@ -66,13 +69,22 @@ func (t turn) beganAt(s *Source) (began int64, byShop bool) {
 	return t.began, true
 }
 
-// lease is how far a turn moves pull_at, and whether that reserves the list for several reads.
-func (s *Source) lease(row store.Source) (d time.Duration, reserves bool) {
-	pace := s.Pace(row.ReliesOnList())
-	if row.ReliesOnList() && pace < reserveFor {
-		return reserveFor + pace + reserveSpare, true
+// paceNow is the time between two reads. Where the vendor's allowance makes an idle list slow, it is quick while orders come.
+func (s *Source) paceNow(row store.Source) time.Duration {
+	quick, lasts := s.QuickPace()
+	ordersCome := time.Since(s.reader.lastOrder) < lasts
+	if row.ReliesOnList() && ordersCome {
+		return quick
 	}
-	return pace, false
+	return s.Pace(row.ReliesOnList())
+}
+
+// lease is how far a turn moves pull_at, and whether that reserves the list for several reads.
+func (t turn) lease() (d time.Duration, reserves bool) {
+	if t.row.ReliesOnList() && t.pace < reserveFor {
+		return reserveFor + t.pace + reserveSpare, true
+	}
+	return t.pace, false
 }
 
 // holds reports whether the reservation is still this server's. A step of the clock ends it, as does another server's start.
@@ -108,9 +120,9 @@ func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 	if err != nil {
 		return turn{}, err
 	}
-	_, reserves := s.lease(t.row)
+	_, reserves := t.lease()
 	if reserves && t.wait == 0 {
-		s.reader.until = t.row.PullAt
+		s.reader.until, s.reader.pace = t.row.PullAt, t.pace
 	}
 	return t, nil
 }
@@ -118,7 +130,7 @@ func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 // reservedTurn is a further turn under this server's reservation, and only reads. It reports false if the reservation is
 // over, or a refund waits for the list.
 func (s *Source) reservedTurn(tx *store.Tx) (t turn, reserved bool, err error) {
-	t = turn{began: tx.Now(), start: time.Now(), from: s.reader.from}
+	t = turn{began: tx.Now(), start: time.Now(), from: s.reader.from, pace: s.reader.pace}
 	t.row, _, err = tx.Source(s.Name)
 	if err != nil {
 		return t, false, err
@@ -127,7 +139,7 @@ func (s *Source) reservedTurn(tx *store.Tx) (t turn, reserved bool, err error) {
 	if err != nil {
 		return t, false, err
 	}
-	lease, _ := s.lease(t.row)
+	lease, _ := t.lease()
 	left := time.Duration(t.row.PullAt-t.began) * time.Millisecond
 	spent := lease - left
 	lasts := s.reader.holds(t.row) && spent >= 0 && spent < reserveFor
@@ -171,14 +183,15 @@ func (s *Source) newTurn(tx *store.Tx) (t turn, err error) {
 	if t.from == 0 { // a trial has no go-live
 		t.from = t.began
 	}
-	lease, _ := s.lease(t.row)
+	t.pace = s.paceNow(t.row)
+	lease, _ := t.lease()
 	t.row.PullAt = t.began + lease.Milliseconds()
 	return t, tx.PutSource(t.row)
 }
 
 // rest is how long the shop is left alone after a turn.
 func (s *Source) rest(t turn, failed bool) time.Duration {
-	pace := s.Pace(t.row.ReliesOnList())
+	pace := s.paceNow(t.row)
 	most := pace
 	if t.row.ReliesOnList() {
 		most = max(pace, mostPullPause)
@@ -191,17 +204,19 @@ func (s *Source) rest(t turn, failed bool) time.Duration {
 }
 
 // endTurn moves the time from which the next pull asks, if this one ended whole. It returns how long to wait.
-func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, failure error) (time.Duration, error) {
+func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failure error) (time.Duration, error) {
 	r := &s.reader
 	whole := failure == nil
 	rest := s.rest(t, !whole)
-	// A failure ends the reservation. So does a slow shop, which rests longer than the reservation allows for.
-	staysReserved := r.until != 0 && whole && rest <= max(s.Pace(true), reserveSpare)
+	// A failure ends the reservation. So does a slow or an idle shop, which rests longer than the reservation allows for.
+	staysReserved := r.until != 0 && whole && rest <= max(t.pace, reserveSpare)
+	slowest := max(s.Pace(t.row.ReliesOnList()), rest.Truncate(time.Second))
 	if whole {
 		r.from, r.byShop = t.beganAt(s)
 	}
+	sameLimits := got.noted(t.row, slowest) == t.row
 	nothingToWrite := staysReserved && t.list == store.ListRead && t.row.PullError == ""
-	if nothingToWrite {
+	if nothingToWrite && sameLimits {
 		return rest, nil
 	}
 	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
@@ -213,6 +228,7 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, failure error) (
 		if whole {
 			row.PulledAt, row.ByShop = r.from, r.byShop
 			row.PullError, row.PullFailures = "", 0
+			row = got.noted(row, slowest)
 		} else {
 			row.PullError = failure.Error()
 			row.PullFailures++

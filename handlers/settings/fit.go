@@ -126,5 +126,10 @@ func (to *ServeConfig) addFile(file *config.File) error {
 		wrong = append(wrong, source.FitReal(to.Sources, refunds))
 	}
 	to.Warnings = append(to.Warnings, StillPacked(to.Sources, to.Remote)...)
+	for _, one := range to.Sources {
+		if warning := one.PaceWarning(); warning != "" {
+			to.Warnings = append(to.Warnings, warning)
+		}
+	}
 	return Usage(errors.Join(append(wrong, misfits(to.Sources, to.Remote)...)...))
 }

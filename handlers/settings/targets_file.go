@@ -163,8 +163,11 @@ func (t TargetConfig) TokensAt(rt http.RoundTripper, now func() time.Time) (func
 		return nil, nil
 	}
 	c := t.Dialect.Config
-	client, err := vendor.Open(vendor.Options{Source: source.Config{URL: t.URL, TokenURL: t.Dialect.At.Token, ClientFile: c.ClientFile},
-		Transport: rt, Now: now, Timeout: t.Timeout, BasicClient: c.TokenAuth == "basic"})
+	api := source.Config{URL: t.URL, TokenURL: t.Dialect.At.Token, ClientFile: c.ClientFile}
+	if same, err := source.Preset(c.Vendor); err == nil {
+		api.Causes = same.Causes
+	}
+	client, err := vendor.Open(vendor.Options{Source: api, Transport: rt, Now: now, Timeout: t.Timeout, BasicClient: c.TokenAuth == "basic"})
 	if err != nil {
 		return nil, err
 	}

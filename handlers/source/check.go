@@ -45,6 +45,7 @@ func (c Config) Check() []Problem {
 	merged.checkCredit(&all)
 	merged.checkAtOnce(&all)
 	merged.checkCatchUp(&all)
+	merged.checkBounds(&all)
 	c.checkSecrets(&all)
 	merged.checkAPI(&all, c.Pull != nil && c.Pull.Every != Duration{Given: true})
 	return all
@@ -184,14 +185,6 @@ func (c Config) HasList() bool { return c.Pull != nil && c.Pull.List != "" }
 // ByList reports whether orders come from the vendor's list alone: it is asked, and no setting speaks of a webhook.
 func (c Config) ByList() bool {
 	return c.Pulls() && c.Map != "" && !c.hasWebhook()
-}
-
-// Pace is the time between two reads of the list. It is short while the list is relied on for new orders.
-func (c Config) Pace(reliedOn bool) time.Duration {
-	if reliedOn {
-		return c.Pull.Every.Or(time.Minute)
-	}
-	return c.Pull.Every.Or(15 * time.Minute)
 }
 
 // checkAPI requires the settings that look-ups and lists need. pull is whether the shop itself asks for a list.

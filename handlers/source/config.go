@@ -59,7 +59,7 @@ type Config struct {
 
 // Pull says how the vendor's list of orders is asked for.
 type Pull struct {
-	Every    Duration          `toml:"every"`   // unless given 1m, or 15m beside a webhook that works; "0s" switches it off
+	Every    Duration          `toml:"every"`   // see Config.Pace; "0s" switches it off
 	Limit    int               `toml:"limit"`   // $limit, the orders a page: 100 unless given, and less after a page that was too large
 	List     string            `toml:"list"`    // jq: the address of the first page; $since is RFC 3339 in UTC, $since_unix seconds
 	Items    string            `toml:"items"`   // jq: the array of bodies, each as a webhook would bring it
@@ -68,6 +68,13 @@ type Pull struct {
 	Refunds  *RefundList       `toml:"refunds"`
 	Disputes *RefundList       `toml:"disputes"`
 	Trash    *RefundList       `toml:"trash"`
+
+	Allowance *Allowance `toml:"allowance"` // nil: the vendor publishes none
+
+	// History is how long ago the oldest change may be that the list has for certain. HistoryStatus is the status with which
+	// the vendor refuses a list that goes further back. Without one, it leaves the older changes out.
+	History       Duration `toml:"history"`
+	HistoryStatus int      `toml:"history-status"`
 
 	// Wider says that the list may hold sales that the webhook leaves out on purpose. Beside one it is read only if Every is given.
 	Wider bool `toml:"wider"`

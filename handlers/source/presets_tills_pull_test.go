@@ -26,7 +26,7 @@ func TestListsOfTills(t *testing.T) {
 			`{"data": [{"id": "txn_2", "status": "canceled", "updated_at": "T"}], "meta": {"pagination": {"has_more": false}}}`,
 			[]string{`{"data":{"id":"txn_1","status":"completed","updated_at":"T"},"event_type":"transaction.completed","occurred_at":"T"}`,
 				`{"data":{"id":"txn_2","status":"canceled","updated_at":"T"},"event_type":"transaction.canceled","occurred_at":"T"}`}},
-		{"loyverse", "/v1.0/receipts?limit=250&updated_at_min=2026-11-02T16%3A15%3A00Z", "&cursor=abc%3D",
+		{"loyverse", "/v1.0/receipts?limit=250&updated_at_min=2026-11-02T16%3A15%3A00.000Z", "&cursor=abc%3D",
 			`{"receipts": [{"receipt_number": "1-1"}], "cursor": "abc="}`, `{"receipts": [{"receipt_number": "1-2"}]}`,
 			[]string{`{"receipts":[{"receipt_number":"1-1"}],"type":"receipts.update"}`, `{"receipts":[{"receipt_number":"1-2"}],"type":"receipts.update"}`}},
 	} {

@@ -100,6 +100,7 @@ var (
 // Sources.
 var (
 	ListFails      = Code{"list_fails", Warning, "list of source * fails"}
+	ListGap        = Code{"list_gap", Warning, "list of source * has a gap"}
 	WebhookSilent  = Code{"webhook_silent", Warning, "webhook of source * silent"}
 	RefundsUnread  = Code{"refunds_unread", Warning, "refunds of source * unread"}
 	SourceMissing  = Code{"source_missing", Warning, "source * missing"}

@@ -22,16 +22,21 @@ type Source struct {
 	MissedWebhooks int64 `json:"missed_webhooks"` // orders that only the list has brought since the last webhook
 	CountFrom      int64 `json:"-"`               // the first delivery that MissedWebhooks has not counted; 0 before the first count
 
+	PaceMS     int64  `json:"pace_ms"`     // the longest time between two reads of its list, and so how late an order can be; 0 without one
+	GapFrom    int64  `json:"gap_from"`    // the beginning of a time that the vendor's list no longer had, or 0
+	GapTo      int64  `json:"gap_to"`      // its end; both are 0 again once a person has seen to it
+	ListDenied string `json:"list_denied"` // why its list of refunds or disputes is not read, or ""
+
 	// ByShop says that a new PulledAt or BackAt is by the shop's clock, so that it does not follow ours.
 	ByShop bool `json:"-"`
 }
 
 const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, mapped_at,
-	by_list = 1, pull_failures, missed_webhooks, count_from`
+	by_list = 1, pull_failures, missed_webhooks, count_from, pace_ms, gap_from, gap_to, list_denied`
 
 func scanSource(scan func(...any) error, s *Source) error {
 	return scan(&s.Name, &s.LiveAt, &s.BackAt, &s.SeenAt, &s.PulledAt, &s.PullAt, &s.PullError, &s.Mapping, &s.MappedAt,
-		&s.ByList, &s.PullFailures, &s.MissedWebhooks, &s.CountFrom)
+		&s.ByList, &s.PullFailures, &s.MissedWebhooks, &s.CountFrom, &s.PaceMS, &s.GapFrom, &s.GapTo, &s.ListDenied)
 }
 
 const (
@@ -65,10 +70,11 @@ func (tx *Tx) Sources() ([]Source, error) { return engine.Collect(tx.sql, sqlSou
 
 // A time that has changed names the boot whose clock it follows, or none if it is known to be right.
 const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot, mapped_at,
-	by_list, pull_failures, missed_webhooks, count_from)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11, $12, $13, $14, $15, $16)
+	by_list, pull_failures, missed_webhooks, count_from, pace_ms, gap_from, gap_to, list_denied)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20)
 	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping, mapped_at = excluded.mapped_at,
 	by_list = excluded.by_list, pull_failures = excluded.pull_failures, missed_webhooks = excluded.missed_webhooks, count_from = excluded.count_from,
+	pace_ms = excluded.pace_ms, gap_from = excluded.gap_from, gap_to = excluded.gap_to, list_denied = excluded.list_denied,
 	live_boot   = CASE WHEN sources.live_at IS NOT DISTINCT FROM excluded.live_at THEN sources.live_boot ELSE excluded.live_boot END, live_at = excluded.live_at,
 	back_boot   = CASE WHEN sources.back_at = excluded.back_at     THEN sources.back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
 	seen_boot   = CASE WHEN sources.seen_at = excluded.seen_at     THEN sources.seen_boot   ELSE excluded.seen_boot   END, seen_at   = excluded.seen_at,
@@ -89,7 +95,7 @@ func (tx *Tx) PutSource(s Source) error {
 		byList = 1
 	}
 	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, liveBoot, boot, pulledBoot, s.MappedAt,
-		byList, s.PullFailures, s.MissedWebhooks, s.CountFrom)
+		byList, s.PullFailures, s.MissedWebhooks, s.CountFrom, s.PaceMS, s.GapFrom, s.GapTo, s.ListDenied)
 	return err
 }
 

@@ -29,7 +29,10 @@ func (s Source) ListFails() bool { return s.ReliesOnList() && s.PullFailures >= 
 // WebhookSilent reports that the list finds orders while no webhook arrives.
 func (s Source) WebhookSilent() bool { return s.MissedWebhooks >= silentFrom }
 
-// TroubleList has ListFails and WebhookSilent. It quotes nothing of the vendor's, since /readyz is open to all.
+// HasGap reports that orders may be missing, because the vendor's list did not go back far enough.
+func (s Source) HasGap() bool { return s.GapTo != 0 }
+
+// TroubleList has ListFails, WebhookSilent and HasGap. It quotes nothing of the vendor's, since /readyz is open to all.
 func (s Source) TroubleList() (all trouble.List) {
 	if s.ListFails() {
 		all = append(all, trouble.New(trouble.ListFails, s.Name))
@@ -37,7 +40,29 @@ func (s Source) TroubleList() (all trouble.List) {
 	if s.WebhookSilent() {
 		all = append(all, trouble.New(trouble.WebhookSilent, s.Name))
 	}
+	if s.HasGap() {
+		at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+		all = append(all, trouble.New(trouble.ListGap, s.Name, "From", at(s.GapFrom), "To", at(s.GapTo), "FromMS", s.GapFrom, "ToMS", s.GapTo))
+	}
 	return all
+}
+
+// CloseGap notes that a person has seen to the gap of a source's list that ends at to. It reports false if the source has
+// no such gap: another person was faster, or it has grown since it was shown.
+func (tx *Tx) CloseGap(who, source string, to int64) (bool, error) {
+	s, _, err := tx.OpenSource(source)
+	if err != nil {
+		return false, err
+	}
+	if !s.HasGap() || s.GapTo != to {
+		return false, nil
+	}
+	days := time.UnixMilli(s.GapFrom).UTC().Format(time.DateOnly) + " – " + time.UnixMilli(s.GapTo).UTC().Format(time.DateOnly)
+	s.GapFrom, s.GapTo = 0, 0
+	if err := tx.PutSource(s); err != nil {
+		return false, err
+	}
+	return true, tx.Log(who, "unread days seen", "source "+source, days)
 }
 
 // Troubles returns the cause and the sentence of each trouble.
