@@ -44,6 +44,7 @@ var notForPrograms = []string{
 	"GET /welcome", "GET /welcome/account", "POST /welcome/account", "GET /welcome/:id", "POST /settings/limit", "POST /settings/zone", "POST /settings/dismiss",
 	"GET /backups", "POST /backups/key", "POST /backups/key/kept", "POST /backups/download", "POST /backups/stick",
 	"GET /centre", "GET /centre/orders",
+	"POST /settings/refunds",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
 	"GET /restore", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up",
 	"GET /articles", "GET /articles/export", "GET /articles/import", "POST /articles/import", "GET /articles/stock", "POST /articles/stock",

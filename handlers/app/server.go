@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/endpoint"
 	"comanda/handlers/inbox"
 	"comanda/handlers/internal/build"
+	"comanda/handlers/internal/paidrefund"
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/keys"
 	"comanda/handlers/settings"
@@ -124,7 +125,8 @@ func (besideGame) Unaddressed() []string { return nil }
 
 // recordServer commits a server's part of the record together with first.
 func (a *Appliance) recordServer(ctx context.Context, first func(*store.Tx) error) error {
-	writes := []func(*store.Tx) error{first, (*store.Tx).Sync}
+	lapseConfirmations := func(tx *store.Tx) error { return tx.LapseRefunds(paidrefund.Keys(a.server.config.PaidRefunds())) }
+	writes := []func(*store.Tx) error{first, (*store.Tx).Sync, lapseConfirmations}
 	if admin := a.server.keys.Admin; admin != nil {
 		setPassword, err := admin.Prepare(ctx, a.db)
 		if err != nil {
@@ -197,6 +199,7 @@ func (a *Appliance) consoleOptions() console.Options {
 	}
 	opt.Troubles = func() trouble.List { return a.server.handlers.TroubleList() } // the handlers are built after the console
 	opt.NoUnsigned = !c.Webhooks.Unsigned()
+	opt.PaidRefunds = c.PaidRefunds()
 	if sample := a.env.Lab.Sample; sample != nil && !opt.NoUnsigned {
 		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }
 	}

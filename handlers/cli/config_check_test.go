@@ -80,3 +80,22 @@ func TestPresetsCanBeCopied(t *testing.T) {
 	}
 	b.failed(t, exitUsage, "there is no preset", "preset", "nobody")
 }
+
+func TestConfigCheckTellsOfRefundsOfPaidOrders(t *testing.T) {
+	const shop = "[[source]]\nname = 'shop'\npreset = 'woocommerce'\nsignature = 'none'\n"
+	const gateway = "[refund]\nurl = 'https://gateway.example/refunds'\n"
+	for text, want := range map[string]string{
+		shop:                                    "or of a customer without a limit, are refunded (simulated",
+		shop + "unknown = 'accept'\n" + gateway: "PAID orders above the customer's credit limit are refunded; with credit = false",
+		gateway:                                 "/webhooks/orders       PAID orders",
+		shop + "credit = false\n":               "",
+		shop + "credit = false\nunknown = 'accept'\n" + gateway: "",
+	} {
+		b := newBench()
+		code := b.run("config", "check", filepath.Join(folder(t, "shop.toml", text), "shop.toml"))
+		out := b.out.String()
+		if code != 0 || !strings.Contains(out, want) || strings.Contains(out, "PAID") != (want != "") {
+			t.Errorf("%s: exit code %d, want %q:\n%s", text, code, want, out)
+		}
+	}
+}

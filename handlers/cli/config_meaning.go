@@ -19,6 +19,7 @@ type meaning struct {
 	Database string              `json:"database,omitempty"` // on PostgreSQL, without its secrets
 	Sources  []sourceMeaning     `json:"sources"`
 	Targets  []targetMeaning     `json:"targets"`
+	Webhook  string              `json:"webhook_refunds_paid,omitempty"` // which paid orders of /webhooks/orders are refunded
 	Rules    []store.Rule        `json:"rules,omitempty"`
 	APIs     []apiversion.Report `json:"api_versions,omitempty"`
 	Classify string              `json:"classify"`
@@ -44,7 +45,8 @@ type sourceMeaning struct {
 
 	QuickEvery string `json:"quick_every,omitempty"` // between two pulls while orders come, where that is less
 
-	CopiesNothing bool `json:"copies_nothing"`
+	CopiesNothing bool   `json:"copies_nothing"`
+	RefundsPaid   string `json:"refunds_paid,omitempty"` // which paid orders are refunded for a credit limit
 }
 
 type targetMeaning struct {
@@ -63,6 +65,7 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 	for _, one := range c.Sources {
 		m.Sources = append(m.Sources, meaningOf(one))
 	}
+	m.tellPaidRefunds(c)
 	for _, name := range TargetNames(targets, c.Remote.Targets) {
 		t := targetMeaning{Name: name, Mode: "simulated"}
 		if i := slices.IndexFunc(c.Remote.Targets, func(t TargetConfig) bool { return t.Name == name }); i >= 0 {
@@ -89,6 +92,18 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 	m.Warnings = append([]string{}, c.Warnings...)
 	if m.Problems == nil {
 		m.Problems = []config.Problem{}
+	}
+}
+
+// tellPaidRefunds says of each way in which paid orders it refunds for a credit limit.
+func (m *meaning) tellPaidRefunds(c ServeConfig) {
+	for _, rule := range c.PaidRefunds() {
+		i := slices.IndexFunc(m.Sources, func(s sourceMeaning) bool { return s.Name == rule.Source })
+		if i < 0 {
+			m.Webhook = rule.String()
+		} else {
+			m.Sources[i].RefundsPaid = rule.String()
+		}
 	}
 }
 
@@ -147,8 +162,10 @@ func meaningOf(c source.Config) sourceMeaning {
 		m.Newer = newest
 	}
 	switch {
+	case c.Credit != nil && !*c.Credit && c.Unknown == "accept":
+		m.Credit = "paid orders are accepted: no credit is asked for. Unpaid ones are held to the customer's limit, if there is one"
 	case c.Credit != nil && !*c.Credit:
-		m.Credit = "everything is paid at once: no credit is asked for"
+		m.Credit = "paid orders are accepted: no credit is asked for. Unpaid ones need a limit that covers them"
 	case c.Unknown == "accept":
 		m.Credit = "orders of customers without a limit are accepted"
 	case c.Unknown == "review":
@@ -173,6 +190,9 @@ func (s *session) explain(m meaning) {
 	}
 	for _, one := range m.Sources {
 		s.explainSource(one)
+	}
+	if m.Webhook != "" {
+		s.printf("%-22s %s\n", "/webhooks/orders", m.Webhook)
 	}
 	for _, t := range m.Targets {
 		what := "simulated: nothing leaves this file"
@@ -228,6 +248,9 @@ func (s *session) explainSource(one sourceMeaning) {
 		line("", "signature "+one.Signature)
 	}
 	line("", one.Credit)
+	if one.RefundsPaid != "" {
+		line("", one.RefundsPaid+"; with credit = false only unpaid orders are held to a limit")
+	}
 	switch {
 	case one.ByList:
 		line("", "no webhook is taken, and no port or tunnel is needed; with secret-file, a webhook brings orders sooner")

@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/graph"
+	"comanda/handlers/internal/paidrefund"
 	"comanda/handlers/internal/recovery"
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/setup"
@@ -34,6 +35,8 @@ type Options struct {
 	CodeFile    string            // access.Setup.File, also where the server does not use one yet
 	NoUnsigned  bool              // /webhooks/orders takes no unsigned order
 	Version     string            // one line
+	// PaidRefunds are the ways in which the settings refund a paid order for a credit limit.
+	PaidRefunds []paidrefund.Rule
 	// Zone is the time zone of the pages; nil means the machine's.
 	Zone *time.Location
 	// Sample sends a sample order and returns its id; nil hides the button.

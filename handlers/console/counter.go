@@ -51,6 +51,8 @@ type counterSheet struct {
 	Left      []string // of the owner's steps
 	Signed    bool     // orders need a signature, so the sample curl command would be refused
 
+	PaidRefunds []paidRefund // that the owner has not confirmed
+
 	empty bool
 }
 
@@ -101,6 +103,7 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 		func() (err error) { s.To, err = acts.ReadConnected(tx); return err },
 		func() (err error) { newest, err = tx.Orders(0, 1); return err },
 		func() error { return s.Restore.read(tx, opt) },
+		func() (err error) { s.PaidRefunds, err = opt.unconfirmedRefunds(tx); return err },
 		func() error { return s.readToday(tx, opt.Zone) },
 		func() error { return s.readChart(tx) })
 	usesTill := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })

@@ -36,7 +36,8 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 		all = append(all, sentence{"bad", l.say("say.need_you", "N", subjects(s.Needs, sumOwed(unasked(s.Stuck))), "Text", l.series(needed)), "", "/attention"})
 	}
 	calm := len(all) == 0
-	all = slices.Concat(all, l.troubleSentences(faults), v.targetSentences(s, troubles), v.sourceSentences(troubles), v.unreadSentences(s, troubles))
+	all = slices.Concat(all, l.troubleSentences(faults), v.targetSentences(s, troubles), v.sourceSentences(troubles), v.unreadSentences(s, troubles),
+		l.paidRefundSentences(s.PaidRefunds))
 	if calm {
 		if len(all) == 0 {
 			all = append(all, v.calmSentence(s, warnings))

@@ -223,6 +223,9 @@ func (l *language) details(way book.Way, reference string) (all []string) {
 
 // outcome says what the act will bring about, or has.
 func (s *moneySheet) outcome(l *language, tense string, r acts.MoneyReport) string {
+	if s.Do == book.ActCancel && r.Amount.IsZero() {
+		return l.say(tense + "cancel_no_money")
+	}
 	return l.say(tense+s.word(), "Sum", l.amount(r.Amount.String(), s.Currency))
 }
 

@@ -146,7 +146,7 @@ func TestPartingOffersToCopyNothing(t *testing.T) {
 	const form = "/settings/edit?kind=source&name=shop&show=copies-nothing"
 	_, fields, _ := strings.Cut(s.get(form).body, `name="version"`)
 	above, _, _ := strings.Cut(fields, `name="copies-nothing"`)
-	if strings.Contains(above, "<details") {
+	if strings.Count(above, "<details") > strings.Count(above, "</details>") {
 		t.Error("the setting is folded away")
 	}
 	s.save(form, "copies-nothing=true").wants(303)

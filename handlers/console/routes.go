@@ -121,6 +121,7 @@ func (c *Console) setupRoutes() []access.Route {
 		c.post("/settings/shop", c.setLetterhead),
 		c.post("/settings/edit", c.changeSetting),
 		c.post("/settings/live", c.endTrial),
+		c.post("/settings/refunds", c.confirmRefunds),
 		c.post("/settings/apply", c.applySettings),
 		c.post("/settings/test", c.testSetting),
 		c.post("/settings/accounts", c.changeAccount),

@@ -96,7 +96,7 @@ type settingField struct {
 }
 
 // presetValues are the words for the values that presets need. Any other is shown by its key.
-var presetValues = map[string]string{"with.currency": "currency", "with.location": "location", "with.merchant": "merchant", "with.prefix": "prefix"}
+var presetValues = map[string]string{"with.unpaid": "unpaid", "with.currency": "currency", "with.location": "location", "with.merchant": "merchant", "with.prefix": "prefix"}
 
 // Group returns the usual fields, or the rare ones. A rare field that is filled in counts as usual.
 func (s settingSheet) Group(rare bool) (all []settingField) {

@@ -85,6 +85,9 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 		return err
 	})
 	failure = b.withoutRefundList(s, t, got, failure)
+	if failure == nil {
+		failure = b.findUnpaid(ctx, s, t)
+	}
 	if found > 0 {
 		b.Wake()
 		b.log.Info("orders found in the shop's list", "source", s.Name, "new_or_changed", found)
@@ -248,7 +251,8 @@ func (b *Inbox) examine(ctx context.Context, s *Source, d store.Delivery) (findi
 // changesNothing reports whether a mapped item is skipped, or is an order that the file has just so. It only reads.
 func (b *Inbox) changesNothing(ctx context.Context, r reading) (known bool, err error) {
 	if r.result.Kind == mapping.Skip && !r.isOnlyVersion() {
-		return true, nil
+		proves, err := b.isNewProof(ctx, r)
+		return !proves, err
 	}
 	if !r.isOrder() { // its digest tells whether it has come before
 		return false, nil

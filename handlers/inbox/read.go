@@ -189,11 +189,16 @@ func (r reading) settle(tx *store.Tx) error {
 	case mapping.News:
 		return r.tellNews(tx)
 	}
+	orderID, err := r.skippedOrder(tx)
+	if err != nil {
+		return err
+	}
 	d := r.delivery
 	d.State = store.DeliverySkipped
 	d.Reason = r.result.Why
+	d.OrderID = orderID
 	d.Asked = r.asked
-	_, err := tx.SettleDelivery(d)
+	_, err = tx.SettleDelivery(d)
 	return err
 }
 

@@ -109,6 +109,15 @@ func (s *sale) timeCause(tx *store.Tx) (string, error) {
 		return CauseTrial, nil
 	}
 	paid := s.paidAt()
+	if isPaid(s.Sale.Sale) && paid.UnixMilli() < decidesFrom(known) {
+		paidSince, err := seenUnpaid(tx, s.Order.OrderID, decidesFrom(known))
+		if err != nil {
+			return "", err
+		}
+		if paidSince {
+			return "", nil
+		}
+	}
 	datedByOurClock := s.PaidAt.IsZero() && s.CreatedAt.IsZero()
 	ourClockIsBehind := tx.Now() < max(*known.LiveAt, known.BackAt)
 	switch {

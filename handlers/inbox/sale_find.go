@@ -19,6 +19,7 @@ func (s *sale) matchStored(tx *store.Tx) (row store.Sale, known bool, err error)
 	if !known {
 		return row, false, nil
 	}
+	s.weighPayment(row)
 	if s.last != nil && s.last.delivery != row.DeliveryID { // another server has followed a version meanwhile
 		s.last = nil
 	}

@@ -63,6 +63,11 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		if all, err = b.listTroubles(tx); err != nil {
 			return err
 		}
+		debts, err := b.debtTroubles(tx)
+		if err != nil {
+			return err
+		}
+		all = append(all, debts...)
 		waiting, err := tx.WaitingSources()
 		for _, w := range waiting {
 			if b.sources[w.Source] == nil {

@@ -218,14 +218,6 @@ func TestAnOrderThatAnOlderMappingSkippedWaits(t *testing.T) {
 	w.wants("skipped not paid; held shop/1 skipped before; decided shop/2 | inventory:shop/2:A")
 }
 
-func TestAChequeThatTheShopMarksAsPaid(t *testing.T) {
-	w := newWooShop(t, "woocommerce", func(c *source.Config) { c.With, c.Unknown = map[string]string{"unpaid": "cheque"}, UnknownAccept })
-	w.change(`"payment_method": "cheque", "status": "on-hold", "customer_id": 7, "date_paid_gmt": null`)
-	w.stands("paid 0.00, left 100.00")
-	w.change(`"status": "processing", "date_paid_gmt": "` + w.now() + `"`)
-	w.stands("paid 100.00, left 100.00")
-}
-
 func TestAStagingCopyDoesNothing(t *testing.T) {
 	w := newWooShop(t, "woocommerce", func(c *source.Config) { c.With = map[string]string{"site": "x.example, https://shop.example/en"} })
 	w.site = "http://www.Shop.example/"

@@ -42,7 +42,7 @@ func compile(name, source string) (*expression, error) {
 	}
 	code, err := jq.Compile(source, variables, slices.Concat(arithmetic, []gojq.CompilerOption{
 		gojq.WithFunction("skip", 1, 1, skip), gojq.WithFunction("skip_if_new", 2, 2, skipIfNew), gojq.WithFunction("gone", 1, 3, gone), gojq.WithFunction("news", 1, 1, news),
-		gojq.WithFunction("unhtml", 0, 0, unhtml)})...)
+		gojq.WithFunction("not_paid", 1, 1, notPaid), gojq.WithFunction("unhtml", 0, 0, unhtml)})...)
 	if err != nil {
 		return nil, cmp.Or(syntaxError(name, source, err), meaningError(name, source, err))
 	}

@@ -11,7 +11,7 @@ import (
 
 // The names of an order's fields, as a mapping gives them.
 const (
-	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid collect on_hold refs line_items " +
+	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid collect on_hold presumed_paid refs line_items " +
 		"customer_inferred former_unpaid former_amount former_amount_minor line_items_net total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields + " " + descriptionFields
 	lineFields = "sku alias quantity refs " + soldFields
 )
@@ -40,6 +40,7 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 	r.describe(s)
 	s.CustomerInferred = r.flag("customer_inferred", false)
 	s.FormerUnpaid = r.flag("former_unpaid", false)
+	s.PresumedPaid = r.flag("presumed_paid", false)
 	s.FormerAmount, _ = r.optionalMoney("former_amount", s.Order.Currency)
 	s.NetLines = r.flag("line_items_net", false)
 	result := Result{Kind: Order, Sale: s}

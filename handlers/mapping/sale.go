@@ -35,6 +35,7 @@ type Sale struct {
 	CustomerInferred bool         // the vendor's order names no customer, so another one is no contradiction
 	FormerAmount     order.Amount // as an earlier version of the mapping read it; zero when not given
 	FormerUnpaid     bool         // an earlier version of the mapping read it as unpaid
+	PresumedPaid     bool         // the shop has dated a payment by itself, and has no record of one
 }
 
 // guestID is the customer of an order without one. A long order id gives way to its hash.

@@ -28,6 +28,7 @@ type Result struct {
 	OrderID string // for Gone, and beside an error if the id could be read; as comanda keeps it, with the sender's prefix
 	Payment string // for Gone and News: the id of the payment that it is about, or ""
 	News    *NewsItem
+	NotPaid *NotPaid // for a Skip by not_paid
 	Sale    *Sale
 	Report  *book.Report // all that the delivery says of money; nil for a Skip without a Sale. Its movements have no Source yet.
 
@@ -43,7 +44,9 @@ const maxWhy = 500
 type verdict struct {
 	kind Kind
 	why  string // of skip
-	item any    // the object of gone or news, or the order of skip_if_new
+	item any    // the object of gone, news or not_paid, or the order of skip_if_new
+
+	notPaid bool
 }
 
 // halt makes the one error that no try, ? or // of jq can catch.
@@ -100,6 +103,9 @@ func (v *verdict) result(from order.Sender, u units) (Result, error) {
 		return goneResult(v.item, from, u)
 	case News:
 		return newsResult(v.item, from, u)
+	}
+	if v.notPaid {
+		return notPaidResult(v.item, from)
 	}
 	return Result{Kind: Skip, Why: v.why}, nil
 }

@@ -129,12 +129,8 @@ func (d *draft) take(field Field, value string) {
 	case value == "" && field.Stored, field.Type == typeChoice && (value == "" || value == field.Value):
 	case field.Key == "name" && value == "" && field.Default != "":
 		d.set(field.Key, field.Default)
-	case field.Key == "unknown" && value == paidAtOnce:
-		d.set("credit", false)
-		d.set("unknown", nil)
 	case field.Key == "unknown":
-		d.set("credit", nil)
-		d.set("unknown", value)
+		d.takeCredit(value)
 	case field.Type == typeSwitch:
 		if value != "" || d.table.values[field.Key] != "" {
 			d.set(field.Key, value != "")
@@ -189,7 +185,7 @@ func (d *draft) keepSecretsHome(overrides map[string]Override) error {
 	case client:
 		d.set("token-file", nil)
 	}
-	if !slices.ContainsFunc(d.assignments, func(a assignment) bool { return routing.MatchString(a.key) }) {
+	if !slices.ContainsFunc(d.assignments, func(a assignment) bool { return routing.MatchString(a.key) && a.key != unpaidWays }) {
 		return nil
 	}
 	for _, key := range []string{"-token-file", "-url", "-lookup-url"} {

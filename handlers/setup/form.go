@@ -49,6 +49,7 @@ type Form struct {
 	About  string // the preset's own words
 	Lists  bool   // a source whose vendor has a list of orders, so that a webhook is optional
 	Lender string // the source whose address and key a new target shares unless others are given, or ""
+	Unpaid string // of a source: an unpaid order without credit "waits", is "declined", or "never" comes
 	Fields []Field
 
 	table, lender table
@@ -120,9 +121,6 @@ const firstSource = "shop"
 // CopiesNothing is the key by which a source says that none of its records is a copy of another refund.
 const CopiesNothing = "copies-nothing"
 
-// paidAtOnce is the choice for the key unknown that stands for credit = false.
-const paidAtOnce = "paid"
-
 func (f *Form) sourceFields(first bool) {
 	p, _ := source.Preset(f.Vendor) // a source with a map of its own has none
 	f.About = p.About
@@ -142,11 +140,7 @@ func (f *Form) sourceFields(first bool) {
 	f.Lists = hasList(p, f.table)
 	f.add(cmp.Or(f.table.values["signature"], p.Signature) != "none", Field{Key: "secret", Type: typeSecret, Required: !f.Lists, Rare: f.Lists})
 	f.add(p.Signature == "square", Field{Key: "webhook-url", Type: typeText, Required: !f.Lists, Rare: f.Lists})
-	choices := []string{paidAtOnce, "accept", "refund"}
-	if mapped {
-		choices = append(choices, "review")
-	}
-	f.add(true, Field{Key: "unknown", Type: typeChoice, Choices: choices, Required: !f.Exists})
+	f.creditFields(p, mapped)
 	f.add(mapped, Field{Key: "trial", Type: typeSwitch})
 	f.add(p.PaymentIDs == nil || !*p.PaymentIDs, Field{Key: "own-sales", Type: typeSwitch, Rare: first})
 	f.add(mapped, Field{Key: CopiesNothing, Type: typeSwitch, Rare: true})
@@ -190,8 +184,8 @@ func (f *Form) fill(field *Field, overrides map[string]Override) {
 	case f.Preset != "" && (field.Type == typeAddress || field.Type == typeSecret): // those of the former vendor
 	case field.Type == typeSecret || holdsSecret(f.Kind, field.Key, value):
 		field.Stored = value != ""
-	case field.Key == "unknown" && f.table.values["credit"] == "false":
-		field.Value = paidAtOnce
+	case field.Key == "unknown":
+		field.Value = f.creditChoice()
 	case field.Key == "trial" && !f.Exists:
 		field.Value = "true"
 	case field.Type == typeChoice:

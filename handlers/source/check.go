@@ -131,8 +131,8 @@ func (c Config) checkCredit(all *problems) {
 	if !slices.Contains(unknownChoices, c.Unknown) {
 		all.add("unknown", "it must be %s, not %q", strings.Join(unknownChoices, ", "), c.Unknown)
 	}
-	if c.Credit != nil && !*c.Credit {
-		all.add("unknown", "leave it out, or credit = false: without credit no limit is asked for, and no customer is unknown")
+	if c.Credit != nil && !*c.Credit && c.Unknown == "refund" {
+		all.add("unknown", "write accept or review, or leave credit = false out: with that line no paid order is refunded, and unknown is about unpaid orders alone")
 	}
 }
 

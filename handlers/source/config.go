@@ -29,7 +29,7 @@ type Config struct {
 	PaymentIDs  *bool             `toml:"payment-ids"`  // whether the mapping can give a payment id
 
 	// The decision.
-	Credit     *bool    `toml:"credit"`      // false: everything is paid at once, and no credit is asked for
+	Credit     *bool    `toml:"credit"`      // false: a paid order is accepted whatever its customer's limit
 	Unknown    string   `toml:"unknown"`     // customers without a limit: refund, review or accept
 	Trial      bool     `toml:"trial"`       // store and map, decide nothing
 	TakesStock *bool    `toml:"takes-stock"` // false: the vendor does not move the stock of these orders
@@ -75,6 +75,9 @@ type Pull struct {
 	// the vendor refuses a list that goes further back. Without one, it leaves the older changes out.
 	History       Duration `toml:"history"`
 	HistoryStatus int      `toml:"history-status"`
+
+	// Reach is the age from which the list leaves an order out, however lately it has changed. "0s" says that it has all.
+	Reach Duration `toml:"reach"`
 
 	// Wider says that the list may hold sales that the webhook leaves out on purpose. Beside one it is read only if Every is given.
 	Wider bool `toml:"wider"`

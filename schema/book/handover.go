@@ -19,6 +19,9 @@ func (s Statement) Disputed() (sum money.Amount) {
 // Back is the money that the customer has surely got back, or is going to. An open dispute may yet be won, and two refunds
 // may be one.
 func (s Statement) Back() money.Amount {
+	if s.work.endsUncollected() {
+		return money.Amount{}.Like(s.Amount)
+	}
 	twice, _ := s.work.maybeOne()
 	all := s.GivenBack.Add(s.UnderWay).Add(s.Owed).Add(s.OffDebt)
 	return all.Less(s.Disputed()).Less(s.work.echoes()).Less(twice).Like(s.Amount)

@@ -251,6 +251,9 @@ func (w *work) cancellationIsNews() bool {
 	if mayBeUnmeant && w.Order.Amount.Above(w.givenBackOrPromised()) {
 		return true
 	}
+	if s.NeverPaid() {
+		return false
+	}
 	return !s.Left.IsZero() || !w.paidOff.IsZero()
 }
 

@@ -129,16 +129,18 @@ func (w *work) readCancellation() {
 	said := w.cancellation()
 	atShop := said.Seq != 0
 	released := w.newest(Released, Reinstated).Says == Released
+	withdrawn := w.newest(Withdrawn)
+	cancelled := atShop || withdrawn.Seq != 0
 	switch {
-	case released, atShop && w.uncollected:
+	case released, cancelled && w.uncollected:
 		w.held = w.captured()
 	case atShop:
 		w.doubts = append(w.doubts, doubt{said.Seq, w.held})
 	}
 	if !atShop {
-		said = w.newest(Withdrawn)
+		said = withdrawn
 	}
-	w.statement.Cancelled = said.Seq != 0
+	w.statement.Cancelled = cancelled
 	w.statement.CancelledAt = said.At
 	w.statement.Trashed = w.isOnlyTrashed()
 	w.stop(said.Seq)

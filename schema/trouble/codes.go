@@ -105,6 +105,7 @@ var (
 	RefundsUnread  = Code{"refunds_unread", Warning, "refunds of source * unread"}
 	SourceMissing  = Code{"source_missing", Warning, "source * missing"}
 	NoCreditLimits = Code{"no_credit_limits", Warning, "no credit limits"}
+	DebtsLeaveList = Code{"debts_leave_list", Warning, "unpaid orders of source * age"}
 	SecretOfStripe = Code{"secret_of_stripe", Warning, "secret of source *"}
 	APIVersion     = Code{"api_version", Warning, "API version of *"}
 )

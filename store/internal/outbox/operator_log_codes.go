@@ -47,6 +47,9 @@ const (
 	LogLineNoStock       ActCode = "article.line_no_stock"
 	LogSetUpBegun        ActCode = "set_up.begun"     // way, currency
 	LogStepDismissed     ActCode = "set_up.dismissed" // its detail is the step
+
+	LogRefundsConfirmed ActCode = "paid_refunds.confirmed" // rule
+	LogRefundsLapsed    ActCode = "paid_refunds.lapsed"    // rule
 )
 
 // actions are the words of those codes. Audit trails hash them.
@@ -78,6 +81,8 @@ var actions = map[ActCode]string{
 	LogLineNoStock:       "line without stock",
 	LogSetUpBegun:        "set-up begun",
 	LogStepDismissed:     "set-up step dismissed",
+	LogRefundsConfirmed:  "refunds of paid orders confirmed",
+	LogRefundsLapsed:     "confirmation of refunds lapsed",
 }
 
 // codeOfPlain is the code of a line that came without one. The first word of an action names the kind of its subject, and

@@ -54,6 +54,9 @@ func (tx *Tx) cancelledAmount(b *OrderBook, a MoneyAct) (money.Amount, error) {
 		if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {
 			return b.Left, &PartRefusal{Code: "amount", Invalid: true, Why: "cancelling a whole order gives back all that is left, " + b.Left.String() + ": leave the amount out, or name the articles"}
 		}
+		if !b.ToCollect.IsZero() { // the customer still has the money
+			return money.Amount{}.Like(b.Amount), nil
+		}
 		return b.Left, nil
 	}
 	if a.Amount != "" {

@@ -74,6 +74,10 @@ func (tx *Tx) follow(orderID string) error {
 			return err
 		}
 	}
+	b, err = tx.dropNeverPaid(b)
+	if err != nil {
+		return err
+	}
 	for _, step := range []func(*OrderBook) error{tx.leaveLines, tx.followHandPayments, tx.restockAwaited, tx.parkRefunds, tx.stopGoods, tx.followDebt, tx.handOn, tx.indexQuestions} {
 		if err := step(b); err != nil {
 			return err

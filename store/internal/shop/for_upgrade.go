@@ -74,6 +74,9 @@ func GateWaiting(tx *Tx, orderID string) (*OrderBook, error) {
 			return nil, err
 		}
 	}
+	if b, err = tx.dropNeverPaid(b); err != nil {
+		return nil, err
+	}
 	if err := tx.parkRefunds(b); err != nil {
 		return nil, err
 	}
