@@ -41,7 +41,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 // notForPrograms are the routes that openapi.json leaves out: the console's, for a person with a browser. They answer
 // HTML, or what its pages load, and promise nothing to programs.
 var notForPrograms = []string{
-	"GET /welcome", "GET /welcome/account", "POST /welcome/account", "GET /welcome/:id", "POST /settings/limit", "POST /settings/zone", "POST /settings/dismiss",
+	"GET /welcome", "GET /welcome/account", "POST /welcome/account", "GET /welcome/:id", "POST /settings/limit", "GET /settings/stock", "POST /settings/stock", "POST /settings/zone", "POST /settings/dismiss",
 	"GET /backups", "POST /backups/key", "POST /backups/key/kept", "POST /backups/download", "POST /backups/stick",
 	"GET /centre", "GET /centre/orders",
 	"POST /settings/refunds",

@@ -67,11 +67,11 @@ func closeAndMarkDoneIn(tx *store.Tx, j *job) (end, error) {
 	return ends[j.ticket.ID], err
 }
 
-// leaveToShop marks a line done that the shop has taken off its stock by itself.
-func (l *lane) leaveToShop(j *job) *end {
+// doneUnsent marks a movement of stock done that needs no request. how is the ledger's word for the reason.
+func (l *lane) doneUnsent(j *job, how, detail string) *end {
 	return l.finish(j, func(tx *store.Tx) (end, error) {
-		settled, err := tx.RememberAll([]store.Ticket{j.ticket}, store.LedgerInventory, store.ByShop)
-		return end{outcome: string(settled[j.ticket.ID]), detail: "left to the shop"}, err
+		settled, err := tx.RememberAll([]store.Ticket{j.ticket}, j.outgoing.LedgerType, how)
+		return end{outcome: string(settled[j.ticket.ID]), detail: detail}, err
 	})
 }
 

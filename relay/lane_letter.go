@@ -24,6 +24,9 @@ func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 		read.interrupted = interrupted()
 		return l.endByMissedRead(j, read)
 	}
+	if errors.Is(err, store.ErrUnkept) {
+		return l.doneUnsent(j, store.Unkept, store.ErrUnkept.Error())
+	}
 	if err != nil {
 		return l.parkAs(j, "undecodable", undecodable(j.outgoing.Hide(err.Error())))
 	}

@@ -60,7 +60,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 			return endByError(err)
 		}
 		if j.takenByShop && !j.outgoing.WentOut { // the ticket was written under other settings
-			return l.leaveToShop(j)
+			return l.doneUnsent(j, store.ByShop, "left to the shop")
 		}
 
 		// 2. Read first whatever may speak against the send, and make the letter: the request that every try repeats.

@@ -158,6 +158,7 @@ var good = map[string][]string{
 	"forgettings":     {"digest", "'00'"},
 	"shop_books":      {"source", "'shop'", "record_url", "''"},
 	"shop_stocks":     {"source", "'shop'", "inventory_url", "''", "release_url", "''", "refund_url", "''"},
+	"stock_waits":     {"order_id", "'shop/1'"},
 	"rules":           {"moment", "'refund.done'", "ticket", "'receipt'"},
 	"clock":           {"id", "2"},
 	"targets":         {"name", "'refund'", "mode", "'real'", "url", "'https://g'", "paused", "NULL", "paused_at", "NULL", "probe_at", "0", "hold_until", "0", "offline_since", "NULL"},

@@ -264,3 +264,9 @@ func (c *RailCheck) ParkImpossible(ctx context.Context) (parked []int64, err err
 
 // ForgetEnded takes tickets off the list of skipped ones that have ended.
 func (c *RailCheck) ForgetEnded(ctx context.Context) { c.below().ForgetEnded(ctx) }
+
+// ErrUnkept is the error of a letter that is needless, since its target keeps no stock of the ticket's article.
+var ErrUnkept = outbox.ErrUnkept
+
+// Unkept is the ledger's word for the ticket of such a letter.
+const Unkept = outbox.Unkept

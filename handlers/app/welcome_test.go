@@ -107,11 +107,13 @@ func TestOwnersStepsGoOnAfterEachStart(t *testing.T) {
 		s.page("/welcome/shop").has("Shopify").lacks("Adyen")
 
 		s.save(addShop, shopAddress+"&token=right&unknown=paid&trial=true"+yours).has("303", "/welcome/shop")
-		s.hasLeft("gateway", "trial", "backups", "alerts")
+		s.hasLeft("gateway", "stock", "trial", "backups", "alerts")
 		s.page("/welcome/gateway").has(addGateway)
 		s.page("/welcome/gateway?other").has("Stripe")
 		s.save(addGateway, "url=http://127.0.0.1:9001"+yours).has("422", "never sent to a new address")
 		s.save(addGateway, shopAddress+"&limit=20/day"+yours).has("303")
+		s.page("/welcome/gateway").has("303", "/welcome/stock")
+		s.send("POST", "/settings/stock?step=stock", "keeper=comanda"+yours).has("303", "/welcome/stock")
 		s.hasLeft("trial", "backups", "alerts")
 		s.save(editGateway, shopAddress+yours).has("303")
 		s.hasLeft("limit", "trial", "backups", "alerts")
@@ -197,5 +199,55 @@ func TestShopThatIsSetUpTakesNoUnsignedOrder(t *testing.T) {
 		if log := s.log.String(); !strings.Contains(log, "takes only signed orders") {
 			s.Error(log)
 		}
+	})
+}
+
+func TestOneAnswerSaysWhoKeepsTheStock(t *testing.T) {
+	inEmptyShop(t, func(s *tillShop) {
+		const question, atShop = "/settings/stock?step=stock", "keeper=shop:shop&location-shop=77"
+		modes := func() shown {
+			return shown{s, "the targets", s.command("sql", "SELECT name || ' is ' || mode FROM targets")}
+		}
+		s.send("POST", "/welcome/account", "way=online&"+ownerForm).has("303")
+		s.save(addShop, shopAddress+"&token=right&unknown=paid"+yours).has("303")
+		s.page("/welcome/stock").has("303", question)
+		s.page(question).has("Say who keeps the stock", "Shopify", "write_inventory", "Id of the location").lacks("checked")
+		s.page("/settings/edit?kind=inventory&name=inventory&preset=shopify%401").has("write_inventory").lacks("make refunds")
+
+		before := s.settingsFile()
+		s.send("POST", question, atShop+"&yours=wrong").has("422", "not the password", `value="77"`)
+		s.send("POST", question, "keeper=shop:shop"+yours).has("422", "Id of the location: Fill this in")
+		s.send("POST", question, "keeper=shop:other"+yours).has("422", "Choose who")
+		if s.settingsFile() != before {
+			s.Fatalf("the settings are\n%s", s.settingsFile())
+		}
+
+		s.send("POST", question, atShop+yours).has("303")
+		s.hasLeft("gateway", "backups", "alerts")
+		s.page("/settings").has("Shopify keeps the stock")
+		modes().has("inventory is real", "release is real")
+		keys, _ := filepath.Glob(s.dir + "/*.token")
+		if file := s.settingsFile(); strings.Count(file, filepath.Base(keys[0])) != 3 || strings.Count(file, `location = "77"`) != 2 {
+			s.Errorf("the settings are\n%s", file)
+		}
+		s.send("POST", "/settings/stock", "keeper=shop:shop&location-shop=78"+yours).has("303")
+		shown{s, "the settings", s.settingsFile()}.has(`"78"`).lacks(`"77"`)
+
+		s.send("POST", "/settings/stock", "keeper=comanda"+yours).has("303")
+		s.hasLeft("gateway", "backups", "alerts")
+		s.page("/settings").has("comanda keeps the stock")
+		modes().has("inventory is lab", "release is lab")
+		shown{s, "the settings", s.settingsFile()}.lacks("[inventory]", "[release]")
+	})
+}
+
+// The warehouse stays connected if the file that names it can't be changed.
+func TestStockOfAHandwrittenFileStaysWhereItIs(t *testing.T) {
+	inEmptyShop(t, func(s *tillShop) {
+		s.write("shop.toml", "[inventory]\nurl = 'http://127.0.0.1:9000/out'\n")
+		s.startAgain()
+		s.page("/settings/stock").has("disconnects the warehouse", "127.0.0.1:9000")
+		s.send("POST", "/settings/stock", "keeper=comanda").has("422", "[inventory] removed")
+		shown{s, "the targets", s.command("sql", "SELECT name || ' is ' || mode FROM targets")}.has("inventory is real")
 	})
 }

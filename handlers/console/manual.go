@@ -56,6 +56,7 @@ var helpSections = map[string]string{
 	"welcome":       "setup",
 	"owner":         "setup",
 	"step":          "setup",
+	"keeper":        "setup",
 	"setting":       "setup#sources-targets-and-alerts",
 	"letterhead":    "setup#the-receipt-for-a-customer",
 	"slip":          "setup#the-receipt-for-a-customer",

@@ -172,6 +172,10 @@ func (c *Console) refundForm(v *visit) error {
 		return v.back(tillReturnPath(s.Order.OrderID))
 	}
 	step := v.QueryParam("step")
+	isNew := !v.QueryParams().Has("id") // a form that was sent has its id, and its box stays as it was left
+	if isNew && step == "" && s.CanRestock {
+		s.Fields.Set("restock", "1")
+	}
 	if step == "all" {
 		s.takeAll(v.lang)
 		return v.back(s.ChangePath() + "&step=check")

@@ -125,6 +125,17 @@ func (s settingSheet) Group(rare bool) (all []settingField) {
 	return all
 }
 
+// Rights are the ids of the words that may say what a borrowed key must be allowed to do.
+func (s settingSheet) Rights() []string {
+	if s.Kind == store.LedgerRefund {
+		return []string{"setting.rights.refund"}
+	}
+	if s.Kind == setup.Effect {
+		return nil
+	}
+	return stockRights(s.Vendor)
+}
+
 func settingRef(q url.Values) setup.Ref {
 	return setup.Ref{Kind: q.Get("kind"), Name: q.Get("name"), Preset: q.Get("preset")}
 }

@@ -14,7 +14,7 @@ import (
 
 // steps are the owner's steps after the account, in their order. No step is noted as done: what is left follows from the shop
 // as it is, so a kill, a second browser or a change under Settings can't make the list wrong.
-var steps = []string{"articles", "shop", "gateway", "limit", "trial", "backups", "alerts"}
+var steps = []string{"articles", "shop", "gateway", "stock", "limit", "trial", "backups", "alerts"}
 
 // stepPath leads to a step if that is left, and otherwise to the next one that is.
 func stepPath(step string) string { return "/welcome/" + step }
@@ -62,6 +62,8 @@ func (c *Console) stepsLeft(tx *store.Tx) (left []string, err error) {
 		gateway := slices.IndexFunc(now.Targets, func(t setup.Entry) bool { return t.Kind == store.LedgerRefund && t.Host != "" })
 		open["shop"] = chosen.Way == online && now.Sources == nil
 		open["gateway"] = gateway < 0 && now.Sources != nil
+		hasWarehouse := slices.ContainsFunc(now.Targets, func(t setup.Entry) bool { return t.Kind == store.LedgerInventory && t.Host != "" })
+		open["stock"] = !hasWarehouse && slices.ContainsFunc(now.Sources, func(s setup.Entry) bool { return setup.KeepsStock(s.Preset) })
 		open["limit"] = gateway >= 0 && !slices.ContainsFunc(now.Targets, func(t setup.Entry) bool { return t.Limited })
 		open["trial"] = slices.ContainsFunc(now.Sources, func(s setup.Entry) bool { return s.Trial })
 		open["alerts"] = now.Alerts.Host == ""
@@ -113,6 +115,8 @@ func (c *Console) showStep(v *visit, s stepSheet) error {
 	switch s.Step {
 	case "articles":
 		return v.back("/article?back=" + tillPath)
+	case "stock":
+		return v.back("/settings/stock?step=stock")
 	case "alerts":
 		return form(setup.Alert, "")
 	case "shop":

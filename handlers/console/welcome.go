@@ -25,6 +25,8 @@ func (c *Console) welcomeRoutes() []access.Route {
 		c.post("/welcome/account", c.addOwner),
 		c.route(http.MethodGet, "/welcome/:id", access.Operate, c.step),
 		c.post("/settings/limit", c.setLimit),
+		c.route(http.MethodGet, "/settings/stock", access.Operate, c.keeper),
+		c.post("/settings/stock", c.setKeeper),
 		c.post("/settings/zone", c.setZone),
 		c.post("/settings/dismiss", c.dismissStep),
 	}

@@ -14,7 +14,7 @@ func (f facts) ways(kinds ...string) (w ways) {
 	for _, l := range f.Ledger {
 		switch {
 		case (kinds[0] != "" && !slices.Contains(kinds, f.kindOf(l))) || f.money.paidForReal(l.EffectKey):
-		case f.Simulated[l.EffectKey]:
+		case f.Simulated[l.EffectKey], l.How == store.Unkept:
 			w.unmoved++
 		case l.How == store.ByShop:
 			w.byShop++

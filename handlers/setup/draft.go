@@ -21,6 +21,9 @@ type draft struct {
 	files         []SecretFile
 	untested      bool
 	alert         string // the message that tests the alerts
+
+	parts   []*draft     // of a change of several tables: the draft of each
+	prepare func() error // runs before the new text is checked; may be nil
 }
 
 // SecretFile is a new file for a secret. Its name is never a person's choice, and never that of an older file.

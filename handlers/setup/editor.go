@@ -170,10 +170,16 @@ func (e *Editor) checkPaste(ctx context.Context, d *draft) error {
 }
 
 func (d *draft) summary() string {
+	var all []string
+	for _, part := range d.parts {
+		all = append(all, part.table.header()+" "+part.summary())
+	}
+	if all != nil {
+		return strings.Join(all, "; ")
+	}
 	if d.removes {
 		return "removed"
 	}
-	var all []string
 	for _, a := range d.assignments {
 		switch {
 		case a.value == nil:

@@ -15,13 +15,18 @@ func VendorOf(preset string) string {
 
 var keyFiles = []string{"token-file", "client-file"}
 
+// lends reports whether a source has a key, and an address that may be shown.
+func (t table) lends() bool {
+	return t.values["token-file"]+t.values["client-file"] != "" && !holdsSecret(Source, "url", t.values["url"])
+}
+
 // findLender looks for such a source, and lets the form do without what that has.
 func (f *Form) findLender(d document) {
 	if f.Exists || f.State != Managed || f.Preset == "" {
 		return
 	}
 	for _, t := range d.tables(Source) {
-		if VendorOf(t.values["preset"]) == VendorOf(f.Preset) && t.values["token-file"]+t.values["client-file"] != "" && !holdsSecret(Source, "url", t.values["url"]) {
+		if VendorOf(t.values["preset"]) == VendorOf(f.Preset) && t.lends() {
 			f.Lender, f.lender = t.name, t
 			break
 		}

@@ -92,6 +92,11 @@ func (e *Editor) change(ctx context.Context, draftOf func(text string, doc docum
 	if file.State != Managed {
 		return Result{}, &Refusal{Code: "not_managed", Says: []string{file.Path, d.summary()}}
 	}
+	if d.prepare != nil {
+		if err := d.prepare(); err != nil {
+			return Result{}, err
+		}
+	}
 	d.before = file.text
 	return e.commit(ctx, d)
 }

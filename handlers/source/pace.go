@@ -73,7 +73,7 @@ func (p *Pull) allowedPace() time.Duration {
 // requestsPerRead is the most that a read without news takes: one page of each list.
 func (p *Pull) requestsPerRead() int {
 	n := 1
-	for _, further := range []*RefundList{p.Refunds, p.Disputes} {
+	for _, further := range []*RefundList{p.Refunds, p.Disputes, p.Trash} {
 		if further != nil {
 			n++
 		}

@@ -70,7 +70,7 @@ type Config struct {
 	Refs       string `toml:"refs"`        // jq: further refs, from $asked; in a table that asks nothing, for lookups too
 	Send       string `toml:"send"`        // jq: the body
 	Amend      string `toml:"amend"`       // jq: changes the result of send, so that a table can build on a preset's
-	Restocks   string `toml:"restocks"`    // jq: whether a refund with this body puts its goods back into stock
+	Restocks   string `toml:"restocks"`    // jq: whether this body puts goods back into stock through their order
 	Record     string `toml:"record"`      // jq: turns the body of a refund into one that only records money paid by hand
 	Answer     string `toml:"answer"`      // jq: the outcome of a send; "as usual" reads it as comanda's own format
 	Lookup     string `toml:"lookup"`      // jq: the JSON body that makes a lookup a POST, by default to url

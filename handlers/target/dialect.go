@@ -277,11 +277,14 @@ func (d *Dialect) body(t ticket) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if d.Config.Amend != "" {
+	if d.Config.Amend != "" && !t.isUnkept(body) {
 		body, err = d.run("amend", body, t)
 		if err != nil {
 			return nil, err
 		}
+	}
+	if t.isUnkept(body) {
+		return nil, store.ErrUnkept
 	}
 	if t.LedgerType == store.TicketRecord {
 		return d.run("record", body, t)

@@ -31,6 +31,12 @@ func (t ticket) movesGoods() bool {
 	return t.goods["restock"] == true || store.TargetOf(t.LedgerType) == store.LedgerRefund
 }
 
+// isUnkept reports whether a formula says that the target keeps no stock of the article. Only stock can do without its request.
+func (t ticket) isUnkept(result any) bool {
+	movesStock := t.LedgerType == store.LedgerInventory || t.LedgerType == store.LedgerRelease
+	return movesStock && result == store.Unkept
+}
+
 func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 	payload, _ := mapping.Decode([]byte(o.Payload))
 	given, isObject := payload.(map[string]any)
@@ -95,6 +101,9 @@ func (d *Dialect) addAsked(t *ticket, asked []byte) (err error) {
 		return err
 	}
 	result, err := d.run("refs", t.fields, *t)
+	if t.isUnkept(result) {
+		return store.ErrUnkept
+	}
 	more, isObject := result.(map[string]any)
 	if !isObject {
 		return cmp.Or(err, errors.New("refs gave no object: give one such as { product: $asked[0].id }"))

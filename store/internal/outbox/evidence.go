@@ -18,7 +18,7 @@ func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
 }
 
 // RememberAll records that the effects of tickets happened at their target: the ledger rows and, unless a ticket has ended,
-// 'done'. It names no token, because a late success is still a success. how is "remote", "by hand" or "shop".
+// 'done'. It names no token, because a late success is still a success. how is "remote", "by hand", "shop" or Unkept.
 //
 // It returns by id Done, or AlreadyDone if the ledger had the key. A ticket that had ended is Lost unless its ledger row is
 // new: see doneAfterItsEnd.

@@ -19,7 +19,7 @@ type Letter struct {
 	Header   map[string]string `json:"header"`
 	Mapped   bool              `json:"mapped,omitempty"`    // its body is in a vendor's own format
 	Own      bool              `json:"own_place,omitempty"` // its path names the ticket's payment or article
-	Restocks bool              `json:"restocks,omitempty"`  // it is a refund that puts its goods back into stock
+	Restocks bool              `json:"restocks,omitempty"`  // it puts its goods back into stock through their order
 	For      string            `json:"for"`                 // the target's address when it was frozen
 
 	// PayloadHeader has the headers whose values are the payload's. They are sent as they are, while {key} in Header is filled in.

@@ -1,6 +1,9 @@
 package outbox
 
-import "time"
+import (
+	"errors"
+	"time"
+)
 
 // Evidence is one send's finding about whether the effect happened. The relay weighs it with the findings of earlier
 // sends.
@@ -42,6 +45,12 @@ type Reply struct {
 type Unprepared struct{ Reply }
 
 func (u *Unprepared) Error() string { return u.Detail }
+
+// ErrUnkept is the error of a letter that is needless, since its target keeps no stock of the ticket's article.
+var ErrUnkept = errors.New("the target keeps no stock of this article")
+
+// Unkept is the ledger's word for the ticket of such a letter.
+const Unkept = "unkept"
 
 // Word is the meaning of a target's answer, as the target's own settings read it.
 type Word struct {

@@ -218,7 +218,7 @@ func (s *Story) effectMoment(e outbox.EffectRow) Moment {
 
 func (s *Story) ledgerMoment(l outbox.LedgerRow) Moment {
 	m := Moment{Seq: l.Seq, At: l.CreatedAt, Kind: "ledger"}.saying("ledger_"+s.How(l), "Key", l.EffectKey)
-	if l.How != shop.ByShop {
+	if l.How != shop.ByShop && l.How != outbox.Unkept {
 		m.Text = english("text.ledger", "Key", l.EffectKey, "How", l.How)
 	}
 	return m

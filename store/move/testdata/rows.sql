@@ -31,6 +31,7 @@ INSERT INTO shop_stocks (source, inventory_url, release_url, refund_url) VALUES 
 INSERT INTO article_ids VALUES ('woocommerce', '5', 'shop', 'ñ', 1);
 INSERT INTO unmatched_lines VALUES ('0a', 'shop', 'woocommerce', '6', 'product-6', 'PRODUCT-6', 'Té', 'shop/2', 'open', '', '2', '0', 1, 1);
 INSERT INTO missed_moves VALUES ('inventory:shop/2:product-6', '0a', 'sold', '2', 1, 'shop/2');
+INSERT INTO stock_waits VALUES ('shop/2');
 INSERT INTO rules VALUES ('never', 'mail');
 INSERT INTO refused_bodies (received_at, problem, detail, body, body_bytes) VALUES (1, 'json', '', X'', 0);
 INSERT INTO sources (name, seen_at) VALUES ('shop', 1);
