@@ -106,7 +106,8 @@ func (h *history) growTo(copies int) {
 
 // isDrawn reports whether the database numbers a column itself, and no other row refers to it.
 func isDrawn(table, column string) bool {
-	return column == "rowid" || (column == "id" && table != "outbox" && table != "deliveries")
+	hasKnownID := table == "outbox" || table == "deliveries" || table == "articles"
+	return column == "rowid" || (column == "id" && !hasKnownID)
 }
 
 // copyOf returns the values of a table's rows in the copy n, whose numbers follow those in before.

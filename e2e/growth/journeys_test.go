@@ -101,7 +101,7 @@ var pages = strings.Fields(strings.ReplaceAll(`
 	/orders /orders?state=needs_you /orders?state=refunded&source=web /orders?customer=cus-ROUND /orders?q=poor-ROUND /search?q=paid-ROUND
 	/orders/paid-ROUND /orders/poor-ROUND /orders/web%2Fpoor-ROUND /orders/poor-ROUND/receipt /orders/paid-ROUND/slip /refund?order=paid-ROUND
 	/customers /customers?q=lupe+ROUND /customers?after=cus-ROUND /customers/cus-ROUND /day /day?span=month /day/receipts?format=csv
-	/till /till/account/cus-ROUND /articles /article?sku=sku-ROUND
+	/till /till/account/cus-ROUND /articles /articles/unmatched /article?sku=sku-ROUND
 	/api/orders /api/orders/poor-ROUND /api/orders/paid-ROUND/refunds /api/orders/paid-ROUND/statement /api/search?q=paid-ROUND
 	/api/tickets /api/tickets?status=done /api/tickets/1 /api/ledger /api/effects /api/stats /api/targets /api/sources /api/deliveries /api/sales
 	/api/customers /api/customers/cus-ROUND/account /api/customers/cus-ROUND/history

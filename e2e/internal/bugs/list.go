@@ -62,7 +62,7 @@ var All = []Bug{
 	// The till.
 	change("the till books a repeat again", "store/internal/journal/journal.go", "first, repeat, err := tx.TillEntryByID(r.kind, r.ID)",
 		`OLD; if once := planAct; repeat && BUG { repeat, planAct = false, func() (plan, error) { p, err := once(); p.ID += "+"; return p, err } }`, bySimulation),
-	change("the till's count ignores tickets that wait", "store/internal/stock/moves.go", "err != nil || cause > s.countedSeq", "OLD || BUG", bySimulation),
+	change("the till's count ignores tickets that wait", "store/internal/stock/carry.go", "cause > s.countedSeq", "OLD || BUG", bySimulation),
 	change("the till's series follows from the file", "store/internal/journal/numbers.go", "rand.Read(letters)",
 		`OLD; var n int64; if tx.sql.Find("SELECT count(*) FROM till_series", nil, &n); n > 0 && BUG { letters = []byte{byte(n), 0, 0, 0, 0} }`, bySimulation),
 	change("the till's return forgets earlier ones", "store/internal/journal/returns.go", "earlier, err := tx.TillReturns(sale.OrderID)",

@@ -159,8 +159,11 @@ func (tx *Tx) move(s *shelf, m till.Move, key string, cause int64) error {
 	if m.Kind == till.Sold {
 		m.Change = m.Quantity.Neg()
 	}
-	if err := tx.add(s, &m, key, cause); err != nil || cause > s.countedSeq {
+	if err := tx.add(s, &m, key, cause); err != nil {
 		return err
+	}
+	if cause > s.countedSeq {
+		return nil
 	}
 	m.Kind, m.Change = till.Counted, m.Change.Neg()
 	return tx.add(s, &m, outbox.Key("in count", key), cause)
