@@ -153,8 +153,8 @@ func TestAuthorizedOrderIsRefundedOnlyOnceCaptured(t *testing.T) {
 		s.refundIs("review", 0)
 		s.after(3*time.Minute, func() { s.state = "paid" })
 		s.refundIs("done", 1)
-		if log := s.log.String(); strings.Contains(log, "403") {
-			s.Errorf("a shop without disputes is no trouble:\n%s", log)
+		if log := s.log.String(); strings.Count(log, "answered 403") != 1 {
+			s.Errorf("disputes that may not be read are told of once, and are no lasting trouble:\n%s", log)
 		}
 	})
 }
