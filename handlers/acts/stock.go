@@ -34,6 +34,9 @@ func StockOf(story store.Story, r book.Return, to Connected) Stock {
 		if !slices.ContainsFunc(story.Ledger, func(l store.LedgerRow) bool { return l.EffectKey == line }) {
 			continue
 		}
+		if r.Restock && l.PutBack.IsZero() { // a change at the shop had put it back before
+			continue
+		}
 		state := stockKept
 		if !l.PutBack.IsZero() {
 			state = releaseState(story, store.Key(store.LedgerRelease, order, l.SKU, r.ID), to.Warehouse || story.Stocked[l.SKU] || story.AwaitsRefund)

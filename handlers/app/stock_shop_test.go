@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"database/sql"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"comanda/e2e/world/standin"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // wooShop is the stand-in of a WooCommerce shop, with its books in memory.
@@ -28,7 +30,11 @@ type wooShop struct {
 
 	// withoutSKUs has the names of the only products by their ids, if no search for a SKU is to find any.
 	withoutSKUs map[string]string
+
+	keepsNoStock bool // its products don't manage their stock, and its orders count no pieces
 }
+
+var withoutStock = strings.NewReplacer(`"manage_stock":true`, `"manage_stock":false`, "_reduced_stock", "other", "_restock_refunded_items", "other")
 
 func (w *wooShop) Grant() (string, int) { return "", 0 }
 
@@ -91,7 +97,11 @@ func (r *rig) wooShop(address string) *wooShop {
 				}
 				out.Header().Set("Content-Type", "application/json")
 				out.WriteHeader(a.Status)
-				_ = json.NewEncoder(out).Encode(a.Body)
+				text, _ := json.Marshal(a.Body)
+				if w.keepsNoStock {
+					text = []byte(withoutStock.Replace(string(text)))
+				}
+				_, _ = out.Write(text)
 			})
 		}
 	}
@@ -152,6 +162,8 @@ type stockShop struct {
 	shop, other *wooShop
 	stop        func()
 	settings    string
+	shopsLead   time.Duration // so far the clock of the shop's staff is ahead
+	server      *sql.DB       // a client of PostgreSQL, if the test runs there by the real clock
 }
 
 const (
@@ -166,11 +178,17 @@ func inStockShop(t *testing.T, settings string, test func(*stockShop)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &stockShop{rig: newRig(t)}
 		s.db, s.dir = file, filepath.Dir(file)
-		s.shop, s.other = s.wooShop("127.0.0.1:9001"), s.wooShop("127.0.0.1:9002")
-		s.write("key", "ck_test:cs_test")
-		s.serve(settings)
+		s.open(settings)
 		test(s)
 	})
+}
+
+// open starts both shops and comanda.
+func (s *stockShop) open(settings string) {
+	s.Helper()
+	s.shop, s.other = s.wooShop("127.0.0.1:9001"), s.wooShop("127.0.0.1:9002")
+	s.write("key", "ck_test:cs_test")
+	s.serve(settings)
 }
 
 // serve starts with the source shop, whose table the settings continue.
@@ -198,7 +216,15 @@ func (s *stockShop) tell(of *wooShop, source string, order int) {
 	s.settle()
 }
 
-func (s *stockShop) settle() { time.Sleep(3 * time.Second) }
+func (s *stockShop) settle() {
+	if s.server == nil {
+		time.Sleep(3 * time.Second)
+		return
+	}
+	testrun.Wait{Every: 20 * time.Millisecond, Seen: s.log.String}.Await(s, "the end of all work", func() bool {
+		return s.number(`SELECT (SELECT count(*) FROM deliveries WHERE state = 'waiting') + count(*) FROM outbox WHERE status IN ('pending', 'processing')`) == 0
+	})
+}
 
 func (s *stockShop) do(args ...string) {
 	s.Helper()

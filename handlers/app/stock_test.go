@@ -168,15 +168,13 @@ func (s *stockShop) returnThrice(setting stockSetting, number int, fates []strin
 		if paid += count(sent || fate == "button", 1); s.shop.paidOut(number) != paid {
 			s.Fatalf("%d refunds are paid out, want %d", s.shop.paidOut(number), paid)
 		}
-		asked := restock && setting.shopGets && (fate == "button" || (setting.byHand && !atOnce))
+		asked := restock && setting.byHand && !atOnce && fate != "button" // the shop tells that its button has restocked
 		if asked != (status == "review") {
 			s.Fatalf("the release is %q", status)
 		}
 		if asked {
 			s.says("not in stock again yet", "order", "money", order)
-			if fate != "button" {
-				s.shop.call("POST", fmt.Sprint("orders/", number, "/refunds"), `{"amount":"0","api_refund":false,"line_items":[{"id":1,"quantity":1,"refund_total":"0"}]}`)
-			}
+			s.shop.call("POST", fmt.Sprint("orders/", number, "/refunds"), `{"amount":"0","api_refund":false,"line_items":[{"id":1,"quantity":1,"refund_total":"0"}]}`)
 			s.do("tickets", "settle", release, "--reason", "it is on the shelf")
 		}
 		back += count(restock, 1)

@@ -150,9 +150,12 @@ func (s *refundSheet) describe(l *language, plan acts.PartReport) {
 	if plan.Proposal != nil && !plan.Proposal.Shipping.IsZero() {
 		s.Details = append(s.Details, l.say("order.shipping")+" "+l.amount(plan.Proposal.Shipping.String(), s.Back.Currency))
 	}
+	putsBack := slices.ContainsFunc(p.Lines, func(l store.PartLine) bool { return l.PutBack != "" })
 	switch {
 	case len(p.Lines) == 0:
-	case !slices.ContainsFunc(p.Lines, func(l store.PartLine) bool { return l.PutBack != "" }):
+	case !putsBack && p.Restock:
+		s.Details = append(s.Details, l.say("refund.back_already"))
+	case !putsBack:
 		s.Details = append(s.Details, l.say("stock.kept"))
 	case plan.Restocks:
 		s.Details = append(s.Details, l.say("refund.to_restock"))

@@ -196,6 +196,7 @@ func (s *sale) reportWithoutTotal() book.Report {
 		r.Corrects = true
 	}
 	r.Movements = s.withKnownSKUs(r.Movements)
+	r.Out = s.outWithKnownSKUs(r.Out)
 	if s.NetLines {
 		r.Movements = linesSince(s.decidedLines, s.Order.Lines, r.Movements)
 	}

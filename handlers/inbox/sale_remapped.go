@@ -185,3 +185,12 @@ func (s *sale) withKnownSKUs(refunds []book.Movement) []book.Movement {
 	}
 	return refunds
 }
+
+// outWithKnownSKUs is withKnownSKUs for the shop's count of the order's pieces.
+func (s *sale) outWithKnownSKUs(out *book.StockOut) *book.StockOut {
+	if out == nil {
+		return nil
+	}
+	renamed := s.withKnownSKUs([]book.Movement{{Lines: out.Counted}, {Lines: out.Uncounted}})
+	return &book.StockOut{Counted: renamed[0].Lines, Uncounted: renamed[1].Lines}
+}

@@ -38,7 +38,7 @@ func (r reading) isUndoneBy(row store.Sale) bool {
 
 // lateReport is what an outdated version still tells: the money that has moved, and not how the order stands.
 func lateReport(r book.Report) book.Report {
-	r.Total, r.Ends, r.Trashed = nil, "", false
+	r.Total, r.Ends, r.Trashed, r.Out = nil, "", false, nil
 	return r
 }
 

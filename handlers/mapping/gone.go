@@ -62,5 +62,6 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 	default:
 		r.note(fmt.Errorf(`is must be "cancelled", "trashed", "refunded" or "released", not %s`, found(fields["is"])))
 	}
+	result.Report.Out = r.stockOut(result.Report.Ends != "" && !result.Report.Trashed)
 	return result, r.err()
 }

@@ -46,6 +46,7 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 	result := Result{Kind: Order, Sale: s}
 	if s.Order.Currency != "" { // without it every refund would be a further fault
 		result.Report, s.GivenBack = r.report(s.Refs["payment"], s.Order.Currency, s.GivenBack)
+		result.Report.Out = r.stockOut(false)
 		if total, given := r.optionalMoney("total", s.Order.Currency); given {
 			result.Report.Total = &total
 		}

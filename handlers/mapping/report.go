@@ -11,7 +11,7 @@ import (
 )
 
 // The fields in which an order and gone tell of money.
-const reportFields = "refunds refunds_complete updated_at payment_names dispute"
+const reportFields = "refunds refunds_complete updated_at payment_names stock_out dispute"
 
 const maxPaymentNames = 20
 

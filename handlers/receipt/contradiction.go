@@ -127,7 +127,7 @@ func (f facts) decisionAgainst() string {
 	}
 	for _, l := range f.Ledger {
 		moves := l.EffectType == store.LedgerRefund || l.EffectType == store.LedgerInventory || l.EffectType == store.LedgerRelease
-		if moves && !decided[l.EffectKey] {
+		if moves && !decided[l.EffectKey] && f.kindOf(l) != followsShop {
 			return quote(l.EffectKey) + " happened, and was not decided"
 		}
 	}

@@ -144,8 +144,9 @@ func (f facts) linesCancelled() (n int) {
 // cancelled: the order was ended after it was accepted, or each of its lines was.
 func (f facts) cancelled() (Verdict, bool) {
 	out := f.kinds[store.LedgerInventory]
+	someWentOut := out > 0 || f.kinds[followsShop] > 0 // an edit may have replaced all the decided lines
 	switch {
-	case f.money.cancellation().Seq == 0 && (out > 0 || f.linesCancelled() == 0):
+	case f.money.cancellation().Seq == 0 && (someWentOut || f.linesCancelled() == 0):
 		return Verdict{}, false
 	case out == 0:
 		return Verdict{Code: Cancelled, Text: "cancelled: no line had gone out"}, true

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -60,15 +61,39 @@ func (f facts) partReleases() (n int) {
 // linesReleased counts the lines whose stock is back, by a release of their own or by parts alone.
 func (f facts) linesReleased() int {
 	n := f.kinds[store.LedgerRelease] - f.partReleases()
-	if f.Back == nil {
-		return n
+	back := f.followedBack()
+	if f.Back != nil {
+		for _, l := range f.Back.Articles {
+			back[l.SKU] = back[l.SKU] || f.Back.AllPutBack(l)
+		}
 	}
-	for _, l := range f.Back.Articles {
-		if _, out := f.ledger[store.Key(store.LedgerInventory, f.Order.OrderID, l.SKU)]; out && f.Back.AllPutBack(l) {
+	for sku, isBack := range back {
+		_, out := f.ledger[store.Key(store.LedgerInventory, f.Order.OrderID, sku)]
+		if out && isBack {
 			n++
 		}
 	}
 	return n
+}
+
+// followedBack tells by SKU whether the movements that follow the shop have put back all that parts had left out.
+func (f facts) followedBack() map[string]bool {
+	back := map[string]bool{}
+	if f.Money == nil {
+		return back
+	}
+	moved := map[string]money.Amount{}
+	for _, m := range f.Money.StockMoves() {
+		_, done := f.ledger[m.Key]
+		if done && m.For == book.ForChange {
+			moved[m.SKU] = moved[m.SKU].Add(m.More)
+		}
+	}
+	for _, a := range f.Money.Articles {
+		decided := a.Quantity.Add(a.Removed).Sub(a.Added)
+		back[a.SKU] = moved[a.SKU].Sign() < 0 && !decided.Add(moved[a.SKU]).Above(a.PutBack)
+	}
+	return back
 }
 
 // noRest reports whether parts, or refunds made elsewhere, had left nothing for the order's own refund.

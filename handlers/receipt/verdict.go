@@ -127,9 +127,15 @@ func read(s store.Story) facts {
 // restOfWhole is the kind of the ledger rows that complete an order's own refund.
 const restOfWhole = "rest of the refund"
 
+// followsShop is the kind of the ledger rows that move stock after a change of the order at its shop.
+const followsShop = "follows the shop"
+
 func (f facts) kindOf(l store.LedgerRow) string {
 	if f.money.ofWhole(l.EffectKey) {
 		return restOfWhole
+	}
+	if f.Money != nil && f.Money.FollowsShop(l.EffectKey) {
+		return followsShop
 	}
 	return l.EffectType
 }

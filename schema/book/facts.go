@@ -201,6 +201,7 @@ const (
 	OnHold     Says = "on_hold"    // nothing of it is to be sent for now
 	OffHold    Says = "off_hold"   // it goes on after a hold
 	Listed     Says = "listed"     // at the time At the source Word had the refunds Names, and no others
+	Out        Says = "out"        // the pieces that it counts as out of its stock: see StockOut
 )
 
 // A person's remarks.
@@ -226,6 +227,7 @@ const (
 	Compared Says = "compared" // after a restore, the keys of the order's other decision were looked up
 	Netted   Says = "netted"   // an older release took refunds of Amount off the order's amount before it was decided
 	Kept     Says = "kept"     // an older release counted Amount of the record Refund, and took the rest for a copy of the refund With, if any
+	Moved    Says = "moved"    // the stock has followed the shop, by the ticket Return if it needed one: see StockMove
 )
 
 // Remark is something that a shop or a person said about an order, and that moves no money.

@@ -55,6 +55,9 @@ func (s Statement) StopOfGoods(kind Goods, key, sku string, made int64) Stop {
 	if s.AtTill { // the customer has carried the goods out
 		return Stop{}
 	}
+	if s.FollowsShop(key) { // a later change is followed by a movement of its own, which counts on this one
+		return Stop{}
+	}
 	switch kind {
 	case LineOut:
 		return s.work.gateLineOut(key, sku)
@@ -65,7 +68,8 @@ func (s Statement) StopOfGoods(kind Goods, key, sku string, made int64) Stop {
 }
 
 // gateLineOut holds the rule that no line leaves once the order is cancelled, or others have given back all its money.
-// Nor does a line of five mugs leave of which one was given back: a person knows better what is to be sent.
+// Nor does a line of five mugs leave of which one was given back: a person knows better what is to be sent. That needs
+// no person if the mug goes back into stock, since a release follows the line then.
 func (w *work) gateLineOut(key, sku string) Stop {
 	h := w.hold(key, nil)
 	if h.Seq != 0 {
@@ -79,7 +83,8 @@ func (w *work) gateLineOut(key, sku string) Stop {
 		return Stop{Ground: ForPerhapsAllBack, Text: "all the money of this order may have gone back, and not all of it by comanda"}
 	}
 	for _, a := range w.statement.Articles {
-		if a.SKU == sku && a.Back.Above(a.PutBack) && confirmed == 0 {
+		cameBack := a.SKU == sku && a.Back.Above(a.PutBack)
+		if cameBack && confirmed == 0 && !w.restockedByShop(a) {
 			return Stop{Ground: ForArticleBack, Quantity: a.Back.String(), Text: fmt.Sprintf("%s of this article were given back before it went out", a.Back)}
 		}
 	}
@@ -132,8 +137,11 @@ func (w *work) mayHaveFailed(ours *entry) bool {
 }
 
 // gateLineBack holds the rule that stock goes back once. A shop restocks when it cancels an order, so a release that was
-// waiting then would be the second. No refund restocks, so no echo stops a release.
+// waiting then would be the second. That needs no person if the shop has said what it put back, and the trash puts back nothing.
 func (w *work) gateLineBack(key string, made int64) Stop {
+	if w.shopsCount().Seq != 0 || w.statement.Trashed {
+		return Stop{}
+	}
 	cancelled := w.cancellation().Seq
 	if cancelled >= made && cancelled > w.confirmed(key, AskStopped) {
 		return w.stopOfOrder()

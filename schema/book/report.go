@@ -19,6 +19,7 @@ type Report struct {
 	Dispute   *Movement     // a chargeback without a name, of a shop that only says how a dispute stands; Failed if there is none
 	Corrects  bool          // the shop has replaced the first of Payments by the others
 	Original  bool          // its source is set to copy nothing, so each of its records and sums is Original
+	Out       *StockOut     // the pieces that the shop counts as out of its stock; nil if it does not say
 
 	// EndDispute has the OwnID of each record that is the loss of the order's dispute, if it first comes with that one's end.
 	EndDispute []string

@@ -33,6 +33,8 @@ type work struct {
 	stopSeq     int64 // since when no line leaves
 
 	named        pieces // by returns and refunds, even beyond what the order has
+	listed       pieces // of an edited order: by the shop's newest version, before its refunds
+	mirrored     pieces // an edit has taken them off, and they are those of a return
 	someUnlisted bool   // the shop's newest lines lack articles because they came back
 }
 

@@ -2,6 +2,7 @@ package book
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -92,6 +93,7 @@ func (w *work) editedQuantities(name func(Line) string) (last, mirrored pieces) 
 		}
 		last = now
 	}
+	w.listed, w.mirrored = maps.Clone(last), mirrored
 	w.someUnlisted = len(recorded) > 0
 	for sku, quantity := range mirrored {
 		last[sku] = last[sku].Add(quantity)

@@ -3,7 +3,8 @@ package standin
 import "strings"
 
 // An order gets its lines by a PUT, which stands for the checkout. Like WooCommerce, it counts how many pieces of each line
-// are out: a refund that restocks and a cancellation put back only those, and a change of the product's stock none.
+// are out: a refund that restocks and a cancellation put back only those, and a change of the product's stock none. A further
+// PUT of its lines is an edit, which moves the difference. An order that is reopened takes all its pieces again.
 
 // lineMoves is the member of an effect's fields that lists its changes of stock, each with line, product and delta.
 const lineMoves = "line_moves"
@@ -32,11 +33,31 @@ func piecesOut(c *Call, line any) int64 {
 	return -movedByOrders(c, c.PathValue("order"), "line", text(line, "id"))
 }
 
-// withPiecesOut shows an order's lines with their counts.
+// piecesRestocked are those of a line that refunds have put back.
+func piecesRestocked(c *Call, line any) (sum int64) {
+	for _, e := range c.Find("refund", c.PathValue("order")) {
+		for _, m := range typed[[]any](e.Fields, lineMoves) {
+			if text(m, "line") == text(line, "id") {
+				sum += whole(text(m, "delta"))
+			}
+		}
+	}
+	return sum
+}
+
+// withPiecesOut shows an order's lines with their counts. A cancellation deletes that of the pieces which are out.
 func withPiecesOut(c *Call, order Object) Object {
 	var lines []any
 	for _, l := range typed[[]any](order, "line_items") {
-		lines = append(lines, merged(typed[Object](l), Object{"meta_data": []any{Object{"key": "_reduced_stock", "value": text(piecesOut(c, l))}}}))
+		counts := []any{}
+		out, restocked := piecesOut(c, l), piecesRestocked(c, l)
+		if text(order, "status") != "cancelled" {
+			counts = append(counts, Object{"key": "_reduced_stock", "value": text(out)})
+		}
+		if restocked > 0 {
+			counts = append(counts, Object{"key": "_restock_refunded_items", "value": text(restocked)})
+		}
+		lines = append(lines, merged(typed[Object](l), Object{"meta_data": counts}))
 	}
 	delete(order, lineMoves)
 	if lines != nil {
@@ -49,11 +70,14 @@ func withPiecesOut(c *Call, order Object) Object {
 func changeMoves(c *Call, order, change Object) Object {
 	var moves []any
 	for _, l := range typed[[]any](change, "line_items") {
-		moves = append(moves, lineMove(l, -whole(text(l, "quantity"))))
+		moves = append(moves, lineMove(l, piecesOut(c, l)+piecesRestocked(c, l)-whole(text(l, "quantity"))))
 	}
 	for _, l := range typed[[]any](order, "line_items") {
-		if text(change, "status") == "cancelled" {
+		switch {
+		case text(change, "status") == "cancelled":
 			moves = append(moves, lineMove(l, piecesOut(c, l)))
+		case text(change, "status") == "processing" && text(order, "status") == "cancelled":
+			moves = append(moves, lineMove(l, -whole(text(l, "quantity"))))
 		}
 	}
 	return merged(change, Object{lineMoves: moves})

@@ -78,7 +78,7 @@ func (tx *Tx) follow(orderID string) error {
 	if err != nil {
 		return err
 	}
-	for _, step := range []func(*OrderBook) error{tx.leaveLines, tx.followHandPayments, tx.restockAwaited, tx.parkRefunds, tx.stopGoods, tx.followDebt, tx.handOn, tx.indexQuestions} {
+	for _, step := range []func(*OrderBook) error{tx.leaveLines, tx.followHandPayments, tx.restockAwaited, tx.followStock, tx.parkRefunds, tx.stopGoods, tx.followDebt, tx.handOn, tx.indexQuestions} {
 		if err := step(b); err != nil {
 			return err
 		}

@@ -106,7 +106,7 @@ func (tx *Tx) planBooking(orderID, source string, r book.Report) (b booking, err
 			b.remarks = []book.Remark{{Says: book.Ask, Word: string(book.AskCorrected), Names: names}}
 		}
 	}
-	tellsOfOrder := r.Total != nil || r.Ends != "" || r.Complete
+	tellsOfOrder := r.Total != nil || r.Ends != "" || r.Complete || r.Out != nil
 	if len(reported) == 0 && !tellsOfOrder {
 		return b, nil
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	sqlShopsRemarks = `SELECT says, word, names, amount, at, other FROM remarks WHERE order_id = $1 AND says IN ('total', 'cancelled', 'released', 'reinstated', 'listed') ORDER BY seq`
+	sqlShopsRemarks = `SELECT says, word, names, amount, at, other FROM remarks WHERE order_id = $1 AND says IN ('total', 'cancelled', 'released', 'reinstated', 'listed', 'out') ORDER BY seq`
 	sqlHasRecord    = `SELECT 1 FROM movements WHERE order_id = $1 AND teller = 'shop' AND kind <> 'payment' LIMIT 1`
 	sqlOrderAmount  = `SELECT amount FROM orders WHERE order_id = $1`
 )
@@ -21,6 +21,13 @@ type shopsWords struct {
 	total   string // the last that it gave, or ""
 	totalAt int64
 	lists   []recordList
+	out     stockWord // the last
+}
+
+// stockWord is a shop's word on an order's stock, as its remark has it.
+type stockWord struct {
+	word, names string
+	at          int64
 }
 
 // recordList is a shop's complete list of an order's refunds.
@@ -42,7 +49,12 @@ func (tx *Tx) readShopsWords(orderID string) (w shopsWords, err error) {
 			w.total, w.totalAt = amount, atShop
 		case book.Listed:
 			w.lists = append(w.lists, recordList{at, names})
+		case book.Out:
+			w.out = stockWord{word, names, atShop}
 		default:
+			if says == book.Reinstated { // it has taken its pieces again, so a further cancellation is news
+				w.out.word = ""
+			}
 			w.ends, w.endsAt, w.trashed = says, atShop, word == book.InTrash
 		}
 		return nil
@@ -50,7 +62,7 @@ func (tx *Tx) readShopsWords(orderID string) (w shopsWords, err error) {
 	return w, err
 }
 
-// newRemarks are the remarks of a report that the book does not have: its list of refunds, the order's end, and its total.
+// newRemarks are the remarks of a report that the book does not have: its list of refunds, the order's end, its stock and its total.
 func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Remark, err error) {
 	known, err := tx.readShopsWords(orderID)
 	if err != nil {
@@ -72,6 +84,9 @@ func (tx *Tx) newRemarks(orderID, source string, r book.Report) (fresh []book.Re
 			end.Word = book.InTrash
 		}
 		fresh = append(fresh, end)
+	}
+	if known.isNewOut(r) {
+		fresh = append(fresh, r.Out.Remark(r.At))
 	}
 	isNew, err := tx.isNewTotal(orderID, known, r)
 	if err != nil {
@@ -124,6 +139,21 @@ func (known shopsWords) isNewEnd(r book.Report) bool {
 	}
 	reinstatedSince := known.ends == book.Reinstated && r.At != 0 && r.At < known.endsAt
 	return !reinstatedSince
+}
+
+// isNewOut reports whether a report changes the shop's count of the order's pieces. A cancelled order stays put back
+// whatever becomes of its money, until it is reinstated.
+func (known shopsWords) isNewOut(r book.Report) bool {
+	if r.Out == nil {
+		return false
+	}
+	standsCancelled := known.ends == book.Cancelled || known.ends == book.Released
+	outdated := r.At != 0 && r.At < max(known.out.at, known.endsAt)
+	if outdated || (standsCancelled && r.Ends == "") {
+		return false
+	}
+	said := r.Out.Remark(r.At)
+	return said.Word != known.out.word || jsonOr(said.Names, "") != known.out.names
 }
 
 // isNewTotal reports whether a report changes the order's total.

@@ -25,7 +25,7 @@ func (tx *Tx) BuryLine(token string, id int64, detail string) (bool, error) {
 }
 
 // BuryLineFor is BuryFor for a line of an order that is to be taken back for its sake. An order that this file
-// does not know, that was refunded or that was sold at the till is left as it is.
+// does not know, that was refunded, that was sold at the till or whose stock has followed its shop is left as it is.
 func (tx *Tx) BuryLineFor(token string, id int64, why outbox.Why) (bool, error) {
 	t, err := tx.Ticket(id)
 	if err != nil {
@@ -49,6 +49,13 @@ func (tx *Tx) takeBack(rejected outbox.Ticket, why outbox.Why) error {
 		return err
 	}
 	if sold {
+		return nil
+	}
+	followed, err := tx.sql.Find(sqlHasFollowed, []any{orderID}, new(int64))
+	if err != nil {
+		return err
+	}
+	if followed { // other pieces are out than were decided, and releasing its lines would put some back twice
 		return nil
 	}
 	begun, err := tx.sql.Exec(sqlStartCompensating, orderID)
@@ -118,7 +125,8 @@ const sqlCompensatingLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WH
 	AND aggregate_id IN (SELECT order_id FROM orders WHERE compensating = 1) ORDER BY id`
 
 // sqlFollowsLines is all that done tickets cost a shop without articles, and with no order to take back.
-const sqlFollowsLines = `SELECT EXISTS (SELECT 1 FROM orders WHERE compensating = 1) OR EXISTS (SELECT 1 FROM returns WHERE awaits_stock = 1),
+const sqlFollowsLines = `SELECT EXISTS (SELECT 1 FROM orders WHERE compensating = 1) OR EXISTS (SELECT 1 FROM returns WHERE awaits_stock = 1)
+	OR EXISTS (SELECT 1 FROM stock_waits),
 	EXISTS (SELECT 1 FROM articles)`
 
 // linesDone moves the stock of the done tickets. It releases those that are lines of a compensating order, or that a part
@@ -137,6 +145,9 @@ func (tx *Tx) linesDone(ids []int64) error {
 		return nil
 	}
 	if err := tx.restockAwaiting(ids); err != nil {
+		return err
+	}
+	if err := tx.touchWaitingStock(ids); err != nil {
 		return err
 	}
 	lines, err := engine.Collect(tx.sql, sqlCompensatingLines, []any{engine.IDList(ids)}, outbox.ScanTicket)

@@ -126,6 +126,9 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	if err != nil {
 		return t, err
 	}
+	if err := tx.touchStockOf(t); err != nil {
+		return t, err
+	}
 	if err := tx.followTouched(); err != nil {
 		return t, err
 	}

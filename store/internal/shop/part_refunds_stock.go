@@ -43,9 +43,13 @@ func (p Part) ReleaseKeys(orderID string) (keys []string) {
 const quantityPlaces = 5
 
 // planLines checks the articles of a new return, and adds how much of each returns to the stock. Goods that have not gone
-// out yet always do, and no more than went out. At the till they are out before their ticket is done.
+// out yet always do, and no more than are still out. At the till they are out before their ticket is done.
 func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Line, error) {
 	canRestock, err := tx.CanRestockOrder(b.OrderID)
+	if err != nil {
+		return nil, err
+	}
+	stock, err := tx.readStock(b)
 	if err != nil {
 		return nil, err
 	}
@@ -61,14 +65,14 @@ func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Li
 		if err != nil {
 			return nil, err
 		}
-		wentOut, err := tx.inLedger(outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU))
+		wentOut, err := tx.wentOut(b.OrderID, l.SKU)
 		if err != nil {
 			return nil, err
 		}
 		line := book.Line{SKU: l.SKU, Quantity: quantity}
 		stillHere := !wentOut && !b.AtTill
 		if restock || (canRestock && stillHere) {
-			line.PutBack = money.Min(quantity, article.Quantity.Less(article.Added).Less(article.PutBack))
+			line.PutBack = money.Min(quantity, stock.bySKU[l.SKU].shouldBeOut()).Short()
 		}
 		all = append(all, line)
 	}
@@ -115,7 +119,7 @@ func (tx *Tx) restock(orderID string, r book.Return) error {
 	}
 	awaits := 0
 	for _, l := range back {
-		wentOut, err := tx.inLedger(outbox.Key(outbox.LedgerInventory, orderID, l.SKU))
+		wentOut, err := tx.wentOut(orderID, l.SKU)
 		if err != nil {
 			return err
 		}

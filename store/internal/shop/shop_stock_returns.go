@@ -126,6 +126,13 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 	if sent.letter.Restocks && !facts.Unknown { // a key in doubt must stay, or the refund might be made twice
 		w.unfreeze = refund.ID
 	}
+	ownStock, err := tx.keepsOwnStock()
+	if err != nil {
+		return wayBack{}, err
+	}
+	if ownStock && !at.releases { // the release moves comanda's own level, which no act at the shop has moved for this return
+		return w, nil
+	}
 	b, err := ReadBook(tx, orderID)
 	if err != nil {
 		return wayBack{}, err
@@ -227,7 +234,11 @@ func (tx *Tx) Goods(t outbox.Ticket) (string, error) {
 	case t.EffectType == outbox.Record:
 		err = tx.goodsOfRecord(&g, t, at)
 	default:
-		g.Restock = at.releases
+		follows, err := tx.followsShop(t)
+		if err != nil {
+			return "", err
+		}
+		g.Restock = at.releases && !follows // such a release undoes a movement of which the shop's order knows nothing
 	}
 	if err != nil {
 		return "", err

@@ -36,7 +36,7 @@ func (s *Story) moneyMoments() (all []Moment) {
 		all = append(all, b.joinMoments(r)...)
 	}
 	for _, r := range b.facts.Remarks {
-		if r.Says != book.Acted && !r.Carried { // the operator log has the act's line
+		if r.Says != book.Acted && r.Says != book.Moved && !r.Carried { // the operator log has the act's line, and a movement its ticket
 			all = append(all, b.remarkMoment(r))
 		}
 	}
@@ -100,6 +100,9 @@ func (b bookStory) remarkMoment(r book.Remark) Moment {
 	hasList := r.Says == book.Listed || r.Says == book.Added || r.Says == book.Edited
 	if hasList || r.Word == string(book.AskCorrected) {
 		detail = strings.Join(r.Names, ", ")
+	}
+	if r.Says == book.Out { // the tickets that follow it tell its quantities
+		detail = ""
 	}
 	phrase := "remark_" + string(r.Says)
 	sum := amount.String() + " " + b.statement.Currency
