@@ -203,7 +203,7 @@ func (m *Mapping) mapUTF8(ctx context.Context, d Delivery, from order.Sender, fi
 	}
 	switch {
 	case err != nil:
-	case v != nil && v.kind == Skip && v.item != nil:
+	case v != nil && v.kind == Skip && v.item != nil && !v.notPaid:
 		r = m.skippedVersion(v, from)
 	case v != nil:
 		r, err = v.result(from, m.units)
