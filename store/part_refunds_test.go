@@ -174,7 +174,7 @@ func TestPartPlans(t *testing.T) {
 	for _, query := range []string{sqlText("shop.sqlAwaitingStock"), sqlText("shop.sqlOtherRefundsReceipt"), sqlText("shop.sqlDelayPart"),
 		sqlText("shop.sqlNewsTickets"), sqlText("shop.sqlPartAfterGap"), sqlText("shop.sqlBookOrders"), sqlText("shop.sqlBookReturns"),
 		sqlText("shop.sqlBookRemarks"), sqlText("shop.sqlBookMovements"), sqlText("shop.sqlOrdersRefundTickets"), sqlText("shop.sqlRefundTickets"),
-		sqlText("shop.sqlStockWaitsFor"), sqlText("shop.sqlFollowsShop"), sqlText("shop.sqlArticleFollowed"), sqlText("shop.sqlShopHasSpoken"), sqlText("shop.sqlFollowedSince"),
+		sqlText("shop.sqlStockWaitsFor"), sqlText("shop.sqlFollowsShop"), sqlText("shop.sqlMovedNames"), sqlText("shop.sqlShopHasSpoken"), sqlText("shop.sqlFollowedSince"),
 		sqlText("shop.sqlHasBook"), sqlText("shop.sqlWaitingGoods"), sqlText("shop.sqlOrdersPaidBy"), sqlText("shop.sqlPlaceOfRefund"), sqlText("shop.sqlAdopt"),
 		sqlText("shop.sqlShopsRemarks")} {
 		rows, err := other.Query(`EXPLAIN QUERY PLAN `+query, "[]", 2, 3, 4)

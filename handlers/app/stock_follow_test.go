@@ -62,6 +62,7 @@ func inKeptShopOfEitherEngine(t *testing.T, k keeping, test func(*stockShop)) {
 		conn, err := s.dial(t.Context(), "tcp", strings.TrimPrefix(here, "http://"))
 		return err == nil && conn.Close() == nil
 	})
+	time.Sleep(time.Second) // an order of the start's own second would be from before the go-live
 	s.stockUp(k)
 	test(s)
 }
@@ -456,4 +457,26 @@ func TestOwnStockFollowsShopify(t *testing.T) {
 		tell(0, `"2091-03-04T13:00:00Z"`)
 		s.hasMugs(own, 99)
 	})
+}
+
+// Pruning erases the letters that tell how a return has reached the shop.
+func TestAPrunedLetterMovesNoStock(t *testing.T) {
+	testrun.Slow(t, "several shops")
+	for _, k := range []keeping{keepings[2], keepings[3], keepings[5]} {
+		t.Run(k.name, func(t *testing.T) {
+			inKeptShop(t, k, func(s *stockShop) {
+				way := map[string][]string{"shop": {"--way", "cash"}}[k.keeper]
+				s.sell(s.shop, "shop", 7)
+				s.do(append([]string{"order", "refund", "shop/7", "116.00", "--id", "R", "--article", "MUG=1", "--restock", "--yes"}, way...)...)
+				if k.keeper == "shop" {
+					s.hear(s.setStatus(7, "cancelled"))
+				}
+				s.hear(s.change(7, ""))
+				before := s.level(k)
+				s.exec(`UPDATE outbox SET wire_body = NULL, wire_head = '{"for":""}' WHERE wire_key IS NOT NULL`)
+				s.hear(s.button(7, 10, false))
+				s.hasMugs(k, before)
+			})
+		})
+	}
 }

@@ -139,16 +139,37 @@ func TestDeposits(t *testing.T) {
 }
 
 func TestGoneReadsNoStateOutOfItsReason(t *testing.T) {
+	none := &book.StockOut{None: true}
 	for expression, want := range map[string]book.Report{
-		`gone(1; "refunded")`:                                                                       {Ends: book.Cancelled},
-		`gone(1; "refunded"; null)`:                                                                 {Ends: book.Cancelled},
+		`gone(1; "refunded")`:                                                                       {Ends: book.Cancelled, Out: none},
+		`gone(1; "refunded"; null)`:                                                                 {Ends: book.Cancelled, Out: none},
 		`gone(1; "cancelled"; "P")`:                                                                 {AllBack: true, Payments: []string{"P"}},
-		`gone({ order_id: 1, is: "cancelled", payment: "P" })`:                                      {Ends: book.Cancelled, Payments: []string{"P"}},
-		`gone({ order_id: 1, is: "released", why: "refunded" })`:                                    {Ends: book.Released},
+		`gone({ order_id: 1, is: "cancelled", payment: "P" })`:                                      {Ends: book.Cancelled, Out: none, Payments: []string{"P"}},
+		`gone({ order_id: 1, is: "released", why: "refunded" })`:                                    {Ends: book.Released, Out: none},
 		`gone({ order_id: 1, is: "refunded", refunds: [] })`:                                        {AllBack: true, Complete: true},
 		`gone({ order_id: 1, is: "refunded", currency: "usd", refunds: [{ id: 2, amount: "5" }] })`: {Complete: true, Movements: []book.Movement{record("2", "5.00", "USD")}},
 	} {
 		wantReport(t, expression, resultOf(t, expression, `{}`).Report, want)
+	}
+}
+
+func TestStockOut(t *testing.T) {
+	counts := &book.StockOut{Counted: []book.Line{{SKU: "A", Quantity: amountOf("2")}, {SKU: "B"}}, Uncounted: []book.Line{{SKU: "C"}}}
+	for fields, want := range map[string]*book.StockOut{
+		`is: "trashed"`: nil,
+		`is: "cancelled", stock_out: "unchanged"`: nil,
+		`is: "cancelled", stock_out: [{sku: "A", quantity: 2}, {sku: "B", quantity: -1}, {sku: "C"}, {quantity: 1}]`: counts,
+	} {
+		got := resultOf(t, `gone({ order_id: 1, `+fields+` })`, `{}`).Report.Out
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", fields, diff)
+		}
+	}
+	for _, wrong := range []string{`"all"`, `[{sku: "A", quantity: "two"}]`} {
+		_, err := mustCompile(t, Rules{Map: with(`stock_out: ` + wrong)}).Map(t.Context(), Delivery{Body: []byte(`{}`)}, shop)
+		if err == nil || !strings.Contains(err.Error(), "stock_out") {
+			t.Errorf("%s: %v", wrong, err)
+		}
 	}
 }
 

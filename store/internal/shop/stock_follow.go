@@ -119,7 +119,12 @@ func (tx *Tx) wentOut(orderID, sku string) (bool, error) {
 	if done {
 		return true, nil
 	}
-	return tx.sql.Find(sqlArticleFollowed, []any{orderID, sku}, new(int64))
+	moves, err := engine.Collect(tx.sql, sqlMovedNames, []any{orderID}, engine.ScanText)
+	return slices.ContainsFunc(moves, func(names string) bool {
+		var quantityAndSKU [2]string
+		_ = json.Unmarshal([]byte(names), &quantityAndSKU) // an unreadable remark names no article
+		return quantityAndSKU[1] == sku
+	}), err
 }
 
 // awaitLine leaves an article until its line is done. A line of which no piece is wanted any more is discarded, if there is no
@@ -204,6 +209,9 @@ func (f *follower) keepFromTwice(a *articleStock) error {
 	}
 	if a.underWay {
 		f.waits = true
+		return nil
+	}
+	if a.untold { // nothing is taken out on a guess, and nothing that was is put back
 		return nil
 	}
 	more := a.backTwice().Sub(corrected)
@@ -316,6 +324,5 @@ func (tx *Tx) followsShop(t outbox.Ticket) (bool, error) {
 const (
 	sqlHasFollowed = `SELECT 1 FROM remarks WHERE order_id = $1 AND says = '` + string(book.Moved) + `'`
 	sqlFollowsShop = sqlHasFollowed + ` AND effect_key = $2`
-	// Other remarks have no JSON in names, so the test of says must come first.
-	sqlArticleFollowed = `SELECT 1 FROM remarks WHERE order_id = $1 AND CASE WHEN says = '` + string(book.Moved) + `' THEN names ->> 1 END = $2`
+	sqlMovedNames  = `SELECT names FROM remarks WHERE order_id = $1 AND says = '` + string(book.Moved) + `'`
 )

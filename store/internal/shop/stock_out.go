@@ -29,6 +29,7 @@ type articleStock struct {
 
 	unsent   []outbox.Ticket // the releases that surely have done nothing so far
 	underWay bool            // a return's pieces have yet to reach the stock
+	untold   bool            // no letter tells any more how a release has reached the shop
 }
 
 // byShop are the pieces that the shop has put back by itself.
@@ -108,7 +109,7 @@ func (tx *Tx) readStock(b *OrderBook) (s *orderStock, err error) {
 // addReturn counts the pieces that one return puts back.
 func (tx *Tx) addReturn(s *orderStock, b *OrderBook, r book.Return) error {
 	recorded := b.RecordedByStaff(r.Key)
-	refundRestocks, err := tx.refundMayHaveRestocked(r)
+	refundRestocks, err := tx.refundMayHaveRestocked(r, s.at)
 	if err != nil {
 		return err
 	}
@@ -147,6 +148,8 @@ func (tx *Tx) addReturn(s *orderStock, b *OrderBook, r book.Return) error {
 			a.underWay = true
 		case notChosen, beingSent:
 			a.underWay = true
+		case unknownRoad:
+			a.untold = true
 		}
 	}
 	return nil
@@ -154,15 +157,25 @@ func (tx *Tx) addReturn(s *orderStock, b *OrderBook, r book.Return) error {
 
 // refundMayHaveRestocked reports whether a return's refund may have lowered the shop's count. It also does so if a release
 // takes the goods to another warehouse.
-func (tx *Tx) refundMayHaveRestocked(r book.Return) (bool, error) {
+func (tx *Tx) refundMayHaveRestocked(r book.Return, at stockPlaces) (bool, error) {
 	refund, err := tx.refundOf(r)
 	if err != nil {
 		return false, err
 	}
 	sent, err := tx.refundSent(refund.ID)
+	if err != nil {
+		return false, err
+	}
+	how, err := tx.ledgerHow(refund.Key)
+	if how == "remote" && sent.isPruned() {
+		return at.refunds, err
+	}
 	givenUp := refund.Status == outbox.StatusDead || refund.Status == outbox.StatusDiscarded
 	return sent.letter.Restocks && !givenUp, err
 }
+
+// isPruned reports whether a ticket that was sent has lost its letter.
+func (s refundSent) isPruned() bool { return s.letter.Method == "" }
 
 // road is how the pieces of one line of a return get back into stock.
 type road int
@@ -174,6 +187,7 @@ const (
 	byRefund                    // or by a cancellation, or by a person, who may have gone through the shop's order
 	byOrdersRelease             // its release has gone through the shop's order
 	besideOrder                 // its release has changed the shop's stock, and not the order
+	unknownRoad                 // one of the last two: its letter is pruned, or is from before letters told that
 	elsewhere                   // into another stock than the shop's, or nowhere
 )
 
@@ -203,12 +217,15 @@ func (tx *Tx) roadOf(s *orderStock, key string) (road, outbox.Ticket, error) {
 			return beingSent, t, err
 		}
 		return notSent, t, err
-	case how != "remote" || !found || t.CreatedAt <= s.since: // no letter tells, so nothing is taken out on a guess
+	case how != "remote":
 		return byRefund, t, nil
 	}
 	sent, err := tx.refundSent(t.ID)
-	if sent.letter.Restocks {
+	switch {
+	case sent.letter.Restocks:
 		return byOrdersRelease, t, err
+	case sent.isPruned(), t.CreatedAt <= s.since:
+		return unknownRoad, t, err
 	}
 	return besideOrder, t, err
 }
