@@ -107,7 +107,7 @@ func TestAnOrderOfAnOlderReadingRaisesNoAlarm(t *testing.T) {
 			t.Errorf("%s: %s", name, r.outcome())
 		}
 	}
-	r := tell(t, "mercadopago", old, vendorSays{mpNotice, strings.Replace(mpPayment(shipped), "100", "90", 1), "100.00"})
+	r := tell(t, "mercadopago", old, vendorSays{mpNotice, strings.Replace(mpPayment(shipped), "100", "90", 1), "100.00 dearer"})
 	if r.count(`SELECT count(*) FROM deliveries WHERE reason LIKE 'says otherwise%'`) != 1 {
 		t.Errorf("an amount that has really changed: %s", r.outcome())
 	}
