@@ -3,6 +3,7 @@ package inbox
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/schema/book"
 	"comanda/store"
@@ -60,6 +61,18 @@ func TestOtherRecordsAreNoLostDispute(t *testing.T) {
 	w.wantsBack("chargeback pending, refund reported")
 	w.change(`"status": "completed"`)
 	w.wantsBack("chargeback failed, refund reported")
+}
+
+// No later message would end a dispute that an outdated version has opened.
+func TestHoldThatComesAfterItsEndOpensNoDispute(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(`"line_items": [], "payment_method": "woocommerce_payments"`)
+	w.at = w.at.Add(time.Hour)
+	w.change(`"status": "completed"`)
+	w.at = w.at.Add(-30 * time.Minute)
+	w.answer = disputeNote
+	w.change(`"status": "on-hold"`)
+	w.wantsBack("")
 }
 
 // A released mapping booked such a record as a chargeback by its English reason.

@@ -39,6 +39,9 @@ func (r reading) isUndoneBy(row store.Sale) bool {
 // lateReport is what an outdated version still tells: the money that has moved, and not how the order stands.
 func lateReport(r book.Report) book.Report {
 	r.Total, r.Ends, r.Trashed, r.Out = nil, "", false, nil
+	if r.Dispute != nil && r.Dispute.State == book.Pending { // the newer version has said whether it is still open
+		r.Dispute = nil
+	}
 	return r
 }
 
