@@ -12,7 +12,7 @@ type Stock string
 
 const (
 	stockBack  Stock = "back"  // by the warehouse's word, a person's, with the shop's refund, or in this file's own stock
-	stockDue   Stock = "due"   // its release is not done yet
+	stockDue   Stock = "due"   // its release is not done yet, or waits for the match of its line
 	stockNoted Stock = "noted" // its release is simulated
 	stockKept  Stock = "kept"  // no release was asked for, or it was discarded
 )
@@ -54,6 +54,8 @@ func releaseState(story store.Story, key string, willMove bool) Stock {
 	switch {
 	case done >= 0 && story.How(story.Ledger[done]) != "local":
 		return stockBack
+	case slices.Contains(story.AwaitingMatch, key): // a person who noted the goods by hand would book them twice
+		return stockDue
 	case done >= 0:
 		return stockNoted
 	case slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == store.StatusDiscarded }):

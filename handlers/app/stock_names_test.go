@@ -75,6 +75,29 @@ func TestWebOrdersMoveArticlesWithoutASKU(t *testing.T) {
 	})
 }
 
+// The match books the return, so nobody is asked to note the goods by hand.
+func TestReturnOfALineThatWaitsForItsMatch(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	inStockShop(t, "", func(s *stockShop) {
+		s.importExport("5,simple,MUG,Clay mug,10,100\n")
+		s.sellWithoutSKU(1, 6, "Mug")
+		said := s.command("order", "refund", "shop/1", "100.00", "--id", "R", "--article", "product-6=1", "--restock", "--yes")
+		if strings.Contains(said, "put the articles back by hand") {
+			t.Errorf("the return is left to a person: %s", said)
+		}
+		s.settle()
+		isDue := func() bool { return strings.Contains(s.page("/orders/shop%2F1", "en"), "not in stock again yet") }
+		if !isDue() {
+			t.Error("the order's page does not say that the goods are still to be booked")
+		}
+		line := regexp.MustCompile(`(?m)^[0-9a-f]{12}`).FindString(s.command("articles", "unmatched"))
+		s.says("has changed by -1, and is 9", "articles", "match", line, "MUG")
+		if isDue() {
+			t.Error("the goods are still due after the match")
+		}
+	})
+}
+
 func TestTillReachesTheShopsStockByID(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
 	inStockShop(t, stockAt+atShop+releaseAt+atShop, func(s *stockShop) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"comanda/schema/till"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/stock"
 )
@@ -61,32 +62,33 @@ func (tx *Tx) lineName(orderID, sku string) (string, error) {
 	return "", nil
 }
 
-// articleOfLine finds the article that an order's line names.
-func (tx *Tx) articleOfLine(orderID, sku string, refs map[string]string) (till.Article, bool, error) {
+// namesOfLine is lineNames for an order whose seller is not read yet.
+func (tx *Tx) namesOfLine(orderID, sku string, refs map[string]string) (stock.Line, error) {
 	var by seller
 	if _, err := tx.sql.Find(sqlSeller, []any{orderID}, &by.source, &by.vendor); err != nil {
-		return till.Article{}, false, err
+		return stock.Line{}, err
 	}
-	l, err := tx.lineNames(by, orderID, sku, refs)
-	if err != nil {
-		return till.Article{}, false, err
-	}
-	return stock.Named(stock.In(tx.outboxTx), l)
+	return tx.lineNames(by, orderID, sku, refs)
 }
 
-// KeepsStockOf reports whether each of these SKUs of an order names an article whose level this database keeps.
+// KeepsStockOf reports whether this database keeps the level of each of these SKUs of an order. A line that waits for its
+// match counts, since the match books its return too.
 func (tx *Tx) KeepsStockOf(orderID string, skus []string) (bool, error) {
 	sale, err := tx.saleRefs(orderID)
 	if err != nil {
 		return false, err
 	}
-	kept := true
-	err = tx.sql.ForAll(len(skus), func(i int) error {
-		a, _, err := tx.articleOfLine(orderID, skus[i], sale.ofLine(skus[i]))
-		kept = kept && a.Stock != nil
-		return err
+	kept, err := engine.Map(tx.sql, skus, func(sku string) (bool, error) {
+		l, err := tx.namesOfLine(orderID, sku, sale.ofLine(sku))
+		if err != nil {
+			return false, err
+		}
+		return stock.Kept(stock.In(tx.outboxTx), l)
 	})
-	return kept, err
+	if err != nil {
+		return false, err
+	}
+	return !slices.Contains(kept, false), nil
 }
 
 // vendorsArticle is $article in a target's formulas.
@@ -106,9 +108,16 @@ func (tx *Tx) ArticleAt(t outbox.Ticket, vendor string) (string, error) {
 	if !readable {
 		return "", nil
 	}
-	a, found, err := tx.articleOfLine(t.AggregateID, line.SKU, ownRefs(t))
-	if err != nil || !found {
+	names, err := tx.namesOfLine(t.AggregateID, line.SKU, ownRefs(t))
+	if err != nil {
 		return "", err
+	}
+	a, found, err := stock.Named(stock.In(tx.outboxTx), names)
+	if err != nil {
+		return "", err
+	}
+	if !found {
+		return "", nil
 	}
 	ids, err := stock.In(tx.outboxTx).ArticleIDs(a.SKU)
 	if err != nil {

@@ -66,8 +66,11 @@ type goodsFinding struct {
 func (tx *Tx) findGoods(g Goods) (f goodsFinding, err error) {
 	if g.LineKey != "" {
 		f.shelf, f.found, err = engine.First(tx.sql, sqlArticleMoved, []any{g.LineKey}, scanShelf)
-		if err != nil || f.found {
+		if err != nil {
 			return f, err
+		}
+		if f.found {
+			return f, nil
 		}
 	}
 	f.finding, err = tx.find(g.Line)

@@ -143,6 +143,21 @@ func Named(tx *Tx, l Line) (till.Article, bool, error) {
 	return f.shelf.Article, f.found, err
 }
 
+// Kept reports whether a line's movements count in this database: at once, or with the match that it waits for.
+func Kept(tx *Tx, l Line) (bool, error) {
+	f, err := tx.find(l)
+	if err != nil {
+		return false, err
+	}
+	if f.found {
+		return f.shelf.shown, nil
+	}
+	if f.unmatched == nil || f.unmatched.State != LineOpen {
+		return false, nil
+	}
+	return tx.KeepsStock()
+}
+
 const sqlTeachID = `INSERT INTO article_ids (vendor, vendor_id, source, article, seq) VALUES ($1, $2, $3, $4, $5)
 	ON CONFLICT (vendor, vendor_id, source) DO UPDATE SET article = excluded.article, seq = excluded.seq`
 

@@ -1,6 +1,7 @@
 package stock
 
 import (
+	"encoding/json"
 	"errors"
 	"strings"
 	"unicode/utf8"
@@ -117,6 +118,19 @@ func (tx *Tx) miss(u *UnmatchedLine, g Goods) error {
 func (tx *Tx) putUnmatched(u UnmatchedLine) error {
 	return tx.sql.Do(sqlPutUnmatched, u.ID, string(u.State), u.Source, u.SKU, u.Vendor, u.VendorID, u.Name, u.OrderID, u.Sold.String(), u.Returned.String(),
 		u.FirstAt, u.Seq, u.article, till.CodeKey(u.SKU))
+}
+
+// By the primary keys.
+const sqlAwaitingMatch = `SELECT move_key FROM missed_moves WHERE move_key IN (SELECT value FROM json_each($1, '$'))
+	AND (SELECT state FROM unmatched_lines WHERE id = line) = 'open' AND ` + isOwnStock
+
+// AwaitingMatch returns those of some tickets' keys whose movement waits for the match of its line.
+func AwaitingMatch(tx *Tx, keys []string) ([]string, error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	list, _ := json.Marshal(keys) // texts always can be
+	return engine.Collect(tx.sql, sqlAwaitingMatch, []any{string(list)}, engine.ScanText)
 }
 
 // By unmatched_lines_by_state.

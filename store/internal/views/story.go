@@ -49,6 +49,8 @@ type Story struct {
 	Moved   map[string]bool `json:"-"` // the keys of the tickets that have changed a level in this file
 	Stocked map[string]bool `json:"-"` // the SKUs whose levels this file keeps now
 
+	AwaitingMatch []string `json:"-"` // the keys of the releases whose line names no article yet
+
 	AwaitsRefund bool `json:"-"` // returned goods go back into stock with a refund that has not ended
 
 	OnServer bool `json:"-"` // the story was read from PostgreSQL

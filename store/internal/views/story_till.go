@@ -31,7 +31,14 @@ func (tx *Tx) tillStory(s *Story, orderID string) error {
 			skus = append(skus, l.SKU)
 		}
 	}
+	var releases []string
+	for _, l := range s.Ledger {
+		if l.EffectType == outbox.LedgerRelease {
+			releases = append(releases, l.EffectKey)
+		}
+	}
 	err := tx.Together(
+		func() (err error) { s.AwaitingMatch, err = stock.AwaitingMatch(shelves, releases); return err },
 		func() (err error) { sale, _, err = tills.TillEntry(orderID); return err },
 		func() (err error) { s.Till, err = tills.TillReturns(orderID); return err },
 		func() (err error) { articles, err = shelves.ArticlesWith(skus); return err },
