@@ -215,8 +215,7 @@ func (s *sale) decide(tx *store.Tx) error {
 	overtaken := known && s.isOvertakenBy(row)
 	switch {
 	case s.isOnlyVersion() && (overtaken || !decided):
-		_, err := s.settled(tx, store.DeliverySkipped, s.result.Why)
-		return err
+		return s.skipVersion(tx, known)
 	case overtaken && row.State == store.SaleGone:
 		return s.outdated(tx, row, store.DeliveryGone, "cancelled before it was decided")
 	case overtaken:

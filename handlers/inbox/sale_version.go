@@ -16,6 +16,21 @@ func (r reading) isOnlyVersion() bool {
 	return r.result.Kind == mapping.Skip && r.result.Sale != nil
 }
 
+// skipVersion settles such a delivery for an order that is not decided. It names its order, so that it is read again after
+// the decision. That of an unknown order from before the go-live does not: it would pass for proof that the order was
+// still unpaid (see seenUnpaid), and a hold says nothing of that.
+func (s *sale) skipVersion(tx *store.Tx, known bool) error {
+	source, _, err := tx.Source(s.source.Name)
+	if err != nil {
+		return err
+	}
+	if !known && s.paidAt().UnixMilli() < decidesFrom(source) {
+		return s.reading.settle(tx)
+	}
+	_, err = s.settled(tx, store.DeliverySkipped, s.result.Why)
+	return err
+}
+
 // isOvertakenBy reports whether a stored sale is a newer version than the delivery. A later delivery can overtake one that
 // waits for something, or is set aside.
 func (r reading) isOvertakenBy(row store.Sale) bool {

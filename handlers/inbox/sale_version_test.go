@@ -299,3 +299,11 @@ func TestOthersHearOfTwoRefundsOnlyOnceTheyAreTwo(t *testing.T) {
 		t.Errorf("after a No: %s", got)
 	}
 }
+
+func TestAHoldDoesNotDecideAnOrderFromBeforeTheGoLive(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	lastWeek := w.at.Add(-7 * day).Format("2006-01-02T15:04:05")
+	w.change(fmt.Sprintf(`"status": "on-hold", "date_created_gmt": %q, "date_paid_gmt": %[1]q`, lastWeek))
+	w.change(`"status": "completed"`)
+	w.wants("skipped not paid: on-hold; held shop/1 before go-live | ")
+}
