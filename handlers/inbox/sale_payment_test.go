@@ -76,6 +76,15 @@ func TestATransactionEndsADebtAfterTheMappingHasChanged(t *testing.T) {
 	w.owes("0.00")
 }
 
+// Today's mapping reads both messages as paid. Only the second has a payment.
+func TestATransactionEndsADebtWhoseWayOfPayingNoLongerMeansCredit(t *testing.T) {
+	w := newWooShop(t, "woocommerce", chequesOnCredit)
+	w.change(byCheque + ", " + w.packed())
+	w.restart(w.source(t, "woocommerce"))
+	w.change(`"transaction_id": "cheque 4471"`)
+	w.owes("0.00")
+}
+
 func TestAPersonsWordEndsADebt(t *testing.T) {
 	w := newWooShop(t, "woocommerce", chequesOnCredit)
 	w.change(byCheque)

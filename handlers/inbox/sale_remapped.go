@@ -117,8 +117,9 @@ func (s *sale) keepUnchanged(stored *mapping.Sale, standing store.Order) {
 	if today.Order.CustomerID == now.CustomerID && standing.CustomerID != store.Forgotten {
 		now.CustomerID, s.Guest = was.CustomerID, stored.Guest
 	}
-	samePayment := today.Order.Unpaid == now.Unpaid && today.Collect == s.Collect && today.Order.Deposit.Equal(now.Deposit)
-	if samePayment {
+	sameTerms := today.Order.Unpaid == now.Unpaid && today.Collect == s.Collect
+	sameMoneyIn := today.PresumedPaid == s.PresumedPaid && today.Order.Deposit.Equal(now.Deposit)
+	if sameTerms && sameMoneyIn {
 		now.Unpaid, now.Deposit, s.Collect = was.Unpaid, was.Deposit, stored.Collect
 	}
 }
