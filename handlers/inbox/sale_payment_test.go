@@ -39,6 +39,15 @@ func TestPackingAnOrderDoesNotPayIt(t *testing.T) {
 	w.stands("paid 100.00, left 100.00")
 }
 
+func TestAChequeThatBouncesIsStillOwed(t *testing.T) {
+	w := newWooShop(t, "woocommerce", chequesOnCredit)
+	w.change(byCheque)
+	w.change(w.packed())
+	w.change(`"status": "failed"`)
+	w.owes("100.00")
+	w.reads("A 2; on hold")
+}
+
 func TestAnOrderThatIsFirstSeenPackedIsADebt(t *testing.T) {
 	w := newWooShop(t, "woocommerce", chequesOnCredit)
 	w.change(byCheque + ", " + w.packed())
