@@ -256,6 +256,15 @@ func TestUnderAReleasedPresetAPersonIsAsked(t *testing.T) {
 	}
 }
 
+func TestTheTillGivesBackMoreWhileAPersonIsAskedToRecord(t *testing.T) {
+	inSoldShop(t, refundByLine+shopKeepsStock, func(s *stockShop) {
+		s.ask("POST", here+"/api/till/returns", mugAtTill)
+		s.stands("116.00", 1, "record")
+		s.ask("POST", here+"/api/till/returns", strings.Replace(mugAtTill, "r1", "r2", 1))
+		s.stands("232.00", 2, "record", "record")
+	})
+}
+
 func TestARecordThatNoNoteStandsForIsNotSent(t *testing.T) {
 	inSoldShop(t, refundAndRecord, func(s *stockShop) {
 		s.exec(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('shop/7', 'part_refund.record',

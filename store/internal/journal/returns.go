@@ -227,11 +227,13 @@ func refusesAmount(err error) bool {
 	return is && refused.Code == "amount"
 }
 
+// harmlessTopics are the questions that leave no doubt about how much money has gone back.
+var harmlessTopics = []book.Topic{book.AskRest, book.AskFailed, book.AskStopped, book.AskCheaper, book.AskDearer, book.AskRecord, book.AskUnrecord}
+
 // asksOwner refuses cash for an order whose money may have gone back elsewhere, or is held. A cashier can't look into that.
 func asksOwner(s book.Statement) error {
 	for _, q := range s.Questions {
-		harmless := slices.Contains([]book.Topic{book.AskRest, book.AskFailed, book.AskStopped, book.AskCheaper, book.AskDearer}, q.Topic)
-		if !harmless || q.Maybe {
+		if !slices.Contains(harmlessTopics, q.Topic) || q.Maybe {
 			return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s", q.Text)
 		}
 	}
