@@ -66,6 +66,20 @@ func TestCourierAndPagesFollowTheShop(t *testing.T) {
 	})
 }
 
+func TestAnOrderOnHoldIsNotHandedOnUnannounced(t *testing.T) {
+	inHandingShop(t, wooSource+rulesFor("courier accepted"), func(s *handingShop) {
+		s.command("targets", "pause", "courier")
+		s.tellWoo(0, "processing", 3, "Calle 1")
+		s.tellWoo(1, "on-hold", 3, "Calle 1")
+		s.command("targets", "resume", "courier")
+		s.got("")
+		s.wantsIn("Attention", s.ask("GET", here+"/attention", ""), "on hold at the shop")
+		s.tellWoo(2, "processing", 3, "Calle 1")
+		s.command("tickets", "retry", s.ticket("courier:order.accepted:woo/7"))
+		s.got("courier woo/7 accepted")
+	})
+}
+
 func TestAnOrderWithoutAStreetWaits(t *testing.T) {
 	inHandingShop(t, wooSource+rulesFor("courier accepted"), func(s *handingShop) {
 		s.tellWoo(0, "processing", 3, "")

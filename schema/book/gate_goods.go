@@ -39,10 +39,11 @@ const (
 	ForArticleBack    Ground = "article_back"
 
 	// The caller of StopOfHandover finds these.
-	ForUntoldEnd Ground = "untold_end" // the order has ended, and no rule would tell of that
-	ForDispute   Ground = "disputed"
-	ForNoAddress Ground = "no_address"
-	ForNoStreet  Ground = "no_street"
+	ForUntoldEnd  Ground = "untold_end"  // the order has ended, and no rule would tell of that
+	ForUntoldHold Ground = "untold_hold" // it is on hold at its shop, and no rule would tell of that
+	ForDispute    Ground = "disputed"
+	ForNoAddress  Ground = "no_address"
+	ForNoStreet   Ground = "no_street"
 )
 
 // GateGoods is the Text of StopOfGoods.

@@ -275,8 +275,8 @@ func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
 	return outbox.ComesAfter(tx.outboxTx, t.Key, earlier)
 }
 
-// gateHandover says why a ticket must not hand its order on, or returns the zero value. An order that has ended still
-// goes out where a rule will tell of its end.
+// gateHandover says why a ticket must not hand its order on, or returns the zero value. An order that has ended, or is on
+// hold, still goes out where a rule will tell of that.
 func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
 	h, found, err := tx.handover(b.OrderID)
 	if err != nil {
@@ -291,14 +291,18 @@ func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
 		return book.Stop{}, err
 	}
 	ended := b.Ended() != ""
-	endWillBeTold := slices.ContainsFunc(rules, func(r Rule) bool { return r.On == OrderCancelled && rules.related(r.Ticket, t.EffectType) })
+	willBeTold := func(later string) bool {
+		return slices.ContainsFunc(rules, func(r Rule) bool { return r.On == later && rules.related(r.Ticket, t.EffectType) })
+	}
 	buyerDropped := h.buyerDigest != "" && h.buyer == ""
 	var objection book.Stop
 	switch {
-	case ended && !endWillBeTold:
+	case ended && !willBeTold(OrderCancelled):
 		objection = book.Stop{Ground: book.ForUntoldEnd, Text: "this order was " + b.Ended() + ", and no rule on " + OrderCancelled + " would tell of that"}
 	case moment == OrderAccepted && b.Stopped && !ended:
 		objection = book.Stop{Ground: book.ForDispute, Text: "the customer disputes the payment of this order"}
+	case b.OnHold && !ended && !willBeTold(OrderChanged):
+		objection = book.Stop{Ground: book.ForUntoldHold, Text: "this order is on hold at the shop, and no rule on " + OrderChanged + " would tell of that"}
 	case moment == OrderAccepted && buyerDropped:
 		objection = book.Stop{Ground: book.ForNoAddress, Text: "the address of this order is no longer kept"}
 	case moment == OrderAccepted && !ended && h.lacksStreet():
