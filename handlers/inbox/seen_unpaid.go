@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"comanda/handlers/vendor"
+	"comanda/schema/jq"
 	"comanda/store"
 )
 
@@ -86,7 +86,7 @@ func (b *Inbox) isNewProof(ctx context.Context, r reading) (proves bool, err err
 // and an order that waits for its payment does not change.
 func (b *Inbox) findUnpaid(ctx context.Context, s *Source, t turn) error {
 	firstSinceGoLive := t.row.LiveAt != nil && t.from <= *t.row.LiveAt
-	if !firstSinceGoLive || !strings.Contains(s.Map, "not_paid(") {
+	if !firstSinceGoLive || !jq.Uses(s.Map, "not_paid") {
 		return nil
 	}
 	defer b.Wake()

@@ -1,9 +1,8 @@
 package setup
 
 import (
-	"strings"
-
 	"comanda/handlers/source"
+	"comanda/schema/jq"
 )
 
 // One choice of a source's form stands for its two keys credit and unknown. These two mean credit = false, so they are about
@@ -28,7 +27,7 @@ const unpaidWays = "with.unpaid"
 
 // creditFields asks which orders are on credit, and what happens to them.
 func (f *Form) creditFields(preset source.Config, mapped bool) {
-	hasWays := strings.Contains(preset.Map, "$"+unpaidWays)
+	hasWays := jq.Uses(preset.Map, "$"+unpaidWays)
 	choices := []string{withinLimit, onTrust, "accept", "review", "refund"}
 	switch {
 	case !mapped:

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"slices"
 	"unicode/utf8"
 
@@ -30,6 +31,31 @@ func Compile(source string, variables []string, functions ...gojq.CompilerOption
 		return nil, err
 	}
 	return &Program{code}, nil
+}
+
+// Uses reports whether an expression names a function, a variable, or a variable's member such as $with.site. Its comments
+// and texts do not count, and one that can't be read uses nothing.
+func Uses(source, name string) bool {
+	query, err := gojq.Parse(source)
+	if err != nil {
+		return false
+	}
+	used := false
+	eachQuery(reflect.ValueOf(query), func(q *gojq.Query) {
+		used = used || slices.Contains(namesOf(q.Term), name)
+	})
+	return used
+}
+
+// namesOf lists the function or variable with which a term begins, and the member that it reads of it.
+func namesOf(t *gojq.Term) []string {
+	if t == nil || t.Func == nil {
+		return nil
+	}
+	if len(t.SuffixList) == 0 || t.SuffixList[0].Index == nil {
+		return []string{t.Func.Name}
+	}
+	return []string{t.Func.Name, t.Func.Name + "." + t.SuffixList[0].Index.Name}
 }
 
 // ErrPanic is wrapped when jq itself has failed. One bad body must not end the server.

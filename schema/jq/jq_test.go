@@ -66,3 +66,13 @@ func TestNoEnvironment(t *testing.T) {
 		t.Errorf("it sees %v variables: %v", results, err)
 	}
 }
+
+func TestUsesGoesByTheSyntax(t *testing.T) {
+	const source = `def way: $with.unpaid // ""; # skip("why")
+		if . then not_paid ({ why: "gone(\($with.site))" }) else is_news(1) end`
+	for name, want := range map[string]bool{"not_paid": true, "$with.unpaid": true, "$with.site": true, "$with.street": false, "skip": false, "gone": false, "news": false} {
+		if got := Uses(source, name); got != want {
+			t.Errorf("%s is used: %v", name, got)
+		}
+	}
+}
