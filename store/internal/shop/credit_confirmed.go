@@ -12,6 +12,9 @@ import (
 // ConfirmedRefunds lists the rules whose confirmation stands.
 func (tx *Tx) ConfirmedRefunds() (rules []string, err error) {
 	acts, err := tx.ActsOf(setUpSubject, outbox.LogRefundsConfirmed, outbox.LogRefundsLapsed)
+	if err != nil {
+		return nil, err
+	}
 	for _, act := range acts {
 		rule := act.Args.Get("rule")
 		rules = slices.DeleteFunc(rules, func(known string) bool { return known == rule })
@@ -19,7 +22,7 @@ func (tx *Tx) ConfirmedRefunds() (rules []string, err error) {
 			rules = append(rules, rule)
 		}
 	}
-	return rules, err
+	return rules, nil
 }
 
 // ConfirmRefunds notes an owner's confirmation of a rule. A repeat logs nothing.
