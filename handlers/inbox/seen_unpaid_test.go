@@ -90,6 +90,7 @@ func TestAnOrderThatIsPaidAfterTheGoLiveIsDecided(t *testing.T) {
 	s.orders[1] = shopifyOrder{status: "paid", made: 2 * day}
 	s.orders[2] = shopifyOrder{status: "paid", made: 2 * day} // it is fulfilled
 	s.read()
+	s.settle() // a decision has its order's skipped messages read again
 	s.wants("skipped shop/1 not paid: pending; decided shop/1; held shop/2 before go-live | ")
 	if s.reads != 4 {
 		t.Errorf("three reads and one look for unpaid orders have asked %d times", s.reads)
@@ -111,6 +112,7 @@ func TestAWebhookShowsAnOrderAsItWas(t *testing.T) {
 	s.deliver(shopifyOrder{status: "pending", made: 2 * day, changed: 2 * day}.body(1), shopifyOrder{status: "pending", made: 2 * day, changed: time.Minute}.body(2))
 	s.deliver(shopifyOrder{status: "paid", made: 2 * day}.body(1))
 	s.deliver(shopifyOrder{status: "paid", made: 2 * day}.body(2))
+	s.settle() // a decision has its order's skipped messages read again
 	s.wants("skipped not paid: pending; skipped shop/2 not paid: pending; held shop/1 before go-live; decided shop/2 | ")
 }
 
