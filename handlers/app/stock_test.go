@@ -213,6 +213,7 @@ func (s *stockShop) giveBack(number int, id, fate string, restock bool) {
 		s.do("targets", "resume", "refund")
 		question := instead.FindString(s.command("order", "money", order))
 		s.do("order", "answer", order, question, "yes", "--id", "yes"+id, "--yes")
+		s.tell(s.shop, "shop", number) // only the order says whether the button has restocked
 		return
 	}
 	s.shop.failNext(fault)

@@ -158,7 +158,7 @@ func TestStockOut(t *testing.T) {
 	for fields, want := range map[string]*book.StockOut{
 		`is: "trashed"`: nil,
 		`is: "cancelled", stock_out: "unchanged"`: nil,
-		`is: "cancelled", stock_out: [{sku: "A", quantity: 2}, {sku: "B", quantity: -1}, {sku: "C"}, {quantity: 1}]`: counts,
+		`is: "cancelled", stock_out: [{sku: "A", quantity: "2"}, {sku: "B", quantity: "-1"}, {sku: "C"}, {quantity: "1"}]`: counts,
 	} {
 		got := resultOf(t, `gone({ order_id: 1, `+fields+` })`, `{}`).Report.Out
 		if diff := cmp.Diff(want, got); diff != "" {
