@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"strings"
 	"testing"
 
 	"comanda/handlers/source"
@@ -102,4 +103,30 @@ func TestAnUpgradeDropsTheRefundOfAnOrderThatWasNeverPaid(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.owesNothingBack()
+}
+
+// The new total has the edit already. A courier that took it off once more would ask for 100 in place of 200.
+func TestAnEditOfAnOrderOnCreditGivesNothingBack(t *testing.T) {
+	w := newWooShop(t, "woocommerce", chequesOnCredit)
+	tells := func(want string) {
+		t.Helper()
+		s := w.statement()
+		got := strings.TrimSpace(s.Back().String() + " " + s.Ended())
+		if got != want {
+			t.Errorf("others are told %q, want %q", got, want)
+		}
+	}
+	w.change(byCheque + ", " + mugs(3))
+	w.change(mugs(2))
+	tells("0.00")
+	w.giveBack("30")
+	tells("30.00")
+	w.cancelHere()
+	tells("0.00 cancelled")
+
+	w = newWooShop(t, "woocommerce", chequesOnCredit)
+	w.change(byCheque + ", " + mugs(3))
+	w.change(mugs(2))
+	w.giveBack("200")
+	tells("200.00 refunded")
 }

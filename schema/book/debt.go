@@ -119,6 +119,11 @@ func (w *work) takeOff(amount money.Amount, at int64, key string) money.Amount {
 	return amount
 }
 
+// callOff lowers the debt for what the shop no longer sells.
+func (w *work) callOff(amount money.Amount, at int64) {
+	w.calledOff = w.calledOff.Add(w.takeOff(amount, at, ""))
+}
+
 // loweredByReturns holds the rule that a return lowers what is open on its order first. Of 1,000 on credit, an article of
 // 300 comes back: 700 are owed, and no money moves.
 //
@@ -153,10 +158,10 @@ func (w *work) loweredByRemarks() (all []change) {
 		case NewTotal:
 			less := total.Less(r.Amount)
 			total = total.Sub(less)
-			all = append(all, change{r.Seq, func() { w.takeOff(less, r.At, "") }})
+			all = append(all, change{r.Seq, func() { w.callOff(less, r.At) }})
 		case Cancelled, Released:
 			if r.Seq > reinstated {
-				all = append(all, change{r.Seq, func() { w.takeOff(w.debt, r.At, "") }})
+				all = append(all, change{r.Seq, func() { w.callOff(w.debt, r.At) }})
 			}
 		case PaidUp:
 			all = append(all, change{r.Seq, func() { w.debt = money.Amount{} }})

@@ -17,13 +17,13 @@ func (s Statement) Disputed() (sum money.Amount) {
 }
 
 // Back is the money that the customer has surely got back, or is going to. An open dispute may yet be won, and two refunds
-// may be one.
+// may be one. Debt that an edit has taken off is in the order's new total already, so it does not count again here.
 func (s Statement) Back() money.Amount {
-	if s.work.endsUncollected() {
+	if s.work.endsUncollected() || s.NeverPaid() {
 		return money.Amount{}.Like(s.Amount)
 	}
 	twice, _ := s.work.maybeOne()
-	all := s.GivenBack.Add(s.UnderWay).Add(s.Owed).Add(s.OffDebt)
+	all := s.GivenBack.Add(s.UnderWay).Add(s.Owed).Add(s.OffDebt.Less(s.work.calledOff))
 	return all.Less(s.Disputed()).Less(s.work.echoes()).Less(twice).Like(s.Amount)
 }
 
@@ -99,7 +99,8 @@ func (s Statement) keepsMoney() bool {
 // Ended says why no goods of an accepted order are to be sent any more: "cancelled", "taken back", "charged back" or
 // "refunded". It is "" while the order stands.
 func (s Statement) Ended() string {
-	goesOn := !s.Stopped && (s.keepsMoney() || s.Back().IsZero())
+	untouched := s.Back().IsZero() && s.OffDebt.IsZero()
+	goesOn := !s.Stopped && (s.keepsMoney() || untouched)
 	switch {
 	case s.Cancelled:
 		return "cancelled"

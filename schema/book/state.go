@@ -25,6 +25,7 @@ type work struct {
 	gone        money.Amount // of held
 	debt        money.Amount
 	paidOff     money.Amount // of debt: covered by payments into the account
+	calledOff   money.Amount // came off the debt by the shop's edit or cancellation, and by no return or refund
 	paidOut     money.Amount // was paid off, and then paid back
 	onCredit    bool         // the order was accepted on credit, and may have been paid since
 	unreadable  bool         // a payment's amount is
