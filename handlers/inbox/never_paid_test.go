@@ -3,6 +3,7 @@ package inbox
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/handlers/source"
 	"comanda/schema/book"
@@ -129,4 +130,31 @@ func TestAnEditOfAnOrderOnCreditGivesNothingBack(t *testing.T) {
 	w.change(mugs(2))
 	w.giveBack("200")
 	tells("200.00 refunded")
+}
+
+func TestTheDaysNetHasWhatIsCollectedOfAnEditedOrder(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	netIs := func(want string) {
+		t.Helper()
+		var totals store.Totals
+		w.update(func(tx *store.Tx) (err error) {
+			totals, err = tx.Totals(0, tx.Now()+time.Hour.Milliseconds())
+			return err
+		})
+		if totals.ByCurrency[0].Net != want {
+			t.Errorf("the sums are %+v, want a net of %s", totals.ByCurrency, want)
+		}
+	}
+	w.change(onDelivery + ", " + mugs(3))
+	w.change(mugs(2))
+	netIs("200.00")
+	w.cancelAtShop()
+	netIs("0.00")
+	w.change(w.completed())
+	netIs("200.00")
+
+	w = newWooShop(t, "woocommerce") // the shop has this money until it refunds it
+	w.change(mugs(3))
+	w.change(mugs(2))
+	netIs("300.00")
 }

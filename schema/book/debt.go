@@ -62,6 +62,17 @@ func (w *work) followCollecting() {
 	}
 }
 
+// NotCollected is how much an edit has taken off an order before its money was collected, and when. No refund ever tells of
+// that. Of a cancelled order it is part of Voided.
+func (s Statement) NotCollected() (amount money.Amount, at int64) {
+	w := s.work
+	total := w.newest(NewTotal)
+	if s.Cancelled || total.Seq == 0 || w.newest(ToCollect).Seq == 0 {
+		return money.Amount{}, 0
+	}
+	return s.Amount.Less(w.held).Like(s.Amount), total.At
+}
+
 // captured is the money that the gateway says it has taken, which may be more or less than the order's amount. It is 0 if
 // the gateway has not said.
 func (w *work) captured() (taken money.Amount) {

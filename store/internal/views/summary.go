@@ -38,7 +38,7 @@ const (
 	MoneyFailed   = "failed" // dead or in review
 	MoneyKept     = "kept"   // discarded
 
-	MoneyCancelled = "cancelled" // no refund: what was left of a sale when it was cancelled
+	MoneyCancelled = "cancelled" // no refund: what was left of a sale when it was cancelled, or was edited off before its collection
 )
 
 // OrderSummary is an order and its outcome, the same before and after pruning.

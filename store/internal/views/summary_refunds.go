@@ -78,6 +78,10 @@ func (s *OrderSummary) addStatement(st book.Statement) {
 		s.Simulated = st.Simulated.String()
 	}
 	s.addMoney("cancelled", st.Voided, MoneyCancelled, st.CancelledAt)
+	if s.CreditOK {
+		editedOff, editedAt := st.NotCollected()
+		s.addMoney("cancelled", editedOff, MoneyCancelled, editedAt)
+	}
 	switch {
 	case len(st.Questions) > 0:
 		s.raise(OrderNeedsYou)
