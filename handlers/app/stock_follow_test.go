@@ -310,6 +310,18 @@ func TestAReturnThatStaffRecordAtTheShopRestocksOnce(t *testing.T) {
 	}
 }
 
+func TestAnArticleWithoutSKUThatIsAddedAndRemovedComesBack(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	inKeptShop(t, keepings[0], func(s *stockShop) {
+		s.command("articles", "import", s.write("export.csv", "ID,Type,SKU,Name,Stock,Regular price\n12,simple,,Plato,10,90\n"), "--currency", "MXN", "--yes")
+		s.sell(s.shop, "shop", 7)
+		s.hear(s.change(7, `"line_items":[{"id":2,"sku":"","product_id":12,"variation_id":0,"quantity":1,"total":"90.00"}],`))
+		s.says("plates=9", "sql", "SELECT 'plates=' || stock FROM articles WHERE name = 'Plato'")
+		s.hear(s.edit(7, 5))
+		s.says("plates=10", "sql", "SELECT 'plates=' || stock FROM articles WHERE name = 'Plato'")
+	})
+}
+
 func TestOnlyACancellationPutsAnOrderBack(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
 	own := keepings[0]

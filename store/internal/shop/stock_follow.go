@@ -275,7 +275,7 @@ func (f *follower) move(m book.StockMove) error {
 	return f.addRelease(t, wayBack{byRefund: m.For == book.ForChange && f.stock.at.releases})
 }
 
-// refsOfLine are the vendor's ids of an article. Of one that was edited away, only its decided line still has them.
+// refsOfLine are the vendor's ids of an article. Of one that was edited away, only the ticket that took it still has them.
 func (f *follower) refsOfLine(sku string) (map[string]string, error) {
 	sale, err := f.saleRefs(f.b.OrderID)
 	if err != nil {
@@ -285,7 +285,13 @@ func (f *follower) refsOfLine(sku string) (map[string]string, error) {
 	if refs != nil {
 		return refs, nil
 	}
-	line, _, err := outbox.TicketByKey(f.outboxTx, outbox.Key(outbox.LedgerInventory, f.b.OrderID, sku))
+	key := outbox.Key(outbox.LedgerInventory, f.b.OrderID, sku)
+	for _, m := range f.moves {
+		if m.SKU == sku && m.Key != "" && m.More.Sign() > 0 { // an edit may have added the article
+			key = m.Key
+		}
+	}
+	line, _, err := outbox.TicketByKey(f.outboxTx, key)
 	return ownRefs(line), err
 }
 
