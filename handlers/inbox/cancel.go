@@ -65,7 +65,7 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 	if err := r.noteCollected(tx, &row); err != nil {
 		return err
 	}
-	if err := tx.Book(row.OrderID, r.delivery.Source, *r.result.Report); err != nil {
+	if err := r.bookEnd(tx, row); err != nil {
 		return err
 	}
 	if err := r.endWaiting(tx, row); err != nil {
@@ -206,6 +206,9 @@ func (r reading) endWaiting(tx *store.Tx, row store.Sale) error {
 		return err
 	}
 	waits := row.State == "" || row.State == store.SaleHeld
+	if row.State == store.SaleGone && r.result.Report.Ends == book.Cancelled { // a reopening before this end may still come
+		return tx.DateSale(row.OrderID, r.result.Report.At)
+	}
 	if decided || !waits {
 		return nil
 	}

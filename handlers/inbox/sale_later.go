@@ -371,7 +371,9 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 		return true, nil
 	}
 	// A late webhook must find the time of this version, even if the shop has only undone a change that it will tell of.
-	if s.result.Report.At > row.AsOf && row.AsOf != 0 && !s.source.ByList() {
+	// And an order that was gone has come back, however little it differs from the sale that is stored.
+	isNewer := s.result.Report.At > row.AsOf && row.AsOf != 0
+	if isNewer && (!s.source.ByList() || row.State == store.SaleGone) {
 		return false, nil
 	}
 	newDetails, err := s.hasNewDetails(tx)

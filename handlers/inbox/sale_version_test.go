@@ -307,3 +307,64 @@ func TestAHoldDoesNotDecideAnOrderFromBeforeTheGoLive(t *testing.T) {
 	w.change(`"status": "completed"`)
 	w.wants("skipped not paid: on-hold; held shop/1 before go-live | ")
 }
+
+func TestAnEndTellsOfTheEditBeforeIt(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(mugs(3))
+	edited := w.version(mugs(4))
+	w.version(mugs(2))
+	w.change(`"status": "trash"`)
+	w.deliver(edited)
+	if w.articles() != "MUG 2" {
+		t.Errorf("in the trash it has %s", w.articles())
+	}
+	w.change(`"status": "processing", ` + mugs(3))
+	w.reads("MUG 3")
+}
+
+func TestTheLastRefundMayNameANewSKU(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(mugs(3))
+	w.answer = `[{"id": 9, "refunded_payment": true, "line_items": [{"sku": "MUG-2", "quantity": -3}]}]`
+	w.change(strings.Replace(mugs(3), "MUG", "MUG-2", 1) + `, "status": "refunded", "refunds": [{"id": 9, "total": "-300.00"}]`)
+	if w.articles() != "MUG 0" {
+		t.Errorf("it has %s", w.articles())
+	}
+}
+
+func TestTheTrashTellsOfTheCancellationBeforeIt(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(mugs(3))
+	w.change(`"status": "trash", "meta_data": [{"key": "_wp_trash_meta_status", "value": "wc-cancelled"}]`)
+	w.reads("MUG 3; cancelled; stopped 300.00?")
+	if !w.statement().ShopsStock().None {
+		t.Error("its pieces are still out")
+	}
+}
+
+func TestAReopeningThatComesAfterTheNextCancellation(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(`"status": "cancelled"`)
+	reopened := w.version(`"status": "processing"`)
+	w.change(`"status": "cancelled"`)
+	w.deliver(reopened)
+	if state := w.value(`SELECT state FROM sales`); state != store.SaleGone {
+		t.Errorf("it is %v", state)
+	}
+}
+
+func TestTheListFindsAnUndecidedOrderThatIsReopened(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	shop := w.inbox.sources["shop"]
+	shop.Signature, shop.TokenFile = "", "x" // it has no webhook
+	paid, cancelled, reopened := w.version(mugs(3)), w.version(`"status": "cancelled"`), w.version(`"status": "processing"`)
+	for _, message := range []string{cancelled, paid, reopened} {
+		if _, err := w.inbox.keepPulled(t.Context(), shop, turn{start: time.Now(), from: time.Now().UnixMilli()}, []byte(message), nil); err != nil {
+			t.Fatal(err)
+		}
+		w.settle()
+	}
+	if got := w.value(`SELECT state || ': ' || cause FROM sales`); !shop.ByList() || got != "held: "+CauseCameBack {
+		t.Errorf("it is %v; by list: %v", got, shop.ByList())
+	}
+}

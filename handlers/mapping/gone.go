@@ -7,7 +7,7 @@ import (
 	"comanda/schema/book"
 )
 
-const goneFields = "order_id why is payment currency collected refs " + reportFields
+const goneFields = "order_id why is payment currency collected refs line_items " + reportFields
 
 // gone takes an object, or the short form of an id, a reason and perhaps the payment that was refunded.
 func gone(_ any, args []any) any {
@@ -50,6 +50,7 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 	if lenient.err() == nil && len(refs) > 0 {
 		result.Refs = &refs
 	}
+	result.LastLines = lastLines(fields, code, u)
 	switch is, _ := fields["is"].(string); is {
 	case "cancelled":
 		result.Report.Ends = book.Cancelled
@@ -64,4 +65,17 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 	}
 	result.Report.Out = r.stockOut(result.Report.Ends != "" && !result.Report.Trashed)
 	return result, r.err()
+}
+
+// lastLines reads the lines of gone. Odd ones must not cost the cancellation.
+func lastLines(fields map[string]any, currency string, u units) *Sale {
+	if fields["line_items"] == nil {
+		return nil
+	}
+	lenient, s := reader{fields: fields, units: u}, &Sale{Order: &order.Order{Currency: currency}}
+	lenient.lines(s)
+	if lenient.err() != nil {
+		return nil
+	}
+	return s
 }

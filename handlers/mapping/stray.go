@@ -72,6 +72,9 @@ func copyDescriptions(to *Result, from Result) {
 	if to.News != nil && from.News != nil {
 		to.News.Says = from.News.Says
 	}
+	if to.LastLines != nil && from.LastLines != nil {
+		to.LastLines.copyDescriptions(from.LastLines)
+	}
 	if to.Sale != nil && from.Sale != nil {
 		to.Sale.copyDescriptions(from.Sale)
 	}

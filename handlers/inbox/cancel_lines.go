@@ -1,0 +1,53 @@
+package inbox
+
+import (
+	"comanda/handlers/mapping"
+	"comanda/handlers/triage"
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// The message of an order's end may be the first that tells of an edit or of a new SKU. No later version need follow it, so
+// its lines count as those of any version do.
+
+// bookEnd books the report of an end, with its articles under the SKUs that the order knows, and an edit that came before it.
+func (r reading) bookEnd(tx *store.Tx, row store.Sale) error {
+	report := *r.result.Report
+	stored, readable := storedSale(row)
+	if r.result.LastLines == nil || !readable {
+		return tx.Book(row.OrderID, r.delivery.Source, report)
+	}
+	last, lastOrder := *r.result.LastLines, *r.result.LastLines.Order // copies, since the transaction may run again
+	last.Order = &lastOrder
+	s := &sale{Sale: triage.Sale{Sale: &last}, reading: r}
+	s.keepSKUs(stored)
+	report.Movements, report.Out = s.withKnownSKUs(report.Movements), s.outWithKnownSKUs(report.Out)
+	if err := tx.Book(row.OrderID, r.delivery.Source, report); err != nil {
+		return err
+	}
+	isNewer := report.At > row.AsOf
+	if row.State != store.SaleDecided || !isNewer || sameLines(stored.Order, s.Order) {
+		return nil
+	}
+	return s.followLastEdit(tx, row, stored)
+}
+
+// followLastEdit gives a decided sale the lines with which it has ended. They are not compared under two mappings.
+func (s *sale) followLastEdit(tx *store.Tx, row store.Sale, stored *mapping.Sale) error {
+	source, _, err := tx.Source(row.Source)
+	if err != nil {
+		return err
+	}
+	if source.MappedAt >= row.FirstAt {
+		return nil
+	}
+	if isForgotten(row) {
+		s.forgetCustomer()
+	}
+	stored.Order.Lines, stored.LineRefs = s.Order.Lines, s.LineRefs
+	row.Sale, row.AsOf = stored.JSON(), s.result.Report.At
+	if err := tx.PutSale(row); err != nil {
+		return err
+	}
+	return tx.Remark(row.OrderID, book.EditedTo(bookLines(s.Order.Lines), false, row.AsOf))
+}
