@@ -26,6 +26,7 @@ type parcel struct {
 	Version   int
 	Cancelled bool
 	Collect   bool
+	OnHold    bool                   `json:"on_hold"`
 	GivenBack pesos                  `json:"given_back"`
 	Address   struct{ Line1 string } `json:"shipping_address"`
 	Lines     []line                 `json:"line_items"`

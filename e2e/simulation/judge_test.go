@@ -19,6 +19,7 @@ const (
 	paidTwice        rule = "paid twice without a person's word"
 	silence          rule = "paid twice, and no person is told"
 	wrongSum         rule = "a wrong sum"
+	wrongStock       rule = "a stock that differs from the shelf"
 	neverPaid        rule = "never paid without a notice"
 	viewDiffers      rule = "a view that differs"
 	neverEnds        rule = "work that neither ends nor is told to a person"
@@ -29,7 +30,7 @@ const (
 	overruns         rule = "a limit of a target is not kept"
 )
 
-var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, silence, wrongSum, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork,
+var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, silence, wrongSum, wrongStock, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork,
 	heldUp, outOfTurn, overruns}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
@@ -260,7 +261,8 @@ func (w *walk) judgeStock(o *order) {
 		return
 	}
 	right := mugs - o.mugsBack
-	if o.standing != accepted || o.takenBack || (!o.taken && o.goodsWait()) {
+	cancelledAtShop := o.payment.sale != nil && o.payment.sale.cancelled
+	if o.standing != accepted || o.takenBack || cancelledAtShop || (!o.taken && o.goodsWait()) {
 		right = 0
 	}
 	right += o.mugsAtShop

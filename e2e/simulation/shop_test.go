@@ -150,6 +150,8 @@ func (s *shop) respond(r *http.Request, _ []byte, m mishap) reply {
 		return s.throttle()
 	case m != "":
 		return reply{mishap: m}
+	case o == nil && r.URL.Query().Get("status") == "trash":
+		return ok([]object{})
 	case o == nil:
 		return s.page(r)
 	case !ofRefunds:

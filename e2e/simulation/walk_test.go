@@ -25,6 +25,7 @@ type scenario struct {
 	goOn      bool   // after a fault that is about one order
 	often     string // a pattern for the names of steps that are made frequent
 	outbox    bool   // an application uses the box, and no shop
+	oneShelf  bool   // the web shop and the counter sell from one shelf
 	matching  bool   // the shop's staff often retry and discard by a filter
 }
 
@@ -44,6 +45,7 @@ type walk struct {
 	box      *box
 	centre   *centre
 	app      *application // nil for a shop
+	shelf    *shelf       // nil unless oneShelf is set
 	weights  []int        // of the steps, this week
 
 	dice     *rand.Rand // of this turn
@@ -101,13 +103,17 @@ func (w *walk) run() {
 		}
 	}()
 	w.calm = w.faultless
-	if w.app == nil {
+	if w.app == nil && w.shelf == nil {
 		w.openShop()
 	}
 	w.began = time.Now()
 	defer func() { w.counts.Days = time.Since(w.began).Hours() / 24 }()
 	if w.app != nil {
 		w.runApplication()
+		return
+	}
+	if w.shelf != nil {
+		w.runShelf()
 		return
 	}
 	calendar := w.stream("calendar")
@@ -228,7 +234,7 @@ func (w *walk) drawWeights() {
 	w.weights = make([]int, len(steps))
 	for i, s := range steps {
 		w.weights[i] = s.weight * oneOf(w, 0, 1, 1, 1, 1, 3)
-		if w.often != "" && regexp.MustCompile(w.often).MatchString(s.name) {
+		if w.wantsOften(s) {
 			w.weights[i] = max(s.weight, 200)
 		} else if s.weight >= 100 {
 			w.weights[i] = s.weight
@@ -236,6 +242,10 @@ func (w *walk) drawWeights() {
 			w.weights[i] = 500
 		}
 	}
+}
+
+func (w *walk) wantsOften(s step) bool {
+	return w.often != "" && regexp.MustCompile(w.often).MatchString(s.name)
 }
 
 // pass lets time go by. A box that has gone off is started when it can be.

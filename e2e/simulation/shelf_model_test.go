@@ -1,0 +1,154 @@
+package simulation
+
+import (
+	"fmt"
+	"slices"
+)
+
+// The judge's own account of a shelf from which a web shop and a counter both sell. It follows from what people did, and
+// reads neither the program's figures nor the shop's.
+
+const firstStock = 500
+
+// The ways of paying at the web shop.
+const (
+	byCard     = "stripe"
+	onDelivery = "cod"
+	onAccount  = "cheque"
+)
+
+// ware is a kind of thing on the shelf.
+type ware struct {
+	*product
+	names   []string // that the lines of orders may have had
+	code    string   // of its article, as the cashiers know it
+	typed   bool     // its article was typed in by hand, and shares no name with the product
+	matched bool     // a person has told the program that the two are one
+
+	atCounter  int // pieces that the counter has sold, less those that it has put back
+	lost       int // as counts have found
+	outAtCount int // for web orders, at the last count
+}
+
+// purchase is an order of the web shop, as the people who handle it know it.
+type purchase struct {
+	web   *webOrder
+	id    string
+	items []*bought
+
+	paid      bool
+	least     int // the lowest total since it was paid
+	promised  int // in the program, to go back through the gateway
+	cash      int // has gone back by hand, and was noted in the program
+	byButton  int
+	offDebt   int
+	cancelled bool // at the shop
+	calledOff bool // in the program
+	trashed   bool
+	onHold    bool
+
+	repriced     bool // it was edited after it was paid
+	wasCancelled bool
+	wasTrashed   bool
+	shaken       bool // a fault has struck while it was in play
+	unjudged     bool
+	sighted      map[string]bool
+	parcel       parcel
+	story        []string
+}
+
+// bought is one ware of a purchase.
+type bought struct {
+	ware      *ware
+	quantity  int
+	returned  int
+	restocked int // of returned
+	untold    int // of restocked: no money went back for them, so only a shop that keeps the stock hears of them
+}
+
+// counterSale is a sale at the till.
+type counterSale struct {
+	number string
+	ware   *ware
+	left   int
+}
+
+func (p *purchase) item(w *ware) *bought {
+	return firstOf(p.items, func(b *bought) bool { return b.ware == w })
+}
+
+func (p *purchase) total() (sum int) {
+	for _, b := range p.items {
+		sum += b.quantity * b.ware.price
+	}
+	return sum
+}
+
+func (p *purchase) givenBack() int { return p.promised + p.cash + p.byButton }
+
+// goesOn reports whether the customer is still to have the goods.
+func (p *purchase) goesOn() bool {
+	allBack := p.givenBack()+p.offDebt >= p.total() || (p.paid && p.givenBack() >= p.least)
+	return !p.cancelled && !p.calledOff && !p.trashed && !allBack
+}
+
+func (p *purchase) hasReturns() bool {
+	return slices.ContainsFunc(p.items, func(b *bought) bool { return b.returned > 0 })
+}
+
+// debt is what the customer of an order on credit still has to pay.
+func (p *purchase) debt() int {
+	if p.web.method != onAccount || p.paid || p.cancelled || p.calledOff || p.trashed {
+		return 0
+	}
+	return p.total() - p.offDebt
+}
+
+// heard reports whether the program has the order's newest version.
+func (p *purchase) heard() bool { return p.web.heardAt.Equal(p.web.changedAt) }
+
+// webOut are the pieces that are off the shelf for web orders. Staff who cancel an order at the shop put all of it back.
+func (s *shelf) webOut(w *ware) (out, untold int) {
+	for _, p := range s.purchases {
+		b := p.item(w)
+		if b != nil && !p.cancelled {
+			out, untold = out+b.quantity-b.restocked, untold+b.untold
+		}
+	}
+	return out, untold
+}
+
+// onShelf are the pieces that a person would count.
+func (s *shelf) onShelf(w *ware) int {
+	out, _ := s.webOut(w)
+	return firstStock - out - w.atCounter - w.lost
+}
+
+// missed are the pieces that web orders have taken since the last count under a name that the program can't place yet.
+func (s *shelf) missed(w *ware) int {
+	if !w.typed || w.matched {
+		return 0
+	}
+	out, _ := s.webOut(w)
+	return out - w.outAtCount
+}
+
+// rightAtShop is the figure that the shop must have. One that does not keep the stock learns only of its own orders.
+func (s *shelf) rightAtShop(w *ware) int {
+	if w.unmanaged {
+		return firstStock
+	}
+	if s.shopKeeps {
+		return s.onShelf(w)
+	}
+	out, untold := s.webOut(w)
+	return firstStock - out - untold
+}
+
+// rightInProgram is the level that the program must show. It shows none if the shop keeps the stock.
+func (s *shelf) rightInProgram(w *ware) string {
+	if s.shopKeeps {
+		return ""
+	}
+	return fmt.Sprint(s.onShelf(w) + s.missed(w))
+}
