@@ -80,6 +80,28 @@ func TestAnOrderOnHoldIsNotHandedOnUnannounced(t *testing.T) {
 	})
 }
 
+func TestAPersonPassesOnAHoldThatNoRuleTells(t *testing.T) {
+	for moments, wantsAsk := range map[string]bool{"courier accepted": true, "courier accepted changed": false} {
+		inHandingShop(t, wooSource+rulesFor(moments), func(s *handingShop) {
+			questions := func() int {
+				return strings.Count(s.ask("GET", here+"/attention", ""), "on hold after it was handed on")
+			}
+			s.tellWoo(0, "processing", 3, "Calle 1")
+			s.got("courier woo/7 accepted")
+			for at := 1; at < 5; at += 2 {
+				s.tellWoo(at, "on-hold", 3, "Calle 1")
+				if n := questions(); n > 1 || (n == 1) != wantsAsk {
+					s.Errorf("%s: %d questions during a hold", moments, n)
+				}
+				s.tellWoo(at+1, "processing", 3, "Calle 1")
+				if n := questions(); n != 0 {
+					s.Errorf("%s: %d questions after the hold", moments, n)
+				}
+			}
+		})
+	}
+}
+
 func TestAnOrderWithoutAStreetWaits(t *testing.T) {
 	inHandingShop(t, wooSource+rulesFor("courier accepted"), func(s *handingShop) {
 		s.tellWoo(0, "processing", 3, "")

@@ -11,7 +11,7 @@ import (
 // Topics lists all topics, the gravest first.
 func Topics() []Topic {
 	return []Topic{AskTwice, AskOverpaid, AskInstead, AskOurs, AskDispute, AskFailed, AskUncovered, AskRest, AskDoubt, AskHeld, AskUncollected, AskFlawed, AskMissing,
-		AskCorrected, AskPaidLate, AskCheaper, AskDearer, AskStopped, AskAccount, AskRecord, AskUnrecord}
+		AskCorrected, AskPaidLate, AskOnHold, AskCheaper, AskDearer, AskStopped, AskAccount, AskRecord, AskUnrecord}
 }
 
 // questions lists the open questions, the gravest first.
@@ -232,11 +232,19 @@ func (w *work) askOfOrder() (all []Question) {
 	}
 	for _, r := range w.Remarks {
 		text, known := askTexts[Topic(r.Word)]
-		if r.Says == Ask && known {
+		if r.Says == Ask && known && !w.isOfPastHold(r) {
 			all = append(all, ask(Topic(r.Word), r.Seq, r.Amount, text, ActSeen))
 		}
 	}
 	return all
+}
+
+// isOfPastHold reports whether a remark asks about a hold that has ended, so that nothing is left to see to.
+func (w *work) isOfPastHold(ask Remark) bool {
+	if Topic(ask.Word) != AskOnHold {
+		return false
+	}
+	return !w.statement.OnHold || ask.Seq < w.newest(OnHold).Seq
 }
 
 // cancellationIsNews reports whether the shop has cancelled an accepted order, and there is money to decide about: the
@@ -273,6 +281,7 @@ var askTexts = map[Topic]string{
 	AskStopped:   "all the money of this order has gone back outside comanda: its articles that had not gone out are stopped",
 	AskAccount:   "the shop reports this order as paid, and an earlier payment may have been for it or for another debt: check the customer's balance",
 	AskCorrected: "the shop now names another payment for this order, and comanda keeps the first: check at the gateway which one is right, and that it was not paid twice",
+	AskOnHold:    "the shop has put this order on hold after it was handed on, and no rule on order.changed tells of that: see that it is not sent",
 	AskPaidLate:  "it was paid at the shop after it was declined, cancelled or taken back: deliver it, or give the money back there",
 }
 

@@ -153,6 +153,7 @@ const (
 	AskFlawed    Topic = "flawed"    // The refund Refund has a Flaw.
 	AskAccount   Topic = "account"   // The shop reports the order as paid, and an earlier payment may have been for it or for another.
 	AskPaidLate  Topic = "paid_late" // It was paid at the shop after it was declined, cancelled or taken back.
+	AskOnHold    Topic = "on_hold"   // The shop has put it on hold, and a system that has got it does not hear of that.
 	AskCheaper   Topic = "cheaper"   // The shop has lowered the order, and Amount was paid beyond its new total.
 	AskDearer    Topic = "dearer"    // The shop has raised the order, and no payment or debt covers Amount of it.
 	AskRecord    Topic = "record"    // The shop has no record of the refund Refund, which was paid by hand.

@@ -44,6 +44,11 @@ func (all orderRules) related(a, b string) bool {
 	return a == b || !slices.Contains(all, Rule{OrderAccepted, a}) || !slices.Contains(all, Rule{OrderAccepted, b})
 }
 
+// tell reports whether the system of an effect hears of a moment.
+func (all orderRules) tell(effect, moment string) bool {
+	return slices.ContainsFunc(all, func(r Rule) bool { return r.On == moment && all.related(r.Ticket, effect) })
+}
+
 // handover is how far an order has been handed on.
 type handover struct {
 	accepted               bool
@@ -127,6 +132,12 @@ func (tx *Tx) handOn(b *OrderBook) error {
 		return err
 	}
 	now := whole.digests(h.buyerDigest)
+	holdBegins := b.OnHold && h.version > 0 && now["on_hold"] != h.told["on_hold"]
+	if holdBegins {
+		if err := tx.askOfUntoldHold(b.OrderID); err != nil {
+			return err
+		}
+	}
 	moment, name := h.next(whole, now)
 	if moment != "" {
 		told, _ := json.Marshal(now) // texts always can be
@@ -291,17 +302,14 @@ func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
 		return book.Stop{}, err
 	}
 	ended := b.Ended() != ""
-	willBeTold := func(later string) bool {
-		return slices.ContainsFunc(rules, func(r Rule) bool { return r.On == later && rules.related(r.Ticket, t.EffectType) })
-	}
 	buyerDropped := h.buyerDigest != "" && h.buyer == ""
 	var objection book.Stop
 	switch {
-	case ended && !willBeTold(OrderCancelled):
+	case ended && !rules.tell(t.EffectType, OrderCancelled):
 		objection = book.Stop{Ground: book.ForUntoldEnd, Text: "this order was " + b.Ended() + ", and no rule on " + OrderCancelled + " would tell of that"}
 	case moment == OrderAccepted && b.Stopped && !ended:
 		objection = book.Stop{Ground: book.ForDispute, Text: "the customer disputes the payment of this order"}
-	case b.OnHold && !ended && !willBeTold(OrderChanged):
+	case b.OnHold && !ended && !rules.tell(t.EffectType, OrderChanged):
 		objection = book.Stop{Ground: book.ForUntoldHold, Text: "this order is on hold at the shop, and no rule on " + OrderChanged + " would tell of that"}
 	case moment == OrderAccepted && buyerDropped:
 		objection = book.Stop{Ground: book.ForNoAddress, Text: "the address of this order is no longer kept"}
