@@ -74,7 +74,7 @@ func storyOfEveryRow() Story {
 		},
 		Ledger: []outbox.LedgerRow{
 			{EffectKey: "a", How: shop.ByShop}, {EffectKey: "b", How: "local"}, {EffectKey: "moved", How: "local"},
-			{EffectKey: "c", How: "remote"}, {EffectKey: "d", How: "by hand"},
+			{EffectKey: "c", How: "remote"}, {EffectKey: "d", How: "by hand"}, {EffectKey: "e", How: outbox.Unkept},
 		},
 		Moved:     map[string]bool{"moved": true},
 		Simulated: map[string]bool{"simulated": true},
@@ -108,7 +108,7 @@ func booksOfEveryRow() (all []book.Facts) {
 	all = append(all, book.Facts{Movements: copied})
 	for _, says := range []book.Says{book.NewTotal, book.Cancelled, book.Released, book.Reinstated, book.PaidUp, book.ToCollect, book.Collected,
 		book.Added, book.Listed, book.Pays, book.NotPays, book.NotInstead, book.Struck, book.Parted, book.Joined, book.Seen, book.Withdrawn,
-		book.Acted, book.Held, book.Ask, book.Shared, book.Closed, book.Edited, book.OnHold, book.OffHold, book.ToRecord} {
+		book.Acted, book.Held, book.Ask, book.Shared, book.Closed, book.Edited, book.OnHold, book.OffHold, book.ToRecord, book.Out} {
 		r := book.Remark{Seq: 1, Says: says, Return: "refund:A", Word: "word", Names: []string{"1 A", "2 B"}, Amount: money.Whole(5)}
 		all = append(all, book.Facts{Remarks: []book.Remark{r}})
 	}
