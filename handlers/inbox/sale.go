@@ -77,7 +77,10 @@ func (b *Inbox) decideOne(ctx context.Context, r reading) error {
 	}
 	for {
 		err = b.director.DB.AcceptDraft(ctx, nil, decide)
-		if err != nil || wanted == 0 {
+		if err != nil {
+			break
+		}
+		if wanted == 0 {
 			break
 		}
 		last, err = b.readAgain(ctx, r.source, wanted)

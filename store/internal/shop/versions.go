@@ -69,7 +69,10 @@ func soldAs(a book.Article, versions []SoldLine, places int) SoldLine {
 	sold, _ := money.Parse(string(line.Quantity)) // it was read as a quantity
 	share := func(sum string) string {
 		all, err := money.Parse(sum)
-		if err != nil || sold.IsZero() {
+		if err != nil {
+			return ""
+		}
+		if sold.IsZero() {
 			return ""
 		}
 		return all.Of(a.Quantity, sold, places).String()

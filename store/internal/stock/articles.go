@@ -105,8 +105,11 @@ func (tx *Tx) Article(sku string) (till.Article, bool, error) {
 
 func (tx *Tx) shelf(sku string) (shelf, bool, error) {
 	s, found, err := engine.First(tx.sql, sqlArticle, []any{sku}, scanShelf)
-	if err != nil || found {
-		return s, found, err
+	if err != nil {
+		return s, false, err
+	}
+	if found {
+		return s, true, nil
 	}
 	coded, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.CodeKey(sku)}, scanShelf)
 	for _, s := range coded {

@@ -191,8 +191,11 @@ func (tx *Tx) matchByCodes(a till.Article) error {
 func (tx *Tx) matchAll() error {
 	for before := int64(math.MaxInt64); ; {
 		open, err := engine.Collect(tx.sql, sqlUnmatchedLines, []any{string(LineOpen), before, 200}, scanUnmatched)
-		if err != nil || len(open) == 0 {
+		if err != nil {
 			return err
+		}
+		if len(open) == 0 {
+			return nil
 		}
 		if err := tx.matchAnew(open); err != nil {
 			return err

@@ -57,8 +57,11 @@ func (tx *Tx) find(l Line) (f finding, err error) {
 			f.taught, err = tx.articleWithID(l.VendorID, l.Source)
 			return err
 		})
-	if err != nil || f.found {
+	if err != nil {
 		return f, err
+	}
+	if f.found {
+		return f, nil
 	}
 	if err := tx.sql.AwaitAnswers(); err != nil {
 		return f, err

@@ -94,8 +94,11 @@ func (tx *Tx) miss(u *UnmatchedLine, g Goods) error {
 		return err
 	}
 	n, err := tx.sql.Exec(sqlMiss, g.Key, u.ID, string(g.Move.Kind), g.Move.Quantity.String(), g.Cause, g.Move.OrderID)
-	if err != nil || n == 0 {
+	if err != nil {
 		return err
+	}
+	if n == 0 {
+		return nil
 	}
 	if name != "" || u.Name == "" {
 		u.Name, u.OrderID = name, g.Move.OrderID
@@ -140,8 +143,11 @@ const sqlUnmatchedLines = selectUnmatched + ` WHERE state = $1 AND seq < $2 ORDE
 // real warehouse keeps the stock.
 func (tx *Tx) UnmatchedLines(state LineState, before int64, limit int) ([]UnmatchedLine, error) {
 	keeps, err := tx.KeepsStock()
-	if err != nil || !keeps {
-		return []UnmatchedLine{}, err
+	if err != nil {
+		return nil, err
+	}
+	if !keeps {
+		return []UnmatchedLine{}, nil
 	}
 	all, err := engine.Collect(tx.sql, sqlUnmatchedLines, []any{string(state), below(before), limit}, scanUnmatched)
 	if err != nil {
@@ -156,8 +162,11 @@ func (tx *Tx) UnmatchedLines(state LineState, before int64, limit int) ([]Unmatc
 // UnmatchedLine returns one of those lines.
 func (tx *Tx) UnmatchedLine(id string) (UnmatchedLine, bool, error) {
 	u, found, err := tx.unmatchedLine(id)
-	if err != nil || !found {
+	if err != nil {
 		return u, false, err
+	}
+	if !found {
+		return u, false, nil
 	}
 	one := []UnmatchedLine{u}
 	if u.State == LineMatched {
