@@ -322,6 +322,21 @@ func TestAnArticleWithoutSKUThatIsAddedAndRemovedComesBack(t *testing.T) {
 	})
 }
 
+func TestALineThatIsSentAfterAllLeavesItsRestockedPart(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	own := keepings[0]
+	inKeptShop(t, own, func(s *stockShop) {
+		s.command("targets", "pause", "inventory")
+		s.sell(s.shop, "shop", 7)
+		s.button(7, 100, true)
+		s.hear(s.button(7, 116, false))
+		s.says("line=dead", "sql", "SELECT 'line=' || status FROM outbox WHERE id = 1")
+		s.ask("POST", here+"/api/tickets/1/retry", `{"confirm":"send again","reason":"the rest is packed"}`)
+		s.do("targets", "resume", "inventory")
+		s.hasMugs(own, 96)
+	})
+}
+
 func TestOnlyACancellationPutsAnOrderBack(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
 	own := keepings[0]

@@ -79,7 +79,10 @@ func (tx *Tx) readStock(b *OrderBook) (s *orderStock, err error) {
 	s = &orderStock{shop: b.ShopsStock(), bySKU: make(map[string]*articleStock, len(b.Articles))}
 	for _, a := range b.Articles {
 		one := &articleStock{ArticleAtShop: s.shop.Articles[a.SKU], sku: a.SKU, none: s.shop.None, putBack: a.PutBack}
-		if b.SentAfterAll(outbox.Key(outbox.LedgerInventory, b.OrderID, a.SKU)) > s.shop.Changed { // a person knew of the change
+		// A person who sends a line of which the shop has put back all knows better. If it has put back a part, sending the line
+		// is the only way to take the rest, so that part still follows.
+		sentKnowingly := b.SentAfterAll(outbox.Key(outbox.LedgerInventory, b.OrderID, a.SKU)) > s.shop.Changed
+		if sentKnowingly && !one.Sold.Above(one.byShop()) {
 			one.none, one.Uncounted, one.Out = false, false, one.Sold
 		}
 		s.articles = append(s.articles, one)
