@@ -139,8 +139,17 @@ func (w *walk) seeToTicket(t ticket) bool {
 	}
 	movesStock := t.target() == "inventory" || t.target() == "release"
 	stoppedLine := t.target() == "inventory" && strings.Count(t.Key, ":") == 2
+	if p != nil && stoppedLine && p.isAllOnShelf(t.Key) {
+		return on("discard", object{})
+	}
 	if p != nil && p.cancelled && movesStock && (stoppedLine || strings.Contains(t.Detail, "counts only")) {
 		return on("discard", object{})
 	}
 	return on("retry", object{}) || on("retry", object{"confirm": "send again"})
+}
+
+// isAllOnShelf reports whether every piece of the line with a key has come back, and can be sold again.
+func (p *purchase) isAllOnShelf(key string) bool {
+	sku := key[strings.LastIndex(key, ":")+1:]
+	return slices.ContainsFunc(p.items, func(b *bought) bool { return slices.Contains(b.ware.names, sku) && b.restocked == b.quantity })
 }
