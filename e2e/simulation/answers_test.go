@@ -273,6 +273,7 @@ func (w *walk) noteByMistake() bool {
 		return false
 	}
 	id := w.act(o, "note", object{"amount": decimal(70), "way": "cash"})
+	o.misnoted = o.misnoted || id != ""
 	w.look(o)
 	for _, r := range o.statement.Refunds {
 		if r.Movements[0].OwnID == id {

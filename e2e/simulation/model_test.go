@@ -45,6 +45,7 @@ type order struct {
 
 	acknowledged  bool      // its webhook was answered, or a list that has it was read
 	eventful      bool      // more has happened than ordinary refunds
+	misnoted      bool      // the staff have noted cash that never went back
 	shaken        bool      // a fault has struck while its tickets were on their way
 	misdated      bool      // something has happened to it while the box's clock was wrong
 	adrift        bool      // or while the box could not know that its clock was right

@@ -102,6 +102,10 @@ func (o *order) needs(q question) bool {
 		return o.onDelivery
 	case "held":
 		return o.twin || (o.compared && o.takenBack)
+	case "record": // this web shop is no gateway, so only a person can enter cash there
+		return o.door == "woo" && (o.misnoted || has(func(r *payout) bool { return r.id == "" && r.act != "" }))
+	case "cheaper":
+		return o.payment.sale != nil && o.payment.sale.lowered > 0
 	case "account":
 		return o.paidUp && o.eventful
 	}
