@@ -439,6 +439,21 @@ func TestRefundsOfAShopWithoutStockPutTheirPiecesBack(t *testing.T) {
 	})
 }
 
+func TestARefundOfAnUncountedArticleLetsItsLineGo(t *testing.T) {
+	testrun.Slow(t, "two shops")
+	for _, k := range []keeping{keepings[0], keepings[5]} {
+		inKeptShop(t, k, func(s *stockShop) {
+			s.shop.keepsNoStock = true
+			s.command("targets", "pause", "inventory")
+			s.sell(s.shop, "shop", 7)
+			s.hear(s.button(7, 116, true))
+			s.hasMugs(k, 100)
+			s.do("targets", "resume", "inventory")
+			s.hasMugs(k, 96)
+		})
+	}
+}
+
 func TestADeletedRefundLeavesNoCountBehind(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
 	own := keepings[0]

@@ -101,11 +101,16 @@ func (s Statement) ShopsStock() ShopsStock {
 	return stock
 }
 
-// restockedByShop reports whether the shop's count shows that it has put back those pieces of an article that came back
-// without a release of ours.
+// restockedByShop reports whether the shop has put back those pieces of an article that came back without a release of ours.
+// Its count shows that. Of an article that it does not count, the pieces that its refunds name are back.
 func (w *work) restockedByShop(a Article) bool {
 	at := w.statement.ShopsStock().Articles[a.SKU]
-	return !at.Uncounted && !a.Back.Less(a.PutBack).Above(at.Sold.Less(at.Mirrored).Less(at.Out))
+	restocked := at.Sold.Less(at.Mirrored).Less(at.Out)
+	if at.Uncounted {
+		restocked = at.Refunded
+	}
+	withoutRelease := a.Back.Less(a.PutBack)
+	return !withoutRelease.Above(restocked)
 }
 
 // namer gives the SKU by which the order knows a vendor's line.
