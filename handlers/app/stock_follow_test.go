@@ -454,6 +454,34 @@ func TestARefundOfAnUncountedArticleLetsItsLineGo(t *testing.T) {
 	}
 }
 
+func TestACancelledAndRefundedOrderLosesItsWaitingLine(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	own := keepings[0]
+	inKeptShop(t, own, func(s *stockShop) {
+		refund := func(number int, amount string) {
+			s.shop.call("POST", fmt.Sprint("orders/", number, "/refunds"), `{"amount":"`+amount+`"}`)
+		}
+		s.command("targets", "pause", "inventory")
+		s.sell(s.shop, "shop", 7)
+		refund(7, "638.00")
+		s.hear(s.setStatus(7, "cancelled"))
+		s.hasMugs(own, 100)
+
+		// The line stays with a person while some money is left.
+		s.sell(s.shop, "shop", 8)
+		s.hear(s.setStatus(8, "cancelled"))
+		refund(8, "600.00")
+		s.hear(s.change(8, ""))
+		s.says("dead=1", "sql", "SELECT 'dead=' || count(*) FROM outbox WHERE status = 'dead'")
+		refund(8, "38.00")
+		s.hear(s.setStatus(8, "refunded"))
+		s.do("targets", "resume", "inventory")
+		s.hasMugs(own, 100)
+		s.says("waits=0", "sql", "SELECT 'waits=' || count(*) FROM stock_waits")
+		s.says("questions=0", "sql", "SELECT 'questions=' || count(*) FROM questions")
+	})
+}
+
 func TestADeletedRefundLeavesNoCountBehind(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
 	own := keepings[0]

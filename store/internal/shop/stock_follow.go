@@ -146,7 +146,8 @@ func (f *follower) awaitLine(a *articleStock) error {
 		return err
 	}
 	restockedInFull := !f.b.Cancelled && !a.Uncounted
-	needsNoPerson := a.Sold.IsZero() || f.b.NeverPaid() || restockedInFull
+	noMoneyLeft := f.b.NeverPaid() || (f.b.Cancelled && f.b.Left.IsZero())
+	needsNoPerson := a.Sold.IsZero() || noMoneyLeft || restockedInFull
 	unwanted := a.shouldBeOut().IsZero() && a.putBack.IsZero() // a return's release waits for its line
 	if left || !unwanted || !needsNoPerson {
 		f.waits = true
