@@ -76,11 +76,14 @@ func (w *wooShop) Find(kind, subject string) (all []standin.Effect) {
 	return all
 }
 
-func (r *rig) wooShop(address string) *wooShop {
+func (r *rig) wooShop(address string) *wooShop { return r.vendorsShop("woocommerce", address) }
+
+// vendorsShop serves the routes of a vendor from such books.
+func (r *rig) vendorsShop(vendor, address string) *wooShop {
 	w := &wooShop{}
 	for _, g := range standin.All() {
 		for pattern, route := range g.Routes() {
-			if g.Rules().Name != "woocommerce" {
+			if g.Rules().Name != vendor {
 				break
 			}
 			w.HandleFunc(pattern, func(out http.ResponseWriter, req *http.Request) {
