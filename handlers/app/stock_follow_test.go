@@ -196,10 +196,8 @@ func (o *shelfOrder) act() string {
 		o.mirrored = max(o.mirrored-1, 0)
 		return o.editTo(o.listed + 1)
 	case act == 6 && !o.cancelled:
-		message := o.setStatus(o.id, "cancelled")
-		o.untold = append(o.untold, message)
-		// WooCommerce itself takes restocked pieces out again when it reopens an order.
-		o.cancelled, o.mayReopen = true, o.keeper != "shop" || !strings.Contains(message, "_restock_refunded_items")
+		o.untold = append(o.untold, o.setStatus(o.id, "cancelled"))
+		o.cancelled, o.mayReopen = true, true
 		return "cancel"
 	case act > 6 && o.cancelled && o.mayReopen:
 		o.untold = append(o.untold, o.setStatus(o.id, "processing"))
@@ -480,6 +478,30 @@ func TestACancelledAndRefundedOrderLosesItsWaitingLine(t *testing.T) {
 		s.says("waits=0", "sql", "SELECT 'waits=' || count(*) FROM stock_waits")
 		s.says("questions=0", "sql", "SELECT 'questions=' || count(*) FROM questions")
 	})
+}
+
+// WooCommerce takes all pieces of a reopened order, also those that a refund has restocked. An edit undoes that.
+func TestAReopenedOrderLeavesItsRestockedPieces(t *testing.T) {
+	testrun.Slow(t, "several shops")
+	for _, k := range keepings[1:4] {
+		t.Run(k.name, func(t *testing.T) {
+			inKeptShopOfEitherEngine(t, k, func(s *stockShop) {
+				s.sell(s.shop, "shop", 7)
+				s.hear(s.button(7, 116, true))
+				for range 2 {
+					s.hear(s.setStatus(7, "cancelled"))
+					s.hasMugs(k, 100)
+					s.hear(s.setStatus(7, "processing"))
+					s.hear(s.change(7, ""))
+					s.hasMugs(k, 96)
+				}
+				s.hear(s.button(7, 100, true))
+				s.hasMugs(k, 97)
+				s.hear(s.edit(7, 6))
+				s.hasMugs(k, 96)
+			})
+		})
+	}
 }
 
 func TestADeletedRefundLeavesNoCountBehind(t *testing.T) {

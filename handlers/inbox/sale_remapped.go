@@ -192,6 +192,6 @@ func (s *sale) outWithKnownSKUs(out *book.StockOut) *book.StockOut {
 	if out == nil {
 		return nil
 	}
-	renamed := s.withKnownSKUs([]book.Movement{{Lines: out.Counted}, {Lines: out.Uncounted}})
-	return &book.StockOut{Counted: renamed[0].Lines, Uncounted: renamed[1].Lines}
+	renamed := s.withKnownSKUs([]book.Movement{{Lines: out.Counted}, {Lines: out.Uncounted}, {Lines: out.Retaken}})
+	return &book.StockOut{Counted: renamed[0].Lines, Uncounted: renamed[1].Lines, Retaken: renamed[2].Lines}
 }

@@ -157,7 +157,8 @@ func TestStockOut(t *testing.T) {
 	counts := &book.StockOut{Counted: []book.Line{{SKU: "A", Quantity: amountOf("2")}, {SKU: "B"}}, Uncounted: []book.Line{{SKU: "C"}}}
 	for fields, want := range map[string]*book.StockOut{
 		`is: "trashed"`: nil,
-		`is: "cancelled", stock_out: "unchanged"`: nil,
+		`is: "trashed", stock_out: [{sku: "A", quantity: "2", retaken: "1"}]`:                                              {Counted: counts.Counted[:1], Retaken: []book.Line{{SKU: "A", Quantity: amountOf("1")}}},
+		`is: "cancelled", stock_out: "unchanged"`:                                                                          nil,
 		`is: "cancelled", stock_out: [{sku: "A", quantity: "2"}, {sku: "B", quantity: "-1"}, {sku: "C"}, {quantity: "1"}]`: counts,
 	} {
 		got := resultOf(t, `gone({ order_id: 1, `+fields+` })`, `{}`).Report.Out
@@ -165,7 +166,7 @@ func TestStockOut(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", fields, diff)
 		}
 	}
-	for _, wrong := range []string{`"all"`, `[{sku: "A", quantity: "two"}]`} {
+	for _, wrong := range []string{`"all"`, `[{sku: "A", quantity: "two"}]`, `[{sku: "A", quantity: "2", retaken: "one"}]`} {
 		_, err := mustCompile(t, Rules{Map: with(`stock_out: ` + wrong)}).Map(t.Context(), Delivery{Body: []byte(`{}`)}, shop)
 		if err == nil || !strings.Contains(err.Error(), "stock_out") {
 			t.Errorf("%s: %v", wrong, err)

@@ -11,6 +11,8 @@ import (
 // stockUnchanged is the stock_out of an order that has ended without giving its pieces back.
 const stockUnchanged = "unchanged"
 
+const stockLineFields = refundLineFields + " retaken"
+
 // stockOut reads how many pieces of each article the shop counts as out of its stock, or nil if it does not say. An order
 // that is called off has none out, unless the mapping says otherwise.
 func (r *reader) stockOut(calledOff bool) *book.StockOut {
@@ -23,7 +25,7 @@ func (r *reader) stockOut(calledOff bool) *book.StockOut {
 	}
 	out := &book.StockOut{}
 	for i, v := range r.list("stock_out", maxLines) {
-		r.within(fmt.Sprintf("stock_out[%d]", i), v, refundLineFields, func(line *reader) {
+		r.within(fmt.Sprintf("stock_out[%d]", i), v, stockLineFields, func(line *reader) {
 			sku, err := ownID("sku", line.fields["sku"], order.Sender{})
 			if err != nil { // a fee is no article
 				return
@@ -36,6 +38,12 @@ func (r *reader) stockOut(calledOff bool) *book.StockOut {
 			article.Quantity, err = piecesOut(line.fields["quantity"])
 			line.wrong("quantity", err)
 			out.Counted = append(out.Counted, article)
+			if line.fields["retaken"] == nil {
+				return
+			}
+			article.Quantity, err = piecesOut(line.fields["retaken"])
+			line.wrong("retaken", err)
+			out.Retaken = append(out.Retaken, article)
 		})
 	}
 	return out

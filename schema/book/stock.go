@@ -2,6 +2,7 @@ package book
 
 import (
 	"slices"
+	"strings"
 
 	"comanda/schema/money"
 )
@@ -15,12 +16,14 @@ type StockOut struct {
 	None      bool   // all are back
 	Counted   []Line // an article that is in neither list has all its pieces out
 	Uncounted []Line // the shop keeps no stock of these, so the pieces that its refunds name are back; they have no quantity
+	Retaken   []Line // beside Counted: the shop had restocked these, and has taken them out again although they stay on the shelf
 }
 
-// The Word of the remark Out if all pieces are back, and the quantity of an uncounted article in its Names.
+// The remark Out has a quantity, a SKU and an alias in its Names for each line.
 const (
-	noneOut   = "none"
-	uncounted = "?"
+	noneOut   = "none" // its Word if all pieces are back
+	uncounted = "?"    // the quantity of an uncounted article
+	retaken   = "+"    // begins the quantity of retaken pieces
 )
 
 // Remark is the word as the book keeps it. at is the time at the shop, or 0.
@@ -34,6 +37,9 @@ func (o StockOut) Remark(at int64) Remark {
 	}
 	for _, l := range o.Uncounted {
 		r.Names = append(r.Names, uncounted, l.SKU, l.Alias)
+	}
+	for _, l := range o.Retaken {
+		r.Names = append(r.Names, retaken+l.Quantity.Short().String(), l.SKU, l.Alias)
 	}
 	return r
 }
@@ -61,6 +67,7 @@ type ArticleAtShop struct {
 	Sold      money.Amount // by the newest version, before any return
 	Mirrored  money.Amount // of Sold: an edit has taken them off the order, and they are those of a return
 	Out       money.Amount // by the shop's count
+	Retaken   money.Amount // out of the shop's stock beside Out, although they are on the shelf
 	Uncounted bool         // Out says nothing
 	Refunded  money.Amount // named by refunds that are for no return of ours
 }
@@ -71,13 +78,18 @@ func (s Statement) ShopsStock() ShopsStock {
 	said, edit, change := w.shopsCount(), w.newest(Edited), w.newest(Out, Edited, Reinstated)
 	stock := ShopsStock{Changed: change.Seq, At: change.With, None: said.Word == noneOut, Articles: map[string]ArticleAtShop{}}
 	name := s.namer()
-	counted, isUncounted := pieces{}, map[string]bool{}
+	counted, takenAgain, isUncounted := pieces{}, pieces{}, map[string]bool{}
 	for entry := range slices.Chunk(said.Names, 3) {
 		if len(entry) < 3 { // another client has written it
 			continue
 		}
 		sku := name(Line{SKU: entry[1], Alias: entry[2]})
-		quantity, err := money.Parse(entry[0])
+		digits, isRetaken := strings.CutPrefix(entry[0], retaken)
+		quantity, err := money.Parse(digits)
+		if isRetaken {
+			takenAgain[sku] = takenAgain[sku].Add(quantity)
+			continue
+		}
 		counted[sku] = counted[sku].Add(quantity)
 		isUncounted[sku] = isUncounted[sku] || err != nil
 	}
@@ -89,7 +101,7 @@ func (s Statement) ShopsStock() ShopsStock {
 	}
 	for _, a := range s.Articles {
 		decided := a.Quantity.Add(a.Removed).Sub(a.Added)
-		at := ArticleAtShop{Decided: decided, Sold: decided, Out: decided, Refunded: refunded[a.SKU], Uncounted: isUncounted[a.SKU]}
+		at := ArticleAtShop{Decided: decided, Sold: decided, Out: decided, Retaken: takenAgain[a.SKU], Refunded: refunded[a.SKU], Uncounted: isUncounted[a.SKU]}
 		if edit.Seq != 0 { // pieces that an earlier release has noted as added were never taken from the stock
 			at.Sold, at.Mirrored, at.Out = a.Quantity, w.mirrored[a.SKU], w.listed[a.SKU]
 		}
@@ -148,9 +160,10 @@ type Following string
 
 // The reasons.
 const (
-	ForChange Following = "change" // the order has changed at its shop
-	ForTwice  Following = "twice"  // the shop has put back pieces that were back in its stock already
-	ForUnsent Following = "unsent" // the line was discarded before it went out, which is as good as putting it back
+	ForChange  Following = "change"  // the order has changed at its shop
+	ForTwice   Following = "twice"   // the shop has put back pieces that were back in its stock already
+	ForRetaken Following = "retaken" // the shop has taken pieces out again that it had restocked, or has undone that
+	ForUnsent  Following = "unsent"  // the line was discarded before it went out, which is as good as putting it back
 )
 
 // StockMove is one such movement.

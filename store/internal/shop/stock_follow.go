@@ -14,8 +14,8 @@ import (
 
 // An edit, a cancellation, a reopening or a refund that restocks changes how many pieces should be out for an order
 // (stock_out.go). The stock follows by the difference between that and what has moved so far, so no order of such acts moves
-// a piece twice. Where the shop keeps the stock it has made that movement itself, and only what it has put back twice is
-// taken out again. TestStockFollowsAnyOrderOfActs in handlers/app holds this.
+// a piece twice. Where the shop keeps the stock it has made that movement itself, and only what it has put back or taken
+// twice is corrected. TestStockFollowsAnyOrderOfActs in handlers/app holds this.
 
 // follower moves the stock of one order.
 type follower struct {
@@ -50,6 +50,9 @@ func (tx *Tx) followStock(b *OrderBook) error {
 			return err
 		}
 		if err := f.keepFromTwice(a); err != nil {
+			return err
+		}
+		if err := f.putRetakenBack(a); err != nil {
 			return err
 		}
 	}
@@ -220,6 +223,25 @@ func (f *follower) keepFromTwice(a *articleStock) error {
 		return nil
 	}
 	return f.move(book.StockMove{For: book.ForTwice, SKU: a.sku, More: more})
+}
+
+// putRetakenBack sees to the stock of a shop that takes restocked pieces again. Of three mugs one was refunded and restocked,
+// and the reopened order takes three. That mug goes back beside the order. It is taken out again once the shop puts it back
+// too, by an edit or a further cancellation.
+func (f *follower) putRetakenBack(a *articleStock) error {
+	shopKeepsStock := f.stock.at.lines && f.stock.at.shopGetsBack()
+	if !shopKeepsStock || a.Uncounted {
+		return nil
+	}
+	more := a.Retaken.Neg().Sub(f.moved(a.sku, book.ForRetaken))
+	if more.IsZero() {
+		return nil
+	}
+	m := book.StockMove{For: book.ForRetaken, SKU: a.sku, More: more}
+	if f.wasFollowedByHand() {
+		return f.note(m)
+	}
+	return f.move(m)
 }
 
 // leaveReleases marks releases done whose pieces the shop has put back, and has the order followed again.
