@@ -504,6 +504,19 @@ func TestAReopenedOrderLeavesItsRestockedPieces(t *testing.T) {
 	}
 }
 
+// The cancellation has put all five mugs back, so the warehouse hears nothing of one that is given back afterwards.
+func TestAReturnPutsBackNoMoreThanIsOut(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	other := keepings[5]
+	inKeptShop(t, other, func(s *stockShop) {
+		s.sell(s.shop, "shop", 7)
+		s.hear(s.setStatus(7, "cancelled"))
+		s.do("order", "refund", "shop/7", "116.00", "--id", "R", "--article", "MUG=1", "--restock", "--way", "cash", "--yes")
+		s.hasMugs(other, 100)
+		s.says("releases=1", "sql", "SELECT 'releases=' || count(*) FROM outbox WHERE idempotency_key LIKE 'release:%'")
+	})
+}
+
 func TestADeletedRefundLeavesNoCountBehind(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
 	own := keepings[0]
