@@ -8,7 +8,7 @@ UPDATE articles SET id = sku;
 CREATE UNIQUE INDEX articles_by_id ON articles (id);
 
 DROP VIEW stock_moves_v;
-CREATE VIEW stock_moves_v AS SELECT seq, move_key, coalesce((SELECT a.sku FROM articles AS a WHERE a.id = m.sku), m.sku) AS sku, kind, quantity, change,
+CREATE VIEW stock_moves_v AS SELECT seq, move_key, CAST(coalesce((SELECT a.sku FROM articles AS a WHERE a.id = m.sku), m.sku) AS TEXT) AS sku, kind, quantity, change,
   order_id, note, who, strftime('%Y-%m-%dT%H:%M:%fZ', at / 1000.0, 'unixepoch') AS at FROM stock_moves AS m;
 
 -- The source's preset without its version; '' for a mapping of one's own, whose ids of articles mean nothing here.
