@@ -167,9 +167,10 @@ func (b *OrderBook) inDoubt(key string) bool {
 // reason to hold back the receipt of that very refund.
 const isInCode = `+effect_type NOT IN (SELECT name FROM targets)`
 
-// By outbox_order_id.
+// By outbox_order_id and remarks_order. The gate stops no movement that follows the shop, and a draft does not know its id.
 const sqlWaitingGoods = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND NOT ` + outbox.IsRefundType + `
-	AND +effect_type <> '` + outbox.Record + `' AND ` + isInCode
+	AND +effect_type <> '` + outbox.Record + `' AND ` + isInCode + `
+	AND NOT EXISTS (` + sqlHasFollowed + ` AND effect_key = outbox.idempotency_key)`
 
 // stopGoods ends the waiting tickets of goods that the gate would refuse. They are dead: a person discards them, or sends
 // them after all.

@@ -174,18 +174,10 @@ func (b *OrderBook) paidAtShop(key string) bool {
 
 // sendBack takes a new release on its way.
 func (tx *Tx) sendBack(key string, w wayBack) error {
-	t, _, err := outbox.TicketByKey(tx.outboxTx, key)
-	if err != nil {
-		return err
-	}
 	if w.unfreeze != 0 {
 		if err := outbox.RetireKey(tx.outboxTx, w.unfreeze); err != nil {
 			return err
 		}
-	}
-	if w.byRefund {
-		_, err = tx.Remember(t.ID, outbox.LedgerRelease, ByShop)
-		return err
 	}
 	can, err := tx.CanRestock()
 	if err != nil {
@@ -194,8 +186,16 @@ func (tx *Tx) sendBack(key string, w wayBack) error {
 	if w.ask.Cause.Code == "" && !can {
 		w.ask = whyNoRelease
 	}
-	if w.ask.Cause.Code == "" {
+	if !w.byRefund && w.ask.Cause.Code == "" { // so an ordinary release goes as a draft, which can't read its id
 		return nil
+	}
+	t, _, err := outbox.TicketByKey(tx.outboxTx, key)
+	if err != nil {
+		return err
+	}
+	if w.byRefund {
+		_, err = tx.Remember(t.ID, outbox.LedgerRelease, ByShop)
+		return err
 	}
 	_, err = outbox.ParkUnbegun(tx.outboxTx, t.ID, asParked(w.ask))
 	return err
