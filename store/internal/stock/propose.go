@@ -28,34 +28,22 @@ func (tx *Tx) candidatesFrom(start string, limit int) ([]candidate, error) {
 	})
 }
 
-// A line is compared with the first articles, which in most shops are all. In a larger one it is also compared with those
-// whose names begin as its own does, or with one of its words.
+// A line is compared with the articles whose names begin as its own does, or with one of its words. So a proposal costs the
+// same however many articles there are.
 const (
-	firstArticles = 2000
-	nearArticles  = 40
-	mostWords     = 4
+	nearArticles = 40
+	mostWords    = 4
 )
 
 // propose gives each line its likely article, if one is likelier than all others.
 func (tx *Tx) propose(lines []UnmatchedLine) error {
-	if len(lines) == 0 {
-		return nil
-	}
-	first, err := tx.candidatesFrom("", firstArticles)
-	if err != nil {
-		return err
-	}
 	return tx.sql.ForAll(len(lines), func(i int) error {
 		name := cmp.Or(lines[i].Name, lines[i].SKU)
-		candidates := first
-		if len(first) == firstArticles {
-			near, err := engine.Map(tx.sql, beginnings(name), func(start string) ([]candidate, error) { return tx.candidatesFrom(start, nearArticles) })
-			if err != nil {
-				return err
-			}
-			candidates = slices.Concat(first, slices.Concat(near...))
+		near, err := engine.Map(tx.sql, beginnings(name), func(start string) ([]candidate, error) { return tx.candidatesFrom(start, nearArticles) })
+		if err != nil {
+			return err
 		}
-		sku := likeliest(till.NameWords(name), candidates)
+		sku := likeliest(till.NameWords(name), slices.Concat(near...))
 		if sku == "" {
 			return nil
 		}
