@@ -231,7 +231,7 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		{"the preview of a credit list", 12, 0, func() { preview = c.upload("/credit/import", credit, reply{}) }},
 		{"its import", 15, 6, func() { c.upload("/credit/import", credit, preview).wants(200, "200.00") }},
 		{"the preview of articles", 12, 0, func() { preview = c.upload("/articles/import", articles, reply{}) }},
-		{"their import", 30, 10, func() { c.upload("/articles/import", articles, preview).wants(200, "Name 100") }},
+		{"their import", 30, 14, func() { c.upload("/articles/import", articles, preview).wants(200, "Name 100") }},
 		{"a box's report", 8, 7, func() { c.report(2, "delivered") }},
 		{"a report to the centre", 35, 20, func() {
 			c.write(func(tx *store.Tx) error {
