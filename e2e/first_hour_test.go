@@ -149,6 +149,8 @@ func TestFirstOrderFromTheWelcomePage(t *testing.T) {
 	n.sees("#flash", "La prueba funcionó", "ya llegan solos")
 	n.fill("yours", newcomersPassword)
 	n.touch("main button.primary", "")
+	n.arrives("quién lleva las existencias", "stock")
+	n.touch("#later", "") // a shop without a counter needs no answer for its first order
 	n.arrives("tope", "limit")
 	n.fill("amount", "5,000", "yours", newcomersPassword)
 	n.touch("main button.primary", "")

@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -249,8 +250,8 @@ func (j *mainJob) post(to, body string, args ...any) {
 	}
 }
 
-// wentOut checks that one more refund has reached the vendor, and how much of its order is back now.
-func (j *mainJob) wentOut(kind, address string, amount, back money.Amount) {
+// wentOut checks that one more refund has reached the vendor, how much of its order is back now, and what a person is asked.
+func (j *mainJob) wentOut(kind, address string, amount, back money.Amount, wantAsked ...book.Topic) {
 	j.t.Helper()
 	j.ok(j.untilDrained(j.t.Context()))
 	j.cents = append(j.cents, strings.TrimLeft(strings.Replace(amount.String(), ".", "", 1), "0"))
@@ -258,7 +259,11 @@ func (j *mainJob) wentOut(kind, address string, amount, back money.Amount) {
 	got := fmt.Sprint(j.api.refunds)
 	j.api.mu.Unlock()
 	s := j.statementAt(address)
-	if got != fmt.Sprint(j.cents) || !s.GivenBack.Equal(back) || !s.Owed.Add(s.Simulated).IsZero() || len(s.Questions) > 0 {
+	var asked []book.Topic
+	for _, q := range s.Questions {
+		asked = append(asked, q.Topic)
+	}
+	if got != fmt.Sprint(j.cents) || !s.GivenBack.Equal(back) || !s.Owed.Add(s.Simulated).IsZero() || !slices.Equal(asked, wantAsked) {
 		j.ok(fmt.Errorf("%s: the vendor took refunds of %s cents, want %v; %s are back, want %s; %s are owed; questions %v", kind, got, j.cents, s.GivenBack, back, s.Owed, s.Questions))
 	}
 	j.t.Logf("%-14s %s %s of %s went out once", kind+":", amount, s.Currency, s.OrderID)
@@ -284,7 +289,11 @@ func TestMainJobOnVendorsBodies(t *testing.T) {
 			j.post(kept+"/acts", `{"id":"A-1","do":"paid","return":"R-2","way":"cash","amount":%s}`, cash)
 			j.post(kept+"/acts", `{"id":"A-2","do":"rest","return":"R-2"}`)
 			j.post(j.server.url+"/api/targets/refund/resume", `{}`)
-			j.wentOut("the rest", kept, total.Less(part).Less(cash), total)
+			var asked []book.Topic
+			if v.preset == "shopify" || v.preset == "woocommerce" { // these shops keep books, and their released presets record no cash
+				asked = append(asked, book.AskRecord)
+			}
+			j.wentOut("the rest", kept, total.Less(part).Less(cash), total, asked...)
 
 			cancelled, total := j.sell("shop", 3, "inventory")
 			j.post(cancelled+"/acts", `{"id":"A-1","do":"cancel"}`)

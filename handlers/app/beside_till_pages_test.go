@@ -54,7 +54,8 @@ func TestOwnStockBesideAGateway(t *testing.T) {
 		time.Sleep(time.Second)
 		s.run("receipt WEB-1").has("1 exactly once, 1 not moved by comanda")
 		s.page("/refund?order=WEB-1&amount=5&q0=1&restock=1&step=check").has("they will go back into stock")
-		s.page("/refund?order=WEB-1&amount=5&q1=1&restock=1&step=check").has("put the articles back by hand")
+		// X waits for its match, which will book the return too.
+		s.page("/refund?order=WEB-1&amount=5&q1=1&restock=1&step=check").has("they will go back into stock").lacks("back by hand")
 	}, "--refund-url", "http://gateway.example/refunds", "--refund-insecure-http")
 }
 

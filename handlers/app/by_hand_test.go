@@ -196,13 +196,14 @@ func TestAPersonRecordsItFirst(t *testing.T) {
 	}
 }
 
+// The shop's own count shows that the record has restocked the mug, so nobody is asked and no release is sent.
 func TestAPersonsRecordMayHaveRestocked(t *testing.T) {
 	inSoldShop(t, refundAndRecord+shopKeepsStock, func(s *stockShop) {
 		s.command("targets", "pause", "refund")
 		s.giveBack(7, "R1", "cash", true)
 		s.shop.call("POST", "orders/7/refunds", `{"amount":"116.00","api_refund":false,"line_items":[{"id":1,"quantity":1,"refund_total":"100.00"}]}`)
 		s.do("targets", "resume", "refund")
-		s.stands("116.00", 1, "inventory_release")
+		s.stands("116.00", 1)
 		s.hasStock(s.shop, 96)
 	})
 }
