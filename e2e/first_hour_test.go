@@ -131,7 +131,7 @@ func standInShopify(t *testing.T, sells *atomic.Bool) string {
 	return shop.URL
 }
 
-// The count includes the gateway, the limit and the end of the trial, so the order is a decided one.
+// The count includes the gateway, the question about the stock, the limit and the end of the trial, so the order is a decided one.
 func TestFirstOrderFromTheWelcomePage(t *testing.T) {
 	b, p := newBrowser(t), onMigrated(t)
 	var sells atomic.Bool
@@ -162,7 +162,7 @@ func TestFirstOrderFromTheWelcomePage(t *testing.T) {
 	n.arrives("respaldo", "backups")
 	n.touch("nav a", "Pedidos")
 	n.sees("main", "#1001", "Lupe", "258.00")
-	n.tookAtMost(20, "the first order")
+	n.tookAtMost(21, "the first order")
 	if decided := must(p.query(t.Context(), `SELECT count(*) FROM orders`))(t); decided != "1" {
 		t.Errorf("%s orders were decided", decided)
 	}
