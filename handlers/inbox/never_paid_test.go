@@ -8,6 +8,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/pgtest"
 )
 
 func (w *wooShop) cancelHere() {
@@ -96,7 +97,7 @@ func TestAnUpgradeDropsTheRefundOfAnOrderThatWasNeverPaid(t *testing.T) {
 	w.exec(`INSERT INTO remarks (seq, order_id, says, effect_key, refund, other, word, names, amount, carried, at)
 		SELECT seq + 1000, order_id, 'withdrawn', effect_key, refund, other, word, names, amount, carried, at FROM remarks`)
 	w.exec(`INSERT INTO book_cursor (id, pass, last) VALUES (1, 6, '')`)
-	upgraded, err := store.Open(t.Context(), w.db.Path(), store.Options{})
+	upgraded, err := store.Open(t.Context(), pgtest.Address(t, w.db.Path()), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
