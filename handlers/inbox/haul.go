@@ -42,7 +42,7 @@ func (h haul) noted(row store.Source, slowest time.Duration) store.Source {
 	if h.gapTo == 0 {
 		return row
 	}
-	if !row.HasGap() { // else the one that nobody has seen to grows
+	if !row.HasGap() { // an earlier gap that is still open keeps its beginning
 		row.GapFrom = h.gapFrom
 	}
 	row.GapTo = h.gapTo
@@ -53,7 +53,10 @@ func (h haul) noted(row store.Source, slowest time.Duration) store.Source {
 // warned of once, as is the denial of an optional list.
 func (b *Inbox) withoutRefundList(s *Source, t turn, got haul, err error) error {
 	unusable := errors.Is(err, vendor.ErrRefundList)
-	if err != nil && !unusable {
+	if unusable {
+		err = nil // the orders were read
+	}
+	if err != nil {
 		return err
 	}
 	if unusable || got.thorough { // a quick read may have left that list out

@@ -148,8 +148,9 @@ func (s *sale) keepDebt(tx *store.Tx, standing store.Order) error {
 func (c change) any() bool {
 	contradicts := len(c.twice) > 0 || len(c.differs) > 0
 	moneyMoved := c.paid || c.collected || c.instalment || c.gaveMore
-	addsFacts := c.payment != nil || c.books || c.reinstated || c.corrects || c.hold
-	return contradicts || moneyMoved || addsFacts
+	addsFacts := c.payment != nil || c.books || c.corrects
+	stateChanged := c.reinstated || c.hold
+	return contradicts || moneyMoved || addsFacts || stateChanged
 }
 
 // reasonFor is the sentence with which the delivery is settled, or "".

@@ -110,9 +110,14 @@ func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 	e.SKU, e.Name = asCode(r.text(row, code)), cmp.Or(r.text(row, name), r.text(r.firsts[r.text(row, handle)], name))
 	var options []string
 	for _, f := range []field{option1, option2, option3} {
-		if value := r.text(row, f); value != "" && value != "Default Title" && (value != "Regular" || !r.has(vendorID) || r.codeIsID) {
-			options = append(options, value)
+		value := r.text(row, f)
+		// Shopify and Square give the only variant of a product a name of their own.
+		isShopifysDefault := value == "Default Title"
+		isSquaresDefault := value == "Regular" && r.has(vendorID) && !r.codeIsID
+		if value == "" || isShopifysDefault || isSquaresDefault {
+			continue
 		}
+		options = append(options, value)
 	}
 	if e.Name != "" && len(options) > 0 {
 		e.Name += " - " + strings.Join(options, " / ")
