@@ -2,9 +2,7 @@ package inbox
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
 	"strings"
 	"testing"
@@ -61,14 +59,7 @@ func (w *wooShop) restart(s *Source) {
 // change sets members of the order, and delivers it.
 func (w *wooShop) change(members string) {
 	w.t.Helper()
-	w.at = w.at.Add(time.Minute)
-	w.order["date_modified_gmt"] = w.now()
-	var changed map[string]any
-	if err := json.Unmarshal([]byte("{"+members+"}"), &changed); err != nil {
-		w.t.Fatal(err)
-	}
-	maps.Copy(w.order, changed)
-	body, _ := json.Marshal(w.order)
+	body := []byte(w.version(members))
 	if _, err := w.inbox.Keep(w.t.Context(), w.inbox.sources["shop"], http.Header{"X-Wc-Webhook-Source": {w.site}}, body); err != nil {
 		w.t.Fatal(err)
 	}
