@@ -11,6 +11,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
@@ -97,6 +98,7 @@ type returnable struct {
 	Currency string           `json:"currency"`
 	Total    money.Amount     `json:"total"`
 	Left     money.Amount     `json:"left"`
+	Beyond   *money.Amount    `json:"beyond,omitempty"` // of Left: was paid beyond the new total of a web order
 	Lines    []returnableLine `json:"line_items"`
 	Unpaid   []unpaidReturn   `json:"unpaid_returns"`
 }
@@ -235,6 +237,9 @@ func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
 		return err
 	}
 	r.Currency, r.Total, r.Left = its.Currency, its.Amount, its.Left
+	if !its.Beyond.IsZero() {
+		r.Beyond = &its.Beyond
+	}
 	for _, back := range its.Returns {
 		if !back.Lacks.IsZero() {
 			r.Unpaid = append(r.Unpaid, unpaidReturn{back.Key, back.Lacks})
@@ -245,10 +250,10 @@ func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
 		skus = append(skus, l.SKU)
 	}
 	articles, err := tx.ArticlesWith(skus)
-	sold := map[string]store.SoldLine{}
-	for _, l := range o.SoldLines() {
-		sold[l.SKU] = l
+	if err != nil {
+		return err
 	}
+	sold, err := soldBySKU(tx, o, its)
 	for _, l := range its.Articles {
 		a := articles[l.SKU]
 		line := returnableLine{l.SKU, cmp.Or(sold[l.SKU].Name, a.Name, l.SKU), cmp.Or(a.Unit, till.Piece), l.Quantity, l.Left, nil}
@@ -258,4 +263,22 @@ func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
 		r.Lines = append(r.Lines, line)
 	}
 	return err
+}
+
+// soldBySKU has an order's articles with their names and prices, by its shop's newest version.
+func soldBySKU(tx *store.Tx, o store.Order, its book.Statement) (map[string]store.SoldLine, error) {
+	sold := map[string]store.SoldLine{}
+	for _, l := range o.SoldLines() {
+		sold[l.SKU] = l
+	}
+	if its.Edition() == 0 {
+		return sold, nil
+	}
+	back, err := tx.GivenBackOf(o.OrderID)
+	for _, a := range back.Articles {
+		l := store.SoldLine{Name: a.Name, Price: a.Price, Total: a.Total}
+		l.SKU, l.Quantity = a.SKU, a.Quantity
+		sold[a.SKU] = l
+	}
+	return sold, err
 }

@@ -20,6 +20,9 @@ type unmatchedLine struct{ ID, SKU string }
 type orderPage struct {
 	statement
 	Articles []statedArticle `json:"line_items"`
+
+	Beyond             pesos
+	Cancelled, Trashed bool
 }
 
 type statedArticle struct {
@@ -99,7 +102,9 @@ func (w *walk) takeStock() bool {
 		return false
 	}
 	for _, p := range inPlay {
-		if _, decided := w.pageOf(p); !decided && !p.cancelled && p.web.status != "refunded" {
+		_, decided := w.pageOf(p)
+		p.neverAccepted = !decided && p.web.status == "refunded"
+		if !decided && !p.cancelled && !p.neverAccepted {
 			w.tellShelf("the stock is not taken, since %s is not decided", p.id)
 			return false
 		}

@@ -38,6 +38,7 @@ type purchase struct {
 
 	paid      bool
 	least     int // the lowest total since it was paid
+	most      int // the highest
 	promised  int // in the program, to go back through the gateway
 	cash      int // has gone back by hand, and was noted in the program
 	byButton  int
@@ -47,14 +48,16 @@ type purchase struct {
 	trashed   bool
 	onHold    bool
 
-	repriced     bool // it was edited after it was paid
-	wasCancelled bool
-	wasTrashed   bool
-	shaken       bool // a fault has struck while it was in play
-	unjudged     bool
-	sighted      map[string]bool
-	parcel       parcel
-	story        []string
+	repriced      bool // it was edited after it was paid
+	wasCancelled  bool
+	retaken       bool // it was reopened after a return, and the shop has taken all of its pieces again
+	wasTrashed    bool
+	neverAccepted bool // all its money had gone back when the program first heard of it, so no courier has got it
+	shaken        bool // a fault has struck while it was in play
+	unjudged      bool
+	sighted       map[string]bool
+	parcel        parcel
+	story         []string
 }
 
 // bought is one ware of a purchase.
@@ -63,6 +66,7 @@ type bought struct {
 	quantity  int
 	returned  int
 	restocked int // of returned
+	damaged   int // of returned: staff have said in the program that they are not to be restocked
 	untold    int // of restocked: no money went back for them, so only a shop that keeps the stock hears of them
 }
 
@@ -86,6 +90,15 @@ func (p *purchase) total() (sum int) {
 
 func (p *purchase) givenBack() int { return p.promised + p.cash + p.byButton }
 
+// mostBeyond is the most that the customer can have paid beyond the goods that they keep.
+func (p *purchase) mostBeyond() int {
+	beyond := p.most - p.givenBack()
+	for _, b := range p.items {
+		beyond -= (b.quantity - b.returned) * b.ware.price
+	}
+	return beyond
+}
+
 // goesOn reports whether the customer is still to have the goods.
 func (p *purchase) goesOn() bool {
 	allBack := p.givenBack()+p.offDebt >= p.total() || (p.paid && p.givenBack() >= p.least)
@@ -107,21 +120,41 @@ func (p *purchase) debt() int {
 // heard reports whether the program has the order's newest version.
 func (p *purchase) heard() bool { return p.web.heardAt.Equal(p.web.changedAt) }
 
-// webOut are the pieces that are off the shelf for web orders. Staff who cancel an order at the shop put all of it back.
-func (s *shelf) webOut(w *ware) (out, untold int) {
+// webOut are the pieces that are off the shelf for web orders. Staff who cancel an order at the shop put all of it back that
+// they have not set aside as damaged.
+func (s *shelf) webOut(w *ware) (out int) {
 	for _, p := range s.purchases {
 		b := p.item(w)
-		if b != nil && !p.cancelled {
-			out, untold = out+b.quantity-b.restocked, untold+b.untold
+		switch {
+		case b == nil:
+		case p.neverAccepted && !s.shopKeeps: // its goods have never left, whatever the shop's button has restocked
+		case p.cancelled:
+			out += b.damaged
+		default:
+			out += b.quantity - b.restocked
 		}
 	}
-	return out, untold
+	return out
+}
+
+// outAtShop is webOut for a shop that does not keep the stock, and so learns only what is done through its orders.
+func (s *shelf) outAtShop(w *ware) (out int) {
+	for _, p := range s.purchases {
+		b, l := p.item(w), p.web.lineOf(w.product)
+		switch {
+		case l == nil, p.cancelled:
+		case p.retaken: // its own mistake, which nobody corrects
+			out += l.reduced
+		default:
+			out += b.quantity - b.restocked + b.untold
+		}
+	}
+	return out
 }
 
 // onShelf are the pieces that a person would count.
 func (s *shelf) onShelf(w *ware) int {
-	out, _ := s.webOut(w)
-	return firstStock - out - w.atCounter - w.lost
+	return firstStock - s.webOut(w) - w.atCounter - w.lost
 }
 
 // missed are the pieces that web orders have taken since the last count under a name that the program can't place yet.
@@ -129,11 +162,10 @@ func (s *shelf) missed(w *ware) int {
 	if !w.typed || w.matched {
 		return 0
 	}
-	out, _ := s.webOut(w)
-	return out - w.outAtCount
+	return s.webOut(w) - w.outAtCount
 }
 
-// rightAtShop is the figure that the shop must have. One that does not keep the stock learns only of its own orders.
+// rightAtShop is the figure that the shop must have.
 func (s *shelf) rightAtShop(w *ware) int {
 	if w.unmanaged {
 		return firstStock
@@ -141,8 +173,7 @@ func (s *shelf) rightAtShop(w *ware) int {
 	if s.shopKeeps {
 		return s.onShelf(w)
 	}
-	out, untold := s.webOut(w)
-	return firstStock - out - untold
+	return firstStock - s.outAtShop(w)
 }
 
 // rightInProgram is the level that the program must show. It shows none if the shop keeps the stock.

@@ -67,7 +67,9 @@ func (w *walk) seeToPurchase(p *purchase) bool {
 // needs reports whether there is money to decide about.
 func (p *purchase) needs(q question) bool {
 	switch q.Topic {
-	case "cheaper", "dearer":
+	case "cheaper":
+		return p.repriced && p.mostBeyond() > 0
+	case "dearer":
 		return p.repriced
 	case "stopped":
 		return p.wasTrashed || (p.paid && p.wasCancelled) || (p.byButton > 0 && !p.goesOn())

@@ -34,6 +34,7 @@ var shelfSteps = []step{
 
 	{"a sale at the counter", 40, ordinary, (*walk).sellAtCounter},
 	{"a return at the counter", 15, ordinary, (*walk).returnAtCounter},
+	{"the till pays for a lowered order", 25, ordinary, (*walk).payDifference},
 	{"a product gets a new SKU", 12, ordinary, (*walk).giveSKU},
 	{"the shop's export is imported", 12, ordinary, (*walk).importProducts},
 	{"a line is matched", 6, ordinary, (*walk).matchLine},
@@ -82,7 +83,8 @@ func (w *walk) buy() bool {
 	status := "processing"
 	switch o.method {
 	case byCard:
-		o.customer, o.transaction, p.least = oneOf(w, 0, regular), fmt.Sprint("pi_", o.id), p.total()
+		o.customer, o.transaction = oneOf(w, 0, regular), fmt.Sprint("pi_", o.id)
+		p.least, p.most = p.total(), p.total()
 	case onAccount:
 		o.customer, status = 100+o.id, "on-hold"
 	}
@@ -118,6 +120,7 @@ func (w *walk) editLine(quantity func(*purchase, *bought) int) bool {
 	}
 	w.tellOf(p, "an edit makes %d of the %d %s", now, b.quantity, b.ware.name)
 	b.quantity, p.least, p.repriced = now, min(p.least, total), p.repriced || p.paid
+	p.most = max(p.most, total)
 	w.shelf.edit(p.web, b.ware.product, now)
 	return true
 }
@@ -190,11 +193,11 @@ func (w *walk) cancelAtStorefront(paid bool) bool {
 	return p != nil
 }
 
-// reopen is for orders without returns, since WooCommerce itself would take the restocked pieces again.
+// reopen has WooCommerce take all pieces again, also those that had come back.
 func (w *walk) reopen() bool {
-	p := w.purchase(func(p *purchase) bool { return p.cancelled && !p.trashed && !p.calledOff && !p.hasReturns() })
+	p := w.purchase(func(p *purchase) bool { return p.cancelled && !p.trashed && !p.calledOff && p.web.refundable() > 0 })
 	if p != nil {
-		p.cancelled = false
+		p.cancelled, p.retaken = false, p.retaken || p.hasReturns()
 		w.tellOf(p, "the shop reopens it")
 		w.shelf.setStatus(p.web, "processing")
 	}
@@ -219,6 +222,7 @@ func (w *walk) payLate() bool {
 		return false
 	}
 	p.paid, p.least = true, p.total()
+	p.most = max(p.most, p.total())
 	if p.web.method == onAccount {
 		p.web.transaction = fmt.Sprint("cheque_", p.web.id)
 	}
@@ -280,6 +284,9 @@ func (w *walk) returnLine(way string) bool {
 	if b == nil || !decided || page.article(b.ware).SKU == "" {
 		return false
 	}
+	if page.Cancelled && !page.Trashed { // staff wait until the page shows that the order was reopened
+		return false
+	}
 	amount, restock, upToDate := pieces*b.ware.price, w.chance(75), w.upToDate(p)
 	body := object{"id": w.newID("R"), "amount": decimal(amount), "restock": restock, "line_items": []line{{page.article(b.ware).SKU, pieces}}}
 	sum := map[string]*int{"gateway": &p.promised, "cash": &p.cash, "debt": &p.offDebt}[way]
@@ -300,6 +307,30 @@ func (w *walk) returnLine(way string) bool {
 	if restock && way == "debt" {
 		b.untold += pieces
 	}
+	if !restock {
+		b.damaged += pieces
+	}
+	return true
+}
+
+// payDifference has a cashier pay out what the till offers for an order that was lowered. No goods come back with that.
+func (w *walk) payDifference() bool {
+	p := w.purchase(func(p *purchase) bool { return p.repriced && p.goesOn() && w.upToDate(p) })
+	if p == nil {
+		return false
+	}
+	page, _ := w.pageOf(p)
+	amount := int(page.Beyond)
+	othersAreOpen := slices.ContainsFunc(page.Questions, func(q question) bool { return q.Topic != "cheaper" })
+	if amount == 0 || othersAreOpen || p.givenBack()+amount >= p.least { // the shop records no more than its new total
+		return false
+	}
+	if amount > p.mostBeyond() {
+		w.faultOf(p, wrongSum, "the till offers %d, and only %d can have been paid beyond the goods", amount, p.mostBeyond())
+	}
+	p.cash += amount
+	w.tellOf(p, "the till pays the difference of %d", amount)
+	w.must(w.box.post("/api/till/returns", object{"id": w.newID("C"), "sale": p.id, "total": decimal(amount), "restock": true}))
 	return true
 }
 
@@ -420,7 +451,7 @@ func (w *walk) countWare() bool {
 	}
 	ware := oneOf(w, append(those(s.wares, func(ware *ware) bool { return s.missed(ware) != 0 }), oneOf(w, s.wares...))...)
 	ware.lost += oneOf(w, 0, 1)
-	ware.outAtCount, _ = s.webOut(ware)
+	ware.outAtCount = s.webOut(ware)
 	w.tellShelf("%d of %s are counted", s.onShelf(ware), ware.code)
 	w.must(w.box.post("/api/articles/"+ware.code+"/stock", object{"id": w.newID("C"), "kind": "counted", "quantity": s.onShelf(ware)}))
 	return true

@@ -89,6 +89,16 @@ func (r *rig) start(args ...string) (stop func()) {
 // ask sends a request with a JSON body, and returns the answer's body.
 func (r *rig) ask(method, url, body string) string {
 	r.Helper()
+	status, text := r.try(method, url, body)
+	if status >= 300 {
+		r.Fatalf("%s %s: %d %s", method, url, status, text)
+	}
+	return text
+}
+
+// try is ask for a request that may be refused.
+func (r *rig) try(method, url, body string) (status int, answer string) {
+	r.Helper()
 	req, _ := http.NewRequest(method, url, strings.NewReader(body))
 	req.Header.Set("Content-Type", "application/json")
 	res, err := (&http.Transport{DialContext: r.dial, DisableKeepAlives: true}).RoundTrip(req)
@@ -97,10 +107,7 @@ func (r *rig) ask(method, url, body string) string {
 	}
 	defer res.Body.Close()
 	text, _ := io.ReadAll(res.Body)
-	if res.StatusCode >= 300 {
-		r.Fatalf("%s %s: %d %s", method, url, res.StatusCode, text)
-	}
-	return string(text)
+	return res.StatusCode, string(text)
 }
 
 // order sends an order of a customer without credit, which is to be refunded.

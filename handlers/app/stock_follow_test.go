@@ -152,15 +152,16 @@ type shelfOrder struct {
 	restocked  int // of returned: they stand on the shelf
 	unrecorded int // of returned: the shop has no record of them
 	mirrored   int // of unrecorded: staff have taken them off the order
+	damaged    int // of returned: comanda took them back without restocking, while it showed the order as going on
 	cancelled  bool
-	mayReopen  bool
+	shownEnded bool // comanda has heard of that
 	editUntold bool
 	amounts    int // each refund has an amount of its own, so that none is taken for another's copy
 }
 
 func (o *shelfOrder) out() int {
 	if o.cancelled {
-		return 0
+		return o.damaged
 	}
 	return o.listed + o.mirrored - o.restocked
 }
@@ -172,7 +173,7 @@ func (o *shelfOrder) tell() {
 	for _, message := range append(o.untold, o.untold[0]) {
 		o.hear(message)
 	}
-	o.untold, o.editUntold = nil, false
+	o.untold, o.editUntold, o.shownEnded = nil, false, o.cancelled
 }
 
 // act does one thing at either side, and says what. It returns "" if the order does not allow the act that it drew.
@@ -197,9 +198,9 @@ func (o *shelfOrder) act() string {
 		return o.editTo(o.listed + 1)
 	case act == 6 && !o.cancelled:
 		o.untold = append(o.untold, o.setStatus(o.id, "cancelled"))
-		o.cancelled, o.mayReopen = true, true
+		o.cancelled = true
 		return "cancel"
-	case act > 6 && o.cancelled && o.mayReopen:
+	case act > 6 && o.cancelled:
 		o.untold = append(o.untold, o.setStatus(o.id, "processing"))
 		o.cancelled = false
 		return "reopen"
@@ -252,7 +253,9 @@ func (o *shelfOrder) returnHere(way string, restock bool) string {
 	if cashUnrecorded || strings.HasPrefix(o.tables, refundOfAmount) {
 		o.unrecorded++
 	}
-	o.mayReopen = false
+	if !restock && !o.shownEnded {
+		o.damaged++
+	}
 	o.untold = append(o.untold, o.change(o.id, ""))
 	return fmt.Sprint("return by ", way, ", restock ", restock)
 }
@@ -322,8 +325,8 @@ func TestAnArticleWithoutSKUThatIsAddedAndRemovedComesBack(t *testing.T) {
 
 func TestALineThatIsSentAfterAllLeavesItsRestockedPart(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
-	own := keepings[0]
-	inKeptShop(t, own, func(s *stockShop) {
+	other := keepings[5]
+	inKeptShop(t, other, func(s *stockShop) {
 		s.command("targets", "pause", "inventory")
 		s.sell(s.shop, "shop", 7)
 		s.button(7, 100, true)
@@ -331,7 +334,7 @@ func TestALineThatIsSentAfterAllLeavesItsRestockedPart(t *testing.T) {
 		s.says("line=dead", "sql", "SELECT 'line=' || status FROM outbox WHERE id = 1")
 		s.ask("POST", here+"/api/tickets/1/retry", `{"confirm":"send again","reason":"the rest is packed"}`)
 		s.do("targets", "resume", "inventory")
-		s.hasMugs(own, 96)
+		s.hasMugs(other, 96)
 	})
 }
 
@@ -502,6 +505,115 @@ func TestAReopenedOrderLeavesItsRestockedPieces(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The shop's cancellation puts back all five mugs, also the one that came back broken.
+func TestACancellationLeavesDamagedPiecesOut(t *testing.T) {
+	testrun.Slow(t, "several shops")
+	for _, k := range keepings {
+		t.Run(k.name, func(t *testing.T) {
+			inKeptShopOfEitherEngine(t, k, func(s *stockShop) {
+				s.sell(s.shop, "shop", 7)
+				s.do("order", "refund", "shop/7", "116.00", "--id", "broken", "--article", "MUG=1", "--way", "cash", "--yes")
+				s.hear(s.setStatus(7, "cancelled"))
+				s.hasMugs(k, 99)
+				s.do("order", "refund", "shop/7", "115.00", "--id", "whole", "--article", "MUG=1", "--restock", "--way", "cash", "--yes")
+				s.hasMugs(k, 99)
+				s.hear(s.setStatus(7, "processing"))
+				s.hasMugs(k, 96)
+			})
+		})
+	}
+}
+
+func TestALineOfOwnStockGoesWhateverCameBack(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	own := keepings[0]
+	inKeptShop(t, own, func(s *stockShop) {
+		s.command("targets", "pause", "inventory")
+		s.sell(s.shop, "shop", 7)
+		s.button(7, 100, true)
+		s.hear(s.button(7, 116, false))
+		s.do("order", "refund", "shop/7", "90.00", "--id", "broken", "--article", "MUG=1", "--way", "cash", "--yes")
+		s.do("targets", "resume", "inventory")
+		s.hasMugs(own, 96)
+	})
+}
+
+// The order's last message is that of its refund, and only its count shows that it was reopened.
+func TestACountTellsOfAReopeningThatWasMissed(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	own := keepings[0]
+	inKeptShop(t, own, func(s *stockShop) {
+		s.sell(s.shop, "shop", 7)
+		s.hear(s.setStatus(7, "cancelled"))
+		s.setStatus(7, "processing")
+		s.button(7, 638, true)
+		s.hear(s.setStatus(7, "refunded"))
+		s.hasMugs(own, 96)
+	})
+}
+
+// The goods are on comanda's shelf as soon as the refund has stopped. The shop's own figure gets them with the refund.
+func TestARetriedRefundRestocksAShopThatHadNoRelease(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	own := keepings[0]
+	inKeptShop(t, own, func(s *stockShop) {
+		s.sell(s.shop, "shop", 7)
+		s.shop.failNext("reject")
+		s.do("order", "refund", "shop/7", "116.00", "--id", "R", "--article", "MUG=1", "--restock", "--yes")
+		id, _ := s.ticket("part_refund:shop/7:R")
+		s.do("tickets", "retry", id)
+		s.hear(s.change(7, ""))
+		s.hasMugs(own, 96)
+		s.hasStock(s.shop, 96)
+	})
+}
+
+func TestAFullRefundBeforeTheCancellationLeavesNoQuestion(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	own := keepings[0]
+	inKeptShop(t, own, func(s *stockShop) {
+		s.command("targets", "pause", "inventory")
+		s.sell(s.shop, "shop", 7)
+		s.shop.call("POST", "orders/7/refunds", `{"amount":"638.00"}`)
+		s.hear(s.setStatus(7, "refunded"))
+		s.says("questions=1", "sql", "SELECT 'questions=' || count(*) FROM questions")
+		s.hear(s.setStatus(7, "cancelled"))
+		s.hasMugs(own, 100)
+		s.says("questions=0", "sql", "SELECT 'questions=' || count(*) FROM questions")
+	})
+}
+
+func TestTheTillPaysForALoweredOrderWithoutGoods(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	own := keepings[6]
+	inKeptShop(t, own, func(s *stockShop) {
+		pay := func(id, total string) string {
+			_, answer := s.try("POST", here+"/api/till/returns", fmt.Sprintf(`{"id":%q,"sale":"shop/7","total":%q,"restock":true}`, id, total))
+			return answer
+		}
+		has := func(text, want string) {
+			s.Helper()
+			if !strings.Contains(text, want) {
+				s.Fatalf("%s lacks %s", text, want)
+			}
+		}
+		s.sell(s.shop, "shop", 7)
+		has(pay("r1", "116.00"), "name the articles")
+		s.edit(7, 4)
+		s.hear(s.change(7, `"total":"522.00",`))
+		has(s.ask("GET", here+"/api/till/sales?q=shop/7", ""), `"beyond":"116.00"`)
+		has(s.ask("GET", here+"/attention", ""), `/refund?amount=116.00&amp;order=shop%2F7`)
+		has(pay("r2", "116.01"), "only 116.00 MXN")
+		has(pay("r3", "116.00"), `"total":"116.00"`)
+		s.settle()
+		s.hear(s.change(7, ""))
+		has(pay("r4", "1.00"), "name the articles")
+		s.hasMugs(own, 96)
+		s.says("questions=0", "sql", "SELECT 'questions=' || count(*) FROM questions")
+		has(s.ask("POST", here+"/api/till/returns", mugAtTill), `"note":"1 × Taza"`)
+	})
 }
 
 // The cancellation has put all five mugs back, so the warehouse hears nothing of one that is given back afterwards.

@@ -156,6 +156,7 @@ func (s *stockShop) returnThrice(setting stockSetting, number int, fates []strin
 	order, back, paid := fmt.Sprint("shop/", number), 0, 0
 	_, shop := s.shop.mug()
 	_, other := s.other.mug()
+	afterCancelling := shop
 	s.sell(s.shop, "shop", number)
 	count := func(when bool, n int) int { return map[bool]int{true: n}[when] }
 	for i, fate := range fates {
@@ -178,6 +179,8 @@ func (s *stockShop) returnThrice(setting stockSetting, number int, fates []strin
 			s.do("tickets", "settle", release, "--reason", "it is on the shelf")
 		}
 		back += count(restock, 1)
+		shopIsKeeper := setting.shopGets && !setting.otherTakes
+		afterCancelling -= count(shopIsKeeper && !restock, 1) // a damaged mug stays out
 		if dice.IntN(2) == 0 {
 			s.tell(s.shop, "shop", number)
 		}
@@ -191,7 +194,7 @@ func (s *stockShop) returnThrice(setting stockSetting, number int, fates []strin
 	}
 	s.shop.call("PUT", fmt.Sprint("orders/", number), `{"status":"cancelled"}`)
 	s.tell(s.shop, "shop", number)
-	s.hasStock(s.shop, 100)
+	s.hasStock(s.shop, afterCancelling)
 	if receipt := s.command("receipt", order); strings.Contains(receipt, "contradiction") {
 		s.Error(receipt)
 	}

@@ -53,6 +53,9 @@ func (one *question) offerAnswers(l *language, orderID string, q book.Question, 
 	button := func(do book.Act, refund int64) offer {
 		return offer{l.answer(q.Topic, do), moneyPath(orderID, do, "question", q.ID, "refund", refund, "back", back)}
 	}
+	if q.Topic == book.AskCheaper {
+		one.Answers = append(one.Answers, offer{l.say("answer.cheaper"), amountAlonePath(l, orderID, q.Amount)})
+	}
 	for _, do := range q.Answers {
 		switch {
 		case do == book.ActYes && len(q.News) > 1:
@@ -94,6 +97,10 @@ func (l *language) question(s book.Statement, q book.Question) question {
 		word, hint = "ask.dispute_parks", ""
 	case q.Topic == book.AskDispute && r.State == book.Done:
 		word, hint = "ask.dispute_lost", ""
+	case q.Topic == book.AskStopped && s.Trashed:
+		word, hint = "ask.stopped_trashed", l.say("hint.stopped_trashed")
+	case q.Topic == book.AskStopped && s.Cancelled:
+		word = "ask.stopped_cancelled"
 	case q.Topic == book.AskDoubt && !s.Cancelled:
 		word = "ask.doubt_amount"
 	case q.Topic == book.AskTwice && q.Maybe:

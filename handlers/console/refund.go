@@ -15,6 +15,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -39,6 +40,12 @@ type refundSheet struct {
 
 // ChangePath leads from the confirmation back to the filled form.
 func (s *refundSheet) ChangePath() string { return "/refund?" + s.Fields.Encode() }
+
+// amountAlonePath leads to the form for a refund that names no article.
+func amountAlonePath(l *language, orderID string, amount money.Amount) string {
+	typed := strings.Replace(amount.String(), ".", l.decimalMark(), 1)
+	return "/refund?" + url.Values{"order": {orderID}, "amount": {typed}}.Encode()
+}
 
 func (v *visit) readRefund(sent url.Values) (*refundSheet, error) {
 	s := &refundSheet{Fields: keepFields(sent, refundField)}

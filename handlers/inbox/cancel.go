@@ -62,16 +62,35 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 	if r.isUndoneBy(row) {
 		return tx.Book(row.OrderID, r.delivery.Source, lateReport(*r.result.Report))
 	}
+	endsAgain, err := r.endsAgain(tx, row)
+	if err != nil {
+		return err
+	}
 	if err := r.noteCollected(tx, &row); err != nil {
 		return err
 	}
 	if err := r.bookEnd(tx, row); err != nil {
 		return err
 	}
+	if endsAgain {
+		if err := tx.DateSale(row.OrderID, r.result.Report.At); err != nil {
+			return err
+		}
+	}
 	if err := r.endWaiting(tx, row); err != nil {
 		return err
 	}
 	return r.outline(tx, row)
+}
+
+// endsAgain reports whether the delivery cancels a decided order that has stood cancelled since before. The book keeps only
+// the first cancellation, so the sale must get this one's time: the message of a reopening between the two may still come.
+func (r reading) endsAgain(tx *store.Tx, row store.Sale) (bool, error) {
+	report := r.result.Report
+	if row.State != store.SaleDecided || report.Ends != book.Cancelled {
+		return false, nil
+	}
+	return tx.CancelledBefore(row.OrderID, report.At)
 }
 
 // outline gives a book to a sale of which only the end is known.

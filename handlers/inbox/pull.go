@@ -1,10 +1,12 @@
 package inbox
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"comanda/handlers/mapping"
@@ -79,7 +81,7 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 		if is != nothingNew {
 			found++
 		}
-		if is == anOrder {
+		if is == anOrder || is == perhapsAnOrder {
 			s.reader.lastOrder = time.Now()
 		}
 		return err
@@ -148,9 +150,10 @@ func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[str
 type finding int
 
 const (
-	nothingNew finding = iota
-	otherNews          // such as a refund, a cancellation, or an item that can't be read
-	anOrder            // new or changed; so counts each item that can't be read without its look-up
+	nothingNew     finding = iota
+	otherNews              // such as a refund, a cancellation, or an item that can't be read
+	anOrder                // new or changed
+	perhapsAnOrder         // it can't be read without its look-up
 )
 
 // keepPulled stores one order of the list as a delivery, unless it says nothing new.
@@ -160,11 +163,20 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 		return nothingNew, fmt.Errorf("keep the headers of a pulled order: %w", err)
 	}
 	d := store.Delivery{Source: s.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
+	digest, err := b.digestToKeep(ctx, d)
+	if err != nil {
+		return nothingNew, err
+	}
+	if digest == nil {
+		return nothingNew, nil
+	}
+	cameBefore := !bytes.Equal(digest, d.Digest)
+	d.Digest = digest
 	is, err := b.examine(ctx, s, d)
 	if err != nil {
 		return nothingNew, err
 	}
-	if is == nothingNew {
+	if is == nothingNew || (cameBefore && is != anOrder) {
 		return nothingNew, nil
 	}
 	var fresh bool
@@ -200,20 +212,29 @@ func (s *Source) noteLongStop(tx *store.Tx, t turn) error {
 	return tx.PutSource(row)
 }
 
-// examine finds nothing new in an item of the list that is stored already, is unpaid, or would change neither its sale nor
-// the book. It only reads. One that needs a look-up counts as new until it is stored.
-func (b *Inbox) examine(ctx context.Context, s *Source, d store.Delivery) (finding, error) {
-	var stored bool
-	err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-		stored, err = tx.HasDelivery(d.Source, d.Digest)
+// digestToKeep is the digest under which an item of the list would be stored, or nil if it is stored already. A webhook that
+// has come since may be an older version of the same second. So each such webhook gives the item another digest.
+func (b *Inbox) digestToKeep(ctx context.Context, d store.Delivery) (digest []byte, err error) {
+	err = b.director.DB.View(ctx, func(tx *store.Tx) error {
+		webhook, stored, err := tx.WebhookAfter(d.Source, d.Digest)
+		if err != nil {
+			return err
+		}
+		digest = d.Digest
+		if webhook != 0 {
+			digest = digestOf(d.Digest, strconv.AppendInt(nil, webhook, 10))
+			stored, err = tx.HasDelivery(d.Source, digest)
+		}
+		if stored {
+			digest = nil
+		}
 		return err
 	})
-	if err != nil {
-		return nothingNew, err
-	}
-	if stored {
-		return nothingNew, nil
-	}
+	return digest, err
+}
+
+// examine finds nothing new in an item of the list that is unpaid, or would change neither its sale nor the book. It only reads.
+func (b *Inbox) examine(ctx context.Context, s *Source, d store.Delivery) (finding, error) {
 	if b.deaths.suspects(d) { // its lane finds out
 		return otherNews, nil
 	}
@@ -229,7 +250,7 @@ func (b *Inbox) examine(ctx context.Context, s *Source, d store.Delivery) (findi
 		return otherNews, nil //nolint:nilerr // the same error sets the delivery aside, where a person sees it
 	}
 	if lookup.Address != "" && !lookup.Optional {
-		return anOrder, nil
+		return perhapsAnOrder, nil
 	}
 	r.result, err = b.mapOne(ctx, r)
 	if err != nil {

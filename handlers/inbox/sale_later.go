@@ -66,7 +66,7 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 		}
 		c.twice = slices.DeleteFunc(paidBy, func(id string) bool { return id == standing.OrderID })
 	}
-	c.reinstated, err = tx.CancelledBefore(standing.OrderID, s.result.Report.At)
+	c.reinstated, err = s.reopens(tx)
 	if err != nil {
 		return c, err
 	}

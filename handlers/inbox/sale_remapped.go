@@ -128,8 +128,13 @@ func (s *sale) keepUnchanged(stored *mapping.Sale, standing store.Order) {
 func (s *sale) keepSKUs(stored *mapping.Sale) {
 	s.knownSKUs = s.renamedArticles(stored)
 	s.Given = slices.Clone(s.Given)
+	byID := linesByID(stored)
 	for i, l := range s.Given {
 		s.Given[i].Alias = cmp.Or(s.knownSKUs[l.SKU], l.Alias)
+		at, found := sameLine(stored, byID, l)
+		if found && !maps.Equal(l.Refs, stored.LineRefs[at]) { // its product is deleted, and the order keeps what that was
+			s.Given[i].Alias, s.Given[i].Refs = stored.Order.Lines[at].SKU, stored.LineRefs[at]
+		}
 	}
 	today := s.readToday()
 	unchanged := today != nil && sameLines(today.Order, s.Order)
@@ -143,17 +148,39 @@ func (s *sale) keepSKUs(stored *mapping.Sale) {
 
 func sameLines(a, b *order.Order) bool { return !slices.Contains(order.Differs(a, b), "line_items") }
 
-// renamedArticles has the stored SKU for each of today's that names the same article. A line is the same if it has the same
-// ids at the vendor, where staff may have given it another SKU. So it is if today's mapping reads it in the same place.
+// linesByID has the places of a sale's lines by their own ids at the vendor.
+func linesByID(stored *mapping.Sale) map[string]int {
+	byID := map[string]int{}
+	for i, refs := range stored.LineRefs {
+		if refs["line"] != "" {
+			byID[refs["line"]] = i
+		}
+	}
+	return byID
+}
+
+// sameLine finds the stored line that has a line's id, unless that names another product by now. A product that staff have
+// deleted is no other one: its id is missing, or 0.
+func sameLine(stored *mapping.Sale, byID map[string]int, l mapping.GivenLine) (at int, found bool) {
+	at, found = byID[l.Refs["line"]]
+	if !found {
+		return 0, false
+	}
+	for name, id := range l.Refs {
+		if id != "0" && id != stored.LineRefs[at][name] {
+			return 0, false
+		}
+	}
+	return at, true
+}
+
+// renamedArticles has the stored SKU for each of today's that names the same article: that of the same line at the vendor,
+// where staff may have given it another SKU, or else that which today's mapping reads in the same place.
 func (s *sale) renamedArticles(stored *mapping.Sale) map[string]string {
 	renamed := map[string]string{}
 	isStored := map[string]bool{}
-	byLineID := map[string]int{}
-	for i, l := range stored.Order.Lines {
+	for _, l := range stored.Order.Lines {
 		isStored[l.SKU] = true
-		if id := stored.LineRefs[i]["line"]; id != "" {
-			byLineID[id] = i
-		}
 	}
 	today := s.readToday()
 	if today != nil && len(today.Order.Lines) == len(stored.Order.Lines) {
@@ -163,9 +190,10 @@ func (s *sale) renamedArticles(stored *mapping.Sale) map[string]string {
 			}
 		}
 	}
+	byID := linesByID(stored)
 	for _, l := range s.Given {
-		i, found := byLineID[l.Refs["line"]]
-		if found && !isStored[l.SKU] && maps.Equal(l.Refs, stored.LineRefs[i]) {
+		i, found := sameLine(stored, byID, l)
+		if found && !isStored[l.SKU] {
 			renamed[l.SKU] = stored.Order.Lines[i].SKU
 		}
 	}

@@ -9,7 +9,8 @@ import (
 )
 
 // Each message about an order is a version of it, and the newest one counts. Vendors deliver late, twice and out of order,
-// so that goes by the shop's own time. Only where it gives none, or the same, does the order of arrival tell.
+// so that goes by the shop's own time. Only where it gives none, or the same, does the order of arrival tell. Two webhooks of
+// one second may come in reverse, but the shop's list shows how the order stands, so that has the last word.
 
 // isOnlyVersion reports whether the delivery counts only for an order that is decided, as one that is on hold does.
 func (r reading) isOnlyVersion() bool {
@@ -49,6 +50,30 @@ func (r reading) isOvertakenBy(row store.Sale) bool {
 func (r reading) isUndoneBy(row store.Sale) bool {
 	report := r.result.Report
 	return report.Ends == book.Cancelled && report.At != 0 && report.At < row.AsOf && row.State != store.SaleGone
+}
+
+// reopens reports whether the delivery is newer than the cancellation under which its order stands.
+func (s *sale) reopens(tx *store.Tx) (bool, error) {
+	orderID, at := s.Order.OrderID, s.result.Report.At
+	if s.delivery.CameBy != store.ByPull || at == 0 {
+		return tx.CancelledBefore(orderID, at)
+	}
+	cancelledByThen, err := tx.CancelledBefore(orderID, at+1)
+	if err != nil {
+		return false, err
+	}
+	isNotKeptYet := s.delivery.ID == 0
+	if !cancelledByThen || isNotKeptYet {
+		return cancelledByThen, nil
+	}
+	last, err := tx.LastDelivery(orderID)
+	if err != nil {
+		return false, err
+	}
+	if last <= s.delivery.ID {
+		return true, nil
+	}
+	return tx.CancelledBefore(orderID, at)
 }
 
 // lateReport is what an outdated version still tells: the money that has moved, and not how the order stands.

@@ -175,6 +175,7 @@ func TestVersionsInAnyOrder(t *testing.T) {
 		"into the trash":        {[]string{`"status": "on-hold"`, `"status": "trash"`}, "MUG 3; trashed; stopped 300.00?"},
 		"from trash to hold":    {[]string{`"status": "trash"`, `"status": "on-hold"`}, "MUG 3; on hold"},
 		"edited during a hold":  {[]string{`"status": "pending"`, mugs(2), goesOn}, "MUG 2; cheaper 100.00?"},
+		"cancelled twice":       {[]string{`"status": "cancelled"`, goesOn, `"status": "cancelled"`}, "MUG 3; cancelled; stopped 300.00?"},
 		"cancelled and trashed": {[]string{`"status": "cancelled"`, `"status": "trash"`}, "MUG 3; cancelled; stopped 300.00?"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -242,6 +243,124 @@ func TestAnotherSKUAtTheShopIsNoEdit(t *testing.T) {
 	w.answer = `[{"id": 9, "refunded_payment": true, "line_items": [{"sku": "MUG-2", "quantity": -1}]}]`
 	w.change(strings.Replace(mugs(3), "MUG", "MUG-2", 1) + `, "refunds": [{"id": 9, "total": "-100.00"}]`)
 	w.reads("MUG 2")
+}
+
+// twoLines are the members of an order of a mug for 100 and two cups for 200. Each gets the JSON that names its product.
+func twoLines(mug, cup string) string {
+	return `"total": "300.00", "line_items": [{"id": 1, "quantity": 1, ` + mug + `}, {"id": 2, "quantity": 2, ` + cup + `}]`
+}
+
+const (
+	aMug           = `"product_id": 5, "sku": "MUG"`
+	aCup           = `"product_id": 6, "sku": "CUP"`
+	deletedProduct = `"product_id": 0, "variation_id": 0, "sku": null`
+)
+
+func TestDeletedProductsStayApart(t *testing.T) {
+	const refundOfCup = `[{"id": 9, "refunded_payment": true, "line_items": [{"id": 50, ` + deletedProduct + `, "quantity": -1,
+		"meta_data": [{"key": "_refunded_item_id", "value": "2"}]}]}]`
+	for first, want := range map[string]string{
+		twoLines(aMug, aCup):                     "MUG 1, CUP 1",
+		twoLines(deletedProduct, aCup):           "line-1 1, CUP 1",
+		twoLines(deletedProduct, deletedProduct): "line-1 1, line-2 1",
+		twoLines(`"product_id": 5, "variation_id": 7`, `"product_id": 5, "variation_id": 8`): "variation-7 1, variation-8 1",
+	} {
+		w := newWooShop(t, "woocommerce")
+		w.change(first)
+		sold := w.value(`SELECT CAST(sale AS TEXT) FROM sales`)
+		w.change(twoLines(deletedProduct, deletedProduct))
+		if now := w.value(`SELECT CAST(sale AS TEXT) FROM sales`); now != sold {
+			t.Errorf("the deletion has changed\n%s to\n%s", sold, now)
+		}
+		w.answer = refundOfCup
+		w.change(`"refunds": [{"id": 9, "total": "-100.00"}]`)
+		w.reads(want)
+	}
+
+	w := newWooShop(t, "woocommerce") // two variations go, and their product stays
+	w.change(twoLines(`"product_id": 5, "variation_id": 7`, `"product_id": 5, "variation_id": 8`))
+	w.change(twoLines(`"product_id": 5, "variation_id": 0`, `"product_id": 5, "variation_id": 0`))
+	w.reads("variation-7 1, variation-8 2")
+	w.change(twoLines(aCup, `"product_id": 5, "variation_id": 0`)) // but another product in a line is an edit
+	w.reads("variation-7 0, variation-8 2, CUP 1")
+}
+
+func TestARefundedLineThatIsRemovedOwesNothing(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(twoLines(aMug, aCup))
+	w.answer = `[{"id": 9, "refunded_payment": true, "line_items": [{"sku": "MUG", "quantity": -1}]}]`
+	w.change(`"refunds": [{"id": 9, "total": "-100.00"}]`)
+	w.change(`"total": "200.00", "line_items": [{"id": 2, "quantity": 2, ` + aCup + `}]`)
+	w.reads("MUG 0, CUP 2")
+
+	w = newWooShop(t, "woocommerce") // one of two refunded mugs is still listed, so the customer keeps none
+	w.change(mugs(3))
+	w.answer = `[{"id": 9, "refunded_payment": true, "line_items": [{"sku": "MUG", "quantity": -2}]}]`
+	w.change(`"refunds": [{"id": 9, "total": "-200.00"}]`)
+	w.change(mugs(1))
+	w.reads("MUG 0; cheaper 100.00?")
+}
+
+func TestTheListHasTheLastWordOnOneSecond(t *testing.T) {
+	for _, older := range []string{`"status": "trash"`, `"status": "cancelled"`, `"status": "on-hold"`, mugs(5)} {
+		w := newWooShop(t, "woocommerce")
+		list := func(item string) finding {
+			is, err := w.inbox.keepPulled(t.Context(), w.inbox.sources["shop"], turn{start: time.Now(), from: time.Now().UnixMilli()}, []byte(item), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return is
+		}
+		w.change(mugs(3))
+		late := w.version(older)
+		w.at = w.at.Add(-time.Minute)
+		standing := w.version(`"status": "processing", ` + mugs(3))
+		list(standing)
+		w.settle()
+		w.deliver(late)
+		list(standing)
+		w.settle()
+		w.reads("MUG 3")
+		if list(standing) != nothingNew {
+			t.Errorf("after %s the list's order is news for ever", older)
+		}
+	}
+
+	w := newWooShop(t, "woocommerce") // the list was read just before the cancellation, which is settled first
+	w.change(mugs(3))
+	listed := w.version(`"customer_note": "ring twice"`)
+	w.at = w.at.Add(-time.Minute)
+	if _, err := w.inbox.keepPulled(t.Context(), w.inbox.sources["shop"], turn{start: time.Now(), from: time.Now().UnixMilli()}, []byte(listed), nil); err != nil {
+		t.Fatal(err)
+	}
+	w.change(`"status": "cancelled"`)
+	w.reads("MUG 3; cancelled; stopped 300.00?")
+}
+
+func TestARaisedOrderWithCashOnDeliveryIsSoldForMore(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	hasTotals := func(want string) {
+		t.Helper()
+		w.update(func(tx *store.Tx) error {
+			all, err := tx.Totals(0, time.Now().Add(day).UnixMilli())
+			if err != nil {
+				return err
+			}
+			total := all.ByCurrency[0]
+			if got := fmt.Sprint(total.Sold.N, " sold for ", total.Sold.Amount, ", net ", total.Net); got != want {
+				t.Errorf("got %s, want %s", got, want)
+			}
+			return nil
+		})
+	}
+	w.change(onDelivery + ", " + mugs(3))
+	w.change(mugs(4))
+	w.change(w.completed())
+	hasTotals("1 sold for 400.00, net 400.00")
+	w.change(`"status": "cancelled"`)
+	hasTotals("1 sold for 300.00, net 0.00")
+	w.change(`"refunds": [{"id": 9, "total": "-400.00"}]`)
+	hasTotals("1 sold for 400.00, net 0.00")
 }
 
 func TestAnotherMappingIsNoEdit(t *testing.T) {

@@ -73,6 +73,21 @@ func (s Statement) NotCollected() (amount money.Amount, at int64) {
 	return s.Amount.Less(w.held).Like(s.Amount), total.At
 }
 
+// CollectedBeyond is how much an edit has added to an order before its money was collected, and when. Of a cancelled order
+// only so much counts as has gone back, since Voided knows only the decided amount.
+func (s Statement) CollectedBeyond() (amount money.Amount, at int64) {
+	w := s.work
+	total := w.newest(NewTotal)
+	if total.Seq == 0 || w.newest(ToCollect).Seq == 0 {
+		return money.Amount{}, 0
+	}
+	sold := w.held
+	if s.Cancelled {
+		sold = money.Min(sold, w.gone.Add(s.Owed))
+	}
+	return sold.Less(s.Amount).Like(s.Amount), total.At
+}
+
 // captured is the money that the gateway says it has taken, which may be more or less than the order's amount. It is 0 if
 // the gateway has not said.
 func (w *work) captured() (taken money.Amount) {

@@ -232,7 +232,7 @@ func (w *work) askOfOrder() (all []Question) {
 	}
 	for _, r := range w.Remarks {
 		text, known := askTexts[Topic(r.Word)]
-		if r.Says == Ask && known && !w.isOfPastHold(r) {
+		if r.Says == Ask && known && !w.isOfPastHold(r) && !w.isStopBeforeCancellation(r) {
 			all = append(all, ask(Topic(r.Word), r.Seq, r.Amount, text, ActSeen))
 		}
 	}
@@ -245,6 +245,12 @@ func (w *work) isOfPastHold(ask Remark) bool {
 		return false
 	}
 	return !w.statement.OnHold || ask.Seq < w.newest(OnHold).Seq
+}
+
+// isStopBeforeCancellation reports whether a remark tells of stopped goods, and the shop has cancelled the order since. It
+// would not have been made after the cancellation, which asks by itself if there is money to decide about.
+func (w *work) isStopBeforeCancellation(ask Remark) bool {
+	return Topic(ask.Word) == AskStopped && w.cancellation().Seq > ask.Seq && !w.statement.Trashed
 }
 
 // cancellationIsNews reports whether the shop has cancelled an accepted order, and there is money to decide about: the

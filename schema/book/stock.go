@@ -59,6 +59,8 @@ type ShopsStock struct {
 	At       int64 // the time of that change at the shop, or 0
 	None     bool
 	Articles map[string]ArticleAtShop // by the order's SKUs
+
+	Reopened int64 // the sequence number of the newest reopening, or 0
 }
 
 // ArticleAtShop is one article of ShopsStock.
@@ -77,6 +79,7 @@ func (s Statement) ShopsStock() ShopsStock {
 	w := s.work
 	said, edit, change := w.shopsCount(), w.newest(Edited), w.newest(Out, Edited, Reinstated)
 	stock := ShopsStock{Changed: change.Seq, At: change.With, None: said.Word == noneOut, Articles: map[string]ArticleAtShop{}}
+	stock.Reopened = w.newest(Reinstated).Seq
 	name := s.namer()
 	counted, takenAgain, isUncounted := pieces{}, pieces{}, map[string]bool{}
 	for entry := range slices.Chunk(said.Names, 3) {
@@ -111,6 +114,24 @@ func (s Statement) ShopsStock() ShopsStock {
 		stock.Articles[a.SKU] = at
 	}
 	return stock
+}
+
+// CancelledSince reports whether an order stands cancelled at its shop, and did not at a sequence number. The trash is no
+// cancellation here, since it moves no stock.
+func (s Statement) CancelledSince(seq int64) bool {
+	var then, now bool
+	for _, r := range s.work.Remarks {
+		switch r.Says {
+		case Cancelled, Released:
+			now = now || r.Word != InTrash
+		case Reinstated:
+			now = false
+		}
+		if r.Seq < seq {
+			then = now
+		}
+	}
+	return now && !then
 }
 
 // restockedByShop reports whether the shop has put back those pieces of an article that came back without a release of ours.

@@ -166,19 +166,39 @@ func (w *work) readVersion() {
 	s.Beyond = money.Max(s.Beyond, money.Min(beyond, s.Left))
 }
 
-// refundedGoodsBefore is the money that went back for named articles before a sequence number.
+// refundedGoodsBefore is the money that went back before a sequence number, for articles that the order still lists.
 func (w *work) refundedGoodsBefore(seq int64) (sum money.Amount) {
+	listed, name := maps.Clone(w.listed), w.statement.namer()
 	for _, r := range w.Returns {
-		if r.Promise == Stands && r.Seq < seq && len(r.Lines) > 0 {
-			sum = sum.Add(r.Money())
+		if r.Promise == Stands && r.Seq < seq {
+			sum = sum.Add(listed.takeShare(r.Money(), r.Lines, name))
 		}
 	}
 	for _, e := range w.counted {
-		if e.ID < seq && len(w.ownLines(e)) > 0 {
-			sum = sum.Add(e.Free)
+		if e.ID < seq {
+			sum = sum.Add(listed.takeShare(e.Free, w.ownLines(e), name))
 		}
 	}
 	return sum
+}
+
+// takeShare takes the pieces of a refund out of those that are listed, and returns the share of its amount that was for them.
+// The book has no prices, so of several articles the one that is listed least sets that share. That never asks for too much.
+func (listed pieces) takeShare(amount money.Amount, lines []Line, name func(Line) string) money.Amount {
+	if len(lines) == 0 {
+		return money.Amount{}
+	}
+	share := amount
+	for _, l := range lines {
+		taken := money.Min(l.Quantity, listed[name(l)])
+		if l.Quantity.Above(taken) {
+			share = money.Min(share, amount.Of(taken, l.Quantity, amount.Places()))
+		}
+		if !taken.IsZero() {
+			listed[name(l)] = listed[name(l)].Sub(taken)
+		}
+	}
+	return share
 }
 
 // askOfEdit holds the rule that an edit needs a person only for its money. A paid order of 300 is lowered to 200, so 100

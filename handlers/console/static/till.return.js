@@ -47,6 +47,17 @@ function lineRow(l, i) {
       step("+", 1, say("till.more"))));
 }
 
+// moneyChoices are the sums that a web order owes without any goods. The first is chosen if nothing else can go back, or if
+// it is for articles that the shop has taken off the order: they must not come back a second time.
+const BEYOND = "(beyond)";
+function moneyChoices(s) {
+  const owed = s.unpaid_returns.map((r) => [r.key, say("till.return.unpaid", { Amount: figure(r.lacks) })]);
+  if (s.beyond) owed.unshift([BEYOND, say("till.return.beyond", { Amount: figure(s.beyond) })]);
+  if (!owed.length) return null;
+  const choices = isZero(s.left) ? owed : [...owed, ["", say("till.return.new")]];
+  return fieldRow({ name: "pays", label: say("till.return.which"), value: s.beyond || isZero(s.left) ? owed[0][0] : "", choices });
+}
+
 function openSale(s) {
   sale = s;
   form.reset();
@@ -54,10 +65,7 @@ function openSale(s) {
   [form.hidden, found.hidden, scan.value] = [false, true, ""];
   fill(byId("sale"), h("h2", {}, `${s.number ?? s.sale} · ${figure(s.total)}\u00a0${s.currency}`), h("p", { class: "quiet" }, captionOf(s)), s.at_till && paperLink(s.sale, say("till.print_again")));
   fill(byId("back-lines"), s.line_items.map(lineRow));
-  fill(byId("pays"), s.unpaid_returns.length > 0 && fieldRow({
-    name: "pays", label: say("till.return.which"), value: isZero(s.left) ? s.unpaid_returns[0].key : "",
-    choices: [...s.unpaid_returns.map((r) => [r.key, say("till.return.unpaid", { Amount: figure(r.lacks) })]), ...(isZero(s.left) ? [] : [["", say("till.return.new")]])],
-  }));
+  fill(byId("pays"), moneyChoices(s));
   byId("web-left").textContent = s.at_till ? "" : say("till.return.web_left", { Amount: figure(s.left) });
   byId("ways").hidden = byId("all").hidden = !s.at_till;
   byId("web").hidden = s.at_till;
@@ -70,6 +78,7 @@ function asked() {
   const v = Object.fromEntries(new FormData(form));
   const line_items = quantityFields().map((f, i) => ({ ...(sale.at_till ? { line: i + 1 } : { sku: sale.line_items[i].sku }), quantity: f.value.trim() })).filter((l) => !/^0*$/.test(l.quantity));
   const request = { sale: sale.sale, note: v.note };
+  if (v.pays === BEYOND) return { ...request, total: sale.beyond };
   if (v.pays) return { ...request, pays: v.pays };
   if (sale.at_till) return line_items.length ? { ...request, line_items, restock: !!v.restock, way: v.way } : null;
   const priced = line_items.every((l) => sale.line_items.some((sold) => sold.sku === l.sku && sold.total)); // then an empty total is proposed
@@ -88,7 +97,7 @@ function changed() {
   reckon.drop();
   complain(null);
   byId("book").disabled = true;
-  byId("goods").hidden = !!request?.pays || !sale.at_till && isZero(sale.left);
+  byId("goods").hidden = !!new FormData(form).get("pays") || !sale.at_till && isZero(sale.left);
   if (request) return reckon(request);
   fill(byId("outcome"), h("p", {}, !isOpen(sale) ? say("till.return.nothing") : sale.at_till ? say("till.return.choose") : say("till.return.type_total")));
 }

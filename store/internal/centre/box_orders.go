@@ -27,6 +27,9 @@ func (o BoxOrder) summary() views.OrderSummary {
 	if c := o.Cancelled; c != nil {
 		s.Refunds = append(s.Refunds, views.RefundSummary{Amount: c.Amount, Currency: o.Currency, Outcome: views.MoneyCancelled, At: c.At})
 	}
+	if r := o.Raised; r != nil {
+		s.Refunds = append(s.Refunds, views.RefundSummary{Amount: r.Amount, Currency: o.Currency, Outcome: views.MoneyRaised, At: r.At})
+	}
 	return s
 }
 

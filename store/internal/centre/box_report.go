@@ -43,8 +43,9 @@ type ReportedOrder struct {
 	Lines     []shop.Article   `json:"line_items,omitempty"`
 	Refunds   []ReportedRefund `json:"refunds,omitempty"`
 
-	// Cancelled stands apart from Refunds, so that an older centre ignores it and takes the rest.
+	// These stand apart from Refunds, so that an older centre ignores them and takes the rest.
 	Cancelled *ReportedCancellation `json:"cancelled,omitempty"`
+	Raised    *ReportedCancellation `json:"raised,omitempty"` // what an edit has added before the money was collected
 }
 
 // ReportedCancellation is what was left of a sale when it was cancelled, in the order's currency.
@@ -114,6 +115,7 @@ func (o ReportedOrder) valid() bool {
 	}
 	return shop.IsPlain(o.OrderID, 1, 100) && money(o.Amount, o.Currency, o.DecidedAt) && slices.Contains(views.OrderStates, o.State) &&
 		(o.Cancelled == nil || money(o.Cancelled.Amount, o.Currency, o.Cancelled.At)) &&
+		(o.Raised == nil || money(o.Raised.Amount, o.Currency, o.Raised.At)) &&
 		!slices.ContainsFunc(o.Refunds, func(r ReportedRefund) bool {
 			return !money(r.Amount, r.Currency, r.At) || !slices.Contains([]string{views.MoneyReturned, views.MoneyWaiting, views.MoneyFailed, views.MoneyKept}, r.Outcome)
 		})

@@ -83,6 +83,10 @@ func (tx *Tx) reported(s views.OrderSummary) (ReportedOrder, error) {
 	byHand, err := engine.Collect(tx.sql, sqlDoneByHand, []any{s.OrderID}, engine.ScanText)
 	o := ReportedOrder{OrderID: s.OrderID, Amount: s.Amount, Currency: s.Currency, DecidedAt: s.DecidedAt, State: s.State,
 		Accepted: s.CreditOK, Unpaid: s.Unpaid, TakenBack: s.Compensating, ByHand: len(byHand) > 0, AtTill: s.AtTill(), Lines: shop.ArticlesOf(s.Order)}
+	raised, wasRaised := views.RaisedOf(s)
+	if wasRaised {
+		o.Raised = &ReportedCancellation{raised.Amount, raised.At}
+	}
 	for _, r := range s.Refunds {
 		if r.Outcome == views.MoneyCancelled {
 			o.Cancelled = &ReportedCancellation{r.Amount, r.At}

@@ -174,28 +174,24 @@ func (tx *Tx) planPaying(p *plan, b till.Back) error {
 }
 
 // planPart makes a new return of the order.
-func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
-	if b.All || len(b.Lines) == 0 {
-		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order was not sold at the till: name the articles that come back by their sku")
+func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) error {
+	namesNothing := len(b.Lines) == 0 && b.Total == ""
+	if b.All || namesNothing {
+		return errNoArticles()
 	}
-	part := shop.NewPart{OrderID: o.OrderID, ID: plannedID, Restock: b.Restock, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
-	if b.Total != "" {
-		if p.Total, err = b.Total.Money(p.Currency); err != nil {
+	part, err := askedPart(p, b)
+	if err != nil {
+		return err
+	}
+	its, err := tx.Statement(o.OrderID)
+	if err != nil {
+		return err
+	}
+	if len(part.Lines) == 0 {
+		if err := mayGoWithoutGoods(its, p.Total); err != nil {
 			return err
 		}
-		part.Amount = p.Total.String()
 	}
-	var goods []string
-	for _, l := range b.Lines {
-		quantity, err := l.Some()
-		if err != nil {
-			return err
-		}
-		part.Lines = append(part.Lines, shop.PartLine{SKU: l.SKU, Quantity: json.Number(quantity.String())})
-		goods = append(goods, quantity.String()+" × "+l.SKU)
-	}
-	// The note names the goods. The entry has no lines, since a web order may lack their prices and tax.
-	p.Note = strings.TrimSuffix(strings.Join(goods, ", ")+". "+p.Note, ". ")
 	r, err := tx.PlanPart(part)
 	if b.Total == "" && refusesAmount(err) {
 		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order's prices don't say what goes back for these articles: give the total")
@@ -206,10 +202,6 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
 	if r.Proposal != nil {
 		p.Total = r.Proposal.Amount()
 	}
-	its, err := tx.Statement(o.OrderID)
-	if err != nil {
-		return err
-	}
 	if err := asksOwner(its); err != nil {
 		return err
 	}
@@ -218,6 +210,59 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) (err error) {
 		p.Payments = append(p.Payments, till.Paid{Way: till.Account, Amount: offDebt})
 	}
 	p.back.part = &part
+	return tx.noteGoods(p, part.Lines)
+}
+
+func errNoArticles() error {
+	return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order was not sold at the till: name the articles that come back by their sku")
+}
+
+// askedPart reads a return's articles, and its total if it has one.
+func askedPart(p *plan, b till.Back) (part shop.NewPart, err error) {
+	part = shop.NewPart{OrderID: p.OrderID, ID: plannedID, Restock: b.Restock, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
+	if b.Total != "" {
+		p.Total, err = b.Total.Money(p.Currency)
+		if err != nil {
+			return part, err
+		}
+		part.Amount = p.Total.String()
+	}
+	for _, l := range b.Lines {
+		quantity, err := l.Some()
+		if err != nil {
+			return part, err
+		}
+		part.Lines = append(part.Lines, shop.PartLine{SKU: l.SKU, Quantity: json.Number(quantity.String())})
+	}
+	return part, nil
+}
+
+// mayGoWithoutGoods holds the rule that a cashier pays out money alone only if the shop has lowered the order by that much.
+// The articles are off the order then, and to name them would put them back twice.
+func mayGoWithoutGoods(its book.Statement, amount money.Amount) error {
+	if its.Beyond.IsZero() {
+		return errNoArticles()
+	}
+	if amount.Above(its.Beyond) {
+		return till.Refuse(till.TooMuch, "", its.Beyond.String(), "only %s %s were paid beyond this order's new total: name the articles for which more goes back", its.Beyond, its.Currency)
+	}
+	return nil
+}
+
+// noteGoods begins a return's note with its articles. The entry has no lines, since a web order may lack their prices and tax.
+func (tx *Tx) noteGoods(p *plan, lines []shop.PartLine) error {
+	if len(lines) == 0 {
+		return nil
+	}
+	goods := make([]string, len(lines))
+	for i, l := range lines {
+		name, err := shop.NameInCatalogue(tx.shopTx, p.OrderID, l.SKU) // the order's own name may be personal, and a note is never erased
+		if err != nil {
+			return err
+		}
+		goods[i] = string(l.Quantity) + " × " + cmp.Or(name, l.SKU)
+	}
+	p.Note = strings.TrimSuffix(strings.Join(goods, ", ")+". "+p.Note, ". ")
 	return nil
 }
 

@@ -187,7 +187,10 @@ func (tx *Tx) stopGoods(b *OrderBook) error {
 	}
 	someStopped := false
 	for _, t := range waiting {
-		stop := b.gateGoods(t)
+		stop, err := tx.stopOfGoods(b, t)
+		if err != nil {
+			return err
+		}
 		if stop.Ground == "" {
 			continue
 		}

@@ -108,7 +108,25 @@ func (tx *Tx) gate(t outbox.Ticket) (verdict, error) {
 	if err != nil {
 		return verdict{}, err
 	}
-	return verdict{why: whyStopped(b.gateGoods(t)), book: b}, nil
+	stop, err := tx.stopOfGoods(b, t)
+	return verdict{why: whyStopped(stop), book: b}, err
+}
+
+// stopOfGoods is gateGoods for the present warehouse. A line that only moves comanda's own level sends nothing, so nobody
+// has to choose what is sent of it. Its pieces that came back without restocking stay out, as if the line had gone first.
+func (tx *Tx) stopOfGoods(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
+	stop := b.gateGoods(t)
+	if stop.Ground != book.ForArticleBack {
+		return stop, nil
+	}
+	ownStock, err := tx.keepsOwnStock()
+	if err != nil {
+		return stop, err
+	}
+	if ownStock {
+		return book.Stop{}, nil
+	}
+	return stop, nil
 }
 
 // withoutOrder lets another program's ticket go, but for a part, which has nothing to be a part of.

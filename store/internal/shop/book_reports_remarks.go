@@ -142,14 +142,18 @@ func (known shopsWords) isNewEnd(r book.Report) bool {
 }
 
 // isNewOut reports whether a report changes the shop's count of the order's pieces. A cancelled order stays put back
-// whatever becomes of its money, until it is reinstated.
+// whatever becomes of its money, until it is reinstated, or the shop counts pieces of it as out again. That shows a reopening
+// of which no message has come.
 func (known shopsWords) isNewOut(r book.Report) bool {
 	if r.Out == nil {
 		return false
 	}
 	standsCancelled := known.ends == book.Cancelled || known.ends == book.Released
 	outdated := r.At != 0 && r.At < max(known.out.at, known.endsAt)
-	if outdated || (standsCancelled && r.Ends == "") {
+	countsSomeOut := slices.ContainsFunc(r.Out.Counted, func(l book.Line) bool { return !l.Quantity.IsZero() })
+	outAgain := countsSomeOut && r.At > known.endsAt
+	staysPutBack := standsCancelled && r.Ends == "" && !outAgain
+	if outdated || staysPutBack {
 		return false
 	}
 	said := r.Out.Remark(r.At)

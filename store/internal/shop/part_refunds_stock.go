@@ -43,13 +43,18 @@ func (p Part) ReleaseKeys(orderID string) (keys []string) {
 const quantityPlaces = 5
 
 // planLines checks the articles of a new return, and adds how much of each returns to the stock. Goods that have not gone
-// out yet always do, and no more than are still out. At the till they are out before their ticket is done.
+// out yet always do, and no more than are still out. At the till they are out before their ticket is done, and so they
+// are where that ticket only moves comanda's own level.
 func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Line, error) {
 	canRestock, err := tx.CanRestockOrder(b.OrderID)
 	if err != nil {
 		return nil, err
 	}
 	stock, err := tx.readStock(b)
+	if err != nil {
+		return nil, err
+	}
+	ownStock, err := tx.keepsOwnStock()
 	if err != nil {
 		return nil, err
 	}
@@ -70,9 +75,9 @@ func (tx *Tx) planLines(b *OrderBook, typed []PartLine, restock bool) ([]book.Li
 			return nil, err
 		}
 		line := book.Line{SKU: l.SKU, Quantity: quantity}
-		stillHere := !wentOut && !b.AtTill
+		stillHere := !wentOut && !b.AtTill && !ownStock
 		if restock || (canRestock && stillHere) {
-			line.PutBack = money.Min(quantity, stock.bySKU[l.SKU].shouldBeOut()).Short()
+			line.PutBack = money.Min(quantity, stock.bySKU[l.SKU].notBack()).Short()
 		}
 		all = append(all, line)
 	}

@@ -292,13 +292,20 @@ func (tx *Tx) goodsOfRefund(g *goods, t outbox.Ticket, at stockPlaces) error {
 	}
 
 	someStayOut := slices.ContainsFunc(lines, func(l book.Line) bool { return !l.PutBack.Equal(l.Quantity) })
+	ownStock, err := tx.keepsOwnStock()
+	if err != nil {
+		return err
+	}
+	releasedOnlyHere := ownStock && !at.releases
 	// The goods may be back already: by a release, by the original of a restored file, or with the simulated refund.
-	mayBeBack := released || sent.presumed || afterSimulation
+	mayBeBack := (released && !releasedOnlyHere) || sent.presumed || afterSimulation
 	switch {
 	case r.Cause == book.ForRefusal: // a refused order has no lines that a release would take back
 		g.Restock = true
 	case r.Cause == book.ForTakingBack: // its lines get releases, which may reach the shop
 		g.Restock = !at.releases
+	case b.ShopsStock().None: // the shop has none of them out, so its refund would put back nothing
+		g.Restock = false
 	case r.Cause == book.ForPart && someStayOut: // a refund puts back all of its lines, or none
 		g.Restock = false
 	case twice: // its releases went out at once, and may have reached the shop

@@ -233,7 +233,7 @@ func (f *follower) putRetakenBack(a *articleStock) error {
 	if !shopKeepsStock || a.Uncounted {
 		return nil
 	}
-	more := a.Retaken.Neg().Sub(f.moved(a.sku, book.ForRetaken))
+	more := a.outTwice().Neg().Sub(f.moved(a.sku, book.ForRetaken))
 	if more.IsZero() {
 		return nil
 	}

@@ -33,7 +33,7 @@ func (tx *Tx) lineNames(by seller, orderID, sku string, refs map[string]string) 
 	}
 	if id == "0" { // WooCommerce calls every deleted product so, and only the name tells them apart
 		name, err := l.Name()
-		l.Apart = cmp.Or(name, orderID)
+		l.SKU, l.Apart = "product-0", cmp.Or(name, orderID) // its own SKU is that of one line, and a match is to serve all
 		return l, err
 	}
 	if IsPlain(id, 1, 100) {
@@ -89,6 +89,20 @@ func (tx *Tx) KeepsStockOf(orderID string, skus []string) (bool, error) {
 		return false, err
 	}
 	return !slices.Contains(kept, false), nil
+}
+
+// NameInCatalogue is the name of the article that an order has sold under a SKU, or "" if it names none.
+func NameInCatalogue(tx *Tx, orderID, sku string) (string, error) {
+	sale, err := tx.saleRefs(orderID)
+	if err != nil {
+		return "", err
+	}
+	l, err := tx.namesOfLine(orderID, sku, sale.ofLine(sku))
+	if err != nil {
+		return "", err
+	}
+	a, _, err := stock.Named(stock.In(tx.outboxTx), l)
+	return a.Name, err
 }
 
 // vendorsArticle is $article in a target's formulas.

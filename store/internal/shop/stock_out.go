@@ -1,6 +1,7 @@
 package shop
 
 import (
+	"slices"
 	"strings"
 
 	"comanda/schema/book"
@@ -27,6 +28,10 @@ type articleStock struct {
 	beside   money.Amount // of putBack: a release has raised the shop's stock, and the shop's order knows nothing of it
 	seenSide money.Amount // of seen, likewise
 
+	damaged   money.Amount // came back unfit for sale before the shop cancelled the order, which puts back all the others
+	found     money.Amount // came back while the cancellation had them in stock already, and the order was reopened since
+	leftToEnd money.Amount // of putBack: the same, but comanda heard of that cancellation only after their return
+
 	unsent   []outbox.Ticket // the releases that surely have done nothing so far
 	underWay bool            // a return's pieces have yet to reach the stock
 	untold   bool            // no letter tells any more how a release has reached the shop
@@ -43,23 +48,40 @@ func (a *articleStock) byShop() money.Amount {
 	return a.Sold.Less(a.Mirrored).Less(a.Out).Less(a.inCount)
 }
 
+// notBack are the pieces that neither a return nor the shop has put back.
+func (a *articleStock) notBack() money.Amount {
+	return a.Sold.Less(a.putBack).Less(a.found).Less(a.byShop())
+}
+
 // shouldBeOut are the pieces that the customer has or is to get, and the damaged ones that came back.
-func (a *articleStock) shouldBeOut() money.Amount { return a.Sold.Less(a.putBack).Less(a.byShop()) }
+func (a *articleStock) shouldBeOut() money.Amount { return money.Max(a.notBack(), a.damaged) }
 
 // beyondTickets is how many more pieces should be out than the decided line and the returns leave out. It is below 0 for fewer.
 func (a *articleStock) beyondTickets() money.Amount {
 	return a.shouldBeOut().Sub(a.Decided.Sub(a.putBack))
 }
 
-// backTwice is how many pieces too many the shop has in its own stock. Of five mugs, a release has put one back beside the
-// order. The shop's cancellation then puts back all five, which is one too many. Returns after the shop's last change are left
-// out, since its count can't show them yet.
+// beyondShelf is how many pieces too many the shop has in its own stock, before any correction. It is below 0 for too few.
+// Returns after the shop's last change are left out, since its count can't show them yet.
+func (a *articleStock) beyondShelf() money.Amount {
+	should := money.Max(a.Sold.Less(a.seen).Less(a.found).Less(a.byShop()), a.damaged)
+	return should.Sub(a.Out.Sub(a.seenSide))
+}
+
+// backTwice is beyondShelf where that is above 0. Of five mugs, a release has put one back beside the order. The shop's
+// cancellation then puts back all five, which is one too many.
 func (a *articleStock) backTwice() money.Amount {
 	if a.Uncounted {
 		return money.Amount{}
 	}
-	should := a.Sold.Less(a.seen).Less(a.byShop())
-	return should.Less(a.Out.Sub(a.seenSide))
+	return money.Max(a.beyondShelf(), money.Amount{})
+}
+
+// outTwice is how many pieces a reopening has taken out of the shop's stock although they stay on the shelf. The shop tells
+// of those that it had restocked by a refund. It does not of those that came back while the order stood cancelled.
+func (a *articleStock) outTwice() money.Amount {
+	lacking := money.Max(a.beyondShelf().Neg(), money.Amount{})
+	return a.Retaken.Add(money.Min(lacking, a.found.Add(a.leftToEnd)))
 }
 
 // orderStock is the stock of an order's articles.
@@ -105,8 +127,41 @@ func (tx *Tx) readStock(b *OrderBook) (s *orderStock, err error) {
 		if err := tx.addReturn(s, b, r); err != nil {
 			return nil, err
 		}
+		if err := tx.addLeftOut(s, b, r); err != nil {
+			return nil, err
+		}
 	}
 	return s, nil
+}
+
+// addLeftOut counts the pieces of a return that it has not put back, where a cancellation or a reopening must know why.
+func (tx *Tx) addLeftOut(s *orderStock, b *OrderBook, r book.Return) error {
+	wereToGoBack := r.Restock || r.Cause == book.ForCancellation
+	areFound := wereToGoBack && r.Seq < s.shop.Reopened
+	areDamaged := !wereToGoBack && r.Cause == book.ForPart && b.CancelledSince(r.Seq)
+	if !areFound && !areDamaged {
+		return nil
+	}
+	couldChoose, err := tx.CanRestockOrder(b.OrderID)
+	if err != nil {
+		return err
+	}
+	if !couldChoose { // staff then cancel the order to get its goods back into stock
+		return nil
+	}
+	for _, l := range r.Lines {
+		a := s.bySKU[l.SKU]
+		if a == nil {
+			continue
+		}
+		leftOut := l.Quantity.Less(l.PutBack)
+		if areFound {
+			a.found = a.found.Add(leftOut)
+		} else {
+			a.damaged = a.damaged.Add(leftOut)
+		}
+	}
+	return nil
 }
 
 // addReturn counts the pieces that one return puts back.
@@ -141,6 +196,10 @@ func (tx *Tx) addReturn(s *orderStock, b *OrderBook, r book.Return) error {
 			a.seen = a.seen.Add(l.PutBack)
 		}
 		switch road {
+		case leftToShop:
+			if !refundRestocks && r.Seq < s.shop.Reopened {
+				a.leftToEnd = a.leftToEnd.Add(l.PutBack)
+			}
 		case besideOrder:
 			a.beside = a.beside.Add(l.PutBack)
 			if seen {
@@ -187,7 +246,8 @@ const (
 	notChosen       road = iota // it waits for its refund, which may restock, or for its line
 	notSent                     // its release surely has done nothing so far
 	beingSent                   // its release may have arrived
-	byRefund                    // or by a cancellation, or by a person, who may have gone through the shop's order
+	leftToShop                  // by its refund, or by a change at the shop that its count shows for itself
+	byPerson                    // who may have gone through the shop's order
 	byOrdersRelease             // its release has gone through the shop's order
 	besideOrder                 // its release has changed the shop's stock, and not the order
 	unknownRoad                 // one of the last two: its letter is pruned, or is from before letters told that
@@ -195,7 +255,9 @@ const (
 )
 
 // mayBeInCount reports whether the shop's count may have fallen by the pieces on a road.
-func (r road) mayBeInCount() bool { return r != notSent && r != besideOrder && r != elsewhere }
+func (r road) mayBeInCount() bool {
+	return !slices.Contains([]road{notSent, leftToShop, besideOrder, elsewhere}, r)
+}
 
 // roadOf finds the road of a release's key, and its ticket.
 func (tx *Tx) roadOf(s *orderStock, key string) (road, outbox.Ticket, error) {
@@ -209,7 +271,7 @@ func (tx *Tx) roadOf(s *orderStock, key string) (road, outbox.Ticket, error) {
 	}
 	switch {
 	case how == ByShop:
-		return byRefund, t, nil
+		return leftToShop, t, nil
 	case how == "" && !found:
 		return notChosen, t, nil
 	case !s.at.shopGetsBack(), how == "local", how == outbox.Unkept, how == "" && t.Status == outbox.StatusDiscarded:
@@ -221,7 +283,7 @@ func (tx *Tx) roadOf(s *orderStock, key string) (road, outbox.Ticket, error) {
 		}
 		return notSent, t, err
 	case how != "remote":
-		return byRefund, t, nil
+		return byPerson, t, nil
 	}
 	sent, err := tx.refundSent(t.ID)
 	switch {

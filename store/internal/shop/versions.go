@@ -22,6 +22,26 @@ const sqlRetrySkipped = `UPDATE deliveries SET state = 'waiting', settled_at = N
 // have overtaken that of the payment.
 func (tx *Tx) RetrySkipped(orderID string) error { return tx.sql.Do(sqlRetrySkipped, orderID) }
 
+// By deliveries_order.
+const sqlLastDelivery = `SELECT coalesce(max(+id), 0) FROM deliveries WHERE order_id = $1 AND order_id <> ''`
+
+// LastDelivery is the id of the last message that is known to be about an order, or 0.
+func (tx *Tx) LastDelivery(orderID string) (id int64, err error) {
+	_, err = tx.sql.Find(sqlLastDelivery, []any{orderID}, &id)
+	return id, err
+}
+
+// By deliveries_once and deliveries_order.
+const sqlWebhookAfter = `SELECT (SELECT coalesce(max(+later.id), 0) FROM deliveries AS later
+	WHERE later.order_id = d.order_id AND later.order_id <> '' AND +later.id > d.id AND later.came_by = 'webhook')
+	FROM deliveries AS d WHERE d.source = $1 AND d.digest = $2`
+
+// WebhookAfter finds the delivery with a digest, and returns the id of the last webhook about its order that came after it, or 0.
+func (tx *Tx) WebhookAfter(source string, digest []byte) (webhook int64, found bool, err error) {
+	found, err = tx.sql.Find(sqlWebhookAfter, []any{source, digest}, &webhook)
+	return webhook, found, err
+}
+
 const sqlFollowedDifference = `UPDATE events SET settled_seq = seq WHERE event_id = $1 AND ` + IsDiffering
 
 // FollowedDifference settles a differing event that the book has followed, so that it needs no person.

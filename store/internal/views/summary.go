@@ -39,6 +39,7 @@ const (
 	MoneyKept     = "kept"   // discarded
 
 	MoneyCancelled = "cancelled" // no refund: what was left of a sale when it was cancelled, or was edited off before its collection
+	MoneyRaised    = "raised"    // no refund: what an edit has added to a sale before its collection
 )
 
 // OrderSummary is an order and its outcome, the same before and after pruning.
@@ -57,7 +58,7 @@ type OrderSummary struct {
 	pruned  bool
 	hasBook bool // it is more than a plain sale
 	open    []openTicket
-	credit  []RefundSummary // its sums of the kinds soldOnCredit and takenOffDebt
+	credit  []RefundSummary // its sums of the kinds soldOnCredit, takenOffDebt and MoneyRaised
 }
 
 // AtTill reports whether the order was sold at the till.
@@ -65,6 +66,15 @@ func (s OrderSummary) AtTill() bool { return s.Source == book.Till }
 
 // WalkIn reports whether the order is a sale that names no customer.
 func (s OrderSummary) WalkIn() bool { return s.AtTill() && s.CustomerID == till.WalkIn }
+
+// RaisedOf is what an edit has added to an order before its money was collected.
+func RaisedOf(s OrderSummary) (RefundSummary, bool) {
+	i := slices.IndexFunc(s.credit, func(r RefundSummary) bool { return r.Outcome == MoneyRaised })
+	if i < 0 {
+		return RefundSummary{}, false
+	}
+	return s.credit[i], true
+}
 
 // NumberOf is the number by which the index knows an order.
 func NumberOf(s OrderSummary) int64 { return s.number }

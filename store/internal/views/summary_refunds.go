@@ -82,6 +82,10 @@ func (s *OrderSummary) addStatement(st book.Statement) {
 		editedOff, editedAt := st.NotCollected()
 		s.addMoney("cancelled", editedOff, MoneyCancelled, editedAt)
 	}
+	raised, raisedAt := st.CollectedBeyond()
+	if !raised.IsZero() {
+		s.credit = append(s.credit, RefundSummary{Amount: raised.String(), Currency: s.Currency, Outcome: MoneyRaised, At: raisedAt})
+	}
 	switch {
 	case len(st.Questions) > 0:
 		s.raise(OrderNeedsYou)

@@ -168,6 +168,9 @@ func totalIn(t shop.TotalRows, code string, source *string) Total {
 		if slices.Contains(OrderStates, key.Kind) && key.Kind != OrderDeclined {
 			key.Kind = sold
 		}
+		if key.Kind == MoneyRaised { // it is no further order
+			key.Kind, c.N = sold, 0
+		}
 		if key.Currency == code && (source == nil || key.Source == *source) {
 			sums[key.Kind] = sums[key.Kind].Plus(c)
 		}
