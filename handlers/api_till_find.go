@@ -237,8 +237,9 @@ func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
 		return err
 	}
 	r.Currency, r.Total, r.Left = its.Currency, its.Amount, its.Left
-	if !its.Beyond.IsZero() {
-		r.Beyond = &its.Beyond
+	difference := its.OpenDifference()
+	if !difference.IsZero() {
+		r.Beyond = &difference
 	}
 	for _, back := range its.Returns {
 		if !back.Lacks.IsZero() {

@@ -76,7 +76,7 @@ func TestCashForAWebOrder(t *testing.T) {
 	back := `"sale":"WEB-1","line_items":[{"sku":"A","quantity":"1"}],"restock":true`
 	c.act("till/returns", back+`,"total":"241"`).refused(till.TooMuch)
 	c.act("till/returns", `"sale":"WEB-1","total":"240"`).refused(till.BadLines)
-	c.act("till/returns", back+`,"total":"120"`).wants(201, `[{"way":"cash","amount":"120.00"}]`, `"note":"1 × A"`)
+	c.act("till/returns", back+`,"total":"120"`).wants(201, `[{"way":"cash","amount":"120.00"}]`, `"note":"1 × Aceite"`)
 	c.has("A", "9")
 
 	c.post(body("E-2", "WEB-2", "900", oneLine)).wants(200, `"refund"`)

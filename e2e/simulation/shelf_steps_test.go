@@ -322,7 +322,7 @@ func (w *walk) payDifference() bool {
 	page, _ := w.pageOf(p)
 	amount := int(page.Beyond)
 	othersAreOpen := slices.ContainsFunc(page.Questions, func(q question) bool { return q.Topic != "cheaper" })
-	if amount == 0 || othersAreOpen || p.givenBack()+amount >= p.least { // the shop records no more than its new total
+	if len(page.Questions) == 0 || othersAreOpen || p.givenBack()+amount >= p.least { // the shop records no more than its new total
 		return false
 	}
 	if amount > p.mostBeyond() {

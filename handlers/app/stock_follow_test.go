@@ -526,6 +526,18 @@ func TestACancellationLeavesDamagedPiecesOut(t *testing.T) {
 	}
 }
 
+func TestACancellationFromBeforeTheUpgradeTakesNothingOut(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	atShop := keepings[2]
+	inKeptShop(t, atShop, func(s *stockShop) {
+		s.sell(s.shop, "shop", 7)
+		s.do("order", "refund", "shop/7", "116.00", "--id", "broken", "--article", "MUG=1", "--way", "cash", "--yes")
+		storetest.Exec(s, s.db, fmt.Sprint("UPDATE shop_stocks SET followed_since = ", s.env.Now().Add(time.Hour).UnixMilli()))
+		s.hear(s.setStatus(7, "cancelled"))
+		s.hasMugs(atShop, 100)
+	})
+}
+
 func TestALineOfOwnStockGoesWhateverCameBack(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
 	own := keepings[0]
@@ -613,6 +625,14 @@ func TestTheTillPaysForALoweredOrderWithoutGoods(t *testing.T) {
 		s.hasMugs(own, 96)
 		s.says("questions=0", "sql", "SELECT 'questions=' || count(*) FROM questions")
 		has(s.ask("POST", here+"/api/till/returns", mugAtTill), `"note":"1 × Taza"`)
+
+		s.sell(s.shop, "shop", 8) // its customer has got the difference in another way
+		s.edit(8, 4)
+		s.hear(s.change(8, `"total":"522.00",`))
+		question := regexp.MustCompile(`cheaper:\d+`).FindString(s.command("order", "money", "shop/8"))
+		s.do("order", "answer", "shop/8", question, "seen", "--id", "seen", "--yes")
+		_, answer := s.try("POST", here+"/api/till/returns", `{"id":"r5","sale":"shop/8","total":"116.00"}`)
+		has(answer, "name the articles")
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/vendor"
+	"comanda/schema/book"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -151,8 +152,9 @@ type finding int
 
 const (
 	nothingNew     finding = iota
-	otherNews              // such as a refund, a cancellation, or an item that can't be read
+	otherNews              // such as a refund, or an item that can't be read
 	anOrder                // new or changed
+	aCancellation          // with its time at the shop
 	perhapsAnOrder         // it can't be read without its look-up
 )
 
@@ -176,7 +178,8 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 	if err != nil {
 		return nothingNew, err
 	}
-	if is == nothingNew || (cameBefore && is != anOrder) {
+	isVersion := is == anOrder || is == aCancellation
+	if is == nothingNew || (cameBefore && !isVersion) {
 		return nothingNew, nil
 	}
 	var fresh bool
@@ -265,6 +268,8 @@ func (b *Inbox) examine(ctx context.Context, s *Source, d store.Delivery) (findi
 		return nothingNew, nil
 	case r.isOrder():
 		return anOrder, nil
+	case r.result.Kind == mapping.Gone && r.result.Report.Ends == book.Cancelled && r.result.Report.At != 0:
+		return aCancellation, nil
 	}
 	return otherNews, nil
 }

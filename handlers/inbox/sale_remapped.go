@@ -160,9 +160,14 @@ func linesByID(stored *mapping.Sale) map[string]int {
 }
 
 // sameLine finds the stored line that has a line's id, unless that names another product by now. A product that staff have
-// deleted is no other one: its id is missing, or 0.
+// deleted is no other one: its id is missing, or 0. Of several lines of one article only the first one's id is stored, so the
+// others go by their name once their product is deleted.
 func sameLine(stored *mapping.Sale, byID map[string]int, l mapping.GivenLine) (at int, found bool) {
 	at, found = byID[l.Refs["line"]]
+	if !found && l.Refs["product"] == "0" && l.Sold.Name != "" {
+		at = slices.IndexFunc(stored.Order.Lines, func(other order.Line) bool { return other.Sold.Name == l.Sold.Name })
+		return at, at >= 0
+	}
 	if !found {
 		return 0, false
 	}

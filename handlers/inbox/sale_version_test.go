@@ -277,6 +277,11 @@ func TestDeletedProductsStayApart(t *testing.T) {
 		w.reads(want)
 	}
 
+	twice := newWooShop(t, "woocommerce") // one article stands in both lines
+	twice.change(twoLines(aMug+`, "name": "Mug"`, aMug+`, "name": "Mug"`))
+	twice.change(twoLines(deletedProduct+`, "name": "Mug"`, deletedProduct+`, "name": "Mug"`))
+	twice.reads("MUG 3")
+
 	w := newWooShop(t, "woocommerce") // two variations go, and their product stays
 	w.change(twoLines(`"product_id": 5, "variation_id": 7`, `"product_id": 5, "variation_id": 8`))
 	w.change(twoLines(`"product_id": 5, "variation_id": 0`, `"product_id": 5, "variation_id": 0`))
@@ -301,27 +306,30 @@ func TestARefundedLineThatIsRemovedOwesNothing(t *testing.T) {
 	w.reads("MUG 0; cheaper 100.00?")
 }
 
+// list has the shop's list show an item.
+func (w *wooShop) list(item string) finding {
+	w.t.Helper()
+	is, err := w.inbox.keepPulled(w.t.Context(), w.inbox.sources["shop"], turn{start: time.Now(), from: time.Now().UnixMilli()}, []byte(item), nil)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return is
+}
+
 func TestTheListHasTheLastWordOnOneSecond(t *testing.T) {
 	for _, older := range []string{`"status": "trash"`, `"status": "cancelled"`, `"status": "on-hold"`, mugs(5)} {
 		w := newWooShop(t, "woocommerce")
-		list := func(item string) finding {
-			is, err := w.inbox.keepPulled(t.Context(), w.inbox.sources["shop"], turn{start: time.Now(), from: time.Now().UnixMilli()}, []byte(item), nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return is
-		}
 		w.change(mugs(3))
 		late := w.version(older)
 		w.at = w.at.Add(-time.Minute)
 		standing := w.version(`"status": "processing", ` + mugs(3))
-		list(standing)
+		w.list(standing)
 		w.settle()
 		w.deliver(late)
-		list(standing)
+		w.list(standing)
 		w.settle()
 		w.reads("MUG 3")
-		if list(standing) != nothingNew {
+		if w.list(standing) != nothingNew {
 			t.Errorf("after %s the list's order is news for ever", older)
 		}
 	}
@@ -330,10 +338,18 @@ func TestTheListHasTheLastWordOnOneSecond(t *testing.T) {
 	w.change(mugs(3))
 	listed := w.version(`"customer_note": "ring twice"`)
 	w.at = w.at.Add(-time.Minute)
-	if _, err := w.inbox.keepPulled(t.Context(), w.inbox.sources["shop"], turn{start: time.Now(), from: time.Now().UnixMilli()}, []byte(listed), nil); err != nil {
-		t.Fatal(err)
-	}
+	w.list(listed)
 	w.change(`"status": "cancelled"`)
+	w.reads("MUG 3; cancelled; stopped 300.00?")
+
+	reopened := w.version(`"status": "processing"`) // and a reopening of one second with the next cancellation comes last
+	w.at = w.at.Add(-time.Minute)
+	cancelled := w.version(`"status": "cancelled"`)
+	w.list(cancelled)
+	w.settle()
+	w.deliver(reopened)
+	w.list(cancelled)
+	w.settle()
 	w.reads("MUG 3; cancelled; stopped 300.00?")
 }
 

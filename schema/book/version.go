@@ -223,6 +223,14 @@ func (w *work) askOfEdit() []Question {
 	return nil
 }
 
+// OpenDifference is Beyond until a person has seen to it. The customer may have got it in a way that nobody has noted then.
+func (s Statement) OpenDifference() money.Amount {
+	if !slices.ContainsFunc(s.Questions, func(q Question) bool { return q.Topic == AskCheaper }) {
+		return money.Amount{}
+	}
+	return s.Beyond
+}
+
 // charged is what the customer has paid or is to pay, before any return. A debt falls with the order's total, and does not
 // rise again.
 func (w *work) charged() money.Amount {

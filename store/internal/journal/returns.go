@@ -240,11 +240,12 @@ func askedPart(p *plan, b till.Back) (part shop.NewPart, err error) {
 // mayGoWithoutGoods holds the rule that a cashier pays out money alone only if the shop has lowered the order by that much.
 // The articles are off the order then, and to name them would put them back twice.
 func mayGoWithoutGoods(its book.Statement, amount money.Amount) error {
-	if its.Beyond.IsZero() {
+	difference := its.OpenDifference()
+	if difference.IsZero() {
 		return errNoArticles()
 	}
-	if amount.Above(its.Beyond) {
-		return till.Refuse(till.TooMuch, "", its.Beyond.String(), "only %s %s were paid beyond this order's new total: name the articles for which more goes back", its.Beyond, its.Currency)
+	if amount.Above(difference) {
+		return till.Refuse(till.TooMuch, "", difference.String(), "only %s %s were paid beyond this order's new total: name the articles for which more goes back", difference, its.Currency)
 	}
 	return nil
 }

@@ -138,7 +138,8 @@ func (tx *Tx) readStock(b *OrderBook) (s *orderStock, err error) {
 func (tx *Tx) addLeftOut(s *orderStock, b *OrderBook, r book.Return) error {
 	wereToGoBack := r.Restock || r.Cause == book.ForCancellation
 	areFound := wereToGoBack && r.Seq < s.shop.Reopened
-	areDamaged := !wereToGoBack && r.Cause == book.ForPart && b.CancelledSince(r.Seq)
+	correctedByHand := b.CancelledAt <= s.since // see wasFollowedByHand
+	areDamaged := !wereToGoBack && r.Cause == book.ForPart && b.CancelledSince(r.Seq) && !correctedByHand
 	if !areFound && !areDamaged {
 		return nil
 	}

@@ -83,7 +83,7 @@ func (s *OrderSummary) addStatement(st book.Statement) {
 		s.addMoney("cancelled", editedOff, MoneyCancelled, editedAt)
 	}
 	raised, raisedAt := st.CollectedBeyond()
-	if !raised.IsZero() {
+	if s.CreditOK && !raised.IsZero() {
 		s.credit = append(s.credit, RefundSummary{Amount: raised.String(), Currency: s.Currency, Outcome: MoneyRaised, At: raisedAt})
 	}
 	switch {
