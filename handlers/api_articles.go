@@ -2,6 +2,7 @@ package handlers
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"unicode/utf8"
 
@@ -9,6 +10,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/order"
+	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -34,17 +36,42 @@ func (s *Server) listArticles(c echo.Context) error {
 			}
 			return tx.Articles(f)
 		})
-	return ok(c, p, err)
+	answer := page[shownArticle]{Items: []shownArticle{}, Next: p.Next}
+	for _, a := range p.Items {
+		answer.Items = append(answer.Items, showArticle(c, a))
+	}
+	return ok(c, answer, err)
+}
+
+// shownArticle is an article in an answer. The JSON of a till.Article has no cost, so only showArticle can let one out.
+type shownArticle struct {
+	till.Article
+	ShownCost *money.Amount `json:"cost,omitempty"`
+	Warning   string        `json:"warning,omitempty"`
+}
+
+// showArticle adds the cost for a visitor who may see it.
+func showArticle(c echo.Context, a till.Article) shownArticle {
+	shown := shownArticle{Article: a}
+	if !access.VisitorOf(c).SeesCosts() {
+		return shown
+	}
+	shown.ShownCost = a.Cost
+	if a.SellsAtLoss() {
+		shown.Warning = fmt.Sprintf("its cost with tax is %s, above its price of %s: correct one of them, unless it is meant to sell at a loss", a.WithTax(*a.Cost), a.Price)
+	}
+	return shown
 }
 
 // markedArticle is an article with the mark that a count of its shelf names.
 type markedArticle struct {
-	till.Article
+	shownArticle
 	Mark      int64             `json:"mark"`
 	VendorIDs []store.ArticleID `json:"vendor_ids,omitempty"`
 }
 
-func (m *markedArticle) read(tx *store.Tx, sku string) (err error) {
+func (m *markedArticle) read(c echo.Context, tx *store.Tx) (err error) {
+	sku := pathID(c)
 	var found bool
 	if order.CheckID("", sku) == "" {
 		m.Article, found, err = tx.Article(sku)
@@ -52,6 +79,7 @@ func (m *markedArticle) read(tx *store.Tx, sku string) (err error) {
 	if err != nil || !found {
 		return cmp.Or[error](err, notFound("no article has this code"))
 	}
+	m.shownArticle = showArticle(c, m.Article)
 	m.VendorIDs, err = tx.ArticleIDs(m.SKU)
 	if err != nil {
 		return err
@@ -63,23 +91,29 @@ func (m *markedArticle) read(tx *store.Tx, sku string) (err error) {
 // getArticle is GET /api/articles/{sku}.
 func (s *Server) getArticle(c echo.Context) error {
 	var a markedArticle
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return a.read(tx, pathID(c)) })
+	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return a.read(c, tx) })
 	return ok(c, a, err)
 }
 
 // putArticle is PUT /api/articles/{sku}. With If-None-Match: * it replaces none.
 func (s *Server) putArticle(c echo.Context) error {
 	var form till.ArticleForm
-	if err := readRequest(c, &form); err != nil {
+	members, err := readMembers(c, &form)
+	if err != nil {
 		return err
 	}
+	has := func(name string) bool {
+		_, given := members[name]
+		return given
+	}
+	form.Clears = till.Clears{Cost: has("cost"), Department: has("department"), Untracked: has("untracked"), FirstTaxRate: has("first_tax_rate")}
 	if fault := order.CheckID("an article's code", pathID(c)); fault != "" || (form.SKU != "" && form.SKU != pathID(c)) {
 		return till.Refuse(till.BadID, pathID(c), "", "%s", cmp.Or(fault, "the body names another sku than the address"))
 	}
 	form.SKU = pathID(c)
 	var a till.Article
 	var added bool
-	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
 		if c.Request().Header.Get("If-None-Match") == "*" {
 			if was, taken, err := tx.Article(form.SKU); err != nil || taken {
 				return cmp.Or[error](err, till.Refuse(till.CodeTaken, was.Name, form.SKU, "%q is the code of %q already", form.SKU, was.Name))
@@ -88,7 +122,7 @@ func (s *Server) putArticle(c echo.Context) error {
 		a, added, err = tx.PutArticle(form, who(c))
 		return err
 	})
-	return created(c, added, a, err)
+	return created(c, added, showArticle(c, a), err)
 }
 
 // postStockMove is POST /api/articles/{sku}/stock: goods were received, counted or lost.
@@ -101,7 +135,7 @@ func (s *Server) postStockMove(c echo.Context) error {
 		till.Move
 		Article markedArticle `json:"article"`
 	}
-	if err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return answer.Article.read(tx, pathID(c)) }); err != nil {
+	if err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return answer.Article.read(c, tx) }); err != nil {
 		return err
 	}
 	var added bool
@@ -109,7 +143,7 @@ func (s *Server) postStockMove(c echo.Context) error {
 		if answer.Move, added, err = tx.MoveStock(pathID(c), act, access.VisitorOf(c).Name()); err != nil {
 			return err
 		}
-		return answer.Article.read(tx, pathID(c))
+		return answer.Article.read(c, tx)
 	})
 	answer.Article.Mark = max(answer.Article.Mark, answer.Seq)
 	return created(c, added, answer, err)
@@ -128,7 +162,7 @@ func (s *Server) listStockMoves(c echo.Context) error {
 	p, err := readPage(c.Request().Context(), s.opt.DB, l, "stock", func(m till.Move) string { return number(m.Seq) },
 		func(tx *store.Tx, limit int) ([]till.Move, error) {
 			var a markedArticle
-			if err := a.read(tx, pathID(c)); err != nil {
+			if err := a.read(c, tx); err != nil {
 				return nil, err
 			}
 			return tx.StockMoves(a.SKU, before, limit)

@@ -43,12 +43,24 @@ func (s *Server) getTill(c echo.Context) error {
 // putTill is PUT /api/till.
 func (s *Server) putTill(c echo.Context) error {
 	var asked struct {
-		CashStep till.Typed `json:"cash_step"`
+		CashStep     till.Typed `json:"cash_step"`
+		CostsWithTax *bool      `json:"costs_with_tax"`
 	}
 	if err := readRequest(c, &asked); err != nil {
 		return err
 	}
-	if err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error { return tx.SetCashStep(asked.CashStep, who(c)) }); err != nil {
+	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error {
+		if asked.CostsWithTax == nil {
+			return tx.SetCashStep(asked.CashStep, who(c))
+		}
+		if asked.CashStep != "" {
+			if err := tx.SetCashStep(asked.CashStep, who(c)); err != nil {
+				return err
+			}
+		}
+		return tx.SetCostsWithTax(*asked.CostsWithTax, who(c))
+	})
+	if err != nil {
 		return err
 	}
 	return s.getTill(c)

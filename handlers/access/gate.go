@@ -75,6 +75,9 @@ func (v Visitor) IsCashier() bool { return v.Role == store.RoleCashier }
 // MaySell reports whether the visitor may act at the till.
 func (v Visitor) MaySell() bool { return v.MayOperate() || v.IsCashier() }
 
+// SeesCosts reports whether the visitor may learn what articles cost, and so the profit.
+func (v Visitor) SeesCosts() bool { return v.Role == store.RoleOperate || v.Role == store.RoleView }
+
 // Name is the name that the visitor's acts at the till bear: the user's, "token NAME", or "" at this machine without a login.
 func (v Visitor) Name() string {
 	if v.ByToken() {

@@ -59,6 +59,9 @@ func (c Cart) SKUs() (all []string) {
 type Shop struct {
 	Currency Currency     `json:"currency"`  // of its articles; "" without any
 	CashStep money.Amount `json:"cash_step"` // cash is rounded to this; 0 for not at all
+
+	CostsWithTax bool `json:"costs_with_tax"` // people type and read costs with tax; they are stored without
+	CostsSaid    bool `json:"-"`              // the shop has said which it does
 }
 
 // Price reckons a cart's lines and total, by the articles that it names. Pay must follow.
@@ -114,7 +117,7 @@ func (c CartLine) price(a Article, in Currency) (l Line, err error) {
 			return l, err
 		}
 	}
-	l = Line{SKU: a.SKU, Name: a.Name, Unit: a.Unit, TaxRate: a.TaxRate}
+	l = Line{SKU: a.SKU, Name: a.Name, Unit: a.Unit, TaxRate: a.TaxRate, FirstTaxRate: a.FirstTaxRate, Cost: a.Cost, Department: a.Department}
 	switch {
 	case c.Price != "":
 		if l.Price, err = c.Price.Money(in); a.Price != nil && !a.Price.Equal(l.Price) {
@@ -136,7 +139,7 @@ func (c CartLine) price(a Article, in Currency) (l Line, err error) {
 		return l, err
 	}
 	l.Discount = exact.Of(one, one, in.places()).Sub(l.Total)
-	l.Tax = l.Total.Of(l.TaxRate, hundred.Add(l.TaxRate), in.places())
+	l.takeTaxes(in)
 	return l, nil
 }
 
@@ -211,6 +214,7 @@ func (e Entry) Goods() (all []Line) {
 		} else if i >= 0 {
 			sum := &all[i]
 			sum.Quantity, sum.Total, sum.Tax, sum.Discount = sum.Quantity.Add(l.Quantity).Short(), sum.Total.Add(l.Total), sum.Tax.Add(l.Tax), sum.Discount.Add(l.Discount)
+			sum.FirstTax = sum.FirstTax.Add(l.FirstTax)
 			if !sum.Price.Equal(l.Price) {
 				sum.Price = money.Amount{}
 			}

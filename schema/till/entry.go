@@ -73,8 +73,15 @@ type Line struct {
 	Discount money.Amount `json:"discount,omitzero"`
 	Total    money.Amount `json:"total"`
 	TaxRate  money.Amount `json:"tax_rate"`
-	Tax      money.Amount `json:"tax"`
+	Tax      money.Amount `json:"tax"`            // all of it, FirstTax included
 	Of       int          `json:"line,omitempty"` // of a return: the line of the sale, from 1
+
+	FirstTaxRate money.Amount `json:"first_tax_rate,omitzero"` // TaxRate is due on this tax too
+	FirstTax     money.Amount `json:"first_tax,omitzero"`
+
+	// These are the article's at the moment of the sale, in a return too.
+	Cost       *money.Amount `json:"-"` // of one unit, without tax; nil is none. CostedLine has it in its JSON.
+	Department string        `json:"department,omitempty"`
 }
 
 // Entry is one act in the journal. It is never changed.

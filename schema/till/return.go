@@ -133,7 +133,13 @@ func (b Back) take(sale Entry, left []money.Amount) ([]money.Amount, error) {
 func (l Line) part(left, quantity money.Amount) Line {
 	before := l.Quantity.Sub(left)
 	share := func(a money.Amount) money.Amount { return a.Share(before, quantity, l.Quantity, l.Total.Places()) }
-	l.Total, l.Tax, l.Discount, l.Quantity = share(l.Total), share(l.Tax), share(l.Discount), quantity
+	// Each tax is shared by itself, or the rounding could give one of them a part below 0.
+	l.Tax = share(l.Tax.Sub(l.FirstTax))
+	if !l.FirstTaxRate.IsZero() {
+		l.FirstTax = share(l.FirstTax)
+		l.Tax = l.Tax.Add(l.FirstTax)
+	}
+	l.Total, l.Discount, l.Quantity = share(l.Total), share(l.Discount), quantity
 	return l
 }
 

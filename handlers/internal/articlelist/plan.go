@@ -292,6 +292,8 @@ func (p *planner) fresh(e entry) till.ArticleForm {
 func (p *planner) over(e entry, was till.Article) till.ArticleForm {
 	f := till.ArticleForm{Name: cmp.Or(e.Name, was.Name), Barcodes: was.Barcodes, Unit: cmp.Or(e.Unit, was.Unit), Price: typed(was.Price), Currency: was.Currency,
 		TaxRate: cmp.Or(e.TaxRate, typed(&was.TaxRate)), Minimum: cmp.Or(e.Minimum, typed(was.Minimum)), Archived: *cmp.Or(e.archived, &was.Archived)}
+	kept := was.Form()
+	f.Cost, f.Department, f.Untracked, f.FirstTaxRate = kept.Cost, kept.Department, kept.Untracked, kept.FirstTaxRate
 	if e.Price != "" || e.openPrice {
 		f.Price, f.Currency = e.Price, cmp.Or(e.Currency, till.Currency(p.opt.Currency), was.Currency)
 	}

@@ -75,7 +75,7 @@ func (tx *Tx) enter(e *till.Entry) (err error) {
 		closing = jsonOf(e.Closing)
 	}
 	_, err = tx.sql.Exec(sqlInsertEntry, e.Seq, string(e.Kind), e.ID, e.Digest, e.Number.Series, e.Number.N, e.Till, e.Drawer, e.OrderID, string(e.Currency),
-		e.Total.String(), e.Rounding.String(), e.Change.String(), jsonOf(e.Lines), jsonOf(e.Payments), closing, e.Note, e.Who, e.At)
+		e.Total.String(), e.Rounding.String(), e.Change.String(), jsonOf(e.CostedLines()), jsonOf(e.Payments), closing, e.Note, e.Who, e.At)
 	return err
 }
 

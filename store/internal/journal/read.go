@@ -48,8 +48,14 @@ func (t entryTexts) parseInto(e *till.Entry) (err error) {
 	if e.Change, err = money.Parse(t.change); err != nil {
 		return err
 	}
-	if err := json.Unmarshal([]byte(t.lines), &e.Lines); err != nil {
+	var lines []till.CostedLine
+	if err := json.Unmarshal([]byte(t.lines), &lines); err != nil {
 		return err
+	}
+	e.Lines = make([]till.Line, len(lines))
+	for i, l := range lines {
+		e.Lines[i] = l.Line
+		e.Lines[i].Cost = l.Cost
 	}
 	if err := json.Unmarshal([]byte(t.payments), &e.Payments); err != nil {
 		return err

@@ -5,14 +5,21 @@ import (
 	"comanda/schema/till"
 )
 
-const sqlCashStep = `SELECT cash_step FROM till_settings WHERE id = 1`
+// The values of till_settings.costs.
+const (
+	costsWithTax    = "with tax"
+	costsWithoutTax = "without tax"
+)
 
-// TillShop returns the shop's currency and its rounding of cash.
+const sqlTillSettings = `SELECT cash_step, costs FROM till_settings WHERE id = 1`
+
+// TillShop returns the shop's currency, its rounding of cash, and how it types costs.
 func (tx *Tx) TillShop() (s till.Shop, err error) {
-	step := "0"
-	if _, err := tx.sql.Find(sqlCashStep, nil, &step); err != nil {
+	step, costs := "0", ""
+	if _, err := tx.sql.Find(sqlTillSettings, nil, &step, &costs); err != nil {
 		return s, err
 	}
+	s.CostsWithTax, s.CostsSaid = costs == costsWithTax, costs != ""
 	if s.CashStep, err = money.Parse(step); err != nil {
 		return s, err
 	}
@@ -48,4 +55,28 @@ func (tx *Tx) SetCashStep(typed till.Typed, who string) error {
 		return err
 	}
 	return tx.Log(who, "cash step set", "", step.String())
+}
+
+const sqlSetCosts = `INSERT INTO till_settings (id, cash_step, costs) VALUES (1, '0', $1) ON CONFLICT (id) DO UPDATE SET costs = excluded.costs`
+
+// SetCostsWithTax says whether people type and read costs with tax. The stored costs are without tax, and stay as they are.
+func (tx *Tx) SetCostsWithTax(with bool, who string) error {
+	s, err := tx.TillShop()
+	if err != nil {
+		return err
+	}
+	if s.CostsSaid && s.CostsWithTax == with {
+		return nil
+	}
+	costs := costsWithoutTax
+	if with {
+		costs = costsWithTax
+	}
+	if _, err := tx.sql.Exec(sqlSetCosts, costs); err != nil {
+		return err
+	}
+	if with {
+		return tx.Log(who, "costs typed with tax", "", "")
+	}
+	return tx.Log(who, "costs typed without tax", "", "")
 }

@@ -27,7 +27,7 @@ type shelf struct {
 	level      money.Amount
 	countedSeq int64
 	addedSeq   int64
-	shown      bool
+	shown      bool // its level counts: it is tracked, and no real warehouse keeps the stock
 }
 
 // show gives the article its level, if that counts.
@@ -40,17 +40,17 @@ func (s *shelf) show() {
 const (
 	isOwnStock     = `NOT EXISTS (SELECT 1 FROM targets WHERE targets.name = '` + outbox.LedgerInventory + `' AND mode = 'real')`
 	selectArticles = `SELECT id, sku, name, barcodes, former_codes, unit, price, currency, tax_rate, minimum, archived, stock, counted_seq, added_seq,
-	` + isOwnStock + ` FROM articles`
+	cost, department, untracked, first_tax_rate, untracked = 0 AND ` + isOwnStock + ` FROM articles`
 )
 
 func scanShelf(scan func(...any) error, s *shelf) error {
-	var barcodes, former, price, rate, minimum, level string
+	var barcodes, former, price, rate, minimum, level, cost, firstRate string
 	err := scan(&s.id, &s.SKU, &s.Name, &barcodes, &former, (*string)(&s.Unit), &price, (*string)(&s.Currency), &rate, &minimum, &s.Archived, &level,
-		&s.countedSeq, &s.addedSeq, &s.shown)
+		&s.countedSeq, &s.addedSeq, &cost, &s.Department, &s.Untracked, &firstRate, &s.shown)
 	if err != nil {
 		return err
 	}
-	var faults [6]error
+	var faults [8]error
 	faults[0] = json.Unmarshal([]byte(barcodes), &s.Barcodes)
 	s.Price, faults[1] = optional(price)
 	s.Minimum, faults[2] = optional(minimum)
@@ -59,6 +59,8 @@ func scanShelf(scan func(...any) error, s *shelf) error {
 	if former != "[]" {
 		faults[5] = json.Unmarshal([]byte(former), &s.FormerCodes)
 	}
+	s.Cost, faults[6] = optional(cost)
+	s.FirstTaxRate, faults[7] = money.Parse(firstRate)
 	s.show()
 	if err := cmp.Or(faults[:]...); err != nil {
 		return fmt.Errorf("read the article %q: %w", s.SKU, err)

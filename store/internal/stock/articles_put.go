@@ -33,6 +33,9 @@ func (tx *Tx) PutArticle(f till.ArticleForm, who string) (_ till.Article, added 
 	if err != nil {
 		return c.Article, false, err
 	}
+	if err := tx.spellDepartment(&c); err != nil {
+		return c.Article, false, err
+	}
 	if err := tx.checkCodes(c); err != nil {
 		return c.Article, false, err
 	}
@@ -57,7 +60,7 @@ func (tx *Tx) changeOf(f till.ArticleForm) (c ArticleChange, err error) {
 	if known {
 		f.SKU = cmp.Or(f.NewSKU, was.SKU)
 		c.Was = &was
-		c.Article, err = f.Article(was.Currency)
+		c.Article, err = f.Over(was)
 		c.KeepCodes(was, func(code string) bool { return slices.Contains(f.ForgetCodes, code) })
 		return c, err
 	}
@@ -129,13 +132,14 @@ func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (d
 
 const (
 	sqlPutArticles = `INSERT INTO articles (sku, sku_key, name, name_fold, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, low, counted_seq,
-	id, former_codes, added_seq)
+	id, former_codes, added_seq, cost, department, untracked, first_tax_rate)
 	SELECT value ->> 0, value ->> 1, value ->> 2, value ->> 3, value ->> 4, value ->> 5, value ->> 6, value ->> 7, value ->> 8, value ->> 9,
 	CAST(value ->> 10 AS BIGINT), value ->> 11, CAST(value ->> 12 AS BIGINT), CAST(value ->> 13 AS BIGINT),
-	value ->> 14, value ->> 15, CAST(value ->> 16 AS BIGINT)` + engine.InRows + `
+	value ->> 14, value ->> 15, CAST(value ->> 16 AS BIGINT), value ->> 17, value ->> 18, CAST(value ->> 19 AS BIGINT), value ->> 20` + engine.InRows + `
 	ON CONFLICT (sku) DO UPDATE SET name = excluded.name, name_fold = excluded.name_fold, barcodes = excluded.barcodes, unit = excluded.unit, price = excluded.price,
 	currency = excluded.currency, tax_rate = excluded.tax_rate, minimum = excluded.minimum, archived = excluded.archived, low = excluded.low,
-	former_codes = excluded.former_codes`
+	former_codes = excluded.former_codes, cost = excluded.cost, department = excluded.department, untracked = excluded.untracked,
+	first_tax_rate = excluded.first_tax_rate`
 	sqlDropRenamed = `DELETE FROM articles WHERE sku IN (SELECT value ->> 0` + engine.InRows + `)`
 	sqlDropCodes   = `DELETE FROM article_codes WHERE code IN (SELECT value ->> 0` + engine.InRows + `)`
 	sqlPutCodes    = `INSERT INTO article_codes (code, sku) SELECT value ->> 0, value ->> 1` + engine.InRows
@@ -202,7 +206,7 @@ func (tx *Tx) putRows(changes []ArticleChange, shelves []shelf, who string) (err
 	number := func(n int64) string { return strconv.FormatInt(n, 10) }
 	for i, c := range changes {
 		s := shelves[i]
-		if c.Was == nil && c.Stock != nil {
+		if c.Was == nil && c.Stock != nil && !c.Untracked {
 			s.level = c.Stock.Short()
 			s.countedSeq, err = tx.sql.Seq()
 			if err != nil {
@@ -214,7 +218,7 @@ func (tx *Tx) putRows(changes []ArticleChange, shelves []shelf, who string) (err
 		former, _ := json.Marshal(append([]string{}, c.FormerCodes...))
 		articles = append(articles, []string{c.SKU, till.CodeKey(c.SKU), c.Name, fold.Name(c.Name), string(barcodes), string(c.Unit), textOf(c.Price), string(c.Currency),
 			c.TaxRate.String(), textOf(c.Minimum), number(bit(c.Archived)), s.level.String(), number(bit(c.IsLow(s.level))), number(s.countedSeq),
-			s.id, string(former), number(s.addedSeq)})
+			s.id, string(former), number(s.addedSeq), textOf(c.Cost), c.Department, number(bit(c.Untracked)), c.FirstTaxRate.String()})
 	}
 	if err := tx.sql.ExecRows(sqlPutArticles, articles); err != nil {
 		return err
