@@ -192,11 +192,12 @@ func RefuseCode(tx *Tx, number till.Typed) error {
 
 // ArticleFilter chooses a page of articles, in the order of their names.
 type ArticleFilter struct {
-	Words    string // each stands somewhere in the name; the first four count
-	Low      bool
-	Archived bool   // list the archived ones instead
-	After    string // the code of the last article of the page before
-	Limit    int
+	Words      string // each stands somewhere in the name; the first four count
+	Department string // "" is any
+	Low        bool
+	Archived   bool   // list the archived ones instead
+	After      string // the code of the last article of the page before
+	Limit      int
 }
 
 const (
@@ -206,17 +207,23 @@ const (
 	sqlArticles = selectArticles + ` WHERE sku /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT sku FROM articles WHERE` + articlesAfter + `)
 	/*SQLite*/ /*PostgreSQL )*/ ORDER BY name_fold, sku`
 	// By articles_low.
-	sqlLowArticles = selectArticles + ` WHERE low = 1 AND` + articlesAfter
+	sqlLowArticles = selectArticles + ` WHERE low = 1 AND (department || '' = $8 OR $8 = '') AND` + articlesAfter
+	// By articles_by_department.
+	sqlDepartmentsArticles = selectArticles + ` WHERE sku /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/
+	(SELECT sku FROM articles WHERE department <> '' AND department = $8 AND` + articlesAfter + `) /*SQLite*/ /*PostgreSQL )*/ ORDER BY name_fold, sku`
 )
 
 // Articles lists a page of articles. None is low while a real warehouse keeps the stock.
 func (tx *Tx) Articles(f ArticleFilter) ([]till.Article, error) {
 	words := append(strings.Fields(fold.Name(f.Words)), "", "", "", "")
 	args := []any{f.After, f.Limit, words[0], words[1], words[2], words[3], bit(f.Archived)}
+	if !f.Low && f.Department != "" {
+		return engine.Collect(tx.sql, sqlDepartmentsArticles, append(args, f.Department), scanArticle)
+	}
 	if !f.Low {
 		return engine.Collect(tx.sql, sqlArticles, args, scanArticle)
 	}
-	all, err := engine.Collect(tx.sql, sqlLowArticles, args, scanArticle)
+	all, err := engine.Collect(tx.sql, sqlLowArticles, append(args, f.Department), scanArticle)
 	return slices.DeleteFunc(all, func(a till.Article) bool { return !a.Low }), err
 }
 
