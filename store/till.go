@@ -15,6 +15,7 @@ import (
 // The types of the packages journal, shop and stock. They are documented there.
 type (
 	ArticleChange = stock.ArticleChange
+	ArticlesPiece = stock.ArticlesPiece
 	SoldLine      = shop.SoldLine
 	ArticleFilter = stock.ArticleFilter
 	JournalFilter = journal.JournalFilter

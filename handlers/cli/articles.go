@@ -2,9 +2,11 @@ package cli
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 
 	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/internal/listimport"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/schema/till"
@@ -13,26 +15,34 @@ import (
 
 type articlesImportCmd struct {
 	importFlags
-	Currency string `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none. The first import needs it."`
-	Tax      string `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
-	AddTax   bool   `env:"-" help:"Add the tax to the list's prices, which lack it."`
-	Shop     string `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
-	IDs      string `name:"ids" env:"-" placeholder:"follow|ignore" help:"What to do with ids that contradict your articles: follow them, or ignore all ids of another shop's export."`
+	Currency string   `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none and the shop has none yet."`
+	Tax      string   `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
+	AddTax   bool     `env:"-" help:"Add the tax to the list's prices, which lack it."`
+	Shop     string   `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
+	Column   []string `env:"-" sep:"none" placeholder:"FIELD=NAME" help:"The column of a field such as code, name, price, cost or stock; - for none. May be repeated, and is remembered."`
+	IDs      string   `name:"ids" env:"-" placeholder:"follow|ignore" help:"What to do with ids that contradict your articles: follow them, or ignore all ids of another shop's export."`
 	fileFlag
 	jsonFlag
 }
 
 func (c *articlesImportCmd) Run(s *session) error {
+	columns, err := chosenColumns(c.Column, articlelist.Fields)
+	if err != nil {
+		return err
+	}
 	data, err := c.content()
 	if err != nil {
 		return err
 	}
-	list := articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax, IDs: c.IDs})
-	job := listImport[articlelist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, list: list, show: s.articlesPlan}
+	read := func(columns spreadsheet.Choice) listimport.List[articlelist.Plan] {
+		return articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax, IDs: c.IDs,
+			Columns: columns, SkipOdd: c.SkipOdd})
+	}
+	job := listImport[articlelist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, columns: columns, read: read, changes: s.articleChanges, end: articlesEnd}
 	return job.run(s.ctx, s)
 }
 
-func (s *session) articlesPlan(plan articlelist.Plan) error {
+func (s *session) articleChanges(plan articlelist.Plan) error {
 	shown := plan.Changes
 	if plan.Applied {
 		shown = shown[:plan.Changed] // `articles list` has the new ones
@@ -45,7 +55,7 @@ func (s *session) articlesPlan(plan articlelist.Plan) error {
 		if c.Was != nil && c.Was.SKU != c.SKU {
 			change += " (was " + c.Was.SKU + ")"
 		}
-		return []string{c.SKU, c.Name, before, priceOf(c.Article), c.TaxRate.String() + "%", amountOr(c.Stock, ""), change}
+		return []string{c.SKU, c.Name, before, priceOf(c.Article), ratesOf(c.Article), amountOr(c.Stock, ""), change}
 	})
 	var err error
 	for _, c := range shown {
@@ -53,15 +63,17 @@ func (s *session) articlesPlan(plan articlelist.Plan) error {
 	}
 	err = cmp.Or(err, out.flush())
 	s.remarks("skipped: ", plan.Skipped)
-	s.remarks("note: ", plan.Notes)
+	return err
+}
+
+func articlesEnd(plan articlelist.Plan) string {
 	end := "nothing was changed yet: add --yes"
 	if len(plan.Changes) == 0 {
 		end = "nothing to change"
 	} else if plan.Applied {
 		end = "saved"
 	}
-	s.printf("%d new, %d changed, %d unchanged, %d skipped; %s\n", plan.New, plan.Changed, plan.Unchanged, len(plan.Skipped), end)
-	return err
+	return fmt.Sprintf("%d new, %d changed, %d unchanged, %d skipped%s; %s", plan.New, plan.Changed, plan.Unchanged, len(plan.Skipped), oddRows(plan.Odd), end)
 }
 
 func amountOr(a *money.Amount, none string) string {
@@ -69,6 +81,13 @@ func amountOr(a *money.Amount, none string) string {
 		return none
 	}
 	return a.String()
+}
+
+func ratesOf(a till.Article) string {
+	if a.FirstTaxRate.IsZero() {
+		return a.TaxRate.String() + "%"
+	}
+	return a.FirstTaxRate.String() + "%, then " + a.TaxRate.String() + "%"
 }
 
 func priceOf(a till.Article) string {

@@ -3,8 +3,11 @@ package cli
 import (
 	"cmp"
 	"context"
+	"fmt"
 
 	"comanda/handlers/creditlist"
+	"comanda/handlers/internal/listimport"
+	"comanda/handlers/spreadsheet"
 )
 
 type creditImportCmd struct {
@@ -26,17 +29,20 @@ func (c *creditImportCmd) Run(s *session) error {
 		return err
 	}
 	server, _, _ := s.asServer(c.fileFlag, "") // `comanda config check` tells of faults in the settings
-	list := creditlist.ReadAs(data, creditlist.Choices{Currency: c.Currency, Decimal: c.Decimal, Columns: columns, Source: c.Source, Sources: creditlist.Presets(server.Sources)})
+	read := func(columns spreadsheet.Choice) listimport.List[creditlist.Plan] {
+		return creditlist.ReadAs(data, creditlist.Choices{Currency: c.Currency, Decimal: c.Decimal, Columns: columns, Source: c.Source,
+			Sources: creditlist.Presets(server.Sources), SkipOdd: c.SkipOdd})
+	}
 	ctx := s.ctx
 	if c.Yes {
 		ctx = context.WithoutCancel(ctx) // an interrupted write would leave its outcome unknown
 	}
-	job := listImport[creditlist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, list: list, show: s.importPlan}
+	job := listImport[creditlist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, columns: columns, read: read, changes: s.limitChanges, end: limitsEnd}
 	return job.run(ctx, s)
 }
 
-func (s *session) importPlan(plan creditlist.Plan) error {
-	err := s.table(func(row func(...string)) {
+func (s *session) limitChanges(plan creditlist.Plan) error {
+	return s.table(func(row func(...string)) {
 		for i, c := range plan.Changes {
 			if i == 0 {
 				row("customer", "name", "before", "limit", "currency")
@@ -44,15 +50,15 @@ func (s *session) importPlan(plan creditlist.Plan) error {
 			row(c.CustomerID, c.Name, cmp.Or(c.LimitBefore, "new"), c.Limit, c.Currency)
 		}
 	})
-	s.remarks("doubt: ", plan.Doubts)
-	s.remarks("note: ", plan.Notes)
-	switch changes := plural(len(plan.Changes), "change"); {
+}
+
+func limitsEnd(plan creditlist.Plan) string {
+	changes, odd := plural(len(plan.Changes), "change"), oddRows(plan.Odd)
+	switch {
 	case len(plan.Changes) == 0:
-		s.printf("nothing to change: the book has the list's %s already\n", plural(plan.Unchanged, "limit"))
+		return fmt.Sprintf("nothing to change: the book has the list's %s already%s", plural(plan.Unchanged, "limit"), odd)
 	case plan.Applied:
-		s.printf("%s made, %d unchanged; balances and other customers are as before\n", changes, plan.Unchanged)
-	default:
-		s.printf("%s to make, %d unchanged; nothing was changed yet: add --yes\n", changes, plan.Unchanged)
+		return fmt.Sprintf("%s made, %d unchanged%s; balances and other customers are as before", changes, plan.Unchanged, odd)
 	}
-	return err
+	return fmt.Sprintf("%s to make, %d unchanged%s; nothing was changed yet: add --yes", changes, plan.Unchanged, odd)
 }

@@ -40,6 +40,9 @@ func chosenColumns(flags, fields []string) (spreadsheet.Choice, error) {
 		if !ok || !slices.Contains(fields, field) {
 			return nil, Usage(fmt.Errorf("--column must be FIELD=NAME with one of %s, not %q", strings.Join(fields, ", "), choice))
 		}
+		if earlier, twice := chosen[field]; twice && earlier != name {
+			return nil, Usage(fmt.Errorf("--column gives %s both %q and %q: keep one", field, earlier, name))
+		}
 		chosen[field] = name
 	}
 	return chosen, nil
@@ -57,6 +60,13 @@ var choiceFlags = map[spreadsheet.Phrase]string{
 	creditlist.WhichSource:      " (--source NAME, or --source=-)",
 	creditlist.OwnIDs:           " (--source NAME)",
 	creditlist.AtSource:         " (--source=- if they are your own)",
+	creditlist.NoHeader:         " (--column name=A --column limit=B)",
+	articlelist.NoHeader:        " (--column name=A --column price=B)",
+	articlelist.NoArticleColumn: " (--column name=NAME)",
+	articlelist.NoNameColumn:    " (--column name=NAME)",
+	articlelist.WhichName:       " (--column name=NAME)",
+	articlelist.NoPriceColumn:   " (--column price=NAME, or price=-)",
+	articlelist.WhichPrice:      " (--column price=NAME)",
 	articlelist.NoCurrency:      " (--currency MXN)",
 	articlelist.FirstShop:       " (--shop NAME)",
 	articlelist.OtherShop:       " (--ids ignore, or follow)",

@@ -24,6 +24,10 @@ func TestSpreadsheetCommands(t *testing.T) {
 		{list, "credit import --json", exitFine, `"unchanged": 1`},
 		{"Wer;Rahmen\nAna;5", "credit import", exitFailed, "(--column limit=NAME)"},
 		{"Wer;Rahmen\nAna;5", "credit import --column limit=Rahmen --column name=Wer --source=-", exitFine, "1 change to make"},
+		{"Cliente;Límite\nEva;5\nIda;mucho", "credit import --yes", exitFailed, "--skip-odd"},
+		{"Cliente;Límite\nEva;5\nIda;mucho", "credit import --yes --skip-odd", exitFine, "1 change made, 0 unchanged, 1 odd row left out"},
+		{"Eva;7\nIda;8", "credit import --column name=A --column limit=B", exitFine, "2 changes to make"},
+		{"Eva;7\nIda;8", "credit import --column name=B --column limit=B", exitFailed, "chosen for more than one"},
 		{statement, "reconcile", exitUsage, "(--column amount=NAME)"},
 		{statement, "reconcile --column amount=Lana", exitFailed, "Extra: only on the statement (1)"},
 		{statement, "reconcile --csv", exitFailed, "5.00,,2026-03-14,re_1,line 2"},
@@ -31,7 +35,7 @@ func TestSpreadsheetCommands(t *testing.T) {
 	} {
 		b := newBench()
 		code := b.run(append(strings.Fields(c.args), filepath.Join(folder(t, "a.csv", c.file), "a.csv"), "--db", db)...)
-		if code != c.code || !strings.Contains(b.out.String(), c.says) {
+		if code != c.code || !strings.Contains(b.out.String()+b.err.String(), c.says) {
 			t.Errorf("%s ends with %d: %s%s", c.args, code, &b.out, &b.err)
 		}
 	}
@@ -52,7 +56,10 @@ func TestArticlesCommands(t *testing.T) {
 		{"import --json", exitFine, `"unchanged": 2`},
 		{"list --low", exitFine, "3 (low)"},
 		{"list b", exitFine, "8.00 MXN"},
-		{"export", exitFine, "\nA,Agua,12.50,MXN,3,5,piece,0%,,no\n"},
+		{"export", exitFine, "\nA,Agua,12.50,MXN,3,5,piece,0%,,no,,,0%,yes\n"},
+		{"import --column price=stock --column price=minimum", exitUsage, ""},
+		{"import --column price=minimum --column stock=- --yes", exitFine, "columns left out: price, stock"},
+		{"import", exitFine, "as you chose them"},
 	} {
 		b, args := newBench(), strings.Fields("articles "+c.args)
 		if args[1] == "import" {

@@ -1,11 +1,13 @@
 package console
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
 
 	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/internal/listimport"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )
@@ -15,6 +17,7 @@ type articlesImportView struct {
 	Options articlelist.Options
 	Shops   []string
 	AsksIDs bool
+	Saved   int // the articles of a list that is not saved as a whole
 	Changes clipped[articlelist.Change]
 	Skipped clipped[string]
 }
@@ -22,10 +25,8 @@ type articlesImportView struct {
 func (c *Console) articlesImportPage(v *visit) error {
 	var s articlesImportView
 	err := v.view(func(tx *store.Tx) error {
-		usual, err := tx.ArticlesCurrency()
-		if s.Asks = usual == ""; s.Asks && err == nil {
-			s.Options.Currency, err = usualCurrency(tx)
-		}
+		usual, err := usualCurrency(tx)
+		s.Asks = usual == ""
 		return err
 	})
 	if err != nil {
@@ -34,31 +35,47 @@ func (c *Console) articlesImportPage(v *visit) error {
 	return v.show(http.StatusOK, "articles_import", sheet{Body: s})
 }
 
-// articleQuestions are the faults and notes that the form of choices answers.
-var articleQuestions = []spreadsheet.Phrase{articlelist.NoCurrency, articlelist.FirstShop, articlelist.NoTax, articlelist.OtherShop, articlelist.IDOfAnother,
-	spreadsheet.AmbiguousNumber}
+// articleQuestions are the notes, and the faults of odd rows, that the form of choices answers.
+var articleQuestions = []spreadsheet.Phrase{articlelist.FirstShop, articlelist.NoTax, spreadsheet.AmbiguousNumber}
 
 // importArticles shows what a list would change. With the digest of that preview, it makes the changes.
 func (c *Console) importArticles(v *visit, file *upload) error {
 	f := file.Fields
 	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
 		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids")}
-	list := articlelist.Read(file.data, opt)
-	view, err := importList(v, file, list)
+	opt.SkipOdd = true
+	var list articlelist.List
+	read := func(columns spreadsheet.Choice) listimport.List[articlelist.Plan] {
+		opt.Columns = columns
+		list = articlelist.Read(file.data, opt)
+		return list
+	}
+	view, err := importList(v, file, listKind[articlelist.Plan]{"articles_import.column.", articlelist.Fields, read})
+	if unfinished := new(articlelist.Unfinished); errors.As(err, &unfinished) {
+		c.opt.Log.Error("import articles", "error", err)
+		return v.show(http.StatusServiceUnavailable, "articles_import", sheet{Path: "/articles/import", Body: articlesImportView{Options: opt, Saved: unfinished.Saved}})
+	}
 	if err != nil {
 		return err
 	}
+	if view.wantsOddRows() {
+		return view.downloadOddRows(v)
+	}
 	p := view.Plan
-	if p.Applied && len(p.Changes) == 0 {
-		return v.done("/articles", v.lang.say("articles_import.nothing"))
+	page := articlesImportView{listView: view, Options: opt, Shops: list.Shops, Skipped: v.lang.remarks(p.Skipped), Saved: p.Saved}
+	switch {
+	case !p.Applied:
+		page.Changes = clip(p.Changes)
+	case len(p.Changes) == 0:
+		page.Done = v.lang.say("articles_import.nothing")
+	default:
+		page.Done = v.lang.say("articles_import.done", "New", p.New, "Changed", p.Changed)
 	}
-	if p.Applied {
-		return v.done("/articles", v.lang.say("articles_import.done", "New", p.New, "Changed", p.Changed))
+	if p.Applied && len(p.Odd) == 0 {
+		return v.done("/articles", page.Done)
 	}
-	hasQuestion := slices.ContainsFunc(articleQuestions, slices.Concat(p.Faults, p.Notes).Has)
-	mayHaveChosenWrong := len(p.Faults) > 0 && opt != articlelist.Options{}
-	view.Asks = hasQuestion || mayHaveChosenWrong
-	page := articlesImportView{listView: view, Options: opt, Shops: list.Shops, Changes: clip(p.Changes), Skipped: v.lang.remarks(p.Skipped)}
+	hasQuestion := slices.ContainsFunc(articleQuestions, slices.Concat(p.Odd, p.Notes).Has)
+	page.Asks = !p.Applied && (hasQuestion || len(p.Faults) > 0)
 	page.AsksIDs = opt.IDs != "" || p.Faults.Has(articlelist.OtherShop) || p.Faults.Has(articlelist.IDOfAnother)
-	return v.show(view.status(), "articles_import", sheet{Path: "/articles/import", Body: page})
+	return v.show(page.status(), "articles_import", sheet{Path: "/articles/import", Body: page})
 }

@@ -4,14 +4,14 @@ import (
 	"net/http"
 
 	"comanda/handlers/creditlist"
+	"comanda/handlers/internal/listimport"
+	"comanda/handlers/spreadsheet"
 )
 
 type importView struct {
 	listView[creditlist.Plan]
 	Options creditlist.Choices
-	Columns columnChoice
 	Changes clipped[creditlist.Change]
-	Doubts  clipped[string]
 }
 
 func (c *Console) importPage(v *visit) error {
@@ -20,22 +20,32 @@ func (c *Console) importPage(v *visit) error {
 
 // importCredit shows what a list would change. With the digest of that preview, it makes the changes.
 func (c *Console) importCredit(v *visit, file *upload) error {
-	opt := creditlist.Choices{Currency: file.Fields.Get("currency"), Decimal: file.Fields.Get("decimal"),
-		Columns: file.chosenColumns(creditlist.Fields), Source: file.Fields.Get("source"), Sources: c.opt.Presets}
-	list := creditlist.ReadAs(file.data, opt)
-	view, err := importList(v, file, list)
+	f := file.Fields
+	opt := creditlist.Choices{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Source: f.Get("source"), Sources: c.opt.Presets, SkipOdd: true}
+	read := func(columns spreadsheet.Choice) listimport.List[creditlist.Plan] {
+		opt.Columns = columns
+		return creditlist.ReadAs(file.data, opt)
+	}
+	view, err := importList(v, file, listKind[creditlist.Plan]{"import.field.", creditlist.Fields, read})
 	if err != nil {
 		return err
 	}
-	p := view.Plan
-	if p.Applied && len(p.Changes) == 0 {
-		return v.done("/customers", v.lang.say("import.nothing"))
+	if view.wantsOddRows() {
+		return view.downloadOddRows(v)
 	}
-	if p.Applied {
-		return v.done("/customers", v.lang.say("import.done", "N", len(p.Changes)))
+	p, page := view.Plan, importView{listView: view, Options: opt}
+	switch {
+	case !p.Applied:
+		page.Changes = clip(p.Changes)
+	case len(p.Changes) == 0:
+		page.Done = v.lang.say("import.nothing")
+	default:
+		page.Done = v.lang.say("import.done", "N", len(p.Changes))
 	}
-	view.Asks = len(p.Faults) > 0 || p.Doubts.Has(creditlist.OwnIDs) || p.Doubts.Has(creditlist.NoIDs)
-	page := importView{listView: view, Options: opt, Changes: clip(p.Changes), Doubts: v.lang.remarks(p.Doubts),
-		Columns: columnChoice{"import.field.", creditlist.Fields, list.Header, opt.Columns, list.Columns}}
-	return v.show(view.status(), "import", sheet{Path: "/credit/import", Body: page})
+	if p.Applied && len(p.Odd) == 0 {
+		return v.done("/customers", page.Done)
+	}
+	hasQuestion := p.Doubts.Has(creditlist.OwnIDs) || p.Doubts.Has(creditlist.NoIDs) || p.Odd.Has(spreadsheet.AmbiguousNumber)
+	page.Asks = !p.Applied && (hasQuestion || len(p.Faults) > 0)
+	return v.show(page.status(), "import", sheet{Path: "/credit/import", Body: page})
 }

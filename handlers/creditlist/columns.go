@@ -11,6 +11,9 @@ import (
 // Fields are the meanings that a person can give a column.
 var Fields = []string{"id", "name", "surname", "limit", "currency"}
 
+// shownFields are all that a column can be taken for.
+var shownFields = append(slices.Clone(Fields), "company")
+
 // The names of columns as spreadsheet.Key writes them, the best first.
 var (
 	idNames = strings.Fields(`squarecustomerid idclientesquare customerid clientid idcliente clienteid customernumber customerno customercode

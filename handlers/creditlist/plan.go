@@ -36,7 +36,11 @@ type Plan struct {
 	Faults    spreadsheet.Remarks `json:"faults,omitempty"`
 	Doubts    spreadsheet.Remarks `json:"doubts,omitempty"` // rows that may mean another customer or limit
 	Notes     spreadsheet.Remarks `json:"notes,omitempty"`
+	Odd       spreadsheet.Remarks `json:"odd,omitempty"` // the faults of the rows that are left out
+	Columns   []listimport.Column `json:"columns,omitempty"`
 	Applied   bool                `json:"applied"`
+
+	canSkip bool
 }
 
 // Digest is the same for two plans only if they make the same changes.
@@ -46,7 +50,7 @@ func (p Plan) Digest() string {
 
 // Summary is for the pages and commands that all imports share.
 func (p Plan) Summary() listimport.Summary {
-	return listimport.Summary{Changes: len(p.Changes), Faults: p.Faults, Notes: p.Notes, Applied: p.Applied}
+	return listimport.Summary{Changes: len(p.Changes), Faults: p.Faults, Doubts: p.Doubts, Notes: p.Notes, Odd: p.Odd, CanSkip: p.canSkip, Applied: p.Applied}
 }
 
 type planner struct {
@@ -84,18 +88,32 @@ func (l List) Plan(tx *store.Tx) (Plan, error) {
 }
 
 func (l List) plan(tx *store.Tx) (*planner, error) {
-	p := &planner{Plan: Plan{Faults: slices.Clone(l.report.Faults), Doubts: slices.Clone(l.doubts), Notes: slices.Clone(l.report.Notes)},
-		similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
-	if err := p.read(tx); err != nil {
-		return p, err
+	var book wholeBook
+	if err := book.read(tx); err != nil {
+		return &planner{}, err
 	}
+	if !l.opt.SkipOdd {
+		return l.planRows(book, nil), nil
+	}
+	p, odd := listimport.WithoutOdd(func(leftOut listimport.Places) *planner { return l.planRows(book, leftOut) })
+	p.Odd = odd
+	return p, nil
+}
+
+func (l List) planRows(book wholeBook, leftOut listimport.Places) *planner {
+	p := &planner{wholeBook: book, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
+	p.Plan = Plan{Faults: slices.Clone(l.report.Faults), Doubts: slices.Clone(l.report.Doubts), Notes: slices.Clone(l.report.Notes), Columns: l.layout.Columns}
 	p.outlineBook()
 	p.chooseSource(l)
 	if p.Source != "" {
 		p.Notes = append(p.Notes, AtSource.With(p.Source))
 	}
+	rows := listimport.Places{}
 	for _, e := range l.entries {
-		p.add(e)
+		if !leftOut[e.at] {
+			rows[e.at] = true
+			p.add(e)
+		}
 	}
 	if p.unnamed.Line > 0 && p.currency == "" {
 		p.Faults.Add(p.unnamed, NoCurrency.With())
@@ -108,7 +126,8 @@ func (l List) plan(tx *store.Tx) (*planner, error) {
 	if p.mode == store.ModeOrder && len(p.Changes) > 0 {
 		p.Notes = append(p.Notes, noAccounts.With())
 	}
-	return p, nil
+	p.canSkip = listimport.CanSkip(p.Faults, len(rows), NoCurrency)
+	return p
 }
 
 // Import plans anew and writes the changes, all or none. shown is the Digest of the plan that a person has confirmed, or ""

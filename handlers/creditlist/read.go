@@ -1,12 +1,13 @@
 // Package creditlist imports a shop's list of credit limits from a spreadsheet.
 //
 // ReadAs needs only the file, Preview compares it with the book, and Import writes the plan in one transaction, in the
-// frame of package listimport. A list with a fault changes nothing (TestAllFaultsAndNothingHalf), and no import touches
-// a balance.
+// frame of package listimport. A list with a fault changes nothing (TestAllFaultsAndNothingHalf) unless its odd rows are
+// left out, and no import touches a balance.
 package creditlist
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ type Choices struct {
 	Columns  spreadsheet.Choice // by Fields
 	Source   string             // whose customers the ids are: a source's name, spreadsheet.None for the shop's own, or "" to tell by the list
 	Sources  map[string]string  // the preset of each source in the settings, by its name
+	SkipOdd  bool               // rows with faults are left out, and the others count
 }
 
 // List is a file that was read.
@@ -40,7 +42,7 @@ type List struct {
 	unlimited int // rows without a limit
 	entries   []entry
 	report    listimport.Report
-	doubts    spreadsheet.Remarks
+	layout    listimport.Layout
 }
 
 type entry struct {
@@ -53,27 +55,30 @@ type entry struct {
 
 // ReadAs reads every sheet that has a column of customers and one of limits.
 func ReadAs(data []byte, opt Choices) List {
-	sheets, report := listimport.Read(data, append(allNames(), opt.Columns.Names()...))
+	file, report := listimport.Read(data, "customers", allNames(), opt.Columns)
 	l := List{opt: opt, report: report}
-	for _, s := range sheets {
+	for _, s := range file.Sheets {
 		at, header := spreadsheet.Place{Sheet: s.Name}, strings.Join(s.Header, ", ")
-		c, faults := findColumns(s, opt.Columns)
+		chosen := file.ChoiceFor(s)
+		c, faults := findColumns(s.Sheet, chosen)
+		faults = append(faults, chosenTwice(s, chosen)...)
 		if len(l.entries) == 0 && (len(s.Header) > len(l.Header) || len(c["limit"]) > 0) {
 			l.Header, l.Columns = s.Header, s.Named(c)
+			l.layout = file.Layout(s, shownFields, c)
 		}
 		switch limits := c["limit"]; {
-		case s.Header == nil:
-			l.report.LeaveOut(at, noHeader.With())
+		case s.Headless && len(chosen) == 0:
+			l.report.LeaveOut(at, NoHeader.With())
 		case faults != nil:
 			l.report.LeaveOut(at, faults...)
 		case len(limits) == 0:
 			l.report.LeaveOut(at, NoLimitColumn.With(header))
 		case len(c["id"])+len(c["name"]) == 0:
 			l.report.LeaveOut(at, NoCustomerColumn.With(header))
-		case !oneForEachCurrency(s, limits):
+		case !oneForEachCurrency(s.Sheet, limits):
 			l.report.Faults.Add(at, TwoLimitColumns.With(s.Header[limits[0]], s.Header[limits[1]]))
 		default:
-			l.readSheet(s, c)
+			l.readSheet(s.Sheet, c)
 		}
 	}
 	if len(l.entries) > maxLimits {
@@ -88,6 +93,18 @@ func ReadAs(data []byte, opt Choices) List {
 		l.report.Notes = append(l.report.Notes, withoutLimit.With(l.unlimited))
 	}
 	return l
+}
+
+// Layout says what each column was taken for.
+func (l List) Layout() listimport.Layout { return l.layout }
+
+// chosenTwice lets the id and the name share a column, since a small shop knows its customers by their names.
+func chosenTwice(s listimport.Sheet, chosen spreadsheet.Choice) spreadsheet.Remarks {
+	apart := maps.Clone(chosen)
+	if apart["id"] == apart["name"] {
+		delete(apart, "id")
+	}
+	return s.ChosenTwice(apart)
 }
 
 func oneForEachCurrency(s spreadsheet.Sheet, limits []int) bool {
@@ -106,12 +123,12 @@ var cutNumber = regexp.MustCompile(`^\D*[1-9]\d{0,2},\d{3}(\.\d+)?$`)
 func (l *List) readSheet(s spreadsheet.Sheet, c spreadsheet.Columns) {
 	at, limits := spreadsheet.Place{Sheet: s.Name}, c["limit"]
 	var read []string
-	for _, field := range append(slices.Clone(Fields), "company") {
+	for _, field := range shownFields {
 		for _, i := range c[field] {
 			read = append(read, s.Header[i])
 		}
 	}
-	if len(read) < len(s.Header) {
+	if len(l.entries) > 0 { // the layout shows those of the first sheet
 		l.report.Notes.Add(at, columnsRead.With(strings.Join(read, ", ")))
 	}
 	for _, i := range s.Find(balanceNames...) {
@@ -160,7 +177,7 @@ func (l *List) readLimits(s spreadsheet.Sheet, c spreadsheet.Columns, column int
 			e.faults = append(e.faults, negative.With(row.Cell(column).Text))
 		}
 		if whole, next := row.Cell(column).Text, row.Cell(column+1).Text; cutNumber.MatchString(whole+","+next) && !slices.Contains(slices.Concat(c["limit"], c["id"]), column+1) {
-			l.doubts.Add(row.Place, cutLimit.With(whole, next))
+			l.report.Doubts.Add(row.Place, cutLimit.With(whole, next))
 		}
 		if row.Faults != nil {
 			e.faults = row.Faults

@@ -14,6 +14,7 @@ var phrase = spreadsheet.Phrases(catalogues)
 // The remarks that a field of Choices answers.
 var (
 	NoCurrency       = phrase("no_currency")
+	NoHeader         = phrase("no_header")
 	NoLimitColumn    = phrase("no_limit_column")
 	NoCustomerColumn = phrase("no_customer_column")
 	TwoLimitColumns  = phrase("two_limit_columns")
@@ -25,7 +26,6 @@ var (
 
 // Faults.
 var (
-	noHeader         = phrase("no_header")
 	noSuchSource     = phrase("no_such_source")
 	noLimits         = phrase("no_limits")
 	scaledColumn     = phrase("scaled_column")

@@ -27,6 +27,7 @@ type Numbers struct {
 	point, comma  bool // some cell has only this reading
 	threeDecimals bool // such a cell has three decimals or more
 	chosen        string
+	whole         bool // the currency has no decimals
 }
 
 // Numbers learns the decimal mark of the columns. chosen is Point, Comma or "", and counts where their cells don't tell.
@@ -41,6 +42,13 @@ func (s Sheet) Numbers(chosen string, columns ...int) Numbers {
 			}
 		}
 	}
+	return n
+}
+
+// Whole reads the column in a currency without decimals. There 45.000 and 45,000 are both forty-five thousand, whatever
+// was chosen, unless another cell shows that the column is written with three decimals.
+func (n Numbers) Whole() Numbers {
+	n.whole = true
 	return n
 }
 
@@ -73,6 +81,9 @@ func (n Numbers) Read(c Cell, unit string) (m Money, faults Remarks) {
 
 // decide picks a reading, or none. 9.000 below 12.50 is more likely nine thousand typed by another person than nine.
 func (n Numbers) decide(point, comma string) string {
+	if n.whole && !n.threeDecimals {
+		return strings.ReplaceAll(point, ".", "")
+	}
 	byColumn := comma
 	if n.point {
 		byColumn = point

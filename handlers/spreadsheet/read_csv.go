@@ -70,20 +70,28 @@ func decode(data []byte) string {
 }
 
 // findSeparator returns the separator that gives the header the most known names, or else the most rows of its width.
+// If none gives a header, the first row stands for it.
 func findSeparator(text string, names []string) rune {
 	best, most := ',', 0
+	headless, mostCells := ',', 0
 	for _, separator := range "\t;,|" {
 		rows, _ := split(text, separator, 2*headerRows)
 		at, known := findHeader(rows, names)
-		score := known * 1000
+		alike := 0
 		for _, row := range rows {
-			if at >= 0 && len(row.Cells) == len(rows[at].Cells) {
-				score++
+			if len(row.Cells) == len(rows[max(at, 0)].Cells) {
+				alike++
 			}
 		}
-		if score > most {
-			best, most = separator, score
+		if at >= 0 && known*1000+alike > most {
+			best, most = separator, known*1000+alike
 		}
+		if at < 0 && alike > 0 && len(rows[0].Cells) > 1 && alike*len(rows[0].Cells) > mostCells {
+			headless, mostCells = separator, alike*len(rows[0].Cells)
+		}
+	}
+	if most == 0 {
+		return headless
 	}
 	return best
 }
@@ -96,6 +104,7 @@ func newReader(text string, separator rune, lazy bool) *csv.Reader {
 
 // split forgives stray quotation marks within a line, but not one that would swallow the following lines.
 func split(text string, separator rune, most int) (rows []Row, faults Remarks) {
+	text = quoteWhole(text, string(separator))
 	for r := newReader(text, separator, true); len(rows) < most; {
 		from := r.InputOffset()
 		values, err := r.Read()
@@ -105,7 +114,9 @@ func split(text string, separator rune, most int) (rows []Row, faults Remarks) {
 			return nil, fault(noTable)
 		}
 		line, _ := r.FieldPos(0)
-		if raw := strings.Trim(text[from:r.InputOffset()], "\n"); strings.Contains(raw, "\n") {
+		raw := strings.Trim(text[from:r.InputOffset()], "\n")
+		swallowsCells := strings.ContainsRune(values[len(values)-1], separator) && !strings.HasSuffix(raw, `"`)
+		if strings.Contains(raw, "\n") || swallowsCells {
 			if _, err := newReader(raw, separator, false).Read(); err != nil {
 				faults.Add(Place{Line: line}, openQuote.With())
 			}
@@ -117,15 +128,43 @@ func split(text string, separator rune, most int) (rows []Row, faults Remarks) {
 	return rows, faults
 }
 
-// findWideRows finds rows in which a separator has cut a value, as in 9,000.00 without quotation marks.
+// quoteWhole puts quotation marks around a cell that only begins with a quoted word, as `"Doña" mole` does in a list that
+// quotes no cell. A reader would look for that cell's end in the following ones. No well-formed file has such a cell.
+func quoteWhole(text, separator string) string {
+	if !strings.Contains(text, `"`) {
+		return text
+	}
+	var out strings.Builder
+	for line := range strings.Lines(text) {
+		cells := strings.Split(strings.TrimSuffix(line, "\n"), separator)
+		for i, cell := range cells {
+			if !strings.HasPrefix(cell, `"`) || strings.Contains(cell, `""`) || strings.Count(cell, `"`)%2 != 0 {
+				continue
+			}
+			cells[i] = strings.TrimRight(cell, " ")
+			if !strings.HasSuffix(cells[i], `"`) {
+				cells[i] = `"` + strings.ReplaceAll(cells[i], `"`, `""`) + `"`
+			}
+		}
+		out.WriteString(strings.Join(cells, separator))
+		out.WriteByte('\n')
+	}
+	return out.String()
+}
+
+// findWideRows finds rows in which a separator has cut a value, as in 9,000.00 without quotation marks. Without a header,
+// the first row gives the width.
 func (s Sheet) findWideRows() {
-	named := len(s.Header)
+	width, named := len(s.Header), len(s.Header)
 	for named > 0 && s.Header[named-1] == "" {
 		named--
 	}
-	someFit := slices.ContainsFunc(s.Rows, func(r Row) bool { return len(r.Cells) == len(s.Header) })
+	if s.Header == nil {
+		width = len(s.Rows[0].Cells)
+	}
+	someFit := slices.ContainsFunc(s.Rows, func(r Row) bool { return len(r.Cells) == width })
 	for i, r := range s.Rows {
-		if len(r.Cells) > len(s.Header) && (someFit || slices.ContainsFunc(r.Cells[named:], func(c Cell) bool { return c.Text != "" })) {
+		if len(r.Cells) > width && (someFit || slices.ContainsFunc(r.Cells[named:], func(c Cell) bool { return c.Text != "" })) {
 			s.Rows[i].Faults = fault(wideRow)
 		}
 	}

@@ -68,7 +68,8 @@ func (s *articleShop) export(lang string) string {
 	return out.String()
 }
 
-// has compares all articles, as the rows of their export. A code that the import made is written as *.
+// has compares all articles, as the rows of their export. A code that the import made is written as *. The columns from
+// the cost on follow a slash, if any is set.
 func (s *articleShop) has(want ...string) {
 	s.Helper()
 	var got []string
@@ -76,7 +77,8 @@ func (s *articleShop) has(want ...string) {
 		if strings.HasPrefix(line, "A-") {
 			line = "*" + line[12:]
 		}
-		got = append(got, strings.TrimSuffix(strings.Replace(line, ",MXN", "", 1), ",no"))
+		line = strings.Replace(strings.Replace(line, ",MXN", "", 1), ",no,", " / ", 1)
+		got = append(got, strings.TrimSuffix(strings.TrimSuffix(line, " / ,,0%,yes"), ",,,0%,yes"))
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		s.Errorf("articles (-want +got):\n%s", diff)
@@ -99,21 +101,22 @@ func TestExportsOfOtherTills(t *testing.T) {
 		want       []string
 	}{
 		{"Loyverse", twoShops, Options{}, "several shops: Centro, Sur",
-			[]string{"3,Canasta,variable,0,,piece,0%,'7501000000012", "1,Queso - Oaxaca,160.00,-11,2,kilo,24%,", "2,Queso - Panela,130.00,3,,kilo,24%,"}},
+			[]string{"3,Canasta,variable,,,piece,0%,'7501000000012 / ,,0%,no", "1,Queso - Oaxaca,160.00,-11,2,kilo,16%, / 90.00,,8%,yes",
+				"2,Queso - Panela,130.00,3,,kilo,16%, / 70.00,,8%,yes"}},
 		{"Loyverse, another shop", twoShops, Options{Shop: "sur"}, "line 3: “2” is not for sale",
-			[]string{"3,Canasta,variable,0,,piece,0%,'7501000000012", "1,Queso - Oaxaca,150.00,1.25,,kilo,24%,"}},
+			[]string{"3,Canasta,variable,,,piece,0%,'7501000000012 / ,,0%,no", "1,Queso - Oaxaca,150.00,1.25,,kilo,16%, / 90.00,,8%,yes"}},
 		{"Loyverse in Spanish", "Handle,REF,Nombre,Vendido por peso,Opción 1 valor,Coste,Codigo de barras,Seguir el Inventario,Precio [La Luz],En inventario [La Luz],Existencias bajas [La Luz],\"impuesto - \"\"IVA\"\" (16%)\"\n" +
-			"pan,10,Pan,N,,3,,Y,8,12.000,5.000,Y\n", Options{}, "", []string{"10,Pan,8.00,12,5,piece,16%,"}},
+			"pan,10,Pan,N,,3,,Y,8,12.000,5.000,Y\n", Options{}, "", []string{"10,Pan,8.00,12,5,piece,16%, / 3.00,,0%,yes"}},
 		{"Eleventa", "Codigo\tDescripcion\tPrecio Costo\tPrecio Venta\tPrecio Mayoreo\tInventario\tInv. Minimo\tDepartamento\r\n" +
 			"0750100\tPi\xf1ata 20\"\t$900.00\t$1,234.00\t$1,100.00\t4\t1\tFiesta\r\n9\tRecarga\t$0.00\t$50.00\t$0.00\tN/A\t0\t- Sin Departamento -\r\n", Options{Tax: "16"}, "",
-			[]string{`'0750100,"Piñata 20""",1234.00,4,1,piece,16%,`, "9,Recarga,50.00,0,,piece,16%,"}},
-		{"Eleventa, newer", "Código,Producto,P. Costo,P. Venta,Existencia,Tipo de Venta\n1,Frijol,$20.00,$38.00,12.345,GRANEL\n", Options{}, "", []string{"1,Frijol,38.00,12.3450,,kilo,0%,"}},
+			[]string{`'0750100,"Piñata 20""",1234.00,4,1,piece,16%, / 900.00,Fiesta,0%,yes`, "9,Recarga,50.00,,,piece,16%, / ,,0%,no"}},
+		{"Eleventa, newer", "Código,Producto,P. Costo,P. Venta,Existencia,Tipo de Venta\n1,Frijol,$20.00,$38.00,12.345,GRANEL\n", Options{}, "", []string{"1,Frijol,38.00,12.3450,,kilo,0%, / 20.00,,0%,yes"}},
 		{"Square", "Token,Item Name,Variation Name,Unit and Precision,SKU,GTIN,Price,Archived,Current Quantity Main St,New Quantity Main St,Stock Alert Count Main St,Tax - GST (5%)\n" +
 			"T1,Coffee,Regular,,,,3.50,N,8,,2,Y\nT2,Coffee,Beans,Kilogram (.000),B,,variable,Y,,,,N\n", Options{}, "",
-			[]string{"*,Coffee,3.50,8,2,piece,5%,", "B,Coffee - Beans,variable,0,,kilo,0%,,yes"}},
+			[]string{"*,Coffee,3.50,8,2,piece,5%,", "B,Coffee - Beans,variable,,,kilo,0%,,yes,,,0%,no"}},
 		{"Shopify", "Handle,Title,Type,Option1 Value,Variant SKU,Variant Inventory Qty,Variant Price,Variant Compare At Price,Variant Taxable,Variant Barcode,Image Src,Cost per item,Status\n" +
 			"cap,Cap,variable,Default Title,,3,90.00,120.00,FALSE,'012345678905,a.jpg,40,active\ntee,Tee,,S,'007,1,100.00,,TRUE,,,,active\ntee,,,M,,2,110.00,,TRUE,,,,\ntee,,,,,,,,,,b.jpg,,\n", Options{Tax: "16"}, "line 5: The row has no price",
-			[]string{"*,Cap,90.00,3,,piece,0%,'012345678905", "*,Tee - M,110.00,2,,piece,16%,", "'007,Tee - S,100.00,1,,piece,16%,"}},
+			[]string{"*,Cap,90.00,3,,piece,0%,'012345678905 / 40.00,variable,0%,yes", "*,Tee - M,110.00,2,,piece,16%,", "'007,Tee - S,100.00,1,,piece,16%,"}},
 		{"WooCommerce", "ID,Type,SKU,\"GTIN, UPC, EAN, or ISBN\",Name,Date sale price ends,Tax class,In stock?,Stock,Low stock amount,Sale price,Regular price,Parent\n" +
 			"1,variable,H,,Hoodie,,,1,,,,,\n2,variation,,96385074,Hoodie - Red,,parent,1,parent,,42,45,H\n3,simple,M,,Mug,2020-01-01,zero-rate,1,7,2,5,9,\n", Options{Tax: "16"}, "“Hoodie” only groups",
 			[]string{"*,Hoodie - Red,42.00,0,,piece,16%,96385074", "M,Mug,9.00,7,2,piece,0%,"}},
@@ -121,7 +124,8 @@ func TestExportsOfOtherTills(t *testing.T) {
 			"3,variation,T2,Tea - Tin,,20,T\n4,variable,,Rice,zero-rate,,\n5,variation,R1,Rice - Long,parent,30,id:4\n6,variation,X1,Orphan,parent,40,\n", Options{Tax: "16"}, "“parent”",
 			[]string{"X1,Orphan,40.00,0,,piece,16%,", "R1,Rice - Long,30.00,0,,piece,0%,", "T1,Tea - Green,10.00,0,,piece,0%,", "T2,Tea - Tin,20.00,0,,piece,16%,"}},
 		{"plain", "Mi lista\n\nArtículo;Precio (costo);Precio;Existencias;IVA;Código de barras\nBEBIDAS;;;;;\nAgua;5;12,50;1.200;0,16;7 501000 000012\nAgua;9;20,00;3;exento;96385074, 7501000000029\nArroz;9;31;2,5;;\nTotal;;63,50;;;\n", Options{}, "line 8: Left out as a row of totals",
-			[]string{"'7501000000012,Agua,12.50,1200,,piece,16%,'7501000000012", "96385074,Agua,20.00,3,,piece,0%,96385074 | 7501000000029", "*,Arroz,31.00,2.5,,kilo,0%,"}},
+			[]string{"'7501000000012,Agua,12.50,1200,,piece,16%,'7501000000012 / 5.00,,0%,yes", "96385074,Agua,20.00,3,,piece,0%,96385074 | 7501000000029 / 9.00,,0%,yes",
+				"*,Arroz,31.00,2.5,,kilo,0%, / 9.00,,0%,yes"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newArticleShop(t)
@@ -139,10 +143,10 @@ func TestAllFaultsAndNothingHalf(t *testing.T) {
 	s.apply("sku,name,price\nA,Agua,5\nB,Pan,x", "which currency", "line 3: “x”")
 	s.put(till.ArticleForm{SKU: "OLD", Name: "Sal", Currency: "MXN", Barcodes: []string{"012345678905"}})
 	s.apply("sku,name,price,stock,barcode,tax\nA,Agua,5.50,1,111111,\nB,Pan,mucho,dos,,si\nC,Col,5,1,7.50123E+12,\nD,Dos,5,1,0111111,\nA,Otra,5,1,,\n"+
-		"E,,5,1,,\nF,Flan,-5,1,,\nG,Gel,5.1234,1,,\nH,Haba,5,1,12345678905,\na,Ajo,5,1,,\nI,#REF!,5,1,,\nJ,Jugo,1,000.00,1,,\nK,Kiwi,5,7501000000012,,\n",
+		"E,,5,1,,\nF,Flan,-5,1,,\nG,Gel,0.0012,1,,\nH,Haba,5,1,12345678905,\na,Ajo,5,1,,\nI,#REF!,5,1,,\nJ,Jugo,1,000.00,1,,\nK,Kiwi,5,7501000000012,,\n",
 		"line 3: “mucho”", "line 3: “dos” is no quantity", "line 3: “si” is no tax", "line 4: “7.50123E+12” is a code that a spreadsheet has rounded",
 		"line 5: “0111111” is also the code or a barcode of “Agua” in line 2", "line 6: “A” is in line 2 too", "line 7: The article has no name", "line 8: The price “-5”",
-		"line 9: “5.1234” can't be a price", "line 10: “12345678905” is already the code or a barcode of your article “Sal”", "line 11: “a” is also",
+		"line 9: “0.0012” can't be a price", "line 10: “12345678905” is already the code or a barcode of your article “Sal”", "line 11: “a” is also",
 		"line 12: “#REF!”", "line 13: The row has more", "line 14: “7501000000012” is no quantity", `"applied":false`)
 	s.apply("Codigo,Descripcion,Precio Costo,Precio (sin IVA)\nA,Agua,5,6", "none of these columns has it")
 	s.apply("sku,name,price,stock\nA,Agua,5,1.250", "may have thousands or decimals")
@@ -193,7 +197,7 @@ func TestPlanThatHasGoneStale(t *testing.T) {
 	}
 	s.has()
 	s.put(till.ArticleForm{SKU: "A", Name: "Ajo", Price: "7", Currency: "MXN"})
-	if err := p.write(t.Context(), s.db, "test"); err != nil || p.Applied {
+	if written, err := p.write(t.Context(), s.db, "test"); err != nil || written > 0 {
 		t.Errorf("a plan from before the article was set is written: %v", err)
 	}
 	if now, err := list.Import(t.Context(), s.db, p.Digest(), "test"); err != nil || now.Applied {
@@ -205,7 +209,8 @@ func TestPlanThatHasGoneStale(t *testing.T) {
 func TestExportIsReadBack(t *testing.T) {
 	s := newArticleShop(t)
 	for i, name := range []string{"=1+1", "a; -b;=c", "'80s", "1/2", `"Ñ", <b>`, "Total", "@x"} {
-		s.put(till.ArticleForm{SKU: "0" + name, Name: name, Price: "1250", Currency: "CLP", Unit: till.Kilo, TaxRate: "0.5", Minimum: "1.255", Archived: i == 3,
+		s.put(till.ArticleForm{SKU: "0" + name, Name: name, Price: till.Typed(fmt.Sprint(1250 * i)), Currency: "CLP", Unit: till.Kilo, TaxRate: "0.5", Minimum: "1.255", Archived: i == 3,
+			Cost: []till.Typed{"", "0", "1.2550", "900"}[i%4], Department: name, Untracked: i%2 == 1, FirstTaxRate: []till.Typed{"", "0.5", "26.5"}[i%3],
 			Barcodes: []string{fmt.Sprint("0750100000001", i), fmt.Sprint("X-", i)}[:i%3]})
 	}
 	want := s.export("en")
@@ -246,7 +251,7 @@ func TestTillWaitsForAnotherProcess(t *testing.T) {
 	}
 }
 
-// BenchmarkLargestList prints for how long the first import of the largest list, and then one of new prices, keeps sales waiting.
+// BenchmarkLargestList prints how long the first import of the largest list is written, and then one of new prices.
 func BenchmarkLargestList(b *testing.B) {
 	for b.Loop() {
 		s := newArticleShop(b)
@@ -260,7 +265,7 @@ func BenchmarkLargestList(b *testing.B) {
 			if err != nil || len(p.Changes) != MostArticles {
 				b.Fatal(err, p.Faults)
 			}
-			if err := p.write(b.Context(), s.db, "test"); err != nil {
+			if _, err := p.write(b.Context(), s.db, "test"); err != nil {
 				b.Fatal(err)
 			}
 			b.ReportMetric(time.Since(began).Seconds(), step+"-s")

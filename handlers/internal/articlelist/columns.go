@@ -17,12 +17,15 @@ const (
 	code field = iota
 	name
 	price
+	cost
 	stock
 	barcode
 	minimum
 	unit
 	byWeight
 	tax
+	firstTax // on which the tax is due too
+	department
 	currency
 	archived
 	status
@@ -52,11 +55,17 @@ var headers = [fields]string{
 	name: `name nombre itemname productname articlename nombreproducto nombrearticulo title titulo producto product articulo article item
 		descripcion description descripcionproducto descripcionarticulo itemdescription productdescription concepto productos articulos`,
 	price: `precioventa pventa preciovta preciopublico precioalpublico ppublico precioventaalpublico pvp sellingprice salesprice retailprice
-		precioconiva pricewithtax priceincltax price precio variantprice preciomenudeo menudeo preciounitario punitario unitprice preciofinal precio1 precios venta`,
+		precioconiva pricewithtax priceincltax price precio variantprice preciomenudeo menudeo preciounitario punitario unitprice preciofinal precio1 precios venta
+		sellprice precioventa1 pvp1 price1 preciodetalle preciominorista`,
+	cost: `costwithouttax costosinimpuesto cost costo coste preciocosto pcosto preciocoste costprice costperitem unitcost defaultunitcost costounitario costou
+		preciocompra pcompra purchaseprice purchasecost buyprice buyingprice supplyprice costocompra ultimocosto costopromedio costgoods compra`,
+	department: `department departamento depto dpto reportingcategory category categoria categories categorias linea familia rubro grupo seccion sector
+		productcategory categoriaproducto categoryname nombrecategoria`,
+	firstTax: `firsttax primerimpuesto ieps tasaieps porcentajeieps`,
 	stock: `stock existencias existencia inventario instock currentquantity cantidadactual variantinventoryqty inventoryquantity inventory onhand qtyonhand quantityonhand
-		stockquantity stockqty stocklevel currentstock stockactual existenciaactual inventarioactual inventarioinicial stockinicial quantity qty cantidad cant exist`,
-	barcode: `barcode barcodes variantbarcode codigobarras codigosbarras codigobarra codbarras codbarra barras gtin ean ean13 upc upcean eanupc gtinupceanorisbn gtinupceanoisbn`,
-	minimum: `minimum minimo min lowstock existenciasbajas stockalertcount lowstockamount cantidadbajoinventario invminimo inventariominimo stockminimo stockmin
+		stockquantity stockqty stocklevel currentstock stockactual existenciaactual inventarioactual inventarioinicial stockinicial quantity qty cantidad cant exist inv`,
+	barcode: `barcode barcodes variantbarcode codigobarras codigosbarras codigobarra codbarras codbarra cbarras barras gtin ean ean13 upc upcean eanupc gtinupceanorisbn gtinupceanoisbn`,
+	minimum: `minimum minimo min lowstock existenciasbajas stockalertcount lowstockamount cantidadbajoinventario cantidadbajostock invminimo invmin inventariominimo stockminimo stockmin
 		existenciaminima existenciasminimas cantidadminima minimumstock minstock reorderpoint reorderlevel puntoreorden`,
 	unit:         `unit unidad unidadmedida unidadventa unitmeasure uom um unitandprecision tipoventa sevende sevendepor soldby`,
 	byWeight:     `soldbyweight vendidoporpeso byweight weighed porpeso granel agranel`,
@@ -71,10 +80,9 @@ var headers = [fields]string{
 	option3:      `option3value opcion3valor`,
 	kind:         `type tipo`,
 	defaultPrice: `defaultprice preciopordefecto preciopredeterminado`,
-	regularPrice: `regularprice precionormal precioregular`,
-	salePrice:    `saleprice preciorebajado`,
-	saleDates:    `datesalepriceends datesalepricestarts diaqueterminaelpreciorebajado diaqueempiezaelpreciorebajado`,
-	tracked:      `trackstock seguirelinventario usainventario`,
+	regularPrice: `regularprice precionormal precioregular preciohabitual`,
+	salePrice:    `saleprice preciorebajado preciooferta precioconrebaja`,
+	tracked:      `trackstock seguirelinventario usainventario llevainventario controlainventario trackinventory managestock`,
 	forSale:      `availableforsale disponibleparaventa disponiblesparaventa enabled`,
 	taxable:      `varianttaxable chargetax taxable taxstatus estadoimpuesto`,
 	taxClass:     `taxclass claseimpuesto`,
@@ -85,6 +93,7 @@ var (
 	ofShop       = regexp.MustCompile(`^(.+?) ?\[(.+)\]$`)                                         // Loyverse
 	ofLocation   = regexp.MustCompile(`^(Current Quantity|Stock Alert Count|Price|Enabled) (.+)$`) // Square
 	notThePrice  = regexp.MustCompile(`\b(cost[eo]?|compra|purchase|proveedor|mayoreo|wholesale|(sin|mas|antes de) (iva|impuestos?)|without|excl?|net|neto|cents|centavos)\b`)
+	datesOffer   = regexp.MustCompile(`^(date|dia|fecha)\b.*\b(sale price|rebaj\w+|oferta)\b`) // each of WooCommerce's translations has its own words
 	rateInHeader = regexp.MustCompile(`(?i)^(?:tax|impuesto|iva|ieps|vat)\b.*?([\d.,]+) ?%\)?$`)
 )
 
@@ -96,12 +105,20 @@ type columns struct {
 	shop  string   // the one that is read
 
 	codeIsID bool // the sheet has no codes, so its ids serve as such
+	isOwn    bool // the sheet is comanda's own export
+
+	named     [fields][]int // all columns with one of the field's known headings
+	chosen    [fields]bool  // by a person
+	doubts    spreadsheet.Remarks
+	questions spreadsheet.Remarks // a person must choose a column
+	ifNew     spreadsheet.Remarks // likewise, if the sheet has a new article
 }
 
 // taxColumn says with yes or no whether one tax applies.
 type taxColumn struct {
 	index int
 	rate  money.Amount
+	field field // tax or firstTax
 }
 
 // splitShop takes the name of a shop off a header.
@@ -121,7 +138,7 @@ func findColumns(header []string, shop string) (c columns) {
 	for i, h := range header {
 		if m := rateInHeader.FindStringSubmatch(h); m != nil {
 			if rate, err := till.Typed(m[1]).Rate(); err == nil {
-				c.taxes = append(c.taxes, taxColumn{i, rate})
+				c.taxes = append(c.taxes, taxColumn{i, rate, taxOf(h)})
 				continue
 			}
 		}
@@ -141,13 +158,28 @@ func findColumns(header []string, shop string) (c columns) {
 		found := slices.DeleteFunc(common.Find(strings.Fields(names)...), func(i int) bool {
 			return (field(f) == price && notThePrice.MatchString(spreadsheet.Words(header[i]))) || (field(f) == stock && strings.Contains(header[i], "?"))
 		})
-		if field(f) != barcode && field(f) != saleDates {
+		c.named[f] = found
+		if field(f) != barcode {
 			found = found[:min(len(found), 1)]
 		}
 		c.of[f] = append(own.Find(strings.Fields(names)...), found...)
 	}
+	for i, h := range header {
+		if datesOffer.MatchString(spreadsheet.Words(h)) {
+			c.of[saleDates] = append(c.of[saleDates], i)
+		}
+	}
+	c.isOwn = isOwnExport(header)
 	c.settle()
 	return c
+}
+
+// taxOf says which of an article's taxes a heading names. Mexico's IVA is due on its IEPS too.
+func taxOf(heading string) field {
+	if slices.Contains(strings.Fields(spreadsheet.Words(heading)), "ieps") {
+		return firstTax
+	}
+	return tax
 }
 
 // settle decides on the columns whose meaning depends on others.
@@ -156,7 +188,10 @@ func (c *columns) settle() {
 		if len(c.of[price]) == 0 {
 			c.of[price] = c.of[salePrice]
 		}
-		c.of[kind], c.of[salePrice] = nil, nil
+		if c.has(handle) { // Shopify's type is the shop's own word, and its category is from a list of Shopify's
+			c.of[department] = slices.Concat(c.of[kind], c.of[department])
+		}
+		c.of[kind], c.of[salePrice], c.of[saleDates] = nil, nil, nil
 	}
 	c.of[price] = slices.Concat(c.of[price], c.of[defaultPrice], c.of[regularPrice])
 	if len(c.of[code]) == 0 {
@@ -166,6 +201,11 @@ func (c *columns) settle() {
 
 func (c *columns) has(some ...field) bool {
 	return slices.ContainsFunc(some, func(f field) bool { return len(c.of[f]) > 0 })
+}
+
+// isExport reports whether the headings are those of a program that is known, so that they mean what they say.
+func (c *columns) isExport() bool {
+	return c.isOwn || len(c.shops) > 0 || c.has(handle) || (c.has(vendorID) && c.has(regularPrice))
 }
 
 // read names the columns that a person would want to check.

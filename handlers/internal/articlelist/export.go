@@ -3,6 +3,7 @@ package articlelist
 import (
 	"context"
 	"regexp"
+	"slices"
 	"strings"
 
 	"comanda/handlers/spreadsheet"
@@ -44,9 +45,17 @@ func Export(ctx context.Context, db *store.DB, lang string) (spreadsheet.Table, 
 			price = number(a.Price)
 		}
 		t.Rows = append(t.Rows, []spreadsheet.Cell{text(a.SKU), text(a.Name), price, spreadsheet.Text(string(a.Currency)), number(a.Stock), number(a.Minimum),
-			spreadsheet.Text(units[a.Unit]), spreadsheet.Text(a.TaxRate.String() + "%"), text(strings.Join(a.Barcodes, " | ")), spreadsheet.Text(flags[a.Archived])})
+			spreadsheet.Text(units[a.Unit]), spreadsheet.Text(a.TaxRate.String() + "%"), text(strings.Join(a.Barcodes, " | ")), spreadsheet.Text(flags[a.Archived]),
+			number(a.Cost), text(a.Department), spreadsheet.Text(a.FirstTaxRate.String() + "%"), spreadsheet.Text(flags[!a.Untracked])})
 	})
 	return t, err
+}
+
+// isOwnExport knows an export by the columns that every release has written.
+func isOwnExport(header []string) bool {
+	const always = 10
+	begins := func(own string) bool { return slices.Equal(header[:always], strings.Split(own, ",")[:always]) }
+	return len(header) >= always && (begins(exportHeader.EN) || begins(exportHeader.ES))
 }
 
 var (

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"comanda/handlers/internal/listimport"
 	"comanda/handlers/spreadsheet"
@@ -19,13 +18,14 @@ import (
 
 // Change is an article that an import adds or changes. Only a new one has a Stock.
 type Change struct {
-	till.Article
+	till.CostedArticle
 	Was    *till.Article `json:"was"`               // nil for a new one; without its stock, which sales change
 	Fields []string      `json:"changed,omitempty"` // by their names in JSON
 
 	VendorID till.VendorID `json:"vendor_id,omitzero"` // if that is new to it
 
-	takesID bool
+	takesID     bool
+	foundByName bool // its row has no code
 }
 
 // Plan is the difference between a list and the shop's articles. With Faults it has no Changes.
@@ -36,10 +36,15 @@ type Plan struct {
 	Unchanged int                 `json:"unchanged"`
 	Skipped   spreadsheet.Remarks `json:"skipped,omitempty"`
 	Faults    spreadsheet.Remarks `json:"faults,omitempty"`
+	Odd       spreadsheet.Remarks `json:"odd,omitempty"` // the faults of the rows that are left out
+	Doubts    spreadsheet.Remarks `json:"doubts,omitempty"`
 	Notes     spreadsheet.Remarks `json:"notes,omitempty"`
+	Columns   []listimport.Column `json:"columns,omitempty"`
 	Applied   bool                `json:"applied"`
+	Saved     int                 `json:"saved,omitempty"` // without Applied: the articles that were saved before another person changed some
 
-	mark int64 // from before the articles were read
+	canSkip bool
+	mark    int64 // from before the articles were read
 }
 
 // Digest is the same for two plans only if they make the same changes.
@@ -51,50 +56,14 @@ func (p Plan) Digest() string {
 
 // Summary is for the pages and commands that all imports share.
 func (p Plan) Summary() listimport.Summary {
-	return listimport.Summary{Changes: len(p.Changes), Faults: p.Faults, Notes: p.Notes, Applied: p.Applied}
-}
-
-// Import plans anew and writes the changes. shown is the Digest of the plan that a person has confirmed, or "" for any
-// plan. Applied is false if the list has faults or the plan is another one now. Sales would wait for a plan that is made
-// within the write, so it begins again if an article was set meanwhile.
-func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan, error) {
-	for range 5 {
-		p, err := l.Preview(ctx, db)
-		if err != nil {
-			return p, err
-		}
-		if !listimport.Confirmed(p, shown) {
-			return p, nil
-		}
-		if err := p.write(ctx, db, who); err != nil {
-			return p, err
-		}
-		if p.Applied {
-			return p, nil
-		}
-	}
-	return Plan{}, fmt.Errorf("articles are being changed all the time, so import the list again later: %w", store.ErrBusy)
-}
-
-// write leaves Applied false if an article was set after the plan began.
-func (p *Plan) write(ctx context.Context, db *store.DB, who string) error {
-	if p.Applied = len(p.Changes) == 0; p.Applied {
-		return nil
-	}
-	changes := make([]store.ArticleChange, len(p.Changes))
-	for i, c := range p.Changes {
-		changes[i] = store.ArticleChange{Article: c.Article, Was: c.Was, VendorID: c.VendorID, TakesID: c.takesID}
-	}
-	return db.Accept(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
-		p.Applied, err = tx.ImportArticles(changes, p.mark, who)
-		return err
-	})
+	return listimport.Summary{Changes: len(p.Changes), Faults: p.Faults, Doubts: p.Doubts, Notes: p.Notes, Odd: p.Odd, CanSkip: p.canSkip, Saved: p.Saved,
+		Applied: p.Applied}
 }
 
 type planner struct {
 	Plan
 	opt        Options
-	currency   till.Currency // of the shop's articles, or ""
+	shop       till.Shop // without articles, its currency is that of its set-up
 	keepsStock bool
 
 	known  []*till.Article
@@ -108,7 +77,15 @@ type planner struct {
 	listedKnown map[*till.Article]spreadsheet.Place
 	results     []result
 	added       []Change
-	counts      map[spreadsheet.Phrase]int // of the rows that a note is true of
+	staying     map[*till.Article]bool      // the articles of the rows that are left out
+	asked       map[spreadsheet.Phrase]bool // the faults that are given once for the whole list
+	tallies     map[spreadsheet.Phrase]tally
+}
+
+// tally counts the rows that a note or a doubt is true of.
+type tally struct {
+	rows  int
+	first spreadsheet.Place
 }
 
 // result is an article as a row leaves it.
@@ -116,13 +93,13 @@ type result struct {
 	at    spreadsheet.Place
 	name  string
 	codes []string // none if it is archived
+	was   *till.Article
 }
 
 // Preview compares the list with the shop's articles.
 func (l List) Preview(ctx context.Context, db *store.DB) (Plan, error) {
-	p := planner{Plan: Plan{Faults: slices.Clone(l.report.Faults), Notes: slices.Clone(l.report.Notes), Skipped: l.skipped}, opt: l.opt,
-		bySKU: map[string]*till.Article{}, byKey: map[string]*till.Article{}, listed: map[string]spreadsheet.Place{}, counts: map[spreadsheet.Phrase]int{},
-		listedKnown: map[*till.Article]spreadsheet.Place{}}
+	p := planner{opt: l.opt, bySKU: map[string]*till.Article{}, byKey: map[string]*till.Article{}}
+	p.Plan = Plan{Faults: slices.Clone(l.report.Faults), Doubts: l.report.Doubts, Notes: l.report.Notes, Skipped: l.skipped, Columns: l.layout.Columns}
 	if len(l.entries) > 0 {
 		if err := p.readShop(ctx, db); err != nil {
 			return Plan{}, err
@@ -131,34 +108,68 @@ func (l List) Preview(ctx context.Context, db *store.DB) (Plan, error) {
 			return Plan{}, err
 		}
 	}
+	// All rows say which article is whose, or another row could take that of a row that is left out.
 	meanings := p.identify(l.entries)
-	p.given = givenCodes(l.entries, meanings)
-	for i, e := range l.entries {
-		p.add(e, meanings[i])
+	if !l.opt.SkipOdd {
+		return p.plan(l.entries, meanings, nil), nil
 	}
-	p.checkCodes()
-	for _, note := range []spreadsheet.Phrase{renamed, codesMade, needMatch, pricesOpen, NoTax, kilosGuessed, stockKept, stockElsewhere} {
-		if n := p.counts[note]; n > 0 {
-			p.Notes = append(p.Notes, note.With(n))
+	plan, odd := listimport.WithoutOdd(func(leftOut listimport.Places) Plan { return p.plan(l.entries, meanings, leftOut) })
+	plan.Odd = odd
+	return plan, nil
+}
+
+// plan works on a copy of the planner, so it can be called again with other rows left out.
+func (p planner) plan(entries []entry, meanings []meaning, leftOut listimport.Places) Plan {
+	p.Faults, p.Doubts, p.Notes = slices.Clone(p.Faults), slices.Clone(p.Doubts), slices.Clone(p.Notes)
+	p.listed, p.listedKnown = make(map[string]spreadsheet.Place, len(entries)), map[*till.Article]spreadsheet.Place{}
+	p.asked, p.tallies = map[spreadsheet.Phrase]bool{}, map[spreadsheet.Phrase]tally{}
+	p.given, p.staying = givenCodes(entries, meanings, leftOut), stayingArticles(entries, meanings, leftOut)
+	p.results = make([]result, 0, len(entries))
+	for i, e := range entries {
+		if !leftOut[e.at] {
+			p.add(e, meanings[i])
 		}
 	}
-	slices.SortStableFunc(p.Faults, func(a, b spreadsheet.Remark) int {
-		return cmp.Or(strings.Compare(a.Place.Sheet, b.Place.Sheet), a.Place.Line-b.Place.Line)
-	})
+	p.checkCodes()
+	p.sumUp()
+	listimport.SortByPlace(p.Faults)
+	p.canSkip = listimport.CanSkip(p.Faults, len(entries)-len(leftOut), OtherShop, IDOfAnother)
 	p.New, p.Changed, p.Changes = len(p.added), len(p.Changes), append(p.Changes, p.added...)
 	if len(p.Faults) > 0 || p.Changes == nil {
 		p.New, p.Changed, p.Changes = 0, 0, []Change{}
 	}
-	return p.Plan, nil
+	return p.Plan
+}
+
+// sumUp turns the tallies into doubts and notes.
+func (p *planner) sumUp() {
+	for _, doubt := range []spreadsheet.Phrase{namesMissing, codesShared, pricesZero, pricesFree, pricesRounded, soldAtLoss, costsForeign} {
+		if t := p.tallies[doubt]; t.rows > 0 {
+			p.Doubts = append(p.Doubts, doubt.With(t.rows, t.first))
+		}
+	}
+	for _, note := range []spreadsheet.Phrase{costsWithTax, costsWithoutTax, renamed, codesMade, needMatch, pricesOpen, NoTax, kilosGuessed, noStockKept, stockKept, stockElsewhere} {
+		if t := p.tallies[note]; t.rows > 0 {
+			p.Notes = append(p.Notes, note.With(t.rows))
+		}
+	}
 }
 
 func (p *planner) readShop(ctx context.Context, db *store.DB) error {
 	err := db.View(ctx, func(tx *store.Tx) error {
 		var faults [3]error
 		p.mark, faults[0] = tx.StockMark()
-		p.currency, faults[1] = tx.ArticlesCurrency()
+		p.shop, faults[1] = tx.TillShop()
 		p.keepsStock, faults[2] = tx.KeepsStock()
-		return cmp.Or(faults[:]...)
+		if err := cmp.Or(faults[:]...); err != nil {
+			return err
+		}
+		if p.shop.Currency != "" {
+			return nil
+		}
+		setUp, err := tx.SetUp()
+		p.shop.Currency = till.Currency(setUp.Currency)
+		return err
 	})
 	if err != nil {
 		return err
@@ -173,14 +184,33 @@ func (p *planner) readShop(ctx context.Context, db *store.DB) error {
 }
 
 // givenCodes has the keys of the codes and barcodes that the list gives, each with the code of its article.
-func givenCodes(entries []entry, meanings []meaning) map[string]string {
+func givenCodes(entries []entry, meanings []meaning, leftOut listimport.Places) map[string]string {
 	given := make(map[string]string, len(entries))
 	for i, e := range entries {
+		if leftOut[e.at] {
+			continue
+		}
 		for _, code := range append([]string{meanings[i].sku}, e.Barcodes...) {
 			given[till.CodeKey(code)] = meanings[i].sku
 		}
 	}
 	return given
+}
+
+// stayingArticles are those that only rows which are left out mean.
+func stayingArticles(entries []entry, meanings []meaning, leftOut listimport.Places) map[*till.Article]bool {
+	staying := map[*till.Article]bool{}
+	for i, e := range entries {
+		if leftOut[e.at] && meanings[i].was != nil {
+			staying[meanings[i].was] = true
+		}
+	}
+	for i, e := range entries {
+		if !leftOut[e.at] {
+			delete(staying, meanings[i].was)
+		}
+	}
+	return staying
 }
 
 func (p *planner) add(e entry, m meaning) {
@@ -198,42 +228,50 @@ func (p *planner) add(e entry, m meaning) {
 		form = p.fresh(e)
 	}
 	form.SKU = m.sku
-	if p.opt.AddTax && e.Price != "" {
-		form.Price = withTax(form)
+	if holder := p.bySKU[m.sku]; p.staying[holder] { // it would have got another code
+		p.Faults.Add(e.at, codeTaken.With(m.sku, holder.Name))
+		return
 	}
 	first, twice := p.listed[m.sku]
 	if !twice {
 		first, twice = p.listedKnown[m.was]
 	}
 	if twice {
-		p.Faults.Add(e.at, listedTwice.With(cmp.Or(e.SKU, e.Name, m.sku), first))
+		called := cmp.Or(e.SKU, e.Name, m.sku)
+		if slices.Contains(e.Barcodes, m.sku) {
+			called = m.sku
+		}
+		p.Faults.Add(e.at, listedTwice.With(called, first))
 		return
 	}
 	p.listed[m.sku] = e.at
 	a, ok := p.check(e.at, form)
+	hasPrice, hasCost := p.setPrice(e, &a), p.setCost(e, &a)
 	if m.was != nil {
 		p.listedKnown[m.was] = e.at
 		a.KeepCodes(*m.was, func(code string) bool { return cmp.Or(p.given[till.CodeKey(code)], m.sku) != m.sku })
 	}
 	if !form.Archived {
-		p.results = append(p.results, result{e.at, form.Name, slices.Concat([]string{m.sku}, form.Barcodes, a.FormerCodes)})
+		p.results = append(p.results, result{e.at, form.Name, slices.Compact(slices.Concat([]string{m.sku}, form.Barcodes, a.FormerCodes)), m.was})
 	}
-	if ok {
+	if ok && hasPrice && hasCost {
 		p.addChange(e, m, a)
 	}
 }
 
 func (p *planner) addChange(e entry, m meaning, a till.Article) {
-	c := Change{Article: a, Was: m.was, Fields: differences(m.was, a), takesID: m.takesID}
+	c := Change{CostedArticle: a.Costed(), Was: m.was, Fields: differences(m.was, a), takesID: m.takesID, foundByName: e.SKU == "" && e.identity == ""}
+	p.count(codesShared, e, e.sharesCode)
+	p.count(soldAtLoss, e, a.SellsAtLoss())
 	hasID := m.was != nil && p.ids.imported[e.id] == m.was
 	if e.id.ID != "" && !hasID {
 		c.VendorID = e.id
 	}
 	hasOwnCode := e.SKU != "" || (m.was != nil && m.sku != till.MadeCode(cmp.Or(e.identity, store.Fold(e.Name))))
 	hasOrdersID := e.id.ID != "" && !e.id.IsHandle()
-	p.count(needMatch, !hasOwnCode && !hasOrdersID && p.keepsStock)
+	p.count(needMatch, e, !hasOwnCode && !hasOrdersID && p.keepsStock)
 	if m.was == nil {
-		if p.keepsStock {
+		if p.keepsStock && !a.Untracked {
 			c.Stock = e.stock
 		}
 		p.added = append(p.added, c)
@@ -242,7 +280,7 @@ func (p *planner) addChange(e entry, m meaning, a till.Article) {
 	if c.VendorID.ID != "" {
 		c.Fields = append(c.Fields, "vendor_id")
 	}
-	p.count(renamed, m.was.SKU != a.SKU)
+	p.count(renamed, e, m.was.SKU != a.SKU)
 	if len(c.Fields) == 0 {
 		p.Unchanged++
 		return
@@ -250,58 +288,70 @@ func (p *planner) addChange(e entry, m meaning, a till.Article) {
 	p.Changes = append(p.Changes, c)
 }
 
-// withTax is a form's price with its tax added. The form's check names a price or a rate that can't be read.
-func withTax(f till.ArticleForm) till.Typed {
-	price, err := f.Price.Money(f.Currency)
-	rate, unread := f.TaxRate.Rate()
-	if err != nil || unread != nil {
-		return f.Price
-	}
-	hundred := money.Whole(100)
-	return till.Typed(price.Of(hundred.Add(rate), hundred, price.Places()).String())
-}
-
-func (p *planner) count(note spreadsheet.Phrase, applies bool) {
+func (p *planner) count(remark spreadsheet.Phrase, e entry, applies bool) {
 	if applies {
-		p.counts[note]++
+		t := p.tallies[remark]
+		p.tallies[remark] = tally{t.rows + 1, cmp.Or(t.first, e.at)}
 	}
 }
 
-// fresh is the form of a new article.
+// ask adds a fault of the whole list, once.
+func (p *planner) ask(question spreadsheet.Remark) {
+	if !p.asked[question.Phrase] {
+		p.asked[question.Phrase] = true
+		p.Faults = append(p.Faults, question)
+	}
+}
+
+// fresh is the form of a new article, without its price and its cost.
 func (p *planner) fresh(e entry) till.ArticleForm {
-	for _, fault := range e.ifNew {
-		if fault.Phrase != noPriceColumn || !p.Faults.Has(noPriceColumn) {
-			p.Faults.Add(e.at, fault)
-		}
+	p.Faults.Add(e.at, e.ifNew...)
+	for _, question := range e.questions {
+		p.ask(question)
 	}
 	f := e.ArticleForm
 	f.Archived = e.archived != nil && *e.archived
-	f.Currency, f.TaxRate = cmp.Or(f.Currency, till.Currency(p.opt.Currency), p.currency), cmp.Or(f.TaxRate, till.Typed(p.opt.Tax))
+	f.Currency, f.TaxRate = cmp.Or(f.Currency, till.Currency(p.opt.Currency), p.shop.Currency), cmp.Or(f.TaxRate, till.Typed(p.opt.Tax))
 	if f.Unit == "" && e.stock != nil && e.stock.Places() > 0 {
 		f.Unit = till.Kilo
 	}
-	p.count(kilosGuessed, f.Unit != e.Unit)
-	p.count(codesMade, e.SKU == "")
-	p.count(pricesOpen, f.Price == "")
-	p.count(NoTax, f.TaxRate == "")
-	p.count(stockElsewhere, e.stock != nil && !p.keepsStock)
+	f.Untracked = e.blankStock
+	if e.tracked != nil {
+		f.Untracked = !*e.tracked
+	}
+	p.count(noStockKept, e, f.Untracked)
+	p.count(namesMissing, e, e.Name == "" && e.ifNew == nil)
+	p.count(kilosGuessed, e, f.Unit != e.Unit)
+	p.count(codesMade, e, e.SKU == "")
+	p.count(pricesOpen, e, e.price.text == "" && !e.zeroPrice)
+	p.count(NoTax, e, f.TaxRate == "")
+	p.count(stockElsewhere, e, e.stock != nil && !p.keepsStock)
 	return f
 }
 
-// over is the form of a known article, with what the row gives.
+// over is the form of a known article, with what the row gives but for its price and its cost.
 func (p *planner) over(e entry, was till.Article) till.ArticleForm {
-	f := till.ArticleForm{Name: cmp.Or(e.Name, was.Name), Barcodes: was.Barcodes, Unit: cmp.Or(e.Unit, was.Unit), Price: typed(was.Price), Currency: was.Currency,
-		TaxRate: cmp.Or(e.TaxRate, typed(&was.TaxRate)), Minimum: cmp.Or(e.Minimum, typed(was.Minimum)), Archived: *cmp.Or(e.archived, &was.Archived)}
-	kept := was.Form()
-	f.Cost, f.Department, f.Untracked, f.FirstTaxRate = kept.Cost, kept.Department, kept.Untracked, kept.FirstTaxRate
-	if e.Price != "" || e.openPrice {
-		f.Price, f.Currency = e.Price, cmp.Or(e.Currency, till.Currency(p.opt.Currency), was.Currency)
+	f := was.Form()
+	f.Name, f.Department = cmp.Or(e.Name, f.Name), cmp.Or(e.Department, f.Department)
+	f.Unit, f.Minimum = cmp.Or(e.Unit, f.Unit), cmp.Or(e.Minimum, f.Minimum)
+	f.TaxRate, f.FirstTaxRate = cmp.Or(e.TaxRate, f.TaxRate), cmp.Or(e.FirstTaxRate, f.FirstTaxRate)
+	if e.archived != nil {
+		f.Archived = *e.archived
+	}
+	if e.tracked != nil {
+		f.Untracked = !*e.tracked
+	}
+	if e.price.text != "" || e.openPrice {
+		f.Price, f.Currency = "", cmp.Or(e.Currency, till.Currency(p.opt.Currency), was.Currency)
+	}
+	if f.Currency != was.Currency {
+		f.Cost = "" // it was in the other currency
 	}
 	sameKey := func(a, b string) bool { return till.CodeKey(a) == till.CodeKey(b) }
 	if len(e.Barcodes) > 0 && !slices.EqualFunc(e.Barcodes, was.Barcodes, sameKey) {
 		f.Barcodes = e.Barcodes
 	}
-	p.count(stockKept, e.stock != nil)
+	p.count(stockKept, e, e.stock != nil)
 	return f
 }
 
@@ -315,9 +365,7 @@ func typed(a *money.Amount) till.Typed {
 // check has the till's own rules judge a form.
 func (p *planner) check(at spreadsheet.Place, f till.ArticleForm) (_ till.Article, ok bool) {
 	if f.Currency == "" {
-		if !p.Faults.Has(NoCurrency) {
-			p.Faults = append(p.Faults, NoCurrency.With())
-		}
+		p.ask(NoCurrency.With())
 		f.Currency = "KWD" // it has the most decimals, so the row's other faults are found
 	}
 	a, err := f.Article("")
@@ -350,6 +398,8 @@ func differences(was *till.Article, a till.Article) (fields []string) {
 		{"name", was.Name == a.Name}, {"price", typed(was.Price) == typed(a.Price)}, {"currency", was.Currency == a.Currency},
 		{"barcodes", slices.Equal(was.Barcodes, a.Barcodes)}, {"unit", was.Unit == a.Unit}, {"tax_rate", was.TaxRate.Equal(a.TaxRate)},
 		{"minimum", typed(was.Minimum) == typed(a.Minimum)}, {"archived", was.Archived == a.Archived},
+		{"cost", typed(was.Cost) == typed(a.Cost)}, {"department", was.Department == a.Department}, {"untracked", was.Untracked == a.Untracked},
+		{"first_tax_rate", was.FirstTaxRate.Equal(a.FirstTaxRate)},
 	} {
 		if !f.same {
 			fields = append(fields, f.name)
@@ -366,6 +416,15 @@ func (p *planner) checkCodes() {
 			owner := &result{name: a.Name}
 			for _, code := range a.Codes() {
 				owners[till.CodeKey(code)] = owner
+			}
+		}
+	}
+	// An article that keeps a code has the first right to it, so the fault is the other row's.
+	for i, r := range p.results {
+		for _, code := range r.codes {
+			key := till.CodeKey(code)
+			if r.was != nil && p.byKey[key] == r.was && owners[key] == nil {
+				owners[key] = &p.results[i]
 			}
 		}
 	}

@@ -1,9 +1,10 @@
 // Package articlelist imports a shop's articles from a spreadsheet, and exports them.
 //
-// Read needs only the file. Preview compares it with the shop's articles, and Import writes the plan in one transaction,
-// in the frame of package listimport. A list with a fault changes nothing (TestAllFaultsAndNothingHalf). Only a new
-// article takes its stock from a list, and an empty or missing cell leaves a known article as it is
-// (TestSecondImport).
+// Read needs only the file. It finds the columns by their headings (columns.go) and a person's choice (choose.go), and
+// holds them against their values (guess.go). Preview compares the rows with the shop's articles, and Import writes the
+// plan in pieces, in the frame of package listimport. A list with a fault changes nothing (TestAllFaultsAndNothingHalf),
+// unless its odd rows are left out. Only a new article takes its stock from a list, and an empty or missing cell leaves a
+// known article as it is (TestSecondImport).
 //
 // Each habit of a vendor follows from the columns that a sheet has. So does the vendor whose ids it has (ids.go), and
 // identify.go finds each row's article by these and its other names.
@@ -19,17 +20,20 @@ import (
 	"comanda/schema/till"
 )
 
-// MostArticles bounds a list, since sales wait for its transaction.
+// MostArticles bounds a list, since all of it is planned in memory.
 const MostArticles = 100_000
 
 // Options say what a file leaves open.
 type Options struct {
-	Currency string // of prices that name none; "" means that of the shop's articles
+	Currency string // of prices that name none; "" means that of the shop's articles, or else of its set-up
 	Decimal  string // spreadsheet.Point, spreadsheet.Comma or ""
 	Shop     string // whose prices and stock are read, if the file has several; "" means the first
 	Tax      string // the rate of new articles that have none in the file
 	AddTax   bool   // the file's prices lack the tax
 	IDs      string // FollowIDs or IgnoreIDs; with "", an id that contradicts the shop's articles is a fault
+
+	Columns spreadsheet.Choice // by Fields
+	SkipOdd bool               // rows with faults are left out, and the others count
 }
 
 // List is a file that was read.
@@ -40,8 +44,12 @@ type List struct {
 	entries []entry
 	vendors []string // whose ids it has
 	report  listimport.Report
+	layout  listimport.Layout
 	skipped spreadsheet.Remarks
 }
+
+// Layout says what each column was taken for.
+func (l List) Layout() listimport.Layout { return l.layout }
 
 // Read reads every sheet that has articles.
 func Read(data []byte, opt Options) List {
@@ -55,55 +63,85 @@ func Read(data []byte, opt Options) List {
 	if !slices.Contains([]string{"", FollowIDs, IgnoreIDs}, opt.IDs) {
 		return List{report: listimport.Refusal(badIDs.With(opt.IDs))}
 	}
-	sheets, report := listimport.Read(data, strings.Fields(strings.Join(headers[:vendorID], " ")))
+	file, report := listimport.Read(data, "articles", strings.Fields(strings.Join(headers[:vendorID], " ")), opt.Columns)
 	rows := 0
-	for _, s := range sheets {
+	for _, s := range file.Sheets {
 		rows += len(s.Rows)
 	}
 	if rows > MostArticles || report.Faults.Has(spreadsheet.TooManyRows) || report.Faults.Has(spreadsheet.TooLarge) {
 		return List{report: listimport.Refusal(tooLong.With(MostArticles, spreadsheet.MaxBytes>>20))}
 	}
 	l := List{opt: opt, report: report, entries: make([]entry, 0, rows)}
-	for _, s := range sheets {
-		at, c := spreadsheet.Place{Sheet: s.Name}, findColumns(s.Header, opt.Shop)
-		l.Shops = append(l.Shops, c.shops...)
-		switch {
-		case s.Header == nil:
-			l.report.LeaveOut(at, noHeader.With())
-		case len(c.shops) > 0 && c.shop == "":
-			l.report.Faults.Add(at, noShop.With(opt.Shop, strings.Join(c.shops, ", ")))
-		case !c.has(code, name, barcode):
-			l.report.LeaveOut(at, noArticleColumn.With(strings.Join(s.Header, ", ")))
-		case !c.has(price) && (len(sheets) > 1 || (!c.has(stock, minimum, unit, byWeight, tax, archived) && len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) < 2)):
-			l.report.LeaveOut(at, noPriceColumn.With(strings.Join(s.Header, ", ")))
-		default:
-			l.readSheet(s, c)
-		}
+	for _, s := range file.Sheets {
+		l.addSheet(file, s)
 	}
 	l.checkIDs()
 	l.report.End(len(l.entries), noRows)
+	if len(l.entries) > 0 && opt.AddTax {
+		l.report.Notes = append(l.report.Notes, taxAdded.With())
+	} else if len(l.entries) > 0 {
+		l.report.Notes = append(l.report.Notes, taxIncluded.With())
+	}
 	return l
+}
+
+// addSheet reads a sheet if it has the columns of articles.
+func (l *List) addSheet(file listimport.File, s listimport.Sheet) {
+	at, headings := spreadsheet.Place{Sheet: s.Name}, strings.Join(s.Header, ", ")
+	c, choice := findColumns(s.Header, l.opt.Shop), file.ChoiceFor(s)
+	faults := c.choose(s, choice)
+	if !s.Headless || len(choice) > 0 {
+		c.weighValues(s.Sheet)
+	}
+	l.Shops = append(l.Shops, c.shops...)
+	lacksPrice := !c.has(price) && !c.chosen[price]
+	// A list without prices can still change known articles, if it is all that its file has.
+	setsMore := c.has(cost, stock, minimum, unit, byWeight, tax, firstTax, department, tracked, archived) || len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) >= 2
+	isFirst, isRead := len(l.entries) == 0, false
+	switch {
+	case s.Headless && len(choice) == 0:
+		l.report.LeaveOut(at, NoHeader.With())
+	case faults != nil:
+		l.report.LeaveOut(at, faults...)
+	case len(c.shops) > 0 && c.shop == "":
+		l.report.Faults.Add(at, noShop.With(l.opt.Shop, strings.Join(c.shops, ", ")))
+	case !c.has(code, name, barcode):
+		l.report.LeaveOut(at, NoArticleColumn.With(headings))
+	case lacksPrice && (len(file.Sheets) > 1 || !setsMore):
+		l.report.LeaveOut(at, NoPriceColumn.With(headings))
+	default:
+		isRead = true
+		if lacksPrice {
+			c.ifNew = append(c.ifNew, NoPriceColumn.With(headings))
+		}
+		l.readSheet(s.Sheet, c)
+	}
+	if isFirst && (isRead || len(s.Header) > len(l.layout.Header)) {
+		l.layout = file.Layout(s, shownFields, c.shown())
+	}
 }
 
 // reader reads the rows of one sheet.
 type reader struct {
 	*List
 	columns
-	header  []string
-	vendor  string // see vendorOf
-	numbers [fields]spreadsheet.Numbers
-	firsts  map[string]spreadsheet.Row // the row with the name, by handle
-	parents map[string]spreadsheet.Row // the rows with variations, by both names that a variation may give them
-	noted   map[string]bool            // the notes that were given once for the whole sheet
+	header      []string
+	vendor      string // see vendorOf
+	costBasis   taxBasis
+	numbers     [fields]spreadsheet.Numbers
+	firsts      map[string]spreadsheet.Row // the row with the name, by handle
+	parents     map[string]spreadsheet.Row // the rows with variations, by both names that a variation may give them
+	sharedCodes map[productCode]bool
+	noted       map[string]bool // the notes that were given once for the whole sheet
 }
 
 func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	at := spreadsheet.Place{Sheet: s.Name}
-	if l.opt.AddTax {
-		l.report.Notes.Add(at, columnsReadNet.With(c.read(s.Header)))
-	} else {
+	if len(l.entries) > 0 { // the layout shows those of the first sheet
 		l.report.Notes.Add(at, columnsRead.With(c.read(s.Header)))
 	}
+	l.report.Faults.Add(at, c.questions...)
+	l.report.Doubts.Add(at, c.doubts...)
 	if len(c.shops) > 1 && l.opt.Shop == "" {
 		l.report.Notes.Add(at, FirstShop.With(strings.Join(c.shops, ", "), c.shop))
 	}
@@ -114,6 +152,7 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	}
 	r.numbers[price] = s.Numbers(l.opt.Decimal, slices.Concat(c.of[price], c.of[salePrice])...)
 	mark := r.quantityMark()
+	r.numbers[cost], r.costBasis = s.Numbers(mark, c.of[cost]...), r.basisOfCosts()
 	r.numbers[stock], r.numbers[minimum] = s.Numbers(mark, c.of[stock]...), s.Numbers(mark, c.of[minimum]...)
 	for _, row := range slices.Backward(s.Rows) {
 		if of := r.text(row, handle); of != "" && r.text(row, name) != "" {
@@ -123,6 +162,7 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 			r.parents[r.text(row, code)], r.parents["id:"+cmp.Or(r.text(row, vendorID), r.text(row, code))] = row, row
 		}
 	}
+	r.sharedCodes = r.codesOfSeveralVariants(s.Rows)
 	for _, row := range s.Rows {
 		if why, skip := r.skip(row); skip {
 			l.skipped.Add(row.Place, why)
@@ -130,6 +170,27 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 			l.entries = append(l.entries, r.entry(row))
 		}
 	}
+}
+
+// productCode is a code within the variants of one product.
+type productCode struct{ handle, code string }
+
+// codesOfSeveralVariants finds the codes that name a model and none of its sizes. Shopify allows those.
+func (r *reader) codesOfSeveralVariants(rows []spreadsheet.Row) map[productCode]bool {
+	firstOptions, shared := map[productCode][3]string{}, map[productCode]bool{}
+	for _, row := range rows {
+		of := productCode{r.text(row, handle), r.text(row, code)}
+		if of.handle == "" || of.code == "" {
+			continue
+		}
+		options := [3]string{r.text(row, option1), r.text(row, option2), r.text(row, option3)}
+		if first, seen := firstOptions[of]; !seen {
+			firstOptions[of] = options
+		} else if first != options {
+			shared[of] = true
+		}
+	}
+	return shared
 }
 
 // quantityMark is the decimal mark of a quantity such as 11.000: that of the prices. Loyverse always writes a point.

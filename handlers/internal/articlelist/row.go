@@ -18,32 +18,45 @@ import (
 type entry struct {
 	at spreadsheet.Place
 	till.ArticleForm
-	identity  string        // by which the list knows it, or ""
-	id        till.VendorID // that identity, if a vendor knows it too
-	codeIsID  bool
-	openPrice bool // the row says that the price is asked for at each sale
-	archived  *bool
-	stock     *money.Amount
-	faults    spreadsheet.Remarks
-	ifNew     spreadsheet.Remarks // faults that count only for a new article
+	identity     string        // by which the list knows it, or ""
+	id           till.VendorID // that identity, if a vendor knows it too
+	sharesCode   bool          // its code is that of other variants too, so it has none of its own
+	codeIsID     bool
+	price, cost  amount
+	costCurrency till.Currency // "" if the cell names none
+	costBasis    taxBasis
+	openPrice    bool  // the row says that the price is asked for at each sale
+	zeroPrice    bool  // it does so with a price of 0
+	tracked      *bool // whether the row says that a stock is kept
+	blankStock   bool  // it has an empty cell in a column of stock
+	archived     *bool
+	stock        *money.Amount
+	faults       spreadsheet.Remarks
+	ifNew        spreadsheet.Remarks // faults that count only for a new article
+	questions    spreadsheet.Remarks // likewise, about the columns of its sheet
 }
 
 // The values of cells, as spreadsheet.Words writes them.
 var (
-	yes        = strings.Fields(`y yes s si true verdadero 1 x`)
-	no         = strings.Fields(`n no false falso 0 none ninguno`)
-	noValue    = []string{"", "n a", "na", "n d", "parent", "no aplica", "not tracked", "ilimitado", "unlimited"}
-	openPrices = []string{"variable", "open", "abierto", "libre"}
-	untaxed    = append([]string{"exento", "exenta", "exempt", "zero rate", "tasa cero", "tasa 0", "sin iva"}, no...)
-	kilos      = strings.Fields(`kg kgs kgm kilo kilos kilogram kilograms kilogramo kilogramos granel peso weight`)
-	pieces     = strings.Fields(`piece pieces pc pcs each ea item unit units pieza piezas pz pza pzas pzs unidad unidades u ud uds un h87 paquete paq pack kit caja box bolsa bag botella bottle lata can`)
+	yes          = strings.Fields(`y yes s si true verdadero 1 x`)
+	no           = strings.Fields(`n no false falso 0 none ninguno`)
+	noValue      = []string{"", "n a", "na", "n d", "null", "parent", "no aplica", "not tracked", "ilimitado", "unlimited"}
+	notKept      = []string{"n a", "na", "no aplica", "not tracked"}
+	noDepartment = []string{"", "n a", "sin departamento", "sin categoria", "sin categorizar", "uncategorized", "uncategorised", "none", "null"}
+	openPrices   = []string{"variable", "open", "abierto", "libre"}
+	untaxed      = append([]string{"exento", "exenta", "exempt", "zero rate", "tasa cero", "tasa 0", "sin iva"}, no...)
+	kilos        = strings.Fields(`kg kgs kgm kilo kilos kilogram kilograms kilogramo kilogramos granel peso weight`)
+	pieces       = strings.Fields(`piece pieces pc pcs each ea item unit units pieza piezas pz pza pzas pzs unidad unidades u ud uds un h87 paquete paq pack kit caja box bolsa bag botella bottle lata can`)
 )
 
 // guarded finds the apostrophes with which an export keeps a text from being a formula.
 var guarded = regexp.MustCompile(`((?:^|;)[\s"]*)'([-=+@])|^'(')`)
 
 func (r *reader) text(row spreadsheet.Row, f field) string {
-	text := row.Cell(r.of[f]...).Text
+	return unguarded(row.Cell(r.of[f]...).Text)
+}
+
+func unguarded(text string) string {
 	if strings.Contains(text, "'") {
 		return guarded.ReplaceAllString(text, "$1$2$3")
 	}
@@ -87,14 +100,16 @@ func (r *reader) skip(row spreadsheet.Row) (why spreadsheet.Remark, skip bool) {
 }
 
 func (r *reader) entry(row spreadsheet.Row) entry {
-	e := entry{at: row.Place}
+	e := entry{at: row.Place, questions: r.ifNew}
 	if row.Faults != nil {
 		e.faults = row.Faults
 		return e
 	}
 	r.readNames(row, &e)
 	r.readPrice(row, &e)
+	r.readCost(row, &e)
 	r.readTax(row, &e)
+	r.readDepartment(row, &e)
 	r.readStock(row, &e)
 	r.readUnit(row, &e)
 	switch flag, state := r.word(row, archived), r.word(row, status); {
@@ -108,6 +123,12 @@ func (r *reader) entry(row spreadsheet.Row) entry {
 
 func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 	e.SKU, e.Name = asCode(r.text(row, code)), cmp.Or(r.text(row, name), r.text(r.firsts[r.text(row, handle)], name))
+	if !r.isOwn && (strings.EqualFold(e.SKU, "null") || strings.EqualFold(e.SKU, "(null)")) { // a database's word for none
+		e.SKU = ""
+	}
+	if r.sharedCodes[productCode{r.text(row, handle), r.text(row, code)}] {
+		e.SKU, e.sharesCode = "", true
+	}
 	var options []string
 	for _, f := range []field{option1, option2, option3} {
 		value := r.text(row, f)
@@ -167,17 +188,35 @@ func (r *reader) readID(row spreadsheet.Row, e *entry, options []string) {
 // mostIDBytes is far more than any vendor's id has, and fits into an index.
 const mostIDBytes = 600
 
-// formatted finds a long code that a spreadsheet has written as a number: 7,501,234,567,890 or 7501234567890.00.
-var formatted = regexp.MustCompile(`^(\d{1,3}(?:,\d{3}){3,}|\d{8,})(?:[.,]00?)?$`)
+var (
+	// formatted finds a long code that a spreadsheet has written as a number: 7,501,234,567,890, 7.501.234.567.890 or
+	// 7501234567890.00. A shorter one with points, such as 1.001.002.003, may be meant so.
+	formatted = regexp.MustCompile(`^(\d{1,3}(?:,\d{3}){3,}|\d{1,3}(?:[.\x{a0}\x{202f}]\d{3}){4,}|\d{8,})(?:[.,]00?)?$`)
+	// groupedBarcode also finds those of 8 and 12 digits, since no barcode has points of its own.
+	groupedBarcode = regexp.MustCompile(`^(\d{1,3}(?:[.,']\d{3}){2,})(?:[.,]00?)?$`)
+	dropMarks      = strings.NewReplacer(",", "", ".", "", "'", "", "\u00a0", "", "\u202f", "")
+)
 
 func asCode(text string) string {
-	if strings.ContainsAny(text, ".,") && formatted.MatchString(text) {
-		return strings.ReplaceAll(formatted.ReplaceAllString(text, "$1"), ",", "")
+	if strings.ContainsAny(text, ".,\u00a0\u202f") && formatted.MatchString(text) {
+		return dropMarks.Replace(formatted.ReplaceAllString(text, "$1"))
 	}
 	return text
 }
 
+// plainSpace turns a hard or thin space into a plain one.
+func plainSpace(r rune) rune {
+	if unicode.Is(unicode.Zs, r) {
+		return ' '
+	}
+	return r
+}
+
 func splitBarcodes(text string) (codes []string) {
+	text = strings.Map(plainSpace, text)
+	if m := groupedBarcode.FindStringSubmatch(text); m != nil {
+		text = dropMarks.Replace(m[1])
+	}
 	for part := range strings.FieldsFuncSeq(asCode(text), func(r rune) bool { return strings.ContainsRune(",;|\n", r) }) {
 		switch groups := strings.Fields(part); {
 		case slices.Contains(noValue, spreadsheet.Words(part)) || strings.Trim(part, "0 ") == "":
@@ -192,72 +231,37 @@ func splitBarcodes(text string) (codes []string) {
 	return codes
 }
 
-func (r *reader) readPrice(row spreadsheet.Row, e *entry) {
-	if !r.has(price) {
-		e.ifNew = append(e.ifNew, noPriceColumn.With(strings.Join(r.header, ", ")))
+// squaresToken is the id that Square writes after a category's name.
+var squaresToken = regexp.MustCompile(` \([0-9A-Z]{24}\)$`)
+
+// readDepartment gives a variation the department of its parent.
+func (r *reader) readDepartment(row spreadsheet.Row, e *entry) {
+	if !r.has(department) {
 		return
 	}
-	cell := row.Cell(r.of[price]...)
-	if offer := row.Cell(r.of[salePrice]...); offer.Text != "" && r.text(row, saleDates) != "" {
-		r.report.Notes.Add(row.Place, datedOffer.With(offer.Text))
-	} else if offer.Text != "" {
-		cell = offer
+	text := r.shared(row, r.of[department]...)
+	if of := r.text(row, parent); text == "" && of != "" {
+		text = r.parents[of].Cell(r.of[department]...).Text
 	}
-	named := cmp.Or(r.text(row, currency), spreadsheet.HeaderCurrency(r.header[r.of[price][0]]))
-	if e.openPrice = slices.Contains(openPrices, strings.ToLower(cell.Text)); e.openPrice || cell.Text == "" {
-		m, _ := r.numbers[price].Read(spreadsheet.Number("0"), named)
-		e.Currency = till.Currency(m.Currency)
+	e.Department = norm.NFC.String(unguarded(text))
+	if r.isOwn {
 		return
 	}
-	m, faults := r.numbers[price].Read(cell, named)
-	if m.Negative {
-		faults = append(faults, negative.With(cell.Text))
+	if r.vendor == till.WooCommerce || r.vendor == till.Square { // they list all categories of an article
+		e.Department, _, _ = strings.Cut(strings.ReplaceAll(e.Department, `\,`, ""), ",")
 	}
-	e.faults = append(e.faults, faults...)
-	if faults == nil {
-		e.Price, e.Currency = till.Typed(m.Amount), till.Currency(m.Currency)
+	e.Department, _, _ = strings.Cut(e.Department, " > ")
+	if r.vendor == till.Square {
+		e.Department = squaresToken.ReplaceAllString(e.Department, "")
 	}
-}
-
-func (r *reader) readTax(row spreadsheet.Row, e *entry) {
-	var sum money.Amount
-	var applied []string
-	for _, t := range r.taxes {
-		text := r.shared(row, t.index)
-		if word := spreadsheet.Words(text); slices.Contains(yes, word) && !t.rate.IsZero() {
-			sum, applied = sum.Add(t.rate), append(applied, r.header[t.index])
-		} else if !slices.Contains(yes, word) && !slices.Contains(no, word) {
-			continue
-		}
-		e.TaxRate = till.Typed(sum.String())
+	switch {
+	case spreadsheet.IsFailedFormula(text):
+		e.faults = append(e.faults, formulaError.With(text))
+	case slices.Contains(noDepartment, spreadsheet.Words(e.Department)):
+		e.Department = ""
+	case strings.ContainsAny(e.Department[:1], "=+-@"):
+		r.noteOnce(row.Place, likeFormula, e.Department)
 	}
-	if len(applied) > 1 {
-		r.noteOnce(row.Place, taxesAdded, strings.Join(applied, " + "))
-	}
-	switch text, class := r.text(row, tax), r.classOf(row); {
-	case e.TaxRate != "":
-	case slices.Contains(untaxed, r.word(row, tax)) || slices.Contains(untaxed, r.word(row, taxable)) || slices.Contains(untaxed, class):
-		e.TaxRate = "0"
-	case !slices.Contains(noValue, r.word(row, tax)):
-		rate, err := till.Typed(text).Rate()
-		if err != nil {
-			e.faults = append(e.faults, badTax.With(text))
-		} else if !strings.HasSuffix(text, "%") && money.Whole(1).Above(rate) { // a spreadsheet keeps 16 % as 0.16
-			rate = rate.Of(money.Whole(100), money.Whole(1), 2)
-		}
-		e.TaxRate = till.Typed(rate.Short().String())
-	case class == "parent" || (!slices.Contains(noValue, class) && class != "standard"):
-		r.noteOnce(row.Place, otherTaxClass, class)
-	}
-}
-
-// classOf is a row's tax class. A variation's stays "parent" only if the list lacks its parent.
-func (r *reader) classOf(row spreadsheet.Row) string {
-	class, of := r.word(row, taxClass), r.text(row, parent)
-	if above, listed := r.parents[of]; class == "parent" && of != "" && listed {
-		return r.word(above, taxClass)
-	}
-	return class
 }
 
 // mostStock is the bound of a count at the till.
@@ -288,15 +292,22 @@ func (r *reader) quantity(row spreadsheet.Row, f field) (*money.Amount, spreadsh
 }
 
 func (r *reader) readStock(row spreadsheet.Row, e *entry) {
-	if slices.Contains(no, r.word(row, tracked)) {
-		return
+	switch flag := r.word(row, tracked); {
+	case slices.Contains(yes, flag):
+		e.tracked = new(true)
+	case slices.Contains(no, flag) || slices.Contains(notKept, spreadsheet.Words(r.text(row, stock))):
+		e.tracked = new(false)
 	}
-	level, faults := r.quantity(row, stock)
-	e.stock, e.ifNew = level, append(e.ifNew, faults...)
+	e.blankStock = r.has(stock) && r.text(row, stock) == ""
+	isUntracked := e.tracked != nil && !*e.tracked
+	if !isUntracked {
+		level, faults := r.quantity(row, stock)
+		e.stock, e.ifNew = level, append(e.ifNew, faults...)
+	}
 	least, faults := r.quantity(row, minimum)
-	uncounted := level == nil && r.text(row, stock) != "" // Eleventa gives those the minimum 0 too
 	e.faults = append(e.faults, faults...)
-	if least != nil && !(uncounted && least.IsZero()) {
+	// Eleventa gives an article without a stock the minimum 0.
+	if least != nil && (!isUntracked || !least.IsZero() || r.isOwn) {
 		e.Minimum = till.Typed(least.String())
 	}
 }

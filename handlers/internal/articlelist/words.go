@@ -18,31 +18,37 @@ var (
 	NoTax       = phrase("no_tax")
 	OtherShop   = phrase("other_shop")
 	IDOfAnother = phrase("id_of_another")
+
+	NoHeader        = phrase("no_header")
+	NoArticleColumn = phrase("no_article_column")
+	NoNameColumn    = phrase("no_name_column")
+	NoPriceColumn   = phrase("no_price_column")
+	WhichName       = phrase("which_name")
+	WhichPrice      = phrase("which_price")
 )
 
 // Faults.
 var (
-	tooLong         = phrase("too_long")
-	noHeader        = phrase("no_header")
-	noArticleColumn = phrase("no_article_column")
-	noPriceColumn   = phrase("no_price_column")
-	noShop          = phrase("no_shop")
-	noRows          = phrase("no_rows")
-	noName          = phrase("no_name")
-	rounded         = phrase("rounded")
-	formulaError    = phrase("formula_error")
-	negative        = phrase("negative")
-	badPrice        = phrase("bad_price")
-	badQuantity     = phrase("bad_quantity")
-	badTax          = phrase("bad_tax")
-	badCurrency     = phrase("bad_currency")
-	badText         = phrase("bad_text")
-	manyBarcodes    = phrase("many_barcodes")
-	listedTwice     = phrase("listed_twice")
-	idTwice         = phrase("id_twice")
-	badIDs          = phrase("bad_ids")
-	codeShared      = phrase("code_shared")
-	codeTaken       = phrase("code_taken")
+	tooLong      = phrase("too_long")
+	noShop       = phrase("no_shop")
+	noRows       = phrase("no_rows")
+	noName       = phrase("no_name")
+	rounded      = phrase("rounded")
+	formulaError = phrase("formula_error")
+	negative     = phrase("negative")
+	badPrice     = phrase("bad_price")
+	tooMuch      = phrase("too_much")
+	badCost      = phrase("bad_cost")
+	badQuantity  = phrase("bad_quantity")
+	badTax       = phrase("bad_tax")
+	badCurrency  = phrase("bad_currency")
+	badText      = phrase("bad_text")
+	manyBarcodes = phrase("many_barcodes")
+	listedTwice  = phrase("listed_twice")
+	idTwice      = phrase("id_twice")
+	badIDs       = phrase("bad_ids")
+	codeShared   = phrase("code_shared")
+	codeTaken    = phrase("code_taken")
 )
 
 // Why a row is skipped.
@@ -52,22 +58,62 @@ var (
 	notForSale   = phrase("not_for_sale")
 )
 
+// Doubts.
+var (
+	holdsNothing   = phrase("holds_nothing")
+	holdsCodes     = phrase("holds_codes")
+	holdsRepeats   = phrase("holds_repeats")
+	holdsFlags     = phrase("holds_flags")
+	holdsNoAmounts = phrase("holds_no_amounts")
+	holdsOnePrice  = phrase("holds_one_price")
+	holdsNoRates   = phrase("holds_no_rates")
+	unusualRate    = phrase("unusual_rate")
+	otherTaken     = phrase("other_taken")
+	notTaken       = phrase("not_taken")
+	guessed        = phrase("guessed")
+	namesMissing   = phrase("names_missing")
+	codesShared    = phrase("codes_shared")
+	pricesZero     = phrase("prices_zero")
+	pricesFree     = phrase("prices_free")
+	pricesRounded  = phrase("prices_rounded")
+	soldAtLoss     = phrase("sold_at_loss")
+	costsForeign   = phrase("costs_foreign")
+)
+
+// fieldWords name the fields that a doubt speaks of.
+var fieldWords = map[field]spreadsheet.Phrase{
+	code:       phrase("the_code"),
+	name:       phrase("the_name"),
+	price:      phrase("the_price"),
+	cost:       phrase("the_cost"),
+	stock:      phrase("the_stock"),
+	minimum:    phrase("the_minimum"),
+	barcode:    phrase("the_barcode"),
+	department: phrase("the_department"),
+	currency:   phrase("the_currency"),
+}
+
 // Notes.
 var (
-	columnsRead    = phrase("columns_read")
-	columnsReadNet = phrase("columns_read_net")
-	garbled        = phrase("garbled")
-	datedOffer     = phrase("dated_offer")
-	taxesAdded     = phrase("taxes_added")
-	otherTaxClass  = phrase("other_tax_class")
-	otherUnit      = phrase("other_unit")
-	codesMade      = phrase("codes_made")
-	renamed        = phrase("renamed")
-	needMatch      = phrase("need_match")
-	pricesOpen     = phrase("prices_open")
-	kilosGuessed   = phrase("kilos_guessed")
-	stockKept      = phrase("stock_kept")
-	stockElsewhere = phrase("stock_elsewhere")
+	columnsRead     = phrase("columns_read")
+	taxAdded        = phrase("tax_added")
+	taxIncluded     = phrase("tax_included")
+	costsWithTax    = phrase("costs_with_tax")
+	costsWithoutTax = phrase("costs_without_tax")
+	noStockKept     = phrase("no_stock_kept")
+	likeFormula     = phrase("like_formula")
+	garbled         = phrase("garbled")
+	datedOffer      = phrase("dated_offer")
+	taxesAdded      = phrase("taxes_added")
+	otherTaxClass   = phrase("other_tax_class")
+	otherUnit       = phrase("other_unit")
+	codesMade       = phrase("codes_made")
+	renamed         = phrase("renamed")
+	needMatch       = phrase("need_match")
+	pricesOpen      = phrase("prices_open")
+	kilosGuessed    = phrase("kilos_guessed")
+	stockKept       = phrase("stock_kept")
+	stockElsewhere  = phrase("stock_elsewhere")
 )
 
 // The words of an export.

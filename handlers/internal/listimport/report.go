@@ -4,15 +4,9 @@ import "comanda/handlers/spreadsheet"
 
 // Report is what is said of a file while it is read.
 type Report struct {
-	Faults, Notes spreadsheet.Remarks
+	Faults, Doubts, Notes spreadsheet.Remarks
 
 	unread spreadsheet.Remarks // why sheets were left out
-}
-
-// Read returns the sheets of a file, and begins its report. names are those of the columns by which a header is found.
-func Read(data []byte, names []string) ([]spreadsheet.Sheet, Report) {
-	sheets, notes, faults := spreadsheet.Read(data, names)
-	return sheets, Report{Faults: faults, Notes: notes}
 }
 
 // LeaveOut notes why a sheet is not read.

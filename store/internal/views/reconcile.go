@@ -153,6 +153,11 @@ func (tx *Tx) StatementLayout(header string) (layout string, err error) {
 	return layout, err
 }
 
+// KeepListColumns is KeepStatementLayout for a list of articles or customers, whose import is in the operator log already.
+func (tx *Tx) KeepListColumns(header, columns string) error {
+	return tx.sql.Do(sqlKeepStatementLayout, header, columns)
+}
+
 // KeepStatementLayout remembers the columns that were chosen for a header.
 func (tx *Tx) KeepStatementLayout(header, layout, who string) error {
 	if _, err := tx.sql.Exec(sqlKeepStatementLayout, header, layout); err != nil {
