@@ -111,6 +111,7 @@ var impossible = []struct {
 	{"a second shop", "INSERT INTO shop (id, name) VALUES (2, 'b')", "shop_one_row"},
 	{"a second retention", `INSERT INTO retention VALUES (2, 1, 30, 400)`, "retention_one_row"},
 	{"a second cursor", `INSERT INTO index_cursor VALUES (2, 0)`, "index_cursor_one_row"},
+	{"a second cursor of the sales", `INSERT INTO sales_cursor VALUES (2, 0, 0)`, "sales_cursor_one"},
 	{"tickets that go before their bodies", `UPDATE retention SET tickets_days = 29`, "retention_days"},
 	{"a second row of losses", `INSERT INTO losses (id) VALUES (2)`, "losses_one_row"},
 	{"a second clock", insert("clock"), "clock_one_row"},

@@ -20,6 +20,9 @@ type (
 	ArticleFilter = stock.ArticleFilter
 	JournalFilter = journal.JournalFilter
 	TillOutcome   = journal.Outcome
+	ArticleLabel  = stock.ArticleLabel
+	Debtor        = shop.Debtor
+	Debt          = shop.Debt
 	ArticleID     = stock.ArticleID
 	UnmatchedLine = stock.UnmatchedLine
 	LineState     = stock.LineState

@@ -9,40 +9,47 @@ import (
 
 // The types of package views. They are documented there.
 type (
-	Alert         = views.Alert
-	Cause         = views.Cause
-	Change        = views.Change
-	Condition     = views.Condition
-	Counts        = views.Counts
-	CustomerQuery = views.CustomerQuery
-	Depth         = views.Depth
-	Follower      = views.Follower
-	Hit           = views.Hit
-	IndexBacklog  = views.IndexBacklog
-	Match         = views.Match
-	Metrics       = views.Metrics
-	Moment        = views.Moment
-	NamedOrder    = views.NamedOrder
-	OpenTicket    = views.OpenTicket
-	OrderFilter   = views.OrderFilter
-	OrderList     = views.OrderList
-	OrderRow      = views.OrderRow
-	OrderSummary  = views.OrderSummary
-	Refund        = views.Refund
-	RefundSummary = views.RefundSummary
-	ServerMetrics = views.ServerMetrics
-	SourceTotal   = views.SourceTotal
-	Stats         = views.Stats
-	Story         = views.Story
-	Summary       = views.Summary
-	Tally         = views.Tally
-	Total         = views.Total
-	Totals        = views.Totals
+	Alert           = views.Alert
+	Cause           = views.Cause
+	Change          = views.Change
+	Condition       = views.Condition
+	Counts          = views.Counts
+	CustomerQuery   = views.CustomerQuery
+	Depth           = views.Depth
+	ExceptionFilter = views.ExceptionFilter
+	Follower        = views.Follower
+	Hit             = views.Hit
+	IndexBacklog    = views.IndexBacklog
+	Match           = views.Match
+	Metrics         = views.Metrics
+	Moment          = views.Moment
+	NamedOrder      = views.NamedOrder
+	OpenTicket      = views.OpenTicket
+	OrderFilter     = views.OrderFilter
+	OrderList       = views.OrderList
+	OrderRow        = views.OrderRow
+	OrderSummary    = views.OrderSummary
+	Refund          = views.Refund
+	RefundSummary   = views.RefundSummary
+	SalesFigures    = views.SalesFigures
+	SalesKey        = views.SalesKey
+	SalesRow        = views.SalesRow
+	ServerMetrics   = views.ServerMetrics
+	SourceTotal     = views.SourceTotal
+	Stats           = views.Stats
+	Story           = views.Story
+	Summary         = views.Summary
+	Tally           = views.Tally
+	Total           = views.Total
+	Totals          = views.Totals
 )
 
 // The constants of package views. They are documented there.
 const (
 	DigestEvery         = views.DigestEvery
+	EndOfTime           = views.EndOfTime
+	SoldAtTill          = views.SoldAtTill
+	SoldOnWeb           = views.SoldOnWeb
 	IndexSet            = views.IndexSet
 	MostOpen            = views.MostOpen
 	Scheduled           = views.Scheduled

@@ -10,6 +10,7 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/journal"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/views"
 )
 
 const (
@@ -76,7 +77,19 @@ func (db *DB) checkTill(ctx context.Context) (all []Check) {
 	}
 	c := bookCheck("a drawer's sums are those of its entries", wrong, err, "another client changed these tills' drawers, so their next closings expect a wrong sum")
 	c.SQL = "/* the entries of */ SELECT till, currency, id, sums FROM drawers;"
-	return append(all, c)
+	return append(all, c, db.checkSalesSums(ctx))
+}
+
+// checkSalesSums compares the number of sales that the reports have added up with the journal.
+func (db *DB) checkSalesSums(ctx context.Context) Check {
+	var wrong []string
+	err := db.View(ctx, func(tx *Tx) (err error) {
+		wrong, err = views.MiscountedSales(views.In(tx.outboxTx))
+		return err
+	})
+	c := bookCheck("the reports have each sale once", wrong, err, "another client changed the reports' sums: run `comanda report day --recount`")
+	c.SQL = "/* the sales up to */ SELECT last_entry FROM sales_cursor;"
+	return c
 }
 
 func sameSum(a, b till.Sum) bool {

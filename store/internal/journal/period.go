@@ -13,3 +13,28 @@ const sqlEntriesAfter = selectEntries + ` WHERE kind = $1 AND at >= $2 AND at < 
 func (tx *Tx) TillEntriesAfter(after till.Entry, until int64, limit int) ([]till.Entry, error) {
 	return engine.Collect(tx.sql, sqlEntriesAfter, []any{string(after.Kind), after.At, until, after.Seq, limit}, scanEntry)
 }
+
+// By the primary key.
+const (
+	sqlEntriesSince = selectEntries + ` WHERE seq > $1 ORDER BY seq LIMIT $2`
+	sqlEntriesWith  = selectEntries + ` WHERE seq IN (SELECT value FROM json_each($1)) ORDER BY +at DESC, +seq DESC`
+)
+
+// EntriesSince lists the entries of all kinds after a sequence number, in the order in which they were booked.
+func EntriesSince(tx *Tx, seq int64, limit int) ([]till.Entry, error) {
+	return engine.Collect(tx.sql, sqlEntriesSince, []any{seq, limit}, scanEntry)
+}
+
+// EntriesWith lists the entries with some sequence numbers, newest first.
+func EntriesWith(tx *Tx, seqs []int64) ([]till.Entry, error) {
+	return engine.Collect(tx.sql, sqlEntriesWith, []any{engine.IDList(seqs)}, scanEntry)
+}
+
+// By till_journal_drawer. A free line's JSON begins with its name, since it has no sku.
+const sqlDrawerExceptions = selectEntries + ` WHERE drawer = $1 AND (kind || '' IN ('return', 'out') OR instr(line_items, '"discount":') > 0
+	OR instr(line_items, '"list_price":') > 0 OR instr(line_items, '{"name":') > 0) ORDER BY seq`
+
+// DrawerExceptions lists the entries of a drawer that have exceptions, oldest first and without its closing.
+func (tx *Tx) DrawerExceptions(drawer int64) ([]till.Entry, error) {
+	return engine.Collect(tx.sql, sqlDrawerExceptions, []any{drawer}, scanEntry)
+}

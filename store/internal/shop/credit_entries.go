@@ -183,7 +183,7 @@ func (tx *Tx) NoteEntry(id string, e Entry) (_ Entry, added bool, err error) {
 		return e, false, err
 	}
 	if e.Kind == EntryPayment {
-		if err := tx.countPayment(Negated(e.Amount), e.Currency); err != nil {
+		if err := tx.countPayment(id, e.At, Negated(e.Amount), e.Currency, 1); err != nil {
 			return e, false, err
 		}
 		if err := tx.bookPayment(e, book.Done); err != nil {

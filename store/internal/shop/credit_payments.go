@@ -116,8 +116,7 @@ func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (_ Entry, added 
 	if err := tx.bookPayment(payment, book.Failed); err != nil {
 		return e, false, err
 	}
-	day := TotalKey{QuarterOf(payment.At), "", e.Currency, Collected}
-	if err := AddTotals(tx, TotalRows{day: {-1, ExactSum{}.Plus(ExactSumOf(e.Amount), -1)}}); err != nil {
+	if err := tx.countPayment(id, payment.At, e.Amount, e.Currency, -1); err != nil {
 		return e, false, err
 	}
 	return e, true, tx.Log(who, "credit payment undone", "entry "+Digits(payment.Seq), e.Amount+" "+e.Currency)

@@ -203,7 +203,7 @@ func (tx *Tx) collectDebt(b *OrderBook, amount money.Amount) error {
 	if amount.IsZero() {
 		return nil
 	}
-	if err := tx.countPayment(amount.String(), b.Currency); err != nil {
+	if err := tx.countPayment("", tx.Now(), amount.String(), b.Currency, 1); err != nil {
 		return err
 	}
 	return tx.addToShare(b, EntryPayment, amount.Neg())

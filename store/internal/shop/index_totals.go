@@ -1,6 +1,10 @@
 package shop
 
-import "comanda/store/internal/engine"
+import (
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store/internal/engine"
+)
 
 const sqlAddTotals = `INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low)
 	SELECT CAST(value ->> 0 AS BIGINT), CAST(value ->> 1 AS BIGINT), value ->> 2, value ->> 3, value ->> 4,
@@ -58,7 +62,19 @@ type TotalRows map[TotalKey]CountedSum
 // Collected is the kind of total for payments of debt.
 const Collected = "collected"
 
-// countPayment adds a payment of debt to the totals. It has no source.
-func (tx *Tx) countPayment(amount, currency string) error {
-	return AddTotals(tx, TotalRows{{QuarterOf(tx.Now()), "", currency, Collected}: {1, ExactSumOf(amount)}})
+// countPayment adds a payment of debt to the totals of a time, or with the sign -1 takes it out. It is the till's if its id
+// is a number of the till, and else has no source.
+func (tx *Tx) countPayment(id string, at int64, amount, currency string, sign int64) error {
+	key := TotalKey{Quarter: QuarterOf(at), Currency: currency, Kind: Collected}
+	n, isNumber := till.ParseNumber(id)
+	if isNumber && n.Kind == till.Payment && n.String() == id {
+		ours, err := tx.sql.Find(sqlIsSeries, []any{n.Series}, new(int64))
+		if err != nil {
+			return err
+		}
+		if ours {
+			key.Source = book.Till
+		}
+	}
+	return AddTotals(tx, TotalRows{key: {sign, ExactSum{}.Plus(ExactSumOf(amount), sign)}})
 }

@@ -131,6 +131,9 @@ const (
 	sqlMissedAfter = `SELECT move_key, kind, quantity, cause_seq, order_id FROM missed_moves WHERE line = $1 AND cause_seq > $2 ORDER BY cause_seq, move_key`
 	sqlDropMissed  = `DELETE FROM missed_moves WHERE line = $1`
 	sqlDropLine    = `DELETE FROM unmatched_lines WHERE id = $1`
+	// The reports count the line's orders for its article from now on.
+	sqlMissedAreDue = `INSERT INTO sales_due (number, marks) SELECT o.rowid, 1 FROM orders AS o WHERE o.order_id IN (SELECT order_id FROM missed_moves WHERE line = $1)
+	ON CONFLICT (number) DO UPDATE SET marks = sales_due.marks + 1`
 )
 
 // bookMissed moves an article's stock by the tickets that a line has missed, and returns the change. What happened before
@@ -153,7 +156,7 @@ func (tx *Tx) bookMissed(line string, s *shelf) (change money.Amount, err error)
 			return change, err
 		}
 	}
-	return s.level.Sub(before).Short(), tx.sql.Do(sqlDropMissed, line)
+	return s.level.Sub(before).Short(), tx.sql.ExecAll([]string{sqlMissedAreDue, sqlDropMissed}, line)
 }
 
 // closeLine books an open line whose names have come to be an article's. It needs no row from then on.

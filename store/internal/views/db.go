@@ -42,7 +42,9 @@ type Tx struct {
 	*shopTx
 	sql *engine.Tx
 
-	backlog func() (unindexed, error) // kept in a transaction that only reads
+	// These are kept in a transaction that only reads.
+	backlog      func() (unindexed, error)
+	salesBacklog func() (unsummed, error)
 }
 
 // In returns this layer's side of a transaction.

@@ -2,7 +2,8 @@
 // deserve an alert.
 //
 // It may read the tables of the outbox, the shop, the stock and the journal, and call them. It writes the order index
-// (index.go), the customer index (customers_index.go), other rows that can be made anew (derived_rows.go), the marks of
+// (index.go), the customer index (customers_index.go), the sales sums (sales_write.go),
+// other rows that can be made anew (derived_rows.go), the marks of
 // orders that a box has to report, a person's choice of a statement's columns, and the record of the alerts that were told.
 // No decision depends on it.
 //

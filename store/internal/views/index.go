@@ -63,12 +63,15 @@ func (tx *Tx) find(text string, args []any, dest ...any) func() error {
 // rest, unless nil, with the number of the newest order. Several processes may do so at once, but one that waits for
 // whole sets leaves the rest to another that it finds at work. Like a new order, it is refused on a full disk and in a
 // damaged file. New and renamed customers are indexed after the orders, if there are at least as many, by
-// every process that finds them.
+// every process that finds them. The sales sums come last, likewise.
 func (db *DB) Index(ctx context.Context, least int64, rest func(newest int64)) error {
 	if err := db.indexOrders(ctx, least, rest); err != nil {
 		return err
 	}
-	return db.indexCustomers(ctx, least, rest)
+	if err := db.indexCustomers(ctx, least, rest); err != nil {
+		return err
+	}
+	return db.sumSales(ctx, least, rest)
 }
 
 func (db *DB) indexOrders(ctx context.Context, least int64, rest func(newest int64)) error {
@@ -274,5 +277,5 @@ func (x indexed) of(s OrderSummary) OrderSummary {
 var sqlDropIndex = []string{`DELETE FROM index_cursor`, `DELETE FROM index_terms`, `DELETE FROM index_totals WHERE kind <> '` + shop.Collected + `'`,
 	`DELETE FROM index_refunds`, `DELETE FROM index_open`}
 
-// DropIndex empties the order index, which is then made anew.
-func (tx *Tx) DropIndex() error { return tx.sql.ExecAll(sqlDropIndex) }
+// DropIndex empties the order index and the sales sums, which are then made anew.
+func (tx *Tx) DropIndex() error { return tx.sql.ExecAll(slices.Concat(sqlDropIndex, sqlDropSales)) }

@@ -1,0 +1,144 @@
+package stock
+
+import (
+	"encoding/json"
+
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store/internal/engine"
+)
+
+// SoldAs is a line that was sold some time ago.
+type SoldAs struct {
+	SKU   string
+	Key   string               // of the ticket that takes it from the stock
+	Names func() (Line, error) // nil if the SKU is its only name
+}
+
+const (
+	sqlMovedArticles = `SELECT move_key, sku FROM stock_moves WHERE move_key IN (SELECT value FROM json_each($1, '$'))`
+	sqlIDsOfCodes    = `SELECT sku, id FROM articles WHERE sku IN (SELECT value FROM json_each($1, '$'))`
+)
+
+// pairs reads a query that maps some texts to others.
+func (tx *Tx) pairs(query string, texts []string) (map[string]string, error) {
+	all := map[string]string{}
+	list, _ := json.Marshal(append([]string{}, texts...)) // texts always can be
+	err := tx.sql.Each(query, []any{string(list)}, func(scan func(...any) error) error {
+		var from, to string
+		err := scan(&from, &to)
+		all[from] = to
+		return err
+	})
+	return all, err
+}
+
+// IDsOfCodes maps the present codes of articles to their ids.
+func IDsOfCodes(tx *Tx, skus []string) (map[string]string, error) {
+	return tx.pairs(sqlIDsOfCodes, skus)
+}
+
+// IDsOfSold returns the id of each line's article, or "". The article that the line has moved comes first, since a code may
+// have passed to another meanwhile.
+func IDsOfSold(tx *Tx, lines []SoldAs) ([]string, error) {
+	if len(lines) == 0 {
+		return nil, nil
+	}
+	var keys, skus []string
+	for _, l := range lines {
+		keys, skus = append(keys, l.Key), append(skus, l.SKU)
+	}
+	var moved, coded map[string]string
+	err := tx.sql.Together(
+		func() (err error) { moved, err = tx.pairs(sqlMovedArticles, keys); return err },
+		func() (err error) { coded, err = IDsOfCodes(tx, skus); return err })
+	if err != nil {
+		return nil, err
+	}
+	return engine.Map(tx.sql, lines, func(l SoldAs) (id string, err error) {
+		if moved[l.Key] != "" {
+			return moved[l.Key], nil
+		}
+		if coded[l.SKU] != "" {
+			return coded[l.SKU], nil
+		}
+		names := Line{SKU: l.SKU}
+		if l.Names != nil {
+			if names, err = l.Names(); err != nil {
+				return "", err
+			}
+		}
+		f, err := tx.find(names)
+		if !f.found {
+			return "", err
+		}
+		return f.shelf.id, err
+	})
+}
+
+// Former is an article as it was when an order was decided. It has only its currency, cost, department and taxes.
+type Former struct {
+	ID string // "" if the line names no article
+	till.Article
+}
+
+// An article that is younger than the order had no cost then.
+const sqlFormer = `SELECT a.currency, CASE WHEN a.added_seq < $2 THEN coalesce(f.cost, a.cost) ELSE '' END, coalesce(f.department, a.department),
+	coalesce(f.tax_rate, a.tax_rate), coalesce(f.first_tax_rate, a.first_tax_rate)
+	FROM articles AS a LEFT JOIN former_articles AS f ON f.article = a.id
+	AND f.last_order = (SELECT min(last_order) FROM former_articles WHERE article = $1 AND last_order >= $2) WHERE a.id = $1`
+
+func scanFormer(scan func(...any) error, a *till.Article) error {
+	var cost, rate, firstRate string
+	err := scan((*string)(&a.Currency), &cost, &a.Department, &rate, &firstRate)
+	if err != nil {
+		return err
+	}
+	if a.Cost, err = optional(cost); err != nil {
+		return err
+	}
+	if a.TaxRate, err = money.Parse(rate); err != nil {
+		return err
+	}
+	a.FirstTaxRate, err = money.Parse(firstRate)
+	return err
+}
+
+// AsOfOrder returns the article of each line of the order with a sequence number.
+func AsOfOrder(tx *Tx, lines []SoldAs, seq int64) ([]Former, error) {
+	ids, err := IDsOfSold(tx, lines)
+	if err != nil {
+		return nil, err
+	}
+	return engine.Map(tx.sql, ids, func(id string) (f Former, err error) {
+		if id == "" {
+			return f, nil
+		}
+		f.ID = id
+		f.Article, _, err = engine.First(tx.sql, sqlFormer, []any{id, seq}, scanFormer)
+		return f, err
+	})
+}
+
+// ArticleLabel is what a report shows of an article.
+type ArticleLabel struct {
+	ID, SKU, Name, Department string
+	Currency                  till.Currency
+	Archived                  bool
+}
+
+const sqlLabels = `SELECT id, sku, name, department, currency, archived FROM articles`
+
+// ArticleLabels lists all articles, in no order.
+func (tx *Tx) ArticleLabels() ([]ArticleLabel, error) {
+	return engine.Collect(tx.sql, sqlLabels, nil, func(scan func(...any) error, a *ArticleLabel) error {
+		return scan(&a.ID, &a.SKU, &a.Name, &a.Department, (*string)(&a.Currency), &a.Archived)
+	})
+}
+
+const sqlCodesOnSale = `SELECT id, sku FROM articles WHERE id IN (SELECT value FROM json_each($1, '$')) AND +archived = 0`
+
+// CodesOnSale maps the ids of articles that are not archived to their present codes.
+func CodesOnSale(tx *Tx, ids []string) (map[string]string, error) {
+	return tx.pairs(sqlCodesOnSale, ids)
+}

@@ -1,0 +1,47 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"comanda/schema"
+	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/testrun"
+)
+
+// The rows of a release without costs count in the reports, in sets that each leave a whole state. Its till's payments of
+// debt move to the source of the till.
+func TestUpgradeSumsTheOldJournal(t *testing.T) {
+	testrun.Slow(t, "migrates an empty database")
+	path := outboxtest.EmptyPath(t)
+	all := steps(t)
+	mustMigrate(t, path, all[:slices.IndexFunc(all, func(s schema.Step) bool { return s.Version == 69 })])
+	app := raw(t, path)
+	const entry = `INSERT INTO till_journal (seq, kind, act_id, digest, series, n, till, drawer, order_id, currency, total, rounding, change, line_items, payments, closing, note, who, at) `
+	mustExec(t, app, `WITH RECURSIVE k (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM k WHERE i < 1100) `+entry+`
+		SELECT i, 'sale', 'a' || i, '', 'BCDFG', i, '1', 1, 'sale-BCDFG-' || i, 'MXN', '1.00', '0', '0',
+		'[{"sku":"A","name":"A","unit":"piece","quantity":"1","price":"1.00","list_price":"60.00","total":"1.00","tax_rate":"0","tax":"0.00"}]', '[]', '', '', 'eva', 900000 FROM k`)
+	mustExec(t, app, entry+`VALUES (2000, 'payment', 'p', '', 'BCDFG', 1, '1', 1, '', 'MXN', '300.10', '0', '0', '[]', '[]', '', '', 'eva', 900000)`)
+	mustExec(t, app, `INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low) VALUES
+		(1, 1, '', 'MXN', 'collected', 2, 0, 3501000), (16, 0, '', 'MXN', 'collected', 2, 0, 3501000), (1024, 0, '', 'MXN', 'collected', 2, 0, 3501000)`)
+	noError(t, app.Close())
+
+	db := open(t, path, Options{})
+	for _, to := range []int64{1_800_000, EndOfTime} {
+		sources := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, to) }).BySource
+		if got := fmt.Sprint(sources[0].Collected, sources[1].Source, sources[1].Collected); got != "{1 50.00}(till){1 300.10}" {
+			t.Errorf("collected: %s", got)
+		}
+	}
+	behind := []bool{view(t, db, (*Tx).SalesBehind)}
+	noError(t, db.Index(t.Context(), 1, func(int64) { behind = append(behind, view(t, db, (*Tx).SalesBehind)) }))
+	if fmt.Sprint(behind) != "[true false false false false false]" {
+		t.Errorf("before and after each set, the sums are behind: %v", behind)
+	}
+	rows := view(t, db, func(tx *Tx) ([]SalesRow, error) { return tx.SalesByPerson(0, EndOfTime) })
+	slices.SortFunc(rows, func(a, b SalesRow) int { return a.Total.Cmp(b.Total) })
+	if got := fmt.Sprint(rows); got != "[{{MXN till eva } {1100 1100 1100 1100 0}} {{MXN price_lowered eva } {1100 64900 0 0 0}}]" {
+		t.Errorf("got %s", got)
+	}
+}
