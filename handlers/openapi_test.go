@@ -43,6 +43,7 @@ var document = sync.OnceValue(func() *openapi3.T {
 var notForPrograms = []string{
 	"GET /welcome", "GET /welcome/account", "POST /welcome/account", "GET /welcome/:id", "POST /settings/limit", "GET /settings/stock", "POST /settings/stock", "POST /settings/zone", "POST /settings/dismiss",
 	"GET /backups", "POST /backups/key", "POST /backups/key/kept", "POST /backups/download", "POST /backups/stick",
+	"GET /reports", "GET /reports/articles", "GET /reports/cashiers", "GET /reports/debts",
 	"GET /centre", "GET /centre/orders",
 	"POST /settings/refunds",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",

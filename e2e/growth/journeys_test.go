@@ -100,7 +100,7 @@ var pages = strings.Fields(strings.ReplaceAll(`
 	/rail /rail?status=done /rail?status=pending /rail?status=dead /rail?status=done&type=mail /rail?type=issue_refund /tickets/1
 	/orders /orders?state=needs_you /orders?state=refunded&source=web /orders?customer=cus-ROUND /orders?q=poor-ROUND /search?q=paid-ROUND
 	/orders/paid-ROUND /orders/poor-ROUND /orders/web%2Fpoor-ROUND /orders/poor-ROUND/receipt /orders/paid-ROUND/slip /refund?order=paid-ROUND
-	/customers /customers?q=lupe+ROUND /customers?after=cus-ROUND /customers/cus-ROUND /day /day?span=month /day/receipts?format=csv
+	/customers /customers?q=lupe+ROUND /customers?after=cus-ROUND /customers/cus-ROUND /day /day?span=month /reports/cashiers?span=month /day/receipts?format=csv
 	/till /till/account/cus-ROUND /articles /articles/unmatched /article?sku=sku-ROUND
 	/api/orders /api/orders/poor-ROUND /api/orders/paid-ROUND/refunds /api/orders/paid-ROUND/statement /api/search?q=paid-ROUND
 	/api/tickets /api/tickets?status=done /api/tickets/1 /api/ledger /api/effects /api/stats /api/targets /api/sources /api/deliveries /api/sales

@@ -60,6 +60,7 @@ func TestDoctorExaminesTheTill(t *testing.T) {
 		{`UPDATE articles SET stock = '-0.501' WHERE sku = 'K'`, "a level is the sum of its movements: 1 row: K", 0},
 		{`DELETE FROM articles WHERE sku = 'K'`, "a level is the sum of its movements: 1 row: K", 0},
 		{`UPDATE drawers SET sums = replace(sums, '200', '201')`, "a drawer's sums are those of its entries: 1 row: 1 MXN", 0},
+		{`INSERT INTO sales_sums VALUES ('people', 1024, 0, 0, 1, 'MXN' || char(9) || 'till' || char(9, 9, 9) || '1')`, "the reports have each sale once: 1 row", 0},
 		{`DELETE FROM drawers`, "a drawer is open until its closing: 1 row", 0},
 		{unguarded + `kind = 'return' AND n = 2`, "the till's numbers have no gap: 1 row", 0},
 		{unguarded + `kind = 'sale' AND n = 8`, "a sale has its order and its money in the book: 1 row", 1},

@@ -28,7 +28,7 @@ type grammar struct {
 	Credit  creditCmd  `cmd:"" help:"Manage customers, their credit limits and their debts."`
 	Order   orderCmd   `cmd:"" help:"Look at orders, decide them, and give money back."`
 	Receipt receiptCmd `cmd:"" help:"Print an order's audit trail, from its event to its effects, in a form that sha256sum can check."`
-	Report  reportCmd  `cmd:"" help:"Print the sales and refunds of a day, a week or a month. They are added up by currency and source."`
+	Report  reportCmd  `cmd:"" help:"Print the sales, profit and refunds of a period. They are added up by currency, source, article and cashier."`
 	Events  eventsCmd  `cmd:"" help:"Look at the events that orders came with."`
 	Tickets ticketsCmd `cmd:"" help:"Look at tickets, and deal with those that have failed."`
 	Targets targetsCmd `cmd:"" help:"Manage the targets, such as the payment gateway and the warehouse."`

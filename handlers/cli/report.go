@@ -13,9 +13,11 @@ import (
 )
 
 type reportCmd struct {
-	Period  string `arg:"" enum:"day,week,month" help:"day, week or month."`
+	Period  string `arg:"" enum:"day,week,month,year" help:"day, week, month or year."`
 	Date    string `arg:"" optional:"" help:"A date in it, such as 2026-11-30, or yesterday; today if not given."`
 	Zone    string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
+	Through string `placeholder:"DATE" env:"-" help:"Report up to the end of this date instead, such as 2026-12-15."`
+	Table   string `placeholder:"NAME" env:"-" help:"Print one table as CSV: sales, articles, departments, cashiers, cashier_days, exceptions or debts."`
 	CSV     bool   `name:"csv" env:"-" help:"Print CSV: a row for each day, source and currency."`
 	Recount bool   `env:"-" help:"Rebuild the index for search and totals first. Use it after another program has changed old orders."`
 	fileFlag
@@ -27,7 +29,10 @@ func (c *reportCmd) Run(s *session) error {
 	if c.CSV && c.JSON {
 		return Usage(errors.New("give --csv or --json, not both"))
 	}
-	period, err := s.period(report.PeriodOf, c.Period, c.Date, c.Zone)
+	if c.Table != "" && c.JSON {
+		return Usage(errors.New("give --table or --json, not both"))
+	}
+	period, err := s.period(c.periodOf, c.Period, c.Date, c.Zone)
 	if err != nil {
 		return err
 	}
@@ -38,11 +43,28 @@ func (c *reportCmd) Run(s *session) error {
 			return err
 		case c.JSON:
 			return s.json(r)
+		case c.Table != "":
+			return s.printTable(db, r, c.Table)
 		case c.CSV:
-			return spreadsheet.WriteCSV(s.data(), r.Days(func(name string) string { return name }))
+			return spreadsheet.WriteCSV(s.data(), r.Days(inEnglish))
 		}
-		return s.printReport(r)
+		err = s.printReport(r.Report)
+		for _, in := range r.Sales {
+			err = cmp.Or(err, s.printSales(in))
+		}
+		return err
 	})
+}
+
+func (c *reportCmd) periodOf(span, date string, now time.Time) (report.Period, error) {
+	p, err := report.ReceiptsPeriod(span, date, now)
+	if err != nil {
+		return p, err
+	}
+	if c.Through == "" {
+		return p, nil
+	}
+	return p.Through(c.Through, now)
 }
 
 // period reads the arguments of a period, and warns if no zone is given.
@@ -61,21 +83,26 @@ func (s *session) period(of func(span, date string, now time.Time) (report.Perio
 }
 
 // read returns a complete report. It brings an index that is far behind up to date, since no server may be running.
-func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r report.Report, err error) {
+func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r wholeReport, err error) {
 	if c.Recount {
 		if err := db.Update(s.ctx, (*store.Tx).DropIndex); err != nil {
 			return r, err
 		}
 	}
 	for {
+		var complete bool
 		err = db.View(s.ctx, func(tx *store.Tx) (err error) {
-			r, err = report.Read(tx, period)
+			complete, err = r.read(tx, period)
 			return err
 		})
-		if err != nil || r.Behind == 0 {
+		if err != nil || complete {
 			return r, err
 		}
-		fmt.Fprintf(s.program.Stderr, "indexing %s first\n", plural(int(r.Behind), "order"))
+		if r.Behind > 0 {
+			fmt.Fprintf(s.program.Stderr, "indexing %s first\n", plural(int(r.Behind), "order"))
+		} else {
+			fmt.Fprintln(s.program.Stderr, "adding up the sales first")
+		}
 		const rest = 5 * time.Millisecond // for a server's orders
 		if err := db.Index(s.ctx, 1, func(int64) { time.Sleep(rest) }); err != nil {
 			return r, fmt.Errorf("index the orders, which the next run goes on with: %w", err)

@@ -1,14 +1,11 @@
 package console
 
 import (
-	"bytes"
 	"cmp"
-	"fmt"
 	"net/http"
 	"time"
 
 	"comanda/handlers/report"
-	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )
 
@@ -71,25 +68,10 @@ func (s *daySheet) read(tx *store.Tx, period report.Period) (err error) {
 }
 
 // downloadReport refuses an incomplete report, since a file would carry no warning.
-func (v *visit) downloadReport(r report.Report, format string) (err error) {
+func (v *visit) downloadReport(r report.Report, format string) error {
 	if r.Behind > 0 {
 		return refusal{http.StatusServiceUnavailable, "day.incomplete", ""}
 	}
 	say := func(name string) string { return v.lang.say("day.column." + name) }
-	var file bytes.Buffer
-	kind := spreadsheet.TypeXLSX
-	switch format {
-	case "csv":
-		file.WriteString(spreadsheet.BOM)
-		kind, err = spreadsheet.TypeCSV, spreadsheet.WriteCSV(&file, r.Days(say))
-	case "xlsx":
-		err = spreadsheet.WriteXLSX(&file, r.Sheets(say)...)
-	default:
-		err = refusal{http.StatusBadRequest, "error.filter", ""}
-	}
-	if err != nil {
-		return err
-	}
-	v.Response().Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename="comanda-%s-%s.%s"`, r.Span, r.FirstDay(), format))
-	return v.Blob(http.StatusOK, kind, file.Bytes())
+	return v.downloadSheets(r.Span+"-"+r.FirstDay(), format, r.Days(say), r.Sheets(say))
 }

@@ -28,11 +28,33 @@ type moneyBar struct{ X, Y, Height string }
 // The top line and the axis of the template's chart.
 const moneyChartTop, moneyChartAxis = 14, 86
 
+// moneyScale places the two bars of each step.
+type moneyScale struct {
+	steps int
+	most  string
+}
+
+// drawnSize is an amount as exactly as a drawing needs it.
+func drawnSize(amount string) float64 {
+	size, _ := strconv.ParseFloat(amount, 64) // a step without money has ""
+	return size
+}
+
+func drawnPercent(f float64) string { return fmt.Sprintf("%.2f%%", f) }
+
+func (s moneyScale) width() string { return drawnPercent(100 / float64(s.steps) * 0.4) }
+
+func (s moneyScale) bar(place float64, amount string) moneyBar {
+	var height float64
+	if drawnSize(amount) > 0 {
+		height = max(1, drawnSize(amount)/drawnSize(s.most)*(moneyChartAxis-moneyChartTop))
+	}
+	return moneyBar{drawnPercent(place * (100 / float64(s.steps))), drawnPercent(moneyChartAxis - height), drawnPercent(height)}
+}
+
 func newMoneyChart(r report.Report, code string, where region) moneyChart {
-	size := func(amount string) float64 { f, _ := strconv.ParseFloat(amount, 64); return f } // only for drawing
-	percent := func(f float64) string { return fmt.Sprintf("%.2f%%", f) }
-	pitch := 100 / float64(len(r.Steps))
-	c := moneyChart{Bars: make([]moneyBars, len(r.Steps)), Most: "0", Width: percent(pitch * 0.4)}
+	scale := moneyScale{steps: len(r.Steps)}
+	c := moneyChart{Bars: make([]moneyBars, len(r.Steps)), Most: "0", Width: scale.width()}
 	for i, step := range r.Steps {
 		b := &c.Bars[i]
 		for _, t := range step.ByCurrency {
@@ -41,7 +63,7 @@ func newMoneyChart(r report.Report, code string, where region) moneyChart {
 			}
 		}
 		for _, amount := range []string{b.Sold.Amount, b.Returned.Amount} {
-			if size(amount) > size(c.Most) {
+			if drawnSize(amount) > drawnSize(c.Most) {
 				c.Most = amount
 			}
 		}
@@ -57,16 +79,10 @@ func newMoneyChart(r report.Report, code string, where region) moneyChart {
 			}
 		}
 	}
-	bar := func(place float64, amount string) moneyBar {
-		var height float64
-		if size(amount) > 0 {
-			height = max(1, size(amount)/size(c.Most)*(moneyChartAxis-moneyChartTop))
-		}
-		return moneyBar{percent(place * pitch), percent(moneyChartAxis - height), percent(height)}
-	}
+	scale.most = c.Most
 	for i := range c.Bars {
 		b := &c.Bars[i]
-		b.SoldBar, b.ReturnedBar = bar(float64(i), b.Sold.Amount), bar(float64(i)+0.4, b.Returned.Amount)
+		b.SoldBar, b.ReturnedBar = scale.bar(float64(i), b.Sold.Amount), scale.bar(float64(i)+0.4, b.Returned.Amount)
 	}
 	return c
 }

@@ -39,6 +39,7 @@ func (l *language) funcs() template.FuncMap {
 		"sourcename": l.source, "buyer": l.buyer, "ordername": orderName, "linediscount": lineDiscount, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
 		"customerpath": customerPath, "tillreturnpath": tillReturnPath, "owes": l.owes, "creditleft": l.creditLeft,
 		"articlepath": articlePath, "articleprice": l.articlePrice, "shelf": l.shelf,
+		"exceptionsof": exceptionsOf,
 		"word": func(s *string) string {
 			if s == nil {
 				return ""

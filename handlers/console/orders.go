@@ -27,6 +27,7 @@ type ordersSheet struct {
 	Today     string
 	Customers []store.Customer // of the credit book, if they fit the search
 	Ticket    string           // the search, if it is also a ticket's number
+	Cashiers  cashiersFound
 }
 
 // chosenFilter is a filter that is set, with the address of the list without it.
@@ -111,7 +112,7 @@ func (s *ordersSheet) readFilter(v *visit, now time.Time) (f store.OrderFilter, 
 	return f, err
 }
 
-// readBeside finds the customers and the ticket that a search may mean besides orders.
+// readBeside finds the customers, the cashiers and the ticket that a search may mean besides orders.
 func (s *ordersSheet) readBeside(tx *store.Tx, f store.OrderFilter) error {
 	if store.Fold(f.Text) == "" || f.Before+f.After != 0 {
 		return nil
@@ -123,8 +124,10 @@ func (s *ordersSheet) readBeside(tx *store.Tx, f store.OrderFilter) error {
 	if found && hit.Kind == "ticket" {
 		s.Ticket = hit.ID
 	}
-	s.Customers, err = tx.Customers(store.CustomerQuery{Text: f.Text, Limit: 5})
-	return err
+	return tx.Together(func() error { return s.Cashiers.read(tx, f.Text) }, func() (err error) {
+		s.Customers, err = tx.Customers(store.CustomerQuery{Text: f.Text, Limit: 5})
+		return err
+	})
 }
 
 // findPruned looks a key up as Find does: as it was typed, and then without the spaces around it.

@@ -30,6 +30,8 @@ type paperSheet struct {
 	TakenBack bool   // of a payment
 	Copy      bool
 	Barcode   barcode
+
+	WithExceptions []till.Entry // of a closing: those of its drawer
 }
 
 func paperPath(n till.Number) string { return "/till/paper/" + n.String() }
@@ -59,6 +61,11 @@ func (s *paperSheet) read(tx *store.Tx, number string) (err error) {
 	var found bool
 	if s.Entry, found, err = tx.TillEntry(number); !found {
 		return cmp.Or[error](err, refusal{http.StatusNotFound, "paper.unknown", ""})
+	}
+	if s.Kind == till.Closing {
+		if s.WithExceptions, err = tx.DrawerExceptions(s.Drawer); err != nil {
+			return err
+		}
 	}
 	if s.Shop, err = tx.Letterhead(); err != nil || s.CustomerID == "" || s.CustomerID == store.Forgotten {
 		return err

@@ -17,6 +17,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 		c.backupRoutes(),
 		c.welcomeRoutes(),
 		c.restoreRoutes(),
+		c.reportRoutes(),
 	)
 }
 

@@ -12,7 +12,7 @@ var groups = []struct {
 	topics []string
 }{
 	{"Try it", "Pruébelo", []string{"try", "lesson"}},
-	{"Run a shop", "Atienda la tienda", []string{"console", "sell", "attention", "returns", "outage", "day", "credit", "articles", "spreadsheets", "setup"}},
+	{"Run a shop", "Atienda la tienda", []string{"console", "sell", "attention", "returns", "outage", "day", "reports", "credit", "articles", "spreadsheets", "setup"}},
 	{"Connect and install", "Conecte e instale", []string{
 		"box", "connect", "gateway", "handover", "access", "operate", "backup", "upgrading", "forget", "litestream", "postgres", "move", "centre",
 	}},

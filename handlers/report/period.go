@@ -68,14 +68,92 @@ func (p Period) FirstDay() string { return p.From.Format(time.DateOnly) }
 // LastDay is its last date.
 func (p Period) LastDay() string { return p.Last().Format(time.DateOnly) }
 
-// bounds cuts a day into hours, and a longer period into days, in Unix milliseconds.
-func (p Period) bounds() (all []int64) {
+// Range is the span of a period that Through has made.
+const Range = "range"
+
+// mostYears bounds a period, whose steps each cost a read.
+const mostYears = 50
+
+// Through is the period from p's beginning to the end of a date, which is written as for PeriodOf.
+func (p Period) Through(date string, now time.Time) (Period, error) {
+	last, err := PeriodOf(Day, date, now)
+	switch {
+	case err != nil:
+		return p, err
+	case last.From.Before(p.From):
+		return p, fmt.Errorf("the period would end on %s, before its beginning on %s: swap the dates", last.FirstDay(), p.FirstDay())
+	case last.From.Equal(p.From):
+		return last, nil
+	case last.From.After(p.From.AddDate(mostYears, 0, 0)):
+		return p, fmt.Errorf("a period may have %d years at most", mostYears)
+	}
+	return Period{Range, p.From, last.To}, nil
+}
+
+// days is how many the period has.
+func (p Period) days() int {
+	return int(calendarDay(p.To).Sub(calendarDay(p.From)) / (24 * time.Hour))
+}
+
+// Before is the month or the year before, and for any other period as many days.
+func (p Period) Before() Period {
+	first := calendarDay(p.From)
+	switch p.Span {
+	case Year:
+		first = first.AddDate(-1, 0, 0)
+	case Month:
+		first = first.AddDate(0, -1, 0)
+	default:
+		first = first.AddDate(0, 0, -p.days())
+	}
+	return Period{p.Span, beginning(first, p.From.Location()), p.From}
+}
+
+// Earlier is the moment of the period before that corresponds to one of this period. The 31st of March gives the end of February.
+func (p Period) Earlier(t time.Time) time.Time {
+	earlier := t.AddDate(0, 0, -p.days())
+	switch p.Span {
+	case Year:
+		earlier = t.AddDate(-1, 0, 0)
+	case Month:
+		earlier = t.AddDate(0, -1, 0)
+	}
+	if earlier.After(p.From) {
+		return p.From
+	}
+	return earlier
+}
+
+// Hour is a step of a day.
+const Hour = "hour"
+
+// Step is the span of the period's steps: Hour, Day, Month or Year.
+func (p Period) Step() string {
+	switch {
+	case p.Span == Day:
+		return Hour
+	case p.days() <= 62:
+		return Day
+	case p.days() <= 3*366:
+		return Month
+	}
+	return Year
+}
+
+// Bounds cuts the period into its steps, in Unix milliseconds. The first and the last may be shorter than the others.
+func (p Period) Bounds() (all []int64) {
 	for t := p.From; t.Before(p.To); {
 		all = append(all, t.UnixMilli())
-		if p.Span == Day {
+		day := calendarDay(t)
+		switch p.Step() {
+		case Hour:
 			t = t.Add(time.Hour)
-		} else {
-			t = beginning(calendarDay(t).AddDate(0, 0, 1), t.Location())
+		case Day:
+			t = beginning(day.AddDate(0, 0, 1), t.Location())
+		case Month:
+			t = beginning(day.AddDate(0, 1, 1-day.Day()), t.Location())
+		default:
+			t = beginning(day.AddDate(0, 0, 1-day.YearDay()).AddDate(1, 0, 0), t.Location())
 		}
 	}
 	return append(all, p.To.UnixMilli())

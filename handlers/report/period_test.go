@@ -20,7 +20,7 @@ func TestPeriodsFollowTheZone(t *testing.T) {
 			t.Fatal(err)
 		}
 		p, err := PeriodOf(c[1], c[2], time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC).In(zone))
-		if got := fmt.Sprintf("%s %v %d", p.From.Format(time.RFC3339), p.To.Sub(p.From), len(p.bounds())-1); err != nil || got != c[3] {
+		if got := fmt.Sprintf("%s %v %d", p.From.Format(time.RFC3339), p.To.Sub(p.From), len(p.Bounds())-1); err != nil || got != c[3] {
 			t.Errorf("%v: %s, %v", c, got, err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"comanda/store"
 )
 
-// Year is a span that only the export of receipts has.
+// Year is a span that PeriodOf does not have.
 const Year = "year"
 
 // ReceiptsPeriod is PeriodOf with the span Year too.

@@ -17,7 +17,7 @@ type Report struct {
 	Closings []Closing   `json:"closings,omitempty"`
 }
 
-// Step is an hour of a day, or a day of a longer period.
+// Step is one of the parts into which Period.Bounds cuts a period.
 type Step struct {
 	From time.Time `json:"from"`
 	store.Totals
@@ -25,7 +25,7 @@ type Step struct {
 
 // Read makes the report of a period. It is incomplete unless Behind is 0.
 func Read(tx *store.Tx, p Period) (Report, error) {
-	bounds := p.bounds()
+	bounds := p.Bounds()
 	whole, steps, err := tx.TotalsBetween(bounds)
 	r := Report{Period: p, Totals: whole}
 	for i, step := range steps {
@@ -64,7 +64,7 @@ func row(t store.Total, cells ...spreadsheet.Cell) []spreadsheet.Cell {
 	return append(cells, spreadsheet.Number(t.Cancelled.Amount), spreadsheet.Count(t.Cancelled.N))
 }
 
-// Days is the table for CSV: a row for each day, source and currency. It has no subtotals, so its columns can be summed.
+// Days is the table for CSV: a row for each day or longer step, source and currency. It has no subtotals, so its columns can be summed.
 func (r Report) Days(say Words) spreadsheet.Table {
 	t, days := say.table("by_day", "date", "source"), r.Steps
 	if r.Span == Day {

@@ -1,0 +1,117 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"comanda/handlers/internal/sales"
+	"comanda/handlers/report"
+	"comanda/handlers/spreadsheet"
+	"comanda/schema/money"
+	"comanda/store"
+)
+
+// wholeReport is the money of a period, its sales, and the debts of today.
+type wholeReport struct {
+	report.Report
+	Before  report.Period      `json:"before"`
+	Sales   []sales.InCurrency `json:"sales"`
+	Debtors []sales.Debtor     `json:"debtors"`
+}
+
+// query is that of a command, whose user can read the file and so sees costs.
+func (r wholeReport) query() sales.Query {
+	return sales.Query{Period: r.Period, Costs: true, Goods: true}
+}
+
+// read reports whether the figures are complete.
+func (r *wholeReport) read(tx *store.Tx, period report.Period) (complete bool, err error) {
+	if r.Report, err = report.Read(tx, period); err != nil {
+		return false, err
+	}
+	sold, err := sales.Read(tx, r.query())
+	if err != nil {
+		return false, err
+	}
+	r.Before, r.Sales = sold.Before, sold.Sales
+	r.Debtors, err = sales.Debtors(tx, period.From.Location())
+	return r.Behind == 0 && !sold.Behind, err
+}
+
+func inEnglish(name string) string { return name }
+
+// printTable prints one of the reports' tables as CSV.
+func (s *session) printTable(db *store.DB, r wholeReport, name string) (err error) {
+	x := sales.Tables{Query: r.query(), Report: sales.Report{Before: r.Before, Sales: r.Sales}, Say: inEnglish}
+	t, known := x.Table(name)
+	switch {
+	case known:
+	case name == sales.TableDebts:
+		t = sales.Debts(r.Debtors, inEnglish)
+	case name == sales.TableExceptions:
+		t, err = sales.Exceptions(s.ctx, db, x.ExceptionFilter(r.Period, nil, ""), "", r.From.Location(), inEnglish)
+	default:
+		err = Usage(fmt.Errorf("%q is no table: say sales, articles, departments, cashiers, cashier_days, exceptions or debts", name))
+	}
+	if err != nil {
+		return err
+	}
+	return spreadsheet.WriteCSV(s.data(), t)
+}
+
+func orDash(a *money.Amount) string {
+	if a == nil {
+		return "-"
+	}
+	return a.String()
+}
+
+// printSales prints the sales and profit of a currency, its best sellers and its cashiers.
+func (s *session) printSales(in sales.InCurrency) error {
+	s.printf("\narticles and free lines, in %s\n", s.show(in.Currency))
+	err := s.table(func(row func(...string)) {
+		line := func(name, n string, f sales.Figures) {
+			row(name, n, f.Total.String(), f.Net.String(), orDash(f.WithoutCost), orDash(f.Profit))
+		}
+		counted := func(name string, f sales.Figures) { line(name, strconv.FormatInt(*f.Count, 10), f) }
+		row("OF", "NUMBER", "TOTAL", "NET OF TAX", "WITHOUT COST", "PROFIT")
+		counted("this period", in.Figures)
+		counted("the period before", in.Before)
+		const best = 10
+		for _, a := range in.Articles[:min(len(in.Articles), best)] {
+			if !a.Unsold() {
+				line("article "+a.Name, a.Quantity.String(), a.Figures)
+			}
+		}
+		for _, d := range in.Departments {
+			line("department "+cmp.Or(d.Name, "(none)"), "", d.Figures)
+		}
+		for _, c := range in.Cashiers {
+			counted(sellerName(c.Seller), c.Figures)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(in.Cashiers, func(c sales.Cashier) bool { return len(c.Exceptions) > 0 }) {
+		return nil
+	}
+	s.printf("\n")
+	return s.table(func(row func(...string)) {
+		row("WHO", "EXCEPTION", "NUMBER", "AMOUNT")
+		for _, c := range in.Cashiers {
+			for _, t := range c.Exceptions {
+				row(sellerName(c.Seller), string(t.Kind), strconv.FormatInt(t.Count, 10), t.Amount.String())
+			}
+		}
+	})
+}
+
+func sellerName(s sales.Seller) string {
+	if s.Web {
+		return "the web"
+	}
+	return "cashier " + cmp.Or(s.Who, "(no login)")
+}
