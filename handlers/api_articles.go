@@ -28,15 +28,26 @@ func (s *Server) listArticles(c echo.Context) error {
 	if text := f.Words + f.After + l.values.Get("code"); !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
 		return badRequest("this is no text: scan or type it again")
 	}
+	var answer struct {
+		page[shownArticle]
+		Meant string `json:"meant_code,omitempty"` // by a scanner whose keyboard layout is not the computer's
+	}
 	p, err := readPage(c.Request().Context(), s.opt.DB, l, "articles", func(a till.Article) string { return a.SKU },
 		func(tx *store.Tx, limit int) ([]till.Article, error) {
 			f.Limit = limit
-			if l.values.Has("code") {
-				return tx.ArticlesCoded(l.values.Get("code"))
+			if !l.values.Has("code") {
+				return tx.Articles(f)
 			}
-			return tx.Articles(f)
+			coded, err := tx.ArticlesCoded(l.values.Get("code"))
+			if err != nil {
+				return nil, err
+			}
+			if len(coded) == 0 {
+				answer.Meant, err = tx.MeantCode(l.values.Get("code"))
+			}
+			return coded, err
 		})
-	answer := page[shownArticle]{Items: []shownArticle{}, Next: p.Next}
+	answer.Items, answer.Next = []shownArticle{}, p.Next
 	for _, a := range p.Items {
 		answer.Items = append(answer.Items, showArticle(c, a))
 	}

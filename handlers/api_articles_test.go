@@ -3,9 +3,11 @@ package handlers
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/url"
 	"testing"
 
 	"comanda/schema/till"
+	"comanda/store"
 )
 
 func (c *counter) mark(sku string) int64 {
@@ -98,4 +100,91 @@ func TestFindArticles(t *testing.T) {
 	c.put("/api/articles/A", `{"archived":true,"barcodes":["012345678905"]}`).wants(200)
 	c.put("/api/articles/N", `{"barcodes":["0012345678905"]}`).wants(201)
 	c.get("/api/articles?code=12345678905").wants(200, `[{"sku":"N"`)
+}
+
+func (c *counter) finds(query, want string) {
+	c.t.Helper()
+	var p page[till.Article]
+	c.get("/api/articles?" + query).wants(200).into(&p)
+	skus := []string{}
+	for _, a := range p.Items {
+		skus = append(skus, a.SKU)
+	}
+	reads(c.t, query+" "+fmt.Sprint(skus), query+" "+want)
+}
+
+func TestShortBarcodeIsNoCodeOfTheShop(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.put("/api/articles/10016", `{"name":"Kettle","price":"450"}`).wants(201)
+	c.finds("code=00010016", "[]")
+	c.put("/api/articles/TEA", `{"barcodes":["00010016"]}`).wants(201)
+	c.put("/api/articles/10016", `{"name":"Kettle","price":"450","new_sku":"KETTLE"}`).wants(200)
+	c.finds("code=00010016", "[TEA]")
+	c.finds("code=10016", "[KETTLE]")
+	reads(t, c.sell("cash", "10016 1").Lines[0].Name, "Kettle")
+	c.put("/api/articles/KETTLE", `{"forget_codes":["10016"]}`).wants(200)
+	c.finds("code=00010016", "[TEA]")
+	c.finds("code=10016", "[TEA]")
+	c.put("/api/articles/SALT", `{"barcodes":["12348"]}`).wants(201) // as a spreadsheet has left it
+	c.finds("code=00012348", "[SALT]")
+}
+
+func TestBothFormsOfAUPC(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.put("/api/articles/CAN", `{"barcodes":["031200004567"]}`).wants(201)
+	c.put("/api/articles/GUM", `{"barcodes":["07892135"]}`).wants(201)
+	c.finds("code=03145627", "[CAN]")
+	c.finds("code=0078900000215", "[GUM]")
+	c.put("/api/articles/N", `{"barcodes":["03145627"]}`).refused(till.CodeTaken, "CAN")
+
+	// An older release has let both forms in. Each still finds its own article, which can still be saved.
+	c.update(func(tx *store.Tx) error {
+		mark, err := tx.StockMark()
+		if err != nil {
+			return err
+		}
+		old := till.Article{SKU: "OLD", Name: "Old", Unit: till.Piece, Currency: "MXN", Barcodes: []string{"03145627"}}
+		_, err = tx.ImportArticles([]store.ArticleChange{{Article: old}}, mark, "test")
+		return err
+	})
+	c.finds("code=03145627", "[OLD]")
+	c.finds("code=031200004567", "[CAN]")
+	c.put("/api/articles/OLD", `{"price":"5","barcodes":["03145627"]}`).wants(200)
+}
+
+func TestSearchAcrossHyphensAndSpaces(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	for sku, name := range map[string]string{"1": "Coca-Cola 600 ml", "2": "Coca Cola Light", "3": "Papas al horno", "4": "Kellogg’s 7-Up"} {
+		c.put("/api/articles/"+sku, `{"name":"`+name+`"}`).wants(201)
+	}
+	for query, want := range map[string]string{"cocacola": "[2 1]", "coca-cola": "[2 1]", "600+cocacola": "[1]", "cola+coca": "[2 1]", "sal": "[]", "kelloggs+7up": "[4]", "kellogg's": "[4]"} {
+		c.finds("q="+query, want)
+	}
+}
+
+func TestScanUnderAnotherKeyboardLayout(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.put("/api/articles/A-17", `{}`).wants(201)
+	for arrived, meant := range map[string]string{"A'17": "A-17", `à&é"'(-è_çà(`: "012345678905", "ýřé+ééé+++ěéž": "7501000111206", "A'18": "", "café": ""} {
+		var answer struct {
+			Meant string `json:"meant_code"`
+		}
+		c.get("/api/articles?code="+url.QueryEscape(arrived)).wants(200, `"items":[]`).into(&answer)
+		reads(t, arrived+" "+answer.Meant, arrived+" "+meant)
+	}
+}
+
+func TestCustomersNameTurnsNoTextAround(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.put("/api/customers/lupe/account", `{"name":"Doña \u202eLupe\u2066"}`).wants(200, `"name":"Doña Lupe"`)
+	c.put("/api/customers/Ana%E2%80%AE/credit", `{"limit":"10","currency":"MXN"}`).wants(200)
+	c.update(func(tx *store.Tx) error {
+		return tx.SetCredits([]store.CreditChange{{CustomerID: "7", Currency: "MXN", Limit: "10.00", Name: "Don \u202eBeto"}}, "test")
+	})
+	reads(t, c.count(`SELECT count(*) FROM customers WHERE name IN ('Doña Lupe', 'Ana', 'Don Beto')`), "3")
 }

@@ -107,12 +107,16 @@ type articlesListCmd struct {
 }
 
 func (c *articlesListCmd) Run(s *session) error {
-	out := newStream(s, c.JSON, []string{"code", "name", "price", "tax", "stock", "minimum", "barcodes"}, func(a till.Article) []string {
+	out := newStream(s, c.JSON, []string{"code", "name", "price", "tax", "stock", "minimum", "barcodes"}, func(a till.CostedArticle) []string {
+		tax := a.TaxRate.String() + "%"
+		if !a.FirstTaxRate.IsZero() {
+			tax = a.FirstTaxRate.String() + "%, " + tax
+		}
 		stock := amountOr(a.Stock, "-")
 		if a.Low {
 			stock += " (low)"
 		}
-		return []string{a.SKU, a.Name, priceOf(a), a.TaxRate.String() + "%", stock, amountOr(a.Minimum, ""), strings.Join(a.Barcodes, " ")}
+		return []string{a.SKU, a.Name, priceOf(a.Article), tax, stock, amountOr(a.Minimum, ""), strings.Join(a.Barcodes, " ")}
 	})
 	words := strings.Join(c.Words, " ")
 	next := func(tx *store.Tx, last till.Article) ([]till.Article, error) {
@@ -131,7 +135,8 @@ func (c *articlesListCmd) Run(s *session) error {
 		}
 		return tx.Articles(store.ArticleFilter{Words: words, Low: c.Low, Archived: c.Archived, After: last.SKU, Limit: page})
 	}
-	if err := s.withFile(c.DB, func(db *store.DB) error { return eachRow(s, db, out.add, next) }); err != nil {
+	add := func(a till.Article) error { return out.add(a.Costed()) }
+	if err := s.withFile(c.DB, func(db *store.DB) error { return eachRow(s, db, add, next) }); err != nil {
 		return err
 	}
 	return out.end("no articles were found")

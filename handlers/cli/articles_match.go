@@ -70,7 +70,7 @@ func (c *articlesMatchCmd) Run(s *session) error {
 		return s.json(matched)
 	}
 	sku := terminal.Visible(matched.SKU, true)
-	if c.NoStock {
+	if c.NoStock || matched.Article.Untracked {
 		s.printf("%s is no article of stock\n", sku)
 		return nil
 	}

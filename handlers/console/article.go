@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"crypto/rand"
+	"errors"
 	"net/http"
 	"net/url"
 	"reflect"
@@ -10,46 +11,37 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
 
 // articleView is an article with its form and movements, or the form of a new one.
 type articleView struct {
-	Article    *till.Article // nil for a new one
-	Form       till.ArticleForm
-	ID         string // of a new one's form
-	First      string // the stock of a new one
-	Back       string // where a new one leads, if it was missed at a scan or is the shop's first
-	KeepsStock bool
-	Problem    string
-	IDs        []till.VendorID // that orders name
-	Moves      []till.Move
-	Names      orderNames // of their orders
-	Older      int64      // the next page of movements begins below it
+	Article     *till.Article // nil for a new one
+	Form        till.ArticleForm
+	Cost        costField
+	Departments []string
+	ID          string // of a new one's form
+	CountID     string // of the count in a known one's form
+	First       string // the stock of a new one, or of one that has been untracked
+	Back        string // where a new one leads, if it was missed at a scan or is the shop's first
+	KeepsStock  bool
+	Problem     string
+	IDs         []till.VendorID // that orders name
+	Moves       []till.Move
+	Names       orderNames // of their orders
+	Older       int64      // the next page of movements begins below it
 }
 
 // Barcodes is the text of the form's field.
 func (s articleView) Barcodes() string { return strings.Join(s.Form.Barcodes, "\n") }
-
-func formOf(a till.Article) till.ArticleForm {
-	typed := func(n *money.Amount) till.Typed {
-		if n == nil {
-			return ""
-		}
-		return till.Typed(n.String())
-	}
-	return till.ArticleForm{SKU: a.SKU, Name: a.Name, Barcodes: a.Barcodes, Unit: a.Unit, Price: typed(a.Price), Currency: a.Currency,
-		TaxRate: typed(&a.TaxRate), Minimum: typed(a.Minimum), Archived: a.Archived}
-}
 
 // article is GET /article?sku=. Without a code it adds an article, whose name or barcode may be in ?q=.
 func (c *Console) article(v *visit) error {
 	if err := v.plainQuery(); err != nil {
 		return err
 	}
-	s := articleView{ID: rand.Text(), Back: v.QueryParam("back")}
+	s := articleView{ID: rand.Text(), CountID: rand.Text(), Back: v.QueryParam("back")}
 	if text := v.QueryParam("q"); text != "" && strings.Trim(text, "0123456789") == "" {
 		s.Form.Barcodes = []string{text}
 	} else {
@@ -61,8 +53,15 @@ func (c *Console) article(v *visit) error {
 // showArticle keeps the form as it was sent if that has a Problem.
 func (c *Console) showArticle(v *visit, sku string, s articleView) error {
 	before, _ := strconv.ParseInt(v.QueryParam("before"), 10, 64) // 0 begins with the newest
+	var shop till.Shop
 	err := v.view(func(tx *store.Tx) (err error) {
 		if s.KeepsStock, err = tx.KeepsStock(); err != nil {
+			return err
+		}
+		if s.Departments, err = tx.Departments(); err != nil {
+			return err
+		}
+		if shop, err = tx.TillShop(); err != nil {
 			return err
 		}
 		if sku == "" {
@@ -97,8 +96,9 @@ func (c *Console) showArticle(v *visit, sku string, s articleView) error {
 	if s.Problem != "" {
 		status = http.StatusUnprocessableEntity
 	} else if s.Article != nil {
-		s.Form = formOf(*s.Article)
+		s.Form = s.Article.Form()
 	}
+	s.Cost.show(shop, s.Article, s.Problem != "")
 	return v.show(status, "article", sheet{Title: title, Path: articlePath(sku), Body: s})
 }
 
@@ -118,7 +118,7 @@ func (c *Console) saveArticle(v *visit) error {
 	if err != nil {
 		return err
 	}
-	s := articleView{Form: readArticleForm(f), ID: f.Get("id"), First: strings.TrimSpace(f.Get("stock")), Back: f.Get("back")}
+	s := articleView{Form: readArticleForm(f), Cost: readCostField(f), ID: f.Get("id"), CountID: f.Get("count"), First: strings.TrimSpace(f.Get("stock")), Back: f.Get("back")}
 	var a till.Article
 	who, sku := v.who(), s.Form.SKU
 	if s.ID != "" {
@@ -128,11 +128,21 @@ func (c *Console) saveArticle(v *visit) error {
 		if s.ID != "" {
 			a, err = s.add(tx, who)
 		} else {
-			a, _, err = tx.PutArticle(s.Form, who)
+			a, err = s.change(tx, who)
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		return s.Cost.remember(tx, who)
 	})
-	if s.Problem, _ = v.lang.articleRefusal(err); s.Problem != "" {
+	if late, is := errors.AsType[lateRefusal](err); is {
+		err = late.refusal
+	}
+	s.Problem, _ = v.lang.articleRefusal(err)
+	if errors.Is(err, errCostsUnsaid) {
+		s.Problem = v.lang.say("article.costs_unsaid")
+	}
+	if s.Problem != "" {
 		s.Form.Archived = f.Get("archived") != ""
 		return c.showArticle(v, strings.ToValidUTF8(strings.ReplaceAll(sku, "\x00", ""), ""), s)
 	} else if err != nil {
@@ -149,13 +159,21 @@ func (c *Console) saveArticle(v *visit) error {
 	if a.Archived {
 		word = "article.archived"
 	}
-	return v.done(next, v.lang.say(word, "Name", visible(a.Name)))
+	text := v.lang.say(word, "Name", visible(a.Name))
+	if a.SellsAtLoss() && next != articlePath(a.SKU) { // its own page says so anyway
+		text += " " + v.lang.say("article.at_loss")
+	}
+	return v.done(next, text)
 }
 
 func readArticleForm(f url.Values) till.ArticleForm {
 	typed := func(name string) till.Typed { return till.Typed(strings.TrimSpace(f.Get(name))) }
 	a := till.ArticleForm{SKU: f.Get("sku"), Name: f.Get("name"), Unit: till.Unit(f.Get("unit")), Price: till.Typed(strings.Trim(f.Get("price"), moneySigns)), Currency: till.Currency(typed("currency")),
 		TaxRate: typed("tax"), Minimum: typed("minimum"), Archived: f.Get("do") == "archive" || (f.Get("archived") != "" && f.Get("do") != "restore")}
+	a.Department, a.Untracked, a.FirstTaxRate = f.Get("department"), f.Has("untracked"), typed("first-tax")
+	if f.Has("cost") { // the page of an older release has none of these fields
+		a.Clears = till.ClearsAll()
+	}
 	a.ForgetCodes = f["forget-code"]
 	if code := strings.TrimSpace(f.Get("new-sku")); code != strings.TrimSpace(a.SKU) { // an old form must not undo a renaming
 		a.NewSKU = code
@@ -176,24 +194,69 @@ func (s articleView) add(tx *store.Tx, who string) (till.Article, error) {
 	}
 	f.SKU = cmp.Or(f.SKU, "A-"+s.ID[:min(len(s.ID), 8)])
 	a, err := f.Article("")
-	count := till.StockAct{ID: s.ID, Kind: till.Counted, Quantity: till.Typed(s.First)}
-	if err == nil && s.First != "" {
-		_, err = count.Move(a) // its refusal must come before the article is written
-	}
 	if err != nil {
 		return a, err
 	}
+	if a.Cost, err = s.Cost.net(a, nil); err != nil {
+		return a, err
+	}
+	f.Cost = a.Form().Cost
 	was, taken, err := tx.Article(a.SKU)
 	switch {
 	case err != nil:
 		return a, err
-	case taken && !reflect.DeepEqual(formOf(was), formOf(a)):
+	case taken && !isRepeat(was, a):
 		return a, till.Refuse(till.CodeTaken, was.Name, a.SKU, "%q is the code of %q already", a.SKU, was.Name)
 	case taken:
 		return was, nil
 	}
-	if a, _, err = tx.PutArticle(f, who); err == nil && s.First != "" && a.Stock != nil {
-		_, _, err = tx.MoveStock(a.SKU, count, who)
+	return s.putCounted(tx, f, s.ID, who)
+}
+
+// isRepeat reports whether a new article is one that its form has added before. The store may have respelt its department.
+func isRepeat(was, a till.Article) bool {
+	if store.Fold(a.Department) == store.Fold(was.Department) {
+		a.Department = was.Department
+	}
+	return reflect.DeepEqual(was.Form(), a.Form())
+}
+
+// change saves the form of a known article.
+func (s articleView) change(tx *store.Tx, who string) (till.Article, error) {
+	f := s.Form
+	was, _, err := tx.Article(f.SKU)
+	if err != nil {
+		return was, err
+	}
+	a, err := f.Over(was)
+	if err != nil {
+		return a, err
+	}
+	if a.Cost, err = s.Cost.net(a, &was); err != nil {
+		return a, err
+	}
+	f.Cost = a.Form().Cost
+	return s.putCounted(tx, f, s.CountID, who)
+}
+
+// lateRefusal hides a refusal that came after a write. AtTill would keep that write, and the article be saved by half.
+type lateRefusal struct{ refusal *till.Refusal }
+
+func (l lateRefusal) Error() string { return l.refusal.Why }
+
+// putCounted saves a form, and then the stock that was typed in it, if that is kept here.
+func (s articleView) putCounted(tx *store.Tx, f till.ArticleForm, id, who string) (till.Article, error) {
+	count := till.StockAct{ID: id, Kind: till.Counted, Quantity: till.Typed(s.First)}
+	a, _, err := tx.PutArticle(f, who)
+	if err != nil {
+		return a, err
+	}
+	if s.First == "" || a.Stock == nil {
+		return a, nil
+	}
+	_, _, err = tx.MoveStock(a.SKU, count, who)
+	if refusal, is := errors.AsType[*till.Refusal](err); is {
+		return a, lateRefusal{refusal}
 	}
 	return a, err
 }

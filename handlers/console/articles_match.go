@@ -105,7 +105,7 @@ func (c *Console) matchLine(v *visit) error {
 		return err
 	}
 	line := visible(cmp.Or(m.Name, m.SKU))
-	if match.NoStock {
+	if match.NoStock || m.Article.Untracked {
 		return v.done(unmatchedPath, v.lang.say("unmatched.done_no_stock", "Line", line))
 	}
 	a := m.Article

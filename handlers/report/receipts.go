@@ -31,8 +31,8 @@ func ReceiptsPeriod(span, date string, now time.Time) (Period, error) {
 const receiptsAPage = 500
 
 // Receipts lists the till's sales of a period and then its returns, whose amounts are negative. A receipt has a row for
-// each tax rate, and its payments stand in the first, so that every column of amounts can be added up. totals has the
-// sums by currency and rate of the rows that were read, so it is written second.
+// each tax rate or pair of rates, and its payments stand in the first, so that every column of amounts can be added up.
+// totals has the sums by currency and rate of the rows that were read, so it is written second.
 func Receipts(ctx context.Context, db *store.DB, p Period, say Words) (receipts, totals spreadsheet.Stream) {
 	return receiptsByPage(ctx, db, p, say, receiptsAPage)
 }
@@ -40,7 +40,7 @@ func Receipts(ctx context.Context, db *store.DB, p Period, say Words) (receipts,
 func receiptsByPage(ctx context.Context, db *store.DB, p Period, say Words, limit int) (receipts, totals spreadsheet.Stream) {
 	x := &export{zone: p.From.Location(), kinds: map[till.Kind]string{till.Sale: say("sale"), till.Return: say("return")}}
 	receipts = say.stream("receipts", "number", "kind", "time", "till", "cashier", "order", "currency", "tax_rate", "net", "tax", "total",
-		"rounding", "cash", "card", "transfer", "account")
+		"rounding", "cash", "card", "transfer", "account", "first_tax_rate", "first_tax", "tax_at_rate")
 	receipts.Rows = func(yield func([]spreadsheet.Cell, error) bool) {
 		for e, err := range entriesOf(ctx, db, p, limit) {
 			if err != nil {
@@ -54,10 +54,10 @@ func receiptsByPage(ctx context.Context, db *store.DB, p Period, say Words, limi
 			}
 		}
 	}
-	totals = say.stream("totals", "currency", "tax_rate", "net", "tax", "total")
+	totals = say.stream("totals", "currency", "tax_rate", "net", "tax", "total", "first_tax_rate", "first_tax", "tax_at_rate")
 	totals.Rows = func(yield func([]spreadsheet.Cell, error) bool) {
 		for _, sum := range x.sums {
-			if !yield(sum.cells(), nil) {
+			if !yield(slices.Concat(sum.cells(), sum.eachTax()), nil) {
 				return
 			}
 		}
@@ -107,7 +107,7 @@ type export struct {
 	sums  []share // by currency and rate
 }
 
-// share is an amount with one tax rate.
+// share is an amount with one tax rate, or one pair of them.
 type share struct {
 	till.TaxSum
 	currency till.Currency
@@ -118,6 +118,18 @@ func (s share) cells() []spreadsheet.Cell {
 	cells := []spreadsheet.Cell{spreadsheet.Text(string(s.currency)), {}, {}, {}, amountCell(s.Total)}
 	if s.rated {
 		cells[1], cells[2], cells[3] = amountCell(s.Rate.Short()), amountCell(s.Total.Sub(s.Tax)), amountCell(s.Tax)
+	}
+	return cells
+}
+
+// eachTax splits the tax of a share into its first tax, if it has two, and the one at its rate.
+func (s share) eachTax() []spreadsheet.Cell {
+	cells := make([]spreadsheet.Cell, 3)
+	if !s.FirstRate.IsZero() {
+		cells[0], cells[1] = amountCell(s.FirstRate.Short()), amountCell(s.FirstTax)
+	}
+	if s.rated {
+		cells[2] = amountCell(s.Tax.Sub(s.FirstTax))
 	}
 	return cells
 }
@@ -142,8 +154,9 @@ func (x *export) rows(e till.Entry) (all [][]spreadsheet.Cell) {
 		paid = append(paid, amountCell(signed(e.By(w))))
 	}
 	for _, t := range taxes {
-		s := share{till.TaxSum{Rate: t.Rate, Total: signed(t.Total), Tax: signed(t.Tax)}, e.Currency, len(e.Lines) > 0}
-		all = append(all, slices.Concat(head, s.cells(), paid))
+		t.Total, t.Tax, t.FirstTax = signed(t.Total), signed(t.Tax), signed(t.FirstTax)
+		s := share{t, e.Currency, len(e.Lines) > 0}
+		all = append(all, slices.Concat(head, s.cells(), paid, s.eachTax()))
 		x.add(s)
 		clear(paid)
 	}
@@ -152,12 +165,12 @@ func (x *export) rows(e till.Entry) (all [][]spreadsheet.Cell) {
 
 func (x *export) add(s share) {
 	i := slices.IndexFunc(x.sums, func(sum share) bool {
-		return sum.currency == s.currency && sum.rated == s.rated && sum.Rate.Equal(s.Rate)
+		return sum.currency == s.currency && sum.rated == s.rated && sum.CompareRates(s.TaxSum) == 0
 	})
 	if i >= 0 {
-		x.sums[i].Total, x.sums[i].Tax = x.sums[i].Total.Add(s.Total), x.sums[i].Tax.Add(s.Tax)
+		x.sums[i].TaxSum = x.sums[i].Plus(s.TaxSum)
 		return
 	}
 	x.sums = append(x.sums, s)
-	slices.SortStableFunc(x.sums, func(a, b share) int { return cmp.Or(cmp.Compare(a.currency, b.currency), a.Rate.Cmp(b.Rate)) })
+	slices.SortStableFunc(x.sums, func(a, b share) int { return cmp.Or(cmp.Compare(a.currency, b.currency), a.CompareRates(b.TaxSum)) })
 }

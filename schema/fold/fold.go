@@ -1,9 +1,10 @@
-// Package fold gives the form in which the names of customers and articles are compared.
+// Package fold gives the forms in which the names of customers and articles are kept and compared.
 package fold
 
 import (
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
@@ -21,4 +22,19 @@ func Name(text string) string {
 		}, cases.Fold().String(norm.NFKD.String(text)))
 	}
 	return strings.Join(strings.Fields(strings.ToLower(text)), " ")
+}
+
+// Seen is a text without formatting characters, of which some turn the text after them around. It keeps the joiners inside
+// a word, which some scripts and emoji need.
+func Seen(text string) string {
+	const joiners = "\u200c\u200d"
+	if !utf8.ValidString(text) {
+		return text
+	}
+	return strings.Trim(strings.Map(func(r rune) rune {
+		if unicode.Is(unicode.Cf, r) && !strings.ContainsRune(joiners, r) {
+			return -1
+		}
+		return r
+	}, text), joiners)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/schema/fold"
 	"comanda/schema/money"
 )
 
@@ -124,7 +125,7 @@ func (f ArticleForm) Article(shop Currency) (a Article, err error) {
 	a = Article{SKU: f.SKU, Barcodes: []string{}, Unit: cmp.Or(f.Unit, Piece), Currency: Currency(strings.ToUpper(string(cmp.Or(f.Currency, shop)))), Archived: f.Archived}
 	a.Untracked = f.Untracked
 	var faults [7]error
-	a.Name, faults[0] = plainText("an article's name", cmp.Or(strings.TrimSpace(seen(f.Name)), f.SKU), mostName)
+	a.Name, faults[0] = plainText("an article's name", cmp.Or(strings.TrimSpace(fold.Seen(f.Name)), f.SKU), mostName)
 	a.TaxRate, faults[1] = f.TaxRate.Rate()
 	if f.Price != "" {
 		a.Price = new(money.Amount)
@@ -155,14 +156,4 @@ func (f ArticleForm) Article(shop Currency) (a Article, err error) {
 		}
 	}
 	return a, nil
-}
-
-// CodeKey is the form in which codes and barcodes are compared. Letter case does not count, since a scanner types through
-// the keyboard. Neither do the zeros before a long number: scanners and spreadsheets add and drop them.
-func CodeKey(code string) string {
-	code = strings.ToUpper(strings.TrimSpace(code))
-	if short := strings.TrimLeft(code, "0"); allDigits(code) && len(short) >= 5 {
-		return short
-	}
-	return code
 }

@@ -89,3 +89,13 @@ func (a Article) SellsAtLoss() bool {
 	}
 	return a.WithTax(*a.Cost).Above(*a.Price)
 }
+
+// Profit is the price of one unit without its tax, less its cost. known is false if the article lacks either.
+func (a Article) Profit() (_ money.Amount, known bool) {
+	if a.Cost == nil || a.Price == nil {
+		return money.Amount{}, false
+	}
+	l := Line{Total: *a.Price, TaxRate: a.TaxRate, FirstTaxRate: a.FirstTaxRate}
+	l.takeTaxes(a.Currency)
+	return l.Total.Sub(l.Tax).Sub(*a.Cost).Of(one, one, a.Currency.places()), true
+}

@@ -133,21 +133,37 @@ func (e *Entry) pay(w Way, amount money.Amount) {
 	}
 }
 
-// TaxSum is the share of an entry that has one tax rate.
+// TaxSum is the share of an entry that has one tax rate, or one pair of them.
 type TaxSum struct {
 	Rate  money.Amount `json:"rate"`
 	Total money.Amount `json:"total"`
-	Tax   money.Amount `json:"tax"`
+	Tax   money.Amount `json:"tax"` // FirstTax included
+
+	FirstRate money.Amount `json:"first_rate,omitzero"` // of lines with two taxes
+	FirstTax  money.Amount `json:"first_tax,omitzero"`
 }
 
-// Taxes adds the lines up by their rate, the lowest first.
+// CompareRates orders sums by their rates. It is 0 for two that can be added up.
+func (s TaxSum) CompareRates(other TaxSum) int {
+	return cmp.Or(s.Rate.Cmp(other.Rate), s.FirstRate.Cmp(other.FirstRate))
+}
+
+// Plus adds the amounts of a sum with the same rates.
+func (s TaxSum) Plus(other TaxSum) TaxSum {
+	s.Total, s.Tax, s.FirstTax = s.Total.Add(other.Total), s.Tax.Add(other.Tax), s.FirstTax.Add(other.FirstTax)
+	return s
+}
+
+// Taxes adds the lines up by their rates, the lowest first.
 func (e Entry) Taxes() (all []TaxSum) {
 	for _, l := range e.Lines {
-		i, found := slices.BinarySearchFunc(all, l.TaxRate, func(s TaxSum, rate money.Amount) int { return s.Rate.Cmp(rate) })
-		if !found {
-			all = slices.Insert(all, i, TaxSum{Rate: l.TaxRate})
+		sum := TaxSum{Rate: l.TaxRate, Total: l.Total, Tax: l.Tax, FirstRate: l.FirstTaxRate, FirstTax: l.FirstTax}
+		i, found := slices.BinarySearchFunc(all, sum, TaxSum.CompareRates)
+		if found {
+			all[i] = all[i].Plus(sum)
+		} else {
+			all = slices.Insert(all, i, sum)
 		}
-		all[i].Total, all[i].Tax = all[i].Total.Add(l.Total), all[i].Tax.Add(l.Tax)
 	}
 	return all
 }

@@ -1,6 +1,10 @@
 package till
 
-import "comanda/schema/money"
+import (
+	"slices"
+
+	"comanda/schema/money"
+)
 
 // taxFactor turns an amount without the article's taxes into one with them: 1.4674 for 26.5 % and then 16 %.
 func (a Article) taxFactor() money.Amount {
@@ -20,4 +24,32 @@ func (l *Line) takeTaxes(in Currency) {
 	}
 	l.FirstTax = l.Total.Sub(l.Tax).Of(l.FirstTaxRate, hundred.Add(l.FirstTaxRate), in.places())
 	l.Tax = l.Tax.Add(l.FirstTax)
+}
+
+// Levy is one tax of an entry, with the amount that it is due on.
+type Levy struct{ Rate, Base, Tax money.Amount }
+
+// Levies lists each tax by itself, as paper does: the first taxes, and then those whose base includes them.
+func (e Entry) Levies() []Levy {
+	var first, second []Levy
+	for _, s := range e.Taxes() {
+		net := s.Total.Sub(s.Tax)
+		if s.FirstRate.IsZero() {
+			second = addLevy(second, Levy{s.Rate, net, s.Tax})
+			continue
+		}
+		first = addLevy(first, Levy{s.FirstRate, net, s.FirstTax})
+		second = addLevy(second, Levy{s.Rate, net.Add(s.FirstTax), s.Tax.Sub(s.FirstTax)})
+	}
+	return slices.Concat(first, second)
+}
+
+// addLevy keeps one levy of each rate, the lowest first.
+func addLevy(all []Levy, l Levy) []Levy {
+	i, found := slices.BinarySearchFunc(all, l, func(a, b Levy) int { return a.Rate.Cmp(b.Rate) })
+	if !found {
+		return slices.Insert(all, i, l)
+	}
+	all[i].Base, all[i].Tax = all[i].Base.Add(l.Base), all[i].Tax.Add(l.Tax)
+	return all
 }

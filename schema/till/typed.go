@@ -13,6 +13,7 @@ import (
 
 	"github.com/bojanz/currency"
 
+	"comanda/schema/fold"
 	"comanda/schema/money"
 )
 
@@ -121,11 +122,7 @@ func (t Typed) isBarcode() bool {
 	if !allDigits(text) || len(text) != 8 {
 		return allDigits(text) && len(text) >= 11
 	}
-	sum := 0
-	for i, digit := range text {
-		sum += int(digit-'0') * (3 - 2*(i%2))
-	}
-	return sum%10 == 0 && !strings.HasSuffix(text, "00")
+	return checks(text) && !strings.HasSuffix(text, "00")
 }
 
 // AsScan is the refusal of a text that a scanner has typed in place of a number.
@@ -185,30 +182,16 @@ func checkID(what, id string) error {
 // plainText is a name or a note without spaces at its ends, and with single ones inside. It loses the characters that
 // can't be seen, of which some turn the text after them around.
 func plainText(what, text string, most int) (string, error) {
-	if text = strings.Join(strings.Fields(seen(text)), " "); !isPlain(text, most) {
+	if text = strings.Join(strings.Fields(fold.Seen(text)), " "); !isPlain(text, most) {
 		return "", Refuse(BadText, text, strconv.Itoa(most), "%s may have %d characters, and no control characters", what, most)
 	}
 	return text, nil
 }
 
-// seen is a text without formatting characters. It keeps the joiners inside a word, which some scripts and emoji need.
-func seen(text string) string {
-	const joiners = "\u200c\u200d"
-	if !utf8.ValidString(text) {
-		return text
-	}
-	return strings.Trim(strings.Map(func(r rune) rune {
-		if unicode.Is(unicode.Cf, r) && !strings.ContainsRune(joiners, r) {
-			return -1
-		}
-		return r
-	}, text), joiners)
-}
-
 // checkCode is checkID for a code that people read and type.
 func checkCode(what, code string) error {
-	if seen(code) != code {
-		return Refuse(BadID, seen(code), "", "%s must have no invisible characters", what)
+	if fold.Seen(code) != code {
+		return Refuse(BadID, fold.Seen(code), "", "%s must have no invisible characters", what)
 	}
 	return checkID(what, code)
 }

@@ -16,7 +16,8 @@ function scanned(text, offered) {
 
 async function lookUp(code, much, offered) {
   try {
-    const { items } = await read("/api/articles", { code });
+    const { items, meant_code: meant } = await read("/api/articles", { code });
+    if (meant && !offered) return warn({ text: say("till.sell.keyboard", { Code: code.slice(0, 60), Meant: meant }), code: meant, much, again: true });
     const a = items.length > 1 ? await whichOf(items, code) : items[0] ?? await stillFirst(offered, code);
     if (a) return await addArticle(a, much);
     warn({ text: items.length ? say("till.sell.left_out", { Name: code }) : say("till.sell.unknown", { Code: code.slice(0, 60) }), code, much, unknown: !items.length });

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/schema/fold"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
@@ -34,6 +35,7 @@ func (tx *Tx) SetCredits(changes []CreditChange, who string) error {
 	var logLines [][2]string
 	name := "" // the last that the list gives this customer
 	for i, c := range changes {
+		c.Name = fold.Seen(c.Name)
 		if c.Limit != c.LimitBefore {
 			limits = append(limits, []string{c.CustomerID, c.Currency, c.Limit})
 			logLines = append(logLines, [2]string{c.CustomerID, c.Limit + " " + c.Currency})

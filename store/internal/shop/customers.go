@@ -5,6 +5,7 @@ import (
 	"context"
 	"strings"
 
+	"comanda/schema/fold"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
@@ -46,6 +47,7 @@ const (
 func ScanCustomer(scan func(...any) error, c *Customer) error {
 	var inForce string
 	err := scan(&c.ID, &c.Name, &c.Mode, &inForce)
+	c.Name = fold.Seen(c.Name) // an older release has kept it as it was typed
 	c.Account = inForce == ModeAccount
 	return err
 }
@@ -98,7 +100,7 @@ func nameIn(id string) string {
 	if strings.ContainsAny(id, "0123456789_") {
 		return ""
 	}
-	return id
+	return fold.Seen(id)
 }
 
 const (
@@ -108,6 +110,7 @@ const (
 
 // NameCustomer sets a customer's name, and adds the customer to the book if need be.
 func (tx *Tx) NameCustomer(id, name, who string) error {
+	name = strings.TrimSpace(fold.Seen(name))
 	return tx.changeCustomer(id, who, "name: "+name, sqlNameCustomer, id, name, Fold(name))
 }
 

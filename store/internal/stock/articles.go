@@ -27,11 +27,13 @@ type shelf struct {
 	level      money.Amount
 	countedSeq int64
 	addedSeq   int64
-	shown      bool // its level counts: it is tracked, and no real warehouse keeps the stock
+	ownStock   bool // no real warehouse keeps the stock
+	shown      bool // its level counts: the stock is our own, and the article is tracked
 }
 
 // show gives the article its level, if that counts.
 func (s *shelf) show() {
+	s.shown = s.ownStock && !s.Untracked
 	if s.shown {
 		s.Stock, s.Low = new(s.level), s.IsLow(s.level)
 	}
@@ -40,13 +42,13 @@ func (s *shelf) show() {
 const (
 	isOwnStock     = `NOT EXISTS (SELECT 1 FROM targets WHERE targets.name = '` + outbox.LedgerInventory + `' AND mode = 'real')`
 	selectArticles = `SELECT id, sku, name, barcodes, former_codes, unit, price, currency, tax_rate, minimum, archived, stock, counted_seq, added_seq,
-	cost, department, untracked, first_tax_rate, untracked = 0 AND ` + isOwnStock + ` FROM articles`
+	cost, department, untracked, first_tax_rate, ` + isOwnStock + ` FROM articles`
 )
 
 func scanShelf(scan func(...any) error, s *shelf) error {
 	var barcodes, former, price, rate, minimum, level, cost, firstRate string
 	err := scan(&s.id, &s.SKU, &s.Name, &barcodes, &former, (*string)(&s.Unit), &price, (*string)(&s.Currency), &rate, &minimum, &s.Archived, &level,
-		&s.countedSeq, &s.addedSeq, &cost, &s.Department, &s.Untracked, &firstRate, &s.shown)
+		&s.countedSeq, &s.addedSeq, &cost, &s.Department, &s.Untracked, &firstRate, &s.ownStock)
 	if err != nil {
 		return err
 	}
@@ -113,7 +115,7 @@ func (tx *Tx) shelf(sku string) (shelf, bool, error) {
 	if found {
 		return s, true, nil
 	}
-	coded, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.CodeKey(sku)}, scanShelf)
+	coded, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.IndexKey(sku)}, scanShelf)
 	for _, s := range coded {
 		if slices.Contains(s.FormerCodes, sku) {
 			return s, true, err
@@ -126,7 +128,8 @@ const (
 	sqlArticlesIn = selectArticles + ` WHERE sku IN (SELECT value FROM json_each($1, '$'))`
 	// By the primary key of article_codes.
 	sqlArticlesOnceIn = selectArticles + ` WHERE sku /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/
-	(SELECT (SELECT c.sku FROM article_codes AS c WHERE c.code = value) FROM json_each($1, '$')) /*SQLite*/ /*PostgreSQL )*/ ORDER BY sku`
+	(SELECT c.sku FROM article_codes AS c WHERE c.code /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT value FROM json_each($1, '$')) /*SQLite*/ /*PostgreSQL )*/)
+	/*SQLite*/ /*PostgreSQL )*/ ORDER BY sku`
 )
 
 // ArticlesWith returns the articles of those codes that are an article's present or former one.
@@ -140,7 +143,7 @@ func (tx *Tx) ArticlesWith(skus []string) (map[string]till.Article, error) {
 			return err
 		}
 	}
-	err := tx.sql.Together(read(&present, sqlArticlesIn, skus), read(&once, sqlArticlesOnceIn, codeKeys(skus)))
+	err := tx.sql.Together(read(&present, sqlArticlesIn, skus), read(&once, sqlArticlesOnceIn, indexKeys(skus)))
 	bySKU := make(map[string]till.Article, len(present))
 	for _, a := range once {
 		for _, code := range a.FormerCodes {
@@ -153,29 +156,6 @@ func (tx *Tx) ArticlesWith(skus []string) (map[string]till.Article, error) {
 		bySKU[a.SKU] = a
 	}
 	return bySKU, err
-}
-
-// codeKeys are the different keys of some codes, sorted.
-func codeKeys(codes []string) []string {
-	keys := make([]string, len(codes))
-	for i, code := range codes {
-		keys[i] = till.CodeKey(code)
-	}
-	slices.Sort(keys)
-	return slices.Compact(keys)
-}
-
-// By the primary key of article_codes, and articles_by_key.
-const sqlArticlesCoded = selectArticles + ` WHERE archived = 0 AND sku IN (SELECT sku FROM article_codes WHERE code = $1 UNION ALL SELECT sku FROM articles WHERE sku_key = $1)
-	ORDER BY sku LIMIT 20`
-
-// ArticlesCoded returns the articles with a scanned or typed code or barcode. More than one is a doubt for the cashier.
-func (tx *Tx) ArticlesCoded(code string) ([]till.Article, error) {
-	all, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.CodeKey(code)}, scanArticle)
-	if i := slices.IndexFunc(all, func(a till.Article) bool { return a.SKU == code }); i >= 0 {
-		all = all[i : i+1]
-	}
-	return all, err
 }
 
 // RefuseCode refuses a quantity or an amount that is an article's code or barcode. With a decimal, as "10001.0", it is none.
@@ -192,7 +172,7 @@ func RefuseCode(tx *Tx, number till.Typed) error {
 
 // ArticleFilter chooses a page of articles, in the order of their names.
 type ArticleFilter struct {
-	Words      string // each stands somewhere in the name; the first four count
+	Words      string // each stands somewhere in the name, with or without hyphens; the first four count
 	Department string // "" is any
 	Low        bool
 	Archived   bool   // list the archived ones instead
@@ -201,8 +181,14 @@ type ArticleFilter struct {
 }
 
 const (
+	unmarkedName = `replace(replace(replace(name_fold, '-', ''), '''', ''), '’', '')`
+	// A long word is found across spaces, as "cocacola" is in "Coca Cola". A short one is not, or "sal" would find "papas al horno".
 	articlesAfter = ` (name_fold, sku) > (coalesce((SELECT a.name_fold FROM articles AS a WHERE a.sku = $1), ''), $1)
-	AND instr(name_fold, $3) > 0 AND instr(name_fold, $4) > 0 AND instr(name_fold, $5) > 0 AND instr(name_fold, $6) > 0 AND archived = $7 ORDER BY name_fold, sku LIMIT $2`
+	AND ($3 = '' OR instr(replace(` + unmarkedName + `, CASE WHEN length($3) > 5 THEN ' ' ELSE '' END, ''), $3) > 0)
+	AND ($4 = '' OR instr(replace(` + unmarkedName + `, CASE WHEN length($4) > 5 THEN ' ' ELSE '' END, ''), $4) > 0)
+	AND ($5 = '' OR instr(replace(` + unmarkedName + `, CASE WHEN length($5) > 5 THEN ' ' ELSE '' END, ''), $5) > 0)
+	AND ($6 = '' OR instr(replace(` + unmarkedName + `, CASE WHEN length($6) > 5 THEN ' ' ELSE '' END, ''), $6) > 0)
+	AND archived = $7 ORDER BY name_fold, sku LIMIT $2`
 	// By articles_by_name, which is all that is read of an article that does not match. PostgreSQL would plan IN as a join.
 	sqlArticles = selectArticles + ` WHERE sku /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT sku FROM articles WHERE` + articlesAfter + `)
 	/*SQLite*/ /*PostgreSQL )*/ ORDER BY name_fold, sku`
@@ -213,9 +199,12 @@ const (
 	(SELECT sku FROM articles WHERE department <> '' AND department = $8 AND` + articlesAfter + `) /*SQLite*/ /*PostgreSQL )*/ ORDER BY name_fold, sku`
 )
 
+// unmarked takes from the words of a search what unmarkedName takes from a name. People type neither hyphens nor apostrophes.
+var unmarked = strings.NewReplacer("-", "", "'", "", "’", "")
+
 // Articles lists a page of articles. None is low while a real warehouse keeps the stock.
 func (tx *Tx) Articles(f ArticleFilter) ([]till.Article, error) {
-	words := append(strings.Fields(fold.Name(f.Words)), "", "", "", "")
+	words := append(strings.Fields(unmarked.Replace(fold.Name(f.Words))), "", "", "", "")
 	args := []any{f.After, f.Limit, words[0], words[1], words[2], words[3], bit(f.Archived)}
 	if !f.Low && f.Department != "" {
 		return engine.Collect(tx.sql, sqlDepartmentsArticles, append(args, f.Department), scanArticle)

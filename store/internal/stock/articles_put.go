@@ -97,12 +97,16 @@ func (tx *Tx) checkCodes(c ArticleChange) error {
 		return nil
 	}
 	for _, code := range c.Codes() {
-		others, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.CodeKey(code)}, scanArticle)
+		// An older file may have the two forms of a UPC as two articles, and each can still be saved.
+		if c.Was != nil && !c.Was.Archived && c.Was.HasCode(code) {
+			continue
+		}
+		others, err := tx.shelvesCoded(code)
 		if err != nil {
 			return err
 		}
-		if i := slices.IndexFunc(others, func(other till.Article) bool { return other.SKU != own }); i >= 0 {
-			return taken(code, others[i])
+		if i := slices.IndexFunc(others, func(other shelf) bool { return other.SKU != own && other.HasCode(code) }); i >= 0 {
+			return taken(code, others[i].Article)
 		}
 	}
 	return nil
@@ -165,7 +169,7 @@ const (
 	former_codes = excluded.former_codes, cost = excluded.cost, department = excluded.department, untracked = excluded.untracked,
 	first_tax_rate = excluded.first_tax_rate`
 	sqlDropRenamed = `DELETE FROM articles WHERE sku IN (SELECT value ->> 0` + engine.InRows + `)`
-	sqlDropCodes   = `DELETE FROM article_codes WHERE code IN (SELECT value ->> 0` + engine.InRows + `)`
+	sqlDropCodes   = `DELETE FROM article_codes WHERE code IN (SELECT value ->> 0` + engine.InRows + `) AND sku || '' IN (SELECT value ->> 1` + engine.InRows + `)`
 	sqlPutCodes    = `INSERT INTO article_codes (code, sku) SELECT value ->> 0, value ->> 1` + engine.InRows
 	sqlFirstCounts = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq) SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, 'counted',
 	value ->> 2, value ->> 2, '', '', $2, $3, value ->> 3, CAST(value ->> 0 AS BIGINT)` + engine.InRows
@@ -218,7 +222,7 @@ func (tx *Tx) put(changes []ArticleChange, who string) error {
 // codeRows are an article's rows in article_codes. An archived one leaves its barcodes and former codes to others.
 func codeRows(a *till.Article) (rows [][]string) {
 	if a != nil && !a.Archived {
-		for _, key := range codeKeys(slices.Concat(a.Barcodes, a.FormerCodes)) {
+		for _, key := range indexKeys(slices.Concat(a.Barcodes, a.FormerCodes)) {
 			rows = append(rows, []string{key, a.SKU})
 		}
 	}
@@ -240,7 +244,7 @@ func (tx *Tx) putRows(changes []ArticleChange, shelves []shelf, who string) (err
 		}
 		barcodes, _ := json.Marshal(c.Barcodes) // texts always can be
 		former, _ := json.Marshal(append([]string{}, c.FormerCodes...))
-		articles = append(articles, []string{c.SKU, till.CodeKey(c.SKU), c.Name, fold.Name(c.Name), string(barcodes), string(c.Unit), textOf(c.Price), string(c.Currency),
+		articles = append(articles, []string{c.SKU, till.IndexKey(c.SKU), c.Name, fold.Name(c.Name), string(barcodes), string(c.Unit), textOf(c.Price), string(c.Currency),
 			c.TaxRate.String(), textOf(c.Minimum), number(bit(c.Archived)), s.level.String(), number(bit(c.IsLow(s.level))), number(s.countedSeq),
 			s.id, string(former), number(s.addedSeq), textOf(c.Cost), c.Department, number(bit(c.Untracked)), c.FirstTaxRate.String()})
 	}

@@ -155,8 +155,13 @@ func (c *carrying) carry(g Goods, f goodsFinding) error {
 
 // move moves the stock of one ticket. A count that was made after its cause has included the goods, and is corrected.
 func (tx *Tx) move(s *shelf, m till.Move, key string, cause int64) error {
-	if !s.shown {
+	if !s.ownStock {
 		return nil
+	}
+	// The movement changes no level. It tells the order's page that nothing is left for a person to do, whenever the
+	// article's stock is kept again.
+	if s.Untracked {
+		return tx.add(s, &m, key, cause)
 	}
 	m.Change = m.Quantity
 	if m.Kind == till.Sold {

@@ -63,7 +63,7 @@ func (tx *Tx) shelfCoded(code string) (s shelf, err error) {
 		return s, err
 	}
 	if !found {
-		coded, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.CodeKey(code)}, scanShelf)
+		coded, err := tx.shelvesCoded(code)
 		if err != nil {
 			return s, err
 		}
@@ -72,7 +72,7 @@ func (tx *Tx) shelfCoded(code string) (s shelf, err error) {
 		}
 		s = coded[0]
 	}
-	if !s.shown {
+	if !s.ownStock {
 		return s, till.Refuse(till.HasWarehouse, "", "", "your warehouse keeps the stock, so no line needs a match")
 	}
 	return s, nil
@@ -181,7 +181,12 @@ func (tx *Tx) openWithID(l Line) ([]UnmatchedLine, error) {
 
 // matchByCodes closes the open lines whose SKU is one of an article's codes.
 func (tx *Tx) matchByCodes(a till.Article) error {
-	open, err := engine.Map(tx.sql, codeKeys(a.Codes()), func(key string) ([]UnmatchedLine, error) {
+	var keys []string
+	for _, code := range a.Codes() {
+		keys = append(keys, till.IndexKeys(code)...)
+	}
+	slices.Sort(keys)
+	open, err := engine.Map(tx.sql, slices.Compact(keys), func(key string) ([]UnmatchedLine, error) {
 		return engine.Collect(tx.sql, sqlOpenWithCode, []any{key}, scanUnmatched)
 	})
 	if err != nil {

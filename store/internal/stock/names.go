@@ -115,7 +115,7 @@ func (tx *Tx) byOtherNames(l Line, taught string) (shelf, bool, error) {
 	if found {
 		return s, true, nil
 	}
-	coded, err := engine.Collect(tx.sql, sqlArticlesCoded, []any{till.CodeKey(l.SKU)}, scanShelf)
+	coded, err := tx.shelvesCoded(l.SKU)
 	if len(coded) != 1 {
 		return shelf{}, false, err
 	}
@@ -146,14 +146,15 @@ func Named(tx *Tx, l Line) (till.Article, bool, error) {
 	return f.shelf.Article, f.found, err
 }
 
-// Kept reports whether a line's movements count in this database: at once, or with the match that it waits for.
+// Kept reports whether a line's movements count in this database: at once, or with the match that it waits for. Those
+// of an untracked article do, since they leave nothing to be done elsewhere.
 func Kept(tx *Tx, l Line) (bool, error) {
 	f, err := tx.find(l)
 	if err != nil {
 		return false, err
 	}
 	if f.found {
-		return f.shelf.shown, nil
+		return f.shelf.ownStock, nil
 	}
 	if f.unmatched == nil || f.unmatched.State != LineOpen {
 		return false, nil

@@ -120,7 +120,7 @@ func (tx *Tx) miss(u *UnmatchedLine, g Goods) error {
 
 func (tx *Tx) putUnmatched(u UnmatchedLine) error {
 	return tx.sql.Do(sqlPutUnmatched, u.ID, string(u.State), u.Source, u.SKU, u.Vendor, u.VendorID, u.Name, u.OrderID, u.Sold.String(), u.Returned.String(),
-		u.FirstAt, u.Seq, u.article, till.CodeKey(u.SKU))
+		u.FirstAt, u.Seq, u.article, till.IndexKey(u.SKU))
 }
 
 // By the primary keys.

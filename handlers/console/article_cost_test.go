@@ -1,0 +1,79 @@
+package console
+
+import (
+	"net/url"
+	"testing"
+
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+func (s *shop) costs(sku, want string) {
+	s.Helper()
+	s.update(func(tx *store.Tx) error {
+		a, _, err := tx.Article(sku)
+		if got := a.Form().Cost; got != till.Typed(want) {
+			s.Errorf("%s costs %q, want %q", sku, got, want)
+		}
+		return err
+	})
+}
+
+func TestShopSaysOnceHowItTypesCosts(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	soap := []string{"name", "Jabón", "price", "17.40", "currency", "MXN", "tax", "16", "department", "=1+1", "cost", "$11,60"}
+	form := s.get("/article").filled(append(soap, "sku", "J")...)
+	s.do("POST", "/article", form).wants(422, "Choose whether this cost includes tax", `value="11,60"`)
+	s.get("/articles").wants(200, "no articles yet")
+	form.Set("costs", "with")
+	s.do("POST", "/article", form).wants(303)
+	s.do("POST", "/article", form).wants(303)
+	s.costs("J", "10.00")
+
+	p := s.get(articlePath("J")).wants(200, "Cost with tax", `name="cost" value="11.60"`, `value="with" checked`, "5.00</dd>", "=1+1")
+	p.never("loses money")
+	form = p.filled(append(soap, "shops-costs", "with", "costs", "with", "cost", "1,250")...)
+	s.do("POST", "/article", form).wants(422, "1,250")
+	form.Set("cost", "23.20")
+	s.do("POST", "/article", form).wants(303)
+	s.get(articlePath("J")).wants(200, "loses money")
+
+	// The shop changes its way. A page from before that is read as it was shown, and does not change the way back.
+	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(false, "test") })
+	s.do("POST", "/article", form).wants(303)
+	s.get(articlePath("J")).wants(200, `name="cost" value="20.00"`, `value="without" checked`)
+
+	// The page of an older release has none of the new fields.
+	s.do("POST", "/article", url.Values{"sku": {"J"}, "name": {"Jabón"}, "price": {"30"}, "currency": {"MXN"}, "tax": {"16"}}).wants(303)
+	s.get(articlePath("J")).wants(200, `name="cost" value="20.00"`, "=1+1")
+	form.Set("cost", "")
+	s.do("POST", "/article", form).wants(303)
+	s.costs("J", "")
+}
+
+func TestStockIsKeptAgainWithACount(t *testing.T) {
+	t.Parallel()
+	s := shopWithWater(t)
+	water := []string{"name", "Agua", "price", "13", "currency", "MXN", "cost", "", "barcodes", "10001"}
+	s.do("POST", "/article", s.get(articlePath("../A")).filled(append(water, "untracked", "on")...)).wants(303)
+	p := s.get(articlePath("../A")).wants(200, "not kept", `name="stock"`)
+	p.never("/articles/stock?")
+	for _, wrong := range []string{"1.5", "10001"} {
+		s.do("POST", "/article", p.filled(append(water, "stock", wrong)...)).wants(422)
+		s.get(articlePath("../A")).wants(200, "not kept")
+	}
+	s.do("POST", "/article", p.filled(append(water, "stock", "4")...)).wants(303)
+	s.hasInStock("../A", "4")
+}
+
+func TestPaperHasEachOfTwoTaxes(t *testing.T) {
+	t.Parallel()
+	s := newPaperShop(t)
+	s.update(func(tx *store.Tx) error {
+		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "C", Name: "Cerveza", Price: "146.74", FirstTaxRate: "26.5", TaxRate: "16"}, "test")
+		return err
+	})
+	sale := s.sell(`{"id":"1","line_items":[{"sku":"C"},{"sku":"J"}],"payments":[{"way":"card"}]}`)
+	s.reads(paperPath(sale), "26.5% 100.00 26.50 16% 151.50 24.24")
+}
