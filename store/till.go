@@ -18,6 +18,7 @@ type (
 	ArticlesPiece = stock.ArticlesPiece
 	SoldLine      = shop.SoldLine
 	ArticleFilter = stock.ArticleFilter
+	TypedPrice    = stock.TypedPrice
 	JournalFilter = journal.JournalFilter
 	TillOutcome   = journal.Outcome
 	ArticleLabel  = stock.ArticleLabel
@@ -29,6 +30,9 @@ type (
 	LineMatch     = stock.LineMatch
 	MatchedLine   = stock.MatchedLine
 )
+
+// MostPrices is how many prices may change at once.
+const MostPrices = stock.MostPrices
 
 // The states of an UnmatchedLine.
 const (

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/http"
 	"strings"
-	"unicode/utf8"
 
 	"comanda/handlers/access"
 	"comanda/handlers/internal/articlelist"
@@ -19,6 +18,9 @@ import (
 func (c *Console) articleRoutes() []access.Route {
 	return []access.Route{
 		c.get("/articles", c.articles),
+		c.post("/articles", c.savePrices),
+		c.route(http.MethodGet, "/articles/prices", access.Operate, c.percentPage),
+		c.post("/articles/prices", c.savePercent),
 		c.get("/articles/export", c.exportArticles),
 		c.get("/articles/import", c.articlesImportPage),
 		c.post("/articles/import", c.withUpload(c.importArticles)),
@@ -32,37 +34,6 @@ func (c *Console) articleRoutes() []access.Route {
 }
 
 const articlesOnAPage = 50
-
-type articlesView struct {
-	Text, Show  string // Show is "", "low" or "archived"
-	After, More string // the codes after which this page and the next begin
-	Rows        []till.Article
-	KeepsStock  bool
-}
-
-// articles is GET /articles. A scanned or typed code leads straight to its article.
-func (c *Console) articles(v *visit) error {
-	if err := v.plainQuery(); err != nil {
-		return err
-	}
-	s := articlesView{Text: strings.TrimSpace(v.QueryParam("q")), Show: v.QueryParam("show"), After: v.QueryParam("after")}
-	var coded bool
-	err := v.view(func(tx *store.Tx) (err error) {
-		if s.KeepsStock, err = tx.KeepsStock(); err == nil {
-			s.Rows, coded, err = findArticles(tx, store.ArticleFilter{Words: s.Text, Low: s.Show == "low", Archived: s.Show == "archived", After: s.After, Limit: articlesOnAPage + 1})
-		}
-		return err
-	})
-	switch {
-	case err != nil:
-		return err
-	case coded && len(s.Rows) == 1:
-		return v.back(articlePath(s.Rows[0].SKU))
-	case len(s.Rows) > articlesOnAPage:
-		s.Rows, s.More = s.Rows[:articlesOnAPage], s.Rows[articlesOnAPage-1].SKU
-	}
-	return v.show(http.StatusOK, "articles", sheet{Body: s})
-}
 
 // findArticles takes the filter's words for a code or a barcode first.
 func findArticles(tx *store.Tx, f store.ArticleFilter) (found []till.Article, coded bool, err error) {
@@ -79,25 +50,33 @@ func findArticles(tx *store.Tx, f store.ArticleFilter) (found []till.Article, co
 
 // plainQuery refuses a query with bytes that no text in the database can hold, such as those of a garbled scan.
 func (v *visit) plainQuery() error {
-	for _, values := range v.QueryParams() {
-		if !utf8.ValidString(values[0]) || strings.ContainsRune(values[0], 0) {
-			return refusal{http.StatusBadRequest, "articles.garbled", ""}
-		}
+	if !isPlainText(v.QueryParams()) {
+		return refusal{http.StatusBadRequest, "articles.garbled", ""}
 	}
 	return nil
 }
 
 // exportArticles is GET /articles/export.
 func (c *Console) exportArticles(v *visit) error {
+	if err := v.plainQuery(); err != nil {
+		return err
+	}
+	if q := readArticleQuery(v.QueryParams()); q.Show == "low" {
+		return exportLow(v, q)
+	}
 	table, err := articlelist.Export(v.Request().Context(), c.opt.DB, v.lang.code)
 	if err != nil {
 		return err
 	}
+	return v.downloadArticles("articles", table)
+}
+
+func (v *visit) downloadArticles(name string, table spreadsheet.Table) error {
 	file := bytes.NewBufferString(spreadsheet.BOM)
 	if err := spreadsheet.WriteCSV(file, table); err != nil {
 		return err
 	}
-	v.Response().Header().Set("Content-Disposition", `attachment; filename="comanda-articles-`+v.lang.time(c.opt.DB.Now().UnixMilli(), "2006-01-02")+`.csv"`)
+	v.Response().Header().Set("Content-Disposition", `attachment; filename="comanda-`+name+"-"+v.lang.time(v.console.opt.DB.Now().UnixMilli(), "2006-01-02")+`.csv"`)
 	return v.Blob(http.StatusOK, spreadsheet.TypeCSV, file.Bytes())
 }
 

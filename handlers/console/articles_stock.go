@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"crypto/rand"
+	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -26,15 +27,17 @@ type stockView struct {
 
 	ID       string
 	Mark     int64 // at which the article was chosen, and so its count began
-	Quantity string
+	Quantity till.Typed
 	Problem  string
+	Delivery deliveryForm
 
 	Done  []till.Move // since Since, newest first
 	Named map[string]till.Article
 }
 
 func readStockView(f url.Values) (stockView, error) {
-	s := stockView{Kind: till.MoveKind(f.Get("kind")), Note: f.Get("note"), Text: strings.TrimSpace(f.Get("q")), ID: f.Get("id"), Quantity: strings.TrimSpace(f.Get("quantity"))}
+	s := stockView{Kind: till.MoveKind(f.Get("kind")), Note: f.Get("note"), Text: strings.TrimSpace(f.Get("q")), ID: f.Get("id"), Quantity: till.Typed(strings.TrimSpace(f.Get("quantity")))}
+	s.Delivery = readDeliveryForm(f)
 	s.Since, _ = strconv.ParseInt(f.Get("since"), 10, 64)
 	s.Mark, _ = strconv.ParseInt(f.Get("mark"), 10, 64)
 	if s.Kind != till.Received && s.Kind != till.Counted && s.Kind != till.Lost {
@@ -74,8 +77,16 @@ func (c *Console) showStock(v *visit, sku string, s stockView) error {
 		if sku == "" {
 			s.Since = cmp.Or(s.Since, mark)
 		}
-		if err := cmp.Or(err, s.choose(tx, sku)); err != nil || s.Since == 0 {
+		if err := cmp.Or(err, s.choose(tx, sku)); err != nil {
 			return err
+		}
+		if s.Kind == till.Received && s.Article != nil {
+			if err := s.Delivery.show(tx, *s.Article); err != nil {
+				return err
+			}
+		}
+		if s.Since == 0 {
+			return nil
 		}
 		if s.Done, err = tx.StockMovesByHand(s.Kind, s.Since, articlesOnAPage); err != nil {
 			return err
@@ -126,30 +137,76 @@ func (c *Console) moveStock(v *visit) error {
 	var m till.Move
 	var a till.Article
 	sku, who := strings.ToValidUTF8(strings.ReplaceAll(f.Get("sku"), "\x00", ""), ""), v.who()
+	var objected objection
 	err = c.opt.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
-		if m, _, err = tx.MoveStock(sku, till.StockAct{ID: s.ID, Kind: s.Kind, Quantity: till.Typed(s.Quantity), Mark: &s.Mark, Note: s.Note}, who); err == nil {
-			a, _, err = tx.Article(sku)
-		}
+		m, a, objected, err = s.book(tx, v.lang, sku, who)
 		return err
 	})
 	var code till.Code
-	switch s.Problem, code = v.lang.articleRefusal(err); code {
+	s.Problem, code = v.lang.articleRefusal(err)
+	switch code {
 	case "":
+		s.Problem, s.Delivery.LossSeen = objected.sentence, objected.loss
 	case till.IDReused:
 		s.ID, s.Problem = "", v.lang.say("stock.sent_before")
+		if !s.Delivery.isEmpty() {
+			s.Problem = v.lang.say("receive.sent_before")
+		}
 	case till.CountedSince:
 		s.ID, s.Quantity = "", ""
 	case till.Scanned:
-		s.Quantity = ""
+		s.clearScan(err)
 	}
 	if s.Problem != "" {
 		return c.showStock(v, sku, s)
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	next := s.Path()
 	if s.Since == 0 {
 		next = articlePath(sku)
 	}
-	return v.done(next, v.lang.say("stock.done."+string(s.Kind), "Name", visible(a.Name), "Quantity", v.lang.shelf(m.Quantity, a.Unit), "Stock", v.lang.shelf(*a.Stock, a.Unit)))
+	text := v.lang.say("stock.done."+string(s.Kind), "Name", visible(a.Name), "Quantity", v.lang.shelf(m.Quantity, a.Unit), "Stock", v.lang.shelf(*a.Stock, a.Unit))
+	return v.tell(next, &flash{Text: text, Notes: s.Delivery.result(v.lang, a)})
+}
+
+// book returns the movement and its article afterwards, unless there is an objection.
+func (s stockView) book(tx *store.Tx, l *language, sku, who string) (m till.Move, a till.Article, objected objection, err error) {
+	a, known, err := tx.Article(sku)
+	if err != nil {
+		return m, a, objected, err
+	}
+	act := till.StockAct{ID: s.ID, Kind: s.Kind, Quantity: s.Quantity, Mark: &s.Mark, Note: s.Note}
+	if known { // MoveStock refuses any other
+		objected, err = s.Delivery.addTo(&act, l, a)
+	}
+	if err != nil {
+		return m, a, objected, err
+	}
+	if objected.sentence != "" {
+		return m, a, objected, nil
+	}
+	m, _, err = tx.MoveStock(sku, act, who)
+	if err != nil {
+		return m, a, objected, err
+	}
+	if err := s.Delivery.Cost.remember(tx, who); err != nil {
+		return m, a, objected, err
+	}
+	a, _, err = tx.Article(sku)
+	return m, a, objected, err
+}
+
+// clearScan empties the field into which a scanner has typed.
+func (s *stockView) clearScan(err error) {
+	var scanned *till.Refusal
+	if !errors.As(err, &scanned) {
+		return
+	}
+	for _, field := range []*till.Typed{&s.Quantity, &s.Delivery.Cost.Typed, &s.Delivery.Price} {
+		if string(*field) == scanned.Name {
+			*field = ""
+		}
+	}
 }

@@ -55,13 +55,14 @@ func TestArticleIsAddedEditedAndArchived(t *testing.T) {
 	s := shopWithWater(t)
 	s.get("/articles?q=12345678905").wants(303)
 	s.get("/articles?q=%00").wants(400, "scan it again")
-	if p := s.get("/articles?q=agua").wants(200, "<i>Agua", "In stock: 10"); strings.Contains(p.body, "<i>Agua") {
+	if p := s.get("/articles?q=agua").wants(200, "<i>Agua", `data-label="In stock">10<`); strings.Contains(p.body, "<i>Agua") {
 		t.Error("a name is markup")
 	}
 	s.get("/articles?show=low").wants(200, "No article is on this list")
 	form := s.get(articlePath("../A")).wants(200, "Counted: 10", "12.50").filled("name", "Agua", "price", "$ 13", "currency", "MXN", "minimum", "10")
 	s.do("POST", "/article", form).wants(303)
-	s.get("/articles?show=low").wants(200, "Agua", "13.00")
+	s.get("/articles?show=low").wants(200, "Agua")
+	s.get("/articles").wants(200, "13.00")
 	form.Set("do", "archive")
 	s.do("POST", "/article", form).wants(303)
 	s.get("/articles?q=agua").wants(200, "No article was found")

@@ -23,6 +23,8 @@ var helpSections = map[string]string{
 	"articles":           "articles",
 	"article":            "articles",
 	"articles_stock":     "articles#keep-the-stock",
+	"articles_low":       "articles#what-to-order",
+	"articles_percent":   "articles#change-prices",
 	"articles_unmatched": "articles#lines-without-an-article",
 	"articles_import":    "articles#import-your-list",
 

@@ -27,6 +27,7 @@ const (
 	BadQuantity Code = "bad_quantity"
 	BadDiscount Code = "bad_discount"
 	BadTax      Code = "bad_tax"
+	BadPercent  Code = "bad_percent" // Amount is the most
 	BadWay      Code = "bad_way"
 	BadCurrency Code = "bad_currency"
 	BadLines    Code = "bad_lines" // none, or too many; Amount is the most
@@ -62,13 +63,18 @@ const (
 	CodeTaken     Code = "code_taken"      // the barcode or code Amount is that of the article Name
 	CountedSince  Code = "counted_since"   // the article Name was counted again after this count began
 	HasWarehouse  Code = "has_a_warehouse" // a real warehouse keeps the stock
+	NoStockKept   Code = "no_stock_kept"   // the article Name is untracked
+	ZeroPrice     Code = "zero_price"      // the article Name would get the price 0
+	HugePrice     Code = "huge_price"      // the article Name would get a price above Amount
+	PriceChanged  Code = "price_changed"   // the article Name has another price than the person saw
 )
 
 // Codes are all that there are.
 func Codes() []Code {
 	return []Code{BadID, BadText, BadAmount, BadQuantity, BadDiscount, BadTax, BadWay, BadCurrency, BadLines, BadRequest, Scanned, NoReason,
 		IDReused, NoArticle, NoPrice, WholePieces, TwoCurrencies, TotalChanged, Short, Overpaid, NoCustomer, WhichCustomer, NoLimit, OverLimit, NoCredit,
-		NotOwed, NoSale, NotInSale, TooMany, TooMuch, NothingLeft, NoRestocking, NotAtTill, NotOpen, CodeTaken, CountedSince, HasWarehouse}
+		NotOwed, NoSale, NotInSale, TooMany, TooMuch, NothingLeft, NoRestocking, NotAtTill, NotOpen, CodeTaken, CountedSince, HasWarehouse,
+		BadPercent, NoStockKept, ZeroPrice, HugePrice, PriceChanged}
 }
 
 // Invalid reports whether a request with this fault is wrong whatever the shop's state.

@@ -29,6 +29,10 @@ type Move struct {
 	Note     string       `json:"note,omitempty"`
 	Who      string       `json:"who,omitempty"`
 	At       int64        `json:"at"`
+
+	// What a delivery has made the article's cost, without tax, and its price. nil has left it. No cashier reads a movement.
+	Cost  *money.Amount `json:"cost,omitempty"`
+	Price *money.Amount `json:"price,omitempty"`
 }
 
 // StockAct is a person's word on an article's stock.
@@ -40,6 +44,10 @@ type StockAct struct {
 	// nil means that the shelf holds Quantity now.
 	Mark *int64 `json:"mark"`
 	Note string `json:"note"`
+
+	// Received goods may give the article a new cost and a new price. "" leaves it as it is.
+	Cost  Typed `json:"cost"` // of one unit, without tax
+	Price Typed `json:"price"`
 }
 
 // Move checks the act, and returns its movement. That of a count still lacks its change.
@@ -62,5 +70,25 @@ func (s StockAct) Move(a Article) (m Move, err error) {
 	if err == nil && a.Unit == Piece && perhapsGroup.MatchString(string(s.Quantity)) {
 		err = Refuse(BadQuantity, string(s.Quantity), mostStock.String(), "%q may be one piece or a thousand: write the number without a sign for the thousands", s.Quantity)
 	}
-	return m, cmp.Or(checkID("the id", s.ID), err, noted, a.Unit.fits(a.Name, m.Quantity))
+	if err := cmp.Or(checkID("the id", s.ID), err, noted, a.Unit.fits(a.Name, m.Quantity)); err != nil {
+		return m, err
+	}
+	if s.Kind != Received && s.Cost+s.Price != "" {
+		return m, Refuse(BadRequest, string(s.Kind), "", "only received goods take a cost or a price")
+	}
+	if s.Cost != "" {
+		cost, err := s.Cost.Cost(a.Currency)
+		if err != nil {
+			return m, err
+		}
+		m.Cost = &cost
+	}
+	m.Price, err = a.NewPrice(s.Price)
+	return m, err
+}
+
+// Repeats reports whether a movement says the same as the first one with its id.
+func (m Move) Repeats(first Move) bool {
+	sameGoods := m.Kind == first.Kind && m.Quantity.Equal(first.Quantity)
+	return sameGoods && SamePrice(m.Cost, first.Cost) && SamePrice(m.Price, first.Price)
 }

@@ -43,6 +43,7 @@ const (
 	LogCustomerForgotten ActCode = "customer.forgotten"
 	LogArticleSet        ActCode = "article.set"
 	LogArticlesImported  ActCode = "article.imported"
+	LogRepriced          ActCode = "article.repriced"     // its subject has the id of the act
 	LogLineMatched       ActCode = "article.line_matched" // its subject is the line's SKU, and its detail the article's code
 	LogLineNoStock       ActCode = "article.line_no_stock"
 	LogSetUpBegun        ActCode = "set_up.begun"     // way, currency
@@ -77,6 +78,7 @@ var actions = map[ActCode]string{
 	LogCustomerForgotten: "customer forgotten",
 	LogArticleSet:        "article set",
 	LogArticlesImported:  "articles import",
+	LogRepriced:          "prices changed",
 	LogLineMatched:       "line matched",
 	LogLineNoStock:       "line without stock",
 	LogSetUpBegun:        "set-up begun",

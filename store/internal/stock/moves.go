@@ -13,18 +13,22 @@ import (
 const (
 	moveColumns = `seq, sku, kind, quantity, change, order_id, note, who, at`
 	// A movement is kept under its article's id, and shown with the present code.
-	selectMoves = `SELECT seq, coalesce((SELECT a.sku FROM articles AS a WHERE a.id = m.sku), m.sku), kind, quantity, change, order_id, note, who, at FROM stock_moves AS m`
+	selectMoves = `SELECT seq, coalesce((SELECT a.sku FROM articles AS a WHERE a.id = m.sku), m.sku), kind, quantity, change, order_id, note, who, at, cost, price
+	FROM stock_moves AS m`
 
-	sqlInsertMove = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) ON CONFLICT (move_key) DO NOTHING`
-	sqlSetLevel   = `UPDATE articles SET stock = $2, low = $3, counted_seq = $4 WHERE sku = $1`
+	sqlInsertMove = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq, cost, price) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)
+	ON CONFLICT (move_key) DO NOTHING`
+	sqlSetLevel = `UPDATE articles SET stock = $2, low = $3, counted_seq = $4 WHERE sku = $1`
 )
 
 func scanMove(scan func(...any) error, m *till.Move) error {
-	var quantity, change string
-	var faults [3]error
-	faults[0] = scan(&m.Seq, &m.SKU, (*string)(&m.Kind), &quantity, &change, &m.OrderID, &m.Note, &m.Who, &m.At)
+	var quantity, change, cost, price string
+	var faults [5]error
+	faults[0] = scan(&m.Seq, &m.SKU, (*string)(&m.Kind), &quantity, &change, &m.OrderID, &m.Note, &m.Who, &m.At, &cost, &price)
 	m.Quantity, faults[1] = money.Parse(quantity)
 	m.Change, faults[2] = money.Parse(change)
+	m.Cost, faults[3] = optional(cost)
+	m.Price, faults[4] = optional(price)
 	return cmp.Or(faults[:]...)
 }
 
@@ -34,7 +38,8 @@ func (tx *Tx) add(s *shelf, m *till.Move, key string, cause int64) (err error) {
 		return err
 	}
 	m.At, m.Change = tx.Now(), m.Change.Short()
-	n, err := tx.sql.Exec(sqlInsertMove, m.Seq, s.id, string(m.Kind), m.Quantity.String(), m.Change.String(), m.OrderID, m.Note, m.Who, m.At, key, cmp.Or(cause, m.Seq))
+	n, err := tx.sql.Exec(sqlInsertMove, m.Seq, s.id, string(m.Kind), m.Quantity.String(), m.Change.String(), m.OrderID, m.Note, m.Who, m.At, key, cmp.Or(cause, m.Seq),
+		textOf(m.Cost), textOf(m.Price))
 	if err != nil || n == 0 {
 		return err
 	}
@@ -62,6 +67,8 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 		return m, false, err
 	case !known:
 		return m, false, till.Refuse(till.NoArticle, sku, "", "no article has the code %.100q", sku)
+	case s.Untracked:
+		return m, false, till.Refuse(till.NoStockKept, s.Name, "", "no stock is kept of %q: change that, or its cost and price, in the article itself", s.Name)
 	case !s.shown:
 		return m, false, till.Refuse(till.HasWarehouse, "", "", "your warehouse keeps the stock, so change it there")
 	}
@@ -71,12 +78,15 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 	m.Who = who
 	key := outbox.Key("by hand", s.id, act.ID)
 	if first, repeat, err := tx.StockMoved(key); err != nil || repeat {
-		if repeat && (first.Kind != m.Kind || !first.Quantity.Equal(m.Quantity)) {
+		if repeat && !m.Repeats(first) {
 			err = till.Refuse(till.IDReused, "", "", "the id %q is that of another movement of this article: a new one needs an id of its own", act.ID)
 		}
 		return first, false, err
 	}
 	if err := RefuseCode(tx, act.Quantity); err != nil {
+		return m, false, err
+	}
+	if err := RefuseCode(tx, act.Price); err != nil {
 		return m, false, err
 	}
 	var cause int64
@@ -85,11 +95,29 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 			return m, false, err
 		}
 	}
-	return m, true, tx.add(&s, &m, key, cause)
+	if err := tx.add(&s, &m, key, cause); err != nil {
+		return m, false, err
+	}
+	return m, true, tx.takeCostAndPrice(s.Article, m)
+}
+
+const sqlSetCostAndPrice = `UPDATE articles SET cost = $2, price = $3 WHERE sku = $1`
+
+// takeCostAndPrice gives an article what has come with a delivery. The cost is the last one, and no average: an average
+// needs a stock that is right, which few small shops have.
+func (tx *Tx) takeCostAndPrice(a till.Article, m till.Move) error {
+	cost, price := cmp.Or(m.Cost, a.Cost), cmp.Or(m.Price, a.Price)
+	if till.SamePrice(cost, a.Cost) && till.SamePrice(price, a.Price) {
+		return nil
+	}
+	if _, err := tx.sql.Exec(sqlSetCostAndPrice, a.SKU, textOf(cost), textOf(price)); err != nil {
+		return err
+	}
+	return outbox.LogAs(tx.outboxTx, m.Who, outbox.LogArticleSet, a.SKU, textOf(price)+" "+string(a.Currency))
 }
 
 // By stock_moves_sku. No movement is written before its cause.
-const sqlMovesAfter = `SELECT ` + moveColumns + ` FROM stock_moves WHERE sku = $1 AND seq > $2 AND cause_seq > $2`
+const sqlMovesAfter = `SELECT ` + moveColumns + `, cost, price FROM stock_moves WHERE sku = $1 AND seq > $2 AND cause_seq > $2`
 
 // count gives a count its change, and returns its mark. The level becomes the quantity that was counted, and all that has
 // happened on the shelf since the mark. Tickets from before the mark that still wait are set off by Carried.

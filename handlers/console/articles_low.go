@@ -1,0 +1,85 @@
+package console
+
+import (
+	"math"
+	"net/http"
+	"slices"
+	"time"
+
+	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/spreadsheet"
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// lowShown is how many rows the page has. The download has all.
+const lowShown = 1000
+
+type lowView struct {
+	articlesHead
+	Rows  []articlelist.Low
+	Count int // of all that are low
+	Days  int
+	Now   int64
+}
+
+// readLow returns all that is low, the most urgent first.
+func readLow(v *visit, q articleQuery) ([]articlelist.Low, error) {
+	found, err := readFound(v, q, math.MaxInt)
+	if err != nil {
+		return nil, err
+	}
+	found = slices.DeleteFunc(found, func(a till.Article) bool { return !a.Low }) // a code finds any article
+	if len(found) == 0 {
+		return nil, nil
+	}
+	skus := make([]string, len(found))
+	for i, a := range found {
+		skus[i] = a.SKU
+	}
+	since := v.console.opt.DB.Now().Add(-articlelist.RecentDays * 24 * time.Hour).UnixMilli()
+	var sold map[string]money.Amount
+	err = v.view(func(tx *store.Tx) (err error) {
+		sold, err = tx.SoldSince(skus, since)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	all := make([]articlelist.Low, len(found))
+	for i, a := range found {
+		all[i] = articlelist.NewLow(a, sold[a.SKU])
+	}
+	slices.SortStableFunc(all, articlelist.ByUrgency)
+	return all, nil
+}
+
+// lowArticles is GET /articles?show=low.
+func (c *Console) lowArticles(v *visit, q articleQuery) error {
+	s := lowView{articlesHead: articlesHead{articleQuery: q}, Days: articlelist.RecentDays, Now: c.opt.DB.Now().UnixMilli()}
+	if err := v.view(s.read); err != nil {
+		return err
+	}
+	all, err := readLow(v, q)
+	if err != nil {
+		return err
+	}
+	s.Rows, s.Count = all[:min(len(all), lowShown)], len(all)
+	return v.show(http.StatusOK, "articles_low", sheet{Title: v.lang.say("articles.low"), Body: s})
+}
+
+// exportLow is GET /articles/export?show=low. It has no cost and no price, since it may go to a supplier.
+func exportLow(v *visit, q articleQuery) error {
+	all, err := readLow(v, q)
+	if err != nil {
+		return err
+	}
+	l := v.lang
+	table := spreadsheet.Table{Header: []string{l.say("article.code"), l.say("article.name"), l.say("article.department"), l.say("article.stock"), l.say("article.minimum"),
+		l.say("low.sold", "Days", articlelist.RecentDays), l.say("low.lasts"), l.say("low.unit")}}
+	for _, a := range all {
+		table.Rows = append(table.Rows, append(a.Cells(), spreadsheet.Text(l.say("article.unit."+string(a.Unit)))))
+	}
+	return v.downloadArticles("low", table)
+}

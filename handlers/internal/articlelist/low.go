@@ -1,0 +1,68 @@
+package articlelist
+
+import (
+	"cmp"
+
+	"comanda/handlers/spreadsheet"
+	"comanda/schema/money"
+	"comanda/schema/till"
+)
+
+// RecentDays is the period whose sales tell how urgent an article is.
+const RecentDays = 30
+
+// Low is an article that is running low.
+type Low struct {
+	till.Article
+	Sold  money.Amount  // in the recent days, less returns
+	Lasts *money.Amount // days at that pace; nil if it has run out or does not sell
+}
+
+// NewLow takes an article that has a stock, and its sales of the recent days.
+func NewLow(a till.Article, sold money.Amount) Low {
+	l := Low{Article: a, Sold: money.Max(sold, money.Amount{}).Short()}
+	if !l.IsOut() && !l.Sold.IsZero() {
+		l.Lasts = new(a.Stock.Of(money.Whole(RecentDays), l.Sold, 0))
+	}
+	return l
+}
+
+// IsOut reports whether nothing is left.
+func (l Low) IsOut() bool { return l.Stock.Sign() <= 0 }
+
+// The degrees of urgency.
+const (
+	losesSales = iota
+	willRunOut
+	doesNotSell
+)
+
+func (l Low) urgency() int {
+	switch {
+	case l.Sold.IsZero():
+		return doesNotSell
+	case l.IsOut():
+		return losesSales
+	}
+	return willRunOut
+}
+
+// ByUrgency puts first what sells and has run out, the best sellers before the others. What will run out follows, the
+// soonest first. What has not sold of late comes last, the emptiest shelf first.
+func ByUrgency(a, b Low) int {
+	if a.urgency() != b.urgency() {
+		return cmp.Compare(a.urgency(), b.urgency())
+	}
+	switch a.urgency() {
+	case losesSales:
+		return b.Sold.Cmp(a.Sold)
+	case willRunOut:
+		return cmp.Or(a.Lasts.Cmp(*b.Lasts), b.Sold.Cmp(a.Sold))
+	}
+	return a.Stock.Cmp(*b.Stock)
+}
+
+// Cells are the article's code, name, department, stock, minimum, sales and days left.
+func (l Low) Cells() []spreadsheet.Cell {
+	return []spreadsheet.Cell{text(l.SKU), text(l.Name), text(l.Department), number(l.Stock), number(l.Minimum), number(&l.Sold), number(l.Lasts)}
+}
