@@ -40,6 +40,7 @@ var articleQuestions = []spreadsheet.Phrase{articlelist.FirstShop, articlelist.N
 
 // importArticles shows what a list would change. With the digest of that preview, it makes the changes.
 func (c *Console) importArticles(v *visit, file *upload) error {
+	defer makeRoom(file)()
 	f := file.Fields
 	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
 		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids")}
