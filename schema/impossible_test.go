@@ -224,6 +224,7 @@ var impossible = []struct {
 	{"a refund ticket for a sale of the till", insert("movements", "order_id", "'S'", "kind", "'payment'", "source", "'(till)'") + "; " +
 		insert("outbox", "aggregate_id", "'S'", "effect_type", "'part_refund'"), "sold at the till"},
 	{"a second rounding of cash", insert("till_settings", "id", "2"), "till_settings_one"},
+	{"a third way to type costs", insert("till_settings", "costs", "'some'"), "till_settings_costs"},
 
 	{"another history", insert("operator_log") + "; UPDATE operator_log SET who = 'nobody'", "operator_log is append-only"},
 	{"a shorter history", insert("operator_log") + "; DELETE FROM operator_log", "operator_log is append-only"},

@@ -169,7 +169,7 @@ const (
 	former_codes = excluded.former_codes, cost = excluded.cost, department = excluded.department, untracked = excluded.untracked,
 	first_tax_rate = excluded.first_tax_rate`
 	sqlDropRenamed = `DELETE FROM articles WHERE sku IN (SELECT value ->> 0` + engine.InRows + `)`
-	sqlDropCodes   = `DELETE FROM article_codes WHERE code IN (SELECT value ->> 0` + engine.InRows + `) AND sku || '' IN (SELECT value ->> 1` + engine.InRows + `)`
+	sqlDropCodes   = `DELETE FROM article_codes WHERE (code, sku) IN (SELECT value ->> 0, value ->> 1` + engine.InRows + `)`
 	sqlPutCodes    = `INSERT INTO article_codes (code, sku) SELECT value ->> 0, value ->> 1` + engine.InRows
 	sqlFirstCounts = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq) SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, 'counted',
 	value ->> 2, value ->> 2, '', '', $2, $3, value ->> 3, CAST(value ->> 0 AS BIGINT)` + engine.InRows

@@ -17,9 +17,9 @@ func indexKeys(codes []string) []string {
 	return slices.Compact(keys)
 }
 
-// By the primary key of article_codes, and articles_by_key.
-const sqlArticlesCoded = selectArticles + ` WHERE archived = 0 AND sku IN (SELECT sku FROM article_codes WHERE code = $1 UNION ALL SELECT sku FROM articles WHERE sku_key = $1)
-	ORDER BY sku LIMIT 20`
+// By the primary key of article_codes, and articles_by_key. While there are few articles, PostgreSQL would read all by `archived = 0`.
+const sqlArticlesCoded = selectArticles + ` WHERE archived + 0 = 0 AND sku /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/
+	(SELECT sku FROM article_codes WHERE code = $1 UNION ALL SELECT sku FROM articles WHERE sku_key = $1) /*SQLite*/ /*PostgreSQL )*/ ORDER BY sku LIMIT 20`
 
 // shelvesCoded finds the articles for sale that have a code, or else those that have one like it. An older file may have
 // both forms of a UPC as two articles, so the form that was given comes first and the other is not asked for then.
