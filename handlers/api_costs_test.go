@@ -73,6 +73,7 @@ func TestLineKeepsTheCostOfItsMoment(t *testing.T) {
 // A cashier asks every route for everything that has a cost, and does every act. A route that is added later is asked too.
 func TestCashierSeesNoCost(t *testing.T) {
 	testrun.Slow(t, "tries every route")
+	t.Parallel()
 	c := &counter{rig: fullRig(t)}
 	c.article("C", beerFields+`,"barcodes":["7501000111206"]`, "10")
 	c.article("L", `"name":"Cerveza de oferta","price":"10","cost":"71.37"`, "10")

@@ -97,10 +97,6 @@ func (tx *Tx) checkCodes(c ArticleChange) error {
 		return nil
 	}
 	for _, code := range c.Codes() {
-		// An older file may have the two forms of a UPC as two articles, and each can still be saved.
-		if c.Was != nil && !c.Was.Archived && c.Was.HasCode(code) {
-			continue
-		}
 		others, err := tx.shelvesCoded(code)
 		if err != nil {
 			return err
