@@ -71,6 +71,9 @@ func (s Sums) Net(w Way) (net money.Amount) {
 	return net
 }
 
+// BelowZero reports whether more cash has left a drawer than was booked into it. A float is missing, or an amount is wrong.
+func (s Sums) BelowZero() bool { return s.Net(Cash).Sign() < 0 }
+
 // Rounding is what the shop has gained by the rounding of cash.
 func (s Sums) Rounding() money.Amount {
 	gained := s.Net("").Neg()
@@ -160,7 +163,7 @@ func (p DebtPayment) Reckon(c Currency, customer string, owes money.Amount, shop
 		return e, err
 	case paid.IsZero():
 		return e, Refuse(BadAmount, string(p.Amount), "", "the amount must be above 0")
-	case way == Cash && paid.Equal(shop.round(owes)):
+	case way == Cash && paid.Equal(shop.round(owes, c)):
 		e.Total, e.Rounding = owes, paid.Sub(owes)
 	case paid.Above(owes):
 		return e, Refuse(NotOwed, customer, owes.String(), "%s owes only %s %s: note that much, and give the rest as change", customer, owes, c)

@@ -31,7 +31,7 @@ func (e *Entry) Pay(offers []Offer, shop Shop) error {
 		return err
 	}
 	rest := e.Total.Sub(offered[Card]).Sub(offered[Transfer]).Sub(offered[Account])
-	cash, due := offered[Cash], shop.round(rest)
+	cash, due := offered[Cash], shop.round(rest, e.Currency)
 	switch {
 	case rest.Sign() < 0, open != "" && open != Cash && cash.Above(rest):
 		return Refuse(Overpaid, "", e.Total.String(), "the payments are more than the total of %s %s, and only cash gives change", e.Total, e.Currency)
@@ -88,10 +88,20 @@ func (t Typed) isShopsCode(amount, total money.Amount) bool {
 	return t.MayBeCode() && (len(t) >= 8 || !strings.HasSuffix(string(t), "000")) && amount.Above(total.Of(money.Whole(10), one, 0))
 }
 
-// round is an amount as it can be paid in cash, halves up.
-func (s Shop) round(amount money.Amount) money.Amount {
+// chileanPeso is the one currency whose halves go down: by article 13 of Chile's Ley 20.956, every payment in cash that
+// ends in 1 to 5 goes to the ten below. The law makes no exception for money that the shop pays back.
+const chileanPeso Currency = "CLP"
+
+// round is an amount as it can be paid in cash. Halves go up, except in Chile.
+func (s Shop) round(amount money.Amount, in Currency) money.Amount {
 	if s.CashStep.IsZero() || s.CashStep.Short().Places() > amount.Places() {
 		return amount
 	}
-	return amount.Of(one, s.CashStep, 0).Of(s.CashStep, one, amount.Places())
+	nearest := amount.Of(one, s.CashStep, 0).Of(s.CashStep, one, amount.Places())
+	raisedBy := nearest.Sub(amount)
+	isHalf := raisedBy.Add(raisedBy).Equal(s.CashStep)
+	if isHalf && in == chileanPeso {
+		return amount.Sub(raisedBy)
+	}
+	return nearest
 }

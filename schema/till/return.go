@@ -174,7 +174,7 @@ func (e *Entry) PayOutCash(amount money.Amount, sale Entry, earlier []Entry, sho
 	for _, r := range earlier {
 		exact, paid = exact.Add(r.Exactly(Cash)), paid.Add(r.By(Cash))
 	}
-	rounded := shop.round(exact)
+	rounded := shop.round(exact, e.Currency)
 	if came := sale.Exactly(Cash); exact.Equal(came) || (came.Above(exact) && rounded.Above(sale.By(Cash))) {
 		rounded = sale.By(Cash)
 	}
