@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -67,41 +66,34 @@ func saleCredit(tx *store.Tx, sale till.Entry, outside *askedOutside) (c Credit,
 	return c, withinAccount(tx, sale, c)
 }
 
-// withinAccount refuses a sale without credit. At a till the limit bounds the customer's whole debt, whatever the shop's mode
-// is, unless the owner has given this very customer a limit for each order.
+// withinAccount refuses a sale without credit. Where the book has a limit, one sum decides and is named in the refusal:
+// the customer's CreditAtTill. The book's own verdict is that on a web order, which may leave the balance out.
 func withinAccount(tx *store.Tx, sale till.Entry, c Credit) error {
 	customer, _, err := tx.Customer(sale.CustomerID)
 	if err != nil {
 		return err
 	}
-	limitIsPerOrder := customer.Mode == store.ModeOrder
-	balance := "0"
-	if !limitIsPerOrder {
-		if balance, err = tx.Balance(sale.CustomerID, string(sale.Currency)); err != nil {
-			return err
-		}
-	}
 	name := customer.Label()
-	debtIsBounded := c.Terms.Limit != "" && !limitIsPerOrder
+	limitBindsNoDebt := c.Terms.Limit == "" || customer.Mode == store.ModeOrder
 	switch {
 	case !c.OK && c.Source == SourceRemote:
 		return till.Refuse(till.NoCredit, name, "", "the credit check has refused %s: take another payment", name)
 	case !c.OK && c.Unknown:
 		return till.Refuse(till.NoLimit, name, "", "%s has no credit limit in %s: take another payment, or have the owner set one", name, sale.Currency)
-	case c.OK && !debtIsBounded:
+	case c.OK && limitBindsNoDebt:
 		return nil
 	}
-	limit, err := money.Parse(c.Terms.Limit)
+	balance, err := tx.Balance(sale.CustomerID, string(sale.Currency))
 	if err != nil {
 		return err
 	}
-	owes, err := money.Parse(balance)
+	left, err := customer.CreditAtTill(c.Terms.Limit, balance)
 	if err != nil {
 		return err
 	}
-	left := limit.Less(owes).Like(sale.Total)
-	if c.OK && !sale.By(till.Account).Above(left) {
+	if !sale.By(till.Account).Above(left) {
 		return nil
 	}
+	left = left.Like(sale.Total)
 	return till.Refuse(till.OverLimit, name, left.String(), "%s has only %s %s of credit left: take the rest in another way", name, left, sale.Currency)
 }

@@ -67,7 +67,7 @@ var All = []Bug{
 		`OLD; var n int64; if tx.sql.Find("SELECT count(*) FROM till_series", nil, &n); n > 0 && BUG { letters = []byte{byte(n), 0, 0, 0, 0} }`, bySimulation),
 	change("the till's return forgets earlier ones", "store/internal/journal/returns.go", "earlier, err := tx.TillReturns(sale.OrderID)",
 		"OLD; if len(earlier) > 0 && BUG { earlier = nil }", bySimulation),
-	change("the till sells beyond an account's limit", "handlers/triage/till_credit.go", "c.OK && !sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
+	change("the till sells beyond an account's limit", "handlers/triage/till_credit.go", "!sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
 
 	// The file, the relay and the HTTP client.
 	change("an error of COMMIT is taken for success", "store/internal/engine/seam_file.go", "tx.conn.exec(tx.ctx, sqlCommit)); err != nil", "OLD && !BUG",
