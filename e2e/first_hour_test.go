@@ -57,8 +57,8 @@ func (n *newcomer) arrives(heading, name string) {
 	n.speaksPlainly(n.t, name)
 }
 
-// begins takes a way of the welcome page, and makes the first user.
-func (n *newcomer) begins(way string) {
+// begins takes a way of the welcome page, and makes the first user. The shop's name may be "".
+func (n *newcomer) begins(way, shop string) {
 	n.t.Helper()
 	n.arrives("bienvenida", "welcome")
 	n.moves = 0
@@ -66,6 +66,9 @@ func (n *newcomer) begins(way string) {
 	n.arrives("Su usuario", "owner")
 	n.until(n.t, "the browser's proposals", `["region", "zone", "currency"].map(name => document.querySelector("main form").elements[name].value).join() === "es-MX,America/Mexico_City,MXN"`)
 	n.fill("name", "Ana", "password", newcomersPassword, "again", newcomersPassword)
+	if shop != "" {
+		n.fill("shop", shop)
+	}
 	n.touch("main button", "Crear")
 	n.sees("#flash", "Ya entró como ana")
 }
@@ -81,18 +84,19 @@ func (n *newcomer) tookAtMost(most int, to string) {
 // sellsFirstArticle goes from the welcome page to the first sale.
 func (n *newcomer) sellsFirstArticle() {
 	n.t.Helper()
-	n.begins("Vender en este mostrador")
+	n.begins("Vender en este mostrador", "La Esquina")
 	n.arrives("su primer artículo", "first-article")
 	n.fill("name", "Café de olla", "price", "35")
 	n.touch("main button.primary", "")
 	n.touch("dialog button.primary", "") // the till's proposed name
 	n.touch("#tiles button", "Café de olla")
+	n.touch("#offer-float button", "Sin fondo")
 	n.hasTotal("35.00", 1)
 	n.touch("#pay", "")
 	n.sees("#payment")
 	n.touch("button.primary", "")
 	n.sees("#last", "Venta")
-	n.tookAtMost(12, "the first sale")
+	n.tookAtMost(14, "the first sale")
 }
 
 func TestFirstSaleFromTheWelcomePage(t *testing.T) {
@@ -137,7 +141,7 @@ func TestFirstOrderFromTheWelcomePage(t *testing.T) {
 	var sells atomic.Bool
 	shop := standInShopify(t, &sells)
 	n := newNewcomer(t, b, must(p.serve(""))(t).url)
-	n.begins("Conectar mi tienda")
+	n.begins("Conectar mi tienda", "")
 	n.arrives("Conecte su tienda", "shops")
 	n.touch(".ways a", "Shopify")
 	n.sees("h2", "Shopify")

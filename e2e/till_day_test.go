@@ -52,6 +52,11 @@ func TestADayAtTheTill(t *testing.T) {
 		d.notNow,
 		d.overdueSales,
 		d.overdueClosing,
+		d.floatIsOffered,
+		d.gramsForKilos,
+		d.newCustomers,
+		d.departments,
+		d.twoWarnings,
 		d.scanToLine,
 	} {
 		scene()
@@ -67,7 +72,7 @@ func openTillDay(t *testing.T) *tillDay {
 		"LECHE": `"name":"Leche entera 1 L","price":"28.50","barcodes":["` + milkCode + `"]`,
 		"PAN":   `"name":"Pan de caja","price":"45.50","barcodes":["` + breadCode + `"]`,
 		"CAFE":  `"name":"Café molido 250 g","price":"56.40","tax_rate":"16","barcodes":["` + coffeeCode + `"]`,
-		"JIT":   `"name":"Jitomate","price":"32.00","unit":"kilo"`,
+		"JIT":   `"name":"Jitomate","price":"32.00","unit":"kilo","department":"Frutas y verduras"`,
 		"FLOR":  `"name":"Flores <b>del día</b>"`,
 		"200":   `"name":"Bolillo","price":"22.90"`,
 	} {
@@ -291,7 +296,7 @@ func (d *tillDay) killInMidSale() {
 	d.booked("sale", 5)
 }
 
-// A sale above the limit is refused and keeps its cart. With a part in cash it goes through.
+// A sale above the limit is refused and keeps its cart. With a part that is paid now it goes through.
 func (d *tillDay) onAccount() {
 	d.press("molido")
 	d.sees("#tiles .marked", "Café")
@@ -302,17 +307,15 @@ func (d *tillDay) onAccount() {
 	d.press(kb.F2 + kb.ArrowUp)
 	d.sees("#choose .marked", "Doña Lupe", "límite 200.00")
 	d.press(kb.Enter)
-	d.sees("#outcome", "A cuenta 225.60")
+	d.sees("#payment", "Paga ahora", "Fiado 225.60")
 	d.press(kb.F2)
 	d.sees("#payment .wrong", "A Doña Lupe solo le quedan 200.00 de crédito")
 	d.booked("sale", 5)
-	d.press("125.60")
-	d.sees("#split")
-	d.press(kb.F4)
-	d.sees("#outcome", "Efectivo 100.00", "A cuenta 125.60")
+	d.press("100")
+	d.sees("#outcome", "Efectivo 100.00", "Fiado 125.60")
 	d.look(atCounter, "mix")
 	d.press(kb.F2)
-	d.sees("#last", "A cuenta 125.60")
+	d.sees("#last", "Fiado 125.60")
 }
 
 // A sale without a key: by amount, with an open price, a discount and a free line, and parked in between.

@@ -20,6 +20,7 @@ func (d *tillDay) restoredCart() {
 	var empty, filled string
 	d.eval(d.t, `JSON.stringify(tab)`, &empty)
 	d.scan(milkCode)
+	d.passFloatBy()
 	d.hasTotal("28.50", 1)
 	d.eval(d.t, `JSON.stringify(tab)`, &filled)
 	d.payExactly()

@@ -22,6 +22,7 @@ func (s *Server) tillRoutes() []access.Route {
 	get, post, put := http.MethodGet, http.MethodPost, http.MethodPut
 	return []access.Route{
 		{Method: get, Path: "/api/till", Level: access.TillView, Handler: s.getTill},
+		{Method: get, Path: "/api/till/tiles", Level: access.TillView, Handler: s.listTiles},
 		{Method: get, Path: "/api/till/journal", Level: access.TillView, Handler: s.listJournal},
 		{Method: get, Path: "/api/till/journal/:id", Level: access.TillView, Handler: s.getJournalEntry},
 		{Method: get, Path: "/api/articles", Level: access.TillView, Handler: s.listArticles},
@@ -33,8 +34,10 @@ func (s *Server) tillRoutes() []access.Route {
 		{Method: post, Path: "/api/till/returns", Level: access.Till, Handler: s.postReturn},
 		{Method: post, Path: "/api/till/payments", Level: access.Till, Handler: s.postDebtPayment},
 		{Method: post, Path: "/api/till/drawer", Level: access.Till, Handler: s.postCash},
+		{Method: post, Path: "/api/till/customers", Level: access.Till, Handler: s.postTillCustomer},
 
 		{Method: put, Path: "/api/till", Level: access.Operate, Handler: s.putTill},
+		{Method: put, Path: "/api/till/new-customers", Level: access.Operate, Handler: s.putNewCustomerLimit},
 		{Method: put, Path: "/api/articles/:id", Level: access.Operate, Handler: s.putArticle},
 		{Method: post, Path: "/api/articles/:id/stock", Level: access.Operate, Handler: s.postStockMove},
 		{Method: put, Path: "/api/unmatched-lines/:id", Level: access.Operate, Handler: s.matchLine},

@@ -52,42 +52,6 @@ func readSearch(c echo.Context, filters ...string) (l list, text string, err err
 	return l, text, err
 }
 
-// tillCustomer is a customer's account in the shop's currency.
-type tillCustomer struct {
-	ID      string `json:"customer_id"`
-	Name    string `json:"name"` // or else the id
-	Balance string `json:"balance"`
-	Limit   string `json:"limit"` // "" if there is none
-}
-
-// findTillCustomers is GET /api/till/customers.
-func (s *Server) findTillCustomers(c echo.Context) error {
-	l, text, err := readSearch(c, "balance")
-	if err != nil {
-		return err
-	}
-	q := store.CustomerQuery{Text: text, Open: l.values.Get("balance") == "open", Limit: mostFound}
-	if !q.Open && l.values.Has("balance") {
-		return badRequest("balance must be open, or be left out")
-	}
-	answer := found[tillCustomer]{[]tillCustomer{}}
-	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
-		currency, err := tx.ArticlesCurrency()
-		customers, unread := tx.CustomersWithCredit(q)
-		for _, one := range customers {
-			shown := tillCustomer{ID: one.ID, Name: one.Label(), Balance: currency.Zero().String()}
-			if i := slices.IndexFunc(one.Lines, func(l store.CreditLine) bool { return l.Currency == string(currency) }); i >= 0 {
-				shown.Balance, shown.Limit = cmp.Or(one.Lines[i].Balance, shown.Balance), one.Lines[i].Limit
-			}
-			if one.ID != till.WalkIn && one.ID != store.Forgotten {
-				answer.Items = append(answer.Items, shown)
-			}
-		}
-		return cmp.Or(err, unread)
-	})
-	return ok(c, answer, err)
-}
-
 // returnable is a sale of the till or another order, with what can still come back of it.
 type returnable struct {
 	Sale     string           `json:"sale"`             // as a return names it

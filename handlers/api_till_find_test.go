@@ -48,7 +48,7 @@ func TestTillSearches(t *testing.T) {
 	r.get("/api/till/sales?q=WEB-1").wants(200, `"at_till":false`, `"customer":"Doña Lupe"`, `"name":"Pan dulce"`, `"unpaid_returns":[]`)
 	r.get("/api/till/sales?q=WEB-2").wants(200, `"left":"0.00"`, `"unpaid_returns":[{"key":"refund:WEB-2","lacks":"9000.00"}]`)
 
-	const lupe = `{"items":[{"customer_id":"CUS-7","name":"Doña Lupe","balance":"12.00","limit":"5000.00"}]}`
+	const lupe = `{"items":[{"customer_id":"CUS-7","name":"Doña Lupe","balance":"12.00","limit":"5000.00","available":"4988.00"}]}`
 	r.get("/api/till/customers?q=dona").is(200, lupe)
 	r.get("/api/till/customers?balance=open").is(200, lupe)
 	r.get("/api/till/customers?q=beto").wants(200, `"balance":"0.00","limit":""`)

@@ -1,7 +1,6 @@
 package handlers
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,25 +16,29 @@ import (
 // tillState is the answer of /api/till.
 type tillState struct {
 	till.Shop
-	KeepsStock bool          `json:"keeps_stock"`
-	Drawers    []till.Drawer `json:"drawers"`
+	KeepsStock       bool         `json:"keeps_stock"`
+	NewCustomerLimit money.Amount `json:"new_customer_limit"`
+	Drawers          []openDrawer `json:"drawers"`
+}
+
+type openDrawer struct {
+	till.Drawer
+	BelowZero bool `json:"below_zero,omitempty"`
 }
 
 // getTill is GET /api/till. A cashier is not told a drawer's sums, so that the count comes first.
 func (s *Server) getTill(c echo.Context) error {
-	var state tillState
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		var faults [3]error
-		state.Shop, faults[0] = tx.TillShop()
-		state.KeepsStock, faults[1] = tx.KeepsStock()
-		state.Drawers, faults[2] = tx.Drawers()
-		return cmp.Or(faults[:]...)
+	state := tillState{Drawers: []openDrawer{}}
+	var drawers []till.Drawer
+	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+		return tx.Together(store.Into(&state.Shop, tx.TillShop), store.Into(&state.KeepsStock, tx.KeepsStock),
+			store.Into(&state.NewCustomerLimit, tx.NewCustomerLimit), store.Into(&drawers, tx.Drawers))
 	})
-	state.Drawers = append([]till.Drawer{}, state.Drawers...)
-	for i := range state.Drawers {
+	for _, d := range drawers {
 		if access.VisitorOf(c).Role == store.RoleCashier {
-			state.Drawers[i].Sums = nil
+			d.Sums = nil
 		}
+		state.Drawers = append(state.Drawers, openDrawer{d, d.Sums.BelowZero()})
 	}
 	return ok(c, state, err)
 }

@@ -20,6 +20,7 @@ var cashiersRoutes = []string{
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /api/till/customers", "GET /api/till/sales",
 	"GET /api/till", "GET /api/till/journal", "GET /api/till/journal/:id", "GET /api/articles", "GET /api/articles/:id",
 	"POST /api/till/sales", "POST /api/till/returns", "POST /api/till/payments", "POST /api/till/drawer",
+	"GET /api/till/tiles", "POST /api/till/customers",
 }
 
 // hire makes an owner, and a cashier with a token and a session.

@@ -168,6 +168,11 @@ func (a answered) till() {
 		a.do("GET", search, "", 200)
 		a.do("GET", search+"?q=%00", "", 400)
 	}
+	a.do("PUT", "/api/till/new-customers", `{"limit":"50"}`, 200)
+	a.do("POST", "/api/till/customers", `{"name":"Beto","debt":"5"}`, 201)
+	a.do("POST", "/api/till/customers", `{"name":"Beto","debt":"5"}`, 409)
+	a.do("GET", "/api/till/tiles", "", 200)
+	a.do("GET", "/api/till/tiles?department=%00", "", 400)
 	twice("/api/till/payments", `"customer_id":"C","amount":"1"`, `"customer_id":"C","amount":"2"`)
 	twice("/api/till/returns", `"sale":"`+sale.OrderID+`","all":true,"way":"card"`, `"sale":"x"`)
 	a.do("GET", "/api/till", "", 200)

@@ -46,6 +46,7 @@ var notForPrograms = []string{
 	"GET /reports", "GET /reports/articles", "GET /reports/cashiers", "GET /reports/debts",
 	"GET /centre", "GET /centre/orders",
 	"POST /settings/refunds",
+	"GET /cashiers", "POST /cashiers",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
 	"GET /restore", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up",
 	"GET /articles", "GET /articles/export", "GET /articles/import", "POST /articles/import", "GET /articles/stock", "POST /articles/stock",

@@ -100,8 +100,10 @@ func TestOwnersStepsGoOnAfterEachStart(t *testing.T) {
 		}
 		s.write("shop.toml", "managed = true\nzone = 'Europe/Madrid' # left by a kill\n")
 		s.startAgain()
-		s.send("POST", "/welcome/account", "way=online&"+ownerForm).has("303")
+		s.send("POST", "/welcome/account", "shop="+strings.Repeat("a", 81)+"&"+ownerForm).has("422", "Shorten")
+		s.send("POST", "/welcome/account", "way=online&shop=La+Esquina&paper=58&"+ownerForm).has("303")
 		s.page("/settings").has("America/Bogota")
+		s.page("/settings/shop").has("La Esquina", `value="58" selected`)
 		s.hasLeft("shop", "backups", "alerts")
 		s.page("/welcome/articles").has("303", "/welcome/shop")
 		s.page("/welcome/shop").has("Shopify").lacks("Adyen")

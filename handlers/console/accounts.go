@@ -12,13 +12,13 @@ import (
 	"comanda/store"
 )
 
-// refuseAccess shows an accessFault above the forms, and returns any other error.
-func (v *visit) refuseAccess(err error) error {
+// refuseAccess shows an accessFault above the forms of a page, and returns any other error.
+func (v *visit) refuseAccess(page string, err error) error {
 	if errors.Is(err, store.ErrNoOwner) {
 		err = accessFault("access.owner_first")
 	}
 	if fault, ok := errors.AsType[accessFault](err); ok {
-		return v.tell("/sessions", &flash{Text: v.lang.say(string(fault)), Warn: true})
+		return v.tell(page, &flash{Text: v.lang.say(string(fault)), Warn: true})
 	}
 	return err
 }
@@ -54,6 +54,11 @@ func (c *Console) changeAccount(v *visit) error {
 	if err != nil {
 		return err
 	}
+	return c.saveAccount(v, f, "/sessions")
+}
+
+// saveAccount carries out a form about one account, and leads back to its page.
+func (c *Console) saveAccount(v *visit, f url.Values, page string) error {
 	change, err := c.readAccountChange(v, f)
 	if err == nil {
 		err = c.mayChangeAccess(v, change.name, f)
@@ -63,9 +68,9 @@ func (c *Console) changeAccount(v *visit) error {
 		notes, err = v.changeAccess(func(tx *store.Tx) error { return change.apply(tx, v.who()) })
 	}
 	if err != nil {
-		return v.refuseAccess(err)
+		return v.refuseAccess(page, err)
 	}
-	return v.tell("/sessions", &flash{Text: v.lang.say("access.done."+change.do, "Name", change.name), Notes: notes})
+	return v.tell(page, &flash{Text: v.lang.say("access.done."+change.do, "Name", change.name), Notes: notes})
 }
 
 func (c *Console) readAccountChange(v *visit, f url.Values) (a accountChange, err error) {
@@ -131,10 +136,10 @@ func (c *Console) addToken(v *visit) error {
 		return refusal{http.StatusBadRequest, "error.form", ""}
 	}
 	if access.CheckName(name) != "" {
-		return v.refuseAccess(accessFault("access.bad_name"))
+		return v.refuseAccess("/sessions", accessFault("access.bad_name"))
 	}
 	if err := c.mayChangeAccess(v, "", f); err != nil {
-		return v.refuseAccess(err)
+		return v.refuseAccess("/sessions", err)
 	}
 	token, secret := access.NewToken()
 	notes, err := v.changeAccess(func(tx *store.Tx) error {
@@ -145,7 +150,7 @@ func (c *Console) addToken(v *visit) error {
 		return err
 	})
 	if err != nil {
-		return v.refuseAccess(err)
+		return v.refuseAccess("/sessions", err)
 	}
 	return v.show(http.StatusOK, "token", sheet{Path: "/sessions", Body: map[string]any{"Name": name, "Role": role, "Token": token, "Notes": notes}})
 }

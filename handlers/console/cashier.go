@@ -19,6 +19,8 @@ const (
 func (c *Console) cashierRoutes() []access.Route {
 	return []access.Route{
 		c.route(http.MethodGet, "/manual/"+tillManual, access.TillView, func(v *visit) error { return v.showManual(tillManual) }),
+		c.route(http.MethodGet, cashiersPath, access.Operate, c.cashiers),
+		c.post(cashiersPath, c.changeCashier),
 	}
 }
 

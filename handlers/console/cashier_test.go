@@ -61,3 +61,25 @@ func TestFirstCashier(t *testing.T) {
 	s.do("GET", "/sessions", nil, with(ana, change("remove", "eva", "", ana))).wants(200, "That was the last cashier")
 	s.get("/").wants(200)
 }
+
+// The counter's page makes cashiers alone, whatever its form says, and only beside an owner.
+func TestCashiersPage(t *testing.T) {
+	testrun.Slow(t, "hashes passwords")
+	t.Parallel()
+	s := newShop(t)
+	s.get("/till").wants(200, `href="/cashiers"`)
+	s.get("/cashiers").wants(200, `href="/sessions#accounts"`).never(`value="add"`)
+	add := func(path, name string) {
+		form := url.Values{"do": {"add"}, "name": {name}, "role": {"operate"}, "password": {goodPassword}, "again": {goodPassword}, "yours": {goodPassword}}
+		s.do("POST", path, form).wants(303)
+	}
+	add("/settings/accounts", "ana")
+	s.get("/cashiers").wants(200, "There is no cashier yet", `value="add"`)
+	add("/cashiers", "eva")
+	if n := s.count(`SELECT count(*) FROM accounts WHERE name = 'eva' AND role = 'cashier'`); n != 1 {
+		t.Fatal("eva is no cashier")
+	}
+	login := s.do("POST", "/login", url.Values{"name": {"ana"}, "password": {goodPassword}}).wants(303)
+	session, _, _ := strings.Cut(login.header.Get("Set-Cookie"), ";")
+	s.do("GET", "/cashiers", nil, func(r *http.Request) { r.Header.Set("Cookie", session) }).wants(200, "Remove the user eva").never(`value="ana"><input type="hidden" name="seen"`)
+}

@@ -52,6 +52,7 @@ type counterSheet struct {
 	Signed    bool     // orders need a signature, so the sample curl command would be refused
 
 	PaidRefunds []paidRefund // that the owner has not confirmed
+	BelowZero   []till.Drawer
 
 	empty bool
 }
@@ -98,6 +99,7 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	err = tx.Together(store.Into(&s.empty, tx.IsEmptyShop), store.Into(&s.Stuck, tx.StuckTickets), store.Into(&s.Waiting, tx.WaitingTickets),
 		store.Into(&s.AtTarget, tx.CountAtTarget), store.Into(&s.Boxes, tx.Boxes), store.Into(&s.Sources, tx.Sources), store.Into(&s.Shop, tx.Shop),
 		store.Into(&s.Oldest, tx.OldestPending), store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays), store.Into(&s.Unread, tx.ReadTroubles),
+		store.Into(&s.BelowZero, tx.DrawersBelowZero),
 		func() (err error) { s.Needs, err = readNeeds(tx); return err },
 		func() (err error) { s.Targets, err = acts.Targets(tx, opt.TargetNames); return err },
 		func() (err error) { s.To, err = acts.ReadConnected(tx); return err },

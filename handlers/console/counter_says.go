@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"comanda/handlers/acts"
+	"comanda/schema/till"
 	"comanda/schema/trouble"
 	"comanda/store"
 )
@@ -37,7 +38,7 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 	}
 	calm := len(all) == 0
 	all = slices.Concat(all, l.troubleSentences(faults), v.targetSentences(s, troubles), v.sourceSentences(troubles), v.unreadSentences(s, troubles),
-		l.paidRefundSentences(s.PaidRefunds))
+		l.paidRefundSentences(s.PaidRefunds), l.belowZeroSentences(s.BelowZero))
 	if calm {
 		if len(all) == 0 {
 			all = append(all, v.calmSentence(s, warnings))
@@ -60,6 +61,14 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 		all = append(all, sentence{"warn", l.say("backups.missing"), "", backupsPath})
 	}
 	return slices.Concat(all, l.troubleSentences(warnings), v.centreSentences(s))
+}
+
+func (l *language) belowZeroSentences(drawers []till.Drawer) (all []sentence) {
+	for _, d := range drawers {
+		lacks := l.amount(d.Sums.Net(till.Cash).Neg().String(), string(d.Currency))
+		all = append(all, sentence{"warn", l.say("say.below_zero", "Name", visible(d.Till), "Sum", lacks), "", "/till/drawer"})
+	}
+	return all
 }
 
 // subjects is 1 if neededClauses speaks of a single customer or order, and otherwise 2: a Spanish verb agrees with them.

@@ -53,9 +53,7 @@ func (c *Console) setLetterhead(v *visit) error {
 	if err := r.ParseMultipartForm(most); errors.As(err, new(*http.MaxBytesError)) {
 		return v.showLetterhead(http.StatusUnprocessableEntity, nil, "letterhead.bad_logo")
 	}
-	text := func(name string) string {
-		return visible(strings.TrimSpace(strings.NewReplacer("\r", "", "\u00a0", " ").Replace(r.PostForm.Get(name))))
-	}
+	text := func(name string) string { return letterheadText(r.PostForm.Get(name)) }
 	l := store.Letterhead{Name: text("name"), Note: text("note"), TaxID: text("tax_id"), Language: text("language"), Paper: text("paper")}
 	if !isPaper(l.Paper) || (l.Language != "" && c.shown()[l.Language] == nil) {
 		return refusal{http.StatusBadRequest, "error.form", ""}
@@ -78,6 +76,11 @@ func (c *Console) setLetterhead(v *visit) error {
 		return err
 	}
 	return v.done("/settings", v.lang.say("letterhead.saved"))
+}
+
+// letterheadText is a typed text as it is printed.
+func letterheadText(typed string) string {
+	return visible(strings.TrimSpace(strings.NewReplacer("\r", "", "\u00a0", " ").Replace(typed)))
 }
 
 // isLogo reports whether a file is a whole picture within the limits. Its size is checked before it is unpacked.

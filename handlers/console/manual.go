@@ -13,6 +13,7 @@ var helpSections = map[string]string{
 	"till":        "sell",
 	"till_return": "sell#take-goods-back",
 	"till_drawer": "sell#the-drawer",
+	"cashiers":    "access#cashiers",
 
 	"customers":     "credit",
 	"customer":      "credit",

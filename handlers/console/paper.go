@@ -96,6 +96,11 @@ func (s *paperSheet) read(tx *store.Tx, number string) (err error) {
 // OnAccount reports whether a part of the entry went on the customer's account, or came off it.
 func (s *paperSheet) OnAccount() bool { return !s.By(till.Account).IsZero() }
 
+// BearsTax reports whether any line has tax. A table of nothing but 0 % tells the customer nothing.
+func (s *paperSheet) BearsTax() bool {
+	return slices.ContainsFunc(s.Lines, func(l till.Line) bool { return !l.Tax.IsZero() })
+}
+
 // Sum writes an amount without its currency.
 func (s *paperSheet) Sum(a money.Amount) string { return s.words.bare(a.String(), string(s.Currency)) }
 

@@ -83,7 +83,11 @@ func TestPaperOfEveryKind(t *testing.T) {
 	first := s.reads(paperPath(sale), "La Esquina RFC XAXX010101000 Nota de venta Folio "+sale.String(), "Caja 1 Cajero eva",
 		"Queso <b>Oaxaca</b> 0.250 kg × 150.00 37.50", "Jabón 2 × 29.00 58.00 Descuento -5.80",
 		"Total MXN 89.70 Redondeo -0.20 Efectivo 100.00 Tarjeta 20.00 Cambio 30.50", "0% 37.50 0.00 16% 45.00 7.20",
-		"no es un comprobante fiscal", "CFDI", "Verifactu ni TicketBAI", "España")
+		"no es un comprobante fiscal")
+	if strings.Contains(first, "España") {
+		t.Errorf("a customer reads about Spain: %s", first)
+	}
+	s.get("/settings/shop").wants(200, "Spain")
 	code, _ := newBarcode(sale.Barcode(), "58")
 	s.get("/till/paper/"+sale.Barcode()).wants(200, `<html lang="en">`, "paper-58", code.Bars)
 	s.reads(paperPath(sale)+"?lang=en&paper=80", "Sales note", "Change 30.50")
@@ -95,7 +99,9 @@ func TestPaperOfEveryKind(t *testing.T) {
 	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, (*store.Tx).MoveCash)
 	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, (*store.Tx).MoveCash)
 	s.reads(paperPath(float), "Fondo de caja", "Total MXN 500.00")
-	s.reads(paperPath(owed), "Cliente Doña Lupe", "A cuenta 300.00", "Debe MXN 300.00", "Firma")
+	if untaxed := s.reads(paperPath(owed), "Cliente Doña Lupe", "Fiado 300.00", "Debe MXN 300.00", "Firma"); strings.Contains(untaxed, "Impuestos") {
+		t.Errorf("a sale without tax has a table of taxes: %s", untaxed)
+	}
 	s.reads(paperPath(payment), "Recibo de abono", "Efectivo 50.00", "Debe MXN 250.00")
 	s.reads(paperPath(back), "De la venta "+sale.String(), "Total MXN 26.10 Redondeo -0.10 Devuelto en efectivo 26.00", "16% 22.50 3.60")
 	s.reads(paperPath(in), "Entrada de efectivo", "monedas")
@@ -109,7 +115,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 	s.reads(paperPath(payment), "Sin valor")
 	s.reads(paperPath(till.Number{Series: sale.Series, Kind: till.Unpayment, N: 1}), "Abono anulado", payment.String(), "Debe MXN 300.00")
 	s.reads(paperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, (*store.Tx).MoveCash)), "Cierre de caja", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
-		"Tarjeta Ventas (1) 20.00 Total 20.00", "A cuenta Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",
+		"Tarjeta Ventas (1) 20.00 Total 20.00", "Fiado Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",
 		"Esperado MXN 513.50 Contado MXN 500.00 Faltante -13.50")
 
 	s.update(func(tx *store.Tx) error {

@@ -59,3 +59,15 @@ func TestTillBeginsWithAnArticle(t *testing.T) {
 		}
 	}
 }
+
+// The first page tells of a drawer below zero, also after its closing.
+func TestFirstPageTellsOfADrawerBelowZero(t *testing.T) {
+	t.Parallel()
+	s := newPaperShop(t)
+	books(s, `{"id":"a","kind":"float","amount":"30"}`, (*store.Tx).MoveCash)
+	s.get("/").wants(200).never("below zero")
+	books(s, `{"id":"a","kind":"out","amount":"2500","note":"gas"}`, (*store.Tx).MoveCash)
+	s.get("/").wants(200, "2,470.00 below zero")
+	books(s, `{"id":"a","kind":"closing","amount":"0"}`, (*store.Tx).MoveCash)
+	s.get("/").wants(200, "2,470.00 below zero")
+}

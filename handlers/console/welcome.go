@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/bojanz/currency"
 	textlanguage "golang.org/x/text/language"
@@ -35,9 +36,10 @@ func (c *Console) welcomeRoutes() []access.Route {
 // The ways in which an owner begins.
 const atCounter, online = "counter", "online"
 
-// ownerSheet is the form of the first user, with the shop's language, zone and currency.
+// ownerSheet is the form of the first user, with the shop's name, paper, language, zone and currency.
 type ownerSheet struct {
 	Way, Name, Region, Zone, Currency string
+	Shop, Paper                       string
 	Wrong                             string // the id of the last try's fault, or ""
 }
 
@@ -67,7 +69,10 @@ func (c *Console) welcome(v *visit) error { return v.showIfEmpty("welcome", shee
 
 // ownerForm is GET /welcome/account?way=counter. Its script proposes the browser's zone.
 func (c *Console) ownerForm(v *visit) error {
-	s := ownerSheet{Way: v.QueryParam("way"), Region: v.lang.region.Tag, Currency: v.likelyCurrency()}
+	s := ownerSheet{Way: v.QueryParam("way"), Region: v.lang.region.Tag, Currency: v.likelyCurrency(), Paper: store.PaperRoll}
+	if s.Way == online {
+		s.Paper = store.PaperPage
+	}
 	return v.showIfEmpty("owner", sheet{Title: v.lang.say("owner.title"), Body: s})
 }
 
@@ -93,6 +98,7 @@ func (c *Console) addOwner(v *visit) error {
 		return refusal{http.StatusForbidden, "error.forbidden", ""}
 	}
 	s := ownerSheet{Way: f.Get("way"), Name: f.Get("name"), Region: f.Get("region"), Zone: f.Get("zone"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
+	s.Shop, s.Paper = letterheadText(f.Get("shop")), cmp.Or(f.Get("paper"), store.PaperPage)
 	if s.Way != online {
 		s.Way = atCounter
 	}
@@ -126,8 +132,10 @@ func (c *Console) addOwner(v *visit) error {
 // readOwner checks the form. The error is an accessFault if the visitor can mend it.
 func (c *Console) readOwner(v *visit, s ownerSheet, f url.Values) (accountChange, error) {
 	switch _, known := order.Digits(s.Currency); {
-	case c.shown()[s.Region] == nil:
+	case c.shown()[s.Region] == nil, !isPaper(s.Paper):
 		return accountChange{}, refusal{http.StatusBadRequest, "error.form", ""}
+	case utf8.RuneCountInString(s.Shop) > mostShopName:
+		return accountChange{}, accessFault("owner.long_name")
 	case !known:
 		return accountChange{}, accessFault("owner.bad_currency")
 	case s.Zone != "" && !isZone(s.Zone):
@@ -174,7 +182,7 @@ func (s ownerSheet) write(tx *store.Tx, user accountChange, who string) error {
 	if err != nil {
 		return err
 	}
-	paper.Language = s.Region
+	paper.Name, paper.Paper, paper.Language = cmp.Or(s.Shop, paper.Name), s.Paper, s.Region
 	if err := tx.SetLetterhead(paper, who); err != nil {
 		return err
 	}

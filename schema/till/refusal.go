@@ -23,6 +23,7 @@ type Code string
 const (
 	BadID       Code = "bad_id"
 	BadText     Code = "bad_text" // a name or a note
+	BadName     Code = "bad_name" // of a new customer
 	BadAmount   Code = "bad_amount"
 	BadQuantity Code = "bad_quantity"
 	BadDiscount Code = "bad_discount"
@@ -48,6 +49,7 @@ const (
 	Overpaid      Code = "overpaid"        // only cash gives change; Amount is the total
 	NoCustomer    Code = "no_customer"     // none is called Name
 	WhichCustomer Code = "which_customer"  // several are called Name
+	NameTaken     Code = "name_taken"      // a customer is called Name already
 	NoLimit       Code = "no_limit"        // the customer Name has no credit limit
 	OverLimit     Code = "over_limit"      // the customer Name has only Amount of credit left
 	NoCredit      Code = "no_credit"       // the credit source outside has refused the customer Name
@@ -71,8 +73,8 @@ const (
 
 // Codes are all that there are.
 func Codes() []Code {
-	return []Code{BadID, BadText, BadAmount, BadQuantity, BadDiscount, BadTax, BadWay, BadCurrency, BadLines, BadRequest, Scanned, NoReason,
-		IDReused, NoArticle, NoPrice, WholePieces, TwoCurrencies, TotalChanged, Short, Overpaid, NoCustomer, WhichCustomer, NoLimit, OverLimit, NoCredit,
+	return []Code{BadID, BadText, BadName, BadAmount, BadQuantity, BadDiscount, BadTax, BadWay, BadCurrency, BadLines, BadRequest, Scanned, NoReason,
+		IDReused, NoArticle, NoPrice, WholePieces, TwoCurrencies, TotalChanged, Short, Overpaid, NoCustomer, WhichCustomer, NameTaken, NoLimit, OverLimit, NoCredit,
 		NotOwed, NoSale, NotInSale, TooMany, TooMuch, NothingLeft, NoRestocking, NotAtTill, NotOpen, CodeTaken, CountedSince, HasWarehouse,
 		BadPercent, NoStockKept, ZeroPrice, HugePrice, PriceChanged}
 }

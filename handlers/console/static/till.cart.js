@@ -10,6 +10,7 @@ function queue(job) {
     saveTab();
     showCart();
     if (!document.activeElement.matches(textField)) goHome();
+    offerFloat();
   });
 }
 // A press while a sale is being booked was meant for that cart, and not for the next.
@@ -28,6 +29,7 @@ async function setLines(lines, at = -1) {
     if (at >= 0 && (!fault.line || fault.line === at + 1)) throw fault;
     complain(fault);
   }
+  if (priced && at >= 0) await confirmUnusual(lines[at], priced.line_items[at]);
   priced?.line_items.forEach(({ name, price }, i) => {
     const l = lines[i];
     if (!l.price && l.listed && l.listed !== price) warn({ text: say("till.sell.price_changed", { Name: name, Was: figure(l.listed), Now: figure(price) }) });
@@ -194,6 +196,9 @@ function redraw(list, rows, keyOf, rowOf) {
   fresh.forEach((row, i) => list.children[i] === row || list.insertBefore(row, list.children[i] ?? null));
 }
 
+// A weighed line counts as one piece, as it goes into one bag.
+const piecesOf = (priced) => priced.line_items.reduce((sum, l) => sum + (l.unit === "kilo" ? 1 : Number(l.quantity)), 0);
+
 function showCart() {
   const { lines, warnings, priced } = cart();
   redraw(byId("warnings"), warnings, (w) => w.id, warningRow);
@@ -204,6 +209,7 @@ function showCart() {
   if (row) list.scrollTop = Math.min(row.offsetTop, Math.max(list.scrollTop, row.offsetTop + row.offsetHeight - list.clientHeight));
   byId("total").textContent = priced ? figure(priced.total) : lines.length ? "?" : figure(till.dataset.zero);
   byId("currency").textContent = priced?.currency ?? till.dataset.currency;
+  byId("pieces").textContent = priced ? " · " + say("till.sell.pieces", { N: figure(String(piecesOf(priced))) }) : "";
   showLast(!lines.length && !warnings.length);
   byId("empty").hidden = lines.length > 0 || !byId("last").hidden;
 }

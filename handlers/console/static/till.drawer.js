@@ -18,7 +18,7 @@ const closeDrawer = ({ currency }) => act({
 }, "/api/till/drawer", { kind: "closing", currency });
 
 async function takePayment() {
-  const c = await chooseCustomer({ balance: "open" });
+  const c = await chooseDebtor();
   if (!c) return;
   await act({
     title: say("till.drawer.payment_of", { Name: c.name }), lead: creditOf(c),
@@ -35,6 +35,18 @@ const setRounding = () => ask({
   id: "rounding", title: say("till.drawer.rounding_title"), lead: say("till.drawer.rounding_lead"),
   fields: [{ name: "cash_step", label: say("till.drawer.step"), value: cashStep, number: true, need: true }],
   submit: (values) => call("PUT", "/api/till", JSON.stringify(values)),
+}).then(refresh);
+
+async function newCustomer() {
+  const c = await addCustomer();
+  if (c) byId("added").textContent = say("till.customer.added", { Name: c.name }) + " " + creditOf(c);
+}
+
+let newCustomerLimit = "0";
+const setNewCustomerLimit = () => ask({
+  id: "new-limit", title: say("till.drawer.new_limit_title"), lead: say("till.drawer.new_limit_lead"),
+  fields: [{ name: "limit", label: say("till.customer.limit"), value: newCustomerLimit, number: true, need: true }],
+  submit: (values) => call("PUT", "/api/till/new-customers", JSON.stringify(values)),
 }).then(refresh);
 
 // sumsTable has a row for each kind of act, and a column for each way of payment that was used.
@@ -54,7 +66,8 @@ function closingRow(e) {
   const verdict = isZero(difference) ? say("till.drawer.right") : difference.startsWith("-") ? say("till.drawer.short", { Amount: figure(difference.slice(1)) }) : say("till.drawer.over", { Amount: figure(difference) });
   return h("details", { class: "card", open: e.number === tab.last?.number },
     h("summary", {}, h("b", {}, e.number), " · ", [say("till.name.is", { Name: e.till }), moment(e.at), e.who].filter(Boolean).join(" · "), " ",
-      h("span", { class: isZero(difference) ? "chip level-ok" : "chip level-warning" }, verdict)),
+      h("span", { class: isZero(difference) ? "chip level-ok" : "chip level-warning" }, verdict),
+      e.closing.expected.startsWith("-") && [" ", h("span", { class: "chip level-warning" }, say("till.drawer.closed_below_zero"))]),
     h("p", { class: "quiet" }, say("till.drawer.opened", { When: moment(opened_at) }), e.note && " · " + e.note),
     sumsTable(all), !isZero(rounding) && sums([[say("till.rounding"), rounding]]), moneyOf(e), h("p", {}, paperLink(e.number, say("till.print_again"))));
 }
@@ -82,6 +95,9 @@ async function refresh() {
     cashStep = state.cash_step;
     byId("state").textContent = (mine.length ? say("till.drawer.opened", { When: moment(mine[0].opened_at) }) : say("till.drawer.closed")) +
       (others.length ? " · " + say("till.drawer.others", { Names: [...new Set(others.map((d) => d.till))].join(", ") }) : "");
+    fill(byId("below-zero"), state.drawers.filter((d) => d.below_zero).map((d) => h("p", { class: "due" }, say("till.drawer.below_zero", { Name: d.till }))));
+    newCustomerLimit = state.new_customer_limit;
+    byId("usual-limit").textContent = say("till.drawer.new_limit", { Limit: figure(newCustomerLimit) });
     byId("float").classList.toggle("primary", !mine.length);
     fill(byId("close"), mine.map((d) => button(say("till.drawer.close") + (mine.length > 1 ? ` (${d.currency})` : ""), () => closeDrawer(d), { class: "primary" })));
     byId("step").textContent = isZero(cashStep) ? say("till.drawer.not_rounded") : say("till.drawer.rounded", { Step: figure(cashStep) });
@@ -93,5 +109,7 @@ async function refresh() {
 
 for (const kind of ["float", "in", "out"]) byId(kind).addEventListener("click", () => moveCash(kind));
 byId("take-payment").addEventListener("click", takePayment);
+byId("add-customer").addEventListener("click", () => newCustomer().catch(complain));
+byId("set-new-limit")?.addEventListener("click", setNewCustomerLimit);
 byId("set-rounding")?.addEventListener("click", setRounding);
 openTill(refresh);

@@ -106,13 +106,16 @@ function fieldRow({ name, label, value = "", number, choices, hint, most = 200 }
 
 // ask shows a form until submit returns without a fault, and gives its result, or null.
 // A form that books is sent by F2 or its button alone. onScan takes a barcode that lands in a field.
-function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), books, submit = () => true, onInput, onScan }) {
+// pass is the label for leaving a form that is only an offer. Such a form is left by sending it empty too, also by Enter.
+function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), pass, books, submit = () => true, onInput, onScan }) {
   let busy = false;
   const wrong = h("p", { class: "wrong", role: "alert" }, fault?.message);
   const values = () => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim()]));
   const lacking = () => fields.find((f) => f.need && !values()[f.name]);
+  const passedBy = () => pass && !Object.values(values()).some(Boolean);
   async function send() {
     if (busy) return;
+    if (passedBy()) return end();
     if (lacking()) {
       wrong.textContent = say("till.needed", { Field: lacking().label });
       return form.elements[lacking().name].focus();
@@ -135,7 +138,7 @@ function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), 
       onScan?.(text);
       wrong.textContent = onScan ? say("till.scan_waits", { Name: text }) : say("till.refused.scanned", { Name: text });
     } else if (lacking() && form.elements[lacking().name] !== field) form.elements[lacking().name].focus();
-    else if (books) wrong.textContent ||= say("till.press_f2");
+    else if (books && !passedBy()) wrong.textContent ||= say("till.press_f2");
     else send();
   }
   function keydown(e) {
@@ -151,10 +154,9 @@ function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), 
     onInput?.(values(), form);
   }
   const numbers = fields.some((f) => f.number);
-  const form = h("form", { class: numbers && "with-keypad", keydown, input, submit: (e) => e.preventDefault() },
-    h("div", {}, lead && h("p", {}, lead), fields.map(fieldRow), extra, wrong),
-    numbers && keypad(() => fieldOf(dialog)),
-    h("div", { class: "ends" }, button(say("till.cancel"), () => busy || end()), button(ok, send, { class: books ? "primary confirms" : "primary", key: books && "F2" })));
+  const form = h("form", { keydown, input, submit: (e) => e.preventDefault() },
+    h("div", { class: numbers && "with-keypad" }, h("div", {}, lead && h("p", {}, lead), fields.map(fieldRow), extra), numbers && keypad(() => fieldOf(dialog))),
+    h("div", { class: "ends" }, wrong, button(pass ?? say("till.cancel"), () => busy || end()), button(ok, send, { class: books ? "primary confirms" : "primary", key: books && "F2" })));
   const { dialog, end, result } = modal({ id, title, firm: () => busy }, form);
   if (!fields.length) form.querySelector(".primary").focus();
   onInput?.(values(), form);
@@ -172,8 +174,9 @@ function mark(list, by = 0) {
   return next;
 }
 
-// choose gives the value of one of the things that find returns for a text, or null.
-function choose({ title, label, none, find }) {
+// choose gives the value of one of the things that find returns for a text, or null. another offers to make a new
+// thing of the typed text.
+function choose({ title, label, none, find, another }) {
   const list = h("div", { class: "picks" }), row = fieldRow({ name: "q", label }), field = row.querySelector("input");
   const look = newest(find, (found) => {
     fill(list, found.length ? found.map((f) => button([h("b", {}, f.label), h("span", {}, f.detail)], () => end(f.value))) : h("p", {}, none));
@@ -189,7 +192,21 @@ function choose({ title, label, none, find }) {
     else return;
     e.preventDefault();
   });
-  const { end, result } = modal({ id: "choose", title }, row, list, h("div", { class: "ends" }, button(say("till.cancel"), () => end())));
+  let making = false;
+  async function makeAnother() {
+    if (making) return;
+    making = true;
+    try {
+      const made = await another.make(field.value.trim());
+      if (made) end(made);
+      else looking = look(field.value.trim()); // it may have been made without an answer
+    } catch (fault) {
+      fill(list, h("p", { class: "wrong" }, fault.message));
+    }
+    making = false;
+  }
+  const ends = h("div", { class: "ends" }, button(say("till.cancel"), () => end()), another && button(another.label, makeAnother, { id: "another", key: "F4" }));
+  const { end, result } = modal({ id: "choose", title }, row, list, ends);
   return result;
 }
 

@@ -203,7 +203,7 @@ function lockPage() {
 
 const sums = (rows) => h("dl", { class: "sums" }, rows.filter(Boolean).map(([label, amount, kind]) => h("div", { class: kind }, h("dt", {}, label), h("dd", {}, figure(amount)))));
 
-// moneyOf lists what an entry pays in which way. The sum that the cashier hands over stands out.
+// moneyOf lists what an entry pays in which way. The sum that the cashier hands over stands out, and so does a new debt.
 function moneyOf(e) {
   const back = e.kind === "return";
   if (e.closing) {
@@ -211,11 +211,14 @@ function moneyOf(e) {
     const verdict = isZero(difference) ? say("till.closing.right") : difference.startsWith("-") ? say("till.closing.short") : say("till.closing.over");
     return sums([[say("till.closing.expected"), expected], [say("till.closing.counted"), counted], [verdict, difference.replace("-", ""), isZero(difference) ? "main" : "main off"]]);
   }
+  const owed = e.kind === "sale" && e.payments.some((p) => p.way === "account");
+  const standsOut = (p) => back ? p.way === "cash" : p.way === "account";
+  const givesChange = e.kind === "sale" && e.payments.some((p) => p.way === "cash") && !(owed && isZero(e.change));
   return sums([
     (e.payments.length !== 1 || e.payments[0].amount !== e.total) && [say("till.total"), e.total],
     !isZero(e.rounding) && [say("till.rounding"), e.rounding],
-    ...e.payments.map((p) => [back ? say("till.back." + p.way) : say("till.way." + p.way), p.amount, back && p.way === "cash" && "main"]),
-    e.kind === "sale" && e.payments.some((p) => p.way === "cash") && [say("till.change"), e.change, "main"],
+    ...e.payments.map((p) => [back ? say("till.back." + p.way) : say("till.way." + p.way), p.amount, standsOut(p) && "main"]),
+    givesChange && [say("till.change"), e.change, "main"],
   ]);
 }
 
@@ -266,12 +269,3 @@ async function openTill(refresh) {
   if (!device.get("name") && "sells" in till.dataset) await askName().then(named).catch(complain);
   till.dataset.ready = "";
 }
-
-// chooseCustomer returns a customer of the book, or null.
-const chooseCustomer = (filter) => choose({
-  title: say("till.customer.title"),
-  label: say("till.customer.find"),
-  none: filter ? say("till.customer.none_owes") : say("till.customer.none"),
-  find: async (q) => (await read("/api/till/customers", { q, ...filter })).items.map((c) => ({ value: c, label: c.name, detail: creditOf(c) })),
-});
-const creditOf = (c) => c.limit ? say("till.customer.credit", { Debt: figure(c.balance), Limit: figure(c.limit) }) : say("till.customer.no_limit", { Debt: figure(c.balance) });

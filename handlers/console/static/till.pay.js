@@ -7,24 +7,31 @@ async function pay() {
   const paying = { parts: [], way: "cash", amount: "", customer: null };
   for (let fault = null; cart().priced && await askPayment(paying, fault);) {
     try {
-      await book("/api/till/sales", { id: cart().key, ...saleOf(paying) });
+      rememberTotal(await book("/api/till/sales", { id: cart().key, ...saleOf(paying) }));
       return complain(null);
     } catch (refused) {
       await quiet();
       if (refused.code === "id_reused") return tellNotBooked(refused);
-      fault = refused.code === "total_changed" ? null : refused;
+      fault = refused.code === "total_changed" ? null : payFault(paying, refused);
       if (refused.code === "scanned") paying.amount = "";
       if (!fault && !await acceptNewTotal()) return;
     }
   }
 }
 
-const onAccount = (p) => [p, ...p.parts].some((part) => part.way === "account");
+const onAccount = (p) => p.way === "account";
+
+// On account, the typed amount is the cash that is paid now, and the customer owes all the rest.
+function paymentsOf(p) {
+  if (!onAccount(p)) return [...p.parts, { way: p.way, amount: p.amount }];
+  return [...p.parts, ...(p.amount ? [{ way: "cash", amount: p.amount }] : []), { way: "account" }];
+}
+const payFault = (p, refused) => onAccount(p) && refused.code === "overpaid" ? new Error(say("till.pay.nothing_owed")) : refused;
 
 // saleOf names the total that the page shows, so the server books no other.
 const saleOf = (p) => ({
   line_items: askedFor(cart().lines),
-  payments: [...p.parts, { way: p.way, amount: p.amount }],
+  payments: paymentsOf(p),
   customer_id: onAccount(p) ? p.customer?.customer_id : undefined,
   total: cart().priced.total,
 });
@@ -62,14 +69,17 @@ function askPayment(p, fault) {
     set(p.amount, p.customer ? p.way : "cash");
   }
   const reckon = newest(() => preview("/api/till/sales", saleOf(p)), (entry) => fill(outcome, moneyOf(entry)), (refused) => {
-    fill(outcome, refused.message !== form.querySelector(".wrong").textContent && h("p", { class: "due" }, refused.message));
+    const { message } = payFault(p, refused);
+    fill(outcome, message !== form.querySelector(".wrong").textContent && h("p", { class: "due" }, message));
     split.hidden = refused.code !== "short" || isZero(p.amount);
   });
   function onInput(values, its) {
     form = its;
     Object.assign(p, values);
     split.hidden = true;
-    form.elements.amount.placeholder = p.parts.length ? say("till.pay.rest") : say("till.pay.exact");
+    const field = form.elements.amount, whole = p.parts.length ? say("till.pay.rest") : say("till.pay.exact");
+    field.previousElementSibling.textContent = onAccount(p) ? say("till.pay.paid_now") : say("till.pay.amount");
+    field.placeholder = onAccount(p) ? say("till.pay.nothing") : whole;
     fill(notes, p.way === "cash" && notesFor(total).map((n) => button(figure(n), () => set(n), { tabindex: "-1" })));
     fill(parts, p.parts.map((part, i) => button(`${say("till.way." + part.way)} ${part.amount} ✕`, () => p.parts.splice(i, 1) && set(p.amount))));
     customer.hidden = !onAccount(p) || !p.customer;
@@ -83,6 +93,6 @@ function askPayment(p, fault) {
       { name: "way", label: say("till.pay.way"), value: p.way, choices: ["cash", "card", "transfer", "account"].map((way) => [way, say("till.way." + way)]) },
       { name: "amount", label: say("till.pay.amount"), value: p.amount, number: true },
     ],
-    extra: [notes, parts, customer, outcome, split, cart().warnings.filter((w) => w.code).map((w) => h("p", { class: "due" }, w.text))],
+    extra: [notes, parts, customer, outcome, split, cart().warnings.filter((w) => w.code).map((w) => h("p", { class: "due left-out" }, w.text))],
   }).finally(reckon.drop);
 }

@@ -41,13 +41,11 @@ async function whichOf(articles, code) {
 
 const priceOf = (a) => a.price === null ? say("till.sell.asks_price") : figure(a.price) + (a.unit === "kilo" ? "/kg" : "");
 
-// Articles that were tapped on this device come first, since those are the ones without a barcode.
-const mostFavourites = 12;
-let start = { items: [], next: null }, shownFor = "", typingTimer;
+// start is the first page of the chosen department's tiles, which the page shows while nothing is searched for.
+let start = { items: [], next: null }, department = "", startReadAt = 0, shownFor = "", typingTimer;
 
 function tapped(a, warning) {
   const much = warning?.much ?? parseScan(scan.value.trim()).much;
-  device.set("tapped", [a.sku, ...(device.get("tapped") ?? []).filter((sku) => sku !== a.sku)].slice(0, mostFavourites));
   clearScan();
   queue(async () => await addArticle(a, much) && warning && dismiss(warning.id));
 }
@@ -62,16 +60,31 @@ function showTiles({ items, next }, q = "", cursor = "", warning) {
   if (!cursor) tiles.scrollTop = 0;
   if (!cursor && /\p{L}/u.test(q)) mark(tiles, 1);
 }
-const search = newest((q, cursor) => read("/api/articles", { q, cursor, limit: 24 }), showTiles);
+const readTiles = (cursor = "") => read("/api/till/tiles", { department, cursor, limit: 24 });
+const search = newest((q, cursor) => q ? read("/api/articles", { q, cursor, limit: 24 }) : readTiles(cursor), showTiles);
 
-async function readStart() {
-  const favourites = (device.get("tapped") ?? []).map((sku) => read("/api/articles/" + encodeURIComponent(sku)).catch(() => null));
-  const page = await read("/api/articles", { limit: 24 });
-  const first = (await Promise.all(favourites)).filter((a) => a && !a.archived).sort((a, b) => a.name.localeCompare(b.name));
-  const fresh = { items: [...first, ...page.items.filter((a) => !first.some((f) => f.sku === a.sku))], next: page.next };
-  const look = (list) => JSON.stringify(list.items.map((a) => [a.sku, a.name, a.unit, a.price]));
-  if (look(fresh) !== look(start) && !shownFor) showTiles(fresh);
+// Tiles that are the same stay, since a button that is replaced between press and release loses its click.
+function showStart(fresh) {
+  if (!shownFor && JSON.stringify(fresh.items) !== JSON.stringify(start.items)) showTiles(fresh);
   start = fresh;
+  startReadAt = Date.now();
+  showDepartments(fresh.departments ?? []);
+}
+const readStart = newest(() => readTiles(), showStart);
+
+// After a sale the tiles are read again, but not so often that they move under a queue of customers. If that fails they
+// keep their old prices, which book nothing.
+const tilesLast = 60 * 1000;
+const rereadStart = newest(() => readTiles(), (fresh, askedFor) => askedFor === department && showStart(fresh), () => {});
+
+function showDepartments(names) {
+  const tabOf = (name) => button(name || say("till.sell.all"), () => {
+    department = name;
+    clearScan();
+    readStart();
+  }, { "aria-pressed": String(name === department) });
+  const all = names.length || department ? ["", ...names] : [];
+  redraw(byId("departments"), all, (name) => JSON.stringify([name, name === department]), tabOf);
 }
 
 function endSearch() {
@@ -125,7 +138,7 @@ byId("pay").addEventListener("click", () => {
   wantsToPay = true;
   queue(() => pay().finally(() => {
     wantsToPay = false;
-    readStart().catch(() => {}); // the tiles keep their old prices, which book nothing
+    if (Date.now() - startReadAt > tilesLast) rereadStart(department);
   }));
 });
 byId("change-line").addEventListener("click", pressed(() => changeLine(cart().lines[chosenLine]?.id)));
@@ -141,6 +154,6 @@ addEventListener("storage", () => showCart());
 goHome();
 queue(async () => {
   await openTill(showCart);
-  readStart().catch(complain);
+  readStart();
   if (cart().lines.length) await setLines(cart().lines);
 });

@@ -1,0 +1,39 @@
+// The offer of a float at the first sale of a shift. It comes with the cart's first line and not with its payment, where
+// a cashier types the customer's cash without looking.
+"use strict";
+let drawerUnderWay = 0; // the id of a drawer that is known to have a sale or a float
+
+async function shiftBegins(currency) {
+  const { drawers } = await read("/api/till");
+  const drawer = drawers.find((d) => d.till === tillName() && d.currency === currency);
+  if (!drawer) return true;
+  if (drawer.id === drawerUnderWay) return false;
+  for (const kind of ["sale", "float"]) { // a return or a payment of debt may have opened it
+    const { items } = await read("/api/till/journal", { drawer: drawer.id, kind, limit: 1 });
+    if (items.length) {
+      drawerUnderWay = drawer.id;
+      return false;
+    }
+  }
+  return true;
+}
+
+// offerFloat asks once for a cart. No scan or key waits while the box is asked, and a silent box costs only the offer.
+async function offerFloat() {
+  const { key, priced } = cart();
+  const isNewCart = priced && tab.floatOfferedFor !== key;
+  if (!isNewCart || !("sells" in till.dataset)) return;
+  tab.floatOfferedFor = key;
+  saveTab();
+  const begins = await shiftBegins(priced.currency).catch(() => false);
+  if (begins) queue(() => cart().key === key && askFloat(priced.currency)); // the cart may have been paid meanwhile
+}
+
+async function askFloat(currency) {
+  await quiet();
+  return ask({
+    id: "offer-float", title: say("till.float.title"), lead: say("till.float.lead"), ok: say("till.drawer.book"), pass: say("till.float.pass"), books: true, onScan: scanned,
+    fields: [{ name: "amount", label: say("till.kind.float"), number: true }],
+    submit: ({ amount }) => book("/api/till/drawer", { kind: "float", amount, currency }),
+  });
+}
