@@ -50,11 +50,14 @@ func (w *walk) audit(last bool) {
 	w.judgeJournal()
 	f, right := figures{}, w.trueSums()
 	var sold, returned, collected cents
+	reported := cashierSums{}
 	for _, month := range w.months() {
 		var report struct {
 			ByCurrency []struct{ Sold, Returned, Collected tally } `json:"by_currency"`
+			Sales      []reportedSales
 		}
 		w.box.decode([]byte(w.box.mustRun("report", "month", month, "--json")), &report)
+		reported.addReport(report.Sales)
 		for _, c := range report.ByCurrency {
 			sold, returned, collected = sold+c.Sold.Amount, returned+c.Returned.Amount, collected+c.Collected.Amount
 		}
@@ -62,6 +65,7 @@ func (w *walk) audit(last bool) {
 	f.same("sold in the reports", sold, right.sold)
 	f.same("returned in the reports", returned, right.returned)
 	f.same("collected in the reports", collected, right.collected)
+	reported.compare(&f, w.till.cashierSums())
 	var doctor struct {
 		Checks []struct{ Name, Level, Answer, Detail string }
 	}

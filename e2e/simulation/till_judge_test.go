@@ -17,6 +17,7 @@ type traces struct {
 	printed    map[string]int   // the last number, by series and kind
 	asked, got map[string]grams // of the warehouse, by a ticket's key
 	lost       []*deed          // the sales of which a restore has lost something
+	token      string           // of the cashier at the door
 	story      []string         // its last lines
 	unseen     bool             // the levels were not read since the last deed
 }
@@ -68,11 +69,11 @@ func (w *walk) enter(d *deed, refusal string) bool {
 		} else if w.chance(15) {
 			w.box.cutPowerAfter(1 + w.dice.IntN(60))
 		}
-		first = w.box.try(http.MethodPost, d.path, text, nil)
+		first = w.box.try(http.MethodPost, d.path, text, w.loginAt(d.till))
 		w.tellTill("the answer %d is lost", first.status)
 		first.repeated = true
 	}
-	a := w.box.request(http.MethodPost, d.path, text, nil)
+	a := w.box.request(http.MethodPost, d.path, text, w.loginAt(d.till))
 	w.tellTill("%s %s: %d", d.path, text, a.status)
 	switch {
 	case first.taken() && a.status != http.StatusOK:
@@ -127,6 +128,7 @@ func (w *walk) judgeEntry(d *deed, e entry) {
 		cash, _ := w.till.inDrawer(d.till)
 		f.same("the expected cash", e.Closing.Expected, cash)
 		f.same("the difference", e.Closing.Difference, d.total-cash)
+		d.difference = d.total - cash
 	}
 	w.tillAgrees(e.Number, f)
 }

@@ -48,6 +48,7 @@ const (
 	mug = iota
 	soldOutWare
 	firstByKilo = 3
+	withoutCost = 4
 	freeLine    = -1
 )
 
@@ -58,6 +59,8 @@ type counter struct {
 	deeds     []*deed
 	judged    int // so many of them, at the last calm
 	prices    [len(skus)]cents
+	taxRates  [len(skus)]cents // per cent
+	costs     [len(skus)]cents // of a unit; 0 is none
 	shelves   [len(skus)]grams
 	counting  [len(skus)]*shelfCount
 	coin      cents // cash is rounded to it
@@ -84,6 +87,7 @@ type deed struct {
 
 	// The total is the sum of card, debt and cash before its rounding. The direction follows from the kind.
 	total, card, debt, cash, change cents
+	difference                      cents // of a closing
 }
 
 // item is a line of a sale or a return.
@@ -91,6 +95,11 @@ type item struct {
 	line, ware int
 	quantity   grams
 	total      cents
+
+	tax, cost        cents // of the line, and of one unit at that moment
+	discount         cents
+	priceChange      cents // of the whole line, if it is repriced
+	repriced, raised bool
 }
 
 func (d *deed) paysOut() bool    { return d.kind == "return" || d.kind == "unpayment" || d.kind == "out" }

@@ -32,6 +32,7 @@ func (w *walk) openTills() {
 		w.setPrice(ware)
 	}
 	w.setCoin()
+	w.hireCashier()
 	w.till.customers = [2]string{w.newRegular(), w.newRegular()}
 }
 
@@ -56,8 +57,14 @@ func (w *walk) newRegular() string {
 
 func (w *walk) setPrice(ware int) {
 	w.till.prices[ware] = 5*peso + cents(w.dice.IntN(9000))
-	w.must(w.box.send(http.MethodPut, "/api/articles/"+skus[ware], object{"price": w.till.prices[ware], "currency": "MXN", "tax_rate": oneOf(w, "0", "16"),
-		"unit": map[bool]string{false: "piece", true: "kilo"}[ware >= firstByKilo]}))
+	w.till.taxRates[ware] = oneOf[cents](w, 0, 16)
+	article := object{"price": w.till.prices[ware], "currency": "MXN", "tax_rate": int(w.till.taxRates[ware]),
+		"unit": map[bool]string{false: "piece", true: "kilo"}[ware >= firstByKilo]}
+	if ware != withoutCost {
+		w.till.costs[ware] = max(1, w.till.prices[ware]/(12*peso)) * 10 * peso // so a gram costs whole cents
+		article["cost"] = w.till.costs[ware]
+	}
+	w.must(w.box.send(http.MethodPut, "/api/articles/"+skus[ware], article))
 }
 
 func (w *walk) setCoin() {
@@ -105,6 +112,10 @@ func (w *walk) cartLine() (it item, asked object) {
 	default:
 		asked["sku"] = skus[it.ware]
 	}
+	if it.ware != freeLine && each != w.till.prices[it.ware] {
+		change := w.till.prices[it.ware] - each
+		it.repriced, it.raised, it.priceChange = true, change < 0, share(max(change, -change), it.quantity, piece)
+	}
 	it.total = share(each, it.quantity, piece)
 	switch {
 	case w.chance(20):
@@ -113,6 +124,7 @@ func (w *walk) cartLine() (it item, asked object) {
 	case w.chance(10):
 		asked["discount"], it.total = it.total/3, it.total-it.total/3
 	}
+	it.discount = share(each, it.quantity, piece) - it.total
 	return it, asked
 }
 
@@ -123,6 +135,10 @@ func (w *walk) ringUp() bool {
 	for i := range 1 + w.dice.IntN(3) {
 		it, asked := w.cartLine()
 		it.line = i + 1
+		if it.ware != freeLine {
+			rate := w.till.taxRates[it.ware]
+			it.tax, it.cost = share(it.total, rate, 100+rate), w.till.costs[it.ware]
+		}
 		d.items, lines, d.total = append(d.items, it), append(lines, asked), d.total+it.total
 	}
 	d.debt = oneOf(w, 0, 0, 0, d.total, d.total/2)
@@ -197,6 +213,7 @@ func (w *walk) takeBack() bool {
 		}
 		if it.quantity > 0 && before+it.quantity <= sold.quantity {
 			it.total = share(sold.total, before+it.quantity, sold.quantity) - share(sold.total, before, sold.quantity)
+			it.tax = share(sold.tax, before+it.quantity, sold.quantity) - share(sold.tax, before, sold.quantity)
 			r.items, r.total, refusal = append(r.items, it), r.total+it.total, ""
 		}
 	}
