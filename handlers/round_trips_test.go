@@ -226,8 +226,9 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		all, locked int // the most round trips: in all, or 0 for any number, and in one transaction
 		do          func()
 	}{
-		{"the index", 20, 1, func() { must(t, c.db.Index(ctx, 1, nil)) }},
-		{"a recount", 30, 3, func() { c.write((*store.Tx).DropIndex); must(t, c.db.Index(ctx, 1, nil)) }},
+		{"the index", 20, 1, func() { must(t, c.db.IndexOrders(ctx, 1, nil)) }},
+		{"a recount", 30, 3, func() { c.write((*store.Tx).DropIndex); must(t, c.db.IndexOrders(ctx, 1, nil)) }},
+		{"the sums of sales", 40, 6, func() { must(t, c.db.Index(ctx, 1, nil)) }},
 		{"a part refund", 27, 26, func() { c.send("orders/O1/refunds", `{"id":"p","amount":"1.00"}`).wants(201) }},
 		{"the preview of a credit list", 12, 0, func() { preview = c.upload("/credit/import", credit, reply{}) }},
 		{"its import", 15, 6, func() { c.upload("/credit/import", credit, preview).wants(200, "200.00") }},

@@ -51,7 +51,7 @@ func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
 // forwardOnce first brings the order index up to date, which finds the orders that are due.
 func forwardOnce(ctx context.Context, db *store.DB, before store.ForwardStep) (store.ForwardStep, error) {
 	if before.On {
-		if err := db.Index(ctx, 1, func(int64) { _ = wake.Sleep(ctx, forwardSoon) }); err != nil {
+		if err := db.IndexOrders(ctx, 1, func(int64) { _ = wake.Sleep(ctx, forwardSoon) }); err != nil {
 			return before, err
 		}
 	}

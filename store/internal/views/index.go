@@ -65,16 +65,23 @@ func (tx *Tx) find(text string, args []any, dest ...any) func() error {
 // damaged file. New and renamed customers are indexed after the orders, if there are at least as many, by
 // every process that finds them. The sales sums come last, likewise.
 func (db *DB) Index(ctx context.Context, least int64, rest func(newest int64)) error {
-	if err := db.indexOrders(ctx, least, rest); err != nil {
-		return err
+	for more := true; more; {
+		err := db.IndexOrders(ctx, least, rest)
+		if err != nil {
+			return err
+		}
+		if err := db.indexCustomers(ctx, least, rest); err != nil {
+			return err
+		}
+		if more, err = db.sumSales(ctx, least, rest); err != nil {
+			return err
+		}
 	}
-	if err := db.indexCustomers(ctx, least, rest); err != nil {
-		return err
-	}
-	return db.sumSales(ctx, least, rest)
+	return nil
 }
 
-func (db *DB) indexOrders(ctx context.Context, least int64, rest func(newest int64)) error {
+// IndexOrders is Index for the orders alone.
+func (db *DB) IndexOrders(ctx context.Context, least int64, rest func(newest int64)) error {
 	var b IndexBacklog
 	err := db.View(ctx, func(tx *Tx) (err error) {
 		b, err = tx.IndexBacklog()

@@ -18,11 +18,12 @@ const salesSetSize = 256
 const sqlSalesBacklog = `SELECT (SELECT count(*) FROM (SELECT 1 FROM till_journal WHERE seq > ` + lastSummed + ` ORDER BY seq LIMIT $1) AS entries)
 	+ (SELECT count(*) FROM (SELECT 1 FROM sales_due ORDER BY number LIMIT $1) AS due), ` + newestOrder
 
-// sumSales works off the backlog of the sums while it has at least so many rows. A set is read and reckoned outside the
+// sumSales works off some of the backlog of the sums while it has at least so many rows. A set is read and reckoned outside the
 // write lock, so sales wait only for its few rows to be written.
-func (db *DB) sumSales(ctx context.Context, least int64, rest func(newest int64)) error {
+func (db *DB) sumSales(ctx context.Context, least int64, rest func(newest int64)) (more bool, err error) {
+	const setsInTurn = 32 // then new orders are indexed, which must not wait for the sales of years
 	least = max(1, least)
-	for ctx.Err() == nil {
+	for range setsInTurn {
 		var backlog, newestOrder int64
 		var step salesStep
 		err := db.View(ctx, func(tx *Tx) error {
@@ -35,10 +36,10 @@ func (db *DB) sumSales(ctx context.Context, least int64, rest func(newest int64)
 			return step.read(tx)
 		})
 		if err != nil {
-			return err
+			return false, err
 		}
 		if backlog < least {
-			return nil
+			return false, nil
 		}
 		var written bool
 		err = db.Accept(ctx, func(tx *outbox.Tx) (err error) {
@@ -46,16 +47,19 @@ func (db *DB) sumSales(ctx context.Context, least int64, rest func(newest int64)
 			return err
 		})
 		if err != nil {
-			return err
+			return false, err
 		}
 		if !written && least >= IndexSet { // another process is at this work
-			return nil
+			return false, nil
 		}
 		if rest != nil {
 			rest(newestOrder)
 		}
+		if err := ctx.Err(); err != nil {
+			return false, err
+		}
 	}
-	return ctx.Err()
+	return true, nil
 }
 
 // salesStep is the next transaction of the sums.
