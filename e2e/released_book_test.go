@@ -111,7 +111,23 @@ func (a bookAnswers) corrected() bookAnswers {
 	slices.Sort(a.Notices)
 	line := "inventory:woo/line-waits:MUG"
 	a.Tickets = strings.Replace(a.Tickets, line+" | pending", line+" | dead", 1)
+	givePaymentToTill(a.Report)
+	for _, step := range a.Report["steps"].([]any) {
+		givePaymentToTill(step.(fields))
+	}
 	return a
+}
+
+// givePaymentToTill corrects totals in which the till's one payment of debt has no source.
+func givePaymentToTill(totals fields) {
+	for _, row := range totals["by_source"].([]any) {
+		switch row := row.(fields); row["source"] {
+		case "":
+			row["collected"], row["takings"] = fields{"count": 0.0, "amount": "0.00"}, "2000.00"
+		case "(till)":
+			row["collected"], row["takings"] = fields{"count": 1.0, "amount": "30.00"}, "180.00"
+		}
+	}
 }
 
 func (a bookAnswers) ask(order, topic string) {

@@ -30,7 +30,7 @@ var shopExitCodes = []string{
 	"order refund ORD-9 1.00 --id R-2 --yes --db FILE", "order undo ORD-2 R-9 --db FILE", "order decide ORD-9 accept --db FILE",
 	"order decide ORD-1 odd --db FILE", "tickets settle 1 --reason r --db FILE", "tickets fail 1 --reason r --db FILE", "tickets resolve 1 --db FILE",
 	"credit pay CUS-8 5.00 MXN --id P-1 --db FILE", "credit pay CUS-8 6.00 MXN --id P-1 --db FILE", "credit mode odd --db FILE",
-	"report month --db FILE", "report year --db FILE", "upgrade --db FILE", "upgrade --db missing.db", "restore missing.db --db FILE",
+	"report month --db FILE", "report odd --db FILE", "upgrade --db FILE", "upgrade --db missing.db", "restore missing.db --db FILE",
 	"reconcile missing.csv --db FILE", "source retry 9 --db FILE", "config check missing.toml", "preset stripe", "preset odd", "help returns", "help odd",
 }
 

@@ -1,3 +1,3 @@
-// Package report sums up a day, a week or a month in the shop's time zone, for the console and for `comanda report`: of
+// Package report sums up a period in the shop's time zone, for the console and for `comanda report`: of
 // one shop, or of a centre's boxes. It also lists the till's receipts of a period for the accountant.
 package report
