@@ -155,7 +155,11 @@ func (p *planner) setPrice(e entry, a *till.Article) (ok bool) {
 		p.Faults.Add(e.at, tooMuch.With(e.price.text))
 		return false
 	}
-	if mayBeThousands || vanishes {
+	if mayBeThousands { // then the list's 2 and 12 were 2.000 and 12.000, so its other rows are no better
+		p.ask(thousandsLost.With(e.price.text, e.at))
+		return false
+	}
+	if vanishes {
 		p.Faults.Add(e.at, badPrice.With(e.price.text, places))
 		return false
 	}
@@ -193,5 +197,7 @@ func (p *planner) setCost(e entry, a *till.Article) (ok bool) {
 	a.Cost = &net
 	p.count(costsWithTax, e, shop.CostsWithTax)
 	p.count(costsWithoutTax, e, !shop.CostsWithTax)
+	isTaxed := !a.TaxRate.IsZero() || !a.FirstTaxRate.IsZero()
+	p.count(costsUnsaid, e, isTaxed && e.costBasis == asTheShopTypes && !shop.CostsSaid)
 	return true
 }

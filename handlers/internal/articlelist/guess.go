@@ -37,6 +37,7 @@ func (c *columns) weighValues(s spreadsheet.Sheet) {
 		}
 	}
 	g.weighTax()
+	g.weighFirstTax()
 }
 
 // fits is the misfit of a column that has none.
@@ -189,7 +190,7 @@ func (g guesser) weighTax() {
 	var doubt spreadsheet.Remark
 	var withoutRates []int
 	for _, column := range g.taxCandidates() {
-		heading, t := g.header[column], taxValuesOf(g.sample, []int{column}, g.of[price])
+		heading, t := g.header[column], taxValuesOf(g.sample, []int{column}, g.of[price], isUsualRate)
 		areRates := !t.areAmounts && !t.areClasses && !valuesOf(g.sample, column).areFlags()
 		if areRates || g.chosen[tax] || g.isOwn {
 			g.of[tax] = []int{column}
@@ -206,6 +207,23 @@ func (g guesser) weighTax() {
 	if withoutRates != nil {
 		g.of[tax], g.of[taxable] = nil, append(g.of[taxable], withoutRates...)
 		g.doubts = append(g.doubts, doubt)
+	}
+}
+
+// weighFirstTax leaves out a column of the first tax that has amounts, classes or flags.
+func (g guesser) weighFirstTax() {
+	if !g.has(firstTax) || g.isOwn {
+		return
+	}
+	columns := g.of[firstTax]
+	heading, t := g.header[columns[0]], taxValuesOf(g.sample, columns, g.of[price], isUsualFirstRate)
+	areRates := !t.areAmounts && !t.areClasses && !valuesOf(g.sample, columns...).areFlags()
+	switch {
+	case !areRates && !g.chosen[firstTax]:
+		g.of[firstTax] = nil
+		g.doubts = append(g.doubts, notTaken.With(holdsNoRates.With(heading)))
+	case t.unusual != "":
+		g.doubts = append(g.doubts, unusualRate.With(heading, t.unusual))
 	}
 }
 

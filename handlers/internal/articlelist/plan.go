@@ -143,7 +143,7 @@ func (p planner) plan(entries []entry, meanings []meaning, leftOut listimport.Pl
 
 // sumUp turns the tallies into doubts and notes.
 func (p *planner) sumUp() {
-	for _, doubt := range []spreadsheet.Phrase{namesMissing, codesShared, pricesZero, pricesFree, pricesRounded, soldAtLoss, costsForeign} {
+	for _, doubt := range []spreadsheet.Phrase{namesMissing, codesShared, pricesZero, pricesFree, pricesRounded, soldAtLoss, costsForeign, costsUnsaid, trackedAgain} {
 		if t := p.tallies[doubt]; t.rows > 0 {
 			p.Doubts = append(p.Doubts, doubt.With(t.rows, t.first))
 		}
@@ -352,6 +352,7 @@ func (p *planner) over(e entry, was till.Article) till.ArticleForm {
 		f.Barcodes = e.Barcodes
 	}
 	p.count(stockKept, e, e.stock != nil)
+	p.count(trackedAgain, e, was.Untracked && !f.Untracked && p.keepsStock)
 	return f
 }
 

@@ -143,6 +143,8 @@ func TestPesosWithoutCents(t *testing.T) {
 	s.apply("sku;name;price;cost\nA;Bobina;$45.000;1.250\nB;Hilo;$45,000;\nC;Tela;$300;")
 	s.apply("sku;name;price\nD;Ule;990.000\nE;Vela;1500.000")
 	s.apply("sku;name;price\nF;Yute;3.5", "can't be a price", refused)
+	s.opt.SkipOdd = true // 2 was 2.000 as surely as 3.5 was 3.500
+	s.apply("sku;name;price\nF;Yute;3.5\nG;Lino;2", "check all prices", refused)
 	s.has("A,Bobina,45000,CLP,0,,piece,0%, / 1250,,0%,yes", "B,Hilo,45000,CLP,0,,piece,0%,", "C,Tela,300,CLP,0,,piece,0%,", "D,Ule,990,CLP,0,,piece,0%,", "E,Vela,1500,CLP,0,,piece,0%,")
 }
 
@@ -154,6 +156,17 @@ func TestCostsTaxesAndStockThatIsNotKept(t *testing.T) {
 	s.has("A,Cerveza,200.00,4,,piece,16%, / 100.00,,26.5%,yes", "B,Copia,2.00,,,piece,16%, / 1.16,,0%,no", "C,Pan,8.00,,,piece,16%, / 5.00,,0%,no")
 	s.opt.AddTax = true
 	s.apply("sku,price\nA,100", `"price":"146.74"`, applied)
+}
+
+func TestDoubtsOfCostsTaxesAndStock(t *testing.T) {
+	s := newArticleShop(t)
+	s.apply("sku,name,price,iva,ieps\nA,Papas,22,16,1.64\nB,Chicle,11,16,0.80\nC,Pastel,33,16,2.44", "has no rates of tax", applied)
+	s.apply("sku,name,price,iva,ieps\nD,Vino,90,16,30\nE,Ron,150,16,53\nF,Sidra,70,16,26.5\nG,Pan,8,0,8")
+	s.has("B,Chicle,11.00,0,,piece,16%,", "G,Pan,8.00,0,,piece,0%, / ,,8%,yes", "A,Papas,22.00,0,,piece,16%,", "C,Pastel,33.00,0,,piece,16%,",
+		"E,Ron,150.00,0,,piece,16%, / ,,53%,yes", "F,Sidra,70.00,0,,piece,16%, / ,,26.5%,yes", "D,Vino,90.00,0,,piece,16%, / ,,30%,yes")
+	s.apply("sku,cost\nA,11.60", "If they include it", applied)
+	s.apply("sku,price,track stock\nA,22,N")
+	s.apply("sku,track stock,stock\nA,Y,40", "Count them", applied)
 }
 
 // longList has so many rows between a first and a last article, whose barcodes change places with a shift of 1.

@@ -98,6 +98,11 @@ func isUsualRate(rate money.Amount) bool {
 	return n == 0 || isWhole || isLocalSalesTax || slices.Contains(unevenRates, rate.Short().String())
 }
 
+// isUsualFirstRate adds the rates of Mexico's IEPS on strong drinks and tobacco.
+func isUsualFirstRate(rate money.Amount) bool {
+	return isUsualRate(rate) || slices.Contains([]string{"30", "53", "160", "200"}, rate.Short().String())
+}
+
 // taxValues is what a column of tax holds.
 type taxValues struct {
 	unusual    string // the first cell that is no usual rate, or ""
@@ -105,7 +110,7 @@ type taxValues struct {
 	areClasses bool   // they are names of classes, such as "IVA"
 }
 
-func taxValuesOf(sample []spreadsheet.Row, taxes, prices []int) (t taxValues) {
+func taxValuesOf(sample []spreadsheet.Row, taxes, prices []int, isUsual func(money.Amount) bool) (t taxValues) {
 	usual, unusual := map[string]bool{}, map[string]bool{}
 	var shares []float64 // of the price
 	var filled, classes int
@@ -119,14 +124,14 @@ func taxValuesOf(sample []spreadsheet.Row, taxes, prices []int) (t taxValues) {
 		rate, isRate := rateIn(cell.Text)
 		filled++
 		classes += one(!isNumber && !isRate)
-		isUsual := isRate && isUsualRate(rate)
-		if !isUsual && (isNumber || isRate) && t.unusual == "" {
+		fits := isRate && isUsual(rate)
+		if !fits && (isNumber || isRate) && t.unusual == "" {
 			t.unusual = cell.Text
 		}
 		if !isNumber || amount == 0 {
 			continue
 		}
-		if isUsual {
+		if fits {
 			usual[cell.Text] = true
 		} else {
 			unusual[cell.Text] = true
