@@ -65,6 +65,7 @@ func TestCashiersCustomerGetsTheOwnersLimit(t *testing.T) {
 		c.hire()
 		c.asCashier("POST", "/api/till/customers", `{"name":"Ema","limit":"9000"}`).wants(403)
 		c.asCashier("POST", "/api/till/customers", `{"name":"Ema","debt":"9000"}`).wants(403)
+		c.asCashier("POST", "/api/till/customers", `{"name":"shop/207"}`).refused(till.BadName)
 		c.asCashier("POST", "/api/till/customers", `{"name":"Ema"}`).wants(201, `"limit":"`+limit+`"`)
 		c.asCashier("POST", "/api/till/sales", `{"id":"1",`+onAccountOf("Ema", "200.01")+`}`).refused(till.OverLimit, `"amount":"`+limit+`"`)
 	}

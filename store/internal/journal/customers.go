@@ -91,6 +91,9 @@ func (tx *Tx) refuseTakenName(name string) error {
 	if name == shop.Forgotten || name == till.WalkIn {
 		return till.Refuse(till.BadName, name, "", "%q stands for many customers: type this one's name", name)
 	}
+	if shop.IsOfSource(name) { // the name becomes the id, and would give a web shop's customer a limit
+		return till.Refuse(till.BadName, name, "", "%q looks like the id of a web shop's customer: type this one's name", name)
+	}
 	namesakes, err := tx.FindCustomer(name)
 	if err != nil {
 		return err

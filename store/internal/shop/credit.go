@@ -91,6 +91,9 @@ func (tx *Tx) Terms(customer, currency string) (Terms, error) {
 
 var beginsWithSource = regexp.MustCompile(`^[a-z0-9_-]{1,20}/`)
 
+// IsOfSource reports whether a customer's id begins as those of a source do.
+func IsOfSource(id string) bool { return beginsWithSource.MatchString(id) }
+
 // nameAtSource returns the name in an id such as "till/Doña Lupe". It is "" for one word, which may be a code or a login
 // and holds only at its source.
 func nameAtSource(id string) string {
