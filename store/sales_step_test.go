@@ -23,6 +23,10 @@ func TestUpgradeSumsTheOldJournal(t *testing.T) {
 		SELECT i, 'sale', 'a' || i, '', 'BCDFG', i, '1', 1, 'sale-BCDFG-' || i, 'MXN', '1.00', '0', '0',
 		'[{"sku":"A","name":"A","unit":"piece","quantity":"1","price":"1.00","list_price":"60.00","total":"1.00","tax_rate":"0","tax":"0.00"}]', '[]', '', '', 'eva', 900000 FROM k`)
 	mustExec(t, app, entry+`VALUES (2000, 'payment', 'p', '', 'BCDFG', 1, '1', 1, '', 'MXN', '300.10', '0', '0', '[]', '[]', '', '', 'eva', 900000)`)
+	mustExec(t, app, `INSERT INTO credit_entries (seq, entry_key, customer_id, currency, kind, order_id, amount, balance, note, who, at)
+		VALUES (1999, 'payment:BCDFG-P1', 'ana', 'MXN', 'payment', '', '-300.10', '0', '', 'eva', 900000)`)
+	// This one was taken back, and its customer is forgotten.
+	mustExec(t, app, entry+`VALUES (2001, 'payment', 'q', '', 'BCDFG', 2, '1', 1, '', 'MXN', '70.00', '0', '0', '[]', '[]', '', '', 'eva', 900000)`)
 	mustExec(t, app, `INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low) VALUES
 		(1, 1, '', 'MXN', 'collected', 2, 0, 3501000), (16, 0, '', 'MXN', 'collected', 2, 0, 3501000), (1024, 0, '', 'MXN', 'collected', 2, 0, 3501000)`)
 	noError(t, app.Close())

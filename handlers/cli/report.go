@@ -89,14 +89,21 @@ func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r whol
 			return r, err
 		}
 	}
+	onlyDays, index := c.CSV && c.Table == "", db.Index
+	if onlyDays { // they need not wait until the sales of years are added up
+		index = db.IndexOrders
+	}
 	for {
 		var complete bool
 		err = db.View(s.ctx, func(tx *store.Tx) (err error) {
-			complete, err = r.read(tx, period)
+			complete, err = r.read(tx, period, !onlyDays)
 			return err
 		})
-		if err != nil || complete {
+		if err != nil {
 			return r, err
+		}
+		if complete {
+			return r, nil
 		}
 		if r.Behind > 0 {
 			fmt.Fprintf(s.program.Stderr, "indexing %s first\n", plural(int(r.Behind), "order"))
@@ -104,7 +111,7 @@ func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r whol
 			fmt.Fprintln(s.program.Stderr, "adding up the sales first")
 		}
 		const rest = 5 * time.Millisecond // for a server's orders
-		if err := db.Index(s.ctx, 1, func(int64) { time.Sleep(rest) }); err != nil {
+		if err := index(s.ctx, 1, func(int64) { time.Sleep(rest) }); err != nil {
 			return r, fmt.Errorf("index the orders, which the next run goes on with: %w", err)
 		}
 	}

@@ -27,9 +27,12 @@ func (r wholeReport) query() sales.Query {
 }
 
 // read reports whether the figures are complete.
-func (r *wholeReport) read(tx *store.Tx, period report.Period) (complete bool, err error) {
+func (r *wholeReport) read(tx *store.Tx, period report.Period, withSales bool) (complete bool, err error) {
 	if r.Report, err = report.Read(tx, period); err != nil {
 		return false, err
+	}
+	if !withSales {
+		return r.Behind == 0, nil
 	}
 	sold, err := sales.Read(tx, r.query())
 	if err != nil {

@@ -32,8 +32,10 @@ func (c *Console) cashiersReport(v *visit) (err error) {
 	if v.QueryParam("before") != "" {
 		_, err = fmt.Sscanf(v.QueryParam("before"), "%d-%d", &beforeAt, &beforeSeq)
 	}
-	unknownKind := s.Kind != "" && !slices.Contains(till.ExceptionKinds(), s.Kind)
-	if err != nil || unknownKind {
+	if err != nil {
+		return refusal{http.StatusBadRequest, "error.filter", ""}
+	}
+	if s.Kind != "" && !slices.Contains(till.ExceptionKinds(), s.Kind) {
 		return refusal{http.StatusBadRequest, "error.filter", ""}
 	}
 	err = v.view(func(tx *store.Tx) (err error) {

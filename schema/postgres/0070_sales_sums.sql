@@ -56,11 +56,13 @@ END $$;
 CREATE TRIGGER articles_former AFTER UPDATE OF cost, department, tax_rate, first_tax_rate ON articles FOR EACH ROW
 WHEN (OLD.cost <> NEW.cost OR OLD.department <> NEW.department OR OLD.tax_rate <> NEW.tax_rate OR OLD.first_tax_rate <> NEW.first_tax_rate)
 EXECUTE FUNCTION keep_former_article();
+CREATE TRIGGER articles_former_code AFTER DELETE ON articles FOR EACH ROW EXECUTE FUNCTION keep_former_article();
 
 INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low)
 SELECT s.span, j.at / 900000 / s.span * s.span, t.source, j.currency, 'collected', sum(t.sign), 0, sum(t.sign * CAST(round(CAST(j.total AS NUMERIC) * 10000) AS BIGINT))
 FROM till_journal AS j, (SELECT 1 AS span UNION ALL SELECT 16 UNION ALL SELECT 1024) AS s, (SELECT '' AS source, -1 AS sign UNION ALL SELECT '(till)', 1) AS t
-WHERE j.kind = 'payment' AND NOT EXISTS (SELECT 1 FROM credit_entries WHERE entry_key = 'undo:payment:' || j.series || '-P' || j.n)
+WHERE j.kind = 'payment' AND EXISTS (SELECT 1 FROM credit_entries WHERE entry_key = 'payment:' || j.series || '-P' || j.n)
+  AND NOT EXISTS (SELECT 1 FROM credit_entries WHERE entry_key = 'undo:payment:' || j.series || '-P' || j.n)
   AND NOT EXISTS (SELECT 1 FROM till_journal AS u WHERE u.kind = 'unpayment' AND u.act_id = j.series || '-P' || j.n)
 GROUP BY 1, 2, 3, 4
 ON CONFLICT (span, quarter, source, currency, kind) DO UPDATE SET n = index_totals.n + excluded.n, low = index_totals.low + excluded.low;

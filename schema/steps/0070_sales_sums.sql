@@ -59,11 +59,21 @@ BEGIN
   WHERE o.rowid = (SELECT max(rowid) FROM orders) AND NOT EXISTS (SELECT 1 FROM former_articles WHERE article = OLD.id AND last_order = o.seq);
 END;
 
--- The payments of debt that a till has taken move from the totals without a source to those of the till.
+-- An article that gets a new code is deleted and added again, perhaps with another cost.
+CREATE TRIGGER articles_former_code AFTER DELETE ON articles
+BEGIN
+  INSERT INTO former_articles (article, last_order, cost, department, tax_rate, first_tax_rate)
+  SELECT OLD.id, o.seq, OLD.cost, OLD.department, OLD.tax_rate, OLD.first_tax_rate FROM orders AS o
+  WHERE o.rowid = (SELECT max(rowid) FROM orders) AND NOT EXISTS (SELECT 1 FROM former_articles WHERE article = OLD.id AND last_order = o.seq);
+END;
+
+-- The payments of debt that a till has taken move from the totals without a source to those of the till. Those of a forgotten
+-- customer stay, since nothing says any more whether they were taken back.
 INSERT INTO index_totals (span, quarter, source, currency, kind, n, high, low)
 SELECT s.span, j.at / 900000 / s.span * s.span, t.source, j.currency, 'collected', sum(t.sign), 0, sum(t.sign * CAST(round(CAST(j.total AS NUMERIC) * 10000) AS BIGINT))
 FROM till_journal AS j, (SELECT 1 AS span UNION ALL SELECT 16 UNION ALL SELECT 1024) AS s, (SELECT '' AS source, -1 AS sign UNION ALL SELECT '(till)', 1) AS t
-WHERE j.kind = 'payment' AND NOT EXISTS (SELECT 1 FROM credit_entries WHERE entry_key = 'undo:payment:' || j.series || '-P' || j.n)
+WHERE j.kind = 'payment' AND EXISTS (SELECT 1 FROM credit_entries WHERE entry_key = 'payment:' || j.series || '-P' || j.n)
+  AND NOT EXISTS (SELECT 1 FROM credit_entries WHERE entry_key = 'undo:payment:' || j.series || '-P' || j.n)
   AND NOT EXISTS (SELECT 1 FROM till_journal AS u WHERE u.kind = 'unpayment' AND u.act_id = j.series || '-P' || j.n)
 GROUP BY 1, 2, 3, 4
 ON CONFLICT (span, quarter, source, currency, kind) DO UPDATE SET n = index_totals.n + excluded.n, low = index_totals.low + excluded.low;

@@ -25,7 +25,7 @@ func CodeKey(code string) string {
 		return key
 	}
 	lostOneZero := len(key) == 7
-	hasAllDigits := len(strings.TrimSpace(code)) >= 8
+	hasAllDigits := slices.Contains([]int{8, 12, 13, 14}, len(strings.TrimSpace(code))) // as a barcode has
 	if !lostOneZero && !hasAllDigits {
 		return key
 	}

@@ -19,7 +19,8 @@ func TestCodesThatAreOne(t *testing.T) {
 		{"00010016", "10016", false},
 		{"00012348", "12348", false}, // an EAN-8 that is no UPC-E
 		{"00012348", "0000000012348", true},
-		{"00010017", "10017", true}, // no barcode
+		{"00010017", "10017", true},   // no barcode
+		{"0000010016", "10016", true}, // no barcode has ten digits
 		{"010016", "10016", true},
 		{"a-1", "A-1", true},
 	} {

@@ -88,6 +88,14 @@ func TestWebOrderHasItsPriceAndTheCostOfItsMoment(t *testing.T) {
 	s.same(s.report(report.Week, "").Articles[0].Quantity, "1")
 }
 
+func TestNewCodeKeepsTheCostOfEarlierWebOrders(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.order("W1", "17.40", `{"sku":"A","quantity":1}`)
+	s.put(till.ArticleForm{SKU: "A", NewSKU: "A-2", Price: "17.40", Cost: "12", TaxRate: "16", Currency: "MXN"})
+	s.reads(s.report(report.Day, "").Figures, "17.40 15.00 0.00 5.00")
+}
+
 func TestWebLinesWithoutAPriceOrWithADiscount(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)

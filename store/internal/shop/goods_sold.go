@@ -123,14 +123,15 @@ func priceGoods(s book.Statement, lines []SoldLine, articles []stock.Former, shi
 			g.Total = paid.Share(before, own, listed, places)
 		}
 		before = before.Add(own)
-		tax, err := money.Parse(told[a.SKU].Tax)
-		switch {
-		case own.IsZero():
-		case err != nil: // the order does not say, so the article's rates count
-			g.Tax = g.TaxIn(g.Total)
-		default:
-			g.Tax = money.Min(tax, own).Of(g.Total, own, places)
+		if own.IsZero() {
+			continue
 		}
+		tax, err := money.Parse(told[a.SKU].Tax)
+		if err != nil { // the order does not say, so the article's rates count
+			g.Tax = g.TaxIn(g.Total)
+			continue
+		}
+		g.Tax = money.Min(tax, own).Of(g.Total, own, places)
 	}
 	return goods
 }

@@ -69,10 +69,13 @@ func IDsOfSold(tx *Tx, lines []SoldAs) ([]string, error) {
 			}
 		}
 		f, err := tx.find(names)
-		if !f.found {
+		if err != nil {
 			return "", err
 		}
-		return f.shelf.id, err
+		if !f.found {
+			return "", nil
+		}
+		return f.shelf.id, nil
 	})
 }
 
