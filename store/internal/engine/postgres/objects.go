@@ -33,6 +33,10 @@ func Objects(steps []schema.Step) (all []string) {
 			switch verb, object, constraint, key := m[1], strings.ToLower(m[2])+" "+m[3], m[4], m[5]; {
 			case verb == "CREATE":
 				all = append(all, object)
+			case verb == "DROP" && object == "constraint "+table+"_pkey": // the name that the server gives a primary key
+				last := fmt.Sprintf("key %d of %s", keys[table], table)
+				all = slices.DeleteFunc(all, func(o string) bool { return o == last })
+				keys[table]--
 			case verb == "DROP":
 				all = slices.DeleteFunc(all, func(o string) bool { return o == object || (m[2] == "TABLE" && partOf(table, o)) })
 			case constraint != "":
