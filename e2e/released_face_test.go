@@ -38,6 +38,7 @@ var widened = strings.NewReplacer(
 	"comanda tickets discard ID...", "comanda tickets discard [ID...]",
 	"/tickets/retry\ttakes application/json\t"+`needs ["ids"]`, "/tickets/retry\ttakes application/json\tneeds []",
 	"/tickets/discard\ttakes application/json\t"+`needs ["ids" "reason"]`, "/tickets/discard\ttakes application/json\t"+`needs ["reason"]`,
+	"PUT /api/till\ttakes application/json\t"+`needs ["cash_step"]`, "PUT /api/till\ttakes application/json\tneeds []",
 )
 
 // The public face of each released program (commands, flags, their environment names and defaults, settings, exit codes,

@@ -12,7 +12,7 @@ import (
 func (d *tillDay) passFloatBy() {
 	d.t.Helper()
 	d.sees("#offer-float")
-	d.until(d.t, "a pause after the scan", `performance.now() - typing.at > doubledWithin`)
+	d.until(d.t, "a pause after the scan", `performance.now() - typing.at > 2 * doubledWithin`) // a key is dated back by its pace
 	d.press(kb.Enter)
 }
 

@@ -44,7 +44,7 @@ func TestSpaceOfARealDisk(t *testing.T) {
 		t.Skip("how full a disk is can only be told on Linux")
 	}
 	dir := t.TempDir()
-	if out, err := exec.Command("mount", "-t", "tmpfs", "-o", "size=4m", "comanda-test", dir).CombinedOutput(); err != nil {
+	if out, err := exec.Command("mount", "-t", "tmpfs", "-o", "size=6m", "comanda-test", dir).CombinedOutput(); err != nil {
 		t.Skipf("no filesystem can be mounted here: %v: %s", err, out)
 	}
 	t.Cleanup(func() { _ = exec.Command("umount", dir).Run() })
