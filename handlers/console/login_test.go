@@ -219,8 +219,9 @@ func TestViewRole(t *testing.T) {
 	for _, path := range []string{"/deliveries/retry", "/sources/gap", "/rail/undo", "/waiting/undo", "/attention/settle", "/attention/undo", "/credit/import", "/reconcile"} {
 		s.do("POST", path, url.Values{"source": {"shop"}}, keyed(eve)).wants(403)
 	}
+	s.do("GET", "/cashiers", nil, keyed(eve)).wants(403) // it only adds and removes logins
 	for _, path := range everyPage {
-		if path != "/tickets/1" && !strings.HasPrefix(path, "/orders/ORD") {
+		if path != "/tickets/1" && path != "/cashiers" && !strings.HasPrefix(path, "/orders/ORD") {
 			s.do("GET", path, nil, keyed(eve)).wants(200, `<body class="view-only">`)
 		}
 	}
