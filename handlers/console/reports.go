@@ -46,7 +46,10 @@ func (v *visit) newReportSheet(path string, choices ...string) (reportSheet, err
 	now, get := v.console.opt.DB.Now().In(v.console.opt.Zone), s.dates.Get
 	var err error
 	s.Period, err = report.ReceiptsPeriod(cmp.Or(get("span"), report.Day), cmp.Or(get("from"), get("date")), now)
-	if err == nil && get("from")+get("to") != "" {
+	if err != nil {
+		return s, refusal{http.StatusBadRequest, "reports.bad_period", ""}
+	}
+	if get("from")+get("to") != "" {
 		s.Period, err = s.Through(get("to"), now)
 	}
 	if err != nil {
@@ -228,7 +231,10 @@ func (v *visit) named(field string) *string {
 // pageNumber counts from 1.
 func (v *visit) pageNumber() (int, error) {
 	page, err := strconv.ParseUint(cmp.Or(v.QueryParam("page"), "1"), 10, 20)
-	if err != nil || page == 0 {
+	if err != nil {
+		return 0, refusal{http.StatusBadRequest, "error.filter", ""}
+	}
+	if page == 0 {
 		return 0, refusal{http.StatusBadRequest, "error.filter", ""}
 	}
 	return int(page), nil

@@ -205,7 +205,8 @@ func (c *columns) has(some ...field) bool {
 
 // isExport reports whether the headings are those of a program that is known, so that they mean what they say.
 func (c *columns) isExport() bool {
-	return c.isOwn || len(c.shops) > 0 || c.has(handle) || (c.has(vendorID) && c.has(regularPrice))
+	isOfWooCommerce := c.has(vendorID) && c.has(regularPrice)
+	return c.isOwn || len(c.shops) > 0 || c.has(handle) || isOfWooCommerce
 }
 
 // read names the columns that a person would want to check.

@@ -75,7 +75,9 @@ func (g guesser) fitting(f field, among []int) []int {
 		}
 		v := valuesOf(g.sample, i)
 		needsAmounts := f == price || f == cost
-		return misfit(f, v) != fits || (needsAmounts && !v.areAmounts()) || (f == name && v.mostly(v.flags))
+		lacksAmounts := needsAmounts && !v.areAmounts()
+		hasFlagsForNames := f == name && v.mostly(v.flags)
+		return misfit(f, v) != fits || lacksAmounts || hasFlagsForNames
 	})
 }
 
