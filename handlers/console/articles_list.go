@@ -152,7 +152,7 @@ func (c *Console) savePrices(v *visit) error {
 	return v.done(q.Path(q.After), v.lang.say("prices.saved", "N", changed))
 }
 
-// readTypedPrices returns the prices that the person has changed. The others may have been changed by somebody else since.
+// readTypedPrices returns the prices that the person has changed. The others may have been changed by another user since.
 func readTypedPrices(f url.Values) ([]store.TypedPrice, error) {
 	skus, shown, prices := f["sku"], f["shown"], f["price"]
 	isWhole := len(shown) == len(skus) && len(prices) == len(skus)

@@ -52,7 +52,7 @@ func (s *shop) hasPrices(want string) {
 	}
 }
 
-// typed is the list's form of prices, with pairs of a code and what is typed beside it.
+// typed is the list's form of prices, with pairs of a code and its typed price.
 func (p page) typed(pairs ...string) url.Values {
 	form := url.Values{}
 	for _, m := range regexp.MustCompile(`form="prices" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(p.body, -1) {

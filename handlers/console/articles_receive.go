@@ -11,7 +11,7 @@ import (
 )
 
 // deliveryForm is what the page for a delivery asks beside the quantity. Its fields begin empty, and an empty one leaves
-// the article's, so an old page takes back nobody's change.
+// the article's, so an old page undoes no later change.
 type deliveryForm struct {
 	Cost     costField
 	Price    till.Typed

@@ -258,7 +258,7 @@ type debtsSheet struct {
 	Newer, Older string
 }
 
-// debtSum is what is owed in a currency.
+// debtSum is the sum of the debts in a currency.
 type debtSum struct {
 	Currency  string
 	Customers int

@@ -17,7 +17,7 @@ type Debtor struct {
 	PaidAt                     int64  // the last payment since the oldest of them, or 0
 }
 
-// Debt is what is open of a purchase or a charge.
+// Debt is the unpaid part of a purchase or a charge.
 type Debt struct {
 	At     int64
 	Amount money.Amount
