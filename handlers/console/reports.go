@@ -172,13 +172,12 @@ type rankingSheet struct {
 	reportSheet
 	By           string
 	WorstFirst   bool
-	Department   *string
 	Newer, Older string // the numbers of the neighbouring pages, or ""
 }
 
 // articlesReport is GET /reports/articles?by=profit&order=worst&department=Bebidas&page=2.
 func (c *Console) articlesReport(v *visit) (err error) {
-	s := rankingSheet{By: cmp.Or(v.QueryParam("by"), sales.ByTotal), WorstFirst: v.QueryParam("order") == "worst", Department: v.named("department")}
+	s := rankingSheet{By: cmp.Or(v.QueryParam("by"), sales.ByTotal), WorstFirst: v.QueryParam("order") == "worst"}
 	if s.reportSheet, err = v.newReportSheet("/reports/articles", "by", "order", "department"); err != nil {
 		return err
 	}
@@ -189,13 +188,12 @@ func (c *Console) articlesReport(v *visit) (err error) {
 	if !slices.Contains(s.Measures(), s.By) {
 		return refusal{http.StatusBadRequest, "error.filter", ""}
 	}
-	s.Goods = true
+	s.Goods, s.Department = true, v.named("department")
 	if err := v.view(s.read); err != nil {
 		return err
 	}
 	for i := range s.Sales {
 		in := &s.Sales[i]
-		in.Articles = slices.DeleteFunc(in.Articles, func(a sales.Article) bool { return s.Department != nil && a.Department != *s.Department })
 		in.Articles = sales.Ranked(in.Articles, s.By)
 		if s.WorstFirst {
 			slices.Reverse(in.Articles)

@@ -72,6 +72,16 @@ func TestClosingShowsWhatTheCashierDid(t *testing.T) {
 	s, cheap := newEvening(t)
 	closing := books(s, `{"id":"z","kind":"closing","amount":"0"}`, (*store.Tx).MoveCash)
 	s.sell(`{"id":"next","line_items":[{"name":"Hielo","price":"9"}],"payments":[{"way":"cash"}]}`)
-	s.reads(paperPath(closing), "Precio bajado (1) 28.00", "Retiro de efectivo (1) 230.00 · el gas 230.00")
+	s.reads(paperPath(closing), "Precio bajado (1) 28.00", "Salida de efectivo (1) 230.00 · el gas 230.00")
 	s.get(paperPath(closing)).wants(200, `href="/orders/`+cheap.OrderID()).lacks("Hielo")
+}
+
+func TestDebtFromTheNotebookMayBeOlder(t *testing.T) {
+	t.Parallel()
+	s := shopWithWater(t)
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.AddCustomerAtTill(till.CustomerForm{Name: "Chole", Limit: "500", Debt: "350"}, "test")
+		return err
+	})
+	s.get("/reports/debts").wants(200, "Chole", "or earlier").never(">0 days")
 }

@@ -27,8 +27,10 @@ func PeriodOf(span, date string, now time.Time) (Period, error) {
 		day = calendarDay(now)
 	case date == "yesterday", date == "ayer":
 		day = calendarDay(now).AddDate(0, 0, -1)
-	case err != nil || day.Year() < 1970 || day.Year() > 9000:
+	case err != nil:
 		return Period{}, fmt.Errorf("%q is no date: write it like 2026-11-30, or as yesterday", date)
+	case day.Year() < 1970 || day.Year() > 9000:
+		return Period{}, fmt.Errorf("%q is no date of the years 1970 to 9000: check its year", date)
 	}
 	next := day.AddDate(0, 0, 1)
 	switch span {

@@ -46,7 +46,12 @@ func Parse(text string) (Amount, error) {
 }
 
 func isDigits(text string) bool {
-	return text != "" && !strings.ContainsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
+	for i := range len(text) {
+		if text[i] < '0' || text[i] > '9' {
+			return false
+		}
+	}
+	return text != ""
 }
 
 // String writes the amount with its decimals: "2154.00" for MXN, "5" for JPY.
@@ -130,6 +135,9 @@ func (a Amount) Less(b Amount) Amount {
 // Of is a × b ÷ c with so many decimals, rounded once and halves away from 0. c must not be 0, and the result must have
 // no more digits than an amount may.
 func (a Amount) Of(b, c Amount, places int) Amount {
+	if b.Equal(c) && !c.IsZero() { // a report rounds the costs of all articles, which big numbers would slow
+		return a.rounded(places)
+	}
 	step := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(mostPlaces-places)), nil)
 	top, bottom := new(big.Int).Mul(a.inNanos(), b.inNanos()), new(big.Int).Mul(c.inNanos(), step)
 	negative := top.Sign()*bottom.Sign() < 0
@@ -140,6 +148,19 @@ func (a Amount) Of(b, c Amount, places int) Amount {
 		return result.Neg()
 	}
 	return result
+}
+
+// rounded is the amount with so many decimals, and halves go away from 0.
+func (a Amount) rounded(places int) Amount {
+	if a.whole < 0 {
+		return a.Neg().rounded(places).Neg()
+	}
+	step := int32(1)
+	for range mostPlaces - places {
+		step *= 10
+	}
+	nanos := (a.nanos + step/2) / step * step
+	return Amount{a.whole + int64(nanos/unit), nanos % unit, uint8(places)}
 }
 
 // Share is the part of a that falls on some units of a whole, after others have had theirs. It is the difference of two

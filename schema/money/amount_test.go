@@ -4,6 +4,7 @@ import (
 	"math/big"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -40,6 +41,21 @@ func TestArithmeticAgreesWithFractions(t *testing.T) {
 		short, err := Parse(a.Short().String())
 		if err != nil || !short.Equal(a) || a.Less(b).Sign() != max(0, difference.Sign()) || !Min(a, b).Add(Max(a, b)).Equal(a.Add(b)) || Min(a, b).Above(a) {
 			t.Fatalf("%s and %s: short %s, less %s, least %s", a, b, short, a.Less(b), Min(a, b))
+		}
+	}
+}
+
+// Of takes a short way where it only rounds. Twice the half of an amount takes the long one.
+func TestRoundingAgreesWithALongDivision(t *testing.T) {
+	for _, text := range strings.Fields("0 0.5 0.004 0.005 1.995 9.999999999 2.000000001 123456.78945") {
+		for places := range mostPlaces + 1 {
+			a, _ := Parse(text)
+			for _, a := range []Amount{a, a.Neg()} {
+				got, want := a.Of(Whole(3), Whole(3), places), a.Add(a).Of(Whole(1), Whole(2), places)
+				if got != want {
+					t.Errorf("%v with %d decimals is %v, want %v", a, places, got, want)
+				}
+			}
 		}
 	}
 }

@@ -1,4 +1,4 @@
--- The step of a file explains the tables.
+-- The step of a file explains the tables and their spans.
 
 CREATE TABLE sales_cursor (
   id          bigint NOT NULL PRIMARY KEY CONSTRAINT sales_cursor_one CHECK (id = 1),

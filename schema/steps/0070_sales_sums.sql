@@ -9,7 +9,7 @@ CREATE TABLE sales_cursor (
 -- The sums of a span are those of all its parts. It has a rowid, since a long row in a key would slow every seek.
 CREATE TABLE sales_sums (
   topic    TEXT    NOT NULL, -- 'articles' or 'people'
-  span     INTEGER NOT NULL, -- in quarters of an hour
+  span     INTEGER NOT NULL, -- in quarters of an hour; 0 is a calendar month of UTC
   quarter  INTEGER NOT NULL, -- its first
   part     INTEGER NOT NULL,
   size     INTEGER NOT NULL, -- how many lines sums has

@@ -13,7 +13,8 @@ type Debtor struct {
 	Name       string       `json:"name"`
 	Currency   string       `json:"currency"`
 	Owes       money.Amount `json:"owes"`
-	Since      time.Time    `json:"since"` // of the oldest debt that is open; payments go to the oldest
+	Since      time.Time    `json:"since"`                // of the oldest debt that is open; payments go to the oldest
+	OrEarlier  bool         `json:"or_earlier,omitempty"` // that debt was entered by hand on that day
 	Days       int64        `json:"days"`
 	Old        money.Amount `json:"over_30_days"`
 	PaidAt     time.Time    `json:"last_payment,omitzero"` // if there was one since then
@@ -37,6 +38,7 @@ func Debtors(tx *store.Tx, zone *time.Location) ([]Debtor, error) {
 	for i, o := range owing {
 		d := Debtor{CustomerID: o.CustomerID, Name: o.Name, Currency: o.Currency, Owes: o.Owes, Since: time.UnixMilli(o.Since()).In(zone), Days: age(o.Since()),
 			Old: money.Amount{}.Like(o.Owes)}
+		d.OrEarlier = len(o.Debts) > 0 && o.Debts[0].Noted
 		for _, debt := range o.Debts {
 			if age(debt.At) > oldAfter {
 				d.Old = d.Old.Add(debt.Amount)

@@ -30,35 +30,57 @@ type pair [2]store.SalesFigures
 
 func (c inCurrency) compared(p *pair) Compared { return Compared{c.figures(p[0]), c.figures(p[1])} }
 
-// goods lists every article that is on sale or was sold in either period, and the departments.
-func (c inCurrency) goods() ([]Article, []Department) {
+// goods are the sums of both periods by article and by department.
+type goods struct {
+	ofLabels      []pair // in the order of the labels
+	ofDepartments map[string]*pair
+	freeLines     money.Amount // of the period itself
+}
+
+func (c inCurrency) inDepartment(name string) bool {
+	return c.Department == nil || *c.Department == name
+}
+
+func (c inCurrency) sumGoods() goods {
 	places := make(map[string]int, len(c.labels))
 	for i, l := range c.labels {
 		places[l.ID] = i
 	}
-	ofLabels, ofDepartments := make([]pair, len(c.labels)), map[string]*pair{}
+	g := goods{make([]pair, len(c.labels)), map[string]*pair{}, c.zero}
 	for period, rows := range []sums{c.articles, c.articlesBefore} {
-		for _, row := range rows {
-			if row.Currency != c.code {
-				continue
-			}
+		for i := range rows {
+			row := &rows[i]
 			department := row.Department
-			place, known := places[row.Name] // a free line is not
-			if known {
-				ofLabels[place][period] = ofLabels[place][period].Plus(row.SalesFigures)
-				// What was sold before the article had a department counts for the one that it has now.
+			place, isArticle := places[row.Name]
+			if isArticle { // a sale from before the article had a department counts for the one that it has now
 				department = cmp.Or(department, c.labels[place].Department)
 			}
-			if ofDepartments[department] == nil {
-				ofDepartments[department] = new(pair)
+			if row.Currency != c.code || !c.inDepartment(department) {
+				continue
 			}
-			ofDepartments[department][period] = ofDepartments[department][period].Plus(row.SalesFigures)
+			if isArticle {
+				g.ofLabels[place][period] = g.ofLabels[place][period].Plus(row.SalesFigures)
+			} else if period == 0 {
+				g.freeLines = g.freeLines.Add(row.Total)
+			}
+			sum := g.ofDepartments[department]
+			if sum == nil {
+				sum = new(pair)
+				g.ofDepartments[department] = sum
+			}
+			sum[period] = sum[period].Plus(row.SalesFigures)
 		}
 	}
+	return g
+}
+
+// addGoods lists every article that is on sale or was sold in either period, and the departments.
+func (c inCurrency) addGoods(r *InCurrency) {
+	g := c.sumGoods()
 	articles := make([]Article, 0, len(c.labels))
 	for i, l := range c.labels {
-		p := &ofLabels[i]
-		onSale := !l.Archived && string(l.Currency) == c.code
+		p := &g.ofLabels[i]
+		onSale := !l.Archived && string(l.Currency) == c.code && c.inDepartment(l.Department)
 		if !onSale && *p == (pair{}) {
 			continue
 		}
@@ -66,12 +88,11 @@ func (c inCurrency) goods() ([]Article, []Department) {
 		a.Quantity, a.Before.Quantity = new(p[0].N.Short()), new(p[1].N.Short())
 		articles = append(articles, a)
 	}
-	departments := []Department{}
-	for name, p := range ofDepartments {
-		departments = append(departments, Department{name, c.compared(p)})
+	r.Articles, r.FreeLines, r.Departments = Ranked(articles, ByTotal), g.freeLines, []Department{}
+	for name, p := range g.ofDepartments {
+		r.Departments = append(r.Departments, Department{name, c.compared(p)})
 	}
-	slices.SortFunc(departments, func(a, b Department) int { return cmp.Or(b.Total.Cmp(a.Total), cmp.Compare(a.Name, b.Name)) })
-	return Ranked(articles, ByTotal), departments
+	slices.SortFunc(r.Departments, func(a, b Department) int { return cmp.Or(b.Total.Cmp(a.Total), cmp.Compare(a.Name, b.Name)) })
 }
 
 // The measures by which articles are ranked.
@@ -95,21 +116,29 @@ func Ranked(articles []Article, by string) []Article {
 		}
 		return *f.Profit
 	}
-	order := make([]*Article, 0, len(articles))
-	for i, a := range articles {
+	type measured struct {
+		now, before money.Amount
+		article     *Article
+	}
+	order := make([]measured, 0, len(articles))
+	for i := range articles {
+		a := &articles[i]
 		if by != ByProfit || a.Profit != nil || a.Unsold() {
-			order = append(order, &articles[i])
+			order = append(order, measured{measure(&a.Figures), measure(&a.Before), a})
 		}
 	}
-	slices.SortFunc(order, func(a, b *Article) int {
-		if now := measure(&b.Figures).Cmp(measure(&a.Figures)); now != 0 {
-			return now
+	slices.SortFunc(order, func(a, b measured) int {
+		switch {
+		case !a.now.Equal(b.now):
+			return b.now.Cmp(a.now)
+		case !a.before.Equal(b.before):
+			return a.before.Cmp(b.before)
 		}
-		return cmp.Or(measure(&a.Before).Cmp(measure(&b.Before)), cmp.Compare(a.SKU, b.SKU))
+		return cmp.Compare(a.article.SKU, b.article.SKU)
 	})
 	ranked := make([]Article, len(order))
-	for i, a := range order {
-		ranked[i] = *a
+	for i, m := range order {
+		ranked[i] = *m.article
 	}
 	return ranked
 }

@@ -18,6 +18,8 @@ type Query struct {
 	report.Period
 	Costs bool // its reader may see costs and profit
 	Goods bool // it has articles and departments, which cost most of its time
+
+	Department *string // if it is not nil, the goods are only those that were sold in this department
 }
 
 // Report is the sales of a period.
@@ -35,6 +37,7 @@ type InCurrency struct {
 	SoFar       *Figures     `json:"before_so_far,omitempty"`
 	Steps       []Step       `json:"steps"`
 	Articles    []Article    `json:"articles"` // by their total, with those that have sold nothing
+	FreeLines   money.Amount `json:"-"`        // their total; they count for no article, and for the department ""
 	Departments []Department `json:"departments"`
 	Cashiers    []Cashier    `json:"cashiers"`
 	CashierDays []CashierDay `json:"cashier_days"`
@@ -127,8 +130,10 @@ func Read(tx *store.Tx, q Query) (Report, error) {
 		return r, err
 	}
 	currencies := map[string]bool{}
-	for _, row := range slices.Concat(slices.Concat(x.steps...), x.before, x.articles) {
-		currencies[row.Currency] = true
+	for _, rows := range append([]sums{x.before, x.articles}, x.steps...) {
+		for i := range rows {
+			currencies[rows[i].Currency] = true
+		}
 	}
 	for _, code := range slices.Sorted(maps.Keys(currencies)) {
 		r.Sales = append(r.Sales, inCurrency{&x, code, till.Currency(code).Zero()}.report())
@@ -176,7 +181,7 @@ func (c inCurrency) report() InCurrency {
 		}
 		r.Steps = append(r.Steps, Step{c.begin(i), Compared{c.sold(step), c.sold(before)}})
 	}
-	r.Articles, r.Departments = c.goods()
+	c.addGoods(&r)
 	return r
 }
 

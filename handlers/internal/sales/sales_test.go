@@ -106,14 +106,26 @@ func TestWebLinesWithoutAPriceOrWithADiscount(t *testing.T) {
 	s.reads(s.report(report.Day, "").Figures, "36.00 36.00 0.00 6.00")
 }
 
-// A match brings the line's orders in. The article had no cost when they came.
+func TestOrderCountsForNoYoungerArticle(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	const lines = `{"sku":"A","quantity":1,"price":"17.40"},{"sku":"B","quantity":1,"price":"20"}`
+	s.order("summed before", "37.40", lines)
+	s.sum()
+	s.order("summed after", "37.40", lines)
+	s.article("B", "20", "15", "0")
+	s.reads(s.report(report.Day, "").Figures, "34.80 30.00 0.00 10.00")
+	s.update((*store.Tx).DropIndex)
+	s.reads(s.report(report.Day, "").Figures, "34.80 30.00 0.00 10.00")
+}
+
 func TestMatchedLineCounts(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
+	s.article("B", "20", "15", "0")
 	s.order("W", "40", `{"sku":"web-b","quantity":2,"price":"20"}`)
 	s.carryOut()
 	s.sum()
-	s.article("B", "20", "15", "0")
 	s.update(func(tx *store.Tx) error {
 		lines, err := tx.UnmatchedLines(store.LineOpen, 0, 1)
 		if err != nil {
@@ -122,7 +134,21 @@ func TestMatchedLineCounts(t *testing.T) {
 		_, err = tx.MatchLine(lines[0].ID, store.LineMatch{SKU: "B"}, "test")
 		return err
 	})
-	s.reads(s.report(report.Day, "").Articles[0].Figures, "40.00 40.00 40.00 <nil>")
+	s.reads(s.report(report.Day, "").Articles[0].Figures, "40.00 40.00 0.00 10.00")
+}
+
+func TestDepartmentsListAddsUpToItsTotal(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.put(till.ArticleForm{SKU: "B", Name: "B", Price: "20", Department: "Drinks"})
+	s.sell(till.Cash, `{"sku":"A"},{"sku":"B"},{"name":"Copies","price":"5"}`)
+	s.put(till.ArticleForm{SKU: "B", Name: "B", Price: "20", Department: "Beer"})
+	s.sell(till.Cash, `{"sku":"B","quantity":"2"}`)
+	for department, want := range map[string]string{"Drinks": "20.00: B 20.00, free 0.00", "Beer": "40.00: B 40.00, free 0.00", "": "22.40: A 17.40, free 5.00"} {
+		in := s.read(Query{Period: s.period(report.Day, ""), Goods: true, Department: &department}).Sales[0]
+		s.same(fmt.Sprint(len(in.Departments), len(in.Articles)), "1 1")
+		s.same(fmt.Sprintf("%v: %s %v, free %v", in.Departments[0].Total, in.Articles[0].SKU, in.Articles[0].Total, in.FreeLines), want)
+	}
 }
 
 func TestBestAndWorstSellers(t *testing.T) {
@@ -244,6 +270,32 @@ func TestPeriodsOfAnyLength(t *testing.T) {
 		if _, err := s.period(report.Day, "").Through(end, s.clock()); err == nil {
 			t.Errorf("a period may end on %s", end)
 		}
+	}
+}
+
+// Months are read from those of UTC, which begin at other hours than the shop's.
+func TestMonthHasTheSalesOfItsOwnHours(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	var sold []time.Time
+	for _, first := range []time.Month{time.April, time.May} {
+		for hours := -16; hours <= 16; hours++ {
+			at := time.Date(2026, first, 1, hours, 20, 0, 0, time.UTC)
+			s.now.Store(at.UnixMilli())
+			s.sell(till.Cash, fmt.Sprintf(`{"sku":"A","quantity":"%d"}`, 1+len(sold)))
+			sold = append(sold, at)
+		}
+	}
+	s.sum()
+	for _, minutes := range []int{-12 * 60, -6 * 60, 0, 5*60 + 45, 14 * 60} {
+		s.zone = time.FixedZone("shop", minutes*60)
+		want := 0
+		for i, at := range sold {
+			if at.In(s.zone).Month() == time.April {
+				want += 1 + i
+			}
+		}
+		s.same(s.report(report.Month, "2026-04-15").Articles[0].Quantity, fmt.Sprint(want))
 	}
 }
 

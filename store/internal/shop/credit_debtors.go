@@ -21,6 +21,7 @@ type Debtor struct {
 type Debt struct {
 	At     int64
 	Amount money.Amount
+	Noted  bool // by a person, such as from a notebook, so it may be older than At
 }
 
 // Since is the time of the oldest debt.
@@ -116,6 +117,6 @@ func (w *debtWalk) pass(e Entry) error {
 	}
 	delete(w.later, e.OrderID)
 	open := money.Min(amount, w.left)
-	w.Debts, w.left = append(w.Debts, Debt{e.At, open}), w.left.Sub(open)
+	w.Debts, w.left = append(w.Debts, Debt{e.At, open, e.Kind == EntryCharge}), w.left.Sub(open)
 	return nil
 }

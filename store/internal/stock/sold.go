@@ -2,6 +2,7 @@ package stock
 
 import (
 	"encoding/json"
+	"strings"
 
 	"comanda/schema/money"
 	"comanda/schema/till"
@@ -81,15 +82,16 @@ func IDsOfSold(tx *Tx, lines []SoldAs) ([]string, error) {
 
 // Former is an article as it was when an order was decided. It has only its currency, cost, department and taxes.
 type Former struct {
-	ID string // "" if the line names no article
+	ID string // "" if the line named no article then
 	till.Article
 }
 
-// An article that is younger than the order had no cost then.
-const sqlFormer = `SELECT a.currency, CASE WHEN a.added_seq < $2 THEN coalesce(f.cost, a.cost) ELSE '' END, coalesce(f.department, a.department),
+// It finds no article that is younger than the order. Adding an article does not have older orders summed again, so they
+// would count for it only after a recount.
+const sqlFormer = `SELECT a.currency, coalesce(f.cost, a.cost), coalesce(f.department, a.department),
 	coalesce(f.tax_rate, a.tax_rate), coalesce(f.first_tax_rate, a.first_tax_rate)
 	FROM articles AS a LEFT JOIN former_articles AS f ON f.article = a.id
-	AND f.last_order = (SELECT min(last_order) FROM former_articles WHERE article = $1 AND last_order >= $2) WHERE a.id = $1`
+	AND f.last_order = (SELECT min(last_order) FROM former_articles WHERE article = $1 AND last_order >= $2) WHERE a.id = $1 AND +a.added_seq < $2`
 
 func scanFormer(scan func(...any) error, a *till.Article) error {
 	var cost, rate, firstRate string
@@ -117,8 +119,11 @@ func AsOfOrder(tx *Tx, lines []SoldAs, seq int64) ([]Former, error) {
 		if id == "" {
 			return f, nil
 		}
-		f.ID = id
-		f.Article, _, err = engine.First(tx.sql, sqlFormer, []any{id, seq}, scanFormer)
+		var existed bool
+		f.Article, existed, err = engine.First(tx.sql, sqlFormer, []any{id, seq}, scanFormer)
+		if existed {
+			f.ID = id
+		}
 		return f, err
 	})
 }
@@ -130,13 +135,23 @@ type ArticleLabel struct {
 	Archived                  bool
 }
 
-const sqlLabels = `SELECT id, sku, name, department, currency, archived FROM articles`
+// A report reads all articles, and the driver takes longer for each further column than the database for a row. So the
+// fields come as one text. Only the last may have a tab.
+const sqlLabels = `SELECT CAST(archived AS TEXT) || $1 || currency || $1 || id || $1 || sku || $1 || department || $1 || name FROM articles`
+
+func scanLabel(scan func(...any) error, a *ArticleLabel) error {
+	var archived, rest string
+	err := scan(&rest)
+	for _, field := range []*string{&archived, (*string)(&a.Currency), &a.ID, &a.SKU, &a.Department} {
+		*field, rest, _ = strings.Cut(rest, "\t")
+	}
+	a.Archived, a.Name = archived != "0", rest
+	return err
+}
 
 // ArticleLabels lists all articles, in no order.
 func (tx *Tx) ArticleLabels() ([]ArticleLabel, error) {
-	return engine.Collect(tx.sql, sqlLabels, nil, func(scan func(...any) error, a *ArticleLabel) error {
-		return scan(&a.ID, &a.SKU, &a.Name, &a.Department, (*string)(&a.Currency), &a.Archived)
-	})
+	return engine.Collect(tx.sql, sqlLabels, []any{"\t"}, scanLabel)
 }
 
 const sqlCodesOnSale = `SELECT id, sku FROM articles WHERE id IN (SELECT value FROM json_each($1, '$')) AND +archived = 0`

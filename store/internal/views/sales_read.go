@@ -19,14 +19,22 @@ const sqlSalesSums = `SELECT sums FROM sales_sums WHERE span = $1 AND quarter >=
 
 func (tx *Tx) sumTopic(topic string, from, to int64) ([]SalesRow, error) {
 	first, end := shop.QuarterOf(from), shop.QuarterOf(to)
-	all := sums{}
+	all, takenOut := sums{}, sums{}
 	var u unsummed
-	pieces := cover(first, end, shop.TotalSpans)
-	err := tx.Together(engine.Into(&u, tx.unsummed), func() error {
-		return tx.sql.ForAll(len(pieces), func(i int) error { return tx.addTexts(all, sqlSalesSums, append(pieces[i], topic)...) })
-	})
+	runs := runsBetween(first, end)
+	readRun := func(i int) error {
+		into := all
+		if runs[i].takenOut {
+			into = takenOut
+		}
+		return tx.addTexts(into, sqlSalesSums, append(runs[i].bounds, topic)...)
+	}
+	err := tx.Together(engine.Into(&u, tx.unsummed), func() error { return tx.sql.ForAll(len(runs), readRun) })
 	if err != nil {
 		return nil, err
+	}
+	for key, f := range takenOut {
+		all.add(key, f.neg())
 	}
 	for place, some := range u.changes {
 		if place.Topic == topic && first <= place.Quarter && place.Quarter < end {
@@ -79,6 +87,23 @@ func (tx *Tx) SoldSince(skus []string, since int64) (map[string]money.Amount, er
 		bySKU[sku] = sold[id]
 	}
 	return bySKU, err
+}
+
+const sqlFirstSummed = `SELECT quarter FROM sales_sums WHERE topic = '` + ofArticles + `' AND span = 1 ORDER BY quarter LIMIT 1`
+
+// FirstSaleAt is the time at which the sales' figures begin, or EndOfTime if there are none.
+func (tx *Tx) FirstSaleAt() (int64, error) {
+	first := int64(shop.LastQuarter + 1)
+	var u unsummed
+	if err := tx.Together(engine.Into(&u, tx.unsummed), tx.find(sqlFirstSummed, nil, &first)); err != nil {
+		return 0, err
+	}
+	for place := range u.changes {
+		if place.Topic == ofArticles {
+			first = min(first, place.Quarter)
+		}
+	}
+	return first * shop.QuarterMS, nil
 }
 
 // BestSold lists the codes of the articles of which most was sold since a time, the best first. It leaves out archived ones.

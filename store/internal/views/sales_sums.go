@@ -12,8 +12,8 @@ import (
 	"comanda/store/internal/shop"
 )
 
-// The sales sums hold what each article and each person has sold, for the spans of the totals. A span has thousands of
-// articles, so its sums are lines of one text, which Go adds many times faster than SQL would add rows.
+// The sales sums hold what each article and each person has sold, for the spans of the totals and for months. A span has
+// thousands of articles, so its sums are lines of one text, which Go adds many times faster than SQL would add rows.
 
 // The topics of the sums. A chart reads only the small one.
 const (

@@ -86,8 +86,8 @@ func (s *salesStep) read(tx *Tx) error {
 	}
 	spans := placedSums{}
 	for place, some := range s.changes {
-		for _, span := range shop.TotalSpans {
-			spans.at(sumPlace{place.Topic, span, place.Quarter - place.Quarter%span}).addAll(some)
+		for _, span := range spansAround(place.Topic, place.Quarter) {
+			spans.at(span).addAll(some)
 		}
 	}
 	s.parts, err = engine.Map(tx.sql, spans.places(), func(place sumPlace) (sumPart, error) { return tx.nextPart(place, spans[place]) })
