@@ -19,6 +19,7 @@ import (
 type articleView struct {
 	Article     *till.Article // nil for a new one
 	Form        till.ArticleForm
+	Shown       string // see shownForm
 	Cost        costField
 	Departments []string
 	ID          string // of a new one's form
@@ -96,7 +97,7 @@ func (c *Console) showArticle(v *visit, sku string, s articleView) error {
 	if s.Problem != "" {
 		status = http.StatusUnprocessableEntity
 	} else if s.Article != nil {
-		s.Form = s.Article.Form()
+		s.Form, s.Shown = s.Article.Form(), shownForm(*s.Article, shop)
 	}
 	s.Cost.show(shop, s.Article, s.Problem != "")
 	return v.show(status, "article", sheet{Title: title, Path: articlePath(sku), Body: s})
@@ -118,7 +119,8 @@ func (c *Console) saveArticle(v *visit) error {
 	if err != nil {
 		return err
 	}
-	s := articleView{Form: readArticleForm(f), Cost: readCostField(f), ID: f.Get("id"), CountID: f.Get("count"), First: strings.TrimSpace(f.Get("stock")), Back: f.Get("back")}
+	s := articleView{Form: readArticleForm(f), Shown: f.Get("shown"), Cost: readCostField(f), ID: f.Get("id"), CountID: f.Get("count"),
+		First: strings.TrimSpace(f.Get("stock")), Back: f.Get("back")}
 	var a till.Article
 	who, sku := v.who(), s.Form.SKU
 	if s.ID != "" {
@@ -223,11 +225,12 @@ func isRepeat(was, a till.Article) bool {
 
 // change saves the form of a known article.
 func (s articleView) change(tx *store.Tx, who string) (till.Article, error) {
-	f := s.Form
-	was, _, err := tx.Article(f.SKU)
+	was, _, err := tx.Article(s.Form.SKU)
 	if err != nil {
 		return was, err
 	}
+	s.keepUntouched(was)
+	f := s.Form
 	a, err := f.Over(was)
 	if err != nil {
 		return a, err
