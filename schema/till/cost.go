@@ -41,7 +41,7 @@ func (t Typed) Cost(c Currency) (money.Amount, error) {
 	case t.isBarcode():
 		return n, t.AsScan()
 	case !ok || n.Places() > c.costPlaces() || n.Above(mostAmount) || mayBeThousands:
-		return n, Refuse(BadAmount, string(t), "", "%.40q is no cost in %s: write it like %s, without a sign for the thousands", t, c, money.Whole(1250).Like(c.Zero()))
+		return n, Refuse(BadAmount, string(t), "", "%.40q is no cost in %s: write it like %s, without a minus and without a sign for the thousands", t, c, money.Whole(1250).Like(c.Zero()))
 	}
 	return c.asCost(n), nil
 }

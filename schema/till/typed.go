@@ -74,7 +74,7 @@ func (t Typed) Money(c Currency) (money.Amount, error) {
 	case t.isBarcode():
 		return n, t.AsScan()
 	case !ok || n.Places() > c.places() || n.Above(mostAmount) || (c.places() < 3 && perhapsGroup.MatchString(string(t))):
-		return n, Refuse(BadAmount, string(t), "", "%.40q is no amount in %s: write it like %s, without a sign for the thousands", t, c, money.Whole(1250).Like(c.Zero()))
+		return n, Refuse(BadAmount, string(t), "", "%.40q is no amount in %s: write it like %s, without a minus and without a sign for the thousands", t, c, money.Whole(1250).Like(c.Zero()))
 	}
 	return n.Like(c.Zero()), nil
 }

@@ -77,14 +77,23 @@ const readStart = newest(() => readTiles(), showStart);
 const tilesLast = 60 * 1000;
 const rereadStart = newest(() => readTiles(), (fresh, askedFor) => askedFor === department && showStart(fresh), () => {});
 
+function chooseDepartment(name) {
+  department = name;
+  clearScan();
+  readStart();
+}
+
+// More departments than this are a list to choose from, since a strip shows only three or four at a time.
+const mostTabs = 8;
+
 function showDepartments(names) {
-  const tabOf = (name) => button(name || say("till.sell.all"), () => {
-    department = name;
-    clearScan();
-    readStart();
-  }, { "aria-pressed": String(name === department) });
-  const all = names.length || department ? ["", ...names] : [];
-  redraw(byId("departments"), all, (name) => JSON.stringify([name, name === department]), tabOf);
+  const labelOf = (name) => name || say("till.sell.all");
+  const tabOf = (name) => button(labelOf(name), () => chooseDepartment(name), { "aria-pressed": String(name === department) });
+  const listOf = (all) => h("select", { "aria-label": say("till.sell.departments"), change: (e) => { chooseDepartment(e.target.value); scan.focus(); } },
+    all.map((name) => h("option", { value: name, selected: name === department }, labelOf(name))));
+  const all = names.length || department ? ["", ...[...names].sort(new Intl.Collator(till.dataset.region).compare)] : [];
+  if (names.length > mostTabs) redraw(byId("departments"), [all], () => JSON.stringify(all), listOf);
+  else redraw(byId("departments"), all, (name) => JSON.stringify([name, name === department]), tabOf);
 }
 
 function endSearch() {
