@@ -30,7 +30,8 @@ func TestLowArticlesByUrgency(t *testing.T) {
 	}
 	reads(t, strings.Join(listed, " "), "Elote Durazno Cerillos Bicarbonato Alpiste")
 
-	c.get("/articles/export?show=low").wants(200, "L3,Cerillos,,5,5,10,15,by the piece\nL2,Bicarbonato,,4,5,1,120,")
+	// The shop has traded for one day, which sets the pace.
+	c.get("/articles/export?show=low").wants(200, "L3,Cerillos,,5,5,10,1,by the piece\nL2,Bicarbonato,,4,5,1,4,")
 	reads(t, c.get("/articles/export?show=low&department=%3DFruta").wants(200).body, "\ufeff"+
 		"Code,Name,Department,Stock,Minimum,Sold in 30 days,Days left,Unit\n"+
 		"'7501000000012,Elote,'=Fruta,-1,5,8,,by the piece\n"+

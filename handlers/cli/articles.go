@@ -18,6 +18,7 @@ type articlesImportCmd struct {
 	Currency string   `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none and the shop has none yet."`
 	Tax      string   `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
 	AddTax   bool     `env:"-" help:"Add the tax to the list's prices, which lack it."`
+	Costs    string   `env:"-" placeholder:"with|without" help:"Whether the list's costs are with or without tax. The first answer is remembered as the shop's way."`
 	Shop     string   `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
 	Column   []string `env:"-" sep:"none" placeholder:"FIELD=NAME" help:"The column of a field such as code, name, price, cost or stock; - for none. May be repeated, and is remembered."`
 	IDs      string   `name:"ids" env:"-" placeholder:"follow|ignore" help:"What to do with ids that contradict your articles: follow them, or ignore all ids of another shop's export."`
@@ -36,7 +37,7 @@ func (c *articlesImportCmd) Run(s *session) error {
 	}
 	read := func(columns spreadsheet.Choice) listimport.List[articlelist.Plan] {
 		return articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax, IDs: c.IDs,
-			Columns: columns, SkipOdd: c.SkipOdd})
+			Costs: c.Costs, Columns: columns, SkipOdd: c.SkipOdd})
 	}
 	job := listImport[articlelist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, columns: columns, read: read, changes: s.articleChanges, end: articlesEnd}
 	return job.run(s.ctx, s)

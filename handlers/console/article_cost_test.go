@@ -52,6 +52,37 @@ func TestShopSaysOnceHowItTypesCosts(t *testing.T) {
 	s.costs("J", "")
 }
 
+func TestOpenFormUndoesNoNewerChange(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	put := func(price, cost till.Typed, barcodes ...string) {
+		s.update(func(tx *store.Tx) error {
+			_, _, err := tx.PutArticle(till.ArticleForm{SKU: "J", Name: "Jabón", Price: price, Cost: cost, Currency: "MXN", TaxRate: "16", Barcodes: barcodes}, "test")
+			return err
+		})
+	}
+	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(true, "test") })
+	put("17.40", "10")
+	form := s.get(articlePath("J")).filled("name", "Jabón de olor", "price", "17.40", "cost", "11.60", "currency", "MXN", "tax", "16", "costs", "with", "shops-costs", "with")
+	put("20", "12.50", "10001")
+	s.do("POST", "/article", form).wants(303)
+	s.get(articlePath("J")).wants(200, "Jabón de olor", `name="price" value="20.00"`, `name="cost" value="14.50"`, ">10001</textarea>")
+	form.Set("price", "21")
+	s.do("POST", "/article", form).wants(303)
+	s.get(articlePath("J")).wants(200, `name="price" value="21.00"`, `name="cost" value="14.50"`)
+}
+
+func TestPriceBelowItsCostIsNamed(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error {
+		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "V", Name: "Vino", Price: "100", Cost: "60", Currency: "MXN"}, "test")
+		return err
+	})
+	saved := s.do("POST", "/articles", url.Values{"sku": {"V"}, "shown": {"100.00"}, "price": {"1"}}).wants(303)
+	saved.follow().wants(200, "1 price is changed", "“Vino” now sells for less than it costs")
+}
+
 func TestStockIsKeptAgainWithACount(t *testing.T) {
 	t.Parallel()
 	s := shopWithWater(t)

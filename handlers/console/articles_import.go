@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"comanda/handlers/internal/articlelist"
 	"comanda/handlers/internal/listimport"
@@ -14,25 +15,41 @@ import (
 
 type articlesImportView struct {
 	listView[articlelist.Plan]
-	Options articlelist.Options
-	Shops   []string
-	AsksIDs bool
-	Saved   int // the articles of a list that is not saved as a whole
-	Changes clipped[articlelist.Change]
-	Skipped clipped[string]
+	Options   articlelist.Options
+	Shops     []string
+	AsksIDs   bool
+	AsksCosts bool // whether they include tax
+	Saved     int  // the articles of a list that is not saved as a whole
+	Unsaved   int  // see unsavedArticles
+	Changes   clipped[articlelist.Change]
+	Skipped   clipped[string]
 }
 
 func (c *Console) articlesImportPage(v *visit) error {
 	var s articlesImportView
 	err := v.view(func(tx *store.Tx) error {
 		usual, err := usualCurrency(tx)
+		if err != nil {
+			return err
+		}
 		s.Asks = usual == ""
+		s.Unsaved, err = unsavedArticles(tx)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	return v.show(http.StatusOK, "articles_import", sheet{Body: s})
+}
+
+// unsavedArticles is how many articles an interrupted import has left out. A week later the owner has done without them.
+func unsavedArticles(tx *store.Tx) (int, error) {
+	const week = 7 * 24 * time.Hour
+	left, at, err := tx.ImportLeft()
+	if tx.Now()-at > week.Milliseconds() {
+		left = 0
+	}
+	return left, err
 }
 
 // articleQuestions are the notes, and the faults of odd rows, that the form of choices answers.
@@ -43,7 +60,7 @@ func (c *Console) importArticles(v *visit, file *upload) error {
 	defer makeRoom(file)()
 	f := file.Fields
 	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
-		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids")}
+		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids"), Costs: f.Get("costs")}
 	opt.SkipOdd = true
 	var list articlelist.List
 	read := func(columns spreadsheet.Choice) listimport.List[articlelist.Plan] {
@@ -77,6 +94,7 @@ func (c *Console) importArticles(v *visit, file *upload) error {
 	}
 	hasQuestion := slices.ContainsFunc(articleQuestions, slices.Concat(p.Odd, p.Notes).Has)
 	page.Asks = !p.Applied && (hasQuestion || len(p.Faults) > 0)
+	page.AsksCosts = p.Doubts.Has(articlelist.CostsUnsaid)
 	page.AsksIDs = opt.IDs != "" || p.Faults.Has(articlelist.OtherShop) || p.Faults.Has(articlelist.IDOfAnother)
 	return v.show(page.status(), "articles_import", sheet{Path: "/articles/import", Body: page})
 }

@@ -44,11 +44,13 @@ type articlesHead struct {
 	KeepsStock  bool
 	Shop        till.Shop
 	Empty       bool // the shop has no articles yet
+	Unsaved     int  // see unsavedArticles
 }
 
 func (h *articlesHead) read(tx *store.Tx) error {
 	return tx.Together(
 		func() (err error) { h.KeepsStock, err = tx.KeepsStock(); return err },
+		func() (err error) { h.Unsaved, err = unsavedArticles(tx); return err },
 		func() (err error) { h.Departments, err = tx.Departments(); return err },
 		func() (err error) { h.Shop, err = tx.TillShop(); return err })
 }
@@ -132,8 +134,13 @@ func (c *Console) savePrices(v *visit) error {
 	}
 	q, who := readArticleQuery(f), v.who()
 	var changed int
+	var atLoss []string
 	err = c.opt.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
 		changed, err = tx.SetPrices(typed, who)
+		if err != nil {
+			return err
+		}
+		atLoss, err = namesAtLoss(tx, typed)
 		return err
 	})
 	var refused *till.Refusal
@@ -149,7 +156,26 @@ func (c *Console) savePrices(v *visit) error {
 	if changed == 0 {
 		return v.done(q.Path(q.After), v.lang.say("prices.saved_before"))
 	}
-	return v.done(q.Path(q.After), v.lang.say("prices.saved", "N", changed))
+	saved := flash{Text: v.lang.say("prices.saved", "N", changed), Warn: len(atLoss) > 0}
+	for _, name := range atLoss {
+		saved.Notes = append(saved.Notes, v.lang.say("prices.at_loss", "Name", visible(name)))
+	}
+	return v.tell(q.Path(q.After), &saved)
+}
+
+// namesAtLoss names those of the repriced articles that cost more than they sell for.
+func namesAtLoss(tx *store.Tx, typed []store.TypedPrice) (names []string, err error) {
+	var skus []string
+	for _, t := range typed {
+		skus = append(skus, t.SKU)
+	}
+	articles, err := tx.ArticlesWith(skus)
+	for _, sku := range skus {
+		if articles[sku].SellsAtLoss() {
+			names = append(names, articles[sku].Name)
+		}
+	}
+	return names, err
 }
 
 // readTypedPrices returns the prices that the person has changed. The others may have been changed by another user since.

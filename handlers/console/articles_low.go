@@ -38,18 +38,19 @@ func readLow(v *visit, q articleQuery) ([]articlelist.Low, error) {
 	for i, a := range found {
 		skus[i] = a.SKU
 	}
-	since := v.console.opt.DB.Now().Add(-articlelist.RecentDays * 24 * time.Hour).UnixMilli()
+	now := v.console.opt.DB.Now()
+	since := now.Add(-articlelist.RecentDays * 24 * time.Hour).UnixMilli()
 	var sold map[string]money.Amount
-	err = v.view(func(tx *store.Tx) (err error) {
-		sold, err = tx.SoldSince(skus, since)
-		return err
+	var firstSale int64
+	err = v.view(func(tx *store.Tx) error {
+		return tx.Together(store.Into(&firstSale, tx.FirstSaleAt), func() (err error) { sold, err = tx.SoldSince(skus, since); return err })
 	})
 	if err != nil {
 		return nil, err
 	}
 	all := make([]articlelist.Low, len(found))
 	for i, a := range found {
-		all[i] = articlelist.NewLow(a, sold[a.SKU])
+		all[i] = articlelist.NewLow(a, sold[a.SKU], now.Sub(time.UnixMilli(firstSale)))
 	}
 	slices.SortStableFunc(all, articlelist.ByUrgency)
 	return all, nil

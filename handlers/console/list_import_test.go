@@ -35,6 +35,39 @@ func TestListIsCorrectedInItsPreview(t *testing.T) {
 	s.sendFile(path, "file", strings.Join(sheets[0].Header, ",")+"\nB,Pan,1,8,1,mended").wants(200, "as you chose them", "1 new", "8.00")
 }
 
+func TestImportAsksOnceWhetherCostsIncludeTax(t *testing.T) {
+	t.Parallel()
+	const path = "/articles/import"
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error { return tx.BeginSetUp("counter", "MXN", "test") })
+	asked := s.sendFile(path, "file", "sku,name,price,cost,iva\nJ,Jabón,17.40,11.60,16").wants(200, "How does this list give its costs?")
+	asked.never(`name="shown"`)
+	asked.carryOn(path, "costs", "perhaps").wants(422, "“perhaps” does not say")
+	preview := asked.carryOn(path, "costs", "with").wants(200, `value="with" checked`)
+	preview.carryOn(path, "costs", "with", "shown", shownOn(preview)).wants(303)
+	s.costs("J", "10.00")
+	s.sendFile(path, "file", "sku,cost\nJ,23.20").wants(200, "taken to include tax: 1", `name="shown"`).never("How does this list")
+}
+
+func TestPagesTellOfAnInterruptedImport(t *testing.T) {
+	t.Parallel()
+	const path, notice = "/articles/import", "700 articles of the last list are not saved"
+	s := shopWithWater(t)
+	s.update(func(tx *store.Tx) error {
+		mark, err := tx.StockMark()
+		if err != nil {
+			return err
+		}
+		_, _, err = tx.ImportPiece(store.ArticlesPiece{Mark: mark, Left: 700}, "test")
+		return err
+	})
+	s.get("/articles").wants(200, notice)
+	s.get(path).wants(200, notice)
+	preview := s.sendFile(path, "file", "sku,name,price\nJ,Jabón,17.40").wants(200)
+	preview.carryOn(path, "shown", shownOn(preview)).wants(303)
+	s.get("/articles").wants(200).never("not saved")
+}
+
 func TestListOfCustomersHasTheSamePreview(t *testing.T) {
 	t.Parallel()
 	const path = "/credit/import"

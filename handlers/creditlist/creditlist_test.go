@@ -67,6 +67,24 @@ func TestAllFaultsAndNothingHalf(t *testing.T) {
 	b.apply("Ana,5,MXN\nBeto,6,MXN", "", "no row names the columns")
 }
 
+func TestNeitherOfTwoLimitsIsSaved(t *testing.T) {
+	b := newBook(t)
+	p, err := ReadAs([]byte("cliente,limite mxn\nAna,9000\nEva,5\nAna,900"), Choices{SkipOdd: true}).Preview(t.Context(), b.db)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(p.Changes) != 1 || p.Changes[0].CustomerID != "Eva" || len(p.Odd) != 2 {
+		t.Errorf("the changes are %v, and the odd rows %v", p.Changes, p.Odd)
+	}
+}
+
+func TestNewIDTurnsNoTextAround(t *testing.T) {
+	b := newBook(t)
+	for range 2 {
+		b.apply("cliente,limite mxn\nPe\u202edro,100", "Pedro 100.00 MXN")
+	}
+}
+
 func TestCustomersAreFoundAndDoubtsShown(t *testing.T) {
 	b := newBook(t)
 	b.apply("Clave,Cliente,Límite de crédito (MXN)\n007,Doña Lupe,1\nC2,José Peña,2\nC3,Jose Pena,3\nTotal,,6", "007 1.00 MXN, C2 2.00 MXN, C3 3.00 MXN", "looks like “C2”", "row of totals")

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/internal/listimport"
 	"comanda/handlers/order"
 	"comanda/handlers/spreadsheet"
+	"comanda/schema/fold"
 	"comanda/store"
 )
 
@@ -56,6 +57,7 @@ func (p Plan) Summary() listimport.Summary {
 type planner struct {
 	Plan
 	wholeBook
+	skipsOdd  bool
 	currency  string               // of the whole book, or ""
 	similar   map[string]string    // customers' ids by the outlines of their ids and names
 	added     map[string]string    // new customers' ids by the folded text that named them
@@ -101,7 +103,7 @@ func (l List) plan(tx *store.Tx) (*planner, error) {
 }
 
 func (l List) planRows(book wholeBook, leftOut listimport.Places) *planner {
-	p := &planner{wholeBook: book, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
+	p := &planner{wholeBook: book, skipsOdd: l.opt.SkipOdd, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
 	p.Plan = Plan{Faults: slices.Clone(l.report.Faults), Doubts: slices.Clone(l.report.Doubts), Notes: slices.Clone(l.report.Notes), Columns: l.layout.Columns}
 	p.outlineBook()
 	p.chooseSource(l)
@@ -248,6 +250,9 @@ func (p *planner) add(e entry) {
 	switch first, repeated := p.listed[key]; {
 	case repeated && (first.Limit != c.Limit || store.Fold(first.Name) != store.Fold(c.Name)):
 		p.Faults.Add(e.at, contradicts.With(called, first.Place))
+		if p.skipsOdd { // else the first row would be saved, although the second may be the right one
+			p.Faults.Add(first.Place, contradicts.With(called, e.at))
+		}
 	case repeated:
 		p.Notes.Add(e.at, repeats.With(called, first.Place))
 	case c.Limit == c.LimitBefore && c.Name == c.NameBefore:
@@ -281,9 +286,10 @@ func (p *planner) customer(e entry, found []store.Customer) Change {
 }
 
 func (p *planner) newCustomer(e entry, called string) Change {
-	folded := store.Fold(called)
-	if p.isAtSource(e.id) {
-		folded = called
+	folded := called
+	if !p.isAtSource(e.id) { // the id is made of a name, and stands in its place in downloads
+		called = fold.Seen(called)
+		folded = store.Fold(called)
 	}
 	p.added[folded] = cmp.Or(p.added[folded], called)
 	c := Change{Place: e.at, CustomerID: p.added[folded]}

@@ -2,6 +2,7 @@ package articlelist
 
 import (
 	"cmp"
+	"context"
 	"regexp"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/schema/till"
+	"comanda/store"
 )
 
 // amount is a price or a cost as a cell has it. What $45.000 is depends on the currency, which may be the shop's.
@@ -28,6 +30,12 @@ func (a amount) in(c till.Currency) reading {
 	}
 	return a.usual
 }
+
+// The values of Options.Costs.
+const (
+	CostsWithTax    = "with"
+	CostsWithoutTax = "without"
+)
 
 // taxBasis says whether the costs of a column include tax.
 type taxBasis int
@@ -51,7 +59,11 @@ func (r *reader) basisOfCosts() taxBasis {
 	switch {
 	case saysWithTax.MatchString(heading):
 		return withTax
-	case saysWithoutTax.MatchString(heading) || r.opt.AddTax:
+	case saysWithoutTax.MatchString(heading):
+		return withoutTax
+	case r.opt.Costs == CostsWithTax:
+		return withTax
+	case r.opt.Costs == CostsWithoutTax || r.opt.AddTax:
 		return withoutTax
 	}
 	return asTheShopTypes
@@ -198,6 +210,23 @@ func (p *planner) setCost(e entry, a *till.Article) (ok bool) {
 	p.count(costsWithTax, e, shop.CostsWithTax)
 	p.count(costsWithoutTax, e, !shop.CostsWithTax)
 	isTaxed := !a.TaxRate.IsZero() || !a.FirstTaxRate.IsZero()
-	p.count(costsUnsaid, e, isTaxed && e.costBasis == asTheShopTypes && !shop.CostsSaid)
+	p.count(CostsUnsaid, e, isTaxed && e.costBasis == asTheShopTypes && !shop.CostsSaid)
 	return true
+}
+
+// rememberCosts makes a person's word on the list's costs the shop's way to type them, unless the shop has one.
+func (l List) rememberCosts(ctx context.Context, db *store.DB, who string) error {
+	if l.opt.Costs == "" {
+		return nil
+	}
+	return db.Update(ctx, func(tx *store.Tx) error {
+		shop, err := tx.TillShop()
+		if err != nil {
+			return err
+		}
+		if shop.CostsSaid {
+			return nil
+		}
+		return tx.SetCostsWithTax(l.opt.Costs == CostsWithTax, who)
+	})
 }

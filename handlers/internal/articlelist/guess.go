@@ -22,8 +22,10 @@ var hints = map[field]hint{
 		regexp.MustCompile(`categ|depart|famil|grup|group|marca|brand|prove|suppl|vendor|manufact|opcion|option|atribu|attribu|ima?g|file|uni[dt]|tax|client|custom|user|seo`)},
 	price: {regexp.MustCompile(`precio|price|pvp|prix|preco|preis|prezzo|mrp`),
 		regexp.MustCompile(`cost|compra|purchas|buy|prove|suppl|mayor|wholesale|siniva|sinimp|masiva|antes|without|exc|net|cent|oferta|desc|disc|compar|anterior|old|total|min|max|id$`)},
-	cost:    {regexp.MustCompile(`cost|custo$|compra$|purchaseprice`), regexp.MustCompile(`total|envio|ship|flete|centro|center|margen|margin|id$|ultimacompra|fecha|unidad|factor|cant`)},
-	barcode: {regexp.MustCompile(`barra|barcode|gtin|^ean|^upc`), regexp.MustCompile(`tipo|type|symb|format|caja|case`)},
+	cost:     {regexp.MustCompile(`cost|custo$|compra$|purchaseprice`), regexp.MustCompile(`total|envio|ship|flete|centro|center|margen|margin|id$|ultimacompra|fecha|unidad|factor|cant`)},
+	minimum:  {regexp.MustCompile(`(inv|stock|exist)\w*min|min\w*(inv|stock|exist)`), regexp.MustCompile(`admin|termin|precio|price`)},
+	byWeight: {regexp.MustCompile(`granel|byweight|porpeso`), regexp.MustCompile(`precio|price|cost`)},
+	barcode:  {regexp.MustCompile(`barra|barcode|gtin|^ean|^upc`), regexp.MustCompile(`tipo|type|symb|format|caja|case`)},
 }
 
 // weighValues changes the columns whose values contradict their headings, and doubts those that it can't change.
@@ -35,6 +37,9 @@ func (c *columns) weighValues(s spreadsheet.Sheet) {
 		} else {
 			g.seek(f)
 		}
+	}
+	if !g.has(byWeight) {
+		g.seek(byWeight)
 	}
 	g.weighTax()
 	g.weighFirstTax()

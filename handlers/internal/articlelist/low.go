@@ -2,6 +2,7 @@ package articlelist
 
 import (
 	"cmp"
+	"time"
 
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
@@ -18,11 +19,13 @@ type Low struct {
 	Lasts *money.Amount // days at that pace; nil if it has run out or does not sell
 }
 
-// NewLow takes an article that has a stock, and its sales of the recent days.
-func NewLow(a till.Article, sold money.Amount) Low {
+// NewLow takes an article that has a stock, and its sales of the recent days. A new shop has traded for less time, and its
+// pace is that of the days which it has had.
+func NewLow(a till.Article, sold money.Amount, traded time.Duration) Low {
+	days := min(1+int64(max(traded, 0)/(24*time.Hour)), RecentDays)
 	l := Low{Article: a, Sold: money.Max(sold, money.Amount{}).Short()}
 	if !l.IsOut() && !l.Sold.IsZero() {
-		l.Lasts = new(a.Stock.Of(money.Whole(RecentDays), l.Sold, 0))
+		l.Lasts = new(a.Stock.Of(money.Whole(days), l.Sold, 0))
 	}
 	return l
 }

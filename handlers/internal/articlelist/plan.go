@@ -143,7 +143,7 @@ func (p planner) plan(entries []entry, meanings []meaning, leftOut listimport.Pl
 
 // sumUp turns the tallies into doubts and notes.
 func (p *planner) sumUp() {
-	for _, doubt := range []spreadsheet.Phrase{namesMissing, codesShared, pricesZero, pricesFree, pricesRounded, soldAtLoss, costsForeign, costsUnsaid, trackedAgain} {
+	for _, doubt := range []spreadsheet.Phrase{namesMissing, codesShared, pricesZero, pricesFree, pricesRounded, soldAtLoss, costsForeign, CostsUnsaid, trackedAgain} {
 		if t := p.tallies[doubt]; t.rows > 0 {
 			p.Doubts = append(p.Doubts, doubt.With(t.rows, t.first))
 		}

@@ -30,6 +30,7 @@ type Options struct {
 	Shop     string // whose prices and stock are read, if the file has several; "" means the first
 	Tax      string // the rate of new articles that have none in the file
 	AddTax   bool   // the file's prices lack the tax
+	Costs    string // CostsWithTax or CostsWithoutTax, where their heading does not say it; "" means as the shop types them
 	IDs      string // FollowIDs or IgnoreIDs; with "", an id that contradicts the shop's articles is a fault
 
 	Columns spreadsheet.Choice // by Fields
@@ -62,6 +63,9 @@ func Read(data []byte, opt Options) List {
 	}
 	if !slices.Contains([]string{"", FollowIDs, IgnoreIDs}, opt.IDs) {
 		return List{report: listimport.Refusal(badIDs.With(opt.IDs))}
+	}
+	if !slices.Contains([]string{"", CostsWithTax, CostsWithoutTax}, opt.Costs) {
+		return List{report: listimport.Refusal(badCosts.With(opt.Costs))}
 	}
 	file, report := listimport.Read(data, "articles", strings.Fields(strings.Join(headers[:vendorID], " ")), opt.Columns)
 	rows := 0

@@ -35,6 +35,8 @@ func TestValuesCorrectTheHeadings(t *testing.T) {
 			[]string{"*,Avena,5.00,0,,piece,0%,", "*,Pan,5.00,0,,piece,0%,", "*,Sal,5.00,0,,piece,0%,"}},
 		{"numbers as names, and nothing better", "Nombre,Precio\n501,24\n502,12", "mostly numbers or codes", []string{"*,501,24.00,0,,piece,0%,", "*,502,12.00,0,,piece,0%,"}},
 		{"headings that only hint", "Código,desc_prod,Precio mostrador,Precio mayoreo\nA,Avena,24,20", "“Precio mostrador” is guessed", []string{"A,Avena,24.00,0,,piece,0%,"}},
+		{"a minimum and a weight that only hint", "sku,name,price,dInvMin,dCantMinPP2,is_granel\nA,Frijol,52,3,9,1\nB,Sal,9,2,9,0", "“is_granel” is guessed",
+			[]string{"A,Frijol,52.00,0,3,kilo,0%,", "B,Sal,9.00,0,2,piece,0%,"}},
 		{"tax in money", "sku,name,price,iva\nA,Avena,100,16\nB,Pan,50,8\nC,Sal,25,4\nD,Té,9,0.00", "has no rates of tax",
 			[]string{"A,Avena,100.00,0,,piece,0%,", "B,Pan,50.00,0,,piece,0%,", "C,Sal,25.00,0,,piece,0%,", "D,Té,9.00,0,,piece,0%,"}},
 		{"tax as a flag", "sku,name,price,iva\nA,Avena,100,1\nB,Pan,50,0", "has no rates of tax", []string{"A,Avena,100.00,0,,piece,0%,", "B,Pan,50.00,0,,piece,0%,"}},
@@ -164,8 +166,8 @@ func TestDoubtsOfCostsTaxesAndStock(t *testing.T) {
 	s.apply("sku,name,price,iva,ieps\nD,Vino,90,16,30\nE,Ron,150,16,53\nF,Sidra,70,16,26.5\nG,Pan,8,0,8")
 	s.has("B,Chicle,11.00,0,,piece,16%,", "G,Pan,8.00,0,,piece,0%, / ,,8%,yes", "A,Papas,22.00,0,,piece,16%,", "C,Pastel,33.00,0,,piece,16%,",
 		"E,Ron,150.00,0,,piece,16%, / ,,53%,yes", "F,Sidra,70.00,0,,piece,16%, / ,,26.5%,yes", "D,Vino,90.00,0,,piece,16%, / ,,30%,yes")
-	s.apply("sku,cost\nA,11.60", "If they include it", applied)
-	s.apply("sku,price,track stock\nA,22,N")
+	s.apply("sku,cost\nA,11.60", "Say whether they include it", applied)
+	s.apply("sku,track stock\nA,N", `"changed":["untracked"]`, applied)
 	s.apply("sku,track stock,stock\nA,Y,40", "Count them", applied)
 }
 
@@ -211,6 +213,27 @@ func TestLongListIsSavedInPieces(t *testing.T) {
 		t.Fatalf("the interrupted import ends with %v", err)
 	}
 	s.apply(string(file), `"new":52,"changed":0,"unchanged":1000`, applied)
+}
+
+// interrupted is a list whose import ends before its first piece.
+type interrupted struct{ List }
+
+func (interrupted) Import(context.Context, *store.DB, string, string) (Plan, error) {
+	return Plan{}, context.Canceled
+}
+
+func TestInterruptedImportRemembersItsColumns(t *testing.T) {
+	s := newArticleShop(t)
+	const file = "Code,Name,Price,Special\nA,Avena,20,130"
+	read := func(columns spreadsheet.Choice) listimport.List[Plan] {
+		return interrupted{Read([]byte(file), Options{Currency: "MXN", Columns: columns})}
+	}
+	_, err := listimport.Run(t.Context(), s.db, read, listimport.Request{Columns: spreadsheet.Choice{"price": "Special"}, Write: true})
+	if !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+	s.run(file, nil)
+	s.has("A,Avena,130.00,0,,piece,0%,")
 }
 
 func TestArticleThatIsSetBetweenPieces(t *testing.T) {

@@ -78,8 +78,9 @@ func (r *reader) word(row spreadsheet.Row, f field) string {
 // skip says why a row is no article.
 func (r *reader) skip(row spreadsheet.Row) (why spreadsheet.Remark, skip bool) {
 	filled := 0
-	for f := range vendorID {
-		if row.Cell(r.of[f]...).Text != "" {
+	for f := range fields {
+		isOfArticle := f < vendorID || f == tracked
+		if isOfArticle && row.Cell(r.of[f]...).Text != "" {
 			filled++
 		}
 	}

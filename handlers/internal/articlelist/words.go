@@ -15,6 +15,7 @@ var phrase = spreadsheet.Phrases(catalogues)
 var (
 	NoCurrency  = phrase("no_currency")
 	FirstShop   = phrase("first_shop")
+	CostsUnsaid = phrase("costs_unsaid")
 	NoTax       = phrase("no_tax")
 	OtherShop   = phrase("other_shop")
 	IDOfAnother = phrase("id_of_another")
@@ -47,6 +48,7 @@ var (
 	manyBarcodes  = phrase("many_barcodes")
 	listedTwice   = phrase("listed_twice")
 	idTwice       = phrase("id_twice")
+	badCosts      = phrase("bad_costs")
 	badIDs        = phrase("bad_ids")
 	codeShared    = phrase("code_shared")
 	codeTaken     = phrase("code_taken")
@@ -78,7 +80,6 @@ var (
 	pricesFree     = phrase("prices_free")
 	pricesRounded  = phrase("prices_rounded")
 	soldAtLoss     = phrase("sold_at_loss")
-	costsUnsaid    = phrase("costs_unsaid")
 	trackedAgain   = phrase("tracked_again")
 	costsForeign   = phrase("costs_foreign")
 )
@@ -91,6 +92,7 @@ var fieldWords = map[field]spreadsheet.Phrase{
 	cost:       phrase("the_cost"),
 	stock:      phrase("the_stock"),
 	minimum:    phrase("the_minimum"),
+	byWeight:   phrase("the_weighing"),
 	barcode:    phrase("the_barcode"),
 	department: phrase("the_department"),
 	currency:   phrase("the_currency"),

@@ -36,6 +36,9 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan
 	if !listimport.Confirmed(confirmed, shown) {
 		return confirmed, nil
 	}
+	if err := l.rememberCosts(ctx, db, who); err != nil {
+		return Plan{}, err
+	}
 	rest, saved := confirmed, 0
 	for tries := 1; tries <= mostTries; tries++ {
 		written, err := rest.write(ctx, db, who)
@@ -107,7 +110,7 @@ func (p Plan) write(ctx context.Context, db *store.DB, who string) (written int,
 		if err := ctx.Err(); err != nil {
 			return written, err
 		}
-		piece := store.ArticlesPiece{Changes: changes, Mark: mark, Last: i == len(pieces)-1}
+		piece := store.ArticlesPiece{Changes: changes, Mark: mark, Left: len(p.Changes) - written - len(changes)}
 		var done bool
 		err := db.Accept(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
 			mark, done, err = tx.ImportPiece(piece, who)

@@ -88,13 +88,20 @@ func Run[P Plan](ctx context.Context, db *store.DB, read func(spreadsheet.Choice
 		out.Plan, err = list.Preview(ctx, db)
 		return out, err
 	}
-	out.Plan, err = list.Import(ctx, db, r.Shown, r.Who)
-	if err != nil {
-		return out, err
-	}
 	isNewChoice := file.key != "" && !maps.Equal(chosen, kept)
-	if out.Plan.Summary().Applied && isNewChoice {
-		return out, file.remember(ctx, db, chosen)
+	if isNewChoice {
+		out.Plan, err = list.Preview(ctx, db)
+		if err != nil {
+			return out, err
+		}
+		if !Confirmed(out.Plan, r.Shown) {
+			return out, nil
+		}
+		// Before the first piece: an interrupted import is repeated, and other columns would undo what it has saved.
+		if err := file.remember(ctx, db, chosen); err != nil {
+			return out, err
+		}
 	}
-	return out, nil
+	out.Plan, err = list.Import(ctx, db, r.Shown, r.Who)
+	return out, err
 }

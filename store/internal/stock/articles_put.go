@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"comanda/schema/fold"
 	"comanda/schema/money"
@@ -106,52 +105,6 @@ func (tx *Tx) checkCodes(c ArticleChange) error {
 		}
 	}
 	return nil
-}
-
-const sqlArticleSetSince = `SELECT 1 FROM operator_log WHERE seq > $1 AND act IN ('` + string(outbox.LogArticleSet) + `', '` + string(outbox.LogArticlesImported) + `',
-	'` + string(outbox.LogLineMatched) + `', '` + string(outbox.LogRepriced) + `') LIMIT 1`
-
-// ArticlesPiece is a part of a list's changes. The caller has compared the list with all articles, codes included, outside
-// the transaction, since sales wait for that. Changes between which a code passes must be in one piece.
-type ArticlesPiece struct {
-	Changes []ArticleChange
-	Mark    int64 // the StockMark from before the comparison, or the mark that the piece before has returned
-	Last    bool  // lines of orders that wait for an article are then looked up again
-}
-
-// ImportPiece writes a piece, and returns the mark for the next. If an article was set since the piece's mark, nothing is
-// written and done is false.
-func (tx *Tx) ImportPiece(p ArticlesPiece, who string) (mark int64, done bool, err error) {
-	stale, err := tx.sql.Find(sqlArticleSetSince, []any{p.Mark}, new(int64))
-	if err != nil {
-		return 0, false, err
-	}
-	if stale {
-		return 0, false, nil
-	}
-	changes := slices.Clone(p.Changes) // in the order of the tables' keys, far fewer pages are written
-	slices.SortFunc(changes, func(a, b ArticleChange) int { return strings.Compare(a.SKU, b.SKU) })
-	if err := tx.put(changes, who); err != nil {
-		return 0, false, err
-	}
-	if p.Last {
-		if err := tx.matchAll(); err != nil {
-			return 0, false, err
-		}
-	}
-	err = tx.LogAct(outbox.OperatorAct{Who: who, Code: outbox.LogArticlesImported, Detail: fmt.Sprintf("%d new or changed", len(changes)),
-		Args: outbox.Says("articles", "changed", fmt.Sprint(len(changes)))})
-	if err != nil {
-		return 0, false, err
-	}
-	mark, err = tx.sql.Seq()
-	return mark, err == nil, err
-}
-
-// ImportArticles is ImportPiece for a list that is one piece.
-func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (done bool, err error) {
-	_, done, err = tx.ImportPiece(ArticlesPiece{Changes: changes, Mark: mark, Last: true}, who)
-	return done, err
 }
 
 const (
