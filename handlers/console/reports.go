@@ -148,17 +148,21 @@ func (c *Console) reports(v *visit) (err error) {
 	if s.reportSheet, err = v.newReportSheet("/reports"); err != nil {
 		return err
 	}
+	isDownload := v.QueryParam("format") != ""
 	s.Goods = true
+	if !isDownload {
+		s.Ends = articlesShown
+	}
 	if err := v.view(s.read); err != nil {
 		return err
 	}
-	if v.QueryParam("format") != "" {
+	if isDownload {
 		return v.downloadSales(&s.reportSheet)
 	}
 	for _, in := range s.Sales {
 		p := overviewPart{InCurrency: in, Against: *cmp.Or(in.SoFar, &in.Before), Chart: newSalesChart(in.Steps, s.Step(), v.lang.region)}
 		sold := slices.DeleteFunc(in.Articles, sales.Article.Unsold)
-		p.Unsold = len(in.Articles) - len(sold)
+		p.Unsold = in.Unlisted + len(in.Articles) - len(sold)
 		p.Best = sold[:min(len(sold), articlesShown)]
 		p.Worst = sold[max(len(p.Best), len(sold)-articlesShown):]
 		slices.Reverse(p.Worst)

@@ -28,6 +28,9 @@ type Department struct {
 // pair is the sums of a period and of the one before.
 type pair [2]store.SalesFigures
 
+// sold reports whether the period itself has any figure.
+func (p *pair) sold() bool { return p[0] != store.SalesFigures{} }
+
 func (c inCurrency) compared(p *pair) Compared { return Compared{c.figures(p[0]), c.figures(p[1])} }
 
 // goods are the sums of both periods by article and by department.
@@ -74,14 +77,43 @@ func (c inCurrency) sumGoods() goods {
 	return g
 }
 
+// ends returns the totals that bound the n worst and the n best of the articles that have sold, if others lie between.
+func (g goods) ends(n int) (worst, best money.Amount, hasMiddle bool) {
+	if n == 0 {
+		return worst, best, false
+	}
+	totals := make([]money.Amount, 0, len(g.ofLabels))
+	for i := range g.ofLabels {
+		if g.ofLabels[i].sold() {
+			totals = append(totals, g.ofLabels[i][0].Total)
+		}
+	}
+	if len(totals) <= 2*n {
+		return worst, best, false
+	}
+	slices.SortFunc(totals, money.Amount.Cmp)
+	return totals[n-1], totals[len(totals)-n], true
+}
+
 // addGoods lists every article that is on sale or was sold in either period, and the departments.
 func (c inCurrency) addGoods(r *InCurrency) {
 	g := c.sumGoods()
-	articles := make([]Article, 0, len(c.labels))
-	for i, l := range c.labels {
-		p := &g.ofLabels[i]
+	worst, best, hasMiddle := g.ends(c.Ends)
+	articles := []Article{}
+	if !hasMiddle {
+		articles = slices.Grow(articles, len(c.labels))
+	}
+	for i := range c.labels {
+		l, p := &c.labels[i], &g.ofLabels[i]
 		onSale := !l.Archived && string(l.Currency) == c.code && c.inDepartment(l.Department)
 		if !onSale && *p == (pair{}) {
+			continue
+		}
+		if hasMiddle && !p.sold() {
+			r.Unlisted++
+			continue
+		}
+		if hasMiddle && p[0].Total.Above(worst) && best.Above(p[0].Total) {
 			continue
 		}
 		a := Article{l.SKU, l.Name, l.Department, c.compared(p)}

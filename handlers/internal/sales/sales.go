@@ -20,6 +20,7 @@ type Query struct {
 	Goods bool // it has articles and departments, which cost most of its time
 
 	Department *string // if it is not nil, the goods are only those that were sold in this department
+	Ends       int     // if it is not 0, Articles may lack all but so many of the best sellers and of the worst, which saves time
 }
 
 // Report is the sales of a period.
@@ -37,6 +38,7 @@ type InCurrency struct {
 	SoFar       *Figures     `json:"before_so_far,omitempty"`
 	Steps       []Step       `json:"steps"`
 	Articles    []Article    `json:"articles"` // by their total, with those that have sold nothing
+	Unlisted    int          `json:"-"`        // so many articles have sold nothing, and are not among Articles because of Query.Ends
 	FreeLines   money.Amount `json:"-"`        // their total; they count for no article, and for the department ""
 	Departments []Department `json:"departments"`
 	Cashiers    []Cashier    `json:"cashiers"`

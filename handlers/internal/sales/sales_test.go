@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -135,6 +136,22 @@ func TestMatchedLineCounts(t *testing.T) {
 		return err
 	})
 	s.reads(s.report(report.Day, "").Articles[0].Figures, "40.00 40.00 0.00 10.00")
+}
+
+func TestEndsAreThoseOfTheWholeList(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for i, quantity := range []int{3, 9, 5, 1, 6, 8, 4, 2} {
+		s.article(fmt.Sprint("S", i), "10", "6", "0")
+		s.sell(till.Cash, fmt.Sprintf(`{"sku":"S%d","quantity":"%d"}`, i, quantity))
+	}
+	q := Query{Period: s.period(report.Day, ""), Costs: true, Goods: true}
+	whole := s.read(q).Sales[0]
+	q.Ends = 2
+	ends := s.read(q).Sales[0]
+	s.same(text(ends.Articles), text(slices.Concat(whole.Articles[:2], whole.Articles[6:8])))
+	s.same(text(ends.Departments), text(whole.Departments))
+	s.same(ends.Unlisted, "1")
 }
 
 func TestDepartmentsListAddsUpToItsTotal(t *testing.T) {

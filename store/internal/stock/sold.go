@@ -139,19 +139,25 @@ type ArticleLabel struct {
 // fields come as one text. Only the last may have a tab.
 const sqlLabels = `SELECT CAST(archived AS TEXT) || $1 || currency || $1 || id || $1 || sku || $1 || department || $1 || name FROM articles`
 
-func scanLabel(scan func(...any) error, a *ArticleLabel) error {
-	var archived, rest string
-	err := scan(&rest)
+func (a *ArticleLabel) read(text string) {
+	var archived string
 	for _, field := range []*string{&archived, (*string)(&a.Currency), &a.ID, &a.SKU, &a.Department} {
-		*field, rest, _ = strings.Cut(rest, "\t")
+		*field, text, _ = strings.Cut(text, "\t")
 	}
-	a.Archived, a.Name = archived != "0", rest
-	return err
+	a.Archived, a.Name = archived != "0", text
 }
 
 // ArticleLabels lists all articles, in no order.
 func (tx *Tx) ArticleLabels() ([]ArticleLabel, error) {
-	return engine.Collect(tx.sql, sqlLabels, []any{"\t"}, scanLabel)
+	texts, err := engine.Collect(tx.sql, sqlLabels, []any{"\t"}, engine.ScanText)
+	if err != nil {
+		return nil, err
+	}
+	labels := make([]ArticleLabel, len(texts))
+	for i, text := range texts {
+		labels[i].read(text)
+	}
+	return labels, nil
 }
 
 const sqlCodesOnSale = `SELECT id, sku FROM articles WHERE id IN (SELECT value FROM json_each($1, '$')) AND +archived = 0`
