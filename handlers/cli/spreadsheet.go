@@ -71,6 +71,7 @@ var choiceFlags = map[spreadsheet.Phrase]string{
 	articlelist.FirstShop:       " (--shop NAME)",
 	articlelist.OtherShop:       " (--ids ignore, or follow)",
 	articlelist.IDOfAnother:     " (--ids ignore, or follow)",
+	articlelist.CostsUnsaid:     " (--costs with, or without)",
 	articlelist.NoTax:           " (--tax 16)",
 	reconcile.NoAmountColumn:    " (--column amount=NAME)",
 	reconcile.NoIDColumn:        " (--column reference=NAME)",

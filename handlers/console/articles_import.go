@@ -46,10 +46,13 @@ func (c *Console) articlesImportPage(v *visit) error {
 func unsavedArticles(tx *store.Tx) (int, error) {
 	const week = 7 * 24 * time.Hour
 	left, at, err := tx.ImportLeft()
-	if tx.Now()-at > week.Milliseconds() {
-		left = 0
+	if err != nil {
+		return 0, err
 	}
-	return left, err
+	if tx.Now()-at > week.Milliseconds() {
+		return 0, nil
+	}
+	return left, nil
 }
 
 // articleQuestions are the notes, and the faults of odd rows, that the form of choices answers.

@@ -170,12 +170,15 @@ func namesAtLoss(tx *store.Tx, typed []store.TypedPrice) (names []string, err er
 		skus = append(skus, t.SKU)
 	}
 	articles, err := tx.ArticlesWith(skus)
+	if err != nil {
+		return nil, err
+	}
 	for _, sku := range skus {
 		if articles[sku].SellsAtLoss() {
 			names = append(names, articles[sku].Name)
 		}
 	}
-	return names, err
+	return names, nil
 }
 
 // readTypedPrices returns the prices that the person has changed. The others may have been changed by another user since.

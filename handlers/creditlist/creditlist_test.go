@@ -69,11 +69,11 @@ func TestAllFaultsAndNothingHalf(t *testing.T) {
 
 func TestNeitherOfTwoLimitsIsSaved(t *testing.T) {
 	b := newBook(t)
-	p, err := ReadAs([]byte("cliente,limite mxn\nAna,9000\nEva,5\nAna,900"), Choices{SkipOdd: true}).Preview(t.Context(), b.db)
+	p, err := ReadAs([]byte("cliente,limite mxn\nAna,9000\nEva,5\nAna,900\nAna,9000"), Choices{SkipOdd: true}).Preview(t.Context(), b.db)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(p.Changes) != 1 || p.Changes[0].CustomerID != "Eva" || len(p.Odd) != 2 {
+	if len(p.Changes) != 1 || p.Changes[0].CustomerID != "Eva" || len(p.Odd) != 3 {
 		t.Errorf("the changes are %v, and the odd rows %v", p.Changes, p.Odd)
 	}
 }

@@ -57,13 +57,35 @@ func (p Plan) Summary() listimport.Summary {
 type planner struct {
 	Plan
 	wholeBook
-	skipsOdd  bool
-	currency  string               // of the whole book, or ""
-	similar   map[string]string    // customers' ids by the outlines of their ids and names
-	added     map[string]string    // new customers' ids by the folded text that named them
-	listed    map[[2]string]Change // by customer and currency
-	strangers []string             // the ids of rows whose customers the book lacks
-	unnamed   spreadsheet.Place    // the first row without a currency
+	currency  string                            // of the whole book, or ""
+	similar   map[string]string                 // customers' ids by the outlines of their ids and names
+	added     map[string]string                 // new customers' ids by the folded text that named them
+	listed    map[[2]string]Change              // by customer and currency
+	repeats   map[[2]string][]spreadsheet.Place // the rows that agree with the listed one
+	disputed  []dispute
+	strangers []string          // the ids of rows whose customers the book lacks
+	unnamed   spreadsheet.Place // the first row without a currency
+}
+
+// dispute is a listed limit that a later row contradicts.
+type dispute struct {
+	key [2]string
+	why spreadsheet.Remark
+}
+
+// faultDisputed makes the earlier rows of a disputed limit odd too. Else they would be saved, although the later row may be
+// the right one.
+func (p *planner) faultDisputed() {
+	done := map[[2]string]bool{}
+	for _, d := range p.disputed {
+		if done[d.key] {
+			continue
+		}
+		done[d.key] = true
+		for _, at := range append(p.repeats[d.key], p.listed[d.key].Place) {
+			p.Faults.Add(at, d.why)
+		}
+	}
 }
 
 // Preview is Plan in a transaction of its own.
@@ -103,7 +125,8 @@ func (l List) plan(tx *store.Tx) (*planner, error) {
 }
 
 func (l List) planRows(book wholeBook, leftOut listimport.Places) *planner {
-	p := &planner{wholeBook: book, skipsOdd: l.opt.SkipOdd, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{}}
+	p := &planner{wholeBook: book, similar: map[string]string{}, added: map[string]string{}, listed: map[[2]string]Change{},
+		repeats: map[[2]string][]spreadsheet.Place{}}
 	p.Plan = Plan{Faults: slices.Clone(l.report.Faults), Doubts: slices.Clone(l.report.Doubts), Notes: slices.Clone(l.report.Notes), Columns: l.layout.Columns}
 	p.outlineBook()
 	p.chooseSource(l)
@@ -116,6 +139,9 @@ func (l List) planRows(book wholeBook, leftOut listimport.Places) *planner {
 			rows[e.at] = true
 			p.add(e)
 		}
+	}
+	if l.opt.SkipOdd {
+		p.faultDisputed()
 	}
 	if p.unnamed.Line > 0 && p.currency == "" {
 		p.Faults.Add(p.unnamed, NoCurrency.With())
@@ -250,10 +276,9 @@ func (p *planner) add(e entry) {
 	switch first, repeated := p.listed[key]; {
 	case repeated && (first.Limit != c.Limit || store.Fold(first.Name) != store.Fold(c.Name)):
 		p.Faults.Add(e.at, contradicts.With(called, first.Place))
-		if p.skipsOdd { // else the first row would be saved, although the second may be the right one
-			p.Faults.Add(first.Place, contradicts.With(called, e.at))
-		}
+		p.disputed = append(p.disputed, dispute{key, contradicts.With(called, e.at)})
 	case repeated:
+		p.repeats[key] = append(p.repeats[key], e.at)
 		p.Notes.Add(e.at, repeats.With(called, first.Place))
 	case c.Limit == c.LimitBefore && c.Name == c.NameBefore:
 		p.listed[key], p.Unchanged = c, p.Unchanged+1

@@ -79,7 +79,7 @@ func (r *reader) word(row spreadsheet.Row, f field) string {
 func (r *reader) skip(row spreadsheet.Row) (why spreadsheet.Remark, skip bool) {
 	filled := 0
 	for f := range fields {
-		isOfArticle := f < vendorID || f == tracked
+		isOfArticle := f < vendorID || f == tracked // the fields from vendorID on are those of exports, which fill them in any row
 		if isOfArticle && row.Cell(r.of[f]...).Text != "" {
 			filled++
 		}

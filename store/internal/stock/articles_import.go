@@ -23,7 +23,14 @@ type ArticlesPiece struct {
 // ImportPiece writes a piece, and returns the mark for the next. If an article was set since the piece's mark, nothing is
 // written and done is false.
 func (tx *Tx) ImportPiece(p ArticlesPiece, who string) (mark int64, done bool, err error) {
-	stale, err := tx.sql.Find(sqlArticleSetSince, []any{p.Mark}, new(int64))
+	var stale bool
+	var leftBefore int
+	err = tx.sql.Together(
+		func() (err error) {
+			stale, err = tx.sql.Find(sqlArticleSetSince, []any{p.Mark}, new(int64))
+			return err
+		},
+		func() (err error) { leftBefore, _, err = tx.ImportLeft(); return err })
 	if err != nil {
 		return 0, false, err
 	}
@@ -40,7 +47,7 @@ func (tx *Tx) ImportPiece(p ArticlesPiece, who string) (mark int64, done bool, e
 			return 0, false, err
 		}
 	}
-	if err := tx.logPiece(p, who); err != nil {
+	if err := tx.LogAct(p.logLine(leftBefore, who)); err != nil {
 		return 0, false, err
 	}
 	mark, err = tx.sql.Seq()
@@ -53,26 +60,26 @@ func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (d
 	return done, err
 }
 
-// ofLongList is the subject in the operator log of a piece that others follow, and of the next one that ends an import.
+// ofLongList is the subject of the lines in the operator log that count what an import has left to save. The newest of them
+// holds, so an import that leaves nothing writes one more if the count is above 0.
 const ofLongList = "long list"
 
-func (tx *Tx) logPiece(p ArticlesPiece, who string) error {
+func (p ArticlesPiece) logLine(leftBefore int, who string) outbox.OperatorAct {
 	line := outbox.OperatorAct{Who: who, Code: outbox.LogArticlesImported, Detail: fmt.Sprintf("%d new or changed", len(p.Changes)),
 		Args: outbox.Says("articles", "changed", fmt.Sprint(len(p.Changes)))}
-	leftBefore, _, err := tx.ImportLeft()
-	if err != nil {
-		return err
-	}
 	if p.Left > 0 || leftBefore > 0 {
 		line.Subject, line.Args = ofLongList, line.Args.With("left", strconv.Itoa(p.Left))
 	}
-	return tx.LogAct(line)
+	return line
 }
 
 // ImportLeft is how many changes the newest import has not saved, since it was interrupted or is still running, and the
 // time of its last piece.
 func (tx *Tx) ImportLeft() (left int, at int64, err error) {
 	last, err := tx.LastActOf(ofLongList, outbox.LogArticlesImported)
+	if err != nil {
+		return 0, 0, err
+	}
 	left, _ = strconv.Atoi(last.Args.Get("left")) // without such a line it is 0
-	return left, last.At, err
+	return left, last.At, nil
 }
