@@ -71,7 +71,7 @@ func (c *counts) withPrefix(title, prefix string) group {
 func (c *counts) String() string {
 	var text strings.Builder
 	rest := maps.Clone(c.Of)
-	groups := append(toReach(), c.withPrefix("questions that were needed", neededPrefix), c.withPrefix("questions that were not", needlessPrefix),
+	groups := append(toReach(), group{"at the counter", named("", allScenes...)}, c.withPrefix("questions that were needed", neededPrefix), c.withPrefix("questions that were not", needlessPrefix),
 		group{"pardons", named("", allPardons...)}, group{"broken rules", named("", allRules...)})
 	for _, g := range groups {
 		for _, name := range g.names {

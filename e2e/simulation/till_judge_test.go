@@ -31,6 +31,10 @@ type entry struct {
 		Way    string
 		Amount cents
 	}
+	Lines []struct {
+		Tax      cents
+		FirstTax cents `json:"first_tax"`
+	} `json:"line_items"`
 	Closing struct{ Expected, Difference cents }
 }
 
@@ -53,8 +57,29 @@ func (w *walk) tillAgrees(about string, f figures) {
 
 const mayBeRefused = "by the order's book"
 
+// insist posts a request until it is answered. So often, in per cent, the first answer is lost, and a kill or a power cut
+// may then strike in the middle. first.repeated tells of that.
+func (w *walk) insist(path string, body []byte, headers map[string]string, lost int) (first, last answer) {
+	if !w.calm && w.chance(lost) {
+		if w.chance(15) {
+			w.box.kill(true, false, 1+w.dice.IntN(60))
+		} else if w.chance(15) {
+			w.box.cutPowerAfter(1 + w.dice.IntN(60))
+		}
+		first = w.box.try(http.MethodPost, path, body, headers)
+		w.tellTill("the answer %d is lost", first.status)
+		first.repeated = true
+	}
+	last = w.box.request(http.MethodPost, path, body, headers)
+	w.tellTill("%s %s: %d", path, body, last.status)
+	return first, last
+}
+
+func (a answer) refusesAs(code string) bool {
+	return !a.taken() && bytes.Contains(a.body, []byte(`"code":"`+code+`"`))
+}
+
 // enter asks for a deed until it is answered, and reports whether it was booked. refusal is the code that it must get, or "".
-// Sometimes the first answer is lost, and a kill or a power cut may strike in the middle.
 func (w *walk) enter(d *deed, refusal string) bool {
 	d.body["id"] = w.newID("C")
 	if d.kind != "stock" {
@@ -62,23 +87,11 @@ func (w *walk) enter(d *deed, refusal string) bool {
 		d.body["till"] = d.till
 	}
 	text, _ := json.Marshal(d.body)
-	var first answer
-	if !w.calm && w.chance(10) {
-		if w.chance(15) {
-			w.box.kill(true, false, 1+w.dice.IntN(60))
-		} else if w.chance(15) {
-			w.box.cutPowerAfter(1 + w.dice.IntN(60))
-		}
-		first = w.box.try(http.MethodPost, d.path, text, w.loginAt(d.till))
-		w.tellTill("the answer %d is lost", first.status)
-		first.repeated = true
-	}
-	a := w.box.request(http.MethodPost, d.path, text, w.loginAt(d.till))
-	w.tellTill("%s %s: %d", d.path, text, a.status)
+	first, a := w.insist(d.path, text, w.loginAt(d.till), 10)
 	switch {
 	case first.taken() && a.status != http.StatusOK:
 		w.tillFault(doubled, "the repeat of %v gets %v", d.body["id"], a)
-	case !a.taken() && ((refusal == mayBeRefused && a.status == http.StatusConflict) || bytes.Contains(a.body, []byte(`"code":"`+refusal+`"`))):
+	case a.refusesAs(refusal), refusal == mayBeRefused && a.status == http.StatusConflict:
 		w.counts.add("refused at the till: " + refusal)
 		return false
 	case !a.taken():
@@ -124,6 +137,16 @@ func (w *walk) judgeEntry(d *deed, e entry) {
 	f.same("the total", e.Total, d.total)
 	f.same("the change", e.Change, d.change)
 	f.same("cash, card and account", [...]cents{by["cash"], by["card"], by["account"]}, [...]cents{d.cash, d.card, d.debt})
+	if len(d.items) > 0 {
+		var said, right []cents
+		for _, l := range e.Lines {
+			said = append(said, l.Tax, l.FirstTax)
+		}
+		for _, it := range d.items {
+			right = append(right, it.tax, it.firstTax)
+		}
+		f.same("each line's taxes and first tax", fmt.Sprint(said), fmt.Sprint(right))
+	}
 	if d.kind == "closing" {
 		cash, _ := w.till.inDrawer(d.till)
 		f.same("the expected cash", e.Closing.Expected, cash)
@@ -168,12 +191,11 @@ func (w *walk) judgeShelves() {
 		return
 	}
 	w.traces.unseen = false
-	f, levels := figures{}, map[string]string{}
-	for _, a := range items[struct{ SKU, Stock string }](w.box, "/api/articles?") {
-		levels[a.SKU] = a.Stock
-	}
+	f, shown := figures{}, w.readWares()
 	for ware, sku := range skus {
-		f.same("the level of "+sku, levels[sku], map[bool]string{true: w.till.shelves[ware].String()}[w.settings.ownStock])
+		right := w.till.articles[ware]
+		f.same(sku, shown[sku].article().String(), right.String())
+		f.same("the level of "+sku, shown[sku].Stock, w.levelShown(right, w.till.shelves[ware]))
 	}
 	w.tillAgrees("the shelves", f)
 }
@@ -227,11 +249,7 @@ func (w *walk) seeToSales() {
 		}
 	}
 	for _, customer := range w.till.customers {
-		var said struct{ Credit [1]struct{ Balance cents } }
-		w.box.get("/api/customers/"+customer+"/account", &said)
-		if owes, _ := w.till.debts(customer); said.Credit[0].Balance != owes {
-			w.tillFault(viewDiffers, "the balance of %s is %v, not %v", customer, said.Credit[0].Balance, owes)
-		}
+		w.judgeCustomer(customer)
 	}
 }
 
@@ -284,7 +302,7 @@ func (w *walk) judgeSale(sale *deed) {
 	f.same("given_back", s.GivenBack, money)
 	f.same("off_debt", s.OffDebt, offDebt)
 	f.same("owed_to_customer", s.Owed, cents(0))
-	if slices.Contains(w.till.customers[:], sale.customer) { // a forgotten customer's payments are erased
+	if slices.Contains(w.till.customers, sale.customer) { // a forgotten customer's payments are erased
 		f.same("owed_by_customer", s.Owes, min(open[sale], sale.total-money-offDebt)) // any more is on the account alone
 	}
 	f.same("the number of returns", len(s.Returns), len(w.till.after(sale)))

@@ -13,22 +13,27 @@ import (
 type (
 	cents int
 	grams int // thousandths of a kilo, or of a piece
+	rate  int // tenths of a per cent
 )
 
 const (
-	peso  cents = 100
-	piece grams = 1000
+	peso    cents = 100
+	piece   grams = 1000
+	perCent rate  = 10
 
 	accountLimit = 400 // pesos
 )
 
 func (c cents) String() string               { return fmt.Sprintf("%.2f", float64(c)/float64(peso)) }
 func (g grams) String() string               { return fmt.Sprint(float64(g) / float64(piece)) }
+func (r rate) String() string                { return fmt.Sprint(float64(r) / float64(perCent)) }
 func (c cents) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 func (g grams) MarshalText() ([]byte, error) { return []byte(g.String()), nil }
+func (r rate) MarshalText() ([]byte, error)  { return []byte(r.String()), nil }
 
 func (c *cents) UnmarshalJSON(text []byte) error { return readScaled(text, c, peso) }
 func (g *grams) UnmarshalJSON(text []byte) error { return readScaled(text, g, piece) }
+func (r *rate) UnmarshalJSON(text []byte) error  { return readScaled(text, r, perCent) }
 
 func readScaled[T ~int](text []byte, into *T, one T) error {
 	n, err := strconv.ParseFloat(strings.Trim(string(text), `"`), 64)
@@ -58,14 +63,31 @@ var tills = []string{"1", "door"}
 type counter struct {
 	deeds     []*deed
 	judged    int // so many of them, at the last calm
-	prices    [len(skus)]cents
-	taxRates  [len(skus)]cents // per cent
-	costs     [len(skus)]cents // of a unit; 0 is none
+	articles  [len(skus)]article
+	tins      map[string]article // by their codes; an import replaces the map
 	shelves   [len(skus)]grams
 	counting  [len(skus)]*shelfCount
-	coin      cents // cash is rounded to it
-	customers [2]string
-	mugsRead  int // the last movement of mugs that the walk has seen
+	resting   [len(skus)]*grams // the level at which an article's stock ceased to be kept; nil if tickets may have waited then
+	coin      cents             // cash is rounded to it
+	customers []string          // all but the forgotten ones; a change replaces the slice
+	newLimit  cents             // of a customer whom a cashier adds
+	mugsRead  int               // the last movement of mugs that the walk has seen
+}
+
+// article is what the owner has said of one.
+type article struct {
+	price, cost           cents // of a unit; a cost of 0 is none
+	taxRate, firstTaxRate rate  // the tax is due on the first tax too
+	department            string
+	untracked             bool
+	firstCount            grams // of a tin
+}
+
+// taxesIn finds both taxes in an amount, and the first of them.
+func (a article) taxesIn(total cents) (both, first cents) {
+	second := share(total, a.taxRate, 100*perCent+a.taxRate)
+	first = share(total-second, a.firstTaxRate, 100*perCent+a.firstTaxRate)
+	return first + second, first
 }
 
 // shelfCount is a count that is not saved yet.
@@ -88,6 +110,7 @@ type deed struct {
 	// The total is the sum of card, debt and cash before its rounding. The direction follows from the kind.
 	total, card, debt, cash, change cents
 	difference                      cents // of a closing
+	limit                           cents // of a new account, whose debt is the old one
 }
 
 // item is a line of a sale or a return.
@@ -96,7 +119,8 @@ type item struct {
 	quantity   grams
 	total      cents
 
-	tax, cost        cents // of the line, and of one unit at that moment
+	tax, firstTax    cents // the first is a part of the other
+	cost             cents // of one unit at that moment
 	discount         cents
 	priceChange      cents // of the whole line, if it is repriced
 	repriced, raised bool
@@ -134,17 +158,18 @@ func (c *counter) inDrawer(till string) (cash cents, since []*deed) {
 	return cash, since
 }
 
-// debts are what a customer owes in all, and on each sale. A payment goes to the oldest debt.
+// debts are what a customer owes in all, and on each sale. A payment goes to the oldest debt. A balance in the customer's
+// favour is below 0.
 func (c *counter) debts(customer string) (owes cents, open map[*deed]cents) {
 	deeds, paid := those(c.deeds, func(d *deed) bool { return d.customer == customer }), cents(0)
 	open = map[*deed]cents{}
 	for _, d := range deeds {
 		switch d.kind {
-		case "sale":
+		case "sale", "account":
 			open[d] = d.debt
 		case "return":
 			open[d.of] -= d.debt
-		case "payment":
+		case "payment", "advance":
 			paid += d.total
 		case "unpayment":
 			paid -= d.total
@@ -155,7 +180,19 @@ func (c *counter) debts(customer string) (owes cents, open map[*deed]cents) {
 		open[d], paid = open[d]-part, paid-part
 		owes += open[d]
 	}
-	return owes, open
+	return owes - paid, open
+}
+
+func (c *counter) limitOf(customer string) cents {
+	return those(c.all("account"), func(d *deed) bool { return d.customer == customer })[0].limit
+}
+
+// regulars are the customers who still come, so that much happens on each account.
+func (c *counter) regulars() []string { return c.customers[max(0, len(c.customers)-3):] }
+
+// partOf is what a quantity has of an amount of a line, after so much has come back before. All parts add up to the amount.
+func (it item) partOf(amount cents, before, quantity grams) cents {
+	return share(amount, before+quantity, it.quantity) - share(amount, before, it.quantity)
 }
 
 // cameBack is the quantity of a sale's line that has been returned.
@@ -208,7 +245,7 @@ func (c *counter) sums() (s sums) {
 			s.sold += d.total
 		case d.kind == "return" && d.of != nil:
 			s.returned += d.total
-		case d.kind == "payment":
+		case d.kind == "payment", d.kind == "advance":
 			s.collected += d.total
 		case d.kind == "unpayment":
 			s.collected -= d.total

@@ -96,6 +96,7 @@ type reportedSales struct {
 		Web           bool
 		Count         int
 		Total, Profit cents
+		Cost          cents
 		WithoutCost   cents `json:"without_cost"`
 		Exceptions    []struct {
 			Kind   string

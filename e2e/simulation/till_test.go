@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -25,6 +24,18 @@ var tillSteps = []step{
 	{"the stock's tickets are held up", 2, ordinary, (*walk).holdStock},
 	{"the owner refunds a sale at another door", 3, inGap, (*walk).otherDoor},
 	{"a customer of the till is forgotten", 1, ordinary, (*walk).forgetRegular},
+
+	{"goods come with a cost and a price", 3, inGap, (*walk).receiveWithCost},
+	{"prices are typed into the list", 2, inGap, (*walk).typePrices},
+	{"prices change by a percentage", 2, inGap, (*walk).repriceByPercent},
+	{"a cost changes before a return", 2, inGap, (*walk).takeBackAtAnotherCost},
+	{"an article's first tax changes", 2, inGap, (*walk).changeFirstTax},
+	{"an article's stock is kept or no longer", 3, inGap, (*walk).switchStock},
+	{"a list of articles is imported", 1, inGap, (*walk).importList},
+	{"a web order counts in the report", 1, ordinary, (*walk).reportWebOrder},
+	{"the owner adds a customer", 1, inGap, (*walk).ownerAddsCustomer},
+	{"a cashier adds a customer", 1, inGap, (*walk).cashierAddsCustomer},
+	{"a customer pays in advance and buys", 2, inGap, (*walk).payInAdvance},
 }
 
 func (w *walk) openTills() {
@@ -33,14 +44,15 @@ func (w *walk) openTills() {
 	}
 	w.setCoin()
 	w.hireCashier()
-	w.till.customers = [2]string{w.newRegular(), w.newRegular()}
+	w.newRegular()
+	w.newRegular()
 }
 
 // serve is a queue at the tills, while the program is still busy with a step.
 func (w *walk) serve(when occasion) {
 	defer w.turn("queue")()
 	for left := 1 + w.dice.IntN(10); left > 0 && !w.box.dark(); left-- {
-		s := w.draw(tillSteps, func(i int) int { return tillSteps[i].weight })
+		s := w.draw(tillSteps, w.weightAtTill)
 		pause := oneOf(w, 0, 0, w.upTo(time.Second))
 		if s.fits&when&inGap == when&inGap && w.take(s, left) {
 			w.pass(pause)
@@ -48,23 +60,22 @@ func (w *walk) serve(when occasion) {
 	}
 }
 
-func (w *walk) newRegular() string {
-	id := w.newID("regular") + "x"
-	w.setLimit(id, accountLimit)
-	w.must(w.box.send(http.MethodPut, "/api/customers/"+id+"/account", object{"mode": "account"}))
-	return id
+func (w *walk) weightAtTill(i int) int {
+	if w.wantsOften(tillSteps[i]) {
+		return max(tillSteps[i].weight, 10)
+	}
+	return tillSteps[i].weight
 }
 
 func (w *walk) setPrice(ware int) {
-	w.till.prices[ware] = 5*peso + cents(w.dice.IntN(9000))
-	w.till.taxRates[ware] = oneOf[cents](w, 0, 16)
-	article := object{"price": w.till.prices[ware], "currency": "MXN", "tax_rate": int(w.till.taxRates[ware]),
-		"unit": map[bool]string{false: "piece", true: "kilo"}[ware >= firstByKilo]}
+	a := &w.till.articles[ware]
+	a.price, a.taxRate = w.drawPrice(), oneOf(w, 0, 16*perCent)
+	said := object{}
 	if ware != withoutCost {
-		w.till.costs[ware] = max(1, w.till.prices[ware]/(12*peso)) * 10 * peso // so a gram costs whole cents
-		article["cost"] = w.till.costs[ware]
+		a.cost = costFor(a.price)
+		said["cost"] = a.cost
 	}
-	w.must(w.box.send(http.MethodPut, "/api/articles/"+skus[ware], article))
+	w.putArticle(ware, said)
 }
 
 func (w *walk) setCoin() {
@@ -78,7 +89,7 @@ func (w *walk) reprice() bool {
 	} else {
 		w.setPrice(w.dice.IntN(len(skus)))
 	}
-	w.tellTill("the prices are %v, and the smallest coin is %v", w.till.prices, w.till.coin)
+	w.tellTill("the smallest coin is %v", w.till.coin)
 	return true
 }
 
@@ -103,17 +114,17 @@ func (w *walk) cartLine() (it item, asked object) {
 		asked["name"] = "a repair"
 	case it.ware >= firstByKilo && w.chance(20):
 		it.total = 20 * peso
-		it.quantity = share(piece, it.total, w.till.prices[it.ware])
+		it.quantity = share(piece, it.total, w.till.articles[it.ware].price)
 		return it, object{"sku": skus[it.ware], "amount": it.total}
 	case w.chance(90):
-		each = w.till.prices[it.ware]
+		each = w.till.articles[it.ware].price
 		delete(asked, "price")
 		fallthrough
 	default:
 		asked["sku"] = skus[it.ware]
 	}
-	if it.ware != freeLine && each != w.till.prices[it.ware] {
-		change := w.till.prices[it.ware] - each
+	if it.ware != freeLine && each != w.till.articles[it.ware].price {
+		change := w.till.articles[it.ware].price - each
 		it.repriced, it.raised, it.priceChange = true, change < 0, share(max(change, -change), it.quantity, piece)
 	}
 	it.total = share(each, it.quantity, piece)
@@ -128,20 +139,27 @@ func (w *walk) cartLine() (it item, asked object) {
 	return it, asked
 }
 
-// ringUp is a sale, paid in any mix of ways. One in eight has a fault.
 func (w *walk) ringUp() bool {
+	w.sellTo(oneOf(w, w.till.regulars()...), w.chance(40))
+	return true
+}
+
+// sellTo is a sale, paid in any mix of ways. One in eight has a fault.
+func (w *walk) sellTo(customer string, onAccount bool) {
 	d := &deed{kind: "sale", path: "/api/till/sales"}
 	var lines, payments []object
 	for i := range 1 + w.dice.IntN(3) {
 		it, asked := w.cartLine()
 		it.line = i + 1
 		if it.ware != freeLine {
-			rate := w.till.taxRates[it.ware]
-			it.tax, it.cost = share(it.total, rate, 100+rate), w.till.costs[it.ware]
+			it.tax, it.firstTax = w.till.articles[it.ware].taxesIn(it.total)
+			it.cost = w.till.articles[it.ware].cost
 		}
 		d.items, lines, d.total = append(d.items, it), append(lines, asked), d.total+it.total
 	}
-	d.debt = oneOf(w, 0, 0, 0, d.total, d.total/2)
+	if onAccount {
+		d.debt = oneOf(w, d.total, d.total/2)
+	}
 	d.card = oneOf(w, 0, 0, 0, d.total-d.debt, (d.total-d.debt)/3)
 	due := w.till.round(d.exactCash())
 	handed := oneOf(w, due, d.exactCash(), (due+50*peso-1)/(50*peso)*50*peso)
@@ -155,11 +173,12 @@ func (w *walk) ringUp() bool {
 	}
 	d.body = object{"line_items": lines, "payments": payments, "total": d.total}
 	if d.debt > 0 || w.chance(10) {
-		d.customer = oneOf(w, w.till.customers[:]...)
-		d.body["customer_id"] = d.customer
+		d.customer, d.body["customer_id"] = customer, customer
 	}
 	var refusal string
-	switch owes, _ := w.till.debts(cmp.Or(d.customer, "none")); {
+	owes, _ := w.till.debts(customer)
+	limit := w.till.limitOf(customer)
+	switch {
 	case w.chance(4): // a price has changed while the cart was open
 		refusal, d.body["total"] = "total_changed", d.total+peso
 	case w.chance(3):
@@ -168,14 +187,20 @@ func (w *walk) ringUp() bool {
 		refusal, d.body["payments"] = "overpaid", []object{{"way": "card", "amount": d.total + 1}}
 	case w.chance(3) && d.total > 2*peso:
 		refusal, d.body["payments"] = "short", []object{{"way": "cash", "amount": d.total - peso}}
-	case d.debt > 0 && owes+d.debt > accountLimit*peso:
+	case d.debt > 0 && owes+d.debt > limit:
 		refusal = "over_limit"
 	}
-	if w.enter(d, refusal) {
-		d.order = "sale-" + d.number
-		w.shelve(d.items, -1)
+	if !w.enter(d, refusal) {
+		return
 	}
-	return true
+	d.order = "sale-" + d.number
+	w.shelve(d.items, -1)
+	w.note(saleInFavour, d.debt > 0 && owes < 0)
+	w.note(saleBeyondLimit, d.debt > limit)
+	for _, it := range those(d.items, func(it item) bool { return it.ware != freeLine }) {
+		w.note(twoTaxesSold, it.firstTax > 0 && it.tax > it.firstTax)
+		w.note(untrackedSold, w.till.articles[it.ware].untracked)
+	}
 }
 
 func (w *walk) shelve(items []item, sign grams) {
@@ -189,12 +214,16 @@ func (w *walk) lately(deeds []*deed) *deed {
 	return oneOf(w, deeds[max(0, len(deeds)-oneOf(w, 2, 6, len(deeds))):]...)
 }
 
-// takeBack returns a part of a line, or cancels the rest of a sale. The staff rely on the program to refuse too much.
 func (w *walk) takeBack() bool {
 	sale := w.lately(w.till.all("sale"))
-	if sale == nil {
-		return false
+	if sale != nil {
+		w.takeBackOf(sale)
 	}
+	return sale != nil
+}
+
+// takeBackOf returns a part of a line, or cancels the rest of a sale. The staff rely on the program to refuse too much.
+func (w *walk) takeBackOf(sale *deed) {
 	r := &deed{kind: "return", path: "/api/till/returns", of: sale, order: sale.order, customer: sale.customer, restock: w.chance(70)}
 	r.body = object{"sale": oneOf(w, sale.number, sale.order), "restock": r.restock, "all": true}
 	wanted, refusal := sale.items, "nothing_left"
@@ -212,8 +241,9 @@ func (w *walk) takeBack() bool {
 			it.quantity -= before
 		}
 		if it.quantity > 0 && before+it.quantity <= sold.quantity {
-			it.total = share(sold.total, before+it.quantity, sold.quantity) - share(sold.total, before, sold.quantity)
-			it.tax = share(sold.tax, before+it.quantity, sold.quantity) - share(sold.tax, before, sold.quantity)
+			it.total = sold.partOf(sold.total, before, it.quantity)
+			it.firstTax = sold.partOf(sold.firstTax, before, it.quantity)
+			it.tax = it.firstTax + sold.partOf(sold.tax-sold.firstTax, before, it.quantity)
 			r.items, r.total, refusal = append(r.items, it), r.total+it.total, ""
 		}
 	}
@@ -221,10 +251,16 @@ func (w *walk) takeBack() bool {
 		r.body["way"] = "cash"
 	}
 	w.till.payBack(r, r.body["way"] != nil)
-	if w.enter(r, refusal) && r.restock {
+	if !w.enter(r, refusal) {
+		return
+	}
+	if r.restock {
 		w.shelve(r.items, +1)
 	}
-	return true
+	for _, it := range those(r.items, func(it item) bool { return it.ware != freeLine }) {
+		w.note(backAtOldCost, r.restock && it.cost != w.till.articles[it.ware].cost)
+		w.note(twoTaxesBack, it.firstTax > 0 && it.tax > it.firstTax)
+	}
 }
 
 // cashForOrder pays a web order's refund out of a drawer. The program must refuse if its own refund may have left.
@@ -249,8 +285,9 @@ func (w *walk) cashForOrder() bool {
 }
 
 func (w *walk) payDebt() bool {
-	d := &deed{kind: "payment", path: "/api/till/payments", customer: oneOf(w, w.till.customers[:]...)}
+	d := &deed{kind: "payment", path: "/api/till/payments", customer: oneOf(w, w.till.regulars()...)}
 	owes, _ := w.till.debts(d.customer)
+	owes = max(0, owes)
 	way, paid, refusal := oneOf(w, "cash", "cash", "card"), oneOf(w, owes, w.till.round(owes), owes/2, 50*peso), ""
 	d.total = paid
 	switch {
@@ -273,7 +310,7 @@ func (w *walk) payDebt() bool {
 // unpayDebt takes the money out of its drawer too, unless that was closed since.
 func (w *walk) unpayDebt() bool {
 	p := w.lately(w.till.all("payment"))
-	if p == nil || !slices.Contains(w.till.customers[:], p.customer) {
+	if p == nil || !slices.Contains(w.till.customers, p.customer) {
 		return false
 	}
 	w.tellTill("the payment %s was a mistake", p.number)
@@ -325,21 +362,30 @@ func (w *walk) repeatDeed() bool {
 	return true
 }
 
-// noteStock tells the program of a change on a shelf, which a shop with a warehouse can't do.
+// noteStock tells the program of a change on a shelf, and reports whether that was booked.
 func (w *walk) noteStock(ware int, body object, change grams) bool {
-	if w.enter(&deed{kind: "stock", path: "/api/articles/" + skus[ware] + "/stock", body: body}, map[bool]string{false: "has_a_warehouse"}[w.settings.ownStock]) {
+	var refusal string
+	if w.till.articles[ware].untracked {
+		refusal = "no_stock_kept"
+	} else if !w.settings.ownStock {
+		refusal = "has_a_warehouse"
+	}
+	booked := w.enter(&deed{kind: "stock", path: "/api/articles/" + skus[ware] + "/stock", body: body}, refusal)
+	if booked {
 		w.till.shelves[ware] += change
 	}
-	return true
+	return booked
 }
 
 func (w *walk) moveGoods() bool {
 	ware := w.dice.IntN(len(skus))
 	quantity := w.quantity(ware)
 	if w.chance(30) {
-		return w.noteStock(ware, object{"kind": "lost", "quantity": quantity}, -quantity)
+		w.noteStock(ware, object{"kind": "lost", "quantity": quantity}, -quantity)
+	} else {
+		w.noteStock(ware, object{"kind": "received", "quantity": 10 * quantity}, 10*quantity)
 	}
-	return w.noteStock(ware, object{"kind": "received", "quantity": 10 * quantity}, 10*quantity)
+	return true
 }
 
 // countShelf saves a count at once, or at a later step. Mugs are not counted: only the program says when those of a web
@@ -356,15 +402,16 @@ func (w *walk) countShelf() bool {
 		c = &shelfCount{found: max(0, w.till.shelves[ware]+oneOf(w, 0, -piece, 20*piece))}
 		c.missing = w.till.shelves[ware] - c.found
 		if w.chance(60) {
-			var article struct{ Mark int }
-			w.box.get("/api/articles/"+skus[ware], &article)
-			c.mark, w.till.counting[ware] = article.Mark, c
+			var shown struct{ Mark int }
+			w.box.get("/api/articles/"+skus[ware], &shown)
+			c.mark, w.till.counting[ware] = shown.Mark, c
 			w.tellTill("%v of %s are on the shelf at the mark %d", c.found, skus[ware], c.mark)
 			return true
 		}
 	}
 	body["quantity"] = c.found
-	return w.noteStock(ware, body, -c.missing)
+	w.noteStock(ware, body, -c.missing)
+	return true
 }
 
 func (w *walk) holdStock() bool {
@@ -395,21 +442,6 @@ func (w *walk) otherDoor() bool {
 	door := oneOf(w, doors...)
 	if a := w.box.post(door.path, door.body); a.status != http.StatusConflict {
 		w.tillFault(paidTwice, "%s %v gets %v", door.path, door.body, a)
-	}
-	return true
-}
-
-// forgetRegular must refuse a customer who owes. The sales of a forgotten one can still come back.
-func (w *walk) forgetRegular() bool {
-	customer := &w.till.customers[w.dice.IntN(2)]
-	owes, _ := w.till.debts(*customer)
-	said, done := w.box.run("forget", *customer)
-	w.tellTill("the owner forgets %s: %.200q", *customer, said)
-	if done && owes > 0 {
-		w.tillFault(lostAcknowledged, "%s is forgotten with a debt of %v", *customer, owes)
-	}
-	if owes == 0 {
-		*customer = w.newRegular()
 	}
 	return true
 }

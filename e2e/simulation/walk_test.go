@@ -156,6 +156,9 @@ func (w *walk) awaitRound(due time.Time) {
 func (w *walk) live(when occasion) {
 	defer w.turn("live")()
 	staffAway, queue := w.chance(80), w.chance(15)
+	if slices.ContainsFunc(tillSteps, w.wantsOften) {
+		queue = w.chance(50)
+	}
 	if w.stirred || w.rough {
 		w.settle()
 	}
