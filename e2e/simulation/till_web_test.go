@@ -54,16 +54,18 @@ func (w *walk) reportWebOrder() bool {
 		return undisturbed
 	}
 
-	o := w.newOrder("till", accepted)
-	w.tell(o, "sold %v; its refund will be %q", o.lines(), w.plan(o))
-	w.tellTill("%s takes mugs that are %v", o.id, then)
-	l := w.write(o.payment, fromTill, "the till's order", o.atTill(w.newID("E"), fmt.Sprint("till", goodCustomer)))
-	l.first = true
-	if !w.deliver(l) {
+	o := w.orderAtOnce(oneOf(w, "woo", "till"))
+	if o == nil {
 		return true
 	}
-	tax, _ := then.taxesIn(price * peso)
-	right = right.plus(price*peso, tax, mugs, then)
+	w.tellTill("%s takes mugs that are %v", o.id, then)
+	// An order in the program's own format names no line's price or tax, so its amount and the article's taxes count.
+	total := price * peso
+	tax, _ := then.taxesIn(total)
+	if o.door == "woo" {
+		total, tax = mugs*mugPrice*peso, mugs*mugPrice*peso/10
+	}
+	right = right.plus(total, tax, mugs, then)
 	right.orders++
 	// The program may or may not have summed the order up when its cost changes.
 	if w.chance(50) && !agrees("an order") {
@@ -77,13 +79,41 @@ func (w *walk) reportWebOrder() bool {
 	}
 
 	w.look(o)
-	const amount = price / mugs
+	amount := int(total / mugs / peso)
 	id := w.ask(o, "give back", o.path("/refunds"), object{"id": w.newID("R"), "amount": decimal(amount), "line_items": []line{{"MUG", 1}}, "restock": true})
 	if id == "" {
 		w.tillFault(refusesWork, "%s takes no return", o.id)
 	}
 	o.promise(id, amount).mugs, o.mugsBack = 1, 1
-	right = right.plus(-amount*peso, -share(tax, 1, mugs), -1, then)
-	w.note(webOrderCounted, agrees("a return"))
+	right = right.plus(-total/mugs, -share(tax, 1, mugs), -1, then)
+	if agrees("a return") {
+		w.note(webOrderCounted, o.door == "till")
+		w.note(shopsOrderCounted, o.door == "woo")
+	}
 	return true
+}
+
+// orderAtOnce sells mugs, and returns their order if the program has accepted it within a moment.
+func (w *walk) orderAtOnce(door string) *order {
+	o := w.newOrder(door, accepted)
+	w.tell(o, "sold %v; its refund will be %q", o.lines(), w.plan(o))
+	var l *letter
+	if door == "woo" {
+		l = w.shop.sell(&sale{payment: o.payment, customer: goodCustomer, lines: o.lines()})
+	} else {
+		l = w.write(o.payment, fromTill, "the till's order", o.atTill(w.newID("E"), fmt.Sprint("till", goodCustomer)))
+	}
+	l.first = true
+	if !w.deliver(l) {
+		return nil
+	}
+	for range 20 {
+		var story struct{ Decision string }
+		w.box.get(o.path(""), &story)
+		if story.Decision == "inventory" {
+			return o
+		}
+		w.pass(20 * time.Millisecond)
+	}
+	return nil
 }
