@@ -69,7 +69,7 @@ func (w *walk) importList() bool {
 	l := w.drawList(rows)
 	w.box.save("list.csv", l.text)
 	w.tellTill("a list of %d tins from %s on is imported, with %s as %v", rows, l.firstCode, skus[l.ware], l.then)
-	command := []string{"articles", "import", w.box.path("list.csv"), "--currency", "MXN", "--yes"}
+	command := []string{"articles", "import", w.box.path("list.csv"), "--currency", "MXN", "--costs", "without", "--yes"}
 	if !w.calm && w.chance(80) {
 		w.cutImport(command, l, rows == longList && w.chance(70))
 	}
