@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"comanda/handlers/report"
 	"comanda/schema/money"
 	"comanda/store"
 )
@@ -29,7 +30,9 @@ type Department struct {
 type pair [2]store.SalesFigures
 
 // sold reports whether the period itself has any figure.
-func (p *pair) sold() bool { return p[0] != store.SalesFigures{} }
+func (p *pair) sold() bool { return !p[0].IsZero() }
+
+func (p *pair) isZero() bool { return p[0].IsZero() && p[1].IsZero() }
 
 func (c inCurrency) compared(p *pair) Compared { return Compared{c.figures(p[0]), c.figures(p[1])} }
 
@@ -40,41 +43,54 @@ type goods struct {
 	freeLines     money.Amount // of the period itself
 }
 
-func (c inCurrency) inDepartment(name string) bool {
-	return c.Department == nil || *c.Department == name
+func (q Query) inDepartment(name string) bool { return q.Department == nil || *q.Department == name }
+
+func (x *reading) goodsIn(currency string) *goods {
+	if x.goods[currency] == nil {
+		x.goods[currency] = &goods{ofLabels: make([]pair, len(x.labels)), ofDepartments: map[string]*pair{}}
+	}
+	return x.goods[currency]
 }
 
-func (c inCurrency) sumGoods() goods {
-	places := make(map[string]int, len(c.labels))
-	for i, l := range c.labels {
+func (x *reading) readGoods(tx *store.Tx) (err error) {
+	x.labels, err = tx.ArticleLabels()
+	if err != nil {
+		return err
+	}
+	places := make(map[string]int, len(x.labels))
+	for i, l := range x.labels {
 		places[l.ID] = i
 	}
-	g := goods{make([]pair, len(c.labels)), map[string]*pair{}, c.zero}
-	for period, rows := range []sums{c.articles, c.articlesBefore} {
-		for i := range rows {
-			row := &rows[i]
-			department := row.Department
-			place, isArticle := places[row.Name]
-			if isArticle { // a sale from before the article had a department counts for the one that it has now
-				department = cmp.Or(department, c.labels[place].Department)
-			}
-			if row.Currency != c.code || !c.inDepartment(department) {
-				continue
-			}
-			if isArticle {
-				g.ofLabels[place][period] = g.ofLabels[place][period].Plus(row.SalesFigures)
-			} else if period == 0 {
-				g.freeLines = g.freeLines.Add(row.Total)
-			}
-			sum := g.ofDepartments[department]
-			if sum == nil {
-				sum = new(pair)
-				g.ofDepartments[department] = sum
-			}
-			sum[period] = sum[period].Plus(row.SalesFigures)
+	read := func(period int, p report.Period) func() error {
+		return func() error {
+			return tx.EachArticleSum(p.From.UnixMilli(), p.To.UnixMilli(), func(row store.SalesRow) { x.addRow(period, row, places) })
 		}
 	}
-	return g
+	return tx.Together(read(0, x.Period), read(1, x.Before()))
+}
+
+// addRow adds to one of a pair's periods. places has the index of each article's label.
+func (x *reading) addRow(period int, row store.SalesRow, places map[string]int) {
+	department := row.Department
+	place, isArticle := places[row.Name]
+	if isArticle && department == "" { // a sale from before the article had a department counts for the one that it has now
+		department = x.labels[place].Department
+	}
+	if !x.inDepartment(department) {
+		return
+	}
+	g := x.goodsIn(row.Currency)
+	if isArticle {
+		g.ofLabels[place][period] = g.ofLabels[place][period].Plus(row.SalesFigures)
+	} else if period == 0 {
+		g.freeLines = g.freeLines.Add(row.Total)
+	}
+	sum := g.ofDepartments[department]
+	if sum == nil {
+		sum = new(pair)
+		g.ofDepartments[department] = sum
+	}
+	sum[period] = sum[period].Plus(row.SalesFigures)
 }
 
 // ends returns the totals that bound the n worst and the n best of the articles that have sold, if others lie between.
@@ -97,7 +113,7 @@ func (g goods) ends(n int) (worst, best money.Amount, hasMiddle bool) {
 
 // addGoods lists every article that is on sale or was sold in either period, and the departments.
 func (c inCurrency) addGoods(r *InCurrency) {
-	g := c.sumGoods()
+	g := c.goodsIn(c.code)
 	worst, best, hasMiddle := g.ends(c.Ends)
 	articles := []Article{}
 	if !hasMiddle {
@@ -106,7 +122,7 @@ func (c inCurrency) addGoods(r *InCurrency) {
 	for i := range c.labels {
 		l, p := &c.labels[i], &g.ofLabels[i]
 		onSale := !l.Archived && string(l.Currency) == c.code && c.inDepartment(l.Department)
-		if !onSale && *p == (pair{}) {
+		if !onSale && p.isZero() {
 			continue
 		}
 		if hasMiddle && !p.sold() {
@@ -120,9 +136,11 @@ func (c inCurrency) addGoods(r *InCurrency) {
 		a.Quantity, a.Before.Quantity = new(p[0].N.Short()), new(p[1].N.Short())
 		articles = append(articles, a)
 	}
-	r.Articles, r.FreeLines, r.Departments = Ranked(articles, ByTotal), g.freeLines, []Department{}
+	r.Articles, r.FreeLines, r.Departments = Ranked(articles, ByTotal), g.freeLines.Like(c.zero), []Department{}
 	for name, p := range g.ofDepartments {
-		r.Departments = append(r.Departments, Department{name, c.compared(p)})
+		if !p.isZero() {
+			r.Departments = append(r.Departments, Department{name, c.compared(p)})
+		}
 	}
 	slices.SortFunc(r.Departments, func(a, b Department) int { return cmp.Or(b.Total.Cmp(a.Total), cmp.Compare(a.Name, b.Name)) })
 }

@@ -100,17 +100,17 @@ type reading struct {
 	before, soFar      sums
 	running            bool
 
-	articles, articlesBefore sums
-	labels                   []store.ArticleLabel
+	labels []store.ArticleLabel
+	goods  map[string]*goods // by currency
 }
 
 // Read makes the report of a period.
 func Read(tx *store.Tx, q Query) (Report, error) {
 	r := Report{Before: q.Before(), Sales: []InCurrency{}}
-	x := reading{Query: q, bounds: q.Bounds()}
+	x := reading{Query: q, bounds: q.Bounds(), goods: map[string]*goods{}}
 	now := time.UnixMilli(tx.Now()).In(q.From.Location())
 	x.running = !now.Before(q.From) && now.Before(q.To)
-	from, to, earlier := q.From.UnixMilli(), q.To.UnixMilli(), r.Before.From.UnixMilli()
+	from, earlier := q.From.UnixMilli(), r.Before.From.UnixMilli()
 	span := func(into *sums, read func(from, to int64) ([]store.SalesRow, error), from, to int64) func() error {
 		return func() (err error) { *into, err = read(from, to); return err }
 	}
@@ -125,17 +125,14 @@ func Read(tx *store.Tx, q Query) (Report, error) {
 		reads = append(reads, span(&x.soFar, tx.SalesByPerson, earlier, min(from, q.Earlier(now).Add(quarter).UnixMilli())))
 	}
 	if q.Goods {
-		reads = append(reads, span(&x.articles, tx.SalesByArticle, from, to), span(&x.articlesBefore, tx.SalesByArticle, earlier, from),
-			store.Into(&x.labels, tx.ArticleLabels))
+		reads = append(reads, func() error { return x.readGoods(tx) })
 	}
 	if err := tx.Together(reads...); err != nil {
 		return r, err
 	}
 	currencies := map[string]bool{}
-	for _, rows := range append([]sums{x.before, x.articles}, x.steps...) {
-		for i := range rows {
-			currencies[rows[i].Currency] = true
-		}
+	for _, row := range slices.Concat(slices.Concat(x.steps...), x.before) {
+		currencies[row.Currency] = true
 	}
 	for _, code := range slices.Sorted(maps.Keys(currencies)) {
 		r.Sales = append(r.Sales, inCurrency{&x, code, till.Currency(code).Zero()}.report())

@@ -17,42 +17,48 @@ import (
 
 const sqlSalesSums = `SELECT sums FROM sales_sums WHERE span = $1 AND quarter >= $2 AND quarter < $3 AND topic = $4`
 
-func (tx *Tx) sumTopic(topic string, from, to int64) ([]SalesRow, error) {
+// eachSum calls add with the parts of a topic's sums. Those of one key add up to its figures.
+func (tx *Tx) eachSum(topic string, from, to int64, add func(key string, f SalesFigures)) error {
 	first, end := shop.QuarterOf(from), shop.QuarterOf(to)
-	all, takenOut := sums{}, sums{}
-	var u unsummed
+	takeOut := func(key string, f SalesFigures) { add(key, f.neg()) }
 	runs := runsBetween(first, end)
 	readRun := func(i int) error {
-		into := all
+		count := add
 		if runs[i].takenOut {
-			into = takenOut
+			count = takeOut
 		}
-		return tx.addTexts(into, sqlSalesSums, append(runs[i].bounds, topic)...)
+		return tx.readTexts(count, sqlSalesSums, append(runs[i].bounds, topic)...)
 	}
+	var u unsummed
 	err := tx.Together(engine.Into(&u, tx.unsummed), func() error { return tx.sql.ForAll(len(runs), readRun) })
 	if err != nil {
-		return nil, err
-	}
-	for key, f := range takenOut {
-		all.add(key, f.neg())
+		return err
 	}
 	for place, some := range u.changes {
-		if place.Topic == topic && first <= place.Quarter && place.Quarter < end {
-			all.addAll(some)
+		isInPeriod := first <= place.Quarter && place.Quarter < end
+		if place.Topic != topic || !isInPeriod {
+			continue
+		}
+		for key, f := range some {
+			add(key, *f)
 		}
 	}
-	return all.rows(), nil
+	return nil
 }
 
 // SalesByPerson returns each person's sales and exceptions from one time up to another, and the sales of the web, in no order.
 func (tx *Tx) SalesByPerson(from, to int64) ([]SalesRow, error) {
-	return tx.sumTopic(ofPeople, from, to)
+	all := sums{}
+	if err := tx.eachSum(ofPeople, from, to, all.add); err != nil {
+		return nil, err
+	}
+	return all.rows(), nil
 }
 
-// SalesByArticle returns each article's sales from one time up to another, in no order. An article has a row for each
-// department in which it was sold.
-func (tx *Tx) SalesByArticle(from, to int64) ([]SalesRow, error) {
-	return tx.sumTopic(ofArticles, from, to)
+// EachArticleSum calls add with the sales of articles from one time up to another, in no order. An article has many rows,
+// which the caller adds up, and which may come to 0. There are too many to hold them all.
+func (tx *Tx) EachArticleSum(from, to int64, add func(SalesRow)) error {
+	return tx.eachSum(ofArticles, from, to, func(key string, f SalesFigures) { add(SalesRow{readKey(key), f}) })
 }
 
 // SalesBehind reports whether the sales' figures are incomplete, since DB.Index is catching up.
@@ -66,11 +72,8 @@ const EndOfTime = (shop.LastQuarter + 1) * shop.QuarterMS
 
 // quantitiesSince are those of all articles, by their ids.
 func (tx *Tx) quantitiesSince(since int64) (map[string]money.Amount, error) {
-	rows, err := tx.SalesByArticle(since, EndOfTime)
-	all := make(map[string]money.Amount, len(rows))
-	for _, r := range rows {
-		all[r.Name] = all[r.Name].Add(r.N).Short()
-	}
+	all := map[string]money.Amount{}
+	err := tx.EachArticleSum(since, EndOfTime, func(r SalesRow) { all[r.Name] = all[r.Name].Add(r.N) })
 	return all, err
 }
 
@@ -84,7 +87,7 @@ func (tx *Tx) SoldSince(skus []string, since int64) (map[string]money.Amount, er
 		func() (err error) { sold, err = tx.quantitiesSince(since); return err })
 	bySKU := make(map[string]money.Amount, len(ids))
 	for sku, id := range ids {
-		bySKU[sku] = sold[id]
+		bySKU[sku] = sold[id].Short()
 	}
 	return bySKU, err
 }
@@ -141,7 +144,7 @@ func (tx *Tx) TillPeople() ([]string, error) {
 	summed := sums{}
 	var names []string
 	err := tx.Together(engine.CollectInto(&names, tx.sql, sqlRecentPeople, []any{mostUnsummed}, engine.ScanText),
-		func() error { return tx.addTexts(summed, sqlAllPeople, slices.Max(shop.TotalSpans)) })
+		func() error { return tx.readTexts(summed.add, sqlAllPeople, slices.Max(shop.TotalSpans)) })
 	for _, row := range summed.rows() {
 		names = append(names, row.Name)
 	}
@@ -157,7 +160,7 @@ const sqlSummedSales = `SELECT coalesce(sum((SELECT j.n FROM till_journal AS j W
 func MiscountedSales(tx *Tx) ([]string, error) {
 	summed := sums{}
 	var booked int64
-	err := tx.Together(tx.find(sqlSummedSales, nil, &booked), func() error { return tx.addTexts(summed, sqlAllPeople, slices.Max(shop.TotalSpans)) })
+	err := tx.Together(tx.find(sqlSummedSales, nil, &booked), func() error { return tx.readTexts(summed.add, sqlAllPeople, slices.Max(shop.TotalSpans)) })
 	if err != nil {
 		return nil, err
 	}

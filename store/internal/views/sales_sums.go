@@ -49,7 +49,8 @@ func (f SalesFigures) neg() SalesFigures {
 	return SalesFigures{f.N.Neg(), f.Total.Neg(), f.Net.Neg(), f.Uncosted.Neg(), f.Cost.Neg()}
 }
 
-func (f SalesFigures) isZero() bool {
+// IsZero reports whether all figures are 0.
+func (f SalesFigures) IsZero() bool {
 	for _, a := range f.each() {
 		if !a.IsZero() {
 			return false
@@ -79,6 +80,13 @@ func (k SalesKey) text() string {
 	return oneField(k.Currency) + "\t" + k.Kind + "\t" + oneField(k.Name) + "\t" + oneField(k.Department)
 }
 
+func readKey(text string) (k SalesKey) {
+	k.Currency, text, _ = strings.Cut(text, "\t")
+	k.Kind, text, _ = strings.Cut(text, "\t")
+	k.Name, k.Department, _ = strings.Cut(text, "\t")
+	return k
+}
+
 // sums are figures by the text of their SalesKey.
 type sums map[string]*SalesFigures
 
@@ -98,18 +106,14 @@ func (s sums) addAll(more sums) {
 }
 
 func (s sums) dropZeros() {
-	maps.DeleteFunc(s, func(_ string, f *SalesFigures) bool { return f.isZero() })
+	maps.DeleteFunc(s, func(_ string, f *SalesFigures) bool { return f.IsZero() })
 }
 
 func (s sums) rows() []SalesRow {
 	s.dropZeros()
 	all := make([]SalesRow, 0, len(s))
 	for key, f := range s {
-		row := SalesRow{SalesFigures: *f}
-		row.Currency, key, _ = strings.Cut(key, "\t")
-		row.Kind, key, _ = strings.Cut(key, "\t")
-		row.Name, row.Department, _ = strings.Cut(key, "\t")
-		all = append(all, row)
+		all = append(all, SalesRow{readKey(key), *f})
 	}
 	return all
 }
@@ -136,8 +140,8 @@ func unreadableSums(why error) error {
 	return fmt.Errorf("the sums of the reports can't be read, so run `comanda report day --recount`: %v: %w", why, shop.ErrUnreadable)
 }
 
-// addText adds the sums that text has written.
-func (s sums) addText(text string) (err error) {
+// readText calls add with each line that sums.text has written.
+func readText(text string, add func(key string, f SalesFigures)) (err error) {
 	for line := range strings.Lines(text) {
 		end := strings.LastIndexByte(line, '\t')
 		if end < 0 {
@@ -155,7 +159,7 @@ func (s sums) addText(text string) (err error) {
 				return unreadableSums(err)
 			}
 		}
-		s.add(line[:end], f)
+		add(line[:end], f)
 	}
 	return nil
 }
@@ -218,7 +222,7 @@ func (p placedSums) takeOut(stored string) error {
 	}
 	for _, one := range all {
 		had := sums{}
-		if err := had.addText(one.Sums); err != nil {
+		if err := readText(one.Sums, had.add); err != nil {
 			return err
 		}
 		for key, f := range had {

@@ -132,7 +132,7 @@ func (tx *Tx) nextPart(place sumPlace, changes sums) (sumPart, error) {
 		next.part, next.replaces = p.part, true
 	}
 	if next.replaces {
-		if err := tx.addTexts(changes, sqlPartsFrom, place.Topic, place.Span, place.Quarter, next.part); err != nil {
+		if err := tx.readTexts(changes.add, sqlPartsFrom, place.Topic, place.Span, place.Quarter, next.part); err != nil {
 			return next, err
 		}
 	}
@@ -141,14 +141,14 @@ func (tx *Tx) nextPart(place sumPlace, changes sums) (sumPart, error) {
 	return next, nil
 }
 
-// addTexts adds the sums that a query finds.
-func (tx *Tx) addTexts(to sums, query string, args ...any) error {
+// readTexts calls add with each line of the sums that a query finds.
+func (tx *Tx) readTexts(add func(key string, f SalesFigures), query string, args ...any) error {
 	return tx.sql.Each(query, args, func(scan func(...any) error) error {
 		var text string
 		if err := scan(&text); err != nil {
 			return err
 		}
-		return to.addText(text)
+		return readText(text, add)
 	})
 }
 
