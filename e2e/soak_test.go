@@ -15,6 +15,7 @@ import (
 // How the soak is made up.
 const (
 	soakTime    = 15 * time.Second
+	soakKills   = 10 // a busy machine takes longer than soakTime for so many
 	soakClients = 8
 )
 
@@ -39,13 +40,14 @@ func TestSoak(t *testing.T) {
 	if err := s.open(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), soakTime)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var clients sync.WaitGroup
 	for i := range soakClients {
 		clients.Go(func() { s.send(ctx, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	}
-	s.killAgainAndAgain(ctx, t, rand.New(rand.NewPCG(seed, soakClients)))
+	s.killAgainAndAgain(t, rand.New(rand.NewPCG(seed, soakClients)))
+	cancel()
 	clients.Wait()
 	if err := s.p.untilDrained(t.Context()); err != nil {
 		t.Error(err)
@@ -61,15 +63,11 @@ func (s *soak) startRelay(t *testing.T) {
 	s.relay = must(s.p.relay("relay", "", "--lease", "2s", "--batch", "7"))(t)
 }
 
-// killAgainAndAgain kills one of the two at random moments and starts it again, until ctx ends.
-func (s *soak) killAgainAndAgain(ctx context.Context, t *testing.T, r *rand.Rand) {
+// killAgainAndAgain kills one of the two at random moments and starts it again, for soakTime and at least soakKills times.
+func (s *soak) killAgainAndAgain(t *testing.T, r *rand.Rand) {
 	t.Helper()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Duration(100+r.IntN(200)) * time.Millisecond):
-		}
+	for began := time.Now(); time.Since(began) < soakTime || s.kills < soakKills; {
+		time.Sleep(time.Duration(100+r.IntN(200)) * time.Millisecond)
 		s.kills++
 		if r.IntN(2) == 0 {
 			if err := s.restart(t.Context(), "", "--lease", "2s"); err != nil {
@@ -95,7 +93,7 @@ func (s *soak) judge(t *testing.T) {
 	if !a.ok() || len(s.wrong) > 0 {
 		t.Errorf("wrong answers: %q; the file: %s", s.wrong, a)
 	}
-	if a.orders < 50 || s.kills < 10 {
+	if a.orders < 50 {
 		t.Errorf("too little happened for this to say anything: %d orders, %d kills", a.orders, s.kills)
 	}
 	if locks := must(filepath.Glob(s.p.file + ".relay-*"))(t); len(locks) > 0 {
