@@ -58,6 +58,9 @@ func WriteFile(ctx context.Context, path string, size int64, opt Options, write 
 // ErrNotOurs is [backup.ErrNotOurs].
 var ErrNotOurs = backup.ErrNotOurs
 
+// InUseError is [engine.InUseError].
+type InUseError = engine.InUseError
+
 // GlanceAt is [backup.GlanceAt].
 func GlanceAt(ctx context.Context, path string) (Glance, error) { return backup.GlanceAt(ctx, path) }
 

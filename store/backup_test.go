@@ -124,7 +124,6 @@ func TestRestoreRefuses(t *testing.T) {
 	noError(t, os.Truncate(cut, fileSize(cut)/2))
 	for _, c := range []struct{ from, to, want string }{
 		{good, open(t, bareCopy(t, good, `SELECT 1`), Options{MustExist: true}).Path(), "in use"},
-		{good, withFile(fresh(), "-wal", "x"), "-wal holds"},
 		{good, bareCopy(t, good, `PRAGMA application_id = 7`), "another program"},
 		{good, bareCopy(t, good, `UPDATE shop SET name = 'other'; INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
 			VALUES ('o', 'e', 'c', '1', 'MXN', '', '', 0, 'refund', 1)`), `the shop "other"`},

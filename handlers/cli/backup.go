@@ -126,6 +126,7 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 	say(r.Till, "the till's sales, returns, payments and closings since the backup are lost, and so are changes to articles and stock: "+
 		"count the drawers and the shelves, and check your customers' debts. New receipts get a new series")
 	say(r.Replaced != "", "the file that was there is now "+r.Replaced)
+	say(r.ReplacedWAL != "", "the -wal that was there is now "+r.ReplacedWAL)
 	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more"+firstIDs(r.ForgottenIDs))
 	say(len(r.Closed) > 0, "undone, discarded or paid another way in that file, and so not sent: "+r.Closed.Total()+firstIDs(keysOf(r.Closed)))
 	say(r.Unread != "", "that file could not be read to its end ("+r.Unread+"): before --caught-up, settle the refunds that were closed since the backup")

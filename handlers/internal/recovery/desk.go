@@ -217,7 +217,7 @@ func (d *Desk) Restore(b *Backup, visitor store.NewSession) Step {
 	return Step{
 		Do: func(ctx context.Context) (err error) {
 			d.stopLooking()
-			r := store.RestoreRequest{To: d.file, Hold: true, OverTrials: true, Visitor: store.Visitor(visitor), Who: visitor.Who}
+			r := store.RestoreRequest{To: d.file, Hold: true, OverTrials: true, OverWAL: true, Visitor: store.Visitor(visitor), Who: visitor.Who}
 			done, err = b.copy.Install(ctx, r, d.settings().Start.Line, d.Disk)
 			return err
 		},

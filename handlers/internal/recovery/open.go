@@ -55,7 +55,7 @@ func (b *Backup) remove() {
 }
 
 // Find lists the backups in the backup folder, beside the database and on mounted sticks, newest first. It leaves out
-// the empty file that a restore has replaced on a new box.
+// the empty file that a restore has replaced on a new box, and remains that can't be read.
 func (d *Desk) Find(ctx context.Context) []Found {
 	c := d.settings()
 	folders := append(withChildren(c.Backup.Dir), filepath.Dir(d.file))
@@ -67,7 +67,7 @@ func (d *Desk) Find(ctx context.Context) []Found {
 			return false
 		}
 		g, err := store.GlanceAt(ctx, f.Path)
-		return err == nil && !g.Matters && g.Orders+g.Articles == 0
+		return err != nil || (!g.Matters && g.Orders+g.Articles == 0)
 	})
 }
 

@@ -12,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gofrs/flock"
-
 	"comanda/schema/till"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -29,6 +27,7 @@ type RestoreRequest struct {
 	Who     string
 
 	OverTrials bool    // another shop's file is replaced too, unless it has Glance.Traded
+	OverWAL    bool    // a whole file is replaced even if a crash has left commits in its -wal
 	Visitor    Visitor // is logged in to the restored file; the zero value is nobody
 }
 
@@ -45,13 +44,14 @@ type Restoration struct {
 	Orders       int64        `json:"orders"`
 	Manifest     bool         `json:"manifest"` // the copy had one, and fits it
 	Epoch        outbox.Epoch `json:"epoch"`
-	InDoubt      int          `json:"in_doubt"`            // tickets that count as perhaps sent
-	Foreign      bool         `json:"needs_adopt"`         // see NotAdopted
-	Replaced     string       `json:"replaced"`            // the new name of the file that was there, or ""
-	Forgotten    int64        `json:"forgotten_orders"`    // how many orders only that file has
-	ForgottenIDs []string     `json:"forgotten_order_ids"` // their ids, oldest first, as far as it can be read
-	Held         bool         `json:"held,omitempty"`      // see OnHold
-	Loss         string       `json:"loss"`                // why the restored file takes no orders yet, or ""
+	InDoubt      int          `json:"in_doubt"`               // tickets that count as perhaps sent
+	Foreign      bool         `json:"needs_adopt"`            // see NotAdopted
+	Replaced     string       `json:"replaced"`               // the new name of the file that was there, or ""
+	ReplacedWAL  string       `json:"replaced_wal,omitempty"` // the new name of its -wal, or ""
+	Forgotten    int64        `json:"forgotten_orders"`       // how many orders only that file has
+	ForgottenIDs []string     `json:"forgotten_order_ids"`    // their ids, oldest first, as far as it can be read
+	Held         bool         `json:"held,omitempty"`         // see OnHold
+	Loss         string       `json:"loss"`                   // why the restored file takes no orders yet, or ""
 
 	Till bool `json:"till,omitempty"` // the shop uses the till, whose later acts no sender repeats
 
@@ -82,6 +82,10 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 	}
 	if err := checkVacant(ctx, done.File); err != nil {
 		return done, err
+	}
+	if !r.OverWAL && sizeOf(done.File+"-wal") > 0 && engine.IsWhole(ctx, done.File) {
+		return done, engine.Refuse("%[1]s is whole, and %[1]s-wal holds commits that no backup has: start comanda on it instead. "+
+			"To go back to the backup all the same, stop that comanda again, and then restore; nothing was touched", done.File)
 	}
 	s, err := newScratch(filepath.Dir(done.File), sizeWithWAL(r.From), opt)
 	if err != nil {
@@ -124,36 +128,6 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 	done.Till = done.Till || slices.ContainsFunc(done.ForgottenIDs, func(id string) bool { _, is := till.NumberOf(id); return is })
 	err = done.replace(ctx, s.File, r.OverTrials)
 	return done, err
-}
-
-// checkVacant refuses a path whose file must not be replaced.
-func checkVacant(ctx context.Context, path string) error {
-	switch wal := sizeOf(path+"-wal") > 0; {
-	case served(path), !wal && engine.InUse(ctx, path):
-		return engine.Refuse("%s is in use by a running process: stop comanda, and any other program that has it open; nothing was touched", path)
-	case wal:
-		return engine.Refuse("%[1]s-wal holds commits that no backup has, and would damage the restored file. If %[1]s is whole, start comanda on it instead. "+
-			"Otherwise move it and its -wal to another directory, and restore again; nothing was touched", path)
-	case sizeOf(path) > 0 && !engine.MayBeOurs(ctx, path):
-		return engine.CheckOurs(ctx, path, path)
-	}
-	if err := engine.Inspect(ctx, path, func(c *sql.Conn) error { return engine.CheckNotClosed(ctx, c, path) }); errors.Is(err, engine.ErrRefused) {
-		return err
-	}
-	return nil
-}
-
-// served reports whether a server or a relay runs on the file at path.
-func served(path string) bool {
-	for _, name := range outbox.LocksBeside(path) {
-		lock := flock.New(name, flock.SetFlag(os.O_RDONLY))
-		free, err := lock.TryRLock()
-		_ = lock.Close()
-		if err == nil && !free {
-			return true
-		}
-	}
-	return false
 }
 
 // fetch copies a source, which may lie on a read-only disk or a share, and compares it with its manifest if it has one.
@@ -251,37 +225,29 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 	})
 }
 
-// replace puts the finished copy in its place. The old file gets a second name first: if a kill left the path empty, the
-// next start would make a new file that knows no refund.
+// replace puts the finished copy in its place, unless another shop's orders are there.
 func (done *Restoration) replace(ctx context.Context, finished string, overTrials bool) error {
 	now, err := describeFile(ctx, finished)
 	if err = errors.Join(err, checkVacant(ctx, done.File)); err != nil { // again, since the copy took its time
 		return err
 	}
 	done.Shop, done.Orders = now.Shop, now.Orders
-	engine.InheritOwner(finished, done.File)
-	if sizeOf(done.File) > 0 {
-		old, _ := describeFile(ctx, done.File) // it may be beyond reading
-		if overTrials && onlyTrials(ctx, done.File, finished) {
-			old.Orders = 0
-		}
-		if old.Orders > 0 && old.Shop != now.Shop {
-			return engine.Refuse("the backup is of the shop %q, and %s has orders of the shop %q: take that shop's backup, or move the file away; nothing was touched", now.Shop, done.File, old.Shop)
-		}
-		done.Forgotten = max(int64(len(done.ForgottenIDs)), old.Orders-now.Orders)
-		done.Replaced = keptName(done.File)
-		if os.Link(done.File, done.Replaced) != nil { // FAT has no links
-			if err := renameSynced(done.File, done.Replaced); err != nil {
-				return err
-			}
-		}
+	old, _ := describeFile(ctx, done.File) // it may be gone, or beyond reading
+	if overTrials && onlyTrials(ctx, done.File, finished) {
+		old.Orders = 0
 	}
-	if err := renameSynced(finished, done.File); err != nil {
+	if old.Orders > 0 && old.Shop != now.Shop {
+		return engine.Refuse("the backup is of the shop %q, and %s has orders of the shop %q: take that shop's backup, or move the file away; nothing was touched", now.Shop, done.File, old.Shop)
+	}
+	done.Forgotten = max(int64(len(done.ForgottenIDs)), old.Orders-now.Orders)
+	swap, err := SwapAt(done.File)
+	if err != nil {
 		return err
 	}
-	for _, name := range append(engine.Companions(done.File), outbox.LocksBeside(done.File)...) { // they speak of the old file
-		_ = os.Remove(name)
+	if err := swap.Put(ctx, finished); err != nil {
+		return err
 	}
+	done.Replaced, done.ReplacedWAL = swap.Kept, swap.KeptWAL
 	if done.Loss != "" {
 		err = engine.CheckAtStart(done.File)
 		for _, name := range engine.Companions(done.File) {

@@ -1,50 +1,130 @@
 package backup
 
 import (
+	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"os"
 
+	"github.com/gofrs/flock"
+
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
-// Swap is the names that the next Restore to a path will use. A caller that changes more than the database saves it first,
-// and can then tell after a kill how far the restore came.
+// Swap is the names that the next Restore or Put to a path will use. A caller that changes more than the database saves it
+// first, and can then tell after a kill how far the restore came.
 type Swap struct {
-	File string
-	Kept string // the name that the old file gets; "" if there is none
+	File    string
+	Kept    string // the name that the old file gets; "" if it is gone or empty
+	KeptWAL string // the name that its -wal gets; "" if there is none
 }
 
 // SwapAt plans a restore to path.
 func SwapAt(path string) (s Swap, err error) {
-	if s.File, err = engine.Resolve(path, false); err == nil && sizeOf(s.File) > 0 {
-		s.Kept = keptName(s.File)
+	s.File, err = engine.Resolve(path, false)
+	if err != nil {
+		return s, err
 	}
-	return s, err
+	name := keptName(s.File)
+	if sizeOf(s.File) > 0 {
+		s.Kept = name
+	}
+	if sizeOf(s.File+"-wal") > 0 {
+		s.KeptWAL = name + "-wal" // so SQLite reads the two together
+	}
+	return s, nil
 }
 
 func keptName(path string) string {
 	for n := 1; ; n++ {
-		if name := fmt.Sprint(path, beforeRestore, n); sizeOf(name) == 0 {
+		name := fmt.Sprint(path, beforeRestore, n)
+		if sizeWithWAL(name) == 0 {
 			return name
 		}
 	}
 }
 
-// Settle reports whether the restored file is in place. If it is not, the old file has its one name again.
-func (s Swap) Settle() (restored bool, err error) {
-	if s.Kept == "" {
-		return sizeOf(s.File) > 0, nil
+// Put moves a finished, closed database from the same disk into the place of the file. What is left of the old file, be it
+// whole, cut, spoilt or only a -wal, is set aside. ErrRefused means that nothing was touched: the old file is in use, is
+// another program's or a newer one's, or has moved to PostgreSQL.
+func (s Swap) Put(ctx context.Context, finished string) error {
+	if err := checkVacant(ctx, s.File); err != nil {
+		return err
 	}
-	kept, err := os.Stat(s.Kept)
+	now, err := SwapAt(s.File)
+	if err != nil {
+		return err
+	}
+	if now != s {
+		return engine.Refuse("%s has changed meanwhile: try again; nothing was touched", s.File)
+	}
+	engine.InheritOwner(finished, s.File)
+	if err := s.setAside(); err != nil {
+		return errors.Join(err, s.putBack())
+	}
+	if err := renameSynced(finished, s.File); err != nil {
+		_, unsettled := s.Settle()
+		return errors.Join(err, unsettled)
+	}
+	for _, name := range append(engine.Companions(s.File), outbox.LocksBeside(s.File)...) { // they speak of the old file
+		_ = os.Remove(name)
+	}
+	return nil
+}
+
+// setAside gives a lone file a second name: if a kill left the path empty, the next start might make a new file that knows
+// no refund. A file with a -wal moves first instead, since without that -wal it would pass for whole and lack orders.
+func (s Swap) setAside() error {
+	if s.Kept != "" {
+		linked := s.KeptWAL == "" && os.Link(s.File, s.Kept) == nil // FAT has no links
+		if linked {
+			return nil
+		}
+		if err := renameSynced(s.File, s.Kept); err != nil {
+			return err
+		}
+	}
+	if s.KeptWAL == "" {
+		return nil
+	}
+	return renameSynced(s.File+"-wal", s.KeptWAL)
+}
+
+// putBack returns what was set aside to an empty path, in the opposite order.
+func (s Swap) putBack() error {
+	if sizeOf(s.KeptWAL) > 0 {
+		if err := renameSynced(s.KeptWAL, s.File+"-wal"); err != nil {
+			return err
+		}
+	}
+	if sizeOf(s.Kept) == 0 {
+		return nil
+	}
+	_ = os.Remove(s.Kept + "-shm") // a reader may have left one
+	return renameSynced(s.Kept, s.File)
+}
+
+// Settle reports whether the restored file is in place. If it is not, the old file and its -wal have their names again.
+func (s Swap) Settle() (restored bool, err error) {
+	file, err := os.Stat(s.File)
 	if errors.Is(err, os.ErrNotExist) {
-		return false, nil
-	} else if err != nil {
+		return false, s.putBack()
+	}
+	if err != nil {
 		return false, err
 	}
-	switch file, err := os.Stat(s.File); {
+	if file.Size() == 0 {
+		return false, s.putBack()
+	}
+	if s.Kept == "" {
+		return true, nil
+	}
+	kept, err := os.Stat(s.Kept)
+	switch {
 	case errors.Is(err, os.ErrNotExist):
-		return false, renameSynced(s.Kept, s.File)
+		return false, nil
 	case err != nil:
 		return false, err
 	case os.SameFile(file, kept):
@@ -63,8 +143,46 @@ func (s Swap) Undo() error {
 			return err
 		}
 	}
-	if s.Kept == "" {
-		return os.Remove(s.File)
+	replacedInOneStep := s.Kept != "" && s.KeptWAL == ""
+	if replacedInOneStep {
+		return renameSynced(s.Kept, s.File)
 	}
-	return renameSynced(s.Kept, s.File)
+	if err := os.Remove(s.File); err != nil {
+		return err
+	}
+	return s.putBack()
+}
+
+// checkVacant refuses a path whose file must not be replaced.
+func checkVacant(ctx context.Context, path string) error {
+	if err := engine.CheckUnused(ctx, path); err != nil {
+		return err
+	}
+	if served(path) {
+		return &engine.InUseError{File: path}
+	}
+	if sizeOf(path) == 0 {
+		return nil
+	}
+	if !engine.MayBeOurs(ctx, path) {
+		return engine.CheckOurs(ctx, path, path)
+	}
+	err := engine.Inspect(ctx, path, func(c *sql.Conn) error { return engine.CheckNotClosed(ctx, c, path) })
+	if errors.Is(err, engine.ErrRefused) {
+		return err
+	}
+	return nil // it may be beyond reading
+}
+
+// served reports whether a server or a relay runs on the file at path.
+func served(path string) bool {
+	for _, name := range outbox.LocksBeside(path) {
+		lock := flock.New(name, flock.SetFlag(os.O_RDONLY))
+		free, err := lock.TryRLock()
+		_ = lock.Close()
+		if err == nil && !free {
+			return true
+		}
+	}
+	return false
 }

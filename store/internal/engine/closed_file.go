@@ -4,7 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"net/url"
+	"os"
 
 	sqlitelib "modernc.org/sqlite/lib"
 
@@ -27,8 +29,19 @@ func withConn(ctx context.Context, dsn string, fn func(*sql.Conn) error) error {
 
 // Inspect runs fn on a read-only connection. It leaves nothing beside a file that no process has open.
 func Inspect(ctx context.Context, path string, fn func(*sql.Conn) error) error {
+	st, err := os.Stat(path)
+	if err == nil && st.Size() == 0 && hasWAL(path) { // even a reader would delete the -wal
+		return fmt.Errorf("%s is empty beside its -wal", path)
+	}
 	_, quiet := stillnessOf(path)
 	return withConn(ctx, probeDSN(path, quiet), fn)
+}
+
+// IsWhole reports whether SQLite finds no fault in a file and its -wal. It reads every page.
+func IsWhole(ctx context.Context, path string) bool {
+	var found Findings
+	err := Inspect(ctx, path, func(c *sql.Conn) error { return found.Check(ctx, c, `PRAGMA integrity_check`) })
+	return err == nil && found.None()
 }
 
 // Edit runs fn as the file's only user. That needs no -shm, so it works on any filesystem.
@@ -36,8 +49,8 @@ func Edit(ctx context.Context, path string, fn func(*sql.Conn) error) error {
 	return withConn(ctx, FileURI(path, url.Values{"mode": {"rw"}, "_pragma": {"locking_mode(EXCLUSIVE)"}}), fn)
 }
 
-// InUse reports whether any program has the file open. Its -wal must be empty, or it would be written back.
-func InUse(ctx context.Context, path string) bool {
+// refusesSoleUse reports whether any program has the file open. Its -wal must be empty, or it would be written back.
+func refusesSoleUse(ctx context.Context, path string) bool {
 	return code(Edit(ctx, path, func(c *sql.Conn) error {
 		_, err := scanHeader(ctx, c)
 		return err

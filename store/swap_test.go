@@ -1,0 +1,129 @@
+package store
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"os"
+	"os/exec"
+	"runtime"
+	"strings"
+	"testing"
+
+	"comanda/store/internal/filetest"
+	"comanda/store/pgtest"
+)
+
+// crashed copies an open file and its -wal, as a power cut leaves them.
+func crashed(t *testing.T, db *DB) string {
+	t.Helper()
+	path := filetest.NewPath(t)
+	for _, suffix := range []string{"", "-wal"} {
+		noError(t, exec.Command("cp", db.Path()+suffix, path+suffix).Run())
+	}
+	return path
+}
+
+// contentOf is empty for a missing file.
+func contentOf(path string) []byte {
+	content, _ := os.ReadFile(path)
+	return content
+}
+
+func TestRestoreKeepsAllRemains(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	good := backupOf(t, openNew(t)).File
+	db := open(t, bareCopy(t, good, `SELECT 1`), Options{})
+	put(t, db, "test", 3)
+	for name, accident := range map[string]func(path string) error{
+		"gone":   os.Remove,
+		"empty":  func(path string) error { return os.Truncate(path, 0) },
+		"cut":    func(path string) error { return os.Truncate(path, fileSize(path)/2) },
+		"spoilt": func(path string) error { return os.WriteFile(path, bytes.Repeat([]byte("x"), 50000), 0o600) },
+	} {
+		for _, path := range []string{crashed(t, db), bareCopy(t, good, `SELECT 1`)} {
+			noError(t, accident(path))
+			file, wal := contentOf(path), contentOf(path+"-wal")
+			swap, err := SwapAt(path)
+			noError(t, err)
+			r, err := Restore(t.Context(), RestoreRequest{From: good, To: path}, Options{})
+			if err != nil {
+				t.Fatalf("%s, with a -wal of %d bytes: %v", name, len(wal), err)
+			}
+			if !bytes.Equal(contentOf(r.Replaced), file) || !bytes.Equal(contentOf(r.ReplacedWAL), wal) {
+				t.Errorf("%s: the remains are not in %q and %q", name, r.Replaced, r.ReplacedWAL)
+			}
+			back := open(t, path, Options{MustExist: true})
+			wantNumber(t, back, 0, `SELECT count(*) FROM outbox`)
+			noError(t, back.Close())
+			noError(t, swap.Undo())
+			if !bytes.Equal(contentOf(path), file) || !bytes.Equal(contentOf(path+"-wal"), wal) {
+				t.Errorf("%s: the undo has not put the remains back", name)
+			}
+		}
+	}
+}
+
+func TestWholeFileWithItsWALIsReplacedOnlyOnRequest(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	db := openNew(t)
+	good := backupOf(t, db).File
+	put(t, db, "test", 3)
+	path := crashed(t, db)
+	_, err := Restore(t.Context(), RestoreRequest{From: good, To: path}, Options{})
+	wantError(t, err, "-wal holds")
+	r, err := Restore(t.Context(), RestoreRequest{From: good, To: path, OverWAL: true}, Options{})
+	noError(t, err)
+	wantNumber(t, open(t, r.Replaced, Options{MustExist: true}), 3, `SELECT count(*) FROM outbox`)
+}
+
+func TestKillWhileRemainsAreSetAside(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	db := openNew(t)
+	put(t, db, "test", 3)
+	for moved := 1; moved <= 2; moved++ {
+		path := crashed(t, db)
+		swap, err := SwapAt(path)
+		noError(t, errors.Join(err, os.Rename(path, swap.Kept)))
+		if moved == 2 {
+			noError(t, os.Rename(path+"-wal", swap.KeptWAL))
+		}
+		restored, err := swap.Settle()
+		noError(t, err)
+		if restored {
+			t.Error("nothing was restored")
+		}
+		wantNumber(t, open(t, path, Options{MustExist: true}), 3, `SELECT count(*) FROM outbox`)
+	}
+}
+
+func TestRefusalNamesTheProgram(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux tells a program's name")
+	}
+	db := openNew(t)
+	good := backupOf(t, db).File
+	put(t, db, "test", 3)
+	path := crashed(t, db)
+	reader := exec.Command("sqlite3", path)
+	in, errIn := reader.StdinPipe()
+	out, errOut := reader.StdoutPipe()
+	noError(t, errors.Join(errIn, errOut, reader.Start()))
+	defer reader.Wait()
+	defer in.Close()
+	_, errIn = in.Write([]byte("SELECT count(*) FROM outbox;\n"))
+	_, errOut = bufio.NewReader(out).ReadString('\n')
+	noError(t, errors.Join(errIn, errOut))
+	for _, state := range []string{"there", "gone"} {
+		_, err := Restore(t.Context(), RestoreRequest{From: good, To: path, OverWAL: true}, Options{})
+		held, _ := errors.AsType[*InUseError](err)
+		if held == nil || *held != (InUseError{File: held.File, Program: "sqlite3", PID: reader.Process.Pid}) {
+			t.Fatalf("the file is %s: %v", state, err)
+		}
+		if !errors.Is(err, ErrRefused) || strings.Contains(err.Error(), " move ") {
+			t.Errorf("the file is %s: %v", state, err)
+		}
+		_ = os.Remove(path)
+	}
+}
