@@ -85,6 +85,11 @@ func replaceable(path string) bool {
 // save writes the new secrets, checks and tests the draft, and replaces the file. After an error the secrets are gone again.
 func (e *Editor) save(ctx context.Context, d *draft) (tested bool, err error) {
 	for _, f := range d.files {
+		done, unmarked := markUnsaved(e.opt.Path, f.Path)
+		if unmarked != nil {
+			return false, unmarked
+		}
+		defer done()
 		if err := create(f.Path, f.content, nil); err != nil {
 			return false, err
 		}
