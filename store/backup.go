@@ -25,6 +25,7 @@ type (
 	Restoration    = backup.Restoration
 	RestoreRequest = backup.RestoreRequest
 	Scratch        = backup.Scratch
+	Snapshot       = backup.Snapshot
 	Swap           = backup.Swap
 	Sum            = backup.Sum
 	Verified       = backup.Verified
@@ -48,6 +49,16 @@ func NewBackupSchedule(db *DB, every time.Duration) *BackupSchedule {
 // NewScratch is [backup.NewScratch].
 func NewScratch(parent string, need int64, opt Options) (Scratch, error) {
 	return backup.NewScratch(parent, need, opt)
+}
+
+// OpenSnapshot is [backup.OpenSnapshot].
+func OpenSnapshot(ctx context.Context, path string, opt Options) (*Snapshot, error) {
+	return backup.OpenSnapshot(ctx, path, opt)
+}
+
+// RoomLacking is [backup.RoomLacking].
+func RoomLacking(dir string, size int64, opt Options) int64 {
+	return backup.RoomLacking(dir, size, opt)
 }
 
 // WriteFile is [backup.WriteFile].

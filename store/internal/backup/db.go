@@ -39,3 +39,6 @@ type Tx struct {
 func In(tx *outbox.Tx) *Tx {
 	return &Tx{outboxTx: tx, sql: outbox.SQL(tx)}
 }
+
+// LastSeq is the last sequence number that was taken. Each change that is worth a backup takes one.
+func (tx *Tx) LastSeq() (int64, error) { return tx.sql.CommittedSeq() }

@@ -2,8 +2,8 @@
 // and the restore that puts a copy in the file's place.
 //
 // A server's backups have two formats: the plain databases of a [Series], and the encrypted archives of package
-// handlers/internal/whole. Both are timed by a [Schedule], and numbered and thinned out by a [Rotation]. Each
-// format has its own way to learn of its last backup, to take a request, and to try again after a failure.
+// handlers/internal/whole. Both are timed by a [Schedule] and get the same check; an archive is read from a [Snapshot].
+// A [Rotation] keeps the newest few. Scheduled archives follow the trade, and are so many that they thin out by age.
 //
 // It may call the outbox. Its checks read events and orders with SQL of their own, since they also run on copies of an
 // older schema, but it changes no row of a shop. The shop's part in a restore is given to it as [Above].

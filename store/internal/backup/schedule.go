@@ -18,6 +18,8 @@ type Schedule struct {
 	db    *DB
 	every time.Duration // 0: only on request
 	bell  chan struct{}
+
+	own, others time.Duration // see FollowCommits
 }
 
 // NewSchedule goes by the clock of db.
@@ -33,11 +35,26 @@ func (s *Schedule) Due(last time.Time, owed bool) (due bool, next wake.Next) {
 	}
 	// A last backup that lies far in the future counts as old, or a clock that was once wrong would end all backups.
 	left := s.every - s.db.Now().Sub(last).Abs()
-	if left > 0 && !owed {
+	if owed {
+		left = 0
+	}
+	return s.dueIn(left)
+}
+
+// DueAt is Due for a format that works out the time of its next backup by itself.
+func (s *Schedule) DueAt(at time.Time) (due bool, next wake.Next) {
+	return s.dueIn(at.Sub(s.db.Now()))
+}
+
+func (s *Schedule) dueIn(left time.Duration) (due bool, next wake.Next) {
+	if left > 0 {
 		return false, wake.In(left)
 	}
 	return !s.db.IsGrounded(), wake.Asleep()
 }
+
+// FollowCommits has Run also take a turn soon after each commit.
+func (s *Schedule) FollowCommits() { s.own, s.others = 2*time.Second, 10*time.Second }
 
 // Stuck reports whether a running backup has taken so long that its disk must be hanging.
 func (s *Schedule) Stuck(began time.Time) bool { return s.db.Now().Sub(began) > stuckAfter }
@@ -57,7 +74,7 @@ func (s *Schedule) Run(ctx context.Context, turn func(context.Context, wake.Caus
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		s.db.Jobs().Run(ctx, wake.Job{Bell: s.bell, Do: turn})
+		s.db.Jobs().Run(ctx, wake.Job{Bell: s.bell, Own: s.own, Others: s.others, Do: turn})
 	}()
 	<-ctx.Done()
 	select {

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"syscall"
 	"time"
 
@@ -59,13 +60,25 @@ func ScratchFor(path, dir string, opt engine.Options) (Scratch, error) {
 // RemoveAbandoned removes the scratch directories that killed processes have left in parent.
 func RemoveAbandoned(parent string) {
 	for _, dir := range outbox.PathsWithPrefix(filepath.Join(parent, scratchPrefix)) {
-		st, err := os.Lstat(dir)
-		if old := scratchAt(dir); err == nil && (sizeOf(old.File) > 0 || time.Since(st.ModTime()) > time.Hour) { // a new, empty one may not be locked yet
-			if free, _ := old.lock.TryLock(); free {
-				old.Remove()
-			}
+		old := scratchAt(dir)
+		if old.mayBeNew() {
+			continue
+		}
+		if free, _ := old.lock.TryLock(); free {
+			old.Remove()
 		}
 	}
+}
+
+// mayBeNew reports whether the directory's process may not have locked it yet. It puts nothing in it before that.
+func (s Scratch) mayBeNew() bool {
+	st, err := os.Lstat(s.dir)
+	if err != nil {
+		return true
+	}
+	entries, _ := os.ReadDir(s.dir) // one that can't be read goes by its age
+	used := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != filepath.Base(s.lock.Path()) })
+	return !used && time.Since(st.ModTime()) <= time.Hour
 }
 
 // Scratches lists the scratch directories beside the file.
@@ -94,17 +107,36 @@ func roomForCopy(path, dir string, opt engine.Options) int64 {
 // ErrNoRoom says that a disk lacks the room for a copy. Nothing was written.
 var ErrNoRoom = errors.New("there is no room")
 
-// checkRoom asks for a little more than need, since the file may grow meanwhile.
+// withSlack is a little more than need, since the file may grow meanwhile.
+func withSlack(need int64) int64 { return need + need/16 + 1<<20 }
+
 func checkRoom(dir string, need int64, opt engine.Options) error {
 	space, err := opt.Space(dir)
-	switch want := uint64(need + need/16 + 1<<20); {
+	switch want := uint64(withSlack(need)); {
 	case err != nil || space.Total == 0: // the system can't tell
-	case space.Filesystem == "FAT" && need >= 1<<32:
+	case tooLargeFor(space, need):
 		return fmt.Errorf("%s is on FAT, which has no room for a file of 4 GiB: format it as ext4 or exFAT", dir)
 	case space.Free < want:
 		return fmt.Errorf("%w in %s: %d MiB are needed and %d MiB are free; free some space", ErrNoRoom, dir, want>>20+1, space.Free>>20)
 	}
 	return nil
+}
+
+func tooLargeFor(space engine.Space, size int64) bool {
+	return space.Filesystem == "FAT" && size >= 1<<32
+}
+
+// RoomLacking is how many bytes must be freed in dir before WriteFile takes a file of a size. It is 0 if the system can't
+// tell, or if no room would help.
+func RoomLacking(dir string, size int64, opt engine.Options) int64 {
+	space, err := opt.WithDefaults().Space(dir)
+	if err != nil {
+		return 0
+	}
+	if space.Total == 0 || tooLargeFor(space, size) {
+		return 0
+	}
+	return max(0, withSlack(size)-int64(space.Free))
 }
 
 // NewScratch makes a scratch directory in parent, if that has room for need bytes.
