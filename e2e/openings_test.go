@@ -135,6 +135,9 @@ var allowed = map[string]map[string]string{
 	"handlers/cli/backup_whole.go": {
 		"isWhole: os.Open(path)": "a backup, read by a command that has no database open",
 		"whole: os.Open(c.File)": "the same",
+		"saveKey: os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file: O_EXCL opens none that is there",
+		"saveKey: os.Remove(path)":             "the same, unfinished",
+		"saveKey: os.Open(filepath.Dir(path))": "a directory",
 	},
 	"handlers/internal/recovery/desk.go": {
 		"Serve: os.Remove(settings.CodeFile(c.DB))": "the one-time code, which never has the database's name",
@@ -149,11 +152,23 @@ var allowed = map[string]map[string]string{
 		"ShopOfBallast: os.OpenFile(BallastPath(path), os.O_RDONLY|noFollow, 0)": "the same",
 	},
 	"handlers/internal/whole/stick.go": {
-		"Choose: os.Mkdir(dir, 0o700)":              "a directory",
-		"write: os.Remove(filepath.Join(dir, old))": "an encrypted backup, by the form of its name",
+		"makeStickFolder: os.Mkdir(dir, 0o700)": "a directory",
 	},
-	"handlers/internal/whole/write.go": {
-		"Encrypt: os.Open(c.scratch.File)": "a closed copy in a private directory",
+	"handlers/internal/whole/series.go": {
+		"beginsWithMagic: os.Open(path)":                  "an encrypted backup, by the form of its name, and no link",
+		"remove: os.Remove(filepath.Join(s.dir, b.name))": "the same",
+	},
+	"handlers/internal/whole/kept.go": {
+		"ReadKept: os.ReadFile(settingsFile + keptSuffix)": "a note: its name is the settings' with more behind it",
+	},
+	"handlers/setup/unsaved.go": {
+		"markUnsaved: flock.New(filepath.Join(filepath.Dir(settings), unsavedPrefix(settings)+filepath.Base(secret)))": "a mark, under a name of its own",
+		"RemoveUnsaved: flock.New(filepath.Join(dir, entry.Name()))":                                                   "the same",
+		"removeMark: os.Remove(mark.Path())":                                                                           "the same",
+		"RemoveUnsaved: os.Remove(filepath.Join(dir, secret))":                                                         "the new secret that such a mark names",
+	},
+	"store/internal/engine/snapshot.go": {
+		"begin: sql.Open(DriverName, dsn)": "SQLite itself; without its locks only where no process can have the file open",
 	},
 	"handlers/internal/whole/open.go": {
 		"unpack: os.WriteFile(c.scratch.File+store.ManifestSuffix, facts, 0o600)":               "a manifest in a private directory",

@@ -4,6 +4,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -13,6 +14,23 @@ func FromHere(r *http.Request) bool { return fromHere(r) }
 
 // fromHere reports whether a request comes from this machine and not through a proxy on it.
 func fromHere(r *http.Request) bool { return IsLoopback(peerOf(r)) && !ByProxy(r) }
+
+// OnThisMachine reports whether the visitor's browser runs on this machine, also if it came by one of the machine's own
+// addresses or through a proxy on it. It is no reason to let anybody in.
+func OnThisMachine(r *http.Request) bool {
+	if ByProxy(r) && r.Header.Get("X-Forwarded-For") == "" {
+		return false
+	}
+	visitor := addressOf(r)
+	if IsLoopback(visitor) {
+		return true
+	}
+	if local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok && local.IP.String() == visitor {
+		return true
+	}
+	own, _ := net.InterfaceAddrs() // a service may not be allowed to ask
+	return slices.ContainsFunc(own, func(a net.Addr) bool { return strings.HasPrefix(a.String(), visitor+"/") })
+}
 
 // ByProxy reports whether a request shows that it came through a proxy, and so from anywhere before that. A proxy that
 // adds no header can't be told, but the commonest one gives itself away by speaking HTTP/1.0.

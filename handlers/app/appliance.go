@@ -243,6 +243,8 @@ func (a *Appliance) arrive(ctx context.Context, progress func(string)) {
 	home := a.config.Home
 	a.boot = upkeep.Arrive(ctx, a.db, a.holder, cmp.Or(home.Machine, a.env.Machine), home.Adopt, a.log)
 	a.boot.Before(ctx, progress)
+	a.removeLeftovers()
+	a.recallBackups(ctx)
 }
 
 // depart releases the holder's lock once no effect is running, since that frees its tickets. It does not wait for an

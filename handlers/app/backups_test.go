@@ -24,12 +24,12 @@ func (s *tillShop) showKey(form string) (key, kept string) {
 	return regexp.MustCompile(`AGE-SECRET-KEY-\w+`).FindString(page), "public=" + regexp.MustCompile(`age1\w+`).FindString(page)
 }
 
+// postAs posts from a phone in the shop.
 func (s *tillShop) postAs(token, path string) *http.Response {
 	s.Helper()
 	req, _ := http.NewRequest("POST", here+path, nil)
-	if token != "" {
-		req.Header.Set("Authorization", "Bearer "+token)
-	}
+	req.Header.Set("Authorization", "Bearer "+token)
+	req.Header.Set("X-Forwarded-For", "192.0.2.77")
 	res, err := (&http.Transport{DialContext: s.dial, DisableKeepAlives: true}).RoundTrip(req)
 	if err != nil {
 		s.Fatal(err)
@@ -53,11 +53,20 @@ func TestADownloadBringsTheShopBack(t *testing.T) {
 		s.send("POST", "/backups/key/kept", kept)
 		s.page("/backups").has("Download a backup", noBackup).lacks(key)
 
-		cut := s.postAs("", "/backups/download")
-		cut.Body.Close()
+		s.send("POST", "/backups/download", "").has("200 OK") // by the box's own browser
 		time.Sleep(time.Second)
 		s.page("/").has(noBackup)
-		slow := s.postAs("", "/backups/download")
+		token := strings.TrimSpace(s.command("token", "add", "phone", "--role", "operate"))
+		for _, unread := range []int64{100_000, 1} {
+			cut := s.postAs(token, "/backups/download")
+			if _, err := io.CopyN(io.Discard, cut.Body, cut.ContentLength-unread); err != nil || cut.StatusCode != http.StatusOK {
+				s.Fatalf("%s: %v", cut.Status, err)
+			}
+			cut.Body.Close()
+			time.Sleep(5 * time.Second)
+			s.page("/").has(noBackup)
+		}
+		slow := s.postAs(token, "/backups/download")
 		first, _ := io.ReadAll(io.LimitReader(slow.Body, 100))
 		time.Sleep(3 * time.Minute) // beyond the server's limits for a request
 		rest, err := io.ReadAll(slow.Body)
@@ -65,7 +74,7 @@ func TestADownloadBringsTheShopBack(t *testing.T) {
 			s.Fatalf("the download of %d bytes: %v", slow.ContentLength, err)
 		}
 		time.Sleep(time.Second)
-		s.page("/").lacks(noBackup)
+		s.page("/").has("The newest copy is a download").lacks(noBackup, "on another disk")
 		s.stop()
 		if file, _ := os.ReadFile(s.db); strings.Contains(string(file)+s.log.String(), key) {
 			s.Error("the box has kept the secret key")

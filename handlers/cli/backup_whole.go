@@ -48,6 +48,7 @@ func (c *backupCmd) whole(s *session, opt store.Options) error {
 	if err := backup.Save(s.ctx, file, public, opt); err != nil {
 		return fmt.Errorf("no backup was made, and earlier ones are untouched: %w", err)
 	}
+	backup.Close()
 	if err := s.update(c.DB, func(tx *store.Tx) error { return whole.NoteFile(tx, c.DB, file, who()) }); err != nil {
 		fmt.Fprintln(s.program.Stderr, "the backup is not in the operator log:", s.show(err.Error()))
 	}
@@ -63,29 +64,48 @@ func (c *backupCmd) whole(s *session, opt store.Options) error {
 	return nil
 }
 
-// recoveryKey returns the public half of the shop's key. A new key counts only once its file is written.
+// recoveryKey returns the public half of the shop's key. A new key counts only once its file is written, and serves this
+// backup even if the shop's disk does not take it.
 func (c *backupCmd) recoveryKey(s *session, opt store.Options) (public string, err error) {
+	line := s.serving(c.fileFlag)
+	public, err = whole.KeyOf(s.ctx, c.DB, line)
 	if c.NewKey == "" {
-		err = s.view(c.DB, "", func(tx *store.Tx) error {
-			r, err := whole.ReadRecord(tx)
-			if public = r.Key.Detail; err == nil && public == "" {
-				return whole.ErrKeyless
-			}
-			return err
-		})
 		return public, err
+	}
+	if err != nil && !errors.Is(err, whole.ErrKeyless) {
+		return "", err
 	}
 	key, public, err := whole.NewKey()
 	if err != nil {
 		return "", err
 	}
-	return public, s.withFile(c.DB, func(db *store.DB) error {
-		err := store.WriteFile(s.ctx, c.NewKey, 0, opt, func(w io.Writer) error { _, err := io.WriteString(w, whole.KeyFile(key, public)); return err })
-		if err != nil {
-			return fmt.Errorf("save the recovery key: %w", err)
-		}
-		return db.Update(s.ctx, func(tx *store.Tx) error { return whole.SetKey(tx, public, who()) })
-	})
+	if err := saveKey(c.NewKey, whole.KeyFile(key, public)); err != nil {
+		return "", fmt.Errorf("save the recovery key: %w", err)
+	}
+	err = s.withFile(c.DB, func(db *store.DB) error { return whole.NewKeeper(db, line, 1, opt).SetKey(s.ctx, public, who()) })
+	if err != nil {
+		fmt.Fprintln(s.program.Stderr, "the new key opens this backup, but the shop could not record it for later ones:", s.show(err.Error()))
+	}
+	return public, nil
+}
+
+// saveKey writes a new file under its own name at once, so that a kill leaves no hidden copy of the key.
+func saveKey(path, text string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	store.InheritOwner(path, filepath.Dir(path))
+	_, err = f.WriteString(text)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	dir, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	_ = dir.Sync() // not every system can
+	return dir.Close()
 }
 
 // isWhole is false for a file that can't be read, which a plain restore explains.

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"encoding/base64"
 	"errors"
 	"html/template"
@@ -14,6 +15,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/internal/whole"
 	"comanda/store"
+	"comanda/store/wake"
 )
 
 const backupsPath = "/backups"
@@ -36,26 +38,60 @@ func (c *Console) backupRoutes() []access.Route {
 	}
 }
 
+// backupStatus is that of the whole backups, with the plain ones of --backup-dir among the copies. It needs a Keeper.
+func (opt Options) backupStatus(tx *store.Tx) (whole.Status, error) {
+	status, err := opt.Keeper.Status(tx)
+	if opt.Backups == nil {
+		return status, err
+	}
+	if plain := opt.Backups.State(); plain.Elsewhere {
+		status.Newest = status.Newest.Or(whole.Newest{At: plain.Last.MadeAt}, time.UnixMilli(tx.Now()))
+	}
+	return status, err
+}
+
 // lacksBackup reports whether no recent backup is on another disk. PostgreSQL has its own.
 func (opt Options) lacksBackup(tx *store.Tx) (bool, error) {
 	if opt.Keeper == nil {
 		return false, nil
 	}
-	now := time.UnixMilli(tx.Now())
-	if opt.Backups != nil {
-		if plain := opt.Backups.State(); plain.Elsewhere && now.Sub(plain.Last.MadeAt).Abs() < whole.Recent {
-			return false, nil
-		}
+	status, err := opt.backupStatus(tx)
+	return !status.Newest.Counts(time.UnixMilli(tx.Now())), err
+}
+
+// backupSentence says how old the newest copy on another disk is.
+func (l *language) backupSentence(newest whole.Newest, now time.Time) sentence {
+	if newest.At.IsZero() {
+		return sentence{"warn", l.say("backups.missing"), "", backupsPath}
 	}
-	r, err := whole.ReadRecord(tx)
-	return !r.Elsewhere(now), err
+	word := "backups.newest"
+	if newest.Download {
+		word = "backups.newest_download"
+	} else if newest.Current {
+		word = "backups.newest_current"
+	}
+	text := l.say(word, "Age", l.minutes(newest.Age(now)))
+	if !newest.Counts(now) {
+		return sentence{"warn", l.say("backups.missing") + " " + text, "", backupsPath}
+	}
+	return sentence{"good", text, "", backupsPath}
+}
+
+// minutes is age without seconds, and at least one minute.
+func (l *language) minutes(d time.Duration) string {
+	if d >= time.Hour {
+		return l.age(d.Milliseconds())
+	}
+	return l.say("backups.minutes", "Minutes", max(1, int64(d/time.Minute)))
 }
 
 // backupsSheet is the data of the page Backups.
 type backupsSheet struct {
-	whole.Record
+	whole.Status
 	NoFile  bool
-	Lacking bool
+	Says    sentence
+	Every   string // how often the stick gets a backup
+	Large   bool   // the file is why that is not more often
 	KeyName string
 	Disks   []string
 	Failure *flash // of the latest backup to the stick
@@ -63,21 +99,18 @@ type backupsSheet struct {
 
 // backups is GET /backups.
 func (c *Console) backups(v *visit) error {
-	s := backupsSheet{NoFile: c.opt.Keeper == nil}
-	if !s.NoFile {
-		err := v.view(func(tx *store.Tx) (err error) {
-			if s.Record, err = whole.ReadRecord(tx); err == nil {
-				s.Lacking, err = c.opt.lacksBackup(tx)
-			}
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		s.KeyName, s.Disks = whole.KeyName(s.Key.Detail), store.RemovableDisks(c.opt.DB.Path())
-		if err := c.opt.Keeper.Failure(); err != nil {
-			s.Failure = v.backupFault(err)
-		}
+	keeper := c.opt.Keeper
+	if keeper == nil {
+		return v.show(http.StatusOK, "backups", sheet{Body: backupsSheet{NoFile: true}})
+	}
+	s := backupsSheet{Every: v.lang.minutes(keeper.Interval()), Large: keeper.Interval() > whole.MostLost, Disks: store.RemovableDisks(keeper.File())}
+	err := v.view(func(tx *store.Tx) (err error) { s.Status, err = c.opt.backupStatus(tx); return err })
+	if err != nil {
+		return err
+	}
+	s.Says, s.KeyName = v.lang.backupSentence(s.Newest, c.opt.DB.Now()), whole.KeyName(s.Key.Detail)
+	if err := keeper.Failure(); err != nil {
+		s.Failure = v.backupFault(err)
 	}
 	return v.show(http.StatusOK, "backups", sheet{Body: s})
 }
@@ -90,7 +123,7 @@ var backupFaults = []struct {
 	{whole.ErrStickFull, "backups.fault.full"},
 	{whole.ErrStickLocked, "backups.fault.locked"},
 	{whole.ErrNoFolder, "backups.fault.no_folder"},
-	{whole.ErrNoRoom, "backups.fault.no_room"},
+	{whole.ErrUnsaved, "backups.fault.unsaved"},
 	{whole.ErrBusy, "backups.fault.busy"},
 	{whole.ErrKeyless, "backups.fault.keyless"},
 }
@@ -144,7 +177,7 @@ func (c *Console) keyIsKept(v *visit) error {
 		return v.tell(backupsPath, &flash{Text: v.lang.say("backups.fault.stale_key"), Warn: true})
 	}
 	if err := c.opt.Keeper.SetKey(v.Request().Context(), f.Get("public"), v.who()); err != nil {
-		return err
+		return v.tell(backupsPath, v.backupFault(err))
 	}
 	return v.done(backupsPath, v.lang.say("backups.key_done"))
 }
@@ -156,15 +189,42 @@ func (v *visit) withoutDeadlines() *http.ResponseController {
 	return conn
 }
 
-// moving writes to a browser for as long as that goes on reading.
-type moving struct {
-	conn *http.ResponseController
-	to   io.Writer
+// toBrowser writes a download for as long as the browser goes on reading.
+type toBrowser struct {
+	request context.Context
+	conn    *http.ResponseController
+	to      io.Writer
+	left    int64 // bytes
 }
 
-func (m moving) Write(p []byte) (int, error) {
-	_ = m.conn.SetWriteDeadline(time.Now().Add(5 * time.Minute))
-	return m.to.Write(p)
+// lastByteWaits is the time in which a browser that has left is noticed. The network's buffers take a small backup whole,
+// so no write would fail.
+const lastByteWaits = time.Second
+
+func (b *toBrowser) Write(p []byte) (int, error) {
+	_ = b.conn.SetWriteDeadline(time.Now().Add(5 * time.Minute))
+	b.left -= int64(len(p))
+	if b.left > 0 || len(p) == 0 {
+		return b.to.Write(p)
+	}
+	last := len(p) - 1
+	if err := b.send(p[:last]); err != nil {
+		return 0, err
+	}
+	if err := wake.Sleep(b.request, lastByteWaits); err != nil {
+		return last, err
+	}
+	if err := b.send(p[last:]); err != nil {
+		return last, err
+	}
+	return len(p), nil
+}
+
+func (b *toBrowser) send(p []byte) error {
+	if _, err := b.to.Write(p); err != nil {
+		return err
+	}
+	return b.conn.Flush()
 }
 
 // download is POST /backups/download. By its length a browser notices one that was cut short.
@@ -173,17 +233,17 @@ func (c *Console) download(v *visit) error {
 		return err
 	}
 	conn := v.withoutDeadlines()
-	err := c.opt.Keeper.Download(v.Request().Context(), v.who(), func(name string, size int64) io.Writer {
+	err := c.opt.Keeper.Download(v.Request().Context(), v.who(), access.OnThisMachine(v.Request()), func(name string, size int64) io.Writer {
 		h := v.Response().Header()
 		h.Set("Content-Type", "application/octet-stream")
 		h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
 		h.Set("Content-Length", strconv.FormatInt(size, 10))
-		return moving{conn, v.Response()}
+		return &toBrowser{v.Request().Context(), conn, v.Response(), size}
 	})
 	if err != nil && !v.Response().Committed {
 		return v.tell(backupsPath, v.backupFault(err))
 	} else if err != nil {
-		c.opt.Log.Warn("a download of a backup was cut short, or not recorded", "error", err)
+		c.opt.Log.Warn("a download of a backup was cut short", "error", err)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/whole"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
@@ -45,7 +46,7 @@ type counterSheet struct {
 	File      string
 	Sample    bool            // show the button that sends a sample order
 	Simulated map[string]bool // by currency: today's refunds may have been simulated
-	Unbacked  bool            // money or a till is real, and no recent backup is on another disk
+	Backup    *whole.Newest   // nil unless money or a till is real, and comanda makes the backups
 	Break     bool            // invite to "Break it"
 	Restore   afterRestore
 	Left      []string // of the owner's steps
@@ -117,10 +118,15 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 			s.LastPass = &ago
 		}
 	}
-	if err == nil && opt.Break == nil && (s.To.Gateway || usesTill) {
-		s.Unbacked, err = opt.lacksBackup(tx)
+	if err != nil {
+		return err
 	}
-	return err
+	if opt.Keeper != nil && opt.Break == nil && (s.To.Gateway || usesTill) {
+		status, err := opt.backupStatus(tx)
+		s.Backup = &status.Newest
+		return err
+	}
+	return nil
 }
 
 func (s *counterSheet) readChart(tx *store.Tx) error {

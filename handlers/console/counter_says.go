@@ -2,6 +2,7 @@ package console
 
 import (
 	"slices"
+	"time"
 
 	"comanda/handlers/acts"
 	"comanda/schema/till"
@@ -57,8 +58,8 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 	if n := s.Needs.number(trouble.LinesUnmatched, "N"); n > 0 {
 		all = append(all, sentence{"warn", l.say("unmatched.waiting", "N", n), "", unmatchedPath})
 	}
-	if s.Unbacked {
-		all = append(all, sentence{"warn", l.say("backups.missing"), "", backupsPath})
+	if s.Backup != nil {
+		all = append(all, l.backupSentence(*s.Backup, time.UnixMilli(s.Now)))
 	}
 	return slices.Concat(all, l.troubleSentences(warnings), v.centreSentences(s))
 }

@@ -96,6 +96,9 @@ func (b *Backups) Run(ctx context.Context) {
 
 // turn reads the time of the last backup from the directory, so a fresh stick gets one at the next safety look.
 func (b *Backups) turn(ctx context.Context, why wake.Cause) wake.Next {
+	if why.Has(wake.Start) {
+		store.RemoveAbandoned(b.series.Dir) // a kill leaves half a copy
+	}
 	last, _ := b.series.Latest(ctx) // Add reports a file that can't be read
 	b.found(last)
 	scheduled := b.every > 0

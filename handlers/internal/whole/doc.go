@@ -12,5 +12,8 @@
 //   - a faulty archive has a typed error and leaves nothing behind: TestBadArchives
 //   - restored settings name only the backup's files, and leave the box's own alone: TestSettingsStayInside
 //   - after a kill, database and settings are both old or both new: TestKillAtEachStep
-//   - no plain text reaches a stick, and a rotation removes only its own series: TestStick
+//   - a backup writes nothing to the shop's disk that it needs, and no plain text anywhere: TestAFailingDisk, TestStick
+//   - a dead disk costs 15 minutes of trade, and an idle shop's stick is not written: TestADayOfTrade
+//   - thinning removes only its own series, whatever the clock does: TestThinning, TestForeignAndFormerFiles
+//   - a full stick keeps its newest good backup: TestAFullStick
 package whole

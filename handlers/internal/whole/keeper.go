@@ -3,7 +3,9 @@ package whole
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,83 +13,198 @@ import (
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 	"comanda/store"
-	"comanda/store/wake"
 )
 
 // ErrBusy says that another backup is being made.
 var ErrBusy = errors.New("another backup is being made: try again when it has ended")
 
-// Keeper makes the whole backups of a running shop.
+// ErrUnsaved says that the shop's disk did not take a change, which holds until the server stops.
+var ErrUnsaved = errors.New("the shop's disk did not take the change")
+
+// Keeper makes the whole backups of a running shop. They need no write to the shop's disk: what that does not take of
+// their record is held in memory.
 type Keeper struct {
 	db       *store.DB
+	file     string                 // the shop's database; see InPlaceOf
+	ofFile   func() (Record, error) // nil if that is db
 	line     *settings.CommandLine
 	keep     int
 	disk     store.Options
 	schedule *store.BackupSchedule
+	failures int // in a row; only the schedule's turn reads and writes it
 
-	writing, sending sync.Mutex            // to the stick, and to a browser
-	since            atomic.Int64          // when the running write began, in Unix milliseconds; 0 if none runs
-	failure          atomic.Pointer[error] // of the latest write to the stick
+	writing     sync.Mutex   // to the stick
+	since       atomic.Int64 // when the running write began, in Unix milliseconds; 0 if none runs
+	downloading atomic.Bool
+
+	logging  sync.Mutex
+	unlogged atomic.Pointer[[]store.OperatorAct] // the latest line of each kind that the database did not take
+
+	noting      sync.Mutex
+	note        atomic.Pointer[stickNote]
+	noteUnsaved bool
 }
 
-// NewKeeper keeps that many daily backups on a stick, and as many of those that were asked for. line may be nil.
+// NewKeeper keeps the backups of that many days on a stick, and as many of those that were asked for. line may be nil.
 func NewKeeper(db *store.DB, line *settings.CommandLine, keep int, disk store.Options) *Keeper {
-	return &Keeper{db: db, line: line, keep: max(keep, 1), disk: store.Options{Now: db.Now, Space: disk.Space},
-		schedule: store.NewBackupSchedule(db, day)}
+	k := &Keeper{db: db, file: db.Path(), line: line, keep: max(keep, 1), disk: store.Options{Now: db.Now, Space: disk.Space},
+		schedule: store.NewBackupSchedule(db, MostLost)}
+	k.schedule.FollowCommits()
+	k.unlogged.Store(new([]store.OperatorAct))
+	k.note.Store(new(stickNote))
+	k.readNote()
+	return k
+}
+
+// InPlaceOf has a new keeper back up the database at path, which could not be opened for writing and for which its own
+// stands in. It then writes to neither, and must not Run.
+func (k *Keeper) InPlaceOf(path string) {
+	k.file = realPath(path)
+	k.ofFile = sync.OnceValues(func() (Record, error) {
+		r, err := recordAt(context.Background(), k.file)
+		return r.with(r.newerIn(keptFor(k.line), k.file)...), err
+	})
+	_, _ = k.ofFile() // now, so that no page has the file open
+	k.readNote()
+}
+
+// File is the path of the database that is backed up.
+func (k *Keeper) File() string { return k.file }
+
+// Busy reports whether a backup is being made.
+func (k *Keeper) Busy() bool { return k.since.Load() != 0 || k.downloading.Load() }
+
+// Record is ReadRecord with the lines that the database did not take.
+func (k *Keeper) Record(tx *store.Tx) (r Record, err error) {
+	if k.ofFile != nil {
+		r, err = k.ofFile()
+	} else {
+		r, err = ReadRecord(tx)
+	}
+	return r.with(*k.unlogged.Load()...), err
 }
 
 func (k *Keeper) record(ctx context.Context) (r Record, err error) {
-	err = k.db.View(ctx, func(tx *store.Tx) (err error) { r, err = ReadRecord(tx); return err })
+	err = k.db.View(ctx, func(tx *store.Tx) (err error) { r, err = k.Record(tx); return err })
 	return r, err
 }
 
-// take is a copy for the shop's recovery key.
-func (k *Keeper) take(ctx context.Context) (c *Copy, public string, err error) {
-	r, err := k.record(ctx)
-	if err == nil && r.Key.ID == 0 {
-		err = ErrKeyless
+// log adds lines to the record. After ErrUnsaved they are in memory, and go into the database with the next ones.
+func (k *Keeper) log(ctx context.Context, lines ...store.OperatorAct) error {
+	k.logging.Lock()
+	defer k.logging.Unlock()
+	all := slices.Clone(*k.unlogged.Load())
+	for _, line := range lines {
+		line.At = k.db.Now().UnixMilli()
+		all = slices.DeleteFunc(all, func(old store.OperatorAct) bool { return old.Code == line.Code && old.Subject == line.Subject })
+		all = append(all, line)
 	}
-	if err = errors.Join(err, k.db.CheckPath()); err == nil {
-		c, err = Take(ctx, k.db.Path(), k.line, k.disk)
+	if k.ofFile != nil {
+		k.unlogged.Store(&all)
+		return ErrUnsaved
 	}
-	return c, r.Key.Detail, err
+	err := k.db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error {
+		for _, line := range all {
+			if err := tx.LogAct(line); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		k.unlogged.Store(&all)
+		return fmt.Errorf("%w: %v", ErrUnsaved, err)
+	}
+	k.unlogged.Store(new([]store.OperatorAct))
+	return nil
 }
 
-// SetKey brings a recovery key into force. The stick gets a backup for it at once.
+// Recall makes the database and what is Kept beside managed settings agree on the newer key and the newer stick. It is
+// for the start of a shop's own database, and not for a held one.
+func (k *Keeper) Recall(ctx context.Context) error {
+	if managedFile(k.line) == "" {
+		return nil
+	}
+	r, err := k.record(ctx)
+	if err != nil {
+		return err
+	}
+	if newer := r.newerIn(keptFor(k.line), k.file); len(newer) > 0 {
+		err = k.log(ctx, newer...)
+	}
+	return errors.Join(err, k.keepBeside(ctx))
+}
+
+func (k *Keeper) keepBeside(ctx context.Context) error {
+	k.logging.Lock() // or an older record could be written last
+	defer k.logging.Unlock()
+	r, err := k.record(context.WithoutCancel(ctx))
+	if err != nil {
+		return err
+	}
+	return r.keepBeside(k.line)
+}
+
+// SetKey brings a recovery key into force, also if it returns ErrUnsaved. The stick gets a backup for it at once.
 func (k *Keeper) SetKey(ctx context.Context, public, who string) error {
 	defer k.schedule.Ring()
-	return k.db.Update(ctx, func(tx *store.Tx) error { return SetKey(tx, public, who) })
+	_ = k.Recall(ctx) // a command may be the first to open a restored database, whose stick must not replace a newer one
+	err := k.log(ctx, madeKey(who, public))
+	_ = k.keepBeside(ctx) // or the next start does
+	return err
 }
 
-// Download writes a backup to the writer that begin returns. All that can fail at this end has been tried by then.
-func (k *Keeper) Download(ctx context.Context, who string, begin func(name string, size int64) io.Writer) error {
-	if !k.sending.TryLock() {
+// take is a copy for the shop's recovery key.
+func (k *Keeper) take(ctx context.Context, r Record) (*Copy, error) {
+	if r.Key.ID == 0 {
+		return nil, ErrKeyless
+	}
+	if err := k.db.CheckPath(); err != nil {
+		return nil, err
+	}
+	return Take(ctx, k.file, k.line, k.disk)
+}
+
+// Download writes a backup to the writer that begin returns. One that a browser on the box itself has asked for is
+// recorded as such, since it stays on the shop's disk.
+func (k *Keeper) Download(ctx context.Context, who string, atTheBox bool, begin func(name string, size int64) io.Writer) error {
+	if !k.downloading.CompareAndSwap(false, true) {
 		return ErrBusy
 	}
-	defer k.sending.Unlock()
-	c, public, err := k.take(ctx)
+	defer k.downloading.Store(false)
+	r, err := k.record(ctx)
+	if err != nil {
+		return err
+	}
+	c, err := k.take(ctx, r)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	size, err := c.Size(ctx, public)
-	if err == nil {
-		err = c.Encrypt(ctx, begin(c.Name()+Suffix, size), public)
-	}
+	size, err := c.Size(r.Key.Detail)
 	if err != nil {
 		return err
 	}
+	if err := c.Encrypt(ctx, begin(c.Name()+Suffix, size), r.Key.Detail); err != nil {
+		return err
+	}
+	c.Close()
 	line := store.OperatorAct{Who: who, Code: downloaded, Action: "downloaded", Subject: ofSaved, Detail: c.Name() + Suffix}
-	return k.db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.LogAct(line) })
+	if atTheBox {
+		line.Code, line.Action = downloadedHere, "downloaded on this box"
+	}
+	_ = k.log(ctx, line) // the browser has it all the same
+	return nil
 }
 
-// Failure is why the latest backup did not reach the stick whole, or nil. It does not block, whatever the stick does.
+// Failure is why the latest backup did not reach the stick whole, or nil. It is remembered across a restart. It does not
+// block, whatever the stick does.
 func (k *Keeper) Failure() error {
 	if began := k.since.Load(); began != 0 && k.schedule.Stuck(time.UnixMilli(began)) {
 		return errStuck
 	}
-	if failure := k.failure.Load(); failure != nil {
-		return *failure
+	if fault := k.note.Load().Fault; fault != (stickFailure{}) {
+		return fault
 	}
 	return nil
 }
@@ -104,44 +221,4 @@ func (k *Keeper) TroubleList() trouble.List {
 		return trouble.List{trouble.New(trouble.StickStuck, "")}
 	}
 	return trouble.List{trouble.New(trouble.StickFailed, "", "Error", err)}
-}
-
-const (
-	day      = 24 * time.Hour
-	tryAgain = 15 * time.Minute
-)
-
-// Run writes the daily backups until ctx ends. It does not wait for a stick that hangs.
-func (k *Keeper) Run(ctx context.Context) { k.schedule.Run(ctx, k.daily) }
-
-// daily reads the time of the last daily backup from the operator log, so an idle stick is not touched.
-func (k *Keeper) daily(ctx context.Context, _ wake.Cause) wake.Next {
-	r, err := k.record(ctx)
-	if err != nil {
-		return wake.Pause(tryAgain)
-	}
-	if r.Stick.Detail == "" {
-		return wake.Asleep()
-	}
-	opensWithTodaysKey := r.Daily.ID > r.Key.ID
-	due, next := k.schedule.Due(time.UnixMilli(r.Daily.At), !opensWithTodaysKey)
-	if !due {
-		return next
-	}
-	if !k.writing.TryLock() {
-		return wake.Pause(time.Minute)
-	}
-	defer k.writing.Unlock()
-	facts, err := k.write(ctx, r.Stick.Detail, ofDaily, "upkeep", nil)
-	k.note(ctx, err)
-	if facts == nil {
-		return wake.Pause(tryAgain)
-	}
-	return wake.Pause(day) // also if the file could not record it
-}
-
-func (k *Keeper) note(ctx context.Context, failure error) {
-	if ctx.Err() == nil {
-		k.failure.Store(&failure)
-	}
 }

@@ -1,14 +1,23 @@
 package whole
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
+	"filippo.io/age"
+
+	"comanda/handlers/config"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
@@ -46,4 +55,78 @@ func (k Kept) Write(settingsFile string) error {
 		return err
 	}
 	return put(context.Background(), settingsFile+keptSuffix, append(text, '\n'), store.Options{})
+}
+
+// managedFile is the settings file of a command line, or "" if comanda may not write beside it. line may be nil.
+func managedFile(line *settings.CommandLine) string {
+	if line == nil || line.File == nil || !config.Managed(line.File.Text) {
+		return ""
+	}
+	return line.File.Path
+}
+
+// keptFor is zero if nothing is kept or it is spoilt, so that the database's own key and stick count.
+func keptFor(line *settings.CommandLine) Kept {
+	file := managedFile(line)
+	if file == "" {
+		return Kept{}
+	}
+	kept, _ := ReadKept(file)
+	if _, err := age.ParseX25519Recipient(kept.Key); err != nil {
+		return Kept{}
+	}
+	return kept
+}
+
+// newerIn returns the lines by which the database at db takes the key and the stick that are newer than its own.
+func (r Record) newerIn(kept Kept, db string) (lines []store.OperatorAct) {
+	const who = "start"
+	keyIsNewer := r.Key.ID == 0 || kept.KeyAt.UnixMilli() > r.Key.At
+	if kept.Key != "" && keyIsNewer && !slices.Contains(r.keys, kept.Key) { // one that it has had is older, whatever the clock said
+		line := madeKey(who, kept.Key)
+		// With a series of its own, a shop that was begun anew thins out no backup of the lost one.
+		line.Args = store.NewArgs(argAt, strconv.FormatInt(kept.KeyAt.UnixMilli(), 10), argSeries, cmp.Or(r.Series, strings.ToLower(rand.Text()[:6])))
+		lines = append(lines, line)
+	}
+	stickIsNewer := r.Stick.ID == 0 || kept.StickAt.UnixMilli() > r.Stick.At
+	if kept.Stick != r.Stick.Detail && stickIsNewer {
+		line := choseStick(who, kept.Stick)
+		args := []string{argAt, strconv.FormatInt(kept.StickAt.UnixMilli(), 10)}
+		if exists(kept.Stick) && store.SameDisk(db, kept.Stick) {
+			args = append(args, argHere, "yes")
+		}
+		line.Args = store.NewArgs(args...)
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// keepBeside writes the record's key and stick beside the settings of line, if those are managed.
+func (r Record) keepBeside(line *settings.CommandLine) error {
+	file := managedFile(line)
+	if file == "" || r.Key.ID == 0 {
+		return nil
+	}
+	kept := Kept{Key: r.Key.Detail, KeyAt: time.UnixMilli(r.Key.At).UTC(), Stick: r.Stick.Detail}
+	if r.Stick.ID != 0 {
+		kept.StickAt = time.UnixMilli(r.Stick.At).UTC()
+	}
+	if kept == keptFor(line) {
+		return nil
+	}
+	return kept.Write(file)
+}
+
+// KeyOf returns the public half of the recovery key of the database at path, or the newer one beside the settings of
+// line. It writes nothing.
+func KeyOf(ctx context.Context, path string, line *settings.CommandLine) (string, error) {
+	r, err := recordAt(ctx, path)
+	if err != nil {
+		return "", err
+	}
+	r = r.with(r.newerIn(keptFor(line), path)...)
+	if r.Key.ID == 0 {
+		return "", ErrKeyless
+	}
+	return r.Key.Detail, nil
 }

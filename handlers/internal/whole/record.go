@@ -1,10 +1,13 @@
 package whole
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"path/filepath"
 	"slices"
-	"time"
+	"strconv"
+	"strings"
 
 	"comanda/store"
 )
@@ -14,21 +17,31 @@ import (
 const (
 	ofKey   = "recovery key"
 	ofStick = "backup stick"
-	ofDaily = "daily backup"
+	ofDaily = "daily backup" // of the scheduled backups, one a day has a line
 	ofExtra = "extra backup"
 	ofSaved = "whole backup"
 )
 
 // The codes of those lines. The detail is a public key, a folder or a file.
 const (
-	keyMade     store.ActCode = "backup.key_made"
-	stickChosen store.ActCode = "backup.stick_chosen"
-	written     store.ActCode = "backup.written"
-	downloaded  store.ActCode = "backup.downloaded"
+	keyMade        store.ActCode = "backup.key_made"
+	stickChosen    store.ActCode = "backup.stick_chosen"
+	written        store.ActCode = "backup.written"
+	downloaded     store.ActCode = "backup.downloaded"
+	downloadedHere store.ActCode = "backup.downloaded_here" // by a browser on the box
 )
 
-// argHere marks a folder or a file that is on the disk of the database.
-const argHere = "on_this_disk"
+// isOfBackups reports whether a line is the backups' own record, and so no trade.
+func isOfBackups(act store.OperatorAct) bool {
+	return slices.Contains([]store.ActCode{keyMade, stickChosen, written, downloaded, downloadedHere}, act.Code)
+}
+
+// The arguments of those lines.
+const (
+	argHere   = "on_this_disk" // a folder or a file is on the disk of the database
+	argAt     = "first_at"     // when a key or a stick that was taken from Kept was set, in Unix milliseconds
+	argSeries = "series"       // see Record.Series
+)
 
 func isHere(act store.OperatorAct) bool { return act.Args.Get(argHere) != "" }
 
@@ -45,8 +58,17 @@ func wrote(who, subject, file string) store.OperatorAct {
 	return store.OperatorAct{Who: who, Code: written, Action: "wrote", Subject: subject, Detail: file}
 }
 
-// Recent is how long a backup counts.
-const Recent = 7 * 24 * time.Hour
+func madeKey(who, public string) store.OperatorAct {
+	return store.OperatorAct{Who: who, Code: keyMade, Action: "made", Subject: ofKey, Detail: public}
+}
+
+// choseStick gives the stick up if dir is "".
+func choseStick(who, dir string) store.OperatorAct {
+	if dir == "" {
+		return store.OperatorAct{Who: who, Code: stickChosen, Action: "chose no", Subject: ofStick}
+	}
+	return store.OperatorAct{Who: who, Code: stickChosen, Action: "chose", Subject: ofStick, Detail: dir}
+}
 
 // Record is the latest line of each kind. The ID of a missing one is 0.
 type Record struct {
@@ -54,56 +76,101 @@ type Record struct {
 	Stick    store.OperatorAct // Detail is its folder; "" once it is given up
 	Daily    store.OperatorAct // on the stick
 	Written  store.OperatorAct // on the stick, daily or on request
-	Download store.OperatorAct
+	Download store.OperatorAct // to another machine
 	Command  store.OperatorAct
+
+	// Series tells this file's backups from all others, whatever its shop is called. It is the name of its first recovery
+	// key, unless the file has taken that over from a lost one.
+	Series string
+
+	keys   []string // all that it has had
+	lastID int64
 }
 
 // ErrKeyless says that a shop has no recovery key yet.
 var ErrKeyless = errors.New("the shop has no recovery key yet: make one on the console's page Backups, or with --new-key")
 
+// recordLines are the kinds of lines in a Record, beside those of keys.
+var recordLines = []struct {
+	subject string
+	code    store.ActCode
+}{{ofStick, stickChosen}, {ofDaily, written}, {ofExtra, written}, {ofSaved, downloaded}, {ofSaved, written}}
+
 // ReadRecord reads what the file remembers of its whole backups.
-func ReadRecord(tx *store.Tx) (r Record, err error) {
-	lines := []struct {
-		into    *store.OperatorAct
-		subject string
-		code    store.ActCode
-	}{
-		{&r.Key, ofKey, keyMade},
-		{&r.Stick, ofStick, stickChosen},
-		{&r.Daily, ofDaily, written},
-		{&r.Written, ofExtra, written},
-		{&r.Download, ofSaved, downloaded},
-		{&r.Command, ofSaved, written},
+func ReadRecord(tx *store.Tx) (Record, error) {
+	lines, err := tx.ActsOf(ofKey, keyMade)
+	if err != nil {
+		return Record{}, err
 	}
-	for _, line := range lines {
-		*line.into, err = tx.LastActOf(line.subject, line.code)
+	for _, kind := range recordLines {
+		last, err := tx.LastActOf(kind.subject, kind.code)
 		if err != nil {
-			return r, err
+			return Record{}, err
+		}
+		lines = append(lines, last)
+	}
+	return recordOf(lines), nil
+}
+
+// recordAt is ReadRecord for a database that need not be open, on a disk that need not take a write.
+func recordAt(ctx context.Context, path string) (Record, error) {
+	file, err := store.OpenSnapshot(ctx, path, store.Options{})
+	if err != nil {
+		return Record{}, err
+	}
+	defer file.Close()
+	lines, err := file.Acts(ofKey, keyMade)
+	if err != nil {
+		return Record{}, err
+	}
+	for _, kind := range recordLines {
+		more, err := file.Acts(kind.subject, kind.code)
+		if err != nil {
+			return Record{}, err
+		}
+		lines = append(lines, more...)
+	}
+	return recordOf(lines), nil
+}
+
+func recordOf(lines []store.OperatorAct) Record {
+	slices.SortFunc(lines, func(a, b store.OperatorAct) int { return cmp.Compare(a.ID, b.ID) })
+	return Record{}.with(lines...)
+}
+
+// with returns the record after further lines, which need not be in the log.
+func (r Record) with(lines ...store.OperatorAct) Record {
+	for _, line := range lines {
+		line.ID = max(line.ID, r.lastID+1)
+		r.lastID = line.ID
+		if first, err := strconv.ParseInt(line.Args.Get(argAt), 10, 64); err == nil {
+			line.At = first
+		}
+		switch {
+		case line.Code == keyMade:
+			r.Key, r.keys = line, append(slices.Clip(r.keys), line.Detail)
+			r.Series = cmp.Or(r.Series, line.Args.Get(argSeries), strings.ToLower(KeyName(line.Detail)))
+		case line.Code == stickChosen:
+			r.Stick = line
+		case line.Code == downloaded:
+			r.Download = line
+		case line.Code != written:
+		case line.Subject == ofSaved:
+			r.Command = line
+		case line.Subject == ofDaily:
+			r.Daily, r.Written = line, line
+		default:
+			r.Written = line
 		}
 	}
-	if r.Daily.ID > r.Written.ID {
-		r.Written = r.Daily
-	}
-	return r, nil
+	return r
 }
 
 // StickIsHere reports whether the stick's folder is on the disk of the database.
 func (r Record) StickIsHere() bool { return isHere(r.Stick) }
 
-// Elsewhere reports whether a Recent backup has left the database's disk, and opens with today's key.
-func (r Record) Elsewhere(now time.Time) bool {
-	for _, act := range []store.OperatorAct{r.Written, r.Download, r.Command} {
-		if act.ID > r.Key.ID && !isHere(act) && now.Sub(time.UnixMilli(act.At)).Abs() < Recent {
-			return true
-		}
-	}
-	return false
-}
-
 // SetKey makes a public key that of all further backups.
-func SetKey(tx *store.Tx, public, who string) error {
-	return tx.LogAct(store.OperatorAct{Who: who, Code: keyMade, Action: "made", Subject: ofKey, Detail: public})
-}
+func SetKey(tx *store.Tx, public, who string) error { return tx.LogAct(madeKey(who, public)) }
 
 // NoteFile records a backup that a command has written from the database at db.
 func NoteFile(tx *store.Tx, db, file, who string) error {
@@ -113,12 +180,13 @@ func NoteFile(tx *store.Tx, db, file, who string) error {
 // Copies returns the folders to which whole backups were written, and the names of the downloaded ones, oldest first.
 func Copies(tx *store.Tx) (folders, downloads []string, err error) {
 	for _, subject := range []string{ofSaved, ofDaily, ofExtra} {
-		acts, err := tx.ActsOf(subject, written, downloaded)
+		acts, err := tx.ActsOf(subject, written, downloaded, downloadedHere)
 		if err != nil {
 			return nil, nil, err
 		}
 		for _, act := range acts {
-			if folder := filepath.Dir(act.Detail); act.Code == downloaded {
+			folder := filepath.Dir(act.Detail)
+			if act.Code != written {
 				downloads = append(downloads, act.Detail)
 			} else if !slices.Contains(folders, folder) {
 				folders = append(folders, folder)

@@ -1,22 +1,21 @@
 package whole
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"comanda/store"
 )
 
-// The faults of a stick. Earlier backups on it stay as they are.
+// The faults of a stick. Its newest backup stays as it is.
 var (
 	ErrStickGone   = errors.New("the stick is not there: plug it in")
 	ErrStickFull   = errors.New("the stick is full: delete something from it, or take a larger one")
@@ -30,135 +29,153 @@ var (
 // shop's own disk unnoticed.
 const stickFolder = "comanda-backups"
 
-// Choose writes a backup into a folder of its own under dir, and if that works, one each day from now on.
+// Choose writes a backup into a folder of its own under dir, and if that works, goes on writing there.
 func (k *Keeper) Choose(ctx context.Context, dir, who string) error {
 	if !k.writing.TryLock() {
 		return ErrBusy
 	}
 	defer k.schedule.Ring()
 	defer k.writing.Unlock()
-	if st, err := os.Stat(dir); errors.Is(err, fs.ErrPermission) {
-		return ErrStickLocked
-	} else if err != nil || !st.IsDir() || !filepath.IsAbs(dir) {
-		return ErrNoFolder
+	dir, err := makeStickFolder(dir)
+	if err != nil {
+		return err
 	}
-	if dir = filepath.Clean(dir); filepath.Base(dir) != stickFolder {
-		dir = filepath.Join(dir, stickFolder)
+	s, err := k.standing(ctx)
+	if err != nil {
+		return err
 	}
-	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
-		return stickFault(dir, err)
+	kind := scheduled
+	if s.Stick.Detail == dir {
+		kind = asked
 	}
-	subject := ofDaily
-	if r, _ := k.record(ctx); r.Stick.Detail == dir { // write reports a file that can't be read
-		subject = ofExtra
+	path, err := k.write(ctx, s, dir, kind)
+	if path == "" {
+		return err
 	}
-	chose := placed(store.OperatorAct{Who: who, Code: stickChosen, Action: "chose", Subject: ofStick, Detail: dir}, k.db.Path(), dir)
-	facts, err := k.write(ctx, dir, subject, who, func(tx *store.Tx) error { return tx.LogAct(chose) })
-	if facts != nil {
-		k.note(ctx, err)
-	}
+	k.noteFailure(ctx, err)
+	_ = k.log(ctx, placed(choseStick(who, dir), k.file, dir), k.lineOf(who, kind, path)) // the backup is there all the same
+	_ = k.keepBeside(ctx)                                                                // or the next start does
 	return err
 }
 
-// WriteNow adds a backup to the stick. It takes the place of no daily one.
+func makeStickFolder(dir string) (string, error) {
+	st, err := os.Stat(dir)
+	if errors.Is(err, fs.ErrPermission) {
+		return "", ErrStickLocked
+	}
+	if err != nil {
+		return "", ErrNoFolder
+	}
+	if !st.IsDir() || !filepath.IsAbs(dir) {
+		return "", ErrNoFolder
+	}
+	dir = filepath.Clean(dir)
+	if filepath.Base(dir) != stickFolder {
+		dir = filepath.Join(dir, stickFolder)
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+		return "", stickFault(dir, err)
+	}
+	return dir, nil
+}
+
+// WriteNow adds a backup to the stick. It takes the place of no scheduled one.
 func (k *Keeper) WriteNow(ctx context.Context, who string) error {
 	if !k.writing.TryLock() {
 		return ErrBusy
 	}
+	defer k.schedule.Ring() // it looks for a stick that is missing
 	defer k.writing.Unlock()
-	r, err := k.record(ctx)
+	s, err := k.standing(ctx)
 	if err != nil {
 		return err
-	} else if r.Stick.Detail == "" {
+	}
+	if s.Stick.Detail == "" {
 		return ErrNoFolder
 	}
-	_, err = k.write(ctx, r.Stick.Detail, ofExtra, who, nil)
-	k.note(ctx, err)
-	return err
-}
-
-// GiveUp ends the daily backups. Those on the stick stay.
-func (k *Keeper) GiveUp(ctx context.Context, who string) error {
-	none := store.OperatorAct{Who: who, Code: stickChosen, Action: "chose no", Subject: ofStick}
-	err := k.db.Update(ctx, func(tx *store.Tx) error { return tx.LogAct(none) })
-	if err == nil {
-		k.note(ctx, nil)
+	path, err := k.writeToChosen(ctx, s, asked)
+	if path != "" {
+		_ = k.log(ctx, k.lineOf(who, asked, path)) // the backup is there all the same
 	}
 	return err
 }
 
-// write adds a backup to the series of a subject in dir, records it after first, which may be nil, and removes the oldest
-// of that series. facts is nil if nothing was written.
-func (k *Keeper) write(ctx context.Context, dir, subject, who string, first func(*store.Tx) error) (facts *Facts, err error) {
+// GiveUp ends the scheduled backups. Those on the stick stay.
+func (k *Keeper) GiveUp(ctx context.Context, who string) error {
+	err := k.log(ctx, choseStick(who, ""))
+	k.noteFailure(ctx, nil)
+	return errors.Join(err, k.keepBeside(ctx))
+}
+
+// lineOf is the line of the operator log for a backup on the stick.
+func (k *Keeper) lineOf(who, kind, path string) store.OperatorAct {
+	subject := ofDaily
+	if kind == asked {
+		subject = ofExtra
+	}
+	return placed(wrote(who, subject, path), k.file, filepath.Dir(path))
+}
+
+// reach returns why the chosen stick can't be written to, as far as that shows without a write.
+func (k *Keeper) reach(r Record) error {
+	dir := r.Stick.Detail
+	if _, err := os.Stat(dir); err != nil {
+		return stickFault(dir, err)
+	}
+	if !r.StickIsHere() && store.SameDisk(k.file, dir) {
+		return fmt.Errorf("%w (%s is on the shop's own disk now)", ErrStickGone, dir)
+	}
+	return nil
+}
+
+// writeToChosen is write to the shop's own stick, and notes how it has ended.
+func (k *Keeper) writeToChosen(ctx context.Context, s standing, kind string) (path string, err error) {
+	err = k.reach(s.Record)
+	if err == nil {
+		path, err = k.write(ctx, s, s.Stick.Detail, kind)
+	}
+	k.noteFailure(ctx, err)
+	return path, err
+}
+
+// write adds a backup to the series in dir, and thins that out. path is "" if nothing was written.
+func (k *Keeper) write(ctx context.Context, s standing, dir, kind string) (path string, err error) {
 	k.since.Store(k.db.Now().UnixMilli())
 	defer k.since.Store(0)
-	s, err := k.series(ctx, dir, subject)
+	began, wasAsked := time.Now(), kind == asked
+	c, err := k.take(ctx, s.Record)
 	if err != nil {
-		return nil, err
-	}
-	c, public, err := k.take(ctx)
-	if err != nil {
-		return nil, err
+		return "", err
 	}
 	defer c.Close()
-	path := filepath.Join(dir, fmt.Sprint(c.Name(), s.mark, s.rotation.Next(), Suffix))
-	if err := c.Save(ctx, path, public, k.disk); err != nil {
-		return nil, stickFault(dir, err)
+	var flaws error
+	if len(c.Flaws()) > 0 {
+		kind, flaws = flawed, fmt.Errorf("%w: %s", ErrFlawed, strings.Join(c.Flaws(), "; "))
 	}
-	line := placed(wrote(who, subject, path), k.db.Path(), dir)
-	err = k.db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error {
-		if first != nil {
-			if err := first(tx); err != nil {
-				return err
-			}
-		}
-		return tx.LogAct(line)
-	})
-	if flaws := c.Flaws(); len(flaws) > 0 { // it takes the place of no sound one
-		return &c.Facts, errors.Join(err, fmt.Errorf("%w: %s", ErrFlawed, strings.Join(flaws, "; ")))
-	}
-	for _, old := range s.rotation.Surplus(true) {
-		err = errors.Join(err, os.Remove(filepath.Join(dir, old)))
-	}
-	return &c.Facts, err
-}
-
-// series is the backups of one file and one subject in a folder.
-type series struct {
-	mark     string // stands before the number
-	rotation store.BackupRotation
-}
-
-// series tells this file's backups by its first recovery key, which no other file has, whatever its shop is called.
-func (k *Keeper) series(ctx context.Context, dir, subject string) (s series, err error) {
-	var keys []store.OperatorAct
-	if err := k.db.View(ctx, func(tx *store.Tx) (err error) { keys, err = tx.ActsOf(ofKey, keyMade); return err }); err != nil {
-		return s, err
-	} else if len(keys) == 0 {
-		return s, ErrKeyless
-	}
-	kind, _, _ := strings.Cut(subject, " ")
-	s.mark = "_" + strings.ToLower(KeyName(keys[0].Detail)) + "-" + kind + "-"
-	entries, err := os.ReadDir(dir)
+	zone := cmp.Or(c.Zone(), time.Local)
+	series, err := readSeries(dir, s.Series, k.keep, zone)
 	if err != nil {
-		return s, stickFault(dir, err)
+		return "", stickFault(dir, err)
 	}
-	ours := regexp.MustCompile(regexp.QuoteMeta(s.mark) + `(\d{1,9})` + regexp.QuoteMeta(Suffix) + `$`)
-	var files []string
-	numbers := map[string]int{}
-	for _, e := range entries {
-		if m := ours.FindStringSubmatch(e.Name()); m != nil {
-			numbers[e.Name()], _ = strconv.Atoi(m[1]) // nine digits always fit
-			files = append(files, e.Name())
-		}
+	var previous string
+	if s.noted {
+		previous = filepath.Base(s.note.File)
 	}
-	slices.SortFunc(files, func(a, b string) int { return numbers[a] - numbers[b] })
-	s.rotation.Keep = k.keep
-	for _, file := range files {
-		s.rotation.Reserve(numbers[file])
-		s.rotation.Add(file, false) // only the recovery key could tell whether it is sound
+	next := series.plan(c.Facts, kind, previous, zone)
+	store.RemoveAbandoned(dir)
+	if err := series.remove(series.roomFor(next, store.RoomLacking(dir, next.bytes, k.disk))); err != nil {
+		return "", stickFault(dir, err)
 	}
-	return s, nil
+	path = filepath.Join(dir, next.name)
+	if err := c.Save(ctx, path, s.Key.Detail, k.disk); err != nil {
+		return "", stickFault(dir, err)
+	}
+	c.Close()
+	k.changeNote(ctx, func(note *stickNote) {
+		*note = stickNote{File: path, Here: store.SameDisk(k.file, dir), Key: s.Key.Detail, MadeAt: c.MadeAt, Bytes: c.Bytes,
+			Pace: note.Pace.after(c.MadeAt, time.Since(began), c.Bytes, wasAsked), Series: s.Series, Epoch: s.epoch, Seq: c.Seq, Fault: failureOf(flaws)}
+	})
+	return path, errors.Join(flaws, series.remove(series.surplusAfter(next)))
 }
 
 func stickFault(dir string, err error) error {

@@ -2,112 +2,384 @@ package whole
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"comanda/store"
 	"comanda/store/testrun"
+	"comanda/store/wake"
 )
+
+// stickShop is an open shop with managed settings, a recovery key, a clock that tests set, and a stick of some size.
+type stickShop struct {
+	*box
+	*Keeper
+	now    time.Time
+	stick  string
+	folder string
+	size   int64  // of the stick; 0 if it can't be told
+	onRoom func() // runs when the stick is asked for its room
+}
+
+func newStickShop(t *testing.T) *stickShop {
+	s := &stickShop{box: newBox(t, "centro", "comanda.toml", "managed = true\nzone = 'UTC'\n"), now: monday.Add(8 * time.Hour), stick: t.TempDir(), onRoom: func() {}}
+	s.folder = filepath.Join(s.stick, stickFolder)
+	s.start()
+	return s
+}
+
+// start opens the database as a server does, after closing it.
+func (s *stickShop) start() {
+	s.stop()
+	db := must(store.Open(s.t.Context(), s.box.db, store.Options{Readers: 1, Synchronous: "OFF", Now: func() time.Time { return s.now }}))
+	s.t.Cleanup(func() { db.Close() })
+	s.Keeper = NewKeeper(db, s.box.line(), 2, store.Options{Space: s.space})
+	check(s.Recall(s.t.Context()))
+}
+
+func (s *stickShop) stop() {
+	if s.Keeper != nil {
+		s.Keeper.db.Close()
+	}
+}
+
+func (s *stickShop) space(dir string) (store.Space, error) {
+	if dir != s.folder {
+		return store.Space{}, nil
+	}
+	s.onRoom()
+	free := s.size
+	for _, name := range s.files() {
+		free -= must(os.Stat(filepath.Join(dir, name))).Size()
+	}
+	return store.Space{Total: uint64(s.size), Free: uint64(max(free, 0))}, nil
+}
+
+func (s *stickShop) withStick() *stickShop {
+	check(s.SetKey(s.t.Context(), publicKey, "test"))
+	check(s.Choose(s.t.Context(), s.stick, "test"))
+	return s
+}
+
+func (s *stickShop) files() (names []string) {
+	entries, _ := os.ReadDir(s.folder)
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names
+}
+
+func (s *stickShop) newest() string { return s.note.Load().File }
+
+// trade changes the shop after some time, and gives the schedule its turn.
+func (s *stickShop) trade(after time.Duration) {
+	s.now = s.now.Add(after)
+	check(s.Keeper.db.Update(s.t.Context(), func(tx *store.Tx) error { return tx.Log("test", "traded", "", "") }))
+	s.turn(s.t.Context(), wake.Own)
+}
+
+func (s *stickShop) opens(path, key string) {
+	s.t.Helper()
+	c, err := Open(s.t.Context(), bytes.NewReader(must(os.ReadFile(path))), key, filepath.Join(s.t.TempDir(), "new.db"), store.Options{})
+	if err != nil {
+		s.t.Fatalf("%s: %v", path, err)
+	}
+	c.Close()
+}
+
+func (s *stickShop) fails(want error) {
+	s.t.Helper()
+	if got := s.Failure(); !errors.Is(got, want) {
+		s.t.Fatalf("the failure is %v, want %v; the stick has %q", got, want, s.files())
+	}
+}
+
+func (s *stickShop) wantFiles(n int) {
+	s.t.Helper()
+	if len(s.files()) != n {
+		s.t.Fatalf("the stick has %q, want %d files", s.files(), n)
+	}
+}
 
 func TestStick(t *testing.T) {
 	testrun.Slow(t, "makes many backups")
-	ctx, now, stick, full := t.Context(), time.Now(), t.TempDir(), false
-	folder := filepath.Join(stick, stickFolder)
-	keeper := func(public string) *Keeper {
-		b := newBox(t, "centro")
-		db := must(store.Open(ctx, b.db, store.Options{Readers: 1, Synchronous: "OFF", Now: func() time.Time { return now }}))
-		t.Cleanup(func() { db.Close() })
-		k := NewKeeper(db, b.line(), 2, store.Options{Space: func(dir string) (store.Space, error) {
-			if strings.HasPrefix(dir, stick) && dir != folder {
-				t.Errorf("a plain copy is made in %s", dir)
-			}
-			if full && dir == folder {
-				return store.Space{Total: 1 << 30}, nil
-			}
-			return store.Space{}, nil
-		}})
-		if err := k.Choose(ctx, stick, "test"); !errors.Is(err, ErrKeyless) {
-			t.Errorf("without a key: %v", err)
-		}
-		check(k.SetKey(ctx, public, "test"))
-		return k
+	s, ctx := newStickShop(t), t.Context()
+	if err := s.Choose(ctx, s.stick, "test"); !errors.Is(err, ErrKeyless) {
+		t.Errorf("without a key: %v", err)
 	}
-	holds := func(public, want string) {
-		t.Helper()
-		var got []string
-		check(filepath.WalkDir(folder, func(path string, e fs.DirEntry, err error) error {
-			if path != folder && !bytes.HasPrefix(must(os.ReadFile(path)), []byte(Magic)) {
-				t.Errorf("%s is not encrypted", path)
-			}
-			if m := regexp.MustCompile(strings.ToLower(KeyName(public)) + `-(.*)\.tar`).FindStringSubmatch(path); m != nil {
-				got = append(got, m[1])
-			}
-			return err
-		}))
-		if strings.Join(got, " ") != want {
-			t.Errorf("the stick holds %v, want %s", got, want)
-		}
-	}
-	_, lostKey, _ := NewKey()
-	check(keeper(lostKey).Choose(ctx, stick, "test"))
-	k := keeper(publicKey)
-	after := func(d time.Duration) { now = now.Add(d); k.daily(ctx, 0) }
-	for _, dir := range []string{"", ".", stick + "/missing"} {
-		if err := k.Choose(ctx, dir, "test"); !errors.Is(err, ErrNoFolder) {
+	check(s.SetKey(ctx, publicKey, "test"))
+	for _, dir := range []string{"", ".", s.stick + "/missing"} {
+		if err := s.Choose(ctx, dir, "test"); !errors.Is(err, ErrNoFolder) {
 			t.Errorf("%q: %v", dir, err)
 		}
 	}
-	full = true
-	if err := k.Choose(ctx, stick, "test"); !errors.Is(err, ErrStickFull) || must(k.record(ctx)).Stick.ID != 0 {
+	s.size = 1000
+	if err := s.Choose(ctx, s.stick, "test"); !errors.Is(err, ErrStickFull) || must(s.record(ctx)).Stick.ID != 0 {
 		t.Errorf("a full stick is chosen: %v", err)
 	}
-	full = false
-	check(k.Choose(ctx, stick, "test"))
-	after(day - time.Minute)
-	holds(publicKey, "daily-1")
-	after(time.Minute)
-	after(day)
+	s.size = 0
+	check(s.Choose(ctx, s.stick, "test"))
+	s.trade(10 * time.Minute)
+	s.wantFiles(1)
+	s.trade(5 * time.Minute)
 	for range 3 {
-		now = now.Add(time.Second)
-		check(k.WriteNow(ctx, "test"))
+		check(s.WriteNow(ctx, "test"))
 	}
-	holds(publicKey, "daily-2 daily-3 extra-2 extra-3")
+	s.wantFiles(4)
 
-	full = true
-	after(day)
-	if !errors.Is(k.Failure(), ErrStickFull) {
-		t.Errorf("a full stick: %v", k.Failure())
+	for range 2 {
+		check(s.Download(ctx, "test", false, func(string, int64) io.Writer { return io.Discard }))
 	}
-	full = false
-	check(os.Rename(folder, folder+"-pulled"))
-	after(tryAgain)
-	if !errors.Is(k.Failure(), ErrStickGone) || exists(folder) {
-		t.Errorf("a pulled stick: %v", k.Failure())
-	}
-	check(os.Rename(folder+"-pulled", folder))
-	holds(publicKey, "daily-2 daily-3 extra-2 extra-3")
-	after(tryAgain)
-	if k.Failure() != nil {
-		t.Error(k.Failure())
+	s.now = s.now.Add(30 * day)
+	s.start()
+	s.turn(ctx, wake.Start)
+	s.wantFiles(4) // the backups' own lines are no trade
+
+	s.trade(0)
+	for _, jump := range []time.Duration{365 * day, -2 * 365 * day} {
+		before := s.newest()
+		s.trade(jump)
+		if s.newest() == before || !exists(before) {
+			t.Errorf("after a jump of %v the stick has %q", jump, s.files())
+		}
 	}
 
 	nextSecret, nextKey, _ := NewKey()
-	check(k.SetKey(ctx, nextKey, "test"))
-	after(time.Second)
-	holds(publicKey, "extra-2 extra-3 daily-4 daily-5")
-	holds(lostKey, "daily-1")
-	r := must(k.record(ctx))
-	must(Open(ctx, bytes.NewReader(must(os.ReadFile(r.Daily.Detail))), nextSecret, k.db.Path(), store.Options{})).Close()
-	if !r.StickIsHere() || r.Elsewhere(now) {
-		t.Error("a folder on the shop's own disk counts as another disk")
+	check(s.SetKey(ctx, nextKey, "test"))
+	s.turn(ctx, wake.Rung)
+	s.opens(s.newest(), nextSecret)
+	check(filepath.WalkDir(s.folder, func(path string, e fs.DirEntry, err error) error {
+		if path != s.folder && !bytes.HasPrefix(must(os.ReadFile(path)), []byte(Magic)) {
+			t.Errorf("%s is not encrypted", path)
+		}
+		return err
+	}))
+	check(s.GiveUp(ctx, "test"))
+	before := s.newest()
+	s.trade(day)
+	if s.newest() != before {
+		t.Error("a stick that was given up is written")
 	}
-	check(k.GiveUp(ctx, "test"))
-	after(day)
-	holds(publicKey, "extra-2 extra-3 daily-4 daily-5")
+}
+
+func TestAPulledStick(t *testing.T) {
+	testrun.Slow(t, "makes many backups")
+	s := newStickShop(t).withStick()
+	first, pulled := s.newest(), s.folder+"-pulled"
+	asked := 0
+	s.onRoom = func() { // the second question is the last thing before the write
+		asked++
+		if asked == 2 {
+			check(os.Rename(s.folder, pulled))
+		}
+	}
+	s.trade(MostLost)
+	s.fails(ErrStickGone)
+	s.start()
+	s.fails(ErrStickGone)
+	s.turn(t.Context(), wake.Start)
+	if exists(s.folder) {
+		t.Fatal("the folder was made anew, on the shop's own disk")
+	}
+
+	// A power cut has left half a backup in its scratch folder, and another under its name.
+	check(os.Rename(pulled, s.folder))
+	half := must(os.ReadFile(first))[:64<<10]
+	check(os.Mkdir(filepath.Join(s.folder, ".comanda-partial-1"), 0o700))
+	check(os.WriteFile(filepath.Join(s.folder, ".comanda-partial-1", "copy"), half, 0o600))
+	check(os.WriteFile(strings.Replace(first, "-auto-480", "-auto-490", 1), half, 0o600))
+	s.wantFiles(3)
+	s.turn(t.Context(), wake.Due)
+	s.fails(nil)
+	s.wantFiles(2)
+	s.opens(first, secretKey)
+	s.opens(s.newest(), secretKey)
+
+	check(os.Rename(s.folder, pulled)) // while the box is off
+	s.start()
+	s.turn(t.Context(), wake.Start)
+	s.fails(ErrStickGone)
+}
+
+func TestAFullStick(t *testing.T) {
+	testrun.Slow(t, "makes many backups")
+	s := newStickShop(t).withStick()
+	one := must(os.Stat(s.newest())).Size()
+	const slack = 1 << 20
+	s.trade(10 * time.Hour)
+	yesterday := s.newest()
+	s.size = 3*one + one/2 + slack
+	for range 5 {
+		s.trade(3 * time.Hour)
+		s.fails(nil)
+		s.wantFiles(3)
+		if s.now.Day() == monday.Day() {
+			yesterday = s.newest()
+		}
+	}
+	s.opens(yesterday, secretKey)
+
+	before := s.files()
+	s.size = one + one/2 + slack
+	s.trade(MostLost)
+	s.fails(ErrStickFull)
+	if !slices.Equal(s.files(), before) {
+		t.Errorf("backups were removed in vain: %q", s.files())
+	}
+
+	check(os.Truncate(s.newest(), one/4096*4096))
+	good := filepath.Join(s.folder, before[1])
+	s.size = 2*one + one/2 + slack
+	s.trade(MostLost)
+	s.fails(nil)
+	s.wantFiles(2)
+	s.opens(good, secretKey)
+}
+
+func TestForeignAndFormerFiles(t *testing.T) {
+	testrun.Slow(t, "makes many backups")
+	s := newStickShop(t).withStick()
+	backup, mark := must(os.ReadFile(s.newest())), strings.ToLower(KeyName(publicKey))
+	check(os.Remove(s.newest()))
+	former := func(mark, kind string, n int) string {
+		return fmt.Sprintf("comanda-centro_%s_%s-%s-%d%s", s.now.AddDate(0, 0, n-10).Format(timeInName), mark, kind, n, Suffix)
+	}
+	foreign := []string{"photo.jpg", "monday.tar.age", former("other1", "daily", 1), "Copy of " + former(mark, "daily", 1), former(mark, "daily", 1) + ".bak"}
+	ours := []string{former(mark, "daily", 8), former(mark, "daily", 9), former(mark, "extra", 1), former(mark, "extra", 2)}
+	for _, name := range slices.Concat(foreign, ours) {
+		check(os.WriteFile(filepath.Join(s.folder, name), backup, 0o600))
+	}
+	s.trade(MostLost)
+	s.wantFiles(len(foreign) + len(ours) + 1)
+	for range hoursKept {
+		s.trade(day)
+	}
+	check(s.WriteNow(t.Context(), "test"))
+	for i, stays := range []bool{false, false, false, true} {
+		if slices.Contains(s.files(), ours[i]) != stays {
+			t.Errorf("%s: the stick has %q", ours[i], s.files())
+		}
+	}
+	s.size = int64(len(s.files())) * int64(len(backup))
+	s.trade(day)
+	s.fails(nil)
+	for _, name := range foreign {
+		if !slices.Contains(s.files(), name) {
+			t.Errorf("%s was removed", name)
+		}
+	}
+}
+
+func TestTheKeyAndTheStickOutliveTheDatabase(t *testing.T) {
+	testrun.Slow(t, "makes many backups")
+	s, ctx := newStickShop(t).withStick(), t.Context()
+	lostShops := s.newest()
+	older := must(os.ReadFile(lostShops))
+	s.now = s.now.Add(time.Minute)
+	nextSecret, nextKey, _ := NewKey()
+	check(s.SetKey(ctx, nextKey, "test"))
+	want := Kept{Key: nextKey, KeyAt: s.now, Stick: s.folder, StickAt: s.now.Add(-time.Minute)}
+	agree := func(when string) {
+		t.Helper()
+		s.now = s.now.Add(time.Hour)
+		s.start()
+		r := must(s.record(ctx))
+		if kept := must(ReadKept(s.path("comanda.toml"))); kept != want || r.Key.Detail != nextKey || r.Stick.Detail != s.folder {
+			t.Fatalf("%s: %+v is kept, and the file has %+v", when, kept, r)
+		}
+	}
+	check(os.WriteFile(s.path("comanda.toml"+keptSuffix), []byte("{"), 0o600))
+	agree("a spoilt note")
+
+	s.stop()
+	must(s.restore(older, store.Options{}))
+	if key := must(KeyOf(ctx, s.box.db, s.box.line())); key != nextKey {
+		t.Error("a command takes the key of the restored file")
+	}
+	agree("restored")
+
+	s.stop()
+	check(os.Remove(s.box.db))
+	agree("begun anew")
+	s.size = 3*int64(len(older)) + int64(len(older))/2 + 1<<20
+	for range 4 {
+		s.trade(day)
+		s.fails(nil)
+	}
+	s.opens(s.newest(), nextSecret)
+	s.opens(lostShops, secretKey)
+}
+
+// The first key of a shop that is begun anew is that of the lost shop.
+func TestANewShopHasASeriesOfItsOwn(t *testing.T) {
+	s := newStickShop(t)
+	check(s.SetKey(t.Context(), publicKey, "test"))
+	lost := must(s.record(t.Context()))
+	s.stop()
+	check(os.Remove(s.box.db))
+	s.start()
+	if r := must(s.record(t.Context())); r.Key.Detail != publicKey || r.Series == lost.Series {
+		t.Errorf("the lost shop had %+v, and the new one has %+v", lost, r)
+	}
+}
+
+// The shop's disk takes no scratch folder, no note and no -shm, and the database can't be opened for writing.
+func TestAFailingDisk(t *testing.T) {
+	testrun.Slow(t, "makes many backups")
+	s, ctx := newStickShop(t).withStick(), t.Context()
+	s.stop()
+	check(os.Symlink(s.path("nowhere/shm"), s.box.db+"-shm"))
+	before, text := s.names(), s.text("comanda.db")
+	standIn := must(store.Open(ctx, newBox(t, "").db, store.Options{Readers: 1, Synchronous: "OFF"}))
+	defer standIn.Close()
+	s.Keeper = NewKeeper(standIn, s.box.line(), 2, store.Options{Space: func(dir string) (store.Space, error) {
+		if dir == s.dir {
+			return store.Space{Total: 1 << 30}, nil
+		}
+		return store.Space{}, nil
+	}})
+	s.InPlaceOf(s.box.db)
+	commits := standIn.Commits()
+
+	check(s.WriteNow(ctx, "test"))
+	s.opens(s.newest(), secretKey)
+	check(s.Choose(ctx, t.TempDir(), "test"))
+	s.opens(s.newest(), secretKey)
+	var download bytes.Buffer
+	var announced int64
+	check(s.Download(ctx, "test", false, func(_ string, size int64) io.Writer {
+		announced = size
+		if scratches := must(filepath.Glob(s.path(".comanda-*"))); scratches != nil {
+			t.Errorf("a kill would leave %q", scratches)
+		}
+		return &download
+	}))
+	b := newBox(t, "")
+	if done := must(b.restore(download.Bytes(), store.Options{})); b.shop() != "centro" || !done.Manifest || announced != int64(download.Len()) {
+		t.Errorf("%d bytes of %d restore as %+v", download.Len(), announced, done)
+	}
+	if s.text("comanda.db") != text || standIn.Commits() != commits || s.Busy() {
+		t.Errorf("a database was written to; the folder had %q and has %q", before, s.names())
+	}
+}
+
+func TestAStoppedBackupLeavesNothing(t *testing.T) {
+	s := newStickShop(t)
+	check(s.SetKey(t.Context(), publicKey, "test"))
+	ctx, stop := context.WithCancel(t.Context())
+	s.onRoom = stop
+	if err := s.Choose(ctx, s.stick, "test"); !errors.Is(err, context.Canceled) {
+		t.Error(err)
+	}
+	s.wantFiles(0)
+	s.fails(nil)
 }

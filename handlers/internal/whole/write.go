@@ -2,16 +2,12 @@ package whole
 
 import (
 	"archive/tar"
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -31,6 +27,7 @@ const (
 	factsName    = databaseName + store.ManifestSuffix
 	settingsName = "comanda.toml"
 	secretsDir   = "secrets/"
+	timeInName   = "20060102T150405Z"
 )
 
 // Facts describe a whole backup. They are also the manifest of its database.
@@ -42,16 +39,19 @@ type Facts struct {
 	Senders []string `json:"senders,omitempty"` // NAME=FILE of --source, which no settings file can hold
 }
 
-// Copy is a whole backup that is checked and not yet encrypted. It lies beside the database until Close.
+// Copy is a whole backup that is not encrypted. One of Take is a snapshot of the database, and lies on no disk. One of Open
+// lies beside the database until Close.
 type Copy struct {
 	Facts
-	plain   string // the path of a backup that is only a database, or ""
-	scratch store.Scratch
-	files   map[string][]byte // all but the facts and the database, by their names in the archive
+	snapshot *store.Snapshot // of Take
+	plain    string          // the path of a backup that is only a database, or ""
+	scratch  store.Scratch
+	files    map[string][]byte // all but the facts and the database, by their names in the archive
 }
 
-// Take copies and checks the database at path, which may be in use, and collects the settings of line. Without a line the
-// backup has no settings. A copy with Findings or Unread files is no error.
+// Take holds and checks the database at path as it is now, and collects the settings of line. The database may be in use,
+// and its disk full or read-only. Without a line the backup has no settings. A copy with Findings or Unread files is no
+// error. It can be encrypted until Close or the end of ctx.
 func Take(ctx context.Context, path string, line *settings.CommandLine, opt store.Options) (_ *Copy, err error) {
 	c := &Copy{Facts: Facts{Format: format, Version: build.Read().Version}, files: map[string][]byte{}}
 	if line != nil {
@@ -59,72 +59,87 @@ func Take(ctx context.Context, path string, line *settings.CommandLine, opt stor
 			return nil, fmt.Errorf("collect the settings: %w", err)
 		}
 	}
-	if c.scratch, err = store.NewScratch(filepath.Dir(path), 0, opt); err != nil {
+	c.snapshot, err = store.OpenSnapshot(ctx, path, opt)
+	if err != nil {
 		return nil, err
 	}
-	if c.Manifest, err = store.Backup(ctx, path, c.scratch.File, opt); err != nil && !errors.Is(err, store.ErrFindings) {
+	c.Manifest, err = c.snapshot.Check()
+	if err != nil {
 		c.Close()
-		return nil, err
+		return nil, fmt.Errorf("no backup was made, and earlier ones are untouched: %w", err)
 	}
 	c.File = databaseName
 	return c, nil
 }
 
-// Close removes the plain copy.
+// Close lets the database go, or removes the opened copy.
 func (c *Copy) Close() {
-	if c.plain == "" {
+	if c.snapshot != nil {
+		c.snapshot.Close()
+	} else if c.plain == "" {
 		c.scratch.Remove()
 	}
 }
 
-// Database is the path of the backup's database, for reading.
+// Database is the path of an opened backup's database, for reading.
 func (c *Copy) Database() string { return cmp.Or(c.plain, c.scratch.File) }
 
-// Encrypt writes the backup for the public half of a recovery key.
+// Encrypt writes a backup of Take for the public half of a recovery key.
 func (c *Copy) Encrypt(ctx context.Context, w io.Writer, public string) error {
+	defer context.AfterFunc(ctx, c.Close)()
+	return c.seal(w, public, c.snapshot.Copy)
+}
+
+// Size is the length of what Encrypt writes. It reads no disk.
+func (c *Copy) Size(public string) (int64, error) {
+	var n counter
+	err := c.seal(&n, public, func(w io.Writer) error {
+		blank := make([]byte, 64<<10)
+		for left := c.Bytes; left > 0; left -= int64(len(blank)) {
+			if _, err := w.Write(blank[:min(left, int64(len(blank)))]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return int64(n), err
+}
+
+// seal writes the encrypted archive. After an error it lacks its last chunk, so nothing takes it for whole.
+func (c *Copy) seal(w io.Writer, public string, database func(io.Writer) error) error {
 	recipient, err := age.ParseX25519Recipient(public)
 	if err != nil {
 		return err
 	}
-	db, err := os.Open(c.scratch.File)
-	if err != nil {
-		return err
-	}
-	defer db.Close()
-	defer context.AfterFunc(ctx, func() { db.Close() })()
 	sealed, err := age.Encrypt(w, recipient)
 	if err != nil {
 		return err
 	}
 	archive := tar.NewWriter(sealed)
-	add := func(name string, size int64, from io.Reader) {
-		if err == nil {
-			err = archive.WriteHeader(&tar.Header{Name: name, Size: size, Mode: 0o600, ModTime: c.MadeAt})
-		}
-		if err == nil {
-			_, err = io.Copy(archive, from)
-		}
+	begin := func(name string, size int64) error {
+		return archive.WriteHeader(&tar.Header{Name: name, Size: size, Mode: 0o600, ModTime: c.MadeAt})
 	}
 	facts, _ := json.MarshalIndent(c.Facts, "", "  ") // its fields always can be
-	add(factsName, int64(len(facts)), bytes.NewReader(facts))
-	for _, name := range slices.Sorted(maps.Keys(c.files)) {
-		add(name, int64(len(c.files[name])), bytes.NewReader(c.files[name]))
+	small := maps.Clone(c.files)
+	small[factsName] = facts
+	for _, name := range append([]string{factsName}, slices.Sorted(maps.Keys(c.files))...) {
+		if err := begin(name, int64(len(small[name]))); err != nil {
+			return err
+		}
+		if _, err := archive.Write(small[name]); err != nil {
+			return err
+		}
 	}
-	add(databaseName, c.Bytes, db)
-	if err == nil {
-		err = archive.Close()
+	if err := begin(databaseName, c.Bytes); err != nil {
+		return err
 	}
-	if err != nil { // without its last chunk, nothing takes the file for whole
-		return errors.Join(ctx.Err(), err)
+	if err := database(archive); err != nil {
+		return err
+	}
+	if err := archive.Close(); err != nil {
+		return err
 	}
 	return sealed.Close()
-}
-
-// Size is the length of what Encrypt writes. It takes as long as that.
-func (c *Copy) Size(ctx context.Context, public string) (int64, error) {
-	var n counter
-	err := c.Encrypt(ctx, &n, public)
-	return int64(n), err
 }
 
 type counter int64
@@ -136,7 +151,7 @@ func (n *counter) Write(p []byte) (int, error) {
 
 // Name is a file name for the backup, without Suffix.
 func (f Facts) Name() string {
-	return strings.TrimSuffix("comanda-"+f.Shop, "-") + "_" + f.MadeAt.Format("20060102T150405Z")
+	return strings.TrimSuffix("comanda-"+f.Shop, "-") + "_" + f.MadeAt.Format(timeInName)
 }
 
 // Flaws says in English what the backup lacks.

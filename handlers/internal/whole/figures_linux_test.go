@@ -1,0 +1,102 @@
+package whole
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"comanda/handlers/triage"
+	"comanda/schema/till"
+	"comanda/store"
+	"comanda/store/storetest"
+	"comanda/store/testrun"
+)
+
+// The benchmarks have their full sizes with COMANDA_TEST=full.
+
+// grownFile is a shop's file of about a size. Its bulk is short rows with an index, which a backup must check.
+func grownFile(b *testing.B, megabytes int) string {
+	path := filepath.Join(b.TempDir(), "comanda.db")
+	check(must(store.Open(b.Context(), path, store.Options{})).Close())
+	client := storetest.Client(b, path)
+	defer client.Close()
+	must(client.Exec(`CREATE TABLE bulk (name TEXT UNIQUE, body BLOB)`))
+	for i := 0; must(os.Stat(path)).Size() < int64(megabytes)*1e6; i++ {
+		must(client.Exec(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 4000)
+			INSERT INTO bulk SELECT printf('%09d', $1 * 4000 + i), randomblob(200) FROM n`, i))
+		must(client.Exec(`PRAGMA wal_checkpoint(TRUNCATE)`))
+	}
+	return path
+}
+
+func BenchmarkSaleDuringBackups(b *testing.B) {
+	db := must(store.Open(b.Context(), grownFile(b, testrun.FullSize(5, 50)), store.Options{}))
+	defer db.Close()
+	k := NewKeeper(db, nil, 1, store.Options{})
+	check(k.SetKey(b.Context(), publicKey, "test"))
+	check(k.Choose(b.Context(), b.TempDir(), "test"))
+	ctx, stop := context.WithCancel(b.Context())
+	var writing sync.WaitGroup
+	backups := 0
+	writing.Go(func() {
+		for ctx.Err() == nil {
+			check(k.WriteNow(b.Context(), "test"))
+			backups++
+		}
+	})
+	var took []time.Duration
+	director := &triage.Director{DB: db}
+	for b.Loop() {
+		var cart till.Cart
+		check(json.Unmarshal(fmt.Appendf(nil, `{"id":"%d","currency":"MXN","line_items":[{"name":"Bread","price":"10"}],"payments":[{"way":"cash"}]}`, len(took)), &cart))
+		cart.Who = "test"
+		began := time.Now()
+		must(director.Sell(b.Context(), cart, ""))
+		took = append(took, time.Since(began))
+		time.Sleep(10 * time.Millisecond)
+	}
+	stop()
+	writing.Wait()
+	slices.Sort(took)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(took[len(took)/2].Seconds()*1000, "p50-ms")
+	b.ReportMetric(took[len(took)*99/100].Seconds()*1000, "p99-ms")
+	b.ReportMetric(float64(backups), "backups")
+}
+
+// peakOf is the most memory that the process has while do runs, in MB.
+func peakOf(do func()) float64 {
+	debug.FreeOSMemory()
+	check(os.WriteFile("/proc/self/clear_refs", []byte("5"), 0)) // the peak begins anew
+	do()
+	kib := regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(must(os.ReadFile("/proc/self/status")))[1]
+	return must(strconv.ParseFloat(string(kib), 64)) * 1024 / 1e6
+}
+
+func BenchmarkMemory(b *testing.B) {
+	ctx, path := b.Context(), grownFile(b, testrun.FullSize(20, 1000))
+	for b.Loop() {
+		backup, to := filepath.Join(b.TempDir(), "shop"+Suffix), filepath.Join(b.TempDir(), "comanda.db")
+		b.ReportMetric(peakOf(func() {
+			c := must(Take(ctx, path, nil, store.Options{}))
+			defer c.Close()
+			check(c.Save(ctx, backup, publicKey, store.Options{}))
+		}), "backup-MB")
+		b.ReportMetric(peakOf(func() {
+			f := must(os.Open(backup))
+			defer f.Close()
+			c := must(Open(ctx, f, secretKey, to, store.Options{}))
+			defer c.Close()
+			must(c.Install(ctx, store.RestoreRequest{To: to, Who: "test"}, nil, store.Options{}))
+		}), "restore-MB")
+	}
+}
