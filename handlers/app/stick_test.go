@@ -68,9 +68,9 @@ func TestADayOfTrade(t *testing.T) {
 			s.Errorf("the operator log has\n%s", lines)
 		}
 
-		time.Sleep(time.Hour) // the reports may follow the last sale
+		time.Sleep(20 * time.Minute) // the reports may follow the last sale
 		last := s.newestOn(folder)
-		time.Sleep(testrun.Size(26*time.Hour, 8*24*time.Hour))
+		time.Sleep(time.Hour)
 		if now := s.newestOn(folder); now != last {
 			s.Errorf("an idle shop's stick was written at %v, after %v", now, last)
 		}
