@@ -93,7 +93,7 @@ func TestTillOfAnUnsignedShop(t *testing.T) {
 	r.do("POST", "/webhooks/orders", contractBody, "Content-Type", "application/json", "Authorization", "Bearer comanda_nobody").problem(401, "unsigned")
 }
 
-// Without --allow-origin a token opens no webhook address, and the header is not looked at.
+// Without --allow-origin a token opens no webhook address, and closes none.
 func TestNoTokenWithoutATill(t *testing.T) {
 	r := newRig(t, asks(senderWith(t, "", shopSecret)))
 	r.tokens()

@@ -16,8 +16,8 @@ type Received struct {
 
 const statusReceived = "received"
 
-// postDelivery is POST /webhooks/NAME/orders of a source with a mapping. A wrong signature and a body over 1 MiB are
-// refused, and nothing else: several vendors switch a subscription off after a few refusals.
+// postDelivery is POST /webhooks/NAME/orders of a source with a mapping. A wrong signature, a body over 1 MiB and a
+// token that holds refunds are refused, and nothing else: several vendors switch a subscription off after a few refusals.
 func (s *Server) postDelivery(g *intake) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		leave, err := g.enter(s.opt.Now())
@@ -47,6 +47,9 @@ func (s *Server) takeDelivery(c echo.Context, g *intake) error {
 	}
 	if err := s.verify(c, g, body, from); err != nil {
 		s.keepRefused(err, g, r.Header, body)
+		return err
+	}
+	if err := s.refuseHoldingToken(c); err != nil {
 		return err
 	}
 	fresh, err := s.inbox.Keep(r.Context(), g.source, r.Header, body)

@@ -1,6 +1,8 @@
 package handlers
 
 import (
+	"net/http"
+
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
@@ -22,16 +24,37 @@ func doorsOf(opt Options) triage.Doors {
 //
 // A source brings a tunnel or a proxy to the server, and that opens the unsigned address to strangers too. A shop without
 // a source has put its proxy there for this address, and on purpose.
-func (s *Server) holdOf(c echo.Context, g *intake) book.Hold {
-	if v := access.VisitorOf(c); v.ByToken() {
-		if v.HoldRefunds {
-			return book.Token
+func (s *Server) holdOf(c echo.Context, g *intake) (book.Hold, error) {
+	v := access.VisitorOf(c)
+	holds := v.HoldRefunds
+	if !v.ByToken() {
+		var err error
+		if holds, err = s.gate.HoldsRefunds(c.Request()); err != nil {
+			return "", err
 		}
-		return ""
 	}
+	if holds {
+		return book.Token, nil
+	}
+	vouchedFor := v.ByToken() || g.sender.asksForSignature()
 	besideSource := len(s.intakes) > 1 || len(s.opt.Sources) > 0
-	if besideSource && !s.opt.RefundUnsigned && !g.sender.asksForSignature() && (c.Echo() == s.webhooks || access.ByProxy(c.Request())) {
-		return book.Unsigned
+	fromOutside := c.Echo() == s.webhooks || access.ByProxy(c.Request())
+	if besideSource && fromOutside && !vouchedFor && !s.opt.RefundUnsigned {
+		return book.Unsigned, nil
 	}
-	return ""
+	return "", nil
+}
+
+// refuseHoldingToken is for a source with a mapping. Its messages are decided after the answer, when the token is no longer
+// known, so their refunds would not wait.
+func (s *Server) refuseHoldingToken(c echo.Context) error {
+	holds, err := s.gate.HoldsRefunds(c.Request())
+	if err != nil {
+		return err
+	}
+	if !holds {
+		return nil
+	}
+	return &Problem{Status: http.StatusForbidden, Name: access.Forbidden,
+		Detail: "a source with a mapping can't hold the refunds of a token: send the order to /webhooks/orders"}
 }

@@ -220,3 +220,35 @@ func TestATokenCanHoldTheRefundsOfItsOrders(t *testing.T) {
 	send("accepted", holding)
 	r.holding("accepted", "")
 }
+
+func TestATokenHoldsRefundsWhateverElseIsSet(t *testing.T) {
+	const holding = "comanda_HOLDS"
+	for _, signs := range []bool{false, true} {
+		var change []func(*Options)
+		if signs {
+			change = append(change, asks(senderWith(t, "", shopSecret)))
+		}
+		r := newDoors(t, append(change, func(o *Options) { o.RefundUnsigned = true })...)
+		r.tokens()
+		r.update(func(tx *store.Tx) error {
+			_, err := tx.PutToken(store.Token{Name: "till", Role: store.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte(holding)), "test")
+			return err
+		})
+		for token, want := range map[string]string{holding: "token", "comanda_LOST": "token", sendToken: "", "of-a-proxy": ""} {
+			text := body(token, token, "5", oneLine)
+			r.do("POST", "/webhooks/orders", text, append(headersOf(t, shopSecret, "m", time.Now(), text), bearer(token)...)...).wants(200)
+			r.holding(token, want)
+		}
+	}
+}
+
+func TestAMappedSourceRefusesATokenThatHoldsRefunds(t *testing.T) {
+	r := newRigWithSources(t, shopSource(t))
+	r.tokens()
+	r.update(func(tx *store.Tx) error {
+		_, err := tx.PutToken(store.Token{Name: "till", Role: store.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte("comanda_HOLDS")), "test")
+		return err
+	})
+	r.do("POST", "/webhooks/shop/orders", `{"id":1}`, bearer("comanda_HOLDS")...).problem(403, "forbidden")
+	r.do("POST", "/webhooks/shop/orders", `{"id":1}`, bearer(sendToken)...).wants(200)
+}

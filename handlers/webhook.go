@@ -51,7 +51,9 @@ func (s *Server) takeOrder(c echo.Context, g *intake) error {
 	}
 	var a triage.Answer
 	if err == nil {
-		from.Hold = s.holdOf(c, g)
+		from.Hold, err = s.holdOf(c, g)
+	}
+	if err == nil {
 		a, err = s.triageInTurn(r.Context(), from, body)
 	}
 	if err != nil {

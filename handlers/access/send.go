@@ -32,3 +32,16 @@ func (g *Gate) Sends(c echo.Context) (bool, error) {
 	c.Set(visitorKey, v)
 	return v.Role == store.RoleSend, err
 }
+
+// HoldsRefunds reports whether the real refunds of a request's order must wait because of a token that it shows, also where
+// that token opens nothing. One that is not known here may have held them before it was revoked, or lost with a database.
+func (g *Gate) HoldsRefunds(r *http.Request) (bool, error) {
+	if !ShowsToken(r) {
+		return false, nil
+	}
+	v, err := g.byToken(r, r.Header[echo.HeaderAuthorization])
+	if errors.As(err, new(*Refusal)) {
+		return true, nil
+	}
+	return v.HoldRefunds, err
+}
