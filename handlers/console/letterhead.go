@@ -48,9 +48,8 @@ func (v *visit) showLetterhead(status int, typed *store.Letterhead, wrong string
 // setLetterhead is POST /settings/shop.
 func (c *Console) setLetterhead(v *visit) error {
 	r := v.Request()
-	const most = 8 << 20 // a phone's photo still gets an answer
-	r.Body = http.MaxBytesReader(v.Response(), r.Body, most)
-	if err := r.ParseMultipartForm(most); errors.As(err, new(*http.MaxBytesError)) {
+	const most = 8 << 20
+	if err := v.multipartForm(most); errors.As(err, new(*http.MaxBytesError)) {
 		return v.showLetterhead(http.StatusUnprocessableEntity, nil, "letterhead.bad_logo")
 	}
 	text := func(name string) string { return letterheadText(r.PostForm.Get(name)) }

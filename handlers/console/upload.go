@@ -57,12 +57,22 @@ type upload struct {
 	data   []byte
 }
 
+// multipartForm reads a form with files into the request. One of more than most bytes is an *http.MaxBytesError. Its rest
+// is read too, within the server's time for a request: a browser shows no answer before it has sent all.
+func (v *visit) multipartForm(most int64) error {
+	r := v.Request()
+	body := r.Body
+	r.Body = http.MaxBytesReader(nil, body, most)
+	err := r.ParseMultipartForm(most)
+	_, _ = io.Copy(io.Discard, body)
+	return err
+}
+
 // upload reads a multipart form with a new file, or with one that Carried wrote. A file beyond the limit is cut one
 // byte after it, and spreadsheet.Read refuses it.
 func (v *visit) upload() (*upload, error) {
 	r, bad := v.Request(), refusal{status: http.StatusBadRequest, word: "upload.none"}
-	r.Body = http.MaxBytesReader(v.Response(), r.Body, maxUpload)
-	if err := r.ParseMultipartForm(maxUpload); errors.As(err, new(*http.MaxBytesError)) {
+	if err := v.multipartForm(maxUpload); errors.As(err, new(*http.MaxBytesError)) {
 		return nil, refusal{status: http.StatusBadRequest, word: "upload.too_large"}
 	} else if err != nil {
 		return nil, bad
