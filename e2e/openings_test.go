@@ -139,9 +139,18 @@ var allowed = map[string]map[string]string{
 		"saveKey: os.Remove(path)":             "the same, unfinished",
 		"saveKey: os.Open(filepath.Dir(path))": "a directory",
 	},
-	"handlers/internal/recovery/desk.go": {
-		"Serve: os.Remove(settings.CodeFile(c.DB))": "the one-time code, which never has the database's name",
-		"BeginAnew: os.Rename(s.File, d.file)":      "a new, closed file, to a path at which there is none",
+	"handlers/internal/recovery/stand_in.go": {
+		"Started: os.Remove(settings.CodeFile(d.config.DB))": "the one-time code, which never has the database's name",
+	},
+	"handlers/internal/recovery/guards.go": {
+		"readGuards: os.ReadFile(guardsFile(c))": "the guards, by their ending",
+	},
+	"handlers/internal/recovery/loss.go": {
+		`DiskRefuses: os.CreateTemp(filepath.Dir(path), ".comanda-probe-")`: "a new file under a name of its own",
+		"DiskRefuses: os.Remove(f.Name())":                                  "the same",
+	},
+	"store/internal/engine/condition.go": {
+		"conditionByHeader: os.Open(path)": "a broken file, between two starts or in a command that has not opened it",
 	},
 	"handlers/internal/recovery/open.go": {
 		"Upload: os.OpenFile(s.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file: O_EXCL opens none that is there",

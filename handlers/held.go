@@ -16,6 +16,7 @@ func (s *Server) onlyRestore(next echo.HandlerFunc) echo.HandlerFunc {
 		switch r := c.Request(); {
 		case r.Method == http.MethodGet, r.Method == http.MethodHead, !s.opt.DB.Held():
 		case r.URL.Path == "/login", r.URL.Path == "/logout", r.URL.Path == "/code", strings.HasPrefix(r.URL.Path+"/", "/restore/"):
+		case s.opt.BacksUpHeld && strings.HasPrefix(r.URL.Path, "/backups/"):
 		default:
 			return notNow(reasonRestore, 60, "the shop waits for its owner to finish a restore; nothing was kept", nil)
 		}

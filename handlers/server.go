@@ -66,6 +66,8 @@ type Options struct {
 	Senders []Sender
 	// NoUnsigned makes /webhooks/orders refuse the orders that it would take without a signature.
 	NoUnsigned bool
+	// BacksUpHeld lets the console make backups although DB is held: it stands in for a whole file.
+	BacksUpHeld bool
 	// AllowOrigins are the pages on other origins that may send orders from a browser, as browsers write an origin:
 	// https://till.example. They show a token, see byToken.
 	AllowOrigins []string

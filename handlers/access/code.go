@@ -160,6 +160,17 @@ func (g *Gate) beforeAccount(r *http.Request, route Route) (Visitor, error) {
 // GiveCode returns a key for Cookie, with which the visitor may operate until the shop has an account. Beside the errors of
 // Code it returns ErrWrongCode and *TooManyTries: a try costs as much as one to log in.
 func (g *Gate) GiveCode(r *http.Request, typed string) (key string, err error) {
+	return g.give(r, func(in invitation) bool {
+		return same(notDigit.ReplaceAllString(typed, ""), strings.ReplaceAll(in.code, "-", ""))
+	})
+}
+
+// GiveProof is GiveCode for another proof that the visitor is the owner. isRight is asked only within the limit of tries.
+func (g *Gate) GiveProof(r *http.Request, isRight func() bool) (key string, err error) {
+	return g.give(r, func(invitation) bool { return isRight() })
+}
+
+func (g *Gate) give(r *http.Request, isRight func(invitation) bool) (key string, err error) {
 	in, err := g.invitation(r.Context())
 	if err != nil {
 		return "", err
@@ -171,7 +182,7 @@ func (g *Gate) GiveCode(r *http.Request, typed string) (key string, err error) {
 	if _, err := l.charge(); err != nil {
 		return "", err
 	}
-	if !same(notDigit.ReplaceAllString(typed, ""), strings.ReplaceAll(in.code, "-", "")) {
+	if !isRight(in) {
 		return "", ErrWrongCode
 	}
 	return in.key, g.db.Update(l.ctx, func(tx *store.Tx) error {

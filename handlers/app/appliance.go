@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -35,7 +36,9 @@ type Appliance struct {
 
 	credentials []*credential // of the targets whose secrets are read again
 
-	standIn trouble.List // why config.DB is a held file in the database's place; empty if it is not
+	standIn    trouble.List   // why config.DB is a held file in the database's place; empty if it is not
+	loss       *recovery.Loss // for which it stands in, or nil
+	leavesFile atomic.Bool    // it stops because its file can't be used, so closing that may fail
 
 	db       *store.DB
 	host     store.Host
@@ -107,6 +110,11 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 	if err := a.buildRelay(ctx, schedule, remotes); err != nil || a.server == nil {
 		return err
 	}
+	if a.isHostedFile() {
+		if err := recovery.InheritGuards(ctx, a.db, a.server.config); err != nil {
+			return err
+		}
+	}
 	if err := a.db.View(ctx, a.server.config.Webhooks.CloseIfSetUp); err != nil {
 		return err
 	}
@@ -169,10 +177,14 @@ func (a *Appliance) refuseLoss(ctx context.Context) error {
 	if a.server != nil {
 		backups = a.server.config.Backup.Dir
 	}
-	if loss := recovery.FindLoss(ctx, a.config.DB, backups); loss != nil && !a.config.Remote.BeginsAnew() {
-		return loss
+	loss := recovery.FindLoss(ctx, a.config.DB, backups)
+	if loss == nil {
+		return nil
 	}
-	return nil
+	if a.config.Remote.BeginsAnew() {
+		return loss.BeginAnew(ctx, a.env.Disk)
+	}
+	return loss
 }
 
 // addFormerEffects adds the effects of earlier settings, which an operator has made local: their tickets are simulated.

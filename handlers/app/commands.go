@@ -162,7 +162,7 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, first bool, o
 		return nil
 	})
 	if errors.Is(err, errRestart) && ctx.Err() == nil {
-		return cmp.Or(a.Close(), err)
+		return cmp.Or(a.closeForRestart(), err)
 	} else if errors.Is(err, errRestart) {
 		err = nil
 	}

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"time"
 
 	"comanda/handlers/console"
 	"comanda/handlers/endpoint"
@@ -27,6 +28,8 @@ type host struct {
 	desk   *recovery.Desk
 	config settings.ServeConfig // of the last start that succeeded
 	last   *Appliance           // of that start
+
+	diskPause time.Duration // see awaitDisk; 0 while the database is served
 
 	mu     sync.Mutex
 	asked  []console.Restart
@@ -50,29 +53,40 @@ func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
 }
 
 // start serves the database, or the desk's stand-in for it. before is nil, or an appliance with the same settings.
-func (h *host) start(ctx context.Context, c settings.ServeConfig, before *Appliance) (a *Appliance, err error) {
-	a = newServer(c, h.env, h)
+func (h *host) start(ctx context.Context, c settings.ServeConfig, before *Appliance) (*Appliance, error) {
 	if restores(c) {
-		standIn, err := h.desk.Serve(ctx, c)
-		if err != nil {
+		if err := h.desk.Prepare(ctx, c); err != nil {
 			return nil, err
 		}
-		if loss, looking := h.desk.State(); standIn != "" {
-			held := c.ForStandIn(loss != nil)
-			if b := h.desk.Chosen(); looking && b != nil && b.Zone != nil {
-				held.Zone = b.Zone // or its days would end at another hour
-			}
-			a = newServer(held, h.env, h)
-			a.config.DB, a.standIn, a.env.NoBallast = standIn, h.desk.TroubleList(), true
-		}
+	}
+	a, err := h.next(c, before).start(ctx)
+	if err != nil && h.desk.Explain(ctx, err) {
+		h.env.logger(c.Log).Error("the database can't be used; the console says what to do", "error", err)
+		a, err = h.next(c, before).start(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	h.desk.Started()
+	if !a.loss.OfDisk() {
+		h.diskPause = 0
+	}
+	h.config, h.last = c, a
+	return a, nil
+}
+
+// next is the appliance that is to start, as the desk stands now.
+func (h *host) next(c settings.ServeConfig, before *Appliance) *Appliance {
+	a := newServer(c, h.env, h)
+	if file, held := h.desk.StandIn(); file != "" {
+		a = newServer(held, h.env, h)
+		a.config.DB, a.standIn, a.env.NoBallast = file, h.desk.TroubleList(), true
+		a.loss, _ = h.desk.State()
 	}
 	if before != nil && reflect.DeepEqual(before.standIn, a.standIn) {
 		a.server.keysBefore = new(before.server.keys)
 	}
-	if a, err = a.start(ctx); err == nil {
-		h.config, h.last = c, a
-	}
-	return a, err
+	return a
 }
 
 // restarts reports whether the settings can be read again.

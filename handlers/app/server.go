@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"comanda/effects"
 	"comanda/handlers"
@@ -19,6 +20,7 @@ import (
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/keys"
 	"comanda/handlers/settings"
+	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/relay"
 	"comanda/relay/upkeep"
@@ -85,6 +87,9 @@ func (a *Appliance) buildServer() (err error) {
 	if a.db.Folder() != "" {
 		s.keeper = whole.NewKeeper(a.db, c.Line(), c.Backup.Keep, a.env.Disk)
 	}
+	if a.loss.OfDisk() {
+		s.keeper.InPlaceOf(a.loss.File)
+	}
 	s.pages = console.New(a.consoleOptions())
 	a.opened(s.pages.Close)
 	s.handlers = handlers.New(a.handlerOptions(s.pages))
@@ -92,9 +97,9 @@ func (a *Appliance) buildServer() (err error) {
 	if a.env.Lab.Break != nil && a.loop != nil {
 		a.watchdog.Loop = besideGame{a.loop}
 	}
-	for _, source := range s.keys.Sources {
-		if source.API != nil {
-			source.Heard = a.versions.Add(source.Version())
+	for _, shop := range s.keys.Sources {
+		if shop.API != nil {
+			shop.Heard = a.versions.Add(shop.Version())
 		}
 	}
 	return nil
@@ -155,7 +160,7 @@ func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Troubles: a.watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
-		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed,
+		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
 		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
 		Now: a.env.Now, Space: a.env.Disk.Space,
 	}
@@ -199,6 +204,7 @@ func (a *Appliance) consoleOptions() console.Options {
 	}
 	opt.Troubles = func() trouble.List { return a.server.handlers.TroubleList() } // the handlers are built after the console
 	opt.NoUnsigned = !c.Webhooks.Unsigned()
+	opt.RefundsUnsigned = refundsUnsigned(c)
 	opt.PaidRefunds = c.PaidRefunds()
 	if sample := a.env.Lab.Sample; sample != nil && !opt.NoUnsigned {
 		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }
@@ -207,6 +213,12 @@ func (a *Appliance) consoleOptions() console.Options {
 		opt.Settings = append(opt.Settings, console.Setting(s))
 	}
 	return opt
+}
+
+// refundsUnsigned reports whether an order without a signature can cause a real refund.
+func refundsUnsigned(c settings.ServeConfig) bool {
+	openSource := slices.ContainsFunc(c.Sources, func(s source.Config) bool { return s.Signature == "none" })
+	return len(settings.Gateways(c.Remote.Targets)) > 0 && (c.Webhooks.Unsigned() || openSource)
 }
 
 // inUse reports whether a shop's systems are connected, or the database holds a shop's data. One that can't be read may.

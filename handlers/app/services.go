@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"comanda/effects"
+	"comanda/handlers/internal/recovery"
 	"comanda/handlers/internal/systemd"
 	"comanda/handlers/receipt"
 	"comanda/handlers/settings"
@@ -72,6 +73,17 @@ func (a *Appliance) services() (all []service) {
 	add(func(ctx context.Context) { upkeep.KeepIndex(ctx, a.db, a.log) })
 	add(func(ctx context.Context) { upkeep.KeepMark(ctx, a.db) })
 	add(a.report)
+	if a.isHostedFile() {
+		add(a.watchFile)
+		add(func(ctx context.Context) { recovery.KeepGuards(ctx, a.db, a.server.config, a.log) })
+	}
+	if a.loss.OfDisk() {
+		add(a.awaitDisk)
+	}
+	maySend := !a.db.Held() || a.loss != nil
+	if a.config.Remote.AlertURL != "" && maySend {
+		add(a.alerts().Run)
+	}
 	if a.db.Held() { // its loop claims nothing; the services below reach other machines, or remove rows and backups
 		return all
 	}
@@ -84,9 +96,6 @@ func (a *Appliance) services() (all []service) {
 		if s.model != nil {
 			add(s.model.Run)
 		}
-	}
-	if a.config.Remote.AlertURL != "" {
-		add(a.alerts().Run)
 	}
 	add(a.care().Run)
 	add(func(ctx context.Context) { upkeep.Forward(ctx, a.db, a.log) })

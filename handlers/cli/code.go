@@ -52,6 +52,9 @@ func (c *codeCmd) Run(s *session) error {
 
 // check says why there is no code that works. Beside a lost database there is no shop to ask.
 func (c *codeCmd) check(s *session, code string) (err error) {
+	if code != "" && c.isHarmed(s) {
+		return nil
+	}
 	if exists(c.DB) || store.IsURL(c.DB) {
 		err = s.view(c.DB, "", access.CodeBarred)
 	}
@@ -64,4 +67,14 @@ func (c *codeCmd) check(s *session, code string) (err error) {
 		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; on an installed box, run `sudo -u comanda comanda code --config /etc/comanda/comanda.toml`", store.Redact(c.DB))
 	}
 	return err
+}
+
+// isHarmed reports whether a server would stand in for the database.
+func (c *codeCmd) isHarmed(s *session) bool {
+	at, err := store.SwapAt(c.DB)
+	if err != nil {
+		return false
+	}
+	found := store.ConditionOf(s.ctx, at.File, true)
+	return found != store.FileSound && found != store.FileNotOurs
 }

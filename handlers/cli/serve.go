@@ -32,12 +32,24 @@ func (c *serveCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	if err := config.CheckListeners(s.ctx); err != nil && recovery.FindLoss(s.ctx, c.DB, config.Backup.Dir) == nil { // a loss takes the users along
-		return err
-	}
 	config.Remote.ShopOfFile = s.shopOfFile()
 	config.Settings, config.Start = s.settings, &Start{Line: s.commandLine(s.args)}
+	if err := s.checkListeners(config); err != nil {
+		return err
+	}
 	return callUntilStopped(s, s.program.Serve, config)
+}
+
+// checkListeners leaves the check to the server where that may have a page for a loss, which takes the users along.
+func (s *session) checkListeners(config ServeConfig) error {
+	err := config.CheckListeners(s.ctx)
+	if err == nil {
+		return nil
+	}
+	if recovery.Managed(config) || recovery.FindLoss(s.ctx, config.DB, config.Backup.Dir) != nil {
+		return nil
+	}
+	return err
 }
 
 func (c *relayCmd) Run(s *session) error {

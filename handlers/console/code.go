@@ -5,8 +5,10 @@ import (
 	"math"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/recovery"
 )
 
 const codePath = "/code"
@@ -30,8 +32,24 @@ func beforeCode(r access.Route) access.Route {
 type codeSheet struct {
 	Typed    string
 	Wrong    bool
-	Minutes  int64 // until the next try
-	NotEmpty bool  // no code works, and there is no user either
+	Minutes  int64          // until the next try
+	NotEmpty bool           // no code works, and there is no user either
+	Loss     *recovery.Loss // why a shop that was set up asks for a code, or nil
+	TakesKey bool           // the recovery key does as well
+	ByKey    bool           // the last try was one
+}
+
+func (c *Console) newCodeSheet() codeSheet {
+	loss, _ := c.opt.Recovery.State()
+	return codeSheet{Loss: loss, TakesKey: c.opt.Recovery.TakesKey()}
+}
+
+func (v *visit) showCode(status int, s codeSheet) error {
+	page := sheet{Title: v.lang.say("code.title"), Path: codePath, Body: s}
+	if s.Loss != nil {
+		page.Title = v.lang.say("hold.is." + string(s.Loss.Kind))
+	}
+	return v.show(status, "code", page)
 }
 
 // codePage is GET /code.
@@ -43,17 +61,31 @@ func (c *Console) codePage(v *visit) error {
 	case err != nil && !errors.Is(err, access.ErrNotEmpty):
 		return err
 	}
-	return v.show(http.StatusOK, "code", sheet{Body: codeSheet{NotEmpty: err != nil}})
+	s := c.newCodeSheet()
+	s.NotEmpty = err != nil
+	return v.showCode(http.StatusOK, s)
+}
+
+// tryCode tries the code of a form, or its recovery key, and returns the key of the visitor's cookie.
+func (v *visit) tryCode(s *codeSheet) (key string, err error) {
+	c, r := v.console, v.Request()
+	s.ByKey = s.TakesKey && strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/")
+	if s.ByKey {
+		text := v.recoveryKey()
+		return c.gate.GiveProof(r, func() bool { return c.opt.Recovery.IsOwnersKey(text) })
+	}
+	f, err := v.form()
+	if err != nil {
+		return "", err
+	}
+	s.Typed = f.Get("code")
+	return c.gate.GiveCode(r, s.Typed)
 }
 
 // giveCode is POST /code.
 func (c *Console) giveCode(v *visit) error {
-	f, err := v.form()
-	if err != nil {
-		return err
-	}
-	s, status := codeSheet{Typed: f.Get("code")}, http.StatusForbidden
-	key, err := c.gate.GiveCode(v.Request(), s.Typed)
+	s, status := c.newCodeSheet(), http.StatusForbidden
+	key, err := v.tryCode(&s)
 	var wait *access.TooManyTries
 	switch {
 	case err == nil:
@@ -72,7 +104,7 @@ func (c *Console) giveCode(v *visit) error {
 	default:
 		return err
 	}
-	return v.show(status, "code", sheet{Path: codePath, Body: s})
+	return v.showCode(status, s)
 }
 
 // retryAfter sets the header, and returns the wait in minutes.

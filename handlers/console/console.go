@@ -35,6 +35,8 @@ type Options struct {
 	CodeFile    string            // access.Setup.File, also where the server does not use one yet
 	NoUnsigned  bool              // /webhooks/orders takes no unsigned order
 	Version     string            // one line
+	// RefundsUnsigned says that an order without a signature can cause a real refund.
+	RefundsUnsigned bool
 	// PaidRefunds are the ways in which the settings refund a paid order for a credit limit.
 	PaidRefunds []paidrefund.Rule
 	// Zone is the time zone of the pages; nil means the machine's.

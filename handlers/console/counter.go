@@ -60,7 +60,8 @@ type counterSheet struct {
 
 // counter is GET /: the shop's status.
 func (c *Console) counter(v *visit) error {
-	if c.hold() == "lost" && access.VisitorOf(v.Context).MayOperate() {
+	loss, looking := c.opt.Recovery.State()
+	if loss != nil && !looking && access.VisitorOf(v.Context).MayOperate() {
 		return c.restorePage(v)
 	}
 	ofServer := c.serverTroubles()
@@ -76,7 +77,7 @@ func (c *Console) counter(v *visit) error {
 	if untouched && !v.QueryParams().Has("try") {
 		return v.show(http.StatusOK, "welcome", sheet{Live: true}) // the first order turns it into the shop's status
 	}
-	s.Says = v.sentencesAfterRestore(&s, troubles)
+	s.Says = append(v.sentencesAfterRestore(&s, troubles), v.riskSentences(troubles)...)
 	return v.show(http.StatusOK, "counter", sheet{Live: true, Every: 15, Needs: s.Needs.badge(), Body: &s})
 }
 

@@ -16,7 +16,7 @@ func (c *Console) hold() string {
 	case looking:
 		return "looks"
 	case loss != nil:
-		return "lost"
+		return string(loss.Kind)
 	case ground == store.GroundHeld:
 		return "held"
 	case ground == store.GroundForeign:

@@ -31,6 +31,7 @@ var helpSections = map[string]string{
 
 	"backups":      "backup#make-a-backup",
 	"restore":      "backup#restore",
+	"disk":         "backup#a-disk-that-takes-no-write",
 	"recovery_key": "backup#make-a-backup",
 	"centre":       "centre",
 	"box_orders":   "centre",

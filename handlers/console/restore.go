@@ -38,6 +38,7 @@ type restoreSheet struct {
 	Backup       *recovery.Backup
 	Here         store.Glance
 	NewUser      bool // going on would lock the visitor out, so the form asks for a user
+	HasKey       bool // the owner has come in with the recovery key, and need not give it again
 }
 
 // Opened reports whether there is a backup to decide on.
@@ -63,6 +64,9 @@ func (c *Console) restorePage(v *visit) error {
 	if desk == nil {
 		return v.show(http.StatusOK, "restore", sheet{Body: &s})
 	}
+	if loss, _ := desk.State(); loss.OfDisk() {
+		return v.showDisk(loss)
+	}
 	if outcome := desk.TakeOutcome(); outcome != nil {
 		return v.tellOutcome(outcome)
 	}
@@ -79,7 +83,7 @@ func (c *Console) restorePage(v *visit) error {
 
 func (v *visit) readDesk(b *recovery.Backup) (s restoreSheet, err error) {
 	desk := v.console.opt.Recovery
-	s = restoreSheet{Desk: true, Backup: b}
+	s = restoreSheet{Desk: true, Backup: b, HasKey: desk.OwnersKey() != ""}
 	s.Loss, _ = desk.State()
 	s.Here, _ = desk.Here(v.Request().Context()) // a damaged file is replaced too
 	users, err := v.confirmers()
@@ -127,10 +131,11 @@ func (v *visit) refuseRestore(err error) error {
 // atDesk guards an act that needs the desk and a person.
 func (c *Console) atDesk(act func(*visit) error) func(*visit) error {
 	return func(v *visit) error {
+		loss, _ := c.opt.Recovery.State()
 		switch {
 		case access.VisitorOf(v.Context).ByToken():
 			return refusal{http.StatusForbidden, "error.forbidden", ""}
-		case c.opt.Recovery == nil:
+		case c.opt.Recovery == nil, loss.OfDisk():
 			return v.back("/restore")
 		}
 		return v.refuseRestore(act(v))
@@ -155,7 +160,7 @@ func (c *Console) openBackup(v *visit) error {
 		err = turn.Pick(r.Context(), picked)
 	}
 	if err == nil {
-		err = turn.Open(r.Context(), key)
+		err = turn.Open(r.Context(), c.opt.Recovery.OwnersKey()+key)
 	}
 	_ = body.conn.SetWriteDeadline(time.Now().Add(uploadSilence))
 	if err != nil {

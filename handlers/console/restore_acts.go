@@ -19,8 +19,10 @@ func (c *Console) actOnBackup(v *visit) error {
 		return err
 	}
 	desk, do, id := c.opt.Recovery, f.Get("do"), f.Get("id")
+	begun := &flash{}
 	plan := map[string]func(restoreSheet, url.Values) (recovery.Step, error){
-		"restore": v.planRestore, "look": v.planLook, "anew": v.planAnew,
+		"restore": v.planRestore, "look": v.planLook,
+		"anew":  func(s restoreSheet, f url.Values) (recovery.Step, error) { return v.planAnew(s, f, begun) },
 		"leave": func(restoreSheet, url.Values) (recovery.Step, error) { return desk.Leave(), nil },
 	}[do]
 	switch {
@@ -51,6 +53,8 @@ func (c *Console) actOnBackup(v *visit) error {
 	case "restore": // it may take longer than a flash lasts, so the desk keeps its outcome
 		c.opt.Restart(r)
 		return v.back("/restore")
+	case "anew":
+		return v.restart("/", begun, r)
 	case "leave":
 		return v.restart("/restore", &flash{Text: v.lang.say("restore.left")}, r)
 	}
@@ -65,7 +69,8 @@ func (v *visit) planRestore(s restoreSheet, f url.Values) (step recovery.Step, e
 	return v.console.opt.Recovery.Restore(s.Backup, visitor), err
 }
 
-func (v *visit) planAnew(s restoreSheet, f url.Values) (step recovery.Step, err error) {
+// planAnew fills in done, for the user as whom the visitor will come back.
+func (v *visit) planAnew(s restoreSheet, f url.Values, done *flash) (step recovery.Step, err error) {
 	switch {
 	case s.Loss == nil || s.Backup != nil:
 		return step, recovery.ErrChanged
@@ -73,7 +78,9 @@ func (v *visit) planAnew(s restoreSheet, f url.Values) (step recovery.Step, err 
 		return step, accessFault("restore.fault.unsure")
 	}
 	visitor, err := v.wayIn(s, f)
-	return v.console.opt.Recovery.BeginAnew(visitor), err
+	desk := v.console.opt.Recovery
+	done.Text, done.Notes, done.reader = v.lang.say("restore.done.anew"), v.notesOfGuards(desk.GuardsAnew()), visitor.Account
+	return desk.BeginAnew(visitor), err
 }
 
 // planLook is refused on a box that has a shop of its own, which would take no orders meanwhile.

@@ -6,6 +6,7 @@ import "comanda/schema/trouble"
 // shown by its own text, so a new one needs nothing here.
 var inOwnWords = []trouble.Code{
 	trouble.NotAdopted, trouble.OnHold, trouble.BackupOpen, trouble.FileGone, trouble.FileRestored, // hold.go
+	trouble.FileOnlyWAL, trouble.FileEmpty, trouble.FileCut, trouble.FileSpoilt, trouble.FileOnFullDisk, trouble.FileReadOnly, // hold.go
 	trouble.DeliveriesAside, trouble.OrdersRefused, trouble.TakenBack, trouble.MoneyQuestions, trouble.OrdersHeld, trouble.EventsDiffer, // needs.go
 	trouble.LinesUnmatched,                                                                                       // sentences
 	trouble.RelayPaused,                                                                                          // stopSentence

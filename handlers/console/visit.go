@@ -65,6 +65,9 @@ func (c *Console) ShowError(e echo.Context, status int) error {
 	if status == http.StatusNotFound {
 		return c.enter(e).refuse(refusal{status, "error.not_found", ""})
 	}
+	if loss, _ := c.opt.Recovery.State(); loss != nil && status == http.StatusServiceUnavailable {
+		return c.enter(e).refuse(refusal{status, "loss.refuses", ""})
+	}
 	if status == http.StatusServiceUnavailable {
 		return c.enter(e).refuse(refusal{status, "hold.refuses", ""})
 	}

@@ -49,6 +49,12 @@ var (
 	DumpUnrecorded = Code{"dump_unrecorded", Fault, "file not adopted"}
 	BackupOpen     = Code{"backup_open", Fault, "file not served"}
 	FileGone       = Code{"file_gone", Fault, "file not served"}
+	FileOnlyWAL    = Code{"file_only_wal", Fault, "file not served"}
+	FileEmpty      = Code{"file_empty", Fault, "file not served"}
+	FileCut        = Code{"file_cut", Fault, "file not served"}
+	FileSpoilt     = Code{"file_spoilt", Fault, "file not served"}
+	FileOnFullDisk = Code{"file_on_full_disk", Fault, "file not served"}
+	FileReadOnly   = Code{"file_read_only", Fault, "file not served"}
 	FileRestored   = Code{"file_restored", Warning, "file restored"}
 	ChangesLost    = Code{"changes_lost", Warning, "acknowledged orders lost"}
 	RowsContradict = Code{"rows_contradict", Warning, "rows contradict each other"}

@@ -1,10 +1,8 @@
 package recovery
 
 import (
-	"cmp"
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -35,6 +33,10 @@ type Desk struct {
 	standIn  *store.Scratch // served in the database's place: empty beside a loss, or a backup that is looked at
 	looking  bool
 	outcome  *Outcome
+
+	standsFor Kind   // the loss for which the empty stand-in was made
+	suspected bool   // damage was found in a database of this process
+	ownersKey string // see IsOwnersKey
 }
 
 // Outcome is the end of a restore.
@@ -43,64 +45,11 @@ type Outcome struct {
 	Failure          error
 }
 
-// Serve notes the settings of a start, and returns the held file that it must serve in the database's place, or "".
-func (d *Desk) Serve(ctx context.Context, c settings.ServeConfig) (standIn string, err error) {
-	at, err := store.SwapAt(c.DB)
-	if err != nil {
-		return "", nil // opening it says why
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.file == "" {
-		d.file = at.File
-		store.RemoveAbandoned(filepath.Dir(d.file)) // a kill leaves an opened backup behind
-	}
-	if d.loss != nil && at.Kept != "" && c.Setup().File == "" { // only the loss had a code
-		_ = os.Remove(settings.CodeFile(c.DB))
-	}
-	d.config, d.loss = c, nil
-	if at.Kept == "" && !c.Remote.BeginsAnew() {
-		d.loss = cmp.Or(FindLoss(ctx, c.DB, c.Backup.Dir), d.lastLoss)
-		d.lastLoss = d.loss
-	}
-	if !d.looking {
-		d.dropStandIn()
-		if d.loss == nil {
-			return "", nil
-		}
-		s, err := d.newFile(ctx, (*store.Tx).Hold)
-		if err != nil {
-			return "", errors.Join(d.loss, err)
-		}
-		d.standIn = &s
-	}
-	return d.standIn.File, nil
-}
-
-// newFile makes an empty database in a scratch folder.
-func (d *Desk) newFile(ctx context.Context, first func(*store.Tx) error) (store.Scratch, error) {
-	s, err := store.NewScratch(filepath.Dir(d.file), 0, d.Disk)
-	if err == nil {
-		if err = d.edit(ctx, s.File, first); err != nil {
-			s.Remove()
-		}
-	}
-	return s, err
-}
-
-func (d *Desk) edit(ctx context.Context, path string, change func(*store.Tx) error) error {
-	db, err := store.Open(ctx, path, d.Disk)
-	if err != nil {
-		return err
-	}
-	return errors.Join(db.Update(ctx, change), db.Close())
-}
-
 func (d *Desk) dropStandIn() {
 	if d.standIn != nil {
 		d.standIn.Remove()
 	}
-	d.standIn, d.looking = nil, false
+	d.standIn, d.standsFor, d.looking = nil, "", false
 }
 
 // Close removes all that the desk has put on the disk.
@@ -138,8 +87,11 @@ func (d *Desk) settings() settings.ServeConfig {
 	return d.config
 }
 
-// NeedsUser reports whether the settings start only on a database that has a user.
-func (d *Desk) NeedsUser() bool { return d.settings().NeedsUser() }
+// NeedsUser reports whether the next database must have a user: the settings start only with one, or the lost one had one.
+func (d *Desk) NeedsUser() bool {
+	loss, _ := d.State()
+	return d.settings().NeedsUser() || (loss != nil && d.GuardsAnew().Owner)
+}
 
 // Here is the database that a restore would replace. It is zero if there is none.
 func (d *Desk) Here(ctx context.Context) (store.Glance, error) {
@@ -263,7 +215,7 @@ func (d *Desk) Look(b *Backup, users []store.Account, visitor store.NewSession) 
 		if _, err := store.Restore(ctx, store.RestoreRequest{From: b.copy.Database(), To: s.File, Hold: true, Who: visitor.Who}, d.Disk); err != nil {
 			return err
 		}
-		return d.edit(ctx, s.File, func(tx *store.Tx) error {
+		return edit(ctx, s.File, d.Disk, func(tx *store.Tx) error {
 			if err := tx.ReplaceUsers(users); err != nil {
 				return err
 			}
@@ -282,35 +234,4 @@ func (d *Desk) stopLooking() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.dropStandIn()
-}
-
-// BeginAnew makes an empty database in the place of a lost one, and lets the visitor in. It needs a claim.
-func (d *Desk) BeginAnew(visitor store.NewSession) Step {
-	made := false
-	return Step{
-		Do: func(ctx context.Context) error {
-			d.stopLooking()
-			s, err := d.newFile(ctx, func(tx *store.Tx) error {
-				line := store.OperatorAct{Who: visitor.Who, Action: "begun anew", Detail: "the file before this one was lost", Args: store.Says("file_lost")}
-				return errors.Join(tx.LogAct(line), tx.LetIn(visitor))
-			})
-			if err != nil {
-				return err
-			}
-			defer s.Remove()
-			if _, err := os.Lstat(d.file); err == nil {
-				return errors.New(d.file + " is there again, and was not replaced")
-			}
-			err = os.Rename(s.File, d.file)
-			made = err == nil
-			return err
-		},
-		Undo: func(context.Context) error {
-			if !made {
-				return nil
-			}
-			return store.Swap{File: d.file}.Undo()
-		},
-		Ended: d.Leave().Ended,
-	}
 }

@@ -1,4 +1,4 @@
-// Package recovery is the way back after a loss: it notices a lost database, finds and opens backups, and keeps a restore's
+// Package recovery is the way back after a loss: it notices a database that can't be used, finds and opens backups, and keeps a restore's
 // state while the server starts anew. The console has its pages, and package app runs its steps with the database closed.
 //
 // Invariants, and the tests in package app that hold them:
@@ -6,5 +6,8 @@
 //   - a restored file is held until the start that follows the owner's confirmation: TestKillAtEachStepOfARestore
 //   - a backup that is only looked at replaces nothing and sends nothing: TestOnlyLook
 //   - beside the traces of a shop that mattered, no new database is made unasked: TestLostFileIsNoticed
+//   - with managed settings, each accident ends in a selling shop by pages alone, and its remains stay: e2e's TestAccidents
+//   - a key that merely opens a backup lets nobody in: TestOnlyTheKeptKeyLetsIn
+//   - a new database has the guards of the lost one: TestBeginningAnewKeepsTheGuards
 //   - only a backup that the owner was shown is restored: TestTwoOwnersRestore
 package recovery

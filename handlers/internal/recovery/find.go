@@ -2,9 +2,6 @@ package recovery
 
 import (
 	"cmp"
-	"context"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -13,7 +10,6 @@ import (
 	"time"
 
 	"comanda/handlers/internal/whole"
-	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -67,45 +63,4 @@ func withChildren(folder string) []string {
 		}
 	}
 	return all
-}
-
-// Loss is a database that is gone, and whose shop had real effects or a till.
-type Loss struct {
-	File  string
-	Trace string // the file that shows it
-	Shop  string // its name in keys, if the trace tells
-}
-
-func (l *Loss) Error() string { return l.trouble().String() }
-
-func (l *Loss) trouble() trouble.Trouble {
-	return trouble.New(trouble.FileGone, "", "File", l.File, "Trace", l.Trace)
-}
-
-// FindLoss looks for the traces of a lost database beside it and in the folder of its backups, which may be "". It returns
-// nil if the database exists, or if nothing but a practice file was there.
-func FindLoss(ctx context.Context, db, backups string) *Loss {
-	if _, err := os.Stat(db); store.IsURL(db) || !errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	at, err := store.SwapAt(db)
-	if wal, missing := os.Stat(at.File + "-wal"); err != nil || (missing == nil && wal.Size() > 0) {
-		return nil // opening refuses both, and says more
-	}
-	if shop, marked := store.ShopOfBallast(at.File); marked {
-		return &Loss{at.File, at.File + ".ballast", shop}
-	}
-	ours := regexp.MustCompile(`^` + regexp.QuoteMeta(strings.TrimSuffix(filepath.Base(at.File), ".db")) + `(_[a-z0-9-]*_\d{7}_|(\.db)?\.before-)`)
-	for _, f := range backupsIn(at.File, filepath.Dir(at.File), backups) {
-		if f.Whole() && f.Folder() == backups { // it can't be read, but a practice file has none there
-			return &Loss{File: at.File, Trace: f.Path}
-		}
-		if !ours.MatchString(f.Name()) {
-			continue
-		}
-		if g, _ := store.GlanceAt(ctx, f.Path); g.Matters { // one that can't be read shows nothing
-			return &Loss{at.File, f.Path, g.Shop}
-		}
-	}
-	return nil
 }

@@ -1,0 +1,88 @@
+package e2e
+
+import (
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"comanda/store/testrun"
+)
+
+// A box starts although its disk takes no write. Its owner logs in, saves a backup and is offered no replacement, and the
+// shop sells again as soon as the disk is mended.
+func TestWholeFileOnADiskThatTakesNoWrite(t *testing.T) {
+	testrun.Slow(t, "starts a server eight times")
+	dir := smallDisk(t, 64)
+	if dir == "" {
+		return
+	}
+	remount := func(flags uintptr) func() error {
+		return func() error { return syscall.Mount("", dir, "", syscall.MS_REMOUNT|flags, "") }
+	}
+	filler := filepath.Join(dir, "filler")
+	fill := func() error {
+		ballasts, _ := filepath.Glob(filepath.Join(dir, "*", "*.ballast"))
+		for _, ballast := range ballasts { // the shop has given it up before
+			if err := os.Truncate(ballast, 0); err != nil {
+				return err
+			}
+		}
+		_ = os.WriteFile(filler, make([]byte, 64<<20), 0o600) // as much as fits
+		return nil
+	}
+	for _, disk := range []struct {
+		says        string
+		spoil, mend func() error
+	}{
+		{"disk is full", fill, func() error { return os.Remove(filler) }},
+		{"disk can't be written", remount(syscall.MS_RDONLY), remount(0)},
+	} {
+		for _, killed := range []bool{false, true} {
+			t.Run(disk.says+" "+offBy(killed), func(t *testing.T) {
+				b := newScreenless(t, must(os.MkdirTemp(dir, ""))(t))
+				b.sells()
+				b.switchOff(killed)
+				if err := disk.spoil(); err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(func() { _ = disk.mend() }) // after a failure
+				b.start()
+				b.answersAnUnsignedOrder(http.StatusServiceUnavailable)
+				b.reads(b.get("/"), disk.says, `action="/login"`)
+				login := "name=ana&password=" + url.QueryEscape(newcomersPassword)
+				b.reads(b.post("/login", login), disk.says, `href="/backups"`)
+				for _, page := range []string{b.get("/restore"), b.upload("/restore", "file", b.backup), b.post("/restore/act", "do=anew&sure=yes")} {
+					if strings.Contains(b.reads(page, "is not replaced"), `action="/restore`) {
+						t.Error("a replacement is offered")
+					}
+				}
+				b.reads(b.get("/backups"), `action="/backups/download"`)
+				saved, to := fileWith(t, b.post("/backups/download", "")), filepath.Join(t.TempDir(), "new.db")
+				if stdout, stderr, code := run(t, nil, b.shop.exe, "restore", saved, "--key-file", fileWith(t, b.key), "--db", to, "--json"); code != 0 || !twoOrders.MatchString(stdout) {
+					t.Errorf("the backup is restored with %d: %s%s", code, stdout, stderr)
+				}
+
+				if err := disk.mend(); err != nil {
+					t.Fatal(err)
+				}
+				for began := time.Now(); time.Since(began) < patience && !strings.Contains(b.get("/readyz"), `"ready":true`); {
+					time.Sleep(100 * time.Millisecond)
+				}
+				b.post("/login", login)
+				b.sells()
+				b.switchOff(false)
+				if kept, _ := filepath.Glob(b.shop.file + ".before-*"); kept != nil {
+					t.Errorf("set aside: %q", kept)
+				}
+			})
+		}
+	}
+}
+
+var twoOrders = regexp.MustCompile(`"orders": ?2\b`)

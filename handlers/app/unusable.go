@@ -1,0 +1,75 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"comanda/handlers/console"
+	"comanda/handlers/internal/recovery"
+	"comanda/store"
+	"comanda/store/wake"
+)
+
+// A server with managed settings changes to the stand-in when its file becomes unusable, and back when a disk takes writes
+// again. Either is only a restart: the start decides what is served.
+
+// isHostedFile reports whether this is a server on the shop's own file, for which its host could serve a stand-in.
+func (a *Appliance) isHostedFile() bool {
+	s := a.server
+	return s != nil && s.host != nil && restores(s.config) && len(a.standIn) == 0
+}
+
+// watchFile restarts the server once its file is found damaged, or its disk has turned read-only, where nobody could log in.
+// A disk that fills up is left to the ballast: sends that are under way can then still be recorded.
+func (a *Appliance) watchFile(ctx context.Context) {
+	if !recovery.Managed(a.server.config) {
+		return
+	}
+	h := a.server.host
+	a.db.Jobs().Run(ctx, wake.Job{Own: time.Second, Glance: true, Do: func(context.Context, wake.Cause) wake.Next {
+		newDamage := a.db.Damage() != nil && h.desk.Suspect()
+		if !newDamage && !a.diskTurnedReadOnly() {
+			return wake.Asleep()
+		}
+		a.leavesFile.Store(true)
+		h.restart(console.Restart{Ended: func(error) {}})
+		return wake.End()
+	}})
+}
+
+func (a *Appliance) diskTurnedReadOnly() bool {
+	return store.IsDiskFault(a.db.LastCommit()) && recovery.DiskRefuses(a.db.Path()) == recovery.ReadOnly
+}
+
+// closeForRestart is Close. A file that can't be used may not close cleanly either, which must not end the process.
+func (a *Appliance) closeForRestart() error {
+	err := a.Close()
+	if err == nil {
+		return nil
+	}
+	stillOpen := errors.Is(err, store.ErrMoved)
+	if stillOpen || !a.leavesFile.Load() {
+		return err
+	}
+	a.log.Warn("the database was not closed cleanly", "error", err)
+	return nil
+}
+
+// The pause between two tries of a disk. It grows where a start needs more room than the try, as for an upgrade.
+const (
+	firstDiskPause   = 2 * time.Second
+	longestDiskPause = time.Minute
+)
+
+// awaitDisk restarts a stand-in once the disk of the whole file takes writes, and no backup reads that file.
+func (a *Appliance) awaitDisk(ctx context.Context) {
+	h := a.server.host
+	h.diskPause = min(max(firstDiskPause, 2*h.diskPause), longestDiskPause)
+	for wake.Sleep(ctx, h.diskPause) == nil {
+		if !a.server.keeper.Busy() && recovery.DiskRefuses(a.loss.File) == "" {
+			h.restart(console.Restart{Ended: func(error) {}})
+			return
+		}
+	}
+}

@@ -1,0 +1,98 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"comanda/store"
+)
+
+// BeginAnew puts an empty database with the guards of the lost one in its place, and lets the visitor in. The remains of the
+// lost one are set aside. It needs a claim.
+func (d *Desk) BeginAnew(visitor store.NewSession) Step {
+	var made *store.Swap
+	return Step{
+		Do: func(ctx context.Context) (err error) {
+			d.stopLooking()
+			swap, err := store.SwapAt(d.file)
+			if err != nil {
+				return err
+			}
+			if !d.isStillLost(ctx) {
+				return fmt.Errorf("%s is there again, and was not replaced", d.file)
+			}
+			guards := d.GuardsAnew()
+			err = putNew(ctx, swap, d.Disk, func(tx *store.Tx) error {
+				line := store.OperatorAct{Who: visitor.Who, Action: "begun anew", Detail: "the file before this one was lost", Args: store.Says("file_lost")}
+				return errors.Join(tx.LogAct(line), tx.LetIn(visitor), guards.apply(tx))
+			})
+			if err == nil {
+				made = &swap
+			}
+			return err
+		},
+		Undo: func(context.Context) error {
+			if made == nil {
+				return nil
+			}
+			return made.Undo()
+		},
+		Ended: func(failure error) {
+			if failure == nil {
+				d.choose(nil) // whoever has opened it was told that it replaces nothing
+			}
+			d.Release()
+		},
+	}
+}
+
+func (d *Desk) isStillLost(ctx context.Context) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.findLoss(ctx) != nil
+}
+
+// BeginAnew puts an empty database in the place of one that is Gone, unless another process has just done so.
+func (l *Loss) BeginAnew(ctx context.Context, disk store.Options) error {
+	swap, err := store.SwapAt(l.File)
+	if err != nil {
+		return err
+	}
+	if swap.Kept != "" {
+		return nil
+	}
+	return putNew(ctx, swap, disk, func(*store.Tx) error { return nil })
+}
+
+// putNew also ends the lock files of a crash, by which the new database would miss the old one's commits.
+func putNew(ctx context.Context, swap store.Swap, disk store.Options, first func(*store.Tx) error) error {
+	s, err := newFile(ctx, filepath.Dir(swap.File), disk, first)
+	if err != nil {
+		return err
+	}
+	defer s.Remove()
+	return swap.Put(ctx, s.File)
+}
+
+// newFile makes an empty database in a scratch folder.
+func newFile(ctx context.Context, parent string, disk store.Options, first func(*store.Tx) error) (store.Scratch, error) {
+	s, err := store.NewScratch(parent, 0, disk)
+	if err != nil {
+		return s, err
+	}
+	if err := edit(ctx, s.File, disk, first); err != nil {
+		s.Remove()
+		return s, err
+	}
+	return s, nil
+}
+
+func edit(ctx context.Context, path string, disk store.Options, change func(*store.Tx) error) error {
+	db, err := store.Open(ctx, path, disk)
+	if err != nil {
+		return err
+	}
+	return errors.Join(db.Update(ctx, change), db.Close())
+}

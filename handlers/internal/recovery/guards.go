@@ -1,0 +1,145 @@
+package recovery
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"comanda/handlers/access"
+	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/paidrefund"
+	"comanda/handlers/settings"
+	"comanda/store"
+)
+
+// Guards are the rules of a database that protect the money which its settings can move. The settings outlive the database,
+// so a copy of these rules lies beside them, and a new database takes it over. It holds no secret.
+type Guards struct {
+	File string `json:"database"`
+	Shop string `json:"shop"` // its name in keys, which a new database has not
+
+	Way      string `json:"set_up"` // of the welcome page: such a shop takes only signed orders
+	Currency string `json:"currency"`
+
+	Owner   bool `json:"has_owner"`   // a change of the gateway or of a limit asks for a password
+	Cashier bool `json:"has_cashier"` // the box itself asks for a login
+
+	RelayPaused bool     `json:"relay_paused"`
+	Paused      []string `json:"paused_targets"` // by a person
+
+	BookMode     string `json:"credit_mode"`
+	CreditLimits bool   `json:"has_credit_limits"` // without them, the settings may refund every paid order
+}
+
+// guardsFile lies beside the settings, or where they would be.
+func guardsFile(c settings.ServeConfig) string {
+	const suffix = ".guards.json"
+	if line := c.Line(); line != nil && line.File != nil {
+		return line.File.Path + suffix
+	}
+	path, _ := filepath.Abs(cmdline.BesideFile(c.DB)) // the database was found by the same path
+	return path + suffix
+}
+
+// readGuards returns nil if the guards of the database at db are not known.
+func readGuards(c settings.ServeConfig, db string) *Guards {
+	text, err := os.ReadFile(guardsFile(c))
+	if err != nil {
+		return nil
+	}
+	var g Guards
+	if err := json.Unmarshal(text, &g); err != nil {
+		return nil
+	}
+	if g.File != db {
+		return nil
+	}
+	return &g
+}
+
+// guardsOf reads the guards from the database itself.
+func guardsOf(tx *store.Tx, db string) (Guards, error) {
+	g := Guards{File: db}
+	var setUp store.SetUp
+	var users []store.Account
+	var targets []store.Target
+	err := tx.Together(store.Into(&g.Shop, tx.Shop), store.Into(&setUp, tx.SetUp), store.Into(&users, tx.Accounts), store.Into(&g.Cashier, tx.HasCashier),
+		store.Into(&g.RelayPaused, tx.Paused), store.Into(&targets, tx.Targets), store.Into(&g.BookMode, tx.BookMode), store.Into(&g.CreditLimits, tx.HasCreditLimits))
+	g.Way, g.Currency = setUp.Way, setUp.Currency
+	g.Owner = slices.ContainsFunc(users, isOwner)
+	for _, t := range targets {
+		if t.Paused != nil && *t.Paused == "operator" {
+			g.Paused = append(g.Paused, t.Name)
+		}
+	}
+	return g, err
+}
+
+func isOwner(user store.Account) bool { return user.Role == store.RoleOperate }
+
+func hasGateway(c settings.ServeConfig) bool { return len(settings.Gateways(c.Remote.Targets)) > 0 }
+
+// GuardsAnew are the guards with which the shop would begin anew. If those of the lost database are not known, its gateway
+// waits for the owner.
+func (d *Desk) GuardsAnew() Guards {
+	c := d.settings()
+	if kept := readGuards(c, d.file); kept != nil {
+		return kept.forNewShop(c)
+	}
+	if hasGateway(c) {
+		return Guards{Paused: []string{store.LedgerRefund}}
+	}
+	return Guards{}
+}
+
+// forNewShop pauses the refunds where the loss of the credit limits would have every paid order refunded.
+func (g Guards) forNewShop(c settings.ServeConfig) Guards {
+	c.Webhooks.Closed = g.Way != "" && c.Webhooks.Unsigned()
+	refundsWithoutLimit := slices.ContainsFunc(c.PaidRefunds(), func(r paidrefund.Rule) bool { return r.Real && r.Unknown == "refund" })
+	if g.CreditLimits && refundsWithoutLimit {
+		g.Paused = append(slices.Clone(g.Paused), store.LedgerRefund)
+	}
+	return g
+}
+
+// Pauses reports whether anything waits until the owner resumes it.
+func (g Guards) Pauses() bool { return g.RelayPaused || len(g.Paused) > 0 }
+
+const (
+	byGuards = "start"
+	// formerCashiers is a token of the role cashier that nobody has. It keeps the login at the box until the owner revokes it.
+	formerCashiers = "former-cashiers"
+)
+
+// apply gives a new database the guards. A repeat changes nothing.
+func (g Guards) apply(tx *store.Tx) error {
+	setUp, err := tx.SetUp()
+	if err != nil {
+		return err
+	}
+	users, err := tx.Accounts()
+	if err != nil {
+		return err
+	}
+	var failures []error
+	if g.Way != "" && setUp.Way == "" {
+		failures = append(failures, tx.BeginSetUp(g.Way, g.Currency, byGuards))
+	}
+	if g.Cashier && slices.ContainsFunc(users, isOwner) { // without an owner nobody could log in
+		_, secret := access.NewToken()
+		_, err := tx.AddToken(formerCashiers, store.RoleCashier, secret, byGuards)
+		failures = append(failures, err)
+	}
+	if g.RelayPaused {
+		failures = append(failures, tx.Pause(true, byGuards))
+	}
+	for _, name := range g.Paused {
+		failures = append(failures, tx.PauseTarget(name, byGuards, ""))
+	}
+	if g.BookMode == store.ModeAccount {
+		failures = append(failures, tx.SetBookMode(g.BookMode, byGuards))
+	}
+	return errors.Join(failures...)
+}

@@ -1,0 +1,90 @@
+package recovery
+
+import (
+	"context"
+	"encoding/json"
+	"io"
+	"log/slog"
+	"reflect"
+	"time"
+
+	"comanda/handlers/settings"
+	"comanda/store"
+	"comanda/store/wake"
+)
+
+// InheritGuards gives a new database the guards of the one whose place it has taken, however it was made. A restored one has
+// its own.
+func InheritGuards(ctx context.Context, db *store.DB, c settings.ServeConfig) error {
+	kept := readGuards(c, db.Path())
+	if kept == nil {
+		return nil
+	}
+	var shop string
+	var epoch store.Epoch
+	var orders []store.Order
+	err := db.View(ctx, func(tx *store.Tx) error {
+		return tx.Together(store.Into(&shop, tx.Shop), store.Into(&epoch, tx.Epoch), func() (err error) { orders, err = tx.Orders(0, 1); return err })
+	})
+	if err != nil {
+		return err
+	}
+	isNew := shop != kept.Shop && epoch.Number == 0 && len(orders) == 0
+	if !isNew {
+		return nil
+	}
+	return db.Update(ctx, kept.forNewShop(c).apply)
+}
+
+// KeepGuards keeps the copy of the guards beside the settings current until ctx ends. Settings that a person wrote get one
+// only if they have a gateway.
+func KeepGuards(ctx context.Context, db *store.DB, c settings.ServeConfig, log *slog.Logger) {
+	k := guardKeeper{db: db, config: c, log: log, kept: readGuards(c, db.Path())}
+	if k.kept == nil && !Managed(c) && !hasGateway(c) {
+		return
+	}
+	db.Jobs().Run(ctx, wake.Job{Own: time.Second, Others: time.Second, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+		k.update(ctx)
+		return wake.Asleep()
+	}})
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	k.update(last)
+}
+
+type guardKeeper struct {
+	db     *store.DB
+	config settings.ServeConfig
+	log    *slog.Logger
+	kept   *Guards // as they lie beside the settings, or nil
+	warned bool
+}
+
+// update leaves the copy as it is while the database is damaged, or is another machine's.
+func (k *guardKeeper) update(ctx context.Context) {
+	if k.db.IsGrounded() || k.db.Damage() != nil {
+		return
+	}
+	var now Guards
+	err := k.db.View(ctx, func(tx *store.Tx) (err error) {
+		now, err = guardsOf(tx, k.db.Path())
+		return err
+	})
+	if err != nil {
+		return // the next commit tries again
+	}
+	isPractice := k.kept == nil && !now.Owner && !hasGateway(k.config)
+	if isPractice || reflect.DeepEqual(k.kept, &now) {
+		return
+	}
+	path := guardsFile(k.config)
+	err = store.WriteFile(context.WithoutCancel(ctx), path, 0, store.Options{}, func(w io.Writer) error { return json.NewEncoder(w).Encode(now) })
+	if err == nil {
+		k.kept = &now
+		return
+	}
+	if !k.warned && Managed(k.config) { // a person's settings often lie where comanda may not write
+		k.warned = true
+		k.log.Warn("the shop's rules could not be kept beside its settings", "file", path, "error", err)
+	}
+}

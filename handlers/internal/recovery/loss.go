@@ -1,0 +1,177 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+
+	"comanda/handlers/config"
+	"comanda/handlers/settings"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// Kind is what has happened to a database.
+type Kind string
+
+// The kinds. Settings that are not managed know only Gone.
+const (
+	Gone     Kind = "lost"
+	OnlyWAL  Kind = "only_wal"
+	Empty    Kind = "emptied"
+	Cut      Kind = "cut"
+	Spoilt   Kind = "spoilt"
+	DiskFull Kind = "disk_full"
+	ReadOnly Kind = "read_only"
+)
+
+// Loss is a shop's database that a server can't use.
+type Loss struct {
+	Kind  Kind
+	File  string
+	Trace string // of one that is Gone: the file that shows that it was there
+	Shop  string // its name in keys, if a trace tells
+}
+
+// OfDisk reports whether the file is whole, and only its disk takes no write. Such a file is never replaced.
+func (l *Loss) OfDisk() bool { return l != nil && (l.Kind == DiskFull || l.Kind == ReadOnly) }
+
+func (l *Loss) Error() string { return l.trouble().String() }
+
+func (l *Loss) trouble() trouble.Trouble {
+	switch l.Kind {
+	case OnlyWAL:
+		return trouble.New(trouble.FileOnlyWAL, "", "File", l.File)
+	case Empty:
+		return trouble.New(trouble.FileEmpty, "", "File", l.File)
+	case Cut:
+		return trouble.New(trouble.FileCut, "", "File", l.File)
+	case Spoilt:
+		return trouble.New(trouble.FileSpoilt, "", "File", l.File)
+	case DiskFull:
+		return trouble.New(trouble.FileOnFullDisk, "", "File", l.File)
+	case ReadOnly:
+		return trouble.New(trouble.FileReadOnly, "", "File", l.File)
+	}
+	return trouble.New(trouble.FileGone, "", "File", l.File, "Trace", l.Trace)
+}
+
+// Managed reports whether the settings begin with managed = true. Their owner may have no terminal.
+func Managed(c settings.ServeConfig) bool {
+	line := c.Line()
+	return line != nil && line.File != nil && config.Managed(line.File.Text)
+}
+
+// FindLoss looks for the traces of a database that is Gone, beside it and in the folder of its backups, which may be "". It
+// returns nil if the database exists, or if nothing but a practice file was there.
+func FindLoss(ctx context.Context, db, backups string) *Loss {
+	if store.IsURL(db) {
+		return nil
+	}
+	if _, err := os.Stat(db); !errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	at, err := store.SwapAt(db)
+	if err != nil {
+		return nil // opening says why
+	}
+	if at.KeptWAL != "" { // opening refuses that too
+		return nil
+	}
+	trace, shop := traceOfShop(ctx, at.File, backups)
+	if trace == "" {
+		return nil
+	}
+	return &Loss{Kind: Gone, File: at.File, Trace: trace, Shop: shop}
+}
+
+// traceOfShop returns a file which shows that the database had real effects or a till, or "".
+func traceOfShop(ctx context.Context, db, backups string) (trace, shop string) {
+	if shop, marked := store.ShopOfBallast(db); marked {
+		return db + ballastSuffix, shop
+	}
+	ours := regexp.MustCompile(`^` + regexp.QuoteMeta(strings.TrimSuffix(filepath.Base(db), ".db")) + `(_[a-z0-9-]*_\d{7}_|(\.db)?\.before-)`)
+	for _, f := range backupsIn(db, filepath.Dir(db), backups) {
+		if f.Whole() && f.Folder() == backups { // it can't be read, but a practice file has none there
+			return f.Path, ""
+		}
+		if !ours.MatchString(f.Name()) {
+			continue
+		}
+		if g, _ := store.GlanceAt(ctx, f.Path); g.Matters { // one that can't be read shows nothing
+			return f.Path, g.Shop
+		}
+	}
+	return "", ""
+}
+
+const ballastSuffix = ".ballast"
+
+// traceOfManaged is traceOfShop for managed settings. It also counts their guards, and the lock file of a crash, beside
+// which a new file would call itself damaged.
+func traceOfManaged(ctx context.Context, c settings.ServeConfig, db string) (trace, shop string) {
+	trace, shop = traceOfShop(ctx, db, c.Backup.Dir)
+	if trace != "" {
+		return trace, shop
+	}
+	if kept := readGuards(c, db); kept != nil {
+		return guardsFile(c), kept.Shop
+	}
+	entries, _ := os.ReadDir(filepath.Dir(db)) // opening says why not
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), filepath.Base(db)+".relay-") {
+			return filepath.Join(filepath.Dir(db), e.Name()), ""
+		}
+	}
+	return "", ""
+}
+
+// findHarm is the loss of the closed database of managed settings, or nil. Without a trace of a shop, a file that is
+// missing or empty is a new one, and one without a header is another program's.
+func findHarm(ctx context.Context, c settings.ServeConfig, db string, found store.FileCondition) *Loss {
+	if found == store.FileSound || found == store.FileNotOurs {
+		return nil
+	}
+	loss := &Loss{File: db}
+	loss.Trace, loss.Shop = traceOfManaged(ctx, c, db)
+	_, err := os.Lstat(db + ballastSuffix)
+	wasUsed := err == nil || loss.Trace != ""
+	switch {
+	case found == store.FileMissing && loss.Trace != "" && !c.Remote.BeginsAnew():
+		loss.Kind = Gone
+	case found == store.FileOnlyWAL:
+		loss.Kind = OnlyWAL
+	case found == store.FileEmpty && wasUsed:
+		loss.Kind = Empty
+	case found == store.FileCut:
+		loss.Kind = Cut
+	case found == store.FileSpoilt, found == store.FileUnrecognised && wasUsed:
+		loss.Kind = Spoilt
+	default:
+		return nil
+	}
+	return loss
+}
+
+// probeBytes is more than a start writes.
+const probeBytes = 1 << 20
+
+// DiskRefuses tries a write beside the file at path. It returns DiskFull, ReadOnly, or "" for any other result.
+func DiskRefuses(path string) Kind {
+	f, err := os.CreateTemp(filepath.Dir(path), ".comanda-probe-")
+	if err == nil {
+		_, err = f.Write(make([]byte, probeBytes))
+		err = errors.Join(err, f.Close(), os.Remove(f.Name()))
+	}
+	switch {
+	case errors.Is(err, syscall.EROFS):
+		return ReadOnly
+	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+		return DiskFull
+	}
+	return ""
+}
