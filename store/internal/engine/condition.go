@@ -119,3 +119,12 @@ func conditionByHeader(path string, size int64, without Condition) Condition {
 	}
 	return FileSpoilt
 }
+
+// InspectAtRest is Inspect for a file that no process can write. It needs no -shm unless there are commits in a -wal: a start
+// that has failed on a full disk leaves one that can't grow.
+func InspectAtRest(ctx context.Context, path string, fn func(*sql.Conn) error) error {
+	if hasWAL(path) {
+		return Inspect(ctx, path, fn)
+	}
+	return withConn(ctx, probeDSN(path, true), fn)
+}

@@ -9,7 +9,7 @@ import (
 
 // AccountsAt is Tx.Accounts for a file that is not open, at an absolute path. It needs no write to the file's disk.
 func AccountsAt(ctx context.Context, path string) (all []Account, err error) {
-	err = engine.Inspect(ctx, path, func(c *sql.Conn) error {
+	err = engine.InspectAtRest(ctx, path, func(c *sql.Conn) error {
 		rows, err := c.QueryContext(ctx, sqlAccounts)
 		if err != nil {
 			return err
