@@ -32,7 +32,7 @@ func TestAccidentsOnAPhone(t *testing.T) {
 			} else {
 				p.restore(backup)
 			}
-			p.sellAtTheTill(base)
+			p.sellAtTheTill(base, killed)
 		}
 	}
 }
@@ -56,7 +56,7 @@ func (p *person) beginAnew() {
 }
 
 // sellAtTheTill enters an article and sells it. Each start has another port, so the browser is a new till.
-func (p *person) sellAtTheTill(base string) {
+func (p *person) sellAtTheTill(base string, newShop bool) {
 	p.t.Helper()
 	n := &newcomer{cashier: &cashier{browser: p.browser, t: p.t, base: base}}
 	n.open(p.t, base+"/article?back=/till")
@@ -64,7 +64,9 @@ func (p *person) sellAtTheTill(base string) {
 	n.touch("main button.primary", "")
 	n.touch("dialog button.primary", "") // the till's proposed name
 	n.touch("#tiles button", "Café de olla")
-	n.touch("#offer-float button", "Sin fondo")
+	if newShop { // the restored one has sold, so its drawer is open
+		n.touch("#offer-float button", "Sin fondo")
+	}
 	n.touch("#pay", "")
 	n.sees("#payment")
 	n.touch("button.primary", "")
