@@ -48,7 +48,7 @@ var notForPrograms = []string{
 	"POST /settings/refunds",
 	"GET /cashiers", "POST /cashiers",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
-	"GET /restore", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up",
+	"GET /restore", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up", "POST /restore/step",
 	"GET /articles", "GET /articles/export", "GET /articles/import", "POST /articles/import", "GET /articles/stock", "POST /articles/stock",
 	"POST /articles", "GET /articles/prices", "POST /articles/prices",
 	"GET /articles/unmatched", "POST /articles/unmatched", "GET /article", "POST /article",

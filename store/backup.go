@@ -8,8 +8,6 @@ import (
 	"comanda/schema"
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
-	"comanda/store/internal/login"
-	"comanda/store/internal/outbox"
 	"comanda/store/internal/restore"
 )
 
@@ -23,6 +21,7 @@ type (
 	Glance         = backup.Glance
 	Manifest       = backup.Manifest
 	Restoration    = backup.Restoration
+	RestoredAccess = backup.Access
 	RestoreRequest = backup.RestoreRequest
 	Scratch        = backup.Scratch
 	Snapshot       = backup.Snapshot
@@ -75,6 +74,12 @@ type InUseError = engine.InUseError
 // GlanceAt is [backup.GlanceAt].
 func GlanceAt(ctx context.Context, path string) (Glance, error) { return backup.GlanceAt(ctx, path) }
 
+// SameShop is [backup.SameShop].
+func SameShop(ctx context.Context, path, copy string) bool { return backup.SameShop(ctx, path, copy) }
+
+// RestoreProgress is [restore.Progress].
+type RestoreProgress = restore.Progress
+
 // RemoveAbandoned is [backup.RemoveAbandoned].
 func RemoveAbandoned(parent string) { backup.RemoveAbandoned(parent) }
 
@@ -112,8 +117,7 @@ func NoBackup(ctx context.Context, path string, from, to int, opt Options) error
 // Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
 // was there is kept under another name. ErrRefused means that nothing was touched.
 func Restore(ctx context.Context, r RestoreRequest, opt Options) (done Restoration, err error) {
-	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: restore.ReadClosed,
-		LetIn: func(tx *outbox.Tx, v Visitor) error { return login.In(tx).LetIn(NewSession(v)) }})
+	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: restore.ReadClosed, KeepAccess: restore.KeepAccess})
 }
 
 func openForRestore(ctx context.Context, path string, opt Options) (*backup.DB, error) {

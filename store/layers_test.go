@@ -24,7 +24,7 @@ var layers = map[string][]string{
 	"centre":  {"views", "shop", "outbox"},
 	"views":   {"journal", "shop", "stock", "backup", "outbox"},
 	"journal": {"shop", "stock", "backup", "outbox"},
-	"restore": {"shop", "backup", "outbox"},
+	"restore": {"shop", "backup", "login", "outbox"},
 	"upgrade": {"upgrade/oldbook", "shop", "outbox"},
 	"shop":    {"stock", "backup", "outbox"},
 	"stock":   {"outbox"},

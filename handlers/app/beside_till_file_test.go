@@ -128,7 +128,7 @@ func TestTillAfterARestore(t *testing.T) {
 			t.Error("the restored file prints the old series again")
 		}
 		s.run("tickets list").has("inventory:sale-@-1:A", "@-R1").lacks("pending", "review")
-		s.page("/attention").has("Count the drawers and the shelves")
+		s.page("/attention").has("Count and close each drawer", "Count the shelves")
 		s.run("doctor")
 
 		s.ask("POST", here+"/webhooks/orders", `{"event_id":"W","order_id":"WEB-1","customer_id":"LUPE","amount":50,"currency":"MXN","line_items":[{"sku":"A","quantity":2}]}`)

@@ -131,7 +131,7 @@ func TestRestoreInARunningShop(t *testing.T) {
 		before := o.upload(foreign.whole, foreign.key).has("of another shop", "norte", "bring the shop back").lacks("Only look")
 		o.act(before, "look").has("Nothing was done")
 		o.sellCoffee("1")
-		o.act(before, "restore").has("has sales or refunds of its own").lacks("bring the shop back")
+		o.act(before, "restore").has("has orders, sales or debts of its own").lacks("bring the shop back")
 		o.act(before, "discard")
 
 		o.command("backup", o.dir+"/monday.db")

@@ -119,12 +119,19 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 		}
 	}
 	say(!r.Manifest, "the copy has no manifest, so its age is taken from its newest rows")
-	say(true, r.Epoch.Words())
-	say(true, "wait for the senders: "+store.EarlyCatchUp)
+	say(r.OnlyTill, "this file does not know what happened from "+inUTC(r.Epoch.KnownAt)+" to "+inUTC(r.Epoch.BeganAt))
+	say(!r.OnlyTill, r.Epoch.Words())
+	say(!r.OnlyTill, "wait for the senders: "+store.EarlyCatchUp)
 	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))
-	say(true, "accounts, tokens, credit limits and forgotten customers are as in the backup: repeat later changes")
-	say(r.Till, "the till's sales, returns, payments and closings since the backup are lost, and so are changes to articles and stock: "+
-		"count the drawers and the shelves, and check your customers' debts. New receipts get a new series")
+	say(r.Access.Changes > 0, "users and tokens stay as they were before the restore: "+plural(r.Access.Changes, "change")+" since the backup")
+	say(r.Access.NewerKey, "the newer recovery key stays in use")
+	say(len(r.Access.Users) > 0, "these users work as in the backup, with their passwords of then; remove any that have left"+firstIDs(r.Access.Users))
+	say(len(r.Access.Tokens) > 0, "these tokens work as in the backup; revoke any that were revoked since"+firstIDs(r.Access.Tokens))
+	say(true, "credit limits and forgotten customers are as in the backup: repeat later changes")
+	say(r.Till, "the till's sales, returns, payments and closings since the backup are lost, and so are changes to articles and stock. "+
+		"First enter the sales on account and the payments again from your paper, and only then count the drawers and the shelves. "+
+		"New receipts get a new series")
+	say(r.OnlyTill, "the console's page Attention leads through these steps; without it, end them with `comanda restore --caught-up`")
 	say(r.Replaced != "", "the file that was there is now "+r.Replaced)
 	say(r.ReplacedWAL != "", "the -wal that was there is now "+r.ReplacedWAL)
 	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more"+firstIDs(r.ForgottenIDs))
@@ -139,6 +146,8 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 	say(c.Adopt, store.OldBoxOff)
 }
 
+func inUTC(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+
 func keysOf(refunds store.GapRefunds) (keys []string) {
 	for _, r := range refunds {
 		keys = append(keys, r.Key)
@@ -146,7 +155,7 @@ func keysOf(refunds store.GapRefunds) (keys []string) {
 	return keys
 }
 
-// firstIDs ends a line that counts orders or refunds of a replaced file.
+// firstIDs ends a line that counts or names some things of a restore.
 func firstIDs(ids []string) string {
 	const shown = 100
 	switch {

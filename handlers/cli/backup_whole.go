@@ -59,7 +59,7 @@ func (c *backupCmd) whole(s *session, opt store.Options) error {
 	if c.JSON {
 		return s.json(backup.Facts)
 	}
-	s.printf("backup %s: %s of the shop %q with its settings, verified; it opens with the recovery key %s\n",
+	s.printf("backup %s: %s of the shop %q with its settings, verified; it opens with the recovery key whose name is %s\n",
 		s.show(file), plural(int(backup.Orders), "order"), backup.Shop, whole.KeyName(public))
 	return nil
 }
@@ -161,6 +161,7 @@ func settingsNotes(done *whole.Installed) (lines []string) {
 		whole.NoSettings: "the backup has no settings",
 		whole.Unmanaged:  beside + "this box's settings file lacks managed = true, so copy them over it yourself",
 		whole.ReadOnly:   beside + "this user may not replace the box's settings file, so copy them over it yourself",
+		whole.Later:      beside + "this box has the shop's settings of today, which stay, so that no old secret works again",
 		whole.NoStart:    beside + strings.Join(done.Problems, "; "),
 	}[done.Without])
 	if done.KeptSettings != "" {

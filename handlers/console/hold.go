@@ -53,6 +53,7 @@ type missingTarget struct {
 type afterRestore struct {
 	epoch   store.Epoch
 	waiting store.GapRefunds
+	list    checklist
 	Missing []missingTarget
 }
 
@@ -63,8 +64,28 @@ func (a *afterRestore) read(tx *store.Tx, opt Options) (err error) {
 	if a.waiting, err = tx.AwaitingCatchUp(); err != nil {
 		return err
 	}
+	a.list, err = readChecklist(tx, a.epoch)
+	if err != nil {
+		return err
+	}
 	a.Missing, err = readMissing(tx, opt)
 	return err
+}
+
+// unfinished reports whether the latest restore still needs a person.
+func (a *afterRestore) unfinished() bool {
+	return a.epoch.Open() || len(a.waiting) > 0 || a.list.Left() > 0
+}
+
+// nextStep is the first page's sentence about an unfinished restore.
+func (a *afterRestore) nextStep(l *language) string {
+	switch {
+	case a.list.Left() > 0:
+		return l.say("restored.say_steps", "N", a.list.Left())
+	case a.epoch.Open():
+		return l.say("restored.say")
+	}
+	return l.say("restored.say_left")
 }
 
 func readMissing(tx *store.Tx, opt Options) (all []missingTarget, err error) {
@@ -111,12 +132,8 @@ func (v *visit) sentencesAfterRestore(s *counterSheet, troubles trouble.List) (a
 	for _, m := range a.Missing {
 		all = append(all, sentence{"bad", l.say("missing.say", "Party", l.party(m.Name)), "", "#missing"})
 	}
-	unfinished := a.epoch.Open() || len(a.waiting) > 0
-	if unfinished && hold == "" {
-		text := l.say("restored.say")
-		if !a.epoch.Open() {
-			text = l.say("restored.say_left")
-		}
+	if a.unfinished() && hold == "" {
+		text := a.nextStep(l)
 		if len(a.waiting) > 0 {
 			text += " " + l.say("restored.waiting", "N", len(a.waiting), "Sums", l.sums(a.waiting))
 			s.Stuck = a.withoutListed(s.Stuck)

@@ -27,6 +27,7 @@ func (c *Console) restoreRoutes() []access.Route {
 		c.post("/restore/act", c.atDesk(c.actOnBackup)),
 		c.post("/restore/adopt", c.adopt),
 		c.post("/restore/caught-up", c.catchUp),
+		c.post("/restore/step", c.tickStep),
 	}
 }
 
@@ -37,6 +38,7 @@ type restoreSheet struct {
 	Found        []recovery.Found
 	Backup       *recovery.Backup
 	Here         store.Glance
+	HereDamaged  bool // so Here may lack its signs of trade
 	NewUser      bool // going on would lock the visitor out, so the form asks for a user
 	HasKey       bool // the owner has come in with the recovery key, and need not give it again
 }
@@ -85,7 +87,8 @@ func (v *visit) readDesk(b *recovery.Backup) (s restoreSheet, err error) {
 	desk := v.console.opt.Recovery
 	s = restoreSheet{Desk: true, Backup: b, HasKey: desk.OwnersKey() != ""}
 	s.Loss, _ = desk.State()
-	s.Here, _ = desk.Here(v.Request().Context()) // a damaged file is replaced too
+	s.Here, err = desk.Here(v.Request().Context())
+	s.HereDamaged = err != nil // it is replaced too
 	users, err := v.confirmers()
 	s.NewUser = len(users) == 0 && (access.VisitorOf(v.Context).ByCode || desk.NeedsUser()) && (!s.Opened() || b.Owner == "")
 	return s, err

@@ -1,13 +1,16 @@
 package console
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"comanda/handlers/access"
 	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/whole"
 	"comanda/schema/translate"
 	"comanda/store"
 )
@@ -127,12 +130,16 @@ func (v *visit) wayIn(s restoreSheet, f url.Values) (visitor store.NewSession, e
 // tellOutcome leads on to the refunds that wait, or back to the backup.
 func (v *visit) tellOutcome(o *recovery.Outcome) error {
 	l := v.lang
+	if held, is := errors.AsType[*store.InUseError](o.Failure); is {
+		return v.tell("/restore", &flash{Text: l.inUse(held), Warn: true})
+	}
 	if fault := restoreFault(o.Failure); fault != "" {
 		return v.refuseRestore(fault)
 	} else if o.Failure != nil {
 		return v.tell("/restore", &flash{Text: l.say("restore.failed"), Warn: true, Notes: translate.Lines(o.Failure, l.code)})
 	}
-	done := &flash{Text: l.say("restore.done", "N", o.Orders), Warn: o.Without != "" && o.Settings != ""}
+	settingsAside := o.Without != "" && o.Settings != ""
+	done := &flash{Text: l.say("restore.done", "N", o.Orders), Warn: settingsAside && o.Without != whole.Later}
 	note := func(when bool, id string, pairs ...any) {
 		if when {
 			done.Notes = append(done.Notes, l.say(id, pairs...))
@@ -140,13 +147,26 @@ func (v *visit) tellOutcome(o *recovery.Outcome) error {
 	}
 	you := access.VisitorOf(v.Context).Account
 	note(you != "", "restore.note.you", "Name", you)
+	note(o.Access.Changes > 0, "restore.note.access_kept")
+	note(o.Access.NewerKey, "restore.note.key_kept")
 	note(o.Replaced != "", "restore.note.replaced", "File", filepath.Base(o.Replaced))
 	note(o.Forgotten > 0, "restore.note.forgotten", "N", o.Forgotten)
 	note(len(o.Closed) > 0, "restore.note.closed", "N", len(o.Closed), "Sums", l.sums(o.Closed))
 	note(o.Unread != "", "restore.note.unread")
-	note(done.Warn, "restore.note.without."+o.Without, "File", o.Settings)
+	note(settingsAside, "restore.note.without."+o.Without, "File", o.Settings)
 	done.Notes = append(done.Notes, o.Problems...)
 	note(len(o.LeftOut) > 0, "restore.note.left_out", "Names", strings.Join(o.LeftOut, ", "))
 	note(len(o.Senders) > 0, "restore.note.senders", "Names", strings.Join(o.Senders, ", "))
 	return v.tell("/attention", done)
+}
+
+// inUse names the program that holds the file, as far as the system tells it.
+func (l *language) inUse(held *store.InUseError) string {
+	switch {
+	case held.Program != "":
+		return l.say("restore.in_use.program", "Program", visible(held.Program), "Process", strconv.Itoa(held.PID))
+	case held.PID != 0:
+		return l.say("restore.in_use.process", "Process", strconv.Itoa(held.PID))
+	}
+	return l.say("restore.in_use.unknown")
 }

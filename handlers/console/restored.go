@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"comanda/handlers/access"
+	"comanda/handlers/acts"
 	"comanda/store"
 )
 
@@ -18,12 +20,24 @@ const mostRestored = 200
 // restoredSheet is the notice of a restore, with the refunds that wait for its end.
 type restoredSheet struct {
 	store.Epoch
-	Till  bool // the shop uses its own
+	checklist
+	Warehouse bool            // a real one keeps the stock
+	Users     []store.Account // who may enter, if the backup has decided that
+	Tokens    []store.Token
+
 	N     int
 	Sums  string
 	Lines []restoredLine
 	More  int // refunds without a line
 	Shown shownList
+}
+
+// Gap names the restore in the form of a step.
+func (r *restoredSheet) Gap() string { return gapName(r.Epoch) }
+
+// OrdersAreAStep reports whether the old orders and their refunds stand among the steps of a till.
+func (r *restoredSheet) OrdersAreAStep() bool {
+	return slices.ContainsFunc(r.Steps, func(s restoredStep) bool { return s.Name == oldOrders })
 }
 
 type restoredLine struct {
@@ -44,12 +58,19 @@ func (s *attentionSheet) readRestored(v *visit, tx *store.Tx) (err error) {
 	}
 	s.Missing = a.Missing
 	waiting := a.waiting
-	if !a.epoch.Open() && len(waiting) == 0 {
+	if !a.unfinished() {
 		return nil
 	}
-	r := &restoredSheet{Epoch: a.epoch, N: len(waiting), Sums: v.lang.sums(waiting), More: max(0, len(waiting)-mostRestored)}
-	if r.Till, err = tx.UsesTill(); err != nil {
+	r := &restoredSheet{Epoch: a.epoch, checklist: a.list, N: len(waiting), Sums: v.lang.sums(waiting), More: max(0, len(waiting)-mostRestored)}
+	to, err := acts.ReadConnected(tx)
+	if err != nil {
 		return err
+	}
+	r.Warehouse = to.Warehouse
+	if r.AccessOfBackup && access.VisitorOf(v.Context).MayOperate() {
+		if err := tx.Together(store.Into(&r.Users, tx.Accounts), store.Into(&r.Tokens, tx.Tokens)); err != nil {
+			return err
+		}
 	}
 	r.Lines, err = store.Map(tx, waiting[:r.N-r.More], func(w store.GapRefund) (restoredLine, error) {
 		line, err := v.ticketLine(tx, w.OrderID, store.TicketIssueRefund, store.RefundPayload(w.Amount, w.Currency))
@@ -141,6 +162,15 @@ func (c *Console) catchUp(v *visit) error {
 		}
 		if shown.gap != "" && shown.gap != gapName(epoch) {
 			return errOtherGap
+		}
+		list, err := readChecklist(tx, epoch)
+		if err != nil {
+			return err
+		}
+		if epoch.Open() && len(list.Steps) > 0 { // the till's other steps outlast the epoch
+			if err := tx.TickRestoreStep(oldOrders, true, v.who()); err != nil {
+				return err
+			}
 		}
 		left, err = tx.CatchUpOnly(v.who(), shown.tickets)
 		return err

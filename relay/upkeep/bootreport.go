@@ -20,10 +20,11 @@ type BootReport struct {
 	Log    *slog.Logger
 	Within time.Duration // how long tickets that were in flight are waited for; 0 means 15 s
 
-	mu      sync.Mutex
-	seen    store.Verified
-	checked bool
-	epoch   store.Epoch
+	mu       sync.Mutex
+	seen     store.Verified
+	checked  bool
+	epoch    store.Epoch
+	onlyTill bool // of the shop, while the epoch is open
 }
 
 // Before verifies the file ahead of the first order, if it was damaged or restored, or if that is quick. A large file
@@ -142,7 +143,7 @@ func inFlight(n, resumed, parked int) string {
 func (b *BootReport) TroubleList() trouble.List {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	all := b.DB.HomeTroubles(b.epoch)
+	all := b.DB.HomeTroubles(b.epoch, b.onlyTill)
 	if lost := b.seen.Lost + b.Stop.Missing; lost > 0 {
 		all = append(all, trouble.New(trouble.ChangesLost, "", "N", lost))
 	}

@@ -33,11 +33,21 @@ func Arrive(ctx context.Context, db *store.DB, h *store.Holder, machine string, 
 // readEpoch refreshes the epoch that TroubleList warns of.
 func (b *BootReport) readEpoch(ctx context.Context) {
 	var e store.Epoch
-	err := b.DB.View(ctx, func(tx *store.Tx) (err error) { e, err = tx.Epoch(); return err })
+	var onlyTill bool
+	err := b.DB.View(ctx, func(tx *store.Tx) (err error) {
+		e, err = tx.Epoch()
+		if err != nil {
+			return err
+		}
+		if e.Open() {
+			onlyTill, err = tx.OnlyTill()
+		}
+		return err
+	})
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if err == nil {
-		b.epoch = e
+		b.epoch, b.onlyTill = e, onlyTill
 	}
 }
 

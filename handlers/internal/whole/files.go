@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"comanda/handlers/config"
 	"comanda/store"
@@ -15,12 +16,26 @@ func put(ctx context.Context, path string, text []byte, opt store.Options) error
 	return store.WriteFile(ctx, path, 0, opt, func(w io.Writer) error { _, err := w.Write(text); return err })
 }
 
+// putDated is put for a text from an earlier time.
+func putDated(ctx context.Context, path string, text []byte, at time.Time, opt store.Options) error {
+	if err := put(ctx, path, text, opt); err != nil {
+		return err
+	}
+	_ = os.Chtimes(path, time.Time{}, at) // without its date it counts as changed since, and is kept
+	return nil
+}
+
+// copyText keeps the file's date.
 func copyText(ctx context.Context, from, to string, opt store.Options) error {
 	text, _, err := config.ReadText(from)
 	if err != nil {
 		return err
 	}
-	return put(ctx, to, text, opt)
+	st, err := os.Stat(from)
+	if err != nil {
+		return err
+	}
+	return putDated(ctx, to, text, st.ModTime(), opt)
 }
 
 func sameText(a, b string) bool {

@@ -21,6 +21,7 @@ const (
 	NoSettings = "none"      // the backup has none, or the box reads none
 	Unmanaged  = "unmanaged" // the box's file lacks managed = true
 	ReadOnly   = "read_only" // this process may not replace that file
+	Later      = "later"     // the box has the same shop's settings of today, which stay
 	NoStart    = "no_start"  // a start would refuse them: see Problems
 )
 
@@ -92,11 +93,16 @@ func (c *Copy) Install(ctx context.Context, r store.RestoreRequest, line *settin
 
 func planFor(swap store.Swap) plan {
 	for n := 1; ; n++ {
-		folder := fmt.Sprint(strings.TrimSuffix(swap.File, filepath.Ext(swap.File)), ".restored-", n)
+		folder := restoredName(swap.File, n)
 		if !exists(folder) && !exists(folder+".toml") {
 			return plan{Swap: swap, Folder: folder, Next: folder + ".toml"}
 		}
 	}
+}
+
+// restoredName is the folder for the secrets of the nth restore to the database at db.
+func restoredName(db string, n int) string {
+	return fmt.Sprint(strings.TrimSuffix(db, filepath.Ext(db)), ".restored-", n)
 }
 
 // stage writes the secrets and the settings under new names, and decides whether they will be in force.
@@ -123,6 +129,8 @@ func (c *Copy) stage(ctx context.Context, done *Installed, line settings.Command
 	switch _, _, refused := line.Read(&config.File{Path: given.Path, Text: text}); {
 	case exists(path) && (unread != nil || !config.Managed(old)):
 		done.Without = Unmanaged
+	case c.isOfThisBox(ctx, p.File, given.Path) && c.hasLaterSettings(line, p.File):
+		done.Without = Later
 	case exists(path) && mode&0o222 == 0, !writable(filepath.Dir(path), done.opt):
 		done.Without = ReadOnly
 	case refused != nil:
@@ -147,12 +155,12 @@ func (c *Copy) stageFiles(ctx context.Context, p plan, text []byte, opt store.Op
 	store.InheritOwner(p.Folder, p.File)
 	for name, content := range c.files {
 		if base, ok := strings.CutPrefix(name, secretsDir); ok {
-			if err := put(ctx, filepath.Join(p.Folder, base), content, opt); err != nil {
+			if err := putDated(ctx, filepath.Join(p.Folder, base), content, c.MadeAt, opt); err != nil {
 				return err
 			}
 		}
 	}
-	return put(ctx, p.Next, text, opt)
+	return putDated(ctx, p.Next, text, c.MadeAt, opt)
 }
 
 // Undo puts the old database and settings back. The restored database must be closed, and have taken no order.

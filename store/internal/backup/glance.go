@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 
 	"comanda/schema"
 	"comanda/store/internal/engine"
@@ -15,8 +16,8 @@ type Glance struct {
 	Name        string // of the letterhead, or ""
 	Articles    int64
 	LastOrderAt int64 // Unix milliseconds; 0 without an order
-	Matters     bool  // it has a real target or a till, so its loss is one
-	Traded      bool  // it has booked something at a till, or has tickets for a real target; otherwise its orders are trials
+	Matters     bool  // it has traded, or has a real target or a till, so its loss is one
+	Traded      bool  // it has real orders, sales, tickets or customers' debts; otherwise its orders are trials
 	// Owner is a user who may operate, admin if possible; "" if there is none.
 	Owner, OwnersPassword string
 }
@@ -32,8 +33,14 @@ const (
 	sqlHasPruned     = `SELECT EXISTS (SELECT 1 FROM pruned_orders) AND EXISTS (SELECT 1 FROM targets WHERE mode = 'real')`
 	sqlHasPrunedKeys = `SELECT EXISTS (SELECT 1 FROM pruned_keys) AND EXISTS (SELECT 1 FROM targets WHERE mode = 'real')`
 	sqlHasBooked     = `SELECT EXISTS (SELECT 1 FROM till_series)`
+	// The till, a connected shop and a sender with a secret of its own each put their name on an order.
+	sqlHasNamedOrder = `SELECT EXISTS (SELECT 1 FROM events WHERE source <> '')`
+	sqlHasRealOrder  = `SELECT EXISTS (SELECT 1 FROM orders) AND EXISTS (SELECT 1 FROM targets WHERE mode = 'real')`
+	sqlHasAccounts   = `SELECT EXISTS (SELECT 1 FROM credit_entries)`
 	sqlAnOwner       = `SELECT name, password FROM accounts WHERE role = 'operate' ORDER BY name <> 'admin', name LIMIT 1`
 )
+
+var signsOfTrade = []string{sqlHasBooked, sqlHasAccounts, sqlHasRealOrder, sqlHasPruned, sqlHasPrunedKeys, sqlSendsForReal, sqlHasNamedOrder}
 
 // GlanceAt reads a file of any schema, which may be in use, and changes nothing.
 func GlanceAt(ctx context.Context, path string) (g Glance, err error) {
@@ -55,7 +62,7 @@ func GlanceAt(ctx context.Context, path string) (g Glance, err error) {
 		ask(`SELECT count(*) FROM articles`, &g.Articles)
 		ask(`SELECT decided_at FROM orders ORDER BY rowid DESC LIMIT 1`, &g.LastOrderAt)
 		ask(sqlAnOwner, &g.Owner, &g.OwnersPassword)
-		g.Traded = is(sqlHasBooked) || is(sqlHasPruned) || is(sqlHasPrunedKeys) || is(sqlSendsForReal)
+		g.Traded = slices.ContainsFunc(signsOfTrade, is)
 		g.Matters = g.Traded || is(sqlHasRealTarget) || is(SQLUsesTill)
 		return errors.Join(errs...)
 	})
@@ -69,7 +76,7 @@ func onlyTrials(ctx context.Context, path, copy string) bool {
 	return unread == nil && err == nil && !old.Traded && old.Shop != now.Shop
 }
 
-// Matters is Glance.Matters of the open file.
+// Matters reports whether the open file has a real target or a till.
 func (tx *Tx) Matters() (matters bool, err error) {
 	if _, err = tx.sql.Find(sqlHasRealTarget, nil, &matters); err == nil && !matters {
 		_, err = tx.sql.Find(SQLUsesTill, nil, &matters)

@@ -53,10 +53,21 @@ type Restoration struct {
 	Held         bool         `json:"held,omitempty"`         // see OnHold
 	Loss         string       `json:"loss"`                   // why the restored file takes no orders yet, or ""
 
-	Till bool `json:"till,omitempty"` // the shop uses the till, whose later acts no sender repeats
+	Till     bool `json:"till,omitempty"`      // the shop uses the till, whose later acts no sender repeats
+	OnlyTill bool `json:"only_till,omitempty"` // see Tx.OnlyTill
+
+	Access Access `json:"access"`
 
 	Closed GapRefunds `json:"closed_refunds"`  // undone, discarded or paid another way in the replaced file, and so here
 	Unread string     `json:"replaced_unread"` // why that file could not be read to its end, or ""
+}
+
+// Access tells who may enter a restored file.
+type Access struct {
+	Changes  int      `json:"changes_kept"`     // of users and tokens since the backup, which the replaced file had
+	NewerKey bool     `json:"newer_key_kept"`   // so it had a newer recovery key
+	Users    []string `json:"users_of_backup"`  // they work as in the backup, whatever became of them since
+	Tokens   []string `json:"tokens_of_backup"` // and so do these
 }
 
 // Above is the part of a restore that only the layers above this one can do.
@@ -65,8 +76,9 @@ type Above struct {
 	Open func(ctx context.Context, path string, opt engine.Options) (*DB, error)
 	// ReadClosed reads the refunds that the file at path has closed. Beside an error, it returns those that it had read.
 	ReadClosed func(ctx context.Context, path string) (KeepClosed, error)
-	// LetIn gives a visitor a user and a session.
-	LetIn func(*outbox.Tx, Visitor) error
+	// KeepAccess gives the restored file the users, tokens and recovery key of the same shop's file at replaced, which is ""
+	// if there is none. Then it gives the visitor a user and a session.
+	KeepAccess func(ctx context.Context, tx *outbox.Tx, replaced string, v Visitor, who string) (Access, error)
 }
 
 // KeepClosed closes refunds in the restored file, and returns those that were news to it.
@@ -98,6 +110,10 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 		return done, err
 	}
 	trials := r.OverTrials && onlyTrials(ctx, done.File, s.File) // their ids may be those of real orders
+	var ownFile string
+	if SameShop(ctx, done.File, s.File) {
+		ownFile = done.File
+	}
 	db, err := above.Open(ctx, s.File, opt)
 	if err != nil {
 		return done, fmt.Errorf("%s can't be restored: %w", r.From, err)
@@ -109,8 +125,12 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 		}
 	}
 	opt.Report("checking the copy")
-	if err = done.prepare(ctx, db, r, m, keep); err == nil && r.Visitor.Account != "" {
-		err = db.Update(ctx, func(tx *Tx) error { return above.LetIn(tx.outboxTx, r.Visitor) })
+	err = done.prepare(ctx, db, r, m, keep)
+	if err == nil {
+		err = db.Update(ctx, func(tx *Tx) (err error) {
+			done.Access, err = above.KeepAccess(ctx, tx.outboxTx, ownFile, r.Visitor, r.Who)
+			return err
+		})
 	}
 	if err := errors.Join(err, db.Close()); err != nil {
 		return done, err
@@ -125,7 +145,11 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 		}
 		return engine.Inspect(ctx, s.File, func(restored *sql.Conn) error { return done.listForgotten(ctx, replaced, restored) })
 	})
-	done.Till = done.Till || slices.ContainsFunc(done.ForgottenIDs, func(id string) bool { _, is := till.NumberOf(id); return is })
+	for _, id := range done.ForgottenIDs {
+		_, isSale := till.NumberOf(id)
+		done.Till = done.Till || isSale
+		done.OnlyTill = done.OnlyTill && isSale
+	}
 	err = done.replace(ctx, s.File, r.OverTrials)
 	return done, err
 }
@@ -216,6 +240,10 @@ func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, 
 			return fmt.Errorf("close the refunds that %s had closed: %w; nothing was replaced: move that file away to restore without it", done.File, err)
 		}
 		if _, err := tx.sql.Find(SQLUsesTill, nil, &done.Till); err != nil {
+			return err
+		}
+		done.OnlyTill, err = tx.OnlyTill()
+		if err != nil {
 			return err
 		}
 		if done.InDoubt, err = outbox.CountInDoubt(tx.outboxTx); err == nil {

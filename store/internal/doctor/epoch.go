@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"comanda/store/internal/backup"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/restore"
 	"comanda/store/internal/views"
@@ -16,7 +17,8 @@ func checkEpoch(ctx context.Context, db *DB) (all []Check) {
 	}
 	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
 		e, _ := tx.Epoch()
-		for _, restored := range views.Restored(e) {
+		onlyTill, _ := backup.In(tx.outboxTx).OnlyTill()
+		for _, restored := range views.Restored(e, onlyTill) {
 			all = append(all, Check{Name: "epoch", SQL: outbox.SQLEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: restored.String()})
 		}
 		all = append(all, tx.checkAwaiting()...)

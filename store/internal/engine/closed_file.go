@@ -37,6 +37,17 @@ func Inspect(ctx context.Context, path string, fn func(*sql.Conn) error) error {
 	return withConn(ctx, probeDSN(path, quiet), fn)
 }
 
+// InspectRemains is Inspect for a file that may be cut short. SQLite then reads the pages that are left, instead of
+// refusing all (https://sqlite.org/pragma.html#pragma_writable_schema). The connection still can't write.
+func InspectRemains(ctx context.Context, path string, fn func(*sql.Conn) error) error {
+	return Inspect(ctx, path, func(c *sql.Conn) error {
+		if _, err := c.ExecContext(ctx, `PRAGMA writable_schema = ON`); err != nil {
+			return err
+		}
+		return fn(c)
+	})
+}
+
 // IsWhole reports whether SQLite finds no fault in a file and its -wal. It reads every page.
 func IsWhole(ctx context.Context, path string) bool {
 	var found Findings

@@ -54,7 +54,7 @@ const sqlReplacedHasCodes = `SELECT 1 FROM pragma_table_info('operator_log') WHE
 
 // closedIn lists the refunds that a file has closed without sending them. After an error it returns those that it had read.
 func closedIn(ctx context.Context, path string) (all []shop.ClosedRefund, err error) {
-	err = engine.Inspect(ctx, path, func(conn *sql.Conn) error {
+	err = engine.InspectRemains(ctx, path, func(conn *sql.Conn) error {
 		f := replacedFile{ctx: ctx, conn: conn}
 		f.hasCodes = conn.QueryRowContext(ctx, sqlReplacedHasCodes).Scan(new(int64)) == nil
 		// One damaged table does not keep the others from being read.

@@ -166,8 +166,8 @@ func (tx *Tx) troublesOf(t outbox.Target) (all trouble.List) {
 }
 
 // HomeTroubles has what a move or a restore has left: a relay that is off, and an epoch that is open. It does not block.
-func (db *DB) HomeTroubles(e outbox.Epoch) trouble.List {
-	return slices.Concat(RelayOff(outbox.UnadoptedFor(db.outboxDB)), Restored(e))
+func (db *DB) HomeTroubles(e outbox.Epoch, onlyTill bool) trouble.List {
+	return slices.Concat(RelayOff(outbox.UnadoptedFor(db.outboxDB)), Restored(e, onlyTill))
 }
 
 // RelayOff is the trouble of a process that claims no ticket. The outbox has no troubles, since it imports nothing of schema.
@@ -190,11 +190,11 @@ func RelayOff(g outbox.Grounding) trouble.List {
 // GroundTroubles is RelayOff for this process. It does not block.
 func (db *DB) GroundTroubles() trouble.List { return RelayOff(db.Grounding()) }
 
-// Restored is the trouble of an epoch that is open.
-func Restored(e outbox.Epoch) trouble.List {
+// Restored is the trouble of an epoch that is open. A shop that has only its till waits for no sender.
+func Restored(e outbox.Epoch, onlyTill bool) trouble.List {
 	if !e.Open() {
 		return nil
 	}
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
-	return trouble.List{trouble.New(trouble.FileRestored, "", "How", translate.Phrase(e.Cause), "From", at(e.KnownAt), "To", at(e.BeganAt))}
+	return trouble.List{trouble.New(trouble.FileRestored, "", "How", translate.Phrase(e.Cause), "From", at(e.KnownAt), "To", at(e.BeganAt), "OnlyTill", onlyTill)}
 }

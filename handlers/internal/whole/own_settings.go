@@ -1,0 +1,96 @@
+package whole
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"filippo.io/age"
+
+	"comanda/handlers/config"
+	"comanda/handlers/settings"
+	"comanda/store"
+)
+
+// A box that has the backup's own shop has that shop's settings of today: with the secrets that were changed since, and
+// without the senders that were cut off. They stay as a whole. Single secrets are never mixed in, since a new token must
+// not go to an old address.
+
+// isOfThisBox reports whether the box's settings are those of the backup's shop. If the database at db is gone with its whole
+// disk, the recovery key beside the settings still tells.
+func (c *Copy) isOfThisBox(ctx context.Context, db, settingsFile string) bool {
+	if store.SameShop(ctx, db, c.Database()) {
+		return true
+	}
+	kept, _ := ReadKept(settingsFile) // one that can't be read tells nothing
+	return kept.Key != "" && kept.Key == c.openedBy
+}
+
+// soleKey is the public half of the one key that a person has given. Of several, some may be another shop's.
+func soleKey(keys []age.Identity) string {
+	key, ok := keys[0].(*age.X25519Identity)
+	if !ok || len(keys) > 1 {
+		return ""
+	}
+	return key.Recipient().String()
+}
+
+// hasLaterSettings reports whether the box of the same shop has working settings that differ from the backup's. db is its
+// database. No clock decides this, since a box's may be wrong.
+func (c *Copy) hasLaterSettings(line settings.CommandLine, db string) bool {
+	_, file, refused := line.Read(nil)
+	if refused != nil || file == nil || !speaksOfAShop(file) {
+		return false
+	}
+	line.File = file
+	box := &Copy{files: map[string][]byte{}}
+	if err := box.collect(line); err != nil {
+		return false
+	}
+	if len(box.Unread) > 0 || slices.Equal(box.secrets(), c.secrets()) {
+		return false
+	}
+	return !c.isNewerThanRestored(file, db)
+}
+
+// speaksOfAShop is false for a file that was made anew after the shop's was lost.
+func speaksOfAShop(file *config.File) bool {
+	for name := range file.Settings {
+		if !slices.Contains(ofTheBox, name) {
+			return true
+		}
+	}
+	return len(file.Sources)+len(file.Targets)+len(file.Rules) > 0
+}
+
+// secrets are the sorted texts of the settings as they were written, and of the files that they name.
+func (c *Copy) secrets() (texts []string) {
+	for name, text := range c.files {
+		if strings.HasPrefix(name, secretsDir) {
+			texts = append(texts, string(text))
+		}
+	}
+	slices.Sort(texts)
+	return texts
+}
+
+// isNewerThanRestored reports whether the box's settings are those of an older backup, untouched since its restore. An
+// installation dates each file by its backup.
+func (c *Copy) isNewerThanRestored(file *config.File, db string) bool {
+	for n := 1; exists(restoredName(db, n)); n++ {
+		folder := restoredName(db, n)
+		if !sameText(folder+".toml", file.Path) {
+			continue
+		}
+		secrets := slices.DeleteFunc(slices.Clone(file.Named), func(path string) bool { return filepath.Dir(realPath(path)) != folder })
+		return !slices.ContainsFunc(append(secrets, file.Path), c.isOlderThan)
+	}
+	return false
+}
+
+func (c *Copy) isOlderThan(path string) bool {
+	st, err := os.Stat(path)
+	return err == nil && st.ModTime().After(c.MadeAt)
+}

@@ -1,0 +1,152 @@
+package restore
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+	"strings"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/login"
+	"comanda/store/internal/outbox"
+)
+
+// keyring is who may enter one file, and how that came about.
+type keyring struct {
+	users    table[user]
+	tokens   table[token]
+	sessions map[string]int64    // the id of each secret
+	changes  map[string][]change // by subject, oldest first
+	hasLog   bool                // changes lacks nothing
+}
+
+// table is rows by their names.
+type table[T comparable] struct {
+	rows  map[string]T
+	whole bool // it was read to its end, so a name that it lacks does not exist
+}
+
+type user struct{ role, password string }
+
+type token struct {
+	role         string
+	secret       [32]byte
+	holdsRefunds bool
+}
+
+// change is a line of the operator log. Its id would differ between two files that have gone separate ways.
+type change struct {
+	at             int64
+	action, detail string
+}
+
+// How package handlers/internal/whole logs a new recovery key. The detail is its public half.
+const (
+	keySubject                = "recovery key"
+	keyMade    outbox.ActCode = "backup.key_made"
+)
+
+// The lines of package login have no codes of their own, in this release or an earlier one. Their actions never change.
+const (
+	userRemoved  = "account removed"
+	tokenRevoked = "token revoked"
+)
+
+const (
+	sqlUsers    = `SELECT name, role, password FROM accounts`
+	sqlTokens   = `SELECT name, role, secret, hold_refunds = 1 FROM tokens`
+	sqlSessions = `SELECT id, secret FROM sessions`
+	// By operator_log_subject.
+	sqlAccessChanges = `SELECT subject, at, action, detail FROM operator_log
+	WHERE (subject > 'account ' AND subject < 'account!' AND action IN ('password set', 'role set', '` + userRemoved + `'))
+		OR (subject > 'token ' AND subject < 'token!' AND action IN ('token added', '` + tokenRevoked + `'))
+		OR (subject = '` + keySubject + `' AND action = 'made') ORDER BY id`
+)
+
+var (
+	userRoles  = []string{login.RoleView, login.RoleOperate, login.RoleCashier}
+	tokenRoles = append([]string{login.RoleSend, login.RoleMetrics}, userRoles...)
+)
+
+// errSpoiltRow ends the reading of a table whose damaged page still gives rows. The restored file would refuse them.
+var errSpoiltRow = errors.New("a user or a token is spoilt")
+
+// eachRow runs a query on one of the two files.
+type eachRow func(text string, row func(scan func(...any) error) error) error
+
+// readKeyring reads all that it can, since one damaged table does not keep the others from being read.
+func readKeyring(each eachRow) (keyring, error) {
+	k := keyring{sessions: map[string]int64{}, changes: map[string][]change{}}
+	k.users.rows, k.tokens.rows = map[string]user{}, map[string]token{}
+	usersErr := each(sqlUsers, func(scan func(...any) error) error {
+		var name string
+		var u user
+		if err := scan(&name, &u.role, &u.password); err != nil {
+			return err
+		}
+		if !slices.Contains(userRoles, u.role) || !strings.HasPrefix(u.password, "$argon2id$") {
+			return errSpoiltRow
+		}
+		k.users.rows[name] = u
+		return nil
+	})
+	tokensErr := each(sqlTokens, func(scan func(...any) error) error {
+		var name string
+		var secret []byte
+		var t token
+		if err := scan(&name, &t.role, &secret, &t.holdsRefunds); err != nil {
+			return err
+		}
+		if !slices.Contains(tokenRoles, t.role) || len(secret) != len(t.secret) {
+			return errSpoiltRow
+		}
+		t.secret = [32]byte(secret)
+		k.tokens.rows[name] = t
+		return nil
+	})
+	sessionsErr := each(sqlSessions, func(scan func(...any) error) error {
+		var id int64
+		var secret []byte
+		if err := scan(&id, &secret); err != nil {
+			return err
+		}
+		k.sessions[string(secret)] = id
+		return nil
+	})
+	logErr := each(sqlAccessChanges, func(scan func(...any) error) error {
+		var subject string
+		var c change
+		if err := scan(&subject, &c.at, &c.action, &c.detail); err != nil {
+			return err
+		}
+		k.changes[subject] = append(k.changes[subject], c)
+		return nil
+	})
+	k.users.whole, k.tokens.whole, k.hasLog = usersErr == nil, tokensErr == nil, logErr == nil
+	return k, errors.Join(usersErr, tokensErr, sessionsErr, logErr)
+}
+
+// readReplacedKeyring returns the zero value, which vouches for nobody, for the path "" and for a file beyond reading.
+func readReplacedKeyring(ctx context.Context, path string) (k keyring) {
+	if path == "" {
+		return k
+	}
+	_ = engine.InspectRemains(ctx, path, func(conn *sql.Conn) error {
+		f := replacedFile{ctx: ctx, conn: conn}
+		k, _ = readKeyring(func(text string, row func(scan func(...any) error) error) error { return f.each(text, nil, row) })
+		return nil
+	})
+	return k
+}
+
+// endedAfter reports whether the log ends with a removal of the subject that another file does not know of.
+func (k keyring) endedAfter(subject string, other keyring) bool {
+	changes := k.changes[subject]
+	if len(changes) == 0 {
+		return false
+	}
+	last := changes[len(changes)-1]
+	ended := last.action == userRemoved || last.action == tokenRevoked
+	return ended && !slices.Contains(other.changes[subject], last)
+}
