@@ -15,6 +15,7 @@ type counts struct {
 	CPU   float64 // seconds
 	Of    map[string]int
 	Waits []time.Duration // of an application's healthy tickets
+	Lost  []time.Duration // of the till's trade, by each accident
 }
 
 func (c *counts) add(name string) { c.Of[name]++ }
@@ -22,6 +23,7 @@ func (c *counts) add(name string) { c.Of[name]++ }
 func (c *counts) merge(more counts) {
 	c.Seeds, c.Days, c.CPU = c.Seeds+more.Seeds, c.Days+more.Days, c.CPU+more.CPU
 	c.Waits = append(c.Waits, more.Waits...)
+	c.Lost = append(c.Lost, more.Lost...)
 	for name, n := range more.Of {
 		c.Of[name] += n
 	}
@@ -84,7 +86,7 @@ func (c *counts) String() string {
 			fmt.Fprintf(&text, "%9d  %s\n", c.Of[name], name)
 		}
 	}
-	text.WriteString(c.measures())
+	text.WriteString(c.measures() + c.minutesLost())
 	faults := c.Of["a process is killed"] + c.Of["the power is cut"] + c.Of["an outage begins"] + c.Of["the disk fills up"] + c.Of["the clock steps"]
 	for _, name := range named("mishap: ", allMishaps...) {
 		faults += c.Of[name]

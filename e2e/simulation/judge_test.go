@@ -28,10 +28,11 @@ const (
 	heldUp           rule = "a ticket is held up"
 	outOfTurn        rule = "a ticket leaves out of turn"
 	overruns         rule = "a limit of a target is not kept"
+	losesTrade       rule = "an accident costs more than 15 minutes of trade"
 )
 
 var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, silence, wrongSum, wrongStock, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork,
-	heldUp, outOfTurn, overruns}
+	heldUp, outOfTurn, overruns, losesTrade}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
 func (w *walk) breaks(r rule, format string, args ...any) {

@@ -18,15 +18,11 @@ type gap struct {
 // restore makes a backup, lets the shop go on for a while, and goes back to the backup. The file that it replaces may be
 // lost with its disk. Senders and staff then repeat what they did, as the manual says.
 func (w *walk) restore() bool {
-	if w.settings.simulated || w.box.skew != 0 || w.box.impaired() || time.Now().Before(w.noMendTill) {
+	if !w.mayRestore() {
 		return false
 	}
-	backup, till := w.box.backUp(), w.till
-	pausedThen, known := slices.Sorted(maps.Keys(w.paused)), those(w.orders, func(o *order) bool { return o.arrived })
-	busy := those(w.orders, func(o *order) bool { return slices.ContainsFunc(o.tickets, ticket.onRail) })
-	w.tellRecent("a backup is made")
-	w.n++
-	w.gap = &gap{firstStep: w.n, undone: map[string]promise{}}
+	backup := w.box.backUp()
+	before := w.beginGap()
 	for round := range w.dice.IntN(8) {
 		end := w.turn("round ", round)
 		w.pass(w.upTo(time.Hour))
@@ -34,12 +30,9 @@ func (w *walk) restore() bool {
 		end()
 	}
 	fileLost, twice := w.chance(40), w.chance(40)
-	for w.mend(); !w.rest(); {
-		w.pass(time.Hour)
-	}
-	w.settle()
+	w.comeToRest()
 	if twice {
-		w.restoreInVain(backup, till)
+		w.restoreInVain(backup, before.till)
 		fileLost = true
 		w.box.restore(backup, fileLost) // which starts that copy once more
 		w.offline, w.warehouse.closed = false, false
@@ -47,12 +40,49 @@ func (w *walk) restore() bool {
 		w.box.restore(backup, fileLost)
 	}
 	w.box.remove(backup + "*")
-	w.loseDeeds(till)
+	w.goBack(before, fileLost)
+	return true
+}
+
+// atBackup is the shop as a backup has it.
+type atBackup struct {
+	till   counter
+	paused []string // targets
+	known  []*order
+	busy   []*order // they have work on the rail
+}
+
+func (w *walk) mayRestore() bool {
+	return !w.settings.simulated && w.box.skew == 0 && !w.box.impaired() && !time.Now().Before(w.noMendTill)
+}
+
+// beginGap follows a backup.
+func (w *walk) beginGap() atBackup {
+	before := atBackup{till: w.till, paused: slices.Sorted(maps.Keys(w.paused))}
+	before.known = those(w.orders, func(o *order) bool { return o.arrived })
+	before.busy = those(w.orders, func(o *order) bool { return slices.ContainsFunc(o.tickets, ticket.onRail) })
+	w.tellRecent("a backup is made")
+	w.n++
+	w.gap = &gap{firstStep: w.n, undone: map[string]promise{}}
+	return before
+}
+
+// comeToRest ends the outages, and lets the program finish its work.
+func (w *walk) comeToRest() {
+	for w.mend(); !w.rest(); {
+		w.pass(time.Hour)
+	}
+	w.settle()
+}
+
+// goBack starts the restored file, and has senders and staff catch up.
+func (w *walk) goBack(before atBackup, fileLost bool) {
+	w.loseDeeds(before.till)
 	g := w.gap
 	w.gap, w.restored, w.rough, w.requests = nil, true, true, nil
 	for _, o := range w.orders {
-		inGap := o.touched >= g.firstStep || slices.Contains(busy, o)
-		o.eventful, o.compared, o.arrived = o.eventful || inGap, true, slices.Contains(known, o)
+		inGap := o.touched >= g.firstStep || slices.Contains(before.busy, o)
+		o.eventful, o.compared, o.arrived = o.eventful || inGap, true, slices.Contains(before.known, o)
 		o.acknowledged = o.arrived
 		w.tell(o, "the backup is restored; the replaced file is lost: %v", fileLost)
 	}
@@ -61,13 +91,12 @@ func (w *walk) restore() bool {
 	}
 	w.changeAddress() // while the box is off
 	w.box.start()
-	for _, target := range pausedThen {
+	for _, target := range before.paused {
 		w.must(w.box.post("/api/targets/"+target+"/resume", object{}))
 	}
 	w.catchUp(g)
 	w.restored = false
 	w.box.mustRun("restore", "--caught-up")
-	return true
 }
 
 // releaseList lets the refunds go that have joined the list of a restore after the catch-up.

@@ -100,6 +100,8 @@ var steps = []step{
 	{"prune", 5, ordinary, (*walk).prune},
 	{"forget a customer", 8, ordinary, (*walk).forget},
 	{"back up and restore", 8, ordinary, nil}, // it takes steps itself: see init
+	{"the disk dies", 4, ordinary, (*walk).diskDies},
+	{"the file is lost", 4, ordinary, (*walk).loseFile},
 	{"connect a centre", 3, ordinary, (*walk).joinCentre},
 	{"the centre loses its power or its file", 8, ordinary, (*walk).upsetCentre},
 }
