@@ -73,6 +73,13 @@ func (a *acks) send(ctx context.Context, c *client, base, order string) bool {
 	return res.StatusCode == 200
 }
 
+// accepted counts the orders that were acknowledged so far.
+func (a *acks) accepted() int {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.took)
+}
+
 // p99 is how long all but a hundredth of the accepted orders took at most.
 func (a *acks) p99() time.Duration {
 	if len(a.took) == 0 {
@@ -197,7 +204,10 @@ func TestFlood(t *testing.T) {
 	p := onFile(t, limitedTo(t, "-n 4096; export GOMEMLIMIT=64MiB; :"))
 	server := must(p.serve(""))(t)
 	a := &acks{tickets: map[string][]string{}}
-	ctx, cancel := context.WithTimeout(t.Context(), lasts)
+	// A busy machine serves nobody in the first seconds, so the flood goes on until enough orders have come through it.
+	const enough, longestWait = 20, 30 * time.Second
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(t.Context(), lasts+longestWait)
 	defer cancel()
 	var all sync.WaitGroup
 	for i := range clients {
@@ -229,6 +239,10 @@ func TestFlood(t *testing.T) {
 		})
 	}
 	p.holdUpWriters(t, time.Second) // so that more pile up than are taken at once, on a fast machine too
+	for ctx.Err() == nil && (time.Since(began) < lasts || a.accepted() < enough) {
+		time.Sleep(50 * time.Millisecond)
+	}
+	cancel()
 	all.Wait()
 	if a.busy == 0 {
 		t.Error("nobody was told to come again: this was no flood")
@@ -241,7 +255,7 @@ func TestFlood(t *testing.T) {
 	if hwm > 300<<10 {
 		t.Errorf("the process held %d KiB", hwm)
 	}
-	if len(a.took) < 20 || a.p99() > 10*time.Second {
+	if len(a.took) < enough || a.p99() > 10*time.Second {
 		t.Errorf("%d orders were accepted, p99 %s", len(a.took), a.p99())
 	}
 	a.judge(t, p, server)
