@@ -25,22 +25,11 @@ func TestWholeFileOnADiskThatTakesNoWrite(t *testing.T) {
 	remount := func(flags uintptr) func() error {
 		return func() error { return syscall.Mount("", dir, "", syscall.MS_REMOUNT|flags, "") }
 	}
-	filler := filepath.Join(dir, "filler")
-	fill := func() error {
-		ballasts, _ := filepath.Glob(filepath.Join(dir, "*", "*.ballast"))
-		for _, ballast := range ballasts { // the shop has given it up before
-			if err := os.Truncate(ballast, 0); err != nil {
-				return err
-			}
-		}
-		_ = os.WriteFile(filler, make([]byte, 64<<20), 0o600) // as much as fits
-		return nil
-	}
 	for _, disk := range []struct {
 		says        string
 		spoil, mend func() error
 	}{
-		{"disk is full", fill, func() error { return os.Remove(filler) }},
+		{"disk is full", func() error { return fillToTheBrim(dir) }, func() error { return os.Remove(fillerIn(dir)) }},
 		{"disk can't be written", remount(syscall.MS_RDONLY), remount(0)},
 	} {
 		for _, killed := range []bool{false, true} {
@@ -71,9 +60,7 @@ func TestWholeFileOnADiskThatTakesNoWrite(t *testing.T) {
 				if err := disk.mend(); err != nil {
 					t.Fatal(err)
 				}
-				for began := time.Now(); time.Since(began) < patience && !strings.Contains(b.get("/readyz"), `"ready":true`); {
-					time.Sleep(100 * time.Millisecond)
-				}
+				b.awaits("/readyz", `"ready":true`)
 				b.post("/login", login)
 				b.sells()
 				b.switchOff(false)
@@ -83,6 +70,56 @@ func TestWholeFileOnADiskThatTakesNoWrite(t *testing.T) {
 			})
 		}
 	}
+}
+
+// Another program takes the room of the ballast too, so a login can't be written.
+func TestADiskFillsUpWhileTheShopRuns(t *testing.T) {
+	testrun.Slow(t, "waits in real time")
+	dir := smallDisk(t, 64)
+	if dir == "" {
+		return
+	}
+	b := newScreenless(t, must(os.MkdirTemp(dir, ""))(t))
+	b.switchOff(false) // a long -wal has room inside
+	b.start()
+	b.sells()
+	if err := fillToTheBrim(dir); err != nil {
+		t.Fatal(err)
+	}
+	login := "name=ana&password=" + url.QueryEscape(newcomersPassword)
+	b.post("/login", login)
+	b.awaits("/login", "disk is full")
+	b.reads(b.post("/login", login), "is not replaced", `href="/backups"`)
+	b.reads(b.post("/backups/download", ""), "age-encryption.org")
+	if err := os.Remove(fillerIn(dir)); err != nil {
+		t.Fatal(err)
+	}
+	b.awaits("/readyz", `"ready":true`)
+	b.sells()
+	b.switchOff(false)
+}
+
+func fillerIn(disk string) string { return filepath.Join(disk, "filler") }
+
+func fillToTheBrim(disk string) error {
+	ballasts, _ := filepath.Glob(filepath.Join(disk, "*", "*.ballast"))
+	for _, ballast := range ballasts { // the shop has given it up before
+		if err := os.Truncate(ballast, 0); err != nil {
+			return err
+		}
+	}
+	_ = os.WriteFile(fillerIn(disk), make([]byte, 64<<20), 0o600) // as much as fits
+	return nil
+}
+
+func (b *screenless) awaits(path, text string) {
+	b.t.Helper()
+	for began := time.Now(); time.Since(began) < patience; time.Sleep(100 * time.Millisecond) {
+		if strings.Contains(b.get(path), text) {
+			return
+		}
+	}
+	b.reads(b.get(path), text)
 }
 
 var twoOrders = regexp.MustCompile(`"orders": ?2\b`)

@@ -192,9 +192,13 @@ var allowed = map[string]map[string]string{
 		"discard: os.RemoveAll(name)":                    "the new files of an installation",
 	},
 	"store/internal/backup/swap.go": {
-		"Settle: os.Remove(s.Kept)": "a second name of the closed file",
-		"Undo: os.Remove(name)":     "the companions of a restored file that no process serves",
-		"Undo: os.Remove(s.File)":   "that file",
+		"Settle: os.Remove(s.Kept)":                           "a second name of the closed file",
+		"Undo: os.Remove(name)":                               "the companions of a restored file that no process serves",
+		"Undo: os.Remove(s.File)":                             "that file",
+		"setAside: os.Link(s.File, s.Kept)":                   "a file that checkVacant found unused",
+		"Put: os.Remove(name)":                                "the files beside it",
+		`putBack: os.Remove(s.Kept + "-shm")`:                 "beside remains that no process has open",
+		"served: flock.New(name, flock.SetFlag(os.O_RDONLY))": "a relay's lock file",
 	},
 	"store/internal/backup/scratch.go": {
 		"WriteFile: os.OpenFile(s.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file in a private directory",
@@ -212,10 +216,16 @@ var allowed = map[string]map[string]string{
 		"Machine: os.ReadFile(path)": "the system's id",
 	},
 	"store/internal/backup/restore.go": {
-		"served: flock.New(name, flock.SetFlag(os.O_RDONLY))": "a relay's lock file",
-		"copyIn: os.Open(from)":                               "the source, while restore has no database open",
-		"replace: os.Link(done.File, done.Replaced)":          "a file that checkVacant found unused",
-		"replace: os.Remove(name)":                            "the files beside it",
+		"copyIn: os.Open(from)": "the source, while restore has no database open",
+	},
+	"store/internal/engine/in_use.go": {
+		`programOf: os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid))`: "the name of a process",
+	},
+	"store/internal/engine/in_use_unix.go": {
+		"lockOn: syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC|syscall.O_NONBLOCK, 0)": "a file that this process has closed; if it has not, the descriptor stays open",
+	},
+	"handlers/internal/whole/files.go": {
+		"putDated: os.Chtimes(path, time.Time{}, at)": "settings or a secret that it has just written",
 	},
 	"store/internal/engine/closed_file.go": {
 		"withConn: sql.Open(DriverName, dsn)": "SQLite itself",

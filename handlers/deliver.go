@@ -5,8 +5,10 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/inbox"
 	"comanda/handlers/signature"
 	"comanda/handlers/triage"
+	"comanda/schema/book"
 )
 
 // Received is the answer to a delivery of a shop's system: it is on disk, and decided after this.
@@ -16,8 +18,8 @@ type Received struct {
 
 const statusReceived = "received"
 
-// postDelivery is POST /webhooks/NAME/orders of a source with a mapping. A wrong signature, a body over 1 MiB and a
-// token that holds refunds are refused, and nothing else: several vendors switch a subscription off after a few refusals.
+// postDelivery is POST /webhooks/NAME/orders of a source with a mapping. A wrong signature and a body over 1 MiB are
+// refused, and nothing else: several vendors switch a subscription off after a few refusals.
 func (s *Server) postDelivery(g *intake) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		leave, err := g.enter(s.opt.Now())
@@ -49,8 +51,12 @@ func (s *Server) takeDelivery(c echo.Context, g *intake) error {
 		s.keepRefused(err, g, r.Header, body)
 		return err
 	}
-	if err := s.refuseHoldingToken(c); err != nil {
+	holds, err := s.gate.HoldsRefunds(r)
+	if err != nil {
 		return err
+	}
+	if holds {
+		r.Header.Set(inbox.HoldHeader, string(book.Token))
 	}
 	fresh, err := s.inbox.Keep(r.Context(), g.source, r.Header, body)
 	if err != nil {

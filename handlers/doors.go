@@ -1,8 +1,6 @@
 package handlers
 
 import (
-	"net/http"
-
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
@@ -43,18 +41,4 @@ func (s *Server) holdOf(c echo.Context, g *intake) (book.Hold, error) {
 		return book.Unsigned, nil
 	}
 	return "", nil
-}
-
-// refuseHoldingToken is for a source with a mapping. Its messages are decided after the answer, when the token is no longer
-// known, so their refunds would not wait.
-func (s *Server) refuseHoldingToken(c echo.Context) error {
-	holds, err := s.gate.HoldsRefunds(c.Request())
-	if err != nil {
-		return err
-	}
-	if !holds {
-		return nil
-	}
-	return &Problem{Status: http.StatusForbidden, Name: access.Forbidden,
-		Detail: "a source with a mapping can't hold the refunds of a token: send the order to /webhooks/orders"}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/handlers/inbox"
+	"comanda/handlers/source"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -242,13 +243,20 @@ func TestATokenHoldsRefundsWhateverElseIsSet(t *testing.T) {
 	}
 }
 
-func TestAMappedSourceRefusesATokenThatHoldsRefunds(t *testing.T) {
-	r := newRigWithSources(t, shopSource(t))
+func TestATokenHoldsTheRefundsOfAMappedSourceToo(t *testing.T) {
+	r := newDoors(t, func(o *Options) {
+		o.Sources = []*inbox.Source{shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, inbox.UnknownRefund })}
+	})
 	r.tokens()
 	r.update(func(tx *store.Tx) error {
 		_, err := tx.PutToken(store.Token{Name: "till", Role: store.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte("comanda_HOLDS")), "test")
 		return err
 	})
-	r.do("POST", "/webhooks/shop/orders", `{"id":1}`, bearer("comanda_HOLDS")...).problem(403, "forbidden")
-	r.do("POST", "/webhooks/shop/orders", `{"id":1}`, bearer(sendToken)...).wants(200)
+	for token, want := range map[string]string{"comanda_HOLDS": "token", sendToken: ""} {
+		r.do("POST", "/webhooks/shop/orders", `{"id":"`+token+`","customer":"C",`+line+`}`, bearer(token)...).wants(200)
+		if err := r.srv.Inbox().RunOnce(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		r.holding("shop/"+token, want)
+	}
 }

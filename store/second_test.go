@@ -19,7 +19,8 @@ import (
 // filesOwn are the statements that never run on a server, besides those of the engine.
 func filesOwn() []string {
 	return append([]string{sqlText("backup.sqlTables"), sqlText("backup.sqlIndexesOf"), sqlText("doctor.sqlSchema"), sqlText("backup.sqlOrphans"),
-		sqlText("backup.sqlDescribe"), sqlText("backup.sqlHomeTable"), sqlText("outbox.sqlNewHome"), sqlText("restore.sqlReplacedHas"), sqlText("restore.sqlReplacedHasCodes"), sqlText("retain.sqlHasLitestream")}, views.SQLDerivedRows...)
+		sqlText("backup.sqlDescribe"), sqlText("backup.sqlHomeTable"), sqlText("backup.sqlInsertHome"), sqlText("backup.sqlSecondPage"),
+		sqlText("outbox.sqlNewHome"), sqlText("restore.sqlReplacedHas"), sqlText("restore.sqlReplacedHasCodes"), sqlText("retain.sqlHasLitestream")}, views.SQLDerivedRows...)
 }
 
 // commonStatements are those that run on both databases.

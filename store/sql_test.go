@@ -151,9 +151,9 @@ func TestEveryStatementPrepares(t *testing.T) {
 		t.Fatalf("only %d statements were found in the source", len(texts))
 	}
 	client := raw(t, openNew(t).Path())
-	texts = slices.DeleteFunc(texts, func(text string) bool { // two forms that variants has whole, and one for an older schema
-		return text == sqlText("outbox.sqlInsertTickets") || text == sqlText("shop.insertForm") || text == sqlText("upgrade.sqlOldAtShop")
-	})
+	// Three are only beginnings, and one is for an older schema.
+	unfit := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("upgrade.sqlOldAtShop")}
+	texts = slices.DeleteFunc(texts, func(text string) bool { return slices.Contains(unfit, text) })
 	for _, text := range append(texts, variants()...) {
 		s, err := client.PrepareContext(t.Context(), text)
 		if err != nil {
@@ -197,7 +197,7 @@ func TestNoWriteBeginsDeferred(t *testing.T) {
 		}
 	}
 	want := map[string][]string{
-		sqlBeginRead:  {"copyOnce", "beginRead"},                              // on readers
+		sqlBeginRead:  {"copyOnce", "beginRead", "begin"},                     // on readers
 		sqlBeginWrite: {"inTransaction", "rewriteAt", "tryBegin", "tryBegin"}, // on the writer; it tries a second time
 	}
 	if diff := cmp.Diff(want, where); diff != "" {

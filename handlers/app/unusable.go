@@ -20,8 +20,8 @@ func (a *Appliance) isHostedFile() bool {
 	return s != nil && s.host != nil && restores(s.config) && len(a.standIn) == 0
 }
 
-// watchFile restarts the server once its file is found damaged, or its disk has turned read-only, where nobody could log in.
-// A disk that fills up is left to the ballast: sends that are under way can then still be recorded.
+// watchFile restarts the server once its file is found damaged, or its disk takes no write, so that nobody could log in. A
+// disk that fills up is left to the ballast for as long as the room of that lasts.
 func (a *Appliance) watchFile(ctx context.Context) {
 	if !recovery.Managed(a.server.config) {
 		return
@@ -29,7 +29,7 @@ func (a *Appliance) watchFile(ctx context.Context) {
 	h := a.server.host
 	a.db.Jobs().Run(ctx, wake.Job{Own: time.Second, Glance: true, Do: func(context.Context, wake.Cause) wake.Next {
 		newDamage := a.db.Damage() != nil && h.desk.Suspect()
-		if !newDamage && !a.diskTurnedReadOnly() {
+		if !newDamage && !a.diskTakesNoWrite() {
 			return wake.Asleep()
 		}
 		a.leavesFile.Store(true)
@@ -38,8 +38,10 @@ func (a *Appliance) watchFile(ctx context.Context) {
 	}})
 }
 
-func (a *Appliance) diskTurnedReadOnly() bool {
-	return store.IsDiskFault(a.db.LastCommit()) && recovery.DiskRefuses(a.db.Path()) == recovery.ReadOnly
+func (a *Appliance) diskTakesNoWrite() bool {
+	last := a.db.LastCommit()
+	diskRefused := store.IsDiskFault(last) || errors.Is(last, store.ErrFull)
+	return diskRefused && recovery.DiskRefuses(a.db.Path()) != ""
 }
 
 // closeForRestart is Close. A file that can't be used may not close cleanly either, which must not end the process.

@@ -2,6 +2,7 @@ package app_test
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"mime/multipart"
 	"os"
@@ -11,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/internal/whole"
+	"comanda/store"
 	"comanda/store/storetest"
 )
 
@@ -135,9 +136,7 @@ func TestOnlyTheKeptKeyLetsIn(t *testing.T) {
 		theirs := thief.backUp()
 		_, public, _ := strings.Cut(saved.key, "# public key: ")
 		public, _, _ = strings.Cut(public, "\n")
-		if err := (whole.Kept{Key: public, KeyAt: today}).Write(filepath.Join(o.dir, "shop.toml")); err != nil {
-			t.Fatal(err)
-		}
+		o.write("shop.toml.backups.json", `{"key":"`+public+`"}`)
 		o.write("shop.db.ballast", "")
 		o.spoil("sqlite_schema")
 		o.serve("--addr", onNetwork, "--host", "192.0.2.1")
@@ -280,14 +279,64 @@ func TestOneBeginsAnewWhileAnotherRestores(t *testing.T) {
 
 func TestAFileThatIsBackIsNotReplaced(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
+		for _, restores := range []bool{false, true} {
+			o := newBox().atTheBox()
+			saved := o.trade()
+			whole := readFile(t, o.db)
+			o.spoil("orders")
+			o.serve()
+			o.write("shop.db", whole)
+			if restores {
+				o.act(o.upload(saved.whole, saved.key), "restore").has("can be used again")
+			} else {
+				o.post("/restore/act", newOwner).has("can be used again")
+			}
+			o.get("/orders").has("ORD-1")
+			if kept, _ := filepath.Glob(o.db + ".before-restore-*"); kept != nil {
+				t.Errorf("set aside: %q", kept)
+			}
+		}
+	})
+}
+
+// A relay with --shop has given the new file the old one's name in keys, before a server sees it.
+func TestAShopThatARelayBeginsAnewKeepsTheGuards(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
 		o := newBox().atTheBox()
-		o.trade()
-		whole := readFile(t, o.db)
-		o.spoil("orders")
+		o.serve("--shop", "norte")
+		o.post("/welcome/account", ownerForm)
+		time.Sleep(time.Minute)
+		o.stop()
+		o.remove("shop.db*")
+		db, err := store.Open(t.Context(), o.db, store.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = db.Update(t.Context(), func(tx *store.Tx) error { return tx.NameShop("norte", "start") })
+		if err := errors.Join(err, db.Close()); err != nil {
+			t.Fatal(err)
+		}
 		o.serve()
-		o.write("shop.db", whole)
-		o.post("/restore/act", newOwner).has("is there again")
-		o.get("/orders").has("ORD-1")
+		o.offer("/webhooks/orders", "ORD-3").has("401")
+	})
+}
+
+// Today's settings stay, and refund a customer without a limit. The backup is from before the limits.
+func TestARestoreRefundsNobodyForALostLimit(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		o := newBox().atTheBox()
+		saved := o.trade()
+		o.serve()
+		o.command("credit", "set", "C", "100", "MXN")
+		time.Sleep(time.Minute)
+		o.run("targets list").lacks("paused")
+		o.act(o.upload(saved.whole, saved.key), "restore").has("The shop is back")
+		o.run("targets list").has("paused")
+		o.command("targets", "resume", "refund")
+		time.Sleep(time.Minute)
+		o.stop()
+		o.serve()
+		o.run("targets list").lacks("paused")
 	})
 }
 

@@ -26,10 +26,14 @@ func (v *visit) restart(path string, done *flash, r Restart) error {
 		if ended != nil {
 			ended(failure)
 		}
-		if failure != nil {
-			kept.mu.Lock()
-			defer kept.mu.Unlock()
-			done.Text, done.Warn, done.Notes = failed, true, translate.Lines(failure, v.lang.code)
+		if failure == nil {
+			return
+		}
+		kept.mu.Lock()
+		defer kept.mu.Unlock()
+		done.Text, done.Warn, done.Notes = failed, true, translate.Lines(failure, v.lang.code)
+		if fault := restoreFault(failure); fault != "" {
+			done.Text, done.Notes = v.lang.say(string(fault)), nil
 		}
 	}
 	v.console.opt.Restart(r)

@@ -43,6 +43,9 @@ type restoreSheet struct {
 	HasKey       bool // the owner has come in with the recovery key, and need not give it again
 }
 
+// HasShop reports whether the box has a shop of its own, and more than trials.
+func (s restoreSheet) HasShop() bool { return s.Here.Matters || s.Here.Traded }
+
 // Opened reports whether there is a backup to decide on.
 func (s *restoreSheet) Opened() bool { return s.Backup != nil && !s.Backup.Sealed() }
 
@@ -51,7 +54,7 @@ func (s *restoreSheet) OtherShop() bool {
 	if s.Loss != nil {
 		return s.Loss.Shop != "" && s.Loss.Shop != s.Backup.Shop
 	}
-	return s.Here.Matters && s.Here.Shop != s.Backup.Shop
+	return s.HasShop() && s.Here.Shop != s.Backup.Shop
 }
 
 // Barred reports whether another shop's trade stands in the way.
@@ -108,6 +111,7 @@ var restoreFaults = []struct {
 	{whole.ErrNoRoom, "restore.fault.no_room"},
 	{recovery.ErrBusy, "restore.fault.busy"},
 	{recovery.ErrChanged, "restore.fault.changed"},
+	{recovery.ErrBack, "restore.fault.back"},
 	{recovery.ErrGone, "restore.fault.gone"},
 	{recovery.ErrIncomplete, "restore.fault.incomplete"},
 }

@@ -88,7 +88,7 @@ func (v *visit) planAnew(s restoreSheet, f url.Values, done *flash) (step recove
 
 // planLook is refused on a box that has a shop of its own, which would take no orders meanwhile.
 func (v *visit) planLook(s restoreSheet, _ url.Values) (step recovery.Step, err error) {
-	if !s.Opened() || s.Here.Matters {
+	if !s.Opened() || s.HasShop() {
 		return step, recovery.ErrChanged
 	}
 	var users []store.Account

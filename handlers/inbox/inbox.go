@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/handlers/triage"
+	"comanda/schema/book"
 	"comanda/schema/trouble"
 	"comanda/store"
 )
@@ -64,10 +65,18 @@ func New(opt Options) *Inbox {
 // Names are the names of the sources that have a mapping, sorted.
 func (b *Inbox) Names() []string { return slices.Sorted(maps.Keys(b.sources)) }
 
+// HoldHeader is kept with a delivery that came with a token that holds refunds. Its order is decided after the answer, when
+// the token is no longer known.
+const HoldHeader = "comanda-hold"
+
 // Keep commits a webhook whose signature was checked, and reports whether it is new. Its errors are those of
 // store.DB.Accept.
 func (b *Inbox) Keep(ctx context.Context, s *Source, h http.Header, body []byte) (fresh bool, err error) {
-	headers, err := json.Marshal(s.Kept(h)) // sorted by name
+	kept := s.Kept(h)
+	if h.Get(HoldHeader) == string(book.Token) {
+		kept[HoldHeader] = string(book.Token)
+	}
+	headers, err := json.Marshal(kept) // sorted by name
 	if err != nil {
 		return false, err
 	}

@@ -161,7 +161,9 @@ func (b *Inbox) newSale(r reading) *sale {
 	o := *r.result.Sale.Order // a copy, since its id may become another one
 	copied := *r.result.Sale
 	copied.Order = &o
-	return &sale{Sale: triage.Sale{Sale: &copied, Source: r.source.Name, Delivery: r.delivery.ID}, reading: r, rules: b.director.Rules}
+	s := &sale{Sale: triage.Sale{Sale: &copied, Source: r.source.Name, Delivery: r.delivery.ID}, reading: r, rules: b.director.Rules}
+	s.ByHoldingToken = r.mapped().Headers[HoldHeader] == string(book.Token)
+	return s
 }
 
 // noCredit reports whether the order needs no credit: it is paid at a shop that asks for none, or nothing is to pay.

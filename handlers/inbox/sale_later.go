@@ -315,6 +315,11 @@ func (s *sale) bookPayment(tx *store.Tx, standing store.Order, c change) error {
 	if err != nil {
 		return err
 	}
+	if s.ByHoldingToken { // it can be refunded from now on
+		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Held, Word: string(book.Token)}); err != nil {
+			return err
+		}
+	}
 	if delivered {
 		return nil
 	}

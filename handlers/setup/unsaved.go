@@ -42,7 +42,8 @@ func (e *Editor) RemoveUnsaved() {
 			continue // another server is saving it
 		}
 		text, _, err := config.ReadText(e.opt.Path)
-		if err != nil && !e.mayCreate() {
+		mayNameIt := err != nil && !e.mayCreate() // the settings are there, and can't be read
+		if mayNameIt {
 			_ = mark.Close()
 			continue
 		}

@@ -16,6 +16,8 @@ type Sale struct {
 	*mapping.Sale
 	Source   string
 	Delivery int64 // by which it was last told
+
+	ByHoldingToken bool // that delivery came with a token that holds refunds
 }
 
 // Left is the order less the money that has gone back outside comanda.
@@ -50,6 +52,9 @@ func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
 	}
 	if s.OnHold {
 		remarks = append(remarks, book.Remark{Says: book.OnHold})
+	}
+	if s.ByHoldingToken {
+		remarks = append(remarks, holdFor(book.Token))
 	}
 	if err := tx.RetrySkipped(o.OrderID); err != nil {
 		return err

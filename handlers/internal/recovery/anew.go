@@ -3,7 +3,6 @@ package recovery
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 
 	"comanda/store"
@@ -20,8 +19,8 @@ func (d *Desk) BeginAnew(visitor store.NewSession) Step {
 			if err != nil {
 				return err
 			}
-			if !d.isStillLost(ctx) {
-				return fmt.Errorf("%s is there again, and was not replaced", d.file)
+			if err := d.checkStillLost(ctx); err != nil {
+				return err
 			}
 			guards := d.GuardsAnew()
 			err = putNew(ctx, swap, d.Disk, func(tx *store.Tx) error {
@@ -48,10 +47,17 @@ func (d *Desk) BeginAnew(visitor store.NewSession) Step {
 	}
 }
 
-func (d *Desk) isStillLost(ctx context.Context) bool {
+// ErrBack says that the lost database can be used again, as when somebody has put it back, and was not replaced.
+var ErrBack = errors.New("the shop's file can be used again, and was not replaced")
+
+// checkStillLost comes before a step that a person has chosen because of a loss.
+func (d *Desk) checkStillLost(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.findLoss(ctx) != nil
+	if d.findLoss(ctx) == nil {
+		return ErrBack
+	}
+	return nil
 }
 
 // BeginAnew puts an empty database in the place of one that is Gone, unless another process has just done so.

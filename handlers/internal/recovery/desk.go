@@ -166,9 +166,15 @@ type Step struct {
 // Restore installs a claimed backup with a hold, which the start after it is to end. The visitor is let into the restored file.
 func (d *Desk) Restore(b *Backup, visitor store.NewSession) Step {
 	var done *whole.Installed
+	loss, _ := d.State()
 	return Step{
 		Do: func(ctx context.Context) (err error) {
 			d.stopLooking()
+			if loss != nil {
+				if err := d.checkStillLost(ctx); err != nil {
+					return err
+				}
+			}
 			r := store.RestoreRequest{To: d.file, Hold: true, OverTrials: true, OverWAL: true, Visitor: store.Visitor(visitor), Who: visitor.Who}
 			done, err = b.copy.Install(ctx, r, d.settings().Start.Line, d.Disk)
 			return err

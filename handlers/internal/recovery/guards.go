@@ -17,8 +17,9 @@ import (
 // Guards are the rules of a database that protect the money which its settings can move. The settings outlive the database,
 // so a copy of these rules lies beside them, and a new database takes it over. It holds no secret.
 type Guards struct {
-	File string `json:"database"`
-	Shop string `json:"shop"` // its name in keys, which a new database has not
+	File   string `json:"database"`
+	Shop   string `json:"shop"`    // its name in keys
+	MadeAt int64  `json:"made_at"` // tells it from a new database that was given that name
 
 	Way      string `json:"set_up"` // of the welcome page: such a shop takes only signed orders
 	Currency string `json:"currency"`
@@ -65,7 +66,8 @@ func guardsOf(tx *store.Tx, db string) (Guards, error) {
 	var setUp store.SetUp
 	var users []store.Account
 	var targets []store.Target
-	err := tx.Together(store.Into(&g.Shop, tx.Shop), store.Into(&setUp, tx.SetUp), store.Into(&users, tx.Accounts), store.Into(&g.Cashier, tx.HasCashier),
+	err := tx.Together(store.Into(&g.Shop, tx.Shop), store.Into(&g.MadeAt, tx.MadeAt),
+		store.Into(&setUp, tx.SetUp), store.Into(&users, tx.Accounts), store.Into(&g.Cashier, tx.HasCashier),
 		store.Into(&g.RelayPaused, tx.Paused), store.Into(&targets, tx.Targets), store.Into(&g.BookMode, tx.BookMode), store.Into(&g.CreditLimits, tx.HasCreditLimits))
 	g.Way, g.Currency = setUp.Way, setUp.Currency
 	g.Owner = slices.ContainsFunc(users, isOwner)
@@ -94,14 +96,19 @@ func (d *Desk) GuardsAnew() Guards {
 	return Guards{}
 }
 
-// forNewShop pauses the refunds where the loss of the credit limits would have every paid order refunded.
+// forNewShop are the guards for a database that has no credit limits.
 func (g Guards) forNewShop(c settings.ServeConfig) Guards {
-	c.Webhooks.Closed = g.Way != "" && c.Webhooks.Unsigned()
-	refundsWithoutLimit := slices.ContainsFunc(c.PaidRefunds(), func(r paidrefund.Rule) bool { return r.Real && r.Unknown == "refund" })
-	if g.CreditLimits && refundsWithoutLimit {
+	if g.needsLimits(c) {
 		g.Paused = append(slices.Clone(g.Paused), store.LedgerRefund)
 	}
 	return g
+}
+
+// needsLimits reports whether the loss of the credit limits would have every paid order refunded.
+func (g Guards) needsLimits(c settings.ServeConfig) bool {
+	c.Webhooks.Closed = g.Way != "" && c.Webhooks.Unsigned()
+	refundsWithoutLimit := slices.ContainsFunc(c.PaidRefunds(), func(r paidrefund.Rule) bool { return r.Real && r.Unknown == "refund" })
+	return g.CreditLimits && refundsWithoutLimit
 }
 
 // Pauses reports whether anything waits until the owner resumes it.

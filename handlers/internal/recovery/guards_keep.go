@@ -14,26 +14,33 @@ import (
 )
 
 // InheritGuards gives a new database the guards of the one whose place it has taken, however it was made. A restored one has
-// its own.
+// its own, but may be from before the credit limits that today's settings rely on.
 func InheritGuards(ctx context.Context, db *store.DB, c settings.ServeConfig) error {
 	kept := readGuards(c, db.Path())
 	if kept == nil {
 		return nil
 	}
-	var shop string
+	var own Guards
 	var epoch store.Epoch
 	var orders []store.Order
 	err := db.View(ctx, func(tx *store.Tx) error {
-		return tx.Together(store.Into(&shop, tx.Shop), store.Into(&epoch, tx.Epoch), func() (err error) { orders, err = tx.Orders(0, 1); return err })
+		return tx.Together(store.Into(&epoch, tx.Epoch),
+			func() (err error) { own, err = guardsOf(tx, db.Path()); return err },
+			func() (err error) { orders, err = tx.Orders(0, 1); return err })
 	})
 	if err != nil {
 		return err
 	}
-	isNew := shop != kept.Shop && epoch.Number == 0 && len(orders) == 0
-	if !isNew {
-		return nil
+	isAnother := own.Shop != kept.Shop || own.MadeAt != kept.MadeAt
+	isUnused := epoch.Number == 0 && len(orders) == 0
+	if isAnother && isUnused {
+		return db.Update(ctx, kept.forNewShop(c).apply)
 	}
-	return db.Update(ctx, kept.forNewShop(c).apply)
+	lostItsLimits := !isAnother && epoch.Open() && !own.CreditLimits
+	if lostItsLimits && kept.needsLimits(c) {
+		return db.Update(ctx, Guards{Paused: []string{store.LedgerRefund}}.apply)
+	}
+	return nil
 }
 
 // KeepGuards keeps the copy of the guards beside the settings current until ctx ends. Settings that a person wrote get one

@@ -22,9 +22,19 @@ func (d *Desk) Prepare(ctx context.Context, c settings.ServeConfig) error {
 	}
 	if d.file == "" {
 		d.file = at.File
-		store.RemoveAbandoned(filepath.Dir(d.file)) // a kill leaves an opened backup behind
+		for _, place := range d.places() { // a kill leaves an opened backup or a stand-in behind
+			store.RemoveAbandoned(place)
+		}
 	}
 	return d.note(ctx, d.findLoss(ctx))
+}
+
+// places are the folders in which a stand-in may lie, beginning with that of the database. It needs mu.
+func (d *Desk) places() []string {
+	if !Managed(d.config) {
+		return []string{filepath.Dir(d.file)}
+	}
+	return []string{filepath.Dir(d.file), "/dev/shm", os.TempDir()}
 }
 
 // findLoss needs mu.
@@ -56,7 +66,10 @@ func (d *Desk) Explain(ctx context.Context, failure error) bool {
 	if d.file == "" || hadStandIn || !Managed(d.config) {
 		return false
 	}
-	if ctx.Err() != nil || errors.As(failure, new(*settings.UsageError)) {
+	if ctx.Err() != nil {
+		return false
+	}
+	if errors.As(failure, new(*settings.UsageError)) {
 		return false
 	}
 	blamesFile := store.IsDamage(failure) || errors.Is(failure, store.ErrDamaged) || errors.Is(failure, store.ErrRefused)
@@ -66,7 +79,11 @@ func (d *Desk) Explain(ctx context.Context, failure error) bool {
 	if found == store.FileSound {
 		loss = lossOfDisk(d.file, failure)
 	}
-	return loss != nil && d.note(ctx, loss) == nil
+	if loss == nil {
+		return false
+	}
+	err := d.note(ctx, loss)
+	return err == nil
 }
 
 // lossOfDisk asks the disk itself, since SQLite's error for a file that it can't open does not tell why.
@@ -116,7 +133,7 @@ func (d *Desk) note(ctx context.Context, loss *Loss) error {
 // newStandIn makes a held, empty database: beside the lost one, or elsewhere if that disk takes no write. For a whole file
 // it has that file's users, so that they log in as always. If they can't be read, the code or the recovery key lets in.
 func (d *Desk) newStandIn(ctx context.Context, loss *Loss) (s store.Scratch, err error) {
-	places := []string{filepath.Dir(d.file), "/dev/shm", os.TempDir()}
+	places := d.places()
 	var users []store.Account
 	if loss.OfDisk() {
 		places = places[1:]

@@ -88,6 +88,10 @@ func (c *Copy) Install(ctx context.Context, r store.RestoreRequest, line *settin
 		}
 		return nil, err
 	}
+	if kept := keptFor(line); len(kept.Former) > 0 { // the next start takes that key
+		backup, _ := recordAt(ctx, c.Database()) // it has just been restored
+		done.Access.NewerKey = done.Access.NewerKey || kept.hasReplaced(backup.Key.Detail)
+	}
 	return done, nil
 }
 

@@ -150,8 +150,11 @@ func (k *Keeper) SetKey(ctx context.Context, public, who string) error {
 	defer k.schedule.Ring()
 	_ = k.Recall(ctx) // a command may be the first to open a restored database, whose stick must not replace a newer one
 	err := k.log(ctx, madeKey(who, public))
-	_ = k.keepBeside(ctx) // or the next start does
-	return err
+	unkept := k.keepBeside(ctx)
+	if stale := keptFor(k.line).Key; stale != "" && stale != public { // it would let in after a loss
+		return errors.Join(err, fmt.Errorf("%w: %v", ErrUnsaved, unkept))
+	}
+	return err // the next start writes it beside the settings, if that has failed
 }
 
 // take is a copy for the shop's recovery key.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,8 +27,9 @@ import (
 type Kept struct {
 	Key     string    `json:"key"` // the public half of the recovery key, or ""
 	KeyAt   time.Time `json:"key_at"`
-	Stick   string    `json:"stick"`    // its folder; "" if there is none, or it was given up
-	StickAt time.Time `json:"stick_at"` // when it was chosen or given up
+	Former  []string  `json:"former_keys"` // that it has replaced, also in files that are lost
+	Stick   string    `json:"stick"`       // its folder; "" if there is none, or it was given up
+	StickAt time.Time `json:"stick_at"`    // when it was chosen or given up
 }
 
 const keptSuffix = ".backups.json"
@@ -48,8 +50,17 @@ func ReadKept(settingsFile string) (Kept, error) {
 	return kept, nil
 }
 
-// Write replaces what is kept beside a settings file, in one synced step.
-func (k Kept) Write(settingsFile string) error {
+// hasReplaced reports whether the kept key has taken the place of another. No clock decides this, since a box's may be wrong,
+// and the key of a trial on a new box is younger than that of the shop which is restored over it.
+func (k Kept) hasReplaced(key string) bool { return slices.Contains(k.Former, key) }
+
+// isOf reports whether it is of the shop that has a record.
+func (k Kept) isOf(r Record) bool {
+	return slices.ContainsFunc(r.keys, func(key string) bool { return key == k.Key || k.hasReplaced(key) })
+}
+
+// write replaces what is kept beside a settings file, in one synced step.
+func (k Kept) write(settingsFile string) error {
 	text, err := json.MarshalIndent(k, "", "  ")
 	if err != nil {
 		return err
@@ -81,8 +92,8 @@ func keptFor(line *settings.CommandLine) Kept {
 // newerIn returns the lines by which the database at db takes the key and the stick that are newer than its own.
 func (r Record) newerIn(kept Kept, db string) (lines []store.OperatorAct) {
 	const who = "start"
-	keyIsNewer := r.Key.ID == 0 || kept.KeyAt.UnixMilli() > r.Key.At
-	if kept.Key != "" && keyIsNewer && !slices.Contains(r.keys, kept.Key) { // one that it has had is older, whatever the clock said
+	keyIsNewer := r.Key.ID == 0 || kept.hasReplaced(r.Key.Detail)
+	if kept.Key != "" && keyIsNewer {
 		line := madeKey(who, kept.Key)
 		// With a series of its own, a shop that was begun anew thins out no backup of the lost one.
 		line.Args = store.NewArgs(argAt, strconv.FormatInt(kept.KeyAt.UnixMilli(), 10), argSeries, cmp.Or(r.Series, strings.ToLower(rand.Text()[:6])))
@@ -107,14 +118,20 @@ func (r Record) keepBeside(line *settings.CommandLine) error {
 	if file == "" || r.Key.ID == 0 {
 		return nil
 	}
-	kept := Kept{Key: r.Key.Detail, KeyAt: time.UnixMilli(r.Key.At).UTC(), Stick: r.Stick.Detail}
+	before, all := keptFor(line), slices.Clone(r.keys)
+	if before.isOf(r) {
+		all = slices.Concat(all, before.Former, []string{before.Key})
+	}
+	slices.Sort(all)
+	former := slices.DeleteFunc(slices.Compact(all), func(key string) bool { return key == r.Key.Detail })
+	kept := Kept{Key: r.Key.Detail, KeyAt: time.UnixMilli(r.Key.At).UTC(), Former: former, Stick: r.Stick.Detail}
 	if r.Stick.ID != 0 {
 		kept.StickAt = time.UnixMilli(r.Stick.At).UTC()
 	}
-	if kept == keptFor(line) {
+	if reflect.DeepEqual(kept, before) {
 		return nil
 	}
-	return kept.Write(file)
+	return kept.write(file)
 }
 
 // KeyOf returns the public half of the recovery key of the database at path, or the newer one beside the settings of

@@ -61,7 +61,6 @@ func Open(ctx context.Context, r io.Reader, key, path string, opt store.Options)
 	plain = authentic{ctx, plain}
 	archive := tar.NewReader(plain)
 	c := &Copy{files: map[string][]byte{}}
-	c.openedBy = soleKey(keys)
 	if err := c.readFacts(archive); err != nil {
 		return nil, err
 	}

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"filippo.io/age"
-
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
 	"comanda/store"
@@ -24,24 +22,19 @@ func (c *Copy) isOfThisBox(ctx context.Context, db, settingsFile string) bool {
 	if store.SameShop(ctx, db, c.Database()) {
 		return true
 	}
-	kept, _ := ReadKept(settingsFile) // one that can't be read tells nothing
-	return kept.Key != "" && kept.Key == c.openedBy
-}
-
-// soleKey is the public half of the one key that a person has given. Of several, some may be another shop's.
-func soleKey(keys []age.Identity) string {
-	key, ok := keys[0].(*age.X25519Identity)
-	if !ok || len(keys) > 1 {
-		return ""
-	}
-	return key.Recipient().String()
+	kept, _ := ReadKept(settingsFile)   // one that can't be read tells nothing
+	r, _ := recordAt(ctx, c.Database()) // the restore refuses such a backup
+	return kept.isOf(r)
 }
 
 // hasLaterSettings reports whether the box of the same shop has working settings that differ from the backup's. db is its
 // database. No clock decides this, since a box's may be wrong.
 func (c *Copy) hasLaterSettings(line settings.CommandLine, db string) bool {
 	_, file, refused := line.Read(nil)
-	if refused != nil || file == nil || !speaksOfAShop(file) {
+	if refused != nil {
+		return false
+	}
+	if file == nil || !speaksOfAShop(file) {
 		return false
 	}
 	line.File = file

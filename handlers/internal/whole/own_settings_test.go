@@ -28,7 +28,7 @@ func TestLaterSettingsStay(t *testing.T) {
 		"a secret was lost":      {func(b *box) { check(os.Remove(b.path("token"))) }, "", "sk_old"},
 		"the file is gone with its disk": {func(b *box) {
 			b.write("token", "sk_new")
-			check(Kept{Key: publicKey}.Write(b.path("comanda.toml")))
+			check(Kept{Key: "a newer one", Former: []string{publicKey}}.write(b.path("comanda.toml")))
 			check(os.Remove(b.db))
 		}, Later, "sk_new"},
 		"the file is gone beside its ballast": {func(b *box) {
@@ -38,6 +38,9 @@ func TestLaterSettingsStay(t *testing.T) {
 		}, Later, "sk_new"},
 	} {
 		b := newBox(t, "centro", "token", "sk_old", "hook", hookSecret, "comanda.toml", withSender)
+		b.open(func(db *store.DB) {
+			check(NewKeeper(db, nil, 1, store.Options{}).SetKey(t.Context(), publicKey, "test"))
+		})
 		backup := b.backUp()
 		c.since(b)
 		before := b.text("comanda.toml")

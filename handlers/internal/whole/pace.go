@@ -45,7 +45,9 @@ func (p pace) after(at time.Time, took time.Duration, bytes int64, asked bool) p
 	// A closing takes the next turn early, and the turn after that keeps its time. A turn that lies further ahead was set by
 	// a wrong clock.
 	turn := at
-	if ahead := p.Next.Sub(at); ahead > 0 && ahead <= every && !asked {
+	ahead := p.Next.Sub(at)
+	isEarly := ahead > 0 && ahead <= every
+	if isEarly && !asked {
 		turn = p.Next
 	}
 	if turnsOfDay(bytes) < 2 {

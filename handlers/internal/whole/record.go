@@ -90,11 +90,13 @@ type Record struct {
 // ErrKeyless says that a shop has no recovery key yet.
 var ErrKeyless = errors.New("the shop has no recovery key yet: make one on the console's page Backups, or with --new-key")
 
-// recordLines are the kinds of lines in a Record, beside those of keys.
-var recordLines = []struct {
+type lineKind struct {
 	subject string
 	code    store.ActCode
-}{{ofStick, stickChosen}, {ofDaily, written}, {ofExtra, written}, {ofSaved, downloaded}, {ofSaved, written}}
+}
+
+// recordLines are the kinds of lines in a Record, beside those of keys.
+var recordLines = []lineKind{{ofStick, stickChosen}, {ofDaily, written}, {ofExtra, written}, {ofSaved, downloaded}, {ofSaved, written}}
 
 // ReadRecord reads what the file remembers of its whole backups.
 func ReadRecord(tx *store.Tx) (Record, error) {
@@ -119,16 +121,19 @@ func recordAt(ctx context.Context, path string) (Record, error) {
 		return Record{}, err
 	}
 	defer file.Close()
-	lines, err := file.Acts(ofKey, keyMade)
-	if err != nil {
-		return Record{}, err
-	}
-	for _, kind := range recordLines {
-		more, err := file.Acts(kind.subject, kind.code)
+	var lines []store.OperatorAct
+	for _, kind := range append([]lineKind{{ofKey, keyMade}}, recordLines...) {
+		acts, err := file.Acts(kind.subject, kind.code)
 		if err != nil {
 			return Record{}, err
 		}
-		lines = append(lines, more...)
+		for _, act := range acts {
+			// A file that awaits its upgrade has no codes. A backup needs only these two subjects, which have one each.
+			if kind.subject == ofKey || kind.subject == ofStick {
+				act.Code = kind.code
+			}
+			lines = append(lines, act)
+		}
 	}
 	return recordOf(lines), nil
 }
@@ -168,9 +173,6 @@ func (r Record) with(lines ...store.OperatorAct) Record {
 
 // StickIsHere reports whether the stick's folder is on the disk of the database.
 func (r Record) StickIsHere() bool { return isHere(r.Stick) }
-
-// SetKey makes a public key that of all further backups.
-func SetKey(tx *store.Tx, public, who string) error { return tx.LogAct(madeKey(who, public)) }
 
 // NoteFile records a backup that a command has written from the database at db.
 func NoteFile(tx *store.Tx, db, file, who string) error {

@@ -19,7 +19,7 @@ import (
 const (
 	scheduled = "auto"
 	asked     = "asked"  // by a person; it takes the place of no scheduled one
-	flawed    = "flawed" // it lacks something, and takes the place of no sound one
+	flawed    = "flawed" // it lacks something, and takes the place of a sound one only on a full stick
 
 	// Earlier releases numbered each of these two kinds from 1.
 	formerDaily = "daily"
@@ -106,7 +106,7 @@ func (s *series) plan(f Facts, kind, previous string, zone *time.Location) onSti
 	b := onStick{kind: kind, minute: minuteOfDay(f.MadeAt.In(zone)), madeAt: f.MadeAt, bytes: f.Bytes, intact: true}
 	if n := len(s.all); n > 0 && s.all[n-1].minute >= 0 {
 		last := s.all[n-1]
-		b.minute = minuteAfter(last.minute, last.madeAt, f.MadeAt)
+		b.minute = minuteAfter(s.all, f.MadeAt)
 		// After a restore the stick's newest backup may hold trade that the file lacks, so it stays as the last of its day.
 		if last.name != previous && b.minute/minutesOfDay == last.minute/minutesOfDay {
 			b.minute += minutesOfDay

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -284,16 +285,16 @@ func TestTheKeyAndTheStickOutliveTheDatabase(t *testing.T) {
 	s, ctx := newStickShop(t).withStick(), t.Context()
 	lostShops := s.newest()
 	older := must(os.ReadFile(lostShops))
-	s.now = s.now.Add(time.Minute)
+	s.now = s.now.Add(-time.Minute) // so the newer key looks older
 	nextSecret, nextKey, _ := NewKey()
 	check(s.SetKey(ctx, nextKey, "test"))
-	want := Kept{Key: nextKey, KeyAt: s.now, Stick: s.folder, StickAt: s.now.Add(-time.Minute)}
+	want := Kept{Key: nextKey, KeyAt: s.now, Former: []string{publicKey}, Stick: s.folder, StickAt: s.now.Add(time.Minute)}
 	agree := func(when string) {
 		t.Helper()
 		s.now = s.now.Add(time.Hour)
 		s.start()
 		r := must(s.record(ctx))
-		if kept := must(ReadKept(s.path("comanda.toml"))); kept != want || r.Key.Detail != nextKey || r.Stick.Detail != s.folder {
+		if kept := must(ReadKept(s.path("comanda.toml"))); !reflect.DeepEqual(kept, want) || r.Key.Detail != nextKey || r.Stick.Detail != s.folder {
 			t.Fatalf("%s: %+v is kept, and the file has %+v", when, kept, r)
 		}
 	}
@@ -301,7 +302,10 @@ func TestTheKeyAndTheStickOutliveTheDatabase(t *testing.T) {
 	agree("a spoilt note")
 
 	s.stop()
-	must(s.restore(older, store.Options{}))
+	check(os.Remove(s.box.db))
+	if done := must(s.restore(older, store.Options{})); !done.Access.NewerKey {
+		t.Error("the restore does not tell of the newer key")
+	}
 	if key := must(KeyOf(ctx, s.box.db, s.box.line())); key != nextKey {
 		t.Error("a command takes the key of the restored file")
 	}
@@ -317,6 +321,23 @@ func TestTheKeyAndTheStickOutliveTheDatabase(t *testing.T) {
 	}
 	s.opens(s.newest(), nextSecret)
 	s.opens(lostShops, secretKey)
+}
+
+// The owner of a new box may have kept only the key of the backup.
+func TestTheKeyOfATrialGivesWayToTheShops(t *testing.T) {
+	testrun.Slow(t, "makes backups")
+	backup := must(os.ReadFile(newStickShop(t).withStick().newest()))
+	s := newStickShop(t)
+	s.now = s.now.Add(day)
+	_, trialKey, _ := NewKey()
+	check(s.SetKey(t.Context(), trialKey, "test"))
+	s.stop()
+	check(os.Remove(s.box.db))
+	must(s.restore(backup, store.Options{}))
+	s.start()
+	if r, kept := must(s.record(t.Context())), must(ReadKept(s.path("comanda.toml"))); r.Key.Detail != publicKey || kept.Key != publicKey || len(kept.Former) > 0 {
+		t.Errorf("the file has the key %s, and %+v is kept", r.Key.Detail, kept)
+	}
 }
 
 // The first key of a shop that is begun anew is that of the lost shop.

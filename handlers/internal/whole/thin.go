@@ -15,13 +15,21 @@ const (
 	longestPause = 45 * minutesOfDay // a longer one between two backups is taken for a clock that was set
 )
 
-// minuteAfter is the number of a backup that is made now, if the one before has the number last and was made then.
-func minuteAfter(last int, then, now time.Time) int {
-	passed := now.Unix()/60 - then.Unix()/60
-	if passed < 1 || passed > longestPause {
-		return last + 1
+// minuteAfter is the number of a backup that is made now, after some others, oldest first. Time counts from the one with the
+// latest date before now. So a clock that has been behind adds nothing when it is set right.
+func minuteAfter(others []onStick, now time.Time) int {
+	next := others[len(others)-1].minute + 1
+	var from onStick
+	for _, b := range others {
+		if b.minute >= 0 && !b.madeAt.After(now) && !b.madeAt.Before(from.madeAt) {
+			from = b
+		}
 	}
-	return last + int(passed)
+	passed := now.Unix()/60 - from.madeAt.Unix()/60
+	if passed > longestPause {
+		return next
+	}
+	return max(next, from.minute+int(passed))
 }
 
 // minuteOfDay is the number of a first backup. With it the days of the numbers end when the shop's do.

@@ -95,6 +95,25 @@ func TestAClockThatJumpsThinsNothing(t *testing.T) {
 	}
 }
 
+// A box without a clock of its own starts each morning a month behind, and gets the time after its first sales.
+func TestAClockThatIsSetRightThinsNothing(t *testing.T) {
+	right, wrong := paperStick{series: series{keep: 7}}, paperStick{series: series{keep: 7}}
+	for d := range 200 {
+		opening := monday.AddDate(0, 0, d).Add(8 * time.Hour)
+		var behind time.Duration
+		if d >= 180 {
+			behind = 30 * day
+		}
+		right.add(scheduled, opening)
+		wrong.add(scheduled, opening.Add(-behind))
+		right.add(scheduled, opening.Add(time.Hour))
+		wrong.add(scheduled, opening.Add(time.Hour))
+	}
+	if oldest := right.times()[0]; wrong.times()[0].After(oldest) {
+		t.Errorf("a right clock keeps the backup of %v, and the other keeps %v", oldest, wrong.times())
+	}
+}
+
 func TestOtherKindsTakeNoPlace(t *testing.T) {
 	s, at := paperStick{series: series{keep: 3}}, monday
 	for range 10 {

@@ -43,7 +43,6 @@ type Facts struct {
 // lies beside the database until Close.
 type Copy struct {
 	Facts
-	openedBy string          // of Open: the public half of its recovery key, or ""
 	snapshot *store.Snapshot // of Take
 	plain    string          // the path of a backup that is only a database, or ""
 	scratch  store.Scratch

@@ -16,7 +16,7 @@ type Glance struct {
 	Name        string // of the letterhead, or ""
 	Articles    int64
 	LastOrderAt int64 // Unix milliseconds; 0 without an order
-	Matters     bool  // it has traded, or has a real target or a till, so its loss is one
+	Matters     bool  // it has a real target or a till, so its loss is one
 	Traded      bool  // it has real orders, sales, tickets or customers' debts; otherwise its orders are trials
 	// Owner is a user who may operate, admin if possible; "" if there is none.
 	Owner, OwnersPassword string
@@ -63,7 +63,7 @@ func GlanceAt(ctx context.Context, path string) (g Glance, err error) {
 		ask(`SELECT decided_at FROM orders ORDER BY rowid DESC LIMIT 1`, &g.LastOrderAt)
 		ask(sqlAnOwner, &g.Owner, &g.OwnersPassword)
 		g.Traded = slices.ContainsFunc(signsOfTrade, is)
-		g.Matters = g.Traded || is(sqlHasRealTarget) || is(SQLUsesTill)
+		g.Matters = slices.ContainsFunc([]string{sqlHasRealTarget, SQLUsesTill, sqlHasBooked, sqlSendsForReal}, is)
 		return errors.Join(errs...)
 	})
 	return g, err
@@ -76,7 +76,7 @@ func onlyTrials(ctx context.Context, path, copy string) bool {
 	return unread == nil && err == nil && !old.Traded && old.Shop != now.Shop
 }
 
-// Matters reports whether the open file has a real target or a till.
+// Matters is Glance.Matters of the open file.
 func (tx *Tx) Matters() (matters bool, err error) {
 	if _, err = tx.sql.Find(sqlHasRealTarget, nil, &matters); err == nil && !matters {
 		_, err = tx.sql.Find(SQLUsesTill, nil, &matters)

@@ -9,7 +9,13 @@ import (
 )
 
 // The moment at which a file was made is in all its copies. It tells them from a new file that was given the same name.
-const sqlMadeAt = `SELECT CAST(min(applied_at) AS TEXT) FROM schema_steps`
+const sqlMadeAt = `SELECT min(applied_at) FROM schema_steps`
+
+// MadeAt is when the file was made, or the one of which it is a copy, in Unix milliseconds.
+func (tx *Tx) MadeAt() (at int64, err error) {
+	_, err = tx.sql.Find(sqlMadeAt, nil, &at)
+	return at, err
+}
 
 // SameShop reports whether the file at path and a backup stem from one file. The former may be damaged: each mark that can
 // be read must agree. If none can, or the file is gone, the name in its ballast decides.

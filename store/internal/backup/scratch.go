@@ -61,7 +61,7 @@ func ScratchFor(path, dir string, opt engine.Options) (Scratch, error) {
 func RemoveAbandoned(parent string) {
 	for _, dir := range outbox.PathsWithPrefix(filepath.Join(parent, scratchPrefix)) {
 		old := scratchAt(dir)
-		if old.mayBeNew() {
+		if old.mustStay() {
 			continue
 		}
 		if free, _ := old.lock.TryLock(); free {
@@ -70,10 +70,14 @@ func RemoveAbandoned(parent string) {
 	}
 }
 
-// mayBeNew reports whether the directory's process may not have locked it yet. It puts nothing in it before that.
-func (s Scratch) mayBeNew() bool {
+// mustStay reports whether it is no scratch directory, or one that its process may not have locked yet. A process puts nothing
+// in it before that.
+func (s Scratch) mustStay() bool {
 	st, err := os.Lstat(s.dir)
 	if err != nil {
+		return true
+	}
+	if !st.IsDir() { // in a shared folder, a link may lead anywhere
 		return true
 	}
 	entries, _ := os.ReadDir(s.dir) // one that can't be read goes by its age

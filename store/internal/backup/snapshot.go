@@ -85,12 +85,21 @@ func (n *byteCount) Write(p []byte) (int, error) {
 }
 
 // By operator_log_subject.
-const sqlActsOfCode = `SELECT ` + outbox.ActColumns + ` FROM operator_log WHERE subject = $1 AND act = $2 ORDER BY id`
+const (
+	sqlActsOfCode    = `SELECT ` + outbox.ActColumns + ` FROM operator_log WHERE subject = $1 AND act = $2 ORDER BY id`
+	sqlActsOfSubject = `SELECT id, at, subject, detail FROM operator_log WHERE subject = $1 ORDER BY id`
+)
 
-// Acts lists the lines of the operator log that have a subject and a code, oldest first.
+// Acts lists the lines of the operator log that have a subject and a code, oldest first. A file from before the log had
+// codes gives all lines of the subject, with only their ID, At, Subject and Detail.
 func (s *Snapshot) Acts(subject string, code outbox.ActCode) (acts []outbox.OperatorAct, err error) {
 	err = s.file.Query(func(ctx context.Context, c *sql.Conn) error {
+		scan := outbox.ScanAct
 		rows, err := c.QueryContext(ctx, sqlActsOfCode, subject, string(code))
+		if engine.Unprepared(err) {
+			scan = scanUncodedAct
+			rows, err = c.QueryContext(ctx, sqlActsOfSubject, subject)
+		}
 		if engine.Unprepared(err) {
 			return engine.Refuse("the file is of an older comanda: run `comanda upgrade`, or make a plain backup with `comanda backup`")
 		}
@@ -100,7 +109,7 @@ func (s *Snapshot) Acts(subject string, code outbox.ActCode) (acts []outbox.Oper
 		defer rows.Close()
 		for rows.Next() {
 			var act outbox.OperatorAct
-			if err := outbox.ScanAct(rows.Scan, &act); err != nil {
+			if err := scan(rows.Scan, &act); err != nil {
 				return err
 			}
 			acts = append(acts, act)
@@ -110,7 +119,15 @@ func (s *Snapshot) Acts(subject string, code outbox.ActCode) (acts []outbox.Oper
 	return acts, err
 }
 
-const sqlHomeTable = `SELECT rootpage, sql, page_size FROM sqlite_schema, pragma_page_size WHERE type = 'table' AND name = 'home'`
+func scanUncodedAct(scan func(...any) error, act *outbox.OperatorAct) error {
+	return scan(&act.ID, &act.At, &act.Subject, &act.Detail)
+}
+
+const (
+	sqlHomeTable  = `SELECT rootpage, sql, page_size FROM sqlite_schema, pragma_page_size WHERE type = 'table' AND name = 'home'`
+	sqlInsertHome = `INSERT INTO home VALUES (?` // and one more for each further column
+	sqlSecondPage = `SELECT data FROM sqlite_dbpage, pragma_page_count WHERE pgno = 2 AND page_count = 2`
+)
 
 // markedPages is markBackup for a file that can't be edited. The table home has one short row and no index, so it is one
 // page that points to no other. SQLite makes the marked page in a database of that table alone, where it is page 2.
@@ -134,14 +151,14 @@ func markedPages(ctx context.Context, c *sql.Conn) (map[int64][]byte, error) {
 			return err
 		}
 		if row != nil {
-			if _, err := alone.ExecContext(ctx, `INSERT INTO home VALUES (?`+strings.Repeat(", ?", len(row)-1)+`)`, row...); err != nil {
+			if _, err := alone.ExecContext(ctx, sqlInsertHome+strings.Repeat(", ?", len(row)-1)+`)`, row...); err != nil {
 				return err
 			}
 		}
 		if _, err := alone.ExecContext(ctx, outbox.SQLMarkBackup); err != nil {
 			return err
 		}
-		return alone.QueryRowContext(ctx, `SELECT data FROM sqlite_dbpage, pragma_page_count WHERE pgno = 2 AND page_count = 2`).Scan(&page)
+		return alone.QueryRowContext(ctx, sqlSecondPage).Scan(&page)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("mark the copy as a backup: %w", err)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 
 	sqlitelib "modernc.org/sqlite/lib"
 
@@ -29,8 +28,7 @@ func withConn(ctx context.Context, dsn string, fn func(*sql.Conn) error) error {
 
 // Inspect runs fn on a read-only connection. It leaves nothing beside a file that no process has open.
 func Inspect(ctx context.Context, path string, fn func(*sql.Conn) error) error {
-	st, err := os.Stat(path)
-	if err == nil && st.Size() == 0 && hasWAL(path) { // even a reader would delete the -wal
+	if exists(path) && sizeOf(path) == 0 && hasWAL(path) { // even a reader would delete the -wal
 		return fmt.Errorf("%s is empty beside its -wal", path)
 	}
 	_, quiet := stillnessOf(path)
