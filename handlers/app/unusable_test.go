@@ -303,16 +303,19 @@ func TestAFileThatIsBackIsNotReplaced(t *testing.T) {
 func TestAShopThatARelayBeginsAnewKeepsTheGuards(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		o := newBox().atTheBox()
-		o.serve("--shop", "norte")
-		o.post("/welcome/account", ownerForm)
+		o.setUp()
 		time.Sleep(time.Minute)
 		o.stop()
-		o.remove("shop.db*")
-		db, err := store.Open(t.Context(), o.db, store.Options{})
+		lost, err := store.GlanceAt(o.Context(), o.db)
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = db.Update(t.Context(), func(tx *store.Tx) error { return tx.NameShop("norte", "start") })
+		o.remove("shop.db*")
+		db, err := store.Open(o.Context(), o.db, store.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = db.Update(o.Context(), func(tx *store.Tx) error { return tx.NameShop(lost.Shop, "start") })
 		if err := errors.Join(err, db.Close()); err != nil {
 			t.Fatal(err)
 		}
