@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"os"
@@ -95,6 +96,29 @@ func TestADiskFillsUpWhileTheShopRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.awaits("/readyz", `"ready":true`)
+	b.sells()
+	b.switchOff(false)
+}
+
+func TestASpoiltFileOnAFullDisk(t *testing.T) {
+	testrun.Slow(t, "starts a server three times")
+	dir := smallDisk(t, 64)
+	if dir == "" {
+		return
+	}
+	b := newScreenless(t, must(os.MkdirTemp(dir, ""))(t))
+	b.switchOff(false)
+	if err := errors.Join(zeroPages(b.shop.file, 0, 1), fillToTheBrim(dir)); err != nil {
+		t.Fatal(err)
+	}
+	b.start()
+	b.reads(b.get("/"), "file is damaged")
+	b.upload("/code", "keyfile", []byte(b.key))
+	b.reads(b.post("/restore/act", "do=anew&sure=yes&"+ownersLogin), "too little room")
+	if err := os.Remove(fillerIn(dir)); err != nil {
+		t.Fatal(err)
+	}
+	b.reads(b.post("/restore/act", "do=anew&sure=yes&"+ownersLogin), "begins anew")
 	b.sells()
 	b.switchOff(false)
 }

@@ -41,7 +41,7 @@ func (p *person) restore(backup string) {
 	p.t.Helper()
 	p.must(p.t, chromedp.SetUploadFiles("#file", []string{backup}, chromedp.ByQuery))
 	p.tap("Abrir el respaldo", "Lo que contiene este respaldo")
-	p.tap("El equipo anterior está apagado", "La tienda está de vuelta")
+	p.tap("Solo este equipo la tiene", "La tienda está de vuelta")
 }
 
 func (p *person) beginAnew() {
@@ -67,6 +67,7 @@ func (p *person) sellAtTheTill(base string, newShop bool) {
 	if newShop { // the restored one has sold, so its drawer is open
 		n.touch("#offer-float button", "Sin fondo")
 	}
+	n.hasTotal("35.00", 1)
 	n.touch("#pay", "")
 	n.sees("#payment")
 	n.touch("button.primary", "")

@@ -196,7 +196,7 @@ var allowed = map[string]map[string]string{
 		"Undo: os.Remove(name)":                               "the companions of a restored file that no process serves",
 		"Undo: os.Remove(s.File)":                             "that file",
 		"setAside: os.Link(s.File, s.Kept)":                   "a file that checkVacant found unused",
-		"Put: os.Remove(name)":                                "the files beside it",
+		"removeAll: os.Remove(name)":                          "the files beside it",
 		`putBack: os.Remove(s.Kept + "-shm")`:                 "beside remains that no process has open",
 		"served: flock.New(name, flock.SetFlag(os.O_RDONLY))": "a relay's lock file",
 	},

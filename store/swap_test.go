@@ -64,6 +64,22 @@ func TestRestoreKeepsAllRemains(t *testing.T) {
 	}
 }
 
+// The rename fails here, as if a kill had come with it.
+func TestTheLockOfACrashGoesBeforeTheNewFileComes(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	path := crashed(t, openNew(t))
+	lock := path + ".relay-1.lock"
+	noError(t, os.WriteFile(lock, nil, 0o600))
+	swap, err := SwapAt(path)
+	noError(t, err)
+	if err := swap.Put(t.Context(), path+".missing"); !errors.Is(err, os.ErrNotExist) {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(lock); err == nil {
+		t.Error("the lock is still there")
+	}
+}
+
 func TestWholeFileWithItsWALIsReplacedOnlyOnRequest(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	db := openNew(t)

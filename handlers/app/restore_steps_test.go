@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 )
 
 // openCounter serves a shop with a till, one article of which it has 100, and a customer with credit.
@@ -28,14 +29,15 @@ func TestCounterIsLedThroughItsSteps(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		old, o := newBox().atTheBox(), newBox().atTheBox()
 		old.openCounter()
-		saved := old.backUp()
+		time.Sleep(3 * time.Hour)
+		saved, savedAt := old.backUp(), old.env.Now()
 		old.stop()
 		// Lost with the disk: 5 on account, 2 for cash, and a payment of 30. The drawer holds 570, and the shelf 93.
 		o.serve()
 		page := o.act(o.upload(saved.whole, saved.key), "restore")
 		page.has("does not know what happened in this time", `href="/till"`, `href="/till/drawer"`, "/articles/stock?kind=counted").lacks("old orders", "/restore/caught-up")
 		o.get("/").has("Steps left to put that right: 5").lacks("orders since then")
-		o.run("doctor").has("the steps are under Attention").lacks("senders")
+		o.run("doctor").has("the steps are under Attention", "from "+savedAt.UTC().Format("2006-01-02T15:")).lacks("senders")
 
 		gap := page.value("gap")
 		o.post("/restore/step", "gap="+gap+"&done=orders").has("400")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"mime/multipart"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -73,6 +74,7 @@ func TestSpoiltFileIsToldAndAlerted(t *testing.T) {
 		o.page("/readyz").has("503", "shop.db is damaged")
 		o.offer("/webhooks/orders", "ORD-3").has("503")
 		o.post("/backups/download", "").has("503")
+		o.get("/till").has("503", "Nothing can be sold")
 		o.run("code").has("-")
 		if sent := o.requests(); sent != "127.0.0.1:9001 /alerts" || o.refunds.Load() > 1 {
 			t.Errorf("%d refunds, and the alerts %q", o.refunds.Load(), sent)
@@ -97,6 +99,22 @@ func TestDamageWhileRunningLeadsToTheSamePage(t *testing.T) {
 		o.get("/").has("The shop&#39;s file is damaged", "Begin anew")
 		o.post("/restore/act", newOwner).has("begins anew")
 		o.offer("/webhooks/orders", "ORD-3").has("200")
+	})
+}
+
+func TestDamageThatOnlyABackupReadsLeadsThereToo(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		o, stick := newBox().atTheBox(), t.TempDir()
+		o.trade()
+		o.exec(`CREATE TABLE bulk AS SELECT zeroblob(5000000)`) // too large for a start to read
+		o.serve()
+		o.post("/backups/stick", "folder="+url.QueryEscape(stick)).has("A backup was written")
+		o.stop()
+		o.spoil("bulk")
+		o.serve()
+		o.offer("/webhooks/orders", "ORD-3").has("200")
+		time.Sleep(20 * time.Minute)
+		o.get("/").has("The shop&#39;s file is damaged", stick)
 	})
 }
 

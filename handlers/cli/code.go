@@ -52,13 +52,16 @@ func (c *codeCmd) Run(s *session) error {
 
 // check says why there is no code that works. Beside a lost database there is no shop to ask.
 func (c *codeCmd) check(s *session, code string) (err error) {
-	if code != "" && c.isHarmed(s) {
+	harmed := c.isHarmed(s)
+	if harmed && code != "" {
 		return nil
 	}
 	if exists(c.DB) || store.IsURL(c.DB) {
 		err = s.view(c.DB, "", access.CodeBarred)
 	}
 	switch {
+	case harmed && errors.Is(err, store.ErrRefused):
+		return fmt.Errorf("%w; a server that can't write beside that file has the code in its log", err)
 	case errors.Is(err, access.ErrCodeUsed):
 		return fmt.Errorf("%w: log in, or set a new password with `comanda passwd NAME`", err)
 	case errors.Is(err, access.ErrNotEmpty):

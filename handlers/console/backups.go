@@ -197,7 +197,7 @@ type toBrowser struct {
 	left    int64 // bytes
 }
 
-// lastByteWaits is the time in which a browser that has left is noticed. The network's buffers take a small backup whole,
+// lastByteWaits is the time in which a browser that has left is noticed. The network's buffers take the end of a backup,
 // so no write would fail.
 const lastByteWaits = time.Second
 

@@ -37,6 +37,7 @@ type codeSheet struct {
 	Loss     *recovery.Loss // why a shop that was set up asks for a code, or nil
 	TakesKey bool           // the recovery key does as well
 	ByKey    bool           // the last try was one
+	TypedKey string         // of that try, so that one wrong character can be mended
 }
 
 func (c *Console) newCodeSheet() codeSheet {
@@ -72,6 +73,7 @@ func (v *visit) tryCode(s *codeSheet) (key string, err error) {
 	s.ByKey = s.TakesKey && strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/")
 	if s.ByKey {
 		text := v.recoveryKey()
+		s.TypedKey = r.PostForm.Get("key")
 		return c.gate.GiveProof(r, func() bool { return c.opt.Recovery.IsOwnersKey(text) })
 	}
 	f, err := v.form()

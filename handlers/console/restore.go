@@ -44,7 +44,10 @@ type restoreSheet struct {
 }
 
 // HasShop reports whether the box has a shop of its own, and more than trials.
-func (s restoreSheet) HasShop() bool { return s.Here.Matters || s.Here.Traded }
+func (s *restoreSheet) HasShop() bool { return s.Here.Matters || s.Here.Traded }
+
+// OwnBox reports whether the opened backup's shop has run on this very box.
+func (s *restoreSheet) OwnBox() bool { return (s.Loss != nil || s.HasShop()) && !s.OtherShop() }
 
 // Opened reports whether there is a backup to decide on.
 func (s *restoreSheet) Opened() bool { return s.Backup != nil && !s.Backup.Sealed() }

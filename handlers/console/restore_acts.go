@@ -147,12 +147,13 @@ func (v *visit) tellOutcome(o *recovery.Outcome) error {
 	}
 	you := access.VisitorOf(v.Context).Account
 	note(you != "", "restore.note.you", "Name", you)
-	note(o.Access.Changes > 0, "restore.note.access_kept")
+	someRevived := len(o.Access.Users)+len(o.Access.Tokens) > 0 // the page Attention lists them
+	note(o.Access.Changes > 0 && !someRevived, "restore.note.access_kept")
 	note(o.Access.NewerKey, "restore.note.key_kept")
 	note(o.Replaced != "", "restore.note.replaced", "File", filepath.Base(o.Replaced))
 	note(o.Forgotten > 0, "restore.note.forgotten", "N", o.Forgotten)
 	note(len(o.Closed) > 0, "restore.note.closed", "N", len(o.Closed), "Sums", l.sums(o.Closed))
-	note(o.Unread != "", "restore.note.unread")
+	note(o.Unread != "" && !o.OnlyTill, "restore.note.unread")
 	note(settingsAside, "restore.note.without."+o.Without, "File", o.Settings)
 	done.Notes = append(done.Notes, o.Problems...)
 	note(len(o.LeftOut) > 0, "restore.note.left_out", "Names", strings.Join(o.LeftOut, ", "))

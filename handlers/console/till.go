@@ -35,6 +35,9 @@ type tillSheet struct {
 }
 
 func (c *Console) tillPage(v *visit, name, title string) error {
+	if loss, looking := c.opt.Recovery.State(); loss != nil && !looking {
+		return refusal{http.StatusServiceUnavailable, "loss.no_till", ""}
+	}
 	s := tillSheet{Words: tillWords()[v.lang.code], Zone: c.opt.Zone.String()}
 	if _, err := time.LoadLocation(s.Zone); err != nil || s.Zone == "Local" || s.Zone == "" {
 		_, seconds := c.opt.DB.Now().In(c.opt.Zone).Zone()

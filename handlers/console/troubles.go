@@ -26,6 +26,9 @@ func (c *Console) serverTroubles() trouble.List {
 func (l *language) troubleSentences(troubles trouble.List) (all []sentence) {
 	for _, t := range troubles {
 		line := sentence{Level: "warn", Link: "/truth"}
+		if t.Code == trouble.StickFailed || t.Code == trouble.StickStuck {
+			line.Link = backupsPath
+		}
 		if t.Level >= trouble.Fault {
 			line.Level = "bad"
 		}

@@ -41,7 +41,7 @@ func (listen Listen) Limited(addr string, among int) (l net.Listener, base strin
 
 func (listen Listen) open(addr string) (net.Listener, error) {
 	if listen == nil {
-		listen = func(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
+		listen = listenOnSystem
 	}
 	l, err := listen(addr)
 	switch {

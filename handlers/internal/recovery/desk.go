@@ -216,6 +216,7 @@ func (d *Desk) Look(b *Backup, users []store.Account, visitor store.NewSession) 
 			return err
 		}
 		d.mu.Lock()
+		d.dropStandIn()
 		d.standIn, d.looking = &s, true
 		d.mu.Unlock()
 		if _, err := store.Restore(ctx, store.RestoreRequest{From: b.copy.Database(), To: s.File, Hold: true, Who: visitor.Who}, d.Disk); err != nil {
@@ -236,8 +237,11 @@ func (d *Desk) Leave() Step {
 	return Step{Do: func(context.Context) error { d.stopLooking(); return nil }, Ended: func(error) { d.Release() }}
 }
 
+// stopLooking leaves the empty stand-in of a loss alone, so that a visitor whose step fails is still let in and told why.
 func (d *Desk) stopLooking() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.dropStandIn()
+	if d.looking {
+		d.dropStandIn()
+	}
 }

@@ -54,11 +54,15 @@ func (b *Backup) remove() {
 	}
 }
 
-// Find lists the backups in the backup folder, beside the database and on mounted sticks, newest first. It leaves out
+// Find lists the backups in the backup folder, beside the database, on its own stick and on mounted ones, newest first. It leaves out
 // the empty file that a restore has replaced on a new box, and remains that can't be read.
 func (d *Desk) Find(ctx context.Context) []Found {
 	c := d.settings()
 	folders := append(withChildren(c.Backup.Dir), filepath.Dir(d.file))
+	if Managed(c) {
+		kept, _ := whole.ReadKept(c.Line().File.Path) // without it the mounted sticks are left
+		folders = append(folders, kept.Stick)
+	}
 	for _, stick := range store.RemovableDisks(filepath.Dir(d.file)) {
 		folders = append(folders, withChildren(stick)...)
 	}

@@ -26,7 +26,25 @@ func (d *Desk) Prepare(ctx context.Context, c settings.ServeConfig) error {
 			store.RemoveAbandoned(place)
 		}
 	}
-	return d.note(ctx, d.findLoss(ctx))
+	loss := d.findLoss(ctx)
+	if loss == nil && Managed(c) {
+		loss = lossOfRoom(d.file)
+	}
+	return d.note(ctx, loss)
+}
+
+// lossOfRoom is the loss of a file whose disk is full although the ballast was given up. A start may still succeed there,
+// and no login after it.
+func lossOfRoom(db string) *Loss {
+	if _, err := os.Stat(db); err != nil {
+		return nil
+	}
+	ballast, err := os.Stat(db + ballastSuffix)
+	hasBallast := err == nil && ballast.Size() > 0
+	if hasBallast || DiskRefuses(db) != DiskFull {
+		return nil
+	}
+	return &Loss{Kind: DiskFull, File: db}
 }
 
 // places are the folders in which a stand-in may lie, beginning with that of the database. It needs mu.

@@ -165,7 +165,13 @@ func (k *Keeper) take(ctx context.Context, r Record) (*Copy, error) {
 	if err := k.db.CheckPath(); err != nil {
 		return nil, err
 	}
-	return Take(ctx, k.file, k.line, k.disk)
+	c, err := Take(ctx, k.file, k.line, k.disk)
+	blamesFile := errors.Is(err, store.ErrDamaged) || store.IsDamage(err)
+	if blamesFile && k.ofFile == nil && k.db.Damage() == nil { // or the shop would trade on, and no backup would have it
+		_, _ = k.db.CheckFile(ctx, true) // it marks the file, or mends an index
+		k.db.Jobs().Changed()
+	}
+	return c, err
 }
 
 // Download writes a backup to the writer that begin returns. One that a browser on the box itself has asked for is

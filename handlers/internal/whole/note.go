@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/config"
+	"comanda/schema/translate"
 )
 
 // stickNote is what a shop remembers of its stick. It lies in a file beside the database, and not in it: a backup then
@@ -51,6 +52,14 @@ func failureOf(err error) stickFailure {
 }
 
 func (f stickFailure) Error() string { return f.Text }
+
+// In says a known failure in a shop's words, without the system's.
+func (f stickFailure) In(lang string) string {
+	if known := f.Unwrap(); known != nil && lang != "en" {
+		return translate.In(known, lang)
+	}
+	return f.Text
+}
 
 func (f stickFailure) Unwrap() error { return failureKinds[f.Kind] }
 

@@ -12,14 +12,15 @@ import (
 	"syscall"
 	"time"
 
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
 // The faults of a stick. Its newest backup stays as it is.
 var (
-	ErrStickGone   = errors.New("the stick is not there: plug it in")
-	ErrStickFull   = errors.New("the stick is full: delete something from it, or take a larger one")
-	ErrStickLocked = errors.New("comanda may not write to the stick: mount it for comanda's user, or take another")
+	ErrStickGone   = translate.Errorf("the stick is not there: plug it in")
+	ErrStickFull   = translate.Errorf("the stick is full: delete something from it, or take a larger one")
+	ErrStickLocked = translate.Errorf("comanda may not write to the stick: mount it for comanda's user, or take another")
 	ErrNoFolder    = errors.New("there is no such folder: give its whole path, such as /media/stick")
 	// ErrFlawed says that a backup was written, and lacks something.
 	ErrFlawed = errors.New("the backup was written, but it is not whole")

@@ -187,6 +187,9 @@ func TestAPulledStick(t *testing.T) {
 	s.fails(ErrStickGone)
 	s.start()
 	s.fails(ErrStickGone)
+	if said := s.TroubleList()[0].In("es"); !strings.HasSuffix(said, "conéctela") {
+		t.Errorf("in Spanish: %s", said)
+	}
 	s.turn(t.Context(), wake.Start)
 	if exists(s.folder) {
 		t.Fatal("the folder was made anew, on the shop's own disk")

@@ -64,14 +64,20 @@ func (s Swap) Put(ctx context.Context, finished string) error {
 	if err := s.setAside(); err != nil {
 		return errors.Join(err, s.putBack())
 	}
+	// After a kill they would tell the new file that it lacks the old one's commits, so they go before it comes.
+	removeAll(outbox.LocksBeside(s.File))
 	if err := renameSynced(finished, s.File); err != nil {
 		_, unsettled := s.Settle()
 		return errors.Join(err, unsettled)
 	}
-	for _, name := range append(engine.Companions(s.File), outbox.LocksBeside(s.File)...) { // they speak of the old file
-		_ = os.Remove(name)
-	}
+	removeAll(engine.Companions(s.File)) // they speak of the old file
 	return nil
+}
+
+func removeAll(names []string) {
+	for _, name := range names {
+		_ = os.Remove(name) // most are not there
+	}
 }
 
 // setAside gives a lone file a second name: if a kill left the path empty, the next start might make a new file that knows

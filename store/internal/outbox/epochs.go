@@ -40,10 +40,11 @@ func (e Epoch) Words() string {
 }
 
 // SQLEpoch is the query of Tx.Epoch.
-const SQLEpoch = `SELECT id, cause, (SELECT min(known_at) FROM epochs AS together WHERE together.caught_up_seq IS NOT DISTINCT FROM epochs.caught_up_seq),
-	began_at, caught_up_seq IS NOT NULL FROM epochs ORDER BY id DESC LIMIT 1`
+const SQLEpoch = `SELECT id, cause, (SELECT known_at FROM epochs AS together WHERE together.caught_up_seq IS NOT DISTINCT FROM epochs.caught_up_seq
+	ORDER BY together.id LIMIT 1), began_at, caught_up_seq IS NOT NULL FROM epochs ORDER BY id DESC LIMIT 1`
 
-// Epoch returns the latest epoch. Its gap includes those of earlier epochs that are still open, or were closed with it.
+// Epoch returns the latest epoch. Its gap includes those of earlier epochs that are still open, or were closed with it. It
+// begins with the first of them: a restore knows when its backup was made, and the adoption after it only guesses.
 func (tx *Tx) Epoch() (e Epoch, err error) {
 	_, err = tx.sql.Find(SQLEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp)
 	return e, err

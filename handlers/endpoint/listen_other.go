@@ -1,0 +1,7 @@
+//go:build !linux
+
+package endpoint
+
+import "net"
+
+func listenOnSystem(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
