@@ -96,6 +96,7 @@ func TestADiskFillsUpWhileTheShopRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.awaits("/readyz", `"ready":true`)
+	b.post("/login", login)
 	b.sells()
 	b.switchOff(false)
 }
@@ -114,7 +115,7 @@ func TestASpoiltFileOnAFullDisk(t *testing.T) {
 	b.start()
 	b.reads(b.get("/"), "file is damaged")
 	b.upload("/code", "keyfile", []byte(b.key))
-	b.reads(b.post("/restore/act", "do=anew&sure=yes&"+ownersLogin), "too little room")
+	b.reads(b.post("/restore/act", "do=anew&sure=yes&"+ownersLogin), "full or read-only")
 	if err := os.Remove(fillerIn(dir)); err != nil {
 		t.Fatal(err)
 	}

@@ -79,6 +79,8 @@ func (v *visit) planAnew(s restoreSheet, f url.Values, done *flash) (step recove
 		return step, recovery.ErrChanged
 	case f.Get("sure") == "":
 		return step, accessFault("restore.fault.unsure")
+	case recovery.DiskRefuses(s.Loss.File) != "": // now, while the visitor still has the cookie by which to read it
+		return step, accessFault("restore.fault.no_write")
 	}
 	visitor, err := v.wayIn(s, f)
 	desk := v.console.opt.Recovery
