@@ -43,7 +43,9 @@ func BenchmarkSaleDuringBackups(b *testing.B) {
 	defer db.Close()
 	k := NewKeeper(db, nil, 1, store.Options{})
 	check(k.SetKey(b.Context(), publicKey, "test"))
-	check(k.Choose(b.Context(), b.TempDir(), "test"))
+	stick := must(os.MkdirTemp("/dev/shm", "comanda-stick-")) // on the shop's own disk, a sale would wait for the backup's sync
+	defer os.RemoveAll(stick)
+	check(k.Choose(b.Context(), stick, "test"))
 	ctx, stop := context.WithCancel(b.Context())
 	var writing sync.WaitGroup
 	backups := 0
