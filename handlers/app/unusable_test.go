@@ -351,7 +351,7 @@ func TestARestoreRefundsNobodyForALostLimit(t *testing.T) {
 		o.command("credit", "set", "C", "100", "MXN")
 		time.Sleep(time.Minute)
 		o.run("targets list").lacks("paused")
-		o.act(o.upload(saved.whole, saved.key), "restore").has("The shop is back")
+		o.act(o.upload(saved.whole, saved.key), "restore").has("The shop is back", "Enter your credit limits again")
 		o.run("targets list").has("paused")
 		o.command("targets", "resume", "refund")
 		time.Sleep(time.Minute)

@@ -83,7 +83,9 @@ func (c *backupCmd) recoveryKey(s *session, opt store.Options) (public string, e
 		return "", fmt.Errorf("save the recovery key: %w", err)
 	}
 	err = s.withFile(c.DB, func(db *store.DB) error { return whole.NewKeeper(db, line, 1, opt).SetKey(s.ctx, public, who()) })
-	if err != nil {
+	if errors.Is(err, whole.ErrOldKeyKept) {
+		fmt.Fprintln(s.program.Stderr, s.show(err.Error()))
+	} else if err != nil {
 		fmt.Fprintln(s.program.Stderr, "the new key opens this backup, but the shop could not record it for later ones:", s.show(err.Error()))
 	}
 	return public, nil

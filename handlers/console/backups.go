@@ -124,6 +124,7 @@ var backupFaults = []struct {
 	{whole.ErrStickLocked, "backups.fault.locked"},
 	{whole.ErrNoFolder, "backups.fault.no_folder"},
 	{whole.ErrUnsaved, "backups.fault.unsaved"},
+	{whole.ErrOldKeyKept, "backups.fault.old_key"},
 	{whole.ErrBusy, "backups.fault.busy"},
 	{whole.ErrKeyless, "backups.fault.keyless"},
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -152,6 +153,7 @@ func (v *visit) tellOutcome(o *recovery.Outcome) error {
 	someRevived := len(o.Access.Users)+len(o.Access.Tokens) > 0 // the page Attention lists them
 	note(o.Access.Changes > 0 && !someRevived, "restore.note.access_kept")
 	note(o.Access.NewerKey, "restore.note.key_kept")
+	note(v.refundsArePaused(), "loss.note.paused")
 	note(o.Replaced != "", "restore.note.replaced", "File", filepath.Base(o.Replaced))
 	note(o.Forgotten > 0, "restore.note.forgotten", "N", o.Forgotten)
 	note(len(o.Closed) > 0, "restore.note.closed", "N", len(o.Closed), "Sums", l.sums(o.Closed))
@@ -161,6 +163,15 @@ func (v *visit) tellOutcome(o *recovery.Outcome) error {
 	note(len(o.LeftOut) > 0, "restore.note.left_out", "Names", strings.Join(o.LeftOut, ", "))
 	note(len(o.Senders) > 0, "restore.note.senders", "Names", strings.Join(o.Senders, ", "))
 	return v.tell("/attention", done)
+}
+
+// refundsArePaused is false if the file can't be read, which the next page tells.
+func (v *visit) refundsArePaused() bool {
+	var targets []store.Target
+	_ = v.view(func(tx *store.Tx) (err error) { targets, err = tx.Targets(); return err })
+	return slices.ContainsFunc(targets, func(t store.Target) bool {
+		return t.Name == store.LedgerRefund && t.Paused != nil && *t.Paused == "operator"
+	})
 }
 
 // inUse names the program that holds the file, as far as the system tells it.

@@ -38,7 +38,9 @@ func InheritGuards(ctx context.Context, db *store.DB, c settings.ServeConfig) er
 	}
 	lostItsLimits := !isAnother && epoch.Open() && !own.CreditLimits
 	if lostItsLimits && kept.needsLimits(c) {
-		return db.Update(ctx, Guards{Paused: []string{store.LedgerRefund}}.apply)
+		return db.Update(ctx, func(tx *store.Tx) error {
+			return tx.PauseTarget(store.LedgerRefund, byGuards, "the backup has no credit limits")
+		})
 	}
 	return nil
 }

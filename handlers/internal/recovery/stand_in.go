@@ -28,20 +28,20 @@ func (d *Desk) Prepare(ctx context.Context, c settings.ServeConfig) error {
 	}
 	loss := d.findLoss(ctx)
 	if loss == nil && Managed(c) {
-		loss = lossOfRoom(d.file)
+		loss = lossOfRoom(ctx, d.file)
 	}
 	return d.note(ctx, loss)
 }
 
 // lossOfRoom is the loss of a file whose disk is full although the ballast was given up. A start may still succeed there,
 // and no login after it.
-func lossOfRoom(db string) *Loss {
-	if _, err := os.Stat(db); err != nil {
-		return nil
-	}
+func lossOfRoom(ctx context.Context, db string) *Loss {
 	ballast, err := os.Stat(db + ballastSuffix)
 	hasBallast := err == nil && ballast.Size() > 0
 	if hasBallast || DiskRefuses(db) != DiskFull {
+		return nil
+	}
+	if store.ConditionOf(ctx, db, false) != store.FileSound { // opening says what else is wrong with it
 		return nil
 	}
 	return &Loss{Kind: DiskFull, File: db}

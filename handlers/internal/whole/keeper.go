@@ -21,6 +21,9 @@ var ErrBusy = errors.New("another backup is being made: try again when it has en
 // ErrUnsaved says that the shop's disk did not take a change, which holds until the server stops.
 var ErrUnsaved = errors.New("the shop's disk did not take the change")
 
+// ErrOldKeyKept says that a new recovery key could not be written beside the settings.
+var ErrOldKeyKept = errors.New("the new key opens all further backups, but the old one is still beside the settings, and lets in after a loss")
+
 // Keeper makes the whole backups of a running shop. They need no write to the shop's disk: what that does not take of
 // their record is held in memory.
 type Keeper struct {
@@ -145,14 +148,14 @@ func (k *Keeper) keepBeside(ctx context.Context) error {
 	return r.keepBeside(k.line)
 }
 
-// SetKey brings a recovery key into force, also if it returns ErrUnsaved. The stick gets a backup for it at once.
+// SetKey brings a recovery key into force, also if it returns ErrUnsaved or ErrOldKeyKept. The stick gets a backup for it at once.
 func (k *Keeper) SetKey(ctx context.Context, public, who string) error {
 	defer k.schedule.Ring()
 	_ = k.Recall(ctx) // a command may be the first to open a restored database, whose stick must not replace a newer one
 	err := k.log(ctx, madeKey(who, public))
 	unkept := k.keepBeside(ctx)
 	if stale := keptFor(k.line).Key; stale != "" && stale != public { // it would let in after a loss
-		return errors.Join(err, fmt.Errorf("%w: %v", ErrUnsaved, unkept))
+		return errors.Join(err, fmt.Errorf("%w: %v", ErrOldKeyKept, unkept))
 	}
 	return err // the next start writes it beside the settings, if that has failed
 }

@@ -76,7 +76,7 @@ func onlyTrials(ctx context.Context, path, copy string) bool {
 	return unread == nil && err == nil && !old.Traded && old.Shop != now.Shop
 }
 
-// Matters is Glance.Matters of the open file.
+// Matters reports whether the open file has a real target or a till.
 func (tx *Tx) Matters() (matters bool, err error) {
 	if _, err = tx.sql.Find(sqlHasRealTarget, nil, &matters); err == nil && !matters {
 		_, err = tx.sql.Find(SQLUsesTill, nil, &matters)

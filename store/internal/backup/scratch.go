@@ -77,7 +77,10 @@ func (s Scratch) mustStay() bool {
 	if err != nil {
 		return true
 	}
-	if !st.IsDir() { // in a shared folder, a link may lead anywhere
+	// In a shared folder another user may have made it. A link may lead anywhere, and opening a pipe never ends.
+	lock, err := os.Lstat(s.lock.Path())
+	hasOddLock := err == nil && !lock.Mode().IsRegular()
+	if !st.IsDir() || hasOddLock {
 		return true
 	}
 	entries, _ := os.ReadDir(s.dir) // one that can't be read goes by its age

@@ -64,7 +64,8 @@ func (s Swap) Put(ctx context.Context, finished string) error {
 	if err := s.setAside(); err != nil {
 		return errors.Join(err, s.putBack())
 	}
-	// After a kill they would tell the new file that it lacks the old one's commits, so they go before it comes.
+	// After a kill they would tell the new file that it lacks the old one's commits, so they go before it comes. An old
+	// file that is put back has no witness of its crash then.
 	removeAll(outbox.LocksBeside(s.File))
 	if err := renameSynced(finished, s.File); err != nil {
 		_, unsettled := s.Settle()
