@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -130,18 +131,30 @@ func (b *browser) click(t *testing.T, selector string) {
 // eval runs an expression in the page.
 func (b *browser) eval(t *testing.T, expression string, into any) {
 	t.Helper()
-	b.must(t, chromedp.Evaluate(expression, into, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) }))
+	b.must(t, evaluate(expression, into))
 }
 
-// until waits for an expression to be true.
+func evaluate(expression string, into any) chromedp.Action {
+	return chromedp.Evaluate(expression, into, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) })
+}
+
+// until waits for an expression to be true. One that throws is asked again, since a page that is still loading lacks its
+// elements.
 func (b *browser) until(t *testing.T, what, expression string) {
 	t.Helper()
 	page := func() (text string) {
+		b.eval(t, expression, new(bool)) // it tells of an exception that has stayed
 		b.eval(t, "document.body.innerText", &text)
 		return "the page says:\n" + text
 	}
 	testrun.Wait{Every: 50 * time.Millisecond, Seen: page}.Await(t, what, func() (yes bool) {
-		b.eval(t, expression, &yes)
+		b.must(t, chromedp.ActionFunc(func(ctx context.Context) error {
+			err := evaluate(expression, &yes).Do(ctx)
+			if errors.As(err, new(*runtime.ExceptionDetails)) {
+				return nil
+			}
+			return err
+		}))
 		return yes
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -77,8 +78,10 @@ func TestDrill(t *testing.T) {
 
 func nothingLeft(t *testing.T, file string) {
 	t.Helper()
+	name := filepath.Base(file)
+	ofTheServer := []string{name, name + ".ballast", strings.TrimSuffix(name, ".db") + ".toml.guards.json"}
 	for _, e := range must(os.ReadDir(filepath.Dir(file)))(t) {
-		if e.Name() != filepath.Base(file) && e.Name() != filepath.Base(file)+".ballast" {
+		if !slices.Contains(ofTheServer, e.Name()) {
 			t.Errorf("%s is left beside the file", e.Name())
 		}
 	}
