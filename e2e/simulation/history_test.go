@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"net/url"
 	"sync"
 	"time"
 )
@@ -24,6 +25,7 @@ func newHistory(dir string, trace io.Writer) *history {
 
 func (h *history) exchange(with, request string, body []byte, outcome string, answer []byte) {
 	line := bytes.ReplaceAll(fmt.Appendf(nil, "%s %s: %s %s => %s %s\n", stamp(), with, request, body, outcome, bytes.TrimSpace(answer)), h.dir, nil)
+	line = bytes.ReplaceAll(line, []byte(url.QueryEscape(string(h.dir))), nil) // as a form has it
 	h.Lock()
 	h.sum.Write(line)
 	h.Unlock()
