@@ -62,7 +62,7 @@ func (w *walk) drawList(rows int) articleList {
 
 // importList is often cut off, and then repeated.
 func (w *walk) importList() bool {
-	if w.box.impaired() {
+	if w.box.impaired() || !w.box.machine.On() { // a list that is saved without power is gone when that returns
 		return false
 	}
 	rows := oneOf(w, shortList, shortList, longList)
