@@ -118,6 +118,9 @@ func TestRefusalNamesTheProgram(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux tells a program's name")
 	}
+	if _, err := exec.LookPath("sqlite3"); err != nil {
+		t.Skip("sqlite3 is not installed")
+	}
 	db := openNew(t)
 	good := backupOf(t, db).File
 	put(t, db, "test", 3)
