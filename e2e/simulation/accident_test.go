@@ -10,12 +10,8 @@ import (
 	"time"
 )
 
-// mostLost is how much of its till's trade a dead disk may cost a shop that has a stick. The program gets a few seconds more
-// for looking at its clock.
-const (
-	mostLost = 15 * time.Minute
-	lostLate = 10 * time.Second
-)
+// mostLost is how much of its till's trade a dead disk may cost a shop that has a stick.
+const mostLost = 15 * time.Minute
 
 // The accidents that leave something of the file. Each comes after a stop or after a power cut.
 var fileAccidents = []string{"gone", "empty", "cut", "spoilt"}
@@ -84,7 +80,7 @@ var tradeSteps = []step{
 func (w *walk) judgeLostTrade(lost time.Duration) {
 	w.counts.Lost = append(w.counts.Lost, lost)
 	w.tellTill("an accident strikes, and the newest whole backup lacks %v of trade", lost)
-	if lost > mostLost+lostLate {
+	if lost > mostLost {
 		w.breaks(losesTrade, "the stick's newest backup lacks the deeds of %v", lost.Round(time.Second))
 	}
 }
