@@ -20,8 +20,8 @@ func (a *Appliance) isHostedFile() bool {
 	return s != nil && s.host != nil && restores(s.config) && len(a.standIn) == 0
 }
 
-// watchFile restarts the server once its file is found damaged, or its disk takes no write, so that nobody could log in. A
-// disk that fills up is left to the ballast for as long as the room of that lasts.
+// watchFile restarts the server once its file is found damaged, or its disk takes no write and so no login. On a disk that
+// fills up, the server goes on for as long as the ballast's room lasts.
 func (a *Appliance) watchFile(ctx context.Context) {
 	if !recovery.Managed(a.server.config) {
 		return

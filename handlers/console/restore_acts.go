@@ -80,7 +80,7 @@ func (v *visit) planAnew(s restoreSheet, f url.Values, done *flash) (step recove
 		return step, recovery.ErrChanged
 	case f.Get("sure") == "":
 		return step, accessFault("restore.fault.unsure")
-	case recovery.DiskRefuses(s.Loss.File) != "": // now, while the visitor still has the cookie by which to read it
+	case recovery.DiskRefuses(s.Loss.File) != "": // before wayIn replaces the cookie, or the visitor would not see this
 		return step, accessFault("restore.fault.no_write")
 	}
 	visitor, err := v.wayIn(s, f)

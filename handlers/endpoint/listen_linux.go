@@ -9,7 +9,7 @@ import (
 )
 
 // mostUnsent is how many bytes may wait in the kernel for a client that does not read. With its usual megabytes, the download
-// of a small backup would seem complete although nobody has taken it.
+// of a small backup would seem complete although the browser has not read it.
 const mostUnsent = 32 << 10
 
 func listenOnSystem(addr string) (net.Listener, error) {

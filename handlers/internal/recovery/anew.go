@@ -40,14 +40,14 @@ func (d *Desk) BeginAnew(visitor store.NewSession) Step {
 		},
 		Ended: func(failure error) {
 			if failure == nil {
-				d.choose(nil) // whoever has opened it was told that it replaces nothing
+				d.choose(nil) // the visitor who has opened it was told that it replaces nothing
 			}
 			d.Release()
 		},
 	}
 }
 
-// ErrBack says that the lost database can be used again, as when somebody has put it back, and was not replaced.
+// ErrBack says that the lost database can be used again, as when the owner has put it back, and was not replaced.
 var ErrBack = errors.New("the shop's file can be used again, and was not replaced")
 
 // checkStillLost comes before a step that a person has chosen because of a loss.

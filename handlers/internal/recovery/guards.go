@@ -116,7 +116,7 @@ func (g Guards) Pauses() bool { return g.RelayPaused || len(g.Paused) > 0 }
 
 const (
 	byGuards = "start"
-	// formerCashiers is a token of the role cashier that nobody has. It keeps the login at the box until the owner revokes it.
+	// formerCashiers is a token of the role cashier whose secret is thrown away. It keeps the login at the box until the owner revokes it.
 	formerCashiers = "former-cashiers"
 )
 

@@ -54,7 +54,7 @@ func ReadKept(settingsFile string) (Kept, error) {
 // and the key of a trial on a new box is younger than that of the shop which is restored over it.
 func (k Kept) hasReplaced(key string) bool { return slices.Contains(k.Former, key) }
 
-// isOf reports whether it is of the shop that has a record.
+// isOf reports whether it belongs to the shop of a record, which it does if the two have a key in common.
 func (k Kept) isOf(r Record) bool {
 	return slices.ContainsFunc(r.keys, func(key string) bool { return key == k.Key || k.hasReplaced(key) })
 }

@@ -64,8 +64,8 @@ func (s Swap) Put(ctx context.Context, finished string) error {
 	if err := s.setAside(); err != nil {
 		return errors.Join(err, s.putBack())
 	}
-	// After a kill they would tell the new file that it lacks the old one's commits, so they go before it comes. An old
-	// file that is put back has no witness of its crash then.
+	// The lock files of a crash say how many commits the file must have. They go before the new file comes, or a kill would
+	// leave it calling itself damaged. If the old file is put back, it can no longer be checked against them.
 	removeAll(outbox.LocksBeside(s.File))
 	if err := renameSynced(finished, s.File); err != nil {
 		_, unsettled := s.Settle()
@@ -187,7 +187,10 @@ func served(path string) bool {
 		lock := flock.New(name, flock.SetFlag(os.O_RDONLY))
 		free, err := lock.TryRLock()
 		_ = lock.Close()
-		if err == nil && !free {
+		if err != nil { // CheckUnused has asked SQLite's own locks
+			continue
+		}
+		if !free {
 			return true
 		}
 	}

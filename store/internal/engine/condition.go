@@ -36,11 +36,13 @@ const headerBytes = 100
 // a file that is small or marked as damaged, and with everyPage that of any file. This process must not have it open.
 func ConditionOf(ctx context.Context, path string, everyPage bool) Condition {
 	st, err := os.Stat(path)
-	missing := errors.Is(err, os.ErrNotExist)
-	if err != nil && !missing {
+	if errors.Is(err, os.ErrNotExist) {
+		return conditionOfStump(path, nil)
+	}
+	if err != nil {
 		return FileSound // opening it says why
 	}
-	if missing || st.Size() < headerBytes { // SQLite would take it for a new file, and delete the -wal
+	if st.Size() < headerBytes { // SQLite would take it for a new file, and delete the -wal
 		return conditionOfStump(path, st)
 	}
 	h, err := headerOf(ctx, path)
