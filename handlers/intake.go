@@ -172,7 +172,7 @@ func (s *Server) verify(c echo.Context, g *intake, body []byte, from triage.Arri
 	case !g.sender.asksForSignature() && s.gate.BarsUnsigned(c.Request()):
 		return unsigned(errNeverOpened)
 	case !g.sender.asksForSignature() && g.sender.Name == "" && s.opt.NoUnsigned:
-		return unsigned(errNoSecret)
+		return refusalOfSetUpShop(c.Request())
 	case !g.sender.asksForSignature():
 		return nil
 	}
@@ -189,4 +189,14 @@ func (s *Server) verify(c echo.Context, g *intake, body []byte, from triage.Arri
 
 func unsigned(cause error) *Problem {
 	return &Problem{Status: http.StatusUnauthorized, Name: problemUnsigned, Detail: "the signature is missing or wrong", cause: cause}
+}
+
+// refusalOfSetUpShop answers an order that comes unsigned after the welcome page. At this machine that is most likely the
+// README's order, so the answer says where that still works. Other machines learn no more than of any wrong signature.
+func refusalOfSetUpShop(r *http.Request) *Problem {
+	p := unsigned(errNoSecret)
+	if access.FromHere(r) {
+		p.Detail = "this shop is set up, so it takes only signed orders: to try one out, run `comanda demo --addr 127.0.0.1:8081` and send it there"
+	}
+	return p
 }
