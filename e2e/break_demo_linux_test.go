@@ -25,22 +25,22 @@ import (
 type runningDemo struct {
 	*exec.Cmd
 	base, tmp string
+	said      string       // on its standard output, up to its address
 	log       bytes.Buffer // to be read after Wait
 }
 
-func startDemo(t *testing.T) *runningDemo {
-	d := &runningDemo{Cmd: exec.CommandContext(t.Context(), builtProgram(t), "demo"), tmp: t.TempDir()}
+func startDemo(t *testing.T, flags ...string) *runningDemo {
+	d := &runningDemo{Cmd: exec.CommandContext(t.Context(), builtProgram(t), append([]string{"demo"}, flags...)...), tmp: t.TempDir()}
 	d.Env, d.Stderr, d.SysProcAttr = append(scrubbed(), "TMPDIR="+d.tmp), &d.log, &syscall.SysProcAttr{Setpgid: true}
 	d.Cancel, d.WaitDelay = func() error { return d.Process.Signal(os.Interrupt) }, patience
 	out := must(d.StdoutPipe())(t)
 	must(0, d.Start())(t)
 	t.Cleanup(func() { _ = d.Wait() })
-	line := must(bufio.NewReader(out).ReadString('\n'))(t)
-	found := regexp.MustCompile(`Break it: (http://\S+)/break\n`).FindStringSubmatch(line)
-	if found == nil {
-		t.Fatalf("the demo's line does not name the page: %s", line)
+	lines, address := bufio.NewReader(out), regexp.MustCompile(`(http://\S+)/demo\n`)
+	for !address.MatchString(d.said) {
+		d.said += must(lines.ReadString('\n'))(t)
 	}
-	d.base = found[1]
+	d.base = address.FindStringSubmatch(d.said)[1]
 	return d
 }
 
@@ -74,20 +74,21 @@ func awaitPage(t *testing.T, url, text string) {
 func TestBreakItIsNotInAShop(t *testing.T) {
 	base := must(onMigrated(t).serve(""))(t).url
 	visitPage(t, base+"/break", "", 404)
+	visitPage(t, base+"/demo", "", 404)
 	visitPage(t, base+"/break", "do=key_off", 404)
-	if strings.Contains(visitPage(t, base+"/", "", 200), "/break") {
-		t.Error("a shop's counter leads to the game")
+	if strings.Contains(visitPage(t, base+"/", "", 200), `href="/demo"`) {
+		t.Error("a shop calls itself a sample")
 	}
 }
 
 // Only a form of the demo's own starts the game. The demo's other refunds then go to its gateway, without a warning.
 func TestBreakItInTheDemo(t *testing.T) {
-	d := startDemo(t)
+	d := startDemo(t, "--log-level", "info")
 	page := d.base + "/break"
 	visitPage(t, page, "do=key_off", 403, "Sec-Fetch-Site", "cross-site")
 	visitPage(t, page, "do=key_off", 403, "Origin", "http://other.example")
 	visitPage(t, page, "do=other", 400)
-	if !strings.Contains(visitPage(t, page+"?do=start", "", 200), `data-what="not_started"`) || strings.Contains(visitPage(t, d.base+"/", "", 200), "mode-real") {
+	if !strings.Contains(visitPage(t, page+"?do=start", "", 200), `data-what="not_started"`) {
 		t.Error("the game has started without a press")
 	}
 
@@ -98,7 +99,7 @@ func TestBreakItInTheDemo(t *testing.T) {
 	}
 	c := newClient()
 	defer c.close()
-	must(c.order(t.Context(), d.base, orderBody("EVT-1", "ORD-2041", "CUS-7", "1999.00", line{"CF-ARA-500", 11})))(t)
+	must(c.order(t.Context(), d.base, orderBody("EVT-1", "ORD-2041", "CUS-7", "2154.00", line{"CF-ARA-500", 12})))(t)
 	must(c.do(t.Context(), http.MethodPost, d.base+"/api/relay/run", ""))(t) // the demo's own relay meets the waiting refund
 	if ready := visitPage(t, d.base+"/readyz", "", 200); strings.Contains(ready, "no address") {
 		t.Errorf("the demo warns: %s", ready)
@@ -151,10 +152,10 @@ func newGamer(t *testing.T, l screen) *person {
 	b, d := newBrowser(t), startDemo(t)
 	b.lookLike(t, l)
 	b.must(t, emulation.SetTouchEmulationEnabled(true))
-	b.open(t, d.base)
+	b.open(t, d.base+"/demo")
 	t.Cleanup(func() { b.stayedHome(t, d.base) })
-	b.inFirstScreen(t, l, "counter", ".invite button")
-	b.looksRight(t, l, "break-counter")
+	b.inFirstScreen(t, l, "demo", ".ways li")
+	b.looksRight(t, l, "demo")
 	return &person{browser: b, t: t, screen: l}
 }
 

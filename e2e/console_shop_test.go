@@ -16,7 +16,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// sampleShop serves the demo's week in a zone where it is evening, so that its last hours are all of today.
+// sampleShop serves the sample week in a zone where it is evening, so that its last hours are all of today.
 func sampleShop(t *testing.T) (p *proof, base string) {
 	p = onFile(t, builtProgram(t))
 	if err := SampleWeek(t.Context(), p.file); err != nil {

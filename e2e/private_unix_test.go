@@ -150,7 +150,7 @@ func TestEverythingWrittenIsPrivate(t *testing.T) {
 			demo, tmp := sightings{}, t.TempDir()
 			cmd := command("demo")
 			cmd.Env = append(os.Environ(), "TMPDIR="+tmp)
-			demo.during(t, tmp, cmd, "sample orders are in")
+			demo.during(t, tmp, cmd, "This is a sample shop")
 			demo.judge(t, "comanda-demo-*", "comanda-demo-*/*.db", "comanda-demo-*/*.lock")
 		})
 	}

@@ -36,8 +36,8 @@ type sampleSale struct {
 	refusal          string // of the gateway or the warehouse
 }
 
-// sampleSales are a quiet week and a last hour with trouble, oldest first. They become ORD-3000 and so on.
-func sampleSales() (all []sampleSale) {
+// quietSales are a week without trouble, oldest first. They become ORD-3000 and so on.
+func quietSales() (all []sampleSale) {
 	for i := range 34 {
 		left, coffee, tea := time.Duration(34-i), 1+i*7%11, 1+i*5%9
 		s := sampleSale{ago: time.Hour + left*left*left*15*time.Second, customer: sampleCustomers[i%5].id,
@@ -45,8 +45,12 @@ func sampleSales() (all []sampleSale) {
 		s.refund = s.customer == "CUS-7" && 180*coffee+65*tea > 1000
 		all = append(all, s)
 	}
-	return append(all,
-		sampleSale{50 * time.Minute, sampleAccount, "4500.00", []line{{"CF-ARA-500", 25}}, false, ""},
+	return append(all, sampleSale{50 * time.Minute, sampleAccount, "4500.00", []line{{"CF-ARA-500", 25}}, false, ""})
+}
+
+// troubledSales are the same week, and a last hour in which orders need a person.
+func troubledSales() []sampleSale {
+	return append(quietSales(),
 		sampleSale{42 * time.Minute, "CUS-12", "5409.00", []line{{"CF-ARA-500", 28}, {"CF-DEC-250", 3}}, true, "rejected: 402 insufficient funds"},
 		sampleSale{31 * time.Minute, "CUS-7", "1800.00", []line{{"CF-ARA-500", 10}}, true, "rejected: 402 insufficient funds"},
 		sampleSale{23 * time.Minute, "CUS-9", "2460.00", []line{{"CF-DEC-250", 20}}, false, "rejected: 422 out of stock"},
@@ -55,10 +59,19 @@ func sampleSales() (all []sampleSale) {
 	)
 }
 
-// SampleWeek writes Cumbre's customers and its past week into a new file. An appliance dates orders by its own clock, so
-// the past can't be sent to it.
-func SampleWeek(ctx context.Context, file string) (err error) {
-	sales, now := sampleSales(), time.Now()
+// SampleWeek writes Cumbre's customers and its past week into a new file. Its last hour has failed refunds and other trouble.
+func SampleWeek(ctx context.Context, file string) error {
+	return writeWeek(ctx, file, troubledSales())
+}
+
+// SampleQuietWeek is SampleWeek without the trouble.
+func SampleQuietWeek(ctx context.Context, file string) error {
+	return writeWeek(ctx, file, quietSales())
+}
+
+// writeWeek writes into the file itself. An appliance dates orders by its own clock, so the past can't be sent to it.
+func writeWeek(ctx context.Context, file string, sales []sampleSale) (err error) {
+	now := time.Now()
 	var ago atomic.Int64
 	ago.Store(int64(sales[0].ago))
 	db, err := store.Open(ctx, file, store.Options{Readers: 1, Synchronous: "OFF", Now: func() time.Time { return now.Add(-time.Duration(ago.Load())) }})

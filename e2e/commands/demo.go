@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,7 +13,7 @@ import (
 	"comanda/handlers/cli"
 )
 
-// demo serves a throw-away file with sample orders, and "Break it", on a free port.
+// demo serves a throw-away file with a sample of each use, and "Break it".
 func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 	words, err := cli.Speak(c.Lang)
 	if err != nil {
@@ -28,13 +29,13 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	serve := labConfig(filepath.Join(dir, "demo.db"))
-	if err := e2e.SampleWeek(ctx, serve.DB); err != nil {
-		return err
+	serve.Addr, serve.Log = cmp.Or(c.Addr, serve.Addr), c.Log
+	for _, fill := range []func(context.Context, string) error{e2e.SampleQuietWeek, e2e.SampleArticles, sellSampleDays, addSampleTickets} {
+		if err := fill(ctx, serve.DB); err != nil {
+			return err
+		}
 	}
-	if err := e2e.SampleArticles(ctx, serve.DB); err != nil {
-		return err
-	}
-	serve.Log = c.Log
+	env.Funcs = sampleEffects() // in place of the program's own, which would be called for real
 	game := e2e.NewBreakIt(ctx, exe, serve.DB)
 	defer func() { err = errors.Join(err, game.Close()) }()
 	env.Lab = app.Lab{Sample: e2e.SampleOrder, Break: game.Game()} // and no crash point

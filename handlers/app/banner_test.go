@@ -52,7 +52,7 @@ func TestBannerOfARealShop(t *testing.T) {
 		}
 		check := func(offers bool) {
 			var text strings.Builder
-			cli.Banner(&text, a.banner(t.Context(), cli.Words{}, false))
+			cli.Banner(&text, a.banner(t.Context()))
 			if got := text.String(); strings.Contains(got, "rm -f") != offers || strings.Contains(got, "ORD-2041") != offers || !strings.Contains(got, a.URL()) || strings.Contains(got, "LAB") == c.article {
 				t.Errorf("%s, offers wanted: %v\n%s", name, offers, got)
 			}

@@ -122,8 +122,8 @@ func (e Env) relay(ctx context.Context, c settings.RelayConfig) error {
 	return a.runCommand(ctx, true)
 }
 
-// Throwaway serves a file that goes when the program stops, for a demo or a proof. It speaks to a terminal in words, and
-// to no service manager. opened is called once the server answers, and its error stops the server.
+// Throwaway serves a file that goes when the program stops, for a demo or a proof. It shows no banner, says its farewell
+// in words, and speaks to no service manager. opened is called once the server answers, and its error stops the server.
 func Throwaway(ctx context.Context, c settings.ServeConfig, env Env, words cli.Words, opened func(base string) error) error {
 	if env.process != nil {
 		env.process = &process{logsShown: env.process.logsShown}
@@ -135,7 +135,7 @@ func Throwaway(ctx context.Context, c settings.ServeConfig, env Env, words cli.W
 	if err != nil {
 		return err
 	}
-	return a.runAloud(ctx, words, true, opened)
+	return a.runAloud(ctx, words, false, opened)
 }
 
 // runCommand is runAloud for the commands serve and relay.
@@ -148,7 +148,7 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, first bool, o
 	stderr, shown := a.env.Stderr, a.server != nil && a.env.process != nil && a.env.process.logsShown
 	err := a.run(ctx, func(ctx context.Context) error {
 		if shown && first && len(a.standIn) == 0 {
-			cli.Banner(stderr, a.banner(ctx, words, opened != nil))
+			cli.Banner(stderr, a.banner(ctx))
 		}
 		if opened != nil {
 			if err := opened(a.URL()); err != nil {
@@ -173,7 +173,7 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, first bool, o
 	return errors.Join(err, a.Close())
 }
 
-func (a *Appliance) banner(ctx context.Context, words cli.Words, throwaway bool) cli.BannerInfo {
+func (a *Appliance) banner(ctx context.Context) cli.BannerInfo {
 	c, endpoints := a.server.config, a.server.endpoints
 	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
 	var cashier, till bool
@@ -184,5 +184,5 @@ func (a *Appliance) banner(ctx context.Context, words cli.Words, throwaway bool)
 		return err
 	})
 	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: a.server.keys.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: a.db.Path(),
-		Targets: a.modes(), Words: words, InUse: cashier || a.inUse(ctx), Throwaway: throwaway, Insecure: c.Exposed(), RequireLogin: c.RequireLogin, Cashier: cashier, Till: till}
+		Targets: a.modes(), InUse: cashier || a.inUse(ctx), Insecure: c.Exposed(), RequireLogin: c.RequireLogin, Cashier: cashier, Till: till}
 }

@@ -18,7 +18,7 @@ type grammar struct {
 	serveGrammar
 
 	Relay   relayCmd   `cmd:"" help:"Run a relay without the HTTP server."`
-	Demo    demoCmd    `cmd:"" help:"Run a sample shop with its console. It uses a temporary file and a free port."`
+	Demo    demoCmd    `cmd:"" help:"Run a sample shop with its console. It uses a temporary file."`
 	Prove   proveCmd   `cmd:"" help:"Show that crashes and repeats lose and double nothing. The proofs start and kill real processes, on temporary files."`
 	Drill   drillCmd   `cmd:"" help:"Test a copy of your database with kills, power cuts and slow syncs, on the same disk."`
 	Graph   graphCmd   `cmd:"" help:"Print the graph of the program's parts and effects."`

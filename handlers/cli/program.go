@@ -48,6 +48,7 @@ type Program struct {
 type DemoConfig struct {
 	Log  LogConfig
 	Lang string // "en" or "es"
+	Addr string // HOST:PORT on loopback; "" is a free port
 }
 
 // ProveConfig says which proofs to run.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"comanda/handlers/settings"
 	"comanda/store"
 )
@@ -15,13 +17,21 @@ import (
 // demoCmd, proveCmd and drillCmd read no environment variable but the language's: their processes must not meet the
 // settings of a real shop.
 type demoCmd struct {
+	Addr      string `env:"-" default:"127.0.0.1:0" placeholder:"HOST:PORT" help:"The address to listen on. It must be a loopback address, and the port 0 means a free one."`
 	LogFormat string `env:"-" enum:"text,json" default:"text" placeholder:"FORMAT" help:"How to log: text or json."`
-	LogLevel  string `env:"-" enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"What to log: debug, info, warn or error."`
+	LogLevel  string `env:"-" enum:"debug,info,warn,error" default:"info" placeholder:"LEVEL" help:"What to log: debug, info, warn or error. Without this flag and --log-format, the demo logs only errors."`
 	langFlag
 }
 
-func (c *demoCmd) Run(s *session) error {
-	return callUntilStopped(s, s.program.Demo, DemoConfig{Log: LogConfig{Format: c.LogFormat, Level: c.LogLevel}, Lang: c.Lang})
+func (c *demoCmd) Run(s *session, line *kong.Context) error {
+	if err := checkLoopback(c.Addr, "the demo"); err != nil {
+		return err
+	}
+	log := LogConfig{Format: c.LogFormat, Level: c.LogLevel}
+	if !anyFlagGiven(line, "log-format", "log-level") {
+		log.Level = "error" // log lines would bury the address
+	}
+	return callUntilStopped(s, s.program.Demo, DemoConfig{Log: log, Lang: c.Lang, Addr: c.Addr})
 }
 
 type proveCmd struct {

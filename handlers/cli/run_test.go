@@ -114,7 +114,8 @@ func TestFlagsReachTheCommands(t *testing.T) {
 			ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, StopWait: 24 * time.Hour, NoRelay: true, Insecure: true,
 				Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "json", Level: "debug"}}},
 		{"relay --db a.db --batch 10000 --lease 24h", RelayConfig{DB: "a.db", Schedule: "@every 10s", Batch: 10000, Lease: 24 * time.Hour, Workers: 4, StopWait: 8 * time.Second, Remote: RemoteConfig{Retry: retryDefaults}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}},
-		{"demo --log-level warn --lang es", DemoConfig{LogConfig{Format: "text", Level: "warn"}, "es"}},
+		{"demo --log-level warn --lang es", DemoConfig{LogConfig{Format: "text", Level: "warn"}, "es", "127.0.0.1:0"}},
+		{"demo --addr [::1]:8081 --log-format json", DemoConfig{LogConfig{Format: "json", Level: "info"}, "en", "[::1]:8081"}},
 		{"prove", ProveConfig{Lang: "en"}},
 		{"prove c RELAYS A C --json --dir /d --keep /k", ProveConfig{Names: []string{"C", "relays", "A"}, JSON: true, Dir: "/d", Keep: "/k", Lang: "en"}},
 		{"prove --all --sql --lang es", ProveConfig{All: true, SQL: true, Lang: "es"}},
@@ -316,7 +317,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 	if code := b.run("prove"); code != 0 || !cmp.Equal(any(ProveConfig{Lang: "es"}), b.asked) {
 		t.Errorf("prove exits %d and was asked for %+v: %s", code, b.asked, b.err.String())
 	}
-	if code := b.run("demo"); code != 0 || !cmp.Equal(any(DemoConfig{LogConfig{Format: "text", Level: "info"}, "es"}), b.asked) {
+	if code := b.run("demo"); code != 0 || !cmp.Equal(any(DemoConfig{LogConfig{Format: "text", Level: "error"}, "es", "127.0.0.1:0"}), b.asked) {
 		t.Errorf("demo exits %d and was asked for %+v: %s", code, b.asked, b.err.String())
 	}
 	world := WorldConfig{Addr: "127.0.0.1:8090", DB: "world.db", KeyTTL: 24 * time.Hour}
@@ -481,4 +482,9 @@ func TestStoppedStartHasNotFailed(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The demo has no password, so it is for this machine alone.
+func TestDemoRefusesAnOpenAddress(t *testing.T) {
+	newBench().failed(t, 2, "use 127.0.0.1", "demo", "--addr", ":8080")
 }

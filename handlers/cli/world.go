@@ -29,10 +29,25 @@ type worldCmd struct {
 	PaidBy            string        `env:"-" placeholder:"NAME" help:"With --as shopify or woocommerce: the payment method of an order that is asked for; the shop's own if not given."`
 }
 
-func (c *worldCmd) gateway(line *kong.Context) (WorldAs, error) {
-	given := func(names ...string) bool {
-		return slices.ContainsFunc(line.Path, func(p *kong.Path) bool { return p.Flag != nil && slices.Contains(names, p.Flag.Name) })
+// anyFlagGiven reports whether the command line has one of these flags.
+func anyFlagGiven(line *kong.Context, names ...string) bool {
+	return slices.ContainsFunc(line.Path, func(p *kong.Path) bool { return p.Flag != nil && slices.Contains(names, p.Flag.Name) })
+}
+
+// checkLoopback checks the --addr of a server of the lab, which asks for no password.
+func checkLoopback(addr, server string) error {
+	host, err := settings.CheckHostPort("--addr", addr)
+	if err != nil {
+		return err
 	}
+	if !access.IsLoopback(host) {
+		return Usage(fmt.Errorf("--addr %s can be reached from other machines, and %s is for this one only: use 127.0.0.1", addr, server))
+	}
+	return nil
+}
+
+func (c *worldCmd) gateway(line *kong.Context) (WorldAs, error) {
+	given := func(names ...string) bool { return anyFlagGiven(line, names...) }
 	switch {
 	case c.As == "" && given("settle-after", "token-ttl", "webhook-url", "webhook-secret-file", "currency", "paid-by"):
 		return WorldAs{}, errors.New("--settle-after, --token-ttl, --currency, --paid-by and the webhook's flags belong to a real gateway: name it, such as --as adyen")
@@ -49,12 +64,8 @@ func (c *worldCmd) gateway(line *kong.Context) (WorldAs, error) {
 }
 
 func (c *worldCmd) Run(s *session, line *kong.Context) error {
-	host, err := settings.CheckHostPort("--addr", c.Addr)
-	if err != nil {
+	if err := checkLoopback(c.Addr, "the lab's world"); err != nil {
 		return err
-	}
-	if !access.IsLoopback(host) {
-		return Usage(fmt.Errorf("--addr %s can be reached from other machines, and the lab's world is for this one only: use 127.0.0.1", c.Addr))
 	}
 	if c.KeyTTL < 0 {
 		return Usage(fmt.Errorf("--key-ttl must not be negative: %s", c.KeyTTL))

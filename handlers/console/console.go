@@ -41,7 +41,7 @@ type Options struct {
 	PaidRefunds []paidrefund.Rule
 	// Zone is the time zone of the pages; nil means the machine's.
 	Zone *time.Location
-	// Sample sends a sample order and returns its id; nil hides the button.
+	// Sample sends a sample order and returns its id. Only the demo has it: nil hides the button and the page /demo.
 	Sample  func(context.Context) (orderID string, err error)
 	Break   breakit.Game  // of the demo; with nil there is no page /break
 	Backups Backups       // nil hides the button

@@ -16,6 +16,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	return slices.Concat(c.pageRoutes(), c.actRoutes(), c.bookRoutes(), c.articleRoutes(), c.setupRoutes(), c.tillRoutes(), c.breakRoutes(), c.boxRoutes(), c.cashierRoutes(), c.paperRoutes(),
 		c.backupRoutes(),
 		c.welcomeRoutes(),
+		c.demoRoutes(),
 		c.restoreRoutes(),
 		c.reportRoutes(),
 	)

@@ -177,6 +177,7 @@ type sheet struct {
 	Centre     bool   // the navigation links to /centre
 	Sells      bool   // the till and the articles stand first in the navigation
 	Needs      string // the number of items that need a person; "" for none
+	Demo       bool   // the shop is a sample
 	Hold       string // see Console.hold
 	Flash      *flash
 	You        access.Visitor
@@ -190,6 +191,7 @@ type otherLanguage struct{ Code, Name string }
 func (v *visit) show(status int, name string, s sheet) error {
 	r := v.Request()
 	s.Page, s.Lang, s.Version, s.You = name, v.lang.code, v.console.opt.Version, access.VisitorOf(v.Context)
+	s.Demo = v.console.isDemo()
 	s.Confirmers, s.Hold = sync.OnceValues(v.confirmers), v.console.hold()
 	s.Clock = v.lang.time(v.console.opt.DB.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
