@@ -138,7 +138,7 @@ func TestErrandsOfCashier(t *testing.T) {
 	p.tap("Sí, completo")
 	p.fill("Motivo", "se le pagó en caja")
 	p.tap("Resolver 1 reembolso", "Reembolsado: MXN 5,409.00")
-	p.tap("Comprobante para el cliente", "La tienda registró este reembolso", "Doña Lupe")
+	p.tap("Recibo para el cliente", "La tienda registró este reembolso", "Doña Lupe")
 	p.finished("pay-it-in-cash", 5)
 	p.fileSays(`SELECT status FROM outbox WHERE aggregate_id = 'ORD-3035'`, "done")
 
@@ -180,7 +180,7 @@ func TestErrandsOfOwner(t *testing.T) {
 	p.await("no second offer", `!document.querySelector("main .primary")`)
 	p.finished("go-back", 1)
 
-	p.tap("The day", "Net: MXN", "Failed MXN 0.00")
+	p.tap("Day", "Net: MXN", "Failed MXN 0.00")
 	p.finished("close-the-day", 1)
 
 	p.tap("Reconciliation", "Mercado Pago")
@@ -215,7 +215,7 @@ func TestErrandsOfEngineer(t *testing.T) {
 	p.finished("read-the-story", 5)
 
 	p.tap("More")
-	p.tap("Rail", "The rail")
+	p.tap("Tickets", "Filter")
 	p.tap("dead")
 	p.await("dead tickets, and no buttons yet", `location.search === "?status=dead" && !document.querySelector(".acts").checkVisibility()`)
 	p.press(kb.ArrowDown)
@@ -237,7 +237,7 @@ func TestErrandsOfEngineer(t *testing.T) {
 func TestShortcuts(t *testing.T) {
 	p := newPerson(t, looksAt[0])
 	p.keepPicture(t, p.screen, "demo")
-	p.tap("The day", "Net: MXN")
+	p.tap("Day", "Net: MXN")
 	p.press(kb.ArrowLeft, "→")
 	p.press(kb.ArrowRight, "Failed MXN 7,209.00")
 	p.tap("Orders", "40 orders")
@@ -254,7 +254,7 @@ func TestShortcuts(t *testing.T) {
 	p.await("a closed menu", `!document.querySelector("#more").open`)
 	p.press("?", "Next and previous row")
 	p.looksRight(t, p.screen, "keys")
-	p.tap("Use these keys")
+	p.tap("Use these shortcuts")
 	p.press(kb.Escape)
 	p.press("/")
 	p.await("a key that does nothing", `!document.querySelector("#keys").open && document.activeElement.id !== "q"`)

@@ -118,9 +118,9 @@ func (b *browser) keepsAmountsWhole(t *testing.T, name string) {
 	}
 }
 
-// technicalWords belong under "Technical". In Spanish, "comanda" without an article is the program's name.
+// technicalWords belong under "Technical".
 var technicalWords = regexp.MustCompile(`(?i)\b(tickets?|rail|graph|truth|relays?|outbox|ledger|payload|lease|dead|effects|` +
-	`comandas|(la|una|esta|1) comanda|comanda \d|riel|grafo|la verdad|libro mayor|muertas?|efectos?)\b.{0,30}`)
+	`tareas?|grafo|la verdad|libro mayor|muertas?|efectos?)\b.{0,30}`)
 
 // speaksPlainly reads the open page, folded parts too, except those that are marked as technical or as code.
 func (b *browser) speaksPlainly(t *testing.T, name string) {

@@ -48,10 +48,10 @@ func TestCourierAndPagesFollowTheShop(t *testing.T) {
 		s.wantsIn("the list", page("/orders"), `order-delivered">accepted<`)
 
 		s.tellWoo(1, "on-hold", 3, "Calle 1")
-		s.wantsIn("the page", page("/orders/woo%2F7"), "On hold at the shop")
+		s.wantsIn("the page", page("/orders/woo%2F7"), "On hold at the web shop")
 		s.tellWoo(3, "processing", 2, "Calle 1")
 		s.tellWoo(2, "on-hold", 1, "Calle 1")
-		s.wantsIn("the page", page("/orders/woo%2F7"), "2 × <bdi>Clay mug", "taken out by the shop: 1", "more than it costs now")
+		s.wantsIn("the page", page("/orders/woo%2F7"), "2 × <bdi>Clay mug", "taken out by the web shop: 1", "more than it costs now")
 		s.wantsIn("the receipt", page("/orders/woo%2F7/slip"), "2 × <bdi>Clay mug", "Taken off the order later")
 		s.wantsIn("the story", s.command("order", "show", "woo/7"), "2 × MUG", "the shop put the order on hold")
 

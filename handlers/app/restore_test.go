@@ -23,7 +23,7 @@ func TestRestoreThroughToCaughtUp(t *testing.T) {
 		o.upload(saved.whole, "").has("needs its recovery key", "&lt;b&gt;monday")
 		other, _, _ := whole.NewKey()
 		kept := o.upload(saved.whole, other).has("does not open this backup")
-		opened := o.pick(kept.value("backup"), saved.key).has("centro", "Orders 2", "Included, with their keys", "only trials")
+		opened := o.pick(kept.value("backup"), saved.key).has("centro", "Orders 2", "Included, with their API keys", "only trials")
 		o.get("/orders").lacks("ORD-1")
 
 		o.act(opened, "restore").has("at /attention", "The shop is back, with 2 orders", "shop.db.before-restore-1", "A backup was restored")

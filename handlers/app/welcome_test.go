@@ -143,7 +143,7 @@ func TestSettingsAreTestedBeforeTheyAreSaved(t *testing.T) {
 	inEmptyShop(t, func(s *tillShop) {
 		const alerts = "/settings/edit?kind=alert&name=alert"
 		s.save(addShop, "token=right&unknown=paid").has("422", "Address: Fill this in")
-		s.save(addShop, shopAddress+"&token=wrong&unknown=paid").has("422", "could not read your shop", "401", "Save without the test")
+		s.save(addShop, shopAddress+"&token=wrong&unknown=paid").has("422", "could not read your web shop", "401", "Save without the test")
 		s.save(addGateway, shopAddress+"&token=wrong").has("422", "The test failed", "401")
 		s.save(alerts, "url=http://127.0.0.1:9001/hook").has("422", "could not be sent")
 		if keys, _ := filepath.Glob(s.dir + "/*.token"); keys != nil || s.settingsFile() != "" {

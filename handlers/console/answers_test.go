@@ -60,7 +60,7 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 	s.get("/attention").wants(200, "has not said how it ended")
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
 	s.update(func(tx *store.Tx) error { _, err := tx.Act(1, store.TicketAct{Do: store.ActResolve}); return err })
-	s.submit("/rail/confirm", actForm("retry")).wants(200, "with the same key", "stored answer again")
+	s.submit("/rail/confirm", actForm("retry")).wants(200, "with the same idempotency key", "stored answer again")
 	s.lang = "es"
 	s.get("/tickets/1").wants(200, "aceptado, sin terminar")
 }
@@ -73,10 +73,10 @@ func TestDoneRefundFails(t *testing.T) {
 	s.confirmed(actForm("fail")).wants(200, "the money is still owed")
 	s.get("/attention").wants(200, "The gateway tried, and it failed", `value="retry"`).never("whether it happened")
 	retry := actForm("retry")
-	s.submit("/rail/confirm", retry).wants(200, "with a new key", `value="send again"`).never("may have happened")
+	s.submit("/rail/confirm", retry).wants(200, "with a new idempotency key", `value="send again"`).never("may have happened")
 	retry.Set("confirm", sendAgain)
 	s.confirmed(retry).wants(200, "tried again")
-	s.get("/tickets/1").wants(200, "Earlier key", "k-1").never(`value="fail"`)
+	s.get("/tickets/1").wants(200, "Earlier idempotency key", "k-1").never(`value="fail"`)
 	s.lang = "es"
 	s.get("/orders/ORD-1").wants(200, "clave k-1 retirada", "falló después", "falla en el destino anotada")
 }

@@ -503,7 +503,7 @@ func TestLanguageIsChosen(t *testing.T) {
 		t.Errorf("%d %v", p.status, p.header)
 	}
 	cookie := func(r *http.Request) { r.AddCookie(&http.Cookie{Name: languageCookie, Value: "es"}) }
-	s.do("GET", "/rail", nil, cookie).wants(200, "Riel de comandas")
+	s.do("GET", "/rail", nil, cookie).wants(200, "<h1>Tareas")
 	for _, from := range []string{"https://evil.example/", "//evil.example", "/\\evil.example", "javascript:alert(1)", ""} {
 		if p := s.get("/language?code=en&from=" + url.QueryEscape(from)); p.header.Get("Location") != "/" {
 			t.Errorf("%q leads to %s", from, p.header.Get("Location"))

@@ -35,7 +35,7 @@ func TestCustomerIsAddedAndPays(t *testing.T) {
 	s.get(s.get(customerPath("dona <lupe>")).wants(303).header.Get("Location")).wants(200, "2 customers have this name")
 	s.get("/customers/shop%2F8").wants(200, "called alike")
 	s.decide("ORD-1")
-	s.get("/customers/CUS-7").wants(200, "No credit given", "/orders/ORD-1")
+	s.get("/customers/CUS-7").wants(200, "No credit limit set", "/orders/ORD-1")
 }
 
 func TestTypedMoney(t *testing.T) {

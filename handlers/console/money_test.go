@@ -303,7 +303,7 @@ func TestCorrectingRecords(t *testing.T) {
 	s.sell("A")
 	s.told("A", atGateway("re_1", "200.00"), atShop("7", "200.00"))
 	s.get("/orders/A").wants(200, "joined by amount", "Given backMXN 200.00").open("These are two refunds").confirm()
-	form := s.get("/orders/A").wants(200, "Given backMXN 400.00", "only reported by the shopMXN 200.00").open("Same as another refund")
+	form := s.get("/orders/A").wants(200, "Given backMXN 400.00", "only reported by the web shopMXN 200.00").open("Same as another refund")
 	form.wants(200, "re_1").fill("with", fmt.Sprint(s.statement("A").Refunds[0].ID)).confirm()
 	s.told("A", atShop("8", "30.00"))
 	s.get("/orders/A").wants(200, "Given backMXN 230.00").open("It did not happen").wants(200, "MXN 30.00 will no longer count").confirm()

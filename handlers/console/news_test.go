@@ -33,13 +33,13 @@ func TestARecordIsAskedAboutWithItsLikelyReading(t *testing.T) {
 	report := s.statement("A").Questions[0].News[0]
 	at := time.UnixMilli(report.At).In(zone).Format("15:04")
 	for _, path := range []string{"/attention", "/orders/A"} {
-		p := s.get(path).wants(200, "The shop recorded MXN 300.00 on", at, "That may be only a copy of the refund of", "Was it paid in place of ours of MXN 300.00, which still waits?")
+		p := s.get(path).wants(200, "The web shop recorded MXN 300.00 on", at, "That may be only a copy of the refund of", "Was it paid in place of ours of MXN 300.00, which still waits?")
 		if strings.Contains(p.body, "<b>7") {
 			t.Error("a record's id is markup")
 		}
 	}
 	s.lang = "es"
-	s.get("/attention").wants(200, "La tienda registró MXN 300.00", "Puede que solo repita el reembolso de")
+	s.get("/attention").wants(200, "La tienda en línea registró MXN 300.00", "Puede que solo repita el reembolso de")
 	s.lang = "en"
 	s.get("/attention").open("Yes, in place of ours").confirm()
 	s.get("/orders/A").wants(200, "Given backMXN 600.00").lacks("Owed", "Taken for copies")
@@ -55,7 +55,7 @@ func TestEachReportHasItsYesAndAnOldNoIsRefused(t *testing.T) {
 	old := s.get("/orders/A").open("No, send ours too")
 	s.told("A", atShop("7", "120.00"))
 	s.do("POST", "/money", old.fields()).wants(422, "no longer open")
-	both := []string{"The gateway refunded MXN 50.00", "The shop recorded MXN 120.00"}
+	both := []string{"The gateway refunded MXN 50.00", "The web shop recorded MXN 120.00"}
 	s.get("/rail/confirm?do=retry&id="+fmt.Sprint(s.statement("A").Returns[1].TicketID)).wants(200, both...)
 	asks := s.get("/attention").wants(200, both...)
 	asks.open("None of them: send ours too").wants(200, both...)
@@ -115,7 +115,7 @@ func TestACopyIsShownAndCanBeParted(t *testing.T) {
 		s.sell("A")
 		s.told("A", atGateway("re_1", "200.00"))
 		s.update(func(tx *store.Tx) error { return tx.Book("A", "shop", book.Report{Movements: []book.Movement{report}}) })
-		says := []string{"Taken for copies", "The shop recorded MXN 200.00", "comanda takes that for the refund of"}
+		says := []string{"Taken for copies", "The web shop recorded MXN 200.00", "comanda takes that for the refund of"}
 		if n := strings.Count(s.get("/orders/A").wants(200, says...).body, "These are two refunds"); n != 1 {
 			t.Errorf("%d buttons part one copy", n)
 		}
@@ -181,5 +181,5 @@ func TestADoubtNamesItsCause(t *testing.T) {
 	t.Parallel()
 	s := waitingBesideASentOne(t)
 	s.told("A", atGateway("re_9", ""))
-	s.get("/orders/A").wants(200, "A refund was reported whose amount can").lacks("The shop has cancelled")
+	s.get("/orders/A").wants(200, "A refund was reported whose amount can").lacks("The web shop has cancelled")
 }

@@ -80,7 +80,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 	s := newPaperShop(t)
 	float := books(s, `{"id":"a","kind":"float","amount":"500"}`, (*store.Tx).MoveCash)
 	sale := s.sell(mixedCart)
-	first := s.reads(paperPath(sale), "La Esquina RFC XAXX010101000 Nota de venta Folio "+sale.String(), "Caja 1 Cajero eva",
+	first := s.reads(paperPath(sale), "La Esquina RFC XAXX010101000 Recibo de venta Folio "+sale.String(), "Caja 1 Cajero eva",
 		"Queso <b>Oaxaca</b> 0.250 kg × 150.00 37.50", "Jabón 2 × 29.00 58.00 Descuento -5.80",
 		"Total MXN 89.70 Redondeo -0.20 Efectivo 100.00 Tarjeta 20.00 Cambio 30.50", "0% 37.50 0.00 16% 45.00 7.20",
 		"no es un comprobante fiscal")
@@ -90,7 +90,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 	s.get("/settings/shop").wants(200, "Spain")
 	code, _ := newBarcode(sale.Barcode(), "58")
 	s.get("/till/paper/"+sale.Barcode()).wants(200, `<html lang="en">`, "paper-58", code.Bars)
-	s.reads(paperPath(sale)+"?lang=en&paper=80", "Sales note", "Change 30.50")
+	s.reads(paperPath(sale)+"?lang=en&paper=80", "Sales receipt", "Change 30.50")
 	s.reads(paperPath(sale)+"?lang=es-AR", "0,250 kg × 150,00")
 
 	owed := s.sell(`{"id":"b","customer_id":"C/1","line_items":[{"sku":"Q","quantity":"2"}],"payments":[{"way":"account"}]}`)
@@ -114,7 +114,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 	})
 	s.reads(paperPath(payment), "Sin valor")
 	s.reads(paperPath(till.Number{Series: sale.Series, Kind: till.Unpayment, N: 1}), "Abono anulado", payment.String(), "Debe MXN 300.00")
-	s.reads(paperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, (*store.Tx).MoveCash)), "Cierre de caja", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
+	s.reads(paperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, (*store.Tx).MoveCash)), "Corte", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
 		"Tarjeta Ventas (1) 20.00 Total 20.00", "Fiado Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",
 		"Esperado MXN 513.50 Contado MXN 500.00 Faltante -13.50")
 

@@ -66,7 +66,7 @@ func TestSources(t *testing.T) {
 	if p := s.get("/").wants(200); strings.Contains(p.body, `"/sources"`) {
 		t.Error("a file without a source has a page for them in its navigation")
 	}
-	s.get("/sources").wants(200, "No shop's own system is connected")
+	s.get("/sources").wants(200, "No web shop is connected")
 	aside := s.deliver(`{"a":1.10}`, store.DeliveryAside, "amount was reckoned with", "")
 	s.deliver(`x=1`, store.DeliveryAside, "no JSON", "")
 	s.hold("shop/1", "trial", "")
@@ -104,7 +104,7 @@ func TestCalmCauses(t *testing.T) {
 	s.hold("shop/1", inbox.CauseTrial, "")
 	s.hold("shop/2", inbox.CauseBeforeLive, "")
 	s.get("/attention").wants(200, "Nothing needs you.")
-	s.get("/").wants(200, "<title>Counter", "All is well")
+	s.get("/").wants(200, "<title>Home", "All is well")
 	s.hold("shop/3", inbox.CauseUnknownCustomer, "")
 	s.get("/attention").wants(200, "Customer without a credit limit · 1 order · USD 5.00")
 	s.get("/").wants(200, "1 order waits for your decision")
@@ -141,7 +141,7 @@ func TestChoose(t *testing.T) {
 		s.hold(id, inbox.CauseSamePayment, "pay_"+id[:5])
 	}
 	s.get("/waiting?cause=same+payment").wants(200, "3 orders · USD 15.00", "compare the two", "shop/2 USD 5.00, Waits for a person")
-	s.get("/orders/shop%2F1").wants(200, "Waits for a person", `id="statement"`, "Payment of another order too", "These orders name the same payment", "This order", "What the shop sent about it", "Give back")
+	s.get("/orders/shop%2F1").wants(200, "Waits for a person", `id="statement"`, "Payment of another order too", "These orders name the same payment", "This order", "What the web shop sent about it", "Give back")
 	ask := func(do string) page {
 		return s.submit("/waiting/confirm", url.Values{"all": {inbox.CauseSamePayment}, "do": {do}})
 	}

@@ -160,7 +160,7 @@ func TestOneFormResendsOnce(t *testing.T) {
 	s := newShop(t)
 	s.ticketIn("mail", store.StatusDone, false)
 	for want := 2; want <= 3; want++ {
-		form := s.get("/tickets/1").press("/rail/confirm", "do", "resend").wants(200, "with a new key")
+		form := s.get("/tickets/1").press("/rail/confirm", "do", "resend").wants(200, "with a new idempotency key")
 		for range 2 {
 			form.press("/rail/act", "reason", "lost").wants(200, fmt.Sprint("Ticket ", want), "Will be sent again")
 		}

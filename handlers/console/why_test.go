@@ -227,7 +227,7 @@ func TestQuotedWordsStay(t *testing.T) {
 	act := url.Values{"id": chosen["id"], "seen": s.shown(chosen), "do": {"discard"}, "reason": {"pagó aquí (send again)"}, "reference": {"R-7"}}
 	s.submit("/rail/act", act).wants(200)
 	for _, path := range []string{"/relay", "/orders/ORD-2"} {
-		s.get(path).wants(200, "comanda descartada", "estado anterior: fallida: ", said, `; <q lang="">pagó aquí (send again)</q> (referencia R-7)`).
+		s.get(path).wants(200, "tarea descartada", "estado anterior: fallida: ", said, `; <q lang="">pagó aquí (send again)</q> (referencia R-7)`).
 			lacks("was dead", "failed at the target", "enviar de nuevo")
 	}
 }

@@ -60,7 +60,7 @@ func TestStoryInBothLanguages(t *testing.T) {
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	s.get("/orders/ORD-1").wants(200, "Event EVT-ORD-1 accepted", "2154.00 MXN for customer CUS-7: no credit, so a refund", "Ticket 1 is dead: rejected: 422")
 	s.lang = "es"
-	s.get("/orders/ORD-1").wants(200, "Evento EVT-ORD-1 aceptado", "sin crédito, se reembolsa", "Comanda 1 refund:ORD-1 puesta en el riel", "Comanda 1 fallida: rejected: 422")
+	s.get("/orders/ORD-1").wants(200, "Evento EVT-ORD-1 aceptado", "sin crédito, se reembolsa", "Tarea 1 refund:ORD-1 agregada", "Tarea 1 fallida: rejected: 422")
 }
 
 // Every message is used. Its id stands in a template or in the code, whole or as a prefix plus one of the program's words.
@@ -220,7 +220,7 @@ func TestWordsOfOthers(t *testing.T) {
 	})
 	chosen := url.Values{"id": {fmt.Sprint(id)}}
 	s.submit("/rail/act", url.Values{"id": chosen["id"], "seen": s.shown(chosen), "do": {"discard"}, "reason": {"lo pidió el banco"}}).wants(200)
-	p := s.get("/orders/ORD-1").wants(200, `Comanda 1: rechazado: <span lang="en">no such card</span>`, `>rechazado <`, `<span class="what">comanda descartada por console `, `estado anterior: fallida: <span lang="en">rejected: 422</span>; <q lang="">lo pidió el banco</q>`)
+	p := s.get("/orders/ORD-1").wants(200, `Tarea 1: rechazado: <span lang="en">no such card</span>`, `>rechazado <`, `<span class="what">tarea descartada por console `, `estado anterior: fallida: <span lang="en">rejected: 422</span>; <q lang="">lo pidió el banco</q>`)
 	if strings.Contains(p.body, "0xc0") {
 		t.Error("the page shows where something lies in memory")
 	}
@@ -254,6 +254,33 @@ func TestEveryPageCanBeRead(t *testing.T) {
 		for _, name := range pageNames() {
 			if l.pages[name]().Lookup("page") == nil {
 				t.Errorf("%s in %s is no page", name, code)
+			}
+		}
+	}
+}
+
+// formerNames are the names that things have had beside the one that they have now.
+var formerNames = map[string]*regexp.Regexp{
+	"en": regexp.MustCompile(`(?i)\b(rail|tasks?|sales notes?|on credit|online shop)\b`),
+	"es": regexp.MustCompile(`(?i)\b(comandas|(la|una|esta|otra|cada) comanda|tickets?|riel|deudas?|a crédito|a cuenta|cierres? de caja|notas? de venta|de auditoría|clave de API)\b`),
+}
+
+// One thing has one name. Only the headings of released downloads keep their former ones.
+func TestOneNameForOneThing(t *testing.T) {
+	t.Parallel()
+	headings := []string{"day.column.on_credit", "day.column.closings", "receipts.column.account"}
+	placeholder := regexp.MustCompile(`{{.*?}}`)
+	for _, files := range []fs.FS{embedded, store.TimelineWords(), os.DirFS("../../schema/trouble")} {
+		for code, former := range formerNames {
+			texts, err := translate.Texts(files, code)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for id, text := range texts {
+				name := former.FindString(placeholder.ReplaceAllString(text, "…"))
+				if name != "" && !slices.Contains(headings, id) {
+					t.Errorf("%s says %q in %s: %s", id, name, code, text)
+				}
 			}
 		}
 	}

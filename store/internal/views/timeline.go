@@ -147,6 +147,7 @@ func decidedBy(o shop.Order) string {
 func beginMoments(t outbox.Ticket) []Moment {
 	id := shop.Digits(t.ID)
 	added := Moment{Seq: t.Seq, At: t.CreatedAt, Kind: "ticket"}.saying("ticket", "Ticket", id, "Key", t.Key)
+	added.Text = english("text.ticket", added.Names...)
 	if t.ClaimedSeq <= 0 || t.ClaimedAt == nil {
 		return []Moment{added}
 	}
