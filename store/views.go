@@ -16,6 +16,7 @@ type (
 	Counts          = views.Counts
 	CustomerQuery   = views.CustomerQuery
 	Depth           = views.Depth
+	EffectTrace     = views.EffectTrace
 	ExceptionFilter = views.ExceptionFilter
 	Follower        = views.Follower
 	Hit             = views.Hit
@@ -42,6 +43,7 @@ type (
 	Tally           = views.Tally
 	Total           = views.Total
 	Totals          = views.Totals
+	Traces          = views.Traces
 )
 
 // The constants of package views. They are documented there.

@@ -12,6 +12,7 @@ import (
 	"comanda/handlers/graph"
 	"comanda/handlers/internal/paidrefund"
 	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/uses"
 	"comanda/handlers/internal/whole"
 	"comanda/handlers/setup"
 	"comanda/schema/breakit"
@@ -66,19 +67,17 @@ type Setting struct {
 
 // Console is the operator's page. Close it before its DB.
 type Console struct {
-	opt      Options
-	gate     *access.Gate
-	ready    func() (reasons, warnings []string)
-	shown    func() map[string]*language // by code and by region: "es", "es-AR"
-	hub      *hub
-	truth    truth
-	static   map[string]asset
-	closed   context.Context
-	close    context.CancelFunc
-	under    sync.WaitGroup // background goroutines
-	mapped   atomic.Bool    // the file has a source; sources are never removed
-	isCentre atomic.Bool    // it has a box; boxes are never removed
-	sells    atomic.Bool    // it has had an article for sale
+	opt    Options
+	gate   *access.Gate
+	ready  func() (reasons, warnings []string)
+	shown  func() map[string]*language // by code and by region: "es", "es-AR"
+	hub    *hub
+	truth  truth
+	static map[string]asset
+	closed context.Context
+	close  context.CancelFunc
+	under  sync.WaitGroup           // background goroutines
+	uses   atomic.Pointer[uses.Set] // as a page last read them
 
 	testedAlert testedAlert
 	uploads     uploads
@@ -99,6 +98,7 @@ func New(opt Options) *Console {
 	}
 	c := &Console{opt: opt, static: readStatic(), ready: func() (_, _ []string) { return nil, nil }}
 	c.closed, c.close = context.WithCancel(context.Background())
+	c.uses.Store(new(uses.OfSettings(opt.LedgerTypes)))
 	c.uploads.reading = make(chan struct{}, 1)
 	c.hub = newHub(opt.DB, c.closed)
 	c.shown = sync.OnceValue(func() map[string]*language { return readLanguages(opt.Zone, c.static) })

@@ -180,7 +180,7 @@ func (s *shop) claim(id int64, then func(*store.Tx, string) (bool, error)) {
 	})
 }
 
-var everyPage = []string{"/", "/day", "/reports", "/reports/articles", "/reports/cashiers", "/reports/debts", "/rail", "/orders", "/attention", "/graph", "/truth", "/relay", "/sessions", "/cashiers", "/login", "/tickets/1", "/orders/ORD-1", "/orders/ORD-1/receipt",
+var everyPage = []string{"/", "/day", "/reports", "/reports/articles", "/reports/cashiers", "/reports/debts", "/rail", "/orders", "/attention", "/technical", "/graph", "/truth", "/relay", "/sessions", "/cashiers", "/login", "/tickets/1", "/orders/ORD-1", "/orders/ORD-1/receipt",
 	"/sources", "/deliveries", "/deliveries/1", "/waiting", "/waiting?cause=same+payment", "/orders/shop%2F1"}
 
 // Every page is whole in the language that the browser asks for, and so is its middle part alone.

@@ -39,6 +39,7 @@ var helpSections = map[string]string{
 	"break":        "console#break-it",
 	"graph":        "console#technical-pages",
 	"truth":        "console#technical-pages",
+	"technical":    "console#technical-pages",
 	"rail":         "file#states-of-a-ticket",
 	"ticket":       "answers",
 	"confirm":      "console#before-and-after-an-act",

@@ -43,6 +43,7 @@ func (c *Console) pageRoutes() []access.Route {
 		c.get("/orders/:id", c.order),
 		c.get("/orders/:id/receipt", c.receipt),
 		c.get("/attention", c.attention),
+		c.get("/technical", c.technical),
 		c.get("/graph", c.graph),
 		c.get("/truth", c.truthPage),
 		c.get("/relay", c.relay),

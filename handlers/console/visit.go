@@ -7,11 +7,11 @@ import (
 	"net/http"
 	"net/url"
 	"sync"
-	"sync/atomic"
 
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/uses"
 	"comanda/store"
 )
 
@@ -23,6 +23,9 @@ type visit struct {
 	echo.Context
 	console *Console
 	lang    *language
+
+	uses        uses.Set // those of an earlier visit, until view has read them
+	hasReadUses bool
 }
 
 // refusal is an error that is shown to the visitor as a page.
@@ -40,7 +43,7 @@ func (c *Console) enter(e echo.Context) *visit {
 	h.Set("Content-Security-Policy", policy)
 	h.Set("Referrer-Policy", "same-origin")
 	h.Add("Vary", "Accept-Language, Cookie, HX-Request")
-	return &visit{e, c, c.languageOf(e.Request())}
+	return &visit{Context: e, console: c, lang: c.languageOf(e.Request()), uses: *c.uses.Load()}
 }
 
 // turnAway answers a request that the gate refused. A visitor without a login is sent to the login page.
@@ -136,29 +139,25 @@ func (v *visit) id() string {
 	return plain
 }
 
-// view runs fn in a read transaction. It also notes whether the file has sources, boxes or articles, for the navigation.
+// view runs fn in a read transaction. The first one of a visit also reads what the box is used for.
 func (v *visit) view(fn func(*store.Tx) error) error {
 	c := v.console
+	if v.hasReadUses {
+		return c.opt.DB.View(v.Request().Context(), fn)
+	}
 	return c.opt.DB.View(v.Request().Context(), func(tx *store.Tx) error {
-		return tx.Together(
-			noteOnce(&c.mapped, func() (bool, error) { known, err := tx.Sources(); return len(known) > 0, err }),
-			noteOnce(&c.isCentre, func() (bool, error) { boxes, err := tx.Boxes(); return len(boxes) > 0, err }),
-			noteOnce(&c.sells, func() (bool, error) { currency, err := tx.ArticlesCurrency(); return currency != "", err }),
-			func() error { return fn(tx) })
+		return tx.Together(func() error { return v.readUses(tx) }, func() error { return fn(tx) })
 	})
 }
 
-// noteOnce returns a function that reads a fact until it has been true.
-func noteOnce(fact *atomic.Bool, read func() (bool, error)) func() error {
-	return func() (err error) {
-		var is bool
-		if !fact.Load() {
-			if is, err = read(); is {
-				fact.Store(true)
-			}
-		}
+func (v *visit) readUses(tx *store.Tx) error {
+	found, err := uses.Read(tx, v.console.opt.LedgerTypes)
+	if err != nil {
 		return err
 	}
+	v.uses, v.hasReadUses = found, true
+	v.console.uses.Store(&found)
+	return nil
 }
 
 // sheet is the data of a template.
@@ -173,9 +172,7 @@ type sheet struct {
 	Languages  []otherLanguage
 	Version    string
 	Query      string // in the search field
-	Sources    bool   // the navigation links to /sources
-	Centre     bool   // the navigation links to /centre
-	Sells      bool   // the till and the articles stand first in the navigation
+	Uses       uses.Set
 	Needs      string // the number of items that need a person; "" for none
 	Demo       bool   // the shop is a sample
 	Hold       string // see Console.hold
@@ -200,7 +197,7 @@ func (v *visit) show(status int, name string, s sheet) error {
 	} else if s.You.Role != "" && name != "login" && status < http.StatusInternalServerError {
 		v.countNeeds(&s)
 	}
-	s.Sources, s.Centre, s.Sells = v.console.mapped.Load(), v.console.isCentre.Load(), v.console.sells.Load()
+	s.Uses = v.uses
 	for _, code := range languages {
 		s.Languages = append(s.Languages, otherLanguage{code, v.console.shown()[code].name})
 	}

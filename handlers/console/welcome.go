@@ -14,6 +14,7 @@ import (
 	textlanguage "golang.org/x/text/language"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/uses"
 	"comanda/handlers/order"
 	"comanda/handlers/setup"
 	"comanda/store"
@@ -34,7 +35,7 @@ func (c *Console) welcomeRoutes() []access.Route {
 }
 
 // The ways in which an owner begins.
-const atCounter, online = "counter", "online"
+const atCounter, online = uses.AtCounter, uses.Online
 
 // ownerSheet is the form of the first user, with the shop's name, paper, language, zone and currency.
 type ownerSheet struct {

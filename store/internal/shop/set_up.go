@@ -12,6 +12,7 @@ const setUpSubject = "set-up"
 // SetUp is what an owner chose on the welcome page.
 type SetUp struct {
 	Way       string   // "" for a shop that was not set up there
+	At        int64    // when the way was chosen, in Unix milliseconds
 	Currency  string   // is proposed where none is known yet
 	Dismissed []string // steps that the first page no longer lists
 }
@@ -23,6 +24,7 @@ func (tx *Tx) SetUp() (s SetUp, err error) {
 		switch act.Code {
 		case outbox.LogSetUpBegun:
 			s.Way = act.Args.Get("way")
+			s.At = act.At
 			s.Currency = act.Args.Get("currency")
 		case outbox.LogStepDismissed:
 			s.Dismissed = append(s.Dismissed, act.Detail)
