@@ -130,10 +130,10 @@ func TestDocumentsExplainDependencies(t *testing.T) {
 	}
 }
 
-// The README's map of the code names each folder of handlers, and no other.
+// The map in handlers/DESIGN.md names each folder of handlers, and no other.
 func TestDocumentsMapHandlers(t *testing.T) {
-	_, part, _ := strings.Cut(readText(t, readmePath), "\nhandlers/ ")
-	part, _, _ = strings.Cut(part, "\nrelay/ ")
+	_, part, _ := strings.Cut(readText(t, "../handlers/DESIGN.md"), "\nhandlers/ ")
+	part, _, _ = strings.Cut(part, "\n```")
 	var mapped, there []string
 	for _, m := range regexp.MustCompile(`(?m)^  (\w+) `).FindAllStringSubmatch(part, -1) {
 		mapped = append(mapped, m[1])
@@ -144,6 +144,6 @@ func TestDocumentsMapHandlers(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff(there, slices.Sorted(slices.Values(mapped))); diff != "" {
-		t.Errorf("-handlers +README.md:\n%s", diff)
+		t.Errorf("-handlers +DESIGN.md:\n%s", diff)
 	}
 }

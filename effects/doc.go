@@ -6,4 +6,11 @@
 //
 // Begin with issue_refund.go, which says where an effect is made and why it happens once. README.md shows how to add
 // an effect.
+//
+// # Connections
+//
+// A target that honours keys gets up to --refund-concurrency reused connections. A send on a connection that breaks is unknown,
+// so the client closes one after a second of idleness, before a server would. After any answer but a plain success it closes
+// all idle ones. With --refund-key-ttl 0 each send has a connection of its own, and a lookup always has. If a target answers
+// one request twice, the second answer may be taken for the next request's, unless answers name their Idempotency-Key.
 package effects

@@ -26,4 +26,27 @@
 //   - Every error is application/problem+json and names nothing of the program: TestProblems, FuzzPostOrder.
 //   - Refused bodies are kept, at a bounded pace, and keeping them never holds up an answer:
 //     TestRefusedBodiesAreKept, TestKeeperNeverWaits.
+//
+// # Limits under load
+//
+//   - Requests under way: 1,024, with 16 MiB of large bodies. Further requests get 503.
+//   - Orders being decided: 512 KiB of large bodies and 1 MiB of small ones. Further orders wait up to 30 seconds, and then get
+//     503.
+//   - Connections: 2,048, or half of the spare file descriptors. New clients wait. With very few descriptors, slow clients can
+//     block every answer for a minute.
+//   - A page of orders in the API: 2 MiB of articles. The page is shorter, so follow next.
+//   - Log lines that are not read: 4,096. Lines are dropped and counted. Orders go on.
+//   - Questions to a credit system: 64 at once. Further orders get 503.
+//
+// Long lists of tickets or limits are printed as they are read, so they are not a snapshot of one moment. If another program
+// changes a row without changing its state, the console may take 30 seconds to show that. /readyz answers within about three
+// seconds.
+//
+// # Senders
+//
+// A sender's prefix counts towards the 100 characters of an id, and /webhooks/orders refuses ids that begin with one. Two
+// orders are compared only by payment ids that a source or a real gateway could use, so "payment":"cash" holds nothing up.
+//
+// The time of a signature is not checked while the box's clock can't be trusted, and the order's story says so. If a file of
+// secrets can't be read, the old secrets stay and /readyz warns.
 package handlers

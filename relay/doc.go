@@ -40,4 +40,183 @@
 //   - A refund waits for news, and never for ever: TestRefundWaitsForDeliveries, TestRefundWaitsForLists.
 //   - A refund that fails later is found, and no send waits for that: TestRefundIsCheckedWhileItCanFail, TestCheckGivesWay.
 //   - One target's backlog holds up no other target: TestTargetsAreApart.
+//
+// # Waking
+//
+// Another process's commit is noticed within 100 ms. The listener reads SQLite's data_version a millisecond after a write to
+// the -wal that inotify reports, every 10 ms on a busy file, and every 75 ms without inotify. On PostgreSQL it polls every 75
+// ms, and an application's ticket also rings a bell at its commit. The schedule covers a missed wake-up. A lane sleeps until
+// the lookout has work for it.
+//
+// A shop with many targets has many lanes, and most commits concern none of them. So the lookout (relay/lookout.go) reads the
+// targets and the queue once for all sleeping lanes (store/internal/outbox/claim_outlook.go), and wakes those that have a
+// ticket. It looks at once after new tickets and after another process's commit, a second after any other commit, and when the
+// next ticket or probe is due.
+//
+// A lane polls by itself when it was awake at a look, when one of its tickets has ended, and when the look has failed. The look
+// reads only the first 32 due refunds for all gateways together, so that a backlog delays no other target. Behind those, each
+// gateway's lane searches by itself.
+//
+// On PostgreSQL orders wait for the round trips of a local pass. So while they keep coming, the loop rests for up to 250 ms
+// after each batch that is not full (relay/rest.go). The lanes do not rest.
+//
+// # Sets, and fewer commits
+//
+// A step returns an end if the job is over, and nil if it goes on. relay/lane_end.go has the writes by which a job's ticket
+// leaves its claim.
+//
+// Steps 1, 4 and 7 of lane.send take a set of tickets, and cost one statement for each table of the outbox
+// (relay/lane_sets.go). A refund's book is read order by order. A set is the workers that have reached the step while the set
+// before was written, so a slow request holds up no other's result. A lone ticket is a set of one. If a set fails, each of its
+// tickets repeats the step alone.
+//
+// A set has at most half of the workers, or 16 if that is more, so that the others send while it is written. In a backlog whose
+// answers come sooner than a commit ends, a set of results waits up to 2 ms to fill up.
+//
+// A refund takes step 4 as a set of one, since its gate and the refund limits count the attempts of other refunds. A result
+// that is no plain success is recorded alone, since it changes how the next one is judged.
+//
+// Where the letter needs no request and no formula, one transaction has the claim and steps 1 to 4. While claims come back
+// full, one has a set of successes and the claim for their workers. Such a claim reads its tickets with one statement, and if
+// all get a new letter, one more marks them and freezes those. A lone ticket takes two commits, and a set in a backlog one
+// (relay/lane_claim.go). Tickets are still claimed for free workers only, so a crash puts no more in doubt than there are
+// workers. A ticket with an unknown send, a probe and any ticket of a restored file take the steps one by one.
+//
+// On PostgreSQL such a transaction is refused whole if another relay takes one of its tickets. The process then makes its
+// claims apart for two seconds (store/internal/outbox/claim_with.go). One claim in ten seconds is apart there too, since it
+// checks the floors of the queue.
+//
+// # News before a refund
+//
+// A refund that waits for its sources (lane_wait.go) stays pending and is charged nothing. The read of its order's records
+// (lane_records.go) is left out if the target is that very shop and its list can be read. The payment's list (lane_list.go) is
+// also read before a lost answer is looked up or left to a person.
+//
+// A refund waits at most two minutes for each unread message, and five for the lists, or 30 s if no server begins to read them.
+// A message that names its order, and waits for a lookup at the shop, holds it for as long as that is tried. One that came
+// after the ticket and was set aside holds it until a person has it read again or closes it.
+//
+// What follows if the payment's list can't be read depends on its answer:
+//
+//   - No answer, 408 or 5xx counts towards an outage; 425 or 429 holds the target.
+//   - After 401, a 403 that is empty or JSON, or the gateway's word that the payment has no list: the refund goes without it,
+//     and read_troubles says so until a read works.
+//   - After anything else that can't be understood, a refusal of a later page too: the ticket alone is tried again, without a
+//     charge (garbled_lists). After an hour it goes to review, and a confirmed retry sends it without the list.
+//
+// The relay has no key of a shop. It leaves a wish in record_reads (store/internal/shop/record_reads.go) and keeps its claim
+// until a server has ended it, so each read belongs to one send, in a single pass too. The server keeps what is new as a
+// delivery, in the transaction that ends the wish. The relay waits 30 s for a server to begin and 90 s in all, or less if its
+// lease is short. After a read that was late it waits 5 s, since it holds a worker. A failed read lets the refund go, and is a
+// row of read_troubles. Where one order tells all that its source's lists would, as at WooCommerce, the refund waits for those
+// lists only if that read has failed.
+//
+// Only the messages that were there at a refund's first look count, so a stream of webhooks can't starve it. The lane keeps
+// that mark in memory; a new process sets a new one.
+//
+// The relay and the server that reads a source's list may be two processes. They meet in sources.list_state
+// (store/internal/shop/sources_list.go): a missed request marks the lists as behind, the next refund that is ready makes them
+// wanted, and the server reads them at once. A source without a working webhook also counts as behind for a new refund, unless
+// such a read ended in the last ten seconds. A read that fails lets the refunds go that have waited for it, and those of the
+// next ten seconds; a later one wants the list again, unless its relay runs in single passes. Every wait for a server has a
+// time limit, since it may be down.
+//
+// A keyless gateway repeats nothing of ours in its list. There a first send waits while another refund of the payment has an
+// unknown send without an id, so a new id has at most one ticket that it can belong to.
+//
+// # Checks after the send
+//
+// A refund that counts can still fail. Whenever an order's book gains such a refund, or one is finished, the same transaction
+// begins a round of checks in the table rechecks (store/internal/shop/rechecks.go). No ticket is needed, so outside refunds and
+// pruned ones are checked too.
+//
+// One job of each relay makes the checks (relay/recheck.go). It reads the payment's list, or else looks our own refunds up, and
+// books the rows as a read before a send does. It takes no worker and no turn of the pace, and begins only while the lane is
+// idle and its target is up. A failed check never makes a target offline. One whose token may not read refunds is a standing
+// trouble, as before a send.
+//
+// Taking a check counts it as missed and moves its due time. So no other relay makes it meanwhile, and a crash only delays it.
+// A round's age is the sum of its waits. A check that is more than a year late, or further ahead than any wait, was dated by a
+// wrong clock and does not advance its round.
+//
+// # How old an unknown send is
+//
+// If --refund-key-ttl has changed since an unknown send, the shorter value counts. The age depends on when it was made:
+//
+//   - If it was made in this boot, its age is proven by the boot clock.
+//   - If it was made in an earlier boot, and the wall clock was synchronised then and is now, its age is proven by the wall
+//     clock.
+//   - If it was made in an earlier boot with a synchronised clock, which is not synchronised yet, its age is awaited, for the
+//     first hour of this boot.
+//   - If it was made in an earlier boot without a synchronised clock, which is synchronised now, its age is believed if it is
+//     under ten minutes.
+//   - In any other case, such as after a move or a jump of PostgreSQL's clock, its age is unproven, so the key counts as
+//     forgotten.
+//
+// The ten minutes are wrong only if the clock was ahead by the key's whole lifetime, and the power stayed off for just as long.
+// A target with a lookup address is asked whenever the age is not proven. A lookup's "absent" counts only after the grace, and
+// only if the same lookup finds the newest effect known to be done before that grace. One ticket is sent anew twelve times at
+// most, and gets five new keys at most. After that it goes to review.
+//
+// A refused repeat leaves the outcome unknown, because the first request may have worked. Retrying a dead ticket confirms that
+// nothing was refunded, and so allows a new key. If the very first send gets a stored success (Idempotent-Replayed), a person
+// must check whose refund that is.
+//
+// A Go function (handlers/app/funcs.go) is a real target at the address store.InCode, so it has a lane, attempts and presumed
+// sends. Its error is an unknown send. It is called again whatever the key's age, until RetryBudget calls are unknown, and its
+// refusal closes them.
+//
+// # Failures and probes
+//
+// A date in Retry-After counts from the answer's own Date, since our clock may be wrong.
+//
+// A ticket that fails alone counts once among the five between two successes, and its 500 never does. At an application's
+// service a repeated 500 is treated so without that proof. While a target fails, a ticket pays only for its first failure after
+// another's success. The same holds at any time for a lookup or a read that gets no answer, since it may never have left.
+//
+// Tickets that fail alone stand at the back of the line (claim_line.go, relay/lane_back.go). They leave one worker free, since
+// they may hang. After a hundred other tickets one of them goes first, or a long backlog would outlast its key.
+//
+// A failing target gets single probes (claim_probe.go), whose pace and choice are Probing.Plan. The claim of a probe sets the
+// time of the next, so one that hangs delays no other, and one that ends without a request gives its turn back. After two
+// minutes of sends in doubt, the oldest's turn goes to tickets that were tried already.
+//
+// Without a lookup, a send in doubt needs a person once its key may be forgotten. From a 48th of the key's lifetime on, probes
+// therefore go one at a time, and each new ticket that they put in doubt waits a quarter longer than the one before. Five more
+// are kept for tickets that arrive during the outage.
+//
+// A refund limit counts from the time when it was set, for all gateways together, and an amount counts only its own currency. A
+// ticket that is being simulated when its target first becomes real stays simulated. When a target is made local again, tickets
+// that may have happened there stay in review.
+//
+// A letter keeps its method, address, headers, key and body; its token and its signature are added as it leaves. Only a new
+// address of the target makes it anew, and only while no send of it is in doubt. Processes that still have the old address then
+// stop sending.
+//
+// A pause remembers a hash of the credential that was refused. It ends at a start with another one, and a new address also ends
+// the outage and the hold. A running process ends it only when its own credential changes, or when a request returns that began
+// before such a change (lane_credential.go). So two processes with different credentials do not end each other's pauses.
+//
+// # The pace
+//
+// A ticket needs a turn of its lane's pace (relay/pace.go), and a turn for which the claim finds no ticket is given back. An
+// own effect may take a second's turns at once. They are counted in a sliding window, since a token bucket would let twice the
+// rate through in its first second.
+//
+// Before its first turn, a lane fills the window from the target's newest attempts (relay/pace_resume.go), so the rate holds
+// across a restart and between single passes. It reads the attempts of all targets back to the window's start, and 10,000 at
+// most (store/internal/outbox/recent_requests.go). If it does not get that far, the unread ones count as its own. An attempt
+// whose age is not proven counts as made when this boot began, and only a machine without a boot clock goes by its wall clock.
+// So a wrong clock delays the first send by one window at most.
+//
+// Once a lane has had to wait for a turn, relay/pace_watch.go looks every few seconds whether tickets are due. If so, it logs
+// the setting and marks the target's row for the console. The mark lapses after two minutes unless it is renewed.
+//
+// # Clocks
+//
+// The wall clock never refuses, claims or orders anything. The one exception is a ticket's not_before, which is a time on that
+// clock (store/internal/outbox/scheduled.go). When the clock is set, any other waiting ticket keeps the length of its wait, and
+// a target's outage or pause keeps its age. A schedule ticks when the clock shows its time or its interval has passed,
+// whichever is first. Leases and sends count the time that the machine sleeps, and after a sleep no ticket is taken over for
+// two seconds.
 package relay

@@ -8,4 +8,10 @@
 //   - this machine is reached only under its own names, and those reach nothing else: TestThisMachine
 //   - nothing in the environment puts a proxy in between: TestNoProxy
 //   - no other place in the program makes connections: TestEveryWayOut in package e2e
+//
+// # Limits
+//
+// The Transport checks the IP address at each connection. It refuses metadata services, link-local, multicast and broadcast
+// addresses, and an outside name that leads to this machine. A token goes only to the host of its own address. A lying name
+// server can still cut a target off, and with plain http it can pose as the target.
 package egress

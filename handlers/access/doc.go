@@ -13,4 +13,13 @@
 //   - a shop that listens for its set-up shows other machines the page of its code alone until it has an account:
 //     TestOnlyTheCodesPage in package handlers
 //   - each login has a key of its own, whatever the browser brought along: TestNoFixation in package console
+//
+// # Passwords and logins
+//
+// The file holds only hashes of passwords (argon2id), logins and tokens. The cookie is SameSite=Strict, so a link from another
+// site leads to the login page. Without TLS, other servers on the same host can see the cookie. The user that
+// --admin-password-file made stays when the flag is removed.
+//
+// After 5 wrong passwords, a network address gets one try a minute. After 30 from all addresses together, a user gets one try
+// every 20 seconds. Further tries get 429, and a new password does not reset the count.
 package access

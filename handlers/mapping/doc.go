@@ -14,4 +14,12 @@
 // float, or might have. Sums, decimal points and units are Go's: TestCalculatedNumbersAreRefused.
 //
 // Bytes that are not UTF-8 may stand in names and addresses, and decide nothing: TestStrayBytes.
+//
+// A message with such bytes is mapped twice: with those bytes read as Windows-1252, and without them. It is decided if the two
+// results differ only in names and addresses, and is set aside otherwise (mapping/stray.go). Lists and batches hand such bytes
+// on unchanged, so they stop no other order.
+//
+// An expression may take 1 s and 128 MiB, which is checked between jq's instructions. An instruction that would repeat, join or
+// print more than 32 MiB, or fill an array that far, is refused before it runs. Others, such as a regular expression with a
+// million matches, can still take all memory.
 package mapping

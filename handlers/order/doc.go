@@ -20,4 +20,14 @@
 //   - an amount keeps every digit: TestAmountsAreExact
 //   - no body can make it panic, hang or recurse without end: FuzzDecode,
 //     TestHostileBodies
+//
+// # Beyond the JSON Schema
+//
+// Besides the rules of the JSON Schema, a body is refused that:
+//
+//   - is compressed, is not UTF-8, or begins with a byte order mark
+//   - is nested deeper than 512 levels, or has half of a surrogate pair in an id
+//   - spells a field differently, such as Event_ID
+//   - has an amount of -0, or more than 1,000,000,000 of one article
+//   - has a deposit above the amount, or a smaller one together with "unpaid":false
 package order

@@ -3,6 +3,10 @@
 // It finds the columns (columns.go), picks the refunds out of charges and fees (statement.go), pairs them with those
 // in the book (match.go, chargebacks.go) and reports the rest (report.go). It changes no refund, and keeps nothing of a statement
 // but a person's choice of columns and the disputes that a person books.
+//
+// A statement's refunds are matched by the gateway's reference. A row without one is matched by its payment or order, within
+// seven days. A chargeback is compared only if it belongs to a known order, and the refunds of other gateways are left out.
+// Without given days, the period runs from the first row's day to the last row's.
 package reconcile
 
 import (

@@ -3,6 +3,15 @@
 //
 // To add a trouble, give it a line in codes.go and a text in words/en.json and words/es.json. TestEveryCodeHasBothTexts and
 // TestEveryCallFillsItsText hold the three together. The English texts and the causes are released, and keep their words.
+//
+// The part that finds the trouble returns it from its TroubleList, and no reader needs a change. The console shows a trouble by
+// its own text, unless handlers/console/troubles.go names it among those that the pages tell in a shop's words. The error text
+// of an operating system or a vendor is an argument, and stays as it is. So does the stored note about a damaged file.
+//
+// One half of the list is what the process knows, and the second is what stands in the database. Alerts and the console read
+// both halves. /readyz reads the first, and adds a check of the file. systemd's status has the faults of the first and the
+// targets of the second. The doctor is another process: its summary lists the second half, and its checks of the disk, the
+// machine, the sources and the certificate use the same codes. TestTroubleShowsAlikeEverywhere follows one trouble to all five.
 package trouble
 
 import (

@@ -8,4 +8,51 @@
 // tells package stock of goods that have moved. Of package backup it uses the list of a restore's refunds and a slice of
 // orders. It marks orders as stale for the order index and counts payments in its totals. Of that index it reads only
 // how far it has come.
+//
+// # A rule
+//
+// The statements that add a ticket, make it done or record its failure reach rules_tickets.go through the hooks, in the same
+// transaction. The table rules is read once a commit, so every process follows the last start. If a done refund fails later,
+// its unsent refund.done tickets are discarded, and are made again when it succeeds. A stopped refund or delivery stops its
+// decided ticket too. A refund that another program inserts triggers no refund.decided.
+//
+// # The book of money
+//
+// The statement's gate asks by names and people's words alone, and only the sums join reports by their amounts
+// (schema/book/doc.go). Such joins are stored only by an upgrade, and questions never; the table questions only finds the
+// orders that have some. A refund ticket without a row counts as a return of its amount, so the director writes nothing to the
+// book.
+//
+// Following a book (book_follow.go) also plans the checks of refunds that can still fail (rechecks.go). A sale that had ended
+// when it first arrived has only an outline (sales_outline.go). That gives it a book once money has gone back, and a failed
+// refund of it raises a question.
+//
+// A payment with the source (till) marks an order of the till: nothing stops its lines, and its returns are rows of the book
+// without a refund ticket (book_till.go, TestSaleGetsNoRefundTicket).
+//
+// # Money paid by hand
+//
+// A note of cash for a web order gets a name as its key, if the table shop_books has the order's source. Following the book
+// then adds a ticket that records it at the shop, or asks a person (book_by_hand.go). The shop's record carries that name, so
+// both are one refund. The ticket goes to the refund target and is no refund: it has its own gate, no limit and no return. It
+// stands in for the return's refund when the goods go back (TestCashAtTheTillIsRecordedAtTheShop, TestARecordIsMadeOnce).
+//
+// # An account
+//
+// addEntry in credit_entries.go is the only writer of balances, and an entry's key makes it count once. An unpaid order's share
+// follows its statement (credit_shares.go). Payments are added to index_totals when they are noted, and a recount keeps them,
+// since forgetting a customer erases the entries.
+//
+// # Stock after a change at the shop
+//
+// The remark out has the shop's own count of an order's pieces. From it, the newest lines and the returns, stock_out.go works
+// out how many pieces should be out. stock_follow.go adds a ticket for the difference to what has moved, and a remark moved
+// that counts it. Where the shop keeps the stock, only pieces that it has put back or taken twice get a ticket
+// (TestStockFollowsAnyOrderOfActs). A change waits in stock_waits until its decided line is done, and an order whose stock has
+// followed is not taken back for a rejected line.
+//
+// # Refused requests
+//
+// refused_bodies keeps 4 KiB of each of the newest 1,000. So that a flood can't wear the disk out, it takes one a second, up to
+// 100 different orders at once, and far fewer unsigned ones.
 package shop

@@ -8,6 +8,31 @@
 // wait in missed_moves until a person, an import or a later order gives the name (match.go).
 //
 // A count stays right while sales go on and tickets wait: see count in moves.go, and TestCountWhileTicketsWait.
+//
+// # Movements
+//
+// Without a real warehouse, the hook Done adds a movement for each ticket of a known article, and that moves the level. A
+// movement also has the sequence number at which the goods left the shelf, which may be long before its ticket was done. A
+// count sets the level to what was counted and all that has happened since its mark. A ticket from before the mark is set off
+// when it is done (TestCountWhileTicketsWait). The movements of an untracked article have the change 0.
+//
+// # Costs
+//
+// They are stored without tax, on the article and on each line in the journal. The JSON of till.Article and till.Line has none,
+// so an answer tells a cost only where one is added for a visitor who may see it (TestCashierSeesNoCost).
+//
+// # Codes
+//
+// They are stored under till.IndexKey, which never changes, and compared by till.CodeKey. So shelvesCoded reads the rows of a
+// key and sifts them.
+//
+// # An article's names
+//
+// Movements and vendors' ids are kept under articles.id, which a new code does not change. Tickets keep the SKU of their order,
+// and find in store/internal/stock/names.go leads from it to the article when the ticket is done. A return goes to the article
+// that its line was taken from. Ids that orders teach count for their source alone, and an imported id of WooCommerce counts
+// only for a line with a like name (TestAnotherShopsIDs). The ticket of a line that names no article waits in missed_moves
+// under its own key, so a match books it once (TestMatchBooksWhatWasMissed).
 package stock
 
 import (

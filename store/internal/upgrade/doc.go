@@ -8,4 +8,20 @@
 // It reads the tables of the shop and the outbox as older releases left them, with the sentences in which those kept an
 // order's money. Its own SQL writes only book_cursor. All else it writes through package shop, mostly by the functions in
 // for_upgrade.go there. It gives store.DB and store.Tx no method.
+//
+// # The upgrade to the book
+//
+// Step 0033 makes the tables, takes the parts over and leaves a row in book_cursor. Open then carries the other rows of older
+// orders in batches (store/internal/upgrade/fill.go), and returns only when that row is gone
+// (TestReleasedUpgradeSurvivesKills). A carried row keeps the sequence number of its origin, and changes no ticket and no past
+// day. store/internal/upgrade/sums_before.go reckons as older programs did, for upgrade --check alone (TestReleasedMoney).
+//
+// # The upgrade of the reading
+//
+// Step 0052 leaves the cursor again. Its pass (store/internal/upgrade/readings.go) reads each order that others have reported
+// on by today's rules and by the frozen ones of store/internal/upgrade/oldbook. Where the results differ, it stores the old
+// joins as kept remarks, which count in the likely reading only. upgrade --check lists the orders whose sums change all the
+// same. Waiting tickets are put before the gate, and new notices about finished orders are closed (TestReleasedBook,
+// TestSumsAreKept). A last pass reads each order that has a question by today's book, and drops the questions that it no longer
+// asks (questions_anew.go).
 package upgrade

@@ -4,4 +4,51 @@
 // appending a row to commits. A draft (draft.go) does all that in one round trip. Start reading at write.go.
 // The other files stand in for things that a file gets from its
 // machine: clock.go for the boot clock, heartbeat.go for lock files, failover.go for the witness line, bell.go for inotify.
+//
+// # Plans
+//
+// On PostgreSQL a session keeps its plans, and one that was made for a nearly empty table may read all of it later. So a
+// heartbeat that follows a commit reads the sizes of the tables, and every session plans anew once one has doubled
+// (store/internal/engine/postgres/plans.go). Before release 18, a sequential scan of even a tiny table makes all plans of its
+// statement seem equally good, so such a table needs an index condition too (epochByKey). A list in an argument becomes an
+// array (postgres.Text), an UPDATE with values for each row has no join (engine.OfOwnRow), and engine.Sorted keeps ORDER BY id
+// from walking the primary key.
+//
+// # An application's ticket
+//
+// Its INSERT takes no lock and no sequence number. At COMMIT a deferred trigger appends its id to arrivals, which gives the
+// order of commits. The poll for other processes' commits then calls admit_tickets(), one statement that takes the write lock
+// for up to 500 tickets. It numbers them, lowers the floors, puts them in line and marks their orders for the index. A claim
+// passes over a ticket until then, and a follower finds it in arrivals, since its id may be old (TestLateCommitIsFollowed). A
+// role that may not take the write lock is refused every change that needs it, by a trigger that names the cause
+// (TestRoleWithRightsOnOutboxAlone).
+//
+// The poll comes every 75 ms, and at once when the bell rings (store/internal/engine/postgres/bell.go). The same trigger draws
+// a number from the sequence arrivals_bell, and notifies if that is 1. A relay listens on a session of its own, and sets the
+// sequence to 0 after a rest without arrivals, which lasts 10 to 75 ms. So a busy application does not notify. The bell is only
+// a hint. When a poll finds a ticket that it did not announce, it is armed again, and a session that does not answer or stays
+// deaf is replaced (TestBellAfterASilentDeath). Tickets that another comanda inserts ring no bell.
+//
+// Admission looks at the first 500 arrivals, at the same cost on tables of any size (TestAdmissionDoesNotGrow). After a full
+// batch it pauses for as long as that took, so claims and orders come in between. While another transaction holds all of them,
+// or the first of their one aggregate, later ones wait for its end. After an error that may be one row's (is_row_fault), it
+// takes them one by one, and sends each that fails to review (TestUnadmittedTicketsStopNoOthers). So does a start at which an
+// effect becomes ordered. A lock, a full disk or a missing right parks nothing, and the doctor names an arrival that stays
+// first. A row that refuses even review is left to the claims, as a bad row.
+//
+// A write waits 20 ms for a row or a key that another client's open transaction holds. Then that member alone gets ErrBusy, and
+// a claim skips the ticket (held.go), with all the held ones among the next 1,000 (claim_held.go). More held tickets than that
+// make claims fail until the transaction ends. Of a ticket that is held during its send, the relay writes only the reply and
+// goes on. A later claim settles it by that reply, at the latest on the first tick of --schedule after its pause. Only a lock
+// on a whole table is awaited longer. A session of comanda's that has the write lock and only half of its batch is ended by the
+// next process that waits in vain (TestHalfSentDraftLosesTheLock).
+//
+// # What goes unnoticed
+//
+// A server reads the newest commit once a heartbeat, so a recovery that loses only that last second of another, stopped process
+// goes unnoticed. So does one within five minutes of the witness losing its connection, to a point just after that.
+//
+// The doctor compares a server's schema by names, so it misses an index or a trigger that was redefined. DB.Path is a server's
+// URL without its secrets, and opens nothing. Print a value of --db only through Redact. store/move/doc.go describes a move
+// between the two.
 package postgres
