@@ -113,7 +113,8 @@ func BenchmarkCost(b *testing.B) {
 					s.awaitIndex()
 					return []figure{{"orders answered and carried out a second, " + l.name, n / spent.Seconds()},
 						{"processor time of an order, " + l.name + ", ms", (processorMs(b, s.server.pid) - processor) / n},
-						{"room of an order in the file, " + l.name + ", bytes", (s.usedBytes() - room) / n}}
+						{"room of an order in the file, " + l.name + ", bytes", (s.usedBytes() - room) / n},
+						{"memory with the relay on, " + l.name + ", MiB", residentMiB(b, s.server.pid)}}
 				}
 			})
 		})
