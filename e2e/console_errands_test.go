@@ -126,7 +126,8 @@ func (p *person) fileSays(query, want string) {
 	}
 }
 
-// The cashier, in Spanish on a touch screen.
+// The cashier, in Spanish on a touch screen, finds a refund, pays it in cash, gives back a part and notes a payment, each
+// within its number of taps. Back repeats nothing.
 func TestErrandsOfCashier(t *testing.T) {
 	p := newPerson(t, screen{"cashier", 1024, 768, "light", "es-MX"})
 	p.fill("Cliente, importe", "dona lupe 5,409")
@@ -164,7 +165,8 @@ func TestErrandsOfCashier(t *testing.T) {
 	p.fileSays(`SELECT balance FROM credit_balances`, "3000.00")
 }
 
-// The owner, on a small phone at night.
+// The owner, on a small phone at night, sees how the shop stands, retries failed refunds, reads the day and reconciles, each
+// within its number of taps.
 func TestErrandsOfOwner(t *testing.T) {
 	p := newPerson(t, screen{"owner", 320, 568, "dark", "en-US"})
 	p.reads("(3) ", "2 customers have not got back MXN 7,209.00", "1 order waits for the warehouse")
@@ -203,7 +205,8 @@ func TestErrandsOfOwner(t *testing.T) {
 	p.finished("make-a-token", 5)
 }
 
-// The engineer, at three in the morning, by the keyboard where there is a key.
+// The engineer, at three in the morning, reads an order's story, retries a ticket and checks the file, by the keyboard where
+// there is a key.
 func TestErrandsOfEngineer(t *testing.T) {
 	p := newPerson(t, screen{"engineer", 1200, 900, "dark", "en-GB"})
 	p.press("/")

@@ -6,4 +6,85 @@
 //   - The world keeps its own books: world, gateway, vendors, stripe, shop, warehouse, pager.
 //   - The walk draws the steps of steps_test.go; the staff's promises are in model_test.go.
 //   - The judge reads the program when it is at rest: rest, judge, calm, audit.
+//
+// # Seeds
+//
+// Each actor draws from a random stream of its own, and so does each round of the walk and each letter. Go's scheduler, select,
+// timers and maps have one each too. So a seed keeps its settings, its rounds and their steps when the code changes, as far as
+// each step is still possible.
+//
+// The hash covers every request and answer with its time. A file that the process inherits can change the history, and the
+// cause of that is not known. A plain go test has no changes to Go's scheduler, so its history varies.
+//
+// These flags are seldom needed:
+//
+//   - --idle: Stretches the looks that comanda makes when nothing is due (6h). With 0 it has its shipped intervals, and a day
+//     costs much more.
+//   - --matching: The shop's staff often retry or discard a refund or a change of stock as all that match: with a filter, its
+//     preview and the same confirmations. If the preview shows a second ticket, they name the one that they mean.
+//   - --stir N: Gives the goroutines other turns in the same scenario, as a change of the code does.
+//
+// # Further rules of the judge
+//
+//   - Each article is as the owner left it. Compared: Its price, cost, taxes and department, and the taxes of each sold or
+//     returned line. An import that was cut off leaves each article as it was or as the list has it.
+//   - A web order keeps the cost of its moment. Compared: What a chosen order adds to the report when it is sold, when its
+//     article's cost changes, and when a piece comes back. The share of the other web orders is not reckoned.
+//   - The courier gets each accepted order once. Compared: The order of its versions, and the last one beside the order's
+//     address, articles and money.
+//
+// A nameless echo that comes while a refund or a line waits, and a courier's answer that can't be read, are only counted. A
+// pardoned send must still be told, unless the other payment is cash that no system knows of, or whose record looks just like a
+// copy.
+//
+// Every question and every stopped ticket is counted, also after a restore and under a wrong clock. It is needed if the world's
+// books have a cause for it.
+//
+// Backups and lock files count as synced at once, and no cashier has the role cashier. Only with --shelf is a shop the gateway
+// or the keeper of the stock.
+//
+// # One shelf
+//
+// Run it by .ci/simulate --seeds 1-20 --shelf --days 0.2 --orders 100 --storm 6. A WooCommerce and the counter sell the same
+// six wares. The shop keeps the stock in half of the seeds, and comanda in the others. Refunds go through the shop by line,
+// with the preset woocommerce@3. Some wares have no SKU, one has that of its parent, and the shop manages no stock of another.
+// Where comanda keeps the stock, one was typed in by hand and needs a match.
+//
+// The judge keeps its own account of the shelf, from what people did. It takes stock whenever comanda has heard everything and
+// no ticket waits, and at least every 25 rounds.
+//
+//   - The keeper's stock is the shelf's. Compared: Each ware. One that waits for a match may lack what web orders have taken
+//     since its last count, and must then be listed. The goods of an order that was refunded before comanda accepted it count
+//     as never sent.
+//   - The other stock is right too. Compared: A shop that does not keep the stock has the figure of its own orders. If it does,
+//     comanda shows none.
+//   - Money goes back once, and cash reaches the shop's books. Compared: What the shop has paid out and recorded, beside the
+//     staff's promises.
+//   - The order is as it now stands. Compared: Its page, its debt and the courier's last version.
+//   - Nobody clicks unless there is money to decide about. Compared: Each question and each stopped ticket. One without a cause
+//     is red.
+//
+// These runs have no restore, wrong clock, tax or shipping, and no other vendor or preset. Staff edit an order only while the
+// shop shows all of its returns. TestStockFollowsAnyOrderOfActs in handlers/app has the other presets, and an edit that stands
+// for a return.
+//
+// # An application's outbox
+//
+// Run it by .ci/simulate --seeds 1-20 --outbox --days 0.1 --idle 1m. An application adds plain, ordered and scheduled tickets
+// of two effects, with or without keys and lookups. Their services fail some tickets for ever, with 403, 404, 429, 500 or no
+// answer, and have real outages. The box is killed or loses its power, and the staff retry, discard and give up tickets. They
+// also resend done ones, repeat such a request, retry and discard all that match, and prune. The application then repeats
+// pruned keys by the API and by INSERT. The calendar alone sets the steps, so two versions of comanda meet the same tickets and
+// outages.
+//
+// The judge holds the longest gap between probes, that a ticket which arrives at a failing target gets one of the next two, and
+// that a bad ticket goes to a person and a healthy one does not. It also holds rate, concurrency, Retry-After, the order of an
+// aggregate and not_before, and that nothing is lost or done twice.
+//
+// A resend must arrive once under a new key, however often it is asked for. A preview must have only tickets that match, and
+// all of those that have stopped, and its act must take no other. Pruning must take the ended tickets and no stopped one.
+// Nothing may be sent for a ticket that was discarded or pruned.
+//
+// A run prints two measures: how long the healthy tickets waited while their service would have taken them, and how many
+// tickets an outage put in doubt. The waits leave out the tickets that needed a person.
 package simulation

@@ -8,4 +8,8 @@
 //   - gateway_test.go, shop_test.go and staff_test.go are the outside, and news_test.go carries their reports.
 //   - store_test.go and relay_test.go stand in for the rest of comanda.
 //   - The files judge_*_test.go have the rules, and count_test.go counts the price of keeping them.
+//
+// Needless questions and sums that are wrong in silence are counted, not judged. A question is needless if one who knew the
+// truth would not ask it. A sum is wrong in silence if it differs from the money of which comanda has heard, and no question is
+// open. The histories are far stormier than a shop's, so the counts compare two books and predict no rate.
 package model
