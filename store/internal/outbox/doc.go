@@ -77,11 +77,12 @@
 // (presumed_sends.go), an attempt whose outcome is unknown. It is looked up under its key and the five keys that may have
 // followed. The epoch is never part of a key.
 //
-//   - A ticket of a real target that was unfinished in the backup, or belongs to an order in it is presumed sent always, but
-//     for an effect of one's own whose not_before is after the restored file's first start.
-//   - A ticket of a real target of an order whose paid_at, or else created_at, is before the restored file's first start is
-//     presumed sent always.
-//   - A ticket of a real target of an order without a time is presumed sent unless the order came after --caught-up.
+// These tickets of real targets are presumed sent:
+//
+//   - One that was unfinished in the backup, or belongs to an order in it. The exception is an effect of one's own whose
+//     not_before is after the restored file's first start.
+//   - One of an order whose paid_at, or else created_at, is before the restored file's first start.
+//   - One of an order without a time, unless that order came after --caught-up.
 //
 // The first start's time counts only once the clock is synchronised, without a reboot in between. Otherwise --caught-up takes
 // its place. A repeated order may be decided the other way, so before its lines leave the gateway is asked for its refund, and
