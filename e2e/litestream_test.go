@@ -34,7 +34,7 @@ func TestLitestream(t *testing.T) {
 	ctx, p := t.Context(), onFile(t, builtProgram(t))
 	r := &replicated{storm: newStorm(p, ""), t: t, config: filepath.Join(p.dir, "litestream.yml")}
 	paths := strings.NewReplacer("/var/lib/comanda/comanda.db", p.file, "/mnt/replica", p.dir)
-	writeText(t, r.config, paths.Replace(lastBlock(readText(t, "../handlers/manual/litestream.md"), "yaml")))
+	writeText(t, r.config, paths.Replace(lastBlock(readText(t, "../handlers/manual/backup.md"), "yaml")))
 	r.ok(r.start(""))
 	r.ok(r.open(ctx))
 	r.replicate()

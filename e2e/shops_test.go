@@ -15,14 +15,15 @@ import (
 	"comanda/store/testrun"
 )
 
-// The three shops of the manual's page, each with a paid order of the customer 7, whose credit is too small.
+// The three shops whose settings `comanda preset` prints, each with a paid order of the customer 7, whose credit is too small.
 // The keys were computed apart from this program, from the shop's name, the effect's key and the payment's id.
 var threeShops = []struct {
-	name, header, signedBefore, webhook string
-	answers                             map[string]string // by method and path
-	requests                            []string          // with the headers that are not the same in all
+	name, preset                  string // the preset's comment has the settings
+	header, signedBefore, webhook string
+	answers                       map[string]string // by method and path
+	requests                      []string          // with the headers that are not the same in all
 }{{
-	name: "Shopify and Stripe", header: "X-Shopify-Hmac-SHA256",
+	name: "Shopify and Stripe", preset: "shopify-tag", header: "X-Shopify-Hmac-SHA256",
 	webhook: `{"id":820982911946154508,"financial_status":"paid","processed_at":"NOWZ","customer":{"id":7},"payment_gateway_names":["stripe"],
 		"note_attributes":[{"name":"payment","value":"pi_1"}],"line_items":[{"sku":"A","quantity":1}],
 		"total_price_set":{"shop_money":{"amount":"1.08","currency_code":"USD"},"presentment_money":{"amount":"19.90","currency_code":"MXN"}}}`,
@@ -43,7 +44,7 @@ Content-Type: application/json
 Idempotency-Key: SECOND
 X-Shopify-Access-Token: granted`},
 }, {
-	name: "WooCommerce and Mercado Pago", header: "X-WC-Webhook-Signature",
+	name: "WooCommerce and Mercado Pago", preset: "woocommerce-cancel", header: "X-WC-Webhook-Signature",
 	webhook: `{"id":727,"status":"processing","date_paid_gmt":"NOW","date_created_gmt":"NOW","customer_id":7,"total":"19.90","currency":"MXN",
 		"payment_method":"woo-mercado-pago-custom","meta_data":[{"key":"_Mercado_Pago_Payment_IDs","value":"1234"}],"line_items":[{"sku":"A","quantity":1}]}`,
 	answers: map[string]string{"POST /v1/payments/1234/refunds": `{"id":9,"status":"approved"}`, "PUT /wp-json/wc/v3/orders/727": `{"id":727,"status":"cancelled"}`,
@@ -62,7 +63,7 @@ Authorization: Basic YTp0b2tlbg==
 Content-Type: application/json
 Idempotency-Key: SECOND`},
 }, {
-	name: "Square alone", header: "X-Square-Hmacsha256-Signature", signedBefore: "https://orders.shop.example/webhooks/shop/orders",
+	name: "Square alone", preset: "refund/square", header: "X-Square-Hmacsha256-Signature", signedBefore: "https://orders.shop.example/webhooks/shop/orders",
 	webhook: `{"event_id":"E1","type":"payment.updated","data":{"object":{"payment":{"id":"P1","order_id":"O1","status":"COMPLETED","source_type":"CARD",
 		"created_at":"NOWZ","total_money":{"amount":1990,"currency":"MXN"}}}}}`,
 	answers: map[string]string{"GET /v2/orders/O1": `{"order":{"id":"O1","customer_id":"7","tenders":[{}],"total_money":{"amount":1990}}}`,
@@ -77,11 +78,26 @@ Square-Version: 2025-08-20`,
 		"GET /v2/refunds/R1\nAuthorization: Bearer a:token\nSquare-Version: 2025-08-20"},
 }}
 
-// A signed webhook goes in, and the requests come out byte for byte. The settings are the page's, with our gateway as each url.
+// exampleOfPreset returns the settings that stand indented in the comment of a preset.
+func exampleOfPreset(t *testing.T, exe, preset string) (settings string) {
+	t.Helper()
+	printed := must(exec.CommandContext(t.Context(), exe, "preset", preset).Output())(t)
+	for line := range strings.Lines(string(printed)) {
+		if setting, indented := strings.CutPrefix(line, "#     "); indented {
+			settings += setting
+		}
+	}
+	if settings == "" {
+		t.Fatalf("the preset %s shows no settings", preset)
+	}
+	return settings
+}
+
+// A signed webhook goes in, and the requests come out byte for byte. The settings are the printed ones, with our gateway as each url.
 func TestThreeShops(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
 	t.Parallel()
-	page, secret := readText(t, "../handlers/manual/gateway.md"), strings.Repeat("0a", 32)
+	secret := strings.Repeat("0a", 32)
 	for _, shop := range threeShops {
 		t.Run(shop.name, func(t *testing.T) {
 			var requests []string
@@ -94,7 +110,7 @@ func TestThreeShops(t *testing.T) {
 				requests = append(requests, strings.TrimSpace(text+"\n"+strings.ReplaceAll(head.String(), "\r", "")))
 				return 200, shop.answers[r.Method+" "+r.URL.Path]
 			})
-			settings := regexp.MustCompile("(?s)### " + shop.name + "\n.*?```toml\n(.*?)```").FindStringSubmatch(page)[1]
+			settings := exampleOfPreset(t, s.exe, shop.preset)
 			for _, name := range regexp.MustCompile(`\w+\.(secret|token|client)`).FindAllStringSubmatch(settings, -1) {
 				s.write(name[0], map[string]string{"secret": secret, "token": "a:token", "client": "id\nsecret"}[name[1]])
 			}

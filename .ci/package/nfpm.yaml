@@ -10,13 +10,14 @@ license: MIT
 description: |-
   outbox for a shop's refunds and stock movements
   Takes orders by webhook and carries out each effect once.
-  "comanda help box" shows the first steps.
+  "comanda help setup" shows the first steps.
 depends: [ca-certificates, passwd, init-system-helpers]
 contents:
   - {src: comanda, dst: /usr/bin/comanda}
   - {src: comanda.service, dst: /lib/systemd/system/comanda.service}
   # The settings are no conffile, since dpkg would replace an unedited one. postinst copies them once.
   - {src: comanda.toml, dst: /usr/share/comanda/comanda.toml}
+  - {src: litestream.service, dst: /usr/share/comanda/litestream.service}
   - {dst: /etc/comanda, type: dir}
   - {src: comanda.1.gz, dst: /usr/share/man/man1/comanda.1.gz}
   - {src: completions/comanda.bash, dst: /usr/share/bash-completion/completions/comanda}

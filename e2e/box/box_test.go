@@ -158,7 +158,7 @@ func blocks(t *testing.T, topic, kind string) []string {
 // alias is the manual's line that points comanda at the service's file.
 func alias(t *testing.T) string {
 	t.Helper()
-	return found(t, "../../handlers/manual/box.md", `(?m)^(alias .*\n)`)[0]
+	return found(t, "../../handlers/manual/setup.md", `(?m)^(alias .*\n)`)[0]
 }
 
 // phone is curl for a browser on the shop's network. It prints the page that it ends at.

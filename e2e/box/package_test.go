@@ -14,7 +14,7 @@ const (
 
 // The page's commands lead from an empty machine to a shop that is set up from the network, and has a backup.
 func TestBoxPage(t *testing.T) {
-	page := blocks(t, "box", "sh")
+	page := blocks(t, "setup", "sh needs=root")
 	for file, commands := range map[string]string{"amd64.deb": page[0], "linux_amd64.tar.gz": page[2] + "\n" + page[1]} {
 		t.Run(file, func(t *testing.T) {
 			b := boot(t)
@@ -93,15 +93,14 @@ ExecStartPost=comanda backup /var/backups/comanda/one.db`)
 		systemctl show -p ExecMainStatus -p SubState comanda`, "=78", "=failed")
 }
 
-// The page's unit replicates, its commands restore, and the restored file is replicated again.
+// The package's unit replicates, the page's commands restore, and the restored file is replicated again.
 func TestBoxLitestreamPage(t *testing.T) {
-	b, commands := boot(t), blocks(t, "litestream", "sh")
+	b, commands := boot(t), blocks(t, "backup", "sh needs=root")
 	replicated := func(id string) string {
 		return order(id) + `soon 'sudo rm -f /var/tmp/copy.db &&
 			sudo -u comanda litestream restore -o /var/tmp/copy.db /var/lib/comanda/comanda.db && sudo grep refund:` + id + ` /var/tmp/copy.db'`
 	}
-	b.write("/etc/litestream.yml", blocks(t, "litestream", "yaml")[0])
-	b.write("/etc/systemd/system/litestream.service", blocks(t, "litestream", "ini")[0])
+	b.write("/etc/litestream.yml", blocks(t, "backup", "yaml")[0])
 	b.run(install + commands[0] + "\n" + replicated("FIRST"))
 	b.run("sudo systemctl restart comanda\n" + replicated("SECOND"))
 	b.run(alias(t)+commands[1]+"\ncomanda doctor\n"+order("SECOND"), `"duplicate"`)

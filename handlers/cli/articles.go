@@ -17,7 +17,7 @@ type articlesImportCmd struct {
 	importFlags
 	Currency string   `env:"-" placeholder:"CODE" help:"The currency of the prices, if the list names none and the shop has none yet."`
 	Tax      string   `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
-	AddTax   bool     `env:"-" help:"Add the tax to the list's prices, which lack it."`
+	AddTax   bool     `env:"-" help:"Add the tax to the list's prices, which lack it. It adds nothing where there is no rate, so give --tax too if the list has none."`
 	Costs    string   `env:"-" placeholder:"with|without" help:"Whether the list's costs are with or without tax. The first answer is remembered as the shop's way."`
 	Shop     string   `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
 	Column   []string `env:"-" sep:"none" placeholder:"FIELD=NAME" help:"The column of a field such as code, name, price, cost or stock; - for none. May be repeated, and is remembered."`

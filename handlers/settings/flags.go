@@ -45,7 +45,7 @@ type ServeFlags struct {
 	NoRelay           bool   `help:"Only take orders, and leave the tickets to a separate comanda relay."`
 	Zone              string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
 	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"A file with the password of the user admin. It is read at the start and whenever it changes. Without it, add users with comanda passwd."`
-	RequireLogin      bool   `group:"Operators" help:"Require a login or a token from this machine too. Use it behind a local proxy that adds no forwarding header."`
+	RequireLogin      bool   `group:"Operators" help:"Require a login or a token from this machine too. Use it behind a local proxy that adds no X-Forwarded-For. A proxy that provides TLS must also add X-Forwarded-Proto."`
 	Insecure          bool   `group:"Operators" help:"Accept other machines although there is no user. They can send orders, but can't open the console."`
 	logFlags
 }

@@ -10,7 +10,7 @@ import (
 
 // TLSFlags name a certificate and its key.
 type TLSFlags struct {
-	TLSCert string `name:"tls-cert" placeholder:"FILE" help:"The certificate for HTTPS, as PEM with its chain. Every address then speaks only TLS. The file is read again when it changes."`
+	TLSCert string `name:"tls-cert" placeholder:"FILE" help:"The certificate for HTTPS, as PEM with its chain. Every address then speaks only TLS. The file is read again when it changes. comanda does not renew it, and alerts you 14 days before it ends."`
 	TLSKey  string `name:"tls-key" placeholder:"FILE" help:"The certificate's key, as PEM. It must have no passphrase."`
 }
 
