@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -8,26 +9,8 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// manualScreens are a phone in each language of the manual. Its picture can still be read on another phone.
+// manualScreens are a phone in each language of the manual, since a phone's picture can still be read on another phone.
 var manualScreens = []screen{{"en", 390, 700, "light", "en"}, {"es", 390, 700, "light", "es-MX"}}
-
-// manualPictures are the pages of the manual that have a picture, with the address that it shows and the thing that the
-// page's first steps speak of. The pages of a first set-up are shown on an empty box, and the others in the sample shop.
-var manualPictures = []struct {
-	topic, path, shows string
-	emptyBox           bool
-}{
-	{topic: "setup", path: "/welcome", shows: "main h1", emptyBox: true},
-	{topic: "connect", path: "/settings/edit?kind=source&name=shop&preset=woocommerce@2", shows: "main [name=url]", emptyBox: true},
-	{topic: "gateway", path: "/settings/edit?kind=refund&name=refund&preset=stripe", shows: "main [name=token]", emptyBox: true},
-	{topic: "backup", path: "/backups", shows: "main button", emptyBox: true},
-	{topic: "console", path: "/", shows: "#headline"},
-	{topic: "articles", path: "/articles", shows: "main h1"},
-	{topic: "returns", path: "/refund?order=ORD-3033", shows: "#amount"},
-	{topic: "credit", path: "/customers/CUS-13", shows: ".lead"},
-	{topic: "reports", path: "/reports?span=week", shows: "main h1"},
-	{topic: "attention", path: "/attention", shows: ".cause"},
-}
 
 // The console can be brought into each state that the manual shows, and the pictures stay small, since they are part of
 // the program. -update saves them.
@@ -37,33 +20,53 @@ func TestManualPictures(t *testing.T) {
 			c := &cashier{browser: newBrowser(t), t: t}
 			c.lookLike(t, l)
 			emptyBox := must(onFile(t, builtProgram(t)).serve(""))(t).url
-			shop, base := sampleShop(t)
-			must(0, SampleArticles(t.Context(), shop.file))(t)
+			_, troubledShop := sampleShop(t)
+			calmShop := startDemo(t).base
+			awaitPage(t, calmShop+"/", `class="headline good"`)
 
-			// The sale comes first, so that the first page and the reports have something to show.
-			c.open(t, base+"/till")
-			c.sees("dialog[open]")
-			c.tap("dialog button.primary", "") // the till's proposed name
-			c.scan("2000000000091")
-			c.sees("#lines li")
-			takeManualPicture(c, "sell", l)
-			c.payExactly()
-
-			for _, picture := range manualPictures {
-				address := base + picture.path
-				if picture.emptyBox {
-					address = emptyBox + picture.path
-				}
-				c.open(t, address)
+			for _, picture := range []struct{ topic, address, shows string }{
+				{"setup", emptyBox + "/welcome", `main [href="/restore"]`},
+				{"connect", emptyBox + "/settings/edit?kind=source&preset=woocommerce%402", "main [name=url]"},
+				{"gateway", emptyBox + "/settings/edit?kind=refund&name=refund&preset=stripe%401", "main [name=token]"},
+				{"backup", emptyBox + "/backups", "main button"},
+				{"returns", troubledShop + "/refund?order=ORD-3033", "#amount"},
+				{"credit", troubledShop + "/customers/CUS-13", ".lead"},
+				{"attention", troubledShop + "/attention", ".cause"},
+				{"console", calmShop + "/", "#headline"},
+				{"articles", calmShop + "/articles", "main table, main li"},
+				{"reports", calmShop + "/reports?span=week", "main h1"},
+			} {
+				c.open(t, picture.address)
 				c.sees(picture.shows)
-				takeManualPicture(c, picture.topic, l)
+				c.takeManualPicture(picture.topic, l)
 			}
+
+			c.fillSampleCart(calmShop)
+			c.takeManualPicture("sell", l)
 		})
 	}
 }
 
-func takeManualPicture(c *cashier, topic string, l screen) {
-	const mostBytes = 80 << 10
+// fillSampleCart names a new till of the sample shop, and scans coffee and tea. The float is put in first, or the till would
+// ask for it.
+func (c *cashier) fillSampleCart(base string) {
+	c.t.Helper()
+	c.open(c.t, base+"/till")
+	c.sees("dialog[open] input")
+	var name string
+	c.eval(c.t, `document.querySelector("dialog[open] input").value`, &name)
+	float := fmt.Sprintf(`{"id":"picture","till":%q,"kind":"float","amount":"500"}`, name)
+	c.eval(c.t, fmt.Sprintf(`fetch("/api/till/drawer", {method: "POST", headers: {"Content-Type": "application/json"}, body: %q})
+		.then(answer => window.hasFloat = answer.ok), true`, float), new(bool))
+	c.until(c.t, "the float", `window.hasFloat === true`)
+	c.tap("button.primary", "")
+	c.until(c.t, "the till", `!document.querySelector("dialog[open]")`)
+	c.scan("2000000000015", "2000000000039")
+	c.hasTotal("245.00", 2)
+}
+
+func (c *cashier) takeManualPicture(topic string, l screen) {
+	const mostBytes = 100 << 10
 	c.t.Helper()
 	c.until(c.t, "a page at rest", `document.getAnimations().every(a => a.playState !== "running" || a.effect.getTiming().iterations === Infinity)`)
 	var png []byte

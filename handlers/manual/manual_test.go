@@ -32,7 +32,7 @@ func page(t *testing.T, topic, lang string) manual.Page {
 // keys returns the contents of the secret files that the settings name.
 func keys(settings string) map[string]string {
 	all := map[string]string{"shop.secret": strings.Repeat("0a", 32), "kiosk.secret": strings.Repeat("0a", 32), "shop.token": "ck_1:cs_2", "shop.client": "id\nsecret",
-		"orders.secret": "whsec_" + strings.Repeat("A", 43) + "="}
+		"courier.token": "a-token", "orders.secret": "whsec_" + strings.Repeat("A", 43) + "="}
 	switch {
 	case strings.Contains(settings, `"stripe"`):
 		all["shop.secret"] = "whsec_0123456789abcdefghij"
@@ -45,7 +45,7 @@ func keys(settings string) map[string]string {
 // A reader copies the settings and `comanda config check` finds nothing wrong. Lines without a table are added to the
 // source before them.
 func TestSettingsCanBeCopied(t *testing.T) {
-	text, connected, sourceBefore := page(t, "connect", "en").Text+page(t, "mapping", "en").Text, []string{}, ""
+	text, sourceBefore := page(t, "connect", "en").Text+page(t, "mapping", "en").Text, ""
 	for _, m := range block.FindAllStringSubmatch(text, -1) {
 		settings := m[2]
 		switch {
@@ -66,14 +66,18 @@ func TestSettingsCanBeCopied(t *testing.T) {
 		if code != 0 || strings.Contains(out.String(), "\nwarning") {
 			t.Errorf("%s\n%s%s", settings, out.String(), errs.String())
 		}
-		if preset := regexp.MustCompile(`preset += "(.*)"`).FindStringSubmatch(settings); preset != nil {
-			connected = append(connected, source.Newest(preset[1]))
-		}
 	}
-	slices.Sort(connected)
-	newest := slices.DeleteFunc(source.Presets(), func(preset string) bool { return preset != source.Newest(preset) })
-	if diff := cmp.Diff(newest, slices.Compact(connected)); diff != "" {
-		t.Errorf("the page connects other vendors than there are presets for: %s", diff)
+}
+
+// For each vendor that has a preset, the page has a section on its API key, or names the command that prints the steps.
+func TestEveryVendorCanBeConnected(t *testing.T) {
+	connect := page(t, "connect", "en")
+	for _, preset := range source.Presets() {
+		vendor, _, _ := strings.Cut(preset, "@")
+		hasSection := slices.ContainsFunc(connect.Anchors(), func(anchor string) bool { return strings.ReplaceAll(anchor, "-", "") == vendor })
+		if !hasSection && !strings.Contains(connect.Text, "`comanda preset "+vendor+"`") {
+			t.Errorf("the page does not say how to connect %s", vendor)
+		}
 	}
 }
 
