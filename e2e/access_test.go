@@ -169,7 +169,7 @@ func TestLoginInABrowser(t *testing.T) {
 	b.until(t, "the page that was asked for", `location.pathname === "/relay" && !!document.querySelector("form.you")`)
 	b.click(t, `form[action="/relay"] button`)
 	b.click(t, `.p-pause button[value=pause]`)
-	b.until(t, "the act in the log", `document.body.innerText.includes("console as admin from")`)
+	b.until(t, "the act in the log", `document.body.innerText.includes("admin (")`)
 
 	elsewhere, _ := ask(t, "POST", s.url+"/login", "name=admin&password="+strings.ReplaceAll(operatorPassword, " ", "+"), "Content-Type", "application/x-www-form-urlencoded", "User-Agent", "another browser")
 	other, _, _ := strings.Cut(elsewhere.Header.Get("Set-Cookie"), ";")

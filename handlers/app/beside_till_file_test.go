@@ -162,7 +162,7 @@ func TestTillOutlivesPruningAndForgetting(t *testing.T) {
 		s.book("returns", `{"id":"late","sale":"@-1","all":true,"restock":true}`)
 		s.book("returns", `{"id":"forgotten","sale":"@-4","all":true}`)
 		s.page("/api/articles/K").has(`"stock":"0"`)
-		s.page("/orders/sale-@-1").has("Refunded: MXN 62.90")
+		s.page("/orders/sale-@-1").has("Returned: MXN 62.90")
 		s.run("doctor")
 		s.stop()
 		for _, personal := range []string{"LUPE", "Lupe", "nacleta"} {

@@ -22,11 +22,13 @@ func TestPagesOfSales(t *testing.T) {
 			s.page("/orders/sale-@-"+string(n)).has("200 OK", "/till/paper/@-"+string(n)).
 				lacks(trial[:6]...).lacks("/refund?", "/money?", "twin", "deposit", "owed to", "walk-in%29")
 		}
-		s.page("/orders/sale-@-1").has("Partly refunded: MXN 20.00", "2 × Café molido MXN 40.00 A at MXN 20.00 given back: 1", "0.5 × Queso Oaxaca MXN 22.90",
-			"Cash MXN 63.00", "back into stock", "/till/return?sale=@-1", "/till/paper/@-R1", "Sale @-1 of 62.90 MXN at till 1")
-		s.page("/orders/sale-@-2").has("Sold at the till", "Card MXN 20.00")
-		s.page("/orders/sale-@-3").has("Refunded: MXN 40.00", "by card", "in cash", "not back into stock").lacks("/till/return?")
-		s.page("/orders/sale-@-4").has("Partly refunded: MXN 40.00", "Doña Lupe", "On account MXN 70.00")
+		s.page("/orders/sale-@-1").has("Partly returned: MXN 20.00", "2 × Café molido MXN 40.00 A at MXN 20.00 given back: 1", "0.5 × Queso Oaxaca MXN 22.90",
+			"Cash MXN 63.00", "back into stock", "/till/return?sale=@-1", "/till/paper/@-R1", "Sale @-1 of MXN 62.90 at till 1")
+		s.page("/orders/sale-@-2").has("<h1>Sale @-2</h1>", "Sold at the till", "Card MXN 20.00").lacks("customer (walk-in)", "Order sale-")
+		s.page("/orders?source=(till)").has("<h1>Sales</h1>", "8 sales", "Sale @-2", ">sold<", ">returned<", ">partly returned<").lacks(">delivered<")
+		s.page("/customers/LUPE").has("Sale @-4").lacks("Order sale-")
+		s.page("/orders/sale-@-3").has("Returned: MXN 40.00", "by card", "in cash", "not back into stock").lacks("/till/return?")
+		s.page("/orders/sale-@-4").has("Partly returned: MXN 40.00", "Doña Lupe", "On account MXN 70.00")
 		s.page("/orders/sale-@-5").has("1 × Envoltura <b>fina</b>", "&lt;b&gt;fina")
 		s.page("/orders/WEB-1").has("2 × Pastel para Anacleta MXN 50.00", "in cash", "back into stock", "/till/paper/@-R6").lacks(trial[:6]...)
 		s.run("order show sale-@-1").has("2 × A (Café molido 40.00, tax 5.52)", "changed the stock")
@@ -89,7 +91,7 @@ func TestDayIncludesTheTill(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
 		s.sellADay()
 		s.page("/day").has("Net: MXN 162.90", "The till MXN 272.90 MXN 110.00", "Cash MXN 158.00 MXN 95.00 MXN 30.00 MXN 93.00", "Card MXN 35.00 MXN 15.00 MXN 0.00 MXN 20.00",
-			"On account MXN 70.00 MXN 40.00 -MXN 30.00 MXN 0.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 -MXN 19.00", "5 refunds")
+			"On account MXN 70.00 MXN 40.00 -MXN 30.00 MXN 0.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 -MXN 19.00", "5 returns and refunds")
 		s.page("/day?format=csv").has("(till),MXN,272.90,8,110.00,4")
 		_, book, _ := strings.Cut(s.page("/day?format=xlsx").text, "\n")
 		sheets, err := zip.NewReader(strings.NewReader(book), int64(len(book)))

@@ -349,7 +349,7 @@ func TestActs(t *testing.T) {
 	}
 	s.submit("/rail/act", with("reason", "the gateway is back")).wants(200, "tried again: 2 refunds", "1 was left alone")
 	s.get(fmt.Sprintf("/tickets/%d", dead)).wants(200, "pending")
-	s.get("/relay").wants(200, "the gateway is back", "console 127.0.0.1", "COMANDA_BATCH")
+	s.get("/relay").wants(200, "the gateway is back", "the console (127.0.0.1)", "COMANDA_BATCH")
 	s.submit("/rail/act", with("do", "resolve", "reason", "r")).wants(422, "Say whether it happened.")
 	s.submit("/rail/act", with("do", "discard", "reason", "shop closed")).wants(200, "Closed without sending: 2 refunds")
 	s.submit("/rail/act", with("reason", "again")).wants(200, "Nothing was changed.", "3 were left alone")

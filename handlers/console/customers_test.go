@@ -58,7 +58,7 @@ func TestPaymentNamesItsOrderAndIsTakenBack(t *testing.T) {
 	form.Set("amount", "40")
 	s.get("/credit/confirm?"+form.Encode()).wants(200, `name="order" value="drawn"`)
 	s.do("POST", "/credit/note", form).wants(303)
-	s.get("/credit/slip?id=R-1").wants(200, "For the order", "Take the payment back")
+	s.get("/credit/slip?id=R-1").wants(200, "For the purchase", "Take the payment back")
 	for range 2 {
 		s.do("POST", "/credit/undo", url.Values{"customer": {"Lupe"}, "id": {"R-1"}}).wants(303)
 	}

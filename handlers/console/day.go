@@ -3,9 +3,11 @@ package console
 import (
 	"cmp"
 	"net/http"
+	"slices"
 	"time"
 
 	"comanda/handlers/report"
+	"comanda/schema/book"
 	"comanda/store"
 )
 
@@ -19,6 +21,16 @@ type daySheet struct {
 	StateOrder     []string
 	Earlier        []store.Total // with open refunds from before the period
 	Held           int64
+}
+
+// HasSales reports whether the period has money of the till.
+func (s *daySheet) HasSales() bool {
+	return slices.ContainsFunc(s.BySource, func(t store.SourceTotal) bool { return t.Source == book.Till })
+}
+
+// HasOrders reports whether the period has money of a web shop or a program.
+func (s *daySheet) HasOrders() bool {
+	return slices.ContainsFunc(s.BySource, func(t store.SourceTotal) bool { return t.Source != book.Till })
 }
 
 // day is GET /day?span=week&date=2026-11-30, with format=csv or xlsx as a download.

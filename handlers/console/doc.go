@@ -12,6 +12,7 @@
 //   - without a login only this machine sees a page: TestOnlyThisMachine
 //   - every view links to its section of the manual: TestEveryViewLinksToTheManual
 //   - no script or style but our own files runs, whatever an order holds: TestNoForeignScript, e2e's TestConsoleLooks
+//   - one thing has one name: TestOneNameForOneThing; every page of the menu passes axe-core: e2e's TestEveryPageOfTheMenu
 //   - both languages say everything, with the same placeholders: TestEveryMessageExists, and TestCataloguesAgree of schema/translate
 //   - an order that waits for a person is decided as it was shown, and no payment is given back twice: TestChoose
 //   - a body is shown up to a bound, however it is nested: TestPrettyIsBounded

@@ -39,7 +39,8 @@ func (l *language) funcs() template.FuncMap {
 		"sourcename": l.source, "buyer": l.buyer, "ordername": orderName, "linediscount": lineDiscount, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
 		"customerpath": customerPath, "tillreturnpath": tillReturnPath, "owes": l.owes, "creditleft": l.creditLeft,
 		"articlepath": articlePath, "articleprice": l.articlePrice, "shelf": l.shelf,
-		"exceptionsof": exceptionsOf,
+		"exceptionsof": exceptionsOf, "who": l.who, "loggedwho": l.loggedWho, "issale": isSale,
+		"minutelayout": l.region.minutes, "secondlayout": l.region.seconds,
 		"word": func(s *string) string {
 			if s == nil {
 				return ""
@@ -71,6 +72,9 @@ func (l *language) moment(m store.Moment) template.HTML {
 	if m.Attempt != nil {
 		return text + ": " + l.attemptMoment(m)
 	}
+	if m.Kind == "clock" {
+		return text + ": " + l.said("clock."+m.Detail, m.Detail)
+	}
 	return text + ": " + l.why(store.Why{Detail: m.Detail, Cause: m.Cause})
 }
 
@@ -82,6 +86,13 @@ func (l *language) momentValue(name, value string) string {
 		return l.sayOr("outcome."+value, value)
 	case "Action":
 		return l.action(value)
+	case "Who":
+		return l.who(value)
+	case "Customer":
+		return l.buyer(value)
+	case "Sum":
+		number, code, _ := strings.Cut(value, " ")
+		return l.amount(number, code)
 	}
 	id := name + "." + value
 	if words := l.timeline.Say(id, nil); words != id {
@@ -115,12 +126,10 @@ func (l *language) amount(number, code string) string {
 const isoMillis = "2006-01-02T15:04:05.000Z07:00"
 
 // when renders Unix milliseconds as a <time> element in the shop's zone.
-func (l *language) when(ms int64) template.HTML {
-	return l.at(ms, l.region.day+" "+strings.Replace(l.region.hours, "04", "04:05", 1))
-}
+func (l *language) when(ms int64) template.HTML { return l.at(ms, l.region.seconds()) }
 
 // minute is when without the seconds.
-func (l *language) minute(ms int64) template.HTML { return l.at(ms, l.region.day+" "+l.region.hours) }
+func (l *language) minute(ms int64) template.HTML { return l.at(ms, l.region.minutes()) }
 
 // minuteIn is minute in another shop's zone, which may be nil.
 func (l *language) minuteIn(zone *time.Location, ms int64) template.HTML {

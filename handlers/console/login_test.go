@@ -74,7 +74,7 @@ func TestLogin(t *testing.T) {
 	}
 	s.do("GET", "/rail?status=dead", nil, keyed(cookie)).wants(200, "ana, may act", "Log out")
 	s.do("POST", "/relay", url.Values{"do": {"pause"}}, keyed(cookie)).wants(303)
-	s.do("GET", "/relay", nil, keyed(cookie)).wants(200, "console as ana from 203.0.113.9")
+	s.do("GET", "/relay", nil, keyed(cookie)).wants(200, "ana (203.0.113.9)")
 	if p := s.do("POST", "/logout", url.Values{}, keyed(cookie)).wants(303); !strings.Contains(p.header.Get("Set-Cookie"), "Max-Age=0") {
 		t.Errorf("the cookie stays: %q", p.header.Get("Set-Cookie"))
 	}

@@ -66,7 +66,11 @@ func (c *Console) orderOf(v *visit, id string) error {
 	if s.Story.IsWhole() {
 		s.Hash = receipt.Of(s.Story).SHA256
 	}
-	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: v.lang.say(s.Story.Noun()+".heading", "ID", visible(cmp.Or(s.Number, s.ID))), Body: &s})
+	title := v.lang.say(s.Story.Noun()+".heading", "ID", visible(cmp.Or(s.Number, s.ID)))
+	if sale := s.Story.AtTill(); sale != nil {
+		title = v.lang.say("till.kind.sale") + " " + sale.Number.String()
+	}
+	return v.show(http.StatusOK, "order", sheet{Live: true, Every: 30, Title: title, Body: &s})
 }
 
 // receiptSheet is the proof receipt of an order, to be printed.

@@ -84,6 +84,9 @@ func (m *orderMoney) plain(entries []acts.Entry) bool {
 
 func (l *language) entry(e acts.Entry, story store.Story, to acts.Connected) entry {
 	one := entry{Entry: e, Label: l.say("entry." + e.State), Tone: tones[e.State]}
+	if e.State == "done" && story.AtTill() != nil {
+		one.Label = l.say("entry.returned")
+	}
 	if r := e.Refund; r != nil {
 		one.Reference, one.Notes = r.Reference, l.refundNotes(*r, *story.Money)
 	} else if e.State == "waiting" && !to.Gateway {

@@ -8,11 +8,11 @@ import (
 	"comanda/store"
 )
 
-// orderName shows an order by the shop's number, with its id as the tooltip, or else by its id.
+// orderName shows an order by the shop's number, with its id as the tooltip, or else by its id. A sale goes by its number.
 func orderName(number, id string) template.HTML {
 	text := func(s string) string { return template.HTMLEscapeString(visible(s)) }
 	if number == "" {
-		return template.HTML("<bdi>" + text(id) + "</bdi>")
+		return template.HTML("<bdi>" + text(paperName(id)) + "</bdi>")
 	}
 	return template.HTML(`<bdi title="` + text(id) + `">` + text(number) + "</bdi>")
 }

@@ -115,6 +115,8 @@ func (p *orderForPeople) Headline() string {
 	switch {
 	case p.Sale != nil && isDone:
 		return "order.is.sold"
+	case p.Sale != nil && p.readsRefunded():
+		return "order.at_till." + state
 	case p.Money.OnHold && (isDone || state == store.OrderPartRefunded):
 		return "order.is.on_hold"
 	case p.Money.Trashed && isDone:

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"comanda/handlers/report"
+	"comanda/schema/book"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -43,6 +44,11 @@ func (s *ordersSheet) With(name, value string) string {
 	return strings.TrimSuffix("/orders?"+asked.Encode(), "?")
 }
 
+// OnlySales reports whether the list can hold nothing but sales of the till.
+func (s *ordersSheet) OnlySales() bool {
+	return s.Asked.Get("source") == book.Till || slices.Equal(s.Sources, []string{book.Till})
+}
+
 func (c *Console) orders(v *visit) error {
 	if given := v.QueryParams(); given.Has("id") {
 		if given.Has("receipt") {
@@ -59,7 +65,7 @@ func (c *Console) orders(v *visit) error {
 	err = v.view(func(tx *store.Tx) (err error) {
 		err = tx.Together(func() error { return s.readBeside(tx, f) }, func() (err error) { s.OrderList, err = tx.ListOrders(f); return err })
 		if f.Customer != "" && len(s.Rows) > 0 {
-			s.Chosen[len(s.Chosen)-1].Label = s.Rows[0].CustomerName
+			s.Chosen[len(s.Chosen)-1].Label = v.lang.buyer(s.Rows[0].CustomerName)
 		}
 		return err
 	})

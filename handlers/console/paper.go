@@ -170,6 +170,12 @@ func paperName(reference string) string {
 	return reference
 }
 
+// isSale reports whether an order's id is that of a sale at the till.
+func isSale(orderID string) bool {
+	_, is := till.NumberOf(orderID)
+	return is
+}
+
 // entriesOnPaper is how many of an account's latest entries are printed.
 const entriesOnPaper = 40
 

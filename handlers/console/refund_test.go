@@ -62,7 +62,7 @@ func TestPartOfAnOrderOnNoAccount(t *testing.T) {
 	s.do("POST", "/refund", url.Values{"order": {"loose"}, "id": {"a"}, "confirmed": {"5"}}).wants(303)
 	s.get("/orders/loose/slip").wants(200, "Taken off the amount of this order", "MXN 95.00")
 	s.get("/orders/drawn/slip").wants(200, "Balance of your account")
-	s.get("/day?span=month").wants(200, "Sold on credit", "MXN 200.00")
+	s.get("/day?span=month").wants(200, "Sold on account", "MXN 200.00")
 	s.do("POST", "/refund/paid", url.Values{"order": {"drawn"}}).wants(409)
 	for range 2 {
 		s.do("POST", "/refund/paid", url.Values{"order": {"loose"}}).wants(303)

@@ -22,6 +22,12 @@ const (
 	hours24, hours12                = "15:04", "3:04\u00a0PM"
 )
 
+// minutes is the layout of a date with its time of day. The scripts write times by it too: static/time.js.
+func (r region) minutes() string { return r.day + " " + r.hours }
+
+// seconds is minutes with the seconds.
+func (r region) seconds() string { return strings.Replace(r.minutes(), "04", "04:05", 1) }
+
 // regions are the ones that the console knows. The first of a language also serves its other regions.
 var regions = []region{
 	{"en-001", "International", yearFirst, hours24},

@@ -96,7 +96,7 @@ func TestSlipListsRefundsMadeElsewhere(t *testing.T) {
 	s.get(slipOfFirst).wants(200, "Paid in cash", saysConfirmed, "re_1", "has not decided yet", "so farMXN 35.00", "Not confirmed yetMXN 9.00")
 	s.get("/orders/ORD-1").wants(200, "The gateway reports a refund of 30 MXN as done", "joined by amount")
 	s.lang = "es"
-	s.get("/orders/ORD-1").wants(200, "Una persona anota un reembolso de 5.00 MXN en efectivo", "unidos por su importe", "cambió el total del pedido a 40.00 MXN")
+	s.get("/orders/ORD-1").wants(200, "Una persona anota un reembolso de MXN 5.00 en efectivo", "unidos por su importe", "cambió el total del pedido a MXN 40.00")
 }
 
 func TestCashOnDeliveryIsNotShownAsPaid(t *testing.T) {

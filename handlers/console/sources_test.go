@@ -161,7 +161,7 @@ func TestChoose(t *testing.T) {
 	shown = ask("refund").wants(200, "USD 10.00")
 	s.submit("/waiting/act", form(shown, "one sale")).wants(200, "The money of 2 orders goes back: USD 10.00")
 	s.submit("/waiting/act", form(shown, "again")).wants(200, "Nothing was changed.")
-	s.get("/orders/shop%2F3").wants(200, "order given back by console", "one sale", "A person decided to give the money back.")
+	s.get("/orders/shop%2F3").wants(200, "order given back by the console", "one sale", "A person decided to give the money back.")
 	s.submit("/waiting/confirm", url.Values{"do": {"explode"}, "order": {"1 shop/1"}}).wants(400)
 	s.submit("/waiting/confirm", url.Values{"do": {"refund"}, "order": {"shop/1"}}).wants(400)
 	s.submit("/waiting/confirm", url.Values{"do": {"refund"}}).wants(422, "Choose at least one order.")

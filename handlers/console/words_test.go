@@ -58,7 +58,7 @@ func TestStoryInBothLanguages(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: 422")
-	s.get("/orders/ORD-1").wants(200, "Event EVT-ORD-1 accepted", "2154.00 MXN for customer CUS-7: no credit, so a refund", "Ticket 1 is dead: rejected: 422")
+	s.get("/orders/ORD-1").wants(200, "Event EVT-ORD-1 accepted", "MXN 2,154.00 for customer CUS-7: no credit, so a refund", "Ticket 1 is dead: rejected: 422")
 	s.lang = "es"
 	s.get("/orders/ORD-1").wants(200, "Evento EVT-ORD-1 aceptado", "sin crédito, se reembolsa", "Tarea 1 refund:ORD-1 agregada", "Tarea 1 fallida: rejected: 422")
 }
@@ -220,7 +220,7 @@ func TestWordsOfOthers(t *testing.T) {
 	})
 	chosen := url.Values{"id": {fmt.Sprint(id)}}
 	s.submit("/rail/act", url.Values{"id": chosen["id"], "seen": s.shown(chosen), "do": {"discard"}, "reason": {"lo pidió el banco"}}).wants(200)
-	p := s.get("/orders/ORD-1").wants(200, `Tarea 1: rechazado: <span lang="en">no such card</span>`, `>rechazado <`, `<span class="what">tarea descartada por console `, `estado anterior: fallida: <span lang="en">rejected: 422</span>; <q lang="">lo pidió el banco</q>`)
+	p := s.get("/orders/ORD-1").wants(200, `Tarea 1: rechazado: <span lang="en">no such card</span>`, `>rechazado <`, `<span class="what">tarea descartada por la consola`, `estado anterior: fallida: <span lang="en">rejected: 422</span>; <q lang="">lo pidió el banco</q>`)
 	if strings.Contains(p.body, "0xc0") {
 		t.Error("the page shows where something lies in memory")
 	}

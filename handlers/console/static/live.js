@@ -149,10 +149,7 @@
   function setClock(time) {
     if (time) ahead = Date.parse(time + "Z") - Date.now();
   }
-  const shopTime = (ms) => {
-    const [year, month, day, time] = new Date(ms + ahead).toISOString().split(/[-T.]/);
-    return live.dataset.date.replace(/\d+/g, (part) => ({ 2006: year, "01": month, "02": day })[part]) + " " + time;
-  };
+  const shopTime = (ms) => writeTime(live.dataset.layout, ms + ahead);
 
   // showSilence puts the grey sentence in the place of the counter's, or on top of another page, and takes it away again.
   let restore = null;

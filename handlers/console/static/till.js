@@ -32,12 +32,17 @@ function figure(text) {
   figureFormats[places] ??= new Intl.NumberFormat(till.dataset.region, { minimumFractionDigits: places, maximumFractionDigits: places });
   return figureFormats[places].format(text);
 }
+// withCurrency writes an amount as the other pages do: the region says on which side the currency's code stands.
+function withCurrency(text, currency) {
+  const places = text.split(".")[1]?.length ?? 0;
+  const options = { style: "currency", currency, currencyDisplay: "code", minimumFractionDigits: places, maximumFractionDigits: places };
+  return new Intl.NumberFormat(till.dataset.region, options).format(text);
+}
 const isZero = (text) => !/[1-9]/.test(text ?? "");
 const measure = (quantity, unit) => figure(quantity) + (unit === "kilo" ? "\u00a0kg" : "");
 
 // Times are the shop's. A zone that the server can't name is given by its present offset.
-const clock = new Intl.DateTimeFormat(till.dataset.region, { dateStyle: "medium", timeStyle: "short", timeZone: till.dataset.zone });
-const moment = (ms) => clock.format(ms + Number(till.dataset.offset));
+const moment = (ms) => writeTime(till.dataset.layout, ms + Number(till.dataset.offset), till.dataset.zone);
 
 // Fault is a request that has failed. Its message is a sentence for the cashier.
 class Fault extends Error {

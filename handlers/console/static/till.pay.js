@@ -88,7 +88,7 @@ function askPayment(p, fault) {
     else reckon();
   }
   return ask({
-    id: "payment", title: say("till.pay.title", { Total: `${figure(total)}\u00a0${currency}` }), ok: say("till.pay.book"), books: true, fault, onInput,
+    id: "payment", title: say("till.pay.title", { Total: withCurrency(total, currency) }), ok: say("till.pay.book"), books: true, fault, onInput,
     fields: [
       { name: "way", label: say("till.pay.way"), value: p.way, choices: ["cash", "card", "transfer", "account"].map((way) => [way, say("till.way." + way)]) },
       { name: "amount", label: say("till.pay.amount"), value: p.amount, number: true },

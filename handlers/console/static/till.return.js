@@ -63,7 +63,7 @@ function openSale(s) {
   form.reset();
   showLast(false);
   [form.hidden, found.hidden, scan.value] = [false, true, ""];
-  fill(byId("sale"), h("h2", {}, `${s.number ?? s.sale} · ${figure(s.total)}\u00a0${s.currency}`), h("p", { class: "quiet" }, captionOf(s)), s.at_till && paperLink(s.sale, say("till.print_again")));
+  fill(byId("sale"), h("h2", {}, `${s.number ?? s.sale} · ${withCurrency(s.total, s.currency)}`), h("p", { class: "quiet" }, captionOf(s)), s.at_till && paperLink(s.sale, say("till.print_again")));
   fill(byId("back-lines"), s.line_items.map(lineRow));
   fill(byId("pays"), moneyChoices(s));
   byId("web-left").textContent = s.at_till ? "" : say("till.return.web_left", { Amount: figure(s.left) });

@@ -125,7 +125,7 @@ func copiesMoment(c shop.Copies) Moment {
 }
 
 func orderMoment(o shop.Order) Moment {
-	names := []any{"Amount", o.Amount, "Currency", o.Currency, "Customer", o.CustomerID}
+	names := []any{"Sum", o.Amount + " " + o.Currency, "Customer", o.CustomerID}
 	text := english("text.decided", append(names, "CreditOK", o.CreditOK, "Decision", o.Decision)...)
 	return Moment{Seq: o.Seq, At: o.DecidedAt, Kind: "decided", Text: text, Phrase: decidedBy(o) + o.Decision, Names: names}
 }

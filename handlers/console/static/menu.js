@@ -1,0 +1,22 @@
+// Keeps the header on one line: entries for which the screen has no room move under More, the last one first.
+"use strict";
+(() => {
+  const more = document.getElementById("more");
+  if (!more) return; // the login page, or a cashier's
+  const last = more.closest("li"), line = last.parentElement, folded = more.querySelector("ul");
+  const entries = [...line.children].filter((entry) => entry !== last);
+  const stays = (entry) => entry.querySelector("[aria-current], [data-needs]:not(:empty)");
+  const wraps = () => last.offsetTop > line.firstElementChild.offsetTop;
+
+  let width = 0;
+  function fit() {
+    if (document.documentElement.clientWidth === width) return; // a phone's keyboard changes only the height
+    width = document.documentElement.clientWidth;
+    last.before(...entries);
+    for (const entry of [...entries].reverse()) {
+      if (wraps() && !stays(entry)) folded.prepend(entry);
+    }
+  }
+  fit();
+  addEventListener("resize", fit);
+})();
