@@ -72,7 +72,7 @@ func TestStoredAnswers(t *testing.T) {
 
 // Every example in the manual's table has its row's outcome, every status with a meaning stands there, and so does every word.
 func TestOutcomesInTheManual(t *testing.T) {
-	for _, page := range []string{"answers.md", "answers.es.md"} {
+	for _, page := range []string{"services.md", "services.es.md"} {
 		text, err := os.ReadFile("../handlers/manual/" + page)
 		if err != nil {
 			t.Fatal(err)

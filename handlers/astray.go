@@ -14,7 +14,7 @@ func (s *Server) getProblem(c echo.Context) error {
 	if titles[name] == "" {
 		return notFound("there is no such problem")
 	}
-	return c.Redirect(http.StatusSeeOther, "/manual/problems#"+name)
+	return c.Redirect(http.StatusSeeOther, "/manual/orders#error-answers")
 }
 
 // guesses are the wrong paths to which people send their first order.

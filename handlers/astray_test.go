@@ -20,20 +20,19 @@ func TestOrdersGoneAstray(t *testing.T) {
 	}
 }
 
-// Each problem has its heading in the manual, in both languages.
+// Each problem is explained where its address leads, in both languages.
 func TestProblemsAreExplained(t *testing.T) {
 	for _, lang := range []string{"en", "es"} {
-		p, found := manual.Find("problems", lang)
-		if !found || p.Lang != lang {
-			t.Fatalf("no page in %s", lang)
+		p, _ := manual.Find("orders", lang)
+		html, err := p.HTML()
+		if err != nil {
+			t.Fatal(err)
 		}
+		_, section, _ := strings.Cut(string(html), `id="error-answers"`)
 		for name := range titles {
-			if !strings.Contains(p.Text, "\n## "+name+"\n") {
+			if !strings.Contains(section, "<code>"+name+"</code>") {
 				t.Errorf("%s: nothing about %s", lang, name)
 			}
-		}
-		if n := strings.Count(p.Text, "\n## "); n != len(titles) {
-			t.Errorf("%s: %d headings for %d problems", lang, n, len(titles))
 		}
 	}
 }

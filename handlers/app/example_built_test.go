@@ -33,7 +33,7 @@ func read(t *testing.T, path string) string {
 // manualsCode are the blocks of one language on the manual's page for Go.
 func manualsCode(language string) (all []string) {
 	page, _ := manual.Find("go", "en")
-	for _, m := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(page.Text, -1) {
+	for _, m := range regexp.MustCompile("(?s)```"+language+"(?: needs=vendor)?\n(.*?)```").FindAllStringSubmatch(page.Text, -1) {
 		all = append(all, m[1])
 	}
 	return all

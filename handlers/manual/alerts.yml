@@ -1,0 +1,18 @@
+# Prometheus rules for comanda, to begin with. They expect a scrape job with the name comanda.
+groups:
+  - name: comanda
+    rules:
+      - alert: ComandaNeedsAPerson
+        expr: sum by (instance, target) (comanda_outbox_tickets{state=~"review|dead"}) > 0
+      - alert: ComandaStalled
+        expr: |
+          comanda_outbox_oldest_pending_seconds > 600
+            and on (instance) comanda_relay_paused == 0
+            unless on (instance, target) comanda_target_state{state="paused"} == 1
+        for: 5m
+      - alert: ComandaCannotWrite
+        expr: up{job="comanda"} == 0 or comanda_file_readable == 0 or comanda_last_commit_failed == 1 or comanda_writer_busy_seconds > 10
+        for: 1m
+      - alert: ComandaDiskNearlyFull
+        expr: comanda_disk_free_bytes / comanda_disk_size_bytes < 0.05
+        for: 10m
