@@ -60,7 +60,7 @@ func writeOverview(b *strings.Builder, root *kong.Node) {
 			columns{16, screenWidth}.write(b, name, summaries[name])
 		}
 	}
-	b.WriteString("\nAll commands: comanda help commands, or comanda --help-all\n")
+	b.WriteString("\nAll commands: comanda --help-all\n")
 	b.WriteString("A command's flags: comanda COMMAND --help. The manual: comanda help\n")
 }
 

@@ -18,12 +18,18 @@ func (c *manualCmd) Run(s *session) error {
 	if c.Topic == "" {
 		return s.listManual(c.Lang)
 	}
-	p, found := manual.Find(c.Topic, c.Lang)
+	text, isFile := manual.File(c.Topic)
+	if isFile {
+		s.printf("%s", text)
+		return nil
+	}
+	topic := c.Topic
+	if topic == "till" { // a person who types this means comanda's own till, and not the former page about another's
+		topic = "sell"
+	}
+	p, found := manual.Find(topic, c.Lang)
 	if !found {
 		return Usage(fmt.Errorf("the manual has no page %q: `comanda help` lists its pages, and `comanda COMMAND --help` tells of a command", c.Topic))
-	}
-	if p.Lang != c.Lang {
-		s.printf("%s\n\n", manual.OnlyInEnglish)
 	}
 	s.printf("%s", inLines(p.Text))
 	return nil
@@ -49,25 +55,28 @@ func (s *session) listManual(lang string) error {
 // bullet begins an item of a list.
 var bullet = regexp.MustCompile(`^(- |\d+\. )?`)
 
-// Links to another page of the manual, and to a heading of the same page.
+// Links to another page of the manual, to a file beside the pages, and to a heading of the same page.
 var (
 	pageLink    = regexp.MustCompile(`\[([^]]+)\]\((\w+)(?:\.es)?\.md[^)]*\)`)
+	fileLink    = regexp.MustCompile(`\[([^]]+)\]\(([\w-]+\.\w+)\)`)
 	headingLink = regexp.MustCompile(`\[([^]]+)\]\(#[^)]*\)`)
 )
 
+// picture is a line with a picture, and the empty line after it.
+var picture = regexp.MustCompile(`(?m)^ *!\[.*\]\(.*\)\n\n?`)
+
 // inLines breaks the paragraphs and lists of a Markdown text, and names each linked page as `help` takes it. Code is left as
-// it is, and the rows of tables are not broken.
+// it is, the rows of tables are not broken, and pictures are left out.
 func inLines(text string) string {
 	var b strings.Builder
 	code := false
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(picture.ReplaceAllString(text, "")) {
 		fence := strings.HasPrefix(line, "```")
 		code = code != fence
-		if strings.HasPrefix(line, "<!--") {
-			continue
-		}
 		if !code {
-			line = headingLink.ReplaceAllString(pageLink.ReplaceAllString(line, "$1 [help $2]"), "$1")
+			line = pageLink.ReplaceAllString(line, "$1 [help $2]")
+			line = fileLink.ReplaceAllString(line, "$1 [help $2]")
+			line = headingLink.ReplaceAllString(line, "$1")
 		}
 		if code || fence || len(line) <= helpWidth || strings.HasPrefix(line, "|") {
 			b.WriteString(line)

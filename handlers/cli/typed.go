@@ -90,9 +90,9 @@ func misunderstood(err error, args []string, k *kong.Kong) error {
 	}
 	if len(args) > 0 && !strings.HasPrefix(args[0], "-") && !slices.Contains(topCommands(k), args[0]) {
 		if near := config.Nearest(args[0], topCommands(k)); near != "" {
-			return fmt.Errorf("there is no command %q, did you mean %q? See `comanda help commands`", args[0], near)
+			return fmt.Errorf("there is no command %q, did you mean %q? See `comanda --help-all`", args[0], near)
 		}
-		return fmt.Errorf("there is no command %q; see `comanda help commands`", args[0])
+		return fmt.Errorf("there is no command %q; see `comanda --help-all`", args[0])
 	}
 	help := "comanda --help"
 	if n := commandMeant(err, k, args); n.Parent != nil {

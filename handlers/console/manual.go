@@ -13,7 +13,7 @@ var helpSections = map[string]string{
 	"till":        "sell",
 	"till_return": "sell#take-goods-back",
 	"till_drawer": "sell#the-drawer",
-	"cashiers":    "access#cashiers",
+	"cashiers":    "setup#cashiers",
 
 	"customers":     "credit",
 	"customer":      "credit",
@@ -41,12 +41,12 @@ var helpSections = map[string]string{
 	"truth":        "console#technical-pages",
 	"technical":    "console#technical-pages",
 	"rail":         "file#states-of-a-ticket",
-	"ticket":       "answers",
+	"ticket":       "services#what-the-answers-mean",
 	"confirm":      "console#before-and-after-an-act",
 	"settle":       "attention",
 	"attention":    "attention",
-	"orders":       "day#search",
-	"day":          "day",
+	"orders":       "console#search",
+	"day":          "reports#the-day",
 
 	"reports":          "reports",
 	"reports_articles": "reports#what-sells",
@@ -54,14 +54,14 @@ var helpSections = map[string]string{
 	"reports_debts":    "reports#who-owes",
 
 	"order":         "returns",
-	"receipt":       "orders#the-story-and-the-audit-trail",
+	"receipt":       "orders#the-audit-trail",
 	"money":         "returns#when-you-refund-by-hand",
 	"refund":        "returns",
 	"relay":         "gateway",
 	"pause":         "console#technical-pages",
-	"sessions":      "access",
-	"network":       "access#open-it-to-the-network",
-	"code":          "box",
+	"sessions":      "setup#users-and-tokens",
+	"network":       "setup#open-it-to-the-network",
+	"code":          "setup#install-comanda",
 	"token":         "setup#users-and-tokens",
 	"settings":      "setup",
 	"welcome":       "setup",
@@ -71,14 +71,14 @@ var helpSections = map[string]string{
 	"setting":       "setup#sources-targets-and-alerts",
 	"letterhead":    "setup#the-receipt-for-a-customer",
 	"slip":          "setup#the-receipt-for-a-customer",
-	"paper":         "setup#the-tills-paper",
-	"account_paper": "setup#the-tills-paper",
+	"paper":         "setup#the-receipt-for-a-customer",
+	"account_paper": "setup#the-receipt-for-a-customer",
 	"error":         "operate",
-	"import":        "spreadsheets#import-credit-limits",
-	"reconcile":     "spreadsheets#reconcile-a-statement",
+	"import":        "credit#import-credit-limits",
+	"reconcile":     "reports#reconcile-a-statement",
 	"sources":       "connect",
-	"deliveries":    "connect#when-a-message-was-set-aside",
-	"delivery":      "connect#when-a-message-was-set-aside",
+	"deliveries":    "attention#when-a-message-was-set-aside",
+	"delivery":      "attention#when-a-message-was-set-aside",
 	"waiting":       "attention#orders-that-wait-for-a-person",
 	"choose":        "attention#orders-that-wait-for-a-person",
 }
@@ -99,7 +99,6 @@ type manualSheet struct {
 	Groups []manual.Group
 	Lang   string // of Text
 	Text   template.HTML
-	Note   string // set if Text is not in the visitor's language
 }
 
 // manualPages is GET /manual.
@@ -107,12 +106,14 @@ func (c *Console) manualPages(v *visit) error {
 	return v.show(http.StatusOK, "manual", sheet{Body: manualSheet{Groups: manual.Contents(v.lang.code)}})
 }
 
-// manualPage is GET /manual/connect. The script for a till's own page lies beside the pages.
+// manualPage is GET /manual/connect. The files that pages offer lie beside them.
 func (c *Console) manualPage(v *visit) error {
-	if v.Param("id") == "till.js" {
-		return v.Blob(http.StatusOK, "text/javascript; charset=utf-8", manual.Script())
+	name := v.Param("id")
+	text, isFile := manual.File(name)
+	if isFile {
+		return v.Blob(http.StatusOK, mimeOf(name), text)
 	}
-	return v.showManual(v.Param("id"))
+	return v.showManual(name)
 }
 
 func (v *visit) showManual(topic string) error {
@@ -124,9 +125,5 @@ func (v *visit) showManual(topic string) error {
 	if err != nil {
 		return err
 	}
-	s := manualSheet{Lang: p.Lang, Text: text}
-	if p.Lang != v.lang.code {
-		s.Note = manual.OnlyInEnglish
-	}
-	return v.show(http.StatusOK, "manual", sheet{Title: p.Title, Body: s})
+	return v.show(http.StatusOK, "manual", sheet{Title: p.Title, Body: manualSheet{Lang: p.Lang, Text: p.WayFrom(topic) + text}})
 }

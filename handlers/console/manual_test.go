@@ -41,7 +41,7 @@ func TestHelpLinkFollowsViewAndLanguage(t *testing.T) {
 		{"en", "/?try", "/manual/console"},
 		{"en", "/waiting", "/manual/attention#orders-that-wait-for-a-person"},
 		{"es", "/waiting", "/manual/attention#pedidos-que-esperan-a-una-persona"},
-		{"es", "/sessions", "/manual/access"},
+		{"es", "/sessions", "/manual/setup#usuarios-y-tokens"},
 		{"en", "/manual", ""},
 	} {
 		s.lang = c.lang
@@ -55,16 +55,34 @@ func TestHelpLinkFollowsViewAndLanguage(t *testing.T) {
 	}
 }
 
-func TestUntranslatedPageSaysSo(t *testing.T) {
+// A former topic shows the page that has taken its place, and the way to its section.
+func TestFormerTopicIsShown(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	for _, s.lang = range languages {
-		for _, topic := range []string{"settings", "orders"} {
-			says := strings.Contains(s.get("/manual/"+topic).wants(200).body, manual.OnlyInEnglish)
-			if want := s.lang == "es" && topic == "settings"; says != want {
-				t.Errorf("%s in %s says that it is untranslated: %v, want %v", topic, s.lang, says, want)
+	s.lang = "en"
+	s.get("/manual/metrics").wants(200, "Keep comanda running", `<a href="/manual/operate#metrics">`)
+	s.get("/manual/alerts.yml").wants(200, "- alert: ComandaStalled")
+	s.get("/manual/operate.md").wants(404)
+}
+
+// Every picture of the manual is served at the address that its page gives.
+func TestManualPicturesAreServed(t *testing.T) {
+	t.Parallel()
+	s, image, shown := newShop(t), regexp.MustCompile(`<img src="([^"]*)"`), 0
+	for _, lang := range languages {
+		for _, p := range manual.Pages(lang) {
+			html, err := p.HTML()
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, m := range image.FindAllStringSubmatch(string(html), -1) {
+				s.get(m[1]).wants(200, "\x89PNG")
+				shown++
 			}
 		}
+	}
+	if shown == 0 {
+		t.Error("no page has a picture")
 	}
 }
 
@@ -74,6 +92,6 @@ func TestManualIsGroupedByReader(t *testing.T) {
 	s := newShop(t)
 	for lang, title := range map[string]string{"en": "Run a shop", "es": "Atienda la tienda"} {
 		s.lang = lang
-		s.get("/manual").wants(200, "<h2>"+title+"</h2>\n<ul>\n<li><a href=\"/manual/console\"")
+		s.get("/manual").wants(200, "<h2>"+title+"</h2>\n<ul>\n<li><a href=\"/manual/setup\"")
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"path"
 	"strings"
+
+	"comanda/handlers/manual"
 )
 
 //go:embed static
@@ -36,13 +38,21 @@ func readStatic() map[string]asset {
 			body = append(body, topicStyles()...)
 		}
 		sum := sha256.Sum256(body)
-		kind := map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml"}[path.Ext(e.Name())]
-		if kind == "" {
-			kind = "text/plain; charset=utf-8"
-		}
-		all[e.Name()] = asset{"/static/" + hex.EncodeToString(sum[:4]) + "-" + e.Name(), kind, body}
+		all[e.Name()] = asset{"/static/" + hex.EncodeToString(sum[:4]) + "-" + e.Name(), mimeOf(e.Name()), body}
 	}
 	return all
+}
+
+func mimeOf(name string) string {
+	switch path.Ext(name) {
+	case ".js":
+		return "text/javascript; charset=utf-8"
+	case ".css":
+		return "text/css; charset=utf-8"
+	case ".svg":
+		return "image/svg+xml"
+	}
+	return "text/plain; charset=utf-8"
 }
 
 // topicStyles joins the files console.TOPIC.css, so that a page loads one style sheet.
@@ -55,8 +65,13 @@ func topicStyles() (all []byte) {
 	return all
 }
 
-// file is GET /static/HASH-NAME.
+// file is GET /static/HASH-NAME, or a picture of the manual.
 func (c *Console) file(v *visit) error {
+	picture, isPicture := manual.Picture(v.Param("id"))
+	if isPicture {
+		v.Response().Header().Set("Cache-Control", "public, max-age=3600") // its name stays when an upgrade changes it
+		return v.Blob(http.StatusOK, "image/png", picture)
+	}
 	given := "/static/" + v.Param("id")
 	_, name, _ := strings.Cut(v.Param("id"), "-")
 	a, found := c.static[name]

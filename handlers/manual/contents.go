@@ -11,13 +11,11 @@ var groups = []struct {
 	en, es string
 	topics []string
 }{
-	{"Try it", "Pruébelo", []string{"try", "lesson"}},
-	{"Run a shop", "Atienda la tienda", []string{"console", "sell", "attention", "returns", "outage", "day", "reports", "credit", "articles", "spreadsheets", "setup"}},
-	{"Connect and install", "Conecte e instale", []string{
-		"box", "connect", "gateway", "handover", "access", "operate", "backup", "upgrading", "forget", "litestream", "postgres", "move", "centre",
-	}},
-	{"Program against it", "Programe con comanda", []string{"orders", "till", "api", "sales", "problems", "mapping", "effects", "tickets", "go", "services", "answers", "file"}},
-	{"Reference", "Referencia", []string{"glossary", "commands", "settings", "metrics", "limits"}},
+	{"Run a shop", "Atienda la tienda", []string{"setup", "sell", "articles", "returns", "credit", "console", "reports", "attention", "backup"}},
+	{"Connect a web shop", "Conecte una tienda en línea", []string{"connect", "gateway", "mapping", "services"}},
+	{"Program with comanda", "Programe con comanda", []string{"effects", "go", "orders", "api", "lesson"}},
+	{"Look after the server", "Cuide el servidor", []string{"operate", "upgrading", "file", "postgres", "centre"}},
+	{"Reference", "Referencia", []string{"limits", "glossary", "settings"}},
 }
 
 // Contents returns all pages in lang, grouped by reader and in the order of reading.
@@ -35,25 +33,4 @@ func Contents(lang string) (all []Group) {
 		all = append(all, group)
 	}
 	return all
-}
-
-// formerAnchors keeps the addresses that a released console links to. For each topic, it maps an anchor that is gone, in
-// either language, to the English anchor of the section that has taken its place.
-var formerAnchors = map[string]map[string]string{
-	"connect": {
-		"orders-that-wait-for-a-person":     "the-first-day",
-		"pedidos-que-esperan-a-una-persona": "the-first-day",
-		"when-a-delivery-was-set-aside":     "when-a-message-was-set-aside",
-		"cuando-una-entrega-se-apartó":      "when-a-message-was-set-aside",
-	},
-	"orders": {
-		"the-story-and-the-receipt":    "the-story-and-the-audit-trail",
-		"la-historia-y-el-comprobante": "the-story-and-the-audit-trail",
-	},
-	"setup": {
-		"accounts-and-tokens":                        "users-and-tokens",
-		"let-the-console-save-its-settings":          "sources-targets-and-alerts",
-		"permitir-que-la-consola-guarde-los-ajustes": "sources-targets-and-alerts",
-		"cuentas-y-tokens":                           "users-and-tokens",
-	},
 }

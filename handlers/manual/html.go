@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"html/template"
-	"maps"
+	"path"
 	"slices"
 	"strings"
 	"unicode"
@@ -28,31 +28,38 @@ func (p Page) HTML() (template.HTML, error) {
 	if err := markdown.Convert([]byte(p.Text), &b, parser.WithContext(parser.NewContext(parser.WithIDs(anchors{})))); err != nil {
 		return "", fmt.Errorf("show the page %s of the manual: %w", p.Topic, err)
 	}
-	html := b.String()
-	for _, former := range slices.Sorted(maps.Keys(formerAnchors[p.Topic])) {
-		heading := ` id="` + p.anchor(formerAnchors[p.Topic][former]) + `">`
-		html = strings.Replace(html, heading, heading+`<span id="`+former+`"></span>`, 1)
-	}
-	return template.HTML(html), nil // the page is part of the program
+	return template.HTML(p.withOtherAnchors(b.String())), nil // the page is part of the program
 }
 
-// links turns links to Markdown files into addresses below /manual.
+// links turns links to the manual's files into the console's addresses.
 type links struct{}
 
 func (links) Transform(doc *ast.Document, _ text.Reader, _ parser.Context) {
 	_ = ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if link, is := n.(*ast.Link); is && entering && !bytes.Contains(link.Destination, []byte("://")) {
-			file, heading, within := strings.Cut(string(link.Destination), "#")
-			if file != "" {
-				file = "/manual/" + strings.TrimSuffix(strings.TrimSuffix(file, ".md"), ".es")
-			}
-			if within {
-				file += "#" + heading
-			}
-			link.Destination = []byte(file)
+		if !entering {
+			return ast.WalkContinue, nil
+		}
+		switch n := n.(type) {
+		case *ast.Link:
+			n.Destination = []byte(linkAddress(string(n.Destination)))
+		case *ast.Image:
+			// Pictures are static files, since a cashier may open no address below /manual but one page.
+			n.Destination = []byte("/static/" + path.Base(string(n.Destination)))
 		}
 		return ast.WalkContinue, nil
 	})
+}
+
+func linkAddress(link string) string {
+	if strings.Contains(link, "://") || strings.HasPrefix(link, "#") {
+		return link
+	}
+	file, heading, within := strings.Cut(link, "#")
+	address := "/manual/" + strings.TrimSuffix(strings.TrimSuffix(file, ".md"), ".es")
+	if within {
+		address += "#" + heading
+	}
+	return address
 }
 
 // anchors name headings as GitHub does, so that a link within a page works in both places. Two headings of a page must

@@ -2,31 +2,51 @@
 // `comanda help TOPIC` prints a page. contents.go groups the pages by reader, and glossary.md fixes their words.
 //
 // A page is TOPIC.md, its translation TOPIC.es.md. Its first line is its title. Pages name each other by their files, as
-// [A way in](connect.md#a-way-in-for-webhooks), so that they can be read on GitHub too.
+// [Sign orders](orders.md#sign-orders), so that they can be read on GitHub too. A picture stands on a line of its own, and
+// is pictures/TOPIC.LANG.png. moved.txt leads the addresses of earlier releases to their places.
+//
+// TestManual types each page's sh and console blocks in their order, in one fresh directory, and compares the answers
+// that a console block shows. Two marks may follow a block's language:
+//
+//   - needs=root, needs=stick or needs=vendor says that the block can't run there, so it is only parsed. A vendor is
+//     another maker's service or tool, such as a gateway, Docker or PostgreSQL.
+//   - file=NAME says that the reader saves the block under that name.
 package manual
 
 import (
 	"embed"
 	"io/fs"
+	"path"
 	"strings"
 )
 
-//go:embed *.md till.js
+//go:embed *.md *.js *.yml pictures
 var files embed.FS
 
 // OnlyInEnglish tells a reader of Spanish that a page has no translation.
+//
+// Deprecated: Every page has one.
 const OnlyInEnglish = "Esta página de referencia solo existe en inglés."
 
 // Page is one topic in one language.
 type Page struct {
 	Topic string // "connect"
-	Lang  string // "en" or "es"; "en" too where a translation was wanted and there is none
+	Lang  string // "en" or "es"
 	Title string
 	Text  string // Markdown, the title included
 }
 
-// Find returns the page of a topic in lang, or in English if it has no translation.
+// Find returns the page of a topic in lang, or in English for a language that the manual lacks. For a topic of an earlier
+// release it returns the page that has taken its place.
 func Find(topic, lang string) (p Page, found bool) {
+	p, found = read(topic, lang)
+	if found {
+		return p, true
+	}
+	return read(successor(topic), lang)
+}
+
+func read(topic, lang string) (p Page, found bool) {
 	if strings.Contains(topic, ".") {
 		return p, false
 	}
@@ -46,15 +66,33 @@ func Find(topic, lang string) (p Page, found bool) {
 func Pages(lang string) (all []Page) {
 	names, _ := fs.Glob(files, "*.md") // only a malformed pattern fails
 	for _, name := range names {
-		if p, found := Find(strings.TrimSuffix(name, ".md"), lang); found {
+		if p, found := read(strings.TrimSuffix(name, ".md"), lang); found {
 			all = append(all, p)
 		}
 	}
 	return all
 }
 
+// File returns a file that a page offers for download, such as alerts.yml.
+func File(name string) (text []byte, found bool) {
+	if path.Ext(name) == ".md" || strings.Contains(name, "/") {
+		return nil, false
+	}
+	text, err := files.ReadFile(name)
+	return text, err == nil
+}
+
+// Picture returns a page's picture, such as sell.en.png.
+func Picture(name string) (png []byte, found bool) {
+	if path.Ext(name) != ".png" {
+		return nil, false
+	}
+	png, err := files.ReadFile("pictures/" + name)
+	return png, err == nil
+}
+
 // Script is till.js, which a till's own page loads.
 func Script() []byte {
-	text, _ := files.ReadFile("till.js") // it is part of the program
+	text, _ := File("till.js") // it is part of the program
 	return text
 }

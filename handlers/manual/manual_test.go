@@ -18,7 +18,7 @@ import (
 	"comanda/store/testrun"
 )
 
-var block = regexp.MustCompile("(?s)```([a-z]+)\n(.*?)```\n")
+var block = regexp.MustCompile("(?s)```([a-z]+)[^\n]*\n(.*?)```\n")
 
 func page(t *testing.T, topic, lang string) manual.Page {
 	t.Helper()
@@ -120,9 +120,7 @@ func TestTranslationsAreWhole(t *testing.T) {
 	}
 	for _, p := range manual.Pages("es") {
 		if p.Lang != "es" {
-			if !slices.Contains([]string{"api", "sales", "metrics", "settings"}, p.Topic) {
-				t.Errorf("%s has no Spanish page; only reference tables may lack one", p.Topic)
-			}
+			t.Errorf("%s has no Spanish page", p.Topic)
 			continue
 		}
 		code, lines := shape(p)
@@ -142,13 +140,17 @@ func TestLinks(t *testing.T) {
 		}
 		for _, m := range regexp.MustCompile(`href="([^"#]*)(?:#([^"]*))?"`).FindAllStringSubmatch(string(html), -1) {
 			target := html
-			if strings.Contains(m[1], "://") || m[1] == "/manual/till.js" {
+			_, isFile := manual.File(strings.TrimPrefix(m[1], "/manual/"))
+			if strings.Contains(m[1], "://") || isFile {
 				continue
 			}
 			if m[1] != "" {
-				other, found := manual.Find(strings.TrimPrefix(m[1], "/manual/"), p.Lang)
-				if target, err = other.HTML(); !found || err != nil {
-					t.Errorf("%s in %s leads to %s, which is not there", p.Topic, p.Lang, m[1])
+				other := page(t, strings.TrimPrefix(m[1], "/manual/"), p.Lang)
+				if m[1] != "/manual/"+other.Topic {
+					t.Errorf("%s in %s leads to %s, which is a former topic", p.Topic, p.Lang, m[1])
+				}
+				if target, err = other.HTML(); err != nil {
+					t.Fatal(err)
 				}
 			}
 			if heading, err := url.PathUnescape(m[2]); err != nil || (m[2] != "" && !strings.Contains(string(target), `id="`+heading+`"`)) {
@@ -180,8 +182,8 @@ func TestHelpPrintsEveryPage(t *testing.T) {
 			if strings.Contains(out.String(), ".md)") || strings.Contains(out.String(), ".md#") || strings.Contains(out.String(), "](#") {
 				t.Errorf("help %s in %s shows a link to a file or a heading, which a terminal can't follow", p.Topic, lang)
 			}
-			if says := strings.Contains(out.String(), manual.OnlyInEnglish); says != (p.Lang != lang) {
-				t.Errorf("help %s in %s is in %s, and says that it is untranslated: %v", p.Topic, lang, p.Lang, says)
+			if strings.Contains(out.String(), ".png") {
+				t.Errorf("help %s in %s shows the address of a picture", p.Topic, lang)
 			}
 		}
 	}
@@ -210,24 +212,54 @@ func TestContentsHaveEveryPage(t *testing.T) {
 	}
 }
 
-// The topics of the released manual, and the sections that its console linked to, still lead to a page and a heading.
-func TestReleasedAddresses(t *testing.T) {
-	const topics = `access answers api attention backup box centre commands connect console credit day effects file forget gateway limits
-		litestream metrics move operate orders postgres problems returns services settings setup spreadsheets till upgrading `
-	for lang, sections := range map[string]string{
-		"en": `connect#orders-that-wait-for-a-person connect#when-a-delivery-was-set-aside console#before-and-after-an-act console#technical-pages
-			credit#payments-and-charges day#search file#states-of-a-ticket orders#the-story-and-the-receipt setup#accounts-and-tokens
-			setup#sources-targets-and-alerts setup#the-receipt-for-a-customer spreadsheets#import-credit-limits spreadsheets#reconcile-a-statement`,
-		"es": `connect#pedidos-que-esperan-a-una-persona connect#cuando-una-entrega-se-apartó console#antes-y-después-de-confirmar console#páginas-técnicas
-			credit#abonos-y-cargos day#buscar file#estados-de-una-comanda orders#la-historia-y-el-comprobante setup#cuentas-y-tokens
-			setup#orígenes-destinos-y-alertas setup#el-comprobante-para-el-cliente spreadsheets#importar-límites-de-crédito spreadsheets#conciliar-un-estado-de-cuenta`,
-	} {
-		for address := range strings.FieldsSeq(topics + sections) {
-			topic, anchor, within := strings.Cut(address, "#")
-			p, found := manual.Find(topic, lang)
-			if html, err := p.HTML(); !found || err != nil || (within && !strings.Contains(string(html), ` id="`+anchor+`"`)) {
-				t.Errorf("/manual/%s leads nowhere in %s", address, lang)
+// Every topic and anchor that the manual has ever had leads to a page, and to a place on it.
+func TestFormerAddresses(t *testing.T) {
+	text, err := os.ReadFile("testdata/addresses.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		fields := strings.Fields(line)
+		lang, topic, anchors := fields[0], fields[1], fields[2:]
+		html, err := page(t, topic, lang).HTML()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, anchor := range anchors {
+			if !strings.Contains(string(html), ` id="`+anchor+`"`) {
+				t.Errorf("/manual/%s#%s leads nowhere in %s: give it a place in moved.txt", topic, anchor, lang)
 			}
+		}
+	}
+}
+
+func TestFormerAddressFindsItsSection(t *testing.T) {
+	for _, c := range []struct{ topic, lang, want string }{
+		{"forget", "en", `id="forget-a-customer"><span id="`},
+		{"problems", "es", `id="respuestas-de-error"><span id="`},
+		{"effects", "es", `<p class="moved" id="by-a-rule">Esta sección ahora está en otra página: <a href="/manual/services#avisarle-a-un-servicio-lo-que-pasó">`},
+	} {
+		html, err := page(t, c.topic, c.lang).HTML()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(string(html), c.want) {
+			t.Errorf("%s in %s lacks %s", c.topic, c.lang, c.want)
+		}
+	}
+}
+
+// A terminal prints the page that has taken a topic's place, and the files that pages offer.
+func TestHelpFindsWhatIsMeant(t *testing.T) {
+	for name, want := range map[string]string{
+		"metrics":    "# " + page(t, "operate", "en").Title,
+		"till":       "# " + page(t, "sell", "en").Title,
+		"alerts.yml": "# Prometheus rules",
+	} {
+		var out bytes.Buffer
+		cli.Run(t.Context(), []string{"help", name, "--lang", "en"}, cli.Program{Stdout: &out, Stderr: &out})
+		if !strings.HasPrefix(out.String(), want) {
+			t.Errorf("help %s begins with %.60q, want %q", name, out.String(), want)
 		}
 	}
 }

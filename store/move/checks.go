@@ -92,7 +92,7 @@ func (m *move) checkRows(ctx context.Context) error {
 		}
 	}
 	if found > 0 {
-		return engine.Refuse("%s has values that PostgreSQL can't hold (%d), and nothing was moved: mend the listed rows as `comanda help move` shows", m.from.name, found)
+		return engine.Refuse("%s has values that PostgreSQL can't hold (%d), and nothing was moved: mend the listed rows as `comanda help postgres` shows", m.from.name, found)
 	}
 	return nil
 }

@@ -149,7 +149,7 @@ func checkNeighbours(ctx context.Context, db *DB) []Check {
 	return []Check{db.ask(ctx, "a schema of its own", postgres.SQLNeighbours(db.objects()), func(a engine.Answer, c *Check) {
 		if c.Answer = firstValue(a); c.Answer == "public" && a.Rows[0][1] != nil {
 			c.Level, c.Answer = LevelWarning, fmt.Sprint("comanda is in public, and the database also has the table ", a.Rows[0][1])
-			c.Detail = "comanda's functions can change the meaning of another program's SQL, such as json_each('{}'): give comanda its own schema, as `comanda help move` shows"
+			c.Detail = "comanda's functions can change the meaning of another program's SQL, such as json_each('{}'): give comanda its own schema, as `comanda help postgres` shows"
 		}
 	})}
 }

@@ -29,7 +29,7 @@ func (db *DB) remnants(tx *Tx, t traces) (all []Remnant, err error) {
 	}
 	all = append(all, keys...)
 	for _, path := range backup.On(db.outboxDB).EarlierFiles() {
-		all = append(all, Remnant{"earlier file", path, "delete it: `comanda help forget` says when"})
+		all = append(all, Remnant{"earlier file", path, "delete it: `comanda help file` says when"})
 	}
 	for _, dir := range backup.On(db.outboxDB).Scratches() {
 		all = append(all, Remnant{"working copy", dir, "it is that of a backup or a restore: if it stays, stop comanda and delete it"})
