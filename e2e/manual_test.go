@@ -1,8 +1,10 @@
 package e2e
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,12 +13,47 @@ import (
 	"comanda/store/testrun"
 )
 
-// The answers and tables that the pages show are the program's. TestTranslationsAreWhole extends this to the Spanish ones.
+const manualDir = "../handlers/manual/"
+
+// manualPages lists the English pages. TestTranslationsAreWhole holds the Spanish ones to the same blocks.
+func manualPages(t *testing.T) []string {
+	return slices.DeleteFunc(must(filepath.Glob(manualDir+"*.md"))(t), func(path string) bool { return strings.HasSuffix(path, ".es.md") })
+}
+
+// Every block of the manual parses. A reader who types a page's commands in their order, in an empty directory, meets no
+// failure and gets the answers that the page shows.
+func TestManual(t *testing.T) {
+	t.Parallel()
+	for _, path := range manualPages(t) {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			page := readText(t, path)
+			if strings.Contains(codeBlock.ReplaceAllString(page, ""), "```") {
+				t.Error("a block has no language or is indented, so it would not be tested")
+			}
+			hasCommands := false
+			for _, text := range codeBlock.FindAllString(page, -1) {
+				b, err := readBlock(text)
+				if err := errors.Join(err, b.parse()); err != nil {
+					t.Fatalf("%v:\n%s", err, text)
+				}
+				hasCommands = hasCommands || b.isFollowed()
+			}
+			if !hasCommands {
+				return
+			}
+			testrun.Slow(t, "types a page's commands")
+			t.Parallel()
+			comparePage(t, path, newTerminal(t).follow(page))
+		})
+	}
+}
+
+// The answers and examples that the documents beside the code show are the program's.
 func TestPages(t *testing.T) {
 	for _, path := range documents(t) {
 		text := readText(t, path)
 		runs := consoleBlock.MatchString(text) || strings.Contains(text, "<!-- ")
-		if !runs || path == readmePath || path == mappingPath || strings.HasSuffix(path, ".es.md") {
+		if !runs || path == readmePath || strings.HasPrefix(path, manualDir) {
 			continue
 		}
 		t.Run(filepath.Base(path), func(t *testing.T) {
@@ -29,22 +66,6 @@ func TestPages(t *testing.T) {
 			checkPage(t, path)
 		})
 	}
-}
-
-const mappingPath = "../handlers/manual/mapping.md"
-
-// A command of the page about mappings sees the settings and the body that stand before it.
-func TestPagesWithSettings(t *testing.T) {
-	text := readText(t, mappingPath)
-	want := text
-	for _, at := range consoleBlock.FindAllStringIndex(text, -1) {
-		term, before, block := newTerminal(t), text[:at[0]], text[at[0]:at[1]]
-		for name, content := range map[string]string{"comanda.toml": lastBlock(before, "toml"), "sale.json": lastBlock(before, "json"), "kiosk.secret": strings.Repeat("0a", 32)} {
-			writeText(t, filepath.Join(term.dir, name), content)
-		}
-		want = strings.Replace(want, block, term.replay(block), 1)
-	}
-	comparePage(t, mappingPath, want)
 }
 
 // lastBlock is the last block of code of a kind in a text.
@@ -60,12 +81,9 @@ func checkPage(t *testing.T, path string) {
 	if strings.Contains(want, "<!-- effect -->") {
 		want = replaceAfter(t, want, "<!-- effect -->", "```go\n"+readText(t, "../effects/testdata/send_receipt.go")+"```\n")
 	}
-	if filepath.Base(path) == "settings.md" {
-		want = replaceAfter(t, want, "<!-- flags -->", flagTable(t))
-	}
 	if consoleBlock.MatchString(want) {
 		term := newTerminal(t)
-		term.answer("comanda serve --addr 127.0.0.1:8080 &", "")
+		term.enter("comanda serve")
 		want = term.replay(want)
 	}
 	comparePage(t, path, want)

@@ -38,7 +38,7 @@ func TestInsertRecipeOnPostgres(t *testing.T) {
 	defer service.Close()
 	p := onURL(t, builtProgram(t), address)
 	settings := filepath.Join(t.TempDir(), "comanda.toml")
-	writeText(t, settings, "[effect.receipt]\nordered = true\nurl = \""+service.URL+"\"\n")
+	writeText(t, settings, "[effect.user.created]\nordered = true\nurl = \""+service.URL+"\"\n")
 	server := must(p.serve("", "--config", settings, "--shop", "none"))(t)
 
 	session := func(text string) *outside {
@@ -53,11 +53,12 @@ func TestInsertRecipeOnPostgres(t *testing.T) {
 	}
 	defer owner.exec(t.Context(), `DROP OWNED BY `+name+`; DROP ROLE `+name)
 	must(owner.exec(t.Context(), recipe[0]))(t)
+	// The role may make no lasting table, so the recipe's own becomes a temporary one.
 	// A table of the application's that has the name of one of comanda's must not stand in for it.
-	asApp := `SET search_path = public; SET ROLE ` + name + `; CREATE TEMP TABLE my_returns (id text PRIMARY KEY); CREATE TEMP TABLE arrivals (n int)`
+	asApp := `SET search_path = pg_temp, public; SET ROLE ` + name + `; CREATE TEMP TABLE arrivals (n int)`
 	late, first := session(asApp), session(asApp)
 
-	open := strings.NewReplacer("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE", "receipt:ORD-1", "receipt:late", "COMMIT;", "").Replace(recipe[1])
+	open := strings.NewReplacer("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE", "welcome:user-2", "welcome:late", "COMMIT;", "").Replace(recipe[1])
 	must(late.exec(t.Context(), open))(t)
 	if a := must(p.client.order(t.Context(), server.url, orderBody("EVT-2", "ORD-2", "CUS-7", "1.00", line{"SKU", 1})))(t); a.code >= 300 {
 		t.Errorf("an order beside the open transaction: %+v", a)
@@ -70,7 +71,7 @@ func TestInsertRecipeOnPostgres(t *testing.T) {
 	for len(keys) > 0 {
 		sent = append(sent, <-keys)
 	}
-	if want := []string{"receipt:ORD-1", "receipt:ORD-1", "receipt:late"}; !slices.Equal(sent, want) {
+	if want := []string{"welcome:user-2", "welcome:user-2", "welcome:late"}; !slices.Equal(sent, want) {
 		t.Errorf("the service got %v, want %v", sent, want)
 	}
 }

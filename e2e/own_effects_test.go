@@ -12,21 +12,20 @@ import (
 	"comanda/store/testrun"
 )
 
-// mailShop is a server with the settings of the manual's page on effects, beside a mail service and a gateway.
+// mailShop is a server with the manual's rule for a mail after each refund, beside a mail service and a gateway.
 type mailShop struct {
 	*proof
 	t      *testing.T
 	term   *terminal
-	page   string
 	server *child
 
 	mu    sync.Mutex
 	mails []string // their bodies
 }
 
-// newMailShop adds more to the page's settings. GATEWAY in it is the gateway's address.
+// newMailShop adds more to the table of that effect. GATEWAY in it is the gateway's address.
 func newMailShop(t *testing.T, more string) *mailShop {
-	s := &mailShop{t: t, term: newTerminal(t), page: readText(t, "../handlers/manual/effects.md")}
+	s := &mailShop{t: t, term: newTerminal(t)}
 	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		s.mu.Lock()
@@ -39,11 +38,9 @@ func newMailShop(t *testing.T, more string) *mailShop {
 	t.Cleanup(service.Close)
 	s.proof = onFile(t, builtProgram(t))
 	s.file = filepath.Join(s.term.dir, "comanda.db")
-	intro, _, _ := strings.Cut(s.page, "\n## ")
-	upToRule, _, _ := strings.Cut(s.page, "\n## By an INSERT\n")
-	settings := lastBlock(upToRule, "toml") + lastBlock(intro, "toml") + more
+	effect, rule, _ := strings.Cut(blockWith(t, manualDir+"services.md", "[[rule]]"), "[[rule]]")
+	settings := "[[rule]]" + rule + effect + more
 	s.write("comanda.toml", strings.NewReplacer("https://mail.example", service.URL, "GATEWAY", service.URL).Replace(settings))
-	s.write("mail.token", "token-of-the-mail-service")
 	s.server = must(s.serve(""))(t)
 	return s
 }
@@ -57,7 +54,7 @@ func (s *mailShop) write(name, text string) string {
 // types runs a shell line, in which $URL is the server, and looks for texts in its output. Runs of spaces count as one.
 func (s *mailShop) types(line string, wants ...string) {
 	s.t.Helper()
-	out, errs := s.term.shell("URL="+s.server.url+"\n"+line, "")
+	out, errs := s.term.shell("URL=" + s.server.url + "\n" + line)
 	for _, want := range wants {
 		if !strings.Contains(strings.Join(strings.Fields(out+errs), " "), want) {
 			s.t.Errorf("$ %s\nlacks %q:\n%s%s", line, want, out, errs)
@@ -101,14 +98,16 @@ func TestOwnEffectByAPIAndRule(t *testing.T) {
 	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	s := newMailShop(t, stripeAndOthers)
-	curl := strings.Replace(lastBlock(s.page, "sh"), "http://127.0.0.1:8080", "$URL", 1)
+	const curl = `curl -sS $URL/api/tickets -H 'Content-Type: application/json' -d '{"aggregate_id": "ORD-1", "effect_type": "receipt",
+		"idempotency_key": "receipt:ORD-1", "payload": {"customer_id": "CUS-7", "amount": "5.00", "currency": "MXN"}}'`
 	s.types(curl, `"status":"pending"`)
 	s.wantMails("5.00 MXN of order ORD-1")
 	s.types(curl, `"status":"done"`)
 	s.types(strings.Replace(curl, `"receipt"`, `"inventory_sync"`, 1), "this is no payload for inventory_sync")
 	s.order("ORD-2041")
 	s.wantMails("5.00 MXN of order ORD-1", "2154.00 MXN of order ORD-2041")
-	await(t, s.file, `SELECT payload FROM outbox WHERE idempotency_key = 'receipt:done:refund:ORD-2041'`, strings.TrimSpace(lastBlock(s.page, "json")))
+	await(t, s.file, `SELECT payload FROM outbox WHERE idempotency_key = 'receipt:done:refund:ORD-2041'`,
+		strings.TrimSpace(blockWith(t, manualDir+"services.md", `"moment":"refund.done"`)))
 
 	s.types("comanda receipt ORD-2041", "refunded effectively once", "1 other effect", "/others")
 	s.types("comanda config check", "rule refund.done gives a ticket for receipt")

@@ -20,34 +20,14 @@ func needTool(t *testing.T, check string) {
 	}
 }
 
-// Each program of the manual, run twice as it is written, has one mail sent.
-func TestInsertExamples(t *testing.T) {
-	testrun.Long(t, "programs in two languages")
-	const node = `NODE_PATH="$HOME/.cache/comanda-tools/node_modules" node`
-	for _, c := range []struct{ language, needs, run string }{
-		{"python", "python3 -c 'import sqlite3'", "python3 example.python"},
-		{"js", node + ` -e 'require("better-sqlite3")(":memory:")'`, node + " example.js"},
-	} {
-		t.Run(c.language, func(t *testing.T) {
-			needTool(t, c.needs)
-			t.Parallel()
-			s := newMailShop(t, "")
-			s.write("example."+c.language, lastBlock(s.page, c.language))
-			for range 2 {
-				s.types(c.run)
-				s.wantMails("5.00 MXN of order ORD-1")
-			}
-			await(t, s.file, `SELECT order_id FROM my_returns`, "ORD-1")
-			s.types("comanda doctor")
-		})
-	}
-}
+// welcomeEffect is the effect of the manual's program in Python.
+const welcomeEffect = "[effect.user.created]\nurl = 'https://mail.example/send'\nverbatim = true\nrate = '0'\n"
 
 // python runs the manual's example and keeps its connection open. tell gives it a line of code, and hear waits for that
 // line's value.
 func (s *mailShop) python() (tell func(code string), hear func() string, kill func()) {
 	needTool(s.t, "python3 -c 'import sqlite3'")
-	cmd := exec.Command("python3", "-u", "-c", lastBlock(s.page, "python")+"import sys\nfor code in sys.stdin: print(eval(code))")
+	cmd := exec.Command("python3", "-u", "-c", blockWith(s.t, manualDir+"effects.md", "def sign_up")+"import sys\nfor code in sys.stdin: print(eval(code))")
 	cmd.Dir, cmd.Stderr = s.term.dir, os.Stderr
 	in, out := must(cmd.StdinPipe())(s.t), bufio.NewScanner(must(cmd.StdoutPipe())(s.t))
 	if err := cmd.Start(); err != nil {
@@ -68,7 +48,7 @@ func TestOldClientBesideAServer(t *testing.T) {
 	testrun.Long(t, "two writers under load")
 	t.Parallel()
 	const rounds, each = 30, 10
-	s := newMailShop(t, "rate = '0'\n")
+	s := newMailShop(t, "rate = '0'\n"+welcomeEffect)
 	tell, hear, _ := s.python()
 	tell(`sqlite3.sqlite_version, sqlite3.sqlite_version_info < (3, 51, 3)`)
 	t.Log("the client's version, and whether it has the fault:", hear())
@@ -79,7 +59,7 @@ func TestOldClientBesideAServer(t *testing.T) {
 	ours := must(openOutside(s.file))(t)
 	defer ours.close()
 	for round := range rounds {
-		tell(fmt.Sprintf(`[returned(f"OLD-%d-{i}") for i in range(%d)]`, round, each))
+		tell(fmt.Sprintf(`[sign_up(f"OLD-%d-{i}") for i in range(%d)]`, round, each))
 		for i := range each {
 			if a := s.order(fmt.Sprintf("NEW-%d-%d", round, i)); a.code != http.StatusOK {
 				t.Fatal(a)
@@ -102,11 +82,11 @@ func TestOldClientBesideAServer(t *testing.T) {
 func TestLongTransactionOfAnotherProgram(t *testing.T) {
 	testrun.Long(t, "the whole busy timeout")
 	t.Parallel()
-	s := newMailShop(t, "")
+	s := newMailShop(t, welcomeEffect)
 	tell, hear, kill := s.python()
 	tell("1")
 	hear()
-	s.wantMails("5.00 MXN of order ORD-1")
+	s.mailed()
 	tell(`db.executescript("BEGIN IMMEDIATE; INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('X', 'receipt', '{}', 'receipt:X')")`)
 	hear()
 	if a := s.order("ORD-2"); a.code != http.StatusServiceUnavailable {
@@ -114,5 +94,8 @@ func TestLongTransactionOfAnotherProgram(t *testing.T) {
 	}
 	kill()
 	s.order("ORD-2")
-	s.wantMails("5.00 MXN of order ORD-1", "2154.00 MXN of order ORD-2")
+	want := []string{`{"user": "user-1"}`, `{"customer":"CUS-7","text":"We have refunded 2154.00 MXN of order ORD-2."}`}
+	if got := s.mailed(); !slices.Equal(got, want) {
+		t.Errorf("the mails are %q, want %q", got, want)
+	}
 }

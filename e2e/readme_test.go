@@ -2,18 +2,15 @@ package e2e
 
 import (
 	"flag"
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"comanda/e2e/internal/overlay"
-	"comanda/handlers/cli"
 	"comanda/store/testrun"
 )
 
@@ -41,45 +38,6 @@ func replaceAfter(t *testing.T, text, marker, block string) string {
 		end = 0
 	}
 	return before + marker + "\n" + strings.TrimSuffix(block, "\n") + rest[end:]
-}
-
-// flagTable is every flag with its variable, once, with the commands that know it.
-func flagTable(t *testing.T) string {
-	t.Helper()
-	flags, err := cli.Flags()
-	if err != nil {
-		t.Fatal(err)
-	}
-	type row struct{ name, twin, standard, help string }
-	var rows []row
-	commands := map[row][]string{}
-	for _, f := range flags {
-		if f.Name == "--help" {
-			continue
-		}
-		r := row{f.Name, f.Twin, f.Default, f.Help}
-		if commands[r] == nil {
-			rows = append(rows, r)
-		}
-		commands[r] = append(commands[r], f.Command)
-	}
-	var b strings.Builder
-	b.WriteString("| flag | variable | default | meaning | commands |\n|---|---|---|---|---|\n")
-	for _, r := range rows {
-		where := strings.Join(commands[r], ", ")
-		if len(commands[r]) > 40 {
-			where = "most commands"
-		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", r.name, codeOrNone(r.twin), codeOrNone(r.standard), strings.ReplaceAll(r.help, "|", `\|`), where)
-	}
-	return b.String()
-}
-
-func codeOrNone(s string) string {
-	if s == "" {
-		return "–"
-	}
-	return "`" + s + "`"
 }
 
 // The example, put where effects/README.md says with its line in main's map, builds, and its test passes.
@@ -140,27 +98,6 @@ func freeAddr(t *testing.T) string {
 	}
 	defer l.Close()
 	return l.Addr().String()
-}
-
-// Every command that the program has stands in commands.md, and no other.
-func TestManualNamesEveryCommand(t *testing.T) {
-	text, err := os.ReadFile("../handlers/manual/commands.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	commands, err := cli.Commands()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var named []string
-	for _, m := range regexp.MustCompile("(?m)^\\| `comanda ([a-z -]+)` \\|").FindAllStringSubmatch(string(text), -1) {
-		named = append(named, m[1])
-	}
-	slices.Sort(named)
-	slices.Sort(commands)
-	if !slices.Equal(named, commands) {
-		t.Errorf("commands.md names %q, the program has %q", named, commands)
-	}
 }
 
 // Every test that a page or a comment names exists.

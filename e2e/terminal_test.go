@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,8 +16,10 @@ import (
 var (
 	consoleBlock = regexp.MustCompile("(?s)```console\n(.*?)```\n")
 	prompt       = regexp.MustCompile(`(?m)^\$ `)
-	pageAddr     = regexp.MustCompile(`127\.0\.0\.1:80\d\d`)
+	pageAddr     = regexp.MustCompile(`(127\.0\.0\.1(?::|", ))(80\d\d)`) // in a URL, or as Python writes it
 	definition   = regexp.MustCompile(`^\w+(='.*'|\(\) \{.*\})$`)
+	// keepsRunning matches commands that a reader leaves running, also without an &.
+	keepsRunning = regexp.MustCompile(`^comanda (serve|relay|world)\b`)
 	// onlyReads matches commands that may be repeated until a relay has caught up.
 	onlyReads = regexp.MustCompile(`^(counts$|comanda (sql|receipt) )`)
 )
@@ -26,11 +29,36 @@ type terminal struct {
 	t       *testing.T
 	dir     string
 	defined string            // the page's variables and functions so far
-	addrs   map[string]string // a free address for each one that the page names
+	ports   map[string]string // a free port for each one that the page names
+	jobs    []func()          // each ends a process in the background; the oldest is first
 }
 
 func newTerminal(t *testing.T) *terminal {
-	return &terminal{t: t, dir: t.TempDir(), addrs: map[string]string{}}
+	term := &terminal{t: t, dir: t.TempDir(), ports: map[string]string{}}
+	t.Cleanup(func() { term.kill(len(term.jobs)) })
+	return term
+}
+
+// follow does what each block of a page asks for, in the page's order, and returns the page with the true answers.
+func (term *terminal) follow(page string) string {
+	return codeBlock.ReplaceAllStringFunc(page, func(text string) string {
+		b, err := readBlock(text)
+		if err != nil {
+			term.t.Fatalf("%v:\n%s", err, text)
+		}
+		switch {
+		case !b.isFollowed():
+		case b.file != "":
+			writeText(term.t, filepath.Join(term.dir, b.file), term.onFreePorts(b.code))
+		case b.language == "console":
+			return term.replay(text)
+		default:
+			for _, line := range b.commands() {
+				term.enter(line)
+			}
+		}
+		return text
+	})
 }
 
 // replay runs the console blocks of text in order and returns text with the true answers.
@@ -47,70 +75,97 @@ func (term *terminal) replay(text string) string {
 
 // answer runs one line. It returns says if that differs from the output in times alone.
 func (term *terminal) answer(line, says string) string {
-	line = pageAddr.ReplaceAllStringFunc(line, func(addr string) string {
-		if term.addrs[addr] == "" {
-			term.addrs[addr] = freeAddr(term.t)
-		}
-		return term.addrs[addr]
-	})
-	if definition.MatchString(line) {
-		term.defined += line + "\n"
-		return ""
-	}
-	if server, background := strings.CutSuffix(line, " &"); background {
-		term.start(server)
-		return ""
-	}
 	for end := time.Now().Add(45 * time.Second); ; time.Sleep(200 * time.Millisecond) {
-		out, whole := term.run(line)
+		out := term.enter(line)
 		if masked(out) == masked(says) {
 			return says
 		}
 		if !onlyReads.MatchString(line) || time.Now().After(end) {
-			term.t.Logf("$ %s\n%s", line, whole)
 			return out
 		}
 	}
 }
 
-// start runs a comanda until the test ends, and waits until it is ready.
+// enter runs one command and returns its standard output. It fails the test if the command fails.
+func (term *terminal) enter(line string) string {
+	line, background := strings.CutSuffix(term.onFreePorts(line), " &")
+	switch {
+	case definition.MatchString(line):
+		term.defined += line + "\n"
+	case line == "kill $!":
+		term.kill(1)
+	case line == "kill $(jobs -p)":
+		term.kill(len(term.jobs))
+	case keepsRunning.MatchString(line) && !strings.Contains(line, "--help"):
+		term.start(line)
+	case background:
+		term.startOther(line)
+	default:
+		out, _ := term.shell(line)
+		if out != "" {
+			return strings.TrimRight(out, "\n") + "\n"
+		}
+	}
+	return ""
+}
+
+func (term *terminal) onFreePorts(text string) string {
+	return pageAddr.ReplaceAllStringFunc(text, func(addr string) string {
+		m := pageAddr.FindStringSubmatch(addr)
+		host, port := m[1], m[2]
+		if term.ports[port] == "" {
+			_, term.ports[port], _ = strings.Cut(freeAddr(term.t), ":")
+		}
+		return host + term.ports[port]
+	})
+}
+
+// start runs a comanda in the background, and waits until it is ready.
 func (term *terminal) start(line string) {
-	args := strings.Fields(strings.ReplaceAll(line, "'", ""))[1:]
+	args := strings.Fields(strings.NewReplacer("'", "", "\\\n", "").Replace(line))[1:]
+	if args[0] == "serve" && !slices.Contains(args, "--addr") {
+		args = append(args, "--addr", term.onFreePorts("127.0.0.1:8080"))
+	}
 	if args[0] != "world" {
 		args = append(args, "--log-format", "json")
 	}
 	c := must(command{exe: builtProgram(term.t), dir: term.dir, name: args[0], args: args}.start())(term.t)
-	term.t.Cleanup(func() {
+	term.jobs = append(term.jobs, func() {
 		if err := c.endGently(context.Background()); err != nil {
 			term.t.Error(err)
 		}
 	})
 }
 
-// run returns a line's standard output, and its whole output before any filter. The head of a pipe runs first and alone,
-// so that a grep or a tail hides neither its exit code nor the reason for it.
-func (term *terminal) run(line string) (out, whole string) {
-	head, filter, piped := strings.Cut(line, " | ")
-	out, errs := term.shell(head, "")
-	whole = out + errs
-	if piped {
-		out, _ = term.shell(filter, out)
+// startOther runs another program in the background, such as the service that an effect calls.
+func (term *terminal) startOther(line string) {
+	cmd := exec.Command("bash", "-c", "exec "+line)
+	cmd.Dir, cmd.Env = term.dir, scrubbed()
+	if err := cmd.Start(); err != nil {
+		term.t.Fatal(err)
 	}
-	if out != "" {
-		out = strings.TrimRight(out, "\n") + "\n"
-	}
-	return out, whole
+	term.jobs = append(term.jobs, func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
 }
 
-func (term *terminal) shell(line, input string) (stdout, stderr string) {
+// kill ends the newest n jobs.
+func (term *terminal) kill(n int) {
+	for range n {
+		newest := len(term.jobs) - 1
+		term.jobs[newest]()
+		term.jobs = term.jobs[:newest]
+	}
+}
+
+// shell runs a line with pipefail, so that a grep or a tail does not hide the exit code of the command before it.
+func (term *terminal) shell(line string) (stdout, stderr string) {
 	ctx, cancel := context.WithTimeout(term.t.Context(), 5*time.Minute)
 	defer cancel()
 	var out, errs bytes.Buffer
-	cmd := exec.CommandContext(ctx, "sh", "-c", term.defined+line)
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = term.dir, strings.NewReader(input), &out, &errs, time.Minute
+	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", term.defined+line)
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = term.dir, &out, &errs, time.Minute
 	cmd.Env = append(scrubbed(), "PATH="+filepath.Dir(builtProgram(term.t))+":"+os.Getenv("PATH"))
 	if err := cmd.Run(); err != nil {
-		term.t.Fatalf("$ %s\n%v\n%s%s%s", line, err, input, &out, &errs)
+		term.t.Fatalf("$ %s\n%v\n%s%s", line, err, &out, &errs)
 	}
 	return out.String(), errs.String()
 }
