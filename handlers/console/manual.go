@@ -36,6 +36,7 @@ var helpSections = map[string]string{
 	"centre":       "centre",
 	"box_orders":   "centre",
 	"counter":      "console",
+	"demo":         "lesson",
 	"break":        "console#break-it",
 	"graph":        "console#technical-pages",
 	"truth":        "console#technical-pages",
