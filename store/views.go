@@ -10,6 +10,7 @@ import (
 // The types of package views. They are documented there.
 type (
 	Alert           = views.Alert
+	Balance         = views.Balance
 	Cause           = views.Cause
 	Change          = views.Change
 	Condition       = views.Condition
@@ -17,6 +18,7 @@ type (
 	CustomerQuery   = views.CustomerQuery
 	Depth           = views.Depth
 	EffectTrace     = views.EffectTrace
+	End             = views.End
 	ExceptionFilter = views.ExceptionFilter
 	Follower        = views.Follower
 	Hit             = views.Hit

@@ -160,6 +160,25 @@ func (tx *Tx) ArticleLabels() ([]ArticleLabel, error) {
 	return labels, nil
 }
 
+// By articles_by_id.
+const sqlLabelsOf = sqlLabels + ` WHERE id IN (SELECT value FROM json_each($2, '$'))`
+
+// ArticleLabelsOf returns the labels of the articles with these ids.
+func (tx *Tx) ArticleLabelsOf(ids []string) (map[string]ArticleLabel, error) {
+	if len(ids) == 0 {
+		return nil, nil
+	}
+	list, _ := json.Marshal(ids) // texts always can be
+	texts, err := engine.Collect(tx.sql, sqlLabelsOf, []any{"\t", string(list)}, engine.ScanText)
+	labels := make(map[string]ArticleLabel, len(texts))
+	for _, text := range texts {
+		var label ArticleLabel
+		label.read(text)
+		labels[label.ID] = label
+	}
+	return labels, err
+}
+
 const sqlCodesOnSale = `SELECT id, sku FROM articles WHERE id IN (SELECT value FROM json_each($1, '$')) AND +archived = 0`
 
 // CodesOnSale maps the ids of articles that are not archived to their present codes.

@@ -27,9 +27,19 @@ type OpenTicket struct {
 	Asked   bool // its order has an open question
 	Outside bool // others than comanda have told of a refund of its order
 
-	cause   outbox.Cause
-	stopped bool
-	decided bool // its aggregate is a decided order
+	cause    outbox.Cause
+	stopped  bool
+	decided  bool  // its aggregate is a decided order
+	dueSince int64 // when it was added or its time came; 0 unless it waits for its turn
+}
+
+// Waited is how long a pending ticket has waited, in milliseconds. As for Tx.OldestPending, it is 0 for one that a target has
+// accepted, and for one that waits for another.
+func (t OpenTicket) Waited(now int64) int64 {
+	if t.dueSince == 0 {
+		return 0
+	}
+	return max(0, now-t.dueSince)
 }
 
 // OfOrder reports whether the ticket belongs to an order, and not to another aggregate of an application.
@@ -45,7 +55,8 @@ func (t OpenTicket) Why() outbox.Why { return outbox.Why{Detail: t.Detail, Cause
 const MostOpen = 1000
 
 const (
-	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), ` + outbox.LightPayload + `, created_at, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
+	dueSince    = `CASE WHEN status = 'pending' AND accepted_at IS NULL AND ` + outbox.NotHeldBack + ` THEN max(created_at, not_before) ELSE 0 END`
+	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), ` + outbox.LightPayload + `, created_at, ` + dueSince + `, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
 	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
 	isAsked     = `EXISTS (SELECT 1 FROM questions WHERE order_id = aggregate_id)`
 
@@ -131,7 +142,7 @@ func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 	some, err := engine.Collect(tx.sql, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
 		var compensating int64
 		var address string
-		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &compensating, &t.decided, &address, &t.Detail, (*string)(&t.cause.Code), (*string)(&t.cause.Args), &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
+		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &t.dueSince, &compensating, &t.decided, &address, &t.Detail, (*string)(&t.cause.Code), (*string)(&t.cause.Args), &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
 		t.Detail = outbox.Shortened(outbox.Veil(t.EffectType, address, t.Detail))
 		t.cause.Args = outbox.ShortenedArgs(outbox.VeilArgs(t.EffectType, address, t.cause.Args))
 		t.EffectType = outbox.Shortened(t.EffectType)

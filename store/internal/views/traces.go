@@ -14,6 +14,7 @@ type Traces struct {
 	OrderAt  int64 // of the last order that came from elsewhere; beside a busy till it may be up to eleven days too late
 	SourceAt int64 // of the last sign of life of a source
 	HasBoxes bool
+	IsNamed  bool // its letterhead has a name
 	Effects  []EffectTrace
 }
 
@@ -34,7 +35,7 @@ const (
 		WHERE coalesce((SELECT e.source FROM events AS e WHERE e.event_id = o.event_id), '') <> '` + book.Till + `'), 0),
 	coalesce((SELECT quarter + span FROM index_totals WHERE span = $1 AND source <> '` + book.Till + `' AND kind <> '` + shop.Collected + `' AND n > 0
 		ORDER BY quarter DESC LIMIT 1), 0),
-	coalesce((SELECT max(max(seen_at, 1)) FROM sources), 0), EXISTS (SELECT 1 FROM boxes)`
+	coalesce((SELECT max(max(seen_at, 1)) FROM sources), 0), EXISTS (SELECT 1 FROM boxes), EXISTS (SELECT 1 FROM letterhead WHERE name <> '')`
 
 	// The index outbox_effect_type has the first condition in SQLite, and the second in PostgreSQL.
 	hasType = `effect_type <> '' AND length(effect_type) > 0`
@@ -52,7 +53,7 @@ func (tx *Tx) Traces() (t Traces, err error) {
 	var indexedUntil int64 // a quarter
 	longestSpan := shop.TotalSpans[len(shop.TotalSpans)-1]
 	err = tx.Together(engine.Into(&t.Effects, tx.effectTraces),
-		tx.find(sqlLastActs, []any{longestSpan}, &t.TillAt, &t.OrderAt, &indexedUntil, &t.SourceAt, &t.HasBoxes))
+		tx.find(sqlLastActs, []any{longestSpan}, &t.TillAt, &t.OrderAt, &indexedUntil, &t.SourceAt, &t.HasBoxes, &t.IsNamed))
 	if t.OrderAt == 0 {
 		t.OrderAt = min(indexedUntil*shop.QuarterMS, tx.Now())
 	}
