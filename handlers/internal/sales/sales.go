@@ -104,6 +104,9 @@ type reading struct {
 	goods  map[string]*goods // by currency
 }
 
+// quarter is the shortest time that the sums know. The present one counts in both periods of a comparison.
+const quarter = 15 * time.Minute
+
 // Read makes the report of a period.
 func Read(tx *store.Tx, q Query) (Report, error) {
 	r := Report{Before: q.Before(), Sales: []InCurrency{}}
@@ -121,7 +124,6 @@ func Read(tx *store.Tx, q Query) (Report, error) {
 		func() (err error) { x.stepsBefore, err = readSteps(tx, boundsBefore(q.Period)); return err },
 	}
 	if x.running {
-		const quarter = 15 * time.Minute // the sums know no shorter time, and the present one counts in both periods
 		reads = append(reads, span(&x.soFar, tx.SalesByPerson, earlier, min(from, q.Earlier(now).Add(quarter).UnixMilli())))
 	}
 	if q.Goods {
