@@ -54,10 +54,11 @@ type Graph struct {
 }
 
 const (
-	director = "order-triage"
-	credit   = "check-credit"
-	outbox   = "outbox"
-	relay    = "outbox-relay"
+	application = "application"
+	director    = "order-triage"
+	credit      = "check-credit"
+	outbox      = "outbox"
+	relay       = "outbox-relay"
 
 	fileResource = "the database file (outbox, ledger)"
 )
@@ -92,6 +93,26 @@ func New(effects []Effect) Graph {
 		g.share(e)
 	}
 	return g
+}
+
+// OfApplication is the graph of a program that only an application gives tickets. The application stands in the place of
+// the director, and only the effects whose ticket type isOwn accepts remain. It is for SVG, Nodes and Edges.
+func (g Graph) OfApplication(isOwn func(ticketType string) bool) Graph {
+	own := Graph{
+		nodes: []Node{{ID: application, Kind: "director", Does: "adds tickets"}, g.node(outbox), g.node(relay)},
+		edges: []Edge{g.edge(director, outbox), g.edge(outbox, relay)},
+		words: g.words,
+	}
+	own.edges[0].From = application
+	file := Resource{Name: fileResource, UsedBy: []string{application, relay}}
+	for _, n := range g.effects() {
+		if isOwn(n.TicketType) {
+			own.nodes, own.edges = append(own.nodes, n), append(own.edges, g.edge(relay, n.ID))
+			file.UsedBy = append(file.UsedBy, n.ID)
+		}
+	}
+	own.resources = []Resource{file}
+	return own
 }
 
 // share notes the effect's part of the outside world; effects that name the same one meet there.
@@ -149,6 +170,14 @@ func (g Graph) effects() []Node {
 		}
 	}
 	return all
+}
+
+// top is the piece that writes the tickets: the director, or an application.
+func (g Graph) top() Node {
+	if len(g.nodes) == 0 {
+		return Node{ID: director}
+	}
+	return g.nodes[0]
 }
 
 func (g Graph) node(id string) Node {

@@ -58,7 +58,7 @@ type sheet struct {
 // measure lays the two columns out as Text does.
 func (s *sheet) measure() {
 	g := s.graph
-	left := []Node{g.node(director), g.node(outbox), g.node(relay)}
+	left := []Node{g.top(), g.node(outbox), g.node(relay)}
 	right := append([]Node{g.node(credit)}, s.effects...)
 	s.leftWide, s.rightWide = s.boxWide(left), s.boxWide(right)
 	gap := charWide*float64(max(width(g.label(director, credit)), width(g.label(relay, "")))) + branch + pad
@@ -86,11 +86,13 @@ func (s *sheet) pieces() {
 	}
 	s.y = edgeOfAll
 	middle := edgeOfAll + s.leftWide/2
-	s.node(edgeOfAll, s.y, s.leftWide, g.node(director))
-	s.node(s.rightX, s.y, s.rightWide, g.node(credit))
-	s.across(director, []Node{g.node(credit)})
+	s.node(edgeOfAll, s.y, s.leftWide, g.top())
+	if g.top().ID == director {
+		s.node(s.rightX, s.y, s.rightWide, g.node(credit))
+		s.across(director, []Node{g.node(credit)})
+	}
 	for i, id := range []string{outbox, relay} {
-		from := []string{director, outbox}[i]
+		from := []string{g.top().ID, outbox}[i]
 		s.down(middle, s.y+nodeTall, from, id)
 		s.y += nodeTall + nodeStep
 		s.node(edgeOfAll, s.y, s.leftWide, g.node(id))
