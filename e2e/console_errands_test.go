@@ -182,7 +182,7 @@ func TestErrandsOfOwner(t *testing.T) {
 	p.await("no second offer", `!document.querySelector("main .primary")`)
 	p.finished("go-back", 1)
 
-	p.tap("Day", "Net: MXN", "Failed MXN 0.00")
+	p.tap("Reports", "Net: MXN", "Failed MXN 0.00")
 	p.finished("close-the-day", 1)
 
 	p.tap("Reconciliation", "Mercado Pago")

@@ -96,7 +96,7 @@ const firstRound = "r1r"
 // pages are those of the console and the API that read the database.
 var pages = strings.Fields(strings.ReplaceAll(`
 	/ /attention /waiting /sources /deliveries /deliveries/1 /graph /truth /relay /sessions /settings /reconcile /backups
-	/deliveries?state=held /api/deliveries?source=other
+	/technical /orders?q=user-c /deliveries?state=held /api/deliveries?source=other
 	/rail /rail?status=done /rail?status=pending /rail?status=dead /rail?status=done&type=mail /rail?type=issue_refund /tickets/1
 	/orders /orders?state=needs_you /orders?state=refunded&source=web /orders?customer=cus-ROUND /orders?q=poor-ROUND /search?q=paid-ROUND
 	/orders/paid-ROUND /orders/poor-ROUND /orders/web%2Fpoor-ROUND /orders/poor-ROUND/receipt /orders/paid-ROUND/slip /refund?order=paid-ROUND

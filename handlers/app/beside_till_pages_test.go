@@ -14,9 +14,9 @@ import (
 func TestPagesOfSales(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
 		trial := []string{"SIMULATED", "in the lab", "simulated", "only noted", "put them back by hand", "not moved", "Ready for the first order", "curl ", "(walk-in)", "(till)"}
-		s.page("/").has("OWN STOCK").lacks(trial...).lacks("state-up")
+		s.page("/").has("Open the till").lacks(trial...).lacks("state-up", "NOT CONNECTED")
 		s.sellADay()
-		s.page("/").has("All is well", "MXN 322.90", "MXN 160.00").lacks(trial...)
+		s.page("/").has("MXN 162.90", "Best sellers", "No backup of the last week").lacks(trial...).lacks("All is well")
 		s.page("/orders").has("Walk-in customer", "Doña Lupe").lacks("twin", "simulated")
 		for _, n := range "12345678" {
 			s.page("/orders/sale-@-"+string(n)).has("200 OK", "/till/paper/@-"+string(n)).

@@ -15,6 +15,7 @@ import (
 
 	"comanda/handlers/cli"
 	"comanda/handlers/internal/systemd"
+	"comanda/handlers/internal/uses"
 	"comanda/handlers/settings"
 	"comanda/relay/upkeep"
 	"comanda/schema/breakit"
@@ -177,12 +178,12 @@ func (a *Appliance) banner(ctx context.Context) cli.BannerInfo {
 	c, endpoints := a.server.config, a.server.endpoints
 	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
 	var cashier, till bool
-	_ = a.db.View(ctx, func(tx *store.Tx) (err error) { // on an error the banner says nothing of the login or the till
-		if cashier, err = tx.HasCashier(); err == nil {
-			till, err = tx.UsesTill()
-		}
-		return err
+	var used uses.Set
+	_ = a.db.View(ctx, func(tx *store.Tx) error { // on an error the banner says nothing of the login or the till
+		return tx.Together(store.Into(&cashier, tx.HasCashier), store.Into(&till, tx.UsesTill),
+			func() (err error) { used, err = uses.Read(tx, a.effects.LedgerTypes()); return err })
 	})
+	noShop := used.NoShop() && len(c.Sources) == 0 // a new source may not have left a trace yet
 	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: a.server.keys.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: a.db.Path(),
-		Targets: a.modes(), InUse: cashier || a.inUse(ctx), Insecure: c.Exposed(), RequireLogin: c.RequireLogin, Cashier: cashier, Till: till}
+		Targets: a.modes(), InUse: cashier || a.inUse(ctx), Insecure: c.Exposed(), RequireLogin: c.RequireLogin, Cashier: cashier, Till: till, NoShop: noShop}
 }

@@ -32,6 +32,8 @@ type BannerInfo struct {
 	InUse bool
 	// Till says that the shop has articles, or has sold at its till.
 	Till bool
+	// NoShop says that the box is an application's outbox and nothing else.
+	NoShop bool
 	// Throwaway: the file goes when the program stops.
 	Throwaway bool
 	// Insecure says that other machines can reach the server although no account may exist.
@@ -49,6 +51,10 @@ const bannerOrder = `{"event_id":"EVT-1","order_id":"ORD-2041","customer_id":"CU
 func Banner(w io.Writer, b BannerInfo) {
 	var modes []string
 	for _, name := range slices.Sorted(maps.Keys(b.Targets)) {
+		isIdleBuiltIn := !store.IsOwnEffect(name) && b.Targets[name] != "real"
+		if b.NoShop && isIdleBuiltIn {
+			continue
+		}
 		modes = append(modes, name+" "+b.mode(name))
 	}
 	insecure := ""
@@ -60,7 +66,7 @@ func Banner(w io.Writer, b BannerInfo) {
 		b.RequireLogin, login = true, b.Words.Text("cashier")
 	}
 	b.URL, b.WebhookURL = fromHere(b.URL), fromHere(b.WebhookURL)
-	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "Webhooks", b.webhooks(), "Practice", b.practice(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Login", login, "Insecure", insecure))
+	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "NoShop", b.NoShop, "Webhooks", b.webhooks(), "Practice", b.practice(), "Try", b.try(), "Look", b.accessLine(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "), "Afresh", b.afresh(), "Login", login, "Insecure", insecure))
 }
 
 // mode names a target's mode. A till's shop is no trial: it keeps its own stock, and needs no gateway.
@@ -76,7 +82,7 @@ func (b BannerInfo) mode(name string) string {
 
 // practice reports whether neither a sample order nor the removal of the file can do harm.
 func (b BannerInfo) practice() bool {
-	return b.Throwaway || (!b.InUse && !b.Till && !slices.Contains(slices.Collect(maps.Values(b.Targets)), "real"))
+	return b.Throwaway || (!b.InUse && !b.Till && !b.NoShop && !slices.Contains(slices.Collect(maps.Values(b.Targets)), "real"))
 }
 
 // fromHere is the address under which this machine reaches the server, and is recognised as local.

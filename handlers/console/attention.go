@@ -139,6 +139,8 @@ func remedy(c store.Cause) (advice string, offered []string) {
 		return "taken_back", []string{store.ActSettle}
 	case sold && partyOf(c.EffectType) == "warehouse":
 		return "sale", []string{store.ActSettle, store.ActRetry}
+	case store.IsOwnEffect(c.EffectType) && ownEffectsWords[word] != "":
+		return "other", []string{store.ActRetry, store.ActSettle}
 	case slices.Contains([]string{"stopped", "already", "twice", "disputed"}, word):
 		return "check", []string{store.ActSettle, store.ActRetry}
 	case word == "stock" || word == "limit" || word == "garbled":

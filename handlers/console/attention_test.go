@@ -80,7 +80,9 @@ func TestFirstSentence(t *testing.T) {
 		return tx.KeepRefused(store.Refused{Problem: "invalid-order", OrderID: "ORD-5"})
 	})
 	const says = "2 customers have not got back MXN 4,308.00 + USD 0.10, 1 order waits for the warehouse and 1 order was refused"
-	s.get("/").wants(200, `id="headline">Needs your attention: `+says, "<title>(5) ", "data-needs>5<", "Sold MXN").never("ticket")
+	first := s.get("/").wants(200, `id="headline">Needs your attention: `+says, "<title>(5) ", "data-needs>5<", "Sold MXN")
+	first.body, _, _ = strings.Cut(first.body, `id="lesson"`) // which explains tickets
+	first.never("ticket")
 	s.get("/attention").wants(200, "The warehouse says that it is out of stock", "out_of_stock", "2 × B", "The gateway says that the balance is too low").never("ticket")
 	s.lang = "es"
 	s.get("/").wants(200, "Requieren su atención: 2 clientes sin su reembolso de MXN 4,308.00")

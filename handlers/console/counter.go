@@ -1,14 +1,16 @@
 package console
 
 import (
+	"html/template"
 	"net/http"
 	"slices"
 	"time"
 
 	"comanda/handlers/access"
 	"comanda/handlers/acts"
+	"comanda/handlers/graph"
+	"comanda/handlers/internal/uses"
 	"comanda/handlers/internal/whole"
-	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
 	"comanda/store"
@@ -20,37 +22,42 @@ const (
 	chartColumns = 12
 )
 
-// counterSheet is the data of the first page.
+// counterSheet is the data of the first page: sentences on how the box stands, and a part for each of its uses.
 type counterSheet struct {
-	Says      []sentence // the most important first
-	Targets   []acts.Target
-	To        acts.Connected
-	Boxes     []store.Box
-	Sources   []store.Source
-	Unread    []store.ReadTrouble
-	Needs     needs
-	Stuck     []store.OpenTicket
-	Waiting   []store.OpenTicket
-	AtTarget  int64         // of Waiting
-	Today     []store.Total // by currency
-	Shop      string
-	Oldest    int64 // age of the oldest pending ticket, ms; 0 for none
-	Paused    bool
-	LastPass  *int64 // ms ago
-	Relays    []store.Relay
-	Now       int64
-	Chart     chart
-	First     bool   // no order has come yet
-	Real      bool   // some effects go out for real
-	Host      string // for the sample curl command
-	File      string
-	Sample    bool            // show the button that sends a sample order
-	Simulated map[string]bool // by currency: today's refunds may have been simulated
-	Backup    *whole.Newest   // nil unless money or a till is real, and comanda makes the backups
-	Break     bool            // invite to "Break it"
-	Restore   afterRestore
-	Left      []string // of the owner's steps
-	Signed    bool     // orders need a signature, so the sample curl command would be refused
+	Says []sentence // the most important first
+
+	Till   *tillPart
+	Orders *ordersPart
+	Outbox *outboxPart
+	Graph  template.HTML // of the lesson
+
+	Targets  []acts.Target
+	Standing []acts.Target // those that the page lists; an outbox's are on their effects' cards
+	To       acts.Connected
+	Boxes    []store.Box
+	Sources  []store.Source
+	Unread   []store.ReadTrouble
+	Needs    needs
+	Stuck    []store.OpenTicket
+	Waiting  []store.OpenTicket
+	AtTarget int64 // of Waiting
+	Shop     string
+	Oldest   int64 // age of the oldest of Waiting, ms; 0 for none
+	Paused   bool
+	LastPass *int64 // ms ago
+	Relays   []store.Relay
+	Now      int64
+	Chart    chart
+	First    bool   // the box waits for its first order
+	Real     bool   // some effects go out for real
+	Host     string // for the sample curl command
+	File     string
+	Sample   bool          // show the button that sends a sample order
+	Backup   *whole.Newest // nil unless money or a till is real, and comanda makes the backups
+	Restore  afterRestore
+	Left     []string // of the owner's steps
+	Signed   bool     // orders need a signature, so the sample curl command would be refused
+	ByCode   bool     // the visitor came in by the code, and there is no user
 
 	PaidRefunds []paidRefund // that the owner has not confirmed
 	BelowZero   []till.Drawer
@@ -58,17 +65,18 @@ type counterSheet struct {
 	empty bool
 }
 
-// counter is GET /: the shop's status.
+// counter is GET /: the first page.
 func (c *Console) counter(v *visit) error {
+	you := access.VisitorOf(v.Context)
 	loss, looking := c.opt.Recovery.State()
-	if loss != nil && !looking && access.VisitorOf(v.Context).MayOperate() {
+	if loss != nil && !looking && you.MayOperate() {
 		return c.restorePage(v)
 	}
 	ofServer := c.serverTroubles()
-	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Break: c.opt.Break != nil, Signed: c.opt.NoUnsigned}
-	err := v.view(func(tx *store.Tx) (err error) {
+	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Signed: c.opt.NoUnsigned, ByCode: you.ByCode}
+	err := v.viewByUses(func(tx *store.Tx) error {
 		return tx.Together(func() (err error) { s.Left, err = c.stepsLeft(tx); return err }, func() error { return s.read(tx, c.opt) })
-	})
+	}, func(tx *store.Tx) error { return s.readParts(tx, v.uses, c.opt.Zone, you.SeesCosts()) })
 	if err != nil {
 		return err
 	}
@@ -77,17 +85,61 @@ func (c *Console) counter(v *visit) error {
 	if untouched && !v.QueryParams().Has("try") {
 		return v.show(http.StatusOK, "welcome", sheet{Live: true}) // the first order turns it into the shop's status
 	}
-	s.Says = append(v.sentencesAfterRestore(&s, troubles), v.riskSentences(troubles)...)
+	s.finishParts(v)
+	s.Says = v.sentencesAfterRestore(&s, troubles)
 	return v.show(http.StatusOK, "counter", sheet{Live: true, Every: 15, Needs: s.Needs.badge(), Body: &s})
+}
+
+// readParts reads the part of each use.
+func (s *counterSheet) readParts(tx *store.Tx, u uses.Set, zone *time.Location, costs bool) error {
+	var reads []func() error
+	if u.Counter {
+		s.Till = new(tillPart)
+		reads = append(reads, func() error { return s.Till.read(tx, zone, costs) })
+	}
+	if u.WebShop || u.Lesson() {
+		s.Orders = new(ordersPart)
+		reads = append(reads, func() error { return s.Orders.read(tx, zone, u.Counter) })
+	}
+	if u.Outbox {
+		s.Outbox = new(outboxPart)
+		reads = append(reads, func() error { return s.Outbox.read(tx, u.Effects) })
+	}
+	return tx.Together(reads...)
+}
+
+// finishParts gives the parts their words, and what they share with the sentences.
+func (s *counterSheet) finishParts(v *visit) {
+	opt := v.console.opt
+	s.First = s.First && s.Till == nil && s.Outbox == nil
+	if s.Till != nil {
+		s.Till.lang = v.lang
+	}
+	if s.Orders != nil {
+		s.Orders.Owed, s.Orders.Failed = v.lang.owedText(s.Waiting), v.lang.owedText(unasked(s.Stuck))
+	}
+	if s.Outbox != nil {
+		s.Outbox.add(s, opt.LedgerTypes)
+	}
+	if v.uses.Lesson() {
+		s.Graph = template.HTML(opt.Graph.SVG(graph.SVGOptions{Words: v.lang.graph})) // SVG escapes its input
+	}
+	s.Standing = slices.DeleteFunc(slices.Clone(s.Targets), func(t acts.Target) bool {
+		hasCard := s.Outbox != nil && s.Outbox.shows(t.Name)
+		return hasCard || (s.Orders == nil && isIdleBuiltIn(t))
+	})
+}
+
+// Served lists the sources that some server works for.
+func (s *counterSheet) Served() []store.Source {
+	return slices.DeleteFunc(slices.Clone(s.Sources), func(one store.Source) bool { return !one.Served(s.Now) })
 }
 
 // troubles gathers the server's troubles and those that the sheet has read.
 func (s *counterSheet) troubles(ofServer trouble.List) trouble.List {
 	var ofSources, unread trouble.List
-	for _, one := range s.Sources {
-		if one.Served(s.Now) { // also by another server
-			ofSources = append(ofSources, one.TroubleList()...)
-		}
+	for _, one := range s.Served() {
+		ofSources = append(ofSources, one.TroubleList()...)
 	}
 	for _, t := range s.Unread {
 		unread = append(unread, t.Trouble())
@@ -100,7 +152,7 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 	var newest []store.Order
 	err = tx.Together(store.Into(&s.empty, tx.IsEmptyShop), store.Into(&s.Stuck, tx.StuckTickets), store.Into(&s.Waiting, tx.WaitingTickets),
 		store.Into(&s.AtTarget, tx.CountAtTarget), store.Into(&s.Boxes, tx.Boxes), store.Into(&s.Sources, tx.Sources), store.Into(&s.Shop, tx.Shop),
-		store.Into(&s.Oldest, tx.OldestPending), store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays), store.Into(&s.Unread, tx.ReadTroubles),
+		store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays), store.Into(&s.Unread, tx.ReadTroubles),
 		store.Into(&s.BelowZero, tx.DrawersBelowZero),
 		func() (err error) { s.Needs, err = readNeeds(tx); return err },
 		func() (err error) { s.Targets, err = acts.Targets(tx, opt.TargetNames); return err },
@@ -108,11 +160,13 @@ func (s *counterSheet) read(tx *store.Tx, opt Options) (err error) {
 		func() (err error) { newest, err = tx.Orders(0, 1); return err },
 		func() error { return s.Restore.read(tx, opt) },
 		func() (err error) { s.PaidRefunds, err = opt.unconfirmedRefunds(tx); return err },
-		func() error { return s.readToday(tx, opt.Zone) },
 		func() error { return s.readChart(tx) })
 	usesTill := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })
 	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() && t.Name != store.Centre && !store.IsOwnEffect(t.Name) })
 	s.First = len(newest)+len(s.Sources)+len(s.Boxes) == 0 && !usesTill
+	for _, t := range s.Waiting {
+		s.Oldest = max(s.Oldest, t.Waited(s.Now))
+	}
 	for _, r := range s.Relays {
 		ago := max(0, s.Now-r.LastPassAt)
 		if r.LastPassAt > 0 && (s.LastPass == nil || ago < *s.LastPass) {
@@ -134,22 +188,5 @@ func (s *counterSheet) readChart(tx *store.Tx) error {
 	end := s.Now - s.Now%(chartSpan/chartColumns) + chartSpan/chartColumns // aligned, so that columns don't shift between refreshes
 	buckets, err := tx.Activity(end-chartSpan, end, chartColumns)
 	s.Chart = newChart(buckets, chartSpan/chartColumns)
-	return err
-}
-
-// readToday reads the totals since the shop's midnight.
-func (s *counterSheet) readToday(tx *store.Tx, zone *time.Location) error {
-	year, month, day := time.UnixMilli(s.Now).In(zone).Date()
-	from := time.Date(year, month, day, 0, 0, 0, 0, zone)
-	totals, err := tx.Totals(from.UnixMilli(), from.AddDate(0, 0, 1).UnixMilli())
-	if err != nil {
-		return err
-	}
-	atTill, err := tx.TillTotals(from.UnixMilli(), from.AddDate(0, 0, 1).UnixMilli())
-	s.Today, s.Simulated = totals.ByCurrency, map[string]bool{}
-	for _, t := range s.Today {
-		returned, _ := money.Parse(t.Returned.Amount) // the store wrote it
-		s.Simulated[t.Currency] = returned.Above(atTill[till.Currency(t.Currency)].Amount(till.Return, ""))
-	}
 	return err
 }

@@ -40,10 +40,17 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 	calm := len(all) == 0
 	all = slices.Concat(all, l.troubleSentences(faults), v.targetSentences(s, troubles), v.sourceSentences(troubles), v.unreadSentences(s, troubles),
 		l.paidRefundSentences(s.PaidRefunds), l.belowZeroSentences(s.BelowZero))
-	if calm {
-		if len(all) == 0 {
+	later := append(v.laterSentences(s, warnings), v.riskSentences(troubles)...)
+	if len(all) == 0 {
+		worst := slices.IndexFunc(later, func(one sentence) bool { return one.Level != "good" })
+		if worst >= 0 && len(warnings) == 0 && !s.First { // "All is well" never stands beside a trouble
+			all, calm = append(all, later[worst]), false
+			later = slices.Delete(later, worst, worst+1)
+		} else {
 			all = append(all, v.calmSentence(s, warnings))
 		}
+	}
+	if calm {
 		all[0].Text = joined(" · ", all[0].Text, waiting)
 	} else if waiting != "" {
 		link := "/orders"
@@ -52,8 +59,24 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 		}
 		all = append(all, sentence{"good", l.say("say.under_way", "Text", waiting), "", link})
 	}
+	return append(all, later...)
+}
+
+// laterSentences are the lines that keep no customer waiting. The first warning among them leads the page if nothing else does.
+func (v *visit) laterSentences(s *counterSheet, warnings trouble.List) (all []sentence) {
+	l := v.lang
 	if s.AtTarget > 0 {
-		all = append(all, sentence{"good", l.say("say.at_target", "N", s.AtTarget), "", "/orders?state=waits_gateway"})
+		link := "/orders?state=waits_gateway"
+		if s.Orders == nil {
+			link = "/rail?status=pending"
+		}
+		all = append(all, sentence{"good", l.say("say.at_target", "N", s.AtTarget), "", link})
+	}
+	if s.Till != nil {
+		all = append(all, s.Till.shortSentences(s.Now)...)
+	}
+	if s.ByCode {
+		all = append(all, sentence{"warn", l.say("code.no_user"), "", "/sessions#accounts"})
 	}
 	if n := s.Needs.number(trouble.LinesUnmatched, "N"); n > 0 {
 		all = append(all, sentence{"warn", l.say("unmatched.waiting", "N", n), "", unmatchedPath})
@@ -102,12 +125,18 @@ func (v *visit) stopSentence(s *counterSheet, faults trouble.List) sentence {
 	return sentence{}
 }
 
+// calmSentence leads a page that has no bad news. It says "All is well" only if no card or chip below shows otherwise.
 func (v *visit) calmSentence(s *counterSheet, warnings trouble.List) sentence {
+	hasBusyTarget := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.State != store.TargetUp || t.Rate != "" })
 	switch {
 	case len(warnings) > 0:
 		return sentence{"warn", v.lang.say("say.warning"), "", ""}
 	case s.First:
 		return sentence{"good", v.lang.say("say.first"), "", ""}
+	case s.Till != nil && s.Till.LowCount > 0: // most days something is low, so it is no warning
+		return sentence{"note", s.Till.LowText(), "", "/articles?show=low"}
+	case hasBusyTarget, slices.Contains(s.Left, "backups"), s.Till != nil && s.Till.Behind:
+		return sentence{"note", v.lang.say("say.running"), "", ""}
 	}
 	return sentence{"good", v.lang.say("say.well"), "", ""}
 }

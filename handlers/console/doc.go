@@ -10,6 +10,9 @@
 // Invariants, and the tests that hold them:
 //
 //   - without a login only this machine sees a page: TestOnlyThisMachine
+//   - the menu and the first page follow what the box is used for (package uses): TestMenuFollowsTheUses
+//   - "All is well" stands beside no trouble: TestAllIsWellStandsAlone, TestLaterWarningsLead
+//   - an outbox without a shop meets no word of shops: app's TestOutboxMeetsNoWordOfShops
 //   - every view links to its section of the manual: TestEveryViewLinksToTheManual
 //   - no script or style but our own files runs, whatever an order holds: TestNoForeignScript, e2e's TestConsoleLooks
 //   - one thing has one name: TestOneNameForOneThing; every page of the menu passes axe-core: e2e's TestEveryPageOfTheMenu

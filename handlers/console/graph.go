@@ -18,7 +18,7 @@ type graphSheet struct {
 }
 
 func (c *Console) graph(v *visit) error {
-	s := graphSheet{Nodes: c.opt.Graph.Nodes(), Edges: c.opt.Graph.Edges(), Counts: map[string]string{}}
+	s := graphSheet{Nodes: c.opt.Graph.Nodes(), Counts: map[string]string{}}
 	links := map[string]string{"order-triage": "/orders", "outbox": "/rail", "outbox-relay": "/relay"}
 	err := v.view(func(tx *store.Tx) error {
 		counts, err := tx.Counts()
@@ -44,6 +44,11 @@ func (c *Console) graph(v *visit) error {
 	if err != nil {
 		return err
 	}
-	s.Picture = template.HTML(c.opt.Graph.SVG(graph.SVGOptions{Counts: s.Counts, Links: links, Words: v.lang.graph})) // SVG escapes its input
+	shown := c.opt.Graph
+	if v.uses.NoShop() {
+		shown = shown.OfApplication(store.IsOwnEffect)
+	}
+	s.Edges = shown.Edges()
+	s.Picture = template.HTML(shown.SVG(graph.SVGOptions{Counts: s.Counts, Links: links, Words: v.lang.graph})) // SVG escapes its input
 	return v.show(http.StatusOK, "graph", sheet{Live: true, Every: 30, Body: &s})
 }

@@ -73,7 +73,7 @@ func TestCounterWarns(t *testing.T) {
 		})
 	}
 	connect("user.created")
-	s.get("/").wants(200, "Ready for the first order").lacks("this order moves real money or goods")
+	s.get("/").wants(200, "It has no ticket").lacks("first order")
 	connect("refund")
 	s.get("/").wants(200, "Ready for the first order", "this order moves real money or goods")
 	v := &visit{console: s.console, lang: s.console.shown()["en"]}

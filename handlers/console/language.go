@@ -42,6 +42,9 @@ type language struct {
 	zone     *time.Location
 	graph    func(string) string                  // translates the graph's labels
 	pages    map[string]func() *template.Template // parsed on first use; TestEveryPageCanBeRead
+
+	noShop bool      // it is spoken by an outbox without a shop
+	twin   *language // the same but for noShop
 }
 
 // pageNames lists the templates that are pages. The layout and the files *parts.html are shared by all of them.
@@ -77,7 +80,10 @@ func readLanguages(zone *time.Location, static map[string]asset) map[string]*lan
 			l.money = currency.NewFormatter(currency.NewLocale(r.Tag))
 			l.money.CurrencyDisplay = currency.DisplayCode
 			l.name = l.say("language")
+			l.twin = new(*l)
+			l.twin.noShop, l.twin.twin, l.twin.pages = true, l, map[string]func() *template.Template{}
 			l.readPages(static)
+			l.twin.readPages(static)
 			all[r.Tag] = l
 		}
 		all[code] = all[regionsOf(code)[0].Tag]
@@ -101,6 +107,12 @@ func (l *language) readPages(static map[string]asset) {
 
 // say returns a message of the catalogue. pairs are names and values of its placeholders; N selects singular or plural.
 func (l *language) say(id string, pairs ...any) string {
+	if l.noShop {
+		said := l.sayFrom(l.local, noShopPrefix+id, pairs...)
+		if said != noShopPrefix+id {
+			return said
+		}
+	}
 	return l.sayFrom(l.local, id, pairs...)
 }
 

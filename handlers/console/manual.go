@@ -42,6 +42,7 @@ var helpSections = map[string]string{
 	"truth":        "console#technical-pages",
 	"technical":    "console#technical-pages",
 	"rail":         "file#states-of-a-ticket",
+	"found":        "file#states-of-a-ticket",
 	"ticket":       "services#what-the-answers-mean",
 	"confirm":      "console#before-and-after-an-act",
 	"settle":       "attention",

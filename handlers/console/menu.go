@@ -31,7 +31,7 @@ var sections = map[string]section{
 	"articles":  {path: "/articles", pages: []string{"article"}},
 	"customers": {path: "/customers", pages: []string{"customer"}},
 	"orders":    {path: "/orders", pages: []string{"orders"}, above: "reports"},
-	"rail":      {path: "/rail", pages: []string{"rail", "ticket"}, above: "technical"},
+	"rail":      {path: "/rail", pages: []string{"rail", "ticket", "found"}, above: "technical"},
 	"attention": {path: "/attention", pages: []string{"attention"}},
 	"day":       {path: "/day", pages: []string{"day"}, above: "reports"},
 	"reports":   {path: "/reports", pages: []string{"reports"}},
@@ -107,7 +107,13 @@ func (s sheet) Menu() menu {
 	if !slices.Contains(main, here) && !slices.Contains(more, here) {
 		here = sections[here].above
 	}
-	return menu{menuLinks(main, here), menuLinks(more, here)}
+	m := menu{menuLinks(main, here), menuLinks(more, here)}
+	// The sums of sales count orders only in a shop with articles, so another's reports begin with the day.
+	reports := slices.Index(main, "reports")
+	if reports >= 0 && !s.Uses.Counter && !s.Uses.Sells {
+		m.Main[reports].Path = sections["day"].path
+	}
+	return m
 }
 
 // technical is GET /technical: the pages for the person who looks after the box.

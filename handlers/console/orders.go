@@ -29,6 +29,7 @@ type ordersSheet struct {
 	Customers []store.Customer // of the credit book, if they fit the search
 	Ticket    string           // the search, if it is also a ticket's number
 	Cashiers  cashiersFound
+	Found     foundTickets // of an outbox
 }
 
 // chosenFilter is a filter that is set, with the address of the list without it.
@@ -62,15 +63,25 @@ func (c *Console) orders(v *visit) error {
 	if err != nil {
 		return err
 	}
-	err = v.view(func(tx *store.Tx) (err error) {
+	findTickets := func(tx *store.Tx) error {
+		if !v.uses.Outbox || f.Before+f.After != 0 {
+			return nil
+		}
+		return s.Found.read(tx, f.Text)
+	}
+	err = v.viewByUses(func(tx *store.Tx) (err error) {
 		err = tx.Together(func() error { return s.readBeside(tx, f) }, func() (err error) { s.OrderList, err = tx.ListOrders(f); return err })
 		if f.Customer != "" && len(s.Rows) > 0 {
 			s.Chosen[len(s.Chosen)-1].Label = v.lang.buyer(s.Rows[0].CustomerName)
 		}
 		return err
-	})
+	}, findTickets)
 	if err != nil {
 		return err
+	}
+	hasOrders := len(s.Rows)+len(s.Held) > 0
+	if v.uses.NoShop() && !hasOrders && len(s.Chosen) == 0 {
+		return v.show(http.StatusOK, "found", sheet{Query: f.Text, Body: &s.Found})
 	}
 	if f.Source != nil && !slices.Contains(s.Sources, *f.Source) {
 		s.Sources = append(s.Sources, *f.Source)

@@ -82,6 +82,13 @@ func (c *Console) rail(v *visit) error {
 	if err != nil {
 		return err
 	}
+	if v.uses.NoShop() {
+		s.Names.Word = "aggregate.word"
+	}
+	asksForBuiltIn := f.EffectType != "" && !store.IsOwnEffect(f.EffectType)
+	if v.uses.NoShop() && !asksForBuiltIn {
+		s.Types = ownTypes(s.Types)
+	}
 	return v.show(http.StatusOK, "rail", sheet{Live: f.Before == 0, Every: 30, Body: &s})
 }
 

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -39,8 +40,15 @@ func (l *language) reason(effectType string, why store.Why, stopped bool) string
 	if stopped && why.Cause.Args.Get("ground") == string(book.ForPerhapsAllBack) {
 		word = "perhaps_all_back"
 	}
+	if store.IsOwnEffect(effectType) {
+		word = cmp.Or(ownEffectsWords[word], word)
+	}
 	return capitalized(l.say("reason."+word, "Party", l.party(effectType)))
 }
+
+// ownEffectsWords replace the sentences that take an answer to be about a payment or an article. The page quotes the answer.
+var ownEffectsWords = map[string]string{"not_found": "not_known", "declined": "refused", "stock": "refused", "funds": "refused", "card": "refused",
+	"disputed": "refused", "amount": "refused"}
 
 // reasonWord chooses the sentence for a stuck ticket. A doubt comes before a refusal, which a doubtful ticket may quote.
 func reasonWord(why store.Why, stopped bool) string {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"comanda/handlers/acts"
 	"comanda/store"
@@ -49,6 +50,9 @@ func (c *Console) relay(v *visit) error {
 	})
 	if err != nil {
 		return err
+	}
+	if v.uses.NoShop() {
+		s.Targets = slices.DeleteFunc(s.Targets, isIdleBuiltIn)
 	}
 	if len(s.Log) > logRows {
 		s.Log = s.Log[:logRows]

@@ -32,9 +32,12 @@ func (l *language) troubleSentences(troubles trouble.List) (all []sentence) {
 		if t.Level >= trouble.Fault {
 			line.Level = "bad"
 		}
-		if l.code == "en" || t.Code == trouble.Quoted {
+		switch {
+		case l.noShop && troublesWithoutShop[t.Code] != "":
+			line.Text = l.say(troublesWithoutShop[t.Code], "Percent", t.Args["Percent"])
+		case l.code == "en" || t.Code == trouble.Quoted:
 			line.Said = t.String()
-		} else {
+		default:
 			line.Text = capitalized(visible(t.In(l.code)))
 		}
 		all = append(all, line)

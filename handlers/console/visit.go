@@ -43,7 +43,8 @@ func (c *Console) enter(e echo.Context) *visit {
 	h.Set("Content-Security-Policy", policy)
 	h.Set("Referrer-Policy", "same-origin")
 	h.Add("Vary", "Accept-Language, Cookie, HX-Request")
-	return &visit{Context: e, console: c, lang: c.languageOf(e.Request()), uses: *c.uses.Load()}
+	known := *c.uses.Load()
+	return &visit{Context: e, console: c, lang: c.languageOf(e.Request()).forUses(known), uses: known}
 }
 
 // turnAway answers a request that the gate refused. A visitor without a login is sent to the login page.
@@ -139,18 +140,30 @@ func (v *visit) id() string {
 	return plain
 }
 
-// view runs fn in a read transaction. The first one of a visit also reads what the box is used for.
+// view runs fn in a read transaction.
 func (v *visit) view(fn func(*store.Tx) error) error {
-	c := v.console
-	if v.hasReadUses {
-		return c.opt.DB.View(v.Request().Context(), fn)
-	}
-	return c.opt.DB.View(v.Request().Context(), func(tx *store.Tx) error {
-		return tx.Together(func() error { return v.readUses(tx) }, func() error { return fn(tx) })
+	return v.viewByUses(fn, func(*store.Tx) error { return nil })
+}
+
+// viewByUses runs two functions together in a read transaction. The first transaction of a visit also reads what the box
+// is used for, and only byUses waits for that. Afterwards the visit speaks the words of those uses.
+func (v *visit) viewByUses(always, byUses func(*store.Tx) error) error {
+	err := v.console.opt.DB.View(v.Request().Context(), func(tx *store.Tx) error {
+		return tx.Together(func() error { return always(tx) }, func() error {
+			if err := v.readUses(tx); err != nil {
+				return err
+			}
+			return byUses(tx)
+		})
 	})
+	v.lang = v.lang.forUses(v.uses)
+	return err
 }
 
 func (v *visit) readUses(tx *store.Tx) error {
+	if v.hasReadUses {
+		return nil
+	}
 	found, err := uses.Read(tx, v.console.opt.LedgerTypes)
 	if err != nil {
 		return err

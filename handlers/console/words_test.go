@@ -98,6 +98,10 @@ func TestNoDeadWords(t *testing.T) {
 		said += `"receipt.` + m[1] + `" "aggregate.receipt.` + m[1] + `"`
 	}
 	for id := range readWords(t, "en") {
+		// TestWordsWithoutAShop has those of an outbox.
+		if strings.HasPrefix(id, noShopPrefix) {
+			continue
+		}
 		// TestPresetsSpeakSpanish, TestEveryCauseHasItsTexts and TestEveryActHasItsTexts have those.
 		hasOwnTest := strings.HasPrefix(id, "where.") || strings.HasPrefix(id, "why.") || strings.HasPrefix(id, "logged.") || slices.Contains(joinedWords, id)
 		if !strings.Contains(said, `"`+id+`"`) && !madeOf(id, said, literals) && !hasOwnTest {

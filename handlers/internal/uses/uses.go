@@ -57,7 +57,10 @@ func Read(tx *store.Tx, ledgerTypes map[string]string) (Set, error) {
 			f.sells = currency != ""
 			return err
 		})
-	return f.uses(), err
+	if err != nil {
+		return Set{}, err
+	}
+	return f.uses(), nil
 }
 
 // OfSettings is the uses as far as they are known before the database has been read.
@@ -88,7 +91,7 @@ func (f facts) uses() Set {
 		switch {
 		case f.sells && f.TillAt == 0:
 			s.Counter = true
-		case f.isReal(store.LedgerInventory):
+		case f.isReal(store.LedgerInventory), f.IsNamed && isRecent(f.OrderAt): // the lesson names no shop
 			s.WebShop = true
 		case hasUnusedEffect:
 			s.Outbox = true

@@ -1,0 +1,148 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"comanda/handlers/acts"
+	"comanda/store"
+)
+
+const (
+	mostEffects = 24   // have a card
+	endsOfAll   = 2000 // tickets are read for the charts of all effects together
+	endsSpan    = 24 * time.Hour
+	endsColumns = 24
+	endsHigh    = 40 // in units of the template's viewBox
+	endsPitch   = 10
+)
+
+// outboxPart is the first page of an outbox.
+type outboxPart struct {
+	Effects []effectCard
+	More    int // effects without a card
+}
+
+// effectCard is how an own effect stands.
+type effectCard struct {
+	Type         string
+	Service      *acts.Target // nil if the settings have no such effect
+	Waiting      int64
+	MoreWait     bool  // than were counted
+	Oldest       int64 // how long a ticket has waited for its turn, in milliseconds
+	Done, Failed int64 // that the outbox still has
+	Chart        endsChart
+}
+
+// endsChart shows when an effect's newest tickets were done or have failed.
+type endsChart struct {
+	From         int64
+	Columns      []endsColumn
+	Done, Failed int64
+	Among        int // the number of tickets that were read, if more have ended in the last day; otherwise 0
+}
+
+// endsColumn stacks the failed tickets of a span of time on the done ones.
+type endsColumn struct{ X, DoneY, DoneHeight, FailedY, FailedHeight int64 }
+
+func (p *outboxPart) read(tx *store.Tx, types []string) error {
+	shown := types[:min(len(types), mostEffects)]
+	p.More = len(types) - len(shown)
+	most := endsOfAll / max(2, len(shown))
+	var finished []store.Depth
+	err := tx.Together(store.Into(&finished, tx.Finished), func() (err error) {
+		p.Effects, err = store.Map(tx, shown, func(effectType string) (effectCard, error) {
+			ends, isCut, err := tx.EndsSince(effectType, tx.Now()-endsSpan.Milliseconds(), most)
+			card := effectCard{Type: effectType, Chart: newEndsChart(ends, isCut, tx.Now())}
+			if isCut {
+				card.Chart.Among = most
+			}
+			return card, err
+		})
+		return err
+	})
+	for _, d := range finished {
+		card := p.cardOf(d.EffectType)
+		switch {
+		case card == nil:
+		case d.Status == store.StatusDone:
+			card.Done += d.N
+		case d.Status == store.StatusDead, d.Status == store.StatusReview:
+			card.Failed += d.N
+		}
+	}
+	return err
+}
+
+func (p *outboxPart) cardOf(effectType string) *effectCard {
+	i := slices.IndexFunc(p.Effects, func(e effectCard) bool { return e.Type == effectType })
+	if i < 0 {
+		return nil
+	}
+	return &p.Effects[i]
+}
+
+// add gives the cards what the page has read for its sentences: the waiting tickets, and the services.
+func (p *outboxPart) add(s *counterSheet, ledgerTypes map[string]string) {
+	for _, t := range s.Waiting {
+		card := p.cardOf(t.EffectType)
+		if card == nil {
+			continue
+		}
+		card.Waiting++
+		card.MoreWait = card.MoreWait || t.Partial
+		card.Oldest = max(card.Oldest, t.Waited(s.Now))
+	}
+	for i := range p.Effects {
+		name := cmp.Or(ledgerTypes[p.Effects[i].Type], p.Effects[i].Type)
+		found := slices.IndexFunc(s.Targets, func(t acts.Target) bool { return t.Name == name })
+		if found >= 0 {
+			p.Effects[i].Service = &s.Targets[found]
+		}
+	}
+}
+
+// shows reports whether a target has a card.
+func (p *outboxPart) shows(target string) bool {
+	return slices.ContainsFunc(p.Effects, func(e effectCard) bool { return e.Service != nil && e.Service.Name == target })
+}
+
+// newEndsChart begins at the first end. It spans at least an hour, unless ends of that hour were not read.
+func newEndsChart(ends []store.End, isCut bool, now int64) endsChart {
+	if len(ends) == 0 {
+		return endsChart{}
+	}
+	c := endsChart{From: now - time.Hour.Milliseconds()}
+	if isCut {
+		c.From = now
+	}
+	for _, e := range ends {
+		c.From = min(c.From, e.At)
+	}
+	var done, failed [endsColumns]int64
+	var most int64
+	for _, e := range ends {
+		i := (min(e.At, now) - c.From) * endsColumns / (now - c.From + 1)
+		if e.Failed {
+			failed[i]++
+			c.Failed++
+		} else {
+			done[i]++
+			c.Done++
+		}
+		most = max(most, done[i]+failed[i])
+	}
+	const least = 2 // so that one ticket shows beside a thousand
+	height := func(n int64) int64 {
+		if n == 0 {
+			return 0
+		}
+		return max(least, n*(endsHigh-least)/most)
+	}
+	for i := range int64(endsColumns) {
+		d, f := height(done[i]), height(failed[i])
+		c.Columns = append(c.Columns, endsColumn{i * endsPitch, endsHigh - d, d, endsHigh - d - f, f})
+	}
+	return c
+}

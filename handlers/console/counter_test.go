@@ -1,0 +1,218 @@
+package console
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/handlers/internal/uses"
+	"comanda/handlers/internal/whole"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// addOwn puts an application's ticket in, and returns its number.
+func (s *shop) addOwn(aggregate string) (id int64) {
+	s.Helper()
+	key := "user.created:" + aggregate
+	s.update(func(tx *store.Tx) error {
+		if _, err := tx.InsertTickets(store.NewTicket{OrderID: aggregate, EffectType: "user.created", Payload: "{}", Key: key}); err != nil {
+			return err
+		}
+		tickets, err := tx.Tickets(store.TicketFilter{Key: key, Limit: 1})
+		if err != nil {
+			return err
+		}
+		id = tickets[0].ID
+		return nil
+	})
+	return id
+}
+
+var menuHref = regexp.MustCompile(`<li><a href="([^"]*)"`)
+
+// hasMenu compares the links of the header that stand before More.
+func (p page) hasMenu(want string) page {
+	p.Helper()
+	header, _, _ := strings.Cut(p.body, `id="more"`)
+	var links []string
+	for _, m := range menuHref.FindAllStringSubmatch(header, -1) {
+		links = append(links, m[1])
+	}
+	if strings.Join(links, " ") != want {
+		p.Errorf("the menu is %q, want %q", links, want)
+	}
+	return p
+}
+
+func TestMenuFollowsTheUses(t *testing.T) {
+	t.Parallel()
+	const rest = "settings backups manual technical"
+	for _, c := range []struct {
+		uses       uses.Set
+		needs      bool
+		main, more string
+	}{
+		{uses.Set{}, false, "counter orders attention day", "till articles customers reports reconcile " + rest},
+		{uses.Set{Counter: true}, false, "counter till articles customers reports", rest},
+		{uses.Set{Counter: true}, true, "counter till articles customers attention reports", rest},
+		{uses.Set{WebShop: true, HasSources: true}, false, "counter orders attention reports", "till articles customers reconcile sources " + rest},
+		{uses.Set{Outbox: true, HasSources: true, Sells: true}, false, "counter rail attention", rest},
+	} {
+		main, more := menuOf(c.uses, c.needs)
+		if strings.Join(main, " ") != c.main || strings.Join(more, " ") != c.more {
+			t.Errorf("%+v has the menu %q, and under More %q", c.uses, main, more)
+		}
+	}
+}
+
+func TestFirstPageOfTheLesson(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.get("/?try").wants(200, "comanda is a till", "curl -sS", `class="graph"`, `href="/manual/lesson"`).hasMenu("/ /orders /attention /day")
+	s.get("/technical").wants(200, `href="/rail"`, `href="/relay"`, `href="/graph"`, `href="/truth"`, `href="/sessions"`)
+	s.get("/relay").wants(200, `href="/technical" aria-current="page"`)
+}
+
+func TestFirstPageOfACounter(t *testing.T) {
+	t.Parallel()
+	s, _ := newEvening(t)
+	s.get("/").hasMenu("/ /till /articles /customers /reports").
+		wants(200, "53.20", "15.00", "by this time", "1 customer owes", "Doña Lupe", "3 × Aceite", "eva · Price lowered (1)", "28.00", "Cash that should be in it").
+		lacks("refunds and deliveries", "NOT CONNECTED", "SIMULATED", "curl ", "Cash taken out")
+	for _, path := range []string{"/orders", "/attention", "/rail", "/day", "/graph"} { // out of the menu
+		s.get(path).wants(200)
+	}
+}
+
+func TestFirstPageOfAWebShop(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "woo", SeenAt: tx.Now()}) })
+	s.bury(s.decide("ORD-1"), "rejected: 422")
+	s.decide("ORD-2")
+	s.get("/").hasMenu("/ /orders /attention /day").
+		wants(200, ">Reports<", "2 orders", "refunds that are on their way", "refunds that need you", "woo on trial", "SIMULATED").lacks(`id="lesson"`)
+}
+
+func TestAllIsWellStandsAlone(t *testing.T) {
+	t.Parallel()
+	const well = "All is well"
+	s := paperShop{newShop(t)}
+	put := func(form till.ArticleForm) {
+		s.update(func(tx *store.Tx) error { _, _, err := tx.PutArticle(form, "test"); return err })
+	}
+	put(till.ArticleForm{SKU: "A", Name: "Coffee", Price: "5", Minimum: "2", Currency: "MXN"})
+	s.update(func(tx *store.Tx) error {
+		_, _, err := tx.MoveStock("A", till.StockAct{ID: "a", Kind: till.Received, Quantity: "10"}, "test")
+		return err
+	})
+	books(s, `{"id":"a","kind":"float","amount":"30"}`, (*store.Tx).MoveCash)
+	s.get("/").wants(200, well)
+
+	s.update(func(tx *store.Tx) error { return tx.HoldTarget(store.LedgerRefund, time.Minute.Milliseconds()) })
+	s.get("/").wants(200, "asked to wait until").lacks(well)
+	s.update(func(tx *store.Tx) error { return tx.ResumeTarget(store.LedgerRefund, "test") })
+	s.get("/").wants(200, well)
+
+	put(till.ArticleForm{SKU: "B", Name: "Tea", Price: "5", Minimum: "2", Currency: "MXN"})
+	s.get("/").wants(200, `id="headline">1 article is running low`, "run out").lacks(well)
+
+	books(s, `{"id":"a","kind":"closing","amount":"18"}`, (*store.Tx).MoveCash)
+	s.get("/").wants(200, `id="headline">The drawer of the till`, "12.00 short at the closing").lacks(well)
+}
+
+// Each warning that keeps no customer waiting leads the page when it is the only one.
+func TestLaterWarningsLead(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		sheet    counterSheet
+		unsigned bool
+	}{
+		"a missing backup": {sheet: counterSheet{Backup: new(whole.Newest)}},
+		"no user":          {sheet: counterSheet{ByCode: true}},
+		"a silent box":     {sheet: counterSheet{Boxes: []store.Box{{Silent: true}}}},
+		"unsigned refunds": {unsigned: true},
+	} {
+		s := newShop(t, func(opt *Options) { opt.RefundsUnsigned = c.unsigned })
+		v := &visit{console: s.console, lang: s.console.shown()["en"]}
+		says := v.sentences(&c.sheet, nil)
+		if len(says) != 1 || says[0].Level != "warn" {
+			t.Errorf("with %s the page says %+v", name, says)
+		}
+	}
+}
+
+func TestFirstPageOfAnOutbox(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.bury(s.addOwn("user-7"), "rejected: 404 Not Found: no such user")
+	s.addOwn("user-70")
+	s.addOwn("<b>user</b>")
+	s.get("/").hasMenu("/ /rail /attention").
+		wants(200, "user.created", "Waiting2", "Done0", "Failed1", "1 failed", `<rect class="failed"`, `action="/search"`).
+		lacks("Send the first order", "refunds and deliveries", "SIMULATED")
+	s.get("/attention").wants(200, "does not know what the ticket names", "no such user").lacks("payment or article")
+
+	s.get("/search?q=user.created:user-7").follow().wants(200, "Ticket 1")
+	s.get("/search?q=user-7").follow().wants(200, "Aggregate user-7")
+	s.get("/search?q=user-").follow().wants(200, "/tickets/1", "/tickets/2").lacks("/tickets/3")
+	s.get("/search?q=user.created:%3C").follow().wants(200, "/tickets/3").never("<b>user</b>")
+	for _, q := range []string{"nobody", "%00", "%FF", "%25"} {
+		s.get("/orders?q="+q).wants(200, "No ticket fits").lacks("No order fits")
+	}
+}
+
+func TestFirstPageOfAllThreeUses(t *testing.T) {
+	t.Parallel()
+	s, _ := newEvening(t)
+	s.bury(s.addOwn("user-7"), "rejected: 404 Not Found: no such user")
+	s.decide("ORD-1")
+	s.get("/").hasMenu("/ /till /articles /customers /orders /rail /attention /reports").
+		wants(200, `id="at-counter"`, "Today's orders", "1 order", "refunds that are on their way", `id="of-outbox"`).lacks(`id="lesson"`)
+	s.get("/attention").lacks("payment or article")
+	s.get("/orders?q=user-").wants(200, `id="found-tickets"`, "/tickets/").lacks("No order fits")
+}
+
+func TestEndsChart(t *testing.T) {
+	t.Parallel()
+	const now, hour = int64(1e12), int64(3_600_000)
+	ends := []store.End{{At: now + hour}, {At: now, Failed: true}, {At: now - 3*hour}}
+	c := newEndsChart(ends, false, now)
+	first, last := c.Columns[0], c.Columns[endsColumns-1]
+	if c.From != now-3*hour || c.Done != 2 || c.Failed != 1 {
+		t.Errorf("the chart is %+v", c)
+	}
+	if first.DoneHeight == 0 || first.FailedHeight != 0 || last.FailedY+last.FailedHeight != last.DoneY || last.FailedY < 0 {
+		t.Errorf("the first column is %+v, and the last %+v", first, last)
+	}
+	for isCut, want := range map[bool]int64{false: now - hour, true: now} {
+		if from := newEndsChart(ends[1:2], isCut, now).From; from != want {
+			t.Errorf("with isCut %t it begins at %d, want %d", isCut, from, want)
+		}
+	}
+}
+
+// Each word of an outbox without a shop stands for another message, and has no placeholder that the other lacks.
+func TestWordsWithoutAShop(t *testing.T) {
+	t.Parallel()
+	placeholder := regexp.MustCompile(`{{\.\w+}}`)
+	words := readWords(t, "en")
+	for _, id := range slices.Sorted(maps.Keys(words)) {
+		other, isVariant := strings.CutPrefix(id, noShopPrefix)
+		if !isVariant {
+			continue
+		}
+		if words[other] == "" {
+			t.Errorf("%s stands for no message", id)
+		}
+		for _, name := range placeholder.FindAllString(words[id], -1) {
+			if !strings.Contains(words[other], name) {
+				t.Errorf("%s has %s, which its page does not give", id, name)
+			}
+		}
+	}
+}
