@@ -55,14 +55,14 @@ func (l *language) moment(m store.Moment) template.HTML {
 	names := slices.Clone(m.Names)
 	for i := 1; i < len(names); i += 2 {
 		if value, isText := names[i].(string); isText {
-			names[i] = l.momentValue(fmt.Sprint(names[i-1]), value)
+			names[i] = l.momentValue(fmt.Sprint(names[i-1]), visible(value))
 		}
 	}
 	sentence := l.sayFrom(l.timeline, m.Phrase, names...)
 	if sentence == m.Phrase { // the catalogue lacks it
 		return inWords("en", m.Text)
 	}
-	text := template.HTML(template.HTMLEscapeString(visible(sentence)))
+	text := template.HTML(template.HTMLEscapeString(sentence)) // visible would spoil the no-break space of a sum
 	if m.Detail == "" {
 		return text
 	}

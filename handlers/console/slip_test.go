@@ -94,7 +94,7 @@ func TestSlipListsRefundsMadeElsewhere(t *testing.T) {
 			{Kind: book.Chargeback, Teller: book.Gateway, State: book.Pending, Amount: "9", GatewayID: "dp_1"}}}))
 	})
 	s.get(slipOfFirst).wants(200, "Paid in cash", saysConfirmed, "re_1", "has not decided yet", "so farMXN 35.00", "Not confirmed yetMXN 9.00")
-	s.get("/orders/ORD-1").wants(200, "The gateway reports a refund of MXN\u00a030.00 as done", "joined by amount")
+	s.get("/orders/ORD-1").wants(200, "The gateway reports a refund of MXN 30.00 as done", "joined by amount")
 	s.lang = "es"
 	s.get("/orders/ORD-1").wants(200, "Una persona anota un reembolso de MXN 5.00 en efectivo", "unidos por su importe", "cambió el total del pedido a MXN 40.00")
 }

@@ -58,7 +58,7 @@ func TestStoryInBothLanguages(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: 422")
-	s.get("/orders/ORD-1").wants(200, "Event EVT-ORD-1 accepted", "MXN\u00a02,154.00 for customer CUS-7: no credit, so a refund", "Ticket 1 is dead: rejected: 422")
+	s.get("/orders/ORD-1").wants(200, "Event EVT-ORD-1 accepted", "MXN 2,154.00 for customer CUS-7: no credit, so a refund", "Ticket 1 is dead: rejected: 422")
 	s.lang = "es"
 	s.get("/orders/ORD-1").wants(200, "Evento EVT-ORD-1 aceptado", "sin crédito, se reembolsa", "Tarea 1 refund:ORD-1 agregada", "Tarea 1 fallida: rejected: 422")
 }
