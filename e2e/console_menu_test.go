@@ -26,23 +26,28 @@ func menuScreens() (all []screen) {
 }
 
 // Every page to which the menu or a page's tabs lead looks right, has one line of header, and speaks one language: in a
-// shop with a day behind it, and in an empty one. COMANDA_SHOTS=DIR keeps a picture of each.
+// shop with a day behind it, in an empty one and in an outbox. COMANDA_SHOTS=DIR keeps a picture of each.
 func TestEveryPageOfTheMenu(t *testing.T) {
 	t.Run("filled", func(t *testing.T) {
 		b := newBrowser(t)
 		shop, base := sampleShop(t)
 		must(0, SampleArticles(t.Context(), shop.file))(t)
 		sale := sellAtTheCounter(t, base)
-		b.walkTheMenu(t, base, "filled", "/", "/orders/sale-"+sale, "/till/paper/"+sale, "/customers/"+sampleAccount, "/article?sku=5", "/articles?show=low")
+		b.walkTheMenu(t, base, "filled", menuOfAShop, "/", "/orders/sale-"+sale, "/till/paper/"+sale, "/customers/"+sampleAccount, "/article?sku=5", "/articles?show=low")
 	})
 	t.Run("empty", func(t *testing.T) {
 		b := newBrowser(t)
 		server := must(onFile(t, builtProgram(t)).serve(""))(t)
-		b.walkTheMenu(t, server.url, "empty", "/?try")
+		b.walkTheMenu(t, server.url, "empty", menuOfAShop, "/?try", "/")
+	})
+	t.Run("outbox", func(t *testing.T) {
+		b := newBrowser(t)
+		b.walkTheMenu(t, sampleOutbox(t), "outbox", menuOfAnOutbox, "/", "/search?q=user-1", "/tickets/1")
 	})
 }
 
-// sellAtTheCounter books a shift with a sale on account, a return and a drawer that is short. It returns a sale's number.
+// sellAtTheCounter books a shift with a sale on account, an article that runs low, a return and a drawer that is short.
+// It returns a sale's number.
 func sellAtTheCounter(t *testing.T, base string) string {
 	book := func(what, request string) string {
 		res, answer := ask(t, http.MethodPost, base+"/api/till/"+what, request, "Content-Type", "application/json")
@@ -54,15 +59,21 @@ func sellAtTheCounter(t *testing.T, base string) string {
 	}
 	book("drawer", `{"id":"float","kind":"float","amount":"500"}`)
 	sale := book("sales", `{"id":"cash","line_items":[{"sku":"4","quantity":"2"},{"sku":"1","quantity":"0.5"}],"payments":[{"way":"cash","amount":"500"}]}`)
-	book("sales", `{"id":"card","line_items":[{"sku":"TZ-BAR","discount":"10%"}],"payments":[{"way":"card"}]}`)
+	book("sales", `{"id":"card","line_items":[{"sku":"TZ-BAR","discount":"10%"},{"sku":"TT-BAR","quantity":"3"}],"payments":[{"way":"card"}]}`)
 	book("sales", `{"id":"owed","customer_id":"`+sampleAccount+`","line_items":[{"sku":"5","quantity":"4"}],"payments":[{"way":"account"}]}`)
 	book("returns", `{"id":"back","sale":"`+sale+`","line_items":[{"sku":"4","quantity":"1"}]}`)
 	book("drawer", `{"id":"closing","kind":"closing","amount":"680"}`)
 	return sale
 }
 
+// Some of the pages to which the menus must lead.
+var (
+	menuOfAShop    = []string{"/till/drawer", "/reports/debts", "/day", "/settings", "/rail", "/truth"}
+	menuOfAnOutbox = []string{"/rail", "/attention", "/settings", "/truth"}
+)
+
 // walkTheMenu begins at some pages, and goes on to each that it finds in a menu.
-func (b *browser) walkTheMenu(t *testing.T, base, shop string, paths ...string) {
+func (b *browser) walkTheMenu(t *testing.T, base, shop string, wanted []string, paths ...string) {
 	b.open(t, base+paths[0])
 	b.eval(t, `localStorage.setItem("comanda.till.name", '"1"'), true`, new(bool)) // or the till asks for its name
 	for _, l := range menuScreens() {
@@ -72,6 +83,7 @@ func (b *browser) walkTheMenu(t *testing.T, base, shop string, paths ...string) 
 			b.open(t, base+paths[i])
 			b.looksRight(t, l, name)
 			b.hasOneLineOfHeader(t, l, name)
+			b.hasNoSpoiltSign(t, name)
 			if strings.HasPrefix(l.lang, "es") {
 				b.speaksNoEnglish(t, name)
 			}
@@ -84,7 +96,7 @@ func (b *browser) walkTheMenu(t *testing.T, base, shop string, paths ...string) 
 			}
 		}
 	}
-	for _, path := range []string{"/till/drawer", "/reports/debts", "/day", "/settings", "/rail", "/truth"} {
+	for _, path := range wanted {
 		if !slices.Contains(paths, path) {
 			t.Errorf("no menu leads to %s", path)
 		}
@@ -99,6 +111,16 @@ func (b *browser) hasOneLineOfHeader(t *testing.T, l screen, name string) {
 	b.eval(t, `document.querySelector("header.top").offsetHeight`, &height)
 	if height >= twoLines {
 		t.Errorf("%s, %s: the header is %.0f px high", name, l.name, height)
+	}
+}
+
+// hasNoSpoiltSign looks for the sign that stands for a character which can't be shown. The samples have no such character.
+func (b *browser) hasNoSpoiltSign(t *testing.T, name string) {
+	t.Helper()
+	var found []string
+	b.eval(t, `document.body.textContent.match(/.{0,30}\uFFFD.{0,30}/g) ?? []`, &found)
+	if len(found) > 0 {
+		t.Errorf("%s has spoilt text: %q", name, found)
 	}
 }
 

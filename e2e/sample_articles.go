@@ -10,7 +10,7 @@ import (
 	"comanda/store"
 )
 
-// sampleArticles have barcodes of the range that shops number for themselves. The tea pot is low.
+// sampleArticles have barcodes of the range that shops number for themselves.
 var sampleArticles = []struct {
 	sku, name, barcode               string
 	unit                             till.Unit
@@ -30,7 +30,7 @@ var sampleArticles = []struct {
 	{"AG-MIN-600", "Agua mineral 600 ml", "2000000000060", till.Piece, "18", "10", "16", "48", "12"},
 	{"FI-PAP-100", "Filtros de papel, 100 piezas", "2000000000077", till.Piece, "59.90", "35", "16", "22", "5"},
 	{"TZ-BAR", "Taza de barro", "2000000000084", till.Piece, "85", "49", "16", "14", "4"},
-	{"TT-BAR", "Tetera de barro", "2000000000091", till.Piece, "260", "151", "16", "2", "3"},
+	{"TT-BAR", "Tetera de barro", "2000000000091", till.Piece, "260", "151", "16", "5", "3"},
 }
 
 // SampleArticles fills Cumbre's shelves, in the file of SampleWeek.

@@ -83,7 +83,7 @@ func TestTryInSpanish(t *testing.T) {
 		}
 	}
 	cause := answer{status: 401, cause: "the key may only read: give it Read/Write under WooCommerce > Settings > Advanced > REST API"}
-	if says := translate.In(cause.reason(), "es"); !strings.Contains(says, "la clave solo puede leer") {
+	if says := translate.In(cause.reason(), "es"); !strings.Contains(says, "la llave de API solo puede leer") {
 		t.Errorf("a preset's cause: %s", says)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"comanda/handlers/cli"
 	"comanda/handlers/manual"
+	"comanda/handlers/settings"
 	"comanda/handlers/source"
 	"comanda/store/testrun"
 )
@@ -45,6 +46,7 @@ func keys(settings string) map[string]string {
 // A reader copies the settings and `comanda config check` finds nothing wrong. Lines without a table are added to the
 // source before them.
 func TestSettingsCanBeCopied(t *testing.T) {
+	builtIn := settings.StandardTargets()
 	text, sourceBefore := page(t, "connect", "en").Text+page(t, "mapping", "en").Text, ""
 	for _, m := range block.FindAllStringSubmatch(text, -1) {
 		settings := m[2]
@@ -62,7 +64,7 @@ func TestSettingsCanBeCopied(t *testing.T) {
 		}
 		write(t, filepath.Join(dir, "comanda.toml"), settings)
 		var out, errs bytes.Buffer
-		code := cli.Run(t.Context(), []string{"config", "check", filepath.Join(dir, "comanda.toml")}, cli.Program{Stdout: &out, Stderr: &errs})
+		code := cli.Run(t.Context(), []string{"config", "check", filepath.Join(dir, "comanda.toml")}, cli.Program{Stdout: &out, Stderr: &errs, TargetNames: builtIn})
 		if code != 0 || strings.Contains(out.String(), "\nwarning") {
 			t.Errorf("%s\n%s%s", settings, out.String(), errs.String())
 		}

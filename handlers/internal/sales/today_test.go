@@ -13,15 +13,15 @@ import (
 func TestToday(t *testing.T) {
 	s := newShop(t)
 	s.article("B", "100", "", "0")
-	s.sell(till.Cash, `[{"sku":"A","quantity":"2"}]`)
+	s.sell(till.Cash, `{"sku":"A","quantity":"2"}`)
 	s.now.Add(time.Hour.Milliseconds())
-	s.sell(till.Cash, `[{"sku":"B"}]`) // later in the day than now
+	s.sell(till.Cash, `{"sku":"B"}`) // later in the day than now
 	s.now.Add(-time.Hour.Milliseconds())
 	s.pass(6)
-	s.sell(till.Cash, `[{"sku":"B"}]`) // yesterday
+	s.sell(till.Cash, `{"sku":"B"}`) // yesterday
 	s.pass(1)
-	s.sell(till.Cash, `[{"sku":"A","quantity":"3"}]`)
-	s.sell(till.Cash, `[{"sku":"B","price":"90"}]`)
+	s.sell(till.Cash, `{"sku":"A","quantity":"3"}`)
+	s.sell(till.Cash, `{"sku":"B","price":"90"}`)
 	s.cash(till.CashOut, "5", "gas")
 
 	for range 2 { // before and after the sums have caught up
