@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/internal/build"
 	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/uses"
 	"comanda/handlers/metrics"
 	"comanda/handlers/settings"
 	"comanda/relay"
@@ -38,6 +39,7 @@ type Appliance struct {
 
 	standIn    trouble.List   // why config.DB is a held file in the database's place; empty if it is not
 	loss       *recovery.Loss // for which it stands in, or nil
+	lostUses   *uses.Set      // of the file that was lost, or nil
 	leavesFile atomic.Bool    // it stops because its file can't be used, so closing that may fail
 
 	db       *store.DB

@@ -82,6 +82,9 @@ func (h *host) next(c settings.ServeConfig, before *Appliance) *Appliance {
 		a = newServer(held, h.env, h)
 		a.config.DB, a.standIn, a.env.NoBallast = file, h.desk.TroubleList(), true
 		a.loss, _ = h.desk.State()
+		if a.loss != nil {
+			a.lostUses = new(usesOfLostFile(c, held))
+		}
 	}
 	if before != nil && reflect.DeepEqual(before.standIn, a.standIn) {
 		a.server.keysBefore = new(before.server.keys)

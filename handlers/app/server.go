@@ -203,6 +203,7 @@ func (a *Appliance) consoleOptions() console.Options {
 		}
 	}
 	opt.Troubles = func() trouble.List { return a.server.handlers.TroubleList() } // the handlers are built after the console
+	opt.Uses = a.lostUses
 	opt.NoUnsigned = !c.Webhooks.Unsigned()
 	opt.RefundsUnsigned = refundsUnsigned(c)
 	opt.PaidRefunds = c.PaidRefunds()

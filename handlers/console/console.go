@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -56,6 +57,8 @@ type Options struct {
 	// Recovery restores backups, and needs Restart. With nil, /restore names the command.
 	Recovery *recovery.Desk
 	Memory   *Memory // of the start before; may be nil
+	// Uses are given if DB stands in for a lost file, and so can't tell them. With nil they are read from DB.
+	Uses *uses.Set
 }
 
 // Setting is one setting of the process. For a secret, Value only says that it is set.
@@ -98,7 +101,7 @@ func New(opt Options) *Console {
 	}
 	c := &Console{opt: opt, static: readStatic(), ready: func() (_, _ []string) { return nil, nil }}
 	c.closed, c.close = context.WithCancel(context.Background())
-	c.uses.Store(new(uses.OfSettings(opt.LedgerTypes)))
+	c.uses.Store(cmp.Or(opt.Uses, new(uses.OfSettings(opt.LedgerTypes))))
 	c.uploads.reading = make(chan struct{}, 1)
 	c.hub = newHub(opt.DB, c.closed)
 	c.shown = sync.OnceValue(func() map[string]*language { return readLanguages(opt.Zone, c.static) })

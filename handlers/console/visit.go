@@ -161,7 +161,7 @@ func (v *visit) viewByUses(always, byUses func(*store.Tx) error) error {
 }
 
 func (v *visit) readUses(tx *store.Tx) error {
-	if v.hasReadUses {
+	if v.hasReadUses || v.console.opt.Uses != nil {
 		return nil
 	}
 	found, err := uses.Read(tx, v.console.opt.LedgerTypes)

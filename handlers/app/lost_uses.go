@@ -1,0 +1,33 @@
+package app
+
+import (
+	"slices"
+
+	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/uses"
+	"comanda/handlers/settings"
+	"comanda/store"
+)
+
+// usesOfLostFile tells from the real settings what a lost file was used for; held are those of its stand-in. A shop's
+// pages warn of double refunds, so the box is an outbox only if its settings have an own effect and no sign of a shop.
+// A Go function is no sign of either, since a shop may be built with one.
+func usesOfLostFile(c, held settings.ServeConfig) uses.Set {
+	var own []string
+	var hasShopsTarget bool
+	for _, t := range c.Remote.Targets {
+		if store.IsOwnEffect(t.Name) {
+			own = append(own, t.Name)
+		} else {
+			hasShopsTarget = true
+		}
+	}
+	takesOrders := len(c.Sources) > 0 || len(settings.Gateways(c.Remote.Targets)) > 0 || len(c.Remote.Rules) > 0
+	hadCashier := held.RequireLogin && !c.RequireLogin
+	mayBeShop := takesOrders || hasShopsTarget || hadCashier || c.Credit.URL != "" || recovery.Managed(c)
+	if mayBeShop || len(own) == 0 {
+		return uses.Set{WebShop: takesOrders, HasSources: len(c.Sources) > 0}
+	}
+	slices.Sort(own)
+	return uses.Set{Outbox: true, Effects: own}
+}

@@ -1,0 +1,38 @@
+package app_test
+
+import (
+	"context"
+	"testing"
+
+	"comanda/handlers/app"
+)
+
+// The file that stands in for a damaged one is empty, so the settings say whose words its pages speak.
+func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
+	const ofShop, ofOutbox = "orders are turned away", "takes nothing for now"
+	mail := ownTable("mail", "204")
+	courier := []app.Func{FUNC}
+	for name, c := range map[string]struct {
+		settings  string
+		funcs     []app.Func
+		says, not string
+	}{
+		"an outbox":              {mail, nil, ofOutbox, ofShop},
+		"a shop with an effect":  {mail + "[refund]\nurl = 'http://127.0.0.1:9000/refunds'\n", nil, ofShop, ofOutbox},
+		"a shop with a function": {"", courier, ofShop, ofOutbox},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBoxes(t, func(newBox func() *box) {
+				o := newBox().atTheBox()
+				o.env.Funcs = c.funcs
+				o.write("shop.toml", c.settings)
+				o.serve()
+				o.stop()
+				o.spoil("sqlite_schema")
+				o.serve()
+				o.giveCode()
+				o.get("/").has(c.says).lacks(c.not)
+			})
+		})
+	}
+}
