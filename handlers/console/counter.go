@@ -2,6 +2,7 @@ package console
 
 import (
 	"html/template"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -124,10 +125,25 @@ func (s *counterSheet) finishParts(v *visit) {
 	if v.uses.Lesson() {
 		s.Graph = template.HTML(opt.Graph.SVG(graph.SVGOptions{Words: v.lang.graph})) // SVG escapes its input
 	}
+	showsIdle := s.Orders != nil && (s.Till == nil || s.needsGateway())
 	s.Standing = slices.DeleteFunc(slices.Clone(s.Targets), func(t acts.Target) bool {
 		hasCard := s.Outbox != nil && s.Outbox.shows(t.Name)
-		return hasCard || (s.Orders == nil && isIdleBuiltIn(t))
+		return hasCard || (!showsIdle && isIdleBuiltIn(t))
 	})
+}
+
+// needsGateway reports whether a counter that has taken orders misses a gateway: it has a source, or refunds that are not the till's.
+func (s *counterSheet) needsGateway() bool {
+	p := s.Orders
+	hasRefunds := p.Owed != "" || p.Failed != "" || slices.Contains(slices.Collect(maps.Values(p.Simulated)), true)
+	return hasRefunds || len(s.Served()) > 0
+}
+
+// showsUnconnected reports whether a target's chip says that it is not connected.
+func (s *counterSheet) showsUnconnected() bool {
+	isUnconnected := func(t acts.Target) bool { return t.Till && !t.Real() && !t.OwnStock() }
+	isOnCard := func(t acts.Target) bool { return isUnconnected(t) && s.Outbox != nil && s.Outbox.shows(t.Name) }
+	return slices.ContainsFunc(s.Standing, isUnconnected) || slices.ContainsFunc(s.Targets, isOnCard)
 }
 
 // Served lists the sources that some server works for.

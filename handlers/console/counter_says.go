@@ -125,9 +125,15 @@ func (v *visit) stopSentence(s *counterSheet, faults trouble.List) sentence {
 	return sentence{}
 }
 
+// vitalSteps are the owner's steps without which orders, refunds or backups are missing.
+var vitalSteps = []string{"shop", "gateway", "trial", "backups"}
+
 // calmSentence leads a page that has no bad news. It says "All is well" only if no card or chip below shows otherwise.
 func (v *visit) calmSentence(s *counterSheet, warnings trouble.List) sentence {
 	hasBusyTarget := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.State != store.TargetUp || t.Rate != "" })
+	hasStepLeft := slices.ContainsFunc(s.Left, func(step string) bool { return slices.Contains(vitalSteps, step) })
+	simulatesOnPurpose := v.console.isDemo() || v.uses.Lesson()
+	lacksConnection := s.showsUnconnected() && !simulatesOnPurpose
 	switch {
 	case len(warnings) > 0:
 		return sentence{"warn", v.lang.say("say.warning"), "", ""}
@@ -135,7 +141,7 @@ func (v *visit) calmSentence(s *counterSheet, warnings trouble.List) sentence {
 		return sentence{"good", v.lang.say("say.first"), "", ""}
 	case s.Till != nil && s.Till.LowCount > 0: // most days something is low, so it is no warning
 		return sentence{"note", s.Till.LowText(), "", "/articles?show=low"}
-	case hasBusyTarget, slices.Contains(s.Left, "backups"), s.Till != nil && s.Till.Behind:
+	case hasBusyTarget, hasStepLeft, lacksConnection, s.Till != nil && s.Till.Behind:
 		return sentence{"note", v.lang.say("say.running"), "", ""}
 	}
 	return sentence{"good", v.lang.say("say.well"), "", ""}

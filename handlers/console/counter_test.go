@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/acts"
 	"comanda/handlers/internal/uses"
 	"comanda/handlers/internal/whole"
 	"comanda/schema/till"
@@ -213,6 +214,34 @@ func TestWordsWithoutAShop(t *testing.T) {
 			if !strings.Contains(words[other], name) {
 				t.Errorf("%s has %s, which its page does not give", id, name)
 			}
+		}
+	}
+}
+
+func TestAllIsWellNeedsItsConnections(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	idle := []acts.Target{{Target: store.Target{Name: store.LedgerRefund}, State: store.TargetUp, Till: true}}
+	both := uses.Set{Counter: true, WebShop: true}
+	for name, c := range map[string]struct {
+		uses  uses.Set
+		sheet counterSheet
+		level string
+		chips int
+	}{
+		"no gateway yet":         {both, counterSheet{Left: []string{"gateway"}}, "note", 0},
+		"no web shop yet":        {both, counterSheet{Left: []string{"shop"}}, "note", 0},
+		"a source on trial":      {both, counterSheet{Left: []string{"trial"}}, "note", 0},
+		"no alerts yet":          {both, counterSheet{Left: []string{"alerts"}}, "good", 0},
+		"a grocer with an order": {both, counterSheet{Targets: idle, Till: new(tillPart), Orders: new(ordersPart)}, "good", 0},
+		"a simulated refund":     {both, counterSheet{Targets: idle, Till: new(tillPart), Orders: &ordersPart{Simulated: map[string]bool{"MXN": true}}}, "note", 1},
+		"the lesson":             {uses.Set{}, counterSheet{Targets: idle, Orders: new(ordersPart)}, "good", 1},
+	} {
+		v := &visit{console: s.console, lang: s.console.shown()["en"], uses: c.uses}
+		c.sheet.finishParts(v)
+		says := v.calmSentence(&c.sheet, nil)
+		if says.Level != c.level || len(c.sheet.Standing) != c.chips {
+			t.Errorf("with %s the page says %+v beside %d chips", name, says, len(c.sheet.Standing))
 		}
 	}
 }
