@@ -79,8 +79,9 @@ func (f facts) uses() Set {
 		if e.OfOrder {
 			continue
 		}
-		s.Outbox = s.Outbox || isRecent(e.At)
-		if isRecent(e.At) || f.isSetUp(e.Type) {
+		isInUse := e.Waits || isRecent(e.At)
+		s.Outbox = s.Outbox || isInUse
+		if isInUse || f.isSetUp(e.Type) {
 			s.Effects = append(s.Effects, e.Type)
 		}
 	}
@@ -104,9 +105,9 @@ func (f facts) uses() Set {
 	return s
 }
 
-// lastWork is the time of the newest trace.
+// lastWork is the time of the newest act, order or ticket. A source shows life, and a ticket waits, in a closed shop too.
 func (f facts) lastWork() int64 {
-	last := max(f.TillAt, f.OrderAt, f.SourceAt, f.setUp.At)
+	last := max(f.TillAt, f.OrderAt, f.setUp.At)
 	for _, e := range f.Effects {
 		last = max(last, e.At)
 	}

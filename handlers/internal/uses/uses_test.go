@@ -53,8 +53,11 @@ func TestUsesFollowFromFacts(t *testing.T) {
 		"an order that was tried long ago":  {facts{Traces: store.Traces{OrderAt: longAgo, Effects: mail(now)}}, "outbox"},
 		"a source that was removed":         {facts{Traces: store.Traces{SourceAt: longAgo, TillAt: now}}, "counter"},
 		"an effect that was tried long ago": {facts{Traces: store.Traces{TillAt: now, Effects: mail(longAgo)}, ledgerTypes: knowsMail}, "counter"},
-		"a way that was chosen long ago":    {facts{Traces: store.Traces{SourceAt: now}, setUp: store.SetUp{Way: AtCounter, At: longAgo}}, "web"},
+		"a way that was chosen long ago":    {facts{Traces: store.Traces{SourceAt: now, OrderAt: now}, setUp: store.SetUp{Way: AtCounter, At: longAgo}}, "web"},
 		"a shop that was closed for long":   {facts{Traces: store.Traces{TillAt: longAgo}}, "counter"},
+		"a closed shop with a source":       {facts{Traces: store.Traces{TillAt: longAgo, SourceAt: now}}, "counter web"},
+		"a closed shop whose ticket waits":  {facts{Traces: store.Traces{TillAt: longAgo, Effects: []store.EffectTrace{{Type: "mail", At: longAgo, Waits: true}}}}, "counter outbox"},
+		"an old ticket that still waits":    {facts{Traces: store.Traces{TillAt: now, Effects: []store.EffectTrace{{Type: "mail", At: longAgo, Waits: true}}}}, "counter outbox"},
 		"a time far in the future":          {facts{Traces: store.Traces{TillAt: now, Effects: mail(2 * now)}}, "counter outbox"},
 	} {
 		c.facts.now = now

@@ -21,7 +21,8 @@ type Traces struct {
 // EffectTrace tells of the newest ticket of an own effect.
 type EffectTrace struct {
 	Type    string
-	At      int64 // when it was added; now if it still waits
+	At      int64 // when it was added
+	Waits   bool
 	OfOrder bool
 }
 
@@ -71,9 +72,7 @@ func (tx *Tx) effectTraces() (all []EffectTrace, err error) {
 		if !outbox.IsOwnEffect(e.Type) {
 			return nil
 		}
-		if status == outbox.StatusPending || status == outbox.StatusProcessing {
-			e.At = tx.Now()
-		}
+		e.Waits = status == outbox.StatusPending || status == outbox.StatusProcessing
 		e.Type, e.OfOrder = outbox.Shortened(e.Type), orders > 0
 		all = append(all, e)
 		return nil
