@@ -15,8 +15,8 @@ var shopWords = map[string]*regexp.Regexp{
 
 var (
 	pageLink = regexp.MustCompile(`<a [^>]*href="(/[^"#]*)`)
-	// SQL, flags and the audit trail are released text.
-	releasedText = regexp.MustCompile(`(?s)<pre[ >].*?</pre>|--shop`)
+	// SQL, flags, the names of settings and the audit trail are released text.
+	releasedText = regexp.MustCompile(`(?s)<pre[ >].*?</pre>|<table [^>]*id="all-settings">.*?</table>|--shop`)
 	spokenValue  = regexp.MustCompile(`(?:placeholder|aria-label|title|alt)="([^"]*)"`)
 	anyTag       = regexp.MustCompile(`<[^>]*>`)
 )
@@ -60,6 +60,7 @@ func TestOutboxMeetsNoWordOfShops(t *testing.T) {
 			a.has(a.add(effect, effect+":1", "{}"), "201")
 		}
 		a.ask("POST", here+"/api/relay/pause", "{}")
+		a.has(a.page("/relay", "en"), "--batch")
 		unlinked := []string{"/", "/orders", "/orders?q=user", "/orders?q=nobody", "/login", "/tickets/99",
 			"/rail/confirm?do=retry&id=2", "/rail/confirm?do=settle&id=2", "/rail/confirm?do=resolve&id=4", "/rail/confirm?do=discard&id=3", "/rail/confirm?do=resend&id=1"}
 		for lang := range shopWords {
