@@ -18,6 +18,9 @@ const (
 	ScheduledAfter = `/*SQLite*/ id NOT IN (SELECT id FROM outbox INDEXED BY outbox_backoff WHERE ` + isBackoff + `) AND ` + NotHeldBack + `
 	/*PostgreSQL due_at = not_before*/ AND due_at > `
 
+	// InBackoffAfter, followed by a time, selects in outbox_backoff the tickets whose backoff ends later.
+	InBackoffAfter = isBackoff + ` AND due_at > `
+
 	isOwnType = `effect_type NOT IN ` + RefundTypeList + ` AND effect_type NOT IN ('` + TicketInventorySync + `', '` + TicketInventoryRelease + `')`
 	// aheadOfEpoch selects the tickets of a backup whose time had not come when epoch e began, by a clock that can be
 	// trusted. A person may have sent one early, so money and stock stay in doubt.

@@ -14,6 +14,8 @@ const (
 	IsUnfinished = `status <> 'done' AND status <> 'discarded'`
 	// NotHeldBack selects the tickets whose turn it is.
 	NotHeldBack = `due_at <> ` + heldDueText
+	// HeldBack selects the tickets that NotHeldBack leaves out.
+	HeldBack = `due_at = ` + heldDueText
 
 	// andAdmitted leaves out the tickets that have arrived on a server and are not in their lines yet. A ticket without a
 	// number and without an arrival was inserted with the triggers off.

@@ -57,7 +57,8 @@ const MostOpen = 1000
 const (
 	dueSince    = `CASE WHEN status = 'pending' AND accepted_at IS NULL AND ` + outbox.NotHeldBack + ` THEN max(created_at, not_before) ELSE 0 END`
 	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), ` + outbox.LightPayload + `, created_at, ` + dueSince + `, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
-	openRows    = ` FROM outbox LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
+	withOrder   = `LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
+	openRows    = ` FROM outbox ` + withOrder
 	isAsked     = `EXISTS (SELECT 1 FROM questions WHERE order_id = aggregate_id)`
 
 	sqlStuckKinds = `SELECT status, effect_type FROM ticket_counts WHERE status IN ('dead', 'review') AND n > 0 ORDER BY status, effect_type`
@@ -65,9 +66,14 @@ const (
 	sqlStuckTickets = `SELECT ` + openColumns + `detail, outbox.cause, cause_args, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + `),
 	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), ` + isAsked + `,
 	EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda')` + openRows + `status = $2 AND effect_type = $3` + outbox.AndAside + ` ORDER BY id DESC LIMIT $1`
-	// By outbox_pending and outbox_processing.
-	sqlQueuedTickets  = `SELECT ` + openColumns + `'', '', '', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'pending' AND effect_type = $2 AND NOT (` + outbox.ScheduledAfter + `$3) LIMIT $1`
-	sqlCarriedTickets = `SELECT ` + openColumns + `'', '', '', FALSE, FALSE, FALSE, FALSE` + openRows + `status = 'processing' LIMIT $1`
+
+	selectWaiting = `SELECT ` + openColumns + `'', '', '', FALSE, FALSE, FALSE, FALSE`
+	// By outbox_pending, in which the scheduled tickets lie between these two ranges and are not read.
+	sqlQueuedTickets   = selectWaiting + openRows + `status = 'pending' AND effect_type = $2 AND due_at <= $3 LIMIT $1`
+	sqlHeldBackTickets = selectWaiting + openRows + `status = 'pending' AND effect_type = $2 AND ` + outbox.HeldBack + ` LIMIT $1`
+	sqlBackoffTickets  = selectWaiting + ` FROM outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ ` + withOrder + `effect_type = $2 AND ` + outbox.InBackoffAfter + `$3 LIMIT $1`
+	// By outbox_processing.
+	sqlCarriedTickets = selectWaiting + openRows + `status = 'processing' LIMIT $1`
 )
 
 // StuckTickets lists the tickets that are dead or in review: of each type and state the newest MostOpen, newest first.
@@ -133,9 +139,26 @@ func (tx *Tx) WaitingTickets() (all []OpenTicket, err error) {
 	if err != nil {
 		return nil, err
 	}
-	each, err := engine.Map(tx.sql, types, func(kind string) ([]OpenTicket, error) { return tx.readOpen(sqlQueuedTickets, kind, tx.Now()) })
+	each, err := engine.Map(tx.sql, types, tx.pendingOf)
 	all = slices.Concat(append(each, all)...)
 	return slices.DeleteFunc(all, func(t OpenTicket) bool { return t.EffectType == outbox.Centre }), err
+}
+
+// pendingOf lists up to MostOpen pending tickets of a type, without those that are scheduled for later.
+func (tx *Tx) pendingOf(kind string) ([]OpenTicket, error) {
+	var due, inBackoff, heldBack []OpenTicket
+	err := tx.Together(
+		func() (err error) { due, err = tx.readOpen(sqlQueuedTickets, kind, tx.Now()); return err },
+		func() (err error) { inBackoff, err = tx.readOpen(sqlBackoffTickets, kind, tx.Now()); return err },
+		func() (err error) { heldBack, err = tx.readOpen(sqlHeldBackTickets, kind); return err })
+	all := slices.Concat(due, inBackoff, heldBack)
+	if len(all) <= MostOpen {
+		return all, err
+	}
+	for i := range all {
+		all[i].Partial = true
+	}
+	return all[:MostOpen], err
 }
 
 func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
