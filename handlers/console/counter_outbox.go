@@ -11,7 +11,7 @@ import (
 
 const (
 	mostEffects = 24   // have a card
-	endsOfAll   = 2000 // tickets are read for the charts of all effects together
+	endsOfAll   = 2000 // tickets are read for the charts of all effects together, and as many again behind a backlog
 	endsSpan    = 24 * time.Hour
 	endsColumns = 24
 	endsHigh    = 40 // in units of the template's viewBox
@@ -40,7 +40,7 @@ type endsChart struct {
 	From         int64
 	Columns      []endsColumn
 	Done, Failed int64
-	Among        int // the number of tickets that were read, if more have ended in the last day; otherwise 0
+	IsCut        bool // more may have ended in the last day
 }
 
 // endsColumn stacks the failed tickets of a span of time on the done ones.
@@ -54,11 +54,7 @@ func (p *outboxPart) read(tx *store.Tx, types []string) error {
 	err := tx.Together(store.Into(&finished, tx.Finished), func() (err error) {
 		p.Effects, err = store.Map(tx, shown, func(effectType string) (effectCard, error) {
 			ends, isCut, err := tx.EndsSince(effectType, tx.Now()-endsSpan.Milliseconds(), most)
-			card := effectCard{Type: effectType, Chart: newEndsChart(ends, isCut, tx.Now())}
-			if isCut {
-				card.Chart.Among = most
-			}
-			return card, err
+			return effectCard{Type: effectType, Chart: newEndsChart(ends, isCut, tx.Now())}, err
 		})
 		return err
 	})
@@ -111,9 +107,9 @@ func (p *outboxPart) shows(target string) bool {
 // newEndsChart begins at the first end. It spans at least an hour, unless ends of that hour were not read.
 func newEndsChart(ends []store.End, isCut bool, now int64) endsChart {
 	if len(ends) == 0 {
-		return endsChart{}
+		return endsChart{IsCut: isCut}
 	}
-	c := endsChart{From: now - time.Hour.Milliseconds()}
+	c := endsChart{From: now - time.Hour.Milliseconds(), IsCut: isCut}
 	if isCut {
 		c.From = now
 	}
