@@ -88,7 +88,7 @@ func (b *browser) walkTheMenu(t *testing.T, base, shop string, wanted []string, 
 				b.speaksNoEnglish(t, name)
 			}
 			var linked []string
-			b.eval(t, `[...document.querySelectorAll("nav a, .p-technical .list a")].map(a => a.pathname)`, &linked)
+			b.eval(t, `[...document.querySelectorAll("nav li:not([hidden]) > a, .p-technical .list a")].map(a => a.pathname)`, &linked)
 			for _, path := range linked {
 				if !slices.Contains(paths, path) {
 					paths = append(paths, path)

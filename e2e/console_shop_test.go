@@ -71,7 +71,7 @@ func TestShopPages(t *testing.T) {
 		}
 		b.open(t, base+"/rail")
 		b.inFirstScreen(t, l, "rail", "main tbody tr a")
-		b.until(t, "five entries in one line", `[...document.querySelectorAll("header nav > ul > li")].filter(e => e.offsetTop === 0).length === 5`)
+		b.until(t, "five entries in one line", `[...document.querySelectorAll("header nav > ul > li")].filter(e => !e.hidden && e.offsetTop === 0).length === 5`)
 		b.click(t, "#more summary")
 		b.inFirstScreen(t, l, "menu", "#more .menu li:last-child")
 		b.looksRight(t, l, "shop-menu")

@@ -54,16 +54,14 @@ func TestMenuFollowsTheUses(t *testing.T) {
 	const rest = "settings backups manual technical"
 	for _, c := range []struct {
 		uses       uses.Set
-		needs      bool
 		main, more string
 	}{
-		{uses.Set{}, false, "counter orders attention day", "till articles customers reports reconcile " + rest},
-		{uses.Set{Counter: true}, false, "counter till articles customers reports", rest},
-		{uses.Set{Counter: true}, true, "counter till articles customers attention reports", rest},
-		{uses.Set{WebShop: true, HasSources: true}, false, "counter orders attention reports", "till articles customers reconcile sources " + rest},
-		{uses.Set{Outbox: true, HasSources: true, Sells: true}, false, "counter rail attention", rest},
+		{uses.Set{}, "counter orders attention day", "till articles customers reports reconcile " + rest},
+		{uses.Set{Counter: true}, "counter till articles customers attention reports", rest},
+		{uses.Set{WebShop: true, HasSources: true}, "counter orders attention reports", "till articles customers reconcile sources " + rest},
+		{uses.Set{Outbox: true, HasSources: true, Sells: true}, "counter rail attention", rest},
 	} {
-		main, more := menuOf(c.uses, c.needs)
+		main, more := menuOf(c.uses)
 		if strings.Join(main, " ") != c.main || strings.Join(more, " ") != c.more {
 			t.Errorf("%+v has the menu %q, and under More %q", c.uses, main, more)
 		}
@@ -260,4 +258,15 @@ func TestChartLooksBehindABacklog(t *testing.T) {
 		}
 		return err
 	})
+}
+
+// A counter's menu holds Attention hidden, so that an open page can show it.
+func TestAttentionWaitsInACountersMenu(t *testing.T) {
+	t.Parallel()
+	const hidden = `<li hidden><a href="/attention"`
+	s, _ := newEvening(t)
+	s.get("/").wants(200, hidden, "data-needs")
+	s.get("/attention").never(hidden)
+	s.update(func(tx *store.Tx) error { return tx.Pause(true, "test") })
+	s.get("/").hasMenu("/ /till /articles /customers /attention /reports")
 }

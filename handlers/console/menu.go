@@ -10,9 +10,10 @@ import (
 
 // menuLink is a link of the menu.
 type menuLink struct {
-	Name string // its word is nav.NAME
-	Path string
-	Here bool // the page is this one, or lies under it
+	Name   string // its word is nav.NAME
+	Path   string
+	Here   bool // the page is this one, or lies under it
+	Hidden bool // until live.js learns that something needs a person
 }
 
 // menu is the links of the header, and those under More.
@@ -49,10 +50,9 @@ var sections = map[string]section{
 }
 
 // menuOf names the sections of a box with these uses. A section that it leaves out keeps its address.
-func menuOf(u uses.Set, needsPerson bool) (main, more []string) {
+func menuOf(u uses.Set) (main, more []string) {
 	hasShop := !u.NoShop()
 	takesOrders := u.WebShop || u.Lesson()
-	onlyCounter := u.Counter && !u.WebShop && !u.Outbox
 	for _, place := range []struct {
 		name           string
 		inMain, inMore bool // the second counts if the first is false
@@ -63,7 +63,7 @@ func menuOf(u uses.Set, needsPerson bool) (main, more []string) {
 		{"customers", u.Counter, hasShop},
 		{"orders", takesOrders, false},
 		{"rail", u.Outbox, false},
-		{"attention", needsPerson || !onlyCounter, false},
+		{"attention", true, false},
 		{"day", u.Lesson(), false},
 		{"reports", u.Counter || u.WebShop, hasShop},
 		{"centre", false, u.HasBoxes},
@@ -95,7 +95,7 @@ func sectionOf(page string) string {
 
 func menuLinks(names []string, here string) (all []menuLink) {
 	for _, name := range names {
-		all = append(all, menuLink{name, sections[name].path, name == here})
+		all = append(all, menuLink{Name: name, Path: sections[name].path, Here: name == here})
 	}
 	return all
 }
@@ -103,11 +103,13 @@ func menuLinks(names []string, here string) (all []menuLink) {
 // Menu is the menu of a visitor who may see all pages.
 func (s sheet) Menu() menu {
 	here := sectionOf(s.Page)
-	main, more := menuOf(s.Uses, s.Needs != "" || here == "attention")
+	main, more := menuOf(s.Uses)
 	if !slices.Contains(main, here) && !slices.Contains(more, here) {
 		here = sections[here].above
 	}
 	m := menu{menuLinks(main, here), menuLinks(more, here)}
+	onlyCounter := s.Uses.Counter && !s.Uses.WebShop && !s.Uses.Outbox
+	m.Main[slices.Index(main, "attention")].Hidden = onlyCounter && s.Needs == "" && here != "attention"
 	// The sums of sales count orders only in a shop with articles, so another's reports begin with the day.
 	reports := slices.Index(main, "reports")
 	if reports >= 0 && !s.Uses.Counter && !s.Uses.Sells {

@@ -141,7 +141,12 @@
     if (!count) return;
     const shown = count === "0" ? "" : count;
     document.title = (shown && `(${shown}) `) + document.title.replace(/^\(\d+\+?\) /, "");
-    document.querySelectorAll("[data-needs]").forEach((b) => { b.textContent = shown; });
+    document.querySelectorAll("[data-needs]").forEach((badge) => {
+      if (badge.textContent === shown) return;
+      badge.textContent = shown;
+      if (shown) badge.closest("li")?.removeAttribute("hidden");
+      dispatchEvent(new Event("menuchange"));
+    });
   }
 
   // Times are the shop's, whatever the browser's clock and zone are.

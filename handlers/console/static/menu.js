@@ -5,12 +5,11 @@
   if (!more) return; // the login page, or a cashier's
   const last = more.closest("li"), line = last.parentElement, folded = more.querySelector("ul");
   const entries = [...line.children].filter((entry) => entry !== last);
-  const stays = (entry) => entry.querySelector("[aria-current], [data-needs]:not(:empty)");
+  const stays = (entry) => entry.hidden || entry.querySelector("[aria-current], [data-needs]:not(:empty)");
   const wraps = () => last.offsetTop > line.firstElementChild.offsetTop;
 
   let width = 0;
   function fit() {
-    if (document.documentElement.clientWidth === width) return; // a phone's keyboard changes only the height
     width = document.documentElement.clientWidth;
     last.before(...entries);
     for (const entry of [...entries].reverse()) {
@@ -18,5 +17,8 @@
     }
   }
   fit();
-  addEventListener("resize", fit);
+  addEventListener("menuchange", fit); // live.js has changed the badge
+  addEventListener("resize", () => {
+    if (document.documentElement.clientWidth !== width) fit(); // a phone's keyboard changes only the height
+  });
 })();
