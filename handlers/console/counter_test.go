@@ -270,3 +270,28 @@ func TestAttentionWaitsInACountersMenu(t *testing.T) {
 	s.update(func(tx *store.Tx) error { return tx.Pause(true, "test") })
 	s.get("/").hasMenu("/ /till /articles /customers /attention /reports")
 }
+
+func TestLastClosingIsToldUntilTheNext(t *testing.T) {
+	t.Parallel()
+	const now, hour = int64(1e12), int64(3_600_000)
+	closed := func(name string, hoursAgo int64) till.Entry {
+		return till.Entry{Till: name, Currency: "MXN", At: now - hoursAgo*hour}
+	}
+	var hoursAgo []int64
+	for _, e := range closingsToTell([]till.Entry{closed("1", 1), closed("1", 12), closed("1", 36), closed("2", 37), closed("2", 60)}, now) {
+		hoursAgo = append(hoursAgo, (now-e.At)/hour)
+	}
+	if !slices.Equal(hoursAgo, []int64{1, 12, 37}) {
+		t.Errorf("the closings of %v hours ago are told", hoursAgo)
+	}
+}
+
+func TestCutListsAreNotRanked(t *testing.T) {
+	t.Parallel()
+	for beyond, want := range []int{cardRows, 0} {
+		debts, low := owingMost(make([]store.Balance, mostBalances+beyond)), runOutFirst(make([]till.Article, mostLow+beyond))
+		if len(debts) != want || len(low) != want {
+			t.Errorf("%d beyond the caps, %d debts and %d articles are ranked, want %d", beyond, len(debts), len(low), want)
+		}
+	}
+}

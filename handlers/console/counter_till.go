@@ -13,11 +13,14 @@ import (
 
 const (
 	cardRows     = 5
-	mostLow      = 50   // are counted; the page of low articles has all
-	mostBalances = 2000 // are added up; the report of debts has all
-	mostClosings = 20
-	// closingsToldFor lets the owner see last night's closing in the morning.
+	mostLow      = 500  // are counted and ranked; the page of low articles has all
+	mostBalances = 2000 // are added up and ranked; the report of debts has all
+	closingsRead = 200
+	mostClosings = 20 // are told
+	// closingsToldFor lets the owner see last night's closings in the morning.
 	closingsToldFor = 24 * time.Hour
+	// lastClosingToldFor outlasts a weekend or a holiday, and lets a till that was retired be forgotten.
+	lastClosingToldFor = 14 * 24 * time.Hour
 )
 
 // tillPart is the first page of a counter.
@@ -51,12 +54,28 @@ var weekAgoWords = []string{"home.last_sunday", "home.last_monday", "home.last_t
 
 func (p *tillPart) read(tx *store.Tx, zone *time.Location, costs bool) error {
 	p.WeekAgo = weekAgoWords[time.UnixMilli(tx.Now()).In(zone).Weekday()]
-	lately := store.JournalFilter{Kind: till.Closing, From: tx.Now() - closingsToldFor.Milliseconds(), Limit: mostClosings}
 	return tx.Together(store.Into(&p.Behind, tx.SalesBehind), store.Into(&p.Drawers, tx.Drawers), store.Into(&p.KeepsStock, tx.KeepsStock),
 		func() (err error) { p.Sales, err = sales.ReadToday(tx, zone, costs, cardRows); return err },
-		func() (err error) { p.Closings, err = tx.TillEntries(lately); return err },
+		func() error { return p.readClosings(tx) },
 		func() error { return p.readDebts(tx) },
 		func() error { return p.readLow(tx) })
+}
+
+func (p *tillPart) readClosings(tx *store.Tx) error {
+	all, err := tx.TillEntries(store.JournalFilter{Kind: till.Closing, From: tx.Now() - lastClosingToldFor.Milliseconds(), Limit: closingsRead})
+	p.Closings = closingsToTell(all, tx.Now())
+	return err
+}
+
+// closingsToTell keeps the closings of the last day, and the last one of each drawer. Both lists have the newest first.
+func closingsToTell(all []till.Entry, now int64) (told []till.Entry) {
+	for _, e := range all {
+		hasLaterOne := slices.ContainsFunc(told, func(later till.Entry) bool { return later.Till == e.Till && later.Currency == e.Currency })
+		if !hasLaterOne || now-e.At <= closingsToldFor.Milliseconds() {
+			told = append(told, e)
+		}
+	}
+	return told[:min(len(told), mostClosings)]
 }
 
 func (p *tillPart) readDebts(tx *store.Tx) error {
@@ -73,20 +92,36 @@ func (p *tillPart) readDebts(tx *store.Tx) error {
 	for _, code := range slices.Sorted(maps.Keys(sums)) {
 		p.Debts = append(p.Debts, sums[code])
 	}
-	slices.SortFunc(all, func(a, b store.Balance) int {
-		return cmp.Or(b.Owes.Cmp(a.Owes), cmp.Compare(a.CustomerID, b.CustomerID))
-	})
-	p.Debtors, err = store.Map(tx, all[:min(len(all), cardRows)], func(b store.Balance) (debtor, error) {
+	p.Debtors, err = store.Map(tx, owingMost(all), func(b store.Balance) (debtor, error) {
 		name, err := labelOf(tx, b.CustomerID, "")
 		return debtor{b, cmp.Or(name, b.CustomerID)}, err
 	})
 	return err
 }
 
+// owingMost ranks the debts. It gives none of a list that was cut, since the largest may be missing.
+func owingMost(all []store.Balance) []store.Balance {
+	if len(all) > mostBalances {
+		return nil
+	}
+	slices.SortFunc(all, func(a, b store.Balance) int {
+		return cmp.Or(b.Owes.Cmp(a.Owes), cmp.Compare(a.CustomerID, b.CustomerID))
+	})
+	return all[:min(len(all), cardRows)]
+}
+
+// runOutFirst ranks the low articles. Like owingMost it gives none of a list that was cut.
+func runOutFirst(all []till.Article) []till.Article {
+	if len(all) > mostLow {
+		return nil
+	}
+	slices.SortStableFunc(all, func(a, b till.Article) int { return rank(a.Stock.Sign() > 0) - rank(b.Stock.Sign() > 0) })
+	return all[:min(len(all), cardRows)]
+}
+
 func (p *tillPart) readLow(tx *store.Tx) error {
 	all, err := tx.Articles(store.ArticleFilter{Low: true, Limit: mostLow + 1})
-	slices.SortStableFunc(all, func(a, b till.Article) int { return rank(a.Stock.Sign() > 0) - rank(b.Stock.Sign() > 0) })
-	p.Low, p.LowCount, p.MoreLow = all[:min(len(all), cardRows)], min(len(all), mostLow), len(all) > mostLow
+	p.Low, p.LowCount, p.MoreLow = runOutFirst(all), min(len(all), mostLow), len(all) > mostLow
 	return err
 }
 
