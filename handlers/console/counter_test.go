@@ -1,6 +1,7 @@
 package console
 
 import (
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -294,4 +295,22 @@ func TestCutListsAreNotRanked(t *testing.T) {
 			t.Errorf("%d beyond the caps, %d debts and %d articles are ranked, want %d", beyond, len(debts), len(low), want)
 		}
 	}
+}
+
+// The tickets of orders may fill the search's limit, and are then left out.
+func TestCutSearchDoesNotSayThatNothingFits(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.addOwn("user-z")
+	s.update(func(tx *store.Tx) error {
+		var refunds []store.NewTicket
+		for i := range pageRows {
+			id := fmt.Sprint("user-", i)
+			refunds = append(refunds, store.NewTicket{OrderID: id, EffectType: store.TicketIssueRefund, Payload: `{"amount":1,"currency":"MXN"}`, Key: "refund:" + id})
+		}
+		_, err := tx.InsertTickets(refunds...)
+		return err
+	})
+	s.get("/orders?q=user-").wants(200, "More tickets may fit").lacks("No ticket fits")
+	s.get("/orders?q=user-z").wants(200, "/tickets/1").lacks("More tickets may fit")
 }
