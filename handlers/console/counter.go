@@ -75,10 +75,13 @@ func (c *Console) counter(v *visit) error {
 	}
 	ofServer := c.serverTroubles()
 	s := counterSheet{Host: v.Request().Host, File: c.opt.DB.Path(), Sample: c.opt.Sample != nil, Signed: c.opt.NoUnsigned, ByCode: you.ByCode}
-	err := v.viewByUses(func(tx *store.Tx) error {
-		return tx.Together(func() (err error) { s.Left, err = c.stepsLeft(tx); return err }, func() error { return s.read(tx, c.opt) })
-	}, func(tx *store.Tx) error { return s.readParts(tx, v.uses, c.opt.Zone, you.SeesCosts()) })
-	if err != nil {
+	readStatus := func(tx *store.Tx) error {
+		readSteps := func() (err error) { s.Left, err = c.stepsLeft(tx); return err }
+		readRest := func() error { return s.read(tx, c.opt) }
+		return tx.Together(readSteps, readRest)
+	}
+	readParts := func(tx *store.Tx) error { return s.readParts(tx, v.uses, c.opt.Zone, you.SeesCosts()) }
+	if err := v.viewByUses(readStatus, readParts); err != nil {
 		return err
 	}
 	troubles := s.troubles(s.Restore.untold(ofServer, c.opt.DB.Held()))
