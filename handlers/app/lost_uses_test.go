@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"comanda/handlers/app"
+	"comanda/handlers/ticket"
 )
 
 // The file that stands in for a damaged one is empty, so the settings say whose words its pages speak.
 func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
-	const ofShop, ofOutbox = "orders are turned away", "takes nothing for now"
+	const ofShop, ofOutbox = "turned away for now", "takes nothing for now"
 	mail := ownTable("mail", "204")
-	courier := []app.Func{FUNC}
+	courier := []app.Func{{Type: "courier", Do: func(context.Context, ticket.Ticket) error { return nil }}}
 	for name, c := range map[string]struct {
 		settings  string
 		funcs     []app.Func
@@ -28,9 +29,8 @@ func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
 				o.write("shop.toml", c.settings)
 				o.serve()
 				o.stop()
-				o.spoil("sqlite_schema")
+				o.spoil("letterhead")
 				o.serve()
-				o.giveCode()
 				o.get("/").has(c.says).lacks(c.not)
 			})
 		})
