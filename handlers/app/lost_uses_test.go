@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/ticket"
 )
 
-// The file that stands in for a damaged one is empty, so the settings say whose words its pages speak.
+// The file that stands in for a lost one is empty, so the settings say whose words its pages speak.
 func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
 	const ofShop, ofOutbox = "turned away for now", "takes nothing for now"
 	mail := ownTable("mail", "204")
@@ -25,12 +25,13 @@ func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBoxes(t, func(newBox func() *box) {
 				o := newBox().atTheBox()
-				o.env.Funcs = c.funcs
+				o.env.Funcs, o.env.NoBallast = c.funcs, false // the ballast shows that a file was there
 				o.write("shop.toml", c.settings)
 				o.serve()
-				o.stop()
-				o.spoil("letterhead")
-				o.serve()
+				if c.funcs != nil {
+					o.ask("PUT", here+"/api/articles/A", `{"name":"Café","price":"20.00","currency":"MXN"}`)
+				}
+				o.lose("shop.db", true)
 				o.get("/").has(c.says).lacks(c.not)
 			})
 		})
