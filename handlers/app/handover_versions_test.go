@@ -73,7 +73,7 @@ func TestAnOrderOnHoldIsNotHandedOnUnannounced(t *testing.T) {
 		s.tellWoo(1, "on-hold", 3, "Calle 1")
 		s.command("targets", "resume", "courier")
 		s.got("")
-		s.wantsIn("Attention", s.ask("GET", here+"/attention", ""), "on hold at the shop")
+		s.wantsIn("Attention", s.ask("GET", here+"/attention", ""), "on hold at the web shop")
 		s.tellWoo(2, "processing", 3, "Calle 1")
 		s.command("tickets", "retry", s.ticket("courier:order.accepted:woo/7"))
 		s.got("courier woo/7 accepted")
@@ -106,7 +106,7 @@ func TestAnOrderWithoutAStreetWaits(t *testing.T) {
 	inHandingShop(t, wooSource+rulesFor("courier accepted"), func(s *handingShop) {
 		s.tellWoo(0, "processing", 3, "")
 		s.got("")
-		s.wantsIn("Attention", s.ask("GET", here+"/attention", ""), "the shop gave no street")
+		s.wantsIn("Attention", s.ask("GET", here+"/attention", ""), "the web shop gave no street")
 		s.tellWoo(1, "processing", 3, "Calle 1")
 		s.command("tickets", "retry", s.ticket("courier:order.accepted:woo/7"))
 		s.got("courier woo/7 accepted")
