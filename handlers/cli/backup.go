@@ -75,7 +75,7 @@ func (s *session) withProgress() (opt store.Options, done func()) {
 
 type restoreCmd struct {
 	File     string `arg:"" optional:"" help:"A backup, any other copy of the file, or a dump."`
-	CaughtUp bool   `env:"-" help:"Without FILE: confirm that your shops have sent their old orders again. New orders without a time are then carried out as usual."`
+	CaughtUp bool   `env:"-" help:"Without FILE: confirm that your shops have sent their old orders again. This sends the refunds that have waited since the restore, so first settle those that you no longer owe. New orders without a time are then carried out as usual."`
 	KeyFile  string `placeholder:"FILE" help:"The file with the recovery key, for a whole backup."`
 	HomeConfig
 	fileFlag
