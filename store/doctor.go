@@ -43,7 +43,7 @@ func Examine(ctx context.Context, path, machine string, opt Options) ([]Check, e
 	}
 	checks, err := doctor.Examine(ctx, db.doctorDB, machine)
 	if closeErr := db.Close(); err == nil && closeErr != nil {
-		checks = append(checks, Check{Name: "close", Level: LevelWrong, Answer: closeErr.Error()})
+		checks = append(checks, Check{Code: "close", Name: "close", Level: LevelWrong, Answer: closeErr.Error()})
 	}
 	return checks, err
 }

@@ -1,10 +1,12 @@
 package app_test
 
 import (
+	"net/http"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // shopWords are those that an outbox without a shop must not meet, by language.
@@ -15,8 +17,9 @@ var shopWords = map[string]*regexp.Regexp{
 
 var (
 	pageLink = regexp.MustCompile(`<a [^>]*href="(/[^"#]*)`)
-	// SQL, flags, the names of settings and the audit trail are released text.
-	releasedText = regexp.MustCompile(`(?s)<pre[ >].*?</pre>|<table [^>]*id="all-settings">.*?</table>|--shop`)
+	// SQL, flags, the names of settings and the hashed audit trail are released text. So is what doctor says of a clock, which
+	// means no shop's order.
+	releasedText = regexp.MustCompile(`(?s)<pre[ >].*?</pre>|<table [^>]*id="all-settings">.*?</table>|--shop|the order of things`)
 	spokenValue  = regexp.MustCompile(`(?:placeholder|aria-label|title|alt)="([^"]*)"`)
 	anyTag       = regexp.MustCompile(`<[^>]*>`)
 )
@@ -50,6 +53,25 @@ func (a *application) walk(lang string, paths ...string) []string {
 	return paths
 }
 
+// askTruth presses the button of the page Truth, and waits for the answers.
+func (a *application) askTruth() {
+	a.Helper()
+	req, _ := http.NewRequest(http.MethodPost, here+"/truth", nil)
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	res, err := (&http.Transport{DialContext: a.dial, DisableKeepAlives: true}).RoundTrip(req)
+	if err != nil {
+		a.Fatal(err)
+	}
+	_ = res.Body.Close()
+	for range 100 {
+		if strings.Contains(a.page("/truth", "en"), "invariant: no effect twice") {
+			return
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	a.Fatalf("the button got %s, and the page has no answers", res.Status)
+}
+
 func TestOutboxMeetsNoWordOfShops(t *testing.T) {
 	settings := ownTable("works", "204") + ownTable("refuses", "422/no-such-user") + ownTable("lost", "404") + ownTable("unsure", "500") + ownTable("unused", "204")
 	inApplication(t, settings, func(a *application) {
@@ -61,11 +83,12 @@ func TestOutboxMeetsNoWordOfShops(t *testing.T) {
 		}
 		a.ask("POST", here+"/api/relay/pause", "{}")
 		a.has(a.page("/relay", "en"), "--batch")
+		a.askTruth()
 		unlinked := []string{"/", "/orders", "/orders?q=user", "/orders?q=nobody", "/login", "/tickets/99",
 			"/rail/confirm?do=retry&id=2", "/rail/confirm?do=settle&id=2", "/rail/confirm?do=resolve&id=4", "/rail/confirm?do=discard&id=3", "/rail/confirm?do=resend&id=1"}
 		for lang := range shopWords {
 			seen := a.walk(lang, slices.Clone(unlinked)...)
-			for _, path := range strings.Fields("/rail /attention /tickets/2 /orders/user-7 /settings /network /backups /restore /technical /relay /graph /truth /sessions") {
+			for _, path := range strings.Fields("/rail /attention /tickets/2 /orders/user-7 /orders/user-7/receipt /settings /network /backups /restore /technical /relay /graph /truth /sessions") {
 				if !slices.Contains(seen, path) {
 					t.Errorf("no link leads to %s", path)
 				}

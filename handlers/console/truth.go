@@ -67,6 +67,9 @@ func (t *truth) end(a answers) {
 
 func (c *Console) truthPage(v *visit) error {
 	s := c.truth.snapshot()
+	if s.Last != nil && v.lang.noShop {
+		s.Last = s.Last.withoutShop()
+	}
 	every := 0
 	if s.Asking {
 		every = 1

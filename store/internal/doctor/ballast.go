@@ -11,11 +11,11 @@ import (
 func CheckBallast(db *DB) Check {
 	path, b := engine.BallastPath(db.Path()), db.Ballast()
 	if b.Foreign {
-		return Check{Name: "ballast", Level: LevelWarning, Answer: "none: " + path + " is not a file of its own",
+		return Check{Code: "ballast", Name: "ballast", Level: LevelWarning, Answer: "none: " + path + " is not a file of its own",
 			Detail: "remove it; until then, when the disk is full, accepted orders wait until there is room"}
 	}
 	if err := db.NoBallast(); err != nil {
-		return Check{Name: "ballast", Level: LevelWarning, Answer: "none: " + err.Error(),
+		return Check{Code: "ballast", Name: "ballast", Level: LevelWarning, Answer: "none: " + err.Error(),
 			Detail: "orders are taken; when the disk is full, accepted orders wait until there is room"}
 	}
 	space, err := db.Options().Space(filepath.Dir(path))
@@ -23,7 +23,7 @@ func CheckBallast(db *DB) Check {
 }
 
 func judgeBallast(held, want int64, there, room bool) Check {
-	c := Check{Name: "ballast", Level: LevelOK, Answer: fmt.Sprintf("%d KiB held for a full disk", held>>10)}
+	c := Check{Code: "ballast", Name: "ballast", Level: LevelOK, Answer: fmt.Sprintf("%d KiB held for a full disk", held>>10)}
 	switch {
 	case want == 0:
 		c.Level, c.Answer = LevelWarning, "none: this disk is too small, or its size can't be told"

@@ -52,7 +52,7 @@ func (db *DB) CheckBook(ctx context.Context) []Check {
 		}
 		return nil
 	})
-	overpaid := bookCheck("no more is given back than was paid", f.overpaid, err,
+	overpaid := bookCheck("overpaid", "no more is given back than was paid", f.overpaid, err,
 		"more has gone back than was paid: compare `comanda order show` with the gateway, and answer each order's question")
 	if f.seenTo > 0 {
 		overpaid.Answer += ", apart from " + rowCount(f.seenTo) + " that a person has seen to"
@@ -66,16 +66,16 @@ func (db *DB) CheckBook(ctx context.Context) []Check {
 	}
 	return append([]Check{
 		overpaid,
-		bookCheck("no name has two movements", f.named, err,
+		bookCheck("named_twice", "no name has two movements", f.named, err,
 			"these ids of a gateway count as two refunds: look each up at the gateway, and strike the wrong record on its order's page"),
-		bookCheck("the book's amounts can be read", f.unreadable, err, "another client changed these orders' rows: compare them with a backup"),
-		db.askInvariant(ctx, invariant{"a done refund has its movement", sqlNoRefundUnbooked, "another client has changed the book: compare these tickets' orders with a backup"}),
+		bookCheck("book_amounts", "the book's amounts can be read", f.unreadable, err, "another client changed these orders' rows: compare them with a backup"),
+		db.askInvariant(ctx, invariant{"refund_booked", "a done refund has its movement", sqlNoRefundUnbooked, "another client has changed the book: compare these tickets' orders with a backup"}),
 	}, db.checkTill(ctx)...)
 }
 
-func bookCheck(name string, found []string, err error, detail string) Check {
+func bookCheck(code, name string, found []string, err error, detail string) Check {
 	const shown = 5
-	c := Check{Name: "invariant: " + name, SQL: "/* the statements of */ " + sqlExaminedOrders, Level: LevelWrong, Detail: detail}
+	c := Check{Code: code, Name: "invariant: " + name, SQL: "/* the statements of */ " + sqlExaminedOrders, Level: LevelWrong, Detail: detail}
 	switch {
 	case err != nil:
 		c.Answer, c.Detail = "can't be read: "+err.Error(), ""

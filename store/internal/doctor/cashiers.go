@@ -18,11 +18,11 @@ func checkCashiers(ctx context.Context, db *DB) []Check {
 	})
 	switch {
 	case errors.Is(err, login.ErrNoOwner):
-		return []Check{{Name: "login", Level: LevelWarning, Answer: err.Error(), Detail: "`comanda passwd NAME --role operate` makes one"}}
+		return []Check{{Code: "login", Name: "login", Level: LevelWarning, Answer: err.Error(), Detail: "`comanda passwd NAME --role operate` makes one"}}
 	case err != nil:
-		return []Check{{Name: "login", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
+		return []Check{{Code: "login", Name: "login", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
 	case has:
-		return []Check{{Name: "login", Level: LevelOK, Answer: login.CashierLogin}}
+		return []Check{{Code: "login", Name: "login", Level: LevelOK, Answer: login.CashierLogin}}
 	}
 	return nil
 }

@@ -26,10 +26,10 @@ func checkCentre(ctx context.Context, db *DB) (all []Check) {
 		return err
 	})
 	if err != nil {
-		return []Check{{Name: "centre", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
+		return []Check{{Code: "centre", Name: "centre", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
 	}
 	for _, b := range boxes {
-		c := Check{Name: "box " + b.Name, SQL: centre.SQLBoxes, Level: LevelOK, Answer: "never heard"}
+		c := Check{Code: "box", Of: b.Name, Name: "box " + b.Name, SQL: centre.SQLBoxes, Level: LevelOK, Answer: "never heard"}
 		if b.HeardAt != nil {
 			c.Answer = "last heard at " + time.UnixMilli(*b.HeardAt).UTC().Format(time.RFC3339)
 		}
@@ -39,14 +39,14 @@ func checkCentre(ctx context.Context, db *DB) (all []Check) {
 		all = append(all, c)
 	}
 	if len(boxes) > 0 {
-		all = append(all, db.ask(ctx, "the boxes' totals count their orders", sqlNoBoxTotalWrong,
+		all = append(all, db.ask(ctx, "box_totals", "the boxes' totals count their orders", sqlNoBoxTotalWrong,
 			noRow("another client changed a table: delete these boxes' rows of box_orders and box_totals, and run `comanda centre resend` at each")))
 	}
 	return all
 }
 
 func judgeForwarding(f centre.Forwarding, now int64) Check {
-	c := Check{Name: "reports to the centre", SQL: centre.SQLForwarding, Level: LevelOK, Answer: fmt.Sprintf("%d made, %d orders await the next", centre.ReportsMade(f), f.Unsent)}
+	c := Check{Code: "forwarding", Name: "reports to the centre", SQL: centre.SQLForwarding, Level: LevelOK, Answer: fmt.Sprintf("%d made, %d orders await the next", centre.ReportsMade(f), f.Unsent)}
 	if f.UnderWay {
 		c.Answer += "; the last has no answer yet"
 	}

@@ -24,7 +24,7 @@ func checkClock(ctx context.Context, db *DB) []Check {
 	}
 	return []Check{
 		clock,
-		db.ask(ctx, "clock against the newest row", sqlNewest, func(a engine.Answer, c *Check) {
+		db.ask(ctx, "clock_behind", "clock against the newest row", sqlNewest, func(a engine.Answer, c *Check) {
 			newest, err := strconv.ParseInt(firstValue(a), 10, 64)
 			if err != nil {
 				c.Answer = "no row yet"
@@ -36,7 +36,7 @@ func checkClock(ctx context.Context, db *DB) []Check {
 				c.Detail = fmt.Sprintf("the clock stands %s before it: set the clock; no ticket waits for that", ahead.Round(time.Second))
 			}
 		}),
-		db.ask(ctx, "times the clock was set", sqlClockSet, func(a engine.Answer, c *Check) {
+		db.ask(ctx, "clock_set", "times the clock was set", sqlClockSet, func(a engine.Answer, c *Check) {
 			if c.Answer = firstValue(a); c.Answer != "0" {
 				c.Detail = fmt.Sprintf("last at place %v of the sequence: %v", a.Rows[0][1], a.Rows[0][2])
 			}
@@ -49,7 +49,7 @@ const sqlClockSet = `SELECT count(*), coalesce(max(seq), 0), coalesce((SELECT de
 	`FROM operator_log WHERE who = '` + outbox.ClockWho + `'`
 
 func judgeClock(synchronised bool, err error) Check {
-	c := Check{Name: "clock", Level: LevelOK, Answer: "synchronised"}
+	c := Check{Code: "clock", Name: "clock", Level: LevelOK, Answer: "synchronised"}
 	switch {
 	case err != nil:
 		c.Level, c.Answer = LevelWarning, "it can't be told whether it is synchronised: "+err.Error()

@@ -30,13 +30,13 @@ func checkDisk(_ context.Context, db *DB) []Check {
 func (db *DB) checkSpace() []Check {
 	space, err := db.Options().Space(filepath.Dir(db.Path()))
 	if err != nil {
-		return []Check{{Name: "disk", Level: LevelWarning, Answer: err.Error()}}
+		return []Check{{Code: "disk", Name: "disk", Level: LevelWarning, Answer: err.Error()}}
 	}
 	return []Check{judgeSpace(space), judgeFilesystem(space.Filesystem)}
 }
 
 func judgeSpace(s engine.Space) Check {
-	c := Check{Name: "disk space", Level: LevelOK, Answer: fmt.Sprintf("%d MiB free of %d MiB", s.Free>>20, s.Total>>20)}
+	c := Check{Code: "disk_space", Name: "disk space", Level: LevelOK, Answer: fmt.Sprintf("%d MiB free of %d MiB", s.Free>>20, s.Total>>20)}
 	switch words := s.Words(); {
 	case s.Free < LeastFree:
 		c.Level, c.Detail = LevelWrong, "there is no room to take orders: free some space"
@@ -47,7 +47,7 @@ func judgeSpace(s engine.Space) Check {
 }
 
 func judgeFilesystem(kind string) Check {
-	c := Check{Name: "filesystem", Level: LevelOK, Answer: kind}
+	c := Check{Code: "filesystem", Name: "filesystem", Level: LevelOK, Answer: kind}
 	switch kind {
 	case "FAT", "exFAT":
 		c.Level, c.Detail = LevelWarning, "it has no journal: a power cut can damage it as a whole; put the file on ext4 or the like"
@@ -63,13 +63,13 @@ func judgeFilesystem(kind string) Check {
 func (db *DB) checkSync() Check {
 	times, err := TimeSyncs(filepath.Dir(db.Path()), syncsToTime)
 	if err != nil {
-		return Check{Name: "sync", Level: LevelWarning, Answer: "can't be measured: " + err.Error()}
+		return Check{Code: "sync", Name: "sync", Level: LevelWarning, Answer: "can't be measured: " + err.Error()}
 	}
 	return judgeSync(times[len(times)/2].Round(time.Microsecond))
 }
 
 func judgeSync(took time.Duration) Check {
-	c := Check{Name: "sync", Level: LevelOK, Answer: took.String()}
+	c := Check{Code: "sync", Name: "sync", Level: LevelOK, Answer: took.String()}
 	if TooFast(took) {
 		c.Level, c.Detail = LevelWarning, "too fast to be true: the disk or the filesystem says that a write is safe before it is"
 	}
@@ -104,19 +104,19 @@ func TimeSyncs(dir string, n int) (times []time.Duration, err error) {
 func (db *DB) checkWAL() Check {
 	st, err := os.Stat(db.Path() + "-wal")
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return Check{Name: "wal", Level: LevelWarning, Answer: err.Error()}
+		return Check{Code: "wal", Name: "wal", Level: LevelWarning, Answer: err.Error()}
 	}
 	if err != nil {
 		return judgeWAL(0)
 	}
 	if st.Size() > largestWAL && !db.WALReaches(largestWAL) {
-		return Check{Name: "wal", Level: LevelOK, Answer: fmt.Sprintf("%d KiB, not all in use", st.Size()>>10)}
+		return Check{Code: "wal", Name: "wal", Level: LevelOK, Answer: fmt.Sprintf("%d KiB, not all in use", st.Size()>>10)}
 	}
 	return judgeWAL(st.Size())
 }
 
 func judgeWAL(size int64) Check {
-	c := Check{Name: "wal", Level: LevelOK, Answer: fmt.Sprintf("%d KiB", size>>10)}
+	c := Check{Code: "wal", Name: "wal", Level: LevelOK, Answer: fmt.Sprintf("%d KiB", size>>10)}
 	if size > largestWAL {
 		c.Level, c.Detail = LevelWarning, "it grows while a read does not end: find the long query and stop it"
 	}

@@ -32,6 +32,15 @@ type Check struct {
 	Level  Level  `json:"level"`
 	Answer string `json:"answer"`
 	Detail string `json:"detail"` // the meaning or the remedy; "" if the answer says it
+
+	// By these a page tells the check, and names it in its own language.
+	Code string `json:"-"`
+	Of   string `json:"-"` // the setting, target or the like, where one code has several checks
+}
+
+func (c Check) of(subject string) Check {
+	c.Of = subject
+	return c
 }
 
 // Examine is Doctor for a file that was opened for it alone. It sees the file as a start on this machine would, and lets
@@ -50,7 +59,7 @@ func WhyClosed(ctx context.Context, path string, cause error) ([]Check, error) {
 	if ctx.Err() != nil || errors.Is(cause, engine.ErrBusy) || errors.Is(cause, postgres.ErrClosedByMove) || postgres.IsURL(path) || !engine.MayBeOurs(ctx, path) {
 		return nil, cause
 	}
-	return []Check{{Name: "open", Level: LevelWrong, Answer: cause.Error(), Detail: "if it was a file of comanda, restore it from a backup"}}, nil
+	return []Check{{Code: "open", Name: "open", Level: LevelWrong, Answer: cause.Error(), Detail: "if it was a file of comanda, restore it from a backup"}}, nil
 }
 
 // Doctor checks the file, the disk under it, the clock, the leases and the invariants. It takes no write lock and removes
@@ -87,8 +96,8 @@ func twice(check func(context.Context, *DB) []Check) func(context.Context, *DB) 
 // ask runs a query for a check; judge turns its answer into the check's level, answer and detail. A
 // query that fails is wrong by itself. An examination reads the whole file and may take as long as that
 // takes: no limit of a read holds for it.
-func (db *DB) ask(ctx context.Context, name, text string, judge func(engine.Answer, *Check)) Check {
-	c := Check{Name: name, SQL: text, Level: LevelOK}
+func (db *DB) ask(ctx context.Context, code, name, text string, judge func(engine.Answer, *Check)) Check {
+	c := Check{Code: code, Name: name, SQL: text, Level: LevelOK}
 	if db.OnServer() {
 		c.SQL = postgres.Text(text)
 	}
@@ -126,17 +135,17 @@ func checkPragmas(ctx context.Context, db *DB) []Check {
 	var all []Check
 	steps, err := schema.Steps()
 	if err != nil {
-		return []Check{{Name: "schema", Level: LevelWrong, Answer: err.Error()}}
+		return []Check{{Code: "schema", Name: "schema", Level: LevelWrong, Answer: err.Error()}}
 	}
 	ours := []engine.Pragma{
 		{Name: "page_size", Want: strconv.Itoa(schema.PageSize)}, {Name: "application_id", Want: strconv.Itoa(schema.ApplicationID)},
 		{Name: "user_version", Want: strconv.Itoa(len(steps))}, {Name: "query_only", Want: "1"},
 	}
 	for _, p := range ours {
-		all = append(all, db.ask(ctx, "pragma "+p.Name, "PRAGMA "+p.Name, func(a engine.Answer, c *Check) { judgePragma(p, firstValue(a), c) }))
+		all = append(all, db.ask(ctx, "pragma", "pragma "+p.Name, "PRAGMA "+p.Name, func(a engine.Answer, c *Check) { judgePragma(p, firstValue(a), c) }).of(p.Name))
 	}
 	for _, p := range engine.WantPragmas("FULL") { // as the writer of this process has them, like every other's
-		c := Check{Name: "pragma " + p.Name, SQL: "PRAGMA " + p.Name, Level: LevelOK}
+		c := Check{Code: "pragma", Of: p.Name, Name: "pragma " + p.Name, SQL: "PRAGMA " + p.Name, Level: LevelOK}
 		var got string
 		err := db.Update(ctx, func(tx *Tx) error { // the writer's connection has one user
 			_, err := tx.sql.Find("PRAGMA "+p.Name, nil, &got)
@@ -161,12 +170,12 @@ func judgePragma(p engine.Pragma, got string, c *Check) {
 
 func checkIntegrity(ctx context.Context, db *DB) []Check {
 	return []Check{
-		db.ask(ctx, "integrity", "PRAGMA integrity_check", func(a engine.Answer, c *Check) {
+		db.ask(ctx, "integrity", "integrity", "PRAGMA integrity_check", func(a engine.Answer, c *Check) {
 			if c.Answer = firstRows(a, 5); c.Answer != "ok" {
 				c.Level, c.Detail = LevelWrong, integrityAdvice(a)
 			}
 		}),
-		db.ask(ctx, "foreign keys", backup.SQLOrphans(), noRow("a row points to one that is not there")),
+		db.ask(ctx, "foreign_keys", "foreign keys", backup.SQLOrphans(), noRow("a row points to one that is not there")),
 	}
 }
 
@@ -213,7 +222,7 @@ func (db *DB) shareVerdict(ctx context.Context, checks []Check) []Check {
 		}
 	}
 	if err := db.Damage(); err != nil {
-		checks = append(checks, Check{Name: "damage", Level: LevelWrong, Answer: "orders are refused", Detail: err.Error()})
+		checks = append(checks, Check{Code: "damage", Name: "damage", Level: LevelWrong, Answer: "orders are refused", Detail: err.Error()})
 	}
 	return checks
 }

@@ -13,17 +13,17 @@ import (
 
 func checkEpoch(ctx context.Context, db *DB) (all []Check) {
 	if off := views.RelayOff(db.Grounding()); len(off) > 0 && !outbox.FailedOver(db.outboxDB) {
-		all = append(all, Check{Name: "machine", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: off.String()})
+		all = append(all, Check{Code: "machine", Name: "machine", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: off.String()})
 	}
 	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
 		e, _ := tx.Epoch()
 		onlyTill, _ := backup.In(tx.outboxTx).OnlyTill()
 		for _, restored := range views.Restored(e, onlyTill) {
-			all = append(all, Check{Name: "epoch", SQL: outbox.SQLEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: restored.String()})
+			all = append(all, Check{Code: "epoch", Name: "epoch", SQL: outbox.SQLEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: restored.String()})
 		}
 		all = append(all, tx.checkAwaiting()...)
 		if _, cause, _ := outbox.ArrivalOf(tx.outboxTx, "", db.Inode()); cause == outbox.ByHandCopy || cause == outbox.ByOverwriting {
-			all = append(all, Check{Name: "copy", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "this file was " + cause,
+			all = append(all, Check{Code: "copy", Name: "copy", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "this file was " + cause,
 				Detail: "it may have forgotten the orders and refunds that were in the -wal, and knows no later ones: see `comanda help backup`"})
 		}
 		return nil
@@ -45,6 +45,6 @@ func (tx *Tx) checkAwaiting() []Check {
 	if len(all) > shown {
 		lines = append(lines, fmt.Sprint("and ", len(all)-shown, " more"))
 	}
-	return []Check{{Name: "refunds of the gap", SQL: restore.SQLAwaitingTicket, Level: LevelWarning, Answer: all.Total(),
+	return []Check{{Code: "gap_refunds", Name: "refunds of the gap", SQL: restore.SQLAwaitingTicket, Level: LevelWarning, Answer: all.Total(),
 		Detail: "these wait since the restore: " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up`"}}
 }

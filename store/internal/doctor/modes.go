@@ -32,13 +32,13 @@ func (db *DB) checkModes() []Check {
 	dir := filepath.Dir(db.Path())
 	st, err := os.Stat(dir)
 	if err != nil {
-		return []Check{judgeFileModes(wide), {Name: "directory's mode", Level: LevelWarning, Answer: err.Error()}}
+		return []Check{judgeFileModes(wide), {Code: "directory_mode", Name: "directory's mode", Level: LevelWarning, Answer: err.Error()}}
 	}
 	return []Check{judgeFileModes(wide), judgeDirMode(dir, st.Mode())}
 }
 
 func judgeFileModes(wide []string) Check {
-	c := Check{Name: "files' modes", Level: LevelOK, Answer: "only their owner can read them"}
+	c := Check{Code: "file_modes", Name: "files' modes", Level: LevelOK, Answer: "only their owner can read them"}
 	if len(wide) > 0 {
 		var names []string
 		for _, path := range wide {
@@ -51,7 +51,7 @@ func judgeFileModes(wide []string) Check {
 }
 
 func judgeDirMode(dir string, mode fs.FileMode) Check {
-	c := Check{Name: "directory's mode", Level: LevelOK, Answer: fmt.Sprintf("%04o", mode.Perm())}
+	c := Check{Code: "directory_mode", Name: "directory's mode", Level: LevelOK, Answer: fmt.Sprintf("%04o", mode.Perm())}
 	switch perm := mode.Perm(); {
 	case perm&0o022 != 0 && mode&fs.ModeSticky == 0:
 		c.Level, c.Detail = LevelWarning, "others can remove or replace the file: `chmod 700 "+dir+"`"

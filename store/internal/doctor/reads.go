@@ -15,12 +15,12 @@ func checkReads(ctx context.Context, db *DB) (all []Check) {
 		return err
 	})
 	if err != nil {
-		return []Check{{Name: "reads before a refund", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
+		return []Check{{Code: "reads", Name: "reads before a refund", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
 	}
 	for _, t := range troubles {
 		entry := t.Trouble()
 		since := time.UnixMilli(t.Since).UTC().Format(time.RFC3339)
-		all = append(all, Check{Name: entry.Cause(), Level: LevelWarning, Answer: "refunds go out without looking since " + since + ": " + t.Detail, Detail: entry.String()})
+		all = append(all, Check{Code: "reads", Name: entry.Cause(), Level: LevelWarning, Answer: "refunds go out without looking since " + since + ": " + t.Detail, Detail: entry.String()})
 	}
 	return all
 }

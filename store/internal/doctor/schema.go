@@ -16,9 +16,9 @@ const sqlSchema = `SELECT name, sql FROM sqlite_schema WHERE sql IS NOT NULL`
 func checkSchema(ctx context.Context, db *DB) []Check {
 	want, err := schemaOfSteps(ctx)
 	if err != nil {
-		return []Check{{Name: "schema", SQL: sqlSchema, Level: LevelWrong, Answer: err.Error()}}
+		return []Check{{Code: "schema", Name: "schema", SQL: sqlSchema, Level: LevelWrong, Answer: err.Error()}}
 	}
-	return []Check{db.ask(ctx, "schema", sqlSchema, func(a engine.Answer, c *Check) {
+	return []Check{db.ask(ctx, "schema", "schema", sqlSchema, func(a engine.Answer, c *Check) {
 		have := map[string]string{}
 		for _, row := range a.Rows {
 			have[fmt.Sprint(row[0])] = fmt.Sprint(row[1])

@@ -16,7 +16,7 @@ import (
 
 // doctorOnServer is Doctor for PostgreSQL. The server's pages and its disk are out of SQL's reach.
 func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
-	held := db.checkHolders(ctx, "tables that can't be read", postgres.SQLHeldWhole(db.objects()), LevelWrong,
+	held := db.checkHolders(ctx, "held_tables", "tables that can't be read", postgres.SQLHeldWhole(db.objects()), LevelWrong,
 		"a migration, VACUUM FULL or LOCK holds them or waits for this session, so nothing else was checked: wait, or "+endSession)
 	if held.Level != LevelOK {
 		return []Check{held}, ctx.Err()
@@ -59,13 +59,13 @@ func checkSettings(ctx context.Context, db *DB) (all []Check) {
 		if excused && trustsStorage {
 			s.level, s.detail = LevelOK, trusted
 		}
-		all = append(all, db.ask(ctx, "setting "+s.name, postgres.SQLSetting+"'"+s.name+"'", func(a engine.Answer, c *Check) {
+		all = append(all, db.ask(ctx, "setting", "setting "+s.name, postgres.SQLSetting+"'"+s.name+"'", func(a engine.Answer, c *Check) {
 			if c.Answer = firstValue(a); slices.Contains(s.bad, c.Answer) {
 				c.Level, c.Detail = s.level, s.detail
 			}
-		}))
+		}).of(s.name))
 	}
-	return append(all, db.ask(ctx, "size", views.SQLSize, func(a engine.Answer, c *Check) {
+	return append(all, db.ask(ctx, "size", "size", views.SQLSize, func(a engine.Answer, c *Check) {
 		c.Answer, c.Detail = fmt.Sprintf("%d KiB", numberAt(a, 0)>>10), "comanda can't see the free space of the server: watch it there"
 	}))
 }
@@ -77,7 +77,7 @@ func numberAt(a engine.Answer, column int) int64 {
 }
 
 func checkReplication(ctx context.Context, db *DB) []Check {
-	return []Check{db.ask(ctx, "replication", postgres.SQLReplication, func(a engine.Answer, c *Check) {
+	return []Check{db.ask(ctx, "replication", "replication", postgres.SQLReplication, func(a engine.Answer, c *Check) {
 		waits, connected, synchronous, hidden, absent := firstValue(a) != "", numberAt(a, 1), numberAt(a, 2), numberAt(a, 3), numberAt(a, 4)
 		c.Answer = "synchronous"
 		switch {
@@ -105,10 +105,10 @@ func checkSessions(ctx context.Context, db *DB) []Check {
 		}
 	}
 	return []Check{
-		db.checkHolders(ctx, "transactions that hold up orders", postgres.SQLHeld(db.objects()), LevelWarning, "if one stays, "+endSession),
-		db.ask(ctx, "idle transactions", postgres.SQLIdleTransactions, warn("they have been open and silent for over a minute: "+endSession)),
-		db.ask(ctx, "old snapshots", postgres.SQLOldSnapshots, warn("dead rows can't be cleared meanwhile, so tables grow and slow down: let a pg_dump finish, and end any other")),
-		db.ask(ctx, "connections", postgres.SQLConnections, func(a engine.Answer, c *Check) {
+		db.checkHolders(ctx, "held_up", "transactions that hold up orders", postgres.SQLHeld(db.objects()), LevelWarning, "if one stays, "+endSession),
+		db.ask(ctx, "idle_transactions", "idle transactions", postgres.SQLIdleTransactions, warn("they have been open and silent for over a minute: "+endSession)),
+		db.ask(ctx, "old_snapshots", "old snapshots", postgres.SQLOldSnapshots, warn("dead rows can't be cleared meanwhile, so tables grow and slow down: let a pg_dump finish, and end any other")),
+		db.ask(ctx, "connections", "connections", postgres.SQLConnections, func(a engine.Answer, c *Check) {
 			const perProcess = 13
 			used, most := numberAt(a, 0), numberAt(a, 1)
 			c.Answer = fmt.Sprintf("%d of %d", used, most)
@@ -121,13 +121,13 @@ func checkSessions(ctx context.Context, db *DB) []Check {
 
 // CheckAdmission finds a ticket of another client that stays first among the arrivals while comanda runs.
 func CheckAdmission(ctx context.Context, db *DB) []Check {
-	return []Check{db.checkHolders(ctx, "inserted tickets that are not taken up", postgres.SQLFirstUnadmitted, LevelWrong,
+	return []Check{db.checkHolders(ctx, "admission", "inserted tickets that are not taken up", postgres.SQLFirstUnadmitted, LevelWrong,
 		"it can't go out, and later ones may wait behind it: end a transaction that holds its row or the write lock, or mend the error in comanda's log, which SELECT admit_tickets() in psql also shows")}
 }
 
 // checkObjects is checkSchema for a server. It compares names, not definitions.
 func checkObjects(ctx context.Context, db *DB) []Check {
-	return []Check{db.ask(ctx, "schema", postgres.SQLObjects, func(a engine.Answer, c *Check) {
+	return []Check{db.ask(ctx, "schema", "schema", postgres.SQLObjects, func(a engine.Answer, c *Check) {
 		want := db.objects()
 		missing := slices.DeleteFunc(slices.Clone(want), func(name string) bool {
 			return slices.ContainsFunc(a.Rows, func(row []any) bool { return row[0] == name })
@@ -146,7 +146,7 @@ func (db *DB) objects() []string {
 }
 
 func checkNeighbours(ctx context.Context, db *DB) []Check {
-	return []Check{db.ask(ctx, "a schema of its own", postgres.SQLNeighbours(db.objects()), func(a engine.Answer, c *Check) {
+	return []Check{db.ask(ctx, "own_schema", "a schema of its own", postgres.SQLNeighbours(db.objects()), func(a engine.Answer, c *Check) {
 		if c.Answer = firstValue(a); c.Answer == "public" && a.Rows[0][1] != nil {
 			c.Level, c.Answer = LevelWarning, fmt.Sprint("comanda is in public, and the database also has the table ", a.Rows[0][1])
 			c.Detail = "comanda's functions can change the meaning of another program's SQL, such as json_each('{}'): give comanda its own schema, as `comanda help postgres` shows"
@@ -155,7 +155,7 @@ func checkNeighbours(ctx context.Context, db *DB) []Check {
 }
 
 func checkHeartbeats(ctx context.Context, db *DB) []Check {
-	return []Check{db.ask(ctx, "heartbeats", postgres.SQLHeartbeats, func(a engine.Answer, c *Check) {
+	return []Check{db.ask(ctx, "heartbeats", "heartbeats", postgres.SQLHeartbeats, func(a engine.Answer, c *Check) {
 		var silent []string
 		for _, row := range a.Rows {
 			if !outbox.HolderLives(db.outboxDB, fmt.Sprint(row[0])) {
@@ -171,14 +171,14 @@ func checkHeartbeats(ctx context.Context, db *DB) []Check {
 
 func checkLosses(ctx context.Context, db *DB) []Check {
 	return []Check{
-		db.ask(ctx, "lost commits", postgres.SQLLostCommits, func(a engine.Answer, c *Check) {
+		db.ask(ctx, "lost_commits", "lost commits", postgres.SQLLostCommits, func(a engine.Answer, c *Check) {
 			c.Answer = "none is known"
 			if numberAt(a, 0) > 0 {
 				c.Level, c.Answer = LevelWrong, fmt.Sprintf("%d, with %d acknowledged orders", numberAt(a, 0), numberAt(a, 1))
 				c.Detail = "keep the old primary's disk, which has them, and see `comanda help postgres`"
 			}
 		}),
-		db.ask(ctx, "loaded from a dump", postgres.SQLRestored, func(a engine.Answer, c *Check) {
+		db.ask(ctx, "from_dump", "loaded from a dump", postgres.SQLRestored, func(a engine.Answer, c *Check) {
 			c.Answer = "not since the last start"
 			if len(a.Rows) > 0 {
 				c.Level, c.Answer, c.Detail = LevelWarning, "yes", "it knows no later orders and refunds, so the next start begins an epoch: see `comanda help postgres`"
@@ -189,7 +189,7 @@ func checkLosses(ctx context.Context, db *DB) []Check {
 
 // judgeServerClock takes the distance of the database's clock from this machine's.
 func judgeServerClock(apart time.Duration) Check {
-	c := Check{Name: "clock", Level: LevelOK, Answer: fmt.Sprintf("the database's is %s from this machine's", apart.Abs().Round(time.Millisecond))}
+	c := Check{Code: "clock", Name: "clock", Level: LevelOK, Answer: fmt.Sprintf("the database's is %s from this machine's", apart.Abs().Round(time.Millisecond))}
 	if apart.Abs() > shop.ClockSlack {
 		c.Level, c.Detail = LevelWarning, "rows carry the database's time: run a time service on both machines"
 	}

@@ -14,8 +14,8 @@ const heldFor = 1500 * time.Millisecond
 
 // checkHolders takes a query with the columns of postgres.SQLHeld. It watches the transactions by itself, since a role
 // may not see when those of other roles began.
-func (db *DB) checkHolders(ctx context.Context, name, text string, level Level, detail string) Check {
-	return db.ask(ctx, name, text, func(first engine.Answer, c *Check) {
+func (db *DB) checkHolders(ctx context.Context, code, name, text string, level Level, detail string) Check {
+	return db.ask(ctx, code, name, text, func(first engine.Answer, c *Check) {
 		var held engine.Answer
 		// It looks several times, since a chain is broken whenever a waiter in it gives up and begins again.
 		for look, pause := 0, heldFor; look < 3 && len(first.Rows) > 0 && held.Rows == nil && wake.Sleep(ctx, pause) == nil; look, pause = look+1, heldFor/10 {

@@ -14,7 +14,7 @@ func checkSources(ctx context.Context, db *DB) (all []Check) {
 			if !s.Served(tx.Now()) || (s.PulledAt == 0 && s.PullError == "") {
 				continue
 			}
-			c := Check{Name: "list of the source " + s.Name, Level: LevelOK, Answer: "read at " + time.UnixMilli(s.PulledAt).UTC().Format(time.RFC3339)}
+			c := Check{Code: "source_list", Of: s.Name, Name: "list of the source " + s.Name, Level: LevelOK, Answer: "read at " + time.UnixMilli(s.PulledAt).UTC().Format(time.RFC3339)}
 			if s.PullError != "" {
 				c.Level, c.Answer = LevelWarning, s.PullError
 			}
@@ -29,7 +29,7 @@ func checkSources(ctx context.Context, db *DB) (all []Check) {
 		return err
 	})
 	if err != nil {
-		return []Check{{Name: "sources", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
+		return []Check{{Code: "sources", Name: "sources", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
 	}
 	return all
 }

@@ -18,7 +18,7 @@ const sqlWorstStop = `SELECT checked_at IS NULL, report, damage, missing + lost,
 // checkStops reports the worst known unclean stop, and dead processes that no start has examined yet.
 func checkStops(ctx context.Context, db *DB) []Check {
 	return []Check{
-		db.ask(ctx, "unclean stops", sqlWorstStop, func(a engine.Answer, c *Check) {
+		db.ask(ctx, "unclean_stops", "unclean stops", sqlWorstStop, func(a engine.Answer, c *Check) {
 			if len(a.Rows) == 0 {
 				c.Answer = "none is known"
 				return
@@ -36,7 +36,7 @@ func checkStops(ctx context.Context, db *DB) []Check {
 				c.Level, c.Detail = LevelWarning, "the invariants say which rows, if they still do"
 			}
 		}),
-		db.ask(ctx, "processes that ended without a word", outbox.SQLProcesses, func(a engine.Answer, c *Check) {
+		db.ask(ctx, "silent_ends", "processes that ended without a word", outbox.SQLProcesses, func(a engine.Answer, c *Check) {
 			rows := map[string]string{} // holder → process
 			for _, row := range a.Rows {
 				rows[fmt.Sprint(row[0])] = fmt.Sprint(row[1])

@@ -13,7 +13,7 @@ import (
 // checkTargets reports the name that targets see in this file's keys, each hold with its end, and the tokens that can
 // cause real refunds.
 func checkTargets(ctx context.Context, db *DB) []Check {
-	all := []Check{db.ask(ctx, "shop", outbox.SQLShop, func(a engine.Answer, c *Check) {
+	all := []Check{db.ask(ctx, "name_in_keys", "shop", outbox.SQLShop, func(a engine.Answer, c *Check) {
 		c.Answer, c.Detail = firstValue(a), "write it down: after a lost file, --shop with this name gives a new one the same keys"
 		if c.Answer == "" {
 			c.Answer, c.Detail = "none", "its keys have no part of their own: give it --shop NAME before another file uses the same gateway account"
@@ -30,7 +30,7 @@ func checkTargets(ctx context.Context, db *DB) []Check {
 			if until != t.HoldUntil {
 				why = "it is busy and has named no time, so this is the wait for the next try"
 			}
-			all = append(all, Check{Name: "target " + t.Name + " held", Level: LevelWarning,
+			all = append(all, Check{Code: "target_held", Of: t.Name, Name: "target " + t.Name + " held", Level: LevelWarning,
 				Answer: "until " + time.UnixMilli(until).UTC().Format(time.RFC3339),
 				Detail: why + "; `comanda targets resume " + t.Name + "` ends it"})
 		}
@@ -39,12 +39,12 @@ func checkTargets(ctx context.Context, db *DB) []Check {
 		}
 		tokens, err := tx.TokensThatRefund()
 		for _, name := range tokens {
-			all = append(all, Check{Name: "token " + name, Level: LevelWarning, Answer: "its orders are refunded for real, without a person", Detail: login.TokenRefundsAdvice})
+			all = append(all, Check{Code: "token", Of: name, Name: "token " + name, Level: LevelWarning, Answer: "its orders are refunded for real, without a person", Detail: login.TokenRefundsAdvice})
 		}
 		return err
 	})
 	if err != nil {
-		all = append(all, Check{Name: "targets held", Level: LevelWrong, Answer: "can't be read: " + err.Error()})
+		all = append(all, Check{Code: "targets_held", Name: "targets held", Level: LevelWrong, Answer: "can't be read: " + err.Error()})
 	}
 	return all
 }

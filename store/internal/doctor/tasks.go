@@ -11,7 +11,7 @@ import (
 
 // checkTasks reports the result of the newest run of each task.
 func checkTasks(ctx context.Context, db *DB) []Check {
-	c := Check{Name: "nightly care", SQL: retain.SQLTaskRuns, Level: LevelOK, Answer: "no run yet"}
+	c := Check{Code: "nightly_care", Name: "nightly care", SQL: retain.SQLTaskRuns, Level: LevelOK, Answer: "no run yet"}
 	var runs []retain.TaskRun
 	err := db.View(ctx, func(tx *Tx) (err error) {
 		runs, err = tx.TaskRuns(100)

@@ -40,11 +40,11 @@ AND (SELECT l.kind FROM till_journal AS l WHERE l.drawer = j.drawer ORDER BY l.s
 )
 
 var tillInvariants = []invariant{
-	{"a level is the sum of its movements", sqlNoLevelWrong, "another client changed these articles: compare `stock_moves_v` with a backup"},
-	{"the till's numbers have no gap", sqlNoNumberMissing, "so many entries are missing from these series: compare `till_journal_v` with a backup"},
-	{"a sale has its order and its money in the book", sqlNoSaleUnbooked, "the till's journal and these orders disagree: compare them with a backup"},
-	{"no sale has a refund ticket", sqlNoSaleRefunded, "another client made these tickets: discard them, and take the goods back at the till"},
-	{"a drawer is open until its closing", sqlNoDrawerGone, "another client removed these tills' drawers: their entries are still in `till_journal_v`"},
+	{"levels", "a level is the sum of its movements", sqlNoLevelWrong, "another client changed these articles: compare `stock_moves_v` with a backup"},
+	{"till_numbers", "the till's numbers have no gap", sqlNoNumberMissing, "so many entries are missing from these series: compare `till_journal_v` with a backup"},
+	{"sale_booked", "a sale has its order and its money in the book", sqlNoSaleUnbooked, "the till's journal and these orders disagree: compare them with a backup"},
+	{"sale_refunded", "no sale has a refund ticket", sqlNoSaleRefunded, "another client made these tickets: discard them, and take the goods back at the till"},
+	{"drawer_open", "a drawer is open until its closing", sqlNoDrawerGone, "another client removed these tills' drawers: their entries are still in `till_journal_v`"},
 }
 
 // checkTill examines the journal, the drawers and the stock. A shop that uses no till gets no check.
@@ -75,7 +75,7 @@ func (db *DB) checkTill(ctx context.Context) (all []Check) {
 			wrong = append(wrong, fmt.Sprint(drawers[i].Till, " ", drawers[i].Currency))
 		}
 	}
-	c := bookCheck("a drawer's sums are those of its entries", wrong, err, "another client changed these tills' drawers, so their next closings expect a wrong sum")
+	c := bookCheck("drawer_sums", "a drawer's sums are those of its entries", wrong, err, "another client changed these tills' drawers, so their next closings expect a wrong sum")
 	c.SQL = "/* the entries of */ SELECT till, currency, id, sums FROM drawers;"
 	return append(all, c, db.checkSalesSums(ctx))
 }
@@ -87,7 +87,7 @@ func (db *DB) checkSalesSums(ctx context.Context) Check {
 		wrong, err = views.MiscountedSales(views.In(tx.outboxTx))
 		return err
 	})
-	c := bookCheck("the reports have each sale once", wrong, err, "another client changed the reports' sums: run `comanda report day --recount`")
+	c := bookCheck("reported_once", "the reports have each sale once", wrong, err, "another client changed the reports' sums: run `comanda report day --recount`")
 	c.SQL = "/* the sales up to */ SELECT last_entry FROM sales_cursor;"
 	return c
 }

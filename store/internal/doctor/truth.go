@@ -80,22 +80,22 @@ func Invariants() (texts []string) {
 }
 
 // invariant is a query that must find no row, with its name in the doctor's report and the meaning of a row.
-type invariant struct{ name, text, broken string }
+type invariant struct{ code, name, text, broken string }
 
 // invariants are shared by the doctor, the proofs, the drill and the console.
 var invariants = []invariant{
-	{"no effect twice", sqlNoEffectTwice, "these keys went out more than once: look at `comanda order show` for each order"},
-	{"what is done is in the ledger", sqlNoDoneWithoutEntry, "these tickets say done and the ledger does not know it: another client changed them"},
-	{"what is in the ledger as local went out", sqlNoEntryWithoutAct, "the ledger has these effects and the world does not: another client changed a table"},
-	{"an order is refunded or delivered, never both", SQLNoOrderBothWays, "these orders were refunded and delivered: take one of the two back by hand"},
-	{"the counts are those of the tickets", sqlNoCountWrong, "these counts are off by so much: another client changed ticket_counts, or dropped a trigger"},
-	{"a balance is the sum of its orders and payments", sqlNoBalanceWrong, "another client changed these accounts: compare `comanda credit history` with a backup"},
-	{"an event has its decision", sqlEventUndecided, "these events were answered and their decisions are gone"},
-	{"a decision has its event and its tickets", sqlOrderInPart, "these orders were decided; what they came from or led to is gone"},
+	{"effect_twice", "no effect twice", sqlNoEffectTwice, "these keys went out more than once: look at `comanda order show` for each order"},
+	{"done_in_ledger", "what is done is in the ledger", sqlNoDoneWithoutEntry, "these tickets say done and the ledger does not know it: another client changed them"},
+	{"local_went_out", "what is in the ledger as local went out", sqlNoEntryWithoutAct, "the ledger has these effects and the world does not: another client changed a table"},
+	{"both_ways", "an order is refunded or delivered, never both", SQLNoOrderBothWays, "these orders were refunded and delivered: take one of the two back by hand"},
+	{"counts", "the counts are those of the tickets", sqlNoCountWrong, "these counts are off by so much: another client changed ticket_counts, or dropped a trigger"},
+	{"balances", "a balance is the sum of its orders and payments", sqlNoBalanceWrong, "another client changed these accounts: compare `comanda credit history` with a backup"},
+	{"event_decided", "an event has its decision", sqlEventUndecided, "these events were answered and their decisions are gone"},
+	{"decision_whole", "a decision has its event and its tickets", sqlOrderInPart, "these orders were decided; what they came from or led to is gone"},
 }
 
 func (db *DB) askInvariant(ctx context.Context, i invariant) Check {
-	return db.ask(ctx, "invariant: "+i.name, i.text, noRow(i.broken))
+	return db.ask(ctx, i.code, "invariant: "+i.name, i.text, noRow(i.broken))
 }
 
 // Asked is an invariant that was asked for, and how long that took.
@@ -127,7 +127,7 @@ func (db *DB) AskInvariants(ctx context.Context) ([]Asked, error) {
 
 // CheckTruth checks the invariants.
 func CheckTruth(ctx context.Context, db *DB) []Check {
-	all := []Check{db.ask(ctx, "measure: tickets that are not done", sqlMeasureDrained, func(a engine.Answer, c *Check) { c.Answer = firstValue(a) })}
+	all := []Check{db.ask(ctx, "not_done", "measure: tickets that are not done", sqlMeasureDrained, func(a engine.Answer, c *Check) { c.Answer = firstValue(a) })}
 	for _, i := range invariants {
 		all = append(all, db.askInvariant(ctx, i))
 	}
@@ -145,27 +145,27 @@ func CheckTickets(ctx context.Context, db *DB) []Check {
 	}
 	waiting, adviceOnWaiting := db.judgeWaiting(ctx)
 	return []Check{
-		db.ask(ctx, "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing') AND accepted_at IS NULL
+		db.ask(ctx, "waiting", "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing') AND accepted_at IS NULL
 AND NOT (due_at = not_before AND due_at > /*SQLite*/ unixepoch() * 1000 /*PostgreSQL now_ms()*/)`,
 			some(waiting, adviceOnWaiting)),
-		db.ask(ctx, "tickets pending at their target", outbox.SQLAtTarget,
+		db.ask(ctx, "at_target", "tickets pending at their target", outbox.SQLAtTarget,
 			some(LevelOK, "accepted there and not finished: a lookup settles them, or `comanda tickets resolve`")),
-		db.ask(ctx, "tickets dead", `SELECT count(*) FROM outbox WHERE status = 'dead'`,
+		db.ask(ctx, "dead", "tickets dead", `SELECT count(*) FROM outbox WHERE status = 'dead'`,
 			some(LevelWarning, "they need attention: `comanda tickets list --status dead`")),
-		db.ask(ctx, "tickets in review", `SELECT count(*) FROM outbox WHERE status = 'review'`,
+		db.ask(ctx, "in_review", "tickets in review", `SELECT count(*) FROM outbox WHERE status = 'review'`,
 			some(LevelWarning, "they need attention: `comanda tickets list --status review`")),
-		db.ask(ctx, "bodies refused", shop.SQLRefusedCount,
+		db.ask(ctx, "refused_bodies", "bodies refused", shop.SQLRefusedCount,
 			some(LevelWarning, "their orders have not arrived since: see the console's page Needs attention, or `comanda sql 'SELECT received_at, order_id, problem, detail, body FROM refused_bodies'`")),
-		db.ask(ctx, "events that differ from their order's decision", shop.SQLDifferingCount,
+		db.ask(ctx, "differing_events", "events that differ from their order's decision", shop.SQLDifferingCount,
 			some(LevelWarning, "they need attention, and are settled in the console: `comanda sql \"SELECT event_id, order_id, differs FROM events WHERE "+shop.IsDiffering+"\"`")),
-		db.ask(ctx, "effects that happened though their ticket had ended otherwise", `SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')`,
+		db.ask(ctx, "happened_anyway", "effects that happened though their ticket had ended otherwise", `SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')`,
 			some(LevelWarning, "they need attention (a dead one: `comanda tickets resolve ID --happened`): `comanda sql \"SELECT id, idempotency_key FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')\"`")),
-		db.ask(ctx, "sends with an unknown outcome", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+outbox.IsUnknown+` AND outbox.status <> 'done' AND accepted_at IS NULL
+		db.ask(ctx, "unknown_sends", "sends with an unknown outcome", `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE `+outbox.IsUnknown+` AND outbox.status <> 'done' AND accepted_at IS NULL
 AND NOT (outcome IS NULL AND outbox.status = 'processing') AND outbox.status <> 'discarded'`,
 			some(LevelWarning, "the relay clears them up, or leaves them in review")),
-		db.ask(ctx, "targets out of reach or paused", `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR paused IS NOT NULL`,
+		db.ask(ctx, "targets_stopped", "targets out of reach or paused", `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR paused IS NOT NULL`,
 			some(LevelWarning, "their tickets wait: `comanda targets list` says since when and why")),
-		db.ask(ctx, "relays paused", `SELECT paused FROM relay_state WHERE id = 1`,
+		db.ask(ctx, "relays_paused", "relays paused", `SELECT paused FROM relay_state WHERE id = 1`,
 			some(LevelWarning, "no relay carries anything out before an operator resumes them")),
 	}
 }
@@ -218,15 +218,15 @@ func checkLeases(ctx context.Context, db *DB) []Check {
 	})
 	switch {
 	case err != nil:
-		return append(all, Check{Name: "leases", SQL: outbox.SQLLeases, Level: LevelWrong, Answer: "can't be read: " + err.Error()})
+		return append(all, Check{Code: "leases", Name: "leases", SQL: outbox.SQLLeases, Level: LevelWrong, Answer: "can't be read: " + err.Error()})
 	case len(all) == 0:
-		return []Check{{Name: "leases", SQL: outbox.SQLLeases, Level: LevelOK, Answer: "no ticket is claimed"}}
+		return []Check{{Code: "leases", Name: "leases", SQL: outbox.SQLLeases, Level: LevelOK, Answer: "no ticket is claimed"}}
 	}
 	return all
 }
 
 func (db *DB) checkLease(l outbox.Lease, pid int) Check {
-	c := Check{Name: "lease " + l.Token, SQL: outbox.SQLLeases, Level: LevelOK}
+	c := Check{Code: "lease", Of: l.Token, Name: "lease " + l.Token, SQL: outbox.SQLLeases, Level: LevelOK}
 	alive, err := outbox.HasLock(db.outboxDB, l.Holder)
 	switch {
 	case err != nil && db.OnServer():
@@ -250,7 +250,7 @@ const sqlImpossibleTickets = `SELECT id, status, coalesce(` + outbox.BrokenRule 
 
 // CheckImpossible is the doctor's report of impossible tickets, parked or not.
 func CheckImpossible(ctx context.Context, db *DB) []Check {
-	return []Check{db.ask(ctx, "impossible tickets", sqlImpossibleTickets, func(a engine.Answer, c *Check) {
+	return []Check{db.ask(ctx, "impossible", "impossible tickets", sqlImpossibleTickets, func(a engine.Answer, c *Check) {
 		noRow("the disk or another client changed these rows. A running comanda sends them to review and goes on: see `comanda tickets show ID`")(a, c)
 		c.SQL = ""
 		if c.Level == LevelWrong { // the query is too long to be shown

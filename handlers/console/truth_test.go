@@ -1,0 +1,69 @@
+package console
+
+import (
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"comanda/store"
+)
+
+// Most checks appear only on a server or after a fault, so their codes are read from the source.
+func TestEveryCheckHasItsName(t *testing.T) {
+	t.Parallel()
+	files, err := filepath.Glob("../../store/internal/doctor/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var source string
+	for _, file := range append(files, "../../store/doctor.go") {
+		if !strings.HasSuffix(file, "_test.go") {
+			source += readFile(t, file)
+		}
+	}
+	if strings.Contains(source, "Check{Name:") || strings.Contains(source, "Check{{Name:") {
+		t.Error("a check has no code")
+	}
+	codes := slices.Concat(checksOfAShop, checksThatAdviseAShop)
+	for _, pattern := range []string{`Code: "(\w+)"`, `(?:ask|checkHolders)\(ctx, "(\w+)"`, `bookCheck\("(\w+)"`, `{"(\w+)", "[^"]+", (?:sql|SQL)`} {
+		for _, m := range matches(t, pattern, source) {
+			codes = append(codes, m[0])
+		}
+	}
+	for _, lang := range languages {
+		words := readWords(t, lang)
+		for _, code := range codes {
+			if words["check."+code] == "" {
+				t.Errorf("%s has no name for the check %s", lang, code)
+			}
+		}
+	}
+}
+
+func TestTruthNamesChecksInSpanish(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.decide("ORD-1")
+	s.lang = "es"
+	s.do("POST", "/truth", url.Values{})
+	s.console.under.Wait()
+	s.get("/truth").wants(200, "invariante: ningún efecto ocurre dos veces", "un pedido se reembolsa o se entrega", "tareas fallidas").
+		lacks("invariant: ", "tickets dead", "no value")
+}
+
+func TestOutboxSeesTheFindingsOfAShopsChecks(t *testing.T) {
+	t.Parallel()
+	quiet := store.Check{Code: "balances", Level: store.LevelOK}
+	found := store.Check{Code: "both_ways", Level: store.LevelWrong, Detail: "mend it"}
+	own := store.Check{Code: "effect_twice", Level: store.LevelOK}
+	all := answers{Asked: []store.Asked{{Check: quiet}, {Check: found}}, Doctor: []store.Check{quiet, found, own}}
+	shown := all.withoutShop()
+	if !slices.Equal(shown.Asked, []store.Asked{{Check: found}}) || !slices.Equal(shown.Doctor, []store.Check{found, own}) {
+		t.Errorf("an outbox sees %+v", shown)
+	}
+	if all.Doctor[0] != quiet || all.Asked[0].Check != quiet {
+		t.Errorf("the kept answers have changed: %+v", all)
+	}
+}
