@@ -12,6 +12,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/uses"
 	"comanda/handlers/internal/whole"
+	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -290,7 +291,8 @@ func TestLastClosingIsToldUntilTheNext(t *testing.T) {
 func TestCutListsAreNotRanked(t *testing.T) {
 	t.Parallel()
 	for beyond, want := range []int{cardRows, 0} {
-		debts, low := owingMost(make([]store.Balance, mostBalances+beyond)), runOutFirst(make([]till.Article, mostLow+beyond))
+		debts := owingMost(make([]store.Balance, mostBalances+beyond))
+		low := runOutFirst(slices.Repeat([]till.Article{{Stock: new(money.Amount)}}, mostLow+beyond))
 		if len(debts) != want || len(low) != want {
 			t.Errorf("%d beyond the caps, %d debts and %d articles are ranked, want %d", beyond, len(debts), len(low), want)
 		}
