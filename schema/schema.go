@@ -13,7 +13,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strconv"
+	"sync"
 )
 
 // ApplicationID marks a SQLite file as ours (PRAGMA application_id). It spells "CMND".
@@ -36,6 +38,13 @@ var files embed.FS
 
 // Steps returns all steps in the order in which they are applied.
 func Steps() ([]Step, error) {
+	steps, err := readStepsOnce()
+	return slices.Clone(steps), err
+}
+
+var readStepsOnce = sync.OnceValues(readSteps)
+
+func readSteps() ([]Step, error) {
 	names, err := fs.Glob(files, "steps/*.sql") // sorted
 	if err != nil {
 		return nil, fmt.Errorf("list schema steps: %w", err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 
 	"comanda/schema"
 	"comanda/store/internal/engine"
@@ -14,7 +15,7 @@ const sqlSchema = `SELECT name, sql FROM sqlite_schema WHERE sql IS NOT NULL`
 // checkSchema compares the file's tables, indexes, views and triggers with those of the embedded steps. Additional objects
 // are allowed; missing or changed ones are wrong.
 func checkSchema(ctx context.Context, db *DB) []Check {
-	want, err := schemaOfSteps(ctx)
+	want, err := schemaOfSteps()
 	if err != nil {
 		return []Check{{Code: "schema", Name: "schema", SQL: sqlSchema, Level: LevelWrong, Answer: err.Error()}}
 	}
@@ -36,10 +37,11 @@ func checkSchema(ctx context.Context, db *DB) []Check {
 	})}
 }
 
-func schemaOfSteps(ctx context.Context) ([]engine.Object, error) {
+// schemaOfSteps is worked out once, since applying the steps takes longer than all other checks of a small file.
+var schemaOfSteps = sync.OnceValues(func() ([]engine.Object, error) {
 	steps, err := schema.Steps()
 	if err != nil {
 		return nil, err
 	}
-	return engine.SchemaOf(ctx, steps)
-}
+	return engine.SchemaOf(context.Background(), steps)
+})

@@ -67,13 +67,13 @@ const (
 	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), ` + isAsked + `,
 	EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda')` + openRows + `status = $2 AND effect_type = $3` + outbox.AndAside + ` ORDER BY id DESC LIMIT $1`
 
-	selectWaiting = `SELECT ` + openColumns + `'', '', '', FALSE, FALSE, FALSE, FALSE`
+	waitingColumns = openColumns + `'', '', '', FALSE, FALSE, FALSE, FALSE`
 	// By outbox_pending, in which the scheduled tickets lie between these two ranges and are not read.
-	sqlQueuedTickets   = selectWaiting + openRows + `status = 'pending' AND effect_type = $2 AND due_at <= $3 LIMIT $1`
-	sqlHeldBackTickets = selectWaiting + openRows + `status = 'pending' AND effect_type = $2 AND ` + outbox.HeldBack + ` LIMIT $1`
-	sqlBackoffTickets  = selectWaiting + ` FROM outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ ` + withOrder + `effect_type = $2 AND ` + outbox.InBackoffAfter + `$3 LIMIT $1`
+	sqlQueuedTickets   = `SELECT ` + waitingColumns + openRows + `status = 'pending' AND effect_type = $2 AND due_at <= $3 LIMIT $1`
+	sqlHeldBackTickets = `SELECT ` + waitingColumns + openRows + `status = 'pending' AND effect_type = $2 AND ` + outbox.HeldBack + ` LIMIT $1`
+	sqlBackoffTickets  = `SELECT ` + waitingColumns + ` FROM outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ ` + withOrder + `effect_type = $2 AND ` + outbox.InBackoffAfter + `$3 LIMIT $1`
 	// By outbox_processing.
-	sqlCarriedTickets = selectWaiting + openRows + `status = 'processing' LIMIT $1`
+	sqlCarriedTickets = `SELECT ` + waitingColumns + openRows + `status = 'processing' LIMIT $1`
 )
 
 // StuckTickets lists the tickets that are dead or in review: of each type and state the newest MostOpen, newest first.
