@@ -58,9 +58,15 @@ func pageNames() (names []string) {
 	return names
 }
 
-// readLanguages loads the catalogues. It runs at the first request, since it would add a tenth to the server's start.
-func readLanguages(zone *time.Location, static map[string]asset) map[string]*language {
-	all := map[string]*language{}
+// catalogues are the words of one language.
+type catalogues struct {
+	local, timeline *translate.Catalogue
+	graph           func(string) string
+}
+
+// cataloguesByCode are read once, since a console is built anew whenever the settings change.
+var cataloguesByCode = sync.OnceValue(func() map[string]catalogues {
+	all := map[string]catalogues{}
 	for _, code := range languages {
 		local, err := translate.Load(embedded, code)
 		if err != nil {
@@ -74,8 +80,18 @@ func readLanguages(zone *time.Location, static map[string]asset) map[string]*lan
 		if err != nil {
 			panic(err)
 		}
+		all[code] = catalogues{local, timeline, labels}
+	}
+	return all
+})
+
+// readLanguages sets up each language for each region. It runs at the first request, since it would add a tenth to the
+// server's start.
+func readLanguages(zone *time.Location, static map[string]asset) map[string]*language {
+	all := map[string]*language{}
+	for code, words := range cataloguesByCode() {
 		for _, r := range regionsOf(code) {
-			l := &language{code: code, region: r, zone: zone, local: local, timeline: timeline, graph: labels, pages: map[string]func() *template.Template{}}
+			l := &language{code: code, region: r, zone: zone, local: words.local, timeline: words.timeline, graph: words.graph, pages: map[string]func() *template.Template{}}
 			l.numbers = message.NewPrinter(textlanguage.MustParse(r.Tag))
 			l.money = currency.NewFormatter(currency.NewLocale(r.Tag))
 			l.money.CurrencyDisplay = currency.DisplayCode

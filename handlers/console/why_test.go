@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // productSource is the Go of the product, without its tests.
@@ -110,6 +111,7 @@ var joinedWords = []string{"action.wrote on this disk", "action.chose on this di
 
 // So has each action of the operator log, and each sentence of a detail.
 func TestEveryActHasItsTexts(t *testing.T) {
+	testrun.Slow(t, "searches the whole tree")
 	t.Parallel()
 	source := productSource(t)
 	ids := slices.Clone(joinedWords)
