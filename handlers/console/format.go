@@ -120,7 +120,8 @@ func (l *language) amount(number, code string) string {
 	if err != nil {
 		return number + " " + code
 	}
-	return l.money.Format(a)
+	// A true minus sign, as quantities and percentages have. A hyphen is easily missed, and lets the line break after it.
+	return strings.Replace(l.money.Format(a), "-", "−", 1)
 }
 
 const isoMillis = "2006-01-02T15:04:05.000Z07:00"
