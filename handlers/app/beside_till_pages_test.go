@@ -22,7 +22,7 @@ func TestPagesOfSales(t *testing.T) {
 			s.page("/orders/sale-@-"+string(n)).has("200 OK", "/till/paper/@-"+string(n)).
 				lacks(trial[:6]...).lacks("/refund?", "/money?", "twin", "deposit", "owed to", "walk-in%29")
 		}
-		s.page("/orders/sale-@-1").has("Partly returned: MXN 20.00", "2 × Café molido MXN 40.00 A at MXN 20.00 given back: 1", "0.5 × Queso Oaxaca MXN 22.90",
+		s.page("/orders/sale-@-1").has("Partly returned: MXN 20.00", "2 × Café molido MXN 40.00 at MXN 20.00 given back: 1 code A", "0.5 × Queso Oaxaca MXN 22.90",
 			"Cash MXN 63.00", "back into stock", "/till/return?sale=@-1", "/till/paper/@-R1", "Sale @-1 of MXN 62.90 at till 1")
 		s.page("/orders/sale-@-2").has("<h1>Sale @-2</h1>", "Sold at the till", "Card MXN 20.00").lacks("customer (walk-in)", "Order sale-")
 		s.page("/orders?source=(till)").has("<h1>Sales</h1>", "8 sales", "Sale @-2", ">sold<", ">returned<", ">partly returned<").lacks(">delivered<")

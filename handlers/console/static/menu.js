@@ -1,5 +1,19 @@
-// Keeps the header on one line: entries for which the screen has no room move under More, the last one first.
+// Keeps the header and a page's tabs on one line each.
 "use strict";
+
+// Tabs slide sideways, so the current one is brought to the middle, also after live.js has renewed the page.
+(() => {
+  function showCurrentTabs() {
+    for (const tab of document.querySelectorAll(".tabs [aria-current]")) {
+      const line = tab.closest("ul");
+      line.scrollLeft = tab.offsetLeft - (line.clientWidth - tab.offsetWidth) / 2;
+    }
+  }
+  showCurrentTabs();
+  addEventListener("htmx:afterSwap", showCurrentTabs);
+})();
+
+// Entries of the header for which the screen has no room move under More, the last one first.
 (() => {
   const more = document.getElementById("more");
   if (!more) return; // the login page, or a cashier's
