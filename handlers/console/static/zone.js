@@ -5,4 +5,5 @@
   const chosen = choice.value || Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
   const names = [...new Set([chosen, ...Intl.supportedValuesOf?.("timeZone") ?? []])].sort();
   choice.replaceChildren(...names.map((name) => new Option(name.replaceAll("_", " "), name, false, name === chosen)));
+  choice.lang = "en"; // the names are the same in every language
 }
