@@ -156,6 +156,16 @@ func (s *Server) isVerbatim(effectType string) bool {
 	return s.opt.Verbatim != nil && s.opt.Verbatim(effectType)
 }
 
+// typesToOffer lists the own effects, or the built-in ones if there are no others.
+func (s *Server) typesToOffer() []string {
+	all := slices.Sorted(maps.Keys(s.opt.LedgerTypes))
+	own := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !store.IsOwnEffect(name) })
+	if len(own) == 0 {
+		return all
+	}
+	return own
+}
+
 // checkTicket refuses a ticket that could only go to review.
 func (s *Server) checkTicket(t store.NewTicket) error {
 	if t.EffectType == store.TicketPartRefund {
@@ -166,7 +176,7 @@ func (s *Server) checkTicket(t store.NewTicket) error {
 	}
 	if _, known := s.opt.LedgerTypes[t.EffectType]; !known {
 		return badRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
-			t.EffectType, strings.Join(slices.Sorted(maps.Keys(s.opt.LedgerTypes)), ", ")))
+			t.EffectType, strings.Join(s.typesToOffer(), ", ")))
 	}
 	if err := ticketform.Check(t, ticketform.Effect{LedgerType: s.opt.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.opt.CheckPayload}); err != nil {
 		return badRequest(err.Error())

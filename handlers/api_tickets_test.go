@@ -34,7 +34,7 @@ func TestPostTicket(t *testing.T) {
 		{"5.10", "5.1000000000000000001", 409, "other content"},
 		{`"O"`, `"P"`, 409, "other content"},
 		{`"receipt"`, `"inventory_sync"`, 409, "other content"},
-		{`"receipt"`, `"reciept"`, 400, "take one of"},
+		{`"receipt"`, `"reciept"`, 400, "take one of receipt, or"},
 		{`"receipt"`, `"issue_refund"`, 400, "refunded once"},
 		{"receipt:O", "refund:O", 400, "another effect's"},
 		{"receipt:O", `\ud800`, 400, "valid Unicode"},

@@ -18,7 +18,7 @@ func (s *Server) onlyRestore(next echo.HandlerFunc) echo.HandlerFunc {
 		case r.URL.Path == "/login", r.URL.Path == "/logout", r.URL.Path == "/code", strings.HasPrefix(r.URL.Path+"/", "/restore/"):
 		case s.opt.BacksUpHeld && strings.HasPrefix(r.URL.Path, "/backups/"):
 		default:
-			return notNow(reasonRestore, 60, "the shop waits for its owner to finish a restore; nothing was kept", nil)
+			return notNow(reasonRestore, 60, "comanda waits for a person to finish a restore; nothing was kept", nil)
 		}
 		return next(c)
 	}

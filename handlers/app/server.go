@@ -112,7 +112,7 @@ func (a *Appliance) logDoors(ctx context.Context) {
 	s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes(), gate.SignedOnly())
 	switch {
 	case err == nil:
-		a.log.Info("to set up the shop, open this box's address in a browser and type the code", "code", code)
+		a.log.Info("to set up comanda, open this box's address in a browser and type the code", "code", code)
 	case !errors.Is(err, access.ErrNoCode) && !errors.Is(err, access.ErrCodeUsed):
 		a.log.Warn("other machines stay out until `comanda passwd` has made a user", "cause", err)
 	}

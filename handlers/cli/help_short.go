@@ -53,7 +53,7 @@ func writeOverview(b *strings.Builder, root *kong.Node) {
 		summaries[commandName(leaf)] = firstSentence(leaf.Help)
 	}
 	b.WriteString("Usage: comanda [COMMAND] [flags]\n")
-	b.WriteString("comanda takes a shop's orders, and makes each refund and stock change once.\n")
+	b.WriteString("comanda is an outbox: it makes each refund, stock change or other effect once.\n")
 	for _, g := range usualCommands {
 		b.WriteString("\n" + g.group + ":\n")
 		for _, name := range g.names {
