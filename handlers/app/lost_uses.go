@@ -9,8 +9,9 @@ import (
 	"comanda/store"
 )
 
-// usesOfLostFile tells from the real settings what a lost file was used for; held are those of its stand-in. A shop's
-// pages warn of double refunds, so the box is an outbox only if its settings have an own effect and no sign of a shop.
+// usesOfLostFile tells from the real settings what a lost file was used for; held are those of its stand-in. The box
+// is taken for an outbox if its settings have an own effect and no sign of a shop. A till may look so too, so no warning
+// may depend on this guess.
 // A Go function is no sign of either, since a shop may be built with one.
 func usesOfLostFile(c, held settings.ServeConfig) uses.Set {
 	var own []string

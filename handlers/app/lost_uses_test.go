@@ -32,7 +32,7 @@ func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
 					o.ask("PUT", here+"/api/articles/A", `{"name":"Café","price":"20.00","currency":"MXN"}`)
 				}
 				o.lose("shop.db", true)
-				o.get("/").has(c.says).lacks(c.not)
+				o.get("/").has(c.says, "refunded a second time", "the record of their debts").lacks(c.not)
 			})
 		})
 	}

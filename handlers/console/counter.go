@@ -130,8 +130,8 @@ func (s *counterSheet) finishParts(v *visit) {
 	}
 	showsIdle := s.Orders != nil && (s.Till == nil || s.needsGateway())
 	s.Standing = slices.DeleteFunc(slices.Clone(s.Targets), func(t acts.Target) bool {
-		hasCard := s.Outbox != nil && s.Outbox.shows(t.Name)
-		return hasCard || (!showsIdle && isIdleBuiltIn(t))
+		isLeftToOutbox := s.Outbox != nil && (s.Outbox.shows(t.Name) || s.Outbox.isQuiet(t))
+		return isLeftToOutbox || (!showsIdle && isIdleBuiltIn(t))
 	})
 }
 

@@ -22,6 +22,8 @@ const (
 type outboxPart struct {
 	Effects []effectCard
 	More    int // effects without a card
+
+	types []string // of all effects
 }
 
 // effectCard is how an own effect stands.
@@ -29,6 +31,7 @@ type effectCard struct {
 	Type         string
 	Service      *acts.Target // nil if the settings have no such effect
 	Waiting      int64
+	Retrying     int64 // of Waiting
 	MoreWait     bool  // than were counted
 	Oldest       int64 // how long a ticket has waited for its turn, in milliseconds
 	Done, Failed int64 // that the outbox still has
@@ -47,11 +50,15 @@ type endsChart struct {
 type endsColumn struct{ X, DoneY, DoneHeight, FailedY, FailedHeight int64 }
 
 func (p *outboxPart) read(tx *store.Tx, types []string) error {
-	shown := types[:min(len(types), mostEffects)]
+	p.types = types
+	shown, err := typesWithCards(tx, types)
+	if err != nil {
+		return err
+	}
 	p.More = len(types) - len(shown)
 	most := endsOfAll / max(2, len(shown))
 	var finished []store.Depth
-	err := tx.Together(store.Into(&finished, tx.Finished), func() (err error) {
+	err = tx.Together(store.Into(&finished, tx.Finished), func() (err error) {
 		p.Effects, err = store.Map(tx, shown, func(effectType string) (effectCard, error) {
 			ends, isCut, err := tx.EndsSince(effectType, tx.Now()-endsSpan.Milliseconds(), most)
 			return effectCard{Type: effectType, Chart: newEndsChart(ends, isCut, tx.Now())}, err
@@ -71,6 +78,32 @@ func (p *outboxPart) read(tx *store.Tx, types []string) error {
 	return err
 }
 
+// typesWithCards chooses among too many effects: first those that fail, then those with tickets that wait.
+func typesWithCards(tx *store.Tx, types []string) ([]string, error) {
+	if len(types) <= mostEffects {
+		return types, nil
+	}
+	var stuck, waiting []store.OpenTicket
+	err := tx.Together(store.Into(&stuck, tx.StuckTickets), store.Into(&waiting, tx.WaitingTickets))
+	if err != nil {
+		return nil, err
+	}
+	const waits, fails = 1, 2
+	urgency := map[string]int{}
+	for _, t := range waiting {
+		urgency[t.EffectType] = max(urgency[t.EffectType], waits)
+		if t.Retrying {
+			urgency[t.EffectType] = fails
+		}
+	}
+	for _, t := range stuck {
+		urgency[t.EffectType] = fails
+	}
+	sorted := slices.Clone(types)
+	slices.SortStableFunc(sorted, func(a, b string) int { return cmp.Compare(urgency[b], urgency[a]) })
+	return sorted[:mostEffects], nil
+}
+
 func (p *outboxPart) cardOf(effectType string) *effectCard {
 	i := slices.IndexFunc(p.Effects, func(e effectCard) bool { return e.Type == effectType })
 	if i < 0 {
@@ -87,6 +120,9 @@ func (p *outboxPart) add(s *counterSheet, ledgerTypes map[string]string) {
 			continue
 		}
 		card.Waiting++
+		if t.Retrying && !s.Paused {
+			card.Retrying++
+		}
 		card.MoreWait = card.MoreWait || t.Partial
 		card.Oldest = max(card.Oldest, t.Waited(s.Now))
 	}
@@ -95,6 +131,9 @@ func (p *outboxPart) add(s *counterSheet, ledgerTypes map[string]string) {
 		found := slices.IndexFunc(s.Targets, func(t acts.Target) bool { return t.Name == name })
 		if found >= 0 {
 			p.Effects[i].Service = &s.Targets[found]
+			if s.Targets[found].State != store.TargetUp { // its state says why they wait
+				p.Effects[i].Retrying = 0
+			}
 		}
 	}
 }
@@ -102,6 +141,11 @@ func (p *outboxPart) add(s *counterSheet, ledgerTypes map[string]string) {
 // shows reports whether a target has a card.
 func (p *outboxPart) shows(target string) bool {
 	return slices.ContainsFunc(p.Effects, func(e effectCard) bool { return e.Service != nil && e.Service.Name == target })
+}
+
+// isQuiet reports whether a target is one of the outbox's effects, and has nothing to report.
+func (p *outboxPart) isQuiet(t acts.Target) bool {
+	return slices.Contains(p.types, t.Name) && t.State == store.TargetUp && t.Rate == ""
 }
 
 // newEndsChart begins at the first end. It spans at least an hour, unless ends of that hour were not read.

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -40,6 +41,9 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 	calm := len(all) == 0
 	all = slices.Concat(all, l.troubleSentences(faults), v.targetSentences(s, troubles), v.sourceSentences(troubles), v.unreadSentences(s, troubles),
 		l.paidRefundSentences(s.PaidRefunds), l.belowZeroSentences(s.BelowZero))
+	if stop.Text == "" {
+		all = append(all, v.retryingSentences(s)...)
+	}
 	later := append(v.laterSentences(s, warnings), v.riskSentences(troubles)...)
 	if len(all) == 0 {
 		worst := slices.IndexFunc(later, func(one sentence) bool { return one.Level != "good" })
@@ -60,6 +64,40 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 		all = append(all, sentence{"good", l.say("say.under_way", "Text", waiting), "", link})
 	}
 	return append(all, later...)
+}
+
+// retryingSentences reports the tickets that fail again and again at a target that is up. A target that is not has its own sentence.
+func (v *visit) retryingSentences(s *counterSheet) (all []sentence) {
+	isStopped := map[string]bool{}
+	for _, t := range s.Targets {
+		if t.State != store.TargetUp {
+			isStopped[store.Family(t.Name)] = true
+		}
+	}
+	var refunds, others []store.OpenTicket
+	for _, t := range s.Waiting {
+		target := cmp.Or(v.console.opt.LedgerTypes[t.EffectType], t.EffectType)
+		switch {
+		case !t.Retrying, isStopped[target]:
+		case t.EffectType == store.TicketIssueRefund, t.EffectType == store.TicketPartRefund:
+			refunds = append(refunds, t)
+		default:
+			others = append(others, t)
+		}
+	}
+	tell := func(word string, tickets []store.OpenTicket, link string) {
+		if len(tickets) == 0 {
+			return
+		}
+		text := v.lang.say(word, "N", len(tickets))
+		if slices.ContainsFunc(tickets, func(t store.OpenTicket) bool { return t.Partial }) {
+			text = capitalized(v.lang.say("say.at_least", "Text", text))
+		}
+		all = append(all, sentence{"warn", text, "", link})
+	}
+	tell("say.retrying_refunds", refunds, "/orders?state=waits_gateway")
+	tell("say.retrying", others, "/rail?status=pending")
+	return all
 }
 
 // laterSentences are the lines that keep no customer waiting. The first warning among them leads the page if nothing else does.

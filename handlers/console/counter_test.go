@@ -154,8 +154,8 @@ func TestFirstPageOfAnOutbox(t *testing.T) {
 	s.addOwn("user-70")
 	s.addOwn("<b>user</b>")
 	s.get("/").hasMenu("/ /rail /attention").
-		wants(200, "user.created", "Waiting2", "Done0", "Failed1", "1 failed", `<rect class="failed"`, `action="/search"`).
-		lacks("Send the first order", "refunds and deliveries", "SIMULATED")
+		wants(200, "user.created", "Pending2", "Done0", "Failed1", "1 failed", `<rect class="failed"`, `action="/search"`).
+		lacks("Send the first order", "refunds and deliveries", "SIMULATED", `class="find"`, `id="hour"`)
 	s.get("/attention").wants(200, "does not know what the ticket names", "no such user").lacks("payment or article")
 
 	s.get("/search?q=user.created:user-7").follow().wants(200, "Ticket 1")

@@ -98,7 +98,7 @@ func (l *language) momentValue(name, value string) string {
 	if words := l.timeline.Say(id, nil); words != id {
 		return words
 	}
-	return value
+	return visible(value)
 }
 
 // said returns the message if the catalogue has it, and otherwise the program's English text.

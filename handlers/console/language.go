@@ -149,18 +149,18 @@ func (l *language) sayFrom(words *translate.Catalogue, id string, pairs ...any) 
 	return words.Say(id, count, pairs...)
 }
 
-// sayOr says a message if there is one, and the given text if not.
+// sayOr says a message if there is one, and the given text if not. That is often stored text, so it is made visible.
 func (l *language) sayOr(id, text string, pairs ...any) string {
 	if said := l.say(id, pairs...); said != id {
 		return said
 	}
-	return text
+	return visible(text)
 }
 
 // target returns a target's translated name: "reembolso (stripe)" for refund.stripe. An effect of the settings keeps its own.
 func (l *language) target(name string) string {
 	if family, gateway, several := strings.Cut(name, "."); several && store.Family(name) != name {
-		return l.target(family) + " (" + gateway + ")"
+		return l.target(family) + " (" + visible(gateway) + ")"
 	}
 	return l.sayOr("ledger."+name, name)
 }

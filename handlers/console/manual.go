@@ -85,10 +85,25 @@ var helpSections = map[string]string{
 	"choose":        "attention#orders-that-wait-for-a-person",
 }
 
+// outboxHelpSections take the place of those of helpSections in an outbox without a shop.
+var outboxHelpSections = map[string]string{
+	"counter":   "effects",
+	"rail":      "effects#find-retry-and-give-up-tickets",
+	"found":     "effects#find-retry-and-give-up-tickets",
+	"attention": "effects#find-retry-and-give-up-tickets",
+	"settle":    "effects#find-retry-and-give-up-tickets",
+	"order":     "effects#find-retry-and-give-up-tickets",
+	"ticket":    "effects#what-your-service-answers",
+	"relay":     "effects#what-your-service-answers",
+}
+
 // Help returns the address of the view's section of the manual, or "".
 func (s sheet) Help() string {
 	if s.You.IsCashier() {
 		return manual.Address(tillManual, s.Lang)
+	}
+	if section, has := outboxHelpSections[s.Page]; has && s.Uses.NoShop() {
+		return manual.Address(section, s.Lang)
 	}
 	if section, has := helpSections[s.Page]; has {
 		return manual.Address(section, s.Lang)

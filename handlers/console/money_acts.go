@@ -280,6 +280,6 @@ func (v *visit) refuseMoneyAct(s *moneySheet, err error) error {
 	if r.Code == "amount" && s.Do == book.ActCancel {
 		word = "money.wrong.cancel_amount"
 	}
-	s.Wrong = v.lang.sayOr(word, v.lang.sayOr("refund.wrong."+r.Code, r.Why, pairs...), pairs...)
+	s.Wrong = cmp.Or(v.lang.sayOr(word, "", pairs...), v.lang.sayOr("refund.wrong."+r.Code, r.Why, pairs...))
 	return v.show(http.StatusUnprocessableEntity, "money", sheet{Title: s.Title, Body: s, Path: s.ChangePath()})
 }

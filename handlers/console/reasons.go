@@ -26,9 +26,9 @@ func (l *language) party(name string) string {
 		return l.say("party.shop")
 	}
 	kind := partyOf(name)
-	text := l.say("party."+kind, "Name", name)
+	text := l.say("party."+kind, "Name", visible(name))
 	if _, gateway, several := strings.Cut(name, "."); several && kind == "gateway" {
-		text += " (" + gateway + ")"
+		text += " (" + visible(gateway) + ")"
 	}
 	return text
 }

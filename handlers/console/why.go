@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"html/template"
 	"strings"
 
@@ -93,7 +94,7 @@ func (l *language) argument(name, value, currency string) template.HTML {
 	case "amount", "of":
 		return escaped(strings.TrimSpace(l.amount(value, currency)))
 	case "state", "status", "role":
-		return escaped(l.sayOr(name+"."+value, value))
+		return escaped(cmp.Or(l.sayOr(name+"."+value, ""), value))
 	}
 	return escaped(value)
 }

@@ -22,6 +22,7 @@ type OpenTicket struct {
 	Happened   bool // its effect is in the ledger; likewise
 	TakenBack  bool // it is a line of an order that is taken back
 	Partial    bool // its type and state have more tickets than were read
+	Retrying   bool // it waits, and has been tried in vain more than once
 
 	// These are only read for dead tickets and those in review.
 	Asked   bool // its order has an open question
@@ -54,9 +55,14 @@ func (t OpenTicket) Why() outbox.Why { return outbox.Why{Detail: t.Detail, Cause
 // MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.
 const MostOpen = 1000
 
+// isRetrying counts claims and not failures, since a try is not charged while the fault may be the target's. A claim that
+// is still held has not failed yet.
+const isRetrying = `(status IN ('pending', 'processing') AND accepted_at IS NULL AND (outbox.failures > 0 OR outbox.failed_seq > 0)
+	AND outbox.attempts > CASE WHEN status = 'processing' THEN 2 ELSE 1 END)`
+
 const (
 	dueSince    = `CASE WHEN status = 'pending' AND accepted_at IS NULL AND ` + outbox.NotHeldBack + ` THEN max(created_at, not_before) ELSE 0 END`
-	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), ` + outbox.LightPayload + `, created_at, ` + dueSince + `, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
+	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), ` + outbox.LightPayload + `, created_at, ` + dueSince + `, ` + isRetrying + `, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
 	withOrder   = `LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
 	openRows    = ` FROM outbox ` + withOrder
 	isAsked     = `EXISTS (SELECT 1 FROM questions WHERE order_id = aggregate_id)`
@@ -165,7 +171,7 @@ func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 	some, err := engine.Collect(tx.sql, text, append([]any{MostOpen + 1}, args...), func(scan func(...any) error, t *OpenTicket) error {
 		var compensating int64
 		var address string
-		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &t.dueSince, &compensating, &t.decided, &address, &t.Detail, (*string)(&t.cause.Code), (*string)(&t.cause.Args), &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
+		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &t.dueSince, &t.Retrying, &compensating, &t.decided, &address, &t.Detail, (*string)(&t.cause.Code), (*string)(&t.cause.Args), &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
 		t.Detail = outbox.Shortened(outbox.Veil(t.EffectType, address, t.Detail))
 		t.cause.Args = outbox.ShortenedArgs(outbox.VeilArgs(t.EffectType, address, t.cause.Args))
 		t.EffectType = outbox.Shortened(t.EffectType)

@@ -1,0 +1,81 @@
+package console
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"testing"
+
+	"comanda/handlers/manual"
+	"comanda/store"
+)
+
+// miss has a try of the only ticket fail.
+func (s *shop) miss(id int64) {
+	s.Helper()
+	s.claim(id, func(tx *store.Tx, token string) (bool, error) {
+		return tx.Requeue(token, id, store.Requeue{Failures: 1, Detail: "500"})
+	})
+}
+
+func (s *shop) addOfType(effectType string) {
+	s.Helper()
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(store.NewTicket{OrderID: "user-1", EffectType: effectType, Payload: "{}", Key: "key:" + url.QueryEscape(effectType)})
+		return err
+	})
+}
+
+func TestSecondMissLeadsTheFirstPage(t *testing.T) {
+	t.Parallel()
+	for noun, add := range map[string]func(*shop, string) int64{"ticket": (*shop).addOwn, "refund": (*shop).decide} {
+		s := newShop(t)
+		id := add(s, "ORD-1")
+		s.miss(id)
+		s.get("/").lacks("tried again")
+		s.miss(id)
+		s.get("/").wants(200, `id="headline">1 `+noun+" has failed a try and is being tried again").lacks("All is well")
+	}
+}
+
+func TestFailingEffectGetsACardAmongMany(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.bury(s.addOwn("user-7"), "rejected: 422")
+	for i := range mostEffects {
+		s.addOfType(fmt.Sprint("a", i))
+	}
+	s.get("/").wants(200, "<bdi>user.created</bdi>", "Failed1")
+}
+
+func TestStoredEffectTypeIsMadeVisible(t *testing.T) {
+	t.Parallel()
+	const effectType = "mail\u202e\x1b"
+	s := newShop(t)
+	s.addOfType(effectType)
+	s.bury(1, "rejected: 422")
+	for _, path := range []string{"/", "/rail", "/tickets/1", "/attention"} {
+		s.get(path).wants(200).never(effectType + "<")
+	}
+	l := s.console.shown()["en"]
+	if said := l.party(effectType) + l.target(effectType); strings.ContainsAny(said, "\u202e\x1b") {
+		t.Errorf("it is called %q", said)
+	}
+}
+
+func TestHelpOfAnOutbox(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.addOwn("user-7")
+	for _, path := range []string{"/", "/rail", "/attention"} {
+		s.get(path).wants(200, `rel="help" href="/manual/effects`)
+	}
+	for _, s.lang = range languages {
+		for view, section := range outboxHelpSections {
+			path, anchor, within := strings.Cut(manual.Address(section, s.lang), "#")
+			if within && !strings.Contains(s.get(path).body, `id="`+anchor+`"`) {
+				t.Errorf("the view %s links to %s#%s, which has no such heading in %s", view, path, anchor, s.lang)
+			}
+		}
+	}
+}
