@@ -104,11 +104,12 @@ func TestFirstSaleFromTheWelcomePage(t *testing.T) {
 	n := newNewcomer(t, b, must(p.serve(""))(t).url)
 	n.sellsFirstArticle()
 	n.open(t, n.base+"/")
-	n.sees("main", "35.00", "Falta por configurar", "Guarde un respaldo", "Reciba alertas")
+	n.sees("main", "35.00", "Falta por configurar", "respaldo", "Reciba alertas")
+	n.until(t, "a list that does not repeat the warning on backups", `document.querySelectorAll("#left li").length === 1`)
 	n.looksRight(t, ownersPhone, "left")
 	n.touch("#left li:last-child button", "No hace falta")
 	n.sees("#flash", "Ya no está en la lista")
-	n.until(t, "a shorter list", `document.querySelectorAll("#left li").length === 1`)
+	n.until(t, "a shorter list", `document.querySelectorAll("#left li").length === 0`)
 	n.stayedHome(t, n.base)
 }
 
@@ -141,7 +142,7 @@ func TestFirstOrderFromTheWelcomePage(t *testing.T) {
 	var sells atomic.Bool
 	shop := standInShopify(t, &sells)
 	n := newNewcomer(t, b, must(p.serve(""))(t).url)
-	n.begins("Conectar mi tienda", "")
+	n.begins("Conectar mi tienda en línea", "")
 	n.arrives("Conecte su tienda", "shops")
 	n.touch(".ways a", "Shopify")
 	n.sees("h2", "Shopify")

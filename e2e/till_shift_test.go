@@ -67,7 +67,7 @@ func (d *tillDay) gramsForKilos() {
 	d.hasTotal("2,756.00", 2)
 	d.scan("200") // one more is no new doubt
 	d.hasTotal("2,778.90", 2)
-	d.sees("#pieces", "Piezas: 122")
+	d.sees("#pieces", "Artículos: 122")
 	d.emptyCart()
 }
 

@@ -119,6 +119,9 @@ func (s *counterSheet) finishParts(v *visit) {
 	if s.Till != nil {
 		s.Till.lang = v.lang
 	}
+	if s.Till != nil && s.Backup != nil { // the sentence on backups asks for one, so the step would say it twice
+		s.Left = slices.DeleteFunc(s.Left, func(step string) bool { return step == "backups" })
+	}
 	if s.Orders != nil {
 		s.Orders.Owed, s.Orders.Failed = v.lang.owedText(s.Waiting), v.lang.owedText(unasked(s.Stuck))
 	}

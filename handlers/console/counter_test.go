@@ -89,6 +89,21 @@ func TestFirstPageOfACounter(t *testing.T) {
 	}
 }
 
+func TestFirstPageOfACounterExplainsItsFigures(t *testing.T) {
+	t.Parallel()
+	s, _ := newEvening(t)
+	const subtracted = "returns of MXN 17.40 are already subtracted"
+	s.get("/").wants(200, "compared with last", `href="/manual/reports#sales-and-profit"`).lacks("already subtracted")
+	s.update(func(tx *store.Tx) error {
+		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "T", Name: "Jitomate", Unit: till.Kilo, Price: "40", Currency: "MXN"}, "test")
+		return err
+	})
+	sale := s.sell(`{"id":"t","line_items":[{"sku":"A"},{"sku":"T","quantity":"0.75"}],"payments":[{"way":"card"}]}`)
+	books(s, `{"id":"r","sale":"`+sale.String()+`","way":"card","line_items":[{"line":1,"quantity":"1"}]}`, (*store.Tx).BookReturn)
+	s.get("/").wants(200, subtracted, "0.75 kg × Jitomate")
+	s.get("/reports").wants(200, subtracted, "0.75 kg", "compared with the period before")
+}
+
 func TestFirstPageOfAWebShop(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)

@@ -97,6 +97,9 @@ var outboxHelpSections = map[string]string{
 	"relay":     "effects#what-your-service-answers",
 }
 
+// counterManual explains the first page of a counter. The console's own topic is mostly about web orders.
+const counterManual = "reports#sales-and-profit"
+
 // Help returns the address of the view's section of the manual, or "".
 func (s sheet) Help() string {
 	if s.You.IsCashier() {
@@ -104,6 +107,9 @@ func (s sheet) Help() string {
 	}
 	if section, has := outboxHelpSections[s.Page]; has && s.Uses.NoShop() {
 		return manual.Address(section, s.Lang)
+	}
+	if s.Page == "counter" && s.Uses.Counter && !s.Uses.WebShop {
+		return manual.Address(counterManual, s.Lang)
 	}
 	if section, has := helpSections[s.Page]; has {
 		return manual.Address(section, s.Lang)

@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/report"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
+	"comanda/schema/till"
 )
 
 // reportWords write a report's figures in the visitor's language.
@@ -36,6 +37,18 @@ func (w reportWords) Change(now, before money.Amount) string {
 		return "▼\u00a0" + w.Percent(new(change.Neg()))
 	}
 	return "="
+}
+
+// ReturnsOf adds up the returns that some cashiers have taken.
+func (reportWords) ReturnsOf(cashiers []sales.Cashier) (sum money.Amount) {
+	for _, c := range cashiers {
+		for _, t := range c.Exceptions {
+			if t.Kind == till.ReturnTaken {
+				sum = sum.Add(t.Amount)
+			}
+		}
+	}
+	return sum
 }
 
 // Part is a part in per cent of a whole, or nil.

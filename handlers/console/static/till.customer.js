@@ -3,7 +3,7 @@
 
 // chooseCustomer returns a customer of the book, who may be a new one, or null.
 const chooseCustomer = () => choose({
-  title: say("till.customer.title"), label: say("till.customer.find"), none: say("till.customer.none"),
+  title: say("till.customer.title"), label: say("till.customer.find"), none: say("till.customer.none"), noneAtAll: say("till.customer.none_yet"),
   find: (q) => findCustomers({ q }), another: { label: say("till.customer.new"), make: addCustomer },
 });
 const chooseDebtor = () => choose({

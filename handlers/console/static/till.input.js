@@ -176,10 +176,10 @@ function mark(list, by = 0) {
 
 // choose gives the value of one of the things that find returns for a text, or null. another offers to make a new
 // thing of the typed text.
-function choose({ title, label, none, find, another }) {
+function choose({ title, label, none, noneAtAll = none, find, another }) {
   const list = h("div", { class: "picks" }), row = fieldRow({ name: "q", label }), field = row.querySelector("input");
   const look = newest(find, (found) => {
-    fill(list, found.length ? found.map((f) => button([h("b", {}, f.label), h("span", {}, f.detail)], () => end(f.value))) : h("p", {}, none));
+    fill(list, found.length ? found.map((f) => button([h("b", {}, f.label), h("span", {}, f.detail)], () => end(f.value))) : h("p", {}, field.value.trim() ? none : noneAtAll));
     mark(list, 1);
   }, (fault) => fill(list, h("p", { class: "wrong" }, fault.message)));
   let looking = look("");

@@ -6,14 +6,16 @@ import (
 
 	"comanda/handlers/report"
 	"comanda/schema/money"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
 // Article is the sales of an article, under its present code and name.
 type Article struct {
-	SKU        string `json:"sku"`
-	Name       string `json:"name"`
-	Department string `json:"department"`
+	SKU        string    `json:"sku"`
+	Name       string    `json:"name"`
+	Department string    `json:"department"`
+	Unit       till.Unit `json:"-"`
 	Compared
 }
 
@@ -132,7 +134,7 @@ func (c inCurrency) addGoods(r *InCurrency) {
 		if hasMiddle && p[0].Total.Above(worst) && best.Above(p[0].Total) {
 			continue
 		}
-		a := Article{l.SKU, l.Name, l.Department, c.compared(p)}
+		a := Article{l.SKU, l.Name, l.Department, l.Unit, c.compared(p)}
 		a.Quantity, a.Before.Quantity = new(p[0].N.Short()), new(p[1].N.Short())
 		articles = append(articles, a)
 	}

@@ -107,7 +107,7 @@ func (x *reading) bestSellers(tx *store.Tx, n int) (map[string][]Article, error)
 			if !known {
 				continue
 			}
-			a := Article{SKU: label.SKU, Name: label.Name, Department: label.Department}
+			a := Article{SKU: label.SKU, Name: label.Name, Department: label.Department, Unit: label.Unit}
 			a.Figures = c.figures(sold[code][id])
 			a.Quantity = new(sold[code][id].N.Short())
 			all[code] = append(all[code], a)

@@ -132,16 +132,17 @@ func AsOfOrder(tx *Tx, lines []SoldAs, seq int64) ([]Former, error) {
 type ArticleLabel struct {
 	ID, SKU, Name, Department string
 	Currency                  till.Currency
+	Unit                      till.Unit
 	Archived                  bool
 }
 
 // A report reads all articles, and the driver takes longer for each further column than the database for a row. So the
 // fields come as one text. Only the last may have a tab.
-const sqlLabels = `SELECT CAST(archived AS TEXT) || $1 || currency || $1 || id || $1 || sku || $1 || department || $1 || name FROM articles`
+const sqlLabels = `SELECT CAST(archived AS TEXT) || $1 || currency || $1 || unit || $1 || id || $1 || sku || $1 || department || $1 || name FROM articles`
 
 func (a *ArticleLabel) read(text string) {
 	var archived string
-	for _, field := range []*string{&archived, (*string)(&a.Currency), &a.ID, &a.SKU, &a.Department} {
+	for _, field := range []*string{&archived, (*string)(&a.Currency), (*string)(&a.Unit), &a.ID, &a.SKU, &a.Department} {
 		*field, text, _ = strings.Cut(text, "\t")
 	}
 	a.Archived, a.Name = archived != "0", text
