@@ -38,7 +38,7 @@ func TestEveryPageOfTheMenu(t *testing.T) {
 	t.Run("empty", func(t *testing.T) {
 		b := newBrowser(t)
 		server := must(onFile(t, builtProgram(t)).serve(""))(t)
-		b.walkTheMenu(t, server.url, "empty", menuOfAShop, "/?try", "/")
+		b.walkTheMenu(t, server.url, "empty", menuOfAShop, "/?try", "/", "/settings/stock", "/settings/edit?kind=source&preset=woocommerce%402")
 	})
 	t.Run("outbox", func(t *testing.T) {
 		b := newBrowser(t)

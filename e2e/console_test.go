@@ -78,6 +78,19 @@ func TestConsoleLooks(t *testing.T) {
 	b.stayedHome(t, base)
 }
 
+// squeezedLabels finds the labels and buttons whose text runs downwards, with fewer than four letters a line.
+const squeezedLabels = `[...document.querySelectorAll("label, legend, button, .button, summary")].filter(e => {
+	const texts = document.createTreeWalker(e, NodeFilter.SHOW_TEXT), range = document.createRange();
+	while (texts.nextNode()) {
+		const text = texts.currentNode;
+		if (!text.parentElement.checkVisibility() || text.parentElement.closest(".sr")) continue;
+		range.selectNode(text);
+		const lines = range.getClientRects().length;
+		if (lines > 2 && text.data.trim().length / lines < 4) return true;
+	}
+	return false;
+}).map(e => e.outerHTML.slice(0, 120))`
+
 // looksRight checks the page that is open.
 func (b *browser) looksRight(t *testing.T, l screen, name string) {
 	t.Helper()
@@ -94,6 +107,11 @@ func (b *browser) looksRight(t *testing.T, l screen, name string) {
 	}
 	if hit {
 		t.Errorf("%s, %s: a script out of an order ran", name, l.name)
+	}
+	var squeezed []string
+	b.eval(t, squeezedLabels, &squeezed)
+	if len(squeezed) > 0 {
+		t.Errorf("%s, %s: squeezed to a few letters a line: %q", name, l.name, squeezed)
 	}
 	if l.width < 500 {
 		var small string

@@ -95,3 +95,8 @@ func TestManualIsGroupedByReader(t *testing.T) {
 		s.get("/manual").wants(200, "<h2>"+title+"</h2>\n<ul>\n<li><a href=\"/manual/setup\"")
 	}
 }
+
+func TestTheLessonsGraphKeepsItsLines(t *testing.T) {
+	t.Parallel()
+	newShop(t).get("/manual/lesson").wants(200, `<pre class="drawing" tabindex="0">`)
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"html/template"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -28,8 +29,12 @@ func (p Page) HTML() (template.HTML, error) {
 	if err := markdown.Convert([]byte(p.Text), &b, parser.WithContext(parser.NewContext(parser.WithIDs(anchors{})))); err != nil {
 		return "", fmt.Errorf("show the page %s of the manual: %w", p.Topic, err)
 	}
-	return template.HTML(p.withOtherAnchors(b.String())), nil // the page is part of the program
+	page := drawing.ReplaceAllString(b.String(), `<pre class="drawing" tabindex="0">$1`)
+	return template.HTML(p.withOtherAnchors(page)), nil // the page is part of the program
 }
+
+// drawing matches the start of a block with boxes. Its lines must not wrap, so it slides sideways, also by the keyboard.
+var drawing = regexp.MustCompile(`<pre>(<code[^>]*>[^<]*┌)`)
 
 // links turns links to the manual's files into the console's addresses.
 type links struct{}
