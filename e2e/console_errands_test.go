@@ -145,7 +145,7 @@ func TestErrandsOfCashier(t *testing.T) {
 
 	p.tap("Pedidos", "40 pedidos")
 	p.tap("José Ramírez", "Pedido ORD-3033")
-	p.tap("Devolver una parte", "Se pueden devolver")
+	p.tap("Reembolsar todo o una parte", "Se pueden devolver")
 	p.fill("Importe a devolver", "130")
 	p.fill("TE-CHM-100", "2")
 	p.tap("Continuar", "Se simula un reembolso de MXN 130.00", "no se mueve dinero")

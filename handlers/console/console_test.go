@@ -335,7 +335,7 @@ func TestActs(t *testing.T) {
 	s.bury(dead, "rejected: 422")
 	waits := s.decide("ORD-2")
 	ids := url.Values{"id": {fmt.Sprint(dead), fmt.Sprint(waits), "99"}, "do": {"retry"}}
-	s.submit("/rail/confirm", ids).wants(200, "This sends 2 requests:", "2 × refund", "SIMULATED", "(never sent before)", "MXN 4,308.00", "Retry 2 refunds", "#99: It does not exist.", "ORD-1")
+	s.submit("/rail/confirm", ids).wants(200, "tries again to give this money back", "This sends 2 requests:", "2 × refund", "SIMULATED", "(never sent before)", "MXN 4,308.00", "Retry 2 refunds", "#99: It does not exist.", "ORD-1")
 	with := func(more ...string) url.Values {
 		form := url.Values{"id": ids["id"], "do": {"retry"}, "seen": s.shown(ids)}
 		for i := 0; i < len(more); i += 2 {
@@ -350,7 +350,7 @@ func TestActs(t *testing.T) {
 	s.submit("/rail/act", with("reason", "the gateway is back")).wants(200, "tried again: 2 refunds", "1 was left alone")
 	s.get(fmt.Sprintf("/tickets/%d", dead)).wants(200, "pending")
 	s.get("/relay").wants(200, "the gateway is back", "the console (127.0.0.1)", "COMANDA_BATCH")
-	s.submit("/rail/act", with("do", "resolve", "reason", "r")).wants(422, "Say whether it happened.")
+	s.submit("/rail/act", with("do", "resolve", "reason", "r")).wants(422, "Say what happened.")
 	s.submit("/rail/act", with("do", "discard", "reason", "shop closed")).wants(200, "Closed without sending: 2 refunds")
 	s.submit("/rail/act", with("reason", "again")).wants(200, "Nothing was changed.", "3 were left alone")
 	s.submit("/rail/confirm", url.Values{"do": {"retry"}}).wants(422, "Choose at least one ticket.")

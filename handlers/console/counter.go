@@ -12,6 +12,7 @@ import (
 	"comanda/handlers/graph"
 	"comanda/handlers/internal/uses"
 	"comanda/handlers/internal/whole"
+	"comanda/handlers/setup"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
 	"comanda/store"
@@ -59,6 +60,8 @@ type counterSheet struct {
 	Left     []string // of the owner's steps
 	Signed   bool     // orders need a signature, so the sample curl command would be refused
 	ByCode   bool     // the visitor came in by the code, and there is no user
+
+	SourceVendors, TargetVendors map[string]string // by name, for those that a preset has set up
 
 	PaidRefunds []paidRefund // that the owner has not confirmed
 	BelowZero   []till.Drawer
@@ -125,6 +128,10 @@ func (s *counterSheet) finishParts(v *visit) {
 	if s.Orders != nil {
 		s.Orders.Owed, s.Orders.Failed = v.lang.owedText(s.Waiting), v.lang.owedText(unasked(s.Stuck))
 	}
+	if s.Orders != nil && opt.Setup != nil {
+		running := opt.Setup.Running()
+		s.SourceVendors, s.TargetVendors = vendorsByName(running.Sources), vendorsByName(running.Targets)
+	}
 	if s.Outbox != nil {
 		s.Outbox.add(s, opt.LedgerTypes)
 	}
@@ -136,6 +143,20 @@ func (s *counterSheet) finishParts(v *visit) {
 		isLeftToOutbox := s.Outbox != nil && (s.Outbox.shows(t.Name) || s.Outbox.isQuiet(t))
 		return isLeftToOutbox || (!showsIdle && isIdleBuiltIn(t))
 	})
+}
+
+func vendorsByName(entries []setup.Entry) map[string]string {
+	names := map[string]string{}
+	for _, e := range entries {
+		names[e.Name] = vendorName(e.Preset)
+	}
+	return names
+}
+
+// IsSimplyConnected reports whether a target goes to a vendor, and there is nothing more to say of it.
+func (s *counterSheet) IsSimplyConnected(t acts.Target) bool {
+	isSlowed := t.Rate != "" || t.Cautious()
+	return s.TargetVendors[t.Name] != "" && t.Real() && t.State == store.TargetUp && !isSlowed
 }
 
 // needsGateway reports whether a counter that has taken orders misses a gateway: it has a source, or refunds that are not the till's.

@@ -17,6 +17,7 @@ type ordersPart struct {
 	Simulated map[string]bool     // by currency: today's refunds may have been simulated
 	Owed      string              // the sums of the refunds that are on their way, or ""
 	Failed    string              // the sums of those that need a person, or ""
+	Held      bool                // an order has come today and waits undecided, so it is in no total
 }
 
 // read takes the totals since the shop's midnight.
@@ -28,12 +29,15 @@ func (p *ordersPart) read(tx *store.Tx, zone *time.Location, besideCounter bool)
 	from, to := day.From.UnixMilli(), day.To.UnixMilli()
 	var totals store.Totals
 	var atTill map[till.Currency]till.Sums
+	var held []store.Sale
 	err = tx.Together(
+		func() (err error) { held, err = tx.HeldSales("", 0, 1); return err },
 		func() (err error) { totals, err = tx.Totals(from, to); return err },
 		func() (err error) { atTill, err = tx.TillTotals(from, to); return err })
 	if err != nil {
 		return err
 	}
+	p.Held = len(held) > 0 && held[0].FirstAt >= from
 	p.Simulated = map[string]bool{}
 	for _, t := range totals.ByCurrency {
 		returned, _ := money.Parse(t.Returned.Amount) // the store wrote it

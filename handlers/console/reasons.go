@@ -48,7 +48,7 @@ func (l *language) reason(effectType string, why store.Why, stopped bool) string
 
 // ownEffectsWords replace the sentences that take an answer to be about a payment or an article. The page quotes the answer.
 var ownEffectsWords = map[string]string{"not_found": "not_known", "declined": "refused", "stock": "refused", "funds": "refused", "card": "refused",
-	"disputed": "refused", "amount": "refused"}
+	"disputed": "refused", "amount": "refused", "declined_funds": "refused"}
 
 // reasonWord chooses the sentence for a stuck ticket. A doubt comes before a refusal, which a doubtful ticket may quote.
 func reasonWord(why store.Why, stopped bool) string {
@@ -98,8 +98,8 @@ func wordOfAnswer(code store.CauseCode, answer string) string {
 		return "already"
 	case code == store.CauseStillPending:
 		return "slow"
-	case said == "declined":
-		return "declined"
+	case said == "declined", said == "declined_funds":
+		return said
 	case code == store.CauseUnknown:
 		return "unknown"
 	case code == store.CauseGarbledList:
@@ -123,6 +123,7 @@ var vendorsPhrases = []struct {
 	phrases []string // folded, with spaces for _ and -
 }{
 	{"already", []string{"already refunded", "already been refunded", "done before", "fully refunded"}},
+	{"declined_funds", []string{"has declined the refund: insufficient funds"}},
 	{"declined", []string{"has declined the refund"}},
 	{"stock", []string{"out of stock", "sold out", "insufficient stock", "not enough stock", "agotado", "sin existencia"}},
 	{"funds", []string{"insufficient funds", "balance insufficient", "insufficient balance", "saldo insuficiente", "fondos insuficientes"}},

@@ -22,6 +22,8 @@ func TestReasonFollowsTheCause(t *testing.T) {
 		{store.NewWhy("", store.CauseFailed, "answer", "400", store.ArgPerhapsSent, "yes"), "restored"},
 		{store.NewWhy("", store.CauseUnknown, "answer", "422: out_of_stock"), "unknown"},
 		{store.NewWhy("", store.CauseUnknown, "answer", "charge has already been refunded"), "already"},
+		{store.NewWhy("", store.CauseUnknown, "answer", "500: its gateway has declined the refund: Insufficient funds"), "declined_funds"},
+		{store.NewWhy("", store.CauseUnknown, "answer", "500: its gateway has declined the refund: No."), "declined"},
 		{store.NewWhy("", store.CauseFailed, "answer", "expired_card"), "card"},
 		{store.NewWhy("it has failed at the target (expired_card)", store.CauseFailed), "card"},
 		{store.NewWhy("", store.CauseFailed).Quoting(store.Why{Detail: "402: expired_card"}), "card"},

@@ -32,7 +32,7 @@ func (s *configured) fileHas(want string, lacks ...string) {
 func TestTheFormAsksAboutUnpaidOrders(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, webShop, "")
-	s.get(editWeb).wants(200, "Orders that are not paid", "Nothing is chosen", "Refund paid orders for a credit limit, as in the lesson").lacks(" checked")
+	s.get(editWeb).wants(200, "Orders that are not paid", "Nothing is chosen", "Refund paid orders for a credit limit").lacks(" checked")
 
 	s.save(editWeb, "unknown=trust&with.unpaid=cheque").wants(303)
 	s.fileHas("credit = false\nunknown = \"accept\"\nunpaid = \"cheque\"")

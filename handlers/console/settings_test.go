@@ -221,7 +221,7 @@ func TestSourceNeedsNoWebhook(t *testing.T) {
 	s := newConfigured(t, managedLine, "")
 	const add, inputs = "/settings/edit?kind=source&name=&preset=", "name=web&unknown=paid&url=https://shop.example"
 	s.get(add+"woocommerce@1").wants(200, "You need no webhook")
-	s.save(add+"woocommerce@1", inputs).wants(422, "API token: Fill this in")
+	s.save(add+"woocommerce@1", inputs).wants(422, "API key: Fill this in")
 	s.save(add+"adyen@1", inputs).wants(422, "Webhook secret: Fill this in")
 	s.save(add+"square@1", inputs+"&token=SECRET").wants(303)
 	s.get("/settings").wants(200, "without a webhook").never("/webhooks/web")

@@ -35,6 +35,21 @@ func (l *language) about(english string) sentence {
 	return l.refusalSentences([]string{english}, translate.Errorf("%s", translate.Phrase(english)))[0]
 }
 
+// Whole gives a preset's phrase a capital and a stop, so that it can stand alone. The name comanda keeps its small letter.
+func (s sentence) Whole() sentence {
+	whole := func(phrase string) string {
+		if phrase == "" {
+			return ""
+		}
+		if !strings.HasPrefix(phrase, "comanda") {
+			phrase = capitalized(phrase)
+		}
+		return strings.TrimSuffix(phrase, ".") + "."
+	}
+	s.Text, s.Said = whole(s.Text), whole(s.Said)
+	return s
+}
+
 // whereWords are the ids of the words that may say where a vendor shows a field's value: for this kind of table, or for any.
 func whereWords(kind, preset, key string) []string {
 	vendor, _, _ := strings.Cut(preset, "@")

@@ -104,7 +104,7 @@ func TestCalmCauses(t *testing.T) {
 	s.hold("shop/1", inbox.CauseTrial, "")
 	s.hold("shop/2", inbox.CauseBeforeLive, "")
 	s.get("/attention").wants(200, "Nothing needs you.")
-	s.get("/").wants(200, "<title>Home", "All is well")
+	s.get("/").wants(200, "<title>Home", "All is well", "An order has come today, and waits.", `href="/waiting"`).lacks("No order has come")
 	s.hold("shop/3", inbox.CauseUnknownCustomer, "")
 	s.get("/attention").wants(200, "Customer without a credit limit · 1 order · USD 5.00")
 	s.get("/").wants(200, "1 order waits for your decision")

@@ -71,9 +71,6 @@ func (c *Console) welcome(v *visit) error { return v.showIfEmpty("welcome", shee
 // ownerForm is GET /welcome/account?way=counter. Its script proposes the browser's zone.
 func (c *Console) ownerForm(v *visit) error {
 	s := ownerSheet{Way: v.QueryParam("way"), Region: v.lang.region.Tag, Currency: v.likelyCurrency(), Paper: store.PaperRoll}
-	if s.Way == online {
-		s.Paper = store.PaperPage
-	}
 	return v.showIfEmpty("owner", sheet{Title: v.lang.say("owner.title"), Body: s})
 }
 

@@ -84,7 +84,9 @@ func (l *language) arguments(args map[string]string) (pairs []any) {
 
 func (l *language) argument(name, value, currency string) template.HTML {
 	switch name {
-	case "answer", "reason", "error":
+	case "answer": // a preset's formula words its own refusal, and its name means nothing to an owner
+		return quote(strings.Replace(value, "amend refused it: ", "", 1))
+	case "reason", "error":
 		return quote(value)
 	case "failure", "hint", "how": // a fixed phrase of comanda's, or else the network's words
 		if translate.Phrase(value).In("es") == value {
