@@ -97,6 +97,10 @@ func TestBreakItInTheDemo(t *testing.T) {
 	if again := visitPage(t, page, "do=twice&form="+form, 200); strings.Count(again, "<small>twice</small>") != 1 || strings.Contains(again, form) {
 		t.Errorf("a form that was sent twice must give one order and a new form: %s", again)
 	}
+	if keyless := visitPage(t, page, "do=key_off", 200); !strings.Contains(keyless, "bring it back first") || !strings.Contains(keyless, `href="/demo"`) {
+		t.Errorf("with the gateway away, the page must advise its return, and link to the demo: %s", keyless)
+	}
+	visitPage(t, page, "do=key_on", 200)
 	c := newClient()
 	defer c.close()
 	must(c.order(t.Context(), d.base, orderBody("EVT-1", "ORD-2041", "CUS-7", "2154.00", line{"CF-ARA-500", 12})))(t)

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"html"
+	"net"
 	"os"
 	"regexp"
 	"strings"
@@ -22,7 +23,7 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 		}
 	}
 	ways := regexp.MustCompile(`(?:href|action)="([^"]+)">(?:<button[^>]*>)?<b>(.+?)</b>`).FindAllStringSubmatch(page, -1)
-	shows := map[string]string{"The counter": "This is a sample shop", "The outbox": "user-6", "Break it": "not_started", "The lesson": "ORD-2041"}
+	shows := map[string]string{"The counter": "This is a sample shop. No money moves.", "The outbox": "user-6", "Break it": "not_started", "The lesson": "ORD-2041"}
 	if len(ways) != len(shows) {
 		t.Fatalf("the ways in are %q", ways)
 	}
@@ -31,6 +32,9 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 		if !known || !strings.Contains(visitPage(t, d.base+html.UnescapeString(way[1]), "", 200), text) {
 			t.Errorf("%s does not show %q", way[2], text)
 		}
+	}
+	if !strings.Contains(visitPage(t, d.base+"/till", "", 200), " data-demo") {
+		t.Error("the till would ask a visitor for its name")
 	}
 
 	awaitPage(t, d.base+"/", `class="headline good"`)
@@ -41,12 +45,25 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 	defer c.close()
 	a := must(c.order(t.Context(), d.base, orderBody("EVT-1", "ORD-2041", "CUS-7", "2154.00", line{"CF-ARA-500", 12})))(t)
 	if a.body.Decision != "refund" {
-		t.Errorf("a shop that is set up sends the README's order here, and it gets %s", a)
+		t.Errorf("the README's order gets %s", a)
+	}
+	awaitPage(t, d.base+"/orders/ORD-2041", "What went out was only recorded in this file")
+	if strings.Contains(visitPage(t, d.base+"/graph", "", 200), ">0</text>") {
+		t.Error("the graph has a bare 0 on an arrow")
 	}
 
 	must(0, d.Process.Signal(os.Interrupt))(t)
 	must(0, d.Wait())(t)
-	if strings.Contains(d.log.String(), "level=") || strings.Contains(d.log.String(), "http://") {
+	if regexp.MustCompile(`level=|http://|next start`).MatchString(d.log.String()) {
 		t.Errorf("the demo also prints: %s", &d.log)
+	}
+}
+
+func TestDemoRefusesATakenAddressBeforeItFillsItsFile(t *testing.T) {
+	taken := must(net.Listen("tcp", "127.0.0.1:0"))(t)
+	defer taken.Close()
+	_, errs, code := run(t, nil, builtProgram(t), "demo", "--addr", taken.Addr().String())
+	if code == 0 || strings.Contains(errs, "Making up") || !strings.Contains(errs, "can't listen on") {
+		t.Errorf("the demo ends with %d, and prints %q", code, errs)
 	}
 }

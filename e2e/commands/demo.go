@@ -11,6 +11,7 @@ import (
 	"comanda/e2e"
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
+	"comanda/handlers/endpoint"
 )
 
 // demo serves a throw-away file with a sample of each use, and "Break it".
@@ -30,6 +31,10 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	serve := labConfig(filepath.Join(dir, "demo.db"))
 	serve.Addr, serve.Log = cmp.Or(c.Addr, serve.Addr), c.Log
+	if err := endpoint.CheckFree(serve.Addr); err != nil { // now, because filling the file takes seconds
+		return err
+	}
+	fmt.Fprintln(env.Stderr, words.Text("demo-filling"))
 	for _, fill := range []func(context.Context, string) error{e2e.SampleQuietWeek, e2e.SampleArticles, sellSampleDays, addSampleTickets} {
 		if err := fill(ctx, serve.DB); err != nil {
 			return err

@@ -13,7 +13,7 @@ import (
 
 func TestPagesOfSales(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
-		trial := []string{"SIMULATED", "in the lab", "simulated", "only noted", "put them back by hand", "not moved", "Ready for the first order", "curl ", "(walk-in)", "(till)"}
+		trial := []string{"SIMULATED", "simulated", "only noted", "put them back by hand", "not moved", "Ready for the first order", "curl ", "(walk-in)", "(till)"}
 		s.page("/").has("Open the till").lacks(trial...).lacks("state-up", "NOT CONNECTED")
 		s.sellADay()
 		s.page("/").has("MXN 162.90", "Best sellers", "No backup of the last week").lacks(trial...).lacks("All is well")

@@ -167,6 +167,9 @@ func (a *Appliance) runAloud(ctx context.Context, words cli.Words, first bool, o
 	} else if errors.Is(err, errRestart) {
 		err = nil
 	}
+	if opened != nil { // a file that is thrown away has no next start
+		return errors.Join(err, a.Close())
+	}
 	if a.overdue {
 		fmt.Fprintln(stderr, words.Text("overdue"))
 	}

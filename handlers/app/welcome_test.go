@@ -190,7 +190,7 @@ func TestShopThatIsSetUpTakesNoUnsignedOrder(t *testing.T) {
 		file := s.write("shop.toml", byHand)
 		s.startAgain()
 		s.send("POST", "/welcome/account", ownerForm).has("303")
-		s.send("POST", "/webhooks/orders", anOrder).has("401", "run `comanda demo --addr 127.0.0.1:8081` and send it there")
+		s.send("POST", "/webhooks/orders", anOrder).has("401", "begin again in an empty directory")
 		s.page("/").has("Enter your first article").lacks("curl")
 		s.page("/article?back=/till").has(`value="COP"`)
 		if s.settingsFile() != byHand || os.Remove(file) != nil {

@@ -40,6 +40,9 @@ func (c *Console) breakPage(v *visit) error {
 	news := board.News
 	says := sentence{Level: newsLevels[news.What], Said: news.Detail,
 		Text: v.lang.say("break.news."+string(news.What), "Order", news.Order, "PID", strconv.Itoa(news.Process))}
+	if news.What == breakit.KeyTaken && board.Away { // a kill or a lie would have to wait for the gateway
+		says.Text = v.lang.say("break.key_taken_while_away")
+	}
 	return v.show(http.StatusOK, "break", sheet{Live: true, Every: 5, Body: breakSheet{Board: board, Says: says, Form: newFormID()}})
 }
 

@@ -37,7 +37,9 @@ func (c *Console) graph(v *visit) error {
 			}
 			links[node.ID] = "/rail?type=" + node.TicketType
 			s.Counts[node.ID] = v.lang.say("graph.done", "N", of.Done)
-			s.Counts["outbox-relay>"+node.ID] = strconv.FormatInt(of.Waiting(), 10)
+			if of.Waiting() > 0 {
+				s.Counts["outbox-relay>"+node.ID] = strconv.FormatInt(of.Waiting(), 10)
+			}
 		}
 		return nil
 	})

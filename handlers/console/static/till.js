@@ -271,6 +271,7 @@ async function openTill(refresh) {
   await claimTab();
   await named();
   if (tab.pending) await settle(true).catch(tellNotBooked).then(named);
-  if (!device.get("name") && "sells" in till.dataset) await askName().then(named).catch(complain);
+  const needsName = !device.get("name") && !("demo" in till.dataset); // a visitor sells at the sample's only till
+  if (needsName && "sells" in till.dataset) await askName().then(named).catch(complain);
   till.dataset.ready = "";
 }

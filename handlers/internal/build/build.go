@@ -9,6 +9,9 @@ import (
 	"comanda/store"
 )
 
+// unknownCommit is the commit of a build without version control.
+const unknownCommit = "unknown"
+
 // Version is the output of `comanda version`.
 type Version struct {
 	Version string `json:"version"`
@@ -19,7 +22,7 @@ type Version struct {
 
 // Read reads this program's build information.
 func Read() Version {
-	v := Version{Version: "dev", Commit: "unknown", Go: runtime.Version(), SQLite: store.EngineVersion}
+	v := Version{Version: "dev", Commit: unknownCommit, Go: runtime.Version(), SQLite: store.EngineVersion}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return v
@@ -50,8 +53,11 @@ func Time() time.Time {
 	return time.Time{}
 }
 
-// Line is the version in one line.
+// Line is the version in one line, with the commit if that is known.
 func (v Version) Line() string {
+	if v.Commit == unknownCommit {
+		return "comanda " + v.Version
+	}
 	commit := v.Commit
 	if len(commit) > 12 {
 		commit = commit[:12]
