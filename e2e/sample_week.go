@@ -64,9 +64,14 @@ func SampleWeek(ctx context.Context, file string) error {
 	return writeWeek(ctx, file, troubledSales())
 }
 
-// SampleQuietWeek is SampleWeek without the trouble.
+// SampleQuietWeek is SampleWeek without the trouble, and ends a day ago. Its orders are older than the articles, so they would
+// count among today's orders and not among today's sales.
 func SampleQuietWeek(ctx context.Context, file string) error {
-	return writeWeek(ctx, file, quietSales())
+	sales := quietSales()
+	for i := range sales {
+		sales[i].ago += 24 * time.Hour
+	}
+	return writeWeek(ctx, file, sales)
 }
 
 // writeWeek writes into the file itself. An appliance dates orders by its own clock, so the past can't be sent to it.
