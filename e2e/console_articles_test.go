@@ -26,7 +26,7 @@ func TestArticlesInABrowser(t *testing.T) {
 	p.reads("Cantidad recibida (kg)")
 	b.looksRight(t, p.screen, "articles-quantity")
 	enter("quantity", "2,5")
-	p.reads("Hay 14", "Hay 26.2")
+	p.reads("Hay 17", "Hay 26.2")
 	b.looksRight(t, p.screen, "articles-delivery")
 
 	b.open(t, base+"/articles/import")
@@ -87,6 +87,9 @@ func TestPricesInABrowser(t *testing.T) {
 	// Paper is as narrow as a phone.
 	paper := screen{"paper", 700, 900, "light", "es-MX"}
 	b.lookLike(t, paper)
+	b.open(t, base+"/articles/stock?kind=counted&sku=TT-BAR")
+	typeInto("#quantity", "2\r")
+	p.reads("Hay 2")
 	b.open(t, base+"/articles?show=low")
 	b.must(t, emulation.SetEmulatedMedia().WithMedia("print"))
 	p.await("a table without the page's controls", `getComputedStyle(document.querySelector("td.by-hand")).display === "table-cell" &&

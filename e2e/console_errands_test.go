@@ -198,11 +198,12 @@ func TestErrandsOfOwner(t *testing.T) {
 	p.finished("see-new-limits", 6)
 
 	p.tap("More")
+	p.tap("Technical")
 	p.tap("Who may come in", "Tokens of programs")
 	p.tap("a token")
 	p.fill("Name", "till")
 	p.press(kb.Enter, "New token")
-	p.finished("make-a-token", 5)
+	p.finished("make-a-token", 6)
 }
 
 // The engineer, at three in the morning, reads an order's story, retries a ticket and checks the file, by the keyboard where
@@ -218,6 +219,7 @@ func TestErrandsOfEngineer(t *testing.T) {
 	p.finished("read-the-story", 5)
 
 	p.tap("More")
+	p.tap("Technical", "Truth")
 	p.tap("Tickets", "Filter")
 	p.tap("dead")
 	p.await("dead tickets, and no buttons yet", `location.search === "?status=dead" && !document.querySelector(".acts").checkVisibility()`)
@@ -226,21 +228,22 @@ func TestErrandsOfEngineer(t *testing.T) {
 	p.tap("Retry", "1 delivery")
 	p.fill("Reason", "the stock is back")
 	p.tap("Retry 1 delivery", "Will be tried again")
-	p.finished("retry-a-ticket", 8)
+	p.finished("retry-a-ticket", 9)
 	p.fileSays(`SELECT status FROM outbox WHERE id = 68`, "done")
 
 	p.tap("More")
+	p.tap("Technical")
 	p.tap("Truth", "The truth, in SQL")
 	p.tap("Ask now", "What doctor says")
 	p.await("a sound file", `!document.querySelector(".level-wrong")`)
-	p.finished("check-the-file", 3)
+	p.finished("check-the-file", 4)
 }
 
 // Arrows walk rows and pages. Shortcuts leave typed text alone, and can be turned off.
 func TestShortcuts(t *testing.T) {
 	p := newPerson(t, looksAt[0])
 	p.keepPicture(t, p.screen, "demo")
-	p.tap("Day", "Net: MXN")
+	p.tap("Reports", "Net: MXN")
 	p.press(kb.ArrowLeft, "→")
 	p.press(kb.ArrowRight, "Failed MXN 7,209.00")
 	p.tap("Orders", "40 orders")
