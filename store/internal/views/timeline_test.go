@@ -58,7 +58,7 @@ func storyOfEveryRow() Story {
 		Attempts: []outbox.Attempt{
 			{TicketID: 1, Kind: "claim", Outcome: new("interrupted"), EndedAt: at, Receipt: "re_0"},
 			{TicketID: 2, Kind: "claim"},
-			{TicketID: 3, Kind: "send", Address: "https://pay.example"},
+			{TicketID: 3, Kind: "send", Address: outbox.InCode},
 			{TicketID: 4, Kind: "send", Address: "https://pay.example", Outcome: done, EndedAt: at, Receipt: "re_1"},
 			{TicketID: 5, Kind: "lookup", Address: "https://pay.example", Outcome: new("found"), EndedAt: at, Detail: "200", Receipt: "re_2"},
 			{TicketID: 6, Kind: "send", ClaimToken: outbox.PresumedToken, Outcome: new("unknown"), EndedAt: at, Detail: "restored"},
