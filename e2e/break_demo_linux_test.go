@@ -72,6 +72,7 @@ func awaitPage(t *testing.T, url, text string) {
 
 // A shop has neither the page nor its switch.
 func TestBreakItIsNotInAShop(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	base := must(onMigrated(t).serve(""))(t).url
 	visitPage(t, base+"/break", "", 404)
 	visitPage(t, base+"/demo", "", 404)
@@ -83,6 +84,7 @@ func TestBreakItIsNotInAShop(t *testing.T) {
 
 // Only a form of the demo's own starts the game. The demo's other refunds then go to its gateway, without a warning.
 func TestBreakItInTheDemo(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	d := startDemo(t, "--log-level", "info")
 	page := d.base + "/break"
 	visitPage(t, page, "do=key_off", 403, "Sec-Fetch-Site", "cross-site")

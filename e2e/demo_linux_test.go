@@ -7,10 +7,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // The demo prints one address and no log. That page says what comanda is, and each of its ways leads to something.
 func TestDemoGreetsAVisitor(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	addr := freeAddr(t)
 	d := startDemo(t, "--addr", addr)
 	if d.base != "http://"+addr {

@@ -10,10 +10,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // No Go file hides a statement in the head of an if or a switch, and each && within || has parentheses.
 func TestNothingIsFolded(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	files := token.NewFileSet()
 	err := filepath.WalkDir("..", func(path string, d fs.DirEntry, err error) error {
 		if err != nil {

@@ -222,6 +222,7 @@ func TestLateCellIsRepeated(t *testing.T) {
 
 // The files of a proof that does not end drained lie apart.
 func TestNotDrainedLiesApart(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	dir, keepDir := t.TempDir(), t.TempDir()
 	c := Config{Exe: builtProgram(t), Dir: dir, Keep: keepDir, JSON: true}
 	undrained := entry{name: "U", claim: "leaves a ticket", run: func(ctx context.Context, p *proof) error {
@@ -269,6 +270,7 @@ func TestScrubbedEnvironment(t *testing.T) {
 
 // Interrupted proofs leave no file behind.
 func TestInterruptedLeavesNothing(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	dir := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), builtProgram(t), "prove", "relays", "--dir", dir)
 	out := must(cmd.StdoutPipe())(t)

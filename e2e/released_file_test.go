@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // Today's program opens the file that the released one left when it was killed: every row is as it was, the tickets go on,
 // a refund with an unknown outcome waits for a person, and doctor finds nothing wrong.
 func TestReleasedFile(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	if *released != "" {
 		makeReleasedFile(t)
 	}

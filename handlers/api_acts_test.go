@@ -7,6 +7,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // state puts a ticket of an order into a state; unknown gives it a send with an unknown outcome.
@@ -42,6 +43,7 @@ func newHandsRig(t *testing.T) *rig {
 
 // Every act in every state, with and without a send whose outcome is unknown.
 func TestActs(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	const again, why, yes, no = `{"confirm":"send again"}`, `{"reason":"r"}`, `{"happened":true,"reference":"rf_1","reason":"r"}`, `{"happened":false,"reason":"r"}`
 	r := newHandsRig(t)
 	r.post(contractBody).wants(200)

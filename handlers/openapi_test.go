@@ -23,6 +23,7 @@ import (
 	"comanda/handlers/graph"
 	"comanda/handlers/metrics"
 	"comanda/handlers/order"
+	"comanda/store/testrun"
 )
 
 // document is openapi.json, valid and with its references resolved.
@@ -195,6 +196,7 @@ func (a answered) do(method, path, body string, status int, headers ...string) r
 
 // Every answer that openapi.json names is asked for once and fits it; rig.do looks at each.
 func TestOpenAPIAnswers(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	a := answered{fullRig(t), map[string]bool{}}
 	for path, item := range document().Paths.Map() {
 		for method, op := range item.Operations() {

@@ -8,11 +8,13 @@ import (
 	"comanda/store"
 	"comanda/store/crashdisk"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // An event that can be read after its COMMIT has failed may not be synced, so that request is still not answered 200.
 // A second server on the file makes the event readable at that moment.
 func TestReadableEventOfAFailedCommit(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "a failing disk below SQLite")
 	disk, err := crashdisk.New()
 	if err != nil {

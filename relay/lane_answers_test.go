@@ -109,6 +109,7 @@ func TestReplayOfAFirstSend(t *testing.T) {
 }
 
 func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	inShop(t, "a refusal and a person", func(s *shop) {
 		s.answers(rejected)
 		s.passes(2, time.Minute)

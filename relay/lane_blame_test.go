@@ -126,6 +126,7 @@ func (p *picky) number(query string) int64 {
 }
 
 func TestArrivalBehindBadTickets(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for name, reply := range failures {
 		besidePicky(t, name+", early", reply, nil, func(p *picky) {
 			p.add(300, "bad", atOnce)
@@ -156,6 +157,7 @@ func TestArrivalBehindBadTickets(t *testing.T) {
 }
 
 func TestProbesAlternateAndSlowDown(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for name, reply := range failures {
 		besidePicky(t, name, reply, func(r *Remote) { r.Concurrency = 8 }, func(p *picky) {
 			p.add(100, "bad", atOnce)

@@ -240,6 +240,7 @@ func TestKilledRestoreNamesItsLink(t *testing.T) {
 }
 
 func TestBackupNeedsAFilesName(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "backups")
 	_, err := Backup(t.Context(), openNew(t).Path(), t.TempDir()+"/stick/", Options{})
 	wantError(t, err, "names a directory")

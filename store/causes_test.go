@@ -13,6 +13,7 @@ import (
 	"comanda/store/internal/filetest"
 	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // said is a cause as text: "question amount=300 topic=instead".
@@ -70,6 +71,7 @@ var oldActs = []struct{ action, detail, want string }{
 }
 
 func TestOldRowsGetTheirColumns(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	t.Run("SQLite", func(t *testing.T) {
 		pgtest.FileOnly(t, "the other subtest has a server of its own")
 		checkOldRows(t, filetest.NewPath(t), schema.Steps)

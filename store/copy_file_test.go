@@ -21,6 +21,7 @@ import (
 // A copy is whole, commits in the -wal included. The file and its -wal are not touched, whether in use or left by a killed
 // program.
 func TestCopy(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "copies")
 	db := openNew(t)
 	tx := func(tx *Tx) error { return tx.Log("test", "copied", "", "") }

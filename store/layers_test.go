@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"comanda/store/internal/filetest"
+	"comanda/store/testrun"
 )
 
 // layers is the table of who may import whom, among the packages in internal. All may use the engine.
@@ -51,6 +52,7 @@ func layerDirs() (dirs []string) {
 
 // Who may import and call whom, below the front door and from the relay. TestStar in e2e has the top-level folders.
 func TestLayers(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	t.Run("a layer imports only what stands below it", testImports)
 	t.Run("the outbox names no table of a shop", testOutboxTables)
 	t.Run("the relay calls the outbox and its shopSide", testRelayCalls)

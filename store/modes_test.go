@@ -88,6 +88,7 @@ func TestFilesArePrivate(t *testing.T) {
 
 // An existing file keeps its mode, and the files beside it get the same.
 func TestModesAreKept(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "its modes")
 	path := newPath(t)
 	if err := open(t, path, Options{}).Close(); err != nil {

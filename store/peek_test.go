@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 func peek(ctx context.Context, db *DB, text string) (a Answer, err error) {
@@ -64,6 +65,7 @@ func TestPeekRefusesWrites(t *testing.T) {
 }
 
 func TestPeekReads(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	db := patient(t)
 	byHand(t, db.Path(), insertTicket)
 	for text, rows := range map[string]int{
@@ -87,6 +89,7 @@ func TestPeekReads(t *testing.T) {
 }
 
 func TestPeekIsInterrupted(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	db := patient(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()

@@ -193,6 +193,7 @@ const entrysCustomer = " | CORRELATED SCALAR SUBQUERY 1 | SEARCH credit_entries 
 // The statements keep their plans on a new file and on one with many done tickets. After ANALYZE SQLite may choose
 // among the indexes of open tickets, but still scans no done ticket.
 func TestQueryPlans(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "SQLite's plans")
 	path := migratedPath(t)
 	db := open(t, path, Options{})

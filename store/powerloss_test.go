@@ -325,6 +325,7 @@ func firstOf(all []string) string {
 // acknowledged is lost, no file is corrupt, and nothing is there by half; with NORMAL, the negative control, acknowledged
 // orders are lost, so the disk of this test does lose unsynced writes.
 func TestPowerLoss(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "a simulated disk")
 	t.Run("FULL", func(t *testing.T) {
 		l := newLab(t, "FULL")

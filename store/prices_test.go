@@ -60,6 +60,7 @@ func hasPrice(t *testing.T, db *store.DB, sku, want string) {
 
 // The changes are reckoned outside their transaction, so that one must notice what has happened since.
 func TestRepriceIsWholeAndOnce(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	t.Parallel()
 	db := storetest.New(t, store.Options{Synchronous: "OFF"})
 	changes := raises(t, db, 2001) // two statements

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 func TestQueryAnswers(t *testing.T) {
@@ -92,6 +93,7 @@ func TestViewIsOneSnapshot(t *testing.T) {
 }
 
 func TestStats(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	path := newPath(t)
 	db := open(t, path, Options{})
 	s, err := db.Stats(t.Context())

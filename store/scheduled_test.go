@@ -54,6 +54,7 @@ func (r scheduledRail) idle() (empty bool) {
 }
 
 func TestScheduledTicketWaitsForItsTime(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	r := newScheduledRail(t)
 	past, soon, far := r.add("mail", "past", -time.Hour), r.add("mail", "soon", time.Hour), r.add("mail", "far", aMonth)
 	update(t, r.db, func(tx *Tx) error {
@@ -90,6 +91,7 @@ func TestScheduledTicketWaitsForItsTime(t *testing.T) {
 }
 
 func TestScheduledTimeIsNoBackoff(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	r := newScheduledRail(t)
 	failed := put(t, r.db, "mail", 1)[0]
 	waitAll(t, r.db, time.Hour)
@@ -119,6 +121,7 @@ func TestScheduledTimeIsNoBackoff(t *testing.T) {
 }
 
 func TestScheduledTicketIsMovedByAnUpdateAndKeepsItsTurn(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	r := newScheduledRail(t)
 	first, second := r.add("mail", "a", time.Hour), r.add("mail", "b", time.Hour)
 	update(t, r.db, func(tx *Tx) error { return outbox.ComesAfter(tx.outboxTx, "b", []int64{first}) })
@@ -131,6 +134,7 @@ func TestScheduledTicketIsMovedByAnUpdateAndKeepsItsTurn(t *testing.T) {
 }
 
 func TestScheduledTicketIsNoBacklog(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	r := newScheduledRail(t)
 	r.add("mail", "a", aMonth)
 	want := func(waiting int, oldest time.Duration) {

@@ -169,6 +169,7 @@ func (w *walk) claimAll(what string) {
 
 // An undo that comes while the next ticket is being sent says so, and the two never go out side by side.
 func TestUndoWhileTheNextTicketIsSent(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for _, a := range []TicketAct{{Do: ActDiscard}, {Do: ActSettle, Happened: true, LedgerType: "mail"}} {
 		r := newScheduledRail(t)
 		act := func(a TicketAct) (after Ticket) {

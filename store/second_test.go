@@ -14,6 +14,7 @@ import (
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // filesOwn are the statements that never run on a server, besides those of the engine.
@@ -67,6 +68,7 @@ var wordsOfSQLite = map[string]string{
 }
 
 func TestNoWordsOfSQLiteAlone(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	var all string
 	for _, text := range commonStatements() {
 		all += postgres.Text(shop.OrderSQL.Fill(text)) + "\n"

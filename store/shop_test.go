@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 func shopOf(t *testing.T, db *DB) (name string) {
@@ -14,6 +15,7 @@ func shopOf(t *testing.T, db *DB) (name string) {
 }
 
 func TestShopName(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	quick := Options{Synchronous: "OFF", Readers: 1}
 	db := open(t, emptyPath(t), quick)
 	if name := shopOf(t, db); name == "" || name == shopOf(t, openNew(t)) {
@@ -40,6 +42,7 @@ func TestShopName(t *testing.T) {
 }
 
 func TestOldFileHasNoShopName(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "schema steps before PostgreSQL's first")
 	path := newPath(t)
 	mustMigrate(t, path, steps(t)[:10])

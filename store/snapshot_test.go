@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 func checkedSnapshot(t *testing.T, path string) *Snapshot {
@@ -79,6 +80,7 @@ func TestSnapshot(t *testing.T) {
 
 // A stick that hangs, or a download that is paused, may hold the file only until its -wal is long.
 func TestAStalledSnapshotLetsGo(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "copies")
 	synctest.Test(t, func(t *testing.T) {
 		db := open(t, filepath.Join(t.TempDir(), "shop.db"), Options{Synchronous: "OFF"})

@@ -12,6 +12,7 @@ import (
 
 	"comanda/store/internal/filetest"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // crashed copies an open file and its -wal, as a power cut leaves them.
@@ -31,6 +32,7 @@ func contentOf(path string) []byte {
 }
 
 func TestRestoreKeepsAllRemains(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "backups")
 	good := backupOf(t, openNew(t)).File
 	db := open(t, bareCopy(t, good, `SELECT 1`), Options{})

@@ -13,6 +13,7 @@ import (
 
 // Each vendor's answers and lookups have the outcome that testdata/answers.txt names.
 func TestAnswers(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	text, err := os.ReadFile("testdata/answers.txt")
 	check(t, err)
 	for _, block := range strings.Split(strings.TrimSpace(string(text)), "\n\n")[1:] {

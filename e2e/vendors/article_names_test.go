@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // A movement finds its article by the ticket's SKU, and else by the article's other names.
 func TestArticleIsFoundByItsOtherNames(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	const (
 		made     = "A-ABCDEFGHIJ"
 		variant  = `{"id":"gid://shopify/ProductVariant/%d","sku":%q,"selectedOptions":[{"value":%q}],"inventoryItem":{"id":"gid://shopify/InventoryItem/1%[1]d","tracked":true}}`

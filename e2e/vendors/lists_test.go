@@ -17,6 +17,7 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/source"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // rowsOf is a listing in one line: each row's teller, state, amount, names and payment, and then its trouble.
@@ -124,6 +125,7 @@ func TestListsOfTheStandIns(t *testing.T) {
 }
 
 func TestEveryPageIsRead(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for name, payment := range map[string]string{"stripe": "ch_7", "woocommerce": "812"} {
 		s := newStandIn(t, name, payment)
 		for i := range 101 {
@@ -140,6 +142,7 @@ func TestEveryPageIsRead(t *testing.T) {
 
 // The rows that no stand-in makes, as the vendors' documents have them.
 func TestListedRows(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	money := `"amountSet":{"presentmentMoney":{"amount":"2.0","currencyCode":"USD"}}`
 	for _, c := range []struct{ preset, answer, want string }{
 		{"stripe", `{"data":[{"id":"re_1","amount":100,"currency":"usd","status":"requires_action","charge":"ch_1","payment_intent":null,"metadata":{"reason":"comanda $KEY"}},

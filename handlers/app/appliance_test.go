@@ -20,6 +20,7 @@ import (
 
 // A goroutine or a connection that an appliance leaves behind fails the bubble.
 func TestStopAndStartWithOtherSettings(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		var want []string

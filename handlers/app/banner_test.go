@@ -12,10 +12,12 @@ import (
 	"comanda/schema/till"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // The banner offers a sample order and the removal of the file only while neither can do harm.
 func TestBannerOfARealShop(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	gateway := settings.TargetConfig{Name: "refund", URL: "https://gateway.example/refunds", Timeout: time.Second, Concurrency: 1}
 	for name, c := range map[string]struct {
 		targets   []settings.TargetConfig

@@ -12,6 +12,7 @@ import (
 )
 
 func TestPagesOfSales(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	inTillShop(t, func(s *tillShop) {
 		trial := []string{"SIMULATED", "simulated", "only noted", "put them back by hand", "not moved", "Ready for the first order", "curl ", "(walk-in)", "(till)"}
 		s.page("/").has("Open the till").lacks(trial...).lacks("state-up", "NOT CONNECTED")

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 const hookTable = "[effect.hook]\nurl = \"http://127.0.0.1:9000/in\"\n"
@@ -56,6 +58,7 @@ const (
 )
 
 func TestMendedFileEndsThePause(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for name, c := range map[string]struct{ table, old, mended string }{
 		"token":  {`token-file = "key"`, "bad", "good"},
 		"client": {"client-file = \"key\"\ntoken-url = \"http://127.0.0.1:9000/token\"", "id\nbad", "id\ngood"},
@@ -91,6 +94,7 @@ func TestMendedFileEndsThePause(t *testing.T) {
 }
 
 func TestLateRefusalOfAnOldTokenPausesNothing(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		r.write("key", "bad")
@@ -112,6 +116,7 @@ func TestLateRefusalOfAnOldTokenPausesNothing(t *testing.T) {
 }
 
 func TestTwoCredentialsDoNotResumeEachOther(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		r.receiver(letsInGood)
@@ -132,6 +137,7 @@ func TestTwoCredentialsDoNotResumeEachOther(t *testing.T) {
 }
 
 func TestStartWithOtherHeadersEndsThePause(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		r.receiver(letsInGood)

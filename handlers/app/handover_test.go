@@ -160,6 +160,7 @@ const (
 )
 
 func TestOrderIsHandedOnOnce(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	inHandingShop(t, rulesFor(courier), func(s *handingShop) {
 		s.tell("1", 1, street)
 		s.tell("1", 2, street+`,"note":"the same again"`)
@@ -287,6 +288,7 @@ func TestCancelledOrderIsNotResentAsAccepted(t *testing.T) {
 }
 
 func TestResentHandoverTakesItsTurn(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	inHandingShop(t, rulesFor(courier), func(s *handingShop) {
 		s.answers(func(h handed) int { return map[int]int{2: 422}[h.Version] })
 		s.tell("1", 1, street)

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 const wooSource = `[[source]]
@@ -39,6 +41,7 @@ func (s *handingShop) wantsIn(what, text string, wants ...string) {
 }
 
 func TestCourierAndPagesFollowTheShop(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	inHandingShop(t, wooSource+rulesFor(courier), func(s *handingShop) {
 		page := func(path string) string { return s.ask("GET", here+path, "") }
 		s.tellWoo(0, "processing", 3, "Calle 1")
@@ -67,6 +70,7 @@ func TestCourierAndPagesFollowTheShop(t *testing.T) {
 }
 
 func TestAnOrderOnHoldIsNotHandedOnUnannounced(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	inHandingShop(t, wooSource+rulesFor("courier accepted"), func(s *handingShop) {
 		s.command("targets", "pause", "courier")
 		s.tellWoo(0, "processing", 3, "Calle 1")
@@ -81,6 +85,7 @@ func TestAnOrderOnHoldIsNotHandedOnUnannounced(t *testing.T) {
 }
 
 func TestAPersonPassesOnAHoldThatNoRuleTells(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for moments, wantsAsk := range map[string]bool{"courier accepted": true, "courier accepted changed": false} {
 		inHandingShop(t, wooSource+rulesFor(moments), func(s *handingShop) {
 			questions := func() int {
@@ -103,6 +108,7 @@ func TestAPersonPassesOnAHoldThatNoRuleTells(t *testing.T) {
 }
 
 func TestAnOrderWithoutAStreetWaits(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	inHandingShop(t, wooSource+rulesFor("courier accepted"), func(s *handingShop) {
 		s.tellWoo(0, "processing", 3, "")
 		s.got("")

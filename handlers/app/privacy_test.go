@@ -51,6 +51,7 @@ func TestASecretPathIsSentToAndNeverShown(t *testing.T) {
 }
 
 func TestReversingCharactersReachNoTerminal(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	const name = "a\u202eb"
 	r := newRig(t)
 	r.command("token", "add", "t", "--role", "metrics")

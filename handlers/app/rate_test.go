@@ -6,10 +6,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // A relay in another process than the console says when the rate holds tickets back, and takes that back afterwards.
 func TestRateThatHoldsTicketsBackIsNamed(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		r.receiver(func(*http.Request) int { return http.StatusOK })

@@ -11,9 +11,11 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
+	"comanda/store/testrun"
 )
 
 func TestEffectHasRetriesOfItsOwn(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		r.write("shop.toml", hookTable+"retry-budget = 3\nretry-base = \"10ms\"\nretry-max = \"20ms\"")

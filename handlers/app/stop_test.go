@@ -5,9 +5,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 func TestStopWaitsAsLongAsItIsTold(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for name, c := range map[string]struct {
 		flags  []string
 		takes  time.Duration

@@ -15,11 +15,13 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // A file that has lost acknowledged changes is told in the same words by the alerts, /readyz, systemd's status, the doctor
 // and the console, and a Spanish page leads with its own. A trouble that stands in the database reaches its readers too.
 func TestTroubleShowsAlikeEverywhere(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	const damaged = "the file is damaged and takes no orders: at least 3 acknowledged changes are missing"
 	const refuses = "target refund paused: it does not let us in"
 	path := filepath.Join(t.TempDir(), "n")

@@ -74,6 +74,7 @@ func decode[T any](t *testing.T, text string) T {
 }
 
 func TestCreditBook(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	b := newBench()
 	path := filepath.Join(t.TempDir(), "new.db")
 	at := func(args ...string) []string { return append(args, "--db", path) }
@@ -191,6 +192,7 @@ func TestStories(t *testing.T) {
 }
 
 func TestTickets(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	b, path := shop(t)
 	inserts(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('ORD-2', 'inventory_sync', '{}', 'k2'), ('ORD-3', 'inventory_sync', '{}', 'k3')`)
 	for args, ids := range map[string][]int64{

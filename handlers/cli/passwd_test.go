@@ -85,6 +85,7 @@ func TestPasswdRefuses(t *testing.T) {
 
 // A token is shown once: the file and the list know no more of it than its hash, its role and its last use.
 func TestToken(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	b, db := newBench(), filepath.Join(t.TempDir(), "c.db")
 	if code := b.run("token", "add", "prometheus", "--role", "view", "--db", db, "--json"); code != 0 {
 		t.Fatalf("token add exits %d: %s", code, b.err.String())

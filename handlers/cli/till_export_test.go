@@ -5,10 +5,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // The rows are tested in package report.
 func TestTillExport(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	b, dir := newBench(), t.TempDir()
 	db, file := filepath.Join(dir, "c.db"), filepath.Join(dir, "year.xlsx")
 	b.run("token", "add", "t", "--role", "view", "--db", db)

@@ -185,6 +185,7 @@ var everyPage = []string{"/", "/day", "/reports", "/reports/articles", "/reports
 
 // Every page is whole in the language that the browser asks for, and so is its middle part alone.
 func TestPages(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	t.Parallel()
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: 422")

@@ -11,6 +11,7 @@ import (
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // listen opens a stream and passes its lines on; ended is closed when it is over.
@@ -56,6 +57,7 @@ func wait(t *testing.T, lines <-chan string, prefix string) string {
 
 // A stream tells what came, in this process or another one, names the orders, and ends at once with the server.
 func TestEvents(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	s := newShop(t)
 	other, err := storetest.Open(t, s.db.Path(), store.Options{Synchronous: "OFF"})
 	if err != nil {
@@ -98,6 +100,7 @@ func TestEvents(t *testing.T) {
 
 // A stream goes on though a request and its answer may take less time than it does.
 func TestStreamOutlivesTimeouts(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	const limit = 200 * time.Millisecond
 	s := newShopWithin(t, limit)
 	lines, _ := s.listen("")

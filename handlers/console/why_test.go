@@ -174,6 +174,7 @@ func filled(c store.TicketCause, text string) store.Why {
 var english = regexp.MustCompile(`\b(the|it|its|is|was|and|not|of|to|in time)\b`)
 
 func TestTicketsOfEveryCauseSpeakSpanish(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	t.Parallel()
 	s := newShop(t)
 	s.lang = "es"

@@ -13,6 +13,7 @@ import (
 )
 
 func TestInbox(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	unknown := func(what string) func(*source.Config) {
 		return func(c *source.Config) { c.Credit, c.Unknown = nil, what }
 	}

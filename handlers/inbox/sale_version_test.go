@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // mugs are the members of an order with so many mugs at 100.
@@ -164,6 +165,7 @@ func everyOrderOf(done, rest []string, try func([]string)) {
 }
 
 func TestVersionsInAnyOrder(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	const goesOn = `"status": "processing"`
 	for name, c := range map[string]struct {
 		changes []string

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // largest are bodies of 1 MiB that are costly to read.
@@ -60,6 +62,7 @@ func manySecrets(c vector) []string {
 
 // A request without its signature costs the same hashes as one with a wrong signature.
 func TestSameWorkForAll(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for _, name := range []string{"shopify", "woocommerce", "square", "stripe", "paddle", "loyverse", "hmac"} {
 		c := vectorOf(t, name)
 		v := c.verifier(t, manySecrets(c)...)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 const (
@@ -17,6 +18,7 @@ func (b *box) write(name, text string) { check(os.WriteFile(b.path(name), []byte
 func (b *box) token() string { return string(b.config().Remote.Targets[0].Token) }
 
 func TestLaterSettingsStay(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for name, c := range map[string]struct {
 		since          func(*box)
 		without, token string
@@ -52,6 +54,7 @@ func TestLaterSettingsStay(t *testing.T) {
 }
 
 func TestNewBoxEndsWithTheNewestSettings(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	old := newBox(t, "centro", "token", "sk_monday", "comanda.toml", withGateway)
 	monday := old.backUp()
 	old.write("token", "sk_tuesday")

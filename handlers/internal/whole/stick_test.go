@@ -345,6 +345,7 @@ func TestTheKeyOfATrialGivesWayToTheShops(t *testing.T) {
 
 // The first key of a shop that is begun anew is that of the lost shop.
 func TestANewShopHasASeriesOfItsOwn(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	s := newStickShop(t)
 	check(s.SetKey(t.Context(), publicKey, "test"))
 	lost := must(s.record(t.Context()))

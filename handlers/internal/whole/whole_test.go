@@ -132,6 +132,7 @@ func oldBox(t *testing.T) *box {
 }
 
 func TestTheShopComesBack(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	old := oldBox(t)
 	want, backup := old.config(), old.backUp()
 	check(os.RemoveAll(old.dir))
@@ -167,6 +168,7 @@ func TestTheShopComesBack(t *testing.T) {
 }
 
 func TestSettingsThatAreNotTaken(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	old := oldBox(t)
 	backup := old.backUp()
 	b := newBox(t, "", "comanda.toml", "batch = 5\n")
@@ -217,6 +219,7 @@ func forged(backup []byte, change func([]entry) []entry) []byte {
 }
 
 func TestBadArchives(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	good := newBox(t, "centro").backUp()
 	with := func(e entry) []byte { return forged(good, func(all []entry) []entry { return append(all, e) }) }
 	claims := func(change func(*Facts)) []byte {
@@ -274,6 +277,7 @@ func TestKeyAsPeopleGiveIt(t *testing.T) {
 }
 
 func TestSettingsStayInside(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	good := newBox(t, "centro").backUp()
 	with := func(text string) []byte {
 		return forged(good, func(all []entry) []entry { all[1] = file(settingsName, text); return all })
@@ -338,6 +342,7 @@ func TestKillAtEachStep(t *testing.T) {
 
 // The old file gets its second name by a link, or on FAT by a rename.
 func TestKillBetweenTheTwoNames(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for _, keep := range []func(string, string) error{os.Link, os.Rename} {
 		b := newBox(t, "fresh")
 		p := planFor(must(store.SwapAt(b.db)))
@@ -349,6 +354,7 @@ func TestKillBetweenTheTwoNames(t *testing.T) {
 }
 
 func TestStandardToolsOpenIt(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	if _, err := exec.LookPath("age"); err != nil {
 		t.Skip("age is not installed")
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"comanda/store/testrun"
 )
 
 func TestNetworkFilesystems(t *testing.T) {
@@ -61,6 +63,7 @@ func TestMountTable(t *testing.T) {
 // A file that is itself a mount point is refused under that name: its -wal would be another one than under its own
 // name, and the two would write over each other.
 func TestFileMountedAloneIsRefused(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	path := newPath(t)
 	db := open(t, path, Options{})
 	update(t, db, credit("a"))

@@ -46,6 +46,7 @@ func TestMigrateRefusesAChangedStep(t *testing.T) {
 
 // The file records the name and checksum of each step.
 func TestMigrateWritesDownItsSteps(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	path := newPath(t)
 	db := open(t, path, Options{})
 	for _, s := range steps(t) {

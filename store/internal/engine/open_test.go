@@ -162,6 +162,7 @@ func TestRefusedPaths(t *testing.T) {
 }
 
 func TestClose(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	path := newPath(t)
 	db, err := Open(t.Context(), path, Options{})
 	if err != nil {
@@ -202,6 +203,7 @@ func TestClose(t *testing.T) {
 
 // Another writer does not keep a process from opening a file whose schema is up to date.
 func TestOpenBesideABusyWriter(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	path := newPath(t)
 	open(t, path, Options{})
 	other := raw(t, path)
@@ -212,6 +214,7 @@ func TestOpenBesideABusyWriter(t *testing.T) {
 
 // An interrupted Open reports the interruption and does not blame the file.
 func TestInterruptedOpen(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	path := newPath(t)
 	if err := open(t, path, Options{}).Close(); err != nil {
 		t.Fatal(err)
@@ -225,6 +228,7 @@ func TestInterruptedOpen(t *testing.T) {
 
 // A file with two names is refused under both: each would have a -wal of its own.
 func TestHardLinkIsRefused(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	path := newPath(t)
 	db := open(t, path, Options{})
 	other := path + ".other"

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"comanda/schema"
+	"comanda/store/testrun"
 )
 
 func TestEngine(t *testing.T) {
@@ -37,6 +38,7 @@ func TestOlderVersion(t *testing.T) {
 }
 
 func TestPragmasReadBack(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for _, sync := range []string{"FULL", "NORMAL"} {
 		db := open(t, newPath(t), Options{Synchronous: sync, Readers: 3})
 		want := map[string]string{"journal_mode": "wal", "synchronous": map[string]string{"FULL": "2", "NORMAL": "1"}[sync],

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/store/internal/engine"
+	"comanda/store/testrun"
 )
 
 const somePassword = "$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA"
@@ -126,6 +127,7 @@ func TestSessionsEnd(t *testing.T) {
 
 // Setting the wall clock neither ends a session nor keeps one; another boot ends all, a restart of the program none.
 func TestSessionsAndClocks(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	f := newDoorFile(t)
 	f.account("ana")
 	f.login("ana", "k")

@@ -8,6 +8,7 @@ import (
 
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/testrun"
 )
 
 // requests are n like rows of attempts, with their age on each clock.
@@ -18,6 +19,7 @@ type requests struct {
 }
 
 func TestRecentRequests(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	const (
 		s, day     = time.Second, 24 * time.Hour
 		within, up = 10 * s, 8 * s

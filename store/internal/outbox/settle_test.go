@@ -9,6 +9,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // The ledger row, the effect and 'done' are one transaction, and a key has one effect however often its
@@ -98,6 +99,7 @@ var tries = map[string]func(tx *outbox.Tx, token string, one outbox.Ticket) (boo
 
 // A worker that lost its lease changes nothing, whatever became of its ticket in the meantime.
 func TestLateWorkerChangesNothing(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	meantimes := map[string]func(t *testing.T, db *outbox.DB, late outbox.Claim){
 		"freed": func(t *testing.T, db *outbox.DB, late outbox.Claim) {
 			update(t, db, func(tx *outbox.Tx) error {

@@ -171,6 +171,7 @@ func storm(t *testing.T, m *Machine, synchronous string, rounds int) (lost int) 
 }
 
 func TestAcknowledgedCommitsSurviveCutsAndKills(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	onBox(t, func(t *testing.T, m *Machine) {
 		if lost := storm(t, m, "FULL", testrun.Size(30, 500)); lost > 0 {
 			t.Errorf("%d acknowledged commits were lost", lost)
@@ -224,6 +225,7 @@ func contents(t *testing.T, dir string) map[string]string {
 }
 
 func TestDyingLeavesNoTrace(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	for name, end := range map[string]func(*Machine, *Process){
 		"kill":      func(_ *Machine, p *Process) { p.Kill() },
 		"power cut": func(m *Machine, _ *Process) { m.CutPower() },
@@ -318,6 +320,7 @@ func TestRestoredFileSurvivesACut(t *testing.T) {
 }
 
 func TestFullDiskRefusesGrowthUntilItIsFreed(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	onBox(t, func(t *testing.T, m *Machine) {
 		b := newBook(t, m, "shop.db")
 		b.ballast = true
@@ -341,6 +344,7 @@ func TestFullDiskRefusesGrowthUntilItIsFreed(t *testing.T) {
 }
 
 func TestWritesOfAnyProcessAreSignalled(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	onBox(t, func(t *testing.T, m *Machine) {
 		b := newBook(t, m, "shop.db")
 		wal, other := m.watch(t.Context(), b.path+"-wal"), m.watch(t.Context(), b.path+"2-wal")

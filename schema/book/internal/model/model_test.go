@@ -9,6 +9,8 @@ import (
 	"runtime/debug"
 	"slices"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 var (
@@ -34,6 +36,7 @@ type failure struct {
 
 // In no history does the book break a rule.
 func TestBookKeepsItsRules(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny, and would be collected all the time
 	only, err := regexp.Compile(*onlyRules)
 	if err != nil {
