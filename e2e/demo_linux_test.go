@@ -50,7 +50,7 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 	if a.body.Decision != "refund" {
 		t.Errorf("the README's order gets %s", a)
 	}
-	awaitPage(t, d.base+"/orders/ORD-2041", "What went out was only recorded in this file")
+	awaitPage(t, d.base+"/orders/ORD-2041", "The effects were only recorded in this file")
 	if strings.Contains(visitPage(t, d.base+"/graph", "", 200), ">0</text>") {
 		t.Error("the graph has a bare 0 on an arrow")
 	}

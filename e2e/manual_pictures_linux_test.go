@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -47,20 +46,11 @@ func TestManualPictures(t *testing.T) {
 	}
 }
 
-// fillSampleCart names a new till of the sample shop, and scans coffee and tea. The float is put in first, or the till would
-// ask for it.
+// fillSampleCart scans coffee and tea at the demo's till, whose drawer is open.
 func (c *cashier) fillSampleCart(base string) {
 	c.t.Helper()
 	c.open(c.t, base+"/till")
-	c.sees("dialog[open] input")
-	var name string
-	c.eval(c.t, `document.querySelector("dialog[open] input").value`, &name)
-	float := fmt.Sprintf(`{"id":"picture","till":%q,"kind":"float","amount":"500"}`, name)
-	c.eval(c.t, fmt.Sprintf(`fetch("/api/till/drawer", {method: "POST", headers: {"Content-Type": "application/json"}, body: %q})
-		.then(answer => window.hasFloat = answer.ok), true`, float), new(bool))
-	c.until(c.t, "the float", `window.hasFloat === true`)
-	c.tap("button.primary", "")
-	c.until(c.t, "the till", `!document.querySelector("dialog[open]")`)
+	c.sees("#tiles button")
 	c.scan("2000000000015", "2000000000039")
 	c.hasTotal("245.00", 2)
 }
