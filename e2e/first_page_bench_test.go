@@ -20,17 +20,19 @@ var sqlOutboxDay = []string{
 	`UPDATE sequence SET value = $1 + 1`,
 }
 
+func fillOutboxDay(b *testing.B, path string, tickets int) { fillFile(b, path, tickets, sqlOutboxDay) }
+
 // The first page of a counter with 100,000 sales and of an outbox with as many tickets, or as many as COMANDA_TEST_ORDERS
 // says. BenchmarkYears has that of orders.
 func BenchmarkFirstPage(b *testing.B) {
 	rows := must(strconv.Atoi(cmp.Or(os.Getenv("COMANDA_TEST_ORDERS"), fmt.Sprint(scaled(100_000)))))(b)
 	for _, use := range []struct {
 		name string
-		fill []string
-	}{{"a counter", sqlReportsYear}, {"an outbox", sqlOutboxDay}} {
+		fill func(b *testing.B, path string, rows int)
+	}{{"a counter", fillReportsYear}, {"an outbox", fillOutboxDay}} {
 		b.Run(use.name, func(b *testing.B) {
 			p := onFile(b, builtProgram(b))
-			fillFile(b, p.file, rows, use.fill)
+			use.fill(b, p.file, rows)
 			s := newBenchServer(b, p, "--no-relay")
 			timeGet(b, s.server.url+"/") // the first request loads the words and the template
 			var turns [][]figure

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -27,13 +28,26 @@ var sqlReportsYear = []string{
 	`UPDATE sequence SET value = $1 + 1`,
 }
 
+// fillReportsYear fills a file by sqlReportsYear. That takes minutes, so the next benchmark of the run gets a copy.
+func fillReportsYear(b *testing.B, path string, sales int) {
+	kept := filepath.Join(builds, fmt.Sprint("reports-", sales, ".db"))
+	from, to := kept, path
+	if _, err := os.Stat(kept); err != nil {
+		fillFile(b, path, sales, sqlReportsYear)
+		from, to = path, kept
+	}
+	must(0, copyFile(from, to))(b)
+	must(0, copyFile(from+"-wal", to+"-wal"))(b) // if there is one
+	syncFile(b, to)
+}
+
 // The owner's waits with 100,000 sales in the file, or as many as COMANDA_TEST_ORDERS says. The turns take whole months
 // one after another, since a month's cost depends on how it lies among the spans of the sums.
 func BenchmarkReports(b *testing.B) {
 	const salesOfAMonth = 90_000
 	sales := must(strconv.Atoi(cmp.Or(os.Getenv("COMANDA_TEST_ORDERS"), fmt.Sprint(scaled(100_000)))))(b)
 	p := onFile(b, builtProgram(b))
-	fillFile(b, p.file, sales, sqlReportsYear)
+	fillReportsYear(b, p.file, sales)
 	address := must(p.serve(""))(b).url
 	var turns [][]figure
 	for turn := range 10 {

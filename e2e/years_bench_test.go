@@ -50,6 +50,14 @@ func fillFile(b *testing.B, path string, orders int, statements []string) {
 	db := must(store.Open(b.Context(), path, store.Options{Synchronous: "OFF"}))(b)
 	must(0, db.Index(b.Context(), store.IndexSet, nil))(b)
 	must(0, db.Close())(b)
+	syncFile(b, path)
+}
+
+// syncFile puts a file on the disk, so that its writing falls on no figure. No connection may be open.
+func syncFile(b *testing.B, path string) {
+	f := must(os.OpenFile(path, os.O_RDWR, 0))(b)
+	defer f.Close()
+	must(0, f.Sync())(b)
 }
 
 func pagesOfYears(orders int) []string {
@@ -92,11 +100,14 @@ func BenchmarkYears(b *testing.B) {
 			took = append(took, timeGet(b, s.server.url+path))
 		}
 		pages[path] = median(took)
+		if path == "/" { // at once, so that another page's failure does not cost this figure
+			printFigures(b, [][]figure{{{"the console's first page, ms", pages[path]}}})
+		}
 	}
 	b.Log(pages)
 	all := slices.Collect(maps.Values(pages))
 	_, rate := s.send(1, scaled(1000))
-	printFigures(b, [][]figure{{{"the console's first page, ms", pages["/"]}, {fmt.Sprintf("the median of %d pages and searches, ms", len(all)), median(all)},
+	printFigures(b, [][]figure{{{fmt.Sprintf("the median of %d pages and searches, ms", len(all)), median(all)},
 		{"the slowest of them, ms", slices.Max(all)}, {"orders a second into this file, 1 sender", rate}}})
 }
 

@@ -5,21 +5,25 @@ import (
 	"testing"
 )
 
-const insertMillion = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000000)
+const insertDeadMails = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
 	INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at, seq)
 	SELECT 'user-' || (i / 10), 'mail', '{}', 'mail:' || i, 'dead', 1, i FROM n`
 
-// BenchmarkFindTicket finds tickets among 1,000,000, and the newest 20,000 for an act on all that match.
+// BenchmarkFindTicket finds tickets among 1,000,000, and the newest 20,000 for an act on all that match. With -short
+// there are 30,000, which only shows that it runs.
 func BenchmarkFindTicket(b *testing.B) {
-	db := openNew(b)
-	if _, err := raw(b, db.Path()).ExecContext(b.Context(), insertMillion); err != nil {
+	db, tickets := openNew(b), 1_000_000
+	if testing.Short() {
+		tickets = 30_000
+	}
+	if _, err := raw(b, db.Path()).ExecContext(b.Context(), fmt.Sprintf(insertDeadMails, tickets)); err != nil {
 		b.Fatal(err)
 	}
 	measure := func(name string, want int, find func(tx *Tx, i int) (int, error)) {
 		b.Run(name, func(b *testing.B) {
 			i := 0
 			for b.Loop() {
-				i = (i + 7919) % 99_999
+				i = (i + 7919) % (tickets/10 - 1)
 				if got := view(b, db, func(tx *Tx) (int, error) { return find(tx, i+1) }); got != want {
 					b.Fatalf("%d tickets, want %d", got, want)
 				}

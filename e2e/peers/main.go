@@ -5,7 +5,7 @@
 // They are measured in turns, and medians are printed.
 // It is a module of its own, so that none of them is ever a dependency of comanda.
 //
-//	cd e2e/peers && go run . [-short] [-lone | -table | -rows A,B] [-program FILE]… [-rounds N] [-time D]
+//	cd e2e/peers && go run . [-short] [-lone | -sqlite | -table | -rows A,B] [-program FILE]… [-rounds N] [-time D]
 //		[-tickets N] [-limit D] [-done N] [-pocketbase] [-dir DIR]
 package main
 
@@ -56,6 +56,7 @@ func main() {
 	p, programs := full, []string(nil)
 	brief := flag.Bool("short", false, "only show that everything runs; the figures mean nothing")
 	alone := flag.Bool("lone", false, "only one caller on SQLite, in more rounds")
+	onlySQLite := flag.Bool("sqlite", false, "only the comparison on SQLite, without the table of ratios")
 	onlyTable := flag.Bool("table", false, "only the table of ratios; it starts a PostgreSQL")
 	flag.Func("rows", "only these rows of that table, with commas between: "+keys(table())+"; or "+allDeliveries+" for those up to memory", func(list string) (err error) {
 		*onlyTable = true
@@ -81,6 +82,8 @@ func main() {
 	switch {
 	case *onlyTable:
 		p.sqlite = false
+	case *onlySQLite:
+		p.rows = nil
 	case *alone:
 		p, callers, columns = lone, callers[:1], 2
 	}
