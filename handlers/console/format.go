@@ -98,7 +98,7 @@ func (l *language) momentValue(name, value string) string {
 	if words := l.timeline.Say(id, nil); words != id {
 		return words
 	}
-	return visible(value)
+	return value
 }
 
 // said returns the message if the catalogue has it, and otherwise the program's English text.
@@ -120,9 +120,12 @@ func (l *language) amount(number, code string) string {
 	if err != nil {
 		return number + " " + code
 	}
-	// A true minus sign, as quantities and percentages have. A hyphen is easily missed, and lets the line break after it.
-	return strings.Replace(l.money.Format(a), "-", "−", 1)
+	return withMinusSign(l.money.Format(a))
 }
+
+// withMinusSign gives a sum the sign that quantities and percentages have. A hyphen is easily missed, and lets the line
+// break after it.
+func withMinusSign(sum string) string { return strings.Replace(sum, "-", "−", 1) }
 
 const isoMillis = "2006-01-02T15:04:05.000Z07:00"
 

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"html/template"
 	"strings"
 
@@ -94,9 +93,10 @@ func (l *language) argument(name, value, currency string) template.HTML {
 		}
 		return escaped(translate.Phrase(value).In(l.code))
 	case "amount", "of":
-		return escaped(strings.TrimSpace(l.amount(value, currency)))
+		sum := strings.TrimSpace(l.amount(visible(value), visible(currency))) // escaped would spoil its no-break space
+		return template.HTML(template.HTMLEscapeString(sum))
 	case "state", "status", "role":
-		return escaped(cmp.Or(l.sayOr(name+"."+value, ""), value))
+		return escaped(l.sayOr(name+"."+value, value))
 	}
 	return escaped(value)
 }

@@ -198,7 +198,8 @@ func TestTicketsOfEveryCauseSpeakSpanish(t *testing.T) {
 		rail := s.get("/rail?status=review").lacks("STORED")
 		for ticket, why := range whys {
 			said := string(s.console.shown()["es"].why(why))
-			if english.MatchString(said) || strings.Contains(said, "no value") || strings.Contains(said, "<b>") {
+			isSpoilt := strings.Contains(said, "no value") || strings.Contains(said, "<b>") || strings.Contains(said, "\uFFFD")
+			if english.MatchString(said) || isSpoilt {
 				t.Errorf("%+v is said as %s", why.Cause, said)
 			}
 			page := s.get(fmt.Sprint("/tickets/", ticket)).wants(200).lacks("STORED")
