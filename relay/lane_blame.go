@@ -106,7 +106,7 @@ func (l *lane) logTarget(blame store.Blame, reply store.Reply) {
 	}
 	switch blame.After {
 	case store.TargetOffline:
-		l.log.Warn("target is offline; tickets wait and use up no retries", "why", l.veil(reply.Detail))
+		l.log.Warn("target is offline; tickets wait and nothing is charged", "why", l.veil(reply.Detail))
 	case store.TargetPaused:
 		l.log.Error("target is paused; its tickets wait until it lets us in", "why", l.veil(reply.Detail))
 	case store.TargetHeld:

@@ -20,7 +20,7 @@ func checkReads(ctx context.Context, db *DB) (all []Check) {
 	for _, t := range troubles {
 		entry := t.Trouble()
 		since := time.UnixMilli(t.Since).UTC().Format(time.RFC3339)
-		all = append(all, Check{Code: "reads", Name: entry.Cause(), Level: LevelWarning, Answer: "refunds go out without looking since " + since + ": " + t.Detail, Detail: entry.String()})
+		all = append(all, Check{Code: "read_fails", Of: entry.Subject, Name: entry.Cause(), Level: LevelWarning, Answer: "refunds go out without looking since " + since + ": " + t.Detail, Detail: entry.String()})
 	}
 	return all
 }
