@@ -5,7 +5,9 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
+	"comanda/handlers/acts"
 	"comanda/handlers/manual"
 	"comanda/store"
 )
@@ -35,6 +37,38 @@ func TestSecondMissLeadsTheFirstPage(t *testing.T) {
 		s.get("/").lacks("tried again")
 		s.miss(id)
 		s.get("/").wants(200, `id="headline">1 `+noun+" has failed a try and is being tried again").lacks("All is well")
+	}
+}
+
+func TestBacklogHidesNoFailingTicket(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	id := s.addOwn("user-0")
+	s.miss(id)
+	s.claim(id, func(tx *store.Tx, token string) (bool, error) {
+		return tx.Requeue(token, id, store.Requeue{Failures: 1, Detail: "500", WaitMS: time.Hour.Milliseconds()})
+	})
+	s.update(func(tx *store.Tx) error {
+		var backlog []store.NewTicket
+		for i := range store.MostOpen {
+			backlog = append(backlog, store.NewTicket{OrderID: fmt.Sprint("user-", i+1), EffectType: "user.created", Payload: "{}", Key: fmt.Sprint("backlog:", i)})
+		}
+		_, err := tx.InsertTickets(backlog...)
+		return err
+	})
+	s.get("/").wants(200, "1 ticket has failed a try")
+}
+
+func TestStoppedGatewayDoesNotSpeakForAnother(t *testing.T) {
+	gateway := func(name, state string) acts.Target {
+		return acts.Target{Target: store.Target{Name: name, Mode: "real", Address: "https://pay.example"}, State: state}
+	}
+	paused, up := gateway("refund.stripe", store.TargetPaused), gateway("refund.paypal", store.TargetUp)
+	if !stoppedFamilies([]acts.Target{paused})[store.LedgerRefund] {
+		t.Error("the only gateway is paused, and refunds do not count as stopped")
+	}
+	if stoppedFamilies([]acts.Target{paused, up})[store.LedgerRefund] {
+		t.Error("another gateway is up, and refunds count as stopped")
 	}
 }
 

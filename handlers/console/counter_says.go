@@ -66,14 +66,26 @@ func (v *visit) sentences(s *counterSheet, troubles trouble.List) (all []sentenc
 	return append(all, later...)
 }
 
-// retryingSentences reports the tickets that fail again and again at a target that is up. A target that is not has its own sentence.
-func (v *visit) retryingSentences(s *counterSheet) (all []sentence) {
+// stoppedFamilies are those with a target that is not up, unless another of their gateways is.
+func stoppedFamilies(targets []acts.Target) map[string]bool {
 	isStopped := map[string]bool{}
-	for _, t := range s.Targets {
+	for _, t := range targets {
 		if t.State != store.TargetUp {
 			isStopped[store.Family(t.Name)] = true
 		}
 	}
+	for _, t := range targets {
+		sends := t.Real() && t.Address != store.SeveralGateways
+		if sends && t.State == store.TargetUp {
+			delete(isStopped, store.Family(t.Name))
+		}
+	}
+	return isStopped
+}
+
+// retryingSentences reports the tickets that fail again and again at a target that is up. A target that is not has its own sentence.
+func (v *visit) retryingSentences(s *counterSheet) (all []sentence) {
+	isStopped := stoppedFamilies(s.Targets)
 	var refunds, others []store.OpenTicket
 	for _, t := range s.Waiting {
 		target := cmp.Or(v.console.opt.LedgerTypes[t.EffectType], t.EffectType)

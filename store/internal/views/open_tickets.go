@@ -157,7 +157,7 @@ func (tx *Tx) pendingOf(kind string) ([]OpenTicket, error) {
 		func() (err error) { due, err = tx.readOpen(sqlQueuedTickets, kind, tx.Now()); return err },
 		func() (err error) { inBackoff, err = tx.readOpen(sqlBackoffTickets, kind, tx.Now()); return err },
 		func() (err error) { heldBack, err = tx.readOpen(sqlHeldBackTickets, kind); return err })
-	all := slices.Concat(due, inBackoff, heldBack)
+	all := slices.Concat(inBackoff, due, heldBack) // a backlog must not push out the tickets that are failing
 	if len(all) <= MostOpen {
 		return all, err
 	}
