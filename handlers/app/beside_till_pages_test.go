@@ -92,7 +92,7 @@ func TestDayIncludesTheTill(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
 		s.sellADay()
 		s.page("/day").has("Net: MXN 162.90", "The till MXN 272.90 MXN 110.00", "Cash MXN 158.00 MXN 95.00 MXN 30.00 MXN 93.00", "Card MXN 35.00 MXN 15.00 MXN 0.00 MXN 20.00",
-			"On account MXN 70.00 MXN 40.00 −MXN 30.00 MXN 0.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 −MXN 19.00", "5 returns and refunds")
+			"On account MXN 70.00 MXN 40.00 -MXN 30.00 MXN 0.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 -MXN 19.00", "5 returns and refunds")
 		s.page("/day?format=csv").has("(till),MXN,272.90,8,110.00,4")
 		_, book, _ := strings.Cut(s.page("/day?format=xlsx").text, "\n")
 		sheets, err := zip.NewReader(strings.NewReader(book), int64(len(book)))

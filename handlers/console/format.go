@@ -120,12 +120,8 @@ func (l *language) amount(number, code string) string {
 	if err != nil {
 		return number + " " + code
 	}
-	return withMinusSign(l.money.Format(a))
+	return l.money.Format(a)
 }
-
-// withMinusSign gives a sum the sign that quantities and percentages have. A hyphen is easily missed, and lets the line
-// break after it.
-func withMinusSign(sum string) string { return strings.Replace(sum, "-", "−", 1) }
 
 const isoMillis = "2006-01-02T15:04:05.000Z07:00"
 

@@ -75,5 +75,5 @@ func (l *language) bare(number, code string) string {
 	}
 	format := *l.money
 	format.CurrencyDisplay = currency.DisplayNone
-	return withMinusSign(strings.TrimSpace(format.Format(a)))
+	return strings.TrimSpace(format.Format(a))
 }
