@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"comanda/e2e/simulation/internal/seeded"
-	"comanda/store/testrun"
 )
 
 // The flags of .ci/simulate.
@@ -114,7 +113,6 @@ func (r result) report(s scenario) string {
 // TestSimulate is the command .ci/simulate. Without flags it is two stormy days. A plain `go test` can't repeat a history,
 // so a fault that it found by chance could not be looked into: there it is a calm day.
 func TestSimulate(t *testing.T) {
-	testrun.Slow(t, "takes over a second")
 	s := scenario{seed: *seedFlag, stir: *stirFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag, often: *oftenFlag, outbox: *outboxFlag, oneShelf: *shelfFlag, matching: *matchingFlag}
 	byCommand := false
 	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
