@@ -9,8 +9,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"testing"
-
-	"comanda/store/testrun"
 )
 
 var (
@@ -36,7 +34,6 @@ type failure struct {
 
 // In no history does the book break a rule.
 func TestBookKeepsItsRules(t *testing.T) {
-	testrun.Slow(t, "takes over a second")
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny, and would be collected all the time
 	only, err := regexp.Compile(*onlyRules)
 	if err != nil {
