@@ -112,7 +112,7 @@ func TestSettledRefundIsNeverSent(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected: card closed")
 	ask := s.get("/attention").press("/rail/confirm", "do", "settle").wants(200, "1 refund: MXN 2,154.00", "Has the customer got the money?", "CUS-7MXN 2,154.00")
-	ask.press("/rail/act", "reason", "r").wants(422, "Say whether")
+	ask.press("/rail/act", "reason", "r").wants(422, "Say what happened.")
 	ask.press("/rail/act", "happened", "yes").wants(422, "Give a reason")
 	for happened, rows := range map[string]int{"no": 0, "yes": 1} {
 		done := s.settleFirst(happened).wants(200, "1 refund, MXN 2,154.00", "Nothing needs you.")
