@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"comanda/handlers/order"
 	"comanda/schema/book"
 	"comanda/store"
 )
@@ -110,16 +111,21 @@ func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 	if r.result.Collected == nil {
 		return nil
 	}
+	payment := r.result.Payment
+	if payment == "" && r.result.Refs != nil { // a cancellation names it only among the order's ids
+		payment = (*r.result.Refs)["payment"]
+	}
+	return bookCollected(tx, row, *r.result.Collected, r.result.Currency, payment)
+}
+
+// bookCollected books what a sale's end says that the shop had got, if the sale is still to be collected.
+func bookCollected(tx *store.Tx, row *store.Sale, paid order.Amount, currency, payment string) error {
 	sale, readable := storedSale(*row)
 	if !readable {
 		return nil
 	}
-	if !sale.Collect || r.result.Currency != sale.Order.Currency {
+	if !sale.Collect || currency != sale.Order.Currency {
 		return nil
-	}
-	payment := r.result.Payment
-	if payment == "" && r.result.Refs != nil { // a cancellation names it only among the order's ids
-		payment = (*r.result.Refs)["payment"]
 	}
 	paidBy, err := tx.OrdersPaidBy(payment)
 	if err != nil {
@@ -137,7 +143,7 @@ func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 	if err := tx.PutSale(*row); err != nil {
 		return err
 	}
-	return tx.Remark(row.OrderID, book.Remark{Says: book.Collected, Amount: *r.result.Collected})
+	return tx.Remark(row.OrderID, book.Remark{Says: book.Collected, Amount: paid})
 }
 
 // endedOrder is the id of the order that has ended. A vendor may cancel under a reference of its own, so a sale of this

@@ -248,11 +248,27 @@ func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) erro
 	if len(row.Sale) == 0 {
 		whole := s.row(row.State, row.Cause)
 		whole.DeliveryID = row.DeliveryID
-		if err := tx.PutSale(whole); err != nil {
+		if err := keepCollected(tx, whole, func() error { return tx.PutSale(whole) }); err != nil {
 			return err
 		}
 	}
 	return tx.Book(row.OrderID, s.source.Name, lateReport(s.reportWithoutTotal()))
+}
+
+// keepCollected calls write, which stores this delivery's version of an ended sale as whole. If only the end was known,
+// the version may be older than the collection of which that end has told, so that is booked again.
+func keepCollected(tx *store.Tx, whole store.Sale, write func() error) error {
+	paid, currency, payment, err := tx.OutlinedPayment(whole.OrderID)
+	if err != nil {
+		return err
+	}
+	if err := write(); err != nil {
+		return err
+	}
+	if paid.IsZero() {
+		return nil
+	}
+	return bookCollected(tx, &whole, paid, currency, payment)
 }
 
 // holdAgain has an undecided sale wait with this delivery's version of it.
@@ -273,7 +289,8 @@ func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
 	if err := tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
 		return err
 	}
-	return s.put(tx, store.SaleHeld, CauseCameBack)
+	hold := func() error { return s.put(tx, store.SaleHeld, CauseCameBack) }
+	return keepCollected(tx, s.row(store.SaleHeld, CauseCameBack), hold)
 }
 
 // keepFromHeld leaves an undecided sale with the facts that a further message can't take from it. Vendors deliver out of

@@ -137,6 +137,20 @@ func TestAnOrderThatEndsJustAfterItIsCollected(t *testing.T) {
 	}
 }
 
+// The end of an order may come before the message that placed it, when it was still to be collected.
+func TestALateMessageLeavesAnOrderCollected(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	placed := []byte(w.version(onDelivery))
+	w.change(`"transaction_id": "ch_2", "date_paid_gmt": "` + w.now() + `", "status": "refunded", "refunds": [{"id": 5, "total": "-100.00"}]`)
+	if _, err := w.inbox.Keep(t.Context(), w.inbox.sources["shop"], http.Header{"X-Wc-Webhook-Source": {w.site}}, placed); err != nil {
+		t.Fatal(err)
+	}
+	w.settle()
+	if s := w.statement(); s.Paid.String() != "100.00" || !s.ToCollect.IsZero() {
+		t.Errorf("%s is paid and %s is to be collected, want 100.00 and nothing", s.Paid, s.ToCollect)
+	}
+}
+
 func TestAnOddCollectedAmountIsNoMoney(t *testing.T) {
 	for _, odd := range []string{`"total": "0.00"`, `"total": "-40.00"`, `"total": "abc"`, `"total": ["30.00", "x"]`, `"currency": "USD"`, `"currency": null`} {
 		w := newWooShop(t, "woocommerce")

@@ -56,6 +56,15 @@ func (tx *Tx) OutlineSale(orderID string, paid *money.Amount, currency string, r
 	return tx.sql.Do(sqlSetOutline, orderID, string(after))
 }
 
+// OutlinedPayment is what the shop had got for a sale of which only the end is known. paid is zero if it has not said so.
+func (tx *Tx) OutlinedPayment(orderID string) (paid money.Amount, currency, payment string, err error) {
+	var text string
+	_, err = tx.sql.Find(sqlOutline, []any{orderID}, &text)
+	var o outline
+	_ = json.Unmarshal([]byte(text), &o) // one that is missing or unreadable says nothing
+	return o.Amount, o.Currency, o.Refs["payment"], err
+}
+
 // completeOutlines takes away the books of outlined sales of which no money has gone back: most of them were never paid.
 // Where the shop has not said what was paid, that is taken to be the sum of the refunds.
 func completeOutlines(all map[string]*OrderBook) {
