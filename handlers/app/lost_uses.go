@@ -25,7 +25,8 @@ func usesOfLostFile(c, held settings.ServeConfig) uses.Set {
 	}
 	takesOrders := len(c.Sources) > 0 || len(settings.Gateways(c.Remote.Targets)) > 0 || len(c.Remote.Rules) > 0
 	hadCashier := held.RequireLogin && !c.RequireLogin
-	mayBeShop := takesOrders || hasShopsTarget || hadCashier || c.Credit.URL != "" || recovery.Managed(c)
+	hasShopsSettings := takesOrders || hasShopsTarget || c.Credit.URL != ""
+	mayBeShop := hasShopsSettings || hadCashier || recovery.Managed(c)
 	if mayBeShop || len(own) == 0 {
 		return uses.Set{WebShop: takesOrders, HasSources: len(c.Sources) > 0}
 	}

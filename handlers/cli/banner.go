@@ -84,7 +84,12 @@ func (b BannerInfo) mode(name string) string {
 
 // practice reports whether neither a sample order nor the removal of the file can do harm.
 func (b BannerInfo) practice() bool {
-	return b.Throwaway || (!b.InUse && !b.Till && !b.NoShop && !slices.Contains(slices.Collect(maps.Values(b.Targets)), "real"))
+	if b.Throwaway {
+		return true
+	}
+	hasUse := b.InUse || b.Till || b.NoShop
+	hasRealTarget := slices.Contains(slices.Collect(maps.Values(b.Targets)), "real")
+	return !hasUse && !hasRealTarget
 }
 
 // fromHere is the address under which this machine reaches the server, and is recognised as local.
