@@ -131,8 +131,8 @@ func bookCollected(tx *store.Tx, row *store.Sale, paid order.Amount, currency, p
 	if err != nil {
 		return err
 	}
-	paymentIsNew := payment != "" && len(paidBy) == 0
-	if paymentIsNew && row.PaymentID == nil { // the gateway's news find the order by it
+	paysForAnother := slices.ContainsFunc(paidBy, func(orderID string) bool { return orderID != row.OrderID })
+	if payment != "" && !paysForAnother && row.PaymentID == nil { // the gateway's news find the order by it
 		refs := map[string]string{"payment": payment}
 		maps.Copy(refs, sale.Refs)
 		sale.Refs = refs

@@ -245,37 +245,37 @@ func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) erro
 	if !first {
 		return nil
 	}
-	if len(row.Sale) == 0 {
-		whole := s.row(row.State, row.Cause)
-		whole.DeliveryID = row.DeliveryID
-		if err := keepCollected(tx, whole, func() error { return tx.PutSale(whole) }); err != nil {
-			return err
-		}
+	if err := s.fillOutline(tx, &row); err != nil {
+		return err
 	}
 	return tx.Book(row.OrderID, s.source.Name, lateReport(s.reportWithoutTotal()))
 }
 
-// keepCollected calls write, which stores this delivery's version of an ended sale as whole. If only the end was known,
-// the version may be older than the collection of which that end has told, so that is booked again.
-func keepCollected(tx *store.Tx, whole store.Sale, write func() error) error {
-	paid, currency, payment, err := tx.OutlinedPayment(whole.OrderID)
+// fillOutline gives this delivery's content to a sale of which only the end was known. The content may be from before the
+// collection of which that end has told, so the collection is booked with it.
+func (s *sale) fillOutline(tx *store.Tx, row *store.Sale) error {
+	if len(row.Sale) > 0 {
+		return nil
+	}
+	paid, currency, payment, err := tx.OutlinedPayment(row.OrderID)
 	if err != nil {
 		return err
 	}
-	if err := write(); err != nil {
+	whole := s.row(row.State, row.Cause)
+	whole.DeliveryID = row.DeliveryID
+	*row = whole
+	if err := tx.PutSale(whole); err != nil {
 		return err
 	}
 	if paid.IsZero() {
 		return nil
 	}
-	return bookCollected(tx, &whole, paid, currency, payment)
+	return bookCollected(tx, row, paid, currency, payment)
 }
 
 // holdAgain has an undecided sale wait with this delivery's version of it.
 func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
-	if before, readable := storedSale(row); readable {
-		s.keepFromHeld(before)
-	}
+	s.keepFromHeld(row)
 	if row.State != store.SaleGone {
 		return s.hold(tx, row.Cause)
 	}
@@ -289,13 +289,20 @@ func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
 	if err := tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
 		return err
 	}
-	hold := func() error { return s.put(tx, store.SaleHeld, CauseCameBack) }
-	return keepCollected(tx, s.row(store.SaleHeld, CauseCameBack), hold)
+	if err := s.fillOutline(tx, &row); err != nil {
+		return err
+	}
+	s.keepFromHeld(row) // an outline's facts can be read only now
+	return s.put(tx, store.SaleHeld, CauseCameBack)
 }
 
 // keepFromHeld leaves an undecided sale with the facts that a further message can't take from it. Vendors deliver out of
 // order, so a paid order stays paid; and a lower total is no refund, so it keeps the amount that was paid.
-func (s *sale) keepFromHeld(before *mapping.Sale) {
+func (s *sale) keepFromHeld(row store.Sale) {
+	before, readable := storedSale(row)
+	if !readable {
+		return
+	}
 	if s.Guest {
 		s.keepCustomer(before)
 	}

@@ -139,15 +139,34 @@ func TestAnOrderThatEndsJustAfterItIsCollected(t *testing.T) {
 
 // The end of an order may come before the message that placed it, when it was still to be collected.
 func TestALateMessageLeavesAnOrderCollected(t *testing.T) {
-	w := newWooShop(t, "woocommerce")
-	placed := []byte(w.version(onDelivery))
-	w.change(`"transaction_id": "ch_2", "date_paid_gmt": "` + w.now() + `", "status": "refunded", "refunds": [{"id": 5, "total": "-100.00"}]`)
-	if _, err := w.inbox.Keep(t.Context(), w.inbox.sources["shop"], http.Header{"X-Wc-Webhook-Source": {w.site}}, placed); err != nil {
-		t.Fatal(err)
+	for _, end := range []string{`"status": "cancelled"`, `"status": "refunded", "refunds": [{"id": 5, "total": "-80.00"}]`} {
+		w := newWooShop(t, "woocommerce")
+		placed := []byte(w.version(onDelivery))
+		w.change(`"total": "80.00", "transaction_id": "ch_2", "date_paid_gmt": "` + w.now() + `", ` + end)
+		if _, err := w.inbox.Keep(t.Context(), w.inbox.sources["shop"], http.Header{"X-Wc-Webhook-Source": {w.site}}, placed); err != nil {
+			t.Fatal(err)
+		}
+		w.settle()
+		w.wasCollected("80.00", "ch_2")
 	}
-	w.settle()
-	if s := w.statement(); s.Paid.String() != "100.00" || !s.ToCollect.IsZero() {
-		t.Errorf("%s is paid and %s is to be collected, want 100.00 and nothing", s.Paid, s.ToCollect)
+}
+
+func TestAnOrderKnownOnlyByItsEndComesBackCollected(t *testing.T) {
+	w := newWooShop(t, "woocommerce")
+	w.change(onDelivery + `, "total": "80.00", "transaction_id": "ch_2", "date_paid_gmt": "` + w.now() + `", "status": "cancelled"`)
+	w.change(onDelivery + `, "status": "processing"`)
+	w.wants("gone shop/1 cancelled; held shop/1 " + CauseCameBack + " | ")
+	w.wasCollected("80.00", "ch_2")
+}
+
+// wasCollected checks that the book has the money, and that the sale names the payment, which a refund needs.
+func (w *wooShop) wasCollected(amount, payment string) {
+	w.t.Helper()
+	if s := w.statement(); s.Paid.String() != amount || !s.ToCollect.IsZero() {
+		w.t.Errorf("%s is paid and %s is to be collected, want %s and nothing\n%s", s.Paid, s.ToCollect, amount, w.outcome())
+	}
+	if sale := w.value(`SELECT sale FROM sales`).(string); !strings.Contains(sale, `"payment":"`+payment+`"`) {
+		w.t.Errorf("the sale lacks the payment %s: %s\n%s", payment, sale, w.outcome())
 	}
 }
 
