@@ -93,7 +93,7 @@ func TestBallastIsGivenUp(t *testing.T) {
 		t.Errorf("doctor: %+v", c)
 	}
 	full.Store(true)
-	if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWrong || !strings.Contains(c.Detail, "orders are refused") {
+	if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWrong || !strings.Contains(c.Detail, "new work is refused") {
 		t.Errorf("doctor on a full disk: %+v", c)
 	}
 }

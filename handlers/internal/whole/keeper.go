@@ -19,7 +19,7 @@ import (
 var ErrBusy = errors.New("another backup is being made: try again when it has ended")
 
 // ErrUnsaved says that the shop's disk did not take a change, which holds until the server stops.
-var ErrUnsaved = errors.New("the shop's disk did not take the change")
+var ErrUnsaved = errors.New("the box's disk did not take the change")
 
 // ErrOldKeyKept says that a new recovery key could not be written beside the settings.
 var ErrOldKeyKept = errors.New("the new key opens all further backups, but the old one is still beside the settings, and lets in after a loss")

@@ -88,7 +88,7 @@ type Record struct {
 }
 
 // ErrKeyless says that a shop has no recovery key yet.
-var ErrKeyless = errors.New("the shop has no recovery key yet: make one on the console's page Backups, or with --new-key")
+var ErrKeyless = errors.New("this box has no recovery key yet: make one on the console's page Backups, or with --new-key")
 
 type lineKind struct {
 	subject string

@@ -124,7 +124,7 @@ func (k *Keeper) reach(r Record) error {
 		return stickFault(dir, err)
 	}
 	if !r.StickIsHere() && store.SameDisk(k.file, dir) {
-		return fmt.Errorf("%w (%s is on the shop's own disk now)", ErrStickGone, dir)
+		return fmt.Errorf("%w (%s is on the box's own disk now)", ErrStickGone, dir)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func judgeSpace(s engine.Space) Check {
 	c := Check{Code: "disk_space", Name: "disk space", Level: LevelOK, Answer: fmt.Sprintf("%d MiB free of %d MiB", s.Free>>20, s.Total>>20)}
 	switch words := s.Words(); {
 	case s.Free < LeastFree:
-		c.Level, c.Detail = LevelWrong, "there is no room to take orders: free some space"
+		c.Level, c.Detail = LevelWrong, "there is no room to take new work: free some space"
 	case words != "":
 		c.Level, c.Detail = LevelWarning, words
 	}

@@ -186,7 +186,7 @@ func integrityAdvice(a engine.Answer) string {
 	}
 	switch {
 	case found.None():
-		return "no page is broken, and orders go on; correct a row that breaks a rule with any SQLite client"
+		return "no page is broken, and work goes on; correct a row that breaks a rule with any SQLite client"
 	case len(found.Pages) == 0 && len(found.Indexes) > 0:
 		return "an index disagrees with its table; if a running server does not rebuild it, stop it and run REINDEX with sqlite3"
 	}
@@ -222,7 +222,7 @@ func (db *DB) shareVerdict(ctx context.Context, checks []Check) []Check {
 		}
 	}
 	if err := db.Damage(); err != nil {
-		checks = append(checks, Check{Code: "damage", Name: "damage", Level: LevelWrong, Answer: "orders are refused", Detail: err.Error()})
+		checks = append(checks, Check{Code: "damage", Name: "damage", Level: LevelWrong, Answer: "new work is refused", Detail: err.Error()})
 	}
 	return checks
 }

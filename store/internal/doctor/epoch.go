@@ -24,7 +24,7 @@ func checkEpoch(ctx context.Context, db *DB) (all []Check) {
 		all = append(all, tx.checkAwaiting()...)
 		if _, cause, _ := outbox.ArrivalOf(tx.outboxTx, "", db.Inode()); cause == outbox.ByHandCopy || cause == outbox.ByOverwriting {
 			all = append(all, Check{Code: "copy", Name: "copy", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "this file was " + cause,
-				Detail: "it may have forgotten the orders and refunds that were in the -wal, and knows no later ones: see `comanda help backup`"})
+				Detail: "it may have forgotten work that was taken, sent or paid out, if that was in the -wal, and knows of none since: see `comanda help backup`"})
 		}
 		return nil
 	})

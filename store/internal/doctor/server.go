@@ -43,12 +43,12 @@ var serverSettings = []struct {
 	detail string
 }{
 	{name: "server_version"},
-	{"fsync", []string{"off"}, LevelWrong, "a power cut could lose acknowledged orders, so none is taken: switch it on in postgresql.conf" + orTrust},
-	{"full_page_writes", []string{"off"}, LevelWrong, "a power cut could break pages, so no order is taken: switch it on in postgresql.conf" + orTrust},
+	{"fsync", []string{"off"}, LevelWrong, "a power cut could lose acknowledged work, so none is taken: switch it on in postgresql.conf" + orTrust},
+	{"full_page_writes", []string{"off"}, LevelWrong, "a power cut could break pages, so no work is taken: switch it on in postgresql.conf" + orTrust},
 	{"synchronous_commit", []string{"off", "local", "remote_write"}, LevelWarning, "comanda switches it on for its own commits, but tickets from your programs can be lost: set it to on for the role, the database and the server"},
 	{"session_replication_role", []string{"replica"}, LevelWrong, "no trigger runs for this role: reset the setting with ALTER ROLE"},
 	{"autovacuum", []string{"off"}, LevelWarning, "finished tickets leave dead rows, and claims get ever slower: switch it on"},
-	{"idle_in_transaction_session_timeout", []string{"0"}, LevelOK, "a transaction that is forgotten in psql can hold up all orders: set this to 1min with ALTER DATABASE"},
+	{"idle_in_transaction_session_timeout", []string{"0"}, LevelOK, "a transaction that is forgotten in psql can hold up all work: set this to 1min with ALTER DATABASE"},
 	{"data_checksums", []string{"off"}, LevelOK, "damaged pages can go unnoticed: see pg_checksums and pg_amcheck"},
 }
 
@@ -82,11 +82,11 @@ func checkReplication(ctx context.Context, db *DB) []Check {
 		c.Answer = "synchronous"
 		switch {
 		case !waits && connected+absent == 0:
-			c.Answer, c.Detail = "no standby", "with this server's disk all orders since the last backup would be lost"
+			c.Answer, c.Detail = "no standby", "with this server's disk all work since the last backup would be lost"
 		case !waits && connected > 0:
-			c.Level, c.Answer, c.Detail = LevelWarning, "not synchronous", "a failover can lose acknowledged orders: set synchronous_standby_names"
+			c.Level, c.Answer, c.Detail = LevelWarning, "not synchronous", "a failover can lose acknowledged work: set synchronous_standby_names"
 		case waits && synchronous+hidden == 0:
-			c.Level, c.Answer, c.Detail = LevelWrong, "no synchronous standby is connected", "every commit waits, and orders get 503: start the standby, or change synchronous_standby_names and do not promote it before it has caught up"
+			c.Level, c.Answer, c.Detail = LevelWrong, "no synchronous standby is connected", "every commit waits, and new work gets 503: start the standby, or change synchronous_standby_names and do not promote it before it has caught up"
 		case absent > 0:
 			c.Level, c.Answer, c.Detail = LevelWarning, "a standby is away", "an unused replication slot fills the server's disk: start its standby, or drop the slot"
 		case hidden > 0:
@@ -174,14 +174,17 @@ func checkLosses(ctx context.Context, db *DB) []Check {
 		db.ask(ctx, "lost_commits", "lost commits", postgres.SQLLostCommits, func(a engine.Answer, c *Check) {
 			c.Answer = "none is known"
 			if numberAt(a, 0) > 0 {
-				c.Level, c.Answer = LevelWrong, fmt.Sprintf("%d, with %d acknowledged orders", numberAt(a, 0), numberAt(a, 1))
+				c.Level, c.Answer = LevelWrong, fmt.Sprint(numberAt(a, 0))
+				if orders := numberAt(a, 1); orders > 0 {
+					c.Answer += fmt.Sprintf(", with %d acknowledged orders", orders)
+				}
 				c.Detail = "keep the old primary's disk, which has them, and see `comanda help postgres`"
 			}
 		}),
 		db.ask(ctx, "from_dump", "loaded from a dump", postgres.SQLRestored, func(a engine.Answer, c *Check) {
 			c.Answer = "not since the last start"
 			if len(a.Rows) > 0 {
-				c.Level, c.Answer, c.Detail = LevelWarning, "yes", "it knows no later orders and refunds, so the next start begins an epoch: see `comanda help postgres`"
+				c.Level, c.Answer, c.Detail = LevelWarning, "yes", "it does not know what was taken, sent or paid out since the dump, so the next start begins an epoch: see `comanda help postgres`"
 			}
 		}),
 	}

@@ -31,7 +31,7 @@ func checkStops(ctx context.Context, db *DB) []Check {
 			case open:
 				c.Level, c.Answer, c.Detail = LevelWarning, "not looked into yet", "a server that runs does, or the next start"
 			case lost:
-				c.Level, c.Detail = LevelWarning, "acknowledged commits were missing from the file: the disk lost synced data, or the file or its rows were replaced; ask the shop's side for orders of that time that are not here"
+				c.Level, c.Detail = LevelWarning, "acknowledged commits were missing from the file: the disk lost synced data, or the file or its rows were replaced; ask the senders for what they sent at that time and is not here"
 			case contradicts:
 				c.Level, c.Detail = LevelWarning, "the invariants say which rows, if they still do"
 			}

@@ -16,7 +16,7 @@ func checkTargets(ctx context.Context, db *DB) []Check {
 	all := []Check{db.ask(ctx, "name_in_keys", "shop", outbox.SQLShop, func(a engine.Answer, c *Check) {
 		c.Answer, c.Detail = firstValue(a), "write it down: after a lost file, --shop with this name gives a new one the same keys"
 		if c.Answer == "" {
-			c.Answer, c.Detail = "none", "its keys have no part of their own: give it --shop NAME before another file uses the same gateway account"
+			c.Answer, c.Detail = "none", "its keys have no part of their own: give it --shop NAME before another file sends to the same account of a service"
 		}
 	})}
 	err := db.View(ctx, func(tx *Tx) error {

@@ -84,7 +84,7 @@ type invariant struct{ code, name, text, broken string }
 
 // invariants are shared by the doctor, the proofs, the drill and the console.
 var invariants = []invariant{
-	{"effect_twice", "no effect twice", sqlNoEffectTwice, "these keys went out more than once: look at `comanda order show` for each order"},
+	{"effect_twice", "no effect twice", sqlNoEffectTwice, "these keys went out more than once: open the page of each ticket, which lists its sends"},
 	{"done_in_ledger", "what is done is in the ledger", sqlNoDoneWithoutEntry, "these tickets say done and the ledger does not know it: another client changed them"},
 	{"local_went_out", "what is in the ledger as local went out", sqlNoEntryWithoutAct, "the ledger has these effects and the world does not: another client changed a table"},
 	{"both_ways", "an order is refunded or delivered, never both", SQLNoOrderBothWays, "these orders were refunded and delivered: take one of the two back by hand"},

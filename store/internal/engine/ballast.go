@@ -48,7 +48,7 @@ type ballast struct {
 func BallastPath(file string) string { return file + ".ballast" }
 
 // errNoRoom is the ErrFull of a ballast that is given up; no write has failed.
-var errNoRoom = fmt.Errorf("%w: the remaining room is kept for accepted orders", ErrFull)
+var errNoRoom = fmt.Errorf("%w: the remaining room is kept for accepted tickets", ErrFull)
 
 // errUnreserved says that fallocate succeeded and took no blocks.
 var errUnreserved = errors.New("this filesystem reserves no room in advance, as on ZFS; watch its free space")

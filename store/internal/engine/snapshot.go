@@ -29,7 +29,7 @@ type Snapshot struct {
 }
 
 var (
-	errStalled = errors.New("the copy stood still, and was given up so that orders need not wait for it")
+	errStalled = errors.New("the copy stood still, and was given up so that new work need not wait for it")
 	errWoken   = errors.New("another program began to write to the file during the copy: try again")
 )
 
