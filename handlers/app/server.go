@@ -203,6 +203,7 @@ func (a *Appliance) consoleOptions() console.Options {
 		}
 	}
 	opt.Troubles = func() trouble.List { return a.server.handlers.TroubleList() } // the handlers are built after the console
+	opt.ListFailure = func(source string) error { return a.server.handlers.Inbox().ListFailure(source) }
 	opt.Uses = a.lostUses
 	opt.NoUnsigned = !c.Webhooks.Unsigned()
 	opt.RefundsUnsigned = refundsUnsigned(c)

@@ -66,3 +66,34 @@ func TestRemarksOnAnAnswerAreSpanish(t *testing.T) {
 		})
 	}
 }
+
+// The page of sources tells a refused key from a shop that is away, and says in Spanish what to do about each.
+func TestFailingListIsExplainedInSpanish(t *testing.T) {
+	testrun.Slow(t, "parses many templates")
+	pgtest.FileOnly(t, "the rig's file")
+	for name, c := range map[string]struct {
+		status int // 0 if nothing listens
+		says   string
+	}{
+		"the key is refused": {http.StatusUnauthorized, "rechaza la llave de API"},
+		"nothing listens":    {0, "revise la conexión a internet"},
+		"a wrong address":    {http.StatusNotFound, "revise en Ajustes la dirección"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				r := newRig(t)
+				if c.status != 0 {
+					r.answering("127.0.0.9:80", c.status, `{}`)
+				}
+				r.write("token", "a-token-of-the-shop")
+				settings := "[[source]]\nname = 'shop'\npreset = 'shopify@1'\nurl = 'http://127.0.0.9:80'\ntoken-file = 'token'\ncredit = false\n"
+				r.start("serve", "--config", r.write("shop.toml", settings))
+				time.Sleep(time.Minute)
+				page := r.page("/sources", "es")
+				if !strings.Contains(page, c.says) {
+					t.Errorf("the page does not say %q:\n%s", c.says, page)
+				}
+			})
+		})
+	}
+}

@@ -51,6 +51,8 @@ type Options struct {
 	Log     *slog.Logger  // nil discards
 	// Missing names the real targets for which the settings have no address. It may be nil.
 	Missing func(*store.Tx) ([]string, error)
+	// ListFailure returns why the server's last read of a source's list failed, or nil. It may be nil.
+	ListFailure func(source string) error
 	// Restart has the server start anew once the running requests are answered. With nil, saved settings wait for a
 	// restart by hand.
 	Restart func(Restart)

@@ -1,12 +1,14 @@
 package console
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
 	"time"
 
 	"comanda/handlers/acts"
+	shopapi "comanda/handlers/vendor"
 	"comanda/schema/trouble"
 	"comanda/store"
 )
@@ -27,6 +29,7 @@ type sourceSheet struct {
 	Silent  bool   // no running server has this source
 	Late    string // how long an order can take, in words
 	Gap     string // the days that its list no longer had, in words
+	Advice  string // why its list can't be read and what to do, in words
 }
 
 func (c *Console) sources(v *visit) error {
@@ -51,8 +54,27 @@ func (c *Console) sources(v *visit) error {
 		if s.HasGap() {
 			all[i].Gap = v.lang.gap(s.Name, s.GapFrom, s.GapTo)
 		}
+		if s.PullError != "" {
+			all[i].Advice = v.lang.say(c.listAdvice(s.Name))
+		}
 	}
 	return v.show(http.StatusOK, "sources", sheet{Live: true, Every: 30, Body: all})
+}
+
+// listAdvice names the text for a list that can't be read. The cause is unknown if another process met the failure.
+func (c *Console) listAdvice(source string) string {
+	var failure error
+	if c.opt.ListFailure != nil {
+		failure = c.opt.ListFailure(source)
+	}
+	if shopapi.IsOutage(failure) {
+		return "sources.pull_error.outage"
+	}
+	refused, isRefused := errors.AsType[*shopapi.Refused](failure)
+	if isRefused && (refused.Status == http.StatusUnauthorized || refused.Status == http.StatusForbidden) {
+		return "sources.pull_error.key"
+	}
+	return "sources.pull_error.other"
 }
 
 func readSource(tx *store.Tx, known store.Source, counts []store.DeliveryCount) (s sourceSheet, err error) {

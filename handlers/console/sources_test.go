@@ -14,6 +14,7 @@ import (
 	"comanda/handlers/inbox"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // deliver keeps a delivery of the source "shop", settled as it says, and returns its number.
@@ -253,4 +254,34 @@ func TestWhatAListLeavesOutIsShown(t *testing.T) {
 	s.do("POST", "/sources/gap", url.Values{"source": {"web"}}).wants(400)
 	s.do("POST", "/sources/gap", url.Values{"source": {"web"}, "to": {strconv.FormatInt(web.GapTo, 10)}})
 	s.get("/sources").wants(200).never("may be missing")
+}
+
+var foldedRecord = regexp.MustCompile(`<details><summary>El registro, en inglés</summary>.*?</details>`)
+
+// What the file keeps in English alone stands folded on a Spanish page, under a sentence that says what to do.
+func TestStoredEnglishOfASourceIsFolded(t *testing.T) {
+	testrun.Slow(t, "many pages")
+	t.Parallel()
+	const stored = "a stored sentence"
+	s := newShop(t)
+	s.deliver(`x=1`, store.DeliveryAside, stored, "")
+	s.deliver(`x=2`, store.DeliverySkipped, stored, "")
+	s.update(func(tx *store.Tx) error {
+		return errors.Join(tx.PutSource(store.Source{Name: "web", PullError: stored, ListDenied: stored}),
+			tx.PutSale(store.Sale{OrderID: "old", Source: "shop", CameBy: store.ByWebhook, State: store.SaleClosed, Notice: stored}))
+	})
+	s.lang = "es"
+	for path, says := range map[string][]string{
+		"/sources":      {"revise en Ajustes la dirección", "Si necesita esa lista", "pida que corrijan la causa"},
+		"/attention":    {"No se pudo leer un mensaje de shop", "Cambió en la tienda en línea"},
+		"/deliveries":   {"apartado", "sin pedido pagado"},
+		"/deliveries/1": {"No se pudo leer un mensaje de shop", "pida que corrijan la causa"},
+		"/deliveries/2": {"sin pedido pagado"},
+		"/orders/old":   {"Cambió en la tienda en línea", "atienda lo que ya había salido"},
+	} {
+		p := s.get(path).wants(200, says...).wants(200, stored)
+		if strings.Contains(foldedRecord.ReplaceAllString(p.body, ""), stored) {
+			t.Errorf("%s shows the stored English unfolded", path)
+		}
+	}
 }

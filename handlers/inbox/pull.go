@@ -95,6 +95,7 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 		b.Wake()
 		b.log.Info("orders found in the shop's list", "source", s.Name, "new_or_changed", found)
 	}
+	s.listFailure.Store(&failure)
 	wait, err = b.endTurn(ctx, s, t, got, failure)
 	if err != nil {
 		b.findTroubles(ctx)
@@ -105,6 +106,20 @@ func (b *Inbox) pull(ctx context.Context, s *Source) (wait time.Duration, err er
 		b.findTroubles(ctx)
 	}
 	return wait, nil
+}
+
+// ListFailure returns why this process's last read of a source's list failed, or nil. The file keeps only the error's
+// English sentence, which tells a page nothing that it could decide by.
+func (b *Inbox) ListFailure(source string) error {
+	s := b.sources[source]
+	if s == nil {
+		return nil
+	}
+	failure := s.listFailure.Load()
+	if failure == nil {
+		return nil
+	}
+	return *failure
 }
 
 // readingAPI is an API that can make a read cheaper if a thorough one follows soon, and tells what it has left out.

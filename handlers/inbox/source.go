@@ -31,6 +31,8 @@ type Source struct {
 	reader          reader
 	askFails        atomic.Bool // the last optional look-up had an unusable answer, and the log has said so
 	refundListFails atomic.Bool // the same of the list of refunds
+
+	listFailure atomic.Pointer[error] // the result of this process's last read of the list; nil before the first
 }
 
 // API is the vendor's own API.
