@@ -31,6 +31,8 @@ type truthSheet struct {
 	For    int64 // ms
 	Last   *answers
 	Ago    int64 // ms
+
+	Advice map[string]string // by the code of a check, in place of its detail
 }
 
 // snapshot returns the last results and the state of a running check.
@@ -68,7 +70,7 @@ func (t *truth) end(a answers) {
 func (c *Console) truthPage(v *visit) error {
 	s := c.truth.snapshot()
 	if s.Last != nil && v.lang.noShop {
-		s.Last = s.Last.withoutShop()
+		s.Last, s.Advice = s.Last.withoutShop(), v.lang.adviceWithoutShop(c.hold())
 	}
 	every := 0
 	if s.Asking {

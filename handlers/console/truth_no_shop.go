@@ -10,19 +10,21 @@ import (
 var checksOfAShop = []string{"both_ways", "balances", "event_decided", "decision_whole", "overpaid", "named_twice", "book_amounts", "refund_booked",
 	"refused_bodies", "differing_events"}
 
-// checksThatAdviseAShop add a remark on orders or gateways even when they find nothing. Its text is released.
-var checksThatAdviseAShop = []string{"name_in_keys", "setting", "replication"}
-
-// withoutShop returns the answers as an outbox without a shop sees them. A check that has found something stays whole.
+// withoutShop returns the answers as an outbox without a shop sees them. A check that has found something stays.
 func (a answers) withoutShop() *answers {
 	a.Asked = slices.DeleteFunc(slices.Clone(a.Asked), func(asked store.Asked) bool { return isQuietAmong(checksOfAShop, asked.Check) })
 	a.Doctor = slices.DeleteFunc(slices.Clone(a.Doctor), func(c store.Check) bool { return isQuietAmong(checksOfAShop, c) })
-	for i, c := range a.Doctor {
-		if isQuietAmong(checksThatAdviseAShop, c) {
-			a.Doctor[i].Detail = ""
-		}
-	}
 	return &a
+}
+
+// adviceWithoutShop has, by the code of a check, what an outbox without a shop reads in place of the doctor's detail. Those
+// details tell a shop's owner about refunds, which no sentence for every use could do as well.
+func (l *language) adviceWithoutShop(hold string) map[string]string {
+	advice := map[string]string{"damage": l.say("outbox_trouble.damaged"), "epoch": l.say("restored.say")}
+	if hold != "" {
+		advice["machine"] = l.say("hold.is." + hold)
+	}
+	return advice
 }
 
 // isQuietAmong reports whether a check has one of the codes, and has found nothing.

@@ -26,7 +26,7 @@ func TestEveryCheckHasItsName(t *testing.T) {
 	if strings.Contains(source, "Check{Name:") || strings.Contains(source, "Check{{Name:") {
 		t.Error("a check has no code")
 	}
-	codes := slices.Concat(checksOfAShop, checksThatAdviseAShop)
+	codes := slices.Clone(checksOfAShop)
 	for _, pattern := range []string{`Code: "(\w+)"`, `(?:ask|checkHolders)\(ctx, "(\w+)"`, `bookCheck\("(\w+)"`, `{"(\w+)", "[^"]+", (?:sql|SQL)`} {
 		for _, m := range matches(t, pattern, source) {
 			codes = append(codes, m[0])

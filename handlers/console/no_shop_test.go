@@ -1,0 +1,123 @@
+package console
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"comanda/handlers/internal/uses"
+	"comanda/schema/translate"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+var (
+	wordsOfAShop = map[string]*regexp.Regexp{
+		"en": regexp.MustCompile(`(?i)\b(shops?|orders?|refund\w*|deliver(y|ies)|gateways?|warehouses?|customers?|articles?|payments?|stock|tills?|sales?|cashiers?)\b`),
+		"es": regexp.MustCompile(`(?i)(^|\PL)(tiendas?|pedidos?|reembols\pL+|entregas?|pasarelas?|almacén|clientes|artículos?|pagos?|existencias|cajas?|ventas?|cajeros?)($|\PL)`),
+	}
+	flagOrPlaceholder = regexp.MustCompile(`--shop|{{.*?}}`)
+)
+
+// wordOfAShop returns the first word of a text that an outbox without a shop must not meet, or "".
+func wordOfAShop(lang, text string) string {
+	return wordsOfAShop[lang].FindString(flagOrPlaceholder.ReplaceAllString(text, " "))
+}
+
+// troublesOfAShop are the ids of the troubles that need an order, a source of orders or a gateway.
+var troublesOfAShop = strings.Fields(`orders_refused taken_back money_questions events_differ lines_unmatched orders_held
+	read_denied read_no_list read_failed read_late
+	list_fails list_gap webhook_silent refunds_unread no_credit_limits debts_leave_list`)
+
+// troublesRetold are those that any box can get, and whose texts speak of a shop. The pages have other words for them.
+var troublesRetold = map[string]trouble.Code{
+	"not_adopted": trouble.NotAdopted, "on_hold": trouble.OnHold, "file_restored": trouble.FileRestored, "file_damaged": trouble.FileDamaged,
+}
+
+func newOutbox(t *testing.T, troubles trouble.List) *shop {
+	return newShop(t, func(o *Options) {
+		o.Uses = &uses.Set{Outbox: true}
+		o.Troubles = func() trouble.List { return troubles }
+	})
+}
+
+// A new trouble either suits every use, or is named in one of the two lists above.
+func TestNoTroubleTellsAnOutboxOfShops(t *testing.T) {
+	t.Parallel()
+	const note = "the file is damaged and takes no orders"
+	var retold trouble.List
+	for _, code := range troublesRetold {
+		retold = append(retold, trouble.New(code, "", "Note", note))
+	}
+	s := newOutbox(t, retold)
+	s.console.truth.end(answers{Doctor: []store.Check{
+		{Code: "damage", Level: store.LevelWrong, Detail: note},
+		{Code: "epoch", Level: store.LevelWarning, Detail: trouble.New(trouble.FileRestored, "").String()},
+	}})
+	for _, lang := range translate.Languages {
+		texts, err := translate.Texts(os.DirFS("../../schema/trouble"), lang)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for id, text := range texts {
+			_, isRetold := troublesRetold[id]
+			if isRetold || slices.Contains(troublesOfAShop, id) {
+				continue
+			}
+			if word := wordOfAShop(lang, text); word != "" {
+				t.Errorf("the trouble %s says %q: %s", id, word, text)
+			}
+		}
+		s.lang = lang
+		for _, path := range []string{"/", "/attention", "/truth"} {
+			s.get(path).wants(200, "comanda doctor").lacks("no orders", "refunds", "pedidos", "reembolsos")
+		}
+	}
+}
+
+// The doctor's detail on a held or foreign file speaks of refunds, so the page says the banner of that hold.
+func TestAdviceOnTheMachineFollowsTheHold(t *testing.T) {
+	t.Parallel()
+	s := newOutbox(t, nil)
+	for _, lang := range translate.Languages {
+		l := s.console.shown()[lang].forUses(uses.Set{Outbox: true})
+		for _, hold := range []string{"held", "foreign"} {
+			advice := l.adviceWithoutShop(hold)["machine"]
+			if !strings.Contains(advice, " ") || wordOfAShop(lang, advice) != "" {
+				t.Errorf("a file that is %s gets the advice %q", hold, advice)
+			}
+		}
+	}
+}
+
+// bannersOfAShop are said only where there are orders, refunds or a till.
+var bannersOfAShop = strings.Fields(`loss.no_till loss.note.cashiers loss.unsigned
+	hold.token hold.other_decision hold.unsigned hold.same_payment error.sample error.no_order_chosen error.too_many_orders
+	error.cashier error.to_till
+	restored.steps restored.till restored.say_steps restored.warehouse restored.how.lists restored.how.sales restored.how.payments
+	restored.how.shelves restored.step.sales restored.step.payments restored.step.orders
+	restored.waiting restored.check restored.button_sends restored.unasked restored.button_left restored.left restored.say_left
+	restore.last_order restore.later restore.note.forgotten restore.note.closed`)
+
+// The pages about a lost, held or restored file, about backups and about errors have states that no walk of the links reaches.
+func TestNoBannerTellsAnOutboxOfShops(t *testing.T) {
+	t.Parallel()
+	groups := strings.Fields("hold loss restore restored missing backups recovery_key outbox_trouble error")
+	for _, lang := range translate.Languages {
+		words := readWords(t, lang)
+		for id, text := range words {
+			group, _, _ := strings.Cut(id, ".")
+			if !slices.Contains(groups, group) || slices.Contains(bannersOfAShop, id) {
+				continue
+			}
+			if variant := words[noShopPrefix+id]; variant != "" {
+				text = variant
+			}
+			if word := wordOfAShop(lang, text); word != "" {
+				t.Errorf("%s says %q: %s", id, word, text)
+			}
+		}
+	}
+}
