@@ -5,6 +5,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/uses"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -18,6 +19,14 @@ func (l *language) forUses(u uses.Set) *language {
 		return l
 	}
 	return l.twin
+}
+
+// troublesWithoutShop have the words for the troubles whose own texts, which are released, speak of orders.
+var troublesWithoutShop = map[trouble.Code]string{
+	trouble.DiskTooFull:         "outbox_trouble.disk_too_full",
+	trouble.NoRoomForOrders:     "outbox_trouble.no_room",
+	trouble.DatabaseUnavailable: "outbox_trouble.database_unavailable",
+	trouble.FileDamaged:         "outbox_trouble.damaged",
 }
 
 // isIdleBuiltIn reports whether a target is one of a shop's, and is neither connected nor stopped.

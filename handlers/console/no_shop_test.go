@@ -34,6 +34,8 @@ var troublesOfAShop = strings.Fields(`orders_refused taken_back money_questions 
 // troublesRetold are those that any box can get, and whose texts speak of a shop. The pages have other words for them.
 var troublesRetold = map[string]trouble.Code{
 	"not_adopted": trouble.NotAdopted, "on_hold": trouble.OnHold, "file_restored": trouble.FileRestored, "file_damaged": trouble.FileDamaged,
+	"disk_too_full": trouble.DiskTooFull, "no_room_for_orders": trouble.NoRoomForOrders, "database_unavailable": trouble.DatabaseUnavailable,
+	"backup_open": trouble.BackupOpen,
 }
 
 func newOutbox(t *testing.T, troubles trouble.List) *shop {
@@ -49,11 +51,12 @@ func TestNoTroubleTellsAnOutboxOfShops(t *testing.T) {
 	const note = "the file is damaged and takes no orders"
 	var retold trouble.List
 	for _, code := range troublesRetold {
-		retold = append(retold, trouble.New(code, "", "Note", note))
+		retold = append(retold, trouble.New(code, "", "Note", note, "Percent", "98"))
 	}
 	s := newOutbox(t, retold)
 	s.console.truth.end(answers{Doctor: []store.Check{
 		{Code: "damage", Level: store.LevelWrong, Detail: note},
+		{Code: "disk_space", Level: store.LevelWarning, Detail: trouble.New(trouble.DiskTooFull, "", "Percent", "98").String()},
 		{Code: "epoch", Level: store.LevelWarning, Detail: trouble.New(trouble.FileRestored, "").String()},
 	}})
 	for _, lang := range translate.Languages {
@@ -72,7 +75,7 @@ func TestNoTroubleTellsAnOutboxOfShops(t *testing.T) {
 		}
 		s.lang = lang
 		for _, path := range []string{"/", "/attention", "/truth"} {
-			s.get(path).wants(200, "comanda doctor").lacks("no orders", "refunds", "pedidos", "reembolsos")
+			s.get(path).wants(200, "comanda doctor").lacks("no order", "orders are", "refunds", "pedidos", "reembolsos")
 		}
 	}
 }

@@ -33,8 +33,8 @@ func (l *language) troubleSentences(troubles trouble.List) (all []sentence) {
 			line.Level = "bad"
 		}
 		switch {
-		case l.noShop && t.Code == trouble.FileDamaged: // its text is a stored note, which speaks of orders
-			line.Text = l.say("outbox_trouble.damaged")
+		case l.noShop && troublesWithoutShop[t.Code] != "":
+			line.Text = l.say(troublesWithoutShop[t.Code], "Percent", t.Args["Percent"])
 		case l.code == "en" || t.Code == trouble.Quoted:
 			line.Said = t.String()
 		default:

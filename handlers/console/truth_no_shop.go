@@ -14,6 +14,11 @@ var checksOfAShop = []string{"both_ways", "balances", "event_decided", "decision
 func (a answers) withoutShop() *answers {
 	a.Asked = slices.DeleteFunc(slices.Clone(a.Asked), func(asked store.Asked) bool { return isQuietAmong(checksOfAShop, asked.Check) })
 	a.Doctor = slices.DeleteFunc(slices.Clone(a.Doctor), func(c store.Check) bool { return isQuietAmong(checksOfAShop, c) })
+	for i, c := range a.Doctor {
+		if c.Code == "disk_space" && c.Level == store.LevelWarning { // its detail is a trouble, which the first page retells
+			a.Doctor[i].Detail = ""
+		}
+	}
 	return &a
 }
 

@@ -2,9 +2,7 @@
 // Code decides by a trouble's code, subject, level and arguments; its cause and its sentences are views of those.
 //
 // To add a trouble, give it a line in codes.go and a text in words/en.json and words/es.json. TestEveryCodeHasBothTexts and
-// TestEveryCallFillsItsText hold the three together. The causes are released, and keep their words. A trouble that any
-// box can get speaks of work or tickets and not of orders, since an application's outbox has no shop. The console's
-// TestNoTroubleTellsAnOutboxOfShops sees to that.
+// TestEveryCallFillsItsText hold the three together. The English texts and the causes are released, and keep their words.
 //
 // The part that finds the trouble returns it from its TroubleList, and no reader needs a change. The console shows a trouble by
 // its own text, unless handlers/console/troubles.go names it among those that the pages tell in a shop's words. The error text

@@ -58,7 +58,7 @@ func TestSpaceInWords(t *testing.T) {
 	}{
 		{engine.Space{Free: 1 << 30, Total: 1 << 40, Used: 94, UsedFiles: 94}, "", LevelOK},
 		{engine.Space{Free: 1 << 30, Total: 1 << 40, Used: 95}, "95 % of the disk is used: make room", LevelWarning},
-		{engine.Space{Free: 1 << 30, Total: 1 << 40, Used: 98}, "98 % of the disk is used: new work is taken while there is room", LevelWarning},
+		{engine.Space{Free: 1 << 30, Total: 1 << 40, Used: 98}, "98 % of the disk is used: orders are taken while there is room", LevelWarning},
 		{engine.Space{Free: 1 << 30, Total: 1 << 40, UsedFiles: 95}, "95 % of the disk's files are used", LevelWarning},
 		{engine.Space{Free: LeastFree - 1, Total: 1 << 40, Used: 99}, "there is no room to take new work", LevelWrong},
 	} {
