@@ -131,10 +131,11 @@ func (v *visit) laterSentences(s *counterSheet, warnings trouble.List) (all []se
 	if n := s.Needs.number(trouble.LinesUnmatched, "N"); n > 0 {
 		all = append(all, sentence{"warn", l.say("unmatched.waiting", "N", n), "", unmatchedPath})
 	}
+	all = append(all, l.troubleSentences(warnings)...)
 	if s.Backup != nil {
 		all = append(all, l.backupSentence(*s.Backup, time.UnixMilli(s.Now)))
 	}
-	return slices.Concat(all, l.troubleSentences(warnings), v.centreSentences(s))
+	return append(all, v.centreSentences(s)...)
 }
 
 func (l *language) belowZeroSentences(drawers []till.Drawer) (all []sentence) {
@@ -187,6 +188,8 @@ func (v *visit) calmSentence(s *counterSheet, warnings trouble.List) sentence {
 	switch {
 	case len(warnings) > 0:
 		return sentence{"warn", v.lang.say("say.warning"), "", ""}
+	case s.First && slices.Contains(s.Left, "shop"):
+		return sentence{"note", v.lang.say("say.no_shop_yet"), "", ""}
 	case s.First:
 		return sentence{"good", v.lang.say("say.first"), "", ""}
 	case s.Till != nil && s.Till.LowCount > 0: // most days something is low, so it is no warning

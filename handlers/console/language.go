@@ -165,6 +165,19 @@ func (l *language) target(name string) string {
 	return l.sayOr("ledger."+name, name)
 }
 
+// connection names a target by who answers there, as the settings do: "Gateway for refunds (stripe)".
+func (l *language) connection(name string) string {
+	family := store.Family(name)
+	if !slices.Contains([]string{store.LedgerRefund, store.LedgerInventory, store.LedgerRelease}, family) {
+		return l.target(name)
+	}
+	text := l.say("settings.kind." + family)
+	if gateway, several := strings.CutPrefix(name, family+"."); several {
+		text += " (" + visible(gateway) + ")"
+	}
+	return text
+}
+
 func (l *language) number(n int64) string { return l.numbers.Sprintf("%d", n) }
 
 // chooseLanguage is GET /language?code=es&from=/rail. The code may name a region: es-AR.

@@ -25,6 +25,7 @@ func (s *slipSheet) readMoney(tx *store.Tx, story store.Story) (err error) {
 		}
 	}
 	s.Refunds, s.Deposit, s.Beyond = append(nettedRefund(st), receipt.Stated(st, onAccount)...), unlessZero(st.Deposit), unlessZero(st.Beyond)
+	s.nameWholeRefunds(st.Amount)
 	if netted := netted(st); !netted.IsZero() {
 		s.Amount = st.Amount.Add(netted).String()
 	}
@@ -42,6 +43,17 @@ func (s *slipSheet) readMoney(tx *store.Tx, story store.Story) (err error) {
 	s.Returned, made = s.sum(receipt.Refund.Made)
 	s.Open, open = s.sum(receipt.Refund.Open)
 	return errors.Join(made, open)
+}
+
+// nameWholeRefunds calls no refund a part that gives back the whole order. The book has every refund that a person asks for
+// as a part, whatever its amount.
+func (s *slipSheet) nameWholeRefunds(total money.Amount) {
+	for i, r := range s.Refunds {
+		amount, _ := money.Parse(r.Amount) // the book wrote it
+		if r.Kind == "part" && amount.Equal(total) {
+			s.Refunds[i].Kind = "whole"
+		}
+	}
 }
 
 // netted is the amount of the refunds that an older release took off an order before its decision. The customer has paid it too.
