@@ -108,3 +108,13 @@ func TestPaperHasEachOfTwoTaxes(t *testing.T) {
 	sale := s.sell(`{"id":"1","line_items":[{"sku":"C"},{"sku":"J"}],"payments":[{"way":"card"}]}`)
 	s.reads(paperPath(sale), "26.5% 100.00 26.50 16% 151.50 24.24")
 }
+
+func TestProfitOfATaxedArticleIsExplained(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *store.Tx) error {
+		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "C", Name: "Cola", Price: "20", Cost: "12.93", TaxRate: "16", Currency: "MXN"}, "test")
+		return err
+	})
+	s.get(articlePath("C")).wants(200, "MXN 4.31", "The price without tax, less the cost without tax.")
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/uses"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -178,8 +179,31 @@ func (l *language) owes(balance, code string) string {
 	return l.say(word, "Sum", l.amount(strings.TrimPrefix(balance, "-"), code))
 }
 
-// creditLeft says how much of a limit the next order may take.
-func (l *language) creditLeft(line store.CreditLine, account bool) string {
+// creditLeft says how much of a limit the next sale or order may take. The two can differ: where the shop's rule is a limit
+// for each order, the till still holds the limit against the whole debt.
+func (l *language) creditLeft(line store.CreditLine, c store.Customer, u uses.Set) string {
+	forOrders := l.limitLeft(line, c.Account)
+	tillDiffers := hasTill(u) && !c.Account && c.Mode != store.ModeOrder
+	if !tillDiffers {
+		return forOrders
+	}
+	left, err := c.CreditAtTill(line.Limit, line.Balance)
+	if err != nil { // the line has no limit that can be read
+		return forOrders
+	}
+	line.Available = left.String()
+	atTill := l.limitLeft(line, true)
+	if !u.WebShop {
+		return atTill
+	}
+	return l.say("customer.till_and_web", "AtTill", atTill, "Limit", l.amount(line.Limit, line.Currency))
+}
+
+// hasTill reports whether the box sells at a till, or is being set up to.
+func hasTill(u uses.Set) bool { return u.Counter || u.Sells }
+
+// limitLeft words a line's limit, as one that the debt uses up or as one for each order.
+func (l *language) limitLeft(line store.CreditLine, account bool) string {
 	word := "customer.available"
 	switch {
 	case line.Limit == "":

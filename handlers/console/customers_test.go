@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"testing"
 	"time"
+
+	"comanda/store"
 )
 
 func TestCustomerIsAddedAndPays(t *testing.T) {
@@ -65,4 +67,24 @@ func TestPaymentNamesItsOrderAndIsTakenBack(t *testing.T) {
 	s.do("POST", "/credit/undo", url.Values{"customer": {"Lupe"}, "id": {"R-2"}}).wants(404)
 	s.get("/credit/slip?id=R-1").wants(200, "this payment was taken back")
 	s.get("/customers/Lupe").wants(200, "Payment taken back", `customer-balance">Owes MXN 100.00`)
+}
+
+func TestLimitIsToldAsTheTillAppliesIt(t *testing.T) {
+	t.Parallel()
+	s := newPaperShop(t)
+	setMode := func(mode string) {
+		s.update(func(tx *store.Tx) error { return tx.SetCustomerMode("C/1", mode, "test") })
+	}
+	setMode(store.ModeBook)
+	s.sell(`{"id":"a","customer_id":"C/1","line_items":[{"sku":"J"}],"payments":[{"way":"account"}]}`)
+	const left, eachOrder = "MXN 971.00 available of MXN 1,000.00", "MXN 1,000.00 for each order"
+	s.get("/customers").wants(200, left, "at the till a limit covers the whole debt", "unless you choose").lacks(eachOrder)
+	s.get(customerPath("C/1")).wants(200, left).lacks(eachOrder)
+	s.reads(accountPath("C/1"), "MXN 971.00 disponibles")
+
+	s.update(func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "woo", SeenAt: tx.Now()}) })
+	s.get("/customers").wants(200, "At the till: "+left, eachOrder)
+
+	setMode(store.ModeOrder)
+	s.get("/customers").wants(200, eachOrder).lacks("available")
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"html/template"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +22,7 @@ func (l *language) funcs() template.FuncMap {
 	return template.FuncMap{
 		"t": l.say, "tor": l.sayOr, "targetname": l.target, "said": l.said, "n": l.number, "money": l.amount, "when": l.when, "clock": l.clock, "age": l.age,
 		"path": url.PathEscape, "list": func(all ...any) []any { return all }, "visible": visible, "pretty": pretty,
-		"query":  queryWith,
+		"query": queryWith, "connection": l.connection, "partyof": partyOf, "withcommands": withCommands,
 		"moment": l.moment, "toint64": func(n int) int64 { return int64(n) },
 		"ids": idList, "shell": shellQuoted, "db": dbArgument, "orderpath": orderPath, "shortened": store.IsShortened, "receiptpath": receiptPath,
 		"date": l.date, "minute": l.minute, "minutein": l.minuteIn, "datelayout": func() string { return l.region.day },
@@ -37,7 +38,7 @@ func (l *language) funcs() template.FuncMap {
 			return *n
 		},
 		"sourcename": l.source, "buyer": l.buyer, "ordername": orderName, "linediscount": lineDiscount, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
-		"customerpath": customerPath, "tillreturnpath": tillReturnPath, "owes": l.owes, "creditleft": l.creditLeft,
+		"customerpath": customerPath, "tillreturnpath": tillReturnPath, "owes": l.owes, "creditleft": l.creditLeft, "hastill": hasTill,
 		"articlepath": articlePath, "articleprice": l.articlePrice, "shelf": l.shelf,
 		"exceptionsof": exceptionsOf, "who": l.who, "loggedwho": l.loggedWho, "issale": isSale,
 		"minutelayout": l.region.minutes, "secondlayout": l.region.seconds,
@@ -183,6 +184,14 @@ func visible(s string) string {
 		}
 		return '\uFFFD'
 	}, s)
+}
+
+// quotedCommand is how the program's own sentences name a command.
+var quotedCommand = regexp.MustCompile("`(comanda [^`]+)`")
+
+// withCommands escapes a sentence, and shows the commands in it as code. Other backticks may be a user's, and stay.
+func withCommands(text string) template.HTML {
+	return template.HTML(quotedCommand.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>"))
 }
 
 // idList joins ids for one field of a form.

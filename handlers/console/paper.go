@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/uses"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
@@ -186,6 +187,7 @@ type accountSheet struct {
 	Entries []store.Entry // oldest first
 	Earlier bool          // there are older ones
 	Now     int64
+	Uses    uses.Set
 }
 
 func accountPath(id string) string {
@@ -201,6 +203,7 @@ func (c *Console) accountPaper(v *visit) error {
 	if err := v.view(func(tx *store.Tx) error { return s.read(tx, cmp.Or(v.QueryParam("id"), v.id())) }); err != nil {
 		return err
 	}
+	s.Uses = v.uses
 	s.choose(v, accountPath(s.ID), "")
 	if err := s.print("account_paper", s); err != nil {
 		return err

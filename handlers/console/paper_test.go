@@ -116,7 +116,10 @@ func TestPaperOfEveryKind(t *testing.T) {
 	s.reads(paperPath(till.Number{Series: sale.Series, Kind: till.Unpayment, N: 1}), "Abono anulado", payment.String(), "Debe MXN 300.00")
 	s.reads(paperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, (*store.Tx).MoveCash)), "Corte", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
 		"Tarjeta Ventas (1) 20.00 Total 20.00", "Fiado Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",
-		"Esperado MXN 513.50 Contado MXN 500.00 Faltante 13.50")
+		"Esperado MXN 513.50 Contado MXN 500.00 Faltante MXN 13.50", "Devolución (1) -26.10")
+	for _, path := range []string{"/", "/day"} {
+		s.get(path).wants(200, `level-warning">MXN 13.50 short<`)
+	}
 
 	s.update(func(tx *store.Tx) error {
 		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "J", Name: "Otro", Price: "99", TaxRate: "8"}, "test")

@@ -36,7 +36,7 @@ func (w reportWords) Change(now, before money.Amount) string {
 	case change.Sign() < 0:
 		return "▼\u00a0" + w.Percent(new(change.Neg()))
 	}
-	return "="
+	return w.lang.say("reports.same")
 }
 
 // ReturnsOf adds up the returns that some cashiers have taken.

@@ -127,7 +127,7 @@ func TestSheetsChangeLimitsAndNoBalance(t *testing.T) {
 func TestImportWarns(t *testing.T) {
 	b := newBook(t)
 	b.apply("Customer,Limit MXN\n#N/A,5\n#¡REF!,6", "", "“#N/A” is the error", "“#¡REF!” is the error")
-	b.apply("Customer,Limit MXN,Notes\nAna,9,000\n#7,500,x", "#7 500.00 MXN, Ana 9.00 MXN", "next cell is “000”", "leave no debt")
+	b.apply("Customer,Limit MXN,Notes\nAna,9,000\n#7,500,x", "#7 500.00 MXN, Ana 9.00 MXN", "next cell is “000”", "covers the whole debt")
 }
 
 // An import plans before it has the write lock. A limit that is set meanwhile is not overwritten unseen.

@@ -130,6 +130,11 @@ function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), 
     }
     busy = false;
   }
+  // A phone has no F2, and the style sheet hides the names of keys there.
+  function howToConfirm() {
+    const showsKeys = getComputedStyle(form.querySelector(".confirms kbd")).display !== "none";
+    return showsKeys ? say("till.press_f2") : say("till.press_button", { Name: ok });
+  }
   function enter(field) {
     const text = field.value.trim();
     if (field.type === "text" && (/^\d{11,}$/.test(text) || field.matches(".number") && typing.scanned >= 3 && !/[.,]/.test(text))) {
@@ -138,7 +143,7 @@ function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), 
       onScan?.(text);
       wrong.textContent = onScan ? say("till.scan_waits", { Name: text }) : say("till.refused.scanned", { Name: text });
     } else if (lacking() && form.elements[lacking().name] !== field) form.elements[lacking().name].focus();
-    else if (books && !passedBy()) wrong.textContent ||= say("till.press_f2");
+    else if (books && !passedBy()) wrong.textContent ||= howToConfirm();
     else send();
   }
   function keydown(e) {

@@ -242,6 +242,7 @@ function showLast(shown = true) {
   if (box.hidden) return;
   const link = paperLink(e.number, [say("till.print"), h("kbd", { "aria-hidden": "true" }, "F7")], false);
   link.setAttribute("aria-keyshortcuts", "F7");
+  box.classList.toggle("off", Boolean(e.closing) && !isZero(e.closing.difference));
   fill(box, h("h2", {}, say("till.booked", { What: nameOf(e) })), moneyOf(e), link);
   box.scrollIntoView({ block: "nearest" });
 }
