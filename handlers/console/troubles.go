@@ -1,6 +1,10 @@
 package console
 
-import "comanda/schema/trouble"
+import (
+	"cmp"
+
+	"comanda/schema/trouble"
+)
 
 // inOwnWords are the troubles that the pages tell in a shop's words, with its customers and money. Every other trouble is
 // shown by its own text, so a new one needs nothing here.
@@ -14,6 +18,13 @@ var inOwnWords = []trouble.Code{
 	trouble.ReadDenied, trouble.ReadNoList, trouble.ReadFailed, trouble.ReadLate, // unreadSentences
 }
 
+// mendedAt has the page on which a person mends a trouble. The others lead to the checks of the file.
+var mendedAt = map[trouble.Code]string{
+	trouble.StickFailed:    backupsPath,
+	trouble.StickStuck:     backupsPath,
+	trouble.NoCreditLimits: "/customers",
+}
+
 // serverTroubles returns the list that /readyz shows. It may wait for the disk, so call it outside a transaction.
 func (c *Console) serverTroubles() trouble.List {
 	if c.opt.Troubles != nil {
@@ -25,10 +36,7 @@ func (c *Console) serverTroubles() trouble.List {
 // troubleSentences says each trouble by its own text. English is marked as such, also on a page in another language.
 func (l *language) troubleSentences(troubles trouble.List) (all []sentence) {
 	for _, t := range troubles {
-		line := sentence{Level: "warn", Link: "/truth"}
-		if t.Code == trouble.StickFailed || t.Code == trouble.StickStuck {
-			line.Link = backupsPath
-		}
+		line := sentence{Level: "warn", Link: cmp.Or(mendedAt[t.Code], "/truth")}
 		if t.Level >= trouble.Fault {
 			line.Level = "bad"
 		}

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/internal/whole"
+	"comanda/schema/trouble"
 	"comanda/store"
 )
 
@@ -39,4 +41,64 @@ func TestTheTargetsAnswerComesFirst(t *testing.T) {
 	if got := l.argument("answer", "nothing was sent: amend refused it: none is out", ""); got != quote("nothing was sent: none is out") {
 		t.Error(got)
 	}
+}
+
+func TestSlipCallsARefundOfEverythingNoPart(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.sell("A")
+	s.promise("A", "R-1", s.statement("A").Amount.String())
+	s.get(slipPath("A")).wants(200, "<dt>Refund</dt>").lacks("Part refund")
+	s.sell("B")
+	s.promise("B", "R-2", "300")
+	s.get(slipPath("B")).wants(200, "Part refund")
+}
+
+func TestHomeIsNotReadyBeforeTheWebShopIsConnected(t *testing.T) {
+	t.Parallel()
+	s := newConfigured(t, managedLine, "")
+	s.update(func(tx *store.Tx) error { return tx.BeginSetUp(online, "MXN", "test") })
+	s.get("/?try").wants(200, "Your web shop is not connected yet", "NOT CONNECTED").lacks("Ready for the first order")
+}
+
+func TestMissingCreditLimitsLeadToTheCustomers(t *testing.T) {
+	t.Parallel()
+	troubles := trouble.List{trouble.New(trouble.NoCreditLimits, ""), trouble.New(trouble.BackupFailed, "", "Error", "no `<b>` in `comanda <i>`")}
+	s := newShop(t, func(o *Options) { o.Troubles = func() trouble.List { return troubles } })
+	for _, s.lang = range []string{"en", "es"} {
+		for _, path := range []string{"/?try", "/attention"} {
+			p := s.get(path).wants(200, "<code>comanda credit set</code>", `class="more" href="/customers"`).
+				lacks("Orders are being taken", "Se están recibiendo pedidos")
+			if !strings.Contains(p.body, "no `&lt;b&gt;` in <code>comanda &lt;i&gt;</code>") {
+				t.Errorf("%s does not keep another's words as text:\n%s", path, p.body)
+			}
+		}
+	}
+}
+
+func TestAWarningStandsAboveTheReminderOfBackups(t *testing.T) {
+	t.Parallel()
+	v := &visit{lang: newShop(t).console.shown()["en"]}
+	all := v.laterSentences(&counterSheet{Backup: &whole.Newest{}}, trouble.List{trouble.New(trouble.NoCreditLimits, "")})
+	if len(all) != 2 || all[1].Link != backupsPath {
+		t.Error(all)
+	}
+}
+
+func TestAnOutageNamesTheGatewayAndWhatWaits(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.connect("refund")
+	s.decide("A")
+	s.get("/").wants(200, `state-up">connected<`)
+	s.update(func(tx *store.Tx) error { return tx.Offline("refund", true) })
+	s.lang = "es"
+	s.get("/attention").wants(200, "<h2>Pasarela para reembolsos</h2>", "Los reembolsos esperan").lacks(">reembolso<")
+}
+
+func TestSettingsShowNoBareNames(t *testing.T) {
+	t.Parallel()
+	s := newConfigured(t, webShop+"credit = false\n[refund]\nurl = \"https://pay.example/refunds\"\n", "")
+	s.lang = "es"
+	s.get("/settings").wants(200, "<h3>Origen <code>web</code>", "Probar la conexión Pasarela para reembolsos", "Cambiar Origen web")
 }
