@@ -92,7 +92,7 @@ func TestDayIncludesTheTill(t *testing.T) {
 	inTillShop(t, func(s *tillShop) {
 		s.sellADay()
 		s.page("/day").has("Net: MXN 162.90", "The till MXN 272.90 MXN 110.00", "Cash MXN 158.00 MXN 95.00 MXN 30.00 MXN 93.00", "Card MXN 35.00 MXN 15.00 MXN 0.00 MXN 20.00",
-			"On account MXN 70.00 MXN 40.00 -MXN 30.00 MXN 0.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 -MXN 19.00", "5 returns and refunds")
+			"On account MXN 70.00 MXN 40.00 -MXN 30.00 MXN 0.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 MXN 19.00 short", "5 returns and refunds")
 		s.page("/day?format=csv").has("(till),MXN,272.90,8,110.00,4")
 		_, book, _ := strings.Cut(s.page("/day?format=xlsx").text, "\n")
 		sheets, err := zip.NewReader(strings.NewReader(book), int64(len(book)))
@@ -139,9 +139,9 @@ func TestFormsBesideTheTill(t *testing.T) {
 		time.Sleep(time.Second)
 		s.page("/refund?order=WEB-1").has("leave the drawer short", "/till/return?sale=WEB-1").lacks("back by hand")
 		s.page("/money?order=WEB-1&do=note&id=n").has("leave the drawer short", "/till/return?sale=WEB-1")
-		s.page("/customers/LUPE").has("goes into the drawer", `href="/till/drawer"`, "covers the whole debt")
+		s.page("/customers/LUPE").has("goes into the drawer", `href="/till/drawer"`, "At the till: ")
 		s.command("credit", "mode", "order", "LUPE")
-		s.page("/customers/LUPE").lacks("covers the whole debt")
+		s.page("/customers/LUPE").has("Up to MXN 1,000.00 for each order").lacks("At the till: ")
 		s.page("/customers/NEW").has(`name="currency" value="MXN"`)
 		s.page("/customers?q=none").has(`name="currency" value="MXN"`)
 	})

@@ -10,13 +10,15 @@ import (
 
 // The file that stands in for a lost one is empty, so the settings say whose words its pages speak.
 func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
-	const ofShop, ofOutbox = "turned away for now", "takes nothing for now"
+	// The settings may hide a shop, so an outbox too is warned of paying twice and of losing every record.
+	ofShop := []string{"turned away for now", "refunded a second time", "the record of their debts"}
+	ofOutbox := []string{"takes nothing for now", "paid a second time", "every other record"}
 	mail := ownTable("mail", "204")
 	courier := []app.Func{{Type: "courier", Do: func(context.Context, ticket.Ticket) error { return nil }}}
 	for name, c := range map[string]struct {
 		settings  string
 		funcs     []app.Func
-		says, not string
+		says, not []string
 	}{
 		"an outbox":              {mail, nil, ofOutbox, ofShop},
 		"a shop with an effect":  {mail + "[refund]\nurl = 'http://127.0.0.1:9000/refunds'\n", nil, ofShop, ofOutbox},
@@ -32,7 +34,7 @@ func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
 					o.ask("PUT", here+"/api/articles/A", `{"name":"Café","price":"20.00","currency":"MXN"}`)
 				}
 				o.lose("shop.db", true)
-				o.get("/").has(c.says, "refunded a second time", "the record of their debts").lacks(c.not)
+				o.get("/").has(c.says...).lacks(c.not...)
 			})
 		})
 	}

@@ -166,7 +166,7 @@ func (s *counterSheet) needsGateway() bool {
 	return hasRefunds || len(s.Served()) > 0
 }
 
-// showsUnconnected reports whether the page lists a target that is not connected although the shop uses its till, and so is no trial.
+// showsUnconnected reports whether a target's chip says that it is not connected.
 func (s *counterSheet) showsUnconnected() bool {
 	isUnconnected := func(t acts.Target) bool { return t.Till && !t.Real() && !t.OwnStock() }
 	isOnCard := func(t acts.Target) bool { return isUnconnected(t) && s.Outbox != nil && s.Outbox.shows(t.Name) }

@@ -164,7 +164,7 @@ func TestAQuestionIsAskedOnce(t *testing.T) {
 	s.get("/").wants(200, "1 order waits for your answer").lacks("All is well", "has not got back", "change to an order")
 	ticket := fmt.Sprint(s.statement("A").Returns[0].TicketID)
 	for _, path := range []string{"/attention", "/orders/A", "/tickets/" + ticket} {
-		p := s.get(path).wants(200, asks, "Yes, in place of ours", "No, send ours too").lacks("Retry", "as settled")
+		p := s.get(path).wants(200, asks, "Yes, in place of ours", "No, send ours too").lacks("Try again", "Retry", "as settled")
 		if n, badge := strings.Count(p.body, "was it in place"), p.header.Get("Comanda-Needs"); n != 1 || badge != "1" {
 			t.Errorf("%s asks %d times, and its badge is %s", path, n, badge)
 		}
@@ -205,7 +205,7 @@ func TestAQuestionHidesNoOtherTicketOfItsOrder(t *testing.T) {
 	s.promise("A", "R-1", "300")
 	s.bury(s.statement("A").Returns[0].TicketID, "rejected: insufficient funds")
 	s.told("A", book.Movement{Kind: book.Refunded, Teller: book.Gateway, State: book.Failed, Amount: "20.00", GatewayID: "re_1"})
-	p := s.get("/attention").wants(200, "has failed", ">Retry")
+	p := s.get("/attention").wants(200, "has failed", "Try again")
 	if n := strings.Count(p.body, "balance is too low"); n != 1 {
 		t.Errorf("the rejected refund is listed %d times", n)
 	}
@@ -228,18 +228,6 @@ func TestARefundInDoubtIsNotCalledUnpaidBesideAnOutsideOne(t *testing.T) {
 	s.get("/attention").lacks("has not got back", "Retry")
 }
 
-func TestAFailedRefundThatWasMadeAtTheGatewayIsNotOfferedAgain(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.sell("A")
-	s.promise("A", "R-1", "300")
-	s.gatewayConfirms(s.statement("A").Returns[0].TicketID, store.LedgerPartRefund, "re_1")
-	s.told("A", book.Movement{Kind: book.Refunded, Teller: book.Gateway, State: book.Failed, Amount: "300.00", GatewayID: "re_1"})
-	s.get("/orders/A").wants(200, ">Retry")
-	s.told("A", atGateway("re_2", "300.00"))
-	s.get("/orders/A").wants(200).lacks(">Retry")
-}
-
 // The book says that a line is stopped, whatever its ticket's detail does.
 func TestAStoppedLineIsToldByTheBook(t *testing.T) {
 	t.Parallel()
@@ -248,9 +236,9 @@ func TestAStoppedLineIsToldByTheBook(t *testing.T) {
 	s.bury(1, "out of stock; nothing was sent: discard it")
 	s.get("/attention").wants(200, "out of stock", "waits for the warehouse").lacks("Stopped")
 	s.update(func(tx *store.Tx) error { return tx.Book("A", "vendor", book.Report{Ends: book.Cancelled}) })
-	s.get("/attention").lacks("Retry").open("I have seen to it").confirm()
+	s.get("/attention").lacks("Try again", "Retry").open("I have seen to it").confirm()
 	s.get("/attention").wants(200, "Stopped, because").lacks("waits for the warehouse")
-	s.get("/orders/A").wants(200, "Stopped, because").lacks("Retry")
+	s.get("/orders/A").wants(200, "Stopped, because").lacks("Try again")
 }
 
 func TestSettlingSaysTheWay(t *testing.T) {

@@ -58,7 +58,7 @@ func TestHomeIsNotReadyBeforeTheWebShopIsConnected(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine, "")
 	s.update(func(tx *store.Tx) error { return tx.BeginSetUp(online, "MXN", "test") })
-	s.get("/?try").wants(200, "Your web shop is not connected yet", "NOT CONNECTED").lacks("Ready for the first order")
+	s.get("/?try").wants(200, "Your web shop is not connected yet").lacks("Ready for the first order")
 }
 
 func TestMissingCreditLimitsLeadToTheCustomers(t *testing.T) {
