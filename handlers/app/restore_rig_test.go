@@ -3,6 +3,7 @@ package app_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"mime/multipart"
 	"net"
@@ -149,7 +150,27 @@ type owner struct {
 
 func (b *box) atTheBox() *owner {
 	jar, _ := cookiejar.New(nil)
-	return &owner{b, http.Client{Jar: jar, Transport: &http.Transport{DialContext: b.dial, DisableKeepAlives: true}}, here}
+	return &owner{b, http.Client{Jar: jar, Transport: &http.Transport{DialContext: b.dialToUpload, DisableKeepAlives: true}}, here}
+}
+
+func (b *box) dialToUpload(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := b.dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return uploading{conn}, nil
+}
+
+// uploading takes writes after the server has closed, as a socket's buffer does. The server may refuse an upload without
+// reading it, and on a bare pipe the client would then get the answer or the failed write, whichever it saw first.
+type uploading struct{ net.Conn }
+
+func (c uploading) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	if errors.Is(err, io.ErrClosedPipe) {
+		return len(p), nil
+	}
+	return n, err
 }
 
 const onNetwork = "192.0.2.1:8080" // exists only in the rig's memory
