@@ -19,15 +19,60 @@ import (
 	"comanda/store/testrun"
 )
 
-// What 93c415e8, the first release with a book of money, has left. It kept the same books in a file and on PostgreSQL.
+// bookRelease is a release with a book of money. Its program has run the same shop on SQLite and on PostgreSQL.
+type bookRelease struct {
+	commit   string
+	settings string
+	trade    func(*oldShop) // makes the data, and leaves the server running
+	inFlight bool           // a relay would send its tickets at once, so responses are compared without one
+
+	undoubted []string                      // the orders that `upgrade --check` lists
+	corrected func(bookAnswers) bookAnswers // nil if today's responses are the released ones
+	check     func(*oldShop, bookAnswers)   // runs after the responses were compared
+}
+
+var bookReleases = []bookRelease{
+	{
+		commit: "93c415e8", settings: oldSettings + kioskSettings, trade: (*oldShop).keepBooks,
+		undoubted: undoubted, corrected: bookAnswers.corrected, check: (*oldShop).onlyOverpaidIsWrong,
+	},
+	{commit: "a269e49b", settings: profitSettings, trade: (*oldShop).tradeForProfit, inFlight: true, check: (*oldShop).checkProfitShop},
+}
+
+// The recordings of each such release.
 const (
-	bookFile          = "testdata/released/93c415e8/shop.db.gz"
-	bookBackup        = "testdata/released/93c415e8/shop.tar.age" // of that file
-	bookBackupKey     = "testdata/released/93c415e8/recovery-key.txt"
-	bookFileAnswers   = "testdata/released/93c415e8/answers.json.gz"
-	bookDump          = "testdata/released/93c415e8/postgres.dump.gz"
-	bookServerAnswers = "testdata/released/93c415e8/postgres-answers.json.gz"
+	bookFile          = "shop.db.gz"
+	bookBackup        = "shop.tar.age" // of that file
+	bookBackupKey     = "recovery-key.txt"
+	bookFileAnswers   = "answers.json.gz"
+	bookDump          = "postgres.dump.gz"
+	bookServerAnswers = "postgres-answers.json.gz"
 )
+
+// path is absolute, since commands run in directories of their own.
+func (r bookRelease) path(t *testing.T, recording string) string {
+	t.Helper()
+	return must(filepath.Abs(filepath.Join("testdata/released", r.commit, recording)))(t)
+}
+
+// eachBookRelease runs a parallel subtest for each release.
+func eachBookRelease(t *testing.T, test func(*testing.T, bookRelease)) {
+	t.Parallel()
+	for _, r := range bookReleases {
+		t.Run(r.commit, func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
+
+// expected turns the released program's responses into those that today's has to give.
+func (r bookRelease) expected(was bookAnswers) bookAnswers {
+	if r.corrected == nil {
+		return was
+	}
+	return r.corrected(was)
+}
 
 // bookAnswers are what a program says of the money of that release's shop.
 type bookAnswers struct {
@@ -35,62 +80,77 @@ type bookAnswers struct {
 	Statements map[string]fields // by order
 	DayBefore  fields            // its report
 	Till       fields            // its sales
+	Articles   fields            // not recorded of 93c415e8
 }
 
 // Today's program says of the money in the released file what the released one said, but for the corrections.
 func TestReleasedBook(t *testing.T) {
 	if *released == "" {
 		testrun.Long(t, "asks about every order of a released shop")
-	} else {
-		makeBookFile(t)
 	}
-	s, was := bookShop(t, bookFileAnswers)
-	s.write(s.file, string(unpacked(t, bookFile)))
-	s.checkReading(was)
-	s.open(oldGateway)
-	s.sameBook(was.corrected())
-	recounted := s.object([]byte(s.run("report", "day", was.Day, "--json", "--recount")))
-	s.noChanges("the day's report, counted anew", changes("", s.openAsOne(was.Report), s.openAsOne(recounted)))
-	s.onlyOverpaidIsWrong()
+	eachBookRelease(t, func(t *testing.T, r bookRelease) {
+		if *released != "" {
+			r.recordFile(t)
+		}
+		s, was := r.shop(t, bookFileAnswers)
+		s.write(s.file, string(unpacked(t, r.path(t, bookFile))))
+		s.checkReading(was, r.undoubted)
+		s.open(oldGateway)
+		s.sameBook(r.expected(was))
+		recounted := s.object([]byte(s.run("report", "day", was.Day, "--json", "--recount")))
+		s.noChanges("the day's report, counted anew", changes("", s.openAsOne(was.Report), s.openAsOne(recounted)))
+		r.check(s, was)
+	})
 }
 
 // The same holds for the dump of a PostgreSQL database, which is loaded as the manual says.
 func TestReleasedBookOnPostgreSQL(t *testing.T) {
 	pgtest.Long(t)
-	if *released != "" {
-		makeBookDump(t)
-	}
-	s, was := bookShop(t, bookServerAnswers)
-	dump := filepath.Join(s.dir, "shop.dump")
-	s.write(dump, string(unpacked(t, bookDump)))
-	s.file = pgtest.Server(t).URL()
-	runPostgres(t, "pg_restore", "--single-transaction", "--no-owner", "--dbname", s.file, dump)
-	s.checkReading(was)
-	s.run("upgrade", "--no-backup") // restore takes no older database
-	s.run("restore", "--adopt")
-	s.open(oldGateway)
-	s.sameMoney(was.corrected())
-	s.onlyOverpaidIsWrong()
+	eachBookRelease(t, func(t *testing.T, r bookRelease) {
+		if *released != "" {
+			r.recordDump(t)
+		}
+		s, was := r.shop(t, bookServerAnswers)
+		dump := filepath.Join(s.dir, "shop.dump")
+		s.write(dump, string(unpacked(t, r.path(t, bookDump))))
+		s.file = pgtest.Server(t).URL()
+		runPostgres(t, "pg_restore", "--single-transaction", "--no-owner", "--dbname", s.file, dump)
+		s.checkReading(was, r.undoubted)
+		s.run("upgrade", "--no-backup") // restore takes no older database
+		s.adopt()
+		s.open(oldGateway)
+		s.sameMoney(r.expected(was))
+		r.check(s, was)
+	})
 }
 
 // The released program's whole backup brings the shop back, with its settings and secrets.
 func TestReleasedBookIsRestored(t *testing.T) {
 	testrun.Slow(t, "starts the program")
-	s, was := bookShop(t, bookFileAnswers)
-	s.file = filepath.Join(t.TempDir(), "restored.db")
-	s.run("restore", must(filepath.Abs(bookBackup))(t), "--key-file", must(filepath.Abs(bookBackupKey))(t), "--adopt")
-	if settings := s.run("config", "check"); !strings.Contains(settings, "kiosk") {
-		t.Errorf("the restored settings lack a source:\n%s", settings)
-	}
-	for _, name := range []string{"secret", "token"} { // for the settings with the address of today's vendors
-		s.write(filepath.Join(filepath.Dir(s.file), name), string(must(os.ReadFile(filepath.Join(s.dir, name)))(t)))
-	}
-	s.open(oldGateway)
-	s.sameMoney(was.corrected())
-	s.onlyOverpaidIsWrong()
+	eachBookRelease(t, func(t *testing.T, r bookRelease) {
+		s, was := r.shop(t, bookFileAnswers)
+		s.file = filepath.Join(t.TempDir(), "restored.db")
+		s.adopt(r.path(t, bookBackup), "--key-file", r.path(t, bookBackupKey))
+		if settings := s.run("config", "check"); !strings.Contains(settings, "kiosk") {
+			t.Errorf("the restored settings lack a source:\n%s", settings)
+		}
+		for _, name := range []string{"secret", "token"} { // for the settings with the address of today's vendors
+			s.write(filepath.Join(filepath.Dir(s.file), name), string(must(os.ReadFile(filepath.Join(s.dir, name)))(t)))
+		}
+		s.open(oldGateway)
+		s.sameMoney(r.expected(was))
+		r.check(s, was)
+	})
 }
 
-// undoubted are the orders of which the released program had money in doubt because of a shop's sum.
+// adopt lets a copy take the place of the original database.
+func (s *oldShop) adopt(args ...string) {
+	s.t.Helper()
+	s.run(append([]string{"restore", "--adopt"}, args...)...)
+	s.restored = true
+}
+
+// undoubted are the orders of which 93c415e8 had money in doubt because of a shop's sum.
 var undoubted = []string{"kiosk/sum-above-ours"}
 
 // corrected takes that doubt away, and has the tickets wait beside which a nameless copy has arrived.
@@ -168,7 +228,7 @@ func (s *oldShop) openAsOne(report any) any {
 }
 
 // checkReading wants `upgrade --check` to list exactly the orders whose sums are corrected.
-func (s *oldShop) checkReading(was bookAnswers) {
+func (s *oldShop) checkReading(was bookAnswers, undoubted []string) {
 	s.t.Helper()
 	var u store.Upgrade
 	if err := json.Unmarshal([]byte(s.run("upgrade", "--check", "--json")), &u); err != nil {
@@ -190,7 +250,7 @@ func (s *oldShop) checkReading(was bookAnswers) {
 }
 
 // onlyOverpaidIsWrong wants the doctor to find the order of which too much has gone back, and no other fault.
-func (s *oldShop) onlyOverpaidIsWrong() {
+func (s *oldShop) onlyOverpaidIsWrong(bookAnswers) {
 	s.t.Helper()
 	out, errs, _ := run(s.t, []string{"COMANDA_DB=" + s.file, "COMANDA_MACHINE=" + oldMachine}, s.exe, "doctor")
 	if !strings.Contains(out, "1 row: woo/overpaid by 100.00 MXN") || !strings.Contains(out, " checks: 1 wrong") {
@@ -198,45 +258,63 @@ func (s *oldShop) onlyOverpaidIsWrong() {
 	}
 }
 
-// bookShop is a shop of today's program without a database, and the answers of the released one.
-func bookShop(t *testing.T, answers string) (s *oldShop, was bookAnswers) {
+// shop is a shop of today's program without a database, and the answers of the released one.
+func (r bookRelease) shop(t *testing.T, answers string) (s *oldShop, was bookAnswers) {
 	t.Helper()
-	if err := json.Unmarshal(unpacked(t, answers), &was); err != nil {
+	if err := json.Unmarshal(unpacked(t, r.path(t, answers)), &was); err != nil {
 		t.Fatal(err)
 	}
 	s = newOldShop(t, onFile(t, builtProgram(t)), was.Vendors)
-	s.more = kioskSettings
+	s.settings = r.settings
+	s.noRelay = r.inFlight
 	return s, was
 }
 
-// keptBy has the released program keep the shop's books, and saves its answers.
-func keptBy(t *testing.T, p *proof, answers string) *oldShop {
+// record has the released program keep the shop's books, and saves its answers.
+func (r bookRelease) record(t *testing.T, p *proof, answers string) *oldShop {
 	t.Helper()
 	s := newOldShop(t, p, &oldVendors{Orders: map[string]fields{}})
-	s.more = kioskSettings
+	s.settings = r.settings
+	s.vendors.RecordedURL = s.vendors.url
 	day := time.Now().UTC().Format(time.DateOnly)
-	s.keepBooks()
-	pack(t, must(json.MarshalIndent(s.bookAnswers(day), "", " "))(t), answers)
+	r.trade(s)
+	was := s.bookAnswers(day)
+	dropRelativeToNow(was.Report)
+	dropRelativeToNow(was.DayBefore)
+	pack(t, must(json.MarshalIndent(was, "", " "))(t), r.path(t, answers))
 	s.close()
 	return s
 }
 
-func makeBookFile(t *testing.T) {
-	t.Helper()
-	s := keptBy(t, onFile(t, *released), bookFileAnswers)
-	pack(t, must(os.ReadFile(s.file))(t), bookFile)
-	backup, key := filepath.Join(s.dir, "shop.tar.age"), filepath.Join(s.dir, "key")
-	s.run("backup", "--whole", backup, "--new-key", key)
-	s.write(bookBackup, string(must(os.ReadFile(backup))(t)))
-	s.write(bookBackupKey, string(must(os.ReadFile(key))(t)))
+// dropRelativeToNow removes the figures of a report that depend on the day on which it is read.
+func dropRelativeToNow(report fields) {
+	currencies, _ := report["sales"].([]any)
+	for _, sales := range currencies {
+		delete(sales.(fields), "before_so_far")
+	}
+	debtors, _ := report["debtors"].([]any)
+	for _, debtor := range debtors {
+		delete(debtor.(fields), "days")
+		delete(debtor.(fields), "over_30_days")
+	}
 }
 
-func makeBookDump(t *testing.T) {
+func (r bookRelease) recordFile(t *testing.T) {
 	t.Helper()
-	s := keptBy(t, onURL(t, *released, pgtest.Server(t).URL()), bookServerAnswers)
+	s := r.record(t, onFile(t, *released), bookFileAnswers)
+	pack(t, must(os.ReadFile(s.file))(t), r.path(t, bookFile))
+	backup, key := filepath.Join(s.dir, "shop.tar.age"), filepath.Join(s.dir, "key")
+	s.run("backup", "--whole", backup, "--new-key", key)
+	s.write(r.path(t, bookBackup), string(must(os.ReadFile(backup))(t)))
+	s.write(r.path(t, bookBackupKey), string(must(os.ReadFile(key))(t)))
+}
+
+func (r bookRelease) recordDump(t *testing.T) {
+	t.Helper()
+	s := r.record(t, onURL(t, *released, pgtest.Server(t).URL()), bookServerAnswers)
 	dump := filepath.Join(s.dir, "shop.dump")
 	runPostgres(t, "pg_dump", "--format=custom", "--compress=0", "--file", dump, s.file)
-	pack(t, must(os.ReadFile(dump))(t), bookDump)
+	pack(t, must(os.ReadFile(dump))(t), r.path(t, bookDump))
 }
 
 // runPostgres runs one of PostgreSQL's own programs.
@@ -261,6 +339,7 @@ func (s *oldShop) bookAnswers(day string) bookAnswers {
 	dayBefore := must(time.Parse(time.DateOnly, day))(s.t).AddDate(0, 0, -1).Format(time.DateOnly)
 	a.DayBefore = s.object([]byte(s.run("report", "day", dayBefore, "--json")))
 	a.Till = s.object(fetched(s.t, s.server, "/api/till/journal?kind=sale"))
+	a.Articles = s.object(fetched(s.t, s.server, "/api/articles"))
 	return a
 }
 
@@ -293,6 +372,7 @@ func (s *oldShop) sameMoney(was bookAnswers) bookAnswers {
 	s.noChanges("the day's report", changes("", s.openAsOne(was.Report), s.openAsOne(is.Report)))
 	s.noChanges("the report of the day before", changes("", was.DayBefore, is.DayBefore))
 	s.noChanges("the till's sales", changes("", was.Till, is.Till))
+	s.noChanges("the articles", changes("", was.Articles, is.Articles))
 	return is
 }
 

@@ -7,15 +7,16 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 var (
-	commandLine = regexp.MustCompile(`(?m)^  ([a-z]+(?: [a-z]+)?)\b`)
+	commandLine = regexp.MustCompile(`(?m)^  ([a-z]+(?: [a-z][a-z-]*)?)\b`)
 	flagLine    = regexp.MustCompile(`^  (?:-h, )?(--[a-z-]+)(=\S.*?)?(?:  .*)?$`)
 	twinLine    = regexp.MustCompile(`^ +(COMANDA_[A-Z_]+)?(?:; )?(?:default (.*))?$`)
 )
 
-// fullHelp is the flag by which a program lists everything. The releases so far have only --help.
+// fullHelp is the flag by which a program lists everything. The first releases have only --help.
 func fullHelp(t *testing.T, exe string) string {
 	t.Helper()
 	if _, _, code := run(t, nil, exe, "--help-all"); code != 0 {
@@ -123,8 +124,11 @@ var jsonCommands = []string{
 // jsonFace are the fields that commands print with --json.
 func jsonFace(t *testing.T, p *proof, lines []string) (face []string) {
 	t.Helper()
+	// It is about noon in this zone, so today's report has the orders of a moment ago.
+	zone := fmt.Sprintf("COMANDA_ZONE=Etc/GMT%+d", time.Now().UTC().Hour()-12)
 	for _, words := range lines {
-		out, errs, _ := run(t, nil, p.exe, append(strings.Fields(strings.ReplaceAll(words, "FILE", p.file)), "--json")...)
+		await(t, p.file, sqlWaiting, "0") // a ticket has other fields until it is done
+		out, errs, _ := run(t, []string{zone}, p.exe, append(strings.Fields(strings.ReplaceAll(words, "FILE", p.file)), "--json")...)
 		var v any
 		if err := json.Unmarshal([]byte(out), &v); err != nil {
 			t.Errorf("comanda %s --json: %v\n%s%s", words, err, out, errs)

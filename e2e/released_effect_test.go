@@ -19,6 +19,7 @@ var (
 // An effect that was written after the released program's README, whose passage is kept in testdata as it was, still
 // compiles, and today's program carries it out.
 func TestReleasedEffect(t *testing.T) {
+	t.Parallel()
 	testrun.Long(t, "builds a second program")
 	text := string(must(os.ReadFile("testdata/released/add-an-effect.md"))(t))
 	blocks, insert := goBlocks.FindAllStringSubmatch(text, -1), byHandText.FindStringSubmatch(text)

@@ -16,8 +16,9 @@ import (
 //	(cd /tmp/released && go build -o comanda .)
 //	go test ./e2e -run 'TestReleasedFace/e952c3b|TestReleasedMoney$' -released /tmp/released/comanda
 //
-// Those of 6c96126 are TestReleasedFace/6c96126 and TestReleasedFile. Those of 93c415e8 are TestReleasedFace/93c415e8 and
-// TestReleasedBook, with the oldest PostgreSQL that is supported, since a newer one reads its dump.
+// Those of 6c96126 are TestReleasedFace/6c96126 and TestReleasedFile. A release in bookReleases is recorded with
+// -run 'TestReleased(Face|Book|BookOnPostgreSQL)$/COMMIT' and COMANDA_TEST=all. Use the oldest PostgreSQL that is supported,
+// since a newer one reads its dump.
 var released = flag.String("released", "", "write testdata/released with this program, built from a released commit")
 
 // releases are the released programs, oldest first. The file of each holds what it has added to the face.
@@ -28,6 +29,7 @@ var releases = []struct {
 	{"6c96126", "testdata/released/face.txt", func(*testing.T, *proof, *child) []string { return nil }},
 	{"e952c3b", "testdata/released/e952c3b/face.txt", shopFace},
 	{"93c415e8", "testdata/released/93c415e8/face.txt", bookFace},
+	{"a269e49b", "testdata/released/a269e49b/face.txt", profitFace},
 }
 
 // widened turns the lines of a released face into today's, where something that was required has become optional.
@@ -47,28 +49,33 @@ func TestReleasedFace(t *testing.T) {
 	if *released == "" {
 		testrun.Long(t, "runs every command of each release")
 	}
-	var earlier []string
+	t.Parallel()
+	var was []string
 	for _, r := range releases {
-		t.Run(r.commit, func(t *testing.T) {
-			if *released != "" {
+		if *released != "" {
+			t.Run(r.commit, func(t *testing.T) {
 				face := describe(t, *released, commandsIn(t, *released), r.more)
-				face = slices.DeleteFunc(face, func(line string) bool { return slices.Contains(earlier, line) })
+				face = slices.DeleteFunc(face, func(line string) bool { return slices.Contains(was, line) })
 				if err := os.WriteFile(r.face, []byte(indented(face)), 0o644); err != nil {
 					t.Fatal(err)
 				}
-			}
-			was := paths(string(must(os.ReadFile(r.face))(t)))
-			is := map[string]bool{}
-			for _, line := range paths(indented(describe(t, builtProgram(t), commandsOf(was), r.more))) {
-				is[line] = true
-			}
-			for _, line := range was {
-				if !is[line] && !is[widened.Replace(line)] {
-					t.Errorf("gone or changed: %s", strings.ReplaceAll(line, "\t", " › "))
-				}
-			}
-		})
-		earlier = append(earlier, paths(string(must(os.ReadFile(r.face))(t)))...)
+			})
+		}
+		was = append(was, paths(string(must(os.ReadFile(r.face))(t)))...)
+	}
+	slices.Sort(was)
+	was = slices.Compact(was)
+
+	// Each release asks all that the one before it did, so one description of today's program serves them all.
+	newest := releases[len(releases)-1]
+	is := map[string]bool{}
+	for _, line := range paths(indented(describe(t, builtProgram(t), commandsOf(was), newest.more))) {
+		is[line] = true
+	}
+	for _, line := range was {
+		if !is[line] && !is[widened.Replace(line)] {
+			t.Errorf("gone or changed: %s", strings.ReplaceAll(line, "\t", " › "))
+		}
 	}
 }
 

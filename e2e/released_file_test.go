@@ -13,6 +13,7 @@ import (
 // Today's program opens the file that the released one left when it was killed: every row is as it was, the tickets go on,
 // a refund with an unknown outcome waits for a person, and doctor finds nothing wrong.
 func TestReleasedFile(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t, "takes over a second")
 	if *released != "" {
 		makeReleasedFile(t)

@@ -36,6 +36,7 @@ type oldAnswers struct {
 // Today's program says of the released shop's money what the released one said, but for the corrections that
 // `upgrade --check` lists. No refund is counted again when its vendor repeats it, and the refunds that waited go out once.
 func TestReleasedMoney(t *testing.T) {
+	t.Parallel()
 	if *released == "" {
 		testrun.Long(t, "asks about every order of a released shop")
 	}

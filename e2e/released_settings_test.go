@@ -67,6 +67,54 @@ var bookBookmarks = []string{
 	"/till", "/till/drawer", "/till/return", "/articles", "/articles/import", "/articles/export", "/restore", "/manual/sell",
 }
 
+// profitFace is bookFace, and what a program has for costs, profit, the lines that name no article, and acts on many tickets.
+func profitFace(t *testing.T, p *proof, server *child) []string {
+	t.Helper()
+	face := bookFace(t, p, server)
+	s := &oldShop{proof: p, t: t, server: server}
+	s.sellWithCosts()
+	if err := p.client.credit(t.Context(), server.url, "CUS-3", "50000.00"); err != nil {
+		t.Fatal(err)
+	}
+	s.till("ORD-3", "CUS-3", fields{"line_items": []line{{"UNKNOWN", 1}}})
+	return slices.Concat(face, settingFace(t, p.exe, profitTables), jsonFace(t, p, profitJSON), exitFace(t, p, server, profitExitCodes),
+		pageFace(t, server, profitBookmarks), reportTableFace(t, p))
+}
+
+var profitTables = []string{
+	"[[source]]\n[source.records]", "[[source]]\n[source.pull.refunds]", "[[source]]\n[source.pull.disputes]",
+	"[[source]]\n[source.pull.trash]", "[[source]]\n[source.pull.allowance]",
+}
+
+var profitJSON = []string{"report day --db FILE", "articles list --db FILE", "articles unmatched --db FILE", "tickets retry --status dead --db FILE"}
+
+var profitExitCodes = []string{
+	"report year --db FILE", "report day 2026-01-01 --through 2026-01-15 --db FILE", "report day --table odd --db FILE",
+	"report day --table sales --json --db FILE", "articles unmatched --state odd --db FILE", "articles match odd --db FILE",
+	"articles match odd MUG --db FILE", "tickets resend 1 --db FILE", "tickets retry 1 --all --db FILE",
+	"tickets discard --status dead --reason r --db FILE", "tickets list --aggregate ORD-1 --db FILE", "--help-all",
+}
+
+var profitBookmarks = []string{
+	"/reports", "/reports/articles", "/reports/cashiers", "/reports/debts", "/articles/prices", "/settings/stock", "/technical", "/manual/effects",
+}
+
+// reportTableFace are the columns of the reports' CSV tables.
+func reportTableFace(t *testing.T, p *proof) (face []string) {
+	t.Helper()
+	for _, table := range []string{"sales", "articles", "departments", "cashiers", "cashier_days", "exceptions", "debts"} {
+		out, errs, code := run(t, nil, p.exe, "report", "day", "--table", table, "--db", p.file)
+		if code != 0 {
+			t.Errorf("the table %s exits with %d: %s", table, code, errs)
+		}
+		header, _, _ := strings.Cut(strings.TrimPrefix(out, "\ufeff"), "\n")
+		for column := range strings.SplitSeq(strings.TrimSpace(header), ",") {
+			face = append(face, "report tables\t"+table+"\t"+column)
+		}
+	}
+	return face
+}
+
 var keysOfTable = regexp.MustCompile(`(?:the keys are|it takes) (.*)`)
 
 // settingFace are the keys of each table of the settings, as the program lists them when it meets a wrong one.

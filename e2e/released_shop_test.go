@@ -19,7 +19,10 @@ type oldShop struct {
 	t       *testing.T
 	vendors *oldVendors
 	server  *child
-	more    string // further settings
+
+	settings string // all but those of the gateway
+	noRelay  bool   // the server sends no tickets
+	restored bool   // the database is an adopted copy
 }
 
 // oldMachine lets every machine open the shop's file.
@@ -28,7 +31,7 @@ const oldMachine = "counter"
 func newOldShop(t *testing.T, p *proof, v *oldVendors) *oldShop {
 	t.Helper()
 	v.open(t)
-	s := &oldShop{proof: p, t: t, vendors: v}
+	s := &oldShop{proof: p, t: t, vendors: v, settings: oldSettings}
 	s.write(filepath.Join(p.dir, "secret"), oldSecret)
 	s.write(filepath.Join(p.dir, "token"), "rk_made_up")
 	return s
@@ -81,8 +84,12 @@ with = { unpaid = 'Fiado', payment-attribute = 'payment' }
 // open starts the server. Without a gateway its refunds are simulated.
 func (s *oldShop) open(gateway string) {
 	s.t.Helper()
-	s.write(s.beside(".toml"), strings.ReplaceAll(gateway+oldSettings+s.more, "URL", s.vendors.url))
-	s.server = must(s.serve("", "--machine", oldMachine, "--zone", "UTC", "--on-line-failure", "compensate"))(s.t)
+	s.write(s.beside(".toml"), strings.ReplaceAll(gateway+s.settings, "URL", s.vendors.url))
+	flags := []string{"--machine", oldMachine, "--zone", "UTC", "--on-line-failure", "compensate"}
+	if s.noRelay {
+		flags = append(flags, "--no-relay")
+	}
+	s.server = must(s.serve("", flags...))(s.t)
 }
 
 func (s *oldShop) close() {
@@ -113,6 +120,9 @@ func (s *oldShop) ask(query string) string {
 // calm waits until every delivery is read, and every ticket has ended, is pending at its target, or waits for a paused one.
 func (s *oldShop) calm() {
 	s.t.Helper()
+	if s.noRelay {
+		return // no ticket will end
+	}
 	await(s.t, s.file, `SELECT (SELECT count(*) FROM deliveries WHERE state = 'waiting') + (SELECT count(*) FROM outbox WHERE status = 'processing'
 		OR status = 'pending' AND accepted_at IS NULL AND NOT EXISTS (SELECT 1 FROM targets WHERE paused IS NOT NULL AND effect_type LIKE '%' || name || '%'))`, "0")
 }

@@ -151,6 +151,7 @@ INSERT INTO deliveries (source, came_by, received_at, settled_at, digest, state,
 
 // No row stops the upgrade. An order that was overpaid is a question, unless a person has settled its refund since.
 func TestReleasedMoneyWithOddRows(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t, "starts the program")
 	s, _ := unpackOldShop(t)
 	o := must(openOutside(s.file))(t)
@@ -178,6 +179,7 @@ func TestReleasedMoneyWithOddRows(t *testing.T) {
 
 // A copy of the released file that is restored gets its book too.
 func TestReleasedMoneyIsRestored(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t, "starts the program")
 	s, was := unpackOldShop(t)
 	backup := s.file
@@ -192,6 +194,7 @@ func TestReleasedMoneyIsRestored(t *testing.T) {
 
 // A PostgreSQL database of the released schema is upgraded as the file is.
 func TestReleasedMoneyOnPostgreSQL(t *testing.T) {
+	t.Parallel()
 	pgtest.Long(t)
 	s, was := unpackOldShop(t)
 	s.file = onReleasedServer(t, s.file)

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -25,11 +26,17 @@ type fields = map[string]any
 type oldVendors struct {
 	Refunds []fields          // at the gateway, oldest first
 	Orders  map[string]fields // as the web shops last told them, by comanda's id
+	Mails   []fields          // the requests that an application's service has carried out
+
+	RecordedURL string // where the released program reached them
 
 	url  string
 	mu   sync.Mutex
 	next map[string]string // by payment: the status of its next refund, or "rejected"
 	keys map[string]fields
+
+	hang    atomic.Bool  // a POST is carried out, but gets no response
+	hanging atomic.Int64 // how many have got none
 }
 
 func (v *oldVendors) open(t testing.TB) {
@@ -37,6 +44,7 @@ func (v *oldVendors) open(t testing.TB) {
 	routes := http.NewServeMux()
 	for pattern, answer := range map[string]func(*http.Request) (int, any){
 		"POST /v1/refunds": v.postRefund, "GET /v1/refunds": v.listRefunds, "GET /v1/refunds/{id}": v.getRefund, "POST /stock/": moveStock,
+		"POST /mails": v.postMail, "GET /mails": v.findMail,
 		"GET /v1/events": func(*http.Request) (int, any) { return http.StatusOK, fields{"has_more": false, "data": []fields{}} },
 		"GET /v1/checkout/sessions/": func(*http.Request) (int, any) {
 			return http.StatusOK, fields{"has_more": false, "data": []fields{{"quantity": 5, "price": fields{"id": "MUG", "product": "prod_1"}}}}
@@ -51,7 +59,15 @@ func (v *oldVendors) open(t testing.TB) {
 			_ = json.NewEncoder(w).Encode(body) // the client may be gone
 		})
 	}
-	server := httptest.NewServer(routes)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && v.hang.Load() {
+			routes.ServeHTTP(httptest.NewRecorder(), r)
+			v.hanging.Add(1)
+			<-r.Context().Done()
+			return
+		}
+		routes.ServeHTTP(w, r)
+	}))
 	t.Cleanup(server.Close)
 	v.url = server.URL
 }
@@ -62,6 +78,47 @@ func moveStock(r *http.Request) (int, any) {
 		return http.StatusUnprocessableEntity, fields{"code": "out_of_stock"}
 	}
 	return http.StatusOK, fields{"id": "mv_" + r.Header.Get("Idempotency-Key")}
+}
+
+// postMail honours no idempotency key, so that every repeat shows.
+func (v *oldVendors) postMail(r *http.Request) (int, any) {
+	var mail fields
+	if err := json.NewDecoder(r.Body).Decode(&mail); err != nil {
+		return http.StatusBadRequest, fields{"code": "no_json"}
+	}
+	mail["id"] = r.Header.Get("Idempotency-Key")
+	v.Mails = append(v.Mails, mail)
+	return http.StatusOK, fields{"id": mail["id"]}
+}
+
+func (v *oldVendors) findMail(r *http.Request) (int, any) {
+	for _, mail := range v.Mails {
+		if mail["id"] == r.FormValue("key") {
+			return http.StatusOK, fields{"id": mail["id"]}
+		}
+	}
+	return http.StatusNotFound, fields{"code": "not_found"}
+}
+
+// loseMail makes it as if the request for a user had never arrived.
+func (v *oldVendors) loseMail(user string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.Mails = slices.DeleteFunc(v.Mails, func(mail fields) bool { return mail["user"] == user })
+}
+
+// effects lists every mail and every refund, sorted.
+func (v *oldVendors) effects() (all []string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, mail := range v.Mails {
+		all = append(all, fmt.Sprint("mail ", mail["user"]))
+	}
+	for _, refund := range v.Refunds {
+		all = append(all, fmt.Sprint(refund["payment_intent"], " ", refund["amount"]))
+	}
+	slices.Sort(all)
+	return all
 }
 
 // intentOf is the payment that a request names by its intent or its charge.
