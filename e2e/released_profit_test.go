@@ -14,7 +14,7 @@ func (s *oldShop) checkProfitShop(was bookAnswers) {
 	profit := []any{fields{"cost": "2170.00", "profit": "950.00", "without_cost": "100.00"}}
 	s.noChanges("the recorded profit", changes("", profit, was.Report["sales"]))
 	s.finishInFlight(was)
-	s.repeatPruned()
+	s.repeatPruned(was)
 	s.followVersions()
 	s.wantEffects(slices.Concat(effectsBeforeKill, effectsAfterKill))
 	s.run("doctor")
@@ -54,7 +54,10 @@ func (s *oldShop) finishInFlight(was bookAnswers) {
 	s.wantRows(sqlMugsInStock, "80") // five have left, and one has come back
 }
 
-func (s *oldShop) repeatPruned() {
+func (s *oldShop) repeatPruned(was bookAnswers) {
+	if strings.Contains(was.Tickets, "pruned") {
+		s.t.Errorf("the recording has tickets that should be pruned:\n%s", was.Tickets)
+	}
 	for user, status := range map[string]string{"pruned": "done", "pruned-discarded": "discarded"} {
 		if s.insertWelcome(user) != 0 {
 			s.t.Errorf("an INSERT has added the ticket of %s again", user)
@@ -67,7 +70,9 @@ func (s *oldShop) repeatPruned() {
 	}
 	s.till("refund-pruned", "POOR")
 	s.till("refund-pruned", "POOR", fields{"event_id": "E-again"})
-	s.wantRows(`SELECT idempotency_key FROM outbox WHERE aggregate_id LIKE '%pruned%'`, noRow)
+	// The relay's recheck at the gateway may bring the refund's old ticket back at any time, so only a new ticket is wrong.
+	s.wantRows(`SELECT idempotency_key FROM outbox WHERE aggregate_id LIKE '%pruned%'
+		AND id > (SELECT id FROM outbox WHERE idempotency_key = 'welcome:kept')`, noRow)
 }
 
 // followVersions sends the same edit twice: dated before the recorded version 3, which has three mugs, and after it.
