@@ -10,8 +10,9 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -34,38 +35,38 @@ func TestWholeFileOnADiskThatTakesNoWrite(t *testing.T) {
 		{"disk can't be written", remount(syscall.MS_RDONLY), remount(0)},
 	} {
 		for _, killed := range []bool{false, true} {
-			t.Run(disk.says+" "+offBy(killed), func(t *testing.T) {
-				b := newScreenless(t, must(os.MkdirTemp(dir, ""))(t))
-				b.sells()
-				b.switchOff(killed)
+			t.Run(disk.says+" "+shoptest.OffBy(killed), func(t *testing.T) {
+				b := shoptest.NewScreenless(t, must(os.MkdirTemp(dir, ""))(t))
+				b.Sells()
+				b.SwitchOff(killed)
 				if err := disk.spoil(); err != nil {
 					t.Fatal(err)
 				}
 				t.Cleanup(func() { _ = disk.mend() }) // after a failure
-				b.start()
-				b.answersAnUnsignedOrder(http.StatusServiceUnavailable)
-				b.reads(b.get("/"), disk.says, `action="/login"`)
-				login := "name=ana&password=" + url.QueryEscape(newcomersPassword)
-				b.reads(b.post("/login", login), disk.says, `href="/backups"`)
-				for _, page := range []string{b.get("/restore"), b.upload("/restore", "file", b.backup), b.post("/restore/act", "do=anew&sure=yes")} {
-					if strings.Contains(b.reads(page, "is not replaced"), `action="/restore`) {
+				b.Start()
+				b.AnswersAnUnsignedOrder(http.StatusServiceUnavailable)
+				b.Reads(b.Get("/"), disk.says, `action="/login"`)
+				login := "name=ana&password=" + url.QueryEscape(e2etest.NewcomersPassword)
+				b.Reads(b.Post("/login", login), disk.says, `href="/backups"`)
+				for _, page := range []string{b.Get("/restore"), b.Upload("/restore", "file", b.Backup), b.Post("/restore/act", "do=anew&sure=yes")} {
+					if strings.Contains(b.Reads(page, "is not replaced"), `action="/restore`) {
 						t.Error("a replacement is offered")
 					}
 				}
-				b.reads(b.get("/backups"), `action="/backups/download"`)
-				saved, to := fileWith(t, b.post("/backups/download", "")), filepath.Join(t.TempDir(), "new.db")
-				if stdout, stderr, code := run(t, nil, b.shop.exe, "restore", saved, "--key-file", fileWith(t, b.key), "--db", to, "--json"); code != 0 || !twoOrders.MatchString(stdout) {
+				b.Reads(b.Get("/backups"), `action="/backups/download"`)
+				saved, to := e2etest.FileWith(t, b.Post("/backups/download", "")), filepath.Join(t.TempDir(), "new.db")
+				if stdout, stderr, code := e2etest.Run(t, nil, b.Shop.Exe, "restore", saved, "--key-file", e2etest.FileWith(t, b.Key), "--db", to, "--json"); code != 0 || !twoOrders.MatchString(stdout) {
 					t.Errorf("the backup is restored with %d: %s%s", code, stdout, stderr)
 				}
 
 				if err := disk.mend(); err != nil {
 					t.Fatal(err)
 				}
-				b.awaits("/readyz", `"ready":true`)
-				b.post("/login", login)
-				b.sells()
-				b.switchOff(false)
-				if kept, _ := filepath.Glob(b.shop.file + ".before-*"); kept != nil {
+				b.Awaits("/readyz", `"ready":true`)
+				b.Post("/login", login)
+				b.Sells()
+				b.SwitchOff(false)
+				if kept, _ := filepath.Glob(b.Shop.File + ".before-*"); kept != nil {
 					t.Errorf("set aside: %q", kept)
 				}
 			})
@@ -80,25 +81,25 @@ func TestADiskFillsUpWhileTheShopRuns(t *testing.T) {
 	if dir == "" {
 		return
 	}
-	b := newScreenless(t, must(os.MkdirTemp(dir, ""))(t))
-	b.switchOff(false) // a long -wal has room inside
-	b.start()
-	b.sells()
+	b := shoptest.NewScreenless(t, must(os.MkdirTemp(dir, ""))(t))
+	b.SwitchOff(false) // a long -wal has room inside
+	b.Start()
+	b.Sells()
 	if err := fillToTheBrim(dir); err != nil {
 		t.Fatal(err)
 	}
-	login := "name=ana&password=" + url.QueryEscape(newcomersPassword)
-	b.post("/login", login)
-	b.awaits("/login", "disk is full")
-	b.reads(b.post("/login", login), "is not replaced", `href="/backups"`)
-	b.reads(b.post("/backups/download", ""), "age-encryption.org")
+	login := "name=ana&password=" + url.QueryEscape(e2etest.NewcomersPassword)
+	b.Post("/login", login)
+	b.Awaits("/login", "disk is full")
+	b.Reads(b.Post("/login", login), "is not replaced", `href="/backups"`)
+	b.Reads(b.Post("/backups/download", ""), "age-encryption.org")
 	if err := os.Remove(fillerIn(dir)); err != nil {
 		t.Fatal(err)
 	}
-	b.awaits("/readyz", `"ready":true`)
-	b.post("/login", login)
-	b.sells()
-	b.switchOff(false)
+	b.Awaits("/readyz", `"ready":true`)
+	b.Post("/login", login)
+	b.Sells()
+	b.SwitchOff(false)
 }
 
 func TestASpoiltFileOnAFullDisk(t *testing.T) {
@@ -107,21 +108,21 @@ func TestASpoiltFileOnAFullDisk(t *testing.T) {
 	if dir == "" {
 		return
 	}
-	b := newScreenless(t, must(os.MkdirTemp(dir, ""))(t))
-	b.switchOff(false)
-	if err := errors.Join(zeroPages(b.shop.file, 0, 1), fillToTheBrim(dir)); err != nil {
+	b := shoptest.NewScreenless(t, must(os.MkdirTemp(dir, ""))(t))
+	b.SwitchOff(false)
+	if err := errors.Join(shoptest.ZeroPages(b.Shop.File, 0, 1), fillToTheBrim(dir)); err != nil {
 		t.Fatal(err)
 	}
-	b.start()
-	b.reads(b.get("/"), "file is damaged")
-	b.upload("/code", "keyfile", []byte(b.key))
-	b.reads(b.post("/restore/act", "do=anew&sure=yes&"+ownersLogin), "full or read-only")
+	b.Start()
+	b.Reads(b.Get("/"), "file is damaged")
+	b.Upload("/code", "keyfile", []byte(b.Key))
+	b.Reads(b.Post("/restore/act", "do=anew&sure=yes&"+shoptest.OwnersLogin), "full or read-only")
 	if err := os.Remove(fillerIn(dir)); err != nil {
 		t.Fatal(err)
 	}
-	b.reads(b.post("/restore/act", "do=anew&sure=yes&"+ownersLogin), "begins anew")
-	b.sells()
-	b.switchOff(false)
+	b.Reads(b.Post("/restore/act", "do=anew&sure=yes&"+shoptest.OwnersLogin), "begins anew")
+	b.Sells()
+	b.SwitchOff(false)
 }
 
 func fillerIn(disk string) string { return filepath.Join(disk, "filler") }
@@ -135,16 +136,6 @@ func fillToTheBrim(disk string) error {
 	}
 	_ = os.WriteFile(fillerIn(disk), make([]byte, 64<<20), 0o600) // as much as fits
 	return nil
-}
-
-func (b *screenless) awaits(path, text string) {
-	b.t.Helper()
-	for began := time.Now(); time.Since(began) < patience; time.Sleep(100 * time.Millisecond) {
-		if strings.Contains(b.get(path), text) {
-			return
-		}
-	}
-	b.reads(b.get(path), text)
 }
 
 var twoOrders = regexp.MustCompile(`"orders": ?2\b`)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -17,7 +19,7 @@ import (
 func effectsPage(t *testing.T) (code []string, insert string) {
 	t.Helper()
 	text := string(must(os.ReadFile("../effects/README.md"))(t))
-	for _, block := range goBlocks.FindAllStringSubmatch(text, -1) {
+	for _, block := range e2etest.GoBlocks.FindAllStringSubmatch(text, -1) {
 		code = append(code, block[1])
 	}
 	_, insert, _ = strings.Cut(text, "```sql\n")
@@ -31,13 +33,13 @@ func effectsPage(t *testing.T) (code []string, insert string) {
 // settleAdded serves with flags until the inserted ticket is done and the ledger says how.
 func settleAdded(t *testing.T, exe, insert, how string, flags ...string) {
 	t.Helper()
-	p := onFile(t, exe)
-	server := must(p.serve("", flags...))(t)
-	if err := p.execOutside(t.Context(), insert, 1); err != nil {
+	p := shoptest.OnFile(t, exe)
+	server := must(p.Serve("", flags...))(t)
+	if err := p.ExecOutside(t.Context(), insert, 1); err != nil {
 		t.Fatal(err)
 	}
-	await(t, p.file, `SELECT o.status, l.how FROM outbox o LEFT JOIN ledger l ON l.effect_key = o.idempotency_key`, "done | "+how)
-	if err := p.endAll(t.Context(), server); err != nil {
+	e2etest.Await(t, p.File, `SELECT o.status, l.how FROM outbox o LEFT JOIN ledger l ON l.effect_key = o.idempotency_key`, "done | "+how)
+	if err := p.EndAll(t.Context(), server); err != nil {
 		t.Error(err)
 	}
 }
@@ -53,7 +55,7 @@ func TestAddedEffectIsSent(t *testing.T) {
 		_, _ = io.WriteString(w, `{"id":"mail-1"}`)
 	}))
 	defer mail.Close()
-	settleAdded(t, withEffect(t, code[0], code[1]), insert, "remote", "--receipt-url", mail.URL, "--shop", "centro")
+	settleAdded(t, e2etest.WithEffect(t, code[0], code[1]), insert, "remote", "--receipt-url", mail.URL, "--shop", "centro")
 	if len(requests) != 1 {
 		t.Fatalf("%d requests, want 1", len(requests))
 	}
@@ -68,7 +70,7 @@ func TestAddedEffectWorksInCode(t *testing.T) {
 	testrun.Long(t, "a build of its own")
 	code, insert := effectsPage(t)
 	dir := t.TempDir()
-	exe := withEffect(t, code[2], strings.Replace(code[3], `"slips"`, strconv.Quote(dir), 1))
+	exe := e2etest.WithEffect(t, code[2], strings.Replace(code[3], `"slips"`, strconv.Quote(dir), 1))
 	settleAdded(t, exe, strings.NewReplacer("send_receipt", "write_slip", "receipt:", "slip:").Replace(insert), "local")
 	if slip, err := os.ReadFile(filepath.Join(dir, "slip%3AORD-1.json")); string(slip) != `{"email":"ana@example.com"}` {
 		t.Errorf("the slip is %q (%v), want the payload", slip, err)

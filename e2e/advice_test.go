@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
 	"comanda/handlers/cli"
 	"comanda/handlers/settings"
 	"comanda/store/testrun"
@@ -23,12 +24,12 @@ func sentences(t *testing.T, read func(path, text string)) {
 		}
 		switch filepath.Ext(path) {
 		case ".json", ".html", ".toml":
-			for line := range strings.Lines(readText(t, path)) {
+			for line := range strings.Lines(e2etest.ReadText(t, path)) {
 				read(path, line)
 			}
 		case ".go":
 			var s scanner.Scanner
-			code := []byte(readText(t, path))
+			code := []byte(e2etest.ReadText(t, path))
 			s.Init(token.NewFileSet().AddFile(path, -1, len(code)), code, nil, 0)
 			for _, kind, text := s.Scan(); kind != token.EOF; _, kind, text = s.Scan() {
 				if text, err := strconv.Unquote(text); kind == token.STRING && err == nil {

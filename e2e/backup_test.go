@@ -7,44 +7,21 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
-
-// says runs a command on the patient's file.
-func (p patient) says(want string, args ...string) {
-	p.t.Helper()
-	cmd := exec.Command(p.exe, append(args, "--db", p.file)...)
-	cmd.Env = scrubbed()
-	if out, err := cmd.CombinedOutput(); !strings.Contains(string(out), want) {
-		p.t.Fatalf("%v: %s (%v), want %q", args, out, err, want)
-	}
-}
-
-// shows waits until a page has the text.
-func (p patient) shows(s *child, path, want string) {
-	p.t.Helper()
-	var got string
-	patiently(func() string { return got }).Await(p.t, want+" at "+path, func() bool {
-		got = p.bodyOf(http.Get(s.url + path))
-		return strings.Contains(got, want)
-	})
-}
-
-func (p patient) down(s *child) {
-	p.t.Helper()
-	p.ok(p.closeFile())
-	p.ok(s.endGently(p.t.Context()))
-}
 
 // A backup goes to another box, and the sender repeats an order that the old box had refunded since.
 func TestMovingHouse(t *testing.T) {
 	testrun.Long(t, "starts several servers")
-	p, backup := newPatient(t), filepath.Join(t.TempDir(), "b.db")
+	p, backup := shoptest.NewPatient(t), filepath.Join(t.TempDir(), "b.db")
 	var refunds atomic.Int64
 	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		refunds.Add(1)
@@ -52,39 +29,41 @@ func TestMovingHouse(t *testing.T) {
 		_, _ = w.Write([]byte(`{"id":"re_1"}`))
 	}))
 	defer gateway.Close()
-	on := func(args ...string) *child { return must(p.serve("", append(args, "--refund-url", gateway.URL)...))(t) }
+	on := func(args ...string) *harness.Child {
+		return must(p.Serve("", append(args, "--refund-url", gateway.URL)...))(t)
+	}
 	becomes := func(order, status string) {
 		t.Helper()
-		p.ok(p.until(t.Context(), `SELECT status FROM outbox WHERE aggregate_id = '`+order+`'`, status))
+		p.OK(p.Until(t.Context(), `SELECT status FROM outbox WHERE aggregate_id = '`+order+`'`, status))
 	}
-	p.byHand(`DELETE FROM home`)
+	p.ByHand(`DELETE FROM home`)
 	s := on("--machine=old")
-	p.says("3 orders", "backup", backup)
-	p.answers(s, 4, "accepted")
+	p.Says("3 orders", "backup", backup)
+	p.Answers(s, 4, "accepted")
 	becomes("ORD-4", "done")
-	p.says("in use", "restore", backup)
-	p.down(s)
+	p.Says("in use", "restore", backup)
+	p.Down(s)
 
-	p.says("1 order more: ORD-4", "restore", backup)
+	p.Says("1 order more: ORD-4", "restore", backup)
 	s = on("--machine=new")
-	p.answers(s, 4, "accepted")
-	p.shows(s, "/readyz", "old box must stay off")
-	if r := must(http.Get(s.url + "/readyz"))(t); r.Body.Close() != nil || r.StatusCode != http.StatusServiceUnavailable {
+	p.Answers(s, 4, "accepted")
+	p.Shows(s, "/readyz", "old box must stay off")
+	if r := must(http.Get(s.URL + "/readyz"))(t); r.Body.Close() != nil || r.StatusCode != http.StatusServiceUnavailable {
 		t.Error(r.Status)
 	}
 	becomes("ORD-4", "pending")
-	p.down(s)
+	p.Down(s)
 
 	s = on("--machine=new", "--adopt")
 	becomes("ORD-4", "review")
-	p.says("as usual", "restore", "--caught-up")
-	p.answers(s, 5, "accepted")
+	p.Says("as usual", "restore", "--caught-up")
+	p.Answers(s, 5, "accepted")
 	becomes("ORD-5", "done")
-	p.ok(p.doctor())
-	p.says("perhaps sent by the original file", "order", "show", "ORD-4")
-	p.shows(s, "/orders/ORD-4", "perhaps sent by the original file")
-	p.says("ORD-4", "receipt", "ORD-4")
-	p.down(s)
+	p.OK(p.Doctor())
+	p.Says("perhaps sent by the original file", "order", "show", "ORD-4")
+	p.Shows(s, "/orders/ORD-4", "perhaps sent by the original file")
+	p.Says("ORD-4", "receipt", "ORD-4")
+	p.Down(s)
 	if refunds.Load() != 2 {
 		t.Errorf("%d refunds for two orders", refunds.Load())
 	}
@@ -92,28 +71,28 @@ func TestMovingHouse(t *testing.T) {
 
 func TestCopyByHandIsToldFromACrash(t *testing.T) {
 	testrun.Long(t, "starts several servers")
-	p, alone, whole, slow := newPatient(t), filepath.Join(t.TempDir(), "c.db"), t.TempDir(), t.TempDir()
-	s := p.up()
-	p.answers(s, 4, "accepted")
-	p.ok(exec.Command("cp", p.file, alone).Run())
-	p.ok(os.CopyFS(whole, os.DirFS(filepath.Dir(p.file))))
-	p.says("verified", "backup", alone+".backup")
-	p.ok(exec.Command("cp", p.file, p.file+"-wal", slow).Run())
-	p.answers(s, 5, "accepted") // the lock file, which is copied after this, tells of it
-	p.ok(exec.Command("cp", append(must(filepath.Glob(p.file+".relay-*"))(t), slow)...).Run())
-	s.kill()
-	p.ok(s.waitGone(t.Context()))
-	p.ok(p.doctor()) // which removes the -wal
-	s = p.up()
-	p.ok(p.until(t.Context(), `SELECT count(*) FROM epochs`, "0"))
-	p.down(s)
+	p, alone, whole, slow := shoptest.NewPatient(t), filepath.Join(t.TempDir(), "c.db"), t.TempDir(), t.TempDir()
+	s := p.Up()
+	p.Answers(s, 4, "accepted")
+	p.OK(exec.Command("cp", p.File, alone).Run())
+	p.OK(os.CopyFS(whole, os.DirFS(filepath.Dir(p.File))))
+	p.Says("verified", "backup", alone+".backup")
+	p.OK(exec.Command("cp", p.File, p.File+"-wal", slow).Run())
+	p.Answers(s, 5, "accepted") // the lock file, which is copied after this, tells of it
+	p.OK(exec.Command("cp", append(must(filepath.Glob(p.File+".relay-*"))(t), slow)...).Run())
+	s.Kill()
+	p.OK(s.WaitGone(t.Context()))
+	p.OK(p.Doctor()) // which removes the -wal
+	s = p.Up()
+	p.OK(p.Until(t.Context(), `SELECT count(*) FROM epochs`, "0"))
+	p.Down(s)
 
-	p.ok(exec.Command("cp", alone, p.file).Run())
-	for _, p.file = range []string{p.file, alone, filepath.Join(whole, filepath.Base(p.file)), filepath.Join(slow, filepath.Base(p.file)), alone + ".backup"} {
-		s = p.up()
-		p.shows(s, "/readyz", "may have forgotten orders and refunds")
-		p.ok(p.until(t.Context(), `SELECT count(*) FROM unclean_stops WHERE report LIKE '%IS A COPY%'`, "1"))
-		p.down(s)
+	p.OK(exec.Command("cp", alone, p.File).Run())
+	for _, p.File = range []string{p.File, alone, filepath.Join(whole, filepath.Base(p.File)), filepath.Join(slow, filepath.Base(p.File)), alone + ".backup"} {
+		s = p.Up()
+		p.Shows(s, "/readyz", "may have forgotten orders and refunds")
+		p.OK(p.Until(t.Context(), `SELECT count(*) FROM unclean_stops WHERE report LIKE '%IS A COPY%'`, "1"))
+		p.Down(s)
 	}
 }
 
@@ -122,26 +101,26 @@ func TestFilesCopiedBackOverThePresentOnes(t *testing.T) {
 	testrun.Long(t, "starts several servers")
 	for name, c := range map[string]struct{ copiedAtRest, killed bool }{"of a running shop": {}, "after a kill": {killed: true}, "of a stopped shop": {copiedAtRest: true}} {
 		t.Run(name, func(t *testing.T) {
-			p, kept := newPatient(t), t.TempDir()
-			cp := func(from, to string) { p.ok(exec.Command("cp", "-a", from+"/.", to).Run()) }
+			p, kept := shoptest.NewPatient(t), t.TempDir()
+			cp := func(from, to string) { p.OK(exec.Command("cp", "-a", from+"/.", to).Run()) }
 			if c.copiedAtRest {
-				cp(filepath.Dir(p.file), kept)
+				cp(filepath.Dir(p.File), kept)
 			}
-			s := p.up()
+			s := p.Up()
 			if !c.copiedAtRest {
-				cp(filepath.Dir(p.file), kept)
+				cp(filepath.Dir(p.File), kept)
 			}
-			p.answers(s, 4, "accepted")
+			p.Answers(s, 4, "accepted")
 			if c.killed {
-				s.kill()
-				p.ok(s.waitGone(t.Context()))
+				s.Kill()
+				p.OK(s.WaitGone(t.Context()))
 			} else {
-				p.down(s)
+				p.Down(s)
 			}
-			cp(kept, filepath.Dir(p.file))
+			cp(kept, filepath.Dir(p.File))
 			for range 2 { // the second start begins no further epoch
-				p.down(p.up())
-				p.says("epochs 1", "sql", `SELECT 'epochs ' || count(*) FROM epochs`)
+				p.Down(p.Up())
+				p.Says("epochs 1", "sql", `SELECT 'epochs ' || count(*) FROM epochs`)
 			}
 		})
 	}
@@ -149,71 +128,71 @@ func TestFilesCopiedBackOverThePresentOnes(t *testing.T) {
 
 func TestScheduledBackupsAndTheButton(t *testing.T) {
 	testrun.Long(t, "starts several servers")
-	p, dir := newPatient(t), filepath.Join(t.TempDir(), "backups")
-	s := must(p.serve("", "--backup-dir", dir))(t)
-	p.shows(s, "/relay", "_0000001_")
-	p.ok(os.Rename(dir, dir+".out"))
-	p.bodyOf(http.PostForm(s.url+"/backup", nil))
-	p.shows(s, "/readyz", "the last backup failed")
-	p.answers(s, 4, "accepted")
-	p.ok(os.Rename(dir+".out", dir))
-	p.bodyOf(http.PostForm(s.url+"/backup", nil))
-	p.shows(s, "/relay", "_0000002_")
-	p.down(s)
+	p, dir := shoptest.NewPatient(t), filepath.Join(t.TempDir(), "backups")
+	s := must(p.Serve("", "--backup-dir", dir))(t)
+	p.Shows(s, "/relay", "_0000001_")
+	p.OK(os.Rename(dir, dir+".out"))
+	p.BodyOf(http.PostForm(s.URL+"/backup", nil))
+	p.Shows(s, "/readyz", "the last backup failed")
+	p.Answers(s, 4, "accepted")
+	p.OK(os.Rename(dir+".out", dir))
+	p.BodyOf(http.PostForm(s.URL+"/backup", nil))
+	p.Shows(s, "/relay", "_0000002_")
+	p.Down(s)
 }
 
 // Each upgrade is killed a little later than the one before, until one comes to its end.
 func TestUpgradeKilledAnywhere(t *testing.T) {
 	testrun.Long(t, "kills many upgrades")
 	t.Parallel()
-	p := patient{onFile(t, builtProgram(t)), t}
-	before := unpack(t, filepath.Join(t.TempDir(), "before.db"))
-	unpack(t, p.file)
-	p.says("can be upgraded from schema 10", "upgrade", "--check")
+	p := shoptest.Patient{Proof: shoptest.OnFile(t, e2etest.BuiltProgram(t)), T: t}
+	before := e2etest.Unpack(t, filepath.Join(t.TempDir(), "before.db"))
+	e2etest.Unpack(t, p.File)
+	p.Says("can be upgraded from schema 10", "upgrade", "--check")
 	for life, kills := 10*time.Millisecond, 0; ; life, kills = life+life/5, kills+1 {
-		cmd := exec.Command(p.exe, "upgrade", "--db", p.file)
-		cmd.Env, cmd.Stderr = scrubbed(), t.Output()
-		p.ok(cmd.Start())
+		cmd := exec.Command(p.Exe, "upgrade", "--db", p.File)
+		cmd.Env, cmd.Stderr = harness.Scrubbed(), t.Output()
+		p.OK(cmd.Start())
 		time.AfterFunc(life, func() { _ = cmd.Process.Kill() })
 		if err := cmd.Wait(); cmd.ProcessState.Exited() {
-			p.ok(err)
+			p.OK(err)
 			t.Log(kills, "kills")
 			break
 		}
 	}
-	p.ok(p.doctor())
-	sameRows(t, before, p.file)
-	backup := must(filepath.Glob(p.file + ".before-schema-*"))(t)[0]
-	await(t, backup, `PRAGMA user_version`, "10")
+	p.OK(p.Doctor())
+	e2etest.SameRows(t, before, p.File)
+	backup := must(filepath.Glob(p.File + ".before-schema-*"))(t)[0]
+	e2etest.Await(t, backup, `PRAGMA user_version`, "10")
 
-	p.says("epoch 1 begins", "restore", backup)
-	await(t, p.file, `SELECT count(*) FROM outbox`, "9")
+	p.Says("epoch 1 begins", "restore", backup)
+	e2etest.Await(t, p.File, `SELECT count(*) FROM outbox`, "9")
 }
 
 // The gateway honours no keys, so only the lookup keeps a repeated order from a second refund.
 func TestRestoreAsksTheGateway(t *testing.T) {
 	testrun.Long(t, "starts several servers")
-	p, backup := newPatient(t), filepath.Join(t.TempDir(), "b.db")
-	w := must(p.world("0"))(t)
-	flags := p.toWorld(w, []string{"--refund-lookup-url", "--refund-lookup-grace", "1ms"})
+	p, backup := shoptest.NewPatient(t), filepath.Join(t.TempDir(), "b.db")
+	w := must(p.World("0"))(t)
+	flags := p.ToWorld(w, []string{"--refund-lookup-url", "--refund-lookup-grace", "1ms"})
 	day := func(orders ...int) {
-		s := must(p.serve("", flags...))(t)
+		s := must(p.Serve("", flags...))(t)
 		for _, n := range orders {
-			p.answers(s, n, "accepted")
+			p.Answers(s, n, "accepted")
 			if n == 5 { // the gateway does not know it, but it may have been paid in cash
-				p.shows(s, "/attention", "Refunds that wait: 1")
-				p.says(`of the order "ORD-5"`, "doctor")
-				p.says("ORD-5", "restore", "--caught-up")
+				p.Shows(s, "/attention", "Refunds that wait: 1")
+				p.Says(`of the order "ORD-5"`, "doctor")
+				p.Says("ORD-5", "restore", "--caught-up")
 			}
-			p.ok(p.until(t.Context(), sqlNotDone, "0"))
-			if got := must(p.worldCount(t.Context(), w, fmt.Sprint("refund:ORD-", n)))(t); got != "1" {
+			p.OK(p.Until(t.Context(), prove.SQLNotDone, "0"))
+			if got := must(p.WorldCount(t.Context(), w, fmt.Sprint("refund:ORD-", n)))(t); got != "1" {
 				t.Errorf("order %d was refunded %s times", n, got)
 			}
 		}
-		p.down(s)
+		p.Down(s)
 	}
-	p.says("verified", "backup", backup)
+	p.Says("verified", "backup", backup)
 	day(4)
-	p.says("epoch 1 begins", "restore", backup)
+	p.Says("epoch 1 begins", "restore", backup)
 	day(4, 5)
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/pelletier/go-toml/v2"
+
+	"comanda/e2e/internal/e2etest"
 )
 
 var (
@@ -103,7 +105,7 @@ func (b block) parse() error {
 // blockWith returns the code of the first block of a page that contains part.
 func blockWith(t *testing.T, path, part string) string {
 	t.Helper()
-	for _, m := range codeBlock.FindAllStringSubmatch(readText(t, path), -1) {
+	for _, m := range codeBlock.FindAllStringSubmatch(e2etest.ReadText(t, path), -1) {
 		if strings.Contains(m[2], part) {
 			return m[2]
 		}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"comanda/e2e/internal/bugs"
+	"comanda/e2e/internal/e2etest"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
@@ -80,12 +81,12 @@ func seeBugs(t *testing.T, exe, pkg string, env []string, sightings []sighting) 
 // testsWithBugs builds the tests of a package with all bugs.
 func testsWithBugs(t *testing.T, pkg string) (exe string) {
 	t.Helper()
-	if pkg == "e2e" { // these tests drive the program, and builtProgram gives them the one with the bugs
-		builtMutant(t)
+	if pkg == "e2e" { // these tests drive the program, and BuiltProgram gives them the one with the bugs
+		e2etest.BuiltMutant(t)
 		return must(os.Executable())(t)
 	}
 	exe = filepath.Join(t.TempDir(), "bugs.test")
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-w", "-overlay", must(bugsOverlay())(t), "-o", exe, "comanda/"+pkg)
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-ldflags=-w", "-overlay", must(e2etest.BugsOverlay())(t), "-o", exe, "comanda/"+pkg)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", build, err, out)
 	}
@@ -95,7 +96,7 @@ func testsWithBugs(t *testing.T, pkg string) (exe string) {
 func runWithBug(t *testing.T, exe, pkg, bug string, env []string, tests ...string) (string, error) {
 	cmd := exec.CommandContext(t.Context(), exe, "-test.timeout=10m", "-test.run=^("+strings.Join(tests, "|")+")$")
 	cmd.Dir = filepath.Join("..", pkg)
-	cmd.Env = append(os.Environ(), bugs.Var+"="+bug, buildsVar+"="+builds)
+	cmd.Env = append(os.Environ(), bugs.Var+"="+bug, e2etest.BuildsVar+"="+e2etest.Builds)
 	cmd.Env = append(cmd.Env, env...)
 	cmd.Env = append(cmd.Env, "TMPDIR="+t.TempDir()) // a test that panics removes nothing
 	out, err := cmd.CombinedOutput()

@@ -4,6 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -15,42 +18,42 @@ func TestAuditFindsFaults(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		damage []string
-		find   func(auditReport) bool
+		find   func(prove.AuditReport) bool
 	}{
-		{"nothing", nil, auditReport.ok},
-		{"an effect that is missing", []string{`DELETE FROM external_effects_log`}, func(a auditReport) bool { return slices.Equal(a.lost, []string{"ORD-1"}) }},
-		{"a decision that is missing", []string{`DELETE FROM orders`}, func(a auditReport) bool { return slices.Equal(a.lost, []string{"ORD-1"}) && len(a.broken) > 0 }},
-		{"a ticket that is missing", []string{`DELETE FROM outbox`}, func(a auditReport) bool { return slices.Equal(a.lost, []string{"ORD-1"}) && len(a.strange) == 1 }},
+		{"nothing", nil, prove.AuditReport.OK},
+		{"an effect that is missing", []string{`DELETE FROM external_effects_log`}, func(a prove.AuditReport) bool { return slices.Equal(a.Lost, []string{"ORD-1"}) }},
+		{"a decision that is missing", []string{`DELETE FROM orders`}, func(a prove.AuditReport) bool { return slices.Equal(a.Lost, []string{"ORD-1"}) && len(a.Broken) > 0 }},
+		{"a ticket that is missing", []string{`DELETE FROM outbox`}, func(a prove.AuditReport) bool { return slices.Equal(a.Lost, []string{"ORD-1"}) && len(a.Strange) == 1 }},
 		{"an effect too many", []string{`INSERT INTO external_effects_log (effect_key, effect_type, order_id) SELECT effect_key, effect_type, order_id FROM external_effects_log`},
-			func(a auditReport) bool { return slices.Equal(a.doubled, []string{"refund:ORD-1"}) }},
+			func(a prove.AuditReport) bool { return slices.Equal(a.Doubled, []string{"refund:ORD-1"}) }},
 		{"an effect that nobody asked for", []string{`INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('refund:ORD-9', 'refund', 'ORD-9')`},
-			func(a auditReport) bool { return slices.Equal(a.strange, []string{"refund:ORD-9"}) }},
+			func(a prove.AuditReport) bool { return slices.Equal(a.Strange, []string{"refund:ORD-9"}) }},
 		{"an event without its order", []string{`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('EVT-9', 'ORD-9', x'7b7d', 1)`},
-			func(a auditReport) bool { return len(a.broken) > 0 }},
-		{"a ticket that waits", []string{`UPDATE outbox SET status = 'pending', processed_at = NULL`}, func(a auditReport) bool { return a.waiting == 1 }},
+			func(a prove.AuditReport) bool { return len(a.Broken) > 0 }},
+		{"a ticket that waits", []string{`UPDATE outbox SET status = 'pending', processed_at = NULL`}, func(a prove.AuditReport) bool { return a.Waiting == 1 }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			p := onMigrated(t)
-			s := must(p.serve(""))(t)
-			a := must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "1", line{"SKU", 1})))(t)
-			if err := p.untilDrained(t.Context()); err != nil {
+			p := shoptest.OnMigrated(t)
+			s := must(p.Serve(""))(t)
+			a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "1", harness.Line{SKU: "SKU", Quantity: 1})))(t)
+			if err := p.UntilDrained(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if err := p.endAll(t.Context(), s); err != nil { // what is damaged stays so
+			if err := p.EndAll(t.Context(), s); err != nil { // what is damaged stays so
 				t.Fatal(err)
 			}
-			o := must(openOutside(p.file))(t)
+			o := must(harness.OpenOutside(p.File))(t)
 			for _, text := range c.damage {
-				must(o.exec(t.Context(), text))(t)
+				must(o.Exec(t.Context(), text))(t)
 			}
-			if err := o.close(); err != nil {
+			if err := o.Close(); err != nil {
 				t.Fatal(err)
 			}
-			db := must(store.Open(t.Context(), p.file, store.Options{MustExist: true}))(t)
+			db := must(store.Open(t.Context(), p.File, store.Options{MustExist: true}))(t)
 			defer db.Close()
-			found := must(audit(t.Context(), db, "", map[string][]string{"ORD-1": a.body.Tickets}))(t)
-			if !c.find(found) || (len(c.damage) > 0) == found.ok() {
+			found := must(prove.Audit(t.Context(), db, "", map[string][]string{"ORD-1": a.Body.Tickets}))(t)
+			if !c.find(found) || (len(c.damage) > 0) == found.OK() {
 				t.Errorf("the audit says: %s", found)
 			}
 		})

@@ -5,13 +5,17 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
 // A child that can't start is noticed when it ends, with what it said.
 func TestChildThatEndsIsNoticed(t *testing.T) {
-	p := onMigrated(t)
-	if _, err := p.serve("", "--batch", "0"); err == nil || !strings.Contains(err.Error(), "--batch must be") {
+	p := shoptest.OnMigrated(t)
+	if _, err := p.Serve("", "--batch", "0"); err == nil || !strings.Contains(err.Error(), "--batch must be") {
 		t.Errorf("serve --batch 0: %v", err)
 	}
 }
@@ -21,30 +25,30 @@ func TestChildThatEndsIsNoticed(t *testing.T) {
 func TestStoppedOutsideOfTransactions(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
 	for range testrun.Size(2, 8) {
-		p := onFile(t, builtProgram(t))
-		s := must(p.serve("", "--no-relay"))(t)
-		if err := p.execOutside(t.Context(), sqlTicketAgain, 1); err != nil {
+		p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+		s := must(p.Serve("", "--no-relay"))(t)
+		if err := p.ExecOutside(t.Context(), prove.SQLTicketAgain, 1); err != nil {
 			t.Fatal(err)
 		}
-		r := must(p.relay("relay", "relay.claimed:stop"))(t)
-		if err := r.waitStopped(t.Context()); err != nil {
+		r := must(p.Relay("relay", "relay.claimed:stop"))(t)
+		if err := r.WaitStopped(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		o := must(openOutside(p.file))(t)
-		must(o.exec(t.Context(), "PRAGMA busy_timeout = 5000"))(t)
+		o := must(harness.OpenOutside(p.File))(t)
+		must(o.Exec(t.Context(), "PRAGMA busy_timeout = 5000"))(t)
 		for _, text := range []string{"BEGIN IMMEDIATE", "ROLLBACK"} {
-			if _, err := o.exec(t.Context(), text); err != nil {
+			if _, err := o.Exec(t.Context(), text); err != nil {
 				t.Error(fmt.Errorf("%s: %w", text, err))
 			}
 		}
-		if err := o.close(); err != nil {
+		if err := o.Close(); err != nil {
 			t.Fatal(err)
 		}
-		r.resume()
-		if err := p.untilDrained(t.Context()); err != nil {
+		r.Resume()
+		if err := p.UntilDrained(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if err := p.endAll(t.Context(), r, s); err != nil {
+		if err := p.EndAll(t.Context(), r, s); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -26,7 +26,7 @@ func TestGeneratedClients(t *testing.T) {
 				t.Fatal(err)
 			}
 			run := exec.CommandContext(t.Context(), "sh", "-c", "curl -sSfO $URL/openapi.json && "+steps)
-			run.Dir, run.Env = dir, append(os.Environ(), "URL="+s.server.url)
+			run.Dir, run.Env = dir, append(os.Environ(), "URL="+s.server.URL)
 			if out, err := run.CombinedOutput(); err != nil || !strings.HasSuffix(string(out), "receipt:"+language+" true 400\n") {
 				t.Fatalf("%v\n%s", err, out)
 			}

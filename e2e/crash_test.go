@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"comanda/e2e/internal/crash"
+	"comanda/e2e/internal/e2etest"
 )
 
 // A plan is read strictly: a misspelt one must not pass for a run without a crash.
@@ -13,14 +16,14 @@ func TestCrashPointPlans(t *testing.T) {
 	for _, c := range []struct {
 		plan, name string
 		nth        int64
-		signal     selfSignal
+		signal     crash.SelfSignal
 	}{
-		{"relay.claimed", "relay.claimed", 1, kill},
-		{"relay.claimed:stop", "relay.claimed", 1, stop},
-		{"effect.after_commit:2", "effect.after_commit", 2, kill},
-		{"triage.before_commit:12:stop", "triage.before_commit", 12, stop},
+		{"relay.claimed", "relay.claimed", 1, crash.Kill},
+		{"relay.claimed:stop", "relay.claimed", 1, crash.Stop},
+		{"effect.after_commit:2", "effect.after_commit", 2, crash.Kill},
+		{"triage.before_commit:12:stop", "triage.before_commit", 12, crash.Stop},
 	} {
-		name, nth, signal, err := parsePlan(c.plan)
+		name, nth, signal, err := crash.ParsePlan(c.plan)
 		if err != nil || name != c.name || nth != c.nth || signal != c.signal {
 			t.Errorf("%s is read as %s, %d, %s, %v", c.plan, name, nth, signal, err)
 		}
@@ -68,7 +71,7 @@ func TestCrashPointWaitsForItsTrigger(t *testing.T) {
 
 // A program started with a plan that names nothing refuses to start.
 func TestMisspeltPlanIsRefused(t *testing.T) {
-	_, stderr, code := run(t, []string{CrashVar + "=relay.claim"}, builtProgram(t), "relay", "--db", "x.db")
+	_, stderr, code := e2etest.Run(t, []string{CrashVar + "=relay.claim"}, e2etest.BuiltProgram(t), "relay", "--db", "x.db")
 	if code != 2 || !strings.Contains(stderr, "relay.claimed") {
 		t.Errorf("exit code %d, stderr %q", code, stderr)
 	}

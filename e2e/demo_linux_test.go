@@ -8,21 +8,23 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
 	"comanda/store/testrun"
 )
 
 // The demo prints one address and no log. That page says what comanda is, and each of its ways leads to something.
 func TestDemoGreetsAVisitor(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	addr := freeAddr(t)
-	d := startDemo(t, "--addr", addr)
-	if d.base != "http://"+addr {
-		t.Errorf("the demo is at %s, want %s", d.base, addr)
+	addr := e2etest.FreeAddr(t)
+	d := e2etest.StartDemo(t, "--addr", addr)
+	if d.Base != "http://"+addr {
+		t.Errorf("the demo is at %s, want %s", d.Base, addr)
 	}
-	page := visitPage(t, d.base+"/demo", "", 200)
+	page := e2etest.VisitPage(t, d.Base+"/demo", "", 200)
 	for _, text := range []string{"comanda is a till for your counter", "sample shop"} {
-		if !strings.Contains(page, text) || !strings.Contains(d.said, text) {
-			t.Errorf("the page or the terminal does not say %q:\n%s\n%s", text, d.said, page)
+		if !strings.Contains(page, text) || !strings.Contains(d.Said, text) {
+			t.Errorf("the page or the terminal does not say %q:\n%s\n%s", text, d.Said, page)
 		}
 	}
 	ways := regexp.MustCompile(`(?:href|action)="([^"]+)">(?:<button[^>]*>)?<b>(.+?)</b>`).FindAllStringSubmatch(page, -1)
@@ -32,40 +34,40 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 	}
 	for _, way := range ways {
 		text, known := shows[way[2]]
-		if !known || !strings.Contains(visitPage(t, d.base+html.UnescapeString(way[1]), "", 200), text) {
+		if !known || !strings.Contains(e2etest.VisitPage(t, d.Base+html.UnescapeString(way[1]), "", 200), text) {
 			t.Errorf("%s does not show %q", way[2], text)
 		}
 	}
-	if !strings.Contains(visitPage(t, d.base+"/till", "", 200), " data-demo") {
+	if !strings.Contains(e2etest.VisitPage(t, d.Base+"/till", "", 200), " data-demo") {
 		t.Error("the till would ask a visitor for its name")
 	}
 
-	awaitPage(t, d.base+"/", `class="headline good"`)
-	if alarm := regexp.MustCompile(`class="also (bad|warn).*`).FindString(visitPage(t, d.base+"/", "", 200)); alarm != "" {
+	e2etest.AwaitPage(t, d.Base+"/", `class="headline good"`)
+	if alarm := regexp.MustCompile(`class="also (bad|warn).*`).FindString(e2etest.VisitPage(t, d.Base+"/", "", 200)); alarm != "" {
 		t.Errorf("the demo does not begin calm: %s", alarm)
 	}
-	c := newClient()
-	defer c.close()
-	a := must(c.order(t.Context(), d.base, orderBody("EVT-1", "ORD-2041", "CUS-7", "2154.00", line{"CF-ARA-500", 12})))(t)
-	if a.body.Decision != "refund" {
+	c := harness.NewClient()
+	defer c.Close()
+	a := must(c.Order(t.Context(), d.Base, harness.OrderBody("EVT-1", "ORD-2041", "CUS-7", "2154.00", harness.Line{SKU: "CF-ARA-500", Quantity: 12})))(t)
+	if a.Body.Decision != "refund" {
 		t.Errorf("the README's order gets %s", a)
 	}
-	awaitPage(t, d.base+"/orders/ORD-2041", "The effects were only recorded in this file")
-	if strings.Contains(visitPage(t, d.base+"/graph", "", 200), ">0</text>") {
+	e2etest.AwaitPage(t, d.Base+"/orders/ORD-2041", "The effects were only recorded in this file")
+	if strings.Contains(e2etest.VisitPage(t, d.Base+"/graph", "", 200), ">0</text>") {
 		t.Error("the graph has a bare 0 on an arrow")
 	}
 
 	must(0, d.Process.Signal(os.Interrupt))(t)
 	must(0, d.Wait())(t)
-	if regexp.MustCompile(`level=|http://|next start`).MatchString(d.log.String()) {
-		t.Errorf("the demo also prints: %s", &d.log)
+	if regexp.MustCompile(`level=|http://|next start`).MatchString(d.Log.String()) {
+		t.Errorf("the demo also prints: %s", &d.Log)
 	}
 }
 
 func TestDemoRefusesATakenAddressBeforeItFillsItsFile(t *testing.T) {
 	taken := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	defer taken.Close()
-	_, errs, code := run(t, nil, builtProgram(t), "demo", "--addr", taken.Addr().String())
+	_, errs, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "demo", "--addr", taken.Addr().String())
 	if code == 0 || strings.Contains(errs, "Making up") || !strings.Contains(errs, "can't listen on") {
 		t.Errorf("the demo ends with %d, and prints %q", code, errs)
 	}

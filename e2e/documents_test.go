@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/e2e/internal/e2etest"
 	"comanda/handlers/cli"
 	"comanda/handlers/manual"
 )
@@ -40,7 +41,7 @@ func documents(t *testing.T) []string {
 func TestDocumentLinks(t *testing.T) {
 	link, linked := regexp.MustCompile(`\]\(([^)#: ]*)(?:#([^) ]+))?\)`), map[string]bool{}
 	for _, path := range documents(t) {
-		for _, m := range link.FindAllStringSubmatch(readText(t, path), -1) {
+		for _, m := range link.FindAllStringSubmatch(e2etest.ReadText(t, path), -1) {
 			target := path
 			if m[1] != "" {
 				target = filepath.Join(filepath.Dir(path), m[1])
@@ -48,7 +49,7 @@ func TestDocumentLinks(t *testing.T) {
 			}
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s, which does not exist", path, m[1])
-			} else if m[2] != "" && !slices.Contains(manual.Page{Text: readText(t, target)}.Anchors(), m[2]) {
+			} else if m[2] != "" && !slices.Contains(manual.Page{Text: e2etest.ReadText(t, target)}.Anchors(), m[2]) {
 				t.Errorf("%s links to #%s, which is no heading of %s", path, m[2], target)
 			}
 		}
@@ -66,7 +67,7 @@ func TestDocumentsNameRealFiles(t *testing.T) {
 	tree := strings.Join(treeFiles(t, ""), "/\n") + "/\n"
 	tree += strings.ReplaceAll(tree, "/testdata/", "/")
 	for _, path := range documents(t) {
-		for _, m := range named.FindAllStringSubmatch(readText(t, path), -1) {
+		for _, m := range named.FindAllStringSubmatch(e2etest.ReadText(t, path), -1) {
 			if !strings.Contains(tree, "/"+m[1]+"/") {
 				t.Errorf("%s names %s, which does not exist", path, m[1])
 			}
@@ -79,16 +80,16 @@ func TestDocumentsRunRealTests(t *testing.T) {
 	declaration, declared := regexp.MustCompile(`(?m)^func (Test\w+)\(`), map[string][]string{}
 	for _, path := range treeFiles(t, "_test.go") {
 		pkg := filepath.Dir(path)[1:] // "./store"
-		for _, m := range declaration.FindAllStringSubmatch(readText(t, path), -1) {
+		for _, m := range declaration.FindAllStringSubmatch(e2etest.ReadText(t, path), -1) {
 			declared[pkg] = append(declared[pkg], m[1])
 			for above := pkg; above != "."; above = above[:strings.LastIndex(above, "/")] {
 				declared[above+"/..."] = append(declared[above+"/..."], m[1])
 			}
 		}
 	}
-	goTest := regexp.MustCompile(`go test ((?:\./\w\S* )+)(?:-timeout \w+ )?-run '?([\w|\\$]+)`)
+	goTest := regexp.MustCompile(`go test (?:-tags \w+ )?((?:\./\w\S* )+)(?:-timeout \w+ )?-run '?([\w|\\$]+)`)
 	for _, path := range documents(t) {
-		for _, m := range goTest.FindAllStringSubmatch(readText(t, path), -1) {
+		for _, m := range goTest.FindAllStringSubmatch(e2etest.ReadText(t, path), -1) {
 			for pkg := range strings.FieldsSeq(m[1]) {
 				for name := range strings.SplitSeq(strings.ReplaceAll(m[2], `\`, ""), "|") {
 					if !slices.ContainsFunc(declared[pkg], regexp.MustCompile(name).MatchString) {
@@ -108,7 +109,7 @@ func TestDocumentsNameRealFlags(t *testing.T) {
 	}
 	code, flag := regexp.MustCompile("(?m)(?:`--|(?:`|^)comanda )[^`|\n]*"), regexp.MustCompile(`--[a-z][a-z0-9…-]*`)
 	for _, path := range append(must(filepath.Glob("../handlers/manual/*.md"))(t), readmePath) {
-		for _, name := range flag.FindAllString(strings.Join(code.FindAllString(readText(t, path), -1), " "), -1) {
+		for _, name := range flag.FindAllString(strings.Join(code.FindAllString(e2etest.ReadText(t, path), -1), " "), -1) {
 			if !known[name] && !strings.Contains(name, "…") {
 				t.Errorf("%s names the flag %s, which does not exist", path, name)
 			}
@@ -118,21 +119,21 @@ func TestDocumentsNameRealFlags(t *testing.T) {
 
 // RELEASE.md gives a reason for every direct dependency, and for no other module.
 func TestDocumentsExplainDependencies(t *testing.T) {
-	_, table, _ := strings.Cut(readText(t, "RELEASE.md"), "\n## Dependencies\n")
+	_, table, _ := strings.Cut(e2etest.ReadText(t, "RELEASE.md"), "\n## Dependencies\n")
 	modules := func(pattern, text string) (all []string) {
 		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
 			all = append(all, m[1])
 		}
 		return slices.Sorted(slices.Values(all))
 	}
-	if diff := cmp.Diff(modules(`(?m)^\t(\S+) v\S+$`, readText(t, "../go.mod")), modules("`(\\w+\\.\\w+/[^`]+)`", table)); diff != "" {
+	if diff := cmp.Diff(modules(`(?m)^\t(\S+) v\S+$`, e2etest.ReadText(t, "../go.mod")), modules("`(\\w+\\.\\w+/[^`]+)`", table)); diff != "" {
 		t.Errorf("-go.mod +RELEASE.md:\n%s", diff)
 	}
 }
 
 // The map in handlers/DESIGN.md names each folder of handlers, and no other.
 func TestDocumentsMapHandlers(t *testing.T) {
-	_, part, _ := strings.Cut(readText(t, "../handlers/DESIGN.md"), "\nhandlers/ ")
+	_, part, _ := strings.Cut(e2etest.ReadText(t, "../handlers/DESIGN.md"), "\nhandlers/ ")
 	part, _, _ = strings.Cut(part, "\n```")
 	var mapped, there []string
 	for _, m := range regexp.MustCompile(`(?m)^  (\w+) `).FindAllStringSubmatch(part, -1) {

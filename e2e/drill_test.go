@@ -15,6 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -41,7 +44,7 @@ func knocks(t *testing.T) (url string, came *atomic.Int64) {
 func drillOn(t *testing.T, exe, file string, env []string, args ...string) (out string, err error) {
 	t.Helper()
 	cmd := exec.Command(exe, append([]string{"drill", "--db", file}, args...)...)
-	cmd.Env = append(scrubbed(), env...)
+	cmd.Env = append(harness.Scrubbed(), env...)
 	text, err := cmd.CombinedOutput()
 	return string(text), err
 }
@@ -52,14 +55,14 @@ func TestDrill(t *testing.T) {
 	testrun.Slow(t, "a drill")
 	t.Parallel()
 	url, came := knocks(t)
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve("", "--no-relay", "--refund-url", url, "--refund-key-ttl", "24h"))(t)
-	must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "1", line{"SKU", 1})))(t)
-	if err := p.endAll(t.Context(), s); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve("", "--no-relay", "--refund-url", url, "--refund-key-ttl", "24h"))(t)
+	must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "1", harness.Line{SKU: "SKU", Quantity: 1})))(t)
+	if err := p.EndAll(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	before := must(os.ReadFile(p.file))(t)
-	out, err := drillOn(t, p.exe, p.file, []string{"COMANDA_REFUND_URL=" + url, "COMANDA_REFUND_KEY_TTL=24h", "COMANDA_ALERT_URL=" + url, "COMANDA_DB=" + p.file}, "--time", "2s")
+	before := must(os.ReadFile(p.File))(t)
+	out, err := drillOn(t, p.Exe, p.File, []string{"COMANDA_REFUND_URL=" + url, "COMANDA_REFUND_KEY_TTL=24h", "COMANDA_ALERT_URL=" + url, "COMANDA_DB=" + p.File}, "--time", "2s")
 	t.Log("\n" + out)
 	if err != nil {
 		t.Fatal(err)
@@ -70,10 +73,10 @@ func TestDrill(t *testing.T) {
 	if n := came.Load(); n > 0 {
 		t.Errorf("%d connections came to the target", n)
 	}
-	if after := must(os.ReadFile(p.file))(t); string(after) != string(before) {
+	if after := must(os.ReadFile(p.File))(t); string(after) != string(before) {
 		t.Error("the drill changed the file")
 	}
-	nothingLeft(t, p.file)
+	nothingLeft(t, p.File)
 }
 
 func nothingLeft(t *testing.T, file string) {
@@ -91,12 +94,12 @@ func nothingLeft(t *testing.T, file string) {
 func TestDrillBesideAShop(t *testing.T) {
 	testrun.Long(t, "a drill under load")
 	t.Parallel()
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve(""))(t)
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve(""))(t)
 	done := make(chan error, 1)
 	var report DrillReport
 	go func() {
-		out, err := drillOn(t, p.exe, p.file, nil, "--time", "3s", "--json")
+		out, err := drillOn(t, p.Exe, p.File, nil, "--time", "3s", "--json")
 		if err == nil {
 			err = json.Unmarshal([]byte(out), &report)
 		}
@@ -113,7 +116,7 @@ func TestDrillBesideAShop(t *testing.T) {
 		case <-time.After(10 * time.Millisecond):
 		}
 		order := fmt.Sprint("ORD-", orders)
-		if a := must(p.client.order(t.Context(), s.url, orderBody("EVT-"+order, order, "CUS-7", "1", line{"SKU", 1})))(t); a.code != 200 {
+		if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-"+order, order, "CUS-7", "1", harness.Line{SKU: "SKU", Quantity: 1})))(t); a.Code != 200 {
 			t.Fatal(a)
 		}
 	}
@@ -123,17 +126,17 @@ func TestDrillBesideAShop(t *testing.T) {
 	if report.Kills == 0 || report.Cuts == 0 || report.Lost+report.Doubled > 0 {
 		t.Errorf("the drill says %+v", report)
 	}
-	p.ask(t.Context(), `SELECT count(*), count(*) FILTER (WHERE order_id LIKE 'ORD-%') FROM orders`, fmt.Sprintf("%d | %[1]d", orders))
-	if err := p.untilDrained(t.Context()); err != nil {
+	p.Ask(t.Context(), `SELECT count(*), count(*) FILTER (WHERE order_id LIKE 'ORD-%') FROM orders`, fmt.Sprintf("%d | %[1]d", orders))
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if !p.ok() {
-		t.Error(failed(Result{Steps: p.steps}))
+	if !p.OK() {
+		t.Error(p.Failures(p.Steps))
 	}
-	if err := errorsOf(p.closeFile(), p.endAll(t.Context(), s)); err != nil {
+	if err := errorsOf(p.CloseFile(), p.EndAll(t.Context(), s)); err != nil {
 		t.Error(err)
 	}
-	nothingLeft(t, p.file)
+	nothingLeft(t, p.File)
 }
 
 func errorsOf(all ...error) error {
@@ -149,12 +152,12 @@ func errorsOf(all ...error) error {
 func TestDrillFindsALoss(t *testing.T) {
 	testrun.Long(t, "a build with a seeded bug")
 	t.Parallel()
-	p := onFile(t, builtMutant(t))
-	s := must(p.serve(""))(t)
-	if err := p.endAll(t.Context(), s); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltMutant(t))
+	s := must(p.Serve(""))(t)
+	if err := p.EndAll(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	out, err := drillOn(t, p.exe, p.file, []string{bugVar + "=full-sync"}, "--time", "4s", "--json")
+	out, err := drillOn(t, p.Exe, p.File, []string{harness.BugVar + "=full-sync"}, "--time", "4s", "--json")
 	var report DrillReport
 	if e := json.NewDecoder(strings.NewReader(out)).Decode(&report); e != nil {
 		t.Fatalf("%v: %s", e, out)
@@ -171,14 +174,14 @@ func TestDrillFindsALoss(t *testing.T) {
 func TestDrillInterrupted(t *testing.T) {
 	testrun.Slow(t, "a drill")
 	t.Parallel()
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve(""))(t)
-	if err := p.endAll(t.Context(), s); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve(""))(t)
+	if err := p.EndAll(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
 	var out strings.Builder
-	cmd := exec.Command(p.exe, "drill", "--db", p.file, "--time", "1m")
-	cmd.Env, cmd.Stderr = scrubbed(), &out
+	cmd := exec.Command(p.Exe, "drill", "--db", p.File, "--time", "1m")
+	cmd.Env, cmd.Stderr = harness.Scrubbed(), &out
 	progress := must(cmd.StdoutPipe())(t)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -190,7 +193,7 @@ func TestDrillInterrupted(t *testing.T) {
 	if err := cmd.Wait(); err == nil || !strings.Contains(out.String(), "interrupted; the file was not touched") {
 		t.Errorf("%v: %s", err, out.String())
 	}
-	nothingLeft(t, p.file)
+	nothingLeft(t, p.File)
 }
 
 // A drill refuses a wrong file, time or directory at once.
@@ -206,26 +209,8 @@ func TestDrillRefuses(t *testing.T) {
 		{other, "--time 1s", "--time 1s is not between 2s and 24h"},
 		{other, "--time 2s --dir /nowhere/at/all", "no directory for the copy can be made in /nowhere/at/all"},
 	} {
-		if out, err := drillOn(t, builtProgram(t), c.file, nil, strings.Fields(c.args)...); err == nil || !strings.Contains(out, c.want) {
+		if out, err := drillOn(t, e2etest.BuiltProgram(t), c.file, nil, strings.Fields(c.args)...); err == nil || !strings.Contains(out, c.want) {
 			t.Errorf("drill of %s with %s: %v: %s", c.file, c.args, err, out)
 		}
-	}
-}
-
-// A report fits in one line, which says so when its figures come from tmpfs.
-func TestDrillLine(t *testing.T) {
-	r := DrillReport{Kills: 312, Cuts: 4120, Sync: SyncReport{Median: 4100 * time.Microsecond, P99: 31 * time.Millisecond}}
-	if got, want := r.String(), "312 kills · 4,120 power cuts · 0 lost · 0 doubled · this disk syncs in 4.1 ms (p99 31 ms)"; got != want {
-		t.Errorf("%s, want %s", got, want)
-	}
-	r.Volatile, r.Corrupt, r.Lost = true, 1, 2
-	if got, want := r.String(), "312 kills · 4,120 power cuts · 2 lost · 0 doubled · 1 damaged · 0 in part · this disk syncs in 4.1 ms (p99 31 ms) · on tmpfs"; got != want {
-		t.Errorf("%s, want %s", got, want)
-	}
-	if r.held() {
-		t.Error("a drill that has lost something held")
-	}
-	if s := syncReport([]time.Duration{time.Microsecond, 2 * time.Microsecond, time.Millisecond}); !s.TooFast || s.P99 != 2*time.Microsecond {
-		t.Errorf("%+v", s)
 	}
 }

@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
 	"comanda/store/testrun"
 )
 
@@ -37,7 +40,7 @@ func smallDisk(t *testing.T, mib int) string {
 		t.Skipf("no filesystem can be mounted here, nor a namespace made: %v", err)
 	}
 	cmd := exec.Command("unshare", "-Urm", os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
-	cmd.Env = append(os.Environ(), within+"=1")
+	cmd.Env = append(os.Environ(), within+"=1", e2etest.BuildsVar+"="+e2etest.Builds)
 	out, err := cmd.CombinedOutput()
 	if strings.Contains(string(out), "--- SKIP") {
 		t.Skipf("%s", out)
@@ -50,12 +53,12 @@ func smallDisk(t *testing.T, mib int) string {
 }
 
 // serverOn serves a file in dir without a relay; CUS-7 has credit.
-func serverOn(t *testing.T, dir string) (*proof, *child) {
+func serverOn(t *testing.T, dir string) (*prove.Proof, *harness.Child) {
 	t.Helper()
-	p := newProof(Config{Exe: builtProgram(t), JSON: true}, entry{name: "test"}, dir)
-	t.Cleanup(func() { p.end(context.Background()) })
-	s := must(p.serve("", "--no-relay"))(t)
-	if err := p.client.credit(t.Context(), s.url, "CUS-7", "100.00"); err != nil {
+	p := prove.NewProof(Config{Exe: e2etest.BuiltProgram(t), JSON: true}, prove.Entry{Name: "test"}, dir)
+	t.Cleanup(func() { p.End(context.Background()) })
+	s := must(p.Serve("", "--no-relay"))(t)
+	if err := p.Client.Credit(t.Context(), s.URL, "CUS-7", "100.00"); err != nil {
 		t.Fatal(err)
 	}
 	return p, s
@@ -64,11 +67,11 @@ func serverOn(t *testing.T, dir string) (*proof, *child) {
 // wideOrder has so many lines that it takes some room.
 func wideOrder(i int) (order, body string) {
 	order = fmt.Sprintf("ORD-F%d", i)
-	lines := make([]line, 40)
+	lines := make([]harness.Line, 40)
 	for n := range lines {
-		lines[n] = line{SKU: fmt.Sprintf("SKU-%04d", n), Quantity: 1}
+		lines[n] = harness.Line{SKU: fmt.Sprintf("SKU-%04d", n), Quantity: 1}
 	}
-	return order, orderBody("EVT-"+order, order, "CUS-7", "10.00", lines...)
+	return order, harness.OrderBody("EVT-"+order, order, "CUS-7", "10.00", lines...)
 }
 
 // A disk runs full under a server: orders are answered 503 with a time to come back, never 200 without being
@@ -87,11 +90,11 @@ func TestDiskFull(t *testing.T) {
 	taken, owed := []string{}, []int{}
 	for i := 0; len(owed) < 5; i++ {
 		order, body := wideOrder(i)
-		a := must(p.client.order(ctx, s.url, body))(t)
+		a := must(p.Client.Order(ctx, s.URL, body))(t)
 		switch {
-		case a.code == http.StatusOK:
+		case a.Code == http.StatusOK:
 			taken = append(taken, order)
-		case a.code != http.StatusServiceUnavailable || a.retryAfter == "" || !strings.Contains(a.text, `"reason":"disk-full"`):
+		case a.Code != http.StatusServiceUnavailable || a.RetryAfter == "" || !strings.Contains(a.Text, `"reason":"disk-full"`):
 			t.Fatalf("order %d on a full disk: %s", i, a)
 		default:
 			owed = append(owed, i)
@@ -100,21 +103,21 @@ func TestDiskFull(t *testing.T) {
 	if len(taken) < 5 {
 		t.Fatalf("only %d orders fitted: this test shows nothing", len(taken))
 	}
-	if st := must(os.Stat(p.file + ".ballast"))(t); st.Size() != 0 || st.Mode().Perm() != 0o600 {
+	if st := must(os.Stat(p.File + ".ballast"))(t); st.Size() != 0 || st.Mode().Perm() != 0o600 {
 		t.Errorf("the ballast on a full disk: %d bytes, %s", st.Size(), st.Mode())
 	}
-	if a := must(p.client.do(ctx, http.MethodGet, s.url+"/readyz", ""))(t); a.code != http.StatusServiceUnavailable || !strings.Contains(a.text, "the disk is full") {
+	if a := must(p.Client.Do(ctx, http.MethodGet, s.URL+"/readyz", ""))(t); a.Code != http.StatusServiceUnavailable || !strings.Contains(a.Text, "the disk is full") {
 		t.Errorf("/readyz on a full disk: %s", a)
 	}
-	waiting := p.show(ctx, "SELECT count(*) FROM outbox WHERE status='pending';")
-	if err := p.closeFile(); err != nil {
+	waiting := p.Show(ctx, "SELECT count(*) FROM outbox WHERE status='pending';")
+	if err := p.CloseFile(); err != nil {
 		t.Fatal(err)
 	}
-	r := must(p.relay("relay", ""))(t)
-	if err := p.untilDrained(ctx); err != nil {
+	r := must(p.Relay("relay", ""))(t)
+	if err := p.UntilDrained(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if a := must(p.client.order(ctx, s.url, orderBody("EVT-L", "ORD-L", "CUS-7", "1.00", line{"A", 1})))(t); a.code != http.StatusServiceUnavailable || a.retryAfter == "" {
+	if a := must(p.Client.Order(ctx, s.URL, harness.OrderBody("EVT-L", "ORD-L", "CUS-7", "1.00", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != http.StatusServiceUnavailable || a.RetryAfter == "" {
 		t.Errorf("an order while the ballast is given up: %s", a)
 	}
 	t.Logf("%d orders taken, %s tickets waited on the full disk and are done", len(taken), waiting)
@@ -126,36 +129,36 @@ func TestDiskFull(t *testing.T) {
 	for _, i := range owed {
 		order, body := wideOrder(i)
 		for {
-			a := must(p.client.order(ctx, s.url, body))(t)
-			if a.code == http.StatusOK {
+			a := must(p.Client.Order(ctx, s.URL, body))(t)
+			if a.Code == http.StatusOK {
 				taken = append(taken, order)
 				break
 			}
-			if time.Since(began) > patience {
+			if time.Since(began) > harness.Patience {
 				t.Fatalf("there is room again and order %d is answered %s", i, a)
 			}
 			time.Sleep(50 * time.Millisecond)
 		}
 	}
 	t.Logf("taken again %s after there was room", time.Since(began).Round(time.Millisecond))
-	if a := must(p.client.do(ctx, http.MethodGet, s.url+"/readyz", ""))(t); a.code != http.StatusOK {
+	if a := must(p.Client.Do(ctx, http.MethodGet, s.URL+"/readyz", ""))(t); a.Code != http.StatusOK {
 		t.Errorf("/readyz with room again: %s", a)
 	}
-	if st := must(os.Stat(p.file + ".ballast"))(t); st.Sys().(*syscall.Stat_t).Blocks*512 < 2<<20 {
+	if st := must(os.Stat(p.File + ".ballast"))(t); st.Sys().(*syscall.Stat_t).Blocks*512 < 2<<20 {
 		t.Errorf("the ballast with room again: %d bytes, %d blocks", st.Size(), st.Sys().(*syscall.Stat_t).Blocks)
 	}
-	if err := p.untilDrained(ctx); err != nil {
+	if err := p.UntilDrained(ctx); err != nil {
 		t.Fatal(err)
 	}
 	for _, order := range taken {
-		p.ask(ctx, fmt.Sprintf("SELECT (SELECT count(*) FROM orders WHERE order_id='%[1]s'), (SELECT count(*) FROM outbox WHERE aggregate_id='%[1]s' AND status='done'), (SELECT count(*) FROM external_effects_log WHERE order_id='%[1]s');", order), "1 | 40 | 40")
+		p.Ask(ctx, fmt.Sprintf("SELECT (SELECT count(*) FROM orders WHERE order_id='%[1]s'), (SELECT count(*) FROM outbox WHERE aggregate_id='%[1]s' AND status='done'), (SELECT count(*) FROM external_effects_log WHERE order_id='%[1]s');", order), "1 | 40 | 40")
 	}
-	p.invariants(ctx)
-	if err := p.endAll(ctx, r, s); err != nil {
+	p.Invariants(ctx)
+	if err := p.EndAll(ctx, r, s); err != nil {
 		t.Error(err)
 	}
-	if !p.ok() {
-		t.Errorf("not as it should be: %s", failed(Result{Steps: p.steps}))
+	if !p.OK() {
+		t.Errorf("not as it should be: %s", p.Failures(p.Steps))
 	}
 }
 
@@ -188,62 +191,62 @@ func TestStartOnAFullDisk(t *testing.T) {
 	p, s := serverOn(t, dir)
 	for i := range 3 {
 		_, body := wideOrder(i)
-		if a := must(p.client.order(ctx, s.url, body))(t); a.code != http.StatusOK {
+		if a := must(p.Client.Order(ctx, s.URL, body))(t); a.Code != http.StatusOK {
 			t.Fatal(a)
 		}
 	}
-	if err := p.endAll(ctx, s); err != nil {
+	if err := p.EndAll(ctx, s); err != nil {
 		t.Fatal(err)
 	}
 	filler := filepath.Join(dir, "filler")
 	fillUp(t, filler, 0)
 
-	first := exec.CommandContext(ctx, p.exe, "serve", "--db", filepath.Join(dir, "first.db"), "--addr", "127.0.0.1:0")
-	first.Env = scrubbed()
+	first := exec.CommandContext(ctx, p.Exe, "serve", "--db", filepath.Join(dir, "first.db"), "--addr", "127.0.0.1:0")
+	first.Env = harness.Scrubbed()
 	if out, err := first.CombinedOutput(); err == nil || !strings.Contains(string(out), "the disk is full") {
 		t.Errorf("a first start on a full disk: %v: %s", err, out)
 	}
 
-	s = must(p.serve(""))(t)
-	if err := p.untilDrained(ctx); err != nil {
+	s = must(p.Serve(""))(t)
+	if err := p.UntilDrained(ctx); err != nil {
 		t.Fatal(err)
 	}
-	order := orderBody("EVT-L", "ORD-L", "CUS-7", "1.00", line{"A", 1})
-	if a := must(p.client.order(ctx, s.url, order))(t); a.code != http.StatusServiceUnavailable || a.retryAfter == "" {
+	order := harness.OrderBody("EVT-L", "ORD-L", "CUS-7", "1.00", harness.Line{SKU: "A", Quantity: 1})
+	if a := must(p.Client.Order(ctx, s.URL, order))(t); a.Code != http.StatusServiceUnavailable || a.RetryAfter == "" {
 		t.Errorf("an order while the ballast is given up: %s", a)
 	}
-	if err := p.closeFile(); err != nil {
+	if err := p.CloseFile(); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
 	var last string
-	patiently(func() string { return last }).Await(t, "an order to be taken now that there is room again", func() bool {
-		a := must(p.client.order(ctx, s.url, order))(t)
+	e2etest.Patiently(func() string { return last }).Await(t, "an order to be taken now that there is room again", func() bool {
+		a := must(p.Client.Order(ctx, s.URL, order))(t)
 		last = a.String()
-		return a.code == http.StatusOK
+		return a.Code == http.StatusOK
 	})
-	if err := p.untilDrained(ctx); err != nil {
+	if err := p.UntilDrained(ctx); err != nil {
 		t.Fatal(err)
 	}
-	p.invariants(ctx)
-	if err := p.endAll(ctx, s); err != nil {
+	p.Invariants(ctx)
+	if err := p.EndAll(ctx, s); err != nil {
 		t.Error(err)
 	}
-	p.file = filepath.Join(dir, "first.db")
-	if err := p.closeFile(); err != nil {
+	p.File = filepath.Join(dir, "first.db")
+	if err := p.CloseFile(); err != nil {
 		t.Fatal(err)
 	}
-	s = must(p.serve(""))(t)
-	if a := must(p.client.order(ctx, s.url, order))(t); a.code != http.StatusOK {
+	s = must(p.Serve(""))(t)
+	if a := must(p.Client.Order(ctx, s.URL, order))(t); a.Code != http.StatusOK {
 		t.Errorf("where a first start had failed: %s", a)
 	}
-	if err := p.endAll(ctx, s); err != nil {
+	if err := p.EndAll(ctx, s); err != nil {
 		t.Error(err)
 	}
-	if !p.ok() {
-		t.Errorf("not as it should be: %s", failed(Result{Steps: p.steps}))
+	if !p.OK() {
+		t.Errorf("not as it should be: %s", p.Failures(p.Steps))
 	}
 }
 
@@ -259,26 +262,26 @@ func TestStartOnAFullDiskAfterAKill(t *testing.T) {
 	p, s := serverOn(t, dir)
 	for i := range 3 {
 		_, body := wideOrder(i)
-		if a := must(p.client.order(ctx, s.url, body))(t); a.code != http.StatusOK {
+		if a := must(p.Client.Order(ctx, s.URL, body))(t); a.Code != http.StatusOK {
 			t.Fatal(a)
 		}
 	}
-	s.kill()
-	<-s.gone
+	s.Kill()
+	<-s.Gone
 	filler := filepath.Join(dir, "filler")
 	fillUp(t, filler, 0)
-	s = must(p.serve(""))(t)
-	if err := p.untilDrained(ctx); err != nil {
+	s = must(p.Serve(""))(t)
+	if err := p.UntilDrained(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.closeFile(); err != nil {
+	if err := p.CloseFile(); err != nil {
 		t.Fatal(err)
 	}
-	p.invariants(ctx)
-	if err := p.endAll(ctx, s); err != nil {
+	p.Invariants(ctx)
+	if err := p.EndAll(ctx, s); err != nil {
 		t.Error(err)
 	}
-	if !p.ok() {
-		t.Errorf("not as it should be: %s", failed(Result{Steps: p.steps}))
+	if !p.OK() {
+		t.Errorf("not as it should be: %s", p.Failures(p.Steps))
 	}
 }

@@ -8,6 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -27,15 +31,15 @@ var busyWords = []string{"database is locked", "SQLITE_BUSY", "held by another w
 
 // hand is one of the relays that work on the file, and whatever it said that it should not have.
 type hand struct {
-	*child
+	*harness.Child
 	said []<-chan string
 }
 
-func startHand(t *testing.T, p *proof, i int) hand {
+func startHand(t *testing.T, p *prove.Proof, i int) hand {
 	t.Helper()
-	h := hand{child: must(p.relay(fmt.Sprintf("relay %d", i), "", "--lease", "2s", "--batch", fmt.Sprint(5+4*i)))(t)}
+	h := hand{Child: must(p.Relay(fmt.Sprintf("relay %d", i), "", "--lease", "2s", "--batch", fmt.Sprint(5+4*i)))(t)}
 	for _, word := range busyWords {
-		h.said = append(h.said, h.watch(word))
+		h.said = append(h.said, h.Watch(word))
 	}
 	return h
 }
@@ -46,7 +50,7 @@ func (h hand) listen(t *testing.T) {
 	for _, said := range h.said {
 		select {
 		case line := <-said:
-			t.Errorf("%s said: %s", h.name, line)
+			t.Errorf("%s said: %s", h.Name, line)
 		default:
 		}
 	}
@@ -97,8 +101,8 @@ func TestHammer(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
-	p := onFile(t, builtProgram(t))
-	h := &hammer{db: must(store.Open(t.Context(), p.file, store.Options{Readers: 1}))(t)}
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	h := &hammer{db: must(store.Open(t.Context(), p.File, store.Options{Readers: 1}))(t)}
 	h.refill(t)
 	var hands [hammerHands]hand
 	for i := range hands {
@@ -109,18 +113,18 @@ func TestHammer(t *testing.T) {
 		<-time.After(hammerKill/2 + time.Duration(r.Int64N(int64(hammerKill)))) // a random moment of the relays' work
 		h.refill(t)
 		i := r.IntN(hammerHands)
-		hands[i].kill()
-		if err := hands[i].waitKilled(t.Context()); err != nil {
+		hands[i].Kill()
+		if err := hands[i].WaitKilled(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		hands[i].listen(t)
 		hands[i] = startHand(t, p, i)
 	}
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Error(err)
 	}
 	for _, hand := range hands {
-		if err := hand.endGently(t.Context()); err != nil {
+		if err := hand.EndGently(t.Context()); err != nil {
 			t.Error(err)
 		}
 		hand.listen(t)
@@ -135,7 +139,7 @@ func TestHammer(t *testing.T) {
 	if err := h.db.Close(); err != nil {
 		t.Error(err)
 	}
-	if left := listing(t, p.dir); strings.Contains(strings.Join(left, " "), ".lock") {
+	if left := e2etest.Listing(t, p.Dir); strings.Contains(strings.Join(left, " "), ".lock") {
 		t.Errorf("lock files of dead relays are left: %q", left)
 	}
 }

@@ -6,13 +6,17 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store"
 	"comanda/store/pgtest"
 )
 
 // student is a session that runs the blocks of LESSON-SQL.md.
 type student struct {
-	*outside
+	*harness.Outside
 	t      *testing.T
 	url    string
 	blocks map[string]string // by the name in the comment above each
@@ -20,8 +24,8 @@ type student struct {
 }
 
 func (s student) newSession() student {
-	s.outside = must(openOutside(s.url))(s.t)
-	s.t.Cleanup(func() { _ = s.close() })
+	s.Outside = must(harness.OpenOutside(s.url))(s.t)
+	s.t.Cleanup(func() { _ = s.Close() })
 	return s
 }
 
@@ -35,10 +39,10 @@ func (s student) sql(block string, ticket ...any) string {
 		"{{ $json.effect_key }}", fmt.Sprintf("'%s'", ticket[4])).Replace(s.blocks[block])
 }
 
-func (s student) do(text string) { s.t.Helper(); must(s.exec(s.t.Context(), text))(s.t) }
+func (s student) do(text string) { s.t.Helper(); must(s.Exec(s.t.Context(), text))(s.t) }
 func (s student) pick() [][]any {
 	s.t.Helper()
-	return must(s.query(s.t.Context(), s.sql("pick")))(s.t)
+	return must(s.Query(s.t.Context(), s.sql("pick")))(s.t)
 }
 
 func (s student) run(ticket []any, blocks ...string) {
@@ -50,14 +54,14 @@ func (s student) run(ticket []any, blocks ...string) {
 
 func (s student) says(query, want string) {
 	s.t.Helper()
-	if got := must(s.answer(s.t.Context(), query))(s.t); got != want {
+	if got := must(s.Answer(s.t.Context(), query))(s.t); got != want {
 		s.t.Errorf("%s\nanswers %q, want %q", query, got, want)
 	}
 }
 
 func (s student) refused(ticket []any, block, why string) {
 	s.t.Helper()
-	if _, err := s.exec(s.t.Context(), s.sql(block, ticket...)); err == nil || !strings.Contains(err.Error(), why) {
+	if _, err := s.Exec(s.t.Context(), s.sql(block, ticket...)); err == nil || !strings.Contains(err.Error(), why) {
 		s.t.Errorf("%q ends with %v, want %q", block, err, why)
 	}
 }
@@ -78,7 +82,7 @@ func TestLessonSQL(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	blocks, ran := map[string]string{}, map[string]bool{}
-	page := readText(t, "LESSON-SQL.md")
+	page := e2etest.ReadText(t, "LESSON-SQL.md")
 	for _, m := range regexp.MustCompile("<!-- (.+) -->\n```sql\n([^`]+)```").FindAllStringSubmatch(page, -1) {
 		blocks[m[1]] = m[2]
 	}
@@ -115,7 +119,7 @@ func lessonCrash(s student, _ *store.DB) {
 	s.says(`SELECT attempts, processed_at BETWEEN claimed_at AND now_ms() FROM outbox`, "2 | 1")
 	s.refused(ticket, "processing", "violates check constraint")
 	for _, query := range store.Invariants() {
-		s.says(query, noRow)
+		s.says(query, harness.NoRow)
 	}
 }
 
@@ -123,17 +127,17 @@ func lessonCrash(s student, _ *store.DB) {
 func lessonTwoRelays(s student, _ *store.DB) {
 	other := s.newSession()
 	s.run(nil, "refund ticket")
-	s.do(sqlBurst(1, 14))
+	s.do(prove.SQLBurst(1, 14))
 	s.do(`BEGIN`)
 	if first, second := s.pick(), other.pick(); len(first) != 10 || len(second) != 5 {
 		s.t.Errorf("of 15 tickets the relays pick %d and %d", len(first), len(second))
 	}
 	s.do(`COMMIT`)
 	mine, theirs := s.pick()[0], other.pick()[0]
-	s.says(s.sql("known", mine...), noRow)
+	s.says(s.sql("known", mine...), harness.NoRow)
 	s.run(mine, "processing", "act")
 	s.measure("C broken")
-	other.says(s.sql("known", theirs...), noRow)
+	other.says(s.sql("known", theirs...), harness.NoRow)
 	other.run(theirs, "processing", "act", "ledger")
 	s.run(mine, "ledger")
 	s.says(s.sql("doubled"), "refund:ORD-2041 | 2")
@@ -151,14 +155,14 @@ func lessonFanOut(s student, _ *store.DB) {
 		s.run(ticket, "done")
 	}
 	s.measure("D broken")
-	if got := must(s.answer(s.t.Context(), s.sql("D tickets")))(s.t); strings.Count(got, "done") != 2 || strings.Count(got, "pending") != 1 {
+	if got := must(s.Answer(s.t.Context(), s.sql("D tickets")))(s.t); strings.Count(got, "done") != 2 || strings.Count(got, "pending") != 1 {
 		s.t.Errorf("the tickets are\n%s", got)
 	}
-	p := onURL(s.t, builtProgram(s.t), s.url)
-	must(must(p.relay("relay", ""))(s.t), p.untilDrained(s.t.Context()))(s.t)
+	p := shoptest.OnURL(s.t, e2etest.BuiltProgram(s.t), s.url)
+	must(must(p.Relay("relay", ""))(s.t), p.UntilDrained(s.t.Context()))(s.t)
 	s.measure("D")
 	s.measure("drained")
-	s.says(s.sql("doubled"), noRow)
+	s.says(s.sql("doubled"), harness.NoRow)
 }
 
 // The lesson's UPDATEs get round no guard, and comanda respects their lease.

@@ -22,6 +22,9 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store/testrun"
@@ -37,48 +40,48 @@ type seller struct {
 	invented  string // in handlers/source/testdata
 	asks      bool   // the source asks its API for the lines
 	// paid makes a body that of the nth order, paid just now. It changes ids, statuses, the payment and times alone.
-	paid func(body fields, n int, now time.Time) (order, currency string)
+	paid func(body map[string]any, n int, now time.Time) (order, currency string)
 }
 
-func within(body fields, path ...string) fields {
+func within(body map[string]any, path ...string) map[string]any {
 	for _, name := range path {
-		body = body[name].(fields)
+		body = body[name].(map[string]any)
 	}
 	return body
 }
 
 var sellers = []seller{
-	{"shopify", "*shopify-orders-create.json", "online/shopify.json", false, func(b fields, n int, now time.Time) (string, string) {
+	{"shopify", "*shopify-orders-create.json", "online/shopify.json", false, func(b map[string]any, n int, now time.Time) (string, string) {
 		id := fmt.Sprint(b["id"])
 		id = fmt.Sprint(id[:len(id)-1], n)
 		b["id"], b["test"], b["financial_status"], b["cancelled_at"], b["refunds"] = json.Number(id), false, "paid", nil, []any{}
 		b["processed_at"], b["created_at"], b["updated_at"] = now, now, now
 		return id, within(b, "total_price_set", "presentment_money")["currency_code"].(string)
 	}},
-	{"woocommerce", "*woocommerce-order-created.json", "online/woocommerce.json", false, func(b fields, n int, now time.Time) (string, string) {
+	{"woocommerce", "*woocommerce-order-created.json", "online/woocommerce.json", false, func(b map[string]any, n int, now time.Time) (string, string) {
 		id, at := fmt.Sprintf("%s%d", b["id"], n), now.Format("2006-01-02T15:04:05")
 		b["id"], b["payment_method"], b["transaction_id"] = json.Number(id), "woocommerce_payments", "pi_"+id
 		b["date_paid_gmt"], b["date_created_gmt"], b["date_modified_gmt"] = at, at, at
 		return id, b["currency"].(string)
 	}},
-	{"stripe", "*stripe-checkout-session-completed.json", "online/stripe.json", true, func(b fields, n int, now time.Time) (string, string) {
+	{"stripe", "*stripe-checkout-session-completed.json", "online/stripe.json", true, func(b map[string]any, n int, now time.Time) (string, string) {
 		s := within(b, "data", "object")
 		b["id"], b["livemode"], b["created"], s["created"] = fmt.Sprint(b["id"], n), true, now.Unix(), now.Unix()
 		s["id"], s["payment_intent"] = fmt.Sprint(s["id"], n), fmt.Sprint(s["payment_intent"], n)
 		return s["id"].(string), strings.ToUpper(s["currency"].(string))
 	}},
-	{"square", "*square-payment-created.json", "tills/square.json", true, func(b fields, n int, now time.Time) (string, string) {
+	{"square", "*square-payment-created.json", "tills/square.json", true, func(b map[string]any, n int, now time.Time) (string, string) {
 		p := within(b, "data", "object", "payment")
 		b["event_id"], p["id"], p["order_id"] = fmt.Sprint(b["event_id"], n), fmt.Sprint(p["id"], n), fmt.Sprint(p["order_id"], n)
 		p["created_at"], p["updated_at"] = now, now
-		if card, is := p["card_details"].(fields); is {
+		if card, is := p["card_details"].(map[string]any); is {
 			delete(card, "card_payment_timeline")
 		}
 		return p["order_id"].(string), within(p, "total_money")["currency"].(string)
 	}},
 }
 
-func (v seller) body(t *testing.T) (body fields) {
+func (v seller) body(t *testing.T) (body map[string]any) {
 	path := filepath.Join("..", "handlers", "source", "testdata", v.invented)
 	if dir := os.Getenv(bodiesVar); dir != "" {
 		found := must(filepath.Glob(filepath.Join(dir, v.published)))(t)
@@ -92,7 +95,7 @@ func (v seller) body(t *testing.T) (body fields) {
 	if d.Decode(&body) != nil {
 		t.Fatalf("%s is no JSON object", path)
 	}
-	if inner, is := body["body"].(fields); is { // a till's sample has its look-up beside it
+	if inner, is := body["body"].(map[string]any); is { // a till's sample has its look-up beside it
 		return inner
 	}
 	return body
@@ -168,7 +171,7 @@ func stripeMock(t *testing.T) string {
 
 // mainJob is a shop that sells and refunds through one vendor. Its source "strict" asks for credit, which no customer has.
 type mainJob struct {
-	*moneyProof
+	*prove.MoneyProof
 	t      *testing.T
 	seller seller
 	api    *vendorAPI
@@ -178,8 +181,8 @@ type mainJob struct {
 const squareAddress = "https://shop.example/webhooks"
 
 func openMainJob(t *testing.T, v seller) *mainJob {
-	j := &mainJob{moneyProof: &moneyProof{proof: newProof(Config{Exe: builtProgram(t)}, entry{name: v.preset}, t.TempDir())}, t: t, seller: v}
-	t.Cleanup(func() { j.end(t.Context()) })
+	j := &mainJob{MoneyProof: &prove.MoneyProof{Proof: prove.NewProof(Config{Exe: e2etest.BuiltProgram(t)}, prove.Entry{Name: v.preset}, t.TempDir())}, t: t, seller: v}
+	t.Cleanup(func() { j.End(t.Context()) })
 	var behind string
 	if v.preset == "stripe" {
 		if behind = stripeMock(t); behind == "" {
@@ -188,8 +191,8 @@ func openMainJob(t *testing.T, v seller) *mainJob {
 	}
 	if behind == "" {
 		_, currency := v.paid(v.body(t), 0, time.Now())
-		j.gateway = must(j.world("24h", "--as", v.preset, "--currency", currency, "--settle-after", "10ms"))(t)
-		behind = j.gateway.url
+		j.Gateway = must(j.World("24h", "--as", v.preset, "--currency", currency, "--settle-after", "10ms"))(t)
+		behind = j.Gateway.URL
 	}
 	j.api = newVendorAPI(t, behind)
 	key := fmt.Sprintf("url = %q\ntoken-file = 'token'\n", j.api.url)
@@ -203,16 +206,16 @@ func openMainJob(t *testing.T, v seller) *mainJob {
 			settings += fmt.Sprintf("webhook-url = '%s/%s/orders'\n", squareAddress, name)
 		}
 	}
-	token := map[bool]string{false: "sk_test_123", true: labSecrets["lab.token"]}[v.preset == "woocommerce"]
-	j.ok(writeFiles(j.dir, map[string]string{"money-settings.toml": settings, "secret": oldSecret, "token": token}))
-	j.ok(j.startServer())
+	token := map[bool]string{false: "sk_test_123", true: harness.LabSecrets["lab.token"]}[v.preset == "woocommerce"]
+	j.ok(harness.WriteFiles(j.Dir, map[string]string{"money-settings.toml": settings, "secret": e2etest.OldSecret, "token": token}))
+	j.ok(j.StartServer())
 	return j
 }
 
 func (j *mainJob) ok(err error) {
 	j.t.Helper()
 	if err != nil {
-		tickets, _ := j.query(j.t.Context(), `SELECT idempotency_key, status, detail FROM outbox UNION ALL SELECT source, state, reason FROM deliveries`)
+		tickets, _ := j.Query(j.t.Context(), `SELECT idempotency_key, status, detail FROM outbox UNION ALL SELECT source, state, reason FROM deliveries`)
 		j.t.Fatalf("%v\n%s", err, tickets)
 	}
 }
@@ -223,22 +226,22 @@ func (j *mainJob) sell(source string, n int, decision string) (address string, a
 	body := j.seller.body(j.t)
 	id, _ := j.seller.paid(body, n, time.Now().UTC().Add(time.Second)) // in whole seconds, now may lie before the source went live
 	for range 2 {
-		r := signedHook(j.t, j.server.url+"/webhooks/"+source+"/orders", body)
-		mac := hmac.New(sha256.New, []byte(oldSecret))
+		r := e2etest.SignedHook(j.t, j.Server.URL+"/webhooks/"+source+"/orders", body)
+		mac := hmac.New(sha256.New, []byte(e2etest.OldSecret))
 		fmt.Fprintf(mac, "%s/%s/orders%s", squareAddress, source, must(json.Marshal(body))(j.t))
 		r.Header.Set("X-Square-Hmacsha256-Signature", base64.StdEncoding.EncodeToString(mac.Sum(nil)))
-		if res := must(j.client.http.Do(r))(j.t); res.Body.Close() != nil || res.StatusCode != http.StatusOK {
+		if res := must(j.Client.HTTP.Do(r))(j.t); res.Body.Close() != nil || res.StatusCode != http.StatusOK {
 			j.t.Fatalf("the webhook was answered %s", res.Status)
 		}
 	}
-	j.ok(j.until(j.t.Context(), fmt.Sprintf(`SELECT decision FROM orders WHERE order_id = '%s/%s'`, source, id), decision))
-	address = j.server.url + "/api/orders/" + url.PathEscape(source+"/"+id)
+	j.ok(j.Until(j.t.Context(), fmt.Sprintf(`SELECT decision FROM orders WHERE order_id = '%s/%s'`, source, id), decision))
+	address = j.Server.URL + "/api/orders/" + url.PathEscape(source+"/"+id)
 	return address, j.statementAt(address).Amount
 }
 
 func (j *mainJob) statementAt(address string) (s book.Statement) {
 	j.t.Helper()
-	j.ok(j.client.call(j.t.Context(), http.MethodGet, address+"/statement", "", &s))
+	j.ok(j.Client.Call(j.t.Context(), http.MethodGet, address+"/statement", "", &s))
 	return s
 }
 
@@ -246,14 +249,14 @@ func (j *mainJob) statementAt(address string) (s book.Statement) {
 func (j *mainJob) post(to, body string, args ...any) {
 	j.t.Helper()
 	for range 2 {
-		j.ok(j.client.call(j.t.Context(), http.MethodPost, to, fmt.Sprintf(body, args...), nil))
+		j.ok(j.Client.Call(j.t.Context(), http.MethodPost, to, fmt.Sprintf(body, args...), nil))
 	}
 }
 
 // wentOut checks that one more refund has reached the vendor, how much of its order is back now, and what a person is asked.
 func (j *mainJob) wentOut(kind, address string, amount, back money.Amount, wantAsked ...book.Topic) {
 	j.t.Helper()
-	j.ok(j.untilDrained(j.t.Context()))
+	j.ok(j.UntilDrained(j.t.Context()))
 	j.cents = append(j.cents, strings.TrimLeft(strings.Replace(amount.String(), ".", "", 1), "0"))
 	j.api.mu.Lock()
 	got := fmt.Sprint(j.api.refunds)
@@ -284,11 +287,11 @@ func TestMainJobOnVendorsBodies(t *testing.T) {
 			j.post(kept+"/refunds", `{"id":"R-1","amount":%s}`, part)
 			j.wentOut("part", kept, part, part)
 
-			j.post(j.server.url+"/api/targets/refund/pause", `{}`)
+			j.post(j.Server.URL+"/api/targets/refund/pause", `{}`)
 			j.post(kept+"/refunds", `{"id":"R-2","amount":%s}`, total.Less(part))
 			j.post(kept+"/acts", `{"id":"A-1","do":"paid","return":"R-2","way":"cash","amount":%s}`, cash)
 			j.post(kept+"/acts", `{"id":"A-2","do":"rest","return":"R-2"}`)
-			j.post(j.server.url+"/api/targets/refund/resume", `{}`)
+			j.post(j.Server.URL+"/api/targets/refund/resume", `{}`)
 			var asked []book.Topic
 			if v.preset == "shopify" || v.preset == "woocommerce" { // these shops keep books, and their released presets record no cash
 				asked = append(asked, book.AskRecord)
@@ -299,8 +302,8 @@ func TestMainJobOnVendorsBodies(t *testing.T) {
 			j.post(cancelled+"/acts", `{"id":"A-1","do":"cancel"}`)
 			j.wentOut("cancellation", cancelled, total, total)
 
-			if j.gateway != nil {
-				if made := must(askOnce(j.worldFile(), `SELECT count(*) FROM external_effects_log`))(t); made != "4" {
+			if j.Gateway != nil {
+				if made := must(prove.AskOnce(j.WorldFile(), `SELECT count(*) FROM external_effects_log`))(t); made != "4" {
 					t.Errorf("the stand-in has made %s refunds, want 4", made)
 				}
 			}

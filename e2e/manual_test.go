@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/e2e/internal/e2etest"
 	"comanda/store/testrun"
 )
 
@@ -26,7 +27,7 @@ func TestManual(t *testing.T) {
 	t.Parallel()
 	for _, path := range manualPages(t) {
 		t.Run(filepath.Base(path), func(t *testing.T) {
-			page := readText(t, path)
+			page := e2etest.ReadText(t, path)
 			if strings.Contains(codeBlock.ReplaceAllString(page, ""), "```") {
 				t.Error("a block has no language or is indented, so it would not be tested")
 			}
@@ -51,7 +52,7 @@ func TestManual(t *testing.T) {
 // The answers and examples that the documents beside the code show are the program's.
 func TestPages(t *testing.T) {
 	for _, path := range documents(t) {
-		text := readText(t, path)
+		text := e2etest.ReadText(t, path)
 		runs := consoleBlock.MatchString(text) || strings.Contains(text, "<!-- ")
 		if !runs || path == readmePath || strings.HasPrefix(path, manualDir) {
 			continue
@@ -68,18 +69,11 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// lastBlock is the last block of code of a kind in a text.
-func lastBlock(text, kind string) string {
-	_, code, _ := strings.Cut(text[strings.LastIndex(text, "```"+kind+"\n"):], "\n")
-	code, _, _ = strings.Cut(code, "```")
-	return code
-}
-
 // checkPage types a page's commands beside a fresh server, and fills its marked blocks from the program.
 func checkPage(t *testing.T, path string) {
-	want := readText(t, path)
+	want := e2etest.ReadText(t, path)
 	if strings.Contains(want, "<!-- effect -->") {
-		want = replaceAfter(t, want, "<!-- effect -->", "```go\n"+readText(t, "../effects/testdata/send_receipt.go")+"```\n")
+		want = replaceAfter(t, want, "<!-- effect -->", "```go\n"+e2etest.ReadText(t, "../effects/testdata/send_receipt.go")+"```\n")
 	}
 	if consoleBlock.MatchString(want) {
 		term := newTerminal(t)
@@ -92,33 +86,21 @@ func checkPage(t *testing.T, path string) {
 // comparePage fails unless the page is want. With -update it writes want, and the same answers into the translation.
 func comparePage(t *testing.T, path, want string) {
 	t.Helper()
-	if !*updatePages {
-		if diff := cmp.Diff(strings.Split(readText(t, path), "\n"), strings.Split(want, "\n")); diff != "" {
+	if !*e2etest.UpdatePages {
+		if diff := cmp.Diff(strings.Split(e2etest.ReadText(t, path), "\n"), strings.Split(want, "\n")); diff != "" {
 			t.Errorf("%s (-says +true; -update rewrites it):\n%s", path, diff)
 		}
 		return
 	}
-	writeText(t, path, want)
+	e2etest.WriteText(t, path, want)
 	path = strings.TrimSuffix(path, ".md") + ".es.md"
 	if spanish, err := os.ReadFile(path); err == nil {
 		blocks := consoleBlock.FindAllString(want, -1)
-		writeText(t, path, consoleBlock.ReplaceAllStringFunc(string(spanish), func(block string) string {
+		e2etest.WriteText(t, path, consoleBlock.ReplaceAllStringFunc(string(spanish), func(block string) string {
 			if len(blocks) > 0 {
 				block, blocks = blocks[0], blocks[1:]
 			}
 			return block
 		}))
-	}
-}
-
-func readText(t *testing.T, path string) string {
-	t.Helper()
-	return string(must(os.ReadFile(path))(t))
-}
-
-func writeText(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
 	}
 }

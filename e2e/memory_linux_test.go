@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -47,22 +50,22 @@ func ownMemory(t *testing.T, exe string, args ...string) (most int, printed byte
 func TestCommandsUnderACap(t *testing.T) {
 	testrun.Long(t, "reads a large file five times")
 	const capMiB, listed = 44, 48 << 20
-	p := onFile(t, builtProgram(t))
-	if err := p.makeFile(t.Context()); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	if err := p.MakeFile(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	o := must(openOutside(p.file))(t)
-	must(o.exec(t.Context(), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at, detail)
+	o := must(harness.OpenOutside(p.File))(t)
+	must(o.Exec(t.Context(), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at, detail)
 		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 32768)
 		SELECT i, 'issue_refund', '{}', i, 'discarded', 1, hex(zeroblob(768)) FROM n`))(t)
-	if err := o.close(); err != nil {
+	if err := o.Close(); err != nil {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{
 		{"tickets", "list", "--limit", "300000"}, {"tickets", "list", "--limit", "300000", "--json"},
 		{"sql", "--json", "SELECT id, detail FROM outbox"}, {"sql", "SELECT id, detail FROM outbox ORDER BY -id"}, {"doctor"},
 	} {
-		most, printed := ownMemory(t, p.exe, append(args, "--db", p.file)...)
+		most, printed := ownMemory(t, p.Exe, append(args, "--db", p.File)...)
 		t.Logf("%q: %d MiB", args, most)
 		if most > capMiB || (printed < listed && args[0] != "doctor") {
 			t.Errorf("%q held %d MiB and printed %d bytes", args, most, printed)
@@ -74,27 +77,27 @@ func TestCommandsUnderACap(t *testing.T) {
 // spares the time.
 func TestLargeOrdersUnderACap(t *testing.T) {
 	testrun.Long(t, "decides 32,000 lines")
-	p := onFile(t, builtProgram(t))
-	if _, stderr, code := run(t, nil, p.exe, "credit", "set", "CUS-7", "5000.00", "MXN", "--db", p.file); code != 0 {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	if _, stderr, code := e2etest.Run(t, nil, p.Exe, "credit", "set", "CUS-7", "5000.00", "MXN", "--db", p.File); code != 0 {
 		t.Fatal(stderr)
 	}
-	server := must(p.serve("", "--no-relay"))(t)
-	lines := make([]line, 1000)
+	server := must(p.Serve("", "--no-relay"))(t)
+	lines := make([]harness.Line, 1000)
 	for i := range lines {
-		lines[i] = line{fmt.Sprintf("SKU-%040d", i), 1}
+		lines[i] = harness.Line{SKU: fmt.Sprintf("SKU-%040d", i), Quantity: 1}
 	}
 	var all sync.WaitGroup
 	for i := range 256 {
 		id := strconv.Itoa(i % 32)
-		body := orderBody("EVT-"+id, "ORD-"+id, "CUS-7", "1.00", lines...)
+		body := harness.OrderBody("EVT-"+id, "ORD-"+id, "CUS-7", "1.00", lines...)
 		all.Go(func() {
-			if got, err := p.client.order(t.Context(), server.url, body); err != nil || got.code != 200 {
-				t.Errorf("order %s: %d, %v", id, got.code, err)
+			if got, err := p.Client.Order(t.Context(), server.URL, body); err != nil || got.Code != 200 {
+				t.Errorf("order %s: %d, %v", id, got.Code, err)
 			}
 		})
 	}
 	all.Wait()
-	most := memory(t, server.pid, "VmHWM") >> 10
+	most := memory(t, server.PID, "VmHWM") >> 10
 	t.Logf("%d MiB", most)
 	if most > 120 {
 		t.Errorf("the server held %d MiB", most)

@@ -6,6 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -14,41 +18,41 @@ import (
 func TestMetricsAfterAKill(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
 	t.Parallel()
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve("", "--no-relay"))(t)
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve("", "--no-relay"))(t)
 	for i := range 3 {
-		body := orderBody(fmt.Sprintf("EVT-%d", i), fmt.Sprintf("ORD-%d", i), "CUS-7", "2154.00", line{"CF-ARA-500", 12})
-		if a, err := p.client.order(t.Context(), s.url, body); err != nil || a.body.Status != "accepted" {
+		body := harness.OrderBody(fmt.Sprintf("EVT-%d", i), fmt.Sprintf("ORD-%d", i), "CUS-7", "2154.00", harness.Line{SKU: "CF-ARA-500", Quantity: 12})
+		if a, err := p.Client.Order(t.Context(), s.URL, body); err != nil || a.Body.Status != "accepted" {
 			t.Fatal(a, err)
 		}
 	}
-	s.kill()
-	if err := s.waitGone(t.Context()); err != nil {
+	s.Kill()
+	if err := s.WaitGone(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s = must(p.serve("", "--no-relay"))(t)
-	p.wantMetrics(t, s, `comanda_outbox_tickets{state="pending",target="refund"} 3`, `comanda_outbox_tickets_created_total 3`, `comanda_file_readable 1`, `comanda_relays 0`)
+	s = must(p.Serve("", "--no-relay"))(t)
+	wantMetrics(t, p, s, `comanda_outbox_tickets{state="pending",target="refund"} 3`, `comanda_outbox_tickets_created_total 3`, `comanda_file_readable 1`, `comanda_relays 0`)
 
-	quick := must(p.relay("relay 1", "", "--schedule", "@every 1s"))(t)
-	hung := must(p.relay("relay 2", "", "--schedule", "@every 1s"))(t)
-	p.wantMetrics(t, s, `comanda_outbox_tickets{state="pending",target="refund"} 0`, `comanda_outbox_tickets{state="done",target="refund"} 3`, `comanda_relays 2`)
+	quick := must(p.Relay("relay 1", "", "--schedule", "@every 1s"))(t)
+	hung := must(p.Relay("relay 2", "", "--schedule", "@every 1s"))(t)
+	wantMetrics(t, p, s, `comanda_outbox_tickets{state="pending",target="refund"} 0`, `comanda_outbox_tickets{state="done",target="refund"} 3`, `comanda_relays 2`)
 	t.Run("hung", func(t *testing.T) {
 		testrun.Long(t, "a wait of 40 s")
-		hung.halt()
-		defer hung.resume()
-		p.await(t, s, "a relay that hangs", func(text string) bool {
+		hung.Halt()
+		defer hung.Resume()
+		awaitMetrics(t, p, s, "a relay that hangs", func(text string) bool {
 			return metric(text, `comanda_relay_last_pass_seconds{relay="oldest"}`) > 40 && metric(text, `comanda_relay_last_pass_seconds{relay="newest"}`) < 35
 		})
 	})
-	if err := p.endAll(t.Context(), quick, hung, s); err != nil {
+	if err := p.EndAll(t.Context(), quick, hung, s); err != nil {
 		t.Error(err)
 	}
 }
 
 // wantMetrics waits until a scrape has these lines.
-func (p *proof) wantMetrics(t *testing.T, s *child, lines ...string) {
+func wantMetrics(t *testing.T, p *prove.Proof, s *harness.Child, lines ...string) {
 	t.Helper()
-	p.await(t, s, strings.Join(lines, ", "), func(text string) bool {
+	awaitMetrics(t, p, s, strings.Join(lines, ", "), func(text string) bool {
 		for _, l := range lines {
 			if !strings.Contains(text, l+"\n") {
 				return false
@@ -58,11 +62,11 @@ func (p *proof) wantMetrics(t *testing.T, s *child, lines ...string) {
 	})
 }
 
-func (p *proof) await(t *testing.T, s *child, what string, right func(text string) bool) {
+func awaitMetrics(t *testing.T, p *prove.Proof, s *harness.Child, what string, right func(text string) bool) {
 	t.Helper()
 	var text string
-	patiently(func() string { return text }).Await(t, what, func() bool {
-		answer := must(p.client.http.Get(s.url + "/metrics"))(t)
+	e2etest.Patiently(func() string { return text }).Await(t, what, func() bool {
+		answer := must(p.Client.HTTP.Get(s.URL + "/metrics"))(t)
 		defer answer.Body.Close()
 		text = string(must(io.ReadAll(answer.Body))(t))
 		return right(text)

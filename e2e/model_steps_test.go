@@ -7,11 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
+	"comanda/e2e/internal/harness"
 	hands "comanda/handlers/acts"
 	"comanda/handlers/triage"
 	"comanda/store"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 // step is one command with what luck gave it; what it does depends on where the run stands, so that steps can be
@@ -418,20 +419,20 @@ func (w *modelWorld) noteByHand(s step) error {
 	if t == nil || t.status != "pending" || t.ledger != "" || t.unknown || w.m.did(t) {
 		return nil
 	}
-	o, err := openOutside(w.path)
+	o, err := harness.OpenOutside(w.path)
 	if err != nil {
 		return err
 	}
 	w.note("another client puts %s into the ledger", t.key)
 	t.noted = true
-	_, err = o.exec(w.ctx, "INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES (?, ?, ?, 'done')", t.key, t.order, t.target)
-	if err = errors.Join(err, o.close()); err != nil {
+	_, err = o.Exec(w.ctx, "INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES (?, ?, ?, 'done')", t.key, t.order, t.target)
+	if err = errors.Join(err, o.Close()); err != nil {
 		return err
 	}
 	return w.m.look(w.ctx, nil)
 }
 
-// byHand has an operator, who knows what the target knows, do something to a ticket.
+// ByHand has an operator, who knows what the target knows, do something to a ticket.
 func (w *modelWorld) byHand(s step) error {
 	t := pick(w.m.tickets, s.a)
 	for _, one := range w.m.tickets { // those that wait for a person are likelier

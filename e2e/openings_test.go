@@ -33,22 +33,22 @@ var openingOfVFS = []string{"FxOpen", "FxDelete"}
 // -shm: closing any descriptor of these drops every lock that the process has on them
 // (https://sqlite.org/howtocorrupt.html, 2.2), and commits of another process can be lost.
 var allowed = map[string]map[string]string{
-	"e2e/break_relay.go": {
+	"e2e/internal/breakit/relay.go": {
 		"startRelay: os.Remove(g.trigger())": "the trigger of a crash point, under a name of its own",
 	},
-	"e2e/drill.go": {
+	"e2e/internal/prove/drill.go": {
 		`Drill: os.MkdirTemp(c.Dir, ".comanda-drill-")`: "a new directory",
 		"Drill: os.RemoveAll(dir)":                      "the same, after the drill has ended its processes and closed its files",
 	},
-	"e2e/keep.go": {
+	"e2e/internal/prove/keep.go": {
 		"keep: os.MkdirAll(dir, 0o700)":                                       "a directory",
-		"copyFile: os.Open(from)":                                             "a proof's file, after every process that had it open, this one too, has closed it",
-		"copyFile: os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file: O_EXCL opens none that is there",
+		"CopyFile: os.Open(from)":                                             "a proof's file, after every process that had it open, this one too, has closed it",
+		"CopyFile: os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)": "a new file: O_EXCL opens none that is there",
 	},
-	"e2e/outside.go": {
-		`openOutside: sql.Open("sqlite", "file://"+(&url.URL{Path: path}).EscapedPath()+"?"+q.Encode())`: "SQLite itself",
+	"e2e/internal/harness/outside.go": {
+		`OpenOutside: sql.Open("sqlite", "file://"+(&url.URL{Path: path}).EscapedPath()+"?"+q.Encode())`: "SQLite itself",
 	},
-	"e2e/powercut.go": {
+	"e2e/internal/prove/powercut.go": {
 		"newDay: os.Mkdir(dir, 0o700)":                                 "a new directory in the laboratory's own",
 		"newDay: os.ReadFile(day.file)":                                "a copy in it, before anybody opens it",
 		"end: os.RemoveAll(filepath.Dir(w.file))":                      "the same, closed",
@@ -56,22 +56,22 @@ var allowed = map[string]map[string]string{
 		"examine: os.RemoveAll(dir)":                                   "the same, after its file was closed",
 		"examine: os.WriteFile(filepath.Join(dir, name), body, 0o600)": "a file in it, before anybody opens it",
 	},
-	"e2e/proof_faults.go": {
+	"e2e/internal/prove/proof_faults.go": {
 		"laboratory: os.Mkdir(dir, 0o700)": "a new directory",
 	},
-	"e2e/proof_world_table.go": {
+	"e2e/internal/prove/proof_world_table.go": {
 		`stage: os.WriteFile(t.trigger(), nil, 0o600)`: "the trigger of a crash point, under a name of its own",
 		`stage: os.Remove(t.trigger())`:                "the same",
 	},
-	"e2e/prove.go": {
+	"e2e/internal/prove/prove.go": {
 		`prove: os.MkdirTemp(c.Dir, "comanda-prove-")`: "a new directory",
 		"prove: os.RemoveAll(dir)":                     "the same, after the proofs have ended their processes and closed their files",
 		"runOne: os.Mkdir(dir, 0o700)":                 "a new directory",
 	},
-	"e2e/shop_system.go": {
-		`openShop: os.WriteFile(p.beside(".toml"), fmt.Appendf(nil, shopSettings, s.url), 0o600)`:   "a proof's settings",
-		`openShop: os.WriteFile(filepath.Join(p.dir, "webhook-secret"), []byte(hookSecret), 0o600)`: "the same",
-		`openShop: os.WriteFile(filepath.Join(p.dir, "api-token"), []byte(apiToken), 0o600)`:        "the same",
+	"e2e/internal/prove/shop_system.go": {
+		`openShop: os.WriteFile(p.Beside(".toml"), fmt.Appendf(nil, shopSettings, s.url), 0o600)`:   "a proof's settings",
+		`openShop: os.WriteFile(filepath.Join(p.Dir, "webhook-secret"), []byte(HookSecret), 0o600)`: "the same",
+		`openShop: os.WriteFile(filepath.Join(p.Dir, "api-token"), []byte(apiToken), 0o600)`:        "the same",
 	},
 	"e2e/world/world.go": {
 		`Open: sql.Open("sqlite", dsn.String())`:                                   "SQLite itself, on the world's own file",
@@ -87,8 +87,8 @@ var allowed = map[string]map[string]string{
 	"handlers/settings/targets_file.go": {
 		"readCredential: os.ReadFile(c.ClientFile)": "a client's secret, read before any file of ours is open, and later only once secret.Read has taken the file",
 	},
-	"e2e/proof_world_as.go": {
-		"writeFiles: os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)": "settings and secrets of a proof, in its own directory",
+	"e2e/internal/harness/files.go": {
+		"WriteFiles: os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600)": "settings and secrets of a proof, in its own directory",
 	},
 	"handlers/settings/flag_values.go": {
 		"ReadSecret: os.ReadFile(path)": "a token, read before any file of ours is open, and later only once secret.Read has taken the file",
@@ -326,7 +326,7 @@ func TestNothingButSQLiteOpensTheFile(t *testing.T) {
 		if f.pkg == "store/internal/filetest" || f.pkg == "store/storetest" { // only tests import them
 			continue
 		}
-		if strings.HasPrefix(f.pkg, "e2e/internal/") { // they change and build the source, and are no part of the program
+		if strings.HasPrefix(f.pkg, "e2e/internal/") && !isProofCode(f.pkg) { // tools and test helpers are no part of the program
 			continue
 		}
 		if strings.HasPrefix(f.pkg, "e2e/simulation") || f.path == "store/crashdisk/volume.go" || f.path == "store/crashdisk/mount.go" {

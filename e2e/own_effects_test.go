@@ -9,15 +9,19 @@ import (
 	"sync"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
 // mailShop is a server with the manual's rule for a mail after each refund, beside a mail service and a gateway.
 type mailShop struct {
-	*proof
+	*prove.Proof
 	t      *testing.T
 	term   *terminal
-	server *child
+	server *harness.Child
 
 	mu    sync.Mutex
 	mails []string // their bodies
@@ -36,25 +40,25 @@ func newMailShop(t *testing.T, more string) *mailShop {
 		_, _ = io.WriteString(w, `{"id":"re_1"}`)
 	}))
 	t.Cleanup(service.Close)
-	s.proof = onFile(t, builtProgram(t))
-	s.file = filepath.Join(s.term.dir, "comanda.db")
+	s.Proof = shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s.File = filepath.Join(s.term.dir, "comanda.db")
 	effect, rule, _ := strings.Cut(blockWith(t, manualDir+"services.md", "[[rule]]"), "[[rule]]")
 	settings := "[[rule]]" + rule + effect + more
 	s.write("comanda.toml", strings.NewReplacer("https://mail.example", service.URL, "GATEWAY", service.URL).Replace(settings))
-	s.server = must(s.serve(""))(t)
+	s.server = must(s.Serve(""))(t)
 	return s
 }
 
 func (s *mailShop) write(name, text string) string {
 	path := filepath.Join(s.term.dir, name)
-	writeText(s.t, path, text)
+	e2etest.WriteText(s.t, path, text)
 	return path
 }
 
 // types runs a shell line, in which $URL is the server, and looks for texts in its output. Runs of spaces count as one.
 func (s *mailShop) types(line string, wants ...string) {
 	s.t.Helper()
-	out, errs := s.term.shell("URL=" + s.server.url + "\n" + line)
+	out, errs := s.term.shell("URL=" + s.server.URL + "\n" + line)
 	for _, want := range wants {
 		if !strings.Contains(strings.Join(strings.Fields(out+errs), " "), want) {
 			s.t.Errorf("$ %s\nlacks %q:\n%s%s", line, want, out, errs)
@@ -65,7 +69,7 @@ func (s *mailShop) types(line string, wants ...string) {
 // mailed waits for the rail to empty, and returns the mails so far.
 func (s *mailShop) mailed() []string {
 	s.t.Helper()
-	await(s.t, s.file, sqlWaiting, "0")
+	e2etest.Await(s.t, s.File, prove.SQLWaiting, "0")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.mails
@@ -82,8 +86,8 @@ func (s *mailShop) wantMails(refunded ...string) {
 	}
 }
 
-func (s *mailShop) order(id string) answer {
-	return must(s.client.order(s.t.Context(), s.server.url, orderBody("EVT-"+id, id, "CUS-7", "2154.00", line{"SKU", 1})))(s.t)
+func (s *mailShop) order(id string) harness.Answer {
+	return must(s.Client.Order(s.t.Context(), s.server.URL, harness.OrderBody("EVT-"+id, id, "CUS-7", "2154.00", harness.Line{SKU: "SKU", Quantity: 1})))(s.t)
 }
 
 const stripeAndOthers = `[[refund]]
@@ -106,7 +110,7 @@ func TestOwnEffectByAPIAndRule(t *testing.T) {
 	s.types(strings.Replace(curl, `"receipt"`, `"inventory_sync"`, 1), "this is no payload for inventory_sync")
 	s.order("ORD-2041")
 	s.wantMails("5.00 MXN of order ORD-1", "2154.00 MXN of order ORD-2041")
-	await(t, s.file, `SELECT payload FROM outbox WHERE idempotency_key = 'receipt:done:refund:ORD-2041'`,
+	e2etest.Await(t, s.File, `SELECT payload FROM outbox WHERE idempotency_key = 'receipt:done:refund:ORD-2041'`,
 		strings.TrimSpace(blockWith(t, manualDir+"services.md", `"moment":"refund.done"`)))
 
 	s.types("comanda receipt ORD-2041", "refunded effectively once", "1 other effect", "/others")
@@ -129,22 +133,22 @@ func TestOwnEffectWithoutItsTable(t *testing.T) {
 	s.types("comanda targets pause receipt")
 	const refunds = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
 		VALUES ('A', 'issue_refund', 'null', 'refund:A'), ('B', 'issue_refund', '{"amount":1,"currency":"MXN"}', 'refund:B')`
-	if err := s.execOutside(t.Context(), refunds, 2); err != nil {
+	if err := s.ExecOutside(t.Context(), refunds, 2); err != nil {
 		t.Fatal(err)
 	}
-	await(t, s.file, receipts, "1 | pending | 1")
-	if err := s.endAll(t.Context(), s.server); err != nil {
+	e2etest.Await(t, s.File, receipts, "1 | pending | 1")
+	if err := s.EndAll(t.Context(), s.server); err != nil {
 		t.Fatal(err)
 	}
 	s.types("comanda drill --time 2s", "0 lost · 0 doubled")
 	s.types("rm comanda.toml; ! comanda relay", "comanda targets local receipt")
 	s.types("comanda tickets resolve 1 --happened --reason cash --reference Ana")
-	await(t, s.file, receipts, "2 | pending | 1")
+	e2etest.Await(t, s.File, receipts, "2 | pending | 1")
 	s.types("comanda targets list; comanda targets resume receipt", "receipt REAL paused", "receipt is resumed")
 	s.types("! comanda targets local refund.stripe --i-know", "can't be simulated")
 	s.types("comanda targets local receipt --i-know")
-	s.server = must(s.serve(""))(t)
-	await(t, s.file, receipts, "2 | done | 0")
+	s.server = must(s.Serve(""))(t)
+	e2etest.Await(t, s.File, receipts, "2 | done | 0")
 	s.types("curl -sS $URL/metrics", `comanda_outbox_tickets{state="done",target="receipt"} 2`)
 	s.wantMails()
 }

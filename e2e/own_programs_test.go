@@ -10,6 +10,8 @@ import (
 	"slices"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
 	"comanda/store/testrun"
 )
 
@@ -56,16 +58,16 @@ func TestOldClientBesideAServer(t *testing.T) {
 	if hear() != "0" {
 		t.Error("the example makes checkpoints of its own")
 	}
-	ours := must(openOutside(s.file))(t)
-	defer ours.close()
+	ours := must(harness.OpenOutside(s.File))(t)
+	defer ours.Close()
 	for round := range rounds {
 		tell(fmt.Sprintf(`[sign_up(f"OLD-%d-{i}") for i in range(%d)]`, round, each))
 		for i := range each {
-			if a := s.order(fmt.Sprintf("NEW-%d-%d", round, i)); a.code != http.StatusOK {
+			if a := s.order(fmt.Sprintf("NEW-%d-%d", round, i)); a.Code != http.StatusOK {
 				t.Fatal(a)
 			}
 			if i == 0 {
-				must(ours.query(t.Context(), `PRAGMA wal_checkpoint(RESTART)`))(t)
+				must(ours.Query(t.Context(), `PRAGMA wal_checkpoint(RESTART)`))(t)
 			}
 		}
 		hear()
@@ -74,7 +76,7 @@ func TestOldClientBesideAServer(t *testing.T) {
 	if all, different, want := len(mails), len(slices.Compact(mails)), 2*rounds*each+1; all != want || different != want {
 		t.Errorf("%d mails, %d different ones, want %d", all, different, want)
 	}
-	await(t, s.file, `PRAGMA integrity_check`, "ok")
+	e2etest.Await(t, s.File, `PRAGMA integrity_check`, "ok")
 	s.types("comanda doctor")
 }
 
@@ -89,7 +91,7 @@ func TestLongTransactionOfAnotherProgram(t *testing.T) {
 	s.mailed()
 	tell(`db.executescript("BEGIN IMMEDIATE; INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('X', 'receipt', '{}', 'receipt:X')")`)
 	hear()
-	if a := s.order("ORD-2"); a.code != http.StatusServiceUnavailable {
+	if a := s.order("ORD-2"); a.Code != http.StatusServiceUnavailable {
 		t.Errorf("an order beside an open transaction: %s", a)
 	}
 	kill()

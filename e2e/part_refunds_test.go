@@ -6,31 +6,34 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
 // Equal parts of one order reach the gateway and the warehouse once each, wherever the relay is killed on the way.
 func TestPartRefundsSurviveKills(t *testing.T) {
 	testrun.Long(t, "kills relays")
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve("", "--no-relay"))(t)
-	if err := p.client.credit(t.Context(), s.url, "CUS-8", "50000.00"); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve("", "--no-relay"))(t)
+	if err := p.Client.Credit(t.Context(), s.URL, "CUS-8", "50000.00"); err != nil {
 		t.Fatal(err)
 	}
-	w := must(p.world("24h"))(t)
-	must(p.client.order(t.Context(), s.url, orderBody("E", "O", "CUS-8", "100.00", line{"A", 4})))(t)
+	w := must(p.World("24h"))(t)
+	must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("E", "O", "CUS-8", "100.00", harness.Line{SKU: "A", Quantity: 4})))(t)
 	drain := func() {
-		r := must(p.relay("relay", "", append(toWarehouse(p, w), "--retry-budget", "12")...))(t)
-		if err := p.untilDrained(t.Context()); err != nil {
+		r := must(p.Relay("relay", "", append(toWarehouse(p, w), "--retry-budget", "12")...))(t)
+		if err := p.UntilDrained(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		r.expectEnd()
-		r.kill()
-		<-r.gone
+		r.ExpectEnd()
+		r.Kill()
+		<-r.Gone
 	}
 	refund := func(want int, id string, more ...string) {
 		t.Helper()
-		if _, stderr, code := run(t, nil, builtProgram(t), append([]string{"order", "refund", "O", "25", "--db", p.file, "--id", id}, more...)...); code != want {
+		if _, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), append([]string{"order", "refund", "O", "25", "--db", p.File, "--id", id}, more...)...); code != want {
 			t.Fatalf("refund %s exits %d, want %d: %s", id, code, want, stderr)
 		}
 	}
@@ -41,9 +44,9 @@ func TestPartRefundsSurviveKills(t *testing.T) {
 	for i, point := range []string{"relay.claimed", "effect.before_send", "effect.after_send"} {
 		id := fmt.Sprint(i)
 		refund(0, id, "--yes")
-		r := must(p.relay("relay", point+":1", toWarehouse(p, w)...))(t)
-		r.expectEnd()
-		<-r.gone
+		r := must(p.Relay("relay", point+":1", toWarehouse(p, w)...))(t)
+		r.ExpectEnd()
+		<-r.Gone
 		refund(0, id, "--yes")
 		drain()
 		want["part_refund:O:"+id] = 1

@@ -17,6 +17,10 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -25,7 +29,7 @@ import (
 func limitedTo(t *testing.T, limit string) string {
 	t.Helper()
 	script := filepath.Join(t.TempDir(), "comanda")
-	text := fmt.Sprintf("#!/bin/sh\nulimit %s || exit 99\nexec %s \"$@\"\n", limit, builtProgram(t))
+	text := fmt.Sprintf("#!/bin/sh\nulimit %s || exit 99\nexec %s \"$@\"\n", limit, e2etest.BuiltProgram(t))
 	if err := os.WriteFile(script, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -42,15 +46,15 @@ type acks struct {
 }
 
 // send sends one order and notes the answer.
-func (a *acks) send(ctx context.Context, c *client, base, order string) bool {
+func (a *acks) send(ctx context.Context, c *harness.Client, base, order string) bool {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, base+"/webhooks/orders",
-		strings.NewReader(orderBody("EVT-"+order, order, "CUS-7", "100.00", line{"CF-ARA-500", 1})))
+		strings.NewReader(harness.OrderBody("EVT-"+order, order, "CUS-7", "100.00", harness.Line{SKU: "CF-ARA-500", Quantity: 1})))
 	if err != nil {
 		return false
 	}
 	req.Header.Set("Content-Type", "application/json")
 	began := time.Now()
-	res, err := c.http.Do(req)
+	res, err := c.HTTP.Do(req)
 	if err != nil {
 		return false
 	}
@@ -91,24 +95,24 @@ func (a *acks) p99() time.Duration {
 
 // judge kills the server, starts it again, lets it drain, and looks whether all that was acknowledged is
 // there, once.
-func (a *acks) judge(t *testing.T, p *proof, server *child) {
+func (a *acks) judge(t *testing.T, p *prove.Proof, server *harness.Child) {
 	t.Helper()
-	server.kill()
-	if err := server.waitKilled(t.Context()); err != nil {
+	server.Kill()
+	if err := server.WaitKilled(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	again := must(p.serve(""))(t)
-	if err := p.untilDrained(t.Context()); err != nil {
+	again := must(p.Serve(""))(t)
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if err := p.endAll(t.Context(), again); err != nil {
+	if err := p.EndAll(t.Context(), again); err != nil {
 		t.Error(err)
 	}
-	db := must(store.Open(t.Context(), p.file, store.Options{MustExist: true}))(t)
+	db := must(store.Open(t.Context(), p.File, store.Options{MustExist: true}))(t)
 	defer db.Close()
-	found := must(audit(t.Context(), db, "ORD-", a.tickets))(t)
+	found := must(prove.Audit(t.Context(), db, "ORD-", a.tickets))(t)
 	t.Logf("%d acknowledged, p99 %s; %d told to come again; after kill -9: %s", len(a.tickets), a.p99().Round(time.Millisecond), a.busy, found)
-	if !found.ok() || len(a.wrong) > 0 {
+	if !found.OK() || len(a.wrong) > 0 {
 		t.Errorf("wrong answers: %.3q; the file: %s", a.wrong, found)
 	}
 }
@@ -130,14 +134,14 @@ func memory(t *testing.T, pid int, name string) int {
 // relay go on working, nothing is answered with 500, and when the connections go the server takes orders again by itself.
 func TestDescriptorsUsedUp(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
-	p := onFile(t, limitedTo(t, "-n 200"))
-	server := must(p.serve(""))(t)
+	p := shoptest.OnFile(t, limitedTo(t, "-n 200"))
+	server := must(p.Serve(""))(t)
 	a := &acks{tickets: map[string][]string{}}
-	if !a.send(t.Context(), p.client, server.url, "ORD-BEFORE") {
+	if !a.send(t.Context(), p.Client, server.URL, "ORD-BEFORE") {
 		t.Fatal("no order is taken")
 	}
-	p.client.close()
-	addr := strings.TrimPrefix(server.url, "http://")
+	p.Client.Close()
+	addr := strings.TrimPrefix(server.URL, "http://")
 	var held []net.Conn
 	for range 400 {
 		c, err := net.DialTimeout("tcp", addr, time.Second)
@@ -146,18 +150,18 @@ func TestDescriptorsUsedUp(t *testing.T) {
 		}
 		held = append(held, c)
 	}
-	fds := len(must(os.ReadDir(fmt.Sprintf("/proc/%d/fd", server.pid)))(t))
+	fds := len(must(os.ReadDir(fmt.Sprintf("/proc/%d/fd", server.PID)))(t))
 	short, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	a.send(short, p.client, server.url, "ORD-DURING")
+	a.send(short, p.Client, server.URL, "ORD-DURING")
 	cancel()
-	relay := must(p.relay("relay", ""))(t) // the file can be opened and worked on
+	relay := must(p.Relay("relay", ""))(t) // the file can be opened and worked on
 	for _, c := range held {
 		c.Close()
 	}
 	deadline := time.Now().Add(20 * time.Second)
 	for n := 0; ; n++ {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		ok := a.send(ctx, p.client, server.url, fmt.Sprintf("ORD-AFTER-%d", n))
+		ok := a.send(ctx, p.Client, server.URL, fmt.Sprintf("ORD-AFTER-%d", n))
 		cancel()
 		if ok {
 			break
@@ -166,27 +170,27 @@ func TestDescriptorsUsedUp(t *testing.T) {
 			t.Fatal("it does not recover")
 		}
 	}
-	if err := server.unexpected(); err != nil {
+	if err := server.Unexpected(); err != nil {
 		t.Error(err)
 	}
 	t.Logf("%d connections against 200 descriptors, of which the server had %d in use", len(held), fds)
 	if fds >= 200 {
 		t.Errorf("the server had %d descriptors in use: none was left for the file", fds)
 	}
-	if err := p.endAll(t.Context(), relay); err != nil {
+	if err := p.EndAll(t.Context(), relay); err != nil {
 		t.Error(err)
 	}
 	a.judge(t, p, server)
 }
 
 // holdUpWriters has another client hold the file's write lock for some time.
-func (p *proof) holdUpWriters(t *testing.T, lasts time.Duration) {
+func holdUpWriters(t *testing.T, p *prove.Proof, lasts time.Duration) {
 	t.Helper()
-	o := must(openOutside(p.file))(t)
-	must(o.exec(t.Context(), "BEGIN IMMEDIATE"))(t)
+	o := must(harness.OpenOutside(p.File))(t)
+	must(o.Exec(t.Context(), "BEGIN IMMEDIATE"))(t)
 	time.Sleep(lasts)
-	must(o.exec(t.Context(), "ROLLBACK"))(t)
-	if err := o.close(); err != nil {
+	must(o.Exec(t.Context(), "ROLLBACK"))(t)
+	if err := o.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -201,8 +205,8 @@ func TestFlood(t *testing.T) {
 	} else {
 		testrun.Long(t, "a flood")
 	}
-	p := onFile(t, limitedTo(t, "-n 4096; export GOMEMLIMIT=64MiB; :"))
-	server := must(p.serve(""))(t)
+	p := shoptest.OnFile(t, limitedTo(t, "-n 4096; export GOMEMLIMIT=64MiB; :"))
+	server := must(p.Serve(""))(t)
 	a := &acks{tickets: map[string][]string{}}
 	// A busy machine serves nobody in the first seconds, so the flood goes on until enough orders have come through it.
 	const enough, longestWait = 20, 30 * time.Second
@@ -213,7 +217,7 @@ func TestFlood(t *testing.T) {
 	for i := range clients {
 		all.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
-				a.send(ctx, p.client, server.url, fmt.Sprintf("ORD-%d-%d", i, n))
+				a.send(ctx, p.Client, server.URL, fmt.Sprintf("ORD-%d-%d", i, n))
 			}
 		})
 	}
@@ -223,22 +227,22 @@ func TestFlood(t *testing.T) {
 	for range 40 { // each holds a megabyte until it is told what comes of it
 		all.Go(func() {
 			for ctx.Err() == nil {
-				got, _ := p.client.order(ctx, server.url, big)
-				if got.code == 0 {
+				got, _ := p.Client.Order(ctx, server.URL, big)
+				if got.Code == 0 {
 					continue // the flood is over
 				}
 				mu.Lock()
 				large++
-				if got.code == 503 {
+				if got.Code == 503 {
 					refused++
-				} else if got.code != 400 {
+				} else if got.Code != 400 {
 					a.wrong = append(a.wrong, got.String())
 				}
 				mu.Unlock()
 			}
 		})
 	}
-	p.holdUpWriters(t, time.Second) // so that more pile up than are taken at once, on a fast machine too
+	holdUpWriters(t, p, time.Second) // so that more pile up than are taken at once, on a fast machine too
 	for ctx.Err() == nil && (time.Since(began) < lasts || a.accepted() < enough) {
 		time.Sleep(50 * time.Millisecond)
 	}
@@ -247,10 +251,10 @@ func TestFlood(t *testing.T) {
 	if a.busy == 0 {
 		t.Error("nobody was told to come again: this was no flood")
 	}
-	if err := server.unexpected(); err != nil {
+	if err := server.Unexpected(); err != nil {
 		t.Error(err)
 	}
-	hwm := memory(t, server.pid, "VmHWM")
+	hwm := memory(t, server.PID, "VmHWM")
 	t.Logf("%d large bodies, %d of them told to come again; the process held %d MiB at most", large, refused, hwm>>10)
 	if hwm > 300<<10 {
 		t.Errorf("the process held %d KiB", hwm)

@@ -15,6 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -22,7 +25,7 @@ import (
 func underUmask(t *testing.T, umask string) string {
 	t.Helper()
 	script := filepath.Join(t.TempDir(), "comanda")
-	if err := os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\numask %s\nexec %s \"$@\"\n", umask, builtProgram(t)), 0o700); err != nil {
+	if err := os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\numask %s\nexec %s \"$@\"\n", umask, e2etest.BuiltProgram(t)), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	return script
@@ -122,23 +125,23 @@ func TestEverythingWrittenIsPrivate(t *testing.T) {
 			exe := underUmask(t, umask)
 			command := func(args ...string) *exec.Cmd { return exec.CommandContext(t.Context(), exe, args...) }
 
-			shop, p := sightings{}, onFile(t, exe)
-			server := must(p.serve(""))(t)
-			w := must(p.world("24h"))(t)
-			if a := must(p.client.order(t.Context(), server.url, orderBody("EVT-1", "ORD-1", "CUS-7", "5", line{"A", 1})))(t); a.code != 200 {
+			shop, p := sightings{}, shoptest.OnFile(t, exe)
+			server := must(p.Serve(""))(t)
+			w := must(p.World("24h"))(t)
+			if a := must(p.Client.Order(t.Context(), server.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != 200 {
 				t.Fatal(a)
 			}
-			if a := must(p.client.do(t.Context(), "PUT", w.url+"/faults", `{"faults":["refund:perform-then-500:1"]}`))(t); a.code != 200 {
+			if a := must(p.Client.Do(t.Context(), "PUT", w.URL+"/faults", `{"faults":["refund:perform-then-500:1"]}`))(t); a.Code != 200 {
 				t.Fatal(a)
 			}
-			if err := p.untilDrained(t.Context()); err != nil {
+			if err := p.UntilDrained(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			shop.look(t, p.dir)
-			if err := p.endAll(t.Context(), server, w); err != nil {
+			shop.look(t, p.Dir)
+			if err := p.EndAll(t.Context(), server, w); err != nil {
 				t.Error(err)
 			}
-			shop.during(t, p.dir, command("drill", "--db", p.file, "--time", "2s"), "")
+			shop.during(t, p.Dir, command("drill", "--db", p.File, "--time", "2s"), "")
 			shop.judge(t, "test.db", "test.db-wal", "test.db-shm", "test.db.relay-*.lock", "test.db.ballast",
 				"test-world.db", "test-world.db-wal", ".comanda-drill-*", ".comanda-drill-*/*.db", ".comanda-drill-*/*.db-wal")
 

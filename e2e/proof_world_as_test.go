@@ -12,6 +12,10 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -20,10 +24,10 @@ func TestProveWorldAs(t *testing.T) {
 	testrun.Long(t, "a proof with many faults")
 	t.Parallel()
 	var names []string
-	for _, k := range standInKinds() {
-		names = append(names, k.name)
+	for _, k := range prove.StandInKinds() {
+		names = append(names, k.Name)
 	}
-	stdout, stderr, code := run(t, nil, builtProgram(t), "prove", "world", "--as", strings.Join(names, ","), "--dir", t.TempDir())
+	stdout, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "world", "--as", strings.Join(names, ","), "--dir", t.TempDir())
 	if code != 0 || strings.Count(stdout, "✓ none") != len(names) {
 		t.Errorf("exit code %d: %s\n%s", code, stderr, stdout)
 	}
@@ -31,36 +35,36 @@ func TestProveWorldAs(t *testing.T) {
 
 // The page's table is the one that the proof demands.
 func TestPageOfStandIns(t *testing.T) {
-	kinds, short := standInKinds(), strings.NewReplacer(" done", "d", " review", "r", " dead", "x")
+	kinds, short := prove.StandInKinds(), strings.NewReplacer(" done", "d", " review", "r", " dead", "x")
 	table, faults, cells := "| fault |", []string{}, map[string][]string{}
 	for i, k := range kinds {
-		table += " " + k.name + " |"
-		for _, row := range k.rows {
-			if cells[row.fault] == nil {
-				faults, cells[row.fault] = append(faults, row.fault), slices.Repeat([]string{"–"}, len(kinds))
+		table += " " + k.Name + " |"
+		for _, row := range k.Rows {
+			if cells[row.Fault] == nil {
+				faults, cells[row.Fault] = append(faults, row.Fault), slices.Repeat([]string{"–"}, len(kinds))
 			}
-			cells[row.fault][i] = short.Replace(strings.Join(row.want[:], " "))
+			cells[row.Fault][i] = short.Replace(strings.Join(row.Want[:], " "))
 		}
 	}
 	table += "\n|---|" + strings.Repeat("---|", len(kinds)) + "\n"
 	for _, fault := range faults {
 		table += "| " + cmp.Or(fault, "none") + " | " + strings.Join(cells[fault], " | ") + " |\n"
 	}
-	comparePage(t, "PROOFS.md", replaceAfter(t, readText(t, "PROOFS.md"), "<!-- gateways -->", table))
+	comparePage(t, "PROOFS.md", replaceAfter(t, e2etest.ReadText(t, "PROOFS.md"), "<!-- gateways -->", table))
 }
 
 // labShop is a shop whose settings lead to a stand-in alone.
 type labShop struct {
-	*proof
+	*prove.Proof
 	t       *testing.T
-	gateway *child
+	gateway *harness.Child
 }
 
 func newLabShop(t *testing.T, flags ...string) labShop {
-	s := labShop{proof: onFile(t, builtProgram(t)), t: t}
-	s.check(writeFiles(s.dir, labSecrets))
-	s.check(writeFiles(s.dir, map[string]string{"news.secret": "whsec_" + labSecrets["lab.secret"]}))
-	s.gateway = must(s.world("24h", append(flags, "--settle-after", "0")...))(t)
+	s := labShop{Proof: shoptest.OnFile(t, e2etest.BuiltProgram(t)), t: t}
+	s.check(harness.WriteFiles(s.Dir, harness.LabSecrets))
+	s.check(harness.WriteFiles(s.Dir, map[string]string{"news.secret": "whsec_" + harness.LabSecrets["lab.secret"]}))
+	s.gateway = must(s.World("24h", append(flags, "--settle-after", "0")...))(t)
 	return s
 }
 
@@ -72,18 +76,18 @@ func (s labShop) check(err error) {
 }
 
 func (s labShop) table(head, preset string) string {
-	return fmt.Sprintf("[%s]\npreset = %q\nurl = %q\ntoken-file = \"lab.token\"\n", head, preset, s.gateway.url)
+	return fmt.Sprintf("[%s]\npreset = %q\nurl = %q\ntoken-file = \"lab.token\"\n", head, preset, s.gateway.URL)
 }
 
 // The request by which a shop tests a refund preset is one that its gateway answers.
 func TestTargetsTestAtStandIns(t *testing.T) {
 	testrun.Long(t, "two processes for each gateway")
 	t.Parallel()
-	for _, k := range standInKinds() {
-		s := newLabShop(t, "--as", k.name)
-		s.check(writeFiles(s.dir, map[string]string{"test.toml": fmt.Sprintf("[refund]\npreset = %q\nurl = %q\n%s\n", k.name, s.gateway.url, k.as.settings)}))
-		if stdout, stderr, code := run(t, nil, s.exe, "targets", "test", "refund", "--db", s.file); code != 0 {
-			t.Errorf("%s: exit code %d: %s%s", k.name, code, stdout, stderr)
+	for _, k := range prove.StandInKinds() {
+		s := newLabShop(t, "--as", k.Name)
+		s.check(harness.WriteFiles(s.Dir, map[string]string{"test.toml": fmt.Sprintf("[refund]\npreset = %q\nurl = %q\n%s\n", k.Name, s.gateway.URL, k.As.Settings)}))
+		if stdout, stderr, code := e2etest.Run(t, nil, s.Exe, "targets", "test", "refund", "--db", s.File); code != 0 {
+			t.Errorf("%s: exit code %d: %s%s", k.Name, code, stdout, stderr)
 		}
 	}
 }
@@ -104,18 +108,18 @@ func TestStockAndOrdersAtStandIns(t *testing.T) {
 			for _, effect := range strings.Fields(c.effects) {
 				settings, tickets = settings+s.table("effect."+effect, name+"-"+effect), append(tickets, [2]string{effect, effect + ":O-1"})
 			}
-			s.check(writeFiles(s.dir, map[string]string{"test.toml": settings}))
-			must(s.relay("relay", "", "--retry-base", "10ms"))(t)
+			s.check(harness.WriteFiles(s.Dir, map[string]string{"test.toml": settings}))
+			must(s.Relay("relay", "", "--retry-base", "10ms"))(t)
 			for _, ticket := range tickets {
-				s.check(s.execOutside(ctx, fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, idempotency_key, payload)
+				s.check(s.ExecOutside(ctx, fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, idempotency_key, payload)
 					VALUES ('O-1', '%s', '%s', '{"sku":"A","quantity":2,"refs":{"order":"7"}}')`, ticket[0], ticket[1]), 1))
 			}
-			s.check(s.untilDrained(ctx))
-			log := must(openOutside(s.worldFile()))(t)
-			defer log.close()
-			made := must(log.answer(ctx, `SELECT group_concat(effect_type, ' ' ORDER BY effect_type) FROM external_effects_log`))(t)
-			if got := s.show(ctx, `SELECT group_concat(status, ' ' ORDER BY id) FROM outbox`); got != c.tickets || made != c.made {
-				t.Errorf("tickets %s and effects %s, want %+v\n%s", got, made, c, s.show(ctx, `SELECT detail FROM outbox`))
+			s.check(s.UntilDrained(ctx))
+			log := must(harness.OpenOutside(s.WorldFile()))(t)
+			defer log.Close()
+			made := must(log.Answer(ctx, `SELECT group_concat(effect_type, ' ' ORDER BY effect_type) FROM external_effects_log`))(t)
+			if got := s.Show(ctx, `SELECT group_concat(status, ' ' ORDER BY id) FROM outbox`); got != c.tickets || made != c.made {
+				t.Errorf("tickets %s and effects %s, want %+v\n%s", got, made, c, s.Show(ctx, `SELECT detail FROM outbox`))
 			}
 		})
 	}
@@ -136,14 +140,14 @@ func TestWebhooksOfStandIns(t *testing.T) {
 			if name == "square" {
 				settings += fmt.Sprintf("webhook-url = %q\n", hook)
 			}
-			s.check(writeFiles(s.dir, map[string]string{"test.toml": settings}))
-			server.Store(must(url.Parse(must(s.serve("", shortWaits...))(t).url))(t))
-			s.check(s.execOutside(ctx, sqlRefundOf("refund:O-1", "O-1", "pi_7"), 1))
-			s.check(s.until(ctx, `SELECT status FROM outbox`, "done"))
-			if a := must(s.client.do(ctx, http.MethodPost, s.gateway.url+"/settle", ""))(t); a.code != http.StatusOK {
+			s.check(harness.WriteFiles(s.Dir, map[string]string{"test.toml": settings}))
+			server.Store(must(url.Parse(must(s.Serve("", prove.ShortWaits...))(t).URL))(t))
+			s.check(s.ExecOutside(ctx, prove.SQLRefundOf("refund:O-1", "O-1", "pi_7"), 1))
+			s.check(s.Until(ctx, `SELECT status FROM outbox`, "done"))
+			if a := must(s.Client.Do(ctx, http.MethodPost, s.gateway.URL+"/settle", ""))(t); a.Code != http.StatusOK {
 				t.Fatal(a)
 			}
-			s.check(s.until(ctx, `SELECT status, (SELECT count(*) FROM ledger) FROM outbox`, "review | 0"))
+			s.check(s.Until(ctx, `SELECT status, (SELECT count(*) FROM ledger) FROM outbox`, "review | 0"))
 		})
 	}
 }

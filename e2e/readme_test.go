@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"flag"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,11 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/overlay"
 	"comanda/store/testrun"
 )
-
-var updatePages = flag.Bool("update", false, "write the true answers, tables and examples into the pages")
 
 const readmePath = "../README.md"
 
@@ -59,45 +56,16 @@ func TestReadmeEffectCanBeAdded(t *testing.T) {
 	dir := t.TempDir()
 	file := must(overlay.Add(dir, root, map[string]string{
 		"main.go":                      strings.Replace(string(main), at, at+line, 1),
-		"effects/send_receipt.go":      readText(t, "../effects/testdata/send_receipt.go"),
-		"effects/send_receipt_test.go": readText(t, "../effects/testdata/send_receipt_test.go"),
+		"effects/send_receipt.go":      e2etest.ReadText(t, "../effects/testdata/send_receipt.go"),
+		"effects/send_receipt_test.go": e2etest.ReadText(t, "../effects/testdata/send_receipt_test.go"),
 	}))(t)
-	goTool(t, root, "test", "-overlay", file, "-run", "TestSendReceipt", "-v", "./effects")
+	e2etest.GoTool(t, root, "test", "-overlay", file, "-run", "TestSendReceipt", "-v", "./effects")
 	exe := filepath.Join(dir, "comanda")
-	goTool(t, root, "build", "-ldflags=-w", "-overlay", file, "-o", exe, ".")
+	e2etest.GoTool(t, root, "build", "-ldflags=-w", "-overlay", file, "-o", exe, ".")
 	out, err := exec.Command(exe, "graph").Output()
 	if err != nil || !strings.Contains(string(out), "send-receipt [E]") {
 		t.Errorf("the added effect does not stand in the graph: %v\n%s", err, out)
 	}
-}
-
-// builtWith builds the program with these texts in place of its files, which are named from the top.
-func builtWith(t *testing.T, texts map[string]string) (exe string) {
-	t.Helper()
-	dir := t.TempDir()
-	exe = filepath.Join(dir, "comanda")
-	goTool(t, "..", "build", "-ldflags=-w", "-overlay", must(overlay.Add(dir, "..", texts))(t), "-o", exe, ".")
-	return exe
-}
-
-func goTool(t *testing.T, dir string, args ...string) {
-	t.Helper()
-	cmd := exec.Command("go", args...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil || (args[0] == "test" && !strings.Contains(string(out), "--- PASS")) {
-		t.Fatalf("%s: %v\n%s", cmd, err, out)
-	}
-}
-
-// freeAddr is a loopback address that was free a moment ago.
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // Every test that a page or a comment names exists.
@@ -148,12 +116,12 @@ func startsOne(declared map[string]bool, name string) bool {
 
 // The README's figures are rows of SPEED.md.
 func TestReadmeRepeatsTheFigures(t *testing.T) {
-	section := regexp.MustCompile(`(?s)\n## Figures\n.*?\n\|---\S*\n(.*?)\n\n`).FindStringSubmatch(readText(t, readmePath))
+	section := regexp.MustCompile(`(?s)\n## Figures\n.*?\n\|---\S*\n(.*?)\n\n`).FindStringSubmatch(e2etest.ReadText(t, readmePath))
 	if section == nil {
 		t.Fatal("the README has no table under Figures")
 	}
 	row, measured := regexp.MustCompile(`(?m)^\| (.+?) \| (.+?) \|`), map[string]string{}
-	for _, m := range row.FindAllStringSubmatch(readText(t, "SPEED.md"), -1) {
+	for _, m := range row.FindAllStringSubmatch(e2etest.ReadText(t, "SPEED.md"), -1) {
 		measured[m[1]] = m[2]
 	}
 	for _, m := range row.FindAllStringSubmatch(section[1], -1) {

@@ -6,6 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -19,10 +22,10 @@ type printedReceipt struct {
 	}
 }
 
-func receiptOf(t *testing.T, p *proof, order string) (r printedReceipt) {
+func receiptOf(t *testing.T, p *prove.Proof, order string) (r printedReceipt) {
 	t.Helper()
-	cmd := exec.Command(p.exe, "receipt", order, "--json", "--db", p.file)
-	cmd.Env = scrubbed()
+	cmd := exec.Command(p.Exe, "receipt", order, "--json", "--db", p.File)
+	cmd.Env = harness.Scrubbed()
 	if err := json.Unmarshal(must(cmd.Output())(t), &r); err != nil {
 		t.Fatal(err)
 	}
@@ -37,11 +40,11 @@ func TestReceiptHash(t *testing.T) {
 	if err != nil {
 		t.Skip("no sha256sum here")
 	}
-	p := onMigrated(t)
+	p := shoptest.OnMigrated(t)
 	hash := func() string {
 		t.Helper()
-		print := exec.Command(p.exe, "receipt", "ORD-1", "--db", p.file)
-		print.Env = scrubbed()
+		print := exec.Command(p.Exe, "receipt", "ORD-1", "--db", p.File)
+		print.Env = harness.Scrubbed()
 		sum := exec.Command(sha256sum)
 		sum.Stdin = must(print.StdoutPipe())(t)
 		if err := print.Start(); err != nil {
@@ -58,26 +61,26 @@ func TestReceiptHash(t *testing.T) {
 		return answer.Verdict.Code + " " + answer.SHA256
 	}
 
-	s := must(p.serve("", "--no-relay"))(t)
-	must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "2154.00", line{"CF-ARA-500", 12})))(t)
+	s := must(p.Serve("", "--no-relay"))(t)
+	must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "2154.00", harness.Line{SKU: "CF-ARA-500", Quantity: 12})))(t)
 	if before := hash(); !strings.HasPrefix(before, "in_progress ") {
 		t.Errorf("before it is carried out: %s", before)
 	}
-	must(p.client.do(t.Context(), "POST", s.url+"/api/relay/run", ""))(t)
+	must(p.Client.Do(t.Context(), "POST", s.URL+"/api/relay/run", ""))(t)
 	done := hash()
 	if !strings.HasPrefix(done, "refunded_once ") {
 		t.Errorf("carried out: %s", done)
 	}
-	must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "2154.00", line{"CF-ARA-500", 12})))(t)
-	must(p.client.order(t.Context(), s.url, orderBody("EVT-2", "ORD-2", "CUS-7", "1.00", line{"CF-ARA-500", 1})))(t)
-	must(p.client.do(t.Context(), "POST", s.url+"/api/relay/run", ""))(t)
+	must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "2154.00", harness.Line{SKU: "CF-ARA-500", Quantity: 12})))(t)
+	must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-2", "ORD-2", "CUS-7", "1.00", harness.Line{SKU: "CF-ARA-500", Quantity: 1})))(t)
+	must(p.Client.Do(t.Context(), "POST", s.URL+"/api/relay/run", ""))(t)
 	if after := hash(); after != done {
 		t.Errorf("after a duplicate and another order: %s instead of %s", after, done)
 	}
-	if err := p.endAll(t.Context(), s); err != nil {
+	if err := p.EndAll(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	must(p.serve("", "--no-relay"))(t)
+	must(p.Serve("", "--no-relay"))(t)
 	if after := hash(); after != done {
 		t.Errorf("after a restart: %s instead of %s", after, done)
 	}

@@ -18,14 +18,18 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store"
 	"comanda/store/testrun"
 )
 
 // worldEffects is what the world says that it did: effect key → how often.
-func worldEffects(t *testing.T, w *child) map[string]int {
+func worldEffects(t *testing.T, w *harness.Child) map[string]int {
 	t.Helper()
-	res := must(http.Get(w.url + "/effects"))(t)
+	res := must(http.Get(w.URL + "/effects"))(t)
 	defer res.Body.Close()
 	var rows []struct {
 		Key string `json:"effect_key"`
@@ -41,50 +45,50 @@ func worldEffects(t *testing.T, w *child) map[string]int {
 }
 
 // toWarehouse are a relay's flags for a world that is gateway and warehouse.
-func toWarehouse(p *proof, w *child) []string {
-	args := p.toWorld(w, nil)
+func toWarehouse(p *prove.Proof, w *harness.Child) []string {
+	args := p.ToWorld(w, nil)
 	for _, name := range []string{"inventory", "release"} {
 		path := map[string]string{"inventory": "/inventory-movements", "release": "/releases"}[name]
-		args = append(args, "--"+name+"-url", w.url+path, "--"+name+"-timeout", "300ms", "--"+name+"-rate", "0", "--"+name+"-concurrency", "1")
+		args = append(args, "--"+name+"-url", w.URL+path, "--"+name+"-timeout", "300ms", "--"+name+"-rate", "0", "--"+name+"-concurrency", "1")
 	}
 	return append(args, "--on-line-failure", "compensate", "--retry-budget", "2",
-		"--inventory-lookup-url", w.url+"/inventory-movements?key={key}", "--inventory-lookup-grace", "0s")
+		"--inventory-lookup-url", w.URL+"/inventory-movements?key={key}", "--inventory-lookup-grace", "0s")
 }
 
 // A rejected line takes its order back, wherever the relay is killed on the way: what went out is released once,
 // the deposit is refunded once, and nothing else happens.
 func TestCompensationSurvivesKills(t *testing.T) {
 	testrun.Long(t, "a soak")
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve("", "--no-relay"))(t)
-	if err := p.client.credit(t.Context(), s.url, "CUS-8", "50000.00"); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve("", "--no-relay"))(t)
+	if err := p.Client.Credit(t.Context(), s.URL, "CUS-8", "50000.00"); err != nil {
 		t.Fatal(err)
 	}
-	w := must(p.world("24h"))(t)
+	w := must(p.World("24h"))(t)
 	kills := 0
 	for _, point := range []string{"relay.claimed", "effect.before_send", "effect.after_send"} {
 		for n := 1; n <= 7; n++ {
 			order := fmt.Sprintf("ORD-%s-%d", strings.ReplaceAll(point, ".", "-"), n)
-			body := orderBody("EVT-"+order, order, "CUS-8", "1180.50", line{"A", 1}, line{"B", 2}, line{"OUT-1", 1}, line{"C", 3})
-			if a := must(p.client.order(t.Context(), s.url, body))(t); a.body.Decision != "inventory" {
+			body := harness.OrderBody("EVT-"+order, order, "CUS-8", "1180.50", harness.Line{SKU: "A", Quantity: 1}, harness.Line{SKU: "B", Quantity: 2}, harness.Line{SKU: "OUT-1", Quantity: 1}, harness.Line{SKU: "C", Quantity: 3})
+			if a := must(p.Client.Order(t.Context(), s.URL, body))(t); a.Body.Decision != "inventory" {
 				t.Fatalf("%s", a)
 			}
-			r := must(p.relay("relay", fmt.Sprintf("%s:%d", point, n), toWarehouse(p, w)...))(t)
-			r.expectEnd()
+			r := must(p.Relay("relay", fmt.Sprintf("%s:%d", point, n), toWarehouse(p, w)...))(t)
+			r.ExpectEnd()
 			select {
-			case <-r.gone:
+			case <-r.Gone:
 				kills++
 			case <-waitDrained(t, p, r): // it never came to its n-th
-				r.kill()
-				<-r.gone
+				r.Kill()
+				<-r.Gone
 			}
-			r = must(p.relay("relay", "", toWarehouse(p, w)...))(t)
-			if err := p.untilDrained(t.Context()); err != nil {
+			r = must(p.Relay("relay", "", toWarehouse(p, w)...))(t)
+			if err := p.UntilDrained(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			r.expectEnd()
-			r.kill()
-			<-r.gone
+			r.ExpectEnd()
+			r.Kill()
+			<-r.Gone
 			did := worldEffects(t, w)
 			if did["refund:"+order] != 1 || did["inventory:"+order+":OUT-1"] != 0 {
 				t.Errorf("%s: %d refunds; %v", order, did["refund:"+order], did)
@@ -106,19 +110,19 @@ func TestCompensationSurvivesKills(t *testing.T) {
 		t.Errorf("only %d kills", kills)
 	}
 	for _, query := range store.Invariants() {
-		if got := must(p.query(t.Context(), query))(t); got != noRow {
+		if got := must(p.Query(t.Context(), query))(t); got != harness.NoRow {
 			t.Errorf("%s\n%s", query, got)
 		}
 	}
 }
 
 // waitDrained is closed when no ticket waits any more. Its polling ends with the relay, and it then stays open.
-func waitDrained(t *testing.T, p *proof, relay *child) <-chan struct{} {
+func waitDrained(t *testing.T, p *prove.Proof, relay *harness.Child) <-chan struct{} {
 	ctx, cancel := context.WithCancel(t.Context())
-	go func() { <-relay.gone; cancel() }()
+	go func() { <-relay.Gone; cancel() }()
 	drained := make(chan struct{})
 	go func() {
-		err := p.untilDrained(ctx)
+		err := p.UntilDrained(ctx)
 		if ctx.Err() != nil {
 			return
 		}
@@ -151,11 +155,11 @@ func TestLabReachesNoTarget(t *testing.T) {
 	for _, name := range []string{"REFUND", "INVENTORY", "RELEASE", "CREDIT", "ALERT"} {
 		env = append(env, "COMANDA_"+name+"_URL="+address)
 	}
-	if _, stderr, code := run(t, env, builtProgram(t), "prove", "A", "D"); code != 0 {
+	if _, stderr, code := e2etest.Run(t, env, e2etest.BuiltProgram(t), "prove", "A", "D"); code != 0 {
 		t.Errorf("prove exits %d: %s", code, stderr)
 	}
 	for _, args := range [][]string{{"demo"}, {"world", "--addr", "127.0.0.1:0"}} {
-		cmd := exec.CommandContext(t.Context(), builtProgram(t), args...)
+		cmd := exec.CommandContext(t.Context(), e2etest.BuiltProgram(t), args...)
 		var said bytes.Buffer
 		cmd.Dir, cmd.Env = t.TempDir(), append(cmd.Environ(), env...)
 		pipe := cmd.StderrPipe
@@ -184,46 +188,46 @@ func TestLabReachesNoTarget(t *testing.T) {
 // the target from the moment that another process has sent for real.
 func TestRealFileIsNotSimulated(t *testing.T) {
 	testrun.Slow(t, "starts the program")
-	p := onMigrated(t)
-	lab := must(p.serve("", "--schedule", "@every 1s"))(t) // runs, without an address
-	w := must(p.world("24h"))(t)
-	real := must(p.relay("relay", "", p.toWorld(w, nil)...))(t)
-	if err := p.endAll(t.Context(), real); err != nil {
+	p := shoptest.OnMigrated(t)
+	lab := must(p.Serve("", "--schedule", "@every 1s"))(t) // runs, without an address
+	w := must(p.World("24h"))(t)
+	real := must(p.Relay("relay", "", p.ToWorld(w, nil)...))(t)
+	if err := p.EndAll(t.Context(), real); err != nil {
 		t.Fatal(err)
 	}
-	if a := must(p.client.order(t.Context(), lab.url, orderBody("EVT-1", "ORD-1", "CUS-7", "5", line{"A", 1})))(t); a.code != 200 {
+	if a := must(p.Client.Order(t.Context(), lab.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != 200 {
 		t.Fatal(a)
 	}
 	for range 3 {
-		a := must(p.client.do(t.Context(), http.MethodPost, lab.url+"/api/relay/run", ""))(t)
-		if a.body.Claimed != 0 {
+		a := must(p.Client.Do(t.Context(), http.MethodPost, lab.URL+"/api/relay/run", ""))(t)
+		if a.Body.Claimed != 0 {
 			t.Errorf("the process without the address claimed: %s", a)
 		}
 	}
-	if got := must(p.query(t.Context(), `SELECT status || (SELECT count(*) FROM external_effects_log) FROM outbox`))(t); got != "pending0" {
+	if got := must(p.Query(t.Context(), `SELECT status || (SELECT count(*) FROM external_effects_log) FROM outbox`))(t); got != "pending0" {
 		t.Errorf("%s", got)
 	}
-	if err := p.endAll(t.Context(), lab); err != nil {
+	if err := p.EndAll(t.Context(), lab); err != nil {
 		t.Fatal(err)
 	}
 	for _, command := range []string{"serve", "relay"} {
-		_, stderr, code := run(t, nil, builtProgram(t), command, "--db", p.file)
+		_, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), command, "--db", p.File)
 		if code != 2 || !strings.Contains(stderr, "--refund-url") {
 			t.Errorf("%s exits %d: %s", command, code, stderr)
 		}
 	}
-	_, stderr, code := run(t, nil, builtProgram(t), "tickets", "list", "--db", p.file) // carries nothing out and does not ask
+	_, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "tickets", "list", "--db", p.File) // carries nothing out and does not ask
 	if code != 0 {
 		t.Errorf("tickets list exits %d: %s", code, stderr)
 	}
-	if _, stderr, code = run(t, nil, builtProgram(t), "targets", "local", "refund", "--i-know", "--db", p.file); code != 0 {
+	if _, stderr, code = e2etest.Run(t, nil, e2etest.BuiltProgram(t), "targets", "local", "refund", "--i-know", "--db", p.File); code != 0 {
 		t.Errorf("targets local exits %d: %s", code, stderr)
 	}
-	must(p.serve("", "--schedule", "@every 1s"))(t)
-	if err := p.untilDrained(t.Context()); err != nil {
+	must(p.Serve("", "--schedule", "@every 1s"))(t)
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got := must(p.query(t.Context(), `SELECT status || (SELECT count(*) FROM external_effects_log) FROM outbox`))(t); got != "done1" {
+	if got := must(p.Query(t.Context(), `SELECT status || (SELECT count(*) FROM external_effects_log) FROM outbox`))(t); got != "done1" {
 		t.Errorf("%s", got)
 	}
 }
@@ -231,38 +235,38 @@ func TestRealFileIsNotSimulated(t *testing.T) {
 // Whatever is done to a ticket, its body stays the same, byte for byte. Its key changes only with the retry of a refusal.
 func TestSameLetterWhateverHappens(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve("", "--no-relay"))(t)
-	w := must(p.world("24h"))(t)
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve("", "--no-relay"))(t)
+	w := must(p.World("24h"))(t)
 	order := "ORD \"1\" ñ"
-	if a := must(p.client.order(t.Context(), s.url, orderBody("EVT-1", order, "CUS-7", "2154.10", line{"A", 1})))(t); a.code != 200 {
+	if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", order, "CUS-7", "2154.10", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != 200 {
 		t.Fatal(a)
 	}
 	faults := func(list string) {
 		t.Helper()
-		if a := must(p.client.do(t.Context(), http.MethodPut, w.url+"/faults", `{"faults":[`+list+`]}`))(t); a.code != 200 {
+		if a := must(p.Client.Do(t.Context(), http.MethodPut, w.URL+"/faults", `{"faults":[`+list+`]}`))(t); a.Code != 200 {
 			t.Fatal(a)
 		}
 	}
 	relayUntil := func(state, crash string) {
 		t.Helper()
-		r := must(p.relay("relay", crash, p.toWorld(w, []string{"--shop", "none"})...))(t)
+		r := must(p.Relay("relay", crash, p.ToWorld(w, []string{"--shop", "none"})...))(t)
 		if crash != "" {
-			if err := r.waitKilled(t.Context()); err != nil {
+			if err := r.WaitKilled(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			return
 		}
-		if err := p.until(t.Context(), `SELECT status FROM outbox`, state); err != nil {
+		if err := p.Until(t.Context(), `SELECT status FROM outbox`, state); err != nil {
 			t.Fatal(err)
 		}
-		r.expectEnd()
-		r.kill()
-		<-r.gone
+		r.ExpectEnd()
+		r.Kill()
+		<-r.Gone
 	}
 	act := func(path, body string) {
 		t.Helper()
-		if a := must(p.client.do(t.Context(), http.MethodPost, s.url+"/api/tickets/1/"+path, body))(t); a.code != 200 {
+		if a := must(p.Client.Do(t.Context(), http.MethodPost, s.URL+"/api/tickets/1/"+path, body))(t); a.Code != 200 {
 			t.Fatal(a)
 		}
 	}
@@ -275,7 +279,7 @@ func TestSameLetterWhateverHappens(t *testing.T) {
 	faults(``)
 	act("retry", `{"confirm":"send again"}`)
 	relayUntil("done", "")
-	res := must(http.Get(w.url + "/requests"))(t)
+	res := must(http.Get(w.URL + "/requests"))(t)
 	defer res.Body.Close()
 	var requests []struct {
 		Method, Path, Key string
@@ -302,28 +306,28 @@ func TestSameLetterWhateverHappens(t *testing.T) {
 func TestKilledAfterEveryAnswer(t *testing.T) {
 	testrun.Long(t, "a soak")
 	const tickets = 40
-	p := onFile(t, builtProgram(t))
-	if err := p.endAll(t.Context(), must(p.serve("", "--no-relay"))(t)); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	if err := p.EndAll(t.Context(), must(p.Serve("", "--no-relay"))(t)); err != nil {
 		t.Fatal(err)
 	}
-	w := must(p.world("24h"))(t)
+	w := must(p.World("24h"))(t)
 	for i := range tickets {
-		if err := p.insertRefund(t.Context(), fmt.Sprintf("refund:O-%d", i), fmt.Sprintf("O-%d", i)); err != nil {
+		if err := p.InsertRefund(t.Context(), fmt.Sprintf("refund:O-%d", i), fmt.Sprintf("O-%d", i)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	kills := 0
 	for i := 0; ; i++ {
-		r := must(p.relay("relay", fmt.Sprintf("effect.after_send:%d", 1+i%4), append(p.toWorld(w, nil), "--refund-concurrency", "4")...))(t)
-		r.expectEnd()
+		r := must(p.Relay("relay", fmt.Sprintf("effect.after_send:%d", 1+i%4), append(p.ToWorld(w, nil), "--refund-concurrency", "4")...))(t)
+		r.ExpectEnd()
 		select {
-		case <-r.gone:
+		case <-r.Gone:
 			kills++
 			continue
 		case <-waitDrained(t, p, r):
 		}
-		r.kill()
-		<-r.gone
+		r.Kill()
+		<-r.Gone
 		break
 	}
 	did := worldEffects(t, w)
@@ -332,14 +336,14 @@ func TestKilledAfterEveryAnswer(t *testing.T) {
 			t.Errorf("refund:O-%d happened %d times", i, n)
 		}
 	}
-	if got := must(p.query(t.Context(), `SELECT count(*) FROM outbox WHERE status = 'done'`))(t); got != fmt.Sprint(tickets) || kills < 5 {
+	if got := must(p.Query(t.Context(), `SELECT count(*) FROM outbox WHERE status = 'done'`))(t); got != fmt.Sprint(tickets) || kills < 5 {
 		t.Errorf("%s done after %d kills", got, kills)
 	}
 }
 
 // The program refuses unsafe settings, in one sentence that names both settings.
 func TestLeaseUnderTwiceTheTimeout(t *testing.T) {
-	_, stderr, code := run(t, nil, builtProgram(t), "relay", "--db", filepath.Join(t.TempDir(), "x.db"), "--lease", "20s", "--refund-url", "http://127.0.0.1:1/", "--refund-timeout", "30s")
+	_, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "relay", "--db", filepath.Join(t.TempDir(), "x.db"), "--lease", "20s", "--refund-url", "http://127.0.0.1:1/", "--refund-timeout", "30s")
 	if code != 2 || !strings.Contains(stderr, "--lease 20s") || !strings.Contains(stderr, "--refund-timeout 30s") || strings.Count(stderr, "\n") != 1 {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
@@ -348,21 +352,21 @@ func TestLeaseUnderTwiceTheTimeout(t *testing.T) {
 // Rows of the file are for a person too: the story of a refund that went out for real.
 func TestStoryOfARemoteRefund(t *testing.T) {
 	testrun.Slow(t, "starts the program")
-	p := onMigrated(t)
-	s := must(p.serve("", "--no-relay"))(t)
-	w := must(p.world("24h"))(t)
-	if a := must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "5", line{"A", 1})))(t); a.code != 200 {
+	p := shoptest.OnMigrated(t)
+	s := must(p.Serve("", "--no-relay"))(t)
+	w := must(p.World("24h"))(t)
+	if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != 200 {
 		t.Fatal(a)
 	}
-	if a := must(p.client.do(t.Context(), http.MethodPut, w.url+"/faults", `{"faults":["refund:perform-then-500:1"]}`))(t); a.code != 200 {
+	if a := must(p.Client.Do(t.Context(), http.MethodPut, w.URL+"/faults", `{"faults":["refund:perform-then-500:1"]}`))(t); a.Code != 200 {
 		t.Fatal(a)
 	}
-	must(p.relay("relay", "", p.toWorld(w, nil)...))(t)
-	if err := p.untilDrained(t.Context()); err != nil {
+	must(p.Relay("relay", "", p.ToWorld(w, nil)...))(t)
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	stdout, stderr, code := run(t, nil, builtProgram(t), "order", "show", "ORD-1", "--db", p.file)
-	for _, want := range []string{"ticket 1: sent to " + w.url + "/refunds", "unknown: 500", "reference refund_000001", "noted as done (remote)", "refund: 1 effect"} {
+	stdout, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "order", "show", "ORD-1", "--db", p.File)
+	for _, want := range []string{"ticket 1: sent to " + w.URL + "/refunds", "unknown: 500", "reference refund_000001", "noted as done (remote)", "refund: 1 effect"} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("%q does not stand in the story (exit %d, %s):\n%s", want, code, stderr, stdout)
 		}
@@ -419,30 +423,23 @@ func newBreaking(t *testing.T, brk func(n int, connection net.Conn, perform func
 }
 
 // refundsTo lets a relay bring n refunds to a gateway, and returns the proof whose file it was.
-func refundsTo(t *testing.T, g *breaking, n int, flags ...string) *proof {
+func refundsTo(t *testing.T, g *breaking, n int, flags ...string) *prove.Proof {
 	t.Helper()
-	p := onFile(t, builtProgram(t))
-	if err := p.endAll(t.Context(), must(p.serve("", "--no-relay"))(t)); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	if err := p.EndAll(t.Context(), must(p.Serve("", "--no-relay"))(t)); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.execOutside(t.Context(), manyRefunds(n), int64(n)); err != nil {
+	if err := p.ExecOutside(t.Context(), e2etest.ManyRefunds(n), int64(n)); err != nil {
 		t.Fatal(err)
 	}
-	r := must(p.relay("relay", "", append([]string{"--refund-url", g.URL + "/refunds", "--refund-rate", "0"}, flags...)...))(t)
-	if err := p.untilDrained(t.Context()); err != nil {
+	r := must(p.Relay("relay", "", append([]string{"--refund-url", g.URL + "/refunds", "--refund-rate", "0"}, flags...)...))(t)
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.endAll(t.Context(), r); err != nil {
+	if err := p.EndAll(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
 	return p
-}
-
-// manyRefunds writes the tickets of n refunds by hand.
-func manyRefunds(n int) string {
-	return fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
-INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
-SELECT 'ORD-' || i, 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refund:ORD-' || i FROM n;`, n)
 }
 
 // A target that honours no keys gets each letter on a connection that carried nothing before.
@@ -479,9 +476,9 @@ func TestConnectionsThatBreak(t *testing.T) {
 		}
 	})
 	p := refundsTo(t, g, refunds, "--refund-concurrency", "16", "--retry-base", "10ms", "--retry-max", "50ms")
-	p.ask(t.Context(), `SELECT count(*) FROM outbox WHERE status = 'done';`, fmt.Sprint(refunds))
-	p.invariants(t.Context())
-	if !p.ok() {
+	p.Ask(t.Context(), `SELECT count(*) FROM outbox WHERE status = 'done';`, fmt.Sprint(refunds))
+	p.Invariants(t.Context())
+	if !p.OK() {
 		t.Errorf("not every refund is done")
 	}
 	again := 0

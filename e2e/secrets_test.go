@@ -17,6 +17,8 @@ import (
 	"time"
 	"unicode"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
 	"comanda/store/testrun"
 )
 
@@ -35,8 +37,8 @@ func serveLogged(t *testing.T, env []string, args ...string) *logged {
 	t.Helper()
 	s := &logged{t: t, file: filepath.Join(t.TempDir(), "log")}
 	out := must(os.Create(s.file))(t)
-	cmd := exec.Command(builtProgram(t), append([]string{"serve", "--addr", "127.0.0.1:0"}, args...)...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(scrubbed(), env...), out, out
+	cmd := exec.Command(e2etest.BuiltProgram(t), append([]string{"serve", "--addr", "127.0.0.1:0"}, args...)...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(harness.Scrubbed(), env...), out, out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +66,7 @@ func (s *logged) log() string { return string(must(os.ReadFile(s.file))(s.t)) }
 
 func (s *logged) await(what string, ok func() bool) {
 	s.t.Helper()
-	patiently(s.log).Await(s.t, what, ok)
+	e2etest.Patiently(s.log).Await(s.t, what, ok)
 }
 
 // raw sends bytes as they are and returns all of the answer.
@@ -72,7 +74,7 @@ func (s *logged) raw(text string) string {
 	s.t.Helper()
 	c := must(net.Dial("tcp", strings.TrimPrefix(s.url, "http://")))(s.t)
 	defer c.Close()
-	_ = c.SetDeadline(time.Now().Add(patience))
+	_ = c.SetDeadline(time.Now().Add(harness.Patience))
 	_, _ = io.WriteString(c, text)
 	answer, _ := io.ReadAll(c)
 	return string(answer)
@@ -178,8 +180,8 @@ func TestSecretsAreToldNowhere(t *testing.T) {
 		"COMANDA_REFUND_TIMEOUT=1s", "COMANDA_RETRY_BASE=20ms", "COMANDA_RETRY_MAX=50ms", "COMANDA_RETRY_BUDGET=2",
 	}
 	s := serveLogged(t, env, "--schedule", "@every 1s", "--log-level", "debug")
-	c := newClient()
-	if a := must(c.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "5", line{"A", 1})))(t); a.code != 200 {
+	c := harness.NewClient()
+	if a := must(c.Order(t.Context(), s.url, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != 200 {
 		t.Fatal(a)
 	}
 	tried := func(n int) func() bool { return func() bool { return strings.Count(s.log(), "msg=ticket") >= n } }
@@ -198,7 +200,7 @@ func TestSecretsAreToldNowhere(t *testing.T) {
 	for _, args := range []string{"targets list", "tickets list", "tickets show 1", "order show ORD-1", "receipt ORD-1", "doctor --sql", "serve --help", "serve --help-all", "relay --help-all", "version", "sql SELECT_*_FROM_targets", "sql SELECT_*_FROM_attempts"} {
 		words := strings.Fields(args)
 		words[len(words)-1] = strings.ReplaceAll(words[len(words)-1], "_", " ")
-		stdout, stderr, _ := run(t, env, builtProgram(t), words...)
+		stdout, stderr, _ := e2etest.Run(t, env, e2etest.BuiltProgram(t), words...)
 		said[args] = stdout + stderr
 	}
 	s.stop()
@@ -224,7 +226,7 @@ func TestSecretInPlaceOfItsFile(t *testing.T) {
 		"--webhook-secret-file whsec_czNjcjN0LXdlYmhvb2s=", "--refund-url http://127.0.0.1:1/ --refund-token-file s3cr3t", "--source shop=whsec_czNjcjN0LXdlYmhvb2s=",
 		"--refund-url https://user:s3cr3t@x/", "--refund-url ://s3cr3t", "--alert-url s3cr3t", "--credit-url http://x/#s3cr3t",
 	} {
-		_, stderr, code := run(t, nil, builtProgram(t), append([]string{"serve", "--db", "x.db", "--addr", "127.0.0.1:0"}, strings.Fields(args)...)...)
+		_, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), append([]string{"serve", "--db", "x.db", "--addr", "127.0.0.1:0"}, strings.Fields(args)...)...)
 		if code != 2 || strings.Contains(stderr, "s3cr3t") || strings.Contains(stderr, "czNjcjN0") || !strings.Contains(stderr, "--") {
 			t.Errorf("%s: exit code %d, %s", args, code, stderr)
 		}

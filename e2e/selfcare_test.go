@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -18,28 +21,28 @@ const sqlReports = `SELECT substr(report, 17) FROM unclean_stops WHERE checked_a
 // A server that is killed with a ticket in hand says at the next start what became of it, once.
 func TestRestartAfterAKillIsReported(t *testing.T) {
 	testrun.Slow(t, "starts the program")
-	p := onMigrated(t)
-	s := must(p.serve("relay.claimed:1"))(t)
-	s.expectEnd()
+	p := shoptest.OnMigrated(t)
+	s := must(p.Serve("relay.claimed:1"))(t)
+	s.ExpectEnd()
 	// The relay may claim, and die, before the answer is out.
-	_, _ = p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "12.00", line{"A", 1}))
-	if err := s.waitKilled(t.Context()); err != nil {
+	_, _ = p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "12.00", harness.Line{SKU: "A", Quantity: 1}))
+	if err := s.WaitKilled(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s = must(p.serve(""))(t)
-	if err := p.until(t.Context(), sqlReports, "after an unclean stop · in flight 1, resumed · acknowledged lost 0 (checked)"); err != nil {
+	s = must(p.Serve(""))(t)
+	if err := p.Until(t.Context(), sqlReports, "after an unclean stop · in flight 1, resumed · acknowledged lost 0 (checked)"); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // a clean stop, and a start that has nothing to say
-		if err := s.endGently(t.Context()); err != nil {
+		if err := s.EndGently(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		s = must(p.serve(""))(t)
+		s = must(p.Serve(""))(t)
 	}
-	if n := must(p.query(t.Context(), `SELECT count(*) FROM unclean_stops`))(t); n != "1" {
+	if n := must(p.Query(t.Context(), `SELECT count(*) FROM unclean_stops`))(t); n != "1" {
 		t.Errorf("%s unclean stops are known, want one", n)
 	}
-	if n := must(p.query(t.Context(), `SELECT count(*) FROM processes`))(t); n != "1" {
+	if n := must(p.Query(t.Context(), `SELECT count(*) FROM processes`))(t); n != "1" {
 		t.Errorf("%s processes are known, want the one that runs", n)
 	}
 }
@@ -55,8 +58,8 @@ func TestServiceManagerHears(t *testing.T) {
 			path := filepath.Join(dir, "notify")
 			socket := must(net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"}))(t)
 			defer socket.Close()
-			cmd := exec.Command(builtProgram(t), append(args, "--db", filepath.Join(dir, "t.db"))...)
-			cmd.Env = append(scrubbed(), "NOTIFY_SOCKET="+path, "WATCHDOG_USEC=300000")
+			cmd := exec.Command(e2etest.BuiltProgram(t), append(args, "--db", filepath.Join(dir, "t.db"))...)
+			cmd.Env = append(harness.Scrubbed(), "NOTIFY_SOCKET="+path, "WATCHDOG_USEC=300000")
 			if err := cmd.Start(); err != nil {
 				t.Fatal(err)
 			}

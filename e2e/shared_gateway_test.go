@@ -8,6 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -18,23 +22,23 @@ func TestFilesThatShareAGateway(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	for _, form := range testrun.Size([]string{"plain"}, []string{"plain", "uuid"}) {
-		w := must(onFile(t, builtProgram(t)).world("24h"))(t)
+		w := must(shoptest.OnFile(t, e2etest.BuiltProgram(t)).World("24h"))(t)
 		refund := func(want string, effects int, flags ...string) (shop string) {
 			t.Helper()
-			p := onFile(t, builtProgram(t))
+			p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 			flags = append(flags, "--refund-lookup-url", "--refund-key-form", form)
-			must(p.relay("relay", "", p.toWorld(w, append(timeoutFlags(longTimeout), flags...))...))(t)
-			if err := p.insertRefund(ctx, "refund:1001", "1001"); err != nil {
+			must(p.Relay("relay", "", p.ToWorld(w, append(prove.TimeoutFlags(prove.LongTimeout), flags...))...))(t)
+			if err := p.InsertRefund(ctx, "refund:1001", "1001"); err != nil {
 				t.Fatal(err)
 			}
-			if err := p.untilDrained(ctx); err != nil {
+			if err := p.UntilDrained(ctx); err != nil {
 				t.Fatal(err)
 			}
-			got := must(p.query(ctx, `SELECT status, (SELECT count(*) FROM ledger WHERE effect_key = 'refund:1001') FROM outbox`))(t)
+			got := must(p.Query(ctx, `SELECT status, (SELECT count(*) FROM ledger WHERE effect_key = 'refund:1001') FROM outbox`))(t)
 			if did := worldEffects(t, w)["refund:1001"]; got != want || did != effects {
 				t.Errorf("%v: state and ledger rows %q after %d refunds, want %q after %d", flags, got, did, want, effects)
 			}
-			return must(p.query(ctx, `SELECT name FROM shop`))(t)
+			return must(p.Query(ctx, `SELECT name FROM shop`))(t)
 		}
 		first := refund("done | 1", 1)
 		refund("done | 1", 2)
@@ -62,24 +66,24 @@ func TestPausedRelayIsNoOutage(t *testing.T) {
 		_, _ = io.WriteString(w, `{"id":"re_1"}`)
 	}))
 	t.Cleanup(gateway.Close)
-	ctx, p := t.Context(), onFile(t, builtProgram(t))
-	r := must(p.relay("relay", "", append(timeoutFlags(timeout), "--refund-url", gateway.URL, "--refund-rate", "0", "--refund-concurrency", "8", "--retry-base", "10ms")...))(t)
-	offline := r.watch("target is offline")
-	if err := p.execOutside(ctx, manyRefunds(refunds), refunds); err != nil {
+	ctx, p := t.Context(), shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	r := must(p.Relay("relay", "", append(prove.TimeoutFlags(timeout), "--refund-url", gateway.URL, "--refund-rate", "0", "--refund-concurrency", "8", "--retry-base", "10ms")...))(t)
+	offline := r.Watch("target is offline")
+	if err := p.ExecOutside(ctx, e2etest.ManyRefunds(refunds), refunds); err != nil {
 		t.Fatal(err)
 	}
 	select {
 	case <-underWay:
-	case <-time.After(patience):
+	case <-time.After(harness.Patience):
 		t.Fatalf("only %d sends arrived", sends.Load())
 	}
-	r.halt()
+	r.Halt()
 	time.Sleep(timeout + time.Second)
-	r.resume()
-	if err := p.untilDrained(ctx); err != nil {
+	r.Resume()
+	if err := p.UntilDrained(ctx); err != nil {
 		t.Fatal(err)
 	}
-	got := must(p.query(ctx, `SELECT DISTINCT status, failures, (SELECT missed + reached_seq FROM targets WHERE name = 'refund') FROM outbox`))(t)
+	got := must(p.Query(ctx, `SELECT DISTINCT status, failures, (SELECT missed + reached_seq FROM targets WHERE name = 'refund') FROM outbox`))(t)
 	if got != "done | 0 | 0" || len(offline) > 0 {
 		t.Errorf("state, failures and traces of a miss: %s; logged as offline: %t", got, len(offline) > 0)
 	}

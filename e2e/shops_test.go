@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
 	"comanda/store/testrun"
 )
 
@@ -110,29 +112,29 @@ func TestThreeShops(t *testing.T) {
 				requests = append(requests, strings.TrimSpace(text+"\n"+strings.ReplaceAll(head.String(), "\r", "")))
 				return 200, shop.answers[r.Method+" "+r.URL.Path]
 			})
-			settings := exampleOfPreset(t, s.exe, shop.preset)
+			settings := exampleOfPreset(t, s.Exe, shop.preset)
 			for _, name := range regexp.MustCompile(`\w+\.(secret|token|client)`).FindAllStringSubmatch(settings, -1) {
 				s.write(name[0], map[string]string{"secret": secret, "token": "a:token", "client": "id\nsecret"}[name[1]])
 			}
-			out, err := exec.Command(s.exe, "config", "check", s.write("page.toml", settings)).CombinedOutput()
+			out, err := exec.Command(s.Exe, "config", "check", s.write("page.toml", settings)).CombinedOutput()
 			if err != nil || strings.Contains(string(out), "warning") {
 				t.Fatalf("%v: %s", err, out)
 			}
 			settings = regexp.MustCompile(`(?m)^url .*`).ReplaceAllString(settings, "")
 			settings = regexp.MustCompile(`(?m)^(token|client)-file`).ReplaceAllString(settings, "url = 'GATEWAY'\n$0")
 			server := s.serveWith("shop = 'centro'\n"+settings, "")
-			s.need(exec.Command(s.exe, "credit", "set", "shop/7", "1.00", "MXN", "--db", s.file).Run())
+			s.need(exec.Command(s.Exe, "credit", "set", "shop/7", "1.00", "MXN", "--db", s.File).Run())
 
 			body := strings.ReplaceAll(shop.webhook, "NOW", time.Now().UTC().Add(time.Second).Format("2006-01-02T15:04:05"))
 			mac := hmac.New(sha256.New, []byte(secret))
 			mac.Write([]byte(shop.signedBefore + body))
-			r := must(http.NewRequestWithContext(t.Context(), http.MethodPost, server.url+"/webhooks/shop/orders", strings.NewReader(body)))(t)
+			r := must(http.NewRequestWithContext(t.Context(), http.MethodPost, server.URL+"/webhooks/shop/orders", strings.NewReader(body)))(t)
 			r.Header.Set("Content-Type", "application/json")
 			r.Header.Set(shop.header, base64.StdEncoding.EncodeToString(mac.Sum(nil)))
-			s.need(must(s.client.http.Do(r))(t).Body.Close())
+			s.need(must(s.Client.HTTP.Do(r))(t).Body.Close())
 			s.become("done" + strings.Repeat(" done", strings.Count(settings, "[[rule]]")))
 
-			second := must(s.query(t.Context(), `SELECT wire_key FROM outbox WHERE effect_type <> 'issue_refund'`))(t)
+			second := must(s.Query(t.Context(), `SELECT wire_key FROM outbox WHERE effect_type <> 'issue_refund'`))(t)
 			if got, want := strings.Join(requests, "\n\n"), strings.Replace(strings.Join(shop.requests, "\n\n"), "SECOND", second, 1); got != want {
 				t.Errorf("the requests were\n%s\n\nwant\n%s", got, want)
 			}
@@ -152,15 +154,15 @@ func TestTableOfThePage(t *testing.T) {
 		return 200, map[string]string{"POST": `{"id":1,"state":"WAIT"}`, "GET": `{"state":"OK"}`}[r.Method]
 	})
 	s.write("pay.token", "token")
-	server := s.serveWith("shop = 'a'\n"+strings.Replace(lastBlock(readText(t, "../handlers/manual/services.md"), "toml"), "https://pay.example", "GATEWAY", 1), "")
-	if out, err := exec.Command(s.exe, "targets", "test", "refund", "--config", filepath.Join(s.dir, "settings.toml")).CombinedOutput(); err != nil {
+	server := s.serveWith("shop = 'a'\n"+strings.Replace(e2etest.LastBlock(e2etest.ReadText(t, "../handlers/manual/services.md"), "toml"), "https://pay.example", "GATEWAY", 1), "")
+	if out, err := exec.Command(s.Exe, "targets", "test", "refund", "--config", filepath.Join(s.Dir, "settings.toml")).CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
 	s.got("", "GET /v1/refunds/comanda-test")
-	must(s.client.order(t.Context(), server.url, strings.Replace(orderBody("E", "O", "C", "5.00", line{"A", 1}), "{", `{"refs":{"payment":"p"},`, 1)))(t)
+	must(s.Client.Order(t.Context(), server.URL, strings.Replace(harness.OrderBody("E", "O", "C", "5.00", harness.Line{SKU: "A", Quantity: 1}), "{", `{"refs":{"payment":"p"},`, 1)))(t)
 	s.become("done")
-	s.got("POST", `POST /v1/payments/p/refunds {"cents":500,"currency":"MXN","reference":"`+must(s.query(t.Context(), `SELECT wire_key FROM outbox`))(t)+`"}`)
-	if got := must(s.query(t.Context(), `SELECT amount || ' ' || state FROM movements WHERE gateway_id = '7'`))(t); got != "1.00 failed" {
+	s.got("POST", `POST /v1/payments/p/refunds {"cents":500,"currency":"MXN","reference":"`+must(s.Query(t.Context(), `SELECT wire_key FROM outbox`))(t)+`"}`)
+	if got := must(s.Query(t.Context(), `SELECT amount || ' ' || state FROM movements WHERE gateway_id = '7'`))(t); got != "1.00 failed" {
 		t.Errorf("the refund on the list's second page is booked as %q", got)
 	}
 }

@@ -8,6 +8,10 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -21,8 +25,8 @@ const (
 
 // soak is a storm in which a relay of its own is killed too.
 type soak struct {
-	*storm
-	relay *child
+	*prove.Storm
+	relay *harness.Child
 	kills int
 }
 
@@ -32,27 +36,27 @@ func TestSoak(t *testing.T) {
 	testrun.Long(t, "a soak")
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
-	s := &soak{storm: newStorm(onFile(t, builtProgram(t)), "")}
-	if err := s.start("", "--lease", "2s"); err != nil {
+	s := &soak{Storm: prove.NewStorm(shoptest.OnFile(t, e2etest.BuiltProgram(t)), "")}
+	if err := s.Start("", "--lease", "2s"); err != nil {
 		t.Fatal(err)
 	}
 	s.startRelay(t)
-	if err := s.open(t.Context()); err != nil {
+	if err := s.Open(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var clients sync.WaitGroup
 	for i := range soakClients {
-		clients.Go(func() { s.send(ctx, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
+		clients.Go(func() { s.Send(ctx, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	}
 	s.killAgainAndAgain(t, rand.New(rand.NewPCG(seed, soakClients)))
 	cancel()
 	clients.Wait()
-	if err := s.p.untilDrained(t.Context()); err != nil {
+	if err := s.Proof.UntilDrained(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if err := s.p.endAll(t.Context(), s.relay, s.server.Load()); err != nil {
+	if err := s.Proof.EndAll(t.Context(), s.relay, s.Server.Load()); err != nil {
 		t.Error(err)
 	}
 	s.judge(t)
@@ -60,7 +64,7 @@ func TestSoak(t *testing.T) {
 
 func (s *soak) startRelay(t *testing.T) {
 	t.Helper()
-	s.relay = must(s.p.relay("relay", "", "--lease", "2s", "--batch", "7"))(t)
+	s.relay = must(s.Proof.Relay("relay", "", "--lease", "2s", "--batch", "7"))(t)
 }
 
 // killAgainAndAgain kills one of the two at random moments and starts it again, for soakTime and at least soakKills times.
@@ -70,13 +74,13 @@ func (s *soak) killAgainAndAgain(t *testing.T, r *rand.Rand) {
 		time.Sleep(time.Duration(100+r.IntN(200)) * time.Millisecond)
 		s.kills++
 		if r.IntN(2) == 0 {
-			if err := s.restart(t.Context(), "", "--lease", "2s"); err != nil {
+			if err := s.Restart(t.Context(), "", "--lease", "2s"); err != nil {
 				t.Fatal(err)
 			}
 			continue
 		}
-		s.relay.kill()
-		if err := s.relay.waitKilled(t.Context()); err != nil {
+		s.relay.Kill()
+		if err := s.relay.WaitKilled(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		s.startRelay(t)
@@ -86,17 +90,17 @@ func (s *soak) killAgainAndAgain(t *testing.T, r *rand.Rand) {
 // judge looks at the closed file.
 func (s *soak) judge(t *testing.T) {
 	t.Helper()
-	db := must(store.Open(t.Context(), s.p.file, store.Options{MustExist: true}))(t)
+	db := must(store.Open(t.Context(), s.Proof.File, store.Options{MustExist: true}))(t)
 	defer db.Close()
-	a := must(audit(t.Context(), db, s.prefix, s.acknowledged))(t)
-	t.Logf("%d kills; %d answers to orders sent again, %d sends without an answer; %s", s.kills, s.resent, s.unanswered, a)
-	if !a.ok() || len(s.wrong) > 0 {
-		t.Errorf("wrong answers: %q; the file: %s", s.wrong, a)
+	a := must(prove.Audit(t.Context(), db, s.Prefix, s.Acknowledged))(t)
+	t.Logf("%d kills; %d answers to orders sent again, %d sends without an answer; %s", s.kills, s.Resent, s.Unanswered, a)
+	if !a.OK() || len(s.Wrong) > 0 {
+		t.Errorf("wrong answers: %q; the file: %s", s.Wrong, a)
 	}
-	if a.orders < 50 {
-		t.Errorf("too little happened for this to say anything: %d orders, %d kills", a.orders, s.kills)
+	if a.Orders < 50 {
+		t.Errorf("too little happened for this to say anything: %d orders, %d kills", a.Orders, s.kills)
 	}
-	if locks := must(filepath.Glob(s.p.file + ".relay-*"))(t); len(locks) > 0 {
+	if locks := must(filepath.Glob(s.Proof.File + ".relay-*"))(t); len(locks) > 0 {
 		t.Errorf("lock files of dead relays are left: %q", locks)
 	}
 }

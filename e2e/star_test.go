@@ -50,17 +50,34 @@ func isOtherModule(dir string) bool {
 	return err == nil && dir != ".."
 }
 
+// isProofCode reports whether pkg is package e2e or a part of it. These are linked into the program.
+func isProofCode(pkg string) bool {
+	switch pkg {
+	case "e2e", "e2e/internal/breakit", "e2e/internal/crash", "e2e/internal/harness", "e2e/internal/prove", "e2e/internal/sample":
+		return true
+	}
+	return false
+}
+
+// isTestHelper reports whether pkg is one of the packages below e2e that only tests may import.
+func isTestHelper(pkg string) bool {
+	return slices.Contains([]string{"e2e/internal/e2etest", "e2e/internal/histories", "e2e/internal/shoptest"}, pkg)
+}
+
 // The packages form a star: each knows store, and its own subpackages; store knows the schema. Only handlers/app knows both
 // the half that decides and the half that acts, so neither can reach the other. Only store speaks to a database, one file
 // here that plays an outside client, and the lab's world, which has a file of its own.
 func TestStar(t *testing.T) {
 	for _, f := range sources(t) {
+		if isTestHelper(f.pkg) {
+			continue
+		}
 		area, _, _ := strings.Cut(f.pkg, "/")
 		for _, spec := range f.Imports {
 			imported, _ := strconv.Unquote(spec.Path.Value)
 			if imported == "database/sql" || strings.HasPrefix(imported, "modernc.org/") {
-				if area != "store" && f.path != "e2e/outside.go" && f.pkg != "e2e/world" {
-					t.Errorf("%s imports %s: only store, e2e/outside.go and the lab's world speak to a database", f.path, imported)
+				if area != "store" && f.path != "e2e/internal/harness/outside.go" && f.pkg != "e2e/world" {
+					t.Errorf("%s imports %s: only store, e2e/internal/harness/outside.go and the lab's world speak to a database", f.path, imported)
 				}
 				continue
 			}
@@ -78,12 +95,14 @@ func mayImport(f source, imported string) bool {
 	to, _, _ := strings.Cut(imported, "/")
 	acting := to == "relay" || to == "effects"
 	switch {
+	case isTestHelper(imported):
+		return false
 	case strings.HasPrefix(imported, "schema/"): // amounts and the book
 		return true
 	case f.pkg == "": // the map of effects, and one call
 		return acting || slices.Contains([]string{"store", "handlers/app", "e2e/commands"}, imported)
 	case imported == "handlers/app":
-		return from == "e2e" && f.pkg != "e2e"
+		return from == "e2e" && !isProofCode(f.pkg)
 	case f.pkg == "handlers/app" && imported == "handlers/cli": // the appliance needs no command line
 		return f.path == "handlers/app/commands.go"
 	case f.pkg == "handlers/app" && acting, f.pkg == "e2e/commands" && to == "handlers":

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -19,42 +22,42 @@ func TestThousandWaitAfterAKill(t *testing.T) {
 	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	const lease = 20 * time.Second
-	p := onMigrated(t)
-	if err := p.endAll(t.Context(), must(p.serve("", "--no-relay"))(t)); err != nil {
+	p := shoptest.OnMigrated(t)
+	if err := p.EndAll(t.Context(), must(p.Serve("", "--no-relay"))(t)); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.execOutside(t.Context(), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
+	if err := p.ExecOutside(t.Context(), `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
 WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)
 SELECT 'ORD-' || i, 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refund:ORD-' || i FROM n`, 1000); err != nil {
 		t.Fatal(err)
 	}
-	doomed, err := p.serve("relay.claimed", "--lease", lease.String())
+	doomed, err := p.Serve("relay.claimed", "--lease", lease.String())
 	if doomed == nil {
 		t.Fatal(err)
 	}
-	if err := doomed.waitKilled(t.Context()); err != nil { // perhaps before it listened
+	if err := doomed.WaitKilled(t.Context()); err != nil { // perhaps before it listened
 		t.Fatal(err)
 	}
-	if got := must(p.query(t.Context(), `SELECT count(*), sum(status = 'processing') FROM outbox WHERE status <> 'done'`))(t); got != "1000 | 100" {
+	if got := must(p.Query(t.Context(), `SELECT count(*), sum(status = 'processing') FROM outbox WHERE status <> 'done'`))(t); got != "1000 | 100" {
 		t.Fatalf("after the kill: %s", got)
 	}
 	began := time.Now()
-	again := must(p.serve("", "--lease", lease.String()))(t)
-	if err := p.until(t.Context(), `SELECT count(*) > 0 FROM external_effects_log`, "1"); err != nil {
+	again := must(p.Serve("", "--lease", lease.String()))(t)
+	if err := p.Until(t.Context(), `SELECT count(*) > 0 FROM external_effects_log`, "1"); err != nil {
 		t.Fatal(err)
 	}
 	first := time.Since(began)
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("the first went out %v after the start, all thousand after %v; the lease was %v", first.Round(time.Millisecond), time.Since(began).Round(time.Millisecond), lease)
 	if first > lease { // the promise is lease + 2 s; a dead holder's lease is not waited for
 		t.Errorf("the first went out after %v", first)
 	}
-	if got := must(p.query(t.Context(), `SELECT count(*), count(DISTINCT effect_key) FROM external_effects_log`))(t); got != "1000 | 1000" {
+	if got := must(p.Query(t.Context(), `SELECT count(*), count(DISTINCT effect_key) FROM external_effects_log`))(t); got != "1000 | 1000" {
 		t.Errorf("effects: %s", got)
 	}
-	if err := p.endAll(t.Context(), again); err != nil {
+	if err := p.EndAll(t.Context(), again); err != nil {
 		t.Error(err)
 	}
 }
@@ -82,7 +85,7 @@ func slowGateway(t *testing.T) (url string, came <-chan string, let chan<- struc
 func TestEndWhileSending(t *testing.T) {
 	testrun.Slow(t, "starts the program")
 	t.Parallel()
-	p := onMigrated(t)
+	p := shoptest.OnMigrated(t)
 	url, came, let := slowGateway(t)
 	gateway := []string{"--refund-url", url, "--refund-timeout", "20s", "--lease", "60s"}
 	key := func() string {
@@ -90,53 +93,53 @@ func TestEndWhileSending(t *testing.T) {
 		select {
 		case k := <-came:
 			return k
-		case <-time.After(patience):
+		case <-time.After(harness.Patience):
 			t.Fatal("nothing was sent")
 			return ""
 		}
 	}
-	order := func(s *child, id string) {
+	order := func(s *harness.Child, id string) {
 		t.Helper()
-		if a := must(p.client.order(t.Context(), s.url, orderBody("EVT-"+id, id, "CUS-7", "5", line{"A", 1})))(t); a.code != http.StatusOK {
+		if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-"+id, id, "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != http.StatusOK {
 			t.Fatal(a)
 		}
-		p.client.close()
+		p.Client.Close()
 	}
 	row := func(id string) string {
 		t.Helper()
-		return must(p.query(t.Context(), `SELECT status, attempts, failures, (SELECT count(*) FROM attempts WHERE ticket_id = outbox.id AND outcome = 'done')
+		return must(p.Query(t.Context(), `SELECT status, attempts, failures, (SELECT count(*) FROM attempts WHERE ticket_id = outbox.id AND outcome = 'done')
 			FROM outbox WHERE aggregate_id = '`+id+`'`))(t)
 	}
 
-	s := must(p.serve("", gateway...))(t)
+	s := must(p.Serve("", gateway...))(t)
 	order(s, "ORD-1")
 	key()
-	stopping := s.watch(`"msg":"stopped"`)
-	s.expectEnd()
-	s.terminate()
+	stopping := s.Watch(`"msg":"stopped"`)
+	s.ExpectEnd()
+	s.Terminate()
 	let <- struct{}{}
-	if err := s.waitGone(t.Context()); err != nil || s.killed || s.code != 0 {
-		t.Errorf("asked to end, it ended with %d (%v)", s.code, err)
+	if err := s.WaitGone(t.Context()); err != nil || s.Killed || s.Code != 0 {
+		t.Errorf("asked to end, it ended with %d (%v)", s.Code, err)
 	}
-	must(s.await(t.Context(), stopping, "its end"))(t)
+	must(s.Await(t.Context(), stopping, "its end"))(t)
 	if got := row("ORD-1"); got != "done | 1 | 0 | 1" {
 		t.Errorf("answered while it was ending: %s", got)
 	}
 
-	s = must(p.serve("", gateway...))(t)
+	s = must(p.Serve("", gateway...))(t)
 	order(s, "ORD-2")
 	sent := key()
-	s.expectEnd()
+	s.ExpectEnd()
 	began := time.Now()
-	s.terminate()
-	if err := awaitRefused(t.Context(), s.url); err != nil { // it has heard of the first
+	s.Terminate()
+	if err := awaitRefused(t.Context(), s.URL); err != nil { // it has heard of the first
 		t.Fatal(err)
 	}
 	if got := row("ORD-2"); got != "processing | 1 | 0 | 0" {
 		t.Errorf("while it ends: %s", got)
 	}
-	s.terminate()
-	if err := s.waitGone(t.Context()); err != nil {
+	s.Terminate()
+	if err := s.WaitGone(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("asked twice it ended after %v", time.Since(began).Round(time.Millisecond))
@@ -147,25 +150,25 @@ func TestEndWhileSending(t *testing.T) {
 		t.Errorf("left as %s, want it claimed", got)
 	}
 
-	s = must(p.serve("", gateway...))(t)
+	s = must(p.Serve("", gateway...))(t)
 	if again := key(); again != sent {
 		t.Errorf("sent as %q, then as %q", sent, again)
 	}
 	let <- struct{}{}
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got := row("ORD-2"); got != "done | 2 | 0 | 1" {
 		t.Errorf("in the end: %s", got)
 	}
-	if err := p.endAll(t.Context(), s); err != nil {
+	if err := p.EndAll(t.Context(), s); err != nil {
 		t.Error(err)
 	}
 }
 
 // awaitRefused waits until the address refuses connections.
 func awaitRefused(ctx context.Context, base string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, harness.Patience)
 	defer cancel()
 	for {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, base+"/healthz", nil)
@@ -190,33 +193,33 @@ func awaitRefused(ctx context.Context, base string) error {
 func TestFileHeldByAnother(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
 	t.Parallel()
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve(""))(t)
-	o := must(openOutside(p.file))(t)
-	defer o.close()
-	must(o.exec(t.Context(), `BEGIN EXCLUSIVE`))(t)
-	a := must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "5", line{"A", 1})))(t)
-	if a.code != http.StatusServiceUnavailable || a.retryAfter == "" || !strings.Contains(a.text, "busy") {
-		t.Errorf("an order while the file is held: %s, Retry-After %q", a, a.retryAfter)
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve(""))(t)
+	o := must(harness.OpenOutside(p.File))(t)
+	defer o.Close()
+	must(o.Exec(t.Context(), `BEGIN EXCLUSIVE`))(t)
+	a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t)
+	if a.Code != http.StatusServiceUnavailable || a.RetryAfter == "" || !strings.Contains(a.Text, "busy") {
+		t.Errorf("an order while the file is held: %s, Retry-After %q", a, a.RetryAfter)
 	}
-	if a := must(p.client.do(t.Context(), http.MethodGet, s.url+"/readyz", ""))(t); a.code != http.StatusServiceUnavailable || !strings.Contains(a.text, `"reason":"`) {
+	if a := must(p.Client.Do(t.Context(), http.MethodGet, s.URL+"/readyz", ""))(t); a.Code != http.StatusServiceUnavailable || !strings.Contains(a.Text, `"reason":"`) {
 		t.Errorf("/readyz: %s", a)
 	}
-	if a := must(p.client.do(t.Context(), http.MethodGet, s.url+"/healthz", ""))(t); a.code != http.StatusOK {
+	if a := must(p.Client.Do(t.Context(), http.MethodGet, s.URL+"/healthz", ""))(t); a.Code != http.StatusOK {
 		t.Errorf("/healthz: %s", a)
 	}
-	must(o.exec(t.Context(), `ROLLBACK`))(t)
+	must(o.Exec(t.Context(), `ROLLBACK`))(t)
 	// The writer polls for the lock, so the very next request may still be told that it waits.
 	testrun.Await(t, "/readyz when the file is free", func() bool {
-		return must(p.client.do(t.Context(), http.MethodGet, s.url+"/readyz", ""))(t).code == http.StatusOK
+		return must(p.Client.Do(t.Context(), http.MethodGet, s.URL+"/readyz", ""))(t).Code == http.StatusOK
 	})
-	if a := must(p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "5", line{"A", 1})))(t); a.code != http.StatusOK || a.body.Status != "accepted" {
+	if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != http.StatusOK || a.Body.Status != "accepted" {
 		t.Errorf("the same order again: %s", a)
 	}
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if err := p.endAll(t.Context(), s); err != nil {
+	if err := p.EndAll(t.Context(), s); err != nil {
 		t.Error(err)
 	}
 }
@@ -225,45 +228,45 @@ func TestFileHeldByAnother(t *testing.T) {
 func TestClockBehindTheFileIsSaid(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
 	t.Parallel()
-	p := onFile(t, builtProgram(t))
-	if err := p.endAll(t.Context(), must(p.serve("", "--no-relay"))(t)); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	if err := p.EndAll(t.Context(), must(p.Serve("", "--no-relay"))(t)); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.execOutside(t.Context(), fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, created_at)
+	if err := p.ExecOutside(t.Context(), fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, created_at)
 VALUES ('ORD-1', 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refund:ORD-1', %d)`, time.Now().Add(56*365*24*time.Hour).UnixMilli()), 1); err != nil {
 		t.Fatal(err)
 	}
-	s := must(p.serve(""))(t)
-	if a := must(p.client.order(t.Context(), s.url, orderBody("EVT-2", "ORD-2", "CUS-7", "5", line{"A", 1})))(t); a.code != http.StatusOK {
+	s := must(p.Serve(""))(t)
+	if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-2", "ORD-2", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != http.StatusOK {
 		t.Errorf("%s", a)
 	}
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Error(err)
 	}
-	s.mu.Lock()
-	log := strings.Join(s.tail, "\n")
-	s.mu.Unlock()
+	s.Mu.Lock()
+	log := strings.Join(s.Tail, "\n")
+	s.Mu.Unlock()
 	if strings.Count(log, "the clock stands before the last row of the file") != 1 || !strings.Contains(log, `"behind":"490`) {
 		t.Errorf("%s", log)
 	}
-	if doctor, _, code := run(t, nil, builtProgram(t), "doctor", "--db", p.file); code != 0 || !strings.Contains(doctor, "the clock stands 490") {
+	if doctor, _, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "doctor", "--db", p.File); code != 0 || !strings.Contains(doctor, "the clock stands 490") {
 		t.Errorf("doctor exits %d: %s", code, doctor)
 	}
 }
 
 // Pages that listen do not hold up a stop: their streams end with the server.
 func TestStreamsEndWithTheServer(t *testing.T) {
-	p := onMigrated(t)
-	s := must(p.serve(""))(t)
+	p := shoptest.OnMigrated(t)
+	s := must(p.Serve(""))(t)
 	for range 5 {
-		res := must(http.Get(s.url + "/events"))(t)
+		res := must(http.Get(s.URL + "/events"))(t)
 		t.Cleanup(func() { _ = res.Body.Close() })
 		if res.StatusCode != 200 || res.Header.Get("Content-Type") != "text/event-stream" {
 			t.Fatalf("%s %v", res.Status, res.Header)
 		}
 	}
 	began := time.Now()
-	if err := s.endGently(t.Context()); err != nil {
+	if err := s.EndGently(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if took := time.Since(began); took > 5*time.Second {

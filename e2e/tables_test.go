@@ -15,12 +15,16 @@ import (
 	"sync"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
 // tabled is a file whose settings point at a gateway of the test's own.
 type tabled struct {
-	*proof
+	*prove.Proof
 	t   *testing.T
 	url string
 
@@ -30,7 +34,7 @@ type tabled struct {
 
 // withGateway starts a gateway. answer gets each request as it stands in seen, and gives a status and a body.
 func withGateway(t *testing.T, answer func(r *http.Request, text string) (int, string)) *tabled {
-	s := &tabled{proof: onFile(t, builtProgram(t)), t: t}
+	s := &tabled{Proof: shoptest.OnFile(t, e2etest.BuiltProgram(t)), t: t}
 	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		s.mu.Lock()
@@ -46,7 +50,7 @@ func withGateway(t *testing.T, answer func(r *http.Request, text string) (int, s
 }
 
 func (s *tabled) write(name, text string) string {
-	path := filepath.Join(s.dir, name)
+	path := filepath.Join(s.Dir, name)
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		s.t.Fatal(err)
 	}
@@ -54,10 +58,10 @@ func (s *tabled) write(name, text string) string {
 }
 
 // serveWith starts a server with settings in which GATEWAY stands for the gateway's address.
-func (s *tabled) serveWith(settings, crash string) *child {
+func (s *tabled) serveWith(settings, crash string) *harness.Child {
 	s.t.Helper()
 	file := s.write("settings.toml", strings.ReplaceAll(settings, "GATEWAY", s.url))
-	return must(s.serve(crash, "--config", file, "--retry-base", "10ms", "--retry-max", "50ms"))(s.t)
+	return must(s.Serve(crash, "--config", file, "--retry-base", "10ms", "--retry-max", "50ms"))(s.t)
 }
 
 // refunds inserts a refund of 5.00 MXN for each "gateway/payment".
@@ -65,7 +69,7 @@ func (s *tabled) refunds(all ...string) {
 	s.t.Helper()
 	for _, one := range all {
 		gateway, payment, _ := strings.Cut(one, "/")
-		s.need(s.execOutside(s.t.Context(), fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES
+		s.need(s.ExecOutside(s.t.Context(), fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES
 			('%s', 'issue_refund', '{"amount":5.00,"currency":"MXN","refs":{"gateway":%q,"payment":%q}}', 'refund:%[1]s')`, one, gateway, payment), 1))
 	}
 }
@@ -73,7 +77,7 @@ func (s *tabled) refunds(all ...string) {
 func (s *tabled) need(err error) {
 	s.t.Helper()
 	if err != nil {
-		details, _ := s.query(s.t.Context(), `SELECT id, status, detail FROM outbox UNION ALL SELECT id, state, reason FROM deliveries`)
+		details, _ := s.Query(s.t.Context(), `SELECT id, status, detail FROM outbox UNION ALL SELECT id, state, reason FROM deliveries`)
 		s.t.Fatalf("%v\n%s", err, details)
 	}
 }
@@ -81,7 +85,7 @@ func (s *tabled) need(err error) {
 // become waits for the states of all tickets; one that is pending at its gateway is "accepted".
 func (s *tabled) become(states string) {
 	s.t.Helper()
-	s.need(s.until(s.t.Context(), `SELECT group_concat(iif(accepted_at, 'accepted', replace(status, 'processing', 'pending')), ' ' ORDER BY id) FROM outbox`, states))
+	s.need(s.Until(s.t.Context(), `SELECT group_concat(iif(accepted_at, 'accepted', replace(status, 'processing', 'pending')), ' ' ORDER BY id) FROM outbox`, states))
 }
 
 // got checks the requests that begin with prefix, in any order.
@@ -107,8 +111,8 @@ func TestSeveralGateways(t *testing.T) {
 	server := s.serveWith(a+"[[refund]]\nserves = ['b']\nurl = 'GATEWAY/b'\nsend = '{amount}'\n", "")
 	s.refunds("b/1", "a/gone", "cash/2", "a/", "a/3")
 	s.become("pending review review review done")
-	s.need(s.until(t.Context(), `SELECT name FROM targets WHERE paused IS NOT NULL`, "refund.b"))
-	s.need(s.endAll(t.Context(), server))
+	s.need(s.Until(t.Context(), `SELECT name FROM targets WHERE paused IS NOT NULL`, "refund.b"))
+	s.need(s.EndAll(t.Context(), server))
 	s.serveWith(a, "")
 	s.refunds("a/4", "a/5")
 	s.become("review review review review done done review")
@@ -133,14 +137,14 @@ func TestLetterOutlivesItsSettings(t *testing.T) {
 	const table = "shop = 'a'\n[refund]\nurl = 'GATEWAY/r'\nclient-file = 'client'\ntoken-url = '/token'\n"
 	server := s.serveWith(table+"method = 'PUT'\nkey = 'Key'\nheaders = { Version = '1' }\nsend = '{amount}'", "effect.after_send")
 	s.refunds("x")
-	s.need(server.waitKilled(t.Context()))
+	s.need(server.WaitKilled(t.Context()))
 	s.serveWith(table+"key-form = 'uuid'\nheaders = { Version = '2' }\nsend = '{amount_minor}'", "")
 	s.become("done")
 	s.got("PUT", slices.Repeat([]string{`PUT /r {"amount":5.00}`}, 3)...)
 	if !slices.Equal(heads, slices.Repeat([]string{"1 a_refund_x"}, 3)) {
 		t.Errorf("the headers were %q", heads)
 	}
-	s.need(s.until(t.Context(), `SELECT count(*) FROM outbox WHERE wire_head LIKE '%token-%'`, "0"))
+	s.need(s.Until(t.Context(), `SELECT count(*) FROM outbox WHERE wire_head LIKE '%token-%'`, "0"))
 }
 
 // An ask that fails sends nothing. "Already refunded" is looked up, and a refund by another's hand is left to a person.
@@ -182,8 +186,8 @@ func TestNewsSettlesAPendingRefund(t *testing.T) {
 	s := withGateway(t, func(r *http.Request, _ string) (int, string) { return 202, `{"id":"re_` + path.Base(r.URL.Path) + `"}` })
 	server := s.serveWith("[refund]\nurl = 'GATEWAY/{payment}'\n[[source]]\nname = 'g'\nsignature = 'none'\ncredit = false\nmap = 'news({refund, payment, state})'", "")
 	tell := func(refund, payment, state string) {
-		must(s.client.do(t.Context(), http.MethodPost, server.url+"/webhooks/g/orders", fmt.Sprintf(`{"refund":%q,"payment":%q,"state":%q}`, refund, payment, state)))(t)
-		s.need(s.until(t.Context(), `SELECT count(*) FROM deliveries WHERE state <> 'news'`, "0"))
+		must(s.Client.Do(t.Context(), http.MethodPost, server.URL+"/webhooks/g/orders", fmt.Sprintf(`{"refund":%q,"payment":%q,"state":%q}`, refund, payment, state)))(t)
+		s.need(s.Until(t.Context(), `SELECT count(*) FROM deliveries WHERE state <> 'news'`, "0"))
 	}
 	tell("re_1", "1", "succeeded")
 	s.refunds("x/1", "x/2")
@@ -192,8 +196,8 @@ func TestNewsSettlesAPendingRefund(t *testing.T) {
 	tell("re_2", "2", "COMPLETED")
 	tell("re_1", "1", "failed")
 	s.become("review done")
-	s.need(s.until(t.Context(), `SELECT effect_key FROM ledger`, "refund:x/2"))
-	out, err := exec.Command(s.exe, "receipt", "x/2", "--db", s.file).CombinedOutput()
+	s.need(s.Until(t.Context(), `SELECT effect_key FROM ledger`, "refund:x/2"))
+	out, err := exec.Command(s.Exe, "receipt", "x/2", "--db", s.File).CombinedOutput()
 	if !strings.Contains(string(out), `confirmed by the target (receipt "re_2")`) {
 		t.Errorf("the receipt, %v:\n%s", err, out)
 	}

@@ -11,6 +11,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
 )
 
 var (
@@ -49,7 +52,7 @@ func (term *terminal) follow(page string) string {
 		switch {
 		case !b.isFollowed():
 		case b.file != "":
-			writeText(term.t, filepath.Join(term.dir, b.file), term.onFreePorts(b.code))
+			e2etest.WriteText(term.t, filepath.Join(term.dir, b.file), term.onFreePorts(b.code))
 		case b.language == "console":
 			return term.replay(text)
 		default:
@@ -114,7 +117,7 @@ func (term *terminal) onFreePorts(text string) string {
 		m := pageAddr.FindStringSubmatch(addr)
 		host, port := m[1], m[2]
 		if term.ports[port] == "" {
-			_, term.ports[port], _ = strings.Cut(freeAddr(term.t), ":")
+			_, term.ports[port], _ = strings.Cut(e2etest.FreeAddr(term.t), ":")
 		}
 		return host + term.ports[port]
 	})
@@ -129,9 +132,9 @@ func (term *terminal) start(line string) {
 	if args[0] != "world" {
 		args = append(args, "--log-format", "json")
 	}
-	c := must(command{exe: builtProgram(term.t), dir: term.dir, name: args[0], args: args}.start())(term.t)
+	c := must(harness.Command{Exe: e2etest.BuiltProgram(term.t), Dir: term.dir, Name: args[0], Args: args}.Start())(term.t)
 	term.jobs = append(term.jobs, func() {
-		if err := c.endGently(context.Background()); err != nil {
+		if err := c.EndGently(context.Background()); err != nil {
 			term.t.Error(err)
 		}
 	})
@@ -140,7 +143,7 @@ func (term *terminal) start(line string) {
 // startOther runs another program in the background, such as the service that an effect calls.
 func (term *terminal) startOther(line string) {
 	cmd := exec.Command("bash", "-c", "exec "+line)
-	cmd.Dir, cmd.Env = term.dir, scrubbed()
+	cmd.Dir, cmd.Env = term.dir, harness.Scrubbed()
 	if err := cmd.Start(); err != nil {
 		term.t.Fatal(err)
 	}
@@ -163,7 +166,7 @@ func (term *terminal) shell(line string) (stdout, stderr string) {
 	var out, errs bytes.Buffer
 	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", term.defined+line)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = term.dir, &out, &errs, time.Minute
-	cmd.Env = append(scrubbed(), "PATH="+filepath.Dir(builtProgram(term.t))+":"+os.Getenv("PATH"))
+	cmd.Env = append(harness.Scrubbed(), "PATH="+filepath.Dir(e2etest.BuiltProgram(term.t))+":"+os.Getenv("PATH"))
 	if err := cmd.Run(); err != nil {
 		term.t.Fatalf("$ %s\n%v\n%s%s", line, err, &out, &errs)
 	}

@@ -11,6 +11,10 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -20,30 +24,30 @@ import (
 // When one is killed the other goes on, and what the dead one had claimed is carried out.
 func TestTwoServersOnOneFile(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
-	p := onFile(t, builtProgram(t))
-	first := must(p.serve("", "--batch", "3"))(t)
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	first := must(p.Serve("", "--batch", "3"))(t)
 	link := filepath.Join(t.TempDir(), "link.db") // another name for it, which leads to the same -wal and the same locks
-	if err := os.Symlink(p.file, link); err != nil {
+	if err := os.Symlink(p.File, link); err != nil {
 		t.Fatal(err)
 	}
-	second := must(p.start("serve 2", "", []string{"serve", "--db", link, "--addr", "127.0.0.1:0", "--batch", "3"}))(t)
-	if err := p.client.credit(t.Context(), first.url, "CUS-8", "50000.00"); err != nil {
+	second := must(p.Start("serve 2", "", []string{"serve", "--db", link, "--addr", "127.0.0.1:0", "--batch", "3"}))(t)
+	if err := p.Client.Credit(t.Context(), first.URL, "CUS-8", "50000.00"); err != nil {
 		t.Fatal(err)
 	}
 	acknowledged := map[string][]string{}
 	var mu sync.Mutex
-	send := func(to *child, order string) error {
-		body := orderBody("EVT-"+order, order, "CUS-8", "100.00", line{"A", 1}, line{"B", 2})
-		a, err := p.client.order(t.Context(), to.url, body)
-		if err != nil || a.code != http.StatusOK {
-			return fmt.Errorf("%s: %s, %w", to.name, a, err)
+	send := func(to *harness.Child, order string) error {
+		body := harness.OrderBody("EVT-"+order, order, "CUS-8", "100.00", harness.Line{SKU: "A", Quantity: 1}, harness.Line{SKU: "B", Quantity: 2})
+		a, err := p.Client.Order(t.Context(), to.URL, body)
+		if err != nil || a.Code != http.StatusOK {
+			return fmt.Errorf("%s: %s, %w", to.Name, a, err)
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		if before := acknowledged[order]; before != nil && fmt.Sprint(before) != fmt.Sprint(a.body.Tickets) {
-			return fmt.Errorf("%s was answered with %v and with %v", order, before, a.body.Tickets)
+		if before := acknowledged[order]; before != nil && fmt.Sprint(before) != fmt.Sprint(a.Body.Tickets) {
+			return fmt.Errorf("%s was answered with %v and with %v", order, before, a.Body.Tickets)
 		}
-		acknowledged[order] = a.body.Tickets
+		acknowledged[order] = a.Body.Tickets
 		return nil
 	}
 	var looks atomic.Int64
@@ -52,7 +56,7 @@ func TestTwoServersOnOneFile(t *testing.T) {
 	for _, args := range [][]string{{"doctor", "--json"}, {"sql", "SELECT count(*) FROM outbox"}, {"tickets", "list"}} {
 		lookers.Go(func() {
 			for {
-				if _, stderr, code := run(t, nil, p.exe, append(args, "--db", p.file)...); code != 0 {
+				if _, stderr, code := e2etest.Run(t, nil, p.Exe, append(args, "--db", p.File)...); code != 0 {
 					t.Errorf("%v beside two servers exits %d: %s", args, code, stderr)
 				}
 				looks.Add(1)
@@ -69,7 +73,7 @@ func TestTwoServersOnOneFile(t *testing.T) {
 			for n := range 40 {
 				order := fmt.Sprintf("ORD-%d-%d", i, n)
 				var both sync.WaitGroup
-				for _, to := range []*child{first, second} {
+				for _, to := range []*harness.Child{first, second} {
 					both.Go(func() {
 						if err := send(to, order); err != nil {
 							t.Error(err)
@@ -83,7 +87,7 @@ func TestTwoServersOnOneFile(t *testing.T) {
 	senders.Wait()
 	close(stop)
 	lookers.Wait()
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	for query, want := range map[string]string{
@@ -94,7 +98,7 @@ func TestTwoServersOnOneFile(t *testing.T) {
 		`SELECT count(*) >= 2 FROM relays`:                  "1",
 		`SELECT count(*) FROM events WHERE differs <> '[]'`: "0",
 	} {
-		if got := must(p.query(t.Context(), query))(t); got != want {
+		if got := must(p.Query(t.Context(), query))(t); got != want {
 			t.Errorf("%s: %s, want %s", query, got, want)
 		}
 	}
@@ -103,24 +107,24 @@ func TestTwoServersOnOneFile(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	first.kill()
-	if err := first.waitKilled(t.Context()); err != nil {
+	first.Kill()
+	if err := first.WaitKilled(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if err := send(second, "ORD-AFTER"); err != nil {
 		t.Error(err)
 	}
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.endAll(t.Context(), second); err != nil {
+	if err := p.EndAll(t.Context(), second); err != nil {
 		t.Error(err)
 	}
-	db := must(store.Open(t.Context(), p.file, store.Options{MustExist: true}))(t)
+	db := must(store.Open(t.Context(), p.File, store.Options{MustExist: true}))(t)
 	defer db.Close()
-	a := must(audit(t.Context(), db, "", acknowledged))(t)
+	a := must(prove.Audit(t.Context(), db, "", acknowledged))(t)
 	t.Logf("%d looks by other commands; %s", looks.Load(), a)
-	if !a.ok() || a.orders != 211 || looks.Load() < 6 {
+	if !a.OK() || a.Orders != 211 || looks.Load() < 6 {
 		t.Errorf("%d looks; the file: %s", looks.Load(), a)
 	}
 }
@@ -132,19 +136,19 @@ func TestFileTakenAwayUnderAServer(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
 	for _, tail := range []string{"", "-wal", "-shm"} {
 		t.Run("file"+tail, func(t *testing.T) {
-			p := onFile(t, builtProgram(t))
-			s := must(p.serve(""))(t)
+			p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+			s := must(p.Serve(""))(t)
 			if a := postTo(t, s, "ORD-1"); !strings.HasPrefix(a, "200") {
 				t.Fatal(a)
 			}
-			if err := p.untilDrained(t.Context()); err != nil {
+			if err := p.UntilDrained(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if err := p.closeFile(); err != nil {
+			if err := p.CloseFile(); err != nil {
 				t.Fatal(err)
 			}
 			aside := filepath.Join(t.TempDir(), "aside")
-			if err := os.Rename(p.file+tail, aside); err != nil {
+			if err := os.Rename(p.File+tail, aside); err != nil {
 				t.Fatal(err)
 			}
 			for _, order := range []string{"ORD-1", "ORD-2"} {
@@ -152,28 +156,28 @@ func TestFileTakenAwayUnderAServer(t *testing.T) {
 					t.Errorf("%s is answered with %s", order, a)
 				}
 			}
-			if a := said(t, must(http.Get(s.url+"/readyz"))(t)); !strings.HasPrefix(a, "503") || !strings.Contains(a, "removed, moved or replaced") {
+			if a := said(t, must(http.Get(s.URL+"/readyz"))(t)); !strings.HasPrefix(a, "503") || !strings.Contains(a, "removed, moved or replaced") {
 				t.Errorf("readiness: %s", a)
 			}
-			well, bad := s.watch("nothing is lost"), s.watch("nothing was written back")
-			s.expectEnd()
-			s.terminate()
-			if err := s.waitGone(t.Context()); err != nil {
+			well, bad := s.Watch("nothing is lost"), s.Watch("nothing was written back")
+			s.ExpectEnd()
+			s.Terminate()
+			if err := s.WaitGone(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if len(well) > 0 || (len(bad) == 1) != (tail != "-wal") || (s.code == 0) != (tail == "-wal") {
-				t.Errorf("it ended with %d; said that all is well: %t, that something is not: %t", s.code, len(well) > 0, len(bad) > 0)
+			if len(well) > 0 || (len(bad) == 1) != (tail != "-wal") || (s.Code == 0) != (tail == "-wal") {
+				t.Errorf("it ended with %d; said that all is well: %t, that something is not: %t", s.Code, len(well) > 0, len(bad) > 0)
 			}
 			if tail != "-wal" {
-				if err := os.Rename(aside, p.file+tail); err != nil {
+				if err := os.Rename(aside, p.File+tail); err != nil {
 					t.Fatal(err)
 				}
 			}
-			s = must(p.serve(""))(t)
+			s = must(p.Serve(""))(t)
 			if a := postTo(t, s, "ORD-1"); !strings.Contains(a, `"duplicate"`) {
 				t.Errorf("what was promised is answered with %s", a)
 			}
-			if err := p.endAll(t.Context(), s); err != nil {
+			if err := p.EndAll(t.Context(), s); err != nil {
 				t.Error(err)
 			}
 		})
@@ -185,14 +189,14 @@ func newerProgram(t *testing.T) string {
 	t.Helper()
 	steps := must(os.ReadDir("../schema/steps"))(t)
 	name := fmt.Sprintf("schema/steps/%04d_colour.sql", len(steps)+1)
-	return builtWith(t, map[string]string{name: "ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';\n"})
+	return e2etest.BuiltWith(t, map[string]string{name: "ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';\n"})
 }
 
 // postTo sends a refund's order to a server and returns its answer's status and body.
-func postTo(t *testing.T, to *child, order string) string {
+func postTo(t *testing.T, to *harness.Child, order string) string {
 	t.Helper()
-	body := orderBody("EVT-"+order, order, "CUS-7", "100.00", line{"A", 1})
-	return said(t, must(http.Post(to.url+"/webhooks/orders", "application/json", strings.NewReader(body)))(t))
+	body := harness.OrderBody("EVT-"+order, order, "CUS-7", "100.00", harness.Line{SKU: "A", Quantity: 1})
+	return said(t, must(http.Post(to.URL+"/webhooks/orders", "application/json", strings.NewReader(body)))(t))
 }
 
 // said is an answer's status and body.
@@ -206,26 +210,26 @@ func said(t *testing.T, res *http.Response) string {
 // more and says why, the newer one goes on with the pending tickets, and the older one is refused when it starts again.
 func TestNewerProgramUnderAnOlderOne(t *testing.T) {
 	testrun.Long(t, "builds a second program")
-	p := onFile(t, builtProgram(t))
-	older := must(p.serve(""))(t)
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	older := must(p.Serve(""))(t)
 	if a := postTo(t, older, "ORD-OLD"); !strings.HasPrefix(a, "200") {
 		t.Fatal(a)
 	}
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.closeFile(); err != nil { // this test is an older program too
+	if err := p.CloseFile(); err != nil { // this test is an older program too
 		t.Fatal(err)
 	}
-	refused := older.watch("pass failed") // it is said once
-	p.exe = newerProgram(t)
-	newer := must(p.serve("", "--no-relay"))(t)
+	refused := older.Watch("pass failed") // it is said once
+	p.Exe = newerProgram(t)
+	newer := must(p.Serve("", "--no-relay"))(t)
 	for _, order := range []string{"ORD-OLD", "ORD-NEW"} {
 		if a := postTo(t, older, order); !strings.HasPrefix(a, "503") || !strings.Contains(a, `"reason":"schema"`) {
 			t.Errorf("the older program answers %s with %s", order, a)
 		}
 	}
-	if a := said(t, must(http.Get(older.url+"/readyz"))(t)); !strings.HasPrefix(a, "503") || !strings.Contains(a, "another comanda has brought the file up to date") {
+	if a := said(t, must(http.Get(older.URL+"/readyz"))(t)); !strings.HasPrefix(a, "503") || !strings.Contains(a, "another comanda has brought the file up to date") {
 		t.Errorf("the older program's readiness: %s", a)
 	}
 	if a := postTo(t, newer, "ORD-OLD"); !strings.Contains(a, `"duplicate"`) {
@@ -234,11 +238,11 @@ func TestNewerProgramUnderAnOlderOne(t *testing.T) {
 	if a := postTo(t, newer, "ORD-NEW"); !strings.Contains(a, `"accepted"`) {
 		t.Errorf("the newer program answers a new event with %s", a)
 	}
-	if line := must(older.await(t.Context(), refused, "a pass"))(t); !strings.Contains(line, "schema was changed by another comanda") {
+	if line := must(older.Await(t.Context(), refused, "a pass"))(t); !strings.Contains(line, "schema was changed by another comanda") {
 		t.Errorf("the older program's relay says %s", line)
 	}
 	waiting := func() string {
-		stdout, stderr, code := run(t, nil, p.exe, "sql", "--db", p.file, "SELECT status, attempts, colour FROM outbox ORDER BY id")
+		stdout, stderr, code := e2etest.Run(t, nil, p.Exe, "sql", "--db", p.File, "SELECT status, attempts, colour FROM outbox ORDER BY id")
 		if code != 0 {
 			t.Fatalf("sql exits %d: %s", code, stderr)
 		}
@@ -247,18 +251,18 @@ func TestNewerProgramUnderAnOlderOne(t *testing.T) {
 	if got := waiting(); !strings.Contains(got, "done") || !strings.Contains(got, "pending") {
 		t.Errorf("the outbox is %s, want the older program's ticket done and the newer one's pending", got)
 	}
-	if err := p.endAll(t.Context(), older); err != nil {
+	if err := p.EndAll(t.Context(), older); err != nil {
 		t.Error(err)
 	}
 	for _, command := range []string{"serve", "relay", "doctor"} {
-		_, stderr, code := run(t, nil, builtProgram(t), command, "--db", p.file)
+		_, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), command, "--db", p.File)
 		if code != 2 || !strings.Contains(stderr, "was written by a newer comanda") {
 			t.Errorf("the older program's %s exits %d: %s", command, code, stderr)
 		}
 	}
-	relay := must(p.relay("relay", ""))(t)
-	patiently(waiting).Await(t, "the newer program to carry out what waits", func() bool { return !strings.Contains(waiting(), "pending") })
-	if err := p.endAll(t.Context(), relay, newer); err != nil {
+	relay := must(p.Relay("relay", ""))(t)
+	e2etest.Patiently(waiting).Await(t, "the newer program to carry out what waits", func() bool { return !strings.Contains(waiting(), "pending") })
+	if err := p.EndAll(t.Context(), relay, newer); err != nil {
 		t.Error(err)
 	}
 }
@@ -266,20 +270,20 @@ func TestNewerProgramUnderAnOlderOne(t *testing.T) {
 // A serve that comes to nothing, since its address is taken, leaves the file as it was: in the lab, with the shop's
 // server going on.
 func TestServeOnATakenAddressChangesNothing(t *testing.T) {
-	p := onMigrated(t)
-	first := must(p.serve(""))(t)
-	_, stderr, code := run(t, nil, p.exe, "serve", "--db", p.file, "--addr", strings.TrimPrefix(first.url, "http://"), "--refund-url", "http://127.0.0.1:9/refunds")
+	p := shoptest.OnMigrated(t)
+	first := must(p.Serve(""))(t)
+	_, stderr, code := e2etest.Run(t, nil, p.Exe, "serve", "--db", p.File, "--addr", strings.TrimPrefix(first.URL, "http://"), "--refund-url", "http://127.0.0.1:9/refunds")
 	if code != 1 || !strings.Contains(stderr, "can't listen on ") || strings.Contains(stderr, "msg=stopped") {
 		t.Errorf("exit %d: %s", code, stderr)
 	}
-	out, _, _ := run(t, nil, p.exe, "targets", "list", "--db", p.file)
+	out, _, _ := e2etest.Run(t, nil, p.Exe, "targets", "list", "--db", p.File)
 	if !strings.Contains(out, "refund") || strings.Contains(out, "REAL") {
 		t.Errorf("the targets are now:\n%s", out)
 	}
-	if _, err := p.client.order(t.Context(), first.url, orderBody("EVT-1", "ORD-1", "CUS-7", "100.00", line{"A", 1})); err != nil {
+	if _, err := p.Client.Order(t.Context(), first.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "100.00", harness.Line{SKU: "A", Quantity: 1})); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

@@ -14,10 +14,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store"
 	"comanda/store/testrun"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 // watcher is a `comanda watch --json` and what it has told so far.
@@ -28,10 +32,10 @@ type watcher struct {
 	done chan struct{}
 }
 
-func watch(t *testing.T, p *proof, args ...string) *watcher {
+func watch(t *testing.T, p *prove.Proof, args ...string) *watcher {
 	t.Helper()
-	w := &watcher{cmd: exec.Command(p.exe, append([]string{"watch", "--json", "--db", p.file}, args...)...), done: make(chan struct{})}
-	w.cmd.Env = scrubbed()
+	w := &watcher{cmd: exec.Command(p.Exe, append([]string{"watch", "--json", "--db", p.File}, args...)...), done: make(chan struct{})}
+	w.cmd.Env = harness.Scrubbed()
 	out := must(w.cmd.StdoutPipe())(t)
 	w.cmd.Stderr = os.Stderr
 	if err := w.cmd.Start(); err != nil {
@@ -74,7 +78,7 @@ func (w *watcher) count(kind string) (n int) {
 
 func (w *watcher) await(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	patiently(func() string { return fmt.Sprint(len(w.told()), " lines were told") }).Await(t, what, ok)
+	e2etest.Patiently(func() string { return fmt.Sprint(len(w.told()), " lines were told") }).Await(t, what, ok)
 }
 
 // end interrupts the watcher, which exits with 0, and returns how much CPU it used.
@@ -92,32 +96,32 @@ func (w *watcher) end(t *testing.T) time.Duration {
 // between; a watch that begins behind a line is told exactly the rest.
 func TestWatch(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
-	p := onFile(t, builtProgram(t))
-	s := must(p.serve(""))(t)
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	s := must(p.Serve(""))(t)
 	w := watch(t, p)
 	post := func(from, to int) {
 		t.Helper()
 		for i := from; i < to; i++ {
-			if _, err := p.client.order(t.Context(), s.url, orderBody(fmt.Sprintf("EVT-%d", i), fmt.Sprintf("ORD-%d", i), "CUS-7", "12.00", line{"A", 1})); err != nil {
+			if _, err := p.Client.Order(t.Context(), s.URL, harness.OrderBody(fmt.Sprintf("EVT-%d", i), fmt.Sprintf("ORD-%d", i), "CUS-7", "12.00", harness.Line{SKU: "A", Quantity: 1})); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	w.await(t, "its beginning", func() bool { // it begins at some moment: what it is told of is there to be seen
-		code, _, _ := ranOnce(t, "targets", "pause", "refund", "--reason", "look\x1b[31m\u202e", "--db", p.file)
-		_, _, _ = ranOnce(t, "targets", "resume", "refund", "--db", p.file)
+		code, _, _ := ranOnce(t, "targets", "pause", "refund", "--reason", "look\x1b[31m\u202e", "--db", p.File)
+		_, _, _ = ranOnce(t, "targets", "resume", "refund", "--db", p.File)
 		return code == 0 && w.count("operator") > 0
 	})
 	post(0, 100)
-	s.expectEnd()
-	s.kill()
-	if err := s.waitKilled(t.Context()); err != nil {
+	s.ExpectEnd()
+	s.Kill()
+	if err := s.WaitKilled(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s = must(p.serve(""))(t)
+	s = must(p.Serve(""))(t)
 	post(100, 200)
 	w.await(t, "200 ends", func() bool { return w.count("decided") == 200 && w.count("done") == 200 })
-	if err := p.untilDrained(t.Context()); err != nil {
+	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	w.await(t, "nothing more", func() bool { n := len(w.told()); time.Sleep(300 * time.Millisecond); return len(w.told()) == n })
@@ -172,18 +176,18 @@ func withoutTakenOver(all []store.Change) (kept []store.Change) {
 // operators wrote can't steer a terminal.
 func TestWatchEnds(t *testing.T) {
 	testrun.Slow(t, "starts the program")
-	p := onMigrated(t)
-	s := must(p.serve(""))(t)
-	if code, _, errs := ranOnce(t, "targets", "pause", "refund", "--reason", "look\x1b[31m\u202e", "--db", p.file); code != 0 {
+	p := shoptest.OnMigrated(t)
+	s := must(p.Serve(""))(t)
+	if code, _, errs := ranOnce(t, "targets", "pause", "refund", "--reason", "look\x1b[31m\u202e", "--db", p.File); code != 0 {
 		t.Fatal(errs)
 	}
 	r, out, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(p.exe, "watch", "--since", "0", "--db", p.file)
+	cmd := exec.Command(p.Exe, "watch", "--since", "0", "--db", p.File)
 	var errs bytes.Buffer
-	cmd.Env, cmd.Stdout, cmd.Stderr = scrubbed(), out, &errs
+	cmd.Env, cmd.Stdout, cmd.Stderr = harness.Scrubbed(), out, &errs
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -193,13 +197,13 @@ func TestWatchEnds(t *testing.T) {
 		t.Errorf("%q %v", text, err)
 	}
 	r.Close()
-	if _, err := p.client.order(t.Context(), s.url, orderBody("EVT-1", "ORD-1", "CUS-7", "12.00", line{"A", 1})); err != nil {
+	if _, err := p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "12.00", harness.Line{SKU: "A", Quantity: 1})); err != nil {
 		t.Fatal(err)
 	}
 	if err := cmd.Wait(); err != nil || errs.Len() > 0 {
 		t.Errorf("without a reader: %v %s", err, errs.String())
 	}
-	if code, _, errs := ranOnce(t, "watch", "--since", "99999999", "--db", p.file); code != 2 || !strings.Contains(errs, "has come to sequence number") {
+	if code, _, errs := ranOnce(t, "watch", "--since", "99999999", "--db", p.File); code != 2 || !strings.Contains(errs, "has come to sequence number") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -89,8 +91,8 @@ func TestAddressesThatNothingGoesTo(t *testing.T) {
 			{"--refund-url", "https://0.0.0.0:1/s3cret", "--refund-insecure-http"}, {"--refund-url", "https://[::ffff:0.0.0.0]:1/"},
 			{"--refund-url", "http://2130706433/", "--refund-insecure-http"},
 		} {
-			p := onFile(t, builtProgram(t))
-			args := append([]string{command, "--db", p.file}, flags...)
+			p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+			args := append([]string{command, "--db", p.File}, flags...)
 			stderr, code := refuses(t, nil, args...)
 			named := flags[0]
 			if len(flags) == 4 {
@@ -99,7 +101,7 @@ func TestAddressesThatNothingGoesTo(t *testing.T) {
 			if code != 2 || !strings.HasPrefix(stderr, "comanda: "+named) || strings.Contains(stderr, "s3cret") || strings.Count(stderr, "\n") != 1 {
 				t.Fatalf("%q exits %d: %s", args, code, stderr)
 			}
-			if left := listing(t, p.dir); len(left) > 0 {
+			if left := e2etest.Listing(t, p.Dir); len(left) > 0 {
 				t.Errorf("%q leaves %q", args, left)
 			}
 		}
@@ -108,12 +110,12 @@ func TestAddressesThatNothingGoesTo(t *testing.T) {
 		t.Errorf("serve exits %d: %s", code, stderr)
 	}
 
-	p := onFile(t, builtProgram(t))
-	r := must(p.relay("relay", "", "--refund-url", plain, "--refund-insecure-http"))(t)
-	if err := p.endAll(t.Context(), r); err != nil {
+	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	r := must(p.Relay("relay", "", "--refund-url", plain, "--refund-insecure-http"))(t)
+	if err := p.EndAll(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
-	if stderr, code := refuses(t, nil, "relay", "--db", p.file, "--refund-url", plain); code != 2 || !strings.HasPrefix(stderr, "comanda: --refund-url") {
+	if stderr, code := refuses(t, nil, "relay", "--db", p.File, "--refund-url", plain); code != 2 || !strings.HasPrefix(stderr, "comanda: --refund-url") {
 		t.Errorf("the file remembers the address, and relay exits %d: %s", code, stderr)
 	}
 }
@@ -124,8 +126,8 @@ func refuses(t *testing.T, env []string, args ...string) (stderr string, code in
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	var said bytes.Buffer
-	cmd := exec.CommandContext(ctx, builtProgram(t), args...)
-	cmd.Stderr, cmd.Dir, cmd.Env = &said, t.TempDir(), append(append(cmd.Environ(), anyPort), env...)
+	cmd := exec.CommandContext(ctx, e2etest.BuiltProgram(t), args...)
+	cmd.Stderr, cmd.Dir, cmd.Env = &said, t.TempDir(), append(append(cmd.Environ(), e2etest.AnyPort), env...)
 	_ = cmd.Run()
 	return said.String(), cmd.ProcessState.ExitCode()
 }

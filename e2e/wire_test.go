@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
 
@@ -60,22 +62,22 @@ func TestServeOverTLS(t *testing.T) {
 	dir := t.TempDir()
 	cert, key := writePair(t, dir, "one.example", 24*time.Hour)
 	otherCert, _ := writePair(t, t.TempDir(), "one.example", 24*time.Hour)
-	p := onMigrated(t)
-	s := must(p.serve("", "--tls-cert", cert, "--tls-key", key, "--host", "box.lan", "--webhook-addr", "127.0.0.1:0"))(t)
-	if !strings.HasPrefix(s.url, "https://127.0.0.1:") {
-		t.Fatalf("it says %s", s.url)
+	p := shoptest.OnMigrated(t)
+	s := must(p.Serve("", "--tls-cert", cert, "--tls-key", key, "--host", "box.lan", "--webhook-addr", "127.0.0.1:0"))(t)
+	if !strings.HasPrefix(s.URL, "https://127.0.0.1:") {
+		t.Fatalf("it says %s", s.URL)
 	}
-	if status, body := askAs(t, s.url+"/readyz", "one.example", cert); status != 200 || !strings.Contains(body, "expires soon") {
+	if status, body := askAs(t, s.URL+"/readyz", "one.example", cert); status != 200 || !strings.Contains(body, "expires soon") {
 		t.Errorf("%d %s", status, body)
 	}
-	res := must(http.Get(strings.Replace(s.url, "https:", "http:", 1) + "/healthz"))(t)
+	res := must(http.Get(strings.Replace(s.URL, "https:", "http:", 1) + "/healthz"))(t)
 	res.Body.Close()
 	if res.StatusCode != 400 {
 		t.Errorf("without TLS: %d", res.StatusCode)
 	}
 	insecure := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // the names are what is looked at
 	for host, want := range map[string]int{"box.lan": 401, "127.0.0.1": 200, "localhost:1": 200, "evil.example": 421} {
-		req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, s.url+"/api/stats", nil))(t)
+		req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL+"/api/stats", nil))(t)
 		req.Host = host
 		res := must(insecure.Do(req))(t)
 		res.Body.Close()
@@ -83,12 +85,12 @@ func TestServeOverTLS(t *testing.T) {
 			t.Errorf("as %s: %d %v, want %d", host, res.StatusCode, res.Header, want)
 		}
 	}
-	if stdout, _, code := run(t, nil, builtProgram(t), "doctor", "--db", p.file, "--tls-cert", cert, "--tls-key", key); code != 0 || !strings.Contains(stdout, "warning  certificate") {
+	if stdout, _, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "doctor", "--db", p.File, "--tls-cert", cert, "--tls-key", key); code != 0 || !strings.Contains(stdout, "warning  certificate") {
 		t.Errorf("doctor exits %d:\n%s", code, stdout)
 	}
-	address := strings.TrimPrefix(s.url, "https://")
-	for _, flags := range [][]string{{"--tls-cert", cert}, {"--url", s.url, "--tls-cert", cert}, {"--tls-cert", otherCert}, {}} {
-		_, stderr, code := run(t, nil, builtProgram(t), append([]string{"health", "--addr", address}, flags...)...)
+	address := strings.TrimPrefix(s.URL, "https://")
+	for _, flags := range [][]string{{"--tls-cert", cert}, {"--url", s.URL, "--tls-cert", cert}, {"--tls-cert", otherCert}, {}} {
+		_, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), append([]string{"health", "--addr", address}, flags...)...)
 		if want := len(flags) == 2 && flags[1] == cert; (code == 0) != want {
 			t.Errorf("health %q exits %d: %s", flags, code, stderr)
 		}
@@ -98,11 +100,11 @@ func TestServeOverTLS(t *testing.T) {
 	var last string
 	renewal := testrun.Wait{Within: 30 * time.Second, Every: 50 * time.Millisecond, Seen: func() string { return last }}
 	renewal.Await(t, "the new certificate to be in force", func() bool {
-		status, body := askAs(t, s.url+"/readyz", "two.example", cert)
+		status, body := askAs(t, s.URL+"/readyz", "two.example", cert)
 		last = fmt.Sprint(status, " ", body)
 		return status == 200 && !strings.Contains(body, "certificate")
 	})
-	if status, _ := askAs(t, s.url+"/readyz", "one.example", cert); status != 0 {
+	if status, _ := askAs(t, s.URL+"/readyz", "one.example", cert); status != 0 {
 		t.Errorf("under the name of the old certificate: %d", status)
 	}
 }
@@ -113,11 +115,11 @@ func TestServeRefusesCertificates(t *testing.T) {
 	cert, _ := writePair(t, dir, "one.example", time.Hour)
 	_, other := writePair(t, t.TempDir(), "one.example", time.Hour)
 	for _, key := range []string{other, cert, dir, filepath.Join(dir, "none")} {
-		p := onFile(t, builtProgram(t))
-		if stderr, code := refuses(t, nil, "serve", "--db", p.file, "--tls-cert", cert, "--tls-key", key); code != 2 || !strings.HasPrefix(stderr, "comanda: --tls-") {
+		p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
+		if stderr, code := refuses(t, nil, "serve", "--db", p.File, "--tls-cert", cert, "--tls-key", key); code != 2 || !strings.HasPrefix(stderr, "comanda: --tls-") {
 			t.Fatalf("serve exits %d: %s", code, stderr)
 		}
-		if left := listing(t, p.dir); len(left) > 0 {
+		if left := e2etest.Listing(t, p.Dir); len(left) > 0 {
 			t.Errorf("left: %q", left)
 		}
 	}

@@ -35,7 +35,7 @@ func TestBoxFirstSale(t *testing.T) {
 	b := boot(t)
 	code := codeIn(t, b.as("shop", install))
 	out := output(t, "nsenter", "--target", b.pid, "--net", "env", "COMANDA_TEST=all", "BOX_ADDRESS="+lan, "BOX_CODE="+code,
-		"go", "test", "-v", "-vet=off", "-count=1", "-timeout=2m", "-tags=comanda_release", "-run=^TestFirstSaleOnAnInstalledBox$", "..")
+		"go", "test", "-v", "-vet=off", "-count=1", "-timeout=2m", "-tags=integration,comanda_release", "-run=^TestFirstSaleOnAnInstalledBox$", "../browser")
 	t.Log(out)
 	says(t, out, "--- PASS")
 }

@@ -14,8 +14,8 @@
 //   - "All is well" stands beside no trouble: TestAllIsWellStandsAlone, TestLaterWarningsLead
 //   - an outbox without a shop meets no word of shops: app's TestOutboxMeetsNoWordOfShops
 //   - every view links to its section of the manual: TestEveryViewLinksToTheManual
-//   - no script or style but our own files runs, whatever an order holds: TestNoForeignScript, e2e's TestConsoleLooks
-//   - one thing has one name: TestOneNameForOneThing; every page of the menu passes axe-core: e2e's TestEveryPageOfTheMenu
+//   - no script or style but our own files runs, whatever an order holds: TestNoForeignScript, e2e/browser's TestConsoleLooks
+//   - one thing has one name: TestOneNameForOneThing; every page of the menu passes axe-core: e2e/browser's TestEveryPageOfTheMenu
 //   - both languages say everything, with the same placeholders: TestEveryMessageExists, and TestCataloguesAgree of schema/translate
 //   - an order that waits for a person is decided as it was shown, and no payment is given back twice: TestChoose
 //   - a body is shown up to a bound, however it is nested: TestPrettyIsBounded

@@ -33,7 +33,7 @@ type SeenBy struct {
 	Tests      []Test // fail with it; TestSeededBugs in e2e runs them
 	OnPostgres []Test // fail with it where a schema takes the place of each file; TestSeededBugs runs them too
 	Controls   []Test // choose it themselves, and pass if it is seen
-	Proof      *Proof // fails with it; TestMutations in e2e runs that
+	Proof      *Proof // fails with it; TestMutations in e2e/internal/prove runs that
 	Model      bool   // of the book; `strength -model` plays it
 	Simulation bool   // `strength` runs it, also for the bugs that it need not see
 }

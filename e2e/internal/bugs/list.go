@@ -163,12 +163,12 @@ var All = []Bug{
 	}}),
 	guard("gate", "WithGate", SeenBy{
 		Proof:    &Proof{Name: "money", Fails: Step{"after the outage", "a refund by hand is paid again"}},
-		Controls: []Test{{"e2e", "TestPostgresHistoriesShowAnOpenGate"}},
+		Controls: []Test{{"e2e/postgres", "TestPostgresHistoriesShowAnOpenGate"}},
 	}),
 	guard("full-sync", "withFullSync", SeenBy{Controls: []Test{{"e2e", "TestDrillFindsALoss"}}}),
 	change("one-decision", guardsFile, "func (tx *Tx) SplitDecision() error {", splitDecision, SeenBy{
 		Proof:    &Proof{Name: "C", Fails: Step{"what is kept", "an event is kept without its ticket"}},
-		Controls: []Test{{"e2e", "TestProveFails"}},
+		Controls: []Test{{"e2e/internal/prove", "TestProveFails"}},
 	}),
 }
 

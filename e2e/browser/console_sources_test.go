@@ -1,0 +1,87 @@
+//go:build integration
+
+package browser
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/url"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
+	"comanda/store"
+)
+
+// sourceShop is a server over a file to which a shop's own system has sent messages of every kind that a person meets.
+func sourceShop(t *testing.T) (p *prove.Proof, base string) {
+	p = shoptest.OnFile(t, e2etest.BuiltProgram(t))
+	db := must(store.Open(t.Context(), p.File, store.Options{}))(t)
+	payment := "pay_1"
+	err := db.Update(t.Context(), func(tx *store.Tx) error {
+		live := tx.Now()
+		if err := tx.PutSource(store.Source{Name: "shop", LiveAt: &live, SeenAt: live, PullError: "401 of the shop " + badID}); err != nil {
+			return err
+		}
+		for i, cause := range []string{"", "same payment", "same payment", "trial"} {
+			id := fmt.Sprintf("shop/%s%d", badID[:20], i)
+			body := fmt.Sprintf(`{"order":%q,"note":"</pre><script>window.hit=1</script>","long":"%0200d"}`, id, i)
+			digest := sha256.Sum256([]byte(body))
+			if _, err := tx.KeepDelivery(store.Delivery{Source: "shop", CameBy: store.ByWebhook, Headers: store.JSON(`{"x-topic":"orders/paid"}`), Body: store.Text(body), Digest: digest[:]}); err != nil {
+				return err
+			}
+			d := store.Delivery{ID: int64(i) + 1, State: store.DeliveryAside, Reason: "the mapping says: " + badID}
+			if cause != "" {
+				d.State, d.Reason, d.OrderID = store.DeliveryHeld, cause, id
+				sale := fmt.Sprintf(`{"order_id":%q,"customer_id":"shop/115310627314723954","amount":"2154.00","currency":"MXN","line_items":[{"sku":"CF-ARA-500","quantity":12}]}`, id)
+				if err := tx.PutSale(store.Sale{OrderID: id, Source: "shop", DeliveryID: d.ID, CameBy: store.ByWebhook, PaymentID: &payment, PaidAt: &live, State: store.SaleHeld, Cause: cause, Sale: store.JSON(sale)}); err != nil {
+					return err
+				}
+			}
+			if _, err := tx.SettleDelivery(d); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := db.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return p, must(p.Serve("", "--no-relay"))(t).URL
+}
+
+// The pages about shops' own systems look as TestConsoleLooks wants the others, and an order is decided by them.
+func TestSourcePages(t *testing.T) {
+	b := newBrowser(t)
+	p, base := sourceShop(t)
+	order := "/orders/" + url.PathEscape("shop/"+badID[:20]+"1")
+	pages := map[string]string{"sources": "/sources", "deliveries": "/deliveries", "delivery": "/deliveries/2", "waiting": "/waiting", "waiting-cause": "/waiting?cause=same+payment", "attention-held": "/attention", "order-held": order}
+	for _, l := range looksAt[1:3] { // both schemes, both widths
+		b.lookLike(t, l)
+		for name, path := range pages {
+			b.must(t, chromedp.Navigate(base+path), chromedp.WaitReady("footer"))
+			b.looksRight(t, l, name)
+			b.speaksPlainly(t, name)
+		}
+	}
+	b.lookLike(t, looksAt[0])
+	b.must(t, chromedp.Navigate(base+"/waiting?cause=same+payment"), chromedp.WaitReady("footer"))
+	b.click(t, "td.pick input")
+	b.click(t, "button[name=do][value=refund]")
+	b.must(t, chromedp.WaitVisible("#reason"))
+	b.looksRight(t, looksAt[0], "choose")
+	b.must(t, chromedp.SendKeys("#reason", "one sale"))
+	b.click(t, "main button.primary")
+	b.must(t, chromedp.WaitVisible("#flash"))
+	b.looksRight(t, looksAt[0], "chosen")
+	if out, _, _ := e2etest.Run(t, nil, p.Exe, "sql", "SELECT payload FROM outbox", "--db", p.File); len(out) == 0 {
+		t.Error("no refund was decided")
+	}
+	b.stayedHome(t, base)
+}

@@ -1,0 +1,15 @@
+//go:build integration && unix
+
+package breakit
+
+import (
+	"os"
+	"testing"
+
+	"comanda/e2e/internal/e2etest"
+)
+
+func TestMain(m *testing.M) { os.Exit(e2etest.Main(m)) }
+
+// must returns what a call returned, and fails the test if that was an error.
+func must[T any](v T, err error) func(testing.TB) T { return e2etest.Must(v, err) }
