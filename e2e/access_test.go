@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
@@ -63,7 +64,7 @@ func TestDoorOnTheNetwork(t *testing.T) {
 	if err := os.WriteFile(password, []byte("another password\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	testrun.Wait{Every: 50 * time.Millisecond}.Await(t, "the session to end with the changed password", func() bool {
+	testrun.Wait{Within: harness.Patience, Every: 50 * time.Millisecond}.Await(t, "the session to end with the changed password", func() bool {
 		res, _ := e2etest.Ask(t, "GET", s.URL+"/api/stats", "", "Cookie", cookie)
 		return res.StatusCode == 401
 	})

@@ -88,7 +88,7 @@ func TestBreakItLeavesNothing(t *testing.T) {
 			}
 			must(0, end(d.Process.Pid))(t)
 			err := d.Wait()
-			for deadline := time.Now().Add(20 * time.Second); runs(); time.Sleep(10 * time.Millisecond) {
+			for deadline := time.Now().Add(harness.Patience); runs(); time.Sleep(10 * time.Millisecond) {
 				if time.Now().After(deadline) {
 					_ = syscall.Kill(relay, syscall.SIGKILL)
 					t.Fatal("the relay has outlived the demo")

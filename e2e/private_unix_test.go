@@ -24,8 +24,18 @@ import (
 // underUmask returns a program that runs the built one under an umask.
 func underUmask(t *testing.T, umask string) string {
 	t.Helper()
+	return programAfter(t, "umask "+umask)
+}
+
+// programAfter returns a script that runs a shell command and then the built program.
+func programAfter(t *testing.T, command string) string {
+	t.Helper()
 	script := filepath.Join(t.TempDir(), "comanda")
-	if err := os.WriteFile(script, fmt.Appendf(nil, "#!/bin/sh\numask %s\nexec %s \"$@\"\n", umask, e2etest.BuiltProgram(t)), 0o700); err != nil {
+	text := fmt.Sprintf("#!/bin/sh\n%s\nexec %s \"$@\"\n", command, e2etest.BuiltProgram(t))
+	// A child that a parallel test forks now would inherit the open file, and running it would fail with ETXTBSY.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	if err := os.WriteFile(script, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	return script

@@ -49,7 +49,7 @@ func toWarehouse(p *prove.Proof, w *harness.Child) []string {
 	args := p.ToWorld(w, nil)
 	for _, name := range []string{"inventory", "release"} {
 		path := map[string]string{"inventory": "/inventory-movements", "release": "/releases"}[name]
-		args = append(args, "--"+name+"-url", w.URL+path, "--"+name+"-timeout", "300ms", "--"+name+"-rate", "0", "--"+name+"-concurrency", "1")
+		args = append(args, "--"+name+"-url", w.URL+path, "--"+name+"-timeout", prove.LongTimeout.String(), "--"+name+"-rate", "0", "--"+name+"-concurrency", "1")
 	}
 	return append(args, "--on-line-failure", "compensate", "--retry-budget", "2",
 		"--inventory-lookup-url", w.URL+"/inventory-movements?key={key}", "--inventory-lookup-grace", "0s")
@@ -273,7 +273,7 @@ func TestSameLetterWhateverHappens(t *testing.T) {
 	faults(`"refund:422:1"`) // rejected at first: dead, and retried by hand
 	relayUntil("dead", "")
 	act("retry", "")
-	faults(`"refund:perform-then-hang:1","refund:422:*"`) // then it happens without an answer, and is refused from then on
+	faults(`"refund:perform-then-reset:1","refund:422:*"`) // then it happens without an answer, and is refused from then on
 	relayUntil("", "effect.after_send")
 	relayUntil("review", "")
 	faults(``)
@@ -317,8 +317,9 @@ func TestKilledAfterEveryAnswer(t *testing.T) {
 		}
 	}
 	kills := 0
+	// Each relay lives one answer longer. With a fixed life, progress would depend on a commit that outruns the kill.
 	for i := 0; ; i++ {
-		r := must(p.Relay("relay", fmt.Sprintf("effect.after_send:%d", 1+i%4), append(p.ToWorld(w, nil), "--refund-concurrency", "4")...))(t)
+		r := must(p.Relay("relay", fmt.Sprintf("effect.after_send:%d", 1+i), append(p.ToWorld(w, nil), "--refund-concurrency", "4")...))(t)
 		r.ExpectEnd()
 		select {
 		case <-r.Gone:

@@ -74,7 +74,7 @@ func TestServiceManagerHears(t *testing.T) {
 				}
 			}
 			signal(syscall.SIGSTOP)
-			for untilStopped := time.Now().Add(20 * time.Second); ; {
+			for untilStopped := time.Now().Add(harness.Patience); ; {
 				_ = socket.SetReadDeadline(time.Now().Add(time.Second)) // ten meals
 				if _, err := socket.Read(make([]byte, 100)); err != nil {
 					break
@@ -95,7 +95,7 @@ func TestServiceManagerHears(t *testing.T) {
 func hear(t *testing.T, socket *net.UnixConn, wanted ...string) {
 	t.Helper()
 	b := make([]byte, 1000)
-	for deadline := time.Now().Add(20 * time.Second); len(wanted) > 0; {
+	for deadline := time.Now().Add(harness.Patience); len(wanted) > 0; {
 		_ = socket.SetReadDeadline(deadline)
 		n, err := socket.Read(b)
 		if err != nil {

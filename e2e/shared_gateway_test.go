@@ -27,7 +27,7 @@ func TestFilesThatShareAGateway(t *testing.T) {
 			t.Helper()
 			p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 			flags = append(flags, "--refund-lookup-url", "--refund-key-form", form)
-			must(p.Relay("relay", "", p.ToWorld(w, append(prove.TimeoutFlags(prove.LongTimeout), flags...))...))(t)
+			must(p.Relay("relay", "", p.ToWorld(w, flags)...))(t)
 			if err := p.InsertRefund(ctx, "refund:1001", "1001"); err != nil {
 				t.Fatal(err)
 			}

@@ -21,7 +21,7 @@ import (
 func TestThousandWaitAfterAKill(t *testing.T) {
 	testrun.Slow(t, "starts the program")
 	t.Parallel()
-	const lease = 20 * time.Second
+	const lease = time.Hour // the outbox drains only if nobody waits for it
 	p := shoptest.OnMigrated(t)
 	if err := p.EndAll(t.Context(), must(p.Serve("", "--no-relay"))(t)); err != nil {
 		t.Fatal(err)
@@ -41,18 +41,9 @@ SELECT 'ORD-' || i, 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refu
 	if got := must(p.Query(t.Context(), `SELECT count(*), sum(status = 'processing') FROM outbox WHERE status <> 'done'`))(t); got != "1000 | 100" {
 		t.Fatalf("after the kill: %s", got)
 	}
-	began := time.Now()
 	again := must(p.Serve("", "--lease", lease.String()))(t)
-	if err := p.Until(t.Context(), `SELECT count(*) > 0 FROM external_effects_log`, "1"); err != nil {
-		t.Fatal(err)
-	}
-	first := time.Since(began)
 	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
-	}
-	t.Logf("the first went out %v after the start, all thousand after %v; the lease was %v", first.Round(time.Millisecond), time.Since(began).Round(time.Millisecond), lease)
-	if first > lease { // the promise is lease + 2 s; a dead holder's lease is not waited for
-		t.Errorf("the first went out after %v", first)
 	}
 	if got := must(p.Query(t.Context(), `SELECT count(*), count(DISTINCT effect_key) FROM external_effects_log`))(t); got != "1000 | 1000" {
 		t.Errorf("effects: %s", got)
@@ -130,7 +121,6 @@ func TestEndWhileSending(t *testing.T) {
 	order(s, "ORD-2")
 	sent := key()
 	s.ExpectEnd()
-	began := time.Now()
 	s.Terminate()
 	if err := awaitRefused(t.Context(), s.URL); err != nil { // it has heard of the first
 		t.Fatal(err)
@@ -142,9 +132,8 @@ func TestEndWhileSending(t *testing.T) {
 	if err := s.WaitGone(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("asked twice it ended after %v", time.Since(began).Round(time.Millisecond))
-	if took := time.Since(began); took > 5*time.Second { // the drain is longer
-		t.Errorf("asked twice it took %v to end", took)
+	if s.Code != -1 { // a process that a signal has ended has no exit code
+		t.Errorf("asked twice, it finished its shutdown and exited with %d", s.Code)
 	}
 	if got := row("ORD-2"); got != "processing | 1 | 0 | 0" {
 		t.Errorf("left as %s, want it claimed", got)
@@ -210,7 +199,7 @@ func TestFileHeldByAnother(t *testing.T) {
 	}
 	must(o.Exec(t.Context(), `ROLLBACK`))(t)
 	// The writer polls for the lock, so the very next request may still be told that it waits.
-	testrun.Await(t, "/readyz when the file is free", func() bool {
+	e2etest.Patiently(nil).Await(t, "/readyz when the file is free", func() bool {
 		return must(p.Client.Do(t.Context(), http.MethodGet, s.URL+"/readyz", ""))(t).Code == http.StatusOK
 	})
 	if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != http.StatusOK || a.Body.Status != "accepted" {
@@ -258,18 +247,22 @@ VALUES ('ORD-1', 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refund:
 func TestStreamsEndWithTheServer(t *testing.T) {
 	p := shoptest.OnMigrated(t)
 	s := must(p.Serve(""))(t)
+	var streams []io.Reader
 	for range 5 {
 		res := must(http.Get(s.URL + "/events"))(t)
 		t.Cleanup(func() { _ = res.Body.Close() })
 		if res.StatusCode != 200 || res.Header.Get("Content-Type") != "text/event-stream" {
 			t.Fatalf("%s %v", res.Status, res.Header)
 		}
+		streams = append(streams, res.Body)
 	}
-	began := time.Now()
 	if err := s.EndGently(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("with five streams open a stop took %s", took)
+	// A stream that holds up the stop is cut off after the grace period, and then lacks its last chunk.
+	for _, stream := range streams {
+		if _, err := io.Copy(io.Discard, stream); err != nil {
+			t.Errorf("a stream was cut off: %v", err)
+		}
 	}
 }

@@ -78,7 +78,7 @@ func (term *terminal) replay(text string) string {
 
 // answer runs one line. It returns says if that differs from the output in times alone.
 func (term *terminal) answer(line, says string) string {
-	for end := time.Now().Add(45 * time.Second); ; time.Sleep(200 * time.Millisecond) {
+	for end := time.Now().Add(harness.Patience); ; time.Sleep(200 * time.Millisecond) {
 		out := term.enter(line)
 		if masked(out) == masked(says) {
 			return says

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
@@ -123,7 +123,7 @@ func TestAddressesThatNothingGoesTo(t *testing.T) {
 // refuses runs a command that should end by itself at once; one that does not is killed, and its code is -1.
 func refuses(t *testing.T, env []string, args ...string) (stderr string, code int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Patience)
 	defer cancel()
 	var said bytes.Buffer
 	cmd := exec.CommandContext(ctx, e2etest.BuiltProgram(t), args...)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store/testrun"
 )
@@ -44,7 +45,7 @@ func askAs(t *testing.T, url, name, certFile string) (status int, body string) {
 	t.Helper()
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(must(os.ReadFile(certFile))(t))
-	c := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: trusted, ServerName: name}}}
+	c := http.Client{Timeout: harness.Patience, Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: trusted, ServerName: name}}}
 	req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil))(t)
 	req.Host = name
 	res, err := c.Do(req)
@@ -75,7 +76,7 @@ func TestServeOverTLS(t *testing.T) {
 	if res.StatusCode != 400 {
 		t.Errorf("without TLS: %d", res.StatusCode)
 	}
-	insecure := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // the names are what is looked at
+	insecure := http.Client{Timeout: harness.Patience, Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // the names are what is looked at
 	for host, want := range map[string]int{"box.lan": 401, "127.0.0.1": 200, "localhost:1": 200, "evil.example": 421} {
 		req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL+"/api/stats", nil))(t)
 		req.Host = host
@@ -98,7 +99,7 @@ func TestServeOverTLS(t *testing.T) {
 
 	writePair(t, dir, "two.example", 100*24*time.Hour)
 	var last string
-	renewal := testrun.Wait{Within: 30 * time.Second, Every: 50 * time.Millisecond, Seen: func() string { return last }}
+	renewal := testrun.Wait{Within: harness.Patience, Every: 50 * time.Millisecond, Seen: func() string { return last }}
 	renewal.Await(t, "the new certificate to be in force", func() bool {
 		status, body := askAs(t, s.URL+"/readyz", "two.example", cert)
 		last = fmt.Sprint(status, " ", body)

@@ -58,7 +58,7 @@ func newBrowser(t *testing.T) *browser {
 	t.Cleanup(closeTab)
 	b := newTab(t, ctx)
 	t.Cleanup(func() { // a browser that is closed, not killed, takes its other processes along
-		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+		ctx, cancel := context.WithTimeout(ctx, harness.Patience)
 		defer cancel()
 		_ = chromedp.Cancel(ctx)
 	})
@@ -105,7 +105,7 @@ func (b *browser) note(ctx context.Context) {
 
 func (b *browser) must(t *testing.T, actions ...chromedp.Action) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(b.Context, 30*time.Second)
+	ctx, cancel := context.WithTimeout(b.Context, harness.Patience)
 	defer cancel()
 	if err := chromedp.Run(ctx, actions...); err != nil {
 		t.Fatalf("the browser: %v", err)
@@ -116,7 +116,7 @@ func (b *browser) must(t *testing.T, actions ...chromedp.Action) {
 // it aims again.
 func (b *browser) click(t *testing.T, selector string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(b.Context, 30*time.Second)
+	ctx, cancel := context.WithTimeout(b.Context, harness.Patience)
 	defer cancel()
 	for {
 		err := chromedp.Run(ctx, chromedp.Click(selector, chromedp.ByQuery))
@@ -148,7 +148,7 @@ func (b *browser) until(t *testing.T, what, expression string) {
 		b.eval(t, "document.body.innerText", &text)
 		return "the page says:\n" + text
 	}
-	testrun.Wait{Every: 50 * time.Millisecond, Seen: page}.Await(t, what, func() (yes bool) {
+	testrun.Wait{Within: harness.Patience, Every: 50 * time.Millisecond, Seen: page}.Await(t, what, func() (yes bool) {
 		b.must(t, chromedp.ActionFunc(func(ctx context.Context) error {
 			err := evaluate(expression, &yes).Do(ctx)
 			if errors.As(err, new(*runtime.ExceptionDetails)) {

@@ -15,6 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 )
 
@@ -40,7 +41,7 @@ func newPerson(t *testing.T, l screen) *person {
 // await returns the expression's first value that is not null or false. A page that is being left gives errors, which are waited out.
 func (p *person) await(what, expression string) (value any) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.Context, 30*time.Second)
+	ctx, cancel := context.WithTimeout(p.Context, harness.Patience)
 	defer cancel()
 	for ; ctx.Err() == nil; time.Sleep(25 * time.Millisecond) {
 		err := chromedp.Run(ctx, chromedp.Evaluate(`document.readyState === "complete" && (`+expression+`)`, &value))

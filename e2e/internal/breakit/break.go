@@ -24,6 +24,8 @@ type breakPace struct {
 	gap   time.Duration // for which a fault stays in sight before it is mended
 	run   int           // orders that flow after the last press
 	most  int           // orders in all
+
+	hold func() // if set, a fault lasts beyond gap until it returns, so that a slow test can't miss the fault
 }
 
 var visitorsPace = breakPace{order: 2500 * time.Millisecond, step: 600 * time.Millisecond, gap: 3 * time.Second, run: 100, most: 1000}

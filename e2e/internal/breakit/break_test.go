@@ -81,7 +81,14 @@ func isAlive(pid int) bool { return syscall.Kill(pid, 0) == nil }
 // Each button has its fault, and only the lack of the key has a refund paid twice.
 func TestBreakItButtons(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
-	p := newPlayer(t, breakPace{order: time.Hour, gap: time.Second, run: 5, most: 20}) // the flow sends its first order and no more
+	seen := make(chan struct{}, 1)
+	hold := func() {
+		select {
+		case <-seen:
+		case <-t.Context().Done():
+		}
+	}
+	p := newPlayer(t, breakPace{order: time.Hour, gap: 10 * time.Millisecond, hold: hold, run: 5, most: 20}) // the flow sends its first order and no more
 	p.sees(breakit.NotStarted, 0, 0, 0)
 	p.press(breakit.Start)
 	first := p.sees(breakit.Flows, 1, 1, 1).Relay
@@ -93,10 +100,12 @@ func TestBreakItButtons(t *testing.T) {
 	if b := p.sees(breakit.Killed, 3, 2, 3); b.News.Process != first || b.Relay != 0 || isAlive(first) {
 		t.Errorf("relay %d was to be killed: %+v", first, b)
 	}
+	seen <- struct{}{}
 	p.sees(breakit.Revived, 3, 3, 3)
 	p.gatewaySaw("key paid, key replayed")
 	p.press(breakit.Lie)
 	p.sees(breakit.Lied, 4, 3, 4)
+	close(seen) // of the later faults only the outcome is checked
 	p.sees(breakit.Repeated, 4, 4, 4)
 	p.gatewaySaw("key paid, key replayed")
 

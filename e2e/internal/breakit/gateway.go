@@ -74,6 +74,7 @@ func (w *breakGateway) tell(method, path, body string) error {
 type passage struct {
 	away, keyless bool
 	before, after time.Duration // waits around the gateway's work
+	hold          func()        // a further wait before it, or nil
 }
 
 func (w *breakGateway) door(out http.ResponseWriter, r *http.Request) {
@@ -92,6 +93,9 @@ func (w *breakGateway) door(out http.ResponseWriter, r *http.Request) {
 		r.Header.Del("Idempotency-Key")
 	}
 	_ = wake.Sleep(r.Context(), p.before)
+	if p.hold != nil {
+		p.hold()
+	}
 	w.inside.ServeHTTP(out, r) // its short answer leaves when the door returns
 	_ = wake.Sleep(r.Context(), p.after)
 }
@@ -119,6 +123,7 @@ func (w *breakGateway) admit(payment string) passage {
 		g.trouble = cmp.Or(g.trouble, w.tell(http.MethodPut, "/faults", `{"faults":["refund:perform-then-500:1"]}`))
 	case o.button == breakit.Lie && o == g.subject:
 		p.before = time.Until(o.struck.Add(g.pace.gap))
+		p.hold = g.pace.hold
 	}
 	return p
 }

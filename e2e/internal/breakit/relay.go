@@ -69,6 +69,9 @@ func (g *BreakIt) keepRelay(relay *harness.Child, gateway string) {
 		if wake.Sleep(g.ctx, g.pace.gap) != nil {
 			return
 		}
+		if g.pace.hold != nil {
+			g.pace.hold()
+		}
 		var err error
 		relay, err = g.startRelay(gateway)
 		g.mu.Lock()

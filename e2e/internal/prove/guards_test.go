@@ -42,18 +42,16 @@ func proveFence(ctx context.Context, p *Proof) error {
 	if err := late.WaitStopped(ctx); err != nil {
 		return err
 	}
-	other, err := p.Relay("other relay", "", "--lease", fenceLease)
-	if err != nil {
-		return err
-	}
-	if err := p.Until(ctx, fmt.Sprintf("SELECT count(*) FROM relays WHERE holder='%s'", other.Holder), "1"); err != nil {
-		return err
-	}
-	p.say("The other relay has seen the claim. The late one is continued while another client holds the write lock, and stopped once it has carried its ticket out:")
+	p.say("The late relay is continued while another client holds the write lock, and stopped once it has carried its ticket out:")
 	if err := stopWhileSettling(ctx, p, late); err != nil {
 		return err
 	}
 	p.Ask(ctx, "SELECT status, attempts FROM outbox;", "processing | 2")
+	// The other relay starts only now, so that a slow start does not use up the late relay's lease.
+	other, err := p.Relay("other relay", "", "--lease", fenceLease)
+	if err != nil {
+		return err
+	}
 	if err := p.UntilDrained(ctx); err != nil {
 		return err
 	}

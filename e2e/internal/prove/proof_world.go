@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 
 	"comanda/e2e/internal/harness"
@@ -81,7 +82,7 @@ func proveLessonCrash(ctx context.Context, s *Proof) error {
 	if err := s.InsertRefund(ctx, "refund:ORD-2041", "ORD-2041"); err != nil {
 		return err
 	}
-	r, err := s.Relay("relay", "effect.after_send", s.ToWorld(w, TimeoutFlags(LongTimeout))...)
+	r, err := s.Relay("relay", "effect.after_send", s.ToWorld(w, nil)...)
 	if err != nil {
 		return err
 	}
@@ -99,7 +100,7 @@ func proveLessonCrash(ctx context.Context, s *Proof) error {
 	}
 	state("1", "0", "processing")
 	s.say("world.same-bytes")
-	if _, err := s.Relay("relay", "", s.ToWorld(w, TimeoutFlags(LongTimeout))...); err != nil {
+	if _, err := s.Relay("relay", "", s.ToWorld(w, nil)...); err != nil {
 		return err
 	}
 	if err := s.UntilDrained(ctx); err != nil {
@@ -130,7 +131,7 @@ var ShortWaits = []string{"--refund-rate", "0", "--refund-lookup-grace", "0s", "
 
 // ToWorld returns a relay's flags for a world, followed by flags. A --refund-lookup-url among them gets its address.
 func (p *Proof) ToWorld(w *harness.Child, flags []string) []string {
-	args := append([]string{"--refund-url", w.URL + "/refunds", "--refund-timeout", "300ms", "--lease", "2s"}, ShortWaits...)
+	args := slices.Concat([]string{"--refund-url", w.URL + "/refunds"}, TimeoutFlags(LongTimeout), ShortWaits)
 	for _, f := range flags {
 		args = append(args, f)
 		if f == "--refund-lookup-url" {
