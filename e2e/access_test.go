@@ -15,6 +15,7 @@ import (
 // A server on the network asks for a key, of which the command line makes one while it runs, and forgets it again.
 func TestDoorOnTheNetwork(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	addr, inside := e2etest.OwnNetwork(t)
 	if !inside {
 		return
@@ -76,6 +77,7 @@ func TestDoorOnTheNetwork(t *testing.T) {
 // --insecure starts without an account, warns in the log and in /readyz, and still lets no visitor in.
 func TestInsecureIsLoud(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	addr, inside := e2etest.OwnNetwork(t)
 	if !inside {
 		return

@@ -20,6 +20,7 @@ import (
 // shop sells again as soon as the disk is mended.
 func TestWholeFileOnADiskThatTakesNoWrite(t *testing.T) {
 	testrun.Slow(t, "starts a server eight times")
+	t.Parallel()
 	dir := smallDisk(t, 64)
 	if dir == "" {
 		return
@@ -77,6 +78,7 @@ func TestWholeFileOnADiskThatTakesNoWrite(t *testing.T) {
 // Another program takes the room of the ballast too, so a login can't be written.
 func TestADiskFillsUpWhileTheShopRuns(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
+	t.Parallel()
 	dir := smallDisk(t, 64)
 	if dir == "" {
 		return
@@ -104,6 +106,7 @@ func TestADiskFillsUpWhileTheShopRuns(t *testing.T) {
 
 func TestASpoiltFileOnAFullDisk(t *testing.T) {
 	testrun.Slow(t, "starts a server three times")
+	t.Parallel()
 	dir := smallDisk(t, 64)
 	if dir == "" {
 		return

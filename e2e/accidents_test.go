@@ -12,9 +12,11 @@ import (
 // beginning anew. The remains stay.
 func TestAccidents(t *testing.T) {
 	testrun.Slow(t, "starts a server sixty times")
+	t.Parallel()
 	for _, a := range shoptest.Accidents {
 		for _, killed := range []bool{false, true} {
 			t.Run(a.Name+" "+shoptest.OffBy(killed), func(t *testing.T) {
+				t.Parallel()
 				b := shoptest.NewScreenless(t, t.TempDir())
 				comeIn := func() {
 					b.Reads(b.Get("/"), a.Says, `action="/code"`)
@@ -44,6 +46,7 @@ func TestAccidents(t *testing.T) {
 // The lock file of a crash says how many commits the file must have. That is not meant for a new one.
 func TestShopFlagBeginsAnewAfterAKill(t *testing.T) {
 	testrun.Slow(t, "starts a server three times")
+	t.Parallel()
 	b := shoptest.NewScreenless(t, t.TempDir())
 	b.SwitchOff(false)
 	b.Start()

@@ -47,6 +47,7 @@ func settleAdded(t *testing.T, exe, insert, how string, flags ...string) {
 // An added effect with Check gets the flags of a target, and its request arrives there once.
 func TestAddedEffectIsSent(t *testing.T) {
 	testrun.Long(t, "a build of its own")
+	t.Parallel()
 	code, insert := effectsPage(t)
 	requests := make(chan string, 16)
 	mail := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -68,6 +69,7 @@ func TestAddedEffectIsSent(t *testing.T) {
 // An added effect with Carry does its work.
 func TestAddedEffectWorksInCode(t *testing.T) {
 	testrun.Long(t, "a build of its own")
+	t.Parallel()
 	code, insert := effectsPage(t)
 	dir := t.TempDir()
 	exe := e2etest.WithEffect(t, code[2], strings.Replace(code[3], `"slips"`, strconv.Quote(dir), 1))

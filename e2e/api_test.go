@@ -8,6 +8,7 @@ import (
 
 // .ci/api lets a type move behind an alias, and nothing else that apidiff reports.
 func TestReleasedNamesAreJudged(t *testing.T) {
+	t.Parallel()
 	const moved = "- ./store.(*Tx).Order: changed from func(string) (*comanda/store.Order, ...error) to func(string) (*comanda/store/internal/shop.Order, ...error)\n"
 	for report, passes := range map[string]bool{
 		"":    true,

@@ -99,6 +99,7 @@ func TestCopyByHandIsToldFromACrash(t *testing.T) {
 // The copy keeps the inode, and brings its own -wal and lock file.
 func TestFilesCopiedBackOverThePresentOnes(t *testing.T) {
 	testrun.Long(t, "starts several servers")
+	t.Parallel()
 	for name, c := range map[string]struct{ copiedAtRest, killed bool }{"of a running shop": {}, "after a kill": {killed: true}, "of a stopped shop": {copiedAtRest: true}} {
 		t.Run(name, func(t *testing.T) {
 			p, kept := shoptest.NewPatient(t), t.TempDir()

@@ -21,6 +21,7 @@ import (
 // A shop has neither the page nor its switch.
 func TestBreakItIsNotInAShop(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
+	t.Parallel()
 	base := must(shoptest.OnMigrated(t).Serve(""))(t).URL
 	e2etest.VisitPage(t, base+"/break", "", 404)
 	e2etest.VisitPage(t, base+"/demo", "", 404)
@@ -33,6 +34,7 @@ func TestBreakItIsNotInAShop(t *testing.T) {
 // Only a form of the demo's own starts the game. The demo's other refunds then go to its gateway, without a warning.
 func TestBreakItInTheDemo(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
+	t.Parallel()
 	d := e2etest.StartDemo(t, "--log-level", "info")
 	page := d.Base + "/break"
 	e2etest.VisitPage(t, page, "do=key_off", 403, "Sec-Fetch-Site", "cross-site")
@@ -71,6 +73,7 @@ func TestBreakItInTheDemo(t *testing.T) {
 // However the demo ends, its relay ends too. After Ctrl-C no file is left.
 func TestBreakItLeavesNothing(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	for name, end := range map[string]func(pid int) error{
 		"Ctrl-C":  func(pid int) error { return syscall.Kill(-pid, syscall.SIGINT) },
 		"SIGTERM": func(pid int) error { return syscall.Kill(pid, syscall.SIGTERM) },

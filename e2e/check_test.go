@@ -15,6 +15,7 @@ import (
 // would prove nothing.
 func TestAuditFindsFaults(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
+	t.Parallel()
 	for _, c := range []struct {
 		name   string
 		damage []string

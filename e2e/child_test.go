@@ -14,6 +14,7 @@ import (
 
 // A child that can't start is noticed when it ends, with what it said.
 func TestChildThatEndsIsNoticed(t *testing.T) {
+	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	if _, err := p.Serve("", "--batch", "0"); err == nil || !strings.Contains(err.Error(), "--batch must be") {
 		t.Errorf("serve --batch 0: %v", err)
@@ -24,6 +25,7 @@ func TestChildThatEndsIsNoticed(t *testing.T) {
 // lock is free.
 func TestStoppedOutsideOfTransactions(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
+	t.Parallel()
 	for range testrun.Size(2, 8) {
 		p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 		s := must(p.Serve("", "--no-relay"))(t)

@@ -12,6 +12,7 @@ import (
 // Clients that are generated from the server's /openapi.json, without any setting, compile and add a ticket.
 func TestGeneratedClients(t *testing.T) {
 	testrun.Long(t, "two generators and two compilers")
+	t.Parallel()
 	const tools = `"$HOME/.cache/comanda-clients"`
 	needTool(t, "test -f "+tools+"/stamp")
 	for language, steps := range map[string]string{

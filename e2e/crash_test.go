@@ -71,6 +71,7 @@ func TestCrashPointWaitsForItsTrigger(t *testing.T) {
 
 // A program started with a plan that names nothing refuses to start.
 func TestMisspeltPlanIsRefused(t *testing.T) {
+	t.Parallel()
 	_, stderr, code := e2etest.Run(t, []string{CrashVar + "=relay.claim"}, e2etest.BuiltProgram(t), "relay", "--db", "x.db")
 	if code != 2 || !strings.Contains(stderr, "relay.claimed") {
 		t.Errorf("exit code %d, stderr %q", code, stderr)

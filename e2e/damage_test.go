@@ -23,6 +23,7 @@ const (
 // After a kill, broken pages and missing rows refuse the very first order. A wrong index and an impossible row refuse none.
 func TestDamageIsToldFromLesserFaults(t *testing.T) {
 	testrun.Long(t, "servers on many files")
+	t.Parallel()
 	for name, c := range map[string]struct {
 		harm func(shoptest.Patient)
 		want string
@@ -47,6 +48,7 @@ func TestDamageIsToldFromLesserFaults(t *testing.T) {
 // Damage that a read or the doctor meets stops the orders of every process, until the file is whole again.
 func TestDamageMetWhileServing(t *testing.T) {
 	testrun.Long(t, "servers on many files")
+	t.Parallel()
 	for name, meet := range map[string]func(shoptest.Patient, *harness.Child){
 		"by a read":     func(p shoptest.Patient, s *harness.Child) { p.BodyOf(http.Get(s.URL + "/api/orders/ORD-1")) },
 		"by the doctor": func(p shoptest.Patient, _ *harness.Child) { _ = p.Doctor() },
@@ -94,6 +96,7 @@ func TestOldCopyWaitsForTheOperator(t *testing.T) {
 
 func TestDumpIsTakenBack(t *testing.T) {
 	testrun.Long(t, "servers on many files")
+	t.Parallel()
 	const asIfDumped = `; PRAGMA application_id = 0; PRAGMA user_version = 0; PRAGMA journal_mode = DELETE; PRAGMA auto_vacuum = NONE; VACUUM`
 	for name, c := range map[string]struct {
 		save        func(shoptest.Patient)

@@ -65,6 +65,7 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 }
 
 func TestDemoRefusesATakenAddressBeforeItFillsItsFile(t *testing.T) {
+	t.Parallel()
 	taken := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	defer taken.Close()
 	_, errs, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "demo", "--addr", taken.Addr().String())

@@ -198,6 +198,7 @@ func TestDrillInterrupted(t *testing.T) {
 
 // A drill refuses a wrong file, time or directory at once.
 func TestDrillRefuses(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	other := filepath.Join(dir, "other.db")
 	if err := os.WriteFile(other, []byte("not a database, by far too short"), 0o600); err != nil {

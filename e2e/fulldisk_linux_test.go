@@ -79,6 +79,7 @@ func wideOrder(i int) (order, body string) {
 // ballast, while orders are still refused. When there is room again the same processes go on by themselves.
 func TestDiskFull(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	dir := smallDisk(t, 40)
 	if dir == "" {
 		return
@@ -183,6 +184,7 @@ func fillUp(t *testing.T, path string, leave uint64) {
 // later one stumbles over.
 func TestStartOnAFullDisk(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	dir := smallDisk(t, 40)
 	if dir == "" {
 		return
@@ -254,6 +256,7 @@ func TestStartOnAFullDisk(t *testing.T) {
 // meets the full disk before the lock file does: the ballast is given up for that too.
 func TestStartOnAFullDiskAfterAKill(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	dir := smallDisk(t, 40)
 	if dir == "" {
 		return

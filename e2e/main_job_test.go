@@ -275,6 +275,7 @@ func (j *mainJob) wentOut(kind, address string, amount, back money.Amount, wantA
 // The vendors' bodies become orders, and a refund of each kind reaches the vendor once, with the right amount.
 func TestMainJobOnVendorsBodies(t *testing.T) {
 	testrun.Long(t, "starts a server and a stand-in for each vendor")
+	t.Parallel()
 	for _, v := range sellers {
 		t.Run(v.preset, func(t *testing.T) {
 			j := openMainJob(t, v)

@@ -49,6 +49,7 @@ func ownMemory(t *testing.T, exe string, args ...string) (most int, printed byte
 // Commands that list, sort or examine 48 MiB of tickets stay under a cap of 44.
 func TestCommandsUnderACap(t *testing.T) {
 	testrun.Long(t, "reads a large file five times")
+	t.Parallel()
 	const capMiB, listed = 44, 48 << 20
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	if err := p.MakeFile(t.Context()); err != nil {
@@ -77,6 +78,7 @@ func TestCommandsUnderACap(t *testing.T) {
 // spares the time.
 func TestLargeOrdersUnderACap(t *testing.T) {
 	testrun.Long(t, "decides 32,000 lines")
+	t.Parallel()
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	if _, stderr, code := e2etest.Run(t, nil, p.Exe, "credit", "set", "CUS-7", "5000.00", "MXN", "--db", p.File); code != 0 {
 		t.Fatal(stderr)

@@ -15,6 +15,7 @@ import (
 // Equal parts of one order reach the gateway and the warehouse once each, wherever the relay is killed on the way.
 func TestPartRefundsSurviveKills(t *testing.T) {
 	testrun.Long(t, "kills relays")
+	t.Parallel()
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	s := must(p.Serve("", "--no-relay"))(t)
 	if err := p.Client.Credit(t.Context(), s.URL, "CUS-8", "50000.00"); err != nil {

@@ -28,6 +28,7 @@ var spoilt = map[string]string{
 // looked at; those before and after it are carried out.
 func TestSpoiltTicketsAreSetAside(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	s := must(p.Serve("", "--no-relay"))(t)
 	for i := range 20 {

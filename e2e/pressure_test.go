@@ -128,6 +128,7 @@ func memory(t *testing.T, pid int, name string) int {
 // relay go on working, nothing is answered with 500, and when the connections go the server takes orders again by itself.
 func TestDescriptorsUsedUp(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
+	t.Parallel()
 	p := shoptest.OnFile(t, limitedTo(t, "-n 200"))
 	server := must(p.Serve(""))(t)
 	a := &acks{tickets: map[string][]string{}}

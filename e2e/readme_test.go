@@ -40,6 +40,7 @@ func replaceAfter(t *testing.T, text, marker, block string) string {
 // The example, put where effects/README.md says with its line in main's map, builds, and its test passes.
 func TestReadmeEffectCanBeAdded(t *testing.T) {
 	testrun.Long(t, "a build of its own")
+	t.Parallel()
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)

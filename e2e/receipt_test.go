@@ -36,6 +36,7 @@ func receiptOf(t *testing.T, p *prove.Proof, order string) (r printedReceipt) {
 // and whatever came meanwhile.
 func TestReceiptHash(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	sha256sum, err := exec.LookPath("sha256sum")
 	if err != nil {
 		t.Skip("no sha256sum here")

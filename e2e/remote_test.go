@@ -59,6 +59,7 @@ func toWarehouse(p *prove.Proof, w *harness.Child) []string {
 // the deposit is refunded once, and nothing else happens.
 func TestCompensationSurvivesKills(t *testing.T) {
 	testrun.Long(t, "a soak")
+	t.Parallel()
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	s := must(p.Serve("", "--no-relay"))(t)
 	if err := p.Client.Credit(t.Context(), s.URL, "CUS-8", "50000.00"); err != nil {
@@ -137,6 +138,7 @@ func waitDrained(t *testing.T, p *prove.Proof, relay *harness.Child) <-chan stru
 // The lab never reaches a shop's own targets.
 func TestLabReachesNoTarget(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	shop := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	defer shop.Close()
 	var connections atomic.Int64
@@ -188,6 +190,7 @@ func TestLabReachesNoTarget(t *testing.T) {
 // the target from the moment that another process has sent for real.
 func TestRealFileIsNotSimulated(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	lab := must(p.Serve("", "--schedule", "@every 1s"))(t) // runs, without an address
 	w := must(p.World("24h"))(t)
@@ -235,6 +238,7 @@ func TestRealFileIsNotSimulated(t *testing.T) {
 // Whatever is done to a ticket, its body stays the same, byte for byte. Its key changes only with the retry of a refusal.
 func TestSameLetterWhateverHappens(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	s := must(p.Serve("", "--no-relay"))(t)
 	w := must(p.World("24h"))(t)
@@ -305,6 +309,7 @@ func TestSameLetterWhateverHappens(t *testing.T) {
 // key, effects do not, and the queue empties.
 func TestKilledAfterEveryAnswer(t *testing.T) {
 	testrun.Long(t, "a soak")
+	t.Parallel()
 	const tickets = 40
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	if err := p.EndAll(t.Context(), must(p.Serve("", "--no-relay"))(t)); err != nil {
@@ -344,6 +349,7 @@ func TestKilledAfterEveryAnswer(t *testing.T) {
 
 // The program refuses unsafe settings, in one sentence that names both settings.
 func TestLeaseUnderTwiceTheTimeout(t *testing.T) {
+	t.Parallel()
 	_, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "relay", "--db", filepath.Join(t.TempDir(), "x.db"), "--lease", "20s", "--refund-url", "http://127.0.0.1:1/", "--refund-timeout", "30s")
 	if code != 2 || !strings.Contains(stderr, "--lease 20s") || !strings.Contains(stderr, "--refund-timeout 30s") || strings.Count(stderr, "\n") != 1 {
 		t.Errorf("exit code %d: %s", code, stderr)
@@ -353,6 +359,7 @@ func TestLeaseUnderTwiceTheTimeout(t *testing.T) {
 // Rows of the file are for a person too: the story of a refund that went out for real.
 func TestStoryOfARemoteRefund(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	s := must(p.Serve("", "--no-relay"))(t)
 	w := must(p.World("24h"))(t)
@@ -446,6 +453,7 @@ func refundsTo(t *testing.T, g *breaking, n int, flags ...string) *prove.Proof {
 // A target that honours no keys gets each letter on a connection that carried nothing before.
 func TestConnectionsOfATargetWithoutKeys(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	const letters = 20
 	for ttl, shared := range map[string]bool{"24h": true, "0s": false} {
 		g := newBreaking(t, nil)
@@ -460,6 +468,7 @@ func TestConnectionsOfATargetWithoutKeys(t *testing.T) {
 // person is asked.
 func TestConnectionsThatBreak(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	const refunds = 500
 	g := newBreaking(t, func(n int, c net.Conn, perform func()) {
 		switch n % 5 {

@@ -222,6 +222,7 @@ func TestSecretsAreToldNowhere(t *testing.T) {
 
 // Who gives the secret itself where its file should be named reads it nowhere either.
 func TestSecretInPlaceOfItsFile(t *testing.T) {
+	t.Parallel()
 	for _, args := range []string{
 		"--webhook-secret-file whsec_czNjcjN0LXdlYmhvb2s=", "--refund-url http://127.0.0.1:1/ --refund-token-file s3cr3t", "--source shop=whsec_czNjcjN0LXdlYmhvb2s=",
 		"--refund-url https://user:s3cr3t@x/", "--refund-url ://s3cr3t", "--alert-url s3cr3t", "--credit-url http://x/#s3cr3t",

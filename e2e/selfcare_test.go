@@ -21,6 +21,7 @@ const sqlReports = `SELECT substr(report, 17) FROM unclean_stops WHERE checked_a
 // A server that is killed with a ticket in hand says at the next start what became of it, once.
 func TestRestartAfterAKillIsReported(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	s := must(p.Serve("relay.claimed:1"))(t)
 	s.ExpectEnd()
@@ -51,6 +52,7 @@ func TestRestartAfterAKillIsReported(t *testing.T) {
 // of a server with a relay and without one, and of a relay alone. A process that stands still is not fed.
 func TestServiceManagerHears(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
+	t.Parallel()
 	for _, args := range [][]string{{"serve", "--addr", "127.0.0.1:0"}, {"serve", "--addr", "127.0.0.1:0", "--no-relay"}, {"relay"}} {
 		t.Run(strings.Join(args, " "), func(t *testing.T) {
 			t.Parallel()

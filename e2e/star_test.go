@@ -143,6 +143,7 @@ func TestTopLevel(t *testing.T) {
 // The driver is translated C that fits one libc: go.mod must name the very version that the driver
 // was made with.
 func TestLibcPin(t *testing.T) {
+	t.Parallel()
 	dir := must(exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "modernc.org/sqlite").Output())(t)
 	theirs := requirement(t, filepath.Join(strings.TrimSpace(string(dir)), "go.mod"), "modernc.org/libc")
 	ours := requirement(t, "../go.mod", "modernc.org/libc")

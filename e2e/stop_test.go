@@ -245,6 +245,7 @@ VALUES ('ORD-1', 'issue_refund', '{"amount":2154.00,"currency":"MXN"}', 'refund:
 
 // Pages that listen do not hold up a stop: their streams end with the server.
 func TestStreamsEndWithTheServer(t *testing.T) {
+	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	s := must(p.Serve(""))(t)
 	var streams []io.Reader

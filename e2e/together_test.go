@@ -24,6 +24,7 @@ import (
 // When one is killed the other goes on, and what the dead one had claimed is carried out.
 func TestTwoServersOnOneFile(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	first := must(p.Serve("", "--batch", "3"))(t)
 	link := filepath.Join(t.TempDir(), "link.db") // another name for it, which leads to the same -wal and the same locks
@@ -134,6 +135,7 @@ func TestTwoServersOnOneFile(t *testing.T) {
 // server brings it into the file.
 func TestFileTakenAwayUnderAServer(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	for _, tail := range []string{"", "-wal", "-shm"} {
 		t.Run("file"+tail, func(t *testing.T) {
 			p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
@@ -210,6 +212,7 @@ func said(t *testing.T, res *http.Response) string {
 // more and says why, the newer one goes on with the pending tickets, and the older one is refused when it starts again.
 func TestNewerProgramUnderAnOlderOne(t *testing.T) {
 	testrun.Long(t, "builds a second program")
+	t.Parallel()
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	older := must(p.Serve(""))(t)
 	if a := postTo(t, older, "ORD-OLD"); !strings.HasPrefix(a, "200") {
@@ -270,6 +273,7 @@ func TestNewerProgramUnderAnOlderOne(t *testing.T) {
 // A serve that comes to nothing, since its address is taken, leaves the file as it was: in the lab, with the shop's
 // server going on.
 func TestServeOnATakenAddressChangesNothing(t *testing.T) {
+	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	first := must(p.Serve(""))(t)
 	_, stderr, code := e2etest.Run(t, nil, p.Exe, "serve", "--db", p.File, "--addr", strings.TrimPrefix(first.URL, "http://"), "--refund-url", "http://127.0.0.1:9/refunds")

@@ -96,6 +96,7 @@ func (w *watcher) end(t *testing.T) time.Duration {
 // between; a watch that begins behind a line is told exactly the rest.
 func TestWatch(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
+	t.Parallel()
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	s := must(p.Serve(""))(t)
 	w := watch(t, p)
@@ -176,6 +177,7 @@ func withoutTakenOver(all []store.Change) (kept []store.Change) {
 // operators wrote can't steer a terminal.
 func TestWatchEnds(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	s := must(p.Serve(""))(t)
 	if code, _, errs := ranOnce(t, "targets", "pause", "refund", "--reason", "look\x1b[31m\u202e", "--db", p.File); code != 0 {

@@ -83,6 +83,7 @@ func TestEveryWayOut(t *testing.T) {
 // 2, by the name of its flag. Nothing of the address is repeated but its host.
 func TestAddressesThatNothingGoesTo(t *testing.T) {
 	testrun.Slow(t, "starts several servers")
+	t.Parallel()
 	const plain = "http://gateway.invalid/s3cret"
 	for _, command := range []string{"serve", "relay"} {
 		for _, flags := range [][]string{

@@ -16,6 +16,7 @@ import (
 // A file of 1 GiB is backed up and restored in less than 128 MB. The usual file has 256 MiB, which is still twice the cap.
 func TestWholeBackupUnderACap(t *testing.T) {
 	testrun.Long(t, "writes gigabytes")
+	t.Parallel()
 	mib := testrun.FullSize[int64](256, 1024)
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	if err := p.MakeFile(t.Context()); err != nil {

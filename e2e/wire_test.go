@@ -60,6 +60,7 @@ func askAs(t *testing.T, url, name, certFile string) (status int, body string) {
 // of --host (without a login only to those of this machine), and takes up a new certificate while it runs.
 func TestServeOverTLS(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	dir := t.TempDir()
 	cert, key := writePair(t, dir, "one.example", 24*time.Hour)
 	otherCert, _ := writePair(t, t.TempDir(), "one.example", 24*time.Hour)
@@ -112,6 +113,7 @@ func TestServeOverTLS(t *testing.T) {
 
 // A start with an unusable certificate is refused before there is a file.
 func TestServeRefusesCertificates(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	cert, _ := writePair(t, dir, "one.example", time.Hour)
 	_, other := writePair(t, t.TempDir(), "one.example", time.Hour)

@@ -20,6 +20,7 @@ import (
 // real browser; the pages are clean in both languages.
 func TestLoginInABrowser(t *testing.T) {
 	testrun.Long(t, "a browser walk")
+	t.Parallel()
 	addr, inside := e2etest.OwnNetwork(t)
 	if !inside {
 		return

@@ -33,6 +33,7 @@ func (p *person) counts(sentence string, ledger, paid int) {
 
 // A visitor with a phone taps every button, in Spanish, and always has the counts and the sentence in sight.
 func TestBreakItOnAPhone(t *testing.T) {
+	t.Parallel()
 	p := newGamer(t, looksAt[2])
 	p.tap("Rómpala", "ahora rompa algo")
 	p.counts("Llegan pedidos", 0, 0)
@@ -59,6 +60,7 @@ func TestBreakItOnAPhone(t *testing.T) {
 
 // A visitor plays by keyboard, in English. The focus stays where it is while the page changes, and a screen reader hears the sentence.
 func TestBreakItByKeyboard(t *testing.T) {
+	t.Parallel()
 	p := newGamer(t, looksAt[0])
 	tabTo := func(selector string) {
 		t.Helper()

@@ -16,6 +16,7 @@ import (
 // The box has no screen, and its owner has a phone with the recovery key and a backup. After a stop she restores, and after a
 // kill she begins anew. Each accident ends with a sale at the till.
 func TestAccidentsOnAPhone(t *testing.T) {
+	t.Parallel()
 	p := &person{browser: newBrowser(t), t: t, screen: ownersPhone}
 	box := shoptest.NewScreenless(t, t.TempDir())
 	backup := e2etest.FileWith(t, string(box.Backup))

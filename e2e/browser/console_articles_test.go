@@ -13,6 +13,7 @@ import (
 
 // An owner with a phone and a scanner receives a delivery without touching the screen, and imports a list.
 func TestArticlesInABrowser(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	shop, base := sampleShop(t)
 	must(0, sample.SampleArticles(t.Context(), shop.File))(t)
@@ -52,6 +53,7 @@ func TestArticlesInABrowser(t *testing.T) {
 
 // The supplier has raised prices, and the owner asks what she must order.
 func TestPricesInABrowser(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	shop, base := sampleShop(t)
 	must(0, sample.SampleArticles(t.Context(), shop.File))(t)

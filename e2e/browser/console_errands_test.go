@@ -134,6 +134,7 @@ func (p *person) fileSays(query, want string) {
 // The cashier, in Spanish on a touch screen, finds a refund, pays it in cash, gives back a part and notes a payment, each
 // within its number of taps. Back repeats nothing.
 func TestErrandsOfCashier(t *testing.T) {
+	t.Parallel()
 	p := newPerson(t, screen{"cashier", 1024, 768, "light", "es-MX"})
 	p.fill("Cliente, importe", "dona lupe 5,409")
 	p.tap("Buscar", "Coincide en")
@@ -173,6 +174,7 @@ func TestErrandsOfCashier(t *testing.T) {
 // The owner, on a small phone at night, sees how the shop stands, retries failed refunds, reads the day and reconciles, each
 // within its number of taps.
 func TestErrandsOfOwner(t *testing.T) {
+	t.Parallel()
 	p := newPerson(t, screen{"owner", 320, 568, "dark", "en-US"})
 	p.reads("(3) ", "2 customers have not got back MXN 7,209.00", "1 order waits for the warehouse")
 	p.finished("see-how-things-stand", 0)
@@ -214,6 +216,7 @@ func TestErrandsOfOwner(t *testing.T) {
 // The engineer, at three in the morning, reads an order's story, retries a ticket and checks the file, by the keyboard where
 // there is a key.
 func TestErrandsOfEngineer(t *testing.T) {
+	t.Parallel()
 	p := newPerson(t, screen{"engineer", 1200, 900, "dark", "en-GB"})
 	p.press("/")
 	p.must(t, input.InsertText("3037"))
@@ -246,6 +249,7 @@ func TestErrandsOfEngineer(t *testing.T) {
 
 // Arrows walk rows and pages. Shortcuts leave typed text alone, and can be turned off.
 func TestShortcuts(t *testing.T) {
+	t.Parallel()
 	p := newPerson(t, looksAt[0])
 	p.keepPicture(t, p.screen, "demo")
 	p.tap("Reports", "Net: MXN")

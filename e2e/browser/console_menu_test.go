@@ -34,6 +34,7 @@ func menuScreens() (all []screen) {
 // Every page to which the menu or a page's tabs lead looks right, has one line of header, and speaks one language: in a
 // shop with a day behind it, in an empty one and in an outbox. COMANDA_SHOTS=DIR keeps a picture of each.
 func TestEveryPageOfTheMenu(t *testing.T) {
+	t.Parallel()
 	t.Run("filled", func(t *testing.T) {
 		b := newBrowser(t)
 		shop, base := sampleShop(t)

@@ -63,6 +63,7 @@ var shopPages = []struct{ name, path, first string }{
 
 // The shop's pages look as TestConsoleLooks wants the others, begin within a phone's first screen and have no technical word.
 func TestShopPages(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	shop, base := sampleShop(t)
 	must(shop.Client.Order(t.Context(), base, harness.OrderBody("EVT-AGAIN", "ORD-3034", sample.Account, "14500.00", harness.Line{SKU: "CF-ARA-500", Quantity: 80})))(t)
@@ -146,6 +147,7 @@ func (b *browser) speaksPlainly(t *testing.T, name string) {
 
 // A customer's receipt is one sheet, on office paper and on a roll of 80 mm. So is the day.
 func TestShopPrints(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	p, base := sampleShop(t)
 	var lines []harness.Line

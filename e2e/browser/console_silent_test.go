@@ -15,6 +15,7 @@ import (
 
 // The counter's sentence turns grey and says since when, in the shop's time, while the server hangs and after it has stopped.
 func TestConsoleTurnsGrey(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	zone := must(time.LoadLocation("Asia/Kolkata"))(t)
 	s := must(shoptest.OnFile(t, e2etest.BuiltProgram(t)).Serve("", "--zone", zone.String()))(t)

@@ -58,6 +58,7 @@ func sourceShop(t *testing.T) (p *prove.Proof, base string) {
 
 // The pages about shops' own systems look as TestConsoleLooks wants the others, and an order is decided by them.
 func TestSourcePages(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	p, base := sourceShop(t)
 	order := "/orders/" + url.PathEscape("shop/"+badID[:20]+"1")

@@ -68,6 +68,7 @@ func consoleShop(t *testing.T) (p *prove.Proof, base string) {
 // scrolling at 320 pixels, no request to anywhere else, no script out of an order, no complaint of the browser.
 // COMANDA_SHOTS=DIR keeps a picture of each.
 func TestConsoleLooks(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	_, base := consoleShop(t)
 	bad := url.PathEscape(badID)
@@ -142,6 +143,7 @@ func (b *browser) keepPicture(t *testing.T, l screen, name string) {
 
 // An operator's acts in the console: retry, discard and resolve, each confirmed and with a reason.
 func TestConsoleActs(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	p, base := consoleShop(t)
 	b.lookLike(t, looksAt[0])
@@ -171,6 +173,7 @@ func TestConsoleActs(t *testing.T) {
 
 // A page that is asked for again does not take a button away that is being pressed, and has the answer afterwards.
 func TestConsoleHoldsStill(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	_, base := consoleShop(t)
 	b.must(t, chromedp.Navigate(base+"/tickets/2"), chromedp.WaitReady("footer"))
@@ -191,6 +194,7 @@ func TestConsoleHoldsStill(t *testing.T) {
 
 // New orders appear without a reload, in ten tabs at once; a page that is paused stays as it is.
 func TestConsoleIsLive(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	p, base := consoleShop(t)
 	b.must(t, chromedp.Navigate(base+"/orders/ORD-1"), chromedp.WaitReady("footer"))

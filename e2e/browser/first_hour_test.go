@@ -103,6 +103,7 @@ func (n *newcomer) sellsFirstArticle() {
 }
 
 func TestFirstSaleFromTheWelcomePage(t *testing.T) {
+	t.Parallel()
 	b, p := newBrowser(t), shoptest.OnMigrated(t)
 	n := newNewcomer(t, b, must(p.Serve(""))(t).URL)
 	n.sellsFirstArticle()
@@ -141,6 +142,7 @@ func standInShopify(t *testing.T, sells *atomic.Bool) string {
 
 // The count includes the gateway, the question about the stock, the limit and the end of the trial, so the order is a decided one.
 func TestFirstOrderFromTheWelcomePage(t *testing.T) {
+	t.Parallel()
 	b, p := newBrowser(t), shoptest.OnMigrated(t)
 	var sells atomic.Bool
 	shop := standInShopify(t, &sells)

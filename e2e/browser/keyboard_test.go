@@ -63,6 +63,7 @@ func (b *browser) tabTo(t *testing.T, selector string, with ...chromedp.KeyOptio
 // A ticket is chosen, confirmed and sent again by the keyboard alone; the skip link comes first and skips, and the
 // language can be changed.
 func TestConsoleByKeyboard(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	p, base := consoleShop(t)
 	b.lookLike(t, looksAt[0])
@@ -98,6 +99,7 @@ func TestConsoleByKeyboard(t *testing.T) {
 
 // Tab goes round each page, to everything that can be used there, and the focus is always seen.
 func TestTabReachesEverything(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	_, base := consoleShop(t)
 	for _, l := range []screen{looksAt[0], looksAt[3]} {
@@ -123,6 +125,7 @@ func TestTabReachesEverything(t *testing.T) {
 
 // A page that is renewed meanwhile leaves the focus where it was, also on an element without a name.
 func TestFocusStays(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	p, base := consoleShop(t)
 	b.must(t, chromedp.Navigate(base+"/orders/ORD-1"), chromedp.WaitReady("footer"))

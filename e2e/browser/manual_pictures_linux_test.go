@@ -19,6 +19,7 @@ var manualScreens = []screen{{"en", 390, 700, "light", "en"}, {"es", 390, 700, "
 // The console can be brought into each state that the manual shows, and the pictures stay small, since they are part of
 // the program. -update saves them.
 func TestManualPictures(t *testing.T) {
+	t.Parallel()
 	for _, l := range manualScreens {
 		t.Run(l.name, func(t *testing.T) {
 			c := &cashier{browser: newBrowser(t), t: t}

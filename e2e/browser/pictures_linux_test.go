@@ -14,6 +14,7 @@ import (
 
 // Each use can be brought into the state that the README shows, and its picture stays small. -update saves the pictures.
 func TestReadmePictures(t *testing.T) {
+	t.Parallel()
 	const mostBytes = 200 << 10
 	b := newBrowser(t)
 	p := &person{browser: b, t: t, screen: screen{"readme", 1040, 650, "light", "en"}}

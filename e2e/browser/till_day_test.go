@@ -40,6 +40,7 @@ type tillDay struct {
 // rounding. Each scene says what it adds to the drawer; the closing expects the sum to the cent, and the shelves hold
 // what was not sold.
 func TestADayAtTheTill(t *testing.T) {
+	t.Parallel()
 	d := openTillDay(t)
 	for _, scene := range []func(){
 		d.receiveGoods,

@@ -50,6 +50,7 @@ func (b *browser) pdf(t *testing.T) (pdf []byte) {
 // A page prints a receipt without leaving: the receipt alone, on one sheet as wide as the roll. A paper that can't be
 // loaded prints nothing, and the page says so.
 func TestTillPaperPrints(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	base := must(shoptest.OnFile(t, e2etest.BuiltProgram(t)).Serve(""))(t).URL
 	b.open(t, base+"/day")

@@ -28,6 +28,7 @@ sell.onclick = () => send({ order_id: 'TILL-1', customer_id: 'CUS-7', amount: '2
 // An order from a till's own page arrives once, though the server is killed before it answers and the page is loaded
 // again meanwhile. Orders need a signature here, and the page has none.
 func TestTillInABrowser(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	token, errs, code := e2etest.Run(t, nil, p.Exe, "token", "add", "till", "--role", "send", "--db", p.File)

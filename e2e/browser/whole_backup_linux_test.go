@@ -16,6 +16,7 @@ import (
 
 // The two files that a phone saves, the key and the backup, are all that a restore needs.
 func TestBackupOnAPhone(t *testing.T) {
+	t.Parallel()
 	b := newBrowser(t)
 	p, saved := shoptest.OnFile(t, e2etest.BuiltProgram(t)), t.TempDir()
 	base := must(p.Serve(""))(t).URL

@@ -125,6 +125,7 @@ func newBox(centre *site, name string) *site {
 // centre's commit and its own, one is restored twice, and the centre is killed. The centre then has each order once.
 func TestThreeBoxesAndACentre(t *testing.T) {
 	pgtest.Long(t)
+	t.Parallel()
 	centre := &site{Proof: shoptest.OnURL(t, e2etest.BuiltProgram(t), pgtest.URL(t)), t: t}
 	centre.up("")
 	norte, sur, este := newBox(centre, "norte"), newBox(centre, "sur"), newBox(centre, "este")

@@ -28,6 +28,7 @@ func thereAndBack(t *testing.T) []string {
 
 // A shop has the same receipts, reports and search after each move, knows its old events, and takes new orders.
 func TestMoveSampleWeek(t *testing.T) {
+	t.Parallel()
 	targets := thereAndBack(t)
 	p := shoptest.Patient{Proof: shoptest.OnFile(t, e2etest.BuiltProgram(t)), T: t}
 	p.OK(sample.SampleWeek(t.Context(), p.File))
@@ -71,6 +72,7 @@ func TestMoveSampleWeek(t *testing.T) {
 // The file of the released program moves with its refunds in doubt. One that the gateway has made is sent again from the
 // other database under the same key, and so happens once.
 func TestMoveReleasedFile(t *testing.T) {
+	t.Parallel()
 	targets := thereAndBack(t)
 	p := shoptest.Patient{Proof: shoptest.OnFile(t, e2etest.BuiltProgram(t)), T: t}
 	e2etest.Unpack(t, p.File)

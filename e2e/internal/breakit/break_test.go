@@ -81,6 +81,7 @@ func isAlive(pid int) bool { return syscall.Kill(pid, 0) == nil }
 // Each button has its fault, and only the lack of the key has a refund paid twice.
 func TestBreakItButtons(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
+	t.Parallel()
 	seen := make(chan struct{}, 1)
 	hold := func() {
 		select {
@@ -145,6 +146,7 @@ func TestBreakItButtons(t *testing.T) {
 // A visitor who presses everything at once, but leaves the key on, gets each refund paid once.
 func TestBreakItAllAtOnce(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
+	t.Parallel()
 	p := newPlayer(t, breakPace{order: time.Millisecond, gap: 10 * time.Millisecond, run: 20, most: 20})
 	p.press(breakit.Kill, breakit.Kill, breakit.Lie, breakit.Away, breakit.Twice, breakit.Lie, breakit.Kill, breakit.Back, breakit.Start)
 	p.sees(breakit.Over, 20, 20, 20)
@@ -153,6 +155,7 @@ func TestBreakItAllAtOnce(t *testing.T) {
 // A form that is sent twice is one act, and a Yes is about the order that its page showed.
 func TestBreakItRepeatedPress(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
 	p.press(breakit.Start)
 	p.sees(breakit.Flows, 1, 1, 1)
@@ -172,6 +175,7 @@ func TestBreakItRepeatedPress(t *testing.T) {
 // The page says that the gateway or the key is back only if it was gone.
 func TestBreakItNothingToBringBack(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
 	p.press(breakit.Start)
 	p.sees(breakit.Flows, 1, 1, 1)
@@ -186,6 +190,7 @@ func TestBreakItNothingToBringBack(t *testing.T) {
 // After a No on the order's own page, the game offers its Yes no more.
 func TestBreakItAfterANo(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := newPlayer(t, breakPace{order: time.Hour, run: 1, most: 1})
 	p.press(breakit.ByHand)
 	p.sees(breakit.Asks, 1, 0, 1)
@@ -206,6 +211,7 @@ func TestBreakItAfterANo(t *testing.T) {
 // The flow pauses without a press, and ends for good.
 func TestBreakItIsBounded(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := newPlayer(t, breakPace{order: time.Millisecond, run: 3, most: 5})
 	p.press(breakit.Start)
 	p.sees(breakit.Rests, 3, 3, 3)
@@ -218,6 +224,7 @@ func TestBreakItIsBounded(t *testing.T) {
 // The gateway's door lets through neither the world's own routes nor a request without a token.
 func TestBreakItDoor(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
 	p.press(breakit.Start)
 	for path, token := range map[string]string{"/by-hand": "Bearer lab", "/v1/refunds": ""} {
@@ -234,6 +241,7 @@ func TestBreakItDoor(t *testing.T) {
 // A relay that can't start is told on the page, and the next press tries again.
 func TestBreakItTellsItsOwnFailure(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	p := newPlayer(t, breakPace{order: time.Hour, run: 5, most: 5})
 	exe := p.exe
 	p.exe = filepath.Join(t.TempDir(), "missing")

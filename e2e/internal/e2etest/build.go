@@ -3,6 +3,7 @@ package e2etest
 import (
 	"fmt"
 	"io/fs"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,6 +24,8 @@ const BuildsVar = "E2E_BUILDS"
 
 // Main runs the tests of a package and returns their exit code. Without BuildsVar their builds are temporary.
 func Main(m *testing.M) int {
+	// Closing an httptest.Server closes the idle connections of the default transport, which can fail a parallel test's request.
+	http.DefaultClient.Transport = http.DefaultTransport.(*http.Transport).Clone()
 	Builds = os.Getenv(BuildsVar)
 	if Builds != "" {
 		return m.Run()

@@ -23,6 +23,7 @@ import (
 // else behind.
 func TestProveCommand(t *testing.T) {
 	testrun.Slow(t, "runs proofs")
+	t.Parallel()
 	keep, dir := filepath.Join(t.TempDir(), "kept"), t.TempDir()
 	stdout, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "A", "D", "--keep", keep, "--dir", dir)
 	if code != 0 || !strings.Contains(stdout, "2 proofs, 2 passed") {
@@ -58,6 +59,7 @@ func askFile(t *testing.T, path, query string) string {
 // --json prints one document in which every query stands with its answer.
 func TestProveJSON(t *testing.T) {
 	testrun.Slow(t, "starts the program")
+	t.Parallel()
 	stdout, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "A", "--json")
 	var results []Result
 	if err := json.Unmarshal([]byte(stdout), &results); code != 0 || err != nil {
@@ -78,6 +80,7 @@ func TestProveJSON(t *testing.T) {
 // tickets are left.
 func TestProveFails(t *testing.T) {
 	testrun.Long(t, "a build with a seeded bug")
+	t.Parallel()
 	keep := t.TempDir()
 	var out bytes.Buffer
 	err := Prove(t.Context(), Config{Exe: e2etest.BuiltMutant(t), without: "one-decision", Names: []string{"C", "A"}, Keep: keep, Dir: t.TempDir(), Stdout: &out})
@@ -169,6 +172,7 @@ func TestLateCellIsRepeated(t *testing.T) {
 // The files of a proof that does not end drained lie apart.
 func TestNotDrainedLiesApart(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
+	t.Parallel()
 	dir, keepDir := t.TempDir(), t.TempDir()
 	c := Config{Exe: e2etest.BuiltProgram(t), Dir: dir, Keep: keepDir, JSON: true}
 	undrained := Entry{Name: "U", claim: "leaves a ticket", run: func(ctx context.Context, p *Proof) error {
@@ -217,6 +221,7 @@ func TestScrubbedEnvironment(t *testing.T) {
 // Interrupted proofs leave no file behind.
 func TestInterruptedLeavesNothing(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
+	t.Parallel()
 	dir := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), e2etest.BuiltProgram(t), "prove", "relays", "--dir", dir)
 	out := must(cmd.StdoutPipe())(t)
@@ -244,6 +249,7 @@ func TestInterruptedLeavesNothing(t *testing.T) {
 // A proof shows a query only if it is asked to, or if the answer is wrong.
 func TestProveShowsSQLOnRequestOrFailure(t *testing.T) {
 	testrun.Slow(t, "runs proofs")
+	t.Parallel()
 	short, _, _ := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "A")
 	if strings.Contains(short, "SELECT") || !strings.Contains(short, "✓ refunds made: 1\n") || !strings.Contains(short, "queries answer: no row\n") {
 		t.Errorf("without --sql:\n%s", short)

@@ -136,6 +136,7 @@ func foreign(t *testing.T, lang, text string) (found []string) {
 // In Spanish nothing that prove says is English, nothing is left to be filled in, and it finds out the same.
 func TestProveInSpanish(t *testing.T) {
 	testrun.Slow(t, "runs proofs")
+	t.Parallel()
 	stdout, stderr, code := e2etest.Run(t, []string{"COMANDA_LANG=fr"}, e2etest.BuiltProgram(t), "prove", "A", "C", "--lang", "es")
 	if code != 0 {
 		t.Fatalf("exit code %d, stderr %q, stdout:\n%s", code, stderr, stdout)
@@ -153,6 +154,7 @@ func TestProveInSpanish(t *testing.T) {
 // JSON is for programs: the same in every language.
 func TestProveJSONIsEnglish(t *testing.T) {
 	testrun.Slow(t, "runs proofs")
+	t.Parallel()
 	stdout, stderr, code := e2etest.Run(t, []string{"COMANDA_LANG=es"}, e2etest.BuiltProgram(t), "prove", "A", "--json")
 	if code != 0 || !strings.Contains(stdout, english().text(claimA)) || strings.Contains(stdout, "pedido") {
 		t.Errorf("exit code %d, stderr %q, stdout:\n%s", code, stderr, stdout)
