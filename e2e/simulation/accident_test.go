@@ -13,6 +13,9 @@ import (
 // mostLost is how much of its till's trade a dead disk may cost a shop that has a stick.
 const mostLost = 15 * time.Minute
 
+// mostCustomers bounds the trade beside a stick. An hour has about 24 customers.
+const mostCustomers = 200
+
 // The accidents that leave something of the file. Each comes after a stop or after a power cut.
 var fileAccidents = []string{"gone", "empty", "cut", "spoilt"}
 
@@ -30,11 +33,9 @@ func (w *walk) suffer(accident string) bool {
 	w.box.plugStickIn()
 	before := w.beginGap()
 	backup, firstLost := w.tradeBesideStick(&before)
-	var lost time.Duration
-	if !firstLost.IsZero() {
-		lost = time.Since(firstLost)
-	}
-	w.judgeLostTrade(lost)
+	lost := w.tradeAtRisk(firstLost)
+	w.counts.Lost = append(w.counts.Lost, lost)
+	w.tellTill("an accident strikes, and the newest whole backup lacks %v of trade", lost)
 	w.comeToRest()
 	w.box.restoreWhole(backup, accident)
 	w.goBack(before, accident == "")
@@ -50,22 +51,25 @@ func (w *walk) tradeBesideStick(before *atBackup) (backup string, firstLost time
 	known := true // which deeds that backup has
 	closesAt := time.Now().Add(w.upTo(time.Hour))
 	for n := 0; time.Now().Before(closesAt) || !known; n++ {
-		if time.Since(closesAt) > time.Hour {
-			w.giveUpRun(losesTrade, "no backup has come to the stick between two deeds for an hour")
+		if n == mostCustomers {
+			w.giveUpRun(neverEnds, "no backup has come to the stick between two of %d customers", n)
 		}
 		deeds, began := len(w.till.deeds), time.Now()
 		w.take(oneOf(w, tradeSteps...), n)
 		if firstLost.IsZero() && len(w.till.deeds) > deeds {
-			firstLost = began
+			firstLost = later(began, w.box.startedAt) // the cashier may have waited for the box
 		}
 		if newest := w.box.newestOnStick(); newest != backup { // it may have this deed or not
-			backup, known = newest, false
+			backup = newest
+			known = false
+			firstLost = time.Time{}
 		}
 		w.pass(w.upTo(5 * time.Minute))
 		if newest := w.box.newestOnStick(); newest != backup {
 			backup, known, firstLost = newest, true, time.Time{}
 			before.till = w.till
 		}
+		w.judgeStick(firstLost)
 	}
 	return backup, firstLost
 }
@@ -77,11 +81,19 @@ var tradeSteps = []step{
 	{name: "a payment of debt", take: (*walk).payDebt},
 }
 
-func (w *walk) judgeLostTrade(lost time.Duration) {
-	w.counts.Lost = append(w.counts.Lost, lost)
-	w.tellTill("an accident strikes, and the newest whole backup lacks %v of trade", lost)
-	if lost > mostLost {
-		w.breaks(losesTrade, "the stick's newest backup lacks the deeds of %v", lost.Round(time.Second))
+// tradeAtRisk is the trade that an accident would cost now. It stops growing while the box is down, since that can neither
+// sell nor back up. Once the box is up again the downtime counts too, so an overdue backup must follow the start at once.
+func (w *walk) tradeAtRisk(firstLost time.Time) time.Duration {
+	if firstLost.IsZero() {
+		return 0
+	}
+	return max(0, w.box.lastUp().Sub(firstLost))
+}
+
+func (w *walk) judgeStick(firstLost time.Time) {
+	atRisk := w.tradeAtRisk(firstLost)
+	if atRisk > mostLost {
+		w.giveUpRun(losesTrade, "the stick's newest backup lacks the deeds of %v", atRisk.Round(time.Second))
 	}
 }
 

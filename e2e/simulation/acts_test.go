@@ -119,6 +119,7 @@ func (w *walk) givePart(o *order) {
 		body["way"], o.eventful = "cash", true
 	}
 	w.tell(o, "the next refund will be %q", w.plan(o))
+	alreadyBack := back > 0 && !restock && w.showsCancellation(o)
 	if id := w.ask(o, "give back", o.path("/refunds"), body); id != "" {
 		p := o.promise(id, amount)
 		if restock || !o.taken { // mugs that have not left yet must not stay out
@@ -128,6 +129,9 @@ func (w *walk) givePart(o *order) {
 		}
 		if cash {
 			o.payCash(amount, p).act = id
+		}
+		if p.kept > 0 {
+			p.afterCancellation = alreadyBack || w.cancellationOvertook(o, p)
 		}
 	}
 }

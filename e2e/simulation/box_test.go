@@ -45,6 +45,7 @@ type box struct {
 
 	starts     int
 	startedAt  time.Time
+	wentDownAt time.Time     // the end of the last server that had finished starting
 	skew       time.Duration // of its clock
 	steppedAt  time.Time
 	cut        bool // the walk knows that the power is off
@@ -251,6 +252,9 @@ func (b *box) reap(u *unit) {
 	default:
 		return
 	}
+	if u == &b.server && time.Since(b.startedAt) > startTakes {
+		b.wentDownAt = time.Now()
+	}
 	killed := u.process.Killed()
 	u.process, u.startAt = nil, time.Now().Add(pick(b.dice, 100*time.Millisecond, 2*time.Second, 20*time.Second))
 	switch {
@@ -284,6 +288,17 @@ func (b *box) started() {
 
 func (b *box) up() bool {
 	return b.server.process != nil && !b.server.process.Killed() && b.machine.On()
+}
+
+// startTakes is the time that a server gets to start, and to do the work that is overdue.
+const startTakes = time.Second
+
+// lastUp is the latest time at which the server was running and had finished starting.
+func (b *box) lastUp() time.Time {
+	if b.up() && time.Since(b.startedAt) > startTakes {
+		return time.Now()
+	}
+	return b.wentDownAt
 }
 
 // dark reports whether the power stays off for longer than the staff would wait.

@@ -30,6 +30,8 @@
 //     returned line. An import that was cut off leaves each article as it was or as the list has it.
 //   - A web order keeps the cost of its moment. Compared: What a chosen order adds to the report when it is sold, when its
 //     article's cost changes, and when a piece comes back. The share of the other web orders is not reckoned.
+//   - A shop's cancellation puts an order's pieces back into stock, except those that were returned as damaged before the
+//     program heard of it.
 //   - The courier gets each accepted order once. Compared: The order of its versions, and the last one beside the order's
 //     address, articles and money.
 //

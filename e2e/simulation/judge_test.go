@@ -262,9 +262,12 @@ func (w *walk) judgeStock(o *order) {
 		return
 	}
 	right := mugs - o.mugsBack
-	cancelledAtShop := o.payment.sale != nil && o.payment.sale.cancelled
-	if o.standing != accepted || o.takenBack || cancelledAtShop || (!o.taken && o.goodsWait()) {
+	neverLeft := !o.taken && o.goodsWait()
+	switch {
+	case o.standing != accepted, o.takenBack, neverLeft:
 		right = 0
+	case o.cancelledAtShop():
+		right = o.damagedBeforeCancellation()
 	}
 	right += o.mugsAtShop
 	if o.out != right {

@@ -97,6 +97,8 @@ type promise struct {
 	dropped int       // given up or undone
 	undone  bool      // also one that only lowered a debt
 	at      time.Time // zero for the whole
+
+	afterCancellation bool // the program knew by then that the shop had cancelled the order; set only with kept
 }
 
 // account is a customer who buys on credit.

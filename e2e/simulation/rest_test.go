@@ -21,7 +21,7 @@ func (w *walk) rest() bool {
 		}
 		starts := w.box.starts
 		busy := w.glance()
-		if busy == "" && starts == w.box.starts && w.box.up() && time.Since(w.box.startedAt) > time.Second && !w.learnListed() {
+		if busy == "" && starts == w.box.starts && w.box.up() && time.Since(w.box.startedAt) > startTakes && !w.learnListed() {
 			break
 		}
 		if time.Since(began) > patience {

@@ -100,6 +100,9 @@ type statement struct {
 	Returns   []stated
 	Refunds   []statedRefund
 	Questions []question
+
+	Cancelled   bool
+	CancelledAt int64 `json:"cancelled_at"`
 }
 
 // stated is a return in a statement.
@@ -108,6 +111,7 @@ type stated struct {
 	Amount, Lacks             pesos
 	ToAccount                 pesos `json:"to_account"`
 	Simulated                 bool
+	CreatedAt                 int64 `json:"created_at"`
 }
 
 type statedRefund struct {
