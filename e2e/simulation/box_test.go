@@ -139,6 +139,9 @@ func (b *box) launch(words []string, stdout, stderr io.Writer, code *int) *machi
 	p := b.machine.Start(func(p *machine.Process) {
 		disk := p.Options()
 		disk.Idle, disk.Synchronous = idle, synchronous
+		if words[0] != "serve" && words[0] != "relay" {
+			disk.Readers = 2 // as the other commands do by default; each connection parses the whole schema
+		}
 		*code = app.Main(p.Context(), words, app.Env{Stdin: strings.NewReader(""), Stdout: p.Output(stdout), Stderr: p.Output(stderr), Environ: []string{},
 			Disk: disk, Dial: b.dialer(p), Listen: p.Listen, Now: disk.Now, Boot: disk.Boot, Synchronised: disk.Synchronised, Machine: b.name})
 	})
