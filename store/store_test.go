@@ -1,6 +1,7 @@
 package store
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"testing"
@@ -15,6 +16,11 @@ import (
 var layer = &outboxtest.Layer[*DB]{Opener: Open}
 
 func TestMain(m *testing.M) {
+	// Every run draws the same inputs. The flag -rapid.seed=0 draws new ones.
+	err := flag.Set("rapid.seed", "1")
+	if err != nil {
+		panic(err)
+	}
 	os.Exit(outboxtest.Parts{"open": childOpen, "arrive": childArrive, "modes": childModes, "put": childPut, "count": childCount, "fuse": childFUSE,
 		"forget": childForget}.Run(m))
 }

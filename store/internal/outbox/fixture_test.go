@@ -1,6 +1,7 @@
 package outbox_test
 
 import (
+	"flag"
 	"os"
 	"testing"
 
@@ -11,7 +12,14 @@ import (
 
 var layer = outboxtest.OnOutbox(func(db *outbox.DB) *outbox.DB { return db })
 
-func TestMain(m *testing.M) { os.Exit(outboxtest.Parts{"hold": childHold, "drain": childDrain}.Run(m)) }
+func TestMain(m *testing.M) {
+	// Every run draws the same inputs. The flag -rapid.seed=0 draws new ones.
+	err := flag.Set("rapid.seed", "1")
+	if err != nil {
+		panic(err)
+	}
+	os.Exit(outboxtest.Parts{"hold": childHold, "drain": childDrain}.Run(m))
+}
 
 // The shared fixtures, for this package's Tx.
 var (
