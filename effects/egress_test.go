@@ -18,7 +18,7 @@ func TestRefusedConnectionIsNotSent(t *testing.T) {
 	defer own.Close()
 	at := strings.Replace(own.URL, "127.0.0.1", "0.0.0.0", 1)
 	const why = ": refused to connect to 0.0.0.0, which is no address of a machine"
-	target := NewTarget(TargetConfig{URL: at + "/refunds?key=s3cret", LookupURL: at + "/{key}", Timeout: time.Second, Token: "t0k3n"}, nil)
+	target := NewTarget(TargetConfig{URL: at + "/refunds?key=s3cret", LookupURL: at + "/{key}", Timeout: neverReached, Token: "t0k3n"}, nil)
 	r := target.Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
 	if want := "not sent to " + at + why; r.Evidence != store.NotSent || !r.Unreachable || r.Detail != want {
 		t.Errorf("%+v", r)
@@ -51,7 +51,7 @@ func TestTokenGoesToOneHost(t *testing.T) {
 	for _, status := range []int{301, 302, 303, 307, 308} {
 		for _, to := range []string{elsewhere, other.URL, "//" + other.Listener.Addr().String() + "/", "http://t0k3n@127.0.0.1:1/"} {
 			e := rawGateway(t, answers(status, "{}", "Location: "+to, "Refresh: 0; url="+to))
-			target := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "?key={key}", Timeout: time.Second, Token: "t0k3n"}, nil)
+			target := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "?key={key}", Timeout: neverReached, Token: "t0k3n"}, nil)
 			if r := target.Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")}); r.Evidence != store.Unknown || r.Status != status || strings.Contains(r.Detail, "t0k3n") {
 				t.Errorf("%d to %s: %+v", status, to, r)
 			}
@@ -67,7 +67,7 @@ func TestTokenGoesToOneHost(t *testing.T) {
 		t.Errorf("%d redirects were followed", arrived.Load())
 	}
 	e := rawGateway(t, answers(200, `{"id":"1"}`))
-	NewTarget(TargetConfig{URL: e.url, LookupURL: elsewhere + "/{key}", Timeout: time.Second, Token: "t0k3n"}, nil).Lookup(t.Context(), store.Outgoing{Key: "k"})
+	NewTarget(TargetConfig{URL: e.url, LookupURL: elsewhere + "/{key}", Timeout: neverReached, Token: "t0k3n"}, nil).Lookup(t.Context(), store.Outgoing{Key: "k"})
 	if arrived.Load() != 1 || strayed.Load() != 0 {
 		t.Errorf("another host was asked %d times, and saw the token %d times", arrived.Load(), strayed.Load())
 	}

@@ -113,7 +113,7 @@ func FuzzAnswer(f *testing.F) {
 	}
 	const token = "secret-token"
 	f.Fuzz(func(t *testing.T, status int, body, after, location string) {
-		target := NewTarget(TargetConfig{Name: "refund", URL: "http://127.0.0.1:1/", Token: token, Timeout: time.Second}, nil)
+		target := NewTarget(TargetConfig{Name: "refund", URL: "http://127.0.0.1:1/", Token: token, Timeout: neverReached}, nil)
 		a := target.read(t.Context(), &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(body)),
 			Header: http.Header{"Retry-After": {after}, "Location": {location}}}, maxAnswer)
 		reply, found := target.weigh(a, store.Letter{}), target.tell(a, store.Outgoing{})

@@ -24,9 +24,13 @@ import (
 	"comanda/store"
 )
 
-// evil is a gateway of the tests: a real listener that counts the requests whose head arrived.
+// neverReached is the timeout of a request whose test is not about time. The others run in a bubble, with a pipedGateway.
+const neverReached = time.Minute
+
+// evil is a gateway of the tests that counts the requests whose head arrived.
 type evil struct {
 	url      string
+	network  Network // reaches it
 	requests atomic.Int64
 	mu       sync.Mutex
 	last     *http.Request
@@ -54,6 +58,24 @@ func rawGateway(t *testing.T, do func(c net.Conn, e *evil)) *evil {
 			}()
 		}
 	}()
+	return e
+}
+
+// pipedGateway is rawGateway for a synctest bubble, whose clock stands still while a goroutine reads from a socket. Only
+// the gateway's own network reaches it.
+func pipedGateway(t *testing.T, do func(c net.Conn, e *evil)) *evil {
+	var serving sync.WaitGroup
+	t.Cleanup(serving.Wait)
+	e := &evil{url: "http://gateway.invalid/refunds"}
+	e.network.Dial = func(context.Context, string, string) (net.Conn, error) {
+		client, server := net.Pipe()
+		context.AfterFunc(t.Context(), func() { _ = server.Close() })
+		serving.Go(func() {
+			defer server.Close()
+			do(server, e)
+		})
+		return client, nil
+	}
 	return e
 }
 
@@ -162,7 +184,6 @@ func TestEvilGateway(t *testing.T) {
 		{"200 and a member twice, in another case", answers(200, `{"error":null,"Error":null}`), nil, want{store.Unknown, 200, true}, ""},
 		{"200 cut short", says("HTTP/1.1 200 OK\r\nContent-Length: 500\r\n\r\n{\"id\":1}"), nil, want{store.Unknown, 200, true}, "did not arrive whole"},
 		{"an answer without an end", endless, nil, want{store.Unknown, 200, true}, "longer than 64 KiB"},
-		{"one that drips", drip, nil, want{store.Unknown, 200, true}, "no answer in time"},
 		{"301", redirect(301), nil, want{store.Unknown, 301, true}, "moved to"},
 		{"302", redirect(302), nil, want{store.Unknown, 302, true}, "moved to"},
 		{"303", redirect(303), nil, want{store.Unknown, 303, true}, "moved to"},
@@ -191,7 +212,6 @@ func TestEvilGateway(t *testing.T) {
 		{"500", answers(500, `{"error":"oops"}`), nil, want{store.Unknown, 500, true}, "oops"},
 		{"502 in HTML", answers(502, `<html>`), nil, want{store.Unknown, 502, true}, ""},
 		{"503", answers(503, `{}`, "Retry-After: 7"), nil, want{store.Unknown, 503, true}, ""},
-		{"no answer at all", hang, nil, want{store.Unknown, 0, true}, "no answer in time"},
 		{"reset after the request", func(c net.Conn, e *evil) { e.readRequest(c); reset(c) }, nil, want{store.Unknown, 0, true}, ""},
 		{"closed after the request", func(c net.Conn, e *evil) { e.readRequest(c) }, nil, want{store.Unknown, 0, true}, ""},
 		{"not HTTP", says("220 mail.example ESMTP\r\n"), nil, want{store.Unknown, 0, true}, ""},
@@ -199,7 +219,7 @@ func TestEvilGateway(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := rawGateway(t, c.do)
-			conf := TargetConfig{URL: e.url + "?token=secret", Timeout: 400 * time.Millisecond, Token: "s3cr3t"}
+			conf := TargetConfig{URL: e.url + "?token=secret", Timeout: neverReached, Token: "s3cr3t"}
 			if c.change != nil {
 				c.change(&conf)
 			}
@@ -271,14 +291,12 @@ func TestNotSent(t *testing.T) {
 		return l.Addr().String()
 	}
 	plainText := rawGateway(t, says("HTTP/1.1 400 Bad Request\r\n\r\n"))
-	silent := rawGateway(t, func(c net.Conn, _ *evil) { _, _ = io.Copy(io.Discard, c) })
 	for name, address := range map[string]string{
-		"refused":                    "http://" + closed,
-		"no such host":               "http://no..such.host/refunds", // malformed, so no name server is asked
-		"expired certificate":        "https://" + secure(time.Now().Add(-time.Hour)),
-		"certificate nobody trusts":  "https://" + secure(time.Now().Add(time.Hour)),
-		"TLS to a port without it":   strings.Replace(plainText.url, "http:", "https:", 1),
-		"TLS to a port that is mute": strings.Replace(silent.url, "http:", "https:", 1),
+		"refused":                   "http://" + closed,
+		"no such host":              "http://no..such.host/refunds", // malformed, so no name server is asked
+		"expired certificate":       "https://" + secure(time.Now().Add(-time.Hour)),
+		"certificate nobody trusts": "https://" + secure(time.Now().Add(time.Hour)),
+		"TLS to a port without it":  strings.Replace(plainText.url, "http:", "https:", 1),
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := NewTarget(TargetConfig{URL: address, Timeout: 500 * time.Millisecond}, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
@@ -293,7 +311,7 @@ func TestNotSent(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	e := rawGateway(t, answers(200, "{}"))
-	if r := NewTarget(TargetConfig{URL: e.url, Timeout: time.Second}, nil).Send(over, store.Letter{}); r.Evidence != store.NotSent || e.requests.Load() != 0 {
+	if r := NewTarget(TargetConfig{URL: e.url, Timeout: neverReached}, nil).Send(over, store.Letter{}); r.Evidence != store.NotSent || e.requests.Load() != 0 {
 		t.Errorf("after its time: %+v", r)
 	}
 }
@@ -310,7 +328,7 @@ func TestOtherTransport(t *testing.T) {
 		{io.ErrUnexpectedEOF, store.Unknown},
 		{context.DeadlineExceeded, store.Unknown},
 	} {
-		r := NewTarget(TargetConfig{URL: "http://x.example", Timeout: time.Second}, failing{c.err}).Send(t.Context(), store.Letter{})
+		r := NewTarget(TargetConfig{URL: "http://x.example", Timeout: neverReached}, failing{c.err}).Send(t.Context(), store.Letter{})
 		if r.Evidence != c.want {
 			t.Errorf("%v: %+v, want %s", c.err, r, c.want)
 		}
@@ -341,7 +359,7 @@ func TestNothingIsSentTwice(t *testing.T) {
 	})
 	for name, rt := range map[string]http.RoundTripper{"kept": NewTransport(1), "own": nil} {
 		requests.Store(0)
-		target := NewTarget(TargetConfig{URL: e.url, Timeout: time.Second}, rt)
+		target := NewTarget(TargetConfig{URL: e.url, Timeout: neverReached}, rt)
 		first := target.Send(t.Context(), store.Letter{Key: "a", Body: []byte("{}")})
 		second := target.Send(t.Context(), store.Letter{Key: "b", Body: []byte("{}")})
 		if first.Evidence != store.Happened || second.Evidence != store.Unknown || requests.Load() != 2 {
@@ -355,7 +373,7 @@ func TestRequest(t *testing.T) {
 	t.Setenv("HTTP_PROXY", "http://127.0.0.1:1")
 	for _, quote := range []bool{false, true} {
 		e := rawGateway(t, answers(200, `{"id":"rf_1"}`))
-		target := NewTarget(TargetConfig{URL: e.url + "?a=b", Timeout: time.Second, Token: "t0k3n", QuoteKey: quote}, nil)
+		target := NewTarget(TargetConfig{URL: e.url + "?a=b", Timeout: neverReached, Token: "t0k3n", QuoteKey: quote}, nil)
 		r := target.Send(t.Context(), store.Letter{Key: WireKey("refund:ORD 1"), Body: []byte(`{"amount":2154.00}`)})
 		want := "refund:ORD%201"
 		if quote {
@@ -399,12 +417,11 @@ func TestLookup(t *testing.T) {
 		{"429", answers(429, `{}`), store.CouldNotAsk, false},
 		{"302", answers(302, `{}`, "Location: /login"), store.CouldNotAsk, true},
 		{"500", answers(500, `{}`), store.CouldNotAsk, true},
-		{"hang", hang, store.CouldNotAsk, true},
 		{"reset", func(c net.Conn, e *evil) { e.readRequest(c); reset(c) }, store.CouldNotAsk, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := rawGateway(t, c.do)
-			f := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}?key={key}", Timeout: 300 * time.Millisecond, Token: "t"}, nil).Lookup(t.Context(), store.Outgoing{Key: "refund:A%20B&c"})
+			f := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}?key={key}", Timeout: neverReached, Token: "t"}, nil).Lookup(t.Context(), store.Outgoing{Key: "refund:A%20B&c"})
 			if f.Knowledge != c.want || f.Unreachable != c.unreachable {
 				t.Errorf("%+v, want %s", f, c.want)
 			}
@@ -418,7 +435,7 @@ func TestLookup(t *testing.T) {
 			}
 		})
 	}
-	if f := NewTarget(TargetConfig{Timeout: time.Second}, nil).Lookup(t.Context(), store.Outgoing{Key: "k"}); f.Knowledge != store.Unclear {
+	if f := NewTarget(TargetConfig{Timeout: neverReached}, nil).Lookup(t.Context(), store.Outgoing{Key: "k"}); f.Knowledge != store.Unclear {
 		t.Errorf("without an address: %+v", f)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store"
@@ -14,24 +15,26 @@ import (
 
 // A switch of protocols hands over the bare connection, which knows no deadline: it is not read.
 func TestAnotherProtocolEndsInTime(t *testing.T) {
-	e := rawGateway(t, func(c net.Conn, e *evil) {
-		e.readRequest(c)
-		_, _ = io.WriteString(c, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tunnel\r\n\r\n")
-		_, _ = io.Copy(io.Discard, c)
-	})
-	target := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "?key={key}", Timeout: 300 * time.Millisecond}, nil)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
-	ended := make(chan store.Reply, 1)
-	go func() { ended <- target.Send(ctx, store.Letter{Key: "k", Body: []byte("{}")}) }()
-	select {
-	case r := <-ended:
-		if r.Evidence != store.Unknown || r.Status != 101 || !r.Unreachable {
-			t.Errorf("%+v", r)
+	synctest.Test(t, func(t *testing.T) {
+		e := pipedGateway(t, func(c net.Conn, e *evil) {
+			e.readRequest(c)
+			_, _ = io.WriteString(c, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tunnel\r\n\r\n")
+			_, _ = io.Copy(io.Discard, c)
+		})
+		target := e.network.Target(TargetConfig{URL: e.url, LookupURL: e.url + "?key={key}", Timeout: 300 * time.Millisecond})
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		ended := make(chan store.Reply, 1)
+		go func() { ended <- target.Send(ctx, store.Letter{Key: "k", Body: []byte("{}")}) }()
+		select {
+		case r := <-ended:
+			if r.Evidence != store.Unknown || r.Status != 101 || !r.Unreachable {
+				t.Errorf("%+v", r)
+			}
+		case <-ctx.Done():
+			t.Fatal("a send outlived its timeout")
 		}
-	case <-ctx.Done():
-		t.Fatal("a send outlived its timeout")
-	}
+	})
 }
 
 // A target that repeats our token finds it in nothing that we keep or show.
@@ -49,7 +52,7 @@ func TestTokenIsNotRepeated(t *testing.T) {
 			"fixed":    {Token: token},
 			"replaced": {Token: "the-old-one", CurrentToken: func() string { return token }},
 		} {
-			c.URL, c.Timeout = rawGateway(t, do).url, time.Second
+			c.URL, c.Timeout = rawGateway(t, do).url, neverReached
 			r := NewTarget(c, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
 			kept := r.Detail + r.Receipt + string(r.Cause.Args)
 			if r.Status == 0 || strings.Contains(kept, "tok/") || strings.Contains(kept, "3f9c") {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store"
@@ -25,7 +26,7 @@ type keepsOpen struct {
 func newKeepsOpen(t *testing.T, say func(n int64, req *http.Request) string) *keepsOpen {
 	t.Helper()
 	k := &keepsOpen{}
-	k.evil = rawGateway(t, func(c net.Conn, e *evil) {
+	k.evil = pipedGateway(t, func(c net.Conn, e *evil) {
 		k.connections.Add(1)
 		in := bufio.NewReader(c)
 		for {
@@ -44,7 +45,7 @@ func newKeepsOpen(t *testing.T, say func(n int64, req *http.Request) string) *ke
 }
 
 func (k *keepsOpen) target(keep int) *Target {
-	return NewTarget(TargetConfig{URL: k.url, LookupURL: k.url + "?key={key}", Timeout: time.Second, Keep: keep}, nil)
+	return k.network.Target(TargetConfig{URL: k.url, LookupURL: k.url + "?key={key}", Timeout: time.Second, Keep: keep})
 }
 
 func whole(status int, body string, header ...string) string {
@@ -62,40 +63,43 @@ func letter(key string) store.Letter { return store.Letter{Key: key, Body: []byt
 
 // Letters share connections only if that is configured; a lookup never does.
 func TestConnectionsAreKept(t *testing.T) {
-	for keep, want := range map[int]int64{0: 3, 1: 1} {
-		k := newKeepsOpen(t, done)
-		target := k.target(keep)
-		for _, key := range []string{"a", "b", "c"} {
-			if r := target.Send(t.Context(), letter(key)); r.Evidence != store.Happened {
-				t.Errorf("%+v", r)
+	synctest.Test(t, func(t *testing.T) {
+		for keep, want := range map[int]int64{0: 3, 1: 1} {
+			k := newKeepsOpen(t, done)
+			target := k.target(keep)
+			for _, key := range []string{"a", "b", "c"} {
+				if r := target.Send(t.Context(), letter(key)); r.Evidence != store.Happened {
+					t.Errorf("%+v", r)
+				}
+			}
+			if n := k.connections.Load(); n != want {
+				t.Errorf("keep %d: %d connections, want %d", keep, n, want)
+			}
+			for range 2 {
+				if f := target.Lookup(t.Context(), store.Outgoing{Key: "a"}); f.Knowledge != store.Found {
+					t.Errorf("%+v", f)
+				}
+			}
+			if n := k.connections.Load(); n != want+2 {
+				t.Errorf("keep %d: two lookups made %d connections", keep, n-want)
 			}
 		}
-		if n := k.connections.Load(); n != want {
-			t.Errorf("keep %d: %d connections, want %d", keep, n, want)
-		}
-		for range 2 {
-			if f := target.Lookup(t.Context(), store.Outgoing{Key: "a"}); f.Knowledge != store.Found {
-				t.Errorf("%+v", f)
-			}
-		}
-		if n := k.connections.Load(); n != want+2 {
-			t.Errorf("keep %d: two lookups made %d connections", keep, n-want)
-		}
-	}
+	})
 }
 
 // An idle connection is closed after a second, before a server would close it.
 func TestIdleConnectionsAreClosedFirst(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
-	k := newKeepsOpen(t, done)
-	began := time.Now()
-	if r := k.target(1).Send(t.Context(), letter("a")); r.Evidence != store.Happened {
-		t.Errorf("%+v", r)
-	}
-	testrun.Wait{Within: 30 * time.Second}.Await(t, "the end of a connection that nobody uses", func() bool { return k.closed.Load() > 0 })
-	if took := time.Since(began); took < idleLetters {
-		t.Errorf("closed after %s", took)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		k := newKeepsOpen(t, done)
+		began := time.Now()
+		if r := k.target(1).Send(t.Context(), letter("a")); r.Evidence != store.Happened {
+			t.Errorf("%+v", r)
+		}
+		testrun.Wait{Within: 30 * time.Second}.Await(t, "the end of a connection that nobody uses", func() bool { return k.closed.Load() > 0 })
+		if took := time.Since(began); took < idleLetters {
+			t.Errorf("closed after %s", took)
+		}
+	})
 }
 
 // After anything but a plain success nothing is sent on a connection that stood then.
@@ -109,90 +113,97 @@ func TestTroubleEndsKeptConnections(t *testing.T) {
 		"no body":            whole(204, ""),
 	} {
 		t.Run(name, func(t *testing.T) {
-			k := newKeepsOpen(t, func(n int64, req *http.Request) string {
-				if n == 2 {
-					return answer
+			synctest.Test(t, func(t *testing.T) {
+				k := newKeepsOpen(t, func(n int64, req *http.Request) string {
+					if n == 2 {
+						return answer
+					}
+					return done(n, req)
+				})
+				target := k.target(4)
+				for i, key := range []string{"a", "b", "c", "d"} {
+					if r := target.Send(t.Context(), letter(key)); (r.Evidence == store.Happened) != (i != 1) {
+						t.Errorf("%s: %+v", key, r)
+					}
 				}
-				return done(n, req)
+				if n := k.connections.Load(); n != 2 {
+					t.Errorf("%d connections, want one before the trouble and one after it", n)
+				}
 			})
-			target := k.target(4)
-			for i, key := range []string{"a", "b", "c", "d"} {
-				if r := target.Send(t.Context(), letter(key)); (r.Evidence == store.Happened) != (i != 1) {
-					t.Errorf("%s: %+v", key, r)
-				}
-			}
-			if n := k.connections.Load(); n != 2 {
-				t.Errorf("%d connections, want one before the trouble and one after it", n)
-			}
 		})
 	}
 }
 
 // A target that answers a letter twice: the second answer comes after the next letter has left, and says whose it is.
 func TestAnswerToAnotherLetter(t *testing.T) {
-	named := func(status int, key string) string {
-		return whole(status, `{"id":"rf_`+key+`"}`, "Idempotency-Key: "+key)
-	}
-	k := newKeepsOpen(t, func(n int64, req *http.Request) string {
-		key := req.Header.Get("Idempotency-Key")
-		if n == 2 {
-			return named(200, "a") + named(422, key)
+	synctest.Test(t, func(t *testing.T) {
+		named := func(status int, key string) string {
+			return whole(status, `{"id":"rf_`+key+`"}`, "Idempotency-Key: "+key)
 		}
-		return named(200, key)
+		k := newKeepsOpen(t, func(n int64, req *http.Request) string {
+			key := req.Header.Get("Idempotency-Key")
+			if n == 2 {
+				return named(200, "a") + named(422, key)
+			}
+			return named(200, key)
+		})
+		target := k.target(1)
+		for i, want := range []store.Reply{
+			{Evidence: store.Happened, Receipt: "rf_a"},
+			{Evidence: store.Unknown},
+			{Evidence: store.Happened, Receipt: "rf_c"},
+		} {
+			r := target.Send(t.Context(), letter(string(rune('a'+i))))
+			if r.Evidence != want.Evidence || r.Receipt != want.Receipt {
+				t.Errorf("letter %d: %+v, want %+v", i, r, want)
+			}
+		}
+		if n := k.connections.Load(); n != 2 {
+			t.Errorf("%d connections, want a fresh one after the answer that was not ours", n)
+		}
 	})
-	target := k.target(1)
-	for i, want := range []store.Reply{
-		{Evidence: store.Happened, Receipt: "rf_a"},
-		{Evidence: store.Unknown},
-		{Evidence: store.Happened, Receipt: "rf_c"},
-	} {
-		r := target.Send(t.Context(), letter(string(rune('a'+i))))
-		if r.Evidence != want.Evidence || r.Receipt != want.Receipt {
-			t.Errorf("letter %d: %+v, want %+v", i, r, want)
-		}
-	}
-	if n := k.connections.Load(); n != 2 {
-		t.Errorf("%d connections, want a fresh one after the answer that was not ours", n)
-	}
 }
 
 // An answer that arrives after its timeout is not taken for the next letter's.
 func TestLateAnswer(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
-	late := make(chan struct{})
-	e := rawGateway(t, func(c net.Conn, _ *evil) {
-		in := bufio.NewReader(c)
-		for {
-			req, err := http.ReadRequest(in)
-			if err != nil {
-				return
+	synctest.Test(t, func(t *testing.T) {
+		late := make(chan struct{})
+		e := pipedGateway(t, func(c net.Conn, _ *evil) {
+			in := bufio.NewReader(c)
+			for {
+				req, err := http.ReadRequest(in)
+				if err != nil {
+					return
+				}
+				_, _ = io.Copy(io.Discard, req.Body)
+				if req.Header.Get("Idempotency-Key") == "b" {
+					<-late
+				}
+				_, _ = io.WriteString(c, whole(200, `{"id":"rf_`+req.Header.Get("Idempotency-Key")+`"}`))
 			}
-			_, _ = io.Copy(io.Discard, req.Body)
-			if req.Header.Get("Idempotency-Key") == "b" {
-				<-late
+		})
+		target := e.network.Target(TargetConfig{URL: e.url, Timeout: time.Second, Keep: 1})
+		for i, key := range []string{"a", "b", "c", "d"} {
+			r := target.Send(t.Context(), letter(key))
+			if key == "b" && r.Evidence == store.Unknown {
+				close(late)
+				continue
 			}
-			_, _ = io.WriteString(c, whole(200, `{"id":"rf_`+req.Header.Get("Idempotency-Key")+`"}`))
+			if r.Evidence != store.Happened || r.Receipt != "rf_"+key {
+				t.Errorf("letter %d: %+v", i, r)
+			}
 		}
 	})
-	target := NewTarget(TargetConfig{URL: e.url, Timeout: time.Second, Keep: 1}, nil)
-	for i, key := range []string{"a", "b", "c", "d"} {
-		r := target.Send(t.Context(), letter(key))
-		if key == "b" && r.Evidence == store.Unknown {
-			close(late)
-			continue
-		}
-		if r.Evidence != store.Happened || r.Receipt != "rf_"+key {
-			t.Errorf("letter %d: %+v", i, r)
-		}
-	}
 }
 
 // On a connection of its own an answer may name its key in whatever form.
 func TestKeyInAnotherForm(t *testing.T) {
-	k := newKeepsOpen(t, func(int64, *http.Request) string { return whole(200, `{"id":"rf_1"}`, "Idempotency-Key: 5d41402a") })
-	for _, key := range []string{"a", "b"} {
-		if r := k.target(0).Send(t.Context(), letter(key)); r.Evidence != store.Happened {
-			t.Errorf("%+v", r)
+	synctest.Test(t, func(t *testing.T) {
+		k := newKeepsOpen(t, func(int64, *http.Request) string { return whole(200, `{"id":"rf_1"}`, "Idempotency-Key: 5d41402a") })
+		for _, key := range []string{"a", "b"} {
+			if r := k.target(0).Send(t.Context(), letter(key)); r.Evidence != store.Happened {
+				t.Errorf("%+v", r)
+			}
 		}
-	}
+	})
 }
