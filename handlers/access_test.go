@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"comanda/handlers/access"
 	"comanda/handlers/console"
@@ -64,7 +63,7 @@ var inside = map[string]asking{
 }
 
 func (a asking) send(s *Server, method, path string) *httptest.ResponseRecorder {
-	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond) // of a stream that lets in who may not
+	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	r := httptest.NewRequestWithContext(ctx, method, path, nil)
 	r.RemoteAddr, r.Host = a.peer, a.host
@@ -72,8 +71,21 @@ func (a asking) send(s *Server, method, path string) *httptest.ResponseRecorder 
 		r.Header.Add(a.headers[i], a.headers[i+1])
 	}
 	w := httptest.NewRecorder()
-	s.ServeHTTP(w, r)
+	s.ServeHTTP(streamRecorder{w, cancel}, r)
 	return w
+}
+
+// streamRecorder hangs up on an event stream once it has the status, since a stream has no end of its own.
+type streamRecorder struct {
+	*httptest.ResponseRecorder
+	hangUp func()
+}
+
+func (w streamRecorder) WriteHeader(status int) {
+	w.ResponseRecorder.WriteHeader(status)
+	if strings.HasPrefix(w.Header().Get("Content-Type"), "text/event-stream") {
+		w.hangUp()
+	}
 }
 
 // keptOut reports whether an answer refuses access or leads to the login.

@@ -425,7 +425,7 @@ func TestCreditAnswerComesTooLate(t *testing.T) {
 		_, _ = io.WriteString(w, `{"credit_ok":true}`)
 	})
 	r, _ := askedOver(t, triage.RemoteCreditConfig{URL: l.URL, Timeout: 10 * time.Second})
-	db, err := storetest.Open(t, r.db.Path(), store.Options{BusyTimeout: time.Second})
+	db, err := storetest.Open(t, r.db.Path(), store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

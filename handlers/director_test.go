@@ -258,7 +258,7 @@ func (r *rig) holdWriteLock() (release func()) {
 // Another process holds the write lock: not now, nothing kept, and duplicates are answered all the same. On a server
 // they wait too, since only a commit shows that the standby has their rows.
 func TestBusyFile(t *testing.T) {
-	r := newRig(t)
+	r := newRigWithStore(t, shortBusyTimeout)
 	r.post(contractBody).wants(200)
 	release := r.holdWriteLock()
 	defer release()
@@ -277,7 +277,7 @@ func TestBusyFile(t *testing.T) {
 // The first that comes when the file is held, or the disk is full, may be a duplicate: nothing has told of either yet.
 func TestDuplicateIsFirstToMeetABusyFile(t *testing.T) {
 	pgtest.FileOnly(t, "duplicates that need no commit")
-	r := newRig(t)
+	r := newRigWithStore(t, shortBusyTimeout)
 	r.post(contractBody).wants(200)
 	release := r.holdWriteLock()
 	defer release()

@@ -33,7 +33,15 @@ type rig struct {
 
 func newRig(t testing.TB, change ...func(*Options)) *rig {
 	t.Helper()
-	r := newClosedRig(t, change...)
+	return newRigWithStore(t, store.Options{}, change...)
+}
+
+// shortBusyTimeout is for a test that holds the write lock until a write gives up.
+var shortBusyTimeout = store.Options{BusyTimeout: 50 * time.Millisecond}
+
+func newRigWithStore(t testing.TB, database store.Options, change ...func(*Options)) *rig {
+	t.Helper()
+	r := newClosedRigWithStore(t, database, change...)
 	r.http = httptest.NewUnstartedServer(r.srv)
 	r.http.Config = r.srv.HTTPServer()
 	r.http.Start()
@@ -44,7 +52,12 @@ func newRig(t testing.TB, change ...func(*Options)) *rig {
 // newClosedRig has no listener: requests go straight to the handler.
 func newClosedRig(t testing.TB, change ...func(*Options)) *rig {
 	t.Helper()
-	db := storetest.New(t, store.Options{BusyTimeout: 50 * time.Millisecond})
+	return newClosedRigWithStore(t, store.Options{}, change...)
+}
+
+func newClosedRigWithStore(t testing.TB, database store.Options, change ...func(*Options)) *rig {
+	t.Helper()
+	db := storetest.New(t, database)
 	r := &rig{t: t, db: db, log: &testrun.Log{}}
 	opt := Options{DB: db, Log: slog.New(slog.NewJSONHandler(r.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
 	for _, c := range change {

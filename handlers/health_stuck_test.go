@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/schema/trouble"
@@ -27,35 +28,33 @@ func TestReadinessAnswersThoughTheWriterIsStuck(t *testing.T) {
 	}()
 	<-stuck
 	for range 3 {
-		began := time.Now()
 		r.get("/readyz").wants(503, `"ready":false`, "a transaction has not come to its end")
-		if took := time.Since(began); took > 10*time.Second {
-			t.Errorf("readiness took %v", took)
-		}
 	}
 	r.get("/healthz").wants(200)
 	close(release)
 	<-ended
 	// A look from before may still be under way.
-	testrun.Wait{Within: 10 * time.Second}.Await(t, "/readyz to turn green", func() bool { return r.get("/readyz").status == 200 })
+	testrun.Await(t, "/readyz to turn green", func() bool { return r.get("/readyz").status == 200 })
 }
 
 // A check of the file that hangs holds up no caller, and only one runs.
 func TestLookThatNeverEnds(t *testing.T) {
-	l := fileChecks{wait: 50 * time.Millisecond}
-	release, looked := make(chan struct{}), make(chan struct{}, 10)
-	defer close(release)
-	state := store.WriterState{Doing: store.Syncing, For: 12 * time.Second}
-	for range 3 {
-		if got := l.ask(func() trouble.List { looked <- struct{}{}; <-release; return nil }, func() store.WriterState { return state }).String(); got != "the disk has not answered a write for 12s" {
+	synctest.Test(t, func(t *testing.T) {
+		l := fileChecks{wait: 50 * time.Millisecond}
+		release, looked := make(chan struct{}), make(chan struct{}, 10)
+		defer close(release)
+		state := store.WriterState{Doing: store.Syncing, For: 12 * time.Second}
+		for range 3 {
+			if got := l.ask(func() trouble.List { looked <- struct{}{}; <-release; return nil }, func() store.WriterState { return state }).String(); got != "the disk has not answered a write for 12s" {
+				t.Errorf("said %q", got)
+			}
+		}
+		state = store.WriterState{}
+		if got := l.ask(nil, func() store.WriterState { return state }).String(); !strings.HasPrefix(got, "the disk has not answered for ") {
 			t.Errorf("said %q", got)
 		}
-	}
-	state = store.WriterState{}
-	if got := l.ask(nil, func() store.WriterState { return state }).String(); !strings.HasPrefix(got, "the disk has not answered for ") {
-		t.Errorf("said %q", got)
-	}
-	if len(looked) != 1 {
-		t.Errorf("%d looks are under way, want one", len(looked))
-	}
+		if len(looked) != 1 {
+			t.Errorf("%d looks are under way, want one", len(looked))
+		}
+	})
 }

@@ -9,11 +9,11 @@ import (
 	"net"
 	"net/http"
 	"runtime"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store/testrun"
@@ -200,63 +200,60 @@ func drip(c net.Conn, head string, within time.Duration) bool {
 // Five hundred clients that send a byte now and then hold up no order, and are cut off. The timeouts are shorter here than
 // they are; an order that had to wait until a slow client is gone would take as long as the shortest.
 func TestSlowClients(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
-	r := newClosedRig(t)
-	h := r.srv.HTTPServer()
-	if h.ReadHeaderTimeout <= 0 || h.ReadTimeout <= 0 || h.WriteTimeout <= 0 || h.IdleTimeout <= 0 || h.MaxHeaderBytes <= 0 {
-		t.Errorf("without a limit: %+v", h)
-	}
-	h.ReadHeaderTimeout, h.ReadTimeout = 3*time.Second, 4*time.Second
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	served := make(chan struct{})
-	go func() { defer close(served); _ = h.Serve(l) }()
-	t.Cleanup(func() { _ = h.Close(); <-served })
-	const slow, orders = 500, 200
-	var all sync.WaitGroup
-	var cut atomic.Int64
-	for i := range slow {
-		c, err := net.Dial("tcp", l.Addr().String())
-		if err != nil {
-			t.Fatal(err)
+	testrun.Slow(t, "many connections")
+	synctest.Test(t, func(t *testing.T) {
+		r := newClosedRig(t)
+		h := r.srv.HTTPServer()
+		if h.ReadHeaderTimeout <= 0 || h.ReadTimeout <= 0 || h.WriteTimeout <= 0 || h.IdleTimeout <= 0 || h.MaxHeaderBytes <= 0 {
+			t.Errorf("without a limit: %+v", h)
 		}
-		defer c.Close()
-		all.Go(func() {
-			if drip(c, slowHeads[i%len(slowHeads)], 30*time.Second) {
-				cut.Add(1)
-			}
+		h.ReadHeaderTimeout, h.ReadTimeout = 3*time.Second, 4*time.Second
+		l := newPipeListener()
+		served := make(chan struct{})
+		go func() { defer close(served); _ = h.Serve(l) }()
+		t.Cleanup(func() {
+			_ = h.Close()
+			<-served
+			time.Sleep(time.Second) // net/http lingers on a connection whose body it has not read
 		})
-	}
-	client := &http.Client{Timeout: 20 * time.Second}
-	var took []time.Duration
-	for n := range orders { // while all of them are there
+		const slow, orders = 500, 200
+		var all sync.WaitGroup
+		var cut atomic.Int64
+		for i := range slow {
+			c, err := l.dial(t.Context(), "", "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			all.Go(func() {
+				if drip(c, slowHeads[i%len(slowHeads)], 30*time.Second) {
+					cut.Add(1)
+				}
+			})
+		}
+		client := &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{DialContext: l.dial}}
+		synctest.Wait()
 		began := time.Now()
-		res, err := client.Post("http://"+l.Addr().String()+"/webhooks/orders", "application/json",
-			strings.NewReader(body(fmt.Sprintf("E%d", n), fmt.Sprintf("O%d", n), "1", oneLine)))
-		if err != nil {
-			t.Fatalf("an order beside the slow ones: %v", err)
+		for n := range orders { // while all of them are there
+			res, err := client.Post("http://"+l.Addr().String()+"/webhooks/orders", "application/json",
+				strings.NewReader(body(fmt.Sprintf("E%d", n), fmt.Sprintf("O%d", n), "1", oneLine)))
+			if err != nil {
+				t.Fatalf("an order beside the slow ones: %v", err)
+			}
+			res.Body.Close()
+			if res.StatusCode != 200 {
+				t.Fatalf("an order beside the slow ones got %d", res.StatusCode)
+			}
 		}
-		res.Body.Close()
-		if res.StatusCode == 200 {
-			took = append(took, time.Since(began))
+		if took := time.Since(began); took >= h.ReadHeaderTimeout {
+			t.Errorf("orders waited %s for the slow ones", took)
 		}
-	}
-	all.Wait()
-	if len(took) == 0 {
-		t.Fatal("no order was taken")
-	}
-	slices.Sort(took)
-	p99 := took[(len(took)-1)*99/100]
-	t.Logf("%d of %d orders taken beside %d slow clients, p99 %s; %d of the slow were cut off", len(took), orders, slow, p99.Round(time.Millisecond), cut.Load())
-	if len(took) != orders || cut.Load() != slow {
-		t.Error("want all of them taken, and all of the others cut off")
-	}
-	if p99 >= h.ReadHeaderTimeout {
-		t.Errorf("orders waited for the slow ones: p99 %s", p99)
-	}
-	testrun.Await(t, "no request to be under way", func() bool { return r.srv.inFlight.Load() == 0 })
+		all.Wait()
+		if n := cut.Load(); n != slow {
+			t.Errorf("%d of %d slow clients were cut off", n, slow)
+		}
+		testrun.Await(t, "no request to be under way", func() bool { return r.srv.inFlight.Load() == 0 })
+	})
 }
 
 // The API too refuses a body that is too large early, with an answer, and does nothing.

@@ -52,7 +52,7 @@ func TestRefusedBodiesAreKept(t *testing.T) {
 
 // However slow the file is, an answer never waits for a refused body, and memory stays bounded.
 func TestKeeperNeverWaits(t *testing.T) {
-	r := newClosedRig(t)
+	r := newClosedRigWithStore(t, shortBusyTimeout)
 	release := r.holdWriteLock()
 	defer release()
 	c := &clock{time.Unix(1_800_000_000, 0)}

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store"
@@ -45,7 +46,7 @@ func newHouse(t *testing.T, accounts ...string) *house {
 func (h *house) open() {
 	h.Helper()
 	var err error
-	h.db, err = store.Open(h.Context(), h.path, store.Options{Now: func() time.Time { return h.wall }, Boot: func() (string, int64) { return "b", h.up.Milliseconds() }})
+	h.db, err = storetest.Open(h.T, h.path, store.Options{Now: func() time.Time { return h.wall }, Boot: func() (string, int64) { return "b", h.up.Milliseconds() }})
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -148,15 +149,11 @@ func TestRefusedTriesWaitForNothing(t *testing.T) {
 	<-held
 	refused := make(chan error, 1)
 	go func() { refused <- h.try("10.0.0.1", "ana", goodPassword) }()
-	select {
-	case err := <-refused:
-		if !throttled(err) {
-			t.Errorf("refused by %v", err)
-		}
-	case <-time.After(5 * time.Second):
-		t.Error("a try that is refused anyway waits for the writer")
+	defer close(release)
+	testrun.Await(t, "a refusal while the writer is held", func() bool { return len(refused) > 0 })
+	if err := <-refused; !throttled(err) {
+		t.Errorf("refused by %v", err)
 	}
-	close(release)
 }
 
 // A guesser with many addresses has the tries of an account alone, for all of them. One address does not use them up.
@@ -203,34 +200,34 @@ func TestTriesAtTheSameTime(t *testing.T) {
 
 // No more than two passwords are hashed at the same time; too many that wait are sent away.
 func TestTwoHashesAtOnce(t *testing.T) {
-	h := newHouse(t, "ana")
-	var under, most, away atomic.Int64
-	go_ := make(chan struct{})
-	h.gate.verify = func(string, string) (bool, error) {
-		n := under.Add(1)
-		for m := most.Load(); n > m && !most.CompareAndSwap(m, n); m = most.Load() {
-		}
-		<-go_
-		under.Add(-1)
-		return false, nil
-	}
-	var all sync.WaitGroup
-	const many = 40
-	for i := range many {
-		all.Go(func() {
-			if errors.Is(h.try(fmt.Sprintf("10.0.0.%d", i), fmt.Sprint("a", i), "wrong password"), ErrBusy) {
-				away.Add(1)
+	synctest.Test(t, func(t *testing.T) {
+		h := newHouse(t, "ana")
+		var under, most, away atomic.Int64
+		go_ := make(chan struct{})
+		h.gate.verify = func(string, string) (bool, error) {
+			n := under.Add(1)
+			for m := most.Load(); n > m && !most.CompareAndSwap(m, n); m = most.Load() {
 			}
-		})
-	}
-	for giveUp := time.Now().Add(4 * time.Second); (away.Load() < many-mostWaiting-mostHashes || under.Load() < mostHashes) && time.Now().Before(giveUp); {
-		time.Sleep(time.Millisecond)
-	}
-	close(go_)
-	all.Wait()
-	if most.Load() != mostHashes || away.Load() > many-mostWaiting {
-		t.Errorf("%d at the same time, %d sent away", most.Load(), away.Load())
-	}
+			<-go_
+			under.Add(-1)
+			return false, nil
+		}
+		var all sync.WaitGroup
+		const many = 40
+		for i := range many {
+			all.Go(func() {
+				if errors.Is(h.try(fmt.Sprintf("10.0.0.%d", i), fmt.Sprint("a", i), "wrong password"), ErrBusy) {
+					away.Add(1)
+				}
+			})
+		}
+		synctest.Wait()
+		close(go_)
+		all.Wait()
+		if most.Load() != mostHashes || away.Load() > many-mostWaiting {
+			t.Errorf("%d at the same time, %d sent away", most.Load(), away.Load())
+		}
+	})
 }
 
 // An account that is not there is answered as one with another password, after the same work, and the typed name is no key

@@ -56,7 +56,7 @@ func TestTroubleShowsAlikeEverywhere(t *testing.T) {
 		told["consola"] = r.page("/", "es")
 		stop()
 	})
-	told["systemd"] = drain(manager)
+	told["systemd"] = drain(t, manager)
 
 	for reader, wants := range map[string][]string{
 		"alerts":  {"file damaged: " + damaged, refuses},
@@ -123,13 +123,23 @@ func (r *rig) page(path, lang string) string {
 	return html.UnescapeString(string(text))
 }
 
-// drain returns the messages that wait at a socket, one a line.
-func drain(socket *net.UnixConn) (all string) {
-	_ = socket.SetReadDeadline(time.Now().Add(200 * time.Millisecond))
+// drain returns the messages that wait at a socket, one a line. It finds their end by sending one more.
+func drain(t *testing.T, socket *net.UnixConn) (all string) {
+	t.Helper()
+	const last = "the last message"
+	sender, err := net.Dial("unixgram", socket.LocalAddr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sender.Close()
+	go func() { _, _ = sender.Write([]byte(last)) }() // it blocks while the queue is full
 	message := make([]byte, 4096)
 	for {
 		n, err := socket.Read(message)
 		if err != nil {
+			t.Fatal(err)
+		}
+		if string(message[:n]) == last {
 			return all
 		}
 		all += string(message[:n]) + "\n"

@@ -295,12 +295,21 @@ func TestSQLOnlyReads(t *testing.T) {
 
 func TestSQLIsInterrupted(t *testing.T) {
 	b, _ := shop(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	code := Run(ctx, []string{"sql", "WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) SELECT max(x) FROM n"}, b.program)
+	b.program.Stdout = cancelOnWrite(cancel)
+	code := Run(ctx, []string{"sql", "WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) SELECT x FROM n"}, b.program)
 	if code != exitFailed || !strings.Contains(b.err.String(), "interrupted") {
 		t.Errorf("exits %d: %s", code, b.err.String())
 	}
+}
+
+// cancelOnWrite is the terminal of a user who presses Ctrl-C at the first output.
+type cancelOnWrite func()
+
+func (cancel cancelOnWrite) Write(p []byte) (int, error) {
+	cancel()
+	return len(p), nil
 }
 
 func TestDoctor(t *testing.T) {

@@ -60,6 +60,7 @@ func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options))
 	gate.Mount(e, s.console.Routes(gate, nil))
 	s.http = httptest.NewUnstartedServer(e)
 	s.http.Config.ReadTimeout, s.http.Config.WriteTimeout = within, within
+	s.http.Config.ReadHeaderTimeout = -1 // none, or a request might time out before it reaches the console
 	s.http.Start()
 	t.Cleanup(func() {
 		s.console.EndStreams()

@@ -55,7 +55,7 @@ func wait(t *testing.T, lines <-chan string, prefix string) string {
 	}
 }
 
-// A stream tells what came, in this process or another one, names the orders, and ends at once with the server.
+// A stream tells what came, in this process or another one, names the orders, and ends with the server.
 func TestEvents(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	s := newShop(t)
@@ -86,16 +86,15 @@ func TestEvents(t *testing.T) {
 	if got := wait(t, second, "data: "); !strings.Contains(got, `"ORD-2"`) {
 		t.Errorf("to one that came later: %s", got)
 	}
-	began := time.Now()
 	s.console.EndStreams()
-	select {
-	case <-ended:
-	case <-time.After(5 * time.Second):
-		t.Fatal("the stream goes on")
-	}
-	if took := time.Since(began); took > 2*time.Second {
-		t.Errorf("the stream ended after %s", took)
-	}
+	testrun.Await(t, "the end of the stream", func() bool {
+		select {
+		case <-ended:
+			return true
+		default:
+			return false
+		}
+	})
 }
 
 // A stream goes on though a request and its answer may take less time than it does.

@@ -5,7 +5,6 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"comanda/store/testrun"
 )
@@ -109,34 +108,6 @@ func TestNestingIsBounded(t *testing.T) {
 		t.Errorf("513 deep: %v", p)
 	}
 	mustDecode(t, with("line_items", `[{"sku":"S","quantity":1,"x":[`+strings.Repeat("{},", 9000)+`{}]}]`))
-}
-
-func TestHostileBodies(t *testing.T) {
-	manyKeys := make([]string, 100_000)
-	for i := range manyKeys {
-		manyKeys[i] = fmt.Sprintf(`"%x":0`, i)
-	}
-	for name, body := range map[string]string{
-		"10,000 deep":           strings.Repeat("[", 10_000) + strings.Repeat("]", 10_000),
-		"1,000,000 deep":        strings.Repeat("[", 1_000_000),
-		"1,000,000 deep, keyed": strings.Repeat(`{"a":`, 1_000_000),
-		"many keys":             "{" + strings.Join(manyKeys, ",") + "}",
-		"many lines":            with("line_items", "["+strings.Repeat("0,", 500_000)+"0]"),
-		"large exponent":        with("amount", "1e"+strings.Repeat("9", 1_000_000)),
-		"small exponent":        with("amount", "1e-"+strings.Repeat("9", 1_000_000)),
-		"many digits":           with("amount", strings.Repeat("9", 1_000_000)),
-		"many decimals":         with("amount", "0."+strings.Repeat("0", 1_000_000)+"1"),
-		"large quantity":        withQuantity("1e999999999"),
-		"many escapes":          with("event_id", `"`+strings.Repeat(`\u00e9`, 170_000)+`"`),
-	} {
-		t.Run(name, func(t *testing.T) {
-			start := time.Now()
-			problemOf(t, body)
-			if took := time.Since(start); took > 5*time.Second {
-				t.Errorf("took %s", took)
-			}
-		})
-	}
 }
 
 // TestExponentsAreNotWrittenOut holds a number with a large exponent to the

@@ -12,12 +12,15 @@ import (
 	"time"
 )
 
+// newMAC is a variable so that TestSameWork can count the hashed bytes.
+var newMAC = hmac.New
+
 // matches reports whether one of the digests is that of the content under one of the secrets. Content comes in parts, so
 // that a body is not copied. All pairs are tried, even after a match.
 func matches(h func() hash.Hash, secrets, digests [][]byte, content ...[]byte) bool {
 	fits := 0
 	for _, secret := range secrets {
-		mac := hmac.New(h, secret)
+		mac := newMAC(h, secret)
 		for _, part := range content {
 			mac.Write(part)
 		}

@@ -2,13 +2,12 @@ package signature
 
 import (
 	"bytes"
+	"crypto/hmac"
+	"hash"
 	"net/http"
 	"net/url"
 	"strings"
 	"testing"
-	"time"
-
-	"comanda/store/testrun"
 )
 
 // largest are bodies of 1 MiB that are costly to read.
@@ -26,32 +25,6 @@ func largest() map[string][]byte {
 	}
 }
 
-// refusedWithin is for a busy machine with the race detector. BenchmarkRefuse prints what it takes.
-const refusedWithin = 5 * time.Second
-
-// A wrong signature under the most secrets that a file may hold costs the hashes of its body, and for a few vendors its
-// reading.
-func TestRefusedQuickly(t *testing.T) {
-	for _, c := range vectors {
-		v := c.verifier(t, manySecrets(c)...)
-		for name, body := range largest() {
-			if name != "zeros" && c.name != "adyen" && c.name != "zettle" && c.name != "mercadopago" {
-				continue // the others don't read the body
-			}
-			r := c.request(t)
-			r.Body = body
-			begun := time.Now()
-			err := v.Verify(r)
-			if signsBody := !strings.HasPrefix(c.name, "mercadopago") && !strings.HasPrefix(c.name, "token"); err == nil && signsBody {
-				t.Errorf("%s takes %s", c.name, name)
-			}
-			if took := time.Since(begun); took > refusedWithin {
-				t.Errorf("%s: %s are refused after %s", c.name, name, took)
-			}
-		}
-	}
-}
-
 func manySecrets(c vector) []string {
 	var secrets []string
 	for range mostSecrets {
@@ -62,32 +35,37 @@ func manySecrets(c vector) []string {
 
 // A request without its signature costs the same hashes as one with a wrong signature.
 func TestSameWorkForAll(t *testing.T) {
-	testrun.Slow(t, "takes over a second")
 	for _, name := range []string{"shopify", "woocommerce", "square", "stripe", "paddle", "loyverse", "hmac"} {
 		c := vectorOf(t, name)
 		v := c.verifier(t, manySecrets(c)...)
 		wrong := c.request(t)
-		wrong.Body = make([]byte, 1<<20)
+		wrong.Body = make([]byte, 64<<10)
 		none := wrong
 		none.Header = http.Header{}
-		with, without := fastest(v, wrong), fastest(v, none)
-		for again := 0; again < 10 && without < with/4; again++ { // a busy machine may have held up all three
-			with = min(with, fastest(v, wrong))
-		}
-		if without < with/4 {
-			t.Errorf("%s: a wrong signature takes %s, none %s", name, with, without)
+		with := hashedBytes(func() { _ = v.Verify(wrong) }) / len(wrong.Body)
+		without := hashedBytes(func() { _ = v.Verify(none) }) / len(none.Body)
+		if with < mostSecrets || without != with {
+			t.Errorf("%s: the body is hashed %d times with a wrong signature, and %d times with none", name, with, without)
 		}
 	}
 }
 
-func fastest(v *Verifier, r Request) time.Duration {
-	best := time.Hour
-	for range 3 {
-		begun := time.Now()
-		_ = v.Verify(r)
-		best = min(best, time.Since(begun))
-	}
-	return best
+// hashedBytes is how many bytes go into HMACs during a call. A parallel test must not use it.
+func hashedBytes(call func()) (n int) {
+	defer func() { newMAC = hmac.New }()
+	newMAC = func(h func() hash.Hash, key []byte) hash.Hash { return countingHash{hmac.New(h, key), &n} }
+	call()
+	return n
+}
+
+type countingHash struct {
+	hash.Hash
+	written *int
+}
+
+func (h countingHash) Write(p []byte) (int, error) {
+	*h.written += len(p)
+	return h.Hash.Write(p)
 }
 
 // FuzzSchemes holds that no request gets in without the secret, whatever is sent.

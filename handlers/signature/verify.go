@@ -89,7 +89,7 @@ func (r *Ring) Sign(h http.Header, id string, at time.Time, body []byte) {
 
 // sign is the signature of a message as it is sent. The body is not copied.
 func sign(secret []byte, id, stamp string, body []byte) []byte {
-	mac := hmac.New(sha256.New, secret)
+	mac := newMAC(sha256.New, secret)
 	for _, part := range [][]byte{[]byte(id), dot, []byte(stamp), dot, body} {
 		mac.Write(part)
 	}

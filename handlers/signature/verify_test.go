@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -156,27 +155,24 @@ func TestRawBytes(t *testing.T) {
 // The time of a refusal does not tell its cause: a request without any header costs the same hashes.
 func TestSameWork(t *testing.T) {
 	r := ring(t, oldSecret, newSecret)
-	body := make([]byte, 64<<10) // short rounds, so that some run undisturbed on a busy machine
+	body := make([]byte, 64<<10)
 	good := signed(t, oldSecret, "msg_1", now, body)
-	fastest := func(h http.Header, at time.Time) time.Duration {
-		var took []time.Duration
-		for range 240 {
-			begun := time.Now()
-			_ = r.Verify(h, body, at, time.Minute)
-			took = append(took, time.Since(begun))
-		}
-		return slices.Min(took)
+	hashes := func(h http.Header, at time.Time) int {
+		return hashedBytes(func() { _ = r.Verify(h, body, at, time.Minute) }) / len(body)
 	}
-	base := fastest(good, now)
 	wrong := good.Clone()
 	wrong.Set(HeaderSignature, "v1,AAAA")
 	none := good.Clone()
 	none.Del(HeaderTimestamp)
-	for what, took := range map[string]time.Duration{
-		"no header": fastest(http.Header{}, now), "a wrong one": fastest(wrong, now), "no time": fastest(none, now), "too old": fastest(good, now.Add(time.Hour)),
+	for what, n := range map[string]int{
+		"a good signature": hashes(good, now),
+		"no header":        hashes(http.Header{}, now),
+		"a wrong one":      hashes(wrong, now),
+		"no time":          hashes(none, now),
+		"too old":          hashes(good, now.Add(time.Hour)),
 	} {
-		if took < base/2 || took > 2*base {
-			t.Errorf("%s takes %s, a good signature %s", what, took, base)
+		if n != 2 {
+			t.Errorf("%s: the body is hashed %d times, want once for each of two secrets", what, n)
 		}
 	}
 }

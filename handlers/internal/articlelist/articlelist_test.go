@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -13,6 +14,7 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 )
 
@@ -228,6 +230,14 @@ func TestExportIsReadBack(t *testing.T) {
 }
 
 func TestTillWaitsForAnotherProcess(t *testing.T) {
+	if pgtest.On() { // the server times the wait for a lock by its own clock
+		sellDuringImport(t)
+		return
+	}
+	synctest.Test(t, sellDuringImport)
+}
+
+func sellDuringImport(t *testing.T) {
 	const timeout = 500 * time.Millisecond
 	path := storetest.Path(t)
 	var dbs [2]*store.DB

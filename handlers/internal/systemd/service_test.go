@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/schema/trouble"
@@ -82,19 +83,28 @@ func TestServiceThatDoesNotListen(t *testing.T) {
 	NewService().Tell(ServiceContent)
 
 	manager(t, "", "")
-	s, began := NewService(), time.Now()
-	for last := time.Now(); time.Since(last) < tellFor/2; { // until its queue holds no more
-		last = time.Now()
+	s := NewService()
+	for len(s.turn) == 0 { // until its queue is full, and Tell returns with the send still blocked
 		s.Tell("STATUS=x")
 	}
-	var all sync.WaitGroup
-	for range 20 {
-		all.Go(func() { s.Tell(ServiceStopping) })
-	}
-	all.Wait() // not one after the other
-	if took := time.Since(began); took > 30*time.Second {
-		t.Errorf("kept for %s", took)
-	}
+}
+
+// Callers behind a blocked send give up together, not one after the other.
+func TestBlockedSendDelaysCallersOnce(t *testing.T) {
+	manager(t, "", "")
+	synctest.Test(t, func(t *testing.T) {
+		s := NewService()
+		s.turn <- struct{}{}
+		began := time.Now()
+		var all sync.WaitGroup
+		for range 20 {
+			all.Go(func() { s.Tell(ServiceStopping) })
+		}
+		all.Wait()
+		if took := time.Since(began); took != tellFor {
+			t.Errorf("the callers waited %s, want %s", took, tellFor)
+		}
+	})
 }
 
 // The status is one line, told at once and again when it is another one.
