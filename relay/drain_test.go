@@ -202,62 +202,67 @@ func TestNextClaimFailsAlone(t *testing.T) {
 // RunOnce in the middle of a long drain waits for the current batch only.
 func TestDrainHandsOver(t *testing.T) {
 	testrun.Slow(t, "many tickets")
-	db := openFile(t)
-	var r *Runner
-	left := make(chan int64, 1)
-	r = newRunner(t, db, func(_ context.Context, w store.Work) error {
-		if w.OrderID != "O-1" {
-			return nil
-		}
-		go func() {
-			if _, err := r.RunOnce(t.Context()); err != nil {
-				t.Error(err)
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		var r *Runner
+		left := make(chan int64, 1)
+		r = newRunner(t, db, func(_ context.Context, w store.Work) error {
+			if w.OrderID != "O-1" {
+				time.Sleep(time.Millisecond) // so the drain stands still while the caller of RunOnce counts
+				return nil
 			}
-			left <- counts(t, db).Pending
-		}()
-		for r.waiters.Load() == 0 {
-			time.Sleep(time.Millisecond)
+			go func() {
+				if _, err := r.RunOnce(t.Context()); err != nil {
+					t.Error(err)
+				}
+				left <- counts(t, db).Pending
+			}()
+			for r.waiters.Load() == 0 {
+				time.Sleep(time.Millisecond)
+			}
+			return nil
+		}, func(o *Options) { o.Batch = 2 })
+		put(t, db, 200)
+		if _, err := r.drain(t.Context(), func() {}); err != nil {
+			t.Fatal(err)
 		}
-		return nil
-	}, func(o *Options) { o.Batch = 2 })
-	put(t, db, 200)
-	if _, err := r.drain(t.Context(), func() {}); err != nil {
-		t.Fatal(err)
-	}
-	if n := <-left; n == 0 {
-		t.Error("who asked for a pass waited for the end of the drain")
-	}
+		if n := <-left; n == 0 {
+			t.Error("who asked for a pass waited for the end of the drain")
+		}
+	})
 }
 
 // A long drain frees the tickets of a relay that dies meanwhile, before its own end.
 func TestDrainFreesTheDead(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
+	testrun.Slow(t, "many tickets")
 	t.Parallel()
-	db := openFile(t)
-	other, err := db.NewHolder(t.Context(), 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var left atomic.Int64
-	r := newRunner(t, db, func(_ context.Context, w store.Work) error {
-		if w.OrderID == "O-1" {
-			left.Store(counts(t, db).Pending)
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		other, err := db.NewHolder(t.Context(), 1)
+		if err != nil {
+			t.Fatal(err)
 		}
-		time.Sleep(voidEvery / 20)
-		return nil
-	}, func(o *Options) {
-		o.Batch, o.Workers = 2, 2
-		die := sync.OnceFunc(func() { _ = other.Close() })
-		o.Crash = func(string) { die() } // the drain has just seen it alive
+		var left atomic.Int64
+		r := newRunner(t, db, func(_ context.Context, w store.Work) error {
+			if w.OrderID == "O-1" {
+				left.Store(counts(t, db).Pending)
+			}
+			time.Sleep(voidEvery / 20)
+			return nil
+		}, func(o *Options) {
+			o.Batch, o.Workers = 2, 2
+			die := sync.OnceFunc(func() { _ = other.Close() })
+			o.Crash = func(string) { die() } // the drain has just seen it alive
+		})
+		put(t, db, 61)
+		outside(t, db, `UPDATE outbox SET status = 'processing', claim_token = 'other', lease_holder = '`+other.ID+`', lease_ms = 3600000 WHERE id = 1`)
+		if _, err := r.drain(t.Context(), func() {}); err != nil {
+			t.Fatal(err)
+		}
+		if c := counts(t, db); c.Done != 61 || left.Load() == 0 {
+			t.Errorf("%+v; when the dead one's ticket was carried out %d others waited", c, left.Load())
+		}
 	})
-	put(t, db, 61)
-	outside(t, db, `UPDATE outbox SET status = 'processing', claim_token = 'other', lease_holder = '`+other.ID+`', lease_ms = 3600000 WHERE id = 1`)
-	if _, err := r.drain(t.Context(), func() {}); err != nil {
-		t.Fatal(err)
-	}
-	if c := counts(t, db); c.Done != 61 || left.Load() == 0 {
-		t.Errorf("%+v; when the dead one's ticket was carried out %d others waited", c, left.Load())
-	}
 }
 
 // When a drain returns, the log has one line for each ticket, however slow the log is.

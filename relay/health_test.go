@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/relay/upkeep"
@@ -63,63 +64,65 @@ func TestHeldFileStarvesNobody(t *testing.T) {
 
 // A relay's goroutine that panics, or ends without a word, is begun again and carries on; that is told for a while.
 func TestRelayIsBegunAgain(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
 	t.Parallel()
 	for name, fall := range map[string]func(){"panic": func() { panic("loose wire") }, "end": runtime.Goexit} {
 		t.Run(name, func(t *testing.T) {
-			db := openFile(t)
-			put(t, db, 1)
-			var claims atomic.Int32
-			carried := make(chan struct{}, 1)
-			r := newRunner(t, db, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) {
-				o.Lease = 300 * time.Millisecond
-				o.Crash = func(point string) {
-					if point == "relay.claimed" && claims.Add(1) == 1 {
-						fall()
+			synctest.Test(t, func(t *testing.T) {
+				db := openFile(t)
+				put(t, db, 1)
+				var claims atomic.Int32
+				carried := make(chan struct{}, 1)
+				r := newRunner(t, db, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) {
+					o.Lease = 300 * time.Millisecond
+					o.Crash = func(point string) {
+						if point == "relay.claimed" && claims.Add(1) == 1 {
+							fall()
+						}
 					}
+				})
+				l, _ := startLoop(t, r)
+				w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler)}
+				testrun.Await(t, "the fall to be told", func() bool { return causes(w) == "?relay panicked" })
+				if words := w.Conditions()[0].Detail; !strings.Contains(words, "begun again") {
+					t.Error(words)
+				}
+				awaitN(t, carried, 1)
+				l.restarts.last = l.restarts.last.Add(-restartWarnsFor)
+				if got := causes(w); got != "" {
+					t.Errorf("still told: %s", got)
 				}
 			})
-			l, _ := startLoop(t, r)
-			w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler)}
-			testrun.Await(t, "the fall to be told", func() bool { return causes(w) == "?relay panicked" })
-			if words := w.Conditions()[0].Detail; !strings.Contains(words, "begun again") {
-				t.Error(words)
-			}
-			awaitN(t, carried, 1)
-			l.restarts.last = l.restarts.last.Add(-restartWarnsFor)
-			if got := causes(w); got != "" {
-				t.Errorf("still told: %s", got)
-			}
 		})
 	}
 }
 
 // A relay that falls again and again does not come round: it is late after three periods, and wedged.
 func TestRelayThatKeepsFallingIsLate(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
 	t.Parallel()
-	db := openFile(t)
-	put(t, db, 1)
-	r := newRunner(t, db, nil, func(o *Options) {
-		o.Lease = time.Millisecond
-		o.Crash = func(string) { panic("broken wire") }
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		put(t, db, 1)
+		r := newRunner(t, db, nil, func(o *Options) {
+			o.Lease = time.Millisecond
+			o.Crash = func(string) { panic("broken wire") }
+		})
+		schedule, _ := ParseSchedule("@every 20s")
+		l := NewLoop(r, schedule)
+		if l.limit() != time.Minute {
+			t.Errorf("limit %v, want three periods", l.limit())
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		var run sync.WaitGroup
+		run.Go(func() { _ = l.Run(ctx) })
+		w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler)}
+		testrun.Await(t, "it to fall twice", func() bool { n, _ := l.restarts.recent(time.Hour); return n >= 2 })
+		cancel()
+		run.Wait()
+		l.pulse.began = l.pulse.began.Add(-61 * time.Second) // stands for the time that it took
+		if got := causes(w); got != "relay stalled, ?relay panicked" {
+			t.Errorf("saw %s", got)
+		}
 	})
-	schedule, _ := ParseSchedule("@every 20s")
-	l := NewLoop(r, schedule)
-	if l.limit() != time.Minute {
-		t.Errorf("limit %v, want three periods", l.limit())
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	var run sync.WaitGroup
-	run.Go(func() { _ = l.Run(ctx) })
-	w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler)}
-	testrun.Await(t, "it to fall twice", func() bool { n, _ := l.restarts.recent(time.Hour); return n >= 2 })
-	cancel()
-	run.Wait()
-	l.pulse.began = l.pulse.began.Add(-61 * time.Second) // stands for the time that it took
-	if got := causes(w); got != "relay stalled, ?relay panicked" {
-		t.Errorf("saw %s", got)
-	}
 }
 
 // A service manager is fed by the loop's coming round: while an effect does not return it starves, and when the

@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -25,10 +27,19 @@ func TestAnotherProcessWakesTheLoop(t *testing.T) {
 
 // A commit without new tickets wakes no relay: two idle relays that record their passes would keep each other awake.
 func TestIdleRelaysLetEachOtherSleep(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
 	t.Parallel()
-	db := openFile(t)
-	other, err := storetest.Open(t, db.Path(), store.Options{})
+	if pgtest.On() { // a session that listens would stop a bubble's clock
+		testrun.Slow(t, "waits in real time")
+		idleRelaysSleep(t)
+		return
+	}
+	synctest.Test(t, idleRelaysSleep)
+}
+
+func idleRelaysSleep(t *testing.T) {
+	polling := store.Options{WatchWAL: func(context.Context, string) <-chan struct{} { return nil }}
+	db := storetest.New(t, polling)
+	other, err := storetest.Open(t, db.Path(), polling)
 	if err != nil {
 		t.Fatal(err)
 	}

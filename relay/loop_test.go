@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store"
@@ -72,32 +73,33 @@ func TestCommitWakesTheLoop(t *testing.T) {
 }
 
 func TestLoopOutlivesAPanic(t *testing.T) {
-	testrun.Slow(t, "a long simulated time")
 	t.Parallel()
-	db := openFile(t)
-	put(t, db, 1)
-	var claims atomic.Int32
-	carried := make(chan struct{}, 1)
-	r := newRunner(t, db, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) {
-		o.Lease = 10 * time.Millisecond // the claim that the panic left behind is soon void
-		o.Crash = func(point string) {
-			if point == "relay.claimed" && claims.Add(1) == 1 {
-				panic("loose wire")
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		put(t, db, 1)
+		var claims atomic.Int32
+		carried := make(chan struct{}, 1)
+		r := newRunner(t, db, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) {
+			o.Lease = 10 * time.Millisecond // the claim that the panic left behind is soon void
+			o.Crash = func(point string) {
+				if point == "relay.claimed" && claims.Add(1) == 1 {
+					panic("loose wire")
+				}
+			}
+		})
+		startLoop(t, r)
+		deadline := time.After(20 * time.Second)
+		for {
+			select {
+			case <-carried:
+				return
+			case <-deadline:
+				t.Fatal("the loop did not begin again")
+			case <-time.After(100 * time.Millisecond):
+				offerWake(t, db) // stands for a schedule that ticks more often
 			}
 		}
 	})
-	startLoop(t, r)
-	deadline := time.After(20 * time.Second)
-	for {
-		select {
-		case <-carried:
-			return
-		case <-deadline:
-			t.Fatal("the loop did not begin again")
-		case <-time.After(100 * time.Millisecond):
-			offerWake(t, db) // stands for a schedule that ticks more often
-		}
-	}
 }
 
 func offerWake(t *testing.T, db *store.DB) {
@@ -113,23 +115,21 @@ func offerWake(t *testing.T, db *store.DB) {
 }
 
 func TestRoundIsSeen(t *testing.T) {
-	db := openFile(t)
-	r := newRunner(t, db, nil)
-	l, stop := startLoop(t, r)
-	if l.limit() != 3*time.Hour {
-		t.Errorf("limit %v, want 3h", l.limit())
-	}
-	put(t, db, 1)
-	deadline := time.Now().Add(10 * time.Second)
-	for counts(t, db).Done == 0 {
-		if time.Now().After(deadline) {
-			t.Fatal("nothing was done")
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		r := newRunner(t, db, nil)
+		l, stop := startLoop(t, r)
+		if l.limit() != 3*time.Hour {
+			t.Errorf("limit %v, want 3h", l.limit())
 		}
-	}
-	stop()
-	if since := l.pulse.since(); since > 10*time.Second {
-		t.Errorf("last round %v ago", since)
-	}
+		time.Sleep(time.Minute)
+		put(t, db, 1)
+		testrun.Await(t, "the ticket to be done", func() bool { return counts(t, db).Done > 0 })
+		stop()
+		if since := l.pulse.since(); since > 10*time.Second {
+			t.Errorf("last round %v ago", since)
+		}
+	})
 }
 
 // A loop whose every pass fails has not come round: readiness must see it.

@@ -8,10 +8,12 @@ import (
 	"os"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 func TestMain(m *testing.M) {
@@ -288,66 +290,57 @@ func TestStopReleasesWhatWasNotBegun(t *testing.T) {
 
 // A relay that comes back after its lease settles nothing: another one has the ticket.
 func TestLateRelayChangesNothing(t *testing.T) {
-	db := openFile(t)
-	put(t, db, 1)
-	begun, goOn := make(chan struct{}), make(chan struct{})
-	var calls atomic.Int32
-	late := newRunner(t, db, func(context.Context, store.Work) error {
-		if calls.Add(1) == 1 {
-			close(begun)
-			<-goOn
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		put(t, db, 1)
+		begun, goOn := make(chan struct{}), make(chan struct{})
+		var calls atomic.Int32
+		late := newRunner(t, db, func(context.Context, store.Work) error {
+			if calls.Add(1) == 1 {
+				close(begun)
+				<-goOn
+			}
+			return nil
+		}, func(o *Options) { o.Lease = 50 * time.Millisecond })
+		ended := make(chan Tally)
+		go func() {
+			tally, _ := late.RunOnce(t.Context())
+			ended <- tally
+		}()
+		<-begun
+		other := newRunner(t, db, nil, func(o *Options) { o.Lease = time.Minute })
+		testrun.Wait{Every: 50 * time.Millisecond}.Await(t, "the lease to be taken over", func() bool { return runOnce(t, other).Done > 0 })
+		before := ticket(t, db, 1)
+		close(goOn)
+		if got := <-ended; got.Done != 0 {
+			t.Errorf("the late relay says %+v, want nothing done", got)
 		}
-		return nil
-	}, func(o *Options) { o.Lease = 50 * time.Millisecond })
-	ended := make(chan Tally)
-	go func() {
-		var tally Tally
-		for calls.Load() == 0 { // on a slow machine the lease may be over before the ticket is begun
-			tally, _ = late.RunOnce(t.Context())
+		if after := ticket(t, db, 1); after.EndedSeq != before.EndedSeq || *after.ProcessedAt != *before.ProcessedAt || after.Attempts != before.Attempts {
+			t.Errorf("the late relay changed the ticket from %+v to %+v", before, after)
 		}
-		ended <- tally
-	}()
-	<-begun
-	other := newRunner(t, db, nil, func(o *Options) { o.Lease = time.Minute })
-	deadline := time.Now().Add(10 * time.Second)
-	for runOnce(t, other).Done == 0 {
-		if time.Now().After(deadline) {
-			t.Fatal("the lease was never taken over")
+		if n := effectsOf(t, db, "true"); n != 1 {
+			t.Errorf("%d effects, want 1", n)
 		}
-	}
-	before := ticket(t, db, 1)
-	close(goOn)
-	if got := <-ended; got.Done != 0 {
-		t.Errorf("the late relay says %+v, want nothing done", got)
-	}
-	if after := ticket(t, db, 1); after.EndedSeq != before.EndedSeq || *after.ProcessedAt != *before.ProcessedAt || after.Attempts != before.Attempts {
-		t.Errorf("the late relay changed the ticket from %+v to %+v", before, after)
-	}
-	if n := effectsOf(t, db, "true"); n != 1 {
-		t.Errorf("%d effects, want 1", n)
-	}
+	})
 }
 
 // An effect that outlasts its lease failed; it is not taken up again at once, for ever.
 func TestEffectLongerThanItsLeaseIsAFailedTry(t *testing.T) {
-	db := openFile(t)
-	put(t, db, 1)
-	r := newRunner(t, db, func(ctx context.Context, _ store.Work) error { <-ctx.Done(); return ctx.Err() },
-		func(o *Options) { o.Lease = 300 * time.Millisecond })
-	if got, err := r.RunOnce(t.Context()); err != nil || got.Claimed != 1 || got.Done != 0 {
-		t.Fatalf("%+v, %v", got, err)
-	}
-	_, stop := startLoop(t, r)
-	deadline := time.Now().Add(time.Minute)
-	for ticket(t, db, 1).Failures == 0 {
-		if time.Now().After(deadline) {
-			t.Fatal("the try was never charged")
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		put(t, db, 1)
+		r := newRunner(t, db, func(ctx context.Context, _ store.Work) error { <-ctx.Done(); return ctx.Err() },
+			func(o *Options) { o.Lease = 300 * time.Millisecond })
+		if got, err := r.RunOnce(t.Context()); err != nil || got.Claimed != 1 || got.Done != 0 {
+			t.Fatalf("%+v, %v", got, err)
 		}
-	}
-	stop()
-	if got := ticket(t, db, 1); got.Attempts > 2 || got.Status != "pending" {
-		t.Errorf("claimed %d times, %s", got.Attempts, got.Status)
-	}
+		_, stop := startLoop(t, r)
+		testrun.Await(t, "the try to be charged", func() bool { return ticket(t, db, 1).Failures > 0 })
+		stop()
+		if got := ticket(t, db, 1); got.Attempts > 2 || got.Status != "pending" {
+			t.Errorf("claimed %d times, %s", got.Attempts, got.Status)
+		}
+	})
 }
 
 // A claim that can't be used ends the round instead of being made again at once.
@@ -356,12 +349,7 @@ func TestUselessClaimEndsTheRound(t *testing.T) {
 	put(t, db, 3)
 	r := newRunner(t, db, nil, func(o *Options) { o.Lease = time.Nanosecond })
 	l, stop := startLoop(t, r)
-	deadline := time.Now().Add(10 * time.Second)
-	for ticket(t, db, 1).Attempts == 0 {
-		if time.Now().After(deadline) {
-			t.Fatal("nothing was claimed")
-		}
-	}
+	testrun.Await(t, "a claim", func() bool { return ticket(t, db, 1).Attempts > 0 })
 	if _, err := l.runner.drain(t.Context(), l.pulse.beat); err != nil {
 		t.Error(err)
 	}

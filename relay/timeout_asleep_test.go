@@ -3,8 +3,9 @@ package relay
 import (
 	"context"
 	"errors"
+	"io"
+	"net"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -52,18 +53,21 @@ func TestSleepInTheMiddleOfASend(t *testing.T) {
 
 // A timeout that expires during a suspend reads like any other timeout.
 func TestSleptRequestSaysNoAnswerInTime(t *testing.T) {
-	hang := make(chan struct{})
-	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-hang }))
-	defer s.Close()
-	defer close(hang)
-	var up atomic.Int64
-	ctx, cancel := timeoutAcrossSleep(t.Context(), time.Hour, func() (string, int64) { return "this boot", up.Add(time.Hour.Milliseconds()) })
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err = http.DefaultClient.Do(req); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("the request ended with %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		conn, server := net.Pipe()
+		defer server.Close()
+		go func() { _, _ = io.Copy(io.Discard, server) }()
+		dial := func(context.Context, string, string) (net.Conn, error) { return conn, nil }
+		client := &http.Client{Transport: &http.Transport{DialContext: dial}}
+		var up atomic.Int64
+		ctx, cancel := timeoutAcrossSleep(t.Context(), time.Hour, func() (string, int64) { return "this boot", up.Add(time.Hour.Milliseconds()) })
+		defer cancel()
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://gateway.invalid", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err = client.Do(req); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("the request ended with %v", err)
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/relay"
@@ -61,25 +62,27 @@ func TestBootReport(t *testing.T) {
 
 // The report counts tickets that were not resumed, and missing orders.
 func TestBootReportOfAWorseKind(t *testing.T) {
-	db := openFile(t)
-	_, stop := killed(t, db, 3, `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O-9', `+storetest.Blob("")+`, 1)`,
-		`INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('k', 'refund', 'O'), ('k', 'refund', 'O')`)
-	outside(t, db, `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = 3`)
-	var log testrun.Log
-	b := &BootReport{DB: db, Stop: stop, Log: slog.New(slog.NewTextHandler(&log, nil)), Within: time.Millisecond}
-	b.Run(t.Context())
-	want := "in flight 3, 0 resumed, 1 for a person, 2 waiting for a relay · acknowledged lost AT LEAST 1 (checked) · 1 rows contradict others"
-	if !strings.Contains(log.String(), want) || !strings.Contains(log.String(), "level=ERROR") {
-		t.Error(log.String())
-	}
-	w := &Watchdog{DB: db, Log: b.Log, Also: b.Troubles}
-	if got := causes(w); got != "?acknowledged orders lost, ?rows contradict each other" {
-		t.Errorf("saw %s", got)
-	}
-	w.measure()
-	if got := causes(w); !strings.HasPrefix(got, "(file damaged)") {
-		t.Errorf("saw %s", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		_, stop := killed(t, db, 3, `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O-9', `+storetest.Blob("")+`, 1)`,
+			`INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('k', 'refund', 'O'), ('k', 'refund', 'O')`)
+		outside(t, db, `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = 3`)
+		var log testrun.Log
+		b := &BootReport{DB: db, Stop: stop, Log: slog.New(slog.NewTextHandler(&log, nil)), Within: time.Millisecond}
+		b.Run(t.Context())
+		want := "in flight 3, 0 resumed, 1 for a person, 2 waiting for a relay · acknowledged lost AT LEAST 1 (checked) · 1 rows contradict others"
+		if !strings.Contains(log.String(), want) || !strings.Contains(log.String(), "level=ERROR") {
+			t.Error(log.String())
+		}
+		w := &Watchdog{DB: db, Log: b.Log, Also: b.Troubles}
+		if got := causes(w); got != "?acknowledged orders lost, ?rows contradict each other" {
+			t.Errorf("saw %s", got)
+		}
+		w.measure()
+		if got := causes(w); !strings.HasPrefix(got, "(file damaged)") {
+			t.Errorf("saw %s", got)
+		}
+	})
 }
 
 // Missing sequence numbers are reported even if the remaining rows are consistent.

@@ -1,14 +1,15 @@
 package upkeep
 
 import (
-	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -196,7 +197,7 @@ func TestTaskThatIsBusy(t *testing.T) {
 	}
 }
 
-// childCare runs a task at every second of the clock for a while and says how often it did.
+// childCare runs a task at every second of the clock until its input ends. It prints a line for each run.
 func childCare(path string) int {
 	db, err := store.Open(context.Background(), path, store.Options{Readers: 1})
 	if err != nil {
@@ -208,13 +209,15 @@ func childCare(path string) int {
 		fmt.Println(err)
 		return 1
 	}
-	runs := 0
-	ctx, cancel := context.WithTimeout(context.Background(), 2500*time.Millisecond)
-	defer cancel()
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		defer cancel()
+		_, _ = io.Copy(io.Discard, os.Stdin)
+	}()
+	fmt.Println("ready")
 	Care{DB: db, Schedule: every, Log: slog.New(slog.DiscardHandler), Every: 5 * time.Millisecond, Tasks: []Task{
-		{"count", func(context.Context) (string, error) { runs++; return "counted", nil }},
+		{"count", func(context.Context) (string, error) { fmt.Println("ran"); return "counted", nil }},
 	}}.Run(ctx)
-	fmt.Println("runs", runs)
 	return 0
 }
 
@@ -224,28 +227,35 @@ func TestTaskRunsOnceOverProcesses(t *testing.T) {
 	t.Parallel()
 	db := openFile(t)
 	var children []*exec.Cmd
-	var outs []*bytes.Buffer
+	var inputs []io.Closer
+	var out testrun.Log
 	for range 3 {
-		c, out := exec.Command(os.Args[0]), &bytes.Buffer{}
+		c := exec.Command(os.Args[0])
 		c.Env = append(os.Environ(), "RELAY_TEST_CARE="+pgtest.Address(t, db.Path()))
-		c.Stdout = out
+		c.Stdout = &out
+		input, err := c.StdinPipe()
+		if err != nil {
+			t.Fatal(err)
+		}
 		if err := c.Start(); err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = c.Process.Kill() })
-		children, outs = append(children, c), append(outs, out)
+		children = append(children, c)
+		inputs = append(inputs, input)
 	}
-	ran := 0
+	printed := func(line string) int { return strings.Count(out.String(), line+"\n") }
+	wait := testrun.Wait{Seen: out.String}
+	wait.Await(t, "all processes to start", func() bool { return printed("ready") == len(children) })
+	before := printed("ran")
+	wait.Await(t, "two more runs", func() bool { return printed("ran") >= before+2 })
 	for i, c := range children {
+		_ = inputs[i].Close()
 		if err := c.Wait(); err != nil {
-			t.Fatalf("%v: %s", err, outs[i])
+			t.Fatalf("%v: %s", err, out.String())
 		}
-		var n int
-		if _, err := fmt.Sscanf(outs[i].String(), "runs %d", &n); err != nil {
-			t.Fatalf("a process said %q", outs[i])
-		}
-		ran += n
 	}
+	ran := printed("ran")
 	ticks := map[int64]int{}
 	for _, r := range taskRuns(t, db) {
 		if r.Task == "count" {
@@ -264,30 +274,32 @@ func TestTaskRunsOnceOverProcesses(t *testing.T) {
 
 // The tasks of a real file: the -wal is empty afterwards, and the planner knows the tables.
 func TestFileTasks(t *testing.T) {
-	db := openFile(t)
-	put(t, db, 1000)
-	k := newCare(t, db, "30 3 * * *", someDay)
-	k.Tasks = FileTasks(db)
-	for _, at := range []time.Time{someDay, someDay.Add(24 * time.Hour)} {
-		k.now = at
-		for _, task := range k.Tasks {
-			k.runIfDue(t.Context(), task)
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		put(t, db, 1000)
+		k := newCare(t, db, "30 3 * * *", someDay)
+		k.Tasks = FileTasks(db)
+		for _, at := range []time.Time{someDay, someDay.Add(24 * time.Hour)} {
+			k.now = at
+			for _, task := range k.Tasks {
+				k.runIfDue(t.Context(), task)
+			}
 		}
-	}
-	runs := taskRuns(t, db)
-	if db.OnServer() { // it does both by itself
-		if len(runs) != 1 || runs[0].Task != "trim commits" || *runs[0].Outcome != "done" {
-			t.Errorf("%+v", runs)
+		runs := taskRuns(t, db)
+		if db.OnServer() { // it does both by itself
+			if len(runs) != 1 || runs[0].Task != "trim commits" || *runs[0].Outcome != "done" {
+				t.Errorf("%+v", runs)
+			}
+			return
 		}
-		return
-	}
-	if len(runs) != 2 || *runs[0].Outcome != "done" || !strings.HasSuffix(*runs[1].Outcome, "now 0 KiB") {
-		for _, r := range runs {
-			t.Errorf("%s: %s", r.Task, *r.Outcome)
+		if len(runs) != 2 || *runs[0].Outcome != "done" || !strings.HasSuffix(*runs[1].Outcome, "now 0 KiB") {
+			for _, r := range runs {
+				t.Errorf("%s: %s", r.Task, *r.Outcome)
+			}
 		}
-	}
-	a, err := db.Query(t.Context(), `SELECT count(*) FROM sqlite_stat1 WHERE tbl = 'outbox'`)
-	if err != nil || a.Rows[0][0] == int64(0) {
-		t.Errorf("no statistics: %v %v", a.Rows, err)
-	}
+		a, err := db.Query(t.Context(), `SELECT count(*) FROM sqlite_stat1 WHERE tbl = 'outbox'`)
+		if err != nil || a.Rows[0][0] == int64(0) {
+			t.Errorf("no statistics: %v %v", a.Rows, err)
+		}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store"
@@ -48,103 +49,108 @@ func wedge(t *testing.T, db *store.DB) (release func()) {
 // A wedged writer is seen, logged once, and starves the service manager's watchdog; when it goes on all is well
 // again by itself.
 func TestWedgedWriterIsSeenAndStarves(t *testing.T) {
-	db := openFile(t)
-	var fed atomic.Int64
-	var log testrun.Log
-	w := &Watchdog{DB: db, Log: slog.New(slog.NewTextHandler(&log, nil)), WriterLimit: 30 * time.Millisecond,
-		Every: 5 * time.Millisecond, Feed: func() { fed.Add(1) }}
-	ctx, cancel := context.WithCancel(t.Context())
-	var run sync.WaitGroup
-	run.Go(func() { w.Run(ctx) })
-	defer run.Wait()
-	defer cancel()
-	testrun.Await(t, "food", func() bool { return fed.Load() > 2 })
-	release := wedge(t, db)
-	defer release()
-	testrun.Await(t, "the wedge to be seen", func() bool { return causes(w) == "writer wedged" })
-	testrun.Await(t, "the wedge to be told", func() bool { return strings.Contains(log.String(), "writer wedged") })
-	before := fed.Load()
-	<-time.After(100 * time.Millisecond) // twenty meals
-	if after := fed.Load(); after != before {
-		t.Errorf("fed %d times though the writer is wedged", after-before)
-	}
-	release()
-	testrun.Await(t, "food again", func() bool { return fed.Load() > before+2 && causes(w) == "" })
-	cancel()
-	run.Wait()
-	if n := strings.Count(log.String(), `msg=watchdog cause="writer wedged"`); n != 1 || !strings.Contains(log.String(), "watchdog: over") {
-		t.Errorf("told %d times:\n%s", n, log.String())
-	}
+	synctest.Test(t, func(t *testing.T) {
+		db := openFile(t)
+		var fed atomic.Int64
+		var log testrun.Log
+		w := &Watchdog{DB: db, Log: slog.New(slog.NewTextHandler(&log, nil)), WriterLimit: 30 * time.Millisecond,
+			Every: 5 * time.Millisecond, Feed: func() { fed.Add(1) }}
+		ctx, cancel := context.WithCancel(t.Context())
+		var run sync.WaitGroup
+		run.Go(func() { w.Run(ctx) })
+		defer run.Wait()
+		defer cancel()
+		testrun.Await(t, "food", func() bool { return fed.Load() > 2 })
+		release := wedge(t, db)
+		defer release()
+		testrun.Await(t, "the wedge to be seen", func() bool { return causes(w) == "writer wedged" })
+		testrun.Await(t, "the wedge to be told", func() bool { return strings.Contains(log.String(), "writer wedged") })
+		before := fed.Load()
+		<-time.After(100 * time.Millisecond) // twenty meals
+		if after := fed.Load(); after != before {
+			t.Errorf("fed %d times though the writer is wedged", after-before)
+		}
+		release()
+		testrun.Await(t, "food again", func() bool { return fed.Load() > before+2 && causes(w) == "" })
+		cancel()
+		run.Wait()
+		if n := strings.Count(log.String(), `msg=watchdog cause="writer wedged"`); n != 1 || !strings.Contains(log.String(), "watchdog: over") {
+			t.Errorf("told %d times:\n%s", n, log.String())
+		}
+	})
 }
 
 // The watchdog's findings are sent as alerts though the file is stuck.
 func TestAlertThoughTheWriterIsWedged(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
-	db, p := openFile(t), &pager{}
-	if err := db.Update(t.Context(), func(*store.Tx) error { return store.ErrFull }); !errors.Is(err, store.ErrFull) {
-		t.Fatal(err) // so that the look at the file tries a commit
-	}
-	release := wedge(t, db)
-	defer release()
-	w := &Watchdog{DB: db, Log: slog.New(slog.DiscardHandler), WriterLimit: time.Millisecond}
-	a := &Alerts{DB: db, Tell: p.tell, Watch: w.Conditions, Log: slog.New(slog.DiscardHandler), Every: 50 * time.Millisecond}
-	ctx, cancel := context.WithCancel(t.Context())
-	var run sync.WaitGroup
-	run.Go(func() { a.Run(ctx) })
-	var heard strings.Builder
-	testrun.Await(t, "the alert", func() bool {
-		heard.WriteString(p.take())
-		return strings.Contains(heard.String(), "onset writer wedged")
+	synctest.Test(t, func(t *testing.T) {
+		db, p := openFile(t), &pager{}
+		if err := db.Update(t.Context(), func(*store.Tx) error { return store.ErrFull }); !errors.Is(err, store.ErrFull) {
+			t.Fatal(err) // so that the look at the file tries a commit
+		}
+		release := wedge(t, db)
+		defer release()
+		w := &Watchdog{DB: db, Log: slog.New(slog.DiscardHandler), WriterLimit: time.Millisecond}
+		a := &Alerts{DB: db, Tell: p.tell, Watch: w.Conditions, Log: slog.New(slog.DiscardHandler), Every: 50 * time.Millisecond}
+		ctx, cancel := context.WithCancel(t.Context())
+		var run sync.WaitGroup
+		run.Go(func() { a.Run(ctx) })
+		var heard strings.Builder
+		testrun.Await(t, "the alert", func() bool {
+			heard.WriteString(p.take())
+			return strings.Contains(heard.String(), "onset writer wedged")
+		})
+		release()
+		testrun.Await(t, "its end", func() bool {
+			heard.WriteString(p.take())
+			return strings.Contains(heard.String(), "over writer wedged")
+		})
+		cancel()
+		run.Wait()
 	})
-	release()
-	testrun.Await(t, "its end", func() bool {
-		heard.WriteString(p.take())
-		return strings.Contains(heard.String(), "over writer wedged")
-	})
-	cancel()
-	run.Wait()
 }
 
 // A filling disk is logged and alerted at each threshold and on recovery, without the file. So is a silent disk.
 func TestFullDiskIsTold(t *testing.T) {
 	pgtest.FileOnly(t, "its disk")
-	var used atomic.Int64
-	silent := make(chan struct{})
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Space: func(string) (store.Space, error) {
-		if used.Load() < 0 {
-			<-silent
+	synctest.Test(t, func(t *testing.T) {
+		var used atomic.Int64
+		silent := make(chan struct{})
+		db, err := storetest.Open(t, storetest.Path(t), store.Options{Space: func(string) (store.Space, error) {
+			if used.Load() < 0 {
+				<-silent
+			}
+			return store.Space{Used: int(used.Load())}, nil
+		}})
+		if err != nil {
+			t.Fatal(err)
 		}
-		return store.Space{Used: int(used.Load())}, nil
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	p, log := &pager{}, &testrun.Log{}
-	w := &Watchdog{DB: db, Log: slog.New(slog.NewTextHandler(log, nil)), Every: time.Millisecond, WriterLimit: 300 * time.Millisecond}
-	a := &Alerts{DB: db, Tell: p.tell, Watch: w.Conditions, Log: slog.New(slog.DiscardHandler), Every: 5 * time.Millisecond}
-	ctx, cancel := context.WithCancel(t.Context())
-	var run sync.WaitGroup
-	run.Go(func() { w.Run(ctx) })
-	run.Go(func() { a.Run(ctx) })
-	defer run.Wait()
-	defer cancel()
-	for _, step := range []struct {
-		used       int64
-		sees, told string
-	}{{95, "?disk nearly full", "onset disk nearly full"}, {98, "?disk too full", "onset disk too full"}, {94, "", "over disk too full"}, {-1, "(disk silent)", "onset disk silent"}} {
-		used.Store(step.used)
-		testrun.Await(t, step.sees, func() bool { return causes(w) == step.sees })
-		_, cause, _ := strings.Cut(step.told, " ")
-		testrun.Await(t, "a line of the log", func() bool { return strings.Contains(log.String(), cause) })
-		heard := ""
-		testrun.Await(t, step.told, func() bool { heard += p.take(); return strings.Contains(heard, step.told) })
-		if tight := step.used >= 98; step.used >= 0 && db.Tight() != tight {
-			t.Errorf("at %d %%: tight %v", step.used, db.Tight())
+		defer db.Close()
+		p, log := &pager{}, &testrun.Log{}
+		w := &Watchdog{DB: db, Log: slog.New(slog.NewTextHandler(log, nil)), Every: time.Millisecond, WriterLimit: 300 * time.Millisecond}
+		a := &Alerts{DB: db, Tell: p.tell, Watch: w.Conditions, Log: slog.New(slog.DiscardHandler), Every: 5 * time.Millisecond}
+		ctx, cancel := context.WithCancel(t.Context())
+		var run sync.WaitGroup
+		run.Go(func() { w.Run(ctx) })
+		run.Go(func() { a.Run(ctx) })
+		defer run.Wait()
+		defer cancel()
+		for _, step := range []struct {
+			used       int64
+			sees, told string
+		}{{95, "?disk nearly full", "onset disk nearly full"}, {98, "?disk too full", "onset disk too full"}, {94, "", "over disk too full"}, {-1, "(disk silent)", "onset disk silent"}} {
+			used.Store(step.used)
+			testrun.Await(t, step.sees, func() bool { return causes(w) == step.sees })
+			_, cause, _ := strings.Cut(step.told, " ")
+			testrun.Await(t, "a line of the log", func() bool { return strings.Contains(log.String(), cause) })
+			heard := ""
+			testrun.Await(t, step.told, func() bool { heard += p.take(); return strings.Contains(heard, step.told) })
+			if tight := step.used >= 98; step.used >= 0 && db.Tight() != tight {
+				t.Errorf("at %d %%: tight %v", step.used, db.Tight())
+			}
 		}
-	}
-	used.Store(50)
-	close(silent)
-	testrun.Await(t, "all to be well", func() bool { return causes(w) == "" })
-	testrun.Await(t, "its onset and its end in the log, once each", func() bool { return strings.Count(log.String(), "cause=\"disk nearly full\"") == 2 })
+		used.Store(50)
+		close(silent)
+		testrun.Await(t, "all to be well", func() bool { return causes(w) == "" })
+		testrun.Await(t, "its onset and its end in the log, once each", func() bool { return strings.Count(log.String(), "cause=\"disk nearly full\"") == 2 })
+	})
 }
