@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
 	"comanda/store/crashdisk"
 	"comanda/store/internal/doctor"
@@ -42,60 +43,62 @@ func TestBallastIsMade(t *testing.T) {
 // A write that meets a full disk gives the ballast up. Every process then refuses Accept until one has refilled it;
 // Update goes on.
 func TestBallastIsGivenUp(t *testing.T) {
-	testrun.Slow(t, "waits for real time")
+	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "the ballast")
 	t.Parallel()
-	disk := newDisk(t)
-	path := migratedPath(t)
-	var full atomic.Bool
-	space := func(dir string) (Space, error) {
-		if full.Load() {
-			return Space{Total: 1 << 40}, nil
+	synctest.Test(t, func(t *testing.T) {
+		disk := newDisk(t)
+		path := migratedPath(t)
+		var full atomic.Bool
+		space := func(dir string) (Space, error) {
+			if full.Load() {
+				return Space{Total: 1 << 40}, nil
+			}
+			return SpaceUnder(dir)
 		}
-		return SpaceUnder(dir)
-	}
-	db := open(t, path, Options{Ballast: true, Space: space, VFS: disk.VFS()})
-	other := open(t, path, Options{Ballast: true, Space: space})
-	wrong := ailment{kind: crashdisk.Write, verdict: crashdisk.Verdict{Code: crashdisk.Full}, nth: 1}
-	full.Store(true)
-	if err := os.Truncate(engine.BallastPath(path), 0); err != nil {
-		t.Fatal(err)
-	}
-	for _, d := range []*DB{db, other} {
-		if err := d.Accept(t.Context(), credit("new")); !errors.Is(err, ErrFull) {
-			t.Errorf("something new while the disk is short of room: %v, want ErrFull", err)
+		db := open(t, path, Options{Ballast: true, Space: space, VFS: disk.VFS()})
+		other := open(t, path, Options{Ballast: true, Space: space})
+		wrong := ailment{kind: crashdisk.Write, verdict: crashdisk.Verdict{Code: crashdisk.Full}, nth: 1}
+		full.Store(true)
+		if err := os.Truncate(engine.BallastPath(path), 0); err != nil {
+			t.Fatal(err)
 		}
-		update(t, d, credit("old"))
-		if err := d.LastCommit(); err != nil {
-			t.Errorf("LastCommit: %v: the commits are good", err)
+		for _, d := range []*DB{db, other} {
+			if err := d.Accept(t.Context(), credit("new")); !errors.Is(err, ErrFull) {
+				t.Errorf("something new while the disk is short of room: %v, want ErrFull", err)
+			}
+			update(t, d, credit("old"))
+			if err := d.LastCommit(); err != nil {
+				t.Errorf("LastCommit: %v: the commits are good", err)
+			}
 		}
-	}
-	full.Store(false)
-	if err := other.Accept(t.Context(), credit("new")); err != nil && !errors.Is(err, ErrFull) {
-		t.Error(err) // it may have looked a moment ago
-	}
-	testrun.Await(t, "the ballast to be filled", func() bool { return other.Room() == nil })
-	if err := db.Accept(t.Context(), credit("new")); err != nil {
-		t.Errorf("filled again by another process: %v", err)
-	}
+		full.Store(false)
+		if err := other.Accept(t.Context(), credit("new")); err != nil && !errors.Is(err, ErrFull) {
+			t.Error(err) // it may have looked a moment ago
+		}
+		testrun.Await(t, "the ballast to be filled", func() bool { return other.Room() == nil })
+		if err := db.Accept(t.Context(), credit("new")); err != nil {
+			t.Errorf("filled again by another process: %v", err)
+		}
 
-	fault, struck := wrong.fault() // COMMIT is what writes: its outcome is unknown, the next one has room
-	disk.Break(fault)
-	err := db.Update(t.Context(), credit("full"))
-	if !*struck || (err != nil && !errors.Is(err, ErrUnknownOutcome)) {
-		t.Errorf("a write on a full disk: %v", err)
-	}
-	if db.Ballast().Held != 0 {
-		t.Error("the ballast is still there")
-	}
-	update(t, db, credit("full"))
-	if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWarning || strings.Contains(c.Detail, "refused") { // there is room
-		t.Errorf("doctor: %+v", c)
-	}
-	full.Store(true)
-	if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWrong || !strings.Contains(c.Detail, "new work is refused") {
-		t.Errorf("doctor on a full disk: %+v", c)
-	}
+		fault, struck := wrong.fault() // COMMIT is what writes: its outcome is unknown, the next one has room
+		disk.Break(fault)
+		err := db.Update(t.Context(), credit("full"))
+		if !*struck || (err != nil && !errors.Is(err, ErrUnknownOutcome)) {
+			t.Errorf("a write on a full disk: %v", err)
+		}
+		if db.Ballast().Held != 0 {
+			t.Error("the ballast is still there")
+		}
+		update(t, db, credit("full"))
+		if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWarning || strings.Contains(c.Detail, "refused") { // there is room
+			t.Errorf("doctor: %+v", c)
+		}
+		full.Store(true)
+		if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWrong || !strings.Contains(c.Detail, "new work is refused") {
+			t.Errorf("doctor on a full disk: %+v", c)
+		}
+	})
 }
 
 // A ballast that can't be filled though there is room is reported and refuses no order. It is filled once that is

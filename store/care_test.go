@@ -3,10 +3,12 @@ package store
 import (
 	"context"
 	"errors"
+	"os"
 	"sync"
 	"testing"
-	"time"
+	"testing/synctest"
 
+	"comanda/store/internal/engine"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
@@ -40,84 +42,86 @@ func holdSnapshot(t *testing.T, db *DB) (release func()) {
 	return sync.OnceFunc(func() { close(over); <-ended })
 }
 
-// While the -wal is written back and emptied orders go on being taken: the longest wait of one is told.
+// The -wal is written back without the writer, so commits wait only while it is emptied.
 func TestCheckpointKeepsNobodyLong(t *testing.T) {
-	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "checkpoints")
-	db := openNew(t)
-	growWAL(t, db, 8<<20)
-	stop, longest := make(chan struct{}), make(chan time.Duration)
-	go func() {
-		var most time.Duration
-		for {
-			select {
-			case <-stop:
-				longest <- most
-				return
-			default:
-			}
-			began := time.Now()
-			if err := db.Update(context.Background(), (*Tx).Touch); err != nil {
-				t.Error(err)
-			}
-			most = max(most, time.Since(began))
+	synctest.Test(t, func(t *testing.T) {
+		const walBytes = 1 << 20
+		db := openNew(t)
+		growWAL(t, db, walBytes)
+		fileSize := func() int64 {
+			info, err := os.Stat(db.Path())
+			noError(t, err)
+			return info.Size()
 		}
-	}()
-	began := time.Now()
-	done, err := db.Checkpoint(t.Context())
-	took := time.Since(began)
-	if err == nil {
-		err = db.Optimize(t.Context())
-	}
-	close(stop)
-	stall := <-longest
-	if err != nil || done.Before < 8<<20 || done.After > done.Before/4 {
-		t.Fatalf("%+v %v", done, err)
-	}
-	t.Logf("a wal of %d KiB was emptied in %v; the longest wait of a commit meanwhile: %v", done.Before>>10, took.Round(time.Millisecond), stall.Round(time.Millisecond))
-	if stall > 5*time.Second {
-		t.Errorf("a commit waited %v", stall)
-	}
+		before := fileSize()
+
+		release := make(chan struct{})
+		go db.BetweenWrites(func() { <-release })
+		synctest.Wait()
+		var done engine.Checkpointed
+		var err error
+		var checkpoint sync.WaitGroup
+		checkpoint.Go(func() { done, err = db.Checkpoint(t.Context()) })
+		synctest.Wait()
+		withoutWriter := fileSize() - before
+		close(release)
+		checkpoint.Wait()
+
+		noError(t, err)
+		if done.Before < walBytes || done.After != 0 {
+			t.Errorf("the -wal was not emptied: %+v", done)
+		}
+		grown := fileSize() - before
+		if withoutWriter == 0 || withoutWriter != grown {
+			t.Errorf("the file grew by %d bytes, %d of them without the writer", grown, withoutWriter)
+		}
+		noError(t, db.Optimize(t.Context()))
+	})
 }
 
 // A reader that does not end is not waited for: the writer goes on at once, and the checkpoint can be tried again.
 func TestCheckpointWaitsForNoReader(t *testing.T) {
 	pgtest.FileOnly(t, "checkpoints")
-	db := openNew(t)
-	put(t, db, TicketIssueRefund, 1)
-	release := holdSnapshot(t, db)
-	defer release()
-	put(t, db, TicketInventorySync, 1) // newer than what the reader sees
-	if _, err := db.Checkpoint(t.Context()); !errors.Is(err, ErrBusy) {
-		t.Fatalf("beside a reader: %v, want ErrBusy", err)
-	}
-	put(t, db, TicketInventoryRelease, 1)
-	release()
-	done, err := db.Checkpoint(t.Context())
-	if err != nil || done.After != 0 || done.Before == 0 {
-		t.Errorf("without a reader: %+v %v", done, err)
-	}
-	wantNumber(t, db, 3, `SELECT count(*) FROM outbox`)
+	synctest.Test(t, func(t *testing.T) {
+		db := openNew(t)
+		put(t, db, TicketIssueRefund, 1)
+		release := holdSnapshot(t, db)
+		defer release()
+		put(t, db, TicketInventorySync, 1) // newer than what the reader sees
+		if _, err := db.Checkpoint(t.Context()); !errors.Is(err, ErrBusy) {
+			t.Fatalf("beside a reader: %v, want ErrBusy", err)
+		}
+		put(t, db, TicketInventoryRelease, 1)
+		release()
+		done, err := db.Checkpoint(t.Context())
+		if err != nil || done.After != 0 || done.Before == 0 {
+			t.Errorf("without a reader: %+v %v", done, err)
+		}
+		wantNumber(t, db, 3, `SELECT count(*) FROM outbox`)
+	})
 }
 
 // Another process that holds the file is not waited for either.
 func TestCareWaitsForNoOtherProcess(t *testing.T) {
 	pgtest.FileOnly(t, "checkpoints")
-	path := migratedPath(t)
-	db := open(t, path, Options{})
-	put(t, db, TicketIssueRefund, 1)
-	other := raw(t, path)
-	mustExec(t, other, `BEGIN IMMEDIATE`)
-	if _, err := db.Checkpoint(t.Context()); !errors.Is(err, ErrBusy) {
-		t.Errorf("checkpoint: %v, want ErrBusy", err)
-	}
-	if err := db.Optimize(t.Context()); !errors.Is(err, ErrBusy) {
-		t.Errorf("optimize: %v, want ErrBusy", err)
-	}
-	mustExec(t, other, `ROLLBACK`)
-	if err := db.Optimize(t.Context()); err != nil {
-		t.Error(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		path := migratedPath(t)
+		db := open(t, path, Options{})
+		put(t, db, TicketIssueRefund, 1)
+		other := raw(t, path)
+		mustExec(t, other, `BEGIN IMMEDIATE`)
+		if _, err := db.Checkpoint(t.Context()); !errors.Is(err, ErrBusy) {
+			t.Errorf("checkpoint: %v, want ErrBusy", err)
+		}
+		if err := db.Optimize(t.Context()); !errors.Is(err, ErrBusy) {
+			t.Errorf("optimize: %v, want ErrBusy", err)
+		}
+		mustExec(t, other, `ROLLBACK`)
+		if err := db.Optimize(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestNoCareForAClosedFile(t *testing.T) {
@@ -161,28 +165,30 @@ func TestDoctorTellsOfTasks(t *testing.T) {
 func TestCareLeavesLargeTablesUnread(t *testing.T) {
 	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "SQLite's plans")
-	db := openNew(t)
-	analysed := func(want int64) {
-		t.Helper()
-		if err := db.Optimize(t.Context()); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		db := openNew(t)
+		analysed := func(want int64) {
+			t.Helper()
+			if err := db.Optimize(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			wantNumber(t, db, want, `SELECT count(DISTINCT tbl) FROM sqlite_stat1 WHERE tbl = 'outbox'`)
+		}
+		put(t, db, TicketIssueRefund, 3)
+		analysed(0) // statistics of three rows would have every settlement scan the table
+		fillDone(t, db, 4997)
+		if _, err := raw(t, db.Path()).Exec(`CREATE TABLE my_own (a); INSERT INTO my_own VALUES (1); ANALYZE my_own`); err != nil {
 			t.Fatal(err)
 		}
-		wantNumber(t, db, want, `SELECT count(DISTINCT tbl) FROM sqlite_stat1 WHERE tbl = 'outbox'`)
-	}
-	put(t, db, TicketIssueRefund, 3)
-	analysed(0) // statistics of three rows would have every settlement scan the table
-	fillDone(t, db, 4997)
-	if _, err := raw(t, db.Path()).Exec(`CREATE TABLE my_own (a); INSERT INTO my_own VALUES (1); ANALYZE my_own`); err != nil {
-		t.Fatal(err)
-	}
-	analysed(1)
-	wantNumber(t, db, 1, `SELECT count(*) FROM sqlite_stat1 WHERE tbl = 'my_own'`) // an application's statistics stay
-	put(t, db, TicketInventorySync, 1)
-	analysed(0)
-	again := open(t, db.Path(), Options{})
-	for _, p := range plans() {
-		if got := plan(t, again, p.text); !passesBy(got) {
-			t.Errorf("%s: %s", p.name, got)
+		analysed(1)
+		wantNumber(t, db, 1, `SELECT count(*) FROM sqlite_stat1 WHERE tbl = 'my_own'`) // an application's statistics stay
+		put(t, db, TicketInventorySync, 1)
+		analysed(0)
+		again := open(t, db.Path(), Options{})
+		for _, p := range plans() {
+			if got := plan(t, again, p.text); !passesBy(got) {
+				t.Errorf("%s: %s", p.name, got)
+			}
 		}
-	}
+	})
 }

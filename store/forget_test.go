@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
 
 	"comanda/store/internal/filetest"
 	"comanda/store/pgtest"
@@ -42,15 +43,17 @@ func TestForgetSparesOtherAndOpenRefusals(t *testing.T) {
 func TestPruneAndForgetBesideLitestream(t *testing.T) {
 	pgtest.FileOnly(t, "the -wal")
 	testrun.Long(t, "waits for a reader")
-	db := openNew(t)
-	c := filetest.Client(t, db.Path())
-	filetest.Exec(t, c, `CREATE TABLE _litestream_seq (id); CREATE TABLE _litestream_lock (id)`)
-	filetest.Exec(t, c, `BEGIN; SELECT count(*) FROM _litestream_seq`)
-	put(t, db, "test", 1)
-	_, err := db.Prune(t.Context(), Pruning{})
-	noError(t, err)
-	_, err = db.Forget(t.Context(), "7", "ana", nil)
-	wantError(t, err, "stay in the -wal")
+	synctest.Test(t, func(t *testing.T) {
+		db := openNew(t)
+		c := filetest.Client(t, db.Path())
+		filetest.Exec(t, c, `CREATE TABLE _litestream_seq (id); CREATE TABLE _litestream_lock (id)`)
+		filetest.Exec(t, c, `BEGIN; SELECT count(*) FROM _litestream_seq`)
+		put(t, db, "test", 1)
+		_, err := db.Prune(t.Context(), Pruning{})
+		noError(t, err)
+		_, err = db.Forget(t.Context(), "7", "ana", nil)
+		wantError(t, err, "stay in the -wal")
+	})
 }
 
 func TestForgetRemovesAnAbandonedCopy(t *testing.T) {

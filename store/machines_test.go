@@ -79,7 +79,12 @@ func TestMachinesShareOneClock(t *testing.T) {
 	behind := open(t, url, readsOnce)
 	setServerClock(t, url, time.Second) // a few milliseconds would pass before the next statement
 	ahead := open(t, url, readsOnce)
-	if p := beginUnknownSend(t, ahead)(behind); p.Unknown != 1 || p.Age != AgeProven || p.FirstMS < 0 || p.LastMS != 0 {
+	sentAt := ahead.Now()
+	p := beginUnknownSend(t, ahead)(behind)
+	const roundingMS = 10
+	oldest := max(0, behind.Now().Sub(sentAt).Milliseconds()+roundingMS) // 0 unless the test was held up for that second
+	isAgeRight := p.Age == AgeProven && p.FirstMS >= 0 && p.LastMS >= 0 && p.LastMS <= oldest
+	if p.Unknown != 1 || !isAgeRight {
 		t.Errorf("the other machine's send: %+v", p)
 	}
 

@@ -3,11 +3,14 @@ package store
 import (
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"comanda/store/crashdisk"
 	"comanda/store/internal/doctor"
 	"comanda/store/internal/outbox"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -189,36 +192,44 @@ func TestScheduledTicketAfterARestore(t *testing.T) {
 // Neither tickets that wait nor those that fall due together are read by a claim.
 func TestManyScheduledTicketsSlowNoClaim(t *testing.T) {
 	testrun.Long(t, "100,000 tickets")
+	pgtest.FileOnly(t, "its page reads")
 	r := newScheduledRail(t)
-	fastest := func(before func()) (least time.Duration) {
-		least = time.Hour
-		for range 15 {
-			began := time.Now()
-			r.outlook()
-			r.idle()
-			took := time.Since(began)
-			before()
-			began = time.Now()
-			if !r.outlook().Due {
-				t.Fatal("nothing is due")
+	pagesRead := func(makeDue func()) int64 {
+		disk := newDisk(t)
+		opt := r.db.Options()
+		opt.VFS = disk.VFS()
+		cold := scheduledRail{t, open(t, r.db.Path(), opt), r.m} // new connections have no page in their caches
+		defer cold.db.Close()
+		var reads atomic.Int64
+		disk.Break(func(op crashdisk.Op) crashdisk.Verdict {
+			if op.Kind == crashdisk.Read {
+				reads.Add(1)
 			}
-			least = min(least, took+time.Since(began))
-			c := claim(t, r.db, ClaimRequest{Limit: 1})
-			settleAll(t, r.db, c, c.Tickets...)
+			return crashdisk.Verdict{}
+		})
+		cold.outlook()
+		cold.idle()
+		makeDue()
+		if !cold.outlook().Due {
+			t.Fatal("nothing is due")
 		}
-		return least
+		pages := reads.Load()
+		c := claim(t, r.db, ClaimRequest{Limit: 1})
+		settleAll(t, r.db, c, c.Tickets...)
+		return pages
 	}
 	n := 0
 	one := func() { n++; r.add("mail", fmt.Sprint("now", n), -time.Second) }
-	alone := fastest(one)
+	alone := pagesRead(one)
 	mustExec(t, raw(t, r.db.Path()), fmt.Sprintf(`WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100000)
 		INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, seq, not_before, due_at) SELECT 'a' || i, 'mail', '{}', 'k' || i, 1, %[1]d, %[1]d FROM n`,
 		r.m.Wall.Add(aMonth).UnixMilli()))
-	beside := fastest(one)
+	beside := pagesRead(one)
 	r.m.Pass(aMonth)
-	due := fastest(func() {})
-	t.Logf("two looks and an idle pass take %s alone, %s beside scheduled ones, and %s when all are due", alone, beside, due)
-	if max(beside, due) > 4*alone+time.Millisecond {
+	due := pagesRead(func() {})
+	t.Logf("two looks and an idle pass read %d pages alone, %d beside scheduled ones, and %d when all are due", alone, beside, due)
+	const deeperTrees = 50 // an index of the tickets has hundreds of pages
+	if alone == 0 || max(beside, due) > alone+deeperTrees {
 		t.Error("a claim reads the scheduled tickets")
 	}
 }

@@ -255,13 +255,23 @@ func TestDraftThatLoops(t *testing.T) {
 // A draft waits for a locked table once, and then as long as any write.
 func TestDraftsMeetALockedTable(t *testing.T) {
 	url := serverURL(t)
-	const wait = time.Second
-	db := openWithNotes(t, url, Options{BusyTimeout: wait})
+	p := pgtest.Proxy(t, url)
+	db := openWithNotes(t, p.URL(), Options{BusyTimeout: time.Second, Heartbeat: time.Hour})
 	holdOpen(t, url, `LOCK TABLE notes`)
-	began := time.Now()
+	const lockNotAvailable = "55P03"
+	var waits atomic.Int64
+	p.CutWhen(func(toServer bool, data []byte) bool {
+		if !toServer && bytes.Contains(data, []byte(lockNotAvailable)) {
+			waits.Add(1)
+		}
+		return false
+	})
 	err := db.UpdateDraft(t.Context(), nil, addNote)
-	if took := time.Since(began); !errors.Is(err, ErrBusy) || took > 4*wait {
-		t.Errorf("after %v: %v", took, err)
+	if !errors.Is(err, ErrBusy) {
+		t.Errorf("got %v, want ErrBusy", err)
+	}
+	if n := waits.Load(); n != 3 { // an ordinary write waits briefly for a row, and then longer for a table
+		t.Errorf("%d waits for the lock timed out, want 3", n)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store/testrun"
@@ -27,24 +28,26 @@ func TestEndlessAnswerEnds(t *testing.T) {
 
 // A pager may hold an answer for longer than a read lasts, but loses its snapshot once the shop's -wal is long.
 func TestPagerHoldsNoShopUp(t *testing.T) {
-	testrun.Long(t, "outwaits a read twice")
+	testrun.Long(t, "many megabytes through the -wal")
 	t.Parallel()
-	const limit = 500 * time.Millisecond
-	shop := openNew(t)
-	db := open(t, shop.Path(), Options{ReadFor: limit})
-	if err := db.Peek(t.Context(), sqlEndlessRows+` LIMIT 2`, onRow(func() { time.Sleep(limit) })); err != nil {
-		t.Errorf("beside a quiet shop: %v", err)
-	}
-	err := db.Peek(t.Context(), sqlEndlessRows+` LIMIT 2`, onRow(func() {
-		update(t, shop, func(tx *Tx) error {
-			_, err := tx.Exec(`CREATE TABLE filler AS SELECT zeroblob($1)`, walLong)
-			return err
-		})
-		testrun.Await(t, "the -wal to be emptied", func() bool { return shop.WALBytes() < walLong })
-	}))
-	if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), walWhy) {
-		t.Errorf("beside a busy shop: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		const limit = 500 * time.Millisecond
+		shop := openNew(t)
+		db := open(t, shop.Path(), Options{ReadFor: limit})
+		if err := db.Peek(t.Context(), sqlEndlessRows+` LIMIT 2`, onRow(func() { time.Sleep(limit) })); err != nil {
+			t.Errorf("beside a quiet shop: %v", err)
+		}
+		err := db.Peek(t.Context(), sqlEndlessRows+` LIMIT 2`, onRow(func() {
+			update(t, shop, func(tx *Tx) error {
+				_, err := tx.Exec(`CREATE TABLE filler AS SELECT zeroblob($1)`, walLong)
+				return err
+			})
+			testrun.Await(t, "the -wal to be emptied", func() bool { return shop.WALBytes() < walLong })
+		}))
+		if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), walWhy) {
+			t.Errorf("beside a busy shop: %v", err)
+		}
+	})
 }
 
 func TestExaminationKeepsFirstRows(t *testing.T) {

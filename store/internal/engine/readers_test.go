@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"modernc.org/libc"
@@ -65,42 +66,48 @@ func TestReadsEnd(t *testing.T) {
 // A reader is told why even when it comes to its end between the moment its time is over and the one at which it
 // would be cut short.
 func TestReadsEndForAReason(t *testing.T) {
-	testrun.Slow(t, "waits for real time")
 	t.Parallel()
-	db := open(t, migratedPath(t), Options{Readers: 1, ReadFor: time.Second})
-	r, err := db.beginRead(t.Context(), t.Context(), db.opt.ReadFor, false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !r.unhook() { // what the end of its time begins
-		t.Fatal("it was over before the moment was made")
-	}
-	r.unhook = func() bool { return true }
-	<-r.ctx.Done()
-	if err := db.endRead(r, r.ctx.Err()); !errors.Is(err, ErrTooLong) {
-		t.Errorf("told %v, want ErrTooLong", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		db := open(t, migratedPath(t), Options{Readers: 1, ReadFor: time.Second})
+		r, err := db.beginRead(t.Context(), t.Context(), db.opt.ReadFor, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !r.unhook() { // what the end of its time begins
+			t.Fatal("it was over before the moment was made")
+		}
+		r.unhook = func() bool { return true }
+		<-r.ctx.Done()
+		if err := db.endRead(r, r.ctx.Err()); !errors.Is(err, ErrTooLong) {
+			t.Errorf("told %v, want ErrTooLong", err)
+		}
+	})
 }
 
 // A snapshot is released at its time limit, even while its reader is busy elsewhere.
 func TestSnapshotEnds(t *testing.T) {
-	testrun.Slow(t, "waits in real time")
 	t.Parallel()
-	db := open(t, migratedPath(t), Options{Readers: 1, ReadFor: 20 * walTry})
-	err := db.View(t.Context(), func(tx *Tx) error {
-		if _, err := tx.CommittedSeq(); err != nil { // from here on it has a snapshot
-			return err
+	synctest.Test(t, func(t *testing.T) {
+		db := open(t, migratedPath(t), Options{Readers: 1, ReadFor: 20 * walTry})
+		err := db.View(t.Context(), func(tx *Tx) error {
+			if _, err := tx.CommittedSeq(); err != nil { // from here on it has a snapshot
+				return err
+			}
+			update(t, db, touch)
+			if db.emptyWAL(walTry) {
+				t.Error("the -wal was emptied under a reader: this test proves nothing")
+			}
+			time.Sleep(db.opt.ReadFor)
+			synctest.Wait()
+			if !db.emptyWAL(walTry) {
+				t.Error("the snapshot outlasts its limit")
+			}
+			return nil
+		})
+		if err != nil {
+			t.Errorf("a reader that asked nothing more: %v", err)
 		}
-		update(t, db, touch)
-		if db.emptyWAL(walTry) {
-			t.Error("the -wal was emptied under a reader: this test proves nothing")
-		}
-		testrun.Await(t, "the snapshot's end", func() bool { return db.emptyWAL(walTry) })
-		return nil
 	})
-	if err != nil {
-		t.Errorf("a reader that asked nothing more: %v", err)
-	}
 }
 
 // An interrupt that comes when its reader has just finished must not hit the next one.

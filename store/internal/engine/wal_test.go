@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"comanda/store/testrun"
@@ -140,51 +141,55 @@ func letWALGrow(t *testing.T, db *DB, bytes int64) {
 // Commits wait while another process reads from a full -wal, and go on once it is emptied.
 func TestCommitsWaitForALongWAL(t *testing.T) {
 	testrun.Long(t, "many megabytes through the -wal")
-	path := migratedPath(t)
-	db, other := open(t, path, Options{}), open(t, path, Options{ReadFor: time.Minute})
-	done := keepReading(t, other)
-	letWALGrow(t, db, walFull)
-	var written atomic.Bool
-	var all sync.WaitGroup
-	all.Go(func() { writeMuch(t, db, 1); written.Store(true) })
-	time.Sleep(5 * walTry)
-	if written.Load() {
-		t.Error("a commit did not wait for the reader's end")
-	}
-	if err := done(); err != nil {
-		t.Errorf("the reader: %v", err)
-	}
-	all.Wait()
-	if n := db.WALBytes(); n > walLong {
-		t.Errorf("the -wal has %d bytes after that", n)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		path := migratedPath(t)
+		db, other := open(t, path, Options{}), open(t, path, Options{ReadFor: time.Minute})
+		done := keepReading(t, other)
+		letWALGrow(t, db, walFull)
+		var written atomic.Bool
+		var all sync.WaitGroup
+		all.Go(func() { writeMuch(t, db, 1); written.Store(true) })
+		time.Sleep(5 * walTry)
+		if written.Load() {
+			t.Error("a commit did not wait for the reader's end")
+		}
+		if err := done(); err != nil {
+			t.Errorf("the reader: %v", err)
+		}
+		all.Wait()
+		if n := db.WALBytes(); n > walLong {
+			t.Errorf("the -wal has %d bytes after that", n)
+		}
+	})
 }
 
 // When the -wal is long a read that lasts is cut short, whether it began before that or after, in this process or,
 // if it began after, in another one; and the reader is told why.
 func TestLongWALShortensReads(t *testing.T) {
 	testrun.Long(t, "many megabytes through the -wal")
-	path := migratedPath(t)
-	db, other := open(t, path, Options{ReadFor: time.Minute}), open(t, path, Options{ReadFor: time.Minute})
-	inTheWay := keepReading(t, other)
-	before := keepReading(t, db)
-	letWALGrow(t, db, walLong)
-	began := time.Now()
-	for _, late := range []*DB{db, other} {
-		err := late.View(t.Context(), func(tx *Tx) error { <-tx.ctx.Done(); _, err := tx.CommittedSeq(); return err })
-		if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "-wal") {
-			t.Errorf("a read that began afterwards: %v", err)
+	synctest.Test(t, func(t *testing.T) {
+		path := migratedPath(t)
+		db, other := open(t, path, Options{ReadFor: time.Minute}), open(t, path, Options{ReadFor: time.Minute})
+		inTheWay := keepReading(t, other)
+		before := keepReading(t, db)
+		letWALGrow(t, db, walLong)
+		began := time.Now()
+		for _, late := range []*DB{db, other} {
+			err := late.View(t.Context(), func(tx *Tx) error { <-tx.ctx.Done(); _, err := tx.CommittedSeq(); return err })
+			if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "-wal") {
+				t.Errorf("a read that began afterwards: %v", err)
+			}
 		}
-	}
-	if took := time.Since(began); took > 20*walHurry {
-		t.Errorf("both took %s", took)
-	}
-	if err := before(); !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "-wal") {
-		t.Errorf("a read that began before: %v", err)
-	}
-	if err := inTheWay(); err != nil {
-		t.Errorf("another process's read that began before: %v", err)
-	}
+		if took := time.Since(began); took > 20*walHurry {
+			t.Errorf("both took %s", took)
+		}
+		if err := before(); !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "-wal") {
+			t.Errorf("a read that began before: %v", err)
+		}
+		if err := inTheWay(); err != nil {
+			t.Errorf("another process's read that began before: %v", err)
+		}
+	})
 }
 
 // writeMuch writes so many quarters of a megabyte in one transaction.

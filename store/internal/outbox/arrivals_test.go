@@ -11,6 +11,7 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -106,7 +107,9 @@ func TestTicketWithoutTriggersIsClaimed(t *testing.T) {
 }
 
 func TestUncommittedKeyFailsOneCaller(t *testing.T) {
-	db, url := openOnServer(t)
+	pgtest.Long(t)
+	url := pgtest.URL(t)
+	db := open(t, url, engine.Options{BusyTimeout: time.Hour}) // a wait for the key would outlast the test
 	app := application(t, url, byHand("a/mail/2"))
 	answers := make([]chan error, 5)
 	db.BetweenWrites(func() {
@@ -123,14 +126,11 @@ func TestUncommittedKeyFailsOneCaller(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 	})
-	began := time.Now()
 	for i, answer := range answers {
+		testrun.Await(t, "a result while the key is uncommitted", func() bool { return len(answer) > 0 })
 		if err := <-answer; (i == 2 && !errors.Is(err, engine.ErrBusy)) || (i != 2 && err != nil) {
 			t.Errorf("caller %d: %v", i, err)
 		}
-	}
-	if took := time.Since(began); took > time.Second {
-		t.Errorf("the group took %s", took)
 	}
 	mustExec(t, app, `COMMIT`)
 	add(t, db, newTicket("a/mail/2"))
