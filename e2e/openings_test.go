@@ -275,9 +275,6 @@ var allowed = map[string]map[string]string{
 		"removeNote: os.Remove(path)":                    "the same",
 		"damageNote: os.ReadFile(db.path + damagedNote)": "the same",
 	},
-	"store/internal/engine/restored.go": {
-		`SchemaOf: sql.Open(DriverName, ":memory:")`: "SQLite itself, in memory",
-	},
 	"store/internal/engine/wal_frames.go": {
 		"needLaterSequence: sql.Open(DriverName, probeDSN(path, true))": "SQLite itself",
 	},

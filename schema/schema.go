@@ -1,6 +1,9 @@
-// Package schema holds comanda's tables, for SQLite and for PostgreSQL, as steps in the order in which they came to be. It
-// runs none of them: store applies the steps, each in one transaction, and keeps their checksums in the database so that a
-// changed step is noticed (TestMigrateRefusesAChangedStep).
+// Package schema holds comanda's tables as SQL, which package store runs.
+//
+//   - sqlite/ is the current schema, with a file for each topic. Start reading there. New SQLite files are created from it.
+//   - steps/ has the migrations that bring an older SQLite file up to date. A file keeps their checksums, so that a
+//     changed one is noticed (TestMigrateRefusesAChangedStep).
+//   - postgres/ has the migrations for PostgreSQL.
 //
 // The packages under it hold no tables. They are rules and types that know no database, such as an order's book and the
 // till's reckoning.
@@ -33,7 +36,7 @@ type Step struct {
 	Checksum string // hex SHA-256 of SQL
 }
 
-//go:embed steps/*.sql postgres/*.sql
+//go:embed sqlite/*.sql steps/*.sql postgres/*.sql
 var files embed.FS
 
 // Steps returns all steps in the order in which they are applied.

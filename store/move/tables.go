@@ -52,10 +52,8 @@ func schemaTables(ctx context.Context) (all []table, err error) {
 		return nil, err
 	}
 	defer model.close()
-	for _, step := range steps {
-		if err := model.exec(ctx, step.SQL); err != nil {
-			return nil, err
-		}
+	if err := engine.CreateSchema(ctx, model.Conn, steps); err != nil {
+		return nil, err
 	}
 	names, err := model.texts(ctx, sqlFileTables)
 	if err != nil {

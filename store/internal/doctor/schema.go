@@ -26,7 +26,7 @@ func checkSchema(ctx context.Context, db *DB) []Check {
 		}
 		var wrong []string
 		for _, o := range want {
-			if have[o.Name] != o.SQL {
+			if !engine.SameSQL(have[o.Name], o.SQL) {
 				wrong = append(wrong, o.Name)
 			}
 		}
@@ -37,7 +37,7 @@ func checkSchema(ctx context.Context, db *DB) []Check {
 	})}
 }
 
-// schemaOfSteps is worked out once, since applying the steps takes longer than all other checks of a small file.
+// schemaOfSteps is worked out once, since building the schema takes longer than all other checks of a small file.
 var schemaOfSteps = sync.OnceValues(func() ([]engine.Object, error) {
 	steps, err := schema.Steps()
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"math"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -44,7 +43,7 @@ type migration struct {
 	slow time.Duration // slowStep
 }
 
-// migrate applies the steps that the file does not have yet and returns the last one's version.
+// migrate creates the schema of a new file, or applies the steps that an older one lacks. It returns the last step's version.
 func (db *DB) migrate(ctx context.Context) (version int, err error) {
 	steps, err := db.opt.Steps()
 	if err != nil {
@@ -52,14 +51,26 @@ func (db *DB) migrate(ctx context.Context) (version int, err error) {
 	}
 	m := migration{conn: db.writer.sql, opt: db.opt, last: len(steps), slow: slowStep}
 	todo, err := m.remaining(ctx, steps)
-	switch {
-	case err != nil || len(todo) == 0:
-		return m.last, err
-	case db.opt.MustExist:
+	if err != nil {
+		return 0, err
+	}
+	if len(todo) == len(steps) {
+		if db.opt.MustExist {
+			return 0, refuseEmpty(db.path)
+		}
+		if err := m.opt.whileBusy(ctx, func() error { return m.create(ctx, steps) }); err != nil {
+			return 0, err
+		}
+		todo, err = m.remaining(ctx, steps) // an older program may have created the file first
+		if err != nil {
+			return 0, err
+		}
+	}
+	if len(todo) == 0 {
+		return m.last, nil
+	}
+	if db.opt.MustExist {
 		return 0, Refuse("the file was made by an older comanda: run `comanda upgrade` or start `comanda serve` once, which brings it up to date")
-	case len(todo) == len(steps): // a new file has no rows to work through
-		m.opt.Progress, m.slow = nil, math.MaxInt64
-		return m.last, m.applyAll(ctx, todo)
 	}
 	if err := m.opt.whileBusy(ctx, func() error { return m.announce(ctx, db.path) }); err != nil {
 		return 0, err
@@ -78,7 +89,7 @@ func (m migration) announce(ctx context.Context, path string) error {
 			return err
 		}
 		var used bool
-		if err := m.conn.QueryRowContext(locked, sqlUsed).Scan(&used); err == nil && !used { // another process is just making it
+		if err := m.conn.QueryRowContext(locked, sqlUsed).Scan(&used); err == nil && !used { // it has nothing to back up
 			return nil
 		}
 		return m.opt.BeforeUpgrade(ctx, path, version, m.last, m.opt)
@@ -212,10 +223,7 @@ func writeHeader(ctx context.Context, conn *sql.Conn, version int) error {
 // partsOf cuts a step before each new index or column, since either reads a whole table. Files count these parts, so
 // the rule must not change.
 func partsOf(step schema.Step) (parts []string) {
-	text, from := mutateSchema(step.SQL), 0
-	if step.Version == 1 {
-		return []string{sqlStepsTable + text}
-	}
+	text, from := step.SQL, 0
 	for _, at := range readsTable.FindAllStringIndex(text, -1) {
 		parts, from = append(parts, text[from:at[0]]), at[0]
 	}

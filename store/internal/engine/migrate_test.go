@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,7 +47,6 @@ func TestMigrateRefusesAChangedStep(t *testing.T) {
 
 // The file records the name and checksum of each step.
 func TestMigrateWritesDownItsSteps(t *testing.T) {
-	testrun.Slow(t, "takes over a second")
 	path := newPath(t)
 	db := open(t, path, Options{})
 	for _, s := range steps(t) {
@@ -57,25 +57,6 @@ func TestMigrateWritesDownItsSteps(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantNumber(t, open(t, path, Options{}), 1, sqlCreditCount) // a second start changes nothing
-}
-
-// A step that fails, or a process that dies in it, leaves a file that the next start brings up to date.
-func TestMigrateBeginsAnewAfterAFailure(t *testing.T) {
-	path := newPath(t)
-	db := &DB{path: path, opt: Options{}.WithDefaults()}
-	w, err := db.openConn(t.Context(), writerDSN(path, db.opt.BusyTimeout, "FULL", true))
-	if err != nil {
-		t.Fatal(err)
-	}
-	bad := steps(t)[0]
-	bad.SQL += "SELECT oranges;"
-	if err := (migration{conn: w.sql, opt: db.opt}).applyAll(t.Context(), []schema.Step{bad}); err == nil || !strings.Contains(err.Error(), "oranges") {
-		t.Errorf("a bad step: %v", err)
-	}
-	if err := db.closeConns(); err != nil {
-		t.Fatal(err)
-	}
-	wantNumber(t, open(t, path, Options{}), int64(len(steps(t))), `SELECT count(*) FROM schema_steps`)
 }
 
 // A SQLite file without tables is ours only if it has our auto_vacuum.
@@ -116,15 +97,6 @@ func upTo(t *testing.T, n int) Options {
 	return Options{Synchronous: "OFF", Steps: func() ([]schema.Step, error) { return steps(t)[:n], nil }}
 }
 
-func schemaText(t *testing.T, db *DB) string {
-	t.Helper()
-	a, err := db.Query(t.Context(), `SELECT sql FROM sqlite_schema WHERE name NOT LIKE 'sqlite_%' ORDER BY name`)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return fmt.Sprint(a.Rows)
-}
-
 // A migration that is ended after every part repeats none, and no program uses the file in between.
 func TestSlowStepGoesOnWhereItEnded(t *testing.T) {
 	testrun.Slow(t, "migrates a file")
@@ -152,7 +124,7 @@ func TestSlowStepGoesOnWhereItEnded(t *testing.T) {
 	if _, err := Open(t.Context(), path, command); !errors.Is(err, ErrRefused) {
 		t.Errorf("a command, in the middle of the step: %v", err)
 	}
-	if schemaText(t, open(t, path, Options{})) != schemaText(t, openNew(t)) {
+	if !maps.Equal(definitions(t, open(t, path, Options{})), definitions(t, openNew(t))) {
 		t.Error("the schema differs from a new file's")
 	}
 }
@@ -199,7 +171,7 @@ func TestDumpOfAnOlderSchemaIsMigrated(t *testing.T) {
 	foreign(`PRAGMA application_id = 0; PRAGMA user_version = 0; PRAGMA journal_mode = DELETE; PRAGMA auto_vacuum = NONE; DROP INDEX outbox_pending; VACUUM`)(t, path)
 	db := open(t, path, Options{})
 	wantNumber(t, db, 1, sqlCreditCount)
-	if schemaText(t, db) != schemaText(t, openNew(t)) {
+	if !maps.Equal(definitions(t, db), definitions(t, openNew(t))) {
 		t.Error("the schema differs from a new file's")
 	}
 }

@@ -195,12 +195,16 @@ func Resolve(path string, mustExist bool) (string, error) {
 	case err == nil && mountedAlone(abs):
 		return "", Refuse("%s is mounted as a single file: its -wal would lie outside of the mount, where other processes can't find it; mount its directory instead", abs)
 	case err == nil && mustExist && empty(st, abs):
-		return "", Refuse("the file %s is empty: start `comanda serve` once or give --db another path", abs)
+		return "", refuseEmpty(abs)
 	}
 	if name := networkFilesystem(filepath.Dir(abs)); name != "" {
 		return "", Refuse("%s lies on a network filesystem (%s) or in a shared folder, where SQLite's locks can't be trusted and orders would be lost: put the file on a local disk, or in a container's named volume", abs, name)
 	}
 	return abs, nil
+}
+
+func refuseEmpty(path string) error {
+	return Refuse("the file %s is empty: start `comanda serve` once or give --db another path", path)
 }
 
 // empty reports whether there is nothing in a file, nor in the -wal beside it.

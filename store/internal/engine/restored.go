@@ -108,34 +108,3 @@ func completeSchema(ctx context.Context, conn *sql.Conn, steps []schema.Step) er
 func lacksTable(name string) error {
 	return Refuse("the file was rebuilt from a dump that lacks the table %s: save the whole original as `comanda help file` shows, or restore a backup", name)
 }
-
-// Object is a table, an index, a trigger or a view.
-type Object struct{ Kind, Name, SQL string }
-
-// SchemaOf applies steps in memory and returns the objects that they make, tables first.
-func SchemaOf(ctx context.Context, steps []schema.Step) (all []Object, err error) {
-	mem, err := sql.Open(DriverName, ":memory:")
-	if err != nil {
-		return nil, fmt.Errorf("open SQLite: %w", err)
-	}
-	defer mem.Close()
-	mem.SetMaxOpenConns(1) // each connection has a memory of its own
-	for _, step := range steps {
-		if _, err := mem.ExecContext(ctx, step.SQL); err != nil {
-			return nil, fmt.Errorf("apply %s in memory: %w", step.Name, err)
-		}
-	}
-	rows, err := mem.QueryContext(ctx, `SELECT type, name, sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY type <> 'table', rowid`)
-	if err != nil {
-		return nil, fmt.Errorf("read the schema: %w", err)
-	}
-	defer rows.Close()
-	for rows.Next() {
-		var o Object
-		if err := rows.Scan(&o.Kind, &o.Name, &o.SQL); err != nil {
-			return nil, fmt.Errorf("read the schema: %w", err)
-		}
-		all = append(all, o)
-	}
-	return all, rows.Err()
-}

@@ -1,0 +1,49 @@
+//go:build unix
+
+package store
+
+import (
+	"errors"
+	"testing"
+
+	"comanda/store/crashdisk"
+	"comanda/store/pgtest"
+)
+
+// A disk that fills up while a database is created leaves no table, and the next start creates all of them. TestPowerLoss
+// has the kills and power cuts.
+func TestFullDiskWhileCreating(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
+	l := newLab(t, "FULL")
+	writes := 0
+	for _, op := range l.disk.Log() {
+		if op.Kind == crashdisk.Write {
+			writes++
+		}
+	}
+	objects := number(t, l.db, `SELECT count(*) FROM sqlite_schema`)
+	noError(t, l.db.Close())
+
+	for _, nth := range []int{1, 3, 8, writes / 2, writes} {
+		path := newPath(t)
+		full := ailment{kind: crashdisk.Write, verdict: crashdisk.Verdict{Code: crashdisk.Full, Short: true}, nth: nth, forGood: true}
+		fault, _ := full.fault()
+		l.disk.Break(fault)
+		_, err := Open(t.Context(), path, l.opt)
+		if !errors.Is(err, ErrFull) {
+			t.Fatalf("write %d of %d: %v, want ErrFull", nth, writes, err)
+		}
+		l.disk.Break(nil)
+
+		_, err = Open(t.Context(), path, Options{MustExist: true})
+		if !errors.Is(err, ErrRefused) {
+			t.Fatalf("write %d of %d: a command gets %v, want ErrRefused", nth, writes, err)
+		}
+		wantError(t, err, "is empty")
+
+		db := open(t, path, Options{})
+		wantNumber(t, db, objects, `SELECT count(*) FROM sqlite_schema`)
+		wantNumber(t, db, int64(len(steps(t))), `SELECT count(*) FROM schema_steps`)
+		wantNumber(t, db, 10, `SELECT length(name) FROM shop`)
+	}
+}
