@@ -114,26 +114,57 @@ func (db *DB) forWholeTables(ctx context.Context, fn func() error) error {
 
 // remaining returns the unfinished steps. It takes no write lock, so a file with every step opens beside a busy writer.
 func (m migration) remaining(ctx context.Context, steps []schema.Step) ([]schema.Step, error) {
-	version, err := currentVersion(ctx, m.conn)
+	history, err := readHistory(ctx, m.conn)
 	if err != nil {
 		return nil, err
 	}
 	for i, step := range steps {
-		if _, whole, err := m.applied(ctx, step, version); err != nil || !whole {
+		if _, whole, err := history.applied(step); err != nil || !whole {
 			return steps[i:], err
 		}
 	}
 	return nil, nil
 }
 
-// applied returns whether a file of the given version has the whole step, and otherwise how many of its parts.
-func (m migration) applied(ctx context.Context, step schema.Step, version int) (parts int, whole bool, err error) {
-	if version < step.Version {
+// history is a file's record of its migrations.
+type history struct {
+	version   int
+	checksums map[int]string // by version
+}
+
+func readHistory(ctx context.Context, conn *sql.Conn) (history, error) {
+	version, err := currentVersion(ctx, conn)
+	if err != nil {
+		return history{}, err
+	}
+	h := history{version: version, checksums: map[int]string{}}
+	if version == 0 { // it has no tables yet
+		return h, nil
+	}
+	rows, err := conn.QueryContext(ctx, `SELECT version, checksum FROM schema_steps`)
+	if err != nil {
+		return h, fmt.Errorf("read the steps' checksums: %w", err)
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var step int
+		var checksum string
+		if err := rows.Scan(&step, &checksum); err != nil {
+			return h, fmt.Errorf("read the steps' checksums: %w", err)
+		}
+		h.checksums[step] = checksum
+	}
+	return h, rows.Err()
+}
+
+// applied returns whether the file has the whole step, and otherwise how many of its parts.
+func (h history) applied(step schema.Step) (parts int, whole bool, err error) {
+	if h.version < step.Version {
 		return 0, false, nil
 	}
-	var sum string
-	if err := m.conn.QueryRowContext(ctx, `SELECT checksum FROM schema_steps WHERE version = $1`, step.Version).Scan(&sum); err != nil {
-		return 0, false, fmt.Errorf("read the step's checksum: %w", err)
+	sum, found := h.checksums[step.Version]
+	if !found {
+		return 0, false, fmt.Errorf("read the step's checksum: %w", sql.ErrNoRows)
 	}
 	sum, done, partial := strings.Cut(sum, partsDone)
 	if sum != step.Checksum {
@@ -189,11 +220,11 @@ const (
 // advance applies the next parts of a step. It reads the file's state under the write lock, so that of several processes
 // exactly one applies each part.
 func (m migration) advance(ctx context.Context, step schema.Step) (whole bool, err error) {
-	version, err := currentVersion(ctx, m.conn)
+	history, err := readHistory(ctx, m.conn)
 	if err != nil {
 		return false, err
 	}
-	done, whole, err := m.applied(ctx, step, version)
+	done, whole, err := history.applied(step)
 	if err != nil || whole {
 		return whole, err
 	}

@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"comanda/schema"
 	"comanda/store/internal/engine/postgres"
 	"comanda/store/wake"
 
@@ -252,7 +254,8 @@ func (db *DB) connect(ctx context.Context) error {
 		if err != nil {
 			return db.openError(err)
 		}
-		if err := checkPragmas(ctx, r.sql, []Pragma{{"query_only", "1"}, {"journal_mode", "wal"}}); err != nil {
+		// Reading the header opens the -wal now, so that no later read needs a new file descriptor.
+		if err := checkPragmas(ctx, r.sql, []Pragma{{"query_only", "1"}, {"application_id", strconv.Itoa(schema.ApplicationID)}}); err != nil {
 			return err
 		}
 		if _, err := sqlite.Limit(r.sql, sqlitelib.SQLITE_LIMIT_ATTACHED, 0); err != nil { // ATTACH and VACUUM INTO reach other files

@@ -68,6 +68,10 @@ func (db onFile) others() (version int64, err error) {
 }
 
 func (onFile) beginRead(r *read) error {
+	if !r.conn.cacheIsSized {
+		_, err := r.conn.sql.ExecContext(context.Background(), "PRAGMA "+readerCache)
+		r.conn.cacheIsSized = err == nil // the read itself meets the same error, and reports a corrupt schema as damage
+	}
 	return translate(r.conn.exec(context.Background(), sqlBeginRead))
 }
 
@@ -144,7 +148,7 @@ func (c *conn) interrupt() {
 }
 
 func (db onFile) ownReader(ctx context.Context) (*sql.Conn, func() error, error) {
-	return db.aside(ctx, readerDSN(db.path, db.opt.BusyTimeout))
+	return db.aside(ctx, readerDSN(db.path, db.opt.BusyTimeout)+"&_pragma="+readerCache)
 }
 
 // growLookaside gives a new connection room for its small allocations (https://sqlite.org/malloc.html#lookaside). Prepared

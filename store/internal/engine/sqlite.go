@@ -56,16 +56,20 @@ func writerDSN(path string, busy time.Duration, synchronous string, fresh bool) 
 	return FileURI(path, q)
 }
 
-// readerDSN opens path for reading only: by the open mode and by query_only.
+// readerDSN opens path for reading only: by the open mode and by query_only. None of its settings makes SQLite parse the
+// schema, which is nearly all the cost of a connection.
 func readerDSN(path string, busy time.Duration) string {
 	q := url.Values{}
 	q.Set("mode", "ro")
 	q.Set("_busy_timeout", strconv.FormatInt(busy.Milliseconds(), 10))
 	q.Set("_query_only", "ON")
-	q.Add("_pragma", fmt.Sprintf("cache_size(%d)", readerCacheKiB))
 	q.Add("_pragma", "temp_store(2)")
 	return FileURI(path, q)
 }
+
+// readerCache is the pragma that sizes a reader's cache. It parses the schema, so a pooled reader runs it at its first
+// read: most commands never use a second reader.
+var readerCache = fmt.Sprintf("cache_size(%d)", readerCacheKiB)
 
 // probeDSN opens a file that may not be ours, read-only. A quiet file (nothing in a -wal) is opened as immutable,
 // which takes no lock and makes no -wal. Any other file needs the locks: an immutable read would miss the -wal and

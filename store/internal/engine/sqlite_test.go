@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"comanda/schema"
-	"comanda/store/testrun"
 )
 
 func TestEngine(t *testing.T) {
@@ -38,7 +37,6 @@ func TestOlderVersion(t *testing.T) {
 }
 
 func TestPragmasReadBack(t *testing.T) {
-	testrun.Slow(t, "takes over a second")
 	for _, sync := range []string{"FULL", "NORMAL"} {
 		db := open(t, newPath(t), Options{Synchronous: sync, Readers: 3})
 		want := map[string]string{"journal_mode": "wal", "synchronous": map[string]string{"FULL": "2", "NORMAL": "1"}[sync],
@@ -49,6 +47,7 @@ func TestPragmasReadBack(t *testing.T) {
 				t.Errorf("the writer's %s is %q (%v), want %s", name, got, err, value)
 			}
 		}
+		wantNumber(t, db, readerCacheKiB, `SELECT * FROM pragma_cache_size`)
 		for _, r := range db.readers.idle {
 			for name, value := range map[string]string{"query_only": "1", "busy_timeout": "5000", "journal_mode": "wal"} {
 				if got, err := readPragma(t.Context(), r.sql, name); err != nil || got != value {

@@ -18,6 +18,8 @@ type conn struct {
 	session *postgres.Conn   // on a server
 	guesses postgres.Guesses // of its drafts
 
+	cacheIsSized bool // of a file's reader; see readerCache
+
 	mu       sync.Mutex
 	prepared map[string]*sql.Stmt // by text; the texts are constants, so the map is bounded
 }
