@@ -21,7 +21,7 @@ func isFull() bool { return os.Getenv(Var) == "full" }
 func Long(t testing.TB, kind string) {
 	t.Helper()
 	if !All() {
-		t.Skipf("%s: run it with %s=all go test -timeout 40m -run '^%s$' ./...", kind, Var, t.Name())
+		t.Skipf("%s: run it with %s=all go test -timeout 40m -tags integration -run '^%s$' ./...", kind, Var, t.Name())
 	}
 }
 
