@@ -46,7 +46,7 @@ func killAll(ctx context.Context, p *Proof, prefix string, howLong, reach time.D
 	storming, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var clients sync.WaitGroup
-	seed := uint64(time.Now().UnixNano())
+	const seed = 1 // the orders and the pauses are the same in every run; where a kill lands still varies
 	for i := range killingClients {
 		clients.Go(func() { k.Send(storming, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	}
