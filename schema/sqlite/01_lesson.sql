@@ -10,7 +10,8 @@
 --   - Frequent checks use OR where IN would be shorter: SQLite builds a temporary table for an IN of more than two values.
 --   - The order of a table's triggers decides their firing order, and that of its indexes breaks the query planner's ties.
 
--- The effects that have happened, one row for each key. It is never pruned, so it guards against a repeat for good.
+-- The effects that have happened, one row for each key. Pruning leaves it alone, so it guards against a repeat of any age.
+-- A row goes only when its effect turns out to have failed after all.
 CREATE TABLE ledger (
   effect_key   TEXT    NOT NULL PRIMARY KEY -- the ticket's idempotency_key, such as refund:ORD-2041
                CONSTRAINT ledger_key CHECK (effect_key <> ''),

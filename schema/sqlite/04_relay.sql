@@ -44,7 +44,7 @@ CREATE TABLE targets (
   proven_url         TEXT    NOT NULL DEFAULT '',   -- has responded 2xx, so a 404 there is about the effect, not the address
   missed             INTEGER NOT NULL DEFAULT 0,    -- consecutive requests that did not reach it
   risked             INTEGER NOT NULL DEFAULT 0,    -- the probes among them that left an outcome unknown
-  reached_seq        INTEGER NOT NULL DEFAULT 0,    -- when it was last reached after a miss
+  reached_seq        INTEGER NOT NULL DEFAULT 0,    -- unused
   admitted_seq       INTEGER NOT NULL DEFAULT 0,    -- when it last took a request after a failure
   held_since         INTEGER NOT NULL DEFAULT 0,    -- since when it has only asked to wait; otherwise 0
   unsent             INTEGER NOT NULL DEFAULT 0,    -- 1: the last miss never left this machine, so no ticket can be its cause

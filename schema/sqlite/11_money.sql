@@ -1,6 +1,6 @@
 -- The book of money: what was promised (returns), what has moved (movements), and what was said (remarks). Package
 -- schema/book computes an order's statement from these three, so reports may come late, twice and in any order. Their rows
--- are never pruned and hold no personal data.
+-- are never pruned.
 
 -- What the shop has promised to give back. The ticket with the same key is one way to pay it.
 CREATE TABLE returns (
@@ -57,7 +57,7 @@ CREATE TABLE movements (
   amount         TEXT    NOT NULL,           -- '' if the report had no readable one
   currency       TEXT    NOT NULL,           -- '' stands for the order's
   wire_key       TEXT    NOT NULL,           -- our idempotency key, as it was sent
-  gateway_id     TEXT    NOT NULL,           -- the gateway's id of it
+  gateway_id     TEXT    NOT NULL,           -- the gateway's id of it, or a reference that a person typed
   own_id         TEXT    NOT NULL,           -- a shop's id of it, or that of a person's act
   pays           TEXT    NOT NULL,           -- the key of a return, or ''
   line_items     TEXT    NOT NULL,           -- JSON, or ''
