@@ -101,12 +101,12 @@ func New(opt Options) *Console {
 	if opt.Zone == nil {
 		opt.Zone = time.Local
 	}
-	c := &Console{opt: opt, static: readStatic(), ready: func() (_, _ []string) { return nil, nil }}
+	c := &Console{opt: opt, static: staticAssets(), ready: func() (_, _ []string) { return nil, nil }}
 	c.closed, c.close = context.WithCancel(context.Background())
 	c.uses.Store(cmp.Or(opt.Uses, new(uses.OfSettings(opt.LedgerTypes))))
 	c.uploads.reading = make(chan struct{}, 1)
 	c.hub = newHub(opt.DB, c.closed)
-	c.shown = sync.OnceValue(func() map[string]*language { return readLanguages(opt.Zone, c.static) })
+	c.shown = sync.OnceValue(func() map[string]*language { return languagesIn(opt.Zone) })
 	return c
 }
 

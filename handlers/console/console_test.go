@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -24,6 +25,9 @@ import (
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
+
+// shopZone is loaded once, so that the tests share their parsed templates (see languagesIn).
+var shopZone = sync.OnceValues(func() (*time.Location, error) { return time.LoadLocation("America/Mexico_City") })
 
 // shop is a console over a real file, behind a real server.
 type shop struct {
@@ -43,7 +47,7 @@ func newShop(t *testing.T, change ...func(*Options)) *shop {
 func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options)) *shop {
 	t.Helper()
 	db := storetest.New(t, store.Options{Synchronous: "OFF"})
-	zone, err := time.LoadLocation("America/Mexico_City")
+	zone, err := shopZone()
 	if err != nil {
 		t.Fatal(err)
 	}

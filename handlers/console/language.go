@@ -85,6 +85,24 @@ var cataloguesByCode = sync.OnceValue(func() map[string]catalogues {
 	return all
 })
 
+// languageCache keeps the languages of the last zone. Their parsed templates are most of the cost of a new console, and
+// depend on none of its other options.
+var languageCache struct {
+	sync.Mutex
+	zone  *time.Location
+	byTag map[string]*language
+}
+
+func languagesIn(zone *time.Location) map[string]*language {
+	languageCache.Lock()
+	defer languageCache.Unlock()
+	if languageCache.zone != zone {
+		languageCache.byTag = readLanguages(zone, staticAssets())
+		languageCache.zone = zone
+	}
+	return languageCache.byTag
+}
+
 // readLanguages sets up each language for each region. It runs at the first request, since it would add a tenth to the
 // server's start.
 func readLanguages(zone *time.Location, static map[string]asset) map[string]*language {

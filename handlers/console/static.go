@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 
 	"comanda/handlers/manual"
 )
@@ -21,6 +22,9 @@ type asset struct {
 	mime string
 	body []byte
 }
+
+// staticAssets are shared by all consoles of a process, which only read them.
+var staticAssets = sync.OnceValue(readStatic)
 
 // readStatic returns the files by name.
 func readStatic() map[string]asset {
