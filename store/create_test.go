@@ -4,6 +4,7 @@ package store
 
 import (
 	"errors"
+	"os"
 	"testing"
 
 	"comanda/store/crashdisk"
@@ -45,5 +46,35 @@ func TestFullDiskWhileCreating(t *testing.T) {
 		wantNumber(t, db, objects, `SELECT count(*) FROM sqlite_schema`)
 		wantNumber(t, db, int64(len(steps(t))), `SELECT count(*) FROM schema_steps`)
 		wantNumber(t, db, 10, `SELECT length(name) FROM shop`)
+	}
+}
+
+// No command takes the remains of a killed first start for a shop, neither for an old nor for a damaged one.
+func TestKilledCreationCountsAsEmpty(t *testing.T) {
+	pgtest.FileOnly(t, "a simulated disk")
+	l := newLab(t, "FULL")
+	log := l.disk.Log()
+	noError(t, l.db.Close())
+	disk := crashdisk.NewState(nil)
+	for _, op := range log[:len(log)/2] {
+		disk.Do(op)
+	}
+	image := disk.Image(crashdisk.Everything, nil)
+	if len(image["comanda.db-wal"]) == 0 {
+		t.Fatal("the kill did not strike the schema's transaction")
+	}
+	path := newPath(t)
+	noError(t, os.WriteFile(path, image["comanda.db"], 0o600))
+	noError(t, os.WriteFile(path+"-wal", image["comanda.db-wal"], 0o600))
+
+	_, err := PlanUpgrade(t.Context(), path, Options{})
+	wantError(t, err, "is empty")
+	_, err = Backup(t.Context(), path, newPath(t), Options{})
+	wantError(t, err, "is empty")
+
+	restored, err := Restore(t.Context(), RestoreRequest{From: l.path, To: path, Who: "test"}, Options{})
+	noError(t, err)
+	if restored.Unread != "" {
+		t.Errorf("the restore warns of a file that it could not read: %s", restored.Unread)
 	}
 }

@@ -95,7 +95,8 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 	if err := checkVacant(ctx, done.File); err != nil {
 		return done, err
 	}
-	if !r.OverWAL && sizeOf(done.File+"-wal") > 0 && engine.IsWhole(ctx, done.File) {
+	hasCommitsInWAL := sizeOf(done.File+"-wal") > 0 && mayHaveRows(ctx, done.File)
+	if !r.OverWAL && hasCommitsInWAL && engine.IsWhole(ctx, done.File) {
 		return done, engine.Refuse("%[1]s is whole, and %[1]s-wal holds commits that no backup has: start comanda on it instead. "+
 			"To go back to the backup all the same, stop that comanda again, and then restore; nothing was touched", done.File)
 	}
@@ -119,7 +120,7 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 		return done, fmt.Errorf("%s can't be restored: %w", r.From, err)
 	}
 	keep := func(*outbox.Tx) (GapRefunds, error) { return GapRefunds{}, nil }
-	if sizeOf(done.File) > 0 && !trials {
+	if mayHaveRows(ctx, done.File) && !trials {
 		if keep, err = above.ReadClosed(ctx, done.File); err != nil {
 			done.Unread = err.Error()
 		}

@@ -168,7 +168,7 @@ func checkVacant(ctx context.Context, path string) error {
 	if served(path) {
 		return &engine.InUseError{File: path}
 	}
-	if sizeOf(path) == 0 {
+	if !mayHaveRows(ctx, path) {
 		return nil
 	}
 	if !engine.MayBeOurs(ctx, path) {
@@ -179,6 +179,10 @@ func checkVacant(ctx context.Context, path string) error {
 		return err
 	}
 	return nil // it may be beyond reading
+}
+
+func mayHaveRows(ctx context.Context, path string) bool {
+	return sizeOf(path) > 0 && !engine.CreationUnfinished(ctx, path)
 }
 
 // served reports whether a server or a relay runs on the file at path.

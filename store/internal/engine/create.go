@@ -30,6 +30,16 @@ func (m migration) create(ctx context.Context, steps []schema.Step) error {
 	})
 }
 
+// CreationUnfinished reports whether a file has got its header and no schema, as after a kill or a full disk in the first
+// start. Such a file has never held a row, and counts as empty.
+func CreationUnfinished(ctx context.Context, path string) bool {
+	if sizeOf(path) != schema.PageSize || wasUsed(path) {
+		return false
+	}
+	h, err := headerOf(ctx, path)
+	return err == nil && h.awaitsSchema()
+}
+
 // recordSteps marks the migrations as applied, so that a new file is upgraded later like any other.
 func (m migration) recordSteps(ctx context.Context, steps []schema.Step) error {
 	insert, err := m.conn.PrepareContext(ctx, sqlNoteStep)

@@ -113,10 +113,12 @@ func readHeader(ctx context.Context, dsn string) (h header, err error) {
 	return scanHeader(ctx, db)
 }
 
-// check refuses a file of another or a newer program. A file without tables but with our auto_vacuum is one that
-// comanda is just making.
+// awaitsSchema reports whether comanda has begun to create the file: it has our auto_vacuum and no tables.
+func (h header) awaitsSchema() bool { return h == header{vacuum: incremental, wal: h.wal} }
+
+// check refuses a file of another or a newer program.
 func (h header) check(path string) error {
-	if h == (header{vacuum: incremental, wal: h.wal}) {
+	if h.awaitsSchema() {
 		return nil
 	}
 	if h.dumped && h.version == 0 {

@@ -211,8 +211,10 @@ func refuseEmpty(path string) error {
 
 // empty reports whether there is nothing in a file, nor in the -wal beside it.
 func empty(st os.FileInfo, path string) bool {
-	wal, err := os.Stat(path + "-wal")
-	return st.Size() == 0 && (err != nil || wal.Size() == 0)
+	if st.Size() == 0 {
+		return !hasWAL(path)
+	}
+	return CreationUnfinished(context.Background(), path)
 }
 
 // connect opens the writer, brings the schema up to date, and opens the readers.

@@ -38,10 +38,12 @@ func noteRestored(path string, h header, opt Options) error {
 	return nil
 }
 
-// checkEmptied refuses an empty file in the place of one that was in use, which a ballast or a note beside it shows.
+// wasUsed reports whether a shop's file has been at path, which a ballast or a note beside it shows.
+func wasUsed(path string) bool { return exists(BallastPath(path)) || exists(path+damagedNote) }
+
+// checkEmptied refuses an empty file in the place of one that was in use.
 func checkEmptied(path string) error {
-	used := exists(BallastPath(path)) || exists(path+damagedNote)
-	if st, err := os.Stat(path); err != nil || st.Size() > 0 || !used {
+	if st, err := os.Stat(path); err != nil || st.Size() > 0 || !wasUsed(path) {
 		return nil
 	}
 	return Refuse("%s is empty, and a shop's file was here before. The .dump of a damaged file ends in ROLLBACK and restores nothing: "+
