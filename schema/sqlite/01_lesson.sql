@@ -1,5 +1,5 @@
 -- The lesson's three tables: the ledger of effects that have happened, the outbox of effects that are to happen, and the
--- log that shows what went out. Other programs may write them, so constraints and triggers keep them consistent for any
+-- log of the simulated effects. Other programs may write them, so constraints and triggers keep them consistent for any
 -- client.
 --
 -- The files of this folder run in name order, in one transaction. They share these conventions:
