@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // opening are the functions that open, make, rename or remove a file by its name, or could be used to.
@@ -318,6 +320,7 @@ var allowed = map[string]map[string]string{
 // No code opens the live file, its -wal or its -shm but SQLite. Any other opening of a file is listed here with the reason
 // why it can't be one of them.
 func TestNothingButSQLiteOpensTheFile(t *testing.T) {
+	testrun.Slow(t, "reads the source tree")
 	found := map[string][]string{}
 	for _, f := range sources(t) {
 		if f.pkg == "store/internal/filetest" || f.pkg == "store/storetest" { // only tests import them

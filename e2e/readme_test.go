@@ -71,6 +71,7 @@ func TestReadmeEffectCanBeAdded(t *testing.T) {
 
 // Every test that a page or a comment names exists.
 func TestNamedTestsExist(t *testing.T) {
+	testrun.Slow(t, "reads the source tree")
 	var sources []string
 	declared := map[string]bool{}
 	err := filepath.WalkDir("..", func(path string, d os.DirEntry, err error) error {

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // The list of vulnerabilities that don't reach us is kept from both sides: red on one that is not in it, and on one that
@@ -49,6 +51,7 @@ var believing = map[string]bool{"RealIP": true, "Scheme": true}
 // A client's claim about its own address is believed nowhere, and nothing of echo that believes it is used:
 // .ci/vulns.allowed rests on that.
 func TestNothingBelievesForwardedHeaders(t *testing.T) {
+	testrun.Slow(t, "reads the source tree")
 	for _, f := range sources(t) {
 		for _, spec := range f.Imports {
 			if imported, _ := strconv.Unquote(spec.Path.Value); imported == "github.com/labstack/echo/v4/middleware" {

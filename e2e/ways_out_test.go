@@ -58,6 +58,7 @@ var waysOut = map[string]map[string]string{
 // Every outgoing connection goes through effects/egress. Exceptions are listed here with their destination. The proofs in
 // e2e speak to the processes that they have started.
 func TestEveryWayOut(t *testing.T) {
+	testrun.Slow(t, "reads the source tree")
 	found := map[string][]string{}
 	for _, f := range sources(t) {
 		if strings.HasPrefix(f.path, "e2e/") {

@@ -8,6 +8,7 @@ import (
 
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 func (c *counter) mark(sku string) int64 {
@@ -38,6 +39,7 @@ func TestCountWhileSalesGoOn(t *testing.T) {
 
 // The level ends as the shelf is, in whatever order goods move, tickets are carried out and a count is made and saved.
 func TestCountWhileTicketsWait(t *testing.T) {
+	testrun.Slow(t, "many tickets")
 	t.Parallel()
 	c := newCounter(t)
 	c.setCredit("1000")

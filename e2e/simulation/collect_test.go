@@ -1,3 +1,5 @@
+//go:build integration
+
 package simulation
 
 // The steps of an order that is paid on delivery: at the web shop by a card that the courier takes, or at the kiosk by

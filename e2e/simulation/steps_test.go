@@ -1,3 +1,5 @@
+//go:build integration
+
 package simulation
 
 // step is something that happens in a shop's day. take reports false if it is not possible now.

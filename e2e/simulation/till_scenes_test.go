@@ -1,3 +1,5 @@
+//go:build integration
+
 package simulation
 
 // scene is something that the counter's steps are there to bring about. A run prints each, also if it never came.

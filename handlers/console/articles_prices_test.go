@@ -10,6 +10,7 @@ import (
 
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 func (s *shop) putArticles(forms ...till.ArticleForm) {
@@ -69,6 +70,7 @@ func (p page) typed(pairs ...string) url.Values {
 }
 
 func TestListHasDepartmentsCostsAndMargins(t *testing.T) {
+	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := grocery(t)
 	s.get("/articles?department=%3DBebidas").wants(200, "Agua", "Jugo", "Cost without tax", ">10.00<", "33 %", "5 %").never("Chicle")

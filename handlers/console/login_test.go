@@ -56,6 +56,7 @@ func (s *shop) count(query string) int64 {
 
 // A login leads to the requested page, is named in the log, and can be ended.
 func TestLogin(t *testing.T) {
+	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
 	s.account("ana", store.RoleOperate)

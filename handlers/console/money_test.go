@@ -372,6 +372,7 @@ func constantsOf(t *testing.T, typeName string) (all []string) {
 }
 
 func TestTheBookHasWords(t *testing.T) {
+	testrun.Slow(t, "reads the source tree")
 	t.Parallel()
 	if known, all := fmt.Sprint(acts.MoneyActs()), fmt.Sprint(constantsOf(t, "Act")); known != all {
 		t.Errorf("the acts are %s, and the book has %s", known, all)

@@ -251,6 +251,7 @@ func readFile(t *testing.T, name string) string {
 
 // Templates are parsed on first use, so this test parses them all.
 func TestEveryPageCanBeRead(t *testing.T) {
+	testrun.Slow(t, "parses every template")
 	t.Parallel()
 	all := readLanguages(time.UTC, nil)
 	for _, code := range languages {

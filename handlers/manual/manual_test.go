@@ -135,6 +135,7 @@ func TestTranslationsAreWhole(t *testing.T) {
 
 // Every link within the manual leads to a heading that is there.
 func TestLinks(t *testing.T) {
+	testrun.Slow(t, "renders the whole manual")
 	for _, p := range append(manual.Pages("en"), manual.Pages("es")...) {
 		html, err := p.HTML()
 		if err != nil {

@@ -112,7 +112,7 @@ func build(ctx context.Context, dir, program string) error {
 	if err != nil {
 		return err
 	}
-	_, err = goTool(ctx, "test", "-c", "-vet=off", "-overlay", list, "-tags", "seeded", "-o", program, "./e2e/simulation")
+	_, err = goTool(ctx, "test", "-c", "-vet=off", "-overlay", list, "-tags", "integration,seeded", "-o", program, "./e2e/simulation")
 	return err
 }
 
