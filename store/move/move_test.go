@@ -318,7 +318,7 @@ func TestObstaclesAreListed(t *testing.T) {
 	byHand(t, r.From, `PRAGMA ignore_check_constraints = ON; UPDATE outbox SET failures = -1, detail = CAST(X'610062' AS TEXT) WHERE id = 500;
 		UPDATE customers SET name = CAST(X'5065F161' AS TEXT) WHERE customer_id = 'CUS-8'; UPDATE limited_refunds SET ticket_id = 777`)
 	want := []string{"outbox, id 500: detail has NUL or broken UTF-8", "outbox, id 500: breaks the rule outbox_failures",
-		"limited_refunds, rowid 777: refers to a missing row of outbox", `customers, customer_id "CUS-8": name has NUL or broken UTF-8`}
+		`customers, customer_id "CUS-8": name has NUL or broken UTF-8`, "limited_refunds, rowid 777: refers to a missing row of outbox"}
 	if diff := cmp.Diff(want, refused(t, r, "can't hold").Obstacles); diff != "" || !serves(t, r.From) {
 		t.Errorf("the source is closed, or: %s", diff)
 	}
