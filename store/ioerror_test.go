@@ -480,8 +480,8 @@ func TestFailedCommitIsUnknownToTheWholeGroup(t *testing.T) {
 }
 
 // A disk runs full while an older file is brought up to date: the error says so, the file keeps what it had, and
-// the next start with room brings it up to date. It runs full once between any two syncs, so in every transaction, at the
-// first, a middle or the last write in turn. COMANDA_SWEEP=all tries every write.
+// the next start with room brings it up to date. It runs full in every seventh transaction, since all take the same code
+// path, at the first, a middle or the last write in turn. COMANDA_SWEEP=all tries every write.
 func TestFullDiskWhileMigrating(t *testing.T) {
 	pgtest.FileOnly(t, "a simulated disk")
 	testrun.Long(t, "an exhaustive test")
@@ -512,8 +512,13 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 	if err := l.db.Close(); err != nil {
 		t.Fatal(err)
 	}
+	stride := 7
+	if os.Getenv("COMANDA_SWEEP") == "all" {
+		stride = 1
+	}
 	tried := 0
-	for _, nth := range chosen {
+	for i := 0; i < len(chosen); i += stride {
+		nth := chosen[i]
 		older()
 		fault, _ := ailment{kind: crashdisk.Write, verdict: crashdisk.Verdict{Code: crashdisk.Full, Short: nth%2 == 0}, nth: nth, forGood: true}.fault()
 		l.disk.Break(fault)
@@ -536,8 +541,8 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 		noError(t, db.Close())
 	}
 	t.Logf("%d writes of a migration, full at %d of them: nothing lost", writes, tried)
-	if tried < len(steps(t))-1 {
-		t.Errorf("only %d writes of the migration failed, want one in each step", tried)
+	if want := (len(steps(t)) - 1) / stride; tried < want {
+		t.Errorf("only %d writes of the migration failed, want %d", tried, want)
 	}
 }
 

@@ -23,7 +23,11 @@ func TestAccidentsOnAPhone(t *testing.T) {
 	p.lookLike(t, ownersPhone)
 	p.must(t, emulation.SetTouchEmulationEnabled(true))
 	for _, killed := range []bool{false, true} {
-		for _, a := range shoptest.Accidents {
+		accidents := shoptest.Accidents
+		if killed { // the pages are the same as after a stop, and TestAccidents has every accident after a kill
+			accidents = accidents[:1]
+		}
+		for _, a := range accidents {
 			t.Logf("%s %s", a.Name, shoptest.OffBy(killed))
 			box.Suffer(a, killed)
 			base := strings.Replace(box.Server.URL, "127.0.0.1", e2etest.NetworkName, 1)

@@ -56,11 +56,14 @@ func askFile(t *testing.T, path, query string) string {
 	return harness.RowsText(must(db.Query(t.Context(), query))(t).Rows)
 }
 
-// --json prints one document in which every query stands with its answer.
+// --json prints one document in which every query stands with its answer. It is for programs, so it is always English.
 func TestProveJSON(t *testing.T) {
 	testrun.Slow(t, "starts the program")
 	t.Parallel()
-	stdout, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "A", "--json")
+	stdout, stderr, code := e2etest.Run(t, []string{"COMANDA_LANG=es"}, e2etest.BuiltProgram(t), "prove", "A", "--json")
+	if strings.Contains(stdout, "pedido") {
+		t.Errorf("the document has Spanish in it:\n%s", stdout)
+	}
 	var results []Result
 	if err := json.Unmarshal([]byte(stdout), &results); code != 0 || err != nil {
 		t.Fatalf("exit code %d, stderr %q, %v in:\n%s", code, stderr, err, stdout)

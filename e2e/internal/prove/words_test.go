@@ -151,16 +151,6 @@ func TestProveInSpanish(t *testing.T) {
 	}
 }
 
-// JSON is for programs: the same in every language.
-func TestProveJSONIsEnglish(t *testing.T) {
-	testrun.Slow(t, "runs proofs")
-	t.Parallel()
-	stdout, stderr, code := e2etest.Run(t, []string{"COMANDA_LANG=es"}, e2etest.BuiltProgram(t), "prove", "A", "--json")
-	if code != 0 || !strings.Contains(stdout, english().text(claimA)) || strings.Contains(stdout, "pedido") {
-		t.Errorf("exit code %d, stderr %q, stdout:\n%s", code, stderr, stdout)
-	}
-}
-
 func TestUnknownLanguageHasNoCatalogue(t *testing.T) {
 	if _, err := speak("../en"); err == nil {
 		t.Error("an unknown language speaks")
