@@ -24,6 +24,9 @@ func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
 	if store.IsRefund(j.ticket.EffectType) {
 		return l.refundMayGo(tx, j, past)
 	}
+	if j.isManualRefund() && j.outgoing.WentOut {
+		return l.withoutRepeat(past), nil
+	}
 	return step{do: stepSend}, nil
 }
 

@@ -10,7 +10,8 @@ import (
 // makeLetter sets j.letter, or ends a job whose letter can't be made.
 func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 	interrupted := l.timeRequest(ctx)
-	if j.outgoing.FrozenFor == l.remote.Address {
+	isFrozen := j.outgoing.FrozenFor == l.remote.Address
+	if isFrozen && !j.isManualRefund() {
 		return nil
 	}
 	if j.outgoing.WentOut { // the errors below say that nothing was sent, so this ticket is left to plan
@@ -27,10 +28,18 @@ func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 	if errors.Is(err, store.ErrUnkept) {
 		return l.doneUnsent(j, store.Unkept, store.ErrUnkept.Error())
 	}
+	if mayPay(err) {
+		return l.park(j, whyRecordMayPay)
+	}
 	if err != nil {
 		return l.parkAs(j, "undecodable", undecodable(j.outgoing.Hide(err.Error())))
 	}
-	j.letter = letter
+	if isFrozen && j.isFrozenRefundOfZero() && !letter.Restocks {
+		return l.park(j, whyReleaseMayPay)
+	}
+	if !isFrozen {
+		j.letter = letter
+	}
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package vendors
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -71,6 +72,30 @@ func TestWooCommerceLacksARecordOnlyIfNoneMayBeOurs(t *testing.T) {
 		r.status, r.answer = 200, strings.ReplaceAll(listed, "$KEY", r.ticket.Key)
 		if got := r.Lookup(t.Context(), r.ticket); got.Knowledge != want {
 			t.Errorf("%s: %+v, want %s", listed, got, want)
+		}
+	}
+}
+
+// The rig's owner lists own_pay, Other_Pay and both of Openpay's methods.
+func TestWooCommerceRecordsOnlyWhereNoPlugInPays(t *testing.T) {
+	r := newRig(t, "refund/woocommerce@3")
+	refund := r.ticket
+	for records, methods := range map[bool]string{
+		true:  `"cod" "bacs" "cheque" "stripe" "stripe_oxxo" "paypal" "ppcp-gateway" "woo-mercado-pago-custom" "own_pay" "other_pay"`,
+		false: `"openpay_cards" "wc_openpay_gateway" "conektacard" "conekta" "codi" "own" "not_stripe_x" "" null 7`,
+	} {
+		for method := range strings.FieldsSeq(methods) {
+			r.asked = strings.Replace(wooSold, `"stripe"`, method, 1)
+			r.ticket = refund
+			if _, err := r.letter(t); err != nil {
+				t.Errorf("%s stops a refund: %v", method, err)
+			}
+			r.record("")
+			_, err := r.letter(t)
+			var refusal interface{ MayPay() bool }
+			if records && err != nil || !records && !errors.As(err, &refusal) {
+				t.Errorf("a record for %s gives the error %v", method, err)
+			}
 		}
 	}
 }

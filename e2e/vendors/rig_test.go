@@ -79,7 +79,7 @@ func readPreset(t *testing.T, kind, name string) (c cli.TargetConfig) {
 	if strings.HasPrefix(name, "woocommerce") {
 		token = "ck_test:cs_test"
 	}
-	table := fmt.Sprintf("[%s]\npreset = %q\nurl = 'http://127.0.0.1:1'\ntoken-file = 'token'\nwith = { merchant = 'Centro', location = '31' }\n",
+	table := fmt.Sprintf("[%s]\npreset = %q\nurl = 'http://127.0.0.1:1'\ntoken-file = 'token'\nwith = { merchant = 'Centro', location = '31', record = 'own_pay, Other_Pay,openpay_cards, wc_openpay_gateway,' }\n",
 		strings.Replace(kind, "effect", "effect.mark", 1), name)
 	if kind == "release" {
 		table += strings.NewReplacer("release", "inventory", "@2", "").Replace(table)

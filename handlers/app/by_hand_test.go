@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	refundAndRecord = "[refund]\npreset = 'woocommerce@3'\n" + atShop
+	refundAndRecord = "[refund]\npreset = 'woocommerce@3'\nwith = { record = 'woocommerce_payments' }\n" + atShop
 	shopKeepsStock  = stockAt + atShop + releaseAt + atShop
 
 	mugAtTill    = `{"id":"r1","sale":"shop/7","line_items":[{"sku":"MUG","quantity":"1"}],"restock":true,"total":"116.00"}`

@@ -16,7 +16,7 @@ import (
 
 const (
 	refundOfAmount = "[refund]\npreset = 'woocommerce@1'\n" + atShop
-	refundAndCash  = "[refund]\npreset = 'woocommerce@3'\n" + atShop
+	refundAndCash  = "[refund]\npreset = 'woocommerce@3'\nwith = { record = 'woocommerce_payments' }\n" + atShop
 	releaseBeside  = "[release]\npreset = 'woocommerce@1'\n"
 )
 

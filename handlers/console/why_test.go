@@ -71,7 +71,7 @@ func everyCause(t *testing.T) map[string]store.TicketCause {
 	}
 	for _, code := range codes {
 		varies := slices.ContainsFunc(causes, func(c store.TicketCause) bool { return c.Code == code })
-		alsoPlain := code == store.CauseAnswered || code == store.CauseRefusedAlone
+		alsoPlain := code == store.CauseAnswered || code == store.CauseRefusedAlone || code == store.CauseNoRecord
 		if code != store.CauseOther && (!varies || alsoPlain) {
 			causes = append(causes, store.NewCause(code))
 		}

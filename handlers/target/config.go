@@ -71,7 +71,7 @@ type Config struct {
 	Send       string `toml:"send"`        // jq: the body
 	Amend      string `toml:"amend"`       // jq: changes the result of send, so that a table can build on a preset's
 	Restocks   string `toml:"restocks"`    // jq: whether this body puts goods back into stock through their order
-	Record     string `toml:"record"`      // jq: turns the body of a refund into one that only records money paid by hand
+	Record     string `toml:"record"`      // jq: turns the body of a refund into one that only records money paid by hand, or gives "may pay"
 	Answer     string `toml:"answer"`      // jq: the outcome of a send; "as usual" reads it as comanda's own format
 	Lookup     string `toml:"lookup"`      // jq: the JSON body that makes a lookup a POST, by default to url
 	FollowURL  string `toml:"follow-url"`  // in place of lookup-url once {receipt} is known

@@ -287,7 +287,7 @@ func (d *Dialect) body(t ticket) (any, error) {
 		return nil, store.ErrUnkept
 	}
 	if t.LedgerType == store.TicketRecord {
-		return d.run("record", body, t)
+		return d.record(body, t)
 	}
 	return body, nil
 }

@@ -21,7 +21,28 @@ func (d *Dialect) route(gateway string) int {
 	return d.Recorders[source].index
 }
 
-var errNoRecorder = errors.New("nothing was sent: no gateway of the settings records refunds at this order's shop: record it there by hand")
+var errNoRecorder = errors.New("nothing was sent: no gateway of the settings records refunds at this order's shop: record it there by hand, unless its payment plug-in pays out manual refunds")
+
+// mayPay is the result of the formula record for an order at which a record is not known to be harmless.
+const mayPay = "may pay"
+
+// mayPayError is that result as an error. The relay knows it by its method, and leaves the record to a person.
+type mayPayError struct{}
+
+func (mayPayError) Error() string { return "the order's payment plug-in may pay a record out" }
+func (mayPayError) MayPay() bool  { return true }
+
+// record turns the body of a refund into that of a record.
+func (d *Dialect) record(refund any, t ticket) (any, error) {
+	body, err := d.run("record", refund, t)
+	if err != nil {
+		return nil, err
+	}
+	if body == mayPay {
+		return nil, mayPayError{}
+	}
+	return body, nil
+}
 
 // withOrdersGateway gives a record's ticket the gateway of its order, in place of its route.
 func withOrdersGateway(refs map[string]string, o store.Outgoing) {

@@ -91,7 +91,8 @@ func (w *work) askOfHandPayment(e *entry) []Question {
 		return []Question{{ID: questionID(t, e.ID), Topic: t, Text: text, Amount: e.Amount, Refund: e.ID, Answers: []Act{ActSeen}}}
 	}
 	if w.askedToRecord(e) != 0 && w.shopLacks(e) {
-		return ask(AskRecord, fmt.Sprintf("%s went back by hand, and the shop does not know: record that amount there, without paying it out or restocking", w.say(e.Amount)))
+		return ask(AskRecord, fmt.Sprintf("%s went back by hand, and the shop does not know: record that amount there, without paying it out or restocking. "+
+			"With some payment plug-ins, such as Openpay's and Conekta's, WooCommerce's Refund manually may pay the buyer again: unless you know that yours does not, only write a note on the order", w.say(e.Amount)))
 	}
 	ours := slices.IndexFunc(e.Movements, Movement.IsOurRecord)
 	if e.Struck && e.noted && ours >= 0 && !w.isUnlisted(e.Movements[ours]) {

@@ -160,7 +160,7 @@ const (
 	CauseAwaitsCatchUp CauseCode = "awaits_catch_up"
 	CausePartAfterGap  CauseCode = "part_after_gap"
 	CauseShopRestocked CauseCode = "shop_restocked" // perhaps; by: "cancellation" or "refund"
-	CauseNoRecord      CauseCode = "no_record"      // the shop needs no record of money paid by hand
+	CauseNoRecord      CauseCode = "no_record"      // the shop needs no record of money paid by hand; with kind "may_pay", it must get none
 	CauseNoRelease     CauseCode = "no_release"     // the settings have no way to put stock back
 )
 

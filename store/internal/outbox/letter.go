@@ -44,6 +44,8 @@ type Outgoing struct {
 	WentOut    bool   // a send of it is in doubt, or its effect is in the ledger
 	Receipt    string // the target's own id of the effect, if an answer to this key has named one
 	Private    string // the members that were added to Payload and are personal data, as a JSON object; "" without any
+
+	FrozenRestocks bool // Letter.Restocks of its frozen letter
 }
 
 // Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
@@ -80,13 +82,13 @@ const outgoingColumns = `created_at, ` + orderRefs + `, coalesce(wire_key, ''),
 	coalesce((SELECT receipt FROM attempts WHERE ticket_id = outbox.id AND +receipt <> ''
 		AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = outbox.id), -1) ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), ''),
 	coalesce((SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + ` LIMIT 1), (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), 0) = 1,
-	` + orderPrivate
+	json_extract(wire_head, '$.restocks') IS NOT NULL, ` + orderPrivate
 
 const sqlOutgoing = `SELECT id, aggregate_id, payload, idempotency_key, ` + outgoingColumns + ` FROM outbox WHERE ` + isAmong + ` ORDER BY id`
 
 // fields are the places of outgoingColumns.
 func (o *Outgoing) fields() []any {
-	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.Private}
+	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.Private}
 }
 
 // Outgoing is Outgoings for one ticket, or returns ErrNotFound.

@@ -53,10 +53,9 @@ func (tx *Tx) followHandPayments(b *OrderBook) error {
 	for _, paid := range b.HandPayments() {
 		var err error
 		switch {
-		case paid.Asked:
 		case paid.Ticket != "":
 			err = tx.followRecord(b, paid)
-		case paid.Lacking:
+		case paid.Lacking && !paid.Asked:
 			err = tx.tellShop(b, paid.Note)
 		}
 		if err != nil {
@@ -129,10 +128,7 @@ func (tx *Tx) followRecord(b *OrderBook, paid book.HandPayment) error {
 		return nil
 	}
 	if paid.Lacking {
-		if t.Cause.Code == outbox.CauseNoRecord { // a person has parted the record that had been taken for this money
-			return tx.askToRecord(paid.Note)
-		}
-		return nil
+		return tx.leaveRecordToPerson(t, paid)
 	}
 	// A claimed ticket meets the gate, and its end has the book followed again.
 	if !slices.Contains([]string{outbox.StatusPending, outbox.StatusReview, outbox.StatusDead}, t.Status) {
@@ -154,6 +150,24 @@ func (tx *Tx) followRecord(b *OrderBook, paid book.HandPayment) error {
 	}
 	tx.touch(b.OrderID)
 	return tx.discard(t, whyNoRecordNeeded)
+}
+
+// leaveRecordToPerson asks for a record that the shop lacks, if its ticket will not make it. Either the shop might pay it
+// out, or a person has parted the record that had been taken for this money.
+func (tx *Tx) leaveRecordToPerson(t outbox.Ticket, paid book.HandPayment) error {
+	if t.Cause.Code != outbox.CauseNoRecord {
+		return nil
+	}
+	if t.Status == outbox.StatusReview { // the return's goods would wait for as long as the ticket is open
+		tx.touch(t.AggregateID)
+		if err := tx.discard(t, t.Why()); err != nil {
+			return err
+		}
+	}
+	if paid.Asked {
+		return nil
+	}
+	return tx.askToRecord(paid.Note)
 }
 
 // gateRecord lets a record go only while the shop lacks it. So none goes for money that no person has noted.

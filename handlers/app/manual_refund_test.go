@@ -1,0 +1,81 @@
+package app_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"comanda/store/testrun"
+)
+
+const (
+	recordsByDefault = "[refund]\npreset = 'woocommerce@3'\n" + atShop
+	mugReleased      = "0 manual -1 -0"
+)
+
+func (s *stockShop) setPaymentMethod(method string) {
+	s.shop.call("PUT", "orders/7", fmt.Sprintf(`{"payment_method":%q}`, method))
+}
+
+func TestARecordThatMayPayIsLeftToAPerson(t *testing.T) {
+	for method, refunds := range map[string][]string{
+		"openpay_cards": nil, "wc_openpay_gateway": nil, "conektacard": nil, "unheard_of": {mugReleased}, "": {mugReleased},
+	} {
+		t.Run(method, func(t *testing.T) {
+			testrun.Slow(t, "runs a shop")
+			inStockShop(t, recordsByDefault+shopKeepsStock, func(s *stockShop) {
+				s.setPaymentMethod(method)
+				s.sell(s.shop, "shop", 7)
+				s.ask("POST", here+"/api/till/returns", mugAtTill)
+				s.settle()
+				s.hasStock(s.shop, 96)
+				s.says("Refund manually may pay", "order", "money", "shop/7")
+				question := s.stands("116.00", 1, "record").Questions[0]
+				s.ask("POST", here+"/api/orders/shop%2F7/acts", fmt.Sprintf(`{"id":"A1","do":"seen","question":%q}`, question.ID))
+				s.stands("116.00", 1)
+
+				s.shop.call("PUT", "orders/7", `{"status":"cancelled"}`)
+				s.tell(s.shop, "shop", 7)
+				s.hasStock(s.shop, 100)
+				s.hasRefunds(refunds...)
+			})
+		})
+	}
+}
+
+// The record was frozen while its method was allowed, as every method was in an earlier release.
+func TestAFrozenRecordIsCheckedAgain(t *testing.T) {
+	for name, keys := range map[string]string{"after a lookup": "", "where keys allow a repeat": "key-ttl = '24h'\n"} {
+		t.Run(name, func(t *testing.T) {
+			inSoldShop(t, refundAndRecord+keys+shopKeepsStock, func(s *stockShop) {
+				s.giveBack(7, "R0", "cash", true) // a finished one, with which a lookup is tested
+				time.Sleep(10 * time.Minute)
+				s.shop.failNext("record drop")
+				s.giveBack(7, "R1", "cash", true)
+				s.stop()
+				s.serve(recordsByDefault + keys + shopKeepsStock)
+				time.Sleep(10 * time.Minute)
+				s.hasRefunds(mugRecorded, mugReleased)
+				s.stands("232.00", 2, "record")
+				s.hasStock(s.shop, 97)
+
+				s.shop.call("POST", "orders/7/refunds", amountByHand)
+				s.stands("232.00", 2)
+			})
+		})
+	}
+}
+
+func TestAFrozenRefundOfZeroIsCheckedAgain(t *testing.T) {
+	inSoldShop(t, refundByLine+shopKeepsStock, func(s *stockShop) {
+		s.shop.failNext("record drop")
+		s.giveBack(7, "R1", "cash", true)
+		time.Sleep(10 * time.Minute)
+		s.setPaymentMethod("conektacard")
+		id, _ := s.ticket("release:shop/7:MUG:R1")
+		s.do("tickets", "retry", id, "--confirm", "send again", "--yes")
+		time.Sleep(10 * time.Minute)
+		s.hasRefunds()
+		s.says("may pay out on a refund of 0", "tickets", "show", id)
+	})
+}
