@@ -45,8 +45,9 @@ func TestWooCommerceRefundsByLine(t *testing.T) {
 	}{
 		"one of three":     {"38.66", "", "[]", []string{mug}, true, line(1, 1, "33.33", "5.33")},
 		"the last one":     {"38.68", "", twoMugsBack, []string{mug}, true, line(1, 1, "33.34", "5.34")},
-		"for less":         {"11.60", "", "[]", []string{mug}, true, line(1, 1, "10.00", "1.60")},
-		"with shipping":    {"85.06", "", "[]", []string{mug}, true, line(1, 1, "33.33", "5.33") + "," + extras},
+		"for less":         {"11.60", "", "[]", []string{mug}, true, line(1, 1, "10.20", "1.63") + "," + line(5, 0, "-0.20", "-0.03")},
+		"with shipping":    {"96.66", "", "[]", []string{mug}, true, line(1, 1, "33.33", "5.33") + "," + line(4, 0, "50.00", "8.00")},
+		"less a discount":  {"37.92", "", "[]", []string{mug}, true, line(1, 1, "33.33", "5.33") + "," + line(5, 0, "-0.64", "-0.10")},
 		"released already": {"38.66", `,"restock":false,"released":true`, "[]", []string{mug}, false, line(1, 0, "33.33", "5.33")},
 		"a bare amount":    {"10", `,"restock":false`, "[]", nil, false, ""},
 		"a variation":      {"255.20", "", "[]", []string{article("variation-15", 1, `"variant":"15","product":"13"`)}, true, line(3, 1, "220.00", "35.20")},
