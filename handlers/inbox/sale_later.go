@@ -18,6 +18,7 @@ type change struct {
 	paid       bool     // it was unpaid, and is paid now
 	collected  bool     // its money was still to be collected, and the shop has it now
 	instalment bool     // it is still unpaid, and the shop has got more of it
+	settles    bool     // it was raised, and nothing is due any more
 	reinstated bool     // the shop has changed it since its cancellation
 	differs    []string // the fields in which it differs from the shop's last version
 	payment    *string  // the order's payment, if it is named for the first time
@@ -67,6 +68,10 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 		c.twice = slices.DeleteFunc(paidBy, func(id string) bool { return id == standing.OrderID })
 	}
 	c.reinstated, err = s.reopens(tx)
+	if err != nil {
+		return c, err
+	}
+	c.settles, err = s.settlesRaise(tx, standing)
 	if err != nil {
 		return c, err
 	}
@@ -147,7 +152,7 @@ func (s *sale) keepDebt(tx *store.Tx, standing store.Order) error {
 // any reports whether the delivery changes the file.
 func (c change) any() bool {
 	contradicts := len(c.twice) > 0 || len(c.differs) > 0
-	moneyMoved := c.paid || c.collected || c.instalment || c.gaveMore
+	moneyMoved := c.paid || c.collected || c.instalment || c.settles || c.gaveMore
 	addsFacts := c.payment != nil || c.books || c.corrects
 	stateChanged := c.reinstated || c.hold
 	return contradicts || moneyMoved || addsFacts || stateChanged
@@ -293,7 +298,10 @@ func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
 	if err := tx.Book(standing.OrderID, s.source.Name, s.reportWithoutTotal()); err != nil {
 		return err
 	}
-	return s.bookVersion(tx, c)
+	if err := s.bookVersion(tx, c); err != nil {
+		return err
+	}
+	return s.bookSettlement(tx, standing)
 }
 
 // bookPayment books the money that the shop has got since the order's last message.

@@ -39,13 +39,8 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 		code = r.currency()
 	}
 	result.Report, _ = r.report(result.Payment, code, order.Amount{})
-	if v := fields["collected"]; v != nil {
-		lenient := reader{units: u} // an odd amount must not cost the cancellation
-		if amount := lenient.money("collected", v, code); lenient.err() == nil && !amount.IsZero() {
-			result.Collected, result.Currency = &amount, code
-		}
-	}
-	lenient := reader{} // nor must odd refs
+	r.collected(&result, code)
+	lenient := reader{} // odd refs must not cost the cancellation
 	refs := lenient.refs(fields["refs"], "refs")
 	if lenient.err() == nil && len(refs) > 0 {
 		result.Refs = &refs

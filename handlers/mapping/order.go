@@ -12,7 +12,7 @@ import (
 // The names of an order's fields, as a mapping gives them.
 const (
 	orderFields = "event_id order_id customer_id amount amount_minor currency given_back given_back_minor paid_at created_at unpaid collect on_hold presumed_paid refs line_items " +
-		"customer_inferred former_unpaid former_amount former_amount_minor line_items_net total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields + " " + descriptionFields
+		"customer_inferred former_unpaid former_amount former_amount_minor line_items_net collected total total_minor deposit deposit_minor outstanding outstanding_minor " + reportFields + " " + descriptionFields
 	lineFields = "sku alias quantity refs " + soldFields
 )
 
@@ -50,11 +50,29 @@ func (m *Mapping) sale(v any, from order.Sender) (Result, error) {
 		if total, given := r.optionalMoney("total", s.Order.Currency); given {
 			result.Report.Total = &total
 		}
+		r.collected(&result, s.Order.Currency)
 	}
 	if err := r.err(); err != nil {
 		return Result{OrderID: s.Order.OrderID}, err
 	}
 	return result, nil
+}
+
+// collected reads what the shop has got for an order. An odd amount is left out, since it must not cost the whole message.
+func (r *reader) collected(result *Result, currency string) {
+	given := r.fields["collected"]
+	if given == nil {
+		return
+	}
+	lenient := reader{units: r.units}
+	amount := lenient.money("collected", given, currency)
+	if lenient.err() != nil {
+		return
+	}
+	if !amount.IsZero() {
+		result.Collected = &amount
+		result.Currency = currency
+	}
 }
 
 // skippedVersion reads skip_if_new("why"; order). Most such orders are never decided, so one that can't be read is only skipped.

@@ -100,6 +100,10 @@ func TestShopifyMoney(t *testing.T) {
 			want: "order of 39.90; shop refund pending 10.00 USD by gateway id=gid://shopify/Refund/9 key=K-1 at 09:00; complete"},
 		{name: "by hand, with articles", body: `shopify {"current_total_price_set": {"presentment_money": {"amount": "29.90"}}, ` + refund(`"note": "broken", `+tea+`, `, `"status": "success"`),
 			want: "order of 39.90; " + done + ", 1 TEA; complete"},
+		{name: "first seen after an exchange", body: `shopify {"total_outstanding": "0.00", "current_total_price_set": {"presentment_money": {"amount": "5.00"}}, ` +
+			refund(tea+`, `, `"status": "success"`), want: "order of 15.00; now 39.90; " + done + ", 1 TEA; complete"},
+		{name: "less than its articles", body: `shopify {"total_outstanding": "0.00", "current_total_price_set": {"presentment_money": {"amount": "5.00"}}, ` +
+			refund(tea+`, "order_adjustments": [{"kind": "refund_discrepancy"}], `, `"status": "success"`), want: "order of 39.90; " + done + ", 1 TEA; complete"},
 		{name: "of a manual payment", body: `shopify {` + refund(``, `"status": "success", "gateway": "cash"`),
 			want: "order of 39.90; shop refund reported 10.00 USD id=gid://shopify/Refund/9; complete"},
 		{name: "failed, and made again", body: `shopify {` + refund(tea+`, `, `"status": "failure"}, {"id": 92, "kind": "refund", "status": "success", "amount": "10.00"`),

@@ -52,7 +52,8 @@ func (w *work) paidIn() money.Amount { return w.Order.Amount.Less(w.statement.Of
 // followCollecting works out the money of an order that is paid on delivery. It may be edited until then, so the shop holds
 // what it has collected: 800, although the order cost 1,000 when it was decided.
 func (w *work) followCollecting() {
-	said, total := w.newest(ToCollect, Collected), w.newest(NewTotal)
+	said, _ := w.collections()
+	total := w.newest(NewTotal)
 	w.uncollected = said.Says == ToCollect
 	switch {
 	case said.Says == Collected:
@@ -73,19 +74,23 @@ func (s Statement) NotCollected() (amount money.Amount, at int64) {
 	return s.Amount.Less(w.held).Like(s.Amount), total.At
 }
 
-// CollectedBeyond is how much an edit has added to an order before its money was collected, and when. Of a cancelled order
+// CollectedBeyond is how much edits have added to an order, as far as the shop collects that, and when. Of a cancelled order
 // only so much counts as has gone back, since Voided knows only the decided amount.
 func (s Statement) CollectedBeyond() (amount money.Amount, at int64) {
 	w := s.work
 	total := w.newest(NewTotal)
-	if total.Seq == 0 || w.newest(ToCollect).Seq == 0 {
+	if total.Seq == 0 {
 		return money.Amount{}, 0
 	}
-	sold := w.held
-	if s.Cancelled {
-		sold = money.Min(sold, w.gone.Add(s.Owed))
+	amount, at = w.topUp()
+	if w.newest(ToCollect).Seq != 0 {
+		amount = amount.Add(w.held.Less(s.Amount))
+		at = cmp.Or(at, total.At)
 	}
-	return sold.Less(s.Amount).Like(s.Amount), total.At
+	if s.Cancelled {
+		amount = money.Min(amount, w.gone.Add(s.Owed).Less(s.Amount))
+	}
+	return amount.Like(s.Amount), at
 }
 
 // captured is the money that the gateway says it has taken, which may be more or less than the order's amount. It is 0 if

@@ -111,6 +111,11 @@ func (s Statement) ShopsStock() ShopsStock {
 		if out, named := counted[a.SKU]; named || stock.None {
 			at.Out = out
 		}
+		// Net lines also lack a piece that came back without money, as in an even exchange. If the shop has not restocked
+		// it, it is still out.
+		if edit.Word == netLines && !at.Uncounted {
+			at.Sold = money.Max(at.Sold, money.Min(at.Out, decided))
+		}
 		stock.Articles[a.SKU] = at
 	}
 	return stock

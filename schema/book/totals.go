@@ -214,7 +214,9 @@ func (w *work) findStop() {
 	if !w.debt.IsZero() {
 		return
 	}
-	if w.room(nil).IsZero() {
+	topUp, _ := w.topUp()
+	keepsTopUp := !topUp.IsZero() && w.held.Add(topUp).Above(w.gone)
+	if w.room(nil).IsZero() && !keepsTopUp {
 		w.stop(newestByOthers(w.counted))
 	}
 	if w.Order.Unpaid && w.Order.Standing != Refused && w.held.IsZero() {
@@ -253,7 +255,8 @@ func (w *work) strikeBalance() {
 	s := w.statement
 	kept := w.held.Less(w.gone)
 	s.Stopped = w.stopSeq != 0
-	s.Paid = w.held.Add(w.paidOff)
+	topUp, _ := w.topUp()
+	s.Paid = w.held.Add(w.paidOff).Add(topUp)
 	s.Owes = w.debt.Less(w.paidOff)
 	s.Left = w.held.Add(w.debt).Less(w.gone).Less(s.Owed).Less(s.Waived)
 	s.Overpaid = w.surelyGone().Less(s.Paid)
@@ -269,7 +272,7 @@ func (w *work) strikeBalance() {
 	// A lower total is no refund. If a paid order of 1,000 is edited to 400, 600 were paid beyond it, and are still there.
 	total := w.newest(NewTotal)
 	if total.Seq != 0 {
-		s.Beyond = money.Min(s.Left, kept.Less(s.Owed).Less(total.Amount.Less(w.debt)))
+		s.Beyond = money.Min(s.Left, kept.Add(topUp).Less(s.Owed).Less(total.Amount.Less(w.debt)))
 	}
 
 	neverSold := w.Order.Standing == Refused && w.Order.Unpaid

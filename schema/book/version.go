@@ -216,7 +216,7 @@ func (w *work) askOfEdit() []Question {
 	if !s.Beyond.IsZero() && !w.uncollected {
 		return ask(AskCheaper, s.Beyond, "the shop has lowered this order, and %s were paid beyond its new total: give them back, unless the customer has got them")
 	}
-	more := total.Amount.Less(w.charged())
+	more := w.unpaidRaise(total)
 	if !more.IsZero() {
 		return ask(AskDearer, more, "the shop has raised this order, and no payment or debt that comanda knows covers %s of it: see that the customer pays them")
 	}
