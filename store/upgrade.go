@@ -14,6 +14,7 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/upgrade"
+	"comanda/store/internal/views"
 )
 
 // The types of package upgrade. They are documented there.
@@ -31,7 +32,7 @@ type Upgrade struct {
 	Backup   string   `json:"backup"`   // "" without steps
 	Findings []string `json:"findings"` // of TryUpgrade: broken invariants, which stop no upgrade
 
-	// Of TryUpgrade, for a database from before the book of money, or before its present reading.
+	// Of TryUpgrade, for a database from before the book of money, or before its present reading or reports.
 	Changed  []ChangedSums  `json:"changed_sums"`
 	Unbooked []UnbookedDebt `json:"unbooked_debts"`
 }
@@ -106,6 +107,9 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 	if compare && unread == nil && (u.bringsBook() || hasReleasedBook) {
 		unread = u.compareSums(ctx, db)
 	}
+	if compare && unread == nil {
+		unread = u.compareReports(ctx, db)
+	}
 	return u, errors.Join(unread, db.Close())
 }
 
@@ -146,10 +150,11 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 	if err != nil {
 		return u, fmt.Errorf("the upgrade fails on a copy, so keep the older comanda: %w", cmp.Or(errors.Unwrap(err), err))
 	}
+	compared := u.compareReports(ctx, db)
 	closed := db.Close()
 	findings, err := backup.FindingsIn(ctx, s.File)
 	u.Findings = append(u.Findings, findings...)
-	return u, errors.Join(closed, err)
+	return u, errors.Join(compared, closed, err)
 }
 
 // compareInCopy brings a private copy up to the schema of the release whose sums it has, and compares the sums there.
@@ -185,4 +190,25 @@ func (u *Upgrade) compareSums(ctx context.Context, db *DB) error {
 	return upgrade.CompareSums(ctx, db.shopDB, func(changed []ChangedSums, unbooked []UnbookedDebt) {
 		u.Changed, u.Unbooked = append(u.Changed, changed...), append(u.Unbooked, unbooked...)
 	})
+}
+
+// compareReports adds the orders to Changed whose past sales or profit the upgrade corrects.
+func (u *Upgrade) compareReports(ctx context.Context, db *DB) error {
+	if u.From != upgrade.OldProfitSchema || u.To == u.From {
+		return nil
+	}
+	corrected, err := views.CorrectedReports(ctx, db.viewsDB)
+	if err != nil {
+		return fmt.Errorf("compare the profit of past orders: %w", err)
+	}
+	for _, c := range corrected {
+		unchanged := OrderSums{Total: c.GivenBack.Total, Left: c.GivenBack.Left, InDoubt: c.GivenBack.InDoubt}
+		u.Changed = append(u.Changed, ChangedSums{
+			OrderID: c.OrderID, Currency: c.Currency, Before: unchanged, After: unchanged,
+			Sales:  upgrade.Correction{Before: c.Before.Sales, After: c.After.Sales},
+			Profit: upgrade.Correction{Before: c.Before.Profit, After: c.After.Profit},
+			Cause:  "past reports are corrected to agree with its money and its stock",
+		})
+	}
+	return nil
 }

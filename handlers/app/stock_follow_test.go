@@ -68,7 +68,7 @@ func inKeptShopOfEitherEngine(t *testing.T, k keeping, test func(*stockShop)) {
 }
 
 func (s *stockShop) stockUp(k keeping) {
-	s.ask("PUT", here+"/api/articles/MUG", `{"name":"Taza","price":"116.00","currency":"MXN"}`)
+	s.ask("PUT", here+"/api/articles/MUG", `{"name":"Taza","price":"116.00","cost":"1","currency":"MXN"}`)
 	if k.keeper == "comanda" {
 		s.ask("POST", here+"/api/articles/MUG/stock", `{"id":"first","kind":"received","quantity":"100"}`)
 	}
@@ -261,7 +261,7 @@ func (o *shelfOrder) returnHere(way string, restock bool) string {
 }
 
 // Whatever is done to an order at either side, and however its messages arrive, the keeper's figure is the shelf's once they
-// are in, and no ticket waits for a person.
+// are in, the reports have the cost of the mugs that are out, and no ticket waits for a person.
 func TestStockFollowsAnyOrderOfActs(t *testing.T) {
 	testrun.Slow(t, "seeded acts")
 	orders, acts := testrun.Size(3, 12), 8
@@ -281,11 +281,13 @@ func TestStockFollowsAnyOrderOfActs(t *testing.T) {
 						if dice.IntN(2) == 0 {
 							o.tell()
 							s.hasMugs(k, shelf-o.out())
+							s.costsMugs(100 - shelf + o.out())
 						}
 					}
 					o.tell()
 					shelf -= o.out()
 					s.hasMugs(k, shelf)
+					s.costsMugs(100 - shelf)
 					if receipt := s.command("receipt", fmt.Sprint("shop/", number)); strings.Contains(receipt, "contradiction") {
 						s.Fatal(receipt)
 					}

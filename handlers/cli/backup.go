@@ -267,7 +267,8 @@ func (s *session) printSums(u store.Upgrade) {
 	}
 	for _, c := range u.Changed {
 		var changes []string
-		for _, sum := range [][3]string{{"given back", c.Before.Total, c.After.Total}, {"left", c.Before.Left, c.After.Left}, {"in doubt", c.Before.InDoubt, c.After.InDoubt}} {
+		for _, sum := range [][3]string{{"given back", c.Before.Total, c.After.Total}, {"left", c.Before.Left, c.After.Left}, {"in doubt", c.Before.InDoubt, c.After.InDoubt},
+			{"sales", c.Sales.Before, c.Sales.After}, {"profit", c.Profit.Before, c.Profit.After}} {
 			if sum[1] != sum[2] {
 				changes = append(changes, fmt.Sprintf("%s %s, was %s", sum[0], sum[2], sum[1]))
 			}

@@ -31,11 +31,15 @@ func (s Statement) CameBack() (all []CameBack) {
 	}
 	for _, e := range s.work.live() {
 		lines := s.work.ownLines(e)
-		saysNothing := e.Free.IsZero() && len(lines) == 0
+		amount := e.Free
+		if e.Way == ByDebt { // no money has moved, so none of it is free
+			amount = e.Amount
+		}
+		saysNothing := amount.IsZero() && len(lines) == 0
 		if !e.Counts || e.OrderID != s.OrderID || saysNothing {
 			continue
 		}
-		all = append(all, CameBack{At: e.At, Amount: e.Free, Lines: lines})
+		all = append(all, CameBack{At: e.At, Amount: amount, Lines: lines})
 	}
 	if s.Cancelled && !s.Trashed {
 		all = append(all, CameBack{At: s.CancelledAt, Ends: true})

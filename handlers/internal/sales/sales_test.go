@@ -83,7 +83,9 @@ func TestWebOrderHasItsPriceAndTheCostOfItsMoment(t *testing.T) {
 	s.giveBack(store.NewPart{OrderID: "W2", Amount: "5.80"})
 	s.reads(s.report(report.Day, "").Figures, "-5.80 -5.00 0.00 -5.00")
 	s.pass(1)
-	s.update(func(tx *store.Tx) error { return tx.Remark("W2", book.Remark{Says: book.Cancelled}) })
+	s.update(func(tx *store.Tx) error {
+		return tx.Book("W2", "web", book.Report{Ends: book.Cancelled, Out: &book.StockOut{None: true}})
+	})
 	s.reads(s.report(report.Day, "").Figures, "-17.40 -15.00 0.00 -2.00")
 	s.reads(s.report(report.Day, monday).Figures, "92.80 80.00 0.00 37.00")
 	s.same(s.report(report.Week, "").Articles[0].Quantity, "1")

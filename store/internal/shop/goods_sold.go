@@ -10,10 +10,15 @@ import (
 	"comanda/store/internal/stock"
 )
 
+// The reports have no sums of their own. They share out over an order's lines the money that the day's totals count
+// (goods_money.go), and their cost is that of the pieces which the stock has out (goods_cost.go). The book's returns and
+// refunds only say which line and which day that belongs to.
+
 // GoodsSold is a line of a web order whose article this database knows, with what has become of it.
 type GoodsSold struct {
 	stock.Former
 	Quantity money.Amount
+	Lost     money.Amount // beside Quantity: an edit has taken them off the order, and they are still out of the stock
 	Total    money.Amount // with tax, after its share of a discount on the whole order
 	Tax      money.Amount
 	Priced   bool // the order says what the line cost its customer; if not, Total is 0
@@ -24,20 +29,34 @@ type GoodsSold struct {
 type GoodsBack struct {
 	At       int64
 	Quantity money.Amount
-	Saved    money.Amount // so much of Quantity is in stock again, or has never left
+	Saved    money.Amount // pieces that are in stock again, or have never left
 	Total    money.Amount
 }
 
 // GoodsOfOrders returns the goods of each of some web orders, which need their OrderID and Seq. An order that was refused
 // or can't be read has none.
-func GoodsOfOrders(tx *Tx, orders []Order) ([][]GoodsSold, error) {
+func GoodsOfOrders(tx *Tx, orders []Order, inDay func(book.Statement) DaySums) ([][]GoodsSold, error) {
+	return tx.goodsOfOrders(todaysBook, orders, tx.byDayAndStock(inDay))
+}
+
+func (tx *Tx) byDayAndStock(inDay func(book.Statement) DaySums) undoGoods {
+	return func(b *OrderBook, u *undoing) error {
+		u.followMoney(b.Statement, inDay(b.Statement))
+		return tx.followCosts(b, u)
+	}
+}
+
+// undoGoods fills in what has come back of an order's goods.
+type undoGoods func(*OrderBook, *undoing) error
+
+func (tx *Tx) goodsOfOrders(q bookQueries, orders []Order, back undoGoods) ([][]GoodsSold, error) {
 	ids := make([]string, len(orders))
 	for i, o := range orders {
 		ids[i] = o.OrderID
 	}
-	books, err := tx.readBooks(todaysBook, ids)
+	books, err := tx.readBooks(q, ids)
 	if NoBook(err) { // one unreadable order must not hide the others
-		books, err = tx.readableBooks(ids)
+		books, err = tx.readableBooks(q, ids)
 	}
 	if err != nil {
 		return nil, err
@@ -48,14 +67,14 @@ func GoodsOfOrders(tx *Tx, orders []Order) ([][]GoodsSold, error) {
 			return nil, nil
 		}
 		b.Statement = book.State(b.Rows)
-		return tx.goodsOf(b, o)
+		return tx.goodsOf(b, o, back)
 	})
 }
 
-func (tx *Tx) readableBooks(ids []string) (map[string]*OrderBook, error) {
+func (tx *Tx) readableBooks(q bookQueries, ids []string) (map[string]*OrderBook, error) {
 	books := map[string]*OrderBook{}
 	for _, id := range ids {
-		one, err := tx.readBooks(todaysBook, []string{id})
+		one, err := tx.readBooks(q, []string{id})
 		if NoBook(err) {
 			continue
 		}
@@ -67,7 +86,7 @@ func (tx *Tx) readableBooks(ids []string) (map[string]*OrderBook, error) {
 	return books, nil
 }
 
-func (tx *Tx) goodsOf(b *OrderBook, o Order) (known []GoodsSold, err error) {
+func (tx *Tx) goodsOf(b *OrderBook, o Order, back undoGoods) (known []GoodsSold, err error) {
 	asked := make([]stock.SoldAs, len(b.Articles))
 	for i, a := range b.Articles {
 		asked[i] = stock.SoldAs{SKU: a.SKU, Key: outbox.Key(outbox.LedgerInventory, o.OrderID, a.SKU), Names: func() (stock.Line, error) {
@@ -90,8 +109,10 @@ func (tx *Tx) goodsOf(b *OrderBook, o Order) (known []GoodsSold, err error) {
 	}
 	shipping, _ := sale.Shipping().Worth(b.Amount.Places())
 	goods := priceGoods(b.Statement, lines, articles, shipping)
-	takeBack(b.Statement, goods, o.DecidedAt)
-	return slices.DeleteFunc(goods, func(g GoodsSold) bool { return g.ID == "" || g.Quantity.IsZero() }), nil
+	if err := back(b, newUndoing(b.Statement, goods, shipping, o.DecidedAt)); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(goods, func(g GoodsSold) bool { return g.ID == "" || g.Quantity.Add(g.Lost).IsZero() }), nil
 }
 
 // priceGoods gives each article of a statement its price. A discount on the whole order is spread over the lines.
@@ -107,6 +128,7 @@ func priceGoods(s book.Statement, lines []SoldLine, articles []stock.Former, shi
 		g := &goods[i]
 		g.Former, g.Quantity = articles[i], a.Quantity
 		if a.Quantity.IsZero() { // the shop has taken it out
+			g.Priced = true
 			continue
 		}
 		g.Total, g.Priced = told[a.SKU].Worth(places)
@@ -134,87 +156,4 @@ func priceGoods(s book.Statement, lines []SoldLine, articles []stock.Former, shi
 		g.Tax = money.Min(tax, own).Of(g.Total, own, places)
 	}
 	return goods
-}
-
-// takeBack gives the goods of a statement what has come back of them.
-func takeBack(s book.Statement, goods []GoodsSold, soldAt int64) {
-	u := undoing{goods: goods, articles: s.Articles, places: s.Amount.Places(), beside: money.Max(s.Amount, s.Worth())}
-	for _, g := range goods {
-		u.left = append(u.left, GoodsBack{Quantity: g.Quantity, Total: g.Total})
-		u.beside = u.beside.Less(g.Total)
-	}
-	for _, back := range s.CameBack() {
-		u.at = max(back.At, soldAt)
-		if back.Ends {
-			u.end()
-			continue
-		}
-		u.takeMoney(u.takeLines(back))
-	}
-	if s.Facts().Order.Standing == book.TakenBack { // an unpaid order has no return that tells of it
-		u.at = max(u.at, soldAt)
-		u.end()
-	}
-}
-
-// undoing shares out what comes back of an order among its lines.
-type undoing struct {
-	goods    []GoodsSold
-	articles []book.Article
-	left     []GoodsBack  // of each line
-	beside   money.Amount // was paid for no line, such as the shipping, and has not gone back
-	places   int
-	at       int64
-}
-
-func (u *undoing) take(i int, back GoodsBack) {
-	if back.Quantity.IsZero() && back.Total.IsZero() {
-		return
-	}
-	back.At = u.at
-	u.left[i].Quantity, u.left[i].Total = u.left[i].Quantity.Sub(back.Quantity), u.left[i].Total.Sub(back.Total)
-	u.goods[i].Back = append(u.goods[i].Back, back)
-}
-
-func (u *undoing) end() {
-	for i, left := range u.left {
-		u.take(i, GoodsBack{Quantity: left.Quantity, Saved: left.Quantity, Total: left.Total})
-	}
-}
-
-// takeLines takes the named articles back, at their prices as far as the amount covers those. It returns the rest of the amount.
-func (u *undoing) takeLines(back book.CameBack) (rest money.Amount) {
-	rest = back.Amount
-	for _, l := range back.Lines {
-		i := slices.IndexFunc(u.articles, func(a book.Article) bool { return a.SKU == l.SKU || a.SKU == l.Alias })
-		if i < 0 || u.left[i].Quantity.IsZero() {
-			continue
-		}
-		left := u.left[i]
-		part := GoodsBack{Quantity: money.Min(l.Quantity, left.Quantity)}
-		part.Saved = money.Min(l.PutBack, part.Quantity)
-		if back.Unsent {
-			part.Saved = part.Quantity
-		}
-		part.Total = money.Min(rest, left.Total.Of(part.Quantity, left.Quantity, u.places))
-		rest = rest.Sub(part.Total)
-		u.take(i, part)
-	}
-	return rest
-}
-
-// takeMoney spreads money that names no article over the lines, once all that was paid beside them has gone back.
-func (u *undoing) takeMoney(amount money.Amount) {
-	amount, u.beside = amount.Less(u.beside), u.beside.Less(amount)
-	var all, before money.Amount
-	for _, left := range u.left {
-		all = all.Add(left.Total)
-	}
-	if all.IsZero() {
-		return
-	}
-	for i, left := range u.left {
-		u.take(i, GoodsBack{Total: money.Min(amount, all).Share(before, left.Total, all, u.places)})
-		before = before.Add(left.Total)
-	}
 }

@@ -18,6 +18,16 @@ type ChangedSums struct {
 	Before   OrderSums `json:"before"`
 	After    OrderSums `json:"after"`
 	Cause    string    `json:"cause"` // one English clause
+
+	// The order's figures in the reports, if those change.
+	Sales  Correction `json:"sales,omitzero"`
+	Profit Correction `json:"profit,omitzero"`
+}
+
+// Correction is an amount before and after an upgrade.
+type Correction struct {
+	Before string `json:"before"`
+	After  string `json:"after"`
 }
 
 // UnbookedDebt is an order that was delivered unpaid and drew no account down. No upgrade books it.

@@ -20,6 +20,7 @@ const (
 	BookSchema       = 33 // from it on there is a book
 	OldReadingSchema = 47 // of the release that read the book as package oldbook does
 	ReadingSchema    = 52 // its step has the sums of that release kept
+	OldProfitSchema  = 71 // of the release whose reports read neither the day's totals nor the stock
 )
 
 // fillPass is one walk over the older rows. step carries the next few after a cursor, and returns "" at the end.

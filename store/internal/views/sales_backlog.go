@@ -119,7 +119,7 @@ func (s *salesSet) addOrders(tx *Tx, numbers []int64) error {
 	if err != nil {
 		return err
 	}
-	goods, err := shop.GoodsOfOrders(tx.shopTx, orders)
+	goods, err := shop.GoodsOfOrders(tx.shopTx, orders, daySums)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store/internal/shop"
@@ -62,6 +63,23 @@ func (p placedSums) addEntry(e till.Entry, articles []string, restocked bool) {
 	}
 }
 
+// daySums adds up the rows that an accepted order has in the day's totals.
+func daySums(st book.Statement) shop.DaySums {
+	summary := OrderSummary{Order: shop.Order{OrderID: st.OrderID, Currency: st.Currency, CreditOK: true, Unpaid: st.Facts().Order.Unpaid}}
+	summary.addStatement(st)
+	raised, _ := st.CollectedBeyond()
+	day := shop.DaySums{Sold: st.Amount.Add(raised)}
+	for _, r := range summary.Refunds {
+		if r.Outcome == MoneyKept {
+			continue
+		}
+		amount, _ := money.Parse(r.Amount) // addMoney wrote it
+		day.Back = day.Back.Add(amount)
+		day.LastAt = max(day.LastAt, r.At)
+	}
+	return day
+}
+
 // sumsOfOrder are the sums of a web order's known articles.
 func sumsOfOrder(o shop.Order, goods []shop.GoodsSold) placedSums {
 	p, seller := placedSums{}, SalesKey{Currency: o.Currency, Kind: SoldOnWeb}
@@ -69,11 +87,12 @@ func sumsOfOrder(o shop.Order, goods []shop.GoodsSold) placedSums {
 		if g.Total.Above(mostOfLine) {
 			continue
 		}
-		cost := believable(g.Cost, g.Quantity)
+		costed := g.Quantity.Add(g.Lost)
+		cost := believable(g.Cost, costed)
 		if !g.Priced || string(g.Currency) != o.Currency { // its cost has nothing to be taken from
 			cost = nil
 		}
-		p.addGoods(o.DecidedAt, seller, g.ID, g.Department, lineFigures(g.Quantity, g.Total, g.Tax, cost, g.Quantity))
+		p.addGoods(o.DecidedAt, seller, g.ID, g.Department, lineFigures(g.Quantity, g.Total, g.Tax, cost, costed))
 		var before money.Amount
 		for _, back := range g.Back {
 			var tax money.Amount

@@ -39,7 +39,7 @@ const (
 	MoneyKept     = "kept"   // discarded
 
 	MoneyCancelled = "cancelled" // no refund: what was left of a sale when it was cancelled, or was edited off before its collection
-	MoneyRaised    = "raised"    // no refund: what an edit has added to a sale before its collection
+	MoneyRaised    = "raised"    // no refund: what an edit has added to a sale, and the shop collects
 )
 
 // OrderSummary is an order and its outcome, the same before and after pruning.
@@ -67,7 +67,7 @@ func (s OrderSummary) AtTill() bool { return s.Source == book.Till }
 // WalkIn reports whether the order is a sale that names no customer.
 func (s OrderSummary) WalkIn() bool { return s.AtTill() && s.CustomerID == till.WalkIn }
 
-// RaisedOf is what an edit has added to an order before its money was collected.
+// RaisedOf is what an edit has added to an order, and the shop collects.
 func RaisedOf(s OrderSummary) (RefundSummary, bool) {
 	i := slices.IndexFunc(s.credit, func(r RefundSummary) bool { return r.Outcome == MoneyRaised })
 	if i < 0 {
