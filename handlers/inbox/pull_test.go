@@ -227,3 +227,14 @@ func TestForget(t *testing.T) {
 		t.Errorf("the address is gone: %t; what was set aside is kept: %t", gone, kept)
 	}
 }
+
+func TestListEndsTheHoldOfAWaitingOrder(t *testing.T) {
+	r, s, l := pullingShop(t, func(c *source.Config) { c.Map = strings.Replace(c.Map, "given_back,", "given_back, on_hold,", 1) })
+	for i, onHold := range []string{"true", "false"} {
+		l.items = []string{`{"id":1,"paid_at":"2020-01-01T00:00:00Z","on_hold":` + onHold + `}`}
+		r.pull(s)
+		if held := r.count(`SELECT count(*) FROM sales WHERE state = 'held' AND sale LIKE '%on_hold%'`); held != int64(1-i) {
+			t.Errorf("after on_hold: %s, %d waiting orders are on hold", onHold, held)
+		}
+	}
+}

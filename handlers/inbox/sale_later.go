@@ -426,5 +426,6 @@ func (s *sale) changesUndecided(row store.Sale) bool {
 	}
 	paidSince := before.Order.Unpaid && !s.Order.Unpaid
 	collectedSince := before.Collect && !s.Collect
-	return paidSince || collectedSince || before.Refs["payment"] != s.Refs["payment"]
+	holdChanged := before.OnHold != s.OnHold
+	return paidSince || collectedSince || holdChanged || before.Refs["payment"] != s.Refs["payment"]
 }

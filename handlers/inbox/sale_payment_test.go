@@ -119,3 +119,25 @@ func TestAPaidOrderStaysPaid(t *testing.T) {
 		t.Error("the sale is told as unpaid")
 	}
 }
+
+func deliveriesOnCredit(c *source.Config) {
+	c.With = map[string]string{"unpaid": "cod, cheque"}
+	c.Unknown = UnknownAccept
+}
+
+const byCashOnDelivery = `"payment_method": "cod", "customer_id": 7, "transaction_id": "", "date_paid_gmt": null`
+
+func TestCashOnDeliveryOnCreditIsHeld(t *testing.T) {
+	reads := map[string]string{"processing": "A 2", "on-hold": "A 2; on hold"}
+	for _, statuses := range [][]string{{"processing", "on-hold", "processing"}, {"on-hold", "processing"}} {
+		w := newWooShop(t, "woocommerce", deliveriesOnCredit)
+		for _, status := range statuses {
+			w.change(byCashOnDelivery + `, "status": "` + status + `"`)
+			w.reads(reads[status])
+			w.owes("100.00")
+		}
+	}
+	w := newWooShop(t, "woocommerce", deliveriesOnCredit)
+	w.change(byCheque) // it begins on hold
+	w.reads("A 2")
+}
