@@ -175,3 +175,22 @@ func TestLetters(t *testing.T) {
 		}
 	}
 }
+
+func TestSquaresGoodsGoBackToTheLocationThatSoldThem(t *testing.T) {
+	for goods, toNorth := range map[string]bool{`{"restock":true}`: true, `{"restock":false}`: false} {
+		r := newRig(t, "release/square")
+		r.ticket.Payload = `{"sku":"TEA","quantity":1}`
+		r.ticket.SaleRefs = `{"location":"NORTH"}`
+		r.ticket.Goods = goods
+		sent := map[string]string{}
+		for _, q := range r.requests(t) {
+			sent[q.Name] = fmt.Sprint(q)
+		}
+		if strings.Contains(sent["send"], `"location_id":"NORTH"`) != toNorth {
+			t.Errorf("with %s it sends %s", goods, sent["send"])
+		}
+		if !strings.Contains(sent["lookup"], "ADJUSTMENT") || strings.Contains(sent["lookup"], "location_ids") {
+			t.Errorf("the lookup does not read all locations: %s", sent["lookup"])
+		}
+	}
+}

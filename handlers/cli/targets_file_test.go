@@ -153,3 +153,26 @@ func TestPresetsOfTargetsCanBeCopied(t *testing.T) {
 		}
 	}
 }
+
+func TestSalesOfEachSquareLocationAreLeftToSquare(t *testing.T) {
+	const square, denies = `preset="square"|token-file="token"|`, `takes-stock=false|`
+	const main = `[[source]]|name="main"|credit=false|` + square
+	const centre = `[[source]]|name="centre"|credit=false|with={location="C"}|` + square
+	const north = `[[source]]|name="north"|credit=false|with={location="N"}|` + square
+	const inventory = `[inventory]|with={location="C"}|` + square
+	for text, want := range map[string]int{
+		centre + north + inventory:          2,
+		centre + north + denies + inventory: 2,
+		centre + main + denies + inventory:  2,
+		north + denies + inventory:          1,
+		centre + denies + inventory:         0,
+		main + denies + inventory:           0,
+		centre + north + inventory + denies: 0,
+	} {
+		b := newBench()
+		code := b.run("config", "check", "--config", withTables(t, text))
+		if code != 0 || strings.Count(b.out.String(), "are left to this shop") != want {
+			t.Errorf("%s exits %d, and should leave %d sources to Square:\n%s%s", text, code, want, &b.out, &b.err)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/source"
+	"comanda/schema/till"
 	"comanda/schema/translate"
 	"comanda/store"
 )
@@ -20,7 +21,7 @@ func shopStocks(sources []source.Config, targets []TargetConfig) (all []store.Sh
 				continue
 			}
 			own := t.ownSources(sources)
-			if len(own) > 1 && t.Name == store.LedgerInventory {
+			if len(own) > 1 && t.Name == store.LedgerInventory && !t.hasLocations() {
 				return nil, translate.Errorf("sources %s: comanda can't tell which is the shop of [inventory], so a sale might count twice: give each its own url, or write takes-stock = false into those whose sales that shop does not count", strings.Join(own, " and "))
 			}
 			if slices.Contains(own, s.Name) && (len(own) == 1 || s.URL != "") {
@@ -51,7 +52,7 @@ func (t TargetConfig) ownSources(sources []source.Config) (names []string) {
 		here := s.URL != "" && sameShop(s.URL, t.Dialect.At.Base())
 		placed = placed || here
 		switch {
-		case isFalse(s.TakesStock):
+		case isFalse(s.TakesStock) && !t.isOtherLocation(s, sources):
 		case here:
 			names = append(names, s.Name)
 		case s.URL == "":
@@ -62,6 +63,23 @@ func (t TargetConfig) ownSources(sources []source.Config) (names []string) {
 		return names
 	}
 	return unplaced
+}
+
+// hasLocations reports whether several sources at the target's address are the locations of one shop. Square lists each
+// location by itself, and takes each sale off the stock of the location that has made it.
+func (t TargetConfig) hasLocations() bool { return t.Table().Vendor == till.Square }
+
+// isOtherLocation reports whether a source reads another location of the target's shop. Its takes-stock = false then says
+// only that the target's location does not count its sales. Its own location does, so they must not be taken again.
+func (t TargetConfig) isOtherLocation(s source.Config, sources []source.Config) bool {
+	if !t.hasLocations() {
+		return false
+	}
+	location := s.With["location"]
+	if location == "" { // the main location, which is the target's unless another source reads that
+		return len(t.sourcesAt(sources)) > 1
+	}
+	return location != t.Table().With["location"]
 }
 
 // sourcesAt names the sources of the target's vendor at its address.
