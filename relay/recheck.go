@@ -164,6 +164,7 @@ type recheck struct {
 	store.Recheck
 	asks       []ask         // none if it needs no request
 	canFailFor time.Duration // the age at which its round ends
+	pendingFor time.Duration // how long a refund may be pending before a person is told
 	startsIn   time.Duration // it is not taken yet, since its gateway rests for so long
 	givenUp    bool
 }
@@ -179,11 +180,13 @@ func (k *rechecker) take(tx *store.Tx) (c recheck, err error) {
 		return c, nil
 	}
 	c = k.plan(stored)
+	cannotFollow := c.Pending > 0 && len(c.Refunds) > 0 && len(c.asks) == 0 // its gateway has left the settings
+	budgetIsSpent := len(c.asks) > 0 && c.Misses >= recheckBudget
+	if cannotFollow || budgetIsSpent {
+		return recheck{Recheck: stored, givenUp: true}, c.giveUp(tx)
+	}
 	if len(c.asks) == 0 {
 		return c, c.advance(tx)
-	}
-	if c.Misses >= recheckBudget {
-		return recheck{Recheck: stored, givenUp: true}, shopOf(tx).EndRechecks(stored)
 	}
 	for _, a := range c.asks {
 		closed, err := a.gateway.closedFor(tx)
@@ -211,10 +214,11 @@ func (k *rechecker) plan(stored store.Recheck) recheck {
 		if g != nil && g.remote.canRecheck(refund) {
 			possible = append(possible, ask{g, refund})
 			c.canFailFor = max(c.canFailFor, g.remote.canFailFor(refund))
+			c.pendingFor = max(c.pendingFor, g.remote.PendingFor)
 		}
 	}
 	for _, a := range possible {
-		needed := !a.refund.Announced || c.Age >= c.canFailFor
+		needed := !a.refund.Announced || c.Age >= c.canFailFor || c.Pending > 0
 		if needed && !slices.ContainsFunc(c.asks, a.sharesList) {
 			c.asks = append(c.asks, a)
 		}
@@ -232,13 +236,26 @@ func (k *rechecker) gatewayOf(refs map[string]string) *recheckedGateway {
 	return nil
 }
 
-// advance plans the next check after one that is complete, or ends the round.
+// giveUp ends a round whose refunds may have failed unnoticed, and tells a person.
+func (c recheck) giveUp(tx *store.Tx) error {
+	const stillPending = false
+	if err := shopOf(tx).AskOfRecheck(c.Recheck, stillPending); err != nil {
+		return err
+	}
+	return shopOf(tx).EndRechecks(c.Recheck)
+}
+
+// advance plans the next check after one that is complete and has found nothing pending, or ends the round.
 func (c recheck) advance(tx *store.Tx) error {
 	next := c.Recheck
 	next.Misses = 0
 	switch {
 	case c.canFailFor == 0:
 		return shopOf(tx).EndRechecks(next)
+	case c.Pending > 0: // a refund has just ended, and can fail for as long as a new one
+		next.Pending = 0
+		next.Age = nextRecheckAge(0, c.canFailFor)
+		return shopOf(tx).MoveRecheck(next, next.Age)
 	case c.Untimely: // its wait may not have passed, so it is made once more
 		return shopOf(tx).MoveRecheck(next, min(c.Age, store.LongestRecheckWait))
 	case c.Age >= c.canFailFor:
@@ -275,6 +292,9 @@ func (k *rechecker) carryOut(ctx context.Context, c recheck) error {
 		}
 		if !complete {
 			return nil
+		}
+		if c.findsPending(answers) {
+			return c.followPending(tx)
 		}
 		return c.advance(tx)
 	})

@@ -29,6 +29,8 @@ type answer struct {
 	retryAfter time.Duration
 	denied     bool // the token may not read refunds
 	listed     bool // the gateway's list was read whole
+
+	found store.Knowledge // by a lookup
 }
 
 func (a ask) request(ctx context.Context) answer {
@@ -85,7 +87,7 @@ func (a ask) lookUp(ctx context.Context) answer {
 	case another:
 		return answer{incomplete: true, trouble: "the lookup finds " + found.Receipt + ", which is another refund"}
 	case found.Knowledge != store.FoundFailed:
-		return answer{}
+		return answer{found: found.Knowledge}
 	}
 	failure := book.Movement{Kind: book.Refunded, Teller: book.Gateway, State: book.Failed, Amount: a.refund.Amount, Key: o.Key, GatewayID: o.Receipt,
 		Says: "failed: " + found.Detail}

@@ -24,9 +24,11 @@ func (s *till) refunded() string {
 }
 
 // failsThere has the gateway's list show one refund, which has failed.
-func (s *till) failsThere(id string) {
+func (s *till) failsThere(id string) { s.listsAs(id, book.Failed) }
+
+func (s *till) listsAs(id string, state book.Progress) {
 	row := listedRefund(id, "pi_1")
-	row.Movements[0].State = book.Failed
+	row.Movements[0].State = state
 	s.g.trouble = &store.Listing{Status: 200, Rows: []book.Report{row}}
 }
 

@@ -41,6 +41,7 @@ type shopSide interface {
 	DueRecheck() (c store.Recheck, due bool, err error)
 	MoveRecheck(c store.Recheck, wait time.Duration) error
 	EndRechecks(c store.Recheck) error
+	AskOfRecheck(c store.Recheck, stillPending bool) error
 
 	// To end a claim.
 	StopFor(token string, t store.Ticket, why store.Why) (bool, error)

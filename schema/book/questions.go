@@ -11,7 +11,7 @@ import (
 // Topics lists all topics, the gravest first.
 func Topics() []Topic {
 	return []Topic{AskTwice, AskOverpaid, AskInstead, AskOurs, AskDispute, AskFailed, AskUncovered, AskRest, AskDoubt, AskHeld, AskUncollected, AskFlawed, AskMissing,
-		AskCorrected, AskPaidLate, AskOnHold, AskCheaper, AskDearer, AskStopped, AskAccount, AskRecord, AskUnrecord}
+		AskCorrected, AskPaidLate, AskOnHold, AskCheaper, AskDearer, AskStopped, AskAccount, AskRecord, AskUnrecord, askUnfinished, askUnchecked}
 }
 
 // questions lists the open questions, the gravest first.
@@ -289,6 +289,9 @@ var askTexts = map[Topic]string{
 	AskCorrected: "the shop now names another payment for this order, and comanda keeps the first: check at the gateway which one is right, and that it was not paid twice",
 	AskOnHold:    "the shop has put this order on hold after it was handed on, and no rule on order.changed tells of that: see that it is not sent",
 	AskPaidLate:  "it was paid at the shop after it was declined, cancelled or taken back: deliver it, or give the money back there",
+
+	askUnchecked:  "the gateway has not said whether the refunds of this order still stand, and is not asked again: check there that none has failed",
+	askUnfinished: "a refund of this order has stayed pending at the gateway for too long, so the customer may not have got it: look at the gateway",
 }
 
 // OwedAll reports whether the customer gets no goods, and so is owed all that was paid.

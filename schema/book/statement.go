@@ -159,6 +159,9 @@ const (
 	AskRecord    Topic = "record"    // The shop has no record of the refund Refund, which was paid by hand.
 	AskUnrecord  Topic = "unrecord"  // The shop still has our record of the refund Refund, which was struck.
 	AskCorrected Topic = "corrected" // The shop has replaced the id of its payment; it parks the tickets of waiting returns.
+
+	askUnchecked  Topic = "unchecked"  // The gateway does not say whether the order's refunds still stand, and is not asked again.
+	askUnfinished Topic = "unfinished" // A refund that counts has been pending at the gateway for too long.
 )
 
 // Question is a matter that waits for a person.

@@ -67,7 +67,8 @@ CREATE TABLE rechecks (
   movement  INTEGER NOT NULL, -- the seq of the movement that began this round
   age_ms    INTEGER NOT NULL, -- the sum of the round's waits up to the next check
   misses    INTEGER NOT NULL, -- tries of that check without a usable response
-  due_at    INTEGER           -- NULL after the last check
+  due_at    INTEGER,          -- NULL after the last check
+  pending_ms INTEGER NOT NULL DEFAULT 0 -- the sum of the waits since a check found a refund pending, or 0
 ) STRICT, WITHOUT ROWID;
 
 -- The remaining checks by due time.

@@ -274,7 +274,8 @@ func refusesAmount(err error) bool {
 }
 
 // harmlessTopics are the questions that leave no doubt about how much money has gone back.
-var harmlessTopics = []book.Topic{book.AskRest, book.AskFailed, book.AskStopped, book.AskOnHold, book.AskCheaper, book.AskDearer, book.AskRecord, book.AskUnrecord}
+var harmlessTopics = []book.Topic{book.AskRest, book.AskFailed, book.AskStopped, book.AskOnHold, book.AskCheaper, book.AskDearer, book.AskRecord, book.AskUnrecord,
+	shop.AskUnchecked, shop.AskUnfinished}
 
 // asksOwner refuses cash for an order whose money may have gone back elsewhere, or is held. A cashier can't look into that.
 func asksOwner(s book.Statement) error {

@@ -3,6 +3,7 @@ package shop
 import (
 	"time"
 
+	"comanda/schema/book"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
@@ -28,6 +29,8 @@ type Recheck struct {
 	Refunds []StandingRefund // none if nothing is left to ask about
 	Age     time.Duration    // of its round
 	Misses  int64            // earlier tries of this check
+	// Pending is the sum of the waits since a check found a refund pending, or 0. The round does not age meanwhile.
+	Pending time.Duration
 	// Untimely says that a wrong clock has made it due, so its wait may not have passed.
 	Untimely bool
 
@@ -35,7 +38,7 @@ type Recheck struct {
 }
 
 const sqlBeginRechecks = `INSERT INTO rechecks (order_id, movement, age_ms, misses, due_at) VALUES ($1, $2, $3, 0, $4)
-	ON CONFLICT (order_id) DO UPDATE SET movement = excluded.movement, age_ms = excluded.age_ms, misses = 0, due_at = excluded.due_at
+	ON CONFLICT (order_id) DO UPDATE SET movement = excluded.movement, age_ms = excluded.age_ms, misses = 0, pending_ms = 0, due_at = excluded.due_at
 	WHERE rechecks.movement < excluded.movement`
 
 // planRechecks begins a round, unless the order has had one for the refunds that it has now.
@@ -53,7 +56,7 @@ func (tx *Tx) beginRechecks(orderID string, movement int64, age time.Duration) e
 
 // Both by rechecks_due.
 const (
-	recheckRow         = `SELECT order_id, movement, age_ms, misses, due_at FROM rechecks WHERE due_at IS NOT NULL`
+	recheckRow         = `SELECT order_id, movement, age_ms, pending_ms, misses, due_at FROM rechecks WHERE due_at IS NOT NULL`
 	sqlSoonestRecheck  = recheckRow + ` ORDER BY due_at LIMIT 1`
 	sqlFarthestRecheck = recheckRow + ` AND due_at > $1 ORDER BY due_at DESC LIMIT 1`
 )
@@ -64,9 +67,10 @@ type plannedRecheck struct {
 }
 
 func scanPlannedRecheck(scan func(...any) error, p *plannedRecheck) error {
-	var ageMS int64
-	err := scan(&p.OrderID, &p.movement, &ageMS, &p.Misses, &p.dueAt)
+	var ageMS, pendingMS int64
+	err := scan(&p.OrderID, &p.movement, &ageMS, &pendingMS, &p.Misses, &p.dueAt)
 	p.Age = time.Duration(ageMS) * time.Millisecond
+	p.Pending = time.Duration(pendingMS) * time.Millisecond
 	return err
 }
 
@@ -121,20 +125,48 @@ func (tx *Tx) DueRecheck() (c Recheck, due bool, err error) {
 }
 
 const (
-	sqlMoveRecheck = `UPDATE rechecks SET age_ms = $3, misses = $4, due_at = $5 WHERE order_id = $1 AND movement = $2`
+	sqlMoveRecheck = `UPDATE rechecks SET age_ms = $3, misses = $4, due_at = $5, pending_ms = $6 WHERE order_id = $1 AND movement = $2`
 	sqlEndRechecks = `UPDATE rechecks SET due_at = NULL WHERE order_id = $1 AND movement = $2`
 )
 
-// MoveRecheck stores a check's age and misses, and has it wait. It changes nothing if a new round has begun since.
+// MoveRecheck stores a check's times and misses, and has it wait. It changes nothing if a new round has begun since.
 func (tx *Tx) MoveRecheck(c Recheck, wait time.Duration) error {
 	if err := outbox.FollowClock(tx.outboxTx); err != nil { // or a step since the check began would be added to this wait too
 		return err
 	}
-	return tx.sql.Do(sqlMoveRecheck, c.OrderID, c.movement, c.Age.Milliseconds(), c.Misses, tx.Now()+wait.Milliseconds())
+	return tx.sql.Do(sqlMoveRecheck, c.OrderID, c.movement, c.Age.Milliseconds(), c.Misses, tx.Now()+wait.Milliseconds(), c.Pending.Milliseconds())
 }
 
 // EndRechecks ends a check's round.
 func (tx *Tx) EndRechecks(c Recheck) error { return tx.sql.Do(sqlEndRechecks, c.OrderID, c.movement) }
+
+// The topics of the questions that a check raises. The book has their sentences.
+const (
+	AskUnchecked  book.Topic = "unchecked"
+	AskUnfinished book.Topic = "unfinished"
+)
+
+// AskOfRecheck asks a person to look at the gateway, once for a round and topic. Either the gateway says that a refund is
+// still pending, or it does not say how the refunds stand.
+func (tx *Tx) AskOfRecheck(c Recheck, stillPending bool) error {
+	topic := AskUnchecked
+	if stillPending {
+		topic = AskUnfinished
+	}
+	b, err := ReadBook(tx, c.OrderID)
+	if NoBook(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	for _, r := range b.Rows.Remarks {
+		if r.Says == book.Ask && r.Word == string(topic) && r.Refund == c.movement {
+			return nil
+		}
+	}
+	return tx.Remark(c.OrderID, book.Remark{Says: book.Ask, Word: string(topic), Refund: c.movement})
+}
 
 // Times beyond $2 were written by an earlier boot's clock, and not by the one that was set.
 const sqlStepRechecks = `UPDATE rechecks SET due_at = max(1, due_at + $1) WHERE due_at IS NOT NULL AND due_at <= $2`

@@ -12,6 +12,7 @@ type StandingRefund struct {
 	// Outgoing describes it to a gateway's client. Only one of ours has a key.
 	Outgoing  outbox.Outgoing
 	Amount    string
+	Reference string // the gateway's id of it, or else the shop's, or ""
 	Pending   bool
 	Announced bool // the gateway has told of it by a webhook that still works, and so would tell of its failure
 }
@@ -63,7 +64,7 @@ func (tx *Tx) standingRefunds(orderID string) (all []StandingRefund, err error) 
 		if !b.canFail(r) {
 			continue
 		}
-		s := StandingRefund{Amount: r.Amount.String(), Pending: r.State == book.Pending}
+		s := StandingRefund{Amount: r.Amount.String(), Reference: r.Reference, Pending: r.State == book.Pending}
 		s.Outgoing = outbox.Outgoing{LedgerType: outbox.LedgerRefund, CreatedAt: r.At, SaleRefs: refs, WentOut: true,
 			Work: outbox.Work{OrderID: orderID, Payload: RefundPayload(s.Amount, b.Currency)}}
 		if err := tx.addOurNames(&s.Outgoing, r); err != nil {

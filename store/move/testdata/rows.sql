@@ -21,7 +21,7 @@ INSERT INTO movements (seq, order_id, payment, kind, teller, source, way, state,
 INSERT INTO remarks (seq, order_id, says, effect_key, refund, other, word, names, amount, carried, at) VALUES (-2, 'ORD-3000', 'listed', '', 0, 0, 'shop', '["ñ"]', '0', 1, 1);
 INSERT INTO names VALUES ('ch_1', 'pi_1'), ('pi_1', 'pi_1');
 INSERT INTO questions (order_id, topic, text, ids, asked_at, seq) VALUES ('shop/2', 'dispute', 'disputed', 'dispute:-1=1.10', 1, 1);
-INSERT INTO rechecks (order_id, movement, age_ms, misses, due_at) VALUES ('shop/2', -1, 300000, 1, NULL);
+INSERT INTO rechecks (order_id, movement, age_ms, misses, due_at, pending_ms) VALUES ('shop/2', -1, 300000, 1, NULL, 21600000);
 INSERT INTO pruned_orders VALUES ('pruned', randomblob(32), NULL, 1, 1);
 INSERT INTO pruned_tickets VALUES ('pruned', 'pruned', 900, 'k', 'r', NULL);
 INSERT INTO targets (name, paused, paused_at, paused_credential) VALUES ('mail', 'answer', 1, X'00');
