@@ -125,3 +125,14 @@ func TestPaymentThatAChargeUndidIsNotTakenBackAgain(t *testing.T) {
 	r.undoPayment("CUS-7", "R-1").wants(200, `"duplicate":true`)
 	r.owes("0.00")
 }
+
+func TestRepeatedPaymentOutlivesANamesake(t *testing.T) {
+	r := newAccount(t)
+	const name, payment = "Dona%20Lupe", `{"id":"R-1","amount":"400","currency":"MXN"}`
+	r.pay(name, payment).wants(200, `"duplicate":false`)
+	r.undoPayment(name, "R-1").wants(200, `"duplicate":false`)
+	r.put("/api/customers/CUS-8/account", `{"name":"Doña Lupe"}`).wants(200)
+	r.pay(name, payment).wants(200, `"duplicate":true`, "CUS-7")
+	r.undoPayment(name, "R-1").wants(200, `"duplicate":true`)
+	r.pay(name, strings.Replace(payment, "R-1", "R-2", 1)).wants(409)
+}

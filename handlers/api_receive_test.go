@@ -33,4 +33,17 @@ func TestReceivingTakesCostAndPrice(t *testing.T) {
 	receive("dear", `,"cost":"120"`).wants(201, "above its price")
 	c.put("/api/articles/R", `{"name":"Refresco","untracked":true}`).wants(200)
 	receive("untracked", "").refused(till.NoStockKept, "Refresco")
+	receive("box", `,"cost":"12","price":"19"`).wants(200, `"change":"10"`)
+	receive("box", `,"cost":"11","price":"19"`).refused(till.IDReused)
+}
+
+func TestRepeatedCountOutlivesTheUnit(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.article("Q", `"name":"Queso","price":"100","unit":"kilo"`, "1")
+	const count = `{"id":"first","kind":"counted","quantity":"2.5"}`
+	c.send("articles/Q/stock", count).wants(201)
+	c.act("articles/Q/stock", `"kind":"counted","quantity":"0"`).wants(201)
+	c.put("/api/articles/Q", `{"name":"Queso","price":"100","unit":"piece"}`).wants(200)
+	c.send("articles/Q/stock", count).wants(200, `"quantity":"2.5"`, `"stock":"0"`)
 }

@@ -25,7 +25,7 @@ func (s *Server) postTicket(c echo.Context) error {
 		return err
 	}
 	if err := s.checkTicket(asked); err != nil {
-		return err
+		return s.refuseUnlessRepeat(c, asked, err)
 	}
 	var t ticketStory
 	var added, pruned bool
@@ -53,17 +53,49 @@ func (s *Server) postTicket(c echo.Context) error {
 	})
 	switch {
 	case errors.Is(err, store.ErrUnpaid), errors.Is(err, store.ErrAtTill), errors.Is(err, store.ErrForwarded), errors.Is(err, store.ErrReport):
-		return refusalProblem("done", err.Error())
+		return s.refuseUnlessRepeat(c, asked, refusalProblem("done", err.Error()))
 	case err != nil:
 		return err
 	case decided != "":
-		return refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
+		refusal := refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
+		return s.refuseUnlessRepeat(c, asked, refusal)
 	case added:
 		return writeJSON(c, http.StatusCreated, t)
 	case pruned:
 		return s.answerPruned(c, asked, t)
 	case !store.SameTicket(asked, t.Ticket, s.opt.DB.Now()):
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d has this key and other content: a new ticket needs a key of its own", t.ID))
+	}
+	return ok(c, t, nil)
+}
+
+// refuseUnlessRepeat responds with the ticket if it was taken before. The settings or its order may have changed since, and a
+// refusal would tell its sender that it is not in the outbox.
+func (s *Server) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refusal error) error {
+	if strings.ContainsRune(asked.Key, 0) { // no ticket has such a key, and PostgreSQL can't look for it
+		return refusal
+	}
+	var t ticketStory
+	var repeat bool
+	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+		holders, err := tx.Tickets(store.TicketFilter{Key: asked.Key, Brief: true})
+		if err != nil {
+			return err
+		}
+		if len(holders) == 0 {
+			return nil
+		}
+		if err := t.read(tx, holders[0].ID); err != nil {
+			return err
+		}
+		repeat = store.SameTicket(asked, t.Ticket, s.opt.DB.Now())
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if !repeat {
+		return refusal
 	}
 	return ok(c, t, nil)
 }

@@ -75,3 +75,17 @@ func TestPostTicketForLater(t *testing.T) {
 	r.act("/api/tickets/1/retry", `{}`).wants(200)
 	r.act("/api/tickets", at(`"2100-01-01T00:00:00Z"`)).wants(200, `"due_at":0`)
 }
+
+func TestRepeatedTicketIsNotCheckedAgain(t *testing.T) {
+	r := newHandsRig(t)
+	r.srv.opt.LedgerTypes["receipt"] = "receipt"
+	r.act("/api/tickets", receiptTicket).wants(201)
+	delete(r.srv.opt.LedgerTypes, "receipt")
+	r.act("/api/tickets", receiptTicket).wants(200, `"id":1`)
+	r.act("/api/tickets", strings.Replace(receiptTicket, "ana", "eva", 1)).wants(400, "no effect_type")
+
+	const line = `{"aggregate_id":"O-9","effect_type":"inventory_sync","idempotency_key":"inventory:O-9:A","payload":{"sku":"A","quantity":1}}`
+	r.act("/api/tickets", line).wants(201)
+	r.post(body("E-9", "O-9", "5.00", oneLine)).wants(200, `"refund"`)
+	r.act("/api/tickets", line).wants(200, `"id":2`)
+}

@@ -163,7 +163,7 @@ func (p Posting) Carry(tx *store.Tx, who string) (Posted, error) {
 	if err := p.Check(); err != nil {
 		return Posted{}, err
 	}
-	c, err := FindCustomer(tx, p.Customer)
+	c, err := customerOfEntry(tx, p.Customer, p.Kind, p.ID)
 	if err != nil {
 		return Posted{}, err
 	}
@@ -174,6 +174,26 @@ func (p Posting) Carry(tx *store.Tx, who string) (Posted, error) {
 	e, added, err := tx.NoteEntry(p.ID, store.Entry{Kind: p.Kind, CustomerID: c.ID, Amount: amount.String(), Currency: p.Currency,
 		OrderID: p.Order, Note: p.Note, Who: who})
 	return Posted{e, !added}, err
+}
+
+// customerOfEntry is FindCustomer for an entry that may have been noted before. If a namesake was added since, the entry
+// says which of them is meant.
+func customerOfEntry(tx *store.Tx, text, kind, id string) (store.Customer, error) {
+	c, err := FindCustomer(tx, text)
+	namesakes, inDoubt := errors.AsType[Doubt](err)
+	if !inDoubt {
+		return c, err
+	}
+	first, noted, err := tx.NotedEntry(kind, id)
+	if err != nil {
+		return c, err
+	}
+	for _, namesake := range namesakes {
+		if noted && namesake.ID == first.CustomerID {
+			return namesake, nil
+		}
+	}
+	return c, namesakes
 }
 
 // PaymentUndo takes back a payment that was noted by mistake.
@@ -196,7 +216,7 @@ func (u PaymentUndo) Carry(tx *store.Tx, who string) (Posted, error) {
 	if err := u.Check(); err != nil {
 		return Posted{}, err
 	}
-	c, err := FindCustomer(tx, u.Customer)
+	c, err := customerOfEntry(tx, u.Customer, store.EntryPayment, u.ID)
 	if err != nil {
 		return Posted{}, err
 	}

@@ -278,6 +278,7 @@ func TestCancelledOrderIsNotResentAsAccepted(t *testing.T) {
 		s.taken = nil
 		s.tell("1", 2, `"gone":true`)
 		s.got("courier 1 cancelled")
+		s.run("tickets resend " + accepted) // a repeat of the first one
 		code, said := s.try("tickets resend " + accepted + " --id 2")
 		if code != 1 || !strings.Contains(said, "has had a cancellation") {
 			s.Errorf("the resend ends with %d: %s", code, said)

@@ -163,6 +163,9 @@ func (c *Console) moveStock(v *visit) error {
 	if err != nil {
 		return err
 	}
+	if a.Stock == nil { // a repeat, and the article's stock is no longer kept here
+		return v.done(articlePath(sku), v.lang.say("stock.repeat"))
+	}
 	next := s.Path()
 	if s.Since == 0 {
 		next = articlePath(sku)
@@ -187,9 +190,12 @@ func (s stockView) book(tx *store.Tx, l *language, sku, who string) (m till.Move
 	if objected.sentence != "" {
 		return m, a, objected, nil
 	}
-	m, _, err = tx.MoveStock(sku, act, who)
+	m, added, err := tx.MoveStock(sku, act, who)
 	if err != nil {
 		return m, a, objected, err
+	}
+	if !added {
+		return m, a, objected, nil
 	}
 	if err := s.Delivery.Cost.remember(tx, who); err != nil {
 		return m, a, objected, err

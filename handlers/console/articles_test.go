@@ -9,6 +9,7 @@ import (
 
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // filled is a page's hidden fields, with names and values on top.
@@ -92,6 +93,9 @@ func TestStockByScanning(t *testing.T) {
 	s.do("POST", stockPath, scan("lost").filled("quantity", "2")).wants(303)
 	s.hasInStock("../A", "28")
 	s.get(stockPath+"?kind=received&q=999").wants(200, "No article was found for “999”", "Add it")
+
+	storetest.Exec(t, s.db.Path(), `UPDATE articles SET untracked = 1`)
+	s.do("POST", stockPath, delivery.filled("quantity", "24")).wants(303)
 }
 
 func TestArticlesOfAWarehouseAndAViewer(t *testing.T) {

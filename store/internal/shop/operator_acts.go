@@ -90,11 +90,16 @@ func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.Oper
 			return t, last, err
 		}
 	}
-	conflict := s.Object(outbox.Wish{Do: a.Do, SendAgain: a.SendAgain, Happened: a.Happened, Seen: a.Seen})
-	if conflict == nil && a.Do == outbox.ActResend {
-		_, err := tx.ResentAs(t, a.ResendID)
-		return t, last, err
+	if a.Do == outbox.ActResend {
+		copyID, err := tx.ResentAs(t, a.ResendID)
+		if err != nil {
+			return t, last, err
+		}
+		if copyID != 0 { // a repeat adds nothing, so nothing that has happened since speaks against it
+			return t, last, nil
+		}
 	}
+	conflict := s.Object(outbox.Wish{Do: a.Do, SendAgain: a.SendAgain, Happened: a.Happened, Seen: a.Seen})
 	if conflict == nil {
 		return t, last, checkWay(a.Way, "")
 	}

@@ -62,11 +62,21 @@ func (tx *Tx) StockMoved(key string) (till.Move, bool, error) {
 // *till.Refusal before anything is written.
 func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move, added bool, err error) {
 	s, known, err := tx.shelf(sku)
-	switch {
-	case err != nil:
+	if err != nil {
 		return m, false, err
-	case !known:
+	}
+	if !known {
 		return m, false, till.Refuse(till.NoArticle, sku, "", "no article has the code %.100q", sku)
+	}
+	key := outbox.Key("by hand", s.id, act.ID)
+	first, repeat, err := tx.repeatedMove(key, act, s.Article)
+	if err != nil {
+		return first, false, err
+	}
+	if repeat {
+		return first, false, nil
+	}
+	switch {
 	case s.Untracked:
 		return m, false, till.Refuse(till.NoStockKept, s.Name, "", "no stock is kept of %q: change that, or its cost and price, in the article itself", s.Name)
 	case !s.shown:
@@ -76,13 +86,6 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 		return m, false, err
 	}
 	m.Who = who
-	key := outbox.Key("by hand", s.id, act.ID)
-	if first, repeat, err := tx.StockMoved(key); err != nil || repeat {
-		if repeat && !m.Repeats(first) {
-			err = till.Refuse(till.IDReused, "", "", "the id %q is that of another movement of this article: a new one needs an id of its own", act.ID)
-		}
-		return first, false, err
-	}
 	if err := RefuseCode(tx, act.Quantity); err != nil {
 		return m, false, err
 	}
@@ -99,6 +102,24 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 		return m, false, err
 	}
 	return m, true, tx.takeCostAndPrice(s.Article, m)
+}
+
+// repeatedMove returns the movement that an act has made before, and refuses another act with its id. The article may have
+// changed since, so the act is read as for one that takes any quantity.
+func (tx *Tx) repeatedMove(key string, act till.StockAct, a till.Article) (first till.Move, repeat bool, err error) {
+	a.Unit = till.Kilo
+	asked, malformed := act.Move(a)
+	if malformed != nil { // it was never booked, and the caller refuses it
+		return first, false, nil
+	}
+	first, repeat, err = tx.StockMoved(key)
+	if err != nil {
+		return first, false, err
+	}
+	if repeat && !asked.Repeats(first) {
+		return first, false, till.Refuse(till.IDReused, "", "", "the id %q is that of another movement of this article: a new one needs an id of its own", act.ID)
+	}
+	return first, repeat, nil
 }
 
 const sqlSetCostAndPrice = `UPDATE articles SET cost = $2, price = $3 WHERE sku = $1`
