@@ -26,3 +26,14 @@ func TestReconciliationPlans(t *testing.T) {
 		}
 	}
 }
+
+func TestWholeRefundIsReconciledAsNoPart(t *testing.T) {
+	for amount, isPart := range map[string]bool{"2154.00": false, "2153.99": true} {
+		s := soldShop(t)
+		s.giveBack("R", amount)
+		refunds := view(t, s.db, func(tx *Tx) ([]Refund, error) { return tx.RefundsOf("O") })
+		if len(refunds) != 1 || refunds[0].Part != isPart {
+			t.Errorf("a refund of %s is listed as %+v", amount, refunds)
+		}
+	}
+}

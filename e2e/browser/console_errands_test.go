@@ -189,7 +189,7 @@ func TestErrandsOfOwner(t *testing.T) {
 	p.await("no second offer", `!document.querySelector("main .primary")`)
 	p.finished("go-back", 1)
 
-	p.tap("Reports", "Net: MXN", "Failed MXN 0.00")
+	p.tap("Reports", "Net: MXN", "Need you MXN 0.00")
 	p.finished("close-the-day", 1)
 
 	p.tap("Reconciliation", "Mercado Pago")
@@ -254,7 +254,7 @@ func TestShortcuts(t *testing.T) {
 	p.keepPicture(t, p.screen, "demo")
 	p.tap("Reports", "Net: MXN")
 	p.press(kb.ArrowLeft, "→")
-	p.press(kb.ArrowRight, "Failed MXN 7,209.00")
+	p.press(kb.ArrowRight, "Need you MXN 7,209.00")
 	p.tap("Orders", "40 orders")
 	for _, key := range []string{kb.ArrowDown, kb.ArrowDown, kb.ArrowDown, kb.ArrowUp} {
 		p.press(key)

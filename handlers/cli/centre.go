@@ -129,7 +129,11 @@ func boxOutcomes(o store.BoxOrder) string {
 	add(o.AtTill, "sold at the till")
 	add(o.TakenBack, "taken back")
 	for _, r := range o.Refunds {
-		add(true, r.Amount+" "+r.Outcome)
+		outcome := r.Outcome
+		if outcome == "failed" { // a box also reports a held refund so
+			outcome = "needs a person"
+		}
+		add(true, r.Amount+" "+outcome)
 		add(r.Outside, "made outside comanda")
 		add(r.FailedAt > 0, "failed later at "+instant(r.FailedAt))
 		add(r.LostAtBox, "unknown to the restored box")
@@ -165,7 +169,7 @@ func (c *centreReportCmd) Run(s *session) error {
 	text := fmt.Sprintf("%s to %s (%s)", r.FirstDay(), r.LastDay(), r.From.Format("MST"))
 	err = s.told(c.JSON, r, text, func(row func(...string)) {
 		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
-		row("CURRENCY", "BOX", "SOLD", "RETURNED", "WAITING", "FAILED", "NET", "CANCELLED")
+		row("CURRENCY", "BOX", "SOLD", "RETURNED", "WAITING", "ATTENTION", "NET", "CANCELLED")
 		for _, t := range r.Totals {
 			row(t.Currency, cmp.Or(t.Box, "(all)"), cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net, cell(t.Cancelled))
 		}

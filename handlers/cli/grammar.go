@@ -163,7 +163,7 @@ type orderCmd struct {
 	Held   orderHeldCmd   `cmd:"" help:"List the orders that wait for a person, with the cause."`
 	Decide orderDecideCmd `cmd:"" help:"Decide orders that wait for a person."`
 	Refund orderRefundCmd `cmd:"" help:"Give back some of an order's money, and articles. The order must have been delivered."`
-	Undo   orderUndoCmd   `cmd:"" help:"Undo a part refund that has not been sent yet."`
+	Undo   orderUndoCmd   `cmd:"" help:"Undo a refund that you asked for, if it has not been sent yet."`
 
 	Money      orderMoneyCmd    `cmd:"" help:"Show what was paid and given back for an order. It also lists the open questions, with the commands that answer them."`
 	Answer     orderAnswerCmd   `cmd:"" help:"Answer a question about an order's money."`

@@ -46,6 +46,7 @@ func TestActsOnMoney(t *testing.T) {
 	}
 	run(1, "there is no order", "order", "money", "P")
 	run(0, "no money moves", "order", "refund", "O", "300", "--id", "R-1", "--yes")
+	run(0, "return entered by", "order", "show", "O")
 	run(1, "put the articles back by hand", "order", "refund", "O", "1", "--id", "R-2", "--article", "MUG=1", "--restock")
 	run(2, "--id", "order", "paid-back", "O", "R-1", "--way", "cash")
 	run(2, "cash, transfer or gateway", "order", "paid-back", "O", "R-1", "--way", "cheque", "--id", "a")

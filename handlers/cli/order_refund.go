@@ -35,7 +35,7 @@ func (c *orderRefundCmd) Run(s *session) (err error) {
 
 type orderUndoCmd struct {
 	Order string `arg:"" name:"order-id" help:"The order's id, or its number at the shop."`
-	ID    string `arg:"" name:"refund-id" help:"The id of its part refund."`
+	ID    string `arg:"" name:"refund-id" help:"The id of its refund."`
 	fileFlag
 	jsonFlag
 }

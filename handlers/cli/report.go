@@ -128,7 +128,7 @@ func (s *session) printReport(r report.Report) error {
 		line := func(source string, t store.Total) {
 			row(t.Currency, source, cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net, cell(t.Cancelled))
 		}
-		row("CURRENCY", "SOURCE", "SOLD", "RETURNED", "WAITING", "FAILED", "NET", "CANCELLED")
+		row("CURRENCY", "SOURCE", "SOLD", "RETURNED", "WAITING", "ATTENTION", "NET", "CANCELLED")
 		for _, t := range r.ByCurrency {
 			line("(all)", t)
 		}

@@ -69,7 +69,7 @@ func (s *session) story(id string, story store.Story) error {
 	err := s.table(func(row func(...string)) {
 		row("seq", "at", "kind", "what")
 		for _, m := range story.Timeline {
-			row(strconv.FormatInt(m.Seq, 10), instant(m.At), m.Kind, m.Text)
+			row(strconv.FormatInt(m.Seq, 10), instant(m.At), m.Kind, momentText(m))
 		}
 	})
 	if story.IsCut() { // a count of the newest effects would read as that of all
@@ -77,6 +77,20 @@ func (s *session) story(id string, story store.Story) error {
 	}
 	s.printf("\n%s\n", s.show(effectCount(story)))
 	return err
+}
+
+// returnActions reword the operator log, which calls every return a part, also that of a whole order.
+var returnActions = map[string]string{"order part given back": "return entered", "order part undone": "return undone"}
+
+func momentText(m store.Moment) string {
+	if m.Act == nil {
+		return m.Text
+	}
+	reworded, found := returnActions[m.Act.Action]
+	if !found {
+		return m.Text
+	}
+	return strings.Replace(m.Text, m.Act.Action, reworded, 1)
 }
 
 // storyMoney prints the sums of an order whose money needs a second look.

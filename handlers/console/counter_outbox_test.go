@@ -79,7 +79,7 @@ func TestFailingEffectGetsACardAmongMany(t *testing.T) {
 	for i := range mostEffects {
 		s.addOfType(fmt.Sprint("a", i))
 	}
-	s.get("/").wants(200, "<bdi>user.created</bdi>", "Failed1")
+	s.get("/").wants(200, "<bdi>user.created</bdi>", "Need you1")
 }
 
 func TestStoredEffectTypeIsMadeVisible(t *testing.T) {

@@ -112,7 +112,7 @@ func TestFirstPageOfAWebShop(t *testing.T) {
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	s.decide("ORD-2")
 	s.get("/").hasMenu("/ /orders /attention /day").
-		wants(200, ">Reports<", "2 orders", "refunds that are on their way", "refunds that need you", "woo on trial", "SIMULATED").lacks(`id="lesson"`)
+		wants(200, ">Reports<", "2 orders", "refunds that are on their way", "Need you", "refunds of any day", "woo on trial", "SIMULATED").lacks(`id="lesson"`)
 }
 
 func TestAllIsWellStandsAlone(t *testing.T) {
@@ -170,7 +170,7 @@ func TestFirstPageOfAnOutbox(t *testing.T) {
 	s.addOwn("user-70")
 	s.addOwn("<b>user</b>")
 	s.get("/").hasMenu("/ /rail /attention").
-		wants(200, "user.created", "Pending2", "Done0", "Failed1", "1 failed", `<rect class="failed"`, `action="/search"`).
+		wants(200, "user.created", "Pending2", "Done0", "Need you1", "1 for you to see to", `<rect class="failed"`, `action="/search"`).
 		lacks("Send the first order", "refunds and deliveries", "SIMULATED", `class="find"`, `id="hour"`)
 	s.get("/attention").wants(200, "does not know what the ticket names", "no such user").lacks("payment or article")
 

@@ -74,6 +74,8 @@ func reasonWord(why store.Why, stopped bool) string {
 		return "restored"
 	case code == store.CauseAwaitsCatchUp:
 		return "restore_list"
+	case args["topic"] != "":
+		return "held"
 	}
 	return wordOfAnswer(code, answerIn(why))
 }

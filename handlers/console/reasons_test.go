@@ -18,6 +18,7 @@ func TestReasonFollowsTheCause(t *testing.T) {
 		{store.NewWhy("", store.CausePaidBothWays), "twice"},
 		{store.NewWhy("", store.CauseOverLimit, "limit", "6/day"), "limit"},
 		{store.NewWhy("", store.CauseQuestion, "topic", "instead"), "outside"},
+		{store.NewWhy("", store.CauseQuestion, "topic", "held"), "held"},
 		{store.NewWhy("", store.CauseAwaitsCatchUp), "restore_list"},
 		{store.NewWhy("", store.CauseFailed, "answer", "400", store.ArgPerhapsSent, "yes"), "restored"},
 		{store.NewWhy("", store.CauseUnknown, "answer", "422: out_of_stock"), "unknown"},

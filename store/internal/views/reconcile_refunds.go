@@ -59,8 +59,12 @@ func (tx *Tx) RefundsOf(orderID string) ([]Refund, error) {
 // statedRefunds puts a statement's refunds in the place of the tickets that they have ended.
 func statedRefunds(s book.Statement, tickets []Refund) (all []Refund) {
 	byKey, ended := map[string]Refund{}, map[string]bool{}
-	for _, t := range tickets {
-		byKey[t.Key] = t
+	for i, t := range tickets {
+		p, promised := s.Return(t.Key)
+		if promised && !s.Amount.Above(p.Amount) { // a refund that a person asks for has the type of a part, whatever its amount
+			tickets[i].Part = false
+		}
+		byKey[t.Key] = tickets[i]
 	}
 	for _, r := range s.Refunds {
 		var ticket Refund
