@@ -155,6 +155,18 @@ func object(body []byte) map[string]json.RawMessage {
 	return o
 }
 
+// dateHeader is the Date of a gateway's response in Unix milliseconds, or 0. What is no JSON may be a proxy's page.
+func (t *Target) dateHeader(a *answer) int64 {
+	if store.Family(t.conf.Name) != store.LedgerRefund || !a.json {
+		return 0
+	}
+	date, err := http.ParseTime(a.header.Get("Date"))
+	if err != nil {
+		return 0
+	}
+	return date.UnixMilli()
+}
+
 // isToAnother reports whether the answer names another key. If a target or a proxy answers one request twice on a
 // reused connection, the second answer would otherwise pass for that of the next request.
 func (a *answer) isToAnother(key string) bool { return a.key != "" && a.key != key }

@@ -76,6 +76,7 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 	is, why, receipt := a.told(word, err)
 	a.worded = err == nil && word.Says != "" && a.cause == ""
 	r = r.Saying(why)
+	r.Dates.Made = word.At
 	if is == "" {
 		r.Receipt = receipt
 		return r, false
@@ -143,6 +144,7 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 	if statusAllowsWord {
 		f.Knowledge = cmp.Or(findings[is], store.Unclear)
 		f.Receipt = receipt
+		f.Dates.Made = word.At
 		f.Unreachable = is == "offline"
 	}
 	return f, true

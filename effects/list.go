@@ -89,6 +89,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 		return none
 	}
 	l.Status = a.status
+	l.Dates.Header = t.dateHeader(a)
 	// The gateway has answered, so a list that breaks off counts as garbled, and not as an outage.
 	halfDocument := a.ok() && errors.Is(a.cut, io.ErrUnexpectedEOF)
 	miss := a.miss()

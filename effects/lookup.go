@@ -55,7 +55,9 @@ func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter) s
 		r := x.unanswered(q.URL)
 		return store.Finding{Knowledge: store.CouldNotAsk, Status: r.Status, Unreachable: r.Unreachable}.Saying(x.askedInVain(q.URL))
 	}
-	return t.tell(x.answer, o)
+	f := t.tell(x.answer, o)
+	f.Dates.Header = t.dateHeader(x.answer)
+	return f
 }
 
 // lookupRequest is the dialect's lookup, or else a GET of LookupURL.

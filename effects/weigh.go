@@ -28,6 +28,7 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 		r.OwnPlace = true
 		r.Unreachable = false
 	}
+	r.Dates.Header = t.dateHeader(a)
 	if a.replayed {
 		r = asStored(r)
 	}

@@ -10,6 +10,7 @@ import (
 // lookupResult is a lookup that has ended.
 type lookupResult struct {
 	store.Finding
+	askedAt     time.Duration // the uptime before its request
 	interrupted bool          // the process was stopped or paused during it
 	graceLeft   time.Duration // how much of Remote.LookupGrace was left; while any is, "absent" proves nothing
 }
@@ -17,11 +18,12 @@ type lookupResult struct {
 // lookup asks the target once what has become of a key. It writes nothing.
 func (l *lane) lookup(ctx context.Context, o store.Outgoing) lookupResult {
 	began := time.Now()
+	askedAt := l.uptime()
 	interrupted := l.timeRequest(ctx)
 	ctx, cancel := context.WithTimeout(ctx, l.remote.Timeout)
 	defer cancel()
 	f := l.remote.Client.Lookup(ctx, o)
 	f = f.Hiding(o.Hide)
 	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Knowledge), time.Since(began))
-	return lookupResult{Finding: f, interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
+	return lookupResult{Finding: f, askedAt: askedAt, interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
 }

@@ -29,6 +29,7 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 		return l.release(j)
 	}
 	began := time.Now()
+	askedAt := l.uptime()
 	interrupted := l.timeRequest(ctx)
 	reading, cancel := context.WithTimeout(ctx, l.remote.Timeout)
 	defer cancel()
@@ -47,7 +48,7 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 	list = list.Saying(list.Why().Hiding(j.outgoing.Hide))
 	j.reads.listed = true
 	j.reads.understood = list.Understood()
-	if ended := l.bookList(j, list); ended != nil {
+	if ended := l.bookList(j, list, askedAt); ended != nil {
 		return ended
 	}
 	if !isGarbled(list) || waived {
@@ -67,7 +68,7 @@ const waitsForList = "waits for the list of the payment's refunds: "
 func isGarbled(list store.Listing) bool { return !list.Understood() && list.Refused == "" }
 
 // bookList writes what a read has shown. The usual one, which finds no refund and ends no trouble, writes nothing.
-func (l *lane) bookList(j *job, list store.Listing) *end {
+func (l *lane) bookList(j *job, list store.Listing, askedAt time.Duration) *end {
 	garbledChanges := isGarbled(list) != j.reads.garbled.Known
 	worksAgain := j.reads.trouble != "" && j.reads.understood && list.Status != 0
 	troubleChanges := list.Refused != "" || worksAgain
@@ -85,6 +86,9 @@ func (l *lane) bookList(j *job, list store.Listing) *end {
 			if err := shopOf(tx).SetListTrouble(l.remote.Name, list.Refused, l.veil(list.Unusable)); err != nil {
 				return err
 			}
+		}
+		if err := l.noteDates(tx, j, list.Dates, "", askedAt); err != nil {
+			return err
 		}
 		if err := shopOf(tx).BookListing(j.outgoing, l.remote.Name, list.Rows); err != nil {
 			return err

@@ -34,6 +34,9 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 		if err != nil {
 			return err
 		}
+		if err := l.noteDates(tx, j, a.Dates, a.Receipt, a.askedAt); err != nil {
+			return err
+		}
 		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Cause: a.Why().Cause,
 			Final: a.Knowledge == store.FoundFailed}
 		if err := tx.EndAttempt(row); err != nil {

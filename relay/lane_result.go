@@ -91,6 +91,9 @@ func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
 	var rows []store.Ended
 	var firstProof bool
 	for _, j := range jobs {
+		if err := l.noteDates(tx, j, j.result.reply.Dates, j.result.reply.Receipt, j.next.at); err != nil {
+			return err
+		}
 		l.weigh(j, blame)
 		rows = append(rows, j.result.row)
 		firstProof = firstProof || (j.result.verdict.proves && !j.next.past.Proven)

@@ -47,6 +47,7 @@ type Remote struct {
 	Ordered     bool                      // see store.TargetAddress
 	Own         bool                      // it is an application's own service, which single tickets may crash
 	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
+	IsShop      bool                      // it is a web shop that has a gateway pay, so its responses are dated by the shop's clock
 
 	// Vendor is set for a warehouse whose letters find an article by its names at that vendor.
 	Vendor string

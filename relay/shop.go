@@ -27,6 +27,7 @@ type shopSide interface {
 
 	// After a target's answer, or the lack of one.
 	BookListing(o store.Outgoing, target string, rows []book.Report) error
+	NoteVendorDate(orderID string, d book.VendorDate) error
 	NoteGarbled(ticket int64) error
 	EndGarbled(ticket int64) error
 	SetListTrouble(target string, cause store.ReadCause, detail string) error

@@ -150,6 +150,7 @@ var good = map[string][]string{
 	"refund_news":     {"wire_key", "'k'", "receipt", "'r'", "outcome", "'done'", "payment_id", "''", "says", "''", "received_at", "1"},
 	"limited_refunds": {"ticket_id", "1"},
 	"garbled_lists":   {"ticket_id", "1", "since", "1", "state", "'tried'"},
+	"vendor_dates":    {"order_id", "'o'", "effect_key", "'k'", "kind", "'refund'", "boot", "'b'", "boot_ms", "1", "clock", "'gateway'", "vendor_at", "1", "latency_ms", "0", "receipt", "''"},
 	"record_reads":    {"ticket_id", "1", "claim_token", "'t'", "source", "'shop'", "order_id", "'o'", "state", "'wanted'"},
 	"read_troubles":   {"kind", "'target'", "name", "'refund'", "cause", "'denied'", "detail", "''", "since", "1", "last_at", "1"},
 	"index_refunds":   {"number", "1", "nth", "0", "standing", "'waiting'", "at", "1", "amount", "'1.00'", "currency", "'MXN'"},

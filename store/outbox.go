@@ -51,6 +51,7 @@ type (
 	Try           = outbox.Try
 	Relay         = outbox.Relay
 	Reply         = outbox.Reply
+	ResponseDates = outbox.ResponseDates
 	Requeue       = outbox.Requeue
 	RetiredKey    = outbox.RetiredKey
 	Scope         = outbox.Scope

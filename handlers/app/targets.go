@@ -97,6 +97,7 @@ func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remo
 			Shops: t.Shops, RateSetting: t.SettingWith("rate", rateText(t.Rate)), PlainLetters: t.Dialect == nil || t.Dialect.Plain(),
 			RetryBudget: t.Retry.Budget, RetryBase: t.Retry.Base, RetryMax: t.Retry.Max,
 			FailsWithin: failsWithin, Knows: knows, Vendor: vendorOfArticles(t),
+			IsShop: t.Table().Vendor == "woocommerce" || t.Table().Vendor == "shopify",
 		})
 	}
 	return all, nil

@@ -103,6 +103,12 @@ func (l *language) question(s book.Statement, q book.Question) question {
 		word = "ask.stopped_cancelled"
 	case q.Topic == book.AskDoubt && !s.Cancelled:
 		word = "ask.doubt_amount"
+	case q.SKU != "" && q.Maybe:
+		word = "ask.maybe_article_twice"
+		hint = l.say("hint.article_twice")
+	case q.SKU != "":
+		word = "ask.article_twice"
+		hint = l.say("hint.article_twice")
 	case q.Topic == book.AskTwice && q.Maybe:
 		word, hint = "ask.maybe_twice", l.say("hint.maybe_twice")
 	case q.Maybe: // the failed refund in News was joined with ours by its amount alone
@@ -112,7 +118,7 @@ func (l *language) question(s book.Statement, q book.Question) question {
 	}
 	oursText := l.amount(ours.String(), s.Currency)
 	one := question{Grave: q.Topic == book.AskTwice || q.Topic == book.AskOverpaid, Hint: hint,
-		Text: l.sayOr(word, q.Text, "Sum", l.amount(q.Amount.String(), s.Currency), "Ours", oursText)}
+		Text: l.sayOr(word, q.Text, "Sum", l.amount(q.Amount.String(), s.Currency), "Ours", oursText, "Article", q.SKU)}
 	one.News = l.askedNews(q, s.Currency, oursText)
 	if about && len(one.News) == 0 {
 		one.Refund = &r

@@ -102,7 +102,7 @@ func (b *Inbox) takeWishes(ctx context.Context, source string) (taken []store.Re
 // them unread. Those of a read that has failed halfway count too.
 func (b *Inbox) grant(ctx context.Context, w store.RecordWish) {
 	began := time.Now()
-	news, failure := b.readRecords(ctx, b.sources[w.Source], w.OrderID)
+	answer, failure := b.readRecords(ctx, b.sources[w.Source], w.OrderID)
 	if ctx.Err() != nil { // the next start takes the wish over
 		return
 	}
@@ -111,13 +111,16 @@ func (b *Inbox) grant(ctx context.Context, w store.RecordWish) {
 		cause = store.ReadLate
 	}
 	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
-		for _, d := range news {
+		for _, d := range answer.news {
 			if err := tx.KeepAnswered(d); err != nil {
 				return err
 			}
 		}
 		switch {
 		case failure == nil:
+			if err := noteShopsTime(tx, answer.source, w, began, answer.changedAt); err != nil {
+				return err
+			}
 			return tx.EndWish(w, "", "")
 		case errors.Is(failure, vendor.ErrNoRecords):
 			return tx.DropWish(w)
@@ -128,41 +131,42 @@ func (b *Inbox) grant(ctx context.Context, w store.RecordWish) {
 		b.log.Warn("an order's records were read, and can't be written down", "source", w.Source, "order_id", w.OrderID, "error", err)
 		return
 	}
-	if len(news) > 0 {
+	if len(answer.news) > 0 {
 		b.Wake()
 	}
 }
 
-// readRecords asks the shop, and returns the deliveries that say something new.
-func (b *Inbox) readRecords(ctx context.Context, s *Source, orderID string) (news []store.Delivery, err error) {
+// readRecords asks the shop for an order.
+func (b *Inbox) readRecords(ctx context.Context, s *Source, orderID string) (answer recordsAnswer, err error) {
 	var row store.Sale
 	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
 		row, _, err = tx.Sale(orderID)
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return answer, err
 	}
 	sold, err := mapping.Read(row.Sale)
 	if err != nil {
-		return nil, vendor.ErrNoRecords
+		return answer, vendor.ErrNoRecords
 	}
-	answer := recordsAnswer{source: s, orderID: orderID}
+	answer = recordsAnswer{source: s, orderID: orderID}
 	err = s.API.(recordsAPI).Records(ctx, sold.Refs, func(item []byte, headers map[string]string) error {
 		return b.takeRecord(ctx, &answer, item, headers)
 	})
 	if err != nil {
-		return answer.news, err
+		return answer, err
 	}
-	return answer.news, answer.unusable
+	return answer, answer.unusable
 }
 
 // recordsAnswer collects the items with which a shop answers for one order.
 type recordsAnswer struct {
-	source   *Source
-	orderID  string
-	news     []store.Delivery // the items that say something new
-	unusable error            // the first reason for which an item was not read whole
+	source    *Source
+	orderID   string
+	news      []store.Delivery // the items that say something new
+	unusable  error            // the first reason for which an item was not read whole
+	changedAt int64            // the order's last change by the shop's clock, or 0
 }
 
 // takeRecord adds one item to the answer. An odd item is no error, since it must not hide the others.
@@ -179,6 +183,9 @@ func (b *Inbox) takeRecord(ctx context.Context, answer *recordsAnswer, item []by
 	if named != "" && named != answer.orderID { // as a cache may answer
 		answer.unusable = cmp.Or(answer.unusable, errAnotherOrder)
 		return nil
+	}
+	if r.result.Report != nil {
+		answer.changedAt = max(answer.changedAt, r.result.Report.At)
 	}
 	known, err := b.changesNothing(ctx, r)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"comanda/store"
 )
 
-// answersByPath is a vendor's API. It answers 503 where it has nothing.
+// answersByPath is a vendor's API. It answers 503 where it has nothing. Under "Date" it has that header.
 type answersByPath map[string]string
 
 func (all answersByPath) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -23,7 +23,7 @@ func (all answersByPath) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !has {
 		status = http.StatusServiceUnavailable
 	}
-	return &http.Response{StatusCode: status, Header: http.Header{}, Body: io.NopCloser(strings.NewReader(body))}, nil
+	return &http.Response{StatusCode: status, Header: http.Header{"Date": {all["Date"]}}, Body: io.NopCloser(strings.NewReader(body))}, nil
 }
 
 // shopWithKey has a source of a preset that can ask its vendor.

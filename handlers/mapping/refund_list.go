@@ -52,3 +52,13 @@ func (r *reader) next() (all []string) {
 	}
 	return all
 }
+
+// Millis reads a formula's time in Unix milliseconds. It is 0 for a value that is no time, so that an odd date fails no refund.
+func Millis(value any) int64 {
+	r := reader{fields: map[string]any{"at": value}}
+	at := r.millis("at")
+	if len(r.faults) > 0 {
+		return 0
+	}
+	return at
+}

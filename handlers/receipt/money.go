@@ -95,10 +95,20 @@ var tellers = map[book.Teller]string{book.Shop: "the shop recorded", book.Gatewa
 	book.Comanda: "another order with this payment got"}
 
 func (p purse) paidTwice(q book.Question) Verdict {
+	if q.SKU != "" && q.Maybe {
+		return Verdict{Code: MaybePaidTwice, N: 1, Text: "may have been paid twice: " + quote(q.SKU) + " was refunded more often than it was sold"}
+	}
+	if q.SKU != "" {
+		return Verdict{Code: PaidTwice, N: 1, Text: "paid twice: " + p.say(q.Amount) + " more went back for " + quote(q.SKU) + " than it cost"}
+	}
 	if !q.Maybe {
 		return Verdict{Code: PaidTwice, N: 1, Text: "paid twice: " + p.say(q.Amount) + " went back by comanda and in another way too"}
 	}
-	text := "may have been paid twice: comanda sent " + p.say(p.returns[q.Return].Money())
+	payer := "a person settled "
+	if slices.ContainsFunc(p.facts.Movements, func(m book.Movement) bool { return m.Teller != book.Person && m.Pays == q.Return }) {
+		payer = "comanda sent "
+	}
+	text := "may have been paid twice: " + payer + p.say(p.returns[q.Return].Money())
 	for _, n := range q.News {
 		text += ", and " + tellers[n.Teller] + " " + p.say(n.Amount)
 		if n.Reference != "" {

@@ -326,6 +326,7 @@ func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body
 	result, err := d.run(formula, answer, t)
 	fields, _ := result.(map[string]any)
 	w = store.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"]), Next: text(fields["next"])}
+	w.At = mapping.Millis(fields["at"])
 	if w.Is == asUsual {
 		w.Is = ""
 		return w, nil

@@ -126,10 +126,5 @@ func (w *work) ownLines(e *entry) []Line {
 	if !e.Counts || namedByReturn || e.echoedLines {
 		return nil
 	}
-	for _, m := range e.Movements {
-		if len(m.Lines) > 0 {
-			return m.Lines
-		}
-	}
-	return nil
+	return e.reportedLines()
 }

@@ -47,6 +47,10 @@ func (w *work) mayBeNoteOf(note, e *entry) bool {
 	if note.gatewayID != "" && e.gatewayID != "" { // it was taken for the shop's record of re_1, so it is not re_2 too
 		return false
 	}
+	areLegacy := note.Movements[0].isLegacy() && e.Movements[0].isLegacy()
+	if note.recorded && e.recorded && !areLegacy { // two records of the shop are two refunds
+		return false
+	}
 	ofOtherOrder := w.shared && e.OrderID != note.OrderID
 	eachPaysAReturn := len(e.Pays) > 0 && len(note.Pays) > 0
 	if e.Origin != Elsewhere || ofOtherOrder || eachPaysAReturn {
@@ -86,7 +90,7 @@ func (e *entry) isOnlyAtShop() bool {
 func (w *work) mayBeRecordOf(record, e *entry) bool {
 	byGateway := record.State != Reported
 	switch {
-	case e.recorded:
+	case e.recorded, w.namesOtherArticles(record, e):
 		return false
 	case record.gatewayID != "" && e.gatewayID != "": // two ids of one gateway are two refunds
 		return false
@@ -124,20 +128,20 @@ func (w *work) mayPayTheSame(record, e *entry) bool {
 // is in doubt, has no entry at all.
 func (w *work) mayCopy(record, e *entry) bool {
 	switch {
-	case e.Kind != Refunded, e.Struck, e.Way == Simulated, !e.stoodAt(record):
+	case e.Kind != Refunded, e.Struck, e.Way == Simulated, !w.stoodAt(e, record):
 		return false
 	case e.Origin != Ours:
-		return !clearlyBefore(record.copyDate(), e.date)
+		return !w.isTooOldToCopy(record, e)
 	case e.Movements[0].State == Failed:
 		return false
 	}
 	return w.maySendHaveCaused(record, e)
 }
 
-// maySendHaveCaused reports whether a report may have come of a send of ours. It has not if we knew it before the send, if
-// it is dated clearly before it, or if a person had the refund sent in spite of it.
+// maySendHaveCaused reports whether a report may have come of a send of ours. It has not if we knew it before the send, or
+// if a person had the refund sent in spite of it. An early date may be that of a slow clock, so it only raises a warning.
 func (w *work) maySendHaveCaused(report, ours *entry) bool {
-	if report.known < ours.sentSeq || clearlyBefore(report.copyDate(), ours.trustedSentAt()) {
+	if report.known < ours.sentSeq || clearlyBefore(report.copyDate(), ours.legacySentAt()) {
 		return false
 	}
 	if len(ours.Pays) == 0 {
@@ -150,12 +154,12 @@ func (w *work) maySendHaveCaused(report, ours *entry) bool {
 // stoodAt reports whether a refund had not failed yet when a record was made. If our 300 fail after the shop has copied
 // them, the copy does not count in their place. A record of 300 that is made after the failure is likely the cash that the
 // customer got instead.
-func (e *entry) stoodAt(record *entry) bool {
+func (w *work) stoodAt(e, record *entry) bool {
 	failure, failed := e.firstIn(Failed)
 	if !failed || record.known < failure.Seq {
 		return true
 	}
 	knownWhileStanding := e.known < failure.Seq
-	datedBeforeFailure := !failure.ClockDoubted && before(record.date, failure.KnownAt)
+	datedBeforeFailure := before(record.date, w.failedAfter(e, failure))
 	return knownWhileStanding && datedBeforeFailure
 }

@@ -1,5 +1,10 @@
 package book
 
+import (
+	"cmp"
+	"slices"
+)
+
 // A date never joins two reports, and never lets a refund go. It can only keep two reports apart, or say whether a notice
 // is needed. A date of 0 says nothing.
 
@@ -8,6 +13,8 @@ const (
 	wholeSeconds = 1000
 	// clocksDiffer is how far two clocks that are both kept right may be apart, in milliseconds.
 	clocksDiffer = 60 * 1000
+	// clocksStray is how far a server's clock may be off without anybody noticing, in milliseconds.
+	clocksStray = 15 * 60 * 1000
 )
 
 // before reports whether a vendor's date is earlier than a time. A record of 10:31:05 may have been made after 10:31:05.2.
@@ -34,64 +41,51 @@ func (e *entry) copyDate() int64 {
 	return e.date
 }
 
-// trustedSentAt is when a refund of ours was sent, or 0. Under a clock that is not trusted that time says nothing.
-func (e *entry) trustedSentAt() int64 {
+// dateBy is the earliest date that one vendor gives a refund, or 0.
+func (e *entry) dateBy(vendor Teller) (date int64) {
 	for _, m := range e.Movements {
-		if m.SentAt != 0 && !m.ClockDoubted {
+		if m.Teller == vendor {
+			date = earlier(date, m.At)
+		}
+	}
+	return date
+}
+
+// legacySentAt is when a refund of ours was sent, if its row is a legacy one under a synchronised clock; otherwise 0.
+func (e *entry) legacySentAt() int64 {
+	for _, m := range e.Movements {
+		if m.SentAt != 0 && m.isLegacy() && !m.ClockDoubted {
 			return m.SentAt
 		}
 	}
 	return 0
 }
 
-// isFromTheFuture reports whether a report is dated clearly after its own arrival. Then one of the clocks is wrong.
-func (e *entry) isFromTheFuture() bool {
-	for _, m := range e.Movements {
-		if !m.ClockDoubted && m.At > m.KnownAt+clocksDiffer {
-			return true
-		}
+// isTooOldToCopy reports whether a record is dated long before an outside refund. No warning would tell of a wrong guess
+// here, so the sums go by the two dates although they are of two clocks, with a wide margin.
+func (w *work) isTooOldToCopy(record, outside *entry) bool {
+	if record.Movements[0].isLegacy() {
+		return clearlyBefore(record.copyDate(), outside.date)
 	}
-	return false
+	mayBeOurs := slices.ContainsFunc(w.returns, func(p *Promised) bool {
+		return p.ticket.Unknown && p.Money().Equal(outside.Amount) && outside.known > p.ticket.SentSeq
+	})
+	return !mayBeOurs && before(record.date, outside.date) && record.date+clocksStray < outside.date
 }
 
-// sending is the stretch from the beginning of our send to its answer.
-type sending struct {
-	of        *Promised
-	refund    *entry // that it made, in the likely reading
-	answerSeq int64
-
-	sentAt, answeredAt int64 // by our clock
-	doubted            bool  // that clock was not trusted
-	atGateway          int64 // the gateway's own date of the refund, or 0
-}
-
-// began is the time to set a record's date against. The gateway's date is better than a clock that is not trusted. It is
-// also better after a repeat: a first send at 10:00 that never arrived does not hide cash of 10:20 from a refund of 11:00.
-func (s sending) began() int64 {
-	switch {
-	case s.atGateway == 0:
-		return s.sentAt
-	case s.doubted:
-		return s.atGateway
-	case s.atGateway <= s.answeredAt:
-		return max(s.sentAt, s.atGateway)
+// failedAfter is a time until which a refund was not known to have failed, or 0: its vendor's date, plus the time for which
+// it then stood. It only shapes a sum beside a failure, of which a person is told in any case.
+func (w *work) failedAfter(e *entry, failure Movement) int64 {
+	if failure.isLegacy() && failure.ClockDoubted {
+		return 0
 	}
-	return s.sentAt
-}
-
-// endedBefore reports whether trusted dates put a vendor's date after the answer.
-//
-// Even a wrong clock tells how long a send took. If that was 2 seconds, and the gateway dates our refund 10:31:05, it was
-// answered by 10:31:08. After a long wait the clock may have been set in between.
-func (s sending) endedBefore(date int64) bool {
-	var answered int64
-	if !s.doubted {
-		answered = s.answeredAt
+	if failure.isLegacy() {
+		return failure.KnownAt
 	}
-	took := s.answeredAt - s.sentAt
-	wasQuick := s.sentAt != 0 && took >= 0 && took <= clocksDiffer
-	if wasQuick && s.atGateway != 0 {
-		answered = max(answered, s.atGateway+wholeSeconds+took)
+	first := e.Movements[0]
+	stood, sameBoot := failure.Known.since(first.Known)
+	if !sameBoot {
+		stood = max(0, failure.KnownAt-first.KnownAt)
 	}
-	return answered != 0 && date > answered
+	return cmp.Or(w.payoutDate(e, Gateway), first.KnownAt) + stood
 }

@@ -30,7 +30,8 @@
 //  7. A person answers that it was paid in its place, in cash. The record now pays the second return, and is no copy:
 //     given back 600, owed 0, left 400 (words.go). Had the answer been No, the refund would have gone out.
 //  8. Had the record come only after that refund was sent, with an earlier date, a notice would say that the customer may
-//     have been paid twice (twice.go, dates.go).
+//     have been paid twice (twice.go). Dates are compared within one vendor's clock (sending.go, clocks.go). An article that
+//     is paid back more often than it was sold needs no date (twice_articles.go).
 //
 // Some shops report only the sum of their refunds (rises.go, sums.go). An order on credit has a debt (debt.go). Goods have
 // a gate of their own (gate_goods.go, holds.go). An order follows its shop's edits (version.go), and questions.go lists all

@@ -54,6 +54,11 @@ func (e *entry) toldBy(t Teller) bool { return e.tellers&t.bit() != 0 }
 // onlyBy reports whether no other teller has reported it.
 func (e *entry) onlyBy(t Teller) bool { return e.tellers == t.bit() }
 
+// isKeyless reports whether its gateway echoes no key, so that it may be ours without saying so.
+func (e *entry) isKeyless() bool {
+	return slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Keyless })
+}
+
 // firstIn returns the first of its movements in a state.
 func (e *entry) firstIn(p Progress) (Movement, bool) {
 	for i := range e.Movements {

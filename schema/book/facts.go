@@ -9,6 +9,7 @@ type Facts struct {
 	Movements []Movement
 	Remarks   []Remark
 	Tickets   []Ticket
+	Dates     []VendorDate
 }
 
 // Standing is the decision on an order.
@@ -31,6 +32,7 @@ type Order struct {
 	PaidOff      money.Amount // its share of the customer's payments that name no order
 	RealRefunds  bool         // refunds go to a gateway
 	Lines        []Line
+	LineTotals   map[string]money.Amount // by SKU, after discounts, where the order says; needed only if a refund names articles
 }
 
 // Line is a quantity of an article.
@@ -181,8 +183,14 @@ type Movement struct {
 	OrderID string `json:"-"`              // another order with the same payment, or the stated one
 
 	Original     bool `json:"-"` // its source is set to copy nothing, so it is no copy of another refund
-	ClockDoubted bool `json:"-"` // our clock was not trusted when it gave KnownAt or SentAt
+	ClockDoubted bool `json:"-"` // of a legacy row: the box's clock was not synchronised when it gave KnownAt or SentAt
+
+	Known Uptime `json:"-"` // KnownAt by the monotonic clock
+	Sent  Uptime `json:"-"` // ours: SentAt by that clock
 }
+
+// isLegacy reports whether a row is from a release that kept only the box's wall clock. Such rows keep their sums.
+func (m Movement) isLegacy() bool { return m.Known == Uptime{} }
 
 // Says is the kind of a remark.
 type Says string

@@ -144,7 +144,7 @@ func (w *work) namedBy(note *entry) *entry {
 	hasReference := func(m Movement) bool {
 		return m.Teller != Person && (m.GatewayID == said.GatewayID || m.OwnID == said.GatewayID)
 	}
-	candidates := where(w.entries, func(e *entry) bool { return e.host == nil && e.stoodAt(note) })
+	candidates := where(w.entries, func(e *entry) bool { return e.host == nil && w.stoodAt(e, note) })
 	for _, e := range candidates {
 		if said.GatewayID != "" && slices.ContainsFunc(e.Movements, hasReference) {
 			return e
@@ -166,7 +166,7 @@ func (w *work) dropEchoedDisputes() {
 		if e.Kind != Chargeback || !e.onlyBy(Shop) {
 			return false
 		}
-		return slices.ContainsFunc(atGateway, func(dispute *entry) bool { return dispute.stoodAt(e) })
+		return slices.ContainsFunc(atGateway, func(dispute *entry) bool { return w.stoodAt(dispute, e) })
 	})
 }
 

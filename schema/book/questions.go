@@ -21,7 +21,9 @@ func (w *work) questions() []Question {
 		asked = append(asked, w.askOfReturn(p)...)
 		asked = append(asked, w.askPaidTwice(p)...)
 	}
-	asked = append(asked, w.askMaybeTwice()...)
+	ofArticles := w.askOfArticles()
+	asked = append(asked, ofArticles...)
+	asked = append(asked, w.askMaybeTwice(ofArticles)...)
 	for _, e := range w.live() {
 		asked = append(asked, w.askOfRefund(e)...)
 		asked = append(asked, w.askOfHandPayment(e)...)
@@ -102,9 +104,8 @@ func (w *work) askOurs(p *Promised) []Question {
 		return nil
 	}
 	for _, e := range w.counted {
-		keyless := slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Keyless })
 		fits := !e.echoed.IsZero() && e.Free.Equal(p.Money()) && e.known > p.ticket.SentSeq
-		if keyless && fits {
+		if e.isKeyless() && fits {
 			return []Question{{ID: fmt.Sprintf("%s:%d:%d", AskOurs, p.Seq, e.ID), Topic: AskOurs, Return: p.Key, TicketID: p.TicketID, Refund: e.ID,
 				Amount: e.Amount, Answers: []Act{ActYes, ActSeen},
 				Text: fmt.Sprintf("the answer to a refund of %s was lost, and the gateway has a new one of that amount%s: is it ours?", w.say(e.Amount), e.called())}}
@@ -197,6 +198,9 @@ func (w *work) isUnlisted(first Movement) bool {
 		} else {
 			lastLacked = max(lastLacked, r.At)
 		}
+	}
+	if firstListed == 0 && !first.isLegacy() { // the lists are dated by the shop's clock
+		firstListed = first.At
 	}
 	// Of two lists of one second, the one without an older record is the newer.
 	return lastLacked > cmp.Or(firstListed, first.KnownAt) && lastLacked >= lastListed

@@ -37,6 +37,11 @@ type work struct {
 	listed       pieces // of an edited order: by the shop's newest version, before its refunds
 	mirrored     pieces // an edit has taken them off, and they are those of a return
 	someUnlisted bool   // the shop's newest lines lack articles because they came back
+
+	// Caches, which most orders never fill.
+	mostSold      pieces
+	decidedPieces pieces
+	contradicted  map[VendorDate]bool
 }
 
 // doubt is money that may have gone back without a report.

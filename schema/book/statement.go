@@ -147,7 +147,7 @@ const (
 	AskFailed    Topic = "failed"    // The refund Refund, made elsewhere, has failed.
 	AskMissing   Topic = "missing"   // The shop no longer lists its record Refund.
 	AskDispute   Topic = "dispute"   // The customer disputes Amount; it parks the tickets of waiting returns.
-	AskTwice     Topic = "twice"     // The return Return was paid twice, by Amount, or may have been.
+	AskTwice     Topic = "twice"     // The return Return, or the article SKU, was paid twice, by Amount, or may have been.
 	AskOverpaid  Topic = "overpaid"  // Amount more has gone back than was paid.
 	AskStopped   Topic = "stopped"   // The shop cancelled an accepted order.
 	AskFlawed    Topic = "flawed"    // The refund Refund has a Flaw.
@@ -174,8 +174,9 @@ type Question struct {
 	TicketID int64        `json:"ticket_id,omitempty"`
 	Refund   int64        `json:"refund,omitempty"`
 	Hold     Hold         `json:"hold,omitempty"`
-	Answers  []Act        `json:"answers"` // the acts that end it, two at most
-	Waits    bool         `json:"-"`       // the gate only waits for the outcome of another send, and asks nothing
+	SKU      string       `json:"sku,omitempty"` // of AskTwice: the article that was paid back more often than it was sold
+	Answers  []Act        `json:"answers"`       // the acts that end it, two at most
+	Waits    bool         `json:"-"`             // the gate only waits for the outcome of another send, and asks nothing
 
 	// News are the reports that AskInstead or AskTwice is about. Yes names one of them, and No answers them all.
 	News []News `json:"news,omitempty"`

@@ -75,13 +75,15 @@ func (w *work) coveredBy(rise *entry, rises []*entry) []*entry {
 		switch {
 		case e.host != nil, e.sum != nil, e.Amount.IsZero():
 			return false
-		case isJoinedWithRise(e, rise, rises) && (e.stoodAt(rise) || rise.host == e):
+		case isJoinedWithRise(e, rise, rises) && (w.stoodAt(e, rise) || rise.host == e):
 			return true
 		case cameWithLaterRise(e, rise, rises):
 			return false
 		case rise.sum.closes(e): // a closing record sums up the others, also the copy of 300 that have failed
 			return true
 		case rise.sum.whole && e.recorded: // its record is not in that total, since it is known to have failed
+			return false
+		case rise.sum.whole && w.lacksArticlesOf(rise, e):
 			return false
 		case rise.Movements[0].Original && !e.isNamedBy(rise):
 			return false
@@ -129,7 +131,7 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 		if !w.mayCopy(r, e) {
 			continue
 		}
-		if r.sum.total.Equal(rise.sum.total) {
+		if r.sum.total.Equal(rise.sum.total) || w.mayBeStale(rise, r, e, failure) {
 			return true
 		}
 		highest = money.Max(highest, r.sum.total)
@@ -139,6 +141,37 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 		return r.known > failure.Seq && !isRepeat && highest.Above(r.sum.total)
 	})
 	return !e.Amount.Above(highest) && !fell
+}
+
+// mostStaleSums bounds the search of mayBeStale, which doubles with each refund.
+const mostStaleSums = 256
+
+// mayBeStale reports whether a sum is one that the shop may have had between an older sum and the failure of a refund in it.
+// Of the sum 800, first 300 fail and then 500. The webhook with 500 may come last, and is no cash.
+func (w *work) mayBeStale(rise, older, failed *entry, failure Movement) bool {
+	if rise.Movements[0].isLegacy() || failed.Amount.Above(money.Min(older.sum.total, rise.sum.total)) {
+		return false
+	}
+	totals := []money.Amount{older.sum.total}
+	for _, other := range w.live() {
+		isOtherRefund := other != failed && other.sum == nil && other.Kind == Refunded && other.ID < failure.Seq
+		if !isOtherRefund || len(totals) >= mostStaleSums {
+			continue
+		}
+		var change money.Amount
+		switch {
+		case other.sentSeq > older.known:
+			change = other.Amount
+		case other.State == Failed:
+			change = other.Amount.Neg()
+		default:
+			continue
+		}
+		for _, total := range totals {
+			totals = append(totals, total.Add(change))
+		}
+	}
+	return slices.ContainsFunc(totals, rise.sum.total.Equal)
 }
 
 // mayHaveRecordAt reports whether the source of a sum has told of a record that is a refund's, or may be its copy.

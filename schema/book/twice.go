@@ -1,7 +1,6 @@
 package book
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,8 +32,9 @@ func (w *work) askPaidTwice(p *Promised) []Question {
 // was answered. The owner refunds 300 in the dashboard in the very second in which we send 300. Nothing says that both
 // were for one return, and nothing says that they were not.
 //
-// Each report is told once: beside the return of its amount, or else beside the newest one that it may have paid.
-func (w *work) askMaybeTwice() (all []Question) {
+// Each report is told once: beside the return of its amount, or else beside the newest one that it may have paid. One that
+// a question about an article shows is told already.
+func (w *work) askMaybeTwice(ofArticles []Question) (all []Question) {
 	if !slices.ContainsFunc(w.certain, func(e *entry) bool { return !e.Free.IsZero() }) {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (w *work) askMaybeTwice() (all []Question) {
 		return doubled[original] != nil && !w.wasSeenBefore(original, e)
 	}
 	for _, e := range told {
-		if isShownWithOriginal(e) {
+		if isShownWithOriginal(e) || isShownIn(ofArticles, e) {
 			continue
 		}
 		q := w.maybeTwice(doubled[e.likely], e)
@@ -67,6 +67,12 @@ func (w *work) askMaybeTwice() (all []Question) {
 		all = append(all, q)
 	}
 	return all
+}
+
+func isShownIn(questions []Question, e *entry) bool {
+	return slices.ContainsFunc(questions, func(q Question) bool {
+		return slices.ContainsFunc(q.News, func(n News) bool { return n.Refund == e.ID })
+	})
 }
 
 // wasSeenBefore holds the rule that a notice which a person has closed covers no later report. They have looked into the
@@ -93,7 +99,7 @@ func (r Remark) SeenQuestion() (topic Topic, maybe bool) {
 func (w *work) maybeTwice(p *Promised, e *entry) Question {
 	q := Question{ID: maybeTwiceID(e), Topic: AskTwice, Maybe: true, Return: p.Key, TicketID: p.TicketID,
 		Refund: e.ID, News: []News{w.news(e)}, Amount: money.Min(e.Free, p.Money()), Answers: []Act{ActSeen},
-		Text: fmt.Sprintf("the customer may have been paid twice: comanda sent %s, and a refund of %s was reported outside comanda%s",
+		Text: fmt.Sprintf("the customer may have been paid twice: %s went back for a return, and a refund of %s was reported outside comanda%s",
 			w.say(p.Money()), w.say(e.Free), e.called())}
 	var others []string
 	for _, other := range w.lookalikes(e) {
@@ -125,6 +131,10 @@ func (s sending) mayBeDoubledBy(e *entry) bool {
 	switch {
 	case e.Carried: // the release before has judged it
 		return false
+	case e.likely == s.refund && e.isKeyless(): // it is that send; where keys are echoed, one without ours is another
+		return false
+	case s.isForOtherArticles(e, s.of):
+		return false
 	case !e.echoed.IsZero(): // the answer to another send may yet name it, but none names a shop's nameless record
 		isNameless := e.onlyBy(Shop) && e.gatewayID == ""
 		return isNameless && s.rulesOutCopy(e)
@@ -136,14 +146,35 @@ func (s sending) mayBeDoubledBy(e *entry) bool {
 	return s.mayBeDoubledAtGateway(e)
 }
 
-// mayBeDoubledAtGateway holds the rule that a gateway's refund without our name is told, unless trusted dates put it after
-// our answer. The gateway's own report of a refund that a shop made for us is not.
+// mayBeDoubledAtGateway holds the rule that a payout without our name is told, unless its vendor's clock puts it after our
+// answer. The gateway's own report of a refund that a shop made for us is not, unless it is too old to be that.
 func (s sending) mayBeDoubledAtGateway(e *entry) bool {
 	original := e.likely.original()
 	if original != nil && (original.Origin == Ours || original == s.refund) {
+		return original == s.refund && s.looksTooOld(e)
+	}
+	atGateway := s.payoutDate(e, Gateway)
+	if atGateway != 0 && s.answeredBy(Gateway) != 0 {
+		return !s.endedBefore(e, Gateway, atGateway)
+	}
+	// A refund of 10:15 may be copied at 10:30, so a copy's date counts only until the gateway has reported.
+	atShop := s.payoutDate(e, Shop)
+	if !e.toldBy(Gateway) {
+		atShop = e.dateBy(Shop)
+	}
+	return !s.endedBefore(e, Gateway, atGateway) && !s.endedBefore(e, Shop, atShop)
+}
+
+// looksTooOld reports whether the gateway's refund that is taken for ours is older than the send by both other clocks. Once a
+// second one of that amount is left over, the notice of that one shows both.
+func (s sending) looksTooOld(e *entry) bool {
+	date := e.dateBy(Gateway)
+	if !clearlyBefore(date, s.sentAt()) || !clearlyBefore(date, s.madeAfter()) {
 		return false
 	}
-	return !s.cameBefore(e, e.madeAt())
+	return !slices.ContainsFunc(s.untiedSince(s.of), func(other *entry) bool {
+		return isGatewaysWord(other) && other.Amount.Equal(e.Amount) && other.likely.original() == nil
+	})
 }
 
 // mayHideFailure holds the rule that a failure puts the guess in doubt which refunds a shop has made for us. It has made two
@@ -161,16 +192,6 @@ func (w *work) mayHideFailure(s sending, e *entry) bool {
 	})
 }
 
-// madeAt is the date of a gateway's refund. If the gateway gives none, that of a shop's copy is no help: a refund of 10:15
-// may be copied at 10:30.
-func (e *entry) madeAt() int64 {
-	isDatedByGateway := func(m Movement) bool { return m.Teller == Gateway && m.At != 0 }
-	if e.toldBy(Gateway) && !slices.ContainsFunc(e.Movements, isDatedByGateway) {
-		return 0
-	}
-	return e.date
-}
-
 // mayBeDoubledByRecord holds the rule that a nameless record is told if its date is before our send: a copy can't be older
 // than its original. One of a source that copies nothing is told whatever its date, since cash of 10:10 may be recorded at
 // 10:20. Any other that is no copy of anything is told like a gateway's refund.
@@ -186,83 +207,20 @@ func (s sending) mayBeDoubledByRecord(e *entry) bool {
 	case e.likely.guessed, e.likely.Amount.IsZero():
 		return false
 	case sum == nil:
-		return !s.cameBefore(e, e.date)
+		return !s.endedBefore(e, Shop, e.date)
 	case sum.whole: // it is the rest beside our refund
 		return false
 	}
-	return !s.cameBefore(e, sum.after)
+	return !s.endedBefore(e, Shop, sum.after)
 }
 
 // rulesOutCopy reports whether a record can't be the copy of a send's refund.
 func (s sending) rulesOutCopy(record *entry) bool {
-	return before(record.date, s.began()) || record.Movements[0].Original
+	return before(record.date, s.madeAfter()) || record.Movements[0].Original
 }
 
 // mayBeDoubledByNote holds the rule for a person's note, which has no date. Its writer sees our refund on the order's page,
 // so it is told only if it came while the send was in doubt, or is of the same amount.
 func (s sending) mayBeDoubledByNote(e *entry) bool {
-	return e.known < s.answerSeq || e.Free.Equal(s.of.Money())
-}
-
-// cameBefore reports whether a send was surely answered before a report's money moved, which was at a date or later.
-// Without a trusted clock nothing shows that a shop's date is a year ahead, so only the gateway's own date counts then.
-func (s sending) cameBefore(e *entry, date int64) bool {
-	doubted := s.doubted || slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.ClockDoubted })
-	if doubted && !e.toldBy(Gateway) {
-		return false
-	}
-	return e.known > s.answerSeq && !e.isFromTheFuture() && s.endedBefore(date)
-}
-
-// sends lists the sends that have paid a return, oldest first. One whose failure is only guessed may have.
-func (w *work) sends() (all []sending) {
-	for _, certain := range w.certain {
-		e := certain.likely
-		oursStands := e.Origin == Ours && certain.Counts
-		hasPaid := e.host == nil && (oursStands || slices.Contains(w.counted, e))
-		if !hasPaid || len(e.Pays) == 0 || e.Way == Simulated {
-			continue
-		}
-		p := w.byKey[e.Pays[0]]
-		if p != nil && (e.Origin == Ours || w.settlesSend(e, p)) {
-			all = append(all, w.sendOf(e, p))
-		}
-	}
-	return all
-}
-
-// settlesSend reports whether a person has taken a refund for our own send, whose answer was lost.
-func (w *work) settlesSend(e *entry, p *Promised) bool {
-	sent := p.ticket.SentSeq
-	if sent == 0 || e.known < sent || e.Way.ByHand() {
-		return false
-	}
-	wasAnswered := func(o *entry) bool { return o.Origin == Ours && slices.Contains(o.Pays, p.Key) }
-	return !slices.ContainsFunc(w.entries, wasAnswered)
-}
-
-// sendOf gathers the times of the send that made a refund. Its answer is the first report that ties it to its return. A
-// shop's mere record with our key is none: the ticket stays in doubt, and the staff may pay its 300 by hand meanwhile.
-// A gateway's report that is only taken for the refund does not date it, since that may be the owner's earlier one.
-func (w *work) sendOf(e *entry, p *Promised) sending {
-	s := sending{of: p, refund: e}
-	var answer Movement
-	for _, m := range e.Movements {
-		if m.Pays == p.Key && m.State != Reported && answer.Seq == 0 {
-			answer = m
-		}
-		if m.SentAt != 0 && s.sentAt == 0 {
-			s.sentAt, s.doubted = m.SentAt, m.ClockDoubted
-		}
-		if m.Teller == Gateway && !w.byMovement[m.Seq].guessed {
-			s.atGateway = earlier(s.atGateway, m.At)
-		}
-	}
-	if answer.Seq == 0 {
-		answer = e.Movements[0]
-	}
-	s.sentAt = cmp.Or(s.sentAt, p.ticket.SentAt)
-	s.answerSeq, s.answeredAt = answer.Seq, answer.KnownAt
-	s.doubted = s.doubted || answer.ClockDoubted
-	return s
+	return e.known < s.answer.Seq || e.Free.Equal(s.of.Money())
 }

@@ -48,6 +48,7 @@ func TestNoGuessPassesTheGate(t *testing.T) {
 	})
 }
 
+// These rows have no uptime, so they are read as legacy ones. evidence_test.go has the others.
 func TestASecondPaymentIsTold(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	ours := func(then ...step) []step { return append([]step{hours(1), sent("a", "300"), hours(1)}, then...) }

@@ -67,8 +67,10 @@ CREATE TABLE movements (
   at             INTEGER NOT NULL,           -- the time that the report gives, or 0
   known_at       INTEGER NOT NULL,           -- when comanda learnt of it
   sent_at        INTEGER NOT NULL DEFAULT 0, -- of our own refund: when the first send began, or 0
-  clock_doubted  INTEGER NOT NULL DEFAULT 0, -- 1: known_at or sent_at is from an untrusted clock
-  original       INTEGER NOT NULL DEFAULT 0  -- 1: its source is set to copy nothing, so it is no copy of another refund
+  clock_doubted  INTEGER NOT NULL DEFAULT 0, -- 1: in a row without known_uptime, the wall clock was not synchronised
+  original       INTEGER NOT NULL DEFAULT 0, -- 1: its source is set to copy nothing, so it is no copy of another refund
+  known_uptime   TEXT    NOT NULL DEFAULT '', -- known_at by the monotonic clock: milliseconds, a space and the boot; or ''
+  sent_uptime    TEXT    NOT NULL DEFAULT ''  -- sent_at likewise
 ) STRICT;
 
 -- The movements of an order.
@@ -94,6 +96,20 @@ CREATE TRIGGER movements_no_update BEFORE UPDATE OF amount, currency, state ON m
 BEGIN
   SELECT RAISE(ABORT, 'movements is append-only');
 END;
+
+-- The dates in vendors' responses about our refunds. They place a send on the clock that dates that vendor's other refunds.
+CREATE TABLE vendor_dates (
+  order_id    TEXT    NOT NULL,
+  effect_key  TEXT    NOT NULL, -- of the return for which the request was made
+  kind        TEXT    NOT NULL, -- a book.DateKind
+  boot        TEXT    NOT NULL, -- with boot_ms: when the row was written, by the monotonic clock
+  boot_ms     INTEGER NOT NULL,
+  clock       TEXT    NOT NULL, -- 'gateway' or 'shop'
+  vendor_at   INTEGER NOT NULL, -- the date, by that clock
+  latency_ms  INTEGER NOT NULL, -- of a header: how old it can have been by then
+  receipt     TEXT    NOT NULL, -- of a refund's own date: the vendor's id of that refund
+  PRIMARY KEY (order_id, effect_key, kind, boot)
+) STRICT, WITHOUT ROWID;
 
 -- What a shop or a person said about an order's money. The meaning of the other columns depends on says.
 CREATE TABLE remarks (

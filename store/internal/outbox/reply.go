@@ -36,8 +36,15 @@ type Reply struct {
 	MadeBefore  bool          // of Unknown: the target says that the effect was made before, so it is looked up, not sent again
 	OwnPlace    bool          // of NoPlace: the address names this ticket's payment or article, so the target itself is fine
 	Cause       Cause         // of Detail; the zero value if that is the target's own words
+	Dates       ResponseDates
 
 	caused string // the Detail that Saying has given with Cause
+}
+
+// ResponseDates are the times in a response about a refund, in Unix milliseconds by the target's clock. Each may be 0.
+type ResponseDates struct {
+	Header int64 // its Date header
+	Made   int64 // when the refund was made, by its body
 }
 
 // Unprepared is the error of a letter that needs an answer from its target first, and got none. Its evidence is NotSent,
@@ -58,6 +65,7 @@ type Word struct {
 	Receipt string
 	Says    string
 	Next    string // of an unclear lookup: its next page
+	At      int64  // when the target says that it made the effect, in Unix milliseconds; or 0
 }
 
 // Words are the meanings that settings can give to an answer. Only that of a lookup can be "absent". "refused" is "rejected" in
@@ -87,6 +95,7 @@ type Finding struct {
 	RetryAfter  time.Duration
 	Unreachable bool
 	Cause       Cause // as in Reply
+	Dates       ResponseDates
 
 	caused string // as in Reply
 }

@@ -200,7 +200,7 @@ func (f replacedFile) addBook(all []shop.ClosedRefund) ([]shop.ClosedRefund, err
 
 const (
 	// The replaced file may be of an older release.
-	sqlReplacedMovements = `SELECT ` + shop.FirstMovementColumns + `, 0, 0, 0 FROM movements WHERE order_id = $1 ORDER BY seq`
+	sqlReplacedMovements = `SELECT ` + shop.OlderMovementColumns + ` FROM movements WHERE order_id = $1 ORDER BY seq`
 	sqlReplacedRemarks   = `SELECT seq, says, effect_key, refund, other FROM remarks WHERE order_id = $1 AND refund <> 0 ORDER BY seq`
 )
 

@@ -47,9 +47,12 @@ func ReadBook(tx *Tx, orderID string) (*OrderBook, error) {
 }
 
 // bookQueries are the statements of readBooks whose columns depend on the schema.
-type bookQueries struct{ orders, movements string }
+type bookQueries struct {
+	orders, movements string
+	hasDates          bool // the table vendor_dates exists
+}
 
-var todaysBook = bookQueries{sqlBookOrders, sqlBookMovements}
+var todaysBook = bookQueries{orders: sqlBookOrders, movements: sqlBookMovements, hasDates: true}
 
 func readBookBy(tx *Tx, q bookQueries, orderID string) (*OrderBook, error) {
 	all, err := tx.readBooks(q, []string{orderID})
@@ -141,6 +144,9 @@ func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook
 	if anyReturns {
 		reads = append(reads, func() error { return tx.readReturns(all, args) })
 	}
+	if anyReturns && q.hasDates {
+		reads = append(reads, func() error { return tx.readVendorDates(all, args) })
+	}
 	if anyRemarks {
 		reads = append(reads, func() error { return tx.readRemarks(all, args) })
 	}
@@ -148,6 +154,9 @@ func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook
 	reads = append(reads, func() error { return tx.readRefundTickets(all, args) })
 	err = tx.Together(reads...)
 	completeOutlines(all)
+	for _, b := range all {
+		b.addLineTotals()
+	}
 	return all, err
 }
 
@@ -306,7 +315,9 @@ func parseRemark(r *book.Remark, amount, names string) (err error) {
 const (
 	// FirstMovementColumns are those that every file with a book has.
 	FirstMovementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
-	movementColumns      = FirstMovementColumns + `, sent_at, clock_doubted, original`
+	movementColumns      = FirstMovementColumns + `, sent_at, clock_doubted, original, known_uptime, sent_uptime`
+	// OlderMovementColumns stands for movementColumns in any schema that has a book.
+	OlderMovementColumns = FirstMovementColumns + `, 0, 0, 0, '', ''`
 	// By movements_order and movements_payment.
 	sqlBookMovements = `SELECT ` + movementColumns + ` FROM movements WHERE seq IN (SELECT seq FROM movements WHERE order_id` + InTexts + `
 	UNION ALL SELECT seq FROM movements WHERE payment <> '' AND payment IN (SELECT value FROM json_each($2, '$'))) ORDER BY seq`
@@ -314,12 +325,14 @@ const (
 
 // ScanMovement reads a row of movementColumns.
 func ScanMovement(scan func(...any) error, m *book.Movement) error {
-	var lines string
+	var lines, known, sent string
 	err := scan(&m.Seq, &m.OrderID, &m.Payment, (*string)(&m.Kind), (*string)(&m.Teller), &m.Source, (*string)(&m.Way), (*string)(&m.State), &m.Amount, &m.Currency,
-		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt, &m.SentAt, &m.ClockDoubted, &m.Original)
+		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt, &m.SentAt, &m.ClockDoubted, &m.Original, &known, &sent)
 	if err != nil {
 		return err
 	}
+	m.Known = parseUptime(known)
+	m.Sent = parseUptime(sent)
 	if lines == "" {
 		return nil
 	}

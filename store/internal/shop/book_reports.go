@@ -237,7 +237,8 @@ func sameReport(known, m book.Movement) bool {
 	}
 	newOrder := known.OrderID == "" && m.OrderID != ""
 	newLines := len(known.Lines) == 0 && len(m.Lines) > 0
-	if newOrder || newLines {
+	newDate := known.At == 0 && m.At != 0 && m.Kind == book.Refunded && known.Known.Boot != "" // an older row keeps its day
+	if newOrder || newLines || newDate {
 		return false
 	}
 	return !adds(known.Currency, m.Currency) && !newAmount(known, m)

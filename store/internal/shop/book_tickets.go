@@ -22,8 +22,8 @@ type RefundTicket struct {
 	DoneAt, LedgerSeq                  int64
 	Decision, Currency, Payment        string // of its order
 	TakenBack                          bool
-	sentSynchronised                   bool // the clock was, at its first send
-	hasReturn, hasMovement             bool // in the book already
+	sentUptime                         string // of its first send, as formatUptime writes it
+	hasReturn, hasMovement             bool   // in the book already
 	orderHasQuestion                   bool
 }
 
@@ -37,9 +37,10 @@ const (
 	// The sends that may have made the refund. One that never left, or that the target turned away unread, is none of them.
 	sendsOfTicket = `attempts AS a WHERE ` + ofTicket + ` AND a.kind = 'send' AND NOT (` + neverMade + `)
 		AND coalesce(a.outcome, '') NOT IN ('not sent', 'not yet', 'denied', 'no place')`
-	// When the first of them began, which nobody knows of a presumed one, and whether the clock was synchronised then.
+	// When the first of them began, which nobody knows of a presumed one, by the wall clock and by the monotonic one.
 	firstSend   = ` FROM ` + sendsOfTicket + ` ORDER BY ` + engine.Sorted + `a.id LIMIT 1)`
-	firstSendAt = `coalesce((SELECT CASE WHEN ` + outbox.IsPresumed + ` THEN 0 ELSE a.begun_at END` + firstSend + `, 0), coalesce((SELECT a.clock_synchronised` + firstSend + `, 1)`
+	firstSendAt = `coalesce((SELECT CASE WHEN ` + outbox.IsPresumed + ` THEN 0 ELSE a.begun_at END` + firstSend + `, 0), coalesce((SELECT ` + sendUptime + firstSend + `, '')`
+	sendUptime  = `CASE WHEN ` + outbox.IsPresumed + ` THEN '' WHEN a.boot = '' THEN a.begun_at || ' ` + wallBoot + `' ELSE a.boot_ms || ' ' || a.boot END`
 
 	refundTicketIn = `SELECT t.id, t.idempotency_key, t.status, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
 	coalesce((SELECT min(CASE WHEN ` + outbox.IsPresumed + ` THEN ` + presumedSince + ` ELSE a.seq END) FROM ` + sendsOfTicket + `), 0), ` + firstSendAt + `,
@@ -58,7 +59,7 @@ const (
 )
 
 func scanRefundTicket(scan func(...any) error, t *RefundTicket) error {
-	return scan(&t.ID, &t.Key, &t.Status, &t.Unknown, &t.SentSeq, &t.SentAt, &t.sentSynchronised, &t.OrderID, &t.Payload, &t.WireKey, &t.Receipt, &t.CreatedAt, &t.Seq,
+	return scan(&t.ID, &t.Key, &t.Status, &t.Unknown, &t.SentSeq, &t.SentAt, &t.sentUptime, &t.OrderID, &t.Payload, &t.WireKey, &t.Receipt, &t.CreatedAt, &t.Seq,
 		&t.How, &t.DoneAt, &t.LedgerSeq, &t.Decision, &t.Currency, &t.TakenBack, &t.Payment, &t.hasReturn, &t.hasMovement, &t.orderHasQuestion)
 }
 
@@ -121,7 +122,7 @@ func (t RefundTicket) Movement(state book.Progress) book.Movement {
 	default:
 		m.Key, m.GatewayID = t.WireKey, t.Receipt
 		m.SentSeq, m.SentAt = t.SentSeq, t.SentAt
-		m.ClockDoubted = !t.sentSynchronised
+		m.Sent = parseUptime(t.sentUptime)
 		if m.Key == "" { // its ledger row is another program's
 			m.Key = t.Key + " " + Digits(t.LedgerSeq)
 		}

@@ -105,20 +105,10 @@ func (tx *Tx) insertMovements(all ...book.Movement) error {
 	for i := range all {
 		all[i].Seq = first + int64(i)
 		if all[i].Kind != book.Payment && all[i].Way != book.Simulated {
-			all[i].ClockDoubted = tx.doubtsClock(all[i])
+			all[i].Known = tx.uptime()
 		}
 	}
 	return tx.storeMovements(all)
-}
-
-// doubtsClock reports whether nothing keeps the clock right now, or did at a movement's send. A clock of which that can't
-// be asked, such as a database server's, is trusted, as ClockDoubt trusts it.
-func (tx *Tx) doubtsClock(m book.Movement) bool {
-	synchronised, err := tx.db.ClockSynchronised()
-	if err != nil {
-		return false
-	}
-	return m.ClockDoubted || !synchronised
 }
 
 // storeMovements writes movements that have their sequence numbers.
@@ -127,7 +117,7 @@ func (tx *Tx) storeMovements(all []book.Movement) error {
 	for _, m := range all {
 		rows = append(rows, []string{Digits(m.Seq), m.OrderID, m.Payment, string(m.Kind), string(m.Teller), m.Source, string(m.Way), string(m.State), m.Amount, m.Currency,
 			m.Key, m.GatewayID, m.OwnID, m.Pays, jsonOr(m.Lines, ""), Digits(m.SentSeq), bit(m.Keyless), bit(m.Carried), Digits(m.At), Digits(cmp.Or(m.KnownAt, tx.Now())),
-			Digits(m.SentAt), bit(m.ClockDoubted), bit(m.Original)})
+			Digits(m.SentAt), bit(m.ClockDoubted), bit(m.Original), formatUptime(m.Known), formatUptime(m.Sent)})
 	}
 	return tx.insertRows(SQLInsertMovements, rows)
 }

@@ -36,7 +36,7 @@ func PlaceMovement(tx *Tx, m *book.Movement) (err error) {
 // olderBook lacks the columns that have come since schema 47.
 var olderBook = bookQueries{
 	orders:    strings.Replace(sqlBookOrders, "s.outline", "''", 1),
-	movements: strings.Replace(sqlBookMovements, movementColumns, FirstMovementColumns+", 0, 0, 0", 1),
+	movements: strings.Replace(sqlBookMovements, movementColumns, OlderMovementColumns, 1),
 }
 
 // ReadOlderBook is ReadBook in a database that may still have schema 47.

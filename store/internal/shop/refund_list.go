@@ -25,6 +25,7 @@ type Listing struct {
 	Refused  ReadCause     // ReadDenied or ReadNoList if that answer was clear, so that another try would not help
 	Status   int           // of the last answer; 0 if nothing was asked
 	Cause    outbox.Cause  // of Unusable; the zero value if that is the words of the target or of its settings
+	Dates    outbox.ResponseDates
 
 	caused string // the Unusable that Saying has given with Cause
 }

@@ -22,6 +22,6 @@
 // on by today's rules and by the frozen ones of store/internal/upgrade/oldbook. Where the results differ, it stores the old
 // joins as kept remarks, which count in the likely reading only. upgrade --check lists the orders whose sums change all the
 // same. Waiting tickets are put before the gate, and new notices about finished orders are closed (TestReleasedBook,
-// TestSumsAreKept). A last pass reads each order that has a question by today's book, and drops the questions that it no longer
-// asks (questions_anew.go).
+// TestSumsAreKept). A further pass reads each order that has a question by today's book, and drops the questions that it no longer
+// asks (questions_anew.go). The last one revises the warnings of double payments (warnings.go).
 package upgrade

@@ -34,7 +34,8 @@ type fillPass struct {
 func fillPasses() []fillPass {
 	return []fillPass{{"orders", (*transaction).carryOrders}, {"sales that wait", (*transaction).carryHeldSales}, {"vendors' news", (*transaction).carryDeliveries},
 		{"open questions", (*transaction).carryQuestions}, {"refunds that can still fail", (*transaction).carryRechecks},
-		{"the sums of orders", (*transaction).carryReadings}, {"questions that have lapsed", (*transaction).askAnew}}
+		{"the sums of orders", (*transaction).carryReadings}, {"questions that have lapsed", (*transaction).askAnew},
+		{"warnings of double payments", (*transaction).reviseWarnings}}
 }
 
 const (

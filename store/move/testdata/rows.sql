@@ -11,6 +11,7 @@ INSERT INTO retired_keys VALUES (500, 'key-0', X'', 1, 1), (500, 'key-1', NULL, 
 INSERT INTO limited_refunds VALUES (500, NULL, 0);
 INSERT INTO garbled_lists VALUES (500, 1, 'waived');
 INSERT INTO record_reads VALUES (500, 't', 'shop', 'hand', 'read');
+INSERT INTO vendor_dates VALUES ('hand', 'refund:hand', 'refund', 'boot', 1, 'gateway', 2, 0, 're_1');
 INSERT INTO read_troubles VALUES ('target', 'refund', 'denied', 'ñ', 1, 2);
 INSERT INTO event_copies VALUES ('a', 1, 1, 1, 1), ('B', 1, 1, 1, 1), ('ñ', 1, 1, 1, 1), ('😀', 1, 1, 1, 1), ('', 9223372036854775807, 1, 1, 1);
 INSERT INTO refund_news VALUES ('key-1', 're_1', 'failed', '', 'no', 1, 1);

@@ -49,8 +49,8 @@ func (w *world) whyNeedless(q book.Question) string {
 	case book.AskInstead:
 		return w.whyNeedlessInstead(q)
 	case book.AskTwice:
-		if !slices.ContainsFunc(w.promises, func(r *promise) bool { return w.paidFor(r) > r.amount }) {
-			return "twice: no return was"
+		if w.isFalseWarning(q) {
+			return "twice: " + w.kindOfReport(q)
 		}
 	case book.AskOverpaid:
 		if max(back, w.heardOf()) <= w.total {
@@ -66,6 +66,24 @@ func (w *world) whyNeedless(q book.Question) string {
 		}
 	}
 	return ""
+}
+
+// kindOfReport says what a warning is about.
+func (w *world) kindOfReport(q book.Question) string {
+	t := w.toldAt(q.Refund)
+	switch {
+	case q.SKU != "":
+		return "an article"
+	case t == nil || t.teller == book.Person:
+		return "a person's word"
+	case t.date == 0:
+		return "a report without a date"
+	case t.of != nil && t.of.isOurs():
+		return "an echo"
+	case t.teller == book.Shop:
+		return "a shop's record"
+	}
+	return "a gateway's refund"
 }
 
 func (w *world) whyNeedlessInstead(q book.Question) string {
@@ -128,7 +146,7 @@ func (w *world) hardestReport() string {
 		return "a shop's sum"
 	case has(func(t told) bool { return t.teller == book.Person && t.gatewayID == "" }):
 		return "a note without an id"
-	case w.clockWasWrong || w.dates == futureDates || w.dates == earlyDates:
+	case w.clockWasWrong || w.shopOff() != 0:
 		return "a wrong clock"
 	case w.throughShop:
 		return "a refund through the shop"

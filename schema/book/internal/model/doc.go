@@ -6,6 +6,7 @@
 //   - history_test.go draws and plays a history, and shrink_test.go shortens one that breaks a rule.
 //   - world_test.go has the truth: who got which money, and for what.
 //   - gateway_test.go, shop_test.go and staff_test.go are the outside, and news_test.go carries their reports.
+//   - clocks_test.go gives each party a clock of its own, and articles_test.go gives the order lines.
 //   - store_test.go and relay_test.go stand in for the rest of comanda.
 //   - The files judge_*_test.go have the rules, and count_test.go counts the price of keeping them.
 //

@@ -27,9 +27,7 @@ func (w *world) gatewayRow(p *payout) row {
 	if !w.keyless {
 		r.wireKey = p.wireKey
 	}
-	if !w.undated {
-		r.date = wholeSeconds(p.madeAt)
-	}
+	r.date = w.gatewayDate(p)
 	return r
 }
 

@@ -24,6 +24,10 @@ type setup struct {
 	sums     bool // the shop's webhooks have the sum of its records, and not the records
 	readable bool // the shop's records are read before a send
 	dates    dates
+	byLine   bool // returns and the staff's records name articles
+
+	boxOff, gatewayOff        int64 // their clocks, less the true time; the box calls its own synchronised
+	shopHeader, gatewayHeader header
 }
 
 // plugIn is how a gateway's refund gets a record at the shop.
@@ -34,16 +38,6 @@ const (
 	copiesNamed                    // the copy has the gateway's id
 	namesInListAlone               // the shop's list has that id, and its webhooks do not
 	copiesNothing                  // it gets none, and the source is set to say so
-)
-
-// dates is how the shop dates its records.
-type dates int
-
-const (
-	rightDates dates = iota
-	noDates
-	futureDates // a year ahead
-	earlyDates  // six hours behind, as with a wrong time zone
 )
 
 // step is one thing that happens. The numbers choose among what is possible then, so a step keeps a meaning when others
@@ -77,7 +71,7 @@ var actions = []action{
 	{"mark refunded", 2, 4, (*world).markRefunded},
 	{"lower the total", 1, 1, (*world).lowerTotal},
 	{"pay a return by hand", 0, 20, (*world).payReturnByHand},
-	{"goodwill", 0, 4, (*world).giveGoodwill},
+	{"goodwill", 0, 8, (*world).giveGoodwill},
 	{"note", 0, 8, (*world).note},
 	{"answer", 0, 24, (*world).answer},
 	{"fail", 0, 4, (*world).fail},
@@ -85,7 +79,9 @@ var actions = []action{
 	{"dispute", 0, 1, (*world).dispute},
 	{"cancel", 0, 1, (*world).cancel},
 	{"hold", 0, 1, (*world).hold},
-	{"set the clock", 0, 2, (*world).setClock},
+	{"set the clock", 1, 2, (*world).setClock},
+	{"reboot", 1, 2, (*world).reboot},
+	{"refund an article again", 0, 8, (*world).refundAgain},
 }
 
 // The decks have each action's index as often as its weight says.
@@ -109,20 +105,29 @@ type dice struct{ rand.PCG }
 func (d *dice) below(n int) int  { return int(d.Uint64() >> 33 % uint64(n)) }
 func (d *dice) oneIn(n int) bool { return d.below(n) == 0 }
 
+func (d *dice) header() header {
+	return []header{ownHeader, ownHeader, ownHeader, noHeader, headerAhead, headerBehind}[d.below(6)]
+}
+
 func (d *dice) setup() setup {
 	s := setup{
-		total:       []int{900, 600, 1500, 1500}[d.below(4)],
-		refused:     d.oneIn(10),
-		keyless:     d.oneIn(4),
-		throughShop: d.oneIn(6),
-		pends:       d.oneIn(5),
-		noWebhooks:  d.oneIn(4),
-		lists:       d.oneIn(2),
-		undated:     d.oneIn(6),
-		plugIn:      []plugIn{copiesNameless, copiesNameless, copiesNameless, copiesNamed, namesInListAlone, copiesNothing}[d.below(6)],
-		sums:        d.oneIn(4),
-		readable:    d.oneIn(3),
-		dates:       []dates{rightDates, rightDates, rightDates, rightDates, rightDates, noDates, futureDates, earlyDates}[d.below(8)],
+		total:         []int{900, 600, 1500, 1500}[d.below(4)],
+		refused:       d.oneIn(10),
+		keyless:       d.oneIn(4),
+		throughShop:   d.oneIn(6),
+		pends:         d.oneIn(5),
+		noWebhooks:    d.oneIn(4),
+		lists:         d.oneIn(2),
+		undated:       d.oneIn(6),
+		plugIn:        []plugIn{copiesNameless, copiesNameless, copiesNameless, copiesNamed, namesInListAlone, copiesNothing}[d.below(6)],
+		sums:          d.oneIn(4),
+		readable:      d.oneIn(3),
+		dates:         []dates{rightDates, rightDates, rightDates, rightDates, rightDates, noDates, futureDates, earlyDates, slowDates, fastDates}[d.below(10)],
+		byLine:        d.oneIn(2),
+		boxOff:        []int64{0, 0, 2 * minute, -2 * minute}[d.below(4)],
+		gatewayOff:    []int64{0, 0, 0, 0, 40 * second, -40 * second}[d.below(6)],
+		shopHeader:    d.header(),
+		gatewayHeader: d.header(),
 	}
 	if s.throughShop { // we have no key of the gateway, and the shop answers once the refund is done
 		s.lists, s.pends, s.readable = false, false, true

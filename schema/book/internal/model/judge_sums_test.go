@@ -75,8 +75,7 @@ func (w *world) isPlainRow(t *told) bool {
 	case t.teller == book.Person && !p.notedByID:
 		return p.way == inCash || (!w.hasTwin(p) && p.stands())
 	case w.throughShop && t.record == nil: // the gateway's word of what the shop has made has no name in common with that
-		fitsItsSend := p.knownAsOurs() && !w.clockHasLied
-		return t.wireKey != "" || (!w.hasTwin(p) && p.stands() && (fitsItsSend || !p.isOurs()))
+		return t.wireKey != "" || (!w.hasTwin(p) && p.stands() && (p.knownAsOurs() || !p.isOurs()))
 	case w.goesByName(t):
 		return true
 	}
@@ -90,8 +89,8 @@ func (w *world) standsAlone() bool {
 
 // isKnownCopy reports whether a record copies refunds that comanda knows by their names, and nothing speaks against that.
 func (w *world) isKnownCopy(r *record) bool {
-	clocksAreRight := !w.clockWasWrong && (w.dates == rightDates || w.dates == noDates)
-	if !clocksAreRight || w.plugIn == copiesNothing || w.staffHaveSpoken() {
+	looksOlder := w.dates == earlyDates && slices.ContainsFunc(w.payouts, func(p *payout) bool { return !p.knownAsOurs() })
+	if looksOlder || w.plugIn == copiesNothing || w.staffHaveSpoken() {
 		return false
 	}
 	if r.of == nil { // without the deleted record that it completes, nothing shows that it only closes the order
@@ -130,19 +129,15 @@ func (w *world) isUnmistakable(r *record) bool {
 		return false
 	}
 	return !slices.ContainsFunc(w.payouts, func(other *payout) bool {
-		return other != p && other.amount == p.amount && !w.isClearlyLater(other, r)
+		named := w.recordedGoods(p)
+		forOtherArticle := other.knownAsOurs() && other.goods.isOfOrder() && named.isOfOrder() && other.goods.sku != named.sku
+		return other != p && other.amount == p.amount && !forOtherArticle && !w.isClearlyLater(other, r)
 	})
 }
 
-// isClearlyLater reports whether a refund of ours was first sent after comanda knew a record, or long after its date.
+// isClearlyLater reports whether a refund of ours was first sent after comanda knew a record.
 func (w *world) isClearlyLater(p *payout, r *record) bool {
-	if !p.knownAsOurs() {
-		return false
-	}
-	if r.heard != 0 && r.heard < p.firstTried.seq {
-		return true
-	}
-	return w.dates == rightDates && !w.clockWasWrong && !w.sums && r.date+4*minute < p.firstTried.at
+	return p.knownAsOurs() && r.heard != 0 && r.heard < p.firstTried.seq
 }
 
 // sums are those of a statement that must not depend on the order of reports.
@@ -176,6 +171,7 @@ func (w *world) judgeAnotherOrder() {
 	for i, place := range w.run {
 		r := w.run[anotherPlace(i, len(w.run), int(w.seq/rowsAtOnce))].report
 		latest = max(latest, place.at, r.madeAt+w.clockOff) // no report arrives before it was made
+		place.uptime.MS += latest - place.at
 		place.at = latest
 		w.tell("In another order, comanda gets %v.", r)
 		w.bookReport(r, place.moment)

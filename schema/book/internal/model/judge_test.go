@@ -20,6 +20,8 @@ const (
 
 // The others.
 const (
+	warnsByEvidence    rule = "no warning of a double payment goes against the evidence"
+	articleIsTold      rule = "an article that is paid back more often than it was sold is told"
 	newsParks          rule = "money that became known after a return parks its ticket"
 	onlyIfOwed         rule = "no refund is sent that is not owed any more"
 	neverBeyondPaid    rule = "never more is sent than was paid"
@@ -36,7 +38,7 @@ const (
 	noLineLeaves       rule = "no line leaves once the order is cancelled or all its money is back"
 )
 
-var rules = []rule{noSendOnceTold, twiceIsTold, anyOrder, noQuestion, newsParks, onlyIfOwed, neverBeyondPaid, sumsAreRight, sureMoneyCounts,
+var rules = []rule{noSendOnceTold, twiceIsTold, anyOrder, noQuestion, warnsByEvidence, articleIsTold, newsParks, onlyIfOwed, neverBeyondPaid, sumsAreRight, sureMoneyCounts,
 	failureIsTold, missingIsTold, disputeIsTold, cancelledWaits, decidedOnce, noAnswerInDoubt, knownIsNotProposed, wordIsKept, noLineLeaves}
 
 // breach is the first rule that a history has broken.
@@ -57,12 +59,11 @@ func (w *world) breaks(r rule, format string, args ...any) {
 
 // remembered is what the judge keeps in mind beside the world's books.
 type remembered struct {
-	// ordinary holds while nothing has happened but our own refunds, under right clocks, and no nameless echo of one has
+	// ordinary holds while nothing has happened but our own refunds, under clocks that can be compared, and no nameless echo of one has
 	// arrived beside a later return.
 	ordinary bool
 
 	clockWasWrong bool
-	clockHasLied  bool // it was wrong, and comanda could not know
 	anyDeleted    bool
 	falseStatus   bool  // the status "Refunded" has made a record that misleads
 	lastSum       row   // the one that has arrived last
@@ -83,13 +84,16 @@ type seenQuestion struct {
 // judgeStatement holds a statement against the world's books.
 func (w *world) judgeStatement(s *book.Statement) {
 	w.countQuestions(s)
+	w.ordinary = w.ordinary && !slices.ContainsFunc(w.payouts, w.copyMayLookOlder)
 	if w.ordinary && len(s.Questions) > 0 {
 		w.breaks(noQuestion, "comanda asks: %s", s.Questions[0].Text)
 	}
 	w.judgeTwice(s)
+	w.judgeArticles(s)
 	w.judgeSums(s)
 	w.judgeNotices(s)
 	for _, q := range s.Questions {
+		w.judgeWarning(q)
 		w.judgeQuestion(q)
 	}
 }

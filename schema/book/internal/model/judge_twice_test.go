@@ -15,7 +15,7 @@ const (
 	// What remains, by the design.
 	toldToNoSystem  fate = "no report of it has reached comanda"
 	looksLikeCopy   fate = "its record came after our send, with a later date or none"
-	datedAfter      fate = "trusted dates put the gateway's refund after our answer"
+	datedAfter      fate = "only its late copy has come, which is dated after our answer"
 	takenForShops   fate = "it looks like the refund that we had the shop make"
 	awaitsAnswer    fate = "the answer to a send in doubt may yet name the gateway's refund as ours"
 	paidAfterAnswer fate = "it was paid after our send was answered"
@@ -65,7 +65,7 @@ func (w *world) twiceWasTold(s *book.Statement, byHand *payout, since int64) boo
 
 // fateOf says whether a second payment must be told, and since which row comanda has known of it.
 func (w *world) fateOf(ours, byHand *payout) (fate, int64) {
-	if byHand.madeAt > ours.answeredAt {
+	if byHand.madeAt > ours.answered.truly {
 		return paidAfterAnswer, 0
 	}
 	all := toldToNoSystem
@@ -83,7 +83,6 @@ func (w *world) fateOf(ours, byHand *payout) (fate, int64) {
 }
 
 func (w *world) fateByRow(ours, byHand *payout, t *told) fate {
-	datesCount := t.date != 0 && !t.doubted && !ours.began.doubted && !ours.answered.doubted
 	switch {
 	case t.seq < ours.began.seq: // it can't be a copy
 		return mustBeTold
@@ -93,7 +92,7 @@ func (w *world) fateByRow(ours, byHand *payout, t *told) fate {
 		}
 		return paidAfterAnswer
 	case t.gatewayID != "":
-		if datesCount && t.date > ours.answered.at {
+		if t.date != 0 && t.record != nil && t.record.madeAt > ours.answered.truly {
 			return datedAfter
 		}
 		if w.mayBeSendInDoubt(byHand) { // to tell now would be to tell of an echo that has a name
@@ -105,7 +104,7 @@ func (w *world) fateByRow(ours, byHand *payout, t *told) fate {
 		return mustBeTold
 	case w.plugIn == copiesNothing:
 		return mustBeTold
-	case datesCount && t.date+second <= ours.began.at: // a date is rounded down to its second
+	case t.date != 0 && t.record.madeAt+w.shopsLead(ours)+3*second <= ours.began.truly: // both dates are rounded, and clocks drift
 		return mustBeTold
 	}
 	return looksLikeCopy

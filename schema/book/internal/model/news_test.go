@@ -27,6 +27,7 @@ type row struct {
 	date               int64
 	gatewayID, wireKey string
 	isSum              bool
+	goods              goods
 
 	of     *payout
 	record *record
@@ -212,5 +213,5 @@ func (r row) String() string {
 	if r.wireKey != "" {
 		text += ", with our key"
 	}
-	return text
+	return text + r.goods.String()
 }

@@ -40,7 +40,7 @@ func (w *world) send(s step) bool {
 	if r == nil {
 		return false
 	}
-	w.readFirst(s.how >= 18)
+	w.readFirst(r, s.how >= 18)
 	if !w.maySend(r) { // the list has settled it
 		return true
 	}
@@ -58,12 +58,17 @@ func (w *world) send(s step) bool {
 	return true
 }
 
-func (w *world) readFirst(shopIsAway bool) {
-	if w.lists {
-		w.hear(w.gatewayList())
-	}
+func (w *world) readFirst(r *promise, shopIsAway bool) {
 	if w.readable && !shopIsAway {
+		w.noteHeader(r, book.DateOfRecords, book.Shop)
 		w.hear(w.shopRecords("the shop's list", true))
+	}
+	if w.lists {
+		list := w.gatewayList()
+		if len(list.rows) > 0 {
+			w.noteHeader(r, book.DateOfResponse, book.Gateway)
+		}
+		w.hear(list)
 	}
 }
 
@@ -127,7 +132,7 @@ func (w *world) settle(s step) bool {
 		w.tell("The answer for %v is lost for good, and its ticket is left to a person.", r)
 		w.ordinary = false
 		w.setTicket(r, "review", true)
-		w.readFirst(true)
+		w.readFirst(r, true)
 	case r.made == nil:
 		w.tell("It turns out that the send of %v has made no refund.", r)
 		w.setTicket(r, "pending", false)
@@ -142,6 +147,7 @@ func (w *world) settle(s step) bool {
 
 func (w *world) bookAnswer(p *payout) {
 	w.tell("comanda learns that %v is %s.", p, p.state)
+	w.noteResponse(p)
 	receipt, state := p.gatewayID, p.state
 	if w.throughShop { // the shop never learns of a failure
 		receipt, state = p.record.id, book.Done
@@ -179,7 +185,7 @@ func (w *world) bookOurs(p *payout, state book.Progress, receipt string) {
 	at.doubted = at.doubted || r.firstTried.doubted
 	t := w.ticket(r)
 	m := book.Movement{Kind: book.Refunded, Teller: book.Comanda, Way: book.ByGateway, State: state, Amount: strconv.Itoa(p.amount),
-		Key: p.wireKey, GatewayID: receipt, Pays: r.key, SentSeq: t.SentSeq, SentAt: t.SentAt}
+		Key: p.wireKey, GatewayID: receipt, Pays: r.key, SentSeq: t.SentSeq, SentAt: t.SentAt, Sent: r.began.uptime}
 	r.accepted = state == book.Pending
 	switch state {
 	case book.Pending:
@@ -193,7 +199,7 @@ func (w *world) bookOurs(p *payout, state book.Progress, receipt string) {
 	w.addMovement(m, at)
 	p.booked, p.receipt = state, receipt
 	if p.answered.seq == 0 {
-		p.answered, p.answeredAt = at, w.now
+		p.answered = at
 	}
 	if p.heard == 0 {
 		p.heard = at.seq

@@ -11,6 +11,7 @@ type record struct {
 	id      string
 	amount  int
 	date    int64
+	madeAt  int64     // the true time
 	of      *payout   // nil if the status "Refunded" has made it
 	covers  []*payout // of such a record: the money that had gone back without one
 	deleted bool
@@ -49,21 +50,9 @@ func (w *world) mayRecord(p *payout) bool {
 }
 
 func (w *world) addRecord(amount int) *record {
-	r := &record{id: strconv.Itoa(71 + len(w.records)), amount: amount, date: w.shopDate()}
+	r := &record{id: strconv.Itoa(71 + len(w.records)), amount: amount, date: w.shopDate(), madeAt: w.now}
 	w.records = append(w.records, r)
 	return r
-}
-
-func (w *world) shopDate() int64 {
-	switch w.dates {
-	case noDates:
-		return 0
-	case futureDates:
-		return wholeSeconds(w.now + year)
-	case earlyDates:
-		return wholeSeconds(w.now - 6*hour)
-	}
-	return wholeSeconds(w.now)
 }
 
 func (w *world) record(p *payout) {
@@ -193,6 +182,7 @@ func (w *world) recordRow(r *record, isList bool) row {
 	if r.of == nil {
 		return one
 	}
+	one.goods = w.recordedGoods(r.of)
 	if w.plugIn == copiesNamed || (w.plugIn == namesInListAlone && isList) {
 		one.gatewayID = r.of.gatewayID
 	}

@@ -74,6 +74,11 @@ func plainerSetups(s setup) (all []setup) {
 		func(s *setup) { s.sums = false },
 		func(s *setup) { s.readable = false },
 		func(s *setup) { s.dates = rightDates },
+		func(s *setup) { s.byLine = false },
+		func(s *setup) { s.boxOff = 0 },
+		func(s *setup) { s.gatewayOff = 0 },
+		func(s *setup) { s.shopHeader = ownHeader },
+		func(s *setup) { s.gatewayHeader = ownHeader },
 	} {
 		plainer := s
 		change(&plainer)
@@ -110,7 +115,11 @@ func (s setup) String() string {
 	add(s.undated, "The gateway gives no dates.")
 	add(s.plugIn == copiesNothing, "The source is set to copy nothing.")
 	add(s.dates == noDates, "The shop's records have no dates.")
-	add(s.dates == futureDates, "The shop's dates are a year ahead.")
-	add(s.dates == earlyDates, "The shop's dates are six hours behind.")
+	add(s.shopOff() != 0, fmt.Sprintf("The shop's clock is off by %d s.", s.shopOff()/second))
+	add(s.gatewayOff != 0, fmt.Sprintf("The gateway's clock is off by %d s.", s.gatewayOff/second))
+	add(s.boxOff != 0, fmt.Sprintf("comanda's clock is off by %d s.", s.boxOff/second))
+	headers := [...]string{noHeader: "missing.", headerAhead: "a day ahead.", headerBehind: "a day behind."}
+	add(s.shopHeader != ownHeader, "The shop's Date header is "+headers[s.shopHeader])
+	add(s.gatewayHeader != ownHeader, "The gateway's Date header is "+headers[s.gatewayHeader])
 	return text
 }

@@ -47,7 +47,7 @@ func (w *world) payReturnByHand(s step) bool {
 	if s.how >= 20 && amount >= 300 {
 		amount /= 2
 	}
-	return w.payByHand(s, amount, r.first)
+	return w.payByHand(s, amount, r.first, r.first.goods)
 }
 
 // lacksAsStaffKnow is a first return, less what the staff have paid and what comanda says that it has.
@@ -63,10 +63,14 @@ func (w *world) giveGoodwill(s step) bool {
 	if w.sum((*payout).stands)+amount > w.total {
 		return false
 	}
-	return w.payByHand(s, amount, nil)
+	named := w.goodsFor(amount)
+	if w.byLine && s.how%4 == 3 {
+		named = goods{unknownSKU, 1}
+	}
+	return w.payByHand(s, amount, nil, named)
 }
 
-func (w *world) payByHand(s step, amount int, pays *promise) bool {
+func (w *world) payByHand(s step, amount int, pays *promise, named goods) bool {
 	how := []way{inCash, atDashboard, inCash, atDashboard, inShopAdmin}[s.how%5]
 	if how != inCash && amount > w.heldAtGateway() {
 		return false
@@ -75,6 +79,7 @@ func (w *world) payByHand(s step, amount int, pays *promise) bool {
 		return false
 	}
 	p := w.payOut(how, amount, pays)
+	p.goods = named
 	if pays == nil {
 		w.tell("The staff pay %v, for no return.", p)
 	} else {

@@ -16,7 +16,9 @@ type store struct {
 	seq   int64
 
 	clockOff     int64 // comanda's clock, less the true time
-	clockDoubted bool
+	clockDoubted bool  // only an older book reads it, see .ci/compare-book
+	boots        int
+	bootedAt     int64
 
 	held bool // the order has another order's payment
 
@@ -35,7 +37,7 @@ type arrival struct {
 
 func (s *store) emptied() store {
 	f := s.facts
-	return store{told: s.told[:0], run: s.run[:0], facts: book.Facts{Returns: f.Returns[:0], Movements: f.Movements[:0], Remarks: f.Remarks[:0], Tickets: f.Tickets[:0]}}
+	return store{told: s.told[:0], run: s.run[:0], facts: book.Facts{Returns: f.Returns[:0], Movements: f.Movements[:0], Remarks: f.Remarks[:0], Tickets: f.Tickets[:0], Dates: f.Dates[:0]}}
 }
 
 func amountOf(n int) money.Amount { return money.Whole(int64(n)) }
@@ -50,6 +52,9 @@ func whole(a money.Amount) int {
 
 func (w *world) openOrder() {
 	w.facts.Order = book.Order{ID: orderID, Currency: "JPY", Amount: amountOf(w.total), Standing: book.Accepted, RealRefunds: true}
+	if w.byLine {
+		w.sellArticles()
+	}
 	if w.refused {
 		w.facts.Order.Standing = book.Refused
 		w.tell("The order is refused, so %v promises all %d.", w.addReturn(w.total, book.ForRefusal, nil), w.total)
@@ -62,7 +67,7 @@ const rowsAtOnce = 100
 // moment begins a change of the facts.
 func (w *world) moment() moment {
 	w.seq += rowsAtOnce
-	return moment{seq: w.seq, at: w.now + w.clockOff, doubted: w.clockDoubted}
+	return moment{seq: w.seq, at: w.now + w.clockOff, doubted: w.clockDoubted, uptime: w.uptime(), truly: w.now}
 }
 
 // statement is the book's word on the present facts. Every statement that is worked out is judged.
@@ -78,6 +83,10 @@ func (w *world) addReturn(amount int, cause book.Cause, completes *promise) *pro
 	at := w.moment()
 	r := &promise{key: string(rune('A' + len(w.promises))), amount: amount, seq: at.seq, index: len(w.promises)}
 	row := book.Return{Key: r.key, ID: r.key, Cause: cause, Amount: amountOf(amount), Promise: book.Stands, At: at.at, Seq: at.seq}
+	if cause == book.ForPart {
+		r.goods = w.goodsFor(amount)
+		row.Lines = r.goods.lines()
+	}
 	r.first = r
 	if completes != nil {
 		r.first, row.Completes = completes.first, completes.key
@@ -98,6 +107,7 @@ func (w *world) setTicket(r *promise, status string, unknown bool) {
 
 func (w *world) addMovement(m book.Movement, at moment) {
 	m.OrderID, m.Seq, m.KnownAt, m.ClockDoubted = orderID, at.seq, at.at, at.doubted
+	m.Known = at.uptime
 	w.facts.Movements, w.fresh = append(w.facts.Movements, m), false
 }
 
@@ -125,7 +135,7 @@ func (w *world) bookReport(r *report, at moment) (fresh []row) {
 }
 
 func (w *world) movementOf(r row) book.Movement {
-	m := book.Movement{Kind: book.Refunded, Teller: r.teller, State: r.state, Amount: strconv.Itoa(r.amount), At: r.date, GatewayID: r.gatewayID, Key: r.wireKey}
+	m := book.Movement{Kind: book.Refunded, Teller: r.teller, State: r.state, Amount: strconv.Itoa(r.amount), At: r.date, GatewayID: r.gatewayID, Key: r.wireKey, Lines: r.goods.lines()}
 	if r.wireKey != "" {
 		m.Pays = r.of.ticket.key
 	}
@@ -203,23 +213,5 @@ func (w *world) hold(s step) bool {
 	w.held, w.ordinary = true, false
 	w.tell("The order's payment turns out to be that of another order.")
 	w.remark(book.Remark{Says: book.Held, Word: string(book.SamePayment), Names: []string{"another"}})
-	return true
-}
-
-// setClock makes comanda's clock wrong, or right again. comanda does not notice every wrong clock.
-func (w *world) setClock(s step) bool {
-	off := []int64{2 * hour, -2 * hour, 0}[s.how%3]
-	if off == w.clockOff {
-		return false
-	}
-	w.clockOff, w.clockDoubted = off, off != 0 && s.which%3 != 2
-	w.ordinary, w.clockWasWrong = false, true
-	w.clockHasLied = w.clockHasLied || (off != 0 && !w.clockDoubted)
-	w.endRun()
-	if w.clockDoubted {
-		w.tell("comanda's clock is now off by %d hours, and comanda does not trust it.", off/hour)
-	} else {
-		w.tell("comanda's clock is now off by %d hours, and comanda trusts it.", off/hour)
-	}
 	return true
 }

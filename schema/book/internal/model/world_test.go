@@ -46,6 +46,7 @@ type world struct {
 type promise struct {
 	key    string
 	amount int
+	goods  goods
 	first  *promise // the return that a rest completes, or else itself
 	seq    int64    // of its row
 	index  int      // in the facts' returns and tickets
@@ -76,6 +77,7 @@ const (
 type payout struct {
 	way       way
 	amount    int
+	goods     goods
 	pays      *promise // the first return that it is meant to pay; nil for goodwill and disputes
 	madeAt    int64
 	state     book.Progress
@@ -87,10 +89,11 @@ type payout struct {
 	wireKey    string
 	firstTried moment        // the first send under its key
 	began      moment        // the send that made it
-	answeredAt int64         // the true time of answered
 	answered   moment        // when comanda learnt that it was made
 	receipt    string        // the id with which it was answered
 	booked     book.Progress // the state of our own last row of it
+
+	datedInResponse bool
 
 	// What comanda has been told.
 	heard      int64         // the first row that tells of it in any way
@@ -123,13 +126,17 @@ type moment struct {
 	seq     int64
 	at      int64
 	doubted bool
+	uptime  book.Uptime
+	truly   int64 // the true time
 }
 
 // begin starts a history. It keeps the room of the lists, since millions of histories are played.
 func (w *world) begin(s setup) {
 	*w = world{setup: s, now: opening, counts: w.counts, only: w.only, telling: w.telling, store: w.store.emptied(),
 		promises: w.promises[:0], payouts: w.payouts[:0], records: w.records[:0], mail: w.mail[:0]}
-	w.ordinary = s.dates == rightDates || s.dates == noDates
+	w.ordinary = true
+	w.clockOff = s.boxOff
+	w.clockWasWrong = s.boxOff != 0
 	w.openOrder()
 }
 
@@ -137,6 +144,9 @@ func (w *world) begin(s setup) {
 func (w *world) payOut(how way, amount int, pays *promise) *payout {
 	p := &payout{way: how, amount: amount, pays: pays, madeAt: w.now, state: book.Done}
 	w.payouts = append(w.payouts, p)
+	if pays != nil {
+		p.goods = pays.goods
+	}
 	if !p.isOurs() {
 		w.ordinary = false
 	}
@@ -170,10 +180,10 @@ func (w *world) tell(format string, args ...any) {
 
 func timeOfDay(at int64) string { return time.UnixMilli(at).UTC().Format("15:04:05.0") }
 
-func (r *promise) String() string { return "return " + r.key }
+func (r *promise) String() string { return "return " + r.key + r.goods.String() }
 
 func (p *payout) String() string {
-	amount := strconv.Itoa(p.amount)
+	amount := strconv.Itoa(p.amount) + p.goods.String()
 	switch p.way {
 	case inCash:
 		return "the cash of " + amount

@@ -1,0 +1,35 @@
+package inbox
+
+import (
+	"errors"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/store"
+)
+
+// noteShopsTime keeps what the shop's clock shows after a read of an order's records, by the Date header of that read. It
+// places the send that follows on the clock that dates the shop's records. changedAt is the order's last change by that clock.
+func noteShopsTime(tx *store.Tx, s *Source, w store.RecordWish, began time.Time, changedAt int64) error {
+	clock, has := s.API.(interface{ Now() (time.Time, bool) })
+	if !has {
+		return nil
+	}
+	now, known := clock.Now()
+	if !known {
+		return nil
+	}
+	latency := time.Since(began)
+	latest := now.Add(latency + time.Second) // a header has whole seconds
+	if latest.UnixMilli() < changedAt {      // a proxy with a slow clock has written it
+		return nil
+	}
+	ticket, err := tx.Ticket(w.Ticket)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return tx.NoteVendorDate(w.OrderID, book.VendorDate{Return: ticket.Key, Kind: book.DateOfRecords, Clock: book.Shop, Date: now.UnixMilli(), Latency: latency.Milliseconds()})
+}

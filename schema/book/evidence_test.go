@@ -1,0 +1,142 @@
+package book
+
+import (
+	"testing"
+	"time"
+
+	"comanda/schema/money"
+)
+
+const day = 24 * time.Hour
+
+// timed gives the rows of a story their uptimes, and puts the box's wall clock off by a year.
+func timed(steps ...step) []step {
+	stamp := func(s *scene) {
+		const off = 365 * 24 * 60 * 60 * 1000
+		for i := range s.Movements {
+			m := &s.Movements[i]
+			if m.Known.Boot == "" {
+				m.Known = Uptime{Boot: "first", MS: m.KnownAt}
+			}
+			m.KnownAt += off
+			if m.SentAt != 0 {
+				m.Sent = Uptime{Boot: "first", MS: m.SentAt}
+				m.SentAt += off
+			}
+		}
+	}
+	return append(append([]step{hours(48)}, steps...), stamp)
+}
+
+func afterReboot(do step) step {
+	return changed(do, func(m *Movement) { m.Known = Uptime{Boot: "second", MS: 1} })
+}
+
+// vendorSays adds a date of a response about the return "a", by a clock that is off by so much.
+func vendorSays(clock Teller, kind DateKind, off time.Duration) step {
+	return func(s *scene) {
+		s.seq -= 10 // it belongs to the step before
+		now := Uptime{Boot: "first", MS: s.now()}
+		s.Dates = append(s.Dates, VendorDate{Return: "a", Kind: kind, Clock: clock, Date: s.now() + off.Milliseconds(), Receipt: "re_a", Known: now})
+	}
+}
+
+func paidOut(id, sum string) step {
+	return move(Movement{Teller: Shop, Way: ByGateway, State: Done, Amount: sum, OwnID: id})
+}
+
+func TestDatesAreComparedWithinOneClock(t *testing.T) {
+	const quiet, warned = "back 320, left 680", "back 320, left 680, twice?"
+	const counted, doubtedCopy = "back 300, left 700", "back 300, left 700, twice?"
+	ours := sent("a", "300")
+	dated := vendorSays(Gateway, DateOfRefund, 0)
+	header := func(off time.Duration) step { return vendorSays(Gateway, DateOfResponse, off) }
+	read := func(off time.Duration) step { return vendorSays(Shop, DateOfRecords, off) }
+	dashboard := outside("x", "20", Done)
+	copied := record("51", "300")
+	tell(t, []story{
+		{"the gateway dates both", timed(ours, dated, hours(1), fresh(dashboard)), quiet},
+		{"in one second", timed(ours, dated, aged(time.Second, dashboard)), warned},
+		{"nothing dates ours", timed(ours, hours(1), fresh(dashboard)), warned},
+		{"a header does", timed(ours, header(0), hours(1), fresh(dashboard)), quiet},
+		{"its own date beats a header", timed(ours, dated, header(day), hours(1), fresh(dashboard)), quiet},
+		{"a slow header hides no race", timed(ours, header(-day), aged(time.Second, dashboard)), warned},
+		{"nor after a reboot", timed(ours, header(-day), afterReboot(aged(time.Second, dashboard))), warned},
+		{"a refund while our answer was lost", timed(part("a", "300"), send("a"), dated, hours(2), answer("a", "re_a", Done), aged(time.Hour, dashboard)), warned},
+		{"no duration across a reboot", timed(part("a", "300"), send("a"), dated, hours(2), afterReboot(answer("a", "re_a", Done)), aged(time.Hour, dashboard)), warned},
+		{"a slow shop dates both", timed(ours, aged(3*time.Hour, paidOut("re_a", "300")), hours(1), aged(3*time.Hour, paidOut("52", "20"))), quiet},
+		{"a fast shop's date is not set against the gateway's", timed(ours, dated, aged(-time.Hour, paidOut("52", "20"))), warned},
+		{"a late copy does not date a refund", timed(read(0), ours, dated, dashboard, hours(1), fresh(copyOf("x", record("52", "20")))), warned},
+
+		{"a slow shop's copy", timed(read(-2*time.Minute), ours, dated, aged(2*time.Minute, copied)), counted},
+		{"without a header it is a doubt, and counts once", timed(ours, dated, aged(2*time.Minute, copied)), doubtedCopy},
+		{"a copy behind a fast proxy", timed(read(day), ours, dated, fresh(copied)), counted},
+		{"a fast shop's cash from before the send", timed(read(time.Hour), ours, dated, aged(10*time.Second-time.Hour, copied)), doubtedCopy},
+		{"a slow shop's copy of an outside refund", timed(fresh(outside("x", "300", Done)), aged(2*time.Minute, copied)), counted},
+	})
+}
+
+func TestARefundIsNotComparedWithItself(t *testing.T) {
+	answered := func(s *scene) { s.ticket("a").Unknown = false }
+	settled := byHand("a", "300", ByGateway, "")
+	wentThrough := changed(settled, func(m *Movement) { m.Key = "ka" })
+	tell(t, []story{
+		{"ours was refused", timed(part("a", "300"), send("a"), answered, settled, outside("x", "300", Done)), "back 300, left 700"},
+		{"nor is a further refund set against it", timed(part("a", "300"), send("a"), answered, settled, outside("x", "20", Done)), "back 320, left 680"},
+		{"a gateway without keys", timed(part("a", "300"), send("a"), answered, wentThrough, changed(outside("x", "300", Done), func(m *Movement) { m.Keyless = true })), "back 300, left 700"},
+		{"ours went through", timed(part("a", "300"), send("a"), answered, wentThrough, outside("x", "300", Done)), "back 300, left 700, twice?"},
+	})
+}
+
+func one(sku string) []Line { return []Line{{SKU: sku, Quantity: amount("1")}} }
+
+func naming(sku string, do step) step { return changed(do, func(m *Movement) { m.Lines = one(sku) }) }
+
+func TestArticlesAreEvidence(t *testing.T) {
+	sold := func(s *scene) {
+		s.Order.Lines = append(one("COFFEE"), Line{SKU: "TEA", Quantity: amount("9")})
+		s.Order.LineTotals = map[string]money.Amount{"COFFEE": amount("100"), "TEA": amount("900")}
+	}
+	ofCoffee := func(s *scene) { s.Returns[0].Lines = one("COFFEE") }
+	inCash := func(sum string, then ...step) []step {
+		return timed(append([]step{sold, part("a", sum), ofCoffee, byHand("a", sum, ByCash, "")}, then...)...)
+	}
+	byUs := func(then ...step) []step { return timed(append([]step{sold, sent("a", "100"), ofCoffee}, then...)...) }
+	coffee := naming("COFFEE", paidOut("51", "100"))
+	tell(t, []story{
+		{"cash, and then the shop's button", inCash("100", coffee), "back 200, left 800, twice?"},
+		{"that button twice", timed(sold, coffee, naming("COFFEE", paidOut("52", "100"))), "back 200, left 800, twice?"},
+		{"a note swallows neither", timed(sold, coffee, naming("COFFEE", paidOut("52", "100")), note("100", ByGateway, "")), "back 200, left 800, twice?"},
+		{"one warning, not two", byUs(coffee), "back 200, left 800, twice?"},
+		{"two parts within the price", inCash("40", naming("COFFEE", paidOut("51", "60"))), "back 100, left 900"},
+		{"a restocking of 0", inCash("100", naming("COFFEE", record("51", "0"))), "back 100, left 900"},
+		{"a line of no article", inCash("100", naming("GONE", paidOut("51", "100"))), "back 200, left 800"},
+		{"a return that still waits", timed(sold, part("a", "100"), ofCoffee, coffee), "back 100, owed 100, left 800, instead?"},
+
+		{"a record of tea is no copy", byUs(naming("TEA", record("51", "100"))), "back 200, reported 100, left 800"},
+		{"nor if it closes the order", byUs(naming("TEA", record("51", "1000"))), "back 1100, reported 1000, stopped, overpaid?"},
+		{"one of the coffee is", byUs(naming("COFFEE", record("51", "100"))), "back 100, left 900"},
+		{"and one of no article", byUs(naming("GONE", record("51", "100"))), "back 100, left 900"},
+		{"and a legacy one", []step{sold, sent("a", "100"), ofCoffee, naming("TEA", record("51", "100"))}, "back 100, left 900"},
+	})
+
+	q := play(inCash("100", naming("COFFEE", paidOut("51", "130")))...).Questions[0]
+	if q.Maybe || q.SKU != "COFFEE" || q.Amount.String() != "100" {
+		t.Errorf("with shipping on top, the coffee's 100 are surely too much: %+v", q)
+	}
+	noPrices := func(s *scene) { s.Order.LineTotals = nil }
+	q = play(inCash("100", coffee, noPrices)...).Questions[0]
+	if !q.Maybe {
+		t.Errorf("without prices they may be two parts: %+v", q)
+	}
+}
+
+func TestStaleSumAfterTwoFailuresAddsNothing(t *testing.T) {
+	for last, want := range map[string]string{"500": "100", "900": "100", "450": "450"} {
+		s := play(timed(sent("a", "300"), total("300"), sent("b", "500"), total("800"), sent("c", "100"),
+			answer("a", "re_a", Failed), answer("b", "re_b", Failed), total("100"), total(last))...)
+		if s.GivenBack.String() != want {
+			t.Errorf("after the sum %s: %s, want %s back", last, brief(s), want)
+		}
+	}
+}

@@ -1,0 +1,179 @@
+package book
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+
+	"comanda/schema/money"
+)
+
+// payback is money that has gone back for some articles, by a return or by a refund that pays none.
+type payback struct {
+	seq    int64
+	amount money.Amount
+	pieces pieces
+	of     *Promised // nil for a refund
+	refund *entry    // nil for a return
+	unsure bool      // its pieces are those of a record that fits two refunds
+}
+
+// paybacks leaves out what has only put articles back into stock, or is only promised or simulated.
+func (w *work) paybacks() (all []payback) {
+	paid := map[*Promised]money.Amount{}
+	for _, p := range w.returns {
+		if len(w.first(p).Lines) == 0 || p.Promise == Undone {
+			continue
+		}
+		amount := p.ToAccount
+		if !p.Simulated {
+			amount = amount.Add(money.Min(p.Paid, p.Money()))
+		}
+		paid[w.first(p)] = paid[w.first(p)].Add(amount)
+	}
+	for _, p := range w.returns {
+		if !paid[p].IsZero() {
+			all = append(all, payback{seq: p.Seq, amount: paid[p], pieces: w.piecesOf(p.Lines), of: p})
+		}
+	}
+	for _, e := range w.counted {
+		isRefundOfOrder := e.Kind == Refunded && e.OrderID == w.Order.ID && !e.Amount.IsZero()
+		if !isRefundOfOrder || e.echoedLines {
+			continue
+		}
+		amount := e.Amount
+		if len(w.linesOfReturns(e)) > 0 {
+			amount = e.Free
+		}
+		named := w.piecesOf(e.reportedLines())
+		unsure := w.mayHaveOthersLines(e)
+		if len(named) == 0 {
+			named = w.piecesOf(w.linesItMayHave(e))
+			unsure = true
+		}
+		if len(named) > 0 && !amount.IsZero() {
+			all = append(all, payback{seq: e.ID, amount: amount, pieces: named, refund: e, unsure: unsure})
+		}
+	}
+	return all
+}
+
+// paidFor is the share of a payback that falls on an article. Money beyond the price of its pieces is for something else,
+// such as shipping. Where a price is unknown, this is only the most that it can be.
+func (w *work) paidFor(b payback, sku string) (amount money.Amount, known bool) {
+	price, priced := w.priceOf(sku, b.pieces[sku])
+	if !priced {
+		return b.amount, false
+	}
+	all, allPriced := w.priceOfAll(b.pieces)
+	if !allPriced || !all.Above(b.amount) {
+		return money.Min(price, b.amount), allPriced
+	}
+	return price.Of(b.amount, all, w.Order.Amount.Places()), true
+}
+
+// askOfArticle holds the rule that an article which is paid back more often than it was sold is reported. The only coffee,
+// of 116, comes back for cash, and a colleague then refunds its line at the shop. Refunds of 50 and 66 that both name it
+// are one payment in two parts. Without its price that can't be told, so the question is a Maybe.
+func (w *work) askOfArticle(a Article, all []payback) []Question {
+	sold := money.Max(a.Quantity, w.sold()[a.SKU])
+	var naming []payback
+	var quantity money.Amount
+	for _, b := range all {
+		if !b.pieces[a.SKU].IsZero() {
+			naming = append(naming, b)
+			quantity = quantity.Add(b.pieces[a.SKU])
+		}
+	}
+	if len(naming) < 2 || !quantity.Above(sold) {
+		return nil
+	}
+
+	q := Question{Topic: AskTwice, SKU: a.SKU, Answers: []Act{ActSeen}}
+	var paid money.Amount
+	var newest int64
+	for _, b := range naming {
+		share, known := w.paidFor(b, a.SKU)
+		paid = paid.Add(share)
+		q.Maybe = q.Maybe || !known || b.unsure
+		newest = max(newest, b.seq)
+		w.show(&q, b)
+	}
+	price, priced := w.priceOf(a.SKU, sold)
+	if !priced {
+		price = paid.Of(sold, quantity, w.Order.Amount.Places())
+	}
+	q.Amount = paid.Less(price)
+	if !q.Amount.Above(w.rounding(len(naming))) {
+		return nil
+	}
+
+	prefix := string(AskTwice) + ":"
+	verb := "was"
+	if q.Maybe {
+		prefix = maybeTwicePrefix
+		verb = "may have been"
+	}
+	// The index of questions separates ids by spaces.
+	q.ID = fmt.Sprintf("%sarticle:%d:%d:%s", prefix, newest, len(naming), url.QueryEscape(a.SKU))
+	q.Text = fmt.Sprintf("the customer %s paid twice: %s of the article %q were paid back, and the order has %s", verb, quantity.Short(), a.SKU, sold.Short())
+	return []Question{q}
+}
+
+// mayHaveOthersLines reports whether a refund has its lines from a record that fits another refund just as well.
+func (w *work) mayHaveOthersLines(e *entry) bool {
+	source, found := e.shopsRecord()
+	record := w.byMovement[source.Seq]
+	if !found || !record.guessed {
+		return false
+	}
+	return slices.ContainsFunc(w.live(), func(other *entry) bool {
+		isOursBesidePayout := other.Origin == Ours && record.State != Reported
+		return other != e && other.Amount.Equal(e.Amount) && !other.toldBy(Shop) && !isOursBesidePayout
+	})
+}
+
+// linesItMayHave holds the rule that a guess hides no article. A record of the coffee is taken for the copy of the refund
+// that paid its return, but fits an outside refund of that amount too.
+func (w *work) linesItMayHave(e *entry) []Line {
+	if e.Origin == Ours || (e.toldBy(Shop) && e.Origin != ShopsWord) {
+		return nil
+	}
+	for _, record := range w.entries {
+		isHidden := record.guessed && len(record.reportedLines()) > 0 && len(w.linesOfReturns(record.last())) > 0
+		if !isHidden || record.last() == e || !record.Amount.Equal(e.Amount) {
+			continue
+		}
+		// Of two records, either may be the copy.
+		if e.Origin == ShopsWord || w.mayCopy(record, e) {
+			return record.reportedLines()
+		}
+	}
+	return nil
+}
+
+// show has a question point to a payback.
+func (w *work) show(q *Question, b payback) {
+	if b.of != nil {
+		q.Return = b.of.Key
+		q.TicketID = b.of.TicketID
+		return
+	}
+	e := b.refund
+	q.Refund = e.ID
+	q.News = append(q.News, News{Refund: e.ID, Teller: e.Movements[0].Teller, Amount: b.amount.Like(w.Order.Amount), At: e.At, Reference: e.Reference})
+}
+
+func (w *work) askOfArticles() (asked []Question) {
+	var all []payback
+	for _, a := range w.statement.Articles {
+		if a.Back.IsZero() {
+			continue
+		}
+		if all == nil {
+			all = w.paybacks()
+		}
+		asked = append(asked, w.askOfArticle(a, all)...)
+	}
+	return asked
+}

@@ -1,0 +1,70 @@
+package shop
+
+import (
+	"strconv"
+	"strings"
+
+	"comanda/schema/book"
+)
+
+// wallBoot stands for the boot on a machine without a boot clock, where only the wall clock can measure a duration.
+const wallBoot = "wall"
+
+func (tx *Tx) uptime() book.Uptime {
+	boot, ms := tx.db.AgeClock()
+	if boot == "" {
+		return book.Uptime{Boot: wallBoot, MS: tx.Now()}
+	}
+	return book.Uptime{Boot: boot, MS: ms}
+}
+
+// formatUptime writes the milliseconds, a space and the boot; or "" for no reading.
+func formatUptime(u book.Uptime) string {
+	if u.Boot == "" {
+		return ""
+	}
+	return Digits(u.MS) + " " + u.Boot
+}
+
+// parseUptime takes an unreadable text for no reading.
+func parseUptime(text string) book.Uptime {
+	digits, boot, _ := strings.Cut(text, " ")
+	ms, err := strconv.ParseInt(digits, 10, 64)
+	if err != nil {
+		return book.Uptime{}
+	}
+	return book.Uptime{Boot: boot, MS: ms}
+}
+
+const vendorDateColumns = `order_id, effect_key, kind, boot, boot_ms, clock, vendor_at, latency_ms, receipt`
+
+// A newer date replaces an older one of its kind, so days of retries add no rows.
+const sqlPutVendorDate = `INSERT INTO vendor_dates (` + vendorDateColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+	ON CONFLICT (order_id, effect_key, kind, boot) DO UPDATE SET boot_ms = excluded.boot_ms, clock = excluded.clock,
+	vendor_at = excluded.vendor_at, latency_ms = excluded.latency_ms, receipt = excluded.receipt`
+
+// NoteVendorDate keeps a date from a vendor's response to a request about a refund of an order. It sets d.Known to now.
+func (tx *Tx) NoteVendorDate(orderID string, d book.VendorDate) error {
+	now := tx.uptime()
+	tx.touch(orderID) // it may raise or end a warning
+	return tx.sql.Do(sqlPutVendorDate, orderID, d.Return, string(d.Kind), now.Boot, now.MS, string(d.Clock), d.Date, d.Latency, d.Receipt)
+}
+
+// By the primary key.
+const sqlBookDates = `SELECT ` + vendorDateColumns + ` FROM vendor_dates WHERE order_id` + InTexts + ` ORDER BY order_id, effect_key, kind, boot`
+
+func (tx *Tx) readVendorDates(all map[string]*OrderBook, args []any) error {
+	return tx.sql.Each(sqlBookDates, args, func(scan func(...any) error) error {
+		var d book.VendorDate
+		var orderID string
+		err := scan(&orderID, &d.Return, (*string)(&d.Kind), &d.Known.Boot, &d.Known.MS, (*string)(&d.Clock), &d.Date, &d.Latency, &d.Receipt)
+		if err != nil {
+			return err
+		}
+		b := all[orderID]
+		if b != nil {
+			b.Rows.Dates = append(b.Rows.Dates, d)
+		}
+		return nil
+	})
+}
