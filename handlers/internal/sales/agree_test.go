@@ -54,6 +54,17 @@ func TestShopsReturnGivesItsCostBackOnTheDayOfRestocking(t *testing.T) {
 	s.agrees(report.Day, "2026-03-05", "-17.40 -15.00 0.00 -5.00")
 }
 
+func TestTwoPartRefundsComeOffTheirOwnLine(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.article("B", "20", "15", "0")
+	s.order("W", "72.20", threePriced+`,{"sku":"B","quantity":1,"price":"20"}`)
+	s.carryOut()
+	s.refundAtShop("30.00", piecesOfA(3), 0)
+	s.refundAtShop("22.20", piecesOfA(3), 0)
+	s.agrees(report.Day, "", "20.00 20.00 0.00 5.00")
+}
+
 func TestCancellationCostsWhatStaysOut(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)

@@ -25,6 +25,8 @@ type undoing struct {
 	places   int
 	soldAt   int64
 	at       int64
+
+	asReleased bool // release a269e49b spread a second part refund of a line over all lines
 }
 
 func newUndoing(s book.Statement, goods []GoodsSold, shipping money.Amount, soldAt int64) *undoing {
@@ -92,7 +94,7 @@ func (u *undoing) takeLines(back book.CameBack) (rest money.Amount) {
 	rest = back.Amount
 	for _, l := range back.Lines {
 		i := slices.IndexFunc(u.articles, func(a book.Article) bool { return a.SKU == l.SKU || a.SKU == l.Alias })
-		if i < 0 || u.left[i].Quantity.IsZero() {
+		if i < 0 || (u.asReleased && u.left[i].Quantity.IsZero()) {
 			continue
 		}
 		left := u.left[i]
@@ -101,7 +103,10 @@ func (u *undoing) takeLines(back book.CameBack) (rest money.Amount) {
 		if back.Unsent {
 			part.Saved = part.Quantity
 		}
-		price := left.Total.Of(part.Quantity, left.Quantity, u.places)
+		price := left.Total // a second part refund names pieces that are back already
+		if !left.Quantity.IsZero() {
+			price = left.Total.Of(part.Quantity, left.Quantity, u.places)
+		}
 		part.Total = money.Min(rest, price)
 		rest = rest.Sub(part.Total)
 		u.take(i, part)

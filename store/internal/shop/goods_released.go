@@ -35,6 +35,7 @@ func asReleased(b *OrderBook, u *undoing) error {
 			cameBack[i].Amount = money.Amount{}
 		}
 	}
+	u.asReleased = true
 	u.takeAll(b.Statement, cameBack)
 	return nil
 }
