@@ -88,6 +88,7 @@ func (w *walk) audit(last bool) {
 	if len(f) > 0 {
 		w.giveUpRun(viewDiffers, "%s", strings.Join(f, "; "))
 	}
+	w.judgeAgreement()
 	w.counts.add("audit")
 }
 

@@ -35,6 +35,7 @@ type order struct {
 	twin      bool                // its payment is another order's
 	customer  string              // "" unless no other order has it
 	soldAt    time.Time
+	mugCosts  []cents  // that it may have been decided with
 	wanted    standing // by the settings, if the program has held it for a cause of its own
 
 	onDelivery bool   // it was sold to be collected

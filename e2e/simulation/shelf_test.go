@@ -102,6 +102,7 @@ func (w *walk) runShelf() {
 	for w.matchLine() {
 		w.takeStock()
 	}
+	w.judgeShelfAgreement()
 }
 
 func (w *walk) stockShelf() {
@@ -112,6 +113,7 @@ func (w *walk) stockShelf() {
 		w.must(w.box.post("/api/articles/"+ware.code+"/stock", object{"id": w.newID("C"), "kind": "received", "quantity": firstStock}))
 	}
 	w.importProducts()
+	w.giveWaresCosts()
 }
 
 func (w *walk) stepAtShelf(n int) {
@@ -222,6 +224,7 @@ func (w *walk) calmShelf() {
 	if len(w.broken) == 0 && !w.takeStock() {
 		w.shelfFault(neverEnds, "the staff have done all that is offered, and the stock can't be taken: %+v", w.ticketsIn("review", "dead"))
 	}
+	w.judgeShelfAgreement()
 	w.calm = false
 }
 

@@ -209,6 +209,7 @@ func (w *walk) step(n int, when occasion) {
 func (w *walk) take(s step, try int) bool {
 	defer w.turn("try ", try)()
 	taken := s.take(w)
+	w.noteMugCost()
 	if taken {
 		w.counts.add(s.name)
 	}
