@@ -67,6 +67,9 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 	if err != nil {
 		return err
 	}
+	if err := r.leaveTrash(tx, row); err != nil {
+		return err
+	}
 	if err := r.noteCollected(tx, &row); err != nil {
 		return err
 	}
@@ -82,6 +85,30 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 		return err
 	}
 	return r.outline(tx, row)
+}
+
+// leaveTrash reinstates an order that comes out of the trash as a refunded one. No other version follows to say so, and the
+// day's totals would go on counting what is left of it as cancelled.
+func (r reading) leaveTrash(tx *store.Tx, row store.Sale) error {
+	report := r.result.Report
+	if row.State != store.SaleDecided || report.Ends != "" || report.At <= row.AsOf {
+		return nil
+	}
+	cancelled, err := tx.CancelledBefore(row.OrderID, report.At)
+	if err != nil {
+		return err
+	}
+	if !cancelled {
+		return nil
+	}
+	statement, err := tx.Statement(row.OrderID)
+	if err != nil {
+		return err
+	}
+	if !statement.Trashed { // a cancelled order stays so when it is refunded
+		return nil
+	}
+	return tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated, With: report.At})
 }
 
 // endsAgain reports whether the delivery cancels a decided order that has stood cancelled since before. The book keeps only

@@ -142,6 +142,18 @@ func TestAnEditAfterAReturn(t *testing.T) {
 	w.reads("MUG 1")
 }
 
+func TestARefundedOrderComesOutOfTheTrash(t *testing.T) {
+	for status, staysCancelled := range map[string]bool{"trash": false, "cancelled": true} {
+		w := newWooShop(t, "woocommerce")
+		w.change(mugs(3))
+		w.change(`"status": "` + status + `"`)
+		w.change(`"status": "refunded", "refunds": [{"id": 9, "total": "-300.00"}]`)
+		if w.statement().Cancelled != staysCancelled {
+			t.Errorf("refunded after the status %s, it is: %s", status, w.standing())
+		}
+	}
+}
+
 func TestNetLinesCountARefundOnce(t *testing.T) {
 	w := &wooShop{rig: newRig(t, shopSource(t, func(c *source.Config) {
 		c.Map = `{ order_id: 1, customer_id: null, amount: "300.00", currency: "MXN", line_items_net: true, line_items: [{ sku: "MUG", quantity: .mugs }],
