@@ -85,6 +85,25 @@ func (w *work) lacksArticlesOf(record, refund *entry) bool {
 	return refunded.hasOtherThan(recorded)
 }
 
+// repeatsArticle reports whether a record names an article that all the shop's records have more often than it was sold. It
+// is then no mere sum of what is left.
+func (w *work) repeatsArticle(record *entry, records []*entry) bool {
+	if record.Movements[0].isLegacy() {
+		return false
+	}
+	var lines []Line
+	for _, e := range records {
+		lines = append(lines, e.reportedLines()...)
+	}
+	recorded := w.piecesOf(lines)
+	for sku := range w.piecesOf(record.reportedLines()) {
+		if recorded[sku].Above(w.sold()[sku]) {
+			return true
+		}
+	}
+	return false
+}
+
 // articlesOfBoth finds none in a legacy record, since an upgrade changes no sums.
 func (w *work) articlesOfBoth(record, refund *entry) (recorded, refunded pieces) {
 	lines := record.reportedLines()

@@ -283,7 +283,7 @@ func (w *work) readClosingRecord() {
 	}
 	closing := slices.MaxFunc(records, byShopsOrder)
 	nameless := closing.onlyBy(Shop) && closing.Origin == ShopsWord
-	if nameless && closing.mayBeJoined() && !closing.Movements[0].Original {
+	if nameless && closing.mayBeJoined() && !closing.Movements[0].Original && !w.repeatsArticle(closing, records) {
 		closing.sum = &sum{total: w.Order.Amount, rise: closing.Amount, whole: true, records: records}
 	}
 }

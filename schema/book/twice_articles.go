@@ -2,6 +2,7 @@ package book
 
 import (
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 
@@ -45,14 +46,15 @@ func (w *work) paybacks() (all []payback) {
 		if len(w.linesOfReturns(e)) > 0 {
 			amount = e.Free
 		}
-		named := w.piecesOf(e.reportedLines())
-		unsure := w.mayHaveOthersLines(e)
-		if len(named) == 0 {
-			named = w.piecesOf(w.linesItMayHave(e))
-			unsure = true
+		if amount.IsZero() {
+			continue
 		}
-		if len(named) > 0 && !amount.IsZero() {
-			all = append(all, payback{seq: e.ID, amount: amount, pieces: named, refund: e, unsure: unsure})
+		named := w.piecesOf(e.reportedLines())
+		if len(named) > 0 {
+			all = append(all, payback{seq: e.ID, amount: amount, pieces: named, refund: e, unsure: w.mayHaveOthersLines(e)})
+		}
+		for _, hidden := range w.piecesItMayBeFor(e, named) {
+			all = append(all, payback{seq: e.ID, amount: amount, pieces: hidden, refund: e, unsure: true})
 		}
 	}
 	return all
@@ -133,23 +135,35 @@ func (w *work) mayHaveOthersLines(e *entry) bool {
 	})
 }
 
-// linesItMayHave holds the rule that a guess hides no article. A record of the coffee is taken for the copy of the refund
-// that paid its return, but fits an outside refund of that amount too.
-func (w *work) linesItMayHave(e *entry) []Line {
-	if e.Origin == Ours || (e.toldBy(Shop) && e.Origin != ShopsWord) {
+// piecesItMayBeFor holds the rule that a guess hides no article. A record of the coffee is taken for the copy of the refund
+// that paid its return, but another refund of that amount is left over, and the record may as well be of that one. If the other
+// names articles itself, the records can change places only by way of one that names none.
+func (w *work) piecesItMayBeFor(e *entry, named pieces) (all []pieces) {
+	hasOwnRecord := e.toldBy(Shop) && e.Origin != ShopsWord
+	if e.Origin == Ours || hasOwnRecord {
 		return nil
 	}
-	for _, record := range w.entries {
-		isHidden := record.guessed && len(record.reportedLines()) > 0 && len(w.linesOfReturns(record.last())) > 0
-		if !isHidden || record.last() == e || !record.Amount.Equal(e.Amount) {
-			continue
-		}
-		// Of two records, either may be the copy.
-		if e.Origin == ShopsWord || w.mayCopy(record, e) {
-			return record.reportedLines()
+	guesses := where(w.entries, func(record *entry) bool {
+		paysByAmount := len(record.Pays) > 0 && w.lastWord(record, Pays).Seq == 0 // see handOnAnswers
+		return record.isOnlyAtShop() && (record.guessed || paysByAmount) && record.Amount.Equal(e.Amount)
+	})
+	namesNone := func(record *entry) bool { return len(w.piecesOf(record.reportedLines())) == 0 }
+	if len(named) > 0 && !slices.ContainsFunc(guesses, namesNone) {
+		return nil
+	}
+	taken := pieces{} // so that the money counts once for each article
+	maps.Copy(taken, named)
+	for _, record := range guesses {
+		isHidden := record.last() != e && len(w.linesOfReturns(record.last())) > 0
+		fits := e.Origin == ShopsWord || w.mayCopy(record, e)
+		hidden := w.piecesOf(record.reportedLines())
+		maps.DeleteFunc(hidden, func(sku string, _ money.Amount) bool { return !taken[sku].IsZero() })
+		if isHidden && fits && len(hidden) > 0 {
+			all = append(all, hidden)
+			maps.Copy(taken, hidden)
 		}
 	}
-	return nil
+	return all
 }
 
 // show has a question point to a payback.

@@ -13,6 +13,11 @@ func (w *world) judgeArticles(s *book.Statement) {
 	}
 	for _, sku := range []string{coffee, tea} {
 		shown := w.sum(func(p *payout) bool { return p.goods.sku == sku && p.stands() && w.isShownWithGoods(p) })
+		if w.mayBeClosed() { // only the shop's own records are surely different money then
+			shown = w.sum(func(p *payout) bool {
+				return p.goods.sku == sku && p.stands() && w.hasLines(p) && w.isShownWithGoods(p)
+			})
+		}
 		if shown <= w.lineTotal(sku) {
 			continue
 		}
@@ -23,13 +28,28 @@ func (w *world) judgeArticles(s *book.Statement) {
 	}
 }
 
+// mayBeClosed reports whether the shop's records come to the order's total, so that the last may be a sum of other refunds.
+func (w *world) mayBeClosed() bool {
+	recorded := 0
+	for _, r := range w.records {
+		isKnownToHaveFailed := r.named && r.of.heardState == book.Failed
+		if r.heard != 0 && !isKnownToHaveFailed {
+			recorded += r.amount
+		}
+	}
+	return recorded == w.total
+}
+
+func (w *world) hasLines(p *payout) bool {
+	return slices.ContainsFunc(w.told, func(t told) bool { return t.of == p && t.goods == p.goods })
+}
+
 // isShownWithGoods reports whether comanda knows a payout and its articles, and can't take it for other money for them.
 func (w *world) isShownWithGoods(p *payout) bool {
 	if p.knownAsOurs() || p.credited {
 		return true
 	}
-	hasLines := slices.ContainsFunc(w.told, func(t told) bool { return t.of == p && t.goods == p.goods })
-	if p.isOurs() || !hasLines {
+	if p.isOurs() || !w.hasLines(p) {
 		return false
 	}
 	return !w.mayPassForCopy(p)
