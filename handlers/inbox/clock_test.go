@@ -85,3 +85,34 @@ func TestOrderWithoutATimeUnderASlowClock(t *testing.T) {
 	w.deliver(`{"id":1}`, paidAgo("2", 3*month))
 	w.wants("decided shop/1; held shop/2 before go-live | ")
 }
+
+// proxiedList is behind a proxy whose Date header is off. Like a real client, it knows no time before its first response.
+type proxiedList struct {
+	orderList
+	off time.Duration
+}
+
+func (l *proxiedList) Now() (time.Time, bool) { return time.Now().Add(l.off), !l.since.IsZero() }
+
+// A Date header that is a day off hides no order, also after a restart, and makes up no long stop.
+func TestListBehindAProxyWithAWrongDate(t *testing.T) {
+	for _, off := range []time.Duration{24 * time.Hour, -24 * time.Hour} {
+		w := newWrongClock(t)
+		w.exec(`UPDATE sources SET live_at = seen_at - 3600000, pulled_at = 0`)
+		list := &proxiedList{off: off}
+		list.items = []string{paidAgo("1", time.Minute)}
+		w.source.API = list
+		began := time.Now()
+		w.pull(w.source)
+		w.wants("decided shop/1 | ")
+
+		restarted := &proxiedList{off: off}
+		for i, next := range []*proxiedList{list, restarted} {
+			w.source.API = next
+			w.pull(w.source)
+			if next.since.IsZero() || next.since.After(began) {
+				t.Errorf("with a header that is %v off, read %d asks from %v", off, i+2, next.since)
+			}
+		}
+	}
+}

@@ -150,17 +150,27 @@ func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[str
 	} else if quick {
 		overlap = quickOverlap
 	}
-	reading, err := s.query(ctx, vendor.Query{Since: time.UnixMilli(t.from).Add(-overlap), Glance: quick}, take)
+	readFrom := func(from int64) (vendor.Reading, error) {
+		return s.query(ctx, vendor.Query{Since: time.UnixMilli(from).Add(-overlap), Glance: quick}, take)
+	}
+	from := t.asksFrom(s)
+	reading, err := readFrom(from)
+	// After a start, only the first response shows how far the header is ahead.
+	askedTooLate := t.asksFrom(s) < from-clocksAgree
+	if askedTooLate && ordersWereRead(err) {
+		reading, err = readFrom(t.asksFrom(s))
+	}
 	if refused, is := errors.AsType[*vendor.Refused](err); is && vendor.IsOutage(err) {
 		r.refusal = err
 		r.refusedUntil = time.Now().Add(min(refused.RetryAfter, mostRetryAfter))
 	}
-	ordersWereRead := err == nil || errors.Is(err, vendor.ErrRefundList)
-	if ordersWereRead && !quick {
+	if ordersWereRead(err) && !quick {
 		r.thorough = t.start
 	}
 	return s.haulOf(t, !quick, reading, err), err
 }
+
+func ordersWereRead(err error) bool { return err == nil || errors.Is(err, vendor.ErrRefundList) }
 
 // finding is what an item of a list is to comanda.
 type finding int
@@ -215,6 +225,10 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 // The shop has worked by hand meanwhile, so the orders that were paid until then wait for a person (CauseAfterStop).
 func (s *Source) noteLongStop(tx *store.Tx, t turn) error {
 	began, byShop := t.beganAt(s)
+	if t.first && began > t.began { // the go-live is by our clock, so a header that is ahead shows no stop
+		began = t.began
+		byShop = false
+	}
 	if began-t.from <= s.CatchUp.Or(defaultCatchUp).Milliseconds() {
 		return nil
 	}

@@ -69,6 +69,25 @@ func (t turn) beganAt(s *Source) (began int64, byShop bool) {
 	return t.began, true
 }
 
+// mostHeaderError is how far ahead a proxy's Date header is taken to be at most, in milliseconds. A larger difference is put
+// down to our own clock, since a box that starts in 1970 must not read the shop's whole history at every turn.
+const mostHeaderError = 26 * 60 * 60 * 1000
+
+// asksFrom is the time from which the list is asked. If the shop's Date header is ahead of our clock, then ours is slow or a
+// proxy has written the header, and nothing tells which. The earlier time misses no order in either case.
+func (t turn) asksFrom(s *Source) int64 {
+	began, _ := t.beganAt(s)
+	ahead := began - t.began
+	if ahead <= 0 || ahead > mostHeaderError {
+		return t.from
+	}
+	from := t.from - ahead
+	if t.row.LiveAt != nil { // orders from before the go-live are not wanted
+		from = max(from, *t.row.LiveAt)
+	}
+	return min(from, t.from)
+}
+
 // paceNow is the time between two reads. Where the vendor's allowance makes an idle list slow, it is quick while orders come.
 func (s *Source) paceNow(row store.Source) time.Duration {
 	quick, lasts := s.QuickPace()
