@@ -56,10 +56,22 @@ func (w *work) piecesOf(lines []Line) pieces {
 func (e *entry) reportedLines() []Line {
 	for _, m := range e.Movements {
 		if len(m.Lines) > 0 {
-			return m.Lines
+			return e.newestLines(m)
 		}
 	}
 	return nil
+}
+
+// newestLines are a report's lines as the shop's last report of the same record has them. The first may name an article by a
+// SKU that it got after the sale.
+func (e *entry) newestLines(report Movement) []Line {
+	for _, m := range slices.Backward(e.Movements) {
+		isSameRecord := m.Teller == Shop && m.OwnID != "" && m.OwnID == report.OwnID
+		if isSameRecord && len(m.Lines) > 0 {
+			return m.Lines
+		}
+	}
+	return report.Lines
 }
 
 // linesOfReturns are those of the returns that a refund pays.

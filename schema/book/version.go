@@ -108,7 +108,9 @@ func (e *entry) shopsRecord() (Movement, bool) {
 	if i < 0 {
 		return Movement{}, false
 	}
-	return e.Movements[i], true
+	record := e.Movements[i]
+	record.Lines = e.newestLines(record)
+	return record, true
 }
 
 // recordedBefore are the pieces that the shop's own records had as given back at a sequence number.

@@ -141,6 +141,7 @@ func (tx *Tx) newMovements(b booking, mainNames []string, source string, reporte
 		m.OrderID, m.Payment = b.orderID, b.payment
 		m.Source = source
 		m.KnownAt = 0
+		m.Lines = linesToBook(known, m)
 		if isNews(known, m) {
 			fresh = append(fresh, m)
 			known = append(known, m) // a report may tell the same twice
@@ -238,7 +239,7 @@ func sameReport(known, m book.Movement) bool {
 	newOrder := known.OrderID == "" && m.OrderID != ""
 	newLines := len(known.Lines) == 0 && len(m.Lines) > 0
 	newDate := known.At == 0 && m.At != 0 && m.Kind == book.Refunded && known.Known.Boot != "" // an older row keeps its day
-	if newOrder || newLines || newDate {
+	if newOrder || newLines || newDate || correctsSKUs(known, m) {
 		return false
 	}
 	return !adds(known.Currency, m.Currency) && !newAmount(known, m)
