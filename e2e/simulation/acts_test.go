@@ -101,6 +101,9 @@ func (w *walk) part() bool {
 // givePart often leaves the amount for the web shop's mugs to the program.
 func (w *walk) givePart(o *order) {
 	amount, back := w.amount(), min(oneOf(w, 0, 0, 1, 2), mugs-o.mugsBack-o.mugsKept)
+	if o.refundedByLine() { // the customer has no mugs left
+		back = 0
+	}
 	if len(o.promises) > 0 && o.promises[0].amount > 0 && w.chance(40) {
 		amount = o.promises[0].amount
 	}
@@ -165,7 +168,7 @@ func (w *walk) undoPart(o *order, p *promise) {
 }
 
 func (w *walk) cancelOrder() bool {
-	o := w.order((*order).delivers)
+	o := w.order(func(o *order) bool { return o.delivers() && !o.refundedByLine() })
 	if o != nil {
 		w.cancel(o)
 	}
@@ -182,7 +185,7 @@ func (w *walk) cancel(o *order) bool {
 }
 
 func (w *walk) cancelLine() bool {
-	o := w.order(func(o *order) bool { return o.delivers() && o.mugsBack+o.mugsKept == 0 })
+	o := w.order(func(o *order) bool { return o.delivers() && o.mugsBack+o.mugsKept == 0 && !o.refundedByLine() })
 	if o == nil {
 		return false
 	}

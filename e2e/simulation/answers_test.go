@@ -67,8 +67,10 @@ func (o *order) isToldAgain(sum movement) bool {
 }
 
 // report finds a report of the statement by its number.
-func (o *order) report(seq int) movement {
-	for _, r := range o.statement.Refunds {
+func (o *order) report(seq int) movement { return o.statement.report(seq) }
+
+func (s statement) report(seq int) movement {
+	for _, r := range s.Refunds {
 		for _, m := range r.Movements {
 			if m.Seq == seq {
 				return m
@@ -238,6 +240,10 @@ func (w *walk) choose(o *order, q question) string {
 // seeTo does the next thing that an order needs at closing time, and reports whether there was one.
 func (w *walk) seeTo(o *order) bool {
 	for _, r := range o.payment.payouts {
+		if r.pendingAgain && r.stands() {
+			w.failReturned(o, r)
+			return true
+		}
 		if r.state == pending {
 			w.end(o, r, succeeded)
 			return true

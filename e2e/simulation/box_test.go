@@ -45,10 +45,13 @@ type box struct {
 	server  unit
 	relay   unit
 
+	timekeeping timekeeping
+	bias        time.Duration // its clock is ahead by this for good
+
 	starts     int
 	startedAt  time.Time
 	wentDownAt time.Time     // the end of the last server that had finished starting
-	skew       time.Duration // of its clock
+	skew       time.Duration // of its clock after a step, beside the bias
 	steppedAt  time.Time
 	cut        bool // the walk knows that the power is off
 	darkTill   time.Time
@@ -239,7 +242,7 @@ func (b *box) tend() []time.Time {
 		b.reap(&b.relay)
 		b.cut, b.adriftTill = false, now.Add(pick(b.dice, 0, 0, time.Minute, 20*time.Minute))
 	}
-	b.machine.SetSynchronised(b.skew == 0 && !now.Before(b.adriftTill))
+	b.machine.SetSynchronised(b.timekeeping != unsynchronised && b.skew == 0 && !now.Before(b.adriftTill))
 	if !b.cut {
 		b.keepRunning(&b.server, "serve")
 		b.keepRunning(&b.relay, "relay")
@@ -372,9 +375,9 @@ func (b *box) setSkew(skew time.Duration) {
 	b.skew, b.steppedAt = skew, time.Now()
 }
 
-// trustedSince reports whether the box has known its clock to be right from a time on.
+// trustedSince reports whether the box has known its clock to be right from a time on, and the vendors' clocks agree.
 func (b *box) trustedSince(at time.Time) bool {
-	return b.skew == 0 && !b.steppedAt.After(at) && !b.adriftTill.After(at)
+	return b.w.clocksAreRight() && b.skew == 0 && !b.steppedAt.After(at) && !b.adriftTill.After(at)
 }
 
 // heal calls off the faults that are still to strike, and waits for those that have struck to end.

@@ -218,7 +218,7 @@ func (w *walk) impatient() bool {
 	}
 	r := o.payment.gateway.refund(o.payment, &payout{amount: amount, state: succeeded, pays: p})
 	ours := o.payment.payouts[len(o.payment.payouts)-2]
-	o.eventful, o.doubles = true, append(o.doubles, double{send{order: o, refund: ours, beganAt: ours.at}, r})
+	o.eventful, o.doubles = true, append(o.doubles, double{send{order: o, refund: ours, beganAt: ours.at}, r, moment})
 	w.tell(o, "%d go back at the dashboard as %s, for %s", r.amount, r.id, r.pays)
 	for _, l := range those(w.post, func(l *letter) bool { return l.fate == written && l.payment == o.payment }) {
 		l.fate = late
@@ -229,7 +229,8 @@ func (w *walk) impatient() bool {
 	return true
 }
 
-// confess tells the program of cash that no system knew.
+// confess tells the program of cash that no system knew. If the program no longer takes it for its return, the staff
+// note it. It has paid that return all the same.
 func (w *walk) confess() bool {
 	secrets := func(o *order) []*payout {
 		return those(o.payment.payouts, func(r *payout) bool { return r.secret && !r.counted })
@@ -240,13 +241,13 @@ func (w *walk) confess() bool {
 	}
 	r := secrets(o)[0]
 	details := object{"amount": decimal(r.amount), "way": "cash"}
-	for _, t := range o.tickets {
-		if r.act == "" && t.refund() && t.Status != "done" && t.Status != "discarded" && o.made(t) == nil && o.promiseOf(t.Key) == r.pays {
-			r.act = w.act(o, "paid", object{"return": t.Key, "amount": details["amount"], "way": "cash"})
+	for _, shown := range o.statement.Returns {
+		if r.act == "" && shown.Lacks > 0 && o.promiseOf(shown.Key) == r.pays {
+			r.act = w.act(o, "paid", object{"return": shown.Key, "amount": details["amount"], "way": "cash"})
 		}
 	}
 	if r.act == "" {
-		r.act, r.pays = w.act(o, "note", details), nil
+		r.act = w.act(o, "note", details)
 	}
 	r.counted, r.secret = true, r.act == ""
 	return true
@@ -267,7 +268,9 @@ func (w *walk) recordWithoutMoney() bool {
 
 // deleteRecord deletes one that the program knows. The money stays with the customer.
 func (w *walk) deleteRecord() bool {
-	o := w.order(func(o *order) bool { return o.door == "woo" && len(o.payment.sale.listed()) > 0 && w.told(o) })
+	o := w.order(func(o *order) bool {
+		return o.door == "woo" && len(o.payment.sale.listed()) > 0 && !o.refundedByLine() && w.told(o)
+	})
 	if o == nil {
 		return false
 	}

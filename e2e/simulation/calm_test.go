@@ -29,6 +29,7 @@ func (w *walk) openShop() {
 	}
 	w.openAccounts()
 	w.openTills()
+	w.awaitGoLive()
 	w.rest()
 }
 
@@ -134,6 +135,7 @@ func (w *walk) judgeWaits() {
 // finishOrder has the staff do all that an order needs.
 func (w *walk) finishOrder(o *order) {
 	defer w.turn("order ", o.payment.lot)()
+	o.noteAge()
 	for tries := 0; o.judged() && w.seeTo(o); tries++ {
 		w.settle()
 		if tries == 60 {
@@ -193,6 +195,7 @@ func (w *walk) judgeEnd() {
 		case !o.eventful:
 			w.counts.add("an order ends as an ordinary one")
 		}
+		o.noteAge()
 		w.judgeHandover(o)
 		if o.payment.n%5 == 0 {
 			w.judgeReceipt(o)
@@ -203,14 +206,17 @@ func (w *walk) judgeEnd() {
 	}
 }
 
-// comeBack puts a finished order into play again. The nightly care may have pruned it.
+// noteAge marks an order that is old enough for the nightly care to have pruned it.
+func (o *order) noteAge() { o.pruned = o.pruned || time.Since(o.soldAt) > 30*day }
+
+// comeBack puts a finished order into play again.
 func (w *walk) comeBack() bool {
 	i := w.dice.IntN(len(w.past) + 1)
 	if i == len(w.past) || !w.past[i].judged() || w.past[i].account != nil || !w.past[i].arrived {
 		return false
 	}
 	o := w.past[i]
-	o.pruned = o.pruned || time.Since(o.soldAt) > 30*day
+	o.noteAge()
 	w.past, w.orders = slices.Delete(w.past, i, i+1), append(w.orders, o)
 	w.tell(o, "its customer comes back")
 	return true

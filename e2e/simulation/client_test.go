@@ -138,7 +138,7 @@ func (b *box) hookFrom(site, source string, body []byte) answer {
 		mac.Write([]byte(text))
 		return mac.Sum(nil)
 	}
-	now := time.Now().Unix()
+	now := b.w.stripe.clock.now().Unix()
 	return b.try(http.MethodPost, "/webhooks/"+source+"/orders", body, map[string]string{
 		"Stripe-Signature":       fmt.Sprintf("t=%d,v1=%x", now, sign(fmt.Sprintf("%d.%s", now, body))),
 		"X-WC-Webhook-Signature": base64.StdEncoding.EncodeToString(sign(string(body))),

@@ -75,8 +75,11 @@ func (c *counts) withPrefix(title, prefix string) group {
 func (c *counts) String() string {
 	var text strings.Builder
 	rest := maps.Clone(c.Of)
-	groups := append(toReach(), group{"at the counter", named("", allScenes...)}, c.withPrefix("questions that were needed", neededPrefix), c.withPrefix("questions that were not", needlessPrefix),
+	groups := append(toReach(), group{"at the counter", named("", allScenes...)}, c.withPrefix("questions that were needed", neededPrefix),
 		group{"pardons", named("", allPardons...)}, group{"broken rules", named("", allRules...)})
+	for _, figure := range refundFigures {
+		maps.DeleteFunc(rest, func(name string, _ int) bool { return strings.HasPrefix(name, figure.prefix) })
+	}
 	for _, g := range groups {
 		for _, name := range g.names {
 			delete(rest, name)
@@ -88,7 +91,7 @@ func (c *counts) String() string {
 			fmt.Fprintf(&text, "%9d  %s\n", c.Of[name], name)
 		}
 	}
-	text.WriteString(c.measures() + c.minutesLost())
+	text.WriteString(c.perRefund() + c.measures() + c.minutesLost())
 	faults := c.Of["a process is killed"] + c.Of["the power is cut"] + c.Of["an outage begins"] + c.Of["the disk fills up"] + c.Of["the clock steps"]
 	for _, name := range named("mishap: ", allMishaps...) {
 		faults += c.Of[name]

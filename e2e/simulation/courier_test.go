@@ -162,7 +162,7 @@ func (w *walk) judgeHandover(o *order) {
 		for _, l := range those(p.Lines, func(l line) bool { return l.SKU == "MUG" }) {
 			left += l.Quantity
 		}
-		f.same("the mugs", left, mugs-o.mugsBack-o.mugsKept)
+		f.same("the mugs", left, max(0, mugs-o.mugsBack-o.mugsKept-o.mugsInRecords()))
 		if o.door == "woo" && (p.Address.Line1 != "" || !o.pruned) {
 			f.same("the address", p.Address.Line1, sale.street())
 		}

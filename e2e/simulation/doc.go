@@ -5,7 +5,7 @@
 //
 //   - The world keeps its own books: world, gateway, vendors, stripe, shop, warehouse, pager.
 //   - The walk draws the steps of steps_test.go; the staff's promises are in model_test.go.
-//   - The judge reads the program when it is at rest: rest, judge, calm, audit.
+//   - The judge reads the program when it is at rest: rest, judge, warnings, calm, audit.
 //
 // # Seeds
 //
@@ -42,6 +42,12 @@
 // Every question and every stopped ticket is counted, also after a restore and under a wrong clock. It is needed if the world's
 // books have a cause for it.
 //
+// A refund that the shop's admin makes by a line never fails, and its record is not deleted. The staff do not edit such an
+// order's lines afterwards.
+//
+// A box whose clock is ahead of a vendor's takes the first orders after a restore for older ones, and stops their refunds. That
+// is counted as needless, and is not red.
+//
 // Backups and lock files count as synced at once, and no cashier has the role cashier. Only with --shelf is a shop the gateway
 // or the keeper of the stock.
 //
@@ -64,9 +70,11 @@
 //     staff's promises.
 //   - The order is as it now stands. Compared: Its page, its debt and the courier's last version.
 //   - Nobody clicks unless there is money to decide about. Compared: Each question and each stopped ticket. One without a cause
-//     is red.
+//     is red. A false warning is counted, and is red if the shop's dates or lines rule it out.
+//   - A record moves no money. Compared: What the plug-ins of Openpay and Conekta pay to the card at a mere record. For those
+//     and for an unknown payment method, a person must be asked to record cash.
 //
-// These runs have no restore, wrong clock, tax or shipping, and no other vendor or preset. Staff edit an order only while the
+// These runs have no restore, clock step, tax or shipping, and no other vendor or preset. Staff edit an order only while the
 // shop shows all of its returns. TestStockFollowsAnyOrderOfActs in handlers/app has the other presets, and an edit that stands
 // for a return.
 //

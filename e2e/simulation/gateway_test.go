@@ -45,7 +45,8 @@ type call struct {
 	*http.Request
 	body   []byte
 	answer standin.Answer
-	mishap mishap // meets its answer
+	mishap mishap  // meets its answer
+	made   *payout // the new refund that its answer tells of
 }
 
 // keyed is the first answer to a key.
@@ -114,17 +115,20 @@ const (
 
 // payout is money that has gone back to a customer, or is on its way.
 type payout struct {
-	payment *payment
-	id      string // the gateway's; "" for cash
-	amount  int
-	state   state
-	dispute bool
-	key     string // of the program's send; "" if a person or a bank made it
-	ticket  string // the key of that send's ticket
-	at      time.Time
-	shownAt time.Time // the gateway lists it from then on
-	effect  standin.Effect
-	wasMade bool // it has succeeded, whatever followed
+	payment  *payment
+	id       string // the gateway's; "" for cash
+	amount   int
+	state    state
+	dispute  bool
+	key      string // of the program's send; "" if a person or a bank made it
+	ticket   string // the key of that send's ticket
+	at       time.Time
+	shownAt  time.Time // the gateway lists it from then on
+	effect   standin.Effect
+	wasMade  bool // it has succeeded, whatever followed
+	evidence      // of the program's send
+
+	pendingAgain bool // the gateway lists it so since it has succeeded. It counts as paid until it fails.
 
 	pays    *promise  // nil for goodwill
 	act     string    // the id of the act in which the staff told the program of it
@@ -139,6 +143,9 @@ func (r *payout) stands() bool { return r.state != failed }
 
 func (r *payout) asEffect() standin.Effect {
 	r.effect.State = r.state
+	if r.pendingAgain && r.stands() {
+		r.effect.State = pending
+	}
 	return r.effect
 }
 
@@ -163,7 +170,7 @@ func newGateway(w *world, v *vendor) *gateway {
 	g.service = w.add(&service{name: v.name, mishaps: allMishaps, answer: g.respond})
 	for pattern, route := range g.speech.Routes() {
 		g.routes.HandleFunc(pattern, func(_ http.ResponseWriter, r *http.Request) {
-			g.call.answer = route(&standin.Call{Request: r, Books: g, Raw: g.call.body, Now: time.Now(), Currency: "MXN"})
+			g.call.answer = route(&standin.Call{Request: r, Books: g, Raw: g.call.body, Now: g.clock.now(), Currency: "MXN"})
 		})
 	}
 	return g
@@ -202,7 +209,16 @@ func (g *gateway) respond(r *http.Request, body []byte, m mishap) reply {
 	g.call = call{Request: r, body: body, answer: g.speech.Refusal(standin.NotFound)}
 	g.routes.ServeHTTP(unheard{}, r)
 	c := g.call
-	return reply{status: c.answer.Status, header: c.answer.Header, body: c.answer.Body, mishap: c.mishap}
+	a := reply{status: c.answer.Status, header: c.answer.Header, body: c.answer.Body, mishap: c.mishap}
+	document, isObject := a.body.(object)
+	if isObject && r.Method == http.MethodPost {
+		a.body = g.clock.refund(document)
+	}
+	if c.made != nil {
+		c.made.dated = g.dates && g.clock.flaw != undatedRefund
+		a.given = func() { c.made.respondedAt = time.Now() }
+	}
+	return a
 }
 
 // firstTry is when a key was first sent. It is now for one that is not known.
@@ -280,6 +296,9 @@ func (g *gateway) Make(key string, e standin.Effect) standin.Made {
 	r := &payout{amount: g.pesosOf(e), state: succeeded, key: key, effect: e}
 	g.asked(p, r)
 	made := g.decide(p, r, plan)
+	if made.Refused == 0 {
+		g.call.made = r
+	}
 	g.keys[key] = (keyed{made, r, g.call.body, time.Now()})
 	if plan == forgets {
 		delete(g.keys, key)
@@ -317,6 +336,7 @@ func (g *gateway) decide(p *payment, r *payout, plan plan) standin.Made {
 		r.state = pending
 	}
 	made := standin.Made{Effect: g.refund(p, r).asEffect()}
+	g.world.counts.add(refundMade)
 	switch {
 	case refusal != 0:
 		g.end(r, failed)
@@ -349,7 +369,7 @@ func (g *gateway) refund(p *payment, r *payout) *payout {
 	if r.key == "" {
 		r.effect = g.speech.(standin.Dashboard).ByHand(standin.HandRefund{Payment: p.id, Amount: decimal(r.amount), Currency: "MXN"})
 	}
-	r.effect.ID, r.effect.At, r.effect.Fields = int64(len(g.refunds)+1), time.Now(), maps.Clone(r.effect.Fields)
+	r.effect.ID, r.effect.At, r.effect.Fields = int64(len(g.refunds)+1), g.clock.now(), maps.Clone(r.effect.Fields)
 	if g.vendor.name == "stripe" { // its refunds name both charge and intent
 		r.effect.Fields["payment_intent"] = p.id
 	}
@@ -374,7 +394,7 @@ func (g *gateway) end(r *payout, next state) {
 func (g *gateway) tell(r *payout, before state) {
 	var body []byte
 	if g.source != byMouth {
-		_, body, _ = g.speech.(standin.Notifier).Webhook(r.asEffect(), before, standin.Endpoint{Secret: hexSecret}, time.Now())
+		_, body, _ = g.speech.(standin.Notifier).Webhook(r.asEffect(), before, standin.Endpoint{Secret: hexSecret}, g.clock.now())
 		if body == nil {
 			return
 		}

@@ -20,6 +20,7 @@ const (
 	falselyDone      rule = "an effect is falsely done"
 	paidTwice        rule = "paid twice without a person's word"
 	silence          rule = "paid twice, and no person is told"
+	falseAlarm       rule = "a warning that the evidence rules out"
 	wrongSum         rule = "a wrong sum"
 	wrongStock       rule = "a stock that differs from the shelf"
 	neverPaid        rule = "never paid without a notice"
@@ -33,7 +34,7 @@ const (
 	losesTrade       rule = "an accident costs more than 15 minutes of trade"
 )
 
-var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, silence, wrongSum, wrongStock, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork,
+var allRules = []rule{lostAcknowledged, doubled, falselyDone, paidTwice, silence, falseAlarm, wrongSum, wrongStock, neverPaid, viewDiffers, neverEnds, needlessQuestion, refusesWork,
 	heldUp, outOfTurn, overruns, losesTrade}
 
 // breaks notes a broken rule. The run ends when the program is next at rest. It may be called while the world answers.
@@ -110,6 +111,7 @@ func (w *walk) judge(o *order) {
 	}
 	w.judgeSums(o)
 	w.judgeNotices(o)
+	w.judgeWarnings(o)
 	if o.mustAsk != "" {
 		w.fault(o, neverPaid, "no person is told that %s", o.mustAsk)
 	}

@@ -58,7 +58,7 @@ func (w *walk) stagingCopy() bool {
 		return false
 	}
 	copied := o.payment.sale.object()
-	copied["status"], copied["refunds"], copied["date_modified_gmt"] = "cancelled", []object{}, time.Now().UTC().Add(time.Minute).Format(shopTime)
+	copied["status"], copied["refunds"], copied["date_modified_gmt"] = "cancelled", []object{}, w.shop.clock.format(time.Now().Add(time.Minute))
 	body, _ := json.Marshal(copied)
 	a := w.box.hookFrom(stagingSite, "woo", body)
 	w.tell(o, "a staging copy cancels it: %d", a.status)
@@ -70,6 +70,10 @@ func (w *walk) stagingCopy() bool {
 
 // awaitList lets a list that is relied on bring an order's news, and reports whether there were any.
 func (w *walk) awaitList(o *order) bool {
+	if w.refusesStripe() && slices.ContainsFunc(w.unknown(o), func(l *letter) bool { return l.source == "stripe" }) {
+		w.readLists()
+		return true
+	}
 	news := w.settings.byList && slices.ContainsFunc(w.unknown(o), func(l *letter) bool { return l.source == "woo" })
 	if news {
 		w.pass(listEvery)

@@ -51,9 +51,10 @@ type order struct {
 	misnoted      bool      // the staff have noted cash that never went back
 	shaken        bool      // a fault has struck while its tickets were on their way
 	misdated      bool      // something has happened to it while the box's clock was wrong
-	adrift        bool      // or while the box could not know that its clock was right
+	adrift        bool      // or while the box could not know that its clock agreed with the vendors'
 	simulatedOnce bool      // it is older than the gateway
 	compared      bool      // it is older than a restore
+	onlyLooksOld  bool      // it counts as that only because two clocks differ
 	pruned        bool      // its done tickets may be gone
 	forgotten     bool      // its customer is
 	stopped       bool      // the program knows that no goods may leave
@@ -64,6 +65,7 @@ type order struct {
 	mustAsk       string    // what a person has yet to be told
 	doubles       []double  // of which that is still to be judged
 	warnedAt      time.Time // the program last said that too much has gone back
+	warnedOfMugs  bool      // it has said that too many mugs were paid back
 	misread       int       // the program's sum of its refunds less the true one, as far as that is pardoned
 	pardoned      map[pardon]bool
 	sighted       map[string]bool // its questions that are counted, and its figures that are compared

@@ -59,7 +59,7 @@ func (w *walk) deliver(l *letter) bool {
 			w.shop.failures = 0
 		}
 	}
-	switch misdated := a.status == http.StatusUnauthorized && w.box.skew != 0; {
+	switch misdated := a.status == http.StatusUnauthorized && (w.box.skew != 0 || w.refusesStripe()); {
 	case a.taken():
 		l.fate = arrived
 		w.counts.add("webhook delivered")

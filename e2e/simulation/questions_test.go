@@ -4,6 +4,7 @@ package simulation
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -35,7 +36,9 @@ func (o *order) firstSight(matter ...any) bool {
 // countQuestions notes what is new among an order's questions, and among its tickets that have stopped without one.
 func (w *walk) countQuestions(o *order) {
 	for _, q := range o.statement.Questions {
-		if q.Topic == "twice" || q.Topic == "overpaid" {
+		if q.warns() && q.aboutArticle() {
+			o.warnedOfMugs = true
+		} else if q.warns() || q.Topic == "overpaid" {
 			o.warnedAt = time.Now()
 		}
 		if !o.firstSight(q.ID, q.reports()) {
@@ -48,7 +51,13 @@ func (w *walk) countQuestions(o *order) {
 		needed := o.needs(q)
 		w.tell(o, "  the program asks (%s): %s", q.Topic, q.Text)
 		w.countQuestion(q.Topic, needed)
-		if !needed && o.ordinary() && !o.paysForNotGuessing(q) {
+		if q.warns() {
+			w.countWarning(o, q)
+		} else if !needed {
+			w.tell(o, "  that is needless")
+		}
+		lacksShopsClock := q.warns() && !w.shop.clock.showsInHeader()
+		if !needed && o.ordinary() && !lacksShopsClock && !o.paysForNotGuessing(q) {
 			w.fault(o, needlessQuestion, "%s", q.Text)
 		}
 	}
@@ -57,12 +66,18 @@ func (w *walk) countQuestions(o *order) {
 			continue
 		}
 		cause := w.causeOfStop(o, t)
+		if cause == afterRestore && o.onlyLooksOld {
+			w.countQuestion("a new order looks older than a restore, since the clocks differ", false)
+			o.eventful = true
+			continue
+		}
 		if cause != "" {
 			w.countQuestion(cause, true)
 			o.eventful = true
 			continue
 		}
-		w.countQuestion("a stopped ticket of the target "+t.target(), false)
+		w.countQuestion("a stopped ticket of the target "+t.target()+": "+t.gist(), false)
+		w.tell(o, "  the stop of %s is needless", t.Key)
 		spoiltHandover := t.handsOn() && o.shaken // an answer that can't be read is put before a person, and not looked up
 		tolerated := spoiltHandover || o.besideUnanswered(t) || o.mayAllBeBack(t)
 		if o.ordinary() && !tolerated {
@@ -71,8 +86,18 @@ func (w *walk) countQuestions(o *order) {
 	}
 }
 
-// ordinary reports whether nothing has happened to an order but the program's own refunds and their echoes, under a right
-// clock. A needless question about it is a fault. About any other order it is counted.
+// particulars are the numbers and ids in a sentence.
+var particulars = regexp.MustCompile(`\S*\d\S*( MXN)?`)
+
+// gist is the beginning of a stopped ticket's detail, by which the counts tell kinds of stops apart.
+func (t ticket) gist() string {
+	detail := strings.TrimPrefix(t.Detail, "nothing was sent: ")
+	words := strings.Fields(particulars.ReplaceAllString(detail, "N"))
+	return strings.Join(words[:min(len(words), 8)], " ")
+}
+
+// ordinary reports whether nothing has happened to an order but the program's own refunds and their echoes, and no step of
+// the clock. A needless question about it is a fault. About any other order it is counted, and a warning is weighed.
 func (o *order) ordinary() bool { return o.judged() && !o.eventful && o.standing != held }
 
 // needs reports whether something has really happened that a person must judge or know.
@@ -82,13 +107,15 @@ func (o *order) needs(q question) bool {
 	case "instead":
 		return slices.ContainsFunc(q.reports(), func(seq int) bool { return o.isNews(o.moneyOf(seq)) })
 	case "twice":
-		return o.paidTwice(o.promiseOf(q.Return))
+		return o.isTrue(q)
 	case "overpaid":
 		return o.got() > o.payment.charged
 	case "ours":
 		return o.shaken || o.compared
 	case "failed":
 		return has(func(r *payout) bool { return !r.dispute && !r.stands() })
+	case "unfinished":
+		return has(func(r *payout) bool { return r.pendingAgain || r.state == pending })
 	case "dispute":
 		return has(func(r *payout) bool { return r.dispute })
 	case "missing":
@@ -174,7 +201,7 @@ func (w *walk) causeOfStop(o *order, t ticket) string {
 	case !t.refund() && (o.twin || o.cancelled || o.soldOut || o.goneAtShop()):
 		return "goods must not leave, or are back already"
 	case o.compared && strings.Contains(t.Detail, "restor"):
-		return "a ticket waits after a restore"
+		return afterRestore
 	case t.handsOn() && o.pruned && strings.Contains(t.Detail, "no longer kept"):
 		return "an order's details were pruned"
 	case !t.inReview():
@@ -191,6 +218,8 @@ func (w *walk) causeOfStop(o *order, t ticket) string {
 	}
 	return ""
 }
+
+const afterRestore = "a ticket waits after a restore"
 
 const unknownOutcome = "an outcome is unknown, and the target can't say"
 

@@ -12,6 +12,7 @@ import (
 // gap is what has happened since a backup, which the restored file will not know.
 type gap struct {
 	firstStep int
+	beganAt   time.Time
 	letters   []*letter
 	requests  []request
 	undone    map[string]promise // the parts that were undone, by their ids, as they were before
@@ -65,7 +66,7 @@ func (w *walk) beginGap() atBackup {
 	before.busy = those(w.orders, func(o *order) bool { return slices.ContainsFunc(o.tickets, ticket.onRail) })
 	w.tellRecent("a backup is made")
 	w.n++
-	w.gap = &gap{firstStep: w.n, undone: map[string]promise{}}
+	w.gap = &gap{firstStep: w.n, beganAt: time.Now(), undone: map[string]promise{}}
 	return before
 }
 
@@ -86,6 +87,8 @@ func (w *walk) goBack(before atBackup, fileLost bool) {
 		inGap := o.touched >= g.firstStep || slices.Contains(before.busy, o)
 		o.eventful, o.compared, o.arrived = o.eventful || inGap, true, slices.Contains(before.known, o)
 		o.acknowledged = o.arrived
+		o.onlyLooksOld = false
+		o.loseEvidence(g.beganAt)
 		w.tell(o, "the backup is restored; the replaced file is lost: %v", fileLost)
 	}
 	for _, o := range w.past {
@@ -99,6 +102,7 @@ func (w *walk) goBack(before atBackup, fileLost bool) {
 	w.catchUp(g)
 	w.restored = false
 	w.box.mustRun("restore", "--caught-up")
+	w.caughtUpAt = time.Now()
 }
 
 // releaseList lets the refunds go that have joined the list of a restore after the catch-up.
@@ -205,6 +209,19 @@ func (w *walk) enterAgain(g *gap, r request) {
 	}
 }
 
+// pulledSince reports whether the program has read a source's list after a time. It may date that by its own clock or the vendor's.
+func (w *walk) pulledSince(s source, since time.Time) bool {
+	clock := w.shop.clock
+	if s.Name == "stripe" {
+		clock = w.stripe.clock
+	}
+	isRecent := func(ahead time.Duration) bool {
+		at := time.UnixMilli(s.PulledAt).Add(-ahead)
+		return !at.Before(since.Add(-time.Second)) && !at.After(time.Now())
+	}
+	return !w.listReadAt[s.Name].Before(since) && slices.ContainsFunc([]time.Duration{w.box.bias, clock.ahead, clock.headerAhead()}, isRecent)
+}
+
 // readLists waits until the program has read each vendor's list anew. It must then know all that they have.
 func (w *walk) readLists() {
 	due, since := those(w.post, (*letter).inAList), time.Now()
@@ -212,7 +229,7 @@ func (w *walk) readLists() {
 		since = w.box.startedAt
 	}
 	for pause := 2 * time.Second; slices.ContainsFunc(items[source](w.box, "/api/sources?"), func(s source) bool {
-		return (s.Name == "woo" || s.Name == "stripe") && (s.PulledAt < since.UnixMilli()-1000 || s.PulledAt > time.Now().UnixMilli())
+		return (s.Name == "woo" || s.Name == "stripe") && !w.pulledSince(s, since)
 	}); pause = min(4*pause, time.Hour) {
 		w.mend() // a send may have taken the line down
 		w.pass(pause)

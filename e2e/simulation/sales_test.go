@@ -21,6 +21,8 @@ func (w *walk) newOrder(door string, standing standing) *order {
 		byID: map[string]*promise{}, pardoned: map[pardon]bool{}, sighted: map[string]bool{}}
 	o.id = fmt.Sprint(map[string]string{"woo": "woo/", "stripe": "stripe/cs_", "kiosk": "kiosk/", "till": "T-"}[door], o.payment.n)
 	o.mugCosts = []cents{w.till.articles[mug].cost}
+	o.onlyLooksOld = w.looksOlderThanRestore(o)
+	o.compared = o.onlyLooksOld
 	o.payment.order, w.byID[o.id], w.orders = o, o, append(w.orders, o)
 	return o
 }

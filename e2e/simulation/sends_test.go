@@ -15,7 +15,7 @@ type send struct {
 	refund  *payout
 	before  []earlier
 	beganAt time.Time // of the first try under its key
-	dated   bool      // the box could trust its clock
+	dated   bool      // the box could trust its clock, and the shop's agreed
 }
 
 // earlier is money that the customer had got when a send began.
@@ -29,6 +29,7 @@ type earlier struct {
 type double struct {
 	send
 	other *payout
+	why   pardon
 }
 
 // readLasts is the longest time from a read to the send that it was made for.
@@ -46,6 +47,10 @@ func (w *walk) noteSend(p *payment, r *payout) {
 		}
 	}
 	p.readAt = time.Time{}
+	r.sentAt = time.Now()
+	if p.sale != nil && lately(p.sale.readAt) && w.shop.clock.showsInHeader() {
+		r.shopReadAt = p.sale.readAt
+	}
 	for _, rec := range o.records() {
 		if rec.heard() && rec.heardAt.Before(s.beganAt) {
 			rec.apart = append(rec.apart, r)
@@ -164,12 +169,13 @@ func (w *walk) judgeSend(s send) {
 	}
 	if s.beyondPayment(known) {
 		w.pardon(o, lookalike)
+		w.counts.add(unknowablePrefix + string(lookalike))
 	}
 	for _, r := range those(s.before, func(r earlier) bool { return r.unknown != "" }) {
 		paidInItsPlace := r.pays == s.refund.pays && s.beyondPromise(s.before)
 		if paidInItsPlace || s.beyondPayment(s.before) {
 			w.pardon(o, r.unknown)
-			o.doubles = append(o.doubles, double{s, r.payout})
+			o.doubles = append(o.doubles, double{s, r.payout, r.unknown})
 		}
 	}
 }
@@ -179,17 +185,27 @@ func (w *walk) judgeNotices(o *order) {
 	for _, d := range o.doubles {
 		switch {
 		case !d.other.stands() || !d.refund.stands(): // it is no longer one
-		case d.other.act != "": // it was a person who told the program
 		case o.warnedAt.After(d.beganAt):
-			w.counts.add("a double payment is told")
+			w.counts.add(reportedPrefix + string(d.why))
+		case d.other.act != "" && d.passesForGoodwill():
+			w.counts.add(unknowablePrefix + "a person's note names no return, and has another amount")
 		case d.other.pays != d.refund.pays && o.asShown().got() <= o.payment.charged: // judgeSums has pardoned the sum
+			w.counts.add(unknowablePrefix + string(lookalike))
 		case w.passesForCopy(d):
 			w.pardon(o, lookalike)
+			w.counts.add(unknowablePrefix + string(lookalike))
 		default:
+			w.counts.add(unreportedPrefix + string(d.why))
 			w.fault(o, silence, "%d went back by hand before the program's %s, and no notice says so", d.other.amount, d.refund.id)
 		}
 	}
 	o.doubles = nil
+}
+
+// passesForGoodwill reports whether only a person has told of the other payment, and nothing ties it to the return.
+func (d double) passesForGoodwill() bool {
+	withinPayment := d.order.got() <= d.order.payment.charged
+	return d.other.toldAt.IsZero() && d.other.amount != d.refund.amount && withinPayment
 }
 
 // passesForCopy reports whether the other payment is cash whose record has come after the send, without a date that puts it
@@ -199,6 +215,11 @@ func (w *walk) passesForCopy(d double) bool {
 	if d.other.id != "" || rec == nil || w.copiesNothing(d.order) {
 		return false
 	}
-	datedBefore := rec.shown && rec.at.Before(d.beganAt.Add(-2*time.Second))
-	return !datedBefore || !d.dated
+	looksAlike := func(r *payout) bool { return r != d.other && r.amount == rec.amount }
+	if !d.order.readAsSum() && !slices.ContainsFunc(d.order.payment.payouts, looksAlike) {
+		return false
+	}
+	datedBefore := rec.dated && rec.at.Before(d.beganAt.Add(-2*time.Second))
+	onOneClock := d.dated || w.placedAtShop(d.refund.evidence)
+	return !datedBefore || !onOneClock
 }

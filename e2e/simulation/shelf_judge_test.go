@@ -77,6 +77,9 @@ func (w *walk) judgeRefundsAtShop(o *webOrder) {
 	if o.paidOutForProgram() > p.promised {
 		w.faultOf(p, paidTwice, "%d are paid out, and %d were promised", o.paidOutForProgram(), p.promised)
 	}
+	if o.paidByPlugIn(r) > 0 {
+		w.faultOf(p, paidTwice, "a record makes %s pay %d to the card", o.method, o.paidByPlugIn(r))
+	}
 	if o.recordedForProgram() > p.cash {
 		w.faultOf(p, doubled, "the shop has records of %d, and %d went back in cash", o.recordedForProgram(), p.cash)
 	}
@@ -139,15 +142,21 @@ func (w *walk) takeStock() bool {
 func (w *walk) judgePurchase(p *purchase) {
 	page, decided := w.pageOf(p)
 	for _, q := range page.Questions {
-		w.click(p, q.Topic, q.Text, p.needs(q))
+		w.readQuestion(p, page, q)
 	}
 	p.unjudged = len(page.Questions) > 0
 	if !decided {
 		return
 	}
+	w.judgeOverpaid(p)
 	f := figures{}
 	f.same("what the shop has paid out", p.web.paidOutForProgram(), p.promised)
-	f.same("the cash in the shop's books", p.web.recordedForProgram(), p.cash)
+	if p.web.mayPayOnRecord() {
+		f.same("the cash in the shop's books", p.web.recordedForProgram(), 0)
+		f.same("a person is asked to record cash", p.askedToRecord, p.cash > 0)
+	} else {
+		f.same("the cash in the shop's books", p.web.recordedForProgram(), p.cash)
+	}
 	f.compare("given_back", page.GivenBack, p.givenBack())
 	f.compare("owed_to_customer", page.Owed, 0)
 	f.compare("owed_by_customer", page.Owes, p.debt())

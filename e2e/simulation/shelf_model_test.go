@@ -17,7 +17,28 @@ const (
 	byCard     = "stripe"
 	onDelivery = "cod"
 	onAccount  = "cheque"
+
+	// These plug-ins take no refund through the API.
+	byOpenpay = "openpay_cards" // pays the amount of each mere record to the card
+	byConekta = "conektacard"   // pays the order's total at any record, also one of 0
+	byUnknown = "other_cards"   // pays nothing, which the program can't know
 )
+
+var plugIns = []string{byOpenpay, byConekta, byUnknown}
+
+// mayPayOnRecord reports whether the program must leave the record of cash to a person.
+func (o *webOrder) mayPayOnRecord() bool { return slices.Contains(plugIns, o.method) }
+
+// paidByPlugIn is what a mere record sends to the customer's card.
+func (o *webOrder) paidByPlugIn(r *webRefund) int {
+	switch o.method {
+	case byOpenpay:
+		return r.amount
+	case byConekta:
+		return o.total()
+	}
+	return 0
+}
 
 // ware is a kind of thing on the shelf.
 type ware struct {
@@ -50,6 +71,11 @@ type purchase struct {
 	trashed   bool
 	onHold    bool
 
+	oddlyRefunded bool  // the button has named pieces twice, or a line that the order lacks
+	overpaid      *ware // was paid back more often than it was sold
+	warned        bool  // of that
+
+	askedToRecord bool // the program has left the record of its cash to a person
 	repriced      bool // it was edited after it was paid
 	wasCancelled  bool
 	retaken       bool // it was reopened after a return, and the shop has taken all of its pieces again
@@ -69,7 +95,7 @@ type bought struct {
 	returned  int
 	restocked int // of returned
 	damaged   int // of returned: staff have said in the program that they are not to be restocked
-	untold    int // of restocked: no money went back for them, so only a shop that keeps the stock hears of them
+	untold    int // of restocked: the shop has no refund of them, so only a shop that keeps the stock hears of them
 }
 
 // counterSale is a sale at the till.

@@ -36,15 +36,20 @@ func (w *walk) purchaseOf(id string) *purchase {
 
 // click counts a matter of an order once, and holds that it has a cause.
 func (w *walk) click(p *purchase, topic, text string, needed bool) {
+	if w.countClick(p, topic, text, needed) && !needed {
+		w.faultOf(p, needlessQuestion, "%s: %s", topic, text)
+	}
+}
+
+// countClick reports whether the matter is new.
+func (w *walk) countClick(p *purchase, topic, text string, needed bool) bool {
 	if p.sighted[topic+text] {
-		return
+		return false
 	}
 	p.sighted[topic+text] = true
 	w.tellOf(p, "  the program asks (%s): %s", topic, text)
 	w.countQuestion(topic, needed)
-	if !needed {
-		w.faultOf(p, needlessQuestion, "%s: %s", topic, text)
-	}
+	return true
 }
 
 func (w *walk) seeToPurchase(p *purchase) bool {
@@ -56,7 +61,7 @@ func (w *walk) seeToPurchase(p *purchase) bool {
 		return false
 	}
 	q := page.Questions[0]
-	w.click(p, q.Topic, q.Text, p.needs(q))
+	w.readQuestion(p, page, q)
 	do := firstOf([]string{"seen", "no"}, func(do string) bool { return slices.Contains(q.Answers, do) })
 	if q.Topic == "ours" { // the refunds of the shop's button are no answer that was lost
 		do = "seen"
@@ -67,7 +72,7 @@ func (w *walk) seeToPurchase(p *purchase) bool {
 }
 
 // needs reports whether there is money to decide about.
-func (p *purchase) needs(q question) bool {
+func (p *purchase) needs(page orderPage, q question) bool {
 	switch q.Topic {
 	case "cheaper":
 		return p.repriced && p.mostBeyond() > 0
@@ -77,8 +82,10 @@ func (p *purchase) needs(q question) bool {
 		return p.wasTrashed || (p.paid && p.wasCancelled) || (p.byButton > 0 && !p.goesOn())
 	case "doubt":
 		return p.promised > 0 && (p.wasCancelled || p.wasTrashed || p.byButton > 0)
-	case "instead", "twice":
-		return p.byButton > 0 && p.promised+p.cash > 0
+	case "instead":
+		return slices.ContainsFunc(p.refundsBehind(page, q), func(r *webRefund) bool { return !r.byProgram })
+	case "record":
+		return p.cash > 0 && p.web.mayPayOnRecord()
 	case "ours":
 		return p.shaken
 	}
@@ -124,7 +131,7 @@ func (w *walk) seeToTicket(t ticket) bool {
 	} else if !w.upToDate(p) {
 		return false
 	} else {
-		moneyToDecide := p.needs(question{Topic: "stopped"}) || (t.refund() && p.needs(question{Topic: "instead"}))
+		moneyToDecide := p.needs(orderPage{}, question{Topic: "stopped"}) || (t.refund() && p.byButton > 0)
 		w.click(p, "a stopped ticket of the target "+t.target(), t.Key+": "+t.Detail, p.shaken || moneyToDecide)
 		p.unjudged = true
 	}

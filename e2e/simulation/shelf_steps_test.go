@@ -25,6 +25,9 @@ var shelfSteps = []step{
 	{"the shop cancels an unpaid order", 20, ordinary, func(w *walk) bool { return w.cancelAtStorefront(false) }},
 	{"the shop reopens an order", 20, ordinary, (*walk).reopen},
 	{"the shop's button refunds a line", 40, ordinary, (*walk).pressButton},
+	{"refund an article again", 50, ordinary, (*walk).pressAgain},
+	{"refund a line in two parts", 8, ordinary, (*walk).pressInParts},
+	{"refund a line that the order lacks", 6, ordinary, (*walk).pressForStrangeLine},
 	{"an order on credit is packed", 30, ordinary, (*walk).pack},
 	{"an unpaid order is paid", 15, ordinary, (*walk).payLate},
 
@@ -76,6 +79,9 @@ func (w *walk) buy() bool {
 	s := w.shelf
 	o := &webOrder{id: len(s.orders) + 1, method: oneOf(w, byCard, byCard, byCard, onDelivery, onAccount), createdAt: time.Now().UTC()}
 	p := &purchase{web: o, id: fmt.Sprint("woo/", o.id), paid: o.method == byCard, sighted: map[string]bool{}}
+	if p.paid && w.chance(20) {
+		o.method = oneOf(w, plugIns...)
+	}
 	said := ""
 	for _, i := range w.dice.Perm(len(s.wares))[:oneOf(w, 1, 2, 2, 3)] {
 		b := &bought{ware: s.wares[i], quantity: oneOf(w, 1, 2, 3, 5)}
@@ -84,7 +90,7 @@ func (w *walk) buy() bool {
 	}
 	status := "processing"
 	switch o.method {
-	case byCard:
+	case byCard, byOpenpay, byConekta, byUnknown:
 		o.customer, o.transaction = oneOf(w, 0, regular), fmt.Sprint("pi_", o.id)
 		p.least, p.most = p.total(), p.total()
 	case onAccount:
@@ -99,7 +105,7 @@ func (w *walk) buy() bool {
 
 // mayBeEdited reports whether the shop's page shows all that has come back. An edit might otherwise stand for a return.
 func (p *purchase) mayBeEdited() bool {
-	return p.goesOn() && p.offDebt == 0 && p.web.total()-p.web.refundable() == p.givenBack()
+	return p.goesOn() && p.offDebt == 0 && !p.oddlyRefunded && p.web.total()-p.web.refundable() == p.givenBack()
 }
 
 // editLine chooses a line to which quantity gives a new number of pieces, and reports whether there was one.
@@ -306,7 +312,7 @@ func (w *walk) returnLine(way string) bool {
 		return true
 	}
 	b.comeBack(pieces, restock)
-	if restock && way == "debt" {
+	if restock && (way == "debt" || p.web.mayPayOnRecord()) {
 		b.untold += pieces
 	}
 	if !restock {

@@ -75,6 +75,8 @@ func (w *walk) runShelf() {
 	w.box.save("comanda.toml", s.settings(w))
 	w.box.start()
 	w.stockShelf()
+	w.awaitGoLive()
+	w.began = time.Now()
 	calendar := w.stream("calendar")
 	meanPause := float64(day) / float64(w.scenario.orders*(1+w.storm))
 	for round, due := 0, time.Duration(0); due < time.Duration(w.days*float64(day)); round++ {

@@ -56,9 +56,11 @@ type record struct {
 	named   bool    // it carries the gateway's id
 	sent    bool    // the shop itself had the gateway make it
 	deleted bool
+	line    line // zero unless it was made by a line
 	at      time.Time
 
 	shown     bool      // the program has read it in the list, which alone has the gateway's id
+	dated     bool      // and with its date
 	heardAt   time.Time // the program was first told of it
 	heardIn   *letter
 	restedAt  time.Time // and was first at rest with all news of its order
@@ -91,7 +93,7 @@ func (s *shop) change(o *sale) (l *letter) {
 	if o.kiosk {
 		back := o.payment.charged - o.unrecorded()
 		body := object{"id": o.payment.n, "total": decimal(o.payment.charged), "payment": o.payment.id, "lines": o.lines, "back": decimal(back), "collect": o.collect,
-			"changed": o.changedAt.Format(shopTime)}
+			"changed": s.clock.format(o.changedAt)}
 		l = s.world.write(o.payment, "kiosk", fmt.Sprintf("the kiosk's order, with %d given back", back), body)
 	} else {
 		body := o.object()
@@ -161,7 +163,9 @@ func (s *shop) respond(r *http.Request, _ []byte, m mishap) reply {
 	}
 	rows := []object{}
 	for _, rec := range slices.Backward(o.listed()) {
-		rows, rec.shown = append(rows, rec.object()), true
+		rows = append(rows, s.clock.refund(rec.object(s.clock)))
+		rec.shown = true
+		rec.dated = s.clock.flaw != undatedRefund
 	}
 	s.world.stirred = true
 	return ok(rows)
@@ -180,7 +184,7 @@ func (s *shop) order(o *sale) reply {
 // page lists the orders that have changed since a time, by their numbers.
 func (s *shop) page(r *http.Request) reply {
 	query := r.URL.Query()
-	since, _ := time.Parse(shopTime, query.Get("modified_after"))
+	since := s.clock.parse(query.Get("modified_after"))
 	var fit []*sale
 	for _, o := range slices.Backward(s.changed) {
 		if o.changedAt.Before(since.Add(-time.Minute)) {
@@ -206,6 +210,7 @@ func (s *shop) page(r *http.Request) reply {
 }
 
 func (o *sale) object() object {
+	clock := o.payment.gateway.world.shop.clock
 	status, refunds, lines := "processing", []object{}, []object{}
 	if o.cancelled {
 		status = "cancelled"
@@ -220,8 +225,11 @@ func (o *sale) object() object {
 		lines = append(lines, object{"id": i + 1, "sku": l.SKU, "quantity": l.Quantity, "product_id": i + 1, "variation_id": 0,
 			"total": decimal(total - total/10), "total_tax": decimal(total / 10)})
 	}
+	if o.payment.order.refundedByLine() { // the shop has not restocked them
+		lines[0]["meta_data"] = []object{{"key": "_reduced_stock", "value": fmt.Sprint(mugs)}}
+	}
 	said := object{"id": o.payment.n, "status": status, "customer_id": o.customer, "total": decimal(price - o.payment.order.edited - o.lowered), "currency": "MXN",
-		"date_created_gmt": o.paidAt.Format(shopTime), "date_paid_gmt": o.paidAt.Format(shopTime), "date_modified_gmt": o.changedAt.Format(shopTime),
+		"date_created_gmt": clock.format(o.paidAt), "date_paid_gmt": clock.format(o.paidAt), "date_modified_gmt": clock.format(o.changedAt),
 		"payment_method": "stripe", "transaction_id": otherName(o.payment.id), "line_items": lines, "refunds": refunds,
 		"shipping": object{"first_name": "Ana", "address_1": o.street()}}
 	if o.collect {
@@ -230,13 +238,20 @@ func (o *sale) object() object {
 	return said
 }
 
-func (r *record) object() object {
+func (r *record) object(clock vendorClock) object {
+	lines := []object{}
+	if r.line.SKU != "" {
+		id := map[string]int{"MUG": 1, strangeSKU: 99}[r.line.SKU]
+		tax := r.amount / 10
+		lines = append(lines, object{"id": 100 * r.id, "sku": r.line.SKU, "quantity": -r.line.Quantity, "product_id": id, "variation_id": 0,
+			"total": decimal(tax - r.amount), "total_tax": decimal(-tax), "meta_data": []object{{"key": "_refunded_item_id", "value": fmt.Sprint(id)}}})
+	}
 	meta := []object{}
 	if r.named {
 		meta = append(meta, object{"key": "_stripe_refund_id", "value": r.money.id})
 	}
-	return object{"id": r.id, "date_created_gmt": r.at.Format(shopTime), "amount": decimal(r.amount), "reason": "",
-		"refunded_payment": r.sent, "meta_data": meta, "line_items": []object{}}
+	return object{"id": r.id, "date_created_gmt": clock.format(r.at), "amount": decimal(r.amount), "reason": "",
+		"refunded_payment": r.sent, "meta_data": meta, "line_items": lines}
 }
 
 func decimal(pesos int) string { return fmt.Sprintf("%d.00", pesos) }

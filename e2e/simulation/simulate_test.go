@@ -43,6 +43,7 @@ type result struct {
 	counts
 	broken  []string
 	history string
+	clocks  string
 }
 
 // firstDay is far from the real date, which the files' metadata keep.
@@ -68,7 +69,9 @@ func simulate(t *testing.T, s scenario, trace io.Writer) (r result) {
 		}
 		w.box = openSite(w, dir)
 		defer w.box.close()
+		w.drawClocks()
 		w.run()
+		r.clocks = w.clocks
 		r.broken, r.history = w.broken, w.history.String()
 	})
 	r.CPU = (cpuTime() - began).Seconds()
@@ -109,7 +112,7 @@ func (s scenario) again() string {
 }
 
 func (r result) report(s scenario) string {
-	return fmt.Sprintf("seed %d: %s\nagain: %s", s.seed, strings.Join(r.broken, "\n\n"), s.again())
+	return fmt.Sprintf("seed %d: %s\nclocks: %s\nagain: %s", s.seed, strings.Join(r.broken, "\n\n"), cmp.Or(r.clocks, "all are right"), s.again())
 }
 
 // TestSimulate is the command .ci/simulate. Without flags it is two stormy days. A plain `go test` can't repeat a history,

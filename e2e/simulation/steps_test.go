@@ -68,9 +68,13 @@ var steps = []step{
 	{"tell of cash later", 40, ordinary, (*walk).confess},
 	{"record a refund without money", 10, outside, (*walk).recordWithoutMoney},
 	{"delete a record", 10, ordinary, (*walk).deleteRecord},
+	{"refund an article again", 20, ordinary, (*walk).refundMugsAgain},
+	{"refund a line in two parts", 10, ordinary, (*walk).refundLineInParts},
+	{"refund a line that the order lacks", 10, ordinary, (*walk).refundStrangeLine},
 
 	{"a pending refund succeeds", 100, outside | hurried | inGap, (*walk).finish},
 	{"a refund fails", 60, outside, (*walk).fail},
+	{"a refund is pending again", 8, outside, (*walk).returnRefund},
 	{"a customer disputes", 10, outside, (*walk).dispute},
 	{"book a dispute from a statement", 20, ordinary, (*walk).bookDispute},
 	{"a dispute ends", 30, outside, (*walk).endDispute},

@@ -66,6 +66,8 @@ type webRefund struct {
 	lines      []refundedLine
 	meta       []object
 	at         time.Time
+	shown      bool // the program has read it in the list, with its lines and its date
+	evidence        // of the program's send
 }
 
 type refundedLine struct {
@@ -94,7 +96,7 @@ func (s *storefront) newID() int {
 // save writes an order's webhook. The shop's times have whole seconds, and no two versions share one.
 func (s *storefront) save(o *webOrder) {
 	o.changedAt = later(o.changedAt.Add(time.Second), time.Now().UTC().Truncate(time.Second))
-	body, _ := json.Marshal(o.object())
+	body, _ := json.Marshal(o.object(s.clock))
 	s.hooks = append(s.hooks, &hook{order: o, changedAt: o.changedAt, body: body})
 }
 
@@ -212,25 +214,32 @@ func (s *storefront) route(r *http.Request, body []byte) reply {
 	o := s.orders[number-1]
 	switch {
 	case len(path) == 2:
-		return ok(o.object())
+		return ok(o.object(s.clock))
 	case r.Method == http.MethodPost:
 		return s.takeRefund(o, r.Header.Get("Idempotency-Key"), body)
 	}
 	rows := []object{}
 	for _, refund := range slices.Backward(o.refunds) {
-		rows = append(rows, refund.object())
+		rows = append(rows, refund.object(s.clock))
 	}
-	return ok(rows)
+	listed := o.refunds
+	a := ok(rows)
+	a.given = func() {
+		for _, refund := range listed {
+			refund.shown = true
+		}
+	}
+	return a
 }
 
 // page lists the orders that have changed since a time. Those in the trash are a list of their own.
 func (s *storefront) page(r *http.Request) reply {
 	query, at := r.URL.Query(), time.Now()
-	since, _ := time.Parse(shopTime, query.Get("modified_after"))
+	since := s.clock.parse(query.Get("modified_after"))
 	ofTrash, rows := query.Get("status") == "trash", []object{}
 	for _, o := range s.orders {
 		if o.changedAt.After(since) && (o.status == "trash") == ofTrash {
-			rows = append(rows, o.object())
+			rows = append(rows, o.object(s.clock))
 		}
 	}
 	a := ok(rows)
@@ -266,7 +275,11 @@ func (s *storefront) takeRefund(o *webOrder, key string, body []byte) reply {
 	s.refund(o, r, asked.Restock)
 	s.carriedOut[key] = r.id
 	s.refunded(o)
-	return reply{status: http.StatusCreated, body: r.object()}
+	if r.paidOut {
+		s.world.counts.add(refundMade)
+	}
+	r.evidence = evidence{sentAt: r.at, dated: s.clock.flaw != undatedRefund}
+	return reply{status: http.StatusCreated, body: s.clock.refund(r.object(s.clock)), given: func() { r.respondedAt = time.Now() }}
 }
 
 // answerOfProducts finds products by their SKU or their ids, or changes the stock of one.
@@ -332,7 +345,7 @@ func (l *webLine) object(id, quantity, amount int, meta []object) object {
 	return said
 }
 
-func (o *webOrder) object() object {
+func (o *webOrder) object(clock vendorClock) object {
 	lines, refunds := []object{}, []object{}
 	for _, l := range o.lines {
 		meta := []object{}
@@ -348,25 +361,25 @@ func (o *webOrder) object() object {
 		refunds = append(refunds, object{"id": r.id, "reason": "", "total": "-" + decimal(r.amount)})
 	}
 	said := object{"id": o.id, "status": o.status, "customer_id": o.customer, "total": decimal(o.total()), "currency": "MXN",
-		"date_created_gmt": o.createdAt.Format(shopTime), "date_paid_gmt": nil, "date_modified_gmt": o.changedAt.Format(shopTime),
+		"date_created_gmt": clock.format(o.createdAt), "date_paid_gmt": nil, "date_modified_gmt": clock.format(o.changedAt),
 		"payment_method": o.method, "transaction_id": o.transaction, "line_items": lines, "refunds": refunds,
 		"shipping": object{"first_name": "Ana", "address_1": "Calle 1"}}
 	if o.status == "trash" {
 		said["meta_data"] = []object{{"key": "_wp_trash_meta_status", "value": "wc-" + o.beforeTrash}}
 	}
 	if !o.paidAt.IsZero() {
-		said["date_paid_gmt"] = o.paidAt.Format(shopTime)
+		said["date_paid_gmt"] = clock.format(o.paidAt)
 	}
 	return said
 }
 
-func (r *webRefund) object() object {
+func (r *webRefund) object(clock vendorClock) object {
 	lines := []object{}
 	for i, back := range r.lines {
 		meta := []object{{"key": "_refunded_item_id", "value": fmt.Sprint(back.line.id)}}
 		lines = append(lines, back.line.object(100*r.id+i, -back.quantity, -back.amount, meta))
 	}
-	return object{"id": r.id, "date_created_gmt": r.at.Format(shopTime), "amount": decimal(r.amount), "reason": "", "refunded_payment": r.paidOut,
+	return object{"id": r.id, "date_created_gmt": clock.format(r.at), "amount": decimal(r.amount), "reason": "", "refunded_payment": r.paidOut,
 		"meta_data": append([]object{}, r.meta...), "line_items": lines, "shipping_lines": []object{}, "fee_lines": []object{}}
 }
 

@@ -76,7 +76,7 @@ func (s *stripe) page(r *http.Request) reply {
 
 func (s *stripe) event(p *payment, kind string, thing object) *letter {
 	l := s.world.write(p, "stripe", fmt.Sprint(kind, " ", thing["id"]),
-		object{"id": fmt.Sprint("evt_", thing["id"], kind), "type": kind, "livemode": true, "created": time.Now().Unix(), "data": object{"object": thing}})
+		object{"id": fmt.Sprint("evt_", thing["id"], kind), "type": kind, "livemode": true, "created": s.clock.now().Unix(), "data": object{"object": thing}})
 	s.list(l)
 	return l
 }
@@ -87,7 +87,7 @@ func (s *stripe) checkout(p *payment, customer string, lines []line) *letter {
 		p.lines = append(p.lines, object{"quantity": l.Quantity, "price": object{"id": l.SKU, "product": "prod"}})
 	}
 	return s.event(p, "checkout.session.completed", object{"id": fmt.Sprint("cs_", p.n), "object": "checkout.session", "mode": "payment", "payment_status": "paid",
-		"customer": customer, "amount_total": p.charged * 100, "currency": "mxn", "created": time.Now().Unix(), "payment_intent": p.id})
+		"customer": customer, "amount_total": p.charged * 100, "currency": "mxn", "created": s.clock.now().Unix(), "payment_intent": p.id})
 }
 
 func (s *stripe) openDispute(p *payment, amount int) {
@@ -98,6 +98,6 @@ func (s *stripe) openDispute(p *payment, amount int) {
 
 func (s *stripe) tellOfDispute(kind string, r *payout) {
 	status := map[state]string{pending: "needs_response", succeeded: "lost", failed: "won"}[r.state]
-	s.event(r.payment, kind, object{"id": r.id, "object": "dispute", "amount": r.amount * 100, "currency": "mxn", "status": status, "created": r.at.Unix(),
+	s.event(r.payment, kind, object{"id": r.id, "object": "dispute", "amount": r.amount * 100, "currency": "mxn", "status": status, "created": s.clock.at(r.at).Unix(),
 		"payment_intent": r.payment.id, "charge": otherName(r.payment.id), "metadata": object{}})
 }

@@ -43,7 +43,7 @@ func (o *order) readAsSum() bool {
 }
 
 // mayBeCopied reports whether the program may take a record for the copy of a refund that it is not about.
-func (o *order) mayBeCopied(r *payout, rec *record) bool {
+func (w *walk) mayBeCopied(o *order, r *payout, rec *record) bool {
 	if r == rec.money || r.dispute {
 		return false
 	}
@@ -51,7 +51,8 @@ func (o *order) mayBeCopied(r *payout, rec *record) bool {
 		return !r.stands() && o.repeatsASum(rec)
 	}
 	sentAfterItsDate := r.key != "" && r.payment.gateway.firstTry(r.key).After(rec.at.Add(clearlyLater))
-	if sentAfterItsDate && rec.shown && !o.misdated && !o.adrift {
+	onOneClock := w.placedAtShop(r.evidence) || (!o.misdated && !o.adrift)
+	if sentAfterItsDate && rec.dated && onOneClock {
 		return false
 	}
 	own := o.recordOf(r)
@@ -81,7 +82,7 @@ func (w *walk) hiddenCash(o *order) (cash []*payout) {
 		if rec.money == nil || rec.money.id != "" || rec.explained {
 			continue
 		}
-		i := slices.IndexFunc(others, func(r *payout) bool { return o.mayBeCopied(r, rec) })
+		i := slices.IndexFunc(others, func(r *payout) bool { return w.mayBeCopied(o, r, rec) })
 		if i < 0 {
 			continue
 		}

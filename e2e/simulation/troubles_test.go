@@ -97,6 +97,7 @@ func (w *walk) longBlackout() bool {
 func (w *walk) fillDisk() bool {
 	w.box.fill(oneOf(w, time.Minute, time.Hour, 6*time.Hour))
 	w.rough = true
+	w.lapses = append(w.lapses, time.Now())
 	w.tellRecent("the disk is full")
 	return true
 }
@@ -149,6 +150,7 @@ func (w *walk) strike(p plan) {
 // died follows each kill, power cut and full disk. What a list had brought may not have been committed.
 func (w *walk) died(how string) {
 	w.counts.add(how)
+	w.lapses = append(w.lapses, time.Now())
 	w.rough = true
 	for _, l := range w.post {
 		l.listed, l.perhaps = false, l.perhaps || l.listed

@@ -36,11 +36,18 @@ const failsWithin = 13 * day
 func (w *walk) fail() bool {
 	o, r := w.payout(func(r *payout) bool {
 		tooOld := r.payment.gateway.source == byMouth && time.Since(r.at) > failsWithin
-		return !r.dispute && r.stands() && !tooOld
+		rec := r.payment.order.recordOf(r)
+		namesMugs := rec != nil && rec.mugs() > 0 // the world has no rule for where those would be afterwards
+		return !r.dispute && r.stands() && !tooOld && !namesMugs
 	})
 	if o == nil {
 		return false
 	}
+	w.failRefund(o, r)
+	return true
+}
+
+func (w *walk) failRefund(o *order, r *payout) {
 	o.eventful, r.noticed = true, w.chance(40)
 	if r.counted {
 		o.mustAsk = r.id + " has failed"
@@ -49,7 +56,32 @@ func (w *walk) fail() bool {
 		o.stopped = false // its money is left again
 	}
 	w.end(o, r, failed)
+}
+
+// returnRefund is a bank that sends a refund back, at a gateway without webhooks.
+func (w *walk) returnRefund() bool {
+	o, r := w.payout(func(r *payout) bool {
+		isFresh := r.state == succeeded && !r.pendingAgain && time.Since(r.at) < day
+		return isFresh && r.counted && r.payment.gateway.source == byMouth && w.told(r.payment.order)
+	})
+	if o == nil {
+		return false
+	}
+	o.eventful = true
+	r.pendingAgain = true
+	w.tell(o, "%s of %d is pending again", r.id, r.amount)
 	return true
+}
+
+// returnedFor is longer than the program looks at a refund that stays finished.
+const returnedFor = 16 * day
+
+// failReturned lets a refund that is pending again fail in the end.
+func (w *walk) failReturned(o *order, r *payout) {
+	if !w.settings.byList { // a list that is relied on makes idle days cost too much CPU time
+		w.pass(max(0, time.Until(r.at.Add(returnedFor))))
+	}
+	w.failRefund(o, r)
 }
 
 func (w *walk) end(o *order, r *payout, next state) {

@@ -18,19 +18,20 @@ type vendor struct {
 	amount   []string // the path of a refund's amount in its request
 	minor    bool     // that amount is in cents
 	source   string   // its webhooks come there; byMouth if it sends none
+	dates    bool     // its response to a send dates the refund
 	lists    bool     // it lists a payment's refunds
 	echoes   bool     // the key of each
 	finds    bool     // a lost answer can be looked up
 }
 
 var vendors = []*vendor{
-	{name: "stripe", settings: `token-file = "token"`, payment: "pi_%d", amount: []string{"amount"}, minor: true, source: "stripe", lists: true, echoes: true, finds: true,
+	{name: "stripe", settings: `token-file = "token"`, payment: "pi_%d", amount: []string{"amount"}, minor: true, source: "stripe", dates: true, lists: true, echoes: true, finds: true,
 		refundID: func(e standin.Effect) string { return fmt.Sprintf("re_lab%08d", e.ID) }},
-	{name: "square", settings: `token-file = "token"`, payment: "SQ%d", amount: []string{"amount_money", "amount"}, minor: true, source: byMouth, lists: true, echoes: true, finds: true,
+	{name: "square", settings: `token-file = "token"`, payment: "SQ%d", amount: []string{"amount_money", "amount"}, minor: true, source: byMouth, dates: true, lists: true, echoes: true, finds: true,
 		refundID: func(e standin.Effect) string { return fmt.Sprintf("%s_lab%08d", e.Subject, e.ID) }},
-	{name: "paypal", settings: `client-file = "client"`, payment: "CAP%d", amount: []string{"amount", "value"}, source: byMouth, lists: true, echoes: true,
+	{name: "paypal", settings: `client-file = "client"`, payment: "CAP%d", amount: []string{"amount", "value"}, source: byMouth, dates: true, lists: true, echoes: true,
 		refundID: func(e standin.Effect) string { return fmt.Sprintf("LAB%014d", e.ID) }},
-	{name: "mercadopago", settings: `token-file = "token"`, payment: "7%08d", amount: []string{"amount"}, source: byMouth, lists: true,
+	{name: "mercadopago", settings: `token-file = "token"`, payment: "7%08d", amount: []string{"amount"}, source: byMouth, dates: true, lists: true,
 		refundID: func(e standin.Effect) string { return fmt.Sprint(1_000_000_000 + e.ID) }},
 	{name: "adyen", settings: "token-file = \"token\"\nwith = { merchant = \"Lab\", prefix = \"lab\" }", payment: "PSP%013d", amount: []string{"amount", "value"}, minor: true, source: "adyen",
 		refundID: func(e standin.Effect) string { return fmt.Sprintf("LAB%013d", e.ID) }},

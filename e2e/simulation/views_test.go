@@ -139,6 +139,7 @@ type movement struct {
 
 type question struct {
 	ID, Topic, Text, Return, Hold string
+	SKU                           string
 	Amount                        pesos
 	Refund                        int
 	TicketID                      int `json:"ticket_id"`

@@ -74,11 +74,14 @@ type walk struct {
 	paused       map[string]bool
 	gap          *gap                 // since the backup that is about to be restored
 	restored     bool                 // and not caught up
+	caughtUpAt   time.Time            // after the last restore
 	noMendTill   time.Time            // an outage lasts at least so long
 	misdatedTill time.Time            // the box's rows may be dated as late as this
 	listReadAt   map[string]time.Time // by source
 	stoppedTill  time.Time            // the end of the last stop that may count as a long one
 	troubledAt   time.Time            // something was last wrong then
+	lapses       []time.Time          // of each kill, power cut and full disk
+	clocks       string               // describes those that the seed has drawn; "" if all are right
 	nextAudit    time.Time
 	began        time.Time
 }

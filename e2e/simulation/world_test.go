@@ -46,6 +46,7 @@ type object = map[string]any
 type service struct {
 	name    string
 	address string
+	clock   vendorClock
 	inHouse bool       // it is reached without the internet
 	mishaps []mishap   // that it is prone to
 	flaky   int        // so many of its next requests meet one
@@ -146,6 +147,7 @@ func (w *world) handler(s *service) http.HandlerFunc {
 		case <-w.ended:
 			return
 		}
+		s.clock.setHeader(out.Header())
 		a.write(out, text)
 		if a.given != nil && a.mishap == "" {
 			w.Lock()

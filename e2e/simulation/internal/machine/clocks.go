@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"errors"
 	"sync"
 	"time"
 )
@@ -13,6 +14,7 @@ type clocks struct {
 	mu             sync.Mutex
 	ahead          time.Duration
 	unsynchronised bool
+	hidden         bool // the system does not say whether it is synchronised
 	bootID         string
 	booted         time.Time
 }
@@ -51,7 +53,17 @@ func (c *clocks) Boot() (id string, ms int64) {
 func (c *clocks) Synchronised() (bool, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.hidden {
+		return false, errors.New("this system can't tell")
+	}
 	return !c.unsynchronised, nil
+}
+
+// HideSynchronised makes Synchronised fail from now on, as it does on systems other than Linux.
+func (c *clocks) HideSynchronised() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.hidden = true
 }
 
 // SetSynchronised sets that belief. It does not move the clock.
