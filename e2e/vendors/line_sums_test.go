@@ -180,3 +180,21 @@ func TestWooCommerceRefundsTheTaxThatWasPaid(t *testing.T) {
 		t.Errorf("an order that is rounded as a whole gets a tax of %d back, want 321", tax)
 	}
 }
+
+func TestAnOddLineOfAnEarlierRefundStopsNoRefund(t *testing.T) {
+	r := newRig(t, "refund/woocommerce@2")
+	piece := wooLine{"line_items", 1, [3]int{10000, 1600}}
+	for _, field := range []string{"quantity", "total", "taxes", "meta_data"} {
+		for _, value := range []any{"-1", "abc", "1e999", nil, true, []any{"x", object{"id": 1, "total": "x"}}} {
+			t.Run(fmt.Sprint(field, "=", value), func(t *testing.T) {
+				odd := wooLine{quantity: -1, sums: [3]int{-5000, -800}}.shown(0)
+				odd[field] = value
+				b := newWooBooks(t, r, []wooLine{piece, piece})
+				b.refunds = []object{{"amount": "58.00", "line_items": []any{odd, "no line"}}}
+				if tax := b.refund(t, 11600, article("S1", 1, "")); tax != 1600 {
+					t.Errorf("the tax is %d, want 1600", tax)
+				}
+			})
+		}
+	}
+}
