@@ -2,9 +2,11 @@ package app_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
+	"comanda/schema/book"
 	"comanda/store/testrun"
 )
 
@@ -29,7 +31,11 @@ func TestARecordThatMayPayIsLeftToAPerson(t *testing.T) {
 				s.ask("POST", here+"/api/till/returns", mugAtTill)
 				s.settle()
 				s.hasStock(s.shop, 96)
-				s.says("Refund manually may pay", "order", "money", "shop/7")
+				s.says("add a private note to the order in WooCommerce", "order", "money", "shop/7")
+				if method != "" {
+					s.says(fmt.Sprintf("payment method is %q", method), "order", "money", "shop/7")
+					s.pageShows("/attention", "payment method is “"+method)
+				}
 				question := s.stands("116.00", 1, "record").Questions[0]
 				s.ask("POST", here+"/api/orders/shop%2F7/acts", fmt.Sprintf(`{"id":"A1","do":"seen","question":%q}`, question.ID))
 				s.stands("116.00", 1)
@@ -41,6 +47,39 @@ func TestARecordThatMayPayIsLeftToAPerson(t *testing.T) {
 			})
 		})
 	}
+}
+
+func (s *stockShop) pageShows(path, want string) {
+	s.Helper()
+	page := s.ask("GET", here+path, "")
+	if !strings.Contains(page, want) {
+		s.Fatalf("%s lacks %q:\n%s", path, want, page)
+	}
+}
+
+func TestCashThatStaffRecordAtOpenpayRaisesAWarning(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	inStockShop(t, recordsByDefault+shopKeepsStock, func(s *stockShop) {
+		s.setPaymentMethod("openpay_cards")
+		s.sell(s.shop, "shop", 7)
+		s.ask("POST", here+"/api/till/returns", mugAtTill)
+		s.settle()
+		s.says("do not record it there", "order", "money", "shop/7")
+		s.pageShows("/attention", "Do not record it in WooCommerce")
+		see := func(id string, q book.Question) {
+			s.ask("POST", here+"/api/orders/shop%2F7/acts", fmt.Sprintf(`{"id":%q,"do":"seen","question":%q}`, id, q.ID))
+		}
+		see("A1", s.stands("116.00", 1, "record").Questions[0])
+
+		s.shop.call("POST", "orders/7/refunds", amountByHand)
+		warning := s.stands("116.00", 1, "twice").Questions[0]
+		s.pageShows("/attention", "were then recorded in WooCommerce")
+		s.says("pays out the record", "receipt", "shop/7")
+
+		s.ask("POST", here+"/api/orders/shop%2F7/acts", `{"id":"A2","do":"note","amount":116,"way":"gateway"}`)
+		see("A3", warning)
+		s.stands("232.00", 2)
+	})
 }
 
 // The record was frozen while its method was allowed, as every method was in an earlier release.

@@ -131,7 +131,8 @@ func notesOn(t TargetConfig) (all []string) {
 		all = append(all, "serves payments by "+strings.Join(c.Serves, ", ")+"; others go to another gateway, or to review")
 	}
 	if t.Records() {
-		all = append(all, "money that goes back by hand for this shop's orders is recorded there, and not paid out")
+		all = append(all, "money that goes back by hand for this shop's orders is recorded there if the order's payment method is known to pay nothing on a record, "+
+			"or is listed in with.record; otherwise a person is asked")
 	}
 	if t.Dialect != nil && t.Dialect.At.List != "" {
 		all = append(all, "before each send the payment's refunds are read")

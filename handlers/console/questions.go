@@ -88,6 +88,7 @@ func (l *language) question(s book.Statement, q book.Question) question {
 		ours = p.Money()
 	}
 	r, about := s.Refund(q.Refund)
+	byHand := handPaymentOf(s, q)
 	switch {
 	case q.Topic == book.AskHeld:
 		word = "hold." + string(q.Hold)
@@ -109,6 +110,14 @@ func (l *language) question(s book.Statement, q book.Question) question {
 	case q.SKU != "":
 		word = "ask.article_twice"
 		hint = l.say("hint.article_twice")
+	case q.Topic == book.AskRecord && byHand.RecordPays:
+		word = "ask.record_pays"
+		hint = l.say("hint.record_pays", "Method", byHand.Method)
+	case q.Topic == book.AskRecord && byHand.Method != "":
+		hint = l.say("hint.record_method", "Method", byHand.Method) + " " + hint
+	case q.Topic == book.AskTwice && byHand.RecordPays:
+		word = "ask.record_paid"
+		hint = l.say("hint.record_paid")
 	case q.Topic == book.AskTwice && q.Maybe:
 		word, hint = "ask.maybe_twice", l.say("hint.maybe_twice")
 	case q.Maybe: // the failed refund in News was joined with ours by its amount alone
@@ -127,6 +136,20 @@ func (l *language) question(s book.Statement, q book.Question) question {
 		one.askAlone(q.News[0])
 	}
 	return one
+}
+
+// handPaymentOf is the money paid by hand that a question is about. It is zero for a question about a return or anything else.
+func handPaymentOf(s book.Statement, q book.Question) book.HandPayment {
+	_, isOfRefund := s.Refund(q.Refund)
+	if !isOfRefund || q.Return != "" {
+		return book.HandPayment{}
+	}
+	for _, paid := range s.HandPayments() {
+		if paid.Note.Seq == q.Refund {
+			return paid
+		}
+	}
+	return book.HandPayment{}
 }
 
 // askAlone makes the only report the question itself. Of a gateway's refund that is no copy, the topic's sentence says all.

@@ -104,6 +104,9 @@ func (p purse) paidTwice(q book.Question) Verdict {
 	if !q.Maybe {
 		return Verdict{Code: PaidTwice, N: 1, Text: "paid twice: " + p.say(q.Amount) + " went back by comanda and in another way too"}
 	}
+	if q.Return == "" {
+		return Verdict{Code: MaybePaidTwice, N: 1, Text: "may have been paid twice: " + p.say(q.Amount) + " went back by hand, and the shop's plug-in pays out the record of that"}
+	}
 	payer := "a person settled "
 	if slices.ContainsFunc(p.facts.Movements, func(m book.Movement) bool { return m.Teller != book.Person && m.Pays == q.Return }) {
 		payer = "comanda sent "

@@ -35,6 +35,9 @@ type HandPayment struct {
 	Recorded bool   // the shop has a record with the note's name
 	Ticket   string // the key of the ticket that was added to make that record, or ""
 	Asked    bool   // a person was asked to make it
+
+	Method     string // the order's payment method at the shop when a person was asked, or ""
+	RecordPays bool   // that method's plug-in is known to pay a record out
 }
 
 // HandPayments lists them, oldest first.
@@ -52,6 +55,8 @@ func (s Statement) HandPayments() (all []HandPayment) {
 			}
 			paid.Asked = paid.Asked || r.asksToRecord()
 		}
+		paid.Method = w.methodAskedWith(m.Seq)
+		paid.RecordPays = paysRecordsOut(paid.Method)
 		all = append(all, paid)
 	}
 	return all
@@ -78,6 +83,21 @@ func (w *work) askedToRecord(e *entry) int64 {
 	return 0
 }
 
+// methodAskedWith is the order's payment method, which the remark that asks to record a note has as its only name, or "".
+func (w *work) methodAskedWith(note int64) string {
+	for _, r := range w.about[note] {
+		if r.asksToRecord() && len(r.Names) > 0 {
+			return r.Names[0]
+		}
+	}
+	return ""
+}
+
+// paysRecordsOut reports whether a payment method is of Openpay's plug-in for WooCommerce, which sends every manual refund to the card.
+func paysRecordsOut(method string) bool {
+	return method == "openpay_cards" || method == "wc_openpay_gateway"
+}
+
 // wasAskedFor holds the rule that a record which a person was asked to make may be a copy, even at a shop that copies nothing.
 func (w *work) wasAskedFor(record, note *entry) bool {
 	asked := w.askedToRecord(note)
@@ -85,18 +105,44 @@ func (w *work) wasAskedFor(record, note *entry) bool {
 }
 
 // askOfHandPayment asks a person to bring the shop's books in line with money paid by hand. Both questions end by
-// themselves, when the shop shows that it was done.
+// themselves, when the shop shows that it was done. A record that the plug-in pays out leaves a warning instead.
 func (w *work) askOfHandPayment(e *entry) []Question {
 	ask := func(t Topic, text string) []Question {
 		return []Question{{ID: questionID(t, e.ID), Topic: t, Text: text, Amount: e.Amount, Refund: e.ID, Answers: []Act{ActSeen}}}
 	}
+	method := w.methodAskedWith(e.ID)
 	if w.askedToRecord(e) != 0 && w.shopLacks(e) {
-		return ask(AskRecord, fmt.Sprintf("%s went back by hand, and the shop does not know: record that amount there, without paying it out or restocking. "+
-			"With some payment plug-ins, such as Openpay's and Conekta's, WooCommerce's Refund manually may pay the buyer again: unless you know that yours does not, only write a note on the order", w.say(e.Amount)))
+		return ask(AskRecord, fmt.Sprintf("%s went back by hand, and the shop does not know: %s", w.say(e.Amount), recordAdvice(method)))
+	}
+	if paysRecordsOut(method) && e.Counts { // the shop has a record all the same
+		return []Question{w.warnOfPaidRecord(e, method)}
 	}
 	ours := slices.IndexFunc(e.Movements, Movement.IsOurRecord)
 	if e.Struck && e.noted && ours >= 0 && !w.isUnlisted(e.Movements[ours]) {
 		return ask(AskUnrecord, fmt.Sprintf("%s did not go back after all, and the shop still has comanda's record of them%s: delete it there", w.say(e.Amount), e.called()))
 	}
 	return nil
+}
+
+func recordAdvice(method string) string {
+	if paysRecordsOut(method) {
+		return fmt.Sprintf("do not record it there. The order's payment method is %q, and Openpay's plug-in sends every manual refund to the card. "+
+			"Only add a private note to the order in WooCommerce", method)
+	}
+	advice := "record that amount there, without restocking, only if that pays nothing out. " +
+		"With some payment plug-ins, such as Openpay's and Conekta's, WooCommerce's Refund manually may pay the buyer again: " +
+		"unless you know that this order's plug-in does not, only add a private note to the order in WooCommerce"
+	if method != "" {
+		advice += fmt.Sprintf(". The order's payment method is %.100q", method)
+	}
+	return advice
+}
+
+// warnOfPaidRecord says "may", because the shop does not show whether Openpay has accepted the plug-in's refund.
+func (w *work) warnOfPaidRecord(note *entry, method string) Question {
+	return Question{ID: fmt.Sprintf("%s%s:%d", maybeTwicePrefix, AskRecord, note.ID), Topic: AskTwice, Maybe: true,
+		Amount: note.Amount, Refund: note.ID, Answers: []Act{ActSeen},
+		Text: fmt.Sprintf("the customer may have been paid twice: %s went back by hand and were then recorded in WooCommerce, "+
+			"where the plug-in of %q sends every manual refund to the card. If Openpay's dashboard shows that refund, note it in comanda, and ask the customer for it",
+			w.say(note.Amount), method)}
 }

@@ -65,8 +65,13 @@ func (tx *Tx) followHandPayments(b *OrderBook) error {
 	return nil
 }
 
+// askToRecord keeps the order's payment method with the question, because the right answer depends on it.
 func (tx *Tx) askToRecord(note book.Movement) error {
-	return tx.Remark(note.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskRecord), Refund: note.Seq})
+	sale, err := tx.saleRefs(note.OrderID)
+	if err != nil {
+		return err
+	}
+	return tx.Remark(note.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskRecord), Refund: note.Seq, Names: nonEmpty(sale.Refs["gateway"])})
 }
 
 // tellShop adds the ticket that records a note at the shop, or asks a person.
