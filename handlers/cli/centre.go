@@ -169,11 +169,17 @@ func (c *centreReportCmd) Run(s *session) error {
 	text := fmt.Sprintf("%s to %s (%s)", r.FirstDay(), r.LastDay(), r.From.Format("MST"))
 	err = s.told(c.JSON, r, text, func(row func(...string)) {
 		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
-		row("CURRENCY", "BOX", "SOLD", "RETURNED", "WAITING", "ATTENTION", "NET", "CANCELLED")
+		row("CURRENCY", "BOX", "SOLD", "RETURNED", "WAITING", "FAILED", "NET", "CANCELLED")
 		for _, t := range r.Totals {
 			row(t.Currency, cmp.Or(t.Box, "(all)"), cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net, cell(t.Cancelled))
 		}
 	})
+	for _, t := range r.Totals {
+		if t.Failed.N > 0 && !c.JSON {
+			s.printf(failedColumnNote)
+			break
+		}
+	}
 	for _, b := range r.Boxes {
 		if note := boxNote(b); note != "" && !b.Revoked && !c.JSON {
 			s.printf("%s, %s\n", b.Name, note)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"comanda/handlers/report"
@@ -117,6 +118,9 @@ func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r whol
 	}
 }
 
+// failedColumnNote explains a heading that says too little, and stays because programs read it.
+const failedColumnNote = "the column FAILED includes all refunds that need a person: those that are held, are unclear or have failed\n"
+
 func (s *session) printReport(r report.Report) error {
 	s.printf("%s to %s (%s)\n", r.FirstDay(), r.LastDay(), r.From.Format("MST"))
 	if len(r.ByCurrency) == 0 {
@@ -128,7 +132,7 @@ func (s *session) printReport(r report.Report) error {
 		line := func(source string, t store.Total) {
 			row(t.Currency, source, cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net, cell(t.Cancelled))
 		}
-		row("CURRENCY", "SOURCE", "SOLD", "RETURNED", "WAITING", "ATTENTION", "NET", "CANCELLED")
+		row("CURRENCY", "SOURCE", "SOLD", "RETURNED", "WAITING", "FAILED", "NET", "CANCELLED")
 		for _, t := range r.ByCurrency {
 			line("(all)", t)
 		}
@@ -136,6 +140,9 @@ func (s *session) printReport(r report.Report) error {
 			line(cmp.Or(t.Source, "(direct)"), t.Total)
 		}
 	})
+	if slices.ContainsFunc(r.ByCurrency, func(t store.Total) bool { return t.Failed.N > 0 }) {
+		s.printf(failedColumnNote)
+	}
 	for _, t := range r.ByCurrency {
 		if t.AnyCredit() {
 			s.printf("takings %s %s: net, less %s sold on credit, plus %s taken off debts and %s in payments\n", t.Takings, t.Currency, t.OnCredit.Amount, t.OffDebt.Amount, t.Collected.Amount)
