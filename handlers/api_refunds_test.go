@@ -27,6 +27,9 @@ func (a answered) refunds() {
 		{"/api/tickets", `{"aggregate_id":"ORD-1","effect_type":"part_refund","idempotency_key":"part_refund:x","payload":{"amount":900,"currency":"MXN"}}`, 400, "/refunds"},
 		{path + "/undo", `{"id":"a"}`, 200, `"left":"100.00"`},
 		{path, first, 200, `"status":"undone"`},
+		{path, `{"id":"c","amount":1,"line_items":[{"sku":"A","quantity":2}]}`, 201, `"left":"99.00"`},
+		{path, `{"id":"d","amount":1,"line_items":[{"sku":"A","quantity":1}]}`, 409, "without naming the article"},
+		{path + "/undo", `{"id":"c"}`, 200, `"left":"100.00"`},
 	} {
 		a.do("POST", c.path, c.body, c.status).wants(c.status, c.says)
 	}

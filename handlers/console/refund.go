@@ -248,6 +248,9 @@ func formRefusal(fields url.Values, err error) (*store.PartRefusal, error) {
 	case r.Code == "id_taken":
 		fields.Set("id", newFormID())
 	}
+	if r.Code == "too_many" && r.Left == "0" {
+		r.Code = "all_back"
+	}
 	return r, nil
 }
 

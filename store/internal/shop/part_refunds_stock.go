@@ -94,6 +94,9 @@ func typedQuantity(l PartLine, article book.Article) (money.Amount, error) {
 	if quantity.Sign() <= 0 || quantity.Places() > quantityPlaces {
 		return quantity, &PartRefusal{Code: "quantity", SKU: l.SKU, Invalid: true, Why: fmt.Sprintf("the quantity of %q must be a plain number above 0, with five decimals at most", l.SKU)}
 	}
+	if article.Left.IsZero() {
+		return quantity, &PartRefusal{Code: "too_many", SKU: l.SKU, Left: "0", Why: fmt.Sprintf("all of %q is back already: to refund more money, give an amount without naming the article", l.SKU)}
+	}
 	if quantity.Above(article.Left) {
 		left := article.Left.String()
 		return quantity, &PartRefusal{Code: "too_many", SKU: l.SKU, Left: left, Why: fmt.Sprintf("only %s of %q are left to give back", left, l.SKU)}
