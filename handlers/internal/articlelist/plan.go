@@ -148,7 +148,7 @@ func (p *planner) sumUp() {
 			p.Doubts = append(p.Doubts, doubt.With(t.rows, t.first))
 		}
 	}
-	for _, note := range []spreadsheet.Phrase{costsWithTax, costsWithoutTax, renamed, codesMade, needMatch, pricesOpen, NoTax, kilosGuessed, noStockKept, stockKept, stockElsewhere} {
+	for _, note := range []spreadsheet.Phrase{costsWithTax, costsWithoutTax, renamed, codesMade, needMatch, pricesOpen, NoTax, firstTaxTaken, kilosGuessed, noStockKept, stockKept, stockElsewhere} {
 		if t := p.tallies[note]; t.rows > 0 {
 			p.Notes = append(p.Notes, note.With(t.rows))
 		}
@@ -263,6 +263,7 @@ func (p *planner) addChange(e entry, m meaning, a till.Article) {
 	c := Change{CostedArticle: a.Costed(), Was: m.was, Fields: differences(m.was, a), takesID: m.takesID, foundByName: e.SKU == "" && e.identity == ""}
 	p.count(codesShared, e, e.sharesCode)
 	p.count(soldAtLoss, e, a.SellsAtLoss())
+	p.count(firstTaxTaken, e, e.FirstTaxRate != "" && !a.FirstTaxRate.IsZero())
 	hasID := m.was != nil && p.ids.imported[e.id] == m.was
 	if e.id.ID != "" && !hasID {
 		c.VendorID = e.id

@@ -160,6 +160,16 @@ func TestCostsTaxesAndStockThatIsNotKept(t *testing.T) {
 	s.apply("sku,price\nA,100", `"price":"146.74"`, applied)
 }
 
+func TestAFirstTaxIsNotedAndCanBeCleared(t *testing.T) {
+	s := newArticleShop(t)
+	s.apply("sku,name,price,iva,ieps\nA,Vino,90,16,30\nB,Pan,8,0,0", "first tax from the list: 1. Ask your accountant", applied)
+	cleared := s.apply("sku,first tax\nA,0")
+	if cleared.Notes.Has(firstTaxTaken) {
+		t.Error("a rate of 0 is noted as a first tax")
+	}
+	s.has("B,Pan,8.00,0,,piece,0%,", "A,Vino,90.00,0,,piece,16%,")
+}
+
 func TestDoubtsOfCostsTaxesAndStock(t *testing.T) {
 	s := newArticleShop(t)
 	s.apply("sku,name,price,iva,ieps\nA,Papas,22,16,1.64\nB,Chicle,11,16,0.80\nC,Pastel,33,16,2.44", "has no rates of tax", applied)

@@ -109,6 +109,7 @@ var (
 	likeFormula     = phrase("like_formula")
 	garbled         = phrase("garbled")
 	datedOffer      = phrase("dated_offer")
+	firstTaxTaken   = phrase("first_tax_taken")
 	taxesAdded      = phrase("taxes_added")
 	otherTaxClass   = phrase("other_tax_class")
 	otherUnit       = phrase("other_unit")
