@@ -164,7 +164,9 @@ func (a answered) customers() {
 	a.do("PUT", at+"CUS-8/account", `{"mode":"x"}`, 422)
 	a.do("PUT", at+"ana/account", `{"mode":"order"}`, 409)
 	a.do("PUT", at+"ana/credit", `{"limit":"1","currency":"MXN"}`, 409)
-	for customer, status := range map[string]int{"CUS-7": 200, "nobody": 404, "ana": 409} {
+	statuses := map[string]int{"CUS-7": 200, "nobody": 404, "ana": 409}
+	for _, customer := range []string{"nobody", "ana", "CUS-7"} { // after CUS-7, the same posting for "ana" would be a repeat
+		status := statuses[customer]
 		for _, kind := range []string{"/payments", "/charges"} {
 			a.do("POST", at+customer+kind, posting, status)
 			a.do("POST", at+customer+kind, `{}`, 422)
