@@ -114,7 +114,7 @@ var moneyPlays = []struct {
 		s.act(store.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
 		s.act(store.MoneyAct{Do: book.ActGiveUp, Return: ownRefund})
 	}},
-	{"cancelled", Cancelled, "cancelled: no line had gone out; 2154.00 of 2154.00 MXN in 1 part refund, 1 done: paid out " + confirmed, "whole 2154.00 confirmed re_1", func(s *shop) {
+	{"cancelled", Cancelled, "cancelled: no line had gone out; 2154.00 of 2154.00 MXN in 1 refund, 1 done: paid out " + confirmed, "whole 2154.00 confirmed re_1", func(s *shop) {
 		s.real()
 		s.lines(theOrder)
 		s.act(store.MoneyAct{Do: book.ActCancel})
@@ -236,6 +236,41 @@ func TestEchoesAndCarriedRowsChangeNoByte(t *testing.T) {
 			if diff := cmp.Diff(want, Of(s.story(theOrder))); diff != "" {
 				t.Error(diff)
 			}
+		})
+	}
+}
+
+func TestWholeRefundIsNoPartUnlessAnOlderReleaseFinishedIt(t *testing.T) {
+	for _, way := range []book.Way{book.ByGateway, book.Simulated, book.ByCash} {
+		t.Run(string(way), func(t *testing.T) {
+			s := newShopAtNoon(t)
+			says := func(want string) {
+				t.Helper()
+				got := Of(s.story(theOrder)).Verdict.Text
+				if !strings.Contains(got, "2154.00 of 2154.00 MXN in "+want) {
+					t.Errorf("want %q in %q", want, got)
+				}
+			}
+			s.delivered()
+			if way == book.ByGateway {
+				s.real()
+			}
+			s.part("2154")
+			says("1 refund, 0 done")
+			switch way {
+			case book.ByGateway:
+				s.pay("re_1")
+			case book.Simulated:
+				s.local(store.LedgerPartRefund)
+			default:
+				s.act(store.MoneyAct{Do: book.ActPaid, Return: "R-1", Way: way})
+			}
+			says("1 refund, 1 done")
+
+			s.by(`UPDATE movements SET known_uptime = ''`)
+			says("1 part refund, 1 done")
+			s.atShop("7", "2154")
+			says("1 part refund, 1 done")
 		})
 	}
 }

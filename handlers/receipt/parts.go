@@ -106,21 +106,51 @@ func (f facts) noRest() bool {
 
 // partsText ends the verdict on an order with parts.
 func (f facts) partsText() string {
-	n, done := 0, 0
+	var counted []store.Part
+	done := 0
 	for _, p := range partsOf(f.Story) {
 		if p.Counts() && p.Status != store.StatusDiscarded {
-			n++
+			counted = append(counted, p)
 		}
 		if p.Status == store.StatusDone {
 			done++
 		}
 	}
-	if n == 0 {
+	if len(counted) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("; %s of %s %s in %s, %d done", f.Back.InParts, f.Back.Paid, f.Back.Currency, plural(n, "part refund"), done)
+	noun := "part refund"
+	if len(counted) == 1 && f.isWholeOrder(counted[0]) && !f.keepsOldWording(counted[0]) {
+		noun = "refund"
+	}
+	text := fmt.Sprintf("; %s of %s %s in %s, %d done", f.Back.InParts, f.Back.Paid, f.Back.Currency, plural(len(counted), noun), done)
 	if f.kinds[store.LedgerPartRefund] > 0 {
 		text += ": " + f.ways(store.LedgerPartRefund).say("paid out", "")
 	}
 	return text
 }
+
+func (f facts) isWholeOrder(p store.Part) bool {
+	return f.money.returns[p.Key].Amount.Equal(f.money.Amount)
+}
+
+// keepsOldWording reports whether an older release may have finished a part, so that its receipt must keep its bytes. Those
+// releases booked no uptime. One such movement is enough, because an echo can come after the upgrade.
+func (f facts) keepsOldWording(p store.Part) bool {
+	if p.Status != store.StatusDone {
+		return false
+	}
+	hasRefund := false
+	for _, r := range f.money.Refunds {
+		if !slices.Contains(r.Pays, p.Key) {
+			continue
+		}
+		hasRefund = true
+		if slices.ContainsFunc(r.Movements, lacksUptime) {
+			return true
+		}
+	}
+	return !hasRefund
+}
+
+func lacksUptime(m book.Movement) bool { return m.Known == book.Uptime{} }
