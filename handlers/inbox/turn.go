@@ -45,6 +45,7 @@ type turn struct {
 	first bool            // there was none, and from is the go-live
 	row   store.Source    // as the turn left it
 	list  store.ListState // as the turn found it
+	epoch int64           // the epoch in which it began; 0 without one, and in the further turns of a reservation
 }
 
 // clocksAgree is the difference up to which a shop's clock and ours count as the same, in milliseconds.
@@ -193,6 +194,11 @@ func (s *Source) newTurn(tx *store.Tx) (t turn, err error) {
 			return t, err
 		}
 	}
+	epoch, err := tx.Epoch()
+	if err != nil {
+		return t, err
+	}
+	t.epoch = epoch.Number
 	s.reader.note(&t.row)
 	t.from = t.row.PulledAt
 	if t.from == 0 && t.row.LiveAt != nil {
@@ -234,7 +240,8 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 		r.from, r.byShop = t.beganAt(s)
 	}
 	sameLimits := got.noted(t.row, slowest) == t.row
-	nothingToWrite := staysReserved && t.list == store.ListRead && t.row.PullError == ""
+	relisted := whole && t.epoch > 0
+	nothingToWrite := staysReserved && t.list == store.ListRead && t.row.PullError == "" && !relisted
 	if nothingToWrite && sameLimits {
 		return rest, nil
 	}
@@ -255,6 +262,11 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 		stillOurs := row.PullAt == t.row.PullAt
 		if stillOurs && !staysReserved {
 			row.PullAt = tx.Now() + rest.Milliseconds()
+		}
+		if relisted {
+			if err := tx.NoteRelisted(s.Name, t.epoch); err != nil {
+				return err
+			}
 		}
 		if err := endListWait(tx, s, t, whole); err != nil {
 			return err

@@ -28,7 +28,9 @@ CREATE TABLE sources (
   pace_ms          INTEGER NOT NULL DEFAULT 0,  -- the longest time between two pulls; 0 without a list
   gap_from         INTEGER NOT NULL DEFAULT 0,  -- with gap_to: a period that the list no longer had, until a person has seen to it
   gap_to           INTEGER NOT NULL DEFAULT 0,
-  list_denied      TEXT    NOT NULL DEFAULT ''  -- why its list of refunds or disputes is not read
+  list_denied      TEXT    NOT NULL DEFAULT '', -- why its list of refunds or disputes is not read
+  relisted_epoch   INTEGER NOT NULL DEFAULT 0,  -- the last epoch in which its list was read completely
+  relisted_through INTEGER NOT NULL DEFAULT 0   -- the newest delivery at the end of the first such read
 ) STRICT, WITHOUT ROWID;
 
 -- The inbox of vendors' messages. A webhook is committed here before it gets its response.

@@ -30,7 +30,8 @@ type RefundTicket struct {
 const (
 	ofTicket = `a.ticket_id = t.id AND a.seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = t.id), -1)`
 	// A presumed send was made after all that the restored file knew, and perhaps before all that it has learnt since.
-	presumedSince = `coalesce((SELECT min(e.seq) FROM outbox, epochs AS e WHERE outbox.id = t.id AND ` + inGap + `), 1)`
+	// The upgrade's check reads this from older schemas, which lack the columns of inGap. Its other orders get the earliest place.
+	presumedSince = `coalesce((SELECT min(e.seq) FROM outbox, epochs AS e WHERE outbox.id = t.id AND ` + olderThanEpoch + `), 1)`
 	// A send that was cleared up was never made, if a later one was new to the gateway.
 	neverMade = `a.closed_seq > 0 AND EXISTS (SELECT 1 FROM attempts AS l WHERE l.ticket_id = t.id AND l.kind = 'send' AND l.seq > a.closed_seq
 		AND l.replayed = 0 AND NOT l.` + outbox.IsPresumed + `)`

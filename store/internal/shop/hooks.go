@@ -89,7 +89,12 @@ func (h hooks) ClockSet(step int64, boot string) error {
 	return h.tx.stepSources(step, boot)
 }
 
-// EpochBegins has the refunds that awaited the end of an earlier epoch looked up anew.
-func (h hooks) EpochBegins() error { return h.tx.lookUpAnew() }
+// EpochBegins has the refunds that awaited the end of an earlier epoch looked up anew, and the sources' lists read.
+func (h hooks) EpochBegins() error {
+	if err := h.tx.makeListsDue(); err != nil {
+		return err
+	}
+	return h.tx.lookUpAnew()
+}
 
 func (h hooks) BeforeCommit() error { return h.tx.followTouched() }

@@ -22,10 +22,12 @@ const SaleRefs = `coalesce((SELECT CASE WHEN json_valid(CAST(sale AS TEXT)) THEN
 const (
 	orderCame = `coalesce((SELECT seq FROM orders WHERE order_id = outbox.aggregate_id), (SELECT min(nullif(t.seq, 0)) FROM outbox AS t WHERE t.aggregate_id = outbox.aggregate_id))`
 	orderTime = `(SELECT coalesce(paid_at, CASE WHEN json_valid(sale) THEN 1000 * unixepoch(json_extract(sale, '$.created_at')) END) FROM sales WHERE order_id = outbox.aggregate_id)`
-	// The original may have known the order: it is older than epoch e by the file or by its own time, or it has no
+	// The original may have known the order.
+	inGap = `(` + epochByKey + ` (` + olderThanEpoch + ` OR NOT ` + isLaterHandover + ` AND ` + mayOnlyLookNew + `))`
+	// The order is older than epoch e by the file or by its own time, or it has no
 	// time to compare and came before the senders had caught up. No sender repeats an act of the till: a sale or
 	// a return that came after the epoch is new, and so are its keys. So are those of later handovers.
-	inGap = `(` + epochByKey + ` NOT ` + isLaterHandover + ` AND (min(outbox.seq, ` + orderCame + `) < e.seq AND NOT ` + ofLaterReturn + ` OR NOT ` + ofSale + ` AND coalesce(
+	olderThanEpoch = `(` + epochByKey + ` NOT ` + isLaterHandover + ` AND (min(outbox.seq, ` + orderCame + `) < e.seq AND NOT ` + ofLaterReturn + ` OR NOT ` + ofSale + ` AND coalesce(
 		CASE WHEN e.synchronised <> 0 AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL THEN ` + orderTime + ` <= e.began_at END,
 		e.caught_up_seq IS NULL OR ` + orderCame + ` < e.caught_up_seq
 			OR EXISTS (SELECT 1 FROM sales WHERE order_id = outbox.aggregate_id AND first_at < e.caught_up_at))))`
