@@ -78,8 +78,8 @@ func TestResponsePlacesOurRefundOnTheGatewaysClock(t *testing.T) {
 	}
 }
 
-// refundMugsAgain sells five mugs for 580.00, pays for one at the till, and then for all five with the shop's button.
-func (s *stockShop) refundMugsAgain(amount string) {
+// refundMugsAgain sells five mugs for 580.00, pays for one at the till, and then for a line with the shop's button.
+func (s *stockShop) refundMugsAgain(amount, line string) {
 	mug, _ := s.shop.mug()
 	now := s.env.Now().UTC().Format("2006-01-02T15:04:05")
 	s.shop.call("PUT", "orders/7", fmt.Sprintf(`{"total":"638.00","customer_id":0,"date_paid_gmt":%q,"date_created_gmt":%[1]q,
@@ -87,17 +87,21 @@ func (s *stockShop) refundMugsAgain(amount string) {
 	s.tell(s.shop, "shop", 7)
 	s.ask("POST", here+"/api/till/returns", mugAtTill)
 	s.settle()
-	s.shop.call("POST", "orders/7/refunds", `{"amount":"`+amount+`","api_refund":true,"line_items":[{"id":1,"quantity":5}]}`)
+	s.shop.call("POST", "orders/7/refunds", `{"amount":"`+amount+`","api_refund":true,"line_items":[`+line+`]}`)
 }
 
 func TestArticleThatIsRefundedAgainIsReported(t *testing.T) {
-	testrun.Slow(t, "runs two shops")
+	testrun.Slow(t, "runs three shops")
 	inStockShop(t, "", func(s *stockShop) {
-		s.refundMugsAgain("300.00")
+		s.refundMugsAgain("300.00", `{"id":1,"quantity":5,"refund_total":"300.00"}`)
 		s.stands("416.00", 2, "record") // six pieces, within the price of five
 	})
 	inStockShop(t, "", func(s *stockShop) {
-		s.refundMugsAgain("470.00")
+		s.refundMugsAgain("470.00", `{"id":1,"refund_total":"470.00"}`)
+		s.stands("586.00", 2, "twice", "record") // by its amount alone
+	})
+	inStockShop(t, "", func(s *stockShop) {
+		s.refundMugsAgain("470.00", `{"id":1,"quantity":5,"refund_total":"470.00"}`)
 		s.stands("586.00", 2, "twice", "record")
 		page := s.ask("GET", here+"/orders/shop%2F7", "")
 		if !strings.Contains(page, "paid twice for the article MUG") {

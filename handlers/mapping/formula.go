@@ -17,7 +17,7 @@ func NewFormula(name, source string, variables ...string) (*Formula, error) {
 	if source == "" {
 		return nil, nil
 	}
-	code, err := jq.Compile(source, variables)
+	code, err := jq.Compile(source, variables, arithmetic...)
 	if err != nil {
 		return nil, cmp.Or(syntaxError(name, source, err), fmt.Errorf("%s: %w; its variables are %s", name, err, strings.Join(variables, ", ")))
 	}

@@ -15,7 +15,7 @@ import (
 // The fields of an entry of refunds, and of its lines.
 const (
 	refundFields     = "id gateway_id key is amount amount_minor currency at line_items payment chargeback ends_dispute keyless"
-	refundLineFields = "sku alias quantity"
+	refundLineFields = "sku alias quantity refunded"
 )
 
 const maxRefunds = 5_000
@@ -51,7 +51,7 @@ func (r *reader) refund(code string) book.Movement {
 
 // movement reads the fields that news and an entry of refunds share, as a shop's record.
 func (r *reader) movement(code string) book.Movement {
-	m := book.Movement{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, At: r.millis("at"), Lines: r.refundLines(),
+	m := book.Movement{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, At: r.millis("at"), Lines: r.refundLines(), LineAmounts: r.refundLineAmounts(),
 		OwnID: r.word("id"), Key: r.word("key"), Payment: r.word("payment"), Keyless: r.flag("keyless", false)}
 	if r.flag("chargeback", false) {
 		m.Kind = book.Chargeback
@@ -140,4 +140,28 @@ func (r *reader) refundLines() (lines []book.Line) {
 		})
 	}
 	return lines
+}
+
+// refundLineAmounts reads how much of a refund is on which line. A line without a usable SKU or amount says nothing.
+func (r *reader) refundLineAmounts() (all []book.LineAmount) {
+	lines, _ := r.fields["line_items"].([]any) // refundLines reports any other shape
+	for _, v := range lines[:min(len(lines), maxLines)] {
+		fields, _ := v.(map[string]any)
+		sku, err := ownID("sku", fields["sku"], order.Sender{})
+		if err != nil {
+			continue
+		}
+		text, err := exact(positive(fields["refunded"]))
+		if err != nil {
+			continue
+		}
+		amount, err := money.Parse(text)
+		if err != nil {
+			continue
+		}
+		if !amount.IsZero() { // an API client may name the pieces, and leave their amount out
+			all = append(all, book.LineAmount{SKU: sku, Alias: aliasOf(v), Amount: amount})
+		}
+	}
+	return all
 }

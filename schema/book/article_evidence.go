@@ -154,7 +154,7 @@ func (w *work) isForOtherArticles(report *entry, p *Promised) bool {
 		}
 	}
 	price, priced := w.priceOfAll(reported)
-	return !priced || !report.Amount.Above(price.Add(w.rounding(len(lines))))
+	return priced && !report.Amount.Above(price.Add(w.rounding(len(lines))))
 }
 
 // rounding is the most that so many roundings to the currency's smallest unit can add.

@@ -1,9 +1,6 @@
 package book
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // Dates are compared within one clock. The box, the shop and the gateway each have their own, and any of them may be wrong.
 // This file places a moment of ours on a vendor's clock, by the Date header of a response and the monotonic time since then.
@@ -56,103 +53,69 @@ func (d VendorDate) at(moment Uptime) interval {
 	return interval{earliest: d.Date + elapsed - drift, latest: d.Date + wholeSeconds + d.Latency + elapsed + drift}
 }
 
-// byHeader places a moment on a vendor's clock, by the header that was nearest in time. A proxy or a cache may write that
-// header, so none of a vendor's headers counts once its own dates contradict one.
+// byHeader places a moment on a vendor's clock. A proxy or a cache may write the header, and a slow one would hide a double
+// payment. So none of a vendor's headers counts once its own dates show one to be slow.
 func (w *work) byHeader(clock Teller, moment Uptime) interval {
-	var nearest VendorDate
+	if w.hasSlowHeader(clock) {
+		return interval{}
+	}
+	return w.nearestHeader(clock, moment).at(moment)
+}
+
+// nearestHeader is a vendor's header that came nearest in time to a moment, or the zero value.
+func (w *work) nearestHeader(clock Teller, moment Uptime) (nearest VendorDate) {
 	var least int64
 	for _, header := range w.Dates {
-		if header.Clock != clock || header.Kind == DateOfRefund {
+		elapsed, sameBoot := moment.since(header.Known)
+		if !sameBoot || !header.isHeaderOf(clock) {
 			continue
 		}
-		if w.isContradicted(header) {
-			return interval{}
-		}
-		elapsed, sameBoot := moment.since(header.Known)
 		distance := max(elapsed, -elapsed)
-		isNearer := nearest.Date == 0 || distance < least
-		if sameBoot && isNearer {
+		if nearest.Date == 0 || distance < least {
 			nearest = header
 			least = distance
 		}
 	}
-	return nearest.at(moment)
+	return nearest
 }
 
-func (w *work) isContradicted(header VendorDate) bool {
-	contradicted, checked := w.contradicted[header]
+func (d VendorDate) isHeaderOf(clock Teller) bool { return d.Clock == clock && d.Kind != DateOfRefund }
+
+func (w *work) hasSlowHeader(clock Teller) bool {
+	slow, checked := w.slowHeaders[clock]
 	if checked {
-		return contradicted
+		return slow
 	}
-	if w.contradicted == nil {
-		w.contradicted = map[VendorDate]bool{}
+	if w.slowHeaders == nil {
+		w.slowHeaders = map[Teller]bool{}
 	}
-	w.contradicted[header] = w.isBehind(header) || w.isAhead(header)
-	return w.contradicted[header]
+	w.slowHeaders[clock] = slices.ContainsFunc(w.Dates, func(d VendorDate) bool { return d.isHeaderOf(clock) && w.isBehind(d) })
+	return w.slowHeaders[clock]
 }
 
-// isBehind reports whether, by a header, one of its vendor's reports arrived before it was made.
+// isConfirmed reports whether, by a header, one of its vendor's dates arrived within a minute. The header is then by the
+// vendor's own clock. Reports that all come late can't tell that clock from a proxy's.
+func (w *work) isConfirmed(header VendorDate) bool {
+	return w.anyArrival(header, func(date int64, arrival interval) bool {
+		return arrival.earliest != 0 && !clearlyBefore(date, arrival.earliest)
+	})
+}
+
+// isBehind reports whether, by a header, one of its vendor's dates arrived before it was written.
 func (w *work) isBehind(header VendorDate) bool {
-	arrivedTooSoon := func(date int64, arrival Uptime) bool { return before(header.at(arrival).latest, date) }
-	for _, m := range w.Movements {
-		if m.Teller == header.Clock && arrivedTooSoon(m.At, w.arrivalIn(header.Known.Boot, m)) {
+	return w.anyArrival(header, func(date int64, arrival interval) bool { return before(arrival.latest, date) })
+}
+
+// anyArrival tries each date that a vendor has given a refund, with the time of its arrival by one of that vendor's headers.
+func (w *work) anyArrival(header VendorDate, fits func(date int64, arrival interval) bool) bool {
+	for i := range w.Movements {
+		m := &w.Movements[i]
+		if m.Teller == header.Clock && m.At != 0 && fits(m.At, header.at(m.Known)) {
 			return true
 		}
 	}
 	return slices.ContainsFunc(w.Dates, func(d VendorDate) bool {
-		return d.Kind == DateOfRefund && d.Clock == header.Clock && arrivedTooSoon(d.Date, d.Known)
-	})
-}
-
-// grossError is how far off a header must be, in milliseconds, for weak evidence to discredit it.
-const grossError = 12 * 60 * 60 * 1000
-
-// arrivalIn is the latest moment at which a report can have arrived, by the monotonic clock of a boot. Only the wall clock
-// links two boots. It is good enough to doubt a header, and never to end a doubt.
-func (w *work) arrivalIn(boot string, m Movement) Uptime {
-	if m.Known.Boot == boot {
-		return m.Known
-	}
-	for _, link := range w.Movements {
-		if link.Known.Boot == boot {
-			return Uptime{Boot: boot, MS: link.Known.MS + max(0, m.KnownAt-link.KnownAt) + grossError}
-		}
-	}
-	return Uptime{}
-}
-
-// isAhead reports whether, by a header, our refund was made before it was sent, or a record long before a read that lacked it.
-func (w *work) isAhead(header VendorDate) bool {
-	for _, ours := range w.Movements {
-		if ours.Teller != Comanda || ours.Way == Simulated {
-			continue
-		}
-		made := w.payoutDate(w.byMovement[ours.Seq], header.Clock)
-		if before(made, header.at(ours.Sent).earliest) {
-			return true
-		}
-		if header.Clock == Shop && w.hasOldLateRecord(header, ours) {
-			return true
-		}
-	}
-	return false
-}
-
-// hasOldLateRecord reports whether a header makes a record old that was unknown at our first send. A read just before that
-// send would have shown it. Without such a read it may really be old, so only a gross difference counts.
-func (w *work) hasOldLateRecord(header VendorDate, ours Movement) bool {
-	sinceRead, sameBoot := ours.Sent.since(header.Known)
-	oldest := header.Date - header.Latency
-	wasReadBefore := header.Kind == DateOfRecords && header.Return == ours.Pays && sameBoot && sinceRead >= 0
-	if !wasReadBefore {
-		sinceSend := max(0, ours.KnownAt-ours.SentAt)
-		sent := cmp.Or(header.at(ours.Sent).earliest, header.at(ours.Known).earliest-sinceSend)
-		oldest = max(0, sent-grossError)
-	}
-	return slices.ContainsFunc(w.certain, func(e *entry) bool {
-		first := slices.IndexFunc(e.Movements, func(m Movement) bool { return m.Teller == Shop && m.Kind == Refunded })
-		wasUnknown := first >= 0 && e.Movements[first].Seq > ours.SentSeq
-		return wasUnknown && clearlyBefore(e.dateBy(Shop), oldest)
+		return d.Kind == DateOfRefund && d.Clock == header.Clock && fits(d.Date, header.at(d.Known))
 	})
 }
 

@@ -58,7 +58,11 @@ func (w *work) mayBeNoteOf(note, e *entry) bool {
 	}
 	// The person does not mean a refund that had failed by then. That goes by the note, and not by an older record that is taken for it.
 	failure, failed := e.firstIn(Failed)
-	failedBefore := failed && failure.Seq < note.ID
+	meantAt := note.ID
+	if !areLegacy {
+		meantAt = max(meantAt, w.lastWord(note, Pays).Seq)
+	}
+	failedBefore := failed && failure.Seq < meantAt
 	return !note.namesAnother(e) && !failedBefore
 }
 
@@ -138,10 +142,13 @@ func (w *work) mayCopy(record, e *entry) bool {
 	return w.maySendHaveCaused(record, e)
 }
 
-// maySendHaveCaused reports whether a report may have come of a send of ours. It has not if we knew it before the send, or
-// if a person had the refund sent in spite of it. An early date may be that of a slow clock, so it only raises a warning.
+// maySendHaveCaused reports whether a report may have come of a send of ours. It has not if we knew it before the send, if
+// it is dated long before it, or if a person had the refund sent in spite of it.
 func (w *work) maySendHaveCaused(report, ours *entry) bool {
 	if report.known < ours.sentSeq || clearlyBefore(report.copyDate(), ours.legacySentAt()) {
+		return false
+	}
+	if report.onlyBy(Shop) && before(report.date, w.oldestCopy(ours)) {
 		return false
 	}
 	if len(ours.Pays) == 0 {

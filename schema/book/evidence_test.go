@@ -9,10 +9,10 @@ import (
 
 const day = 24 * time.Hour
 
-// timed gives the rows of a story their uptimes, and puts the box's wall clock off by a year.
+// timed gives the rows of a story their uptimes, and puts the box's wall clock two minutes ahead.
 func timed(steps ...step) []step {
 	stamp := func(s *scene) {
-		const off = 365 * 24 * 60 * 60 * 1000
+		const off = 2 * 60 * 1000
 		for i := range s.Movements {
 			m := &s.Movements[i]
 			if m.Known.Boot == "" {
@@ -61,7 +61,9 @@ func TestDatesAreComparedWithinOneClock(t *testing.T) {
 		{"a header does", timed(ours, header(0), hours(1), fresh(dashboard)), quiet},
 		{"its own date beats a header", timed(ours, dated, header(day), hours(1), fresh(dashboard)), quiet},
 		{"a slow header hides no race", timed(ours, header(-day), aged(time.Second, dashboard)), warned},
-		{"nor after a reboot", timed(ours, header(-day), afterReboot(aged(time.Second, dashboard))), warned},
+		{"nor one that is reported a day late", timed(ours, header(-day), hours(25), aged(25*time.Hour+2*time.Second, dashboard)), warned},
+		{"nor at the shop", timed(read(-10*time.Minute), ours, dated, hours(1), aged(time.Hour+2*time.Second, paidOut("52", "20"))), warned},
+		{"nor does an early date of ours", timed(ours, vendorSays(Gateway, DateOfRefund, -day), aged(time.Second, dashboard)), warned},
 		{"a refund while our answer was lost", timed(part("a", "300"), send("a"), dated, hours(2), answer("a", "re_a", Done), aged(time.Hour, dashboard)), warned},
 		{"no duration across a reboot", timed(part("a", "300"), send("a"), dated, hours(2), afterReboot(answer("a", "re_a", Done)), aged(time.Hour, dashboard)), warned},
 		{"a slow shop dates both", timed(ours, aged(3*time.Hour, paidOut("re_a", "300")), hours(1), aged(3*time.Hour, paidOut("52", "20"))), quiet},
@@ -70,6 +72,8 @@ func TestDatesAreComparedWithinOneClock(t *testing.T) {
 
 		{"a slow shop's copy", timed(read(-2*time.Minute), ours, dated, aged(2*time.Minute, copied)), counted},
 		{"without a header it is a doubt, and counts once", timed(ours, dated, aged(2*time.Minute, copied)), doubtedCopy},
+		{"cash of two days before is no copy", timed(ours, dated, aged(47*time.Hour, copied)), "back 600, reported 300, left 400, twice?"},
+		{"cash between two sends", timed(read(0), part("a", "300"), send("a"), hours(1), answer("a", "re_a", Done), dated, aged(30*time.Minute, copied)), doubtedCopy},
 		{"a copy behind a fast proxy", timed(read(day), ours, dated, fresh(copied)), counted},
 		{"a fast shop's cash from before the send", timed(read(time.Hour), ours, dated, aged(10*time.Second-time.Hour, copied)), doubtedCopy},
 		{"a slow shop's copy of an outside refund", timed(fresh(outside("x", "300", Done)), aged(2*time.Minute, copied)), counted},
@@ -102,6 +106,9 @@ func TestArticlesAreEvidence(t *testing.T) {
 		return timed(append([]step{sold, part("a", sum), ofCoffee, byHand("a", sum, ByCash, "")}, then...)...)
 	}
 	byUs := func(then ...step) []step { return timed(append([]step{sold, sent("a", "100"), ofCoffee}, then...)...) }
+	onCoffee := func(sum string, do step) step {
+		return changed(do, func(m *Movement) { m.LineAmounts = []LineAmount{{SKU: "COFFEE", Amount: amount(sum)}} })
+	}
 	coffee := naming("COFFEE", paidOut("51", "100"))
 	tell(t, []story{
 		{"cash, and then the shop's button", inCash("100", coffee), "back 200, left 800, twice?"},
@@ -109,6 +116,8 @@ func TestArticlesAreEvidence(t *testing.T) {
 		{"a note swallows neither", timed(sold, coffee, naming("COFFEE", paidOut("52", "100")), note("100", ByGateway, "")), "back 200, left 800, twice?"},
 		{"one warning, not two", byUs(coffee), "back 200, left 800, twice?"},
 		{"two parts within the price", inCash("40", naming("COFFEE", paidOut("51", "60"))), "back 100, left 900"},
+		{"its line again, without a piece", inCash("100", onCoffee("100", paidOut("51", "100"))), "back 200, left 800, twice?"},
+		{"the second part with shipping", inCash("50", onCoffee("50", naming("COFFEE", paidOut("51", "80")))), "back 130, left 870"},
 		{"a restocking of 0", inCash("100", naming("COFFEE", record("51", "0"))), "back 100, left 900"},
 		{"a line of no article", inCash("100", naming("GONE", paidOut("51", "100"))), "back 200, left 800"},
 		{"a return that still waits", timed(sold, part("a", "100"), ofCoffee, coffee), "back 100, owed 100, left 800, instead?"},

@@ -43,6 +43,13 @@ type Line struct {
 	PutBack  money.Amount `json:"put_back,omitzero"` // so much of it returns to the stock
 }
 
+// LineAmount is the share of a refund that its shop has put on one line of the order, with tax.
+type LineAmount struct {
+	SKU    string       `json:"sku"`
+	Alias  string       `json:"alias,omitempty"`
+	Amount money.Amount `json:"amount"`
+}
+
 // Cause is why a return was made.
 type Cause string
 
@@ -167,6 +174,9 @@ type Movement struct {
 	At       int64    `json:"at"`       // its own time; 0 if the teller gave none
 	KnownAt  int64    `json:"known_at"`
 	Lines    []Line   `json:"line_items,omitempty"`
+
+	// LineAmounts says for which articles its money is, where the teller does. That needs no piece to come back.
+	LineAmounts []LineAmount `json:"-"`
 
 	// Its names.
 	Key       string `json:"wire_key,omitempty"`   // ours, as it went over the wire, or a RecordName

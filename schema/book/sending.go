@@ -13,6 +13,9 @@ type sending struct {
 	refund *entry   // that it made, in the likely reading
 	answer Movement // the first report that ties that refund to its return
 	ours   Movement // our own first row of it; the zero value if a person has settled the ticket
+
+	gateway, shop placement
+	wasReadBefore bool // the shop's records were, just before the first send
 }
 
 // sends lists the sends that have paid a return, oldest first. One whose failure is only guessed may have.
@@ -63,6 +66,12 @@ func (w *work) sendOf(e *entry, p *Promised) sending {
 	if s.answer.Seq == 0 {
 		s.answer = e.Movements[0]
 	}
+	s.gateway = s.placeOn(Gateway)
+	s.shop = s.placeOn(Shop)
+	s.wasReadBefore = slices.ContainsFunc(w.Dates, func(d VendorDate) bool {
+		elapsed, sameBoot := s.ours.Sent.since(d.Known)
+		return d.Kind == DateOfRecords && d.Return == p.Key && sameBoot && elapsed >= 0 && elapsed <= clocksDiffer
+	})
 	return s
 }
 
@@ -79,54 +88,38 @@ func (s sending) duration() (ms int64, known bool) {
 	return ms, s.sentAt() != 0 && ms >= 0 && ms <= clocksDiffer
 }
 
-// answeredBy is a time on a vendor's clock by which the answer had come, or 0.
-//
-// The vendor's own date is the first choice. If it dates our refund 10:31:05 and the send took 2 seconds, it was answered by
-// 10:31:08. After an hour of repeats that bound is up to an hour late, so a header may narrow it.
-func (s sending) answeredBy(clock Teller) int64 {
-	made := s.payoutDate(s.refund, clock)
+// roughDuration takes the wall clock where duration does not know. It may raise a doubt, and never ends one.
+func (s sending) roughDuration() int64 {
 	took, timed := s.duration()
-	if made == 0 || !timed {
-		return s.byHeader(clock, s.answer.Known).latest
+	if timed {
+		return took
 	}
-	byOwnDate := made + wholeSeconds + took
-	if took <= clocksDiffer {
-		return byOwnDate
-	}
-	return earlier(byOwnDate, s.byHeader(clock, s.answer.Known).latest)
+	return max(0, s.answer.KnownAt-s.sentAt())
 }
 
-// endedBefore reports whether the answer surely came before a date that a vendor gives a report.
-func (s sending) endedBefore(report *entry, clock Teller, date int64) bool {
-	if date == 0 || report.known < s.answer.Seq {
-		return false
-	}
-	answered := s.answeredBy(clock)
-	if answered != 0 {
-		return date >= answered
-	}
-	// A legacy send has no other evidence, and each later refund of its order would raise a warning.
-	wasSynchronised := s.answer.isLegacy() && !s.answer.ClockDoubted && !s.ours.ClockDoubted
-	isPlausible := date <= report.Movements[0].KnownAt+clocksDiffer
-	return wasSynchronised && isPlausible && date > s.answer.KnownAt
+// placement is a send on one vendor's clock.
+type placement struct {
+	made           int64    // the vendor's own date of our refund, or 0
+	sent, answered interval // by its headers
+	confirmed      bool     // its own dates bear those out
 }
 
-// madeAfter is the time to set a shop's record against: a copy of our refund can't be older. If the send has no place on
-// the shop's clock, it is the time of the next best one. That can only raise a doubt, and never ends one.
-func (s sending) madeAfter() int64 {
-	atGateway := s.payoutDate(s.refund, Gateway)
-	gatewayAtAnswer := s.byHeader(Gateway, s.answer.Known)
-	if before(gatewayAtAnswer.latest, atGateway) { // it dates the refund's end, as Adyen does
-		atGateway = 0
+func (s sending) placeOn(clock Teller) placement {
+	header := s.nearestHeader(clock, s.answer.Known)
+	if header.Date == 0 {
+		header = s.nearestHeader(clock, s.ours.Sent)
 	}
-	atShop := s.byHeader(Shop, s.ours.Sent).earliest
+	return placement{
+		made:      s.payoutDate(s.refund, clock),
+		sent:      s.byHeader(clock, s.ours.Sent),
+		answered:  s.byHeader(clock, s.answer.Known),
+		confirmed: s.isConfirmed(header),
+	}
+}
 
-	// A first send at 10:00 that never arrived must not hide cash of 10:20 from a refund of 11:00.
-	shopAtAnswer := s.byHeader(Shop, s.answer.Known)
-	canConvert := atGateway != 0 && gatewayAtAnswer.latest != 0 && shopAtAnswer.earliest != 0
-	if canConvert {
-		ageAtAnswer := gatewayAtAnswer.latest - atGateway
-		atShop = max(atShop, shopAtAnswer.earliest-ageAtAnswer)
+func (s sending) on(clock Teller) placement {
+	if clock == Shop {
+		return s.shop
 	}
-	return cmp.Or(s.payoutDate(s.refund, Shop), atShop, atGateway, s.sentAt())
+	return s.gateway
 }

@@ -41,7 +41,8 @@ type work struct {
 	// Caches, which most orders never fill.
 	mostSold      pieces
 	decidedPieces pieces
-	contradicted  map[VendorDate]bool
+	slowHeaders   map[Teller]bool
+	oldestCopies  map[*entry]int64
 }
 
 // doubt is money that may have gone back without a report.

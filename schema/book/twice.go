@@ -1,6 +1,7 @@
 package book
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -52,7 +53,7 @@ func (w *work) askMaybeTwice(ofArticles []Question) (all []Question) {
 	// A copy is shown in the notice of its original, and not left out, since it may be money of its own.
 	isShownWithOriginal := func(e *entry) bool {
 		original := e.likely.original()
-		return doubled[original] != nil && !w.wasSeenBefore(original, e)
+		return doubled[original] != nil && !isShownIn(ofArticles, original) && !w.wasSeenBefore(original, e)
 	}
 	for _, e := range told {
 		if isShownWithOriginal(e) || isShownIn(ofArticles, e) {
@@ -153,28 +154,31 @@ func (s sending) mayBeDoubledAtGateway(e *entry) bool {
 	if original != nil && (original.Origin == Ours || original == s.refund) {
 		return original == s.refund && s.looksTooOld(e)
 	}
-	atGateway := s.payoutDate(e, Gateway)
-	if atGateway != 0 && s.answeredBy(Gateway) != 0 {
+	atGateway := e.dateBy(Gateway)
+	if atGateway != 0 && s.gateway != (placement{}) {
 		return !s.endedBefore(e, Gateway, atGateway)
 	}
 	// A refund of 10:15 may be copied at 10:30, so a copy's date counts only until the gateway has reported.
-	atShop := s.payoutDate(e, Shop)
-	if !e.toldBy(Gateway) {
+	var atShop int64
+	paidOutByShop := slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Teller == Shop && m.State != Reported })
+	if paidOutByShop || !e.toldBy(Gateway) {
 		atShop = e.dateBy(Shop)
 	}
 	return !s.endedBefore(e, Gateway, atGateway) && !s.endedBefore(e, Shop, atShop)
 }
 
 // looksTooOld reports whether the gateway's refund that is taken for ours is older than the send by both other clocks. Once a
-// second one of that amount is left over, the notice of that one shows both.
+// second one of that amount is left over, the notice of that one shows both, unless it was closed before this one came.
 func (s sending) looksTooOld(e *entry) bool {
 	date := e.dateBy(Gateway)
-	if !clearlyBefore(date, s.sentAt()) || !clearlyBefore(date, s.madeAfter()) {
-		return false
+	for _, other := range s.untiedSince(s.of) {
+		isLeftOver := isGatewaysWord(other) && other.Amount.Equal(e.Amount) && other.likely.original() == nil
+		if isLeftOver {
+			return s.wasSeenBefore(other, e)
+		}
 	}
-	return !slices.ContainsFunc(s.untiedSince(s.of), func(other *entry) bool {
-		return isGatewaysWord(other) && other.Amount.Equal(e.Amount) && other.likely.original() == nil
-	})
+	atShop := cmp.Or(s.shop.made, s.shop.sent.earliest, s.sentAt())
+	return clearlyBefore(date, s.sentAt()) && clearlyBefore(date, atShop)
 }
 
 // mayHideFailure holds the rule that a failure puts the guess in doubt which refunds a shop has made for us. It has made two
@@ -216,7 +220,7 @@ func (s sending) mayBeDoubledByRecord(e *entry) bool {
 
 // rulesOutCopy reports whether a record can't be the copy of a send's refund.
 func (s sending) rulesOutCopy(record *entry) bool {
-	return before(record.date, s.madeAfter()) || record.Movements[0].Original
+	return s.mayBeOlder(record) || record.Movements[0].Original
 }
 
 // mayBeDoubledByNote holds the rule for a person's note, which has no date. Its writer sees our refund on the order's page,

@@ -14,9 +14,10 @@ type payback struct {
 	seq    int64
 	amount money.Amount
 	pieces pieces
-	of     *Promised // nil for a refund
-	refund *entry    // nil for a return
-	unsure bool      // its pieces are those of a record that fits two refunds
+	byLine map[string]money.Amount // of amount, by SKU, as far as the shop says
+	of     *Promised               // nil for a refund
+	refund *entry                  // nil for a return
+	unsure bool                    // its pieces are those of a record that fits two refunds
 }
 
 // paybacks leaves out what has only put articles back into stock, or is only promised or simulated.
@@ -50,8 +51,9 @@ func (w *work) paybacks() (all []payback) {
 			continue
 		}
 		named := w.piecesOf(e.reportedLines())
-		if len(named) > 0 {
-			all = append(all, payback{seq: e.ID, amount: amount, pieces: named, refund: e, unsure: w.mayHaveOthersLines(e)})
+		byLine := w.amountsByLine(e)
+		if len(named)+len(byLine) > 0 {
+			all = append(all, payback{seq: e.ID, amount: amount, pieces: named, byLine: byLine, refund: e, unsure: w.mayHaveOthersLines(e)})
 		}
 		for _, hidden := range w.piecesItMayBeFor(e, named) {
 			all = append(all, payback{seq: e.ID, amount: amount, pieces: hidden, refund: e, unsure: true})
@@ -60,18 +62,40 @@ func (w *work) paybacks() (all []payback) {
 	return all
 }
 
+// amountsByLine reads the first report of a refund that has any.
+func (w *work) amountsByLine(e *entry) map[string]money.Amount {
+	i := slices.IndexFunc(e.Movements, func(m Movement) bool { return len(m.LineAmounts) > 0 })
+	if i < 0 {
+		return nil
+	}
+	all := map[string]money.Amount{}
+	for _, l := range e.Movements[i].LineAmounts {
+		sku := w.articleOf(Line{SKU: l.SKU, Alias: l.Alias})
+		if sku != "" {
+			all[sku] = all[sku].Add(l.Amount)
+		}
+	}
+	return all
+}
+
 // paidFor is the share of a payback that falls on an article. Money beyond the price of its pieces is for something else,
-// such as shipping. Where a price is unknown, this is only the most that it can be.
+// such as shipping. The share of an amount below that price is only an estimate, unless it can be for nothing else.
 func (w *work) paidFor(b payback, sku string) (amount money.Amount, known bool) {
 	price, priced := w.priceOf(sku, b.pieces[sku])
+	said, isSaid := b.byLine[sku]
+	if isSaid {
+		return money.Min(said, b.amount), priced
+	}
 	if !priced {
 		return b.amount, false
 	}
 	all, allPriced := w.priceOfAll(b.pieces)
-	if !allPriced || !all.Above(b.amount) {
+	if !allPriced || !all.Above(b.amount.Add(w.rounding(len(b.pieces)))) {
 		return money.Min(price, b.amount), allPriced
 	}
-	return price.Of(b.amount, all, w.Order.Amount.Places()), true
+	goods, goodsPriced := w.priceOfAll(w.decided())
+	isForNothingElse := len(b.pieces) == 1 && goodsPriced && !w.Order.Amount.Above(goods)
+	return price.Of(b.amount, all, w.Order.Amount.Places()), isForNothingElse
 }
 
 // askOfArticle holds the rule that an article which is paid back more often than it was sold is reported. The only coffee,
@@ -81,13 +105,18 @@ func (w *work) askOfArticle(a Article, all []payback) []Question {
 	sold := money.Max(a.Quantity, w.sold()[a.SKU])
 	var naming []payback
 	var quantity money.Amount
+	price, priced := w.priceOf(a.SKU, sold)
+	var someByAmount bool
 	for _, b := range all {
-		if !b.pieces[a.SKU].IsZero() {
+		byAmount := priced && b.pieces[a.SKU].IsZero() && !b.byLine[a.SKU].IsZero()
+		if byAmount || !b.pieces[a.SKU].IsZero() {
 			naming = append(naming, b)
 			quantity = quantity.Add(b.pieces[a.SKU])
+			someByAmount = someByAmount || byAmount
 		}
 	}
-	if len(naming) < 2 || !quantity.Above(sold) {
+	mayBeOverpaid := quantity.Above(sold) || someByAmount
+	if len(naming) < 2 || !mayBeOverpaid {
 		return nil
 	}
 
@@ -101,7 +130,6 @@ func (w *work) askOfArticle(a Article, all []payback) []Question {
 		newest = max(newest, b.seq)
 		w.show(&q, b)
 	}
-	price, priced := w.priceOf(a.SKU, sold)
 	if !priced {
 		price = paid.Of(sold, quantity, w.Order.Amount.Places())
 	}
@@ -118,7 +146,7 @@ func (w *work) askOfArticle(a Article, all []payback) []Question {
 	}
 	// The index of questions separates ids by spaces.
 	q.ID = fmt.Sprintf("%sarticle:%d:%d:%s", prefix, newest, len(naming), url.QueryEscape(a.SKU))
-	q.Text = fmt.Sprintf("the customer %s paid twice: %s of the article %q were paid back, and the order has %s", verb, quantity.Short(), a.SKU, sold.Short())
+	q.Text = fmt.Sprintf("the customer %s paid twice: %d refunds name the article %q, for more than was sold of it", verb, len(naming), a.SKU)
 	return []Question{q}
 }
 
@@ -139,23 +167,28 @@ func (w *work) mayHaveOthersLines(e *entry) bool {
 // that paid its return, but another refund of that amount is left over, and the record may as well be of that one. If the other
 // names articles itself, the records can change places only by way of one that names none.
 func (w *work) piecesItMayBeFor(e *entry, named pieces) (all []pieces) {
-	hasOwnRecord := e.toldBy(Shop) && e.Origin != ShopsWord
-	if e.Origin == Ours || hasOwnRecord {
+	if e.Origin == Ours {
 		return nil
 	}
-	guesses := where(w.entries, func(record *entry) bool {
-		paysByAmount := len(record.Pays) > 0 && w.lastWord(record, Pays).Seq == 0 // see handOnAnswers
-		return record.isOnlyAtShop() && (record.guessed || paysByAmount) && record.Amount.Equal(e.Amount)
-	})
+	// The reports of that amount which pay no return for certain, and are not left over.
+	var guesses []*entry
+	for _, certain := range w.certain {
+		report := certain.likely
+		isPlaced := report.guessed || len(report.Pays) > 0
+		if len(certain.Pays) == 0 && isPlaced && certain.toldBy(Shop) && certain.Amount.Equal(e.Amount) {
+			guesses = append(guesses, report)
+		}
+	}
 	namesNone := func(record *entry) bool { return len(w.piecesOf(record.reportedLines())) == 0 }
-	if len(named) > 0 && !slices.ContainsFunc(guesses, namesNone) {
-		return nil
-	}
+	hasOwnRecord := e.toldBy(Shop) && e.Origin != ShopsWord
+	mayTakeRecord := !hasOwnRecord && (len(named) == 0 || slices.ContainsFunc(guesses, namesNone))
 	taken := pieces{} // so that the money counts once for each article
 	maps.Copy(taken, named)
 	for _, record := range guesses {
 		isHidden := record.last() != e && len(w.linesOfReturns(record.last())) > 0
-		fits := e.Origin == ShopsWord || w.mayCopy(record, e)
+		// A note without an id, or a Yes to a sum, may as well mean the refund that is left over.
+		paysByAmount := !record.guessed || record.host.onlyBy(Person)
+		fits := paysByAmount || (mayTakeRecord && (e.Origin == ShopsWord || w.mayCopy(record, e)))
 		hidden := w.piecesOf(record.reportedLines())
 		maps.DeleteFunc(hidden, func(sku string, _ money.Amount) bool { return !taken[sku].IsZero() })
 		if isHidden && fits && len(hidden) > 0 {
@@ -179,14 +212,13 @@ func (w *work) show(q *Question, b payback) {
 }
 
 func (w *work) askOfArticles() (asked []Question) {
-	var all []payback
+	// Returns alone can't take more than was sold.
+	someNameArticles := slices.ContainsFunc(w.Movements, func(m Movement) bool { return len(m.Lines)+len(m.LineAmounts) > 0 })
+	if !someNameArticles {
+		return nil
+	}
+	all := w.paybacks()
 	for _, a := range w.statement.Articles {
-		if a.Back.IsZero() {
-			continue
-		}
-		if all == nil {
-			all = w.paybacks()
-		}
 		asked = append(asked, w.askOfArticle(a, all)...)
 	}
 	return asked

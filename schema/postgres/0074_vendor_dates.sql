@@ -1,7 +1,8 @@
--- The evidence that places our refunds on the vendors' clocks.
+-- The evidence for warnings of double payments: the vendors' clocks, and the amounts of refunds by line.
 
 ALTER TABLE movements ADD COLUMN known_uptime text COLLATE "C" NOT NULL DEFAULT '';
 ALTER TABLE movements ADD COLUMN sent_uptime text COLLATE "C" NOT NULL DEFAULT '';
+ALTER TABLE movements ADD COLUMN line_amounts text COLLATE "C" NOT NULL DEFAULT '';
 
 CREATE TABLE vendor_dates (
   order_id    text COLLATE "C" NOT NULL,

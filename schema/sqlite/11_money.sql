@@ -70,7 +70,8 @@ CREATE TABLE movements (
   clock_doubted  INTEGER NOT NULL DEFAULT 0, -- 1: in a row without known_uptime, the wall clock was not synchronised
   original       INTEGER NOT NULL DEFAULT 0, -- 1: its source is set to copy nothing, so it is no copy of another refund
   known_uptime   TEXT    NOT NULL DEFAULT '', -- known_at by the monotonic clock: milliseconds, a space and the boot; or ''
-  sent_uptime    TEXT    NOT NULL DEFAULT ''  -- sent_at likewise
+  sent_uptime    TEXT    NOT NULL DEFAULT '', -- sent_at likewise
+  line_amounts   TEXT    NOT NULL DEFAULT ''  -- JSON, or '': how much of it the shop has put on which line
 ) STRICT;
 
 -- The movements of an order.

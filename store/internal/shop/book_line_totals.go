@@ -9,7 +9,7 @@ import (
 
 // addLineTotals gives the book the prices against which it weighs refunds that name articles. Other orders skip the parsing.
 func (b *OrderBook) addLineTotals() {
-	namesArticles := slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool { return len(m.Lines) > 0 })
+	namesArticles := slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool { return len(m.Lines)+len(m.LineAmounts) > 0 })
 	if !namesArticles {
 		return
 	}

@@ -315,9 +315,9 @@ func parseRemark(r *book.Remark, amount, names string) (err error) {
 const (
 	// FirstMovementColumns are those that every file with a book has.
 	FirstMovementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
-	movementColumns      = FirstMovementColumns + `, sent_at, clock_doubted, original, known_uptime, sent_uptime`
+	movementColumns      = FirstMovementColumns + `, sent_at, clock_doubted, original, known_uptime, sent_uptime, line_amounts`
 	// OlderMovementColumns stands for movementColumns in any schema that has a book.
-	OlderMovementColumns = FirstMovementColumns + `, 0, 0, 0, '', ''`
+	OlderMovementColumns = FirstMovementColumns + `, 0, 0, 0, '', '', ''`
 	// By movements_order and movements_payment.
 	sqlBookMovements = `SELECT ` + movementColumns + ` FROM movements WHERE seq IN (SELECT seq FROM movements WHERE order_id` + InTexts + `
 	UNION ALL SELECT seq FROM movements WHERE payment <> '' AND payment IN (SELECT value FROM json_each($2, '$'))) ORDER BY seq`
@@ -325,14 +325,19 @@ const (
 
 // ScanMovement reads a row of movementColumns.
 func ScanMovement(scan func(...any) error, m *book.Movement) error {
-	var lines, known, sent string
+	var lines, known, sent, amounts string
 	err := scan(&m.Seq, &m.OrderID, &m.Payment, (*string)(&m.Kind), (*string)(&m.Teller), &m.Source, (*string)(&m.Way), (*string)(&m.State), &m.Amount, &m.Currency,
-		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt, &m.SentAt, &m.ClockDoubted, &m.Original, &known, &sent)
+		&m.Key, &m.GatewayID, &m.OwnID, &m.Pays, &lines, &m.SentSeq, &m.Keyless, &m.Carried, &m.At, &m.KnownAt, &m.SentAt, &m.ClockDoubted, &m.Original, &known, &sent, &amounts)
 	if err != nil {
 		return err
 	}
 	m.Known = parseUptime(known)
 	m.Sent = parseUptime(sent)
+	if amounts != "" {
+		if err := json.Unmarshal([]byte(amounts), &m.LineAmounts); err != nil {
+			return unreadable(err, "a movement of the order", m.OrderID)
+		}
+	}
 	if lines == "" {
 		return nil
 	}

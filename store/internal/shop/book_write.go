@@ -117,7 +117,7 @@ func (tx *Tx) storeMovements(all []book.Movement) error {
 	for _, m := range all {
 		rows = append(rows, []string{Digits(m.Seq), m.OrderID, m.Payment, string(m.Kind), string(m.Teller), m.Source, string(m.Way), string(m.State), m.Amount, m.Currency,
 			m.Key, m.GatewayID, m.OwnID, m.Pays, jsonOr(m.Lines, ""), Digits(m.SentSeq), bit(m.Keyless), bit(m.Carried), Digits(m.At), Digits(cmp.Or(m.KnownAt, tx.Now())),
-			Digits(m.SentAt), bit(m.ClockDoubted), bit(m.Original), formatUptime(m.Known), formatUptime(m.Sent)})
+			Digits(m.SentAt), bit(m.ClockDoubted), bit(m.Original), formatUptime(m.Known), formatUptime(m.Sent), jsonOr(m.LineAmounts, "")})
 	}
 	return tx.insertRows(SQLInsertMovements, rows)
 }

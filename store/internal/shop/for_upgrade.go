@@ -49,6 +49,9 @@ func WasAsked(b *OrderBook, t book.Topic) bool {
 	return slices.ContainsFunc(strings.Fields(b.askedIDs), func(id string) bool { return strings.HasPrefix(id, string(t)+":") })
 }
 
+// WasAskedAs reports whether the index has the question with an id.
+func WasAskedAs(b *OrderBook, id string) bool { return strings.Contains(" "+b.askedIDs, " "+id+"=") }
+
 // IndexBook brings the index of questions in line with a book, and marks the order as stale for the order index.
 func IndexBook(tx *Tx, b *OrderBook) error {
 	if err := tx.indexQuestions(b); err != nil {

@@ -42,7 +42,8 @@ func (tx *transaction) reviseWarningsOf(orderID string) error {
 	// A new doubt about a finished order is closed at once: nobody can tell any more what a record of last year was for.
 	var closed []book.Remark
 	for _, q := range b.Questions {
-		isNewDoubt := q.Topic == book.AskTwice && q.Maybe && !wasWarned
+		replacesOld := wasWarned && q.SKU != "" // a question about an article stands for the doubts about its refunds
+		isNewDoubt := q.Topic == book.AskTwice && q.Maybe && !shop.WasAskedAs(b, q.ID) && !replacesOld
 		if isNewDoubt && !waits {
 			closed = append(closed, book.Remark{Says: book.Seen, Word: q.ID})
 		}

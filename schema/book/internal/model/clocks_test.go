@@ -106,10 +106,14 @@ func (w *world) hasRightHeader(vendor book.Teller, at moment) bool {
 
 // shopsLead is how far the shop's clock is ahead of the best other one that has dated a refund of ours.
 func (w *world) shopsLead(ours *payout) int64 {
-	switch {
-	case w.hasRightHeader(book.Shop, ours.began), w.hasDated(book.Shop, ours):
+	if w.hasRightHeader(book.Shop, ours.began) || w.hasDated(book.Shop, ours) {
 		return 0
-	case w.hasDated(book.Gateway, ours):
+	}
+	return w.leadOverOtherClock(ours)
+}
+
+func (w *world) leadOverOtherClock(ours *payout) int64 {
+	if w.hasDated(book.Gateway, ours) {
 		return w.shopOff() - w.gatewayOff
 	}
 	return w.shopOff() - (ours.began.at - ours.began.truly)
@@ -121,12 +125,24 @@ func (w *world) copyMayLookOlder(p *payout) bool {
 		return false
 	}
 	if !w.throughShop {
-		return w.dates != noDates && w.shopsLead(p) < 0
+		// A late copy could also be cash from before a repeat, or the shop's header could be a slow proxy's.
+		isLateCopy := p.record != nil && p.record.madeAt > p.began.truly+30*second
+		fitsNoClock := w.shopHeader == headerAhead && w.leadOverOtherClock(p) > 10*minute
+		return w.dates != noDates && (w.shopsLead(p) < 0 || fitsNoClock || (isLateCopy && w.leadOverOtherClock(p) < 0))
 	}
 	boxAgrees := p.began.at-p.began.truly < w.gatewayOff+minute
 	shopWasSeen := w.hasRightHeader(book.Shop, p.began) || w.hasDated(book.Shop, p)
 	shopAgrees := shopWasSeen && w.shopOff() < w.gatewayOff+minute
 	return !boxAgrees && !shopAgrees
+}
+
+// cameAtOnce reports whether a row arrived right after its date, in the boot of a moment.
+func (w *world) cameAtOnce(t *told, boot moment) bool {
+	madeAt := t.of.madeAt
+	if t.record != nil {
+		madeAt = t.record.madeAt
+	}
+	return t.truly-madeAt < 30*second && t.uptime.Boot == boot.uptime.Boot
 }
 
 // hasDated reports whether comanda has a vendor's own date of a refund of ours that this vendor has paid out.

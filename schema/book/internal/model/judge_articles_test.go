@@ -21,7 +21,9 @@ func (w *world) judgeArticles(s *book.Statement) {
 		if shown <= w.lineTotal(sku) {
 			continue
 		}
-		warns := func(q book.Question) bool { return q.Topic == book.AskTwice || q.Topic == book.AskOverpaid }
+		warns := func(q book.Question) bool {
+			return (q.Topic == book.AskTwice && (q.SKU == sku || q.SKU == "")) || q.Topic == book.AskOverpaid
+		}
 		if !w.wasTold(s, 0, warns) && !w.failureMayBeMistaken() {
 			w.breaks(articleIsTold, "comanda knows of %d that went back for %s, which cost %d, and tells nobody.", shown, sku, w.lineTotal(sku))
 		}
@@ -46,7 +48,8 @@ func (w *world) hasLines(p *payout) bool {
 
 // isShownWithGoods reports whether comanda knows a payout and its articles, and can't take it for other money for them.
 func (w *world) isShownWithGoods(p *payout) bool {
-	if p.knownAsOurs() || p.credited {
+	paysNoMoreThanOwed := p.credited && !slices.ContainsFunc(w.promises, func(r *promise) bool { return r.first == p.pays && r != p.pays })
+	if p.knownAsOurs() || paysNoMoreThanOwed {
 		return true
 	}
 	if p.isOurs() || !w.hasLines(p) {

@@ -13,7 +13,9 @@ func (w *world) judgeSend(r *promise) {
 	}
 	w.judgePaidAlready(r)
 	w.judgeNews(r)
-	if gone := w.surelyGone(); gone+r.amount > w.total {
+	// Whether the payment covers a send goes by the likely reading, and a person is told of a failure that is only guessed.
+	gone := w.surelyGone()
+	if gone+r.amount > w.total && !w.failureMayBeMistaken() {
 		w.breaks(neverBeyondPaid, "comanda knows that %d of %d have gone back, and sends %d more.", gone, w.total, r.amount)
 	}
 	for _, p := range w.payouts {

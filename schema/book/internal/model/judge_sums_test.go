@@ -89,7 +89,7 @@ func (w *world) standsAlone() bool {
 
 // isKnownCopy reports whether a record copies refunds that comanda knows by their names, and nothing speaks against that.
 func (w *world) isKnownCopy(r *record) bool {
-	looksOlder := w.dates == earlyDates && slices.ContainsFunc(w.payouts, func(p *payout) bool { return !p.knownAsOurs() })
+	looksOlder := w.dates == earlyDates && slices.ContainsFunc(w.payouts, func(p *payout) bool { return !p.knownAsOurs() || !w.hasRightHeader(book.Shop, p.began) })
 	if looksOlder || w.plugIn == copiesNothing || w.staffHaveSpoken() {
 		return false
 	}
@@ -135,9 +135,16 @@ func (w *world) isUnmistakable(r *record) bool {
 	})
 }
 
-// isClearlyLater reports whether a refund of ours was first sent after comanda knew a record.
+// isClearlyLater reports whether a refund of ours was first sent after comanda knew a record, or long after its date.
 func (w *world) isClearlyLater(p *payout, r *record) bool {
-	return p.knownAsOurs() && r.heard != 0 && r.heard < p.firstTried.seq
+	if !p.knownAsOurs() {
+		return false
+	}
+	if r.heard != 0 && r.heard < p.firstTried.seq {
+		return true
+	}
+	clocksAgree := w.dates == rightDates && w.shopHeader != headerBehind && w.hasDated(book.Gateway, p)
+	return clocksAgree && !w.sums && r.madeAt+20*minute < p.firstTried.truly
 }
 
 // sums are those of a statement that must not depend on the order of reports.

@@ -104,7 +104,7 @@ func (w *world) fateByRow(ours, byHand *payout, t *told) fate {
 		return mustBeTold
 	case w.plugIn == copiesNothing:
 		return mustBeTold
-	case t.date != 0 && t.record.madeAt+w.shopsLead(ours)+3*second <= ours.began.truly: // both dates are rounded, and clocks drift
+	case t.date != 0 && t.record.madeAt+max(0, w.shopsLead(ours))+3*second <= ours.began.truly: // both dates are rounded, and clocks drift
 		return mustBeTold
 	}
 	return looksLikeCopy

@@ -79,5 +79,6 @@ func (w *world) isProvablyLater(report *told, ours *payout) bool {
 	if w.hasDated(report.teller, ours) && oneBoot && later > took+2*second {
 		return true
 	}
-	return w.hasRightHeader(report.teller, ours.answered) && later > 2*minute
+	// Only a report that comes at once shows that the header is not a proxy's.
+	return w.hasRightHeader(report.teller, ours.answered) && later > 2*minute && w.cameAtOnce(report, ours.answered)
 }
