@@ -93,11 +93,14 @@ func (w *work) hasSlowHeader(clock Teller) bool {
 	return w.slowHeaders[clock]
 }
 
-// isConfirmed reports whether, by a header, one of its vendor's dates arrived within a minute. The header is then by the
-// vendor's own clock. Reports that all come late can't tell that clock from a proxy's.
+// isConfirmed reports whether, by a header, one of its vendor's dates arrived within a minute, or follows it as
+// closely as a copy of our refund does. The header is then by the vendor's own clock.
+// Reports that all come late can't tell that clock from a proxy's.
 func (w *work) isConfirmed(header VendorDate) bool {
 	return w.anyArrival(header, func(date int64, arrival interval) bool {
-		return arrival.earliest != 0 && !clearlyBefore(date, arrival.earliest)
+		arrivedAtOnce := arrival.earliest != 0 && !clearlyBefore(date, arrival.earliest)
+		followsHeader := !before(date, header.Date) && !clearlyBefore(header.Date, date)
+		return arrivedAtOnce || followsHeader
 	})
 }
 

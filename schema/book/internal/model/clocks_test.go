@@ -126,7 +126,9 @@ func (w *world) copyMayLookOlder(p *payout) bool {
 	}
 	if !w.throughShop {
 		// A late copy could also be cash from before a repeat, or the shop's header could be a slow proxy's.
-		isLateCopy := p.record != nil && p.record.madeAt > p.began.truly+30*second
+		isLateCopy := slices.ContainsFunc(w.records, func(r *record) bool {
+			return r.madeAt > p.began.truly+30*second && (r == p.record || r.madeAt < p.answered.truly+3*second)
+		})
 		fitsNoClock := w.shopHeader == headerAhead && w.leadOverOtherClock(p) > 10*minute
 		return w.dates != noDates && (w.shopsLead(p) < 0 || fitsNoClock || (isLateCopy && w.leadOverOtherClock(p) < 0))
 	}
