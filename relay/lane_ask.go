@@ -10,7 +10,7 @@ import (
 // lookupResult is a lookup that has ended.
 type lookupResult struct {
 	store.Finding
-	askedAt     time.Duration // the uptime before its request
+	arrived     arrival
 	interrupted bool          // the process was stopped or paused during it
 	graceLeft   time.Duration // how much of Remote.LookupGrace was left; while any is, "absent" proves nothing
 }
@@ -25,5 +25,5 @@ func (l *lane) lookup(ctx context.Context, o store.Outgoing) lookupResult {
 	f := l.remote.Client.Lookup(ctx, o)
 	f = f.Hiding(o.Hide)
 	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Knowledge), time.Since(began))
-	return lookupResult{Finding: f, askedAt: askedAt, interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
+	return lookupResult{Finding: f, arrived: l.arrivedNow(askedAt), interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
 }

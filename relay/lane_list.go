@@ -48,7 +48,7 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 	list = list.Saying(list.Why().Hiding(j.outgoing.Hide))
 	j.reads.listed = true
 	j.reads.understood = list.Understood()
-	if ended := l.bookList(j, list, askedAt); ended != nil {
+	if ended := l.bookList(j, list, l.arrivedNow(askedAt)); ended != nil {
 		return ended
 	}
 	if !isGarbled(list) || waived {
@@ -68,7 +68,7 @@ const waitsForList = "waits for the list of the payment's refunds: "
 func isGarbled(list store.Listing) bool { return !list.Understood() && list.Refused == "" }
 
 // bookList writes what a read has shown. The usual one, which finds no refund and ends no trouble, writes nothing.
-func (l *lane) bookList(j *job, list store.Listing, askedAt time.Duration) *end {
+func (l *lane) bookList(j *job, list store.Listing, arrived arrival) *end {
 	garbledChanges := isGarbled(list) != j.reads.garbled.Known
 	worksAgain := j.reads.trouble != "" && j.reads.understood && list.Status != 0
 	troubleChanges := list.Refused != "" || worksAgain
@@ -87,7 +87,7 @@ func (l *lane) bookList(j *job, list store.Listing, askedAt time.Duration) *end 
 				return err
 			}
 		}
-		if err := l.noteDates(tx, j, list.Dates, "", askedAt); err != nil {
+		if err := l.noteDates(tx, j, list.Dates, "", arrived); err != nil {
 			return err
 		}
 		if err := shopOf(tx).BookListing(j.outgoing, l.remote.Name, list.Rows); err != nil {

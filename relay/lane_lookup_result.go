@@ -34,7 +34,7 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 		if err != nil {
 			return err
 		}
-		if err := l.noteDates(tx, j, a.Dates, a.Receipt, a.askedAt); err != nil {
+		if err := l.noteDates(tx, j, a.Dates, a.Receipt, a.arrived); err != nil {
 			return err
 		}
 		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Cause: a.Why().Cause,

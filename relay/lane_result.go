@@ -13,6 +13,7 @@ import (
 // sendResult is the reply to a job's send, and what the transaction that records it has made of it.
 type sendResult struct {
 	reply    store.Reply
+	arrived  arrival
 	cutShort bool // the process was stopped or paused, and the reply tells nothing
 
 	blame   store.Blame
@@ -29,7 +30,7 @@ func (l *lane) judgeAndRecord(j *job, reply store.Reply, interrupted bool) *end 
 	if !l.remote.inCode() {
 		reply = inLightOf(j.next.past, reply)
 	}
-	j.result = sendResult{reply: reply, cutShort: interrupted && toldNothing}
+	j.result = sendResult{reply: reply, arrived: l.arrivedNow(j.next.at), cutShort: interrupted && toldNothing}
 
 	if err := l.record(j); err != nil {
 		return j.result.end.with(l.saveReply(j, err))
@@ -91,7 +92,7 @@ func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
 	var rows []store.Ended
 	var firstProof bool
 	for _, j := range jobs {
-		if err := l.noteDates(tx, j, j.result.reply.Dates, j.result.reply.Receipt, j.next.at); err != nil {
+		if err := l.noteDates(tx, j, j.result.reply.Dates, j.result.reply.Receipt, j.result.arrived); err != nil {
 			return err
 		}
 		l.weigh(j, blame)

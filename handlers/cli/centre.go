@@ -131,7 +131,7 @@ func boxOutcomes(o store.BoxOrder) string {
 	for _, r := range o.Refunds {
 		outcome := r.Outcome
 		if outcome == "failed" { // a box also reports a held refund so
-			outcome = "needs a person"
+			outcome = "failed or held"
 		}
 		add(true, r.Amount+" "+outcome)
 		add(r.Outside, "made outside comanda")

@@ -10,12 +10,13 @@ import (
 // wallBoot stands for the boot on a machine without a boot clock, where only the wall clock can measure a duration.
 const wallBoot = "wall"
 
+// uptime is that of the transaction's frozen Now, since every run of a draft must write the same rows.
 func (tx *Tx) uptime() book.Uptime {
-	boot, ms := tx.db.AgeClock()
+	boot, offset := tx.sql.ClockOffset()
 	if boot == "" {
 		return book.Uptime{Boot: wallBoot, MS: tx.Now()}
 	}
-	return book.Uptime{Boot: boot, MS: ms}
+	return book.Uptime{Boot: boot, MS: tx.Now() - offset}
 }
 
 // formatUptime writes the milliseconds, a space and the boot; or "" for no reading.
@@ -43,11 +44,13 @@ const sqlPutVendorDate = `INSERT INTO vendor_dates (` + vendorDateColumns + `) V
 	ON CONFLICT (order_id, effect_key, kind, boot) DO UPDATE SET boot_ms = excluded.boot_ms, clock = excluded.clock,
 	vendor_at = excluded.vendor_at, latency_ms = excluded.latency_ms, receipt = excluded.receipt`
 
-// NoteVendorDate keeps a date from a vendor's response to a request about a refund of an order. It sets d.Known to now.
+// NoteVendorDate keeps a date from a vendor's response to a request about a refund of an order. Without d.Known it is known now.
 func (tx *Tx) NoteVendorDate(orderID string, d book.VendorDate) error {
-	now := tx.uptime()
+	if d.Known.Boot == "" {
+		d.Known = tx.uptime()
+	}
 	tx.touch(orderID) // it may raise or end a warning
-	return tx.sql.Do(sqlPutVendorDate, orderID, d.Return, string(d.Kind), now.Boot, now.MS, string(d.Clock), d.Date, d.Latency, d.Receipt)
+	return tx.sql.Do(sqlPutVendorDate, orderID, d.Return, string(d.Kind), d.Known.Boot, d.Known.MS, string(d.Clock), d.Date, d.Latency, d.Receipt)
 }
 
 // By the primary key.
