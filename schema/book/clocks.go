@@ -56,7 +56,7 @@ func (d VendorDate) at(moment Uptime) interval {
 // byHeader places a moment on a vendor's clock. A proxy or a cache may write the header, and a slow one would hide a double
 // payment. So none of a vendor's headers counts once its own dates show one to be slow.
 func (w *work) byHeader(clock Teller, moment Uptime) interval {
-	if w.hasSlowHeader(clock) {
+	if w.checkHeaders(clock).slow {
 		return interval{}
 	}
 	return w.nearestHeader(clock, moment).at(moment)
@@ -81,16 +81,25 @@ func (w *work) nearestHeader(clock Teller, moment Uptime) (nearest VendorDate) {
 
 func (d VendorDate) isHeaderOf(clock Teller) bool { return d.Clock == clock && d.Kind != DateOfRefund }
 
-func (w *work) hasSlowHeader(clock Teller) bool {
-	slow, checked := w.slowHeaders[clock]
-	if checked {
-		return slow
+// headerCheck is what a vendor's own dates say of its headers.
+type headerCheck struct{ slow, confirmed bool }
+
+func (w *work) checkHeaders(clock Teller) headerCheck {
+	check, done := w.headerChecks[clock]
+	if done {
+		return check
 	}
-	if w.slowHeaders == nil {
-		w.slowHeaders = map[Teller]bool{}
+	for _, header := range w.Dates {
+		if header.isHeaderOf(clock) {
+			check.slow = check.slow || w.isBehind(header)
+			check.confirmed = check.confirmed || w.isConfirmed(header)
+		}
 	}
-	w.slowHeaders[clock] = slices.ContainsFunc(w.Dates, func(d VendorDate) bool { return d.isHeaderOf(clock) && w.isBehind(d) })
-	return w.slowHeaders[clock]
+	if w.headerChecks == nil {
+		w.headerChecks = map[Teller]headerCheck{}
+	}
+	w.headerChecks[clock] = check
+	return check
 }
 
 // isConfirmed reports whether, by a header, one of its vendor's dates arrived within a minute, or follows it as

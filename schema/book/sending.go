@@ -101,19 +101,13 @@ func (s sending) roughDuration() int64 {
 type placement struct {
 	made           int64    // the vendor's own date of our refund, or 0
 	sent, answered interval // by its headers
-	confirmed      bool     // its own dates bear those out
 }
 
 func (s sending) placeOn(clock Teller) placement {
-	header := s.nearestHeader(clock, s.answer.Known)
-	if header.Date == 0 {
-		header = s.nearestHeader(clock, s.ours.Sent)
-	}
 	return placement{
-		made:      s.payoutDate(s.refund, clock),
-		sent:      s.byHeader(clock, s.ours.Sent),
-		answered:  s.byHeader(clock, s.answer.Known),
-		confirmed: s.isConfirmed(header),
+		made:     s.payoutDate(s.refund, clock),
+		sent:     s.byHeader(clock, s.ours.Sent),
+		answered: s.byHeader(clock, s.answer.Known),
 	}
 }
 

@@ -56,7 +56,7 @@ func (s sending) headerMayBeSlow(clock Teller, date int64) bool {
 	placed := s.on(clock)
 	other := s.byOtherClock(clock)
 	isNearByHeader := !clearlyBefore(cmp.Or(placed.answered.latest, placed.sent.latest), date)
-	if placed.confirmed || isNearByHeader {
+	if s.checkHeaders(clock).confirmed || isNearByHeader {
 		return false
 	}
 	readWouldHaveShownIt := clock == Shop && s.wasReadBefore && date+clocksStray < other

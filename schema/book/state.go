@@ -41,7 +41,7 @@ type work struct {
 	// Caches, which most orders never fill.
 	mostSold      pieces
 	decidedPieces pieces
-	slowHeaders   map[Teller]bool
+	headerChecks  map[Teller]headerCheck
 	oldestCopies  map[*entry]int64
 }
 

@@ -47,7 +47,7 @@ var All = []Bug{
 	change("an article that is paid back twice is not told", "schema/book/twice_articles.go", "if len(naming) < 2", "OLD || BUG", byModel),
 	change("two parts of one price count as two payments", "schema/book/twice_articles.go", "if !q.Amount.Above(w.rounding(len(naming)))", "OLD && !BUG", byModel),
 	change("a record of other articles is a copy", "schema/book/article_evidence.go", "return recorded.hasOtherThan(refunded)", "OLD && !BUG", byModel),
-	change("a contradicted Date header is believed", "schema/book/clocks.go", "if w.hasSlowHeader(clock)", "OLD && !BUG", byModel),
+	change("a contradicted Date header is believed", "schema/book/clocks.go", "if w.checkHeaders(clock).slow", "OLD && !BUG", byModel),
 	change("a vendor's date is set against the box's clock", "schema/book/sending_dates.go", "took, timed := s.duration()", "OLD; if BUG { return date > s.answer.KnownAt }", byModel),
 	change("a refund's send does not ask the gate", "relay/lane_gate.go", `case isRefused && past.Unknown > 0 && l.remote.CanLookup:`,
 		`case isRefused && store.IsRefund(j.ticket.EffectType) && BUG: ; OLD`, bySimulation),
