@@ -67,7 +67,7 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 	if err != nil {
 		return err
 	}
-	if err := r.leaveTrash(tx, row); err != nil {
+	if err := r.inferReopening(tx, row); err != nil {
 		return err
 	}
 	if err := r.noteCollected(tx, &row); err != nil {
@@ -87,11 +87,17 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 	return r.outline(tx, row)
 }
 
-// leaveTrash reinstates an order that comes out of the trash as a refunded one. No other version follows to say so, and the
-// day's totals would go on counting what is left of it as cancelled.
-func (r reading) leaveTrash(tx *store.Tx, row store.Sale) error {
+// inferReopening reinstates an order whose new end shows that its last one was undone. No other version follows to say so,
+// and the reports would go on counting it as cancelled. Either it comes out of the trash as a refunded one, or it goes into
+// the trash with pieces out that its cancellation had restocked.
+func (r reading) inferReopening(tx *store.Tx, row store.Sale) error {
 	report := r.result.Report
-	if row.State != store.SaleDecided || report.Ends != "" || report.At <= row.AsOf {
+	refunded := report.Ends == ""
+	trashedWithPieces := report.Trashed && hasPiecesOut(report.Out)
+	if !refunded && !trashedWithPieces {
+		return nil
+	}
+	if row.State != store.SaleDecided || report.At <= row.AsOf {
 		return nil
 	}
 	cancelled, err := tx.CancelledBefore(row.OrderID, report.At)
@@ -105,10 +111,20 @@ func (r reading) leaveTrash(tx *store.Tx, row store.Sale) error {
 	if err != nil {
 		return err
 	}
-	if !statement.Trashed { // a cancelled order stays so when it is refunded
+	leftTrash := refunded && statement.Trashed // a cancelled order stays so when it is refunded
+	tookPiecesAgain := trashedWithPieces && statement.ShopsStock().None
+	if !leftTrash && !tookPiecesAgain {
 		return nil
 	}
 	return tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated, With: report.At})
+}
+
+// hasPiecesOut reports whether a shop says that an order has pieces out of its stock. Without any count, all are out.
+func hasPiecesOut(out *book.StockOut) bool {
+	if out == nil || out.None {
+		return false
+	}
+	return len(out.Counted) == 0 || slices.ContainsFunc(out.Counted, func(l book.Line) bool { return !l.Quantity.IsZero() })
 }
 
 // endsAgain reports whether the delivery cancels a decided order that has stood cancelled since before. The book keeps only

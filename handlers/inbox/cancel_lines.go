@@ -32,7 +32,8 @@ func (r reading) bookEnd(tx *store.Tx, row store.Sale) error {
 	return s.followLastEdit(tx, row, stored)
 }
 
-// followLastEdit gives a decided sale the lines with which it has ended. They are not compared under two mappings.
+// followLastEdit gives a decided sale the lines and the total with which it has ended. They are not compared under two
+// mappings.
 func (s *sale) followLastEdit(tx *store.Tx, row store.Sale, stored *mapping.Sale) error {
 	source, _, err := tx.Source(row.Source)
 	if err != nil {
@@ -48,6 +49,12 @@ func (s *sale) followLastEdit(tx *store.Tx, row store.Sale, stored *mapping.Sale
 	row.Sale, row.AsOf = stored.JSON(), s.result.Report.At
 	if err := tx.PutSale(row); err != nil {
 		return err
+	}
+	hasTotal := !s.Order.Amount.IsZero() && s.Order.Currency == stored.Order.Currency
+	if hasTotal {
+		if err := tx.Book(row.OrderID, row.Source, book.Report{Total: &s.Order.Amount, At: row.AsOf}); err != nil {
+			return err
+		}
 	}
 	return tx.Remark(row.OrderID, book.EditedTo(bookLines(s.Order.Lines), false, row.AsOf))
 }

@@ -7,7 +7,7 @@ import (
 	"comanda/schema/book"
 )
 
-const goneFields = "order_id why is payment currency collected refs line_items " + reportFields
+const goneFields = "order_id why is payment currency collected refs line_items total " + reportFields
 
 // gone takes an object, or the short form of an id, a reason and perhaps the payment that was refunded.
 func gone(_ any, args []any) any {
@@ -62,7 +62,7 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 	return result, r.err()
 }
 
-// lastLines reads the lines of gone. Odd ones must not cost the cancellation.
+// lastLines reads the lines of gone and their total. Odd ones must not cost the cancellation.
 func lastLines(fields map[string]any, currency string, u units) *Sale {
 	if fields["line_items"] == nil {
 		return nil
@@ -71,6 +71,10 @@ func lastLines(fields map[string]any, currency string, u units) *Sale {
 	lenient.lines(s)
 	if lenient.err() != nil {
 		return nil
+	}
+	total, _ := lenient.optionalMoney("total", currency)
+	if lenient.err() == nil {
+		s.Order.Amount = total
 	}
 	return s
 }

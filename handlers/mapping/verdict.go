@@ -35,7 +35,7 @@ type Result struct {
 	Refs      *map[string]string // for Gone: the vendor's ids, as those of an order, or nil. A map itself would keep Results from being compared.
 	Collected *order.Amount      // for Gone and Order: what the shop had got for the order; nil if nothing, or if that can't be read
 	Currency  string             // of Collected
-	LastLines *Sale              // for Gone: the lines with which the order has ended, and nothing else of it; nil if none can be read
+	LastLines *Sale              // for Gone: the lines with which the order has ended, and its total or 0; nil if none can be read
 }
 
 // maxWhy is how many bytes a reason may have.

@@ -47,6 +47,10 @@ func (u *undoing) followMoney(s book.Statement, day DaySums) {
 
 	cameBack := s.CameBack()
 	u.takeAll(s, cameBack)
+	if s.Trashed && s.OwedAll() { // it was cancelled in comanda too, which the trash does not undo
+		u.at = max(s.CancelledAt, u.at)
+		u.end()
+	}
 	if s.Cancelled { // it has ended, or it lies in the trash and its goods stay sold
 		return
 	}
