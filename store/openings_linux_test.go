@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -72,12 +73,18 @@ func locks(t *testing.T, path string) int {
 	if err := unix.Stat(path, &st); err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile("/proc/locks")
-	if err != nil {
-		t.Skipf("no /proc/locks here: %v", err)
-	}
 	want := fmt.Sprintf(" %d %02x:%02x:%d ", os.Getpid(), unix.Major(uint64(st.Dev)), unix.Minor(uint64(st.Dev)), st.Ino)
-	return strings.Count(string(text), want)
+	// The list is no snapshot: another process's lock can shift it between two reads, which drops or repeats a line.
+	counts := make([]int, 15)
+	for i := range counts {
+		text, err := os.ReadFile("/proc/locks")
+		if err != nil {
+			t.Skipf("no /proc/locks here: %v", err)
+		}
+		counts[i] = strings.Count(string(text), want)
+	}
+	slices.Sort(counts)
+	return counts[len(counts)/2]
 }
 
 // Ordinary use opens the database, its -wal and its -shm no second time. A second Open, a refused one and an
