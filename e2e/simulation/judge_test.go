@@ -112,6 +112,9 @@ func (w *walk) judge(o *order) {
 	w.judgeSums(o)
 	w.judgeNotices(o)
 	w.judgeWarnings(o)
+	if o.mustAsk == cancelledWithMoney && o.free() == 0 { // it has all gone back meanwhile, so nothing is left to decide
+		o.mustAsk = ""
+	}
 	if o.mustAsk != "" {
 		w.fault(o, neverPaid, "no person is told that %s", o.mustAsk)
 	}

@@ -241,6 +241,8 @@ func (w *walk) meet(o *order) {
 		return
 	}
 	decision := map[string]standing{"inventory": accepted, "refund": refused, "": held}[story.Decision]
+	// A box that nothing synchronises takes a step of its clock for a correction, and moves its first start with it.
+	goLiveHasMoved := story.Sale.Cause == "before go-live" && w.box.timekeeping != keptRight && w.misdatedTill.After(o.soldAt)
 	switch {
 	case decision == held && o.standing == held && story.Sale.State == "held" && o.firstSight("held"):
 		w.countQuestion("an order is held: "+story.Sale.Cause, true)
@@ -250,9 +252,9 @@ func (w *walk) meet(o *order) {
 	case story.Sale.State == "gone" && o.compared:
 		w.pardon(o, lostDecision)
 		o.forgetDecision()
-	case story.Sale.Cause == "after a stop" && w.afterLongStop(o), story.Sale.Cause == "given back" && len(o.payment.payouts) > 0:
+	case story.Sale.Cause == "after a stop" && w.afterLongStop(o), story.Sale.Cause == "given back" && len(o.payment.payouts) > 0, goLiveHasMoved:
 		w.tell(o, "it is held: %s", story.Sale.Cause)
-		w.countQuestion("an order is held: "+story.Sale.Cause, true)
+		w.countQuestion("an order is held: "+story.Sale.Cause, !goLiveHasMoved)
 		o.wanted = o.standing
 		if !o.compared {
 			o.standing, o.whole = held, nil

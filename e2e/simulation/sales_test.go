@@ -169,6 +169,8 @@ func (w *walk) payTwice() bool {
 	return true
 }
 
+const cancelledWithMoney = "the shop has cancelled the order"
+
 func (w *walk) cancelAtShop() bool {
 	o := w.order(func(o *order) bool { return o.door == "woo" && o.standing != held && !o.payment.sale.cancelled })
 	if o == nil {
@@ -176,7 +178,7 @@ func (w *walk) cancelAtShop() bool {
 	}
 	o.eventful = true
 	if o.standing == accepted && o.whole == nil && o.free() > 0 {
-		o.mustAsk = "the shop has cancelled the order"
+		o.mustAsk = cancelledWithMoney
 	}
 	w.tell(o, "the shop cancels it, and says nothing of the money")
 	o.payment.sale.cancelled = true
