@@ -98,7 +98,7 @@ func (b *wooBooks) refund(t *testing.T, amount int, articles ...string) (tax int
 		pieces += l.Quantity
 	}
 	isBarePart := len(articles) == 0 && amount < b.moneyLeft
-	if isBarePart && len(shown) > 0 || !isBarePart && gross != amount || pieces != len(articles) {
+	if (isBarePart && len(shown) > 0) || (!isBarePart && gross != amount) || pieces != len(articles) {
 		t.Fatalf("the lines have %d pieces for %d: %s\norder: %s", pieces, gross, letter.Body, b.asked)
 	}
 	b.moneyLeft -= amount

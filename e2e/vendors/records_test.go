@@ -93,7 +93,7 @@ func TestWooCommerceRecordsOnlyWhereNoPlugInPays(t *testing.T) {
 			r.record("")
 			_, err := r.letter(t)
 			var refusal interface{ MayPay() bool }
-			if records && err != nil || !records && !errors.As(err, &refusal) {
+			if (records && err != nil) || (!records && !errors.As(err, &refusal)) {
 				t.Errorf("a record for %s gives the error %v", method, err)
 			}
 		}
