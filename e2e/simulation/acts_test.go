@@ -280,6 +280,8 @@ func (w *walk) seeToLines(o *order) bool {
 			if o.delivers() && w.cancel(o) {
 				return true
 			}
+		case o.hidesSoldOut(t):
+			return w.onTicket(o, t, "retry", object{"confirm": "send again"})
 		case t.mugs() && !t.inReview() && strings.Contains(t.Detail, "may have gone back") && w.stillWanted(o):
 			if !w.onTicket(o, t, "retry", object{"confirm": "send again"}) {
 				w.fault(o, refusesWork, "its mugs can't be sent after all")
@@ -293,6 +295,13 @@ func (w *walk) seeToLines(o *order) bool {
 		}
 	}
 	return false
+}
+
+// hidesSoldOut reports whether a restored file has put a sold-out line before a person. It learns only by sending that line
+// that the order is to be taken back.
+func (o *order) hidesSoldOut(t ticket) bool {
+	isStoppedUnsent := t.Status == "dead" && strings.Contains(t.Detail, "may have gone back")
+	return o.compared && o.takenBack && strings.HasSuffix(t.Key, ":GONE") && isStoppedUnsent
 }
 
 // stillWanted reports whether the staff find, at the shop and the gateway, that the customer has paid for all the mugs.

@@ -143,6 +143,9 @@ func (w *walk) statementText(o *order) answer {
 // awaitsLookups reports whether the program does not know yet what became of a ticket: after a restore, or before it
 // takes an order back.
 func (o *order) awaitsLookups() bool {
+	if slices.ContainsFunc(o.tickets, o.hidesSoldOut) {
+		return true
+	}
 	return (o.takenBack && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && (t.inReview() || t.onRail()) })) || (o.compared && slices.ContainsFunc(o.tickets, func(t ticket) bool {
 		return (t.inReview() && strings.Contains(t.Detail, "restored")) || (t.onRail() && t.AcceptedAt == 0)
 	}))
