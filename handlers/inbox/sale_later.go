@@ -152,7 +152,8 @@ func (s *sale) keepDebt(tx *store.Tx, standing store.Order) error {
 // any reports whether the delivery changes the file.
 func (c change) any() bool {
 	contradicts := len(c.twice) > 0 || len(c.differs) > 0
-	moneyMoved := c.paid || c.collected || c.instalment || c.settles || c.gaveMore
+	moneyCameIn := c.paid || c.collected || c.instalment || c.settles
+	moneyMoved := moneyCameIn || c.gaveMore
 	addsFacts := c.payment != nil || c.books || c.corrects
 	stateChanged := c.reinstated || c.hold
 	return contradicts || moneyMoved || addsFacts || stateChanged

@@ -70,7 +70,9 @@ func (w *work) sendOf(e *entry, p *Promised) sending {
 	s.shop = s.placeOn(Shop)
 	s.wasReadBefore = slices.ContainsFunc(w.Dates, func(d VendorDate) bool {
 		elapsed, sameBoot := s.ours.Sent.since(d.Known)
-		return d.Kind == DateOfRecords && d.Return == p.Key && sameBoot && elapsed >= 0 && elapsed <= clocksDiffer
+		isOwnRead := d.Kind == DateOfRecords && d.Return == p.Key
+		cameJustBefore := sameBoot && elapsed >= 0 && elapsed <= clocksDiffer
+		return isOwnRead && cameJustBefore
 	})
 	return s
 }
