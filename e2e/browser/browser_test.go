@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
@@ -139,8 +140,7 @@ func evaluate(expression string, into any) chromedp.Action {
 	return chromedp.Evaluate(expression, into, func(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) })
 }
 
-// until waits for an expression to be true. One that throws is asked again, since a page that is still loading lacks its
-// elements.
+// until waits for an expression to be true.
 func (b *browser) until(t *testing.T, what, expression string) {
 	t.Helper()
 	page := func() (text string) {
@@ -148,16 +148,21 @@ func (b *browser) until(t *testing.T, what, expression string) {
 		b.eval(t, "document.body.innerText", &text)
 		return "the page says:\n" + text
 	}
-	testrun.Wait{Within: harness.Patience, Every: 50 * time.Millisecond, Seen: page}.Await(t, what, func() (yes bool) {
-		b.must(t, chromedp.ActionFunc(func(ctx context.Context) error {
-			err := evaluate(expression, &yes).Do(ctx)
-			if errors.As(err, new(*runtime.ExceptionDetails)) {
-				return nil
-			}
-			return err
-		}))
-		return yes
-	})
+	testrun.Wait{Within: harness.Patience, Every: 50 * time.Millisecond, Seen: page}.Await(t, what, func() bool { return b.isTrue(t, expression) })
+}
+
+// isTrue is false for an expression that throws, since a page that is still loading lacks its elements. So it is if the
+// browser can't evaluate it, as between two pages.
+func (b *browser) isTrue(t *testing.T, expression string) (yes bool) {
+	t.Helper()
+	b.must(t, chromedp.ActionFunc(func(ctx context.Context) error {
+		err := evaluate(expression, &yes).Do(ctx)
+		if errors.As(err, new(*runtime.ExceptionDetails)) || errors.As(err, new(*cdproto.Error)) {
+			return nil
+		}
+		return err
+	}))
+	return yes
 }
 
 // screen is how a page is looked at.

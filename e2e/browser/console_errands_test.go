@@ -64,18 +64,16 @@ func (p *person) reads(texts ...string) {
 // tap touches the middle of the first control that says these words, and then waits for the texts.
 func (p *person) tap(words string, thenReads ...string) {
 	p.t.Helper()
-	at := p.await(words, fmt.Sprintf(`(() => {
-		const e = [...document.querySelectorAll("a, button, summary, label:not(.sr), [placeholder]")]
-			.find(e => e.checkVisibility() && (e.placeholder ?? e.innerText).replace(/\s+/g, " ").includes(%q));
-		e.scrollIntoView({block: "center"});
-		const box = e.getClientRects()[0];
-		window.untouched = true;
-		addEventListener("click", () => { window.untouched = false; }, {once: true});
-		return [box.x + box.width / 2, box.y + box.height / 2];
-	})()`, words)).([]any)
-	p.must(p.t, input.DispatchTouchEvent(input.TouchStart, []*input.TouchPoint{{X: at[0].(float64), Y: at[1].(float64)}}),
-		input.DispatchTouchEvent(input.TouchEnd, []*input.TouchPoint{}))
-	p.await("the tap on "+words, `!window.untouched`)
+	p.tapAt(p.t, words, func() (x, y float64) {
+		at := p.await(words, fmt.Sprintf(`(() => {
+			window.aimed = [...document.querySelectorAll("a, button, summary, label:not(.sr), [placeholder]")]
+				.find(e => e.checkVisibility() && (e.placeholder ?? e.innerText).replace(/\s+/g, " ").includes(%q));
+			aimed.scrollIntoView({block: "center"});
+			const box = aimed.getClientRects()[0];
+			return [box.x + box.width / 2, box.y + box.height / 2];
+		})()`, words)).([]any)
+		return at[0].(float64), at[1].(float64)
+	})
 	p.taps++
 	p.reads(thenReads...)
 }

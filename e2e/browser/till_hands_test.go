@@ -89,10 +89,7 @@ func (c *cashier) aim(selector, text string) (x, y float64) {
 
 func (c *cashier) tap(selector, text string) {
 	c.t.Helper()
-	x, y := c.aim(selector, text)
-	c.eval(c.t, `window.tappedOn = false, addEventListener("click", () => tappedOn = true, {capture: true, once: true})`, nil)
-	c.must(c.t, input.DispatchTouchEvent(input.TouchStart, []*input.TouchPoint{{X: x, Y: y}}), input.DispatchTouchEvent(input.TouchEnd, []*input.TouchPoint{}))
-	c.until(c.t, "the tap", `window.tappedOn !== false`)
+	c.tapAt(c.t, selector+" "+text, func() (x, y float64) { return c.aim(selector, text) })
 }
 
 // tapNumber types on the page's own keypad.
