@@ -1,0 +1,39 @@
+package app_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"comanda/handlers/manual"
+	"comanda/store/testrun"
+)
+
+var queryOfRecords = regexp.MustCompile("```sh needs=vendor\ncomanda sql \"([^\"]+)\"\n```")
+
+// The page Upgrading has a query for the orders whose record at WooCommerce may have refunded the card too.
+func TestUpgradingQueryListsOrdersWithARecord(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	inStockShop(t, refundAndRecord+shopKeepsStock, func(s *stockShop) {
+		s.setPaymentMethod("openpay_cards") // of order 7
+		for _, order := range []int{7, 8, 9, 10} {
+			s.sell(s.shop, "shop", order)
+		}
+		s.giveBack(7, "R1", "cash", false) // a person is asked about the record
+		s.giveBack(8, "R2", "cash", false) // comanda sends the record
+		s.giveBack(9, "R3", "", false)     // an ordinary refund, which needs none
+
+		const want = "order_id paid_by shop/7 openpay_cards shop/8 woocommerce_payments"
+		for _, language := range []string{"en", "es"} {
+			page, _ := manual.Find("upgrading", language)
+			match := queryOfRecords.FindStringSubmatch(page.Text)
+			if match == nil {
+				s.Fatalf("%s: the page has no query", language)
+			}
+			got := strings.Join(strings.Fields(s.command("sql", match[1])), " ")
+			if got != want {
+				s.Errorf("%s: the query lists %q, want %q", language, got, want)
+			}
+		}
+	})
+}
