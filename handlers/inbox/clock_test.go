@@ -116,3 +116,24 @@ func TestListBehindAProxyWithAWrongDate(t *testing.T) {
 		}
 	}
 }
+
+// undatedList sends no Date header.
+type undatedList struct{ orderList }
+
+func (*undatedList) Now() (time.Time, bool) { return time.Time{}, false }
+
+func TestFastClockThatNoHeaderRevealsHidesNoOrder(t *testing.T) {
+	undated := &undatedList{}
+	proxied := &proxiedList{off: 24 * time.Hour}
+	for api, list := range map[API]*orderList{undated: &undated.orderList, proxied: &proxied.orderList} {
+		w := newWrongClock(t)
+		w.bootWith(6 * time.Hour)
+		w.source.API = api
+		began := time.Now()
+		w.pull(w.source)
+		w.pull(w.source)
+		if list.since.After(began) || list.since.Before(began.Add(-48*time.Hour)) {
+			t.Errorf("%T is asked from %v after the last read", api, list.since.Sub(began))
+		}
+	}
+}

@@ -153,12 +153,13 @@ func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[str
 	readFrom := func(from int64) (vendor.Reading, error) {
 		return s.query(ctx, vendor.Query{Since: time.UnixMilli(from).Add(-overlap), Glance: quick}, take)
 	}
-	from := t.asksFrom(s)
+	from := t.asksFrom(s, !quick)
 	reading, err := readFrom(from)
+	r.responded = r.responded || ordersWereRead(err)
 	// After a start, only the first response shows how far the header is ahead.
-	askedTooLate := t.asksFrom(s) < from-clocksAgree
+	askedTooLate := t.asksFrom(s, !quick) < from-clocksAgree
 	if askedTooLate && ordersWereRead(err) {
-		reading, err = readFrom(t.asksFrom(s))
+		reading, err = readFrom(t.asksFrom(s, !quick))
 	}
 	if refused, is := errors.AsType[*vendor.Refused](err); is && vendor.IsOutage(err) {
 		r.refusal = err

@@ -29,6 +29,7 @@ type reader struct {
 	from   int64         // when the last whole read under that reservation began, or 0
 	byShop bool          // from is by the shop's clock
 
+	responded    bool      // a read has succeeded
 	lastOrder    time.Time // when a read last found an order
 	thorough     time.Time // when the last whole read with the long overlap began
 	refusal      error     // with a Retry-After
@@ -46,47 +47,6 @@ type turn struct {
 	row   store.Source    // as the turn left it
 	list  store.ListState // as the turn found it
 	epoch int64           // the epoch in which it began; 0 without one, and in the further turns of a reservation
-}
-
-// clocksAgree is the difference up to which a shop's clock and ours count as the same, in milliseconds.
-const clocksAgree = 60_000
-
-// beganAt is the turn's beginning by the shop's clock, if that is known. A list that was asked from a time of a fast
-// clock of ours would leave orders out.
-func (t turn) beganAt(s *Source) (began int64, byShop bool) {
-	clock, has := s.API.(interface{ Now() (time.Time, bool) })
-	if !has {
-		return t.began, false
-	}
-	shopNow, known := clock.Now()
-	if !known {
-		return t.began, false
-	}
-	atShop := shopNow.Add(-time.Since(t.start)).UnixMilli()
-	apart := max(atShop-t.began, t.began-atShop)
-	if apart > clocksAgree {
-		return atShop, true
-	}
-	return t.began, true
-}
-
-// mostHeaderError is how far ahead a proxy's Date header is taken to be at most, in milliseconds. A larger difference is put
-// down to our own clock, since a box that starts in 1970 must not read the shop's whole history at every turn.
-const mostHeaderError = 26 * 60 * 60 * 1000
-
-// asksFrom is the time from which the list is asked. If the shop's Date header is ahead of our clock, then ours is slow or a
-// proxy has written the header, and nothing tells which. The earlier time misses no order in either case.
-func (t turn) asksFrom(s *Source) int64 {
-	began, _ := t.beganAt(s)
-	ahead := began - t.began
-	if ahead <= 0 || ahead > mostHeaderError {
-		return t.from
-	}
-	from := t.from - ahead
-	if t.row.LiveAt != nil { // orders from before the go-live are not wanted
-		from = max(from, *t.row.LiveAt)
-	}
-	return min(from, t.from)
 }
 
 // paceNow is the time between two reads. Where the vendor's allowance makes an idle list slow, it is quick while orders come.
