@@ -15,6 +15,8 @@ const (
 	clocksDiffer = 60 * 1000
 	// clocksStray is how far a server's clock may be off without anybody noticing, in milliseconds.
 	clocksStray = 15 * 60 * 1000
+	// halfADay is beyond what a clock is likely to be set by at a reboot, in milliseconds.
+	halfADay = 12 * 60 * 60 * 1000
 )
 
 // before reports whether a vendor's date is earlier than a time. A record of 10:31:05 may have been made after 10:31:05.2.
@@ -70,7 +72,27 @@ func (w *work) isTooOldToCopy(record, outside *entry) bool {
 	mayBeOurs := slices.ContainsFunc(w.returns, func(p *Promised) bool {
 		return p.ticket.Unknown && p.Money().Equal(outside.Amount) && outside.known > p.ticket.SentSeq
 	})
-	return !mayBeOurs && before(record.date, outside.date) && record.date+clocksStray < outside.date
+	if mayBeOurs || !before(record.date, outside.date) {
+		return false
+	}
+	age := outside.date - record.date
+	if age <= clocksStray {
+		return false
+	}
+	// A proxy may write a header, so a lag counts only if it explains the very age of this record.
+	unexplained := age - w.shopsLag()
+	return max(unexplained, -unexplained) > clocksStray
+}
+
+// shopsLag is how far the shop's Date header is behind the gateway's, or 0 without both.
+func (w *work) shopsLag() int64 {
+	for _, header := range w.Dates {
+		atShop := w.nearestHeader(Shop, header.Known).at(header.Known).earliest
+		if header.isHeaderOf(Gateway) && atShop != 0 {
+			return header.Date - atShop
+		}
+	}
+	return 0
 }
 
 // failedAfter is a time until which a refund was not known to have failed, or 0: its vendor's date, plus the time for which

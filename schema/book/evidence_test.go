@@ -63,7 +63,8 @@ func TestDatesAreComparedWithinOneClock(t *testing.T) {
 		{"a slow header hides no race", timed(ours, header(-day), aged(time.Second, dashboard)), warned},
 		{"nor one that is reported a day late", timed(ours, header(-day), hours(25), aged(25*time.Hour+2*time.Second, dashboard)), warned},
 		{"nor at the shop", timed(read(-10*time.Minute), ours, dated, hours(1), aged(time.Hour+2*time.Second, paidOut("52", "20"))), warned},
-		{"nor does an early date of ours", timed(ours, vendorSays(Gateway, DateOfRefund, -day), aged(time.Second, dashboard)), warned},
+		{"a later record that is reported late", timed(read(0), ours, dated, hours(1), aged(55*time.Minute, paidOut("52", "20"))), quiet},
+		{"an early date of ours hides no race", timed(ours, vendorSays(Gateway, DateOfRefund, -day), aged(time.Second, dashboard)), warned},
 		{"a refund while our answer was lost", timed(part("a", "300"), send("a"), dated, hours(2), answer("a", "re_a", Done), aged(time.Hour, dashboard)), warned},
 		{"no duration across a reboot", timed(part("a", "300"), send("a"), dated, hours(2), afterReboot(answer("a", "re_a", Done)), aged(time.Hour, dashboard)), warned},
 		{"a slow shop dates both", timed(ours, aged(3*time.Hour, paidOut("re_a", "300")), hours(1), aged(3*time.Hour, paidOut("52", "20"))), quiet},
@@ -71,12 +72,16 @@ func TestDatesAreComparedWithinOneClock(t *testing.T) {
 		{"a late copy does not date a refund", timed(read(0), ours, dated, dashboard, hours(1), fresh(copyOf("x", record("52", "20")))), warned},
 
 		{"a slow shop's copy", timed(read(-2*time.Minute), ours, dated, aged(2*time.Minute, copied)), counted},
+		{"made and reported late", timed(read(-7*time.Minute), ours, dated, hours(1), aged(64*time.Minute, copied)), counted},
+		{"old cash behind a slow proxy, after a reboot", timed(read(-30*time.Hour), ours, dated, afterReboot(aged(6*time.Hour, copied))), doubtedCopy},
 		{"without a header it is a doubt, and counts once", timed(ours, dated, aged(2*time.Minute, copied)), doubtedCopy},
 		{"cash of two days before is no copy", timed(ours, dated, aged(47*time.Hour, copied)), "back 600, reported 300, left 400, twice?"},
 		{"cash between two sends", timed(read(0), part("a", "300"), send("a"), hours(1), answer("a", "re_a", Done), dated, aged(30*time.Minute, copied)), doubtedCopy},
 		{"a copy behind a fast proxy", timed(read(day), ours, dated, fresh(copied)), counted},
 		{"a fast shop's cash from before the send", timed(read(time.Hour), ours, dated, aged(10*time.Second-time.Hour, copied)), doubtedCopy},
 		{"a slow shop's copy of an outside refund", timed(fresh(outside("x", "300", Done)), aged(2*time.Minute, copied)), counted},
+		{"an hour slow, as its header shows", timed(read(-time.Hour), header(0), fresh(outside("x", "300", Done)), aged(time.Hour, copied)), counted},
+		{"cash of an hour before it", timed(read(0), header(0), fresh(outside("x", "300", Done)), aged(time.Hour, copied)), "back 600, reported 300, left 400"},
 	})
 }
 

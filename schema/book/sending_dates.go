@@ -25,7 +25,7 @@ func (s sending) endedBefore(report *entry, clock Teller, date int64) bool {
 		}
 	}
 	if placed.answered.latest != 0 {
-		return date >= placed.answered.latest && !s.headerMayBeSlow(clock, date)
+		return date >= placed.answered.latest && !s.headerMayBeSlow(report, clock, date)
 	}
 	// A legacy send has no other evidence, and each later refund of its order would raise a warning.
 	wasSynchronised := s.answer.isLegacy() && !s.answer.ClockDoubted && !s.ours.ClockDoubted
@@ -52,21 +52,47 @@ func (s sending) byOtherClock(clock Teller) int64 {
 }
 
 // headerMayBeSlow reports whether nothing bears a header out, and another clock puts a date into the send.
-func (s sending) headerMayBeSlow(clock Teller, date int64) bool {
+func (s sending) headerMayBeSlow(report *entry, clock Teller, date int64) bool {
 	placed := s.on(clock)
-	other := s.byOtherClock(clock)
-	isNearByHeader := !clearlyBefore(cmp.Or(placed.answered.latest, placed.sent.latest), date)
-	if s.checkHeaders(clock).confirmed || isNearByHeader {
+	byHeader := cmp.Or(placed.answered.latest, placed.sent.latest)
+	if s.checkHeaders(clock).confirmed || !clearlyBefore(byHeader, date) {
 		return false
 	}
-	readWouldHaveShownIt := clock == Shop && s.wasReadBefore && date+clocksStray < other
-	return !readWouldHaveShownIt && date <= other+s.roughDuration()+clocksStray
+	other := s.byOtherClock(clock)
+	took := s.roughDuration()
+	sinceRead, readLackedIt := s.readWithout(report)
+	// After a reboot, only the wall clock shows that a report has arrived before its date.
+	arrivedAfter := max(0, report.Movements[0].KnownAt-s.answer.KnownAt)
+	arrivedTooEarly := date > byHeader+took+arrivedAfter+halfADay
+	if clock != Shop || !readLackedIt || arrivedTooEarly {
+		return date <= other+took+clocksStray
+	}
+	// It can only have been paid between that read and the answer. Against a plausible header, the other clock must put
+	// it into those very seconds.
+	margin := int64(clocksStray)
+	if byHeader+clocksStray >= other {
+		margin = 5 * wholeSeconds
+	}
+	return date >= other-sinceRead-margin && date <= other+took+margin
+}
+
+// readWithout finds the return's last complete read of the shop's records, if that lacked a report. It returns the time
+// from that read to the answer.
+func (s sending) readWithout(report *entry) (sinceRead int64, found bool) {
+	cameAfterRead := s.wasReadBefore || report.known > s.answer.Seq
+	for _, d := range s.Dates {
+		elapsed, sameBoot := s.answer.Known.since(d.Known)
+		isOwnRead := d.Kind == DateOfRecords && d.Return == s.of.Key
+		if isOwnRead && sameBoot && elapsed >= 0 {
+			return elapsed, cameAfterRead
+		}
+	}
+	return s.roughDuration() + clocksDiffer, s.wasReadBefore
 }
 
 // headerMayBeFast reports whether a record is old by the shop's header alone, and something else speaks against that: the read
 // before the send did not have it, or the header is half a day ahead.
 func (s sending) headerMayBeFast(record *entry, byHeader int64) bool {
-	const halfADay = 12 * 60 * 60 * 1000
 	other := s.byOtherClock(Shop)
 	first := record.Movements[0]
 	elapsed, sameBoot := first.Known.since(s.ours.Sent)
@@ -98,15 +124,16 @@ func (s sending) mayBeOlder(record *entry) bool {
 	byHeader, exact := s.madeAtShop()
 	isOlderByOther := before(record.date, s.byOtherClock(Shop))
 	switch {
-	case byHeader == 0:
-		return isOlderByOther
+	case byHeader == 0: // after a reboot, a header places only the answer
+		followsAnswer := s.shop.answered.latest != 0 && s.endedBefore(record, Shop, record.date)
+		return isOlderByOther && !followsAnswer
 	case before(record.date, byHeader):
 		return !s.headerMayBeFast(record, byHeader)
 	case !isOlderByOther, !clearlyBefore(byHeader, record.date): // a copy follows its refund at once
 		return false
 	}
 	mayPrecedeRepeat := !exact && record.date < byHeader+s.roughDuration()
-	return mayPrecedeRepeat || s.headerMayBeSlow(Shop, record.date)
+	return mayPrecedeRepeat || s.headerMayBeSlow(record, Shop, record.date)
 }
 
 // oldestCopy is the date before which the sums take no record for the copy of a refund of ours, or 0. A wrong guess here

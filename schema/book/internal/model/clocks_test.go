@@ -126,8 +126,10 @@ func (w *world) copyMayLookOlder(p *payout) bool {
 	}
 	if !w.throughShop {
 		// A late copy could also be cash from before a repeat, or the shop's header could be a slow proxy's.
+		// So could any later record, if the shop was away when ours was sent.
+		wasRead := slices.ContainsFunc(w.facts.Dates, func(d book.VendorDate) bool { return d.Kind == book.DateOfRecords && d.Return == p.ticket.key })
 		isLateCopy := slices.ContainsFunc(w.records, func(r *record) bool {
-			return r.madeAt > p.began.truly+30*second && (r == p.record || r.madeAt < p.answered.truly+3*second)
+			return r.madeAt > p.began.truly+30*second && (!wasRead || r == p.record || r.madeAt < p.answered.truly+3*second)
 		})
 		fitsNoClock := w.shopHeader == headerAhead && w.leadOverOtherClock(p) > 10*minute
 		return w.dates != noDates && (w.shopsLead(p) < 0 || fitsNoClock || (isLateCopy && w.leadOverOtherClock(p) < 0))

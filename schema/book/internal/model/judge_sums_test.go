@@ -70,6 +70,8 @@ func (w *world) isPlain() bool {
 func (w *world) isPlainRow(t *told) bool {
 	p := t.of
 	switch {
+	case t.isSum && slices.Contains(w.saidPays, t.seq) && w.repeatsSum(t):
+		return false
 	case t.isSum:
 		return !w.anyDeleted && !slices.ContainsFunc(t.inSum, func(r *record) bool { return !w.isKnownCopy(r) && !w.standsAlone() })
 	case t.teller == book.Person && !p.notedByID:
@@ -80,6 +82,12 @@ func (w *world) isPlainRow(t *told) bool {
 		return true
 	}
 	return w.isKnownCopy(t.record) || w.isUnmistakable(t.record)
+}
+
+// repeatsSum reports whether an earlier sum was as high. Sums have no date, so 450, 300 and 450 may be a late webhook, or a
+// deleted record and 150 more in cash. A Yes to the second 450 speaks for the cash.
+func (w *world) repeatsSum(t *told) bool {
+	return slices.ContainsFunc(w.told, func(earlier told) bool { return earlier.isSum && earlier.seq < t.seq && earlier.amount >= t.amount })
 }
 
 // standsAlone reports whether comanda knows of no money but by the shop's word.
