@@ -300,7 +300,7 @@ func (w *walk) seeToLines(o *order) bool {
 // hidesSoldOut reports whether a restored file has put a sold-out line before a person. It learns only by sending that line
 // that the order is to be taken back.
 func (o *order) hidesSoldOut(t ticket) bool {
-	isStoppedUnsent := t.Status == "dead" && strings.Contains(t.Detail, "may have gone back")
+	isStoppedUnsent := t.Status == "dead" && strings.Contains(t.Detail, "gone back")
 	return o.compared && o.takenBack && strings.HasSuffix(t.Key, ":GONE") && isStoppedUnsent
 }
 

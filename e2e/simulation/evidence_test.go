@@ -42,6 +42,24 @@ func (w *walk) laterByHeader(e evidence, recorded time.Time) bool {
 	return w.placedAtShop(e) && w.respondedBefore(e, recorded)
 }
 
+// mayBeBehindProxy reports whether a record's date falls into our send by the gateway's clock, or else the box's. Cash that
+// was paid during the send looks the same behind a slow proxy. A record that arrives within a minute tells the two apart.
+func (w *walk) mayBeBehindProxy(rec *record, ours *payout) bool {
+	const unnoticedError = 15 * time.Minute
+	gateway := ours.payment.gateway
+	otherAhead := gateway.clock.ahead
+	if !ours.dated {
+		otherAhead = w.box.bias
+	}
+	margin := ours.respondedAt.Sub(gateway.firstTry(ours.key)) + ours.sentAt.Sub(ours.shopReadAt) + 2*rounding
+	if otherAhead-w.shop.clock.ahead > unnoticedError {
+		margin += unnoticedError
+	}
+	apart := w.shop.clock.at(rec.at).Sub(ours.at.Add(otherAhead)).Abs()
+	cameLate := rec.heardAt.Sub(rec.at) > time.Minute-rounding
+	return cameLate && apart <= margin
+}
+
 // loseEvidence is for a restore of a backup that was made at a time.
 func (o *order) loseEvidence(backedUpAt time.Time) {
 	for _, r := range o.payment.payouts {

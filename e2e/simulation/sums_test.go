@@ -74,10 +74,10 @@ const clearlyLater = 10 * time.Minute
 
 // hiddenCash lists the cash that the program may take for the copy of another refund.
 func (w *walk) hiddenCash(o *order) (cash []*payout) {
-	if w.copiesNothing(o) {
-		return nil
-	}
 	others := slices.Clone(o.payment.payouts)
+	if w.copiesNothing(o) { // its staff still record the cash that they have noted, as the program asks them to
+		others = those(others, func(r *payout) bool { return r.id == "" && r.act != "" })
+	}
 	for _, rec := range o.records() {
 		if rec.money == nil || rec.money.id != "" || rec.explained {
 			continue

@@ -131,6 +131,8 @@ func (w *walk) weighRecord(o *order, rec *record, ours *payout) falseWarning {
 		return doubt("a record without a date")
 	case w.copiesNothing(o) && !rec.sent: // cash may be recorded long after it was paid
 		return doubt("a record of a shop that copies nothing")
+	case w.laterByHeader(ours.evidence, rec.at) && w.mayBeBehindProxy(rec, ours):
+		return doubt("a late report of a record that another clock puts into our send")
 	case w.laterByHeader(ours.evidence, rec.at):
 		return placedLater
 	case rec.money != nil && rec.money.key != "":
