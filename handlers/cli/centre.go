@@ -130,7 +130,7 @@ func boxOutcomes(o store.BoxOrder) string {
 	add(o.TakenBack, "taken back")
 	for _, r := range o.Refunds {
 		outcome := r.Outcome
-		if outcome == "failed" { // a box also reports a held refund so
+		if outcome == "failed" { // a box also reports a held refund as failed
 			outcome = "failed or held"
 		}
 		add(true, r.Amount+" "+outcome)

@@ -118,7 +118,7 @@ func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r whol
 	}
 }
 
-// failedColumnNote explains a heading that says too little, and stays because programs read it.
+// failedColumnNote explains the heading FAILED, which can't be renamed because programs read it.
 const failedColumnNote = "the column FAILED includes all refunds that need a person: those that are held, are unclear or have failed\n"
 
 func (s *session) printReport(r report.Report) error {

@@ -88,7 +88,7 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 }
 
 // inferReopening reinstates an order whose new end shows that its last one was undone. No other version follows to say so,
-// and the reports would go on counting it as cancelled. Either it comes out of the trash as a refunded one, or it goes into
+// and the reports would go on counting it as cancelled. Either the order leaves the trash as refunded, or it goes into
 // the trash with pieces out that its cancellation had restocked.
 func (r reading) inferReopening(tx *store.Tx, row store.Sale) error {
 	report := r.result.Report

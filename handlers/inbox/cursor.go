@@ -8,7 +8,7 @@ import "time"
 const (
 	// clocksAgree is the difference up to which a shop's clock and ours count as the same, in milliseconds.
 	clocksAgree = 60_000
-	// mostClockError is how far ahead a clock that can't be checked is taken to be at most, in milliseconds. It covers a wrong
+	// mostClockError is the most by which an unchecked clock is assumed to be ahead, in milliseconds. It covers a wrong
 	// day or time zone. A header that is further ahead is believed, since a box that starts in 1970 must not read the shop's
 	// whole history at every turn.
 	mostClockError = 26 * 60 * 60 * 1000

@@ -43,7 +43,7 @@ type interval struct{ earliest, latest int64 }
 // driftRatio allows for two clocks that run apart by 100 ppm, twice the tolerance of a cheap crystal.
 const driftRatio = 10_000
 
-// at carries a header over to another moment of its boot.
+// at is what the header's clock showed at another moment of the same boot.
 func (d VendorDate) at(moment Uptime) interval {
 	elapsed, sameBoot := moment.since(d.Known)
 	if !sameBoot {

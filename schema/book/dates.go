@@ -15,7 +15,7 @@ const (
 	clocksDiffer = 60 * 1000
 	// clocksStray is how far a server's clock may be off without anybody noticing, in milliseconds.
 	clocksStray = 15 * 60 * 1000
-	// halfADay is beyond what a clock is likely to be set by at a reboot, in milliseconds.
+	// halfADay is more than a wall clock is likely to jump at a reboot, in milliseconds.
 	halfADay = 12 * 60 * 60 * 1000
 )
 

@@ -15,7 +15,7 @@ type sending struct {
 	ours   Movement // our own first row of it; the zero value if a person has settled the ticket
 
 	gateway, shop placement
-	wasReadBefore bool // the shop's records were, just before the first send
+	wasReadBefore bool // the shop's records were read just before the first send
 }
 
 // sends lists the sends that have paid a return, oldest first. One whose failure is only guessed may have.

@@ -33,7 +33,8 @@ func (s sending) endedBefore(report *entry, clock Teller, date int64) bool {
 	return wasSynchronised && isPlausible && date > s.answer.KnownAt
 }
 
-// isDatedTooEarly reports whether a vendor dates a report further after our refund than time has passed since the send.
+// isDatedTooEarly reports whether the vendor's date of our refund is too early to be true: a report's date follows it by
+// more time than has passed since the send.
 func (s sending) isDatedTooEarly(report *entry, clock Teller) bool {
 	made := s.on(clock).made
 	return made != 0 && slices.ContainsFunc(report.Movements, func(m Movement) bool {
@@ -44,14 +45,15 @@ func (s sending) isDatedTooEarly(report *entry, clock Teller) bool {
 
 // byOtherClock is when our refund was made by the best clock but a vendor's own.
 func (s sending) byOtherClock(clock Teller) int64 {
-	datesItsEnd := before(s.gateway.answered.latest, s.gateway.made) // as Adyen does
+	datesItsEnd := before(s.gateway.answered.latest, s.gateway.made) // Adyen dates a refund by its completion
 	if clock == Gateway || datesItsEnd {
 		return s.sentAt()
 	}
 	return cmp.Or(s.gateway.made, s.sentAt())
 }
 
-// headerMayBeSlow reports whether nothing bears a header out, and another clock puts a date into the send.
+// headerMayBeSlow reports whether none of the vendor's dates confirms its header, and by another clock the report may have
+// been made before the response.
 func (s sending) headerMayBeSlow(report *entry, clock Teller, date int64) bool {
 	placed := s.on(clock)
 	byHeader := cmp.Or(placed.answered.latest, placed.sent.latest)

@@ -84,7 +84,7 @@
 //   - One of an order whose paid_at, or else created_at, is before the restored file's first start.
 //   - One of an order without a time, unless that order came after --caught-up.
 //   - One of an order that came before --caught-up, and before its source's list was read completely. If the source has no
-//     list: one of such an order that is dated after its own arrival. The box's clock may be slow (restore_lists.go).
+//     list: one of such an order that is dated after its own arrival. The box's clock may be slow (shop/restore_lists.go).
 //
 // The first start's time counts only once the clock is synchronised, without a reboot in between. Otherwise --caught-up takes
 // its place. A repeated order may be decided the other way, so before its lines leave the gateway is asked for its refund, and

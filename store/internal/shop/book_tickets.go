@@ -146,7 +146,7 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 		if isReturn && !t.hasReturn {
 			u.returns = append(u.returns, OfOrder[book.Return]{t.OrderID, r})
 		}
-		// A receipt tells by this that a part is not an older release's. A plain refused order is spared the bytes.
+		// The uptime shows a receipt that no older release made this part. A refused order needs none, which saves space.
 		if m.Way == book.Simulated && r.Cause == book.ForTicket {
 			m.Known = tx.uptime()
 		}
