@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 )
 
@@ -117,8 +117,16 @@ func TestFirstSaleFromTheWelcomePage(t *testing.T) {
 	n.stayedHome(t, n.base)
 }
 
-// standInShopify gives a token for the client secret shpss_1. It lists one order while sells is set.
-func standInShopify(t *testing.T, sells *atomic.Bool) string {
+// standInShopify gives a token for the client secret shpss_1. It lists one order once the source in file has gone live.
+// The list may be read at any time, and an order that is found during the trial would be held.
+func standInShopify(t *testing.T, file string) string {
+	isLive := func() bool {
+		live, err := prove.AskOnce(file, `SELECT count(live_at) FROM sources`)
+		if err != nil {
+			t.Error(err)
+		}
+		return live == "1"
+	}
 	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		answer := `{"orders":[],"disputes":[],"data":{}}`
@@ -129,7 +137,7 @@ func standInShopify(t *testing.T, sells *atomic.Bool) string {
 			answer = `{"access_token":"shpat_1","expires_in":86399}`
 		case r.Header.Get("X-Shopify-Access-Token") != "shpat_1":
 			w.WriteHeader(http.StatusUnauthorized)
-		case strings.HasSuffix(r.URL.Path, "/orders.json") && sells.Load():
+		case strings.HasSuffix(r.URL.Path, "/orders.json") && isLive():
 			answer = fmt.Sprintf(`{"orders":[{"id":7,"name":"#1001","financial_status":"paid","processed_at":%q,"customer":{"id":1,"first_name":"Lupe"},
 				"total_price_set":{"presentment_money":{"amount":"258.00","currency_code":"MXN"}},"line_items":[{"sku":"CAFE","quantity":2}]}]}`,
 				time.Now().Add(time.Second).Format(time.RFC3339))
@@ -144,8 +152,7 @@ func standInShopify(t *testing.T, sells *atomic.Bool) string {
 func TestFirstOrderFromTheWelcomePage(t *testing.T) {
 	t.Parallel()
 	b, p := newBrowser(t), shoptest.OnMigrated(t)
-	var sells atomic.Bool
-	shop := standInShopify(t, &sells)
+	shop := standInShopify(t, p.File)
 	n := newNewcomer(t, b, must(p.Serve(""))(t).URL)
 	n.begins("Conectar mi tienda en línea", "")
 	n.arrives("Conecte su tienda", "shops")
@@ -166,7 +173,6 @@ func TestFirstOrderFromTheWelcomePage(t *testing.T) {
 	n.touch("main button.primary", "")
 	n.arrives("Termine la prueba", "trial")
 	n.sees("#flash", "5,000.00")
-	sells.Store(true)
 	n.fill("yours", e2etest.NewcomersPassword)
 	n.touch("main button.primary", "")
 	n.arrives("respaldo", "backups")
