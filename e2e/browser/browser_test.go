@@ -113,23 +113,6 @@ func (b *browser) must(t *testing.T, actions ...chromedp.Action) {
 	}
 }
 
-// click clicks like a person. A page that is live may put a new button in the place of the one that was aimed at: then
-// it aims again.
-func (b *browser) click(t *testing.T, selector string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(b.Context, harness.Patience)
-	defer cancel()
-	for {
-		err := chromedp.Run(ctx, chromedp.Click(selector, chromedp.ByQuery))
-		if err == nil {
-			return
-		}
-		if ctx.Err() != nil || !strings.Contains(err.Error(), "node") {
-			t.Fatalf("click %s: %v", selector, err)
-		}
-	}
-}
-
 // eval runs an expression in the page.
 func (b *browser) eval(t *testing.T, expression string, into any) {
 	t.Helper()

@@ -64,7 +64,7 @@ func (p *person) reads(texts ...string) {
 // tap touches the middle of the first control that says these words, and then waits for the texts.
 func (p *person) tap(words string, thenReads ...string) {
 	p.t.Helper()
-	p.tapAt(p.t, words, func() (x, y float64) {
+	p.tapAt(p.t, words, byFinger, func() (x, y float64) {
 		at := p.await(words, fmt.Sprintf(`(() => {
 			window.aimed = [...document.querySelectorAll("a, button, summary, label:not(.sr), [placeholder]")]
 				.find(e => e.checkVisibility() && (e.placeholder ?? e.innerText).replace(/\s+/g, " ").includes(%q));

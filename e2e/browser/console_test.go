@@ -154,7 +154,8 @@ func TestConsoleActs(t *testing.T) {
 			b.click(t, choose)
 		}
 		b.click(t, "button[name=do][value="+do+"]")
-		b.must(t, chromedp.WaitVisible("#reason"))
+		// The end of loading voids the node ids by which SendKeys finds its field.
+		b.until(t, "the whole form", `document.readyState === "complete" && document.querySelector("#reason").checkVisibility()`)
 		if answer != "" {
 			b.click(t, answer)
 		}

@@ -89,7 +89,7 @@ func (c *cashier) aim(selector, text string) (x, y float64) {
 
 func (c *cashier) tap(selector, text string) {
 	c.t.Helper()
-	c.tapAt(c.t, selector+" "+text, func() (x, y float64) { return c.aim(selector, text) })
+	c.tapAt(c.t, selector+" "+text, byFinger, func() (x, y float64) { return c.aim(selector, text) })
 }
 
 // tapNumber types on the page's own keypad.
