@@ -137,3 +137,15 @@ func TestFastClockThatNoHeaderRevealsHidesNoOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestProxyThatIsPutRightHidesNoOrder(t *testing.T) {
+	w := newWrongClock(t)
+	w.source.API = &proxiedList{off: 24 * time.Hour}
+	began := time.Now()
+	w.pull(w.source)
+	w.source.API = &w.list
+	w.pull(w.source)
+	if w.list.since.After(began) {
+		t.Errorf("the list is asked from %v after the last read", w.list.since.Sub(began))
+	}
+}

@@ -44,15 +44,16 @@ func (t turn) beganAt(s *Source) (began int64, byShop bool) {
 func (t turn) asksFrom(s *Source, thorough bool) int64 {
 	began, byShop := t.beganAt(s)
 	ahead := began - t.began
-	if ahead < 0 || ahead > mostClockError {
+	if ahead > mostClockError {
 		return t.from
 	}
-	from := t.from - ahead
+	from := t.from - max(0, ahead)
 
 	_, readsHeaders := s.API.(datedAPI)
 	lacksHeader := readsHeaders && s.reader.responded && !byShop
-	oursIsUnchecked := lacksHeader || ahead > 2*time.Hour.Milliseconds()
-	if thorough && oursIsUnchecked && t.row.LiveAt != nil {
+	oursIsUnchecked := thorough && (lacksHeader || ahead > 2*time.Hour.Milliseconds())
+	isInTheFuture := byShop && t.from > began+clocksAgree // a fast clock has dated the last read, and is right now
+	if (oursIsUnchecked || isInTheFuture) && t.row.LiveAt != nil {
 		from -= mostClockError
 	}
 	if t.row.LiveAt != nil { // orders from before the go-live are not wanted

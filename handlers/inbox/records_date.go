@@ -11,7 +11,7 @@ import (
 // noteShopsTime keeps what the shop's clock shows after a read of an order's records, by the Date header of that read. It
 // places the send that follows on the clock that dates the shop's records. changedAt is the order's last change by that clock.
 func noteShopsTime(tx *store.Tx, s *Source, w store.RecordWish, began time.Time, changedAt int64) error {
-	clock, has := s.API.(interface{ Now() (time.Time, bool) })
+	clock, has := s.API.(datedAPI)
 	if !has {
 		return nil
 	}
