@@ -82,6 +82,18 @@ func TestCashThatStaffRecordAtOpenpayRaisesAWarning(t *testing.T) {
 	})
 }
 
+func TestOpenpayRecordBeforeTheNoteRaisesAWarning(t *testing.T) {
+	testrun.Slow(t, "runs a shop")
+	inStockShop(t, recordsByDefault+shopKeepsStock, func(s *stockShop) {
+		s.setPaymentMethod("openpay_cards")
+		s.sell(s.shop, "shop", 7)
+		s.shop.call("POST", "orders/7/refunds", amountByHand)
+		s.stands("116.00", 1)
+		s.ask("POST", here+"/api/orders/shop%2F7/acts", `{"id":"A1","do":"note","amount":116,"way":"cash"}`)
+		s.stands("116.00", 1, "twice")
+	})
+}
+
 // The record was frozen while its method was allowed, as every method was in an earlier release.
 func TestAFrozenRecordIsCheckedAgain(t *testing.T) {
 	for name, keys := range map[string]string{"after a lookup": "", "where keys allow a repeat": "key-ttl = '24h'\n"} {

@@ -115,7 +115,7 @@ func (l *language) question(s book.Statement, q book.Question) question {
 		hint = l.say("hint.record_pays", "Method", byHand.Method)
 	case q.Topic == book.AskRecord && byHand.Method != "":
 		hint = l.say("hint.record_method", "Method", byHand.Method) + " " + hint
-	case q.Topic == book.AskTwice && byHand.RecordPays:
+	case q.Topic == book.AskTwice && q.Return == "" && byHand.RecordPays:
 		word = "ask.record_paid"
 		hint = l.say("hint.record_paid")
 	case q.Topic == book.AskTwice && q.Maybe:

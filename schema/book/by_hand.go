@@ -36,7 +36,7 @@ type HandPayment struct {
 	Ticket   string // the key of the ticket that was added to make that record, or ""
 	Asked    bool   // a person was asked to make it
 
-	Method     string // the order's payment method at the shop when a person was asked, or ""
+	Method     string // the order's payment method at the shop, or ""
 	RecordPays bool   // that method's plug-in is known to pay a record out
 }
 
@@ -55,7 +55,7 @@ func (s Statement) HandPayments() (all []HandPayment) {
 			}
 			paid.Asked = paid.Asked || r.asksToRecord()
 		}
-		paid.Method = w.methodAskedWith(m.Seq)
+		paid.Method = w.methodFor(m.Seq)
 		paid.RecordPays = paysRecordsOut(paid.Method)
 		all = append(all, paid)
 	}
@@ -83,14 +83,14 @@ func (w *work) askedToRecord(e *entry) int64 {
 	return 0
 }
 
-// methodAskedWith is the order's payment method, which the remark that asks to record a note has as its only name, or "".
-func (w *work) methodAskedWith(note int64) string {
+// methodFor is the order's payment method, or "". The remark that asks to record a note keeps it, as the sale may be pruned.
+func (w *work) methodFor(note int64) string {
 	for _, r := range w.about[note] {
 		if r.asksToRecord() && len(r.Names) > 0 {
 			return r.Names[0]
 		}
 	}
-	return ""
+	return w.Order.Method
 }
 
 // paysRecordsOut reports whether a payment method is of Openpay's plug-in for WooCommerce, which sends every manual refund to the card.
@@ -110,11 +110,11 @@ func (w *work) askOfHandPayment(e *entry) []Question {
 	ask := func(t Topic, text string) []Question {
 		return []Question{{ID: questionID(t, e.ID), Topic: t, Text: text, Amount: e.Amount, Refund: e.ID, Answers: []Act{ActSeen}}}
 	}
-	method := w.methodAskedWith(e.ID)
+	method := w.methodFor(e.ID)
 	if w.askedToRecord(e) != 0 && w.shopLacks(e) {
 		return ask(AskRecord, fmt.Sprintf("%s went back by hand, and the shop does not know: %s", w.say(e.Amount), recordAdvice(method)))
 	}
-	if paysRecordsOut(method) && e.Counts { // the shop has a record all the same
+	if paysRecordsOut(method) && w.wasRecorded(e) {
 		return []Question{w.warnOfPaidRecord(e, method)}
 	}
 	ours := slices.IndexFunc(e.Movements, Movement.IsOurRecord)
@@ -122,6 +122,14 @@ func (w *work) askOfHandPayment(e *entry) []Question {
 		return ask(AskUnrecord, fmt.Sprintf("%s did not go back after all, and the shop still has comanda's record of them%s: delete it there", w.say(e.Amount), e.called()))
 	}
 	return nil
+}
+
+// wasRecorded reports whether the shop has a record of money paid by hand, made before the note or after it. An upgrade raises
+// no warning about a finished order, so one of the two must be newer than that.
+func (w *work) wasRecorded(note *entry) bool {
+	isForShop := slices.ContainsFunc(note.Movements, Movement.isForShop)
+	isNew := slices.ContainsFunc(note.Movements, func(m Movement) bool { return !m.isLegacy() })
+	return isForShop && isNew && note.Counts && !w.shopLacks(note)
 }
 
 func recordAdvice(method string) string {

@@ -33,6 +33,7 @@ type Order struct {
 	RealRefunds  bool         // refunds go to a gateway
 	Lines        []Line
 	LineTotals   map[string]money.Amount // by SKU, after discounts, where the order says; needed only if a refund names articles
+	Method       string                  // of payment, at its shop; needed only if money went back by hand
 }
 
 // Line is a quantity of an article.

@@ -65,6 +65,34 @@ func (tx *Tx) followHandPayments(b *OrderBook) error {
 	return nil
 }
 
+// readPaymentMethods reads the payment method of the few orders with money that went back by hand and that a shop may record.
+func (tx *Tx) readPaymentMethods(all map[string]*OrderBook, orderIDs []string) error {
+	isForShop := func(m book.Movement) bool { return m.Teller == book.Person && m.Way.ByHand() && m.Key != "" }
+	var wanted []string
+	for _, id := range orderIDs {
+		if all[id] != nil && slices.ContainsFunc(all[id].Rows.Movements, isForShop) {
+			wanted = append(wanted, id)
+		}
+	}
+	if len(wanted) == 0 {
+		return nil
+	}
+	return tx.sql.Each(sqlSaleTexts, []any{TextList(wanted)}, func(scan func(...any) error) error {
+		var id, text string
+		err := scan(&id, &text)
+		if err != nil {
+			return err
+		}
+		var sale vendorIDs
+		_ = json.Unmarshal([]byte(text), &sale) // a pruned sale has no text
+		all[id].Rows.Order.Method = sale.Refs["gateway"]
+		return nil
+	})
+}
+
+// By the primary key.
+const sqlSaleTexts = `SELECT order_id, sale FROM sales WHERE order_id` + InTexts + ` ORDER BY order_id`
+
 // askToRecord keeps the order's payment method with the question, because the right answer depends on it.
 func (tx *Tx) askToRecord(note book.Movement) error {
 	sale, err := tx.saleRefs(note.OrderID)

@@ -157,7 +157,10 @@ func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook
 	for _, b := range all {
 		b.addLineTotals()
 	}
-	return all, err
+	if err != nil {
+		return all, err
+	}
+	return all, tx.readPaymentMethods(all, orderIDs)
 }
 
 // scanBookOrder returns nil for an id that has neither an order nor a sale.
@@ -313,11 +316,11 @@ func parseRemark(r *book.Remark, amount, names string) (err error) {
 }
 
 const (
-	// FirstMovementColumns are those that every file with a book has.
-	FirstMovementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
-	movementColumns      = FirstMovementColumns + `, sent_at, clock_doubted, original, known_uptime, sent_uptime, line_amounts`
+	// firstMovementColumns are those that every file with a book has.
+	firstMovementColumns = `seq, order_id, payment, kind, teller, source, way, state, amount, currency, wire_key, gateway_id, own_id, pays, line_items, sent_seq, keyless, carried, at, known_at`
+	movementColumns      = firstMovementColumns + `, sent_at, clock_doubted, original, known_uptime, sent_uptime, line_amounts`
 	// OlderMovementColumns stands for movementColumns in any schema that has a book.
-	OlderMovementColumns = FirstMovementColumns + `, 0, 0, 0, '', '', ''`
+	OlderMovementColumns = firstMovementColumns + `, 0, 0, 0, '', '', ''`
 	// By movements_order and movements_payment.
 	sqlBookMovements = `SELECT ` + movementColumns + ` FROM movements WHERE seq IN (SELECT seq FROM movements WHERE order_id` + InTexts + `
 	UNION ALL SELECT seq FROM movements WHERE payment <> '' AND payment IN (SELECT value FROM json_each($2, '$'))) ORDER BY seq`
