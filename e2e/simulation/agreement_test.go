@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Day, Reports, profit and stock agree, whoever made a return. Each is compared with the world's own books, which allow for
+// Day, Reports, profit and stock agree, no matter who made a return. Each is compared with the world's own books, which allow for
 // the differences that the manual defines: shipping, lines without a price, edits and the trash.
 
 // bounds hold a figure that the world's books may leave open. For most orders both ends are the same.

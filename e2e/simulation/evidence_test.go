@@ -51,7 +51,7 @@ func (w *walk) mayBeBehindProxy(rec *record, ours *payout) bool {
 	if !ours.dated {
 		otherAhead = w.box.bias
 	}
-	margin := ours.respondedAt.Sub(gateway.firstTry(ours.key)) + ours.sentAt.Sub(ours.shopReadAt) + 2*rounding
+	margin := ours.respondedAt.Sub(gateway.firstTry(ours.key)) + ours.sentAt.Sub(ours.shopReadAt) + time.Minute + rounding
 	if otherAhead-w.shop.clock.ahead > unnoticedError {
 		margin += unnoticedError
 	}

@@ -64,7 +64,7 @@ func (e *entry) legacySentAt() int64 {
 }
 
 // isTooOldToCopy reports whether a record is dated long before an outside refund. No warning would tell of a wrong guess
-// here, so the sums go by the two dates although they are of two clocks, with a wide margin.
+// here, so the sums go by the two dates although they are of two clocks. The margin is wide unless their headers relate them.
 func (w *work) isTooOldToCopy(record, outside *entry) bool {
 	if record.Movements[0].isLegacy() {
 		return clearlyBefore(record.copyDate(), outside.date)
@@ -76,23 +76,25 @@ func (w *work) isTooOldToCopy(record, outside *entry) bool {
 		return false
 	}
 	age := outside.date - record.date
-	if age <= clocksStray {
-		return false
+	lag, known := w.shopsLag(outside.Movements[0])
+	unexplained := age - lag
+	if known && max(lag, -lag) <= clocksStray {
+		return min(age, unexplained) > clocksDiffer
 	}
-	// A proxy may write a header, so a lag counts only if it explains the very age of this record.
-	unexplained := age - w.shopsLag()
-	return max(unexplained, -unexplained) > clocksStray
+	// A proxy may write a header, so a larger lag counts only if it explains the very age of this record.
+	return age > clocksStray && max(unexplained, -unexplained) > clocksStray
 }
 
-// shopsLag is how far the shop's Date header is behind the gateway's, or 0 without both.
-func (w *work) shopsLag() int64 {
-	for _, header := range w.Dates {
-		atShop := w.nearestHeader(Shop, header.Known).at(header.Known).earliest
-		if header.isHeaderOf(Gateway) && atShop != 0 {
-			return header.Date - atShop
-		}
+// shopsLag is how far the shop's Date header was behind the gateway's when a report arrived. Two headers that are both a day
+// off the box are more likely a proxy's.
+func (w *work) shopsLag(report Movement) (lag int64, known bool) {
+	atShop := w.nearestHeader(Shop, report.Known).at(report.Known).earliest
+	atGateway := w.nearestHeader(Gateway, report.Known).at(report.Known).earliest
+	offTheBox := max(atGateway-report.KnownAt, report.KnownAt-atGateway)
+	if atShop == 0 || atGateway == 0 || offTheBox > halfADay {
+		return 0, false
 	}
-	return 0
+	return atGateway - atShop, true
 }
 
 // failedAfter is a time until which a refund was not known to have failed, or 0: its vendor's date, plus the time for which

@@ -1,6 +1,7 @@
 package book
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -62,7 +63,7 @@ func TestDatesAreComparedWithinOneClock(t *testing.T) {
 		{"its own date beats a header", timed(ours, dated, header(day), hours(1), fresh(dashboard)), quiet},
 		{"a slow header hides no race", timed(ours, header(-day), aged(time.Second, dashboard)), warned},
 		{"nor one that is reported a day late", timed(ours, header(-day), hours(25), aged(25*time.Hour+2*time.Second, dashboard)), warned},
-		{"nor at the shop", timed(read(-10*time.Minute), ours, dated, hours(1), aged(time.Hour+2*time.Second, paidOut("52", "20"))), warned},
+		{"nor at the shop", timed(read(-10*time.Minute), ours, dated, hours(1), aged(time.Hour+30*time.Second, paidOut("52", "20"))), warned},
 		{"a later record that is reported late", timed(read(0), ours, dated, hours(1), aged(55*time.Minute, paidOut("52", "20"))), quiet},
 		{"an early date of ours hides no race", timed(ours, vendorSays(Gateway, DateOfRefund, -day), aged(time.Second, dashboard)), warned},
 		{"a refund while our answer was lost", timed(part("a", "300"), send("a"), dated, hours(2), answer("a", "re_a", Done), aged(time.Hour, dashboard)), warned},
@@ -81,7 +82,7 @@ func TestDatesAreComparedWithinOneClock(t *testing.T) {
 		{"a fast shop's cash from before the send", timed(read(time.Hour), ours, dated, aged(10*time.Second-time.Hour, copied)), doubtedCopy},
 		{"a slow shop's copy of an outside refund", timed(fresh(outside("x", "300", Done)), aged(2*time.Minute, copied)), counted},
 		{"an hour slow, as its header shows", timed(read(-time.Hour), header(0), fresh(outside("x", "300", Done)), aged(time.Hour, copied)), counted},
-		{"cash of an hour before it", timed(read(0), header(0), fresh(outside("x", "300", Done)), aged(time.Hour, copied)), "back 600, reported 300, left 400"},
+		{"cash of ten minutes before it", timed(read(0), header(0), fresh(outside("x", "300", Done)), aged(10*time.Minute, copied)), "back 600, reported 300, left 400"},
 	})
 }
 
@@ -152,5 +153,41 @@ func TestStaleSumAfterTwoFailuresAddsNothing(t *testing.T) {
 		if s.GivenBack.String() != want {
 			t.Errorf("after the sum %s: %s, want %s back", last, brief(s), want)
 		}
+	}
+}
+
+func TestSumThatIsDatedAfterAFallIsNotStale(t *testing.T) {
+	s := play(timed(sent("a", "300"), total("300"), sent("b", "500"), total("800"),
+		answer("a", "re_a", Failed), answer("b", "re_b", Failed), fresh(total("0")), hours(72), fresh(total("500")))...)
+	if s.GivenBack.String() != "500" {
+		t.Errorf("%s, want the cash of 500 back", brief(s))
+	}
+}
+
+func TestWarningStaysWhenItsRecordGetsAName(t *testing.T) {
+	older := aged(5*time.Minute, record("71", "150"))
+	s := play(timed(part("b", "150"), send("b"), hours(1), sent("a", "150"), vendorSays(Gateway, DateOfRefund, 0), older, copyOf("x", older))...)
+	if len(s.Questions) != 1 || s.Questions[0].Topic != AskTwice {
+		t.Errorf("beside a send in doubt: %s, want a warning", brief(s))
+	}
+}
+
+func TestYesToASumGoesToTheRecordsOfItsArticle(t *testing.T) {
+	forCoffee := func(s *scene) {
+		s.Order.Lines = append(one("COFFEE"), one("TEA")...)
+		s.Returns[0].Lines = one("COFFEE")
+	}
+	yesToSum := func(s *scene) {
+		s.Remarks = append(s.Remarks, Remark{Seq: s.seq, Says: Pays, Return: "a", Refund: s.Movements[0].Seq})
+	}
+	s := play(timed(part("a", "300"), forCoffee, total("300"), yesToSum, record("71", "150"), record("72", "150"), naming("TEA", record("73", "300")))...)
+	var paying []string
+	for _, refund := range s.Refunds {
+		if len(refund.Pays) > 0 {
+			paying = append(paying, refund.Reference)
+		}
+	}
+	if !slices.Equal(paying, []string{"71", "72"}) {
+		t.Errorf("the records %q pay for the coffee", paying)
 	}
 }

@@ -70,10 +70,10 @@ func (s sending) headerMayBeSlow(report *entry, clock Teller, date int64) bool {
 		return date <= other+took+clocksStray
 	}
 	// It can only have been paid between that read and the answer. Against a plausible header, the other clock must put
-	// it into those very seconds.
+	// it within a minute of that.
 	margin := int64(clocksStray)
 	if byHeader+clocksStray >= other {
-		margin = 5 * wholeSeconds
+		margin = clocksDiffer
 	}
 	return date >= other-sinceRead-margin && date <= other+took+margin
 }

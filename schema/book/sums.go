@@ -53,7 +53,7 @@ func (w *work) handOnAnswers() {
 		for _, exactly := range []bool{true, false} {
 			for _, e := range later {
 				fits := e.Amount.Equal(rest) || (!exactly && rest.Above(e.Amount))
-				if fits && len(e.Pays) == 0 {
+				if fits && len(e.Pays) == 0 && !w.namesOtherArticles(e, rise) {
 					rest = rest.Sub(e.Amount)
 					e.Pays = slices.Clone(rise.Pays)
 				}
@@ -131,7 +131,8 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 		if !w.mayCopy(r, e) {
 			continue
 		}
-		if r.sum.total.Equal(rise.sum.total) || w.mayBeStale(rise, r, e, failure) {
+		isStale := !followsFall(rise, rises, failure) && w.mayBeStale(rise, r, e, failure)
+		if r.sum.total.Equal(rise.sum.total) || isStale {
 			return true
 		}
 		highest = money.Max(highest, r.sum.total)
@@ -141,6 +142,13 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 		return r.known > failure.Seq && !isRepeat && highest.Above(r.sum.total)
 	})
 	return !e.Amount.Above(highest) && !fell
+}
+
+// followsFall reports whether the shop dates a sum after a lower one that came after a failure. It is then no late webhook.
+func followsFall(rise *entry, rises []*entry, failure Movement) bool {
+	return slices.ContainsFunc(rises, func(r *entry) bool {
+		return r.known > failure.Seq && rise.sum.total.Above(r.sum.total) && before(r.date, rise.date)
+	})
 }
 
 // mostStaleSums bounds the search of mayBeStale, which doubles with each refund.
