@@ -138,7 +138,8 @@ func (s sending) mayBeDoubledBy(e *entry) bool {
 		return false
 	case !e.echoed.IsZero(): // the answer to another send may yet name it, but none names a shop's nameless record
 		cameNameless := slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Teller == Shop && m.GatewayID == "" })
-		return cameNameless && s.rulesOutCopy(e)
+		isLaterAtGateway := s.endedBefore(e, Gateway, e.dateBy(Gateway))
+		return cameNameless && !isLaterAtGateway && s.rulesOutCopy(e)
 	case e.onlyBy(Person), e.noted && e.Way.ByHand(): // our record of it at the shop tells nothing new
 		return s.mayBeDoubledByNote(e)
 	case e.Origin == ShopsWord:
