@@ -92,7 +92,7 @@ func (w *walk) judgeParcel(p parcel) {
 	w.tell(o, "  the courier takes %+v", p)
 	w.counts.add("the courier takes " + p.Moment)
 	last := o.parcel
-	beforeRestore := o.compared || (o.misdated && w.box.backups > 0) // a slow clock may have dated it so
+	beforeRestore := o.compared || (o.misdated && !w.caughtUpAt.IsZero()) // a slow clock may have dated it so
 	o.parcel = p
 	switch {
 	case o.twin && p.Cancelled: // the staff have discarded all before it

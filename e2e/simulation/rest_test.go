@@ -113,7 +113,7 @@ func (w *walk) readTickets(o *order) {
 		if !slices.ContainsFunc(before, func(old ticket) bool { return old.ID == t.ID && old.Status == t.Status }) {
 			o.changed = true
 			w.counts.add("ticket " + t.Status)
-			if o.misdated && w.box.backups > 0 && strings.Contains(t.Detail, "restored") { // a slow clock has dated it before the restore
+			if o.misdated && !w.caughtUpAt.IsZero() && strings.Contains(t.Detail, "restored") { // a slow clock has dated it before the restore
 				o.compared = true
 			}
 			if t.stopped() && t.refund() {
