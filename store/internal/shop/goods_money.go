@@ -55,12 +55,27 @@ func (u *undoing) followMoney(s book.Statement, day DaySums) {
 		return
 	}
 	// The rest is money that no return accounts for, such as a second payout of one, or a debt that the shop has lowered.
-	rest := day.Back
+	rest := day.Back.Less(raisedAgain(s, day))
 	for _, back := range cameBack {
 		rest = rest.Less(back.Amount)
 	}
 	u.at = max(day.LastAt, u.soldAt)
 	u.takeMoney(rest)
+}
+
+// raisedAgain is the part of an uncollected amount that a later edit has put back on the order. An order of 300 is lowered to
+// 200, collected, and raised to 400. The day's totals keep 100 as cancelled, but none of that comes off the new lines.
+func raisedAgain(s book.Statement, day DaySums) money.Amount {
+	if s.Edition() == 0 { // its lines are still the decided ones
+		return money.Amount{}
+	}
+	notCollected, _ := s.NotCollected()
+	total := s.Amount
+	if s.Total != nil {
+		total = *s.Total
+	}
+	collected := day.Sold.Less(notCollected)
+	return money.Min(notCollected, total.Less(collected))
 }
 
 // takeAll takes an order's returns, its refunds and its end off the goods.
