@@ -32,6 +32,8 @@ type wooShop struct {
 	withoutSKUs map[string]string
 
 	keepsNoStock bool // its products don't manage their stock, and its orders count no pieces
+
+	inheritsSKU bool // the SKU MUG is that of product 20, whose variations have their own stock
 }
 
 var withoutStock = strings.NewReplacer(`"manage_stock":true`, `"manage_stock":false`, "_reduced_stock", "other", "_restock_refunded_items", "other")
@@ -97,6 +99,9 @@ func (r *rig) vendorsShop(vendor, address string) *wooShop {
 				a := route(&standin.Call{Request: req, Books: w, Raw: body, Currency: "MXN"})
 				if w.withoutSKUs != nil && req.Method == http.MethodGet && strings.Contains(req.URL.Path, "/products") {
 					a = w.withoutSKU(req.PathValue("id"), a)
+				}
+				if w.inheritsSKU && req.Method == http.MethodGet {
+					a = withInheritedSKU(req, a)
 				}
 				out.Header().Set("Content-Type", "application/json")
 				out.WriteHeader(a.Status)

@@ -134,14 +134,17 @@ func (d *Dialect) Also(o store.Outgoing) (none store.Letter, _ error) {
 
 // ArticleQuestion implements effects.ArticleAskingDialect.
 func (d *Dialect) ArticleQuestion(o store.Outgoing, asked []byte) (none store.Letter, _ error) {
-	if d.At.Article == "" || string(bytes.TrimSpace(asked)) != "[]" {
+	if d.At.Article == "" {
 		return none, nil
 	}
 	t, err := d.ticket(o)
 	if err != nil {
 		return none, unsent(err)
 	}
-	if len(t.otherNames()) == 0 {
+	foundNothing := string(bytes.TrimSpace(asked)) == "[]"
+	if t.foundOnlyParent(asked) {
+		t.article = map[string]any{"id": t.refs["variant"]}
+	} else if !foundNothing || len(t.otherNames()) == 0 {
 		return none, nil
 	}
 	q, err := d.request(d.At.Article, "", t)

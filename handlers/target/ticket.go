@@ -138,6 +138,21 @@ func (t ticket) otherNames() map[string]string {
 	return names
 }
 
+// foundOnlyParent reports whether the search for a variant's SKU has found its product instead. A WooCommerce variation
+// without a SKU is sold under that of its product, and may still have its own stock.
+func (t ticket) foundOnlyParent(asked []byte) bool {
+	if t.refs["variant"] == "" || t.refs["product"] == "" {
+		return false
+	}
+	response, _ := mapping.Decode(asked) // addAsked reports an unreadable one
+	found, _ := response.([]any)
+	if len(found) != 1 {
+		return false
+	}
+	product, _ := found[0].(map[string]any)
+	return text(product["id"]) == t.refs["product"]
+}
+
 func object(texts map[string]string) map[string]any {
 	all := make(map[string]any, len(texts))
 	for name, value := range texts {
