@@ -52,14 +52,33 @@ func (r *Runner) lockLocal(ctx context.Context) error {
 func (r *Runner) unlockLocal() { <-r.local }
 
 // pickUpAndMark returns the next batch, whose tickets are processing on disk.
+//
+// After a restore, all tickets of a claim may have to wait for a lookup. It then claims again, since an empty batch would end
+// the drain and starve the tickets behind them. It gives up when one of them has become due again.
 func (p *localPass) pickUpAndMark(ctx context.Context) (*batch, error) {
-	claim, err := p.claim(ctx)
-	if err != nil {
-		return nil, err
+	var putBack []int64 // the first ticket of each such claim
+	parked := 0
+	for {
+		claim, err := p.claim(ctx)
+		if err != nil {
+			return nil, err
+		}
+		p.r.noteUnaddressed(claim.Elsewhere)
+		claim.Parked += parked
+		if len(claim.Tickets) == 0 {
+			return newBatch(claim), nil
+		}
+		first := claim.Tickets[0].ID
+		claim.Tickets = p.r.compareLocal(ctx, claim)
+		mustYield := ctx.Err() != nil || p.r.waiters.Load() > 0
+		if len(claim.Tickets) > 0 || mustYield || slices.Contains(putBack, first) {
+			return newBatch(claim), nil
+		}
+		putBack = append(putBack, first)
+		parked = claim.Parked
+		p.r.watch.Drop(p.token)
+		p.next = nil
 	}
-	p.r.noteUnaddressed(claim.Elsewhere)
-	claim.Tickets = p.r.compareLocal(ctx, claim)
-	return newBatch(claim), nil
 }
 
 // claim frees void leases and claims tickets, unless markDone has made the claim already.

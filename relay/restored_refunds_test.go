@@ -468,6 +468,33 @@ func TestLookUpOfTheOtherDecisionSlowsDown(t *testing.T) {
 	}
 }
 
+// The line that waits is due again at each tick, and is the oldest.
+func TestLineThatWaitsForTheOtherDecisionBlocksNoOther(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
+	s := newRestoredShop(t, "refund")
+	s.restore()
+	s.accept("old")
+	s.catchUp()
+	s.accept("new")
+	s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.CouldNotAsk} }
+	remote := remoteOf(s.g)
+	remote.Name = "refund"
+	remote.CanLookup = true
+	r := newRunner(t, s.db, nil, func(o *Options) {
+		o.Effects = Effects{store.TicketInventorySync: builtIn{store.TicketInventorySync, store.LedgerInventory}}
+		o.Remotes = []Remote{remote}
+		o.RetryMax = time.Hour
+		o.Batch = 1
+	})
+	outside(t, s.db, `UPDATE outbox SET attempts = 1000 WHERE aggregate_id = 'old'`) // its backoff outlasts the test
+	_, err := r.drain(t.Context(), func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.has("old", "pending, back 0.00")
+	s.has("new", "done, back 0.00")
+}
+
 // replaceBy restores a backup over the shop's file, once that is closed and has been through harm.
 func (s *restoredShop) replaceBy(backup string, harm func(path string)) store.Restoration {
 	s.Helper()
