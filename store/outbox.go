@@ -23,6 +23,7 @@ type (
 	ActCode       = outbox.ActCode
 	Blame         = outbox.Blame
 	Contact       = outbox.Contact
+	DeliveryMode  = outbox.DeliveryMode
 	EffectRow     = outbox.EffectRow
 	EffectState   = outbox.EffectState
 	Ended         = outbox.Ended
@@ -88,6 +89,8 @@ const (
 	AgeAwaitsClock         = outbox.AgeAwaitsClock
 	AgeUnproven            = outbox.AgeUnproven
 	Centre                 = outbox.Centre
+	AtLeastOnce            = outbox.AtLeastOnce
+	ExactlyOnce            = outbox.ExactlyOnce
 	EffectPending          = outbox.EffectPending
 	EffectInDoubt          = outbox.EffectInDoubt
 	EffectFailed           = outbox.EffectFailed

@@ -163,6 +163,7 @@ type TargetAddress struct {
 
 	Keep     time.Duration // of an own effect: for how long its finished tickets stay; 0 leaves that to the file's days
 	LookedUp bool          // of an own effect: it has a look-up, so pruning leaves its last success
+	Delivery DeliveryMode  // of an own effect
 }
 
 const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $2)
