@@ -1,0 +1,1 @@
+-- Only PostgreSQL has the sequence arrivals_bell.
