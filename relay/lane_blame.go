@@ -15,7 +15,7 @@ func (l *lane) scope() store.Scope {
 	r := l.remote
 	return store.RealTarget(r.Name, r.Address).Serving(r.Serves).Probing(store.Probing{
 		RetryBase: r.RetryBase, RetryMax: r.RetryMax, Timeout: r.Timeout, KeyTTL: r.KeyTTL, OwnService: r.Own,
-		ClearsDoubts: r.CanLookup || r.repeatable() || r.inCode(),
+		ClearsDoubts: r.CanLookup || r.repeatable() || r.inCode() || r.isAtLeastOnce(),
 		Stretch:      l.r.opt.DB.Jobs().Stretch(0),
 	})
 }

@@ -156,7 +156,8 @@ func (j *job) isOrdinary() bool {
 	}
 	mayNeedALookup := j.restored || j.outgoing.WentOut
 	needsNoRequest := j.takenByShop
-	return !mayNeedALookup && !needsNoRequest
+	mayNeedANewKey := j.outgoing.FrozenIsStale
+	return !mayNeedALookup && !needsNoRequest && !mayNeedANewKey
 }
 
 // withinBytes returns those of the jobs whose payloads fit into one set.

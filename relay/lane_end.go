@@ -189,7 +189,8 @@ func (l *lane) buryIn(tx *store.Tx, j *job, past store.Past, why store.Why) (end
 	if err != nil {
 		return e, err
 	}
-	if ours && past.Unknown > 0 { // only a function's refusal stands after unknown sends, and it clears them up
+	// A function knows of its own earlier calls, so its refusal clears them up. At-least-once keeps the doubt on record.
+	if ours && past.Unknown > 0 && l.remote.policy(past) == repeatOwnCalls {
 		return e, tx.CloseUnknown(j.ticket.ID)
 	}
 	return e, nil

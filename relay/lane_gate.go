@@ -14,6 +14,8 @@ func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
 	isRefused := why != store.Why{} // also without a cause, so that a forgotten one lets nothing go
 	// A ticket with an unknown send may have happened, so it can't simply be stopped.
 	switch {
+	case isRefused && past.Unknown > 0 && l.remote.policy(past) == repeatAlways:
+		return parks(why), nil
 	case isRefused && past.Unknown > 0 && l.remote.CanLookup:
 		return step{do: stepLookup}, nil
 	case isRefused && past.Unknown > 0:

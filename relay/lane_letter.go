@@ -10,11 +10,12 @@ import (
 // makeLetter sets j.letter, or ends a job whose letter can't be made.
 func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 	interrupted := l.timeRequest(ctx)
-	isFrozen := j.outgoing.FrozenFor == l.remote.Address
+	isFrozen := j.outgoing.FrozenFor == l.remote.Address && !j.outgoing.FrozenIsStale
 	if isFrozen && !j.isManualRefund() {
 		return nil
 	}
-	if j.outgoing.WentOut { // the errors below say that nothing was sent, so this ticket is left to plan
+	// The errors below say that nothing was sent, so such a ticket is left to plan. At-least-once needs its letter anyway.
+	if j.outgoing.WentOut && !l.remote.isAtLeastOnce() {
 		return nil
 	}
 	letter, err := l.checkedLetter(ctx, j)

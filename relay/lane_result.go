@@ -27,9 +27,7 @@ type sendResult struct {
 // of the ticket needs the claim to be still ours. interrupted means that the process was stopped or paused during the send.
 func (l *lane) judgeAndRecord(j *job, reply store.Reply, interrupted bool) *end {
 	toldNothing := reply.Evidence == store.Unknown || reply.Evidence == store.NotSent
-	if !l.remote.inCode() {
-		reply = inLightOf(j.next.past, reply)
-	}
+	reply = l.remote.policy(j.next.past).read(j.next.past, reply)
 	j.result = sendResult{reply: reply, arrived: l.arrivedNow(j.next.at), cutShort: interrupted && toldNothing}
 
 	if err := l.record(j); err != nil {

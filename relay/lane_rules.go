@@ -38,13 +38,19 @@ const (
 	stepRelease   stepKind = "release"     // there is no time left for a send or a lookup
 )
 
-// plan chooses the next step from a ticket's earlier sends. An unknown send is repeated only while the target surely
-// remembers its key.
+// plan chooses the next step from a ticket's earlier sends. By default an unknown send is repeated only while the target
+// surely remembers its key.
 func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
+	policy := r.policy(p)
+	tries := r.failedTries(t, p)
 	switch {
 	case p.InLedger:
 		return step{do: stepMarkDone, why: "its effect is in the ledger"}
 	case p.Unknown == 0:
+		return step{do: stepSend}
+	case policy == repeatAlways && tries >= budget:
+		return parks(retriesSpent(tries, t.Why()))
+	case policy == repeatAlways:
 		return step{do: stepSend}
 	case p.Elsewhere != "":
 		why := fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere)
@@ -59,11 +65,11 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return step{do: stepAwait}
 	case p.Presumed:
 		return parks(store.NewWhy(store.PerhapsSent, store.CausePerhapsSent))
-	case r.inCode() && int64(p.Unknown) >= budget: // calls that ended the process count too
-		sentence := fmt.Sprintf("gave up after %d calls that failed or did not end", p.Unknown)
-		why := store.NewWhy(sentence, store.CauseUnknown, "kind", "calls", "times", fmt.Sprint(p.Unknown))
+	case policy == repeatOwnCalls && tries >= budget:
+		sentence := fmt.Sprintf("gave up after %d calls that failed or did not end", tries)
+		why := store.NewWhy(sentence, store.CauseUnknown, "kind", "calls", "times", fmt.Sprint(tries))
 		return parks(withLast(why, store.Why{Detail: p.LastAnswer, Cause: p.LastCause}))
-	case r.inCode():
+	case policy == repeatOwnCalls:
 		return step{do: stepSend}
 	case p.MadeBefore:
 		return parks(madeBefore(t.Why()))

@@ -56,6 +56,9 @@ func (r Remote) judge(t store.Ticket, p store.Past, reply store.Reply, wait time
 	case store.Denied, store.NoPlace:
 		return r.turnedAway(v, reply, blame)
 	default:
+		if r.policy(p) == repeatAlways {
+			return r.withinBudget(v.again(reply, wait, blame), t, p)
+		}
 		return r.unknown(v, reply, wait, blame)
 	}
 	return v
@@ -64,6 +67,10 @@ func (r Remote) judge(t store.Ticket, p store.Past, reply store.Reply, wait time
 // again gives a ticket that is to be tried again its wait and its charge. If the trouble is its target's it gets neither,
 // since probes have their own pace.
 func (v verdict) again(reply store.Reply, wait time.Duration, blame store.Blame) verdict {
+	if reply.Later > 0 {
+		v.requeue.WaitMS = max(1, reply.Later.Milliseconds())
+		return v
+	}
 	if blame.WaitsForProbe() {
 		return v
 	}
@@ -82,6 +89,9 @@ func (v verdict) again(reply store.Reply, wait time.Duration, blame store.Blame)
 // notTaken completes the verdict for a reply by which nothing has happened. If an earlier send is in doubt, plan minds the
 // budget.
 func (r Remote) notTaken(v verdict, t store.Ticket, p store.Past) verdict {
+	if r.policy(p) == repeatAlways {
+		return r.withinBudget(v, t, p)
+	}
 	failures := t.Failures + v.requeue.Failures
 	budgetSpent := v.requeue.Failures > 0 && failures >= int64(r.RetryBudget)
 	if !budgetSpent || p.Unknown > 0 {
@@ -89,6 +99,15 @@ func (r Remote) notTaken(v verdict, t store.Ticket, p store.Past) verdict {
 	}
 	why := fmt.Sprintf("the target takes other tickets, and has not taken this one in %d tries: ", failures)
 	return v.parked(followedBy(store.NewWhy(why, store.CauseRefusedAlone, "kind", "budget", "times", fmt.Sprint(failures)), v.reason()))
+}
+
+// withinBudget sends a ticket of an at-least-once effect to review with the failure that spends its retry budget.
+func (r Remote) withinBudget(v verdict, t store.Ticket, p store.Past) verdict {
+	tries := r.failedTries(t, p) + v.requeue.Failures
+	if v.requeue.Failures == 0 || tries < int64(r.RetryBudget) {
+		return v
+	}
+	return v.parked(retriesSpent(tries, v.reason()))
 }
 
 // turnedAway completes the verdict for a reply that refuses our credential or our address. The ticket waits with its
@@ -133,7 +152,7 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 		reply.Evidence = store.Unknown
 		const why = "refused, but an earlier try may have been carried out: "
 		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, "kind", "refused_repeat"), reply.Why()))
-	case reply.Evidence == store.NoPlace && p.Proven && reply.Unreachable: // a proxy's page, not the target's answer
+	case isProxyPage(p, reply):
 		reply.Evidence = store.Unknown
 	}
 	return reply

@@ -84,6 +84,9 @@ func (r Remote) withRetriesOf(o Options) Remote {
 }
 
 func (r Remote) withDefaults() Remote {
+	if r.isAtLeastOnce() { // its attempts must not claim that the key is honoured, in case the mode is changed later
+		r.KeyTTL = 0
+	}
 	if r.Concurrency == 0 {
 		r.Concurrency = 4
 	}

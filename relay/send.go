@@ -49,7 +49,7 @@ type job struct {
 // send takes a claimed ticket to its real target, and returns how the job has ended. The process may die between any two
 // steps. From step 4 on the file says that the effect may have happened, and the next relay's plan goes by that.
 //
-// It returns nil if a lookup has cleared up the ticket's earlier sends, so that it is to be run again.
+// It returns nil if a lookup has cleared up the ticket's earlier sends, or its key was retired, so that it is to be run again.
 func (l *lane) send(ctx context.Context, j *job) *end {
 	j.credential = l.credential()
 
@@ -77,6 +77,9 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 		if err != nil {
 			return endByError(err)
 		}
+		if j.next.attempt.Rekeyed {
+			return nil
+		}
 		if j.next.do == stepLookup {
 			return l.findOut(ctx, j, j.next.past)
 		}
@@ -92,7 +95,9 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	defer cancel()
 	l.r.opt.Crash("effect.before_send")
 	began := time.Now()
-	reply := l.remote.Client.Send(sending, j.next.attempt.Letter)
+	letter := j.next.attempt.Letter
+	letter.Attempt = int(l.remote.failedTries(j.ticket, j.next.past)) + 1
+	reply := l.remote.Client.Send(sending, letter)
 	j.answeredIn = time.Since(began)
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), j.answeredIn)
 	l.r.opt.Crash("effect.after_send")

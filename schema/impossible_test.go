@@ -119,12 +119,15 @@ var impossible = []struct {
 
 	{"a target without a name", insert("targets", "name", "''"), "targets_name"},
 	{"a target in no world", insert("targets", "mode", "'test'"), "targets_mode"},
+	{"a target with an unknown delivery mode", insert("targets", "delivery", "'at-most-once'"), "targets_delivery"},
 	{"a target paused by nobody", insert("targets", "paused", "'somebody'", "paused_at", "1"), "targets_paused"},
 	{"a target paused without a time", insert("targets", "paused", "'operator'"), "targets_paused_has_time"},
 	{"fewer than no lookups", insert("outbox", "lookups", "-1"), "outbox_lookups"},
 	{"another key than the one that was sent", insert("outbox", "wire_key", "'k'", "wire_body", "X'00'") + "; UPDATE outbox SET wire_key = 'l'", "what was sent once can not be changed"},
 	{"another body than the one that was sent", insert("outbox", "wire_key", "'k'", "wire_body", "X'00'") + "; UPDATE outbox SET wire_body = X'01'", "what was sent once can not be changed"},
 	{"another effect under the key that was sent", insert("outbox", "wire_key", "'k'", "wire_body", "X'00'") + "; UPDATE outbox SET idempotency_key = 'l'", "what was sent once can not be changed"},
+	{"another request beside a send in doubt", sentInDoubt("") + "; UPDATE outbox SET wire_body = X'01', wire_head = '[]'", "what was sent once can not be changed"},
+	{"another key for an at-least-once send in doubt", sentInDoubt("at-least-once") + "; UPDATE outbox SET wire_key = 'l', wire_head = '[]'", "what was sent once can not be changed"},
 	{"an attempt of another kind", insert("outbox") + "; " + insert("attempts", "kind", "'guess'"), "attempts_kind"},
 	{"an order half taken back", insert("orders", "compensating", "2"), "orders_compensating"},
 	{"an alert for no cause", insert("alerts", "cause", "''"), "alerts_cause"},
@@ -228,6 +231,15 @@ var impossible = []struct {
 
 	{"another history", insert("operator_log") + "; UPDATE operator_log SET who = 'nobody'", "operator_log is append-only"},
 	{"a shorter history", insert("operator_log") + "; DELETE FROM operator_log", "operator_log is append-only"},
+}
+
+// sentInDoubt inserts an effect with a delivery mode, and a ticket of it whose send has no outcome.
+func sentInDoubt(delivery string) string {
+	return strings.Join([]string{
+		insert("targets", "name", "'mail'", "delivery", "'"+delivery+"'"),
+		insert("outbox", "effect_type", "'mail'", "wire_key", "'k'", "wire_body", "X'00'", "wire_head", "'{}'"),
+		insert("attempts", "ticket_id", "(SELECT max(id) FROM outbox)", "kind", "'send'", "outcome", "'unknown'"),
+	}, ";\n")
 }
 
 // An impossible state can't be stored, and what refuses it says its name.

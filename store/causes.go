@@ -54,6 +54,7 @@ const (
 	CauseNoPlace       = outbox.CauseNoPlace
 	CauseRefusedAlone  = outbox.CauseRefusedAlone
 	CauseFailed        = outbox.CauseFailed
+	CauseRetriesSpent  = outbox.CauseRetriesSpent
 	CauseNeverArrives  = outbox.CauseNeverArrives
 	CauseAnswered      = outbox.CauseAnswered
 	CauseUnanswered    = outbox.CauseUnanswered

@@ -16,10 +16,12 @@ const (
 	neverSent Way = "never_sent"
 	sameKey   Way = "same_key"
 	newKey    Way = "new_key"
+	keyByBody Way = "key_by_body"
 	lookedUp  Way = "looked_up"
 )
 
-var wayWords = map[Way]string{neverSent: "never sent", sameKey: "with the same key", newKey: "with a new key"}
+var wayWords = map[Way]string{neverSent: "never sent", sameKey: "with the same key", newKey: "with a new key",
+	keyByBody: "with today's settings, and a new key if they change the body"}
 
 // Kind is so many calls of one effect that go out in one way.
 type Kind struct {
@@ -34,11 +36,12 @@ func (k Kind) words() string { return k.Effect + " " + wayWords[k.Way] }
 type retry struct {
 	way             Way
 	stored, inDoubt bool
+	atLeastOnce     bool
 }
 
 // NeedsSendAgain reports whether the previewed retry of a ticket is only carried out with SendAgain.
 func (o One) NeedsSendAgain() bool {
-	if o.retry.way == lookedUp {
+	if o.retry.way == lookedUp || o.retry.atLeastOnce {
 		return false
 	}
 	return o.State == store.StatusReview || (o.State == store.StatusDead && o.retry.inDoubt)
@@ -50,8 +53,18 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 		return retry{}, nil
 	}
 	t, err := tx.LightTicket(id)
-	if err != nil || t.AcceptedAt != nil {
-		return retry{way: lookedUp}, err
+	if err != nil {
+		return retry{}, err
+	}
+	delivery, err := tx.DeliveryOf(t)
+	if err != nil {
+		return retry{}, err
+	}
+	if delivery == store.AtLeastOnce {
+		return retry{way: sameKey, atLeastOnce: true}, nil
+	}
+	if t.AcceptedAt != nil {
+		return retry{way: lookedUp}, nil
 	}
 	inDoubt, err := tx.HasUnknown(id) // after a restore even without a send of this file's own
 	if err != nil {
@@ -67,6 +80,9 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 		return retry{way: newKey, inDoubt: inDoubt}, err
 	}
 	r := retry{way: sameKey, inDoubt: inDoubt}
+	if t.DeclaredUndelivered() {
+		r.way = keyByBody
+	}
 	r.stored, err = tx.WasSent(id)
 	return r, err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"comanda/handlers/ticket"
 	"comanda/store"
@@ -24,13 +25,29 @@ func (caller) Lookup(context.Context, store.Outgoing) store.Finding {
 }
 
 func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
-	err := c.f.Do(ctx, ticket.Ticket{Type: c.f.Type, Key: l.Key, AggregateID: l.Header["aggregate"], Payload: l.Body})
+	t := ticket.Ticket{Type: c.f.Type, Key: l.Key, AggregateID: l.Header["aggregate"], Payload: l.Body}
+	return replyOf(c.f.Do(ticket.WithAttempt(ctx, l.Attempt), t))
+}
+
+// replyOf is the meaning of a function's result.
+func replyOf(err error) store.Reply {
 	if err == nil {
 		return store.Reply{Evidence: store.Happened}
 	}
 	reply := store.Reply{Evidence: store.Unknown, Detail: storable(fmt.Sprintf("%.500s", err))}
-	if errors.Is(err, ticket.ErrPermanent) {
+	var later *ticket.LaterError
+	switch {
+	case errors.Is(err, ticket.ErrPermanent):
 		reply.Evidence = store.Rejected
+	case errors.As(err, &later):
+		reply.Evidence = store.NotYet
+		reply.Later = min(later.Wait, store.LongestWait) // a later due time is taken for the work of a wrong clock
+		if later.Wait <= 0 {
+			reply.Later = time.Second
+		}
+	case errors.Is(err, ticket.ErrUnavailable): // it may wrap a timeout, so the outcome stays unknown
+		reply.Unreachable = true
+		reply.ServiceDown = true
 	}
 	return reply
 }

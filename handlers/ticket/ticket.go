@@ -25,6 +25,9 @@ var (
 	ErrKeyTaken = enqueue.ErrKeyTaken
 	// ErrPermanent is wrapped by an effect's error if no other try can succeed. The ticket is then dead.
 	ErrPermanent = errors.New("refused for good")
+	// ErrUnavailable is wrapped by an effect's error if the service behind it is down. The ticket is tried again without
+	// using up its retry budget. After five such errors in a row the circuit breaker opens, and single tickets probe it.
+	ErrUnavailable = errors.New("the service is down")
 )
 
 // SQLiteDSN is the name by which sql.Open("sqlite", …) shares the file at path with comanda: see [enqueue.SQLiteDSN].

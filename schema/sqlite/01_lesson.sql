@@ -172,34 +172,6 @@ BEGIN
   UPDATE sequence SET value = value + 1;
 END;
 
--- Makes every retry send the same key and bytes. The request may change only if its key is in retired_keys, or if its head
--- changes too while no send has an unknown outcome. After the first send, idempotency_key never changes.
-CREATE TRIGGER outbox_wire_is_frozen BEFORE UPDATE OF wire_body, wire_key, wire_head, idempotency_key ON outbox
-WHEN OLD.wire_key IS NOT NULL
-  AND (
-    NEW.idempotency_key IS NOT OLD.idempotency_key
-    OR (
-      NEW.wire_key IS NOT OLD.wire_key
-      OR NEW.wire_body IS NOT OLD.wire_body
-      OR NEW.wire_head IS NOT coalesce(OLD.wire_head, NEW.wire_head)
-    )
-      AND NOT EXISTS (SELECT 1 FROM retired_keys WHERE ticket_id = OLD.id AND wire_key = OLD.wire_key)
-      AND (
-        NEW.wire_head IS OLD.wire_head
-        OR EXISTS (
-          SELECT 1
-          FROM attempts
-          WHERE ticket_id = OLD.id
-            AND kind = 'send'
-            AND closed_seq = 0
-            AND (outcome IS NULL OR outcome = 'unknown' OR outcome = 'pending' OR outcome = 'unclear')
-        )
-      )
-  )
-BEGIN
-  SELECT RAISE(ABORT, 'what was sent once can not be changed');
-END;
-
 -- Moves a pending ticket's due time when its not_before changes.
 CREATE TRIGGER outbox_rescheduled AFTER UPDATE OF not_before ON outbox
 WHEN NEW.status = 'pending' AND NEW.not_before <> OLD.not_before AND NEW.due_at = OLD.due_at
@@ -327,6 +299,39 @@ WHEN NEW.effect_type <> 'inventory_sync'
   AND NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = NEW.idempotency_key)
 BEGIN
   SELECT RAISE(IGNORE);
+END;
+
+-- Makes every retry send the same key and bytes. The request may change only if its key is in retired_keys, or if its head
+-- changes too while no send has an unknown outcome. An at-least-once effect may change it beside such a send too, but not its
+-- key. After the first send, idempotency_key never changes.
+CREATE TRIGGER outbox_wire_is_frozen BEFORE UPDATE OF wire_body, wire_key, wire_head, idempotency_key ON outbox
+WHEN OLD.wire_key IS NOT NULL
+  AND (
+    NEW.idempotency_key IS NOT OLD.idempotency_key
+    OR (
+      NEW.wire_key IS NOT OLD.wire_key
+      OR NEW.wire_body IS NOT OLD.wire_body
+      OR NEW.wire_head IS NOT coalesce(OLD.wire_head, NEW.wire_head)
+    )
+      AND NOT EXISTS (SELECT 1 FROM retired_keys WHERE ticket_id = OLD.id AND wire_key = OLD.wire_key)
+      AND (
+        NEW.wire_head IS OLD.wire_head
+        OR EXISTS (
+          SELECT 1
+          FROM attempts
+          WHERE ticket_id = OLD.id
+            AND kind = 'send'
+            AND closed_seq = 0
+            AND (outcome IS NULL OR outcome = 'unknown' OR outcome = 'pending' OR outcome = 'unclear')
+        )
+          AND NOT (
+            NEW.wire_key IS OLD.wire_key
+            AND EXISTS (SELECT 1 FROM targets WHERE name = OLD.effect_type AND delivery = 'at-least-once')
+          )
+      )
+  )
+BEGIN
+  SELECT RAISE(ABORT, 'what was sent once can not be changed');
 END;
 
 -- The simulated outside world: a row is an effect that went out. The key is deliberately not unique, so that a duplicate

@@ -56,6 +56,8 @@ CREATE TABLE targets (
   cautious           INTEGER NOT NULL DEFAULT 0,    -- 1: probes are rare, since each may leave a send for a person to resolve
   rate_setting       TEXT    NOT NULL DEFAULT '',   -- the rate limit that is holding tickets back, for the console; or ''
   rate_noted_at      INTEGER,                       -- when rate_setting was last written
+  delivery           TEXT    NOT NULL DEFAULT ''    -- of an own effect, as the last start has set it; '' is exactly-once
+                     CONSTRAINT targets_delivery CHECK (delivery IN ('', 'at-least-once')),
   CONSTRAINT targets_paused_has_time CHECK ((paused IS NULL) = (paused_at IS NULL))
 ) STRICT, WITHOUT ROWID;
 

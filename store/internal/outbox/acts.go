@@ -83,9 +83,16 @@ func LastOnTicket(tx *Tx, ticket int64) (OperatorAct, error) {
 // A presumed send does not count: the original file would not have used a spent key either.
 const sqlOwnUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` LIMIT 1`
 
-// RetryRenewsKey reports whether a retry would send a ticket under a new key: its key is spent, and no send of it is in
-// doubt. Otherwise the same key and bytes go out.
+// RetryRenewsKey reports whether a retry would send a ticket under a new key: its key is spent, no send of it is in doubt,
+// and its effect is not at-least-once.
 func (tx *Tx) RetryRenewsKey(t Ticket) (bool, error) {
+	delivery, err := tx.DeliveryOf(t)
+	if err != nil {
+		return false, err
+	}
+	if delivery == AtLeastOnce {
+		return false, nil
+	}
 	inDoubt, err := tx.sql.Find(sqlOwnUnknown, []any{t.ID}, new(int64))
 	if err != nil {
 		return false, err
@@ -96,8 +103,22 @@ func (tx *Tx) RetryRenewsKey(t Ticket) (bool, error) {
 	return tx.Spent(t.ID)
 }
 
-// PrepareRetry readies a ticket's key and letter for RetryByPerson. A confirmation clears up its unknown sends.
+// DeclaredUndelivered reports whether a person has said that a ticket of an own effect did not happen. Its retry then
+// uses today's settings, and gets a new key if they change its body.
+func (t Ticket) DeclaredUndelivered() bool {
+	return IsOwnEffect(t.EffectType) && t.Status == StatusDead && t.Cause.Code == CauseDidNotHappen
+}
+
+// PrepareRetry readies a ticket's key and letter for RetryByPerson. A confirmation clears up its unknown sends, except
+// those of an at-least-once effect: they hinder nothing, and stay on record.
 func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
+	delivery, err := tx.DeliveryOf(t)
+	if err != nil {
+		return false, err
+	}
+	if delivery == AtLeastOnce {
+		return false, tx.markStale(t.ID)
+	}
 	newKey, err = tx.RetryRenewsKey(t)
 	if err != nil {
 		return false, err
@@ -111,6 +132,9 @@ func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
 		if err := tx.CloseUnknown(t.ID); err != nil {
 			return false, err
 		}
+	}
+	if t.DeclaredUndelivered() {
+		return newKey, tx.markStale(t.ID)
 	}
 	return newKey, Thaw(tx, t.ID)
 }

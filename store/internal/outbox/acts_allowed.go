@@ -20,6 +20,7 @@ type ActFacts struct {
 	Unknown  bool // a send of it may have had its effect
 	InLedger bool
 
+	delivery  DeliveryMode
 	effect    EffectState
 	simulated bool // its ledger row is of an effect in this file
 	keySpent  bool // a send of its own is in doubt, and the target only repeats its answer to that key
@@ -53,6 +54,7 @@ func ReadActFacts(tx *Tx, t Ticket, more ...func() error) (ActFacts, error) {
 	f := ActFacts{Ticket: t}
 	reads := []func() error{
 		func() (err error) { f.Unknown, err = tx.MayHaveHappened(t); return err },
+		func() (err error) { f.delivery, err = tx.DeliveryOf(t); return err },
 		func() (err error) { f.effect, err = tx.EffectState(t); return err },
 		func() (err error) { f.InLedger, err = tx.sql.Find(SQLInLedger, []any{t.Key}, &f.simulated); return err },
 		func() (err error) { _, err = tx.sql.Find(sqlSpentInDoubt, []any{t.ID}, &f.keySpent); return err },
@@ -183,6 +185,9 @@ func (f ActFacts) happened() Objection {
 
 // againstRetry refuses a confirmation that could not be carried out, and a retry that lacks one.
 func (f ActFacts) againstRetry(w Wish) Objection {
+	if f.delivery == AtLeastOnce {
+		return f.againstRetryAtLeastOnce(w)
+	}
 	if f.Ticket.AcceptedAt != nil { // it is never sent again, and needs no confirmation to be looked up
 		if w.SendAgain {
 			return notSentAgain
@@ -200,6 +205,19 @@ func (f ActFacts) againstRetry(w Wish) Objection {
 		return ""
 	}
 	return f.needsConfirmation()
+}
+
+// againstRetryAtLeastOnce asks nothing about earlier sends, since another does no harm. The gate still holds back what a
+// rule has made of an order that is held or cancelled.
+func (f ActFacts) againstRetryAtLeastOnce(w Wish) Objection {
+	isStopped := f.Gate.Refuses && f.Ticket.Status != StatusPending
+	switch {
+	case f.Gate.Deaf:
+		return orderUnreadable
+	case isStopped && !w.SendAgain:
+		return HasQuestion
+	}
+	return ""
 }
 
 // barredByGate returns the objection to a retry that no confirmation lets go. Its advice depends on how the ticket can be ended.
@@ -270,6 +288,8 @@ func (f ActFacts) againstSettle(w Wish) Objection {
 // againstDiscard lets a person give up an own effect whose outcome is unknown. For money and stock the outcome must be stated.
 func (f ActFacts) againstDiscard() Objection {
 	switch {
+	case f.delivery == AtLeastOnce:
+		return ""
 	case f.Ticket.AtTarget():
 		return stillPending
 	case f.isOwn() && f.Ticket.AcceptedAt == nil:
@@ -305,6 +325,11 @@ func (f ActFacts) mayResolve() bool {
 // Offers lists the acts that a person can take on the ticket now, with the right answer or confirmation.
 func (f ActFacts) Offers() (acts []string) {
 	for _, do := range []string{ActRetry, ActDiscard, ActResolve, ActSettle, ActFail, ActResend} {
+		// At-least-once never asks what happened. The acts stay allowed, for scripts that are older than the effect's mode.
+		statesOutcome := do == ActResolve || do == ActSettle
+		if statesOutcome && f.delivery == AtLeastOnce && !f.InLedger {
+			continue
+		}
 		plain, _ := f.against(Wish{Do: do})
 		affirmed, _ := f.against(Wish{Do: do, SendAgain: true, Happened: true})
 		if plain == "" || affirmed == "" {

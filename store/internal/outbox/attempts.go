@@ -28,6 +28,8 @@ type Begun struct {
 	Letter Letter // as it was frozen: this goes over the wire and nothing else
 	Lost   bool   // the claim is no longer ours: nothing may be sent
 	Halted bool   // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
+
+	Rekeyed bool // the ticket's key was retired, since its body has changed: nothing may be sent before the letter is made again
 }
 
 // halted reports whether the state of its target forbids the attempt.
@@ -87,9 +89,16 @@ func (tx *Tx) BeginAttempts(all []Begin) ([]Begun, error) {
 			begun[i].Lost = true
 			continue
 		}
-		letter, err := tx.letterOf(b, rows[b.Ticket])
+		letter, err := tx.letterOf(b, rows[b.Ticket], targets[b.Target].Delivery)
 		if err != nil {
 			return nil, err
+		}
+		if letter.needsNewKey {
+			if err := RetireKey(tx, b.Ticket); err != nil {
+				return nil, err
+			}
+			begun[i].Rekeyed = true
+			continue
 		}
 		begun[i].Letter = letter.letter
 		letters = append(letters, letter)
@@ -227,9 +236,11 @@ var fruitless = []string{string(NotSent), string(NotYet), string(Denied), string
 const keptAlike = 10
 
 // The newest attempts of attempt $1's ticket, by attempts_ticket_id, and whether each is like $1 and is no evidence. An
-// unknown send is evidence, except at a centre, which takes any report again.
+// unknown send is evidence, except where it may be repeated for ever: at a centre, a function or an at-least-once effect.
+// The ends of the run keep the doubt on record there.
 const sqlAlike = `SELECT a.id, a.outcome IS NOT DISTINCT FROM e.outcome AND a.kind = e.kind AND a.address = e.address AND a.http_status = e.http_status
-	AND a.receipt = '' AND a.final = 0 AND (a.outcome <> 'unknown' OR a.target = '` + Centre + `')
+	AND a.receipt = '' AND a.final = 0 AND (a.outcome <> 'unknown' OR a.target = '` + Centre + `'
+		OR a.address = '` + InCode + `' OR a.target IN (` + atLeastOnceEffects + `))
 	FROM attempts AS a, attempts AS e WHERE e.id = $1 AND a.ticket_id = (SELECT ticket_id FROM attempts WHERE id = $1) AND a.id <= $1 ORDER BY ` + engine.Sorted + `a.id DESC LIMIT $2`
 
 // thinAttempts deletes the middle of a run of attempts that told nothing. An outage adds one every minute, and every

@@ -174,6 +174,7 @@ const (
 	CauseGarbledList  CauseCode = "garbled_list"  // the gateway's list of refunds can't be understood
 	CauseNoPlace      CauseCode = "no_place"      // the target does not know the payment or the article; kind
 	CauseRefusedAlone CauseCode = "refused_alone" // the target takes other tickets
+	CauseRetriesSpent CauseCode = "retries_spent" // of an at-least-once effect; times
 	CauseFailed       CauseCode = "failed"        // at the target
 	CauseNeverArrives CauseCode = "never_arrives" // it was sent anew many times, and the target still does not know it
 )

@@ -92,6 +92,7 @@ var neededArgs = map[CauseCode][]string{
 	CauseGoodsStopped:  {"ground"},
 	CauseShopRestocked: {"by"},
 	CauseOverLimit:     {"limit"},
+	CauseRetriesSpent:  {"times"},
 	CauseStillPending:  {"after"},
 	CauseUnknown:       {"kind"},
 	CauseNoPlace:       {"kind"},

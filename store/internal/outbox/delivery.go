@@ -11,3 +11,41 @@ const (
 	// AtLeastOnce repeats a send in doubt under the same key, however old it is, until the retry budget is spent.
 	AtLeastOnce DeliveryMode = "at-least-once"
 )
+
+const sqlSetDelivery = `UPDATE targets SET delivery = $2 WHERE name = $1 AND delivery <> $2`
+
+// setDelivery records the effects' delivery modes, for the acts of processes that have no settings.
+func (tx *Tx) setDelivery(effects []TargetAddress, who string) error {
+	for _, e := range effects {
+		if !IsOwnEffect(e.Name) {
+			continue
+		}
+		changed, err := tx.sql.Exec(sqlSetDelivery, e.Name, string(e.Delivery))
+		if err != nil {
+			return err
+		}
+		if changed == 0 {
+			continue
+		}
+		code := LogTargetExactlyOnce
+		if e.Delivery == AtLeastOnce {
+			code = LogTargetAtLeastOnce
+		}
+		if err := LogAs(tx, who, code, e.Name, ""); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// atLeastOnceEffects selects the names of those effects. An own effect's name is also the type of its tickets.
+const atLeastOnceEffects = `SELECT name FROM targets WHERE delivery = '` + string(AtLeastOnce) + `'`
+
+// DeliveryOf returns the delivery mode of a ticket's effect.
+func (tx *Tx) DeliveryOf(t Ticket) (DeliveryMode, error) {
+	if !IsOwnEffect(t.EffectType) {
+		return ExactlyOnce, nil
+	}
+	target, err := tx.Target(t.EffectType)
+	return target.Delivery, err
+}

@@ -24,6 +24,9 @@ type Letter struct {
 
 	// PayloadHeader has the headers whose values are the payload's. They are sent as they are, while {key} in Header is filled in.
 	PayloadHeader map[string]string `json:"payload_header,omitempty"`
+
+	// Attempt is not frozen. The relay sets it for each send: 1, and one more for each try that has used up retry budget.
+	Attempt int `json:"-"`
 }
 
 // HasLetterData selects the tickets whose frozen letter holds something of their payload. A private body stands elsewhere.
@@ -46,6 +49,7 @@ type Outgoing struct {
 	Private    string // the members that were added to Payload and are personal data, as a JSON object; "" without any
 
 	FrozenRestocks bool // Letter.Restocks of its frozen letter
+	FrozenIsStale  bool // a person's retry has asked for a letter by today's settings in its place
 }
 
 // Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
@@ -82,13 +86,13 @@ const outgoingColumns = `created_at, ` + orderRefs + `, coalesce(wire_key, ''),
 	coalesce((SELECT receipt FROM attempts WHERE ticket_id = outbox.id AND +receipt <> ''
 		AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = outbox.id), -1) ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), ''),
 	coalesce((SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + ` LIMIT 1), (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), 0) = 1,
-	json_extract(wire_head, '$.restocks') IS NOT NULL, ` + orderPrivate
+	json_extract(wire_head, '$.restocks') IS NOT NULL, json_extract(wire_head, '$.stale') IS NOT NULL, ` + orderPrivate
 
 const sqlOutgoing = `SELECT id, aggregate_id, payload, idempotency_key, ` + outgoingColumns + ` FROM outbox WHERE ` + isAmong + ` ORDER BY id`
 
 // fields are the places of outgoingColumns.
 func (o *Outgoing) fields() []any {
-	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.Private}
+	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale, &o.Private}
 }
 
 // Outgoing is Outgoings for one ticket, or returns ErrNotFound.
@@ -129,5 +133,14 @@ const sqlThaw = `UPDATE outbox SET wire_head = json_set(wire_head, '$.for', '') 
 // Thaw has a letter that the target has never read made anew, so that mended settings count.
 func Thaw(tx *Tx, ticket int64) error {
 	_, err := tx.sql.Exec(sqlThaw, ticket)
+	return err
+}
+
+const sqlMarkStale = `UPDATE outbox SET wire_head = json_set(wire_head, '$.stale', 'yes') WHERE id = $1 AND wire_head IS NOT NULL`
+
+// markStale asks for a new letter in place of one that the target may have read. A person's act may come from a process
+// without settings, so the relay makes that letter before the next send, and letterOf decides on its key.
+func (tx *Tx) markStale(ticket int64) error {
+	_, err := tx.sql.Exec(sqlMarkStale, ticket)
 	return err
 }

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"bytes"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -35,12 +36,20 @@ func (tx *Tx) readFrozen(tickets []int64) (map[int64]frozen, error) {
 	return readByID(tx, sqlFrozen, tickets, (*frozen).fields)
 }
 
+// frozenHead is the column wire_head.
+type frozenHead struct {
+	Letter
+	Stale string `json:"stale"` // set by markStale, and gone with the next letter
+}
+
 // freezing is the letter that an attempt must send, and how much of it the ticket's row still lacks.
 type freezing struct {
 	ticket  int64
 	letter  Letter
 	lacks   lack
 	private bool
+
+	needsNewKey bool // nothing is frozen: the ticket's key must be retired first
 }
 
 type lack int
@@ -51,8 +60,9 @@ const (
 	lacksLetter
 )
 
-// letterOf chooses the letter of an attempt: the frozen one, or b's if none was frozen for this address. It only reads.
-func (tx *Tx) letterOf(b Begin, row frozen) (freezing, error) {
+// letterOf chooses the letter of an attempt: the frozen one, or b's if none was frozen for this address or the frozen one
+// is stale. It only reads.
+func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, error) {
 	fresh := freezing{ticket: b.Ticket, letter: b.Letter, lacks: lacksLetter, private: row.private}
 	// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
 	if b.Kind == "lookup" && row.key == "" {
@@ -64,28 +74,46 @@ func (tx *Tx) letterOf(b Begin, row frozen) (freezing, error) {
 	if b.Kind != "lookup" && (row.key == "" || atMostKey) { // no letter is frozen yet
 		return fresh, nil
 	}
-	was := Letter{Key: row.key, Body: row.body}
-	if err := json.Unmarshal(row.head, &was); err != nil {
+	head := frozenHead{Letter: Letter{Key: row.key, Body: row.body}}
+	if err := json.Unmarshal(row.head, &head); err != nil {
 		return freezing{}, err
 	}
-	if b.Kind == "lookup" || was.For == b.Address {
-		return freezing{ticket: b.Ticket, letter: was}, nil
+	was := head.Letter
+	unchanged := freezing{ticket: b.Ticket, letter: was}
+	isStale := head.Stale != ""
+	if b.Kind == "lookup" || (was.For == b.Address && !isStale) {
+		return unchanged, nil
 	}
 
-	// The target has a new address. The letter keeps its key and body, unless it is surely unsent and a vendor's format
-	// asks for a new one.
 	inDoubt, err := tx.HasUnknown(b.Ticket)
 	if err != nil {
 		return freezing{}, err
 	}
+	hasNoNewLetter := fresh.letter.Key == ""
+	// A doubt can have come since the retry, by a restore or by a change of the delivery mode.
+	mayReplace := isStale && !hasNoNewLetter && (delivery == AtLeastOnce || !inDoubt)
+	if mayReplace {
+		// A service that has stored the key with the old body may refuse another body, or repeat its old response.
+		fresh.needsNewKey = delivery == ExactlyOnce && !bytes.Equal(fresh.letter.Body, was.Body)
+		fresh.letter.Key = was.Key
+		return fresh, nil
+	}
+	if was.For == b.Address {
+		return unchanged, nil
+	}
+
+	// The target has a new address. The letter keeps its key and body, unless it is surely unsent and a vendor's format
+	// asks for a new one.
 	l := &fresh.letter
-	hasNoNewLetter := l.Key == ""
 	inOwnFormat := !was.Mapped && !l.Mapped
 	if inDoubt || hasNoNewLetter || inOwnFormat {
 		l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
 	}
 	if inDoubt || hasNoNewLetter {
 		l.PayloadHeader = was.PayloadHeader
+	}
+	if delivery == AtLeastOnce {
+		l.Key = was.Key
 	}
 	return fresh, nil
 }

@@ -39,6 +39,8 @@ const (
 	LogTargetRemoved     ActCode = "target.removed"
 	LogTargetOrdered     ActCode = "target.ordered"
 	LogTargetUnordered   ActCode = "target.unordered"
+	LogTargetAtLeastOnce ActCode = "target.at_least_once"
+	LogTargetExactlyOnce ActCode = "target.exactly_once"
 	LogCreditSet         ActCode = "credit.set"
 	LogCustomerForgotten ActCode = "customer.forgotten"
 	LogArticleSet        ActCode = "article.set"
@@ -74,6 +76,8 @@ var actions = map[ActCode]string{
 	LogTargetRemoved:     "target removed",
 	LogTargetOrdered:     "target is ordered",
 	LogTargetUnordered:   "target is no longer ordered",
+	LogTargetAtLeastOnce: "target is at-least-once",
+	LogTargetExactlyOnce: "target is exactly-once",
 	LogCreditSet:         "credit set",
 	LogCustomerForgotten: "customer forgotten",
 	LogArticleSet:        "article set",

@@ -10,6 +10,8 @@ type Past struct {
 	InLedger bool // the effect is known to have happened: by the ledger, or by a send that says so
 	Proven   bool // today's address has answered 2xx
 
+	Delivery DeliveryMode // of its target
+
 	// Of the sends whose outcome is unknown.
 	Unknown      int    // their number
 	Presumed     bool   // one of them is a presumed send
@@ -33,6 +35,7 @@ type Past struct {
 	AcceptedMS int64 // how long ago, by the wall clock
 
 	Restarts     int  // how often a look-up has had it sent anew since a person last saw it
+	Unended      int  // how many of its sends have had no end since a person last saw it, as after a crash
 	MayBeStored  bool // the target may have stored an answer to an earlier send of this key
 	RefusedAlone bool // its last request was refused, and the target has taken another ticket since
 	Unreached    bool // it was tried before, and the target is not known to have taken a ticket since
@@ -49,7 +52,8 @@ const sqlHappened = `SELECT id, ` + happenedColumns + ` FROM outbox WHERE ` + is
 // The newest request of a ticket, by attempts_ticket_id.
 const sqlLastRequest = `SELECT max(seq, ended_seq), coalesce(outcome, '') IN ('denied', 'no place'), (SELECT accepted_at FROM outbox WHERE id = $1),
 	EXISTS (SELECT 1 FROM attempts WHERE ` + UnderKey + ` AND kind = 'send' AND replayed = 0 AND ` + leftOpen + `),
-	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
+	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1)),
+	(SELECT count(*) FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND ended_at IS NULL AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
 	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1`
 
 // Past is Pasts for one ticket. Of one that has no row, the ledger may still know the key.
@@ -90,7 +94,7 @@ func (tx *Tx) Pasts(tickets []int64, target, address string) (map[int64]Past, er
 		if !found {
 			continue
 		}
-		p := Past{InLedger: row.happened, Proven: known.isProvenAt(address)}
+		p := Past{InLedger: row.happened, Proven: known.isProvenAt(address), Delivery: known.Delivery}
 		if row.tried {
 			if err := tx.addTries(&p, ticket, known, address); err != nil {
 				return nil, err
@@ -117,7 +121,7 @@ func (tx *Tx) addTries(p *Past, ticket int64, known Target, address string) erro
 	var seq int64
 	var refused bool
 	var accepted *int64
-	if _, err := tx.sql.Find(sqlLastRequest, []any{ticket}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts); err != nil {
+	if _, err := tx.sql.Find(sqlLastRequest, []any{ticket}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts, &p.Unended); err != nil {
 		return err
 	}
 	tookAnotherSince := known.admittedSeq > seq

@@ -91,21 +91,22 @@ func (tx *Tx) freezeApart(ticket int64, body []byte) error {
 }
 
 // By outbox_order_id.
-const sqlPrivateLetters = `SELECT id, status = 'discarded' FROM outbox WHERE aggregate_id = $1 AND EXISTS (SELECT 1 FROM private_letters WHERE ticket_id = outbox.id)`
+const sqlPrivateLetters = `SELECT id, status = 'discarded' AND effect_type NOT IN (` + atLeastOnceEffects + `)
+	FROM outbox WHERE aggregate_id = $1 AND EXISTS (SELECT 1 FROM private_letters WHERE ticket_id = outbox.id)`
 
 // DropPrivateLetters deletes the personal requests of an order whose tickets are finished. A discarded ticket can be
-// brought back, so its key is retired: it would need another request.
+// brought back, so its key is retired: it would need another request. An at-least-once effect keeps its key even then.
 func DropPrivateLetters(tx *Tx, orderID string) error {
 	type letter struct {
-		ticket    int64
-		discarded bool
+		ticket   int64
+		losesKey bool
 	}
-	all, err := engine.Collect(tx.sql, sqlPrivateLetters, []any{orderID}, func(scan func(...any) error, l *letter) error { return scan(&l.ticket, &l.discarded) })
+	all, err := engine.Collect(tx.sql, sqlPrivateLetters, []any{orderID}, func(scan func(...any) error, l *letter) error { return scan(&l.ticket, &l.losesKey) })
 	if err != nil {
 		return err
 	}
 	for _, l := range all {
-		if l.discarded {
+		if l.losesKey {
 			if err := tx.CloseUnknown(l.ticket); err != nil {
 				return err
 			}

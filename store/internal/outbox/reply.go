@@ -38,6 +38,10 @@ type Reply struct {
 	Cause       Cause         // of Detail; the zero value if that is the target's own words
 	Dates       ResponseDates
 
+	// A Go function can say whose trouble it is. Neither of these uses up the ticket's retry budget.
+	Later       time.Duration // of NotYet: this ticket alone is to wait so long, and the target is fine
+	ServiceDown bool          // of Unknown and Unreachable: the ticket is not the cause
+
 	caused string // the Detail that Saying has given with Cause
 }
 

@@ -21,6 +21,8 @@ type Target struct {
 	OfflineSince *int64  `json:"offline_since"`
 	Proven       string  `json:"proven"` // the address that has answered 2xx
 
+	Delivery DeliveryMode `json:"-"` // of an own effect, as the last start has set it
+
 	url, provenURL         string // as they are kept
 	credential             []byte
 	pausedCause            Cause
@@ -73,12 +75,12 @@ func (t Target) held(now int64) bool {
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
 	missed, risked, failed_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args, busy <> 0, cautious <> 0, probe_turn,
-	rate_setting, coalesce(rate_noted_at, 0)`
+	rate_setting, coalesce(rate_noted_at, 0), delivery`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.failedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args),
-		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt)
+		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt, (*string)(&t.Delivery))
 	if err != nil {
 		return err
 	}
@@ -200,6 +202,9 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 	if err := tx.setRetention(addresses); err != nil {
 		return nil, err
 	}
+	if err := tx.setDelivery(addresses, who); err != nil {
+		return nil, err
+	}
 	if err := tx.setOrdered(addresses, who); err != nil {
 		return nil, err
 	}
@@ -265,7 +270,8 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 }
 
 const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL, paused_at = NULL, paused_why = '', paused_cause = '', paused_cause_args = '',
-	paused_credential = NULL, probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0, busy = 0 WHERE name = $1 AND mode = 'real'`
+	paused_credential = NULL, probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0, busy = 0,
+	delivery = '' WHERE name = $1 AND mode = 'real'`
 
 // TargetLocal undoes MakeReal: from now on the effect is simulated. False means that it was not real.
 func (tx *Tx) TargetLocal(name, who string) (bool, error) {

@@ -46,13 +46,15 @@ func (t Try) outcome() blame.Outcome {
 	switch {
 	case r.Evidence == Happened, r.Evidence == Accepted:
 		return blame.Took
+	case r.Later > 0:
+		return blame.Answered
 	case r.Evidence == NotYet:
 		return blame.Busy
 	case turnedAway && r.Status == http.StatusUnauthorized:
 		return blame.LockedOut
 	case turnedAway:
 		return blame.Refused
-	case neverLeft:
+	case neverLeft, r.ServiceDown:
 		return blame.Unsent
 	case r.Unreachable && r.Status == http.StatusInternalServerError:
 		return blame.Crashed

@@ -1,0 +1,304 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/store"
+	"comanda/store/testrun"
+)
+
+// service is an application's own service behind an effect whose `send` can be changed. It answers with its replies in
+// turn, and with a success after the last.
+type service struct {
+	*gateway
+	body     string
+	replies  []store.Reply
+	requests []string // as "key body"; a prime marks a new key
+	attempts []int
+}
+
+func (s *service) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
+	return store.Letter{Key: s.Key(o), Body: []byte(s.body), Mapped: true}, nil
+}
+
+func (s *service) Send(_ context.Context, l store.Letter) store.Reply {
+	s.requests = append(s.requests, strings.TrimPrefix(l.Key, "test:O-")+" "+string(l.Body))
+	s.attempts = append(s.attempts, l.Attempt)
+	if len(s.replies) == 0 {
+		return store.Reply{Evidence: store.Happened, Status: 200}
+	}
+	reply := s.replies[0]
+	s.replies = s.replies[1:]
+	return reply
+}
+
+// application is a database whose ticket 2 waits to be sent to a service. The retry budget is 3.
+type application struct {
+	*shop
+	service *service
+}
+
+func inApplication(t *testing.T, name string, mode store.DeliveryMode, story func(a application)) {
+	inShop(t, name, func(s *shop) {
+		a := application{shop: s, service: &service{gateway: s.g, body: "old"}}
+		s.remote.Client = a.service
+		s.remote.RetryBudget = 3
+		a.deploy(mode, gatewayAddress)
+		story(a)
+	})
+}
+
+// deploy is a start with new settings.
+func (a application) deploy(mode store.DeliveryMode, address string) {
+	a.Helper()
+	a.remote.Delivery = mode
+	a.remote.Address = address
+	write(a.T, a.db, func(tx *store.Tx) error {
+		_, err := tx.MakeReal([]store.TargetAddress{{Name: "test", URL: address, Credential: "token", Delivery: mode}}, "test")
+		return err
+	})
+}
+
+// respond has the service give these replies, one in each pass.
+func (a application) respond(replies ...store.Reply) {
+	a.Helper()
+	a.service.replies = replies
+	a.passes(len(replies), 2*time.Minute)
+}
+
+func (a application) expect(status string, requests ...string) {
+	a.Helper()
+	got := ticket(a.T, a.db, 2)
+	if got.Status != status || !slices.Equal(a.service.requests, requests) {
+		a.Fatalf("%s after %q, want %s after %q: %s", got.Status, a.service.requests, status, requests, got.Detail)
+	}
+}
+
+func (a application) expectDoubt(want bool) {
+	a.Helper()
+	write(a.T, a.db, func(tx *store.Tx) error {
+		inDoubt, err := tx.HasUnknown(2)
+		if inDoubt != want {
+			a.Errorf("a send is in doubt: %t, want %t", inDoubt, want)
+		}
+		return err
+	})
+}
+
+func (a application) expectOffers(want ...string) {
+	a.Helper()
+	write(a.T, a.db, func(tx *store.Tx) error {
+		offers, err := tx.TicketOffers(2)
+		if !slices.Equal(offers, want) {
+			a.Errorf("a person is offered %q, want %q", offers, want)
+		}
+		return err
+	})
+}
+
+var (
+	plainRetry     = store.TicketAct{Do: store.ActRetry}
+	confirmedRetry = store.TicketAct{Do: store.ActRetry, SendAgain: true}
+	sayNotHappened = store.TicketAct{Do: store.ActResolve, Reason: "its log shows a crash"}
+)
+
+const otherAddress = "https://other.example/mail"
+
+func TestAtLeastOnceRepeatsWhatIsInDoubt(t *testing.T) {
+	inApplication(t, "after a long outage", store.AtLeastOnce, func(a application) {
+		a.respond(timedOut)
+		time.Sleep(90 * 24 * time.Hour)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old")
+	})
+	inApplication(t, "after a reboot without a clock", store.AtLeastOnce, func(a application) {
+		a.respond(timedOut)
+		a.boot = "second"
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old")
+	})
+	inApplication(t, "at a new address, with the first body", store.AtLeastOnce, func(a application) {
+		a.respond(timedOut)
+		a.service.body = "new"
+		a.deploy(store.AtLeastOnce, otherAddress)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old")
+	})
+	inApplication(t, "after a response that would need a person", store.AtLeastOnce, func(a application) {
+		a.respond(store.Reply{Evidence: store.Doubtful, Status: 302, Detail: "302", Final: true})
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old")
+	})
+}
+
+func TestAtLeastOnceSendsAfterARestore(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
+	inApplication(t, "a ticket that this copy has never sent", store.AtLeastOnce, func(a application) {
+		a.restore()
+		a.expectDoubt(true)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old")
+	})
+}
+
+func TestAtLeastOnceTakesAnySuccess(t *testing.T) {
+	for name, reply := range map[string]store.Reply{
+		"accepted":                     {Evidence: store.Accepted, Status: 202},
+		"stored before our first send": {Evidence: store.Happened, Status: 200, Replayed: true},
+	} {
+		inApplication(t, name, store.AtLeastOnce, func(a application) {
+			a.respond(reply)
+			a.expect("done", "2 old")
+		})
+	}
+}
+
+func TestAtLeastOnceKeepsKeyAndDoubtThroughAPersonsActs(t *testing.T) {
+	inApplication(t, "the retry budget is spent", store.AtLeastOnce, func(a application) {
+		a.respond(vague, vague, vague)
+		a.expect("review", "2 old", "2 old", "2 old")
+		if cause := ticket(a.T, a.db, 2).Cause; cause.Code != store.CauseRetriesSpent {
+			a.Errorf("its cause is %v", cause)
+		}
+		a.expectOffers(store.ActRetry, store.ActDiscard)
+
+		a.service.body = "new"
+		a.act(plainRetry)
+		a.expectDoubt(true)
+		a.respond(vague)
+		a.service.body = "newer" // no person has asked for this one
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old", "2 old", "2 new", "2 new")
+		if want := []int{1, 2, 3, 1, 2}; !slices.Equal(a.service.attempts, want) {
+			a.Errorf("the attempts had the numbers %v, want %v", a.service.attempts, want)
+		}
+	})
+	inApplication(t, "a refusal after a send in doubt", store.AtLeastOnce, func(a application) {
+		a.respond(timedOut, rejected)
+		a.expect("dead", "2 old", "2 old")
+		a.expectOffers(store.ActRetry, store.ActDiscard)
+		a.act(confirmedRetry)
+		a.expectDoubt(true)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old", "2 old")
+	})
+	inApplication(t, "a refusal of the first send", store.AtLeastOnce, func(a application) {
+		a.respond(rejected)
+		a.service.body = "new"
+		a.act(plainRetry)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 new")
+	})
+}
+
+func TestDeliveryModeChangesWhileATicketIsInDoubt(t *testing.T) {
+	inApplication(t, "to at-least-once", store.ExactlyOnce, func(a application) {
+		a.respond(timedOut)
+		time.Sleep(48 * time.Hour)
+		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old")
+	})
+	inApplication(t, "to exactly-once, which can't rely on the key of that send", store.AtLeastOnce, func(a application) {
+		a.respond(timedOut)
+		a.deploy(store.ExactlyOnce, gatewayAddress)
+		a.passes(1, time.Minute)
+		a.expect("review", "2 old")
+	})
+	inApplication(t, "to exactly-once, while a process of the old settings still runs", store.AtLeastOnce, func(a application) {
+		a.respond(timedOut)
+		a.deploy(store.ExactlyOnce, gatewayAddress)
+		a.remote.Delivery = store.AtLeastOnce
+		a.passes(1, time.Minute)
+		a.expect("review", "2 old")
+	})
+	inApplication(t, "to at-least-once, while a process that trusts no key still runs", store.ExactlyOnce, func(a application) {
+		a.remote.KeyTTL = 0
+		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.remote.Delivery = store.ExactlyOnce
+		a.respond(timedOut)
+		a.passes(1, time.Minute)
+		a.expect("review", "2 old")
+	})
+	inApplication(t, "back to exactly-once between a retry and its send", store.ExactlyOnce, func(a application) {
+		a.respond(timedOut)
+		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.act(plainRetry)
+		a.service.body = "new"
+		a.deploy(store.ExactlyOnce, gatewayAddress)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old")
+	})
+}
+
+func TestRetryAfterItDidNotHappenUsesTodaysBody(t *testing.T) {
+	giveUp := func(a application) {
+		a.respond(vague, vague, vague)
+		a.passes(1, time.Minute)
+		a.expect("review", "2 old", "2 old", "2 old")
+		a.service.requests = nil
+	}
+	inApplication(t, "a changed body gets a new key", store.ExactlyOnce, func(a application) {
+		giveUp(a)
+		a.act(sayNotHappened)
+		a.act(plainRetry)
+		a.service.body = "new"
+		a.respond(vague)
+		a.service.body = "newer"
+		a.passes(1, time.Minute)
+		a.expect("done", "2' new", "2' new")
+	})
+	inApplication(t, "the same body keeps its key", store.ExactlyOnce, func(a application) {
+		giveUp(a)
+		a.act(sayNotHappened)
+		a.act(plainRetry)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old")
+	})
+	inApplication(t, "a confirmation says nothing of the earlier sends, so key and body stay", store.ExactlyOnce, func(a application) {
+		giveUp(a)
+		a.service.body = "new"
+		a.act(confirmedRetry)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old")
+	})
+}
+
+func TestLaterAndServiceDownUseNoRetryBudget(t *testing.T) {
+	for _, mode := range []store.DeliveryMode{store.ExactlyOnce, store.AtLeastOnce} {
+		inApplication(t, "later "+string(mode), mode, func(a application) {
+			a.deploy(mode, store.InCode)
+			a.respond(vague)
+			a.service.replies = slices.Repeat([]store.Reply{{Evidence: store.NotYet, Later: time.Hour}}, 6)
+			a.passes(12, 31*time.Minute) // every second pass comes too early
+			a.expect("pending", slices.Repeat([]string{"2 old"}, 7)...)
+			if state := target(a.T, a.db).State(time.Now().UnixMilli()); state != store.TargetUp {
+				a.Errorf("the target is %s", state)
+			}
+			a.passes(1, time.Minute)
+			if want := []int{1, 2, 2, 2, 2, 2, 2, 2}; !slices.Equal(a.service.attempts, want) {
+				a.Errorf("the attempts had the numbers %v, want %v", a.service.attempts, want)
+			}
+		})
+		inApplication(t, "down "+string(mode), mode, func(a application) {
+			a.deploy(mode, store.InCode)
+			a.respond(slices.Repeat([]store.Reply{{Evidence: store.Unknown, Unreachable: true, ServiceDown: true}}, 30)...)
+			if state := target(a.T, a.db).State(time.Now().UnixMilli()); state != store.TargetOffline {
+				a.Errorf("the target is %s", state)
+			}
+			a.expectDoubt(true)
+			if rows := len(attempts(a.T, a.db, 2)); rows != 20 {
+				a.Errorf("the outage has left %d attempts, want the ten at either end", rows)
+			}
+			a.passes(1, time.Minute)
+			a.expect("done", slices.Repeat([]string{"2 old"}, 31)...)
+			if last := slices.Max(a.service.attempts); last != 1 {
+				a.Errorf("an attempt had the number %d", last)
+			}
+		})
+	}
+}
