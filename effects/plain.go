@@ -37,15 +37,25 @@ func (t *Target) statementOnSend(a *answer, l store.Letter) statement {
 	if !t.conf.AcceptPlain || whole.state <= stateDone {
 		return whole
 	}
+	if t.showsNewResource(a) {
+		whole = a.readInto(statement{knownOnly: true}, plainWords)
+	}
 	members, _, _ := objectMembers(a.body) // a list has none
 	members = withoutRepeated(members, l)
-	top := statement{receipt: whole.receipt, amount: whole.amount}
+	top := statement{receipt: whole.receipt, amount: whole.amount, knownOnly: whole.knownOnly}
 	top.readTop(members, slices.Concat(t.conf.SuccessWords, plainWords))
 	if top.state <= stateDone && t.follows() && t.isUnfinished(whole) { // that is no failure, and the lookup will tell
 		return whole
 	}
 	top.because = a.shown(top.because)
 	return top
+}
+
+// showsNewResource reports whether an unknown state in a response is no cause for doubt. The body of a 201 is the resource
+// that was created, and its state, such as "active" or "TX", says nothing of the request. A table with success-words has
+// listed the states that count, so any other still goes to a person.
+func (t *Target) showsNewResource(a *answer) bool {
+	return a.status == http.StatusCreated && len(t.conf.SuccessWords) == 0
 }
 
 // follows reports whether the settings expect effects that end after their answer.

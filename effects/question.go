@@ -80,6 +80,9 @@ func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.
 	if mayPass && !a.tooLong {
 		return nil, unprepared(byStatus)
 	}
+	if t.atLeastOnce() && byStatus.Evidence != store.Rejected {
+		return nil, unprepared(byStatus)
+	}
 	return nil, errors.New("nothing was sent: ask was answered " + byStatus.Detail)
 }
 

@@ -68,7 +68,12 @@ type statement struct {
 	receipt string // the target's own id of the effect
 	amount  string // as written
 	taught  bool   // the target's own word of success has overruled all others
+
+	knownOnly bool // set before reading: a word that is in no list names no state
 }
+
+// blank returns an empty statement that reads by the same rules as s.
+func (s *statement) blank() statement { return statement{knownOnly: s.knownOnly} }
 
 // sign is a member of a body that names a state.
 type sign struct {
@@ -83,6 +88,9 @@ func itsFlag(member, word string) sign { return sign{member + " is " + word, mem
 
 // note keeps the highest state that a body names.
 func (s *statement) note(is state, because sign) {
+	if is == stateStrange && s.knownOnly {
+		return
+	}
 	if is > s.state {
 		s.state = is
 		s.because = because
@@ -101,8 +109,10 @@ var oneWord = regexp.MustCompile(`^[A-Za-z_-]{1,30}$`)
 const stateDepth = 12
 
 // statement reads the states that an answer names. more are further words of success.
-func (a *answer) statement(more []string) statement {
-	var s statement
+func (a *answer) statement(more []string) statement { return a.readInto(statement{}, more) }
+
+// readInto is statement by the rules of s, which is empty.
+func (a *answer) readInto(s statement, more []string) statement {
 	if a.json {
 		s.read(bytes.TrimSpace(a.body), more, stateDepth)
 	}
@@ -119,7 +129,7 @@ func (a *answer) shown(because sign) sign {
 
 // readTop notes the states that the members of an answer's top level name by themselves.
 func (s *statement) readTop(members []member, more []string) {
-	var related statement
+	related := s.blank()
 	var status string
 	for _, m := range members {
 		s.readMember(m, more)
@@ -151,7 +161,7 @@ func (s *statement) readList(value []byte, more []string, depth int) {
 	if err := json.Unmarshal(value, &items); err != nil {
 		return
 	}
-	var listed statement // a list may hold other effects, so its ids are no receipt
+	listed := s.blank() // a list may hold other effects, so its ids are no receipt
 	for _, item := range items {
 		listed.read(item, more, depth-1)
 	}
@@ -183,6 +193,7 @@ func (s *statement) noteRelated(related statement, status string) {
 
 // readBelow notes the states within the members of an object. It returns those that count only if no other is named.
 func (s *statement) readBelow(members []member, more []string, depth int) (related statement) {
+	related = s.blank()
 	atTop := depth == stateDepth
 	for _, m := range members {
 		name := bare(m.name)
@@ -196,7 +207,7 @@ func (s *statement) readBelow(members []member, more []string, depth int) (relat
 		case slices.Contains(envelopeNames, name):
 			s.read(m.value, more, depth-1)
 		default:
-			var inner statement // its state counts, and its id is no receipt
+			inner := s.blank() // its state counts, and its id is no receipt
 			inner.read(m.value, more, depth-1)
 			s.note(inner.state, inner.because)
 		}

@@ -15,6 +15,7 @@ import (
 	"unicode"
 
 	"comanda/effects/egress"
+	"comanda/store"
 )
 
 // TargetConfig is the settings of a Target.
@@ -37,6 +38,9 @@ type TargetConfig struct {
 	Dialect      Dialect       // nil means comanda's own format
 	QuoteKey     bool          // the key as a structured field string, as draft-ietf-httpapi-idempotency-key-header has it
 	Keep         int           // connections that are kept for the next letters; 0 gives each letter one of its own
+
+	// Delivery is the mode of an own effect. With store.AtLeastOnce any 2xx is done, and no response needs a person at once.
+	Delivery store.DeliveryMode
 
 	// Sign adds the headers of Standard Webhooks to each request to the host of URL, as it leaves; may be nil.
 	Sign func(h http.Header, id string, at time.Time, body []byte)

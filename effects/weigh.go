@@ -15,6 +15,9 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 	if t.conf.Name == store.Centre {
 		return a.withBeginning(weighCentre(a, l))
 	}
+	if t.atLeastOnce() {
+		return t.weighAtLeastOnce(a, l)
+	}
 	r := t.weighStatus(a)
 	r, judged := t.weighWord(a, l.Key, r)
 	if !judged && a.ok() {
@@ -44,7 +47,7 @@ func (t *Target) weighStatus(a *answer) store.Reply {
 	case a.status == http.StatusTooEarly, a.status == http.StatusTooManyRequests:
 		r.Evidence = store.NotYet
 		r.Unreachable = false
-	case a.status == http.StatusUnauthorized, a.status == http.StatusForbidden:
+	case a.status == http.StatusUnauthorized, a.status == http.StatusForbidden, t.refusesSignature(a):
 		r.Evidence = store.Denied
 		r.Unreachable = false
 	case t.rejects(a) && keyReused.Match(a.body):

@@ -1,0 +1,45 @@
+package effects
+
+import (
+	"net/http"
+
+	"comanda/store"
+)
+
+// atLeastOnce reports whether the target has that delivery mode. Refunds and stock never have it.
+func (t *Target) atLeastOnce() bool {
+	return t.conf.Delivery == store.AtLeastOnce && store.IsOwnEffect(t.conf.Name)
+}
+
+// refusesSignature reports whether a response counts as a 403. Receivers of Standard Webhooks answer a wrong secret with
+// 400, and taken as a final refusal that would kill every ticket until the secret is fixed.
+func (t *Target) refusesSignature(a *answer) bool {
+	return a.status == http.StatusBadRequest && t.atLeastOnce() && t.conf.Sign != nil
+}
+
+// weighAtLeastOnce classifies a response by its status. Where the default mode would ask a person, the outcome is unknown
+// here, so the relay sends again within the retry budget.
+func (t *Target) weighAtLeastOnce(a *answer, l store.Letter) store.Reply {
+	r := t.weighStatus(a)
+	if a.ok() {
+		if !a.isObject() { // such a body is no fault, so the story does not call it one
+			r = r.Saying(store.Why{Detail: a.statusLine()})
+		}
+		r = t.statement(a).reply(r, store.Happened)
+	}
+	r = a.withBeginning(r)
+
+	// The address names a resource of this ticket, which may not exist yet. The service itself is fine.
+	missingResource := l.Own && a.status == http.StatusNotFound && r.Evidence == store.NoPlace
+	if missingResource || r.Evidence == store.Doubtful {
+		r.Evidence = store.Unknown
+		r.Unreachable = false
+	}
+	if a.replayed {
+		r = asStored(r)
+		// A stored response is what a repeat under the same key should get. It neither raises a doubt nor spends the key.
+		r.Replayed = false
+		r.Final = r.Evidence == store.Rejected
+	}
+	return r
+}
