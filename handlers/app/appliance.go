@@ -128,17 +128,16 @@ func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remo
 	if err := checkNames(a.env.Effects); err != nil {
 		return nil, nil, settings.Usage(err)
 	}
-	funcs, err := a.env.funcRemotes(a.config)
+	all, err := a.env.withFuncs(a.config)
 	if err != nil {
 		return nil, nil, settings.Usage(err)
 	}
-	all := a.env.withFuncs(remote.Targets)
 	a.config.Remote.Targets = all
 	a.effects, a.targets = effectsOf(a.env.Effects, all), settings.TargetNames(a.env.Effects.Targets(), all)
 	if err := remote.CheckAddresses(effects.CheckAddress); err != nil {
 		return nil, nil, err
 	}
-	if remotes, err = a.remotesOf(remote.Targets); err != nil {
+	if remotes, err = a.remotesOf(all); err != nil {
 		return nil, nil, settings.Usage(err)
 	}
 	if schedule, err = relay.ParseSchedule(a.config.Schedule); err != nil {
@@ -147,7 +146,7 @@ func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remo
 	if points := a.env.Lab.CrashPoints; points != nil {
 		a.crash, err = points(a.env, func(fn func()) { a.db.BetweenWrites(fn) })
 	}
-	return schedule, append(remotes, funcs...), settings.Usage(err)
+	return schedule, remotes, settings.Usage(err)
 }
 
 func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (err error) {

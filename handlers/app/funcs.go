@@ -10,8 +10,8 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
+	"comanda/handlers/target"
 	"comanda/handlers/ticket"
-	"comanda/relay"
 	"comanda/store"
 )
 
@@ -26,6 +26,9 @@ type Func struct {
 	// ctx ends after Timeout, or --stop-wait after the appliance is told to stop.
 	Do func(ctx context.Context, t ticket.Ticket) error
 
+	// Delivery is ExactlyOnce unless it is set. With AtLeastOnce, a call in doubt is always repeated under the same key,
+	// also after a restore, and no act of a person asks what has happened.
+	Delivery store.DeliveryMode
 	// Ordered has the tickets of one aggregate carried out one by one, in the order of their commits. All ordered effects
 	// share that order.
 	Ordered bool
@@ -41,61 +44,57 @@ type Func struct {
 	RetryMax    time.Duration // the longest wait between two calls, at most 24 h; 0 means --retry-max
 }
 
-// checkRetries holds the function's retry settings to the bounds of the flags, which fill in those that it lacks.
-func (f Func) checkRetries(flags settings.RetryConfig) error {
-	if f.RetryBudget < 0 || f.RetryBudget > 1000 {
-		return fmt.Errorf("the effect %s has a RetryBudget of %d: give 1 to 1000, or 0 for --retry-budget", f.Type, f.RetryBudget)
+// The values of Func.Delivery.
+const (
+	ExactlyOnce = store.ExactlyOnce
+	AtLeastOnce = store.AtLeastOnce
+)
+
+// target writes the function's settings as an [effect.NAME] would have them. From here on both take the same path.
+func (f Func) target() settings.TargetConfig {
+	table := target.Config{
+		Delivery:  string(f.Delivery),
+		Ordered:   f.Ordered,
+		Keep:      durationText(f.Keep),
+		RetryBase: durationText(f.RetryBase),
+		RetryMax:  durationText(f.RetryMax),
 	}
-	for _, wait := range []time.Duration{f.RetryBase, f.RetryMax} {
-		if wait != 0 && (wait < time.Millisecond || wait > 24*time.Hour) {
-			return fmt.Errorf("the effect %s has a RetryBase or RetryMax of %s: give 1ms to 24h, or 0 for the flag's value", f.Type, wait)
-		}
+	if f.RetryBudget != 0 {
+		table.RetryBudget = &f.RetryBudget
 	}
-	base, most := cmp.Or(f.RetryBase, flags.Base), cmp.Or(f.RetryMax, flags.Max)
-	if most != 0 && base > most { // settings that were made in code may leave the flags at 0
-		return fmt.Errorf("the effect %s would first wait up to %s, and at most %s: give it a RetryBase that is at most its RetryMax "+
-			"(one that is 0 counts as --retry-base or --retry-max)", f.Type, base, most)
-	}
-	return nil
+	return settings.TargetConfig{Name: f.Type, URL: store.InCode, Effect: true, Dialect: &target.Dialect{Config: table},
+		Timeout: f.Timeout, Rate: f.Rate, Concurrency: f.Concurrency}
 }
 
-// withFuncs adds a target for each function to those of the settings.
-func (e Env) withFuncs(targets []settings.TargetConfig) []settings.TargetConfig {
-	targets = slices.Clone(targets)
-	for _, f := range e.Funcs {
-		targets = append(targets, settings.TargetConfig{Name: f.Type, URL: store.InCode, Effect: true, Ordered: f.Ordered, Keep: f.Keep})
+// durationText is a duration as a table has it. 0 is left out there.
+func durationText(d time.Duration) string {
+	if d == 0 {
+		return ""
 	}
-	return targets
+	return d.String()
 }
 
-// funcRemotes checks the functions against each other and the settings, and gives each its client.
-func (e Env) funcRemotes(c settings.RelayConfig) (all []relay.Remote, err error) {
-	taken := settings.TargetNames(slices.Concat(slices.Collect(maps.Keys(e.Effects)), e.Effects.Targets()), c.Remote.Targets)
-	longest := cmp.Or(c.Lease, 2*time.Minute) / 2
+// withFuncs returns the targets of the settings, followed by a checked one for each function.
+func (e Env) withFuncs(c settings.RelayConfig) ([]settings.TargetConfig, error) {
+	builtIn := slices.Concat(slices.Collect(maps.Keys(e.Effects)), e.Effects.Targets())
+	targets := slices.Clone(c.Remote.Targets)
 	for _, f := range e.Funcs {
-		switch err := config.CheckEffectName(f.Type); {
-		case err != nil:
+		if err := config.CheckEffectName(f.Type); err != nil {
 			return nil, err
-		case slices.Contains(taken, f.Type):
+		}
+		if slices.Contains(settings.TargetNames(builtIn, targets), f.Type) {
 			return nil, fmt.Errorf("there are two effects called %s: remove its function or its table in the settings", f.Type)
-		case f.Do == nil:
-			return nil, fmt.Errorf("the effect %s has no function Do", f.Type)
-		case f.Concurrency < 0 || f.Timeout < 0 || !(f.Rate >= 0):
-			return nil, fmt.Errorf("the effect %s has a negative Concurrency, Rate or Timeout", f.Type)
-		case f.Keep != 0 && (f.Keep < time.Millisecond || f.Keep > 36500*24*time.Hour):
-			return nil, fmt.Errorf("the effect %s has a Keep of %s: give 1ms to 36500 days, or 0 for the days of `comanda prune`", f.Type, f.Keep)
-		case f.Timeout > longest:
-			return nil, fmt.Errorf("the effect %s may take %s, so --lease must be at least %s", f.Type, f.Timeout, 2*f.Timeout)
 		}
-		if err := f.checkRetries(c.Remote.Retry); err != nil {
+		if f.Do == nil {
+			return nil, fmt.Errorf("the effect %s has no function Do", f.Type)
+		}
+		t, err := c.CheckFunc(f.target())
+		if err != nil {
 			return nil, err
 		}
-		taken = append(taken, f.Type)
-		all = append(all, relay.Remote{Name: f.Type, Address: store.InCode, Client: caller{f}, Ordered: f.Ordered,
-			Timeout: cmp.Or(f.Timeout, longest), Concurrency: cmp.Or(f.Concurrency, c.Workers), Rate: f.Rate, RateSetting: fmt.Sprint("app.Func.Rate = ", f.Rate),
-			RetryBudget: f.RetryBudget, RetryBase: f.RetryBase, RetryMax: f.RetryMax})
+		targets = append(targets, t)
 	}
-	return all, nil
+	return targets, nil
 }
 
 // Add adds t inside tx, a *sql.Tx or a pgx.Tx on the appliance's database. It is ticket.Outbox.Add, and also refuses a

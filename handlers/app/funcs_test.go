@@ -273,7 +273,7 @@ func TestOpenRefuses(t *testing.T) {
 		{funcs: []app.Func{{Type: "a b", Do: succeed}}, want: "can't be called"},
 		{funcs: []app.Func{{Type: "mail"}}, want: "no function"},
 		{funcs: []app.Func{{Type: "mail", Do: succeed, Concurrency: -1}}, want: "negative"},
-		{funcs: []app.Func{{Type: "mail", Do: succeed, Timeout: time.Hour}}, want: "--lease must be at least 2h"},
+		{funcs: []app.Func{{Type: "mail", Do: succeed, Timeout: time.Hour}}, want: "--lease 2m0s is under twice Timeout of the function mail 1h"},
 	} {
 		r := newRig(t)
 		r.env.Funcs = c.funcs

@@ -49,9 +49,11 @@ func TestWrongRetriesAreRefused(t *testing.T) {
 		wantRefusal(r, want)
 	}
 	for want, f := range map[string]app.Func{
-		"RetryBudget of -1":             {RetryBudget: -1},
-		"RetryBase or RetryMax of 25h":  {RetryMax: 25 * time.Hour},
-		"wait up to 5s, and at most 1s": {RetryMax: time.Second},
+		"RetryBudget of the function call: retry-budget must be between 1 and 1000, not -1": {RetryBudget: -1},
+		"RetryMax of the function call: retry-max must be a time between":                   {RetryMax: 25 * time.Hour},
+		"--retry-base is 5s, which is longer than the 1s of RetryMax of the function call":  {RetryMax: time.Second},
+		"Keep of the function call: keep must be a time":                                    {Keep: -time.Hour},
+		`Delivery of the function call: there is no delivery "AtLeastOnce"`:                 {Delivery: "AtLeastOnce"},
 	} {
 		r := newRig(t)
 		f.Type, f.Do = "call", alwaysFails

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"comanda/effects"
@@ -48,8 +50,12 @@ func (a *Appliance) isVerbatim(ticketType string) bool {
 
 // graph is the dependency graph of the effects and the rules.
 func (e Env) graph(c settings.RemoteConfig) graph.Graph {
+	targets := slices.Clone(c.Targets)
+	for _, f := range e.Funcs {
+		targets = append(targets, f.target())
+	}
 	var kinds []graph.Effect
-	for _, effect := range effectsOf(e.Effects, e.withFuncs(c.Targets)) {
+	for _, effect := range effectsOf(e.Effects, targets) {
 		k := effect.Kind()
 		kinds = append(kinds, graph.Effect{
 			Name: k.Name, TicketType: k.TicketType, LedgerType: k.LedgerType, KeyPrefix: k.KeyPrefix,
@@ -68,39 +74,61 @@ func (e Env) graph(c settings.RemoteConfig) graph.Graph {
 	return g
 }
 
-// remotesOf gives each target the client that sends there.
+// remotesOf gives the relay each target's settings, and the client that sends there or calls its function.
 func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remote, err error) {
 	for _, t := range targets {
-		client, err := clientOf(t, a.network)
-		if err != nil {
-			return nil, err
-		}
-		var renewable relay.Renewable
-		c := renew(&client, t, a.network)
-		if c.hasFiles() {
-			renewable = c
-			a.credentials = append(a.credentials, c)
-		}
-		client.Heard = a.versions.Add(t.Table().Version(t.Name))
-		failsWithin, err := t.Table().CanFailFor()
-		if err != nil {
-			return nil, err
-		}
-		var knows func(refs map[string]string) bool
-		if t.Dialect != nil {
-			knows = t.Dialect.Knows
-		}
-		all = append(all, relay.Remote{
-			Name: t.Name, Address: store.Address(t.URL), Timeout: t.Timeout, KeyTTL: t.KeyTTL, CanLookup: t.LookupURL != "", LookupGrace: t.LookupGrace,
-			Rate: t.Rate, Concurrency: t.Concurrency, Credential: t.Presents(), Renewable: renewable, PendingFor: t.PendingFor, Client: a.network.Target(client),
-			CanFollow: t.Dialect != nil && t.Dialect.At.Follow != "", Serves: t.Serves(), Ordered: t.Ordered, Own: store.IsOwnEffect(t.Name),
-			Shops: t.Shops, RateSetting: t.SettingWith("rate", rateText(t.Rate)), PlainLetters: t.Dialect == nil || t.Dialect.Plain(),
+		r := relay.Remote{
+			Name: t.Name, Delivery: t.Table().Mode(), Ordered: t.Ordered,
+			Timeout: t.Timeout, Rate: t.Rate, Concurrency: t.Concurrency,
 			RetryBudget: t.Retry.Budget, RetryBase: t.Retry.Base, RetryMax: t.Retry.Max,
-			FailsWithin: failsWithin, Knows: knows, Vendor: vendorOfArticles(t),
-			IsShop: t.Table().Vendor == "woocommerce" || t.Table().Vendor == "shopify",
-		})
+		}
+		i := slices.IndexFunc(a.env.Funcs, func(f Func) bool { return f.Type == t.Name })
+		if i >= 0 {
+			r.Address = store.InCode
+			r.Client = caller{a.env.Funcs[i]}
+			r.RateSetting = fmt.Sprint("app.Func.Rate = ", t.Rate)
+		} else if err := a.addHTTP(&r, t); err != nil {
+			return nil, err
+		}
+		all = append(all, r)
 	}
 	return all, nil
+}
+
+// addHTTP adds the client of a target with a URL, and the settings that a function can't have.
+func (a *Appliance) addHTTP(r *relay.Remote, t settings.TargetConfig) error {
+	client, err := clientOf(t, a.network)
+	if err != nil {
+		return err
+	}
+	c := renew(&client, t, a.network)
+	if c.hasFiles() {
+		r.Renewable = c
+		a.credentials = append(a.credentials, c)
+	}
+	client.Heard = a.versions.Add(t.Table().Version(t.Name))
+	r.Client = a.network.Target(client)
+	r.Address = store.Address(t.URL)
+	r.Credential = t.Presents()
+	r.RateSetting = t.SettingWith("rate", rateText(t.Rate))
+	r.Own = store.IsOwnEffect(t.Name)
+
+	r.KeyTTL = t.KeyTTL
+	r.CanLookup = t.LookupURL != ""
+	r.LookupGrace = t.LookupGrace
+	r.PendingFor = t.PendingFor
+	r.PlainLetters = t.Dialect == nil || t.Dialect.Plain()
+	if t.Dialect != nil {
+		r.CanFollow = t.Dialect.At.Follow != ""
+		r.Knows = t.Dialect.Knows
+	}
+
+	r.Serves = t.Serves()
+	r.Shops = t.Shops
+	r.Vendor = vendorOfArticles(t)
+	r.IsShop = t.Table().Vendor == "woocommerce" || t.Table().Vendor == "shopify"
+	r.FailsWithin, err = t.Table().CanFailFor()
+	return err
 }
 
 // vendorOfArticles is relay.Remote.Vendor.
@@ -115,7 +143,7 @@ func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.Targ
 	c = effects.TargetConfig{
 		Name: t.Name, URL: t.URL, Timeout: t.Timeout, Token: t.Token, LookupURL: t.LookupURL,
 		AcceptAny: t.AcceptAny, AcceptPlain: t.AcceptPlain, Webhook: t.Webhook, Setting: t.Setting, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
-		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202,
+		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202, Delivery: t.Table().Mode(),
 	}
 	if t.Dialect != nil {
 		c.Dialect, c.Auth = t.Dialect, t.Dialect.Config.Auth

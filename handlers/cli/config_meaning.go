@@ -137,6 +137,12 @@ func notesOn(t TargetConfig) (all []string) {
 	if t.Dialect != nil && t.Dialect.At.List != "" {
 		all = append(all, "before each send the payment's refunds are read")
 	}
+	if c.Mode() == store.AtLeastOnce {
+		return append(all, "delivery at-least-once: any 2xx is done; after a lost answer the same key again, until the retry budget is spent")
+	}
+	if t.Effect && t.Name != store.Centre {
+		all = append(all, "delivery exactly-once")
+	}
 	steps := "after a lost answer:"
 	if t.KeyTTL > 0 {
 		steps += fmt.Sprintf(" the same key again within %s, then", t.KeyTTL/2)

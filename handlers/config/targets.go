@@ -136,6 +136,7 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 			d.problems.add(d.keyLines.line(at(path, key)), `%s: %s is empty: write a time such as "12h", or leave it out`, cmp.Or(t.Name, kind), key)
 		}
 	}
+	d.checkDelivery(path, cmp.Or(t.Name, kind), t, own, table)
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)
 	}

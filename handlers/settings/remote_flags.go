@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/handlers/config"
+	"comanda/handlers/target"
 	"comanda/schema/translate"
 	"comanda/store"
 )
@@ -81,11 +82,8 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 		}
 		c.RefundLimits = append(c.RefundLimits, limit)
 	}
-	if f.RetryBase < time.Millisecond || f.RetryMax < f.RetryBase || f.RetryMax > 24*time.Hour {
-		return c, Usage(fmt.Errorf("--retry-base %s and --retry-max %s must be in order, from 1ms to 24h", f.RetryBase, f.RetryMax))
-	}
-	if f.RetryBudget < 1 || f.RetryBudget > 1000 {
-		return c, Usage(fmt.Errorf("--retry-budget must be between 1 and 1000, not %d", f.RetryBudget))
+	if c.Retry, err = f.retries(); err != nil {
+		return c, Usage(err)
 	}
 	c.Compensate = f.OnLineFailure == "compensate"
 	if c.Compensate && c.hasAddress(store.LedgerInventory) && !c.hasAddress(store.LedgerRelease) {
@@ -96,7 +94,6 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 			return c, Usage(err)
 		}
 	}
-	c.Retry = RetryConfig{Base: f.RetryBase, Max: f.RetryMax, Budget: f.RetryBudget}
 	for _, t := range c.Targets {
 		if err := t.checkWaits(c.Retry); err != nil {
 			return c, Usage(err)
@@ -105,6 +102,19 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 	c.AlertURL, c.AlertPlain = f.AlertURL, f.AlertFormat == "text"
 	c.AlertInsecureHTTP = f.AlertInsecure
 	return c, nil
+}
+
+// retries checks the retry flags as the keys of the same names in a table.
+func (f remoteFlags) retries() (RetryConfig, error) {
+	asTable := target.Config{RetryBudget: &f.RetryBudget, RetryBase: f.RetryBase.String(), RetryMax: f.RetryMax.String()}
+	retries, faults := asTable.Retries()
+	if len(faults) > 0 {
+		return RetryConfig{}, fmt.Errorf("--%w", faults[0].Why)
+	}
+	if retries.Base > retries.Max {
+		return RetryConfig{}, fmt.Errorf("--retry-base %s and --retry-max %s must be in order", retries.Base, retries.Max)
+	}
+	return RetryConfig(retries), nil
 }
 
 // checkWaits refuses a first wait that is longer than the longest. A table that has only one of them gets the other from
@@ -118,7 +128,7 @@ func (t TargetConfig) checkWaits(flags RetryConfig) error {
 	if most == 0 {
 		most, mostFrom = flags.Max, "--retry-max"
 	}
-	if base <= most {
+	if base <= most || most == 0 { // settings that were made in code may leave the flags at 0
 		return nil
 	}
 	return fmt.Errorf("%s is %s, which is longer than the %s of %s: give the effect a retry-base that is at most its retry-max", baseFrom, base, most, mostFrom)

@@ -107,16 +107,24 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if c, err = f.config(table.Name, lease, d); err != nil {
 		return c, err
 	}
-	c.Effect, c.Ordered = table.Effect, table.Config.Ordered
-	retries, _ := table.Config.Retries() // the file's reader has told of their faults
-	c.Retry = RetryConfig(retries)
+	c.Effect = table.Effect
+	c.readTable()
 	_, namesAccept := table.Flags["accept"]
 	c.Webhook = table.Effect && table.Config.SecretFile != "" && !namesAccept
-	c.Keep, _ = table.Config.KeptFor() // the file's reader has told of its fault
 	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {
 		c.Signer, err = signature.Open("secret-file of "+c.Name, table.Config.SecretFile)
 	}
 	return c, err
+}
+
+// readTable fills the released fields that repeat a setting of the table. A new setting needs no such field, since Table
+// has it. The table has passed its Check.
+func (t *TargetConfig) readTable() {
+	table := t.Table()
+	t.Ordered = table.Ordered
+	t.Keep, _ = table.KeptFor()
+	retries, _ := table.Retries()
+	t.Retry = RetryConfig(retries)
 }
 
 // inTable is an error whose flags are named as the keys of a table.

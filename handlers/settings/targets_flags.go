@@ -125,6 +125,9 @@ func (t TargetConfig) table() (heading, gateway string) {
 
 // Setting names one of the target's settings as a person writes it, for an English sentence.
 func (t TargetConfig) Setting(key string) string {
+	if t.URL == store.InCode {
+		return funcField(key) + " of the function " + t.Name
+	}
 	heading, gateway := t.table()
 	if heading == "" {
 		return "--" + t.Name + "-" + key
@@ -185,12 +188,19 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 	if err := f.checkAddresses(flag, d != nil && d.Config.Found != ""); err != nil {
 		return c, err
 	}
-	if lease < 2*f.Timeout {
-		return c, translate.Errorf("--lease %s is under twice %s %s, and a claim must outlast its request: make the lease longer or the timeout shorter", lease, flag("timeout"), f.Timeout)
+	if err := checkLease(lease, flag("timeout"), f.Timeout); err != nil {
+		return c, err
 	}
 	c.Token, err = ReadSecret(flag("token-file"), f.TokenFile)
 	c.Credential, c.TokenFile = c.Token, f.TokenFile
 	return c, err
+}
+
+func checkLease(lease time.Duration, setting string, timeout time.Duration) error {
+	if timeout > lease/2 {
+		return translate.Errorf("--lease %s is under twice %s %s, and a claim must outlast its request: make the lease longer or the timeout shorter", lease, setting, timeout)
+	}
+	return nil
 }
 
 // checkAddresses checks url and lookup-url. searched means that found picks the effect from the lookup's answer.

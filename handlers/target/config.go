@@ -20,6 +20,7 @@ import (
 )
 
 // Config is the part of a target's table that no flag can give. The rest, such as url and key-ttl, are its flags.
+// A new setting of an effect is declared here and checked in Check. An app.Func is turned into a Config too.
 //
 // Addresses that begin with / are below the target's base: see Addresses. {name} in one is a value of With, or else of the
 // ticket: key, effect_key, order_id, sku, article_id, article_sku, receipt, or a ref.
@@ -86,6 +87,8 @@ type Config struct {
 
 	FailsWithin string `toml:"fails-within"` // how long a refund that is done can still fail, such as "720h"
 
+	Delivery string `toml:"delivery"` // of an own effect: at-least-once, or exactly-once, which is the default
+
 	// An own effect's values in place of the settings of the same names.
 	RetryBudget *int   `toml:"retry-budget"`
 	RetryBase   string `toml:"retry-base"`
@@ -137,6 +140,9 @@ func (c Config) Check() (all []Problem) {
 	all = append(all, ofRetries...)
 	if _, err := c.KeptFor(); err != nil {
 		all = append(all, problem("keep", err))
+	}
+	if err := c.checkDelivery(); err != nil {
+		all = append(all, problem("delivery", err))
 	}
 	if c.Serves != nil && len(c.Serves) == 0 {
 		add("serves", `serves is empty: name some gateways, or write ["*"] for all`)

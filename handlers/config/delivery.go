@@ -1,0 +1,70 @@
+package config
+
+import (
+	"comanda/schema/translate"
+	"comanda/store"
+)
+
+var (
+	errKeyAge = translate.Errorf("a send in doubt is repeated however old its key is")
+	errLookup = translate.Errorf("a send in doubt is repeated, and never looked up")
+	errAny2xx = translate.Errorf("any 2xx response is done, whatever its body")
+)
+
+// againstAtLeastOnce lists the settings that at-least-once delivery would ignore. They are refused, since each was written
+// to prevent a duplicate or a false success.
+var againstAtLeastOnce = []struct {
+	key    string
+	value  string // "" stands for any value
+	reason error
+}{
+	{"key-ttl", "", errKeyAge},
+	{"lookup-url", "", errLookup},
+	{"lookup-grace", "", errLookup},
+	{"lookup", "", errLookup},
+	{"follow-url", "", errLookup},
+	{"found", "", errLookup},
+	{"answer", "", errAny2xx},
+	{"accept", "json", errAny2xx},
+	{"on-202", "pending", errAny2xx},
+	{"pending-for", "", errAny2xx},
+}
+
+// checkDelivery checks the key delivery against the rest of its table. own is the table as written, and merged includes
+// its preset.
+func (d *decoder) checkDelivery(path, name string, t Target, own, merged map[string]any) {
+	if merged["delivery"] == nil {
+		return
+	}
+	line := d.keyLines.line(at(path, "delivery"))
+	if !t.Effect {
+		d.problems.add(line, "%s: %s", name, translate.Errorf("only an [effect.NAME] has a delivery mode, since money and stock must never move twice: leave delivery out"))
+		return
+	}
+	if merged["delivery"] == "" {
+		d.problems.add(line, "%s: %s", name, translate.Errorf(`delivery must be "at-least-once" or "exactly-once", not %.50q`, ""))
+	}
+	if t.Config.Mode() != store.AtLeastOnce {
+		return
+	}
+	for _, other := range againstAtLeastOnce {
+		value := merged[other.key]
+		if value == nil || value == "" {
+			continue
+		}
+		setting := other.key
+		if other.value != "" {
+			if value != other.value {
+				continue
+			}
+			setting += ` = "` + other.value + `"`
+		}
+		why := translate.Errorf(`delivery = "at-least-once" can't stand beside %s in line %d, since %s: leave one of them out`,
+			setting, d.keyLines.line(at(path, other.key)), other.reason)
+		if own[other.key] == nil {
+			why = translate.Errorf(`delivery = "at-least-once" can't stand beside %s, which the preset %s sets, since %s: leave delivery or the preset out`,
+				setting, t.Config.Preset, other.reason)
+		}
+		d.problems.add(line, "%s: %s", name, why)
+	}
+}

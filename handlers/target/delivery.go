@@ -1,0 +1,46 @@
+package target
+
+import (
+	"regexp"
+	"strings"
+
+	"comanda/schema/translate"
+	"comanda/store"
+)
+
+// exactlyOnce is how a table spells store.ExactlyOnce, which is the empty string.
+const exactlyOnce = "exactly-once"
+
+// Mode is the delivery mode that the table asks for. Check reports an unknown one, which counts as the default here.
+func (c Config) Mode() store.DeliveryMode {
+	if c.Delivery == string(store.AtLeastOnce) {
+		return store.AtLeastOnce
+	}
+	return store.ExactlyOnce
+}
+
+func (c Config) checkDelivery() error {
+	switch c.Delivery {
+	case "", exactlyOnce, string(store.AtLeastOnce):
+		return nil
+	}
+	meant := meantDelivery(c.Delivery)
+	if meant != "" {
+		return translate.Errorf("there is no delivery %.50q: did you mean %q?", c.Delivery, meant)
+	}
+	return translate.Errorf(`delivery must be "at-least-once" or "exactly-once", not %.50q`, c.Delivery)
+}
+
+// meantDelivery returns the mode that text spells in another case or with other separators, or "". It does not go by edit
+// distance, since "at-most-once" is close to "at-least-once" and means the opposite.
+func meantDelivery(text string) string {
+	switch notLetters.ReplaceAllString(strings.ToLower(text), "") {
+	case "atleastonce":
+		return string(store.AtLeastOnce)
+	case "exactlyonce":
+		return exactlyOnce
+	}
+	return ""
+}
+
+var notLetters = regexp.MustCompile(`[^a-z]`)
