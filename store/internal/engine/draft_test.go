@@ -89,8 +89,8 @@ func TestDraftHoldsNoLockAcrossARoundTrip(t *testing.T) {
 	askServer(t, url, cellsTables)
 	draft(t, db, move(0, 1, true))
 	var sent, held atomic.Int64
-	p.CutWhen(func(toServer bool, _ []byte) bool {
-		if toServer && sent.Add(1) > 0 {
+	p.CutWhen(func(toServer bool, data []byte) bool {
+		if toServer && !isAnnouncement(data) && sent.Add(1) > 0 {
 			if free, _ := pglab.Ask(t.Context(), url, `SELECT count(*) FROM (SELECT 1 FROM writer FOR UPDATE SKIP LOCKED) AS free`); free != "1" {
 				held.Add(1)
 			}

@@ -1,8 +1,8 @@
 package engine
 
 import (
-	"bytes"
 	"fmt"
+	"regexp"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -60,7 +60,7 @@ func (b *belled) wantHeard() {
 // startTimer adds the polls of a relay, until stop.
 func (b *belled) startTimer() (stop func()) {
 	ctx, stop := b.db.untilClosed(b.Context())
-	go b.db.keepPolling(ctx, nil, 20*time.Millisecond)
+	go b.db.keepPolling(ctx, &serverBell{}, 20*time.Millisecond)
 	return stop
 }
 
@@ -75,9 +75,12 @@ func TestBellAnnouncesTickets(t *testing.T) {
 	b.awaitAdmitted() // in more batches than the bell asks for polls
 }
 
-// isNotification recognises the server's message by its type and its channel.
+// ringing is the channel and the empty payload of an arrival's notification.
+var ringing = regexp.MustCompile(`comanda_\d+\x00\x00`)
+
+// isNotification recognises the server's message of an arrival.
 func isNotification(toServer bool, data []byte) bool {
-	return !toServer && len(data) > 0 && data[0] == 'A' && bytes.Contains(data, []byte("comanda_"))
+	return !toServer && len(data) > 0 && data[0] == 'A' && ringing.Match(data)
 }
 
 func TestBellRingsOnceUntilItIsArmed(t *testing.T) {
@@ -87,7 +90,7 @@ func TestBellRingsOnceUntilItIsArmed(t *testing.T) {
 	var heard atomic.Int32
 	p.CutWhen(func(toServer bool, data []byte) bool {
 		if isNotification(toServer, data) {
-			heard.Add(int32(bytes.Count(data, []byte("comanda_"))))
+			heard.Add(int32(len(ringing.FindAll(data, -1))))
 		}
 		return false
 	})
@@ -98,12 +101,6 @@ func TestBellRingsOnceUntilItIsArmed(t *testing.T) {
 	b.awaitArmed()
 	if n := heard.Load(); n != 1 {
 		t.Errorf("three commits sent %d notifications", n)
-	}
-
-	before := p.Flights()
-	time.Sleep(200 * time.Millisecond)
-	if n := p.Flights() - before; n > 1 { // the poll after the arming may be late
-		t.Errorf("an idle listener made %d round trips", n)
 	}
 }
 

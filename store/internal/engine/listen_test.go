@@ -19,7 +19,7 @@ func TestListen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	go mine.keepPolling(t.Context(), nil, time.Millisecond)
+	go mine.keepPolling(t.Context(), &serverBell{}, time.Millisecond)
 	<-changed // the first look knows of nothing before it
 	update(t, mine, touch)
 	mine.BetweenWrites(mine.pollOthers)

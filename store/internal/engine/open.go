@@ -110,7 +110,7 @@ func newDB(path string, opt Options) *DB {
 		queue:   make(chan *member, 1024),
 		turn:    make(chan struct{}, 1),
 		bell:    make(chan struct{}, 1),
-		others:  listening{changed: make(chan struct{}, 1), unheard: make(chan struct{}, 1)},
+		others:  listening{changed: make(chan struct{}, 1), unheard: make(chan struct{}, 1), workedAt: time.Now()},
 		closing: make(chan struct{}), stopped: make(chan struct{}),
 		activity: activity{born: time.Now()},
 		damage:   damage{suspected: make(chan struct{}, 1)},

@@ -70,8 +70,8 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 		db.readers.put(db.adopt(server.Reader()))
 	}
 	go db.commitLoop()
-	if !opt.MustExist { // so that an idle process without a relay also finds the commits that a failover has lost
-		go db.keepPolling(context.Background(), nil, opt.Heartbeat)
+	if !opt.MustExist {
+		go db.watchServer()
 	}
 	return db, nil
 }

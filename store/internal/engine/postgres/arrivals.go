@@ -40,6 +40,9 @@ func (w *Writer) admit(ctx context.Context) {
 	case err == nil:
 		w.newest, w.admitFails = all[1].number(0), false
 		w.Admitted = Admission{all[0].number(0), time.Since(began)}
+		if w.Admitted.Tickets > 0 { // the bell may have been silent
+			w.announceWork()
+		}
 	case fault != Busy && fault != Lost && !w.admitFails:
 		w.admitFails = true
 		w.server.config.Log.Error("tickets that other programs have inserted can't be taken up, and wait: run `comanda doctor`", "error", err)

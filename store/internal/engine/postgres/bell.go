@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -17,15 +18,17 @@ import (
 // only the one that draws the number 1 notifies. A listener arms the bell by setting it to 0, and only after a rest
 // without arrivals. So a busy application never notifies, and neither does one without a listener.
 //
-// The bell is only a hint, and the polls keep their pace beside it.
+// The bell is only a hint. The polls go on beside it, and slow down only while probes show that notifications arrive.
+// notify.go has the notifications that comanda sends itself.
 
 const (
-	sqlChannel = `SELECT 'comanda_' || 'outbox'::regclass::oid`
+	sqlChannel = `SELECT ` + channelName
 	// sqlArm arms the bell and returns 0, unless its count has passed $1. It then returns the count.
 	sqlArm = `SELECT CASE WHEN last_value > $1 THEN last_value ELSE setval('arrivals_bell', 0) END FROM arrivals_bell`
 
-	// The server must drop a listener that takes no more bytes, since its notifications would pile up.
-	listenerSession = `SET idle_session_timeout = 0; SET tcp_user_timeout = 30000`
+	// The server must drop a listener that takes no more bytes, since its notifications would pile up. Arming need
+	// not wait for the disk or a standby: a crash that undoes it also ends the session, and the next one arms again.
+	listenerSession = `SET idle_session_timeout = 0; SET tcp_user_timeout = 30000; SET synchronous_commit = off`
 )
 
 const (
@@ -34,12 +37,13 @@ const (
 	leastRest     = 10 * time.Millisecond
 	restPerTicket = 2 * time.Millisecond
 
-	// mostUnheard is how many polls in a row may find tickets unannounced before the session is replaced. One proves
-	// nothing: the transaction that drew the number 1 may have been rolled back.
-	mostUnheard = 3
+	// A session that has had no notification for probeAfter is probed, and is replaced if the probe does not arrive.
+	probeAfter  = 5 * time.Second
+	probeWithin = 3 * time.Second
 
 	afterLostSession = time.Second
 	afterFailure     = 5 * time.Second
+	afterIdleFailure = time.Minute // more, while no ticket comes
 )
 
 // Listener is the one who polls for arrivals. All fields are required.
@@ -47,18 +51,19 @@ type Listener struct {
 	Poll        func()          // asks for a poll, and does not block
 	Unheard     <-chan struct{} // a poll that Poll had not asked for has found tickets
 	LongestRest time.Duration
+	Working     *atomic.Bool // FollowBell keeps it true while notifications are known to arrive
 }
 
 // bell is a Listener's session.
 type bell struct {
 	Listener
+	server  *Server
 	conn    *Conn
-	armed   bool // this session has armed the bell
-	rung    bool // since it was last armed
-	unheard int  // polls since the last notification
+	rung    bool      // since it was last armed
+	heardAt time.Time // of the last notification of any kind
 }
 
-var errDeaf = errors.New("no notification arrives")
+var errDeaf = errors.New("LISTEN is accepted, but no notification arrives: check the pooler or proxy in front of the database")
 
 // FollowBell listens on a session of its own until ctx ends, and replaces one that is lost or deaf.
 func (s *Server) FollowBell(ctx context.Context, l Listener) {
@@ -66,33 +71,50 @@ func (s *Server) FollowBell(ctx context.Context, l Listener) {
 	for ctx.Err() == nil {
 		b := s.newBell(l)
 		err := b.follow(ctx)
+		hasWorked := l.Working.Swap(false)
 		_ = b.conn.Close()
-		if b.armed && !errors.Is(err, errDeaf) {
+		if hasWorked {
+			l.Poll() // a notification may have been lost
 			_ = wake.Sleep(ctx, afterLostSession)
 			continue
 		}
 		refused := sqlState(err) != "" && FaultOf(err) != Lost
-		if refused && !logged {
+		isFault := ctx.Err() == nil && (refused || errors.Is(err, errDeaf))
+		if isFault && !logged {
 			logged = true
 			s.config.Log.Warn("comanda can't listen for the tickets of other programs, so it finds them a little later, by polling", "error", err)
 		}
 		_ = wake.Sleep(ctx, afterFailure)
-		select { // an idle server does not try again
+		select {
 		case <-ctx.Done():
 		case <-l.Unheard:
+		case <-time.After(afterIdleFailure):
 		}
 	}
 }
 
 func (s *Server) newBell(l Listener) *bell {
-	b := &bell{Listener: l, conn: s.newConn(listenerSession, connectWithin)}
+	b := &bell{Listener: l, server: s, conn: s.newConn(listenerSession, connectWithin)}
 	config := s.address.config.Copy()
-	config.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) { b.rung, b.unheard = true, 0 }
+	config.OnNotification = b.onNotification
 	config.BuildContextWatcherHandler = func(c *pgconn.PgConn) ctxwatch.Handler { // a wait has no query to cancel
 		return &pgconn.DeadlineContextWatcherHandler{Conn: c.Conn()}
 	}
 	b.conn.address.config = config
 	return b
+}
+
+// onNotification is called by whichever method reads from the session.
+func (b *bell) onNotification(_ *pgconn.PgConn, n *pgconn.Notification) {
+	b.heardAt = time.Now()
+	b.Working.Store(true)
+	switch n.Payload {
+	case arrivalPayload:
+		b.rung = true
+	case probePayload, b.server.name: // neither is news to this process
+	default:
+		b.Poll()
+	}
 }
 
 // follow returns the error that has ended the session.
@@ -110,7 +132,6 @@ func (b *bell) follow(ctx context.Context) error {
 		count := answer.number(0)
 		b.Poll() // for the commits during the rest, which rang no bell
 		if count == 0 {
-			b.armed = true
 			if err := b.wait(ctx); err != nil {
 				return err
 			}
@@ -137,12 +158,8 @@ func (b *bell) listen(ctx context.Context) error {
 	return err
 }
 
-// wait returns when the bell has rung, or a poll has found tickets without it. The bell is then armed anew, and that
-// round trip also finds out whether the session is dead.
+// wait returns when the bell has rung, or must be armed anew because a ticket has come without it.
 func (b *bell) wait(ctx context.Context) error {
-	if b.rung {
-		return nil
-	}
 	waiting, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() {
@@ -152,16 +169,47 @@ func (b *bell) wait(ctx context.Context) error {
 			stop()
 		}
 	}()
-	err := b.conn.session.WaitForNotification(waiting)
-	if err == nil {
-		return nil
-	}
-	if waiting.Err() == nil {
-		return lost(err)
-	}
-	b.unheard++
-	if b.unheard == mostUnheard {
-		return errDeaf
+	for !b.rung && waiting.Err() == nil {
+		var err error
+		if silence := time.Since(b.heardAt); silence < probeAfter {
+			err = b.receive(waiting, probeAfter-silence)
+		} else {
+			err = b.probe(ctx)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return ctx.Err()
+}
+
+// receive returns after one notification, after the time within, or when ctx ends. Only a lost session is an error.
+func (b *bell) receive(ctx context.Context, within time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	err := b.conn.session.WaitForNotification(ctx)
+	if err != nil && ctx.Err() == nil {
+		return lost(err)
+	}
+	return nil
+}
+
+// probe returns errDeaf unless a notification arrives. It is sent by another session, since a pooler may pass on those
+// that come with a response and drop the rest.
+func (b *bell) probe(ctx context.Context) error {
+	before := b.heardAt
+	isArmed, err := b.server.sendProbe(ctx)
+	if err != nil {
+		return err
+	}
+	if !isArmed { // the transaction that drew the number 1 was rolled back, or could not notify
+		b.rung = true
+	}
+	if err := b.receive(ctx, probeWithin); err != nil {
+		return err
+	}
+	if b.heardAt.Equal(before) {
+		return errDeaf
+	}
+	return nil
 }

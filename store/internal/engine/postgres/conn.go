@@ -21,11 +21,11 @@ type Conn struct {
 
 	mu       sync.Mutex
 	session  *pgconn.PgConn
-	name     string               // of the session, random: a pooler that swaps sessions must not have another client's statement run
-	prepared map[signature]string // their names
-	changed  bool                 // a statement has changed a row
-	warned   bool                 // the server has sent a warning
-	answered *Result              // see Answer
+	name     string // of the session, random: a pooler that swaps sessions must not have another client's statement run
+	prepared map[signature]*pgconn.StatementDescription
+	changed  bool    // a statement has changed a row
+	warned   bool    // the server has sent a warning
+	answered *Result // see Answer
 
 	keepLines bool // results get their lines
 
@@ -91,7 +91,7 @@ func (c *Conn) connect(ctx context.Context) error {
 		_ = session.Close(ctx)
 		return c.address.whyNotConnected(err)
 	}
-	c.session, c.prepared = session, map[signature]string{}
+	c.session, c.prepared = session, map[signature]*pgconn.StatementDescription{}
 	return nil
 }
 
@@ -137,11 +137,11 @@ func (c *Conn) Send(ctx context.Context, all ...Statement) (results []Result, er
 			if err != nil {
 				return err
 			}
-			name, err := c.prepare(ctx, s.Text, p.types)
+			statement, err := c.prepare(ctx, s.Text, p.types)
 			if err != nil {
 				return err
 			}
-			batch.ExecPrepared(name, p.values, p.formats, nil)
+			batch.ExecStatement(statement, p.values, p.formats, nil) // ExecPrepared would have the columns described each time
 		}
 		results, err = c.readAll(c.session.ExecBatch(ctx, &batch))
 		return err
@@ -149,23 +149,24 @@ func (c *Conn) Send(ctx context.Context, all ...Statement) (results []Result, er
 	return results, err
 }
 
-func (c *Conn) prepare(ctx context.Context, text string, types []rune) (string, error) {
+func (c *Conn) prepare(ctx context.Context, text string, types []rune) (*pgconn.StatementDescription, error) {
 	key := signature{text, string(types)}
-	if name := c.prepared[key]; name != "" {
-		return name, nil
+	if statement := c.prepared[key]; statement != nil {
+		return statement, nil
 	}
 	name, ids := c.name+strconv.Itoa(len(c.prepared)), make([]uint32, len(types))
 	for i, t := range types {
 		ids[i] = uint32(t)
 	}
-	if _, err := c.session.Prepare(ctx, name, Text(text), ids); err != nil {
+	statement, err := c.session.Prepare(ctx, name, Text(text), ids)
+	if err != nil {
 		if ctx.Err() != nil { // the name may be taken now
 			_ = c.session.Close(ctx)
 		}
-		return "", err
+		return nil, err
 	}
-	c.prepared[key] = name
-	return name, nil
+	c.prepared[key] = statement
+	return statement, nil
 }
 
 func (c *Conn) readAll(answers *pgconn.MultiResultReader) (all []Result, err error) {

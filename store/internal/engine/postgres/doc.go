@@ -26,8 +26,14 @@
 // The poll comes every 75 ms, and at once when the bell rings (store/internal/engine/postgres/bell.go). The same trigger draws
 // a number from the sequence arrivals_bell, and notifies if that is 1. A relay listens on a session of its own, and sets the
 // sequence to 0 after a rest without arrivals, which lasts 10 to 75 ms. So a busy application does not notify. The bell is only
-// a hint. When a poll finds a ticket that it did not announce, it is armed again, and a session that does not answer or stays
-// deaf is replaced (TestBellAfterASilentDeath). Tickets that another comanda inserts ring no bell.
+// a hint. When a poll or a probe finds a ticket that it did not announce, it is armed again. No object that the trigger uses
+// is unlogged, since a promoted standby may be unable to read one (TestApplicationUsesNoUnloggedObject).
+//
+// After 10 s without work the poll slows to once a second, but only while notifications are known to arrive. A listener that
+// has had none for 5 s sends itself a probe through another session. If that does not arrive, the session is replaced and the
+// fast poll returns (TestFastPollReturnsWhenTheListenerIsCutOff). comanda's own commits ring no bell, but the first one with work
+// after a pause is announced on the same channel (notify.go). With max_prepared_transactions above 0 only a plain COMMIT rings,
+// so there an idle comanda may need a second to find a ticket.
 //
 // Admission looks at the first 500 arrivals, at the same cost on tables of any size (TestAdmissionDoesNotGrow). After a full
 // batch it pauses for as long as that took, so claims and orders come in between. While another transaction holds all of them,

@@ -90,6 +90,9 @@ func (w *Writer) CommitDrafts(ctx context.Context, drafts []*Draft, counts Count
 		w.own++
 		w.remember(own)
 	}
+	if done.Wrote && c.taken > 0 {
+		w.announceWork()
+	}
 	return done, w.afterDraft(ctx, err)
 }
 

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"log/slog"
 	"strconv"
@@ -30,6 +31,7 @@ type Config struct {
 type Server struct {
 	Writer *Writer
 
+	name    string // random; by it the process knows its own notifications
 	config  Config
 	address address
 	aside   *Conn // for heartbeats, the clock and notes: one round trip each, outside the write lock
@@ -66,7 +68,7 @@ func Open(ctx context.Context, config Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{config: config, address: a, clock: clock{uptime: config.Uptime}, stop: func() {}}
+	s := &Server{name: rand.Text(), config: config, address: a, clock: clock{uptime: config.Uptime}, stop: func() {}}
 	s.hearts = hearts{own: map[string]bool{}, seen: map[string]heart{}, onDeath: func() {}}
 	s.aside = s.newConn(`SET synchronous_commit = local; SET lock_timeout = '1s'`, connectWithin)
 	s.Writer = s.newWriter()

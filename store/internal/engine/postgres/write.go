@@ -23,6 +23,8 @@ type Writer struct {
 	witness
 
 	Admitted Admission // by the last call of Others
+	Sequence int64     // the last sequence number taken, as Others has last read it
+	workedAt int64     // the uptime at this process's last commit of work, or 0
 
 	admitFails   bool // and the log says so
 	acknowledged []commit
@@ -63,7 +65,7 @@ const (
 	// The sequence is appended to, not updated: beside a long pg_dump every commit would walk all versions of one row.
 	sqlAppend = `INSERT INTO commits (id, seq, token) SELECT id + 1, coalesce($1, seq), $2 FROM commits ORDER BY id DESC LIMIT 1 RETURNING id`
 	sqlFind   = `SELECT id FROM commits WHERE id > $1 AND token = $2 ORDER BY id LIMIT 1`
-	sqlWatch  = `SELECT id, ` + commitMark + `, (SELECT timeline FROM server_state WHERE id = 1), timeline(), ` + hasArrivals + `
+	sqlWatch  = `SELECT id, ` + commitMark + `, (SELECT timeline FROM server_state WHERE id = 1), timeline(), ` + hasArrivals + `, seq
 	FROM commits WHERE id = (` + sqlNewest + `)`
 )
 
@@ -166,6 +168,9 @@ func (w *Writer) Commit(ctx context.Context, seq *int64, counts Counts) error {
 		w.own++
 		w.remember(c)
 	}
+	if err == nil && seq != nil {
+		w.announceWork()
+	}
 	return err
 }
 
@@ -220,6 +225,7 @@ func (w *Writer) Others(ctx context.Context) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+	w.Sequence = all[0].number(5)
 	if w.mustCompare() {
 		_, err = w.Begin(ctx)
 		w.Rollback()
