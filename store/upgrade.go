@@ -13,6 +13,7 @@ import (
 	"comanda/schema"
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 	"comanda/store/internal/upgrade"
 	"comanda/store/internal/views"
 )
@@ -39,6 +40,13 @@ type Upgrade struct {
 
 func newUpgrade(from, to int) Upgrade {
 	return Upgrade{From: from, To: to, Steps: []string{}, Findings: []string{}, Changed: []ChangedSums{}, Unbooked: []UnbookedDebt{}}
+}
+
+// Migrated returns the version of the schema that Open has found, and the one that it has left. from is 0 if the database
+// was empty.
+func Migrated(db *DB) (from, to int) {
+	from = outbox.FoundSchemaVersion(db.outboxDB)
+	return from, max(from, outbox.SchemaVersion(db.outboxDB)) // a server may have a newer schema that admits this program
 }
 
 // restOfBook stands among the steps for an interrupted filling of the book.

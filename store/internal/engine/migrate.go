@@ -54,6 +54,7 @@ func (db *DB) migrate(ctx context.Context) (version int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	db.foundVersion = len(steps) - len(todo)
 	if len(todo) == len(steps) {
 		if db.opt.MustExist {
 			return 0, refuseEmpty(db.path)
@@ -274,3 +275,6 @@ func currentVersion(ctx context.Context, conn *sql.Conn) (int, error) {
 
 // VersionOf is the version of the schema that a DB was opened with. It is no method, since package store passes those on.
 func VersionOf(db *DB) int { return db.version }
+
+// FoundVersionOf is the version of the schema before Open migrated it, or 0 if the database was empty.
+func FoundVersionOf(db *DB) int { return db.foundVersion }

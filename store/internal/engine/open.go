@@ -60,6 +60,8 @@ type DB struct {
 	damage   damage
 	reached  reached
 	hadWAL   bool
+
+	foundVersion int // see FoundVersionOf
 }
 
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do

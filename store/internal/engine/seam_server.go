@@ -64,6 +64,7 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 	}
 	db := newDB(server.String(), opt)
 	db.server, db.seam, db.version = server, onServer{db}, steps[len(steps)-1].Version
+	db.foundVersion = server.FoundVersion
 	db.writer = db.adopt(server.Writer.Conn)
 	db.readers.inTurns = true
 	for range opt.Readers {

@@ -69,6 +69,9 @@ func Open(ctx context.Context, path string, opt engine.Options, above Above) (*D
 // SchemaVersion is the number of the last step that the database has.
 func SchemaVersion(db *DB) int { return engine.VersionOf(db.file) }
 
+// FoundSchemaVersion is the version of the schema before it was opened, or 0 for an empty database.
+func FoundSchemaVersion(db *DB) int { return engine.FoundVersionOf(db.file) }
+
 // Update is [engine.DB.Update] with the hooks.
 func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {
 	return db.file.Update(ctx, db.inTx(fn))

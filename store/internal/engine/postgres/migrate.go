@@ -57,12 +57,13 @@ func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
 	if err != nil {
 		return err
 	}
+	s.FoundVersion = 0 // missing sets it
 	empty, todo, begin := found.number(1) == 0, s.config.Steps, `BEGIN`
 	switch {
 	case found.number(3) != 3 && found.number(4) == 1: // Relocate has left it
 		return s.refuseClosed(ctx, c)
 	case empty && !s.config.Serves:
-		return refuse("%s is empty: start `comanda serve` once or give --db another address", s)
+		return refuse("%s is empty: run `comanda migrate`, start `comanda serve` once, or give --db another address", s)
 	case empty && found.text(0) == "" && s.address.schema != "":
 		begin += `; CREATE SCHEMA ` + quoteName(s.address.schema)
 	case empty:
@@ -99,6 +100,7 @@ func (s *Server) missing(ctx context.Context, c *Conn, query string) ([]schema.S
 		return nil, err
 	}
 	has, steps := versionsIn(r), s.config.Steps
+	s.FoundVersion = has.Newest
 	if has.ClosedByMove() {
 		return nil, s.refuseClosed(ctx, c)
 	}
@@ -114,7 +116,7 @@ func (s *Server) missing(ctx context.Context, c *Conn, query string) ([]schema.S
 		}
 	}
 	if len(steps) > 0 && !s.config.Serves {
-		return nil, refuse("%s was made by an older comanda: back it up with pg_dump and start `comanda serve` once, which brings it up to date", s)
+		return nil, refuse("%s was made by an older comanda: back it up with pg_dump, then run `comanda migrate` or start `comanda serve` once, which brings it up to date", s)
 	}
 	return steps, nil
 }

@@ -29,7 +29,8 @@ type Config struct {
 
 // Server is one process's use of a database. Apart from its Writer, it is safe for concurrent use.
 type Server struct {
-	Writer *Writer
+	Writer       *Writer
+	FoundVersion int // of the schema before Open migrated it; 0 for an empty database
 
 	name    string // random; by it the process knows its own notifications
 	config  Config

@@ -1,0 +1,45 @@
+package cli
+
+import (
+	"log/slog"
+
+	"comanda/store"
+)
+
+type migrateCmd struct {
+	fileFlag
+	jsonFlag
+}
+
+// migration is the result of the command. From is 0 if the tables were created.
+type migration struct {
+	From int `json:"from"`
+	To   int `json:"to"`
+}
+
+// Run opens the database as a server would, and closes it. So it has a start's refusals, locks and backup.
+func (c *migrateCmd) Run(s *session) error {
+	opt, done := s.withProgress()
+	defer done()
+	opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	var m migration
+	var path string
+	err := s.open(c.DB, opt, func(db *store.DB) error {
+		path = s.show(db.Path()) // absolute, so that a pipeline's log shows a forgotten --db
+		m.From, m.To = store.Migrated(db)
+		return nil
+	})
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return s.json(m)
+	case m.From == 0:
+		s.printf("created the tables in %s (schema %d)\n", path, m.To)
+	case m.From < m.To:
+		s.printf("migrated %s from schema %d to %d\n", path, m.From, m.To)
+	default:
+		s.printf("%s is up to date (schema %d)\n", path, m.To)
+	}
+	return nil
+}
