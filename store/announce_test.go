@@ -43,8 +43,8 @@ func TestActsNotifyOtherProcesses(t *testing.T) {
 			ticket, _, err = tx.AddTicket(NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "mail:A"}, "ana")
 			return err
 		}},
-		{name: "a retry", before: `UPDATE outbox SET status = 'dead'`, act: onTicket(ActRetry)},
-		{name: "a discard", before: `UPDATE outbox SET status = 'dead'`, act: onTicket(ActDiscard)},
+		{name: "a retry", before: `UPDATE outbox SET status = 'dead', processed_at = now_ms()`, act: onTicket(ActRetry)},
+		{name: "a discard", before: `UPDATE outbox SET status = 'dead', processed_at = now_ms()`, act: onTicket(ActDiscard)},
 		{name: "a resumed relay", before: `UPDATE relay_state SET paused = 1`, act: func(tx *Tx) error { return tx.Pause(false, "ana") }},
 		{name: "a paused target", before: `INSERT INTO targets (name) VALUES ('mail')`, act: func(tx *Tx) error { return tx.PauseTarget("mail", "ana", "a test") }},
 		{name: "a resumed target", act: func(tx *Tx) error { return tx.ResumeTarget("mail", "ana") }},

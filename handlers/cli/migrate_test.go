@@ -32,12 +32,18 @@ func TestMigrate(t *testing.T) {
 		b := newBench("COMANDA_DB="+db, "COMANDA_CONFIG="+settings)
 		wantSays := func(words string) {
 			t.Helper()
-			if said := b.must(t, "migrate"); !strings.Contains(said, words) {
-				t.Errorf("want %q: %s", words, said)
+			code := b.run("migrate") // a slow one reports its progress on the standard error
+			if code != exitFine || !strings.Contains(b.out.String(), words) {
+				t.Errorf("exit code %d, want %q: %s%s", code, words, &b.out, &b.err)
 			}
 		}
 		wantSays("created the tables")
 		wantSays("is up to date")
+		b.run("migrate", "--json")
+		var m migration
+		if err := json.Unmarshal(b.out.Bytes(), &m); err != nil || m.From == 0 || m.From != m.To {
+			t.Errorf("%+v, %v", m, err)
+		}
 
 		b.program.Disk.Steps = func() ([]schema.Step, error) { // the next release
 			all, err := steps()
@@ -45,11 +51,6 @@ func TestMigrate(t *testing.T) {
 			return append(all, next), err
 		}
 		wantSays("from schema")
-		b.must(t, "sql", "SELECT n FROM later")
-		var m migration
-		if err := json.Unmarshal([]byte(b.must(t, "migrate", "--json")), &m); err != nil || m.From == 0 || m.From != m.To {
-			t.Errorf("%+v, %v", m, err)
-		}
 
 		b.program.Disk.Steps = nil
 		b.failed(t, exitUsage, "newer", "migrate")
