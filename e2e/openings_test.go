@@ -232,13 +232,23 @@ var allowed = map[string]map[string]string{
 		"settle: store.RemoveFile(p.Settings)":           "the settings that the installation has made",
 		"discard: store.RemoveTree(name)":                "the new files of an installation",
 	},
+	"store/internal/engine/swap.go": {
+		"Settle: platform.Remove(s.Kept)":           "a second name of the closed file",
+		`PutBack: platform.Remove(s.Kept + "-shm")`: "beside remains that no process has open",
+		"RenameSynced: platform.Rename(from, to)":   "a finished copy, or a file that no process has open",
+	},
+	"store/internal/engine/swap_journal.go": {
+		"write: platform.OpenFile(path, os.O_RDWR|platform.NoFollow)":            "the journal, by its ending",
+		"recoverSwap: os.ReadFile(lock.Path())":                                  "the same",
+		"removeJournal: platform.Remove(path)":                                   "the same",
+		"lockJournal: platform.NewLock(file+swapSuffix, flag|platform.NoFollow)": "the same",
+		"renewCompanions: platform.Remove(name)":                                 "the notes of a replaced file, but not the -wal or the -shm",
+	},
 	"store/internal/backup/swap.go": {
-		"Settle: platform.Remove(s.Kept)":             "a second name of the closed file",
 		"Undo: platform.Remove(name)":                 "the companions of a restored file that no process serves",
 		"Undo: platform.Remove(s.File)":               "that file",
 		"setAside: os.Link(s.File, s.Kept)":           "a file that checkVacant found unused",
 		"removeAll: platform.Remove(name)":            "the files beside it",
-		`putBack: platform.Remove(s.Kept + "-shm")`:   "beside remains that no process has open",
 		"served: platform.NewLock(name, os.O_RDONLY)": "a relay's lock file",
 	},
 	"store/internal/backup/scratch.go": {
@@ -247,7 +257,6 @@ var allowed = map[string]map[string]string{
 		"Remove: platform.RemoveAll(s.dir)":                                                "the same",
 		`scratchAt: platform.NewLock(filepath.Join(dir, "lock"), os.O_RDONLY|os.O_CREATE)`: "its lock file",
 		"writeSynced: platform.CreatePrivate(path)":                                        "a new file in it",
-		"renameSynced: platform.Rename(from, to)":                                          "to a backup's name, or a file that checkVacant found unused",
 		"newScratch: platform.Remove(dir)":                                                 "a new directory",
 	},
 	"store/internal/backup/series.go": {

@@ -47,10 +47,9 @@ func TestScannerThatKeepsAFileOfTheSwapLosesNothing(t *testing.T) {
 			scanner := newScanner(t, dir, kept)
 			mustContain(t, scanner.comanda("restore", "first.db").fails(), "the database was not replaced", heldByAnother)
 			scanner.relent()
-			if kept == "comanda.db" { // the swap could not remove the old file's second name either, as after a kill
-				const link = "comanda.db.before-restore-1"
-				mustContain(t, comanda(t, dir, "serve").fails(), "remove the other name", link)
-				noError(t, os.Remove(filepath.Join(dir, link)))
+			if kept == "comanda.db" { // the swap could not remove the old file's second name either, so the next command does
+				comanda(t, dir, "backup", "second.db").succeeds()
+				mustLack(t, dir, "comanda.db.before-restore-*")
 			}
 			mustHaveOrders(t, dir, "comanda.db", "2")
 			comanda(t, dir, "restore", "first.db").succeeds()

@@ -20,5 +20,6 @@
 // of a small disk. Restore refuses a damaged or newer copy, and does not replace a file that is in use or has another shop's
 // orders. Swap sets the old file and its -wal aside, whatever their state. If that file stems from the same one as the copy
 // (SameShop), each user and token stays as it had them, unless the copy's log has a later change that it never saw
-// (TestRestoreKeepsTodaysKeys).
+// (TestRestoreKeepsTodaysKeys). A journal beside the file lets the next start or command finish a killed swap, or roll it back
+// (TestKillAtEachStepOfASwap).
 package backup

@@ -274,17 +274,11 @@ func (done *Restoration) replace(ctx context.Context, finished string, overTrial
 	if err != nil {
 		return err
 	}
-	if err := swap.Put(ctx, finished); err != nil {
+	if err := swap.put(ctx, finished, done.Loss != "", func() {}); err != nil {
 		return err
 	}
 	done.Replaced, done.ReplacedWAL = swap.Kept, swap.KeptWAL
-	if done.Loss != "" {
-		err = engine.CheckAtStart(done.File)
-		for _, name := range engine.Companions(done.File) {
-			platform.InheritOwner(name, done.File)
-		}
-	}
-	return err
+	return nil
 }
 
 const (

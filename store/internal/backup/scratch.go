@@ -173,7 +173,7 @@ func WriteFile(ctx context.Context, path string, size int64, opt engine.Options,
 		return fmt.Errorf("the disk of %s does not return what was written: take another", filepath.Dir(path))
 	}
 	platform.InheritOwner(s.File, path)
-	return renameSynced(s.File, path)
+	return engine.RenameSynced(s.File, path)
 }
 
 // publish gives the copy its name. The manifest goes first, so that no backup is ever without one.
@@ -183,10 +183,10 @@ func (s Scratch) publish(m Manifest) error {
 		return err
 	}
 	_ = platform.CopyACL(s.File+ManifestSuffix, s.File) // after a failure it stays private
-	if err := renameSynced(s.File+ManifestSuffix, m.File+ManifestSuffix); err != nil {
+	if err := engine.RenameSynced(s.File+ManifestSuffix, m.File+ManifestSuffix); err != nil {
 		return err
 	}
-	err := renameSynced(s.File, m.File)
+	err := engine.RenameSynced(s.File, m.File)
 	if err == nil {
 		return nil
 	}
@@ -203,11 +203,4 @@ func writeSynced(path string, from io.Reader) error {
 	}
 	_, err = io.Copy(f, from)
 	return errors.Join(err, f.Sync(), f.Close())
-}
-
-func renameSynced(from, to string) error {
-	if err := platform.Rename(from, to); err != nil {
-		return err
-	}
-	return platform.SyncName(to)
 }

@@ -47,8 +47,14 @@ func keptName(path string) string {
 
 // Put moves a finished, closed database from the same disk into the place of the file. What is left of the old file, be it
 // whole, cut, spoilt or only a -wal, is set aside. ErrRefused means that nothing was touched: the old file is in use, is
-// another program's or a newer one's, or has moved to PostgreSQL.
+// another program's or a newer one's, or has moved to PostgreSQL. After a kill, the next use of the path finishes the swap or
+// rolls it back: see engine.SwapJournal.
 func (s Swap) Put(ctx context.Context, finished string) error {
+	return s.put(ctx, finished, false, func() {})
+}
+
+// put is Put. With check, the next start verifies the new file. crashPoint is called between the steps.
+func (s Swap) put(ctx context.Context, finished string, check bool, crashPoint func()) error {
 	if err := checkVacant(ctx, s.File); err != nil {
 		return err
 	}
@@ -60,21 +66,33 @@ func (s Swap) Put(ctx context.Context, finished string) error {
 		return engine.Refuse("%s has changed meanwhile: try again; nothing was touched", s.File)
 	}
 	platform.InheritOwner(finished, s.File)
-	if err := s.setAside(); err != nil {
-		return errors.Join(err, s.putBack())
+	journal, err := engine.BeginSwap(engine.Swap(s), check)
+	if err != nil {
+		return err
 	}
+	crashPoint()
+	err = s.exchange(finished, crashPoint)
+	crashPoint()
+	restored, unsettled := journal.End()
+	if err != nil && !restored {
+		err = fmt.Errorf("the database was not replaced: %w", err)
+	}
+	return errors.Join(err, unsettled)
+}
+
+func (s Swap) exchange(finished string, crashPoint func()) error {
+	if err := s.setAside(crashPoint); err != nil {
+		return err
+	}
+	crashPoint()
 	// The lock files of a crash say how many commits the file must have. They go before the new file comes, or a kill would
 	// leave it calling itself damaged. If the old file is put back, it can no longer be checked against them.
 	removeAll(outbox.LocksBeside(s.File))
-	if err := renameSynced(finished, s.File); err != nil {
-		restored, unsettled := s.Settle()
-		if !restored {
-			err = fmt.Errorf("the database was not replaced: %w", err)
-		}
-		return errors.Join(err, unsettled)
+	if sizeOf(s.File+"-wal") > 0 {
+		return &engine.InUseError{File: s.File} // a program has opened it since checkVacant
 	}
-	removeAll(engine.Companions(s.File)) // they speak of the old file
-	return nil
+	removeAll([]string{s.File + "-wal", s.File + "-shm"})
+	return engine.RenameSynced(finished, s.File)
 }
 
 func removeAll(names []string) {
@@ -85,62 +103,25 @@ func removeAll(names []string) {
 
 // setAside gives a lone file a second name: if a kill left the path empty, the next start might make a new file that knows
 // no refund. A file with a -wal moves first instead, since without that -wal it would pass for whole and lack orders.
-func (s Swap) setAside() error {
+func (s Swap) setAside(crashPoint func()) error {
 	if s.Kept != "" {
 		linked := s.KeptWAL == "" && os.Link(s.File, s.Kept) == nil // FAT has no links
 		if linked {
 			return nil
 		}
-		if err := renameSynced(s.File, s.Kept); err != nil {
+		if err := engine.RenameSynced(s.File, s.Kept); err != nil {
 			return err
 		}
 	}
 	if s.KeptWAL == "" {
 		return nil
 	}
-	return renameSynced(s.File+"-wal", s.KeptWAL)
-}
-
-// putBack returns what was set aside to an empty path, in the opposite order.
-func (s Swap) putBack() error {
-	if sizeOf(s.KeptWAL) > 0 {
-		if err := renameSynced(s.KeptWAL, s.File+"-wal"); err != nil {
-			return err
-		}
-	}
-	if sizeOf(s.Kept) == 0 {
-		return nil
-	}
-	_ = platform.Remove(s.Kept + "-shm") // a reader may have left one
-	return renameSynced(s.Kept, s.File)
+	crashPoint()
+	return engine.RenameSynced(s.File+"-wal", s.KeptWAL)
 }
 
 // Settle reports whether the restored file is in place. If it is not, the old file and its -wal have their names again.
-func (s Swap) Settle() (restored bool, err error) {
-	file, err := platform.Stat(s.File)
-	if errors.Is(err, os.ErrNotExist) {
-		return false, s.putBack()
-	}
-	if err != nil {
-		return false, err
-	}
-	if file.Size() == 0 {
-		return false, s.putBack()
-	}
-	if s.Kept == "" {
-		return true, nil
-	}
-	kept, err := platform.Stat(s.Kept)
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return false, nil
-	case err != nil:
-		return false, err
-	case file.ID == kept.ID:
-		return false, platform.Remove(s.Kept)
-	}
-	return true, nil
-}
+func (s Swap) Settle() (restored bool, err error) { return engine.Swap(s).Settle() }
 
 // Undo removes a restored file that has taken no order yet, and puts the old one back.
 func (s Swap) Undo() error {
@@ -154,12 +135,12 @@ func (s Swap) Undo() error {
 	}
 	replacedInOneStep := s.Kept != "" && s.KeptWAL == ""
 	if replacedInOneStep {
-		return renameSynced(s.Kept, s.File)
+		return engine.RenameSynced(s.Kept, s.File)
 	}
 	if err := platform.Remove(s.File); err != nil {
 		return err
 	}
-	return s.putBack()
+	return engine.Swap(s).PutBack()
 }
 
 // checkVacant refuses a path whose file must not be replaced.

@@ -154,7 +154,7 @@ func (db *DB) Options() Options { return db.opt }
 var otherAddress = regexp.MustCompile(`\w\w://|(^| )(host|dbname|password)=`)
 
 // Resolve makes path absolute and follows links, so that all processes use the same -wal and lock files. It refuses
-// paths on which SQLite's locks would not hold.
+// paths on which SQLite's locks would not hold. It first recovers a restore that was killed in its swap.
 func Resolve(path string, mustExist bool) (string, error) {
 	if path == "" || path == ":memory:" {
 		return "", Refuse("comanda keeps its orders in a file: give --db a path")
@@ -174,6 +174,9 @@ func Resolve(path string, mustExist bool) (string, error) {
 	}
 	if err := platform.CheckName(abs); err != nil {
 		return "", Refuse("%s can't be used: %v; give --db another path", path, err)
+	}
+	if err := recoverSwap(abs); err != nil {
+		return "", Refuse("a restore of %s has not ended: %v", abs, err)
 	}
 	real, err := platform.RealPath(abs)
 	switch {
@@ -370,7 +373,7 @@ func (db *DB) closeConns() error {
 	return errors.Join(errs...)
 }
 
-// otherName words a second name beside the file, such as a killed restore leaves, or is "".
+// otherName words a second name beside the file, such as a killed restore of an earlier release leaves, or is "".
 func otherName(path string) string {
 	for _, name := range platform.PathsWithPrefix(path) {
 		if name != path && platform.SameFile(name, path) {
