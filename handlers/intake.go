@@ -114,6 +114,9 @@ func reserved(opt Options) (prefixes []string) {
 	return prefixes
 }
 
+// isOpen reports whether this is /webhooks/orders without a secret.
+func (g *intake) isOpen() bool { return g.sender.Name == "" && !g.sender.asksForSignature() }
+
 func (g *intake) path() string { return "/webhooks/" + triage.IDPrefix(g.sender.Name) + "orders" }
 
 // enter refuses a request beyond the sender's rate or concurrency, before its body is read.
@@ -171,7 +174,7 @@ func (s *Server) verify(c echo.Context, g *intake, body []byte, from triage.Arri
 		return unsigned(errFromElsewhere)
 	case !g.sender.asksForSignature() && s.gate.BarsUnsigned(c.Request()):
 		return unsigned(errNeverOpened)
-	case !g.sender.asksForSignature() && g.sender.Name == "" && s.opt.NoUnsigned:
+	case g.isOpen() && s.opt.NoUnsigned:
 		return refusalOfSetUpShop(c.Request())
 	case !g.sender.asksForSignature():
 		return nil

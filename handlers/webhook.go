@@ -41,6 +41,7 @@ func (s *Server) postOrder(g *intake) echo.HandlerFunc {
 func (s *Server) takeOrder(c echo.Context, g *intake) error {
 	r := c.Request()
 	from := g.arrival(r.Header, s.doubt(r.Context(), g))
+	from.Unsigned = g.isOpen() && !s.byToken(g, r)
 	c.Set(keyArrival, from)
 	body, tooLarge, err := readBody(r)
 	if err == nil && !tooLarge {
@@ -55,6 +56,9 @@ func (s *Server) takeOrder(c echo.Context, g *intake) error {
 	}
 	if err == nil {
 		a, err = s.triageInTurn(r.Context(), from, body)
+	}
+	if errors.Is(err, triage.ErrUnsigned) {
+		err = refusalOfSetUpShop(r)
 	}
 	if err != nil {
 		s.keepRefused(err, g, r.Header, body)

@@ -67,6 +67,7 @@ func plans() []struct{ name, text, want string } {
 		{"the journal by kind", sqlText("journal.sqlEntriesOfKind"), "SEARCH j USING INDEX till_journal_kind_at (kind=? AND at>? AND at<?) | SCALAR SUBQUERY 3 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 4 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?)" + entrysCustomer},
 		{"a drawer's journal", sqlText("journal.sqlEntriesOfDrawer"), "SEARCH j USING INDEX till_journal_drawer (drawer=? AND seq<?)" + entrysCustomer},
 		{"open line", sqlText("shop.sqlOpenLine"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
+		{"event, order or set-up", sqlText("shop.sqlKnownOrSetUp"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH events USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | UNION ALL | SEARCH orders USING COVERING INDEX sqlite_autoindex_orders_1 (order_id=?) | UNION ALL | SEARCH operator_log USING COVERING INDEX operator_log_subject (subject=?)"},
 		{"event or order", sqlText("shop.sqlKnown"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH events USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | UNION ALL | SEARCH orders USING COVERING INDEX sqlite_autoindex_orders_1 (order_id=?)"},
 		{"event", sqlText("shop.sqlEvent"), "SEARCH events USING INDEX sqlite_autoindex_events_1 (event_id=?)"},
 		{"order", shop.SQLOrder, "SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH m USING INDEX movements_order (order_id=?)"},

@@ -21,7 +21,7 @@ type findings struct {
 
 // lookUp finds the event by its id, and then the standing decision on its order.
 func (in incoming) lookUp(tx *store.Tx) (f findings, err error) {
-	known, err := tx.Known(in.order.EventID, in.order.OrderID)
+	known, err := in.mayBeKnown(tx)
 	if err != nil {
 		return f, err
 	}
@@ -33,6 +33,29 @@ func (in incoming) lookUp(tx *store.Tx) (f findings, err error) {
 	}
 	f.order, f.isDecided, err = tx.Order(in.order.OrderID)
 	return f, err
+}
+
+// mayBeKnown is false for a new event of a new order. It returns ErrUnsigned for an unsigned event in a shop that is set
+// up. The deciding transaction asks that, because the set-up may commit, in any process, while the event is on its way.
+func (in incoming) mayBeKnown(tx *store.Tx) (bool, error) {
+	if !in.from.Unsigned {
+		return tx.Known(in.order.EventID, in.order.OrderID)
+	}
+	found, err := tx.KnownOrSetUp(in.order.EventID, in.order.OrderID)
+	if err != nil {
+		return false, err
+	}
+	if !found {
+		return false, nil
+	}
+	setUp, err := tx.SetUp()
+	if err != nil {
+		return false, err
+	}
+	if setUp.Way != "" {
+		return false, ErrUnsigned
+	}
+	return true, nil
 }
 
 // firstLook is what the director knows of an event before the deciding transaction.
@@ -103,11 +126,15 @@ func (d *Director) decideOnce(ctx context.Context, in incoming, first firstLook,
 // commit is the deciding transaction. It may run more than once, and only its last run counts. wasDuplicate says that this
 // run found the event, and holds beside an error too.
 func (d *Director) commit(ctx context.Context, in incoming, decide func(*store.Tx) (Answer, error)) (answer Answer, wasDuplicate bool, err error) {
-	var refusal error // of a duplicate; as the transaction's error it would make the whole group run again
+	var refusal error // of a duplicate or an unsigned event; as the transaction's error it would make the whole group run again
 	crashed := false  // the crash point counts orders, not runs
 	err = d.DB.AcceptDraft(ctx, []string{in.order.EventID, in.order.OrderID}, func(tx *store.Tx) error {
 		answer, refusal, wasDuplicate = Answer{}, nil, false
 		f, err := in.lookUp(tx)
+		if errors.Is(err, ErrUnsigned) {
+			refusal = err
+			return nil
+		}
 		if err != nil {
 			return err
 		}

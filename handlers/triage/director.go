@@ -56,6 +56,7 @@ type Arrival struct {
 	PaidAtOnce     bool      // at this sender's shop: no credit is asked for
 	TakeUnknown    bool      // customers without a limit have credit
 	Hold           book.Hold // why the real refunds of its order wait for a person, or ""
+	Unsigned       bool      // it came to /webhooks/orders without a signature or a token, which a set-up ends
 }
 
 // IDPrefix stands before the ids of a named source, so that two sources may use the same ids.
@@ -67,7 +68,8 @@ func IDPrefix(source string) string {
 }
 
 // Triage decides the raw body of one event, in the six steps of the lesson. When it returns an answer, the decision is on
-// disk. Its errors are *order.Problem, EventReusedError, ErrNoCreditAnswer, ErrDecisionGone and those of store.DB.Accept.
+// disk. Its errors are *order.Problem, EventReusedError, ErrNoCreditAnswer, ErrDecisionGone, ErrUnsigned and those of
+// store.DB.Accept.
 func (d *Director) Triage(ctx context.Context, from Arrival, body []byte) (Answer, error) {
 	in, err := d.receive(from, body)
 	if err != nil {

@@ -20,3 +20,6 @@ func noCreditAnswer(cause error) error { return fmt.Errorf("%w: %w", ErrNoCredit
 // ErrDecisionGone says that an order was in the file a moment ago and is not now, as when the file is restored under a
 // running server. Nothing was written, and another try will ask for credit.
 var ErrDecisionGone = errors.New("the standing decision is gone")
+
+// ErrUnsigned refuses an Arrival that is Unsigned, because the shop is set up. Nothing was written.
+var ErrUnsigned = errors.New("the shop is set up, so it takes only signed orders")

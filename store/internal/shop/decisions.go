@@ -128,6 +128,20 @@ func (tx *Tx) Known(eventID, orderID string) (bool, error) {
 	return tx.sql.Find(sqlKnown, []any{eventID, orderID}, &one)
 }
 
+// The last part is by operator_log_subject.
+const sqlKnownOrSetUp = `SELECT 1 FROM events WHERE event_id = $1 UNION ALL SELECT 1 FROM orders WHERE order_id = $2
+	UNION ALL SELECT 1 FROM operator_log WHERE subject = '` + setUpSubject + `' LIMIT 1`
+
+// KnownOrSetUp is Known, and is also true if SetUp may have something to tell. An unsigned order must ask both, and this
+// costs it no second statement.
+func (tx *Tx) KnownOrSetUp(eventID, orderID string) (bool, error) {
+	if !engine.WithDedupe {
+		return false, nil
+	}
+	var one int
+	return tx.sql.Find(sqlKnownOrSetUp, []any{eventID, orderID}, &one)
+}
+
 // Record writes an event, its order and its tickets: all of it or, by the transaction, nothing. It returns how many tickets
 // were new. The caller has looked up the event and the order in this same transaction. Rows that are there already stay as
 // they are; the outbox's unique key is the second line behind the look-ups.
