@@ -1,9 +1,12 @@
 package app_test
 
 import (
+	"errors"
 	"os"
 	"testing"
 	"time"
+
+	"comanda/store"
 )
 
 // connectGateway starts the box again with a real gateway, and gives the relay time.
@@ -45,6 +48,32 @@ func TestSetUpWaitsForATrialsRefund(t *testing.T) {
 		o.stop()
 		o.serve()
 		o.post("/welcome/account", ownerForm).has("at /article")
+	})
+}
+
+// The server has not started anew, as in the moment after the set-up, or when another process has made it.
+func TestUnsignedOrdersEndWithTheCommitOfTheSetUp(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		o := newBox().atTheBox()
+		o.serve()
+		o.order(here, "TRIAL")
+		time.Sleep(time.Second)
+		o.stop()
+		o.serve("--no-relay")
+		other, err := store.Open(o.Context(), o.db, store.Options{MustExist: true})
+		if err != nil {
+			o.Fatal(err)
+		}
+		err = other.Update(o.Context(), func(tx *store.Tx) error { return tx.BeginSetUp("counter", "MXN", "test") })
+		if err := errors.Join(err, other.Close()); err != nil {
+			o.Fatal(err)
+		}
+		o.offer("/webhooks/orders", "LATE").has("401", "takes only signed orders")
+		o.offer("/webhooks/orders", "TRIAL").has("401")
+		o.connectGateway()
+		if n := o.refunds.Load(); n != 0 {
+			o.Errorf("%d real refunds", n)
+		}
 	})
 }
 
@@ -125,6 +154,41 @@ func TestTrialTillIsForgottenWithAllItsFiles(t *testing.T) {
 			o.serve()
 			o.get("/").has(page)
 		}
+	})
+}
+
+// Beside the lock file of a crash a new database would call itself damaged, so the recovery page must stay.
+func TestLockOfACrashKeepsATillsRecoveryPage(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		o := newBox().atTheBox()
+		o.serve()
+		o.ask("PUT", here+"/api/articles/A", coffee)
+		time.Sleep(2 * time.Second)
+		o.stop()
+		o.remove("shop.db*")
+		o.write("shop.db.relay-1.lock", "")
+		o.serve()
+		o.get("/").has("Begin anew")
+	})
+}
+
+func TestStartPutsBackWhatAKilledRestoreHasSetAside(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		o := newBox().atTheBox()
+		o.serve()
+		o.ask("PUT", here+"/api/articles/A", coffee)
+		o.stop()
+		for _, start := range []func(){func() { o.run("credit set C 5.00 MXN") }, func() { o.serve() }} {
+			o.write("shop.db.swapping", `{"kept":".before-restore-1"}`)
+			if err := os.Rename(o.db, o.db+".before-restore-1"); err != nil {
+				o.Fatal(err)
+			}
+			start()
+			if _, err := os.Stat(o.db + ".before-restore-1"); err == nil {
+				o.Fatal("the file was not put back")
+			}
+		}
+		o.get("/articles").has("Café")
 	})
 }
 

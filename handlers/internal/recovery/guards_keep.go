@@ -126,7 +126,7 @@ func forgetRemovedTill(ctx context.Context, c settings.ServeConfig, db string) {
 		}
 	}
 	trace, _ := traceOfShop(ctx, db, c.Backup.Dir)
-	if trace == "" {
+	if trace == "" && lockOfCrash(db) == "" {
 		_ = store.RemoveFile(guardsFile(c)) // or the recovery page offers to begin anew
 	}
 }

@@ -98,12 +98,12 @@ func FindLoss(ctx context.Context, db, backups string) *Loss {
 	if store.IsURL(db) {
 		return nil
 	}
-	if _, err := os.Stat(db); !errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	at, err := store.SwapAt(db)
+	at, err := store.SwapAt(db) // first, since it puts back a file that a killed restore has set aside
 	if err != nil {
 		return nil // opening says why
+	}
+	if _, err := os.Stat(db); !errors.Is(err, os.ErrNotExist) {
+		return nil
 	}
 	if at.KeptWAL != "" { // opening refuses that too
 		return nil
@@ -147,13 +147,18 @@ func traceOfManaged(ctx context.Context, c settings.ServeConfig, db string) (tra
 	if kept := readGuards(c, db); kept != nil {
 		return guardsFile(c), kept.Shop
 	}
+	return lockOfCrash(db), ""
+}
+
+// lockOfCrash returns the lock file that a killed relay has left beside the database, or "".
+func lockOfCrash(db string) string {
 	entries, _ := os.ReadDir(filepath.Dir(db)) // opening says why not
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), filepath.Base(db)+".relay-") {
-			return filepath.Join(filepath.Dir(db), e.Name()), ""
+			return filepath.Join(filepath.Dir(db), e.Name())
 		}
 	}
-	return "", ""
+	return ""
 }
 
 // findHarm is the loss of the closed database of managed settings, or nil. Without a trace of a shop, a file that is
