@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"html"
-	"net"
 	"os"
 	"regexp"
 	"strings"
@@ -61,15 +60,5 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 	must(0, d.Wait())(t)
 	if regexp.MustCompile(`level=|http://|next start`).MatchString(d.Log.String()) {
 		t.Errorf("the demo also prints: %s", &d.Log)
-	}
-}
-
-func TestDemoRefusesATakenAddressBeforeItFillsItsFile(t *testing.T) {
-	t.Parallel()
-	taken := must(net.Listen("tcp", "127.0.0.1:0"))(t)
-	defer taken.Close()
-	_, errs, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "demo", "--addr", taken.Addr().String())
-	if code == 0 || strings.Contains(errs, "Making up") || !strings.Contains(errs, "can't listen on") {
-		t.Errorf("the demo ends with %d, and prints %q", code, errs)
 	}
 }

@@ -22,6 +22,7 @@ const ballastBytes = 8 << 20
 // Only Options.Ballast makes a ballast. It is private and reserves real blocks.
 func TestBallastIsMade(t *testing.T) {
 	pgtest.FileOnly(t, "the ballast")
+	testrun.OnlyOn(t, "linux", "its way to reserve and count blocks")
 	path := migratedPath(t)
 	open(t, path, Options{})
 	if open(t, path, Options{MustExist: true}).Ballast().Exists {
@@ -45,6 +46,7 @@ func TestBallastIsMade(t *testing.T) {
 func TestBallastIsGivenUp(t *testing.T) {
 	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "the ballast")
+	testrun.OnlyOn(t, "linux", "its way to reserve and count blocks")
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := newDisk(t)
@@ -106,6 +108,7 @@ func TestBallastIsGivenUp(t *testing.T) {
 func TestBallastThatCanNotBeFilled(t *testing.T) {
 	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "the ballast")
+	testrun.OnlyOn(t, "linux", "its way to reserve and count blocks")
 	t.Parallel()
 	path := migratedPath(t)
 	var refuses atomic.Bool
@@ -147,6 +150,7 @@ func TestBallastThatCanNotBeFilled(t *testing.T) {
 // Where fallocate succeeds and reserves nothing or too little, orders are taken without a ballast.
 func TestFilesystemThatReservesNothing(t *testing.T) {
 	pgtest.FileOnly(t, "the ballast")
+	testrun.OnlyOn(t, "linux", "its way to reserve and count blocks")
 	for name, allocate := range map[string]func(*os.File, int64) error{
 		"nothing":        func(*os.File, int64) error { return nil },
 		"the size alone": (*os.File).Truncate,
@@ -168,6 +172,7 @@ func TestFilesystemThatReservesNothing(t *testing.T) {
 func TestWhatIsNoBallast(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
 	pgtest.FileOnly(t, "the ballast")
+	testrun.OnlyOn(t, "linux", "its way to reserve and count blocks")
 	for name, put := range map[string]func(t *testing.T, at, elsewhere string) error{
 		"a directory":     func(_ *testing.T, at, _ string) error { return os.Mkdir(at, 0o700) },
 		"a symbolic link": func(_ *testing.T, at, elsewhere string) error { return os.Symlink(elsewhere, at) },

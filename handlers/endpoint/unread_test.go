@@ -6,9 +6,12 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 func TestAClientThatDoesNotReadIsNoticed(t *testing.T) {
+	testrun.OnlyOn(t, "linux", "TCP_NOTSENT_LOWAT")
 	l, err := Listen(nil).open("127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

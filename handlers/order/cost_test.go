@@ -1,13 +1,12 @@
-//go:build unix
-
 package order
 
 import (
 	"fmt"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
+
+	"comanda/handlers/internal/cputime"
 )
 
 func TestHostileBodies(t *testing.T) {
@@ -29,22 +28,11 @@ func TestHostileBodies(t *testing.T) {
 		"many escapes":          with("event_id", `"`+strings.Repeat(`\u00e9`, 170_000)+`"`),
 	} {
 		t.Run(name, func(t *testing.T) {
-			start := cpuTime(t)
+			start := cputime.Used(t)
 			problemOf(t, body)
-			if took := cpuTime(t) - start; took > 5*time.Second {
+			if took := cputime.Used(t) - start; took > 5*time.Second {
 				t.Errorf("took %s of CPU time", took)
 			}
 		})
 	}
-}
-
-// cpuTime is the CPU time that this process has used in user mode. It does not grow while other processes run.
-func cpuTime(t *testing.T) time.Duration {
-	t.Helper()
-	var usage syscall.Rusage
-	err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(usage.Utime.Nano())
 }

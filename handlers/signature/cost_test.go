@@ -1,12 +1,11 @@
-//go:build unix
-
 package signature
 
 import (
 	"strings"
-	"syscall"
 	"testing"
 	"time"
+
+	"comanda/handlers/internal/cputime"
 )
 
 // refusedWithin is CPU time, with room for the race detector. BenchmarkRefuse prints what it takes.
@@ -23,25 +22,14 @@ func TestRefusedQuickly(t *testing.T) {
 			}
 			r := c.request(t)
 			r.Body = body
-			begun := cpuTime(t)
+			begun := cputime.Used(t)
 			err := v.Verify(r)
 			if signsBody := !strings.HasPrefix(c.name, "mercadopago") && !strings.HasPrefix(c.name, "token"); err == nil && signsBody {
 				t.Errorf("%s takes %s", c.name, name)
 			}
-			if took := cpuTime(t) - begun; took > refusedWithin {
+			if took := cputime.Used(t) - begun; took > refusedWithin {
 				t.Errorf("%s: %s are refused after %s of CPU time", c.name, name, took)
 			}
 		}
 	}
-}
-
-// cpuTime is the CPU time that this process has used in user mode. It does not grow while other processes run.
-func cpuTime(t *testing.T) time.Duration {
-	t.Helper()
-	var usage syscall.Rusage
-	err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(usage.Utime.Nano())
 }

@@ -1,22 +1,23 @@
 package outbox_test
 
 import (
-	"os"
-	"syscall"
 	"testing"
 
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/platform"
 	"comanda/store/pgtest"
+	"comanda/store/testrun"
 )
 
 // A relay's lock file reserves the room for its notes when it is made.
 func TestNotesHaveRoomFromTheStart(t *testing.T) {
 	pgtest.FileOnly(t, "the ballast")
+	testrun.OnlyOn(t, "linux", "its way to reserve and count blocks")
 	h, err := openNew(t).NewHolder(t.Context(), 300)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if st, err := os.Stat(h.Path()); err != nil || st.Sys().(*syscall.Stat_t).Blocks*512 < 300*outbox.SlotWidth {
+	if st, err := platform.Stat(h.Path()); err != nil || st.Allocated < 300*outbox.SlotWidth {
 		t.Errorf("a new lock file: %v, %v", st, err)
 	}
 	if err := h.Close(); err != nil {
