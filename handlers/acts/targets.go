@@ -15,6 +15,15 @@ type Target struct {
 	Until int64  `json:"-"`     // see store.Target.HoldEnds
 	Till  bool   `json:"-"`     // the shop uses its till, so a target that is not real is no trial
 	Rate  string `json:"-"`     // the setting of the rate that holds its tickets back, or ""
+
+	DeliveryName string `json:"delivery,omitempty"` // of a real effect, as the settings spell it; "" for any other target
+}
+
+func deliveryName(t store.Target) string {
+	if !t.Real() || !store.IsOwnEffect(t.Name) || t.Name == store.Centre {
+		return ""
+	}
+	return cmp.Or(string(t.Delivery), "exactly-once")
 }
 
 // NamedItsWait reports whether Until is a time that the target has asked for. Otherwise it is that of the next probe.
@@ -31,7 +40,7 @@ func Targets(tx *store.Tx, names []string) ([]Target, error) {
 	till, unread := tx.UsesTill()
 	all := make([]Target, len(known))
 	for i, t := range known {
-		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now()), till, t.HeldByRate(tx.Now())}
+		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now()), till, t.HeldByRate(tx.Now()), deliveryName(t)}
 	}
 	return all, cmp.Or(err, unread)
 }

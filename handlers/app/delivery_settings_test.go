@@ -1,6 +1,47 @@
 package app_test
 
-import "testing"
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/handlers/app"
+	"comanda/store/testrun"
+)
+
+// The mode reaches the client, the relay and the database, from a table and from a function.
+func TestDeliveryIsInForce(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
+	synctest.Test(t, func(t *testing.T) {
+		r := newRig(t)
+		r.write("hook.secret", whsec("a"))
+		r.write("shop.toml", hookTable+"delivery = 'at-least-once'\nsecret-file = 'hook.secret'\n"+
+			"[effect.pay]\nurl = 'https://pay.example/'\ndelivery = 'exactly-once'\nkey-ttl = '0s'\n")
+		r.receiver(func(*http.Request) int { return http.StatusBadRequest })
+		r.env.Funcs = []app.Func{{Type: "call", Delivery: app.AtLeastOnce, Do: succeed}}
+		r.start("serve")
+		r.insertHook()
+		time.Sleep(3 * time.Second)
+		r.wantRows(pausedHooks, "1")
+		wantWords(t, r.command("targets", "list"), "a Go function at-least-once", "… at-least-once", "pay.example/ exactly-once", "refund LAB up - -")
+		wantWords(t, r.command("config", "check"), "delivery at-least-once", "delivery exactly-once")
+		wantWords(t, r.ask("GET", here+"/relay", ""), "Delivery mode: <code>at-least-once</code>")
+		wantWords(t, r.ask("GET", here+"/api/targets", ""), `"delivery":"exactly-once"`)
+	})
+}
+
+// wantWords looks for phrases in a text, whatever the white space between its words.
+func wantWords(t *testing.T, text string, phrases ...string) {
+	t.Helper()
+	line := strings.Join(strings.Fields(text), " ")
+	for _, phrase := range phrases {
+		if !strings.Contains(line, phrase) {
+			t.Errorf("%q is not in\n%s", phrase, text)
+		}
+	}
+}
 
 func TestWrongDeliveryIsRefused(t *testing.T) {
 	const atLeastOnce = hookTable + "delivery = 'at-least-once'\n"

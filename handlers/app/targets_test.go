@@ -7,6 +7,8 @@ import (
 	"comanda/effects"
 	"comanda/handlers/internal/apiversion"
 	"comanda/handlers/settings"
+	"comanda/handlers/target"
+	"comanda/store"
 )
 
 // The settings, the relay and the client each have a released struct for a target, which can't share an embedded part
@@ -26,6 +28,7 @@ func TestATargetKeepsItsSettings(t *testing.T) {
 			v.Set(reflect.ValueOf(i + 1).Convert(v.Type()))
 		}
 	}
+	set.Dialect = &target.Dialect{Config: target.Config{Delivery: string(store.AtLeastOnce)}}
 	network := new(effects.Network)
 	defer network.Close()
 	client, err := clientOf(set, network)
@@ -35,6 +38,9 @@ func TestATargetKeepsItsSettings(t *testing.T) {
 	remotes, err := (&Appliance{network: network, versions: new(apiversion.Watch)}).remotesOf([]settings.TargetConfig{set})
 	if err != nil {
 		t.Fatal(err)
+	}
+	if client.Delivery != store.AtLeastOnce || remotes[0].Delivery != store.AtLeastOnce {
+		t.Errorf("the client's delivery mode is %q, and the relay's %q", client.Delivery, remotes[0].Delivery)
 	}
 	set.Credential = set.Presents() // the relay gets it with all else by which a request is let in
 	for _, to := range []reflect.Value{reflect.ValueOf(client), reflect.ValueOf(remotes[0])} {

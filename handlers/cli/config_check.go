@@ -34,7 +34,7 @@ func (c *configCheckCmd) Run(s *session) error {
 
 // read goes on past problems.
 func (c *configCheckCmd) read(s *session) (m meaning, err error) {
-	settings, file, err := s.asServer(c.fileFlag, c.File)
+	settings, file, err := s.serverLine(c.fileFlag, c.File).Read(nil)
 	if file != nil {
 		m.File = file.Path
 	}

@@ -127,6 +127,9 @@ func notesOn(t TargetConfig) (all []string) {
 	} else if c.Preset != "" {
 		all = append(all, "preset "+c.Preset)
 	}
+	if c.URLEnv != "" {
+		all = append(all, "its address comes from the environment variable "+c.URLEnv)
+	}
 	if len(c.Serves) > 0 {
 		all = append(all, "serves payments by "+strings.Join(c.Serves, ", ")+"; others go to another gateway, or to review")
 	}

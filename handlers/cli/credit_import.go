@@ -28,7 +28,7 @@ func (c *creditImportCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	server, _, _ := s.asServer(c.fileFlag, "") // `comanda config check` tells of faults in the settings
+	server, _, _ := s.asServer(c.fileFlag) // `comanda config check` tells of faults in the settings
 	read := func(columns spreadsheet.Choice) listimport.List[creditlist.Plan] {
 		return creditlist.ReadAs(data, creditlist.Choices{Currency: c.Currency, Decimal: c.Decimal, Columns: columns, Source: c.Source,
 			Sources: creditlist.Presets(server.Sources), SkipOdd: c.SkipOdd})

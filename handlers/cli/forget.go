@@ -72,7 +72,7 @@ const renew = "make a new backup, and delete the older ones"
 func (c *forgetCmd) outside(s *session, db *store.DB) (all []store.Remnant) {
 	if !store.IsURL(c.DB) {
 		scheduled := "in --backup-dir, if the server has one, and wherever `comanda backup` has written one"
-		if server, _, _ := s.asServer(c.fileFlag, ""); server.Backup.Dir != "" { // faulty settings are no reason to say nothing
+		if server, _, _ := s.asServer(c.fileFlag); server.Backup.Dir != "" { // faulty settings are no reason to say nothing
 			scheduled = "in " + server.Backup.Dir + ", and wherever `comanda backup` has written one"
 		}
 		all = append(all, store.Remnant{Kind: "backups", Where: scheduled, Todo: renew})

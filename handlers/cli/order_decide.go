@@ -110,7 +110,7 @@ func (c *orderDecideCmd) Run(s *session) error {
 
 // rules are those by which a server with these settings classifies orders.
 func (s *session) rules(f fileFlag) *classify.Rules {
-	settings, _, err := s.asServer(f, "")
+	settings, _, err := s.asServer(f)
 	if err != nil { // told by `comanda config check`
 		return nil
 	}

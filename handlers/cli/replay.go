@@ -29,7 +29,7 @@ func (c *replayCmd) Run(s *session) error {
 	if c.All == (c.Event != "") || (c.Since != "" && !c.All) {
 		return Usage(errors.New("name one event or order, or give --all, perhaps with --since"))
 	}
-	settings, _, err := s.asServer(c.fileFlag, "")
+	settings, _, err := s.asServer(c.fileFlag)
 	if err != nil {
 		return Usage(fmt.Errorf("today's settings can't be used: %w", err))
 	}

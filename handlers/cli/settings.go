@@ -74,13 +74,18 @@ func withoutSecret(flag, value string) string {
 	return short
 }
 
-// asServer reads the settings as a server would: see settings.CommandLine.Read. file, if given, wins over --config.
-func (s *session) asServer(f fileFlag, file string) (ServeConfig, *config.File, error) {
+// asServer reads the settings as a server would, for a command that sends nothing: see settings.CommandLine.ReadOffline.
+func (s *session) asServer(f fileFlag) (ServeConfig, *config.File, error) {
+	return s.serverLine(f, "").ReadOffline()
+}
+
+// serverLine is the command line of a server on the same database. file, if given, wins over --config.
+func (s *session) serverLine(f fileFlag, file string) *settings.CommandLine {
 	args := []string{"serve", "--db", f.DB}
 	if file = cmp.Or(file, f.Config); file != "" {
 		args = []string{"serve", "--config", file}
 	}
-	return s.commandLine(args).Read(nil)
+	return s.commandLine(args)
 }
 
 func (s *session) commandLine(args []string) *settings.CommandLine {

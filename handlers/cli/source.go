@@ -25,7 +25,7 @@ const mostBody = 1 << 20
 
 // Run says in its last line that nothing was sent.
 func (c *sourceTestCmd) Run(s *session) error {
-	serve, _, err := s.asServer(c.fileFlag, "")
+	serve, _, err := s.asServer(c.fileFlag)
 	if err != nil && len(serve.Sources) == 0 {
 		return Usage(err)
 	}

@@ -87,7 +87,7 @@ func remarkOn(r acts.Source) string {
 // sourceNames are the sources of the settings whose deliveries a server reads. Faults of the settings are told by `comanda
 // config check`.
 func (s *session) sourceNames(f fileFlag) (names []string) {
-	settings, _, _ := s.asServer(f, "")
+	settings, _, _ := s.asServer(f)
 	for _, c := range settings.Sources {
 		if c.Map != "" {
 			names = append(names, c.Name)

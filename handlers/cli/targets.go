@@ -50,9 +50,9 @@ func (c *targetListCmd) Run(s *session) error {
 		return s.json(rows)
 	}
 	return s.table(func(line func(...string)) {
-		line("target", "mode", "state", "address", "why")
+		line("target", "mode", "state", "address", "delivery", "why")
 		for _, t := range rows {
-			line(t.Name, strings.ToUpper(t.Mode), t.State, textOrDash(t.Address), whyWaiting(t))
+			line(t.Name, strings.ToUpper(t.Mode), t.State, textOrDash(t.Address), textOrDash(t.DeliveryName), whyWaiting(t))
 		}
 	})
 }

@@ -86,7 +86,8 @@ func (d *decoder) refuseInner(name, path string, value any) {
 	table, _ := value.(map[string]any)
 	maps.DeleteFunc(table, func(key string, v any) bool {
 		inner, _ := v.(map[string]any)
-		meant := inner["url"] != nil && !slices.Contains([]string{"lookup", "with", "headers"}, key)
+		hasAddress := inner["url"] != nil || inner["url-env"] != nil
+		meant := hasAddress && !slices.Contains([]string{"lookup", "with", "headers"}, key)
 		if meant {
 			d.problems.add(d.keyLines.line(at(path, key)), "beside the effect %s, this one needs quotes: write [effect.%q]", name, name+"."+key)
 		}

@@ -34,6 +34,9 @@ type File struct {
 	Settings map[string]Setting // flag name → value: [refund] url = "…" is refund-url
 	Named    []string           // every file and folder that it names, absolute
 	Warnings []string           // faults that don't stop a start
+
+	// Getenv reads the variables that the file names. nil means those of the process.
+	Getenv func(name string) string
 }
 
 // Read reads a file. flags are the settings that may stand in it. The error is *Problems where the file could be read:

@@ -20,6 +20,8 @@ type Target struct {
 	Config target.Config
 	// Flags are its settings, such as url. They are nil for a target with flags of its own, and stand in File.Settings then.
 	Flags map[string]Setting
+
+	urlEnvLine int
 }
 
 // isTarget reports whether a top-level key is the name of a target with flags.
@@ -136,6 +138,7 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 			d.problems.add(d.keyLines.line(at(path, key)), `%s: %s is empty: write a time such as "12h", or leave it out`, cmp.Or(t.Name, kind), key)
 		}
 	}
+	d.checkURLEnv(path, cmp.Or(t.Name, kind), &t, own)
 	d.checkDelivery(path, cmp.Or(t.Name, kind), t, own, table)
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)

@@ -110,6 +110,18 @@ func TestOnlyAManagedFileIsWritten(t *testing.T) {
 	}
 }
 
+func TestAnAddressFromTheEnvironmentStaysThere(t *testing.T) {
+	t.Parallel()
+	const table = managedLine + "[effect.mail]\nurl-env = \"MAIL_URL\"\n"
+	const edit = "/settings/edit?kind=effect&name=mail"
+	s := newConfigured(t, table, "MAIL_URL=https://mail.example/in?key=SECRET")
+	s.get("/settings").wants(200, "$MAIL_URL").never("SECRET")
+	s.get(edit).wants(200, "$MAIL_URL").never("SECRET")
+	s.save(edit, "lookup-url=/sent/{key}").wants(422, "MAIL_URL")
+	s.save(edit, "url=https://other.example/&rate=5/s").wants(303)
+	s.holds(table + "rate = \"5/s\"\n")
+}
+
 func TestALimitIsTypedInSpanish(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine+oldGateway, "")

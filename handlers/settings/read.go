@@ -2,6 +2,7 @@ package settings
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -30,6 +31,32 @@ func (l CommandLine) parser(g *serveOnly) (*kong.Kong, *cmdline.Environment, err
 // Read reads the settings as a start would, but goes on past problems: the error is *config.Problems where the file could
 // be read. A draft, if there is one, takes the place of the file on disk. file is nil if there is none.
 func (l CommandLine) Read(draft *config.File) (c ServeConfig, file *config.File, err error) {
+	return l.read(draft, func(file *config.File) *config.File { return file })
+}
+
+// ReadOffline is Read for a command that sends nothing, and so must work in a shell that lacks the server's variables. It
+// leaves out each effect whose url-env is not set, so the result must never start a server.
+func (l CommandLine) ReadOffline() (c ServeConfig, file *config.File, err error) {
+	return l.read(nil, withoutUnsetAddresses)
+}
+
+func withoutUnsetAddresses(file *config.File) *config.File {
+	if file == nil {
+		return nil
+	}
+	part := *file
+	part.Targets = slices.DeleteFunc(slices.Clone(file.Targets), func(t config.Target) bool {
+		if t.Config.URLEnv == "" {
+			return false
+		}
+		_, err := file.URLFromEnv(t)
+		return err != nil
+	})
+	return &part
+}
+
+// read checks the part of the file that pick returns.
+func (l CommandLine) read(draft *config.File, pick func(*config.File) *config.File) (c ServeConfig, file *config.File, err error) {
 	var g serveOnly
 	k, env, err := l.parser(&g)
 	if err != nil {
@@ -41,7 +68,7 @@ func (l CommandLine) Read(draft *config.File) (c ServeConfig, file *config.File,
 		return c, nil, Usage(env.Fault)
 	}
 	if err == nil {
-		c, err = g.Serve.Checked(g.Serve.DB, env.File)
+		c, err = g.Serve.Checked(g.Serve.DB, pick(env.File))
 		err = errors.Join(env.Check(parsed), err, checkKeys(c.Sources))
 	}
 	problems := &config.Problems{List: env.Problems}

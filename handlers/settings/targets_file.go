@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"reflect"
@@ -49,10 +50,24 @@ func (f TargetSets) AllTargets(file *config.File, lease time.Duration) (all []Ta
 	}
 	for _, table := range tables {
 		if table.Effect {
-			add(targetFlags{}.ofTable([]config.Target{table}, 0, lease))
+			add(ofEffect(file, table, lease))
 		}
 	}
 	return all, err
+}
+
+// ofEffect is the target of an [effect.NAME]. An address from the environment takes the place of url, and from there on is
+// treated like a written one.
+func ofEffect(file *config.File, table config.Target, lease time.Duration) (TargetConfig, error) {
+	if table.Config.URLEnv != "" {
+		address, err := file.URLFromEnv(table)
+		if err != nil {
+			return TargetConfig{}, err
+		}
+		table.Flags = maps.Clone(table.Flags)
+		table.Flags["url"] = config.Setting{Value: address}
+	}
+	return targetFlags{}.ofTable([]config.Target{table}, 0, lease)
 }
 
 // Outline has the rules of a file, which may be nil, and the names and addresses of the targets that it adds. It reads no
@@ -63,9 +78,14 @@ func Outline(file *config.File) (c RemoteConfig) {
 	}
 	c.Rules = file.Rules
 	for _, t := range file.Targets {
-		if t.Flags != nil {
-			c.Targets = append(c.Targets, TargetConfig{Name: t.Name, Effect: t.Effect, URL: t.Flags["url"].Text(), Dialect: &target.Dialect{Config: t.Config}})
+		if t.Flags == nil {
+			continue
 		}
+		address := t.Flags["url"].Text()
+		if t.Config.URLEnv != "" {
+			address, _ = file.URLFromEnv(t) // an outline does without it
+		}
+		c.Targets = append(c.Targets, TargetConfig{Name: t.Name, Effect: t.Effect, URL: address, Dialect: &target.Dialect{Config: t.Config}})
 	}
 	return c
 }

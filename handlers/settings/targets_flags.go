@@ -135,7 +135,16 @@ func (t TargetConfig) Setting(key string) string {
 	if gateway != "" {
 		heading = "the " + heading + " of " + gateway
 	}
-	return key + " in " + heading
+	return t.written(key) + " in " + heading
+}
+
+// written is a key as the target's table has it. For an address from the environment that names the variable.
+func (t TargetConfig) written(key string) string {
+	variable := t.Table().URLEnv
+	if key == "url" && variable != "" {
+		return "$" + variable + " (url-env)"
+	}
+	return key
 }
 
 // SettingWith shows a setting with its value. It has no words of a language, since the console shows it in any.
@@ -166,7 +175,7 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
 		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
 		Done202: f.On202 == "done" || (f.On202 == "" && store.Family(name) != store.LedgerRefund && !followed)}
-	flag := func(s string) string { return "--" + name + "-" + s }
+	flag := func(key string) string { return "--" + name + "-" + c.written(key) }
 	if c.Rate, err = parseRate(f.Rate); err != nil {
 		return c, translate.Errorf("%s %q %w", flag("rate"), f.Rate, err)
 	}

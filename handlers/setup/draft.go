@@ -191,6 +191,9 @@ func (d *draft) keepSecretsHome(overrides map[string]Override) error {
 	if !slices.ContainsFunc(d.assignments, func(a assignment) bool { return routing.MatchString(a.key) && a.key != unpaidWays }) {
 		return nil
 	}
+	if fromEnv, is := t.urlFromEnv(); is { // its value may hold a secret, and with may stand in its host
+		return &Refusal{Code: "overridden", Says: []string{fromEnv.By}}
+	}
 	for _, key := range []string{"-token-file", "-url", "-lookup-url"} {
 		if by := overrides[t.kind+key].By; by != "" {
 			return &Refusal{Code: "overridden", Says: []string{by}}

@@ -167,12 +167,13 @@ func (f *Form) targetFields() {
 	if m := hostPlaceholder.FindStringSubmatch(address); m != nil {
 		f.add(true, Field{Key: "with." + m[1], Type: typeText})
 	}
-	f.add(p["auth"] == nil, Field{Key: "lookup-url", Type: typeAddress})
+	cautious := f.table.values["delivery"] != string(store.AtLeastOnce) // that mode refuses lookup-url and key-ttl
+	f.add(cautious && p["auth"] == nil, Field{Key: "lookup-url", Type: typeAddress})
 	f.add(refunds, Field{Key: "limit", Type: typeList})
 	f.add(refunds, Field{Key: "name", Type: typeText, Rare: true})
 	f.add(refunds, Field{Key: "serves", Type: typeList, Default: plain(p["serves"]), Rare: true})
 	for _, key := range []string{"timeout", "rate", "key-ttl"} {
-		f.add(true, Field{Key: key, Type: typeText, Default: plain(p[key]), Rare: true})
+		f.add(cautious || key != "key-ttl", Field{Key: key, Type: typeText, Default: plain(p[key]), Rare: true})
 	}
 }
 
@@ -180,6 +181,9 @@ func (f *Form) targetFields() {
 func (f *Form) fill(field *Field, overrides map[string]Override) {
 	value := f.table.values[field.fileKey()]
 	field.Override = overrides[f.Kind+"-"+field.fileKey()]
+	if fromEnv, is := f.table.urlFromEnv(); is && field.Key == "url" {
+		field.Override = fromEnv
+	}
 	switch {
 	case f.Preset != "" && (field.Type == typeAddress || field.Type == typeSecret): // those of the former vendor
 	case field.Type == typeSecret || holdsSecret(f.Kind, field.Key, value):
@@ -194,6 +198,15 @@ func (f *Form) fill(field *Field, overrides map[string]Override) {
 		field.Value = value
 	}
 	field.Required = field.Required && !field.Stored
+}
+
+// urlFromEnv reports whether a table has url-env. The console then shows the variable, and neither reads nor changes its value.
+func (t table) urlFromEnv() (Override, bool) {
+	variable := t.values["url-env"]
+	if strings.Contains(variable, "/") { // an address in the wrong key, which may hold a secret
+		variable = "…"
+	}
+	return Override{By: variable, Value: "$" + variable}, variable != ""
 }
 
 // Refill puts the inputs of a refused form back, without their secrets.

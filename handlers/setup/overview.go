@@ -79,6 +79,10 @@ func (e *Editor) entry(t table) Entry {
 	entry.Limited = t.values["limit"]+e.opt.Overrides[t.kind+"-limit"].By != ""
 	preset, _ := target.Merged(t.kind, map[string]any{"preset": entry.Preset}) // a table may have none
 	entry.Host = host(cmp.Or(e.opt.Overrides[t.kind+"-url"].Value, t.values["url"], plain(preset["url"])))
+	if fromEnv, is := t.urlFromEnv(); is {
+		entry.Host = fromEnv.Value
+		entry.Overrides = append(entry.Overrides, fromEnv)
+	}
 	for _, name := range slices.Sorted(maps.Keys(e.opt.Overrides)) {
 		if strings.HasPrefix(name, t.kind+"-") {
 			entry.Overrides = append(entry.Overrides, e.opt.Overrides[name])

@@ -88,6 +88,7 @@ type Config struct {
 	FailsWithin string `toml:"fails-within"` // how long a refund that is done can still fail, such as "720h"
 
 	Delivery string `toml:"delivery"` // of an own effect: at-least-once, or exactly-once, which is the default
+	URLEnv   string `toml:"url-env"`  // of an own effect: the environment variable that holds its url
 
 	// An own effect's values in place of the settings of the same names.
 	RetryBudget *int   `toml:"retry-budget"`

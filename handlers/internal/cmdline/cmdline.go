@@ -9,7 +9,7 @@ import (
 // New builds the parser for a grammar. The variables are taken away from kong, which would read the process's own
 // environment, and are looked up in environ instead.
 func New(grammar any, environ []string, more ...kong.Option) (*kong.Kong, *Environment, error) {
-	env := &Environment{values: Variables(environ), used: map[string]string{}}
+	env := &Environment{environ: environ, values: Variables(environ), used: map[string]string{}}
 	k, err := kong.New(grammar, append([]kong.Option{kong.Name("comanda"), kong.NoDefaultHelp(), kong.DefaultEnvars("COMANDA"),
 		kong.Exit(func(int) {}), kong.Resolvers(kong.ResolverFunc(env.resolve)), kong.WithBeforeResolve(env.readFile)}, more...)...)
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -28,6 +29,7 @@ type Environment struct {
 	Fault    error            // why the file can't be used
 	Problems []config.Problem // of a faulty file whose valid settings were taken
 
+	environ  []string
 	values   map[string]string
 	used     map[string]string // flag name → variable, or the line of the file
 	searched bool              // for the file
@@ -84,6 +86,9 @@ func (e *Environment) readFile(k *kong.Context) error {
 	if errors.As(err, &problems) && (e.Lenient || (command.Name != "serve" && command.Name != "relay" && command.Path() != "targets test")) {
 		e.Problems, err = problems.List, nil
 	}
+	if file != nil {
+		file.Getenv = e.getenv
+	}
 	if file != nil && !named {
 		if db, ok := file.Settings["db"]; ok && !store.IsURL(db.Text()) {
 			err = errors.Join(err, fmt.Errorf("%s line %d: db can't stand here, since this file was found beside the database: leave it out, or name the file by --config", path, db.Line))
@@ -91,6 +96,17 @@ func (e *Environment) readFile(k *kong.Context) error {
 	}
 	e.File, e.Fault = file, err
 	return err
+}
+
+// getenv is os.Getenv for the environment that the parser was given. Of two entries the last counts, as in os/exec.
+func (e *Environment) getenv(name string) string {
+	for _, entry := range slices.Backward(e.environ) {
+		key, value, _ := strings.Cut(entry, "=")
+		if key == name || (runtime.GOOS == "windows" && strings.EqualFold(key, name)) {
+			return value
+		}
+	}
+	return ""
 }
 
 func (e *Environment) load(path string, flags []config.Flag) (*config.File, error) {

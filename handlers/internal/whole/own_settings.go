@@ -30,7 +30,7 @@ func (c *Copy) isOfThisBox(ctx context.Context, db, settingsFile string) bool {
 // hasLaterSettings reports whether the box of the same shop has working settings that differ from the backup's. db is its
 // database. No clock decides this, since a box's may be wrong.
 func (c *Copy) hasLaterSettings(line settings.CommandLine, db string) bool {
-	_, file, refused := line.Read(nil)
+	_, file, refused := line.ReadOffline()
 	if refused != nil {
 		return false
 	}
