@@ -307,6 +307,37 @@ func TestProbesKeepToRetryAfterAndRate(t *testing.T) {
 	besidePicky(t, "rate", forbidden, func(r *Remote) { r.Rate = 0.1 }, func(p *picky) { wantGaps(p, 10*time.Second) })
 }
 
+func TestStray401(t *testing.T) {
+	for name, isOwn := range map[string]bool{"an own service is probed within seconds": true, "a vendor is left alone": false} {
+		besidePicky(t, name, denied, func(r *Remote) { r.Own = isOwn }, func(p *picky) {
+			p.add(1, "bad", atOnce)
+			synctest.Wait()
+			p.set(func() { p.reply = store.Reply{Evidence: store.Happened} })
+			p.add(5, "good", atOnce)
+			time.Sleep(30 * time.Second)
+			want := store.Counts{Pending: 6}
+			if isOwn {
+				want = store.Counts{Done: 6}
+			}
+			if got := counts(p.T, p.db); got != want {
+				p.Errorf("%+v, want %+v", got, want)
+			}
+		})
+	}
+}
+
+func TestOwnServiceNamesItsWaitWithA401(t *testing.T) {
+	reply := denied
+	reply.RetryAfter = time.Minute
+	besidePicky(t, "401", reply, func(r *Remote) { r.Own = true }, func(p *picky) {
+		p.add(1, "bad", atOnce)
+		time.Sleep(50 * time.Second)
+		if names, _ := p.sends(); len(names) != 1 {
+			p.Errorf("the sends were %v", names)
+		}
+	})
+}
+
 func TestLookupKeepsThePaceOfAWrongCredential(t *testing.T) {
 	besidePicky(t, "401", denied, func(r *Remote) { r.CanLookup, r.KeyTTL = true, 0 }, func(p *picky) {
 		p.g.lookup = func(context.Context, string) store.Finding {

@@ -10,6 +10,10 @@ groups:
             and on (instance) comanda_relay_paused == 0
             unless on (instance, target) comanda_target_state{state="paused"} == 1
         for: 5m
+      # A pause that no person ordered: the target refuses the credential or the address. A stray refusal ends sooner.
+      - alert: ComandaTargetRefuses
+        expr: comanda_target_refuses == 1
+        for: 5m
       - alert: ComandaCannotWrite
         expr: up{job="comanda"} == 0 or comanda_file_readable == 0 or comanda_last_commit_failed == 1 or comanda_writer_busy_seconds > 10
         for: 1m

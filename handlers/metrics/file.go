@@ -50,6 +50,7 @@ var metrics = []struct {
 	{"relay_last_pass_seconds", "How long ago the last pass of a relay was: the newest and the oldest; those of other processes are heard of every 30 s.", []string{"relay"}},
 	{"target_real", "1 if the target's effects go out for real.", []string{"target"}},
 	{"target_state", "1 for the state in which the target is: up, paused, offline or held.", []string{"target", "state"}},
+	{"target_refuses", "1 while the target is paused because it refuses requests (401, 403, 404, 405); 0 if a person has paused it.", []string{"target"}},
 	{"target_hold_seconds", "Time until the end of the wait that the target asked for; 0 without one.", []string{"target"}},
 	{"database_bytes", "Size of the file without its WAL.", nil},
 	{"wal_bytes", "Size of the WAL.", nil},
@@ -136,6 +137,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 	f.depths(d, gauge)
 	for _, t := range d.Targets {
 		gauge("target_real", truth(t.Real()), t.Name)
+		gauge("target_refuses", truth(t.Paused != nil && *t.Paused == "answer"), t.Name)
 		gauge("target_hold_seconds", float64(max(0, t.HoldEnds(d.At)-d.At))/1000, t.Name)
 		for _, state := range targetStates {
 			gauge("target_state", truth(t.State(d.At) == state), t.Name, state)

@@ -128,7 +128,7 @@ func TestAlertRulesNameRealMetrics(t *testing.T) {
 			t.Errorf("%s is in a rule and not in a scrape", name)
 		}
 	}
-	if len(named) == 0 || strings.Count(section, "- alert:") != 4 {
+	if len(named) == 0 || strings.Count(section, "- alert:") != 5 {
 		t.Errorf("%d metrics, %d rules", len(named), strings.Count(section, "- alert:"))
 	}
 }
@@ -140,5 +140,24 @@ func TestHoldHasItsEnd(t *testing.T) {
 	}
 	if text := scrape(t, m); !regexp.MustCompile(`comanda_target_hold_seconds{target="refund"} 9\d{3}\b`).MatchString(text) {
 		t.Error(text)
+	}
+}
+
+func TestOnlyAPauseByAnswerIsARefusal(t *testing.T) {
+	m, db := newMetrics(t)
+	for _, step := range []struct {
+		change func(*store.Tx) error
+		want   string
+	}{
+		{func(tx *store.Tx) error { return tx.PauseByAnswer("refund", "401", "token", store.Pace{}) }, "1"},
+		{func(tx *store.Tx) error { return tx.PauseTarget("refund", "ana", "") }, "0"},
+	} {
+		if err := db.Update(t.Context(), step.change); err != nil {
+			t.Fatal(err)
+		}
+		series := `comanda_target_refuses{target="refund"} ` + step.want + "\n"
+		if !strings.Contains(scrape(t, m), series) {
+			t.Errorf("no %s", series)
+		}
 	}
 }

@@ -39,6 +39,12 @@ func (t Try) request() blame.Request {
 
 func (t Try) onlyAsked() bool { return t.Read || t.Reply.Evidence == NotSent }
 
+// mayLockAccount reports whether a vendor has refused the credential. An application's own service locks no account, and
+// answers 401 in passing while it is deployed, so there a 401 is probed like any refusal.
+func (t Try) mayLockAccount() bool {
+	return t.Reply.Status == http.StatusUnauthorized && !t.Scope.probing.OwnService
+}
+
 func (t Try) outcome() blame.Outcome {
 	r := t.Reply
 	turnedAway := (r.Evidence == Denied || r.Evidence == NoPlace) && !r.OwnPlace
@@ -183,8 +189,8 @@ func (tx *Tx) changeStanding(was Target, is blame.Target, try Try) error {
 	}
 	// A 429 speaks for the whole target. Another answer's wait may be for its ticket alone, until the target fails.
 	waitIsForAll := try.Reply.Evidence == NotYet || is.Failing()
-	// The pause after a 401 covers a shorter wait, and ends with the credential that it concerns. A hold would outlast that.
-	pauseCoversWait := try.outcome() == blame.LockedOut && try.Reply.RetryAfter <= blame.LockedOutGap
+	// The pause after a vendor's 401 covers a shorter wait, and ends with the credential that it concerns. A hold would outlast that.
+	pauseCoversWait := try.outcome() == blame.LockedOut && try.mayLockAccount() && try.Reply.RetryAfter <= blame.LockedOutGap
 	if try.Reply.RetryAfter > 0 && waitIsForAll && !pauseCoversWait {
 		if err := tx.HoldTarget(t.Name, try.Reply.RetryAfter.Milliseconds()); err != nil {
 			return err
@@ -255,7 +261,7 @@ func (tx *Tx) timeNextProbe(was Target, is blame.Target, try Try, plan blame.Pla
 	case !is.Failing():
 		tx.wake = tx.wake || wasFailing
 		return tx.sql.Do(sqlNoProbes, was.Name)
-	case is.Refuses && try.Reply.Status == http.StatusUnauthorized: // also of a lookup, which by itself pauses nothing
+	case is.Refuses && try.mayLockAccount(): // also of a lookup, which by itself pauses nothing
 		gap = blame.LockedOutGap
 	case !wasFailing, pauseHasEnded, try.Probe && plan.Costly:
 		gap = plan.Gap

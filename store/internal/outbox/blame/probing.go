@@ -12,7 +12,7 @@ const (
 	firstGap     = time.Second
 	briskGap     = 4 * time.Second
 	SlowestGap   = time.Minute
-	LockedOutGap = time.Hour // a wrong credential is tried rarely, since it may lock an account
+	LockedOutGap = time.Hour // a wrong credential is tried rarely at a vendor, who may lock the account
 )
 
 // Forever is the Repeatable of a target at which a send in doubt never needs a person.
