@@ -51,6 +51,7 @@ func (l *Loop) Run(ctx context.Context) error {
 		lanes.Go(func() { l.runner.lookout.run(ctx, l.fell(l.log, "relay begins again")) })
 	}
 	lanes.Go(func() { l.runner.rechecker.run(ctx, l.fell(l.log, "checks of refunds begin again")) })
+	lanes.Go(func() { l.runner.keepReleasing(ctx, l.fell(l.log, "relay begins again")) })
 	now := db.Now()
 	l.alarm.set(now, now, db.Jobs().Uptime())
 	db.Jobs().Run(ctx, job)

@@ -57,7 +57,8 @@ const largestPayload = 1 << 20
 //
 // An error other than ErrInvalid and ErrKeyTaken wraps the driver's, and tx must be rolled back. Above READ COMMITTED that
 // is a serialization failure if another transaction has added the key since tx began. On PostgreSQL, Add needs the rights
-// INSERT and SELECT on outbox. It does not know the effects, so a ticket of an unknown type goes to review.
+// INSERT and SELECT on outbox. It does not know the effects, so a ticket of an unknown type goes to review. It
+// goes out if its effect is set up within a day.
 func (o Outbox) Add(ctx context.Context, tx any, t Ticket) (added bool, err error) {
 	asked, err := t.row()
 	if err != nil {

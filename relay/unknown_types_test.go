@@ -1,0 +1,165 @@
+package relay
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/store"
+)
+
+// deployment is a database whose tickets of the type test are first met by a program that lacks their effect.
+type deployment struct {
+	*testing.T
+	db *store.DB
+	g  *gateway
+}
+
+func duringDeployment(t *testing.T, story func(d deployment)) {
+	synctest.Test(t, func(t *testing.T) {
+		d := deployment{T: t, db: openRemote(t), g: newGateway()}
+		defer d.db.Jobs().Listening()()
+		story(d)
+	})
+}
+
+func (d deployment) add(aggregate, name string, notBefore time.Time) {
+	d.Helper()
+	write(d.T, d.db, func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(store.NewTicket{OrderID: aggregate, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
+		return err
+	})
+}
+
+func (d deployment) oldProgram() *Runner {
+	return newRunner(d.T, d.db, nil, func(o *Options) { delete(o.Effects, "test") })
+}
+
+func (d deployment) runOldProgram() {
+	d.Helper()
+	if _, err := d.oldProgram().RunOnce(d.Context()); err != nil {
+		d.Fatal(err)
+	}
+}
+
+// startNewProgram sets the effect up, and runs its relay for a moment.
+func (d deployment) startNewProgram(ordered bool) (stop func()) {
+	d.Helper()
+	write(d.T, d.db, func(tx *store.Tx) error {
+		_, err := tx.MakeReal([]store.TargetAddress{{Name: "test", URL: gatewayAddress, Credential: "token", Ordered: ordered}}, "test")
+		return err
+	})
+	remote := remoteOf(d.g)
+	remote.Own = true
+	remote.Ordered = ordered
+	_, stop = startLoop(d.T, remoteRunner(d.T, d.db, remote))
+	time.Sleep(500 * time.Millisecond)
+	return stop
+}
+
+func (d deployment) act(id int64, do string) {
+	d.Helper()
+	write(d.T, d.db, func(tx *store.Tx) error {
+		t, err := tx.Ticket(id)
+		if err != nil {
+			return err
+		}
+		_, err = tx.Act(id, store.TicketAct{Do: do, Reason: "a test", Who: "ana", Seen: t.Version()})
+		return err
+	})
+}
+
+func (d deployment) wantSent(keys ...string) {
+	d.Helper()
+	d.g.mu.Lock()
+	defer d.g.mu.Unlock()
+	if !slices.Equal(d.g.sent, keys) {
+		d.Errorf("sent %v, want %v", d.g.sent, keys)
+	}
+}
+
+func TestUnknownTypeGoesOutOnceItIsSetUp(t *testing.T) {
+	duringDeployment(t, func(d deployment) {
+		d.add("a", "old", atOnce)
+		d.add("b", "reminder", time.Now().Add(24*time.Hour))
+		time.Sleep(25 * time.Hour)
+		d.add("c", "young", atOnce)
+		d.add("d", "discarded", atOnce)
+		d.add("e", "undone", atOnce)
+		d.runOldProgram()
+		d.act(4, store.ActDiscard)
+		d.act(5, store.ActDiscard)
+		d.act(5, store.ActUndo)
+
+		defer d.startNewProgram(false)()
+		d.wantSent("test:reminder", "test:young")
+		if got := counts(d.T, d.db); got != (store.Counts{Done: 2, Review: 2, Discarded: 1}) {
+			d.Errorf("%+v", got)
+		}
+		if story := attempts(d.T, d.db, 3); len(story) != 3 || story[1] != "claim released" {
+			d.Errorf("its story is %q", story)
+		}
+	})
+}
+
+func TestUnknownTypeParkedAfterTheNewStart(t *testing.T) {
+	duringDeployment(t, func(d deployment) {
+		d.add("a", "first", atOnce)
+		old := d.oldProgram()
+		claim, err := old.freeAndClaim(d.Context(), old.newRequest(1))
+		if err != nil {
+			d.Fatal(err)
+		}
+		d.add("a", "second", atOnce)
+		defer d.startNewProgram(true)()
+		time.Sleep(10 * time.Second)
+		if err := old.runClaimed(d.Context(), claim); err != nil {
+			d.Fatal(err)
+		}
+		if got := counts(d.T, d.db); got.Review != 1 {
+			d.Fatalf("the old program has not parked it: %+v", got)
+		}
+		time.Sleep(10 * time.Second)
+		d.wantSent("test:first", "test:second")
+	})
+}
+
+func TestReleasedTicketWaitsBehindAnOldOne(t *testing.T) {
+	duringDeployment(t, func(d deployment) {
+		d.add("a", "old", atOnce)
+		time.Sleep(25 * time.Hour)
+		d.add("a", "young", atOnce)
+		d.runOldProgram()
+		defer d.startNewProgram(true)()
+		d.wantSent()
+		d.act(1, store.ActDiscard)
+		time.Sleep(time.Second)
+		d.wantSent("test:young")
+	})
+}
+
+func TestOtherCausesOfReviewAreNotReleased(t *testing.T) {
+	duringDeployment(t, func(d deployment) {
+		d.add("a", "bad", atOnce)
+		panics := newRunner(d.T, d.db, nil, func(o *Options) { o.Effects["test"] = checked(func(string) error { panic("no effect of this program") }) })
+		if _, err := panics.RunOnce(d.Context()); err != nil {
+			d.Fatal(err)
+		}
+		defer d.startNewProgram(false)()
+		d.wantSent()
+	})
+}
+
+func TestUnknownTypeGoesToAnEffectInCode(t *testing.T) {
+	duringDeployment(t, func(d deployment) {
+		d.add("a", "young", atOnce)
+		d.runOldProgram()
+		carry := func(context.Context, store.Work) error { return nil }
+		tally, err := newRunner(d.T, d.db, carry).RunOnce(d.Context())
+		if err != nil || tally.Done != 1 {
+			d.Errorf("%+v, %v", tally, err)
+		}
+	})
+}
