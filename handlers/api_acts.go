@@ -22,19 +22,23 @@ func (s *Server) actOn(do string) echo.HandlerFunc {
 		if c.QueryParams().Has("preview") {
 			return badRequest("one ticket is not previewed here: POST /api/tickets/" + do + "?preview=1 with its id in ids")
 		}
-		if _, err := s.actOnOne(c, do); err != nil {
+		r, err := s.actOnOne(c, do)
+		if err != nil {
 			return err
 		}
-		return s.getTicket(c)
+		t := ticketStory{Releases: r.Releases}
+		err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, r.Tickets[0].ID) })
+		return ok(c, t, err)
 	}
 }
 
 // resendTicket is POST /api/tickets/{id}/resend: 201 with the new ticket, and 200 with the same one for a repeat.
 func (s *Server) resendTicket(c echo.Context) error {
-	one, err := s.actOnOne(c, store.ActResend)
+	r, err := s.actOnOne(c, store.ActResend)
 	if err != nil {
 		return err
 	}
+	one := r.Tickets[0]
 	var t ticketStory
 	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, one.ResentAs) })
 	if err != nil {
@@ -46,25 +50,25 @@ func (s *Server) resendTicket(c echo.Context) error {
 	return writeJSON(c, http.StatusCreated, t)
 }
 
-// actOnOne carries an act out on the ticket of the path.
-func (s *Server) actOnOne(c echo.Context, do string) (acts.One, error) {
+// actOnOne carries an act out on the ticket of the path. Without an error, the report has that one ticket.
+func (s *Server) actOnOne(c echo.Context, do string) (acts.Report, error) {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
 	if err != nil {
-		return acts.One{}, notFound("a ticket's id is a whole number")
+		return acts.Report{}, notFound("a ticket's id is a whole number")
 	}
 	asked, err := s.readAct(c, do)
 	if err != nil {
-		return acts.One{}, err
+		return acts.Report{}, err
 	}
 	asked.IDs = []int64{id}
 	r, err := asked.Carry(c.Request().Context(), s.opt.DB)
 	if err != nil {
-		return acts.One{}, actProblem(err)
+		return acts.Report{}, actProblem(err)
 	}
 	if len(r.Refused) > 0 {
-		return acts.One{}, refusalProblem(r.Refused[0].State, r.Refused[0].Why)
+		return acts.Report{}, refusalProblem(r.Refused[0].State, r.Refused[0].Why)
 	}
-	return r.Tickets[0], nil
+	return r, nil
 }
 
 // actOnMany is POST /api/tickets/retry|discard|resolve|fail|settle {"ids":[…]}: over exactly these tickets, each of which

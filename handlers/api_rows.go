@@ -7,6 +7,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/acts"
 	"comanda/store"
 )
 
@@ -48,6 +49,8 @@ type ticketStory struct {
 	store.Ticket
 	History []store.Attempt    `json:"history"`
 	Retired []store.RetiredKey `json:"retired_keys"`
+
+	Releases []acts.Released `json:"releases,omitempty"` // only in the answer to an act
 }
 
 func (t *ticketStory) read(tx *store.Tx, id int64) (err error) {

@@ -28,6 +28,7 @@ type (
 	Moment          = views.Moment
 	NamedOrder      = views.NamedOrder
 	OpenTicket      = views.OpenTicket
+	NotYetDue       = views.NotYetDue
 	OrderFilter     = views.OrderFilter
 	OrderList       = views.OrderList
 	OrderRow        = views.OrderRow
@@ -56,6 +57,7 @@ const (
 	SoldOnWeb           = views.SoldOnWeb
 	IndexSet            = views.IndexSet
 	MostOpen            = views.MostOpen
+	MostCounted         = views.MostCounted
 	Scheduled           = views.Scheduled
 	HowOutside          = views.HowOutside
 	HowReported         = views.HowReported

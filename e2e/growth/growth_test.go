@@ -90,9 +90,16 @@ func compareSizes(s *shop, measure meter, paths []string, grown func()) {
 		grown()
 		s.compare(smallPages, s.measurePages(measure, paths))
 	}
-	// Pages count the unfinished tickets, so these grow last.
+	// Most pages count the unfinished tickets, so these grow last. The first page stops counting early.
+	var smallHome samples
+	if len(paths) > 0 {
+		smallHome = s.measurePages(measure, []string{"/"})
+	}
 	s.schedule(fewScheduled+1, 10*fewScheduled)
 	grown()
+	if len(paths) > 0 {
+		s.compare(smallHome, s.measurePages(measure, []string{"/"}))
+	}
 	s.compare(smallJourneys, s.measureJourneys(measure))
 }
 

@@ -63,6 +63,9 @@ func (m Match) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
+	if err := m.previewReleases(ctx, db, &r); err != nil {
+		return Report{}, err
+	}
 	covered.count, covered.digest = len(r.Tickets), m.digest(r.Tickets)
 	r.Preview, r.Previewed, r.Older = true, covered.String(), found.older
 	m.sumUp(&r)
@@ -96,6 +99,7 @@ func (m Match) Carry(ctx context.Context, db *store.DB, previewed string) (Repor
 	if err != nil {
 		return Report{}, err
 	}
+	r.gatherReleases()
 	m.sumUp(&r)
 	return r, nil
 }
@@ -156,7 +160,7 @@ func (m Match) previewCovered(ctx context.Context, db *store.DB, found matches, 
 	for some := range slices.Chunk(ids, ticketsInTurn) {
 		turn := m.Act
 		turn.IDs = some
-		part, err := turn.Preview(ctx, db)
+		part, err := turn.previewEach(ctx, db)
 		if err != nil {
 			return r, err
 		}

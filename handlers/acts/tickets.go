@@ -47,6 +47,7 @@ type One struct {
 	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
 	Payload   string          `json:"-"` // of a refund or of stock
 	retry     retry
+	releases  []Released
 }
 
 // NoTicket is the objection against an act on a ticket that does not exist.
@@ -58,6 +59,8 @@ type Report struct {
 	Preview bool   `json:"preview"`
 	Tickets []One  `json:"tickets"` // those that the act is for
 	Refused []One  `json:"refused"` // those whose state does not allow it
+
+	Releases []Released `json:"releases,omitempty"` // the tickets that waited behind those which the act ends
 
 	Previewed string `json:"previewed,omitempty"`   // of a Match's preview: the mark that its act needs
 	Older     int64  `json:"next_before,omitempty"` // of a Match: more may match below this id
@@ -118,7 +121,19 @@ func CheckReason(text string) error {
 }
 
 // Preview tells what the act would do, and does nothing.
-func (a Act) Preview(ctx context.Context, db *store.DB) (r Report, err error) {
+func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
+	r, err := a.previewEach(ctx, db)
+	if err != nil {
+		return r, err
+	}
+	err = a.previewReleases(ctx, db, &r)
+	r.Preview = true
+	a.sumUp(&r)
+	return r, err
+}
+
+// previewEach is the part of a preview that concerns each ticket by itself.
+func (a Act) previewEach(ctx context.Context, db *store.DB) (r Report, err error) {
 	if err := a.check(); err != nil {
 		return r, err
 	}
@@ -130,8 +145,6 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (r Report, err error) {
 		}
 		return err
 	})
-	r.Preview = true
-	a.sumUp(&r)
 	return r, err
 }
 
@@ -150,9 +163,14 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	}
 	err = db.InTurns(ctx, len(turns), func(tx *store.Tx, turn int) (err error) {
 		for _, i := range turns[turn] {
+			releases, err := a.releasedBy(tx, ids[i])
+			if err != nil {
+				return err
+			}
 			if all[i], err = a.try(tx, ids[i], a.carryIn(tx)); err != nil {
 				return err
 			}
+			all[i].releases = releases
 		}
 		if turn == len(turns)-1 {
 			waits, err = a.waits(tx, reportOf(all).Tickets)
@@ -164,6 +182,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	}
 	r = reportOf(all)
 	r.Waits = waits
+	r.gatherReleases()
 	a.sumUp(&r)
 	return r, nil
 }
@@ -341,6 +360,9 @@ func (a Act) says(r Report) string {
 	}
 	if len(r.Sums) > 0 {
 		s += "; " + sumsText(r.Sums) + " in all"
+	}
+	if len(r.Releases) > 0 {
+		s += "; " + r.releasesText()
 	}
 	if len(r.Refused) > 0 {
 		s += fmt.Sprintf("; %s left alone", count(len(r.Refused), "ticket"))

@@ -121,7 +121,8 @@ func (s *session) newAct(what store.TicketAct) (acts.Act, error) {
 	return acts.Act{TicketAct: what, LedgerTypes: s.program.LedgerTypes}, nil
 }
 
-// runAct prints the report of an act or a preview. As text it has so many rows of tickets, and as many of refusals.
+// runAct prints the report of an act or a preview. As text it has so many rows of tickets, and as many of
+// released ones and of refusals.
 func (s *session) runAct(f actFlags, rows int, do func(context.Context, *store.DB) (acts.Report, error)) (r acts.Report, err error) {
 	err = s.withFile(f.DB, func(db *store.DB) (err error) {
 		r, err = do(s.ctx, db)
@@ -160,11 +161,14 @@ func (s *session) report(r acts.Report, rows int) error {
 			}
 			row(cells...)
 		}
+		for _, t := range r.Releases[:min(len(r.Releases), rows)] {
+			row("releases "+strconv.FormatInt(t.ID, 10), store.StatusPending, t.Key, t.Effect+" for "+t.AggregateID)
+		}
 		for _, t := range r.Refused[:min(len(r.Refused), rows)] {
 			row("left alone", t.State, t.Why)
 		}
 	})
-	unlisted := max(len(r.Tickets)-rows, 0) + max(len(r.Refused)-rows, 0)
+	unlisted := max(len(r.Tickets)-rows, 0) + max(len(r.Releases)-rows, 0) + max(len(r.Refused)-rows, 0)
 	if unlisted > 0 {
 		s.printf("and %d more: --json lists them all\n", unlisted)
 	}

@@ -42,6 +42,7 @@ type actSheet struct {
 	TakenBack int         // how many of them are lines of an order that is taken back
 	GivesUp   bool        // some are part refunds of such an order, whose money can't be given back anew
 	Waits     []string
+	Releases  *releases
 	Asked     []string // the questions that a retry would answer with no
 	LeftAlone []string
 	Doubtful  []int64 // refused tickets that have to be resolved
@@ -120,6 +121,11 @@ func (s *actSheet) preview(v *visit) error {
 		s.Unsure = slices.ContainsFunc(s.Report.Tickets, acts.One.NeedsSendAgain)
 	}
 	s.Things, s.Waits, s.LeftAlone = v.lang.things(s.Report.Tickets), v.lang.waitTexts(s.Report.Waits), v.lang.leftAlone(s.Report.Refused)
+	if s.Do == store.ActResolve { // only one of its two answers releases them
+		s.Releases = v.lang.releases("confirm.releases_if_done", s.Report.Releases)
+	} else {
+		s.Releases = v.lang.releases("confirm.releases", s.Report.Releases)
+	}
 	for _, t := range s.Report.Refused {
 		if t.Objection.AsksToResolve() && len(s.Doubtful) < pageRows {
 			s.Doubtful = append(s.Doubtful, t.ID)

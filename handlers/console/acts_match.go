@@ -105,7 +105,7 @@ func openTickets(tx *store.Tx, f store.TicketFilter) (ids []int64, err error) {
 
 // Matching is how many tickets under the rail's filter can be chosen.
 func (s *railSheet) Matching() (n int64) {
-	if s.Filter.Key != "" { // the tabs count without it
+	if s.Filter.Key != "" || s.Waits != "" { // the tabs count without these
 		return 0
 	}
 	for _, t := range s.Tabs {

@@ -58,6 +58,22 @@ func (l *language) leftAlone(refused []acts.One) (all []string) {
 	return all
 }
 
+// releases tells of the tickets that go out because an act ends those before them.
+type releases struct {
+	Text    string
+	Tickets []acts.Released // the first few
+	More    int
+}
+
+// releases returns nil if there are no tickets. word is the id of the sentence.
+func (l *language) releases(word string, all []acts.Released) *releases {
+	if len(all) == 0 {
+		return nil
+	}
+	shown := all[:min(len(all), mostNotes)]
+	return &releases{Text: l.say(word, "N", len(all)), Tickets: shown, More: len(all) - len(shown)}
+}
+
 // addLeftAlone adds the items that an act did not change.
 func (f *flash) addLeftAlone(l *language, reasons []string) {
 	if len(reasons) > 0 {
@@ -69,7 +85,7 @@ func (f *flash) addLeftAlone(l *language, reasons []string) {
 // result is the word after an act on tickets.
 func (s *actSheet) result(v *visit) *flash {
 	l, r := v.lang, s.Report
-	f := &flash{Text: l.say("result.nothing"), Notes: l.waitTexts(r.Waits), Next: s.Next}
+	f := &flash{Text: l.say("result.nothing"), Notes: l.waitTexts(r.Waits), Next: s.Next, Releases: l.releases("result.releases", r.Releases)}
 	f.addLeftAlone(l, l.leftAlone(r.Refused))
 	if len(r.Tickets) == 0 {
 		return f

@@ -36,6 +36,21 @@ type effectCard struct {
 	Oldest       int64 // how long a ticket has waited for its turn, in milliseconds
 	Done, Failed int64 // that the outbox still has
 	Chart        endsChart
+	store.NotYetDue
+}
+
+// HasTickets reports whether the card counts any ticket.
+func (e effectCard) HasTickets() bool { return e.Waiting+e.Scheduled+e.Done+e.Failed > 0 }
+
+// counted is a number that stops growing at some point.
+type counted struct {
+	N      int64
+	IsMore bool
+}
+
+// Counted is a count of NotYetDue as the card shows it.
+func (effectCard) Counted(n int64) counted {
+	return counted{N: min(n, store.MostCounted), IsMore: n > store.MostCounted}
 }
 
 // endsChart shows when an effect's newest tickets were done or have failed.
@@ -60,8 +75,7 @@ func (p *outboxPart) read(tx *store.Tx, types []string) error {
 	var finished []store.Depth
 	err = tx.Together(store.Into(&finished, tx.Finished), func() (err error) {
 		p.Effects, err = store.Map(tx, shown, func(effectType string) (effectCard, error) {
-			ends, isCut, err := tx.EndsSince(effectType, tx.Now()-endsSpan.Milliseconds(), most)
-			return effectCard{Type: effectType, Chart: newEndsChart(ends, isCut, tx.Now())}, err
+			return readCard(tx, effectType, most)
 		})
 		return err
 	})
@@ -76,6 +90,22 @@ func (p *outboxPart) read(tx *store.Tx, types []string) error {
 		}
 	}
 	return err
+}
+
+// readCard reads what only the card shows. Its chart is of at most so many tickets.
+func readCard(tx *store.Tx, effectType string, mostEnds int) (effectCard, error) {
+	card := effectCard{Type: effectType}
+	readChart := func() error {
+		ends, isCut, err := tx.EndsSince(effectType, tx.Now()-endsSpan.Milliseconds(), mostEnds)
+		card.Chart = newEndsChart(ends, isCut, tx.Now())
+		return err
+	}
+	readNotYetDue := func() (err error) {
+		card.NotYetDue, err = tx.NotYetDue(effectType)
+		return err
+	}
+	err := tx.Together(readChart, readNotYetDue)
+	return card, err
 }
 
 // typesWithCards chooses among too many effects: first those that fail, then those with tickets that wait.

@@ -113,3 +113,42 @@ func TestHelpOfAnOutbox(t *testing.T) {
 		}
 	}
 }
+
+// addMails adds tickets of the ordered effect mail for one user. notBefore may be zero.
+func (s *shop) addMails(user string, n int, notBefore time.Time) {
+	s.Helper()
+	s.update(func(tx *store.Tx) error {
+		if _, err := tx.MakeReal([]store.TargetAddress{{Name: "mail", URL: "https://mail.example", Ordered: true}}, "test"); err != nil {
+			return err
+		}
+		for i := range n {
+			_, err := tx.InsertTickets(store.NewTicket{OrderID: user, EffectType: "mail", Payload: "{}", Key: fmt.Sprint("mail:", user, ":", i), NotBefore: notBefore})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func TestFirstPageShowsTicketsThatAreNotYetDue(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.addMails("later", 1, time.Now().AddDate(0, 0, 7))
+	s.get("/").wants(200, "Scheduled1", "Next scheduled ticket", "waits=time").lacks("It has no ticket", "Behind another")
+	s.addMails("busy", store.MostCounted+5, time.Time{})
+	s.get("/").wants(200, "Scheduled1", "Behind another100+", "waits=turn")
+
+	s.get("/rail?status=pending&type=mail&waits=time").wants(200, `href="/tickets/1"`).never(`href="/tickets/106"`)
+	s.get("/rail?status=pending&type=mail&waits=turn").wants(200, `href="/tickets/106"`, "waits=turn").never(`name="all"`)
+	s.get("/rail?status=pending&type=mail&waits=turn&before=4").wants(200, `href="/tickets/3"`).never(`href="/tickets/2"`)
+	s.get("/rail?status=done&waits=turn").wants(400)
+}
+
+func TestDiscardSaysWhatItReleases(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.addMails("user-7", 3, time.Time{})
+	s.get("/rail/confirm?do=discard&id=2").wants(200).lacks("releases")
+	s.get("/rail/confirm?do=discard&id=1,2").wants(200, "This releases 1 ticket", `href="/tickets/3"`)
+}

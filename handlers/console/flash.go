@@ -19,13 +19,14 @@ const (
 
 // flash is the word after an act. The page that the act redirects to shows it once.
 type flash struct {
-	Text   string
-	Warn   bool     // the act was not done, or only in part
-	Notes  []string // further sentences
-	Undo   *undo
-	Next   string // the confirmation of further matches, or ""
-	key    string
-	reader string // the account that acted
+	Text     string
+	Warn     bool     // the act was not done, or only in part
+	Notes    []string // further sentences
+	Releases *releases
+	Undo     *undo
+	Next     string // the confirmation of further matches, or ""
+	key      string
+	reader   string // the account that acted
 }
 
 // undo is the form behind the button that takes an act back. Its handler must check that nothing has left since.

@@ -22,6 +22,7 @@ var statuses = []string{"pending", "processing", "review", "dead", "done", "disc
 type railSheet struct {
 	Names   aggregates
 	Filter  store.TicketFilter
+	Waits   string // narrows the pending tickets: "time" to the scheduled ones, "turn" to those behind another
 	Tabs    []tab
 	Types   []string // effect types to choose from
 	Tickets []store.Ticket
@@ -49,7 +50,14 @@ func (c *Console) rail(v *visit) error {
 	if f.Before, err = before(v); err != nil {
 		return err
 	}
-	s := railSheet{Filter: f}
+	waits := v.QueryParam("waits")
+	f.Scheduled = waits == "time"
+	f.HeldBack = waits == "turn"
+	narrowsPending := f.Status == store.StatusPending && (f.Scheduled || f.HeldBack)
+	if waits != "" && !narrowsPending {
+		return refusal{http.StatusBadRequest, "error.filter", ""}
+	}
+	s := railSheet{Filter: f, Waits: waits}
 	for t := range c.opt.LedgerTypes {
 		s.Types = append(s.Types, t)
 	}

@@ -74,7 +74,9 @@ type TicketFilter struct {
 	Limit      int
 	// Unscheduled leaves the tickets that are scheduled for later out of a list of pending ones.
 	Unscheduled bool
-	Key         string // the idempotency key
+	// Scheduled keeps only those in a list of pending ones, and HeldBack only the ones that wait for another ticket.
+	Scheduled, HeldBack bool
+	Key                 string // the idempotency key
 	// Brief leaves out payloads of more than 64 KiB, which are then not even read, and shortens other texts of more than 4 KiB.
 	Brief bool
 }
@@ -134,6 +136,12 @@ const sqlTicketsOrder = `SELECT ` + TicketColumns + ` FROM outbox WHERE aggregat
 const sqlUnscheduled = `SELECT ` + ticketsWhere + `status = 'pending' AND ($2 = '' OR effect_type = $2) AND ($4 = '' OR aggregate_id = $4)
 	AND NOT (` + ScheduledAfter + `$5)` + newestOpen
 
+const (
+	pendingOfFilter  = `SELECT ` + ticketsWhere + `status = 'pending' AND ($2 = '' OR effect_type = $2) AND ($4 = '' OR aggregate_id = $4) AND `
+	sqlOnlyScheduled = pendingOfFilter + ScheduledAfter + `$5` + newestOpen
+	sqlOnlyHeldBack  = pendingOfFilter + HeldBack + newestOpen
+)
+
 // IsStatus reports whether s is one of the six states of a ticket.
 func IsStatus(s string) bool { return slices.Contains(anyState, s) }
 
@@ -168,6 +176,10 @@ func (f TicketFilter) query(now int64) (text string, args []any) {
 		return sqlTicketsKey, []any{f.Key, before, f.EffectType, f.OrderID, f.Status}
 	case f.Unscheduled && f.Status == StatusPending:
 		return sqlUnscheduled, []any{before, f.EffectType, f.Limit, f.OrderID, now}
+	case f.Scheduled && f.Status == StatusPending:
+		return sqlOnlyScheduled, []any{before, f.EffectType, f.Limit, f.OrderID, now}
+	case f.HeldBack && f.Status == StatusPending:
+		return sqlOnlyHeldBack, []any{before, f.EffectType, f.Limit, f.OrderID}
 	case f.OrderID != "":
 		return sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.OrderID, f.Status}
 	case f.EffectType != "":

@@ -16,6 +16,8 @@ const (
 	NotHeldBack = `due_at <> ` + heldDueText
 	// HeldBack selects the tickets that NotHeldBack leaves out.
 	HeldBack = `due_at = ` + heldDueText
+	// BeforeHeldBack is NotHeldBack as the end of a range in outbox_pending.
+	BeforeHeldBack = `due_at < ` + heldDueText
 
 	// andAdmitted leaves out the tickets that have arrived on a server and are not in their lines yet. A ticket without a
 	// number and without an arrival was inserted with the triggers off.

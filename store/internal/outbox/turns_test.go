@@ -1,11 +1,14 @@
 package outbox_test
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
@@ -149,4 +152,43 @@ func TestReplacedTicketHoldsNoneBack(t *testing.T) {
 	mustExec(t, other, strings.Replace(byHand("a/mail/2"), "INSERT", "INSERT OR REPLACE", 1))
 	wantRounds(t, db, "a/mail/1", "a/mail/3", "a/mail/2")
 	wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM turns) + (SELECT count(*) FROM lines)`)
+}
+
+// For every choice among a line of four and a ticket that comes after two of them, ReleasedBy agrees with the triggers.
+func TestReleasedByForetellsTheTriggers(t *testing.T) {
+	db := openNew(t)
+	order(t, db, true)
+	add(t, db, newTicket("a/mail/1"), newTicket("a/push/2"), newTicket("a/mail/3"), newTicket("a/mail/4"), newTicket("a/other/5"))
+	update(t, db, func(tx *outbox.Tx) error { return outbox.ComesAfter(tx, "a/other/5", []int64{2, 4}) })
+	rolledBack := errors.New("rolled back")
+	for choice := range 1 << 5 {
+		var ids []int64
+		for i := range 5 {
+			if choice>>i&1 == 1 {
+				ids = append(ids, int64(i+1))
+			}
+		}
+		err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+			foretold, err := tx.ReleasedBy(ids)
+			if err != nil {
+				return err
+			}
+			for _, id := range ids {
+				if err := outbox.Discard(tx, outbox.Ticket{ID: id, Status: outbox.StatusPending}, outbox.Plainly("a test")); err != nil {
+					return err
+				}
+			}
+			released, err := engine.Collect(outbox.SQL(tx), `SELECT id FROM outbox WHERE id > 1 AND status = 'pending' AND `+outbox.NotHeldBack+` ORDER BY id`, nil, engine.ScanID)
+			if err != nil {
+				return err
+			}
+			if !slices.Equal(foretold, released) {
+				t.Errorf("discarding %v has released %v, and %v was foretold", ids, released, foretold)
+			}
+			return rolledBack
+		})
+		if !errors.Is(err, rolledBack) {
+			t.Fatal(err)
+		}
+	}
 }

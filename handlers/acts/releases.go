@@ -1,0 +1,85 @@
+package acts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/store"
+)
+
+// Released is a pending ticket that waits behind one which an act ends, and then behind no other.
+type Released struct {
+	ID          int64  `json:"id"`
+	Key         string `json:"idempotency_key"`
+	Effect      string `json:"effect_type"`
+	AggregateID string `json:"aggregate_id"`
+}
+
+// mostNamed is how many released tickets a sentence names.
+const mostNamed = 5
+
+// endsTickets reports whether the act leaves its tickets discarded or done.
+func (a Act) endsTickets() bool {
+	return a.Do == store.ActDiscard || a.Do == store.ActSettle || (a.Do == store.ActResolve && a.Happened)
+}
+
+// releasedBy reads which tickets the act on these would release. It must come before the act, which removes the turns.
+func (a Act) releasedBy(tx *store.Tx, ids ...int64) ([]Released, error) {
+	if !a.endsTickets() || len(ids) == 0 {
+		return nil, nil
+	}
+	released, err := tx.ReleasedBy(ids)
+	if err != nil {
+		return nil, err
+	}
+	return store.Map(tx, released, func(id int64) (Released, error) {
+		t, err := tx.LightTicket(id)
+		return Released{ID: id, Key: store.Shortened(t.Key), Effect: store.Shortened(t.EffectType), AggregateID: store.Shortened(t.AggregateID)}, err
+	})
+}
+
+// previewReleases fills in r.Releases for all of r.Tickets together: two tickets may release one that neither does alone.
+func (a Act) previewReleases(ctx context.Context, db *store.DB, r *Report) error {
+	if !a.endsTickets() {
+		return nil
+	}
+	return db.View(ctx, func(tx *store.Tx) (err error) {
+		r.Releases, err = a.releasedBy(tx, r.ids()...)
+		return err
+	})
+}
+
+// gatherReleases fills in r.Releases after an act. It leaves out a ticket that the same act has ended afterwards.
+func (r *Report) gatherReleases() {
+	ended := map[int64]bool{}
+	var all []Released
+	for _, t := range r.Tickets {
+		ended[t.ID] = true
+		all = append(all, t.releases...)
+	}
+	r.Releases = slices.DeleteFunc(all, func(t Released) bool { return ended[t.ID] })
+	slices.SortFunc(r.Releases, func(a, b Released) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+func (r Report) ids() []int64 {
+	ids := make([]int64, len(r.Tickets))
+	for i, t := range r.Tickets {
+		ids[i] = t.ID
+	}
+	return ids
+}
+
+// releasesText is a clause such as "it releases 1 ticket next in line, which will go out: 7 (parcel.ship)".
+func (r Report) releasesText() string {
+	var names []string
+	for _, t := range r.Releases[:min(len(r.Releases), mostNamed)] {
+		names = append(names, fmt.Sprintf("%d (%.60s)", t.ID, t.Effect))
+	}
+	if len(r.Releases) > mostNamed {
+		names = append(names, "…")
+	}
+	return fmt.Sprintf("it releases %s next in line, which will go out: %s", count(len(r.Releases), "ticket"), strings.Join(names, ", "))
+}
