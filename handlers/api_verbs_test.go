@@ -341,6 +341,16 @@ func TestStoryHasOnlyItsNewestRows(t *testing.T) {
 	r.get(story.AllTickets).wants(200, `"ana & eva-502"`)
 }
 
+func TestDiscardNamesWhatItReleases(t *testing.T) {
+	r := newHandsRig(t)
+	r.exec(`INSERT INTO ordered_types (effect_type) VALUES ('mail')`)
+	r.mails("ana", 6, "{}")
+	r.state(1, "dead", false)
+	r.act("/api/tickets/discard", `{"match":{"status":"dead"},"reason":"declined","preview":true}`).wants(200, `"releases":[{"id":2,`, "releases 1 ticket")
+	r.act("/api/tickets/1/discard", `{"reason":"declined"}`).wants(200, `"releases":[{"id":2,`)
+	r.act("/api/tickets/discard", `{"ids":[2,3,5],"reason":"declined"}`).wants(200, `"releases":[{"id":4,`, "releases 1 ticket")
+}
+
 func TestHangingTicketIsDiscardedAfterAPause(t *testing.T) {
 	r := newHandsRig(t)
 	r.mails("ana", 1, "{}")

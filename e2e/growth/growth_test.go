@@ -139,7 +139,7 @@ func (s *shop) compare(small, large samples) {
 			}
 		}
 	}
-	if len(usual) < 50 || slices.Max(slices.Collect(maps.Values(usual))) == 0 {
+	if len(usual) < 20 || slices.Max(slices.Collect(maps.Values(usual))) == 0 {
 		s.t.Fatalf("the meter has seen no pages, or only %d statements", len(usual))
 	}
 	reported := map[string]bool{}

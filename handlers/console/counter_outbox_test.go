@@ -139,7 +139,7 @@ func TestFirstPageShowsTicketsThatAreNotYetDue(t *testing.T) {
 	s.addMails("busy", store.MostCounted+5, time.Time{})
 	s.get("/").wants(200, "Scheduled1", "Behind another100+", "waits=turn")
 
-	s.get("/rail?status=pending&type=mail&waits=time").wants(200, `href="/tickets/1"`).never(`href="/tickets/106"`)
+	s.get("/rail?status=pending&type=mail&waits=time").wants(200, `href="/tickets/1"`).lacks(`href="/tickets/106"`)
 	s.get("/rail?status=pending&type=mail&waits=turn").wants(200, `href="/tickets/106"`, "waits=turn").never(`name="all"`)
 	s.get("/rail?status=pending&type=mail&waits=turn&before=4").wants(200, `href="/tickets/3"`).never(`href="/tickets/2"`)
 	s.get("/rail?status=done&waits=turn").wants(400)
