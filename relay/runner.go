@@ -46,7 +46,7 @@ func NewRunner(opt Options) *Runner {
 // RunOnce claims at most one batch, local effects first, carries it out and settles it before it returns. When ctx ends
 // it begins no further ticket and releases the rest. If no ticket is due, it makes one check of refunds that is.
 func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
-	r.releaseUnknownTypes(ctx)
+	r.releaseParked(ctx)
 	sum := &tallies{}
 	local, err := r.runLocal(ctx, oneBatch)
 	if err != nil {

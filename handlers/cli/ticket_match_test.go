@@ -69,3 +69,17 @@ func TestLongStoryPointsToTheList(t *testing.T) {
 		WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 502) SELECT 'ana', 'mail', '{}', 'k' || i FROM n`)
 	commandsOn(t, path)(0, "without 2 older tickets and 0 older ledger rows: `comanda tickets list --aggregate`", "order", "show", "ana")
 }
+
+func TestTicketInDoubtNamesAtLeastOnce(t *testing.T) {
+	path := deadTickets(t, 0)
+	inserts(t, path, `INSERT INTO targets (name, mode, url) VALUES ('mail', 'real', 'https://mail.example'), ('refund', 'real', 'https://pay.example')`)
+	inserts(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, detail, cause)
+		VALUES ('ana', 'mail', '{}', 'k', 'review', 'restored', 'perhaps_sent'), ('ana', 'issue_refund', '{}', 'refund:ana', 'review', 'restored', 'perhaps_sent')`)
+	for id, want := range map[string]bool{"1": true, "2": false} {
+		b := newBench()
+		code := b.run("tickets", "show", id, "--db", path)
+		if code != 0 || strings.Contains(b.out.String(), `delivery = "at-least-once"`) != want {
+			t.Errorf("exit code %d: %s%s", code, &b.out, &b.err)
+		}
+	}
+}

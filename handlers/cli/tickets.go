@@ -111,6 +111,7 @@ func (c *ticketShowCmd) Run(s *session) error {
 		Attempts []store.Attempt    `json:"attempts"`
 		Retired  []store.RetiredKey `json:"retired_keys"`
 		Waits    []string           `json:"waits,omitempty"`
+		Advice   string             `json:"advice,omitempty"`
 	}
 	var ofOrder map[int64]bool
 	err := s.view(c.DB, fmt.Sprintf("there is no ticket %d in %s: see `comanda tickets list`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
@@ -126,6 +127,9 @@ func (c *ticketShowCmd) Run(s *session) error {
 		if answer.Waits, err = s.waitsOf(tx, answer.Ticket); err != nil {
 			return err
 		}
+		if answer.Advice, err = atLeastOnceAdvice(tx, answer.Ticket); err != nil {
+			return err
+		}
 		answer.Attempts, err = tx.Attempts(c.ID)
 		return err
 	})
@@ -135,7 +139,23 @@ func (c *ticketShowCmd) Run(s *session) error {
 	case c.JSON:
 		return s.json(answer)
 	}
-	return errors.Join(s.ticket(answer.Ticket, ofOrder[c.ID], answer.Retired, answer.Waits), s.attempts(answer.Attempts))
+	return errors.Join(s.ticket(answer.Ticket, ofOrder[c.ID], answer.Retired, answer.Waits, answer.Advice), s.attempts(answer.Attempts))
+}
+
+// atLeastOnceAdvice names the setting with which a ticket would not wait for a person. It is "" where that would not help.
+func atLeastOnceAdvice(tx *store.Tx, t store.Ticket) (string, error) {
+	target, err := tx.Target(t.EffectType)
+	if err != nil {
+		return "", err
+	}
+	if t.Status != store.StatusReview || !target.AtLeastOnceWouldSend(t.Cause) {
+		return "", nil
+	}
+	change := fmt.Sprintf(`add delivery = "at-least-once" to the effect %s in the settings`, target.Name)
+	if target.Address == store.InCode {
+		change = `give its function Delivery: app.AtLeastOnce, which is Go for delivery = "at-least-once"`
+	}
+	return "if a repeat does no harm, " + change + ": such tickets are then sent again without a person, this one too", nil
 }
 
 // waitsOf words the pauses and outages that keep a ticket from its next try.
@@ -150,7 +170,7 @@ func (s *session) waitsOf(tx *store.Tx, t store.Ticket) (texts []string, err err
 	return texts, err
 }
 
-func (s *session) ticket(t store.Ticket, ofOrder bool, retired []store.RetiredKey, waits []string) error {
+func (s *session) ticket(t store.Ticket, ofOrder bool, retired []store.RetiredKey, waits []string, advice string) error {
 	s.printf("ticket %d: %s\n", t.ID, t.State())
 	return s.table(func(row func(...string)) {
 		row(map[bool]string{true: "  order", false: "  aggregate"}[ofOrder], t.AggregateID)
@@ -188,6 +208,9 @@ func (s *session) ticket(t store.Ticket, ofOrder bool, retired []store.RetiredKe
 		}
 		for _, wait := range waits {
 			row("  waits", wait)
+		}
+		if advice != "" {
+			row("  advice", advice)
 		}
 	})
 }

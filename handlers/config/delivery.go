@@ -1,6 +1,8 @@
 package config
 
 import (
+	"slices"
+
 	"comanda/schema/translate"
 	"comanda/store"
 )
@@ -13,11 +15,7 @@ var (
 
 // againstAtLeastOnce lists the settings that at-least-once delivery would ignore. They are refused, since each was written
 // to prevent a duplicate or a false success.
-var againstAtLeastOnce = []struct {
-	key    string
-	value  string // "" stands for any value
-	reason error
-}{
+var againstAtLeastOnce = []cautiousSetting{
 	{"key-ttl", "", errKeyAge},
 	{"lookup-url", "", errLookup},
 	{"lookup-grace", "", errLookup},
@@ -28,6 +26,25 @@ var againstAtLeastOnce = []struct {
 	{"accept", "json", errAny2xx},
 	{"on-202", "pending", errAny2xx},
 	{"pending-for", "", errAny2xx},
+}
+
+type cautiousSetting struct {
+	key    string
+	value  string // "" stands for any value
+	reason error
+}
+
+func (s cautiousSetting) isIn(table map[string]any) bool {
+	value := table[s.key]
+	if s.value != "" {
+		return value == s.value
+	}
+	return value != nil && value != ""
+}
+
+// needsExactlyOnce reports whether checkDelivery would refuse at-least-once in a table.
+func needsExactlyOnce(merged map[string]any) bool {
+	return slices.ContainsFunc(againstAtLeastOnce, func(s cautiousSetting) bool { return s.isIn(merged) })
 }
 
 // checkDelivery checks the key delivery against the rest of its table. own is the table as written, and merged includes
@@ -48,15 +65,11 @@ func (d *decoder) checkDelivery(path, name string, t Target, own, merged map[str
 		return
 	}
 	for _, other := range againstAtLeastOnce {
-		value := merged[other.key]
-		if value == nil || value == "" {
+		if !other.isIn(merged) {
 			continue
 		}
 		setting := other.key
 		if other.value != "" {
-			if value != other.value {
-				continue
-			}
 			setting += ` = "` + other.value + `"`
 		}
 		why := translate.Errorf(`delivery = "at-least-once" can't stand beside %s in line %d, since %s: leave one of them out`,

@@ -21,7 +21,8 @@ type Target struct {
 	// Flags are its settings, such as url. They are nil for a target with flags of its own, and stand in File.Settings then.
 	Flags map[string]Setting
 
-	urlEnvLine int
+	urlEnvLine       int
+	NeedsExactlyOnce bool // it is an effect with a setting beside which at-least-once is refused
 }
 
 // isTarget reports whether a top-level key is the name of a target with flags.
@@ -139,6 +140,7 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 		}
 	}
 	d.checkURLEnv(path, cmp.Or(t.Name, kind), &t, own)
+	t.NeedsExactlyOnce = t.Effect && needsExactlyOnce(table)
 	d.checkDelivery(path, cmp.Or(t.Name, kind), t, own, table)
 	for _, p := range t.Config.Check() {
 		d.problems.add(d.keyLines.line(at(path, p.Key)), "%s: %s", cmp.Or(t.Name, kind), p.Why)

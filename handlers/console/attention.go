@@ -46,6 +46,8 @@ type stuckCause struct {
 	Lines  []orderLine
 	More   int // tickets without a line
 	Since  int64
+
+	AtLeastOnce string // how to have such tickets sent again without a person, or ""
 }
 
 // itemGroup is the newest items of one kind.
@@ -98,7 +100,12 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 	s.Causes, err = store.Map(tx, causes, func(c store.Cause) (_ stuckCause, err error) {
 		one := stuckCause{Cause: c, Reason: v.lang.reason(c.EffectType, c.Why(), c.Stopped()), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
 			Owed: capitalized(v.lang.series(v.lang.owedClauses("say.stuck.", sumOwed(c.Tickets)))), More: max(0, len(c.Tickets)-shownLines)}
-		advice, offered, err := allowedRemedy(tx, c)
+		target, err := tx.Target(c.EffectType)
+		if err != nil {
+			return one, err
+		}
+		one.AtLeastOnce = v.lang.atLeastOnceAdvice(target, c.Status, c.Why().Cause)
+		advice, offered, err := allowedRemedy(tx, c, target.Delivery)
 		if err != nil {
 			return one, err
 		}
@@ -112,8 +119,8 @@ func (s *attentionSheet) readStuck(v *visit, tx *store.Tx) error {
 }
 
 // allowedRemedy is remedy without a retry that the order of a single refund would refuse.
-func allowedRemedy(tx *store.Tx, c store.Cause) (advice string, offered []string, err error) {
-	advice, offered = remedy(c)
+func allowedRemedy(tx *store.Tx, c store.Cause, delivery store.DeliveryMode) (advice string, offered []string, err error) {
+	advice, offered = remedy(c, delivery)
 	if !store.IsRefund(c.EffectType) || !slices.Contains(offered, store.ActRetry) {
 		return advice, offered, nil
 	}
@@ -128,9 +135,13 @@ func allowedRemedy(tx *store.Tx, c store.Cause) (advice string, offered []string
 }
 
 // remedy returns the advice for a cause, and the acts that can end it.
-func remedy(c store.Cause) (advice string, offered []string) {
+func remedy(c store.Cause, delivery store.DeliveryMode) (advice string, offered []string) {
 	_, sold := till.NumberOf(c.OrderID)
 	switch word := reasonWord(c.Why(), c.Stopped()); {
+	case word == "unknown_type" && c.EffectState == store.EffectUntaken:
+		return word, []string{store.ActRetry, store.ActDiscard}
+	case delivery == store.AtLeastOnce && !c.Happened:
+		return "at_least_once", []string{store.ActRetry, store.ActDiscard}
 	case c.Happened, c.EffectState == store.EffectInDoubt:
 		return "in_doubt", []string{store.ActResolve}
 	case c.EffectState == store.EffectPending:
@@ -149,6 +160,17 @@ func remedy(c store.Cause) (advice string, offered []string) {
 		return "refund", []string{store.ActRetry, store.ActSettle}
 	}
 	return "other", []string{store.ActRetry, store.ActSettle}
+}
+
+// atLeastOnceAdvice names the setting with which a ticket would not wait for a person. It is "" where that would not help.
+func (l *language) atLeastOnceAdvice(target store.Target, status string, cause store.TicketCause) string {
+	switch {
+	case status != store.StatusReview || !target.AtLeastOnceWouldSend(cause):
+		return ""
+	case target.Address == store.InCode:
+		return l.say("attention.at_least_once_func", "Name", visible(target.Name))
+	}
+	return l.say("attention.at_least_once", "Name", visible(target.Name))
 }
 
 // readOrders reads the counts, and then held orders, notices and the items of each kind.

@@ -151,4 +151,6 @@ func TestDiscardSaysWhatItReleases(t *testing.T) {
 	s.addMails("user-7", 3, time.Time{})
 	s.get("/rail/confirm?do=discard&id=2").wants(200).lacks("releases")
 	s.get("/rail/confirm?do=discard&id=1,2").wants(200, "This releases 1 ticket", `href="/tickets/3"`)
+	s.confirmed(url.Values{"do": {"discard"}, "id": {"1"}, "reason": {"declined"}, "back": {"/attention"}}).follow().
+		wants(200, "has released 1 ticket", `href="/tickets/2"`)
 }

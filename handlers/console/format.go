@@ -190,7 +190,7 @@ func visible(s string) string {
 }
 
 // quotedCommand is how the program's own sentences name a command.
-var quotedCommand = regexp.MustCompile("`(comanda [^`]+)`")
+var quotedCommand = regexp.MustCompile("`((?:comanda|delivery =|Delivery:) [^`]+)`")
 
 // withCommands escapes a sentence, and shows the commands in it as code. Other backticks may be a user's, and stay.
 func withCommands(text string) template.HTML {

@@ -102,6 +102,10 @@ func (v *visit) stuckStep(tx *store.Tx, t store.Ticket, stopped bool) stuckStep 
 		s.Acts = []string{store.ActSettle}
 	case may(store.ActResolve):
 		s.Acts = []string{store.ActResolve}
+	case may(store.ActRetry) && may(store.ActDiscard) && !stopped: // an at-least-once effect, whose outcome is never asked for
+		s.Acts = []string{store.ActRetry, store.ActDiscard}
+	case may(store.ActDiscard):
+		s.Acts = []string{store.ActDiscard}
 	}
 	return s
 }

@@ -134,6 +134,8 @@ type ticketSheet struct {
 	Acts      []string // that its state allows
 	Waits     []ticketWait
 	Now       int64
+
+	AtLeastOnce string // see atLeastOnceAdvice
 }
 
 func (c *Console) ticket(v *visit) error {
@@ -143,6 +145,7 @@ func (c *Console) ticket(v *visit) error {
 	}
 	var s ticketSheet
 	var waits []acts.Wait
+	var target store.Target
 	err = v.view(func(tx *store.Tx) (err error) {
 		s.Now = tx.Now()
 		if s.Ticket, err = tx.Ticket(id); err != nil {
@@ -154,12 +157,14 @@ func (c *Console) ticket(v *visit) error {
 			func() (err error) { s.Attempts, err = tx.Attempts(id); return err },
 			func() error { return s.readMoney(v, tx) },
 			func() (err error) { waits, err = c.waitsOf(tx, s.Ticket); return err },
+			func() (err error) { target, err = tx.Target(s.Ticket.EffectType); return err },
 			func() (err error) { s.Acts, err = tx.TicketOffers(id); return err })
 	})
 	if err != nil {
 		return err
 	}
 	s.Waits = v.lang.ticketWaits(waits, s.Attempts)
+	s.AtLeastOnce = v.lang.atLeastOnceAdvice(target, s.Ticket.Status, s.Ticket.Cause)
 	return v.show(http.StatusOK, "ticket", sheet{Live: true, Every: 30,
 		Title: v.lang.say("ticket.heading", "ID", strconv.FormatInt(id, 10)), Body: &s})
 }

@@ -66,6 +66,10 @@ func reasonWord(why store.Why, stopped bool) string {
 		return "not_happened"
 	case code == store.CauseDiscardUndone:
 		return "undone"
+	case code == store.CauseRetriesSpent:
+		return "retries_spent"
+	case code == store.CauseEffectFailed && args["kind"] == "unknown_type":
+		return "unknown_type"
 	case code == store.CauseOverLimit:
 		return "limit"
 	case args["topic"] == string(book.AskInstead), args["topic"] == string(book.AskUncovered):

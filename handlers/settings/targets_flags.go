@@ -107,6 +107,8 @@ type TargetConfig struct {
 	Signer     *signature.Ring // nil unless its table has a secret-file
 
 	InsecureHTTP bool // plain http will do for URL and LookupURL
+
+	needsExactlyOnce bool // see store.TargetAddress
 }
 
 // table returns the heading of the file's table with the target's settings, and the gateway's name where several tables

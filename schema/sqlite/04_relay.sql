@@ -58,6 +58,7 @@ CREATE TABLE targets (
   rate_noted_at      INTEGER,                       -- when rate_setting was last written
   delivery           TEXT    NOT NULL DEFAULT ''    -- of an own effect, as the last start has set it; '' is exactly-once
                      CONSTRAINT targets_delivery CHECK (delivery IN ('', 'at-least-once')),
+  needs_exactly_once INTEGER NOT NULL DEFAULT 0,    -- 1: a setting of this own effect rules at-least-once out
   CONSTRAINT targets_paused_has_time CHECK ((paused IS NULL) = (paused_at IS NULL))
 ) STRICT, WITHOUT ROWID;
 

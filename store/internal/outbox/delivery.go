@@ -12,13 +12,19 @@ const (
 	AtLeastOnce DeliveryMode = "at-least-once"
 )
 
-const sqlSetDelivery = `UPDATE targets SET delivery = $2 WHERE name = $1 AND delivery <> $2`
+const (
+	sqlSetDelivery         = `UPDATE targets SET delivery = $2 WHERE name = $1 AND delivery <> $2`
+	sqlSetNeedsExactlyOnce = `UPDATE targets SET needs_exactly_once = $2 WHERE name = $1 AND needs_exactly_once <> $2`
+)
 
 // setDelivery records the effects' delivery modes, for the acts of processes that have no settings.
 func (tx *Tx) setDelivery(effects []TargetAddress, who string) error {
 	for _, e := range effects {
 		if !IsOwnEffect(e.Name) {
 			continue
+		}
+		if err := tx.sql.Do(sqlSetNeedsExactlyOnce, e.Name, e.NeedsExactlyOnce); err != nil {
+			return err
 		}
 		changed, err := tx.sql.Exec(sqlSetDelivery, e.Name, string(e.Delivery))
 		if err != nil {

@@ -42,7 +42,7 @@ var Moves = []Move{
 	{from(StatusProcessing), StatusDead, "a rejection for good", sqlBury},
 	{from(StatusProcessing), StatusPending, "a void lease", sqlFree},
 	{from(StatusProcessing), StatusReview, "too many crashes", sqlParkCrashing},
-	{from(StatusReview), StatusPending, "an effect that is set up at last", sqlReleaseUnknown},
+	{from(StatusReview), StatusPending, "new settings of its effect", sqlReleaseParked},
 
 	// Evidence, which needs no claim.
 	{from(StatusPending, StatusProcessing, StatusReview), StatusDone, "a success, or a person's word for it", sqlDoneByEvidence},

@@ -34,6 +34,7 @@ type Target struct {
 	heldSince              int64
 	rateSetting            string
 	rateNotedAt            int64
+	needsExactlyOnce       bool
 	familyPaused           bool // set by AllTargets
 }
 
@@ -75,12 +76,12 @@ func (t Target) held(now int64) bool {
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
 	missed, risked, failed_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args, busy <> 0, cautious <> 0, probe_turn,
-	rate_setting, coalesce(rate_noted_at, 0), delivery`
+	rate_setting, coalesce(rate_noted_at, 0), delivery, needs_exactly_once <> 0`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.failedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args),
-		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt, (*string)(&t.Delivery))
+		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt, (*string)(&t.Delivery), &t.needsExactlyOnce)
 	if err != nil {
 		return err
 	}
@@ -166,6 +167,8 @@ type TargetAddress struct {
 	Keep     time.Duration // of an own effect: for how long its finished tickets stay; 0 leaves that to the file's days
 	LookedUp bool          // of an own effect: it has a look-up, so pruning leaves its last success
 	Delivery DeliveryMode  // of an own effect
+
+	NeedsExactlyOnce bool // of an own effect: it has a setting, such as a lookup, beside which at-least-once is refused
 }
 
 const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $2)

@@ -143,7 +143,9 @@ func TestReleasedTicketWaitsBehindAnOldOne(t *testing.T) {
 func TestOtherCausesOfReviewAreNotReleased(t *testing.T) {
 	duringDeployment(t, func(d deployment) {
 		d.add("a", "bad", atOnce)
-		panics := newRunner(d.T, d.db, nil, func(o *Options) { o.Effects["test"] = checked(func(string) error { panic("no effect of this program") }) })
+		panics := newRunner(d.T, d.db, nil, func(o *Options) {
+			o.Effects["test"] = checked(func(string) error { panic("no effect of this program") })
+		})
 		if _, err := panics.RunOnce(d.Context()); err != nil {
 			d.Fatal(err)
 		}
@@ -160,6 +162,28 @@ func TestUnknownTypeGoesToAnEffectInCode(t *testing.T) {
 		tally, err := newRunner(d.T, d.db, carry).RunOnce(d.Context())
 		if err != nil || tally.Done != 1 {
 			d.Errorf("%+v, %v", tally, err)
+		}
+	})
+}
+
+func TestAtLeastOnceReleasesWhatWaitsInDoubt(t *testing.T) {
+	inApplication(t, "a forgotten key", store.ExactlyOnce, func(a application) {
+		a.respond(timedOut)
+		time.Sleep(48 * time.Hour)
+		a.passes(1, time.Minute)
+		a.expect("review", "2 old")
+		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old")
+	})
+	inApplication(t, "a spent budget stays spent", store.ExactlyOnce, func(a application) {
+		a.respond(vague, vague, vague)
+		a.passes(1, time.Minute)
+		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.passes(2, time.Minute)
+		a.expect("review", "2 old", "2 old", "2 old")
+		if cause := ticket(a.T, a.db, 2).Cause; cause.Code != store.CauseRetriesSpent {
+			a.Errorf("its cause is %v", cause)
 		}
 	})
 }

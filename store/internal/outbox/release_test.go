@@ -26,7 +26,11 @@ func parkAsUnknown(t *testing.T, db *outbox.DB, limit int) {
 
 func wantReleased(t *testing.T, db *outbox.DB, want int, known ...string) {
 	t.Helper()
-	got, err := db.ReleaseUnknownTypes(t.Context(), known)
+	effects := map[string]outbox.DeliveryMode{}
+	for _, name := range known {
+		effects[name] = outbox.ExactlyOnce
+	}
+	got, err := db.ReleaseParked(t.Context(), effects)
 	if err != nil || got != want {
 		t.Errorf("%d released, want %d: %v", got, want, err)
 	}

@@ -1,0 +1,60 @@
+package console
+
+import (
+	"testing"
+
+	"comanda/store"
+	"comanda/store/storetest"
+)
+
+// parkInDoubt sets an effect up, and leaves a ticket of it in review after a send that may have happened.
+func (s *shop) parkInDoubt(effect store.TargetAddress, why store.Why) {
+	s.Helper()
+	id := s.addOwn("user-7")
+	s.claim(id, func(tx *store.Tx, token string) (bool, error) { return tx.ParkFor(token, id, why) })
+	effect.Name = "user.created"
+	s.update(func(tx *store.Tx) error {
+		_, err := tx.MakeReal([]store.TargetAddress{effect}, "test")
+		return err
+	})
+	storetest.Exec(s.T, s.db.Path(), `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome) VALUES (1, 't', 'send', 1, 2, 'unknown')`)
+}
+
+func TestSpentBudgetOffersRetryAndDiscard(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.parkInDoubt(store.TargetAddress{URL: "https://mail.example", Delivery: store.AtLeastOnce}, store.NewWhy("spent", store.CauseRetriesSpent, "times", "12"))
+	for _, path := range []string{"/attention", "/tickets/1", "/rail"} {
+		s.get(path).wants(200, `value="retry"`, `value="discard"`).lacks(`value="resolve"`, `value="settle"`, "happened", "at-least-once")
+	}
+	s.get("/orders/user-7").wants(200).lacks("do=resolve", "do=settle")
+	s.get("/rail/confirm?do=retry&id=1").wants(200, "same idempotency key").lacks(`name="confirm"`, "twice", "new idempotency key", "stored answer")
+}
+
+func TestCautionNamesAtLeastOnceWhereItHelps(t *testing.T) {
+	t.Parallel()
+	const url = "https://mail.example"
+	forgotten := store.NewWhy("forgotten", store.CauseUnknown, "kind", "key_forgotten")
+	for name, c := range map[string]struct {
+		effect store.TargetAddress
+		why    store.Why
+		want   string
+	}{
+		"a forgotten key":           {store.TargetAddress{URL: url}, forgotten, "in the settings"},
+		"a function, after restore": {store.TargetAddress{URL: store.InCode}, store.NewWhy("restored", store.CausePerhapsSent), "app.AtLeastOnce"},
+		"it would be refused":       {store.TargetAddress{URL: url, NeedsExactlyOnce: true}, forgotten, ""},
+		"its budget is spent":       {store.TargetAddress{URL: url}, store.NewWhy("gave up", store.CauseUnknown, "kind", "answers", "times", "12"), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newShop(t)
+			s.parkInDoubt(c.effect, c.why)
+			for _, path := range []string{"/attention", "/tickets/1"} {
+				if c.want == "" {
+					s.get(path).wants(200).lacks("at-least-once")
+				} else {
+					s.get(path).wants(200, "at-least-once", c.want)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,52 @@
+package relay
+
+import (
+	"context"
+	"time"
+
+	"comanda/store"
+	"comanda/store/wake"
+)
+
+// The gaps between two looks for tickets in review that this process's settings release. One look at the start is not
+// enough: in a rolling deployment, the old process parks such tickets until it ends. So the gap doubles.
+const (
+	firstReleaseGap   = time.Second
+	longestReleaseGap = time.Hour
+)
+
+// keepReleasing calls releaseParked at the start, at growing gaps, and when the clock is set, until ctx ends.
+func (r *Runner) keepReleasing(ctx context.Context, fell func(error)) {
+	gap := firstReleaseGap
+	r.opt.DB.Jobs().Run(ctx, wake.Job{Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+		r.releaseParked(ctx)
+		next := wake.In(gap)
+		gap = min(2*gap, longestReleaseGap)
+		return next
+	}})
+}
+
+// releaseParked releases the tickets that were parked by a process which lacked one of this one's effects, or its delivery
+// mode. A failure must not hold up other tickets, so it is only logged.
+func (r *Runner) releaseParked(ctx context.Context) {
+	known := map[string]store.DeliveryMode{}
+	for effectType, effect := range r.opt.Effects {
+		_, checks := effect.(Checker)
+		_, carries := effect.(Carrier)
+		if checks || carries {
+			known[effectType] = store.ExactlyOnce
+		}
+	}
+	for _, l := range r.lanes {
+		if l.remote.isAtLeastOnce() {
+			known[l.remote.Name] = store.AtLeastOnce
+		}
+	}
+	released, err := r.opt.DB.ReleaseParked(ctx, known)
+	if released > 0 {
+		r.opt.Log.Info("tickets released from review by new settings", "tickets", released)
+	}
+	if err != nil && ctx.Err() == nil {
+		r.opt.Log.Warn("tickets in review could not be released", "error", err)
+	}
+}
