@@ -8,22 +8,23 @@ import (
 	"comanda/store/wake"
 )
 
-// The gaps between two looks for tickets in review that this process's settings release. One look at the start is not
+// The least gaps between two looks for tickets in review that this process's settings release. One look at the start is not
 // enough: in a rolling deployment, the old process parks such tickets until it ends. So the gap doubles.
 const (
 	firstReleaseGap   = time.Second
 	longestReleaseGap = time.Hour
 )
 
-// keepReleasing calls releaseParked at the start, at growing gaps, and when the clock is set, until ctx ends.
+// keepReleasing calls releaseParked at the start, when the clock is set, and after commits, until ctx ends.
 func (r *Runner) keepReleasing(ctx context.Context, fell func(error)) {
 	gap := firstReleaseGap
-	r.opt.DB.Jobs().Run(ctx, wake.Job{Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+	look := func(ctx context.Context, _ wake.Cause) wake.Next {
 		r.releaseParked(ctx)
-		next := wake.In(gap)
+		next := wake.Asleep().NotBefore(gap)
 		gap = min(2*gap, longestReleaseGap)
 		return next
-	}})
+	}
+	r.opt.DB.Jobs().Run(ctx, wake.Job{Own: firstReleaseGap, Others: firstReleaseGap, Recover: fell, Do: look})
 }
 
 // releaseParked releases the tickets that were parked by a process which lacked one of this one's effects, or its delivery

@@ -135,7 +135,7 @@ func TestReleasedTicketWaitsBehindAnOldOne(t *testing.T) {
 		defer d.startNewProgram(true)()
 		d.wantSent()
 		d.act(1, store.ActDiscard)
-		time.Sleep(time.Second)
+		time.Sleep(2 * lookAfter)
 		d.wantSent("test:young")
 	})
 }

@@ -108,7 +108,7 @@ type TargetConfig struct {
 
 	InsecureHTTP bool // plain http will do for URL and LookupURL
 
-	needsExactlyOnce bool // see store.TargetAddress
+	NeedsExactlyOnce bool // see store.TargetAddress
 }
 
 // table returns the heading of the file's table with the target's settings, and the gateway's name where several tables

@@ -88,7 +88,7 @@ func PresumeSend(tx *Tx, ticket int64) error {
 // repeat it.
 const sqlWarnOfGap = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox SET detail = CASE WHEN instr(detail, $2) = 0 THEN $2 || '; last: ' || detail ELSE detail END,
 	` + addWarning + ArgPerhapsSent + endWarning + ` WHERE id = $1 AND status IN ('dead', 'review') AND cause <> '` + string(CausePerhapsTwice) + `'
-	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `)`
+	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `) AND effect_type NOT IN (` + atLeastOnceEffects + `)`
 
 // WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail
 // alone may advise to send it again.

@@ -72,3 +72,18 @@ func TestTicketReleasedAfterARestoreIsInDoubt(t *testing.T) {
 	update(t, db, func(tx *outbox.Tx) error { return tx.MindGap(1, false) })
 	wantNumber(t, db, 1, `SELECT count(*) FROM attempts WHERE `+outbox.IsPresumed)
 }
+
+func TestRestoreAsksNothingOfAnAtLeastOnceTicket(t *testing.T) {
+	db := openNew(t)
+	add(t, db, newTicket("a/mail/1"), newTicket("a/push/1"))
+	parkAsUnknown(t, db, 2)
+	update(t, db, func(tx *outbox.Tx) error {
+		effects := []outbox.TargetAddress{{Name: "mail", URL: gate, Delivery: outbox.AtLeastOnce}, {Name: "push", URL: gate}}
+		if _, err := tx.MakeReal(effects, "test"); err != nil {
+			return err
+		}
+		_, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test")
+		return err
+	})
+	wantNumber(t, db, 2, `SELECT sum(id) FROM outbox WHERE instr(cause_args, '`+outbox.ArgPerhapsSent+`') > 0`)
+}
