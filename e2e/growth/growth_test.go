@@ -91,16 +91,16 @@ func compareSizes(s *shop, measure meter, paths []string, grown func()) {
 		s.compare(smallPages, s.measurePages(measure, paths))
 	}
 	// Most pages count the unfinished tickets, so these grow last. The first page stops counting early.
-	var smallHome samples
+	var home []string
 	if len(paths) > 0 {
-		smallHome = s.measurePages(measure, []string{"/"})
+		home = []string{"/"}
 	}
+	maps.Copy(smallJourneys, s.measurePages(measure, home))
 	s.schedule(fewScheduled+1, 10*fewScheduled)
 	grown()
-	if len(paths) > 0 {
-		s.compare(smallHome, s.measurePages(measure, []string{"/"}))
-	}
-	s.compare(smallJourneys, s.measureJourneys(measure))
+	large := s.measurePages(measure, home)
+	maps.Copy(large, s.measureJourneys(measure))
+	s.compare(smallJourneys, large)
 }
 
 // samples are the costs of each journey or page, each measured twice.
@@ -139,7 +139,7 @@ func (s *shop) compare(small, large samples) {
 			}
 		}
 	}
-	if len(usual) < 20 || slices.Max(slices.Collect(maps.Values(usual))) == 0 {
+	if len(usual) < 50 || slices.Max(slices.Collect(maps.Values(usual))) == 0 {
 		s.t.Fatalf("the meter has seen no pages, or only %d statements", len(usual))
 	}
 	reported := map[string]bool{}

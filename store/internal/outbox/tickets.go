@@ -137,9 +137,9 @@ const sqlUnscheduled = `SELECT ` + ticketsWhere + `status = 'pending' AND ($2 = 
 	AND NOT (` + ScheduledAfter + `$5)` + newestOpen
 
 const (
-	pendingOfFilter  = `SELECT ` + ticketsWhere + `status = 'pending' AND ($2 = '' OR effect_type = $2) AND ($4 = '' OR aggregate_id = $4) AND `
-	sqlOnlyScheduled = pendingOfFilter + ScheduledAfter + `$5` + newestOpen
-	sqlOnlyHeldBack  = pendingOfFilter + HeldBack + newestOpen
+	pendingOfFilter  = ticketsWhere + `status = 'pending' AND ($2 = '' OR effect_type = $2) AND ($4 = '' OR aggregate_id = $4) AND `
+	sqlOnlyScheduled = `SELECT ` + pendingOfFilter + ScheduledAfter + `$5` + newestOpen
+	sqlOnlyHeldBack  = `SELECT ` + pendingOfFilter + HeldBack + newestOpen
 )
 
 // IsStatus reports whether s is one of the six states of a ticket.
