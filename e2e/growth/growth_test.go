@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 
 	"comanda/store/pgtest"
@@ -99,6 +100,13 @@ func compareSizes(s *shop, measure meter, paths []string, grown func()) {
 	s.schedule(fewScheduled+1, 10*fewScheduled)
 	grown()
 	large := s.measurePages(measure, home)
+	// An effect's chart reads its newest tickets up to a limit, which lies above both sizes.
+	isOfChart := func(text string, _ cost) bool {
+		return strings.Contains(text, "id, status, coalesce(processed_at, created_at) FROM outbox")
+	}
+	for _, sample := range large["/"] {
+		maps.DeleteFunc(sample, isOfChart)
+	}
 	maps.Copy(large, s.measureJourneys(measure))
 	s.compare(smallJourneys, large)
 }
