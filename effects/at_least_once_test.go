@@ -102,3 +102,11 @@ func TestCreatedIsDone(t *testing.T) {
 		}
 	}
 }
+
+// The name in keys may change between two letters of a ticket.
+func TestAtLeastOnceKeepsTheKeyOfItsFirstLetter(t *testing.T) {
+	sentBefore := store.Outgoing{Work: store.Work{EffectKey: "mail:1"}, Shop: "new", Key: "old_mail_1"}
+	if key := (&Target{conf: atLeastOnceMail}).Key(sentBefore); key != "old_mail_1" {
+		t.Errorf("its key is now %s", key)
+	}
+}

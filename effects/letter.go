@@ -50,6 +50,9 @@ func hasKey(body []byte, key string) bool {
 
 // Key is a ticket's key on the wire, after o.Retired earlier ones.
 func (t *Target) Key(o store.Outgoing) string {
+	if t.atLeastOnce() && o.Key != "" { // a new letter keeps it, also in its body, whatever the settings say today
+		return o.Key
+	}
 	if t.conf.UUIDKey {
 		return uuidKey(o)
 	}
