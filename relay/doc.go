@@ -21,6 +21,7 @@
 //   - A late worker settles nothing: TestLateRelayChangesNothing.
 //   - A loop that panics is started again and says so: TestLoopOutlivesAPanic.
 //   - Nothing is sent blindly after the target may have forgotten the key: TestPlan, TestKeyExpires.
+//   - At-least-once repeats any doubt under one key: TestAtLeastOnceRepeatsWhatIsInDoubt, TestDeliveryModeChangesWhileATicketIsInDoubt.
 //   - No request leaves before its attempt, and a crash puts few in doubt: TestKillFindsEverySendAndFewDoubts.
 //   - A ticket of a set holds up no other: TestSlowRequestHoldsUpNoOtherResult, TestBrokenTicketOfASet.
 //   - Gate and fence hold for each ticket of a set: TestRefusedTicketOfASet, TestLostTicketOfASet.
@@ -163,8 +164,8 @@
 // must check whose refund that is.
 //
 // A Go function (handlers/app/funcs.go) is a real target at the address store.InCode, so it has a lane, attempts and presumed
-// sends. Its error is an unknown send. It is called again whatever the key's age, until RetryBudget calls are unknown, and its
-// refusal closes them.
+// sends. Its error is an unknown send. It is called again whatever the key's age, until RetryBudget calls have failed or
+// never ended, and its refusal closes them. A call that asks for a later one, or reports an outage, is not counted.
 //
 // # Failures and probes
 //
@@ -191,7 +192,11 @@
 //
 // A letter keeps its method, address, headers, key and body; its token and its signature are added as it leaves. Only a new
 // address of the target makes it anew, and only while no send of it is in doubt. Processes that still have the old address then
-// stop sending.
+// stop sending. An at-least-once letter follows a new address in any case, with its first key and body.
+//
+// A person's retry marks the letter as stale if its effect is at-least-once, or is an own effect of which a person has said
+// that it did not happen. The next send makes it by today's settings. In the second case another body retires the key, and the
+// job begins again.
 //
 // A pause remembers a hash of the credential that was refused. It ends at a start with another one, and a new address also ends
 // the outage and the hold. A running process ends it only when its own credential changes, or when a request returns that began

@@ -302,3 +302,23 @@ func TestLaterAndServiceDownUseNoRetryBudget(t *testing.T) {
 		})
 	}
 }
+
+// A function that kills its process leaves a send without an end, and no failure.
+func TestCallsThatNeverEndUseRetryBudget(t *testing.T) {
+	for _, mode := range []store.DeliveryMode{store.ExactlyOnce, store.AtLeastOnce} {
+		inApplication(t, "function "+string(mode), mode, func(a application) {
+			a.deploy(mode, store.InCode)
+			for range 3 {
+				a.respond(store.Reply{Evidence: store.Unknown, Unreachable: true, ServiceDown: true}) // which is no failure
+				outside(a.T, a.db, `UPDATE attempts SET ended_at = NULL, outcome = NULL WHERE ticket_id = 2`)
+			}
+			a.passes(1, time.Minute)
+			a.expect("review", "2 old", "2 old", "2 old")
+			a.act(confirmedRetry)
+			a.passes(1, time.Minute)
+			if want := []int{1, 2, 3, 1}; !slices.Equal(a.service.attempts, want) {
+				a.Errorf("the attempts had the numbers %v, want %v", a.service.attempts, want)
+			}
+		})
+	}
+}
