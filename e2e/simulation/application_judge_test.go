@@ -24,7 +24,7 @@ func (b *backend) steadySince(at time.Time) bool {
 }
 
 // cautious reports whether a send in doubt needs a person at once.
-func (b *backend) cautious() bool { return !b.honoursKeys && !b.findsKeys }
+func (b *backend) cautious() bool { return !b.honoursKeys && !b.findsKeys && !b.atLeastOnce }
 
 // judgeVisit is called as a request arrives.
 func (b *backend) judgeVisit(v *visit) {
@@ -70,7 +70,7 @@ func (b *backend) judgeTurn(j *job) {
 
 // judgeSilence holds the pace of probes: how long a ticket that was never tried has seen no request, with a worker free.
 func (b *backend) judgeSilence() {
-	untried := those(b.jobs, func(j *job) bool { return len(j.visits) == 0 && !j.dropped && !j.readyAt().IsZero() })
+	untried := those(b.jobs, func(j *job) bool { return len(j.visits) == 0 && !j.dropped && !j.inGap && !j.readyAt().IsZero() })
 	if len(untried) == 0 || len(b.visits) == 0 || b.w.offline {
 		return
 	}
@@ -78,7 +78,7 @@ func (b *backend) judgeSilence() {
 	last := b.visits[len(b.visits)-1]
 	since := later(later(first.readyAt(), last.from), b.heldTill)
 	longOutage := !b.failsSince.IsZero() && time.Since(b.failsSince) > 30*time.Minute
-	oneAtATime := b.concurrency == 1 || b.cautious() || (longOutage && !b.findsKeys)
+	oneAtATime := b.concurrency == 1 || b.cautious() || (longOutage && !b.findsKeys && !b.atLeastOnce)
 	if oneAtATime {
 		since = later(since, last.to)
 	}
@@ -162,6 +162,8 @@ func (b *backend) judgeStop(j *job, t ticket) {
 	}
 	crashes := those(j.visits, func(v *visit) bool { return v.failure == http.StatusInternalServerError })
 	switch {
+	case j.inGap:
+		b.w.countQuestion("a restore has left a ticket of the default mode in doubt", true)
 	case b.cautious() && (j.doubted || !b.steadySince(j.dueAt)):
 		b.w.countQuestion("a send without keys is in doubt", true)
 	case b.failedAlone(j.visits) > 0:

@@ -170,7 +170,7 @@ func (w *walk) judgePreview(act bulkAct, preview report, open []ticket) {
 		j.backend.judgeStop(j, t)
 		j.stopped = true
 		w.judgeConfirmation(act, preview, t)
-		needsNoMore := act.do == "discard" || act.words["confirm"] != nil
+		needsNoMore := act.do == "discard" || act.words["confirm"] != nil || j.backend.atLeastOnce
 		refusal := preview.refusal(t.ID)
 		if !preview.takes(t.ID) && (refusal == "" || needsNoMore) {
 			w.breaks(refusesWork, "the preview of %v lacks %s: %q", act, t.Key, refusal)

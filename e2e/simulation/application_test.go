@@ -35,14 +35,22 @@ var applicationSteps = []step{
 	{"discard all that match", 3, ordinary, (*walk).discardMatching},
 	{"prune, and repeat pruned keys", 3, ordinary, (*walk).pruneJobs},
 	{"the application's box goes down", 2, ordinary, (*walk).strikeBox},
+	{"the at-least-once service moves", 2, ordinary, (*walk).moveService},
+	{"restore the application's backup", 2, ordinary, (*walk).restoreApplication},
 }
 
 func (w *walk) openApplication() {
 	defer w.turn("application")()
 	w.app = &application{byID: map[string]*job{}}
-	for _, name := range []string{"mail", "profile"} {
+	for _, name := range []string{"mail", "profile", "webhook"} {
 		b := &backend{w: w, ordered: name == "profile", honoursKeys: w.chance(75), findsKeys: w.chance(30),
 			concurrency: oneOf(w, 1, 4, 4), rate: oneOf(w, 2, 20), timeout: oneOf(w, 2*time.Second, 10*time.Second)}
+		if name == "webhook" {
+			b.atLeastOnce = true
+			b.ordered = w.chance(50)
+			b.honoursKeys = false
+			b.findsKeys = false
+		}
 		b.service = w.add(&service{name: name, inHouse: true, answer: b.respond})
 		w.app.backends = append(w.app.backends, b)
 	}
@@ -56,8 +64,10 @@ const (
 func (a *application) settings() string {
 	text := fmt.Sprintf("retry-budget = %d\nretry-max = %q\n", jobBudget, jobRetryMax)
 	for _, b := range a.backends {
-		text += fmt.Sprintf("[effect.%s]\nurl = %q\nordered = %v\nconcurrency = %d\nrate = \"%d/s\"\ntimeout = %q\n", b.name, b.url(), b.ordered, b.concurrency, b.rate, b.timeout)
-		if !b.honoursKeys {
+		text += fmt.Sprintf("[effect.%s]\nurl = %q\nordered = %v\nconcurrency = %d\nrate = \"%d/s\"\ntimeout = %q\n", b.name, b.url()+b.path, b.ordered, b.concurrency, b.rate, b.timeout)
+		if b.atLeastOnce {
+			text += "delivery = \"at-least-once\"\n"
+		} else if !b.honoursKeys {
 			text += "key-ttl = \"0s\"\n"
 		}
 		if b.findsKeys {
@@ -103,7 +113,7 @@ func (w *walk) scheduleJob() bool {
 	return true
 }
 
-func (w *walk) addJob(b *backend, flaw failure, delay time.Duration) {
+func (w *walk) addJob(b *backend, flaw failure, delay time.Duration) *job {
 	j := &job{id: w.newID(b.name + ":"), backend: b, flaw: flaw, dueAt: time.Now().Add(delay).Truncate(time.Millisecond)}
 	j.aggregate = j.id
 	if b.ordered && len(b.jobs) > 0 && w.chance(50) {
@@ -116,6 +126,7 @@ func (w *walk) addJob(b *backend, flaw failure, delay time.Duration) {
 	w.expect(j)
 	w.must(w.box.post("/api/tickets", body))
 	w.pass(5 * time.Millisecond)
+	return j
 }
 
 // expect books a job that is about to be added, at the end of its aggregate's line.
@@ -161,13 +172,9 @@ func (w *walk) openBackends() bool {
 func (w *walk) strikeBox() bool {
 	w.addJobs(3, noFailure)
 	w.pass(w.upTo(300 * time.Millisecond))
-	from := time.Now()
-	w.app.steadyFrom = from.Add(day)
-	w.strikeWith(oneOf(w, func() { w.box.kill(true, false, 0) }, w.box.machine.CutPower))
-	w.app.steadyFrom = time.Now()
-	for _, b := range w.app.backends {
-		b.closed, b.awaited = append(b.closed, period{from, time.Now()}), nil
-	}
+	w.whileBoxIsAway(func() {
+		w.strikeWith(oneOf(w, func() { w.box.kill(true, false, 0) }, w.box.machine.CutPower))
+	})
 	return true
 }
 
@@ -203,6 +210,10 @@ func (w *walk) seeToJob(t ticket) {
 	j := w.app.byID[t.Key]
 	j.backend.judgeStop(j, t)
 	j.stopped, j.backend.awaited = true, nil
+	if j.backend.atLeastOnce {
+		w.seeToAtLeastOnce(j, t)
+		return
+	}
 	happened := j.key != ""
 	if happened || j.flaw != noFailure {
 		j.endedAt = time.Now()

@@ -41,6 +41,9 @@ type job struct {
 	exposed bool      // the same, with or without a flaw
 	stopped bool      // it has needed a person
 
+	firstKey string // of its first send; only kept for an at-least-once effect
+	inGap    bool   // a restore has left it in doubt, so it may need a person
+
 	copyOf      *job   // the one that the application has added, if this is a resend
 	copies      []*job // its resends, and theirs
 	underAct    string // "retry" or "discard", while such an act on all that match is not answered yet
@@ -101,6 +104,8 @@ type backend struct {
 	*service
 	w           *walk
 	ordered     bool
+	atLeastOnce bool
+	path        string // of its url
 	honoursKeys bool
 	findsKeys   bool
 	concurrency int
@@ -137,9 +142,16 @@ func (b *backend) respond(r *http.Request, body []byte, _ mishap) reply {
 	if v.job == nil {
 		return b.lookUp(r.URL.Query().Get("key"), v.failure)
 	}
+	if b.atLeastOnce {
+		b.judgeAddress(r)
+		b.judgeRepeat(v.job, key)
+	}
 	v.job.visits = append(v.job.visits, v)
 	if v.failure == noFailure {
 		b.carryOut(v.job, key)
+		if b.atLeastOnce {
+			return b.anySuccess(v.job)
+		}
 		return b.confirm(v.job)
 	}
 	if b.outage.leavesDoubt() {
@@ -184,6 +196,7 @@ func (b *backend) carryOut(j *job, key string) {
 	switch {
 	case j.key == "":
 		j.key, j.takenAt = key, time.Now()
+	case b.atLeastOnce: // see judgeRepeat
 	case j.key != key || !b.honoursKeys:
 		b.w.breaks(doubled, "%s is carried out again", j.id)
 	}

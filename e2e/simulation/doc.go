@@ -81,7 +81,7 @@
 // # An application's outbox
 //
 // Run it by .ci/simulate --seeds 1-20 --outbox --days 0.1 --idle 1m. An application adds plain, ordered and scheduled tickets
-// of two effects, with or without keys and lookups. Their services fail some tickets for ever, with 403, 404, 429, 500 or no
+// of three effects: two with or without keys and lookups, and one that is delivered at least once. Their services fail some tickets for ever, with 403, 404, 429, 500 or no
 // answer, and have real outages. The box is killed or loses its power, and the staff retry, discard and give up tickets. They
 // also resend done ones, repeat such a request, retry and discard all that match, and prune. The application then repeats
 // pruned keys by the API and by INSERT. The calendar alone sets the steps, so two versions of comanda meet the same tickets and
@@ -90,6 +90,10 @@
 // The judge holds the longest gap between probes, that a ticket which arrives at a failing target gets one of the next two, and
 // that a bad ticket goes to a person and a healthy one does not. It also holds rate, concurrency, Retry-After, the order of an
 // aggregate and not_before, and that nothing is lost or done twice.
+//
+// All sends of an at-least-once ticket must have one key, any 2xx must end them, and a plain retry or discard must be all that
+// its staff need. Its service moves to a new url, and the box goes back to a backup. Neither may bring such a ticket to a
+// person, and nor may a restore stop a new ticket of a service that remembers keys.
 //
 // A resend must arrive once under a new key, however often it is asked for. A preview must have only tickets that match, and
 // all of those that have stopped, and its act must take no other. Pruning must take the ended tickets and no stopped one.

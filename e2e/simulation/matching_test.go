@@ -120,6 +120,7 @@ func (w *walk) judgeConfirmation(act bulkAct, preview report, t ticket) {
 	onlyLookedUp := t.AcceptedAt != 0
 	switch {
 	case !inReview:
+	case w.app != nil && w.app.byID[t.Key].backend.atLeastOnce:
 	case act.do == "retry" && act.words["confirm"] == nil && !onlyLookedUp:
 		w.breaks(viewDiffers, "%v would send %s from review without a confirmation", act, t.Key)
 	case act.do == "discard" && w.app == nil:
