@@ -43,7 +43,7 @@ var helpSections = map[string]string{
 	"technical":    "console#technical-pages",
 	"rail":         "file#states-of-a-ticket",
 	"found":        "file#states-of-a-ticket",
-	"ticket":       "services#what-the-answers-mean",
+	"ticket":       "services#responses-and-outcomes",
 	"confirm":      "console#before-and-after-an-act",
 	"settle":       "attention",
 	"attention":    "attention",
@@ -88,13 +88,13 @@ var helpSections = map[string]string{
 // outboxHelpSections take the place of those of helpSections in an outbox without a shop.
 var outboxHelpSections = map[string]string{
 	"counter":   "effects",
-	"rail":      "effects#find-retry-and-give-up-tickets",
-	"found":     "effects#find-retry-and-give-up-tickets",
-	"attention": "effects#find-retry-and-give-up-tickets",
-	"settle":    "effects#find-retry-and-give-up-tickets",
-	"order":     "effects#find-retry-and-give-up-tickets",
-	"ticket":    "effects#what-your-service-answers",
-	"relay":     "effects#what-your-service-answers",
+	"rail":      "effects#find-retry-and-discard-tickets",
+	"found":     "effects#find-retry-and-discard-tickets",
+	"attention": "effects#find-retry-and-discard-tickets",
+	"settle":    "effects#find-retry-and-discard-tickets",
+	"order":     "effects#find-retry-and-discard-tickets",
+	"ticket":    "effects#responses",
+	"relay":     "effects#responses",
 }
 
 // counterManual explains the first page of a counter. The console's own topic is mostly about web orders.

@@ -257,6 +257,7 @@ func TestHelpFindsWhatIsMeant(t *testing.T) {
 	for name, want := range map[string]string{
 		"metrics":    "# " + page(t, "operate", "en").Title,
 		"till":       "# " + page(t, "sell", "en").Title,
+		"outbox":     "# " + page(t, "effects", "en").Title,
 		"alerts.yml": "# Prometheus rules",
 	} {
 		var out bytes.Buffer
