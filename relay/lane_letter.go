@@ -14,8 +14,9 @@ func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 	if isFrozen && !j.isManualRefund() {
 		return nil
 	}
-	// The errors below say that nothing was sent, so such a ticket is left to plan. At-least-once needs its letter anyway.
-	if j.outgoing.WentOut && !l.remote.isAtLeastOnce() {
+	// The errors below say that nothing was sent, so such a ticket is left to plan. One that may be repeated after a restore
+	// needs its letter anyway.
+	if j.outgoing.WentOut && !l.remote.isAtLeastOnce() && !j.addedInGap {
 		return nil
 	}
 	letter, err := l.checkedLetter(ctx, j)

@@ -20,7 +20,7 @@ func (l *lane) load(j *job) error {
 	}
 	if j.restored {
 		// The original file may have sent the ticket after the backup was made. It then gets a presumed send.
-		return l.changeAndReload(j, func(tx *store.Tx) error { return tx.MindGap(j.ticket.ID, l.remote.CanLookup) })
+		return l.write(j, func(tx *store.Tx) error { return l.mindGap(tx, j) })
 	}
 	return nil
 }
@@ -49,8 +49,7 @@ func (l *lane) changeAndReload(j *job, change func(*store.Tx) error) error {
 
 // readTickets fills in the fields of jobs that load sets.
 func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
-	epoch, err := tx.Epoch()
-	if err != nil {
+	if err := l.noteRestored(tx, jobs); err != nil {
 		return err
 	}
 	all, err := tx.Outgoings(idsOf(jobs))
@@ -63,7 +62,6 @@ func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 			return store.ErrNotFound
 		}
 		j.effect = l.r.opt.Effects[j.ticket.EffectType]
-		j.restored = epoch.Number > 0
 		j.outgoing = outgoing
 		j.outgoing.LedgerType = j.effect.Kind().LedgerType
 		j.outgoing.Goods, err = shopOf(tx).Goods(j.ticket)

@@ -25,7 +25,8 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) *end {
 	graceOver := graceLeft <= 0
 	a := l.lookup(ctx, j.outgoing)
 
-	keyHadNoEffect := (a.Knowledge == store.Absent && graceOver) || a.Knowledge == store.FoundFailed
+	sendsIfAbsent := l.remote.sendsIfAbsent(past)
+	keyHadNoEffect := (a.Knowledge == store.Absent && (graceOver || sendsIfAbsent)) || a.Knowledge == store.FoundFailed
 	if past.Presumed && l.remote.CanLookup && keyHadNoEffect {
 		var keys []string
 		a, keys = l.laterKeys(ctx, j, a)
@@ -34,7 +35,7 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) *end {
 		}
 	}
 	// A person's confirmation needs no proof from the lookup, which only gets the chance to contradict it.
-	needsProof := !past.Accepted && !past.MadeBefore && !past.Confirmed
+	needsProof := !past.Accepted && !past.MadeBefore && !past.Confirmed && !sendsIfAbsent
 	if a.Knowledge == store.Absent && graceOver && needsProof {
 		a = l.control(ctx, j, a)
 	}

@@ -42,6 +42,10 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}
+		if a.Knowledge == store.Absent && l.remote.sendsIfAbsent(past) { // its presumed send stays in doubt
+			sendAnew = true
+			return nil
+		}
 		if l.maySendAnew(j, past, a) {
 			sendAnew, err = tx.ResetUnknownSends(j.claim.Token, j.ticket.ID) // false if the claim is lost
 			e = end{outcome: orLost(sendAnew, outcomeRetried), detail: a.Detail}

@@ -56,15 +56,15 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		why := fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere)
 		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "elsewhere", "address", p.Elsewhere))
 	case p.Renamed:
-		return parks(store.NewWhy(p.Doubtful, store.CauseUnknown, "kind", "renamed"))
+		return parks(store.WordedFor(p.Promoted, store.NewWhy(p.Doubtful, store.CauseUnknown, "kind", "renamed")))
 	case p.NeedsPerson:
 		return parks(unclear(store.Why{Detail: p.Doubtful, Cause: p.DoubtCause}))
 	case r.prefersLookup(p):
 		return step{do: stepLookup}
 	case p.Accepted:
 		return step{do: stepAwait}
-	case p.Presumed:
-		return parks(store.NewWhy(store.PerhapsSent, store.CausePerhapsSent))
+	case p.Presumed && !r.mayRepeatPresumed(p):
+		return parks(store.WordedFor(p.Promoted, store.NewWhy(store.PerhapsSent, store.CausePerhapsSent)))
 	case policy == repeatOwnCalls && tries >= budget:
 		sentence := fmt.Sprintf("gave up after %d calls that failed or did not end", tries)
 		why := store.NewWhy(sentence, store.CauseUnknown, "kind", "calls", "times", fmt.Sprint(tries))
@@ -94,7 +94,7 @@ func (r Remote) prefersLookup(p store.Past) bool {
 	}
 	repeatWouldNotTell := p.MadeBefore || p.LastReplayed || refused(p)
 	ageInDoubt := p.Age != store.AgeProven
-	return r.CanLookup && (repeatWouldNotTell || ageInDoubt)
+	return r.CanLookup && (repeatWouldNotTell || ageInDoubt || r.needsLookupFirst(p))
 }
 
 // unclear is the reason of a ticket whose answer needs a person.

@@ -33,6 +33,7 @@ func (c comparison) isNews() bool { return c.asked || c.waits }
 type otherDecision struct {
 	tickets     []store.Outgoing
 	lane        *lane  // nil if there is nothing to ask, or no target to ask
+	promoted    bool   // the gap began with a failover
 	targetState string // of the lane's target, as store.Target.State has it
 }
 
@@ -52,7 +53,11 @@ func (r *Runner) readOtherDecision(tx *store.Tx, t store.Ticket) (otherDecision,
 	if err != nil {
 		return otherDecision{}, err
 	}
-	return otherDecision{tickets: tickets, lane: at, targetState: target.State(tx.Now())}, nil
+	epoch, err := tx.Epoch()
+	if err != nil {
+		return otherDecision{}, err
+	}
+	return otherDecision{tickets: tickets, lane: at, promoted: epoch.Promoted, targetState: target.State(tx.Now())}, nil
 }
 
 // compare looks up the keys of the other decision on a claimed ticket's order, if that is due.
@@ -71,7 +76,8 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 	}
 	later := func(after time.Duration, last store.Why) comparison {
 		detail := "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; "
-		why := followedBy(store.NewWhy(detail, store.CauseWaits, "kind", "other_decision", "target", at.remote.Name), last)
+		waits := store.NewWhy(detail, store.CauseWaits, "kind", "other_decision", "target", at.remote.Name)
+		why := followedBy(store.WordedFor(other.promoted, waits), last)
 		return comparison{waits: true, wait: store.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds()}.For(why)}
 	}
 	if other.targetState == store.TargetPaused || other.targetState == store.TargetHeld {

@@ -27,7 +27,8 @@ type job struct {
 	effect      Effect
 	outgoing    store.Outgoing
 	takenByShop bool // it is a line that the target has taken off its stock by itself
-	restored    bool // the file has had an epoch
+	restored    bool // it may fall into the gap of an epoch
+	addedInGap  bool // as in store.Past
 
 	// Set by readFirst.
 	letter store.Letter // empty if an earlier try has frozen one

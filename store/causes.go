@@ -67,6 +67,7 @@ const (
 	LogLineMatched     = outbox.LogLineMatched
 	LogLineNoStock     = outbox.LogLineNoStock
 	LogArticleSet      = outbox.LogArticleSet
+	ArgPromoted        = outbox.ArgPromoted
 	ArgPerhapsSent     = outbox.ArgPerhapsSent
 	ArgOvertaken       = outbox.ArgOvertaken
 	ArgTooLate         = outbox.ArgTooLate

@@ -275,3 +275,11 @@ var ErrUnkept = outbox.ErrUnkept
 
 // Unkept is the ledger's word for the ticket of such a letter.
 const Unkept = outbox.Unkept
+
+// PastEveryGap returns those of the tickets that an application has added since the last catch-up. They need no MindGap.
+func PastEveryGap(tx *Tx, tickets []int64) ([]int64, error) {
+	return outbox.PastEveryGap(tx.outboxTx, tickets)
+}
+
+// WordedFor returns a reason that speaks of a restore, or its counterpart if the gap began with a failover.
+func WordedFor(promoted bool, why Why) Why { return outbox.WordedFor(promoted, why) }

@@ -75,7 +75,7 @@ func (s *session) withProgress() (opt store.Options, done func()) {
 
 type restoreCmd struct {
 	File     string `arg:"" optional:"" help:"A backup, any other copy of the file, or a dump."`
-	CaughtUp bool   `env:"-" help:"Without FILE: confirm that your shops have sent their old orders again. This sends the refunds that have waited since the restore, so first settle those that you no longer owe. New orders without a time are then carried out as usual."`
+	CaughtUp bool   `env:"-" help:"Without FILE: end a restore or a failover, once your shops and applications have sent again what was lost. This sends the refunds that have waited, so first settle those that you no longer owe. New tickets, and new orders without a time, are then carried out as usual."`
 	KeyFile  string `placeholder:"FILE" help:"The file with the recovery key, for a whole backup."`
 	HomeConfig
 	fileFlag
@@ -173,7 +173,7 @@ func (c *restoreCmd) afterwards(s *session) error {
 	sent := store.GapRefunds{}
 	err := s.update(c.DB, func(tx *store.Tx) (err error) {
 		if c.Adopt && store.IsURL(c.DB) {
-			says = "an epoch begins: start comanda, have the senders repeat their orders since the backup, then run `comanda restore --caught-up`; the old database must stay off"
+			says = "an epoch begins: start comanda, have the senders repeat the orders that the database lacks, then run `comanda restore --caught-up`; the old database must stay off"
 			return tx.Adopt("", who())
 		}
 		if c.Adopt && c.Machine != "" {
@@ -190,7 +190,7 @@ func (c *restoreCmd) afterwards(s *session) error {
 		changed, err := tx.CatchUp(who())
 		says = "there was nothing to catch up with"
 		if changed {
-			says = "orders without a time that come from now on are carried out as usual; " + store.EarlyCatchUp
+			says = "an application's new tickets and orders without a time that come from now on are carried out as usual; " + store.EarlyCatchUp
 		}
 		return err
 	})

@@ -80,6 +80,12 @@ func (a *afterRestore) unfinished() bool {
 // nextStep is the first page's sentence about an unfinished restore.
 func (a *afterRestore) nextStep(l *language) string {
 	switch {
+	case a.epoch.Promoted && a.list.Left() > 0:
+		return l.say("restored.say_steps_promoted", "N", a.list.Left())
+	case a.epoch.Promoted && a.epoch.Open():
+		return l.say("restored.say_promoted")
+	case a.epoch.Promoted:
+		return l.say("restored.say_left_promoted")
 	case a.list.Left() > 0:
 		return l.say("restored.say_steps", "N", a.list.Left())
 	case a.epoch.Open():

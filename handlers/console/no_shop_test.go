@@ -102,6 +102,7 @@ var bannersOfAShop = strings.Fields(`loss.no_till loss.note.cashiers loss.unsign
 	restored.steps restored.till restored.say_steps restored.warehouse restored.how.lists restored.how.sales restored.how.payments
 	restored.how.shelves restored.step.sales restored.step.payments restored.step.orders
 	restored.waiting restored.check restored.button_sends restored.unasked restored.button_left restored.left restored.say_left
+	restored.say_steps_promoted restored.say_left_promoted
 	restore.last_order restore.later restore.note.forgotten restore.note.closed`)
 
 // The pages about a lost, held or restored file, about backups and about errors have states that no walk of the links reaches.

@@ -74,6 +74,10 @@ func reasonWord(why store.Why, stopped bool) string {
 		return "limit"
 	case args["topic"] == string(book.AskInstead), args["topic"] == string(book.AskUncovered):
 		return "outside"
+	case args[store.ArgPromoted] != "" && code == store.CauseAwaitsCatchUp:
+		return "failover_list"
+	case args[store.ArgPromoted] != "":
+		return "failed_over"
 	case code == store.CausePerhapsSent, code == store.CausePartAfterGap, args[store.ArgPerhapsSent] != "":
 		return "restored"
 	case code == store.CauseAwaitsCatchUp:

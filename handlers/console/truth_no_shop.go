@@ -25,7 +25,7 @@ func (a answers) withoutShop() *answers {
 // adviceWithoutShop has, by the code of a check, what an outbox without a shop reads in place of the doctor's detail. Those
 // details tell a shop's owner about refunds, which no sentence for every use could do as well.
 func (l *language) adviceWithoutShop(hold string) map[string]string {
-	advice := map[string]string{"damage": l.say("outbox_trouble.damaged"), "epoch": l.say("restored.say")}
+	advice := map[string]string{"damage": l.say("outbox_trouble.damaged"), "epoch": l.say("restored.advice")}
 	if hold != "" {
 		advice["machine"] = l.say("hold.is." + hold)
 	}

@@ -52,7 +52,7 @@ func (l *language) cause(c store.TicketCause) (text template.HTML, worded bool) 
 	}
 	for _, name := range warnings {
 		if args[name] != "" && name != string(c.Code) { // the cause perhaps_sent is its own warning
-			said = l.say("why.warning."+name, "text", said)
+			said = l.say("why.warning."+name, "text", said, store.ArgPromoted, args[store.ArgPromoted])
 		}
 	}
 	return template.HTML(said), true // the catalogue is ours, and the arguments are escaped
@@ -74,7 +74,7 @@ func causeID(code store.CauseCode, args map[string]string) string {
 
 // arguments returns stored arguments as the pairs of a text, escaped and in the reader's language.
 func (l *language) arguments(args map[string]string) (pairs []any) {
-	pairs = []any{"last", "", "answer", "", "error", "", "failure", ""} // an empty argument is not stored
+	pairs = []any{"last", "", "answer", "", "error", "", "failure", "", store.ArgPromoted, ""} // an empty argument is not stored
 	for name, value := range args {
 		pairs = append(pairs, name, l.argument(name, value, args["currency"]))
 	}

@@ -14,6 +14,8 @@ groups:
       - alert: ComandaTargetRefuses
         expr: comanda_target_refuses == 1
         for: 5m
+      - alert: ComandaAwaitsCatchUp
+        expr: comanda_catch_up_seconds < 6 * 3600
       - alert: ComandaCannotWrite
         expr: up{job="comanda"} == 0 or comanda_file_readable == 0 or comanda_last_commit_failed == 1 or comanda_writer_busy_seconds > 10
         for: 1m

@@ -52,6 +52,7 @@ var metrics = []struct {
 	{"target_state", "1 for the state in which the target is: up, paused, offline or held.", []string{"target", "state"}},
 	{"target_refuses", "1 while the target is paused because it refuses requests (401, 403, 404, 405); 0 if a person has paused it.", []string{"target"}},
 	{"target_hold_seconds", "Time until the end of the wait that the target asked for; 0 without one.", []string{"target"}},
+	{"catch_up_seconds", "Time for which an own effect's new tickets still go out by themselves; only between a restore or a failover and its catch-up.", []string{"target"}},
 	{"database_bytes", "Size of the file without its WAL.", nil},
 	{"wal_bytes", "Size of the WAL.", nil},
 	{"disk_free_bytes", "Free room on the file's disk.", nil},
@@ -135,6 +136,9 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 	}
 	gauge("clock_behind_seconds", float64(d.ClockBehindMS)/1000)
 	f.depths(d, gauge)
+	for target, left := range d.CatchUpLeft {
+		gauge("catch_up_seconds", left.Seconds(), target)
+	}
 	for _, t := range d.Targets {
 		gauge("target_real", truth(t.Real()), t.Name)
 		gauge("target_refuses", truth(t.Paused != nil && *t.Paused == "answer"), t.Name)

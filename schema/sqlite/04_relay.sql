@@ -19,9 +19,14 @@ INSERT INTO relay_state (id, paused) VALUES (1, 0);
 
 -- The wall clock as a relay last saw it. It reveals that the clock was set, so that backoffs can keep their length.
 CREATE TABLE clock (
-  id         INTEGER NOT NULL PRIMARY KEY CONSTRAINT clock_one_row CHECK (id = 1),
-  boot       TEXT    NOT NULL DEFAULT '', -- which boot of the machine; '' before the first reading
-  offset_ms  INTEGER NOT NULL DEFAULT 0   -- the wall clock minus the time since boot
+  id                   INTEGER NOT NULL PRIMARY KEY CONSTRAINT clock_one_row CHECK (id = 1),
+  boot                 TEXT    NOT NULL DEFAULT '', -- which boot of the machine; '' before the first reading
+  offset_ms            INTEGER NOT NULL DEFAULT 0,  -- the wall clock minus the time since boot
+  backup_at            INTEGER NOT NULL DEFAULT 0,  -- in a backup: the moment before it was copied, as in epochs.parted_at
+  backup_boot          TEXT    NOT NULL DEFAULT '',
+  backup_boot_ms       INTEGER NOT NULL DEFAULT 0,
+  backup_synchronised  INTEGER NOT NULL DEFAULT 0,
+  backup_seq           INTEGER NOT NULL DEFAULT 0
 ) STRICT;
 
 INSERT INTO clock (id) VALUES (1);
@@ -59,6 +64,8 @@ CREATE TABLE targets (
   delivery           TEXT    NOT NULL DEFAULT ''    -- of an own effect, as the last start has set it; '' is exactly-once
                      CONSTRAINT targets_delivery CHECK (delivery IN ('', 'at-least-once')),
   needs_exactly_once INTEGER NOT NULL DEFAULT 0,    -- 1: a setting of this own effect rules at-least-once out
+  key_ttl_ms         INTEGER,                       -- of an own effect: for how long its service remembers a key
+  key_ttl_seq        INTEGER NOT NULL DEFAULT 0,    -- when that last grew, or the url changed
   CONSTRAINT targets_paused_has_time CHECK ((paused IS NULL) = (paused_at IS NULL))
 ) STRICT, WITHOUT ROWID;
 
@@ -93,6 +100,7 @@ CREATE TABLE attempts (
   made_before         INTEGER NOT NULL DEFAULT 0,      -- 1: the target says that the effect exists already, ours or not
   cause               TEXT    NOT NULL DEFAULT '',     -- detail as a code
   cause_args          TEXT    NOT NULL DEFAULT '',
+  added_in_gap        INTEGER NOT NULL DEFAULT 0,      -- 1: the presumed send of an application's ticket that the copy lacked
   CONSTRAINT attempts_end_has_outcome CHECK ((ended_at IS NULL) = (outcome IS NULL))
 ) STRICT;
 

@@ -47,15 +47,21 @@ CREATE TABLE home (
 -- An epoch begins when a copy takes the original's place. Between known_at and began_at, the original may have done work
 -- that the copy does not know of.
 CREATE TABLE epochs (
-  id             INTEGER PRIMARY KEY,
-  cause          TEXT    NOT NULL,
-  known_at       INTEGER NOT NULL,
-  began_at       INTEGER NOT NULL,
-  boot           TEXT    NOT NULL, -- with boot_ms: began_at by the machine's boot clock
-  boot_ms        INTEGER NOT NULL,
-  synchronised   INTEGER NOT NULL, -- 1: began_at is from a synchronised clock
-  addresses      TEXT    NOT NULL, -- JSON: the address of each real target at that time
-  seq            INTEGER NOT NULL,
-  caught_up_at   INTEGER,          -- when an operator said that no more orders from before the epoch will come
-  caught_up_seq  INTEGER
+  id                   INTEGER PRIMARY KEY,
+  cause                TEXT    NOT NULL,
+  known_at             INTEGER NOT NULL,
+  began_at             INTEGER NOT NULL,
+  boot                 TEXT    NOT NULL,            -- with boot_ms: began_at by the machine's boot clock
+  boot_ms              INTEGER NOT NULL,
+  synchronised         INTEGER NOT NULL,            -- 1: began_at is from a synchronised clock
+  addresses            TEXT    NOT NULL,            -- JSON: the address of each real target at that time
+  seq                  INTEGER NOT NULL,
+  caught_up_at         INTEGER,                     -- when an operator said that no more orders from before the epoch will come
+  caught_up_seq        INTEGER,
+  promoted             INTEGER NOT NULL DEFAULT 0,  -- 1: a failover, and no restore
+  parted_at            INTEGER NOT NULL DEFAULT 0,  -- surely before the histories of original and copy diverged; 0: unknown
+  parted_boot          TEXT    NOT NULL DEFAULT '', -- with parted_boot_ms: parted_at by a boot clock
+  parted_boot_ms       INTEGER NOT NULL DEFAULT 0,
+  parted_synchronised  INTEGER NOT NULL DEFAULT 0,  -- 1: parted_at is from a synchronised clock
+  parted_seq           INTEGER NOT NULL DEFAULT 0   -- the changes up to this one are the original's
 ) STRICT;

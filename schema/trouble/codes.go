@@ -44,21 +44,24 @@ var (
 
 // How a start found the file.
 var (
-	NotAdopted     = Code{"not_adopted", Fault, "file not adopted"}
-	OnHold         = Code{"on_hold", Fault, "file not adopted"}
-	CopyUnrecorded = Code{"copy_unrecorded", Fault, "file not adopted"}
-	DumpUnrecorded = Code{"dump_unrecorded", Fault, "file not adopted"}
-	BackupOpen     = Code{"backup_open", Fault, "file not served"}
-	FileGone       = Code{"file_gone", Fault, "file not served"}
-	FileOnlyWAL    = Code{"file_only_wal", Fault, "file not served"}
-	FileEmpty      = Code{"file_empty", Fault, "file not served"}
-	FileCut        = Code{"file_cut", Fault, "file not served"}
-	FileSpoilt     = Code{"file_spoilt", Fault, "file not served"}
-	FileOnFullDisk = Code{"file_on_full_disk", Fault, "file not served"}
-	FileReadOnly   = Code{"file_read_only", Fault, "file not served"}
-	FileRestored   = Code{"file_restored", Warning, "file restored"}
-	ChangesLost    = Code{"changes_lost", Warning, "acknowledged orders lost"}
-	RowsContradict = Code{"rows_contradict", Warning, "rows contradict each other"}
+	NotAdopted       = Code{"not_adopted", Fault, "file not adopted"}
+	OnHold           = Code{"on_hold", Fault, "file not adopted"}
+	CopyUnrecorded   = Code{"copy_unrecorded", Fault, "file not adopted"}
+	DumpUnrecorded   = Code{"dump_unrecorded", Fault, "file not adopted"}
+	BackupOpen       = Code{"backup_open", Fault, "file not served"}
+	FileGone         = Code{"file_gone", Fault, "file not served"}
+	FileOnlyWAL      = Code{"file_only_wal", Fault, "file not served"}
+	FileEmpty        = Code{"file_empty", Fault, "file not served"}
+	FileCut          = Code{"file_cut", Fault, "file not served"}
+	FileSpoilt       = Code{"file_spoilt", Fault, "file not served"}
+	FileOnFullDisk   = Code{"file_on_full_disk", Fault, "file not served"}
+	FileReadOnly     = Code{"file_read_only", Fault, "file not served"}
+	FileRestored     = Code{"file_restored", Warning, "file restored"}
+	DatabasePromoted = Code{"database_promoted", Warning, "database failed over"}
+	CatchUpDue       = Code{"catch_up_due", Warning, "catch-up due"}
+	CatchUpOverdue   = Code{"catch_up_overdue", Warning, "catch-up due"}
+	ChangesLost      = Code{"changes_lost", Warning, "acknowledged orders lost"}
+	RowsContradict   = Code{"rows_contradict", Warning, "rows contradict each other"}
 )
 
 // The relay, and the tickets that it can't reach.

@@ -19,7 +19,7 @@ import (
 var ErrFindings = errors.New("the backup was made, but it is not verified")
 
 // Backup copies the file at from, which may be in use and of an older schema, to the new file to. The copy gets its
-// name only when it is synced and checked and has its manifest. Of opt it uses Now, Space and Progress.
+// name only when it is synced and checked and has its manifest. Of opt it uses the clocks, Space and Progress.
 func Backup(ctx context.Context, from, to string, opt engine.Options) (Manifest, error) {
 	return backUpAs(ctx, from, Manifest{File: to}, opt)
 }
@@ -76,10 +76,11 @@ func backUp(ctx context.Context, from string, m Manifest, opt engine.Options, ev
 	}
 	defer s.Remove()
 	m.MadeAt, m.Findings = opt.Now().UTC(), []string{}
+	stamp := stampOf(from, opt)
 	if err := engine.Copy(ctx, from, s.File, opt.Report); err != nil {
 		return m, err
 	}
-	if err := markBackup(ctx, s.File); err != nil && !engine.IsDamage(err) { // the check names damage
+	if err := markBackup(ctx, s.File, stamp); err != nil && !engine.IsDamage(err) { // the check names damage
 		return m, err
 	}
 	opt.Report("reading the backup back")
@@ -98,10 +99,27 @@ func backUp(ctx context.Context, from string, m Manifest, opt engine.Options, ev
 	return m, s.publish(m)
 }
 
-// markBackup has the copy begin an epoch even if it is put in place by hand.
-func markBackup(ctx context.Context, path string) error {
+// stampOf returns the arguments of outbox.SQLStampBackup for a backup that begins now.
+func stampOf(source string, opt engine.Options) []any {
+	opt = opt.WithDefaults()
+	var inode int64
+	info, err := platform.Stat(source)
+	if err == nil {
+		inode = int64(info.ID.Inode)
+	}
+	synchronised, err := opt.Synchronised()
+	boot, bootMS := opt.Boot()
+	return []any{opt.Now().UnixMilli(), boot, bootMS, synchronised && err == nil, inode}
+}
+
+// markBackup has the copy begin an epoch even if it is put in place by hand, and tells it when it was made.
+func markBackup(ctx context.Context, path string, stamp []any) error {
 	return engine.Edit(ctx, path, func(c *sql.Conn) error {
-		_, err := c.ExecContext(ctx, outbox.SQLMarkBackup)
+		_, err := c.ExecContext(ctx, outbox.SQLStampBackup, stamp...)
+		if unlessOlder(err) != nil {
+			return err
+		}
+		_, err = c.ExecContext(ctx, outbox.SQLMarkBackup)
 		return unlessOlder(err)
 	})
 }

@@ -21,7 +21,7 @@ func checkEpoch(ctx context.Context, db *DB) (all []Check) {
 		for _, restored := range views.Restored(e, onlyTill) {
 			all = append(all, Check{Code: "epoch", Name: "epoch", SQL: outbox.SQLEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: restored.String()})
 		}
-		all = append(all, tx.checkAwaiting()...)
+		all = append(all, tx.checkAwaiting(e)...)
 		if _, cause, _ := outbox.ArrivalOf(tx.outboxTx, "", db.Inode()); cause == outbox.ByHandCopy || cause == outbox.ByOverwriting {
 			all = append(all, Check{Code: "copy", Name: "copy", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "this file was " + cause,
 				Detail: "it may have forgotten work that was taken, sent or paid out, if that was in the -wal, and knows of none since: see `comanda help backup`"})
@@ -32,10 +32,14 @@ func checkEpoch(ctx context.Context, db *DB) (all []Check) {
 }
 
 // checkAwaiting is the doctor's view of the list.
-func (tx *Tx) checkAwaiting() []Check {
+func (tx *Tx) checkAwaiting(e outbox.Epoch) []Check {
 	all, _ := restore.In(tx.outboxTx).AwaitingCatchUp() // other checks report a file that can't be read
 	if len(all) == 0 {
 		return nil
+	}
+	event := "restore"
+	if e.Promoted {
+		event = "failover"
 	}
 	const shown = 50
 	var lines []string
@@ -46,5 +50,5 @@ func (tx *Tx) checkAwaiting() []Check {
 		lines = append(lines, fmt.Sprint("and ", len(all)-shown, " more"))
 	}
 	return []Check{{Code: "gap_refunds", Name: "refunds of the gap", SQL: restore.SQLAwaitingTicket, Level: LevelWarning, Answer: all.Total(),
-		Detail: "these wait since the restore: " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up`"}}
+		Detail: "these wait since the " + event + ": " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up`"}}
 }

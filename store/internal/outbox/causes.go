@@ -102,9 +102,10 @@ const (
 // addWarning sets the cause of a row that gets a warning. The name of the argument and endWarning follow it. Arguments that
 // are no JSON object are dropped, or one damaged row would fail a restore.
 const (
-	addWarning = `cause = CASE cause WHEN '' THEN 'other' ELSE cause END,
-	cause_args = json_set(CASE WHEN substr(cause_args, 1, 1) = '{' AND json_valid(cause_args) THEN cause_args ELSE '{}' END, '$.`
-	endWarning = `', 'yes')`
+	causeOrOther = `cause = CASE cause WHEN '' THEN 'other' ELSE cause END`
+	argsOrNone   = `CASE WHEN substr(cause_args, 1, 1) = '{' AND json_valid(cause_args) THEN cause_args ELSE '{}' END`
+	addWarning   = causeOrOther + `, cause_args = json_set(` + argsOrNone + `, '$.`
+	endWarning   = `', 'yes')`
 )
 
 // CauseCode names a cause. The codes are stored, so none is ever changed. Each is listed with its arguments. An argument may be

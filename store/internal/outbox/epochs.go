@@ -1,7 +1,9 @@
 package outbox
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"time"
 
 	"comanda/store/internal/engine"
@@ -15,6 +17,7 @@ type Epoch struct {
 	KnownAt  int64  `json:"known_at"` // the file knows nothing from then until BeganAt; Unix milliseconds
 	BeganAt  int64  `json:"began_at"`
 	CaughtUp bool   `json:"caught_up"`
+	Promoted bool   `json:"promoted,omitempty"` // another PostgreSQL server has taken over, and no backup was restored
 }
 
 // The causes of an epoch. Each completes "this file was".
@@ -41,51 +44,83 @@ func (e Epoch) Words() string {
 
 // SQLEpoch is the query of Tx.Epoch.
 const SQLEpoch = `SELECT id, cause, (SELECT known_at FROM epochs AS together WHERE together.caught_up_seq IS NOT DISTINCT FROM epochs.caught_up_seq
-	ORDER BY together.id LIMIT 1), began_at, caught_up_seq IS NOT NULL FROM epochs ORDER BY id DESC LIMIT 1`
+	ORDER BY together.id LIMIT 1), began_at, caught_up_seq IS NOT NULL, promoted <> 0 FROM epochs ORDER BY id DESC LIMIT 1`
 
 // Epoch returns the latest epoch. Its gap includes those of earlier epochs that are still open, or were closed with it. It
 // begins with the first of them: a restore knows when its backup was made, and the adoption after it only guesses.
 func (tx *Tx) Epoch() (e Epoch, err error) {
-	_, err = tx.sql.Find(SQLEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp)
+	_, err = tx.sql.Find(SQLEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp, &e.Promoted)
 	return e, err
 }
 
 const (
 	lastKnown = `max(coalesce((SELECT created_at FROM outbox ORDER BY id DESC LIMIT 1), (SELECT min(applied_at) FROM schema_steps)),
 	coalesce((SELECT begun_at FROM attempts ORDER BY id DESC LIMIT 1), 0))`
-	sqlBeginEpoch = `INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses)
-	VALUES ($1, coalesce(nullif($2, 0), ` + lastKnown + `), $3, $4, $5, $6, $7, (SELECT json_group_object(name, url) FROM targets WHERE mode = 'real'))`
+	sqlBeginEpoch = `INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses,
+	promoted, parted_at, parted_boot, parted_boot_ms, parted_synchronised, parted_seq)
+	VALUES ($1, coalesce(nullif($2, 0), ` + lastKnown + `), $3, $4, $5, $6, $7, (SELECT json_group_object(name, url) FROM targets WHERE mode = 'real'),
+	$8, $9, $10, $11, $12, $13)`
 	// A ticket that is scheduled for later is judged before its first request, when the epoch's time is known better.
-	sqlUnfinishedReal = `SELECT id FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget + `
+	unfinishedReal = ` FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget + `
 	AND NOT (status = 'pending' AND attempts = 0 AND not_before > $1 AND ` + isOwnType + `)`
+	sqlUnfinishedReal = `SELECT id` + unfinishedReal
+	// The second column says that the ticket is younger than the parting. An application may reach a promoted server before
+	// comanda does. If the epoch continues another ($2), the tickets of the copy are in doubt already.
+	sqlToDoubt = `SELECT id, ` + ofApplication + ` AND ($2 OR attempts = 0 AND created_at > $3)` + unfinishedReal
 )
 
 // BeginEpoch returns how many tickets it has put in doubt. A knownAt of 0 is taken from the newest rows.
 func BeginEpoch(tx *Tx, cause string, knownAt int64, who string) (doubted int, err error) {
+	return tx.beginEpoch(epochStart{cause: cause, knownAt: knownAt, who: who})
+}
+
+func (tx *Tx) beginEpoch(start epochStart) (doubted int, err error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return 0, err
 	}
+	parted, err := tx.findParting(&start, seq)
+	if err != nil {
+		return 0, err
+	}
 	boot, ms := tx.boot()
-	if _, err := tx.sql.Exec(sqlBeginEpoch, cause, knownAt, tx.now, boot, ms, Synchronised(tx), seq); err != nil {
+	_, err = tx.sql.Exec(sqlBeginEpoch, start.cause, start.knownAt, tx.now, boot, ms, Synchronised(tx), seq,
+		start.promoted, parted.wall, parted.boot, parted.bootMS, parted.synchronised, parted.seq)
+	if err != nil {
 		return 0, err
 	}
 	if err := tx.hooks.EpochBegins(); err != nil {
 		return 0, err
 	}
-	tickets, err := engine.Collect(tx.sql, sqlUnfinishedReal, []any{tx.now}, engine.ScanID)
+	doubted, err = tx.doubtUnfinished(start)
 	if err != nil {
 		return 0, err
 	}
-	for _, id := range tickets {
-		if err := PresumeSend(tx, id); err != nil {
+	return doubted, LogSaying(tx, start.who, "epoch begun", "", "the file was "+start.cause, Says("epoch", "how", start.cause))
+}
+
+// doubtUnfinished gives the unfinished tickets their presumed sends, and counts them.
+func (tx *Tx) doubtUnfinished(start epochStart) (int, error) {
+	type unfinished struct {
+		id         int64
+		addedInGap bool
+	}
+	args := []any{tx.now, start.continues, cmp.Or(start.replayedAt, math.MaxInt64)}
+	tickets, err := engine.Collect(tx.sql, tx.db.orders.Fill(sqlToDoubt), args, func(scan func(...any) error, t *unfinished) error {
+		return scan(&t.id, &t.addedInGap)
+	})
+	if err != nil {
+		return 0, err
+	}
+	for _, t := range tickets {
+		if err := tx.presumeSend(t.id, t.addedInGap); err != nil {
 			return 0, err
 		}
-		if err := tx.WarnOfGap(id); err != nil {
+		if err := tx.WarnOfGap(t.id); err != nil {
 			return 0, err
 		}
 	}
-	return len(tickets), LogSaying(tx, who, "epoch begun", "", "the file was "+cause, Says("epoch", "how", cause))
+	return len(tickets), nil
 }
 
 // An epoch whose clock was never synchronised, or plainly wrong, has no better beginning than this moment.
@@ -93,7 +128,10 @@ const sqlCatchUp = `UPDATE epochs SET caught_up_at = $1, caught_up_seq = $2, beg
 	WHERE caught_up_seq IS NULL`
 
 // The second case is an epoch that this very transaction has begun, as the first after a failover.
-const sqlAwaitsStart = `SELECT 1 FROM epochs WHERE caught_up_seq IS NULL AND (` + awaitsStart + ` OR seq > (SELECT value FROM sequence))`
+const (
+	notStarted     = awaitsStart + ` OR seq > (SELECT value FROM sequence)`
+	sqlAwaitsStart = `SELECT 1 FROM epochs WHERE caught_up_seq IS NULL AND (` + notStarted + `)`
+)
 
 // EarlyCatchUp is the cost of catching up too early.
 const EarlyCatchUp = "an old order without a time that is repeated after --caught-up counts as new, and its refund may go out twice"
@@ -109,6 +147,9 @@ func CloseEpochs(tx *Tx) (int64, error) {
 			"and have the senders repeat their old orders first; %s", EarlyCatchUp)
 	}
 	if err := tx.dateEpochs(); err != nil {
+		return 0, err
+	}
+	if err := tx.doubtUnnumbered(); err != nil {
 		return 0, err
 	}
 	seq, err := tx.sql.Seq()

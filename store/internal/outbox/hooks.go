@@ -58,6 +58,7 @@ func (noHooks) BeforeCommit() error               { return nil }
 type OrderSQL struct {
 	Refs    string // a vendor's ids of the order as a JSON object, or the empty text
 	InGap   string // whether the original of a restored file may have known the order before the epoch e
+	OfOrder string // whether the ticket's aggregate is an order of the shop
 	Private string // personal data for the request as a JSON object, or the empty text
 }
 
@@ -65,6 +66,7 @@ type OrderSQL struct {
 const (
 	orderRefs    = `/* refs */ ''`
 	orderInGap   = `/* in gap */ outbox.seq < e.seq`
+	ofOrder      = `/* of order */ FALSE`
 	orderPrivate = `/* private */ ''`
 )
 
@@ -74,5 +76,6 @@ func (o OrderSQL) Fill(text string) string {
 		return text
 	}
 	text = strings.ReplaceAll(text, orderPrivate, o.Private)
+	text = strings.ReplaceAll(text, ofOrder, o.OfOrder)
 	return strings.ReplaceAll(strings.ReplaceAll(text, orderRefs, o.Refs), orderInGap, o.InGap)
 }

@@ -59,10 +59,12 @@ func AcceptLost(ctx context.Context, db *DB, lost int64, who string) error {
 		if _, err := tx.sql.Exec(sqlAcceptLoss, lost); err != nil {
 			return err
 		}
+		// A failover has begun its own epoch, and has lost only the newest commits. Other losses may be of any age.
+		ofFailover := FailedOver(db) && missing == 0 && lost <= accepted
 		if err := tx.acceptFailover(who); err != nil {
 			return err
 		}
-		if _, err := BeginEpoch(tx, ByLoss, 0, who); err != nil {
+		if _, err := tx.beginEpoch(epochStart{cause: ByLoss, who: who, continues: ofFailover, unbounded: !ofFailover}); err != nil {
 			return err
 		}
 		changes := max(missing, unheard)

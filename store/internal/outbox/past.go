@@ -15,6 +15,9 @@ type Past struct {
 	// Of the sends whose outcome is unknown.
 	Unknown      int    // their number
 	Presumed     bool   // one of them is a presumed send
+	Promoted     bool   // its gap began with a failover
+	AddedInGap   bool   // an application has added the ticket since the parting, so FirstMS, Age and KeyTTL cover the presumed send
+	LookedUp     bool   // of such a ticket: a lookup has found none of its keys
 	Confirmed    bool   // that is the only one, and a person has said to send in spite of it: the target is just asked once before
 	KeyTTL       int64  // the shortest time for which the target was said to honour a key when one went out
 	LastStatus   int    // the HTTP status that the newest was answered with; 0 when it was not

@@ -22,19 +22,19 @@ const (
 	ofRealTarget = `EXISTS (SELECT 1 FROM targets WHERE mode = 'real' AND name <> '` + Centre + `' AND name IN (outbox.effect_type, CASE outbox.effect_type
 		WHEN '` + TicketIssueRefund + `' THEN '` + LedgerRefund + `' WHEN '` + TicketInventorySync + `' THEN '` + LedgerInventory + `'
 		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `' WHEN '` + Record + `' THEN '` + LedgerRefund + `'
-		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE substr(outbox.idempotency_key, 1, CAST(max(1, instr(outbox.idempotency_key, ':')) AS INT) - 1) END))`
+		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE ` + keyPrefix + ` END))`
 
-	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE ` + orderInGap + ` AND NOT ` + aheadOfEpoch + `
+	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE /*SQLite*/ /*PostgreSQL e.id > 0 AND*/ ` + ticketInGap + ` AND NOT ` + aheadOfEpoch + `
 		AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsPresumed + ` AND seq > e.seq))`
 	awaitsPresumed = `(` + lacksPresumed + ` AND ` + ofRealTarget + `)`
 )
 
 const (
 	sqlAwaitsPresumed = `SELECT 1 FROM outbox WHERE id = $1 AND ` + awaitsPresumed
-	sqlNeedsPresumed  = `SELECT 1 FROM outbox WHERE id = $1 AND (` + lacksPresumed + `
+	sqlNeedsPresumed  = `SELECT ` + addedSinceEpoch + ` AND ` + lacksPresumed + ` FROM outbox WHERE id = $1 AND (` + lacksPresumed + `
 	OR $2 AND (SELECT ` + IsPresumed + ` AND closed_seq > 0 FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1))`
-	sqlPresumeSend = `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, detail, seq, ended_seq)
-	VALUES ($1, '` + PresumedToken + `', 'send', $2, $2, 'unknown', '` + PerhapsSent + `', $3, $3)`
+	sqlPresumeSend = `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, detail, cause, cause_args, seq, ended_seq, added_in_gap)
+	VALUES ($1, '` + PresumedToken + `', 'send', $2, $2, 'unknown', ` + gapSentence + `, ` + promotedCause + `, ` + promotedArgs + `, $3, $3, $4)`
 )
 
 // MindGap gives a ticket of a real target its presumed send, if it is due one. A target with a look-up is asked once
@@ -43,14 +43,15 @@ func (tx *Tx) MindGap(ticket int64, canLookup bool) error {
 	if err := tx.dateEpochs(); err != nil {
 		return err
 	}
-	due, err := tx.sql.Find(tx.db.orders.Fill(sqlNeedsPresumed), []any{ticket, canLookup}, new(int64))
+	var addedInGap bool
+	due, err := tx.sql.Find(tx.db.orders.Fill(sqlNeedsPresumed), []any{ticket, canLookup}, &addedInGap)
 	if err != nil {
 		return err
 	}
 	if !due {
 		return nil
 	}
-	return PresumeSend(tx, ticket)
+	return tx.presumeSend(ticket, addedInGap)
 }
 
 // DuePresumed reports whether a ticket is due a presumed send that it does not have yet.
@@ -75,33 +76,39 @@ func MindGapOf(tx *Tx, order string) error {
 }
 
 // PresumeSend gives a ticket a presumed send.
-func PresumeSend(tx *Tx, ticket int64) error {
+func PresumeSend(tx *Tx, ticket int64) error { return tx.presumeSend(ticket, false) }
+
+func (tx *Tx) presumeSend(ticket int64, addedInGap bool) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	_, err = tx.sql.Exec(sqlPresumeSend, ticket, tx.now, seq)
+	_, err = tx.sql.Exec(sqlPresumeSend, ticket, tx.now, seq, addedInGap)
 	return err
 }
 
+const warnedArgs = `json_set(` + argsOrNone + `, '$.` + ArgPerhapsSent + endWarning
+
 // OR IGNORE passes over an impossible row, which no client can put into PostgreSQL. A sentence that has the warning does not
 // repeat it.
-const sqlWarnOfGap = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox SET detail = CASE WHEN instr(detail, $2) = 0 THEN $2 || '; last: ' || detail ELSE detail END,
-	` + addWarning + ArgPerhapsSent + endWarning + ` WHERE id = $1 AND status IN ('dead', 'review') AND cause <> '` + string(CausePerhapsTwice) + `'
-	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `) AND effect_type NOT IN (` + atLeastOnceEffects + `)`
+const sqlWarnOfGap = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox
+	SET detail = CASE WHEN instr(detail, $2) + instr(detail, $3) = 0 THEN ` + gapSentence + ` || '; last: ' || detail ELSE detail END,
+	` + causeOrOther + `, cause_args = CASE WHEN ` + wasPromoted + ` THEN json_set(` + warnedArgs + `, '$.` + ArgPromoted + `', 'yes') ELSE ` + warnedArgs + ` END
+	WHERE id = $1 AND status IN ('dead', 'review') AND cause <> '` + string(CausePerhapsTwice) + `'
+	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `)`
 
 // WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail
 // alone may advise to send it again.
 func (tx *Tx) WarnOfGap(ticket int64) error {
-	_, err := tx.sql.Exec(sqlWarnOfGap, ticket, PerhapsSent)
+	_, err := tx.sql.Exec(sqlWarnOfGap, ticket, PerhapsSent, perhapsSentPromoted)
 	return err
 }
 
 // RenamedSince is PerhapsSent for a file whose keys have changed.
 const RenamedSince = PerhapsSent + ". The shop's name has changed since, so a lookup may ask for the wrong key"
 
-const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json_each(addresses, '$') WHERE key = $2), ''),
-	EXISTS (SELECT 1 FROM outbox, epochs AS e WHERE outbox.id = $1 AND ` + orderInGap + `
+const sqlGap = `SELECT promoted <> 0, boot, boot_ms, began_at, coalesce((SELECT value FROM json_each(addresses, '$') WHERE key = $2), ''),
+	EXISTS (SELECT 1 FROM outbox, epochs AS e WHERE outbox.id = $1 AND ` + ticketInGap + `
 		AND EXISTS (SELECT 1 FROM operator_log AS l WHERE subject = '' AND act = '` + string(LogShopNamed) + `' AND l.seq > e.seq)),
 	EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + ` AND closed_seq > epochs.seq) FROM epochs
 	WHERE EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND ` + IsPresumed + `) ORDER BY id DESC LIMIT 1`
@@ -110,11 +117,11 @@ const sqlGap = `SELECT boot, boot_ms, began_at, coalesce((SELECT value FROM json
 const sqlConfirmed = `SELECT ` + IsPresumed + ` AND closed_seq > (SELECT max(seq) FROM epochs) FROM attempts WHERE ticket_id = $1 AND kind <> 'claim'
 	AND id < (SELECT min(id) FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + `) ORDER BY ` + engine.Sorted + `id DESC LIMIT 1`
 
-// addPresumed adds an open presumed send to p. It has no age, and its last byte left before the epoch began.
+// addPresumed adds an open presumed send to p. It has no age unless its ticket was added in the gap. Its last byte left before the epoch began.
 func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err error) {
 	u := unknownSend{ended: true}
 	var renamed, answered bool
-	p.Presumed, err = tx.sql.Find(tx.db.orders.Fill(sqlGap), []any{ticket, target}, &u.boot, &u.endMS, &u.wall, &u.address, &renamed, &answered)
+	p.Presumed, err = tx.sql.Find(tx.db.orders.Fill(sqlGap), []any{ticket, target}, &p.Promoted, &u.boot, &u.endMS, &u.wall, &u.address, &renamed, &answered)
 	if err != nil {
 		return err
 	}
@@ -142,7 +149,10 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 	if u.address != "" && u.address != address {
 		p.Elsewhere = Veil(target, u.address, u.address)
 	}
-	return nil
+	if !IsOwnEffect(target) {
+		return nil
+	}
+	return tx.addGapAge(p, ticket, target)
 }
 
 const sqlTakeKey = `UPDATE outbox SET wire_key = $2 WHERE id = $1`

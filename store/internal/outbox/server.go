@@ -43,10 +43,15 @@ func (tx *Tx) afterFailover() error {
 		cause = ByFailover
 	}
 	tx.sql.OnCommit(func() {
-		tx.db.opt.Log.Warn("the database was " + cause + ", and may lack the last orders and refunds. Tickets are looked up or left to a person " +
-			"until the senders have repeated their orders and you run `comanda restore --caught-up`")
+		tx.db.opt.Log.Warn("the database was " + cause + ", and may lack the last orders and refunds. Tickets that may have been sent are looked up, " +
+			"repeated under their keys or left to a person, until the senders have repeated their orders and you run `comanda restore --caught-up`")
 	})
-	_, err := BeginEpoch(tx, cause, 0, "failover")
+	replayedAt, err := tx.lastReplayedCommit()
+	if err != nil {
+		return err
+	}
+	foundLate := seenAt != 0 // other processes may have sent from this database meanwhile
+	_, err = tx.beginEpoch(epochStart{cause: cause, who: "failover", promoted: true, unbounded: foundLate, replayedAt: replayedAt})
 	return err
 }
 

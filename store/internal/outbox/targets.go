@@ -165,6 +165,7 @@ type TargetAddress struct {
 	Ordered    bool   // of an own effect: within an aggregate, the tickets of all such effects go out in the order of their commits
 
 	Keep     time.Duration // of an own effect: for how long its finished tickets stay; 0 leaves that to the file's days
+	KeyTTL   time.Duration // of an own effect: for how long its service remembers a key
 	LookedUp bool          // of an own effect: it has a look-up, so pruning leaves its last success
 	Delivery DeliveryMode  // of an own effect
 
@@ -263,6 +264,9 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 		}
 	}
 	hasMoved := before.url != "" && m.URL != "" && !before.IsAt(Address(m.URL))
+	if err := tx.noteKeyLifetime(m, hasMoved); err != nil {
+		return err
+	}
 	if hasMoved {
 		return tx.leaveAddress(before, who)
 	}

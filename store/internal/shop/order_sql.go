@@ -6,7 +6,7 @@ import (
 )
 
 // OrderSQL answers the outbox's questions about an order.
-var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap, Private: orderBuyer}
+var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap, OfOrder: ofOrder, Private: orderBuyer}
 
 // BodyText is the column body as text. PostgreSQL's cast would give hex digits.
 const BodyText = `/*SQLite*/ CAST(body AS TEXT) /*PostgreSQL as_text(body)*/`
@@ -20,6 +20,14 @@ const SaleRefs = `coalesce((SELECT CASE WHEN json_valid(CAST(sale AS TEXT)) THEN
 
 // Expressions for a row of outbox.
 const (
+	// Another program may add refunds and lines without an order, and a rule's tickets follow those too.
+	ofOrder = `(CASE WHEN (SELECT 1 FROM orders WHERE order_id = outbox.aggregate_id) = 1 THEN TRUE
+		WHEN (SELECT 1 FROM sales WHERE order_id = outbox.aggregate_id) = 1 THEN TRUE
+		WHEN EXISTS (SELECT 1 FROM rules WHERE ticket = outbox.effect_type) THEN (SELECT 1 FROM outbox AS t WHERE t.aggregate_id = outbox.aggregate_id
+			AND t.effect_type || '' IN ` + movesOrder + ` LIMIT 1) IS NOT NULL
+		ELSE FALSE END)`
+	movesOrder = `('` + outbox.TicketIssueRefund + `', '` + outbox.TicketPartRefund + `', '` + outbox.TicketInventorySync + `', '` + outbox.TicketInventoryRelease + `')`
+
 	orderCame = `coalesce((SELECT seq FROM orders WHERE order_id = outbox.aggregate_id), (SELECT min(nullif(t.seq, 0)) FROM outbox AS t WHERE t.aggregate_id = outbox.aggregate_id))`
 	orderTime = `(SELECT coalesce(paid_at, CASE WHEN json_valid(sale) THEN 1000 * unixepoch(json_extract(sale, '$.created_at')) END) FROM sales WHERE order_id = outbox.aggregate_id)`
 	// The original may have known the order.

@@ -53,14 +53,14 @@ func (tx *Tx) gateOfGap(t outbox.Ticket) (outbox.Why, error) {
 		return outbox.Why{}, err
 	}
 	if mayRepeatPart {
-		return whyPartAfterGap, nil
+		return outbox.WordedFor(epoch.Promoted, whyPartAfterGap), nil
 	}
 	held, err := tx.sql.Find(sqlHeld, []any{t.ID}, new(int64))
 	if err != nil {
 		return outbox.Why{}, err
 	}
 	if held {
-		return whyAwaitsCatchUp, nil
+		return outbox.WordedFor(epoch.Promoted, whyAwaitsCatchUp), nil
 	}
 	return outbox.Why{}, nil
 }
@@ -78,7 +78,9 @@ func (tx *Tx) warningOfGap(t outbox.Ticket) (string, error) {
 	if why.Cause.Code == "" {
 		return "", nil
 	}
-	return " (this file was restored: check too that the refund was not paid another way or given up since the backup)", nil
+	warning := outbox.Why{Detail: " (this file was restored: check too that the refund was not paid another way or given up since the backup)"}
+	promoted := why.Cause.Args.Get(outbox.ArgPromoted) != ""
+	return outbox.WordedFor(promoted, warning).Detail, nil
 }
 
 // stopForGap ends the claim of a refund that gateOfGap has refused. A person may have released it since.
@@ -88,7 +90,7 @@ func (tx *Tx) stopForGap(token string, t outbox.Ticket) (bool, error) {
 		return false, err
 	}
 	if why.Cause.Code == outbox.CauseAwaitsCatchUp {
-		return tx.parkForGap(token, t.ID)
+		return tx.parkForGap(token, t.ID, why)
 	}
 	released, err := tx.Release(token, []int64{t.ID})
 	if err != nil {
@@ -102,8 +104,8 @@ func (tx *Tx) stopForGap(token string, t outbox.Ticket) (bool, error) {
 
 const sqlParkedForGap = `UPDATE outbox SET gap_parked_seq = ended_seq WHERE id = $1`
 
-func (tx *Tx) parkForGap(token string, ticket int64) (bool, error) {
-	ours, err := tx.ParkFor(token, ticket, whyAwaitsCatchUp)
+func (tx *Tx) parkForGap(token string, ticket int64, why outbox.Why) (bool, error) {
+	ours, err := tx.ParkFor(token, ticket, why)
 	if err != nil {
 		return false, err
 	}

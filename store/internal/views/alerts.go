@@ -36,6 +36,13 @@ func (tx *Tx) ConditionsChangeIn() (in time.Duration, err error) {
 			in = left
 		}
 	}
+	changes, err := tx.catchUpChanges()
+	if err != nil {
+		return 0, err
+	}
+	for _, change := range changes {
+		at(&change, 0)
+	}
 	targets, err := tx.Targets()
 	for _, t := range targets {
 		at(t.PausedAt, outbox.LongUnreachable)

@@ -36,6 +36,10 @@ type Metrics struct {
 	Space         engine.Space
 	At            int64          // Unix milliseconds
 	Server        *ServerMetrics // nil for a file; otherwise WALBytes and Space are unknown
+
+	// CatchUpLeft has, while a restore or a failover awaits its catch-up, the time for which each own effect's new tickets
+	// still go out by themselves.
+	CatchUpLeft map[string]time.Duration
 }
 
 // ServerMetrics are the figures of a PostgreSQL server.
@@ -88,7 +92,7 @@ func (tx *Tx) metrics(targets []string) (d Metrics, err error) {
 	var behind time.Duration
 	var relays []outbox.Relay
 	err = tx.Together(engine.Into(&behind, tx.ClockBehind), engine.Into(&d.Paused, tx.Paused), engine.Into(&relays, tx.Relays),
-		engine.Into(&d.OldestPending, tx.oldestOfTypes),
+		engine.Into(&d.OldestPending, tx.oldestOfTypes), engine.Into(&d.CatchUpLeft, tx.catchUpLeft),
 		func() (err error) { d.Targets, err = tx.AllTargets(targets); return err },
 		func() error { return tx.depths(&d) },
 		func() error {

@@ -28,7 +28,7 @@ func (tx *Tx) TroubleList() (trouble.List, error) {
 // Every page reads it, so each of its finders must be quick.
 func (tx *Tx) ShopTroubles() (trouble.List, error) {
 	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles,
-		tx.differingTroubles, tx.unmatchedTroubles, tx.pauseTroubles}
+		tx.differingTroubles, tx.unmatchedTroubles, tx.pauseTroubles, tx.catchUpTroubles}
 	found, err := engine.Map(tx.sql, finders, func(find func() (trouble.List, error)) (trouble.List, error) { return find() })
 	return trouble.Gather(found...), err
 }
@@ -196,5 +196,8 @@ func Restored(e outbox.Epoch, onlyTill bool) trouble.List {
 		return nil
 	}
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+	if e.Promoted {
+		return trouble.List{trouble.New(trouble.DatabasePromoted, "", "From", at(e.KnownAt), "To", at(e.BeganAt))}
+	}
 	return trouble.List{trouble.New(trouble.FileRestored, "", "How", translate.Phrase(e.Cause), "From", at(e.KnownAt), "To", at(e.BeganAt), "OnlyTill", onlyTill)}
 }

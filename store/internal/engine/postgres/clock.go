@@ -33,6 +33,9 @@ const (
 	sqlRename = `UPDATE server_state SET clock = DEFAULT, named_at = DEFAULT, named_after = (` + sqlNewest + `) WHERE clock = $1`
 )
 
+// SQLClockSinceCreation reads when the tables were made. It has no row if the clock has jumped since.
+const SQLClockSinceCreation = `SELECT named_at FROM server_state WHERE id = 1 AND named_after = 0`
+
 // Boot returns the clock's name and the milliseconds since it got it. Under one name it never goes back.
 func (s *Server) Boot() (name string, ms int64) {
 	name, named, now := s.clock.read()

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"time"
 
@@ -107,3 +108,18 @@ func (w *Writer) Doubt() (asynchronous bool, seenAt int64) {
 	}
 	return false, w.seen.at
 }
+
+// PromotedOnce reports whether the timeline that a write has found directly follows the recorded one.
+func (w *Writer) PromotedOnce() bool {
+	before, errBefore := strconv.ParseUint(w.recorded.number(), 16, 32)
+	now, errNow := strconv.ParseUint(w.Timeline.number(), 16, 32)
+	return w.promoted && errBefore == nil && errNow == nil && now == before+1
+}
+
+const (
+	// SQLMayReadReplay has a row if the role may run SQLLastReplayedCommit.
+	SQLMayReadReplay = `SELECT 1 WHERE has_function_privilege('pg_catalog.pg_last_xact_replay_timestamp()', 'EXECUTE')`
+	// SQLLastReplayedCommit is the time of the last commit that a promoted server had from its primary, by the primary's clock.
+	// It is 0 once the server has been restarted.
+	SQLLastReplayedCommit = `SELECT coalesce(ceil(extract(epoch FROM pg_last_xact_replay_timestamp()) * 1000)::bigint, 0)`
+)
