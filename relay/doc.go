@@ -81,7 +81,7 @@
 // full, one has a set of successes and the claim for their workers. Such a claim reads its tickets with one statement, and if
 // all get a new letter, one more marks them and freezes those. A lone ticket takes two commits, and a set in a backlog one
 // (relay/lane_claim.go). Tickets are still claimed for free workers only, so a crash puts no more in doubt than there are
-// workers. A ticket with an unknown send, a probe and any ticket of a restored file take the steps one by one.
+// workers. A ticket with an unknown send, a probe and any ticket that a restore may concern take the steps one by one.
 //
 // On PostgreSQL such a transaction is refused whole if another relay takes one of its tickets. The process then makes its
 // claims apart for two seconds (store/internal/outbox/claim_with.go). One claim in ten seconds is apart there too, since it

@@ -69,6 +69,7 @@ func (a *Appliance) services() (all []service) {
 	add(a.watchdog.Rail.Run)
 	add(a.boot.Run)
 	add(a.boot.WatchEpoch)
+	add(func(ctx context.Context) { upkeep.ResumeAfterFailovers(ctx, a.db, a.log) })
 	add(func(ctx context.Context) { upkeep.WatchDamage(ctx, a.db, a.log) })
 	add(func(ctx context.Context) { upkeep.KeepIndex(ctx, a.db, a.log) })
 	add(func(ctx context.Context) { upkeep.KeepMark(ctx, a.db) })

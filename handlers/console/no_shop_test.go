@@ -35,7 +35,7 @@ var troublesOfAShop = strings.Fields(`orders_refused taken_back money_questions 
 var troublesRetold = map[string]trouble.Code{
 	"not_adopted": trouble.NotAdopted, "on_hold": trouble.OnHold, "file_restored": trouble.FileRestored, "file_damaged": trouble.FileDamaged,
 	"disk_too_full": trouble.DiskTooFull, "no_room_for_orders": trouble.NoRoomForOrders, "database_unavailable": trouble.DatabaseUnavailable,
-	"backup_open": trouble.BackupOpen,
+	"backup_open": trouble.BackupOpen, "database_promoted": trouble.DatabasePromoted,
 }
 
 func newOutbox(t *testing.T, troubles trouble.List) *shop {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 // restoredShop has a real gateway that no relay asks, and an epoch that awaits its first start.
@@ -136,4 +137,17 @@ func TestRestoreListLongerThanItsPage(t *testing.T) {
 	s.wantWaiting(t, "ORD-200")
 	second.press("/restore/caught-up")
 	s.wantWaiting(t)
+}
+
+func TestFailoverIsNotCalledARestoredBackup(t *testing.T) {
+	t.Parallel()
+	s := newRestoredShop(t)
+	s.start()
+	storetest.Exec(t, s.db.Path(), `UPDATE epochs SET promoted = 1`)
+	for lang, says := range map[string]string{"en": "has failed over", "es": "pasó a otro servidor"} {
+		s.lang = lang
+		for _, path := range []string{"/", "/attention"} {
+			s.get(path).wants(200, says).lacks("was restored", "Se restauró")
+		}
+	}
 }

@@ -81,6 +81,8 @@
 //
 //   - One that was unfinished in the backup, or belongs to an order in it. The exception is an effect of one's own whose
 //     not_before is after the restored file's first start.
+//   - One that an application adds before --caught-up. Its presumed send is as old as the parting of the two histories, so it
+//     may be repeated (gap_tickets.go, parting.go). The rules about orders do not apply to it.
 //   - One of an order whose paid_at, or else created_at, is before the restored file's first start.
 //   - One of an order without a time, unless that order came after --caught-up.
 //   - One of an order that came before --caught-up, and before its source's list was read completely. If the source has no

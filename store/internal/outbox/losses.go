@@ -61,7 +61,7 @@ func AcceptLost(ctx context.Context, db *DB, lost int64, who string) error {
 		}
 		// A failover has begun its own epoch, and has lost only the newest commits. Other losses may be of any age.
 		ofFailover := FailedOver(db) && missing == 0 && lost <= accepted
-		if err := tx.acceptFailover(who); err != nil {
+		if err := AcceptFailover(tx, who); err != nil {
 			return err
 		}
 		if _, err := tx.beginEpoch(epochStart{cause: ByLoss, who: who, continues: ofFailover, unbounded: !ofFailover}); err != nil {

@@ -75,8 +75,23 @@ func (tx *Tx) Outlived(c Claim) bool {
 // FailedOver reports whether a server has lost acknowledged commits, and no operator has accepted that.
 func FailedOver(db *DB) bool { return db.OnServer() && db.server().Trouble().LostCommits > 0 }
 
-// acceptFailover undoes FailedOver.
-func (tx *Tx) acceptFailover(who string) error {
+const sqlAfterAsynchronousFailover = `SELECT 1 FROM epochs WHERE id = (SELECT max(id) FROM epochs) AND cause = '` + ByFailover + `'`
+
+// LostOnlyTickets reports whether the promotion of an asynchronous standby has lost commits, and no order or message with them.
+// Any other loss is unexpected, and Outlived needs it on record until the workers from before it have ended.
+func LostOnlyTickets(tx *Tx) (bool, error) {
+	if !FailedOver(tx.db) {
+		return false, nil
+	}
+	t := tx.db.server().Trouble()
+	if t.LostOrders > 0 || t.LostDeliveries > 0 {
+		return false, nil
+	}
+	return tx.sql.Find(sqlAfterAsynchronousFailover, nil, new(int64))
+}
+
+// AcceptFailover undoes FailedOver.
+func AcceptFailover(tx *Tx, who string) error {
 	if !FailedOver(tx.db) {
 		return nil
 	}

@@ -1,0 +1,280 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/schema/trouble"
+	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+// application is an outbox whose tickets 1 and 2 are done, and whose service remembers keys for a day.
+type application struct{ *shop }
+
+// inApplication runs a story that begins two idle days after the last send, so only a backup's own date is recent.
+func inApplication(t *testing.T, name string, story func(a application)) {
+	inShop(t, name, func(s *shop) {
+		a := application{s}
+		a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+		a.start()
+		a.passes(1, 48*time.Hour)
+		a.g.forget()
+		story(a)
+	})
+}
+
+// configure gives the effect its settings, as a start does.
+func (a application) configure(m store.TargetAddress) {
+	a.Helper()
+	m.Name = "test"
+	if m.URL == "" {
+		m.URL = gatewayAddress
+	}
+	a.remote.Address = m.URL
+	a.remote.KeyTTL = m.KeyTTL
+	a.remote.Delivery = m.Delivery
+	write(a.T, a.db, func(tx *store.Tx) error {
+		_, err := tx.MakeReal([]store.TargetAddress{m}, "test")
+		return err
+	})
+}
+
+func (a application) start() {
+	a.Helper()
+	h, err := a.db.NewHolder(a.Context(), 1)
+	if err != nil {
+		a.Fatal(err)
+	}
+	defer h.Close()
+	if _, err := a.db.MoveIn(a.Context(), h, "", false); err != nil {
+		a.Fatal(err)
+	}
+}
+
+func (a application) backUp(from string) string {
+	a.Helper()
+	backup := filepath.Join(a.TempDir(), "backup")
+	if _, err := store.Backup(a.Context(), from, backup, a.db.Options()); err != nil {
+		a.Fatal(err)
+	}
+	return backup
+}
+
+// restoreFrom goes on with a backup, and starts on it.
+func (a application) restoreFrom(backup string) {
+	a.Helper()
+	opt := a.db.Options()
+	r := store.RestoreRequest{From: backup, To: filepath.Join(a.TempDir(), "comanda.db")}
+	if _, err := store.Restore(a.Context(), r, opt); err != nil {
+		a.Fatal(err)
+	}
+	_ = a.db.Close()
+	db, err := store.Open(a.Context(), r.To, opt)
+	if err != nil {
+		a.Fatal(err)
+	}
+	a.db = db
+	a.start()
+}
+
+func (a application) restoreAfter(gap time.Duration) {
+	a.Helper()
+	backup := a.backUp(a.db.Path())
+	time.Sleep(gap)
+	a.restoreFrom(backup)
+}
+
+func (a application) catchUp() {
+	write(a.T, a.db, func(tx *store.Tx) error { _, err := tx.CatchUp("ana"); return err })
+}
+
+// add gives the known aggregate O-1 a ticket by a plain INSERT.
+func (a application) add(key string) {
+	outside(a.T, a.db, fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-1', 'test', '{}', 'test:%s')`, key))
+}
+
+// ends runs a pass, and checks the state of ticket 3 and the keys of all sends.
+func (a application) ends(status, sent string) {
+	a.Helper()
+	a.passes(1, time.Second)
+	got := strings.ReplaceAll(strings.Join(a.g.sent, " "), "test:", "")
+	if t := ticket(a.T, a.db, 3); t.Status != status || got != sent {
+		a.Fatalf("%s after the sends %q, want %s after %q: %s; %v", t.Status, got, status, sent, t.Detail, attempts(a.T, a.db, 3))
+	}
+}
+
+func TestTicketAddedBeforeTheCatchUp(t *testing.T) {
+	pgtest.FileOnly(t, "its backups")
+	testrun.Slow(t, "restores many backups")
+	stories := map[string]struct {
+		restore func(a application)
+		goes    bool
+	}{
+		"a recent backup":    {func(a application) { a.restoreAfter(11 * time.Hour) }, true},
+		"an old backup":      {func(a application) { a.restoreAfter(13 * time.Hour) }, false},
+		"a late first start": {func(a application) { a.restoreAfter(time.Hour); time.Sleep(12 * time.Hour) }, false},
+		"a recent backup of an old backup": {func(a application) {
+			old := a.backUp(a.db.Path())
+			time.Sleep(13 * time.Hour)
+			a.restoreFrom(a.backUp(old))
+		}, false},
+		"two restores within the time": {func(a application) { a.restoreAfter(5 * time.Hour); a.restoreAfter(5 * time.Hour) }, true},
+		"two restores beyond the time": {func(a application) { a.restoreAfter(7 * time.Hour); a.restoreAfter(7 * time.Hour) }, false},
+		"the first of two is caught up": {func(a application) {
+			a.restoreAfter(7 * time.Hour)
+			a.catchUp()
+			a.restoreAfter(7 * time.Hour)
+		}, true},
+		"a service without keys": {func(a application) { a.configure(store.TargetAddress{}); a.restoreAfter(time.Minute) }, false},
+		"a key-ttl that was raised since": {func(a application) {
+			a.configure(store.TargetAddress{})
+			a.restoreAfter(time.Minute)
+			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+		}, false},
+		"another url, and back": {func(a application) {
+			a.restoreAfter(time.Minute)
+			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, URL: "https://other.example/hook"})
+			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+		}, false},
+		"a reboot between synchronised clocks": {func(a application) {
+			a.synchronised = true
+			a.restoreAfter(time.Hour)
+			a.boot = "second"
+		}, true},
+		"a reboot after a backup with an unsynchronised clock": {func(a application) {
+			a.restoreAfter(time.Minute)
+			a.boot = "second"
+			a.synchronised = true
+		}, false},
+		"a reboot without a time service": {func(a application) {
+			a.synchronised = true
+			a.restoreAfter(time.Hour)
+			a.boot = "second"
+			a.synchronised = false
+		}, false},
+		"a Go function": {func(a application) {
+			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, URL: store.InCode})
+			a.restoreAfter(time.Minute)
+		}, false},
+		"a rule's ticket for a refund": {func(a application) {
+			a.restoreAfter(time.Minute)
+			outside(a.T, a.db, `INSERT INTO rules (moment, ticket) VALUES ('refund.done', 'test')`)
+			outside(a.T, a.db, `UPDATE outbox SET effect_type = 'issue_refund' WHERE id = 1`)
+		}, false},
+	}
+	for name, story := range stories {
+		inApplication(t, name, func(a application) {
+			story.restore(a)
+			a.add("new")
+			if story.goes {
+				a.ends("done", "new")
+				return
+			}
+			a.ends("review", "")
+		})
+	}
+}
+
+func TestGapOfAnApplication(t *testing.T) {
+	pgtest.FileOnly(t, "its backups")
+	testrun.Slow(t, "restores many backups")
+	inApplication(t, "a ticket that was unfinished in the backup waits for a person", func(a application) {
+		a.add("old")
+		a.restoreAfter(time.Minute)
+		a.ends("review", "")
+	})
+	inApplication(t, "an outage outlasts the service's memory, and the catch-up", func(a application) {
+		a.restoreAfter(time.Hour)
+		a.add("new")
+		a.g.set(always(notSent))
+		a.ends("pending", "new")
+		a.catchUp()
+		time.Sleep(12 * time.Hour)
+		a.g.set(nil)
+		a.ends("review", "new")
+	})
+	inApplication(t, "a scheduled ticket falls due after the service's memory", func(a application) {
+		a.restoreAfter(time.Hour)
+		write(a.T, a.db, func(tx *store.Tx) error {
+			later := store.NewTicket{OrderID: "O-1", EffectType: "test", Payload: "{}", Key: "test:new", NotBefore: time.Now().Add(12 * time.Hour)}
+			_, err := tx.InsertTickets(later)
+			return err
+		})
+		a.catchUp()
+		time.Sleep(13 * time.Hour)
+		a.ends("review", "")
+	})
+	inApplication(t, "a lookup comes first, and needs neither grace nor control", func(a application) {
+		a.restoreAfter(time.Minute)
+		a.remote.CanLookup = true
+		a.remote.LookupGrace = time.Hour
+		a.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.Absent} }
+		a.add("new")
+		a.ends("done", "new")
+		if len(a.g.asked) != 1+keyBudget || a.g.body["test:new"] == "" {
+			a.Errorf("asked for %q, and sent the body %q", a.g.asked, a.g.body["test:new"])
+		}
+	})
+	inApplication(t, "the original has sent it under a later key", func(a application) {
+		a.restoreAfter(time.Minute)
+		a.remote.CanLookup = true
+		a.remote.LookupGrace = time.Hour
+		a.g.did["test:new'"] = 1
+		a.add("new")
+		a.ends("done", "")
+	})
+	inApplication(t, "after the catch-up a known aggregate's ticket begins with its claim", func(a application) {
+		a.configure(store.TargetAddress{})
+		a.restoreAfter(30 * 24 * time.Hour)
+		a.catchUp()
+		a.add("new")
+		a.g.check = func(store.Outgoing) error { // its claim is not committed while the letter is made
+			if status := ticket(a.T, a.db, 3).Status; status != "pending" {
+				a.Errorf("it was %s before its letter was made", status)
+			}
+			return nil
+		}
+		a.ends("done", "new")
+	})
+}
+
+func TestAlertAsksForTheCatchUpInTime(t *testing.T) {
+	pgtest.FileOnly(t, "its backups")
+	testrun.Slow(t, "restores a backup")
+	inApplication(t, "by the clock", func(a application) {
+		expect := func(changesIn time.Duration, want ...trouble.Code) {
+			a.Helper()
+			var troubles trouble.List
+			var in time.Duration
+			write(a.T, a.db, func(tx *store.Tx) (err error) {
+				troubles, err = tx.TroubleList()
+				if err != nil {
+					return err
+				}
+				in, err = tx.ConditionsChangeIn()
+				return err
+			})
+			if len(troubles) != len(want) || len(troubles.Only(want...)) != len(want) || in.Round(time.Minute) != changesIn {
+				a.Errorf("the troubles are %q, and change in %s; want %v and %s", troubles.Sentences(), in, want, changesIn)
+			}
+		}
+		a.restoreAfter(time.Hour)
+		expect(5 * time.Hour)
+		time.Sleep(6 * time.Hour)
+		expect(5*time.Hour, trouble.CatchUpDue)
+		time.Sleep(6 * time.Hour)
+		expect(0, trouble.CatchUpOverdue)
+		a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, Delivery: store.AtLeastOnce})
+		expect(0)
+		a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+		expect(0, trouble.CatchUpOverdue)
+		a.catchUp()
+		expect(0)
+	})
+}
