@@ -14,13 +14,13 @@ import (
 	"comanda/store/testrun"
 )
 
-// application is an outbox whose tickets 1 and 2 are done, and whose service remembers keys for a day.
-type application struct{ *shop }
+// restoredApp is an outbox whose tickets 1 and 2 are done, and whose service remembers keys for a day.
+type restoredApp struct{ *shop }
 
-// inApplication runs a story that begins two idle days after the last send, so only a backup's own date is recent.
-func inApplication(t *testing.T, name string, story func(a application)) {
+// inRestoredApp runs a story that begins two idle days after the last send, so only a backup's own date is recent.
+func inRestoredApp(t *testing.T, name string, story func(a restoredApp)) {
 	inShop(t, name, func(s *shop) {
-		a := application{s}
+		a := restoredApp{s}
 		a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
 		a.start()
 		a.passes(1, 48*time.Hour)
@@ -30,7 +30,7 @@ func inApplication(t *testing.T, name string, story func(a application)) {
 }
 
 // configure gives the effect its settings, as a start does.
-func (a application) configure(m store.TargetAddress) {
+func (a restoredApp) configure(m store.TargetAddress) {
 	a.Helper()
 	m.Name = "test"
 	if m.URL == "" {
@@ -45,7 +45,7 @@ func (a application) configure(m store.TargetAddress) {
 	})
 }
 
-func (a application) start() {
+func (a restoredApp) start() {
 	a.Helper()
 	h, err := a.db.NewHolder(a.Context(), 1)
 	if err != nil {
@@ -57,7 +57,7 @@ func (a application) start() {
 	}
 }
 
-func (a application) backUp(from string) string {
+func (a restoredApp) backUp(from string) string {
 	a.Helper()
 	backup := filepath.Join(a.TempDir(), "backup")
 	if _, err := store.Backup(a.Context(), from, backup, a.db.Options()); err != nil {
@@ -67,7 +67,7 @@ func (a application) backUp(from string) string {
 }
 
 // restoreFrom goes on with a backup, and starts on it.
-func (a application) restoreFrom(backup string) {
+func (a restoredApp) restoreFrom(backup string) {
 	a.Helper()
 	opt := a.db.Options()
 	r := store.RestoreRequest{From: backup, To: filepath.Join(a.TempDir(), "comanda.db")}
@@ -83,24 +83,24 @@ func (a application) restoreFrom(backup string) {
 	a.start()
 }
 
-func (a application) restoreAfter(gap time.Duration) {
+func (a restoredApp) restoreAfter(gap time.Duration) {
 	a.Helper()
 	backup := a.backUp(a.db.Path())
 	time.Sleep(gap)
 	a.restoreFrom(backup)
 }
 
-func (a application) catchUp() {
+func (a restoredApp) catchUp() {
 	write(a.T, a.db, func(tx *store.Tx) error { _, err := tx.CatchUp("ana"); return err })
 }
 
 // add gives the known aggregate O-1 a ticket by a plain INSERT.
-func (a application) add(key string) {
+func (a restoredApp) add(key string) {
 	outside(a.T, a.db, fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-1', 'test', '{}', 'test:%s')`, key))
 }
 
 // ends runs a pass, and checks the state of ticket 3 and the keys of all sends.
-func (a application) ends(status, sent string) {
+func (a restoredApp) ends(status, sent string) {
 	a.Helper()
 	a.passes(1, time.Second)
 	got := strings.ReplaceAll(strings.Join(a.g.sent, " "), "test:", "")
@@ -113,63 +113,63 @@ func TestTicketAddedBeforeTheCatchUp(t *testing.T) {
 	pgtest.FileOnly(t, "its backups")
 	testrun.Slow(t, "restores many backups")
 	stories := map[string]struct {
-		restore func(a application)
+		restore func(a restoredApp)
 		goes    bool
 	}{
-		"a recent backup":    {func(a application) { a.restoreAfter(11 * time.Hour) }, true},
-		"an old backup":      {func(a application) { a.restoreAfter(13 * time.Hour) }, false},
-		"a late first start": {func(a application) { a.restoreAfter(time.Hour); time.Sleep(12 * time.Hour) }, false},
-		"a recent backup of an old backup": {func(a application) {
+		"a recent backup":    {func(a restoredApp) { a.restoreAfter(11 * time.Hour) }, true},
+		"an old backup":      {func(a restoredApp) { a.restoreAfter(13 * time.Hour) }, false},
+		"a late first start": {func(a restoredApp) { a.restoreAfter(time.Hour); time.Sleep(12 * time.Hour) }, false},
+		"a recent backup of an old backup": {func(a restoredApp) {
 			old := a.backUp(a.db.Path())
 			time.Sleep(13 * time.Hour)
 			a.restoreFrom(a.backUp(old))
 		}, false},
-		"two restores within the time": {func(a application) { a.restoreAfter(5 * time.Hour); a.restoreAfter(5 * time.Hour) }, true},
-		"two restores beyond the time": {func(a application) { a.restoreAfter(7 * time.Hour); a.restoreAfter(7 * time.Hour) }, false},
-		"the first of two is caught up": {func(a application) {
+		"two restores within the time": {func(a restoredApp) { a.restoreAfter(5 * time.Hour); a.restoreAfter(5 * time.Hour) }, true},
+		"two restores beyond the time": {func(a restoredApp) { a.restoreAfter(7 * time.Hour); a.restoreAfter(7 * time.Hour) }, false},
+		"the first of two is caught up": {func(a restoredApp) {
 			a.restoreAfter(7 * time.Hour)
 			a.catchUp()
 			a.restoreAfter(7 * time.Hour)
 		}, true},
-		"a service without keys": {func(a application) { a.configure(store.TargetAddress{}); a.restoreAfter(time.Minute) }, false},
-		"a key-ttl that was raised since": {func(a application) {
+		"a service without keys": {func(a restoredApp) { a.configure(store.TargetAddress{}); a.restoreAfter(time.Minute) }, false},
+		"a key-ttl that was raised since": {func(a restoredApp) {
 			a.configure(store.TargetAddress{})
 			a.restoreAfter(time.Minute)
 			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
 		}, false},
-		"another url, and back": {func(a application) {
+		"another url, and back": {func(a restoredApp) {
 			a.restoreAfter(time.Minute)
 			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, URL: "https://other.example/hook"})
 			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
 		}, false},
-		"a reboot between synchronised clocks": {func(a application) {
+		"a reboot between synchronised clocks": {func(a restoredApp) {
 			a.synchronised = true
 			a.restoreAfter(time.Hour)
 			a.boot = "second"
 		}, true},
-		"a reboot after a backup with an unsynchronised clock": {func(a application) {
+		"a reboot after a backup with an unsynchronised clock": {func(a restoredApp) {
 			a.restoreAfter(time.Minute)
 			a.boot = "second"
 			a.synchronised = true
 		}, false},
-		"a reboot without a time service": {func(a application) {
+		"a reboot without a time service": {func(a restoredApp) {
 			a.synchronised = true
 			a.restoreAfter(time.Hour)
 			a.boot = "second"
 			a.synchronised = false
 		}, false},
-		"a Go function": {func(a application) {
+		"a Go function": {func(a restoredApp) {
 			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, URL: store.InCode})
 			a.restoreAfter(time.Minute)
 		}, false},
-		"a rule's ticket for a refund": {func(a application) {
+		"a rule's ticket for a refund": {func(a restoredApp) {
 			a.restoreAfter(time.Minute)
 			outside(a.T, a.db, `INSERT INTO rules (moment, ticket) VALUES ('refund.done', 'test')`)
 			outside(a.T, a.db, `UPDATE outbox SET effect_type = 'issue_refund' WHERE id = 1`)
 		}, false},
 	}
 	for name, story := range stories {
-		inApplication(t, name, func(a application) {
+		inRestoredApp(t, name, func(a restoredApp) {
 			story.restore(a)
 			a.add("new")
 			if story.goes {
@@ -184,12 +184,12 @@ func TestTicketAddedBeforeTheCatchUp(t *testing.T) {
 func TestGapOfAnApplication(t *testing.T) {
 	pgtest.FileOnly(t, "its backups")
 	testrun.Slow(t, "restores many backups")
-	inApplication(t, "a ticket that was unfinished in the backup waits for a person", func(a application) {
+	inRestoredApp(t, "a ticket that was unfinished in the backup waits for a person", func(a restoredApp) {
 		a.add("old")
 		a.restoreAfter(time.Minute)
 		a.ends("review", "")
 	})
-	inApplication(t, "an outage outlasts the service's memory, and the catch-up", func(a application) {
+	inRestoredApp(t, "an outage outlasts the service's memory, and the catch-up", func(a restoredApp) {
 		a.restoreAfter(time.Hour)
 		a.add("new")
 		a.g.set(always(notSent))
@@ -199,7 +199,7 @@ func TestGapOfAnApplication(t *testing.T) {
 		a.g.set(nil)
 		a.ends("review", "new")
 	})
-	inApplication(t, "a scheduled ticket falls due after the service's memory", func(a application) {
+	inRestoredApp(t, "a scheduled ticket falls due after the service's memory", func(a restoredApp) {
 		a.restoreAfter(time.Hour)
 		write(a.T, a.db, func(tx *store.Tx) error {
 			later := store.NewTicket{OrderID: "O-1", EffectType: "test", Payload: "{}", Key: "test:new", NotBefore: time.Now().Add(12 * time.Hour)}
@@ -210,7 +210,7 @@ func TestGapOfAnApplication(t *testing.T) {
 		time.Sleep(13 * time.Hour)
 		a.ends("review", "")
 	})
-	inApplication(t, "a lookup comes first, and needs neither grace nor control", func(a application) {
+	inRestoredApp(t, "a lookup comes first, and needs neither grace nor control", func(a restoredApp) {
 		a.restoreAfter(time.Minute)
 		a.remote.CanLookup = true
 		a.remote.LookupGrace = time.Hour
@@ -221,7 +221,7 @@ func TestGapOfAnApplication(t *testing.T) {
 			a.Errorf("asked for %q, and sent the body %q", a.g.asked, a.g.body["test:new"])
 		}
 	})
-	inApplication(t, "the original has sent it under a later key", func(a application) {
+	inRestoredApp(t, "the original has sent it under a later key", func(a restoredApp) {
 		a.restoreAfter(time.Minute)
 		a.remote.CanLookup = true
 		a.remote.LookupGrace = time.Hour
@@ -229,7 +229,7 @@ func TestGapOfAnApplication(t *testing.T) {
 		a.add("new")
 		a.ends("done", "")
 	})
-	inApplication(t, "after the catch-up a known aggregate's ticket begins with its claim", func(a application) {
+	inRestoredApp(t, "after the catch-up a known aggregate's ticket begins with its claim", func(a restoredApp) {
 		a.configure(store.TargetAddress{})
 		a.restoreAfter(30 * 24 * time.Hour)
 		a.catchUp()
@@ -247,7 +247,7 @@ func TestGapOfAnApplication(t *testing.T) {
 func TestAlertAsksForTheCatchUpInTime(t *testing.T) {
 	pgtest.FileOnly(t, "its backups")
 	testrun.Slow(t, "restores a backup")
-	inApplication(t, "by the clock", func(a application) {
+	inRestoredApp(t, "by the clock", func(a restoredApp) {
 		expect := func(changesIn time.Duration, want ...trouble.Code) {
 			a.Helper()
 			var troubles trouble.List
