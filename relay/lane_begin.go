@@ -82,7 +82,10 @@ func (l *lane) nextStep(tx *store.Tx, j *job, past store.Past) (step, error) {
 // beginLookup writes a lookup's row. When it returns no error, the row is on disk and the letter is the frozen one.
 func (l *lane) beginLookup(j *job) (store.Begun, error) {
 	row := l.attempt(j, "lookup")
-	row.Letter = store.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
+	freezesLetter := l.remote.mayRepeatPresumed(j.next.past) && j.letter.Key != ""
+	if !freezesLetter {
+		row.Letter = store.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
+	}
 	var begun store.Begun
 	err := l.update(j, func(tx *store.Tx) (err error) {
 		begun, err = tx.BeginAttempt(row)
