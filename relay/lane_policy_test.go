@@ -143,6 +143,17 @@ func TestAtLeastOnceSendsAfterARestore(t *testing.T) {
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old")
 	})
+	inApplication(t, "a ticket that waits for a person gets no question", store.AtLeastOnce, func(a application) {
+		a.respond(rejected)
+		before := ticket(a.T, a.db, 2).Why()
+		a.restore()
+		if after := ticket(a.T, a.db, 2).Why(); after != before {
+			a.Errorf("its reason is now %+v", after)
+		}
+		a.act(plainRetry)
+		a.passes(1, time.Minute)
+		a.expect("done", "2 old", "2 old")
+	})
 }
 
 func TestAtLeastOnceTakesAnySuccess(t *testing.T) {

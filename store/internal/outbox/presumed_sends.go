@@ -95,10 +95,10 @@ const sqlWarnOfGap = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox
 	SET detail = CASE WHEN instr(detail, $2) + instr(detail, $3) = 0 THEN ` + gapSentence + ` || '; last: ' || detail ELSE detail END,
 	` + causeOrOther + `, cause_args = CASE WHEN ` + wasPromoted + ` THEN json_set(` + warnedArgs + `, '$.` + ArgPromoted + `', 'yes') ELSE ` + warnedArgs + ` END
 	WHERE id = $1 AND status IN ('dead', 'review') AND cause <> '` + string(CausePerhapsTwice) + `'
-	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `)`
+	AND +effect_type NOT IN (` + atLeastOnceEffects + `) AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `)`
 
 // WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail
-// alone may advise to send it again.
+// alone may advise to send it again. An at-least-once ticket gets no warning, since nobody needs to ask what happened.
 func (tx *Tx) WarnOfGap(ticket int64) error {
 	_, err := tx.sql.Exec(sqlWarnOfGap, ticket, PerhapsSent, perhapsSentPromoted)
 	return err
