@@ -24,13 +24,16 @@ import (
 const applicationSettings = `[effect.mail]
 url      = "%[1]s/mail"
 delivery = "at-least-once"
+verbatim = true
 
 [effect.charge]
-url = "%[1]s/charge"
+url      = "%[1]s/charge"
+verbatim = true
 
 [effect.parcel]
-url     = "%[1]s/parcel"
-key-ttl = "0s"
+url      = "%[1]s/parcel"
+key-ttl  = "0s"
+verbatim = true
 `
 
 // application has a table of its own, and adds three tickets in the transaction of each purchase. All are one user's.
