@@ -137,6 +137,19 @@ func TestTicketAddedBeforeTheCatchUp(t *testing.T) {
 			a.restoreAfter(time.Minute)
 			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
 		}, false},
+		"a backup of a release that recorded no key-ttl": {func(a restoredApp) {
+			outside(a.T, a.db, `UPDATE targets SET key_ttl_ms = NULL, key_ttl_seq = 0`)
+			a.restoreAfter(time.Minute)
+			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+		}, false},
+		"another format of keys": {func(a restoredApp) {
+			a.restoreAfter(time.Minute)
+			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, KeyFormat: "uuid"})
+		}, false},
+		"a snapshot that has sent before a person adopts it": {func(a restoredApp) {
+			outside(a.T, a.db, `UPDATE attempts SET begun_at = begun_at + 48 * 3600000, boot_ms = boot_ms + 48 * 3600000`)
+			write(a.T, a.db, func(tx *store.Tx) error { return tx.Adopt("another machine", "ana") })
+		}, false},
 		"another url, and back": {func(a restoredApp) {
 			a.restoreAfter(time.Minute)
 			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, URL: "https://other.example/hook"})
@@ -227,6 +240,20 @@ func TestGapOfAnApplication(t *testing.T) {
 		a.remote.LookupGrace = time.Hour
 		a.g.did["test:new'"] = 1
 		a.add("new")
+		a.ends("done", "")
+	})
+	inRestoredApp(t, "the same, and the lookup comes before the clock is synchronised", func(a restoredApp) {
+		a.synchronised = true
+		a.restoreAfter(time.Minute)
+		a.boot = "second"
+		a.bootedAt = time.Now()
+		a.synchronised = false
+		a.remote.CanLookup = true
+		a.remote.LookupGrace = time.Hour
+		a.g.did["test:new'"] = 1
+		a.add("new")
+		a.passes(1, 2*time.Hour)
+		a.synchronised = true
 		a.ends("done", "")
 	})
 	inRestoredApp(t, "after the catch-up a known aggregate's ticket begins with its claim", func(a restoredApp) {

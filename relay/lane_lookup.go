@@ -26,7 +26,9 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) *end {
 	a := l.lookup(ctx, j.outgoing)
 
 	sendsIfAbsent := l.remote.sendsIfAbsent(past)
-	keyHadNoEffect := (a.Knowledge == store.Absent && (graceOver || sendsIfAbsent)) || a.Knowledge == store.FoundFailed
+	// This lookup may be the only one before a repeat, also if that must first wait for the clock.
+	mayPrecedeRepeat := l.remote.mayRepeatPresumed(past) && !past.LookedUp
+	keyHadNoEffect := (a.Knowledge == store.Absent && (graceOver || mayPrecedeRepeat)) || a.Knowledge == store.FoundFailed
 	if past.Presumed && l.remote.CanLookup && keyHadNoEffect {
 		var keys []string
 		a, keys = l.laterKeys(ctx, j, a)

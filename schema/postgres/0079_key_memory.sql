@@ -15,6 +15,7 @@ ALTER TABLE clock ADD COLUMN backup_seq bigint NOT NULL DEFAULT 0;
 
 ALTER TABLE targets ADD COLUMN key_ttl_ms bigint;
 ALTER TABLE targets ADD COLUMN key_ttl_seq bigint NOT NULL DEFAULT 0;
+ALTER TABLE targets ADD COLUMN key_format text COLLATE "C" NOT NULL DEFAULT '';
 
 ALTER TABLE attempts ADD COLUMN added_in_gap bigint NOT NULL DEFAULT 0;
 

@@ -65,7 +65,8 @@ CREATE TABLE targets (
                      CONSTRAINT targets_delivery CHECK (delivery IN ('', 'at-least-once')),
   needs_exactly_once INTEGER NOT NULL DEFAULT 0,    -- 1: a setting of this own effect rules at-least-once out
   key_ttl_ms         INTEGER,                       -- of an own effect: for how long its service remembers a key
-  key_ttl_seq        INTEGER NOT NULL DEFAULT 0,    -- when that last grew, or the url changed
+  key_ttl_seq        INTEGER NOT NULL DEFAULT 0,    -- when that last grew, or the url or key_format changed
+  key_format         TEXT    NOT NULL DEFAULT '',   -- the settings that shape its keys on the wire
   CONSTRAINT targets_paused_has_time CHECK ((paused IS NULL) = (paused_at IS NULL))
 ) STRICT, WITHOUT ROWID;
 

@@ -197,7 +197,7 @@ func (tx *Tx) Adopt(machine, who string) error {
 	if n == 0 {
 		return nil
 	}
-	_, err = BeginEpoch(tx, ByAdoption, 0, who)
+	_, err = tx.beginEpoch(epochStart{cause: ByAdoption, who: who, unnoticed: true})
 	return err
 }
 

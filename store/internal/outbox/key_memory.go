@@ -11,11 +11,12 @@ import (
 type keyLifetime struct {
 	target string
 	ms     int64
-	seq    int64 // since when it holds. Before, the effect had another address or a shorter key-ttl
+	format string // as TargetAddress.KeyFormat
+	seq    int64  // since when it holds. Before, the effect had another address or format, or a shorter or unknown key-ttl
 }
 
 func scanKeyLifetime(scan func(...any) error, l *keyLifetime) error {
-	return scan(&l.target, &l.ms, &l.seq)
+	return scan(&l.target, &l.ms, &l.format, &l.seq)
 }
 
 // since is the key-ttl that has held for the whole gap, in milliseconds, or 0.
@@ -27,10 +28,10 @@ func (l keyLifetime) since(gap gapAge) int64 {
 }
 
 const (
-	selectKeyLifetimes = `SELECT name, key_ttl_ms, key_ttl_seq FROM targets WHERE key_ttl_ms IS NOT NULL`
+	selectKeyLifetimes = `SELECT name, key_ttl_ms, key_format, key_ttl_seq FROM targets WHERE key_ttl_ms IS NOT NULL`
 	sqlKeyLifetime     = selectKeyLifetimes + ` AND name = $1`
 	sqlKeyLifetimes    = selectKeyLifetimes + ` AND key_ttl_ms > 0 AND mode = 'real' ORDER BY name`
-	sqlSetKeyLifetime  = `UPDATE targets SET key_ttl_ms = $2, key_ttl_seq = $3 WHERE name = $1`
+	sqlSetKeyLifetime  = `UPDATE targets SET key_ttl_ms = $2, key_format = $3, key_ttl_seq = $4 WHERE name = $1`
 )
 
 // keyLifetime has no target and a lifetime of 0 if none is recorded.
@@ -40,8 +41,8 @@ func (tx *Tx) keyLifetime(target string) (keyLifetime, error) {
 }
 
 // noteKeyLifetime records an own effect's key-ttl. A start on a copy may do that before the epoch begins, so the sequence
-// number tells whether the original had the same address and lifetime.
-func (tx *Tx) noteKeyLifetime(m TargetAddress, hasMoved bool) error {
+// number tells whether the original had the same settings. before is the target as the start has found it.
+func (tx *Tx) noteKeyLifetime(m TargetAddress, before Target, hasMoved bool) error {
 	if !IsOwnEffect(m.Name) {
 		return nil
 	}
@@ -49,12 +50,14 @@ func (tx *Tx) noteKeyLifetime(m TargetAddress, hasMoved bool) error {
 	if err != nil {
 		return err
 	}
-	now := keyLifetime{target: m.Name, ms: m.KeyTTL.Milliseconds(), seq: was.seq}
+	now := keyLifetime{target: m.Name, ms: m.KeyTTL.Milliseconds(), format: m.KeyFormat, seq: was.seq}
 	if m.Delivery == AtLeastOnce { // it needs no memory of keys, and promises none
 		now.ms = 0
 	}
-	isLonger := was.target != "" && now.ms > was.ms
-	if hasMoved || isLonger {
+	// An earlier release has recorded no lifetime, which reads as 0.
+	hasSentBefore := before.url != ""
+	promisesMore := now.ms > was.ms || now.format != was.format
+	if hasMoved || (hasSentBefore && promisesMore) {
 		now.seq, err = tx.sql.Seq()
 		if err != nil {
 			return err
@@ -63,7 +66,7 @@ func (tx *Tx) noteKeyLifetime(m TargetAddress, hasMoved bool) error {
 	if now == was {
 		return nil
 	}
-	_, err = tx.sql.Exec(sqlSetKeyLifetime, now.target, now.ms, now.seq)
+	_, err = tx.sql.Exec(sqlSetKeyLifetime, now.target, now.ms, now.format, now.seq)
 	return err
 }
 

@@ -33,6 +33,7 @@ type epochStart struct {
 	promoted   bool  // another PostgreSQL server has taken over
 	continues  bool  // it only confirms the failover of the epoch before it
 	unbounded  bool  // rows of any age may be missing, or the copy may have sent since the parting
+	unnoticed  bool  // only a person knows that this is a copy, so its newest requests may be its own
 	replayedAt int64 // of a promotion: the time of the last commit that came from the former primary; 0 if that is not known
 }
 
@@ -64,6 +65,8 @@ func (tx *Tx) findParting(start *epochStart, seq int64) (parting, error) {
 		return parting{}, nil
 	case open, start.continues: // tickets that the first copy has lost may still be added again
 		return before, nil
+	case start.unnoticed:
+		return parting{}, nil
 	}
 	bounds, err := tx.partingBounds(start.replayedAt, seq)
 	if err != nil {

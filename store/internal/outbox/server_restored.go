@@ -46,9 +46,13 @@ func (db *DB) moveInOnServer(ctx context.Context) (Arrival, error) {
 }
 
 func (tx *Tx) adoptRestored(who string) error {
+	isDump, err := tx.fromDump()
+	if err != nil {
+		return err
+	}
 	if _, err := tx.sql.Exec(postgres.SQLNoteRestored); err != nil {
 		return err
 	}
-	_, err := BeginEpoch(tx, ByRestore, 0, who)
+	_, err = tx.beginEpoch(epochStart{cause: ByRestore, who: who, unnoticed: !isDump})
 	return err
 }

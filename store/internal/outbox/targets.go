@@ -169,7 +169,8 @@ type TargetAddress struct {
 	LookedUp bool          // of an own effect: it has a look-up, so pruning leaves its last success
 	Delivery DeliveryMode  // of an own effect
 
-	NeedsExactlyOnce bool // of an own effect: it has a setting, such as a lookup, beside which at-least-once is refused
+	KeyFormat        string // of an own effect: stands for the settings that shape its keys on the wire
+	NeedsExactlyOnce bool   // of an own effect: it has a setting, such as a lookup, beside which at-least-once is refused
 }
 
 const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $2)
@@ -264,7 +265,7 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 		}
 	}
 	hasMoved := before.url != "" && m.URL != "" && !before.IsAt(Address(m.URL))
-	if err := tx.noteKeyLifetime(m, hasMoved); err != nil {
+	if err := tx.noteKeyLifetime(m, before, hasMoved); err != nil {
 		return err
 	}
 	if hasMoved {
