@@ -4,7 +4,6 @@ package wine
 
 import (
 	"net/http"
-	"os"
 	"path/filepath"
 	"testing"
 

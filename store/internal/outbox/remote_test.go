@@ -237,7 +237,7 @@ func TestPast(t *testing.T) {
 	one := begin(t, db, b)
 	m.Pass(time.Hour)
 	m.Wall = m.Wall.Add(-300 * 24 * time.Hour) // nobody looks at it
-	want("begun and not ended", gate, outbox.Past{Unknown: 1, FirstMS: 3600_000, LastMS: 3580_000})
+	want("begun and not ended", gate, outbox.Past{Unknown: 1, Unended: 1, FirstMS: 3600_000, LastMS: 3580_000})
 	update(t, db, func(tx *outbox.Tx) error {
 		return tx.EndAttempt(outbox.Ended{ID: one.ID, Outcome: string(outbox.Unknown)})
 	})
@@ -245,18 +245,18 @@ func TestPast(t *testing.T) {
 	m.Pass(time.Minute)
 	want("ended", gate, outbox.Past{Unknown: 1, FirstMS: 3660_000, LastMS: 60_000})
 	two := begin(t, db, b)
-	want("and another", gate, outbox.Past{Unknown: 2, FirstMS: 3660_000, LastMS: 0})
+	want("and another", gate, outbox.Past{Unknown: 2, Unended: 1, FirstMS: 3660_000, LastMS: 0})
 	b.KeyTTL = 500
 	three := begin(t, db, b)
 	update(t, db, func(tx *outbox.Tx) error {
 		return tx.EndAttempt(outbox.Ended{ID: three.ID, Outcome: string(outbox.Unknown), Status: 409})
 	})
-	want("a third", gate, outbox.Past{Unknown: 3, FirstMS: 3660_000, LastMS: 0, LastStatus: 409})
+	want("a third", gate, outbox.Past{Unknown: 3, Unended: 1, FirstMS: 3660_000, LastMS: 0, LastStatus: 409})
 	update(t, db, func(tx *outbox.Tx) error {
 		_, err := outbox.SQL(tx).Exec(`DELETE FROM attempts WHERE id = $1`, three.ID)
 		return err
 	})
-	want("at another address", gate+"/new", outbox.Past{Unknown: 2, FirstMS: 3660_000, LastMS: 0, Elsewhere: gate})
+	want("at another address", gate+"/new", outbox.Past{Unknown: 2, Unended: 1, FirstMS: 3660_000, LastMS: 0, Elsewhere: gate})
 	update(t, db, func(tx *outbox.Tx) error {
 		return tx.EndAttempt(outbox.Ended{ID: two.ID, Outcome: string(outbox.NotSent)})
 	})
