@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -110,10 +111,12 @@ func TestLanesShareOneLook(t *testing.T) {
 				})
 				return transactions
 			}
-			one, eight := cost("a"), cost("a", "b", "c", "d", "e", "f", "g", "h")
-			t.Logf("%d transactions with one lane, %d with eight", one, eight)
-			// Two wake-ups at one moment may get one look or two. A single look that is not shared costs seven more.
-			if eight >= one+7 {
+			names := strings.Split("abcdefghijklmnopqrst", "")
+			one := cost("a")
+			many := cost(names...)
+			t.Logf("%d transactions with one lane, %d with %d", one, many, len(names))
+			// Wake-ups at one moment may get one look or several. A single look that is not shared costs one more for each lane.
+			if many >= one+int64(len(names)-1) {
 				t.Error("the lanes do not share their look")
 			}
 		})

@@ -51,7 +51,7 @@ func TestTimesInTheFile(t *testing.T) {
 		return engine.Collect(tx.sql(), sqlTimeColumns, nil, func(scan func(...any) error, s *string) error { return scan(s) })
 	}) {
 		table, name, _ := strings.Cut(column, ".")
-		if name == "due_at" || name == "probe_at" || name == "told_at" { // 0 stands for none
+		if name == "due_at" || name == "probe_at" || name == "told_at" || name == "backup_at" { // 0 stands for none
 			continue
 		}
 		filled += int(number(t, db, fmt.Sprintf(`SELECT count(%s) > 0 FROM %s`, name, table)))

@@ -19,7 +19,7 @@ import (
 func Example() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	comanda, err := app.Open(ctx, app.Env{Funcs: []app.Func{{Type: "user.created", Do: welcome}}}, "serve")
+	comanda, err := app.Open(ctx, app.Env{Funcs: []app.Func{{Type: "user.created", Do: welcome, Delivery: app.AtLeastOnce}}}, "serve")
 	check(err)
 	db, err := sql.Open("sqlite", ticket.SQLiteDSN("comanda.db"))
 	check(err)
