@@ -239,6 +239,7 @@ var allowed = map[string]map[string]string{
 	},
 	"store/internal/engine/swap_journal.go": {
 		"write: platform.OpenFile(path, os.O_RDWR|platform.NoFollow)":            "the journal, by its ending",
+		"BeginSwap: platform.Remove(lock.Path())":                                "the same",
 		"recoverSwap: os.ReadFile(lock.Path())":                                  "the same",
 		"removeJournal: platform.Remove(path)":                                   "the same",
 		"lockJournal: platform.NewLock(file+swapSuffix, flag|platform.NoFollow)": "the same",

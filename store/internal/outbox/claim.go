@@ -52,7 +52,7 @@ type Claim struct {
 
 	until time.Time // on Go's clock, which stops while the machine is suspended; Left corrects for that
 	made  reading
-	boot  engine.BootClock
+	boot  engine.BootClock // this machine's, like made. A server's clock counts from another moment
 
 	timeline  postgres.Timeline // see Outlived
 	chosen    []int64           // by a draft, before it had the lock
@@ -138,7 +138,7 @@ func (tx *Tx) Claim(r ClaimRequest) (c Claim, err error) {
 	if err := tx.sql.NoDraft(); err != nil { // a draft learns its tickets only after the commit
 		return c, err
 	}
-	err = tx.claimSince(&c, r, readClocks(tx.boot))
+	err = tx.claimSince(&c, r, readClocks(tx.db.opt.Boot))
 	return c, err
 }
 
@@ -180,7 +180,7 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 
 // emptyClaim is a claim before it has any tickets.
 func (tx *Tx) emptyClaim(r ClaimRequest, made reading) Claim {
-	return Claim{Token: r.Token, timeline: tx.timeline(), until: made.at.Add(r.Lease), made: made, boot: tx.boot}
+	return Claim{Token: r.Token, timeline: tx.timeline(), until: made.at.Add(r.Lease), made: made, boot: tx.db.opt.Boot}
 }
 
 // openClaim does all of a claim but to mark its tickets, and returns those that it has chosen.
