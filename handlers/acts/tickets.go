@@ -47,7 +47,7 @@ type One struct {
 	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
 	Payload   string          `json:"-"` // of a refund or of stock
 	retry     retry
-	releases  []Released
+	releases  *[]Released // a pointer, so that One stays comparable
 }
 
 // NoTicket is the objection against an act on a ticket that does not exist.
@@ -170,7 +170,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 			if all[i], err = a.try(tx, ids[i], a.carryIn(tx)); err != nil {
 				return err
 			}
-			all[i].releases = releases
+			all[i].releases = &releases
 		}
 		if turn == len(turns)-1 {
 			waits, err = a.waits(tx, reportOf(all).Tickets)
