@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// courier takes an application's tickets to the receiver. It is comanda or River, and runs before any ticket is there.
+// courier takes an application's tickets to the receiver. It is comanda or a peer, and runs before any ticket is there.
 type courier interface {
 	// commit adds the named tickets at once, and returns the time at which it began to commit them.
 	commit(ctx context.Context, names []string) (time.Time, error)
@@ -27,7 +27,7 @@ type delivery struct {
 	errand  errand
 	workers int           // requests at once
 	delay   time.Duration // of the receiver's answers
-	river   bool          // River is the courier
+	peer    string        // names the courier; "" is comanda
 	large   bool          // the database has the plan's done tickets
 }
 
@@ -38,8 +38,14 @@ const (
 	asideMemory = "the server's own memory at its most (RssAnon), MiB"
 )
 
-func (d delivery) byRiver() delivery {
-	d.river = true
+// The peers that can be a courier.
+const (
+	peerRiver = "River"
+	peerDBOS  = "DBOS"
+)
+
+func (d delivery) by(peer string) delivery {
+	d.peer = peer
 	return d
 }
 
@@ -51,10 +57,10 @@ func (d delivery) trial(figure string, take func(context.Context, bench, courier
 	if d.large {
 		name += ", large"
 	}
-	if d.river {
-		name += ", River"
+	if d.peer != "" {
+		name += ", " + d.peer
 	}
-	return trial{name: name, at: d.at, foreign: d.river, large: d.large, take: func(ctx context.Context, b bench) (float64, error) {
+	return trial{name: name, at: d.at, peer: d.peer, large: d.large, take: func(ctx context.Context, b bench) (float64, error) {
 		return d.run(ctx, b, func(c courier, r *receiver) (float64, error) { return take(ctx, b, c, r) })
 	}}
 }
@@ -64,8 +70,11 @@ func (d delivery) run(ctx context.Context, b bench, take func(courier, *receiver
 	r := newReceiver(d.errand, d.delay)
 	defer r.server.Close()
 	open := openComandaCourier
-	if d.river {
+	switch d.peer {
+	case peerRiver:
 		open = openRiverCourier
+	case peerDBOS:
+		open = openDBOSCourier
 	}
 	c, err := open(ctx, b, d, r.server.URL)
 	if err != nil {

@@ -42,7 +42,7 @@ func (d distance) database() string {
 type trial struct {
 	name    string
 	at      distance
-	foreign bool     // it runs no built program
+	peer    string   // names the peer that runs in place of a built program
 	large   bool     // its database is not fresh, but has the plan's done tickets
 	asides  []string // the further figures that are printed
 	take    func(ctx context.Context, b bench) (float64, error)
@@ -161,7 +161,7 @@ func orders(d distance, servers, senders int, relays bool) trial {
 
 func riverOrders(d distance, senders int, workers bool) trial {
 	name := fmt.Sprintf("orders/s, %s, senders %d, River, workers %s", d, senders, onOrOff(workers))
-	return trial{name: name, at: d, foreign: true, take: func(ctx context.Context, b bench) (figure float64, err error) {
+	return trial{name: name, at: d, peer: peerRiver, take: func(ctx context.Context, b bench) (figure float64, err error) {
 		x, err := openRiverOnServer(ctx, b.site)
 		if err != nil {
 			return 0, err
@@ -187,6 +187,9 @@ func onOrOff(on bool) string {
 func (l *lab) describe(ctx context.Context, w io.Writer, all []trial) error {
 	fmt.Fprintf(w, "\na backlog had up to %d tickets and %v from its COMMIT; a large database had %d done tickets\n", l.deliveries, l.limit, l.done)
 	fmt.Fprintf(w, "River %s ran in the application's process, with as many workers, a fetch cooldown and a poll of 1 ms, and no log\n", version(riverKind.module))
+	if slices.ContainsFunc(all, func(t trial) bool { return t.peer == peerDBOS }) {
+		fmt.Fprintf(w, "DBOS %s ran likewise, with a queue that is polled every 1 ms\n", version(dbosModule))
+	}
 	if l.server == nil {
 		return nil
 	}

@@ -17,7 +17,7 @@ import (
 type row struct {
 	key, name string
 	cells     []cell
-	more      string // what comanda does in it that River does not
+	more      string // what comanda does in it that the peer does not
 }
 
 // cell is a trial's figure as a share of another's, or the figure itself if there is no other.
@@ -40,7 +40,7 @@ func deliveryRows() []row {
 	}
 	refunds := func(at distance) delivery { return delivery{at: at, errand: refund{}, workers: 16} }
 	besideRiver := func(measure func(delivery) trial, d delivery) []cell {
-		return []cell{{of: measure(d), by: measure(d.byRiver())}}
+		return []cell{{of: measure(d), by: measure(d.by(peerRiver))}}
 	}
 	besideFresh := func(fresh delivery) []cell {
 		large := fresh
@@ -162,12 +162,12 @@ func runTable(ctx context.Context, w io.Writer, p plan, programs []string, dir s
 	return l.describe(ctx, w, all)
 }
 
-// takeWithEach adds a trial's figures of one round to every program's column. A foreign trial is taken once for all.
+// takeWithEach adds a trial's figures of one round to every program's column. A peer's trial is taken once for all.
 func (l *lab) takeWithEach(ctx context.Context, t trial, programs []string, round int, got figures) (err error) {
 	var taken map[string]float64
 	for i := range programs {
 		column := (i + round) % len(programs)
-		if i == 0 || !t.foreign {
+		if i == 0 || t.peer == "" {
 			if taken, err = l.take(ctx, t, programs[column]); err != nil {
 				return err
 			}

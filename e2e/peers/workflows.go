@@ -115,12 +115,15 @@ func workflowRows() []row {
 	of := func(e errand, at distance, workers int) delivery {
 		return delivery{at: at, errand: e, workers: workers}
 	}
-	var share, besideRiver, stepLatencies []cell
+	var share, besideRiver, besideDBOS, stepLatencies []cell
 	for _, at := range []distance{inFile, near} {
 		for _, workers := range []int{4, 64} {
 			chains := of(chain{}, at, workers)
 			share = append(share, cell{of: stepBacklog(chains), by: backlog(of(hook{}, at, workers))})
-			besideRiver = append(besideRiver, cell{of: stepBacklog(chains), by: stepBacklog(chains.byRiver())})
+			besideRiver = append(besideRiver, cell{of: stepBacklog(chains), by: stepBacklog(chains.by(peerRiver))})
+			if at == near {
+				besideDBOS = append(besideDBOS, cell{of: stepBacklog(chains), by: stepBacklog(chains.by(peerDBOS))})
+			}
 		}
 		stepLatencies = append(stepLatencies, cell{of: stepLatency(of(chain{}, at, 4)), by: latency(of(hook{}, at, 4))})
 	}
@@ -131,6 +134,7 @@ func workflowRows() []row {
 		{"pg-steps", "PostgreSQL, the same", share[2:], ""},
 		{"sqlite-runs", "SQLite, three-step runs beside River, whose workers insert the next job: 4 and 64 at once", besideRiver[:2], more},
 		{"pg-runs", "PostgreSQL, the same", besideRiver[2:], more},
+		{"pg-dbos", "PostgreSQL, three-step runs beside DBOS: 4 and 64 at once", besideDBOS, "each attempt is on disk before its send; jq"},
 		{"step-latency", "from a step's response to the next request, as a multiple of a lone ticket's latency: SQLite, PostgreSQL", stepLatencies, ""},
 		{"elements", "SQLite, CPU time of a run with 1,000 elements, as a multiple of one with 100", []cell{elements}, ""},
 		{"waiting", "SQLite, waiting runs: the server's CPU time in ms a second, and its memory in MiB", []cell{{of: waiting}, {of: waiting, aside: asideMemory}}, ""},
