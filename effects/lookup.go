@@ -116,7 +116,7 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	}
 	switch {
 	case a.ok() && a.isObject():
-		return t.tellFound(a, f)
+		return t.tellFound(a, o, f)
 	case a.ok() && t.conf.AcceptPlain:
 		return t.tellPlain(a, f)
 	case notFound:
@@ -126,8 +126,11 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 }
 
 // tellFound interprets a 2xx that is a JSON object.
-func (t *Target) tellFound(a *answer, f store.Finding) store.Finding {
+func (t *Target) tellFound(a *answer, o store.Outgoing, f store.Finding) store.Finding {
 	s := t.statement(a)
+	if store.IsUndoKey(o.EffectKey) {
+		s = s.forUndo()
+	}
 	f.Receipt = s.receipt
 	if s.state > stateDone {
 		f = f.Saying(after(f.Why(), s.but()))

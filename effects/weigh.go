@@ -88,6 +88,9 @@ func asStored(r store.Reply) store.Reply {
 // weighSuccess completes the reply r for a 2xx by what its body says. Where r is returned as it came, the outcome is unknown.
 func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Reply {
 	s := t.statementOnSend(a, l)
+	if l.IsUndo {
+		s = s.forUndo()
+	}
 	byStatus := t.statusDecides(a)
 	anyBodyWillDo := byStatus || (t.conf.AcceptPlain && a.isWhole())
 	if anyBodyWillDo && !a.isObject() && !a.worded { // such a body is no fault there, so the story does not call it one

@@ -98,6 +98,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	began := time.Now()
 	letter := j.next.attempt.Letter
 	letter.WantsResult = store.IsStepKey(j.ticket.Key)
+	letter.IsUndo = store.IsUndoKey(j.ticket.Key)
 	letter.Attempt = int(l.remote.failedTries(j.ticket, j.next.past)) + 1
 	reply := l.remote.Client.Send(sending, letter)
 	j.answeredIn = time.Since(began)

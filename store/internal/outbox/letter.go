@@ -29,6 +29,8 @@ type Letter struct {
 	Attempt int `json:"-"`
 	// WantsResult is not frozen either. It asks for Reply.Result, which only a step of a workflow needs.
 	WantsResult bool `json:"-"`
+	// IsUndo is not frozen either. It says that the letter compensates a step of a workflow.
+	IsUndo bool `json:"-"`
 }
 
 // HasLetterData selects the tickets whose frozen letter holds something of their payload. A private body stands elsewhere.
