@@ -107,6 +107,7 @@ func (p *planner) planSome(ctx context.Context, due []store.DueRun, result *pass
 			result.comeBackIn(max(time.Until(until), time.Millisecond))
 			continue
 		}
+		run.Run.CheckPayload = p.checkPayload
 		plan := p.compiled[run.Digest].Plan(ctx, run.Run)
 		planned = append(planned, store.PlannedRun{DueRun: run, Plan: plan})
 		tickets += len(plan.Add) + len(plan.Discard)
@@ -118,6 +119,15 @@ func (p *planner) planSome(ctx context.Context, due []store.DueRun, result *pass
 		}
 	}
 	return planned
+}
+
+// checkPayload accepts any payload for an effect that only another process has.
+func (p *planner) checkPayload(effect, payload string) error {
+	checker, canCheck := p.r.opt.Effects[effect].(Checker)
+	if !canCheck {
+		return nil
+	}
+	return checker.Check(payload)
 }
 
 // storeAll stores plans together, or else one by one, so that a run whose plan the database refuses holds up no other.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
+	"comanda/handlers/app"
 	"comanda/handlers/triage"
 	"comanda/schema/workflow"
 )
@@ -171,4 +172,26 @@ name = "first"
 	check(t, os.WriteFile(file, []byte(valid+`effect = "mail"`), 0o600))
 	_, err := box.Command("config", "check", file)
 	check(t, err)
+}
+
+func TestPayloadThatItsEffectRefusesCanBeFixed(t *testing.T) {
+	t.Parallel()
+	takesObjects := "[effect.reserve]\nurl = 'https://services.example/reserve'\n[effect.free]\nurl = 'https://services.example/free'\n"
+	with := func(payload, undoPayload string) setup {
+		reserve := app.Step{Name: "reserve", Effect: "reserve", Each: `["A"]`, Payload: payload, Undo: "free", UndoPayload: undoPayload}
+		charge := app.Step{Name: "charge", Effect: "charge", After: []string{"reserve"}}
+		return setup{steps: []app.Step{reserve, charge}, effects: map[string]string{"reserve": leftOut, "free": leftOut}, settings: takesObjects}
+	}
+	sc := newScene(t, with("", ".item"))
+	sc.will("charge", refuses)
+	sc.begin()
+	sc.waits("running", workflow.WaitsExpression, "reserve")
+
+	sc.deploy(with("{sku: .item}", ".item"))
+	sc.act(refresh)
+	sc.waits("rolling_back", workflow.WaitsExpression, "reserve")
+
+	sc.deploy(with("{sku: .item}", "{sku: .item}"))
+	sc.act(refresh)
+	sc.ends("rolled_back", "reserve free")
 }

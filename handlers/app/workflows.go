@@ -131,7 +131,7 @@ func (n *names) unknownEffect(effect string, known []string) string {
 	if like := config.Nearest(effect, known); like != "" {
 		return fmt.Sprintf("there is no effect %.50q: did you mean %s?", effect, like)
 	}
-	return fmt.Sprintf("there is no effect %.50q: add its table [effect.NAME], or an app.Func", effect)
+	return fmt.Sprintf("there is no effect %.50q: add a table [effect.%.50[1]s] with its url, or an app.Func", effect)
 }
 
 var periodicName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)

@@ -143,7 +143,7 @@ func (c *compiler) compileKeys(s *step, graphIsWhole bool) {
 		}
 		e, err := compileExpression(key, source)
 		if err != nil {
-			c.refuse(s, key, "%s is no valid jq: %.200s", key, err)
+			c.refuse(s, key, "%s is no valid jq: %.200s%s", key, err, c.quotingHint(source))
 			return nil
 		}
 		if graphIsWhole {
@@ -186,7 +186,7 @@ func (c *compiler) checkReads(s *step, e *expression, members []string) {
 		}
 		other := c.byName[path[1]]
 		if other == nil {
-			c.refuse(s, e.key, `%s reads .steps.%.50s, and there is no such step. A name with - needs quotes, as in .steps."send-mail"`, e.key, path[1])
+			c.refuse(s, e.key, "%s reads .steps.%.50s, and there is no such step%s", e.key, path[1], c.quotingHint(e.source))
 			return
 		}
 		if !slices.Contains(s.ancestors, other) {
@@ -194,6 +194,16 @@ func (c *compiler) checkReads(s *step, e *expression, members []string) {
 			return
 		}
 	}
+}
+
+// quotingHint is "" unless an expression names a step with a hyphen, which jq takes for a subtraction.
+func (c *compiler) quotingHint(source string) string {
+	for _, s := range c.steps {
+		if strings.Contains(s.Name, "-") && strings.Contains(source, ".steps."+s.Name) {
+			return fmt.Sprintf(". A name with - needs quotes: write .steps.%q", s.Name)
+		}
+	}
+	return ""
 }
 
 const maxDelayDays = 3650

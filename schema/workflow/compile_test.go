@@ -43,6 +43,16 @@ func TestWrongDefinitions(t *testing.T) {
 	}
 }
 
+func TestStepWithAHyphenNeedsQuotes(t *testing.T) {
+	for _, payload := range []string{".steps.gift-note.id", ".steps.gift-length"} {
+		steps := []Step{{Name: "gift-note", Effect: "e"}, {Name: "gift-length", Effect: "e"}, {Name: "b", Effect: "e", Payload: payload}}
+		_, problems := Compile(Definition{Steps: steps})
+		if len(problems) != 1 || !strings.Contains(problems[0].Says, `write .steps."gift-`) {
+			t.Errorf("%s: got the problems %v", payload, problems)
+		}
+	}
+}
+
 func TestReads(t *testing.T) {
 	readsA := []string{
 		`.`, `..`, `.steps`, `.steps.a.id`, `.steps["a"]`, `.steps."a"`, `.steps?.a`, `.steps[.input.name]`, `.steps[]`, `{steps}`, `{"steps"}`,

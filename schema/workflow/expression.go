@@ -23,6 +23,7 @@ const (
 // expression is the compiled jq of one key of a step.
 type expression struct {
 	key     string // such as "payload"
+	source  string
 	program *jq.Program
 	reads   reads
 }
@@ -36,7 +37,7 @@ func compileExpression(key, source string) (*expression, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &expression{key: key, program: program, reads: readsOf(query)}, nil
+	return &expression{key: key, source: source, program: program, reads: readsOf(query)}, nil
 }
 
 // run returns the expression's one value.

@@ -155,6 +155,9 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 	}
 	for i, payload := range payloads {
 		t := NewTicket{Ref: Ref{Step: s.Name, Item: i}, Effect: s.Effect, Payload: payload, Delay: s.delay}
+		if wait := p.checkPayload(t); wait != nil {
+			return nil, "", wait
+		}
 		t.RefusalIsFinal = s.Optional || p.workflow.hasUndo
 		if s.each != nil && s.Undo != "" {
 			t.Element = encode(elements[i])

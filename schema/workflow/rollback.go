@@ -109,9 +109,12 @@ func (p *planner) addUndos(ctx context.Context, s *step, tickets []Ticket) {
 	room := maxStepBytes
 	for _, t := range tickets {
 		payload, wait := undoPayload(ctx, s, scope, t, &room)
+		undo := NewTicket{Ref: Ref{Step: t.Step, Item: t.Item, Undo: true}, Effect: s.Undo, Payload: payload}
 		if wait == nil {
-			ref := Ref{Step: t.Step, Item: t.Item, Undo: true}
-			p.plan.Add = append(p.plan.Add, NewTicket{Ref: ref, Effect: s.Undo, Payload: payload})
+			wait = p.checkPayload(undo)
+		}
+		if wait == nil {
+			p.plan.Add = append(p.plan.Add, undo)
 			continue
 		}
 		p.wait(*wait)

@@ -7,6 +7,8 @@ type Run struct {
 	Input   string // JSON
 	Tickets []Ticket
 	Effects map[string]bool // those that are set up
+	// CheckPayload returns why an effect would refuse a payload. nil accepts all.
+	CheckPayload func(effect, payload string) error
 
 	RollingBack bool // a step has failed earlier, or a person has cancelled the run. That is final
 	Cancelled   bool

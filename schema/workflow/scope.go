@@ -149,3 +149,21 @@ func undoPayload(ctx context.Context, s *step, scope map[string]any, t Ticket, r
 	}
 	return payload, nil
 }
+
+// checkPayload keeps a ticket from being added with a payload that can never be sent. An expression can still be fixed,
+// and a ticket's payload can't.
+func (p *planner) checkPayload(t NewTicket) *Wait {
+	if p.run.CheckPayload == nil {
+		return nil
+	}
+	err := p.run.CheckPayload(t.Effect, t.Payload)
+	if err == nil {
+		return nil
+	}
+	key := "payload"
+	if t.Undo {
+		key = "undo-payload"
+	}
+	detail := fmt.Sprintf("%s: %s does not take it: %s. An expression such as {sku: .item} makes an object", key, t.Effect, err)
+	return &Wait{Cause: WaitsExpression, Ref: t.Ref, Detail: detail}
+}
