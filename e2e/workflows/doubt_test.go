@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -100,4 +101,35 @@ func TestRollbackAwaitsABranchInDoubt(t *testing.T) {
 	sc.refused("rollback is final", "tickets", "retry", sc.id("charge"), "--confirm", "send again")
 	sc.do("tickets", "resolve", sc.id("charge"), "--happened", "--reason", "test")
 	sc.ends("rolled_back", "reserve charge void free")
+}
+
+func TestUndoThatSaysVoidedHasNotFailed(t *testing.T) {
+	t.Parallel()
+	rollBack := func(settings string) *scene {
+		sc := newScene(t, setup{effects: map[string]string{"void": settings}})
+		sc.will("ship", refuses)
+		sc.will("void", saysVoided)
+		sc.begin()
+		return sc
+	}
+	sc := rollBack("")
+	sc.waits("rolling_back", workflow.WaitsInDoubt, "charge")
+	if shown := sc.command("runs", "show", "--key", "run"); !strings.Contains(shown, "success-words") {
+		t.Errorf("the run does not name the setting that helps:\n%s", shown)
+	}
+	rollBack(`success-words = ["voided"]`).ends("rolled_back", "reserve charge void free")
+}
+
+func TestAdviceForAParkedStepCanBeFollowed(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{})
+	sc.will("charge", saysVoided) // a failure at the service, which leaves the ticket in review
+	sc.begin()
+	sc.waits("running", workflow.WaitsParked, "charge")
+	want := "comanda tickets retry " + sc.id("charge") + " --confirm 'send again'"
+	if shown := sc.command("runs", "show", "--key", "run"); !strings.Contains(shown, want) {
+		t.Fatalf("no %q in:\n%s", want, shown)
+	}
+	sc.do("tickets", "retry", sc.id("charge"), "--confirm", "send again")
+	sc.Require("run", "completed")
 }

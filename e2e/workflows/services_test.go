@@ -24,6 +24,7 @@ const (
 	saysNothing         // after the work, with a 204
 	saysALot            // after the work, with a byte more than a result may have
 	saysTooMuch         // after the work, with 10 MB
+	saysVoided          // after the work, with that status
 )
 
 // services stands in for every effect, by HTTP or as a Go function. It does the work of a key once, and its result is
@@ -101,6 +102,8 @@ func respond(w http.ResponseWriter, r reply, result string) {
 		fmt.Fprintf(w, `{"id":"large","text":"%s"}`, strings.Repeat("x", 64<<10-len(frame)+1))
 	case saysTooMuch:
 		fmt.Fprintf(w, `{"id":"large","text":"%s"}`, strings.Repeat("x", 10<<20))
+	case saysVoided:
+		fmt.Fprint(w, `{"id":"v1","status":"voided"}`)
 	default:
 		fmt.Fprint(w, result)
 	}

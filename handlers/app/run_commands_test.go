@@ -101,7 +101,10 @@ func TestRunsSayWhatTheyWaitFor(t *testing.T) {
 		d.says(0, "tickets show 2", "1 of checkout, completed")
 
 		declined := d.begin("checkout", "declined", "{}")
-		d.says(0, "runs show "+declined, "the run was rolled back since step charge has failed", "undo reserve")
+		d.says(0, "runs show "+declined, "the run was rolled back since step charge has failed", "undo reserve", "declined: ")
+		d.has(d.get("/api/runs/"+declined), `"detail":"refused`)
+		d.says(1, "runs cancel --key checkout:declined", "run "+declined+" has ended")
+		d.says(1, "runs cancel --key other", "no run has this key")
 		if report := d.says(0, "doctor"); strings.Contains(report, "wait for a person") {
 			t.Errorf("a completed rollback is a trouble:\n%s", report)
 		}

@@ -18,7 +18,7 @@ var usualCommands = []struct {
 }{
 	{"Try it", []string{"demo", "prove"}},
 	{"Run a shop", []string{"serve", "config check", "passwd", "doctor", "backup"}},
-	{"Daily work", []string{"order show", "order refund", "tickets list", "credit set", "report"}},
+	{"Daily work", []string{"order show", "order refund", "tickets list", "runs list", "credit set", "report"}},
 }
 
 // usualFlags are those that --help shows of a command with too many for a screen.

@@ -12,7 +12,7 @@ import (
 // chosenRuns are the runs of an act that may take all after a restore.
 type chosenRuns struct {
 	IDs      []int64 `arg:"" optional:"" name:"id" help:"The runs' numbers."`
-	Restored bool    `env:"-" help:"Take all runs that wait after a restore, in place of numbers."`
+	Restored bool    `env:"-" help:"Take all runs that wait after a restore or a failover, in place of numbers."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The mark that the preview of --restored has printed. With it, the act is done unless the waiting runs have changed."`
 }
@@ -26,6 +26,7 @@ type runActFlags struct {
 
 type runCancelCmd struct {
 	chosenRuns
+	Key     string `env:"-" placeholder:"KEY" help:"A run's idempotency key, in place of its number."`
 	NotSent string `env:"-" placeholder:"STEP" help:"Say that a lost database has not sent this step, for which the run's rollback waits."`
 	runActFlags
 }
@@ -50,10 +51,35 @@ type runSupplyCmd struct {
 }
 
 func (c *runCancelCmd) Run(s *session) error {
+	if c.Key != "" {
+		id, err := s.runWithKey(c.DB, c.Key)
+		if err != nil {
+			return err
+		}
+		c.IDs = append(c.IDs, id)
+	}
 	if c.NotSent != "" && len(c.IDs) != 1 {
 		return Usage(errors.New("--not-sent is for one run: give its number"))
 	}
 	return s.actOnRuns(c.chosenRuns, c.runActFlags, store.RunAct{Do: store.RunCancel, NotSent: c.NotSent})
+}
+
+// runWithKey returns the id of a run, which may not have started yet.
+func (s *session) runWithKey(file, key string) (int64, error) {
+	var found runview.Found
+	err := s.view(file, "", func(tx *store.Tx) (err error) {
+		found, err = runview.FindByKey(tx, key)
+		return err
+	})
+	switch {
+	case err != nil:
+		return 0, err
+	case found.Run != nil:
+		return found.Run.ID, nil
+	case found.Pending != nil:
+		return found.Pending.ID, nil
+	}
+	return 0, errors.New(found.Why)
 }
 
 func (c *runContinueCmd) Run(s *session) error {

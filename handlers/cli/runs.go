@@ -17,7 +17,7 @@ type runsCmd struct {
 	Show runShowCmd `cmd:"" help:"Show a run with its steps and results, and say what it waits for."`
 
 	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone."`
-	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore."`
+	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover."`
 	Refresh  runRefreshCmd  `cmd:"" help:"Give waiting runs today's expressions. Their steps and the order of those must be unchanged."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened."`
 }
@@ -153,7 +153,7 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 	}
 	s.printf("\n")
 	return s.table(func(row func(...string)) {
-		row("step", "effect", "status", "ticket", "attempts", "result")
+		row("step", "effect", "status", "ticket", "attempts", "result or cause")
 		for _, step := range r.Steps {
 			if len(step.Tickets) == 0 {
 				row(step.Name, step.Effect, step.Status, "-", "-", shortJSON(r.Results[step.Name]))
@@ -180,6 +180,8 @@ func ticketRows(row func(...string), step runview.Step, name, effect string, tic
 		result := shortJSON(t.Result)
 		if t.ResultMissing {
 			result = "(missing)"
+		} else if t.Result == nil && t.Detail != "" {
+			result = t.Detail
 		}
 		row(label, effect, string(t.Status), strconv.FormatInt(t.ID, 10), strconv.FormatInt(t.Attempts, 10), result)
 	}

@@ -54,7 +54,7 @@ func holdText(h Remark) string {
 		}
 		return "its payment is that of another order"
 	case OtherDecision:
-		return "before the file was restored this order was decided the other way: check what has gone out for it"
+		return "before a restore or a failover this order was decided the other way: check what has gone out for it"
 	case Unsigned:
 		return "its order came unsigned from outside, so a stranger may have sent it"
 	}

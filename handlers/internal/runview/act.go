@@ -29,7 +29,7 @@ type Act struct {
 }
 
 // ErrNotAsPreviewed refuses an act that would reach other runs than a person has seen.
-var ErrNotAsPreviewed = errors.New("nothing was done, since the runs that wait after the restore are no longer those of the preview: preview it again")
+var ErrNotAsPreviewed = errors.New("nothing was done, since the runs that wait after the restore or failover are no longer those of the preview: preview it again")
 
 // Report is the result of an act, or its preview.
 type Report struct {
@@ -185,7 +185,7 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	}
 	one := oneOf(before)
 	if a.Restored && before.WaitsFor != workflow.WaitsRestored { // another person has decided since it was listed
-		one.Why = fmt.Sprintf("run %d no longer waits after the restore", id)
+		one.Why = fmt.Sprintf("run %d no longer waits after the restore or failover", id)
 		return one, nil
 	}
 	after, err := tx.ActOnRun(id, a.RunAct)
@@ -234,7 +234,7 @@ func (a Act) report(all []One, isPreview bool) Report {
 func (a Act) says(n int) string {
 	switch {
 	case n == 0 && a.Restored:
-		return "this does nothing: no run waits after a restore"
+		return "this does nothing: no run waits after a restore or a failover"
 	case n == 0:
 		return "this does nothing"
 	case a.NotSent != "":

@@ -17,7 +17,7 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 	}
 	var cause string
 	if r.WaitsFor != "" {
-		cause, advice = r.waitForPerson()
+		cause, advice, err = r.waitForPerson(tx)
 	} else {
 		cause, advice, err = r.waitForRelay(tx)
 	}
@@ -52,7 +52,7 @@ func (r Run) whyRolledBack() string {
 }
 
 // waitForPerson continues "the run waits".
-func (r Run) waitForPerson() (cause, advice string) {
+func (r Run) waitForPerson(tx *store.Tx) (cause, advice string, err error) {
 	ref := workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem, Undo: r.WaitsUndo}
 	step := r.name(ref)
 	ticket := r.ticket(ref).ID
@@ -63,17 +63,17 @@ func (r Run) waitForPerson() (cause, advice string) {
 	}
 	switch r.WaitsFor {
 	case workflow.WaitsRestored:
-		cause = "the database was restored, and the lost one may have rolled the run back"
+		cause = "the database was restored or has failed over, and the lost one may have rolled the run back"
 		advice = fmt.Sprintf("look at its services, then `comanda runs continue %d` or `comanda runs cancel %[1]d`", r.ID)
 	case workflow.WaitsInDoubt:
 		cause = fmt.Sprintf("it is not known whether %s has happened", step)
 		advice = fmt.Sprintf("ask its service, then `comanda tickets resolve %d --happened --reason TEXT`, or the same with --not-happened", ticket)
 	case workflow.WaitsParked:
 		cause = step + " has not happened, and is no longer tried"
-		advice = fmt.Sprintf("read the cause with `comanda tickets show %d`, then %s", ticket, r.retryOrDiscard(ticket, ref.Undo))
+		advice, err = retryOrDiscard(tx, ticket, ref.Undo)
 	case workflow.WaitsRefused:
 		cause = step + " was refused"
-		advice = r.retryOrDiscard(ticket, ref.Undo)
+		advice, err = retryOrDiscard(tx, ticket, ref.Undo)
 	case workflow.WaitsMissingResult:
 		cause = step + " has happened, and its result is missing"
 		item := ""
@@ -93,7 +93,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 	default:
 		cause = string(r.WaitsFor)
 	}
-	return "for a person: " + cause, advice
+	return "for a person: " + cause, advice, err
 }
 
 // cancelAdvice is for a run that can't make the tickets of a step. It is "" where a cancellation would be refused.
@@ -107,12 +107,20 @@ func (r Run) cancelAdvice() string {
 	return fmt.Sprintf("`comanda runs cancel %d`", r.ID)
 }
 
-func (r Run) retryOrDiscard(ticket int64, isUndo bool) string {
-	advice := fmt.Sprintf("`comanda tickets retry %d`, or `comanda tickets discard %[1]d --reason TEXT`", ticket)
-	if isUndo {
-		return advice + ", which leaves the rollback incomplete"
+func retryOrDiscard(tx *store.Tx, ticket int64, isUndo bool) (string, error) {
+	t, err := tx.LightTicket(ticket)
+	if err != nil {
+		return "", err
 	}
-	return advice
+	confirmation := ""
+	if t.Status == store.StatusReview {
+		confirmation = " --confirm 'send again'"
+	}
+	advice := fmt.Sprintf("`comanda tickets retry %d%s`, or `comanda tickets discard %[1]d --reason TEXT`", ticket, confirmation)
+	if isUndo {
+		advice += ", which leaves the rollback incomplete"
+	}
+	return advice, nil
 }
 
 // waitForRelay continues "the run waits" for a run that needs no person. It tells of the first open ticket.

@@ -55,6 +55,7 @@ type Ticket struct {
 	Status        workflow.Status `json:"status"`
 	Attempts      int64           `json:"attempts"`
 	DueAt         int64           `json:"due_at,omitempty"` // the end of its delay or backoff, in Unix milliseconds
+	Detail        string          `json:"detail,omitempty"` // why it is not done, such as its service's refusal
 	Result        json.RawMessage `json:"result,omitempty"`
 	ResultMissing bool            `json:"result_missing,omitempty"` // it has happened, and its result is not known
 }
@@ -110,7 +111,10 @@ func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 		if row.Step != defined.Name {
 			continue
 		}
-		t := Ticket{ID: row.TicketID, Item: row.Item, Status: row.Status, Attempts: row.Attempts, DueAt: row.DueAt, Result: jsonOrNil(row.Result)}
+		t := Ticket{
+			ID: row.TicketID, Item: row.Item, Status: row.Status, Attempts: row.Attempts, DueAt: row.DueAt,
+			Detail: row.Detail, Result: jsonOrNil(row.Result),
+		}
 		if row.Undo { // nothing reads an undo's result, so it is never missed
 			step.Undos = append(step.Undos, t)
 			continue

@@ -47,7 +47,7 @@ var runObjections = map[string]string{
 	"rolling_back": "is being rolled back already",
 	"maybe_sent":   "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
 	"other_step":   "is in no rollback that waits to hear whether this step was sent",
-	"not_held":     "does not wait after a restore, so there is nothing to continue",
+	"not_held":     "does not wait after a restore or a failover, so there is nothing to continue",
 	"not_waiting":  "waits for no expression and no result, and a run keeps its definition",
 	"unchanged":    "has today's expressions already: fix the workflow in the settings, and start comanda with them",
 	"other_graph":  "has other steps than today's workflow, or another order of them: put those back, or cancel the run",

@@ -21,6 +21,7 @@ type RunStep struct {
 	Status   workflow.Status
 	TicketID int64  // 0 without one
 	Result   string // JSON; "" if it has none yet, or if it is missing
+	Detail   string // why it is not done, or ""
 	Attempts int64
 	DueAt    int64 // of a pending ticket that waits for its delay or a backoff, in Unix milliseconds; otherwise 0
 }
@@ -28,7 +29,8 @@ type RunStep struct {
 const (
 	sqlInput = `SELECT payload FROM outbox WHERE id = $1`
 	sqlSteps = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), coalesce(s.result, ''), coalesce(outbox.attempts, 0),
-	CASE WHEN outbox.status = 'pending' AND due_at > $2 AND ` + outbox.NotHeldBack + ` THEN due_at ELSE 0 END, ` + factColumns + `
+	CASE WHEN outbox.status = 'pending' AND due_at > $2 AND ` + outbox.NotHeldBack + ` THEN due_at ELSE 0 END,
+	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id = $1 ORDER BY s.step, s.undo, s.item`
 )
 
@@ -59,7 +61,7 @@ func (tx *Tx) RunStory(id int64) (s RunStory, err error) {
 
 func scanStep(scan func(...any) error, s *RunStep) error {
 	var facts ticketFacts
-	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Attempts, &s.DueAt}, facts.fields()...)...)
+	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Attempts, &s.DueAt, &s.Detail}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
 	return err
 }
