@@ -129,7 +129,19 @@ func TestPollStaysFastWhenNotificationsAreDropped(t *testing.T) {
 // No timer polls here, so only a notification can tell of a commit.
 func TestWorkIsAnnounced(t *testing.T) {
 	url := serverURL(t)
-	b := openBelled(t, url, url)
+	// It does not poll, since a periodic poll would find the work without any announcement.
+	b := &belled{T: t, url: url, db: open(t, url, Options{Heartbeat: time.Hour})}
+	bell := b.db.followBell(t.Context(), oftenEnough)
+	b.awaitArmed()
+	hasRung := func() bool {
+		select {
+		case <-bell.rung:
+			return true
+		default:
+			return false
+		}
+	}
+	testrun.Await(t, "the poll that follows the arming", hasRung)
 	for name, commit := range map[string]func(*DB) error{
 		"a transaction": func(db *DB) error { return db.Update(context.Background(), work) },
 		"a draft": func(db *DB) error {
@@ -144,11 +156,7 @@ func TestWorkIsAnnounced(t *testing.T) {
 		if err := command.Close(); err != nil {
 			t.Fatal(err)
 		}
-		want := number(t, b.db, sqlSequence)
-		testrun.Await(t, "the news of "+name, func() (heard bool) {
-			b.db.BetweenWrites(func() { heard = b.db.others.sequence == want })
-			return heard
-		})
+		testrun.Await(t, "the news of "+name, hasRung)
 	}
 }
 
