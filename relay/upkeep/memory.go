@@ -8,8 +8,9 @@ import (
 	"comanda/store"
 )
 
-// softLimit leaves room for SQLite and the program's own pages on a box of 128 MB.
-const softLimit = 64 << 20
+// softLimit leaves room on a box of 128 MB for SQLite, for some 35 MiB of the program's own pages, and for a collector that
+// falls behind on a busy machine.
+const softLimit = 56 << 20
 
 // LimitMemory has Go collect sooner as it nears softLimit, unless GOMEMLIMIT is set. Otherwise the bodies of a rush
 // would take three times their size.
