@@ -198,7 +198,7 @@ func printTable(w io.Writer, p plan, programs []string, got figures) error {
 		}
 	}
 	program := func(column int) string { return filepath.Base(programs[column]) }
-	line(fmt.Sprintf("\nmedian of %d rounds", p.rounds), program, "what comanda does and River does not")
+	line(fmt.Sprintf("\nmedian of %d rounds", p.rounds), program, "what comanda does and the peer does not")
 	for _, r := range p.rows {
 		line(r.key+": "+r.name, func(column int) string { return r.text(got, column) }, r.more)
 	}
