@@ -40,12 +40,12 @@ func (d distance) database() string {
 
 // trial takes one figure on a fresh database.
 type trial struct {
-	name    string
-	at      distance
-	peer    string   // names the peer that runs in place of a built program
-	large   bool     // its database is not fresh, but has the plan's done tickets
-	asides  []string // the further figures that are printed
-	take    func(ctx context.Context, b bench) (float64, error)
+	name   string
+	at     distance
+	peer   string   // names the peer that runs in place of a built program
+	large  bool     // its database is not fresh, but has the plan's done tickets
+	asides []string // the further figures that are printed
+	take   func(ctx context.Context, b bench) (float64, error)
 }
 
 // bench is what a trial is given.
