@@ -17,7 +17,7 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 	}
 	var cause string
 	if r.WaitsFor != "" {
-		cause, advice, err = r.waitForPerson(tx)
+		cause, advice = r.waitForPerson()
 	} else {
 		cause, advice, err = r.waitForRelay(tx)
 	}
@@ -52,7 +52,7 @@ func (r Run) whyRolledBack() string {
 }
 
 // waitForPerson continues "the run waits".
-func (r Run) waitForPerson(tx *store.Tx) (cause, advice string, err error) {
+func (r Run) waitForPerson() (cause, advice string) {
 	ref := workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem, Undo: r.WaitsUndo}
 	step := r.name(ref)
 	ticket := r.ticket(ref).ID
@@ -70,10 +70,10 @@ func (r Run) waitForPerson(tx *store.Tx) (cause, advice string, err error) {
 		advice = fmt.Sprintf("ask its service, then `comanda tickets resolve %d --happened --reason TEXT`, or the same with --not-happened", ticket)
 	case workflow.WaitsParked:
 		cause = step + " has not happened, and is no longer tried"
-		advice, err = retryOrDiscard(tx, ticket, ref.Undo)
+		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
 	case workflow.WaitsRefused:
 		cause = step + " was refused"
-		advice, err = retryOrDiscard(tx, ticket, ref.Undo)
+		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
 	case workflow.WaitsMissingResult:
 		cause = step + " has happened, and its result is missing"
 		item := ""
@@ -93,7 +93,7 @@ func (r Run) waitForPerson(tx *store.Tx) (cause, advice string, err error) {
 	default:
 		cause = string(r.WaitsFor)
 	}
-	return "for a person: " + cause, advice, err
+	return "for a person: " + cause, advice
 }
 
 // cancelAdvice is for a run that can't make the tickets of a step. It is "" where a cancellation would be refused.
@@ -107,20 +107,16 @@ func (r Run) cancelAdvice() string {
 	return fmt.Sprintf("`comanda runs cancel %d`", r.ID)
 }
 
-func retryOrDiscard(tx *store.Tx, ticket int64, isUndo bool) (string, error) {
-	t, err := tx.LightTicket(ticket)
-	if err != nil {
-		return "", err
-	}
+func retryOrDiscard(t Ticket, isUndo bool) string {
 	confirmation := ""
-	if t.Status == store.StatusReview {
+	if t.isInReview {
 		confirmation = " --confirm 'send again'"
 	}
-	advice := fmt.Sprintf("`comanda tickets retry %d%s`, or `comanda tickets discard %[1]d --reason TEXT`", ticket, confirmation)
+	advice := fmt.Sprintf("`comanda tickets retry %d%s`, or `comanda tickets discard %[1]d --reason TEXT`", t.ID, confirmation)
 	if isUndo {
 		advice += ", which leaves the rollback incomplete"
 	}
-	return advice, nil
+	return advice
 }
 
 // waitForRelay continues "the run waits" for a run that needs no person. It tells of the first open ticket.

@@ -58,6 +58,8 @@ type Ticket struct {
 	Detail        string          `json:"detail,omitempty"` // why it is not done, such as its service's refusal
 	Result        json.RawMessage `json:"result,omitempty"`
 	ResultMissing bool            `json:"result_missing,omitempty"` // it has happened, and its result is not known
+
+	isInReview bool
 }
 
 // Read reads a run, or returns store.ErrNotFound.
@@ -113,7 +115,7 @@ func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 		}
 		t := Ticket{
 			ID: row.TicketID, Item: row.Item, Status: row.Status, Attempts: row.Attempts, DueAt: row.DueAt,
-			Detail: row.Detail, Result: jsonOrNil(row.Result),
+			Detail: row.Detail, Result: jsonOrNil(row.Result), isInReview: row.InReview,
 		}
 		if row.Undo { // nothing reads an undo's result, so it is never missed
 			step.Undos = append(step.Undos, t)

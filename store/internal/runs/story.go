@@ -22,6 +22,7 @@ type RunStep struct {
 	TicketID int64  // 0 without one
 	Result   string // JSON; "" if it has none yet, or if it is missing
 	Detail   string // why it is not done, or ""
+	InReview bool   // so a retry needs a confirmation
 	Attempts int64
 	DueAt    int64 // of a pending ticket that waits for its delay or a backoff, in Unix milliseconds; otherwise 0
 }
@@ -63,5 +64,6 @@ func scanStep(scan func(...any) error, s *RunStep) error {
 	var facts ticketFacts
 	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Attempts, &s.DueAt, &s.Detail}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
+	s.InReview = facts.status == outbox.StatusReview
 	return err
 }
