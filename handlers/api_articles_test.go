@@ -12,7 +12,7 @@ import (
 )
 
 func (c *counter) mark(sku string) int64 {
-	var a markedArticle
+	var a struct{ Mark int64 }
 	c.get("/api/articles/" + sku).wants(200).into(&a)
 	return a.Mark
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/internal/httpjson"
 	"comanda/store"
 )
 
@@ -28,7 +29,7 @@ func (a answered) centre() {
 	}
 	a.do("POST", store.ReportsPath, sampleReport, 401)
 	a.do("POST", store.ReportsPath, sampleReport, 415, "Authorization", "Bearer comanda_norte")
-	report(strings.Repeat(" ", maxBody+1), 413)
+	report(strings.Repeat(" ", httpjson.MaxBody+1), 413)
 	for good, bad := range map[string]string{"{": "[", `"10.00"`: `"-1"`, "sur:O": `\u0000`, "MXN": "", "waits_gateway": "new", `"waiting"`: `"delivered"`, `"number":1`: `"number":0`} {
 		report(strings.Replace(sampleReport, good, bad, 1), 400)
 	}

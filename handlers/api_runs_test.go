@@ -23,7 +23,7 @@ func (a answered) runs() {
 		}
 	}
 	define(".input")
-	r.srv.opt.LedgerTypes = map[string]string{"checkout": "checkout", "stock.reserve": "stock.reserve"}
+	r.srv.api.LedgerTypes = map[string]string{"checkout": "checkout", "stock.reserve": "stock.reserve"}
 	for i, effect := range []string{"checkout", "checkout", "checkout", "checkout", "stock.reserve"} {
 		a.do("POST", "/api/tickets", fmt.Sprintf(`{"aggregate_id":"A","effect_type":%q,"idempotency_key":"k/%d","payload":{"n":1}}`, effect, i+1), 201)
 	}

@@ -96,7 +96,7 @@ func TestLikeliestTilesComeFirst(t *testing.T) {
 	c.article("T", `"name":"Tortilla","price":"9"`, "9")
 	c.article("V", `"name":"Vela","price":"9"`, "9")
 	shows := func(query string, want ...string) (got struct {
-		Items       []tile
+		Items       []struct{ Name string }
 		Next        string
 		Departments []string
 	}) {

@@ -34,7 +34,7 @@ func TestTillSearches(t *testing.T) {
 		"pan": "WEB-1 " + bread.String(), "lupe 12": bread.String(), "WEB-2": "WEB-2",
 		"lupe zzz": "", "BBBBB-99": "", "%": "",
 	} {
-		var got found[returnable]
+		var got page[struct{ Sale string }]
 		r.get("/api/till/sales?q=" + url.QueryEscape(q)).wants(200).into(&got)
 		var sales []string
 		for _, s := range got.Items {

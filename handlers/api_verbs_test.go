@@ -42,6 +42,12 @@ func (r *rig) wantsCount(want int64, query string) {
 	}
 }
 
+// ticketPage is a page of GET /api/tickets.
+type ticketPage struct {
+	page[store.Ticket]
+	Pruned *store.PrunedKey
+}
+
 func TestFindTicket(t *testing.T) {
 	r := newHandsRig(t)
 	r.mails("ana", 2, "{}")

@@ -6,13 +6,15 @@ import (
 	"strings"
 
 	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/internal/problem"
 )
 
 // getProblem is GET /problems/NAME, the type of an error answer: it leads to the manual's word on it.
 func (s *Server) getProblem(c echo.Context) error {
 	name := c.Param("id")
-	if titles[name] == "" {
-		return notFound("there is no such problem")
+	if problem.Titles[name] == "" {
+		return problem.NotFound("there is no such problem")
 	}
 	return c.Redirect(http.StatusSeeOther, "/manual/orders#error-answers")
 }

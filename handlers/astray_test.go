@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/manual"
 )
 
@@ -29,7 +30,7 @@ func TestProblemsAreExplained(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, section, _ := strings.Cut(string(html), `id="error-answers"`)
-		for name := range titles {
+		for name := range problem.Titles {
 			if !strings.Contains(section, "<code>"+name+"</code>") {
 				t.Errorf("%s: nothing about %s", lang, name)
 			}

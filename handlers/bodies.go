@@ -5,6 +5,9 @@ import (
 	"sync/atomic"
 
 	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 )
 
 // The memory limits for the bodies of all requests under way. The first freeBody bytes of each body are not counted, so
@@ -27,11 +30,11 @@ type bounded struct {
 func (b *bounded) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.read += int64(n)
-	if more := min(b.read, maxBody) - freeBody - b.counted; more > 0 { // bytes beyond maxBody are not kept
+	if more := min(b.read, httpjson.MaxBody) - freeBody - b.counted; more > 0 { // bytes beyond httpjson.MaxBody are not kept
 		b.counted += more
 		if b.all.Add(more) > mostBodies {
-			_, _ = io.CopyN(io.Discard, b.ReadCloser, dropBody-b.read) // a sender that writes before it reads sees the answer
-			return 0, notNow("busy", 1, "too many large bodies at once; nothing was kept", nil)
+			_, _ = io.CopyN(io.Discard, b.ReadCloser, httpjson.DropBody-b.read) // a sender that writes before it reads sees the answer
+			return 0, problem.NotNow("busy", 1, "too many large bodies at once; nothing was kept", nil)
 		}
 	}
 	return n, err

@@ -7,6 +7,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/problem"
 )
 
 // corsMaxAge is how many seconds a browser remembers a preflight's answer; Chromium keeps none longer.
@@ -72,6 +73,6 @@ func (s *Server) verifyToken(c echo.Context) error {
 	if err != nil || sends {
 		return err
 	}
-	return &Problem{Status: http.StatusUnauthorized, Name: problemUnsigned,
+	return &Problem{Status: http.StatusUnauthorized, Name: problem.Unsigned,
 		Detail: "a page sends orders with a token of `comanda token add NAME --role send`, as Authorization: Bearer"}
 }

@@ -8,6 +8,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/inbox"
+	"comanda/handlers/internal/httpjson"
 	"comanda/store"
 )
 
@@ -108,7 +109,7 @@ func TestTillReadsRefusals(t *testing.T) {
 	r := tillRig(t)
 	r.fromPage(tillPage, "/webhooks/orders", "{").readable(tillPage).wants(400)
 	r.fromPage(tillPage, "/webhooks/orders", "{}").readable(tillPage).wants(422)
-	r.fromPage(tillPage, "/webhooks/orders", strings.Repeat(" ", maxBody+1)).readable(tillPage).wants(413)
+	r.fromPage(tillPage, "/webhooks/orders", strings.Repeat(" ", httpjson.MaxBody+1)).readable(tillPage).wants(413)
 	r.fromPage(tillPage, "/webhooks/orders", "{}", "Host", "orders.shop.example").readable(tillPage).problem(421, "foreign-host")
 	r.srv.inFlight.Add(maxInFlight)
 	r.fromPage(tillPage, "/webhooks/orders", contractBody).readable(tillPage).problem(503, "not-now")

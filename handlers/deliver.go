@@ -6,6 +6,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/inbox"
+	"comanda/handlers/internal/httpjson"
 	"comanda/handlers/signature"
 	"comanda/handlers/triage"
 	"comanda/schema/book"
@@ -35,12 +36,12 @@ func (s *Server) takeDelivery(c echo.Context, g *intake) error {
 	r := c.Request()
 	from := g.arrival(r.Header, s.doubt(r.Context(), g))
 	c.Set(keyArrival, from)
-	body, tooLarge, err := readBody(r)
+	body, tooLarge, err := httpjson.ReadBody(r)
 	switch {
 	case err != nil:
 		return err
 	case tooLarge:
-		err := fits(http.Header{echo.HeaderContentType: {"application/json"}}, true)
+		err := httpjson.Check(http.Header{echo.HeaderContentType: {"application/json"}}, true)
 		s.keepRefused(err, g, r.Header, body)
 		return err
 	}
@@ -71,5 +72,5 @@ func (s *Server) received(c echo.Context, fresh bool) error {
 		a.Status = triage.StatusDuplicate
 	}
 	c.Set(keyAnswer, triage.Answer{Status: a.Status})
-	return writeJSON(c, http.StatusOK, a)
+	return httpjson.Write(c, http.StatusOK, a)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/internal/httpjson"
 	"comanda/handlers/source"
 )
 
@@ -27,7 +28,7 @@ func TestWhatADeliveryIsAnswered(t *testing.T) {
 	post("webhook_id=7", "Content-Type", "application/x-www-form-urlencoded").wants(200) // WooCommerce's greeting
 	post(`{"id":1}`).wants(401)
 	post(`{"id":1}`, "X-WC-Webhook-Signature", "AAAA").wants(401)
-	post(strings.Repeat(" ", maxBody+1)).wants(413)
+	post(strings.Repeat(" ", httpjson.MaxBody+1)).wants(413)
 	r.settle()
 	if n := r.count(`SELECT count(*) FROM deliveries`); n != 0 {
 		t.Errorf("%d deliveries were kept", n)

@@ -3,12 +3,12 @@
 // settings). Package app wires them to the relay. It is the only one of them that imports the acting half, so no other can
 // carry a ticket out.
 //
-// This package itself is the HTTP server: the webhooks that take orders, the API and the health checks. An order becomes
-// tickets in Director.Triage of package triage.
+// This package itself is the HTTP server: the webhooks that take orders, and the health checks. It mounts the routes of
+// internal/api and of the console. An order becomes tickets in Director.Triage of package triage.
 //
 // A request's walk: observe (request id, log line) → guard (panics) → limit → host check → cross-origin check →
 // echo's router → a handler, which is a thin shell over a plain function → the store. A handler
-// returns its error, and writeProblem alone turns errors into answers.
+// returns its error, and problem.Write alone turns errors into answers.
 //
 // The director's rules are tested here too, through the webhook.
 //

@@ -76,6 +76,12 @@ type reply struct {
 	body   string
 }
 
+// page is one page of a list of the API.
+type page[T any] struct {
+	Items []T
+	Next  *string
+}
+
 // do sends a request and holds the answer against openapi.json; headers are name, value, name, value.
 func (r *rig) do(method, path, body string, headers ...string) reply {
 	r.t.Helper()

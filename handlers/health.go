@@ -10,6 +10,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/schema/trouble"
 	"comanda/store"
 )
@@ -26,7 +28,7 @@ const (
 
 // getHealth is GET /healthz: the process answers.
 func (s *Server) getHealth(c echo.Context) error {
-	return writeJSON(c, http.StatusOK, map[string]bool{"ok": true})
+	return httpjson.Write(c, http.StatusOK, map[string]bool{"ok": true})
 }
 
 type readiness struct {
@@ -41,9 +43,9 @@ func (s *Server) getReady(c echo.Context) error {
 	reasons, warnings := s.notReady()
 	if len(reasons) > 0 {
 		c.Response().Header().Set(echo.HeaderRetryAfter, "5")
-		return writeJSON(c, http.StatusServiceUnavailable, readiness{Reason: strings.Join(reasons, "; "), Warnings: warnings})
+		return httpjson.Write(c, http.StatusServiceUnavailable, readiness{Reason: strings.Join(reasons, "; "), Warnings: warnings})
 	}
-	return writeJSON(c, http.StatusOK, readiness{Ready: true, Warnings: warnings})
+	return httpjson.Write(c, http.StatusOK, readiness{Ready: true, Warnings: warnings})
 }
 
 // notReady is TroubleList in English: the reasons why the server is not ready, and warnings.
@@ -89,11 +91,11 @@ func (s *Server) whyProbeFailed(err error) trouble.List {
 	case errors.Is(err, store.ErrOtherSchema):
 		return trouble.List{trouble.New(trouble.FileUpgraded, "")}
 	case store.FromServer(err):
-		return trouble.List{serverFault(err)}
+		return trouble.List{problem.ServerFault(err)}
 	case errors.As(err, new(store.NoAnswer)):
 		return s.opt.DB.Writer().TimedOut(probeWait)
 	}
-	return trouble.List{trouble.New(trouble.CommitFailed, "", "Reason", problemOf(err).Reason)}
+	return trouble.List{trouble.New(trouble.CommitFailed, "", "Reason", problem.Of(err).Reason)}
 }
 
 // diskIsFull is false for a disk whose space can't be measured.

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/internal/problem"
 )
 
 const reasonRestore = "restore"
@@ -18,7 +20,7 @@ func (s *Server) onlyRestore(next echo.HandlerFunc) echo.HandlerFunc {
 		case r.URL.Path == "/login", r.URL.Path == "/logout", r.URL.Path == "/code", strings.HasPrefix(r.URL.Path+"/", "/restore/"):
 		case s.opt.BacksUpHeld && strings.HasPrefix(r.URL.Path, "/backups/"):
 		default:
-			return notNow(reasonRestore, 60, "comanda waits for a person to finish a restore; nothing was kept", nil)
+			return problem.NotNow(reasonRestore, 60, "comanda waits for a person to finish a restore; nothing was kept", nil)
 		}
 		return next(c)
 	}

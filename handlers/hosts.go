@@ -10,6 +10,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/problem"
 )
 
 // hosts are the names under which the server is asked for. A page of another site whose name was made to lead here (DNS
@@ -85,7 +86,7 @@ func fromBrowser(r *http.Request) bool {
 
 func foreignHost(r *http.Request) *Problem {
 	const most = 100
-	return &Problem{Status: http.StatusMisdirectedRequest, Name: "foreign-host",
-		Detail: "this server is not asked for by that name: use its address, or start it with --host",
-		cause:  fmt.Errorf("the Host header is %.*q", most, r.Host)}
+	p := &Problem{Status: http.StatusMisdirectedRequest, Name: "foreign-host",
+		Detail: "this server is not asked for by that name: use its address, or start it with --host"}
+	return problem.WithCause(p, fmt.Errorf("the Host header is %.*q", most, r.Host))
 }

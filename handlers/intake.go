@@ -14,6 +14,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/inbox"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/order"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
@@ -24,9 +25,6 @@ import (
 // DefaultSenderConcurrency is how many requests of one sender may be under way. The rest of maxInFlight is for other
 // senders and the operator.
 const DefaultSenderConcurrency = 768
-
-// problemUnsigned is the one answer to every signature that is missing or wrong.
-const problemUnsigned = "unsigned"
 
 // Sender is a system that may send orders.
 type Sender struct {
@@ -124,11 +122,11 @@ func (g *intake) enter(now time.Time) (leave func(), err error) {
 	leave = func() { g.under.Add(-1) }
 	if g.under.Add(1) > g.most {
 		leave()
-		return nil, notNow("busy", 1, "too many requests of this sender at once; nothing was kept", nil)
+		return nil, problem.NotNow("busy", 1, "too many requests of this sender at once; nothing was kept", nil)
 	}
 	if g.limiter != nil && !g.limiter.AllowN(now, 1) {
 		leave()
-		return nil, notNow("busy", g.pause, "more requests a second than this sender may make; nothing was kept", nil)
+		return nil, problem.NotNow("busy", g.pause, "more requests a second than this sender may make; nothing was kept", nil)
 	}
 	return leave, nil
 }
@@ -191,7 +189,8 @@ func (s *Server) verify(c echo.Context, g *intake, body []byte, from triage.Arri
 }
 
 func unsigned(cause error) *Problem {
-	return &Problem{Status: http.StatusUnauthorized, Name: problemUnsigned, Detail: "the signature is missing or wrong", cause: cause}
+	p := &Problem{Status: http.StatusUnauthorized, Name: problem.Unsigned, Detail: "the signature is missing or wrong"}
+	return problem.WithCause(p, cause)
 }
 
 // refusalOfSetUpShop answers an order that comes unsigned after the welcome page. At this machine that is most likely the

@@ -23,6 +23,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/httpjson"
 	"comanda/handlers/signature"
 	"comanda/store"
 	"comanda/store/storetest"
@@ -455,10 +456,10 @@ func TestOversizedRequests(t *testing.T) {
 	if got := r.do("POST", "/webhooks/orders", contractBody, headers...); got.status != 431 {
 		t.Errorf("5,000 headers: %d", got.status)
 	}
-	large := strings.Repeat(" ", maxBody+1)
+	large := strings.Repeat(" ", httpjson.MaxBody+1)
 	r.do("POST", "/webhooks/orders", large, "Content-Type", "application/json").problem(413, "too-large")
 	r.send("/webhooks/orders", shopSecret, "m", time.Now(), large).problem(413, "too-large")
-	exact := contractBody + strings.Repeat(" ", maxBody-len(contractBody))
+	exact := contractBody + strings.Repeat(" ", httpjson.MaxBody-len(contractBody))
 	r.send("/webhooks/orders", shopSecret, "m", time.Now(), exact).wants(200, `"accepted"`)
 	r.holds(1, 1, 1)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/triage"
 )
 
@@ -59,8 +60,8 @@ func (s *Server) observe(next echo.HandlerFunc) echo.HandlerFunc {
 		h.Set(echo.HeaderReferrerPolicy, "no-referrer")
 		var p *Problem
 		if err := next(c); err != nil {
-			p = s.whereOrdersGo(c.Request(), problemOf(err))
-			c.Error(p) // through echo's hook to writeProblem
+			p = s.whereOrdersGo(c.Request(), problem.Of(err))
+			c.Error(p) // through echo's hook to problem.Write
 		}
 		took := s.opt.Now().Sub(begun)
 		s.opt.Observe(seen(c, took))
@@ -147,7 +148,7 @@ func (s *Server) limit(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		defer s.inFlight.Add(-1)
 		if s.inFlight.Add(1) > maxInFlight && !isProbe(c.Request()) {
-			return notNow("busy", 1, "too many requests at once; nothing was kept", nil)
+			return problem.NotNow("busy", 1, "too many requests at once; nothing was kept", nil)
 		}
 		return next(c)
 	}

@@ -21,6 +21,8 @@ import (
 
 	"comanda/handlers/console"
 	"comanda/handlers/graph"
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/metrics"
 	"comanda/handlers/order"
 	"comanda/store/testrun"
@@ -136,19 +138,19 @@ func echoPath(path string) string {
 func TestOpenAPIProblems(t *testing.T) {
 	var named []string
 	for name, schema := range document().Components.Schemas {
-		if problem, is := strings.CutPrefix(name, "problem."); is {
-			named = append(named, problem)
-			if got := schema.Value.Properties["title"].Value.Enum; !slices.Equal(got, []any{titles[problem]}) {
-				t.Errorf("%s: title %v, want %q", name, got, titles[problem])
+		if kind, is := strings.CutPrefix(name, "problem."); is {
+			named = append(named, kind)
+			if got := schema.Value.Properties["title"].Value.Enum; !slices.Equal(got, []any{problem.Titles[kind]}) {
+				t.Errorf("%s: title %v, want %q", name, got, problem.Titles[kind])
 			}
 		}
 	}
 	slices.Sort(named)
-	if want := slices.Sorted(maps.Keys(titles)); !slices.Equal(named, want) {
+	if want := slices.Sorted(maps.Keys(problem.Titles)); !slices.Equal(named, want) {
 		t.Errorf("problems of openapi.json %v, want %v", named, want)
 	}
-	if got := len(document().Components.Schemas["Problem"].Value.OneOf); got != len(titles) {
-		t.Errorf("Problem is one of %d, want %d", got, len(titles))
+	if got := len(document().Components.Schemas["Problem"].Value.OneOf); got != len(problem.Titles) {
+		t.Errorf("Problem is one of %d, want %d", got, len(problem.Titles))
 	}
 }
 
@@ -245,7 +247,7 @@ func (a answered) refusals(method, path string, op *openapi3.Operation) {
 	}
 	if op.RequestBody != nil && op.OperationID != "postReport" { // that asks for its token first
 		a.do(method, path, "x", 415, "Content-Type", "text/plain")
-		a.do(method, path, strings.Repeat(" ", maxBody+1), 413)
+		a.do(method, path, strings.Repeat(" ", httpjson.MaxBody+1), 413)
 		a.do(method, path, "{", 400)
 	}
 	if slices.ContainsFunc(op.Parameters, func(p *openapi3.ParameterRef) bool { return p.Value.Name == "limit" }) {
@@ -294,7 +296,7 @@ func (a answered) tickets() {
 	a.r.exec(`UPDATE outbox SET status = 'review' WHERE id = 3`)
 	a.do("POST", "/api/tickets/3/resolve", `{"happened":true,"reference":"x","reason":"r"}`, 200)
 	a.do("GET", "/api/orders/ORD-3", "", 200)
-	a.r.srv.opt.LedgerTypes = map[string]string{"receipt": "receipt"}
+	a.r.srv.api.LedgerTypes = map[string]string{"receipt": "receipt"}
 	a.do("POST", "/api/tickets", receiptTicket, 201)
 	a.do("POST", "/api/tickets", receiptTicket, 200)
 	a.do("POST", "/api/tickets", strings.Replace(receiptTicket, "ana", "eva", 1), 409)
@@ -349,9 +351,9 @@ func (a answered) others() {
 	a.do("POST", "/api/relay/pause", "", 200)
 	a.do("POST", "/api/relay/resume", "", 200)
 	a.do("POST", "/api/relay/run", "", 200)
-	a.r.srv.opt.RunRelay = func(context.Context) (RelayRun, error) { return RelayRun{}, ErrPaused }
+	a.r.srv.api.RunRelay = func(context.Context) (RelayRun, error) { return RelayRun{}, ErrPaused }
 	a.do("POST", "/api/relay/run", "", 409)
-	a.r.srv.opt.RunRelay, a.r.srv.opt.Graph = nil, nil
+	a.r.srv.api.RunRelay, a.r.srv.api.Graph = nil, nil
 	a.do("POST", "/api/relay/run", "", 404)
 	a.do("GET", "/api/graph", "", 404)
 	a.r.srv.opt.Watch = func() (reasons, warnings []string) { return []string{"the disk is full"}, []string{"96 % full"} }

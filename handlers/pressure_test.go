@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/handlers/internal/httpjson"
 	"comanda/store/testrun"
 )
 
@@ -33,14 +34,14 @@ func TestBodiesAreBounded(t *testing.T) {
 		}
 		defer c.Close()
 		open[i] = c
-		fmt.Fprintf(c, "POST /webhooks/orders HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n", maxBody)
+		fmt.Fprintf(c, "POST /webhooks/orders HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n", httpjson.MaxBody)
 	}
 	if n := r.srv.bodyBytes.Load(); n != 0 {
 		t.Errorf("%d bytes are counted of bodies that were only announced", n)
 	}
 	var sent sync.WaitGroup
 	for _, c := range open {
-		sent.Go(func() { _, _ = c.Write(bytes.Repeat([]byte(" "), maxBody-1)) }) // and the last byte never
+		sent.Go(func() { _, _ = c.Write(bytes.Repeat([]byte(" "), httpjson.MaxBody-1)) }) // and the last byte never
 	}
 	sent.Wait()
 	testrun.Await(t, "the room to be used up", func() bool { return r.srv.bodyBytes.Load() > mostBodies })

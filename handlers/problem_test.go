@@ -10,6 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
 
@@ -55,7 +56,7 @@ func TestStoreErrors(t *testing.T) {
 		{errors.New("*errors.errorString"), 500, "internal", "", "log"},
 		{echo.NewHTTPError(http.StatusTeapot, "x"), 500, "internal", "", "log"},
 	} {
-		p := problemOf(c.err)
+		p := problem.Of(c.err)
 		if p.Status != c.status || p.Name != c.name || p.Reason != c.reason || !strings.Contains(p.Detail, c.detail) {
 			t.Errorf("%v: %+v", c.err, p)
 		}
@@ -68,7 +69,7 @@ func TestStoreErrors(t *testing.T) {
 		if strings.Contains(p.Detail, "13") || strings.Contains(p.Detail, "errorString") {
 			t.Errorf("the detail tells the cause: %s", p.Detail)
 		}
-		if titles[p.Name] == "" {
+		if problem.Titles[p.Name] == "" {
 			t.Errorf("%s has no title", p.Name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
 
@@ -76,7 +77,7 @@ func (k *keeper) offer(r store.Refused) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	now, kind, every := k.now(), 0, refusedEvery
-	if r.Problem == problemUnsigned {
+	if r.Problem == problem.Unsigned {
 		kind, every = 1, unsignedEvery
 	}
 	order := cmp.Or(r.OrderID, r.EventID)

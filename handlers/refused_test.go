@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/internal/httpjson"
 	"comanda/store"
 )
 
@@ -24,7 +25,7 @@ func TestRefusedBodiesAreKept(t *testing.T) {
 	r.post(`{`).problem(400, "bad-json")
 	r.post(`{{`).problem(400, "bad-json") // within the same second: only in the log
 	c.at = c.at.Add(time.Second)
-	r.post(strings.Repeat(" ", maxBody)+`{`).problem(413, "too-large")
+	r.post(strings.Repeat(" ", httpjson.MaxBody)+`{`).problem(413, "too-large")
 	c.at = c.at.Add(time.Second)
 	r.do("POST", "/webhooks/orders", contractBody, "Content-Type", "text/plain").problem(415, "not-json")
 	c.at = c.at.Add(-time.Hour) // a clock that was set back does not stop it
@@ -38,7 +39,7 @@ func TestRefusedBodiesAreKept(t *testing.T) {
 	want := []struct {
 		problem    string
 		kept, size int64
-	}{{"bad-json", 1, 1}, {"too-large", 4096, maxBody + 1}, {"not-json", int64(len(contractBody)), int64(len(contractBody))}, {"invalid-order", 0, 0}}
+	}{{"bad-json", 1, 1}, {"too-large", 4096, httpjson.MaxBody + 1}, {"not-json", int64(len(contractBody)), int64(len(contractBody))}, {"invalid-order", 0, 0}}
 	if len(a.Rows) != len(want) {
 		t.Fatalf("kept %v", a.Rows)
 	}

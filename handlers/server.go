@@ -2,7 +2,6 @@ package handlers
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -15,13 +14,15 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/inbox"
+	"comanda/handlers/internal/api"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/triage"
 	"comanda/schema/trouble"
 	"comanda/store"
 )
 
 // ErrPaused is returned by Options.RunRelay while the relay is paused: 409 for the client.
-var ErrPaused = errors.New("the relay is paused")
+var ErrPaused = api.ErrPaused
 
 // Options configure a Server. DB is needed, the rest may be zero.
 type Options struct {
@@ -128,21 +129,14 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
+// Problem is an error as the client is told it, RFC 9457. The cause goes to the log and nowhere else.
+type Problem = problem.Problem
+
 // RelayRun counts the tickets of one run of the relay.
-type RelayRun struct {
-	Claimed int `json:"claimed"`
-	Done    int `json:"done"`
-	Retried int `json:"retried"`
-	Dead    int `json:"dead"`
-	Review  int `json:"review"`
-	Offline int `json:"offline"`
-}
+type RelayRun = api.RelayRun
 
 // TargetState tells where an effect goes ("lab", "real") and how it fares ("up", "paused", "offline", "held").
-type TargetState struct {
-	Mode  string `json:"mode"`
-	State string `json:"state"`
-}
+type TargetState = api.TargetState
 
 // The server's limits. ReadTimeout bounds the handlers too: when it runs out the request's context
 // ends, so it is longer than a slow credit check and a busy file together.
@@ -167,6 +161,7 @@ type Server struct {
 	webhooks   *echo.Echo // the senders' addresses alone
 	intakes    []*intake
 	inbox      *inbox.Inbox
+	api        *api.Service
 	turns      turns
 	inFlight   atomic.Int64
 	fileChecks fileChecks
@@ -190,6 +185,21 @@ func New(opt Options) *Server {
 		space:      opt.Space,
 	}
 	s.inbox = inbox.New(inbox.Options{Director: &s.director, Sources: opt.Sources, Marks: opt.Marks, Log: opt.Log, Now: opt.Now})
+	s.api = &api.Service{
+		DB:           opt.DB,
+		Director:     &s.director,
+		Inbox:        s.inbox,
+		Rules:        opt.Rules,
+		RunRelay:     opt.RunRelay,
+		TargetNames:  opt.TargetNames,
+		LedgerTypes:  opt.LedgerTypes,
+		CheckPayload: opt.CheckPayload,
+		Verbatim:     opt.Verbatim,
+		Graph:        opt.Graph,
+		ClockDoubt:   opt.ClockDoubt,
+		Now:          opt.Now,
+		Zone:         opt.Zone,
+	}
 	s.echo, s.webhooks = s.newEcho(s.knownHost), s.newEcho(s.noBrowser)
 	s.mount()
 	return s
@@ -241,11 +251,11 @@ func (s *Server) Close() error {
 
 // echoError takes the place of echo's own handler, which tells wrapped errors and Go's names.
 func (s *Server) echoError(err error, c echo.Context) {
-	p, r := problemOf(err), c.Request()
+	p, r := problem.Of(err), c.Request()
 	browser := c.Echo() == s.echo && strings.HasPrefix(r.Header.Get("Accept"), "text/html") && !strings.HasPrefix(r.URL.Path, "/api/") && !strings.HasPrefix(r.URL.Path, "/webhook")
 	hasPage := (p.Status == http.StatusNotFound && r.Method == http.MethodGet) || p.Status == http.StatusInternalServerError || p.Reason == reasonRestore
 	if browser && hasPage && s.opt.Console != nil && !c.Response().Committed && s.opt.Console.ShowError(c, p.Status) == nil {
 		return
 	}
-	_ = writeProblem(c, p) // fails only when the client is gone
+	_ = problem.Write(c, p, requestID(c)) // fails only when the client is gone
 }

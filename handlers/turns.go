@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
+
+	"comanda/handlers/internal/problem"
 )
 
 // An order that is being decided takes many times its body in memory: lines, tickets, keys. So only bodies of a
@@ -33,7 +35,7 @@ func (t turns) take(ctx context.Context, size int) (leave func(), err error) {
 		ctx, cancel := context.WithTimeout(ctx, turnWait)
 		defer cancel()
 		if queue.Acquire(ctx, weight) != nil {
-			return nil, notNow("busy", 1, "too many orders wait to be decided; nothing was kept", nil)
+			return nil, problem.NotNow("busy", 1, "too many orders wait to be decided; nothing was kept", nil)
 		}
 	}
 	return func() { queue.Release(weight) }, nil

@@ -5,13 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/store/testrun"
 )
 
 // A large order waits while others use up the room, an ordinary one passes it, and all room comes back.
 func TestLargeOrdersTakeTurns(t *testing.T) {
 	r := newRig(t)
-	leave, err := r.srv.turns.take(t.Context(), maxBody)
+	leave, err := r.srv.turns.take(t.Context(), httpjson.MaxBody)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,7 +26,7 @@ func TestLargeOrdersTakeTurns(t *testing.T) {
 	r.holds(1, 1, 1)
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := r.srv.turns.take(over, maxBody); err == nil || problemOf(err).Status != 503 {
+	if _, err := r.srv.turns.take(over, httpjson.MaxBody); err == nil || problem.Of(err).Status != 503 {
 		t.Errorf("a wait in vain: %v, want 503", err)
 	}
 	leave()

@@ -8,6 +8,9 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 )
 
 func TestAcceptedThenDuplicate(t *testing.T) {
@@ -63,7 +66,7 @@ func TestAmountsStayExact(t *testing.T) {
 // Each line of the contract's table of refusals; none of them keeps anything but the refused body.
 func TestRefusals(t *testing.T) {
 	r := newRig(t)
-	big := strings.Repeat(" ", maxBody)
+	big := strings.Repeat(" ", httpjson.MaxBody)
 	for _, c := range []struct {
 		name, body, contentType string
 		status                  int
@@ -123,8 +126,8 @@ func TestContentTypes(t *testing.T) {
 // A sender that writes all of its body before it reads still sees the 413.
 func TestLargeBodyIsReadAndDropped(t *testing.T) {
 	r := newRig(t)
-	r.post(strings.Repeat(" ", maxBody-len(contractBody)) + contractBody).wants(200)
-	for _, size := range []int{maxBody + 1, dropBody - 1, dropBody, dropBody + 1} {
+	r.post(strings.Repeat(" ", httpjson.MaxBody-len(contractBody)) + contractBody).wants(200)
+	for _, size := range []int{httpjson.MaxBody + 1, httpjson.DropBody - 1, httpjson.DropBody, httpjson.DropBody + 1} {
 		conn, err := net.Dial("tcp", r.http.Listener.Addr().String())
 		if err != nil {
 			t.Fatal(err)
@@ -162,8 +165,8 @@ func TestNoMoreThanFourMiBAreRead(t *testing.T) {
 	r := httptest.NewRequest("POST", "/webhooks/orders", nil)
 	r.Header.Set("Content-Type", "application/json")
 	r.Body = b
-	kept, err := readJSON(r)
-	if p := problemOf(err); p.Name != "too-large" || b.read != dropBody || len(kept) != maxBody+1 {
+	kept, err := httpjson.Read(r)
+	if p := problem.Of(err); p.Name != "too-large" || b.read != httpjson.DropBody || len(kept) != httpjson.MaxBody+1 {
 		t.Errorf("%v; %d bytes read, %d kept", p, b.read, len(kept))
 	}
 }

@@ -1,8 +1,7 @@
-package handlers
+package api
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 	"unicode"
@@ -10,21 +9,12 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/handlers/access"
+	"comanda/handlers/internal/problem"
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
-
-// tillSearchRoutes find a customer or a sale for a cashier. They answer with one short page and no cursor, and tell
-// only what the till needs: nothing of tickets, gateways or the shop's totals.
-func (s *Server) tillSearchRoutes() []access.Route {
-	return []access.Route{
-		{Method: http.MethodGet, Path: "/api/till/customers", Level: access.TillView, Handler: s.findTillCustomers},
-		{Method: http.MethodGet, Path: "/api/till/sales", Level: access.TillView, Handler: s.findTillSales},
-	}
-}
 
 const (
 	mostFound       = 20
@@ -45,9 +35,9 @@ func readSearch(c echo.Context, filters ...string) (l list, text string, err err
 	switch {
 	case err != nil:
 	case l.values.Has("cursor") || l.values.Has("limit"):
-		err = badRequest("this search has one page: narrow it with q")
+		err = problem.BadRequest("this search has one page: narrow it with q")
 	case !utf8.ValidString(text) || strings.ContainsRune(text, 0) || utf8.RuneCountInString(text) > mostSearchRunes:
-		err = badRequest("q must be a text of 200 characters at most: scan or type it again")
+		err = problem.BadRequest("q must be a text of 200 characters at most: scan or type it again")
 	}
 	return l, text, err
 }
@@ -83,13 +73,13 @@ type unpaidReturn struct {
 }
 
 // findTillSales is GET /api/till/sales. Without ?q= it lists the newest sales of the tills, and no other orders.
-func (s *Server) findTillSales(c echo.Context) error {
+func (s *Service) findTillSales(c echo.Context) error {
 	_, text, err := readSearch(c)
 	if err != nil {
 		return err
 	}
 	answer := found[returnable]{[]returnable{}}
-	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
 		ids, err := ordersFor(tx, text)
 		if err == nil {
 			answer.Items, err = store.Map(tx, ids, func(id string) (returnable, error) { return readReturnable(tx, id) })

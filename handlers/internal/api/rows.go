@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
 
@@ -26,17 +27,17 @@ func pathID(c echo.Context) string {
 }
 
 // getOrder is GET /api/orders/{order_id}: the story of an order.
-func (s *Server) getOrder(c echo.Context) error {
+func (s *Service) getOrder(c echo.Context) error {
 	var story struct {
 		store.Story
 		AllTickets string `json:"all_tickets,omitempty"` // the paged list, if the story is cut
 	}
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		story.Story, err = tx.BriefStory(pathID(c))
 		return err
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return notFound("nothing is known of this order")
+		return problem.NotFound("nothing is known of this order")
 	}
 	if story.IsCut() {
 		story.AllTickets = "/api/tickets?" + url.Values{"aggregate_id": {pathID(c)}}.Encode()
@@ -70,13 +71,13 @@ func (t *ticketStory) read(tx *store.Tx, id int64) (err error) {
 }
 
 // getTicket is GET /api/tickets/{id}: the ticket's row, and its attempts as "history".
-func (s *Server) getTicket(c echo.Context) error {
+func (s *Service) getTicket(c echo.Context) error {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
 	if err != nil {
-		return notFound("a ticket's id is a whole number")
+		return problem.NotFound("a ticket's id is a whole number")
 	}
 	var t ticketStory
-	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
 		run, err := tx.RunOfTicket(id)
 		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return err
@@ -85,15 +86,15 @@ func (s *Server) getTicket(c echo.Context) error {
 		return t.read(tx, id)
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return notFound("there is no ticket with this id")
+		return problem.NotFound("there is no ticket with this id")
 	}
 	return ok(c, t, err)
 }
 
 // getGraph is GET /api/graph: the program's own wiring.
-func (s *Server) getGraph(c echo.Context) error {
-	if s.opt.Graph == nil {
-		return notFound("this server was built without a graph")
+func (s *Service) getGraph(c echo.Context) error {
+	if s.Graph == nil {
+		return problem.NotFound("this server was built without a graph")
 	}
-	return ok(c, s.opt.Graph, nil)
+	return ok(c, s.Graph, nil)
 }

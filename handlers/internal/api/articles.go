@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/order"
 	"comanda/schema/money"
 	"comanda/schema/till"
@@ -16,7 +17,7 @@ import (
 )
 
 // listArticles is GET /api/articles. ?code= finds a scanned or typed code, and ?q= the words of a name.
-func (s *Server) listArticles(c echo.Context) error {
+func (s *Service) listArticles(c echo.Context) error {
 	l, err := readList(c, "code", "q", "low", "archived")
 	if err != nil {
 		return err
@@ -26,13 +27,13 @@ func (s *Server) listArticles(c echo.Context) error {
 		return err
 	}
 	if text := f.Words + f.After + l.values.Get("code"); !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
-		return badRequest("this is no text: scan or type it again")
+		return problem.BadRequest("this is no text: scan or type it again")
 	}
 	var answer struct {
 		page[shownArticle]
 		Meant string `json:"meant_code,omitempty"` // by a scanner whose keyboard layout is not the computer's
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "articles", func(a till.Article) string { return a.SKU },
+	p, err := readPage(c.Request().Context(), s.DB, l, "articles", func(a till.Article) string { return a.SKU },
 		func(tx *store.Tx, limit int) ([]till.Article, error) {
 			f.Limit = limit
 			if !l.values.Has("code") {
@@ -88,7 +89,7 @@ func (m *markedArticle) read(c echo.Context, tx *store.Tx) (err error) {
 		m.Article, found, err = tx.Article(sku)
 	}
 	if err != nil || !found {
-		return cmp.Or[error](err, notFound("no article has this code"))
+		return cmp.Or[error](err, problem.NotFound("no article has this code"))
 	}
 	m.shownArticle = showArticle(c, m.Article)
 	m.VendorIDs, err = tx.ArticleIDs(m.SKU)
@@ -100,14 +101,14 @@ func (m *markedArticle) read(c echo.Context, tx *store.Tx) (err error) {
 }
 
 // getArticle is GET /api/articles/{sku}.
-func (s *Server) getArticle(c echo.Context) error {
+func (s *Service) getArticle(c echo.Context) error {
 	var a markedArticle
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return a.read(c, tx) })
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return a.read(c, tx) })
 	return ok(c, a, err)
 }
 
 // putArticle is PUT /api/articles/{sku}. With If-None-Match: * it replaces none.
-func (s *Server) putArticle(c echo.Context) error {
+func (s *Service) putArticle(c echo.Context) error {
 	var form till.ArticleForm
 	members, err := readMembers(c, &form)
 	if err != nil {
@@ -124,7 +125,7 @@ func (s *Server) putArticle(c echo.Context) error {
 	form.SKU = pathID(c)
 	var a till.Article
 	var added bool
-	err = s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
 		if c.Request().Header.Get("If-None-Match") == "*" {
 			if was, taken, err := tx.Article(form.SKU); err != nil || taken {
 				return cmp.Or[error](err, till.Refuse(till.CodeTaken, was.Name, form.SKU, "%q is the code of %q already", form.SKU, was.Name))
@@ -137,7 +138,7 @@ func (s *Server) putArticle(c echo.Context) error {
 }
 
 // postStockMove is POST /api/articles/{sku}/stock: goods were received, counted or lost.
-func (s *Server) postStockMove(c echo.Context) error {
+func (s *Service) postStockMove(c echo.Context) error {
 	var act till.StockAct
 	if err := readRequest(c, &act); err != nil {
 		return err
@@ -146,11 +147,11 @@ func (s *Server) postStockMove(c echo.Context) error {
 		till.Move
 		Article markedArticle `json:"article"`
 	}
-	if err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return answer.Article.read(c, tx) }); err != nil {
+	if err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return answer.Article.read(c, tx) }); err != nil {
 		return err
 	}
 	var added bool
-	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
 		if answer.Move, added, err = tx.MoveStock(pathID(c), act, access.VisitorOf(c).Name()); err != nil {
 			return err
 		}
@@ -161,7 +162,7 @@ func (s *Server) postStockMove(c echo.Context) error {
 }
 
 // listStockMoves is GET /api/articles/{sku}/stock.
-func (s *Server) listStockMoves(c echo.Context) error {
+func (s *Service) listStockMoves(c echo.Context) error {
 	l, err := readList(c)
 	if err != nil {
 		return err
@@ -170,7 +171,7 @@ func (s *Server) listStockMoves(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "stock", func(m till.Move) string { return number(m.Seq) },
+	p, err := readPage(c.Request().Context(), s.DB, l, "stock", func(m till.Move) string { return number(m.Seq) },
 		func(tx *store.Tx, limit int) ([]till.Move, error) {
 			var a markedArticle
 			if err := a.read(c, tx); err != nil {

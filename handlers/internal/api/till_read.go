@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/problem"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
@@ -27,10 +28,10 @@ type openDrawer struct {
 }
 
 // getTill is GET /api/till. A cashier is not told a drawer's sums, so that the count comes first.
-func (s *Server) getTill(c echo.Context) error {
+func (s *Service) getTill(c echo.Context) error {
 	state := tillState{Drawers: []openDrawer{}}
 	var drawers []till.Drawer
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
 		return tx.Together(store.Into(&state.Shop, tx.TillShop), store.Into(&state.KeepsStock, tx.KeepsStock),
 			store.Into(&state.NewCustomerLimit, tx.NewCustomerLimit), store.Into(&drawers, tx.Drawers))
 	})
@@ -44,7 +45,7 @@ func (s *Server) getTill(c echo.Context) error {
 }
 
 // putTill is PUT /api/till.
-func (s *Server) putTill(c echo.Context) error {
+func (s *Service) putTill(c echo.Context) error {
 	var asked struct {
 		CashStep     till.Typed `json:"cash_step"`
 		CostsWithTax *bool      `json:"costs_with_tax"`
@@ -52,7 +53,7 @@ func (s *Server) putTill(c echo.Context) error {
 	if err := readRequest(c, &asked); err != nil {
 		return err
 	}
-	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error {
+	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error {
 		if asked.CostsWithTax == nil {
 			return tx.SetCashStep(asked.CashStep, who(c))
 		}
@@ -70,7 +71,7 @@ func (s *Server) putTill(c echo.Context) error {
 }
 
 // listJournal is GET /api/till/journal.
-func (s *Server) listJournal(c echo.Context) error {
+func (s *Service) listJournal(c echo.Context) error {
 	l, err := readList(c, "kind", "drawer")
 	if err != nil {
 		return err
@@ -81,13 +82,13 @@ func (s *Server) listJournal(c echo.Context) error {
 	}
 	if l.values.Has("drawer") {
 		if f.Drawer, err = strconv.ParseInt(l.values.Get("drawer"), 10, 64); err != nil || f.Drawer < 1 {
-			return badRequest("drawer must be the id of a drawer")
+			return problem.BadRequest("drawer must be the id of a drawer")
 		}
 	}
 	if !slices.Contains(till.Kinds(), f.Kind) && (f.Kind != "" || f.Drawer == 0) {
-		return badRequest(fmt.Sprintf("name a drawer, or a kind: one of %v", till.Kinds()))
+		return problem.BadRequest(fmt.Sprintf("name a drawer, or a kind: one of %v", till.Kinds()))
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "journal", func(e till.Entry) string { return number(e.Seq) },
+	p, err := readPage(c.Request().Context(), s.DB, l, "journal", func(e till.Entry) string { return number(e.Seq) },
 		func(tx *store.Tx, limit int) ([]till.Entry, error) {
 			f.Limit = limit
 			return tx.TillEntries(f)
@@ -96,14 +97,14 @@ func (s *Server) listJournal(c echo.Context) error {
 }
 
 // getJournalEntry is GET /api/till/journal/{number}. A sale comes with its returns, and with each line's quantity that can still come back.
-func (s *Server) getJournalEntry(c echo.Context) error {
+func (s *Service) getJournalEntry(c echo.Context) error {
 	var answer struct {
 		till.Entry
 		Returns []till.Entry   `json:"returns,omitempty"`
 		Left    []money.Amount `json:"left,omitempty"`
 	}
 	var found bool
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		if answer.Entry, found, err = tx.TillEntry(pathID(c)); found && answer.Kind == till.Sale {
 			answer.Returns, err = tx.TillReturns(answer.OrderID)
 			answer.Left = answer.Entry.Left(answer.Returns)
@@ -111,7 +112,7 @@ func (s *Server) getJournalEntry(c echo.Context) error {
 		return err
 	})
 	if err == nil && !found {
-		return notFound("no entry of the till has this number")
+		return problem.NotFound("no entry of the till has this number")
 	}
 	return ok(c, answer, err)
 }

@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"cmp"
@@ -14,6 +14,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
 
@@ -40,18 +41,18 @@ type list struct {
 func readList(c echo.Context, filters ...string) (list, error) {
 	values, err := url.ParseQuery(c.Request().URL.RawQuery)
 	if err != nil {
-		return list{}, badRequest("the query string is not well formed")
+		return list{}, problem.BadRequest("the query string is not well formed")
 	}
 	for name := range values {
 		if name != "cursor" && name != "limit" && !slices.Contains(filters, name) {
-			return list{}, badRequest(fmt.Sprintf("there is no parameter %q here", name))
+			return list{}, problem.BadRequest(fmt.Sprintf("there is no parameter %q here", name))
 		}
 	}
 	l := list{values: values, limit: defaultLimit}
 	if given := values.Get("limit"); given != "" {
 		n, err := strconv.Atoi(given)
 		if err != nil || n < 1 || n > mostLimit {
-			return list{}, badRequest(fmt.Sprintf("limit must be a whole number from 1 to %d", mostLimit))
+			return list{}, problem.BadRequest(fmt.Sprintf("limit must be a whole number from 1 to %d", mostLimit))
 		}
 		l.limit = n
 	}
@@ -73,7 +74,7 @@ func (l list) after(kind string) (string, error) {
 	plain, err := base64.RawURLEncoding.DecodeString(given)
 	key, mine := strings.CutPrefix(string(plain), kind+":")
 	if err != nil || !mine {
-		return "", badRequest("cursor must be the next of a page of this same list")
+		return "", problem.BadRequest("cursor must be the next of a page of this same list")
 	}
 	return key, nil
 }
@@ -86,7 +87,7 @@ func (l list) before(kind string) (int64, error) {
 	}
 	n, err := strconv.ParseInt(key, 10, 64)
 	if err != nil || n < 1 {
-		return 0, badRequest("cursor must be the next of a page of this same list")
+		return 0, problem.BadRequest("cursor must be the next of a page of this same list")
 	}
 	return n, nil
 }
@@ -115,7 +116,7 @@ func number(n int64) string { return strconv.FormatInt(n, 10) }
 
 // listOrders is GET /api/orders, newest decision first. With ?q= it is the orders whose id begins with
 // that text, by id.
-func (s *Server) listOrders(c echo.Context) error {
+func (s *Service) listOrders(c echo.Context) error {
 	l, err := readList(c, "q")
 	if err != nil {
 		return err
@@ -126,7 +127,7 @@ func (s *Server) listOrders(c echo.Context) error {
 		if err != nil {
 			return err
 		}
-		p, err := readPage(ctx, s.opt.DB, l, "search", func(o store.Order) string { return o.OrderID },
+		p, err := readPage(ctx, s.DB, l, "search", func(o store.Order) string { return o.OrderID },
 			func(tx *store.Tx, limit int) ([]store.Order, error) { return tx.SearchOrders(q, after, limit) })
 		return ok(c, p, err)
 	}
@@ -134,22 +135,22 @@ func (s *Server) listOrders(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(ctx, s.opt.DB, l, "orders", func(o store.Order) string { return number(o.Seq) },
+	p, err := readPage(ctx, s.DB, l, "orders", func(o store.Order) string { return number(o.Seq) },
 		func(tx *store.Tx, limit int) ([]store.Order, error) { return tx.Orders(before, limit) })
 	return ok(c, p, err)
 }
 
 // findOrders is GET /api/search.
-func (s *Server) findOrders(c echo.Context) error {
+func (s *Service) findOrders(c echo.Context) error {
 	_, text, err := readSearch(c)
 	if err != nil {
 		return err
 	}
 	if text == "" {
-		return badRequest("q must say what to find, such as an order's number or a customer's name")
+		return problem.BadRequest("q must say what to find, such as an order's number or a customer's name")
 	}
 	var found acts.Found
-	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		found, err = acts.Find(tx, text, defaultLimit)
 		return err
 	})
@@ -166,27 +167,27 @@ type ticketPage struct {
 const mostPageBytes = 4 << 20
 
 // listTickets is GET /api/tickets, newest first. order_id is the older name of aggregate_id.
-func (s *Server) listTickets(c echo.Context) error {
+func (s *Service) listTickets(c echo.Context) error {
 	l, err := readList(c, "status", "effect_type", "aggregate_id", "order_id", "idempotency_key")
 	if err != nil {
 		return err
 	}
 	if l.values.Has("aggregate_id") && l.values.Has("order_id") {
-		return badRequest("aggregate_id and order_id are one filter: give one of them")
+		return problem.BadRequest("aggregate_id and order_id are one filter: give one of them")
 	}
 	f := store.TicketFilter{Status: l.values.Get("status"), EffectType: l.values.Get("effect_type"), Key: l.values.Get("idempotency_key"),
 		OrderID: cmp.Or(l.values.Get("aggregate_id"), l.values.Get("order_id")), Brief: true}
 	if f.Status != "" && !store.IsStatus(f.Status) {
-		return badRequest("status must be pending, processing, done, dead, review or discarded")
+		return problem.BadRequest("status must be pending, processing, done, dead, review or discarded")
 	}
 	if l.values.Has("idempotency_key") && f.Key == "" {
-		return badRequest("idempotency_key must not be empty")
+		return problem.BadRequest("idempotency_key must not be empty")
 	}
 	if f.Before, err = l.before("tickets"); err != nil {
 		return err
 	}
 	var p ticketPage
-	p.page, err = readPage(c.Request().Context(), s.opt.DB, l, "tickets", func(t store.Ticket) string { return number(t.ID) },
+	p.page, err = readPage(c.Request().Context(), s.DB, l, "tickets", func(t store.Ticket) string { return number(t.ID) },
 		func(tx *store.Tx, limit int) (_ []store.Ticket, err error) {
 			if p.Pruned, err = tx.PrunedTicket(f.Key); err != nil {
 				return nil, err
@@ -220,7 +221,7 @@ func (p *ticketPage) endAtMostBytes() error {
 }
 
 // listLedger is GET /api/ledger, by key.
-func (s *Server) listLedger(c echo.Context) error {
+func (s *Service) listLedger(c echo.Context) error {
 	l, err := readList(c)
 	if err != nil {
 		return err
@@ -229,13 +230,13 @@ func (s *Server) listLedger(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "ledger", func(r store.LedgerRow) string { return r.EffectKey },
+	p, err := readPage(c.Request().Context(), s.DB, l, "ledger", func(r store.LedgerRow) string { return r.EffectKey },
 		func(tx *store.Tx, limit int) ([]store.LedgerRow, error) { return tx.Ledger(after, limit) })
 	return ok(c, p, err)
 }
 
 // listEffects is GET /api/effects, newest first.
-func (s *Server) listEffects(c echo.Context) error {
+func (s *Service) listEffects(c echo.Context) error {
 	l, err := readList(c)
 	if err != nil {
 		return err
@@ -244,7 +245,7 @@ func (s *Server) listEffects(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "effects", func(r store.EffectRow) string { return number(r.ID) },
+	p, err := readPage(c.Request().Context(), s.DB, l, "effects", func(r store.EffectRow) string { return number(r.ID) },
 		func(tx *store.Tx, limit int) ([]store.EffectRow, error) { return tx.Effects(before, limit) })
 	return ok(c, p, err)
 }

@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"encoding/json"
@@ -11,13 +11,15 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/internal/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
 
 // listRuns is GET /api/runs, newest first.
-func (s *Server) listRuns(c echo.Context) error {
+func (s *Service) listRuns(c echo.Context) error {
 	l, err := readList(c, "workflow", "state", "aggregate_id", "waiting", "key")
 	if err != nil {
 		return err
@@ -27,21 +29,21 @@ func (s *Server) listRuns(c echo.Context) error {
 	}
 	f := store.RunFilter{Workflow: l.values.Get("workflow"), State: workflow.State(l.values.Get("state")), AggregateID: l.values.Get("aggregate_id")}
 	if f.State != "" && !slices.Contains(runview.States, f.State) {
-		return badRequest("state must be " + runview.StateNames)
+		return problem.BadRequest("state must be " + runview.StateNames)
 	}
 	if !isText(f.Workflow) || !isText(f.AggregateID) {
-		return badRequest("workflow and aggregate_id must be text in UTF-8")
+		return problem.BadRequest("workflow and aggregate_id must be text in UTF-8")
 	}
 	waiting := l.values.Get("waiting")
 	f.Waiting = waiting == "1" || waiting == "true"
 	if l.values.Has("waiting") && !f.Waiting {
-		return badRequest("waiting must be 1, for the runs that need a person; without it all are listed")
+		return problem.BadRequest("waiting must be 1, for the runs that need a person; without it all are listed")
 	}
 	f.Before, err = l.before("runs")
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "runs", func(r store.Run) string { return number(r.ID) },
+	p, err := readPage(c.Request().Context(), s.DB, l, "runs", func(r store.Run) string { return number(r.ID) },
 		func(tx *store.Tx, limit int) ([]store.Run, error) {
 			f.Limit = limit
 			return tx.Runs(f)
@@ -60,18 +62,18 @@ type runByKey struct {
 	Detail     string           `json:"detail,omitempty"` // why there is no item
 }
 
-func (s *Server) findRun(c echo.Context, l list) error {
+func (s *Service) findRun(c echo.Context, l list) error {
 	key := l.values.Get("key")
 	if key == "" || !isText(key) {
-		return badRequest("key must be text in UTF-8, and not empty")
+		return problem.BadRequest("key must be text in UTF-8, and not empty")
 	}
 	for name := range l.values {
 		if name != "key" && name != "limit" {
-			return badRequest("key names one run, and takes no other filter and no cursor")
+			return problem.BadRequest("key names one run, and takes no other filter and no cursor")
 		}
 	}
 	var found runview.Found
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		found, err = runview.FindByKey(tx, key)
 		return err
 	})
@@ -84,7 +86,7 @@ func (s *Server) findRun(c echo.Context, l list) error {
 }
 
 // getRun is GET /api/runs/{id}. It responds with 202 while the ticket with that id has not started its run.
-func (s *Server) getRun(c echo.Context) error {
+func (s *Service) getRun(c echo.Context) error {
 	id, err := runID(c)
 	if err != nil {
 		return err
@@ -95,14 +97,14 @@ func (s *Server) getRun(c echo.Context) error {
 func runID(c echo.Context) (int64, error) {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
 	if err != nil {
-		return 0, notFound("a run's id is a whole number; GET /api/runs?key= finds a run by its key")
+		return 0, problem.NotFound("a run's id is a whole number; GET /api/runs?key= finds a run by its key")
 	}
 	return id, nil
 }
 
-func (s *Server) writeRun(c echo.Context, id int64) error {
+func (s *Service) writeRun(c echo.Context, id int64) error {
 	var found runview.Found
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		found, err = runview.Find(tx, id)
 		return err
 	})
@@ -110,15 +112,15 @@ func (s *Server) writeRun(c echo.Context, id int64) error {
 	case err != nil:
 		return err
 	case found.Run != nil:
-		return writeJSON(c, http.StatusOK, found.Run)
+		return httpjson.Write(c, http.StatusOK, found.Run)
 	case found.Pending != nil:
-		return writeJSON(c, http.StatusAccepted, found.Pending)
+		return httpjson.Write(c, http.StatusAccepted, found.Pending)
 	}
-	return notFound(found.Why)
+	return problem.NotFound(found.Why)
 }
 
 // cancelRun is POST /api/runs/{id}/cancel.
-func (s *Server) cancelRun(c echo.Context) error {
+func (s *Service) cancelRun(c echo.Context) error {
 	act := store.RunAct{Do: store.RunCancel}
 	if _, err := s.readFields(c, []string{"not_sent"}, map[string]any{"not_sent": &act.NotSent}); err != nil {
 		return err
@@ -127,7 +129,7 @@ func (s *Server) cancelRun(c echo.Context) error {
 }
 
 // actOnRun is POST /api/runs/{id}/continue|refresh.
-func (s *Server) actOnRun(do string) echo.HandlerFunc {
+func (s *Service) actOnRun(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		if _, err := s.readFields(c, nil, nil); err != nil {
 			return err
@@ -137,8 +139,8 @@ func (s *Server) actOnRun(do string) echo.HandlerFunc {
 }
 
 // supplyResult is POST /api/runs/{id}/supply.
-func (s *Server) supplyResult(c echo.Context) error {
-	body, err := readJSON(c.Request())
+func (s *Service) supplyResult(c echo.Context) error {
+	body, err := httpjson.Read(c.Request())
 	if err != nil {
 		return err
 	}
@@ -151,7 +153,7 @@ func (s *Server) supplyResult(c echo.Context) error {
 		Item   int
 		Result json.RawMessage // null is a result too
 	}
-	wrong := badRequest(`give "step", its "result" as a JSON value, and for a step with each the index of the "item"; no other field and no query`)
+	wrong := problem.BadRequest(`give "step", its "result" as a JSON value, and for a step with each the index of the "item"; no other field and no query`)
 	if err := json.Unmarshal(body, &asked); err != nil {
 		return wrong
 	}
@@ -168,13 +170,13 @@ func (s *Server) supplyResult(c echo.Context) error {
 }
 
 // carryOnRun acts on the run of the path, and responds with the run as it stands then, or with 409.
-func (s *Server) carryOnRun(c echo.Context, what store.RunAct) error {
+func (s *Service) carryOnRun(c echo.Context, what store.RunAct) error {
 	id, err := runID(c)
 	if err != nil {
 		return err
 	}
 	what.Who = who(c)
-	r, err := runview.Act{RunAct: what, IDs: []int64{id}}.Carry(c.Request().Context(), s.opt.DB)
+	r, err := runview.Act{RunAct: what, IDs: []int64{id}}.Carry(c.Request().Context(), s.DB)
 	if err != nil {
 		return actProblem(err)
 	}
@@ -186,7 +188,7 @@ func (s *Server) carryOnRun(c echo.Context, what store.RunAct) error {
 
 // actOnRestoredRuns is POST /api/runs/cancel|continue. The body must name the runs, so that a path which lacks its id
 // does not act on all.
-func (s *Server) actOnRestoredRuns(do string) echo.HandlerFunc {
+func (s *Service) actOnRestoredRuns(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		a := runview.Act{RunAct: store.RunAct{Do: do, Who: who(c)}}
 		into := map[string]any{"restored": &a.Restored, "preview": new(bool), "previewed": &a.Previewed}
@@ -195,13 +197,13 @@ func (s *Server) actOnRestoredRuns(do string) echo.HandlerFunc {
 			return err
 		}
 		if !a.Restored {
-			return badRequest(`give {"restored": true} for all runs that wait after a restore; one run is POST /api/runs/{id}/` + do)
+			return problem.BadRequest(`give {"restored": true} for all runs that wait after a restore; one run is POST /api/runs/{id}/` + do)
 		}
 		carry := a.Carry
 		if preview {
 			carry = a.Preview
 		}
-		r, err := carry(c.Request().Context(), s.opt.DB)
+		r, err := carry(c.Request().Context(), s.DB)
 		if errors.Is(err, runview.ErrNotAsPreviewed) {
 			return refusalProblem("changed", err.Error())
 		}

@@ -1,17 +1,18 @@
-package handlers
+package api
 
 import (
 	"errors"
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/order"
 	"comanda/schema/till"
 	"comanda/store"
 )
 
 // listUnmatched is GET /api/unmatched-lines: the lines of orders that have named no article.
-func (s *Server) listUnmatched(c echo.Context) error {
+func (s *Service) listUnmatched(c echo.Context) error {
 	l, err := readList(c, "state")
 	if err != nil {
 		return err
@@ -21,13 +22,13 @@ func (s *Server) listUnmatched(c echo.Context) error {
 		state = store.LineState(l.values.Get("state"))
 	}
 	if !state.Known() {
-		return badRequest("state must be open, matched or no_stock")
+		return problem.BadRequest("state must be open, matched or no_stock")
 	}
 	before, err := l.before("unmatched")
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "unmatched", func(u store.UnmatchedLine) string { return number(u.Seq) },
+	p, err := readPage(c.Request().Context(), s.DB, l, "unmatched", func(u store.UnmatchedLine) string { return number(u.Seq) },
 		func(tx *store.Tx, limit int) ([]store.UnmatchedLine, error) {
 			return tx.UnmatchedLines(state, before, limit)
 		})
@@ -35,7 +36,7 @@ func (s *Server) listUnmatched(c echo.Context) error {
 }
 
 // matchLine is PUT /api/unmatched-lines/{id}.
-func (s *Server) matchLine(c echo.Context) error {
+func (s *Service) matchLine(c echo.Context) error {
 	var match store.LineMatch
 	if err := readRequest(c, &match); err != nil {
 		return err
@@ -44,12 +45,12 @@ func (s *Server) matchLine(c echo.Context) error {
 		return till.Refuse(till.BadID, match.SKU, "", "%s", fault)
 	}
 	var matched store.MatchedLine
-	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
 		matched, err = tx.MatchLine(pathID(c), match, who(c))
 		return err
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return notFound("no line has this id: it may have found its article meanwhile")
+		return problem.NotFound("no line has this id: it may have found its article meanwhile")
 	}
 	return ok(c, matched, err)
 }

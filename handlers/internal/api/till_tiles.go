@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/internal/problem"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
@@ -27,7 +28,7 @@ type tilePage struct {
 }
 
 // listTiles is GET /api/till/tiles. Its pages run from A to Z, and the first has the likeliest articles in front of that.
-func (s *Server) listTiles(c echo.Context) error {
+func (s *Service) listTiles(c echo.Context) error {
 	l, err := readList(c, "department")
 	if err != nil {
 		return err
@@ -37,11 +38,11 @@ func (s *Server) listTiles(c echo.Context) error {
 		return err
 	}
 	if text := f.Department + f.After; !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
-		return badRequest("this is no text: choose the department again")
+		return problem.BadRequest("this is no text: choose the department again")
 	}
 	answer := tilePage{page: page[tile]{Items: []tile{}}}
 	var first []till.Article
-	byName, err := readPage(c.Request().Context(), s.opt.DB, l, "tiles", func(a till.Article) string { return a.SKU },
+	byName, err := readPage(c.Request().Context(), s.DB, l, "tiles", func(a till.Article) string { return a.SKU },
 		func(tx *store.Tx, limit int) (all []till.Article, err error) {
 			f.Limit = limit
 			if f.After != "" {

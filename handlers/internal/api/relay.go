@@ -1,40 +1,66 @@
-package handlers
+package api
 
 import (
+	"errors"
 	"net/http"
 	"time"
 
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
 
+// ErrPaused is returned by Service.RunRelay while the relay is paused.
+var ErrPaused = errors.New("the relay is paused")
+
+// RelayRun counts the tickets of one run of the relay.
+type RelayRun struct {
+	Claimed int `json:"claimed"`
+	Done    int `json:"done"`
+	Retried int `json:"retried"`
+	Dead    int `json:"dead"`
+	Review  int `json:"review"`
+	Offline int `json:"offline"`
+}
+
+// TargetState tells where an effect goes ("lab", "real") and how it fares ("up", "paused", "offline", "held").
+type TargetState struct {
+	Mode  string `json:"mode"`
+	State string `json:"state"`
+}
+
 // runRelay is POST /api/relay/run: one claim, carried out and settled before the answer. Only the
 // relay knows how long that takes, so the server's own time-outs do not apply.
-func (s *Server) runRelay(c echo.Context) error {
-	if s.opt.RunRelay == nil {
-		return notFound("this server has no relay")
+func (s *Service) runRelay(c echo.Context) error {
+	if s.RunRelay == nil {
+		return problem.NotFound("this server has no relay")
 	}
 	conn := http.NewResponseController(c.Response())
 	_ = conn.SetReadDeadline(time.Time{}) // unsupported only outside a real server
 	_ = conn.SetWriteDeadline(time.Time{})
-	run, err := s.opt.RunRelay(c.Request().Context())
+	run, err := s.RunRelay(c.Request().Context())
+	if errors.Is(err, ErrPaused) {
+		paused := &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: "paused",
+			Detail: "the relay is paused; POST /api/relay/resume lets it go on"}
+		return problem.WithCause(paused, err)
+	}
 	return ok(c, run, err)
 }
 
 // pauseRelay is POST /api/relay/pause: no relay of this file claims any more.
-func (s *Server) pauseRelay(c echo.Context) error { return s.setPaused(c, true) }
+func (s *Service) pauseRelay(c echo.Context) error { return s.setPaused(c, true) }
 
 // resumeRelay is POST /api/relay/resume.
-func (s *Server) resumeRelay(c echo.Context) error { return s.setPaused(c, false) }
+func (s *Service) resumeRelay(c echo.Context) error { return s.setPaused(c, false) }
 
-func (s *Server) setPaused(c echo.Context, paused bool) error {
-	if s.opt.DB.IsGrounded() && !paused {
-		why := s.opt.DB.Grounded()
-		return notNow("disk", 30, why, nil)
+func (s *Service) setPaused(c echo.Context, paused bool) error {
+	if s.DB.IsGrounded() && !paused {
+		why := s.DB.Grounded()
+		return problem.NotNow("disk", 30, why, nil)
 	}
-	err := s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) error { return tx.Pause(paused, who(c)) })
+	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) error { return tx.Pause(paused, who(c)) })
 	return ok(c, map[string]bool{"paused": paused}, err)
 }
 
@@ -60,8 +86,8 @@ type relayStats struct {
 }
 
 // getStats is GET /api/stats, read from the file in one transaction at each call.
-func (s *Server) getStats(c echo.Context) error {
-	st, err := s.opt.DB.Stats(c.Request().Context(), s.opt.TargetNames...)
+func (s *Service) getStats(c echo.Context) error {
+	st, err := s.DB.Stats(c.Request().Context(), s.TargetNames...)
 	targets := map[string]TargetState{}
 	for _, t := range st.Targets {
 		targets[t.Name] = TargetState{Mode: t.Mode, State: t.State(st.At)}

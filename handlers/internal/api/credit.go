@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"encoding/json"
@@ -8,17 +8,19 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/order"
 	"comanda/store"
 )
 
 // getCredit is GET /api/customers/{id}/credit: the customer's limits by currency, all on one page.
-func (s *Server) getCredit(c echo.Context) error {
+func (s *Service) getCredit(c echo.Context) error {
 	id, err := customerID(c)
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, list{limit: mostLimit}, "credit", func(r store.Credit) string { return r.Currency },
+	p, err := readPage(c.Request().Context(), s.DB, list{limit: mostLimit}, "credit", func(r store.Credit) string { return r.Currency },
 		func(tx *store.Tx, limit int) ([]store.Credit, error) {
 			terms, err := tx.Terms(id, "") // the customer that a PUT would change
 			if err != nil {
@@ -30,12 +32,12 @@ func (s *Server) getCredit(c echo.Context) error {
 }
 
 // putCredit is PUT /api/customers/{id}/credit: it sets one limit and answers the row that stands then.
-func (s *Server) putCredit(c echo.Context) error {
+func (s *Service) putCredit(c echo.Context) error {
 	id, err := customerID(c)
 	if err != nil {
 		return err
 	}
-	body, err := readJSON(c.Request())
+	body, err := httpjson.Read(c.Request())
 	if err != nil {
 		return err
 	}
@@ -44,7 +46,7 @@ func (s *Server) putCredit(c echo.Context) error {
 		return err
 	}
 	var row store.Credit
-	err = s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) error {
+	err = s.DB.Update(c.Request().Context(), func(tx *store.Tx) error {
 		customer, err := acts.CustomerChange{Customer: id, Limit: limit.String(), Currency: currency}.Carry(tx, who(c))
 		row = store.Credit{CustomerID: customer.ID, Currency: currency, Limit: limit.String(), UpdatedAt: tx.Now()}
 		return err
@@ -55,7 +57,7 @@ func (s *Server) putCredit(c echo.Context) error {
 func customerID(c echo.Context) (string, error) {
 	id := pathID(c)
 	if fault := order.CheckID("customer id", id); fault != "" {
-		return "", &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit", Detail: fault}
+		return "", &problem.Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit", Detail: fault}
 	}
 	return id, nil
 }
@@ -85,7 +87,7 @@ func decodeLimit(body []byte) (order.Amount, string, error) {
 		faults = append(faults, order.Fault{Pointer: "/limit", Detail: err.Error()})
 	}
 	if len(faults) > 0 {
-		return order.Amount{}, "", &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit",
+		return order.Amount{}, "", &problem.Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit",
 			Detail: faults[0].Pointer + " " + faults[0].Detail, Faults: faults}
 	}
 	return limit, currency, nil

@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"encoding/json"
@@ -10,6 +10,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
 
@@ -17,51 +19,51 @@ import (
 const sendAgain = "send again"
 
 // actOn is POST /api/tickets/{id}/retry|discard|resolve|fail|settle: it answers the ticket as it stands then, or 409.
-func (s *Server) actOn(do string) echo.HandlerFunc {
+func (s *Service) actOn(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		if c.QueryParams().Has("preview") {
-			return badRequest("one ticket is not previewed here: POST /api/tickets/" + do + "?preview=1 with its id in ids")
+			return problem.BadRequest("one ticket is not previewed here: POST /api/tickets/" + do + "?preview=1 with its id in ids")
 		}
 		r, err := s.actOnOne(c, do)
 		if err != nil {
 			return err
 		}
 		t := ticketStory{Releases: r.Releases}
-		err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, r.Tickets[0].ID) })
+		err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, r.Tickets[0].ID) })
 		return ok(c, t, err)
 	}
 }
 
 // resendTicket is POST /api/tickets/{id}/resend: 201 with the new ticket, and 200 with the same one for a repeat.
-func (s *Server) resendTicket(c echo.Context) error {
+func (s *Service) resendTicket(c echo.Context) error {
 	r, err := s.actOnOne(c, store.ActResend)
 	if err != nil {
 		return err
 	}
 	one := r.Tickets[0]
 	var t ticketStory
-	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, one.ResentAs) })
+	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, one.ResentAs) })
 	if err != nil {
 		return err
 	}
 	if one.Repeat {
 		return ok(c, t, nil)
 	}
-	return writeJSON(c, http.StatusCreated, t)
+	return httpjson.Write(c, http.StatusCreated, t)
 }
 
 // actOnOne carries an act out on the ticket of the path. Without an error, the report has that one ticket.
-func (s *Server) actOnOne(c echo.Context, do string) (acts.Report, error) {
+func (s *Service) actOnOne(c echo.Context, do string) (acts.Report, error) {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
 	if err != nil {
-		return acts.Report{}, notFound("a ticket's id is a whole number")
+		return acts.Report{}, problem.NotFound("a ticket's id is a whole number")
 	}
 	asked, err := s.readAct(c, do)
 	if err != nil {
 		return acts.Report{}, err
 	}
 	asked.IDs = []int64{id}
-	r, err := asked.Carry(c.Request().Context(), s.opt.DB)
+	r, err := asked.Carry(c.Request().Context(), s.DB)
 	if err != nil {
 		return acts.Report{}, actProblem(err)
 	}
@@ -74,7 +76,7 @@ func (s *Server) actOnOne(c echo.Context, do string) (acts.Report, error) {
 // actOnMany is POST /api/tickets/retry|discard|resolve|fail|settle {"ids":[…]}: over exactly these tickets, each of which
 // may be refused for itself; with "preview":true or ?preview=1 it only tells what it would do. A retry and a discard take
 // "match" in place of the ids.
-func (s *Server) actOnMany(do string) echo.HandlerFunc {
+func (s *Service) actOnMany(do string) echo.HandlerFunc {
 	fields := []string{"ids", "preview"}
 	if do == store.ActRetry || do == store.ActDiscard {
 		fields = append(fields, "match", "previewed")
@@ -89,34 +91,34 @@ func (s *Server) actOnMany(do string) echo.HandlerFunc {
 		case asked.match != nil:
 			r, err = s.actOnMatching(c, asked)
 		case asked.previewed != "":
-			return badRequest(`"previewed" belongs to "match"`)
+			return problem.BadRequest(`"previewed" belongs to "match"`)
 		case asked.preview:
-			r, err = asked.Preview(c.Request().Context(), s.opt.DB)
+			r, err = asked.Preview(c.Request().Context(), s.DB)
 		default:
-			r, err = asked.Carry(c.Request().Context(), s.opt.DB)
+			r, err = asked.Carry(c.Request().Context(), s.DB)
 		}
 		return ok(c, r, actProblem(err))
 	}
 }
 
-func (s *Server) actOnMatching(c echo.Context, asked askedAct) (acts.Report, error) {
+func (s *Service) actOnMatching(c echo.Context, asked askedAct) (acts.Report, error) {
 	if asked.IDs != nil || asked.Seen != nil {
-		return acts.Report{}, badRequest(`give "match", or "ids" and "seen", and not both`)
+		return acts.Report{}, problem.BadRequest(`give "match", or "ids" and "seen", and not both`)
 	}
 	m := acts.Match{Act: asked.Act, Most: acts.MostAtOnce}
 	into := map[string]any{"status": &m.Status, "effect_type": &m.EffectType, "aggregate_id": &m.AggregateID, "before": &m.Before}
 	for name, value := range asked.match {
 		if into[name] == nil { // a filter that is passed over would match too much
-			return acts.Report{}, badRequest(fmt.Sprintf(`"match" has no field %.50q: it takes status, effect_type, aggregate_id and before`, name))
+			return acts.Report{}, problem.BadRequest(fmt.Sprintf(`"match" has no field %.50q: it takes status, effect_type, aggregate_id and before`, name))
 		}
 		if err := json.Unmarshal(value, into[name]); err != nil {
-			return acts.Report{}, badRequest(fmt.Sprintf(`%q of "match" is not what it should be`, name))
+			return acts.Report{}, problem.BadRequest(fmt.Sprintf(`%q of "match" is not what it should be`, name))
 		}
 	}
 	if asked.preview {
-		return m.Preview(c.Request().Context(), s.opt.DB)
+		return m.Preview(c.Request().Context(), s.DB)
 	}
-	r, err := m.Carry(c.Request().Context(), s.opt.DB, asked.previewed)
+	r, err := m.Carry(c.Request().Context(), s.DB, asked.previewed)
 	if errors.Is(err, acts.ErrPreviewOutdated) {
 		return r, refusalProblem("changed", err.Error())
 	}
@@ -127,7 +129,7 @@ func (s *Server) actOnMatching(c echo.Context, asked askedAct) (acts.Report, err
 func actProblem(err error) error {
 	var p acts.Problem
 	if errors.As(err, &p) {
-		return badRequest(p.Error())
+		return problem.BadRequest(p.Error())
 	}
 	return err
 }
@@ -135,9 +137,9 @@ func actProblem(err error) error {
 // refusalProblem answers an act on one ticket or delivery that was left alone: 404 if there is none, or else 409.
 func refusalProblem(state, why string) error {
 	if state == "unknown" {
-		return notFound(why)
+		return problem.NotFound(why)
 	}
-	return &Problem{Status: http.StatusConflict, Name: "conflict", State: state, Detail: why}
+	return &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: state, Detail: why}
 }
 
 // actFields are the fields that the body of each act may hold.
@@ -160,9 +162,9 @@ type askedAct struct {
 
 // readAct reads the body of an act. Nothing but the fields of that act may stand in it: a mistyped "confirm"
 // must not pass for none.
-func (s *Server) readAct(c echo.Context, do string, more ...string) (act askedAct, err error) {
+func (s *Service) readAct(c echo.Context, do string, more ...string) (act askedAct, err error) {
 	known := append(append([]string{}, actFields[do]...), more...)
-	act.Act = acts.Act{TicketAct: store.TicketAct{Do: do, Who: who(c)}, LedgerTypes: s.opt.LedgerTypes}
+	act.Act = acts.Act{TicketAct: store.TicketAct{Do: do, Who: who(c)}, LedgerTypes: s.LedgerTypes}
 	var confirm string
 	var happened *bool
 	act.preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
@@ -173,15 +175,15 @@ func (s *Server) readAct(c echo.Context, do string, more ...string) (act askedAc
 	}
 	for _, version := range act.Seen {
 		if version == "" { // an empty version would match the ticket in any state
-			return act, badRequest(`"seen" names the mark of each ticket, as a preview shows it`)
+			return act, problem.BadRequest(`"seen" names the mark of each ticket, as a preview shows it`)
 		}
 	}
 	if confirm != "" && confirm != sendAgain {
-		return act, badRequest(fmt.Sprintf("to confirm, %q must be %q", "confirm", sendAgain))
+		return act, problem.BadRequest(fmt.Sprintf("to confirm, %q must be %q", "confirm", sendAgain))
 	}
 	act.SendAgain, act.Happened = confirm != "", happened != nil && *happened
 	if (do == store.ActResolve || do == store.ActSettle) && happened == nil {
-		return act, badRequest(`say whether it happened: "happened" must be true or false`)
+		return act, problem.BadRequest(`say whether it happened: "happened" must be true or false`)
 	}
 	return act, nil
 }

@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"bytes"
@@ -13,13 +13,15 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/internal/ticketform"
 	"comanda/store"
 )
 
 // postTicket is POST /api/tickets: 201 with a new ticket, 200 with the same one as it stands now, and 409 if its key
 // belongs to another.
-func (s *Server) postTicket(c echo.Context) error {
+func (s *Service) postTicket(c echo.Context) error {
 	asked, err := s.readTicket(c)
 	if err != nil {
 		return err
@@ -30,7 +32,7 @@ func (s *Server) postTicket(c echo.Context) error {
 	var t ticketStory
 	var added, pruned bool
 	var decided string
-	err = s.opt.DB.AcceptDraft(c.Request().Context(), []string{asked.Key, asked.OrderID}, func(tx *store.Tx) (err error) {
+	err = s.DB.AcceptDraft(c.Request().Context(), []string{asked.Key, asked.OrderID}, func(tx *store.Tx) (err error) {
 		if decided, err = otherwiseDecided(tx, asked); err != nil || decided != "" {
 			return err
 		}
@@ -60,10 +62,10 @@ func (s *Server) postTicket(c echo.Context) error {
 		refusal := refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
 		return s.refuseUnlessRepeat(c, asked, refusal)
 	case added:
-		return writeJSON(c, http.StatusCreated, t)
+		return httpjson.Write(c, http.StatusCreated, t)
 	case pruned:
 		return s.answerPruned(c, asked, t)
-	case !store.SameTicket(asked, t.Ticket, s.opt.DB.Now()):
+	case !store.SameTicket(asked, t.Ticket, s.DB.Now()):
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d has this key and other content: a new ticket needs a key of its own", t.ID))
 	}
 	return ok(c, t, nil)
@@ -71,13 +73,13 @@ func (s *Server) postTicket(c echo.Context) error {
 
 // refuseUnlessRepeat responds with the ticket if it was taken before. The settings or its order may have changed since, and a
 // refusal would tell its sender that it is not in the outbox.
-func (s *Server) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refusal error) error {
+func (s *Service) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refusal error) error {
 	if strings.ContainsRune(asked.Key, 0) { // no ticket has such a key, and PostgreSQL can't look for it
 		return refusal
 	}
 	var t ticketStory
 	var repeat bool
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
 		holders, err := tx.Tickets(store.TicketFilter{Key: asked.Key, Brief: true})
 		if err != nil {
 			return err
@@ -88,7 +90,7 @@ func (s *Server) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refus
 		if err := t.read(tx, holders[0].ID); err != nil {
 			return err
 		}
-		repeat = store.SameTicket(asked, t.Ticket, s.opt.DB.Now())
+		repeat = store.SameTicket(asked, t.Ticket, s.DB.Now())
 		return nil
 	})
 	if err != nil {
@@ -102,8 +104,8 @@ func (s *Server) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refus
 
 // answerPruned answers the repeat of a ticket that was pruned. Its payload can't be compared, but the ledger has the
 // aggregate and the effect of one that was done.
-func (s *Server) answerPruned(c echo.Context, asked store.NewTicket, t ticketStory) error {
-	differs := t.AggregateID != asked.OrderID || t.EffectType != s.opt.LedgerTypes[asked.EffectType]
+func (s *Service) answerPruned(c echo.Context, asked store.NewTicket, t ticketStory) error {
+	differs := t.AggregateID != asked.OrderID || t.EffectType != s.LedgerTypes[asked.EffectType]
 	if t.Status == store.StatusDone && differs {
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d had this key and other content: a new ticket needs a key of its own", t.ID))
 	}
@@ -135,8 +137,8 @@ func otherwiseDecided(tx *store.Tx, t store.NewTicket) (string, error) {
 var ticketFields = []string{"aggregate_id", "effect_type", "idempotency_key", "payload"}
 
 // readTicket reads a new ticket. Its payload is JSON, or in a string the text of JSON, as the API shows it.
-func (s *Server) readTicket(c echo.Context) (t store.NewTicket, err error) {
-	body, err := readJSON(c.Request())
+func (s *Service) readTicket(c echo.Context) (t store.NewTicket, err error) {
+	body, err := httpjson.Read(c.Request())
 	if err != nil {
 		return t, err
 	}
@@ -149,7 +151,7 @@ func (s *Server) readTicket(c echo.Context) (t store.NewTicket, err error) {
 	}
 	delete(fields, "not_before")
 	if !slices.Equal(slices.Sorted(maps.Keys(fields)), ticketFields) || c.QueryString() != "" {
-		return t, badRequest("give exactly these fields, and no query: " + strings.Join(ticketFields, ", ") + "; not_before is optional")
+		return t, problem.BadRequest("give exactly these fields, and no query: " + strings.Join(ticketFields, ", ") + "; not_before is optional")
 	}
 	if _, isText := fields["payload"].(string); !isText {
 		var raw struct{ Payload json.RawMessage }
@@ -163,7 +165,7 @@ func (s *Server) readTicket(c echo.Context) (t store.NewTicket, err error) {
 	}
 	for i, into := range []*string{&t.OrderID, &t.EffectType, &t.Key, &t.Payload} {
 		if *into, _ = fields[ticketFields[i]].(string); *into == "" {
-			return t, badRequest(fmt.Sprintf("%q must be a string that is not empty", ticketFields[i]))
+			return t, problem.BadRequest(fmt.Sprintf("%q must be a string that is not empty", ticketFields[i]))
 		}
 	}
 	return t, nil
@@ -176,21 +178,21 @@ func readNotBefore(value any) (at time.Time, err error) {
 	}
 	text, _ := value.(string)
 	if at, err = time.Parse(time.RFC3339, strings.ToUpper(text)); err != nil {
-		return at, badRequest(`not_before must be a time with its zone, such as "2030-01-31T09:00:00-06:00"`)
+		return at, problem.BadRequest(`not_before must be a time with its zone, such as "2030-01-31T09:00:00-06:00"`)
 	}
 	if _, err := (store.NewTicket{NotBefore: at}).NotBeforeMS(); err != nil {
-		return at, badRequest(err.Error())
+		return at, problem.BadRequest(err.Error())
 	}
 	return at, nil
 }
 
-func (s *Server) isVerbatim(effectType string) bool {
-	return s.opt.Verbatim != nil && s.opt.Verbatim(effectType)
+func (s *Service) isVerbatim(effectType string) bool {
+	return s.Verbatim != nil && s.Verbatim(effectType)
 }
 
 // typesToOffer lists the own effects, or the built-in ones if there are no others.
-func (s *Server) typesToOffer() []string {
-	all := slices.Sorted(maps.Keys(s.opt.LedgerTypes))
+func (s *Service) typesToOffer() []string {
+	all := slices.Sorted(maps.Keys(s.LedgerTypes))
 	own := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !store.IsOwnEffect(name) })
 	if len(own) == 0 {
 		return all
@@ -199,19 +201,19 @@ func (s *Server) typesToOffer() []string {
 }
 
 // checkTicket refuses a ticket that could only go to review.
-func (s *Server) checkTicket(t store.NewTicket) error {
+func (s *Service) checkTicket(t store.NewTicket) error {
 	if t.EffectType == store.TicketPartRefund {
-		return badRequest("a part refund is weighed against its order: POST /api/orders/{id}/refunds")
+		return problem.BadRequest("a part refund is weighed against its order: POST /api/orders/{id}/refunds")
 	}
 	if err := store.CheckEffectName(t.EffectType); err != nil {
-		return badRequest(err.Error())
+		return problem.BadRequest(err.Error())
 	}
-	if _, known := s.opt.LedgerTypes[t.EffectType]; !known {
-		return badRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
+	if _, known := s.LedgerTypes[t.EffectType]; !known {
+		return problem.BadRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
 			t.EffectType, strings.Join(s.typesToOffer(), ", ")))
 	}
-	if err := ticketform.Check(t, ticketform.Effect{LedgerType: s.opt.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.opt.CheckPayload}); err != nil {
-		return badRequest(err.Error())
+	if err := ticketform.Check(t, ticketform.Effect{LedgerType: s.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.CheckPayload}); err != nil {
+		return problem.BadRequest(err.Error())
 	}
 	return nil
 }

@@ -1,4 +1,5 @@
-package handlers
+// Package problem turns errors into the responses of RFC 9457, for the webhooks and the API alike.
+package problem
 
 import (
 	"context"
@@ -11,10 +12,14 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/order"
 	"comanda/handlers/strictjson"
+	"comanda/handlers/triage"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
 	"comanda/store"
 )
+
+// Unsigned names the one response to every signature that is missing or wrong.
+const Unsigned = "unsigned"
 
 // Problem is an error as the client is told it, RFC 9457. The cause goes to the log and nowhere else.
 type Problem struct {
@@ -44,12 +49,19 @@ func (p *Problem) Error() string {
 // Unwrap returns the cause.
 func (p *Problem) Unwrap() error { return p.cause }
 
-// titles are the same for every occurrence of a problem, as RFC 9457 wants it.
-var titles = map[string]string{
+// WithCause gives p the error behind it, and returns p. It is a function because package handlers exports Problem with all
+// its methods.
+func WithCause(p *Problem, cause error) *Problem {
+	p.cause = cause
+	return p
+}
+
+// Titles are the same for every occurrence of a problem, as RFC 9457 wants it.
+var Titles = map[string]string{
 	"bad-json":           "The body is not JSON",
 	"duplicate-key":      "A key stands twice",
 	"too-large":          "The body is too large",
-	problemUnsigned:      "The request is not signed",
+	Unsigned:             "The request is not signed",
 	"not-json":           "The body is not application/json",
 	"invalid-order":      "The order is not valid",
 	"invalid-credit":     "The credit limit is not valid",
@@ -66,21 +78,24 @@ var titles = map[string]string{
 	"internal":           "A defect in comanda",
 }
 
-func notFound(detail string) *Problem {
+// NotFound is a 404.
+func NotFound(detail string) *Problem {
 	return &Problem{Status: http.StatusNotFound, Name: "not-found", Detail: detail}
 }
 
-func badRequest(detail string) *Problem {
+// BadRequest is a 400.
+func BadRequest(detail string) *Problem {
 	return &Problem{Status: http.StatusBadRequest, Name: "bad-request", Detail: detail}
 }
 
-func notNow(reason string, retryAfter int, detail string, cause error) *Problem {
+// NotNow is a 503 that asks the client to retry after some seconds. cause may be nil.
+func NotNow(reason string, retryAfter int, detail string, cause error) *Problem {
 	return &Problem{Status: http.StatusServiceUnavailable, Name: "not-now", Reason: reason,
 		RetryAfter: retryAfter, Detail: detail, cause: cause}
 }
 
-// problemOf translates errors of the store, of access and of echo for the client. Any other error is a defect.
-func problemOf(err error) *Problem {
+// Of translates errors of the store, of access and of echo for the client. Any other error is a defect.
+func Of(err error) *Problem {
 	var p *Problem
 	var fromEcho *echo.HTTPError
 	var refused *access.Refusal
@@ -89,14 +104,11 @@ func problemOf(err error) *Problem {
 	case errors.As(err, &p):
 		return p
 	case errors.As(err, &refused) && refused.Name == access.NotSetUp:
-		return notNow("setup", 60, refused.Detail, nil)
+		return NotNow("setup", 60, refused.Detail, nil)
 	case errors.As(err, &refused):
 		return &Problem{Status: refused.Status, Name: refused.Name, Detail: refused.Detail}
 	case errors.As(err, &fromEcho):
 		return echoProblem(fromEcho)
-	case errors.Is(err, ErrPaused):
-		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "paused",
-			Detail: "the relay is paused; POST /api/relay/resume lets it go on", cause: err}
 	case errors.Is(err, store.ErrForwarded):
 		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-order", Detail: store.ErrForwarded.Error(),
 			Faults: []order.Fault{{Pointer: "/order_id", Detail: "must not begin with the name of a box and a colon"}}}
@@ -106,34 +118,65 @@ func problemOf(err error) *Problem {
 	case errors.As(err, &atTill):
 		return tillProblem(atTill)
 	case errors.Is(err, store.ErrNotFound):
-		return notFound("there is no such row")
+		return NotFound("there is no such row")
 	case errors.Is(err, store.ErrUnknownOutcome):
-		p = notNow(diskReason(err), 1, "the commit failed and may have been kept or not; send it again: if it was kept the answer will be duplicate", err)
+		p = NotNow(diskReason(err), 1, "the commit failed and may have been kept or not; send it again: if it was kept the answer will be duplicate", err)
 		p.MaybeKept = true
 		return p
 	case store.FromServer(err):
 		return serverProblem(err)
 	case errors.Is(err, store.ErrFull):
-		return notNow("disk-full", 30, "the disk is full; nothing was kept", err)
+		return NotNow("disk-full", 30, "the disk is full; nothing was kept", err)
 	case errors.Is(err, store.ErrDamaged):
-		return notNow("disk", 30, "the file is damaged and takes no orders; nothing was kept, and /readyz says what to do", err)
+		return NotNow("disk", 30, "the file is damaged and takes no orders; nothing was kept, and /readyz says what to do", err)
 	case errors.Is(err, store.ErrMoved):
-		return notNow("disk", 30, "the file was removed, moved or replaced under the running server; nothing was kept", err)
+		return NotNow("disk", 30, "the file was removed, moved or replaced under the running server; nothing was kept", err)
 	case errors.Is(err, store.ErrOtherSchema):
-		return notNow("schema", 30, "a newer comanda has brought the file up to date under the running server; nothing was kept", err)
+		return NotNow("schema", 30, "a newer comanda has brought the file up to date under the running server; nothing was kept", err)
 	case errors.Is(err, store.ErrBusy):
-		return notNow("busy", 1, "another program holds the file; nothing was kept", err)
+		return NotNow("busy", 1, "another program holds the file; nothing was kept", err)
 	case errors.Is(err, store.ErrTooLong):
-		return notNow("busy", 5, "reading took too long and was given up, so that orders are not held up; ask for less at once", err)
+		return NotNow("busy", 5, "reading took too long and was given up, so that orders are not held up; ask for less at once", err)
 	case errors.Is(err, store.ErrClosed):
-		return notNow("busy", 5, "the server is stopping; nothing was kept", err)
+		return NotNow("busy", 5, "the server is stopping; nothing was kept", err)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return notNow("busy", 1, "the request ended before its turn came; nothing was kept", err)
+		return NotNow("busy", 1, "the request ended before its turn came; nothing was kept", err)
 	case store.IsDiskFault(err):
-		return notNow("disk", 5, "the disk or the file is at fault; nothing was kept", err)
+		return NotNow("disk", 5, "the disk or the file is at fault; nothing was kept", err)
 	}
 	return &Problem{Status: http.StatusInternalServerError, Name: "internal",
 		Detail: "something went wrong inside comanda; its log has the details under this request id", cause: err}
+}
+
+// OfTriage gives the director's own errors their status. Other errors pass unchanged.
+func OfTriage(err error) error {
+	if bad, is := errors.AsType[*order.Problem](err); is {
+		status := http.StatusBadRequest
+		if bad.Type == "invalid-order" {
+			status = http.StatusUnprocessableEntity
+		}
+		return &Problem{Status: status, Name: bad.Type, Detail: bad.Detail, Faults: bad.Faults}
+	}
+	if _, is := errors.AsType[triage.EventReusedError](err); is {
+		return &Problem{Status: http.StatusUnprocessableEntity, Name: "event-id-reused",
+			Detail: "this event_id was accepted before with another order; an event_id names one order for ever"}
+	}
+	switch {
+	case errors.Is(err, triage.ErrNoCreditAnswer):
+		return NotNow("credit", 5, "the credit check gave no answer; nothing was kept", err)
+	case errors.Is(err, triage.ErrDecisionGone):
+		return NotNow("busy", 1, "the standing decision is gone; nothing was kept", nil)
+	}
+	return err
+}
+
+func tillProblem(r *till.Refusal) *Problem {
+	p := BadRequest(r.Why)
+	if !r.Code.Invalid() {
+		p = &Problem{Status: http.StatusConflict, Name: "conflict", State: string(r.Code), Detail: r.Why}
+	}
+	p.Refusal = r
+	return p
 }
 
 // serverProblem words a fault of PostgreSQL. The error's own text names hosts and the role, and goes only to the log.
@@ -141,14 +184,15 @@ func serverProblem(err error) *Problem {
 	const nothingKept = "; nothing was kept"
 	switch {
 	case errors.Is(err, store.ErrDamaged):
-		return notNow("disk", 30, "the database lacks acknowledged changes and takes no orders"+nothingKept+", and /readyz says what to do", err)
+		return NotNow("disk", 30, "the database lacks acknowledged changes and takes no orders"+nothingKept+", and /readyz says what to do", err)
 	case errors.Is(err, store.ErrFull):
-		return notNow("disk-full", 30, serverFault(err).String()+nothingKept, err)
+		return NotNow("disk-full", 30, ServerFault(err).String()+nothingKept, err)
 	}
-	return notNow(diskReason(err), 1, serverFault(err).String()+nothingKept, err)
+	return NotNow(diskReason(err), 1, ServerFault(err).String()+nothingKept, err)
 }
 
-func serverFault(err error) trouble.Trouble {
+// ServerFault is the trouble behind an error of PostgreSQL.
+func ServerFault(err error) trouble.Trouble {
 	switch {
 	case errors.Is(err, store.ErrFull):
 		return trouble.New(trouble.DatabaseFull, "")
@@ -178,7 +222,7 @@ func diskReason(err error) string {
 func echoProblem(err *echo.HTTPError) *Problem {
 	switch err.Code {
 	case http.StatusNotFound:
-		return notFound("there is nothing at this address")
+		return NotFound("there is nothing at this address")
 	case http.StatusMethodNotAllowed:
 		return &Problem{Status: err.Code, Name: "method-not-allowed", Detail: "the Allow header names the methods that this address knows"}
 	}
@@ -187,7 +231,7 @@ func echoProblem(err *echo.HTTPError) *Problem {
 }
 
 // challenges are the WWW-Authenticate values that RFC 9110 requires with a 401, by problem.
-var challenges = map[string]string{problemUnsigned: "Standard-Webhooks", access.LoginRequired: access.Challenge}
+var challenges = map[string]string{Unsigned: "Standard-Webhooks", access.LoginRequired: access.Challenge}
 
 // problemBody is the document of RFC 9457 with our members after the standard ones.
 type problemBody struct {
@@ -203,8 +247,8 @@ type problemBody struct {
 	RequestID string        `json:"request_id"`
 }
 
-// writeProblem is the one place where an error becomes an answer.
-func writeProblem(c echo.Context, p *Problem) error {
+// Write is the one place where an error becomes an answer.
+func Write(c echo.Context, p *Problem, requestID string) error {
 	if c.Response().Committed {
 		return nil // half an answer is out; the log line tells the rest
 	}
@@ -214,8 +258,8 @@ func writeProblem(c echo.Context, p *Problem) error {
 	if p.RetryAfter > 0 {
 		c.Response().Header().Set(echo.HeaderRetryAfter, strconv.Itoa(p.RetryAfter))
 	}
-	b, err := strictjson.Encode(problemBody{Type: "/problems/" + p.Name, Title: titles[p.Name], Status: p.Status, Detail: p.Detail,
-		Reason: p.Reason, MaybeKept: p.MaybeKept, State: p.State, Errors: p.Faults, Refusal: p.Refusal, RequestID: requestID(c)})
+	b, err := strictjson.Encode(problemBody{Type: "/problems/" + p.Name, Title: Titles[p.Name], Status: p.Status, Detail: p.Detail,
+		Reason: p.Reason, MaybeKept: p.MaybeKept, State: p.State, Errors: p.Faults, Refusal: p.Refusal, RequestID: requestID})
 	if err != nil {
 		return err
 	}

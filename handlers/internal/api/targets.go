@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"errors"
@@ -6,26 +6,27 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
 
 // listTargets is GET /api/targets: every target of this program and its file with its state.
-func (s *Server) listTargets(c echo.Context) error {
+func (s *Service) listTargets(c echo.Context) error {
 	var rows []acts.Target
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		rows, err = acts.Targets(tx, s.opt.TargetNames)
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+		rows, err = acts.Targets(tx, s.TargetNames)
 		return err
 	})
 	return ok(c, map[string]any{"items": rows, "next": nil}, err)
 }
 
 // pauseTarget is POST /api/targets/{name}/pause: nothing is sent there until it is resumed.
-func (s *Server) pauseTarget(c echo.Context) error { return s.setTarget(c, true) }
+func (s *Service) pauseTarget(c echo.Context) error { return s.setTarget(c, true) }
 
 // resumeTarget is POST /api/targets/{name}/resume.
-func (s *Server) resumeTarget(c echo.Context) error { return s.setTarget(c, false) }
+func (s *Service) resumeTarget(c echo.Context) error { return s.setTarget(c, false) }
 
-func (s *Server) setTarget(c echo.Context, pause bool) error {
+func (s *Service) setTarget(c echo.Context, pause bool) error {
 	name := pathID(c)
 	fields, err := s.readOptional(c, []string{"reason"})
 	if err != nil {
@@ -33,14 +34,14 @@ func (s *Server) setTarget(c echo.Context, pause bool) error {
 	}
 	reason, isText := fields["reason"].(string)
 	if _, given := fields["reason"]; given && !isText {
-		return badRequest(`"reason" must be a string`)
+		return problem.BadRequest(`"reason" must be a string`)
 	}
 	if err := acts.CheckReason(reason); err != nil {
 		return actProblem(err)
 	}
 	var t acts.Target
-	err = s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
-		if _, err = acts.FindTarget(tx, s.opt.TargetNames, name); err != nil {
+	err = s.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+		if _, err = acts.FindTarget(tx, s.TargetNames, name); err != nil {
 			return err
 		}
 		if pause {
@@ -51,11 +52,11 @@ func (s *Server) setTarget(c echo.Context, pause bool) error {
 		if err != nil {
 			return err
 		}
-		t, err = acts.FindTarget(tx, s.opt.TargetNames, name)
+		t, err = acts.FindTarget(tx, s.TargetNames, name)
 		return err
 	})
 	if errors.Is(err, store.ErrNotFound) {
-		return notFound(err.Error())
+		return problem.NotFound(err.Error())
 	}
 	return ok(c, t, err)
 }

@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"github.com/labstack/echo/v4"
@@ -9,7 +9,7 @@ import (
 
 // listSales is GET /api/sales, newest first: orders that wait for a person, and decided ones with a notice. ?cause= keeps
 // those of one cause.
-func (s *Server) listSales(c echo.Context) error {
+func (s *Service) listSales(c echo.Context) error {
 	l, err := readList(c, "cause")
 	if err != nil {
 		return err
@@ -18,7 +18,7 @@ func (s *Server) listSales(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "sales", func(h triage.Held) string { return number(h.Seq) },
+	p, err := readPage(c.Request().Context(), s.DB, l, "sales", func(h triage.Held) string { return number(h.Seq) },
 		func(tx *store.Tx, limit int) ([]triage.Held, error) {
 			return triage.Waiting(tx, l.values.Get("cause"), before, limit)
 		})
@@ -28,8 +28,8 @@ func (s *Server) listSales(c echo.Context) error {
 // decideOrders is POST /api/orders/decide {"orders":[…],"choice":"accept|refund|nothing"}. Each order may be refused on
 // its own. "preview":true or ?preview=1 only reports, with the sums. "seen":{"shop/1001":12} leaves an order alone that
 // has changed since that seq.
-func (s *Server) decideOrders(c echo.Context) error {
-	choice := triage.Choice{Who: who(c), Rules: s.opt.Rules}
+func (s *Service) decideOrders(c echo.Context) error {
+	choice := triage.Choice{Who: who(c), Rules: s.Rules}
 	preview, err := s.readFields(c, []string{"orders", "choice", "reason", "seen", "preview"},
 		map[string]any{"orders": &choice.Orders, "choice": &choice.Do, "reason": &choice.Reason, "seen": &choice.Seen, "preview": new(bool)})
 	if err != nil {
@@ -39,6 +39,6 @@ func (s *Server) decideOrders(c echo.Context) error {
 	if preview {
 		do = choice.Preview
 	}
-	r, err := do(c.Request().Context(), s.opt.DB)
+	r, err := do(c.Request().Context(), s.DB)
 	return ok(c, r, actProblem(err))
 }

@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"cmp"
@@ -13,15 +13,17 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/handlers/report"
 	"comanda/store"
 )
 
 // postReport is POST /webhooks/centre/reports. The token alone says which box reports, at this machine too.
-func (s *Server) postReport(c echo.Context) error {
+func (s *Service) postReport(c echo.Context) error {
 	ctx := c.Request().Context()
 	secret := sha256.Sum256([]byte(strings.TrimPrefix(c.Request().Header.Get(echo.HeaderAuthorization), "Bearer ")))
-	err := s.opt.DB.View(ctx, func(tx *store.Tx) error { // so that a stranger gets no turn of the writer
+	err := s.DB.View(ctx, func(tx *store.Tx) error { // so that a stranger gets no turn of the writer
 		_, err := tx.BoxOf(secret)
 		return err
 	})
@@ -33,7 +35,7 @@ func (s *Server) postReport(c echo.Context) error {
 		return err
 	}
 	var answer store.ReportAnswer
-	err = s.opt.DB.Accept(ctx, func(tx *store.Tx) (err error) {
+	err = s.DB.Accept(ctx, func(tx *store.Tx) (err error) {
 		answer, err = tx.RecordReport(secret, r)
 		return err
 	})
@@ -42,15 +44,15 @@ func (s *Server) postReport(c echo.Context) error {
 
 // readReport ignores unknown members, which a newer box may send.
 func readReport(req *http.Request) (r store.BoxReport, err error) {
-	body, tooLarge, err := readBody(req)
-	if err = cmp.Or(err, fits(req.Header, tooLarge)); err != nil {
+	body, tooLarge, err := httpjson.ReadBody(req)
+	if err = cmp.Or(err, httpjson.Check(req.Header, tooLarge)); err != nil {
 		return r, err
 	}
 	if json.Unmarshal(body, &r) != nil {
-		return r, badRequest("the body must be a box's report, as /openapi.json describes it")
+		return r, problem.BadRequest("the body must be a box's report, as /openapi.json describes it")
 	}
 	if err := r.Check(); err != nil {
-		return r, badRequest(err.Error())
+		return r, problem.BadRequest(err.Error())
 	}
 	return r, nil
 }
@@ -58,25 +60,25 @@ func readReport(req *http.Request) (r store.BoxReport, err error) {
 func boxProblem(err error) error {
 	switch {
 	case errors.Is(err, store.ErrNoBox):
-		return &Problem{Status: http.StatusUnauthorized, Name: access.LoginRequired, Detail: store.ErrNoBox.Error()}
+		return &problem.Problem{Status: http.StatusUnauthorized, Name: access.LoginRequired, Detail: store.ErrNoBox.Error()}
 	case errors.Is(err, store.ErrOtherFile):
-		return &Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: store.ErrOtherFile.Error()}
+		return &problem.Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: store.ErrOtherFile.Error()}
 	}
 	return err
 }
 
 // getChain is GET /api/centre?period=week&date=2026-11-30: the boxes and their totals.
-func (s *Server) getChain(c echo.Context) error {
+func (s *Service) getChain(c echo.Context) error {
 	l, err := readList(c, "period", "date")
 	if err != nil {
 		return err
 	}
-	period, err := report.PeriodOf(cmp.Or(l.values.Get("period"), report.Day), l.values.Get("date"), s.opt.Now().In(cmp.Or(s.opt.Zone, time.Local)))
+	period, err := report.PeriodOf(cmp.Or(l.values.Get("period"), report.Day), l.values.Get("date"), s.Now().In(cmp.Or(s.Zone, time.Local)))
 	if err != nil {
-		return badRequest(err.Error())
+		return problem.BadRequest(err.Error())
 	}
 	var chain report.Chain
-	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		chain, err = report.ReadChain(tx, period)
 		return err
 	})
@@ -84,19 +86,19 @@ func (s *Server) getChain(c echo.Context) error {
 }
 
 // listBoxOrders is GET /api/centre/orders, the last decided first, with ?box=, ?state= and ?order_id=.
-func (s *Server) listBoxOrders(c echo.Context) error {
+func (s *Service) listBoxOrders(c echo.Context) error {
 	l, err := readList(c, "box", "state", "order_id")
 	if err != nil {
 		return err
 	}
 	f := store.BoxFilter{Box: l.values.Get("box"), State: l.values.Get("state"), ID: l.values.Get("order_id")}
 	if f.State != "" && !slices.Contains(store.OrderStates, f.State) {
-		return badRequest("state must be one of " + strings.Join(store.OrderStates, ", "))
+		return problem.BadRequest("state must be one of " + strings.Join(store.OrderStates, ", "))
 	}
 	if f.After, err = l.after("centre"); err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "centre", func(o store.BoxOrder) string { return o.OrderID },
+	p, err := readPage(c.Request().Context(), s.DB, l, "centre", func(o store.BoxOrder) string { return o.OrderID },
 		func(tx *store.Tx, limit int) ([]store.BoxOrder, error) {
 			f.Limit = limit
 			return tx.BoxOrders(f)

@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"encoding/json"
@@ -8,14 +8,16 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/problem"
 	"comanda/schema/book"
 	"comanda/store"
 )
 
 // getStatement is GET /api/orders/{id}/statement.
-func (s *Server) getStatement(c echo.Context) error {
+func (s *Service) getStatement(c echo.Context) error {
 	var statement book.Statement
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		statement, err = tx.Statement(pathID(c))
 		return err
 	})
@@ -23,7 +25,7 @@ func (s *Server) getStatement(c echo.Context) error {
 }
 
 // postMoneyAct is POST /api/orders/{id}/acts: 201 with a new act, and 200 with a repeated or previewed one.
-func (s *Server) postMoneyAct(c echo.Context) error {
+func (s *Service) postMoneyAct(c echo.Context) error {
 	a := acts.MoneyAct{MoneyAct: store.MoneyAct{OrderID: pathID(c), Who: who(c)}}
 	preview, err := s.readFields(c,
 		[]string{"id", "do", "question", "return", "refund", "with", "amount", "way", "reference", "line_items", "reason", "shown", "preview"},
@@ -33,16 +35,16 @@ func (s *Server) postMoneyAct(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := a.Carry(c.Request().Context(), s.opt.DB, preview)
+	r, err := a.Carry(c.Request().Context(), s.DB, preview)
 	if err == nil && !r.Repeat && !preview {
-		return writeJSON(c, http.StatusCreated, r)
+		return httpjson.Write(c, http.StatusCreated, r)
 	}
 	return ok(c, r, moneyProblem(err))
 }
 
 func moneyProblem(err error) error {
 	if errors.Is(err, store.ErrNotFound) {
-		return notFound("there is no such order, or it has no such return or refund")
+		return problem.NotFound("there is no such order, or it has no such return or refund")
 	}
 	return partProblem(err)
 }

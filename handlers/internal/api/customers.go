@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"encoding/json"
@@ -8,39 +8,40 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
 
 func creditProblem(err error) error {
 	switch {
 	case errors.Is(err, acts.ErrNoCustomer), errors.Is(err, store.ErrNoPayment):
-		return notFound(err.Error())
+		return problem.NotFound(err.Error())
 	case errors.As(err, new(acts.Doubt)):
-		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "doubt", Detail: err.Error()}
+		return &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: "doubt", Detail: err.Error()}
 	case errors.Is(err, store.ErrEntryReused):
-		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "id-reused", Detail: err.Error()}
+		return &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: "id-reused", Detail: err.Error()}
 	case errors.Is(err, store.ErrNotOwed):
-		return &Problem{Status: http.StatusConflict, Name: "conflict", State: "not-owed", Detail: err.Error()}
+		return &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: "not-owed", Detail: err.Error()}
 	case errors.As(err, new(acts.Problem)):
-		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit", Detail: err.Error()}
+		return &problem.Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit", Detail: err.Error()}
 	}
 	return err
 }
 
 // listCustomers is GET /api/customers, by name. ?q= keeps those with these words, ?balance=open those with a balance.
-func (s *Server) listCustomers(c echo.Context) error {
+func (s *Service) listCustomers(c echo.Context) error {
 	l, err := readList(c, "q", "balance")
 	if err != nil {
 		return err
 	}
 	q := store.CustomerQuery{Text: l.values.Get("q"), Open: l.values.Get("balance") == "open"}
 	if !q.Open && l.values.Has("balance") {
-		return badRequest("balance must be open, or be left out")
+		return problem.BadRequest("balance must be open, or be left out")
 	}
 	if q.After, err = l.after("customers"); err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "customers", func(r store.CustomerCredit) string { return r.ID },
+	p, err := readPage(c.Request().Context(), s.DB, l, "customers", func(r store.CustomerCredit) string { return r.ID },
 		func(tx *store.Tx, limit int) ([]store.CustomerCredit, error) {
 			q.Limit = limit
 			return tx.CustomersWithCredit(q)
@@ -49,9 +50,9 @@ func (s *Server) listCustomers(c echo.Context) error {
 }
 
 // getAccount is GET /api/customers/{id}/account.
-func (s *Server) getAccount(c echo.Context) error {
+func (s *Service) getAccount(c echo.Context) error {
 	var credit store.CustomerCredit
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
 		customer, err := acts.FindCustomer(tx, pathID(c))
 		if err == nil {
 			credit, err = tx.CreditOf(customer)
@@ -62,7 +63,7 @@ func (s *Server) getAccount(c echo.Context) error {
 }
 
 // putAccount is PUT /api/customers/{id}/account {"name":…,"mode":…}.
-func (s *Server) putAccount(c echo.Context) error {
+func (s *Service) putAccount(c echo.Context) error {
 	change := acts.CustomerChange{Customer: pathID(c)}
 	if _, err := s.readFields(c, []string{"name", "mode"}, map[string]any{"name": &change.Name, "mode": &change.Mode}); err != nil {
 		return err
@@ -71,7 +72,7 @@ func (s *Server) putAccount(c echo.Context) error {
 		return creditProblem(acts.Problem("give name, mode or both"))
 	}
 	var credit store.CustomerCredit
-	err := s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) error {
+	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) error {
 		customer, err := change.Carry(tx, who(c))
 		if err == nil {
 			credit, err = tx.CreditOf(customer)
@@ -82,7 +83,7 @@ func (s *Server) putAccount(c echo.Context) error {
 }
 
 // listEntries is GET /api/customers/{id}/history, newest first.
-func (s *Server) listEntries(c echo.Context) error {
+func (s *Service) listEntries(c echo.Context) error {
 	l, err := readList(c)
 	if err != nil {
 		return err
@@ -91,7 +92,7 @@ func (s *Server) listEntries(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.opt.DB, l, "history", func(e store.Entry) string { return number(e.Seq) },
+	p, err := readPage(c.Request().Context(), s.DB, l, "history", func(e store.Entry) string { return number(e.Seq) },
 		func(tx *store.Tx, limit int) ([]store.Entry, error) {
 			customer, err := acts.FindCustomer(tx, pathID(c))
 			if err != nil {
@@ -103,7 +104,7 @@ func (s *Server) listEntries(c echo.Context) error {
 }
 
 // postEntry is POST /api/customers/{id}/payments or /charges {"id":…,"amount":…,"currency":…,"note":…}. A payment may have "order_id".
-func (s *Server) postEntry(kind string) echo.HandlerFunc {
+func (s *Service) postEntry(kind string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		p := acts.Posting{Kind: kind, Customer: pathID(c)}
 		_, err := s.readFields(c, []string{"id", "amount", "currency", "note", "order_id"},
@@ -112,7 +113,7 @@ func (s *Server) postEntry(kind string) echo.HandlerFunc {
 			return err
 		}
 		var posted acts.Posted
-		err = s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+		err = s.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
 			posted, err = p.Carry(tx, who(c))
 			return err
 		})
@@ -121,13 +122,13 @@ func (s *Server) postEntry(kind string) echo.HandlerFunc {
 }
 
 // undoPayment is POST /api/customers/{id}/payments/undo {"id":…,"note":…}.
-func (s *Server) undoPayment(c echo.Context) error {
+func (s *Service) undoPayment(c echo.Context) error {
 	u := acts.PaymentUndo{Customer: pathID(c)}
 	if _, err := s.readFields(c, []string{"id", "note"}, map[string]any{"id": &u.ID, "note": &u.Note}); err != nil {
 		return err
 	}
 	var posted acts.Posted
-	err := s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
 		posted, err = u.Carry(tx, who(c))
 		return err
 	})
@@ -135,9 +136,9 @@ func (s *Server) undoPayment(c echo.Context) error {
 }
 
 // getBook is GET /api/credit.
-func (s *Server) getBook(c echo.Context) error {
+func (s *Service) getBook(c echo.Context) error {
 	var mode string
-	err := s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		mode, err = tx.BookMode()
 		return err
 	})
@@ -145,7 +146,7 @@ func (s *Server) getBook(c echo.Context) error {
 }
 
 // putBook is PUT /api/credit {"mode":"account|order"}.
-func (s *Server) putBook(c echo.Context) error {
+func (s *Service) putBook(c echo.Context) error {
 	var mode string
 	if _, err := s.readFields(c, []string{"mode"}, map[string]any{"mode": &mode}); err != nil {
 		return err
@@ -153,6 +154,6 @@ func (s *Server) putBook(c echo.Context) error {
 	if mode != store.ModeAccount && mode != store.ModeOrder {
 		return creditProblem(acts.Problem("the mode must be account or order"))
 	}
-	err := s.opt.DB.Update(c.Request().Context(), func(tx *store.Tx) error { return tx.SetBookMode(mode, who(c)) })
+	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) error { return tx.SetBookMode(mode, who(c)) })
 	return ok(c, map[string]string{"mode": mode}, err)
 }

@@ -1,4 +1,4 @@
-package handlers
+package api
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/internal/problem"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -35,17 +36,17 @@ func tillCustomerOf(c store.CustomerCredit, currency till.Currency) tillCustomer
 }
 
 // findTillCustomers is GET /api/till/customers.
-func (s *Server) findTillCustomers(c echo.Context) error {
+func (s *Service) findTillCustomers(c echo.Context) error {
 	l, text, err := readSearch(c, "balance")
 	if err != nil {
 		return err
 	}
 	q := store.CustomerQuery{Text: text, Open: l.values.Get("balance") == "open", Limit: mostFound}
 	if !q.Open && l.values.Has("balance") {
-		return badRequest("balance must be open, or be left out")
+		return problem.BadRequest("balance must be open, or be left out")
 	}
 	answer := found[tillCustomer]{[]tillCustomer{}}
-	err = s.opt.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
 		currency, err := tx.ArticlesCurrency()
 		if err != nil {
 			return err
@@ -62,17 +63,17 @@ func (s *Server) findTillCustomers(c echo.Context) error {
 }
 
 // postTillCustomer is POST /api/till/customers. Only the owner says how much a customer may owe, or owes already.
-func (s *Server) postTillCustomer(c echo.Context) error {
+func (s *Service) postTillCustomer(c echo.Context) error {
 	var form till.CustomerForm
 	if err := readRequest(c, &form); err != nil {
 		return err
 	}
 	namesMoney := form.Limit != "" || form.Debt != ""
 	if namesMoney && !access.VisitorOf(c).MayOperate() {
-		return &Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: "only the owner sets a limit or an old debt: send the name alone"}
+		return &problem.Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: "only the owner sets a limit or an old debt: send the name alone"}
 	}
 	var added tillCustomer
-	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error {
+	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error {
 		id, err := tx.AddCustomerAtTill(form, who(c))
 		if err != nil {
 			return err
@@ -97,14 +98,14 @@ func readTillCustomer(tx *store.Tx, id string) (tillCustomer, error) {
 }
 
 // putNewCustomerLimit is PUT /api/till/new-customers.
-func (s *Server) putNewCustomerLimit(c echo.Context) error {
+func (s *Service) putNewCustomerLimit(c echo.Context) error {
 	var asked struct {
 		Limit till.Typed `json:"limit"`
 	}
 	if err := readRequest(c, &asked); err != nil {
 		return err
 	}
-	err := s.opt.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error { return tx.SetNewCustomerLimit(asked.Limit, who(c)) })
+	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error { return tx.SetNewCustomerLimit(asked.Limit, who(c)) })
 	if err != nil {
 		return err
 	}
