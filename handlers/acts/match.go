@@ -12,8 +12,8 @@ import (
 	"comanda/store"
 )
 
-// Match is a retry or a discard of all unfinished tickets under a filter. Its preview returns a mark, and the act needs
-// that mark: see coverage.
+// Match is an act, such as a retry or a discard, on all unfinished tickets under a filter. Its preview returns a mark, and
+// the act needs that mark: see coverage.
 type Match struct {
 	Act         // without IDs and Seen
 	Status      string
@@ -37,8 +37,8 @@ var unfinished = []string{store.StatusPending, store.StatusReview, store.StatusD
 
 func (m Match) check() error {
 	switch {
-	case m.Do != store.ActRetry && m.Do != store.ActDiscard:
-		return Problem("only a retry and a discard take all tickets that match")
+	case !m.kind().TakesFilter:
+		return Problem(fmt.Sprintf("the act %q takes no filter: name its tickets", m.Do))
 	case m.Status != "" && !slices.Contains(unfinished, m.Status):
 		return Problem("the status to match must be pending, review or dead")
 	case store.IsShortened(m.AggregateID), store.IsShortened(m.EffectType):
@@ -150,7 +150,7 @@ func (m Match) previewCovered(ctx context.Context, db *store.DB, found matches, 
 	for _, t := range slices.Backward(found.tickets) {
 		switch {
 		case t.ID < covered.oldest:
-		case t.Scheduled && m.Do == store.ActRetry: // only a ticket that is named goes early
+		case t.Scheduled && m.kind().Sends: // only a ticket that is named goes early
 		case covered.isUntouched(t):
 			ids = append(ids, t.ID)
 		default:
@@ -172,7 +172,7 @@ func (m Match) previewCovered(ctx context.Context, db *store.DB, found matches, 
 // carryInTurns acts on the tickets of a plan, each as the plan saw it.
 func (m Match) carryInTurns(ctx context.Context, db *store.DB, plan Report) (Report, error) {
 	r := Report{Tickets: []One{}, Refused: plan.Refused, Changed: plan.Changed}
-	if m.Do == store.ActDiscard { // the newest first, or discarding the head of a line would let the next one go out
+	if m.endsTickets() { // the newest first, or discarding the head of a line would let the next one go out
 		slices.Reverse(plan.Tickets)
 	}
 	for some := range slices.Chunk(plan.Tickets, ticketsInTurn) {

@@ -22,9 +22,7 @@ type Released struct {
 const mostNamed = 5
 
 // endsTickets reports whether the act leaves its tickets discarded or done.
-func (a Act) endsTickets() bool {
-	return a.Do == store.ActDiscard || a.Do == store.ActSettle || (a.Do == store.ActResolve && a.Happened)
-}
+func (a Act) endsTickets() bool { return a.kind().EndsTickets(a.Happened) }
 
 // releasedBy reads which tickets the act on these would release. It must come before the act, which removes the turns.
 func (a Act) releasedBy(tx *store.Tx, ids ...int64) ([]Released, error) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/bojanz/currency"
 
+	"comanda/handlers/internal/ticketact"
 	"comanda/store"
 )
 
@@ -79,6 +80,15 @@ type Problem string
 
 func (p Problem) Error() string { return string(p) }
 
+// kind is the act's row in the table of acts. It is zero for an act that does not exist.
+func (a Act) kind() ticketact.Act {
+	if a.Do == ticketact.Undo.Name {
+		return ticketact.Undo
+	}
+	kind, _ := ticketact.Find(a.Do)
+	return kind
+}
+
 // check refuses incomplete acts.
 func (a Act) check() error {
 	switch {
@@ -92,11 +102,13 @@ func (a Act) check() error {
 
 // checkWords refuses what a person has said with an act, whichever tickets it is for.
 func (a Act) checkWords() error {
-	needsReason := !slices.Contains([]string{store.ActRetry, store.ActUndo, store.ActResend}, a.Do)
+	kind := a.kind()
 	switch {
+	case kind.Name == "":
+		return Problem(fmt.Sprintf("there is no act %q", a.Do))
 	case a.ResendID != "" && !resendID.MatchString(a.ResendID):
 		return Problem("the id of a resend may have up to 64 letters, digits, dots, dashes and underscores")
-	case needsReason && strings.TrimSpace(a.Reason) == "":
+	case !kind.ReasonOptional && strings.TrimSpace(a.Reason) == "":
 		return Problem("give a reason: it is kept in the operator log")
 	case a.Way != "" && !a.Happened:
 		return Problem("a way is given only for a refund that was paid")
@@ -283,7 +295,7 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 
 // resentAs returns the ticket that this resend has added for a ticket. It is 0 if there is none, or the act is no resend.
 func (a Act) resentAs(tx *store.Tx, id int64) (int64, error) {
-	if a.Do != store.ActResend {
+	if !a.kind().AddsCopy() {
 		return 0, nil
 	}
 	t, err := tx.LightTicket(id)
@@ -344,16 +356,9 @@ func (a Act) says(r Report) string {
 		s = r.retryText()
 	case a.Do == store.ActResend:
 		s = r.resendText()
-	case a.Do == store.ActFail:
-		s = fmt.Sprintf("this notes %s as failed at the gateway; the tickets go to review, and nothing is sent for them", count(n, "refund"))
-	case a.Do == store.ActUndo:
-		s = "this undoes the last act on " + count(n, "ticket")
-	case a.Do == store.ActDiscard, a.Do == store.ActSettle && !a.Happened:
-		s = fmt.Sprintf("this discards %s, and nothing is sent for them", count(n, "ticket"))
-	case a.Happened:
-		s = fmt.Sprintf("this notes %s as happened, and nothing is sent for them", count(n, "effect"))
 	default:
-		s = fmt.Sprintf("this notes %s as not happened; the tickets become dead, and a retry would send them", count(n, "effect"))
+		summary := a.kind().SummaryFor(a.Happened)
+		s = fmt.Sprintf(summary.Format, count(n, summary.Noun))
 	}
 	if r.InDoubtDiscarded() > 0 {
 		s += fmt.Sprintf("; %d may have happened already", r.InDoubtDiscarded())
@@ -370,7 +375,7 @@ func (a Act) says(r Report) string {
 	if r.Changed > 0 {
 		s += fmt.Sprintf("; %s left out as being tried just now, or changed since the preview", count(r.Changed, "ticket"))
 	}
-	if r.Changed > 0 && a.Do == store.ActDiscard {
+	if r.Changed > 0 && a.endsTickets() {
 		s += "; to keep tickets from being tried, pause their target first (`comanda targets pause NAME`)"
 	}
 	if r.Older > 0 {

@@ -24,8 +24,7 @@ func (w Wait) String() string {
 
 // waits returns the pauses and outages that these tickets meet, if the act sends them.
 func (a Act) waits(tx *store.Tx, tickets []One) ([]Wait, error) {
-	sends := a.Do == store.ActRetry || a.Do == store.ActResend
-	if !sends || len(tickets) == 0 {
+	if !a.kind().Sends || len(tickets) == 0 {
 		return nil, nil
 	}
 	effects := make([]string, len(tickets))

@@ -190,12 +190,7 @@ type ticketsCmd struct {
 	List ticketListCmd `cmd:"" help:"List tickets, newest first."`
 	Show ticketShowCmd `cmd:"" help:"Show a ticket and its attempts."`
 
-	Retry   ticketRetryCmd   `cmd:"" help:"Retry dead tickets, or end the wait of pending ones. Tickets in review need --confirm, unless their effect is at-least-once."`
-	Discard ticketDiscardCmd `cmd:"" help:"Give up on tickets. One of your own effect may be given up although it may have happened."`
-	Resend  ticketResendCmd  `cmd:"" help:"Send done tickets of your own effects again, as new tickets."`
-	Resolve ticketResolveCmd `cmd:"" help:"Record whether tickets with an unknown or pending outcome were carried out."`
-	Settle  ticketSettleCmd  `cmd:"" help:"Record that you have done the work of failed tickets by hand, such as a refund in cash."`
-	Fail    ticketFailCmd    `cmd:"" help:"Record that done or pending refunds have failed at the gateway. They go to review."`
+	kong.Plugins // a command for each act, from ticketActCommands
 }
 
 type targetsCmd struct {
@@ -233,8 +228,11 @@ type centreCmd struct {
 	Resend centreResendCmd `cmd:"" help:"At a box: report all past orders again. Nothing counts twice."`
 }
 
-// parser builds the parser for a grammar, with the flags of the targets.
+// parser builds the parser for a grammar, with the flags of the targets and the commands of the acts on tickets.
 func parser(g targetGrammar, targets, environ []string, more ...kong.Option) (*kong.Kong, *cmdline.Environment, error) {
 	g.addTargets(targets)
+	if whole, ok := g.(*grammar); ok {
+		whole.Tickets.Plugins = ticketActCommands()
+	}
 	return cmdline.New(g, environ, more...)
 }

@@ -5,17 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"comanda/handlers/acts"
-	"comanda/schema/book"
 	"comanda/store"
 )
-
-// namedTickets are the tickets of an act that takes no filter.
-type namedTickets struct {
-	IDs []int64 `arg:"" name:"id" help:"The tickets' numbers."`
-}
 
 // actFlags are shared by the acts on tickets.
 type actFlags struct {
@@ -25,77 +18,8 @@ type actFlags struct {
 	jsonFlag
 }
 
-type ticketRetryCmd struct {
-	chosenTickets
-	actFlags
-	Confirm string `env:"-" placeholder:"'send again'" help:"Confirm that tickets with an unknown outcome may be sent again."`
-}
-
-type ticketDiscardCmd struct {
-	chosenTickets
-	actFlags
-}
-
-type ticketFailCmd struct {
-	namedTickets
-	actFlags
-}
-
-type ticketResendCmd struct {
-	namedTickets
-	actFlags
-	ResendID string `name:"id" env:"-" placeholder:"ID" help:"Your own id for this resend; 1 without it. A repeat with the same id sends nothing, so give another to send once more."`
-}
-
-type ticketResolveCmd struct {
-	namedTickets
-	actFlags
-	Happened    bool     `env:"-" help:"The effect has happened. The ticket becomes done." xor:"what" required:""`
-	NotHappened bool     `env:"-" help:"The effect has not happened. The ticket becomes dead, and can be retried." xor:"what" required:""`
-	Reference   string   `env:"-" placeholder:"TEXT" help:"The target's id for the effect, or the name of the person whom you asked."`
-	Way         book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
-}
-
-type ticketSettleCmd struct {
-	namedTickets
-	actFlags
-	Reference string   `env:"-" placeholder:"TEXT" help:"The number of a voucher or a transfer."`
-	Way       book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
-}
-
-func (c *ticketSettleCmd) Run(s *session) error {
-	return s.act(c.IDs, c.actFlags, store.TicketAct{Do: store.ActSettle, Happened: true, Way: c.Way, Reference: c.Reference, Reason: c.Reason})
-}
-
-func (c *ticketRetryCmd) Run(s *session) error {
-	if c.Confirm != "" && c.Confirm != "send again" {
-		return Usage(errors.New("--confirm takes the words 'send again' and no others"))
-	}
-	return s.actOnChosen(c.chosenTickets, c.actFlags, store.TicketAct{Do: store.ActRetry, SendAgain: c.Confirm != "", Reason: c.Reason})
-}
-
-func (c *ticketDiscardCmd) Run(s *session) error {
-	return s.actOnChosen(c.chosenTickets, c.actFlags, store.TicketAct{Do: store.ActDiscard, Reason: c.Reason})
-}
-
-func (c *ticketResolveCmd) Run(s *session) error {
-	return s.act(c.IDs, c.actFlags, store.TicketAct{Do: store.ActResolve, Happened: c.Happened, Way: c.Way, Reference: c.Reference, Reason: c.Reason})
-}
-
-func (c *ticketFailCmd) Run(s *session) error {
-	return s.act(c.IDs, c.actFlags, store.TicketAct{Do: store.ActFail, Reason: c.Reason})
-}
-
-func (c *ticketResendCmd) Run(s *session) error {
-	return s.act(c.IDs, c.actFlags, store.TicketAct{Do: store.ActResend, ResendID: c.ResendID, Reason: c.Reason})
-}
-
 // act previews or carries out an act, and prints the result for each ticket.
-func (s *session) act(ids []int64, f actFlags, what store.TicketAct) error {
-	a, err := s.newAct(what)
-	if err != nil {
-		return err
-	}
+func (s *session) act(ids []int64, f actFlags, a acts.Act) error {
 	a.IDs = ids
 	do := a.Carry
 	preview := len(ids) > 1 && !f.Yes
@@ -110,15 +34,6 @@ func (s *session) act(ids []int64, f actFlags, what store.TicketAct) error {
 		return errPreview
 	}
 	return leftAlone(len(r.Refused))
-}
-
-func (s *session) newAct(what store.TicketAct) (acts.Act, error) {
-	sends := what.Do == store.ActRetry || what.Do == store.ActResend
-	if !sends && strings.TrimSpace(what.Reason) == "" {
-		return acts.Act{}, Usage(errors.New("say why with --reason TEXT: it is kept in the operator log"))
-	}
-	what.Who = who()
-	return acts.Act{TicketAct: what, LedgerTypes: s.program.LedgerTypes}, nil
 }
 
 // runAct prints the report of an act or a preview. As text it has so many rows of tickets, and as many of

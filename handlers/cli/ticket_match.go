@@ -25,20 +25,22 @@ const (
 	matchingRows = 20     // that it lists
 )
 
-func (s *session) actOnChosen(c chosenTickets, f actFlags, what store.TicketAct) error {
+// check refuses a command line that chooses tickets in both ways, or in neither.
+func (c *chosenTickets) check() error {
 	byFilter := c.All || c.Status+c.EffectType+c.Aggregate != ""
 	needsFilter := c.Before != 0 || c.Previewed != ""
 	switch {
 	case len(c.IDs) > 0 && (byFilter || needsFilter):
 		return Usage(errors.New("name tickets by their numbers or by a filter, and not by both"))
-	case len(c.IDs) > 0:
-		return s.act(c.IDs, f, what)
-	case !byFilter:
+	case len(c.IDs) == 0 && !byFilter:
 		return Usage(errors.New("name tickets by their numbers, or choose them with --status, --effect-type, --aggregate or --all"))
 	}
-	a, err := s.newAct(what)
-	if err != nil {
-		return err
+	return nil
+}
+
+func (c *chosenTickets) actOn(s *session, f actFlags, a acts.Act) error {
+	if len(c.IDs) > 0 {
+		return s.act(c.IDs, f, a)
 	}
 	m := acts.Match{Act: a, Status: c.Status, EffectType: c.EffectType, AggregateID: c.Aggregate, Before: c.Before, Most: mostMatching}
 	if c.Previewed == "" {

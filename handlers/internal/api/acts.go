@@ -9,22 +9,40 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/access"
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/httpjson"
 	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/ticketact"
 	"comanda/store"
 )
 
 // sendAgain is the confirmation for sending a ticket again whose outcome is unknown.
 const sendAgain = "send again"
 
-// actOn is POST /api/tickets/{id}/retry|discard|resolve|fail|settle: it answers the ticket as it stands then, or 409.
-func (s *Service) actOn(do string) echo.HandlerFunc {
+// ticketActRoutes has two routes for each act of the table: one for a ticket, and one for a list. An act that adds a copy
+// has only the first, since it responds with that copy.
+func (s *Service) ticketActRoutes() (all []access.Route) {
+	post := func(path string, h echo.HandlerFunc) {
+		all = append(all, access.Route{Method: http.MethodPost, Path: path, Level: access.Operate, Handler: h})
+	}
+	for _, kind := range ticketact.All {
+		if kind.AddsCopy() {
+			post("/api/tickets/:id/"+kind.Name, s.addCopy(kind))
+			continue
+		}
+		post("/api/tickets/:id/"+kind.Name, s.actOn(kind))
+		post("/api/tickets/"+kind.Name, s.actOnMany(kind))
+	}
+	return all
+}
+
+// actOn is POST /api/tickets/{id}/ACT: it answers the ticket as it stands then, or 409.
+func (s *Service) actOn(kind ticketact.Act) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		if c.QueryParams().Has("preview") {
-			return problem.BadRequest("one ticket is not previewed here: POST /api/tickets/" + do + "?preview=1 with its id in ids")
+			return problem.BadRequest("one ticket is not previewed here: POST /api/tickets/" + kind.Name + "?preview=1 with its id in ids")
 		}
-		r, err := s.actOnOne(c, do)
+		r, err := s.actOnOne(c, kind)
 		if err != nil {
 			return err
 		}
@@ -34,31 +52,27 @@ func (s *Service) actOn(do string) echo.HandlerFunc {
 	}
 }
 
-// resendTicket is POST /api/tickets/{id}/resend: 201 with the new ticket, and 200 with the same one for a repeat.
-func (s *Service) resendTicket(c echo.Context) error {
-	r, err := s.actOnOne(c, store.ActResend)
-	if err != nil {
-		return err
+// addCopy is POST /api/tickets/{id}/resend: 201 with the new ticket, and 200 with the same one for a repeat.
+func (s *Service) addCopy(kind ticketact.Act) echo.HandlerFunc {
+	return func(c echo.Context) error {
+		r, err := s.actOnOne(c, kind)
+		if err != nil {
+			return err
+		}
+		one := r.Tickets[0]
+		var t ticketStory
+		err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, one.ResentAs) })
+		return created(c, !one.Repeat, t, err)
 	}
-	one := r.Tickets[0]
-	var t ticketStory
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, one.ResentAs) })
-	if err != nil {
-		return err
-	}
-	if one.Repeat {
-		return ok(c, t, nil)
-	}
-	return httpjson.Write(c, http.StatusCreated, t)
 }
 
 // actOnOne carries an act out on the ticket of the path. Without an error, the report has that one ticket.
-func (s *Service) actOnOne(c echo.Context, do string) (acts.Report, error) {
+func (s *Service) actOnOne(c echo.Context, kind ticketact.Act) (acts.Report, error) {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
 	if err != nil {
 		return acts.Report{}, problem.NotFound("a ticket's id is a whole number")
 	}
-	asked, err := s.readAct(c, do)
+	asked, err := s.readAct(c, kind)
 	if err != nil {
 		return acts.Report{}, err
 	}
@@ -73,16 +87,15 @@ func (s *Service) actOnOne(c echo.Context, do string) (acts.Report, error) {
 	return r, nil
 }
 
-// actOnMany is POST /api/tickets/retry|discard|resolve|fail|settle {"ids":[…]}: over exactly these tickets, each of which
-// may be refused for itself; with "preview":true or ?preview=1 it only tells what it would do. A retry and a discard take
-// "match" in place of the ids.
-func (s *Service) actOnMany(do string) echo.HandlerFunc {
+// actOnMany is POST /api/tickets/ACT {"ids":[…]}: over exactly these tickets, each of which may be refused for itself;
+// with "preview":true or ?preview=1 it only tells what it would do. Some acts take "match" in place of the ids.
+func (s *Service) actOnMany(kind ticketact.Act) echo.HandlerFunc {
 	fields := []string{"ids", "preview"}
-	if do == store.ActRetry || do == store.ActDiscard {
+	if kind.TakesFilter {
 		fields = append(fields, "match", "previewed")
 	}
 	return func(c echo.Context) error {
-		asked, err := s.readAct(c, do, fields...)
+		asked, err := s.readAct(c, kind, fields...)
 		if err != nil {
 			return err
 		}
@@ -142,14 +155,17 @@ func refusalProblem(state, why string) error {
 	return &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: state, Detail: why}
 }
 
-// actFields are the fields that the body of each act may hold.
-var actFields = map[string][]string{
-	store.ActRetry:   {"confirm", "reason", "seen"},
-	store.ActDiscard: {"reason", "seen"},
-	store.ActResend:  {"id", "reason"},
-	store.ActFail:    {"reason", "seen"},
-	store.ActResolve: {"happened", "way", "reference", "reason", "seen"},
-	store.ActSettle:  {"happened", "way", "reference", "reason", "seen"},
+// actFields returns the fields that the body of an act may hold.
+func actFields(kind ticketact.Act) []string {
+	switch kind.Asks {
+	case ticketact.SendAgain:
+		return []string{"confirm", "reason", "seen"}
+	case ticketact.CopyID:
+		return []string{"id", "reason"}
+	case ticketact.Outcome, ticketact.DoneByHand:
+		return []string{"happened", "way", "reference", "reason", "seen"}
+	}
+	return []string{"reason", "seen"}
 }
 
 // askedAct is the body of an act.
@@ -162,9 +178,9 @@ type askedAct struct {
 
 // readAct reads the body of an act. Nothing but the fields of that act may stand in it: a mistyped "confirm"
 // must not pass for none.
-func (s *Service) readAct(c echo.Context, do string, more ...string) (act askedAct, err error) {
-	known := append(append([]string{}, actFields[do]...), more...)
-	act.Act = acts.Act{TicketAct: store.TicketAct{Do: do, Who: who(c)}, LedgerTypes: s.LedgerTypes}
+func (s *Service) readAct(c echo.Context, kind ticketact.Act, more ...string) (act askedAct, err error) {
+	known := append(actFields(kind), more...)
+	act.Act = acts.Act{TicketAct: store.TicketAct{Do: kind.Name, Who: who(c)}, LedgerTypes: s.LedgerTypes}
 	var confirm string
 	var happened *bool
 	act.preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
@@ -182,7 +198,7 @@ func (s *Service) readAct(c echo.Context, do string, more ...string) (act askedA
 		return act, problem.BadRequest(fmt.Sprintf("to confirm, %q must be %q", "confirm", sendAgain))
 	}
 	act.SendAgain, act.Happened = confirm != "", happened != nil && *happened
-	if (do == store.ActResolve || do == store.ActSettle) && happened == nil {
+	if kind.AsksIfHappened() && happened == nil {
 		return act, problem.BadRequest(`say whether it happened: "happened" must be true or false`)
 	}
 	return act, nil

@@ -45,7 +45,6 @@ func (s *Service) Routes() []access.Route {
 		view("/api/centre/orders", s.listBoxOrders),
 
 		act(http.MethodPost, "/api/tickets", s.postTicket),
-		act(http.MethodPost, "/api/tickets/:id/resend", s.resendTicket),
 		act(http.MethodPost, "/api/runs/cancel", s.actOnRestoredRuns(store.RunCancel)),
 		act(http.MethodPost, "/api/runs/continue", s.actOnRestoredRuns(store.RunContinue)),
 		act(http.MethodPost, "/api/runs/:id/cancel", s.cancelRun),
@@ -71,9 +70,7 @@ func (s *Service) Routes() []access.Route {
 		act(http.MethodPost, "/api/relay/pause", s.pauseRelay),
 		act(http.MethodPost, "/api/relay/resume", s.resumeRelay),
 	}
-	for _, do := range []string{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActFail, store.ActSettle} {
-		all = append(all, act(http.MethodPost, "/api/tickets/"+do, s.actOnMany(do)), act(http.MethodPost, "/api/tickets/:id/"+do, s.actOn(do)))
-	}
+	all = append(all, s.ticketActRoutes()...)
 	return append(all, s.tillRoutes()...)
 }
 
