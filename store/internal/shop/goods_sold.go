@@ -88,14 +88,10 @@ func (tx *Tx) readableBooks(q bookQueries, ids []string) (map[string]*OrderBook,
 
 func (tx *Tx) goodsOf(b *OrderBook, o Order, back undoGoods) (known []GoodsSold, err error) {
 	asked := make([]stock.SoldAs, len(b.Articles))
+	told := tx.orderLines(o.OrderID)
 	for i, a := range b.Articles {
-		asked[i] = stock.SoldAs{SKU: a.SKU, Key: outbox.Key(outbox.LedgerInventory, o.OrderID, a.SKU), Names: func() (stock.Line, error) {
-			sale, err := tx.saleRefs(o.OrderID)
-			if err != nil {
-				return stock.Line{}, err
-			}
-			return tx.namesOfLine(o.OrderID, a.SKU, sale.ofLine(a.SKU))
-		}}
+		names := func() (stock.Line, error) { return told.line(a.SKU) }
+		asked[i] = stock.SoldAs{SKU: a.SKU, Key: outbox.Key(outbox.LedgerInventory, o.OrderID, a.SKU), Names: names}
 	}
 	var articles []stock.Former
 	var lines []SoldLine

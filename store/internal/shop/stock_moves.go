@@ -31,12 +31,16 @@ func (tx *Tx) moveStock(ids []int64) error {
 		return err
 	}
 	var moved []stock.Goods
+	orders := map[string]*orderLines{}
 	for _, t := range tickets {
 		l, readable := lineOf(t.Ticket)
 		if !readable { // a person has resolved a ticket that no effect could read
 			continue
 		}
-		g, err := tx.goodsOfTicket(t, l)
+		if orders[t.AggregateID] == nil {
+			orders[t.AggregateID] = tx.orderLines(t.AggregateID)
+		}
+		g, err := tx.goodsOfTicket(t, l, orders[t.AggregateID])
 		if err != nil {
 			return err
 		}
@@ -45,7 +49,7 @@ func (tx *Tx) moveStock(ids []int64) error {
 	return stock.Carried(stock.In(tx.outboxTx), moved)
 }
 
-func (tx *Tx) goodsOfTicket(t goodsTicket, l book.Line) (g stock.Goods, err error) {
+func (tx *Tx) goodsOfTicket(t goodsTicket, l book.Line, order *orderLines) (g stock.Goods, err error) {
 	g = stock.Goods{Move: till.Move{Kind: till.Sold, Quantity: l.Quantity.Short(), OrderID: t.AggregateID}, Key: t.Key, Cause: t.Seq}
 	lineKey := outbox.Key(outbox.LedgerInventory, t.AggregateID, l.SKU)
 	if lineKey != t.Key {
@@ -55,7 +59,7 @@ func (tx *Tx) goodsOfTicket(t goodsTicket, l book.Line) (g stock.Goods, err erro
 	if t.vendor != "" {
 		refs = ownRefs(t.Ticket)
 	}
-	g.Line, err = tx.lineNames(t.seller, t.AggregateID, l.SKU, refs)
+	g.Line, err = order.lineSoldBy(t.seller, l.SKU, refs)
 	if err != nil {
 		return g, err
 	}

@@ -21,9 +21,53 @@ const (
 	sqlSeller     = `SELECT ` + sellerColumns + ` FROM (SELECT CAST($1 AS TEXT) AS aggregate_id) AS t`
 )
 
-// lineNames gathers what an order's line says of its article. refs are the line's own.
-func (tx *Tx) lineNames(by seller, orderID, sku string, refs map[string]string) (stock.Line, error) {
-	l := stock.Line{Source: by.source, SKU: sku, Name: func() (string, error) { return tx.lineName(orderID, sku) }}
+// orderLines tells what the lines of one order say of their articles. It reads the order once for all of them, or an order
+// of unknown lines would cost the square of their number.
+type orderLines struct {
+	orderID string
+	seller  func() (seller, error)
+	refs    func() (map[string]map[string]string, error) // by SKU
+	names   func() (map[string]string, error)            // likewise
+}
+
+// orderLines reads nothing before a line needs it.
+func (tx *Tx) orderLines(orderID string) *orderLines {
+	return &orderLines{
+		orderID: orderID,
+		seller: engine.Once(tx.sql, func() (by seller, err error) {
+			_, err = tx.sql.Find(sqlSeller, []any{orderID}, &by.source, &by.vendor)
+			return by, err
+		}),
+		refs:  engine.Once(tx.sql, func() (map[string]map[string]string, error) { return tx.refsOfLines(orderID) }),
+		names: engine.Once(tx.sql, func() (map[string]string, error) { return tx.namesOfLines(orderID) }),
+	}
+}
+
+// line gathers what the line with a SKU says of its article.
+func (o *orderLines) line(sku string) (stock.Line, error) {
+	refs, err := o.refs()
+	if err != nil {
+		return stock.Line{}, err
+	}
+	return o.lineWithRefs(sku, refs[sku])
+}
+
+// lineWithRefs is line for a ticket, which has the line's own refs.
+func (o *orderLines) lineWithRefs(sku string, refs map[string]string) (stock.Line, error) {
+	by, err := o.seller()
+	if err != nil {
+		return stock.Line{}, err
+	}
+	return o.lineSoldBy(by, sku, refs)
+}
+
+// lineSoldBy is lineWithRefs for a caller that has read the seller.
+func (o *orderLines) lineSoldBy(by seller, sku string, refs map[string]string) (stock.Line, error) {
+	l := stock.Line{Source: by.source, SKU: sku}
+	l.Name = func() (string, error) {
+		names, err := o.names()
+		return names[sku], err
+	}
 	if by.vendor == "" {
 		return l, nil
 	}
@@ -33,7 +77,7 @@ func (tx *Tx) lineNames(by seller, orderID, sku string, refs map[string]string) 
 	}
 	if id == "0" { // WooCommerce calls every deleted product so, and only the name tells them apart
 		name, err := l.Name()
-		l.SKU, l.Apart = "product-0", cmp.Or(name, orderID) // its own SKU is that of one line, and a match is to serve all
+		l.SKU, l.Apart = "product-0", cmp.Or(name, o.orderID) // its own SKU is that of one line, and a match is to serve all
 		return l, err
 	}
 	if IsPlain(id, 1, 100) {
@@ -44,42 +88,43 @@ func (tx *Tx) lineNames(by seller, orderID, sku string, refs map[string]string) 
 
 const sqlLinesOfOrder = `SELECT coalesce((SELECT CAST(sale AS TEXT) FROM sales WHERE order_id = $1), ''), coalesce((SELECT line_items FROM orders WHERE order_id = $1), '')`
 
-// lineName is the name under which an order has sold a SKU, or "".
-func (tx *Tx) lineName(orderID, sku string) (string, error) {
+// namesOfLines has the name under which an order has sold each SKU.
+func (tx *Tx) namesOfLines(orderID string) (map[string]string, error) {
 	var sale, decided string
 	if _, err := tx.sql.Find(sqlLinesOfOrder, []any{orderID}, &sale, &decided); err != nil {
-		return "", err
+		return nil, err
 	}
 	var told struct {
 		Lines []SoldLine `json:"line_items"`
 	}
 	_ = json.Unmarshal([]byte(sale), &told) // an order in comanda's own format has no sale
+	names := map[string]string{}
 	for _, l := range slices.Concat(told.Lines, Order{LineItems: []byte(decided)}.SoldLines()) {
-		if l.SKU == sku && IsPlain(l.Name, 1, len(l.Name)) {
-			return l.Name, nil
+		if names[l.SKU] == "" && IsPlain(l.Name, 1, len(l.Name)) {
+			names[l.SKU] = l.Name
 		}
 	}
-	return "", nil
+	return names, nil
 }
 
-// namesOfLine is lineNames for an order whose seller is not read yet.
-func (tx *Tx) namesOfLine(orderID, sku string, refs map[string]string) (stock.Line, error) {
-	var by seller
-	if _, err := tx.sql.Find(sqlSeller, []any{orderID}, &by.source, &by.vendor); err != nil {
-		return stock.Line{}, err
+// refsOfLines has the vendor's ids of each SKU of an order.
+func (tx *Tx) refsOfLines(orderID string) (map[string]map[string]string, error) {
+	sale, err := tx.saleRefs(orderID)
+	refs := map[string]map[string]string{}
+	for _, l := range sale.Lines {
+		if len(l.Refs) > 0 {
+			refs[l.SKU] = l.Refs
+		}
 	}
-	return tx.lineNames(by, orderID, sku, refs)
+	return refs, err
 }
 
 // KeepsStockOf reports whether this database keeps the level of each of these SKUs of an order. A line that waits for its
 // match counts, since the match books its return too.
 func (tx *Tx) KeepsStockOf(orderID string, skus []string) (bool, error) {
-	sale, err := tx.saleRefs(orderID)
-	if err != nil {
-		return false, err
-	}
+	lines := tx.orderLines(orderID)
 	kept, err := engine.Map(tx.sql, skus, func(sku string) (bool, error) {
-		l, err := tx.namesOfLine(orderID, sku, sale.ofLine(sku))
+		l, err := lines.line(sku)
 		if err != nil {
 			return false, err
 		}
@@ -93,11 +138,7 @@ func (tx *Tx) KeepsStockOf(orderID string, skus []string) (bool, error) {
 
 // NameInCatalogue is the name of the article that an order has sold under a SKU, or "" if it names none.
 func NameInCatalogue(tx *Tx, orderID, sku string) (string, error) {
-	sale, err := tx.saleRefs(orderID)
-	if err != nil {
-		return "", err
-	}
-	l, err := tx.namesOfLine(orderID, sku, sale.ofLine(sku))
+	l, err := tx.orderLines(orderID).line(sku)
 	if err != nil {
 		return "", err
 	}
@@ -122,7 +163,7 @@ func (tx *Tx) ArticleAt(t outbox.Ticket, vendor string) (string, error) {
 	if !readable {
 		return "", nil
 	}
-	names, err := tx.namesOfLine(t.AggregateID, line.SKU, ownRefs(t))
+	names, err := tx.orderLines(t.AggregateID).lineWithRefs(line.SKU, ownRefs(t))
 	if err != nil {
 		return "", err
 	}
