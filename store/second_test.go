@@ -28,7 +28,7 @@ func filesOwn() []string {
 func commonStatements() []string {
 	s, own := readSource(), filesOwn()
 	s.files = slices.DeleteFunc(slices.Clone(s.files), func(f *ast.File) bool { return f.Name.Name == "engine" })
-	beginnings := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("retain.forgetReasons"),
+	beginnings := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("retain.forgetReasons"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop")} // the last is for an older schema
 	return slices.DeleteFunc(slices.Concat(s.texts(statement), variants(), Invariants()), func(text string) bool {
 		return slices.Contains(own, text) || slices.Contains(beginnings, text)

@@ -18,6 +18,7 @@ import (
 
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/shop"
+	"comanda/store/internal/stock"
 	"comanda/store/pgtest"
 )
 
@@ -139,7 +140,7 @@ func variants() (texts []string) {
 			texts = append(texts, filled)
 		}
 	}
-	return append(texts, shop.SQLInsertReturns, shop.SQLInsertMovements)
+	return append(texts, shop.SQLInsertReturns, shop.SQLInsertMovements, stock.SQLPutArticles)
 }
 
 var statement = regexp.MustCompile(`^\s*(/\*SQLite\*/\s*)?(SELECT|INSERT|UPDATE|DELETE|WITH)\b`)
@@ -151,8 +152,9 @@ func TestEveryStatementPrepares(t *testing.T) {
 		t.Fatalf("only %d statements were found in the source", len(texts))
 	}
 	client := raw(t, openNew(t).Path())
-	// Three are only beginnings, and one is for an older schema.
-	unfit := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("upgrade.sqlOldAtShop")}
+	// Four are only parts of statements, and one is for an older schema.
+	unfit := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("stock.putArticlesForm"),
+		sqlText("upgrade.sqlOldAtShop")}
 	texts = slices.DeleteFunc(texts, func(text string) bool { return slices.Contains(unfit, text) })
 	for _, text := range append(texts, variants()...) {
 		s, err := client.PrepareContext(t.Context(), text)

@@ -69,8 +69,13 @@ func (s Shop) TypedCost(a Article) Typed {
 	if a.Cost == nil {
 		return ""
 	}
+	return Typed(s.typedCost(a).String())
+}
+
+// typedCost is TypedCost of an article that has a cost.
+func (s Shop) typedCost(a Article) money.Amount {
 	if !s.CostsWithTax {
-		return Typed(a.Currency.asCost(*a.Cost).String())
+		return a.Currency.asCost(*a.Cost)
 	}
 	var typed money.Amount
 	for places := a.Currency.places(); places <= a.Currency.costPlaces(); places++ {
@@ -79,7 +84,7 @@ func (s Shop) TypedCost(a Article) Typed {
 			break
 		}
 	}
-	return Typed(a.Currency.asCost(typed).String())
+	return a.Currency.asCost(typed)
 }
 
 // SellsAtLoss reports whether the article's cost is above its price without tax. That may be meant, so it refuses nothing.

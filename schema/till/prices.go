@@ -21,17 +21,16 @@ func (a Article) ChangeOfPrice(price *money.Amount) PriceChange {
 // NewPrice reads a price that is typed beside an article. "" is none. 0 is refused, since it is a slip far more often
 // than a gift; the article's own form takes it.
 func (a Article) NewPrice(typed Typed) (*money.Amount, error) {
-	if typed == "" {
-		return nil, nil
-	}
-	price, err := typed.Money(a.Currency)
+	var p ArticlePatch
+	p.Set(FieldPrice, string(typed))
+	changed, err := p.Apply(a)
 	if err != nil {
 		return nil, err
 	}
-	if price.IsZero() {
+	if changed.Price != nil && changed.Price.IsZero() {
 		return nil, Refuse(ZeroPrice, a.Name, "", "%q would be sold for nothing: give it a price above 0", a.Name)
 	}
-	return &price, nil
+	return changed.Price, nil
 }
 
 // SamePrice reports whether two prices are the same number, or both none.

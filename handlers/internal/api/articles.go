@@ -109,29 +109,26 @@ func (s *Service) getArticle(c echo.Context) error {
 
 // putArticle is PUT /api/articles/{sku}. With If-None-Match: * it replaces none.
 func (s *Service) putArticle(c echo.Context) error {
-	var form till.ArticleForm
-	members, err := readMembers(c, &form)
+	sku := pathID(c)
+	patch, namedSKU, err := readArticlePatch(c)
 	if err != nil {
 		return err
 	}
-	has := func(name string) bool {
-		_, given := members[name]
-		return given
+	if fault := order.CheckID("an article's code", sku); fault != "" {
+		return till.Refuse(till.BadID, sku, "", "%s", fault)
 	}
-	form.Clears = till.Clears{Cost: has("cost"), Department: has("department"), Untracked: has("untracked"), FirstTaxRate: has("first_tax_rate")}
-	if fault := order.CheckID("an article's code", pathID(c)); fault != "" || (form.SKU != "" && form.SKU != pathID(c)) {
-		return till.Refuse(till.BadID, pathID(c), "", "%s", cmp.Or(fault, "the body names another sku than the address"))
+	if namedSKU != "" && namedSKU != sku {
+		return till.Refuse(till.BadID, sku, "", "the body names another sku than the address")
 	}
-	form.SKU = pathID(c)
 	var a till.Article
 	var added bool
 	err = s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
 		if c.Request().Header.Get("If-None-Match") == "*" {
-			if was, taken, err := tx.Article(form.SKU); err != nil || taken {
-				return cmp.Or[error](err, till.Refuse(till.CodeTaken, was.Name, form.SKU, "%q is the code of %q already", form.SKU, was.Name))
+			if was, taken, err := tx.Article(sku); err != nil || taken {
+				return cmp.Or[error](err, till.Refuse(till.CodeTaken, was.Name, sku, "%q is the code of %q already", sku, was.Name))
 			}
 		}
-		a, added, err = tx.PutArticle(form, who(c))
+		a, added, err = tx.PatchArticle(sku, patch.Replacing(), who(c))
 		return err
 	})
 	return created(c, added, showArticle(c, a), err)

@@ -21,29 +21,22 @@ import (
 
 // readRequest reads a body into a request. An unknown member is an error, so that a mistyped discount is never left out.
 func readRequest(c echo.Context, into any) error {
-	_, err := readMembers(c, into)
-	return err
-}
-
-// readMembers is readRequest, and also returns the body's members, which tell an absent one from an empty one.
-func readMembers(c echo.Context, into any) (map[string]any, error) {
 	body, err := httpjson.Read(c.Request())
 	if err != nil {
-		return nil, err
+		return err
 	}
-	members, err := readObject(body)
-	if err != nil {
-		return nil, err
+	if _, err := readObject(body); err != nil {
+		return err
 	}
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	var mistyped *json.UnmarshalTypeError
 	if err = d.Decode(into); errors.As(err, &mistyped) {
-		return nil, problem.BadRequest(fmt.Sprintf("%q is not what it should be", strings.TrimPrefix(mistyped.Field, "Request.")))
+		return problem.BadRequest(fmt.Sprintf("%q is not what it should be", strings.TrimPrefix(mistyped.Field, "Request.")))
 	} else if err != nil {
-		return nil, problem.BadRequest(fmt.Sprintf("%.200s", strings.TrimPrefix(err.Error(), "json: ")))
+		return problem.BadRequest(fmt.Sprintf("%.200s", strings.TrimPrefix(err.Error(), "json: ")))
 	}
-	return members, nil
+	return nil
 }
 
 // readTillAct is readRequest for an act that bears its cashier's name. It also reads ?preview=1.

@@ -53,7 +53,8 @@ const (
 	LogCustomerForgotten ActCode = "customer.forgotten"
 	LogArticleSet        ActCode = "article.set"
 	LogArticlesImported  ActCode = "article.imported"
-	LogRepriced          ActCode = "article.repriced"     // its subject has the id of the act
+	LogRepriced          ActCode = "article.repriced" // its subject has the id of the act
+	LogTaxRateSet        ActCode = "article.tax_rate_set"
 	LogLineMatched       ActCode = "article.line_matched" // its subject is the line's SKU, and its detail the article's code
 	LogLineNoStock       ActCode = "article.line_no_stock"
 	LogSetUpBegun        ActCode = "set_up.begun"     // way, currency
@@ -95,6 +96,7 @@ var actions = map[ActCode]string{
 	LogArticleSet:        "article set",
 	LogArticlesImported:  "articles import",
 	LogRepriced:          "prices changed",
+	LogTaxRateSet:        "tax rate set",
 	LogLineMatched:       "line matched",
 	LogLineNoStock:       "line without stock",
 	LogSetUpBegun:        "set-up begun",

@@ -1,10 +1,10 @@
 package stock
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"comanda/schema/fold"
@@ -40,34 +40,62 @@ func (s *shelf) show() {
 }
 
 const (
+	// fieldColumns are the names of till.ArticleFields in their order (TestColumnsAreTheFields). They are written out so that
+	// each query is a constant, which the tests of plans and of both dialects can find.
+	fieldColumns = `sku, name, price, currency, minimum, unit, tax_rate, barcodes, archived, cost, department, first_tax_rate, untracked`
+
 	isOwnStock     = `NOT EXISTS (SELECT 1 FROM targets WHERE targets.name = '` + outbox.LedgerInventory + `' AND mode = 'real')`
-	selectArticles = `SELECT id, sku, name, barcodes, former_codes, unit, price, currency, tax_rate, minimum, archived, stock, counted_seq, added_seq,
-	cost, department, untracked, first_tax_rate, ` + isOwnStock + ` FROM articles`
+	selectArticles = `SELECT id, former_codes, stock, counted_seq, added_seq, ` + isOwnStock + `, ` + fieldColumns + ` FROM articles`
 )
 
+var articleFields = till.ArticleFields()
+
+// storedField is a field of an article as a row has it. A flag's column is an integer.
+type storedField struct {
+	text string
+	flag bool
+}
+
 func scanShelf(scan func(...any) error, s *shelf) error {
-	var barcodes, former, price, rate, minimum, level, cost, firstRate string
-	err := scan(&s.id, &s.SKU, &s.Name, &barcodes, &former, (*string)(&s.Unit), &price, (*string)(&s.Currency), &rate, &minimum, &s.Archived, &level,
-		&s.countedSeq, &s.addedSeq, &cost, &s.Department, &s.Untracked, &firstRate, &s.ownStock)
+	var former, level string
+	stored := make([]storedField, len(articleFields))
+	into := make([]any, 0, 6+len(articleFields))
+	into = append(into, &s.id, &former, &level, &s.countedSeq, &s.addedSeq, &s.ownStock)
+	for i, f := range articleFields {
+		if f.Kind == till.FlagField {
+			into = append(into, &stored[i].flag)
+		} else {
+			into = append(into, &stored[i].text)
+		}
+	}
+	if err := scan(into...); err != nil {
+		return err
+	}
+	if err := s.load(stored, former, level); err != nil {
+		return fmt.Errorf("read the article %q: %w", s.SKU, err)
+	}
+	s.show()
+	return nil
+}
+
+func (s *shelf) load(stored []storedField, former, level string) (err error) {
+	for i, f := range articleFields {
+		text := stored[i].text
+		if f.Kind == till.FlagField {
+			text = strconv.FormatBool(stored[i].flag)
+		}
+		if err := f.Load(&s.Article, text); err != nil {
+			return err
+		}
+	}
+	s.level, err = money.Parse(level)
 	if err != nil {
 		return err
 	}
-	var faults [8]error
-	faults[0] = json.Unmarshal([]byte(barcodes), &s.Barcodes)
-	s.Price, faults[1] = optional(price)
-	s.Minimum, faults[2] = optional(minimum)
-	s.TaxRate, faults[3] = money.Parse(rate)
-	s.level, faults[4] = money.Parse(level)
-	if former != "[]" {
-		faults[5] = json.Unmarshal([]byte(former), &s.FormerCodes)
+	if former == "[]" {
+		return nil
 	}
-	s.Cost, faults[6] = optional(cost)
-	s.FirstTaxRate, faults[7] = money.Parse(firstRate)
-	s.show()
-	if err := cmp.Or(faults[:]...); err != nil {
-		return fmt.Errorf("read the article %q: %w", s.SKU, err)
-	}
-	return nil
+	return json.Unmarshal([]byte(former), &s.FormerCodes)
 }
 
 func scanArticle(scan func(...any) error, a *till.Article) error {
@@ -225,4 +253,17 @@ const sqlArticlesCurrency = `SELECT currency FROM (SELECT currency FROM articles
 func (tx *Tx) ArticlesCurrency() (c till.Currency, err error) {
 	_, err = tx.sql.Find(sqlArticlesCurrency, nil, (*string)(&c))
 	return c, err
+}
+
+// By the primary key, and stock_moves_sku.
+const sqlNeverStocked = `SELECT a.sku FROM articles AS a WHERE a.sku IN (SELECT value FROM json_each($1, '$'))
+	AND (SELECT 1 FROM stock_moves AS m WHERE m.sku = a.id LIMIT 1) IS NULL`
+
+// NeverStocked returns those of some present codes whose article has never had a level, a count or any other movement.
+func (tx *Tx) NeverStocked(skus []string) ([]string, error) {
+	if len(skus) == 0 {
+		return nil, nil
+	}
+	list, _ := json.Marshal(skus) // texts always can be
+	return engine.Collect(tx.sql, sqlNeverStocked, []any{string(list)}, engine.ScanText)
 }

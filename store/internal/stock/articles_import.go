@@ -10,7 +10,7 @@ import (
 )
 
 const sqlArticleSetSince = `SELECT 1 FROM operator_log WHERE seq > $1 AND act IN ('` + string(outbox.LogArticleSet) + `', '` + string(outbox.LogArticlesImported) + `',
-	'` + string(outbox.LogLineMatched) + `', '` + string(outbox.LogRepriced) + `') LIMIT 1`
+	'` + string(outbox.LogLineMatched) + `', '` + string(outbox.LogRepriced) + `', '` + string(outbox.LogTaxRateSet) + `') LIMIT 1`
 
 // ArticlesPiece is a part of a list's changes. The caller has compared the list with all articles, codes included, outside
 // the transaction, since sales wait for that. Changes between which a code passes must be in one piece.

@@ -1,12 +1,12 @@
 package stock
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"comanda/schema/fold"
 	"comanda/schema/money"
@@ -15,20 +15,29 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// ArticleChange is an article that has passed till.ArticleForm.Article. The Stock of a new one is its first count, or nil.
-// It is renamed if Was has another code.
+// ArticleChange is an article as a till.ArticlePatch has left it. The Stock of a new one is its first count, or nil. It is
+// renamed if Was has another code.
 type ArticleChange struct {
 	till.Article
 	Was *till.Article // nil for a new one
+
+	// FirstCount makes Stock the first count of a known article, which NeverStocked has named. What has moved since then is
+	// added to it, and a count since then stands in its place.
+	FirstCount bool
 
 	VendorID till.VendorID // replaces the id that an import has given it at that vendor; the zero value changes none
 	TakesID  bool          // orders have taught that id to another article, which loses it
 }
 
-// PutArticle adds, replaces or renames an article, and leaves its stock as it is. The form may name it by a former code.
-// It returns the article that stands, or a *till.Refusal before anything is written.
+// PutArticle is PatchArticle for a whole form.
 func (tx *Tx) PutArticle(f till.ArticleForm, who string) (_ till.Article, added bool, err error) {
-	c, err := tx.changeOf(f)
+	return tx.PatchArticle(f.SKU, f.Patch(), who)
+}
+
+// PatchArticle changes the article with a present or former code, or adds one. Its stock stays as it is. It returns the
+// article that stands, or a *till.Refusal before anything is written.
+func (tx *Tx) PatchArticle(sku string, p till.ArticlePatch, who string) (_ till.Article, added bool, err error) {
+	c, err := tx.changeOf(sku, p)
 	if err != nil {
 		return c.Article, false, err
 	}
@@ -51,26 +60,24 @@ func (tx *Tx) PutArticle(f till.ArticleForm, who string) (_ till.Article, added 
 	return a, c.Was == nil, err
 }
 
-func (tx *Tx) changeOf(f till.ArticleForm) (c ArticleChange, err error) {
-	was, known, err := tx.Article(f.SKU)
+func (tx *Tx) changeOf(sku string, p till.ArticlePatch) (c ArticleChange, err error) {
+	was, known, err := tx.Article(sku)
 	if err != nil {
 		return c, err
 	}
 	if known {
-		f.SKU = cmp.Or(f.NewSKU, was.SKU)
 		c.Was = &was
-		c.Article, err = f.Over(was)
-		c.KeepCodes(was, func(code string) bool { return slices.Contains(f.ForgetCodes, code) })
+		c.Article, err = p.Apply(was)
 		return c, err
 	}
-	if f.NewSKU != "" {
-		return c, till.Refuse(till.NoArticle, f.SKU, "", "no article has the code %.100q, so none can be renamed", f.SKU)
+	if _, renames := p.Get(till.FieldSKU); renames {
+		return c, till.Refuse(till.NoArticle, sku, "", "no article has the code %.100q, so none can be renamed", sku)
 	}
 	currency, err := tx.ArticlesCurrency()
 	if err != nil {
 		return c, err
 	}
-	c.Article, err = f.Article(currency)
+	c.Article, err = p.New(sku, currency)
 	return c, err
 }
 
@@ -107,16 +114,67 @@ func (tx *Tx) checkCodes(c ArticleChange) error {
 	return nil
 }
 
+// SQLPutArticles adds or replaces the rows that articleRow makes. It is exported for the tests that prepare every statement.
+var SQLPutArticles = putArticlesSQL()
+
+// rowColumn is a column in a row of SQLPutArticles.
+type rowColumn struct {
+	name      string
+	isInteger bool
+	isFixed   bool // a known article keeps it
+}
+
+// derivedColumns follow an article's fields in its row.
+var derivedColumns = []rowColumn{
+	{name: "sku_key", isFixed: true},
+	{name: "name_fold"},
+	{name: "former_codes"},
+	{name: "stock", isFixed: true},
+	{name: "low", isInteger: true},
+	{name: "counted_seq", isInteger: true, isFixed: true},
+	{name: "id", isFixed: true},
+	{name: "added_seq", isInteger: true, isFixed: true},
+}
+
+func putArticlesSQL() string {
+	var columns []rowColumn
+	for _, f := range articleFields {
+		columns = append(columns, rowColumn{name: f.Name, isInteger: f.Kind == till.FlagField, isFixed: f.Name == till.FieldSKU})
+	}
+	var names, values, updates []string
+	for i, c := range append(columns, derivedColumns...) {
+		value := fmt.Sprintf("value ->> %d", i)
+		if c.isInteger {
+			value = "CAST(" + value + " AS BIGINT)"
+		}
+		names = append(names, c.name)
+		values = append(values, value)
+		if !c.isFixed {
+			updates = append(updates, c.name+" = excluded."+c.name)
+		}
+	}
+	return fmt.Sprintf(putArticlesForm, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(updates, ", "))
+}
+
+// articleRow has the values of an article's fields, and then those of derivedColumns.
+func articleRow(a *till.Article, s shelf) []string {
+	number := func(n int64) string { return strconv.FormatInt(n, 10) }
+	row := make([]string, 0, len(articleFields)+len(derivedColumns))
+	for _, f := range articleFields {
+		text := f.Text(a)
+		if f.Kind == till.FlagField {
+			text = number(bit(text == "true"))
+		}
+		row = append(row, text)
+	}
+	former, _ := json.Marshal(append([]string{}, a.FormerCodes...)) // texts always can be
+	return append(row, till.IndexKey(a.SKU), fold.Name(a.Name), string(former), s.level.String(), number(bit(a.IsLow(s.level))),
+		number(s.countedSeq), s.id, number(s.addedSeq))
+}
+
 const (
-	sqlPutArticles = `INSERT INTO articles (sku, sku_key, name, name_fold, barcodes, unit, price, currency, tax_rate, minimum, archived, stock, low, counted_seq,
-	id, former_codes, added_seq, cost, department, untracked, first_tax_rate)
-	SELECT value ->> 0, value ->> 1, value ->> 2, value ->> 3, value ->> 4, value ->> 5, value ->> 6, value ->> 7, value ->> 8, value ->> 9,
-	CAST(value ->> 10 AS BIGINT), value ->> 11, CAST(value ->> 12 AS BIGINT), CAST(value ->> 13 AS BIGINT),
-	value ->> 14, value ->> 15, CAST(value ->> 16 AS BIGINT), value ->> 17, value ->> 18, CAST(value ->> 19 AS BIGINT), value ->> 20` + engine.InRows + `
-	ON CONFLICT (sku) DO UPDATE SET name = excluded.name, name_fold = excluded.name_fold, barcodes = excluded.barcodes, unit = excluded.unit, price = excluded.price,
-	currency = excluded.currency, tax_rate = excluded.tax_rate, minimum = excluded.minimum, archived = excluded.archived, low = excluded.low,
-	former_codes = excluded.former_codes, cost = excluded.cost, department = excluded.department, untracked = excluded.untracked,
-	first_tax_rate = excluded.first_tax_rate`
+	putArticlesForm = `INSERT INTO articles (%s) SELECT %s` + engine.InRows + ` ON CONFLICT (sku) DO UPDATE SET %s`
+
 	sqlDropRenamed = `DELETE FROM articles WHERE sku IN (SELECT value ->> 0` + engine.InRows + `)`
 	sqlDropCodes   = `DELETE FROM article_codes WHERE (code, sku) IN (SELECT value ->> 0, value ->> 1` + engine.InRows + `)`
 	sqlPutCodes    = `INSERT INTO article_codes (code, sku) SELECT value ->> 0, value ->> 1` + engine.InRows
@@ -124,7 +182,7 @@ const (
 	value ->> 2, value ->> 2, '', '', $2, $3, value ->> 3, CAST(value ->> 0 AS BIGINT)` + engine.InRows
 )
 
-// put is the only writer of articles and their codes. It changes the level of no article that exists.
+// put writes whole articles and their codes. It changes a level only by a first count.
 func (tx *Tx) put(changes []ArticleChange, who string) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
@@ -180,24 +238,28 @@ func codeRows(a *till.Article) (rows [][]string) {
 
 func (tx *Tx) putRows(changes []ArticleChange, shelves []shelf, who string) (err error) {
 	var articles, counts [][]string
-	number := func(n int64) string { return strconv.FormatInt(n, 10) }
-	for i, c := range changes {
+	var levels [][]any // of known articles
+	for i := range changes {
+		c := &changes[i]
 		s := shelves[i]
-		if c.Was == nil && c.Stock != nil && !c.Untracked {
-			s.level = c.Stock.Short()
+		mayBeCounted := c.Was == nil || (c.FirstCount && s.countedSeq == 0)
+		if mayBeCounted && c.Stock != nil && !c.Untracked {
+			s.level = s.level.Add(*c.Stock).Short()
 			s.countedSeq, err = tx.sql.Seq()
 			if err != nil {
 				return err
 			}
-			counts = append(counts, []string{number(s.countedSeq), s.id, s.level.String(), outbox.Key("first count", s.id)})
+			counts = append(counts, []string{strconv.FormatInt(s.countedSeq, 10), s.id, c.Stock.Short().String(), outbox.Key("first count", s.id)})
+			if c.Was != nil {
+				levels = append(levels, []any{c.SKU, s.level.String(), bit(c.IsLow(s.level)), s.countedSeq})
+			}
 		}
-		barcodes, _ := json.Marshal(c.Barcodes) // texts always can be
-		former, _ := json.Marshal(append([]string{}, c.FormerCodes...))
-		articles = append(articles, []string{c.SKU, till.IndexKey(c.SKU), c.Name, fold.Name(c.Name), string(barcodes), string(c.Unit), textOf(c.Price), string(c.Currency),
-			c.TaxRate.String(), textOf(c.Minimum), number(bit(c.Archived)), s.level.String(), number(bit(c.IsLow(s.level))), number(s.countedSeq),
-			s.id, string(former), number(s.addedSeq), textOf(c.Cost), c.Department, number(bit(c.Untracked)), c.FirstTaxRate.String()})
+		articles = append(articles, articleRow(&c.Article, s))
 	}
-	if err := tx.sql.ExecRows(sqlPutArticles, articles); err != nil {
+	if err := tx.sql.ExecRows(SQLPutArticles, articles); err != nil {
+		return err
+	}
+	if err := tx.sql.ExecEach(sqlSetLevel, levels); err != nil {
 		return err
 	}
 	return tx.sql.ExecRows(sqlFirstCounts, counts, who, tx.Now())

@@ -32,7 +32,7 @@ func scanMove(scan func(...any) error, m *till.Move) error {
 	return cmp.Or(faults[:]...)
 }
 
-// add is the only writer of a level beside an import. A key moves stock once. cause is when it happened on the shelf; 0 is now.
+// add is the only writer of a level beside an import's first count. A key moves stock once. cause is when it happened on the shelf; 0 is now.
 func (tx *Tx) add(s *shelf, m *till.Move, key string, cause int64) (err error) {
 	if m.Seq, err = tx.sql.Seq(); err != nil {
 		return err
