@@ -7,13 +7,14 @@ import (
 	"regexp"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/store/testrun"
 )
 
 func TestLastOperatorStays(t *testing.T) {
 	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
-	s := newShop(t, func(o *Options) { o.Settings = []Setting{{Name: "--admin-password-file", Value: "p"}} })
+	s := newShop(t, func(o *Options) { o.Settings = []page.Setting{{Name: "--admin-password-file", Value: "p"}} })
 	for _, step := range []struct{ do, name, role, says string }{
 		{"add", "ana", "operate", "ana can log in"},
 		{"remove", "ana", "", "needs one user"},

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/console/internal/tickets"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -33,14 +34,14 @@ func actForm(do string) url.Values {
 }
 
 // confirmed previews an act on ticket 1 and carries it out.
-func (s *shop) confirmed(form url.Values) page {
+func (s *shop) confirmed(form url.Values) response {
 	_, seen, _ := strings.Cut(s.submit("/rail/confirm", form).body, `name="seen" value="`)
 	seen, _, _ = strings.Cut(seen, `"`)
 	form.Set("seen", seen)
 	return s.submit("/rail/act", form)
 }
 
-func (p page) never(text string) {
+func (p response) never(text string) {
 	p.Helper()
 	if strings.Contains(p.body, text) {
 		p.Errorf("the page says %q", text)
@@ -74,7 +75,7 @@ func TestDoneRefundFails(t *testing.T) {
 	s.get("/attention").wants(200, "The gateway tried, and it failed", `value="retry"`).never("whether it happened")
 	retry := actForm("retry")
 	s.submit("/rail/confirm", retry).wants(200, "with a new idempotency key", `value="send again"`).never("may have happened")
-	retry.Set("confirm", sendAgain)
+	retry.Set("confirm", tickets.SendAgain)
 	s.confirmed(retry).wants(200, "tried again")
 	s.get("/tickets/1").wants(200, "Earlier idempotency key", "k-1").never(`value="fail"`)
 	s.lang = "es"

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -31,22 +32,22 @@ func TestShopSaysOnceHowItTypesCosts(t *testing.T) {
 	s.do("POST", "/article", form).wants(303)
 	s.costs("J", "10.00")
 
-	p := s.get(articlePath("J")).wants(200, "Cost with tax", `name="cost" value="11.60"`, `value="with" checked`, "5.00</dd>", "=1+1")
+	p := s.get(page.ArticlePath("J")).wants(200, "Cost with tax", `name="cost" value="11.60"`, `value="with" checked`, "5.00</dd>", "=1+1")
 	p.never("loses money")
 	form = p.filled(append(soap, "shops-costs", "with", "costs", "with", "cost", "1,250")...)
 	s.do("POST", "/article", form).wants(422, "1,250")
 	form.Set("cost", "23.20")
 	s.do("POST", "/article", form).wants(303)
-	s.get(articlePath("J")).wants(200, "loses money")
+	s.get(page.ArticlePath("J")).wants(200, "loses money")
 
 	// The shop changes its way. A page from before that is read as it was shown, and does not change the way back.
 	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(false, "test") })
 	s.do("POST", "/article", form).wants(303)
-	s.get(articlePath("J")).wants(200, `name="cost" value="20.00"`, `value="without" checked`)
+	s.get(page.ArticlePath("J")).wants(200, `name="cost" value="20.00"`, `value="without" checked`)
 
 	// The page of an older release has none of the new fields.
 	s.do("POST", "/article", url.Values{"sku": {"J"}, "name": {"Jabón"}, "price": {"30"}, "currency": {"MXN"}, "tax": {"16"}}).wants(303)
-	s.get(articlePath("J")).wants(200, `name="cost" value="20.00"`, "=1+1")
+	s.get(page.ArticlePath("J")).wants(200, `name="cost" value="20.00"`, "=1+1")
 	form.Set("cost", "")
 	s.do("POST", "/article", form).wants(303)
 	s.costs("J", "")
@@ -63,13 +64,13 @@ func TestOpenFormUndoesNoNewerChange(t *testing.T) {
 	}
 	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(true, "test") })
 	put("17.40", "10")
-	form := s.get(articlePath("J")).filled("name", "Jabón de olor", "price", "17.40", "cost", "11.60", "currency", "MXN", "tax", "16", "costs", "with", "shops-costs", "with")
+	form := s.get(page.ArticlePath("J")).filled("name", "Jabón de olor", "price", "17.40", "cost", "11.60", "currency", "MXN", "tax", "16", "costs", "with", "shops-costs", "with")
 	put("20", "12.50", "10001")
 	s.do("POST", "/article", form).wants(303)
-	s.get(articlePath("J")).wants(200, "Jabón de olor", `name="price" value="20.00"`, `name="cost" value="14.50"`, ">10001</textarea>")
+	s.get(page.ArticlePath("J")).wants(200, "Jabón de olor", `name="price" value="20.00"`, `name="cost" value="14.50"`, ">10001</textarea>")
 	form.Set("price", "21")
 	s.do("POST", "/article", form).wants(303)
-	s.get(articlePath("J")).wants(200, `name="price" value="21.00"`, `name="cost" value="14.50"`)
+	s.get(page.ArticlePath("J")).wants(200, `name="price" value="21.00"`, `name="cost" value="14.50"`)
 }
 
 func TestPriceBelowItsCostIsNamed(t *testing.T) {
@@ -87,12 +88,12 @@ func TestStockIsKeptAgainWithACount(t *testing.T) {
 	t.Parallel()
 	s := shopWithWater(t)
 	water := []string{"name", "Agua", "price", "13", "currency", "MXN", "cost", "", "barcodes", "10001"}
-	s.do("POST", "/article", s.get(articlePath("../A")).filled(append(water, "untracked", "on")...)).wants(303)
-	p := s.get(articlePath("../A")).wants(200, "not kept", `name="stock"`)
+	s.do("POST", "/article", s.get(page.ArticlePath("../A")).filled(append(water, "untracked", "on")...)).wants(303)
+	p := s.get(page.ArticlePath("../A")).wants(200, "not kept", `name="stock"`)
 	p.never("/articles/stock?")
 	for _, wrong := range []string{"1.5", "10001"} {
 		s.do("POST", "/article", p.filled(append(water, "stock", wrong)...)).wants(422)
-		s.get(articlePath("../A")).wants(200, "not kept")
+		s.get(page.ArticlePath("../A")).wants(200, "not kept")
 	}
 	s.do("POST", "/article", p.filled(append(water, "stock", "4")...)).wants(303)
 	s.hasInStock("../A", "4")
@@ -106,7 +107,7 @@ func TestPaperHasEachOfTwoTaxes(t *testing.T) {
 		return err
 	})
 	sale := s.sell(`{"id":"1","line_items":[{"sku":"C"},{"sku":"J"}],"payments":[{"way":"card"}]}`)
-	s.reads(paperPath(sale), "26.5% 100.00 26.50 16% 151.50 24.24")
+	s.reads(page.PaperPath(sale), "26.5% 100.00 26.50 16% 151.50 24.24")
 }
 
 func TestProfitOfATaxedArticleIsExplained(t *testing.T) {
@@ -116,5 +117,5 @@ func TestProfitOfATaxedArticleIsExplained(t *testing.T) {
 		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "C", Name: "Cola", Price: "20", Cost: "12.93", TaxRate: "16", Currency: "MXN"}, "test")
 		return err
 	})
-	s.get(articlePath("C")).wants(200, "MXN 4.31", "The price without tax, less the cost without tax.")
+	s.get(page.ArticlePath("C")).wants(200, "MXN 4.31", "The price without tax, less the cost without tax.")
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/articles"
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/store"
 	"comanda/store/testrun"
@@ -54,7 +56,7 @@ func (s *shop) hasPrices(want string) {
 }
 
 // typed is the list's form of prices, with pairs of a code and its typed price.
-func (p page) typed(pairs ...string) url.Values {
+func (p response) typed(pairs ...string) url.Values {
 	form := url.Values{}
 	for _, m := range regexp.MustCompile(`form="prices" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(p.body, -1) {
 		form.Add(m[1], html.UnescapeString(m[2]))
@@ -83,10 +85,10 @@ func TestListHasDepartmentsCostsAndMargins(t *testing.T) {
 	s.account("cass", store.RoleCashier)
 	eve, cass := keyed(s.login("eve")), keyed(s.login("cass"))
 	s.do("GET", "/articles", nil, eve).wants(200, "17.40").never(`name="price"`)
-	for _, path := range []string{"/articles", "/articles?show=low", "/articles/export?show=low", "/articles/prices?percent=1", stockPath + "?kind=received&sku=A"} {
+	for _, path := range []string{"/articles", "/articles?show=low", "/articles/export?show=low", "/articles/prices?percent=1", articles.StockPath + "?kind=received&sku=A"} {
 		s.do("GET", path, nil, cass).wants(403)
 	}
-	for _, path := range []string{"/articles", "/articles/prices", stockPath} {
+	for _, path := range []string{"/articles", "/articles/prices", articles.StockPath} {
 		s.do("POST", path, url.Values{}, cass).wants(403)
 		s.do("POST", path, url.Values{}, eve).wants(403)
 	}
@@ -165,17 +167,19 @@ func TestPercentageTakesEveryPage(t *testing.T) {
 	})
 	preview := s.get("/articles/prices?percent=5&after=49").wants(200, "2,100 prices go up", "Sal 0000", "The first 200")
 	s.do("POST", "/articles/prices", preview.filled()).wants(303)
-	s.get(articlePath("2099")).wants(200, "10.50")
+	s.get(page.ArticlePath("2099")).wants(200, "10.50")
 }
 
 func TestDeliveryTakesCostAndPrice(t *testing.T) {
 	t.Parallel()
 	s := grocery(t)
-	open := func() page { return s.get(stockPath+"?kind=received&sku=A").wants(200, "there is no average") }
+	open := func() response {
+		return s.get(articles.StockPath+"?kind=received&sku=A").wants(200, "there is no average")
+	}
 	form := open().wants(200, "How do you type costs?")
-	s.do("POST", stockPath, form.filled("quantity", "10", "cost", "12")).wants(422, "Choose whether this cost includes tax")
-	send := func(p page, cost, price string) page {
-		return s.do("POST", stockPath, p.filled("quantity", "10", "costs", "with", "cost", cost, "price", price))
+	s.do("POST", articles.StockPath, form.filled("quantity", "10", "cost", "12")).wants(422, "Choose whether this cost includes tax")
+	send := func(p response, cost, price string) response {
+		return s.do("POST", articles.StockPath, p.filled("quantity", "10", "costs", "with", "cost", cost, "price", price))
 	}
 	send(form, "1,392", "19").wants(422, "“1,392” can't be read as a cost", `value="19"`)
 	send(form, "139.20", "19").wants(422, "MXN 139.20, above the price of MXN 19.00")
@@ -204,6 +208,6 @@ func TestDeliveryTakesCostAndPrice(t *testing.T) {
 	s.hasInStock("A", "30")
 	s.get("/articles").wants(200, ">23.20<", "−22 %")
 
-	s.get(stockPath+"?kind=received&q=pan").wants(200, "No stock is kept of “Pan”").never(`name="quantity"`)
-	s.do("POST", stockPath, form.filled("sku", "P", "quantity", "1")).wants(422, "No stock is kept of “Pan”")
+	s.get(articles.StockPath+"?kind=received&q=pan").wants(200, "No stock is kept of “Pan”").never(`name="quantity"`)
+	s.do("POST", articles.StockPath, form.filled("sku", "P", "quantity", "1")).wants(422, "No stock is kept of “Pan”")
 }

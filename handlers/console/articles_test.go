@@ -7,13 +7,15 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/articles"
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/store"
 	"comanda/store/storetest"
 )
 
 // filled is a page's hidden fields, with names and values on top.
-func (p page) filled(pairs ...string) url.Values {
+func (p response) filled(pairs ...string) url.Values {
 	main, _, _ := strings.Cut(p.body, "</main>")
 	form := url.Values{}
 	for _, m := range regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(main, -1) {
@@ -60,7 +62,7 @@ func TestArticleIsAddedEditedAndArchived(t *testing.T) {
 		t.Error("a name is markup")
 	}
 	s.get("/articles?show=low").wants(200, "No article is on this list")
-	form := s.get(articlePath("../A")).wants(200, "Counted: 10", "12.50").filled("name", "Agua", "price", "$ 13", "currency", "MXN", "minimum", "10")
+	form := s.get(page.ArticlePath("../A")).wants(200, "Counted: 10", "12.50").filled("name", "Agua", "price", "$ 13", "currency", "MXN", "minimum", "10")
 	s.do("POST", "/article", form).wants(303)
 	s.get("/articles?show=low").wants(200, "Agua")
 	s.get("/articles").wants(200, "13.00")
@@ -74,28 +76,28 @@ func TestArticleIsAddedEditedAndArchived(t *testing.T) {
 func TestStockByScanning(t *testing.T) {
 	t.Parallel()
 	s := shopWithWater(t)
-	scan := func(kind string) page {
-		return s.get(stockPath+"?"+s.get(stockPath+"?kind="+kind).filled("q", "0012345678905").Encode()).wants(200, "Agua")
+	scan := func(kind string) response {
+		return s.get(articles.StockPath+"?"+s.get(articles.StockPath+"?kind="+kind).filled("q", "0012345678905").Encode()).wants(200, "Agua")
 	}
 	count, stale, delivery := scan("counted"), scan("counted"), scan("received")
-	s.do("POST", stockPath, delivery.filled("quantity", "7501000000012")).wants(422, "scanned barcode")
-	s.do("POST", stockPath, delivery.filled("quantity", "24")).wants(303)
-	s.do("POST", stockPath, delivery.filled("quantity", "24")).wants(303)
-	s.do("POST", stockPath, delivery.filled("quantity", "42")).wants(422, "saved before", "Saved so far")
+	s.do("POST", articles.StockPath, delivery.filled("quantity", "7501000000012")).wants(422, "scanned barcode")
+	s.do("POST", articles.StockPath, delivery.filled("quantity", "24")).wants(303)
+	s.do("POST", articles.StockPath, delivery.filled("quantity", "24")).wants(303)
+	s.do("POST", articles.StockPath, delivery.filled("quantity", "42")).wants(422, "saved before", "Saved so far")
 	s.hasInStock("../A", "34")
 
 	// The shelf had 8 when the count began. A refused quantity must not move that moment.
-	again := s.do("POST", stockPath, count.filled("quantity", "ocho")).wants(422)
-	s.do("POST", stockPath, again.filled("quantity", "8")).wants(303)
+	again := s.do("POST", articles.StockPath, count.filled("quantity", "ocho")).wants(422)
+	s.do("POST", articles.StockPath, again.filled("quantity", "8")).wants(303)
 	s.hasInStock("../A", "32")
-	s.do("POST", stockPath, scan("counted").filled("quantity", "30")).wants(303)
-	s.do("POST", stockPath, stale.filled("quantity", "8")).wants(422, "counted again")
-	s.do("POST", stockPath, scan("lost").filled("quantity", "2")).wants(303)
+	s.do("POST", articles.StockPath, scan("counted").filled("quantity", "30")).wants(303)
+	s.do("POST", articles.StockPath, stale.filled("quantity", "8")).wants(422, "counted again")
+	s.do("POST", articles.StockPath, scan("lost").filled("quantity", "2")).wants(303)
 	s.hasInStock("../A", "28")
-	s.get(stockPath+"?kind=received&q=999").wants(200, "No article was found for “999”", "Add it")
+	s.get(articles.StockPath+"?kind=received&q=999").wants(200, "No article was found for “999”", "Add it")
 
 	storetest.Exec(t, s.db.Path(), `UPDATE articles SET untracked = 1`)
-	s.do("POST", stockPath, delivery.filled("quantity", "24")).wants(303)
+	s.do("POST", articles.StockPath, delivery.filled("quantity", "24")).wants(303)
 }
 
 func TestArticlesOfAWarehouseAndAViewer(t *testing.T) {
@@ -103,20 +105,20 @@ func TestArticlesOfAWarehouseAndAViewer(t *testing.T) {
 	s := shopWithWater(t)
 	s.account("eve", store.RoleView)
 	eve := s.login("eve")
-	s.do("GET", articlePath("../A"), nil, keyed(eve)).wants(200, `id="level"`)
-	for _, path := range []string{"/article", stockPath, "/articles/import"} {
+	s.do("GET", page.ArticlePath("../A"), nil, keyed(eve)).wants(200, `id="level"`)
+	for _, path := range []string{"/article", articles.StockPath, "/articles/import"} {
 		s.do("POST", path, url.Values{"sku": {"B"}}, keyed(eve)).wants(403)
 	}
 	s.update(func(tx *store.Tx) error {
 		_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerInventory, URL: "https://stock.example/x"}}, "test")
 		return err
 	})
-	for _, path := range []string{"/articles", articlePath("../A")} {
-		if p := s.get(path).wants(200, "Your warehouse keeps"); strings.Contains(p.body, "In stock") || strings.Contains(p.body, `id="level"`) || strings.Contains(p.body, stockPath) {
+	for _, path := range []string{"/articles", page.ArticlePath("../A")} {
+		if p := s.get(path).wants(200, "Your warehouse keeps"); strings.Contains(p.body, "In stock") || strings.Contains(p.body, `id="level"`) || strings.Contains(p.body, articles.StockPath) {
 			t.Errorf("%s shows a level", path)
 		}
 	}
-	s.get(stockPath + "?kind=counted").wants(409)
+	s.get(articles.StockPath + "?kind=counted").wants(409)
 }
 
 func TestUploadOfArticles(t *testing.T) {

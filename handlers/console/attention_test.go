@@ -16,7 +16,7 @@ import (
 )
 
 // follow goes where a redirect leads, with its cookies. Any other answer is returned as it is.
-func (p page) follow(change ...func(*http.Request)) page {
+func (p response) follow(change ...func(*http.Request)) response {
 	p.Helper()
 	if p.status != http.StatusSeeOther {
 		return p
@@ -28,7 +28,7 @@ func (p page) follow(change ...func(*http.Request)) page {
 	})...)
 }
 
-func (s *shop) submit(path string, form url.Values) page {
+func (s *shop) submit(path string, form url.Values) response {
 	s.Helper()
 	return s.do("POST", path, form).follow()
 }
@@ -36,7 +36,7 @@ func (s *shop) submit(path string, form url.Values) page {
 var hiddenInput = regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`)
 
 // press sends the page's first form for an address, with its hidden fields and the given names and values.
-func (p page) press(action string, typed ...string) page {
+func (p response) press(action string, typed ...string) response {
 	p.Helper()
 	_, text, found := strings.Cut(p.body, `method="post" action="`+action+`"`)
 	if !found {
@@ -63,7 +63,7 @@ func (s *shop) stick(order, effect, payload, why string) {
 	s.bury(int64(s.count(`SELECT max(id) FROM outbox`)), why)
 }
 
-func (s *shop) settleFirst(happened string) page {
+func (s *shop) settleFirst(happened string) response {
 	s.Helper()
 	return s.get("/attention").press("/rail/confirm", "do", "settle").press("/rail/act", "reason", "at the till; by Ana", "reference", "R-1", "happened", happened)
 }
@@ -170,7 +170,7 @@ func TestRetryIsUndoneUntilItLeaves(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected")
 	paused := s.submit("/relay", url.Values{"do": {"pause"}})
-	retry := func() page { return s.get("/rail/confirm?do=retry&id=1").press("/rail/act", "reason", "r") }
+	retry := func() response { return s.get("/rail/confirm?do=retry&id=1").press("/rail/act", "reason", "r") }
 	retry().press("/rail/undo").wants(200, "Undone", "chip dead")
 	done := retry()
 	paused.press("/relay")

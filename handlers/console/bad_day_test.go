@@ -57,7 +57,7 @@ func TestRetrySaysThatItWillWait(t *testing.T) {
 	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "test", "") })
 	const waits = "The gateway is paused: this will wait"
 	s.submit("/rail/confirm", form).wants(200, waits)
-	act := acts.Act{TicketAct: store.TicketAct{Do: store.ActRetry}, IDs: []int64{1}, LedgerTypes: s.console.opt.LedgerTypes}
+	act := acts.Act{TicketAct: store.TicketAct{Do: store.ActRetry}, IDs: []int64{1}, LedgerTypes: s.console.site.LedgerTypes}
 	if r, err := act.Preview(t.Context(), s.db); err != nil || !strings.Contains(r.Text, "refund is paused: its tickets will wait") {
 		t.Errorf("the command line and the API say %q, %v", r.Text, err)
 	}

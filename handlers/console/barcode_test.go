@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 )
 
@@ -21,7 +22,7 @@ var symbols = strings.Fields(`212222 222122 222221 121223 121322 131222 122213 1
 	114311 411113 411311 113141 114131 311141 411131 211412 211214 211232 2331112`)
 
 // scan reads a barcode as a scanner does once it is printed at 203 dpi: from the widths of its bars in dots.
-func scan(t *testing.T, b barcode) (text string) {
+func scan(t *testing.T, b page.Barcode) (text string) {
 	t.Helper()
 	dots := func(modules int) int { return int(math.Round(float64(modules) * b.Scale * 203 / 96)) }
 	var edges []int
@@ -69,7 +70,7 @@ func TestBarcodeScans(t *testing.T) {
 		for _, kind := range till.Kinds() {
 			for _, count := range []int64{1, 12, 999, 1000, 99_099, 1_000_000, 99_999_999} {
 				n := till.Number{Series: "KDRTV", Kind: kind, N: count}
-				b, err := newBarcode(n.Barcode(), paper)
+				b, err := page.NewBarcode(n.Barcode(), paper)
 				if err != nil {
 					t.Fatal(err)
 				}

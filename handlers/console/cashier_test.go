@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/store/testrun"
 )
 
@@ -16,7 +17,9 @@ import (
 func TestFirstCashier(t *testing.T) {
 	testrun.Slow(t, "hashes passwords")
 	t.Parallel()
-	s := newShop(t, func(o *Options) { o.Settings = []Setting{{"--require-login", "false", "default"}} })
+	s := newShop(t, func(o *Options) {
+		o.Settings = []page.Setting{{Name: "--require-login", Value: "false", Origin: "default"}}
+	})
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	with := func(cookies ...string) func(*http.Request) {
 		return func(r *http.Request) { r.Header.Set("Cookie", strings.Join(cookies, "; ")) }

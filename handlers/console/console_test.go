@@ -19,6 +19,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
 	"comanda/handlers/graph"
 	"comanda/store"
 	"comanda/store/pgtest"
@@ -54,7 +55,7 @@ func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options))
 	opt := Options{DB: db, Zone: zone, TargetNames: []string{store.LedgerRefund, store.LedgerInventory}, Version: "comanda test",
 		LedgerTypes: map[string]string{store.TicketIssueRefund: store.LedgerRefund, store.TicketInventorySync: store.LedgerInventory},
 		Graph:       graph.New([]graph.Effect{{Name: "issue-refund", TicketType: store.TicketIssueRefund, Mark: "E", Does: "moves money"}}),
-		Settings:    []Setting{{"--batch", "7", "COMANDA_BATCH"}}}
+		Settings:    []page.Setting{{Name: "--batch", Value: "7", Origin: "COMANDA_BATCH"}}}
 	for _, c := range change {
 		c(&opt)
 	}
@@ -74,15 +75,15 @@ func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options))
 	return s
 }
 
-// page is an answer.
-type page struct {
+// response is an answer.
+type response struct {
 	*shop
 	status int
 	header http.Header
 	body   string
 }
 
-func (s *shop) do(method, path string, form url.Values, change ...func(*http.Request)) page {
+func (s *shop) do(method, path string, form url.Values, change ...func(*http.Request)) response {
 	s.Helper()
 	var body io.Reader
 	if form != nil {
@@ -109,15 +110,15 @@ func (s *shop) do(method, path string, form url.Values, change ...func(*http.Req
 	if err != nil {
 		s.Fatal(err)
 	}
-	return page{s, res.StatusCode, res.Header, string(text)}
+	return response{s, res.StatusCode, res.Header, string(text)}
 }
 
-func (s *shop) get(path string) page { s.Helper(); return s.do("GET", path, nil) }
+func (s *shop) get(path string) response { s.Helper(); return s.do("GET", path, nil) }
 
 var anyTag = regexp.MustCompile(`<[^>]*>`)
 
 // wants looks for texts, in the page as a person reads it or in its source.
-func (p page) wants(status int, texts ...string) page {
+func (p response) wants(status int, texts ...string) response {
 	p.Helper()
 	if p.status != status {
 		p.Errorf("status %d, want %d: %.300s", p.status, status, p.body)
@@ -428,12 +429,12 @@ func TestShellQuoted(t *testing.T) {
 	t.Parallel()
 	for _, word := range []string{"ORD-1", "ORD; touch pwned", "it's", "$(id)", "a b", "-x", "", "`id`", "é:%", "*",
 		"ORD-\u202e1", "\u20661%s\\n'`id`$(id)\"\u2069 7", "-\u200b", "a\x1b[2Jb\n", "\x1b[2J\t\n.", "\xff\uFFFD\xc3(0"} {
-		out, err := exec.Command("sh", "-c", "printf %s "+shellQuoted(word)).Output()
+		out, err := exec.Command("sh", "-c", "printf %s "+page.ShellQuoted(word)).Output()
 		if word != "-x" && (err != nil || string(out) != word) {
 			t.Errorf("%q came out as %q, %v", word, out, err)
 		}
-		if strings.ContainsAny(shellQuoted(word), "\u202e\u2066\u2069\u200b") {
-			t.Errorf("%+q is read as something else than it is", shellQuoted(word))
+		if strings.ContainsAny(page.ShellQuoted(word), "\u202e\u2066\u2069\u200b") {
+			t.Errorf("%+q is read as something else than it is", page.ShellQuoted(word))
 		}
 	}
 }
@@ -495,9 +496,9 @@ func TestTruth(t *testing.T) {
 	if p := s.do("POST", "/truth", url.Values{}); p.status != 303 {
 		t.Fatalf("ask: %d", p.status)
 	}
-	s.console.under.Wait()
+	s.console.site.Wait()
 	s.get("/truth").wants(200, "Answered", "invariant: no effect twice", "SELECT effect_key", " ms", "What doctor says")
-	if !s.console.truth.begin() || s.console.truth.begin() {
+	if !s.console.tickets.Truth.Begin() || s.console.tickets.Truth.Begin() {
 		t.Error("two ask at a time")
 	}
 	s.get("/truth").wants(200, "Answered", `role="status"`)
@@ -510,7 +511,7 @@ func TestLanguageIsChosen(t *testing.T) {
 	if p.status != 303 || p.header.Get("Location") != "/rail?status=dead" || !strings.Contains(p.header.Get("Set-Cookie"), "comanda_lang=es") {
 		t.Errorf("%d %v", p.status, p.header)
 	}
-	cookie := func(r *http.Request) { r.AddCookie(&http.Cookie{Name: languageCookie, Value: "es"}) }
+	cookie := func(r *http.Request) { r.AddCookie(&http.Cookie{Name: page.LanguageCookie, Value: "es"}) }
 	s.do("GET", "/rail", nil, cookie).wants(200, "<h1>Tareas")
 	for _, from := range []string{"https://evil.example/", "//evil.example", "/\\evil.example", "javascript:alert(1)", ""} {
 		if p := s.get("/language?code=en&from=" + url.QueryEscape(from)); p.header.Get("Location") != "/" {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/home"
+	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
 	"comanda/store"
 )
@@ -64,10 +66,10 @@ func TestStoppedGatewayDoesNotSpeakForAnother(t *testing.T) {
 		return acts.Target{Target: store.Target{Name: name, Mode: "real", Address: "https://pay.example"}, State: state}
 	}
 	paused, up := gateway("refund.stripe", store.TargetPaused), gateway("refund.paypal", store.TargetUp)
-	if !stoppedFamilies([]acts.Target{paused})[store.LedgerRefund] {
+	if !home.StoppedFamilies([]acts.Target{paused})[store.LedgerRefund] {
 		t.Error("the only gateway is paused, and refunds do not count as stopped")
 	}
-	if stoppedFamilies([]acts.Target{paused, up})[store.LedgerRefund] {
+	if home.StoppedFamilies([]acts.Target{paused, up})[store.LedgerRefund] {
 		t.Error("another gateway is up, and refunds count as stopped")
 	}
 }
@@ -76,7 +78,7 @@ func TestFailingEffectGetsACardAmongMany(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.bury(s.addOwn("user-7"), "rejected: 422")
-	for i := range mostEffects {
+	for i := range home.MostEffects {
 		s.addOfType(fmt.Sprint("a", i))
 	}
 	s.get("/").wants(200, "<bdi>user.created</bdi>", "Need you1")
@@ -91,8 +93,8 @@ func TestStoredEffectTypeIsMadeVisible(t *testing.T) {
 	for _, path := range []string{"/", "/rail", "/tickets/1", "/attention"} {
 		s.get(path).wants(200).never(effectType + "<")
 	}
-	l := s.console.shown()["en"]
-	if said := l.party(effectType) + l.target(effectType); strings.ContainsAny(said, "\u202e\x1b") {
+	l := s.console.site.Languages()["en"]
+	if said := l.Party(effectType) + l.Target(effectType); strings.ContainsAny(said, "\u202e\x1b") {
 		t.Errorf("it is called %q", said)
 	}
 }
@@ -104,8 +106,8 @@ func TestHelpOfAnOutbox(t *testing.T) {
 	for _, path := range []string{"/", "/rail", "/attention"} {
 		s.get(path).wants(200, `rel="help" href="/manual/effects`)
 	}
-	for _, s.lang = range languages {
-		for view, section := range outboxHelpSections {
+	for _, s.lang = range page.Languages {
+		for view, section := range page.OutboxHelpSections {
 			path, anchor, within := strings.Cut(manual.Address(section, s.lang), "#")
 			if within && !strings.Contains(s.get(path).body, `id="`+anchor+`"`) {
 				t.Errorf("the view %s links to %s#%s, which has no such heading in %s", view, path, anchor, s.lang)

@@ -10,6 +10,9 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/backup"
+	"comanda/handlers/console/internal/home"
+	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/uses"
 	"comanda/handlers/internal/whole"
 	"comanda/schema/money"
@@ -38,7 +41,7 @@ func (s *shop) addOwn(aggregate string) (id int64) {
 var menuHref = regexp.MustCompile(`<li><a href="([^"]*)"`)
 
 // hasMenu compares the links of the header that stand before More.
-func (p page) hasMenu(want string) page {
+func (p response) hasMenu(want string) response {
 	p.Helper()
 	header, _, _ := strings.Cut(p.body, `id="more"`)
 	var links []string
@@ -63,7 +66,7 @@ func TestMenuFollowsTheUses(t *testing.T) {
 		{uses.Set{WebShop: true, HasSources: true}, "counter orders attention reports", "till articles customers reconcile sources " + rest},
 		{uses.Set{Outbox: true, HasSources: true, Sells: true}, "counter rail attention", rest},
 	} {
-		main, more := menuOf(c.uses)
+		main, more := page.MenuOf(c.uses)
 		if strings.Join(main, " ") != c.main || strings.Join(more, " ") != c.more {
 			t.Errorf("%+v has the menu %q, and under More %q", c.uses, main, more)
 		}
@@ -145,18 +148,15 @@ func TestAllIsWellStandsAlone(t *testing.T) {
 // Each warning that keeps no customer waiting leads the page when it is the only one.
 func TestLaterWarningsLead(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct {
-		sheet    counterSheet
-		unsigned bool
-	}{
-		"a missing backup": {sheet: counterSheet{Backup: new(whole.Newest)}},
-		"no user":          {sheet: counterSheet{ByCode: true}},
-		"a silent box":     {sheet: counterSheet{Boxes: []store.Box{{Silent: true}}}},
-		"unsigned refunds": {unsigned: true},
+	for name, sheet := range map[string]home.CounterSheet{
+		"a missing backup": {Backup: new(whole.Newest)},
+		"no user":          {ByCode: true},
+		"a silent box":     {Boxes: []store.Box{{Silent: true}}},
+		"unsigned refunds": {Risks: backup.Risks{RefundsUnsigned: true}},
 	} {
-		s := newShop(t, func(opt *Options) { opt.RefundsUnsigned = c.unsigned })
-		v := &visit{console: s.console, lang: s.console.shown()["en"]}
-		says := v.sentences(&c.sheet, nil)
+		s := newShop(t)
+		v := &page.Visit{Site: s.console.site, Lang: s.console.site.Languages()["en"]}
+		says := home.StatusSentences(v, &sheet, nil)
 		if len(says) != 1 || says[0].Level != "warn" {
 			t.Errorf("with %s the page says %+v", name, says)
 		}
@@ -198,8 +198,8 @@ func TestEndsChart(t *testing.T) {
 	t.Parallel()
 	const now, hour = int64(1e12), int64(3_600_000)
 	ends := []store.End{{At: now + hour}, {At: now, Failed: true}, {At: now - 3*hour}}
-	c := newEndsChart(ends, false, now)
-	first, last := c.Columns[0], c.Columns[endsColumns-1]
+	c := home.NewEndsChart(ends, false, now)
+	first, last := c.Columns[0], c.Columns[home.EndsColumns-1]
 	if c.From != now-3*hour || c.Done != 2 || c.Failed != 1 {
 		t.Errorf("the chart is %+v", c)
 	}
@@ -207,7 +207,7 @@ func TestEndsChart(t *testing.T) {
 		t.Errorf("the first column is %+v, and the last %+v", first, last)
 	}
 	for isCut, want := range map[bool]int64{false: now - hour, true: now} {
-		if from := newEndsChart(ends[1:2], isCut, now).From; from != want {
+		if from := home.NewEndsChart(ends[1:2], isCut, now).From; from != want {
 			t.Errorf("with isCut %t it begins at %d, want %d", isCut, from, want)
 		}
 	}
@@ -219,7 +219,7 @@ func TestWordsWithoutAShop(t *testing.T) {
 	placeholder := regexp.MustCompile(`{{\.\w+}}`)
 	words := readWords(t, "en")
 	for _, id := range slices.Sorted(maps.Keys(words)) {
-		other, isVariant := strings.CutPrefix(id, noShopPrefix)
+		other, isVariant := strings.CutPrefix(id, page.NoShopPrefix)
 		if !isVariant {
 			continue
 		}
@@ -241,21 +241,21 @@ func TestAllIsWellNeedsItsConnections(t *testing.T) {
 	both := uses.Set{Counter: true, WebShop: true}
 	for name, c := range map[string]struct {
 		uses  uses.Set
-		sheet counterSheet
+		sheet home.CounterSheet
 		level string
 		chips int
 	}{
-		"no gateway yet":         {both, counterSheet{Left: []string{"gateway"}}, "note", 0},
-		"no web shop yet":        {both, counterSheet{Left: []string{"shop"}}, "note", 0},
-		"a source on trial":      {both, counterSheet{Left: []string{"trial"}}, "note", 0},
-		"no alerts yet":          {both, counterSheet{Left: []string{"alerts"}}, "good", 0},
-		"a grocer with an order": {both, counterSheet{Targets: idle, Till: new(tillPart), Orders: new(ordersPart)}, "good", 0},
-		"a simulated refund":     {both, counterSheet{Targets: idle, Till: new(tillPart), Orders: &ordersPart{Simulated: map[string]bool{"MXN": true}}}, "note", 1},
-		"the lesson":             {uses.Set{}, counterSheet{Targets: idle, Orders: new(ordersPart)}, "good", 1},
+		"no gateway yet":         {both, home.CounterSheet{Left: []string{"gateway"}}, "note", 0},
+		"no web shop yet":        {both, home.CounterSheet{Left: []string{"shop"}}, "note", 0},
+		"a source on trial":      {both, home.CounterSheet{Left: []string{"trial"}}, "note", 0},
+		"no alerts yet":          {both, home.CounterSheet{Left: []string{"alerts"}}, "good", 0},
+		"a grocer with an order": {both, home.CounterSheet{Targets: idle, Till: new(home.TillPart), Orders: new(home.OrdersPart)}, "good", 0},
+		"a simulated refund":     {both, home.CounterSheet{Targets: idle, Till: new(home.TillPart), Orders: &home.OrdersPart{Simulated: map[string]bool{"MXN": true}}}, "note", 1},
+		"the lesson":             {uses.Set{}, home.CounterSheet{Targets: idle, Orders: new(home.OrdersPart)}, "good", 1},
 	} {
-		v := &visit{console: s.console, lang: s.console.shown()["en"], uses: c.uses}
-		c.sheet.finishParts(v)
-		says := v.calmSentence(&c.sheet, nil)
+		v := &page.Visit{Site: s.console.site, Lang: s.console.site.Languages()["en"], Uses: c.uses}
+		c.sheet.FinishParts(v, s.console.home)
+		says := home.CalmSentence(v, &c.sheet, nil)
 		if says.Level != c.level || len(c.sheet.Standing) != c.chips {
 			t.Errorf("with %s the page says %+v beside %d chips", name, says, len(c.sheet.Standing))
 		}
@@ -296,7 +296,7 @@ func TestLastClosingIsToldUntilTheNext(t *testing.T) {
 		return till.Entry{Till: name, Currency: "MXN", At: now - hoursAgo*hour}
 	}
 	var hoursAgo []int64
-	for _, e := range closingsToTell([]till.Entry{closed("1", 1), closed("1", 12), closed("1", 36), closed("2", 37), closed("2", 60)}, now) {
+	for _, e := range home.ClosingsToTell([]till.Entry{closed("1", 1), closed("1", 12), closed("1", 36), closed("2", 37), closed("2", 60)}, now) {
 		hoursAgo = append(hoursAgo, (now-e.At)/hour)
 	}
 	if !slices.Equal(hoursAgo, []int64{1, 12, 37}) {
@@ -306,9 +306,9 @@ func TestLastClosingIsToldUntilTheNext(t *testing.T) {
 
 func TestCutListsAreNotRanked(t *testing.T) {
 	t.Parallel()
-	for beyond, want := range []int{cardRows, 0} {
-		debts := owingMost(make([]store.Balance, mostBalances+beyond))
-		low := runOutFirst(slices.Repeat([]till.Article{{Stock: new(money.Amount)}}, mostLow+beyond))
+	for beyond, want := range []int{home.CardRows, 0} {
+		debts := home.OwingMost(make([]store.Balance, home.MostBalances+beyond))
+		low := home.RunOutFirst(slices.Repeat([]till.Article{{Stock: new(money.Amount)}}, home.MostLow+beyond))
 		if len(debts) != want || len(low) != want {
 			t.Errorf("%d beyond the caps, %d debts and %d articles are ranked, want %d", beyond, len(debts), len(low), want)
 		}
@@ -322,7 +322,7 @@ func TestCutSearchDoesNotSayThatNothingFits(t *testing.T) {
 	s.addOwn("user-z")
 	s.update(func(tx *store.Tx) error {
 		var refunds []store.NewTicket
-		for i := range pageRows {
+		for i := range page.PageRows {
 			id := fmt.Sprint("user-", i)
 			refunds = append(refunds, store.NewTicket{OrderID: id, EffectType: store.TicketIssueRefund, Payload: `{"amount":1,"currency":"MXN"}`, Key: "refund:" + id})
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/store"
 )
 
@@ -34,17 +35,17 @@ func TestCustomerIsAddedAndPays(t *testing.T) {
 
 	form.Set("id", "shop/8")
 	s.do("POST", "/customers", form).wants(303)
-	s.get(s.get(customerPath("dona <lupe>")).wants(303).header.Get("Location")).wants(200, "2 customers have this name")
+	s.get(s.get(page.CustomerPath("dona <lupe>")).wants(303).header.Get("Location")).wants(200, "2 customers have this name")
 	s.get("/customers/shop%2F8").wants(200, "called alike")
 	s.decide("ORD-1")
 	s.get("/customers/CUS-7").wants(200, "No credit limit set", "/orders/ORD-1")
 }
 
 func TestTypedMoney(t *testing.T) {
-	all := readLanguages(time.UTC, nil)
+	all := library.ReadLanguages(time.UTC)
 	for _, c := range [][3]string{{"es-MX", "$ 1,500", "1500.00"}, {"es-MX", "15,50", "15.50"}, {"es-MX", "1.500,50", "0"}, {"es-MX", "1,50,0", "0"},
 		{"es-MX", "5.000", "0"}, {"es-ES", "1.500", "1500.00"}, {"es-ES", "1.500,5 €", "1500.50"}, {"es-ES", "15.50", "15.50"}} {
-		if got, err := all[c[0]].typedMoney(c[1], "MXN"); got.String() != c[2] {
+		if got, err := all[c[0]].TypedMoney(c[1], "MXN"); got.String() != c[2] {
 			t.Errorf("%v: %s, %v", c, got, err)
 		}
 	}
@@ -79,8 +80,8 @@ func TestLimitIsToldAsTheTillAppliesIt(t *testing.T) {
 	s.sell(`{"id":"a","customer_id":"C/1","line_items":[{"sku":"J"}],"payments":[{"way":"account"}]}`)
 	const left, eachOrder = "MXN 971.00 available of MXN 1,000.00", "MXN 1,000.00 for each order"
 	s.get("/customers").wants(200, left, "at the till a limit covers the whole debt", "unless you choose").lacks(eachOrder)
-	s.get(customerPath("C/1")).wants(200, left).lacks(eachOrder)
-	s.reads(accountPath("C/1"), "MXN 971.00 disponibles")
+	s.get(page.CustomerPath("C/1")).wants(200, left).lacks(eachOrder)
+	s.reads(page.AccountPath("C/1"), "MXN 971.00 disponibles")
 
 	s.update(func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "woo", SeenAt: tx.Now()}) })
 	s.get("/customers").wants(200, "At the till: "+left, eachOrder)

@@ -1,14 +1,16 @@
 // Package console serves the operator's web pages. They load nothing from other servers, and all but the till's work
 // without JavaScript.
 //
-// The server renders each page from templates/NAME.html inside templates/layout.html. With JavaScript, one stream per
-// browser (GET /events) reports changes, and the page reloads its <main> (static/live.js). The console decides nothing:
+// Each topic is a package under internal, with its routes, templates, texts and scripts; handlers/DESIGN.md has the map.
+// The server renders a page inside the layout of package page. With JavaScript, one stream per
+// browser (GET /events) reports changes, and the page reloads its <main> (live.js). The console decides nothing:
 // an operator's acts on tickets and money go through package acts, and a choice on a waiting order through package
 // triage, as they do from the API and the command line. The till's pages are scripts that use the public API; start at
-// static/till.js.
+// internal/till/static/till.js.
 //
 // Invariants, and the tests that hold them:
 //
+//   - each route keeps its access level: TestAccessLevels
 //   - without a login only this machine sees a page: TestOnlyThisMachine
 //   - the menu and the first page follow what the box is used for (package uses): TestMenuFollowsTheUses
 //   - "All is well" stands beside no trouble: TestAllIsWellStandsAlone, TestLaterWarningsLead

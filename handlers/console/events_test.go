@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/store"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
@@ -25,7 +26,7 @@ func (s *shop) listen(after string) (lines chan string, ended chan struct{}) {
 		r.Header.Set("Last-Event-ID", after)
 	}
 	res, err := http.DefaultClient.Do(r)
-	if err != nil || res.StatusCode != 200 || res.Header.Get("Content-Type") != streamedType {
+	if err != nil || res.StatusCode != 200 || res.Header.Get("Content-Type") != page.StreamedType {
 		s.Fatalf("stream: %v, %v", res, err)
 	}
 	lines, ended = make(chan string, 100), make(chan struct{})
@@ -117,8 +118,8 @@ func TestStreamOutlivesTimeouts(t *testing.T) {
 // A stream that came after a look is not open before the next one, whose changes it need not be told.
 func TestHelloWaitsForALook(t *testing.T) {
 	s := newShop(t)
-	h := s.console.hub
-	h.watching = true // this test looks
+	h := s.console.site.Hub
+	h.Watching = true // this test looks
 	opened := make(chan chan string, 1)
 	go func() {
 		lines, _ := s.listen("")
@@ -126,16 +127,16 @@ func TestHelloWaitsForALook(t *testing.T) {
 	}()
 	for joined := false; !joined; {
 		s.get("/orders") // takes longer than a hello
-		h.mu.Lock()
-		joined = len(h.listeners) == 1
-		h.mu.Unlock()
+		h.Mu.Lock()
+		joined = len(h.Listeners) == 1
+		h.Mu.Unlock()
 	}
 	s.get("/orders")
 	select {
 	case <-opened:
 		t.Error("it is open before anybody has looked")
 	default:
-		h.tell(store.Summary{Seq: 7, Changed: true}, true)
+		h.Tell(store.Summary{Seq: 7, Changed: true}, true)
 		wait(t, <-opened, ": hello")
 	}
 }
@@ -149,21 +150,21 @@ func TestCloseEndsTheLooking(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-ended
-	if _, ok := s.console.hub.listen(""); ok {
+	if _, ok := s.console.site.Hub.Listen(""); ok {
 		t.Error("a closed console lets a stream in")
 	}
 }
 
 // Beyond so many streams a page is told to do without.
 func TestStreamsAreBounded(t *testing.T) {
-	h := newHub(newShop(t).db, context.Background())
-	defer h.end()
-	for range mostStreams {
-		if _, ok := h.listen(""); !ok {
+	h := page.NewHub(newShop(t).db, context.Background())
+	defer h.End()
+	for range page.MostStreams {
+		if _, ok := h.Listen(""); !ok {
 			t.Fatal("refused too early")
 		}
 	}
-	if _, ok := h.listen(""); ok {
+	if _, ok := h.Listen(""); ok {
 		t.Error("one too many was let in")
 	}
 }

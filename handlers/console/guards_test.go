@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/home"
+	"comanda/handlers/console/internal/page"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -76,21 +78,21 @@ func TestCounterWarns(t *testing.T) {
 	s.get("/").wants(200, "It has no ticket").lacks("first order")
 	connect("refund")
 	s.get("/").wants(200, "Ready for the first order", "this order moves real money or goods")
-	v := &visit{console: s.console, lang: s.console.shown()["en"]}
+	v := &page.Visit{Site: s.console.site, Lang: s.console.site.Languages()["en"]}
 	long := int64(2 * time.Minute / time.Millisecond)
 	recent := int64(1000)
 	for name, c := range map[string]struct {
-		sheet counterSheet
+		sheet home.CounterSheet
 		says  bool
 	}{
-		"no relay ever":         {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long}, true},
-		"none for long":         {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, LastPass: &long}, true},
-		"one a moment ago":      {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, LastPass: &recent}, false},
-		"only just put in":      {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: recent}, false},
-		"nothing waits":         {counterSheet{Oldest: long, LastPass: &long}, false},
-		"paused, which is said": {counterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, Paused: true}, false},
+		"no relay ever":         {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long}, true},
+		"none for long":         {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, LastPass: &long}, true},
+		"one a moment ago":      {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, LastPass: &recent}, false},
+		"only just put in":      {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: recent}, false},
+		"nothing waits":         {home.CounterSheet{Oldest: long, LastPass: &long}, false},
+		"paused, which is said": {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, Paused: true}, false},
 	} {
-		if said := strings.HasPrefix(v.sentences(&c.sheet, nil)[0].Text, "Nothing has gone out"); said != c.says {
+		if said := strings.HasPrefix(home.StatusSentences(v, &c.sheet, nil)[0].Text, "Nothing has gone out"); said != c.says {
 			t.Errorf("%s: %t", name, said)
 		}
 	}
@@ -122,7 +124,7 @@ func TestDoubtAsksForAWordMore(t *testing.T) {
 	s.bury(sure, "rejected: 422")
 	doubtful = s.decide("ORD-2")
 	s.claim(doubtful, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, doubtful, "nobody knows") })
-	ask := func(do string, ids ...int64) page {
+	ask := func(do string, ids ...int64) response {
 		form := url.Values{"do": {do}}
 		for _, id := range ids {
 			form.Add("id", fmt.Sprint(id))

@@ -6,11 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )
 
-func shownOn(p page) string {
+func shownOn(p response) string {
 	return regexp.MustCompile(`name="shown" value="(\w+)"`).FindStringSubmatch(p.body)[1]
 }
 
@@ -81,7 +82,7 @@ func TestListGetsRoomInMemory(t *testing.T) {
 	const limit = 1 << 30
 	t.Setenv("GOMEMLIMIT", "")
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
-	giveBack := makeRoom(&upload{data: make([]byte, 1<<20)})
+	giveBack := page.MakeRoom(&page.Upload{Data: make([]byte, 1<<20)})
 	during := debug.SetMemoryLimit(-1)
 	giveBack()
 	if after := debug.SetMemoryLimit(-1); during < limit+50<<20 || after != limit {

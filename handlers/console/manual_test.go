@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
 	"comanda/store/testrun"
 )
@@ -15,9 +16,9 @@ func TestEveryViewLinksToTheManual(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
-	for _, s.lang = range languages {
-		for _, name := range pageNames() {
-			section, has := helpSections[name]
+	for _, s.lang = range page.Languages {
+		for _, name := range library.PageNames() {
+			section, has := page.HelpSections[name]
 			if !has {
 				if name != "manual" && name != "login" {
 					t.Errorf("the view %s has no section in helpSections", name)
@@ -69,7 +70,7 @@ func TestFormerTopicIsShown(t *testing.T) {
 func TestManualPicturesAreServed(t *testing.T) {
 	t.Parallel()
 	s, image, shown := newShop(t), regexp.MustCompile(`<img src="([^"]*)"`), 0
-	for _, lang := range languages {
+	for _, lang := range page.Languages {
 		for _, p := range manual.Pages(lang) {
 			html, err := p.HTML()
 			if err != nil {

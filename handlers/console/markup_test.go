@@ -10,7 +10,7 @@ import (
 // A sentence is text, so an element among its arguments would be printed with its tags.
 func TestNoMarkupInSentences(t *testing.T) {
 	markup := regexp.MustCompile(`\{\{t [^}]*\((when|minute|date|clock|moment|said) `)
-	names, _ := filepath.Glob("templates/*.html")
+	names, _ := filepath.Glob("internal/*/templates/*.html")
 	if len(names) == 0 {
 		t.Fatal("no templates")
 	}

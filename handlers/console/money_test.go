@@ -20,6 +20,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
 	"comanda/store"
 	"comanda/store/testrun"
@@ -100,7 +101,7 @@ func (s *shop) happen(how string) {
 	}
 }
 
-func (p page) lacks(texts ...string) page {
+func (p response) lacks(texts ...string) response {
 	p.Helper()
 	plain := strings.ReplaceAll(html.UnescapeString(p.body), "\u00a0", " ")
 	for _, text := range texts {
@@ -112,7 +113,7 @@ func (p page) lacks(texts ...string) page {
 }
 
 // open follows the button with a label to the page behind it.
-func (p page) open(label string) page {
+func (p response) open(label string) response {
 	p.Helper()
 	link := regexp.MustCompile(`href="([^"]*)">` + regexp.QuoteMeta(label) + `</a>`).FindStringSubmatch(p.body)
 	if link == nil {
@@ -128,7 +129,7 @@ func (p page) open(label string) page {
 var hiddenField = regexp.MustCompile(`<input type="hidden" name="(\w+)" value="([^"]*)">`)
 
 // fields are those that a page's form sends, with pairs of names and values that were typed.
-func (p page) fields(typed ...string) url.Values {
+func (p response) fields(typed ...string) url.Values {
 	form := url.Values{}
 	for _, m := range hiddenField.FindAllStringSubmatch(p.body, -1) {
 		form.Set(m[1], html.UnescapeString(m[2]))
@@ -139,13 +140,13 @@ func (p page) fields(typed ...string) url.Values {
 	return form
 }
 
-func (p page) fill(typed ...string) page {
+func (p response) fill(typed ...string) response {
 	p.Helper()
 	return p.get("/money?step=check&" + p.fields(typed...).Encode())
 }
 
 // confirm taps the confirmation's button twice.
-func (p page) confirm() {
+func (p response) confirm() {
 	p.Helper()
 	for range 2 {
 		p.do("POST", "/money", p.fields()).wants(303)
@@ -254,7 +255,7 @@ func TestEveryQuestionIsOnSomePage(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
-	for i := range shownItems + 1 {
+	for i := range page.ShownItems + 1 {
 		id := fmt.Sprint("Q-", i)
 		s.sell(id)
 		s.promise(id, "R", "5")
@@ -377,7 +378,7 @@ func TestTheBookHasWords(t *testing.T) {
 	if known, all := fmt.Sprint(acts.MoneyActs()), fmt.Sprint(constantsOf(t, "Act")); known != all {
 		t.Errorf("the acts are %s, and the book has %s", known, all)
 	}
-	for _, code := range languages {
+	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for prefix, typeName := range map[string]string{"ask.": "Topic", "hold.": "Hold", "flaw.": "Flaw", "entry.": "Progress",
 			"money.offer.": "Act", "money.will.": "Act", "money.done.": "Act"} {

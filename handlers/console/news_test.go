@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
 	"comanda/store"
 	"comanda/store/testrun"
@@ -88,7 +89,7 @@ func TestADoubtfulDoublePaymentIsNotCalledCertain(t *testing.T) {
 	s.promise("A", "R-1", "300")
 	s.happen("remote")
 	s.told("A", atGateway("re_9", "300.00"))
-	for _, path := range []string{"/", "/attention", "/orders/A", receiptPath("A")} {
+	for _, path := range []string{"/", "/attention", "/orders/A", page.ReceiptPath("A")} {
 		s.get(path).wants(200, "may have been paid twice").lacks("was paid twice")
 	}
 	s.get("/attention").wants(200, "The gateway refunded MXN 300.00", "re_9")
@@ -103,7 +104,7 @@ func TestADoubtfulDoublePaymentIsNotCalledCertain(t *testing.T) {
 	s.get("/attention").wants(200, "Puede que al cliente se le haya pagado dos veces")
 	s.lang = "en"
 	s.get("/attention").open("I have seen to it").confirm()
-	s.get(receiptPath("A")).wants(200, "may have been paid twice, and a person has seen to it").lacks("more went back than was owed")
+	s.get(page.ReceiptPath("A")).wants(200, "may have been paid twice, and a person has seen to it").lacks("more went back than was owed")
 }
 
 func TestACopyIsShownAndCanBeParted(t *testing.T) {
@@ -129,7 +130,7 @@ func TestPartingOffersToCopyNothing(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
 	const source = "[[source]]\nname = \"shop\"\npreset = \"woocommerce\"\nsignature = \"none\"\ncredit = false\n"
-	parting := func(file string) (*configured, page) {
+	parting := func(file string) (*configured, response) {
 		s := newConfigured(t, file, "")
 		s.sell("A")
 		s.update(func(tx *store.Tx) error {

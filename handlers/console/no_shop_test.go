@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/internal/uses"
 	"comanda/schema/translate"
 	"comanda/schema/trouble"
@@ -54,7 +56,7 @@ func TestNoTroubleTellsAnOutboxOfShops(t *testing.T) {
 		retold = append(retold, trouble.New(code, "", "Note", note, "Percent", "98"))
 	}
 	s := newOutbox(t, retold)
-	s.console.truth.end(answers{Doctor: []store.Check{
+	s.console.tickets.Truth.End(tickets.Answers{Doctor: []store.Check{
 		{Code: "damage", Level: store.LevelWrong, Detail: note},
 		{Code: "disk_space", Level: store.LevelWarning, Detail: trouble.New(trouble.DiskTooFull, "", "Percent", "98").String()},
 		{Code: "epoch", Level: store.LevelWarning, Detail: trouble.New(trouble.FileRestored, "").String()},
@@ -85,9 +87,9 @@ func TestAdviceOnTheMachineFollowsTheHold(t *testing.T) {
 	t.Parallel()
 	s := newOutbox(t, nil)
 	for _, lang := range translate.Languages {
-		l := s.console.shown()[lang].forUses(uses.Set{Outbox: true})
+		l := s.console.site.Languages()[lang].ForUses(uses.Set{Outbox: true})
 		for _, hold := range []string{"held", "foreign"} {
-			advice := l.adviceWithoutShop(hold)["machine"]
+			advice := tickets.AdviceWithoutShop(l, hold)["machine"]
 			if !strings.Contains(advice, " ") || wordOfAShop(lang, advice) != "" {
 				t.Errorf("a file that is %s gets the advice %q", hold, advice)
 			}
@@ -116,7 +118,7 @@ func TestNoBannerTellsAnOutboxOfShops(t *testing.T) {
 			if !slices.Contains(groups, group) || slices.Contains(bannersOfAShop, id) {
 				continue
 			}
-			if variant := words[noShopPrefix+id]; variant != "" {
+			if variant := words[page.NoShopPrefix+id]; variant != "" {
 				text = variant
 			}
 			if word := wordOfAShop(lang, text); word != "" {

@@ -3,6 +3,7 @@ package console
 import (
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/store"
 )
 
@@ -11,7 +12,7 @@ func TestStoryOfASaleReadsAsASale(t *testing.T) {
 	s := newPaperShop(t)
 	sale := s.sell(mixedCart)
 	books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, (*store.Tx).BookReturn)
-	path := orderPath(sale.OrderID())
+	path := page.OrderPath(sale.OrderID())
 	s.get(path).wants(200, "The sale is booked", "taken from stock").lacks("so inventory", ">delivery<", "return to the warehouse")
 	s.lang = "es"
 	s.get(path).wants(200, "La venta queda registrada", "salida de existencias").lacks("se surte", ">entrega<", "reingreso al almacén")

@@ -3,6 +3,7 @@ package console
 import (
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/store"
 )
 
@@ -31,7 +32,7 @@ func TestReasonFollowsTheCause(t *testing.T) {
 		{store.NewWhy("not sent to pay: no such host", store.CauseUnanswered, "kind", "not_sent", "failure", "no such host"), "other"},
 		{store.NewWhy("422 Unprocessable Entity: out_of_stock", store.CauseOther), "stock"},
 	} {
-		if got := reasonWord(c.why, false); got != c.want {
+		if got := page.ReasonWord(c.why, false); got != c.want {
 			t.Errorf("%+v is said as %q, not %q", c.why, got, c.want)
 		}
 	}

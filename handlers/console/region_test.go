@@ -6,13 +6,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/handlers/console/internal/page"
 )
 
 // Money, counts and times are written as the visitor's region writes them.
 func TestRegions(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	at := time.Date(2026, time.March, 4, 21, 5, 9, 0, s.console.opt.Zone).UnixMilli()
+	at := time.Date(2026, time.March, 4, 21, 5, 9, 0, s.console.site.Zone).UnixMilli()
 	const mexico, spain = "MXN 120,941.50|12,345|04/03/2026 21:05:09", "120.941,50 MXN|12.345|04/03/2026 21:05:09"
 	const anywhere = "MXN 120,941.50|12,345|2026-03-04 21:05:09"
 	for _, c := range []struct{ browser, chosen, want string }{
@@ -31,9 +33,9 @@ func TestRegions(t *testing.T) {
 	} {
 		r := httptest.NewRequest(http.MethodGet, "/", nil)
 		r.Header.Set("Accept-Language", c.browser)
-		r.AddCookie(&http.Cookie{Name: languageCookie, Value: c.chosen})
-		l := s.console.languageOf(r)
-		got := l.amount("120941.50", "MXN") + "|" + l.number(12345) + "|" + anyTag.ReplaceAllString(string(l.when(at)), "")
+		r.AddCookie(&http.Cookie{Name: page.LanguageCookie, Value: c.chosen})
+		l := s.console.site.LanguageOf(r)
+		got := l.Amount("120941.50", "MXN") + "|" + l.Number(12345) + "|" + anyTag.ReplaceAllString(string(l.When(at)), "")
 		if got = strings.ReplaceAll(got, "\u00a0", " "); got != c.want {
 			t.Errorf("browser %q, chosen %q: %s, want %s", c.browser, c.chosen, got, c.want)
 		}

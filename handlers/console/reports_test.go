@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -72,8 +73,8 @@ func TestClosingShowsWhatTheCashierDid(t *testing.T) {
 	s, cheap := newEvening(t)
 	closing := books(s, `{"id":"z","kind":"closing","amount":"0"}`, (*store.Tx).MoveCash)
 	s.sell(`{"id":"next","line_items":[{"name":"Hielo","price":"9"}],"payments":[{"way":"cash"}]}`)
-	s.reads(paperPath(closing), "Precio bajado (1) 28.00", "Salida de efectivo (1) -230.00 · el gas -230.00")
-	s.get(paperPath(closing)).wants(200, `href="/orders/`+cheap.OrderID()).lacks("Hielo")
+	s.reads(page.PaperPath(closing), "Precio bajado (1) 28.00", "Salida de efectivo (1) -230.00 · el gas -230.00")
+	s.get(page.PaperPath(closing)).wants(200, `href="/orders/`+cheap.OrderID()).lacks("Hielo")
 }
 
 func TestDebtFromTheNotebookMayBeOlder(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/console/internal/home"
 	"comanda/store"
 	"comanda/store/storetest"
 )
@@ -125,7 +126,7 @@ func TestRestoreListLongerThanItsPage(t *testing.T) {
 	s.start()
 	s.update(func(tx *store.Tx) error {
 		var tickets []store.NewTicket
-		for i := range mostRestored + 1 {
+		for i := range home.MostRestored + 1 {
 			order := fmt.Sprint("ORD-", i)
 			tickets = append(tickets, store.NewTicket{OrderID: order, EffectType: store.TicketIssueRefund, Key: "refund:" + order, Payload: store.RefundPayload("1.00", "MXN")})
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"comanda/handlers/console/internal/runs"
 	"comanda/schema/workflow"
 )
 
@@ -14,7 +15,7 @@ func TestDrawingShowsTheDependencies(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 50 {
-		var steps []stepOfRun
+		var steps []runs.StepOfRun
 		var wanted []map[int]bool // the ancestors of each step
 		for i := range 1 + random.IntN(workflow.MaxSteps) {
 			step := workflow.Step{Name: fmt.Sprint(i)}
@@ -27,23 +28,23 @@ func TestDrawingShowsTheDependencies(t *testing.T) {
 					ancestors[further] = true
 				}
 			}
-			steps = append(steps, stepOfRun{Step: step})
+			steps = append(steps, runs.StepOfRun{Step: step})
 			wanted = append(wanted, ancestors)
 		}
-		g := layOut(nearestParents(steps), columnsOnAPhone)
+		g := runs.LayOut(runs.NearestParents(steps), runs.ColumnsOnAPhone)
 		for i := range steps {
 			drawn := map[int]bool{}
-			g.walkUp(slot{step: i, row: g.rowOf[i]}, drawn, map[slot]bool{})
+			walkUp(g, runs.Slot{Step: i, Row: g.RowOf[i]}, drawn, map[runs.Slot]bool{})
 			if fmt.Sprint(drawn) != fmt.Sprint(wanted[i]) {
 				t.Fatalf("step %d is drawn after %v, want %v", i, drawn, wanted[i])
 			}
 		}
-		for _, row := range g.rows {
-			if len(slices.DeleteFunc(slices.Clone(row), g.isLane)) > columnsOnAPhone {
+		for _, row := range g.Rows {
+			if len(slices.DeleteFunc(slices.Clone(row), g.IsLane)) > runs.ColumnsOnAPhone {
 				t.Fatalf("the row %v is too wide", row)
 			}
 			for i := 1; i < len(row); i++ {
-				if g.centres[row[i]]-g.centres[row[i-1]] <= (g.widthOf(row[i])+g.widthOf(row[i-1]))/2 {
+				if g.Centres[row[i]]-g.Centres[row[i-1]] <= (g.WidthOf(row[i])+g.WidthOf(row[i-1]))/2 {
 					t.Fatalf("%v overlaps %v", row[i], row[i-1])
 				}
 			}
@@ -52,15 +53,15 @@ func TestDrawingShowsTheDependencies(t *testing.T) {
 }
 
 // walkUp collects the steps that the edges into a slot come from, directly or not.
-func (g *graphLayout) walkUp(from slot, steps map[int]bool, seen map[slot]bool) {
-	for _, above := range g.above[from] {
-		if seen[above] || !slices.Contains(g.rows[from.row-1], above) {
+func walkUp(g *runs.GraphLayout, from runs.Slot, steps map[int]bool, seen map[runs.Slot]bool) {
+	for _, above := range g.Above[from] {
+		if seen[above] || !slices.Contains(g.Rows[from.Row-1], above) {
 			continue
 		}
 		seen[above] = true
-		if !g.isLane(above) {
-			steps[above.step] = true
+		if !g.IsLane(above) {
+			steps[above.Step] = true
 		}
-		g.walkUp(above, steps, seen)
+		walkUp(g, above, steps, seen)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/runs"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/storetest"
@@ -99,7 +101,7 @@ func (f flows) start(name, input string, aggregates ...string) (path string) {
 		return err
 	})
 	f.plan()
-	return runPath(claim.Tickets[0].ID)
+	return page.RunPath(claim.Tickets[0].ID)
 }
 
 // plan plans until no run is due.
@@ -202,11 +204,11 @@ func (f flows) restore() {
 }
 
 // says looks at a page in both languages. The English must have the texts.
-func (f flows) says(path string, texts ...string) page {
+func (f flows) says(path string, texts ...string) response {
 	f.Helper()
 	spanish := f.do("GET", path, nil, func(r *http.Request) { r.Header.Set("Accept-Language", "es") }).wants(200)
 	english := f.get(path).wants(200, texts...)
-	for _, p := range []page{spanish, english} {
+	for _, p := range []response{spanish, english} {
 		if id := unwordedID.FindString(p.body); id != "" {
 			f.Errorf("%s shows %q", path, id)
 		}
@@ -216,7 +218,7 @@ func (f flows) says(path string, texts ...string) page {
 
 var unwordedID = regexp.MustCompile(`\bruns?(_\w+)?\.[a-z_]+\.\w+|no value|ZgotmplZ`)
 
-func (p page) hasBadge(want string) {
+func (p response) hasBadge(want string) {
 	p.Helper()
 	if got := p.header.Get("Comanda-Needs"); got != want {
 		p.Errorf("the badge says %s, want %s", got, want)
@@ -295,14 +297,14 @@ func TestEveryWaitOfARunHasItsWords(t *testing.T) {
 	for _, m := range matches(t, `\n\t"(\w+)": +"`, readFile(t, "../../store/internal/runs/acts.go")) {
 		ids = append(ids, "run.objection."+m[0])
 	}
-	for _, cause := range causesOfTheRun {
+	for _, cause := range runs.CausesOfTheRun {
 		ids = append(ids, "runs.n_wait."+string(cause), "runs.advice."+string(cause))
 	}
-	for _, hold := range ticketHolds {
+	for _, hold := range runs.TicketHolds {
 		ids = append(ids, "run.waits."+hold)
 	}
-	for _, look := range stepLooks {
-		ids = append(ids, "run.step."+string(look.state))
+	for _, look := range runs.StepLooks {
+		ids = append(ids, "run.step."+string(look.State))
 	}
 	words := readWords(t, "en")
 	for _, id := range ids {
@@ -443,7 +445,7 @@ func TestRunsAreFilteredAndPaged(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
 	f := newFlows(t, checkout(), oneStep(workflow.Step{}))
-	f.start("notify", `{}`, numbered("user-", pageRows+5)...)
+	f.start("notify", `{}`, numbered("user-", page.PageRows+5)...)
 	f.succeed("mail.send", "null")
 	f.start("checkout", `{}`, "user-1")
 	f.succeed("seat.reserve", "")

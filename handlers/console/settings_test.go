@@ -70,7 +70,7 @@ func (s *configured) filled(path, inputs string) url.Values {
 	return f
 }
 
-func (s *configured) save(path, inputs string) page {
+func (s *configured) save(path, inputs string) response {
 	s.Helper()
 	p := s.do("POST", path, s.filled(path, inputs))
 	p.never("SECRET")

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/setup"
 	"comanda/handlers/source"
 	"comanda/schema/translate"
@@ -20,7 +21,7 @@ func TestPresetsSpeakSpanish(t *testing.T) {
 	unused := readWords(t, "es")
 	for kind, name := range map[string]string{setup.Source: "", "refund": "refund", "inventory": "inventory", "release": "release", setup.Effect: "mail"} {
 		for _, preset := range setup.Presets(kind) {
-			f, err := console.opt.Setup.Form(setup.Ref{Kind: kind, Preset: preset, Name: name})
+			f, err := console.settings.Setup.Form(setup.Ref{Kind: kind, Preset: preset, Name: name})
 			if err != nil {
 				t.Fatal(kind, preset, err)
 			}
@@ -32,9 +33,9 @@ func TestPresetsSpeakSpanish(t *testing.T) {
 			}
 			for _, field := range f.Fields {
 				given := field.Type == "secret" || strings.HasPrefix(field.Key, "with.") || field.Key == "webhook-url" || (field.Key == "url" && field.Default == "")
-				ids := whereWords(kind, preset, field.Key)
+				ids := settings.WhereWords(kind, preset, field.Key)
 				maps.DeleteFunc(unused, func(id, _ string) bool { return slices.Contains(ids, id) })
-				if given && console.shown()["es"].where(ids) == "" {
+				if given && settings.WhereText(console.site.Languages()["es"], ids) == "" {
 					t.Errorf("%s %s lacks the word %s", kind, preset, ids[1])
 				}
 			}

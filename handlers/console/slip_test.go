@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/settings"
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store"
@@ -41,12 +43,12 @@ func TestSlipIsHonestAboutARefund(t *testing.T) {
 	s := newShop(t)
 	id := s.decide("ORD-1")
 	s.bury(s.decide(".."), "rejected: 422")
-	s.get(slipPath("..")).wants(200, "was not made").never("422<")
+	s.get(page.SlipPath("..")).wants(200, "was not made").never("422<")
 	s.update(func(tx *store.Tx) error { _, err := tx.Remember(id, store.LedgerRefund, "local"); return err })
 	s.get(slipOfFirst).wants(200, "no money was moved").never(saysConfirmed)
 	s.hold("shop/1", "same payment", "pay_1")
-	s.get(slipPath("shop/1")).wants(200, "has not confirmed this order", "pay_1")
-	s.get(slipPath("none")).wants(404)
+	s.get(page.SlipPath("shop/1")).wants(200, "has not confirmed this order", "pay_1")
+	s.get(page.SlipPath("none")).wants(404)
 
 	s = newShop(t)
 	s.gatewayConfirms(s.decide("ORD-1"), store.LedgerRefund, "re_77")
@@ -136,7 +138,7 @@ func TestLetterhead(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.decide("ORD-1")
-	send := func(logo []byte, box string) page {
+	send := func(logo []byte, box string) response {
 		var body bytes.Buffer
 		w := multipart.NewWriter(&body)
 		for name, value := range map[string]string{"name": "Café <b>Luz", "language": "es-AR", "paper": "80", box: "on"} {
@@ -157,7 +159,7 @@ func TestLetterhead(t *testing.T) {
 		_ = png.Encode(&b, image.NewGray(image.Rect(0, 0, width, 1)))
 		return b.Bytes()
 	}
-	for _, bad := range [][]byte{[]byte("<svg/>"), picture(mostLogoPixels + 1), picture(9)[:45]} {
+	for _, bad := range [][]byte{[]byte("<svg/>"), picture(settings.MostLogoPixels + 1), picture(9)[:45]} {
 		send(bad, "x").wants(422, "Nothing was saved", "Luz")
 	}
 	send(picture(9), "x").wants(303)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/handlers/inbox"
 	"comanda/handlers/triage"
 	"comanda/store"
@@ -117,7 +118,7 @@ func TestCausesSpeak(t *testing.T) {
 	t.Parallel()
 	causes := []string{inbox.CauseTrial, inbox.CauseBeforeLive, inbox.CauseAfterStop, inbox.CauseNoTime, inbox.CauseUnknownCustomer,
 		inbox.CauseSamePayment, inbox.CauseOtherPayment, inbox.CauseGivenBack, inbox.CauseCameBack, inbox.CauseOverLimit, inbox.CauseNameInDoubt}
-	for _, code := range languages {
+	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for _, cause := range causes {
 			if words["cause."+cause] == "" || words["cause.why."+cause] == "" || words["cause.do."+cause] == "" {
@@ -143,10 +144,10 @@ func TestChoose(t *testing.T) {
 	}
 	s.get("/waiting?cause=same+payment").wants(200, "3 orders · USD 15.00", "compare the two", "shop/2 USD 5.00, Waits for a person")
 	s.get("/orders/shop%2F1").wants(200, "Waits for a person", `id="statement"`, "Payment of another order too", "These orders name the same payment", "This order", "What the web shop sent about it", "Give back")
-	ask := func(do string) page {
+	ask := func(do string) response {
 		return s.submit("/waiting/confirm", url.Values{"all": {inbox.CauseSamePayment}, "do": {do}})
 	}
-	form := func(p page, reason string) url.Values {
+	form := func(p response, reason string) url.Values {
 		f := url.Values{"do": {"refund"}, "reason": {reason}}
 		for _, m := range shownOrders.FindAllStringSubmatch(p.body, -1) {
 			f.Add("order", m[1])

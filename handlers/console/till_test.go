@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -13,7 +14,7 @@ import (
 // Every refusal of the till has a sentence in each language, with no placeholder that a refusal can't fill.
 func TestTillRefusalsSpeak(t *testing.T) {
 	t.Parallel()
-	for _, lang := range languages {
+	for _, lang := range page.Languages {
 		words := readWords(t, lang)
 		for _, code := range till.Codes() {
 			text := strings.NewReplacer("{{.Name}}", "", "{{.Amount}}", "").Replace(words["till.refused."+string(code)])

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/tickets"
 	"comanda/store"
 )
 
@@ -26,13 +28,13 @@ func TestEveryCheckHasItsName(t *testing.T) {
 	if strings.Contains(source, "Check{Name:") || strings.Contains(source, "Check{{Name:") {
 		t.Error("a check has no code")
 	}
-	codes := slices.Clone(checksOfAShop)
+	codes := slices.Clone(tickets.ChecksOfAShop)
 	for _, pattern := range []string{`Code: "(\w+)"`, `(?:ask|checkHolders)\(ctx, "(\w+)"`, `bookCheck\("(\w+)"`, `{"(\w+)", "[^"]+", (?:sql|SQL)`} {
 		for _, m := range matches(t, pattern, source) {
 			codes = append(codes, m[0])
 		}
 	}
-	for _, lang := range languages {
+	for _, lang := range page.Languages {
 		words := readWords(t, lang)
 		for _, code := range codes {
 			if words["check."+code] == "" {
@@ -48,7 +50,7 @@ func TestTruthNamesChecksInSpanish(t *testing.T) {
 	s.decide("ORD-1")
 	s.lang = "es"
 	s.do("POST", "/truth", url.Values{})
-	s.console.under.Wait()
+	s.console.site.Wait()
 	s.get("/truth").wants(200, "invariante: ningún efecto ocurre dos veces", "un pedido se reembolsa o se entrega", "tareas fallidas").
 		lacks("invariant: ", "tickets dead", "no value")
 }
@@ -58,8 +60,8 @@ func TestOutboxSeesTheFindingsOfAShopsChecks(t *testing.T) {
 	quiet := store.Check{Code: "balances", Level: store.LevelOK}
 	found := store.Check{Code: "both_ways", Level: store.LevelWrong, Detail: "mend it"}
 	own := store.Check{Code: "effect_twice", Level: store.LevelOK}
-	all := answers{Asked: []store.Asked{{Check: quiet}, {Check: found}}, Doctor: []store.Check{quiet, found, own}}
-	shown := all.withoutShop()
+	all := tickets.Answers{Asked: []store.Asked{{Check: quiet}, {Check: found}}, Doctor: []store.Check{quiet, found, own}}
+	shown := all.WithoutShop()
 	if !slices.Equal(shown.Asked, []store.Asked{{Check: found}}) || !slices.Equal(shown.Doctor, []store.Check{found, own}) {
 		t.Errorf("an outbox sees %+v", shown)
 	}

@@ -10,13 +10,14 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
 	"comanda/store/testrun"
 )
 
 // sendFile posts a multipart form of names and values. The field "file" is a file.
-func (s *shop) sendFile(path string, pairs ...string) page {
+func (s *shop) sendFile(path string, pairs ...string) response {
 	s.Helper()
 	var body bytes.Buffer
 	w := multipart.NewWriter(&body)
@@ -36,7 +37,7 @@ func (s *shop) sendFile(path string, pairs ...string) page {
 }
 
 // carryOn sends a page's hidden fields, and more.
-func (p page) carryOn(path string, pairs ...string) page {
+func (p response) carryOn(path string, pairs ...string) response {
 	p.Helper()
 	main, _, _ := strings.Cut(p.body, "</main>")
 	for _, m := range regexp.MustCompile(`type="hidden" name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(main, -1) {
@@ -65,7 +66,7 @@ func TestUploadOfLimits(t *testing.T) {
 	s.sendFile(path).wants(400, "No llegó ningún archivo")
 	preview := s.sendFile(path, "file", "Cliente;L\xedmite\r\n<i>Do\xf1a;9.000\r\n").wants(422, "fila 2: “9.000” puede llevar miles").
 		carryOn(path, "decimal", "comma", "currency", "mxn").wants(200, "9,000.00", "Guardar 1 cambio", `value="comma" selected`, `value="mxn"`)
-	save := func() page {
+	save := func() response {
 		shown := regexp.MustCompile(`name="shown" value="(\w+)"`).FindStringSubmatch(preview.body)
 		return preview.carryOn(path, "decimal", "comma", "currency", "mxn", "shown", shown[1])
 	}
@@ -120,17 +121,17 @@ func TestChargebackIsBookedFromTheResult(t *testing.T) {
 func TestUploadsTakeTurns(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	send := func() page { return s.sendFile("/credit/import", "file", "Customer,Limit,Currency\nC-1,5,MXN\n") }
-	s.console.uploads.reading <- struct{}{}
-	answers := make(chan page)
-	for range mostUploads + 1 {
+	send := func() response { return s.sendFile("/credit/import", "file", "Customer,Limit,Currency\nC-1,5,MXN\n") }
+	s.console.site.UploadTurn <- struct{}{}
+	answers := make(chan response)
+	for range page.MostUploads + 1 {
 		go func() { answers <- send() }()
 	}
 	if p := <-answers; p.status != http.StatusTooManyRequests || !strings.Contains(p.body, "Other files are being read") {
 		t.Errorf("the first answer is %d", p.status)
 	}
-	<-s.console.uploads.reading
-	for range mostUploads {
+	<-s.console.site.UploadTurn
+	for range page.MostUploads {
 		if p := <-answers; p.status != http.StatusOK {
 			t.Errorf("a file that waited got %d", p.status)
 		}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/orders"
+	"comanda/handlers/console/internal/tickets"
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
@@ -50,7 +52,7 @@ func TestOfferedActsAreTaken(t *testing.T) {
 				for _, button := range offeredAct.FindAllStringSubmatch(offers.body, -1) {
 					id := s.ticketIn(effect, status, inDoubt)
 					form := s.get(fmt.Sprint("/tickets/", id)).press("/rail/confirm", "do", button[1])
-					after := form.press("/rail/act", "reason", "r", "happened", "yes", "confirm", sendAgain).wants(200)
+					after := form.press("/rail/act", "reason", "r", "happened", "yes", "confirm", tickets.SendAgain).wants(200)
 					if strings.Contains(after.body, "Nothing was changed") {
 						t.Errorf("%s %s, in doubt %t: %s is offered and refused", status, effect, inDoubt, button[1])
 					}
@@ -59,12 +61,12 @@ func TestOfferedActsAreTaken(t *testing.T) {
 			}
 		}
 	}
-	if len(pressed) != len(doable) {
+	if len(pressed) != len(tickets.Doable) {
 		t.Errorf("only these were offered: %v", pressed)
 	}
 }
 
-func (p page) offeredActs() (all []string) {
+func (p response) offeredActs() (all []string) {
 	for _, button := range offeredAct.FindAllStringSubmatch(p.body, -1) {
 		all = append(all, button[1])
 	}
@@ -195,7 +197,7 @@ func TestRefundInDoubtIsNotOfferedAnotherWay(t *testing.T) {
 	id := s.decide("O")
 	s.bury(id, "no")
 	s.get("/orders/O").wants(200, "do=paid")
-	paid := moneyPath("O", "paid", "return", "refund:O")
+	paid := orders.MoneyPath("O", "paid", "return", "refund:O")
 	s.get(paid).follow().wants(200, `name="step"`)
 	storetest.Exec(t, s.db.Path(), `INSERT INTO attempts (ticket_id, claim_token, begun_at, kind, target, address) VALUES ($1, 't', 1, 'send', 'refund', 'https://g')`, id)
 	s.get("/orders/O").wants(200).never("do=paid")

@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/home"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/whole"
 	"comanda/schema/trouble"
 	"comanda/store"
@@ -27,18 +30,18 @@ func TestAManagedFormBeginsWithASentence(t *testing.T) {
 func TestOnlyACounterIsAskedForItsPaper(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine, "")
-	s.get("/welcome/account?way="+atCounter).wants(200, "Usual paper")
-	s.get("/welcome/account?way="+online).wants(200).lacks("Usual paper", "CFDI")
+	s.get("/welcome/account?way="+settings.AtCounter).wants(200, "Usual paper")
+	s.get("/welcome/account?way="+settings.Online).wants(200).lacks("Usual paper", "CFDI")
 }
 
 func TestTheTargetsAnswerComesFirst(t *testing.T) {
 	t.Parallel()
-	l := newShop(t).console.shown()["en"]
-	said := string(l.why(store.NewWhy("stored", store.CauseUnknown, "kind", "not_said", "answer", "No funds")))
+	l := newShop(t).console.site.Languages()["en"]
+	said := string(l.Why(store.NewWhy("stored", store.CauseUnknown, "kind", "not_said", "answer", "No funds")))
 	if !strings.HasPrefix(said, `it was answered with <q lang="">No funds</q>`) {
 		t.Error(said)
 	}
-	if got := l.argument("answer", "nothing was sent: amend refused it: none is out", ""); got != quote("nothing was sent: none is out") {
+	if got := l.Argument("answer", "nothing was sent: amend refused it: none is out", ""); got != page.Quote("nothing was sent: none is out") {
 		t.Error(got)
 	}
 }
@@ -48,16 +51,16 @@ func TestSlipCallsARefundOfEverythingNoPart(t *testing.T) {
 	s := newShop(t)
 	s.sell("A")
 	s.promise("A", "R-1", s.statement("A").Amount.String())
-	s.get(slipPath("A")).wants(200, "<dt>Refund</dt>").lacks("Part refund")
+	s.get(page.SlipPath("A")).wants(200, "<dt>Refund</dt>").lacks("Part refund")
 	s.sell("B")
 	s.promise("B", "R-2", "300")
-	s.get(slipPath("B")).wants(200, "Part refund")
+	s.get(page.SlipPath("B")).wants(200, "Part refund")
 }
 
 func TestHomeIsNotReadyBeforeTheWebShopIsConnected(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine, "")
-	s.update(func(tx *store.Tx) error { return tx.BeginSetUp(online, "MXN", "test") })
+	s.update(func(tx *store.Tx) error { return tx.BeginSetUp(settings.Online, "MXN", "test") })
 	s.get("/?try").wants(200, "Your web shop is not connected yet").lacks("Ready for the first order")
 }
 
@@ -78,9 +81,9 @@ func TestMissingCreditLimitsLeadToTheCustomers(t *testing.T) {
 
 func TestAWarningStandsAboveTheReminderOfBackups(t *testing.T) {
 	t.Parallel()
-	v := &visit{lang: newShop(t).console.shown()["en"]}
-	all := v.laterSentences(&counterSheet{Backup: &whole.Newest{}}, trouble.List{trouble.New(trouble.NoCreditLimits, "")})
-	if len(all) != 2 || all[1].Link != backupsPath {
+	v := &page.Visit{Lang: newShop(t).console.site.Languages()["en"]}
+	all := home.LaterSentences(v, &home.CounterSheet{Backup: &whole.Newest{}}, trouble.List{trouble.New(trouble.NoCreditLimits, "")})
+	if len(all) != 2 || all[1].Link != page.BackupsPath {
 		t.Error(all)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 func TestWhoSpeaksSpanish(t *testing.T) {
 	t.Parallel()
-	es := readLanguages(time.UTC, nil)["es"]
+	es := library.ReadLanguages(time.UTC)["es"]
 	for _, c := range []struct{ stored, onPages, inLog string }{
 		{"console as lupe from 127.0.0.1", "lupe", "lupe (127.0.0.1)"},
 		{"console ::1", "la consola", "la consola (::1)"},
@@ -22,7 +22,7 @@ func TestWhoSpeaksSpanish(t *testing.T) {
 		{"start", "start", "comanda, al arrancar"}, // beside an article it is a user's name
 		{"eva", "eva", "eva"},
 	} {
-		onPages, inLog := es.who(c.stored), es.loggedWho(store.OperatorAct{Who: c.stored})
+		onPages, inLog := es.Who(c.stored), es.LoggedWho(store.OperatorAct{Who: c.stored})
 		if onPages != c.onPages || inLog != c.inLog {
 			t.Errorf("%q reads %q and %q, want %q and %q", c.stored, onPages, inLog, c.onPages, c.inLog)
 		}
@@ -31,8 +31,8 @@ func TestWhoSpeaksSpanish(t *testing.T) {
 
 func TestDoubtOfTheClockSpeaksSpanish(t *testing.T) {
 	t.Parallel()
-	es := readLanguages(time.UTC, nil)["es"]
-	got := es.moment(store.Moment{Kind: "clock", Phrase: "clock", Names: []any{"Event", "E-1"}, Detail: store.ClockUnsynchronised})
+	es := library.ReadLanguages(time.UTC)["es"]
+	got := es.Moment(store.Moment{Kind: "clock", Phrase: "clock", Names: []any{"Event", "E-1"}, Detail: store.ClockUnsynchronised})
 	if got != "La hora del equipo no era confiable cuando llegó el evento E-1: no estaba sincronizada" {
 		t.Errorf("the moment reads %q", got)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/console/internal/page"
 	"comanda/store"
 	"comanda/store/testrun"
 )
@@ -79,7 +80,7 @@ func everyCause(t *testing.T) map[string]store.TicketCause {
 	}
 	all := map[string]store.TicketCause{}
 	for _, c := range causes {
-		all[causeID(c.Code, c.Args.All())] = c
+		all[page.CauseID(c.Code, c.Args.All())] = c
 	}
 	return all
 }
@@ -88,10 +89,10 @@ func everyCause(t *testing.T) map[string]store.TicketCause {
 func TestEveryCauseHasItsTexts(t *testing.T) {
 	t.Parallel()
 	ids := append(slices.Collect(maps.Keys(everyCause(t))), "why.unsent.parked", "why.unsent.stopped")
-	for _, name := range warnings {
+	for _, name := range page.Warnings {
 		ids = append(ids, "why.warning."+name)
 	}
-	for _, code := range languages {
+	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for _, id := range ids {
 			if words[id] == "" {
@@ -118,7 +119,7 @@ func TestEveryActHasItsTexts(t *testing.T) {
 	ids := slices.Clone(joinedWords)
 	for _, pattern := range []string{
 		`\n\tLog\w+: +"([^"]+)",`, // the store's own codes
-		`(?:tx\.Log|logChange)\([^,]+, "([^"]+)",`, `Log(?:Saying|OnKey)\([^,]+, [^,]+, "([^"]+)",`, `logOutside\("([^"]+)"`,
+		`(?:tx\.Log|logChange)\([^,]+, "([^"]+)",`, `Log(?:Saying|OnKey)\([^,]+, [^,]+, "([^"]+)",`, `logOutside\(v, "([^"]+)"`,
 		`Action: "([^"]+)"`, `\baction :?= (?:[\w.]+, )*"([^"]+)"`, `(?:EndSession|changeRules)\(.*, "([^"]+)"\)`,
 	} {
 		for _, m := range matches(t, pattern, source) {
@@ -133,7 +134,7 @@ func TestEveryActHasItsTexts(t *testing.T) {
 	for _, m := range matches(t, `\n\t\w+ += "(\w+)"`, readFile(t, "../internal/apiversion/notice.go")) {
 		ids = append(ids, "logged.action.api."+m[0], "logged.api_notice."+m[0])
 	}
-	for _, code := range languages {
+	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for _, id := range ids {
 			if words[id] == "" {
@@ -181,7 +182,7 @@ func TestTicketsOfEveryCauseSpeakSpanish(t *testing.T) {
 	s.lang = "es"
 	causes, words := everyCause(t), readWords(t, "es")
 	ids := slices.Sorted(maps.Keys(causes))
-	for some := range slices.Chunk(ids, pageRows) { // the outbox shows its newest tickets
+	for some := range slices.Chunk(ids, page.PageRows) { // the outbox shows its newest tickets
 		whys := map[int64]store.Why{}
 		var last int64
 		for _, id := range some {
@@ -198,7 +199,7 @@ func TestTicketsOfEveryCauseSpeakSpanish(t *testing.T) {
 		})
 		rail := s.get("/rail?status=review").lacks("STORED")
 		for ticket, why := range whys {
-			said := string(s.console.shown()["es"].why(why))
+			said := string(s.console.site.Languages()["es"].Why(why))
 			isSpoilt := strings.Contains(said, "no value") || strings.Contains(said, "<b>") || strings.Contains(said, "\uFFFD")
 			if english.MatchString(said) || isSpoilt {
 				t.Errorf("%+v is said as %s", why.Cause, said)
@@ -240,9 +241,9 @@ func TestQuotedWordsStay(t *testing.T) {
 // A code that the catalogue lacks, as in a damaged row or one of a later release, never reaches a page as markup.
 func TestUnknownCodesShowTheStoredSentence(t *testing.T) {
 	t.Parallel()
-	spanish := newShop(t).console.shown()["es"]
+	spanish := newShop(t).console.site.Languages()["es"]
 	for _, name := range []string{"kind", "topic", "ground", "by", "hold", "unsent", "last.cause"} {
-		said := spanish.why(store.NewWhy("stored", store.CauseAnswered, "answer", "a", name, "<b>"))
+		said := spanish.Why(store.NewWhy("stored", store.CauseAnswered, "answer", "a", name, "<b>"))
 		if said != `<span lang="en">stored</span>` {
 			t.Errorf("with an unknown %s it says %s", name, said)
 		}

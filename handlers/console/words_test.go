@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
 	"comanda/schema/translate"
 	"comanda/store"
 	"comanda/store/testrun"
@@ -26,7 +27,7 @@ import (
 
 func readWords(t *testing.T, code string) map[string]string {
 	t.Helper()
-	all, err := translate.Texts(embedded, code)
+	all, err := translate.Texts(library.Words(), code)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,8 +38,8 @@ func readWords(t *testing.T, code string) map[string]string {
 func TestEveryMessageExists(t *testing.T) {
 	t.Parallel()
 	en := readWords(t, "en")
-	asked := regexp.MustCompile(`(?:\bt|say)\(? ?"([a-z_.]+[a-z])"`)
-	for _, pattern := range []string{"templates/*.html", "*.go", "static/till*.js"} {
+	asked := regexp.MustCompile(`(?:\bt|[sS]ay)\(? ?"([a-z_.]+[a-z])"`)
+	for _, pattern := range []string{"internal/*/templates/*.html", "internal/*/*.go", "internal/till/static/till*.js"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			if strings.HasSuffix(file, "_test.go") {
@@ -69,7 +70,7 @@ func TestNoDeadWords(t *testing.T) {
 	t.Parallel()
 	var written strings.Builder
 	literals := literalsOf(t, "../..")
-	for _, pattern := range []string{"templates/*.html", "*.go", "static/till*.js"} {
+	for _, pattern := range []string{"internal/*/templates/*.html", "internal/*/*.go", "internal/till/static/till*.js"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s: %d files, %v", pattern, len(files), err)
@@ -86,7 +87,7 @@ func TestNoDeadWords(t *testing.T) {
 			literals[strconv.Itoa(code)] = true
 		}
 	}
-	for _, m := range regexp.MustCompile(`"(\w+)", sheet{([^}]*)}`).FindAllStringSubmatch(said, -1) {
+	for _, m := range regexp.MustCompile(`"(\w+)", (?:page\.)?Sheet{([^}]*)}`).FindAllStringSubmatch(said, -1) {
 		if !strings.Contains(m[2], "Title:") { // then show makes one
 			said += `"` + m[1] + `.title"`
 		}
@@ -99,7 +100,7 @@ func TestNoDeadWords(t *testing.T) {
 	}
 	for id := range readWords(t, "en") {
 		// TestWordsWithoutAShop has those of an outbox.
-		if strings.HasPrefix(id, noShopPrefix) {
+		if strings.HasPrefix(id, page.NoShopPrefix) {
 			continue
 		}
 		// TestPresetsSpeakSpanish, TestEveryCauseHasItsTexts and TestEveryActHasItsTexts have those.
@@ -170,7 +171,7 @@ func literalsOf(t *testing.T, root string) map[string]bool {
 func TestRefusalsSpeak(t *testing.T) {
 	t.Parallel()
 	reasons := append(store.Objections(), acts.NoTicket)
-	for _, code := range languages {
+	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for _, o := range reasons {
 			if words["refused."+string(o)] == "" {
@@ -196,7 +197,7 @@ func TestRefusalsSpeak(t *testing.T) {
 	if strings.Contains(p.body, `<span lang="en">`) {
 		t.Errorf("a part is English:\n%s", p.body)
 	}
-	if got := s.console.shown()["es"].said("refused.none", "a <new> reason"); got != `<span lang="en">a &lt;new&gt; reason</span>` {
+	if got := s.console.site.Languages()["es"].Said("refused.none", "a <new> reason"); got != `<span lang="en">a &lt;new&gt; reason</span>` {
 		t.Errorf("what has no words is said as %s", got)
 	}
 }
@@ -235,7 +236,7 @@ func TestWordsOfOthers(t *testing.T) {
 	s.get("/").wants(200, "La pasarela nos niega el acceso", `<span class="said"><span lang="en">401 bad token</span></span>`)
 	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "me", "inventario anual") })
 	s.get("/").wants(200, "La pasarela está en pausa", `<span class="said" lang="">inventario anual</span>`)
-	s.console.ready = func() ([]string, []string) { return []string{"the disk is full"}, []string{"the clock is odd"} }
+	s.console.home.Ready = func() ([]string, []string) { return []string{"the disk is full"}, []string{"the clock is odd"} }
 	s.get("/").wants(200, `<span lang="en">the disk is full</span>`, `<span lang="en">the clock is odd</span>`)
 	s.get("/attention").wants(200, `<span lang="en">the disk is full</span>`, `lang="en">the clock is odd<`)
 }
@@ -253,11 +254,11 @@ func readFile(t *testing.T, name string) string {
 func TestEveryPageCanBeRead(t *testing.T) {
 	testrun.Slow(t, "parses every template")
 	t.Parallel()
-	all := readLanguages(time.UTC, nil)
-	for _, code := range languages {
+	all := library.ReadLanguages(time.UTC)
+	for _, code := range page.Languages {
 		l := all[code]
-		for _, name := range pageNames() {
-			if l.pages[name]().Lookup("page") == nil {
+		for _, name := range library.PageNames() {
+			if l.Pages[name]().Lookup("page") == nil {
 				t.Errorf("%s in %s is no page", name, code)
 			}
 		}
@@ -275,7 +276,7 @@ func TestOneNameForOneThing(t *testing.T) {
 	t.Parallel()
 	headings := []string{"day.column.on_credit", "day.column.closings", "receipts.column.account"}
 	placeholder := regexp.MustCompile(`{{.*?}}`)
-	for _, files := range []fs.FS{embedded, store.TimelineWords(), os.DirFS("../../schema/trouble")} {
+	for _, files := range []fs.FS{library.Words(), store.TimelineWords(), os.DirFS("../../schema/trouble")} {
 		for code, former := range formerNames {
 			texts, err := translate.Texts(files, code)
 			if err != nil {

@@ -55,7 +55,7 @@ func TestCataloguesAgree(t *testing.T) {
 			}
 			for id, text := range other {
 				// Many labels of the console are the same in both languages.
-				untranslated := text == english[id] && text != "sync" && filepath.Base(dir) != "console"
+				untranslated := text == english[id] && text != "sync" && !strings.Contains(dir, "console")
 				if text == "" || untranslated || !slices.Equal(holes(text), holes(english[id])) || strings.Contains(named.ReplaceAllString(text, ""), "{{") {
 					t.Errorf("%s: %s is %q in English and %q in %s", dir, id, english[id], text, lang)
 				}

@@ -1,0 +1,248 @@
+package articles
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// articleQuery is what a person has asked of the list of articles.
+type articleQuery struct {
+	Text, Department string
+	Show             string // "", "low" or "archived"
+	After            string // the code after which the page begins
+}
+
+func readArticleQuery(q url.Values) articleQuery {
+	return articleQuery{Text: strings.TrimSpace(q.Get("q")), Department: q.Get("department"), Show: q.Get("show"), After: q.Get("after")}
+}
+
+func (q articleQuery) filter(limit int) store.ArticleFilter {
+	return store.ArticleFilter{Words: q.Text, Department: q.Department, Low: q.Show == "low", Archived: q.Show == "archived", After: q.After, Limit: limit}
+}
+
+// Path is the address of the list's page that begins after a code.
+func (q articleQuery) Path(after string) string {
+	query := page.QueryWith("q", q.Text, "department", q.Department, "show", q.Show, "after", after)
+	return strings.TrimSuffix("/articles?"+string(query), "?")
+}
+
+// Tab is the address of another list of the same department.
+func (q articleQuery) Tab(show string) string {
+	return articleQuery{Department: q.Department, Show: show}.Path("")
+}
+
+// articlesHead is what the search and the tabs above a list need.
+type articlesHead struct {
+	articleQuery
+	Departments []string
+	KeepsStock  bool
+	Shop        till.Shop
+	Empty       bool // the shop has no articles yet
+	Unsaved     int  // see unsavedArticles
+}
+
+func (h *articlesHead) read(tx *store.Tx) error {
+	return tx.Together(
+		func() (err error) { h.KeepsStock, err = tx.KeepsStock(); return err },
+		func() (err error) { h.Unsaved, err = unsavedArticles(tx); return err },
+		func() (err error) { h.Departments, err = tx.Departments(); return err },
+		func() (err error) { h.Shop, err = tx.TillShop(); return err })
+}
+
+type articlesView struct {
+	articlesHead
+	Rows     []listedArticle
+	More     string // the code after which the next page begins
+	HasCosts bool
+	Problem  string
+}
+
+// listedArticle is a row of the list.
+type listedArticle struct {
+	till.Article
+	TypedCost string // with or without tax, as the shop types it
+	Shown     string // the price as it is stored, which the form sends back
+	Field     string // the text in the price's field
+	Refused   bool
+}
+
+// articles is GET /articles. A scanned or typed code leads straight to its article.
+func (c *Pages) articles(v *page.Visit) error {
+	if err := plainQuery(v); err != nil {
+		return err
+	}
+	q := readArticleQuery(v.QueryParams())
+	if q.Show == "low" {
+		return c.lowArticles(v, q)
+	}
+	s, coded, err := readArticlesView(v, q)
+	if err != nil {
+		return err
+	}
+	if coded && len(s.Rows) == 1 {
+		return v.Back(page.ArticlePath(s.Rows[0].SKU))
+	}
+	return v.Show(http.StatusOK, "articles", page.Sheet{Body: s})
+}
+
+func readArticlesView(v *page.Visit, q articleQuery) (s articlesView, coded bool, err error) {
+	s.articleQuery = q
+	var found []till.Article
+	err = v.View(func(tx *store.Tx) error {
+		return tx.Together(
+			func() error { return s.read(tx) },
+			func() (err error) { found, coded, err = findArticles(tx, q.filter(articlesOnAPage+1)); return err })
+	})
+	if err != nil {
+		return s, false, err
+	}
+	if len(found) > articlesOnAPage {
+		found, s.More = found[:articlesOnAPage], found[articlesOnAPage-1].SKU
+	}
+	s.Empty = len(found) == 0 && q == articleQuery{}
+	for _, a := range found {
+		row := listedArticle{Article: a, TypedCost: typedCost(v.Lang, s.Shop, a)}
+		if a.Price != nil {
+			row.Shown, row.Field = a.Price.String(), v.Lang.Shelf(*a.Price, "")
+		}
+		s.HasCosts = s.HasCosts || a.Cost != nil
+		s.Rows = append(s.Rows, row)
+	}
+	return s, coded, nil
+}
+
+// typedCost writes an article's cost as the shop types it, with the region's decimal mark. It is "" for none.
+func typedCost(l *page.Language, shop till.Shop, a till.Article) string {
+	return strings.Replace(string(shop.TypedCost(a)), ".", l.DecimalMark(), 1)
+}
+
+// savePrices is POST /articles: the prices that were typed into a page of the list.
+func (c *Pages) savePrices(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	typed, err := readTypedPrices(f)
+	if err != nil {
+		return err
+	}
+	q, who := readArticleQuery(f), v.Who()
+	var changed int
+	var atLoss []string
+	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
+		changed, err = tx.SetPrices(typed, who)
+		if err != nil {
+			return err
+		}
+		atLoss, err = namesAtLoss(tx, typed)
+		return err
+	})
+	var refused *till.Refusal
+	if errors.As(err, &refused) {
+		return showRefusedPrices(v, q, typed, refused)
+	}
+	if err != nil {
+		return err
+	}
+	if len(typed) == 0 {
+		return v.Tell(q.Path(q.After), &page.Flash{Text: v.Lang.Say("prices.none_typed"), Warn: true})
+	}
+	if changed == 0 {
+		return v.Done(q.Path(q.After), v.Lang.Say("prices.saved_before"))
+	}
+	saved := page.Flash{Text: v.Lang.Say("prices.saved", "N", changed), Warn: len(atLoss) > 0}
+	for _, name := range atLoss {
+		saved.Notes = append(saved.Notes, v.Lang.Say("prices.at_loss", "Name", page.Visible(name)))
+	}
+	return v.Tell(q.Path(q.After), &saved)
+}
+
+// namesAtLoss names those of the repriced articles that cost more than they sell for.
+func namesAtLoss(tx *store.Tx, typed []store.TypedPrice) (names []string, err error) {
+	var skus []string
+	for _, t := range typed {
+		skus = append(skus, t.SKU)
+	}
+	articles, err := tx.ArticlesWith(skus)
+	if err != nil {
+		return nil, err
+	}
+	for _, sku := range skus {
+		if articles[sku].SellsAtLoss() {
+			names = append(names, articles[sku].Name)
+		}
+	}
+	return names, nil
+}
+
+// readTypedPrices returns the prices that the person has changed. The others may have been changed by another user since.
+func readTypedPrices(f url.Values) ([]store.TypedPrice, error) {
+	skus, shown, prices := f["sku"], f["shown"], f["price"]
+	isWhole := len(shown) == len(skus) && len(prices) == len(skus)
+	if !isWhole || len(skus) > articlesOnAPage || !page.IsPlainText(f) {
+		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	var typed []store.TypedPrice
+	for i, sku := range skus {
+		price := strings.Trim(prices[i], page.MoneySigns)
+		if strings.Replace(price, ",", ".", 1) != shown[i] {
+			typed = append(typed, store.TypedPrice{SKU: sku, Shown: till.Typed(shown[i]), Price: till.Typed(price)})
+		}
+	}
+	return typed, nil
+}
+
+// showRefusedPrices shows the page again, with all that was typed.
+func showRefusedPrices(v *page.Visit, q articleQuery, typed []store.TypedPrice, refused *till.Refusal) error {
+	s, _, err := readArticlesView(v, q)
+	if err != nil {
+		return err
+	}
+	s.Problem, _ = articleRefusal(v.Lang, refused)
+	for i, t := range typed {
+		for j := range s.Rows {
+			row := &s.Rows[j]
+			if row.SKU != t.SKU {
+				continue
+			}
+			row.Field, row.Refused = string(t.Price), i+1 == refused.Line
+			if row.Refused && refused.Code == till.PriceChanged {
+				s.Problem = v.Lang.Say("prices.changed_meanwhile", "Name", row.Name, "Price", plainSpaces(v.Lang.ArticlePrice(row.Article)))
+			} else {
+				row.Shown = string(t.Shown) // the person has not been told of another price
+			}
+		}
+	}
+	return v.Show(http.StatusUnprocessableEntity, "articles", page.Sheet{Path: q.Path(q.After), Body: s})
+}
+
+// plainSpaces prepares an amount for a sentence that passes through visible, which would mark its fixed spaces.
+func plainSpaces(amount string) string { return strings.Join(strings.Fields(amount), " ") }
+
+// readFound returns all that a query finds, on every page of the list. It reads a part in each transaction, and stops
+// once it has more than most.
+func readFound(v *page.Visit, q articleQuery, most int) (all []till.Article, err error) {
+	const partSize = 2000
+	q.After = ""
+	for {
+		var part []till.Article
+		err := v.View(func(tx *store.Tx) (err error) {
+			part, _, err = findArticles(tx, q.filter(partSize))
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, part...)
+		if len(part) < partSize || len(all) > most {
+			return all, nil
+		}
+		q.After = part[len(part)-1].SKU
+	}
+}

@@ -1,0 +1,87 @@
+package articles
+
+import (
+	"math"
+	"net/http"
+	"slices"
+	"time"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/spreadsheet"
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// lowShown is how many rows the page has. The download has all.
+const lowShown = 1000
+
+type lowView struct {
+	articlesHead
+	Rows  []articlelist.Low
+	Count int // of all that are low
+	Days  int
+	Now   int64
+}
+
+// readLow returns all that is low, the most urgent first.
+func readLow(v *page.Visit, q articleQuery) ([]articlelist.Low, error) {
+	found, err := readFound(v, q, math.MaxInt)
+	if err != nil {
+		return nil, err
+	}
+	found = slices.DeleteFunc(found, func(a till.Article) bool { return !a.Low }) // a code finds any article
+	if len(found) == 0 {
+		return nil, nil
+	}
+	skus := make([]string, len(found))
+	for i, a := range found {
+		skus[i] = a.SKU
+	}
+	now := v.Site.DB.Now()
+	since := now.Add(-articlelist.RecentDays * 24 * time.Hour).UnixMilli()
+	var sold map[string]money.Amount
+	var firstSale int64
+	err = v.View(func(tx *store.Tx) error {
+		return tx.Together(store.Into(&firstSale, tx.FirstSaleAt), func() (err error) { sold, err = tx.SoldSince(skus, since); return err })
+	})
+	if err != nil {
+		return nil, err
+	}
+	all := make([]articlelist.Low, len(found))
+	for i, a := range found {
+		all[i] = articlelist.NewLow(a, sold[a.SKU], now.Sub(time.UnixMilli(firstSale)))
+	}
+	slices.SortStableFunc(all, articlelist.ByUrgency)
+	return all, nil
+}
+
+// lowArticles is GET /articles?show=low.
+func (c *Pages) lowArticles(v *page.Visit, q articleQuery) error {
+	s := lowView{articlesHead: articlesHead{articleQuery: q}, Days: articlelist.RecentDays, Now: c.DB.Now().UnixMilli()}
+	if err := v.View(s.read); err != nil {
+		return err
+	}
+	all, err := readLow(v, q)
+	if err != nil {
+		return err
+	}
+	s.Rows, s.Count = all[:min(len(all), lowShown)], len(all)
+	return v.Show(http.StatusOK, "articles_low", page.Sheet{Title: v.Lang.Say("articles.low"), Body: s})
+}
+
+// exportLow is GET /articles/export?show=low. It has no cost and no price, since it may go to a supplier.
+func exportLow(v *page.Visit, q articleQuery) error {
+	all, err := readLow(v, q)
+	if err != nil {
+		return err
+	}
+	l := v.Lang
+	table := spreadsheet.Table{Header: []string{l.Say("article.code"), l.Say("article.name"), l.Say("article.department"), l.Say("article.stock"), l.Say("article.minimum"),
+		l.Say("low.sold", "Days", articlelist.RecentDays), l.Say("low.lasts"), l.Say("low.unit")}}
+	for _, a := range all {
+		table.Rows = append(table.Rows, append(a.Cells(), spreadsheet.Text(l.Say("article.unit."+string(a.Unit)))))
+	}
+	return downloadArticles(v, "low", table)
+}

@@ -1,0 +1,288 @@
+package articles
+
+import (
+	"cmp"
+	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/schema/money"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// percentView is the page that changes the prices of a selection by a percentage.
+type percentView struct {
+	articleQuery
+	Picked []string // the codes of the ticked rows; without any, all that the query finds are meant
+
+	ID      string // is drawn when the page is opened
+	Lowers  bool
+	Percent string // as it was typed; "" until then
+	Step    string
+	Steps   []money.Amount
+
+	Selected  int
+	Changes   []percentChange
+	BelowCost int // how many of the new prices are
+	Problem   string
+	Stale     bool // a confirmation has found other changes than its preview had
+}
+
+type percentChange struct {
+	till.PriceChange
+	Margin    *money.Amount // at the new price
+	BelowCost bool
+}
+
+// changesShown is how many rows a preview has.
+const changesShown = 200
+
+// Shown are the first changes. Those that end below their cost come first.
+func (s percentView) Shown() []percentChange {
+	var below, others []percentChange
+	for _, c := range s.Changes {
+		if c.BelowCost {
+			below = append(below, c)
+		} else if len(others) < changesShown {
+			others = append(others, c)
+		}
+	}
+	all := append(below, others...)
+	return all[:min(len(all), changesShown)]
+}
+
+// Unchanged counts the articles of the selection that keep their price.
+func (s percentView) Unchanged() int { return s.Selected - len(s.Changes) }
+
+// Digest stands for all the changes, so that a confirmation saves just what its preview has reckoned.
+func (s percentView) Digest() string {
+	sum := sha256.New()
+	for _, c := range s.Changes {
+		fmt.Fprintf(sum, "%q %s %s %s\n", c.SKU, c.Old, c.New, c.Currency)
+	}
+	return fmt.Sprintf("%.16x", sum.Sum(nil))
+}
+
+// actID names what the person asks for. A second confirmation has the same one, although the prices are others by then.
+// So has the preview to which the browser's Back leads, also with another rounding.
+func (s percentView) actID() string {
+	asked := fmt.Sprintf("%q %t %q", s.ID, s.Lowers, s.Percent)
+	return fmt.Sprintf("%.12x", sha256.Sum256([]byte(asked)))
+}
+
+func readPercentView(f url.Values) (percentView, error) {
+	s := percentView{articleQuery: readArticleQuery(f), Picked: f["pick"], ID: cmp.Or(f.Get("id"), rand.Text()),
+		Lowers: f.Get("way") == "lower", Percent: strings.Trim(f.Get("percent"), "+% "), Step: f.Get("step")}
+	s.Show = ""
+	if unsigned, hasMinus := strings.CutPrefix(s.Percent, "-"); hasMinus {
+		s.Percent, s.Lowers = unsigned, true
+	}
+	if len(s.Picked) > articlesOnAPage || !page.IsPlainText(f) {
+		return s, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	return s, nil
+}
+
+// readSteps offers the roundings of the shop's currency. The first choice is the shop's smallest coin.
+func (s *percentView) readSteps(tx *store.Tx) error {
+	shop, err := tx.TillShop()
+	if err != nil {
+		return err
+	}
+	s.Steps = shop.Currency.PriceSteps()
+	coin := shop.CashStep.Like(s.Steps[0])
+	if coin.IsZero() {
+		coin = s.Steps[0]
+	}
+	if !slices.ContainsFunc(s.Steps, coin.Equal) {
+		s.Steps = append(s.Steps, coin)
+		slices.SortFunc(s.Steps, money.Amount.Cmp)
+	}
+	s.Step = cmp.Or(s.Step, coin.String())
+	return nil
+}
+
+func (s percentView) repricing() (by till.Repricing, err error) {
+	i := slices.IndexFunc(s.Steps, func(step money.Amount) bool { return step.String() == s.Step })
+	if i < 0 {
+		return by, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	by.Step = s.Steps[i]
+	by.Percent, err = till.Typed(s.Percent).Percent()
+	if s.Lowers {
+		by.Percent = by.Percent.Neg()
+	}
+	return by, err
+}
+
+// selection reads the articles that are meant. It stops once they are more than store.MostPrices.
+func (s percentView) selection(v *page.Visit) (all []till.Article, err error) {
+	if len(s.Picked) == 0 {
+		return readFound(v, s.articleQuery, store.MostPrices)
+	}
+	var byCode map[string]till.Article
+	err = v.View(func(tx *store.Tx) (err error) {
+		byCode, err = tx.ArticlesWith(s.Picked)
+		return err
+	})
+	all = slices.SortedFunc(maps.Values(byCode), func(a, b till.Article) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.SKU, b.SKU))
+	})
+	return slices.CompactFunc(all, func(a, b till.Article) bool { return a.SKU == b.SKU }), err // by a former code too
+}
+
+// reckon gives the view its changes, or its Problem. saved is true if this very act was confirmed before.
+func (s *percentView) reckon(v *page.Visit) (by till.Repricing, saved bool, err error) {
+	err = v.View(func(tx *store.Tx) error {
+		return tx.Together(
+			func() error { return s.readSteps(tx) },
+			func() (err error) { saved, err = tx.Repriced(s.actID()); return err })
+	})
+	if err != nil {
+		return by, false, err
+	}
+	if saved {
+		return by, true, nil
+	}
+	articles, err := s.selection(v)
+	if err != nil {
+		return by, false, err
+	}
+	if len(articles) > store.MostPrices {
+		s.Problem = v.Lang.Say("percent.too_many", "Most", store.MostPrices)
+		return by, false, nil
+	}
+	s.Selected = len(articles)
+	if s.Percent == "" {
+		return by, false, nil
+	}
+	by, err = s.repricing()
+	if err == nil {
+		err = s.change(articles, by)
+	}
+	problem, code := articleRefusal(v.Lang, err)
+	if code == "" {
+		return by, false, err
+	}
+	if code == till.ZeroPrice {
+		problem += " " + v.Lang.Say("percent.zero_advice")
+	}
+	s.Problem, s.Changes, s.BelowCost = problem, nil, 0
+	return by, false, nil
+}
+
+func (s *percentView) change(articles []till.Article, by till.Repricing) error {
+	for _, a := range articles {
+		c, changes, err := by.Change(a)
+		if err != nil {
+			return err
+		}
+		if !changes {
+			continue
+		}
+		a.Price = c.New
+		s.Changes = append(s.Changes, percentChange{PriceChange: c, Margin: a.Margin(), BelowCost: a.SellsAtLoss()})
+		if a.SellsAtLoss() {
+			s.BelowCost++
+		}
+	}
+	return nil
+}
+
+// percentPage is GET /articles/prices. With ?percent= it has the preview.
+func (c *Pages) percentPage(v *page.Visit) error {
+	s, err := readPercentView(v.QueryParams())
+	if err != nil {
+		return err
+	}
+	_, saved, err := s.reckon(v)
+	if err != nil {
+		return err
+	}
+	if saved {
+		return s.savedBefore(v)
+	}
+	return s.show(v)
+}
+
+func (s percentView) savedBefore(v *page.Visit) error {
+	return v.Done(s.Path(s.After), v.Lang.Say("prices.saved_before"))
+}
+
+func (s percentView) show(v *page.Visit) error {
+	status := http.StatusOK
+	if s.Stale {
+		status = http.StatusConflict
+	} else if s.Problem != "" {
+		status = http.StatusUnprocessableEntity
+	}
+	var path string
+	if v.Request().Method == http.MethodPost { // a link can't repeat it
+		path = s.Path(s.After)
+	}
+	return v.Show(status, "articles_percent", page.Sheet{Path: path, Body: s})
+}
+
+// savePercent is POST /articles/prices, with the digest of a preview.
+func (c *Pages) savePercent(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	asked, err := readPercentView(f)
+	if err != nil {
+		return err
+	}
+	s := asked
+	by, saved, err := s.reckon(v)
+	if err != nil {
+		return err
+	}
+	if saved {
+		return s.savedBefore(v)
+	}
+	if len(s.Changes) == 0 || s.Digest() != f.Get("digest") {
+		return asked.showStale(v)
+	}
+	changes := make([]till.PriceChange, len(s.Changes))
+	for i, change := range s.Changes {
+		changes[i] = change.PriceChange
+	}
+	var added bool
+	who := v.Who()
+	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
+		added, err = tx.Reprice(s.actID(), by, changes, who)
+		return err
+	})
+	if _, code := articleRefusal(v.Lang, err); code == till.PriceChanged {
+		return asked.showStale(v)
+	}
+	if err != nil {
+		return err
+	}
+	if !added {
+		return s.savedBefore(v)
+	}
+	return v.Done(s.Path(s.After), v.Lang.Say("prices.saved", "N", len(changes)))
+}
+
+// showStale shows the preview anew. It asks once more whether the act is saved, since the other half of a double click
+// may be what has changed the prices.
+func (s percentView) showStale(v *page.Visit) error {
+	_, saved, err := s.reckon(v)
+	if err != nil {
+		return err
+	}
+	if saved {
+		return s.savedBefore(v)
+	}
+	s.Stale = true
+	return s.show(v)
+}

@@ -1,0 +1,221 @@
+package articles
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+const StockPath = "/articles/stock"
+
+// stockView is the page for a delivery, a count or a loss. It asks in turn for an article and for its quantity.
+type stockView struct {
+	Kind  till.MoveKind
+	Since int64  // the mark at which the person began; 0 for one article, whose own page then follows
+	Note  string // stays from one article to the next
+
+	Text    string         // was scanned or typed
+	Found   []till.Article // if that was no code
+	Article *till.Article
+
+	ID       string
+	Mark     int64 // at which the article was chosen, and so its count began
+	Quantity till.Typed
+	Problem  string
+	Delivery deliveryForm
+
+	Done  []till.Move // since Since, newest first
+	Named map[string]till.Article
+}
+
+func readStockView(f url.Values) (stockView, error) {
+	s := stockView{Kind: till.MoveKind(f.Get("kind")), Note: f.Get("note"), Text: strings.TrimSpace(f.Get("q")), ID: f.Get("id"), Quantity: till.Typed(strings.TrimSpace(f.Get("quantity")))}
+	s.Delivery = readDeliveryForm(f)
+	s.Since, _ = strconv.ParseInt(f.Get("since"), 10, 64)
+	s.Mark, _ = strconv.ParseInt(f.Get("mark"), 10, 64)
+	if s.Kind != till.Received && s.Kind != till.Counted && s.Kind != till.Lost {
+		return s, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	return s, nil
+}
+
+// Path is the address at which the next article is scanned.
+func (s stockView) Path() string {
+	return StockPath + "?" + string(page.QueryWith("kind", s.Kind, "since", s.Since, "note", s.Note))
+}
+
+// PathOf is the address at which an article's quantity is asked for.
+func (s stockView) PathOf(sku string) string {
+	return s.Path() + "&" + string(page.QueryWith("sku", sku))
+}
+
+// stockPage is GET /articles/stock?kind=, with a scan in ?q= or an article in ?sku=.
+func (c *Pages) stockPage(v *page.Visit) error {
+	s, err := readStockView(v.QueryParams())
+	if err := cmp.Or(err, plainQuery(v)); err != nil {
+		return err
+	}
+	s.ID = ""
+	return c.showStock(v, v.QueryParam("sku"), s)
+}
+
+// showStock gives a form without an ID a new one, and a new mark.
+func (c *Pages) showStock(v *page.Visit, sku string, s stockView) error {
+	err := v.View(func(tx *store.Tx) error {
+		if keeps, err := tx.KeepsStock(); err != nil || !keeps {
+			return cmp.Or[error](err, page.Refusal{Status: http.StatusConflict, Word: "articles.warehouse"})
+		}
+		mark, err := tx.StockMark()
+		if s.ID == "" {
+			s.ID, s.Mark = rand.Text(), mark
+		}
+		if sku == "" {
+			s.Since = cmp.Or(s.Since, mark)
+		}
+		if err := cmp.Or(err, s.choose(tx, sku)); err != nil {
+			return err
+		}
+		if s.Kind == till.Received && s.Article != nil {
+			if err := s.Delivery.show(tx, *s.Article); err != nil {
+				return err
+			}
+		}
+		if s.Since == 0 {
+			return nil
+		}
+		if s.Done, err = tx.StockMovesByHand(s.Kind, s.Since, articlesOnAPage); err != nil {
+			return err
+		}
+		var skus []string
+		for _, m := range s.Done {
+			skus = append(skus, m.SKU)
+		}
+		s.Named, err = tx.ArticlesWith(skus)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	status := http.StatusOK
+	if s.Problem != "" {
+		status = http.StatusUnprocessableEntity
+	}
+	return v.Show(status, "articles_stock", page.Sheet{Title: v.Lang.Say("stock.title." + string(s.Kind)), Path: s.Path(), Body: s})
+}
+
+// choose finds the article by its code, or else by the text.
+func (s *stockView) choose(tx *store.Tx, sku string) (err error) {
+	if sku != "" {
+		a, known, err := tx.Article(sku)
+		s.Article = &a
+		if !known {
+			return cmp.Or(err, store.ErrNotFound)
+		}
+	} else if s.Text != "" {
+		if s.Found, _, err = findArticles(tx, store.ArticleFilter{Words: s.Text, Limit: articlesOnAPage}); len(s.Found) == 1 {
+			s.Article = &s.Found[0]
+		}
+	}
+	return err
+}
+
+// moveStock is POST /articles/stock.
+func (c *Pages) moveStock(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	s, err := readStockView(f)
+	if err != nil || !f.Has("mark") || s.ID == "" {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	var m till.Move
+	var a till.Article
+	sku, who := strings.ToValidUTF8(strings.ReplaceAll(f.Get("sku"), "\x00", ""), ""), v.Who()
+	var objected objection
+	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
+		m, a, objected, err = s.book(tx, v.Lang, sku, who)
+		return err
+	})
+	var code till.Code
+	s.Problem, code = articleRefusal(v.Lang, err)
+	switch code {
+	case "":
+		s.Problem, s.Delivery.LossSeen = objected.sentence, objected.loss
+	case till.IDReused:
+		s.ID, s.Problem = "", v.Lang.Say("stock.sent_before")
+		if !s.Delivery.isEmpty() {
+			s.Problem = v.Lang.Say("receive.sent_before")
+		}
+	case till.CountedSince:
+		s.ID, s.Quantity = "", ""
+	case till.Scanned:
+		s.clearScan(err)
+	}
+	if s.Problem != "" {
+		return c.showStock(v, sku, s)
+	}
+	if err != nil {
+		return err
+	}
+	if a.Stock == nil { // a repeat, and the article's stock is no longer kept here
+		return v.Done(page.ArticlePath(sku), v.Lang.Say("stock.repeat"))
+	}
+	next := s.Path()
+	if s.Since == 0 {
+		next = page.ArticlePath(sku)
+	}
+	text := v.Lang.Say("stock.done."+string(s.Kind), "Name", page.Visible(a.Name), "Quantity", v.Lang.Shelf(m.Quantity, a.Unit), "Stock", v.Lang.Shelf(*a.Stock, a.Unit))
+	return v.Tell(next, &page.Flash{Text: text, Notes: s.Delivery.result(v.Lang, a)})
+}
+
+// book returns the movement and its article afterwards, unless there is an objection.
+func (s stockView) book(tx *store.Tx, l *page.Language, sku, who string) (m till.Move, a till.Article, objected objection, err error) {
+	a, known, err := tx.Article(sku)
+	if err != nil {
+		return m, a, objected, err
+	}
+	act := till.StockAct{ID: s.ID, Kind: s.Kind, Quantity: s.Quantity, Mark: &s.Mark, Note: s.Note}
+	if known { // MoveStock refuses any other
+		objected, err = s.Delivery.addTo(&act, l, a)
+	}
+	if err != nil {
+		return m, a, objected, err
+	}
+	if objected.sentence != "" {
+		return m, a, objected, nil
+	}
+	m, added, err := tx.MoveStock(sku, act, who)
+	if err != nil {
+		return m, a, objected, err
+	}
+	if !added {
+		return m, a, objected, nil
+	}
+	if err := s.Delivery.Cost.remember(tx, who); err != nil {
+		return m, a, objected, err
+	}
+	a, _, err = tx.Article(sku)
+	return m, a, objected, err
+}
+
+// clearScan empties the field into which a scanner has typed.
+func (s *stockView) clearScan(err error) {
+	var scanned *till.Refusal
+	if !errors.As(err, &scanned) {
+		return
+	}
+	for _, field := range []*till.Typed{&s.Quantity, &s.Delivery.Cost.Typed, &s.Delivery.Price} {
+		if string(*field) == scanned.Name {
+			*field = ""
+		}
+	}
+}

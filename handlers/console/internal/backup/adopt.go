@@ -1,0 +1,24 @@
+package backup
+
+import (
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// adopt is POST /restore/adopt: the owner confirms that the old box is off.
+func (c *Pages) adopt(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	if hold := c.Hold(); (hold != "held" && hold != "foreign") || c.Restart == nil {
+		return v.Back("/")
+	}
+	if _, err := v.ConfirmPerson(f); err != nil {
+		return refuseRestore(v, err)
+	}
+	if err := c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.Log(v.Who(), "old box off", "", "") }); err != nil {
+		return err
+	}
+	return v.Restart("/attention", &page.Flash{Text: v.Lang.Say("hold.ended")}, page.Restart{Adopt: true})
+}

@@ -1,0 +1,43 @@
+package backup
+
+import (
+	"net/http"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/recovery"
+	"comanda/handlers/manual"
+	"comanda/schema/trouble"
+)
+
+// showDisk is the first page while the disk of a whole file takes no write. It offers nothing that would replace the file.
+func showDisk(v *page.Visit, loss *recovery.Loss) error {
+	return v.Show(http.StatusOK, "disk", page.Sheet{Title: v.Lang.Say("hold.is." + string(loss.Kind)), Path: "/", Live: true, Every: 5, Body: loss})
+}
+
+// notesOfGuards tells the owner which rules of the lost shop ask for an act in the new one.
+func notesOfGuards(v *page.Visit, guards recovery.Guards) (notes []string) {
+	if guards.Pauses() {
+		notes = append(notes, v.Lang.Say("loss.note.paused"))
+	}
+	if guards.Cashier {
+		notes = append(notes, v.Lang.Say("loss.note.cashiers"))
+	}
+	return notes
+}
+
+// Risks are the settings from which the last sentences of the first page's status follow.
+type Risks struct {
+	MakesWholeBackups bool
+	RefundsUnsigned   bool
+}
+
+// Sentences tell of a disk that takes no write, and of a door by which a stranger causes refunds.
+func (r Risks) Sentences(l *page.Language, troubles trouble.List) (all []page.Sentence) {
+	if r.MakesWholeBackups && len(troubles.Only(trouble.DiskFull, trouble.CommitFailed)) > 0 {
+		all = append(all, page.Sentence{Level: "warn", Text: l.Say("loss.back_up"), Link: page.BackupsPath})
+	}
+	if r.RefundsUnsigned {
+		all = append(all, page.Sentence{Level: "warn", Text: l.Say("loss.unsigned"), Link: manual.Address("orders#sign-orders", l.Code)})
+	}
+	return all
+}

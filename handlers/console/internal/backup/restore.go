@@ -1,0 +1,171 @@
+package backup
+
+import (
+	"io"
+	"mime/multipart"
+	"net/http"
+	"time"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/recovery"
+	"comanda/store"
+)
+
+// restoreSheet is the page /restore: the choice of a backup, or what the opened one holds.
+type restoreSheet struct {
+	Desk, Server bool // a restore can be made here; the database is PostgreSQL's
+	Loss         *recovery.Loss
+	Found        []recovery.Found
+	Backup       *recovery.Backup
+	Here         store.Glance
+	HereDamaged  bool // so Here may lack its signs of trade
+	NewUser      bool // going on would lock the visitor out, so the form asks for a user
+	HasKey       bool // the owner has come in with the recovery key, and need not give it again
+}
+
+// HasShop reports whether the box has a shop of its own, and more than trials.
+func (s *restoreSheet) HasShop() bool { return s.Here.Matters || s.Here.Traded }
+
+// OwnBox reports whether the opened backup's shop has run on this very box.
+func (s *restoreSheet) OwnBox() bool { return (s.Loss != nil || s.HasShop()) && !s.OtherShop() }
+
+// Opened reports whether there is a backup to decide on.
+func (s *restoreSheet) Opened() bool { return s.Backup != nil && !s.Backup.Sealed() }
+
+// OtherShop reports whether the backup is not of the shop that this box has, or had.
+func (s *restoreSheet) OtherShop() bool {
+	if s.Loss != nil {
+		return s.Loss.Shop != "" && s.Loss.Shop != s.Backup.Shop
+	}
+	return s.HasShop() && s.Here.Shop != s.Backup.Shop
+}
+
+// Barred reports whether another shop's trade stands in the way.
+func (s *restoreSheet) Barred() bool { return s.OtherShop() && s.Here.Traded }
+
+// Later is how many orders the box has more than the backup.
+func (s *restoreSheet) Later() int64 { return max(0, s.Here.Orders-s.Backup.Orders) }
+
+// RestorePage is GET /restore. After a restore it tells how that has ended.
+func (c *Pages) RestorePage(v *page.Visit) error {
+	s, desk := restoreSheet{Server: c.DB.Folder() == ""}, c.Recovery
+	if desk == nil {
+		return v.Show(http.StatusOK, "restore", page.Sheet{Body: &s})
+	}
+	if loss, _ := desk.State(); loss.OfDisk() {
+		return showDisk(v, loss)
+	}
+	if outcome := desk.TakeOutcome(); outcome != nil {
+		return tellOutcome(v, outcome)
+	}
+	s, err := readDesk(v, desk.Chosen())
+	if err != nil {
+		return err
+	}
+	if !s.Opened() {
+		s.Found = desk.Find(v.Request().Context())
+		s.Found = s.Found[:min(len(s.Found), page.MostFound)]
+	}
+	return v.Show(http.StatusOK, "restore", page.Sheet{Body: &s})
+}
+
+func readDesk(v *page.Visit, b *recovery.Backup) (s restoreSheet, err error) {
+	desk := v.Site.Recovery
+	s = restoreSheet{Desk: true, Backup: b, HasKey: desk.OwnersKey() != ""}
+	s.Loss, _ = desk.State()
+	s.Here, err = desk.Here(v.Request().Context())
+	s.HereDamaged = err != nil // it is replaced too
+	users, err := v.Confirmers()
+	s.NewUser = len(users) == 0 && (access.VisitorOf(v.Context).ByCode || desk.NeedsUser()) && (!s.Opened() || b.Owner == "")
+	return s, err
+}
+
+// refuseRestore shows a known fault above the page /restore, and returns any other error.
+func refuseRestore(v *page.Visit, err error) error {
+	if fault := page.RestoreFault(err); fault != "" {
+		return v.Tell("/restore", &page.Flash{Text: v.Lang.Say(string(fault)), Warn: true})
+	}
+	return err
+}
+
+// atDesk guards an act that needs the desk and a person.
+func (c *Pages) atDesk(act func(*page.Visit) error) func(*page.Visit) error {
+	return func(v *page.Visit) error {
+		loss, _ := c.Recovery.State()
+		switch {
+		case access.VisitorOf(v.Context).ByToken():
+			return page.Refusal{Status: http.StatusForbidden, Word: "error.forbidden"}
+		case c.Recovery == nil, loss.OfDisk():
+			return v.Back("/restore")
+		}
+		return refuseRestore(v, act(v))
+	}
+}
+
+// openBackup is POST /restore: a backup, uploaded or picked, with its key. Nothing is replaced yet.
+func (c *Pages) openBackup(v *page.Visit) error {
+	r := v.Request()
+	body := patientBody{r.Body, http.NewResponseController(v.Response())}
+	r.Body = body
+	_ = body.conn.SetWriteDeadline(time.Time{}) // a connection without deadlines has none to lift
+	turn, err := c.Recovery.Begin()
+	var picked, key string
+	if err == nil {
+		defer turn.End()
+		picked, key, err = readBackupForm(r, turn)
+	}
+	_, _ = io.Copy(io.Discard, body) // a browser shows no answer before it has sent all
+	_ = body.conn.SetReadDeadline(time.Time{})
+	if err == nil {
+		err = turn.Pick(r.Context(), picked)
+	}
+	if err == nil {
+		err = turn.Open(r.Context(), c.Recovery.OwnersKey()+key)
+	}
+	_ = body.conn.SetWriteDeadline(time.Now().Add(page.UploadSilence))
+	if err != nil {
+		return err
+	}
+	return v.Back("/restore")
+}
+
+// patientBody may take any time, as long as bytes keep coming.
+type patientBody struct {
+	io.ReadCloser
+	conn *http.ResponseController
+}
+
+func (b patientBody) Read(p []byte) (int, error) {
+	_ = b.conn.SetReadDeadline(time.Now().Add(page.UploadSilence)) // as above
+	return b.ReadCloser.Read(p)
+}
+
+// readBackupForm streams the upload to the desk, and returns the other fields. key joins the typed text and the key's file.
+func readBackupForm(r *http.Request, turn *recovery.Opening) (picked, key string, err error) {
+	parts, err := r.MultipartReader()
+	if err != nil {
+		return "", "", page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	for range 8 {
+		var part *multipart.Part
+		if part, err = parts.NextPart(); err == io.EOF {
+			return picked, key, nil
+		} else if err != nil {
+			return "", "", recovery.ErrIncomplete
+		}
+		if part.FormName() == "file" && part.FileName() != "" {
+			if err := turn.Upload(part.FileName(), max(0, r.ContentLength), part); err != nil {
+				return "", "", err
+			}
+			continue
+		}
+		text, _ := io.ReadAll(io.LimitReader(part, page.MostKeyText)) // the next part reports a broken body
+		if part.FormName() == "backup" {
+			picked = string(text)
+		} else {
+			key += "\n" + string(text)
+		}
+	}
+	return "", "", page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+}

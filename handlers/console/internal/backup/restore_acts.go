@@ -1,0 +1,189 @@
+package backup
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/settings"
+	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/whole"
+	"comanda/schema/translate"
+	"comanda/store"
+)
+
+// actOnBackup is POST /restore/act. All but "discard" start the server anew.
+func (c *Pages) actOnBackup(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	desk, do, id := c.Recovery, f.Get("do"), f.Get("id")
+	begun := &page.Flash{}
+	plan := map[string]func(restoreSheet, url.Values) (recovery.Step, error){
+		"restore": func(s restoreSheet, f url.Values) (recovery.Step, error) { return c.planRestore(v, s, f) },
+		"look":    func(s restoreSheet, f url.Values) (recovery.Step, error) { return planLook(v, s, f) },
+		"anew":    func(s restoreSheet, f url.Values) (recovery.Step, error) { return c.planAnew(v, s, f, begun) },
+		"leave":   func(restoreSheet, url.Values) (recovery.Step, error) { return desk.Leave(), nil },
+	}[do]
+	switch {
+	case do == "discard":
+		desk.Discard(id)
+		return v.Back("/restore")
+	case plan == nil, id == "" && (do == "restore" || do == "look"):
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	b, err := desk.Claim(id)
+	if err != nil {
+		return err
+	}
+	if id == "" {
+		b = nil
+	}
+	s, err := readDesk(v, b)
+	var step recovery.Step
+	if err == nil {
+		step, err = plan(s, f)
+	}
+	if err != nil {
+		desk.Release()
+		return err
+	}
+	r := page.Restart{Between: step.Do, Undo: step.Undo, Ended: step.Ended, Adopt: do == "restore"}
+	switch do {
+	case "restore": // it may take longer than a flash lasts, so the desk keeps its outcome
+		c.Restart(r)
+		return v.Back("/restore")
+	case "anew":
+		return v.Restart("/", begun, r)
+	case "leave":
+		return v.Restart("/restore", &page.Flash{Text: v.Lang.Say("restore.left")}, r)
+	}
+	return v.Restart("/", &page.Flash{Text: v.Lang.Say("restore.done." + do)}, r)
+}
+
+func (c *Pages) planRestore(v *page.Visit, s restoreSheet, f url.Values) (step recovery.Step, err error) {
+	if !s.Opened() || s.Barred() {
+		return step, recovery.ErrChanged
+	}
+	visitor, err := c.wayIn(v, s, f)
+	return v.Site.Recovery.Restore(s.Backup, visitor), err
+}
+
+// planAnew fills in done, for the user as whom the visitor will come back.
+func (c *Pages) planAnew(v *page.Visit, s restoreSheet, f url.Values, done *page.Flash) (step recovery.Step, err error) {
+	switch {
+	case s.Loss == nil || s.Backup != nil:
+		return step, recovery.ErrChanged
+	case f.Get("sure") == "":
+		return step, page.AccessFault("restore.fault.unsure")
+	case recovery.DiskRefuses(s.Loss.File) != "": // before wayIn replaces the cookie, or the visitor would not see this
+		return step, page.AccessFault("restore.fault.no_write")
+	}
+	visitor, err := c.wayIn(v, s, f)
+	desk := v.Site.Recovery
+	done.Text, done.Notes, done.Reader = v.Lang.Say("restore.done.anew"), notesOfGuards(v, desk.GuardsAnew()), visitor.Account
+	return desk.BeginAnew(visitor), err
+}
+
+// planLook is refused on a box that has a shop of its own, which would take no orders meanwhile.
+func planLook(v *page.Visit, s restoreSheet, _ url.Values) (step recovery.Step, err error) {
+	if !s.Opened() || s.HasShop() {
+		return step, recovery.ErrChanged
+	}
+	var users []store.Account
+	if err := v.View(func(tx *store.Tx) (err error) { users, err = tx.Accounts(); return err }); err != nil {
+		return step, err
+	}
+	visitor := store.NewSession{Who: v.Who()}
+	for _, u := range users {
+		if u.Name == access.VisitorOf(v.Context).Account {
+			visitor = access.CarryOver(v.Context, u)
+		}
+	}
+	return v.Site.Recovery.Look(s.Backup, users, visitor), nil
+}
+
+// wayIn asks for the password, and returns the visitor's login for the file that will take this one's place. That is their own
+// user, or a new one, or for a visitor with the code the backup's owner. At the machine itself there may be none.
+func (c *Pages) wayIn(v *page.Visit, s restoreSheet, f url.Values) (visitor store.NewSession, err error) {
+	name, err := v.ConfirmPerson(f)
+	var user store.Account
+	switch {
+	case err != nil:
+	case name != "":
+		err = v.View(func(tx *store.Tx) (err error) { user, _, err = tx.Account(name); return err })
+	case s.NewUser:
+		var change settings.AccountChange
+		f = url.Values{"do": {"add"}, "role": {store.RoleOperate}, "name": f["name"], "password": f["password"], "again": f["again"]}
+		change, err = c.ReadAccountChange(v, f)
+		user = store.Account{Name: change.Name, Password: change.Password}
+	case access.VisitorOf(v.Context).ByCode:
+		user = store.Account{Name: s.Backup.Owner, Password: s.Backup.OwnersPassword}
+	}
+	if err != nil || user.Name == "" {
+		return store.NewSession{Who: v.Who()}, err
+	}
+	return access.CarryOver(v.Context, user), nil
+}
+
+// tellOutcome leads on to the refunds that wait, or back to the backup.
+func tellOutcome(v *page.Visit, o *recovery.Outcome) error {
+	l := v.Lang
+	if held, is := errors.AsType[*store.InUseError](o.Failure); is {
+		return v.Tell("/restore", &page.Flash{Text: inUse(l, held), Warn: true})
+	}
+	if fault := page.RestoreFault(o.Failure); fault != "" {
+		return refuseRestore(v, fault)
+	} else if o.Failure != nil {
+		return v.Tell("/restore", &page.Flash{Text: l.Say("restore.failed"), Warn: true, Notes: translate.Lines(o.Failure, l.Code)})
+	}
+	settingsAside := o.Without != "" && o.Settings != ""
+	done := &page.Flash{Text: l.Say("restore.done", "N", o.Orders), Warn: settingsAside && o.Without != whole.Later}
+	note := func(when bool, id string, pairs ...any) {
+		if when {
+			done.Notes = append(done.Notes, l.Say(id, pairs...))
+		}
+	}
+	you := access.VisitorOf(v.Context).Account
+	note(you != "", "restore.note.you", "Name", you)
+	someRevived := len(o.Access.Users)+len(o.Access.Tokens) > 0 // the page Attention lists them
+	note(o.Access.Changes > 0 && !someRevived, "restore.note.access_kept")
+	note(o.Access.NewerKey, "restore.note.key_kept")
+	note(refundsArePaused(v), "loss.note.paused")
+	note(o.Replaced != "", "restore.note.replaced", "File", filepath.Base(o.Replaced))
+	note(o.Forgotten > 0, "restore.note.forgotten", "N", o.Forgotten)
+	note(len(o.Closed) > 0, "restore.note.closed", "N", len(o.Closed), "Sums", l.Sums(o.Closed))
+	note(o.Unread != "" && !o.OnlyTill, "restore.note.unread")
+	note(settingsAside, "restore.note.without."+o.Without, "File", o.Settings)
+	done.Notes = append(done.Notes, o.Problems...)
+	note(len(o.LeftOut) > 0, "restore.note.left_out", "Names", strings.Join(o.LeftOut, ", "))
+	note(len(o.Senders) > 0, "restore.note.senders", "Names", strings.Join(o.Senders, ", "))
+	return v.Tell("/attention", done)
+}
+
+// refundsArePaused is false if the file can't be read, which the next page tells.
+func refundsArePaused(v *page.Visit) bool {
+	var targets []store.Target
+	_ = v.View(func(tx *store.Tx) (err error) { targets, err = tx.Targets(); return err })
+	return slices.ContainsFunc(targets, func(t store.Target) bool {
+		return t.Name == store.LedgerRefund && t.Paused != nil && *t.Paused == "operator"
+	})
+}
+
+// inUse names the program that holds the file, as far as the system tells it.
+func inUse(l *page.Language, held *store.InUseError) string {
+	switch {
+	case held.Program != "":
+		return l.Say("restore.in_use.program", "Program", page.Visible(held.Program), "Process", strconv.Itoa(held.PID))
+	case held.PID != 0:
+		return l.Say("restore.in_use.process", "Process", strconv.Itoa(held.PID))
+	}
+	return l.Say("restore.in_use.unknown")
+}

@@ -1,0 +1,60 @@
+// Package backup has the backups, the restore, and the steps that follow one.
+package backup
+
+import (
+	"embed"
+	"net/http"
+	"net/url"
+	"sync/atomic"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/settings"
+	"comanda/handlers/internal/whole"
+)
+
+//go:embed templates words static
+var files embed.FS
+
+// Topic is the templates, texts and static files of these pages.
+var Topic = &page.Topic{Name: "backup", Files: files, Imports: []*page.Topic{settings.Topic}}
+
+// Pages has what these pages need. console.Options documents the fields of the same name.
+type Pages struct {
+	*page.Site
+	Backups Backups
+	Keeper  *whole.Keeper
+	// ReadAccountChange reads the form of a new user, as the settings do.
+	ReadAccountChange func(*page.Visit, url.Values) (settings.AccountChange, error)
+
+	shownKey atomic.Pointer[string] // the public half of a recovery key that is not in force yet
+}
+
+// Routes lists the pages with their access levels.
+func (c *Pages) Routes() []access.Route {
+	return []access.Route{
+		c.Get(page.BackupsPath, c.backups),
+		c.Post("/backup", c.backUp),
+		c.Post("/backups/key", c.onFile(c.showKey)),
+		c.Post("/backups/key/kept", c.onFile(c.keyIsKept)),
+		c.Post("/backups/download", c.onFile(c.download)),
+		c.Post("/backups/stick", c.onFile(c.changeStick)),
+
+		c.Form("/restore", c.RestorePage),
+		c.Post("/restore", c.atDesk(c.openBackup)),
+		c.Post("/restore/act", c.atDesk(c.actOnBackup)),
+		c.Post("/restore/adopt", c.adopt),
+		c.Post("/restore/caught-up", c.catchUp),
+		c.Post("/restore/step", c.tickStep),
+	}
+}
+
+// onFile refuses an act on PostgreSQL, which has no whole backups.
+func (c *Pages) onFile(act func(*page.Visit) error) func(*page.Visit) error {
+	return func(v *page.Visit) error {
+		if c.Keeper == nil {
+			return page.Refusal{Status: http.StatusConflict, Word: "backup.server"}
+		}
+		return act(v)
+	}
+}

@@ -1,0 +1,166 @@
+package customers
+
+import (
+	"cmp"
+	"crypto/rand"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+const (
+	customersAPage = 50
+	entriesAPage   = 25
+	lastOrders     = 5
+	ordersToPay    = 50 // that a payment's form offers
+)
+
+// customersSheet is a page of the credit book.
+type customersSheet struct {
+	store.CustomerQuery
+	Rows     []store.CustomerCredit
+	More     string // the id after which the next page begins
+	Alike    int    // customers that are called exactly like the search
+	Debtors  int
+	Debts    string
+	BookMode string
+	Form     customerForm
+}
+
+// customers is GET /customers.
+func (c *Pages) customers(v *page.Visit) error {
+	if v.QueryParam("id") != "" {
+		return c.customer(v)
+	}
+	s := customersSheet{CustomerQuery: store.CustomerQuery{Text: strings.TrimSpace(v.QueryParam("q")), Open: v.QueryParam("balance") == "open",
+		After: v.QueryParam("after"), Limit: customersAPage + 1}, Form: customerForm{New: true, Mode: store.ModeBook}}
+	if err := v.View(func(tx *store.Tx) error { return s.read(tx, v.Lang) }); err != nil {
+		return err
+	}
+	if rows, more := store.Page(s.Rows, customersAPage); more {
+		s.Rows, s.More = rows, rows[len(rows)-1].ID
+	}
+	if s.Form.Currency == "" && len(s.Rows) > 0 && len(s.Rows[0].Lines) > 0 {
+		s.Form.Currency = s.Rows[0].Lines[0].Currency
+	}
+	return v.Show(http.StatusOK, "customers", page.Sheet{Body: s})
+}
+
+func (s *customersSheet) read(tx *store.Tx, l *page.Language) (err error) {
+	var alike []store.Customer
+	var debts []store.CreditLine
+	err = tx.Together(store.Into(&s.BookMode, tx.BookMode),
+		func() error { return s.readRows(tx) },
+		func() error { return s.Form.suggestCurrency(tx) },
+		func() (err error) { alike, err = tx.CustomersCalled(s.Text); return err },
+		func() (err error) { s.Debtors, debts, err = tx.Debts(); return err })
+	sums := make([]string, len(debts))
+	for i, d := range debts {
+		sums[i] = l.Amount(d.Balance, d.Currency)
+	}
+	s.Alike, s.Debts = len(alike), strings.Join(sums, " + ")
+	return err
+}
+
+// readRows shows customers without a name as their orders name them.
+func (s *customersSheet) readRows(tx *store.Tx) (err error) {
+	if s.Rows, err = tx.CustomersWithCredit(s.CustomerQuery); err != nil {
+		return err
+	}
+	all := make([]*store.Customer, len(s.Rows))
+	for i := range s.Rows {
+		all[i] = &s.Rows[i].Customer
+	}
+	return tx.NameBuyers(all...)
+}
+
+// suggestCurrency fills in the shop's usual one, if it has one.
+func (f *customerForm) suggestCurrency(tx *store.Tx) (err error) {
+	f.Currency, err = page.UsualCurrency(tx)
+	return err
+}
+
+// customerSheet is one customer, who may be known by orders alone.
+type customerSheet struct {
+	store.CustomerCredit
+	Namesakes acts.Doubt
+	Entries   []store.Entry
+	Names     page.OrderNames // of the entries' orders
+	Older     int64
+	Orders    store.OrderList
+	Open      []store.OpenOrder
+	Form      customerForm
+	PostingID string // drawn here, so that a confirmation that is opened twice counts once
+}
+
+// customer is GET /customers/ID. A name leads to its customer, or to the list of all who have it.
+func (c *Pages) customer(v *page.Visit) error {
+	text := cmp.Or(v.ID(), v.QueryParam("id"))
+	before, _ := strconv.ParseInt(v.QueryParam("before"), 10, 64) // anything else is the first page
+	s := customerSheet{PostingID: rand.Text()[:12]}
+	var terms store.Terms
+	err := v.View(func(tx *store.Tx) (err error) {
+		if terms, err = tx.Terms(text, ""); err != nil {
+			return err
+		}
+		return s.read(tx, terms.CustomerID, before)
+	})
+	switch {
+	case err != nil:
+		return err
+	case text == store.Forgotten, text == till.WalkIn:
+		return store.ErrNotFound
+	case terms.Doubt:
+		return v.Back("/customers?q=" + url.QueryEscape(text))
+	}
+	s.Form.ID, s.Form.Name, s.Form.Mode = s.ID, s.Name, s.Mode
+	if len(s.Lines) > 0 {
+		s.Form.Limit, s.Form.Currency = strings.Replace(s.Lines[0].Limit, ".", v.Lang.DecimalMark(), 1), s.Lines[0].Currency
+	}
+	return v.Show(http.StatusOK, "customer", page.Sheet{Title: page.Visible(s.Label()), Body: s})
+}
+
+func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {
+	return tx.Together(
+		func() (err error) {
+			s.Orders, err = tx.ListOrders(store.OrderFilter{Customer: id, Limit: lastOrders})
+			return err
+		},
+		func() error { return s.readCredit(tx, id) },
+		func() error { return s.Form.suggestCurrency(tx) },
+		func() error { return s.readEntries(tx, id, before) })
+}
+
+func (s *customerSheet) readCredit(tx *store.Tx, id string) error {
+	customer, _, err := tx.Customer(id)
+	if err != nil {
+		return err
+	}
+	if s.CustomerCredit, err = tx.CreditOf(customer); err != nil {
+		return err
+	}
+	return tx.Together(
+		func() error { return tx.NameBuyers(&s.Customer) },
+		func() (err error) {
+			s.Namesakes, err = acts.Namesakes(tx, store.Customer{ID: customer.ID, Name: customer.Name})
+			return err
+		},
+		func() (err error) { s.Open, err = tx.OpenOrders(s.CustomerCredit, ordersToPay); return err })
+}
+
+func (s *customerSheet) readEntries(tx *store.Tx, id string, before int64) (err error) {
+	s.Entries, err = tx.Entries(id, before, entriesAPage+1)
+	if rows, more := store.Page(s.Entries, entriesAPage); more {
+		s.Entries, s.Older = rows, rows[len(rows)-1].Seq
+	}
+	if err == nil {
+		s.Names, err = page.NameOrders(tx, s.Entries, func(e store.Entry) string { return e.OrderID })
+	}
+	return err
+}

@@ -1,0 +1,225 @@
+package customers
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/order"
+	"comanda/store"
+)
+
+// customerForm holds the fields of a customer as they were typed.
+type customerForm struct {
+	New                             bool
+	ID, Name, Mode, Limit, Currency string
+	Wrong                           string // the id of the form's error
+}
+
+// change reads the form, and sets f.Wrong if it is not valid.
+func (f *customerForm) change(l *page.Language) acts.CustomerChange {
+	c := acts.CustomerChange{Customer: f.ID, Name: &f.Name, Mode: f.Mode, Currency: f.Currency}
+	if c.Customer == "" {
+		c.Customer = f.Name
+	}
+	if c.Check() != nil {
+		f.Wrong = "customer.wrong.name"
+	}
+	if f.Limit == "" {
+		return c
+	}
+	limit, err := l.TypedMoney(f.Limit, f.Currency)
+	if _, known := order.Digits(f.Currency); !known {
+		f.Wrong = "customer.wrong.currency"
+	} else if err != nil {
+		f.Wrong = "customer.wrong.limit"
+	}
+	c.Limit = limit.String()
+	return c
+}
+
+// saveCustomer is POST /customers. The form for a new customer never changes one of the book.
+func (c *Pages) saveCustomer(v *page.Visit) error {
+	form, err := v.Form()
+	if err != nil {
+		return err
+	}
+	field := func(name string) string { return strings.TrimSpace(form.Get(name)) }
+	f := customerForm{New: form.Has("new"), ID: form.Get("id"), Name: field("name"), Mode: field("mode"), Limit: field("limit"), Currency: strings.ToUpper(field("currency"))}
+	if f.New {
+		f.ID = field("id")
+	}
+	change := f.change(v.Lang)
+	if f.Wrong != "" {
+		return v.Show(http.StatusUnprocessableEntity, "customer_form", page.Sheet{Title: v.Lang.Say("customer.change"), Path: "/customers", Body: f})
+	}
+	var saved store.Customer
+	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+		alike, err := tx.FindCustomer(change.Customer)
+		if f.New && len(alike) > 0 {
+			return acts.Doubt(alike)
+		}
+		if err == nil {
+			saved, err = change.Carry(tx, v.Who())
+		}
+		return err
+	})
+	if errors.As(err, new(acts.Doubt)) {
+		return v.Tell("/customers?q="+url.QueryEscape(change.Customer), &page.Flash{Text: v.Lang.Say("customer.exists"), Warn: true})
+	}
+	if err != nil {
+		return err
+	}
+	return v.Done(page.CustomerPath(saved.ID), v.Lang.Say("customer.saved"))
+}
+
+// setBookMode is POST /credit/mode.
+func (c *Pages) setBookMode(v *page.Visit) error {
+	form, err := v.Form()
+	mode := form.Get("mode")
+	if err != nil || (mode != store.ModeAccount && mode != store.ModeOrder) {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	if err := c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.SetBookMode(mode, v.Who()) }); err != nil {
+		return err
+	}
+	return v.Done("/customers", v.Lang.Say("customers.book."+mode))
+}
+
+// postingSheet is a payment or a charge before it is noted.
+type postingSheet struct {
+	acts.Posting
+	Of            store.CustomerCredit
+	Open          []store.OpenOrder // that a payment may name
+	Before, After string            // balances
+	Wrong         string            // the id of the form's error
+	Noted         bool              // its id was used already
+}
+
+func postingOf(form url.Values) acts.Posting {
+	return acts.Posting{Kind: form.Get("kind"), ID: form.Get("id"), Customer: form.Get("customer"), Amount: form.Get("amount"),
+		Currency: form.Get("currency"), Note: strings.TrimSpace(form.Get("note")), Order: form.Get("order")}
+}
+
+// Posting is the empty form for a payment or a charge.
+func (s customerSheet) Posting(kind string) postingSheet {
+	return postingSheet{Posting: acts.Posting{Kind: kind, ID: s.PostingID}, Of: s.CustomerCredit, Open: s.Open}
+}
+
+// confirmPosting is GET /credit/confirm: the typed amount as it was read, and the balance that it leaves.
+func (c *Pages) confirmPosting(v *page.Visit) error {
+	s := postingSheet{Posting: postingOf(v.QueryParams())}
+	if s.Kind != store.EntryCharge {
+		s.Kind = store.EntryPayment
+	}
+	if err := v.View(s.read); err != nil {
+		return postingRefusal(err)
+	}
+	read := s.Posting
+	amount, err := v.Lang.TypedMoney(s.Amount, s.Currency)
+	read.Amount = amount.String()
+	status := http.StatusUnprocessableEntity
+	if err != nil || read.Check() != nil {
+		s.Wrong = "posting.wrong"
+	} else if s.Order != "" && !s.Noted {
+		err := v.View(func(tx *store.Tx) error { return tx.CheckOwed(s.Of.ID, s.Order, read.Amount, s.Currency) })
+		if errors.Is(err, store.ErrNotOwed) {
+			s.Wrong = "posting.not_owed"
+		} else if err != nil {
+			return err
+		}
+	}
+	if s.Wrong == "" {
+		status, s.Posting = http.StatusOK, read
+		if s.Kind == store.EntryPayment {
+			read.Amount = store.Negated(read.Amount)
+		}
+		if s.After, err = store.AddSigned(s.Before, read.Amount); err != nil {
+			return err
+		}
+	}
+	return v.Show(status, "posting", page.Sheet{Title: v.Lang.Say("posting.title." + s.Kind), Body: s})
+}
+
+func (s *postingSheet) read(tx *store.Tx) error {
+	customer, err := acts.FindCustomer(tx, s.Customer)
+	if err != nil {
+		return err
+	}
+	if s.Of, err = tx.CreditOf(customer); err != nil {
+		return err
+	}
+	if _, s.Noted, err = tx.NotedEntry(s.Kind, s.ID); err != nil {
+		return err
+	}
+	if s.Open, err = tx.OpenOrders(s.Of, ordersToPay); err != nil {
+		return err
+	}
+	s.Before, err = tx.Balance(customer.ID, s.Currency)
+	return err
+}
+
+// notePosting is POST /credit/note. A charge's undo is the opposite entry, so the history shows both.
+func (c *Pages) notePosting(v *page.Visit) error {
+	form, err := v.Form()
+	if err != nil {
+		return err
+	}
+	p := postingOf(form)
+	var posted acts.Posted
+	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		posted, err = p.Carry(tx, v.Who())
+		return err
+	})
+	if err != nil {
+		return postingRefusal(err)
+	}
+	path := page.CustomerPath(posted.CustomerID)
+	if posted.Duplicate {
+		return v.Done(path, v.Lang.Say("posting.before"))
+	}
+	if form.Has("undo") {
+		return v.Done(path, v.Lang.Say("posting.undone"))
+	}
+	back := page.Undo{Path: "/credit/undo", Fields: url.Values{"id": {p.ID}, "customer": {posted.CustomerID}}}
+	if p.Kind == store.EntryCharge {
+		back = page.Undo{Path: "/credit/note", Fields: url.Values{"undo": {"1"}, "kind": {store.EntryPayment}, "id": {p.ID + "-undo"}, "customer": {posted.CustomerID},
+			"amount": {p.Amount}, "currency": {p.Currency}, "note": {v.Lang.Say("posting.mistake")}}}
+	}
+	return v.Done(path, v.Lang.Say("posting.done."+p.Kind, "Sum", v.Lang.Amount(p.Amount, p.Currency)), back)
+}
+
+// undoPayment is POST /credit/undo.
+func (c *Pages) undoPayment(v *page.Visit) error {
+	form, err := v.Form()
+	if err != nil {
+		return err
+	}
+	u := acts.PaymentUndo{ID: form.Get("id"), Customer: form.Get("customer"), Note: v.Lang.Say("posting.mistake")}
+	var posted acts.Posted
+	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		posted, err = u.Carry(tx, v.Who())
+		return err
+	})
+	if err != nil {
+		return postingRefusal(err)
+	}
+	return v.Done(page.CustomerPath(posted.CustomerID), v.Lang.Say("posting.undone"))
+}
+
+func postingRefusal(err error) error {
+	switch {
+	case errors.Is(err, acts.ErrNoCustomer), errors.Is(err, store.ErrNoPayment):
+		return store.ErrNotFound
+	case errors.Is(err, store.ErrNotOwed):
+		return page.Refusal{Status: http.StatusConflict, Word: "posting.not_owed"}
+	case errors.Is(err, store.ErrEntryReused):
+		return page.Refusal{Status: http.StatusConflict, Word: "posting.used"}
+	case errors.As(err, new(acts.Problem)), errors.As(err, new(acts.Doubt)):
+		return page.Refusal{Status: http.StatusUnprocessableEntity, Word: "error.form", Detail: err.Error()}
+	}
+	return err
+}

@@ -1,0 +1,68 @@
+package home
+
+import (
+	"slices"
+
+	"comanda/handlers/console/internal/backup"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/settings"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// afterRestore is the part of the first page that a restore adds.
+type afterRestore struct {
+	epoch   store.Epoch
+	waiting store.GapRefunds
+	list    backup.Checklist
+	Missing []settings.MissingTarget
+}
+
+func (a *afterRestore) read(tx *store.Tx, c *Pages) (err error) {
+	if a.epoch, err = tx.Epoch(); err != nil || a.epoch.Number == 0 {
+		return err
+	}
+	if a.waiting, err = tx.AwaitingCatchUp(); err != nil {
+		return err
+	}
+	a.list, err = backup.ReadChecklist(tx, a.epoch)
+	if err != nil {
+		return err
+	}
+	a.Missing, err = c.SettingsPages.ReadMissing(tx)
+	return err
+}
+
+// unfinished reports whether the latest restore still needs a person.
+func (a *afterRestore) unfinished() bool {
+	return a.epoch.Open() || len(a.waiting) > 0 || a.list.Left() > 0
+}
+
+// nextStep is the first page's sentence about an unfinished restore.
+func (a *afterRestore) nextStep(l *page.Language) string {
+	switch {
+	case a.epoch.Promoted && a.list.Left() > 0:
+		return l.Say("restored.say_steps_promoted", "N", a.list.Left())
+	case a.epoch.Promoted && a.epoch.Open():
+		return l.Say("restored.say_promoted")
+	case a.epoch.Promoted:
+		return l.Say("restored.say_left_promoted")
+	case a.list.Left() > 0:
+		return l.Say("restored.say_steps", "N", a.list.Left())
+	case a.epoch.Open():
+		return l.Say("restored.say")
+	}
+	return l.Say("restored.say_left")
+}
+
+// untold leaves out of the server's troubles each target that the page asks for by a form. While the file is held it leaves
+// out every warning, since nothing can be mended yet.
+func (a *afterRestore) untold(ofServer trouble.List, held bool) trouble.List {
+	if held {
+		return ofServer.AtLeast(trouble.Fault)
+	}
+	return slices.DeleteFunc(slices.Clone(ofServer), func(t trouble.Trouble) bool {
+		isMissing := slices.ContainsFunc(a.Missing, func(m settings.MissingTarget) bool { return m.Name == t.Subject })
+		return t.Code == trouble.TargetUnaddressed && isMissing
+	})
+}

@@ -1,0 +1,227 @@
+package home
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/orders"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/runs"
+	"comanda/handlers/console/internal/settings"
+	"comanda/handlers/console/internal/tickets"
+	"comanda/schema/till"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// attentionSheet lists the tickets, orders, deliveries and targets that need a person.
+type attentionSheet struct {
+	Needs
+	Questions []askedOrder
+	Older     int64 // the seq below which further Questions are; 0 if there are none
+	Causes    []stuckCause
+	Targets   []acts.Target       // targets that are not being sent to
+	Held      []orders.CauseSheet // held orders with an urgent cause
+	Notices   []item
+	Groups    []itemGroup
+	Reasons   []page.Sentence
+	Warnings  []page.Sentence
+	Paused    bool // all relays
+	Missing   []settings.MissingTarget
+	Restored  *restoredSheet // nil unless a restore waits for its end
+
+	RunGroups         []waitingGroup
+	RunsBehindTickets int64 // runs that wait for one of the tickets of Causes
+
+	ofServer trouble.List
+}
+
+// stuckCause is a cause of stuck tickets in the shop's words.
+type stuckCause struct {
+	store.Cause
+	Reason string
+	Owed   string
+	Advice string
+	Acts   []string // the most helpful first
+	Lines  []orders.OrderLine
+	More   int // tickets without a line
+	Since  int64
+
+	AtLeastOnce string // how to have such tickets sent again without a person, or ""
+}
+
+// itemGroup is the newest items of one kind.
+type itemGroup struct {
+	Kind  string
+	N     int64 // listed or not
+	Items []item
+}
+
+// Nothing reports whether the page is empty.
+func (s *attentionSheet) Nothing() bool {
+	hasBanner := s.Paused || s.Restored != nil
+	hasCounts := s.Asked != 0 || s.Runs != 0
+	listed := len(s.Missing) + len(s.Causes) + len(s.Targets) + len(s.Groups) + len(s.Held) + len(s.Notices) + len(s.Reasons) + len(s.Warnings)
+	return !hasBanner && !hasCounts && listed == 0
+}
+
+func (c *Pages) attention(v *page.Visit) error {
+	var s attentionSheet
+	below, err := page.Before(v)
+	if err != nil {
+		return err
+	}
+	s.ofServer = c.serverTroubles()
+	err = v.View(func(tx *store.Tx) (err error) {
+		return tx.Together(store.Into(&s.Paused, tx.Paused),
+			func() (err error) { s.Targets, err = acts.Targets(tx, c.TargetNames); return err },
+			func() error { return s.readAsked(v, tx, below) },
+			func() error { return cmp.Or(s.readStuck(v, tx), s.readRestored(v, c, tx)) },
+			func() error { return s.readOrders(v, tx) })
+	})
+	s.Paused = s.Paused && !c.DB.IsGrounded() // that is among the reasons
+	s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == store.TargetUp })
+	if err != nil {
+		return err
+	}
+	others := trouble.Gather(s.ofServer, s.troubles).Without(page.InOwnWords...)
+	s.Reasons = v.Lang.TroubleSentences(others.AtLeast(trouble.Fault))
+	s.Warnings = v.Lang.TroubleSentences(others.Below(trouble.Fault))
+	return v.Show(http.StatusOK, "attention", page.Sheet{Live: true, Every: 30, Needs: s.badge(), Body: &s})
+}
+
+// readStuck reads the causes of stuck tickets, those of refunds first.
+func (s *attentionSheet) readStuck(v *page.Visit, tx *store.Tx) error {
+	causes, err := tx.Causes(page.MostCauses)
+	causes = slices.DeleteFunc(causes, func(c store.Cause) bool { return c.Asked })
+	slices.SortStableFunc(causes, func(a, b store.Cause) int {
+		return orders.Rank(!store.IsRefund(a.EffectType)) - orders.Rank(!store.IsRefund(b.EffectType))
+	})
+	if err != nil {
+		return err
+	}
+	s.Causes, err = store.Map(tx, causes, func(c store.Cause) (_ stuckCause, err error) {
+		one := stuckCause{Cause: c, Reason: v.Lang.Reason(c.EffectType, c.Why(), c.Stopped()), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
+			Owed: page.Capitalized(v.Lang.Series(orders.OwedClauses(v.Lang, "say.stuck.", orders.SumOwed(c.Tickets)))), More: max(0, len(c.Tickets)-page.ShownLines)}
+		target, err := tx.Target(c.EffectType)
+		if err != nil {
+			return one, err
+		}
+		one.AtLeastOnce = tickets.AtLeastOnceAdvice(v.Lang, target, c.Status, c.Why().Cause)
+		advice, offered, err := allowedRemedy(tx, c, target.Delivery)
+		if err != nil {
+			return one, err
+		}
+		one.Advice, one.Acts = v.Lang.Say("attention.do."+advice, "Party", v.Lang.Party(c.EffectType)), offered
+		one.Lines, err = store.Map(tx, c.Tickets[:len(c.Tickets)-one.More], func(t store.OpenTicket) (orders.OrderLine, error) {
+			return stuckLine(v, tx, t)
+		})
+		return one, err
+	})
+	return err
+}
+
+// stuckLine is the line of a stuck ticket. That of a step leads to its run.
+func stuckLine(v *page.Visit, tx *store.Tx, t store.OpenTicket) (orders.OrderLine, error) {
+	line, err := orders.LineOfTicket(v, tx, t.ID, t.OrderID, t.EffectType, t.Payload)
+	if err != nil {
+		return line, err
+	}
+	if !store.IsOwnEffect(t.EffectType) {
+		return line, nil
+	}
+	run, err := tx.RunOfTicket(t.ID)
+	if errors.Is(err, store.ErrNotFound) {
+		return line, nil
+	}
+	line.Link = page.RunPath(run.ID)
+	line.Run = runs.RunTitle(v.Lang, run)
+	return line, err
+}
+
+// allowedRemedy is remedy without a retry that the order of a single refund would refuse, and without the discarding of a
+// step in doubt, which its run would refuse.
+func allowedRemedy(tx *store.Tx, c store.Cause, delivery store.DeliveryMode) (advice string, offered []string, err error) {
+	advice, offered = remedy(c, delivery)
+	if c.InDoubt && slices.Contains(offered, store.ActDiscard) {
+		newest, err := tx.LightTicket(c.ID)
+		if err != nil {
+			return "", nil, err
+		}
+		if store.IsStepKey(newest.Key) {
+			return "in_doubt", []string{store.ActResolve, store.ActRetry}, nil
+		}
+	}
+	if !store.IsRefund(c.EffectType) || !slices.Contains(offered, store.ActRetry) {
+		return advice, offered, nil
+	}
+	if len(c.Tickets) > 1 { // the confirmation sorts them
+		return advice, offered, nil
+	}
+	allowed, err := tx.TicketOffers(c.Tickets[0].ID)
+	if slices.Contains(allowed, store.ActRetry) {
+		return advice, offered, err
+	}
+	return "check", []string{store.ActSettle}, err
+}
+
+// remedy returns the advice for a cause, and the acts that can end it.
+func remedy(c store.Cause, delivery store.DeliveryMode) (advice string, offered []string) {
+	_, sold := till.NumberOf(c.OrderID)
+	switch word := page.ReasonWord(c.Why(), c.Stopped()); {
+	case word == "unknown_type" && c.EffectState == store.EffectUntaken:
+		return word, []string{store.ActRetry, store.ActDiscard}
+	case delivery == store.AtLeastOnce && !c.Happened:
+		return "at_least_once", []string{store.ActRetry, store.ActDiscard}
+	case c.Happened, c.EffectState == store.EffectInDoubt:
+		return "in_doubt", []string{store.ActResolve}
+	case c.EffectState == store.EffectPending:
+		return "accepted", []string{store.ActResolve}
+	case c.TakenBack:
+		return "taken_back", []string{store.ActSettle}
+	case sold && page.PartyOf(c.EffectType) == "warehouse":
+		return "sale", []string{store.ActSettle, store.ActRetry}
+	case store.IsOwnEffect(c.EffectType) && word == "stopped":
+		return "check", []string{store.ActSettle, store.ActRetry, store.ActDiscard}
+	case store.IsOwnEffect(c.EffectType):
+		return "own", []string{store.ActRetry, store.ActDiscard, store.ActSettle}
+	case slices.Contains([]string{"stopped", "already", "twice", "disputed"}, word):
+		return "check", []string{store.ActSettle, store.ActRetry}
+	case word == "stock" || word == "limit" || word == "garbled":
+		return word, []string{store.ActRetry, store.ActSettle}
+	case store.IsRefund(c.EffectType):
+		return "refund", []string{store.ActRetry, store.ActSettle}
+	}
+	return "other", []string{store.ActRetry, store.ActSettle}
+}
+
+// readOrders reads the counts, and then held orders, notices and the items of each kind.
+func (s *attentionSheet) readOrders(v *page.Visit, tx *store.Tx) (err error) {
+	if s.Needs, err = readNeeds(tx); err != nil {
+		return err
+	}
+	groups := slices.DeleteFunc([]itemGroup{{Kind: "refused", N: s.Refused}, {Kind: "differ", N: s.Differ}, {Kind: "aside", N: s.Aside}},
+		func(g itemGroup) bool { return g.N == 0 })
+	return tx.Together(
+		func() error { return s.readHeld(tx) },
+		func() error { return s.readWaitingRuns(tx) },
+		func() (err error) { s.Notices, err = noticeItems(v, tx); return err },
+		func() (err error) {
+			s.Groups, err = store.Map(tx, groups, func(g itemGroup) (_ itemGroup, err error) {
+				g.Items, err = readItems(v, tx, itemKinds[g.Kind], "", page.ShownItems)
+				return g, err
+			})
+			return err
+		})
+}
+
+func (s *attentionSheet) readHeld(tx *store.Tx) error {
+	causes, err := orders.ReadCauses(tx)
+	if err == nil {
+		s.Held, err = store.Map(tx, orders.Urgent(causes), func(c orders.CauseSheet) (orders.CauseSheet, error) { err := c.ReadSums(tx); return c, err })
+	}
+	return err
+}

@@ -1,0 +1,57 @@
+package home
+
+import (
+	"comanda/handlers/console/internal/orders"
+	"comanda/handlers/console/internal/page"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// askedOrder is an order with open questions. Its tickets that need a person are shown here too, and under no cause.
+type askedOrder struct {
+	orders.OrderLine
+	Asks  []orders.Question
+	Stuck []orders.StuckStep
+}
+
+// readAsked reads a page of the orders with open questions, newest first.
+func (s *attentionSheet) readAsked(v *page.Visit, tx *store.Tx, below int64) error {
+	rows, err := tx.OpenQuestions(below, page.ShownItems+1)
+	if err != nil {
+		return err
+	}
+	if len(rows) > page.ShownItems {
+		rows, s.Older = rows[:page.ShownItems], rows[page.ShownItems-1].Seq
+	}
+	s.Questions, err = store.Map(tx, rows, func(row store.Questioned) (askedOrder, error) { return readAskedOrder(v, tx, row.OrderID) })
+	return err
+}
+
+func readAskedOrder(v *page.Visit, tx *store.Tx, orderID string) (one askedOrder, err error) {
+	story, err := tx.BriefStory(orderID)
+	if err != nil {
+		return one, err
+	}
+	if one.OrderLine, err = orders.TicketLine(v, tx, orderID, "", ""); err != nil || story.Money == nil {
+		return one, err
+	}
+	one.Amount = v.Lang.Amount(story.Money.Amount.String(), story.Money.Currency)
+	one.Asks, one.Stuck = orders.QuestionsOf(v, *story.Money, "/attention"), orders.StuckSteps(v, tx, story, "/attention")
+	return one, nil
+}
+
+// askedClauses says how many orders wait for an answer. Those of which too much has gone back come first, by themselves.
+func askedClauses(l *page.Language, n Needs) (all []string) {
+	twice := n.number(trouble.MoneyQuestions, "Twice")
+	maybe := n.number(trouble.MoneyQuestions, "MaybeTwice")
+	overpaid := n.number(trouble.MoneyQuestions, "Overpaid")
+	for _, c := range []struct {
+		word string
+		n    int64
+	}{{"say.twice", twice}, {"say.overpaid", overpaid}, {"say.maybe_twice", maybe}, {"say.asked", n.Asked - twice - overpaid - maybe}} {
+		if c.n > 0 {
+			all = append(all, l.Say(c.word, "N", c.n))
+		}
+	}
+	return all
+}

@@ -1,0 +1,93 @@
+package home
+
+import (
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/runs"
+	"comanda/handlers/internal/runview"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// workflowsPart is the first page's part about workflows.
+type workflowsPart struct {
+	Cards []workflowCard
+	More  int // workflows without a card
+}
+
+// workflowCard is how a workflow's runs stand.
+type workflowCard struct {
+	Name       string
+	Target     *acts.Target // nil if no run can start any more
+	States     []store.RunCount
+	NeedPerson int64
+	NotStarted counted // tickets that wait to start a run
+}
+
+func (p *workflowsPart) read(tx *store.Tx, names []string) error {
+	var counts runs.RunCounts
+	if err := counts.Read(tx); err != nil {
+		return err
+	}
+	shown := names[:min(len(names), MostEffects)]
+	p.More = len(names) - len(shown)
+	var err error
+	p.Cards, err = store.Map(tx, shown, func(name string) (workflowCard, error) {
+		card := workflowCard{Name: name, NeedPerson: runs.CountWaiting(counts.Waiting, name)}
+		for _, state := range runview.States {
+			n := counts.InState(name, state)
+			if n > 0 || state == workflow.Running || state == workflow.Completed {
+				card.States = append(card.States, store.RunCount{Workflow: name, State: state, N: n})
+			}
+		}
+		later, err := tx.NotYetDue(name)
+		card.NotStarted = effectCard{}.Counted(later.Scheduled)
+		return card, err
+	})
+	return err
+}
+
+// add gives the cards what the page has read for its sentences: the waiting tickets, and the targets.
+func (p *workflowsPart) add(s *CounterSheet) {
+	for i := range p.Cards {
+		card := &p.Cards[i]
+		for _, t := range s.Waiting {
+			if t.EffectType == card.Name {
+				card.NotStarted.N++
+				card.NotStarted.IsMore = card.NotStarted.IsMore || t.Partial
+			}
+		}
+		for _, t := range s.Targets {
+			if t.Name == card.Name && page.IsWorkflow(t) {
+				card.Target = &t
+			}
+		}
+	}
+}
+
+// waitingGroup is the newest runs that need a person for one of causesOfTheRun.
+type waitingGroup struct {
+	Cause string
+	N     int64
+	Runs  []store.Run
+	More  int64
+}
+
+// readWaitingRuns needs the counts of readNeeds.
+func (s *attentionSheet) readWaitingRuns(tx *store.Tx) error {
+	s.RunsBehindTickets = runs.CountWaiting(s.waitingRuns, "") - s.Runs
+	var groups []waitingGroup
+	for _, cause := range runs.CausesOfTheRun {
+		n := runs.CountWaiting(s.waitingRuns, "", cause)
+		if n > 0 {
+			groups = append(groups, waitingGroup{Cause: string(cause), N: n})
+		}
+	}
+	var err error
+	s.RunGroups, err = store.Map(tx, groups, func(g waitingGroup) (_ waitingGroup, err error) {
+		g.Runs, err = tx.Runs(store.RunFilter{WaitsFor: workflow.WaitCause(g.Cause), Limit: page.ShownLines})
+		g.More = g.N - int64(len(g.Runs))
+		return g, err
+	})
+	return err
+}

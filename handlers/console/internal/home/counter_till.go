@@ -1,0 +1,164 @@
+package home
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"comanda/handlers/console/internal/orders"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/reports"
+	"comanda/handlers/internal/sales"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+const (
+	CardRows     = 5
+	MostLow      = 500  // are counted and ranked; the page of low articles has all
+	MostBalances = 2000 // are added up and ranked; the report of debts has all
+	closingsRead = 200
+	mostClosings = 20 // are told
+	// closingsToldFor lets the owner see last night's closings in the morning.
+	closingsToldFor = 24 * time.Hour
+	// lastClosingToldFor outlasts a weekend or a holiday, and lets a till that was retired be forgotten.
+	lastClosingToldFor = 14 * 24 * time.Hour
+)
+
+// TillPart is the first page of a counter.
+type TillPart struct {
+	reports.ReportWords
+	Sales    []sales.Today
+	Behind   bool   // the sums are catching up
+	WeekAgo  string // the id of the word for last week's figure
+	Drawers  []till.Drawer
+	Closings []till.Entry // newest first
+
+	Debts     []reports.DebtSum
+	Debtors   []debtor // those who owe most
+	MoreDebts bool     // than were added up
+
+	KeepsStock bool
+	Low        []till.Article // those that have run out first
+	LowCount   int
+	MoreLow    bool // than were counted
+}
+
+// debtor is a balance with its customer's name.
+type debtor struct {
+	store.Balance
+	Name string
+}
+
+// weekAgoWords are in the order of time.Weekday.
+var weekAgoWords = []string{"home.last_sunday", "home.last_monday", "home.last_tuesday", "home.last_wednesday", "home.last_thursday",
+	"home.last_friday", "home.last_saturday"}
+
+func (p *TillPart) read(tx *store.Tx, zone *time.Location, costs bool) error {
+	p.WeekAgo = weekAgoWords[time.UnixMilli(tx.Now()).In(zone).Weekday()]
+	return tx.Together(store.Into(&p.Behind, tx.SalesBehind), store.Into(&p.Drawers, tx.Drawers), store.Into(&p.KeepsStock, tx.KeepsStock),
+		func() (err error) { p.Sales, err = sales.ReadToday(tx, zone, costs, CardRows); return err },
+		func() error { return p.readClosings(tx) },
+		func() error { return p.readDebts(tx) },
+		func() error { return p.readLow(tx) })
+}
+
+func (p *TillPart) readClosings(tx *store.Tx) error {
+	all, err := tx.TillEntries(store.JournalFilter{Kind: till.Closing, From: tx.Now() - lastClosingToldFor.Milliseconds(), Limit: closingsRead})
+	p.Closings = ClosingsToTell(all, tx.Now())
+	return err
+}
+
+// ClosingsToTell keeps the closings of the last day, and the last one of each drawer. Both lists have the newest first.
+func ClosingsToTell(all []till.Entry, now int64) (told []till.Entry) {
+	for _, e := range all {
+		hasLaterOne := slices.ContainsFunc(told, func(later till.Entry) bool { return later.Till == e.Till && later.Currency == e.Currency })
+		if !hasLaterOne || now-e.At <= closingsToldFor.Milliseconds() {
+			told = append(told, e)
+		}
+	}
+	return told[:min(len(told), mostClosings)]
+}
+
+func (p *TillPart) readDebts(tx *store.Tx) error {
+	all, err := tx.Balances(MostBalances + 1)
+	if err != nil {
+		return err
+	}
+	p.MoreDebts = len(all) > MostBalances
+	sums := map[string]reports.DebtSum{}
+	for _, b := range all {
+		had := sums[b.Currency]
+		sums[b.Currency] = reports.DebtSum{Currency: b.Currency, Customers: had.Customers + 1, Owed: had.Owed.Add(b.Owes)}
+	}
+	for _, code := range slices.Sorted(maps.Keys(sums)) {
+		p.Debts = append(p.Debts, sums[code])
+	}
+	p.Debtors, err = store.Map(tx, OwingMost(all), func(b store.Balance) (debtor, error) {
+		name, err := page.LabelOf(tx, b.CustomerID, "")
+		return debtor{b, cmp.Or(name, b.CustomerID)}, err
+	})
+	return err
+}
+
+// OwingMost ranks the debts. It gives none of a list that was cut, since the largest may be missing.
+func OwingMost(all []store.Balance) []store.Balance {
+	if len(all) > MostBalances {
+		return nil
+	}
+	slices.SortFunc(all, func(a, b store.Balance) int {
+		return cmp.Or(b.Owes.Cmp(a.Owes), cmp.Compare(a.CustomerID, b.CustomerID))
+	})
+	return all[:min(len(all), CardRows)]
+}
+
+// RunOutFirst ranks the low articles. Like owingMost it gives none of a list that was cut.
+func RunOutFirst(all []till.Article) []till.Article {
+	if len(all) > MostLow {
+		return nil
+	}
+	slices.SortStableFunc(all, func(a, b till.Article) int { return orders.Rank(a.Stock.Sign() > 0) - orders.Rank(b.Stock.Sign() > 0) })
+	return all[:min(len(all), CardRows)]
+}
+
+func (p *TillPart) readLow(tx *store.Tx) error {
+	all, err := tx.Articles(store.ArticleFilter{Low: true, Limit: MostLow + 1})
+	p.Low, p.LowCount, p.MoreLow = RunOutFirst(all), min(len(all), MostLow), len(all) > MostLow
+	return err
+}
+
+// HasSold reports whether any article was sold today.
+func (p *TillPart) HasSold() bool {
+	return slices.ContainsFunc(p.Sales, func(t sales.Today) bool { return len(t.Best) > 0 })
+}
+
+// HasGivenAway reports whether any cashier has given something away today.
+func (p *TillPart) HasGivenAway() bool {
+	return slices.ContainsFunc(p.Sales, func(t sales.Today) bool { return len(t.GivenAway) > 0 })
+}
+
+// Paper is the address of a closing's paper.
+func (*TillPart) Paper(closing till.Entry) string { return page.PaperPath(closing.Number) }
+
+// LowText says how many articles are low.
+func (p *TillPart) LowText() string {
+	text := p.Lang.Say("home.n_low", "N", p.LowCount)
+	if p.MoreLow {
+		return page.Capitalized(p.Lang.Say("say.at_least", "Text", text))
+	}
+	return text
+}
+
+// shortSentences tells of the drawers that lacked cash when they were counted.
+func (p *TillPart) shortSentences(now int64) (all []page.Sentence) {
+	l := p.Lang
+	for _, e := range p.Closings {
+		if e.Closing.Difference.Sign() >= 0 {
+			continue
+		}
+		lacks := l.Amount(e.Closing.Difference.Neg().String(), string(e.Currency))
+		all = append(all, page.Sentence{Level: "warn", Text: l.Say("say.short", "Name", page.Visible(e.Till), "Sum", lacks, "Time", l.Near(e.At, now)), Link: page.PaperPath(e.Number)})
+	}
+	return all
+}

@@ -1,0 +1,71 @@
+package home
+
+import (
+	"strconv"
+
+	"comanda/handlers/console/internal/runs"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// mostBadged is the largest number in the tab's title and the navigation.
+const mostBadged = 999
+
+// Needs counts the items that need a person.
+type Needs struct {
+	Stuck   int64 // orders with a ticket that is dead or in review
+	Partial bool  // there may be more of those
+	Asked   int64 // orders with an open question about their money; they are not among Stuck
+	Held    int64 // held orders with an urgent cause
+	Noticed int64 // decided orders that the shop has changed since
+	Aside   int64 // deliveries that can't be used
+	Refused int64 // orders that were refused and have not arrived since
+	Differ  int64 // events that contradict their order's decision
+	Pauses  int64 // of all relays, and of targets
+	Runs    int64 // that wait for one of causesOfTheRun
+
+	waitingRuns []store.WaitingRuns
+
+	troubles trouble.List // of the shop, as the database has them
+}
+
+func readNeeds(tx *store.Tx) (n Needs, err error) {
+	err = tx.Together(store.Into(&n.troubles, tx.ShopTroubles), store.Into(&n.waitingRuns, tx.CountWaitingRuns),
+		func() (err error) { n.Stuck, n.Partial, err = tx.StuckOrders(); return err })
+	stopped := n.number(trouble.TakenBack, "Stopped") // the pages show these as questions
+	n.Asked = n.number(trouble.MoneyQuestions, "N") + stopped
+	n.Noticed = n.number(trouble.TakenBack, "N") - stopped
+	n.Held = n.number(trouble.OrdersHeld, "N")
+	n.Aside = n.number(trouble.DeliveriesAside, "N")
+	n.Refused = n.number(trouble.OrdersRefused, "N")
+	n.Differ = n.number(trouble.EventsDiffer, "N")
+	n.Pauses = int64(len(n.troubles.Only(trouble.TargetRefuses, trouble.TargetPaused, trouble.RelayPaused)))
+	n.Runs = runs.CountWaiting(n.waitingRuns, "", runs.CausesOfTheRun...)
+	return n, err
+}
+
+// number is an argument of the trouble with that code, or 0 without the trouble.
+func (n Needs) number(code trouble.Code, argument string) (sum int64) {
+	for _, t := range n.troubles.Only(code) {
+		sum += t.Number(argument)
+	}
+	return sum
+}
+
+// badge is the total for the tab's title and the navigation; "" for none.
+func (n Needs) badge() string {
+	total := n.Stuck + n.Asked + n.Held + n.Noticed + n.Aside + n.Refused + n.Differ + n.Pauses + n.Runs
+	switch {
+	case total == 0:
+		return ""
+	case total > mostBadged || n.Partial:
+		return strconv.FormatInt(min(total, mostBadged), 10) + "+"
+	}
+	return strconv.FormatInt(total, 10)
+}
+
+// CountNeeds returns the menu's badge.
+func CountNeeds(tx *store.Tx) (string, error) {
+	n, err := readNeeds(tx)
+	return n.badge(), err
+}

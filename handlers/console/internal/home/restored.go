@@ -1,0 +1,95 @@
+package home
+
+import (
+	"slices"
+
+	"comanda/handlers/access"
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/backup"
+	"comanda/handlers/console/internal/orders"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// MostRestored is how many waiting refunds the notice of a restore lists.
+const MostRestored = 200
+
+// restoredSheet is the notice of a restore, with the refunds that wait for its end.
+type restoredSheet struct {
+	store.Epoch
+	backup.Checklist
+	Warehouse bool            // a real one keeps the stock
+	Users     []store.Account // who may enter, if the backup has decided that
+	Tokens    []store.Token
+
+	N     int
+	Sums  string
+	Lines []restoredLine
+	More  int // refunds without a line
+	Shown backup.ShownList
+}
+
+// Gap names the restore in the form of a step.
+func (r *restoredSheet) Gap() string { return backup.GapName(r.Epoch) }
+
+// OrdersAreAStep reports whether the old orders and their refunds stand among the steps of a till.
+func (r *restoredSheet) OrdersAreAStep() bool {
+	return slices.ContainsFunc(r.Steps, func(s backup.RestoredStep) bool { return s.Name == backup.OldOrders })
+}
+
+type restoredLine struct {
+	orders.OrderLine
+	TicketID int64
+	NotMade  bool // only then can it be settled
+}
+
+// readRestored reads that notice. It takes the place of the warning, and of the cause of those refunds.
+func (s *attentionSheet) readRestored(v *page.Visit, c *Pages, tx *store.Tx) (err error) {
+	var a afterRestore
+	if err := a.read(tx, c); err != nil {
+		return err
+	}
+	s.ofServer = a.untold(s.ofServer, v.Site.DB.Held())
+	if v.Site.DB.Held() { // nothing can be mended yet
+		return nil
+	}
+	s.Missing = a.Missing
+	waiting := a.waiting
+	if !a.unfinished() {
+		return nil
+	}
+	r := &restoredSheet{Epoch: a.epoch, Checklist: a.list, N: len(waiting), Sums: v.Lang.Sums(waiting), More: max(0, len(waiting)-MostRestored)}
+	to, err := acts.ReadConnected(tx)
+	if err != nil {
+		return err
+	}
+	r.Warehouse = to.Warehouse
+	if r.AccessOfBackup && access.VisitorOf(v.Context).MayOperate() {
+		if err := tx.Together(store.Into(&r.Users, tx.Accounts), store.Into(&r.Tokens, tx.Tokens)); err != nil {
+			return err
+		}
+	}
+	r.Lines, err = store.Map(tx, waiting[:r.N-r.More], func(w store.GapRefund) (restoredLine, error) {
+		line, err := orders.TicketLine(v, tx, w.OrderID, store.TicketIssueRefund, store.RefundPayload(w.Amount, w.Currency))
+		return restoredLine{line, w.TicketID, w.NotMade}, err
+	})
+	if err != nil {
+		return err
+	}
+	r.Shown.Gap = backup.GapName(a.epoch)
+	for _, line := range r.Lines {
+		r.Shown.Tickets = append(r.Shown.Tickets, line.TicketID)
+	}
+	s.Restored = r
+	s.Causes = slices.DeleteFunc(s.Causes, func(c stuckCause) bool { return len(a.withoutListed(c.Tickets)) == 0 })
+	return nil
+}
+
+// withoutListed returns the tickets that are not among the waiting refunds.
+func (a *afterRestore) withoutListed(tickets []store.OpenTicket) []store.OpenTicket {
+	listed := map[int64]bool{}
+	for _, r := range a.waiting {
+		listed[r.TicketID] = true
+	}
+	return slices.DeleteFunc(slices.Clone(tickets), func(t store.OpenTicket) bool { return listed[t.ID] })
+}

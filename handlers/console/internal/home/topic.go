@@ -1,0 +1,60 @@
+// Package home has the first page and Attention, which sum the other topics up, and the pages of the demo.
+package home
+
+import (
+	"embed"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/backup"
+	"comanda/handlers/console/internal/orders"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/reports"
+	"comanda/handlers/console/internal/runs"
+	"comanda/handlers/console/internal/settings"
+	"comanda/handlers/console/internal/tickets"
+	"comanda/handlers/graph"
+	"comanda/handlers/internal/whole"
+	"comanda/handlers/setup"
+	"comanda/schema/breakit"
+	"comanda/schema/trouble"
+)
+
+//go:embed templates words static
+var files embed.FS
+
+// Topic is the templates, texts and static files of these pages.
+var Topic = &page.Topic{Name: "home", Files: files, Imports: []*page.Topic{settings.Topic, reports.Topic, orders.Topic, backup.Topic, runs.Topic, tickets.Topic}}
+
+// Pages has what these pages need. console.Options documents the fields of the same name.
+type Pages struct {
+	*page.Site
+	SettingsPages *settings.Pages
+	BackupPages   *backup.Pages
+
+	Troubles        func() trouble.List
+	Ready           func() (reasons, warnings []string) // of /readyz
+	Graph           graph.Graph
+	Setup           *setup.Editor
+	Keeper          *whole.Keeper
+	NoUnsigned      bool
+	RefundsUnsigned bool
+	Break           breakit.Game
+}
+
+// Routes lists the pages with their access levels.
+func (c *Pages) Routes() []access.Route {
+	all := []access.Route{
+		c.Get("/", c.counter),
+		c.Get("/attention", c.attention),
+		c.Form("/attention/confirm", c.confirmSettle),
+		c.Post("/attention/settle", c.settleItems),
+		c.Post("/attention/undo", c.reopenItems),
+	}
+	if c.Break != nil {
+		all = append(all, c.Get("/break", c.breakPage), c.Post("/break", c.pressButton))
+	}
+	if c.IsDemo {
+		all = append(all, c.Get("/demo", c.demoPage), c.Get("/demo/checkout", c.demoCheckoutPage), c.Post("/demo/checkout", c.startDemoCheckout))
+	}
+	return all
+}

@@ -1,0 +1,79 @@
+package orders
+
+import (
+	"encoding/json"
+	"net/http"
+	"strconv"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/mapping"
+	"comanda/handlers/triage"
+	"comanda/store"
+)
+
+// ShownBody is the most bytes shown of a delivery's body, and of its lookup's answer.
+const ShownBody = 64 << 10
+
+// deliverySheet is one raw delivery and the order mapped from it.
+type deliverySheet struct {
+	store.Delivery
+	Headers map[string]string
+	Body    excerpt
+	Asked   excerpt
+	Retry   bool
+	Sale    *mappedSale // nil if the delivery holds no order
+}
+
+// excerpt is the beginning of a text, indented if it is JSON.
+type excerpt struct {
+	Text  string
+	Size  int  // of the whole, in bytes
+	Whole bool // all of it is shown
+}
+
+func newExcerpt(body []byte) excerpt {
+	text, whole := page.Indented(body, ShownBody)
+	return excerpt{text, len(body), whole}
+}
+
+// mappedSale is an order of a shop's own system as people read it.
+type mappedSale struct {
+	store.Sale
+	Read     *mapping.Sale // nil if no readable order is stored
+	Left     string        // the amount that a refund would give back
+	Currency string
+}
+
+func NewMappedSale(row store.Sale) *mappedSale {
+	s := &mappedSale{Sale: row}
+	if read, err := mapping.Read(row.Sale); err == nil { // an order that was cancelled before it arrived has no content
+		left := triage.Sale{Sale: read}.Left()
+		s.Read, s.Left, s.Currency = read, left.Amount.String(), left.Currency
+	}
+	return s
+}
+
+func (c *Pages) delivery(v *page.Visit) error {
+	id, err := strconv.ParseInt(v.ID(), 10, 64)
+	if err != nil {
+		return store.ErrNotFound
+	}
+	var s deliverySheet
+	err = v.View(func(tx *store.Tx) (err error) {
+		if s.Delivery, err = tx.Delivery(id); err != nil || s.OrderID == "" {
+			return err
+		}
+		row, known, err := tx.Sale(s.OrderID)
+		if known {
+			s.Sale = NewMappedSale(row)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	_ = json.Unmarshal(s.Delivery.Headers, &s.Headers) // comanda wrote them
+	s.Body, s.Asked = newExcerpt(s.Delivery.Body), newExcerpt(s.Delivery.Asked)
+	s.Retry = !s.Dropped && (s.State == store.DeliveryAside || s.State == store.DeliverySkipped || (s.State == store.DeliveryWaiting && s.Tries > 0))
+	return v.Show(http.StatusOK, "delivery", page.Sheet{Live: true, Every: 30, Title: v.Lang.Say("delivery.heading", "ID", strconv.FormatInt(id, 10)), Body: &s})
+}

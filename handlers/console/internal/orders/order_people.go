@@ -1,0 +1,198 @@
+package orders
+
+import (
+	"slices"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/receipt"
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// orderForPeople is the upper half of a decided order's page.
+type orderForPeople struct {
+	store.Order
+	Summary  store.OrderSummary
+	Customer string
+	Back     store.GivenBack
+	Money    book.Statement
+	Twins    []store.Order
+	Stuck    []StuckStep
+	Lines    []orderedLine
+	Prices   page.PriceSums
+
+	Sale        *till.Entry // nil unless it was sold at the till
+	TillReturns []till.Entry
+
+	mayOperate  bool
+	undelivered bool // a line has not left
+}
+
+// StuckStep is a ticket that needs a person, with the acts that help.
+type StuckStep struct {
+	store.Ticket
+	Why   string
+	Acts  []string // the likeliest first
+	Back  string   // the page that shows it
+	First bool     // nothing of its order comes before it
+}
+
+// mostStuckSteps bounds the cards of one order. The technical story lists all tickets.
+const mostStuckSteps = 5
+
+func readForPeople(v *page.Visit, tx *store.Tx, story store.Story) (p *orderForPeople, err error) {
+	p = &orderForPeople{Order: *story.Order, Money: *story.Money, mayOperate: v.MayOperate()}
+	err = tx.Together(
+		func() (err error) { p.Summary, _, err = tx.Summary(p.OrderID); return err },
+		func() (err error) { p.Customer, err = page.LabelOf(tx, p.CustomerID, p.Buyer); return err },
+		func() (err error) { p.Back, err = tx.GivenBack(p.Order); return err },
+		func() (err error) { p.Twins, err = tx.Twins(p.OrderID); return err },
+		func() error { p.Stuck = StuckSteps(v, tx, story, page.OrderPath(p.OrderID)); return nil })
+	if err != nil {
+		return nil, err
+	}
+	p.Sale = story.AtTill()
+	p.readLines(story)
+	p.TillReturns = slices.DeleteFunc(slices.Clone(story.Till), func(e till.Entry) bool { return e.Kind != till.Return })
+	for _, t := range story.Tickets {
+		p.undelivered = p.undelivered || (t.EffectType == store.TicketInventorySync && t.Status != store.StatusDone && t.Status != store.StatusDiscarded)
+	}
+	return p, nil
+}
+
+// undoable returns the id of an entry's part if that can be undone, and otherwise "". p may be nil.
+func (p *orderForPeople) undoable(tx *store.Tx, e acts.Entry) (string, error) {
+	if p == nil || !e.First {
+		return "", nil
+	}
+	part, found := p.Back.Part(e.Return.ID)
+	if !found {
+		return "", nil
+	}
+	may, err := tx.MayUndo(p.OrderID, part)
+	if !may {
+		return "", err
+	}
+	return part.ID, err
+}
+
+// StuckSteps lists the tickets that need a person, but for those that a question parks.
+func StuckSteps(v *page.Visit, tx *store.Tx, story store.Story, back string) (all []StuckStep) {
+	for _, t := range story.Tickets {
+		parked := len(Parking(*story.Money, t.ID, t.EffectType).Questions) > 0
+		if receipt.WantsPerson(story, t) && !parked && len(all) < mostStuckSteps {
+			one := stuckStep(v, tx, t, store.StoppedBy(t, *story.Money))
+			one.Back, one.First = back, len(all)+len(story.Money.Questions) == 0
+			all = append(all, one)
+		}
+	}
+	return all
+}
+
+// stuckStep offers a retry only where nothing can have happened, and the shop has not seen to it by itself.
+func stuckStep(v *page.Visit, tx *store.Tx, t store.Ticket, stopped bool) StuckStep {
+	s := StuckStep{Ticket: t, Why: v.Lang.Reason(t.EffectType, t.Why(), stopped)}
+	offers, _ := tx.TicketOffers(t.ID) // a failed read offers nothing, and fails the transaction
+	may := func(do string) bool { return slices.Contains(offers, do) }
+	switch {
+	case may(store.ActSettle) && may(store.ActRetry) && !stopped:
+		s.Acts = []string{store.ActRetry, store.ActSettle}
+	case may(store.ActSettle):
+		s.Acts = []string{store.ActSettle}
+	case may(store.ActResolve):
+		s.Acts = []string{store.ActResolve}
+	case may(store.ActRetry) && may(store.ActDiscard) && !stopped: // an at-least-once effect, whose outcome is never asked for
+		s.Acts = []string{store.ActRetry, store.ActDiscard}
+	case may(store.ActDiscard):
+		s.Acts = []string{store.ActDiscard}
+	}
+	return s
+}
+
+// Headline is the id of the sentence that says how the order stands.
+func (p *orderForPeople) Headline() string {
+	state := p.Summary.State
+	isDone := state == store.OrderDelivered
+	isSettled := isDone || p.readsRefunded()
+	onAccount := p.Sale == nil && p.Unpaid && p.CreditOK && isSettled
+	switch {
+	case p.Sale != nil && isDone:
+		return "order.is.sold"
+	case p.Sale != nil && p.readsRefunded():
+		return "order.at_till." + state
+	case p.Money.OnHold && (isDone || state == store.OrderPartRefunded):
+		return "order.is.on_hold"
+	case p.Money.Trashed && isDone:
+		return "order.is.trashed"
+	case onAccount && p.Back.All():
+		return "order.is.taken_back"
+	case onAccount && p.Summary.FromShop:
+		return "order.is.accepted_on_account"
+	case onAccount:
+		return "order.is.on_account"
+	case p.onlySimulated():
+		return "order.is.simulated"
+	case p.Money.Cancelled && isDone:
+		return "order.is.cancelled"
+	case p.Summary.FromShop && isDone: // comanda does not hear when its goods arrive
+		return "order.is.accepted"
+	}
+	return "order.is." + state
+}
+
+// HeadlineSum is the money that has gone back. With a deposit, the summary's sum also has the rest, which was never paid.
+func (p *orderForPeople) HeadlineSum() string {
+	if !p.Money.Deposit.IsZero() && p.Sale == nil {
+		return p.Money.GivenBack.String()
+	}
+	return p.Summary.Returned()
+}
+
+// onlySimulated reports whether the order would read as refunded, although no money moved at all.
+func (p *orderForPeople) onlySimulated() bool {
+	return p.readsRefunded() && !p.Money.Simulated.IsZero() && p.Money.Simulated.Equal(p.Money.GivenBack)
+}
+
+// PartlySimulated reports whether the headline's sum includes money that did not move.
+func (p *orderForPeople) PartlySimulated() bool {
+	return p.readsRefunded() && !p.Money.Simulated.IsZero() && !p.onlySimulated()
+}
+
+func (p *orderForPeople) readsRefunded() bool {
+	return p.Summary.State == store.OrderRefunded || p.Summary.State == store.OrderPartRefunded
+}
+
+// Tone is the headline's class.
+func (p *orderForPeople) Tone() string {
+	if p.onlySimulated() {
+		return "warn"
+	}
+	return map[string]string{store.OrderNeedsYou: "bad", store.OrderWaitsGateway: "warn", store.OrderWaitsWarehouse: "warn"}[p.Summary.State]
+}
+
+// CanGiveBack reports whether a part refund would be taken.
+func (p *orderForPeople) CanGiveBack() bool {
+	return p.Sale == nil && p.CreditOK && !p.Compensating && p.Back.AnyLeft()
+}
+
+// References are the first ids of the payment and its refunds. The statement's lines have those of all refunds.
+func (p *orderForPeople) References() []string {
+	const most = 3
+	return p.Summary.References[:min(len(p.Summary.References), most)]
+}
+
+// CanCancel reports whether goods of the order have yet to leave.
+func (p *orderForPeople) CanCancel() bool {
+	return p.Sale == nil && p.undelivered && p.mayOperate && !p.Compensating && !p.Money.Stopped
+}
+
+// WithExceptions lists the order's sale and its returns at the till, as far as they have exceptions.
+func (p *orderForPeople) WithExceptions() []till.Entry {
+	all := slices.Clone(p.TillReturns)
+	if p.Sale != nil && len(p.Sale.Exceptions()) > 0 {
+		all = slices.Insert(all, 0, *p.Sale)
+	}
+	return all
+}

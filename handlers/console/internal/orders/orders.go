@@ -1,0 +1,201 @@
+package orders
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/reports"
+	"comanda/handlers/report"
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// directSource stands in a filter for the sender without a name. No source can be called so.
+const directSource = "/"
+
+// ordersSheet is a page of the orders that fit a search and filters.
+type ordersSheet struct {
+	store.OrderList
+	Asked     url.Values // the search and the filters that are set
+	Chosen    []chosenFilter
+	States    []string
+	Today     string
+	Customers []store.Customer // of the credit book, if they fit the search
+	Ticket    string           // the search, if it is also a ticket's number
+	Cashiers  reports.CashiersFound
+	Found     foundTickets // of an outbox
+}
+
+// chosenFilter is a filter that is set, with the address of the list without it.
+type chosenFilter struct{ Label, Without string }
+
+// With returns the address of the list with one field changed; "" removes it.
+func (s *ordersSheet) With(name, value string) string {
+	asked := maps.Clone(s.Asked)
+	asked.Set(name, value)
+	if value == "" {
+		asked.Del(name)
+	}
+	return strings.TrimSuffix("/orders?"+asked.Encode(), "?")
+}
+
+// OnlySales reports whether the list can hold nothing but sales of the till.
+func (s *ordersSheet) OnlySales() bool {
+	return s.Asked.Get("source") == book.Till || slices.Equal(s.Sources, []string{book.Till})
+}
+
+func (c *Pages) orders(v *page.Visit) error {
+	if given := v.QueryParams(); given.Has("id") {
+		if given.Has("receipt") {
+			return c.receiptOf(v, given.Get("id"))
+		}
+		return c.orderOf(v, given.Get("id"))
+	}
+	now := c.DB.Now().In(c.Zone)
+	s := ordersSheet{Asked: url.Values{}, States: store.OrderStates, Today: now.Format(time.DateOnly)}
+	f, err := s.readFilter(v, now)
+	if err != nil {
+		return err
+	}
+	findTickets := func(tx *store.Tx) error {
+		if !v.Uses.Outbox || f.Before+f.After != 0 {
+			return nil
+		}
+		return s.Found.read(tx, f.Text)
+	}
+	err = v.ViewByUses(func(tx *store.Tx) (err error) {
+		err = tx.Together(func() error { return s.readBeside(tx, f) }, func() (err error) { s.OrderList, err = tx.ListOrders(f); return err })
+		if f.Customer != "" && len(s.Rows) > 0 {
+			s.Chosen[len(s.Chosen)-1].Label = v.Lang.Buyer(s.Rows[0].CustomerName)
+		}
+		return err
+	}, findTickets)
+	if err != nil {
+		return err
+	}
+	hasOrders := len(s.Rows)+len(s.Held) > 0
+	if v.Uses.NoShop() && !hasOrders && len(s.Chosen) == 0 {
+		return v.Show(http.StatusOK, "found", page.Sheet{Query: f.Text, Body: &s.Found})
+	}
+	if f.Source != nil && !slices.Contains(s.Sources, *f.Source) {
+		s.Sources = append(s.Sources, *f.Source)
+	}
+	return v.Show(http.StatusOK, "orders", page.Sheet{Live: f.Before+f.After == 0 && f.Text+f.Buyer == "", Every: 30, Query: f.Text, Body: &s})
+}
+
+// readFilter reads the query string, and fills Asked and Chosen.
+func (s *ordersSheet) readFilter(v *page.Visit, now time.Time) (f store.OrderFilter, err error) {
+	bad := page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
+	fields := []string{"q", "state", "source", "from", "to", "name", "customer"}
+	for _, name := range fields {
+		if value := v.QueryParam(name); len(value) > 1600 {
+			return f, bad
+		} else if value != "" {
+			s.Asked.Set(name, value)
+		}
+	}
+	get := s.Asked.Get
+	f = store.OrderFilter{Text: get("q"), Buyer: get("name"), Customer: get("customer"), State: get("state"), Limit: page.PageRows}
+	from, badFrom := report.PeriodOf(report.Day, get("from"), now)
+	to, badTo := report.PeriodOf(report.Day, get("to"), now)
+	if badFrom != nil || badTo != nil || (f.State != "" && !slices.Contains(s.States, f.State)) {
+		return f, bad
+	}
+	for _, name := range fields[1:] {
+		label := get(name)
+		switch {
+		case label == "":
+			continue
+		case name == "state":
+			label = v.Lang.Say("orders.state." + label)
+		case name == "source":
+			f.Source = new(strings.TrimPrefix(label, directSource))
+			label = v.Lang.Source(*f.Source)
+		case name == "from":
+			f.From, label = from.From.UnixMilli(), "≥ "+from.From.Format(v.Lang.Region.Day)
+		case name == "to":
+			f.To, label = to.To.UnixMilli(), "≤ "+to.From.Format(v.Lang.Region.Day)
+		}
+		s.Chosen = append(s.Chosen, chosenFilter{label, s.With(name, "")})
+	}
+	f.After, _ = strconv.ParseInt(v.QueryParam("after"), 10, 64) // an older version's link has an id here, and gets the first page
+	f.Before, err = page.Before(v)
+	return f, err
+}
+
+// readBeside finds the customers, the cashiers and the ticket that a search may mean besides orders.
+func (s *ordersSheet) readBeside(tx *store.Tx, f store.OrderFilter) error {
+	if store.Fold(f.Text) == "" || f.Before+f.After != 0 {
+		return nil
+	}
+	hit, found, err := tx.Find(f.Text)
+	if err != nil {
+		return err
+	}
+	if found && hit.Kind == "ticket" {
+		s.Ticket = hit.ID
+	}
+	return tx.Together(func() error { return s.Cashiers.Read(tx, f.Text) }, func() (err error) {
+		s.Customers, err = tx.Customers(store.CustomerQuery{Text: f.Text, Limit: 5})
+		return err
+	})
+}
+
+// findPruned looks a key up as Find does: as it was typed, and then without the spaces around it.
+func findPruned(tx *store.Tx, q string) (*store.PrunedKey, error) {
+	each, err := store.Map(tx, slices.Compact([]string{q, strings.TrimSpace(q)}), tx.PrunedTicket)
+	return cmp.Or(each...), err
+}
+
+// search is GET /search?q=. An exact id or key leads straight to its page. A bare number does so only if it is
+// no other order's amount or number. Any other text leads to the list.
+func (c *Pages) search(v *page.Visit) error {
+	q := v.QueryParam("q")
+	if q == "" {
+		return v.Back("/orders")
+	}
+	var hit store.Hit
+	var found bool
+	var pruned *store.PrunedKey
+	var paper till.Entry // one that belongs to no order, such as a closing
+	err := v.View(func(tx *store.Tx) (err error) {
+		if hit, found, err = tx.Find(q); err == nil && !found {
+			paper, _, err = tx.TillEntry(q)
+		}
+		if err == nil && hit.ID != q { // a pruned ticket's key leads to its aggregate, which may have no page
+			pruned, err = findPruned(tx, q)
+		}
+		if err == nil && found && strings.Trim(q, "#0123456789 ") == "" {
+			var list store.OrderList
+			list, err = tx.ListOrders(store.OrderFilter{Text: q, Limit: 2})
+			found = !slices.ContainsFunc(append(list.Rows, list.Held...), func(o store.OrderRow) bool { return hit != store.Hit{Kind: "order", ID: o.OrderID} })
+		}
+		if err == nil && found && hit.Kind == "event" {
+			var e store.Event
+			e, _, err = tx.Event(hit.ID)
+			hit.ID = e.OrderID
+		}
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case paper.Seq != 0:
+		return v.Back("/till/paper/" + paper.Number.String())
+	case pruned != nil && !store.MovesOrder(pruned.EffectType):
+		return v.Back("/rail?" + url.Values{"key": {pruned.Key}}.Encode())
+	case !found:
+		return v.Back("/orders?" + url.Values{"q": {q}}.Encode())
+	case hit.Kind == "ticket":
+		return v.Back("/tickets/" + url.PathEscape(hit.ID))
+	}
+	return v.Back(page.OrderPath(hit.ID))
+}

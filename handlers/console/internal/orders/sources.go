@@ -1,0 +1,262 @@
+package orders
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	shopapi "comanda/handlers/vendor"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// shownAside is how many set-aside deliveries are shown for each source.
+const shownAside = 20
+
+// sourceSheet is the state of one source.
+type sourceSheet struct {
+	store.Source
+	Last    *store.Delivery // nil before the first
+	Counts  []store.DeliveryCount
+	Pulled  int64 // orders found by a pull, without a webhook
+	Aside   []store.Delivery
+	AsideN  int64
+	Retry   int64 // how many of them one press of the button retries
+	Waiting int64
+	Silent  bool   // no running server has this source
+	Late    string // how long an order can take, in words
+	Gap     string // the days that its list no longer had, in words
+	Advice  string // why its list can't be read and what to do, in words
+}
+
+func (c *Pages) sources(v *page.Visit) error {
+	var all []sourceSheet
+	err := v.View(func(tx *store.Tx) error {
+		known, err := tx.Sources()
+		if err != nil {
+			return err
+		}
+		counts, err := tx.DeliveryCounts()
+		all = make([]sourceSheet, len(known))
+		for i := 0; i < len(known) && err == nil; i++ {
+			all[i], err = readSource(tx, known[i], counts)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for i, s := range all {
+		all[i].Late = lateness(v.Lang, s.Source)
+		if s.HasGap() {
+			all[i].Gap = gapText(v.Lang, s.Name, s.GapFrom, s.GapTo)
+		}
+		if s.PullError != "" {
+			all[i].Advice = v.Lang.Say(c.listAdvice(s.Name))
+		}
+	}
+	return v.Show(http.StatusOK, "sources", page.Sheet{Live: true, Every: 30, Body: all})
+}
+
+// listAdvice names the text for a list that can't be read. The cause is unknown if another process met the failure.
+func (c *Pages) listAdvice(source string) string {
+	var failure error
+	if c.ListFailure != nil {
+		failure = c.ListFailure(source)
+	}
+	if shopapi.IsOutage(failure) {
+		return "sources.pull_error.outage"
+	}
+	refused, isRefused := errors.AsType[*shopapi.Refused](failure)
+	if isRefused && (refused.Status == http.StatusUnauthorized || refused.Status == http.StatusForbidden) {
+		return "sources.pull_error.key"
+	}
+	return "sources.pull_error.other"
+}
+
+func readSource(tx *store.Tx, known store.Source, counts []store.DeliveryCount) (s sourceSheet, err error) {
+	s.Source, s.Silent = known, !known.Served(tx.Now())
+	last := int64(0)
+	for _, n := range counts {
+		if n.Source != known.Name {
+			continue
+		}
+		s.Counts, last = append(s.Counts, n), max(last, n.Last)
+		switch n.State {
+		case store.DeliveryAside:
+			s.AsideN = n.N
+		case store.DeliveryWaiting:
+			s.Waiting = n.N
+		}
+	}
+	s.Retry = min(s.AsideN, acts.MostAtOnce)
+	if !known.ByList { // else they are all its orders
+		if s.Pulled, err = tx.FoundByPull(known.Name); err != nil {
+			return s, err
+		}
+	}
+	newest, found, err := tx.DeliveryRow(last)
+	if err != nil || !found {
+		return s, err
+	}
+	s.Last = &newest
+	s.Aside, err = tx.Deliveries(known.Name, store.DeliveryAside, 0, shownAside)
+	return s, err
+}
+
+// SourceSentences reports failing lists, their gaps and silent webhooks. A failing list hides the silent webhook of its
+// source, since no order arrives.
+func SourceSentences(v *page.Visit, troubles trouble.List) (all []page.Sentence) {
+	for _, t := range troubles {
+		switch {
+		case t.Code == trouble.ListFails:
+			all = append(all, page.Sentence{Level: "bad", Text: v.Lang.Say("say.list_fails", "Name", t.Subject), Link: "/sources"})
+		case t.Code == trouble.ListGap:
+			all = append(all, page.Sentence{Level: "warn", Text: gapText(v.Lang, t.Subject, t.Number("FromMS"), t.Number("ToMS")), Link: "/sources"})
+		case t.Code == trouble.WebhookSilent && !troubles.Has(trouble.ListFails, t.Subject):
+			all = append(all, page.Sentence{Level: "warn", Text: v.Lang.Say("say.webhook_silent", "Name", t.Subject), Link: "/sources"})
+		}
+	}
+	return all
+}
+
+// gapText says which days a source's list no longer had.
+func gapText(l *page.Language, source string, from, to int64) string {
+	return l.Say("say.list_gap", "Name", source, "From", l.Time(from, l.Region.Day), "To", l.Time(to, l.Region.Day))
+}
+
+// lateness says how long an order of a source's list can take to arrive; "" without a list.
+func lateness(l *page.Language, s store.Source) string {
+	if s.PaceMS == 0 {
+		return ""
+	}
+	minutes := (s.PaceMS + time.Minute.Milliseconds() - 1) / time.Minute.Milliseconds()
+	if s.ReliesOnList() {
+		return l.Say("sources.late.list", "N", minutes)
+	}
+	return l.Say("sources.late.webhook", "N", minutes)
+}
+
+// closeGap is POST /sources/gap, by which a person says that the days which a list no longer had are seen to.
+func (c *Pages) closeGap(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	to, err := strconv.ParseInt(f.Get("to"), 10, 64)
+	if err != nil {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	var closed bool
+	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		closed, err = tx.CloseGap(v.Who(), f.Get("source"), to)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if !closed {
+		return v.Done("/sources", v.Lang.Say("result.nothing"))
+	}
+	return v.Done("/sources", v.Lang.Say("sources.gap.closed"))
+}
+
+// retryDeliveries is POST /deliveries/retry. It takes a delivery's id, or a source's name for its newest set-aside
+// deliveries. They are read again with the current settings.
+func (c *Pages) retryDeliveries(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	act := acts.DeliveryAct{Who: v.Who(), Close: f.Has("close")}
+	id, noID := strconv.ParseInt(f.Get("id"), 10, 64)
+	source := f.Get("source")
+	if noID != nil && source == "" {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	err = v.View(func(tx *store.Tx) (err error) {
+		act.IDs = []int64{id}
+		if noID != nil {
+			if act.IDs, err = asideOf(tx, source); err != nil {
+				return err
+			}
+		}
+		act.Sources, err = served(tx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	to := page.OwnPath(f.Get("back"))
+	if to == "/" {
+		to = "/sources"
+	}
+	if len(act.IDs) == 0 { // another press of the button was faster
+		return v.Done(to, v.Lang.Say("result.nothing"))
+	}
+	r, err := act.Carry(v.Request().Context(), c.DB)
+	switch {
+	case err != nil:
+		return page.ActRefusal(err)
+	case len(r.Deliveries) == 0:
+		return page.Refusal{Status: http.StatusUnprocessableEntity, Word: "error.retry", Detail: r.Refused[0].Why}
+	case act.Close:
+		return v.Done(to, v.Lang.Say("settle.done", "N", len(r.Deliveries)))
+	}
+	return v.Done(to, v.Lang.Say("result.read_again", "N", len(r.Deliveries)))
+}
+
+// asideOf returns a source's newest set-aside deliveries, up to the limit of one act.
+func asideOf(tx *store.Tx, source string) (ids []int64, err error) {
+	aside, err := tx.Deliveries(source, store.DeliveryAside, 0, acts.MostAtOnce)
+	for _, d := range aside {
+		ids = append(ids, d.ID)
+	}
+	return ids, err
+}
+
+// served returns the sources that a running server has.
+func served(tx *store.Tx) (names []string, err error) {
+	known, err := tx.Sources()
+	for _, s := range known {
+		if s.Served(tx.Now()) {
+			names = append(names, s.Name)
+		}
+	}
+	return names, err
+}
+
+// deliveriesSheet is a page of deliveries.
+type deliveriesSheet struct {
+	Source     string
+	State      string
+	Deliveries []store.Delivery
+	Older      int64 // the id that the next page begins below; 0 on the last page
+}
+
+func (c *Pages) deliveries(v *page.Visit) error {
+	s := deliveriesSheet{Source: v.QueryParam("source"), State: v.QueryParam("state")}
+	if s.State != "" && !slices.Contains(store.DeliveryStates(), s.State) {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
+	}
+	first, err := page.Before(v)
+	if err != nil {
+		return err
+	}
+	err = v.View(func(tx *store.Tx) (err error) {
+		s.Deliveries, err = tx.Deliveries(s.Source, s.State, first, page.PageRows+1)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if len(s.Deliveries) > page.PageRows {
+		s.Deliveries = s.Deliveries[:page.PageRows]
+		s.Older = s.Deliveries[page.PageRows-1].ID
+	}
+	return v.Show(http.StatusOK, "deliveries", page.Sheet{Live: first == 0, Every: 30, Body: &s})
+}

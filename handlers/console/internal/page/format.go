@@ -1,0 +1,267 @@
+package page
+
+import (
+	"fmt"
+	"html/template"
+	"net/url"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/bojanz/currency"
+
+	"comanda/handlers/internal/terminal"
+	"comanda/store"
+)
+
+// funcs returns the templates' functions.
+func (l *Language) funcs() template.FuncMap {
+	return template.FuncMap{
+		"t": l.Say, "tor": l.SayOr, "targetname": l.Target, "said": l.Said, "n": l.Number, "money": l.Amount, "when": l.When, "clock": l.clock, "age": l.Age,
+		"path": url.PathEscape, "list": func(all ...any) []any { return all }, "visible": Visible, "pretty": Pretty,
+		"query": QueryWith, "connection": l.connection, "partyof": PartyOf, "withcommands": withCommands,
+		"moment": l.Moment, "toint64": func(n int) int64 { return int64(n) },
+		"ids": idList, "shell": ShellQuoted, "db": dbArgument, "orderpath": OrderPath, "shortened": store.IsShortened, "receiptpath": ReceiptPath,
+		"date": l.date, "minute": l.minute, "minutein": l.minuteIn, "datelayout": func() string { return l.Region.Day },
+		"inenglish": func() bool { return l.Code == "en" }, "region": func() Region { return l.Region }, "regions": regionsOf,
+		"papers": func() []string { return papers }, "papername": paperName, "accountpath": AccountPath,
+		"slippath": SlipPath, "stepafter": stepAfter,
+		"why": l.Why, "attemptsays": l.attemptSays, "loggedaction": l.loggedAction, "loggedsubject": l.loggedSubject, "loggeddetail": l.loggedDetail,
+
+		"onwindows": func() bool { return runtime.GOOS == "windows" },
+		"deref": func(n *int64) int64 {
+			if n == nil {
+				return 0
+			}
+			return *n
+		},
+		"sourcename": l.Source, "buyer": l.Buyer, "ordername": orderName, "linediscount": lineDiscount, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
+		"customerpath": CustomerPath, "tillreturnpath": TillReturnPath, "owes": l.owes, "creditleft": l.creditLeft, "hastill": hasTill,
+		"articlepath": ArticlePath, "articleprice": l.ArticlePrice, "shelf": l.Shelf,
+		"exceptionsof": exceptionsOf, "who": l.Who, "loggedwho": l.LoggedWho, "issale": isSale,
+		"isworkflow": IsWorkflow, "cutto": CutTo,
+		"minutelayout": l.Region.minutes, "secondlayout": l.Region.seconds,
+		"word": func(s *string) string {
+			if s == nil {
+				return ""
+			}
+			return *s
+		},
+	}
+}
+
+// Moment renders one step of an order's story. Quoted text is not translated.
+func (l *Language) Moment(m store.Moment) template.HTML {
+	names := slices.Clone(m.Names)
+	for i := 1; i < len(names); i += 2 {
+		if value, isText := names[i].(string); isText {
+			names[i] = l.momentValue(fmt.Sprint(names[i-1]), Visible(value))
+		}
+	}
+	sentence := l.sayFrom(l.timeline, m.Phrase, names...)
+	if sentence == m.Phrase { // the catalogue lacks it
+		return inWords("en", m.Text)
+	}
+	text := template.HTML(template.HTMLEscapeString(sentence)) // visible would spoil the no-break space of a sum
+	if m.Detail == "" {
+		return text
+	}
+	if m.Act != nil {
+		return text + ": " + l.loggedDetail(*m.Act)
+	}
+	if m.Attempt != nil {
+		return text + ": " + l.attemptMoment(m)
+	}
+	if m.Kind == "clock" {
+		return text + ": " + l.Said("clock."+m.Detail, m.Detail)
+	}
+	return text + ": " + l.Why(store.Why{Detail: m.Detail, Cause: m.Cause})
+}
+
+// momentValue translates a value of a moment if there are words for it. Other pages show outcomes and acts too, so those
+// have their words in the console's catalogue.
+func (l *Language) momentValue(name, value string) string {
+	switch name {
+	case "Outcome":
+		return l.SayOr("outcome."+value, value)
+	case "Action":
+		return l.action(value)
+	case "Who":
+		return l.Who(value)
+	case "Customer":
+		return l.Buyer(value)
+	case "Sum":
+		number, code, _ := strings.Cut(value, " ")
+		return l.Amount(number, code)
+	}
+	id := name + "." + value
+	if words := l.timeline.Say(id, nil); words != id {
+		return words
+	}
+	return value
+}
+
+// Said returns the message if the catalogue has it, and otherwise the program's English text.
+func (l *Language) Said(id, text string, pairs ...any) template.HTML {
+	if words := l.Say(id, pairs...); words != id {
+		return template.HTML(template.HTMLEscapeString(Visible(words)))
+	}
+	return inWords("en", text)
+}
+
+// inWords tags a text with its language; "" means unknown.
+func inWords(lang, text string) template.HTML {
+	return template.HTML(fmt.Sprintf(`<span lang="%s">%s</span>`, lang, template.HTMLEscapeString(Visible(text))))
+}
+
+// Amount formats money exactly. It shows the currency's code, since several currencies share a symbol.
+func (l *Language) Amount(number, code string) string {
+	a, err := currency.NewAmount(number, code)
+	if err != nil {
+		return number + " " + code
+	}
+	return l.Money.Format(a)
+}
+
+const isoMillis = "2006-01-02T15:04:05.000Z07:00"
+
+// When renders Unix milliseconds as a <time> element in the shop's zone.
+func (l *Language) When(ms int64) template.HTML { return l.at(ms, l.Region.seconds()) }
+
+// minute is when without the seconds.
+func (l *Language) minute(ms int64) template.HTML { return l.at(ms, l.Region.minutes()) }
+
+// minuteIn is minute in another shop's zone, which may be nil.
+func (l *Language) minuteIn(zone *time.Location, ms int64) template.HTML {
+	there := *l
+	if zone != nil {
+		there.Zone = zone
+	}
+	return there.minute(ms)
+}
+
+// date is when without the time of day.
+func (l *Language) date(ms int64) template.HTML { return l.at(ms, l.Region.Day) }
+
+// clock is when without the date.
+func (l *Language) clock(ms int64) template.HTML { return l.at(ms, l.Region.Hours) }
+
+func (l *Language) at(ms int64, layout string) template.HTML {
+	if ms <= 0 {
+		return "–"
+	}
+	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`, time.UnixMilli(ms).UTC().Format(isoMillis), l.Time(ms, layout))) // the layouts hold no markup
+}
+
+func (l *Language) Time(ms int64, layout string) string {
+	return time.UnixMilli(ms).In(l.Zone).Format(layout)
+}
+
+// Age formats a duration in milliseconds by its two largest units.
+func (l *Language) Age(ms int64) string {
+	d := time.Duration(max(ms, 0)) * time.Millisecond
+	days, hours, minutes, seconds := int64(d/(24*time.Hour)), int64(d/time.Hour)%24, int64(d/time.Minute)%60, int64(d/time.Second)%60
+	switch {
+	case days > 0:
+		return l.Say("age.days", "Days", days, "Hours", hours)
+	case hours > 0:
+		return l.Say("age.hours", "Hours", hours, "Minutes", minutes)
+	case minutes > 0:
+		return l.Say("age.minutes", "Minutes", minutes, "Seconds", seconds)
+	}
+	return l.Say("age.seconds", "Seconds", seconds)
+}
+
+// Visible replaces invisible and direction-changing characters by visible signs. The template does the escaping.
+func Visible(s string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '\n' || r == '\t' || unicode.IsPrint(r) {
+			return r
+		}
+		if r < 0x20 {
+			return 0x2400 + r // its symbol
+		}
+		return '\uFFFD'
+	}, s)
+}
+
+// quotedCommand is how the program's own sentences name a command.
+var quotedCommand = regexp.MustCompile("`((?:comanda|delivery =|Delivery:) [^`]+)`")
+
+// withCommands escapes a sentence, and shows the commands in it as code. Other backticks may be a user's, and stay.
+func withCommands(text string) template.HTML {
+	return template.HTML(quotedCommand.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>"))
+}
+
+// idList joins ids for one field of a form.
+func idList(ids []int64) string {
+	parts := make([]string, len(ids))
+	for i, id := range ids {
+		parts[i] = strconv.FormatInt(id, 10)
+	}
+	return strings.Join(parts, ",")
+}
+
+// ShellQuoted quotes a text as one shell word, for commands that the visitor pastes. Invisible characters are spelled
+// out, so the command does what it appears to do.
+func ShellQuoted(s string) string {
+	if runtime.GOOS == "windows" {
+		return terminal.QuoteForPowerShell(terminal.Visible(s, true))
+	}
+	plain := func(r rune) bool {
+		return (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || strings.ContainsRune("-_./:=@%+,", r)
+	}
+	if s != "" && s[0] != '-' && !strings.ContainsFunc(s, func(r rune) bool { return !plain(r) }) {
+		return s
+	}
+	if (utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })) || strings.HasSuffix(s, "\n") {
+		return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+	}
+	return `"$(printf '` + spelledOut(s) + `')"`
+}
+
+// spelledOut escapes a text for printf(1), with invisible characters in octal.
+func spelledOut(s string) string {
+	var b strings.Builder
+	for i, r := range s {
+		size := max(1, utf8.RuneLen(r))
+		if r == utf8.RuneError && !strings.HasPrefix(s[i:], "\uFFFD") {
+			size = 1 // an invalid byte
+		}
+		if strings.ContainsRune(`-%'\`, r) || !unicode.IsPrint(r) || (size == 1 && r == utf8.RuneError) {
+			for _, c := range []byte(s[i : i+size]) {
+				fmt.Fprintf(&b, `\%03o`, c)
+			}
+			continue
+		}
+		b.WriteRune(r)
+	}
+	return b.String()
+}
+
+// QueryWith is a query string of pairs of name and value; an empty text and a number 0 are left out.
+func QueryWith(pairs ...any) template.URL {
+	q := url.Values{}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if value := pairs[i+1]; value != "" && value != int64(0) {
+			q.Set(fmt.Sprint(pairs[i]), fmt.Sprint(value))
+		}
+	}
+	return template.URL(q.Encode())
+}
+
+// dbArgument is the value of --db in a command to paste. A URL would either show its password or lack it.
+func dbArgument(db string) string {
+	if store.IsURL(db) && runtime.GOOS == "windows" {
+		return "$env:COMANDA_DB"
+	}
+	if store.IsURL(db) {
+		return `"$COMANDA_DB"`
+	}
+	return ShellQuoted(db)
+}

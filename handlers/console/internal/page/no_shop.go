@@ -1,0 +1,40 @@
+package page
+
+import (
+	"slices"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/internal/uses"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// NoShopPrefix begins the id of a message that an outbox without a shop says in place of another. words/no_shop.*.json has
+// them, and TestOutboxMeetsNoWordOfShops walks the pages of such a box.
+const NoShopPrefix = "no_shop."
+
+// ForUses returns the language as a box with these uses speaks it.
+func (l *Language) ForUses(u uses.Set) *Language {
+	if l.NoShop == u.NoShop() {
+		return l
+	}
+	return l.twin
+}
+
+// troublesWithoutShop have the words for the troubles whose own texts, which are released, speak of orders.
+var troublesWithoutShop = map[trouble.Code]string{
+	trouble.DiskTooFull:         "outbox_trouble.disk_too_full",
+	trouble.NoRoomForOrders:     "outbox_trouble.no_room",
+	trouble.DatabaseUnavailable: "outbox_trouble.database_unavailable",
+	trouble.FileDamaged:         "outbox_trouble.damaged",
+}
+
+// IsIdleBuiltIn reports whether a target is one of a shop's, and is neither connected nor stopped.
+func IsIdleBuiltIn(t acts.Target) bool {
+	return !store.IsOwnEffect(t.Name) && !t.Real() && t.State == store.TargetUp
+}
+
+// OwnTypes leaves the ticket types of a shop out.
+func OwnTypes(types []string) []string {
+	return slices.DeleteFunc(types, func(ticketType string) bool { return !store.IsOwnEffect(ticketType) })
+}

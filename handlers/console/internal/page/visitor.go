@@ -1,0 +1,27 @@
+package page
+
+import (
+	"net/http"
+	"strings"
+
+	"comanda/handlers/access"
+)
+
+// turnCashierAway leads a cashier from the console's front page to the till, and refuses any other page.
+func (v *Visit) turnCashierAway() error {
+	if v.Request().URL.Path == "/" {
+		return v.Back(TillPath)
+	}
+	return v.refuse(Refusal{http.StatusForbidden, "error.cashier", ""})
+}
+
+// In reports whether the page belongs to a section of the navigation, such as "till".
+func (s Sheet) In(section string) bool { return strings.HasPrefix(s.Path, "/"+section) }
+
+// BeforeCode marks a route that the page of the one-time code needs.
+func BeforeCode(r access.Route) access.Route {
+	r.BeforeCode = true
+	return r
+}
+
+func (v *Visit) MayOperate() bool { return access.VisitorOf(v.Context).MayOperate() }

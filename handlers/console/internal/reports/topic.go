@@ -1,0 +1,36 @@
+// Package reports has the figures of a day or a period, the comparison with a gateway's statement, and the centre of a chain.
+package reports
+
+import (
+	"embed"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+)
+
+//go:embed templates words static
+var files embed.FS
+
+// Topic is the templates, texts and static files of these pages.
+var Topic = &page.Topic{Name: "reports", Files: files}
+
+// Pages has what these pages need. console.Options documents the fields of the same name.
+type Pages struct {
+	*page.Site
+}
+
+// Routes lists the pages with their access levels.
+func (c *Pages) Routes() []access.Route {
+	return []access.Route{
+		c.Get("/reports", c.reports),
+		c.Get("/reports/articles", c.articlesReport),
+		c.Get("/reports/cashiers", c.cashiersReport),
+		c.Get("/reports/debts", c.debtsReport),
+		c.Get("/day", c.day),
+		c.Get("/day/receipts", c.downloadReceipts),
+		c.Get("/reconcile", c.reconcilePage),
+		c.Post("/reconcile", c.WithUpload(c.reconcile)),
+		c.Get("/centre", c.centre),
+		c.Get("/centre/orders", c.boxOrders),
+	}
+}

@@ -1,0 +1,130 @@
+package runs
+
+import (
+	"slices"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/runview"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// The one sentence that says what a run waits for, or how it has ended.
+
+// relayFacts are what can hold a run up beside its own tickets.
+type relayFacts struct {
+	now     int64
+	paused  bool
+	targets []acts.Target
+}
+
+func (f *relayFacts) read(tx *store.Tx, targetNames []string) error {
+	f.now = tx.Now()
+	readTargets := func() (err error) {
+		f.targets, err = acts.Targets(tx, targetNames)
+		return err
+	}
+	return tx.Together(store.Into(&f.paused, tx.Paused), readTargets)
+}
+
+func runSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
+	switch {
+	case story.State.Ended():
+		return endSentence(l, story.Run)
+	case story.WaitsFor != "":
+		return personSentence(l, story)
+	case at.paused:
+		return page.Sentence{Level: "warn", Text: l.Say("run.waits.all_paused"), Link: "/relay"}
+	}
+	return ticketSentence(l, story, steps, at)
+}
+
+func endSentence(l *page.Language, r store.Run) page.Sentence {
+	text := l.Say("run.ended."+string(r.State), "Step", r.FailedStep)
+	switch {
+	case r.Incomplete:
+		return page.Sentence{Level: "warn", Text: l.Say("run.ended_incomplete")}
+	case r.State == workflow.Completed:
+		return page.Sentence{Level: "good", Text: text}
+	case r.State == workflow.Failed:
+		return page.Sentence{Level: "warn", Text: text}
+	}
+	return page.Sentence{Level: "note", Text: text}
+}
+
+func personSentence(l *page.Language, story store.RunStory) page.Sentence {
+	ref := waitedFor(story.Run)
+	label := stepLabel(story.Definition, ref)
+	isOfWholeStep := story.WaitsFor == workflow.WaitsNoEffect || story.WaitsFor == workflow.WaitsExpression
+	if isOfWholeStep && ref.Item == 0 {
+		label = ref.Step
+	}
+	step := stepPhrase(l, label, ref.Undo)
+	text := l.Say("run.needs."+string(story.WaitsFor), "Step", step, "Effect", page.Visible(story.WaitsDetail))
+	return page.Sentence{Level: "bad", Text: text}
+}
+
+// stepPhrase names a step or its undo within a sentence.
+func stepPhrase(l *page.Language, label string, isUndo bool) string {
+	if isUndo {
+		return l.Say("run.the_undo", "Name", label)
+	}
+	return l.Say("run.the_step", "Name", label)
+}
+
+// TicketHolds are what a ticket can wait for without a person. Of several tickets, the first of these is told.
+var TicketHolds = []string{"effect_paused", "effect_away", "backoff", "response", "accepted", "rate", "sending", "delay"}
+
+// ticketSentence tells of one of the run's open tickets. Each step shows its most urgent ones, so those are enough.
+func ticketSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
+	var told *stepTicket
+	first := len(TicketHolds)
+	for _, t := range shownTickets(steps) {
+		if !runview.IsAwaited(story.State, t.Status, t.Undo) {
+			continue
+		}
+		rank := slices.Index(TicketHolds, at.holdOf(t))
+		if rank < first {
+			told = t
+			first = rank
+		}
+	}
+	if told == nil {
+		return page.Sentence{Level: "note", Text: l.Say("run.waits.planning")}
+	}
+	hold := TicketHolds[first]
+	step := stepPhrase(l, stepLabel(story.Definition, told.Ref), told.Undo)
+	text := l.Say("run.waits."+hold, "Step", step, "Effect", page.Visible(told.Ticket.EffectType), "Time", l.Near(told.DueAt, at.now))
+	if hold == "effect_paused" || hold == "effect_away" {
+		return page.Sentence{Level: "warn", Text: text, Link: "/attention"}
+	}
+	return page.Sentence{Level: "note", Text: text}
+}
+
+// holdOf returns one of ticketHolds.
+func (f relayFacts) holdOf(t *stepTicket) string {
+	target := acts.Target{State: store.TargetUp}
+	for _, candidate := range f.targets {
+		if candidate.Name == t.Ticket.EffectType {
+			target = candidate
+		}
+	}
+	switch {
+	case t.Ticket.AtTarget():
+		return "accepted"
+	case t.Ticket.Status == store.StatusProcessing:
+		return "response"
+	case t.DueAt > 0 && t.Ticket.Scheduled():
+		return "delay"
+	case target.State == store.TargetPaused:
+		return "effect_paused"
+	case target.State != store.TargetUp:
+		return "effect_away"
+	case t.DueAt > 0:
+		return "backoff"
+	case target.Rate != "":
+		return "rate"
+	}
+	return "sending"
+}

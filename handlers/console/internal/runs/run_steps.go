@@ -1,0 +1,338 @@
+package runs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/runview"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// These keep a run's page small, however many elements and attempts its steps have. A ticket's own page shows all of it.
+const (
+	elementsOfAStep  = 3  // on the run's page
+	elementsOnAPage  = 20 // on the step's own page
+	attemptsOfAStep  = 5
+	excerptBytes     = 600
+	wholeResultBytes = 4 * workflow.MaxResult // leaves room for indentation
+)
+
+// stepState is how a step, or one of its elements, stands. Its word is run.step.STATE.
+type stepState string
+
+const (
+	stepUndoStuck stepState = "undo_stuck"
+	stepInDoubt   stepState = "in_doubt"
+	stepStopped   stepState = "stopped"
+	stepRefused   stepState = "refused"
+	stepNoResult  stepState = "no_result" // and its run waits for that
+	stepRetrying  stepState = "retrying"
+	stepInFlight  stepState = "in_flight"
+	stepUndoing   stepState = "undoing"
+	stepPending   stepState = "pending"
+	stepNotUndone stepState = "not_undone" // a person has discarded its undo
+	stepFailed    stepState = "failed"
+	stepDone      stepState = "done"
+	stepUndone    stepState = "undone"
+	stepDiscarded stepState = "discarded"
+	stepSkipped   stepState = "skipped"
+	stepEmpty     stepState = "empty"
+	stepNotBegun  stepState = "not_begun"
+	stepNotRun    stepState = "not_run" // and it never will be
+)
+
+// stepLook tells a state by a symbol and a colour, beside its word.
+type stepLook struct {
+	State  stepState
+	Symbol string
+	Tone   string // a class of the style sheet
+}
+
+// StepLooks has the most urgent state first. A step is in the first state that one of its elements is in.
+var StepLooks = []stepLook{
+	{stepUndoStuck, "!", "bad"},
+	{stepInDoubt, "?", "bad"},
+	{stepStopped, "!", "bad"},
+	{stepRefused, "✕", "bad"},
+	{stepNoResult, "?", "bad"},
+	{stepRetrying, "↻", "warn"},
+	{stepInFlight, "▶", "info"},
+	{stepUndoing, "↩", "warn"},
+	{stepPending, "○", "info"},
+	{stepNotUndone, "!", "warn"},
+	{stepFailed, "✕", "warn"},
+	{stepDone, "✓", "good"},
+	{stepUndone, "↩", "grey"},
+	{stepDiscarded, "–", "grey"},
+	{stepSkipped, "»", "grey"},
+	{stepEmpty, "»", "grey"},
+	{stepNotBegun, "…", "idle"},
+	{stepNotRun, "–", "idle"},
+}
+
+func (s stepState) rank() int {
+	return slices.IndexFunc(StepLooks, func(look stepLook) bool { return look.State == s })
+}
+
+// Look is for the templates.
+func (s stepState) Look() stepLook { return StepLooks[s.rank()] }
+
+// StepOfRun is a step of a run's definition with its tickets.
+type StepOfRun struct {
+	workflow.Step
+	RunID int64
+	State stepState
+	Shown []stepElement
+
+	all []stepElement // by index; a step without `each` has one
+}
+
+// stepElement is one ticket of a step, with its undo.
+type stepElement struct {
+	State stepState
+	Do    *stepTicket
+	Undo  *stepTicket // may be nil
+}
+
+// stepTicket is a ticket of a run. Only one that is shown has the fields after RunStep.
+type stepTicket struct {
+	store.RunStep
+	Ticket       store.Ticket
+	Payload      jsonExcerpt
+	Excerpt      jsonExcerpt // of its result
+	Tries        []store.Attempt
+	EarlierTries int
+	Supply       string // the form for its missing result, or ""
+}
+
+// jsonExcerpt is the beginning of some JSON, indented.
+type jsonExcerpt struct {
+	Text  string
+	IsCut bool
+}
+
+func excerptOf(text string) jsonExcerpt { return excerptUpTo(text, excerptBytes) }
+
+func excerptUpTo(text string, mostBytes int) jsonExcerpt {
+	shown, whole := page.Indented([]byte(text), mostBytes)
+	if !whole {
+		shown += " …"
+	}
+	return jsonExcerpt{Text: shown, IsCut: !whole}
+}
+
+// stepsOf returns a run's steps, each after those that it depends on.
+func stepsOf(story store.RunStory) []StepOfRun {
+	elements := elementsOf(story)
+	var steps []StepOfRun
+	for _, step := range inDependencyOrder(story.Definition.Steps) {
+		s := StepOfRun{Step: step, RunID: story.ID, all: elements[step.Name]}
+		s.State = s.stateIn(story.Run)
+		steps = append(steps, s)
+	}
+	return steps
+}
+
+// inDependencyOrder keeps the order of the settings where it can. A stored definition has no cycle.
+func inDependencyOrder(steps []workflow.Step) (sorted []workflow.Step) {
+	isVisited := map[string]bool{}
+	var visit func(workflow.Step)
+	visit = func(step workflow.Step) {
+		if isVisited[step.Name] {
+			return
+		}
+		isVisited[step.Name] = true
+		for _, other := range steps {
+			if slices.Contains(step.After, other.Name) {
+				visit(other)
+			}
+		}
+		sorted = append(sorted, step)
+	}
+	for _, step := range steps {
+		visit(step)
+	}
+	return sorted
+}
+
+// elementsOf pairs each ticket with its undo, by the name of their step.
+func elementsOf(story store.RunStory) map[string][]stepElement {
+	undos := map[workflow.Ref]*stepTicket{}
+	for _, t := range story.Steps {
+		if t.Undo {
+			undos[workflow.Ref{Step: t.Step, Item: t.Item}] = &stepTicket{RunStep: t}
+		}
+	}
+	all := map[string][]stepElement{}
+	for _, t := range story.Steps {
+		if t.Undo {
+			continue
+		}
+		e := stepElement{Do: &stepTicket{RunStep: t}, Undo: undos[t.Ref]}
+		e.State = e.stateIn(story.Run)
+		all[t.Step] = append(all[t.Step], e)
+	}
+	return all
+}
+
+func (e stepElement) stateIn(run store.Run) stepState {
+	if e.Undo != nil {
+		return stateOfUndo(e.Undo.Status)
+	}
+	isWithRelay := e.Do.Status == workflow.Unsent || e.Do.Status == workflow.InFlight
+	if isWithRelay && e.Do.Attempts > 0 && e.Do.DueAt > 0 {
+		return stepRetrying
+	}
+	switch e.Do.Status {
+	case workflow.Unsent:
+		return stepPending
+	case workflow.InFlight:
+		return stepInFlight
+	case workflow.InDoubt:
+		return stepInDoubt
+	case workflow.Refused:
+		return stepRefused
+	case workflow.Skipped:
+		return stepSkipped
+	case workflow.Empty:
+		return stepEmpty
+	case workflow.Discarded:
+		wasTried := e.Do.Attempts > 0
+		if e.Do.Step == run.FailedStep && wasTried {
+			return stepFailed
+		}
+		return stepDiscarded
+	case workflow.Done, workflow.DoneLate:
+		if run.WaitsFor == workflow.WaitsMissingResult && waitedFor(run) == e.Do.Ref {
+			return stepNoResult
+		}
+		return stepDone
+	}
+	return stepStopped
+}
+
+func stateOfUndo(status workflow.Status) stepState {
+	switch status {
+	case workflow.Done, workflow.DoneLate:
+		return stepUndone
+	case workflow.Discarded:
+		return stepNotUndone
+	case workflow.Unsent, workflow.InFlight:
+		return stepUndoing
+	}
+	return stepUndoStuck
+}
+
+func (s StepOfRun) stateIn(run store.Run) stepState {
+	cannotBePlanned := run.WaitsFor == workflow.WaitsExpression || run.WaitsFor == workflow.WaitsNoEffect
+	switch {
+	case cannotBePlanned && run.WaitsStep == s.Name && run.WaitsUndo:
+		return stepUndoStuck
+	case cannotBePlanned && run.WaitsStep == s.Name:
+		return stepStopped
+	case len(s.all) > 0:
+		return slices.MinFunc(s.all, byUrgency).State
+	case run.State == workflow.Running:
+		return stepNotBegun
+	}
+	return stepNotRun
+}
+
+func byUrgency(a, b stepElement) int { return cmp.Compare(a.State.rank(), b.State.rank()) }
+
+// showMostUrgent chooses the elements for the run's page, so that one which holds up a thousand others is among them.
+func (s *StepOfRun) showMostUrgent() {
+	if s.Elements() == 0 {
+		return
+	}
+	sorted := slices.SortedStableFunc(slices.Values(s.all), byUrgency)
+	s.Shown = sorted[:min(len(sorted), elementsOfAStep)]
+}
+
+// Elements is the number of the step's tickets, without their undos.
+func (s StepOfRun) Elements() int {
+	if len(s.all) == 0 || s.all[0].Do.TicketID == 0 {
+		return 0
+	}
+	return len(s.all)
+}
+
+// stateCount is how many elements of a step are in a state.
+type stateCount struct {
+	State stepState
+	N     int64
+}
+
+// Counts has the most urgent state first.
+func (s StepOfRun) Counts() (counts []stateCount) {
+	byState := map[stepState]int64{}
+	for _, e := range s.all {
+		byState[e.State]++
+	}
+	for _, look := range StepLooks {
+		if byState[look.State] > 0 {
+			counts = append(counts, stateCount{look.State, byState[look.State]})
+		}
+	}
+	return counts
+}
+
+// shownTickets are those of the shown elements, and their undos.
+func shownTickets(steps []StepOfRun) (all []*stepTicket) {
+	for _, s := range steps {
+		for _, e := range s.Shown {
+			all = append(all, e.Do)
+			if e.Undo != nil {
+				all = append(all, e.Undo)
+			}
+		}
+	}
+	return all
+}
+
+func readShownTickets(tx *store.Tx, run store.Run, steps []StepOfRun) error {
+	var reads []func() error
+	for _, t := range shownTickets(steps) {
+		if t.TicketID != 0 {
+			reads = append(reads, func() error { return t.read(tx, run) })
+		}
+	}
+	return tx.Together(reads...)
+}
+
+func (t *stepTicket) read(tx *store.Tx, run store.Run) (err error) {
+	t.Excerpt = excerptOf(t.Result)
+	if t.LacksResult() && !run.State.Ended() {
+		t.Supply = supplyPath(run.ID, t.Ref)
+	}
+	t.Ticket, err = tx.LightTicket(t.TicketID)
+	if errors.Is(err, store.ErrNotFound) { // another program has deleted it, and the run must still be shown
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	t.Payload = excerptOf(t.Ticket.Payload)
+	attempts, err := tx.Attempts(t.TicketID)
+	t.EarlierTries = max(0, len(attempts)-attemptsOfAStep)
+	t.Tries = attempts[t.EarlierTries:]
+	return err
+}
+
+// LacksResult reports whether the ticket is done without a result. Nothing reads that of an undo.
+func (t *stepTicket) LacksResult() bool {
+	return runview.HasHappened(t.Status) && t.Result == "" && !t.Undo
+}
+
+// stepLabel names a ticket's step, and the index of its element as `comanda runs supply --item` takes it: "notify[3]".
+func stepLabel(d workflow.Definition, ref workflow.Ref) string {
+	hasElements := slices.ContainsFunc(d.Steps, func(s workflow.Step) bool { return s.Name == ref.Step && s.Each != "" })
+	if !hasElements {
+		return ref.Step
+	}
+	return fmt.Sprintf("%s[%d]", ref.Step, ref.Item)
+}

@@ -1,0 +1,158 @@
+package runs
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/runview"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// anyCause is the value of the filter "waiting" for all runs that need a person. Its other values are causes.
+const anyCause = "1"
+
+// runsSheet is a page of runs.
+type runsSheet struct {
+	Workflow string
+	State    string
+	Waiting  string
+	Search   string // a key or an aggregate
+	Before   int64
+
+	Workflows []string
+	Tabs      []runsTab
+	Runs      []store.Run
+	Older     int64 // the id below which the next page begins; 0 on the last page
+	Restored  int64 // runs of all workflows that wait after a restore
+
+	// If Search is a key without a run, one of these may say why.
+	Ticket *store.Ticket
+	Pruned bool
+}
+
+// runsTab is a state, or the runs that need a person, or all runs.
+type runsTab struct {
+	State   string
+	Waiting string
+	N       int64
+}
+
+// runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY.
+func (c *Pages) runs(v *page.Visit) error {
+	s := runsSheet{
+		Workflow: v.QueryParam("workflow"),
+		State:    v.QueryParam("state"),
+		Waiting:  v.QueryParam("waiting"),
+		Search:   v.QueryParam("q"),
+	}
+	var err error
+	s.Before, err = page.Before(v)
+	if err != nil {
+		return err
+	}
+	knowsState := s.State == "" || slices.Contains(runview.States, workflow.State(s.State))
+	knowsCause := s.Waiting == "" || s.Waiting == anyCause || slices.Contains(CausesOfTheRun, workflow.WaitCause(s.Waiting))
+	if !knowsState || !knowsCause || !page.IsPlainText(v.QueryParams()) {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
+	}
+	err = v.View(func(tx *store.Tx) error {
+		return tx.Together(
+			func() error { return s.readTabs(tx) },
+			func() error { return s.readRuns(tx) })
+	})
+	if err != nil {
+		return err
+	}
+	s.Workflows = v.Uses.Workflows
+	if s.Workflow != "" && !slices.Contains(s.Workflows, s.Workflow) {
+		s.Workflows = append(slices.Clone(s.Workflows), s.Workflow)
+	}
+	return v.Show(http.StatusOK, "runs", page.Sheet{Live: s.Before == 0, Every: 30, Body: &s})
+}
+
+// IsFiltered reports whether the list leaves runs out.
+func (s *runsSheet) IsFiltered() bool { return s.Workflow+s.State+s.Waiting+s.Search != "" }
+
+// IsAt reports whether a tab is the chosen one.
+func (s *runsSheet) IsAt(t runsTab) bool {
+	if s.Waiting != "" {
+		return t.Waiting != ""
+	}
+	return t.Waiting == "" && t.State == s.State
+}
+
+func (s *runsSheet) readTabs(tx *store.Tx) error {
+	var counts RunCounts
+	if err := counts.Read(tx); err != nil {
+		return err
+	}
+	s.Restored = CountWaiting(counts.Waiting, "", workflow.WaitsRestored)
+	s.Tabs = []runsTab{
+		{N: counts.InState(s.Workflow, "")},
+		{Waiting: anyCause, N: CountWaiting(counts.Waiting, s.Workflow)},
+	}
+	for _, state := range runview.States {
+		s.Tabs = append(s.Tabs, runsTab{State: string(state), N: counts.InState(s.Workflow, state)})
+	}
+	return nil
+}
+
+func (s *runsSheet) readRuns(tx *store.Tx) error {
+	filter := store.RunFilter{
+		Workflow:    s.Workflow,
+		State:       workflow.State(s.State),
+		AggregateID: s.Search,
+		Waiting:     s.Waiting != "",
+		Before:      s.Before,
+		Limit:       page.PageRows + 1,
+	}
+	if s.Waiting != anyCause {
+		filter.WaitsFor = workflow.WaitCause(s.Waiting)
+	}
+	var err error
+	s.Runs, err = tx.Runs(filter)
+	if err != nil {
+		return err
+	}
+	if len(s.Runs) > page.PageRows {
+		s.Runs = s.Runs[:page.PageRows]
+		s.Older = s.Runs[page.PageRows-1].ID
+	}
+	if strings.TrimSpace(s.Search) == "" || s.Before != 0 {
+		return nil
+	}
+	return s.findKey(tx)
+}
+
+// findKey puts the run with the searched key first, whatever the other filters say, since a key names one run.
+func (s *runsSheet) findKey(tx *store.Tx) error {
+	run, err := tx.RunByKey(s.Search)
+	if errors.Is(err, store.ErrNotFound) {
+		return s.explainKey(tx)
+	}
+	if err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(s.Runs, func(r store.Run) bool { return r.ID == run.ID })
+	s.Runs = append([]store.Run{run}, others...)
+	return nil
+}
+
+// explainKey looks for what the database has of a key before its run has started, and after that was pruned.
+func (s *runsSheet) explainKey(tx *store.Tx) error {
+	tickets, err := tx.Tickets(store.TicketFilter{Key: s.Search, Limit: 1, Brief: true})
+	if err != nil {
+		return err
+	}
+	if len(tickets) > 0 {
+		s.Ticket = &tickets[0]
+		return nil
+	}
+	pruned, err := tx.PrunedTicket(s.Search)
+	s.Pruned = pruned != nil
+	return err
+}

@@ -1,0 +1,50 @@
+package runs
+
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// What the first page and Attention say of runs.
+
+// CausesOfTheRun are the waits that no stuck ticket shows. A run with any other cause waits for a ticket that is dead or in
+// review, and that ticket is counted in its place.
+var CausesOfTheRun = []workflow.WaitCause{
+	workflow.WaitsRestored, workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
+}
+
+// RunCounts are the numbers of runs by workflow.
+type RunCounts struct {
+	byState []store.RunCount
+	Waiting []store.WaitingRuns
+}
+
+func (c *RunCounts) Read(tx *store.Tx) error {
+	return tx.Together(store.Into(&c.byState, tx.RunCounts), store.Into(&c.Waiting, tx.CountWaitingRuns))
+}
+
+// InState counts runs. An empty name or state stands for all.
+func (c RunCounts) InState(name string, state workflow.State) (n int64) {
+	for _, count := range c.byState {
+		isOfWorkflow := name == "" || count.Workflow == name
+		isInState := state == "" || count.State == state
+		if isOfWorkflow && isInState {
+			n += count.N
+		}
+	}
+	return n
+}
+
+// CountWaiting counts runs that need a person. An empty name stands for all workflows, and no cause for all causes.
+func CountWaiting(all []store.WaitingRuns, name string, causes ...workflow.WaitCause) (n int64) {
+	for _, count := range all {
+		isOfWorkflow := name == "" || count.Workflow == name
+		hasCause := len(causes) == 0 || slices.Contains(causes, count.Cause)
+		if isOfWorkflow && hasCause {
+			n += count.N
+		}
+	}
+	return n
+}

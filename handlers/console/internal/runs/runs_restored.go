@@ -1,0 +1,65 @@
+package runs
+
+import (
+	"errors"
+	"net/http"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/runview"
+	"comanda/store"
+)
+
+// restoredRunsSheet asks before an act on all runs that wait after a restore.
+type restoredRunsSheet struct {
+	Do         string
+	ByWorkflow map[string]int64
+	Previewed  string // binds the act to the runs that were counted
+}
+
+func isActOnAll(do string) bool { return do == store.RunContinue || do == store.RunCancel }
+
+// confirmRestoredRuns is GET /runs/restored?do=continue.
+func (c *Pages) confirmRestoredRuns(v *page.Visit) error {
+	do := v.QueryParam("do")
+	if !isActOnAll(do) {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	act := runview.Act{RunAct: store.RunAct{Do: do}, Restored: true}
+	preview, err := act.Preview(v.Request().Context(), c.DB)
+	if err != nil {
+		return err
+	}
+	if len(preview.Runs) == 0 {
+		return v.Back("/runs")
+	}
+	s := restoredRunsSheet{Do: do, ByWorkflow: map[string]int64{}, Previewed: preview.Previewed}
+	for _, r := range preview.Runs {
+		s.ByWorkflow[r.Workflow]++
+	}
+	title := v.Lang.Say("runs_restored.ask."+do, "N", len(preview.Runs))
+	return v.Show(http.StatusOK, "runs_restored", page.Sheet{Title: title, Body: &s})
+}
+
+// actOnRestoredRuns is POST /runs/restored. If it is cut off, the runs that it has not reached still wait.
+func (c *Pages) actOnRestoredRuns(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	act := runview.Act{RunAct: store.RunAct{Do: f.Get("do"), Who: v.Who()}, Restored: true, Previewed: f.Get("previewed")}
+	if !isActOnAll(act.Do) || act.Previewed == "" {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	report, err := act.Carry(v.Request().Context(), c.DB)
+	if errors.Is(err, runview.ErrNotAsPreviewed) {
+		why := v.Lang.Say("runs_restored.changed")
+		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true, Notes: []string{why}})
+	}
+	if err != nil {
+		return err
+	}
+	if len(report.Runs) == 0 {
+		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true})
+	}
+	return v.Done("/runs", v.Lang.Say("runs_restored.did."+act.Do, "N", len(report.Runs)))
+}

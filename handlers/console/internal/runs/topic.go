@@ -1,0 +1,35 @@
+// Package runs has the runs of workflows, and the acts on them.
+package runs
+
+import (
+	"embed"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+)
+
+//go:embed templates words static
+var files embed.FS
+
+// Topic is the templates, texts and static files of these pages.
+var Topic = &page.Topic{Name: "runs", Files: files}
+
+// Pages has what these pages need. console.Options documents the fields of the same name.
+type Pages struct {
+	*page.Site
+}
+
+// Routes lists the pages with their access levels.
+func (c *Pages) Routes() []access.Route {
+	return []access.Route{
+		c.Get("/runs", c.runs),
+		c.Get("/runs/:id", c.run),
+		c.Get("/runs/:id/step", c.runStep),
+		c.Form("/runs/:id/cancel", c.confirmCancel),
+		c.Post("/runs/:id/act", c.actOnRun),
+		c.Form("/runs/:id/supply", c.askForResult),
+		c.Post("/runs/:id/supply", c.supplyResult),
+		c.Form("/runs/restored", c.confirmRestoredRuns),
+		c.Post("/runs/restored", c.actOnRestoredRuns),
+	}
+}

@@ -1,0 +1,184 @@
+package settings
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// refuseAccess shows an accessFault above the forms of a page, and returns any other error.
+func refuseAccess(v *page.Visit, back string, err error) error {
+	if errors.Is(err, store.ErrNoOwner) {
+		err = page.AccessFault("access.owner_first")
+	}
+	if fault, ok := errors.AsType[page.AccessFault](err); ok {
+		return v.Tell(back, &page.Flash{Text: v.Lang.Say(string(fault)), Warn: true})
+	}
+	return err
+}
+
+// mayChangeAccess guards a change to an account, or to tokens if account is "".
+func (c *Pages) mayChangeAccess(v *page.Visit, account string, f url.Values) error {
+	you, err := v.ConfirmPerson(f)
+	if err != nil || you == "" {
+		return err
+	}
+	return v.View(func(tx *store.Tx) error {
+		admin, _, err := tx.Account(access.Admin)
+		if admin.Role == store.RoleOperate && you != access.Admin && you != account {
+			return page.AccessFault("access.only_admin")
+		}
+		return err
+	})
+}
+
+var userRoles = []string{store.RoleOperate, store.RoleView, store.RoleCashier}
+
+// AccountChange is a form about one account.
+type AccountChange struct {
+	do         string // "add", "password", "role" or "remove"
+	Name, role string
+	seen       string // the account's ChangedAt as the form showed it
+	Password   string // hashed
+}
+
+// changeAccount is POST /settings/accounts.
+func (c *Pages) changeAccount(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	return c.saveAccount(v, f, "/sessions")
+}
+
+// saveAccount carries out a form about one account, and leads back to its page.
+func (c *Pages) saveAccount(v *page.Visit, f url.Values, back string) error {
+	change, err := c.ReadAccountChange(v, f)
+	if err == nil {
+		err = c.mayChangeAccess(v, change.Name, f)
+	}
+	var notes []string
+	if err == nil {
+		notes, err = changeAccess(v, func(tx *store.Tx) error { return change.apply(tx, v.Who()) })
+	}
+	if err != nil {
+		return refuseAccess(v, back, err)
+	}
+	return v.Tell(back, &page.Flash{Text: v.Lang.Say("access.done."+change.do, "Name", change.Name), Notes: notes})
+}
+
+func (c *Pages) ReadAccountChange(v *page.Visit, f url.Values) (a AccountChange, err error) {
+	a = AccountChange{do: f.Get("do"), Name: strings.ToLower(strings.TrimSpace(f.Get("name"))), role: f.Get("role"), seen: f.Get("seen")}
+	byFile := slices.ContainsFunc(c.Settings, func(s page.Setting) bool { return s.Name == "--admin-password-file" && s.Value != "" })
+	switch {
+	case !slices.Contains([]string{"add", "password", "role", "remove"}, a.do),
+		(a.do == "add" || a.do == "role") && !slices.Contains(userRoles, a.role):
+		return a, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	case access.CheckName(a.Name) != "":
+		return a, page.AccessFault("access.bad_name")
+	case byFile && a.Name == access.Admin:
+		return a, page.AccessFault("access.by_file")
+	case a.do == "role" || a.do == "remove":
+		return a, nil
+	case access.CheckPassword(f.Get("password")) != "":
+		return a, page.AccessFault("access.bad_password")
+	case f.Get("password") != f.Get("again"):
+		return a, page.AccessFault("access.differ")
+	}
+	if a.Password, err = c.Gate.Hash(v.Request().Context(), f.Get("password")); errors.Is(err, access.ErrBusy) {
+		err = page.AccessFault("login.busy")
+	}
+	return a, err
+}
+
+// apply makes the change. Its transaction fails if no account would be left that may act.
+func (a AccountChange) apply(tx *store.Tx, who string) error {
+	was, exists, err := tx.Account(a.Name)
+	switch {
+	case err != nil:
+	case a.do == "add" && exists:
+		err = page.AccessFault("access.taken")
+	case a.do == "add":
+		err = tx.SetAccount(a.Name, a.role, a.Password, who)
+	case !exists || a.seen != strconv.FormatInt(was.ChangedAt, 10):
+		err = page.AccessFault("access.changed")
+	case a.do == "password":
+		err = tx.SetAccount(a.Name, was.Role, a.Password, who)
+	case a.do == "role":
+		err = tx.SetRole(a.Name, a.role, who)
+	default:
+		_, err = tx.RemoveAccount(a.Name, who)
+	}
+	if err != nil {
+		return err
+	}
+	left, err := tx.Accounts()
+	if err == nil && !slices.ContainsFunc(left, func(a store.Account) bool { return a.Role == store.RoleOperate }) {
+		return page.AccessFault("access.last")
+	}
+	return err
+}
+
+// addToken is POST /settings/tokens. Only its own answer shows the token, which is kept nowhere.
+func (c *Pages) addToken(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	name, role := strings.ToLower(strings.TrimSpace(f.Get("name"))), f.Get("role")
+	if !slices.Contains(userRoles, role) && role != store.RoleSend && role != store.RoleMetrics {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	if access.CheckName(name) != "" {
+		return refuseAccess(v, "/sessions", page.AccessFault("access.bad_name"))
+	}
+	if err := c.mayChangeAccess(v, "", f); err != nil {
+		return refuseAccess(v, "/sessions", err)
+	}
+	token, secret := access.NewToken()
+	notes, err := changeAccess(v, func(tx *store.Tx) error {
+		added, err := tx.PutToken(store.Token{Name: name, Role: role, HoldRefunds: role == store.RoleSend && f.Has("hold")}, secret, v.Who())
+		if err == nil && !added {
+			return page.AccessFault("access.taken")
+		}
+		return err
+	})
+	if err != nil {
+		return refuseAccess(v, "/sessions", err)
+	}
+	return v.Show(http.StatusOK, "token", page.Sheet{Path: "/sessions", Body: map[string]any{"Name": name, "Role": role, "Token": token, "Notes": notes}})
+}
+
+// changeAccess runs a change of users or tokens. If that made the first cashier or removed the last, notes say what
+// follows for the login.
+func changeAccess(v *page.Visit, change func(*store.Tx) error) (notes []string, err error) {
+	var before, after bool
+	err = v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		if before, err = tx.HasCashier(); err != nil {
+			return err
+		}
+		if access.VisitorOf(v.Context).ByCode && errors.Is(access.CodeBarred(tx), access.ErrCodeUsed) {
+			return page.Refusal{Status: http.StatusConflict, Word: "code.used"} // another visitor with the code was first
+		}
+		if err = change(tx); err == nil {
+			after, err = tx.HasCashier()
+		}
+		return err
+	})
+	switch {
+	case err != nil || before == after:
+		return nil, err
+	case after:
+		return []string{v.Lang.Say("cashier.first"), v.Lang.Say("cashier.lost_password")}, nil
+	case !v.Site.Gate.LoginRequired():
+		return []string{v.Lang.Say("cashier.last")}, nil
+	}
+	return nil, nil
+}

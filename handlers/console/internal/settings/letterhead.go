@@ -1,0 +1,106 @@
+package settings
+
+import (
+	"bytes"
+	"errors"
+	"image"
+	_ "image/jpeg"
+	_ "image/png"
+	"io"
+	"net/http"
+	"strings"
+	"unicode/utf8"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// The limits of a letterhead.
+const (
+	mostLogoBytes  = 512 << 10
+	MostLogoPixels = 2000 // a side
+	mostShopName   = 80
+	mostShopNote   = 300
+	mostNoteLines  = 6
+	mostTaxID      = 60
+)
+
+// letterheadSheet is the form of the shop's name and logo.
+type letterheadSheet struct {
+	store.Letterhead
+	Wrong string // the id of the last try's fault, or ""
+}
+
+// letterhead is GET /settings/shop.
+func (c *Pages) letterhead(v *page.Visit) error { return showLetterhead(v, http.StatusOK, nil, "") }
+
+func showLetterhead(v *page.Visit, status int, typed *store.Letterhead, wrong string) error {
+	s := letterheadSheet{Wrong: wrong}
+	if err := v.View(func(tx *store.Tx) (err error) { s.Letterhead, err = tx.Letterhead(); return err }); err != nil {
+		return err
+	}
+	if typed != nil {
+		typed.Logo = s.Logo
+		s.Letterhead = *typed
+	}
+	return v.Show(status, "letterhead", page.Sheet{Path: "/settings/shop", Body: s})
+}
+
+// setLetterhead is POST /settings/shop.
+func (c *Pages) setLetterhead(v *page.Visit) error {
+	r := v.Request()
+	const most = 8 << 20
+	if err := v.ReadMultipart(most); errors.As(err, new(*http.MaxBytesError)) {
+		return showLetterhead(v, http.StatusUnprocessableEntity, nil, "letterhead.bad_logo")
+	}
+	text := func(name string) string { return letterheadText(r.PostForm.Get(name)) }
+	l := store.Letterhead{Name: text("name"), Note: text("note"), TaxID: text("tax_id"), Language: text("language"), Paper: text("paper")}
+	if !page.IsPaper(l.Paper) || (l.Language != "" && c.Languages()[l.Language] == nil) {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	if utf8.RuneCountInString(l.Name) > mostShopName || utf8.RuneCountInString(l.Note) > mostShopNote || strings.Count(l.Note, "\n") >= mostNoteLines {
+		return showLetterhead(v, http.StatusUnprocessableEntity, &l, "letterhead.too_long")
+	}
+	if utf8.RuneCountInString(l.TaxID) > mostTaxID {
+		return showLetterhead(v, http.StatusUnprocessableEntity, &l, "letterhead.tax_id_hint")
+	}
+	if file, _, err := r.FormFile("logo"); err == nil {
+		defer file.Close()
+		if l.Logo, err = io.ReadAll(file); err != nil || !isLogo(l.Logo) {
+			return showLetterhead(v, http.StatusUnprocessableEntity, &l, "letterhead.bad_logo")
+		}
+	} else if r.PostForm.Has("no-logo") {
+		l.Logo = []byte{}
+	}
+	if err := c.DB.Update(r.Context(), func(tx *store.Tx) error { return tx.SetLetterhead(l, v.Who()) }); err != nil {
+		return err
+	}
+	return v.Done("/settings", v.Lang.Say("letterhead.saved"))
+}
+
+// letterheadText is a typed text as it is printed.
+func letterheadText(typed string) string {
+	return page.Visible(strings.TrimSpace(strings.NewReplacer("\r", "", "\u00a0", " ").Replace(typed)))
+}
+
+// isLogo reports whether a file is a whole picture within the limits. Its size is checked before it is unpacked.
+func isLogo(file []byte) bool {
+	size, format, err := image.DecodeConfig(bytes.NewReader(file))
+	if err != nil || (format != "png" && format != "jpeg") || len(file) > mostLogoBytes || max(size.Width, size.Height) > MostLogoPixels {
+		return false
+	}
+	_, _, err = image.Decode(bytes.NewReader(file))
+	return err == nil
+}
+
+// logo is GET /settings/logo.
+func (c *Pages) logo(v *page.Visit) error {
+	var l store.Letterhead
+	if err := v.View(func(tx *store.Tx) (err error) { l, err = tx.Letterhead(); return err }); err != nil {
+		return err
+	}
+	if kind := http.DetectContentType(l.Logo); kind == "image/png" || kind == "image/jpeg" {
+		return v.Blob(http.StatusOK, kind, l.Logo)
+	}
+	return store.ErrNotFound
+}

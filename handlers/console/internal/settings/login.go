@@ -1,0 +1,191 @@
+package settings
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// loginSheet is the login form.
+type loginSheet struct {
+	Next     string // the page to show after the login
+	Name     string // as it was typed
+	Wrong    string // the last try's error, or ""
+	Minutes  int64  // until the next try, of "login.wait"
+	Accounts bool   // at least one account exists
+	Required bool   // the machine itself needs a login too
+}
+
+// AskToLogin sends a visitor to the login page. A posted form is not repeated after the login.
+func AskToLogin(v *page.Visit) error {
+	r := v.Request()
+	to := "/login?next=" + url.QueryEscape(r.URL.RequestURI())
+	switch {
+	case r.Header.Get("HX-Request") != "":
+		if here, err := url.Parse(r.Header.Get("HX-Current-URL")); err == nil {
+			to = "/login?next=" + url.QueryEscape(page.OwnPath(here.RequestURI()))
+		}
+		v.Response().Header().Set("HX-Redirect", to)
+		return showLogin(v, http.StatusUnauthorized, loginSheet{Next: "/", Wrong: "login.needed"})
+	case strings.HasPrefix(r.Header.Get("Accept"), page.StreamedType): // an EventSource can't use a login page
+		return v.NoContent(http.StatusUnauthorized)
+	case r.Method == http.MethodGet || r.Method == http.MethodHead:
+		return v.Back(to)
+	}
+	return showLogin(v, http.StatusUnauthorized, loginSheet{Next: "/", Wrong: "login.needed"})
+}
+
+// loginPage is GET /login?next=/rail.
+func (c *Pages) loginPage(v *page.Visit) error {
+	return showLogin(v, http.StatusOK, loginSheet{Next: page.OwnPath(v.QueryParam("next"))})
+}
+
+func showLogin(v *page.Visit, status int, s loginSheet) error {
+	err := v.View(func(tx *store.Tx) error {
+		all, err := tx.Accounts()
+		s.Accounts = len(all) > 0
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	s.Required = v.Site.Gate.LoginRequired()
+	if status == http.StatusUnauthorized {
+		v.Response().Header().Set("WWW-Authenticate", access.Challenge)
+	}
+	return v.Show(status, "login", page.Sheet{Path: "/login?next=" + url.QueryEscape(s.Next), Body: &s})
+}
+
+// login is POST /login.
+func (c *Pages) login(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	s := loginSheet{Next: page.OwnPath(f.Get("next")), Name: f.Get("name")}
+	key, err := c.Gate.Login(v.Request(), f.Get("name"), f.Get("password"))
+	var wait *access.TooManyTries
+	switch {
+	case err == nil:
+		v.SetCookie(access.Cookie(v.Request(), key))
+		return v.Back(landingPage(v, s.Name, s.Next))
+	case errors.As(err, &wait):
+		s.Wrong, s.Minutes = "login.wait", retryAfter(v, wait)
+		return showLogin(v, http.StatusTooManyRequests, s)
+	case errors.Is(err, access.ErrBusy):
+		v.Response().Header().Set("Retry-After", "5")
+		s.Wrong = "login.busy"
+		return showLogin(v, http.StatusServiceUnavailable, s)
+	case errors.Is(err, access.ErrWrongLogin):
+		s.Wrong = "login.wrong"
+		return showLogin(v, http.StatusUnauthorized, s)
+	}
+	return err
+}
+
+// logout is POST /logout.
+func (c *Pages) logout(v *page.Visit) error {
+	you := access.VisitorOf(v.Context)
+	err := c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+		_, err := tx.EndSession(you.Session, you.Account, v.Who(), "logout")
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	v.SetCookie(access.NoCookie(v.Request()))
+	return v.Back("/login")
+}
+
+// sessionsSheet lists sessions, accounts and tokens.
+type sessionsSheet struct {
+	Sessions []store.Session // the visitor's own; all for the role operate
+	Accounts []store.Account
+	Tokens   []store.Token
+	Idle     int64 // ms
+	Life     int64
+}
+
+// sessions is GET /sessions.
+func (c *Pages) sessions(v *page.Visit) error {
+	you := access.VisitorOf(v.Context)
+	s := sessionsSheet{Idle: store.SessionIdle.Milliseconds(), Life: store.SessionLife.Milliseconds()}
+	err := v.View(func(tx *store.Tx) error {
+		all, err := tx.Sessions()
+		if err != nil {
+			return err
+		}
+		s.Sessions = nil
+		for _, one := range all {
+			if you.MayOperate() || one.Account == you.Account {
+				s.Sessions = append(s.Sessions, one)
+			}
+		}
+		if !you.MayOperate() {
+			return nil
+		}
+		if s.Accounts, err = tx.Accounts(); err != nil {
+			return err
+		}
+		s.Tokens, err = tx.Tokens()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return v.Show(http.StatusOK, "sessions", page.Sheet{Body: &s})
+}
+
+// endSession is POST /sessions: it ends a session by id or a token by name. The role view may only end its own sessions.
+func (c *Pages) endSession(v *page.Visit) error {
+	you := access.VisitorOf(v.Context)
+	of := you.Account
+	if you.MayOperate() {
+		of = "" // any account
+	} else if of == "" {
+		return page.Refusal{Status: http.StatusForbidden, Word: "error.forbidden"}
+	}
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	token := f.Get("token")
+	id, noID := strconv.ParseInt(f.Get("id"), 10, 64)
+	if noID != nil && token == "" {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	if token != "" && !you.MayOperate() {
+		return page.Refusal{Status: http.StatusForbidden, Word: "error.forbidden"}
+	}
+	notes, err := changeAccess(v, func(tx *store.Tx) (err error) {
+		if token != "" {
+			_, err = tx.RevokeToken(token, v.Who())
+		} else {
+			_, err = tx.EndSession(id, of, v.Who(), "session ended")
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return v.Tell("/sessions", &page.Flash{Text: v.Lang.Say("result.access"), Notes: notes})
+}
+
+// landingPage is the page to show a user after the login. The browser may have been on an owner's page when a cashier logs in.
+func landingPage(v *page.Visit, name, next string) string {
+	var user store.Account
+	_ = v.View(func(tx *store.Tx) (err error) { // on an error the gate still decides about next
+		user, _, err = tx.Account(strings.ToLower(strings.TrimSpace(name)))
+		return err
+	})
+	if user.Role == store.RoleCashier && !strings.HasPrefix(next, page.TillPath) {
+		return page.TillPath
+	}
+	return next
+}

@@ -1,0 +1,339 @@
+package settings
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/setup"
+	"comanda/handlers/source"
+	"comanda/schema/translate"
+	"comanda/store"
+)
+
+// settingsSheet is the overview of the settings.
+type settingsSheet struct {
+	*setup.Overview // nil for the role view
+	Shop            store.Letterhead
+	Zone            string // "" for the machine's
+	NoUnsigned      bool
+	Restarts        bool // the server can start anew by itself
+	Missing         map[string]bool
+}
+
+// vendor is a preset with the name by which a shop knows it.
+type vendor struct{ Preset, Name string }
+
+var vendorNames = map[string]string{"woocommerce": "WooCommerce", "mercadopago": "Mercado Pago", "paypal": "PayPal", "rest": "REST API", "n8n": "n8n"}
+
+func VendorName(preset string) string {
+	name := setup.VendorOf(preset)
+	if known := vendorNames[name]; known != "" || name == "" {
+		return known
+	}
+	return strings.ToUpper(name[:1]) + name[1:]
+}
+
+func vendors(kind string) (all []vendor) {
+	presets := setup.Presets(kind)
+	for _, preset := range presets {
+		if preset == source.NewestOf(presets, preset) {
+			all = append(all, vendor{preset, VendorName(preset)})
+		}
+	}
+	return all
+}
+
+// settings is GET /settings.
+func (c *Pages) settings(v *page.Visit) error {
+	s := settingsSheet{Restarts: c.Restart != nil, Missing: map[string]bool{}, NoUnsigned: c.NoUnsigned}
+	if isZone(c.Zone.String()) {
+		s.Zone = c.Zone.String()
+	}
+	err := v.View(func(tx *store.Tx) error {
+		missing, err := c.ReadMissing(tx)
+		for _, m := range missing {
+			s.Missing[m.Name] = true
+		}
+		if err == nil {
+			s.Shop, err = tx.Letterhead()
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if c.Setup != nil && access.VisitorOf(v.Context).MayOperate() {
+		s.Overview = new(c.Setup.Overview(v.Request().Context()))
+	}
+	return v.Show(http.StatusOK, "settings", page.Sheet{Body: &s})
+}
+
+// settingSheet is the form of a source, a target or the alerts.
+type settingSheet struct {
+	*setup.Form
+	Refusal *setup.Refusal
+	Paste   *setup.Paste
+	Step    string // the owner's step that the form does, or ""
+	Wanted  string // the key of a rare field that a link has asked for, or ""
+}
+
+// settingField is a field as its template needs it.
+type settingField struct {
+	setup.Field
+	Label   string // the id of its word
+	Hint    string
+	About   string   // the events of a webhook that is optional
+	Where   []string // the ids of the words that may say where the vendor shows its value, the best first
+	Managed bool
+	Wrong   bool
+}
+
+// presetValues are the words for the values that presets need. Any other is shown by its key.
+var presetValues = map[string]string{"with.unpaid": "unpaid", "with.currency": "currency", "with.location": "location", "with.merchant": "merchant", "with.prefix": "prefix"}
+
+// Group returns the usual fields, or the rare ones. A rare field that is filled in counts as usual.
+func (s settingSheet) Group(rare bool) (all []settingField) {
+	for _, f := range s.Fields {
+		wrong := s.Refusal != nil && s.Refusal.Key == f.Key
+		word := cmp.Or(presetValues[f.Key], f.Key)
+		one := settingField{f, "setting.field." + word, "setting.hint." + word, "", WhereWords(s.Kind, s.Vendor, f.Key), s.State == setup.Managed, wrong}
+		switch {
+		case s.Kind == setup.Alert && word == "url":
+			one.Hint = "setting.alert_hint"
+		case setup.VendorOf(s.Vendor) == "shopify" && word == "url":
+			one.Hint = "setting.shopify_hint"
+		case s.Kind == setup.Source && word == "url":
+			one.Hint = "setting.source_hint"
+		case s.Lists && word == "secret":
+			one.Hint, one.About = "setting.webhook_hint", s.About
+		}
+		ownStep := s.Step != "" && f.Key == "limit"
+		if f.Key == s.Wanted {
+			f.Rare = false
+		}
+		if rare == ((f.Rare || ownStep) && f.Value == "" && !f.Stored && f.Override.By == "" && !wrong) {
+			all = append(all, one)
+		}
+	}
+	return all
+}
+
+// Rights are the ids of the words that may say what a borrowed key must be allowed to do.
+func (s settingSheet) Rights() []string {
+	if s.Kind == store.LedgerRefund {
+		return []string{"setting.rights.refund"}
+	}
+	if s.Kind == setup.Effect {
+		return nil
+	}
+	return stockRights(s.Vendor)
+}
+
+func settingRef(q url.Values) setup.Ref {
+	return setup.Ref{Kind: q.Get("kind"), Name: q.Get("name"), Preset: q.Get("preset")}
+}
+
+// setting is GET /settings/edit?kind=refund&name=refund&preset=stripe@1.
+func (c *Pages) setting(v *page.Visit) error {
+	return c.showSetting(v, http.StatusOK, settingSheet{}, nil)
+}
+
+// showSetting shows the form that the address names, with the inputs of a form that was sent, if any.
+func (c *Pages) showSetting(v *page.Visit, status int, s settingSheet, inputs url.Values) (err error) {
+	if c.Setup == nil {
+		return store.ErrNotFound
+	}
+	if s.Form, err = c.Setup.Form(settingRef(v.QueryParams())); err != nil {
+		return warnOfSettings(v, err)
+	}
+	s.Wanted = v.QueryParam("show")
+	s.Step = inStep(v)
+	if inputs != nil {
+		s.Refill(inputs)
+	} else if s.Step == "alerts" { // the step suggests ntfy
+		s.Refill(url.Values{"format": {"text"}})
+	}
+	title := v.Lang.SayOr("settings.kind."+s.Kind, s.Kind)
+	return v.Show(status, "setting", page.Sheet{Title: title, Path: v.Request().URL.RequestURI(), Body: s})
+}
+
+// warnOfSettings shows a *setup.Refusal above the overview or the step whose form was sent, and returns any other error.
+func warnOfSettings(v *page.Visit, err error) error {
+	path := "/settings"
+	if v.Request().Method == http.MethodPost { // a step may lead straight back to a form that can't be shown
+		path = afterSetting(v)
+	}
+	if why, refused := errors.AsType[*setup.Refusal](err); refused {
+		return v.Tell(path, &page.Flash{Text: v.Lang.Say("setting.refused." + why.Code), Warn: true, Notes: refusalLines(v.Lang, why.Says, why.Why)})
+	}
+	return err
+}
+
+// changeSetting is POST /settings/edit, with the query of its GET.
+func (c *Pages) changeSetting(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	if c.Setup == nil {
+		return store.ErrNotFound
+	}
+	ref := settingRef(v.QueryParams())
+	result, err := c.applySetting(v, ref, f)
+	if f.Has("remove") {
+		f = nil
+	}
+	why, refused := errors.AsType[*setup.Refusal](err)
+	switch {
+	case errors.Is(err, setup.ErrChanged): // the old inputs would undo the other change
+		return c.showSetting(v, http.StatusConflict, settingSheet{Refusal: why}, nil)
+	case refused:
+		return c.showSetting(v, http.StatusUnprocessableEntity, settingSheet{Refusal: why}, f)
+	case err != nil:
+		return err
+	case result.Paste != nil:
+		return c.showSetting(v, http.StatusOK, settingSheet{Paste: result.Paste}, f)
+	}
+	return settingsSaved(v, afterSetting(v), ref, result)
+}
+
+// applySetting saves a form. All but the alerts may move money, so saving them needs a password.
+func (c *Pages) applySetting(v *page.Visit, ref setup.Ref, f url.Values) (setup.Result, error) {
+	if form, err := c.Setup.Form(ref); err == nil && form.State == setup.Managed && ref.Kind != setup.Alert {
+		if err := confirmSetting(v, f); err != nil {
+			return setup.Result{}, err
+		}
+	}
+	change := setup.Change{Ref: ref, Version: f.Get("version"), Inputs: maps.Clone(f), Remove: f.Has("remove"),
+		Untested: f.Has("untested"), Alert: v.Lang.Say("settings.alert_text")}
+	change.Inputs.Del("yours")
+	return c.Setup.Apply(v.Request().Context(), change)
+}
+
+// confirmSetting is confirmPerson with a wrong password as a *setup.Refusal.
+func confirmSetting(v *page.Visit, f url.Values) error {
+	_, err := v.ConfirmPerson(f)
+	switch {
+	case errors.Is(err, page.AccessFault("access.not_yours")):
+		return &setup.Refusal{Code: "password"}
+	case errors.As(err, new(page.AccessFault)):
+		return &setup.Refusal{Code: "wait"}
+	}
+	return err
+}
+
+// settingsSaved puts a saved change into effect, and leads to a page that says what now happens by itself. pairs fill that
+// sentence's placeholders.
+func settingsSaved(v *page.Visit, path string, ref setup.Ref, result setup.Result, pairs ...any) error {
+	if !result.Saved {
+		return v.Done(path, v.Lang.Say("settings.unchanged"))
+	}
+	if result.Summary != "" {
+		logOutside(v, "settings changed", strings.TrimSpace("["+ref.Kind+"] "+ref.Name), result.Summary)
+	}
+	if v.Site.Restart == nil {
+		return v.Done(path, v.Lang.Say("settings.saved"))
+	}
+	said := &page.Flash{Text: v.Lang.Say("settings.in_effect")}
+	if result.Tested {
+		said.Text = v.Lang.Say("settings.passed")
+	}
+	if outlook := v.Lang.SayOr("outlook."+result.Outlook, "", pairs...); outlook != "" {
+		said.Notes = []string{outlook}
+	}
+	return v.Restart(path, said, page.Restart{Undo: result.Undo})
+}
+
+// endTrial is POST /settings/live with source=NAME.
+func (c *Pages) endTrial(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	if c.Setup == nil {
+		return store.ErrNotFound
+	}
+	var result setup.Result
+	ref := setup.Ref{Kind: setup.Source, Name: f.Get("source")}
+	if err = confirmSetting(v, f); err == nil {
+		result, err = c.Setup.EndTrial(v.Request().Context(), ref.Name)
+	}
+	if err != nil {
+		return warnOfSettings(v, err)
+	}
+	return settingsSaved(v, afterSetting(v), ref, result)
+}
+
+// applySettings is POST /settings/apply. It starts anew with a file that a person has changed.
+func (c *Pages) applySettings(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	if c.Setup == nil || c.Restart == nil {
+		return store.ErrNotFound
+	}
+	if err := confirmSetting(v, f); err != nil {
+		return warnOfSettings(v, err)
+	}
+	logOutside(v, "settings applied", "", "")
+	return v.Restart("/settings", &page.Flash{Text: v.Lang.Say("settings.applied")}, page.Restart{})
+}
+
+// logOutside logs an act outside the database. The act stands even if the operator log can't be written.
+func logOutside(v *page.Visit, action, subject, detail string) {
+	who := v.Who()
+	err := v.Site.DB.Update(context.WithoutCancel(v.Request().Context()), func(tx *store.Tx) error { return tx.Log(who, action, subject, detail) })
+	if err != nil {
+		v.Site.Log.Warn("an act is missing from the operator log", "who", who, "action", action, "subject", subject, "detail", detail, "error", err)
+	}
+}
+
+// testSetting is POST /settings/test with target=NAME or alert=TIME.
+func (c *Pages) testSetting(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	if c.Setup == nil {
+		return store.ErrNotFound
+	}
+	ctx := translate.WithLanguage(v.Request().Context(), v.Lang.Code)
+	if f.Has("alert") {
+		return c.testAlert(ctx, v, f.Get("alert"))
+	}
+	says, err := c.Setup.Try(ctx, f.Get("target"))
+	if err != nil {
+		return warnOfSettings(v, err)
+	}
+	logOutside(v, "settings tested", f.Get("target"), "")
+	return v.Tell("/settings", &page.Flash{Text: v.Lang.Say("settings.tested"), Notes: []string{says}})
+}
+
+// testAlert sends one alert for each showing of the button.
+func (c *Pages) testAlert(ctx context.Context, v *page.Visit, shown string) error {
+	c.testedAlert.Lock()
+	defer c.testedAlert.Unlock()
+	if shown == "" || shown != c.testedAlert.shown {
+		if err := c.Setup.Alert(ctx, v.Lang.Say("settings.alert_text")); err != nil {
+			return warnOfSettings(v, err)
+		}
+		c.testedAlert.shown = shown
+		logOutside(v, "settings tested", setup.Alert, "")
+	}
+	return v.Done("/settings", v.Lang.Say("settings.alerted"))
+}
+
+// testedAlert remembers the form of the last test alert, by the time at which its page was shown.
+type testedAlert struct {
+	sync.Mutex
+	shown string
+}

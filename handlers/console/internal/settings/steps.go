@@ -1,0 +1,173 @@
+package settings
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/manual"
+	"comanda/handlers/setup"
+	"comanda/handlers/source"
+	"comanda/store"
+)
+
+// inStep is the step to which this request belongs, or "".
+func inStep(v *page.Visit) string {
+	if step := v.QueryParam("step"); slices.Contains(page.SetUpSteps, step) {
+		return step
+	}
+	return ""
+}
+
+// afterSetting is where a form of the settings leads.
+func afterSetting(v *page.Visit) string {
+	if step := inStep(v); step != "" {
+		return page.StepPath(step)
+	}
+	return "/settings"
+}
+
+// StepsLeft lists the steps that are neither done nor dismissed. A shop that was not set up here has none.
+func (c *Pages) StepsLeft(tx *store.Tx) (left []string, err error) {
+	chosen, err := tx.SetUp()
+	if err != nil || chosen.Way == "" {
+		return nil, err
+	}
+	sells, err := tx.ArticlesCurrency()
+	if err != nil {
+		return nil, err
+	}
+	open := map[string]bool{"articles": chosen.Way == AtCounter && sells == ""}
+	if open["backups"], err = c.LacksBackup(tx); err != nil {
+		return nil, err
+	}
+	if c.Setup != nil {
+		now := c.Setup.Running()
+		gateway := slices.IndexFunc(now.Targets, func(t setup.Entry) bool { return t.Kind == store.LedgerRefund && t.Host != "" })
+		open["shop"] = chosen.Way == Online && now.Sources == nil
+		open["gateway"] = gateway < 0 && now.Sources != nil
+		hasWarehouse := slices.ContainsFunc(now.Targets, func(t setup.Entry) bool { return t.Kind == store.LedgerInventory && t.Host != "" })
+		open["stock"] = !hasWarehouse && slices.ContainsFunc(now.Sources, func(s setup.Entry) bool { return setup.KeepsStock(s.Preset) })
+		open["limit"] = gateway >= 0 && !slices.ContainsFunc(now.Targets, func(t setup.Entry) bool { return t.Limited })
+		open["trial"] = slices.ContainsFunc(now.Sources, func(s setup.Entry) bool { return s.Trial })
+		open["alerts"] = now.Alerts.Host == ""
+	}
+	return slices.DeleteFunc(slices.Clone(page.SetUpSteps), func(step string) bool { return !open[step] || slices.Contains(chosen.Dismissed, step) }), nil
+}
+
+// stepSheet is the page of a step that has no form elsewhere.
+type stepSheet struct {
+	Step             string
+	Vendors          []vendor      // to choose from
+	Sources          []setup.Entry // of the step trial
+	Amount, Currency string        // of the step limit
+	Wrong            string        // the id of the last try's fault, or ""
+}
+
+// step is GET /welcome/gateway.
+func (c *Pages) step(v *page.Visit) error {
+	from := slices.Index(page.SetUpSteps, v.ID())
+	if from < 0 {
+		return store.ErrNotFound
+	}
+	var s stepSheet
+	var left []string
+	err := v.View(func(tx *store.Tx) (err error) {
+		if left, err = c.StepsLeft(tx); err == nil {
+			s.Currency, err = page.UsualCurrency(tx)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	next := slices.IndexFunc(left, func(step string) bool { return slices.Index(page.SetUpSteps, step) >= from })
+	if next < 0 {
+		return v.Back("/")
+	}
+	if s.Step = left[next]; s.Step != v.ID() {
+		return v.Back(page.StepPath(s.Step))
+	}
+	return c.showStep(v, s)
+}
+
+// showStep shows a step's page, or leads to the form that does its work.
+func (c *Pages) showStep(v *page.Visit, s stepSheet) error {
+	form := func(kind, preset string) error {
+		return v.Back("/settings/edit?" + url.Values{"kind": {kind}, "name": {kind}, "preset": {preset}, "step": {s.Step}}.Encode())
+	}
+	switch s.Step {
+	case "articles":
+		return v.Back("/article?back=" + page.TillPath)
+	case "stock":
+		return v.Back("/settings/stock?step=stock")
+	case "alerts":
+		return form(setup.Alert, "")
+	case "shop":
+		s.Vendors = slices.DeleteFunc(vendors(setup.Source), func(one vendor) bool {
+			preset, _ := source.Preset(one.Preset) // it is one of the list
+			return !preset.HasList()
+		})
+	case "gateway":
+		s.Vendors = vendors(store.LedgerRefund)
+		for _, shop := range c.Setup.Running().Sources {
+			fits := slices.IndexFunc(s.Vendors, func(one vendor) bool { return setup.VendorOf(one.Preset) == setup.VendorOf(shop.Preset) })
+			if fits >= 0 && !v.QueryParams().Has("other") {
+				return form(store.LedgerRefund, s.Vendors[fits].Preset)
+			}
+		}
+	case "trial":
+		s.Sources = c.Setup.Running().Sources
+	}
+	status := http.StatusOK
+	if s.Wrong != "" {
+		status = http.StatusUnprocessableEntity
+	}
+	return v.Show(status, "step", page.Sheet{Title: v.Lang.Say("step.do." + s.Step), Path: page.StepPath(s.Step), Body: s})
+}
+
+// KeyHelp is the manual's page on getting a vendor's key.
+func (s settingSheet) KeyHelp(lang string) string {
+	if s.Kind != setup.Source {
+		return manual.Address("gateway#the-presets", lang)
+	}
+	return manual.Address("connect#"+strings.ReplaceAll(strings.ToLower(VendorName(s.Vendor)), " ", "-"), lang)
+}
+
+// setLimit is POST /settings/limit?step=limit, with an amount and a currency.
+func (c *Pages) setLimit(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	if c.Setup == nil {
+		return store.ErrNotFound
+	}
+	s := stepSheet{Step: "limit", Amount: f.Get("amount"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
+	most, err := v.Lang.TypedMoney(s.Amount, s.Currency)
+	if err != nil || most.Sign() <= 0 {
+		s.Wrong = "step.bad_limit"
+		return c.showStep(v, s)
+	}
+	var result setup.Result
+	if err = confirmSetting(v, f); err == nil {
+		result, err = c.Setup.LimitADay(v.Request().Context(), most.String(), s.Currency)
+	}
+	if err != nil {
+		return warnOfSettings(v, err)
+	}
+	return settingsSaved(v, afterSetting(v), setup.Ref{Kind: store.LedgerRefund}, result, "Sum", v.Lang.Amount(most.String(), s.Currency))
+}
+
+// dismissStep is POST /settings/dismiss?step=alerts.
+func (c *Pages) dismissStep(v *page.Visit) error {
+	if inStep(v) == "" {
+		return store.ErrNotFound
+	}
+	if err := c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.DismissStep(inStep(v), v.Who()) }); err != nil {
+		return err
+	}
+	return v.Done("/", v.Lang.Say("step.dismissed"))
+}

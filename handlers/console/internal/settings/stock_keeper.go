@@ -1,0 +1,145 @@
+package settings
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/setup"
+	"comanda/store"
+)
+
+// keeperSheet is the question of who keeps the stock.
+type keeperSheet struct {
+	setup.Stock
+	Step    string // "stock" among the owner's steps, or ""
+	Chosen  string // the value of the answer that is marked, or ""
+	Refusal *setup.Refusal
+}
+
+// The values of the answers. A source's name has no colon.
+const (
+	keptHere   = "comanda"
+	keptAtShop = "shop:"
+)
+
+// Failed reports whether the shop did not pass the test of its key.
+func (s keeperSheet) Failed() bool { return s.Refusal != nil && s.Refusal.Code == setup.NotAnswered }
+
+// WhereLocation are the ids of the words that may say where a shop shows the id of its location.
+func (keeperSheet) WhereLocation(shop setup.StockShop) []string {
+	return WhereWords(store.LedgerInventory, shop.Preset, "with.location")
+}
+
+// Rights are the ids of the words that may say what a shop's key needs to change stock.
+func (keeperSheet) Rights(shop setup.StockShop) []string { return stockRights(shop.Preset) }
+
+func stockRights(preset string) []string { return []string{"setting.rights." + setup.VendorOf(preset)} }
+
+// keeper is GET /settings/stock.
+func (c *Pages) keeper(v *page.Visit) error { return c.showKeeper(v, nil, nil) }
+
+// showKeeper shows the question, with the inputs of a form that was refused, if any.
+func (c *Pages) showKeeper(v *page.Visit, why *setup.Refusal, inputs url.Values) (err error) {
+	if c.Setup == nil {
+		return store.ErrNotFound
+	}
+	s := keeperSheet{Step: inStep(v), Refusal: why}
+	if s.Stock, err = c.Setup.Stock(); err != nil {
+		return warnOfSettings(v, err)
+	}
+	status := http.StatusOK
+	switch {
+	case why != nil:
+		status, s.Chosen = http.StatusUnprocessableEntity, inputs.Get("keeper")
+		for i, shop := range s.Shops {
+			s.Shops[i].Location = inputs.Get("location-" + shop.Name)
+		}
+	case s.Keeper != "":
+		s.Chosen = keptAtShop + s.Keeper
+	case s.Warehouse == "" && s.Step == "": // the step proposes no answer
+		s.Chosen = keptHere
+	}
+	return v.Show(status, "keeper", page.Sheet{Title: v.Lang.Say("step.do.stock"), Path: v.Request().URL.RequestURI(), Body: s})
+}
+
+// setKeeper is POST /settings/stock with keeper=comanda, or keeper=shop:NAME and perhaps location-NAME.
+func (c *Pages) setKeeper(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	if c.Setup == nil {
+		return store.ErrNotFound
+	}
+	err = c.answerKeeper(v, f)
+	if why, refused := errors.AsType[*setup.Refusal](err); refused {
+		return c.showKeeper(v, why, f)
+	}
+	return err
+}
+
+func (c *Pages) answerKeeper(v *page.Visit, f url.Values) error {
+	if err := confirmSetting(v, f); err != nil {
+		return err
+	}
+	if f.Get("keeper") == keptHere {
+		return c.keepStockHere(v)
+	}
+	now, err := c.Setup.Stock()
+	if err != nil {
+		return err
+	}
+	for _, shop := range now.Shops {
+		if f.Get("keeper") != keptAtShop+shop.Name || !shop.HasKey {
+			continue
+		}
+		answer := setup.StockAnswer{Shop: shop.Name, Location: f.Get("location-" + shop.Name), Untested: f.Has("untested")}
+		result, err := c.Setup.KeepStockAt(v.Request().Context(), answer)
+		if err != nil {
+			return err
+		}
+		result.Outlook = "stock_at_shop"
+		return settingsSaved(v, afterSetting(v), setup.Ref{Kind: "stock"}, result, "Vendor", VendorName(shop.Preset))
+	}
+	return &setup.Refusal{Code: "keeper"}
+}
+
+// keepStockHere disconnects the warehouse, if there is one. The database lets go of it before the file does. So after a
+// kill between the two, the next start finds the warehouse in the file and goes on with it.
+func (c *Pages) keepStockHere(v *page.Visit) error {
+	ctx := context.WithoutCancel(v.Request().Context())
+	hasLetGo := false
+	result, err := c.Setup.KeepStockHere(ctx, func() error {
+		hasLetGo = true
+		return c.DB.Update(ctx, func(tx *store.Tx) error { return makeStockLocal(tx, v.Who()) })
+	})
+	why, refused := errors.AsType[*setup.Refusal](err)
+	if refused && hasLetGo && c.Restart != nil { // only a start connects the warehouse again
+		said := &page.Flash{Text: v.Lang.Say("setting.refused." + why.Code), Warn: true, Notes: refusalLines(v.Lang, why.Says, why.Why)}
+		return v.Restart("/settings", said, page.Restart{})
+	}
+	if err != nil {
+		return err
+	}
+	if result.Saved {
+		result.Outlook = "stock_back_here"
+		return settingsSaved(v, afterSetting(v), setup.Ref{Kind: "stock"}, result)
+	}
+	// This answer changes no setting, so the step can't be told from them as done.
+	if err := c.DB.Update(ctx, func(tx *store.Tx) error { return tx.DismissStep("stock", v.Who()) }); err != nil {
+		return err
+	}
+	return v.Done(afterSetting(v), v.Lang.Say("outlook.stock_here"))
+}
+
+func makeStockLocal(tx *store.Tx, who string) error {
+	for _, name := range []string{store.LedgerInventory, store.LedgerRelease} {
+		if _, err := tx.TargetLocal(name, who); err != nil {
+			return err
+		}
+	}
+	return tx.DismissStep("stock", who)
+}

@@ -1,0 +1,87 @@
+// Package settings has the login, the set-up of a new shop, the settings, and the users and tokens.
+package settings
+
+import (
+	"embed"
+	"html/template"
+	"net/http"
+	"sync"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/paidrefund"
+	"comanda/handlers/setup"
+	"comanda/store"
+)
+
+//go:embed templates words static
+var files embed.FS
+
+// Topic is the templates, texts and static files of these pages.
+var Topic = &page.Topic{Name: "settings", Files: files, Funcs: funcs}
+
+// Pages has what these pages need. console.Options documents the fields of the same name.
+type Pages struct {
+	*page.Site
+	Settings    []page.Setting
+	Setup       *setup.Editor
+	Listens     string
+	CodeFile    string
+	NoUnsigned  bool
+	PaidRefunds []paidrefund.Rule
+	Missing     func(*store.Tx) ([]string, error)
+	LacksBackup func(*store.Tx) (bool, error)
+
+	testedAlert testedAlert
+	beginning   sync.Mutex // is held while an owner sets the shop up
+}
+
+// Routes lists the pages with their access levels.
+func (c *Pages) Routes() []access.Route {
+	return []access.Route{
+		c.Route(http.MethodGet, "/login", access.Open, c.loginPage),
+		c.Route(http.MethodPost, "/login", access.Open, c.login),
+		c.Route(http.MethodPost, "/logout", access.TillView, c.logout),
+		c.Get("/sessions", c.sessions),
+		c.Route(http.MethodPost, "/sessions", access.View, c.endSession), // endSession requires the role operate for another account's session
+		c.Form(cashiersPath, c.cashiers),
+		c.Post(cashiersPath, c.changeCashier),
+
+		page.BeforeCode(c.Route(http.MethodGet, page.CodePath, access.Open, c.codePage)),
+		page.BeforeCode(c.Route(http.MethodPost, page.CodePath, access.Open, c.giveCode)),
+		c.Get(networkPath, c.network),
+		c.Post(networkPath, c.openToNetwork),
+		c.Get("/welcome", c.welcome),
+		c.Form("/welcome/account", c.ownerForm),
+		c.Post("/welcome/account", c.addOwner),
+		c.Form("/welcome/:id", c.step),
+
+		c.Get("/settings", c.settings),
+		c.Route(http.MethodGet, "/settings/logo", access.TillView, c.logo),
+		c.Form("/settings/shop", c.letterhead),
+		c.Post("/settings/shop", c.setLetterhead),
+		c.Form("/settings/edit", c.setting),
+		c.Post("/settings/edit", c.changeSetting),
+		c.Form("/settings/stock", c.keeper),
+		c.Post("/settings/stock", c.setKeeper),
+		c.Post("/settings/live", c.endTrial),
+		c.Post("/settings/refunds", c.confirmRefunds),
+		c.Post("/settings/apply", c.applySettings),
+		c.Post("/settings/test", c.testSetting),
+		c.Post("/settings/accounts", c.changeAccount),
+		c.Post("/settings/tokens", c.addToken),
+		c.Post("/settings/limit", c.setLimit),
+		c.Post("/settings/zone", c.setZone),
+		c.Post("/settings/dismiss", c.dismissStep),
+	}
+}
+
+func funcs(l *page.Language) template.FuncMap {
+	return template.FuncMap{
+		"vendor":  VendorName,
+		"vendors": vendors,
+		"refusal": func(english []string, why error) []page.Sentence { return refusalSentences(l, english, why) },
+		"about":   func(text string) page.Sentence { return aboutSentence(l, text) },
+		"where":   func(ids []string) string { return WhereText(l, ids) },
+	}
+}

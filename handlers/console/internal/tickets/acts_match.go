@@ -1,0 +1,89 @@
+package tickets
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// takeMatching chooses the tickets of a cause (cause=KEY), or those under the rail's filter (all=1). One act takes the
+// newest acts.MostAtOnce, and s.Next leads to the others. Only a confirmation asks this: an act names its tickets.
+func (s *actSheet) takeMatching(v *page.Visit, f url.Values) error {
+	below, err := page.Before(v)
+	if err != nil {
+		return err
+	}
+	more := false
+	err = v.View(func(tx *store.Tx) (err error) {
+		if f.Has("cause") {
+			s.IDs, more, err = ticketsOfCause(tx, f.Get("cause"), below)
+		} else {
+			s.IDs, err = openTickets(tx, store.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below,
+				Unscheduled: f.Get("do") == store.ActRetry}) // only a ticket that is chosen by itself goes early
+		}
+		return err
+	})
+	if len(s.IDs) > acts.MostAtOnce || (more && len(s.IDs) > 0) {
+		s.IDs = s.IDs[:min(len(s.IDs), acts.MostAtOnce)]
+		s.Next = v.Continued(s.IDs[len(s.IDs)-1])
+	}
+	return err
+}
+
+func ticketsOfCause(tx *store.Tx, key string, below int64) (ids []int64, more bool, err error) {
+	causes, err := tx.Causes(2 * page.MostCauses) // it may have lost its place since it was shown
+	i := slices.IndexFunc(causes, func(c store.Cause) bool { return c.Key() == key })
+	if i < 0 {
+		return nil, false, err
+	}
+	for _, t := range causes[i].Tickets {
+		if below == 0 || t.ID < below {
+			ids = append(ids, t.ID)
+		}
+	}
+	return ids, causes[i].Partial, nil
+}
+
+// choosable are the states in which a ticket can be chosen for an act.
+var choosable = []string{"pending", "review", "dead"}
+
+// openTickets lists the newest choosable tickets under a filter, newest first: more than one act takes, if there are.
+func openTickets(tx *store.Tx, f store.TicketFilter) (ids []int64, err error) {
+	wanted := f.Status
+	if wanted != "" && !store.IsStatus(wanted) {
+		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
+	}
+	for _, status := range choosable {
+		if wanted != "" && status != wanted {
+			continue
+		}
+		f.Status, f.Limit = status, acts.MostAtOnce+1
+		tickets, err := tx.TicketTraces(f)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range tickets {
+			ids = append(ids, t.ID)
+		}
+	}
+	slices.Sort(ids)
+	slices.Reverse(ids)
+	return ids, nil
+}
+
+// Matching is how many tickets under the rail's filter can be chosen.
+func (s *railSheet) Matching() (n int64) {
+	if s.Filter.Key != "" || s.Waits != "" { // the tabs count without these
+		return 0
+	}
+	for _, t := range s.Tabs {
+		if slices.Contains(choosable, t.Status) && (t.Here || s.Filter.Status == "") {
+			n += t.N
+		}
+	}
+	return n
+}

@@ -1,0 +1,164 @@
+package tickets
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+const logRows = 50
+
+// relaySheet holds the relays, the targets, this process's settings and the operator log.
+type relaySheet struct {
+	Relays     []store.Relay
+	Paused     bool
+	Grounded   []page.Sentence // why no resume would help
+	Processing []store.Ticket  // the newest tickets first, pageRows at the most
+	Names      page.Aggregates // of Processing
+	Targets    []acts.Target
+	Settings   []page.Setting
+	Log        []store.OperatorAct
+	Older      int64 // the number below which the log's next page begins; 0 on the last
+	Now        int64
+	File       string
+	Folder     string // of the file; "" if the database is no file
+	Shop       string
+	Backup     store.BackupState
+}
+
+func (c *Pages) relay(v *page.Visit) error {
+	s := relaySheet{Settings: c.settingsInForce(v), File: c.DB.Path(), Folder: c.DB.Folder(), Grounded: v.Lang.TroubleSentences(c.DB.GroundTroubles())}
+	first, err := page.Before(v)
+	if err != nil {
+		return err
+	}
+	err = v.View(func(tx *store.Tx) (err error) {
+		s.Now = tx.Now()
+		return tx.Together(store.Into(&s.Shop, tx.Shop), store.Into(&s.Relays, tx.Relays), store.Into(&s.Paused, tx.Paused),
+			func() (err error) {
+				if s.Processing, err = tx.Tickets(store.TicketFilter{Status: store.StatusProcessing, Limit: page.PageRows, Brief: true}); err == nil {
+					s.Names, err = page.NameAggregates(tx, s.Processing...)
+				}
+				return err
+			},
+			func() (err error) { s.Targets, err = acts.Targets(tx, c.TargetNames); return err },
+			func() (err error) { s.Log, err = tx.OperatorLog(first, logRows+1); return err })
+	})
+	if err != nil {
+		return err
+	}
+	if v.Uses.NoShop() {
+		s.Targets = slices.DeleteFunc(s.Targets, page.IsIdleBuiltIn)
+	}
+	if len(s.Log) > logRows {
+		s.Log = s.Log[:logRows]
+		s.Older = s.Log[logRows-1].ID
+	}
+	every := 15
+	if c.Backups != nil {
+		if s.Backup = c.Backups.State(); s.Backup.Doing != "" {
+			every = 2
+		}
+	}
+	return v.Show(http.StatusOK, "relay", page.Sheet{Live: first == 0, Every: every, Body: &s})
+}
+
+// setRelay is POST /relay with do=pause or resume. The page's button sends do=ask, for the question before a pause.
+func (c *Pages) setRelay(v *page.Visit) error {
+	paused, err := readPauses(v)
+	if v.Request().PostForm.Get("do") == "ask" {
+		return v.Show(http.StatusOK, "pause", page.Sheet{Path: "/relay"})
+	}
+	if err != nil {
+		return err
+	}
+	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.Pause(paused, v.Who()) })
+	if err != nil {
+		return err
+	}
+	return tellPause(v, "/relay", paused, v.Lang.Say("party.all"))
+}
+
+// setTarget is POST /targets/{name} with do=pause or resume, and a reason for a pause.
+func (c *Pages) setTarget(v *page.Visit) error {
+	name := v.ID()
+	paused, err := readPauses(v)
+	if err != nil {
+		return err
+	}
+	reason := v.Request().PostFormValue("reason")
+	if err := acts.CheckReason(reason); err != nil {
+		return page.ActRefusal(err)
+	}
+	var was acts.Target
+	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		was, err = acts.FindTarget(tx, c.TargetNames, name)
+		if err != nil {
+			return err
+		}
+		if paused {
+			return tx.PauseTarget(name, v.Who(), reason)
+		}
+		return tx.ResumeTarget(name, v.Who())
+	})
+	if err != nil {
+		return err
+	}
+	if !paused && was.Cautious() {
+		back := page.OwnPath(cmp.Or(v.Request().PostFormValue("back"), "/relay"))
+		return v.Done(back, page.Capitalized(v.Lang.Say("result.tries_next", "Target", page.Capitalized(v.Lang.Party(name)))))
+	}
+	return tellPause(v, "/targets/"+url.PathEscape(name), paused, v.Lang.PartyAt(was))
+}
+
+// tellPause says that a target, or everything, was paused or resumed. path takes the form that resumes it.
+func tellPause(v *page.Visit, path string, paused bool, subject string) error {
+	to := page.OwnPath(cmp.Or(v.Request().PostFormValue("back"), "/relay"))
+	if !paused {
+		return v.Done(to, page.Capitalized(v.Lang.Say("result.resumed", "Target", subject)))
+	}
+	return v.Done(to, page.Capitalized(v.Lang.Say("result.paused", "Target", subject)), page.Undo{Path: path, Fields: url.Values{"do": {"resume"}}})
+}
+
+// readPauses reads whether a form pauses or resumes.
+func readPauses(v *page.Visit) (bool, error) {
+	f, err := v.Form()
+	if err != nil {
+		return false, err
+	}
+	switch f.Get("do") {
+	case "pause":
+		return true, nil
+	case "resume":
+		return false, nil
+	}
+	return false, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+}
+
+// sendSample is POST /sample, for the demo only: it sends a sample order through the webhook.
+func (c *Pages) sendSample(v *page.Visit) error {
+	if c.Sample == nil {
+		return store.ErrNotFound
+	}
+	id, err := c.Sample(v.Request().Context())
+	if err != nil {
+		return page.Refusal{Status: http.StatusBadGateway, Word: "error.sample", Detail: err.Error()}
+	}
+	return v.Done(page.OrderPath(id), v.Lang.Say("result.sample"))
+}
+
+// settingsInForce are the settings of the process, with require-login on if a cashier has switched it on.
+func (c *Pages) settingsInForce(v *page.Visit) []page.Setting {
+	all := slices.Clone(c.Settings)
+	for i, s := range all {
+		if s.Name == "--require-login" && s.Value != "true" && v.Site.Gate.LoginRequired() {
+			all[i].Value, all[i].Origin = "true", v.Lang.Say("cashier.origin")
+		}
+	}
+	return all
+}

@@ -1,0 +1,61 @@
+package tickets
+
+import (
+	"cmp"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// ticketWait is a pause or an outage that keeps a ticket from going out.
+type ticketWait struct {
+	State string // as acts.Target.State
+	Text  string
+}
+
+func (c *Pages) waitsOf(tx *store.Tx, t store.Ticket) ([]acts.Wait, error) {
+	if t.Status != store.StatusPending {
+		return nil, nil
+	}
+	return acts.WaitsOf(tx, cmp.Or(c.LedgerTypes[t.EffectType], t.EffectType))
+}
+
+// ratesThatHold returns the settings of the rates that hold an effect's tickets back. Refunds may have several gateways.
+func (c *Pages) ratesThatHold(tx *store.Tx, effectType string) (settings []string, err error) {
+	if effectType == "" {
+		return nil, nil
+	}
+	targets, err := tx.Targets()
+	if err != nil {
+		return nil, err
+	}
+	name := cmp.Or(c.LedgerTypes[effectType], effectType)
+	for _, t := range targets {
+		setting := t.HeldByRate(tx.Now())
+		if setting != "" && store.Family(t.Name) == name {
+			settings = append(settings, setting)
+		}
+	}
+	return settings, nil
+}
+
+// ticketWaits words the waits of one ticket. Which of several gateways takes a refund is known only from its attempts.
+func ticketWaits(l *page.Language, waits []acts.Wait, attempts []store.Attempt, target store.Target) (all []ticketWait) {
+	var triedAt string
+	for _, a := range attempts {
+		triedAt = cmp.Or(a.Target, triedAt)
+	}
+	for _, w := range waits {
+		oneOfSeveral := store.Family(w.Target) != w.Target
+		switch {
+		case w.Target != "" && target.Address == store.InWorkflow:
+			all = append(all, ticketWait{w.State, l.Say("ticket.workflow_paused")})
+		case !oneOfSeveral, w.Target == triedAt:
+			all = append(all, ticketWait{w.State, l.WaitText(w)})
+		case store.Family(triedAt) == triedAt: // it has been at none of them
+			all = append(all, ticketWait{w.State, l.Say("waits.perhaps", "Target", l.Party(w.Target))})
+		}
+	}
+	return all
+}

@@ -1,0 +1,101 @@
+package tickets
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"time"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// Truth holds the last check of the invariants. A check reads the whole file, so only one runs at a time.
+type Truth struct {
+	mu     sync.Mutex
+	asking time.Time // the start of the running check, or zero
+	last   *Answers
+}
+
+// Answers are the results of one check.
+type Answers struct {
+	At     time.Time
+	Took   time.Duration
+	Asked  []store.Asked
+	Doctor []store.Check
+	Wrong  string // the check's error, or ""
+}
+
+// truthSheet is the data of the page Truth.
+type truthSheet struct {
+	Asking bool
+	For    int64 // ms
+	Last   *Answers
+	Ago    int64 // ms
+
+	Advice map[string]string // by the code of a check, in place of its detail
+}
+
+// snapshot returns the last results and the state of a running check.
+func (t *Truth) snapshot() (s truthSheet) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s.Asking, s.Last = !t.asking.IsZero(), t.last
+	if s.Asking {
+		s.For = time.Since(t.asking).Milliseconds()
+	}
+	if s.Last != nil {
+		s.Ago = time.Since(s.Last.At).Milliseconds()
+	}
+	return s
+}
+
+// Begin starts a check. It reports false if one is running.
+func (t *Truth) Begin() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.asking.IsZero() {
+		return false
+	}
+	t.asking = time.Now()
+	return true
+}
+
+func (t *Truth) End(a Answers) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a.At, a.Took = time.Now(), time.Since(t.asking)
+	t.asking, t.last = time.Time{}, &a
+}
+
+func (c *Pages) truthPage(v *page.Visit) error {
+	s := c.Truth.snapshot()
+	if s.Last != nil && v.Lang.NoShop {
+		s.Last, s.Advice = s.Last.WithoutShop(), AdviceWithoutShop(v.Lang, c.Hold())
+	}
+	every := 0
+	if s.Asking {
+		every = 1
+	}
+	return v.Show(http.StatusOK, "truth", page.Sheet{Live: s.Asking, Every: every, Body: &s})
+}
+
+// askTruth is POST /truth: it starts a check in the background and redirects to the page.
+func (c *Pages) askTruth(v *page.Visit) error {
+	if c.Truth.Begin() {
+		c.Go(func(ctx context.Context) { c.Truth.End(c.ask(ctx)) })
+	}
+	return v.Back("/truth")
+}
+
+func (c *Pages) ask(ctx context.Context) (a Answers) {
+	var err error
+	if a.Asked, err = c.DB.AskInvariants(ctx); err == nil {
+		a.Doctor, err = c.DB.Doctor(ctx)
+	}
+	if err != nil {
+		c.Log.Warn("the console's questions were not answered", "error", err)
+		a.Wrong = err.Error()
+	}
+	return a
+}

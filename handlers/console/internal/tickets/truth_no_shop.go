@@ -1,0 +1,39 @@
+package tickets
+
+import (
+	"slices"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// ChecksOfAShop are the codes of the checks that every database gets, though only a shop has what they examine.
+var ChecksOfAShop = []string{"both_ways", "balances", "event_decided", "decision_whole", "overpaid", "named_twice", "book_amounts", "refund_booked",
+	"refused_bodies", "differing_events"}
+
+// WithoutShop returns the answers as an outbox without a shop sees them. A check that has found something stays.
+func (a Answers) WithoutShop() *Answers {
+	a.Asked = slices.DeleteFunc(slices.Clone(a.Asked), func(asked store.Asked) bool { return isQuietAmong(ChecksOfAShop, asked.Check) })
+	a.Doctor = slices.DeleteFunc(slices.Clone(a.Doctor), func(c store.Check) bool { return isQuietAmong(ChecksOfAShop, c) })
+	for i, c := range a.Doctor {
+		if c.Code == "disk_space" && c.Level == store.LevelWarning { // its detail is a trouble, which the first page retells
+			a.Doctor[i].Detail = ""
+		}
+	}
+	return &a
+}
+
+// AdviceWithoutShop has, by the code of a check, what an outbox without a shop reads in place of the doctor's detail. Those
+// details tell a shop's owner about refunds, which no sentence for every use could do as well.
+func AdviceWithoutShop(l *page.Language, hold string) map[string]string {
+	advice := map[string]string{"damage": l.Say("outbox_trouble.damaged"), "epoch": l.Say("restored.advice")}
+	if hold != "" {
+		advice["machine"] = l.Say("hold.is." + hold)
+	}
+	return advice
+}
+
+// isQuietAmong reports whether a check has one of the codes, and has found nothing.
+func isQuietAmong(codes []string, c store.Check) bool {
+	return c.Level == store.LevelOK && slices.Contains(codes, c.Code)
+}
