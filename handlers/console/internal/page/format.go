@@ -29,7 +29,7 @@ func (l *Language) funcs() template.FuncMap {
 		"ids": idList, "shell": ShellQuoted, "db": dbArgument, "orderpath": OrderPath, "shortened": store.IsShortened, "receiptpath": ReceiptPath,
 		"date": l.date, "minute": l.minute, "minutein": l.minuteIn, "datelayout": func() string { return l.Region.Day },
 		"inenglish": func() bool { return l.Code == "en" }, "region": func() Region { return l.Region }, "regions": regionsOf,
-		"papers": func() []string { return papers }, "papername": paperName, "accountpath": AccountPath,
+		"papers": func() []string { return papers }, "papername": PaperName, "accountpath": AccountPath,
 		"slippath": SlipPath, "stepafter": stepAfter,
 		"why": l.Why, "attemptsays": l.attemptSays, "loggedaction": l.loggedAction, "loggedsubject": l.loggedSubject, "loggeddetail": l.loggedDetail,
 
@@ -41,9 +41,9 @@ func (l *Language) funcs() template.FuncMap {
 			return *n
 		},
 		"sourcename": l.Source, "buyer": l.Buyer, "ordername": orderName, "linediscount": lineDiscount, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
-		"customerpath": CustomerPath, "tillreturnpath": TillReturnPath, "owes": l.owes, "creditleft": l.creditLeft, "hastill": hasTill,
+		"customerpath": CustomerPath, "tillreturnpath": TillReturnPath, "owes": l.Owes, "creditleft": l.CreditLeft, "hastill": HasTill,
 		"articlepath": ArticlePath, "articleprice": l.ArticlePrice, "shelf": l.Shelf,
-		"exceptionsof": exceptionsOf, "who": l.Who, "loggedwho": l.LoggedWho, "issale": isSale,
+		"exceptionsof": exceptionsOf, "who": l.Who, "loggedwho": l.LoggedWho, "issale": IsSale,
 		"isworkflow": IsWorkflow, "cutto": CutTo,
 		"minutelayout": l.Region.minutes, "secondlayout": l.Region.seconds,
 		"word": func(s *string) string {

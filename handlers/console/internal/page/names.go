@@ -26,17 +26,17 @@ func (l *Language) Shelf(n money.Amount, unit till.Unit) string {
 	return strings.NewReplacer(".", mark, "-", "−").Replace(n.String()) + map[till.Unit]string{till.Kilo: "\u00a0kg"}[unit]
 }
 
-// owes says a balance in words, since its sign would be misread.
-func (l *Language) owes(balance, code string) string {
+// Owes says a balance in words, since its sign would be misread.
+func (l *Language) Owes(balance, code string) string {
 	word := []string{"customer.favour", "customer.even", "customer.owes"}[store.SignOf(balance)+1]
 	return l.Say(word, "Sum", l.Amount(strings.TrimPrefix(balance, "-"), code))
 }
 
-// creditLeft says how much of a limit the next sale or order may take. The two can differ: where the shop's rule is a limit
+// CreditLeft says how much of a limit the next sale or order may take. The two can differ: where the shop's rule is a limit
 // for each order, the till still holds the limit against the whole debt.
-func (l *Language) creditLeft(line store.CreditLine, c store.Customer, u uses.Set) string {
+func (l *Language) CreditLeft(line store.CreditLine, c store.Customer, u uses.Set) string {
 	forOrders := l.limitLeft(line, c.Account)
-	tillDiffers := hasTill(u) && !c.Account && c.Mode != store.ModeOrder
+	tillDiffers := HasTill(u) && !c.Account && c.Mode != store.ModeOrder
 	if !tillDiffers {
 		return forOrders
 	}
@@ -52,8 +52,8 @@ func (l *Language) creditLeft(line store.CreditLine, c store.Customer, u uses.Se
 	return l.Say("customer.till_and_web", "AtTill", atTill, "Limit", l.Amount(line.Limit, line.Currency))
 }
 
-// hasTill reports whether the box sells at a till, or is being set up to.
-func hasTill(u uses.Set) bool { return u.Counter || u.Sells }
+// HasTill reports whether the box sells at a till, or is being set up to.
+func HasTill(u uses.Set) bool { return u.Counter || u.Sells }
 
 // limitLeft words a line's limit, as one that the debt uses up or as one for each order.
 func (l *Language) limitLeft(line store.CreditLine, account bool) string {
@@ -88,16 +88,16 @@ func (l *Language) Buyer(label string) string {
 	return Visible(label)
 }
 
-// paperName is the number of the sale with an order's id. Any other reference stays as it is.
-func paperName(reference string) string {
+// PaperName is the number of the sale with an order's id. Any other reference stays as it is.
+func PaperName(reference string) string {
 	if n, is := till.NumberOf(reference); is {
 		return n.String()
 	}
 	return reference
 }
 
-// isSale reports whether an order's id is that of a sale at the till.
-func isSale(orderID string) bool {
+// IsSale reports whether an order's id is that of a sale at the till.
+func IsSale(orderID string) bool {
 	_, is := till.NumberOf(orderID)
 	return is
 }

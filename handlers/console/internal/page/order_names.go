@@ -14,7 +14,7 @@ import (
 func orderName(number, id string) template.HTML {
 	text := func(s string) string { return template.HTMLEscapeString(Visible(s)) }
 	if number == "" {
-		return template.HTML("<bdi>" + text(paperName(id)) + "</bdi>")
+		return template.HTML("<bdi>" + text(PaperName(id)) + "</bdi>")
 	}
 	return template.HTML(`<bdi title="` + text(id) + `">` + text(number) + "</bdi>")
 }
