@@ -16,34 +16,69 @@ import (
 	"comanda/store"
 )
 
-// articleView is an article with its form and movements, or the form of a new one.
-type articleView struct {
-	Article     *till.Article // nil for a new one
-	Form        till.ArticleForm
-	Shown       string // see shownForm
-	Cost        costField
-	Departments []string
-	ID          string // of a new one's form
-	CountID     string // of the count in a known one's form
-	First       string // the stock of a new one, or of one that has been untracked
-	Back        string // where a new one leads, if it was missed at a scan or is the shop's first
-	KeepsStock  bool
-	Problem     string
-	IDs         []till.VendorID // that orders name
-	Moves       []till.Move
-	Names       page.OrderNames // of their orders
-	Older       int64           // the next page of movements begins below it
+// articleEdit is the form of a known or a new article, as it is opened or was sent.
+type articleEdit struct {
+	Form    till.ArticleForm
+	Shown   string // see shownForm
+	Cost    costField
+	ID      string // of a new one's form
+	CountID string // of the count in a known one's form
+	First   string // the stock of a new one, or of one that has been untracked
+	Back    string // where a new one leads, if it was missed at a scan or is the shop's first
+	Problem string
 }
 
-// Barcodes is the text of the form's field.
-func (s articleView) Barcodes() string { return strings.Join(s.Form.Barcodes, "\n") }
+// articleRecord is what is read for an article's page.
+type articleRecord struct {
+	article       *till.Article // nil for a new one
+	shop          till.Shop
+	usualCurrency string // is read for a new one
+	keepsStock    bool
+	departments   []string
+	ids           []till.VendorID // that orders name
+	moves         []till.Move     // one more than a page has, if there are older ones
+	orders        page.OrderNames // of those
+}
+
+// read takes "" for a new article. The movements begin below before, or with 0 at the newest.
+func (r *articleRecord) read(tx *store.Tx, sku string, before int64) (err error) {
+	if r.keepsStock, err = tx.KeepsStock(); err != nil {
+		return err
+	}
+	if r.departments, err = tx.Departments(); err != nil {
+		return err
+	}
+	if r.shop, err = tx.TillShop(); err != nil {
+		return err
+	}
+	if sku == "" {
+		r.usualCurrency, err = page.UsualCurrency(tx)
+		return err
+	}
+	a, known, err := tx.Article(sku)
+	if err != nil {
+		return err
+	}
+	if !known {
+		return store.ErrNotFound
+	}
+	r.article = &a
+	if r.ids, err = idsInOrders(tx, a.SKU); err != nil {
+		return err
+	}
+	if r.moves, err = tx.StockMoves(a.SKU, before, articlesOnAPage+1); err != nil {
+		return err
+	}
+	r.orders, err = page.NameOrders(tx, r.moves, func(m till.Move) string { return m.OrderID })
+	return err
+}
 
 // article is GET /article?sku=. Without a code it adds an article, whose name or barcode may be in ?q=.
 func (c *Pages) article(v *page.Visit) error {
 	if err := plainQuery(v); err != nil {
 		return err
 	}
-	s := articleView{ID: rand.Text(), CountID: rand.Text(), Back: v.QueryParam("back")}
+	s := articleEdit{ID: rand.Text(), CountID: rand.Text(), Back: v.QueryParam("back")}
 	if text := v.QueryParam("q"); text != "" && strings.Trim(text, "0123456789") == "" {
 		s.Form.Barcodes = []string{text}
 	} else {
@@ -53,55 +88,23 @@ func (c *Pages) article(v *page.Visit) error {
 }
 
 // showArticle keeps the form as it was sent if that has a Problem.
-func (c *Pages) showArticle(v *page.Visit, sku string, s articleView) error {
+func (c *Pages) showArticle(v *page.Visit, sku string, s articleEdit) error {
 	before, _ := strconv.ParseInt(v.QueryParam("before"), 10, 64) // 0 begins with the newest
-	var shop till.Shop
-	err := v.View(func(tx *store.Tx) (err error) {
-		if s.KeepsStock, err = tx.KeepsStock(); err != nil {
-			return err
-		}
-		if s.Departments, err = tx.Departments(); err != nil {
-			return err
-		}
-		if shop, err = tx.TillShop(); err != nil {
-			return err
-		}
-		if sku == "" {
-			usual, err := page.UsualCurrency(tx)
-			s.Form.Currency = cmp.Or(s.Form.Currency, till.Currency(usual))
-			return err
-		}
-		a, known, err := tx.Article(sku)
-		if err != nil || !known {
-			return cmp.Or(err, store.ErrNotFound)
-		}
-		s.Article = &a
-		if s.IDs, err = idsInOrders(tx, a.SKU); err != nil {
-			return err
-		}
-		if s.Moves, err = tx.StockMoves(a.SKU, before, articlesOnAPage+1); err != nil {
-			return err
-		}
-		s.Names, err = page.NameOrders(tx, s.Moves, func(m till.Move) string { return m.OrderID })
-		return err
-	})
-	if err != nil {
+	var r articleRecord
+	if err := v.View(func(tx *store.Tx) error { return r.read(tx, sku, before) }); err != nil {
 		return err
 	}
-	if len(s.Moves) > articlesOnAPage {
-		s.Moves, s.Older = s.Moves[:articlesOnAPage], s.Moves[articlesOnAPage-1].Seq
-	}
-	status, title := http.StatusOK, v.Lang.Say("article.new")
-	if s.Article != nil {
-		title = page.Visible(s.Article.Name)
-	}
+	status := http.StatusOK
+	s.Form.Currency = cmp.Or(s.Form.Currency, till.Currency(r.usualCurrency))
 	if s.Problem != "" {
 		status = http.StatusUnprocessableEntity
-	} else if s.Article != nil {
-		s.Form, s.Shown = s.Article.Form(), shownForm(*s.Article, shop)
+	} else if r.article != nil {
+		s.Form = r.article.Form()
+		s.Shown = shownForm(*r.article, r.shop)
 	}
-	s.Cost.show(shop, s.Article, s.Problem != "")
-	return v.Show(status, "article", page.Sheet{Title: title, Path: page.ArticlePath(sku), Body: s})
+	s.Cost.show(r.shop, r.article, s.Problem != "")
+	view := viewArticle(v, r, s)
+	return v.Show(status, "article", page.Sheet{Title: view.Title, Path: page.ArticlePath(sku), Body: view})
 }
 
 func idsInOrders(tx *store.Tx, sku string) (ids []till.VendorID, err error) {
@@ -120,7 +123,7 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	s := articleView{Form: readArticleForm(f), Shown: f.Get("shown"), Cost: readCostField(f), ID: f.Get("id"), CountID: f.Get("count"),
+	s := articleEdit{Form: readArticleForm(f), Shown: f.Get("shown"), Cost: readCostField(f), ID: f.Get("id"), CountID: f.Get("count"),
 		First: strings.TrimSpace(f.Get("stock")), Back: f.Get("back")}
 	var a till.Article
 	who, sku := v.Who(), s.Form.SKU
@@ -190,7 +193,7 @@ func readArticleForm(f url.Values) till.ArticleForm {
 }
 
 // add puts a new article with its first count. It replaces none, and a repeat of its form changes nothing.
-func (s articleView) add(tx *store.Tx, who string) (till.Article, error) {
+func (s articleEdit) add(tx *store.Tx, who string) (till.Article, error) {
 	f := s.Form
 	if f.SKU = strings.TrimSpace(f.SKU); f.SKU == "" && len(f.Barcodes) > 0 {
 		f.SKU = f.Barcodes[0]
@@ -225,7 +228,7 @@ func isRepeat(was, a till.Article) bool {
 }
 
 // change saves the form of a known article.
-func (s articleView) change(tx *store.Tx, who string) (till.Article, error) {
+func (s articleEdit) change(tx *store.Tx, who string) (till.Article, error) {
 	was, _, err := tx.Article(s.Form.SKU)
 	if err != nil {
 		return was, err
@@ -249,7 +252,7 @@ type lateRefusal struct{ refusal *till.Refusal }
 func (l lateRefusal) Error() string { return l.refusal.Why }
 
 // putCounted saves a form, and then the stock that was typed in it, if that is kept here.
-func (s articleView) putCounted(tx *store.Tx, f till.ArticleForm, id, who string) (till.Article, error) {
+func (s articleEdit) putCounted(tx *store.Tx, f till.ArticleForm, id, who string) (till.Article, error) {
 	count := till.StockAct{ID: id, Kind: till.Counted, Quantity: till.Typed(s.First)}
 	a, _, err := tx.PutArticle(f, who)
 	if err != nil {

@@ -28,7 +28,6 @@ type costField struct {
 	Shops string // the shop's way when the page was made
 
 	Stands string // the article's cost in the shop's way; "" for none
-	Profit string // of one unit at its price; "" without a cost or a price
 }
 
 func readCostField(f url.Values) costField {
@@ -47,9 +46,6 @@ func (c *costField) show(shop till.Shop, a *till.Article, refused bool) {
 	}
 	if a != nil {
 		c.Stands = string(shop.TypedCost(*a))
-		if profit, known := a.Profit(); known {
-			c.Profit = profit.String()
-		}
 	}
 	if !refused {
 		c.Typed, c.Way = till.Typed(c.Stands), c.Shops
@@ -65,9 +61,8 @@ func (c costField) net(a till.Article, was *till.Article) (*money.Amount, error)
 	if err != nil {
 		return nil, err
 	}
-	isTaxed := !a.TaxRate.IsZero() || !a.FirstTaxRate.IsZero()
 	isAsShown := was != nil && was.Cost != nil && was.Cost.Equal(typed)
-	if c.Way == "" && isTaxed && !isAsShown {
+	if c.Way == "" && isTaxed(a) && !isAsShown {
 		return nil, errCostsUnsaid
 	}
 	return new(till.Shop{CostsWithTax: c.Way == costsWithTax}.NetCost(typed, a)), nil

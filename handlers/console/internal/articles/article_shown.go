@@ -22,7 +22,7 @@ func shownForm(a till.Article, shop till.Shop) string {
 }
 
 // keepUntouched gives each field that is still as it was shown the article's present value.
-func (s *articleView) keepUntouched(a till.Article) {
+func (s *articleEdit) keepUntouched(a till.Article) {
 	var shown till.ArticleForm
 	if err := json.Unmarshal([]byte(s.Shown), &shown); err != nil { // the page of an older release sends none
 		return

@@ -12,13 +12,13 @@ import (
 	"comanda/store"
 )
 
-const (
-	UnmatchedPath = "/articles/unmatched"
-	linesOnAPage  = 25
-)
+// UnmatchedPath is the page of the lines that name no article.
+const UnmatchedPath = "/articles/unmatched"
 
-// unmatchedView lists the lines that name no article, or has one of them with a search for its article.
-type unmatchedView struct {
+const linesOnAPage = 25
+
+// unmatchedLines is a page of the lines that name no article, or one of them with a search for its article.
+type unmatchedLines struct {
 	State store.LineState
 	Rows  []store.UnmatchedLine
 	Names page.OrderNames // of their newest orders
@@ -34,7 +34,7 @@ func (c *Pages) unmatchedPage(v *page.Visit) error {
 	if err := plainQuery(v); err != nil {
 		return err
 	}
-	s := unmatchedView{State: cmp.Or(store.LineState(v.QueryParam("state")), store.LineOpen), Text: strings.TrimSpace(v.QueryParam("q"))}
+	s := unmatchedLines{State: cmp.Or(store.LineState(v.QueryParam("state")), store.LineOpen), Text: strings.TrimSpace(v.QueryParam("q"))}
 	if !s.State.Known() {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
@@ -48,10 +48,10 @@ func (c *Pages) unmatchedPage(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, "articles_unmatched", page.Sheet{Body: s})
+	return v.Show(http.StatusOK, "articles_unmatched", page.Sheet{Body: s.view(v)})
 }
 
-func (s *unmatchedView) readList(tx *store.Tx, before int64) error {
+func (s *unmatchedLines) readList(tx *store.Tx, before int64) error {
 	rows, err := tx.UnmatchedLines(s.State, before, linesOnAPage+1)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (s *unmatchedView) readList(tx *store.Tx, before int64) error {
 	return err
 }
 
-func (s *unmatchedView) readLine(tx *store.Tx, id string) error {
+func (s *unmatchedLines) readLine(tx *store.Tx, id string) error {
 	u, found, err := tx.UnmatchedLine(id)
 	if err != nil {
 		return err

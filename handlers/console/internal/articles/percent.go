@@ -17,8 +17,8 @@ import (
 	"comanda/store"
 )
 
-// percentView is the page that changes the prices of a selection by a percentage.
-type percentView struct {
+// percentForm asks to change the prices of a selection by a percentage, and has what that would do.
+type percentForm struct {
 	articleQuery
 	Picked []string // the codes of the ticked rows; without any, all that the query finds are meant
 
@@ -41,28 +41,8 @@ type percentChange struct {
 	BelowCost bool
 }
 
-// changesShown is how many rows a preview has.
-const changesShown = 200
-
-// Shown are the first changes. Those that end below their cost come first.
-func (s percentView) Shown() []percentChange {
-	var below, others []percentChange
-	for _, c := range s.Changes {
-		if c.BelowCost {
-			below = append(below, c)
-		} else if len(others) < changesShown {
-			others = append(others, c)
-		}
-	}
-	all := append(below, others...)
-	return all[:min(len(all), changesShown)]
-}
-
-// Unchanged counts the articles of the selection that keep their price.
-func (s percentView) Unchanged() int { return s.Selected - len(s.Changes) }
-
-// Digest stands for all the changes, so that a confirmation saves just what its preview has reckoned.
-func (s percentView) Digest() string {
+// digest stands for all the changes, so that a confirmation saves just what its preview has reckoned.
+func (s percentForm) digest() string {
 	sum := sha256.New()
 	for _, c := range s.Changes {
 		fmt.Fprintf(sum, "%q %s %s %s\n", c.SKU, c.Old, c.New, c.Currency)
@@ -72,13 +52,13 @@ func (s percentView) Digest() string {
 
 // actID names what the person asks for. A second confirmation has the same one, although the prices are others by then.
 // So has the preview to which the browser's Back leads, also with another rounding.
-func (s percentView) actID() string {
+func (s percentForm) actID() string {
 	asked := fmt.Sprintf("%q %t %q", s.ID, s.Lowers, s.Percent)
 	return fmt.Sprintf("%.12x", sha256.Sum256([]byte(asked)))
 }
 
-func readPercentView(f url.Values) (percentView, error) {
-	s := percentView{articleQuery: readArticleQuery(f), Picked: f["pick"], ID: cmp.Or(f.Get("id"), rand.Text()),
+func readPercentForm(f url.Values) (percentForm, error) {
+	s := percentForm{articleQuery: readArticleQuery(f), Picked: f["pick"], ID: cmp.Or(f.Get("id"), rand.Text()),
 		Lowers: f.Get("way") == "lower", Percent: strings.Trim(f.Get("percent"), "+% "), Step: f.Get("step")}
 	s.Show = ""
 	if unsigned, hasMinus := strings.CutPrefix(s.Percent, "-"); hasMinus {
@@ -91,7 +71,7 @@ func readPercentView(f url.Values) (percentView, error) {
 }
 
 // readSteps offers the roundings of the shop's currency. The first choice is the shop's smallest coin.
-func (s *percentView) readSteps(tx *store.Tx) error {
+func (s *percentForm) readSteps(tx *store.Tx) error {
 	shop, err := tx.TillShop()
 	if err != nil {
 		return err
@@ -109,7 +89,7 @@ func (s *percentView) readSteps(tx *store.Tx) error {
 	return nil
 }
 
-func (s percentView) repricing() (by till.Repricing, err error) {
+func (s percentForm) repricing() (by till.Repricing, err error) {
 	i := slices.IndexFunc(s.Steps, func(step money.Amount) bool { return step.String() == s.Step })
 	if i < 0 {
 		return by, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
@@ -123,7 +103,7 @@ func (s percentView) repricing() (by till.Repricing, err error) {
 }
 
 // selection reads the articles that are meant. It stops once they are more than store.MostPrices.
-func (s percentView) selection(v *page.Visit) (all []till.Article, err error) {
+func (s percentForm) selection(v *page.Visit) (all []till.Article, err error) {
 	if len(s.Picked) == 0 {
 		return readFound(v, s.articleQuery, store.MostPrices)
 	}
@@ -138,8 +118,8 @@ func (s percentView) selection(v *page.Visit) (all []till.Article, err error) {
 	return slices.CompactFunc(all, func(a, b till.Article) bool { return a.SKU == b.SKU }), err // by a former code too
 }
 
-// reckon gives the view its changes, or its Problem. saved is true if this very act was confirmed before.
-func (s *percentView) reckon(v *page.Visit) (by till.Repricing, saved bool, err error) {
+// reckon gives the form its changes, or its Problem. saved is true if this very act was confirmed before.
+func (s *percentForm) reckon(v *page.Visit) (by till.Repricing, saved bool, err error) {
 	err = v.View(func(tx *store.Tx) error {
 		return tx.Together(
 			func() error { return s.readSteps(tx) },
@@ -178,7 +158,7 @@ func (s *percentView) reckon(v *page.Visit) (by till.Repricing, saved bool, err 
 	return by, false, nil
 }
 
-func (s *percentView) change(articles []till.Article, by till.Repricing) error {
+func (s *percentForm) change(articles []till.Article, by till.Repricing) error {
 	for _, a := range articles {
 		c, changes, err := by.Change(a)
 		if err != nil {
@@ -198,7 +178,7 @@ func (s *percentView) change(articles []till.Article, by till.Repricing) error {
 
 // percentPage is GET /articles/prices. With ?percent= it has the preview.
 func (c *Pages) percentPage(v *page.Visit) error {
-	s, err := readPercentView(v.QueryParams())
+	s, err := readPercentForm(v.QueryParams())
 	if err != nil {
 		return err
 	}
@@ -212,11 +192,11 @@ func (c *Pages) percentPage(v *page.Visit) error {
 	return s.show(v)
 }
 
-func (s percentView) savedBefore(v *page.Visit) error {
+func (s percentForm) savedBefore(v *page.Visit) error {
 	return v.Done(s.Path(s.After), v.Lang.Say("prices.saved_before"))
 }
 
-func (s percentView) show(v *page.Visit) error {
+func (s percentForm) show(v *page.Visit) error {
 	status := http.StatusOK
 	if s.Stale {
 		status = http.StatusConflict
@@ -227,7 +207,7 @@ func (s percentView) show(v *page.Visit) error {
 	if v.Request().Method == http.MethodPost { // a link can't repeat it
 		path = s.Path(s.After)
 	}
-	return v.Show(status, "articles_percent", page.Sheet{Path: path, Body: s})
+	return v.Show(status, "articles_percent", page.Sheet{Path: path, Body: s.view(v.Lang)})
 }
 
 // savePercent is POST /articles/prices, with the digest of a preview.
@@ -236,7 +216,7 @@ func (c *Pages) savePercent(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	asked, err := readPercentView(f)
+	asked, err := readPercentForm(f)
 	if err != nil {
 		return err
 	}
@@ -248,7 +228,7 @@ func (c *Pages) savePercent(v *page.Visit) error {
 	if saved {
 		return s.savedBefore(v)
 	}
-	if len(s.Changes) == 0 || s.Digest() != f.Get("digest") {
+	if len(s.Changes) == 0 || s.digest() != f.Get("digest") {
 		return asked.showStale(v)
 	}
 	changes := make([]till.PriceChange, len(s.Changes))
@@ -275,7 +255,7 @@ func (c *Pages) savePercent(v *page.Visit) error {
 
 // showStale shows the preview anew. It asks once more whether the act is saved, since the other half of a double click
 // may be what has changed the prices.
-func (s percentView) showStale(v *page.Visit) error {
+func (s percentForm) showStale(v *page.Visit) error {
 	_, saved, err := s.reckon(v)
 	if err != nil {
 		return err

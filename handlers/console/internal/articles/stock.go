@@ -14,10 +14,11 @@ import (
 	"comanda/store"
 )
 
+// StockPath is the page of a delivery, a count or a loss.
 const StockPath = "/articles/stock"
 
-// stockView is the page for a delivery, a count or a loss. It asks in turn for an article and for its quantity.
-type stockView struct {
+// stockForm is a delivery, a count or a loss as far as it is entered. Its page asks in turn for an article and for its quantity.
+type stockForm struct {
 	Kind  till.MoveKind
 	Since int64  // the mark at which the person began; 0 for one article, whose own page then follows
 	Note  string // stays from one article to the next
@@ -36,8 +37,8 @@ type stockView struct {
 	Named map[string]till.Article
 }
 
-func readStockView(f url.Values) (stockView, error) {
-	s := stockView{Kind: till.MoveKind(f.Get("kind")), Note: f.Get("note"), Text: strings.TrimSpace(f.Get("q")), ID: f.Get("id"), Quantity: till.Typed(strings.TrimSpace(f.Get("quantity")))}
+func readStockForm(f url.Values) (stockForm, error) {
+	s := stockForm{Kind: till.MoveKind(f.Get("kind")), Note: f.Get("note"), Text: strings.TrimSpace(f.Get("q")), ID: f.Get("id"), Quantity: till.Typed(strings.TrimSpace(f.Get("quantity")))}
 	s.Delivery = readDeliveryForm(f)
 	s.Since, _ = strconv.ParseInt(f.Get("since"), 10, 64)
 	s.Mark, _ = strconv.ParseInt(f.Get("mark"), 10, 64)
@@ -48,18 +49,18 @@ func readStockView(f url.Values) (stockView, error) {
 }
 
 // Path is the address at which the next article is scanned.
-func (s stockView) Path() string {
+func (s stockForm) Path() string {
 	return StockPath + "?" + string(page.QueryWith("kind", s.Kind, "since", s.Since, "note", s.Note))
 }
 
 // PathOf is the address at which an article's quantity is asked for.
-func (s stockView) PathOf(sku string) string {
+func (s stockForm) PathOf(sku string) string {
 	return s.Path() + "&" + string(page.QueryWith("sku", sku))
 }
 
 // stockPage is GET /articles/stock?kind=, with a scan in ?q= or an article in ?sku=.
 func (c *Pages) stockPage(v *page.Visit) error {
-	s, err := readStockView(v.QueryParams())
+	s, err := readStockForm(v.QueryParams())
 	if err := cmp.Or(err, plainQuery(v)); err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (c *Pages) stockPage(v *page.Visit) error {
 }
 
 // showStock gives a form without an ID a new one, and a new mark.
-func (c *Pages) showStock(v *page.Visit, sku string, s stockView) error {
+func (c *Pages) showStock(v *page.Visit, sku string, s stockForm) error {
 	err := v.View(func(tx *store.Tx) error {
 		if keeps, err := tx.KeepsStock(); err != nil || !keeps {
 			return cmp.Or[error](err, page.Refusal{Status: http.StatusConflict, Word: "articles.warehouse"})
@@ -108,11 +109,12 @@ func (c *Pages) showStock(v *page.Visit, sku string, s stockView) error {
 	if s.Problem != "" {
 		status = http.StatusUnprocessableEntity
 	}
-	return v.Show(status, "articles_stock", page.Sheet{Title: v.Lang.Say("stock.title." + string(s.Kind)), Path: s.Path(), Body: s})
+	view := s.view(v.Lang)
+	return v.Show(status, "articles_stock", page.Sheet{Title: view.Title, Path: s.Path(), Body: view})
 }
 
 // choose finds the article by its code, or else by the text.
-func (s *stockView) choose(tx *store.Tx, sku string) (err error) {
+func (s *stockForm) choose(tx *store.Tx, sku string) (err error) {
 	if sku != "" {
 		a, known, err := tx.Article(sku)
 		s.Article = &a
@@ -133,7 +135,7 @@ func (c *Pages) moveStock(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	s, err := readStockView(f)
+	s, err := readStockForm(f)
 	if err != nil || !f.Has("mark") || s.ID == "" {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
@@ -178,7 +180,7 @@ func (c *Pages) moveStock(v *page.Visit) error {
 }
 
 // book returns the movement and its article afterwards, unless there is an objection.
-func (s stockView) book(tx *store.Tx, l *page.Language, sku, who string) (m till.Move, a till.Article, objected objection, err error) {
+func (s stockForm) book(tx *store.Tx, l *page.Language, sku, who string) (m till.Move, a till.Article, objected objection, err error) {
 	a, known, err := tx.Article(sku)
 	if err != nil {
 		return m, a, objected, err
@@ -208,7 +210,7 @@ func (s stockView) book(tx *store.Tx, l *page.Language, sku, who string) (m till
 }
 
 // clearScan empties the field into which a scanner has typed.
-func (s *stockView) clearScan(err error) {
+func (s *stockForm) clearScan(err error) {
 	var scanned *till.Refusal
 	if !errors.As(err, &scanned) {
 		return

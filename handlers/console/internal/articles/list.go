@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"comanda/handlers/console/internal/page"
@@ -37,8 +38,8 @@ func (q articleQuery) Tab(show string) string {
 	return articleQuery{Department: q.Department, Show: show}.Path("")
 }
 
-// articlesHead is what the search and the tabs above a list need.
-type articlesHead struct {
+// listingHead is what is read for the search and the tabs above a list.
+type listingHead struct {
 	articleQuery
 	Departments []string
 	KeepsStock  bool
@@ -47,7 +48,7 @@ type articlesHead struct {
 	Unsaved     int  // see unsavedArticles
 }
 
-func (h *articlesHead) read(tx *store.Tx) error {
+func (h *listingHead) read(tx *store.Tx) error {
 	return tx.Together(
 		func() (err error) { h.KeepsStock, err = tx.KeepsStock(); return err },
 		func() (err error) { h.Unsaved, err = unsavedArticles(tx); return err },
@@ -55,21 +56,11 @@ func (h *articlesHead) read(tx *store.Tx) error {
 		func() (err error) { h.Shop, err = tx.TillShop(); return err })
 }
 
-type articlesView struct {
-	articlesHead
-	Rows     []listedArticle
-	More     string // the code after which the next page begins
-	HasCosts bool
-	Problem  string
-}
-
-// listedArticle is a row of the list.
-type listedArticle struct {
-	till.Article
-	TypedCost string // with or without tax, as the shop types it
-	Shown     string // the price as it is stored, which the form sends back
-	Field     string // the text in the price's field
-	Refused   bool
+// listing is a page of the list as it was read.
+type listing struct {
+	listingHead
+	Found []till.Article
+	More  string // the code after which the next page begins
 }
 
 // articles is GET /articles. A scanned or typed code leads straight to its article.
@@ -81,17 +72,17 @@ func (c *Pages) articles(v *page.Visit) error {
 	if q.Show == "low" {
 		return c.lowArticles(v, q)
 	}
-	s, coded, err := readArticlesView(v, q)
+	s, coded, err := readListing(v, q)
 	if err != nil {
 		return err
 	}
-	if coded && len(s.Rows) == 1 {
-		return v.Back(page.ArticlePath(s.Rows[0].SKU))
+	if coded && len(s.Found) == 1 {
+		return v.Back(page.ArticlePath(s.Found[0].SKU))
 	}
-	return v.Show(http.StatusOK, "articles", page.Sheet{Body: s})
+	return v.Show(http.StatusOK, "articles", page.Sheet{Body: s.view(v)})
 }
 
-func readArticlesView(v *page.Visit, q articleQuery) (s articlesView, coded bool, err error) {
+func readListing(v *page.Visit, q articleQuery) (s listing, coded bool, err error) {
 	s.articleQuery = q
 	var found []till.Article
 	err = v.View(func(tx *store.Tx) error {
@@ -106,14 +97,7 @@ func readArticlesView(v *page.Visit, q articleQuery) (s articlesView, coded bool
 		found, s.More = found[:articlesOnAPage], found[articlesOnAPage-1].SKU
 	}
 	s.Empty = len(found) == 0 && q == articleQuery{}
-	for _, a := range found {
-		row := listedArticle{Article: a, TypedCost: typedCost(v.Lang, s.Shop, a)}
-		if a.Price != nil {
-			row.Shown, row.Field = a.Price.String(), v.Lang.Shelf(*a.Price, "")
-		}
-		s.HasCosts = s.HasCosts || a.Cost != nil
-		s.Rows = append(s.Rows, row)
-	}
+	s.Found = found
 	return s, coded, nil
 }
 
@@ -200,26 +184,27 @@ func readTypedPrices(f url.Values) ([]store.TypedPrice, error) {
 
 // showRefusedPrices shows the page again, with all that was typed.
 func showRefusedPrices(v *page.Visit, q articleQuery, typed []store.TypedPrice, refused *till.Refusal) error {
-	s, _, err := readArticlesView(v, q)
+	s, _, err := readListing(v, q)
 	if err != nil {
 		return err
 	}
-	s.Problem, _ = articleRefusal(v.Lang, refused)
+	view := s.view(v)
+	view.Problem, _ = articleRefusal(v.Lang, refused)
 	for i, t := range typed {
-		for j := range s.Rows {
-			row := &s.Rows[j]
-			if row.SKU != t.SKU {
-				continue
-			}
-			row.Field, row.Refused = string(t.Price), i+1 == refused.Line
-			if row.Refused && refused.Code == till.PriceChanged {
-				s.Problem = v.Lang.Say("prices.changed_meanwhile", "Name", row.Name, "Price", plainSpaces(v.Lang.ArticlePrice(row.Article)))
-			} else {
-				row.Shown = string(t.Shown) // the person has not been told of another price
-			}
+		j := slices.IndexFunc(s.Found, func(a till.Article) bool { return a.SKU == t.SKU })
+		if j < 0 || view.Rows[j].PriceField == nil {
+			continue
+		}
+		a, field := s.Found[j], view.Rows[j].PriceField
+		field.Text = string(t.Price)
+		field.IsRefused = i+1 == refused.Line
+		if field.IsRefused && refused.Code == till.PriceChanged {
+			view.Problem = v.Lang.Say("prices.changed_meanwhile", "Name", a.Name, "Price", plainSpaces(v.Lang.ArticlePrice(a)))
+		} else {
+			field.Shown = string(t.Shown) // the person has not been told of another price
 		}
 	}
-	return v.Show(http.StatusUnprocessableEntity, "articles", page.Sheet{Path: q.Path(q.After), Body: s})
+	return v.Show(http.StatusUnprocessableEntity, "articles", page.Sheet{Path: q.Path(q.After), Body: view})
 }
 
 // plainSpaces prepares an amount for a sentence that passes through visible, which would mark its fixed spaces.

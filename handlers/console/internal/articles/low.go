@@ -14,17 +14,6 @@ import (
 	"comanda/store"
 )
 
-// lowShown is how many rows the page has. The download has all.
-const lowShown = 1000
-
-type lowView struct {
-	articlesHead
-	Rows  []articlelist.Low
-	Count int // of all that are low
-	Days  int
-	Now   int64
-}
-
 // readLow returns all that is low, the most urgent first.
 func readLow(v *page.Visit, q articleQuery) ([]articlelist.Low, error) {
 	found, err := readFound(v, q, math.MaxInt)
@@ -59,16 +48,15 @@ func readLow(v *page.Visit, q articleQuery) ([]articlelist.Low, error) {
 
 // lowArticles is GET /articles?show=low.
 func (c *Pages) lowArticles(v *page.Visit, q articleQuery) error {
-	s := lowView{articlesHead: articlesHead{articleQuery: q}, Days: articlelist.RecentDays, Now: c.DB.Now().UnixMilli()}
-	if err := v.View(s.read); err != nil {
+	head := listingHead{articleQuery: q}
+	if err := v.View(head.read); err != nil {
 		return err
 	}
 	all, err := readLow(v, q)
 	if err != nil {
 		return err
 	}
-	s.Rows, s.Count = all[:min(len(all), lowShown)], len(all)
-	return v.Show(http.StatusOK, "articles_low", page.Sheet{Title: v.Lang.Say("articles.low"), Body: s})
+	return v.Show(http.StatusOK, "articles_low", page.Sheet{Title: v.Lang.Say("articles.low"), Body: viewLow(v, head, all)})
 }
 
 // exportLow is GET /articles/export?show=low. It has no cost and no price, since it may go to a supplier.

@@ -1,0 +1,236 @@
+package articles
+
+import (
+	"cmp"
+	"strings"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// articleView is the page of an article, or of a new one.
+type articleView struct {
+	Title        string
+	IsFirstStep  bool // of the shop's set-up
+	Problem      string
+	Facts        *articleFacts    // nil for a new one
+	Form         *articleFormView // nil for a viewer
+	HasWarehouse bool
+	Moves        *movesView // nil for a new one, and with a warehouse
+}
+
+// articleFacts has "" for what an article lacks, and for what the visitor may not see.
+type articleFacts struct {
+	IsArchived, SellsAtLoss bool
+
+	Price           string
+	CostLabel, Cost string
+	Profit          string
+	IsTaxed         bool
+
+	IsUntracked bool
+	Level       string
+	IsLow       bool
+	Minimum     string
+
+	SKU, Department       string
+	FirstTax, Tax         string
+	Barcodes, FormerCodes []string
+	IDs                   []shownID
+
+	StockActs []link
+}
+
+type shownID struct {
+	till.VendorID
+	FollowsAnother bool
+}
+
+type articleFormView struct {
+	IsNew     bool
+	IsRefused bool
+	Hidden    []hiddenField
+
+	Name, Price, Cost    string
+	CostLabel            string
+	ShopsCosts           string // see costField.Shops
+	Units                []option
+	Tax, FirstTax        string
+	Currency, Department string
+	Departments          []string
+	Barcodes             string
+	IsUntracked          bool
+	AsksStock            bool
+	Stock, Minimum       string
+	Code                 string
+	FormerCodes          []option
+
+	// The question on costs stands beside the cost until it is answered, and then with the first tax.
+	OpenQuestion, AnsweredQuestion *costsQuestion
+	ShowsMoreTax                   bool
+
+	CanArchive, CanRestore bool
+}
+
+type movesView struct {
+	Rows      []moveRow
+	OlderHref string
+}
+
+type moveRow struct {
+	OrderHref string
+	Kind      string
+	Change    string
+	At        int64
+	Remarks   []string // its order, its person and its note
+	IsInCount bool
+}
+
+func viewArticle(v *page.Visit, r articleRecord, s articleEdit) articleView {
+	view := articleView{Title: v.Lang.Say("article.new"), IsFirstStep: s.Back == page.TillPath, Problem: s.Problem, HasWarehouse: !r.keepsStock}
+	if v.MayOperate() {
+		view.Form = viewForm(v.Lang, r, s)
+	}
+	if r.article == nil {
+		return view
+	}
+	view.Title = page.Visible(r.article.Name)
+	view.Facts = viewFacts(v, r)
+	if r.keepsStock {
+		view.Moves = viewMoves(v.Lang, r)
+	}
+	return view
+}
+
+func viewFacts(v *page.Visit, r articleRecord) *articleFacts {
+	l, a := v.Lang, *r.article
+	facts := &articleFacts{
+		IsArchived:  a.Archived,
+		Price:       l.ArticlePrice(a),
+		IsTaxed:     isTaxed(a),
+		IsUntracked: a.Untracked,
+		Level:       quantity(l, a.Stock, a.Unit),
+		IsLow:       a.Low,
+		SKU:         a.SKU,
+		Department:  a.Department,
+		Tax:         l.Shelf(a.TaxRate, ""),
+		Barcodes:    a.Barcodes,
+		FormerCodes: a.FormerCodes,
+	}
+	if access.VisitorOf(v.Context).SeesCosts() && a.Cost != nil {
+		facts.SellsAtLoss = a.SellsAtLoss()
+		facts.CostLabel = costLabel(l, r.shop.CostsWithTax)
+		facts.Cost = l.Amount(string(r.shop.TypedCost(a)), string(a.Currency))
+		if profit, known := a.Profit(); known {
+			facts.Profit = l.Amount(profit.String(), string(a.Currency))
+		}
+	}
+	if !a.FirstTaxRate.IsZero() {
+		facts.FirstTax = l.Shelf(a.FirstTaxRate, "")
+	}
+	if !a.Untracked {
+		facts.Minimum = quantity(l, a.Minimum, a.Unit)
+	}
+	for i, id := range r.ids {
+		facts.IDs = append(facts.IDs, shownID{id, i > 0})
+	}
+	if a.Stock != nil && v.MayOperate() {
+		facts.StockActs = stockActs(l, a.SKU)
+	}
+	return facts
+}
+
+func viewForm(l *page.Language, r articleRecord, s articleEdit) *articleFormView {
+	a, f := r.article, s.Form
+	form := &articleFormView{
+		IsNew:       a == nil,
+		IsRefused:   s.Problem != "",
+		Name:        f.Name,
+		Price:       string(f.Price),
+		Cost:        string(s.Cost.Typed),
+		CostLabel:   l.Say("article.cost"),
+		ShopsCosts:  s.Cost.Shops,
+		Tax:         string(f.TaxRate),
+		Currency:    string(f.Currency),
+		Department:  f.Department,
+		Departments: r.departments,
+		Barcodes:    strings.Join(f.Barcodes, "\n"),
+		IsUntracked: f.Untracked,
+		AsksStock:   r.keepsStock && (a == nil || a.Untracked),
+		Stock:       s.First,
+		Minimum:     string(f.Minimum),
+	}
+	for _, unit := range []till.Unit{till.Piece, till.Kilo} {
+		form.Units = append(form.Units, option{string(unit), l.Say("article.unit." + string(unit)), unit == f.Unit})
+	}
+	if f.FirstTaxRate != "0" {
+		form.FirstTax = string(f.FirstTaxRate)
+	}
+	form.ShowsMoreTax = form.FirstTax != "" || form.IsRefused
+	if r.shop.CostsSaid {
+		form.CostLabel = costLabel(l, r.shop.CostsWithTax)
+		form.AnsweredQuestion = askCosts(s.Cost.Way)
+	} else {
+		form.OpenQuestion = askCosts(s.Cost.Way)
+	}
+	if a == nil {
+		form.Hidden = []hiddenField{{"id", s.ID}, {"back", s.Back}}
+		form.Code = f.SKU
+		return form
+	}
+
+	form.Hidden = []hiddenField{{"sku", a.SKU}, {"count", s.CountID}, {"shown", s.Shown}}
+	if a.Archived {
+		form.Hidden = append(form.Hidden, hiddenField{"archived", "1"})
+	}
+	form.Code = cmp.Or(f.NewSKU, a.SKU)
+	for _, code := range a.FormerCodes {
+		form.FormerCodes = append(form.FormerCodes, option{Value: code, Label: l.Say("article.forget_code", "Code", page.Visible(code))})
+	}
+	form.CanArchive = !a.Archived
+	form.CanRestore = a.Archived
+	return form
+}
+
+func viewMoves(l *page.Language, r articleRecord) *movesView {
+	view := &movesView{}
+	moves, hasOlder := store.Page(r.moves, articlesOnAPage)
+	if hasOlder {
+		view.OlderHref = href("/article", "sku", r.article.SKU, "before", moves[len(moves)-1].Seq) + "#moves"
+	}
+	for _, m := range moves {
+		view.Rows = append(view.Rows, viewMove(l, m, r.article.Unit, r.orders[m.OrderID].Number))
+	}
+	return view
+}
+
+// viewMove takes the number under which a shop knows the movement's order, or "".
+func viewMove(l *page.Language, m till.Move, unit till.Unit, number string) moveRow {
+	row := moveRow{Kind: l.Say("stock.kind." + string(m.Kind)), Change: l.Shelf(m.Change, unit), At: m.At}
+	isOfOrder := m.OrderID != ""
+	if isOfOrder {
+		row.OrderHref = page.OrderPath(m.OrderID)
+	}
+	if m.Kind == till.Counted && isOfOrder {
+		row.IsInCount = true
+	} else if m.Kind == till.Counted {
+		row.Kind += ": " + l.Shelf(m.Quantity, unit)
+	}
+	if isOfOrder && m.Change.IsZero() { // no stock was kept then
+		row.Change = l.Shelf(m.Quantity, unit)
+	} else if m.Change.Sign() > 0 {
+		row.Change = "+" + row.Change
+	}
+	order := m.OrderID
+	if sale, isSale := till.NumberOf(m.OrderID); isSale {
+		order = sale.String()
+	}
+	for _, remark := range []string{cmp.Or(number, order), l.Who(m.Who), m.Note} {
+		if remark != "" {
+			row.Remarks = append(row.Remarks, remark)
+		}
+	}
+	return row
+}

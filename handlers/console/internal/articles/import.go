@@ -1,0 +1,87 @@
+package articles
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/internal/listimport"
+	"comanda/handlers/spreadsheet"
+	"comanda/store"
+)
+
+func (c *Pages) articlesImportPage(v *page.Visit) error {
+	var usual string
+	var unsaved int
+	err := v.View(func(tx *store.Tx) (err error) {
+		usual, err = page.UsualCurrency(tx)
+		if err != nil {
+			return err
+		}
+		unsaved, err = unsavedArticles(tx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	view := importView{Unsaved: unsaved, Upload: viewUpload(v, uploadForm{AsksCurrency: usual == ""})}
+	return v.Show(http.StatusOK, "articles_import", page.Sheet{Body: view})
+}
+
+// unsavedArticles is how many articles an interrupted import has left out. A week later the owner has done without them.
+func unsavedArticles(tx *store.Tx) (int, error) {
+	const week = 7 * 24 * time.Hour
+	left, at, err := tx.ImportLeft()
+	if err != nil {
+		return 0, err
+	}
+	if tx.Now()-at > week.Milliseconds() {
+		return 0, nil
+	}
+	return left, nil
+}
+
+// importArticles shows what a list would change. With the digest of that preview, it makes the changes.
+func (c *Pages) importArticles(v *page.Visit, file *page.Upload) error {
+	defer page.MakeRoom(file)()
+	f := file.Fields
+	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
+		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids"), Costs: f.Get("costs")}
+	opt.SkipOdd = true
+	var list articlelist.List
+	read := func(columns spreadsheet.Choice) listimport.List[articlelist.Plan] {
+		opt.Columns = columns
+		list = articlelist.Read(file.Data, opt)
+		return list
+	}
+	result, err := page.ImportList(v, file, page.ListKind[articlelist.Plan]{Words: "articles_import.column.", Fields: articlelist.Fields, Read: read})
+	if unfinished := new(articlelist.Unfinished); errors.As(err, &unfinished) {
+		c.Log.Error("import articles", "error", err)
+		view := importView{Saved: unfinished.Saved, Upload: viewUpload(v, uploadForm{})}
+		return v.Show(http.StatusServiceUnavailable, "articles_import", page.Sheet{Path: "/articles/import", Body: view})
+	}
+	if err != nil {
+		return err
+	}
+	if result.WantsOddRows() {
+		return result.DownloadOddRows(v)
+	}
+	p := result.Plan
+	if p.Applied && len(p.Changes) == 0 {
+		result.Done = v.Lang.Say("articles_import.nothing")
+	} else if p.Applied {
+		result.Done = v.Lang.Say("articles_import.done", "New", p.New, "Changed", p.Changed)
+	}
+	if p.Applied && len(p.Odd) == 0 {
+		return v.Done("/articles", result.Done)
+	}
+	view := importView{
+		Saved:   p.Saved,
+		Preview: viewPreview(v.Lang, result, opt, list.Shops),
+		Upload:  viewUpload(v, uploadForm{IsAnother: true, Currency: opt.Currency}),
+	}
+	return v.Show(result.Status(), "articles_import", page.Sheet{Path: "/articles/import", Body: view})
+}
