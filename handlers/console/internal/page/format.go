@@ -28,8 +28,8 @@ func (l *Language) funcs() template.FuncMap {
 		"moment": l.Moment, "toint64": func(n int) int64 { return int64(n) },
 		"ids": idList, "shell": ShellQuoted, "db": dbArgument, "orderpath": OrderPath, "shortened": store.IsShortened, "receiptpath": ReceiptPath,
 		"date": l.date, "minute": l.minute, "minutein": l.minuteIn, "datelayout": func() string { return l.Region.Day },
-		"inenglish": func() bool { return l.Code == "en" }, "region": func() Region { return l.Region }, "regions": regionsOf,
-		"papers": func() []string { return papers }, "papername": PaperName, "accountpath": AccountPath,
+		"inenglish": func() bool { return l.Code == "en" }, "region": func() Region { return l.Region }, "regions": RegionsOf,
+		"papers": func() []string { return Papers }, "papername": PaperName, "accountpath": AccountPath,
 		"slippath": SlipPath, "stepafter": stepAfter,
 		"why": l.Why, "attemptsays": l.attemptSays, "loggedaction": l.loggedAction, "loggedsubject": l.loggedSubject, "loggeddetail": l.loggedDetail,
 

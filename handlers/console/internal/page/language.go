@@ -43,7 +43,7 @@ type Language struct {
 func (lib *Library) ReadLanguages(zone *time.Location) map[string]*Language {
 	all := map[string]*Language{}
 	for code, words := range lib.catalogues() {
-		for _, r := range regionsOf(code) {
+		for _, r := range RegionsOf(code) {
 			l := &Language{Code: code, Region: r, Zone: zone, local: words.local, timeline: words.timeline, Graph: words.graph}
 			l.numbers = message.NewPrinter(textlanguage.MustParse(r.Tag))
 			l.Money = currency.NewFormatter(currency.NewLocale(r.Tag))
@@ -56,7 +56,7 @@ func (lib *Library) ReadLanguages(zone *time.Location) map[string]*Language {
 			l.twin.Pages = lib.pagesIn(l.twin)
 			all[r.Tag] = l
 		}
-		all[code] = all[regionsOf(code)[0].Tag]
+		all[code] = all[RegionsOf(code)[0].Tag]
 	}
 	return all
 }

@@ -102,10 +102,10 @@ func IsSale(orderID string) bool {
 	return is
 }
 
-// papers are those on which a receipt can be printed.
-var papers = []string{store.PaperPage, store.PaperRoll, store.PaperNarrowRoll}
+// Papers are those on which a receipt can be printed.
+var Papers = []string{store.PaperPage, store.PaperRoll, store.PaperNarrowRoll}
 
-func IsPaper(paper string) bool { return slices.Contains(papers, paper) }
+func IsPaper(paper string) bool { return slices.Contains(Papers, paper) }
 
 func IsWorkflow(t acts.Target) bool { return t.Address == store.InWorkflow }
 

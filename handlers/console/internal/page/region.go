@@ -52,8 +52,8 @@ var regions = []Region{
 	{"es-VE", "Venezuela", dayFirst, hours24},
 }
 
-// regionsOf lists the regions of a language.
-func regionsOf(code string) (all []Region) {
+// RegionsOf lists the regions of a language.
+func RegionsOf(code string) (all []Region) {
 	for _, r := range regions {
 		if strings.HasPrefix(r.Tag, code) {
 			all = append(all, r)
