@@ -8,7 +8,9 @@ import (
 	"testing"
 
 	"comanda/handlers/console/internal/orders"
+	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
+	"comanda/handlers/internal/ticketact"
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
@@ -61,7 +63,7 @@ func TestOfferedActsAreTaken(t *testing.T) {
 			}
 		}
 	}
-	if len(pressed) != len(tickets.Doable) {
+	if len(pressed) != len(ticketact.All) {
 		t.Errorf("only these were offered: %v", pressed)
 	}
 }
@@ -265,4 +267,26 @@ func TestPreviewNamesEachTicket(t *testing.T) {
 	s.ticketIn("mail", store.StatusDead, false)
 	s.ticketIn("mail", store.StatusDead, false)
 	s.get("/rail/confirm?do=retry&id=1,2").wants(200, "of-k1", ">Ticket 1<", ">Ticket 2<")
+}
+
+// The ids of an act's texts are made of its name, so no other test would miss one.
+func TestEveryTicketActHasItsTexts(t *testing.T) {
+	t.Parallel()
+	for _, code := range page.Languages {
+		words := readWords(t, code)
+		for _, kind := range ticketact.All {
+			prefixes := []string{"act.", "confirm.title.", "confirm.do."}
+			if kind.Name != store.ActRetry { // its page lists the calls
+				prefixes = append(prefixes, "confirm.does.")
+			}
+			if !kind.AsksIfHappened() { // its result is worded by the ticket's new state
+				prefixes = append(prefixes, "result.")
+			}
+			for _, prefix := range prefixes {
+				if words[prefix+kind.Name] == "" {
+					t.Errorf("%s lacks the text %s", code, prefix+kind.Name)
+				}
+			}
+		}
+	}
 }

@@ -11,8 +11,8 @@ import (
 )
 
 // takeMatching chooses the tickets of a cause (cause=KEY), or those under the rail's filter (all=1). One act takes the
-// newest acts.MostAtOnce, and s.Next leads to the others. Only a confirmation asks this: an act names its tickets.
-func (s *actSheet) takeMatching(v *page.Visit, f url.Values) error {
+// newest acts.MostAtOnce, and a.Next leads to the others. Only a confirmation asks this: an act names its tickets.
+func (a *askedAct) takeMatching(v *page.Visit, f url.Values) error {
 	below, err := page.Before(v)
 	if err != nil {
 		return err
@@ -20,16 +20,16 @@ func (s *actSheet) takeMatching(v *page.Visit, f url.Values) error {
 	more := false
 	err = v.View(func(tx *store.Tx) (err error) {
 		if f.Has("cause") {
-			s.IDs, more, err = ticketsOfCause(tx, f.Get("cause"), below)
+			a.IDs, more, err = ticketsOfCause(tx, f.Get("cause"), below)
 		} else {
-			s.IDs, err = openTickets(tx, store.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below,
-				Unscheduled: f.Get("do") == store.ActRetry}) // only a ticket that is chosen by itself goes early
+			a.IDs, err = openTickets(tx, store.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below,
+				Unscheduled: a.Kind.Sends}) // only a ticket that is chosen by itself goes early
 		}
 		return err
 	})
-	if len(s.IDs) > acts.MostAtOnce || (more && len(s.IDs) > 0) {
-		s.IDs = s.IDs[:min(len(s.IDs), acts.MostAtOnce)]
-		s.Next = v.Continued(s.IDs[len(s.IDs)-1])
+	if len(a.IDs) > acts.MostAtOnce || (more && len(a.IDs) > 0) {
+		a.IDs = a.IDs[:min(len(a.IDs), acts.MostAtOnce)]
+		a.Next = v.Continued(a.IDs[len(a.IDs)-1])
 	}
 	return err
 }
@@ -73,17 +73,4 @@ func openTickets(tx *store.Tx, f store.TicketFilter) (ids []int64, err error) {
 	slices.Sort(ids)
 	slices.Reverse(ids)
 	return ids, nil
-}
-
-// Matching is how many tickets under the rail's filter can be chosen.
-func (s *railSheet) Matching() (n int64) {
-	if s.Filter.Key != "" || s.Waits != "" { // the tabs count without these
-		return 0
-	}
-	for _, t := range s.Tabs {
-		if slices.Contains(choosable, t.Status) && (t.Here || s.Filter.Status == "") {
-			n += t.N
-		}
-	}
-	return n
 }

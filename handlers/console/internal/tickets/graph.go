@@ -10,25 +10,29 @@ import (
 	"comanda/store"
 )
 
-// graphSheet is the dependency graph with current counts.
-type graphSheet struct {
+// graphView is the dependency graph with current counts, as a picture and as a table.
+type graphView struct {
 	Picture template.HTML
-	Nodes   []graph.Node
-	Edges   []graph.Edge
-	Counts  map[string]string
+	Edges   []edgeRow
+}
+
+type edgeRow struct {
+	From  string
+	To    string
+	Count string // of the node that it leads to
 }
 
 func (c *Pages) graph(v *page.Visit) error {
-	s := graphSheet{Nodes: c.Graph.Nodes(), Counts: map[string]string{}}
+	labels := map[string]string{} // the counts in words, by node or edge
 	links := map[string]string{"order-triage": "/orders", "outbox": "/rail", "outbox-relay": "/relay"}
 	err := v.View(func(tx *store.Tx) error {
 		counts, err := tx.Counts()
 		if err != nil {
 			return err
 		}
-		s.Counts["outbox"] = v.Lang.Say("graph.waiting", "N", counts.Waiting())
-		s.Counts["outbox-relay"] = v.Lang.Say("graph.in_hand", "N", counts.Processing)
-		for _, node := range s.Nodes {
+		labels["outbox"] = v.Lang.Say("graph.waiting", "N", counts.Waiting())
+		labels["outbox-relay"] = v.Lang.Say("graph.in_hand", "N", counts.Processing)
+		for _, node := range c.Graph.Nodes() {
 			if node.TicketType == "" {
 				continue
 			}
@@ -37,9 +41,9 @@ func (c *Pages) graph(v *page.Visit) error {
 				return err
 			}
 			links[node.ID] = "/rail?type=" + node.TicketType
-			s.Counts[node.ID] = v.Lang.Say("graph.done", "N", of.Done)
+			labels[node.ID] = v.Lang.Say("graph.done", "N", of.Done)
 			if of.Waiting() > 0 {
-				s.Counts["outbox-relay>"+node.ID] = strconv.FormatInt(of.Waiting(), 10)
+				labels["outbox-relay>"+node.ID] = strconv.FormatInt(of.Waiting(), 10)
 			}
 		}
 		return nil
@@ -51,7 +55,10 @@ func (c *Pages) graph(v *page.Visit) error {
 	if v.Uses.NoShop() {
 		shown = shown.OfApplication(store.IsOwnEffect)
 	}
-	s.Edges = shown.Edges()
-	s.Picture = template.HTML(shown.SVG(graph.SVGOptions{Counts: s.Counts, Links: links, Words: v.Lang.Graph})) // SVG escapes its input
-	return v.Show(http.StatusOK, "graph", page.Sheet{Live: true, Every: 30, Body: &s})
+	var view graphView
+	for _, edge := range shown.Edges() {
+		view.Edges = append(view.Edges, edgeRow{From: edge.From, To: edge.To, Count: labels[edge.To]})
+	}
+	view.Picture = template.HTML(shown.SVG(graph.SVGOptions{Counts: labels, Links: links, Words: v.Lang.Graph})) // SVG escapes its input
+	return v.Show(http.StatusOK, "graph", page.Sheet{Live: true, Every: 30, Body: view})
 }

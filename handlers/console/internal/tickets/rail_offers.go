@@ -6,20 +6,29 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/ticketact"
 	"comanda/store"
 )
 
-// railActs are the acts that the rail can offer, in the order of its buttons.
-var railActs = actList{store.ActRetry, store.ActDiscard, store.ActResolve, store.ActSettle}
-
-// actList is some of railActs.
+// actList is the names of some acts that the rail offers, in the order of its buttons.
 type actList []string
 
 // String is the list as the style sheet reads it.
 func (l actList) String() string { return strings.Join(l, " ") }
 
-func railActsAmong(allowed []string) actList {
-	return slices.DeleteFunc(slices.Clone(railActs), func(do string) bool { return !slices.Contains(allowed, do) })
+func railActsAmong(allowed []string) (names actList) {
+	for _, kind := range ticketact.All {
+		if kind.OnRail && slices.Contains(allowed, kind.Name) {
+			names = append(names, kind.Name)
+		}
+	}
+	return names
+}
+
+// sends reports whether a ticket goes out after the act of this name.
+func sends(name string) bool {
+	kind, _ := ticketact.Find(name)
+	return kind.Sends
 }
 
 // railOffers are the acts that a page of the rail offers. The rule that checks an act has allowed each of them.
@@ -29,8 +38,8 @@ type railOffers struct {
 	Buttons actList
 }
 
-func (s *railSheet) readOffers(tx *store.Tx) (railOffers, error) {
-	tickets, err := s.choosableTickets(tx)
+func (d *railData) readOffers(tx *store.Tx) (railOffers, error) {
+	tickets, err := d.choosableTickets(tx)
 	if err != nil {
 		return railOffers{}, err
 	}
@@ -43,15 +52,15 @@ func (s *railSheet) readOffers(tx *store.Tx) (railOffers, error) {
 	for i, t := range tickets {
 		o.Of[t.ID] = railActsAmong(each[i])
 		if t.Scheduled { // only a ticket that is chosen by itself goes early
-			each[i] = slices.DeleteFunc(each[i], func(do string) bool { return do == store.ActRetry })
+			each[i] = slices.DeleteFunc(each[i], sends)
 		}
 		ofAll = append(ofAll, each[i]...)
 	}
-	if s.Matching() > 1 {
+	if d.matching() > 1 {
 		o.OfAll = railActsAmong(ofAll)
 	}
 	offered := slices.Clone(o.OfAll)
-	for _, t := range s.Tickets {
+	for _, t := range d.Tickets {
 		offered = append(offered, o.Of[t.ID]...)
 	}
 	o.Buttons = railActsAmong(offered)
@@ -60,22 +69,35 @@ func (s *railSheet) readOffers(tx *store.Tx) (railOffers, error) {
 
 // choosableTickets are those of the page that can be chosen. If finished tickets have pushed others off the page, the newest
 // of those are added to speak for all that match.
-func (s *railSheet) choosableTickets(tx *store.Tx) (tickets []store.TicketTrace, err error) {
+func (d *railData) choosableTickets(tx *store.Tx) (tickets []store.TicketTrace, err error) {
 	shown := map[int64]bool{}
-	for _, t := range s.Tickets {
+	for _, t := range d.Tickets {
 		if slices.Contains(choosable, t.Status) {
 			shown[t.ID] = true
 			tickets = append(tickets, store.TicketTrace{ID: t.ID, Scheduled: t.Scheduled()})
 		}
 	}
-	showsAllItCan := int64(len(tickets)) >= min(s.Matching(), page.PageRows)
-	if showsAllItCan || s.Filter.Status != "" {
+	showsAllItCan := int64(len(tickets)) >= min(d.matching(), page.PageRows)
+	if showsAllItCan || d.Filter.Status != "" {
 		return tickets, nil
 	}
 	each, err := store.Map(tx, choosable, func(status string) ([]store.TicketTrace, error) {
-		return tx.TicketTraces(store.TicketFilter{Status: status, EffectType: s.Filter.EffectType, OrderID: s.Filter.OrderID, Limit: page.PageRows})
+		return tx.TicketTraces(store.TicketFilter{Status: status, EffectType: d.Filter.EffectType, OrderID: d.Filter.OrderID, Limit: page.PageRows})
 	})
 	others := slices.DeleteFunc(slices.Concat(each...), func(t store.TicketTrace) bool { return shown[t.ID] })
 	slices.SortFunc(others, func(a, b store.TicketTrace) int { return cmp.Compare(b.ID, a.ID) })
 	return append(tickets, others[:min(len(others), page.PageRows-len(tickets))]...), err
+}
+
+// matching is how many tickets under the rail's filter can be chosen.
+func (d *railData) matching() (n int64) {
+	if d.Filter.Key != "" || d.Waits != "" { // the counts are without these
+		return 0
+	}
+	for _, status := range choosable {
+		if d.Filter.Status == "" || d.Filter.Status == status {
+			n += d.Counts[status]
+		}
+	}
+	return n
 }

@@ -13,59 +13,64 @@ import (
 
 const logRows = 50
 
-// relaySheet holds the relays, the targets, this process's settings and the operator log.
-type relaySheet struct {
+// relayData is what is read for the page of the relays.
+type relayData struct {
 	Relays     []store.Relay
 	Paused     bool
 	Grounded   []page.Sentence // why no resume would help
-	Processing []store.Ticket  // the newest tickets first, pageRows at the most
+	Processing []store.Ticket  // the newest tickets first, page.PageRows at the most
 	Names      page.Aggregates // of Processing
 	Targets    []acts.Target
 	Settings   []page.Setting
 	Log        []store.OperatorAct
 	Older      int64 // the number below which the log's next page begins; 0 on the last
-	Now        int64
-	File       string
-	Folder     string // of the file; "" if the database is no file
+	Database   string
+	IsOnServer bool // the database is no file
+	IsHeld     bool
 	Shop       string
 	Backup     store.BackupState
 }
 
 func (c *Pages) relay(v *page.Visit) error {
-	s := relaySheet{Settings: c.settingsInForce(v), File: c.DB.Path(), Folder: c.DB.Folder(), Grounded: v.Lang.TroubleSentences(c.DB.GroundTroubles())}
+	d := relayData{
+		Settings:   c.settingsInForce(v),
+		Database:   c.DB.Path(),
+		IsOnServer: c.DB.Folder() == "",
+		IsHeld:     c.Hold() != "",
+		Grounded:   v.Lang.TroubleSentences(c.DB.GroundTroubles()),
+	}
 	first, err := page.Before(v)
 	if err != nil {
 		return err
 	}
 	err = v.View(func(tx *store.Tx) (err error) {
-		s.Now = tx.Now()
-		return tx.Together(store.Into(&s.Shop, tx.Shop), store.Into(&s.Relays, tx.Relays), store.Into(&s.Paused, tx.Paused),
+		return tx.Together(store.Into(&d.Shop, tx.Shop), store.Into(&d.Relays, tx.Relays), store.Into(&d.Paused, tx.Paused),
 			func() (err error) {
-				if s.Processing, err = tx.Tickets(store.TicketFilter{Status: store.StatusProcessing, Limit: page.PageRows, Brief: true}); err == nil {
-					s.Names, err = page.NameAggregates(tx, s.Processing...)
+				if d.Processing, err = tx.Tickets(store.TicketFilter{Status: store.StatusProcessing, Limit: page.PageRows, Brief: true}); err == nil {
+					d.Names, err = page.NameAggregates(tx, d.Processing...)
 				}
 				return err
 			},
-			func() (err error) { s.Targets, err = acts.Targets(tx, c.TargetNames); return err },
-			func() (err error) { s.Log, err = tx.OperatorLog(first, logRows+1); return err })
+			func() (err error) { d.Targets, err = acts.Targets(tx, c.TargetNames); return err },
+			func() (err error) { d.Log, err = tx.OperatorLog(first, logRows+1); return err })
 	})
 	if err != nil {
 		return err
 	}
 	if v.Uses.NoShop() {
-		s.Targets = slices.DeleteFunc(s.Targets, page.IsIdleBuiltIn)
+		d.Targets = slices.DeleteFunc(d.Targets, page.IsIdleBuiltIn)
 	}
-	if len(s.Log) > logRows {
-		s.Log = s.Log[:logRows]
-		s.Older = s.Log[logRows-1].ID
+	if len(d.Log) > logRows {
+		d.Log = d.Log[:logRows]
+		d.Older = d.Log[logRows-1].ID
 	}
 	every := 15
 	if c.Backups != nil {
-		if s.Backup = c.Backups.State(); s.Backup.Doing != "" {
+		if d.Backup = c.Backups.State(); d.Backup.Doing != "" {
 			every = 2
 		}
 	}
-	return v.Show(http.StatusOK, "relay", page.Sheet{Live: first == 0, Every: every, Body: &s})
+	return v.Show(http.StatusOK, "relay", page.Sheet{Live: first == 0, Every: every, Body: newRelayView(v.Lang, &d)})
 }
 
 // setRelay is POST /relay with do=pause or resume. The page's button sends do=ask, for the question before a pause.
@@ -113,7 +118,7 @@ func (c *Pages) setTarget(v *page.Visit) error {
 		back := page.OwnPath(cmp.Or(v.Request().PostFormValue("back"), "/relay"))
 		return v.Done(back, page.Capitalized(v.Lang.Say("result.tries_next", "Target", page.Capitalized(v.Lang.Party(name)))))
 	}
-	return tellPause(v, "/targets/"+url.PathEscape(name), paused, v.Lang.PartyAt(was))
+	return tellPause(v, targetPath(name), paused, v.Lang.PartyAt(was))
 }
 
 // tellPause says that a target, or everything, was paused or resumed. path takes the form that resumes it.

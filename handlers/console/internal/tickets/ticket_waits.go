@@ -10,8 +10,9 @@ import (
 
 // ticketWait is a pause or an outage that keeps a ticket from going out.
 type ticketWait struct {
-	State string // as acts.Target.State
-	Text  string
+	State      string // as acts.Target.State
+	StateLabel string
+	Text       string
 }
 
 func (c *Pages) waitsOf(tx *store.Tx, t store.Ticket) ([]acts.Wait, error) {
@@ -48,14 +49,18 @@ func ticketWaits(l *page.Language, waits []acts.Wait, attempts []store.Attempt, 
 	}
 	for _, w := range waits {
 		oneOfSeveral := store.Family(w.Target) != w.Target
+		wait := ticketWait{State: w.State, StateLabel: l.Say("state." + w.State)}
 		switch {
 		case w.Target != "" && target.Address == store.InWorkflow:
-			all = append(all, ticketWait{w.State, l.Say("ticket.workflow_paused")})
+			wait.Text = l.Say("ticket.workflow_paused")
 		case !oneOfSeveral, w.Target == triedAt:
-			all = append(all, ticketWait{w.State, l.WaitText(w)})
+			wait.Text = l.WaitText(w)
 		case store.Family(triedAt) == triedAt: // it has been at none of them
-			all = append(all, ticketWait{w.State, l.Say("waits.perhaps", "Target", l.Party(w.Target))})
+			wait.Text = l.Say("waits.perhaps", "Target", l.Party(w.Target))
+		default:
+			continue
 		}
+		all = append(all, wait)
 	}
 	return all
 }

@@ -4,6 +4,7 @@ package tickets
 import (
 	"context"
 	"embed"
+	"html/template"
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/backup"
@@ -17,7 +18,11 @@ import (
 var files embed.FS
 
 // Topic is the templates, texts and static files of these pages.
-var Topic = &page.Topic{Name: "tickets", Files: files, Imports: []*page.Topic{orders.Topic, runs.Topic}}
+var Topic = &page.Topic{Name: "tickets", Files: files, Imports: []*page.Topic{orders.Topic, runs.Topic}, Funcs: funcs}
+
+func funcs(l *page.Language) template.FuncMap {
+	return template.FuncMap{"ticketname": func(id int64) string { return ticketHeading(l, id) }}
+}
 
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {

@@ -26,28 +26,11 @@ type Answers struct {
 	Wrong  string // the check's error, or ""
 }
 
-// truthSheet is the data of the page Truth.
-type truthSheet struct {
-	Asking bool
-	For    int64 // ms
-	Last   *Answers
-	Ago    int64 // ms
-
-	Advice map[string]string // by the code of a check, in place of its detail
-}
-
-// snapshot returns the last results and the state of a running check.
-func (t *Truth) snapshot() (s truthSheet) {
+// snapshot returns the start of the running check, or zero, and the last results, or nil.
+func (t *Truth) snapshot() (began time.Time, last *Answers) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s.Asking, s.Last = !t.asking.IsZero(), t.last
-	if s.Asking {
-		s.For = time.Since(t.asking).Milliseconds()
-	}
-	if s.Last != nil {
-		s.Ago = time.Since(s.Last.At).Milliseconds()
-	}
-	return s
+	return t.asking, t.last
 }
 
 // Begin starts a check. It reports false if one is running.
@@ -61,6 +44,7 @@ func (t *Truth) Begin() bool {
 	return true
 }
 
+// End keeps the results of the running check.
 func (t *Truth) End(a Answers) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -69,15 +53,13 @@ func (t *Truth) End(a Answers) {
 }
 
 func (c *Pages) truthPage(v *page.Visit) error {
-	s := c.Truth.snapshot()
-	if s.Last != nil && v.Lang.NoShop {
-		s.Last, s.Advice = s.Last.WithoutShop(), AdviceWithoutShop(v.Lang, c.Hold())
-	}
+	began, last := c.Truth.snapshot()
+	isRunning := !began.IsZero()
 	every := 0
-	if s.Asking {
+	if isRunning {
 		every = 1
 	}
-	return v.Show(http.StatusOK, "truth", page.Sheet{Live: s.Asking, Every: every, Body: &s})
+	return v.Show(http.StatusOK, "truth", page.Sheet{Live: isRunning, Every: every, Body: newTruthView(v.Lang, began, last, c.Hold())})
 }
 
 // askTruth is POST /truth: it starts a check in the background and redirects to the page.
