@@ -11,18 +11,7 @@ import (
 	"comanda/store"
 )
 
-// runSheet is the page of one run.
-type runSheet struct {
-	Run      store.Run
-	Input    jsonExcerpt
-	Says     page.Sentence // what it waits for, or how it has ended
-	Offers   []string
-	Ticket   int64  // the one that a person must see to, or 0
-	Supply   string // the form for the result that it waits for, or ""
-	Steps    []StepOfRun
-	Drawings []runDrawing
-}
-
+// RunTitle names a run by its workflow and its id.
 func RunTitle(l *page.Language, r store.Run) string {
 	return l.Say("run.heading", "ID", strconv.FormatInt(r.ID, 10), "Workflow", page.Visible(r.Workflow))
 }
@@ -59,47 +48,12 @@ func (c *Pages) run(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	s := runSheet{
-		Run:      story.Run,
-		Input:    excerptOf(story.Input),
-		Says:     runSentence(v.Lang, story, steps, at),
-		Offers:   story.Offers,
-		Steps:    steps,
-		Drawings: drawRun(v.Lang, steps),
-	}
-	s.offerRemedy(story)
-	return v.Show(http.StatusOK, "run", page.Sheet{Live: true, Every: 15, Title: RunTitle(v.Lang, s.Run), Body: &s})
-}
-
-// CancelsAgain is isCancelledAgain for the template.
-func (s *runSheet) CancelsAgain() bool { return isCancelledAgain(s.Run) }
-
-// offerRemedy leads to the ticket or the form with which a person ends the run's wait.
-func (s *runSheet) offerRemedy(story store.RunStory) {
-	cause := s.Run.WaitsFor
-	ref := waitedFor(s.Run)
-	if cause == workflow.WaitsMissingResult {
-		s.Supply = supplyPath(s.Run.ID, ref)
-	}
-	if cause == "" || slices.Contains(CausesOfTheRun, cause) {
-		return
-	}
-	for _, t := range story.Steps {
-		if t.Ref == ref {
-			s.Ticket = t.TicketID
-		}
-	}
+	view := newRunView(v, story, steps, at)
+	return v.Show(http.StatusOK, "run", page.Sheet{Live: true, Every: 15, Title: RunTitle(v.Lang, story.Run), Body: view})
 }
 
 func waitedFor(r store.Run) workflow.Ref {
 	return workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem, Undo: r.WaitsUndo}
-}
-
-// elementsSheet is a page of one step's elements.
-type elementsSheet struct {
-	Run            store.Run
-	Step           StepOfRun
-	Previous, Next string // addresses, or ""
 }
 
 // runStep is GET /runs/{id}/step?name=notify&from=20.
@@ -108,34 +62,27 @@ func (c *Pages) runStep(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	var s elementsSheet
+	var run store.Run
+	var step StepOfRun
 	err = v.View(func(tx *store.Tx) error {
 		story, err := tx.RunStory(runID(v))
 		if err != nil {
 			return err
 		}
-		steps := slices.DeleteFunc(stepsOf(story), func(step StepOfRun) bool { return step.Name != v.QueryParam("name") })
+		steps := slices.DeleteFunc(stepsOf(story), func(s StepOfRun) bool { return s.Name != v.QueryParam("name") })
 		if len(steps) == 0 || from >= len(steps[0].all) {
 			return store.ErrNotFound
 		}
 		steps[0].Shown = steps[0].all[from:min(from+elementsOnAPage, len(steps[0].all))]
-		s.Run = story.Run
-		s.Step = steps[0]
+		run = story.Run
+		step = steps[0]
 		return readShownTickets(tx, story.Run, steps)
 	})
 	if err != nil {
 		return err
 	}
-	pageFrom := func(first int) string {
-		return page.RunPath(s.Run.ID) + "/step?" + string(page.QueryWith("name", s.Step.Name, "from", first))
-	}
-	if from > 0 {
-		s.Previous = pageFrom(max(0, from-elementsOnAPage))
-	}
-	if from+elementsOnAPage < len(s.Step.all) {
-		s.Next = pageFrom(from + elementsOnAPage)
-	}
-	return v.Show(http.StatusOK, "run_step", page.Sheet{Live: true, Every: 30, Title: RunTitle(v.Lang, s.Run), Body: &s})
+	view := newElementsView(v, run, step, from)
+	return v.Show(http.StatusOK, "run_step", page.Sheet{Live: true, Every: 30, Title: RunTitle(v.Lang, run), Body: view})
 }
 
 // indexIn reads the index of an element; "" is the first.
@@ -185,7 +132,7 @@ func ReadTicketsRun(tx *store.Tx, ticket int64) (*TicketsRun, error) {
 			of.Step = t.Step
 			of.Label = stepLabel(story.Definition, t.Ref)
 			of.IsUndo = t.Undo
-			of.Result = excerptUpTo(t.Result, wholeResultBytes).Text
+			of.Result, _ = excerptUpTo(t.Result, wholeResultBytes)
 		}
 	}
 	return of, nil

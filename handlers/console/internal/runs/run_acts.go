@@ -8,22 +8,9 @@ import (
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
-
-// cancelSheet says what a cancellation does to each step.
-type cancelSheet struct {
-	Run                               store.Run
-	Undone, Awaited, Stays, Withdrawn []stepTally
-}
-
-// stepTally is a step with the number of its tickets that something applies to.
-type stepTally struct {
-	workflow.Step
-	N int64 // 0 for a step that has not begun
-}
 
 // confirmCancel is GET /runs/{id}/cancel.
 func (c *Pages) confirmCancel(v *page.Visit) error {
@@ -34,45 +21,8 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 	if !slices.Contains(story.Offers, store.RunCancel) {
 		return v.Back(page.RunPath(story.ID))
 	}
-	s := cancelSheet{Run: story.Run}
-	for _, step := range stepsOf(story) {
-		s.add(step)
-	}
-	slices.Reverse(s.Undone) // as they will be undone
 	title := v.Lang.Say("run_cancel.heading", "ID", strconv.FormatInt(story.ID, 10))
-	return v.Show(http.StatusOK, "run_cancel", page.Sheet{Title: title, Body: &s})
-}
-
-func (s *cancelSheet) add(step StepOfRun) {
-	if len(step.all) == 0 {
-		s.Withdrawn = append(s.Withdrawn, stepTally{Step: step.Step})
-	}
-	counts := map[*[]stepTally]int64{}
-	for _, e := range step.all {
-		counts[s.listFor(step.Step, e)]++
-	}
-	for list, n := range counts {
-		if list != nil {
-			*list = append(*list, stepTally{Step: step.Step, N: n})
-		}
-	}
-}
-
-// listFor returns nil for an element that a cancellation does not change.
-func (s *cancelSheet) listFor(step workflow.Step, e stepElement) *[]stepTally {
-	switch e.Do.Status {
-	case workflow.InFlight, workflow.InDoubt:
-		return &s.Awaited
-	case workflow.Unsent, workflow.Parked, workflow.Refused:
-		return &s.Withdrawn
-	}
-	switch {
-	case !runview.HasHappened(e.Do.Status), e.State == stepUndone:
-		return nil
-	case step.Undo == "", e.State == stepNotUndone:
-		return &s.Stays
-	}
-	return &s.Undone
+	return v.Show(http.StatusOK, "run_cancel", page.Sheet{Title: title, Body: newCancelView(v.Lang, story)})
 }
 
 // actOnRun is POST /runs/{id}/act with do=cancel, continue or refresh.
@@ -93,9 +43,6 @@ func isCancelledAgain(r store.Run) bool {
 	return r.State == workflow.RollingBack && r.WaitsFor != workflow.WaitsRestored
 }
 
-// IsAgain is isCancelledAgain for the template.
-func (s *cancelSheet) IsAgain() bool { return isCancelledAgain(s.Run) }
-
 // carryOut does an act on the run in the path, and leads to its page. That says what was done, or why nothing was.
 func carryOut(v *page.Visit, act store.RunAct) error {
 	act.Who = v.Who()
@@ -115,15 +62,12 @@ func carryOut(v *page.Visit, act store.RunAct) error {
 	return v.Done(page.RunPath(id), v.Lang.Say("run.did."+act.Do))
 }
 
-// supplySheet is the form for a missing result. It has a page of its own, which no live update clears.
-type supplySheet struct {
-	Run     store.Run
+// supplyForm is the fields of the form for a missing result.
+type supplyForm struct {
 	Step    string
 	Item    int
-	Label   string
-	Ticket  int64
 	Typed   string
-	IsWrong bool
+	IsWrong bool // Typed was refused
 }
 
 func supplyPath(run int64, ref workflow.Ref) string {
@@ -136,27 +80,25 @@ func (c *Pages) askForResult(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	return showSupply(v, http.StatusOK, supplySheet{Step: v.QueryParam("step"), Item: item})
+	return showSupply(v, http.StatusOK, supplyForm{Step: v.QueryParam("step"), Item: item})
 }
 
-func showSupply(v *page.Visit, status int, s supplySheet) error {
+func showSupply(v *page.Visit, status int, form supplyForm) error {
 	story, err := readStory(v)
 	if err != nil {
 		return err
 	}
-	ref := workflow.Ref{Step: s.Step, Item: s.Item}
+	ref := workflow.Ref{Step: form.Step, Item: form.Item}
 	i := slices.IndexFunc(story.Steps, func(t store.RunStep) bool { return t.Ref == ref })
 	if i < 0 {
 		return store.ErrNotFound
 	}
 	ticket := stepTicket{RunStep: story.Steps[i]}
-	if !ticket.LacksResult() || story.State.Ended() {
+	if !ticket.lacksResult() || story.State.Ended() {
 		return v.Back(page.RunPath(story.ID))
 	}
-	s.Run = story.Run
-	s.Label = stepLabel(story.Definition, ref)
-	s.Ticket = ticket.TicketID
-	return v.Show(status, "run_supply", page.Sheet{Path: supplyPath(story.ID, ref), Body: &s})
+	view := newSupplyView(v.Lang, story, ticket.RunStep, form)
+	return v.Show(status, "run_supply", page.Sheet{Path: supplyPath(story.ID, ref), Body: view})
 }
 
 // supplyResult is POST /runs/{id}/supply.
@@ -175,7 +117,7 @@ func (c *Pages) supplyResult(v *page.Visit) error {
 	act := store.RunAct{Do: store.RunSupply, Step: f.Get("step"), Item: item, Result: f.Get("result")}
 	err = carryOut(v, act)
 	if errors.Is(err, store.ErrRefused) {
-		return showSupply(v, http.StatusUnprocessableEntity, supplySheet{Step: act.Step, Item: item, Typed: act.Result, IsWrong: true})
+		return showSupply(v, http.StatusUnprocessableEntity, supplyForm{Step: act.Step, Item: item, Typed: act.Result, IsWrong: true})
 	}
 	return err
 }

@@ -39,7 +39,8 @@ type runDrawing struct {
 type drawnStep struct {
 	X, Y        int
 	Name, Short string
-	State       stepState
+	Href        string
+	State       stateView
 	Note        string
 }
 
@@ -80,7 +81,8 @@ func drawGraph(l *page.Language, steps []StepOfRun, columns int) runDrawing {
 			Y:     topOf(at.Row),
 			Name:  s.Name,
 			Short: page.CutTo(s.Name, nodeLetters),
-			State: s.State,
+			Href:  stepAnchor(s.Name),
+			State: newStateView(l, s.State),
 			Note:  nodeNote(l, s),
 		})
 	}
@@ -96,10 +98,10 @@ func drawGraph(l *page.Language, steps []StepOfRun, columns int) runDrawing {
 
 // nodeNote is a step's effect, or how many of its elements are in its state.
 func nodeNote(l *page.Language, s StepOfRun) string {
-	if s.Each == "" || s.Elements() == 0 {
+	if s.Each == "" || s.elements() == 0 {
 		return page.CutTo(page.Visible(s.Effect), noteLetters)
 	}
-	return l.Say("run.some_of", "Some", s.Counts()[0].N, "All", s.Elements())
+	return l.Say("run.some_of", "Some", s.counts()[0].N, "All", s.elements())
 }
 
 func topOf(row int) int { return drawingEdge + row*(nodeHeight+rowGap) }

@@ -102,7 +102,7 @@ func ticketSentence(l *page.Language, story store.RunStory, steps []StepOfRun, a
 	return page.Sentence{Level: "note", Text: text}
 }
 
-// holdOf returns one of ticketHolds.
+// holdOf returns one of TicketHolds.
 func (f relayFacts) holdOf(t *stepTicket) string {
 	target := acts.Target{State: store.TargetUp}
 	for _, candidate := range f.targets {

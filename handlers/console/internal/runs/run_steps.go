@@ -78,9 +78,6 @@ func (s stepState) rank() int {
 	return slices.IndexFunc(StepLooks, func(look stepLook) bool { return look.State == s })
 }
 
-// Look is for the templates.
-func (s stepState) Look() stepLook { return StepLooks[s.rank()] }
-
 // StepOfRun is a step of a run's definition with its tickets.
 type StepOfRun struct {
 	workflow.Step
@@ -101,28 +98,18 @@ type stepElement struct {
 // stepTicket is a ticket of a run. Only one that is shown has the fields after RunStep.
 type stepTicket struct {
 	store.RunStep
-	Ticket       store.Ticket
-	Payload      jsonExcerpt
-	Excerpt      jsonExcerpt // of its result
-	Tries        []store.Attempt
-	EarlierTries int
-	Supply       string // the form for its missing result, or ""
+	Ticket store.Ticket
+	Tries  []store.Attempt
+	Supply string // the form for its missing result, or ""
 }
 
-// jsonExcerpt is the beginning of some JSON, indented.
-type jsonExcerpt struct {
-	Text  string
-	IsCut bool
-}
-
-func excerptOf(text string) jsonExcerpt { return excerptUpTo(text, excerptBytes) }
-
-func excerptUpTo(text string, mostBytes int) jsonExcerpt {
+// excerptUpTo is the beginning of some JSON, indented.
+func excerptUpTo(text string, mostBytes int) (shown string, isCut bool) {
 	shown, whole := page.Indented([]byte(text), mostBytes)
 	if !whole {
 		shown += " …"
 	}
-	return jsonExcerpt{Text: shown, IsCut: !whole}
+	return shown, !whole
 }
 
 // stepsOf returns a run's steps, each after those that it depends on.
@@ -246,15 +233,15 @@ func byUrgency(a, b stepElement) int { return cmp.Compare(a.State.rank(), b.Stat
 
 // showMostUrgent chooses the elements for the run's page, so that one which holds up a thousand others is among them.
 func (s *StepOfRun) showMostUrgent() {
-	if s.Elements() == 0 {
+	if s.elements() == 0 {
 		return
 	}
 	sorted := slices.SortedStableFunc(slices.Values(s.all), byUrgency)
 	s.Shown = sorted[:min(len(sorted), elementsOfAStep)]
 }
 
-// Elements is the number of the step's tickets, without their undos.
-func (s StepOfRun) Elements() int {
+// elements is the number of the step's tickets, without their undos.
+func (s StepOfRun) elements() int {
 	if len(s.all) == 0 || s.all[0].Do.TicketID == 0 {
 		return 0
 	}
@@ -267,8 +254,8 @@ type stateCount struct {
 	N     int64
 }
 
-// Counts has the most urgent state first.
-func (s StepOfRun) Counts() (counts []stateCount) {
+// counts has the most urgent state first.
+func (s StepOfRun) counts() (counts []stateCount) {
 	byState := map[stepState]int64{}
 	for _, e := range s.all {
 		byState[e.State]++
@@ -305,8 +292,7 @@ func readShownTickets(tx *store.Tx, run store.Run, steps []StepOfRun) error {
 }
 
 func (t *stepTicket) read(tx *store.Tx, run store.Run) (err error) {
-	t.Excerpt = excerptOf(t.Result)
-	if t.LacksResult() && !run.State.Ended() {
+	if t.lacksResult() && !run.State.Ended() {
 		t.Supply = supplyPath(run.ID, t.Ref)
 	}
 	t.Ticket, err = tx.LightTicket(t.TicketID)
@@ -316,15 +302,12 @@ func (t *stepTicket) read(tx *store.Tx, run store.Run) (err error) {
 	if err != nil {
 		return err
 	}
-	t.Payload = excerptOf(t.Ticket.Payload)
-	attempts, err := tx.Attempts(t.TicketID)
-	t.EarlierTries = max(0, len(attempts)-attemptsOfAStep)
-	t.Tries = attempts[t.EarlierTries:]
+	t.Tries, err = tx.Attempts(t.TicketID)
 	return err
 }
 
-// LacksResult reports whether the ticket is done without a result. Nothing reads that of an undo.
-func (t *stepTicket) LacksResult() bool {
+// lacksResult reports whether the ticket is done without a result. Nothing reads that of an undo.
+func (t *stepTicket) lacksResult() bool {
 	return runview.HasHappened(t.Status) && t.Result == "" && !t.Undo
 }
 

@@ -15,7 +15,7 @@ import (
 // anyCause is the value of the filter "waiting" for all runs that need a person. Its other values are causes.
 const anyCause = "1"
 
-// runsSheet is a page of runs.
+// runsSheet is the filters of a page of runs, and what was read for them.
 type runsSheet struct {
 	Workflow string
 	State    string
@@ -23,22 +23,13 @@ type runsSheet struct {
 	Search   string // a key or an aggregate
 	Before   int64
 
-	Workflows []string
-	Tabs      []runsTab
-	Runs      []store.Run
-	Older     int64 // the id below which the next page begins; 0 on the last page
-	Restored  int64 // runs of all workflows that wait after a restore
+	Counts RunCounts
+	Runs   []store.Run
+	Older  int64 // the id below which the next page begins; 0 on the last page
 
 	// If Search is a key without a run, one of these may say why.
 	Ticket *store.Ticket
 	Pruned bool
-}
-
-// runsTab is a state, or the runs that need a person, or all runs.
-type runsTab struct {
-	State   string
-	Waiting string
-	N       int64
 }
 
 // runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY.
@@ -61,45 +52,17 @@ func (c *Pages) runs(v *page.Visit) error {
 	}
 	err = v.View(func(tx *store.Tx) error {
 		return tx.Together(
-			func() error { return s.readTabs(tx) },
+			func() error { return s.Counts.Read(tx) },
 			func() error { return s.readRuns(tx) })
 	})
 	if err != nil {
 		return err
 	}
-	s.Workflows = v.Uses.Workflows
-	if s.Workflow != "" && !slices.Contains(s.Workflows, s.Workflow) {
-		s.Workflows = append(slices.Clone(s.Workflows), s.Workflow)
-	}
-	return v.Show(http.StatusOK, "runs", page.Sheet{Live: s.Before == 0, Every: 30, Body: &s})
+	return v.Show(http.StatusOK, "runs", page.Sheet{Live: s.Before == 0, Every: 30, Body: newRunsView(v, &s)})
 }
 
-// IsFiltered reports whether the list leaves runs out.
-func (s *runsSheet) IsFiltered() bool { return s.Workflow+s.State+s.Waiting+s.Search != "" }
-
-// IsAt reports whether a tab is the chosen one.
-func (s *runsSheet) IsAt(t runsTab) bool {
-	if s.Waiting != "" {
-		return t.Waiting != ""
-	}
-	return t.Waiting == "" && t.State == s.State
-}
-
-func (s *runsSheet) readTabs(tx *store.Tx) error {
-	var counts RunCounts
-	if err := counts.Read(tx); err != nil {
-		return err
-	}
-	s.Restored = CountWaiting(counts.Waiting, "", workflow.WaitsRestored)
-	s.Tabs = []runsTab{
-		{N: counts.InState(s.Workflow, "")},
-		{Waiting: anyCause, N: CountWaiting(counts.Waiting, s.Workflow)},
-	}
-	for _, state := range runview.States {
-		s.Tabs = append(s.Tabs, runsTab{State: string(state), N: counts.InState(s.Workflow, state)})
-	}
-	return nil
-}
+// isFiltered reports whether the list leaves runs out.
+func (s *runsSheet) isFiltered() bool { return s.Workflow+s.State+s.Waiting+s.Search != "" }
 
 func (s *runsSheet) readRuns(tx *store.Tx) error {
 	filter := store.RunFilter{

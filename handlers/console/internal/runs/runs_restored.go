@@ -2,18 +2,43 @@ package runs
 
 import (
 	"errors"
+	"maps"
 	"net/http"
+	"slices"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/runview"
+	"comanda/schema/workflow"
 	"comanda/store"
 )
 
-// restoredRunsSheet asks before an act on all runs that wait after a restore.
-type restoredRunsSheet struct {
-	Do         string
-	ByWorkflow map[string]int64
-	Previewed  string // binds the act to the runs that were counted
+// restoredRunsView asks before an act on all runs that wait after a restore.
+type restoredRunsView struct {
+	Workflows []restoredWorkflow
+	Means     string // what the act does to them
+	Do        string
+	Previewed string // binds the act to the runs that were counted
+	Button    string
+}
+
+// restoredWorkflow counts one workflow's runs among them.
+type restoredWorkflow struct {
+	Name, Href string
+	N          int64
+}
+
+func newRestoredRunsView(l *page.Language, do, previewed string, byWorkflow map[string]int64) restoredRunsView {
+	view := restoredRunsView{
+		Means:     l.Say("runs_restored.means." + do),
+		Do:        do,
+		Previewed: previewed,
+		Button:    l.Say("runs_restored.button." + do),
+	}
+	for _, name := range slices.Sorted(maps.Keys(byWorkflow)) {
+		href := ListPath("workflow", name, "waiting", workflow.WaitsRestored)
+		view.Workflows = append(view.Workflows, restoredWorkflow{Name: name, Href: href, N: byWorkflow[name]})
+	}
+	return view
 }
 
 func isActOnAll(do string) bool { return do == store.RunContinue || do == store.RunCancel }
@@ -32,12 +57,13 @@ func (c *Pages) confirmRestoredRuns(v *page.Visit) error {
 	if len(preview.Runs) == 0 {
 		return v.Back("/runs")
 	}
-	s := restoredRunsSheet{Do: do, ByWorkflow: map[string]int64{}, Previewed: preview.Previewed}
+	byWorkflow := map[string]int64{}
 	for _, r := range preview.Runs {
-		s.ByWorkflow[r.Workflow]++
+		byWorkflow[r.Workflow]++
 	}
+	view := newRestoredRunsView(v.Lang, do, preview.Previewed, byWorkflow)
 	title := v.Lang.Say("runs_restored.ask."+do, "N", len(preview.Runs))
-	return v.Show(http.StatusOK, "runs_restored", page.Sheet{Title: title, Body: &s})
+	return v.Show(http.StatusOK, "runs_restored", page.Sheet{Title: title, Body: view})
 }
 
 // actOnRestoredRuns is POST /runs/restored. If it is cut off, the runs that it has not reached still wait.

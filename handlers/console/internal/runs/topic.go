@@ -3,6 +3,7 @@ package runs
 
 import (
 	"embed"
+	"html/template"
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
@@ -12,7 +13,14 @@ import (
 var files embed.FS
 
 // Topic is the templates, texts and static files of these pages.
-var Topic = &page.Topic{Name: "runs", Files: files}
+var Topic = &page.Topic{Name: "runs", Files: files, Funcs: funcs}
+
+// funcs builds the views of the parts that other topics call.
+func funcs(l *page.Language) template.FuncMap {
+	return template.FuncMap{
+		"ticketsrunview": func(of *TicketsRun) ticketsRunView { return newTicketsRunView(l, of) },
+	}
+}
 
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {

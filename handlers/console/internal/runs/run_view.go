@@ -1,0 +1,174 @@
+package runs
+
+import (
+	"fmt"
+	"html/template"
+	"slices"
+	"strconv"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// link is an address with its text.
+type link struct{ Label, Href string }
+
+func ticketPath(id int64) string { return fmt.Sprint("/tickets/", id) }
+
+func ticketLink(l *page.Language, id int64) link {
+	return link{Label: l.Say("ticket.heading", "ID", strconv.FormatInt(id, 10)), Href: ticketPath(id)}
+}
+
+// actPath is where the forms of a run's acts are sent.
+func actPath(run int64) string { return page.RunPath(run) + "/act" }
+
+// ListPath is the address of the list of runs. pairs are the names and values of its filters.
+func ListPath(pairs ...any) string { return "/runs?" + string(page.QueryWith(pairs...)) }
+
+// runView is the page of one run.
+type runView struct {
+	Run             store.Run     // for the part runstate
+	Says            page.Sentence // what it waits for, or how it has ended
+	ExpressionError string        // in English; "" unless the run waits for that
+	Advice          string        // "" without any
+	Offers          []runOffer
+	Drawings        []runDrawing
+	Facts           runFacts
+	Steps           []stepView
+}
+
+// runOffer is a button that leads to a page, or that does an act at once.
+type runOffer struct {
+	Label, Href string
+	Do          string // the act; "" for a link
+	IsPrimary   bool
+}
+
+// runFacts is the list below a run's drawing.
+type runFacts struct {
+	Workflow, Aggregate link
+	Key                 string
+	Started             template.HTML
+	Ended               template.HTML // "" until it has
+	Ticket              link          // that has started it
+	Input               excerptView
+}
+
+func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relayFacts) runView {
+	l := v.Lang
+	view := runView{
+		Run:      story.Run,
+		Says:     runSentence(l, story, steps, at),
+		Drawings: drawRun(l, steps),
+		Facts:    newRunFacts(l, story),
+	}
+	if story.WaitsFor == workflow.WaitsExpression {
+		view.ExpressionError = story.WaitsDetail
+	}
+	if story.WaitsFor == workflow.WaitsExpression || story.WaitsFor == workflow.WaitsRestored {
+		view.Advice = l.Say("run.advice." + string(story.WaitsFor))
+	}
+	if id := stuckTicket(story); id != 0 {
+		label := l.Say("run.open_ticket", "ID", strconv.FormatInt(id, 10))
+		view.Offers = append(view.Offers, runOffer{Label: label, Href: ticketPath(id), IsPrimary: true})
+	}
+	if v.MayOperate() {
+		view.Offers = append(view.Offers, actOffers(l, story)...)
+	}
+	for _, step := range steps {
+		view.Steps = append(view.Steps, newStepView(v, step))
+	}
+	return view
+}
+
+// stuckTicket is the ticket that a person must see to before the run goes on, or 0.
+func stuckTicket(story store.RunStory) (id int64) {
+	if story.WaitsFor == "" || slices.Contains(CausesOfTheRun, story.WaitsFor) {
+		return 0
+	}
+	for _, t := range story.Steps {
+		if t.Ref == waitedFor(story.Run) {
+			id = t.TicketID
+		}
+	}
+	return id
+}
+
+// actOffers are the buttons for a visitor who may operate.
+func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
+	if story.WaitsFor == workflow.WaitsMissingResult {
+		href := supplyPath(story.ID, waitedFor(story.Run))
+		offers = append(offers, runOffer{Label: l.Say("run.act.supply"), Href: href, IsPrimary: true})
+	}
+	cancelPath := page.RunPath(story.ID) + "/cancel"
+	for _, do := range story.Offers {
+		switch {
+		case do != store.RunCancel:
+			offers = append(offers, runOffer{Label: l.Say("run.act." + do), Href: actPath(story.ID), Do: do})
+		case isCancelledAgain(story.Run):
+			offers = append(offers, runOffer{Label: l.Say("run.act.say_not_sent"), Href: cancelPath})
+		default:
+			offers = append(offers, runOffer{Label: l.Say("run.act.cancel"), Href: cancelPath})
+		}
+	}
+	return offers
+}
+
+func newRunFacts(l *page.Language, story store.RunStory) runFacts {
+	facts := runFacts{
+		Workflow:  link{Label: story.Workflow, Href: ListPath("workflow", story.Workflow)},
+		Aggregate: link{Label: story.AggregateID, Href: page.OrderPath(story.AggregateID)},
+		Key:       story.Key,
+		Started:   l.When(story.StartedAt),
+		Ticket:    ticketLink(l, story.ID),
+		Input:     newExcerptView(story.Input, ticketPath(story.ID)),
+	}
+	if story.EndedAt != nil {
+		facts.Ended = l.When(*story.EndedAt)
+	}
+	return facts
+}
+
+// elementsView is a page of one step's elements.
+type elementsView struct {
+	Run                    store.Run // for the part runstate
+	RunHref                string
+	Step                   stepView
+	PreviousHref, NextHref string // "" on the first page, and on the last
+}
+
+// newElementsView shows a step from the element with the index from.
+func newElementsView(v *page.Visit, run store.Run, step StepOfRun, from int) elementsView {
+	view := elementsView{Run: run, RunHref: page.RunPath(run.ID) + stepAnchor(step.Name), Step: newStepView(v, step)}
+	if from > 0 {
+		view.PreviousHref = stepPath(run.ID, "name", step.Name, "from", max(0, from-elementsOnAPage))
+	}
+	if from+elementsOnAPage < len(step.all) {
+		view.NextHref = stepPath(run.ID, "name", step.Name, "from", from+elementsOnAPage)
+	}
+	return view
+}
+
+// ticketsRunView is the line by which a ticket's page leads to its run.
+type ticketsRunView struct {
+	Role string // what the ticket is to the run
+	Link link
+	Run  store.Run // for the part runstate
+}
+
+func newTicketsRunView(l *page.Language, of *TicketsRun) ticketsRunView {
+	view := ticketsRunView{Link: link{Label: RunTitle(l, of.Run), Href: page.RunPath(of.Run.ID)}, Run: of.Run}
+	if of.Step != "" {
+		view.Link.Href += stepAnchor(of.Step)
+	}
+	switch {
+	case of.IsUndo:
+		view.Role = l.Say("ticket.undo_of_run", "Name", of.Label)
+	case of.Step != "":
+		view.Role = l.Say("ticket.step_of_run", "Name", of.Label)
+	default:
+		view.Role = l.Say("ticket.started_run")
+	}
+	return view
+}

@@ -1,0 +1,122 @@
+package runs
+
+import (
+	"fmt"
+	"slices"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/runview"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// runsView is a page of runs.
+type runsView struct {
+	Restored           int64 // runs of all workflows that wait after a restore
+	OffersRestoredActs bool
+	Tabs               []runsTab
+	Filter             filterView
+
+	// If the search is a key without a run, one of these may say why.
+	OnlyTicket *onlyTicketView
+	IsPruned   bool
+
+	Runs         []store.Run // for the part runlist
+	EmptyText    string      // in place of Runs
+	OffersManual bool        // beside EmptyText
+	NewestHref   string      // "" on the first page
+	OlderHref    string      // "" on the last page
+}
+
+// runsTab is a state, or the runs that need a person, or all runs.
+type runsTab struct {
+	Label, Href string
+	Count       string // "" during a search, which the counts ignore
+	IsCurrent   bool
+}
+
+// filterView is the form above the list.
+type filterView struct {
+	State, Waiting, Search string
+	Workflows              []workflowOption
+	OffersClear            bool
+}
+
+type workflowOption struct {
+	Name       string
+	IsSelected bool
+}
+
+// onlyTicketView is a ticket that has not started its run.
+type onlyTicketView struct {
+	Link   link
+	Status string
+}
+
+func newRunsView(v *page.Visit, s *runsSheet) runsView {
+	l := v.Lang
+	view := runsView{
+		Restored:           CountWaiting(s.Counts.Waiting, "", workflow.WaitsRestored),
+		OffersRestoredActs: v.MayOperate(),
+		Tabs:               newRunsTabs(l, s),
+		Filter:             newFilterView(s, v.Uses.Workflows),
+		IsPruned:           s.Pruned,
+		Runs:               s.Runs,
+	}
+	if s.Ticket != nil {
+		view.OnlyTicket = &onlyTicketView{Link: ticketLink(l, s.Ticket.ID), Status: s.Ticket.State()}
+	}
+	switch {
+	case len(s.Runs) > 0:
+	case s.Before != 0:
+		view.EmptyText = l.Say("pages.end")
+	case s.isFiltered():
+		view.EmptyText = l.Say("runs.none")
+	default:
+		view.EmptyText = l.Say("runs.empty")
+		view.OffersManual = true
+	}
+	filters := []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search}
+	if s.Before != 0 {
+		view.NewestHref = ListPath(filters...)
+	}
+	if s.Older != 0 {
+		view.OlderHref = fmt.Sprintf("/runs?before=%d&%s", s.Older, page.QueryWith(filters...))
+	}
+	return view
+}
+
+func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
+	newTab := func(label, state, waiting string, n int64) runsTab {
+		tab := runsTab{Label: label, Href: ListPath("workflow", s.Workflow, "state", state, "waiting", waiting, "q", s.Search)}
+		if s.Search == "" {
+			tab.Count = l.Number(n)
+		}
+		if s.Waiting != "" { // a single cause has no tab of its own
+			tab.IsCurrent = waiting != ""
+		} else {
+			tab.IsCurrent = waiting == "" && state == s.State
+		}
+		return tab
+	}
+	tabs := []runsTab{
+		newTab(l.Say("runs.all"), "", "", s.Counts.InState(s.Workflow, "")),
+		newTab(l.Say("runs.need_person"), "", anyCause, CountWaiting(s.Counts.Waiting, s.Workflow)),
+	}
+	for _, state := range runview.States {
+		label := l.Say("runs.in_state." + string(state))
+		tabs = append(tabs, newTab(label, string(state), "", s.Counts.InState(s.Workflow, state)))
+	}
+	return tabs
+}
+
+func newFilterView(s *runsSheet, workflows []string) filterView {
+	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, OffersClear: s.isFiltered()}
+	if s.Workflow != "" && !slices.Contains(workflows, s.Workflow) {
+		workflows = append(slices.Clone(workflows), s.Workflow)
+	}
+	for _, name := range workflows {
+		view.Workflows = append(view.Workflows, workflowOption{Name: name, IsSelected: name == s.Workflow})
+	}
+	return view
+}
