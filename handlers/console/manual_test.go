@@ -93,7 +93,9 @@ func TestManualIsGroupedByReader(t *testing.T) {
 	s := newShop(t)
 	for lang, title := range map[string]string{"en": "Run a shop", "es": "Atienda la tienda"} {
 		s.lang = lang
-		s.get("/manual").wants(200, "<h2>"+title+"</h2>\n<ul>\n<li><a href=\"/manual/setup\"")
+		p := s.get("/manual")
+		p.body = strings.Join(strings.Fields(p.body), " ")
+		p.wants(200, "<h2>"+title+`</h2> <ul> <li><a href="/manual/setup"`)
 	}
 }
 

@@ -43,7 +43,7 @@ func (l *Language) funcs() template.FuncMap {
 		"sourcename": l.Source, "buyer": l.Buyer, "ordername": orderName, "linediscount": lineDiscount, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
 		"customerpath": CustomerPath, "tillreturnpath": TillReturnPath, "owes": l.Owes, "creditleft": l.CreditLeft, "hastill": HasTill,
 		"articlepath": ArticlePath, "articleprice": l.ArticlePrice, "shelf": l.Shelf,
-		"exceptionsof": exceptionsOf, "who": l.Who, "loggedwho": l.LoggedWho, "issale": IsSale,
+		"who": l.Who, "loggedwho": l.LoggedWho, "issale": IsSale,
 		"isworkflow": IsWorkflow, "cutto": CutTo,
 		"minutelayout": l.Region.minutes, "secondlayout": l.Region.seconds,
 		"word": func(s *string) string {

@@ -129,6 +129,7 @@ func (lib *Library) pagesIn(l *Language) map[string]func() *template.Template {
 func (lib *Library) parseParts(topic *Topic, l *Language) *template.Template {
 	topics := topic.withImports()
 	funcs := template.FuncMap{"static": func(name string) string { return lib.assets()[name].path }}
+	maps.Copy(funcs, l.partFuncs())
 	for _, t := range topics {
 		if t.Funcs != nil {
 			maps.Copy(funcs, t.Funcs(l))

@@ -4,6 +4,7 @@ import (
 	"html/template"
 	"net/http"
 
+	"comanda/handlers/access"
 	"comanda/handlers/manual"
 )
 
@@ -130,6 +131,8 @@ type manualSheet struct {
 	Groups []manual.Group
 	Lang   string // of Text
 	Text   template.HTML
+
+	LinksToContents bool // false for a cashier, who may read only one page
 }
 
 // manualPages is GET /manual.
@@ -156,5 +159,6 @@ func (v *Visit) showManual(topic string) error {
 	if err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, "manual", Sheet{Title: p.Title, Body: manualSheet{Lang: p.Lang, Text: p.WayFrom(topic) + text}})
+	view := manualSheet{Lang: p.Lang, Text: p.WayFrom(topic) + text, LinksToContents: !access.VisitorOf(v.Context).IsCashier()}
+	return v.Show(http.StatusOK, "manual", Sheet{Title: p.Title, Body: view})
 }

@@ -123,5 +123,15 @@ func (s Sheet) Menu() menu {
 
 // technical is GET /technical: the pages for the person who looks after the box.
 func (c *Site) technical(v *Visit) error {
-	return v.Show(http.StatusOK, "technical", Sheet{Body: menuLinks([]string{"rail", "relay", "graph", "truth", "sessions"}, "")})
+	var rows []technicalRow
+	for _, name := range []string{"rail", "relay", "graph", "truth", "sessions"} {
+		rows = append(rows, technicalRow{Href: sections[name].path, Label: v.Lang.Say("nav." + name), About: v.Lang.Say("technical.of." + name)})
+	}
+	return v.Show(http.StatusOK, "technical", Sheet{Body: rows})
+}
+
+type technicalRow struct {
+	Href  string
+	Label string
+	About string
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"sync"
 
 	"github.com/labstack/echo/v4"
@@ -226,29 +227,36 @@ func (v *Visit) Show(status int, name string, s Sheet) error {
 	if s.Title == "" {
 		s.Title = v.Lang.Say(name + ".title")
 	}
-	part := "layout"
-	if r.Header.Get("HX-Request") == "true" {
-		part = "page"
-	} else {
+	part := "page"
+	var data any = s
+	if r.Header.Get("HX-Request") != "true" {
 		s.Flash = v.takeFlash()
+		part = "layout"
+		data = v.Lang.layoutOf(s)
 	}
 	var b bytes.Buffer
-	if err := v.Lang.Pages[name]().ExecuteTemplate(&b, part, s); err != nil {
+	if err := v.Lang.Pages[name]().ExecuteTemplate(&b, part, data); err != nil {
 		return fmt.Errorf("write the page %s: %w", name, err)
 	}
 	return v.HTMLBlob(status, b.Bytes())
 }
 
-func (v *Visit) refuse(r Refusal) error {
-	return v.Show(r.Status, "error", Sheet{Body: r.body()})
+// errorView is the page of a Refusal.
+type errorView struct {
+	Heading string
+	Text    string
+	Detail  string
+	Back    Offer
 }
 
-func (r Refusal) body() any {
-	return struct {
-		Status int
-		Word   string
-		Detail string
-	}{r.Status, r.Word, r.Detail}
+func (v *Visit) refuse(r Refusal) error {
+	l := v.Lang
+	view := errorView{Heading: l.Say("error.title." + strconv.Itoa(r.Status)), Text: l.Say(r.Word), Detail: r.Detail}
+	view.Back = Offer{Label: l.Say("error.home"), Path: "/"}
+	if access.VisitorOf(v.Context).IsCashier() {
+		view.Back = Offer{Label: l.Say("error.to_till"), Path: TillPath}
+	}
+	return v.Show(r.Status, "error", Sheet{Body: view})
 }
 
 // Back redirects after a form, so that a reload does not send the form again.

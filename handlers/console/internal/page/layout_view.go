@@ -1,0 +1,130 @@
+package page
+
+import (
+	"fmt"
+	"net/url"
+)
+
+// htmxConfig lets htmx load nothing foreign and evaluate nothing, as the Content-Security-Policy demands.
+const htmxConfig = `{"includeIndicatorStyles":false,"allowEval":false,"selfRequestsOnly":true,"timeout":10000,` +
+	`"historyCacheSize":0,"allowScriptTags":false}`
+
+// layoutView is what surrounds every page.
+type layoutView struct {
+	Sheet
+
+	HTMXConfig     string
+	ClockLayout    string
+	RefreshTrigger string // of a live page, for htmx
+	ReloadEvery    int    // seconds, for a browser without scripts; 0 for never
+
+	IsViewOnly      bool
+	HasWholeConsole bool // the visitor is logged in, and is no cashier
+	HomeHref        string
+	MainMenu        []menuItem
+	MoreMenu        []menuItem
+
+	HoldText      string // why the server sends nothing, or ""
+	OffersRestore bool
+	HasDemoBar    bool
+
+	HelpHref      string
+	LanguageLinks []languageLink
+	RegionName    string
+	Regions       []selectOption
+	LoggedInAs    string // "" without an account
+}
+
+type menuItem struct {
+	Label     string
+	Href      string
+	IsCurrent bool
+	IsHidden  bool
+	HasBadge  bool
+}
+
+type languageLink struct {
+	Code      string
+	Name      string
+	Href      string
+	IsCurrent bool
+}
+
+func (l *Language) layoutOf(s Sheet) layoutView {
+	hasRole := s.You.Role != ""
+	view := layoutView{
+		Sheet:           s,
+		HTMXConfig:      htmxConfig,
+		ClockLayout:     l.Region.seconds(),
+		RefreshTrigger:  "refresh, sse:changed",
+		IsViewOnly:      !s.You.MaySell(),
+		HasWholeConsole: hasRole && !s.You.IsCashier(),
+		HomeHref:        "/",
+		OffersRestore:   s.You.MayOperate(),
+		LanguageLinks:   languageLinks(s),
+		RegionName:      l.Region.Name,
+		Regions:         l.regionOptions(),
+	}
+	if s.Live && s.Every > 0 {
+		view.RefreshTrigger += fmt.Sprintf(", every %ds", s.Every)
+		view.ReloadEvery = s.Every
+	}
+	if s.You.IsCashier() {
+		view.HomeHref = TillPath
+		view.MainMenu = []menuItem{{Label: l.Say("nav.till"), Href: TillPath, IsCurrent: s.In("till")}}
+	}
+	if view.HasWholeConsole {
+		menu := s.Menu()
+		view.MainMenu = l.menuItems(menu.Main)
+		view.MoreMenu = l.menuItems(menu.More)
+	}
+
+	// These pages say the same as the bar themselves.
+	explainsHold := s.Page == "counter" || s.Page == "restore"
+	explainsDemo := s.Page == "demo" || s.Page == "break"
+	if s.Hold != "" && hasRole && !explainsHold {
+		view.HoldText = l.Say("hold.is." + s.Hold)
+	}
+	view.HasDemoBar = s.Demo && !explainsDemo
+
+	if hasRole {
+		view.HelpHref = s.Help()
+	}
+	if s.You.Account != "" {
+		view.LoggedInAs = l.Say("you.are", "Name", s.You.Account, "Role", l.Say("role."+s.You.Role))
+	}
+	return view
+}
+
+func (l *Language) menuItems(links []menuLink) (items []menuItem) {
+	for _, link := range links {
+		items = append(items, menuItem{
+			Label:     l.Say("nav." + link.Name),
+			Href:      link.Path,
+			IsCurrent: link.Here,
+			IsHidden:  link.Hidden,
+			HasBadge:  link.Name == "attention",
+		})
+	}
+	return items
+}
+
+func languageLinks(s Sheet) (links []languageLink) {
+	for _, other := range s.Languages {
+		query := url.Values{"code": {other.Code}, "from": {s.Path}}
+		links = append(links, languageLink{
+			Code:      other.Code,
+			Name:      other.Name,
+			Href:      "/language?" + query.Encode(),
+			IsCurrent: other.Code == s.Lang,
+		})
+	}
+	return links
+}
+
+func (l *Language) regionOptions() (options []selectOption) {
+	for _, r := range RegionsOf(l.Code) {
+		options = append(options, selectOption{Value: r.Tag, Label: r.Name, IsSelected: r.Tag == l.Region.Tag})
+	}
+	return options
+}

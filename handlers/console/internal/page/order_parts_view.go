@@ -1,0 +1,147 @@
+package page
+
+import (
+	"html/template"
+	"slices"
+
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+func (l *Language) orderChip(state string) chip {
+	return chip{Class: "order-" + state, Label: l.Say("orders.state." + state)}
+}
+
+type orderRow struct {
+	Href      string
+	Buyer     string
+	Amount    string
+	IsSale    bool
+	Name      template.HTML
+	DecidedAt int64
+	State     chip
+	Returned  string // "" unless a part was given back
+	Simulated string // the sum that was given back only in simulation, or ""
+	IsTwin    bool
+	Matches   []orderMatch // why a search has found it
+}
+
+type orderMatch struct {
+	Separator string
+	Field     string
+	Value     string
+}
+
+func (l *Language) orderRows(orders []store.OrderRow) (rows []orderRow) {
+	for _, o := range orders {
+		row := orderRow{
+			Href:      OrderPath(o.OrderID),
+			Buyer:     l.Buyer(o.CustomerName),
+			Amount:    l.Amount(o.Amount, o.Currency),
+			IsSale:    o.AtTill(),
+			Name:      orderName(o.Number, o.OrderID),
+			DecidedAt: o.DecidedAt,
+			State:     l.listedOrderChip(o),
+			IsTwin:    o.Twin,
+		}
+		if o.State == "part_refunded" {
+			row.Returned = l.Amount(o.Returned(), o.Currency)
+		}
+		if o.Simulated != "" {
+			row.Simulated = l.Amount(o.Simulated, o.Currency)
+		}
+		for i, m := range o.Why {
+			match := orderMatch{Separator: separatorBefore(i), Field: l.Say("orders.match." + m.Field), Value: l.matchedValue(o, m)}
+			row.Matches = append(row.Matches, match)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// listedOrderChip words a state by where the order came from.
+func (l *Language) listedOrderChip(o store.OrderRow) chip {
+	state := l.orderChip(o.State)
+	switch {
+	case o.AtTill() && slices.Contains([]string{"delivered", "refunded", "part_refunded"}, o.State):
+		state.Label = l.Say("orders.at_till." + o.State)
+	case o.State == "delivered" && o.FromShop:
+		state.Label = l.Say("orders.one.accepted")
+	case o.State == "delivered":
+		state.Label = l.Say("orders.one.delivered")
+	}
+	return state
+}
+
+func (l *Language) matchedValue(o store.OrderRow, m store.Match) string {
+	switch {
+	case m.Field == "amount", m.Field == "refund":
+		return l.Amount(m.Value, o.Currency)
+	case m.Field == "customer" && m.Value != o.CustomerName:
+		return l.Buyer(o.CustomerName) + " (" + Visible(m.Value) + ")"
+	}
+	return Visible(m.Value)
+}
+
+// exceptionRow is one unusual act of a cashier, such as a discount.
+type exceptionRow struct {
+	Href   string
+	Kind   string
+	Amount string
+	Lines  []exceptionLine
+	Note   string
+	At     int64
+	Number till.Number
+	Who    string
+}
+
+type exceptionLine struct {
+	Separator string
+	Quantity  string
+	Name      string
+	Change    string // of its price, or ""
+}
+
+// exceptionRows lists those of one kind, or with "" all. With toPaper a sale leads to its paper, for a reader who may not
+// open its order.
+func (l *Language) exceptionRows(entries []till.Entry, kind till.ExceptionKind, toPaper bool) (rows []exceptionRow) {
+	for _, entry := range entries {
+		href := OrderPath(entry.OrderID)
+		if entry.OrderID == "" || toPaper {
+			href = PaperPath(entry.Number)
+		}
+		for _, e := range entry.Exceptions() {
+			if kind != "" && e.Kind != kind {
+				continue
+			}
+			rows = append(rows, exceptionRow{
+				Href:   href,
+				Kind:   l.Say("reports.column." + string(e.Kind)),
+				Amount: l.Amount(e.Amount.String(), string(entry.Currency)),
+				Lines:  l.exceptionLines(entry, e),
+				Note:   entry.Note,
+				At:     entry.At,
+				Number: entry.Number,
+				Who:    entry.Who,
+			})
+		}
+	}
+	return rows
+}
+
+// exceptionLines are the exception's own line, or else all of its entry.
+func (l *Language) exceptionLines(entry till.Entry, e till.Exception) (lines []exceptionLine) {
+	if e.Line == nil {
+		for i, line := range entry.Lines {
+			lines = append(lines, exceptionLine{Separator: separatorBefore(i), Quantity: l.Shelf(line.Quantity, line.Unit), Name: line.Name})
+		}
+		return lines
+	}
+	line := exceptionLine{Quantity: l.Shelf(e.Line.Quantity, e.Line.Unit), Name: e.Line.Name}
+	if !e.Line.Listed.IsZero() {
+		currency := string(entry.Currency)
+		line.Change = l.Say("reports.price_changed",
+			"Price", l.Amount(e.Line.Price.String(), currency), "Listed", l.Amount(e.Line.Listed.String(), currency))
+	}
+	return []exceptionLine{line}
+}
