@@ -27,7 +27,7 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 			t.Errorf("the page or the terminal does not say %q:\n%s\n%s", text, d.Said, page)
 		}
 	}
-	ways := regexp.MustCompile(`(?:href|action)="([^"]+)">(?:<button[^>]*>)?<b>(.+?)</b>`).FindAllStringSubmatch(page, -1)
+	ways := regexp.MustCompile(`(?:href|action)="([^"]+)">\s*(?:<button[^>]*>)?<b>(.+?)</b>`).FindAllStringSubmatch(page, -1)
 	shows := map[string]string{"The counter": "This is a sample shop. No money moves.", "The outbox": "user-6", "A checkout": "card that is declined", "Break it": "not_started", "The lesson": "ORD-2041"}
 	if len(ways) != len(shows) {
 		t.Fatalf("the ways in are %q", ways)

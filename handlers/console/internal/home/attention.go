@@ -39,16 +39,12 @@ type attentionSheet struct {
 	ofServer trouble.List
 }
 
-// stuckCause is a cause of stuck tickets in the shop's words.
+// stuckCause is a cause of stuck tickets with its remedy.
 type stuckCause struct {
 	store.Cause
-	Reason string
-	Owed   string
-	Advice string
-	Acts   []string // the most helpful first
-	Lines  []orders.OrderLine
-	More   int // tickets without a line
-	Since  int64
+	Advice string             // see remedy
+	Acts   []string           // the most helpful first
+	Lines  []orders.OrderLine // of the newest tickets
 
 	AtLeastOnce string // how to have such tickets sent again without a person, or ""
 }
@@ -60,8 +56,8 @@ type itemGroup struct {
 	Items []item
 }
 
-// Nothing reports whether the page is empty.
-func (s *attentionSheet) Nothing() bool {
+// isEmpty reports whether the page has nothing to list.
+func (s *attentionSheet) isEmpty() bool {
 	hasBanner := s.Paused || s.Restored != nil
 	hasCounts := s.Asked != 0 || s.Runs != 0
 	listed := len(s.Missing) + len(s.Causes) + len(s.Targets) + len(s.Groups) + len(s.Held) + len(s.Notices) + len(s.Reasons) + len(s.Warnings)
@@ -90,7 +86,7 @@ func (c *Pages) attention(v *page.Visit) error {
 	others := trouble.Gather(s.ofServer, s.troubles).Without(page.InOwnWords...)
 	s.Reasons = v.Lang.TroubleSentences(others.AtLeast(trouble.Fault))
 	s.Warnings = v.Lang.TroubleSentences(others.Below(trouble.Fault))
-	return v.Show(http.StatusOK, "attention", page.Sheet{Live: true, Every: 30, Needs: s.badge(), Body: &s})
+	return v.Show(http.StatusOK, "attention", page.Sheet{Live: true, Every: 30, Needs: s.badge(), Body: newAttentionView(v, &s)})
 }
 
 // readStuck reads the causes of stuck tickets, those of refunds first.
@@ -104,19 +100,18 @@ func (s *attentionSheet) readStuck(v *page.Visit, tx *store.Tx) error {
 		return err
 	}
 	s.Causes, err = store.Map(tx, causes, func(c store.Cause) (_ stuckCause, err error) {
-		one := stuckCause{Cause: c, Reason: v.Lang.Reason(c.EffectType, c.Why(), c.Stopped()), Since: c.Tickets[len(c.Tickets)-1].CreatedAt,
-			Owed: page.Capitalized(v.Lang.Series(orders.OwedClauses(v.Lang, "say.stuck.", orders.SumOwed(c.Tickets)))), More: max(0, len(c.Tickets)-page.ShownLines)}
+		one := stuckCause{Cause: c}
 		target, err := tx.Target(c.EffectType)
 		if err != nil {
 			return one, err
 		}
 		one.AtLeastOnce = tickets.AtLeastOnceAdvice(v.Lang, target, c.Status, c.Why().Cause)
-		advice, offered, err := allowedRemedy(tx, c, target.Delivery)
+		one.Advice, one.Acts, err = allowedRemedy(tx, c, target.Delivery)
 		if err != nil {
 			return one, err
 		}
-		one.Advice, one.Acts = v.Lang.Say("attention.do."+advice, "Party", v.Lang.Party(c.EffectType)), offered
-		one.Lines, err = store.Map(tx, c.Tickets[:len(c.Tickets)-one.More], func(t store.OpenTicket) (orders.OrderLine, error) {
+		shown := c.Tickets[:min(len(c.Tickets), page.ShownLines)]
+		one.Lines, err = store.Map(tx, shown, func(t store.OpenTicket) (orders.OrderLine, error) {
 			return stuckLine(v, tx, t)
 		})
 		return one, err

@@ -34,6 +34,9 @@ type item struct {
 // side is one field of an order as it was decided, beside a later word.
 type side struct{ Field, Decided, Later string }
 
+// IsChanged reports whether the later word differs.
+func (s side) IsChanged() bool { return s.Decided != s.Later }
+
 // itemKind is a kind of item that is settled by a note alone: nothing is sent, and no order changes.
 type itemKind struct {
 	list   func(l *page.Language, tx *store.Tx, limit int) ([]item, error) // the open ones, newest first

@@ -9,7 +9,7 @@ import (
 
 // askedOrder is an order with open questions. Its tickets that need a person are shown here too, and under no cause.
 type askedOrder struct {
-	orders.OrderLine
+	Lines []orders.OrderLine // its own alone, as the part orderlines takes it
 	Asks  []orders.Question
 	Stuck []orders.StuckStep
 }
@@ -32,10 +32,15 @@ func readAskedOrder(v *page.Visit, tx *store.Tx, orderID string) (one askedOrder
 	if err != nil {
 		return one, err
 	}
-	if one.OrderLine, err = orders.TicketLine(v, tx, orderID, "", ""); err != nil || story.Money == nil {
+	line, err := orders.TicketLine(v, tx, orderID, "", "")
+	if err != nil {
 		return one, err
 	}
-	one.Amount = v.Lang.Amount(story.Money.Amount.String(), story.Money.Currency)
+	one.Lines = []orders.OrderLine{line}
+	if story.Money == nil {
+		return one, nil
+	}
+	one.Lines[0].Amount = v.Lang.Amount(story.Money.Amount.String(), story.Money.Currency)
 	one.Asks, one.Stuck = orders.QuestionsOf(v, *story.Money, "/attention"), orders.StuckSteps(v, tx, story, "/attention")
 	return one, nil
 }

@@ -11,32 +11,40 @@ import (
 	"comanda/store"
 )
 
-// settleSheet is the question before items are marked as settled.
-type settleSheet struct {
-	Kind   string
-	Items  []item
-	Reason string
-	Wrong  string // the form's error, or ""
+// settleView is the question before items are marked as settled.
+type settleView struct {
+	Wrong string // the form's error, or ""
+	Does  string // what settling does to this kind
+	Kind  string
+	Items []item
+	N     int // of Items
+}
+
+func newSettleView(l *page.Language, kind string, items []item) settleView {
+	return settleView{Does: l.Say("settle.does." + kind), Kind: kind, Items: items, N: len(items)}
 }
 
 // confirmSettle is GET /attention/confirm?kind=refused, with an id or for all of that kind.
 func (c *Pages) confirmSettle(v *page.Visit) error {
-	s := settleSheet{Kind: v.QueryParam("kind")}
-	if err := s.read(v, v.QueryParam("id")); err != nil {
+	kind := v.QueryParam("kind")
+	items, err := readToSettle(v, kind, v.QueryParam("id"))
+	if err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, "settle", page.Sheet{Body: &s})
+	return v.Show(http.StatusOK, "settle", page.Sheet{Body: newSettleView(v.Lang, kind, items)})
 }
 
-func (s *settleSheet) read(v *page.Visit, id string) error {
-	kind, known := itemKinds[s.Kind]
+// readToSettle reads the open item with that id, or with "" all of its kind.
+func readToSettle(v *page.Visit, kindName, id string) (items []item, err error) {
+	kind, known := itemKinds[kindName]
 	if !known {
-		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	return v.View(func(tx *store.Tx) (err error) {
-		s.Items, err = readItems(v, tx, kind, id, acts.MostAtOnce)
+	err = v.View(func(tx *store.Tx) (err error) {
+		items, err = readItems(v, tx, kind, id, acts.MostAtOnce)
 		return err
 	})
+	return items, err
 }
 
 // settleItems is POST /attention/settle with the ids that the confirmation showed.
@@ -50,12 +58,14 @@ func (c *Pages) settleItems(v *page.Visit) error {
 		return page.ActRefusal(err)
 	}
 	if strings.TrimSpace(reason) == "" {
-		s := settleSheet{Kind: f.Get("kind"), Wrong: "confirm.needs_reason"}
-		if err := s.read(v, ""); err != nil {
+		items, err := readToSettle(v, f.Get("kind"), "")
+		if err != nil {
 			return err
 		}
-		s.Items = slices.DeleteFunc(s.Items, func(i item) bool { return !slices.Contains(f["id"], i.ID) })
-		return v.Show(http.StatusUnprocessableEntity, "settle", page.Sheet{Path: "/attention", Body: &s})
+		items = slices.DeleteFunc(items, func(i item) bool { return !slices.Contains(f["id"], i.ID) })
+		view := newSettleView(v.Lang, f.Get("kind"), items)
+		view.Wrong = v.Lang.Say("confirm.needs_reason")
+		return v.Show(http.StatusUnprocessableEntity, "settle", page.Sheet{Path: "/attention", Body: view})
 	}
 	ids, err := changeItems(v, f, func(k itemKind, tx *store.Tx, id string) (bool, error) { return k.settle(tx, id, v.Who(), reason) })
 	switch {

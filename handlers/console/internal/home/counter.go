@@ -27,10 +27,8 @@ const (
 	chartColumns = 12
 )
 
-// CounterSheet is the data of the first page: sentences on how the box stands, and a part for each of its uses.
+// CounterSheet is what is read for the first page: how the box stands, and a part for each of its uses.
 type CounterSheet struct {
-	Says []page.Sentence // the most important first
-
 	Till   *TillPart
 	Orders *OrdersPart
 	Outbox *outboxPart
@@ -102,8 +100,9 @@ func (c *Pages) counter(v *page.Visit) error {
 		return v.Show(http.StatusOK, "welcome", page.Sheet{Live: true, Body: settings.OwnerSheet{}}) // the first order turns it into the shop's status
 	}
 	s.FinishParts(v, c)
-	s.Says = sentencesAfterRestore(v, &s, troubles)
-	return v.Show(http.StatusOK, "counter", page.Sheet{Live: true, Every: 15, Needs: s.Needs.badge(), Body: &s})
+	says := sentencesAfterRestore(v, &s, troubles)
+	view := newCounterView(v, &s, says)
+	return v.Show(http.StatusOK, "counter", page.Sheet{Live: true, Every: 15, Needs: s.Needs.badge(), Body: view})
 }
 
 // readParts reads the part of each use.
@@ -176,8 +175,8 @@ func vendorsByName(entries []setup.Entry) map[string]string {
 	return names
 }
 
-// IsSimplyConnected reports whether a target goes to a vendor, and there is nothing more to say of it.
-func (s *CounterSheet) IsSimplyConnected(t acts.Target) bool {
+// isSimplyConnected reports whether a target goes to a vendor, and there is nothing more to say of it.
+func (s *CounterSheet) isSimplyConnected(t acts.Target) bool {
 	isSlowed := t.Rate != "" || t.Cautious()
 	return s.TargetVendors[t.Name] != "" && t.Real() && t.State == store.TargetUp && !isSlowed
 }
@@ -186,7 +185,7 @@ func (s *CounterSheet) IsSimplyConnected(t acts.Target) bool {
 func (s *CounterSheet) needsGateway() bool {
 	p := s.Orders
 	hasRefunds := p.Owed != "" || p.Failed != "" || slices.Contains(slices.Collect(maps.Values(p.Simulated)), true)
-	return hasRefunds || len(s.Served()) > 0
+	return hasRefunds || len(s.served()) > 0
 }
 
 // showsUnconnected reports whether a target's chip says that it is not connected.
@@ -196,15 +195,15 @@ func (s *CounterSheet) showsUnconnected() bool {
 	return slices.ContainsFunc(s.Standing, isUnconnected) || slices.ContainsFunc(s.Targets, isOnCard)
 }
 
-// Served lists the sources that some server works for.
-func (s *CounterSheet) Served() []store.Source {
+// served lists the sources that some server works for.
+func (s *CounterSheet) served() []store.Source {
 	return slices.DeleteFunc(slices.Clone(s.Sources), func(one store.Source) bool { return !one.Served(s.Now) })
 }
 
 // troubles gathers the server's troubles and those that the sheet has read.
 func (s *CounterSheet) troubles(ofServer trouble.List) trouble.List {
 	var ofSources, unread trouble.List
-	for _, one := range s.Served() {
+	for _, one := range s.served() {
 		ofSources = append(ofSources, one.TroubleList()...)
 	}
 	for _, t := range s.Unread {

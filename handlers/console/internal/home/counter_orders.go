@@ -13,7 +13,7 @@ import (
 	"comanda/store"
 )
 
-// OrdersPart is the first page of a web shop, and of the lesson.
+// OrdersPart is what is read for the first page of a web shop, and of the lesson.
 type OrdersPart struct {
 	Today     []store.SourceTotal // by currency; beside a counter also by source, and without the till
 	Simulated map[string]bool     // by currency: today's refunds may have been simulated

@@ -18,7 +18,7 @@ const (
 	endsPitch   = 10
 )
 
-// outboxPart is the first page of an outbox.
+// outboxPart is what is read for the first page of an outbox.
 type outboxPart struct {
 	Effects []effectCard
 	More    int // effects without a card
@@ -39,8 +39,8 @@ type effectCard struct {
 	store.NotYetDue
 }
 
-// HasTickets reports whether the card counts any ticket.
-func (e effectCard) HasTickets() bool { return e.Waiting+e.Scheduled+e.Done+e.Failed > 0 }
+// hasTickets reports whether the card counts any ticket.
+func (e effectCard) hasTickets() bool { return e.Waiting+e.Scheduled+e.Done+e.Failed > 0 }
 
 // counted is a number that stops growing at some point.
 type counted struct {
@@ -48,8 +48,8 @@ type counted struct {
 	IsMore bool
 }
 
-// Counted is a count of NotYetDue as the card shows it.
-func (effectCard) Counted(n int64) counted {
+// countedOf is a count of NotYetDue as a card shows it.
+func countedOf(n int64) counted {
 	return counted{N: min(n, store.MostCounted), IsMore: n > store.MostCounted}
 }
 

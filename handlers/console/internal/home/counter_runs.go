@@ -41,7 +41,7 @@ func (p *workflowsPart) read(tx *store.Tx, names []string) error {
 			}
 		}
 		later, err := tx.NotYetDue(name)
-		card.NotStarted = effectCard{}.Counted(later.Scheduled)
+		card.NotStarted = countedOf(later.Scheduled)
 		return card, err
 	})
 	return err
@@ -65,7 +65,7 @@ func (p *workflowsPart) add(s *CounterSheet) {
 	}
 }
 
-// waitingGroup is the newest runs that need a person for one of causesOfTheRun.
+// waitingGroup is the newest runs that need a person for one of runs.CausesOfTheRun.
 type waitingGroup struct {
 	Cause string
 	N     int64

@@ -183,7 +183,7 @@ func CalmSentence(v *page.Visit, s *CounterSheet, warnings trouble.List) page.Se
 	case s.First:
 		return page.Sentence{Level: "good", Text: v.Lang.Say("say.first")}
 	case s.Till != nil && s.Till.LowCount > 0: // most days something is low, so it is no warning
-		return page.Sentence{Level: "note", Text: s.Till.LowText(), Link: "/articles?show=low"}
+		return page.Sentence{Level: "note", Text: s.Till.lowText(), Link: "/articles?show=low"}
 	case hasBusyTarget, hasStepLeft, lacksConnection, s.Till != nil && s.Till.Behind:
 		return page.Sentence{Level: "note", Text: v.Lang.Say("say.running")}
 	}

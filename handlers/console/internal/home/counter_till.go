@@ -26,7 +26,7 @@ const (
 	lastClosingToldFor = 14 * 24 * time.Hour
 )
 
-// TillPart is the first page of a counter.
+// TillPart is what is read for the first page of a counter.
 type TillPart struct {
 	reports.ReportWords
 	Sales    []sales.Today
@@ -113,7 +113,7 @@ func OwingMost(all []store.Balance) []store.Balance {
 	return all[:min(len(all), CardRows)]
 }
 
-// RunOutFirst ranks the low articles. Like owingMost it gives none of a list that was cut.
+// RunOutFirst ranks the low articles. Like OwingMost it gives none of a list that was cut.
 func RunOutFirst(all []till.Article) []till.Article {
 	if len(all) > MostLow {
 		return nil
@@ -128,21 +128,8 @@ func (p *TillPart) readLow(tx *store.Tx) error {
 	return err
 }
 
-// HasSold reports whether any article was sold today.
-func (p *TillPart) HasSold() bool {
-	return slices.ContainsFunc(p.Sales, func(t sales.Today) bool { return len(t.Best) > 0 })
-}
-
-// HasGivenAway reports whether any cashier has given something away today.
-func (p *TillPart) HasGivenAway() bool {
-	return slices.ContainsFunc(p.Sales, func(t sales.Today) bool { return len(t.GivenAway) > 0 })
-}
-
-// Paper is the address of a closing's paper.
-func (*TillPart) Paper(closing till.Entry) string { return page.PaperPath(closing.Number) }
-
-// LowText says how many articles are low.
-func (p *TillPart) LowText() string {
+// lowText says how many articles are low.
+func (p *TillPart) lowText() string {
 	text := p.Lang.Say("home.n_low", "N", p.LowCount)
 	if p.MoreLow {
 		return page.Capitalized(p.Lang.Say("say.at_least", "Text", text))

@@ -7,13 +7,14 @@ import (
 	"comanda/handlers/manual"
 )
 
-// demoSheet is the data of the demo's ways in.
-type demoSheet struct {
-	Lesson string // the address of the manual's page
-	Break  bool   // this system can play "Break it"
+// demoView is the demo's ways in.
+type demoView struct {
+	LessonHref  string
+	OffersBreak bool // this system can play "Break it"
 }
 
 // demoPage is GET /demo: what comanda is, and the ways into the sample.
 func (c *Pages) demoPage(v *page.Visit) error {
-	return v.Show(http.StatusOK, "demo", page.Sheet{Body: demoSheet{Lesson: manual.Address("lesson", v.Lang.Code), Break: c.Break != nil}})
+	view := demoView{LessonHref: manual.Address("lesson", v.Lang.Code), OffersBreak: c.Break != nil}
+	return v.Show(http.StatusOK, "demo", page.Sheet{Body: view})
 }

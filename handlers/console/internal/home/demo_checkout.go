@@ -13,9 +13,14 @@ import (
 	"comanda/store/wake"
 )
 
+// demoCheckoutView is the form that starts a checkout.
+type demoCheckoutView struct {
+	Form string // its id
+}
+
 // demoCheckoutPage is GET /demo/checkout: two buttons that start a run of the demo's workflow.
 func (c *Pages) demoCheckoutPage(v *page.Visit) error {
-	return v.Show(http.StatusOK, "demo_checkout", page.Sheet{Body: struct{ Form string }{page.NewFormID()}})
+	return v.Show(http.StatusOK, "demo_checkout", page.Sheet{Body: demoCheckoutView{Form: page.NewFormID()}})
 }
 
 var demoFormID = regexp.MustCompile(`^[A-Z0-9]{10}$`)

@@ -22,7 +22,7 @@ type Needs struct {
 	Refused int64 // orders that were refused and have not arrived since
 	Differ  int64 // events that contradict their order's decision
 	Pauses  int64 // of all relays, and of targets
-	Runs    int64 // that wait for one of causesOfTheRun
+	Runs    int64 // that wait for one of runs.CausesOfTheRun
 
 	waitingRuns []store.WaitingRuns
 

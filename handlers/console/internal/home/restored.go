@@ -14,7 +14,7 @@ import (
 // MostRestored is how many waiting refunds the notice of a restore lists.
 const MostRestored = 200
 
-// restoredSheet is the notice of a restore, with the refunds that wait for its end.
+// restoredSheet is what is read for the notice of a restore, with the refunds that wait for its end.
 type restoredSheet struct {
 	store.Epoch
 	backup.Checklist
@@ -29,11 +29,8 @@ type restoredSheet struct {
 	Shown backup.ShownList
 }
 
-// Gap names the restore in the form of a step.
-func (r *restoredSheet) Gap() string { return backup.GapName(r.Epoch) }
-
-// OrdersAreAStep reports whether the old orders and their refunds stand among the steps of a till.
-func (r *restoredSheet) OrdersAreAStep() bool {
+// ordersAreAStep reports whether the old orders and their refunds stand among the steps of a till.
+func (r *restoredSheet) ordersAreAStep() bool {
 	return slices.ContainsFunc(r.Steps, func(s backup.RestoredStep) bool { return s.Name == backup.OldOrders })
 }
 

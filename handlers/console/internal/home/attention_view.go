@@ -1,0 +1,201 @@
+package home
+
+import (
+	"net/url"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/orders"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/runs"
+	"comanda/handlers/console/internal/settings"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// attentionView is the page Attention, from top to bottom. A section with nothing to show is nil.
+type attentionView struct {
+	Missing           []settings.MissingTarget
+	IsClear           bool // nothing needs a person
+	IsPaused          bool // all relays are
+	Reasons           []page.Sentence
+	Questions         *questionsView
+	Restored          *restoredView
+	Causes            []causeView
+	RunsBehindTickets int64 // runs that wait for one of the tickets of Causes
+	RunGroups         []runGroupView
+	Held              []orders.CauseSheet
+	Notices           *noticesView
+	Groups            []itemGroupView
+	Targets           []stoppedTargetView
+	Warnings          []page.Sentence
+}
+
+// questionsView is a page of the orders with open questions.
+type questionsView struct {
+	N         int64 // listed or not
+	Orders    []askedOrder
+	OlderHref string // "" on the last page
+}
+
+// causeView is the card of the tickets that are stuck for one cause.
+type causeView struct {
+	Reason, Owed string
+	Since        int64
+	Lines        []orders.OrderLine
+	More         int // tickets without a line
+	Advice       string
+	Key          string
+	Acts         []actButton
+	AtLeastOnce  string // how to have such tickets sent again without a person, or ""
+	Why          store.Why
+}
+
+type actButton struct {
+	Do, Label string
+	IsPrimary bool
+}
+
+// runGroupView is the card of the runs that wait for one cause.
+type runGroupView struct {
+	Cause, Heading     string
+	Runs               []store.Run
+	More               int64 // runs without a line
+	AllHref            string
+	Advice             string
+	OffersRestoredActs bool
+}
+
+// noticesView lists the decided orders that their shop has changed.
+type noticesView struct {
+	N         int64 // listed or not
+	Items     []item
+	OffersAll bool // to settle them at once
+}
+
+// itemGroupView lists the items of one kind.
+type itemGroupView struct {
+	Kind, Heading, Advice string
+	N                     int64 // listed or not
+	Cards                 []itemCard
+	SettleAllHref         string // "" unless there are several, and the visitor may settle them
+}
+
+type itemCard struct {
+	Item        item
+	SettleHref  string // "" unless the visitor may act on it
+	OffersRetry bool
+}
+
+// stoppedTargetView is the card of a target that is not being sent to.
+type stoppedTargetView struct {
+	Target                      acts.Target
+	Meanwhile, Advice           string
+	Action                      string // of both forms
+	OffersTryNext, OffersResume bool
+}
+
+func newAttentionView(v *page.Visit, s *attentionSheet) attentionView {
+	l := v.Lang
+	view := attentionView{
+		IsClear:           s.isEmpty() && v.Site.Hold() == "",
+		IsPaused:          s.Paused,
+		Reasons:           s.Reasons,
+		RunsBehindTickets: s.RunsBehindTickets,
+		Held:              s.Held,
+		Warnings:          s.Warnings,
+	}
+	if v.MayOperate() {
+		view.Missing = s.Missing
+	}
+	if s.Asked != 0 {
+		view.Questions = &questionsView{N: s.Asked, Orders: s.Questions}
+		if s.Older != 0 {
+			view.Questions.OlderHref = "/attention?" + string(page.QueryWith("before", s.Older))
+		}
+	}
+	if s.Restored != nil {
+		view.Restored = newRestoredView(v, s.Restored)
+	}
+	for _, cause := range s.Causes {
+		view.Causes = append(view.Causes, newCauseView(l, cause))
+	}
+	for _, group := range s.RunGroups {
+		view.RunGroups = append(view.RunGroups, newRunGroupView(v, group))
+	}
+	if len(s.Notices) > 0 {
+		view.Notices = &noticesView{N: s.Noticed, Items: s.Notices, OffersAll: s.Noticed > 1}
+	}
+	for _, group := range s.Groups {
+		view.Groups = append(view.Groups, newItemGroupView(v, group))
+	}
+	for _, target := range s.Targets {
+		view.Targets = append(view.Targets, newStoppedTargetView(l, target))
+	}
+	return view
+}
+
+func newCauseView(l *page.Language, c stuckCause) causeView {
+	view := causeView{
+		Reason:      l.Reason(c.EffectType, c.Why(), c.Stopped()),
+		Owed:        page.Capitalized(l.Series(orders.OwedClauses(l, "say.stuck.", orders.SumOwed(c.Tickets)))),
+		Since:       c.Tickets[len(c.Tickets)-1].CreatedAt,
+		Lines:       c.Lines,
+		More:        len(c.Tickets) - len(c.Lines),
+		Advice:      l.Say("attention.do."+c.Advice, "Party", l.Party(c.EffectType)),
+		Key:         c.Key(),
+		AtLeastOnce: c.AtLeastOnce,
+		Why:         c.Why(),
+	}
+	for i, do := range c.Acts {
+		view.Acts = append(view.Acts, actButton{Do: do, Label: l.Say("attention.act." + do), IsPrimary: i == 0})
+	}
+	return view
+}
+
+func newRunGroupView(v *page.Visit, g waitingGroup) runGroupView {
+	return runGroupView{
+		Cause:              g.Cause,
+		Heading:            v.Lang.Say("runs.n_wait."+g.Cause, "N", g.N),
+		Runs:               g.Runs,
+		More:               g.More,
+		AllHref:            runs.ListPath("waiting", g.Cause),
+		Advice:             v.Lang.Say("runs.advice." + g.Cause),
+		OffersRestoredActs: g.Cause == string(workflow.WaitsRestored) && v.MayOperate(),
+	}
+}
+
+func newItemGroupView(v *page.Visit, g itemGroup) itemGroupView {
+	view := itemGroupView{
+		Kind:    g.Kind,
+		Heading: v.Lang.Say("attention."+g.Kind, "N", g.N),
+		Advice:  v.Lang.Say("attention.do." + g.Kind),
+		N:       g.N,
+	}
+	for _, one := range g.Items {
+		card := itemCard{Item: one}
+		if v.MayOperate() {
+			card.SettleHref = "/attention/confirm?" + string(page.QueryWith("kind", g.Kind, "id", one.ID))
+			card.OffersRetry = g.Kind == "aside"
+		}
+		view.Cards = append(view.Cards, card)
+	}
+	if g.N > 1 && v.MayOperate() {
+		view.SettleAllHref = "/attention/confirm?" + string(page.QueryWith("kind", g.Kind))
+	}
+	return view
+}
+
+func newStoppedTargetView(l *page.Language, t acts.Target) stoppedTargetView {
+	view := stoppedTargetView{
+		Target:        t,
+		Meanwhile:     l.Say("attention.meanwhile." + page.PartyOf(t.Name)),
+		Advice:        l.Say("attention.do." + t.State),
+		Action:        "/targets/" + url.PathEscape(t.Name),
+		OffersTryNext: t.Cautious(),
+		OffersResume:  t.State != store.TargetOffline,
+	}
+	if t.Cautious() {
+		view.Advice = l.Say("attention.do.cautious")
+	}
+	return view
+}

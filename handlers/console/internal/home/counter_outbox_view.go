@@ -1,0 +1,170 @@
+package home
+
+import (
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/runs"
+	"comanda/store"
+)
+
+// figureView is one number on the card of an effect or a workflow.
+type figureView struct {
+	Label, Value string
+	Href         string // "" for no link
+	IsBad        bool
+}
+
+// railPath is the address of the list of tickets. pairs are the names and values of its filters.
+func railPath(pairs ...any) string { return "/rail?" + string(page.QueryWith(pairs...)) }
+
+func countedText(l *page.Language, c counted) string {
+	if c.IsMore {
+		return l.Number(c.N) + "+"
+	}
+	return l.Number(c.N)
+}
+
+// outboxView has a card for each effect.
+type outboxView struct {
+	OffersSearch bool
+	Effects      []effectView
+	More         int // effects without a card
+}
+
+type effectView struct {
+	Type, Href string
+	Service    *serviceView // nil if the settings have no such effect
+	Retrying   int64
+	Figures    []figureView
+	NextAt     int64 // when the next scheduled ticket is due; 0 without one
+
+	Chart        *endsChart // nil if no ticket has ended lately
+	NoChartText  string
+	OffersManual bool // beside NoChartText
+}
+
+// serviceView is the target to which an effect's tickets go.
+type serviceView struct {
+	Target               acts.Target
+	ShowsName, ShowsMode bool
+}
+
+func newOutboxView(v *page.Visit, p *outboxPart) *outboxView {
+	view := &outboxView{OffersSearch: !v.Uses.NoShop(), More: p.More}
+	for _, card := range p.Effects {
+		view.Effects = append(view.Effects, newEffectView(v.Lang, card))
+	}
+	return view
+}
+
+func newEffectView(l *page.Language, card effectCard) effectView {
+	view := effectView{
+		Type:     card.Type,
+		Href:     railPath("type", card.Type),
+		Retrying: card.Retrying,
+		Figures:  effectFigures(l, card),
+		NextAt:   card.NextAt,
+	}
+	if t := card.Service; t != nil {
+		view.Service = &serviceView{Target: *t, ShowsName: t.Name != card.Type, ShowsMode: !t.Real()}
+	}
+	switch {
+	case len(card.Chart.Columns) > 0:
+		view.Chart = &card.Chart
+	case !card.hasTickets():
+		view.NoChartText = l.Say("home.no_tickets")
+		view.OffersManual = true
+	case card.Chart.IsCut:
+		view.NoChartText = l.Say("home.none_of_newest")
+	default:
+		view.NoChartText = l.Say("home.no_ends")
+	}
+	return view
+}
+
+func effectFigures(l *page.Language, card effectCard) []figureView {
+	waiting := figureView{
+		Label: l.Say("home.waiting"),
+		Value: countedText(l, counted{N: card.Waiting, IsMore: card.MoreWait}),
+		Href:  railPath("status", "pending", "type", card.Type),
+	}
+	oldest := figureView{Label: l.Say("home.oldest"), Value: "–"}
+	if card.Oldest != 0 {
+		oldest.Value = l.Age(card.Oldest)
+	}
+	done := figureView{Label: l.Say("home.done"), Value: l.Number(card.Done), Href: railPath("status", "done", "type", card.Type)}
+	stuck := figureView{Label: l.Say("home.stuck"), Value: l.Number(card.Failed)}
+	if card.Failed != 0 {
+		stuck.Href = "/attention"
+		stuck.IsBad = true
+	}
+	figures := []figureView{waiting, oldest, done, stuck}
+	if card.Scheduled != 0 {
+		figures = append(figures, figureView{
+			Label: l.Say("home.scheduled"),
+			Value: countedText(l, countedOf(card.Scheduled)),
+			Href:  railPath("status", "pending", "type", card.Type, "waits", "time"),
+		})
+	}
+	if card.HeldBack != 0 {
+		figures = append(figures, figureView{
+			Label: l.Say("home.held_back"),
+			Value: countedText(l, countedOf(card.HeldBack)),
+			Href:  railPath("status", "pending", "type", card.Type, "waits", "turn"),
+		})
+	}
+	return figures
+}
+
+// workflowsView has a card for each workflow.
+type workflowsView struct {
+	Cards []workflowView
+	More  int // workflows without a card
+}
+
+type workflowView struct {
+	Name, Href string
+	IsRemoved  bool         // no run can start any more
+	Stopped    *acts.Target // nil while it is up
+	Figures    []figureView
+}
+
+func newWorkflowsView(l *page.Language, p *workflowsPart) *workflowsView {
+	view := &workflowsView{More: p.More}
+	for _, card := range p.Cards {
+		one := workflowView{
+			Name:      card.Name,
+			Href:      runs.ListPath("workflow", card.Name),
+			IsRemoved: card.Target == nil,
+			Figures:   workflowFigures(l, card),
+		}
+		if card.Target != nil && card.Target.State != store.TargetUp {
+			one.Stopped = card.Target
+		}
+		view.Cards = append(view.Cards, one)
+	}
+	return view
+}
+
+func workflowFigures(l *page.Language, card workflowCard) (figures []figureView) {
+	if card.NotStarted.N != 0 {
+		figures = append(figures, figureView{
+			Label: l.Say("home.not_started"),
+			Value: countedText(l, card.NotStarted),
+			Href:  railPath("status", "pending", "type", card.Name),
+		})
+	}
+	for _, count := range card.States {
+		figures = append(figures, figureView{
+			Label: l.Say("runs.in_state." + string(count.State)),
+			Value: l.Number(count.N),
+			Href:  runs.ListPath("workflow", card.Name, "state", count.State),
+		})
+	}
+	return append(figures, figureView{
+		Label: l.Say("runs.need_person"),
+		Value: l.Number(card.NeedPerson),
+		Href:  runs.ListPath("workflow", card.Name, "waiting", "1"),
+		IsBad: card.NeedPerson != 0,
+	})
+}
