@@ -28,7 +28,7 @@ type customersSheet struct {
 	More     string // the id after which the next page begins
 	Alike    int    // customers that are called exactly like the search
 	Debtors  int
-	Debts    string
+	Debts    []store.CreditLine
 	BookMode string
 	Form     customerForm
 }
@@ -40,7 +40,7 @@ func (c *Pages) customers(v *page.Visit) error {
 	}
 	s := customersSheet{CustomerQuery: store.CustomerQuery{Text: strings.TrimSpace(v.QueryParam("q")), Open: v.QueryParam("balance") == "open",
 		After: v.QueryParam("after"), Limit: customersAPage + 1}, Form: customerForm{New: true, Mode: store.ModeBook}}
-	if err := v.View(func(tx *store.Tx) error { return s.read(tx, v.Lang) }); err != nil {
+	if err := v.View(s.read); err != nil {
 		return err
 	}
 	if rows, more := store.Page(s.Rows, customersAPage); more {
@@ -49,22 +49,17 @@ func (c *Pages) customers(v *page.Visit) error {
 	if s.Form.Currency == "" && len(s.Rows) > 0 && len(s.Rows[0].Lines) > 0 {
 		s.Form.Currency = s.Rows[0].Lines[0].Currency
 	}
-	return v.Show(http.StatusOK, "customers", page.Sheet{Body: s})
+	return v.Show(http.StatusOK, "customers", page.Sheet{Body: newCustomersView(v, s)})
 }
 
-func (s *customersSheet) read(tx *store.Tx, l *page.Language) (err error) {
+func (s *customersSheet) read(tx *store.Tx) error {
 	var alike []store.Customer
-	var debts []store.CreditLine
-	err = tx.Together(store.Into(&s.BookMode, tx.BookMode),
+	err := tx.Together(store.Into(&s.BookMode, tx.BookMode),
 		func() error { return s.readRows(tx) },
 		func() error { return s.Form.suggestCurrency(tx) },
 		func() (err error) { alike, err = tx.CustomersCalled(s.Text); return err },
-		func() (err error) { s.Debtors, debts, err = tx.Debts(); return err })
-	sums := make([]string, len(debts))
-	for i, d := range debts {
-		sums[i] = l.Amount(d.Balance, d.Currency)
-	}
-	s.Alike, s.Debts = len(alike), strings.Join(sums, " + ")
+		func() (err error) { s.Debtors, s.Debts, err = tx.Debts(); return err })
+	s.Alike = len(alike)
 	return err
 }
 
@@ -123,7 +118,7 @@ func (c *Pages) customer(v *page.Visit) error {
 	if len(s.Lines) > 0 {
 		s.Form.Limit, s.Form.Currency = strings.Replace(s.Lines[0].Limit, ".", v.Lang.DecimalMark(), 1), s.Lines[0].Currency
 	}
-	return v.Show(http.StatusOK, "customer", page.Sheet{Title: page.Visible(s.Label()), Body: s})
+	return v.Show(http.StatusOK, "customer", page.Sheet{Title: page.Visible(s.Label()), Body: newCustomerView(v, s)})
 }
 
 func (s *customerSheet) read(tx *store.Tx, id string, before int64) error {

@@ -16,9 +16,6 @@ type paymentSheet struct {
 	TakenBack bool
 }
 
-// Paid is the entry's amount without its sign.
-func (s paymentSheet) Paid() string { return store.Negated(s.Amount) }
-
 // paymentSlip is GET /credit/slip?id=R-1.
 func (c *Pages) paymentSlip(v *page.Visit) error {
 	var s paymentSheet
@@ -38,5 +35,39 @@ func (c *Pages) paymentSlip(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, "payment", page.Sheet{Body: s})
+	return v.Show(http.StatusOK, "payment", page.Sheet{Body: newPaymentView(v, s)})
+}
+
+// paymentView is the printable receipt.
+type paymentView struct {
+	Shop         store.Letterhead
+	Number       string
+	At           int64
+	Customer     string
+	CustomerHref string
+	Order        string // "" unless the payment is for one purchase
+	Paid         string
+	Balance      string // afterwards
+	IsTakenBack  bool
+	UndoForm     *undoFormView // nil unless the visitor may take the payment back
+}
+
+type undoFormView struct{ CustomerID, PaymentID, Sum string }
+
+func newPaymentView(v *page.Visit, s paymentSheet) paymentView {
+	view := paymentView{
+		Shop:         s.Shop,
+		Number:       s.Reference(),
+		At:           s.At,
+		Customer:     s.Customer.Label(),
+		CustomerHref: page.CustomerPath(s.CustomerID),
+		Order:        page.PaperName(s.OrderID),
+		Paid:         v.Lang.Amount(store.Negated(s.Amount), s.Currency),
+		Balance:      v.Lang.Owes(s.Balance, s.Currency),
+		IsTakenBack:  s.TakenBack,
+	}
+	if v.MayOperate() && !s.TakenBack {
+		view.UndoForm = &undoFormView{CustomerID: s.CustomerID, PaymentID: s.NotedID(), Sum: view.Paid}
+	}
+	return view
 }

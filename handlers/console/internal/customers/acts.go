@@ -54,7 +54,7 @@ func (c *Pages) saveCustomer(v *page.Visit) error {
 	}
 	change := f.change(v.Lang)
 	if f.Wrong != "" {
-		return v.Show(http.StatusUnprocessableEntity, "customer_form", page.Sheet{Title: v.Lang.Say("customer.change"), Path: "/customers", Body: f})
+		return showWrongForm(v, f)
 	}
 	var saved store.Customer
 	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
@@ -74,6 +74,14 @@ func (c *Pages) saveCustomer(v *page.Visit) error {
 		return err
 	}
 	return v.Done(page.CustomerPath(saved.ID), v.Lang.Say("customer.saved"))
+}
+
+func showWrongForm(v *page.Visit, f customerForm) error {
+	// The form depends on the box's uses, which a visit reads in its first transaction. If that fails, the last known
+	// uses serve, so that the visitor keeps what was typed.
+	_ = v.View(func(*store.Tx) error { return nil })
+	view := wrongFormView{Error: v.Lang.Say(f.Wrong), Form: newCustomerFormView(v, f)}
+	return v.Show(http.StatusUnprocessableEntity, "customer_form", page.Sheet{Title: v.Lang.Say("customer.change"), Path: "/customers", Body: view})
 }
 
 // setBookMode is POST /credit/mode.
@@ -104,8 +112,8 @@ func postingOf(form url.Values) acts.Posting {
 		Currency: form.Get("currency"), Note: strings.TrimSpace(form.Get("note")), Order: form.Get("order")}
 }
 
-// Posting is the empty form for a payment or a charge.
-func (s customerSheet) Posting(kind string) postingSheet {
+// emptyPosting is the empty form for a payment or a charge.
+func (s customerSheet) emptyPosting(kind string) postingSheet {
 	return postingSheet{Posting: acts.Posting{Kind: kind, ID: s.PostingID}, Of: s.CustomerCredit, Open: s.Open}
 }
 
@@ -141,7 +149,7 @@ func (c *Pages) confirmPosting(v *page.Visit) error {
 			return err
 		}
 	}
-	return v.Show(status, "posting", page.Sheet{Title: v.Lang.Say("posting.title." + s.Kind), Body: s})
+	return v.Show(status, "posting", page.Sheet{Title: v.Lang.Say("posting.title." + s.Kind), Body: newPostingView(v.Lang, s)})
 }
 
 func (s *postingSheet) read(tx *store.Tx) error {
