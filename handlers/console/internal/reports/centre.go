@@ -5,51 +5,40 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/report"
 	"comanda/store"
 )
 
-// centreSheet is the boxes of a chain and their money.
-type centreSheet struct {
-	report.Chain
-	Date, Previous, Next string // as in daySheet
-}
-
 // centre is GET /centre?span=week&date=2026-11-30.
 func (c *Pages) centre(v *page.Visit) error {
-	now, s := c.DB.Now().In(c.Zone), centreSheet{Date: v.QueryParam("date")}
-	period, err := report.PeriodOf(cmp.Or(v.QueryParam("span"), report.Day), s.Date, now)
+	now := c.DB.Now().In(c.Zone)
+	period, err := report.PeriodOf(cmp.Or(v.QueryParam("span"), report.Day), v.QueryParam("date"), now)
 	if err != nil {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
-	if err := v.View(func(tx *store.Tx) (err error) { s.Chain, err = report.ReadChain(tx, period); return err }); err != nil {
+	var chain report.Chain
+	if err := v.View(func(tx *store.Tx) (err error) { chain, err = report.ReadChain(tx, period); return err }); err != nil {
 		return err
 	}
-	s.Previous = period.From.Add(-time.Second).Format(time.DateOnly)
-	if period.To.Before(now) {
-		s.Next = period.To.Format(time.DateOnly)
-	}
-	return v.Show(http.StatusOK, "centre", page.Sheet{Live: true, Every: 60, Body: &s})
+	return v.Show(http.StatusOK, "centre", page.Sheet{Live: true, Every: 60, Body: newCentreView(v, chain, now)})
 }
 
 // boxOrdersSheet is a page of forwarded orders. It offers no act.
 type boxOrdersSheet struct {
 	store.BoxFilter
-	Boxes  []store.Box
-	States []string
-	Rows   []store.BoxOrder
-	More   string // the order after which the next page begins, or ""
+	Boxes []store.Box
+	Rows  []store.BoxOrder
+	More  string // the order after which the next page begins, or ""
 }
 
 // boxOrders is GET /centre/orders?box=norte&state=refunded&id=ORD-1.
 func (c *Pages) boxOrders(v *page.Visit) error {
 	const shown = 50
-	s := boxOrdersSheet{States: store.OrderStates, BoxFilter: store.BoxFilter{
+	s := boxOrdersSheet{BoxFilter: store.BoxFilter{
 		Box: v.QueryParam("box"), State: v.QueryParam("state"), ID: strings.TrimSpace(v.QueryParam("id")), After: v.QueryParam("after"), Limit: shown + 1}}
-	if s.State != "" && !slices.Contains(s.States, s.State) {
+	if s.State != "" && !slices.Contains(store.OrderStates, s.State) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
 	err := v.View(func(tx *store.Tx) (err error) {
@@ -64,5 +53,5 @@ func (c *Pages) boxOrders(v *page.Visit) error {
 	if len(s.Rows) > shown {
 		s.Rows, s.More = s.Rows[:shown], s.Rows[shown-1].OrderID
 	}
-	return v.Show(http.StatusOK, "box_orders", page.Sheet{Body: &s})
+	return v.Show(http.StatusOK, "box_orders", page.Sheet{Body: newBoxOrdersView(v.Lang, s)})
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
-	"time"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/report"
@@ -15,30 +14,25 @@ import (
 // daySheet is the report of a day, a week or a month.
 type daySheet struct {
 	report.Report
-	Date           string // the day that stays when another span is chosen
-	Previous, Next string // dates of the neighbouring periods; Next is "" for the future
-	Now            int64
-	Charts         []moneyChart // of ByCurrency
-	StateOrder     []string
-	Earlier        []store.Total // with open refunds from before the period
-	Held           int64
+	Earlier []store.Total // with open refunds from before the period
+	Held    int64
 }
 
-// HasSales reports whether the period has money of the till.
-func (s *daySheet) HasSales() bool {
+// hasSales reports whether the period has money of the till.
+func (s *daySheet) hasSales() bool {
 	return slices.ContainsFunc(s.BySource, func(t store.SourceTotal) bool { return t.Source == book.Till })
 }
 
-// HasOrders reports whether the period has money of a web shop or a program.
-func (s *daySheet) HasOrders() bool {
+// hasOrders reports whether the period has money of a web shop or a program.
+func (s *daySheet) hasOrders() bool {
 	return slices.ContainsFunc(s.BySource, func(t store.SourceTotal) bool { return t.Source != book.Till })
 }
 
 // day is GET /day?span=week&date=2026-11-30, with format=csv or xlsx as a download.
 func (c *Pages) day(v *page.Visit) error {
 	now := c.DB.Now().In(c.Zone)
-	s := daySheet{Date: v.QueryParam("date"), Now: now.UnixMilli(), StateOrder: store.OrderStates}
-	period, err := report.PeriodOf(cmp.Or(v.QueryParam("span"), report.Day), s.Date, now)
+	var s daySheet
+	period, err := report.PeriodOf(cmp.Or(v.QueryParam("span"), report.Day), v.QueryParam("date"), now)
 	if err != nil {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
@@ -48,16 +42,9 @@ func (c *Pages) day(v *page.Visit) error {
 	if format := v.QueryParam("format"); format != "" {
 		return downloadReport(v, s.Report, format)
 	}
-	s.Previous = period.From.Add(-time.Second).Format(time.DateOnly)
-	if period.To.Before(now) {
-		s.Next = period.To.Format(time.DateOnly)
-	}
-	for _, t := range s.ByCurrency {
-		s.Charts = append(s.Charts, newMoneyChart(s.Report, t.Currency, v.Lang.Region))
-	}
-	layout := v.Lang.Region.Day
-	title := v.Lang.Say("day.heading."+period.Span, "From", period.From.Format(layout), "To", period.Last().Format(layout))
-	return v.Show(http.StatusOK, "day", page.Sheet{Title: title, Live: s.Next == "" || s.Behind > 0, Every: 60, Body: &s})
+	hasEnded := period.To.Before(now)
+	title := periodHeading(v.Lang, period)
+	return v.Show(http.StatusOK, "day", page.Sheet{Title: title, Live: !hasEnded || s.Behind > 0, Every: 60, Body: newDayView(v, &s, now)})
 }
 
 func (s *daySheet) read(tx *store.Tx, period report.Period) (err error) {

@@ -2,9 +2,7 @@ package reports
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,7 +12,6 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/sales"
 	"comanda/handlers/report"
-	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -22,122 +19,44 @@ import (
 type reportSheet struct {
 	sales.Query
 	sales.Report
-	ReportWords
-	Heading        string // the period in words
-	Previous, Next string // addresses of the neighbouring periods; Next is "" for the future
-
-	path    string
-	dates   url.Values // of the period
-	choices url.Values // of this page, which stay when the period changes
+	address reportAddress
+	now     time.Time
 }
 
 // newReportSheet reads ?span=week&date=2026-11-30 or ?from=2026-11-01&to=2026-11-15, and the choices with these names.
 func newReportSheet(v *page.Visit, path string, choices ...string) (reportSheet, error) {
-	s := reportSheet{ReportWords: ReportWords{v.Lang}, path: path, dates: askedPeriod(v, "span", "date", "from", "to"), choices: askedPeriod(v, choices...)}
+	s := reportSheet{
+		address: reportAddress{path: path, dates: askedFields(v, "span", "date", "from", "to"), choices: askedFields(v, choices...)},
+		now:     v.Site.DB.Now().In(v.Site.Zone),
+	}
 	s.Costs = access.VisitorOf(v.Context).SeesCosts()
-	now, get := v.Site.DB.Now().In(v.Site.Zone), s.dates.Get
+	get := s.address.dates.Get
 	var err error
-	s.Period, err = report.ReceiptsPeriod(cmp.Or(get("span"), report.Day), cmp.Or(get("from"), get("date")), now)
+	s.Period, err = report.ReceiptsPeriod(cmp.Or(get("span"), report.Day), cmp.Or(get("from"), get("date")), s.now)
 	if err != nil {
 		return s, page.Refusal{Status: http.StatusBadRequest, Word: "reports.bad_period"}
 	}
 	if get("from")+get("to") != "" {
-		s.Period, err = s.Through(get("to"), now)
+		s.Period, err = s.Through(get("to"), s.now)
 	}
 	if err != nil {
 		return s, page.Refusal{Status: http.StatusBadRequest, Word: "reports.bad_period"}
 	}
-	layout := v.Lang.Region.Day
-	s.Heading = v.Lang.Say("reports.heading."+s.Span, "From", s.From.Format(layout), "To", s.Last().Format(layout), "Year", s.From.Format("2006"))
-	if before := s.Query.Before(); before.From.Year() >= 1970 {
-		s.Previous = s.address(path, datesOf(before))
-	}
-	if s.To.Before(now) {
-		days := int((s.To.Sub(s.From) + time.Hour) / (24 * time.Hour))
-		s.Next = s.address(path, datesOf(report.Period{Span: s.Span, From: s.To, To: s.To.AddDate(0, 0, days)}))
-	}
 	return s, nil
 }
-
-// askedPeriod is those fields of the query string that have a value.
-func askedPeriod(v *page.Visit, names ...string) url.Values {
-	all := url.Values{}
-	for _, name := range names {
-		if v.QueryParam(name) != "" {
-			all.Set(name, v.QueryParam(name))
-		}
-	}
-	return all
-}
-
-func datesOf(p report.Period) url.Values {
-	if p.Span == report.Range {
-		return url.Values{"from": {p.FirstDay()}, "to": {p.LastDay()}}
-	}
-	return url.Values{"span": {p.Span}, "date": {p.FirstDay()}}
-}
-
-// address keeps the page's choices if it leads to the same page. pairs are names and values; "" removes one.
-func (s *reportSheet) address(path string, dates url.Values, pairs ...string) string {
-	q := maps.Clone(dates)
-	if path == s.path {
-		maps.Copy(q, s.choices)
-	}
-	for pair := range slices.Chunk(pairs, 2) {
-		q.Set(pair[0], pair[1])
-		if pair[1] == "" {
-			q.Del(pair[0])
-		}
-	}
-	return strings.TrimSuffix(path+"?"+q.Encode(), "?")
-}
-
-// Link leads to a page of the same period.
-func (s *reportSheet) Link(path string, pairs ...string) string {
-	return s.address(path, s.dates, pairs...)
-}
-
-// With is this page with other choices.
-func (s *reportSheet) With(pairs ...string) string { return s.Link(s.path, pairs...) }
-
-// InSpan is this page for the day, week, month or year around its date.
-func (s *reportSheet) InSpan(span string) string {
-	return s.address(s.path, url.Values{}, "span", span, "date", s.dates.Get("date"))
-}
-
-// Choices are the fields that the form for other dates keeps.
-func (s *reportSheet) Choices() url.Values { return s.choices }
-
-// Address is the page's path.
-func (s *reportSheet) Address() string { return s.path }
 
 func (s *reportSheet) read(tx *store.Tx) (err error) {
 	s.Report, err = sales.Read(tx, s.Query)
 	return err
 }
 
-// overviewSheet is the first page of the reports.
-type overviewSheet struct {
-	reportSheet
-	Parts []overviewPart
-}
-
-// overviewPart is the page's part for one currency.
-type overviewPart struct {
-	sales.InCurrency
-	Against     sales.Figures // what the period is compared with
-	Chart       salesChart
-	Best, Worst []sales.Article
-	Unsold      int
-}
-
 // articlesShown is how many of the best and of the worst articles the overview has.
 const articlesShown = 5
 
 // reports is GET /reports, and with table= and format=csv or xlsx a download.
-func (c *Pages) reports(v *page.Visit) (err error) {
-	var s overviewSheet
-	if s.reportSheet, err = newReportSheet(v, "/reports"); err != nil {
+func (c *Pages) reports(v *page.Visit) error {
+	s, err := newReportSheet(v, "/reports")
+	if err != nil {
 		return err
 	}
 	isDownload := v.QueryParam("format") != ""
@@ -149,18 +68,9 @@ func (c *Pages) reports(v *page.Visit) (err error) {
 		return err
 	}
 	if isDownload {
-		return downloadSales(v, &s.reportSheet)
+		return downloadSales(v, &s)
 	}
-	for _, in := range s.Sales {
-		p := overviewPart{InCurrency: in, Against: *cmp.Or(in.SoFar, &in.Before), Chart: newSalesChart(in.Steps, s.Step(), v.Lang.Region)}
-		sold := slices.DeleteFunc(in.Articles, sales.Article.Unsold)
-		p.Unsold = in.Unlisted + len(in.Articles) - len(sold)
-		p.Best = sold[:min(len(sold), articlesShown)]
-		p.Worst = sold[max(len(p.Best), len(sold)-articlesShown):]
-		slices.Reverse(p.Worst)
-		s.Parts = append(s.Parts, p)
-	}
-	return v.Show(http.StatusOK, "reports", page.Sheet{Body: &s})
+	return v.Show(http.StatusOK, "reports", page.Sheet{Body: newOverviewView(v, &s)})
 }
 
 // rankingSheet is a page of all articles by their sales.
@@ -181,7 +91,7 @@ func (c *Pages) articlesReport(v *page.Visit) (err error) {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(s.Measures(), s.By) {
+	if !slices.Contains(s.measures(), s.By) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
 	s.Goods, s.Department = true, withNames(v, "department")
@@ -203,11 +113,11 @@ func (c *Pages) articlesReport(v *page.Visit) (err error) {
 		s.Sales[i].Articles, s.Newer, older = pageOf(s.Sales[i].Articles, number)
 		s.Older = cmp.Or(s.Older, older)
 	}
-	return v.Show(http.StatusOK, "reports_articles", page.Sheet{Body: &s})
+	return v.Show(http.StatusOK, "reports_articles", page.Sheet{Body: newRankingView(v, &s)})
 }
 
-// Measures are those by which the visitor may rank articles.
-func (s *rankingSheet) Measures() []string {
+// measures are those by which the visitor may rank articles.
+func (s *rankingSheet) measures() []string {
 	if s.Costs {
 		return []string{sales.ByTotal, sales.ByQuantity, sales.ByProfit}
 	}
@@ -245,20 +155,6 @@ func pageOf[T any](all []T, number int) (some []T, previous, next string) {
 	return all[min(len(all), (number-1)*page.PageRows):min(len(all), number*page.PageRows)], previous, next
 }
 
-// debtsSheet is a page of those who owe.
-type debtsSheet struct {
-	Debtors      []sales.Debtor
-	Sums         []DebtSum
-	Newer, Older string
-}
-
-// DebtSum is the sum of the debts in a currency.
-type DebtSum struct {
-	Currency  string
-	Customers int
-	Owed, Old money.Amount
-}
-
 // debtsReport is GET /reports/debts, with format=csv or xlsx as a download.
 func (c *Pages) debtsReport(v *page.Visit) error {
 	number, err := pageNumber(v)
@@ -273,15 +169,5 @@ func (c *Pages) debtsReport(v *page.Visit) error {
 		today := c.DB.Now().In(c.Zone).Format(time.DateOnly)
 		return downloadTable(v, sales.Debts(all, columnNames(v.Lang)), sales.TableDebts+"-"+today)
 	}
-	var s debtsSheet
-	sums := map[string]DebtSum{}
-	for _, d := range all {
-		had := sums[d.Currency]
-		sums[d.Currency] = DebtSum{d.Currency, had.Customers + 1, had.Owed.Add(d.Owes), had.Old.Add(d.Old)}
-	}
-	for _, code := range slices.Sorted(maps.Keys(sums)) {
-		s.Sums = append(s.Sums, sums[code])
-	}
-	s.Debtors, s.Newer, s.Older = pageOf(all, number)
-	return v.Show(http.StatusOK, "reports_debts", page.Sheet{Body: &s})
+	return v.Show(http.StatusOK, "reports_debts", page.Sheet{Body: newDebtsView(v, all, number)})
 }

@@ -3,16 +3,25 @@ package reports
 
 import (
 	"embed"
+	"html/template"
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
+	"comanda/schema/money"
 )
 
 //go:embed templates words static
 var files embed.FS
 
 // Topic is the templates, texts and static files of these pages.
-var Topic = &page.Topic{Name: "reports", Files: files}
+var Topic = &page.Topic{Name: "reports", Files: files, Funcs: funcs}
+
+// funcs build the views of the parts that other topics call.
+func funcs(l *page.Language) template.FuncMap {
+	return template.FuncMap{
+		"drawerchip": func(pair []any) drawerChip { return newDrawerChip(l, pair[0].(money.Amount), pair[1].(string)) },
+	}
+}
 
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {

@@ -5,11 +5,9 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/sales"
-	"comanda/handlers/report"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -60,7 +58,7 @@ func (c *Pages) cashiersReport(v *page.Visit) (err error) {
 		last := s.Entries[page.PageRows-1]
 		s.Older = fmt.Sprintf("%d-%d", last.At, last.Seq)
 	}
-	return v.Show(http.StatusOK, "reports_cashiers", page.Sheet{Body: &s})
+	return v.Show(http.StatusOK, "reports_cashiers", page.Sheet{Body: newCashiersView(v, &s)})
 }
 
 // keepChosen leaves out the web, and the other people if one is chosen.
@@ -84,21 +82,13 @@ func (s *cashiersSheet) download(v *page.Visit) error {
 	return downloadTable(v, t, s.fileName(sales.TableExceptions))
 }
 
-// Kinds are those of which the chosen people have exceptions.
-func (s *cashiersSheet) Kinds() []till.ExceptionKind {
+// kinds are those of which the chosen people have exceptions.
+func (s *cashiersSheet) kinds() []till.ExceptionKind {
 	counted := s.ExceptionFilter(s.Period, s.Who, "").Of
 	return slices.DeleteFunc(till.ExceptionKinds(), func(kind till.ExceptionKind) bool {
 		return !slices.ContainsFunc(counted, func(k store.SalesKey) bool { return k.Kind == string(kind) })
 	})
 }
-
-// DayLink leads to what one person did in a step of the period.
-func (s *cashiersSheet) DayLink(d sales.CashierDay) string {
-	return s.address(s.path, datesOf(report.Period{Span: s.Step(), From: d.From}), "who", ":"+d.Who)
-}
-
-// StepName is the day, month or year that begins at a time.
-func (s *reportSheet) StepName(from time.Time) string { return stepName(from, s.Step(), s.Lang.Region) }
 
 // CashiersFound are the cashiers whose names fit a search, and their latest exceptions.
 type CashiersFound struct {
@@ -106,6 +96,7 @@ type CashiersFound struct {
 	Entries []till.Entry
 }
 
+// Read finds the cashiers whose names begin with the search.
 func (found *CashiersFound) Read(tx *store.Tx, search string) error {
 	names, err := tx.TillPeople()
 	if err != nil {
