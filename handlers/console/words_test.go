@@ -92,12 +92,6 @@ func TestNoDeadWords(t *testing.T) {
 			said += `"` + m[1] + `.title"`
 		}
 	}
-	for _, m := range regexp.MustCompile(`Noun(?:\(\)\+| )"(\.[\w.]+)"`).FindAllStringSubmatch(said, -1) { // a story is an order's or an aggregate's
-		said += `"order` + m[1] + `" "aggregate` + m[1] + `"`
-	}
-	for _, m := range regexp.MustCompile(`s\.Words[+ ]"(\w+)"`).FindAllStringSubmatch(said, -1) {
-		said += `"receipt.` + m[1] + `" "aggregate.receipt.` + m[1] + `"`
-	}
 	for id := range readWords(t, "en") {
 		// TestWordsWithoutAShop has those of an outbox.
 		if strings.HasPrefix(id, page.NoShopPrefix) {

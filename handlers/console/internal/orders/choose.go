@@ -2,7 +2,6 @@ package orders
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -33,7 +32,7 @@ func (c *Pages) confirmChoice(v *page.Visit) error {
 		return err
 	}
 	if len(s.Orders) == 0 { // all of the cause are decided
-		return v.Show(http.StatusOK, "choose", page.Sheet{Title: v.Lang.Say("choose.title." + s.Do), Body: s})
+		return showChoice(v, http.StatusOK, s)
 	}
 	return askForChoice(v, http.StatusOK, s)
 }
@@ -49,7 +48,12 @@ func askForChoice(v *page.Visit, status int, s *choiceSheet) error {
 	if err := s.readTargets(v); err != nil {
 		return err
 	}
-	return v.Show(status, "choose", page.Sheet{Title: v.Lang.Say("choose.title." + s.Do), Body: s})
+	return showChoice(v, status, s)
+}
+
+func showChoice(v *page.Visit, status int, s *choiceSheet) error {
+	view := newChooseView(v.Lang, s)
+	return v.Show(status, "choose", page.Sheet{Title: view.Title, Body: view})
 }
 
 // readTargets finds out whether the choice reaches a real target.
@@ -122,7 +126,7 @@ func (s *choiceSheet) undoForm(v *page.Visit) *page.Undo {
 				return err
 			}
 			if row.State == store.SaleClosed {
-				fields.Add("order", fmt.Sprint(row.Seq, " ", row.OrderID))
+				fields.Add("order", shownOrder(row.Seq, row.OrderID))
 			}
 		}
 		return nil

@@ -1,7 +1,6 @@
 package orders
 
 import (
-	"encoding/json"
 	"net/http"
 	"strconv"
 
@@ -17,23 +16,7 @@ const ShownBody = 64 << 10
 // deliverySheet is one raw delivery and the order mapped from it.
 type deliverySheet struct {
 	store.Delivery
-	Headers map[string]string
-	Body    excerpt
-	Asked   excerpt
-	Retry   bool
-	Sale    *mappedSale // nil if the delivery holds no order
-}
-
-// excerpt is the beginning of a text, indented if it is JSON.
-type excerpt struct {
-	Text  string
-	Size  int  // of the whole, in bytes
-	Whole bool // all of it is shown
-}
-
-func newExcerpt(body []byte) excerpt {
-	text, whole := page.Indented(body, ShownBody)
-	return excerpt{text, len(body), whole}
+	Sale *mappedSale // nil if the delivery holds no order
 }
 
 // mappedSale is an order of a shop's own system as people read it.
@@ -72,8 +55,6 @@ func (c *Pages) delivery(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	_ = json.Unmarshal(s.Delivery.Headers, &s.Headers) // comanda wrote them
-	s.Body, s.Asked = newExcerpt(s.Delivery.Body), newExcerpt(s.Delivery.Asked)
-	s.Retry = !s.Dropped && (s.State == store.DeliveryAside || s.State == store.DeliverySkipped || (s.State == store.DeliveryWaiting && s.Tries > 0))
-	return v.Show(http.StatusOK, "delivery", page.Sheet{Live: true, Every: 30, Title: v.Lang.Say("delivery.heading", "ID", strconv.FormatInt(id, 10)), Body: &s})
+	view := newDeliveryView(v.Lang, s)
+	return v.Show(http.StatusOK, "delivery", page.Sheet{Live: true, Every: 30, Title: view.Title, Body: view})
 }

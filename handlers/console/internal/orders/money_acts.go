@@ -47,27 +47,16 @@ func MoneyPath(orderID string, do book.Act, pairs ...any) string {
 
 var moneyField = regexp.MustCompile(`^(order|do|id|question|return|refund|with|amount|way|reference|back|q[0-9]+)$`)
 
-// HasForm reports whether the act needs more than a confirmation.
-func (s *moneySheet) HasForm() bool {
+// hasForm reports whether the act needs more than a confirmation.
+func (s *moneySheet) hasForm() bool {
 	if s.barred {
 		return false
 	}
 	return slices.Contains([]book.Act{book.ActPaid, book.ActNote, book.ActJoin}, s.Do) || (s.Do == book.ActCancel && s.topic == "")
 }
 
-// ChangePath leads from the confirmation back to the filled form.
-func (s *moneySheet) ChangePath() string { return "/money?" + s.Fields.Encode() }
-
-// Fixed are the fields that the form does not ask for.
-func (s *moneySheet) Fixed() url.Values {
-	fixed := url.Values{}
-	for _, name := range []string{"order", "do", "id", "question", "return", "refund", "back"} {
-		if s.Fields.Has(name) {
-			fixed[name] = s.Fields[name]
-		}
-	}
-	return fixed
-}
+// changePath leads from the confirmation back to the filled form.
+func (s *moneySheet) changePath() string { return "/money?" + s.Fields.Encode() }
 
 func (c *Pages) readMoneyAct(v *page.Visit, sent url.Values) (*moneySheet, error) {
 	s := &moneySheet{Do: book.Act(sent.Get("do")), Fields: keepFields(sent, moneyField), Back: page.OwnPath(sent.Get("back"))}
@@ -147,8 +136,8 @@ func (c *Pages) moneyForm(v *page.Visit) error {
 		return v.Back(page.TillReturnPath(s.OrderID))
 	case !s.Fields.Has("id"):
 		s.Fields.Set("id", page.NewFormID())
-		return v.Back(s.ChangePath())
-	case !s.HasForm() || v.QueryParam("step") != "":
+		return v.Back(s.changePath())
+	case !s.hasForm() || v.QueryParam("step") != "":
 		if err := s.preview(v); err != nil {
 			return refuseMoneyAct(v, s, err)
 		}
@@ -157,7 +146,7 @@ func (c *Pages) moneyForm(v *page.Visit) error {
 			return refuseMoneyAct(v, s, err)
 		}
 	}
-	return v.Show(http.StatusOK, "money", page.Sheet{Title: s.Title, Body: s})
+	return v.Show(http.StatusOK, "money", page.Sheet{Title: s.Title, Body: newMoneyView(v, s)})
 }
 
 // refuseInDoubt says before the form is filled in that a return can't be paid another way while its refund is in doubt.
@@ -282,5 +271,5 @@ func refuseMoneyAct(v *page.Visit, s *moneySheet, err error) error {
 		word = "money.wrong.cancel_amount"
 	}
 	s.Wrong = cmp.Or(v.Lang.SayOr(word, "", pairs...), v.Lang.SayOr("refund.wrong."+r.Code, r.Why, pairs...))
-	return v.Show(http.StatusUnprocessableEntity, "money", page.Sheet{Title: s.Title, Body: s, Path: s.ChangePath()})
+	return v.Show(http.StatusUnprocessableEntity, "money", page.Sheet{Title: s.Title, Body: newMoneyView(v, s), Path: s.changePath()})
 }

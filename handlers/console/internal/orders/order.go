@@ -1,7 +1,6 @@
 package orders
 
 import (
-	"cmp"
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
@@ -16,8 +15,7 @@ type orderSheet struct {
 	Story   store.Story
 	Verdict receipt.Verdict // none if the story is cut
 	Hash    string          // of the receipt; "" if the story lacks something that the hash covers
-	Now     int64
-	Begun   bool // the order has rows besides its source's sale
+	Begun   bool            // the order has rows besides its source's sale
 
 	Sale     *mappedSale // the source's sale, or nil
 	SamePaid []*mappedSale
@@ -32,7 +30,6 @@ func (c *Pages) order(v *page.Visit) error {
 func (c *Pages) orderOf(v *page.Visit, id string) error {
 	s := orderSheet{ID: id}
 	err := v.View(func(tx *store.Tx) (err error) {
-		s.Now = tx.Now()
 		s.Story, err = tx.BriefStory(s.ID)
 		if err != nil {
 			return err
@@ -66,19 +63,8 @@ func (c *Pages) orderOf(v *page.Visit, id string) error {
 	if s.Story.IsWhole() {
 		s.Hash = receipt.Of(s.Story).SHA256
 	}
-	title := v.Lang.Say(s.Story.Noun()+".heading", "ID", page.Visible(cmp.Or(s.Number, s.ID)))
-	if sale := s.Story.AtTill(); sale != nil {
-		title = v.Lang.Say("till.kind.sale") + " " + sale.Number.String()
-	}
-	return v.Show(http.StatusOK, "order", page.Sheet{Live: true, Every: 30, Title: title, Body: &s})
-}
-
-// receiptSheet is the proof receipt of an order, to be printed.
-type receiptSheet struct {
-	Receipt receipt.Receipt
-	Verdict receipt.Verdict
-	File    string
-	Words   string // begins the ids of the messages that name an order or another aggregate
+	view := newOrderView(v, &s)
+	return v.Show(http.StatusOK, "order", page.Sheet{Live: true, Every: 30, Title: orderTitle(v.Lang, &s), Body: view})
 }
 
 func (c *Pages) receipt(v *page.Visit) error { return c.receiptOf(v, v.ID()) }
@@ -92,9 +78,6 @@ func (c *Pages) receiptOf(v *page.Visit, id string) error {
 	if err != nil {
 		return err
 	}
-	s := receiptSheet{receipt.Of(story), receipt.Judge(story), c.DB.Path(), "receipt."}
-	if story.Noun() != "order" {
-		s.Words = "aggregate.receipt."
-	}
-	return v.Show(http.StatusOK, "receipt", page.Sheet{Title: v.Lang.Say(s.Words+"heading", "ID", page.Visible(id)), Body: &s})
+	title := v.Lang.Say(nounWordsOf(story).receiptHeading, "ID", page.Visible(id))
+	return v.Show(http.StatusOK, "receipt", page.Sheet{Title: title, Body: newReceiptView(v.Lang, story, c.DB.Path())})
 }

@@ -2,10 +2,8 @@ package orders
 
 import (
 	"encoding/json"
-	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/schema/money"
 	"comanda/store"
 )
 
@@ -43,12 +41,4 @@ func newestLines(g store.GivenBack) []store.SoldLine {
 		sold[i].SKU, sold[i].Quantity = a.SKU, a.Quantity
 	}
 	return sold
-}
-
-// ReturnPath leads to the till's return of a sale, or is "" if all of it has come back.
-func (p *orderForPeople) ReturnPath() string {
-	if p.Sale == nil || !slices.ContainsFunc(p.Sale.Left(p.TillReturns), func(left money.Amount) bool { return !left.IsZero() }) {
-		return ""
-	}
-	return page.TillReturnPath(p.OrderID)
 }

@@ -13,7 +13,6 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/reports"
 	"comanda/handlers/report"
-	"comanda/schema/book"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -26,7 +25,6 @@ type ordersSheet struct {
 	store.OrderList
 	Asked     url.Values // the search and the filters that are set
 	Chosen    []chosenFilter
-	States    []string
 	Today     string
 	Customers []store.Customer // of the credit book, if they fit the search
 	Ticket    string           // the search, if it is also a ticket's number
@@ -37,19 +35,14 @@ type ordersSheet struct {
 // chosenFilter is a filter that is set, with the address of the list without it.
 type chosenFilter struct{ Label, Without string }
 
-// With returns the address of the list with one field changed; "" removes it.
-func (s *ordersSheet) With(name, value string) string {
+// with returns the address of the list with one field changed; "" removes it.
+func (s *ordersSheet) with(name, value string) string {
 	asked := maps.Clone(s.Asked)
 	asked.Set(name, value)
 	if value == "" {
 		asked.Del(name)
 	}
 	return strings.TrimSuffix("/orders?"+asked.Encode(), "?")
-}
-
-// OnlySales reports whether the list can hold nothing but sales of the till.
-func (s *ordersSheet) OnlySales() bool {
-	return s.Asked.Get("source") == book.Till || slices.Equal(s.Sources, []string{book.Till})
 }
 
 func (c *Pages) orders(v *page.Visit) error {
@@ -60,7 +53,7 @@ func (c *Pages) orders(v *page.Visit) error {
 		return c.orderOf(v, given.Get("id"))
 	}
 	now := c.DB.Now().In(c.Zone)
-	s := ordersSheet{Asked: url.Values{}, States: store.OrderStates, Today: now.Format(time.DateOnly)}
+	s := ordersSheet{Asked: url.Values{}, Today: now.Format(time.DateOnly)}
 	f, err := s.readFilter(v, now)
 	if err != nil {
 		return err
@@ -83,12 +76,13 @@ func (c *Pages) orders(v *page.Visit) error {
 	}
 	hasOrders := len(s.Rows)+len(s.Held) > 0
 	if v.Uses.NoShop() && !hasOrders && len(s.Chosen) == 0 {
-		return v.Show(http.StatusOK, "found", page.Sheet{Query: f.Text, Body: &s.Found})
+		return v.Show(http.StatusOK, "found", page.Sheet{Query: f.Text, Body: newFoundView(v.Lang, f.Text, s.Found)})
 	}
 	if f.Source != nil && !slices.Contains(s.Sources, *f.Source) {
 		s.Sources = append(s.Sources, *f.Source)
 	}
-	return v.Show(http.StatusOK, "orders", page.Sheet{Live: f.Before+f.After == 0 && f.Text+f.Buyer == "", Every: 30, Query: f.Text, Body: &s})
+	isLive := f.Before+f.After == 0 && f.Text+f.Buyer == ""
+	return v.Show(http.StatusOK, "orders", page.Sheet{Live: isLive, Every: 30, Query: f.Text, Body: newOrdersView(v.Lang, &s)})
 }
 
 // readFilter reads the query string, and fills Asked and Chosen.
@@ -106,7 +100,7 @@ func (s *ordersSheet) readFilter(v *page.Visit, now time.Time) (f store.OrderFil
 	f = store.OrderFilter{Text: get("q"), Buyer: get("name"), Customer: get("customer"), State: get("state"), Limit: page.PageRows}
 	from, badFrom := report.PeriodOf(report.Day, get("from"), now)
 	to, badTo := report.PeriodOf(report.Day, get("to"), now)
-	if badFrom != nil || badTo != nil || (f.State != "" && !slices.Contains(s.States, f.State)) {
+	if badFrom != nil || badTo != nil || (f.State != "" && !slices.Contains(store.OrderStates, f.State)) {
 		return f, bad
 	}
 	for _, name := range fields[1:] {
@@ -124,7 +118,7 @@ func (s *ordersSheet) readFilter(v *page.Visit, now time.Time) (f store.OrderFil
 		case name == "to":
 			f.To, label = to.To.UnixMilli(), "≤ "+to.From.Format(v.Lang.Region.Day)
 		}
-		s.Chosen = append(s.Chosen, chosenFilter{label, s.With(name, "")})
+		s.Chosen = append(s.Chosen, chosenFilter{label, s.with(name, "")})
 	}
 	f.After, _ = strconv.ParseInt(v.QueryParam("after"), 10, 64) // an older version's link has an id here, and gets the first page
 	f.Before, err = page.Before(v)

@@ -38,8 +38,8 @@ type refundSheet struct {
 	Wrong      string
 }
 
-// ChangePath leads from the confirmation back to the filled form.
-func (s *refundSheet) ChangePath() string { return "/refund?" + s.Fields.Encode() }
+// changePath leads from the confirmation back to the filled form.
+func (s *refundSheet) changePath() string { return "/refund?" + s.Fields.Encode() }
 
 // amountAlonePath leads to the form for a refund that names no article.
 func amountAlonePath(l *page.Language, orderID string, amount money.Amount) string {
@@ -87,7 +87,7 @@ var refundField = regexp.MustCompile(`^(order|id|amount|shipping|restock|way|ref
 func (s *refundSheet) takeAll(l *page.Language) {
 	s.Fields.Set("amount", strings.Replace(s.Back.Left, ".", l.DecimalMark(), 1))
 	for i, a := range s.Back.Articles {
-		s.Fields.Set("q"+strconv.Itoa(i), string(a.Left))
+		s.Fields.Set(quantityName(i), string(a.Left))
 	}
 }
 
@@ -112,17 +112,12 @@ func (s *refundSheet) typedPart(l *page.Language) store.NewPart {
 	return s.part(amount.String())
 }
 
-// Priced reports whether an article that can come back has a price.
-func (s *refundSheet) Priced() bool {
-	return slices.ContainsFunc(s.Back.Articles, func(a store.LeftLine) bool { return a.Left != "0" && a.Total+a.Price != "" })
-}
-
-// WithShipping leads to the confirmation that includes the shipping.
-func (s *refundSheet) WithShipping() string { return s.ChangePath() + "&shipping=1&step=check" }
+// quantityName names the field for the quantity of the order's article number i.
+func quantityName(i int) string { return "q" + strconv.Itoa(i) }
 
 // appendTyped adds the order's article number i to lines, if the form has a quantity for it.
 func appendTyped(lines []store.PartLine, form url.Values, i int, sku string) []store.PartLine {
-	if typed := strings.TrimSpace(form.Get("q" + strconv.Itoa(i))); strings.Trim(typed, "0.") != "" {
+	if typed := strings.TrimSpace(form.Get(quantityName(i))); strings.Trim(typed, "0.") != "" {
 		return append(lines, store.PartLine{SKU: sku, Quantity: json.Number(typed)})
 	}
 	return lines
@@ -186,7 +181,7 @@ func (c *Pages) refundForm(v *page.Visit) error {
 	}
 	if step == "all" {
 		s.takeAll(v.Lang)
-		return v.Back(s.ChangePath() + "&step=check")
+		return v.Back(s.changePath() + "&step=check")
 	}
 	if step != "" {
 		plan, err := acts.GiveBack(v.Request().Context(), c.DB, s.typedPart(v.Lang), true)
@@ -194,9 +189,9 @@ func (c *Pages) refundForm(v *page.Visit) error {
 			return refuseRefund(v, s, err)
 		}
 		s.describe(v.Lang, plan)
-		s.Copies = copiesOf(v, s.Back.Statement, s.Back.Statement.Copies(), s.ChangePath()+"&step=check")
+		s.Copies = copiesOf(v, s.Back.Statement, s.Back.Statement.Copies(), s.changePath()+"&step=check")
 	}
-	return v.Show(http.StatusOK, "refund", page.Sheet{Body: s})
+	return v.Show(http.StatusOK, "refund", page.Sheet{Body: newRefundView(v, s)})
 }
 
 // giveBack takes the amount as the confirmation has read it, whatever the visitor's region is by now.
@@ -262,7 +257,7 @@ func refuseRefund(v *page.Visit, s *refundSheet, err error) error {
 		r.Code = "unpriced"
 	}
 	s.Wrong = v.Lang.Say("refund.wrong."+r.Code, "SKU", s.Order.Articles.Of(r.SKU), "Left", r.Left, "Sum", v.Lang.Amount(cmp.Or(r.Left, s.Back.Left), s.Back.Currency))
-	return v.Show(http.StatusUnprocessableEntity, "refund", page.Sheet{Body: s, Path: s.ChangePath()})
+	return v.Show(http.StatusUnprocessableEntity, "refund", page.Sheet{Body: newRefundView(v, s), Path: s.changePath()})
 }
 
 func (c *Pages) undoRefund(v *page.Visit) error {
@@ -301,5 +296,5 @@ func (c *Pages) notePaid(v *page.Visit) error {
 	if err != nil || !paid {
 		return cmp.Or[error](err, page.Refusal{Status: http.StatusConflict, Word: "refund.not_payable"})
 	}
-	return v.Done(s.ChangePath(), v.Lang.Say("refund.paid_done"))
+	return v.Done(s.changePath(), v.Lang.Say("refund.paid_done"))
 }

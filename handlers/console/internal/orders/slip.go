@@ -21,7 +21,7 @@ import (
 // mostPageLines is how many articles fit one page. A roll takes them all.
 const mostPageLines = 90
 
-// slipSheet is the customer's receipt. The proof receipt is receiptSheet.
+// slipSheet is the customer's receipt. The audit trail is receiptView.
 type slipSheet struct {
 	tillpages.Printout
 	OrderID, Number  string // Number is the shop's, or else the id without its source
@@ -59,10 +59,10 @@ func (c *Pages) slip(v *page.Visit) error {
 	if s.Paper == store.PaperPage && len(s.Lines) > mostPageLines {
 		s.Lines, s.Omitted = s.Lines[:mostPageLines], len(s.Lines)-mostPageLines
 	}
-	if err := s.Print("slip", s); err != nil {
+	if err := s.Print("slip", newSlipPaper(s)); err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, "slip", page.Sheet{Title: s.Words.Say("slip.heading") + " " + page.Visible(s.Number), Body: s})
+	return v.Show(http.StatusOK, "slip", page.Sheet{Title: s.Words.Say("slip.heading") + " " + page.Visible(s.Number), Body: newSlipView(v, s)})
 }
 
 func (s *slipSheet) read(tx *store.Tx) error {

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"time"
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
@@ -25,12 +24,9 @@ type sourceSheet struct {
 	Pulled  int64 // orders found by a pull, without a webhook
 	Aside   []store.Delivery
 	AsideN  int64
-	Retry   int64 // how many of them one press of the button retries
 	Waiting int64
 	Silent  bool   // no running server has this source
-	Late    string // how long an order can take, in words
-	Gap     string // the days that its list no longer had, in words
-	Advice  string // why its list can't be read and what to do, in words
+	Advice  string // the id of the text that says why its list can't be read, or ""
 }
 
 func (c *Pages) sources(v *page.Visit) error {
@@ -51,15 +47,11 @@ func (c *Pages) sources(v *page.Visit) error {
 		return err
 	}
 	for i, s := range all {
-		all[i].Late = lateness(v.Lang, s.Source)
-		if s.HasGap() {
-			all[i].Gap = gapText(v.Lang, s.Name, s.GapFrom, s.GapTo)
-		}
 		if s.PullError != "" {
-			all[i].Advice = v.Lang.Say(c.listAdvice(s.Name))
+			all[i].Advice = c.listAdvice(s.Name)
 		}
 	}
-	return v.Show(http.StatusOK, "sources", page.Sheet{Live: true, Every: 30, Body: all})
+	return v.Show(http.StatusOK, "sources", page.Sheet{Live: true, Every: 30, Body: newSourcesView(v.Lang, all)})
 }
 
 // listAdvice names the text for a list that can't be read. The cause is unknown if another process met the failure.
@@ -93,7 +85,6 @@ func readSource(tx *store.Tx, known store.Source, counts []store.DeliveryCount) 
 			s.Waiting = n.N
 		}
 	}
-	s.Retry = min(s.AsideN, acts.MostAtOnce)
 	if !known.ByList { // else they are all its orders
 		if s.Pulled, err = tx.FoundByPull(known.Name); err != nil {
 			return s, err
@@ -127,18 +118,6 @@ func SourceSentences(v *page.Visit, troubles trouble.List) (all []page.Sentence)
 // gapText says which days a source's list no longer had.
 func gapText(l *page.Language, source string, from, to int64) string {
 	return l.Say("say.list_gap", "Name", source, "From", l.Time(from, l.Region.Day), "To", l.Time(to, l.Region.Day))
-}
-
-// lateness says how long an order of a source's list can take to arrive; "" without a list.
-func lateness(l *page.Language, s store.Source) string {
-	if s.PaceMS == 0 {
-		return ""
-	}
-	minutes := (s.PaceMS + time.Minute.Milliseconds() - 1) / time.Minute.Milliseconds()
-	if s.ReliesOnList() {
-		return l.Say("sources.late.list", "N", minutes)
-	}
-	return l.Say("sources.late.webhook", "N", minutes)
 }
 
 // closeGap is POST /sources/gap, by which a person says that the days which a list no longer had are seen to.
@@ -258,5 +237,5 @@ func (c *Pages) deliveries(v *page.Visit) error {
 		s.Deliveries = s.Deliveries[:page.PageRows]
 		s.Older = s.Deliveries[page.PageRows-1].ID
 	}
-	return v.Show(http.StatusOK, "deliveries", page.Sheet{Live: first == 0, Every: 30, Body: &s})
+	return v.Show(http.StatusOK, "deliveries", page.Sheet{Live: first == 0, Every: 30, Body: newDeliveriesView(v.Lang, s)})
 }

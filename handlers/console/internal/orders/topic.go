@@ -3,6 +3,7 @@ package orders
 
 import (
 	"embed"
+	"html/template"
 
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
@@ -16,7 +17,15 @@ import (
 var files embed.FS
 
 // Topic is the templates, texts and static files of these pages.
-var Topic = &page.Topic{Name: "orders", Files: files, Imports: []*page.Topic{reports.Topic, till.Topic}}
+var Topic = &page.Topic{Name: "orders", Files: files, Imports: []*page.Topic{reports.Topic, till.Topic}, Funcs: funcs}
+
+// funcs build the views of the parts that other topics call.
+func funcs(l *page.Language) template.FuncMap {
+	return template.FuncMap{
+		"heldCauseView":    func(s CauseSheet) causeView { return newCauseView(l, s) },
+		"stuckStepButtons": func(s StuckStep) []linkButton { return stuckStepButtons(l, s) },
+	}
+}
 
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {

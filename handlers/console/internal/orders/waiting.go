@@ -105,7 +105,7 @@ func (c *Pages) waiting(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, "waiting", page.Sheet{Live: first == 0, Every: 30, Body: &s})
+	return v.Show(http.StatusOK, "waiting", page.Sheet{Live: first == 0, Every: 30, Body: newWaitingView(v, s)})
 }
 
 func (s *waitingSheet) readOrders(tx *store.Tx, first int64) error {

@@ -25,13 +25,13 @@ func (l *Language) funcs() template.FuncMap {
 		"t": l.Say, "tor": l.SayOr, "targetname": l.Target, "said": l.Said, "n": l.Number, "money": l.Amount, "when": l.When, "clock": l.clock, "age": l.Age,
 		"path": url.PathEscape, "list": func(all ...any) []any { return all }, "visible": Visible, "pretty": Pretty,
 		"query": QueryWith, "connection": l.connection, "partyof": PartyOf, "withcommands": withCommands,
-		"moment": l.Moment, "toint64": func(n int) int64 { return int64(n) },
-		"ids": idList, "shell": ShellQuoted, "db": dbArgument, "orderpath": OrderPath, "shortened": store.IsShortened, "receiptpath": ReceiptPath,
+		"toint64": func(n int) int64 { return int64(n) },
+		"ids":     idList, "shell": ShellQuoted, "db": dbArgument, "orderpath": OrderPath, "shortened": store.IsShortened,
 		"date": l.date, "minute": l.minute, "minutein": l.minuteIn, "datelayout": func() string { return l.Region.Day },
 		"inenglish": func() bool { return l.Code == "en" }, "region": func() Region { return l.Region }, "regions": RegionsOf,
 		"papers": func() []string { return Papers }, "papername": PaperName, "accountpath": AccountPath,
-		"slippath": SlipPath, "stepafter": stepAfter,
-		"why": l.Why, "attemptsays": l.attemptSays, "loggedaction": l.loggedAction, "loggedsubject": l.loggedSubject, "loggeddetail": l.loggedDetail,
+		"stepafter": stepAfter,
+		"why":       l.Why, "attemptsays": l.attemptSays, "loggedaction": l.loggedAction, "loggedsubject": l.loggedSubject, "loggeddetail": l.loggedDetail,
 
 		"onwindows": func() bool { return runtime.GOOS == "windows" },
 		"deref": func(n *int64) int64 {
@@ -40,8 +40,8 @@ func (l *Language) funcs() template.FuncMap {
 			}
 			return *n
 		},
-		"sourcename": l.Source, "buyer": l.Buyer, "ordername": orderName, "linediscount": lineDiscount, "above0": func(amount string) bool { return store.SignOf(amount) > 0 },
-		"customerpath": CustomerPath, "tillreturnpath": TillReturnPath, "owes": l.Owes, "creditleft": l.CreditLeft, "hastill": HasTill,
+		"sourcename": l.Source, "buyer": l.Buyer, "ordername": orderName,
+		"customerpath": CustomerPath, "owes": l.Owes, "creditleft": l.CreditLeft, "hastill": HasTill,
 		"articlepath": ArticlePath, "articleprice": l.ArticlePrice, "shelf": l.Shelf,
 		"who": l.Who, "loggedwho": l.LoggedWho, "issale": IsSale,
 		"isworkflow": IsWorkflow, "cutto": CutTo,

@@ -47,9 +47,9 @@ func SumPrices(lines []store.SoldLine, sale *store.Sale, amount string) (p Price
 	return p
 }
 
-// lineDiscount is by how much a line's total is below its price times its quantity, or "". A shop rounds the price of one
+// LineDiscount is by how much a line's total is below its price times its quantity, or "". A shop rounds the price of one
 // piece, so a cent a piece is no discount, and neither is the difference of a weighed line.
-func lineDiscount(l store.SoldLine) string {
+func LineDiscount(l store.SoldLine) string {
 	total, unread := money.Parse(l.Total)
 	quantity, _ := money.Parse(string(l.Quantity))
 	cent, _ := money.Parse("0.01")

@@ -1,0 +1,149 @@
+package orders
+
+import (
+	"time"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// sourcesView is the page of the connected shops.
+type sourcesView struct {
+	Sources []sourceCard
+}
+
+type sourceCard struct {
+	Name            string
+	IsTrial         bool
+	Unserved        *unservedNote // nil while a running server has this source
+	IsWebhookSilent bool
+	Gap             *gapForm // nil unless its list has lost days
+	Facts           sourceFacts
+	PullError       string
+	PullAdvice      string
+	ListDenied      string
+	Counts          []deliveryCount
+	Aside           *asideView // nil without set-aside deliveries
+}
+
+type unservedNote struct {
+	SeenAt  int64
+	Waiting int64 // deliveries
+}
+
+type gapForm struct {
+	Text   string
+	Source string
+	To     int64
+}
+
+type sourceFacts struct {
+	Way         string
+	Latency     string       // "" without a list that is being read
+	Last        *deliveryRow // nil before the first
+	LiveAt      *int64       // nil during the trial
+	PulledAt    int64        // 0 before the first pull
+	IsPullNoted bool         // pulls are more frequent than PulledAt is written
+	HasWebhook  bool
+	FoundByPull int64
+}
+
+type deliveryCount struct {
+	Href  string
+	Label string
+	Count int64
+}
+
+// asideView lists a source's newest set-aside deliveries.
+type asideView struct {
+	Source     string
+	Count      int64
+	RetryCount int64 // how many one press of the button retries
+	Rows       []asideRow
+}
+
+type asideRow struct {
+	ID         int64
+	Href       string
+	ReceivedAt int64
+	Reason     string
+}
+
+func newSourcesView(l *page.Language, all []sourceSheet) *sourcesView {
+	view := &sourcesView{}
+	for _, s := range all {
+		view.Sources = append(view.Sources, newSourceCard(l, s))
+	}
+	return view
+}
+
+func newSourceCard(l *page.Language, s sourceSheet) sourceCard {
+	card := sourceCard{
+		Name:            s.Name,
+		IsTrial:         s.LiveAt == nil,
+		IsWebhookSilent: s.WebhookSilent(),
+		Facts:           newSourceFacts(l, s),
+		PullError:       s.PullError,
+		ListDenied:      s.ListDenied,
+		Aside:           newAsideView(s),
+	}
+	if s.Silent {
+		card.Unserved = &unservedNote{SeenAt: s.SeenAt, Waiting: s.Waiting}
+	}
+	if s.HasGap() {
+		card.Gap = &gapForm{Text: gapText(l, s.Name, s.GapFrom, s.GapTo), Source: s.Name, To: s.GapTo}
+	}
+	if s.Advice != "" {
+		card.PullAdvice = l.Say(s.Advice)
+	}
+	for _, n := range s.Counts {
+		href := pathWith("/deliveries", "source", s.Name, "state", n.State)
+		card.Counts = append(card.Counts, deliveryCount{Href: href, Label: newDeliveryState(l, n.State).Label, Count: n.N})
+	}
+	return card
+}
+
+func newSourceFacts(l *page.Language, s sourceSheet) sourceFacts {
+	facts := sourceFacts{
+		Way:         l.Say("sources.way.webhook"),
+		LiveAt:      s.LiveAt,
+		PulledAt:    s.PulledAt,
+		IsPullNoted: s.ReliesOnList() && s.PullError == "",
+		HasWebhook:  !s.ByList,
+		FoundByPull: s.Pulled,
+	}
+	if s.ByList {
+		facts.Way = l.Say("sources.way.list")
+	}
+	if !s.Silent && s.PullError == "" {
+		facts.Latency = lateness(l, s.Source)
+	}
+	if s.Last != nil {
+		facts.Last = new(newDeliveryRow(l, *s.Last))
+	}
+	return facts
+}
+
+// lateness says how long an order of a source's list can take to arrive; "" without a list.
+func lateness(l *page.Language, s store.Source) string {
+	if s.PaceMS == 0 {
+		return ""
+	}
+	minutes := (s.PaceMS + time.Minute.Milliseconds() - 1) / time.Minute.Milliseconds()
+	if s.ReliesOnList() {
+		return l.Say("sources.late.list", "N", minutes)
+	}
+	return l.Say("sources.late.webhook", "N", minutes)
+}
+
+func newAsideView(s sourceSheet) *asideView {
+	if len(s.Aside) == 0 {
+		return nil
+	}
+	view := &asideView{Source: s.Name, Count: s.AsideN, RetryCount: min(s.AsideN, acts.MostAtOnce)}
+	for _, d := range s.Aside {
+		view.Rows = append(view.Rows, asideRow{ID: d.ID, Href: deliveryPath(d.ID), ReceivedAt: d.ReceivedAt, Reason: d.Reason})
+	}
+	return view
+}
