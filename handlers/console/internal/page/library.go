@@ -128,7 +128,10 @@ func (lib *Library) pagesIn(l *Language) map[string]func() *template.Template {
 // parseParts parses the layout, and the parts that a topic's pages may use.
 func (lib *Library) parseParts(topic *Topic, l *Language) *template.Template {
 	topics := topic.withImports()
-	funcs := template.FuncMap{"static": func(name string) string { return lib.assets()[name].path }}
+	funcs := template.FuncMap{
+		"static": func(name string) string { return lib.assets()[name].path },
+		"module": func(name string) string { return lib.assets()[name].modulePath },
+	}
 	maps.Copy(funcs, l.partFuncs())
 	for _, t := range topics {
 		if t.Funcs != nil {
