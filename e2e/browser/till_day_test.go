@@ -209,7 +209,7 @@ func (d *tillDay) threeScans() {
 	}
 	d.eval(d.t, `window.papers = [], window.print = () => papers.push(document.querySelector("#printed").textContent), 0`, nil)
 	d.press(kb.F7)
-	d.until(d.t, "one receipt on paper", `papers.length === 1 && [tab.last.number, "Pan de caja", "130.40"].every(text => papers[0].includes(text))`)
+	d.until(d.t, "one receipt on paper", `papers.length === 1 && [`+tabState+`.last.number, "Pan de caja", "130.40"].every(text => papers[0].includes(text))`)
 }
 
 // An unknown scan leaves a warning, and neither a scan nor its Enter pays or empties the cart.

@@ -11,30 +11,43 @@ import (
 
 // These scenes follow the closing of TestADayAtTheTill, which has left eight sales.
 
+// tabState is an expression for the state that the till keeps in a tab.
+const tabState = `JSON.parse(sessionStorage.getItem("comanda.till.tab"))`
+
+// storedTab returns the tab's state as JSON, as it is after the page was left.
+func (d *tillDay) storedTab() (state string) {
+	d.t.Helper()
+	d.eval(d.t, `JSON.stringify({...`+tabState+`, holder: undefined})`, &state)
+	return state
+}
+
+// restoreTab opens the page Sell with a state from storedTab.
+func (d *tillDay) restoreTab(state string) {
+	d.t.Helper()
+	d.must(d.t, chromedp.Navigate(d.base+"/healthz")) // the till writes its state when it is left
+	d.eval(d.t, `sessionStorage.setItem("comanda.till.tab", JSON.stringify(`+state+`)), 0`, nil)
+	d.goTo("/till")
+}
+
 // A browser restores a tab as it was before its sale. The cart is booked once, whether it is the same or has grown.
 func (d *tillDay) restoredCart() {
 	d.sitAt(atCounter)
 	d.goTo("/till")
-	restore := func(state string) {
-		d.eval(d.t, "tab = "+state+", saveTab(), 0", nil)
-		d.goTo("/till")
-	}
-	var empty, filled string
-	d.eval(d.t, `JSON.stringify(tab)`, &empty)
+	empty := d.storedTab()
 	d.scan(milkCode)
 	d.passFloatBy()
 	d.hasTotal("28.50", 1)
-	d.eval(d.t, `JSON.stringify(tab)`, &filled)
+	filled := d.storedTab()
 	d.payExactly()
 	d.sees("#last", "-9")
 
-	restore(filled)
+	d.restoreTab(filled)
 	d.payExactly()
 	d.sees("#repeat", "ya se había registrado", "-9")
 	d.press(kb.Escape)
 	d.hasTotal("0.00", 0)
 
-	restore(filled)
+	d.restoreTab(filled)
 	d.scan(breadCode)
 	d.hasTotal("74.00", 2)
 	d.payExactly()
@@ -47,7 +60,7 @@ func (d *tillDay) restoredCart() {
 	d.payExactly()
 	d.sees("#last", "-10", "74.00")
 
-	restore(empty)
+	d.restoreTab(empty)
 	d.scan(milkCode)
 	d.hasTotal("28.50", 1)
 	d.payExactly()
@@ -71,11 +84,20 @@ func (d *tillDay) notNow() {
 	d.sees("#last", "-12")
 }
 
-// hoursPass ages the act whose answer the page waits for, while the box is off.
+// hoursPass ages the act whose answer the page waits for, while the box is off. The open page gets a later clock, and
+// the next page an older act.
 func (d *tillDay) hoursPass() {
 	d.t.Helper()
 	d.sees("#unknown", "no responde")
-	d.eval(d.t, `tab.pending.at -= 5 * 3600e3, saveTab(), 0`, nil)
+	d.eval(d.t, `{
+		const hours = 5 * 3600e3, now = Date.now;
+		Date.now = () => now() + hours;
+		addEventListener("pagehide", () => {
+			const state = `+tabState+`;
+			if (state.pending) state.pending.at -= hours;
+			sessionStorage.setItem("comanda.till.tab", JSON.stringify(state));
+		});
+	}; 0`, nil)
 }
 
 // Hours later, the page finds out by itself that a sale was booked. It books none without the cashier.

@@ -4,6 +4,7 @@ package browser
 
 import (
 	"net/http"
+	"time"
 
 	"github.com/chromedp/chromedp/kb"
 )
@@ -14,7 +15,8 @@ import (
 func (d *tillDay) passFloatBy() {
 	d.t.Helper()
 	d.sees("#offer-float")
-	d.until(d.t, "a pause after the scan", `performance.now() - typing.at > 2 * doubledWithin`) // a key is dated back by its pace
+	const doubledWithin = 400 * time.Millisecond        // as in till.input.js
+	time.Sleep(time.Until(d.at.Add(2 * doubledWithin))) // a key is dated back by its pace
 	d.press(kb.Enter)
 }
 

@@ -6,7 +6,7 @@
 // browser (GET /events) reports changes, and the page reloads its <main> (live.js). The console decides nothing:
 // an operator's acts on tickets and money go through package acts, and a choice on a waiting order through package
 // triage, as they do from the API and the command line. The till's pages are scripts that use the public API; start at
-// internal/till/static/till.js.
+// internal/till/static/booking/booking.mjs.
 //
 // Invariants, and the tests that hold them:
 //

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -40,7 +39,7 @@ func TestTillRefusalsSpeak(t *testing.T) {
 	}
 }
 
-// Without articles the till says how to begin. With one, each page has all its scripts, and their words.
+// Without articles the till says how to begin. With one, each page has the words of its scripts.
 func TestTillBeginsWithAnArticle(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
@@ -53,11 +52,6 @@ func TestTillBeginsWithAnArticle(t *testing.T) {
 	for _, path := range []string{"/till", "/till/return", "/till/drawer"} {
 		p := s.get(path).wants(200, `data-zone="America/Mexico_City"`, "Aún no se sabe si se registró")
 		p.never(`class="button primary" href="/articles"`)
-		for _, script := range regexp.MustCompile(`<script defer src="([^"]*)"`).FindAllStringSubmatch(p.body, -1) {
-			if !strings.HasPrefix(script[1], "/static/") {
-				t.Errorf("%s names a script that is missing", path)
-			}
-		}
 	}
 }
 

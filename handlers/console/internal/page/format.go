@@ -45,7 +45,7 @@ func (l *Language) funcs() template.FuncMap {
 		"articlepath": ArticlePath, "articleprice": l.ArticlePrice, "shelf": l.Shelf,
 		"who": l.Who, "loggedwho": l.LoggedWho, "issale": IsSale,
 		"isworkflow": IsWorkflow, "cutto": CutTo,
-		"minutelayout": l.Region.minutes, "secondlayout": l.Region.seconds,
+		"minutelayout": l.Region.Minutes, "secondlayout": l.Region.seconds,
 		"word": func(s *string) string {
 			if s == nil {
 				return ""
@@ -134,7 +134,7 @@ const isoMillis = "2006-01-02T15:04:05.000Z07:00"
 func (l *Language) When(ms int64) template.HTML { return l.at(ms, l.Region.seconds()) }
 
 // minute is when without the seconds.
-func (l *Language) minute(ms int64) template.HTML { return l.at(ms, l.Region.minutes()) }
+func (l *Language) minute(ms int64) template.HTML { return l.at(ms, l.Region.Minutes()) }
 
 // minuteIn is minute in another shop's zone, which may be nil.
 func (l *Language) minuteIn(zone *time.Location, ms int64) template.HTML {

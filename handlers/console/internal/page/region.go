@@ -22,11 +22,11 @@ const (
 	hours24, hours12                = "15:04", "3:04\u00a0PM"
 )
 
-// minutes is the layout of a date with its time of day. The scripts write times by it too: static/time.js.
-func (r Region) minutes() string { return r.Day + " " + r.Hours }
+// Minutes is the layout of a date with its time of day. The scripts write times by it too: static/time.js.
+func (r Region) Minutes() string { return r.Day + " " + r.Hours }
 
-// seconds is minutes with the seconds.
-func (r Region) seconds() string { return strings.Replace(r.minutes(), "04", "04:05", 1) }
+// seconds is Minutes with the seconds.
+func (r Region) seconds() string { return strings.Replace(r.Minutes(), "04", "04:05", 1) }
 
 // regions are the ones that the console knows. The first of a language also serves its other regions.
 var regions = []Region{

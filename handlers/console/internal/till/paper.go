@@ -1,204 +1,138 @@
 package till
 
 import (
-	"cmp"
 	"net/http"
-	"slices"
-	"strings"
 
+	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/sales"
-	"comanda/handlers/internal/uses"
-	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
 
-// paperSheet is the paper of an entry at a till. Its figures are those of the entry's time, whenever it is printed.
-type paperSheet struct {
-	Printout
+// paperFacts are an entry at a till, and what else its paper shows. The figures are those of the entry's time, whenever it
+// is printed.
+type paperFacts struct {
 	till.Entry
-	Customer  string // "" without one
-	Balance   string // of the customer's account after this entry, if the entry has changed it
-	TakenBack bool   // of a payment
-	Copy      bool
-	Barcode   page.Barcode
-
-	WithExceptions []till.Entry // of a closing: those of its drawer
+	shop           store.Letterhead
+	customer       string       // "" without one
+	balance        string       // of the customer's account after this entry, if the entry has changed it
+	isTakenBack    bool         // of a payment
+	withExceptions []till.Entry // of a closing: those of its drawer
 }
+
+// paperPageView is the page around the paper of an entry.
+type paperPageView struct {
+	Printout
+	Exceptions        []till.Entry // of a closing
+	ExceptionsToPaper bool         // a cashier may not open orders
+	Order             *link        // nil without an order that the visitor may open
+	OffersLetterhead  bool
+}
+
+type link struct{ Label, Href string }
 
 // paper is GET /till/paper/KDRTV-12?copy=1&lang=es&paper=58.
 func (c *Pages) paper(v *page.Visit) error {
-	s := &paperSheet{Copy: v.QueryParam("copy") != ""}
-	err := v.View(func(tx *store.Tx) error { return s.read(tx, v.ID()) })
+	var facts paperFacts
+	err := v.View(func(tx *store.Tx) error { return facts.read(tx, v.ID()) })
 	if err != nil {
 		return err
 	}
-	path := page.PaperPath(s.Number)
-	if s.Copy {
+
+	isCopy := v.QueryParam("copy") != ""
+	path := page.PaperPath(facts.Number)
+	if isCopy {
 		path += "?copy=1"
 	}
-	s.Choose(v, path, "")
-	if s.Barcode, err = page.NewBarcode(s.Number.Barcode(), s.Paper); err != nil {
-		return err
-	}
-	if err := s.Print("paper", s); err != nil {
-		return err
-	}
-	return v.Show(http.StatusOK, "paper", page.Sheet{Title: v.Lang.Say("paper.kind."+string(s.Kind)) + " " + s.Number.String(), Body: s})
-}
-
-func (s *paperSheet) read(tx *store.Tx, number string) (err error) {
-	var found bool
-	if s.Entry, found, err = tx.TillEntry(number); !found {
-		return cmp.Or[error](err, page.Refusal{Status: http.StatusNotFound, Word: "paper.unknown"})
-	}
-	if s.Kind == till.Closing {
-		if s.WithExceptions, err = tx.DrawerExceptions(s.Drawer); err != nil {
-			return err
-		}
-	}
-	if s.Shop, err = tx.Letterhead(); err != nil || s.CustomerID == "" || s.CustomerID == store.Forgotten {
-		return err
-	}
-	customer, _, err := tx.Customer(s.CustomerID)
-	s.Customer = customer.Label()
+	view := newPaperPageView(v, facts)
+	view.Choose(v, path, "")
+	paper, err := newPaperView(view.Printout, facts, isCopy)
 	if err != nil {
 		return err
 	}
-	if s.Kind == till.Payment {
-		payment, _, err := tx.NotedEntry(store.EntryPayment, s.Number.String())
-		if err == nil {
-			_, s.TakenBack, err = tx.PaymentTakenBack(payment)
-		}
+	err = view.Print("paper", paper)
+	if err != nil {
+		return err
+	}
+	title := v.Lang.Say("paper.kind."+string(facts.Kind)) + " " + facts.Number.String()
+	return v.Show(http.StatusOK, "paper", page.Sheet{Title: title, Body: view})
+}
+
+func newPaperPageView(v *page.Visit, f paperFacts) *paperPageView {
+	visitor := access.VisitorOf(v.Context)
+	view := &paperPageView{
+		Printout:          Printout{Shop: f.shop},
+		Exceptions:        f.withExceptions,
+		ExceptionsToPaper: visitor.IsCashier(),
+		OffersLetterhead:  visitor.MayOperate() && f.shop.Name == "",
+	}
+	if f.OrderID == "" || visitor.IsCashier() {
+		return view
+	}
+	view.Order = &link{Label: v.Lang.Say("paper.to_order"), Href: page.OrderPath(f.OrderID)}
+	if page.IsSale(f.OrderID) {
+		view.Order.Label = v.Lang.Say("paper.to_sale")
+	}
+	return view
+}
+
+func (f *paperFacts) read(tx *store.Tx, number string) error {
+	entry, found, err := tx.TillEntry(number)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return page.Refusal{Status: http.StatusNotFound, Word: "paper.unknown"}
+	}
+	f.Entry = entry
+
+	if f.Kind == till.Closing {
+		f.withExceptions, err = tx.DrawerExceptions(f.Drawer)
 		if err != nil {
 			return err
 		}
 	}
-	if s.Kind == till.Payment || s.Kind == till.Unpayment || s.OnAccount() {
-		s.Balance, err = tx.BalanceBefore(s.CustomerID, string(s.Currency), s.Seq)
-	}
-	if s.Kind == till.Sale && store.SignOf(s.Balance) == 0 { // a limit for each order keeps no balance
-		s.Balance = ""
-	}
-	return err
-}
-
-// OnAccount reports whether a part of the entry went on the customer's account, or came off it.
-func (s *paperSheet) OnAccount() bool { return !s.By(till.Account).IsZero() }
-
-// BearsTax reports whether any line has tax. A table of nothing but 0 % tells the customer nothing.
-func (s *paperSheet) BearsTax() bool {
-	return slices.ContainsFunc(s.Lines, func(l till.Line) bool { return !l.Tax.IsZero() })
-}
-
-// Sum writes an amount without its currency.
-func (s *paperSheet) Sum(a money.Amount) string {
-	return bareAmount(s.Words, a.String(), string(s.Currency))
-}
-
-// Money writes an amount with its currency.
-func (s *paperSheet) Money(a money.Amount) string {
-	return s.Words.Amount(a.String(), string(s.Currency))
-}
-
-// Decimal writes a quantity or a rate.
-func (s *paperSheet) Decimal(a money.Amount) string {
-	return strings.Replace(a.String(), ".", s.Words.DecimalMark(), 1)
-}
-
-// Measure writes a line's quantity, a weight to the gram.
-func (s *paperSheet) Measure(l till.Line) string {
-	if l.Unit == till.Kilo {
-		return s.Decimal(l.Quantity.Of(money.Whole(1), money.Whole(1), till.Grams)) + "\u00a0kg"
-	}
-	return s.Decimal(l.Quantity)
-}
-
-// Handed are the payments as the customer saw them: the cash includes the change.
-func (s *paperSheet) Handed() (all []till.Paid) {
-	for _, w := range till.Ways() {
-		paid := till.Paid{Way: w, Amount: s.By(w)}
-		if w == till.Cash {
-			paid.Amount = paid.Amount.Add(s.Change)
-		}
-		if !paid.Amount.IsZero() {
-			all = append(all, paid)
-		}
-	}
-	return all
-}
-
-// waySums are the sums of a closing in one way of payment. Money that went out is negative.
-type waySums struct {
-	Way  till.Way // "" for the totals over all ways
-	Sums till.Sums
-	Net  money.Amount
-}
-
-// ByWay lists a closing's sums. Cash comes last, since the count follows it.
-func (s *paperSheet) ByWay() (all []waySums) {
-	for _, w := range []till.Way{"", till.Card, till.Transfer, till.Account, till.Cash} {
-		one := waySums{Way: w, Net: s.Closing.Sums.Net(w)}
-		for _, sum := range s.Closing.Sums {
-			if sum.Kind.PaysOut() {
-				sum.Amount = sum.Amount.Neg()
-			}
-			if sum.Way == w && (w != "" || sum.Kind == till.Sale || sum.Kind == till.Return) {
-				one.Sums = append(one.Sums, sum)
-			}
-		}
-		if len(one.Sums) > 0 {
-			all = append(all, one)
-		}
-	}
-	return all
-}
-
-// entriesOnPaper is how many of an account's latest entries are printed.
-const entriesOnPaper = 40
-
-// accountSheet is the paper of a customer's account.
-type accountSheet struct {
-	Printout
-	store.CustomerCredit
-	Entries []store.Entry // oldest first
-	Earlier bool          // there are older ones
-	Now     int64
-	Uses    uses.Set
-}
-
-// accountPaper is GET /till/account/CUS-7?lang=es&paper=58.
-func (c *Pages) accountPaper(v *page.Visit) error {
-	s := &accountSheet{}
-	if err := v.View(func(tx *store.Tx) error { return s.read(tx, cmp.Or(v.QueryParam("id"), v.ID())) }); err != nil {
+	f.shop, err = tx.Letterhead()
+	if err != nil {
 		return err
 	}
-	s.Uses = v.Uses
-	s.Choose(v, page.AccountPath(s.ID), "")
-	if err := s.Print("account_paper", s); err != nil {
-		return err
+	if f.CustomerID == "" || f.CustomerID == store.Forgotten {
+		return nil
 	}
-	return v.Show(http.StatusOK, "account_paper", page.Sheet{Title: v.Lang.Say("paper.account") + ": " + page.Visible(s.Label()), Body: s})
+	return f.readAccount(tx)
 }
 
-func (s *accountSheet) read(tx *store.Tx, id string) error {
-	customer, found, err := tx.Customer(id)
-	if !found || id == store.Forgotten {
-		return cmp.Or[error](err, page.Refusal{Status: http.StatusNotFound, Word: "paper.no_customer"})
-	}
-	if s.CustomerCredit, err = tx.CreditOf(customer); err != nil {
+func (f *paperFacts) readAccount(tx *store.Tx) error {
+	customer, _, err := tx.Customer(f.CustomerID)
+	if err != nil {
 		return err
 	}
-	if s.Entries, err = tx.Entries(id, 0, entriesOnPaper+1); err != nil {
+	f.customer = customer.Label()
+
+	if f.Kind == till.Payment {
+		payment, _, err := tx.NotedEntry(store.EntryPayment, f.Number.String())
+		if err != nil {
+			return err
+		}
+		_, f.isTakenBack, err = tx.PaymentTakenBack(payment)
+		if err != nil {
+			return err
+		}
+	}
+
+	changesBalance := f.Kind == till.Payment || f.Kind == till.Unpayment || isOnAccount(f.Entry)
+	if !changesBalance {
+		return nil
+	}
+	f.balance, err = tx.BalanceBefore(f.CustomerID, string(f.Currency), f.Seq)
+	if err != nil {
 		return err
 	}
-	s.Entries, s.Earlier = store.Page(s.Entries, entriesOnPaper)
-	slices.Reverse(s.Entries)
-	s.Now = tx.Now()
-	s.Shop, err = tx.Letterhead()
-	return err
+	if f.Kind == till.Sale && store.SignOf(f.balance) == 0 { // a limit for each order keeps no balance
+		f.balance = ""
+	}
+	return nil
 }
 
-// Tallies add up the exceptions of a closing's drawer.
-func (s *paperSheet) Tallies() []sales.Tally { return sales.Tallies(s.WithExceptions) }
+// isOnAccount reports whether a part of an entry went on the customer's account, or came off it.
+func isOnAccount(e till.Entry) bool { return !e.By(till.Account).IsZero() }

@@ -17,10 +17,22 @@ import (
 type Printout struct {
 	Shop             store.Letterhead
 	Lang, Tag, Paper string
+	Words            *page.Language // the paper's
+	Choices          paperChoices
 	Printed          template.HTML
+}
 
-	path  string // of its page
-	Words *page.Language
+// paperChoices are the links to the same paper in each language and each width. The template "paperchoice" shows them.
+type paperChoices struct {
+	Languages []paperChoice
+	Papers    []paperChoice
+}
+
+type paperChoice struct {
+	Label     string
+	Lang      string // of the label, if it is not the visitor's
+	Href      string
+	IsCurrent bool
 }
 
 // Choose takes paper and language from the address, or else from the customer's locale, the letterhead and the visitor.
@@ -31,7 +43,37 @@ func (p *Printout) Choose(v *page.Visit, path, locale string) {
 	c := v.Site
 	usual := cmp.Or(c.Languages()[p.Shop.Language], v.Lang)
 	p.Words = cmp.Or(languageNear(c, v.QueryParam("lang"), usual), languageNear(c, locale, usual), usual)
-	p.path, p.Lang, p.Tag = path, p.Words.Code, p.Words.Region.Tag
+	p.Lang = p.Words.Code
+	p.Tag = p.Words.Region.Tag
+	p.Choices = p.choices(v, path)
+}
+
+func (p *Printout) choices(v *page.Visit, path string) (all paperChoices) {
+	for _, code := range page.Languages {
+		all.Languages = append(all.Languages, paperChoice{
+			Label:     v.Site.Languages()[code].Say("language"),
+			Lang:      code,
+			Href:      paperHref(path, code, p.Paper),
+			IsCurrent: code == p.Lang,
+		})
+	}
+	for _, paper := range page.Papers {
+		all.Papers = append(all.Papers, paperChoice{
+			Label:     v.Lang.Say("slip.paper." + paper),
+			Href:      paperHref(path, p.Tag, paper),
+			IsCurrent: paper == p.Paper,
+		})
+	}
+	return all
+}
+
+// paperHref adds a language and a width to the address of a paper, which may have a query.
+func paperHref(path, lang, paper string) string {
+	separator := "?"
+	if strings.Contains(path, "?") {
+		separator = "&"
+	}
+	return path + separator + url.Values{"lang": {lang}, "paper": {paper}}.Encode()
 }
 
 // languageNear returns the language of a tag, or nil. Without a known region it has that of usual, if that fits.
@@ -54,12 +96,6 @@ func (p *Printout) Print(name string, data any) error {
 	}
 	p.Printed = template.HTML(paper.String()) // its template has escaped it
 	return nil
-}
-
-// Link is the address of this paper in a language and a width.
-func (p *Printout) Link(lang, paper string) string {
-	path, query, _ := strings.Cut(p.path, "?")
-	return path + "?" + strings.TrimPrefix(query+"&", "&") + url.Values{"lang": {lang}, "paper": {paper}}.Encode()
 }
 
 // bareAmount is an amount without its currency, for which a line of a roll has no room.

@@ -8,37 +8,66 @@ import (
 	"sync"
 	"time"
 
+	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/schema/translate"
 	"comanda/store"
 )
 
-// tillSheet is what the scripts of the till's pages begin with.
-type tillSheet struct {
-	Currency till.Currency // "" while the shop has no article
-	Words    string        // JSON
-	Zone     string        // the shop's, by its name; the machine's own has none, and is UTC with an Offset
-	Offset   int           // in milliseconds
+// tillView is each of the pages Sell, Return and Drawer. Their scripts read its first fields from data attributes.
+type tillView struct {
+	Words      string // JSON
+	Region     string
+	TimeLayout string
+	Zone       string // the shop's, by its name; the machine's own has none, and is UTC with an Offset
+	Offset     int    // in milliseconds
+	Currency   string
+	Zero       string // an amount of nothing, with the currency's decimals
+	CanSell    bool
+	CanManage  bool // add articles, and set limits and rounding
+
+	HasArticles bool // without one the page only says how to begin
 }
 
 func (c *Pages) tillPage(v *page.Visit, name, title string) error {
 	if loss, looking := c.Recovery.State(); loss != nil && !looking {
 		return page.Refusal{Status: http.StatusServiceUnavailable, Word: "loss.no_till"}
 	}
-	s := tillSheet{Words: tillWords()[v.Lang.Code], Zone: c.Zone.String()}
-	if _, err := time.LoadLocation(s.Zone); err != nil || s.Zone == "Local" || s.Zone == "" {
-		_, seconds := c.DB.Now().In(c.Zone).Zone()
-		s.Zone, s.Offset = "UTC", seconds*1000
-	}
+	var currency till.Currency
 	err := v.View(func(tx *store.Tx) (err error) {
-		s.Currency, err = tx.ArticlesCurrency()
+		currency, err = tx.ArticlesCurrency()
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, name, page.Sheet{Title: v.Lang.Say(title), Body: s})
+
+	visitor := access.VisitorOf(v.Context)
+	view := tillView{
+		Words:       tillWords()[v.Lang.Code],
+		Region:      v.Lang.Region.Tag,
+		TimeLayout:  v.Lang.Region.Minutes(),
+		Currency:    string(currency),
+		Zero:        currency.Zero().String(),
+		CanSell:     visitor.MaySell(),
+		CanManage:   visitor.MayOperate(),
+		HasArticles: currency != "",
+	}
+	view.Zone, view.Offset = c.zoneForScripts()
+	return v.Show(http.StatusOK, name, page.Sheet{Title: v.Lang.Say(title), Body: view})
+}
+
+// zoneForScripts returns the name of the shop's zone. If a browser can't know that name, it returns UTC and the zone's
+// present offset.
+func (c *Pages) zoneForScripts() (name string, offsetMillis int) {
+	name = c.Zone.String()
+	_, err := time.LoadLocation(name)
+	if err == nil && name != "Local" && name != "" {
+		return name, 0
+	}
+	_, seconds := c.DB.Now().In(c.Zone).Zone()
+	return "UTC", seconds * 1000
 }
 
 // tillWords has the till's messages by language, with their placeholders, which the scripts fill in.

@@ -1,5 +1,8 @@
 // The page Drawer. It shows no sum of an open drawer: the expected cash is told only by the closing, after the count.
-"use strict";
+import { api, button, byId, complain, figure, fill, h, isZero, moment, say, tillName } from "./till.js";
+import { ask } from "./till.input.js";
+import { book, booking, moneyOf, nameOf, openTill, paperLink, sums } from "./till.acts.js";
+import { addCustomer, chooseDebtor, creditOf } from "./till.customer.js";
 
 // act asks for the amount of an act, and books it.
 async function act(form, path, request) {
@@ -34,7 +37,7 @@ let cashStep = "0";
 const setRounding = () => ask({
   id: "rounding", title: say("till.drawer.rounding_title"), lead: say("till.drawer.rounding_lead"),
   fields: [{ name: "cash_step", label: say("till.drawer.step"), value: cashStep, number: true, need: true }],
-  submit: (values) => call("PUT", "/api/till", JSON.stringify(values)),
+  submit: (values) => api.call("PUT", "/api/till", JSON.stringify(values)),
 }).then(refresh);
 
 async function newCustomer() {
@@ -46,7 +49,7 @@ let newCustomerLimit = "0";
 const setNewCustomerLimit = () => ask({
   id: "new-limit", title: say("till.drawer.new_limit_title"), lead: say("till.drawer.new_limit_lead"),
   fields: [{ name: "limit", label: say("till.customer.limit"), value: newCustomerLimit, number: true, need: true }],
-  submit: (values) => call("PUT", "/api/till/new-customers", JSON.stringify(values)),
+  submit: (values) => api.call("PUT", "/api/till/new-customers", JSON.stringify(values)),
 }).then(refresh);
 
 // sumsTable has a row for each kind of act, and a column for each way of payment that was used.
@@ -64,7 +67,7 @@ function sumsTable(all) {
 function closingRow(e) {
   const { sums: all, rounding, difference, opened_at } = e.closing;
   const verdict = isZero(difference) ? say("till.drawer.right") : difference.startsWith("-") ? say("till.drawer.short", { Amount: figure(difference.slice(1)) }) : say("till.drawer.over", { Amount: figure(difference) });
-  return h("details", { class: "card", open: e.number === tab.last?.number },
+  return h("details", { class: "card", open: e.number === booking.last?.number },
     h("summary", {}, h("b", {}, e.number), " · ", [say("till.name.is", { Name: e.till }), moment(e.at), e.who].filter(Boolean).join(" · "), " ",
       h("span", { class: isZero(difference) ? "chip level-ok" : "chip level-warning" }, verdict),
       e.closing.expected.startsWith("-") && [" ", h("span", { class: "chip level-warning" }, say("till.drawer.closed_below_zero"))]),
@@ -73,7 +76,7 @@ function closingRow(e) {
 }
 
 async function showClosings(cursor = "") {
-  const { items, next } = await read("/api/till/journal", { kind: "closing", limit: 10, cursor });
+  const { items, next } = await api.read("/api/till/journal", { kind: "closing", limit: 10, cursor });
   const list = byId("closings");
   fill(list, cursor && [...list.querySelectorAll("details")], items.map(closingRow), !cursor && !items.length && h("p", { class: "quiet" }, say("till.drawer.no_closings")),
     next && button(say("till.show_more"), () => showClosings(next).catch(complain)));
@@ -81,7 +84,7 @@ async function showClosings(cursor = "") {
 
 // showActs lists what was booked on this page since the drawers were opened.
 async function showActs(drawers) {
-  const pages = await Promise.all(drawers.flatMap((d) => ["float", "in", "out", "payment"].map((kind) => read("/api/till/journal", { drawer: d.id, kind, limit: 20 }))));
+  const pages = await Promise.all(drawers.flatMap((d) => ["float", "in", "out", "payment"].map((kind) => api.read("/api/till/journal", { drawer: d.id, kind, limit: 20 }))));
   const acts = pages.flatMap((p) => p.items).sort((a, b) => b.seq - a.seq).slice(0, 20);
   byId("acts").hidden = !acts.length;
   fill(byId("acts").querySelector("ul"), acts.map((e) => h("li", {},
@@ -91,7 +94,7 @@ async function showActs(drawers) {
 
 async function refresh() {
   try {
-    const state = await read("/api/till"), mine = state.drawers.filter((d) => d.till === tillName()), others = state.drawers.filter((d) => !mine.includes(d));
+    const state = await api.read("/api/till"), mine = state.drawers.filter((d) => d.till === tillName()), others = state.drawers.filter((d) => !mine.includes(d));
     cashStep = state.cash_step;
     byId("state").textContent = (mine.length ? say("till.drawer.opened", { When: moment(mine[0].opened_at) }) : say("till.drawer.closed")) +
       (others.length ? " · " + say("till.drawer.others", { Names: [...new Set(others.map((d) => d.till))].join(", ") }) : "");

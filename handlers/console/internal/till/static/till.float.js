@@ -1,15 +1,20 @@
 // The offer of a float at the first sale of a shift. It comes with the cart's first line and not with its payment, where
 // a cashier types the customer's cash without looking.
-"use strict";
+import { api, say, tab, till, tillName } from "./till.js";
+import { ask, quiet } from "./till.input.js";
+import { book } from "./till.acts.js";
+import { cart, queue } from "./till.cart.js";
+import { scanned } from "./till.sell.js";
+
 let drawerUnderWay = 0; // the id of a drawer that is known to have a sale or a float
 
 async function shiftBegins(currency) {
-  const { drawers } = await read("/api/till");
+  const { drawers } = await api.read("/api/till");
   const drawer = drawers.find((d) => d.till === tillName() && d.currency === currency);
   if (!drawer) return true;
   if (drawer.id === drawerUnderWay) return false;
   for (const kind of ["sale", "float"]) { // a return or a payment of debt may have opened it
-    const { items } = await read("/api/till/journal", { drawer: drawer.id, kind, limit: 1 });
+    const { items } = await api.read("/api/till/journal", { drawer: drawer.id, kind, limit: 1 });
     if (items.length) {
       drawerUnderWay = drawer.id;
       return false;
@@ -19,14 +24,13 @@ async function shiftBegins(currency) {
 }
 
 // offerFloat asks once for a cart. No scan or key waits while the box is asked, and a silent box costs only the offer.
-async function offerFloat() {
-  const { key, priced } = cart();
-  const isNewCart = priced && tab.floatOfferedFor !== key;
+export async function offerFloat() {
+  const { key, priced } = cart;
+  const isNewCart = priced && tab.state.floatOfferedFor !== key;
   if (!isNewCart || !("sells" in till.dataset)) return;
-  tab.floatOfferedFor = key;
-  saveTab();
+  tab.update({ floatOfferedFor: key });
   const begins = await shiftBegins(priced.currency).catch(() => false);
-  if (begins) queue(() => cart().key === key && askFloat(priced.currency)); // the cart may have been paid meanwhile
+  if (begins) queue(() => cart.key === key && askFloat(priced.currency)); // the cart may have been paid meanwhile
 }
 
 async function askFloat(currency) {

@@ -1,19 +1,20 @@
 // How a cashier puts things in: keys, scanners, the keypad and dialogs.
 // A scanner is a fast keyboard that ends with Enter, so Enter books nothing. F2 or a press on the button does.
-"use strict";
-const touchy = matchMedia("(pointer: coarse)").matches;
+import { button, byId, figure, fill, h, newest, say, sleep, till } from "./till.js";
+
+export const touchy = matchMedia("(pointer: coarse)").matches;
 const dialogs = []; // the open ones, the topmost last
 const inFront = () => dialogs.at(-1) ?? till;
-const textField = "input:not([type=checkbox], [type=radio]), textarea, select";
+export const textField = "input:not([type=checkbox], [type=radio]), textarea, select";
 const fieldOf = (scope) => scope.contains(scope.lastField) ? scope.lastField : scope.querySelector("input[type=text]");
-const goHome = () => (dialogs.length ? fieldOf(inFront()) : byId("scan"))?.focus({ preventScroll: true });
+export const goHome = () => (dialogs.length ? fieldOf(inFront()) : byId("scan"))?.focus({ preventScroll: true });
 
 // typing is the last key. run counts the characters up to it that came faster than fingers type, and scanned those before it.
-const typing = { key: "", at: 0, run: 0, scanned: 0 };
+export const typing = { key: "", at: 0, run: 0, scanned: 0 };
 const scannerGap = 40, doubledWithin = 400;
 
 // quiet waits for a pause in typing, so that a dialog does not cut a scan in two.
-async function quiet() {
+export async function quiet() {
   while (typing.key.length === 1 && performance.now() - typing.at < 150) await sleep(30);
 }
 
@@ -53,7 +54,7 @@ document.addEventListener("click", (e) => {
 }, true);
 
 // keypad types into a field. more are further keys, or buttons.
-function keypad(field, ...more) {
+export function keypad(field, ...more) {
   const type = (key) => () => {
     const f = field(), from = f.selectionStart, to = f.selectionEnd;
     if (key === "⌫") f.setRangeText("", from === to ? Math.max(0, from - 1) : from, to, "end");
@@ -66,7 +67,7 @@ function keypad(field, ...more) {
 }
 
 // modal opens a dialog. result is what end is given, or null if the cashier leaves. Esc does nothing while it is firm.
-function modal({ id, title, firm }, ...children) {
+export function modal({ id, title, firm }, ...children) {
   const dialog = h("dialog", { id, class: "till-dialog", "aria-label": title }, h("h2", {}, title), children);
   let end;
   const result = new Promise((resolve) => end = (value = null) => {
@@ -93,7 +94,7 @@ function modal({ id, title, firm }, ...children) {
   return { dialog, end, result };
 }
 
-function fieldRow({ name, label, value = "", number, choices, hint, most = 200 }) {
+export function fieldRow({ name, label, value = "", number, choices, hint, most = 200 }) {
   if (choices) {
     return h("div", { class: "choices", role: "radiogroup", "aria-label": label }, choices.map(([choice, text]) =>
       h("label", {}, h("input", { type: "radio", name, value: choice, checked: choice === value }), text)));
@@ -107,7 +108,7 @@ function fieldRow({ name, label, value = "", number, choices, hint, most = 200 }
 // ask shows a form until submit returns without a fault, and gives its result, or null.
 // A form that books is sent by F2 or its button alone. onScan takes a barcode that lands in a field.
 // pass is the label for leaving a form that is only an offer. Such a form is left by sending it empty too, also by Enter.
-function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), pass, books, submit = () => true, onInput, onScan }) {
+export function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), pass, books, submit = () => true, onInput, onScan }) {
   let busy = false;
   const wrong = h("p", { class: "wrong", role: "alert" }, fault?.message);
   const values = () => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim()]));
@@ -169,7 +170,7 @@ function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), 
 }
 
 // mark moves the mark of a list of buttons by some places, and returns the marked one.
-function mark(list, by = 0) {
+export function mark(list, by = 0) {
   const all = [...list.querySelectorAll("button")], at = all.findIndex((b) => b.matches(".marked"));
   if (!by) return all[at];
   const next = all[Math.max(0, Math.min(all.length - 1, at + by))];
@@ -181,7 +182,7 @@ function mark(list, by = 0) {
 
 // choose gives the value of one of the things that find returns for a text, or null. another offers to make a new
 // thing of the typed text.
-function choose({ title, label, none, noneAtAll = none, find, another }) {
+export function choose({ title, label, none, noneAtAll = none, find, another }) {
   const list = h("div", { class: "picks" }), row = fieldRow({ name: "q", label }), field = row.querySelector("input");
   const look = newest(find, (found) => {
     fill(list, found.length ? found.map((f) => button([h("b", {}, f.label), h("span", {}, f.detail)], () => end(f.value))) : h("p", {}, field.value.trim() ? none : noneAtAll));

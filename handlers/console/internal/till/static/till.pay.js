@@ -1,13 +1,19 @@
 // Paying for the cart of the page Sell.
-"use strict";
+import { salesPath } from "./booking/cart.mjs";
+import { api, button, complain, figure, fill, h, isZero, newest, say, withCurrency } from "./till.js";
+import { ask, quiet } from "./till.input.js";
+import { moneyOf, sell, tellNotBooked } from "./till.acts.js";
+import { chooseCustomer, creditOf } from "./till.customer.js";
+import { rememberTotal } from "./till.unusual.js";
+import { cart, showCart } from "./till.cart.js";
 
 // pay asks for the payments and books the sale, until that is done or the cashier leaves. A refusal keeps the cart.
-async function pay() {
-  if (!cart().priced) return setLines(cart().lines); // the cashier must see a total first
+export async function pay() {
+  if (!cart.priced) return cart.reprice(); // the cashier must see a total first
   const paying = { parts: [], way: "cash", amount: "", customer: null };
-  for (let fault = null; cart().priced && await askPayment(paying, fault);) {
+  for (let fault = null; cart.priced && await askPayment(paying, fault);) {
     try {
-      rememberTotal(await book("/api/till/sales", { id: cart().key, ...saleOf(paying) }));
+      rememberTotal(await sell(cart, paymentOf(paying)));
       return complain(null);
     } catch (refused) {
       await quiet();
@@ -28,22 +34,16 @@ function paymentsOf(p) {
 }
 const payFault = (p, refused) => onAccount(p) && refused.code === "overpaid" ? new Error(say("till.pay.nothing_owed")) : refused;
 
-// saleOf names the total that the page shows, so the server books no other.
-const saleOf = (p) => ({
-  line_items: askedFor(cart().lines),
-  payments: paymentsOf(p),
-  customer_id: onAccount(p) ? p.customer?.customer_id : undefined,
-  total: cart().priced.total,
-});
+const paymentOf = (p) => ({ payments: paymentsOf(p), customer_id: onAccount(p) ? p.customer?.customer_id : undefined });
 
 async function acceptNewTotal() {
-  const was = cart().priced.total;
-  await setLines(cart().lines);
+  const was = cart.priced.total;
+  await cart.reprice();
   showCart();
   await quiet();
-  return cart().priced && ask({
+  return cart.priced && ask({
     id: "new-total", title: say("till.pay.new_total"), ok: say("till.pay.go_on"),
-    lead: say("till.pay.new_total_text", { Was: figure(was), Now: figure(cart().priced.total) }),
+    lead: say("till.pay.new_total_text", { Was: figure(was), Now: figure(cart.priced.total) }),
   });
 }
 
@@ -51,7 +51,7 @@ async function acceptNewTotal() {
 const notesFor = (total) => [1, 10, 100, 1000, 10000, 100000].flatMap((n) => [n, 2 * n, 5 * n]).filter((n) => n >= 5 && n > Number(total)).slice(0, 3).map(String);
 
 function askPayment(p, fault) {
-  const { total, currency } = cart().priced;
+  const { total, currency } = cart.priced;
   const outcome = h("div", { id: "outcome", role: "status" }), parts = h("div", { class: "parts" }), notes = h("div", { class: "notes" });
   let form;
   const set = (amount, way = p.way) => {
@@ -68,7 +68,7 @@ function askPayment(p, fault) {
     p.customer = await chooseCustomer() ?? p.customer;
     set(p.amount, p.customer ? p.way : "cash");
   }
-  const reckon = newest(() => preview("/api/till/sales", saleOf(p)), (entry) => fill(outcome, moneyOf(entry)), (refused) => {
+  const reckon = newest(() => api.preview(salesPath, { ...cart.saleRequest(), ...paymentOf(p) }), (entry) => fill(outcome, moneyOf(entry)), (refused) => {
     const { message } = payFault(p, refused);
     fill(outcome, message !== form.querySelector(".wrong").textContent && h("p", { class: "due" }, message));
     split.hidden = refused.code !== "short" || isZero(p.amount);
@@ -93,6 +93,6 @@ function askPayment(p, fault) {
       { name: "way", label: say("till.pay.way"), value: p.way, choices: ["cash", "card", "transfer", "account"].map((way) => [way, say("till.way." + way)]) },
       { name: "amount", label: say("till.pay.amount"), value: p.amount, number: true },
     ],
-    extra: [notes, parts, customer, outcome, split, cart().warnings.filter((w) => w.code).map((w) => h("p", { class: "due left-out" }, w.text))],
+    extra: [notes, parts, customer, outcome, split, cart.warnings.filter((w) => w.code).map((w) => h("p", { class: "due left-out" }, w.text))],
   }).finally(reckon.drop);
 }

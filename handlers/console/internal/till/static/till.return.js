@@ -1,5 +1,8 @@
 // The page Return: finds a sale or a web order, and books what comes back of it.
-"use strict";
+import { api, button, byId, complain, figure, fill, h, isZero, measure, moment, newest, say, till, withCurrency } from "./till.js";
+import { fieldRow, goHome, mark, typing } from "./till.input.js";
+import { book, booking, moneyOf, openTill, paperLink, showLast } from "./till.acts.js";
+
 const scan = byId("scan"), found = byId("found"), form = byId("back");
 let sale = null; // the one that is open
 let shown = null; // the request whose outcome the page shows, with that outcome's total
@@ -8,7 +11,7 @@ let typingTimer;
 const captionOf = (s) => [moment(s.at), s.customer, !s.at_till && say("till.return.web")].filter(Boolean).join(" · ");
 const isOpen = (s) => s.line_items.some((l) => !isZero(l.left)) || !s.at_till && (!isZero(s.left) || s.unpaid_returns.length > 0);
 
-const search = newest((q) => read("/api/till/sales", { q }), ({ items }, q, entered) => {
+const search = newest((q) => api.read("/api/till/sales", { q }), ({ items }, q, entered) => {
   complain(null);
   if (entered && items.length === 1) return openSale(items[0]);
   closeSale();
@@ -85,7 +88,7 @@ function asked() {
   return line_items.length && (priced || v.total.trim()) ? { ...request, line_items, restock: !!v.restock, total: v.total.trim() } : null;
 }
 
-const reckon = newest((request) => preview("/api/till/returns", request), (entry, request) => {
+const reckon = newest((request) => api.preview("/api/till/returns", request), (entry, request) => {
   shown = { ...request, total: entry.total };
   fill(byId("outcome"), moneyOf(entry));
   byId("book").disabled = false;
@@ -121,9 +124,9 @@ async function bookReturn() {
 
 // An article that is scanned while its sale is open comes back. Any other text is a search.
 async function entered(text) {
-  const articles = sale && text ? (await read("/api/articles", { code: text })).items : [];
+  const articles = sale && text ? (await api.read("/api/articles", { code: text })).items : [];
   const lines = (sale?.line_items ?? []).flatMap((l, i) => articles.some((a) => a.sku === l.sku) ? [i] : []);
-  if (sale && articles.length && !lines.length) return complain(new Fault(409, { refusal: { code: "not_in_sale", name: articles[0].name } }));
+  if (sale && articles.length && !lines.length) return complain(api.fault(409, { refusal: { code: "not_in_sale", name: articles[0].name } }));
   if (lines.length) return stepQuantity(lines.find((i) => Number(quantityFields()[i].value) < Number(sale.line_items[i].left)) ?? lines[0], 1);
   return search(text, true);
 }
@@ -156,5 +159,5 @@ byId("all").addEventListener("click", () => {
   changed();
 });
 byId("other-sale").addEventListener("click", () => search(""));
-till.addEventListener("keydown", (e) => e.key === "Escape" && !tab.pending && search("").then(goHome));
+till.addEventListener("keydown", (e) => e.key === "Escape" && !booking.isPending && search("").then(goHome));
 goHome();

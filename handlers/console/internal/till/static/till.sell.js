@@ -1,5 +1,10 @@
 // The page Sell: the one field to scan or search, and the articles to tap.
-"use strict";
+import { api, button, byId, complain, figure, fill, h, newest, say, till } from "./till.js";
+import { ask, choose, goHome, keypad, mark, quiet, touchy, typing } from "./till.input.js";
+import { openTill } from "./till.acts.js";
+import { addArticle, cart, changeLine, freeLine, pressed, queue, redraw, showCart, warn } from "./till.cart.js";
+import { pay } from "./till.pay.js";
+
 const scan = byId("scan"), tiles = byId("tiles");
 
 // "3*CODE" is three of an article, "0.250*CODE" a weight, and "$20*CODE" so much money's worth.
@@ -9,19 +14,19 @@ function parseScan(text) {
 }
 
 // scanned queues a code. offered is the article that a search had marked, which counts if no article has that code.
-function scanned(text, offered) {
+export function scanned(text, offered) {
   const { code, much } = parseScan(text);
   queue(() => lookUp(code, much, offered));
 }
 
-async function lookUp(code, much, offered) {
+export async function lookUp(code, much, offered) {
   try {
-    const { items, meant_code: meant } = await read("/api/articles", { code });
+    const { items, meant_code: meant } = await api.read("/api/articles", { code });
     if (meant && !offered) return warn({ text: say("till.sell.keyboard", { Code: code.slice(0, 60), Meant: meant }), code: meant, much, again: true });
     const a = items.length > 1 ? await whichOf(items, code) : items[0] ?? await stillFirst(offered, code);
     if (a) return await addArticle(a, much);
     warn({ text: items.length ? say("till.sell.left_out", { Name: code }) : say("till.sell.unknown", { Code: code.slice(0, 60) }), code, much, unknown: !items.length });
-    if (/\p{L}/u.test(code) && !scan.value) search(code, "", cart().warnings.at(-1));
+    if (/\p{L}/u.test(code) && !scan.value) search(code, "", cart.warnings.at(-1));
   } catch (fault) {
     warn({ text: say("till.sell.not_added", { Code: code.slice(0, 60), Why: fault.message }), code, much, again: !fault.code && fault.status !== 400 });
     if (fault.status === 401) complain(fault);
@@ -29,7 +34,7 @@ async function lookUp(code, much, offered) {
 }
 
 // The list may be that of the text's first letters. Its marked article counts if the whole text finds it first too.
-const stillFirst = async (a, q) => a && (await read("/api/articles", { q, limit: 1 })).items.find((first) => first.sku === a.sku);
+const stillFirst = async (a, q) => a && (await api.read("/api/articles", { q, limit: 1 })).items.find((first) => first.sku === a.sku);
 
 async function whichOf(articles, code) {
   await quiet();
@@ -47,7 +52,7 @@ let start = { items: [], next: null }, department = "", startReadAt = 0, shownFo
 function tapped(a, warning) {
   const much = warning?.much ?? parseScan(scan.value.trim()).much;
   clearScan();
-  queue(async () => await addArticle(a, much) && warning && dismiss(warning.id));
+  queue(async () => await addArticle(a, much) && warning && cart.dismiss(warning.id));
 }
 
 function showTiles({ items, next }, q = "", cursor = "", warning) {
@@ -60,8 +65,8 @@ function showTiles({ items, next }, q = "", cursor = "", warning) {
   if (!cursor) tiles.scrollTop = 0;
   if (!cursor && /\p{L}/u.test(q)) mark(tiles, 1);
 }
-const readTiles = (cursor = "") => read("/api/till/tiles", { department, cursor, limit: 24 });
-const search = newest((q, cursor) => q ? read("/api/articles", { q, cursor, limit: 24 }) : readTiles(cursor), showTiles);
+const readTiles = (cursor = "") => api.read("/api/till/tiles", { department, cursor, limit: 24 });
+const search = newest((q, cursor) => q ? api.read("/api/articles", { q, cursor, limit: 24 }) : readTiles(cursor), showTiles);
 
 // Tiles that are the same stay, since a button that is replaced between press and release loses its click.
 function showStart(fresh) {
@@ -125,20 +130,20 @@ scan.addEventListener("input", () => {
 
 scan.addEventListener("keydown", (e) => {
   const by = { ArrowDown: 1, ArrowUp: -1 }[e.key];
-  const onLine = (job) => !scan.value && pressed(() => job(cart().lines[chosenLine]?.id));
+  const onLine = (job) => !scan.value && pressed(() => job(cart.selected?.id));
   const act = {
     Enter: enterScan,
     Tab: typing.scanned >= 6 && enterScan, // some scanners end with Tab
     Escape: clearScan,
-    Delete: onLine(removeLine),
-    ArrowLeft: onLine((id) => count(id, -1)),
-    ArrowRight: onLine((id) => count(id, 1)),
+    Delete: onLine((id) => cart.remove(id)),
+    ArrowLeft: onLine((id) => cart.count(id, -1)),
+    ArrowRight: onLine((id) => cart.count(id, 1)),
   }[e.key];
   if (e.isComposing || !act && !by) return;
   e.preventDefault();
   if (act) act();
   else if (shownFor) Object.assign(mark(tiles, by) ?? {}, { byArrow: true });
-  else queue(() => chosenLine = Math.max(0, Math.min(cart().lines.length - 1, chosenLine + by)));
+  else queue(() => cart.moveSelection(by));
 });
 
 let wantsToPay = false; // a second F2 before the total is shown must not ask twice
@@ -150,11 +155,11 @@ byId("pay").addEventListener("click", () => {
     if (Date.now() - startReadAt > tilesLast) rereadStart(department);
   }));
 });
-byId("change-line").addEventListener("click", pressed(() => changeLine(cart().lines[chosenLine]?.id)));
+byId("change-line").addEventListener("click", pressed(() => changeLine(cart.selected?.id)));
 byId("free-line").addEventListener("click", pressed(() => freeLine()));
-byId("park").addEventListener("click", pressed(() => cart().lines.length ? park() : unpark(parked()[0]?.id)));
+byId("park").addEventListener("click", pressed(() => cart.lines.length ? cart.park() : cart.unpark(cart.parked[0]?.id)));
 byId("clear").addEventListener("click", pressed(async () => {
-  if (!cart().lines.length || await ask({ title: say("till.sell.clear_title"), ok: say("till.sell.clear") })) delete tab.cart;
+  if (!cart.lines.length || await ask({ title: say("till.sell.clear_title"), ok: say("till.sell.clear") })) cart.clear();
 }));
 byId("show-keypad").addEventListener("click", (e) => e.currentTarget.setAttribute("aria-pressed", !(byId("pad").hidden = !byId("pad").hidden)));
 byId("pad").append(keypad(() => scan, "*", "$", button("↵", enterScan, { tabindex: "-1", class: "primary", "aria-label": say("till.ok") })));
@@ -164,5 +169,5 @@ goHome();
 queue(async () => {
   await openTill(showCart);
   readStart();
-  if (cart().lines.length) await setLines(cart().lines);
+  if (cart.lines.length) await cart.reprice();
 });

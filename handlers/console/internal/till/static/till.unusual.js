@@ -1,10 +1,13 @@
 // A line far beyond the usual is confirmed before it enters the cart. The server books whatever it is asked to.
-"use strict";
+import { Fault } from "./booking/api.mjs";
+import { device, figure, measure, say } from "./till.js";
+import { ask, quiet } from "./till.input.js";
+
 const mostUsualKilos = 20, mostUsualPieces = 99, timesTheUsual = 10;
 
 // The totals of the device's last sales say what is usual for a price that has no list price to compare with.
 const salesRemembered = 30, salesNeeded = 5;
-const rememberTotal = (sale) => device.set("totals", [Number(sale.total), ...device.get("totals") ?? []].slice(0, salesRemembered));
+export const rememberTotal = (sale) => device.set("totals", [Number(sale.total), ...device.get("totals") ?? []].slice(0, salesRemembered));
 
 // doubtOf says in a sentence what is unusual about a priced line, or returns "".
 function doubtOf(line, priced) {
@@ -19,7 +22,7 @@ function doubtOf(line, priced) {
 }
 
 // confirmUnusual throws unless the cashier wants the line. One that was confirmed may double before it is asked about again.
-async function confirmUnusual(line, priced) {
+export async function confirmUnusual(line, priced) {
   const doubt = doubtOf(line, priced), total = Number(priced.total);
   if (!doubt || total <= 2 * line.confirmedTotal) return;
   await quiet();
@@ -27,6 +30,6 @@ async function confirmUnusual(line, priced) {
     id: "unusual", title: say("till.unusual.title", { Much: measure(priced.quantity, priced.unit), Name: priced.name, Total: figure(priced.total) }),
     lead: doubt, ok: say("till.unusual.right"), books: true,
   });
-  if (!wanted) throw Object.assign(new Fault(400), { message: say("till.unusual.not_taken") + " " + doubt });
+  if (!wanted) throw new Fault(say("till.unusual.not_taken") + " " + doubt, 400);
   line.confirmedTotal = total;
 }

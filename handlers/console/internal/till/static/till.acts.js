@@ -1,0 +1,125 @@
+// What the cashier sees of an act: the wait for its outcome, its receipt, and its refusal. booking/booking.mjs books it.
+import { Booking } from "./booking/booking.mjs";
+import { channelName } from "./booking/storage.mjs";
+import { api, byId, complain, device, figure, fill, h, isZero, measure, moment, newKey, say, tab, till, tillName } from "./till.js";
+import { ask, modal } from "./till.input.js";
+
+export const booking = new Booking({
+  api, tab, tillName, newId: newKey, now: () => Date.now(),
+  view: { lock: lockPage, unlock: unlockPage, confirmOverdue, droppedText, storageFullText: () => say("till.fault.storage") },
+});
+
+// book and sell return the entry of their act. If they throw, nothing was booked.
+export const book = (path, request) => booking.book(path, request).then(showBooked);
+export const sell = (cart, payment) => booking.sell(cart, payment).then(showBooked);
+
+async function showBooked({ entry, duplicate }) {
+  showLast();
+  if (duplicate) await ask({ id: "repeat", title: say("till.repeat.title"), lead: say("till.repeat.text"), extra: receiptOf(entry) });
+  else if (device.get("print")) window.comandaPrint?.(entry.number);
+  return entry;
+}
+
+function confirmOverdue(e, at) {
+  return ask({
+    id: "overdue", title: say("till.not_booked"), lead: say("till.overdue.text", { When: moment(at) }), extra: receiptOf(e), ok: say("till.overdue.book"), books: true,
+  });
+}
+
+function droppedText(e, at) {
+  const When = moment(at);
+  return e.kind === "closing" ? say("till.overdue.closing", { When }) : say("till.overdue.dropped", { When });
+}
+
+// tellNotBooked shows a refusal, with the entry that has the act's key if that is the reason.
+export async function tellNotBooked(fault) {
+  const other = fault.code === "id_reused" && await api.read("/api/till/journal/" + encodeURIComponent(fault.about)).catch(() => null);
+  return ask({ id: "not-booked", title: say("till.not_booked"), lead: fault.message, extra: other && receiptOf(other) });
+}
+
+let lock = null; // the dialog that covers the page while an outcome is unknown
+
+function lockPage(fault) {
+  lock ??= modal({ id: "unknown", title: say("till.unknown.title"), firm: () => true },
+    h("p", {}, say("till.unknown.text")), h("p", { class: "quiet", role: "status" }), h("button", { type: "button" }));
+  const needsLogin = fault?.status === 401, again = lock.dialog.querySelector("button");
+  lock.dialog.querySelector("[role=status]").textContent = fault?.message ?? "";
+  again.textContent = needsLogin ? say("till.login") : say("till.unknown.again");
+  again.onclick = () => needsLogin ? location.reload() : booking.retryNow();
+}
+
+function unlockPage() {
+  lock?.end();
+  lock = null;
+}
+
+export const sums = (rows) => h("dl", { class: "sums" }, rows.filter(Boolean).map(([label, amount, kind]) => h("div", { class: kind }, h("dt", {}, label), h("dd", {}, figure(amount)))));
+
+// moneyOf lists what an entry pays in which way. The sum that the cashier hands over stands out, and so does a new debt.
+export function moneyOf(e) {
+  const back = e.kind === "return";
+  if (e.closing) {
+    const { expected, counted, difference } = e.closing;
+    const verdict = isZero(difference) ? say("till.closing.right") : difference.startsWith("-") ? say("till.closing.short") : say("till.closing.over");
+    return sums([[say("till.closing.expected"), expected], [say("till.closing.counted"), counted], [verdict, difference.replace("-", ""), isZero(difference) ? "main" : "main off"]]);
+  }
+  const owed = e.kind === "sale" && e.payments.some((p) => p.way === "account");
+  const standsOut = (p) => back ? p.way === "cash" : p.way === "account";
+  const givesChange = e.kind === "sale" && e.payments.some((p) => p.way === "cash") && !(owed && isZero(e.change));
+  return sums([
+    (e.payments.length !== 1 || e.payments[0].amount !== e.total) && [say("till.total"), e.total],
+    !isZero(e.rounding) && [say("till.rounding"), e.rounding],
+    ...e.payments.map((p) => [back ? say("till.back." + p.way) : say("till.way." + p.way), p.amount, standsOut(p) && "main"]),
+    givesChange && [say("till.change"), e.change, "main"],
+  ]);
+}
+
+export const nameOf = (e) => say("till.kind." + e.kind) + " " + e.number;
+export const paperLink = (number, label = say("till.print"), copy = true) =>
+  h("a", { class: "button", href: "/till/paper/" + encodeURIComponent(number) + (copy ? "?copy=1" : ""), "data-print": true }, label);
+
+const receiptOf = (e) => h("div", {},
+  h("p", {}, h("b", {}, nameOf(e)), [e.number && moment(e.at), e.customer_id, e.note].filter(Boolean).map((text) => " · " + text)),
+  sums(e.line_items.map((l) => [`${measure(l.quantity, l.unit)} × ${l.name}`, l.total])), moneyOf(e));
+
+// showLast shows the tab's last act on the page that books its kind.
+export function showLast(shown = true) {
+  const e = booking.last, box = byId("last");
+  box.hidden = !shown || !e || ({ sale: "till", return: "till_return" }[e.kind] ?? "till_drawer") !== till.dataset.page;
+  if (box.hidden) return;
+  const link = paperLink(e.number, [say("till.print"), h("kbd", { "aria-hidden": "true" }, "F7")], false);
+  link.setAttribute("aria-keyshortcuts", "F7");
+  box.classList.toggle("off", Boolean(e.closing) && !isZero(e.closing.difference));
+  fill(box, h("h2", {}, say("till.booked", { What: nameOf(e) })), moneyOf(e), link);
+  box.scrollIntoView({ block: "nearest" });
+}
+
+async function askName() {
+  const taken = [...new Set((await api.read("/api/till")).drawers.map((d) => d.till))];
+  const name = await ask({
+    title: say("till.name.title"),
+    lead: say("till.name.lead") + (taken.length ? " " + say("till.name.taken", { Names: taken.join(", ") }) : ""),
+    fields: [{ name: "name", label: say("till.name.label"), value: tillName(), need: true, most: 30 }],
+    submit: (v) => v.name.toLowerCase().replace(/\s+/g, " "), // as the server keeps it
+  });
+  if (name) device.set("name", name);
+}
+
+// openTill makes the page ready: the tab is its own, no act is in doubt, and the till has a name.
+export async function openTill(refresh) {
+  const named = () => {
+    byId("till-name").textContent = say("till.name.is", { Name: tillName() });
+    return refresh?.();
+  };
+  byId("till-name").addEventListener("click", () => askName().then(named).catch(complain));
+  byId("print-always").checked = !!device.get("print");
+  byId("print-always").addEventListener("change", (e) => device.set("print", e.target.checked));
+  await tab.claim(new BroadcastChannel(channelName), newKey());
+  addEventListener("pagehide", () => tab.release());
+  addEventListener("pageshow", (e) => e.persisted && location.reload()); // another page of the tab may have changed the state
+  await named();
+  if (booking.isPending) await booking.resume().then((booked) => booked && showBooked(booked), tellNotBooked).then(named);
+  const needsName = !device.get("name") && !("demo" in till.dataset); // a visitor sells at the sample's only till
+  if (needsName && "sells" in till.dataset) await askName().then(named).catch(complain);
+  till.dataset.ready = "";
+}
