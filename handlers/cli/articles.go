@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"comanda/handlers/internal/articlelist"
@@ -19,6 +20,7 @@ type articlesImportCmd struct {
 	Tax      string   `env:"-" placeholder:"RATE" help:"The tax rate in per cent of new articles for which the list has none."`
 	AddTax   bool     `env:"-" help:"Add the tax to the list's prices, which lack it. It adds nothing where there is no rate, so give --tax too if the list has none."`
 	Costs    string   `env:"-" placeholder:"with|without" help:"Whether the list's costs are with or without tax. The first answer is remembered as the shop's way."`
+	Stock    string   `env:"-" placeholder:"keep|none" help:"Whether to keep the stock of new articles, if the list has none. Without it they begin at 0."`
 	Shop     string   `env:"-" placeholder:"NAME" help:"Whose prices and stock to read, if the list has several shops."`
 	Column   []string `env:"-" sep:"none" placeholder:"FIELD=NAME" help:"The column of a field such as code, name, price, cost or stock; - for none. May be repeated, and is remembered."`
 	IDs      string   `name:"ids" env:"-" placeholder:"follow|ignore" help:"What to do with ids that contradict your articles: follow them, or ignore all ids of another shop's export."`
@@ -37,29 +39,25 @@ func (c *articlesImportCmd) Run(s *session) error {
 	}
 	read := func(columns spreadsheet.Choice) listimport.List[articlelist.Plan] {
 		return articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax, IDs: c.IDs,
-			Costs: c.Costs, Columns: columns, SkipOdd: c.SkipOdd})
+			Costs: c.Costs, Stock: c.Stock, Columns: columns, SkipOdd: c.SkipOdd})
 	}
 	job := listImport[articlelist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, columns: columns, read: read, changes: s.articleChanges, end: articlesEnd}
 	return job.run(s.ctx, s)
 }
 
 func (s *session) articleChanges(plan articlelist.Plan) error {
-	shown := plan.Changes
-	if plan.Applied {
-		shown = shown[:plan.Changed] // `articles list` has the new ones
-	}
 	out := newStream(s, false, []string{"code", "name", "before", "price", "tax", "stock", "change"}, func(c articlelist.Change) []string {
-		before, change := "", "new"
+		var before string
 		if c.Was != nil {
-			before, change = priceOf(*c.Was), strings.Join(c.Fields, ", ")
+			before = priceOf(*c.Was)
 		}
-		if c.Was != nil && c.Was.SKU != c.SKU {
-			change += " (was " + c.Was.SKU + ")"
-		}
-		return []string{c.SKU, c.Name, before, priceOf(c.Article), ratesOf(c.Article), amountOr(c.Stock, ""), change}
+		return []string{c.SKU, c.Name, before, priceOf(c.Article), ratesOf(c.Article), amountOr(c.Stock, ""), describeChange(c)}
 	})
 	var err error
-	for _, c := range shown {
+	for c := range plan.Changes.All() {
+		if plan.Applied && c.Was == nil { // the new ones come last, and `articles list` has them
+			break
+		}
 		err = cmp.Or(err, out.add(c))
 	}
 	err = cmp.Or(err, out.flush())
@@ -67,12 +65,33 @@ func (s *session) articleChanges(plan articlelist.Plan) error {
 	return err
 }
 
+// describeChange names each value that changes, with what it was. Of a new article it has the figures that no column shows.
+func describeChange(c articlelist.Change) string {
+	var parts []string
+	if c.Was == nil {
+		parts = append(parts, "new")
+	}
+	inColumns := []string{till.FieldPrice, till.FieldTaxRate, till.FieldFirstTaxRate, articlelist.Stock}
+	for _, d := range c.Differences() {
+		switch {
+		case c.Was != nil:
+			parts = append(parts, fmt.Sprintf("%s %s -> %s", d.Field, textOrDash(d.Before), textOrDash(d.After)))
+		case d.Kind == till.NumberField && !slices.Contains(inColumns, d.Field):
+			parts = append(parts, d.Field+" "+d.After)
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
 func articlesEnd(plan articlelist.Plan) string {
 	end := "nothing was changed yet: add --yes"
-	if len(plan.Changes) == 0 {
+	switch {
+	case plan.Changes.Len() == 0:
 		end = "nothing to change"
-	} else if plan.Applied {
+	case plan.Applied:
 		end = "saved"
+	case plan.Saved > 0:
+		end = "these are not saved"
 	}
 	return fmt.Sprintf("%d new, %d changed, %d unchanged, %d skipped%s; %s", plan.New, plan.Changed, plan.Unchanged, len(plan.Skipped), oddRows(plan.Odd), end)
 }

@@ -32,6 +32,7 @@ type listImport[P listimport.Plan] struct {
 
 // run previews the list or imports it, and prints the plan. A list with faults fails.
 func (i listImport[P]) run(ctx context.Context, s *session) error {
+	defer listimport.LimitMemory()()
 	var result listimport.Result[P]
 	err := s.open(i.db, store.Options{}, func(db *store.DB) (err error) {
 		result, err = listimport.Run(ctx, db, i.read, listimport.Request{Columns: i.columns, Write: i.Yes, Who: who()})
@@ -51,12 +52,15 @@ func (i listImport[P]) run(ctx context.Context, s *session) error {
 		err = cmp.Or(i.changes(result.Plan), i.printReading(s, result))
 		s.printf("%s\n", i.end(result.Plan))
 	}
-	if len(summary.Faults) == 0 {
-		return err
-	}
 	outcome, advice := "nothing was changed", "mend the list and import it again"
 	if summary.Saved > 0 {
 		outcome = "only " + plural(summary.Saved, "change") + " could be made"
+	}
+	if len(summary.Faults) == 0 && i.Yes && !summary.Applied {
+		return fmt.Errorf("%s would undo an edit that was made during the import, so %s: check the changes that are left, and import it again", i.File, outcome)
+	}
+	if len(summary.Faults) == 0 {
+		return err
 	}
 	if summary.CanSkip && !i.SkipOdd {
 		advice += ", or add --skip-odd to take the other rows"

@@ -72,6 +72,8 @@ var choiceFlags = map[spreadsheet.Phrase]string{
 	articlelist.OtherShop:       " (--ids ignore, or follow)",
 	articlelist.IDOfAnother:     " (--ids ignore, or follow)",
 	articlelist.CostsUnsaid:     " (--costs with, or without)",
+	articlelist.WayUnsaid:       " (--costs with, or without)",
+	articlelist.NoStock:         " (--column stock=NAME, or --stock none)",
 	articlelist.NoTax:           " (--tax 16)",
 	reconcile.NoAmountColumn:    " (--column amount=NAME)",
 	reconcile.NoIDColumn:        " (--column reference=NAME)",

@@ -1,7 +1,6 @@
 package articlelist
 
 import (
-	"cmp"
 	"context"
 	"regexp"
 	"slices"
@@ -12,24 +11,6 @@ import (
 	"comanda/schema/till"
 	"comanda/store"
 )
-
-// amount is a price or a cost as a cell has it. What $45.000 is depends on the currency, which may be the shop's.
-type amount struct {
-	text           string // "" if the row gives none
-	usual, inWhole reading
-}
-
-type reading struct {
-	value  money.Amount
-	faults spreadsheet.Remarks
-}
-
-func (a amount) in(c till.Currency) reading {
-	if c.Zero().Places() == 0 {
-		return a.inWhole
-	}
-	return a.usual
-}
 
 // The values of Options.Costs.
 const (
@@ -52,10 +33,7 @@ var (
 )
 
 func (r *reader) basisOfCosts() taxBasis {
-	if !r.has(cost) {
-		return asTheShopTypes
-	}
-	heading := spreadsheet.Words(r.header[r.of[cost][0]])
+	heading := spreadsheet.Words(r.heading(cost))
 	switch {
 	case saysWithTax.MatchString(heading):
 		return withTax
@@ -69,58 +47,46 @@ func (r *reader) basisOfCosts() taxBasis {
 	return asTheShopTypes
 }
 
-// amount reads a cell of a field. named is the currency that the row or the heading names, or "".
-func (r *reader) amount(cell spreadsheet.Cell, f field, named string) (amount, till.Currency) {
-	m, faults := r.numbers[f].Read(cell, named)
-	a := amount{text: cell.Text, usual: readingOf(cell.Text, f, m, faults)}
-	a.inWhole = a.usual
-	mayBeThousands := faults != nil || a.usual.value.Places() > 0 || strings.Contains(cell.Text, "000")
-	if mayBeThousands {
-		whole, faults := r.numbers[f].Whole().Read(cell, named)
-		a.inWhole = readingOf(cell.Text, f, whole, faults)
-	}
-	return a, till.Currency(m.Currency)
-}
-
-func readingOf(text string, f field, m spreadsheet.Money, faults spreadsheet.Remarks) reading {
+// readAmount reads a cell of a price or a cost. named is the currency that the row or the heading names, or "".
+func readAmount(numbers spreadsheet.Numbers, cell spreadsheet.Cell, named string, in till.Currency) (value money.Amount, m spreadsheet.Money, faults spreadsheet.Remarks) {
 	const mostDecimals = 9 // of a money.Amount
+	if in != "" && in.Zero().Places() == 0 {
+		numbers = numbers.Whole()
+	}
+	m, faults = numbers.Read(cell, named)
 	if faults != nil {
-		return reading{faults: faults}
+		return value, m, faults
 	}
 	whole, decimals, _ := strings.Cut(m.Amount, ".")
 	value, err := money.Parse(whole + "." + (decimals + "0")[:min(len(decimals)+1, mostDecimals)])
-	switch {
-	case err != nil:
-		faults = append(faults, tooMuch.With(text))
-	case m.Negative && f == price:
-		faults = append(faults, negative.With(text))
-	case m.Negative:
-		faults = append(faults, badCost.With(text))
+	if err != nil {
+		return value, m, spreadsheet.Remarks{tooMuch.With(cell.Text)}
 	}
-	return reading{value.Short(), faults}
+	return value.Short(), m, nil
+}
+
+func roundTo(n money.Amount, places int) money.Amount {
+	return n.Of(money.Whole(1), money.Whole(1), places)
 }
 
 func (r *reader) readPrice(row spreadsheet.Row, e *entry) {
 	if !r.has(price) {
 		return
 	}
-	cell := row.Cell(r.of[price]...)
-	offer := row.Cell(r.of[salePrice]...)
+	cell := r.cell(row, price)
+	offer := r.cell(row, salePrice)
 	hasOffer := offer.Text != "" && !isZero(offer.Text)
-	if hasOffer && r.text(row, saleDates) != "" {
+	if hasOffer && r.cell(row, saleDates).Text != "" {
 		r.report.Notes.Add(row.Place, datedOffer.With(offer.Text))
 	} else if hasOffer {
 		cell = offer
 	}
-	named := cmp.Or(r.text(row, currency), spreadsheet.HeaderCurrency(r.header[r.of[price][0]]))
 	// Other programs write 0 where nobody has set a price. comanda's own export writes "variable" there, so its 0 is meant.
 	e.zeroPrice = isZero(cell.Text) && !r.isOwn
 	e.openPrice = e.zeroPrice || slices.Contains(openPrices, strings.ToLower(cell.Text))
-	if e.openPrice || cell.Text == "" {
-		_, e.Currency = r.amount(spreadsheet.Number("0"), price, named)
-		return
+	if !e.openPrice {
+		e.price = cell
 	}
-	e.price, e.Currency = r.amount(cell, price, named)
 }
 
 // readCost takes a cost of 0 for none, as readPrice does. Else all that such an article sells for would count as profit.
@@ -129,9 +95,19 @@ func (r *reader) readCost(row spreadsheet.Row, e *entry) {
 	if cell.Text == "" || slices.Contains(noValue, spreadsheet.Words(cell.Text)) || (isZero(cell.Text) && !r.isOwn) {
 		return
 	}
-	e.cost, e.costCurrency = r.amount(cell, cost, spreadsheet.HeaderCurrency(r.header[r.of[cost][0]]))
-	e.costBasis = r.costBasis
+	e.cost = cell
+	repeated := row.Cell(r.of[downloadedCost]...)
+	e.costAsDownloaded = cell.Text == repeated.Text
+	if e.costAsDownloaded || repeated.Text == "" {
+		return
+	}
+	now, _, faultsNow := readAmount(r.numbers[cost], cell, "", "")
+	then, _, faultsThen := readAmount(r.numbers[cost], repeated, "", "")
+	e.costAsDownloaded = faultsNow == nil && faultsThen == nil && showsCost(now, then)
 }
+
+// showsCost reports whether a cell has a cost, which a spreadsheet may have saved with no more than two decimals.
+func showsCost(cell, cost money.Amount) bool { return roundTo(cost, max(cell.Places(), 2)).Equal(cell) }
 
 // isZero finds 0, 0,00 and $0.00.
 func isZero(text string) bool {
@@ -142,76 +118,124 @@ func isZero(text string) bool {
 	return isNumber
 }
 
-// setPrice gives an article the price of its row, rounded as the spreadsheet may have shown it.
-func (p *planner) setPrice(e entry, a *till.Article) (ok bool) {
-	p.count(pricesZero, e, e.zeroPrice)
-	if e.price.text == "" {
-		return true
+// currencyOfPrice is the one that the row's price, its currency's cell or the heading names, or "".
+func (o *outcome) currencyOfPrice() till.Currency {
+	if !o.row.sheet.hasPrice {
+		return ""
 	}
-	read, places := e.price.in(a.Currency), a.Currency.Zero().Places()
-	if read.faults != nil {
-		p.Faults.Add(e.at, read.faults...)
-		return false
+	cell := o.row.price
+	if o.namedCurrency == "" && strings.Trim(cell.Text, "0123456789.,") == "" { // as in most lists
+		return ""
 	}
-	value, isRounded := read.value, read.value.Places() > places
-	if p.opt.AddTax {
-		value = a.WithTax(value)
+	if cell.Text == "" {
+		cell = spreadsheet.Number("0")
+	}
+	m, _ := o.row.sheet.prices.Read(cell, o.namedCurrency) // setPrice tells the faults
+	return till.Currency(m.Currency)
+}
+
+// setPrice gives the article the price of its row, rounded as the spreadsheet may have shown it.
+func (o *outcome) setPrice() {
+	cell := o.row.price
+	o.count(pricesZero, o.row.zeroPrice)
+	if cell.Text == "" {
+		return
+	}
+	read, m, faults := readAmount(o.row.sheet.prices, cell, o.namedCurrency, o.Currency)
+	if faults != nil {
+		o.refuse(faults...)
+		return
+	}
+	if m.Negative {
+		o.refuse(negative.With(cell.Text))
+		return
+	}
+	places := o.Currency.Zero().Places()
+	value, isRounded := read, read.Places() > places
+	if o.opt.AddTax {
+		value = o.WithTax(value)
 	} else if isRounded {
-		value = value.Of(money.Whole(1), money.Whole(1), places)
+		value = roundTo(value, places)
 	}
+	var patch till.ArticlePatch
+	patch.Set(till.FieldPrice, value.String())
+	priced, err := patch.Apply(o.Article)
 	// In a currency without decimals, 3.5 is more likely what a spreadsheet has left of 3.500 than a price to be rounded.
-	mayBeThousands := isRounded && places == 0 && money.Whole(100).Above(read.value)
-	vanishes := value.IsZero() && !read.value.IsZero()
-	checked, err := till.Typed(value.String()).Money(a.Currency)
+	mayBeThousands := isRounded && places == 0 && money.Whole(100).Above(read)
+	vanishes := value.IsZero() && !read.IsZero()
+	switch {
+	case err != nil:
+		o.refuse(tooMuch.With(cell.Text))
+	case mayBeThousands: // then the list's 2 and 12 were 2.000 and 12.000, so its other rows are no better
+		o.questions = append(o.questions, thousandsLost.With(cell.Text, o.row.at))
+	case vanishes:
+		o.refuse(badPrice.With(cell.Text, places))
+	default:
+		o.Article = priced
+		o.count(pricesRounded, isRounded && !o.opt.AddTax)
+		o.count(pricesFree, value.IsZero())
+	}
+}
+
+// setCost gives the article the cost of its row, and reports whether the row has one to give.
+func (o *outcome) setCost() (isSet bool) {
+	cell, sheet := o.row.cost, o.row.sheet
+	if cell.Text == "" {
+		return false
+	}
+	read, m, faults := readAmount(sheet.costs, cell, sheet.costCurrency, o.Currency)
+	switch {
+	case faults != nil:
+		o.refuse(faults...)
+		return false
+	case m.Negative:
+		o.refuse(badCost.With(cell.Text))
+		return false
+	case m.Currency != "" && till.Currency(m.Currency) != o.Currency:
+		o.count(costsForeign, true)
+		return false
+	case o.costIsUntouched(read):
+		o.count(costsUntouched, !showsCost(read, *o.Article.Cost))
+		return false
+	}
+	patch := till.ArticlePatch{CostsWithTax: o.shop.CostsWithTax}
+	if sheet.costBasis != asTheShopTypes {
+		patch.CostsWithTax = sheet.costBasis == withTax
+	}
+	const morePlaces = 4 // than a price has
+	patch.Set(till.FieldCost, roundTo(read, o.Currency.Zero().Places()+morePlaces).String())
+	costed, err := patch.Apply(o.Article)
 	if err != nil {
-		p.Faults.Add(e.at, tooMuch.With(e.price.text))
+		o.refuse(badCost.With(cell.Text))
 		return false
 	}
-	if mayBeThousands { // then the list's 2 and 12 were 2.000 and 12.000, so its other rows are no better
-		p.ask(thousandsLost.With(e.price.text, e.at))
-		return false
-	}
-	if vanishes {
-		p.Faults.Add(e.at, badPrice.With(e.price.text, places))
-		return false
-	}
-	a.Price = &checked
-	p.count(pricesRounded, e, isRounded && !p.opt.AddTax)
-	p.count(pricesFree, e, checked.IsZero())
+	o.Article = costed
+	o.count(costsWithTax, patch.CostsWithTax)
+	o.count(costsWithoutTax, !patch.CostsWithTax)
+	isTaxed := !o.TaxRate.IsZero() || !o.FirstTaxRate.IsZero()
+	o.count(CostsUnsaid, isTaxed && sheet.costBasis == asTheShopTypes && !o.shop.CostsSaid)
 	return true
 }
 
-// setCost gives an article the cost of its row, less the tax that it includes.
-func (p *planner) setCost(e entry, a *till.Article) (ok bool) {
-	if e.cost.text == "" {
-		return true
-	}
-	read := e.cost.in(a.Currency)
-	if read.faults != nil {
-		p.Faults.Add(e.at, read.faults...)
+// costIsUntouched reports whether the cost in a row is still the one that our download wrote. That one is without tax, so
+// beside a new rate it would raise what the owner pays.
+//
+// A shop that types costs with tax gets each cost twice in its download, which settles the question. In other files the cell
+// is compared with the article. Once a rate has replaced 0 %, the downloaded cost is the article's cost with tax.
+func (o *outcome) costIsUntouched(cell money.Amount) bool {
+	was := o.Was
+	hasCostToKeep := was != nil && was.Cost != nil && o.Article.Cost != nil
+	if !hasCostToKeep || !o.row.sheet.hasOurCosts {
 		return false
 	}
-	if e.costCurrency != "" && e.costCurrency != a.Currency {
-		p.count(costsForeign, e, true)
+	if o.row.sheet.repeatsCosts {
+		return o.row.costAsDownloaded
+	}
+	if cell.Equal(*was.Cost) {
 		return true
 	}
-	shop := p.shop
-	if e.costBasis != asTheShopTypes {
-		shop.CostsWithTax = e.costBasis == withTax
-	}
-	const morePlaces = 4 // than a price has
-	rounded := read.value.Of(money.Whole(1), money.Whole(1), a.Currency.Zero().Places()+morePlaces)
-	net, err := till.Typed(shop.NetCost(rounded, *a).String()).Cost(a.Currency)
-	if err != nil {
-		p.Faults.Add(e.at, badCost.With(e.cost.text))
-		return false
-	}
-	a.Cost = &net
-	p.count(costsWithTax, e, shop.CostsWithTax)
-	p.count(costsWithoutTax, e, !shop.CostsWithTax)
-	isTaxed := !a.TaxRate.IsZero() || !a.FirstTaxRate.IsZero()
-	p.count(CostsUnsaid, e, isTaxed && e.costBasis == asTheShopTypes && !shop.CostsSaid)
-	return true
+	paid, _ := money.Parse(string(o.shop.TypedCost(*was))) // the article has a cost
+	return o.shop.CostsWithTax && (showsCost(cell, *was.Cost) || showsCost(cell, paid))
 }
 
 // rememberCosts makes a person's word on the list's costs the shop's way to type them, unless the shop has one.

@@ -75,9 +75,14 @@ func (s *articleShop) export(lang string) string {
 func (s *articleShop) has(want ...string) {
 	s.Helper()
 	var got []string
-	for _, line := range strings.Split(strings.TrimSpace(s.export("en")), "\n")[1:] {
+	lines := strings.Split(strings.TrimSpace(s.export("en")), "\n")
+	repeatsCosts := strings.HasSuffix(lines[0], "cost at download")
+	for _, line := range lines[1:] {
 		if strings.HasPrefix(line, "A-") {
 			line = "*" + line[12:]
+		}
+		if repeatsCosts {
+			line = line[:strings.LastIndex(line, ",")]
 		}
 		line = strings.Replace(strings.Replace(line, ",MXN", "", 1), ",no,", " / ", 1)
 		got = append(got, strings.TrimSuffix(strings.TrimSuffix(line, " / ,,0%,yes"), ",,,0%,yes"))
@@ -199,7 +204,7 @@ func TestPlanThatHasGoneStale(t *testing.T) {
 	}
 	s.has()
 	s.put(till.ArticleForm{SKU: "A", Name: "Ajo", Price: "7", Currency: "MXN"})
-	if written, err := p.write(t.Context(), s.db, "test"); err != nil || written > 0 {
+	if unwritten, err := p.write(t.Context(), s.db, "test"); err != nil || len(unwritten) == 0 {
 		t.Errorf("a plan from before the article was set is written: %v", err)
 	}
 	if now, err := list.Import(t.Context(), s.db, p.Digest(), "test"); err != nil || now.Applied {
@@ -272,7 +277,7 @@ func BenchmarkLargestList(b *testing.B) {
 			}
 			p, err := Read(file, s.opt).Preview(b.Context(), s.db)
 			began := time.Now()
-			if err != nil || len(p.Changes) != MostArticles {
+			if err != nil || p.Changes.Len() != MostArticles {
 				b.Fatal(err, p.Faults)
 			}
 			if _, err := p.write(b.Context(), s.db, "test"); err != nil {

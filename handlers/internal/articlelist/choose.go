@@ -7,19 +7,17 @@ import (
 	"comanda/handlers/spreadsheet"
 )
 
-// Fields are the meanings that a person can give a column.
-var Fields = []string{"code", "name", "price", "cost", "stock", "barcode", "department", "minimum", "unit", "by_weight", "tax", "first_tax", "tracked",
-	"currency", "archived"}
+// Fields are the names of the kinds that a person can give a column, and shownFields those of all kinds.
+var Fields, shownFields = namesOfKinds()
 
-// shownFields are all that a column can be taken for.
-var shownFields = append(slices.Clone(Fields), "variant", "offer", "id", "kind")
-
-// fieldsOf has the fields behind each of the shownFields. A person's choice sets the first of them, and clears the others.
-var fieldsOf = map[string][]field{
-	"code": {code}, "name": {name}, "price": {price}, "cost": {cost}, "stock": {stock}, "barcode": {barcode}, "department": {department},
-	"minimum": {minimum}, "unit": {unit}, "by_weight": {byWeight}, "tax": {tax, taxable, taxClass}, "first_tax": {firstTax}, "tracked": {tracked},
-	"currency": {currency}, "archived": {archived, status, forSale},
-	"variant": {option1, option2, option3}, "offer": {salePrice, saleDates}, "id": {vendorID, handle}, "kind": {kind, parent},
+func namesOfKinds() (chosen, all []string) {
+	for _, k := range columnKinds {
+		all = append(all, k.name)
+		if !k.isFoundOnly {
+			chosen = append(chosen, k.name)
+		}
+	}
+	return chosen, all
 }
 
 // choose lays a person's choice over the columns that were found by their headings.
@@ -30,15 +28,15 @@ func (c *columns) choose(s listimport.Sheet, choice spreadsheet.Choice) spreadsh
 	for _, columns := range picked {
 		c.release(columns)
 	}
-	for _, meaning := range Fields {
-		columns, isPicked := picked[meaning]
-		if !isPicked {
+	for _, k := range columnKinds {
+		columns, isPicked := picked[k.name]
+		if !isPicked || k.isFoundOnly {
 			continue
 		}
-		for _, f := range fieldsOf[meaning] {
+		for _, f := range k.of {
 			c.of[f] = nil
 		}
-		f := fieldsOf[meaning][0]
+		f := k.of[0]
 		c.of[f], c.chosen[f] = columns, true
 		switch f {
 		case code:
@@ -78,14 +76,14 @@ func (c *columns) chooseTax(f field, rated []taxColumn) {
 // shown has the columns of each of the shownFields.
 func (c *columns) shown() spreadsheet.Columns {
 	all := spreadsheet.Columns{}
-	for meaning, some := range fieldsOf {
+	for _, k := range columnKinds {
 		for _, t := range c.taxes {
-			if t.field == some[0] {
-				all[meaning] = append(all[meaning], t.index)
+			if t.field == k.of[0] {
+				all[k.name] = append(all[k.name], t.index)
 			}
 		}
-		for _, f := range some {
-			all[meaning] = append(all[meaning], c.of[f]...)
+		for _, f := range k.of {
+			all[k.name] = append(all[k.name], c.of[f]...)
 		}
 	}
 	return all

@@ -44,7 +44,9 @@ const (
 	forSale
 	taxable
 	taxClass
-	parent // of a variation: a code, or "id:" and the vendor's id
+	tracker        // Shopify's, which is empty for what it keeps no stock of
+	downloadedCost // in our own download, which repeats the cost there
+	parent         // of a variation: a code, or "id:" and the vendor's id
 	fields
 )
 
@@ -63,30 +65,69 @@ var headers = [fields]string{
 		productcategory categoriaproducto categoryname nombrecategoria`,
 	firstTax: `firsttax primerimpuesto ieps tasaieps porcentajeieps`,
 	stock: `stock existencias existencia inventario instock currentquantity cantidadactual variantinventoryqty inventoryquantity inventory onhand qtyonhand quantityonhand
-		stockquantity stockqty stocklevel currentstock stockactual existenciaactual inventarioactual inventarioinicial stockinicial quantity qty cantidad cant exist inv`,
+		stockquantity stockqty stocklevel currentstock stockactual existenciaactual inventarioactual inventarioinicial stockinicial cantidadreal cantidadamano
+		quantity qty cantidad cant exist inv`,
 	barcode: `barcode barcodes variantbarcode codigobarras codigosbarras codigobarra codbarras codbarra cbarras barras gtin ean ean13 upc upcean eanupc gtinupceanorisbn gtinupceanoisbn`,
 	minimum: `minimum minimo min lowstock existenciasbajas stockalertcount lowstockamount cantidadbajoinventario cantidadbajostock invminimo invmin inventariominimo stockminimo stockmin
 		existenciaminima existenciasminimas cantidadminima minimumstock minstock reorderpoint reorderlevel puntoreorden`,
-	unit:         `unit unidad unidadmedida unidadventa unitmeasure uom um unitandprecision tipoventa sevende sevendepor soldby`,
-	byWeight:     `soldbyweight vendidoporpeso byweight weighed porpeso granel agranel`,
-	tax:          `taxrate tasaiva tasaimpuesto tipoiva porcentajeiva vatrate tax iva vat impuesto impuestos`,
-	currency:     `currency moneda divisa`,
-	archived:     `archived archivado`,
-	status:       `status estado estatus`,
-	vendorID:     `token id productid itemid idproducto idarticulo`,
-	handle:       `handle urlhandle`,
-	option1:      `option1value opcion1valor variationname nombrevariante`,
-	option2:      `option2value opcion2valor`,
-	option3:      `option3value opcion3valor`,
-	kind:         `type tipo`,
-	defaultPrice: `defaultprice preciopordefecto preciopredeterminado`,
-	regularPrice: `regularprice precionormal precioregular preciohabitual`,
-	salePrice:    `saleprice preciorebajado preciooferta precioconrebaja`,
-	tracked:      `trackstock seguirelinventario usainventario llevainventario controlainventario trackinventory managestock`,
-	forSale:      `availableforsale disponibleparaventa disponiblesparaventa enabled`,
-	taxable:      `varianttaxable chargetax taxable taxstatus estadoimpuesto`,
-	taxClass:     `taxclass claseimpuesto`,
-	parent:       `parent superior`,
+	unit:           `unit unidad unidadmedida unidadventa unitmeasure uom um unitandprecision tipoventa sevende sevendepor soldby`,
+	byWeight:       `soldbyweight vendidoporpeso byweight weighed porpeso granel agranel`,
+	tax:            `taxrate tasaiva tasaimpuesto tipoiva porcentajeiva vatrate tax iva vat impuesto impuestos`,
+	currency:       `currency moneda divisa`,
+	archived:       `archived archivado`,
+	status:         `status estado estatus`,
+	vendorID:       `token id productid itemid idproducto idarticulo`,
+	handle:         `handle urlhandle`,
+	option1:        `option1value opcion1valor variationname nombrevariante`,
+	option2:        `option2value opcion2valor`,
+	option3:        `option3value opcion3valor`,
+	kind:           `type tipo`,
+	defaultPrice:   `defaultprice preciopordefecto preciopredeterminado`,
+	regularPrice:   `regularprice precionormal precioregular preciohabitual`,
+	salePrice:      `saleprice preciorebajado preciooferta precioconrebaja`,
+	tracked:        `trackstock seguirelinventario usainventario llevainventario controlainventario trackinventory managestock`,
+	forSale:        `availableforsale disponibleparaventa disponiblesparaventa enabled`,
+	taxable:        `varianttaxable chargetax taxable taxstatus estadoimpuesto`,
+	taxClass:       `taxclass claseimpuesto`,
+	parent:         `parent superior`,
+	tracker:        `variantinventorytracker inventorytracker`,
+	downloadedCost: `costatdownload costoaldescargar`,
+}
+
+// columnKind is what a column can be taken for.
+type columnKind struct {
+	name string  // under which a person sees and chooses it
+	of   []field // a person's choice sets the first of them, and clears the others
+
+	// sets is the field of an article that read gives a text, or "" for none. Without read, that is the text of the cell. The
+	// kinds that set nothing are read by other means, since they name the article or depend on it.
+	sets string
+	read func(r *reader, row spreadsheet.Row) (text string, faults spreadsheet.Remarks)
+
+	isFoundOnly bool // a person can't choose it
+}
+
+// columnKinds are in the order in which a preview shows them.
+var columnKinds = []columnKind{
+	{name: "code", of: []field{code}},
+	{name: "name", of: []field{name}},
+	{name: "price", of: []field{price}},
+	{name: "cost", of: []field{cost, downloadedCost}},
+	{name: "stock", of: []field{stock}},
+	{name: "barcode", of: []field{barcode}},
+	{name: "department", of: []field{department}, sets: till.FieldDepartment, read: (*reader).readDepartment},
+	{name: "minimum", of: []field{minimum}, sets: till.FieldMinimum, read: (*reader).readMinimum},
+	{name: "unit", of: []field{unit}, sets: till.FieldUnit, read: (*reader).readUnit},
+	{name: "by_weight", of: []field{byWeight}},
+	{name: "tax", of: []field{tax, taxable, taxClass}, sets: till.FieldTaxRate, read: (*reader).readTax},
+	{name: "first_tax", of: []field{firstTax}, sets: till.FieldFirstTaxRate, read: (*reader).readFirstTax},
+	{name: "tracked", of: []field{tracked, tracker}, sets: till.FieldUntracked, read: (*reader).readUntracked},
+	{name: "currency", of: []field{currency}, sets: till.FieldCurrency},
+	{name: "archived", of: []field{archived, status, forSale}, sets: till.FieldArchived, read: (*reader).readArchived},
+	{name: "variant", of: []field{option1, option2, option3}, isFoundOnly: true},
+	{name: "offer", of: []field{salePrice, saleDates}, isFoundOnly: true},
+	{name: "id", of: []field{vendorID, handle}, isFoundOnly: true},
+	{name: "kind", of: []field{kind, parent}, isFoundOnly: true},
 }
 
 var (
@@ -201,6 +242,18 @@ func (c *columns) settle() {
 
 func (c *columns) has(some ...field) bool {
 	return slices.ContainsFunc(some, func(f field) bool { return len(c.of[f]) > 0 })
+}
+
+// setsAField reports whether the sheet can change a known article, although it may have no prices.
+func (c *columns) setsAField() bool {
+	for _, k := range columnKinds {
+		needsPrice := k.sets == till.FieldCurrency
+		if k.sets != "" && !needsPrice && c.has(k.of[0]) {
+			return true
+		}
+	}
+	namesTwice := len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) >= 2
+	return namesTwice || c.has(cost, stock, byWeight)
 }
 
 // isExport reports whether the headings are those of a program that is known, so that they mean what they say.

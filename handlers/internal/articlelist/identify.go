@@ -53,8 +53,6 @@ func (p *planner) identify(entries []entry) []meaning {
 	return all
 }
 
-func (e entry) namesSomething() bool { return e.SKU != "" || e.Name != "" || len(e.Barcodes) > 0 }
-
 // withCode returns the article whose present code the row has, or nil.
 func (p *planner) withCode(e entry) *till.Article {
 	if e.SKU == "" {
@@ -78,10 +76,10 @@ func hasCode(a *till.Article, sku string) bool {
 func (p *planner) ownersOfIDs(entries []entry) []*till.Article {
 	owners, rowsOf, isImported := make([]*till.Article, len(entries)), map[*till.Article]int{}, map[*till.Article]bool{}
 	for i, e := range entries {
-		if e.id.ID != "" && e.namesSomething() {
+		if e.hasID && e.namesSomething() {
 			owners[i] = p.ownerOfID(e)
 			rowsOf[owners[i]]++
-			isImported[p.ids.imported[e.id]] = true
+			isImported[p.ids.imported[e.id()]] = true
 		}
 	}
 	for i, e := range entries {
@@ -91,31 +89,31 @@ func (p *planner) ownersOfIDs(entries []entry) []*till.Article {
 		}
 		// Orders may have given one article the ids of several products. The row with its imported id keeps it, or else
 		// the row with its code.
-		keepsIt := p.ids.imported[e.id] == owner || (!isImported[owner] && p.withCode(e) == owner)
+		keepsIt := p.ids.imported[e.id()] == owner || (!isImported[owner] && p.withCode(e) == owner)
 		if rowsOf[owner] > 1 && !keepsIt {
 			owners[i] = nil
 			continue
 		}
-		mayBeAnother := e.id.Recurs() && p.withCode(e) == nil && !resembles(e, owner)
+		mayBeAnother := e.id().Recurs() && p.withCode(e) == nil && !resembles(e, owner)
 		if mayBeAnother && p.opt.IDs != FollowIDs {
-			p.Faults.Add(e.at, OtherShop.With(e.id.ID, owner.Name, e.Name))
+			p.Faults.Add(e.at, OtherShop.With(e.id().ID, owner.Name, e.Name))
 		}
 	}
 	return owners
 }
 
 func (p *planner) ownerOfID(e entry) *till.Article {
-	if a := p.ids.imported[e.id]; a != nil {
+	if a := p.ids.imported[e.id()]; a != nil {
 		return a
 	}
 	coded := p.withCode(e)
-	for _, a := range p.ids.taught[e.id] {
+	for _, a := range p.ids.taught[e.id()] {
 		// With several shops of the vendor, the list does not say whose export it is.
-		if len(p.ids.sources[e.id.Vendor]) == 1 || (coded == nil && resembles(e, a)) {
+		if len(p.ids.sources[e.id().Vendor]) == 1 || (coded == nil && resembles(e, a)) {
 			return a
 		}
 	}
-	if coded != nil || e.id.IsHandle() {
+	if coded != nil || e.id().IsHandle() {
 		return nil
 	}
 	return p.withMadeCode(e.identity) // an earlier release kept the id only there
@@ -142,7 +140,7 @@ func (p *planner) leavingCodes(entries []entry, owners []*till.Article) map[*til
 	leaving, waitingFor := map[*till.Article]bool{}, map[*till.Article][]*till.Article{}
 	for i, e := range entries {
 		owner := owners[i]
-		givesCode := e.SKU != "" && !e.codeIsID
+		givesCode := e.SKU != "" && !e.sheet.codeIsID
 		if owner == nil || !givesCode || hasCode(owner, e.SKU) {
 			continue
 		}
@@ -170,8 +168,8 @@ func (p *planner) leavingCodes(entries []entry, owners []*till.Article) map[*til
 
 // refuseTwoArticles is the fault of a row whose id is one article's, and whose code is another's.
 func (p *planner) refuseTwoArticles(e entry, owner, coded *till.Article) {
-	if !e.id.IsHandle() && p.opt.IDs != FollowIDs {
-		p.Faults.Add(e.at, IDOfAnother.With(e.id.ID, owner.Name, e.SKU, coded.Name))
+	if !e.id().IsHandle() && p.opt.IDs != FollowIDs {
+		p.Faults.Add(e.at, IDOfAnother.With(e.id().ID, owner.Name, e.SKU, coded.Name))
 	}
 }
 
@@ -210,7 +208,7 @@ func (p *planner) withUnknownCode(e entry, claimed map[*till.Article]bool) meani
 	}
 	// An article has got a code. A made one that is no longer its present code says nothing: the row may be a namesake.
 	made := p.bySKU[till.MadeCode(cmp.Or(e.identity, store.Fold(e.Name)))]
-	if isFree(made) && (e.id.IsHandle() || resembles(e, made)) {
+	if isFree(made) && (e.id().IsHandle() || resembles(e, made)) {
 		return meaning{was: made, sku: e.SKU}
 	}
 	for _, code := range e.Barcodes {

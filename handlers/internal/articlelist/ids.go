@@ -35,16 +35,18 @@ func (l *List) checkIDs() {
 	firsts := map[till.VendorID]*entry{}
 	for i := range l.entries {
 		e := &l.entries[i]
-		first := firsts[e.id]
+		id := e.id()
+		first := firsts[id]
 		switch {
-		case e.id.ID == "":
+		case !e.hasID:
 		case first == nil:
-			firsts[e.id] = e
-		case e.id.IsHandle():
-			first.id, e.id = till.VendorID{}, till.VendorID{}
+			firsts[id] = e
+		case id.IsHandle():
+			first.hasID = false
+			e.hasID = false
 		default:
-			e.faults = append(e.faults, idTwice.With(e.id.ID, first.at))
-			e.id = till.VendorID{}
+			e.addFaults(idTwice.With(id.ID, first.at))
+			e.hasID = false
 		}
 	}
 }
@@ -58,7 +60,6 @@ type knownIDs struct {
 
 // readIDs reads each page in a transaction of its own.
 func (p *planner) readIDs(ctx context.Context, db *store.DB, vendors []string) error {
-	const pageSize = 2000
 	p.ids = knownIDs{imported: map[till.VendorID]*till.Article{}, taught: map[till.VendorID][]*till.Article{}, sources: map[string][]string{}}
 	for _, vendor := range vendors {
 		last := store.ArticleID{VendorID: till.VendorID{Vendor: vendor}}

@@ -3,6 +3,7 @@ package articlelist
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -163,7 +164,7 @@ func TestArticleOfAnEarlierReleaseHasItsIDInItsCode(t *testing.T) {
 	s.put(till.ArticleForm{SKU: till.MadeCode("6"), Name: "Rice", Currency: "MXN"})
 	s.sell("woo/1", sold{"product-5", "5", "Tea", 2})
 	s.apply(wooHeader+"6,simple,RICE,Rice,10,50", `"new":0,"changed":1`)
-	s.stocks("RICE Rice 0; * Tea -2")
+	s.stocks("RICE Rice 10; * Tea -2")
 }
 
 func TestNewSKURenames(t *testing.T) {
@@ -178,7 +179,7 @@ func TestNewSKURenames(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newWebShop(t)
-			old := s.apply(c.first).Changes[0].SKU
+			old := slices.Collect(s.apply(c.first).Changes.All())[0].SKU
 			s.order("own/1", sold{old, "", "", 2}) // it waits while the code changes
 			s.apply(c.second, `"new":0,"changed":1`, "get a new code: 1", `"applied":true`)
 			s.carryOut()

@@ -3,8 +3,8 @@
 // Read needs only the file. It finds the columns by their headings (columns.go) and a person's choice (choose.go), and
 // holds them against their values (guess.go). Preview compares the rows with the shop's articles, and Import writes the
 // plan in pieces, in the frame of package listimport. A list with a fault changes nothing (TestAllFaultsAndNothingHalf),
-// unless its odd rows are left out. Only a new article takes its stock from a list, and an empty or missing cell leaves a
-// known article as it is (TestSecondImport).
+// unless its odd rows are left out. Only an article that has never had a stock takes one from a list, and an empty or
+// missing cell leaves a known article as it is (TestSecondImport). A row becomes a till.ArticlePatch in outcome.go.
 //
 // Each habit of a vendor follows from the columns that a sheet has. So does the vendor whose ids it has (ids.go), and
 // identify.go finds each row's article by these and its other names.
@@ -20,7 +20,7 @@ import (
 	"comanda/schema/till"
 )
 
-// MostArticles bounds a list, since all of it is planned in memory.
+// MostArticles bounds a list, since all its rows are in memory while it is planned.
 const MostArticles = 100_000
 
 // Options say what a file leaves open.
@@ -31,11 +31,18 @@ type Options struct {
 	Tax      string // the rate of new articles that have none in the file
 	AddTax   bool   // the file's prices lack the tax
 	Costs    string // CostsWithTax or CostsWithoutTax, where their heading does not say it; "" means as the shop types them
+	Stock    string // KeepStock or KeepNoStock, for new articles of a list without stock; "" keeps it
 	IDs      string // FollowIDs or IgnoreIDs; with "", an id that contradicts the shop's articles is a fault
 
 	Columns spreadsheet.Choice // by Fields
 	SkipOdd bool               // rows with faults are left out, and the others count
 }
+
+// The values of Options.Stock.
+const (
+	KeepStock   = "keep"
+	KeepNoStock = "none"
+)
 
 // List is a file that was read.
 type List struct {
@@ -66,6 +73,9 @@ func Read(data []byte, opt Options) List {
 	}
 	if !slices.Contains([]string{"", CostsWithTax, CostsWithoutTax}, opt.Costs) {
 		return List{report: listimport.Refusal(badCosts.With(opt.Costs))}
+	}
+	if !slices.Contains([]string{"", KeepStock, KeepNoStock}, opt.Stock) {
+		return List{report: listimport.Refusal(badStock.With(opt.Stock))}
 	}
 	file, report := listimport.Read(data, "articles", strings.Fields(strings.Join(headers[:vendorID], " ")), opt.Columns)
 	rows := 0
@@ -99,8 +109,6 @@ func (l *List) addSheet(file listimport.File, s listimport.Sheet) {
 	}
 	l.Shops = append(l.Shops, c.shops...)
 	lacksPrice := !c.has(price) && !c.chosen[price]
-	// A list without prices can still change known articles, if it is all that its file has.
-	setsMore := c.has(cost, stock, minimum, unit, byWeight, tax, firstTax, department, tracked, archived) || len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) >= 2
 	isFirst, isRead := len(l.entries) == 0, false
 	switch {
 	case s.Headless && len(choice) == 0:
@@ -111,7 +119,7 @@ func (l *List) addSheet(file listimport.File, s listimport.Sheet) {
 		l.report.Faults.Add(at, noShop.With(l.opt.Shop, strings.Join(c.shops, ", ")))
 	case !c.has(code, name, barcode):
 		l.report.LeaveOut(at, NoArticleColumn.With(headings))
-	case lacksPrice && (len(file.Sheets) > 1 || !setsMore):
+	case lacksPrice && (len(file.Sheets) > 1 || !c.setsAField()): // it may change known articles, if it is all that its file has
 		l.report.LeaveOut(at, NoPriceColumn.With(headings))
 	default:
 		isRead = true
@@ -131,11 +139,12 @@ type reader struct {
 	columns
 	header      []string
 	vendor      string // see vendorOf
-	costBasis   taxBasis
+	facts       *sheetFacts
 	numbers     [fields]spreadsheet.Numbers
 	firsts      map[string]spreadsheet.Row // the row with the name, by handle
 	parents     map[string]spreadsheet.Row // the rows with variations, by both names that a variation may give them
 	sharedCodes map[productCode]bool
+	noCodes     map[string]bool // see repeatedNones
 	noted       map[string]bool // the notes that were given once for the whole sheet
 }
 
@@ -156,7 +165,7 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	}
 	r.numbers[price] = s.Numbers(l.opt.Decimal, slices.Concat(c.of[price], c.of[salePrice])...)
 	mark := r.quantityMark()
-	r.numbers[cost], r.costBasis = s.Numbers(mark, c.of[cost]...), r.basisOfCosts()
+	r.numbers[cost] = s.Numbers(mark, c.of[cost]...)
 	r.numbers[stock], r.numbers[minimum] = s.Numbers(mark, c.of[stock]...), s.Numbers(mark, c.of[minimum]...)
 	for _, row := range slices.Backward(s.Rows) {
 		if of := r.text(row, handle); of != "" && r.text(row, name) != "" {
@@ -167,6 +176,8 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 		}
 	}
 	r.sharedCodes = r.codesOfSeveralVariants(s.Rows)
+	r.noCodes = r.repeatedNones(s.Rows)
+	r.facts = r.sheetFacts()
 	for _, row := range s.Rows {
 		if why, skip := r.skip(row); skip {
 			l.skipped.Add(row.Place, why)
@@ -174,6 +185,32 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 			l.entries = append(l.entries, r.entry(row))
 		}
 	}
+}
+
+func (r *reader) sheetFacts() *sheetFacts {
+	return &sheetFacts{
+		vendor:        r.vendor,
+		codeIsID:      r.codeIsID && r.opt.IDs != IgnoreIDs,
+		hasName:       r.has(name),
+		hasPrice:      r.has(price),
+		hasStock:      r.has(stock),
+		questions:     r.ifNew,
+		prices:        r.numbers[price],
+		costs:         r.numbers[cost],
+		priceCurrency: spreadsheet.HeaderCurrency(r.heading(price)),
+		costCurrency:  spreadsheet.HeaderCurrency(r.heading(cost)),
+		costBasis:     r.basisOfCosts(),
+		hasOurCosts:   isOwnHeading(r.heading(cost), till.FieldCost),
+		repeatsCosts:  r.has(downloadedCost),
+	}
+}
+
+// heading is that of a field's first column, or "".
+func (r *reader) heading(f field) string {
+	if !r.has(f) {
+		return ""
+	}
+	return r.header[r.of[f][0]]
 }
 
 // productCode is a code within the variants of one product.

@@ -154,7 +154,7 @@ func TestCostsTaxesAndStockThatIsNotKept(t *testing.T) {
 	s := newArticleShop(t)
 	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(true, "test") })
 	s.apply("sku,name,price,cost,iva,ieps,stock\nA,Cerveza,200,146.74,16,26.5,4\nB,Copia,2,,16,,\nC,Pan,8,5.80,16,,N/A", "include tax: 2", applied)
-	s.apply("sku,stock,costo sin IVA\nA,,\nB,7,1.16") // an empty cell is not the word of N/A
+	s.apply("sku,stock,costo sin IVA\nA,,\nB,,1.16") // an empty cell is not the word of N/A
 	s.has("A,Cerveza,200.00,4,,piece,16%, / 100.00,,26.5%,yes", "B,Copia,2.00,,,piece,16%, / 1.16,,0%,no", "C,Pan,8.00,,,piece,16%, / 5.00,,0%,no")
 	s.opt.AddTax = true
 	s.apply("sku,price\nA,100", `"price":"146.74"`, applied)
@@ -177,6 +177,7 @@ func TestDoubtsOfCostsTaxesAndStock(t *testing.T) {
 	s.has("B,Chicle,11.00,0,,piece,16%,", "G,Pan,8.00,0,,piece,0%, / ,,8%,yes", "A,Papas,22.00,0,,piece,16%,", "C,Pastel,33.00,0,,piece,16%,",
 		"E,Ron,150.00,0,,piece,16%, / ,,53%,yes", "F,Sidra,70.00,0,,piece,16%, / ,,26.5%,yes", "D,Vino,90.00,0,,piece,16%, / ,,30%,yes")
 	s.apply("sku,cost\nA,11.60", "Say whether they include it", applied)
+	s.count("A", "5")
 	s.apply("sku,track stock\nA,N", `"changed":["untracked"]`, applied)
 	s.apply("sku,track stock,stock\nA,Y,40", "Count them", applied)
 }
@@ -246,24 +247,38 @@ func TestInterruptedImportRemembersItsColumns(t *testing.T) {
 	s.has("A,Avena,130.00,0,,piece,0%,")
 }
 
+// An edit during an import stays. The import goes on unless it would undo that edit, whether its plan was shown or not.
 func TestArticleThatIsSetBetweenPieces(t *testing.T) {
-	for sku, wantApplied := range map[string]bool{"OTHER": true, "Z": false} {
+	for _, c := range []struct {
+		name, sku            string
+		isShown, wantApplied bool
+	}{
+		{"another article", "OTHER", true, true},
+		{"one that is still to come", "Z", true, false},
+		{"one that is saved", "S00000", false, false},
+	} {
 		s := newArticleShop(t)
+		s.put(till.ArticleForm{SKU: "S00000", Name: "Suyo", Price: "77", Currency: "MXN"}) // the edit sets it back to this
+		s.count("S00000", "1")
 		list := Read(longList(pieceSize+50, 0), s.opt)
-		shown, err := list.Preview(t.Context(), s.db)
-		if err != nil {
-			t.Fatal(err)
+		var shown string
+		if c.isShown {
+			preview, err := list.Preview(t.Context(), s.db)
+			if err != nil {
+				t.Fatal(err)
+			}
+			shown = preview.Digest()
 		}
-		p, err := s.afterFirstPiece(t.Context(), list, shown.Digest(), func(tx *store.Tx) error {
-			_, _, err := tx.PutArticle(till.ArticleForm{SKU: sku, Name: "Suyo", Price: "77", Currency: "MXN"}, "another")
+		p, err := s.afterFirstPiece(t.Context(), list, shown, func(tx *store.Tx) error {
+			_, _, err := tx.PutArticle(till.ArticleForm{SKU: c.sku, Name: "Suyo", Price: "77", Currency: "MXN"}, "another")
 			return err
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		all := s.export("en")
-		if p.Applied != wantApplied || !strings.Contains(all, sku+",Suyo,77.00") || strings.Contains(all, "S01049") != wantApplied {
-			t.Errorf("after %s was set, applied is %t with %d saved", sku, p.Applied, p.Saved)
+		if p.Applied != c.wantApplied || !strings.Contains(all, c.sku+",Suyo,77.00") || strings.Contains(all, "S01049") != c.wantApplied {
+			t.Errorf("after %s was set, applied is %t with %d saved", c.name, p.Applied, p.Saved)
 		}
 	}
 }

@@ -14,46 +14,29 @@ import (
 	"comanda/schema/till"
 )
 
-// entry is one row. An empty field of its form is one that the row does not give.
-type entry struct {
-	at spreadsheet.Place
-	till.ArticleForm
-	identity     string        // by which the list knows it, or ""
-	id           till.VendorID // that identity, if a vendor knows it too
-	sharesCode   bool          // its code is that of other variants too, so it has none of its own
-	codeIsID     bool
-	price, cost  amount
-	costCurrency till.Currency // "" if the cell names none
-	costBasis    taxBasis
-	openPrice    bool  // the row says that the price is asked for at each sale
-	zeroPrice    bool  // it does so with a price of 0
-	tracked      *bool // whether the row says that a stock is kept
-	blankStock   bool  // it has an empty cell in a column of stock
-	archived     *bool
-	stock        *money.Amount
-	faults       spreadsheet.Remarks
-	ifNew        spreadsheet.Remarks // faults that count only for a new article
-	questions    spreadsheet.Remarks // likewise, about the columns of its sheet
-}
-
 // The values of cells, as spreadsheet.Words writes them.
 var (
 	yes          = strings.Fields(`y yes s si true verdadero 1 x`)
 	no           = strings.Fields(`n no false falso 0 none ninguno`)
-	noValue      = []string{"", "n a", "na", "n d", "null", "parent", "no aplica", "not tracked", "ilimitado", "unlimited"}
-	notKept      = []string{"n a", "na", "no aplica", "not tracked"}
-	noDepartment = []string{"", "n a", "sin departamento", "sin categoria", "sin categorizar", "uncategorized", "uncategorised", "none", "null"}
+	notKept      = []string{"n a", "na", "no aplica", "not tracked", "ilimitado", "unlimited"}
+	noDepartment = []string{"", "sin departamento", "sin categoria", "sin categorizar", "uncategorized", "uncategorised"}
 	openPrices   = []string{"variable", "open", "abierto", "libre"}
-	untaxed      = append([]string{"exento", "exenta", "exempt", "zero rate", "tasa cero", "tasa 0", "sin iva"}, no...)
-	kilos        = strings.Fields(`kg kgs kgm kilo kilos kilogram kilograms kilogramo kilogramos granel peso weight`)
-	pieces       = strings.Fields(`piece pieces pc pcs each ea item unit units pieza piezas pz pza pzas pzs unidad unidades u ud uds un h87 paquete paq pack kit caja box bolsa bag botella bottle lata can`)
+	untaxed      = append([]string{"exento", "exenta", "exempt", "zero rate", "tasa cero", "tasa 0", "sin iva", "sin impuesto", "sin impuestos",
+		"exentos", "excluido", "excluida", "excluidos", "excluded", "exonerado", "exonerada", "inafecto", "inafecta", "no gravado", "no gravada", "no objeto",
+		"no sujeto", "no sujeta", "no causa", "zero rated", "no tax", "no vat", "tax free", "tax exempt", "non taxable", "not taxable"}, no...)
+	kilos  = strings.Fields(`kg kgs kgm kilo kilos kilogram kilograms kilogramo kilogramos granel peso weight`)
+	pieces = strings.Fields(`piece pieces pc pcs each ea item unit units pieza piezas pz pza pzas pzs unidad unidades u ud uds un h87 paquete paq pack kit caja box bolsa bag botella bottle lata can`)
 )
 
 // guarded finds the apostrophes with which an export keeps a text from being a formula.
 var guarded = regexp.MustCompile(`((?:^|;)[\s"]*)'([-=+@])|^'(')`)
 
 func (r *reader) text(row spreadsheet.Row, f field) string {
-	return unguarded(row.Cell(r.of[f]...).Text)
+	text := row.Cell(r.of[f]...).Text
+	if f != name && !r.isOwn && isNull(text) {
+		return ""
+	}
+	return unguarded(text)
 }
 
 func unguarded(text string) string {
@@ -92,6 +75,8 @@ func (r *reader) skip(row spreadsheet.Row) (why spreadsheet.Remark, skip bool) {
 		return onlyVariants.With(called), true
 	case (r.text(row, code) == "" || r.text(row, name) == "") && row.IsTotal():
 		return spreadsheet.TotalSkipped.With(), true
+	case !r.isOwn && !slices.ContainsFunc(row.Cells, func(c spreadsheet.Cell) bool { return !isNone(c.Text) }):
+		return noArticle.With(), true
 	case filled == 0 || (filled == 1 && r.text(row, price) == "" && r.text(row, option1) == ""):
 		return noArticle.With(), true
 	case slices.Contains(no, r.word(row, forSale)):
@@ -101,33 +86,52 @@ func (r *reader) skip(row spreadsheet.Row) (why spreadsheet.Remark, skip bool) {
 }
 
 func (r *reader) entry(row spreadsheet.Row) entry {
-	e := entry{at: row.Place, questions: r.ifNew}
+	e := entry{at: row.Place, sheet: r.facts}
 	if row.Faults != nil {
-		e.faults = row.Faults
+		e.addFaults(row.Faults...)
 		return e
 	}
 	r.readNames(row, &e)
 	r.readPrice(row, &e)
 	r.readCost(row, &e)
-	r.readTax(row, &e)
-	r.readDepartment(row, &e)
 	r.readStock(row, &e)
-	r.readUnit(row, &e)
-	switch flag, state := r.word(row, archived), r.word(row, status); {
-	case slices.Contains(yes, flag) || slices.Contains([]string{"archived", "archivado", "inactive", "inactivo"}, state):
-		e.archived = new(true)
-	case slices.Contains(no, flag) || state == "active" || state == "activo":
-		e.archived = new(false)
+	var texts []byte
+	for _, k := range columnKinds {
+		if k.sets == "" {
+			continue
+		}
+		text, faults := r.textOf(k, row)
+		e.addFaults(faults...)
+		texts = append(append(texts, text...), textEnd...)
 	}
+	e.texts = string(texts)
 	return e
 }
 
+func (r *reader) textOf(k columnKind, row spreadsheet.Row) (string, spreadsheet.Remarks) {
+	if k.read == nil {
+		return unguarded(r.cell(row, k.of[0]).Text), nil
+	}
+	return k.read(r, row)
+}
+
+func (r *reader) readArchived(row spreadsheet.Row) (string, spreadsheet.Remarks) {
+	switch flag, state := r.word(row, archived), r.word(row, status); {
+	case slices.Contains(yes, flag) || slices.Contains([]string{"archived", "archivado", "inactive", "inactivo"}, state):
+		return "true", nil
+	case slices.Contains(no, flag) || state == "active" || state == "activo":
+		return "false", nil
+	}
+	return "", nil
+}
+
 func (r *reader) readNames(row spreadsheet.Row, e *entry) {
-	e.SKU, e.Name = asCode(r.text(row, code)), cmp.Or(r.text(row, name), r.text(r.firsts[r.text(row, handle)], name))
-	if !r.isOwn && (strings.EqualFold(e.SKU, "null") || strings.EqualFold(e.SKU, "(null)")) { // a database's word for none
+	e.SKU = asCode(unguarded(r.cell(row, code).Text))
+	if r.noCodes[e.SKU] {
 		e.SKU = ""
 	}
-	if r.sharedCodes[productCode{r.text(row, handle), r.text(row, code)}] {
+	e.Name = cmp.Or(r.text(row, name), r.text(r.firsts[r.text(row, handle)], name))
+	if e.SKU != "" && r.sharedCodes[productCode{r.text(row, handle), r.text(row, code)}] {
 		e.SKU, e.sharesCode = "", true
 	}
 	var options []string
@@ -153,9 +157,9 @@ func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 	for _, text := range cells {
 		switch {
 		case spreadsheet.CheckID(strings.ToUpper(text)) != nil:
-			e.faults = append(e.faults, rounded.With(text))
+			e.addFaults(rounded.With(text))
 		case spreadsheet.IsFailedFormula(text):
-			e.faults = append(e.faults, formulaError.With(text))
+			e.addFaults(formulaError.With(text))
 		case spreadsheet.IsGarbled(text):
 			r.report.Notes.Add(row.Place, garbled.With(text))
 		}
@@ -163,16 +167,16 @@ func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 	if e.faults != nil {
 		e.SKU, e.Name, e.Barcodes = "", "", nil // so that they meet no other row's
 	}
-	if e.Name == "" && r.has(name) {
-		e.ifNew = append(e.ifNew, noName.With())
-	}
 }
 
 func (r *reader) readID(row spreadsheet.Row, e *entry, options []string) {
 	if r.opt.IDs == IgnoreIDs {
 		return
 	}
-	e.identity, e.codeIsID = r.text(row, vendorID), r.codeIsID
+	e.identity = unguarded(r.cell(row, vendorID).Text)
+	if r.codeIsID && r.noCodes[e.identity] {
+		e.identity = ""
+	}
 	id := till.VendorID{Vendor: r.vendor, ID: e.identity}
 	if e.identity == "" && r.text(row, handle) != "" {
 		e.identity = strings.Join(append(options, r.text(row, handle)), "/")
@@ -181,9 +185,7 @@ func (r *reader) readID(row spreadsheet.Row, e *entry, options []string) {
 		id.ID = e.identity
 	}
 	isPlain := len(id.ID) <= mostIDBytes && !strings.ContainsFunc(id.ID, unicode.IsControl)
-	if id.Vendor != "" && id.ID != "" && isPlain {
-		e.id = id
-	}
+	e.hasID = id.Vendor != "" && id.ID != "" && isPlain
 }
 
 // mostIDBytes is far more than any vendor's id has, and fits into an index.
@@ -236,33 +238,34 @@ func splitBarcodes(text string) (codes []string) {
 var squaresToken = regexp.MustCompile(` \([0-9A-Z]{24}\)$`)
 
 // readDepartment gives a variation the department of its parent.
-func (r *reader) readDepartment(row spreadsheet.Row, e *entry) {
+func (r *reader) readDepartment(row spreadsheet.Row) (string, spreadsheet.Remarks) {
 	if !r.has(department) {
-		return
+		return "", nil
 	}
 	text := r.shared(row, r.of[department]...)
 	if of := r.text(row, parent); text == "" && of != "" {
 		text = r.parents[of].Cell(r.of[department]...).Text
 	}
-	e.Department = norm.NFC.String(unguarded(text))
+	called := norm.NFC.String(unguarded(text))
 	if r.isOwn {
-		return
+		return called, nil
 	}
 	if r.vendor == till.WooCommerce || r.vendor == till.Square { // they list all categories of an article
-		e.Department, _, _ = strings.Cut(strings.ReplaceAll(e.Department, `\,`, ""), ",")
+		called, _, _ = strings.Cut(strings.ReplaceAll(called, `\,`, ""), ",")
 	}
-	e.Department, _, _ = strings.Cut(e.Department, " > ")
+	called, _, _ = strings.Cut(called, " > ")
 	if r.vendor == till.Square {
-		e.Department = squaresToken.ReplaceAllString(e.Department, "")
+		called = squaresToken.ReplaceAllString(called, "")
 	}
 	switch {
 	case spreadsheet.IsFailedFormula(text):
-		e.faults = append(e.faults, formulaError.With(text))
-	case slices.Contains(noDepartment, spreadsheet.Words(e.Department)):
-		e.Department = ""
-	case strings.ContainsAny(e.Department[:1], "=+-@"):
-		r.noteOnce(row.Place, likeFormula, e.Department)
+		return "", spreadsheet.Remarks{formulaError.With(text)}
+	case isNone(called) || slices.Contains(noDepartment, spreadsheet.Words(called)):
+		return "", nil
+	case strings.ContainsAny(called[:1], "=+-@"):
+		r.noteOnce(row.Place, likeFormula, called)
 	}
+	return called, nil
 }
 
 // mostStock is the bound of a count at the till.
@@ -292,40 +295,60 @@ func (r *reader) quantity(row spreadsheet.Row, f field) (*money.Amount, spreadsh
 	return new(n.Short()), nil
 }
 
-func (r *reader) readStock(row spreadsheet.Row, e *entry) {
+// readUntracked gives "true" if the row says that no stock is kept, and "false" if it says that one is.
+func (r *reader) readUntracked(row spreadsheet.Row) (string, spreadsheet.Remarks) {
 	switch flag := r.word(row, tracked); {
 	case slices.Contains(yes, flag):
-		e.tracked = new(true)
+		return "false", nil
 	case slices.Contains(no, flag) || slices.Contains(notKept, spreadsheet.Words(r.text(row, stock))):
-		e.tracked = new(false)
+		return "true", nil
 	}
+	return "", nil
+}
+
+func (r *reader) saysUntracked(row spreadsheet.Row) bool {
+	text, _ := r.readUntracked(row)
+	return text == "true"
+}
+
+func (r *reader) readStock(row spreadsheet.Row, e *entry) {
 	e.blankStock = r.has(stock) && r.text(row, stock) == ""
-	isUntracked := e.tracked != nil && !*e.tracked
-	if !isUntracked {
-		level, faults := r.quantity(row, stock)
-		e.stock, e.ifNew = level, append(e.ifNew, faults...)
+	e.vendorKeepsNone = r.has(tracker) && r.text(row, tracker) == "" // its quantity is 0 all the same
+	if e.vendorKeepsNone || r.saysUntracked(row) {
+		return
 	}
-	least, faults := r.quantity(row, minimum)
-	e.faults = append(e.faults, faults...)
-	// Eleventa gives an article without a stock the minimum 0.
-	if least != nil && (!isUntracked || !least.IsZero() || r.isOwn) {
-		e.Minimum = till.Typed(least.String())
+	level, faults := r.quantity(row, stock)
+	e.stock = level
+	if faults != nil {
+		e.faults = &rowFaults{always: e.ownFaults().always, ofStock: faults}
 	}
 }
 
-func (r *reader) readUnit(row spreadsheet.Row, e *entry) {
+func (r *reader) readMinimum(row spreadsheet.Row) (string, spreadsheet.Remarks) {
+	least, faults := r.quantity(row, minimum)
+	if least == nil {
+		return "", faults
+	}
+	if least.IsZero() && !r.isOwn && r.saysUntracked(row) { // Eleventa gives an article without a stock the minimum 0
+		return "", nil
+	}
+	return least.String(), nil
+}
+
+func (r *reader) readUnit(row spreadsheet.Row) (string, spreadsheet.Remarks) {
 	words := strings.Fields(r.word(row, unit))
 	among := func(all []string) bool {
 		return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(all, w) })
 	}
 	switch weighed := r.word(row, byWeight); {
 	case slices.Contains(yes, weighed):
-		e.Unit = till.Kilo
+		return string(till.Kilo), nil
 	case slices.Contains(no, weighed) || among(pieces):
-		e.Unit = till.Piece
+		return string(till.Piece), nil
 	case among(kilos) && !strings.ContainsAny(words[0], "23456789"): // "5 kg" is a sack
-		e.Unit = till.Kilo
-	case len(words) > 0:
+		return string(till.Kilo), nil
+	case len(words) > 0 && !isNone(r.shared(row, r.of[unit]...)):
 		r.noteOnce(row.Place, otherUnit, r.text(row, unit))
 	}
+	return "", nil
 }

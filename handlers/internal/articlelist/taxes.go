@@ -28,40 +28,43 @@ func rateIn(text string) (_ money.Amount, ok bool) {
 	return rate.Short(), true
 }
 
-func (r *reader) readTax(row spreadsheet.Row, e *entry) {
-	e.FirstTaxRate = r.rateOf(row, firstTax, e)
-	e.TaxRate = r.rateOf(row, tax, e)
-	if e.TaxRate != "" {
-		return
+func (r *reader) readTax(row spreadsheet.Row) (string, spreadsheet.Remarks) {
+	rate, faults := r.rateOf(row, tax)
+	if rate != "" {
+		return rate, nil
 	}
 	class := r.classOf(row)
 	switch {
 	case slices.Contains(untaxed, r.word(row, taxable)) || isZero(r.text(row, taxable)) || slices.Contains(untaxed, class):
-		e.TaxRate = "0"
+		rate = "0"
 	case class == "parent" || (!slices.Contains(noValue, class) && class != "standard"):
 		r.noteOnce(row.Place, otherTaxClass, class)
 	}
+	return rate, faults
+}
+
+func (r *reader) readFirstTax(row spreadsheet.Row) (string, spreadsheet.Remarks) {
+	return r.rateOf(row, firstTax)
 }
 
 // rateOf is a row's rate of one of an article's two taxes, or "" if it gives none.
-func (r *reader) rateOf(row spreadsheet.Row, f field, e *entry) till.Typed {
+func (r *reader) rateOf(row spreadsheet.Row, f field) (string, spreadsheet.Remarks) {
 	if rate := r.markedRate(row, f); rate != "" {
-		return rate
+		return string(rate), nil
 	}
 	word := r.word(row, f)
 	if slices.Contains(untaxed, word) {
-		return "0"
+		return "0", nil
 	}
 	if slices.Contains(noValue, word) {
-		return ""
+		return "", nil
 	}
 	text := r.shared(row, r.of[f]...)
 	rate, ok := rateIn(text)
 	if !ok {
-		e.faults = append(e.faults, badTax.With(text))
-		return ""
+		return "", spreadsheet.Remarks{badTax.With(text)}
 	}
-	return till.Typed(rate.String())
+	return rate.String(), nil
 }
 
 // markedRate adds up the rates in the headings of the columns that a row marks, with yes or with an amount.

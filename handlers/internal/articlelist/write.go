@@ -2,8 +2,6 @@ package articlelist
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,10 +22,11 @@ const (
 )
 
 // Import plans anew and writes the changes. shown is the Digest of the plan that a person has confirmed, or "" for any
-// plan. Applied is false if the list has faults or the plan is another one now. Sales would wait for a plan that is made
-// within the write, so the rest is planned again if an article was set meanwhile.
+// plan. Applied is false if the list has faults or the plan is another one now.
 //
-// An import that ends early has saved whole articles, and the same list then makes the remaining changes.
+// Sales would wait for a plan that is made within the write, so the rest is planned again if an article was set meanwhile.
+// If the list would then undo that edit, the import stops and returns the new plan, so that no edit is lost unseen. An
+// import that ends early has saved whole articles, and the same list then makes the remaining changes.
 func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan, error) {
 	confirmed, err := l.Preview(ctx, db)
 	if err != nil {
@@ -41,12 +40,13 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan
 	}
 	rest, saved := confirmed, 0
 	for tries := 1; tries <= mostTries; tries++ {
-		written, err := rest.write(ctx, db, who)
+		unwritten, err := rest.write(ctx, db, who)
+		written := rest.Changes.Len() - len(unwritten)
 		saved += written
 		if err != nil {
 			return Plan{}, unfinished(saved, err)
 		}
-		if written == len(rest.Changes) {
+		if len(unwritten) == 0 {
 			confirmed.Applied = true
 			return confirmed, nil
 		}
@@ -58,7 +58,7 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan
 			return Plan{}, unfinished(saved, err)
 		}
 		rest.Saved = saved
-		if len(rest.Faults) > 0 || (shown != "" && !rest.isPartOf(confirmed)) {
+		if len(rest.Faults) > 0 || !rest.Changes.areAmong(unwritten) {
 			return rest, nil
 		}
 		if saved == 0 {
@@ -87,67 +87,68 @@ func unfinished(saved int, cause error) error {
 	return &Unfinished{saved, cause}
 }
 
-// isPartOf reports whether another plan has each of the plan's changes.
-func (p Plan) isPartOf(whole Plan) bool {
-	digest := func(c Change) [sha256.Size]byte {
-		text, _ := json.Marshal(c) // texts and amounts always can be
-		return sha256.Sum256(text)
+// areAmong reports whether some rows of another plan make each of the changes.
+func (c Changes) areAmong(others []changedRow) bool {
+	has := make(map[fingerprint]bool, len(others))
+	for _, row := range others {
+		has[row.print] = true
 	}
-	has := make(map[[sha256.Size]byte]bool, len(whole.Changes))
-	for _, c := range whole.Changes {
-		has[digest(c)] = true
-	}
-	return !slices.ContainsFunc(p.Changes, func(c Change) bool { return !has[digest(c)] })
+	return !slices.ContainsFunc(c.rows, func(row changedRow) bool { return !has[row.print] })
 }
 
-// write returns how many changes it has written. It stops without an error if an article was set after the plan began.
-func (p Plan) write(ctx context.Context, db *store.DB, who string) (written int, err error) {
-	mark, pieces := p.mark, piecesOf(p.Changes, pieceSize)
-	for i, changes := range pieces {
+// write returns the changes that it has not written. It stops without an error if an article was set after the plan began.
+func (p Plan) write(ctx context.Context, db *store.DB, who string) (unwritten []changedRow, err error) {
+	mark, left := p.mark, p.Changes.Len()
+	pieces := p.Changes.pieces(pieceSize)
+	for i, rows := range pieces {
 		if i > 0 {
 			time.Sleep(betweenPieces)
 		}
 		if err := ctx.Err(); err != nil {
-			return written, err
+			return slices.Concat(pieces[i:]...), err
 		}
-		piece := store.ArticlesPiece{Changes: changes, Mark: mark, Left: len(p.Changes) - written - len(changes)}
+		left -= len(rows)
+		piece := store.ArticlesPiece{Changes: make([]store.ArticleChange, len(rows)), Mark: mark, Left: left}
+		for j, row := range rows {
+			c := p.Changes.of(row)
+			piece.Changes[j] = store.ArticleChange{Article: c.Article, Was: c.Was, FirstCount: c.Stock != nil, VendorID: c.VendorID, TakesID: c.takesID}
+		}
 		var done bool
 		err := db.Accept(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
 			mark, done, err = tx.ImportPiece(piece, who)
 			return err
 		})
 		if err != nil {
-			return written, err
+			return slices.Concat(pieces[i:]...), err
 		}
 		if !done {
-			return written, nil
+			return slices.Concat(pieces[i:]...), nil
 		}
-		written += len(changes)
 	}
-	return written, nil
+	return nil, nil
 }
 
-// piecesOf cuts changes into pieces of about a size, in the order of their codes, in which far fewer pages are written.
+// pieces cuts the changes into pieces of about a size, in the order of their codes, in which far fewer pages are written.
 // Changes that share a name stay in one piece, since a code or a barcode may pass from one article to another.
-func piecesOf(changes []Change, size int) (pieces [][]store.ArticleChange) {
-	groups := groupsOf(changes)
-	slices.SortFunc(groups, func(a, b []int) int { return strings.Compare(changes[a[0]].SKU, changes[b[0]].SKU) })
+func (c Changes) pieces(size int) (pieces [][]changedRow) {
+	codeOf := func(group []int) string { return c.basis.meanings[c.rows[group[0]].index].sku }
+	groups := c.groups()
+	slices.SortFunc(groups, func(a, b []int) int { return strings.Compare(codeOf(a), codeOf(b)) })
 	for _, group := range groups {
 		if len(pieces) == 0 || len(pieces[len(pieces)-1]) >= size {
 			pieces = append(pieces, nil)
 		}
 		last := &pieces[len(pieces)-1]
 		for _, i := range group {
-			c := &changes[i]
-			*last = append(*last, store.ArticleChange{Article: c.Article, Was: c.Was, VendorID: c.VendorID, TakesID: c.takesID})
+			*last = append(*last, c.rows[i])
 		}
 	}
 	return pieces
 }
 
-// groupsOf returns the indexes of the changes that shared names tie together.
-func groupsOf(changes []Change) [][]int {
-	leaders := make([]int, len(changes))
+// groups returns the indexes of the changes that shared names tie together.
+func (c Changes) groups() [][]int {
+	leaders := make([]int, len(c.rows))
 	leaderOf := func(i int) int {
 		for leaders[i] != i {
 			leaders[i] = leaders[leaders[i]]
@@ -155,10 +156,10 @@ func groupsOf(changes []Change) [][]int {
 		}
 		return i
 	}
-	firstWith := make(map[string]int, len(changes))
-	for i := range changes {
+	firstWith := make(map[string]int, len(c.rows))
+	for i, row := range c.rows {
 		leaders[i] = i
-		for _, name := range changes[i].names() {
+		for _, name := range c.basis.namesOf(row.index) {
 			if first, isShared := firstWith[name]; isShared {
 				leaders[leaderOf(i)] = leaderOf(first)
 			} else {
@@ -166,24 +167,26 @@ func groupsOf(changes []Change) [][]int {
 			}
 		}
 	}
-	groups := make([][]int, len(changes))
-	for i := range changes {
+	groups := make([][]int, len(c.rows))
+	for i := range c.rows {
 		groups[leaderOf(i)] = append(groups[leaderOf(i)], i)
 	}
 	return slices.DeleteFunc(groups, func(group []int) bool { return group == nil })
 }
 
-// names are all by which a row may find the article, before the change or after it.
-func (c *Change) names() []string {
-	names := c.Codes()
-	if c.Was != nil {
-		names = append(names, c.Was.Codes()...)
+// namesOf are all by which a row may find the article of the row with an index, before its change or after it.
+func (b *basis) namesOf(index int) []string {
+	e, was := &b.entries[index], b.meanings[index].was
+	names := b.codesAfter(index)
+	if was != nil {
+		names = append(names, was.Codes()...)
 	}
 	for i, code := range names {
 		names[i] = till.CodeKey(code)
 	}
-	if c.foundByName { // a namesake that is saved first would be taken for it at the next import
-		names = append(names, "name "+store.Fold(c.Name))
+	isFoundByName := e.SKU == "" && e.identity == ""
+	if isFoundByName { // a namesake that is saved first would be taken for it at the next import
+		names = append(names, "name "+store.Fold(b.nameAfter(index)))
 	}
 	return names
 }

@@ -19,6 +19,8 @@ type Sheet struct {
 type File struct {
 	Sheets []Sheet
 
+	data   []byte   // from which the sheets can be read again
+	names  []string // by which their headers were found
 	chosen spreadsheet.Choice
 	key    string // under which a choice for these headings is remembered; "" if there are no headings
 }
@@ -26,14 +28,19 @@ type File struct {
 // Read returns the sheets of a file, and begins its report. kind tells one kind of list from another, and names are those
 // of the columns by which a header is found.
 func Read(data []byte, kind string, names []string, chosen spreadsheet.Choice) (File, Report) {
-	sheets, notes, faults := spreadsheet.Read(data, slices.Concat(names, chosen.Names()))
-	f := File{chosen: chosen, key: keyOf(kind, sheets)}
+	names = slices.Concat(names, chosen.Names())
+	sheets, notes, faults := spreadsheet.Read(data, names)
+	f := File{Sheets: withNames(sheets), data: data, names: names, chosen: chosen, key: keyOf(kind, sheets)}
+	return f, Report{Faults: faults, Notes: notes}
+}
+
+func withNames(sheets []spreadsheet.Sheet) (all []Sheet) {
 	for _, s := range sheets {
 		named := Sheet{Sheet: s, Headless: s.Header == nil}
 		named.Header = namesOf(s)
-		f.Sheets = append(f.Sheets, named)
+		all = append(all, named)
 	}
-	return f, Report{Faults: faults, Notes: notes}
+	return all
 }
 
 // keyOf passes over the heading that OddRows adds, so that mended rows are read as their list was.

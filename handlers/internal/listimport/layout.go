@@ -28,11 +28,12 @@ type Layout struct {
 	Header  []string
 	Columns []Column // those that are read come first
 
-	file File
+	file File // without its sheets, whose cells take many times the memory of the file
 }
 
 // Layout describes a sheet of which these columns are read. fields has all their fields, in the order in which they are shown.
 func (f File) Layout(s Sheet, fields []string, read spreadsheet.Columns) Layout {
+	f.Sheets = nil
 	l := Layout{Header: s.Header, file: f}
 	shown := map[int]bool{}
 	for _, field := range fields {

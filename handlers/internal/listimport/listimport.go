@@ -90,11 +90,12 @@ func Run[P Plan](ctx context.Context, db *store.DB, read func(spreadsheet.Choice
 	}
 	isNewChoice := file.key != "" && !maps.Equal(chosen, kept)
 	if isNewChoice {
-		out.Plan, err = list.Preview(ctx, db)
+		plan, err := list.Preview(ctx, db) // it is dropped before Import makes another
 		if err != nil {
 			return out, err
 		}
-		if !Confirmed(out.Plan, r.Shown) {
+		if !Confirmed(plan, r.Shown) {
+			out.Plan = plan
 			return out, nil
 		}
 		// Before the first piece: an interrupted import is repeated, and other columns would undo what it has saved.

@@ -71,8 +71,9 @@ func (l Layout) OddRows(faults spreadsheet.Remarks, lang string) (tables []sprea
 	for _, fault := range faults {
 		reasons[fault.Place] = append(reasons[fault.Place], fault.In(lang))
 	}
-	for _, s := range l.file.Sheets {
-		odd := slices.DeleteFunc(slices.Clone(s.Rows), func(row spreadsheet.Row) bool { return reasons[row.Place] == nil })
+	sheets, _, _ := spreadsheet.Read(l.file.data, l.file.names) // it was read before
+	for _, s := range withNames(sheets) {
+		odd := slices.DeleteFunc(s.Rows, func(row spreadsheet.Row) bool { return reasons[row.Place] == nil })
 		if len(odd) == 0 {
 			continue
 		}
