@@ -16,6 +16,11 @@
 // count sets the level to what was counted and all that has happened since its mark. A ticket from before the mark is set off
 // when it is done (TestCountWhileTicketsWait). The movements of an untracked article have the change 0.
 //
+// # Fields
+//
+// till.ArticleFields is the one list of an article's fields, and till.ArticlePatch the one way to change them. The columns of
+// a row follow that list, so a new field needs only its migration and its name in fieldColumns.
+//
 // # Costs
 //
 // They are stored without tax, on the article and on each line in the journal. The JSON of till.Article and till.Line has none,
