@@ -40,9 +40,9 @@ func (p ArticlePatch) Get(field string) (text string, named bool) {
 }
 
 func (p ArticlePatch) value(field string) (fieldValue, bool) {
-	for _, v := range slices.Backward(p.values) {
-		if v.field == field {
-			return v, true
+	for i := len(p.values) - 1; i >= 0; i-- {
+		if p.values[i].field == field {
+			return p.values[i], true
 		}
 	}
 	return fieldValue{field: field}, false
@@ -112,9 +112,10 @@ func (p ArticlePatch) apply(was Article, isNew bool) (Article, error) {
 	// The stored cost is without tax.
 	withTax := Shop{CostsWithTax: true}
 	_, namesCost := p.value(FieldCost)
+	ratesStay := a.TaxRate.Equal(was.TaxRate) && a.FirstTaxRate.Equal(was.FirstTaxRate)
 	if namesCost {
 		a.Cost = new(withTax.NetCost(*a.Cost, a))
-	} else if !a.taxFactor().Equal(was.taxFactor()) {
+	} else if !ratesStay {
 		a.Cost = new(withTax.NetCost(withTax.typedCost(was), a))
 	}
 	return a, nil

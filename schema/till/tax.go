@@ -8,6 +8,9 @@ import (
 
 // taxFactor turns an amount without the article's taxes into one with them: 1.4674 for 26.5 % and then 16 %.
 func (a Article) taxFactor() money.Amount {
+	if a.TaxRate.IsZero() && a.FirstTaxRate.IsZero() { // a long list asks for each row, and the product takes big numbers
+		return one
+	}
 	return hundred.Add(a.FirstTaxRate).Of(hundred.Add(a.TaxRate), money.Whole(100*100), exactPlaces)
 }
 

@@ -151,16 +151,7 @@ func (c Changes) All() iter.Seq[Change] {
 	}
 }
 
-func (c Changes) of(row changedRow) Change {
-	change := c.basis.outcomeOf(row.index).Change
-	if change.Was != nil {
-		was := *change.Was
-		was.Stock = nil
-		was.Low = false
-		change.Was = &was
-	}
-	return change
-}
+func (c Changes) of(row changedRow) Change { return c.basis.outcomeOf(row.index).Change }
 
 // MarshalJSON writes an array. A known article has its differences, since the JSON of Was has no cost.
 func (c Changes) MarshalJSON() ([]byte, error) {

@@ -11,7 +11,7 @@ import (
 
 // meaning says which article a row is.
 type meaning struct {
-	was     *till.Article // nil for a new one
+	was     *knownArticle // nil for a new one
 	sku     string        // its code after the import; "" for a row that means nothing
 	takesID bool          // another article has had the row's id
 }
@@ -21,7 +21,7 @@ type meaning struct {
 func (p *planner) identify(entries []entry) []meaning {
 	owners := p.ownersOfIDs(entries)
 	leaving := p.leavingCodes(entries, owners)
-	all, claimed := make([]meaning, len(entries)), map[*till.Article]bool{}
+	all, claimed := make([]meaning, len(entries)), map[*knownArticle]bool{}
 	var unknownCodes []int
 	for i, e := range entries {
 		owner, coded := owners[i], p.withCode(e)
@@ -54,11 +54,11 @@ func (p *planner) identify(entries []entry) []meaning {
 }
 
 // withCode returns the article whose present code the row has, or nil.
-func (p *planner) withCode(e entry) *till.Article {
+func (p *planner) withCode(e entry) *knownArticle {
 	if e.SKU == "" {
 		return nil
 	}
-	if a := cmp.Or(p.bySKU[e.SKU], p.byKey[till.CodeKey(e.SKU)]); a != nil && till.CodeKey(a.SKU) == till.CodeKey(e.SKU) {
+	if a := cmp.Or(p.withSKU(e.SKU), p.byKey[till.CodeKey(e.SKU)]); a != nil && till.CodeKey(a.SKU) == till.CodeKey(e.SKU) {
 		return a
 	}
 	if a := p.named(e.Name); a != nil && hasCode(a, e.SKU) {
@@ -68,13 +68,13 @@ func (p *planner) withCode(e entry) *till.Article {
 }
 
 // hasCode also knows that a spreadsheet makes 7 of 007.
-func hasCode(a *till.Article, sku string) bool {
+func hasCode(a *knownArticle, sku string) bool {
 	return till.CodeKey(a.SKU) == till.CodeKey(sku) || strings.TrimLeft(a.SKU, "0") == sku
 }
 
 // ownersOfIDs gives each row the article that has its vendor's id, or nil.
-func (p *planner) ownersOfIDs(entries []entry) []*till.Article {
-	owners, rowsOf, isImported := make([]*till.Article, len(entries)), map[*till.Article]int{}, map[*till.Article]bool{}
+func (p *planner) ownersOfIDs(entries []entry) []*knownArticle {
+	owners, rowsOf, isImported := make([]*knownArticle, len(entries)), map[*knownArticle]int{}, map[*knownArticle]bool{}
 	for i, e := range entries {
 		if e.hasID && e.namesSomething() {
 			owners[i] = p.ownerOfID(e)
@@ -102,7 +102,7 @@ func (p *planner) ownersOfIDs(entries []entry) []*till.Article {
 	return owners
 }
 
-func (p *planner) ownerOfID(e entry) *till.Article {
+func (p *planner) ownerOfID(e entry) *knownArticle {
 	if a := p.ids.imported[e.id()]; a != nil {
 		return a
 	}
@@ -120,13 +120,13 @@ func (p *planner) ownerOfID(e entry) *till.Article {
 }
 
 // withMadeCode returns the article whose code an import has made of an identity, if that is its code or ever was.
-func (p *planner) withMadeCode(identity string) *till.Article {
+func (p *planner) withMadeCode(identity string) *knownArticle {
 	made := till.MadeCode(identity)
-	return cmp.Or(p.bySKU[made], p.byKey[made])
+	return cmp.Or(p.withSKU(made), p.byKey[made])
 }
 
 // resembles reports whether a row has more in common with an article than an id.
-func resembles(e entry, a *till.Article) bool {
+func resembles(e entry, a *knownArticle) bool {
 	for _, code := range append([]string{e.SKU}, e.Barcodes...) {
 		if slices.ContainsFunc(a.Codes(), func(own string) bool { return till.CodeKey(own) == till.CodeKey(code) }) {
 			return true
@@ -136,8 +136,8 @@ func resembles(e entry, a *till.Article) bool {
 }
 
 // leavingCodes are the articles that get another code by their vendor's id. That code must be free, or be left too.
-func (p *planner) leavingCodes(entries []entry, owners []*till.Article) map[*till.Article]bool {
-	leaving, waitingFor := map[*till.Article]bool{}, map[*till.Article][]*till.Article{}
+func (p *planner) leavingCodes(entries []entry, owners []*knownArticle) map[*knownArticle]bool {
+	leaving, waitingFor := map[*knownArticle]bool{}, map[*knownArticle][]*knownArticle{}
 	for i, e := range entries {
 		owner := owners[i]
 		givesCode := e.SKU != "" && !e.sheet.codeIsID
@@ -149,7 +149,7 @@ func (p *planner) leavingCodes(entries []entry, owners []*till.Article) map[*til
 			waitingFor[holder] = append(waitingFor[holder], owner)
 		}
 	}
-	var staying []*till.Article
+	var staying []*knownArticle
 	for holder := range waitingFor {
 		if !leaving[holder] {
 			staying = append(staying, holder)
@@ -167,7 +167,7 @@ func (p *planner) leavingCodes(entries []entry, owners []*till.Article) map[*til
 }
 
 // refuseTwoArticles is the fault of a row whose id is one article's, and whose code is another's.
-func (p *planner) refuseTwoArticles(e entry, owner, coded *till.Article) {
+func (p *planner) refuseTwoArticles(e entry, owner, coded *knownArticle) {
 	if !e.id().IsHandle() && p.opt.IDs != FollowIDs {
 		p.Faults.Add(e.at, IDOfAnother.With(e.id().ID, owner.Name, e.SKU, coded.Name))
 	}
@@ -199,15 +199,15 @@ func (p *planner) withoutCode(e entry) meaning {
 }
 
 // withUnknownCode is the meaning of a row whose code is no article's present one. claimed are the articles of other rows.
-func (p *planner) withUnknownCode(e entry, claimed map[*till.Article]bool) meaning {
-	isFree := func(a *till.Article) bool { return a != nil && !claimed[a] }
+func (p *planner) withUnknownCode(e entry, claimed map[*knownArticle]bool) meaning {
+	isFree := func(a *knownArticle) bool { return a != nil && !claimed[a] }
 	key := till.CodeKey(e.SKU)
 	once := p.byKey[key]
 	if isFree(once) && slices.ContainsFunc(once.FormerCodes, func(code string) bool { return till.CodeKey(code) == key }) {
 		return meaning{was: once, sku: once.SKU}
 	}
 	// An article has got a code. A made one that is no longer its present code says nothing: the row may be a namesake.
-	made := p.bySKU[till.MadeCode(cmp.Or(e.identity, store.Fold(e.Name)))]
+	made := p.withSKU(till.MadeCode(cmp.Or(e.identity, store.Fold(e.Name))))
 	if isFree(made) && (e.id().IsHandle() || resembles(e, made)) {
 		return meaning{was: made, sku: e.SKU}
 	}
@@ -221,9 +221,9 @@ func (p *planner) withUnknownCode(e entry, claimed map[*till.Article]bool) meani
 }
 
 // named returns the only known article with a name, or nil.
-func (p *planner) named(name string) *till.Article {
+func (p *planner) named(name string) *knownArticle {
 	if p.byName == nil {
-		p.byName = map[string][]*till.Article{}
+		p.byName = map[string][]*knownArticle{}
 		for _, a := range p.known {
 			p.byName[store.Fold(a.Name)] = append(p.byName[store.Fold(a.Name)], a)
 		}

@@ -53,14 +53,14 @@ func (l *List) checkIDs() {
 
 // knownIDs are the ids that the shop's articles have at the vendors of a list.
 type knownIDs struct {
-	imported map[till.VendorID]*till.Article
-	taught   map[till.VendorID][]*till.Article // by the orders of sources
+	imported map[till.VendorID]*knownArticle
+	taught   map[till.VendorID][]*knownArticle // by the orders of sources
 	sources  map[string][]string               // that have taught any, by vendor
 }
 
 // readIDs reads each page in a transaction of its own.
 func (p *planner) readIDs(ctx context.Context, db *store.DB, vendors []string) error {
-	p.ids = knownIDs{imported: map[till.VendorID]*till.Article{}, taught: map[till.VendorID][]*till.Article{}, sources: map[string][]string{}}
+	p.ids = knownIDs{imported: map[till.VendorID]*knownArticle{}, taught: map[till.VendorID][]*knownArticle{}, sources: map[string][]string{}}
 	for _, vendor := range vendors {
 		last := store.ArticleID{VendorID: till.VendorID{Vendor: vendor}}
 		for more := true; more; {
@@ -73,7 +73,7 @@ func (p *planner) readIDs(ctx context.Context, db *store.DB, vendors []string) e
 				return err
 			}
 			for _, last = range page {
-				p.ids.add(last, p.bySKU[last.SKU])
+				p.ids.add(last, p.withSKU(last.SKU))
 			}
 			more = len(page) == pageSize
 		}
@@ -81,7 +81,7 @@ func (p *planner) readIDs(ctx context.Context, db *store.DB, vendors []string) e
 	return nil
 }
 
-func (k knownIDs) add(id store.ArticleID, a *till.Article) {
+func (k knownIDs) add(id store.ArticleID, a *knownArticle) {
 	switch {
 	case a == nil: // it was set while the shop was read, so this plan is not written
 	case id.Source == "":

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"comanda/handlers/spreadsheet"
+	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -20,7 +21,8 @@ type outcome struct {
 
 	*basis
 	row           *entry
-	namedCurrency string // by the row's own cell, or else by the heading of its price
+	level         money.Amount // of a known article
+	namedCurrency string       // by the row's own cell, or else by the heading of its price
 }
 
 func (o *outcome) refuse(faults ...spreadsheet.Remark) { o.faults = append(o.faults, faults...) }
@@ -35,7 +37,6 @@ func (o *outcome) count(remark spreadsheet.Phrase, applies bool) {
 func (b *basis) outcomeOf(index int) *outcome {
 	e, m := &b.entries[index], b.meanings[index]
 	o := &outcome{basis: b, row: e}
-	o.Was = m.was
 	o.takesID = m.takesID
 	o.shopsWay = b.shop
 
@@ -48,8 +49,9 @@ func (b *basis) outcomeOf(index int) *outcome {
 		takesStock = o.addDefaults(given)
 		o.Article, err = o.patchOf(given, m).New(m.sku, till.Currency(given[till.FieldCurrency]))
 	} else {
-		takesStock = o.addForKnown(given)
-		o.Article, err = o.patchOf(given, m).Apply(*m.was)
+		o.Was, o.level = m.was.unpack()
+		takesStock = o.addForKnown(given, b.neverStocked[m.was])
+		o.Article, err = o.patchOf(given, m).Apply(*o.Was)
 	}
 	o.refuseFor(err)
 	o.setPrice()
@@ -58,8 +60,6 @@ func (b *basis) outcomeOf(index int) *outcome {
 		return o
 	}
 
-	o.Stock = nil
-	o.Low = false
 	if takesStock && !o.Untracked {
 		o.Stock = e.stock
 	}
@@ -78,8 +78,8 @@ func (b *basis) outcomeOf(index int) *outcome {
 	o.count(needMatch, !hasOwnCode && !hasOrdersID && b.keepsStock)
 	if m.was != nil {
 		o.count(renamed, m.was.SKU != o.SKU)
-		o.count(trackedAgain, m.was.Untracked && !o.Untracked && b.keepsStock && o.Stock == nil)
-		isRated := !m.was.TaxRate.Equal(o.TaxRate) || !m.was.FirstTaxRate.Equal(o.FirstTaxRate)
+		o.count(trackedAgain, o.Was.Untracked && !o.Untracked && b.keepsStock && o.Stock == nil)
+		isRated := !o.Was.TaxRate.Equal(o.TaxRate) || !o.Was.FirstTaxRate.Equal(o.FirstTaxRate)
 		keepsCost := isRated && !hasOwnCost && o.Cost != nil
 		o.count(costsKeptWithTax, keepsCost && b.shop.CostsWithTax)
 		o.count(WayUnsaid, keepsCost && !b.shop.CostsSaid)
@@ -123,7 +123,7 @@ func (o *outcome) addDefaults(given map[string]string) (takesStock bool) {
 }
 
 // addForKnown is addDefaults for a known article.
-func (o *outcome) addForKnown(given map[string]string) (takesStock bool) {
+func (o *outcome) addForKnown(given map[string]string, neverStocked bool) (takesStock bool) {
 	e, was := o.row, o.Was
 	if e.price.Text != "" || e.openPrice {
 		currency := cmp.Or(o.currencyOfPrice(), till.Currency(o.opt.Currency), was.Currency)
@@ -135,12 +135,12 @@ func (o *outcome) addForKnown(given map[string]string) (takesStock bool) {
 	}
 
 	// The shop may count here what its web shop does not.
-	isCountedHere := was.Minimum != nil || (was.Stock != nil && was.Stock.Sign() > 0)
+	isCountedHere := was.Minimum != nil || o.level.Sign() > 0
 	if e.vendorKeepsNone && !isCountedHere && given[till.FieldUntracked] == "" {
 		given[till.FieldUntracked] = "true"
 	}
-	if !o.neverStocked[was] {
-		o.count(stockKept, e.stock != nil && (was.Stock == nil || !was.Stock.Equal(*e.stock)))
+	if !neverStocked {
+		o.count(stockKept, e.stock != nil && !o.level.Equal(*e.stock))
 		return false
 	}
 	o.refuse(e.ownFaults().ofStock...)
@@ -180,7 +180,7 @@ func (o *outcome) patchOf(given map[string]string, m meaning) till.ArticlePatch 
 }
 
 // setsBarcodes is false for those that a spreadsheet has only written in another way.
-func setsBarcodes(e *entry, was *till.Article) bool {
+func setsBarcodes(e *entry, was *knownArticle) bool {
 	if len(e.Barcodes) == 0 {
 		return false
 	}
@@ -212,7 +212,8 @@ func (b *basis) codesAfter(index int) []string {
 		a.Barcodes = m.was.Barcodes
 	}
 	givenUp := b.codesGivenUp(m)
-	a.KeepCodes(*m.was, func(code string) bool { return slices.Contains(givenUp, code) })
+	was := till.Article{SKU: m.was.SKU, FormerCodes: m.was.FormerCodes}
+	a.KeepCodes(was, func(code string) bool { return slices.Contains(givenUp, code) })
 	return slices.Compact(a.Codes())
 }
 

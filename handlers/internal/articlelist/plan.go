@@ -58,7 +58,7 @@ type basis struct {
 	entries      []entry
 	meanings     []meaning // one for each entry
 	ids          knownIDs
-	neverStocked map[*till.Article]bool // of the known articles to which a row gives a stock
+	neverStocked map[*knownArticle]bool // of the known articles to which a row gives a stock
 	given        map[string]string      // see givenCodes
 }
 
@@ -66,16 +66,14 @@ type planner struct {
 	Plan
 	basis
 
-	known  []*till.Article
-	bySKU  map[string]*till.Article
-	byKey  map[string]*till.Article   // by the keys of all their codes; one for sale goes before an archived one
-	byName map[string][]*till.Article // made when a row needs it
+	catalogue
+	byName map[string][]*knownArticle // made when a row needs it
 
 	listed         map[string]int // the index of a row, by its article's code after the import
-	listedKnown    map[*till.Article]int
-	forSale        []int // the rows whose articles are not archived afterwards
+	listedKnown    map[*knownArticle]int
+	forSale        []bool // for each row: it is planned, and its article is not archived afterwards
 	changed, added []changedRow
-	staying        map[*till.Article]bool      // the articles of the rows that are left out
+	staying        map[*knownArticle]bool      // the articles of the rows that are left out
 	asked          map[spreadsheet.Phrase]bool // the faults that are given once for the whole list
 	tallies        map[spreadsheet.Phrase]tally
 }
@@ -88,7 +86,7 @@ type tally struct {
 
 // Preview compares the list with the shop's articles.
 func (l List) Preview(ctx context.Context, db *store.DB) (Plan, error) {
-	p := planner{basis: basis{opt: l.opt, entries: l.entries}, bySKU: map[string]*till.Article{}, byKey: map[string]*till.Article{}}
+	p := planner{basis: basis{opt: l.opt, entries: l.entries}, catalogue: newCatalogue()}
 	p.Plan = Plan{Faults: slices.Clone(l.report.Faults), Doubts: l.report.Doubts, Notes: l.report.Notes, Skipped: l.skipped, Columns: l.layout.Columns}
 	if len(l.entries) > 0 {
 		if err := p.readShop(ctx, db); err != nil {
@@ -116,7 +114,8 @@ func (l List) Preview(ctx context.Context, db *store.DB) (Plan, error) {
 func (p planner) plan(leftOut listimport.Places) Plan {
 	p.Faults, p.Doubts, p.Notes = slices.Clone(p.Faults), slices.Clone(p.Doubts), slices.Clone(p.Notes)
 	p.listed = make(map[string]int, len(p.entries))
-	p.listedKnown = map[*till.Article]int{}
+	p.listedKnown = map[*knownArticle]int{}
+	p.forSale = make([]bool, len(p.entries))
 	p.asked = map[spreadsheet.Phrase]bool{}
 	p.tallies = map[spreadsheet.Phrase]tally{}
 	p.given = p.givenCodes(leftOut)
@@ -178,13 +177,7 @@ func (p *planner) readShop(ctx context.Context, db *store.DB) error {
 		p.shop.CostsSaid = true
 		p.shop.CostsWithTax = p.opt.Costs == CostsWithTax
 	}
-	return each(ctx, db, func(a till.Article) {
-		p.known = append(p.known, &a)
-		p.bySKU[a.SKU] = &a
-		for _, code := range a.Codes() {
-			p.byKey[till.CodeKey(code)] = cmp.Or(p.byKey[till.CodeKey(code)], &a)
-		}
-	})
+	return each(ctx, db, p.addKnown)
 }
 
 // readNeverStocked finds the known articles that may take the stock of their row. A stock of 0 is not taken: our own
@@ -194,14 +187,11 @@ func (p *planner) readNeverStocked(ctx context.Context, db *store.DB) error {
 	for i := range p.entries {
 		e, was := &p.entries[i], p.meanings[i].was
 		givesStock := (e.stock != nil && !e.stock.IsZero()) || e.ownFaults().ofStock != nil
-		if was == nil || !givesStock || !p.keepsStock {
-			continue
-		}
-		if was.Stock == nil || was.Stock.IsZero() {
+		if p.keepsStock && givesStock && was != nil && !was.hasLevel {
 			skus = append(skus, was.SKU)
 		}
 	}
-	p.neverStocked = map[*till.Article]bool{}
+	p.neverStocked = map[*knownArticle]bool{}
 	for some := range slices.Chunk(skus, pageSize) {
 		var found []string
 		err := db.View(ctx, func(tx *store.Tx) (err error) {
@@ -212,7 +202,7 @@ func (p *planner) readNeverStocked(ctx context.Context, db *store.DB) error {
 			return err
 		}
 		for _, sku := range found {
-			p.neverStocked[p.bySKU[sku]] = true
+			p.neverStocked[p.withSKU(sku)] = true
 		}
 	}
 	return nil
@@ -252,8 +242,8 @@ func (p *planner) givenCodes(leftOut listimport.Places) map[string]string {
 }
 
 // stayingArticles are those that only rows which are left out mean.
-func (p *planner) stayingArticles(leftOut listimport.Places) map[*till.Article]bool {
-	staying := map[*till.Article]bool{}
+func (p *planner) stayingArticles(leftOut listimport.Places) map[*knownArticle]bool {
+	staying := map[*knownArticle]bool{}
 	for i, m := range p.meanings {
 		if leftOut[p.entries[i].at] && m.was != nil {
 			staying[m.was] = true
@@ -292,9 +282,7 @@ func (p *planner) add(index int) {
 		t := p.tallies[remark]
 		p.tallies[remark] = tally{t.rows + 1, cmp.Or(t.first, e.at)}
 	}
-	if !o.Archived {
-		p.forSale = append(p.forSale, index)
-	}
+	p.forSale[index] = !o.Archived
 	if o.lacksStock {
 		p.WithoutStock++
 	}
@@ -312,7 +300,7 @@ func (p *planner) add(index int) {
 // list makes a row the one of its article and its code. It adds a fault and returns false if either is taken.
 func (p *planner) list(index int) bool {
 	e, m := &p.entries[index], p.meanings[index]
-	if holder := p.bySKU[m.sku]; p.staying[holder] { // it would have got another code
+	if holder := p.withSKU(m.sku); p.staying[holder] { // it would have got another code
 		p.Faults.Add(e.at, codeTaken.With(m.sku, holder.Name))
 		return false
 	}
@@ -335,49 +323,52 @@ func (p *planner) list(index int) bool {
 	return true
 }
 
-// codeOwner is a row, or a known article that no row means.
-type codeOwner struct {
-	index int32 // among the entries or the known articles
-	isRow bool
-}
-
 // checkCodes finds the codes and barcodes that would scan as two articles after the import.
 func (p *planner) checkCodes() {
-	owners := map[string]codeOwner{}
-	for i, a := range p.known {
-		if _, listed := p.listedKnown[a]; !listed && !a.Archived {
-			for _, code := range a.Codes() {
-				owners[till.CodeKey(code)] = codeOwner{index: int32(i)}
-			}
-		}
-	}
-	// An article that keeps a code has the first right to it, so the fault is the other row's.
-	for _, i := range p.forSale {
-		was := p.meanings[i].was
-		if was == nil {
+	takers := map[string]int{} // the first row with each key that no known article keeps
+	for i, isForSale := range p.forSale {
+		if !isForSale {
 			continue
 		}
+		at := p.entries[i].at
 		for _, code := range p.codesAfter(i) {
 			key := till.CodeKey(code)
-			if _, isTaken := owners[key]; !isTaken && p.byKey[key] == was {
-				owners[key] = codeOwner{int32(i), true}
+			if unlisted := p.unlistedWith(key); unlisted != nil {
+				p.Faults.Add(at, codeTaken.With(code, unlisted.Name))
+				continue
+			}
+			owner, isTaken := p.rowThatKeeps(key, i)
+			if !isTaken {
+				owner, isTaken = takers[key]
+			}
+			if !isTaken {
+				takers[key] = i
+			} else if owner != i {
+				p.Faults.Add(at, codeShared.With(code, p.nameAfter(owner), p.entries[owner].at))
 			}
 		}
 	}
-	for _, i := range p.forSale {
-		row, at := codeOwner{int32(i), true}, p.entries[i].at
-		for _, code := range p.codesAfter(i) {
-			key := till.CodeKey(code)
-			switch owner, isTaken := owners[key]; {
-			case !isTaken || owner == row:
-				owners[key] = row
-			case owner.isRow:
-				p.Faults.Add(at, codeShared.With(code, p.nameAfter(int(owner.index)), p.entries[owner.index].at))
-			default:
-				p.Faults.Add(at, codeTaken.With(code, p.known[owner.index].Name))
-			}
+}
+
+// unlistedWith returns an article for sale that has a key and that no row means, or nil.
+func (p *planner) unlistedWith(key string) *knownArticle {
+	for _, a := range append([]*knownArticle{p.byKey[key]}, p.sharers[key]...) {
+		if _, listed := p.listedKnown[a]; a != nil && !a.archived && !listed {
+			return a
 		}
 	}
+	return nil
+}
+
+// rowThatKeeps finds the row whose article has a key before the import and after it. That one has the first right to it,
+// so the fault is the other row's. asker is a row that has the key afterwards.
+func (p *planner) rowThatKeeps(key string, asker int) (row int, found bool) {
+	row, listed := p.listedKnown[p.byKey[key]]
+	if !listed || !p.forSale[row] {
+		return 0, false
+	}
+	hasKey := func(code string) bool { return till.CodeKey(code) == key }
+	return row, row == asker || slices.ContainsFunc(p.codesAfter(row), hasKey)
 }
 
 // nameAfter is the name that the article of a row has after the import.

@@ -8,15 +8,25 @@ import (
 	"time"
 )
 
-// usualLimit is the soft limit of memory during an import. With SQLite and the program's own pages, the process then stays
+// usualHeap is how far the heap may grow during an import. With SQLite and the program's own pages, the process then stays
 // under 200 MB.
-const usualLimit = 128 << 20
+const usualHeap = 96 << 20
 
-// limitFor leaves the collector a fifth of the live heap to work with. With less it would run without a pause, and the CPU
-// time would grow with the square of the list.
-func limitFor(live int64) int64 {
-	const runtimesOwn = 10 << 20
-	return max(usualLimit, live+live/5+runtimesOwn)
+// neededLimit is the soft limit of memory under which the heap may grow to usualHeap, or else by a quarter of what is in
+// use. With less room the collector would run without a pause, and the CPU time would grow with the square of the list.
+func neededLimit() int64 {
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"},
+		{Name: "/memory/classes/total:bytes"},
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"},
+		{Name: "/memory/classes/heap/released:bytes"},
+	}
+	metrics.Read(samples)
+	bytes := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
+	live := bytes(0)
+	overhead := bytes(1) - bytes(2) - bytes(3) - bytes(4) // stacks, the runtime's own, and the gaps between objects
+	return overhead + max(usualHeap, live+live/4)
 }
 
 // limiting is held while an import has the process's limit, so that each gives back the one that it has found.
@@ -29,20 +39,16 @@ func LimitMemory() (restore func()) {
 	if os.Getenv("GOMEMLIMIT") != "" || !limiting.TryLock() {
 		return func() {}
 	}
-	limit := limitFor(liveHeap())
-	before := debug.SetMemoryLimit(limit)
+	before := debug.SetMemoryLimit(neededLimit())
 	stop := make(chan struct{})
 	var following sync.WaitGroup
 	following.Go(func() {
-		ticker := time.NewTicker(20 * time.Millisecond)
+		ticker := time.NewTicker(100 * time.Millisecond)
 		defer ticker.Stop()
 		for {
 			select {
 			case <-ticker.C:
-				if needed := limitFor(liveHeap()); needed != limit { // setting it stops the world
-					limit = needed
-					debug.SetMemoryLimit(limit)
-				}
+				debug.SetMemoryLimit(neededLimit())
 			case <-stop:
 				return
 			}
@@ -54,11 +60,4 @@ func LimitMemory() (restore func()) {
 		debug.SetMemoryLimit(before)
 		limiting.Unlock()
 	}
-}
-
-// liveHeap is what the last collection has found in use.
-func liveHeap() int64 {
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(sample)
-	return int64(sample[0].Value.Uint64())
 }
