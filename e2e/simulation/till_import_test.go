@@ -29,7 +29,8 @@ type articleList struct {
 	firstCode string             // of a tin that the first piece changes
 }
 
-// drawList gives every row a stock, which only a new article takes.
+// drawList gives every tin a stock, which only a new one takes. The ware has none, since it would take that too if it
+// had never moved.
 func (w *walk) drawList(rows int) articleList {
 	l := articleList{ware: oneOf(w, mug, 2, 3), tins: map[string]article{}}
 	maps.Copy(l.tins, w.till.tins)
@@ -42,6 +43,8 @@ func (w *walk) drawList(rows int) articleList {
 		stock := a.firstCount.String()
 		if a.untracked {
 			stock = "N/A"
+		} else if code == skus[l.ware] {
+			stock = ""
 		}
 		fmt.Fprintf(&text, "%s,%s,%v,%v,%s,%s\n", code, name, a.price, a.cost, a.department, stock)
 		return a

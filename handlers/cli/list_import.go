@@ -32,7 +32,9 @@ type listImport[P listimport.Plan] struct {
 
 // run previews the list or imports it, and prints the plan. A list with faults fails.
 func (i listImport[P]) run(ctx context.Context, s *session) error {
-	defer listimport.LimitMemory()()
+	if s.program.OwnsProcess {
+		defer listimport.LimitMemory()()
+	}
 	var result listimport.Result[P]
 	err := s.open(i.db, store.Options{}, func(db *store.DB) (err error) {
 		result, err = listimport.Run(ctx, db, i.read, listimport.Request{Columns: i.columns, Write: i.Yes, Who: who()})

@@ -18,6 +18,7 @@ type Program struct {
 	Stdout, Stderr io.Writer
 	Environ        []string // KEY=value, looked up by the flags' twins; an empty value is no value
 	Terminal       bool     // Stdout is a terminal: invisible characters are spelled out
+	OwnsProcess    bool     // no other program runs in this process, so a command may tune its memory
 	Version        Version
 	Graph          func(RemoteConfig) graph.Graph
 	TargetNames    []string          // in the order in which they are listed

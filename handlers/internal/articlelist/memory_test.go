@@ -43,7 +43,7 @@ func TestImportHasItsOwnLimitOfMemory(t *testing.T) {
 	t.Setenv("GOMEMLIMIT", "")
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(servers))
 	runtime.GC()
-	restore := listimport.LimitMemory()
+	restore := listimport.MakeRoom()
 	listimport.LimitMemory()() // a second one leaves the limit to the first
 	during := debug.SetMemoryLimit(-1)
 	restore()

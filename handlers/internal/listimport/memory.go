@@ -12,7 +12,7 @@ import (
 // under 200 MB.
 const usualHeap = 96 << 20
 
-// neededLimit is the soft limit of memory under which the heap may grow to usualHeap, or else by a quarter of what is in
+// neededLimit is the soft limit of memory under which the heap may grow to usualHeap, or else by a fifth of what is in
 // use. With less room the collector would run without a pause, and the CPU time would grow with the square of the list.
 func neededLimit() int64 {
 	samples := []metrics.Sample{
@@ -26,15 +26,24 @@ func neededLimit() int64 {
 	bytes := func(i int) int64 { return int64(samples[i].Value.Uint64()) }
 	live := bytes(0)
 	overhead := bytes(1) - bytes(2) - bytes(3) - bytes(4) // stacks, the runtime's own, and the gaps between objects
-	return overhead + max(usualHeap, live+live/4)
+	return overhead + max(usualHeap, live+live/5)
 }
 
 // limiting is held while an import has the process's limit, so that each gives back the one that it has found.
 var limiting sync.Mutex
 
+// MakeRoom is LimitMemory for a server, whose own limit is too low for a long list. It leaves a higher limit alone, such as
+// that of a program which runs comanda inside itself.
+func MakeRoom() (restore func()) {
+	if debug.SetMemoryLimit(-1) >= neededLimit() {
+		return func() {}
+	}
+	return LimitMemory()
+}
+
 // LimitMemory keeps the process's soft limit of memory just above what an import needs, until the returned function is
-// called. A server's own limit is too low for a long list, and without one Go takes three times what is in use. A limit
-// that the operator has set stays. Of two imports at once, the first sets the limit for both.
+// called. Without a limit, Go takes three times what is in use. One that the operator has set stays. Of two imports at
+// once, the first sets the limit for both.
 func LimitMemory() (restore func()) {
 	if os.Getenv("GOMEMLIMIT") != "" || !limiting.TryLock() {
 		return func() {}
