@@ -53,7 +53,7 @@ var notForPrograms = []string{
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
 	"GET /restore", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up", "POST /restore/step",
 	"GET /articles", "GET /articles/export", "GET /articles/import", "POST /articles/import", "GET /articles/stock", "POST /articles/stock",
-	"POST /articles", "GET /articles/prices", "POST /articles/prices",
+	"POST /articles", "GET /articles/prices", "POST /articles/prices", "GET /articles/tax", "POST /articles/tax",
 	"GET /articles/unmatched", "POST /articles/unmatched", "GET /article", "POST /article",
 	"GET /credit/import", "POST /credit/import", "GET /reconcile", "POST /reconcile",
 	"GET /refund", "POST /refund", "POST /refund/undo", "POST /refund/paid", "GET /money", "POST /money",

@@ -212,7 +212,7 @@ func (c *counter) addresses() map[string][]string {
 		"/day": {"", "?span=month"}, "/waiting": {"", "?cause=given+back"}, "/article": {"?sku=S1"}, "/refund": {"?order=O1"},
 		"/rail/confirm": {"?do=retry&status=dead&all=1"}, "/waiting/confirm": {"?do=accept&all=given+back"}, "/attention/confirm": {"?kind=differ"},
 		"/api/till/sales": {"", "?q=sal"}, "/api/till/customers": {"", "?q=c"}, "/api/till/journal": {"?kind=sale"},
-		"/articles": {"", "?show=low", "?department=x"}, "/articles/prices": {"?percent=10"},
+		"/articles": {"", "?show=low", "?department=x"}, "/articles/prices": {"?percent=10"}, "/articles/tax": {"?rate=16"},
 		"/articles/stock": {"?kind=received", "?kind=received&sku=S1"}, "/day/receipts": {"?format=csv"},
 	}
 }

@@ -69,7 +69,7 @@ func TestOpenFormUndoesNoNewerChange(t *testing.T) {
 	s.do("POST", "/article", form).wants(303)
 	s.get(page.ArticlePath("J")).wants(200, "Jabón de olor", `name="price" value="20.00"`, `name="cost" value="14.50"`, ">10001</textarea>")
 	form.Set("price", "21")
-	s.do("POST", "/article", form).wants(303)
+	s.do("POST", "/article", form).wants(303).follow().wants(200, "had changed the field “price” to 20.00")
 	s.get(page.ArticlePath("J")).wants(200, `name="price" value="21.00"`, `name="cost" value="14.50"`)
 }
 

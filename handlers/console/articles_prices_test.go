@@ -85,10 +85,10 @@ func TestListHasDepartmentsCostsAndMargins(t *testing.T) {
 	s.account("cass", store.RoleCashier)
 	eve, cass := keyed(s.login("eve")), keyed(s.login("cass"))
 	s.do("GET", "/articles", nil, eve).wants(200, "17.40").never(`name="price"`)
-	for _, path := range []string{"/articles", "/articles?show=low", "/articles/export?show=low", "/articles/prices?percent=1", articles.StockPath + "?kind=received&sku=A"} {
+	for _, path := range []string{"/articles", "/articles?show=low", "/articles/export?show=low", "/articles/prices?percent=1", "/articles/tax?rate=1", articles.StockPath + "?kind=received&sku=A"} {
 		s.do("GET", path, nil, cass).wants(403)
 	}
-	for _, path := range []string{"/articles", "/articles/prices", articles.StockPath} {
+	for _, path := range []string{"/articles", "/articles/prices", "/articles/tax", articles.StockPath} {
 		s.do("POST", path, url.Values{}, cass).wants(403)
 		s.do("POST", path, url.Values{}, eve).wants(403)
 	}

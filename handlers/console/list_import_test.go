@@ -2,11 +2,9 @@ package console
 
 import (
 	"regexp"
-	"runtime/debug"
 	"strings"
 	"testing"
 
-	"comanda/handlers/console/internal/page"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )
@@ -75,17 +73,4 @@ func TestListOfCustomersHasTheSamePreview(t *testing.T) {
 	s := newShop(t)
 	preview := s.sendFile(path, "file", "Cliente,Límite MXN,Calle\nAna,5,Olmo\nEva,mucho,Pino").wants(422, "as they were understood", "Olmo", "1 row has a fault", "Save 1 change")
 	preview.carryOn(path, "shown", shownOn(preview)).wants(200, "1 change saved", "line 3: “mucho”").carryOn(path, "download", "odd").wants(200, "xl/")
-}
-
-// The test is not parallel, since the limit is the whole process's.
-func TestListGetsRoomInMemory(t *testing.T) {
-	const limit = 1 << 30
-	t.Setenv("GOMEMLIMIT", "")
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit))
-	giveBack := page.MakeRoom(&page.Upload{Data: make([]byte, 1<<20)})
-	during := debug.SetMemoryLimit(-1)
-	giveBack()
-	if after := debug.SetMemoryLimit(-1); during < limit+50<<20 || after != limit {
-		t.Errorf("the limit is %d while the list is planned, and %d afterwards", during, after)
-	}
 }

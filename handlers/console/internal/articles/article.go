@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,14 +18,35 @@ import (
 
 // articleEdit is the form of a known or a new article, as it is opened or was sent.
 type articleEdit struct {
-	Form    till.ArticleForm
-	Shown   string // see shownForm
-	Cost    costField
+	SKU, NewSKU string
+	ForgetCodes []string
+	Values      formValues
+	Shown       formValues // what a known one's form had when it was opened
+	Cost        costField  // its text is among the Values
+
 	ID      string // of a new one's form
 	CountID string // of the count in a known one's form
 	First   string // the stock of a new one, or of one that has been untracked
 	Back    string // where a new one leads, if it was missed at a scan or is the shop's first
 	Problem string
+}
+
+func readArticleEdit(f url.Values) articleEdit {
+	s := articleEdit{
+		SKU:         f.Get("sku"),
+		ForgetCodes: f["forget-code"],
+		Shown:       readCarried(f.Get("shown")),
+		Cost:        readCostField(f),
+		ID:          f.Get("id"),
+		CountID:     f.Get("count"),
+		First:       strings.TrimSpace(f.Get("stock")),
+		Back:        f.Get("back"),
+	}
+	s.Values = readValues(f, s.Shown)
+	if code := strings.TrimSpace(f.Get("new-sku")); code != strings.TrimSpace(s.SKU) { // an old form must not undo a renaming
+		s.NewSKU = code
+	}
+	return s
 }
 
 // articleRecord is what is read for an article's page.
@@ -78,11 +99,11 @@ func (c *Pages) article(v *page.Visit) error {
 	if err := plainQuery(v); err != nil {
 		return err
 	}
-	s := articleEdit{ID: rand.Text(), CountID: rand.Text(), Back: v.QueryParam("back")}
+	s := articleEdit{Values: formValues{}, ID: rand.Text(), CountID: rand.Text(), Back: v.QueryParam("back")}
 	if text := v.QueryParam("q"); text != "" && strings.Trim(text, "0123456789") == "" {
-		s.Form.Barcodes = []string{text}
+		s.Values[till.FieldBarcodes] = text
 	} else {
-		s.Form.Name = text
+		s.Values[till.FieldName] = text
 	}
 	return c.showArticle(v, v.QueryParam("sku"), s)
 }
@@ -95,12 +116,20 @@ func (c *Pages) showArticle(v *page.Visit, sku string, s articleEdit) error {
 		return err
 	}
 	status := http.StatusOK
-	s.Form.Currency = cmp.Or(s.Form.Currency, till.Currency(r.usualCurrency))
 	if s.Problem != "" {
 		status = http.StatusUnprocessableEntity
-	} else if r.article != nil {
-		s.Form = r.article.Form()
-		s.Shown = shownForm(*r.article, r.shop)
+	}
+	if r.article == nil {
+		s.Values[till.FieldCurrency] = cmp.Or(s.Values[till.FieldCurrency], r.usualCurrency)
+	} else {
+		stands := valuesOf(*r.article, r.shop.CostsWithTax)
+		if s.Shown == nil {
+			s.Shown = maps.Clone(stands)
+		}
+		if s.Problem != "" {
+			maps.Copy(stands, s.Values) // the page of an older release has not sent all
+		}
+		s.Values = stands
 	}
 	s.Cost.show(r.shop, r.article, s.Problem != "")
 	view := viewArticle(v, r, s)
@@ -123,10 +152,10 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	s := articleEdit{Form: readArticleForm(f), Shown: f.Get("shown"), Cost: readCostField(f), ID: f.Get("id"), CountID: f.Get("count"),
-		First: strings.TrimSpace(f.Get("stock")), Back: f.Get("back")}
+	s := readArticleEdit(f)
 	var a till.Article
-	who, sku := v.Who(), s.Form.SKU
+	var replaced formValues
+	who, sku := v.Who(), s.SKU
 	if s.ID != "" {
 		sku = ""
 	}
@@ -134,7 +163,7 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 		if s.ID != "" {
 			a, err = s.add(tx, who)
 		} else {
-			a, err = s.change(tx, who)
+			a, replaced, err = s.change(tx, who)
 		}
 		if err != nil {
 			return err
@@ -149,7 +178,6 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 		s.Problem = v.Lang.Say("article.costs_unsaid")
 	}
 	if s.Problem != "" {
-		s.Form.Archived = f.Get("archived") != ""
 		return c.showArticle(v, strings.ToValidUTF8(strings.ReplaceAll(sku, "\x00", ""), ""), s)
 	} else if err != nil {
 		return err
@@ -169,44 +197,37 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 	if a.SellsAtLoss() && next != page.ArticlePath(a.SKU) { // its own page says so anyway
 		text += " " + v.Lang.Say("article.at_loss")
 	}
-	return v.Done(next, text)
+	return v.Tell(next, &page.Flash{Text: text, Warn: len(replaced) > 0, Notes: s.tellReplaced(v.Lang, replaced)})
 }
 
-func readArticleForm(f url.Values) till.ArticleForm {
-	typed := func(name string) till.Typed { return till.Typed(strings.TrimSpace(f.Get(name))) }
-	a := till.ArticleForm{SKU: f.Get("sku"), Name: f.Get("name"), Unit: till.Unit(f.Get("unit")), Price: till.Typed(strings.Trim(f.Get("price"), page.MoneySigns)), Currency: till.Currency(typed("currency")),
-		TaxRate: typed("tax"), Minimum: typed("minimum"), Archived: f.Get("do") == "archive" || (f.Get("archived") != "" && f.Get("do") != "restore")}
-	a.Department, a.Untracked, a.FirstTaxRate = f.Get("department"), f.Has("untracked"), typed("first-tax")
-	if f.Has("cost") { // the page of an older release has none of these fields
-		a.Clears = till.ClearsAll()
-	}
-	a.ForgetCodes = f["forget-code"]
-	if code := strings.TrimSpace(f.Get("new-sku")); code != strings.TrimSpace(a.SKU) { // an old form must not undo a renaming
-		a.NewSKU = code
-	}
-	for line := range strings.Lines(f.Get("barcodes")) {
-		if line = strings.TrimSpace(line); line != "" {
-			a.Barcodes = append(a.Barcodes, line)
+// tellReplaced has a sentence for each of the replacedEdits.
+func (s articleEdit) tellReplaced(l *page.Language, replaced formValues) (notes []string) {
+	for _, f := range articleFields {
+		if value, isReplaced := replaced[f.Name]; isReplaced {
+			label := fieldLabel(l, f.Name)
+			if f.Name == till.FieldCost && s.Cost.Shops == costsWithTax {
+				label = l.Say("article.field.cost_with_tax")
+			}
+			value = page.Visible(valueText(l, f.Kind, value))
+			notes = append(notes, l.Say("article.replaced", "Field", label, "Value", value))
 		}
 	}
-	return a
+	return notes
 }
 
 // add puts a new article with its first count. It replaces none, and a repeat of its form changes nothing.
 func (s articleEdit) add(tx *store.Tx, who string) (till.Article, error) {
-	f := s.Form
-	if f.SKU = strings.TrimSpace(f.SKU); f.SKU == "" && len(f.Barcodes) > 0 {
-		f.SKU = f.Barcodes[0]
-	}
-	f.SKU = cmp.Or(f.SKU, "A-"+s.ID[:min(len(s.ID), 8)])
-	a, err := f.Article("")
+	firstBarcode, _, _ := strings.Cut(s.Values[till.FieldBarcodes], "\n")
+	sku := cmp.Or(strings.TrimSpace(s.SKU), firstBarcode, "A-"+s.ID[:min(len(s.ID), 8)])
+	patch := s.Values.patch(nil)
+	patch.CostsWithTax = s.Cost.Way == costsWithTax
+	a, err := patch.New(sku, "")
 	if err != nil {
 		return a, err
 	}
-	if a.Cost, err = s.Cost.net(a, nil); err != nil {
-		return a, err
+	if s.Cost.Way == "" && a.Cost != nil && isTaxed(a) {
+		return a, errCostsUnsaid
 	}
-	f.Cost = a.Form().Cost
 	was, taken, err := tx.Article(a.SKU)
 	switch {
 	case err != nil:
@@ -216,7 +237,7 @@ func (s articleEdit) add(tx *store.Tx, who string) (till.Article, error) {
 	case taken:
 		return was, nil
 	}
-	return s.putCounted(tx, f, s.ID, who)
+	return s.putCounted(tx, sku, patch, s.ID, who)
 }
 
 // isRepeat reports whether a new article is one that its form has added before. The store may have respelt its department.
@@ -224,26 +245,39 @@ func isRepeat(was, a till.Article) bool {
 	if store.Fold(a.Department) == store.Fold(was.Department) {
 		a.Department = was.Department
 	}
-	return reflect.DeepEqual(was.Form(), a.Form())
+	return !slices.ContainsFunc(articleFields, func(f till.ArticleField) bool { return f.Text(&was) != f.Text(&a) })
 }
 
-// change saves the form of a known article.
-func (s articleEdit) change(tx *store.Tx, who string) (till.Article, error) {
-	was, _, err := tx.Article(s.Form.SKU)
+// change saves the form of a known article. It also returns the edits of others that it has replaced.
+func (s articleEdit) change(tx *store.Tx, who string) (a till.Article, replaced formValues, err error) {
+	was, known, err := tx.Article(s.SKU)
 	if err != nil {
-		return was, err
+		return a, nil, err
 	}
-	s.keepUntouched(was)
-	f := s.Form
-	a, err := f.Over(was)
+	if !known && s.Shown != nil { // its edited fields alone would make no article
+		return a, nil, till.Refuse(till.NoArticle, s.SKU, "", "no article has the code %.100q", s.SKU)
+	}
+	shop, err := tx.TillShop()
 	if err != nil {
-		return a, err
+		return a, nil, err
 	}
-	if a.Cost, err = s.Cost.net(a, &was); err != nil {
-		return a, err
+	patch := s.Values.patch(s.Shown)
+	if s.Shown == nil {
+		patch = patch.Replacing()
 	}
-	f.Cost = a.Form().Cost
-	return s.putCounted(tx, f, s.CountID, who)
+	if s.NewSKU != "" {
+		patch.Set(till.FieldSKU, s.NewSKU)
+	}
+	patch.ForgetCodes = s.ForgetCodes
+	if err := s.Cost.sayWay(&patch, was, shop); err != nil {
+		return a, nil, err
+	}
+	a, err = s.putCounted(tx, s.SKU, patch, s.CountID, who)
+	if err != nil {
+		return a, nil, err
+	}
+	shownWithTax := s.Cost.Shops == costsWithTax
+	return a, replacedEdits(s.Shown, valuesOf(was, shownWithTax), valuesOf(a, shownWithTax)), nil
 }
 
 // lateRefusal hides a refusal that came after a write. AtTill would keep that write, and the article be saved by half.
@@ -252,9 +286,9 @@ type lateRefusal struct{ refusal *till.Refusal }
 func (l lateRefusal) Error() string { return l.refusal.Why }
 
 // putCounted saves a form, and then the stock that was typed in it, if that is kept here.
-func (s articleEdit) putCounted(tx *store.Tx, f till.ArticleForm, id, who string) (till.Article, error) {
+func (s articleEdit) putCounted(tx *store.Tx, sku string, patch till.ArticlePatch, id, who string) (till.Article, error) {
 	count := till.StockAct{ID: id, Kind: till.Counted, Quantity: till.Typed(s.First)}
-	a, _, err := tx.PutArticle(f, who)
+	a, _, err := tx.PatchArticle(sku, patch, who)
 	if err != nil {
 		return a, err
 	}

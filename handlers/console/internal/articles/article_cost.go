@@ -34,16 +34,20 @@ func readCostField(f url.Values) costField {
 	return costField{Typed: till.Typed(strings.Trim(f.Get("cost"), page.MoneySigns)), Way: f.Get("costs"), Shops: f.Get("shops-costs")}
 }
 
-// show fills the field for an article, or for nil. A form that was refused keeps what was typed.
-func (c *costField) show(shop till.Shop, a *till.Article, refused bool) {
+// wayOf is a shop's answer, or "".
+func wayOf(shop till.Shop) string {
 	switch {
 	case !shop.CostsSaid:
-		c.Shops = ""
+		return ""
 	case shop.CostsWithTax:
-		c.Shops = costsWithTax
-	default:
-		c.Shops = costsWithoutTax
+		return costsWithTax
 	}
+	return costsWithoutTax
+}
+
+// show fills the field for an article, or for nil. A form that was refused keeps what was typed.
+func (c *costField) show(shop till.Shop, a *till.Article, refused bool) {
+	c.Shops = wayOf(shop)
 	if a != nil {
 		c.Stands = string(shop.TypedCost(*a))
 	}
@@ -52,20 +56,51 @@ func (c *costField) show(shop till.Shop, a *till.Article, refused bool) {
 	}
 }
 
-// net is the cost without tax that the field gives the article a. was is nil for a new one.
-func (c costField) net(a till.Article, was *till.Article) (*money.Amount, error) {
+// sayWay tells the patch of a known article how the person reckons its cost. It returns errCostsUnsaid if that matters, and
+// neither the form nor the shop has said it.
+func (c costField) sayWay(patch *till.ArticlePatch, was till.Article, shop till.Shop) error {
+	_, isEdited := patch.Get(till.FieldCost)
+	if c.Way != "" {
+		patch.CostsWithTax = c.Way == costsWithTax
+		// A new answer is also about the figure that she has left. It is no longer new when the form is sent again.
+		isNewAnswer := c.Way != c.Shops && c.Shops == wayOf(shop)
+		if isNewAnswer && !isEdited {
+			patch.Set(till.FieldCost, string(till.Shop{CostsWithTax: c.Shops == costsWithTax}.TypedCost(was)))
+		}
+		return nil
+	}
+
+	a, err := patch.Apply(was)
+	if err != nil {
+		return err
+	}
+	if a.Cost == nil {
+		return nil
+	}
+	hasNewCost := !till.SamePrice(a.Cost, was.Cost)
+	hasNewRate := !a.TaxRate.Equal(was.TaxRate) || !a.FirstTaxRate.Equal(was.FirstTaxRate)
+	if (hasNewCost && isTaxed(a)) || (hasNewRate && !shop.CostsSaid) {
+		return errCostsUnsaid
+	}
+	patch.CostsWithTax = shop.CostsWithTax && !isEdited
+	return nil
+}
+
+// net is the cost without tax that a delivery gives an article.
+func (c costField) net(a till.Article) (*money.Amount, error) {
 	if c.Typed == "" {
 		return a.Cost, nil
 	}
-	typed, err := c.Typed.Cost(a.Currency)
+	patch := till.ArticlePatch{CostsWithTax: c.Way == costsWithTax}
+	patch.Set(till.FieldCost, string(c.Typed))
+	costed, err := patch.Apply(a)
 	if err != nil {
 		return nil, err
 	}
-	isAsShown := was != nil && was.Cost != nil && was.Cost.Equal(typed)
-	if c.Way == "" && isTaxed(a) && !isAsShown {
+	if c.Way == "" && isTaxed(a) {
 		return nil, errCostsUnsaid
 	}
-	return new(till.Shop{CostsWithTax: c.Way == costsWithTax}.NetCost(typed, a)), nil
+	return costed.Cost, nil
 }
 
 // remember makes an answer that was given in this form the shop's way.

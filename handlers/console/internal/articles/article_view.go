@@ -2,7 +2,7 @@ package articles
 
 import (
 	"cmp"
-	"strings"
+	"slices"
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
@@ -35,12 +35,43 @@ type articleFacts struct {
 	IsLow       bool
 	Minimum     string
 
-	SKU, Department       string
+	SKU                   string
+	Plain                 []plainField
 	FirstTax, Tax         string
 	Barcodes, FormerCodes []string
 	IDs                   []shownID
 
 	StockActs []link
+}
+
+// plainField is a field that needs no place of its own on the page. Its label is the message "article." and its name.
+type plainField struct {
+	Name, Label, Value string
+	IsTicked           bool   // of a flag
+	Suggestions        string // the id of their list
+}
+
+// placedFields have their own places in article.html. A new field of text, a number or a flag needs none.
+var placedFields = []string{till.FieldSKU, till.FieldName, till.FieldPrice, till.FieldCost, till.FieldUnit, till.FieldTaxRate,
+	till.FieldFirstTaxRate, till.FieldCurrency, till.FieldBarcodes, till.FieldMinimum, till.FieldArchived}
+
+func plainFields(l *page.Language, values formValues) (texts, flags []plainField) {
+	for _, f := range articleFields {
+		if slices.Contains(placedFields, f.Name) {
+			continue
+		}
+		field := plainField{Name: f.Name, Label: l.Say("article." + f.Name), Value: values[f.Name]}
+		if f.Name == till.FieldDepartment {
+			field.Suggestions = "departments"
+		}
+		if f.Kind == till.FlagField {
+			field.IsTicked = field.Value == "true"
+			flags = append(flags, field)
+		} else {
+			texts = append(texts, field)
+		}
+	}
+	return texts, flags
 }
 
 type shownID struct {
@@ -53,19 +84,19 @@ type articleFormView struct {
 	IsRefused bool
 	Hidden    []hiddenField
 
-	Name, Price, Cost    string
-	CostLabel            string
-	ShopsCosts           string // see costField.Shops
-	Units                []option
-	Tax, FirstTax        string
-	Currency, Department string
-	Departments          []string
-	Barcodes             string
-	IsUntracked          bool
-	AsksStock            bool
-	Stock, Minimum       string
-	Code                 string
-	FormerCodes          []option
+	Name, Price, Cost string
+	CostLabel         string
+	ShopsCosts        string // see costField.Shops
+	Units             []option
+	Tax, FirstTax     string
+	Currency          string
+	Texts, Flags      []plainField
+	Departments       []string
+	Barcodes          string
+	AsksStock         bool
+	Stock, Minimum    string
+	Code              string
+	FormerCodes       []option
 
 	// The question on costs stands beside the cost until it is answered, and then with the first tax.
 	OpenQuestion, AnsweredQuestion *costsQuestion
@@ -114,7 +145,6 @@ func viewFacts(v *page.Visit, r articleRecord) *articleFacts {
 		Level:       quantity(l, a.Stock, a.Unit),
 		IsLow:       a.Low,
 		SKU:         a.SKU,
-		Department:  a.Department,
 		Tax:         l.Shelf(a.TaxRate, ""),
 		Barcodes:    a.Barcodes,
 		FormerCodes: a.FormerCodes,
@@ -127,6 +157,8 @@ func viewFacts(v *page.Visit, r articleRecord) *articleFacts {
 			facts.Profit = l.Amount(profit.String(), string(a.Currency))
 		}
 	}
+	texts, _ := plainFields(l, valuesOf(a, false))
+	facts.Plain = slices.DeleteFunc(texts, func(f plainField) bool { return f.Value == "" })
 	if !a.FirstTaxRate.IsZero() {
 		facts.FirstTax = l.Shelf(a.FirstTaxRate, "")
 	}
@@ -143,30 +175,27 @@ func viewFacts(v *page.Visit, r articleRecord) *articleFacts {
 }
 
 func viewForm(l *page.Language, r articleRecord, s articleEdit) *articleFormView {
-	a, f := r.article, s.Form
+	a, values := r.article, s.Values
 	form := &articleFormView{
 		IsNew:       a == nil,
 		IsRefused:   s.Problem != "",
-		Name:        f.Name,
-		Price:       string(f.Price),
-		Cost:        string(s.Cost.Typed),
+		Name:        values[till.FieldName],
+		Price:       values[till.FieldPrice],
+		Cost:        values[till.FieldCost],
 		CostLabel:   l.Say("article.cost"),
 		ShopsCosts:  s.Cost.Shops,
-		Tax:         string(f.TaxRate),
-		Currency:    string(f.Currency),
-		Department:  f.Department,
+		Tax:         values[till.FieldTaxRate],
+		FirstTax:    values[till.FieldFirstTaxRate],
+		Currency:    values[till.FieldCurrency],
 		Departments: r.departments,
-		Barcodes:    strings.Join(f.Barcodes, "\n"),
-		IsUntracked: f.Untracked,
+		Barcodes:    values[till.FieldBarcodes],
 		AsksStock:   r.keepsStock && (a == nil || a.Untracked),
 		Stock:       s.First,
-		Minimum:     string(f.Minimum),
+		Minimum:     values[till.FieldMinimum],
 	}
-	for _, unit := range []till.Unit{till.Piece, till.Kilo} {
-		form.Units = append(form.Units, option{string(unit), l.Say("article.unit." + string(unit)), unit == f.Unit})
-	}
-	if f.FirstTaxRate != "0" {
-		form.FirstTax = string(f.FirstTaxRate)
+	form.Texts, form.Flags = plainFields(l, values)
+	for _, unit := range []string{string(till.Piece), string(till.Kilo)} {
+		form.Units = append(form.Units, option{unit, l.Say("article.unit." + unit), unit == values[till.FieldUnit]})
 	}
 	form.ShowsMoreTax = form.FirstTax != "" || form.IsRefused
 	if r.shop.CostsSaid {
@@ -177,15 +206,15 @@ func viewForm(l *page.Language, r articleRecord, s articleEdit) *articleFormView
 	}
 	if a == nil {
 		form.Hidden = []hiddenField{{"id", s.ID}, {"back", s.Back}}
-		form.Code = f.SKU
+		form.Code = s.SKU
 		return form
 	}
 
-	form.Hidden = []hiddenField{{"sku", a.SKU}, {"count", s.CountID}, {"shown", s.Shown}}
+	form.Hidden = []hiddenField{{"sku", a.SKU}, {"count", s.CountID}, {"shown", s.Shown.carried()}}
 	if a.Archived {
 		form.Hidden = append(form.Hidden, hiddenField{"archived", "1"})
 	}
-	form.Code = cmp.Or(f.NewSKU, a.SKU)
+	form.Code = cmp.Or(s.NewSKU, a.SKU)
 	for _, code := range a.FormerCodes {
 		form.FormerCodes = append(form.FormerCodes, option{Value: code, Label: l.Say("article.forget_code", "Code", page.Visible(code))})
 	}

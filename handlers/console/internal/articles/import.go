@@ -46,10 +46,10 @@ func unsavedArticles(tx *store.Tx) (int, error) {
 
 // importArticles shows what a list would change. With the digest of that preview, it makes the changes.
 func (c *Pages) importArticles(v *page.Visit, file *page.Upload) error {
-	defer page.MakeRoom(file)()
+	defer listimport.MakeRoom()()
 	f := file.Fields
 	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
-		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids"), Costs: f.Get("costs")}
+		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids"), Costs: f.Get("costs"), Stock: f.Get("stock")}
 	opt.SkipOdd = true
 	var list articlelist.List
 	read := func(columns spreadsheet.Choice) listimport.List[articlelist.Plan] {
@@ -70,7 +70,7 @@ func (c *Pages) importArticles(v *page.Visit, file *page.Upload) error {
 		return result.DownloadOddRows(v)
 	}
 	p := result.Plan
-	if p.Applied && len(p.Changes) == 0 {
+	if p.Applied && p.Changes.Len() == 0 {
 		result.Done = v.Lang.Say("articles_import.nothing")
 	} else if p.Applied {
 		result.Done = v.Lang.Say("articles_import.done", "New", p.New, "Changed", p.Changed)

@@ -39,21 +39,29 @@ func viewUpload(v *page.Visit, form uploadForm) *uploadForm {
 type importPreview struct {
 	List      page.ListView[articlelist.Plan] // for the parts that all imports share
 	HasFaults bool
-	IsStale   bool
+	Stale     string // why a confirmation has not saved all
 	Summary   string
 
 	Costs   *importCosts
 	Choices importChoices
+	Stock   *stockQuestion
 	Save    *importSave // nil if nothing can be saved yet
 
 	Skipped *skippedRows
 	Changes page.Clipped[changeRow]
 }
 
-// importCosts asks whether the list's costs include tax.
+// stockQuestion asks whether to keep the stock of new articles for which the list has none.
+type stockQuestion struct {
+	Count     int
+	KeepsNone bool
+}
+
+// importCosts asks whether the list's costs include tax, or else how the shop types its own.
 type importCosts struct {
-	Answers *costsQuestion
-	IsOpen  bool // nothing is saved before it is answered
+	Question string
+	Answers  *costsQuestion
+	IsOpen   bool // nothing is saved before it is answered
 }
 
 type importChoices struct {
@@ -77,16 +85,17 @@ type skippedRows struct {
 
 type changeRow struct {
 	Name, SKU       string
-	Fields          []changedField // none for a new article
+	IsNew           bool
+	Differences     []difference
 	OldPrice, Price string
 	Tax, Stock      string
 }
 
-type changedField struct {
-	Label          string
-	Was            string // of a name or a code
-	FollowsAnother bool
-}
+// difference is a value that changes. That of a new article has no Before.
+type difference struct{ Label, Before, After string }
+
+// importRowsShown is how many changes a preview has.
+const importRowsShown = 500
 
 // articleQuestions are the notes, and the faults of odd rows, that the form of choices answers.
 var articleQuestions = []spreadsheet.Phrase{articlelist.FirstShop, articlelist.NoTax, spreadsheet.AmbiguousNumber}
@@ -96,29 +105,43 @@ func viewPreview(l *page.Language, list page.ListView[articlelist.Plan], opt art
 	view := &importPreview{
 		List:      list,
 		HasFaults: len(p.Faults) > 0,
-		IsStale:   list.Stale && p.Saved == 0,
 		Summary:   l.Say("articles_import.nothing"),
 		Choices:   viewChoices(l, list, opt, shops),
 	}
-	asksCosts := p.Doubts.Has(articlelist.CostsUnsaid) && !p.Applied
-	if asksCosts || (opt.Costs != "" && !p.Applied) {
-		view.Costs = &importCosts{Answers: askCosts(opt.Costs), IsOpen: asksCosts}
+	if list.Stale && p.Saved > 0 {
+		view.Stale = l.Say("articles_import.edited")
+	} else if list.Stale {
+		view.Stale = l.Say("articles_import.stale")
+	}
+	asksOfList, asksOfShop := p.Doubts.Has(articlelist.CostsUnsaid), p.Doubts.Has(articlelist.WayUnsaid)
+	asksCosts := asksOfList || asksOfShop
+	if !p.Applied && (asksCosts || opt.Costs != "") {
+		view.Costs = &importCosts{Question: l.Say("articles_import.costs"), Answers: askCosts(opt.Costs), IsOpen: asksCosts}
+		hasNoCosts := list.Layout.Found()["cost"] == ""
+		if hasNoCosts || (asksOfShop && !asksOfList) {
+			view.Costs.Question = l.Say("article.costs")
+		}
 	}
 	if len(p.Skipped) > 0 && !view.HasFaults {
 		view.Skipped = &skippedRows{Count: len(p.Skipped), Remarks: l.Remarks(p.Skipped)}
 	}
-	if p.Applied || len(p.Changes) == 0 {
+	if p.Applied || p.Changes.Len() == 0 {
 		return view
 	}
 	view.Summary = l.Say("articles_import.preview", "New", p.New, "Changed", p.Changed, "Same", p.Unchanged, "Skipped", len(p.Skipped))
-	if !asksCosts {
-		view.Save = &importSave{Digest: p.Digest(), Count: len(p.Changes)}
+	if p.WithoutStock > 0 {
+		view.Stock = &stockQuestion{Count: p.WithoutStock, KeepsNone: opt.Stock == articlelist.KeepNoStock}
 	}
-	shown := page.Clip(p.Changes)
-	view.Changes.More = shown.More
-	for _, c := range shown.Rows {
+	if !asksCosts {
+		view.Save = &importSave{Digest: p.Digest(), Count: p.Changes.Len()}
+	}
+	for c := range p.Changes.All() {
+		if len(view.Changes.Rows) == importRowsShown {
+			break
+		}
 		view.Changes.Rows = append(view.Changes.Rows, viewChange(l, c))
 	}
+	view.Changes.More = p.Changes.Len() - len(view.Changes.Rows)
 	return view
 }
 
@@ -151,6 +174,7 @@ func viewChange(l *page.Language, c articlelist.Change) changeRow {
 	row := changeRow{
 		Name:  c.Name,
 		SKU:   c.SKU,
+		IsNew: c.Was == nil,
 		Price: l.ArticlePrice(c.Article),
 		Tax:   l.Shelf(c.TaxRate, ""),
 		Stock: quantity(l, c.Stock, c.Unit),
@@ -158,19 +182,25 @@ func viewChange(l *page.Language, c articlelist.Change) changeRow {
 	if !c.FirstTaxRate.IsZero() {
 		row.Tax = l.Shelf(c.FirstTaxRate, "") + " + " + row.Tax
 	}
-	if c.Was == nil {
-		return row
+	if c.Was != nil {
+		row.OldPrice = l.ArticlePrice(*c.Was)
 	}
-	row.OldPrice = l.ArticlePrice(*c.Was)
-	for i, name := range c.Fields {
-		field := changedField{Label: l.Say("articles_import.field." + name), FollowsAnother: i > 0}
-		switch name {
-		case till.FieldName:
-			field.Was = c.Was.Name
-		case till.FieldSKU:
-			field.Was = c.Was.SKU
+	inColumns := []string{till.FieldPrice, till.FieldTaxRate, till.FieldFirstTaxRate, articlelist.Stock}
+	for _, d := range c.Differences() {
+		shown := difference{Label: fieldLabel(l, d.Field), After: differenceText(l, d, d.After)}
+		if c.Was != nil {
+			shown.Before = differenceText(l, d, d.Before)
+		} else if d.Kind != till.NumberField || slices.Contains(inColumns, d.Field) {
+			continue // of a new article, only the figures that no column has
 		}
-		row.Fields = append(row.Fields, field)
+		row.Differences = append(row.Differences, shown)
 	}
 	return row
+}
+
+func differenceText(l *page.Language, d articlelist.Difference, text string) string {
+	if d.Field == till.FieldUnit {
+		return l.Say("article.unit." + text)
+	}
+	return valueText(l, d.Kind, text)
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"fmt"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -19,8 +18,7 @@ import (
 
 // percentForm asks to change the prices of a selection by a percentage, and has what that would do.
 type percentForm struct {
-	articleQuery
-	Picked []string // the codes of the ticked rows; without any, all that the query finds are meant
+	selection
 
 	ID      string // is drawn when the page is opened
 	Lowers  bool
@@ -58,16 +56,13 @@ func (s percentForm) actID() string {
 }
 
 func readPercentForm(f url.Values) (percentForm, error) {
-	s := percentForm{articleQuery: readArticleQuery(f), Picked: f["pick"], ID: cmp.Or(f.Get("id"), rand.Text()),
+	chosen, err := readSelection(f)
+	s := percentForm{selection: chosen, ID: cmp.Or(f.Get("id"), rand.Text()),
 		Lowers: f.Get("way") == "lower", Percent: strings.Trim(f.Get("percent"), "+% "), Step: f.Get("step")}
-	s.Show = ""
 	if unsigned, hasMinus := strings.CutPrefix(s.Percent, "-"); hasMinus {
 		s.Percent, s.Lowers = unsigned, true
 	}
-	if len(s.Picked) > articlesOnAPage || !page.IsPlainText(f) {
-		return s, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
-	}
-	return s, nil
+	return s, err
 }
 
 // readSteps offers the roundings of the shop's currency. The first choice is the shop's smallest coin.
@@ -102,22 +97,6 @@ func (s percentForm) repricing() (by till.Repricing, err error) {
 	return by, err
 }
 
-// selection reads the articles that are meant. It stops once they are more than store.MostPrices.
-func (s percentForm) selection(v *page.Visit) (all []till.Article, err error) {
-	if len(s.Picked) == 0 {
-		return readFound(v, s.articleQuery, store.MostPrices)
-	}
-	var byCode map[string]till.Article
-	err = v.View(func(tx *store.Tx) (err error) {
-		byCode, err = tx.ArticlesWith(s.Picked)
-		return err
-	})
-	all = slices.SortedFunc(maps.Values(byCode), func(a, b till.Article) int {
-		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.SKU, b.SKU))
-	})
-	return slices.CompactFunc(all, func(a, b till.Article) bool { return a.SKU == b.SKU }), err // by a former code too
-}
-
 // reckon gives the form its changes, or its Problem. saved is true if this very act was confirmed before.
 func (s *percentForm) reckon(v *page.Visit) (by till.Repricing, saved bool, err error) {
 	err = v.View(func(tx *store.Tx) error {
@@ -131,7 +110,7 @@ func (s *percentForm) reckon(v *page.Visit) (by till.Repricing, saved bool, err 
 	if saved {
 		return by, true, nil
 	}
-	articles, err := s.selection(v)
+	articles, err := s.articles(v)
 	if err != nil {
 		return by, false, err
 	}

@@ -25,13 +25,6 @@ type percentView struct {
 	ChangesNothing bool
 }
 
-// selectionView says which articles are meant.
-type selectionView struct {
-	Text       string
-	Department string
-	Count      int64
-}
-
 type percentPreview struct {
 	Heading   string
 	Count     int
@@ -53,21 +46,11 @@ func (s percentForm) view(l *page.Language) percentView {
 		BackHref:  s.Path(s.After),
 		IsStale:   s.Stale,
 		Problem:   s.Problem,
-		Selection: selectionView{Text: l.Say("percent.all"), Department: s.Department, Count: int64(s.Selected)},
-		Hidden:    s.hidden(),
+		Selection: s.describe(l, s.Selected),
+		Hidden:    append(s.hidden(), hiddenField{"id", s.ID}),
 		Lowers:    s.Lowers,
 		Percent:   s.Percent,
 	}
-	if len(s.Picked) > 0 {
-		view.Selection.Text = l.Say("percent.picked")
-		view.Selection.Department = ""
-	} else if s.Text != "" {
-		view.Selection.Text = l.Say("percent.found", "Text", page.Visible(s.Text))
-	}
-	for _, sku := range s.Picked {
-		view.Hidden = append(view.Hidden, hiddenField{"pick", sku})
-	}
-	view.Hidden = append(view.Hidden, hiddenField{"id", s.ID})
 	for _, step := range s.Steps {
 		view.Steps = append(view.Steps, option{step.String(), l.Shelf(step, ""), step.String() == s.Step})
 	}

@@ -49,7 +49,7 @@ func (d deliveryForm) addTo(act *till.StockAct, l *page.Language, a till.Article
 	if d.isEmpty() {
 		return objection{}, nil
 	}
-	cost, err := d.Cost.net(a, nil)
+	cost, err := d.Cost.net(a)
 	if errors.Is(err, errCostsUnsaid) {
 		return objection{sentence: l.Say("article.costs_unsaid")}, nil
 	}

@@ -26,6 +26,8 @@ func (c *Pages) Routes() []access.Route {
 		c.Post("/articles", c.savePrices),
 		c.Form("/articles/prices", c.percentPage),
 		c.Post("/articles/prices", c.savePercent),
+		c.Form("/articles/tax", c.taxPage),
+		c.Post("/articles/tax", c.saveTax),
 		c.Get("/articles/export", c.exportArticles),
 		c.Get("/articles/import", c.articlesImportPage),
 		c.Post("/articles/import", c.WithUpload(c.importArticles)),

@@ -1,6 +1,8 @@
 package articles
 
 import (
+	"strings"
+
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/money"
 	"comanda/schema/till"
@@ -93,4 +95,22 @@ func stockActs(l *page.Language, sku string) (acts []link) {
 		acts = append(acts, link{Label: l.Say("stock.do." + string(kind)), Href: href(StockPath, "kind", kind, "sku", sku)})
 	}
 	return acts
+}
+
+// fieldLabel names a field of an article, or another value that an import sets, within a sentence.
+func fieldLabel(l *page.Language, name string) string { return l.Say("article.field." + name) }
+
+// valueText words the text of a field for a person.
+func valueText(l *page.Language, kind till.FieldKind, text string) string {
+	switch {
+	case text == "":
+		return "–"
+	case kind == till.NumberField:
+		return strings.Replace(text, ".", l.DecimalMark(), 1)
+	case kind == till.FlagField && text == "true":
+		return l.Say("article.yes")
+	case kind == till.FlagField:
+		return l.Say("article.no")
+	}
+	return text
 }

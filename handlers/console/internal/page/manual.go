@@ -27,6 +27,7 @@ var HelpSections = map[string]string{
 	"articles_stock":     "articles#keep-the-stock",
 	"articles_low":       "articles#what-to-order",
 	"articles_percent":   "articles#change-prices",
+	"articles_tax":       "articles#change-the-tax-rate",
 	"articles_unmatched": "articles#lines-without-an-article",
 	"articles_import":    "articles#import-your-list",
 

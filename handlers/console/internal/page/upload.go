@@ -80,6 +80,7 @@ func (v *Visit) upload() (*Upload, error) {
 		return nil, bad
 	}
 	defer in.Close()
+	r.MultipartForm.File = nil // or its copy of the file would stay in memory while a list is planned
 	if u.Data, err = io.ReadAll(io.LimitReader(in, spreadsheet.MaxBytes+1)); err != nil {
 		return nil, bad
 	}
