@@ -84,5 +84,5 @@ func TestCashiersPage(t *testing.T) {
 	}
 	login := s.do("POST", "/login", url.Values{"name": {"ana"}, "password": {goodPassword}}).wants(303)
 	session, _, _ := strings.Cut(login.header.Get("Set-Cookie"), ";")
-	s.do("GET", "/cashiers", nil, func(r *http.Request) { r.Header.Set("Cookie", session) }).wants(200, "Remove the user eva").never(`value="ana"><input type="hidden" name="seen"`)
+	s.do("GET", "/cashiers", nil, func(r *http.Request) { r.Header.Set("Cookie", session) }).wants(200, "Remove the user eva").never(`name="name" value="ana"`)
 }

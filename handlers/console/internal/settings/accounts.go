@@ -13,7 +13,7 @@ import (
 	"comanda/store"
 )
 
-// refuseAccess shows an accessFault above the forms of a page, and returns any other error.
+// refuseAccess shows a page.AccessFault above the forms of a page, and returns any other error.
 func refuseAccess(v *page.Visit, back string, err error) error {
 	if errors.Is(err, store.ErrNoOwner) {
 		err = page.AccessFault("access.owner_first")
@@ -74,6 +74,7 @@ func (c *Pages) saveAccount(v *page.Visit, f url.Values, back string) error {
 	return v.Tell(back, &page.Flash{Text: v.Lang.Say("access.done."+change.do, "Name", change.Name), Notes: notes})
 }
 
+// ReadAccountChange checks a form about one account, and hashes its password.
 func (c *Pages) ReadAccountChange(v *page.Visit, f url.Values) (a AccountChange, err error) {
 	a = AccountChange{do: f.Get("do"), Name: strings.ToLower(strings.TrimSpace(f.Get("name"))), role: f.Get("role"), seen: f.Get("seen")}
 	byFile := slices.ContainsFunc(c.Settings, func(s page.Setting) bool { return s.Name == "--admin-password-file" && s.Value != "" })
@@ -153,7 +154,8 @@ func (c *Pages) addToken(v *page.Visit) error {
 	if err != nil {
 		return refuseAccess(v, "/sessions", err)
 	}
-	return v.Show(http.StatusOK, "token", page.Sheet{Path: "/sessions", Body: map[string]any{"Name": name, "Role": role, "Token": token, "Notes": notes}})
+	view := tokenView{Name: name, Role: roleLabel(v.Lang, role), Token: token, Notes: notes}
+	return v.Show(http.StatusOK, "token", page.Sheet{Path: "/sessions", Body: view})
 }
 
 // changeAccess runs a change of users or tokens. If that made the first cashier or removed the last, notes say what

@@ -5,6 +5,7 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"runtime"
 	"strconv"
 	"strings"
 
@@ -13,8 +14,8 @@ import (
 	"comanda/handlers/internal/recovery"
 )
 
-// codeSheet is the form for the one-time code.
-type codeSheet struct {
+// codeTry is the form for the one-time code, with what came of sending it.
+type codeTry struct {
 	Typed    string
 	Wrong    bool
 	Minutes  int64          // until the next try
@@ -25,17 +26,59 @@ type codeSheet struct {
 	TypedKey string         // of that try, so that one wrong character can be mended
 }
 
-func (c *Pages) newCodeSheet() codeSheet {
+func (c *Pages) newCodeTry() codeTry {
 	loss, _ := c.Recovery.State()
-	return codeSheet{Loss: loss, TakesKey: c.Recovery.TakesKey()}
+	return codeTry{Loss: loss, TakesKey: c.Recovery.TakesKey()}
 }
 
-func showCode(v *page.Visit, status int, s codeSheet) error {
-	sheet := page.Sheet{Title: v.Lang.Say("code.title"), Path: page.CodePath, Body: s}
-	if s.Loss != nil {
-		sheet.Title = v.Lang.Say("hold.is." + string(s.Loss.Kind))
+// codeView is the page that asks for the code.
+type codeView struct {
+	Heading     string
+	IsUseless   bool   // no code works, so the page only says how to make a user
+	Error       string // of the last try, or ""
+	IsAfterLoss bool
+	KeyForm     *recoveryKeyForm // nil unless the recovery key does as well
+	Code        string           // as it was typed
+	Command     boxCommand
+}
+
+type recoveryKeyForm struct {
+	Key string // as it was typed
+}
+
+// boxCommand is a command to type at the machine.
+type boxCommand struct {
+	Name        string
+	IsOnWindows bool
+}
+
+func newCodeView(l *page.Language, s codeTry) codeView {
+	view := codeView{Heading: l.Say("code.title"), IsUseless: s.NotEmpty, Code: s.Typed}
+	view.Command = boxCommand{Name: "code", IsOnWindows: runtime.GOOS == "windows"}
+	if s.NotEmpty {
+		view.Command.Name = "passwd"
 	}
-	return v.Show(status, "code", sheet)
+	if s.Loss != nil {
+		view.Heading = l.Say("hold.is." + string(s.Loss.Kind))
+		view.IsAfterLoss = true
+	}
+	switch {
+	case s.Minutes > 0:
+		view.Error = l.Say("login.wait", "N", s.Minutes)
+	case s.Wrong && s.ByKey:
+		view.Error = l.Say("loss.wrong_key")
+	case s.Wrong:
+		view.Error = l.Say("code.wrong")
+	}
+	if s.TakesKey {
+		view.KeyForm = &recoveryKeyForm{Key: s.TypedKey}
+	}
+	return view
+}
+
+func showCode(v *page.Visit, status int, s codeTry) error {
+	view := newCodeView(v.Lang, s)
+	return v.Show(status, "code", page.Sheet{Title: view.Heading, Path: page.CodePath, Body: view})
 }
 
 // codePage is GET /code.
@@ -47,13 +90,13 @@ func (c *Pages) codePage(v *page.Visit) error {
 	case err != nil && !errors.Is(err, access.ErrNotEmpty):
 		return err
 	}
-	s := c.newCodeSheet()
+	s := c.newCodeTry()
 	s.NotEmpty = err != nil
 	return showCode(v, http.StatusOK, s)
 }
 
 // tryCode tries the code of a form, or its recovery key, and returns the key of the visitor's cookie.
-func tryCode(v *page.Visit, s *codeSheet) (key string, err error) {
+func tryCode(v *page.Visit, s *codeTry) (key string, err error) {
 	c, r := v.Site, v.Request()
 	s.ByKey = s.TakesKey && strings.HasPrefix(r.Header.Get("Content-Type"), "multipart/")
 	if s.ByKey {
@@ -71,7 +114,7 @@ func tryCode(v *page.Visit, s *codeSheet) (key string, err error) {
 
 // giveCode is POST /code.
 func (c *Pages) giveCode(v *page.Visit) error {
-	s, status := c.newCodeSheet(), http.StatusForbidden
+	s, status := c.newCodeTry(), http.StatusForbidden
 	key, err := tryCode(v, &s)
 	var wait *access.TooManyTries
 	switch {
@@ -81,7 +124,7 @@ func (c *Pages) giveCode(v *page.Visit) error {
 	case errors.Is(err, access.ErrNoCode):
 		return v.Back("/")
 	case errors.Is(err, access.ErrCodeUsed):
-		return showLogin(v, http.StatusUnauthorized, loginSheet{Next: "/", Wrong: "code.used"})
+		return showLogin(v, http.StatusUnauthorized, loginTry{Next: "/", Wrong: "code.used"})
 	case errors.Is(err, access.ErrNotEmpty):
 		s.NotEmpty = true
 	case errors.Is(err, access.ErrWrongCode):

@@ -25,25 +25,44 @@ const (
 	mostTaxID      = 60
 )
 
-// letterheadSheet is the form of the shop's name and logo.
-type letterheadSheet struct {
-	store.Letterhead
-	Wrong string // the id of the last try's fault, or ""
+// letterheadView is the form of the shop's name and logo.
+type letterheadView struct {
+	Error             string // of the last try, or ""
+	Name, TaxID, Note string
+	HasLogo           bool
+	Regions           []regionOption
+	Papers            []option
+}
+
+func newLetterheadView(v *page.Visit, head store.Letterhead) letterheadView {
+	return letterheadView{
+		Name:    head.Name,
+		TaxID:   head.TaxID,
+		Note:    head.Note,
+		HasLogo: len(head.Logo) > 0,
+		Regions: regionOptions(v.Site, head.Language),
+		Papers:  paperOptions(v.Lang, head.Paper),
+	}
 }
 
 // letterhead is GET /settings/shop.
 func (c *Pages) letterhead(v *page.Visit) error { return showLetterhead(v, http.StatusOK, nil, "") }
 
+// showLetterhead shows what was typed, if anything, and the message with the id wrong, unless that is "".
 func showLetterhead(v *page.Visit, status int, typed *store.Letterhead, wrong string) error {
-	s := letterheadSheet{Wrong: wrong}
-	if err := v.View(func(tx *store.Tx) (err error) { s.Letterhead, err = tx.Letterhead(); return err }); err != nil {
+	var head store.Letterhead
+	if err := v.View(func(tx *store.Tx) (err error) { head, err = tx.Letterhead(); return err }); err != nil {
 		return err
 	}
 	if typed != nil {
-		typed.Logo = s.Logo
-		s.Letterhead = *typed
+		typed.Logo = head.Logo
+		head = *typed
 	}
-	return v.Show(status, "letterhead", page.Sheet{Path: "/settings/shop", Body: s})
+	view := newLetterheadView(v, head)
+	if wrong != "" {
+		view.Error = v.Lang.Say(wrong)
+	}
+	return v.Show(status, "letterhead", page.Sheet{Path: "/settings/shop", Body: view})
 }
 
 // setLetterhead is POST /settings/shop.

@@ -9,17 +9,42 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/recovery"
 	"comanda/store"
 )
 
-// loginSheet is the login form.
-type loginSheet struct {
-	Next     string // the page to show after the login
-	Name     string // as it was typed
-	Wrong    string // the last try's error, or ""
-	Minutes  int64  // until the next try, of "login.wait"
-	Accounts bool   // at least one account exists
-	Required bool   // the machine itself needs a login too
+// loginTry is the login form, with what came of sending it.
+type loginTry struct {
+	Next    string // the page to show after the login
+	Name    string // as it was typed
+	Wrong   string // the id of the last try's error, or ""
+	Minutes int64  // until the next try, of "login.wait"
+}
+
+// loginView is the login page.
+type loginView struct {
+	DiskTrouble         string     // "" unless the disk takes no write
+	Error               string     // of the last try, or ""
+	Form                *loginForm // nil while there is no user
+	IsOptionalAtMachine bool
+}
+
+type loginForm struct{ Next, Name string }
+
+func newLoginView(v *page.Visit, s loginTry, hasUsers bool) loginView {
+	view := loginView{IsOptionalAtMachine: !v.Site.Gate.LoginRequired()}
+	if hold := v.Site.Hold(); hold == string(recovery.DiskFull) || hold == string(recovery.ReadOnly) {
+		view.DiskTrouble = v.Lang.Say("hold.is." + hold)
+	}
+	if s.Minutes > 0 {
+		view.Error = v.Lang.Say("login.wait", "N", s.Minutes)
+	} else if s.Wrong != "" {
+		view.Error = v.Lang.Say(s.Wrong)
+	}
+	if hasUsers {
+		view.Form = &loginForm{Next: s.Next, Name: s.Name}
+	}
+	return view
 }
 
 // AskToLogin sends a visitor to the login page. A posted form is not repeated after the login.
@@ -32,34 +57,34 @@ func AskToLogin(v *page.Visit) error {
 			to = "/login?next=" + url.QueryEscape(page.OwnPath(here.RequestURI()))
 		}
 		v.Response().Header().Set("HX-Redirect", to)
-		return showLogin(v, http.StatusUnauthorized, loginSheet{Next: "/", Wrong: "login.needed"})
+		return showLogin(v, http.StatusUnauthorized, loginTry{Next: "/", Wrong: "login.needed"})
 	case strings.HasPrefix(r.Header.Get("Accept"), page.StreamedType): // an EventSource can't use a login page
 		return v.NoContent(http.StatusUnauthorized)
 	case r.Method == http.MethodGet || r.Method == http.MethodHead:
 		return v.Back(to)
 	}
-	return showLogin(v, http.StatusUnauthorized, loginSheet{Next: "/", Wrong: "login.needed"})
+	return showLogin(v, http.StatusUnauthorized, loginTry{Next: "/", Wrong: "login.needed"})
 }
 
 // loginPage is GET /login?next=/rail.
 func (c *Pages) loginPage(v *page.Visit) error {
-	return showLogin(v, http.StatusOK, loginSheet{Next: page.OwnPath(v.QueryParam("next"))})
+	return showLogin(v, http.StatusOK, loginTry{Next: page.OwnPath(v.QueryParam("next"))})
 }
 
-func showLogin(v *page.Visit, status int, s loginSheet) error {
+func showLogin(v *page.Visit, status int, s loginTry) error {
+	var hasUsers bool
 	err := v.View(func(tx *store.Tx) error {
 		all, err := tx.Accounts()
-		s.Accounts = len(all) > 0
+		hasUsers = len(all) > 0
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	s.Required = v.Site.Gate.LoginRequired()
 	if status == http.StatusUnauthorized {
 		v.Response().Header().Set("WWW-Authenticate", access.Challenge)
 	}
-	return v.Show(status, "login", page.Sheet{Path: "/login?next=" + url.QueryEscape(s.Next), Body: &s})
+	return v.Show(status, "login", page.Sheet{Path: "/login?next=" + url.QueryEscape(s.Next), Body: newLoginView(v, s, hasUsers)})
 }
 
 // login is POST /login.
@@ -68,7 +93,7 @@ func (c *Pages) login(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	s := loginSheet{Next: page.OwnPath(f.Get("next")), Name: f.Get("name")}
+	s := loginTry{Next: page.OwnPath(f.Get("next")), Name: f.Get("name")}
 	key, err := c.Gate.Login(v.Request(), f.Get("name"), f.Get("password"))
 	var wait *access.TooManyTries
 	switch {
@@ -103,43 +128,48 @@ func (c *Pages) logout(v *page.Visit) error {
 	return v.Back("/login")
 }
 
-// sessionsSheet lists sessions, accounts and tokens.
-type sessionsSheet struct {
-	Sessions []store.Session // the visitor's own; all for the role operate
-	Accounts []store.Account
-	Tokens   []store.Token
-	Idle     int64 // ms
-	Life     int64
+// accessLists is what the page of sessions reads.
+type accessLists struct {
+	sessions []store.Session // the visitor's own; all for the role operate
+	accounts []store.Account
+	tokens   []store.Token
 }
 
 // sessions is GET /sessions.
 func (c *Pages) sessions(v *page.Visit) error {
 	you := access.VisitorOf(v.Context)
-	s := sessionsSheet{Idle: store.SessionIdle.Milliseconds(), Life: store.SessionLife.Milliseconds()}
+	var s accessLists
 	err := v.View(func(tx *store.Tx) error {
 		all, err := tx.Sessions()
 		if err != nil {
 			return err
 		}
-		s.Sessions = nil
+		s.sessions = nil
 		for _, one := range all {
 			if you.MayOperate() || one.Account == you.Account {
-				s.Sessions = append(s.Sessions, one)
+				s.sessions = append(s.sessions, one)
 			}
 		}
 		if !you.MayOperate() {
 			return nil
 		}
-		if s.Accounts, err = tx.Accounts(); err != nil {
+		if s.accounts, err = tx.Accounts(); err != nil {
 			return err
 		}
-		s.Tokens, err = tx.Tokens()
+		s.tokens, err = tx.Tokens()
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, "sessions", page.Sheet{Body: &s})
+	var password *PasswordPrompt
+	if you.MayOperate() {
+		password, err = AskForPassword(v)
+		if err != nil {
+			return err
+		}
+	}
+	return v.Show(http.StatusOK, "sessions", page.Sheet{Body: newSessionsView(v, s, password)})
 }
 
 // endSession is POST /sessions: it ends a session by id or a token by name. The role view may only end its own sessions.

@@ -13,6 +13,7 @@ type MissingTarget struct {
 	HasForm    bool
 }
 
+// ReadMissing lists the targets that the owner has to connect again after a restore.
 func (c *Pages) ReadMissing(tx *store.Tx) (all []MissingTarget, err error) {
 	if lacks, err := tx.LacksSettings(); !lacks || c.Missing == nil {
 		return nil, err

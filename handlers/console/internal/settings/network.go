@@ -18,29 +18,51 @@ import (
 
 const networkPath = "/network"
 
-// networkSheet shows further tills the way to the box, or offers to open it to them.
-type networkSheet struct {
-	Open    bool // it listens beyond this machine
-	Codes   []qrCode
-	MayOpen bool   // the button can work here
-	FixedBy string // the flag, variable or file that keeps it from working
+// networkView shows further tills the way to the box, or offers to open it to them.
+type networkView struct {
+	Codes         []qrCode
+	LinksToAccess bool
+	IsOpen        bool // it listens beyond this machine
+
+	// A visitor who may operate gets one of these while the box is closed.
+	OpenForm  *PasswordPrompt
+	FixedBy   string // the flag, variable or file that keeps the console from opening it
+	NeedsUser bool
 }
 
 // network is GET /network.
 func (c *Pages) network(v *page.Visit) error {
+	mayOperate := access.VisitorOf(v.Context).MayOperate()
 	host, _, err := net.SplitHostPort(c.Listens)
-	s := networkSheet{Open: err == nil && !access.IsLoopback(host), MayOpen: c.mayOpen()}
-	if s.MayOpen {
-		s.FixedBy = c.Setup.AddressFixedBy()
-	}
+	view := networkView{LinksToAccess: mayOperate, IsOpen: err == nil && !access.IsLoopback(host)}
 	for _, url := range c.addresses(v.Request()) {
 		code, err := newQRCode(url)
 		if err != nil {
 			return err
 		}
-		s.Codes = append(s.Codes, code)
+		view.Codes = append(view.Codes, code)
 	}
-	return v.Show(http.StatusOK, "network", page.Sheet{Body: s})
+	isClosed := !view.IsOpen && len(view.Codes) == 0
+	if isClosed && mayOperate {
+		if err := c.offerToOpen(v, &view); err != nil {
+			return err
+		}
+	}
+	return v.Show(http.StatusOK, "network", page.Sheet{Body: view})
+}
+
+// offerToOpen adds the form that opens the box, or what stands in its way.
+func (c *Pages) offerToOpen(v *page.Visit, view *networkView) (err error) {
+	view.FixedBy = "--addr"
+	if c.mayOpen() {
+		view.FixedBy = c.Setup.AddressFixedBy()
+	}
+	if view.FixedBy != "" {
+		return nil
+	}
+	view.OpenForm, err = AskForPassword(v)
+	view.NeedsUser = view.OpenForm == nil
+	return err
 }
 
 func (c *Pages) mayOpen() bool { return c.Setup != nil && c.Restart != nil }

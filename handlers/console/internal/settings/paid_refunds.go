@@ -2,7 +2,6 @@ package settings
 
 import (
 	"net/http"
-	"net/url"
 	"slices"
 
 	"comanda/handlers/console/internal/page"
@@ -34,7 +33,7 @@ func (c *Pages) UnconfirmedRefunds(tx *store.Tx) (open []PaidRefund, err error) 
 		}
 		one := PaidRefund{Rule: rule}
 		if rule.Source != "" && c.Setup != nil {
-			one.ChangePath = "/settings/edit?" + url.Values{"kind": {setup.Source}, "name": {rule.Source}}.Encode()
+			one.ChangePath = EditPath(setup.Source, rule.Source)
 		}
 		open = append(open, one)
 	}
@@ -50,6 +49,35 @@ func PaidRefundSentences(l *page.Language, open []PaidRefund) []page.Sentence {
 		return []page.Sentence{{Level: "warn", Text: l.Say("paid_refunds.say.real")}}
 	}
 	return []page.Sentence{{Level: "warn", Text: l.Say("paid_refunds.say.simulated")}}
+}
+
+// paidRefundCard asks about one rule on the first page.
+type paidRefundCard struct {
+	Text string
+	Form *paidRefundForm // nil unless the visitor may operate
+}
+
+type paidRefundForm struct {
+	Rule       string // its key
+	ChangeHref string // "" if no form changes it
+}
+
+func newPaidRefundCards(l *page.Language, open []PaidRefund, mayOperate bool) (cards []paidRefundCard) {
+	for _, rule := range open {
+		card := paidRefundCard{Text: l.Say("paid_refunds.of_webhook")}
+		if rule.Source != "" {
+			card.Text = l.Say("paid_refunds.of_source", "Name", rule.Source)
+		}
+		card.Text += " " + l.Say("paid_refunds.unknown."+rule.Unknown)
+		if !rule.Real {
+			card.Text += " " + l.Say("paid_refunds.simulated")
+		}
+		if mayOperate {
+			card.Form = &paidRefundForm{Rule: rule.Key(), ChangeHref: rule.ChangePath}
+		}
+		cards = append(cards, card)
+	}
+	return cards
 }
 
 // confirmRefunds is POST /settings/refunds, with the rule that the page has shown.

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -18,21 +17,12 @@ import (
 	"comanda/store"
 )
 
-// settingsSheet is the overview of the settings.
-type settingsSheet struct {
-	*setup.Overview // nil for the role view
-	Shop            store.Letterhead
-	Zone            string // "" for the machine's
-	NoUnsigned      bool
-	Restarts        bool // the server can start anew by itself
-	Missing         map[string]bool
-}
-
 // vendor is a preset with the name by which a shop knows it.
 type vendor struct{ Preset, Name string }
 
 var vendorNames = map[string]string{"woocommerce": "WooCommerce", "mercadopago": "Mercado Pago", "paypal": "PayPal", "rest": "REST API", "n8n": "n8n"}
 
+// VendorName is the name by which a shop knows the vendor of a preset; "" without a preset.
 func VendorName(preset string) string {
 	name := setup.VendorOf(preset)
 	if known := vendorNames[name]; known != "" || name == "" {
@@ -51,90 +41,47 @@ func vendors(kind string) (all []vendor) {
 	return all
 }
 
+// currentSettings is what the overview reads.
+type currentSettings struct {
+	overview *setup.Overview // nil unless the visitor may operate
+	shop     store.Letterhead
+	missing  []MissingTarget
+}
+
 // settings is GET /settings.
 func (c *Pages) settings(v *page.Visit) error {
-	s := settingsSheet{Restarts: c.Restart != nil, Missing: map[string]bool{}, NoUnsigned: c.NoUnsigned}
-	if isZone(c.Zone.String()) {
-		s.Zone = c.Zone.String()
-	}
-	err := v.View(func(tx *store.Tx) error {
-		missing, err := c.ReadMissing(tx)
-		for _, m := range missing {
-			s.Missing[m.Name] = true
+	var s currentSettings
+	err := v.View(func(tx *store.Tx) (err error) {
+		s.missing, err = c.ReadMissing(tx)
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			s.Shop, err = tx.Letterhead()
-		}
+		s.shop, err = tx.Letterhead()
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	if c.Setup != nil && access.VisitorOf(v.Context).MayOperate() {
-		s.Overview = new(c.Setup.Overview(v.Request().Context()))
+		s.overview = new(c.Setup.Overview(v.Request().Context()))
 	}
-	return v.Show(http.StatusOK, "settings", page.Sheet{Body: &s})
+	view := c.newSettingsView(v, s)
+	if view.needsPassword() {
+		view.Password, err = AskForPassword(v)
+		if err != nil {
+			return err
+		}
+	}
+	return v.Show(http.StatusOK, "settings", page.Sheet{Body: view})
 }
 
-// settingSheet is the form of a source, a target or the alerts.
-type settingSheet struct {
+// settingForm is the form of a source, a target or the alerts, with what came of sending it.
+type settingForm struct {
 	*setup.Form
-	Refusal *setup.Refusal
-	Paste   *setup.Paste
-	Step    string // the owner's step that the form does, or ""
-	Wanted  string // the key of a rare field that a link has asked for, or ""
-}
-
-// settingField is a field as its template needs it.
-type settingField struct {
-	setup.Field
-	Label   string // the id of its word
-	Hint    string
-	About   string   // the events of a webhook that is optional
-	Where   []string // the ids of the words that may say where the vendor shows its value, the best first
-	Managed bool
-	Wrong   bool
-}
-
-// presetValues are the words for the values that presets need. Any other is shown by its key.
-var presetValues = map[string]string{"with.unpaid": "unpaid", "with.currency": "currency", "with.location": "location", "with.merchant": "merchant", "with.prefix": "prefix"}
-
-// Group returns the usual fields, or the rare ones. A rare field that is filled in counts as usual.
-func (s settingSheet) Group(rare bool) (all []settingField) {
-	for _, f := range s.Fields {
-		wrong := s.Refusal != nil && s.Refusal.Key == f.Key
-		word := cmp.Or(presetValues[f.Key], f.Key)
-		one := settingField{f, "setting.field." + word, "setting.hint." + word, "", WhereWords(s.Kind, s.Vendor, f.Key), s.State == setup.Managed, wrong}
-		switch {
-		case s.Kind == setup.Alert && word == "url":
-			one.Hint = "setting.alert_hint"
-		case setup.VendorOf(s.Vendor) == "shopify" && word == "url":
-			one.Hint = "setting.shopify_hint"
-		case s.Kind == setup.Source && word == "url":
-			one.Hint = "setting.source_hint"
-		case s.Lists && word == "secret":
-			one.Hint, one.About = "setting.webhook_hint", s.About
-		}
-		ownStep := s.Step != "" && f.Key == "limit"
-		if f.Key == s.Wanted {
-			f.Rare = false
-		}
-		if rare == ((f.Rare || ownStep) && f.Value == "" && !f.Stored && f.Override.By == "" && !wrong) {
-			all = append(all, one)
-		}
-	}
-	return all
-}
-
-// Rights are the ids of the words that may say what a borrowed key must be allowed to do.
-func (s settingSheet) Rights() []string {
-	if s.Kind == store.LedgerRefund {
-		return []string{"setting.rights.refund"}
-	}
-	if s.Kind == setup.Effect {
-		return nil
-	}
-	return stockRights(s.Vendor)
+	refusal *setup.Refusal
+	paste   *setup.Paste
+	step    string // the owner's step that the form does, or ""
+	wanted  string // the key of a rare field that a link has asked for, or ""
 }
 
 func settingRef(q url.Values) setup.Ref {
@@ -143,26 +90,38 @@ func settingRef(q url.Values) setup.Ref {
 
 // setting is GET /settings/edit?kind=refund&name=refund&preset=stripe@1.
 func (c *Pages) setting(v *page.Visit) error {
-	return c.showSetting(v, http.StatusOK, settingSheet{}, nil)
+	return c.showSetting(v, http.StatusOK, settingForm{}, nil)
 }
 
 // showSetting shows the form that the address names, with the inputs of a form that was sent, if any.
-func (c *Pages) showSetting(v *page.Visit, status int, s settingSheet, inputs url.Values) (err error) {
+func (c *Pages) showSetting(v *page.Visit, status int, s settingForm, inputs url.Values) (err error) {
 	if c.Setup == nil {
 		return store.ErrNotFound
 	}
 	if s.Form, err = c.Setup.Form(settingRef(v.QueryParams())); err != nil {
 		return warnOfSettings(v, err)
 	}
-	s.Wanted = v.QueryParam("show")
-	s.Step = inStep(v)
+	s.wanted = v.QueryParam("show")
+	s.step = inStep(v)
 	if inputs != nil {
 		s.Refill(inputs)
-	} else if s.Step == "alerts" { // the step suggests ntfy
+	} else if s.step == "alerts" { // the step suggests ntfy
 		s.Refill(url.Values{"format": {"text"}})
 	}
-	title := v.Lang.SayOr("settings.kind."+s.Kind, s.Kind)
-	return v.Show(status, "setting", page.Sheet{Title: title, Path: v.Request().URL.RequestURI(), Body: s})
+	path := v.Request().URL.RequestURI()
+	view := newSettingView(v.Lang, s, path)
+	if needsPassword(s.Form) {
+		view.Password, err = AskForPassword(v)
+		if err != nil {
+			return err
+		}
+	}
+	return v.Show(status, "setting", page.Sheet{Title: view.Heading, Path: path, Body: view})
+}
+
+// needsPassword reports whether saving a form needs one. All but the alerts may move money.
+func needsPassword(form *setup.Form) bool {
+	return form.State == setup.Managed && form.Kind != setup.Alert
 }
 
 // warnOfSettings shows a *setup.Refusal above the overview or the step whose form was sent, and returns any other error.
@@ -194,20 +153,20 @@ func (c *Pages) changeSetting(v *page.Visit) error {
 	why, refused := errors.AsType[*setup.Refusal](err)
 	switch {
 	case errors.Is(err, setup.ErrChanged): // the old inputs would undo the other change
-		return c.showSetting(v, http.StatusConflict, settingSheet{Refusal: why}, nil)
+		return c.showSetting(v, http.StatusConflict, settingForm{refusal: why}, nil)
 	case refused:
-		return c.showSetting(v, http.StatusUnprocessableEntity, settingSheet{Refusal: why}, f)
+		return c.showSetting(v, http.StatusUnprocessableEntity, settingForm{refusal: why}, f)
 	case err != nil:
 		return err
 	case result.Paste != nil:
-		return c.showSetting(v, http.StatusOK, settingSheet{Paste: result.Paste}, f)
+		return c.showSetting(v, http.StatusOK, settingForm{paste: result.Paste}, f)
 	}
 	return settingsSaved(v, afterSetting(v), ref, result)
 }
 
-// applySetting saves a form. All but the alerts may move money, so saving them needs a password.
+// applySetting saves a form.
 func (c *Pages) applySetting(v *page.Visit, ref setup.Ref, f url.Values) (setup.Result, error) {
-	if form, err := c.Setup.Form(ref); err == nil && form.State == setup.Managed && ref.Kind != setup.Alert {
+	if form, err := c.Setup.Form(ref); err == nil && needsPassword(form) {
 		if err := confirmSetting(v, f); err != nil {
 			return setup.Result{}, err
 		}
@@ -218,7 +177,7 @@ func (c *Pages) applySetting(v *page.Visit, ref setup.Ref, f url.Values) (setup.
 	return c.Setup.Apply(v.Request().Context(), change)
 }
 
-// confirmSetting is confirmPerson with a wrong password as a *setup.Refusal.
+// confirmSetting is ConfirmPerson with a wrong password as a *setup.Refusal.
 func confirmSetting(v *page.Visit, f url.Values) error {
 	_, err := v.ConfirmPerson(f)
 	switch {

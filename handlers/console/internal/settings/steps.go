@@ -7,9 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/manual"
 	"comanda/handlers/setup"
-	"comanda/handlers/source"
 	"comanda/store"
 )
 
@@ -57,26 +55,17 @@ func (c *Pages) StepsLeft(tx *store.Tx) (left []string, err error) {
 	return slices.DeleteFunc(slices.Clone(page.SetUpSteps), func(step string) bool { return !open[step] || slices.Contains(chosen.Dismissed, step) }), nil
 }
 
-// stepSheet is the page of a step that has no form elsewhere.
-type stepSheet struct {
-	Step             string
-	Vendors          []vendor      // to choose from
-	Sources          []setup.Entry // of the step trial
-	Amount, Currency string        // of the step limit
-	Wrong            string        // the id of the last try's fault, or ""
-}
-
 // step is GET /welcome/gateway.
 func (c *Pages) step(v *page.Visit) error {
 	from := slices.Index(page.SetUpSteps, v.ID())
 	if from < 0 {
 		return store.ErrNotFound
 	}
-	var s stepSheet
+	var limit limitForm
 	var left []string
 	err := v.View(func(tx *store.Tx) (err error) {
 		if left, err = c.StepsLeft(tx); err == nil {
-			s.Currency, err = page.UsualCurrency(tx)
+			limit.Currency, err = page.UsualCurrency(tx)
 		}
 		return err
 	})
@@ -87,53 +76,54 @@ func (c *Pages) step(v *page.Visit) error {
 	if next < 0 {
 		return v.Back("/")
 	}
-	if s.Step = left[next]; s.Step != v.ID() {
-		return v.Back(page.StepPath(s.Step))
+	if left[next] != v.ID() {
+		return v.Back(page.StepPath(left[next]))
 	}
-	return c.showStep(v, s)
+	return c.beginStep(v, left[next], limit)
 }
 
-// showStep shows a step's page, or leads to the form that does its work.
-func (c *Pages) showStep(v *page.Visit, s stepSheet) error {
-	form := func(kind, preset string) error {
-		return v.Back("/settings/edit?" + url.Values{"kind": {kind}, "name": {kind}, "preset": {preset}, "step": {s.Step}}.Encode())
-	}
-	switch s.Step {
+// beginStep shows a step's page, or leads to the form that does its work.
+func (c *Pages) beginStep(v *page.Visit, step string, limit limitForm) error {
+	view := stepView{Step: step}
+	switch step {
 	case "articles":
 		return v.Back("/article?back=" + page.TillPath)
 	case "stock":
 		return v.Back("/settings/stock?step=stock")
 	case "alerts":
-		return form(setup.Alert, "")
+		return v.Back(stepFormPath(step, setup.Alert, ""))
 	case "shop":
-		s.Vendors = slices.DeleteFunc(vendors(setup.Source), func(one vendor) bool {
-			preset, _ := source.Preset(one.Preset) // it is one of the list
-			return !preset.HasList()
-		})
+		view.Vendors = shopLinks()
+		view.LinksToOtherShop = true
 	case "gateway":
-		s.Vendors = vendors(store.LedgerRefund)
-		for _, shop := range c.Setup.Running().Sources {
-			fits := slices.IndexFunc(s.Vendors, func(one vendor) bool { return setup.VendorOf(one.Preset) == setup.VendorOf(shop.Preset) })
-			if fits >= 0 && !v.QueryParams().Has("other") {
-				return form(store.LedgerRefund, s.Vendors[fits].Preset)
-			}
+		preset := gatewayOfShop(c.Setup.Running().Sources)
+		if preset != "" && !v.QueryParams().Has("other") {
+			return v.Back(stepFormPath(step, store.LedgerRefund, preset))
 		}
+		view.Vendors = gatewayLinks()
+	case "limit":
+		view.Limit = &limit
 	case "trial":
-		s.Sources = c.Setup.Running().Sources
+		view.Trial = newTrialForm(c.Setup.Running().Sources)
+	case "backups":
+		view.LinksToBackups = true
 	}
-	status := http.StatusOK
-	if s.Wrong != "" {
-		status = http.StatusUnprocessableEntity
-	}
-	return v.Show(status, "step", page.Sheet{Title: v.Lang.Say("step.do." + s.Step), Path: page.StepPath(s.Step), Body: s})
+	return showStep(v, http.StatusOK, view)
 }
 
-// KeyHelp is the manual's page on getting a vendor's key.
-func (s settingSheet) KeyHelp(lang string) string {
-	if s.Kind != setup.Source {
-		return manual.Address("gateway#the-presets", lang)
+// stepFormPath is the address of the form of the settings that does a step.
+func stepFormPath(step, kind, preset string) string {
+	return "/settings/edit?" + url.Values{"kind": {kind}, "name": {kind}, "preset": {preset}, "step": {step}}.Encode()
+}
+
+func showStep(v *page.Visit, status int, view stepView) (err error) {
+	if view.Limit != nil || view.Trial != nil {
+		view.Password, err = AskForPassword(v)
+		if err != nil {
+			return err
+		}
 	}
-	return manual.Address("connect#"+strings.ReplaceAll(strings.ToLower(VendorName(s.Vendor)), " ", "-"), lang)
+	return v.Show(status, "step", page.Sheet{Title: v.Lang.Say("step.do." + view.Step), Path: page.StepPath(view.Step), Body: view})
 }
 
 // setLimit is POST /settings/limit?step=limit, with an amount and a currency.
@@ -145,11 +135,10 @@ func (c *Pages) setLimit(v *page.Visit) error {
 	if c.Setup == nil {
 		return store.ErrNotFound
 	}
-	s := stepSheet{Step: "limit", Amount: f.Get("amount"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
+	s := limitForm{Amount: f.Get("amount"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
 	most, err := v.Lang.TypedMoney(s.Amount, s.Currency)
 	if err != nil || most.Sign() <= 0 {
-		s.Wrong = "step.bad_limit"
-		return c.showStep(v, s)
+		return showStep(v, http.StatusUnprocessableEntity, stepView{Step: "limit", Error: v.Lang.Say("step.bad_limit"), Limit: &s})
 	}
 	var result setup.Result
 	if err = confirmSetting(v, f); err == nil {

@@ -11,12 +11,12 @@ import (
 	"comanda/store"
 )
 
-// keeperSheet is the question of who keeps the stock.
-type keeperSheet struct {
+// keeperQuestion is the question of who keeps the stock, with what came of the last answer.
+type keeperQuestion struct {
 	setup.Stock
-	Step    string // "stock" among the owner's steps, or ""
-	Chosen  string // the value of the answer that is marked, or ""
-	Refusal *setup.Refusal
+	step    string // "stock" among the owner's steps, or ""
+	chosen  string // the value of the answer that is marked, or ""
+	refusal *setup.Refusal
 }
 
 // The values of the answers. A source's name has no colon.
@@ -24,19 +24,6 @@ const (
 	keptHere   = "comanda"
 	keptAtShop = "shop:"
 )
-
-// Failed reports whether the shop did not pass the test of its key.
-func (s keeperSheet) Failed() bool { return s.Refusal != nil && s.Refusal.Code == setup.NotAnswered }
-
-// WhereLocation are the ids of the words that may say where a shop shows the id of its location.
-func (keeperSheet) WhereLocation(shop setup.StockShop) []string {
-	return WhereWords(store.LedgerInventory, shop.Preset, "with.location")
-}
-
-// Rights are the ids of the words that may say what a shop's key needs to change stock.
-func (keeperSheet) Rights(shop setup.StockShop) []string { return stockRights(shop.Preset) }
-
-func stockRights(preset string) []string { return []string{"setting.rights." + setup.VendorOf(preset)} }
 
 // keeper is GET /settings/stock.
 func (c *Pages) keeper(v *page.Visit) error { return c.showKeeper(v, nil, nil) }
@@ -46,23 +33,30 @@ func (c *Pages) showKeeper(v *page.Visit, why *setup.Refusal, inputs url.Values)
 	if c.Setup == nil {
 		return store.ErrNotFound
 	}
-	s := keeperSheet{Step: inStep(v), Refusal: why}
+	s := keeperQuestion{step: inStep(v), refusal: why}
 	if s.Stock, err = c.Setup.Stock(); err != nil {
 		return warnOfSettings(v, err)
 	}
 	status := http.StatusOK
 	switch {
 	case why != nil:
-		status, s.Chosen = http.StatusUnprocessableEntity, inputs.Get("keeper")
+		status = http.StatusUnprocessableEntity
+		s.chosen = inputs.Get("keeper")
 		for i, shop := range s.Shops {
 			s.Shops[i].Location = inputs.Get("location-" + shop.Name)
 		}
 	case s.Keeper != "":
-		s.Chosen = keptAtShop + s.Keeper
-	case s.Warehouse == "" && s.Step == "": // the step proposes no answer
-		s.Chosen = keptHere
+		s.chosen = keptAtShop + s.Keeper
+	case s.Warehouse == "" && s.step == "": // the step proposes no answer
+		s.chosen = keptHere
 	}
-	return v.Show(status, "keeper", page.Sheet{Title: v.Lang.Say("step.do.stock"), Path: v.Request().URL.RequestURI(), Body: s})
+	path := v.Request().URL.RequestURI()
+	view := newKeeperView(v.Lang, s, path)
+	view.Password, err = AskForPassword(v)
+	if err != nil {
+		return err
+	}
+	return v.Show(status, "keeper", page.Sheet{Title: v.Lang.Say("step.do.stock"), Path: path, Body: view})
 }
 
 // setKeeper is POST /settings/stock with keeper=comanda, or keeper=shop:NAME and perhaps location-NAME.

@@ -76,12 +76,13 @@ func (c *Pages) Routes() []access.Route {
 	}
 }
 
+// funcs build the views of the parts that the first page shows.
 func funcs(l *page.Language) template.FuncMap {
 	return template.FuncMap{
-		"vendor":  VendorName,
-		"vendors": vendors,
-		"refusal": func(english []string, why error) []page.Sentence { return refusalSentences(l, english, why) },
-		"about":   func(text string) page.Sentence { return aboutSentence(l, text) },
-		"where":   func(ids []string) string { return WhereText(l, ids) },
+		"vendors":   vendors,
+		"leftSteps": func(steps []string) []leftStep { return newLeftSteps(l, steps) },
+		"paidRefundCards": func(open []PaidRefund, mayOperate bool) []paidRefundCard {
+			return newPaidRefundCards(l, open, mayOperate)
+		},
 	}
 }

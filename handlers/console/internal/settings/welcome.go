@@ -24,13 +24,37 @@ import (
 // The ways in which an owner begins.
 const AtCounter, Online = uses.AtCounter, uses.Online
 
-// OwnerSheet is the form of the first user, with the shop's name, paper, language, zone and currency.
-type OwnerSheet struct {
+// ownerAnswers is the form of the first user, with the shop's name, paper, language, zone and currency.
+type ownerAnswers struct {
 	Way, Name, Region, Zone, Currency string
 	Shop, Paper                       string
-	Wrong                             string // the id of the last try's fault, or ""
-	HasTrials                         bool   // the database holds simulated orders
 }
+
+// ownerView shows that form.
+type ownerView struct {
+	Error                           string // of the last try, or ""
+	HasTrials                       bool   // the database holds simulated orders
+	Way, Name, Shop, Zone, Currency string
+	Papers                          []option // nil for a shop without a counter
+	Regions                         []regionOption
+}
+
+func newOwnerView(v *page.Visit, s ownerAnswers) ownerView {
+	view := ownerView{Way: s.Way, Name: s.Name, Shop: s.Shop, Zone: s.Zone, Currency: s.Currency}
+	view.Regions = regionOptions(v.Site, s.Region)
+	if s.Way != Online {
+		view.Papers = paperOptions(v.Lang, s.Paper)
+	}
+	return view
+}
+
+// WelcomeView is the page of the four ways into a new shop.
+type WelcomeView struct {
+	HasTrials bool // the database holds simulated orders
+}
+
+// OwnerSheet is the name by which the first page knows WelcomeView.
+type OwnerSheet = WelcomeView
 
 // errNotEmpty: the shop has got an owner, or its first data, since the form was shown.
 var errNotEmpty = page.Refusal{Status: http.StatusConflict, Word: "welcome.taken"}
@@ -64,8 +88,8 @@ func checkSetUp(tx *store.Tx) error {
 	return nil
 }
 
-// showSetUp shows a page of the set-up while that is on offer, and otherwise leads to the first page.
-func showSetUp(v *page.Visit, name, title string, s OwnerSheet) error {
+// whileOffered shows a page of the set-up while that is on offer, and otherwise leads to the first page.
+func whileOffered(v *page.Visit, show func(hasTrials bool) error) error {
 	var isEmpty bool
 	err := v.View(func(tx *store.Tx) error {
 		return tx.Together(store.Into(&isEmpty, tx.IsEmptyShop), func() error { return mustOfferSetUp(tx) })
@@ -76,17 +100,24 @@ func showSetUp(v *page.Visit, name, title string, s OwnerSheet) error {
 	if err != nil {
 		return err
 	}
-	s.HasTrials = !isEmpty
-	return v.Show(http.StatusOK, name, page.Sheet{Title: title, Body: s})
+	return show(!isEmpty)
 }
 
 // welcome is GET /welcome: the four ways into a new shop.
-func (c *Pages) welcome(v *page.Visit) error { return showSetUp(v, "welcome", "", OwnerSheet{}) }
+func (c *Pages) welcome(v *page.Visit) error {
+	return whileOffered(v, func(hasTrials bool) error {
+		return v.Show(http.StatusOK, "welcome", page.Sheet{Body: WelcomeView{HasTrials: hasTrials}})
+	})
+}
 
 // ownerForm is GET /welcome/account?way=counter. Its script proposes the browser's zone.
 func (c *Pages) ownerForm(v *page.Visit) error {
-	s := OwnerSheet{Way: v.QueryParam("way"), Region: v.Lang.Region.Tag, Currency: likelyCurrency(v), Paper: store.PaperRoll}
-	return showSetUp(v, "owner", v.Lang.Say("owner.title"), s)
+	s := ownerAnswers{Way: v.QueryParam("way"), Region: v.Lang.Region.Tag, Currency: likelyCurrency(v), Paper: store.PaperRoll}
+	return whileOffered(v, func(hasTrials bool) error {
+		view := newOwnerView(v, s)
+		view.HasTrials = hasTrials
+		return v.Show(http.StatusOK, "owner", page.Sheet{Body: view})
+	})
 }
 
 // likelyCurrency is that of the first country that the browser names, or else that of the visitor's region.
@@ -110,15 +141,16 @@ func (c *Pages) addOwner(v *page.Visit) error {
 	if access.VisitorOf(v.Context).ByToken() {
 		return page.Refusal{Status: http.StatusForbidden, Word: "error.forbidden"}
 	}
-	s := OwnerSheet{Way: f.Get("way"), Name: f.Get("name"), Region: f.Get("region"), Zone: f.Get("zone"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
+	s := ownerAnswers{Way: f.Get("way"), Name: f.Get("name"), Region: f.Get("region"), Zone: f.Get("zone"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
 	s.Shop, s.Paper = letterheadText(f.Get("shop")), cmp.Or(f.Get("paper"), store.PaperPage)
 	if s.Way != Online {
 		s.Way = AtCounter
 	}
 	user, err := c.readOwner(v, s, f)
 	if fault, wrong := errors.AsType[page.AccessFault](err); wrong {
-		s.Wrong = string(fault)
-		return v.Show(http.StatusUnprocessableEntity, "owner", page.Sheet{Title: v.Lang.Say("owner.title"), Path: "/welcome/account?way=" + s.Way, Body: s})
+		view := newOwnerView(v, s)
+		view.Error = v.Lang.Say(string(fault))
+		return v.Show(http.StatusUnprocessableEntity, "owner", page.Sheet{Path: "/welcome/account?way=" + s.Way, Body: view})
 	} else if err != nil {
 		return err
 	}
@@ -142,8 +174,8 @@ func (c *Pages) addOwner(v *page.Visit) error {
 	return v.Restart(next, said, page.Restart{}) // for the zone, and to close the address for unsigned orders
 }
 
-// readOwner checks the form. The error is an accessFault if the visitor can mend it.
-func (c *Pages) readOwner(v *page.Visit, s OwnerSheet, f url.Values) (AccountChange, error) {
+// readOwner checks the form. The error is a page.AccessFault if the visitor can mend it.
+func (c *Pages) readOwner(v *page.Visit, s ownerAnswers, f url.Values) (AccountChange, error) {
 	switch _, known := order.Digits(s.Currency); {
 	case c.Languages()[s.Region] == nil, !page.IsPaper(s.Paper):
 		return AccountChange{}, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
@@ -166,7 +198,7 @@ func isZone(name string) bool {
 
 // beginShop saves the zone, and then all else in one transaction. So after a kill the shop is either set up, or unchanged
 // and offers this step again. A zone that can't be saved is a note in said.
-func (c *Pages) beginShop(v *page.Visit, s OwnerSheet, user AccountChange, said *page.Flash) (err error) {
+func (c *Pages) beginShop(v *page.Visit, s ownerAnswers, user AccountChange, said *page.Flash) (err error) {
 	c.beginning.Lock()
 	defer c.beginning.Unlock()
 	if err := v.View(checkSetUp); err != nil {
@@ -187,7 +219,7 @@ func (c *Pages) beginShop(v *page.Visit, s OwnerSheet, user AccountChange, said 
 	return err
 }
 
-func (s OwnerSheet) write(tx *store.Tx, user AccountChange, who string) error {
+func (s ownerAnswers) write(tx *store.Tx, user AccountChange, who string) error {
 	if err := checkSetUp(tx); err != nil {
 		return err
 	}

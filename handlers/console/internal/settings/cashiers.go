@@ -9,10 +9,24 @@ import (
 
 const cashiersPath = "/cashiers"
 
-// loginsSheet is the owner's page of the cashiers' logins.
-type loginsSheet struct {
-	Cashiers []store.Account
+// cashiersView is the owner's page of the cashiers' logins.
+type cashiersView struct {
+	Cashiers []accountForm
 	HasOwner bool // a cashier can be added only beside a user who may act
+	Password *PasswordPrompt
+}
+
+func newCashiersView(accounts []store.Account, password *PasswordPrompt) cashiersView {
+	view := cashiersView{Password: password}
+	for _, a := range accounts {
+		switch a.Role {
+		case store.RoleCashier:
+			view.Cashiers = append(view.Cashiers, accountForm{Name: a.Name, ChangedAt: a.ChangedAt, Password: password})
+		case store.RoleOperate:
+			view.HasOwner = true
+		}
+	}
+	return view
 }
 
 // cashiers is GET /cashiers.
@@ -21,16 +35,11 @@ func (c *Pages) cashiers(v *page.Visit) error {
 	if err := v.View(func(tx *store.Tx) (err error) { accounts, err = tx.Accounts(); return err }); err != nil {
 		return err
 	}
-	var s loginsSheet
-	for _, a := range accounts {
-		switch a.Role {
-		case store.RoleCashier:
-			s.Cashiers = append(s.Cashiers, a)
-		case store.RoleOperate:
-			s.HasOwner = true
-		}
+	password, err := AskForPassword(v)
+	if err != nil {
+		return err
 	}
-	return v.Show(http.StatusOK, "cashiers", page.Sheet{Body: s})
+	return v.Show(http.StatusOK, "cashiers", page.Sheet{Body: newCashiersView(accounts, password)})
 }
 
 // changeCashier is POST /cashiers. The only role that it gives is that of a cashier.
