@@ -14,6 +14,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/whole"
 	"comanda/store"
 	"comanda/store/wake"
@@ -66,34 +67,24 @@ func minutesText(l *page.Language, d time.Duration) string {
 	return l.Say("backups.minutes", "Minutes", max(1, int64(d/time.Minute)))
 }
 
-// backupsSheet is the data of the page Backups.
-type backupsSheet struct {
-	whole.Status
-	NoFile  bool
-	Says    page.Sentence
-	Every   string // how often the stick gets a backup
-	Large   bool   // the file is why that is not more often
-	KeyName string
-	Disks   []string
-	Failure *page.Flash // of the latest backup to the stick
-}
-
 // backups is GET /backups.
 func (c *Pages) backups(v *page.Visit) error {
-	keeper := c.Keeper
-	if keeper == nil {
-		return v.Show(http.StatusOK, "backups", page.Sheet{Body: backupsSheet{NoFile: true}})
+	if c.Keeper == nil {
+		return v.Show(http.StatusOK, "backups", page.Sheet{Body: backupsView{IsOnPostgres: true}})
 	}
-	s := backupsSheet{Every: minutesText(v.Lang, keeper.Interval()), Large: keeper.Interval() > whole.MostLost, Disks: store.RemovableDisks(keeper.File())}
-	err := v.View(func(tx *store.Tx) (err error) { s.Status, err = c.BackupStatus(tx); return err })
+	var status whole.Status
+	err := v.View(func(tx *store.Tx) (err error) { status, err = c.BackupStatus(tx); return err })
 	if err != nil {
 		return err
 	}
-	s.Says, s.KeyName = BackupSentence(v.Lang, s.Newest, c.DB.Now()), whole.KeyName(s.Key.Detail)
-	if err := keeper.Failure(); err != nil {
-		s.Failure = backupFault(v, err)
+	var password *settings.PasswordPrompt
+	if access.VisitorOf(v.Context).MayOperate() {
+		password, err = settings.AskForPassword(v)
+		if err != nil {
+			return err
+		}
 	}
-	return v.Show(http.StatusOK, "backups", page.Sheet{Body: s})
+	return v.Show(http.StatusOK, "backups", page.Sheet{Body: c.newBackupsView(v, status, password)})
 }
 
 var backupFaults = []struct {
@@ -145,8 +136,16 @@ func (c *Pages) showKey(v *page.Visit) error {
 	c.shownKey.Store(&public)
 	file := "data:application/octet-stream;base64," + base64.StdEncoding.EncodeToString([]byte(whole.KeyFile(secret, public)))
 	v.Response().Header().Set("Cache-Control", "no-store")
-	return v.Show(http.StatusOK, "recovery_key", page.Sheet{Path: page.BackupsPath, Body: map[string]any{
-		"Secret": secret, "Public": public, "Name": whole.KeyName(public), "File": template.URL(file), "At": c.DB.Now().UnixMilli()}})
+	name := whole.KeyName(public)
+	view := recoveryKeyView{
+		Name:     name,
+		Secret:   secret,
+		Public:   public,
+		MadeAt:   c.DB.Now().UnixMilli(),
+		FileName: "comanda-key-" + name + ".txt",
+		FileHref: template.URL(file),
+	}
+	return v.Show(http.StatusOK, "recovery_key", page.Sheet{Path: page.BackupsPath, Body: view})
 }
 
 // keyIsKept is POST /backups/key/kept. It takes only the key that was shown last.

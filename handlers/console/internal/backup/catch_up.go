@@ -15,7 +15,7 @@ import (
 
 // ShownList is the part of a restore's list that one page has shown. Its form carries it in the field seen.
 type ShownList struct {
-	Gap     string // see gapName; "" in a form of an earlier release, which only counted its refunds
+	Gap     string // see GapName; "" in a form of an earlier release, which only counted its refunds
 	Tickets []int64
 }
 

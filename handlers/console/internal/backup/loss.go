@@ -9,9 +9,17 @@ import (
 	"comanda/schema/trouble"
 )
 
+// diskView says why the disk takes no write.
+type diskView struct {
+	Heading string
+	IsFull  bool // otherwise it is read-only
+	File    string
+}
+
 // showDisk is the first page while the disk of a whole file takes no write. It offers nothing that would replace the file.
 func showDisk(v *page.Visit, loss *recovery.Loss) error {
-	return v.Show(http.StatusOK, "disk", page.Sheet{Title: v.Lang.Say("hold.is." + string(loss.Kind)), Path: "/", Live: true, Every: 5, Body: loss})
+	view := diskView{Heading: v.Lang.Say("hold.is." + string(loss.Kind)), IsFull: loss.Kind == recovery.DiskFull, File: loss.File}
+	return v.Show(http.StatusOK, "disk", page.Sheet{Title: view.Heading, Path: "/", Live: true, Every: 5, Body: view})
 }
 
 // notesOfGuards tells the owner which rules of the lost shop ask for an act in the new one.

@@ -8,33 +8,33 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/recovery"
 	"comanda/store"
 )
 
-// restoreSheet is the page /restore: the choice of a backup, or what the opened one holds.
-type restoreSheet struct {
-	Desk, Server bool // a restore can be made here; the database is PostgreSQL's
-	Loss         *recovery.Loss
-	Found        []recovery.Found
-	Backup       *recovery.Backup
-	Here         store.Glance
-	HereDamaged  bool // so Here may lack its signs of trade
-	NewUser      bool // going on would lock the visitor out, so the form asks for a user
-	HasKey       bool // the owner has come in with the recovery key, and need not give it again
+// deskState is what a restore is decided by: the chosen backup, and what the box has now.
+type deskState struct {
+	Loss        *recovery.Loss
+	Found       []recovery.Found
+	Backup      *recovery.Backup
+	Here        store.Glance
+	HereDamaged bool // so Here may lack its signs of trade
+	NewUser     bool // going on would lock the visitor out, so the form asks for a user
+	HasKey      bool // the owner has come in with the recovery key, and need not give it again
 }
 
 // HasShop reports whether the box has a shop of its own, and more than trials.
-func (s *restoreSheet) HasShop() bool { return s.Here.Matters || s.Here.Traded }
+func (s *deskState) HasShop() bool { return s.Here.Matters || s.Here.Traded }
 
 // OwnBox reports whether the opened backup's shop has run on this very box.
-func (s *restoreSheet) OwnBox() bool { return (s.Loss != nil || s.HasShop()) && !s.OtherShop() }
+func (s *deskState) OwnBox() bool { return (s.Loss != nil || s.HasShop()) && !s.OtherShop() }
 
 // Opened reports whether there is a backup to decide on.
-func (s *restoreSheet) Opened() bool { return s.Backup != nil && !s.Backup.Sealed() }
+func (s *deskState) Opened() bool { return s.Backup != nil && !s.Backup.Sealed() }
 
 // OtherShop reports whether the backup is not of the shop that this box has, or had.
-func (s *restoreSheet) OtherShop() bool {
+func (s *deskState) OtherShop() bool {
 	if s.Loss != nil {
 		return s.Loss.Shop != "" && s.Loss.Shop != s.Backup.Shop
 	}
@@ -42,16 +42,16 @@ func (s *restoreSheet) OtherShop() bool {
 }
 
 // Barred reports whether another shop's trade stands in the way.
-func (s *restoreSheet) Barred() bool { return s.OtherShop() && s.Here.Traded }
+func (s *deskState) Barred() bool { return s.OtherShop() && s.Here.Traded }
 
 // Later is how many orders the box has more than the backup.
-func (s *restoreSheet) Later() int64 { return max(0, s.Here.Orders-s.Backup.Orders) }
+func (s *deskState) Later() int64 { return max(0, s.Here.Orders-s.Backup.Orders) }
 
 // RestorePage is GET /restore. After a restore it tells how that has ended.
 func (c *Pages) RestorePage(v *page.Visit) error {
-	s, desk := restoreSheet{Server: c.DB.Folder() == ""}, c.Recovery
+	desk := c.Recovery
 	if desk == nil {
-		return v.Show(http.StatusOK, "restore", page.Sheet{Body: &s})
+		return c.showRestore(v, nil)
 	}
 	if loss, _ := desk.State(); loss.OfDisk() {
 		return showDisk(v, loss)
@@ -67,12 +67,26 @@ func (c *Pages) RestorePage(v *page.Visit) error {
 		s.Found = desk.Find(v.Request().Context())
 		s.Found = s.Found[:min(len(s.Found), page.MostFound)]
 	}
-	return v.Show(http.StatusOK, "restore", page.Sheet{Body: &s})
+	return c.showRestore(v, &s)
 }
 
-func readDesk(v *page.Visit, b *recovery.Backup) (s restoreSheet, err error) {
+// showRestore takes a nil desk if no restore can be made here.
+func (c *Pages) showRestore(v *page.Visit, desk *deskState) (err error) {
+	// A visit's first read tells whether its words are those of a shop. A damaged file must not keep this page from showing.
+	_ = v.View(func(*store.Tx) error { return nil })
+	var password *settings.PasswordPrompt
+	if desk != nil {
+		password, err = settings.AskForPassword(v)
+		if err != nil {
+			return err
+		}
+	}
+	return v.Show(http.StatusOK, "restore", page.Sheet{Body: c.newRestoreView(v, desk, password)})
+}
+
+func readDesk(v *page.Visit, b *recovery.Backup) (s deskState, err error) {
 	desk := v.Site.Recovery
-	s = restoreSheet{Desk: true, Backup: b, HasKey: desk.OwnersKey() != ""}
+	s = deskState{Backup: b, HasKey: desk.OwnersKey() != ""}
 	s.Loss, _ = desk.State()
 	s.Here, err = desk.Here(v.Request().Context())
 	s.HereDamaged = err != nil // it is replaced too

@@ -26,11 +26,11 @@ func (c *Pages) actOnBackup(v *page.Visit) error {
 	}
 	desk, do, id := c.Recovery, f.Get("do"), f.Get("id")
 	begun := &page.Flash{}
-	plan := map[string]func(restoreSheet, url.Values) (recovery.Step, error){
-		"restore": func(s restoreSheet, f url.Values) (recovery.Step, error) { return c.planRestore(v, s, f) },
-		"look":    func(s restoreSheet, f url.Values) (recovery.Step, error) { return planLook(v, s, f) },
-		"anew":    func(s restoreSheet, f url.Values) (recovery.Step, error) { return c.planAnew(v, s, f, begun) },
-		"leave":   func(restoreSheet, url.Values) (recovery.Step, error) { return desk.Leave(), nil },
+	plan := map[string]func(deskState, url.Values) (recovery.Step, error){
+		"restore": func(s deskState, f url.Values) (recovery.Step, error) { return c.planRestore(v, s, f) },
+		"look":    func(s deskState, f url.Values) (recovery.Step, error) { return planLook(v, s, f) },
+		"anew":    func(s deskState, f url.Values) (recovery.Step, error) { return c.planAnew(v, s, f, begun) },
+		"leave":   func(deskState, url.Values) (recovery.Step, error) { return desk.Leave(), nil },
 	}[do]
 	switch {
 	case do == "discard":
@@ -68,7 +68,7 @@ func (c *Pages) actOnBackup(v *page.Visit) error {
 	return v.Restart("/", &page.Flash{Text: v.Lang.Say("restore.done." + do)}, r)
 }
 
-func (c *Pages) planRestore(v *page.Visit, s restoreSheet, f url.Values) (step recovery.Step, err error) {
+func (c *Pages) planRestore(v *page.Visit, s deskState, f url.Values) (step recovery.Step, err error) {
 	if !s.Opened() || s.Barred() {
 		return step, recovery.ErrChanged
 	}
@@ -77,7 +77,7 @@ func (c *Pages) planRestore(v *page.Visit, s restoreSheet, f url.Values) (step r
 }
 
 // planAnew fills in done, for the user as whom the visitor will come back.
-func (c *Pages) planAnew(v *page.Visit, s restoreSheet, f url.Values, done *page.Flash) (step recovery.Step, err error) {
+func (c *Pages) planAnew(v *page.Visit, s deskState, f url.Values, done *page.Flash) (step recovery.Step, err error) {
 	switch {
 	case s.Loss == nil || s.Backup != nil:
 		return step, recovery.ErrChanged
@@ -93,7 +93,7 @@ func (c *Pages) planAnew(v *page.Visit, s restoreSheet, f url.Values, done *page
 }
 
 // planLook is refused on a box that has a shop of its own, which would take no orders meanwhile.
-func planLook(v *page.Visit, s restoreSheet, _ url.Values) (step recovery.Step, err error) {
+func planLook(v *page.Visit, s deskState, _ url.Values) (step recovery.Step, err error) {
 	if !s.Opened() || s.HasShop() {
 		return step, recovery.ErrChanged
 	}
@@ -112,7 +112,7 @@ func planLook(v *page.Visit, s restoreSheet, _ url.Values) (step recovery.Step, 
 
 // wayIn asks for the password, and returns the visitor's login for the file that will take this one's place. That is their own
 // user, or a new one, or for a visitor with the code the backup's owner. At the machine itself there may be none.
-func (c *Pages) wayIn(v *page.Visit, s restoreSheet, f url.Values) (visitor store.NewSession, err error) {
+func (c *Pages) wayIn(v *page.Visit, s deskState, f url.Values) (visitor store.NewSession, err error) {
 	name, err := v.ConfirmPerson(f)
 	var user store.Account
 	switch {

@@ -41,6 +41,7 @@ type Checklist struct {
 	AccessOfBackup bool
 }
 
+// ReadChecklist reads the steps that are done and left since the restore that began an epoch.
 func ReadChecklist(tx *store.Tx, epoch store.Epoch) (list Checklist, err error) {
 	progress, err := tx.RestoreProgress(epoch)
 	if err != nil {

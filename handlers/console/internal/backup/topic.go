@@ -3,6 +3,7 @@ package backup
 
 import (
 	"embed"
+	"html/template"
 	"net/http"
 	"net/url"
 	"sync/atomic"
@@ -17,7 +18,7 @@ import (
 var files embed.FS
 
 // Topic is the templates, texts and static files of these pages.
-var Topic = &page.Topic{Name: "backup", Files: files, Imports: []*page.Topic{settings.Topic}}
+var Topic = &page.Topic{Name: "backup", Files: files, Imports: []*page.Topic{settings.Topic}, Funcs: funcs}
 
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {
@@ -56,5 +57,14 @@ func (c *Pages) onFile(act func(*page.Visit) error) func(*page.Visit) error {
 			return page.Refusal{Status: http.StatusConflict, Word: "backup.server"}
 		}
 		return act(v)
+	}
+}
+
+// funcs build the view of the part that the first page and Attention show.
+func funcs(l *page.Language) template.FuncMap {
+	return template.FuncMap{
+		"missingTargetViews": func(missing []settings.MissingTarget) []missingTargetView {
+			return newMissingTargetViews(l, missing)
+		},
 	}
 }

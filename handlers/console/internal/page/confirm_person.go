@@ -12,7 +12,7 @@ import (
 
 // Some changes decide where money goes, or who may decide that. An open browser or a token is not enough for them: once the
 // shop has a user who may act, a person gives that user's password, at this machine too. Their forms have the template
-// "yourpassword".
+// "passwordprompt".
 
 // AccessFault is the id of the message that says why a change of access, or one that needs a password, was not made.
 type AccessFault string

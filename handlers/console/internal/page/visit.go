@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"sync"
 
 	"github.com/labstack/echo/v4"
 
@@ -176,24 +175,23 @@ func (v *Visit) readUses(tx *store.Tx) error {
 
 // Sheet is the data of a template.
 type Sheet struct {
-	Page       string // its name in the navigation
-	Title      string
-	Path       string // this page's address, for its refresh and the language links
-	Live       bool   // the page reloads its <main> when the file changes
-	Every      int    // seconds between reloads without a change
-	Clock      string // the shop's time, from which a live page tells since when it has no answer
-	Lang       string
-	Languages  []otherLanguage
-	Version    string
-	Query      string // in the search field
-	Uses       uses.Set
-	Needs      string // the number of items that need a person; "" for none
-	Demo       bool   // the shop is a sample
-	Hold       string // see Site.Hold
-	Flash      *Flash
-	You        access.Visitor
-	Confirmers func() ([]string, error) // for the template "yourpassword"
-	Body       any
+	Page      string // its name in the navigation
+	Title     string
+	Path      string // this page's address, for its refresh and the language links
+	Live      bool   // the page reloads its <main> when the file changes
+	Every     int    // seconds between reloads without a change
+	Clock     string // the shop's time, from which a live page tells since when it has no answer
+	Lang      string
+	Languages []otherLanguage
+	Version   string
+	Query     string // in the search field
+	Uses      uses.Set
+	Needs     string // the number of items that need a person; "" for none
+	Demo      bool   // the shop is a sample
+	Hold      string // see Site.Hold
+	Flash     *Flash
+	You       access.Visitor
+	Body      any
 }
 
 type otherLanguage struct{ Code, Name string }
@@ -203,7 +201,7 @@ func (v *Visit) Show(status int, name string, s Sheet) error {
 	r := v.Request()
 	s.Page, s.Lang, s.Version, s.You = name, v.Lang.Code, v.Site.Version, access.VisitorOf(v.Context)
 	s.Demo = v.Site.IsDemo
-	s.Confirmers, s.Hold = sync.OnceValues(v.Confirmers), v.Site.Hold()
+	s.Hold = v.Site.Hold()
 	s.Clock = v.Lang.Time(v.Site.DB.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
 	if s.You.IsCashier() {

@@ -79,7 +79,6 @@ func (c *Pages) Routes() []access.Route {
 // funcs build the views of the parts that the first page shows.
 func funcs(l *page.Language) template.FuncMap {
 	return template.FuncMap{
-		"vendors":   vendors,
 		"leftSteps": func(steps []string) []leftStep { return newLeftSteps(l, steps) },
 		"paidRefundCards": func(open []PaidRefund, mayOperate bool) []paidRefundCard {
 			return newPaidRefundCards(l, open, mayOperate)

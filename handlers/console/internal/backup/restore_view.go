@@ -1,0 +1,207 @@
+package backup
+
+import (
+	"time"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/settings"
+	"comanda/handlers/internal/recovery"
+	"comanda/store"
+)
+
+// restoreView is the page /restore. With neither Opened nor Choice, it says that a restore takes a command.
+type restoreView struct {
+	Heading      string
+	Adopt        *adoptForm // nil unless the file waits for the word that its old box is off
+	IsLooking    bool       // the server only shows a backup
+	IsOnPostgres bool
+	Opened       *openedView
+
+	Loss     *lossNote // nil unless the file is lost or damaged
+	Choice   *backupChoice
+	AnewForm *wayInView // nil unless the shop can begin anew
+}
+
+type adoptForm struct {
+	Heading     string
+	IsByCommand bool // the server can't do it by itself
+	Password    *settings.PasswordPrompt
+}
+
+type lossNote struct {
+	IsGone bool // nothing of the file remains
+	File   string
+}
+
+// backupChoice is the form that opens a backup.
+type backupChoice struct {
+	HasBackups    bool          // there is one to pick, so no upload is needed
+	Sealed        *sealedBackup // was chosen before, and waits for its key; or nil
+	Newest, Older []foundBackup
+	HasKey        bool // the owner has come in with the recovery key
+}
+
+// mostUnfolded is how many backups are shown before the older ones are folded away.
+const mostUnfolded = 3
+
+type sealedBackup struct{ ID, Name string }
+
+type foundBackup struct {
+	Path     string
+	MadeAt   int64
+	IsPlain  bool // it has no settings, and needs no key
+	IsChosen bool
+}
+
+// openedView says what a backup holds and what it would replace, and asks what to do with it.
+type openedView struct {
+	ID       string
+	Contents backupContents
+
+	OtherShop    *shopName // this box's, if the backup is of another
+	IsBarred     bool      // that shop's trade stands in the way
+	GoesBack     bool      // real trade would be lost
+	LaterOrders  int64     // that the backup lacks
+	EndsTrials   bool
+	Confirmation *restoreConfirmation // nil if it is barred
+	Offers       *backupOffers        // nil while the server only shows a backup
+}
+
+type backupContents struct {
+	Shop        shopName
+	Zone        *time.Location // of its times; nil for this shop's
+	IsDated     bool
+	MadeAt      int64
+	LastOrderAt int64 // 0 without an order
+	ShowsOrders bool
+	Orders      int64
+	Articles    int64
+	HasSettings bool
+}
+
+// shopName is a shop by its letterhead and by its name in keys. Either may be "".
+type shopName struct{ Name, InKeys string }
+
+type restoreConfirmation struct {
+	IsOwnBox bool // so there is no old box to switch off
+	WayIn    *wayInView
+}
+
+// backupOffers are the ways beside a restore. The backup can always be discarded.
+type backupOffers struct{ MayLook bool }
+
+// wayInView has the fields that Pages.wayIn reads.
+type wayInView struct {
+	AsksForNewUser bool
+	Password       *settings.PasswordPrompt
+}
+
+// newRestoreView takes a nil desk if no restore can be made here.
+func (c *Pages) newRestoreView(v *page.Visit, desk *deskState, password *settings.PasswordPrompt) restoreView {
+	l := v.Lang
+	hold := c.Hold()
+	view := restoreView{Heading: l.Say("restore.title"), IsLooking: hold == "looks"}
+	if hold == "held" || hold == "foreign" {
+		view.Adopt = &adoptForm{Heading: l.Say("hold.is." + hold), IsByCommand: desk == nil, Password: password}
+	}
+	if desk == nil {
+		view.IsOnPostgres = c.DB.Folder() == ""
+		return view
+	}
+	wayIn := &wayInView{AsksForNewUser: desk.NewUser, Password: password}
+	if desk.Opened() {
+		view.Opened = newOpenedView(desk, wayIn, !v.Uses.NoShop())
+		if !view.IsLooking {
+			view.Opened.Offers = &backupOffers{MayLook: !desk.HasShop()}
+		}
+		return view
+	}
+	view.Choice = newBackupChoice(desk)
+	if desk.Loss != nil {
+		view.Heading = l.Say("hold.is." + string(desk.Loss.Kind))
+		view.Loss = &lossNote{IsGone: desk.Loss.Kind == recovery.Gone, File: desk.Loss.File}
+		view.AnewForm = wayIn
+	}
+	return view
+}
+
+func newBackupChoice(desk *deskState) *backupChoice {
+	choice := &backupChoice{HasBackups: desk.Backup != nil || len(desk.Found) > 0, HasKey: desk.HasKey}
+	if desk.Backup != nil {
+		choice.Sealed = &sealedBackup{ID: desk.Backup.ID, Name: desk.Backup.Name}
+	}
+	for i, f := range desk.Found {
+		found := foundBackup{Path: f.Path, MadeAt: f.At.UnixMilli(), IsPlain: !f.Whole(), IsChosen: i == 0 && desk.Backup == nil}
+		if i < mostUnfolded {
+			choice.Newest = append(choice.Newest, found)
+		} else {
+			choice.Older = append(choice.Older, found)
+		}
+	}
+	return choice
+}
+
+func newOpenedView(desk *deskState, wayIn *wayInView, isForShop bool) *openedView {
+	view := &openedView{ID: desk.Backup.ID, Contents: newBackupContents(desk.Backup, isForShop)}
+	if desk.OtherShop() {
+		view.OtherShop = new(shopNameOf(desk.Here))
+		if desk.Loss != nil {
+			view.OtherShop = &shopName{InKeys: desk.Loss.Shop}
+		}
+	}
+	if desk.Barred() {
+		view.IsBarred = true
+		return view
+	}
+	switch {
+	case desk.Here.Traded || desk.HereDamaged:
+		view.GoesBack = true
+		view.LaterOrders = desk.Later()
+	case desk.Here.Orders > 0 || desk.Here.Matters:
+		view.EndsTrials = true
+	}
+	view.Confirmation = &restoreConfirmation{IsOwnBox: desk.OwnBox(), WayIn: wayIn}
+	return view
+}
+
+func newBackupContents(b *recovery.Backup, isForShop bool) backupContents {
+	return backupContents{
+		Shop:        shopNameOf(b.Glance),
+		Zone:        b.Zone,
+		IsDated:     !b.MadeAt.IsZero(),
+		MadeAt:      b.MadeAt.UnixMilli(),
+		LastOrderAt: b.LastOrderAt,
+		ShowsOrders: isForShop || b.Orders > 0,
+		Orders:      b.Orders,
+		Articles:    b.Articles,
+		HasSettings: b.Settings,
+	}
+}
+
+func shopNameOf(g store.Glance) shopName { return shopName{Name: g.Name, InKeys: g.Shop} }
+
+// missingTargetView asks the owner to connect a target again whose settings the backup lacked.
+type missingTargetView struct {
+	Target string
+	Host   string       // where it was, or ""
+	Form   *connectForm // nil if only the file of settings can connect it
+}
+
+type connectForm struct {
+	Vendors *settings.VendorChoice
+	OwnHref string // of the form without a vendor
+}
+
+func newMissingTargetViews(l *page.Language, missing []settings.MissingTarget) (all []missingTargetView) {
+	for _, m := range missing {
+		view := missingTargetView{Target: l.Target(m.Name), Host: m.Host}
+		if m.HasForm {
+			view.Form = &connectForm{
+				Vendors: settings.NewVendorChoice(l, m.Name, m.Name, l.Say("settings.connect")),
+				OwnHref: settings.EditPath(m.Name, m.Name),
+			}
+		}
+		all = append(all, view)
+	}
+	return all
+}
