@@ -5,7 +5,7 @@
 // TestEveryCallFillsItsText hold the three together. The English texts and the causes are released, and keep their words.
 //
 // The part that finds the trouble returns it from its TroubleList, and no reader needs a change. The console shows a trouble by
-// its own text, unless handlers/console/troubles.go names it among those that the pages tell in a shop's words. The error text
+// its own text, unless the console's page/troubles.go names it among those that the pages tell in a shop's words. The error text
 // of an operating system or a vendor is an argument, and stays as it is. So does the stored note about a damaged file.
 //
 // One half of the list is what the process knows, and the second is what stands in the database. Alerts and the console read

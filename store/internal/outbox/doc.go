@@ -20,7 +20,7 @@
 // back. Park, Bury, Log and the other methods that take a plain sentence give it no code that a rule looks for. ParkFor and its
 // fellows take a Why, and LogAct takes a code.
 //
-// Pages word a detail from its cause, in handlers/console/why.go. A cause that quotes another, such as a target's last answer,
+// Pages word a detail from its cause, in the console's page/why.go. A cause that quotes another, such as a target's last answer,
 // holds that one among its arguments (Why.Quoting). A line of the log whose detail comanda has worded names that sentence with
 // Says. A new cause or sentence needs a text in the console's why or logged catalogue, or TestEveryCauseHasItsTexts or
 // TestEveryActHasItsTexts fails. A row from before schema step 53 shows its stored sentence if that alone holds its arguments.

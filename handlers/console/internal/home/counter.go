@@ -97,7 +97,7 @@ func (c *Pages) counter(v *page.Visit) error {
 	troubles := s.troubles(s.Restore.untold(ofServer, c.DB.Held()))
 	untouched := s.empty && len(troubles.AtLeast(trouble.Fault)) == 0 && s.Needs.badge() == ""
 	if untouched && !v.QueryParams().Has("try") {
-		return v.Show(http.StatusOK, "welcome", page.Sheet{Live: true, Body: settings.OwnerSheet{}}) // the first order turns it into the shop's status
+		return v.Show(http.StatusOK, "welcome", page.Sheet{Live: true, Body: settings.WelcomeView{}}) // the first order turns it into the shop's status
 	}
 	s.FinishParts(v, c)
 	says := sentencesAfterRestore(v, &s, troubles)

@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -19,39 +18,38 @@ import (
 	"comanda/store"
 )
 
-// funcs returns the templates' functions.
+// funcs are the formatters that every template may call.
 func (l *Language) funcs() template.FuncMap {
 	return template.FuncMap{
-		"t": l.Say, "tor": l.SayOr, "targetname": l.Target, "said": l.Said, "n": l.Number, "money": l.Amount, "when": l.When, "clock": l.clock, "age": l.Age,
-		"path": url.PathEscape, "list": func(all ...any) []any { return all }, "visible": Visible, "pretty": Pretty,
-		"query": QueryWith, "connection": l.connection, "partyof": PartyOf, "withcommands": withCommands,
-		"toint64": func(n int) int64 { return int64(n) },
-		"ids":     idList, "shell": ShellQuoted, "db": dbArgument, "orderpath": OrderPath, "shortened": store.IsShortened,
-		"date": l.date, "minute": l.minute, "minutein": l.minuteIn, "datelayout": func() string { return l.Region.Day },
-		"inenglish": func() bool { return l.Code == "en" }, "region": func() Region { return l.Region }, "regions": RegionsOf,
-		"papers": func() []string { return Papers }, "papername": PaperName, "accountpath": AccountPath,
-		"stepafter": stepAfter,
-		"why":       l.Why, "attemptsays": l.attemptSays, "loggedaction": l.loggedAction, "loggedsubject": l.loggedSubject, "loggeddetail": l.loggedDetail,
+		"t":         l.Say,
+		"inenglish": func() bool { return l.Code == "en" },
 
-		"onwindows": func() bool { return runtime.GOOS == "windows" },
-		"deref": func(n *int64) int64 {
-			if n == nil {
-				return 0
-			}
-			return *n
-		},
-		"sourcename": l.Source, "buyer": l.Buyer, "ordername": orderName,
-		"customerpath": CustomerPath, "owes": l.Owes, "creditleft": l.CreditLeft, "hastill": HasTill,
-		"articlepath": ArticlePath, "articleprice": l.ArticlePrice, "shelf": l.Shelf,
-		"who": l.Who, "loggedwho": l.LoggedWho, "issale": IsSale,
-		"isworkflow": IsWorkflow, "cutto": CutTo,
-		"minutelayout": l.Region.Minutes, "secondlayout": l.Region.seconds,
-		"word": func(s *string) string {
-			if s == nil {
-				return ""
-			}
-			return *s
-		},
+		"n":        l.Number,
+		"when":     l.When,
+		"minute":   l.minute,
+		"minutein": l.minuteIn,
+		"date":     l.date,
+		"clock":    l.clock,
+		"age":      l.Age,
+
+		"visible":      Visible,
+		"pretty":       Pretty,
+		"withcommands": withCommands,
+		"shell":        ShellQuoted,
+		"db":           dbArgument,
+
+		"targetname": l.Target,
+		"connection": l.connection,
+		"papername":  PaperName,
+		"ordername":  orderName,
+		"buyer":      l.Buyer,
+		"stepafter":  stepAfter,
+
+		"why":           l.Why,
+		"loggedaction":  l.loggedAction,
+		"loggedsubject": l.loggedSubject,
+		"loggeddetail":  l.loggedDetail,
+		"loggedwho":     l.LoggedWho,
 	}
 }
 
@@ -196,15 +194,6 @@ var quotedCommand = regexp.MustCompile("`((?:comanda|delivery =|Delivery:) [^`]+
 // withCommands escapes a sentence, and shows the commands in it as code. Other backticks may be a user's, and stay.
 func withCommands(text string) template.HTML {
 	return template.HTML(quotedCommand.ReplaceAllString(template.HTMLEscapeString(text), "<code>$1</code>"))
-}
-
-// idList joins ids for one field of a form.
-func idList(ids []int64) string {
-	parts := make([]string, len(ids))
-	for i, id := range ids {
-		parts[i] = strconv.FormatInt(id, 10)
-	}
-	return strings.Join(parts, ",")
 }
 
 // ShellQuoted quotes a text as one shell word, for commands that the visitor pastes. Invisible characters are spelled

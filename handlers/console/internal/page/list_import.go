@@ -17,7 +17,6 @@ type ListView[P listimport.Plan] struct {
 	Faults, Odd, Doubts, Notes Clipped[string]
 	OddRows                    int    // that are left out
 	Stale                      bool   // the shop's data have changed since the preview
-	Asks                       bool   // the form of choices is open
 	Done                       string // what was saved, if odd rows remain to be shown
 }
 

@@ -19,7 +19,9 @@ var Topic = &page.Topic{Name: "reports", Files: files, Funcs: funcs}
 // funcs build the views of the parts that other topics call.
 func funcs(l *page.Language) template.FuncMap {
 	return template.FuncMap{
-		"drawerchip": func(pair []any) drawerChip { return newDrawerChip(l, pair[0].(money.Amount), pair[1].(string)) },
+		"drawerchip": func(difference money.Amount, currency string) drawerChip {
+			return newDrawerChip(l, difference, currency)
+		},
 	}
 }
 

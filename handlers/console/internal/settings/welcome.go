@@ -53,9 +53,6 @@ type WelcomeView struct {
 	HasTrials bool // the database holds simulated orders
 }
 
-// OwnerSheet is the name by which the first page knows WelcomeView.
-type OwnerSheet = WelcomeView
-
 // errNotEmpty: the shop has got an owner, or its first data, since the form was shown.
 var errNotEmpty = page.Refusal{Status: http.StatusConflict, Word: "welcome.taken"}
 
