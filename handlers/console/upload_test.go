@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/spreadsheet"
@@ -136,4 +137,14 @@ func TestUploadsTakeTurns(t *testing.T) {
 			t.Errorf("a file that waited got %d", p.status)
 		}
 	}
+}
+
+func TestSlowImportOutlivesTheWriteTimeout(t *testing.T) {
+	testrun.Slow(t, "waits for the server's timeout")
+	t.Parallel()
+	const timeout = time.Second
+	s := newShopWithin(t, timeout)
+	s.console.site.UploadTurn <- struct{}{}
+	time.AfterFunc(2*timeout, func() { <-s.console.site.UploadTurn })
+	s.sendFile("/credit/import", "file", "Customer,Limit,Currency\nC-1,5,MXN\n").wants(200, "C-1")
 }

@@ -20,6 +20,10 @@ const (
 	MostUploads    = 3                                // that arrive or wait at the same time
 )
 
+// uploadResponseTime replaces the server's write timeout. A long list takes minutes on a slow box, and without a response the
+// owner would not know whether it was saved.
+const uploadResponseTime = 15 * time.Minute
+
 // WithUpload gives a handler the spreadsheet of its form, when it is its turn.
 func (c *Site) WithUpload(handle func(*Visit, *Upload) error) func(*Visit) error {
 	return func(v *Visit) error {
@@ -33,6 +37,8 @@ func (c *Site) WithUpload(handle func(*Visit, *Upload) error) func(*Visit) error
 		if err != nil {
 			return err
 		}
+		// It fails only for a writer that has no deadline.
+		_ = http.NewResponseController(v.Response()).SetWriteDeadline(time.Now().Add(uploadResponseTime))
 		select {
 		case c.UploadTurn <- struct{}{}:
 			defer func() { <-c.UploadTurn }()
