@@ -69,10 +69,13 @@ func (lib *Library) readAssets() map[string]asset {
 // filesBelow lists the files of a folder and its subfolders. A topic need not have the folder.
 func (t *Topic) filesBelow(folder string) (files []string) {
 	_ = fs.WalkDir(t.Files, folder, func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
+		if err != nil {
+			return err
+		}
+		if !entry.IsDir() {
 			files = append(files, name)
 		}
-		return err
+		return nil
 	})
 	return files
 }

@@ -63,7 +63,11 @@ func undoForm(v *page.Visit, tickets []acts.One, back string) *page.Undo {
 		undo.Seen[t.ID] = t.Version
 	}
 	undo.IDs = undo.IDs[:min(len(undo.IDs), page.PageRows)] // a sample is enough to offer the button
-	if r, err := undo.act(v).Preview(v.Request().Context(), v.Site.DB); err != nil || len(r.Tickets) == 0 {
+	r, err := undo.act(v).Preview(v.Request().Context(), v.Site.DB)
+	if err != nil { // the act itself is done, so its page is shown without the button
+		return nil
+	}
+	if len(r.Tickets) == 0 {
 		return nil
 	}
 	return &page.Undo{Path: "/rail/undo", Fields: fields}

@@ -63,7 +63,9 @@ func (c *Pages) tillPage(v *page.Visit, name, title string) error {
 func (c *Pages) zoneForScripts() (name string, offsetMillis int) {
 	name = c.Zone.String()
 	_, err := time.LoadLocation(name)
-	if err == nil && name != "Local" && name != "" {
+	isKnown := err == nil
+	hasOwnName := name != "Local" && name != ""
+	if isKnown && hasOwnName {
 		return name, 0
 	}
 	_, seconds := c.DB.Now().In(c.Zone).Zone()
