@@ -3,16 +3,18 @@
 -- Every act at a till. It names no customer: the order or the entry in credit_entries does.
 CREATE TABLE till_journal (
   seq         INTEGER NOT NULL PRIMARY KEY,
-  kind        TEXT    NOT NULL  -- payment: of debt; unpayment: its reversal; float, in, out: cash in the drawer
+  -- payment: of debt; unpayment: its reversal; float, in, out: cash in the drawer; no_sale: the drawer was only opened;
+  -- void: goods that were rung up and not sold
+  kind        TEXT    NOT NULL
               CONSTRAINT till_journal_kind CHECK (
-                kind IN ('sale', 'return', 'payment', 'unpayment', 'float', 'in', 'out', 'closing')
+                kind IN ('sale', 'return', 'payment', 'unpayment', 'float', 'in', 'out', 'closing', 'no_sale', 'void', 'correction')
               ),
   act_id      TEXT    NOT NULL, -- the caller's idempotency key
   digest      TEXT    NOT NULL, -- of the request
   series      TEXT    NOT NULL, -- till_series.series
   n           INTEGER NOT NULL CONSTRAINT till_journal_n CHECK (n > 0), -- its number within kind and series
   till        TEXT    NOT NULL,
-  drawer      INTEGER NOT NULL, -- the seq of the act that opened the drawer
+  drawer      INTEGER NOT NULL, -- the seq of the act that opened the drawer; 0 for an act without cash while none is open
   order_id    TEXT    NOT NULL, -- of a sale or a return
   currency    TEXT    NOT NULL,
   total       TEXT    NOT NULL,
@@ -24,6 +26,9 @@ CREATE TABLE till_journal (
   note        TEXT    NOT NULL,
   who         TEXT    NOT NULL,
   at          INTEGER NOT NULL,
+  approver    TEXT    NOT NULL DEFAULT '', -- the owner who allowed an act beyond the cashier's rights
+  corrects    TEXT    NOT NULL DEFAULT '', -- of a correction: its subject, a colon, and that subject's key
+  details     TEXT    NOT NULL DEFAULT '', -- JSON, or ''
   CONSTRAINT till_journal_once UNIQUE (kind, act_id),
   CONSTRAINT till_journal_number UNIQUE (kind, series, n)
 ) STRICT;
@@ -36,6 +41,9 @@ CREATE INDEX till_journal_drawer ON till_journal (drawer, seq);
 
 -- The returns of a sale.
 CREATE INDEX till_journal_returns ON till_journal (order_id) WHERE kind = 'return';
+
+-- The corrections of one subject, in order.
+CREATE INDEX till_journal_corrections ON till_journal (corrects, seq) WHERE kind = 'correction';
 
 -- An act is never deleted.
 CREATE TRIGGER till_journal_no_delete BEFORE DELETE ON till_journal

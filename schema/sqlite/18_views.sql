@@ -234,5 +234,8 @@ SELECT
   closing,
   note,
   who,
-  strftime('%Y-%m-%dT%H:%M:%fZ', at / 1000.0, 'unixepoch') AS at
+  strftime('%Y-%m-%dT%H:%M:%fZ', at / 1000.0, 'unixepoch') AS at,
+  approver,
+  corrects,
+  details
 FROM till_journal;

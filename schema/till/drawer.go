@@ -29,6 +29,9 @@ type Sums []Sum
 
 // Plus returns the sums with one more entry.
 func (s Sums) Plus(e Entry) Sums {
+	if e.Kind.IsMemo() {
+		return s
+	}
 	more := Sums{{e.Kind, "", 1, e.Total}}
 	for _, p := range e.Payments {
 		more = append(more, Sum{e.Kind, p.Way, 1, p.Amount})
@@ -93,10 +96,10 @@ type Count struct {
 	Difference money.Amount `json:"difference"` // below 0 if cash is missing
 }
 
-// CashAct asks for a float, for cash to go in or out, or for a closing.
+// CashAct asks for a float, for cash to go in or out, for a closing, or for the drawer to open without a sale.
 type CashAct struct {
 	Request
-	Kind   Kind   `json:"kind"`   // Float, CashIn, CashOut or Closing
+	Kind   Kind   `json:"kind"`   // Float, CashIn, CashOut, Closing or DrawerOpened
 	Amount Typed  `json:"amount"` // of a closing: the cash that was counted
 	Note   string `json:"note"`   // the reason, which CashIn and CashOut need
 }
@@ -114,11 +117,17 @@ func (c CashAct) Reckon(d Drawer) (e Entry, err error) {
 	}
 	var noted error
 	e.Note, noted = plainText("a note", c.Note, mostNote)
+	if c.Kind == DrawerOpened {
+		if c.Amount != "" {
+			return e, Refuse(BadRequest, string(c.Amount), "", "no_sale takes no amount: book cash that moves as in or out")
+		}
+		return e, noted
+	}
 	e.Total, err = c.Amount.Money(e.Currency)
 	moves := c.Kind == CashIn || c.Kind == CashOut
 	switch {
 	case !moves && c.Kind != Float && c.Kind != Closing:
-		return e, Refuse(BadRequest, string(c.Kind), "", "the kind must be float, in, out or closing")
+		return e, Refuse(BadRequest, string(c.Kind), "", "the kind must be float, in, out, closing or no_sale")
 	case err != nil || noted != nil:
 		return e, cmp.Or(err, noted)
 	case moves && e.Total.IsZero():

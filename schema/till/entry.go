@@ -23,17 +23,31 @@ const (
 	CashIn    Kind = "in"
 	CashOut   Kind = "out"
 	Closing   Kind = "closing"
+
+	DrawerOpened Kind = "no_sale"    // the drawer is opened without any money to book
+	Void         Kind = "void"       // goods were rung up, and then not sold
+	Correction   Kind = "correction" // the owner corrects a typing error
 )
 
 // Kinds are all that there are, in the order of a closing.
-func Kinds() []Kind { return []Kind{Float, Sale, Return, Payment, Unpayment, CashIn, CashOut, Closing} }
+func Kinds() []Kind {
+	return []Kind{Float, Sale, Return, Payment, Unpayment, CashIn, CashOut, Closing, DrawerOpened, Void, Correction}
+}
+
+// IsMemo reports whether an entry of this kind only records that something happened. It is in no sum, and opens no drawer.
+func (k Kind) IsMemo() bool { return k == DrawerOpened || k == Void || k == Correction }
 
 // PaysOut reports whether money leaves the shop by an entry of this kind.
 func (k Kind) PaysOut() bool { return k == Return || k == Unpayment || k == CashOut }
 
 // letter stands before the count in the number of an entry. A sale has none.
 func (k Kind) letter() string {
-	return map[Kind]string{Return: "R", Payment: "P", Unpayment: "U", Float: "F", CashIn: "I", CashOut: "O", Closing: "Z"}[k]
+	return kindLetters[k]
+}
+
+var kindLetters = map[Kind]string{
+	Return: "R", Payment: "P", Unpayment: "U", Float: "F", CashIn: "I", CashOut: "O", Closing: "Z",
+	DrawerOpened: "N", Void: "V", Correction: "C",
 }
 
 // Way is how money is paid at a till. Card and Transfer are only noted.
@@ -103,9 +117,16 @@ type Entry struct {
 	Closing    *Count       `json:"closing,omitempty"`
 	Note       string       `json:"note,omitempty"`
 	Who        string       `json:"who"`
+	Approver   string       `json:"approver,omitempty"` // the owner who allowed it, if it was beyond Who's rights
 	At         int64        `json:"at"`
+	Details
 
 	Digest string `json:"-"` // of its request
+}
+
+// Details are the members that few entries have. The journal stores them as one JSON object.
+type Details struct {
+	Corrects *Corrected `json:"corrects,omitempty"` // of a correction
 }
 
 // By is the amount that was paid in a way.

@@ -60,6 +60,10 @@ func (tx *Tx) moveDrawer(e *till.Entry) error {
 	if err != nil {
 		return err
 	}
+	if e.Kind.IsMemo() {
+		e.Drawer = d.ID
+		return nil
+	}
 	e.Drawer = cmp.Or(d.ID, e.Seq) // a drawer is known by the entry that opened it
 	if e.Kind == till.Closing {
 		_, err = tx.sql.Exec(sqlEndDrawer, e.Till, string(e.Currency))

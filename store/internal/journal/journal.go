@@ -57,7 +57,8 @@ func (tx *Tx) number(e *till.Entry, digest string) (err error) {
 	return nil
 }
 
-const sqlInsertEntry = `INSERT INTO till_journal (` + entryTable + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19)`
+const sqlInsertEntry = `INSERT INTO till_journal (` + entryTable + `)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22)`
 
 // enter writes a numbered entry into the journal, its drawer and the totals.
 func (tx *Tx) enter(e *till.Entry) (err error) {
@@ -74,8 +75,13 @@ func (tx *Tx) enter(e *till.Entry) (err error) {
 	if e.Closing != nil {
 		closing = jsonOf(e.Closing)
 	}
+	var details string
+	if e.Details != (till.Details{}) {
+		details = jsonOf(e.Details)
+	}
 	_, err = tx.sql.Exec(sqlInsertEntry, e.Seq, string(e.Kind), e.ID, e.Digest, e.Number.Series, e.Number.N, e.Till, e.Drawer, e.OrderID, string(e.Currency),
-		e.Total.String(), e.Rounding.String(), e.Change.String(), jsonOf(e.CostedLines()), jsonOf(e.Payments), closing, e.Note, e.Who, e.At)
+		e.Total.String(), e.Rounding.String(), e.Change.String(), jsonOf(e.CostedLines()), jsonOf(e.Payments), closing, e.Note, e.Who, e.At,
+		e.Approver, e.Corrects.Key(), details)
 	return err
 }
 

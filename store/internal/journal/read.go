@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	entryTable    = `seq, kind, act_id, digest, series, n, till, drawer, order_id, currency, total, rounding, change, line_items, payments, closing, note, who, at`
+	entryTable = `seq, kind, act_id, digest, series, n, till, drawer, order_id, currency, total, rounding, change, line_items, payments, closing, note, who, at,
+	approver, corrects, details`
 	selectEntries = `SELECT ` + entryTable + `, coalesce(CASE WHEN kind IN ('payment', 'unpayment')
 	THEN (SELECT customer_id FROM credit_entries WHERE entry_key = '` + shop.EntryPayment + `:' || CASE j.kind WHEN 'payment' THEN j.series || '-P' || j.n ELSE j.act_id END)
 	ELSE (SELECT customer_id FROM orders WHERE order_id = j.order_id) END, '') FROM till_journal AS j`
@@ -22,7 +23,8 @@ const (
 func scanEntry(scan func(...any) error, e *till.Entry) error {
 	var t entryTexts
 	if err := scan(&e.Seq, (*string)(&e.Kind), &e.ID, &e.Digest, &e.Number.Series, &e.Number.N, &e.Till, &e.Drawer, &e.OrderID, (*string)(&e.Currency),
-		&t.total, &t.rounding, &t.change, &t.lines, &t.payments, &t.closing, &e.Note, &e.Who, &e.At, &e.CustomerID); err != nil {
+		&t.total, &t.rounding, &t.change, &t.lines, &t.payments, &t.closing, &e.Note, &e.Who, &e.At,
+		&e.Approver, new(string), &t.details, &e.CustomerID); err != nil {
 		return err
 	}
 	e.Number.Kind = e.Kind
@@ -36,7 +38,7 @@ func scanEntry(scan func(...any) error, e *till.Entry) error {
 }
 
 // entryTexts are the columns of an entry that hold an amount or JSON.
-type entryTexts struct{ total, rounding, change, lines, payments, closing string }
+type entryTexts struct{ total, rounding, change, lines, payments, closing, details string }
 
 func (t entryTexts) parseInto(e *till.Entry) (err error) {
 	if e.Total, err = money.Parse(t.total); err != nil {
@@ -59,6 +61,11 @@ func (t entryTexts) parseInto(e *till.Entry) (err error) {
 	}
 	if err := json.Unmarshal([]byte(t.payments), &e.Payments); err != nil {
 		return err
+	}
+	if t.details != "" {
+		if err := json.Unmarshal([]byte(t.details), &e.Details); err != nil {
+			return err
+		}
 	}
 	if t.closing == "" {
 		return nil
@@ -110,8 +117,9 @@ const (
 	// By till_journal_kind_at.
 	sqlEntriesOfKind = selectEntries + ` WHERE kind = $1 AND at >= $2 AND at < $3 AND at <= coalesce((SELECT b.at FROM till_journal AS b WHERE b.seq = $4), $3)
 	AND (+seq < $4 OR at < (SELECT b.at FROM till_journal AS b WHERE b.seq = $4)) ORDER BY at DESC, seq DESC LIMIT $5`
-	// By till_journal_drawer.
-	sqlEntriesOfDrawer = selectEntries + ` WHERE drawer = $1 AND seq < $2 AND ($3 = '' OR kind || '' = $3) ORDER BY seq DESC LIMIT $4`
+	// By till_journal_drawer. Memos are listed only by their kind, since a caller may add up all that it gets.
+	sqlEntriesOfDrawer = selectEntries + ` WHERE drawer = $1 AND seq < $2
+	AND (kind || '' = $3 OR ($3 = '' AND kind || '' NOT IN ('no_sale', 'void', 'correction'))) ORDER BY seq DESC LIMIT $4`
 )
 
 // TillEntries lists entries, newest first.

@@ -16,9 +16,9 @@ func (tx *Tx) UsesTill() (used bool, err error) {
 
 const sqlPutTotals = `INSERT INTO till_totals (quarter, currency, sums) VALUES ($1, $2, $3) ON CONFLICT (quarter, currency) DO UPDATE SET sums = excluded.sums`
 
-// countEntry adds an entry to the totals of its quarter of an hour. A closing moves no money.
+// countEntry adds an entry to the totals of its quarter of an hour. A closing and a memo move no money.
 func (tx *Tx) countEntry(e till.Entry) error {
-	if e.Kind == till.Closing {
+	if e.Kind == till.Closing || e.Kind.IsMemo() {
 		return nil
 	}
 	quarter := shop.QuarterOf(e.At)

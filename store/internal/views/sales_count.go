@@ -48,6 +48,9 @@ func (p placedSums) addEntry(e till.Entry, articles []string, restocked bool) {
 		p.add(ofPeople, e.At, seller, SalesFigures{N: one})
 	}
 	for i, l := range e.Lines {
+		if e.Kind.IsMemo() {
+			break // its goods were not sold
+		}
 		costed := l.Quantity
 		if e.Kind == till.Return && !restocked {
 			costed = money.Amount{}

@@ -1,0 +1,1 @@
+-- PINs, rights and approvals at the till.

@@ -1,0 +1,1 @@
+-- The receipt printer of each till.
