@@ -1,12 +1,18 @@
 package console
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/internal/uses"
@@ -93,6 +99,32 @@ func TestAdviceOnTheMachineFollowsTheHold(t *testing.T) {
 			if !strings.Contains(advice, " ") || wordOfAShop(lang, advice) != "" {
 				t.Errorf("a file that is %s gets the advice %q", hold, advice)
 			}
+		}
+	}
+}
+
+// These pages read nothing themselves, and may be the first that a console shows.
+func TestFirstPageKnowsThereIsNoShop(t *testing.T) {
+	t.Parallel()
+	for path, want := range map[string]string{"/refused": "This box is set up already", "/code": "only on an empty box"} {
+		s := newShop(t)
+		s.update(func(tx *store.Tx) error {
+			_, _, err := tx.AddTicket(store.NewTicket{OrderID: "user-7", EffectType: "mail", Payload: "{}", Key: "mail:7"}, "test")
+			return err
+		})
+		refused := s.console.site.Get("/refused", func(*page.Visit) error {
+			return page.Refusal{Status: http.StatusConflict, Word: "code.used"}
+		})
+		e := echo.New()
+		gate := access.New(access.Options{DB: s.db, Setup: access.Setup{File: filepath.Join(t.TempDir(), "code")}})
+		gate.Mount(e, append(s.console.Routes(gate, nil), refused))
+
+		r := httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil)
+		r.RemoteAddr = "127.0.0.1:50000"
+		w := httptest.NewRecorder()
+		e.ServeHTTP(w, r)
+		if !strings.Contains(w.Body.String(), want) {
+			t.Errorf("%s (%d) does not say %q:\n%s", path, w.Code, want, w.Body)
 		}
 	}
 }

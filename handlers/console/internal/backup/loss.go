@@ -18,6 +18,7 @@ type diskView struct {
 
 // showDisk is the first page while the disk of a whole file takes no write. It offers nothing that would replace the file.
 func showDisk(v *page.Visit, loss *recovery.Loss) error {
+	v.LearnUses()
 	view := diskView{Heading: v.Lang.Say("hold.is." + string(loss.Kind)), IsFull: loss.Kind == recovery.DiskFull, File: loss.File}
 	return v.Show(http.StatusOK, "disk", page.Sheet{Title: view.Heading, Path: "/", Live: true, Every: 5, Body: view})
 }

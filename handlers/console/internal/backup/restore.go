@@ -72,8 +72,7 @@ func (c *Pages) RestorePage(v *page.Visit) error {
 
 // showRestore takes a nil desk if no restore can be made here.
 func (c *Pages) showRestore(v *page.Visit, desk *deskState) (err error) {
-	// A visit's first read tells whether its words are those of a shop. A damaged file must not keep this page from showing.
-	_ = v.View(func(*store.Tx) error { return nil })
+	v.LearnUses()
 	var password *settings.PasswordPrompt
 	if desk != nil {
 		password, err = settings.AskForPassword(v)

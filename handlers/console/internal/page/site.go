@@ -44,11 +44,12 @@ type Site struct {
 	UploadTurn chan struct{}               // is full while an upload is being read
 	Hub        *Hub
 
-	uses       atomic.Pointer[uses.Set] // as a page last read them
-	uploads    atomic.Int32             // requests that hold an uploaded file
-	closed     context.Context
-	close      context.CancelFunc
-	background sync.WaitGroup
+	uses        atomic.Pointer[uses.Set] // as a page last read them
+	hasReadUses atomic.Bool
+	uploads     atomic.Int32 // requests that hold an uploaded file
+	closed      context.Context
+	close       context.CancelFunc
+	background  sync.WaitGroup
 }
 
 // NewSite needs all options but Restart, Recovery and Uses.

@@ -24,7 +24,7 @@ type Visit struct {
 	Site *Site
 	Lang *Language
 
-	Uses        uses.Set // those of an earlier visit, until view has read them
+	Uses        uses.Set // those of an earlier visit, until View has read them
 	hasReadUses bool
 }
 
@@ -93,7 +93,7 @@ func (c *Site) handler(page func(*Visit) error) echo.HandlerFunc {
 			return v.refuse(Refusal{http.StatusNotFound, "error.not_found", ""})
 		}
 		if word := TroubleOf(err); word != "" {
-			return v.refuse(Refusal{http.StatusServiceUnavailable, word, ""})
+			return v.showRefusal(Refusal{http.StatusServiceUnavailable, word, ""}) // another read would only fail too
 		}
 		return err // the server's error handler answers and logs it
 	}
@@ -168,9 +168,20 @@ func (v *Visit) readUses(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
-	v.Uses, v.hasReadUses = found, true
+	v.Uses = found
+	v.hasReadUses = true
 	v.Site.uses.Store(&found)
+	v.Site.hasReadUses.Store(true)
 	return nil
+}
+
+// LearnUses is for a page that words its view without reading anything. Until some page has read the uses, only the
+// settings tell them, and an outbox would get the words of a shop.
+func (v *Visit) LearnUses() {
+	if v.Site.Uses != nil || v.Site.hasReadUses.Load() {
+		return
+	}
+	_ = v.View(func(*store.Tx) error { return nil }) // a damaged file must not keep the page from showing
 }
 
 // Sheet is the data of a template.
@@ -248,6 +259,11 @@ type errorView struct {
 }
 
 func (v *Visit) refuse(r Refusal) error {
+	v.LearnUses()
+	return v.showRefusal(r)
+}
+
+func (v *Visit) showRefusal(r Refusal) error {
 	l := v.Lang
 	view := errorView{Heading: l.Say("error.title." + strconv.Itoa(r.Status)), Text: l.Say(r.Word), Detail: r.Detail}
 	view.Back = Offer{Label: l.Say("error.home"), Path: "/"}

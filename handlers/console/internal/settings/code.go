@@ -77,6 +77,7 @@ func newCodeView(l *page.Language, s codeTry) codeView {
 }
 
 func showCode(v *page.Visit, status int, s codeTry) error {
+	v.LearnUses()
 	view := newCodeView(v.Lang, s)
 	return v.Show(status, "code", page.Sheet{Title: view.Heading, Path: page.CodePath, Body: view})
 }
