@@ -27,7 +27,7 @@ import (
 	"comanda/store/testrun"
 )
 
-// shopZone is loaded once, so that the tests share their parsed templates (see languagesIn).
+// shopZone is loaded once, so that the tests share their parsed templates (see Library.LanguagesIn).
 var shopZone = sync.OnceValues(func() (*time.Location, error) { return time.LoadLocation("America/Mexico_City") })
 
 // shop is a console over a real file, behind a real server.

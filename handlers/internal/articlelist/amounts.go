@@ -151,7 +151,8 @@ func (o *outcome) setPrice() {
 		return
 	}
 	places := o.Currency.Zero().Places()
-	value, isRounded := read, read.Places() > places
+	value := read
+	isRounded := read.Places() > places
 	if o.opt.AddTax {
 		value = o.WithTax(value)
 	} else if isRounded {
@@ -179,7 +180,8 @@ func (o *outcome) setPrice() {
 
 // setCost gives the article the cost of its row, and reports whether the row has one to give.
 func (o *outcome) setCost() (isSet bool) {
-	cell, sheet := o.row.cost, o.row.sheet
+	cell := o.row.cost
+	sheet := o.row.sheet
 	if cell.Text == "" {
 		return false
 	}

@@ -44,7 +44,8 @@ func isNone(text string) bool {
 
 // repeatedNones finds the codes, such as SN, NA or 0, that stand for none because several rows have them.
 func (r *reader) repeatedNones(rows []spreadsheet.Row) map[string]bool {
-	seen, repeated := map[string]bool{}, map[string]bool{}
+	seen := map[string]bool{}
+	repeated := map[string]bool{}
 	for _, row := range rows {
 		text := r.text(row, code)
 		if strings.ContainsAny(text, "123456789") {

@@ -35,7 +35,8 @@ func (o *outcome) count(remark spreadsheet.Phrase, applies bool) {
 
 // outcomeOf applies the row with an index to its article.
 func (b *basis) outcomeOf(index int) *outcome {
-	e, m := &b.entries[index], b.meanings[index]
+	e := &b.entries[index]
+	m := b.meanings[index]
 	o := &outcome{basis: b, row: e}
 	o.takesID = m.takesID
 	o.shopsWay = b.shop
@@ -124,7 +125,8 @@ func (o *outcome) addDefaults(given map[string]string) (takesStock bool) {
 
 // addForKnown is addDefaults for a known article.
 func (o *outcome) addForKnown(given map[string]string, neverStocked bool) (takesStock bool) {
-	e, was := o.row, o.Was
+	e := o.row
+	was := o.Was
 	if e.price.Text != "" || e.openPrice {
 		currency := cmp.Or(o.currencyOfPrice(), till.Currency(o.opt.Currency), was.Currency)
 		given[till.FieldCurrency] = string(currency)
@@ -203,7 +205,8 @@ func (b *basis) codesGivenUp(m meaning) (codes []string) {
 
 // codesAfter are all by which a scan finds the article of a row after the import, unless it is archived.
 func (b *basis) codesAfter(index int) []string {
-	e, m := &b.entries[index], b.meanings[index]
+	e := &b.entries[index]
+	m := b.meanings[index]
 	a := till.Article{SKU: m.sku, Barcodes: e.Barcodes}
 	if m.was == nil {
 		return slices.Compact(a.Codes())

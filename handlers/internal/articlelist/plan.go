@@ -185,7 +185,8 @@ func (p *planner) readShop(ctx context.Context, db *store.DB) error {
 func (p *planner) readNeverStocked(ctx context.Context, db *store.DB) error {
 	var skus []string
 	for i := range p.entries {
-		e, was := &p.entries[i], p.meanings[i].was
+		e := &p.entries[i]
+		was := p.meanings[i].was
 		givesStock := (e.stock != nil && !e.stock.IsZero()) || e.ownFaults().ofStock != nil
 		if p.keepsStock && givesStock && was != nil && !was.hasLevel {
 			skus = append(skus, was.SKU)
@@ -227,7 +228,8 @@ func (p *planner) givenCodes(leftOut listimport.Places) map[string]string {
 		return nil
 	}
 	for i := range p.entries {
-		e, sku := &p.entries[i], p.meanings[i].sku
+		e := &p.entries[i]
+		sku := p.meanings[i].sku
 		if leftOut[e.at] {
 			continue
 		}
@@ -259,7 +261,8 @@ func (p *planner) stayingArticles(leftOut listimport.Places) map[*knownArticle]b
 
 // add plans the row with an index.
 func (p *planner) add(index int) {
-	e, m := &p.entries[index], p.meanings[index]
+	e := &p.entries[index]
+	m := p.meanings[index]
 	p.Faults.Add(e.at, e.ownFaults().always...)
 	if !e.namesSomething() {
 		if e.ownFaults().always == nil {
@@ -299,7 +302,8 @@ func (p *planner) add(index int) {
 
 // list makes a row the one of its article and its code. It adds a fault and returns false if either is taken.
 func (p *planner) list(index int) bool {
-	e, m := &p.entries[index], p.meanings[index]
+	e := &p.entries[index]
+	m := p.meanings[index]
 	if holder := p.withSKU(m.sku); p.staying[holder] { // it would have got another code
 		p.Faults.Add(e.at, codeTaken.With(m.sku, holder.Name))
 		return false
@@ -373,7 +377,8 @@ func (p *planner) rowThatKeeps(key string, asker int) (row int, found bool) {
 
 // nameAfter is the name that the article of a row has after the import.
 func (b *basis) nameAfter(index int) string {
-	e, m := &b.entries[index], b.meanings[index]
+	e := &b.entries[index]
+	m := b.meanings[index]
 	if m.was == nil {
 		return cmp.Or(e.Name, m.sku)
 	}

@@ -98,7 +98,8 @@ func (c Changes) areAmong(others []changedRow) bool {
 
 // write returns the changes that it has not written. It stops without an error if an article was set after the plan began.
 func (p Plan) write(ctx context.Context, db *store.DB, who string) (unwritten []changedRow, err error) {
-	mark, left := p.mark, p.Changes.Len()
+	mark := p.mark
+	left := p.Changes.Len()
 	pieces := p.Changes.pieces(pieceSize)
 	for i, rows := range pieces {
 		if i > 0 {
@@ -176,7 +177,8 @@ func (c Changes) groups() [][]int {
 
 // namesOf are all by which a row may find the article of the row with an index, before its change or after it.
 func (b *basis) namesOf(index int) []string {
-	e, was := &b.entries[index], b.meanings[index].was
+	e := &b.entries[index]
+	was := b.meanings[index].was
 	names := b.codesAfter(index)
 	if was != nil {
 		names = append(names, was.Codes()...)

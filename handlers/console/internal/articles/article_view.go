@@ -136,7 +136,8 @@ func viewArticle(v *page.Visit, r articleRecord, s articleEdit) articleView {
 }
 
 func viewFacts(v *page.Visit, r articleRecord) *articleFacts {
-	l, a := v.Lang, *r.article
+	l := v.Lang
+	a := *r.article
 	facts := &articleFacts{
 		IsArchived:  a.Archived,
 		Price:       l.ArticlePrice(a),
@@ -175,7 +176,8 @@ func viewFacts(v *page.Visit, r articleRecord) *articleFacts {
 }
 
 func viewForm(l *page.Language, r articleRecord, s articleEdit) *articleFormView {
-	a, values := r.article, s.Values
+	a := r.article
+	values := s.Values
 	form := &articleFormView{
 		IsNew:       a == nil,
 		IsRefused:   s.Problem != "",

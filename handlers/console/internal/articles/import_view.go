@@ -113,7 +113,8 @@ func viewPreview(l *page.Language, list page.ListView[articlelist.Plan], opt art
 	} else if list.Stale {
 		view.Stale = l.Say("articles_import.stale")
 	}
-	asksOfList, asksOfShop := p.Doubts.Has(articlelist.CostsUnsaid), p.Doubts.Has(articlelist.WayUnsaid)
+	asksOfList := p.Doubts.Has(articlelist.CostsUnsaid)
+	asksOfShop := p.Doubts.Has(articlelist.WayUnsaid)
 	asksCosts := asksOfList || asksOfShop
 	if !p.Applied && (asksCosts || opt.Costs != "") {
 		view.Costs = &importCosts{Question: l.Say("articles_import.costs"), Answers: askCosts(opt.Costs), IsOpen: asksCosts}

@@ -195,7 +195,8 @@ func showRefusedPrices(v *page.Visit, q articleQuery, typed []store.TypedPrice, 
 		if j < 0 || view.Rows[j].PriceField == nil {
 			continue
 		}
-		a, field := s.Found[j], view.Rows[j].PriceField
+		a := s.Found[j]
+		field := view.Rows[j].PriceField
 		field.Text = string(t.Price)
 		field.IsRefused = i+1 == refused.Line
 		if field.IsRefused && refused.Code == till.PriceChanged {

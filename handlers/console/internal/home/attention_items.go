@@ -55,7 +55,7 @@ var itemKinds = map[string]itemKind{
 		func(tx *store.Tx, id, who string) (bool, error) { return tx.ReopenDelivery(page.RowID(id), who) }},
 }
 
-// readItems lists the newest open items of a kind, or the one with the given id. The first shownItems get their sides.
+// readItems lists the newest open items of a kind, or the one with the given id. The first page.ShownItems get their sides.
 func readItems(v *page.Visit, tx *store.Tx, kind itemKind, id string, limit int) ([]item, error) {
 	all, err := kind.list(v.Lang, tx, min(limit, acts.MostAtOnce))
 	all = slices.DeleteFunc(all, func(i item) bool { return id != "" && i.ID != id })

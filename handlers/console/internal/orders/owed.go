@@ -111,7 +111,7 @@ func TicketLine(v *page.Visit, tx *store.Tx, orderID, effectType, payload string
 	return line, err
 }
 
-// LineOfTicket is a ticketLine that knows its ticket. It leads there if the aggregate is shortened, since no page has that id.
+// LineOfTicket is a TicketLine that knows its ticket. It leads there if the aggregate is shortened, since no page has that id.
 func LineOfTicket(v *page.Visit, tx *store.Tx, id int64, orderID, effectType, payload string) (OrderLine, error) {
 	line, err := TicketLine(v, tx, orderID, effectType, payload)
 	line.Ticket = id

@@ -37,7 +37,7 @@ func (v *Visit) Confirmers() (names []string, err error) {
 }
 
 // ConfirmPerson checks the password of a form, and returns its user, or "" if none is needed. A wrong one is an
-// accessFault, and counts like a wrong login.
+// AccessFault, and counts like a wrong login.
 func (v *Visit) ConfirmPerson(f url.Values) (name string, err error) {
 	if access.VisitorOf(v.Context).ByToken() {
 		return "", Refusal{http.StatusForbidden, "error.forbidden", ""}

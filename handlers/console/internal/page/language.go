@@ -35,7 +35,7 @@ type Language struct {
 	Pages    map[string]func() *template.Template // parsed on first use; TestEveryPageCanBeRead
 
 	NoShop bool      // it is spoken by an outbox without a shop
-	twin   *Language // the same but for noShop
+	twin   *Language // the same but for NoShop
 }
 
 // ReadLanguages sets up each language for each region. It runs at the first request, since it would add a tenth to the

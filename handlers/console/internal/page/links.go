@@ -51,7 +51,7 @@ func TillReturnPath(orderID string) string {
 func PaperPath(n till.Number) string { return "/till/paper/" + n.String() }
 
 func AccountPath(id string) string {
-	if id == "." || id == ".." { // see orderPath
+	if id == "." || id == ".." { // see OrderPath
 		return "/till/account/-?" + url.Values{"id": {id}}.Encode()
 	}
 	return "/till/account/" + url.PathEscape(id)
@@ -60,7 +60,7 @@ func AccountPath(id string) string {
 func RunPath(id int64) string { return fmt.Sprint("/runs/", id) }
 
 func SlipPath(id string) string {
-	if id == "." || id == ".." { // see orderPath
+	if id == "." || id == ".." { // see OrderPath
 		return "/orders/-/slip?" + url.Values{"id": {id}}.Encode()
 	}
 	return OrderPath(id) + "/slip"

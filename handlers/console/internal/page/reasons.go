@@ -100,7 +100,7 @@ func answerIn(why store.Why) string {
 	return ""
 }
 
-// wordOfAnswer is reasonWord for a ticket that is stuck by what its target has said.
+// wordOfAnswer is ReasonWord for a ticket that is stuck by what its target has said.
 func wordOfAnswer(code store.CauseCode, answer string) string {
 	said := phraseIn(answer)
 	switch {
