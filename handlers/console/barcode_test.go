@@ -9,7 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/console/internal/page"
+	tillpages "comanda/handlers/console/internal/till"
+	"comanda/handlers/internal/paper"
 	"comanda/schema/till"
 )
 
@@ -22,11 +23,12 @@ var symbols = strings.Fields(`212222 222122 222221 121223 121322 131222 122213 1
 	114311 411113 411311 113141 114131 311141 411131 211412 211214 211232 2331112`)
 
 // scan reads a barcode as a scanner does once it is printed at 203 dpi: from the widths of its bars in dots.
-func scan(t *testing.T, b page.Barcode) (text string) {
+func scan(t *testing.T, b *tillpages.BarcodePicture) (text string) {
 	t.Helper()
-	dots := func(modules int) int { return int(math.Round(float64(modules) * b.Scale * 203 / 96)) }
+	scale, _ := strconv.ParseFloat(b.Scale, 64)
+	dots := func(modules int) int { return int(math.Round(float64(modules) * scale * 203 / 96)) }
 	var edges []int
-	for _, bar := range regexp.MustCompile(`M(\d+) 0h(\d+)v1h-\d+z`).FindAllStringSubmatch(b.Bars, -1) {
+	for _, bar := range regexp.MustCompile(`M(\d+) 0h(\d+)v1h-\d+z`).FindAllStringSubmatch(b.Path, -1) {
 		from, _ := strconv.Atoi(bar[1])
 		wide, _ := strconv.Atoi(bar[2])
 		edges = append(edges, dots(from), dots(from+wide))
@@ -64,18 +66,24 @@ func scan(t *testing.T, b page.Barcode) (text string) {
 	return text
 }
 
+func barcodeOf(t *testing.T, n till.Number, size string) *tillpages.BarcodePicture {
+	t.Helper()
+	code, err := paper.NewBarcode(n.Barcode(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tillpages.DrawBarcode(code, size)
+}
+
 func TestBarcodeScans(t *testing.T) {
 	t.Parallel()
-	for paper, millimetres := range map[string]float64{"58": 48, "80": 72} {
+	for size, millimetres := range map[string]float64{"58": 48, "80": 72} {
 		for _, kind := range till.Kinds() {
 			for _, count := range []int64{1, 12, 999, 1000, 99_099, 1_000_000, 99_999_999} {
 				n := till.Number{Series: "KDRTV", Kind: kind, N: count}
-				b, err := page.NewBarcode(n.Barcode(), paper)
-				if err != nil {
-					t.Fatal(err)
-				}
+				b := barcodeOf(t, n, size)
 				if got, _ := till.ParseNumber(scan(t, b)); got != n || float64(b.Width)/96*25.4 > millimetres {
-					t.Errorf("%s on %s mm is %d pixels wide, and is read as %s", n, paper, b.Width, got)
+					t.Errorf("%s on %s mm is %d pixels wide, and is read as %s", n, size, b.Width, got)
 				}
 			}
 		}

@@ -89,8 +89,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 		t.Errorf("a customer reads about Spain: %s", first)
 	}
 	s.get("/settings/shop").wants(200, "Spain")
-	code, _ := page.NewBarcode(sale.Barcode(), "58")
-	s.get("/till/paper/"+sale.Barcode()).wants(200, `<html lang="en">`, "paper-58", code.Bars)
+	s.get("/till/paper/"+sale.Barcode()).wants(200, `<html lang="en">`, "paper-58", barcodeOf(t, sale, "58").Path)
 	s.reads(page.PaperPath(sale)+"?lang=en&paper=80", "Sales receipt", "Change 30.50")
 	s.reads(page.PaperPath(sale)+"?lang=es-AR", "0,250 kg × 150,00")
 

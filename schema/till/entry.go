@@ -66,7 +66,7 @@ const (
 //   - the book: a book.Way with ByHand, a step that widens the constraint movements_way in both databases, and its text
 //     in store/internal/views/timeline_money.go
 //   - handlers: the lists in report/receipts.go and openapi.json
-//   - the console: the lists in paper_view.go, till_return.html, till.pay.js and till.drawer.js, and a twin of each word whose id
+//   - the console: the lists in closing_document.go, till_return.html, till.pay.js and till.drawer.js, and a twin of each word whose id
 //     ends in ".card" in the files till, paper and sales
 func Ways() []Way { return []Way{Cash, Card, Transfer, Account} }
 

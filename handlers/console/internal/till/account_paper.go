@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/paper"
 	"comanda/handlers/internal/uses"
 	"comanda/store"
 )
@@ -29,27 +30,6 @@ type accountPageView struct {
 	Back link
 }
 
-// accountPaperView is the paper of an account, in the paper's language.
-type accountPaperView struct {
-	Shop        store.Letterhead
-	Lang, Paper string
-	Customer    string
-	At          int64
-	HasEarlier  bool // there are older entries than these
-	Entries     []accountEntry
-	Balances    []accountBalance // one for each currency
-}
-
-type accountEntry struct {
-	At        int64
-	Reference string
-	Label     string
-	Amount    string
-	Balance   string
-}
-
-type accountBalance struct{ Owes, CreditLeft string }
-
 // accountPaper is GET /till/account/CUS-7?lang=es&paper=58.
 func (c *Pages) accountPaper(v *page.Visit) error {
 	var facts accountFacts
@@ -66,7 +46,7 @@ func (c *Pages) accountPaper(v *page.Visit) error {
 		view.Back = link{Label: v.Lang.Say("error.to_till"), Href: page.TillPath}
 	}
 	view.Choose(v, page.AccountPath(facts.credit.ID), "")
-	err = view.Print("account_paper", newAccountPaperView(view.Printout, facts, v.Uses))
+	err = view.printDocument(accountDocument(view.Words, facts, v.Uses))
 	if err != nil {
 		return err
 	}
@@ -97,31 +77,39 @@ func (f *accountFacts) read(tx *store.Tx, id string) error {
 	return err
 }
 
-func newAccountPaperView(p Printout, f accountFacts, u uses.Set) accountPaperView {
-	view := accountPaperView{
-		Shop:       p.Shop,
-		Lang:       p.Lang,
-		Paper:      p.Paper,
-		Customer:   f.credit.Label(),
-		At:         f.now,
-		HasEarlier: f.hasEarlier,
+// accountDocument is the paper of an account, for the browser and the receipt printer alike.
+func accountDocument(words *page.Language, f accountFacts, u uses.Set) paper.Document {
+	w := paperWriter{words: words}
+	doc := paper.Document{Head: letterheadOf(f.shop), Title: w.say("paper.account"), Foot: []paper.Line{{Text: w.say("slip.no_invoice")}}}
+
+	var facts paper.Block
+	facts.Add(w.say("slip.customer"), page.Visible(f.credit.Label()))
+	facts.Add(w.say("slip.date"), w.minute(f.now))
+	doc.Add(facts)
+
+	var entries []paper.Block
+	if f.hasEarlier {
+		entries = append(entries, paper.TextBlock(w.say("paper.earlier")))
+	}
+	if len(f.entries) == 0 {
+		entries = append(entries, paper.TextBlock(w.say("paper.no_entries")))
 	}
 	for _, e := range f.entries {
-		view.Entries = append(view.Entries, accountEntry{
-			At:        e.At,
-			Reference: page.PaperName(e.Reference()),
-			Label:     entryLabel(p.Words, e),
-			Amount:    p.Words.Amount(e.Amount, e.Currency),
-			Balance:   p.Words.Amount(e.Balance, e.Currency),
-		})
+		entries = append(entries, paper.Block{Pairs: []paper.Pair{
+			{Label: w.date(e.At), Value: page.Visible(page.PaperName(e.Reference()))},
+			{Label: entryLabel(words, e), Value: words.Amount(e.Amount, e.Currency), Style: paper.Bold},
+			{Label: w.say("paper.running"), Value: words.Amount(e.Balance, e.Currency)},
+		}})
 	}
+	doc.Add(entries...)
+
 	for _, line := range f.credit.Lines {
-		view.Balances = append(view.Balances, accountBalance{
-			Owes:       p.Words.Owes(line.Balance, line.Currency),
-			CreditLeft: p.Words.CreditLeft(line, f.credit.Customer, u),
-		})
+		doc.Add(paper.Block{Lines: []paper.Line{
+			{Text: words.Owes(line.Balance, line.Currency), Style: paper.Grand},
+			{Text: words.CreditLeft(line, f.credit.Customer, u)},
+		}})
 	}
-	return view
+	return doc
 }
 
 func entryLabel(words *page.Language, e store.Entry) string {

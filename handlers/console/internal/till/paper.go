@@ -46,11 +46,11 @@ func (c *Pages) paper(v *page.Visit) error {
 	}
 	view := newPaperPageView(v, facts)
 	view.Choose(v, path, "")
-	paper, err := newPaperView(view.Printout, facts, isCopy)
+	doc, err := entryDocument(view.Words, facts, isCopy)
 	if err != nil {
 		return err
 	}
-	err = view.Print("paper", paper)
+	err = view.printDocument(doc)
 	if err != nil {
 		return err
 	}

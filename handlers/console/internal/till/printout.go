@@ -7,8 +7,6 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/bojanz/currency"
-
 	"comanda/handlers/console/internal/page"
 	"comanda/store"
 )
@@ -96,15 +94,4 @@ func (p *Printout) Print(name string, data any) error {
 	}
 	p.Printed = template.HTML(paper.String()) // its template has escaped it
 	return nil
-}
-
-// bareAmount is an amount without its currency, for which a line of a roll has no room.
-func bareAmount(l *page.Language, number, code string) string {
-	a, err := currency.NewAmount(number, code)
-	if err != nil {
-		return number
-	}
-	format := *l.Money
-	format.CurrencyDisplay = currency.DisplayNone
-	return strings.TrimSpace(format.Format(a))
 }
