@@ -227,11 +227,18 @@ func (o *outcome) setCost() (isSet bool) {
 func (o *outcome) costIsUntouched(cell money.Amount) bool {
 	was := o.Was
 	hasCostToKeep := was != nil && was.Cost != nil && o.Article.Cost != nil
-	if !hasCostToKeep || !o.row.sheet.hasOurCosts {
+	if !hasCostToKeep {
 		return false
 	}
-	if o.row.sheet.repeatsCosts {
-		return o.row.costAsDownloaded
+	sheet := o.row.sheet
+	if sheet.repeatsCosts {
+		// The owner may rename the column to type some costs with tax, and the other cells are still without it. Only
+		// a heading of her own that says "without tax" asks to have them all read.
+		asksForAll := !sheet.hasOurCosts && sheet.costBasis == withoutTax
+		return o.row.costAsDownloaded && !asksForAll
+	}
+	if !sheet.hasOurCosts {
+		return false
 	}
 	if cell.Equal(*was.Cost) {
 		return true

@@ -60,7 +60,8 @@ var headers = [fields]string{
 		precioconiva pricewithtax priceincltax price precio variantprice preciomenudeo menudeo preciounitario punitario unitprice preciofinal precio1 precios venta
 		sellprice precioventa1 pvp1 price1 preciodetalle preciominorista`,
 	cost: `costwithouttax costosinimpuesto cost costo coste preciocosto pcosto preciocoste costprice costperitem unitcost defaultunitcost costounitario costou
-		preciocompra pcompra purchaseprice purchasecost buyprice buyingprice supplyprice costocompra ultimocosto costopromedio costgoods compra`,
+		preciocompra pcompra purchaseprice purchasecost buyprice buyingprice supplyprice costocompra ultimocosto costopromedio costgoods compra
+		costwithtax costoconimpuesto costoconimpuestos costoconiva`,
 	department: `department departamento depto dpto reportingcategory category categoria categories categorias linea familia rubro grupo seccion sector
 		productcategory categoriaproducto categoryname nombrecategoria`,
 	firstTax: `firsttax primerimpuesto ieps tasaieps porcentajeieps`,

@@ -47,6 +47,7 @@ func TestNewRateKeepsWhatIsPaid(t *testing.T) {
 		{"a cost that is edited too", edited("en", ",0%,,no,104.40", ",16%,,no,100"), "116.00 at 16"},
 		{"a supplier's own word on the cost", typed("sku,iva,costo sin IVA\nP,16,104.40"), "121.1040 at 16"},
 		{"the heading that the note advises", typed("sku,tax,cost (net)\nP,16,104.40"), "121.1040 at 16"},
+		{"that heading in our download", typed("sku,tax,cost (net),cost at download\nP,16,104.40,104.40"), "121.1040 at 16"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := shopWithPack(t)
@@ -74,6 +75,27 @@ func TestUntouchedCostOfADownloadUndoesNothing(t *testing.T) {
 	const released = "sku,name,price,currency,stock,minimum,unit,tax,barcodes,archived,cost without tax,department,first tax,track stock,"
 	if !strings.HasPrefix(file, released) || strings.Contains(strings.SplitN(file, "\n", 2)[0]+",", ",,") {
 		t.Errorf("the download begins %.200s", file)
+	}
+}
+
+func TestRenamedCostColumnOfADownloadChangesOnlyEditedCosts(t *testing.T) {
+	for _, c := range []struct{ heading, cell, want string }{
+		{"cost", "90.00", "104.40 at 16"},
+		{"cost", "110", "110.00 at 16"},
+		{"cost with tax", "90.00", "104.40 at 16"},
+		{"cost with tax", "110", "110.00 at 16"},
+		{"costo con impuesto", "110", "110.00 at 16"},
+		{"Costo con IVA", "110", "110.00 at 16"},
+	} {
+		t.Run(c.heading+" "+c.cell, func(t *testing.T) {
+			s := shopWithPack(t)
+			s.apply("sku,tax\nP,16")
+			file := strings.NewReplacer("cost without tax", c.heading, ",no,90.00,", ",no,"+c.cell+",").Replace(s.export("en"))
+			for range 2 {
+				s.apply(file)
+				s.pays(c.want)
+			}
+		})
 	}
 }
 
