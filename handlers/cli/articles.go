@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"comanda/handlers/internal/articlelist"
@@ -65,18 +64,17 @@ func (s *session) articleChanges(plan articlelist.Plan) error {
 	return err
 }
 
-// describeChange names each value that changes, with what it was. Of a new article it has the figures that no column shows.
+// describeChange names each value that changes, with what it was. Of a new article it has those that no column shows.
 func describeChange(c articlelist.Change) string {
 	var parts []string
 	if c.Was == nil {
 		parts = append(parts, "new")
 	}
-	inColumns := []string{till.FieldPrice, till.FieldTaxRate, till.FieldFirstTaxRate, articlelist.Stock}
 	for _, d := range c.Differences() {
 		switch {
 		case c.Was != nil:
 			parts = append(parts, fmt.Sprintf("%s %s -> %s", d.Field, textOrDash(d.Before), textOrDash(d.After)))
-		case d.Kind == till.NumberField && !slices.Contains(inColumns, d.Field):
+		case d.HasNoColumn():
 			parts = append(parts, d.Field+" "+d.After)
 		}
 	}

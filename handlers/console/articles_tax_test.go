@@ -86,6 +86,16 @@ func TestImportShowsTheCostThatARateChanges(t *testing.T) {
 	s.costs("P", "90.00")
 }
 
+func TestImportShowsThatANewArticleIsArchivedOrUntracked(t *testing.T) {
+	t.Parallel()
+	const path = "/articles/import"
+	s := shopWithPacks(t)
+	s.sendFile(path, "file", "sku,name,price,stock,archived\nC,Corte,80,,yes").wants(200, "archived: ", "keep no stock: ")
+	plain := s.sendFile(path, "file", "sku,name,price,stock,archived\nC,Corte,80,1,no").wants(200)
+	plain.never("archived: ")
+	plain.never("keep no stock: ")
+}
+
 func TestImportAsksWhetherToKeepStock(t *testing.T) {
 	t.Parallel()
 	const path = "/articles/import"

@@ -63,6 +63,14 @@ type Difference struct {
 	After  string         `json:"after"`
 }
 
+// HasNoColumn reports whether a preview must name this value of a new article. It is a figure or a flag that the columns
+// of price, tax and stock do not show.
+func (d Difference) HasNoColumn() bool {
+	inColumns := []string{till.FieldPrice, till.FieldTaxRate, till.FieldFirstTaxRate, Stock}
+	isFigureOrFlag := d.Kind == till.NumberField || d.Kind == till.FlagField
+	return isFigureOrFlag && !slices.Contains(inColumns, d.Field)
+}
+
 // Differences has every value that the change sets. A new article is compared with one that has only a code. In a shop
 // that types costs with tax, both costs are there, since a new rate changes only one of them.
 func (c Change) Differences() (all []Difference) {

@@ -186,13 +186,12 @@ func viewChange(l *page.Language, c articlelist.Change) changeRow {
 	if c.Was != nil {
 		row.OldPrice = l.ArticlePrice(*c.Was)
 	}
-	inColumns := []string{till.FieldPrice, till.FieldTaxRate, till.FieldFirstTaxRate, articlelist.Stock}
 	for _, d := range c.Differences() {
 		shown := difference{Label: fieldLabel(l, d.Field), After: differenceText(l, d, d.After)}
 		if c.Was != nil {
 			shown.Before = differenceText(l, d, d.Before)
-		} else if d.Kind != till.NumberField || slices.Contains(inColumns, d.Field) {
-			continue // of a new article, only the figures that no column has
+		} else if !d.HasNoColumn() {
+			continue
 		}
 		row.Differences = append(row.Differences, shown)
 	}
