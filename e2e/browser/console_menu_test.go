@@ -90,6 +90,7 @@ func (b *browser) walkTheMenu(t *testing.T, base, shop string, wanted []string, 
 			b.open(t, base+paths[i])
 			b.looksRight(t, l, name)
 			b.hasOneLineOfHeader(t, l, name)
+			b.showsEveryReportTab(t, l, name)
 			b.hasNoSpoiltSign(t, name)
 			if strings.HasPrefix(l.lang, "es") {
 				b.speaksNoEnglish(t, name)
@@ -145,5 +146,17 @@ func (b *browser) speaksNoEnglish(t *testing.T, name string) {
 	})()`, &text)
 	if found := englishWords.FindAllString(text, -1); found != nil {
 		t.Errorf("%s has English: %q", name, found)
+	}
+}
+
+func (b *browser) showsEveryReportTab(t *testing.T, l screen, name string) {
+	t.Helper()
+	var cutOff []string
+	b.eval(t, `[...document.querySelectorAll(".report-tabs a")].filter(a => {
+		const box = a.getBoundingClientRect();
+		return box.left < 0 || box.right > innerWidth;
+	}).map(a => a.textContent)`, &cutOff)
+	if len(cutOff) > 0 {
+		t.Errorf("%s at %s: the tabs %q are cut off", name, l.name, cutOff)
 	}
 }

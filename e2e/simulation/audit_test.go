@@ -105,7 +105,7 @@ func (w *walk) judgeAccount(a *account) {
 
 var (
 	tags      = regexp.MustCompile(`(<[^>]*>|\s)+`)
-	backSoFar = regexp.MustCompile(`Given back so far MXN.([\d,.]+)`)
+	backSoFar = regexp.MustCompile(`Given back so far (?:MXN.|\$)([\d,.]+)`)
 )
 
 // judgeReceipt reads the customer's receipt.

@@ -156,13 +156,13 @@ func TestTillOutlivesPruningAndForgetting(t *testing.T) {
 			t.Errorf("before\n%s\nafter\n%s", before, after)
 		}
 		s.page("/orders?q=anacleta").lacks("WEB-1")
-		s.page("/orders/WEB-1").has("2 × A", "MXN 50.00")
+		s.page("/orders/WEB-1").has("2 × A", "$50.00")
 		s.page("/api/till/journal/@-P1").has("200 OK").lacks("LUPE")
 
 		s.book("returns", `{"id":"late","sale":"@-1","all":true,"restock":true}`)
 		s.book("returns", `{"id":"forgotten","sale":"@-4","all":true}`)
 		s.page("/api/articles/K").has(`"stock":"0"`)
-		s.page("/orders/sale-@-1").has("Returned: MXN 62.90")
+		s.page("/orders/sale-@-1").has("Returned: $62.90")
 		s.run("doctor")
 		s.stop()
 		for _, personal := range []string{"LUPE", "Lupe", "nacleta"} {

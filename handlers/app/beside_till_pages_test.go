@@ -17,21 +17,21 @@ func TestPagesOfSales(t *testing.T) {
 		trial := []string{"SIMULATED", "simulated", "only noted", "put them back by hand", "not moved", "Ready for the first order", "curl ", "(walk-in)", "(till)"}
 		s.page("/").has("Open the till").lacks(trial...).lacks("state-up", "NOT CONNECTED")
 		s.sellADay()
-		s.page("/").has("MXN 162.90", "Best sellers", "No backup of the last week").lacks(trial...).lacks("All is well")
+		s.page("/").has("$162.90", "Best sellers", "No backup of the last week").lacks(trial...).lacks("All is well")
 		s.page("/orders").has("Walk-in customer", "Doña Lupe").lacks("twin", "simulated")
 		for _, n := range "12345678" {
 			s.page("/orders/sale-@-"+string(n)).has("200 OK", "/till/paper/@-"+string(n)).
 				lacks(trial[:6]...).lacks("/refund?", "/money?", "twin", "deposit", "owed to", "walk-in%29")
 		}
-		s.page("/orders/sale-@-1").has("Partly returned: MXN 20.00", "2 × Café molido MXN 40.00 at MXN 20.00 given back: 1 code A", "0.5 × Queso Oaxaca MXN 22.90",
-			"Cash MXN 63.00", "back into stock", "/till/return?sale=@-1", "/till/paper/@-R1", "Sale @-1 of MXN 62.90 at till 1")
-		s.page("/orders/sale-@-2").has("<h1>Sale @-2</h1>", "Sold at the till", "Card MXN 20.00").lacks("customer (walk-in)", "Order sale-")
+		s.page("/orders/sale-@-1").has("Partly returned: $20.00", "2 × Café molido $40.00 at $20.00 given back: 1 code A", "0.5 × Queso Oaxaca $22.90",
+			"Cash $63.00", "back into stock", "/till/return?sale=@-1", "/till/paper/@-R1", "Sale @-1 of $62.90 at till 1")
+		s.page("/orders/sale-@-2").has("<h1>Sale @-2</h1>", "Sold at the till", "Card $20.00").lacks("customer (walk-in)", "Order sale-")
 		s.page("/orders?source=(till)").has("<h1>Sales</h1>", "8 sales", "Sale @-2", ">sold<", ">returned<", ">partly returned<").lacks(">delivered<")
 		s.page("/customers/LUPE").has("Sale @-4").lacks("Order sale-")
-		s.page("/orders/sale-@-3").has("Returned: MXN 40.00", "by card", "in cash", "not back into stock").lacks("/till/return?")
-		s.page("/orders/sale-@-4").has("Partly returned: MXN 40.00", "Doña Lupe", "On account MXN 70.00")
+		s.page("/orders/sale-@-3").has("Returned: $40.00", "by card", "in cash", "not back into stock").lacks("/till/return?")
+		s.page("/orders/sale-@-4").has("Partly returned: $40.00", "Doña Lupe", "On account $70.00")
 		s.page("/orders/sale-@-5").has("1 × Envoltura <b>fina</b>", "&lt;b&gt;fina")
-		s.page("/orders/WEB-1").has("2 × Pastel para Anacleta MXN 50.00", "in cash", "back into stock", "/till/paper/@-R6").lacks(trial[:6]...)
+		s.page("/orders/WEB-1").has("2 × Pastel para Anacleta $50.00", "in cash", "back into stock", "/till/paper/@-R6").lacks(trial[:6]...)
 		s.run("order show sale-@-1").has("2 × A (Café molido 40.00, tax 5.52)", "changed the stock")
 		s.run("order money WEB-1").has("at the till").lacks("outside comanda")
 
@@ -91,8 +91,8 @@ func TestDayIncludesTheTill(t *testing.T) {
 	testrun.Slow(t, "a shop with its till")
 	inTillShop(t, func(s *tillShop) {
 		s.sellADay()
-		s.page("/day").has("Net: MXN 162.90", "The till MXN 272.90 MXN 110.00", "Cash MXN 158.00 MXN 95.00 MXN 30.00 MXN 93.00", "Card MXN 35.00 MXN 15.00 MXN 0.00 MXN 20.00",
-			"On account MXN 70.00 MXN 40.00 -MXN 30.00 MXN 0.00", "MXN 7.00 taken out", "Rounding of cash: MXN 0.10", "/till/paper/@-Z1", "MXN 586.00 MXN 567.00 MXN 19.00 short", "5 returns and refunds")
+		s.page("/day").has("Net: $162.90", "The till $272.90 $110.00", "Cash $158.00 $95.00 $30.00 $93.00", "Card $35.00 $15.00 $0.00 $20.00",
+			"On account $70.00 $40.00 -$30.00 $0.00", "$7.00 taken out", "Rounding of cash: $0.10", "/till/paper/@-Z1", "$586.00 $567.00 $19.00 short", "5 returns and refunds")
 		s.page("/day?format=csv").has("(till),MXN,272.90,8,110.00,4")
 		_, book, _ := strings.Cut(s.page("/day?format=xlsx").text, "\n")
 		sheets, err := zip.NewReader(strings.NewReader(book), int64(len(book)))
@@ -141,7 +141,7 @@ func TestFormsBesideTheTill(t *testing.T) {
 		s.page("/money?order=WEB-1&do=note&id=n").has("leave the drawer short", "/till/return?sale=WEB-1")
 		s.page("/customers/LUPE").has("goes into the drawer", `href="/till/drawer"`, "At the till: ")
 		s.command("credit", "mode", "order", "LUPE")
-		s.page("/customers/LUPE").has("Up to MXN 1,000.00 for each order").lacks("At the till: ")
+		s.page("/customers/LUPE").has("Up to $1,000.00 for each order").lacks("At the till: ")
 		s.page("/customers/NEW").has(`name="currency" value="MXN"`)
 		s.page("/customers?q=none").has(`name="currency" value="MXN"`)
 	})

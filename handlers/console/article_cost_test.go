@@ -117,5 +117,5 @@ func TestProfitOfATaxedArticleIsExplained(t *testing.T) {
 		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "C", Name: "Cola", Price: "20", Cost: "12.93", TaxRate: "16", Currency: "MXN"}, "test")
 		return err
 	})
-	s.get(page.ArticlePath("C")).wants(200, "MXN 4.31", "The price without tax, less the cost without tax.")
+	s.get(page.ArticlePath("C")).wants(200, "$4.31", "The price without tax, less the cost without tax.")
 }

@@ -110,8 +110,8 @@ func TestPricesAreTypedInTheList(t *testing.T) {
 	// The old page takes back none of those prices, and replaces one only after it has told of it.
 	s.do("POST", "/articles", list.typed("J", "21")).wants(303)
 	s.hasPrices("18.50 <nil> 21.00 3.00")
-	told := s.do("POST", "/articles", list.typed("A", "19", "J", "22")).wants(422, "price of “Agua” to MXN 18.50")
-	told = s.do("POST", "/articles", told.typed()).wants(422, "price of “Jugo” to MXN 21.00")
+	told := s.do("POST", "/articles", list.typed("A", "19", "J", "22")).wants(422, "price of “Agua” to $18.50")
+	told = s.do("POST", "/articles", told.typed()).wants(422, "price of “Jugo” to $21.00")
 	s.hasPrices("18.50 <nil> 21.00 3.00")
 	s.do("POST", "/articles", told.typed()).wants(303)
 	s.hasPrices("19.00 <nil> 22.00 3.00")
@@ -125,7 +125,7 @@ func TestPricesChangeByAPercentage(t *testing.T) {
 	s := grocery(t)
 	s.update(func(tx *store.Tx) error { return tx.SetCashStep("0.50", "test") })
 	address := path + "?" + s.get(path+"?department=%3DBebidas").wants(200, "=Bebidas: 2").filled("percent", "10 %").Encode()
-	preview := s.get(address).wants(200, "2 prices go up by 10 %", "17.40", "MXN 19.00", "MXN 22.00")
+	preview := s.get(address).wants(200, "2 prices go up by 10 %", "17.40", "$19.00", "$22.00")
 	other := s.get(path + "?percent=10&q=agua")
 	s.hasPrices("17.40 0.40 20.00 <nil>")
 	for range 2 {
@@ -135,7 +135,7 @@ func TestPricesChangeByAPercentage(t *testing.T) {
 	s.get(address).wants(303) // the browser's Back
 
 	// Another person has had the same idea.
-	s.do("POST", path, other.filled()).wants(409, "nothing was saved", "19.00", "MXN 21.00")
+	s.do("POST", path, other.filled()).wants(409, "nothing was saved", "19.00", "$21.00")
 	s.hasPrices("19.00 0.40 22.00 <nil>")
 
 	s.get(path+"?percent=10&way=lower&step=1.00").wants(422, "“Chicle” would be sold for nothing").never("digest")
@@ -182,7 +182,7 @@ func TestDeliveryTakesCostAndPrice(t *testing.T) {
 		return s.do("POST", articles.StockPath, p.filled("quantity", "10", "costs", "with", "cost", cost, "price", price))
 	}
 	send(form, "1,392", "19").wants(422, "“1,392” can't be read as a cost", `value="19"`)
-	send(form, "139.20", "19").wants(422, "MXN 139.20, above the price of MXN 19.00")
+	send(form, "139.20", "19").wants(422, "$139.20, above the price of $19.00")
 	send(form, "7501000000012", "19").wants(422, "scanned barcode", `name="cost" id="cost" value=""`)
 	s.hasInStock("A", "0")
 	s.hasPrices("17.40 0.40 20.00 <nil>")
@@ -202,7 +202,7 @@ func TestDeliveryTakesCostAndPrice(t *testing.T) {
 
 	form = open().wants(200, "Cost of one piece, with tax", `placeholder="13.92"`)
 	told := send(form, "23.20", "").wants(422, "To sell at a loss, save again")
-	send(told, "232", "").wants(422, "MXN 232.00")
+	send(told, "232", "").wants(422, "$232.00")
 	send(told, "23.20", "").wants(303)
 	send(open(), "", "").wants(303)
 	s.hasInStock("A", "30")

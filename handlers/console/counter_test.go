@@ -95,8 +95,8 @@ func TestFirstPageOfACounter(t *testing.T) {
 func TestFirstPageOfACounterExplainsItsFigures(t *testing.T) {
 	t.Parallel()
 	s, _ := newEvening(t)
-	const subtracted = "returns of MXN 17.40 are already subtracted"
-	s.get("/").wants(200, "Sales less returns", "by this time: MXN 0.00</small>", `href="/manual/reports#sales-and-profit"`).lacks("already subtracted")
+	const subtracted = "returns of $17.40 are already subtracted"
+	s.get("/").wants(200, "Sales less returns", "by this time: $0.00</small>", `href="/manual/reports#sales-and-profit"`).lacks("already subtracted")
 	s.update(func(tx *store.Tx) error {
 		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "T", Name: "Jitomate", Unit: till.Kilo, Price: "40", Currency: "MXN"}, "test")
 		return err
@@ -104,7 +104,7 @@ func TestFirstPageOfACounterExplainsItsFigures(t *testing.T) {
 	sale := s.sell(`{"id":"t","line_items":[{"sku":"A"},{"sku":"T","quantity":"0.75"}],"payments":[{"way":"card"}]}`)
 	books(s, `{"id":"r","sale":"`+sale.String()+`","way":"card","line_items":[{"line":1,"quantity":"1"}]}`, (*store.Tx).BookReturn)
 	s.get("/").wants(200, subtracted, "0.75 kg × Jitomate")
-	s.get("/reports").wants(200, subtracted, "0.75 kg", "Sales less returns", "The period before, at this point: MXN 0.00</small>")
+	s.get("/reports").wants(200, subtracted, "0.75 kg", "Sales less returns", "The period before, at this point: $0.00</small>")
 	s.get("/day").wants(200, "before returns")
 }
 

@@ -78,7 +78,7 @@ func TestLimitIsToldAsTheTillAppliesIt(t *testing.T) {
 	}
 	setMode(store.ModeBook)
 	s.sell(`{"id":"a","customer_id":"C/1","line_items":[{"sku":"J"}],"payments":[{"way":"account"}]}`)
-	const left, eachOrder = "MXN 971.00 available of MXN 1,000.00", "MXN 1,000.00 for each order"
+	const left, eachOrder = "$971.00 available of $1,000.00", "$1,000.00 for each order"
 	s.get("/customers").wants(200, left, "at the till a limit covers the whole debt", "unless you choose").lacks(eachOrder)
 	s.get(page.CustomerPath("C/1")).wants(200, left).lacks(eachOrder)
 	s.reads(page.AccountPath("C/1"), "MXN 971.00 disponibles")

@@ -118,7 +118,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 		"Tarjeta Ventas (1) 20.00 Total 20.00", "Fiado Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",
 		"Esperado MXN 513.50 Contado MXN 500.00 Faltante MXN 13.50", "Devolución (1) -26.10")
 	for _, path := range []string{"/", "/day"} {
-		s.get(path).wants(200, `level-warning">MXN 13.50 short<`)
+		s.get(path).wants(200, `level-warning">$13.50 short<`)
 	}
 
 	s.update(func(tx *store.Tx) error {

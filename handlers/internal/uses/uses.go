@@ -27,6 +27,7 @@ type Set struct {
 	Outbox  bool
 
 	Sells      bool     // it has an article for sale
+	Currency   string   // that of its articles, if it has lately sold in no other; else ""
 	HasSources bool     // it has, or once had, a source of orders
 	HasBoxes   bool     // it is the centre of a chain
 	Effects    []string // the ticket types of the outbox, sorted; those that only follow orders are the web shop's
@@ -45,6 +46,7 @@ type facts struct {
 	now         int64
 	setUp       store.SetUp
 	sells       bool
+	currency    string // of the articles
 	targets     []store.Target
 	runs        []store.RunCount
 	ledgerTypes map[string]string
@@ -58,6 +60,7 @@ func Read(tx *store.Tx, ledgerTypes map[string]string) (Set, error) {
 		func() error {
 			currency, err := tx.ArticlesCurrency()
 			f.sells = currency != ""
+			f.currency = string(currency)
 			return err
 		})
 	if err != nil {
@@ -75,6 +78,10 @@ func (f facts) uses() Set {
 	hasChosen := func(way string) bool { return f.setUp.Way == way && isRecent(f.setUp.At) }
 
 	s := Set{Sells: f.sells, HasSources: f.SourceAt > 0, HasBoxes: f.HasBoxes, Effects: f.unusedEffects(), Workflows: f.workflows()}
+	hasOtherCurrency := slices.ContainsFunc(f.Currencies, func(code string) bool { return code != f.currency })
+	if !hasOtherCurrency {
+		s.Currency = f.currency
+	}
 	hasUnusedEffect := len(s.Effects) > 0
 	s.Counter = isRecent(f.TillAt) || hasChosen(AtCounter)
 	s.WebShop = isRecent(f.SourceAt) || hasChosen(Online) || f.isReal(store.LedgerRefund) || f.HasBoxes

@@ -2,11 +2,13 @@ package views
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"slices"
 	"strings"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/journal"
 	"comanda/store/internal/shop"
 )
 
@@ -28,6 +30,10 @@ type OrderRow struct {
 	CustomerName string // or else the id
 	Twin         bool   // see Twins
 	Why          []Match
+
+	// Only a sale at the till has these.
+	Goods   []string // the names of its lines, each once
+	Cashier string   // "" without a login
 }
 
 // OrderList is a page of orders, newest first.
@@ -219,6 +225,9 @@ func (l *listing) rowsOf(orders []OrderSummary) ([]OrderRow, error) {
 			return err
 		},
 		func() error {
+			return l.tx.sql.ForAll(len(orders), func(i int) error { return rows[i].readSale(l.tx, orders[i]) })
+		},
+		func() error {
 			return l.tx.sql.ForAll(len(orders), func(i int) error {
 				twins, err := l.tx.twinsOf(orders[i], twinReachInLists, 1)
 				rows[i].Twin = len(twins) > 0
@@ -236,6 +245,28 @@ func (l *listing) rowsOf(orders []OrderSummary) ([]OrderRow, error) {
 		}
 	}
 	return rows, nil
+}
+
+// readSale fills in what the till's journal knows of an order.
+func (row *OrderRow) readSale(tx *Tx, order OrderSummary) error {
+	if !order.AtTill() {
+		return nil
+	}
+	sale, _, err := journal.In(tx.outboxTx).TillEntry(order.OrderID)
+	if errors.Is(err, shop.ErrUnreadable) {
+		return nil // one damaged entry must not hide the whole list
+	}
+	if err != nil {
+		return err
+	}
+	row.Cashier = sale.Who
+	row.Goods = nil
+	for _, line := range sale.Lines {
+		if !slices.Contains(row.Goods, line.Name) {
+			row.Goods = append(row.Goods, line.Name)
+		}
+	}
+	return nil
 }
 
 func (l *listing) readTotals() error {

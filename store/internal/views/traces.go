@@ -16,6 +16,8 @@ type Traces struct {
 	HasBoxes bool
 	IsNamed  bool // its letterhead has a name
 	Effects  []EffectTrace
+
+	Currencies []string // of the recent orders and sales
 }
 
 // EffectTrace tells of the newest ticket of an own effect.
@@ -38,6 +40,9 @@ const (
 		ORDER BY quarter DESC LIMIT 1), 0),
 	coalesce((SELECT max(max(seen_at, 1)) FROM sources), 0), EXISTS (SELECT 1 FROM boxes), EXISTS (SELECT 1 FROM letterhead WHERE name <> '')`
 
+	sqlRecentCurrencies = `SELECT currency FROM (SELECT currency FROM orders ORDER BY rowid DESC LIMIT 5) AS newest
+	UNION SELECT currency FROM (SELECT currency FROM index_totals WHERE span = $1 ORDER BY quarter DESC LIMIT 20) AS summed`
+
 	// The index outbox_effect_type has the first condition in SQLite, and the second in PostgreSQL.
 	hasType = `effect_type <> '' AND length(effect_type) > 0`
 	// It jumps through that index from the newest ticket of one type to that of the next.
@@ -54,6 +59,7 @@ func (tx *Tx) Traces() (t Traces, err error) {
 	var indexedUntil int64 // a quarter
 	longestSpan := shop.TotalSpans[len(shop.TotalSpans)-1]
 	err = tx.Together(engine.Into(&t.Effects, tx.effectTraces),
+		engine.CollectInto(&t.Currencies, tx.sql, sqlRecentCurrencies, []any{longestSpan}, engine.ScanText),
 		tx.find(sqlLastActs, []any{longestSpan}, &t.TillAt, &t.OrderAt, &indexedUntil, &t.SourceAt, &t.HasBoxes, &t.IsNamed))
 	if t.OrderAt == 0 {
 		t.OrderAt = min(indexedUntil*shop.QuarterMS, tx.Now())

@@ -73,7 +73,7 @@ type listRow struct {
 
 type priceField struct {
 	SKU, Name string
-	Per       string // such as MXN/kg
+	Per       string // such as $/kg
 	Shown     string // the price as it is stored, which the form sends back
 	Text      string
 	IsRefused bool
@@ -123,7 +123,7 @@ func (s listing) view(v *page.Visit) listView {
 }
 
 func priceFieldOf(l *page.Language, a till.Article) *priceField {
-	field := &priceField{SKU: a.SKU, Name: page.Visible(a.Name), Per: string(a.Currency) + perUnit(a.Unit), Text: quantity(l, a.Price, "")}
+	field := &priceField{SKU: a.SKU, Name: page.Visible(a.Name), Per: l.CurrencySign(string(a.Currency)) + perUnit(a.Unit), Text: quantity(l, a.Price, "")}
 	if a.Price != nil {
 		field.Shown = a.Price.String()
 	}

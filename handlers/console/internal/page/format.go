@@ -117,11 +117,14 @@ func inWords(lang, text string) template.HTML {
 	return template.HTML(fmt.Sprintf(`<span lang="%s">%s</span>`, lang, template.HTMLEscapeString(Visible(text))))
 }
 
-// Amount formats money exactly. It shows the currency's code, since several currencies share a symbol.
+// Amount formats money exactly. Several currencies share a symbol, so all but a shop's only currency show their code.
 func (l *Language) Amount(number, code string) string {
 	a, err := currency.NewAmount(number, code)
 	if err != nil {
 		return number + " " + code
+	}
+	if code != "" && code == l.ShopCurrency {
+		return l.localMoney.Format(a)
 	}
 	return l.Money.Format(a)
 }

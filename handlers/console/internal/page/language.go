@@ -34,8 +34,9 @@ type Language struct {
 	Graph    func(string) string                  // translates the graph's labels
 	Pages    map[string]func() *template.Template // parsed on first use; TestEveryPageCanBeRead
 
-	NoShop bool      // it is spoken by an outbox without a shop
-	twin   *Language // the same but for NoShop
+	variant
+	localMoney *currency.Formatter // for ShopCurrency
+	variants   *variants           // shared by all variants of the region
 }
 
 // ReadLanguages sets up each language for each region. It runs at the first request, since it would add a tenth to the
@@ -49,11 +50,8 @@ func (lib *Library) ReadLanguages(zone *time.Location) map[string]*Language {
 			l.Money = currency.NewFormatter(currency.NewLocale(r.Tag))
 			l.Money.CurrencyDisplay = currency.DisplayCode
 			l.name = l.Say("language")
-			l.twin = new(*l)
-			l.twin.NoShop = true
-			l.twin.twin = l
 			l.Pages = lib.pagesIn(l)
-			l.twin.Pages = lib.pagesIn(l.twin)
+			l.variants = &variants{library: lib, known: map[variant]*Language{{}: l}}
 			all[r.Tag] = l
 		}
 		all[code] = all[RegionsOf(code)[0].Tag]

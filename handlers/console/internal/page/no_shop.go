@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/uses"
 	"comanda/schema/trouble"
 	"comanda/store"
 )
@@ -12,14 +11,6 @@ import (
 // NoShopPrefix begins the id of a message that an outbox without a shop says in place of another. words/no_shop.*.json has
 // them, and TestOutboxMeetsNoWordOfShops walks the pages of such a box.
 const NoShopPrefix = "no_shop."
-
-// ForUses returns the language as a box with these uses speaks it.
-func (l *Language) ForUses(u uses.Set) *Language {
-	if l.NoShop == u.NoShop() {
-		return l
-	}
-	return l.twin
-}
 
 // troublesWithoutShop have the words for the troubles whose own texts, which are released, speak of orders.
 var troublesWithoutShop = map[trouble.Code]string{

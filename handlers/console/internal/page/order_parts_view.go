@@ -3,6 +3,7 @@ package page
 import (
 	"html/template"
 	"slices"
+	"strings"
 
 	"comanda/schema/till"
 	"comanda/store"
@@ -14,7 +15,9 @@ func (l *Language) orderChip(state string) chip {
 
 type orderRow struct {
 	Href      string
-	Buyer     string
+	Heading   string // the buyer, or the goods of a sale that names none
+	Goods     string // of a sale that names its buyer
+	Cashier   string
 	Amount    string
 	IsSale    bool
 	Name      template.HTML
@@ -36,13 +39,19 @@ func (l *Language) orderRows(orders []store.OrderRow) (rows []orderRow) {
 	for _, o := range orders {
 		row := orderRow{
 			Href:      OrderPath(o.OrderID),
-			Buyer:     l.Buyer(o.CustomerName),
+			Heading:   l.Buyer(o.CustomerName),
+			Goods:     l.goodsOfSale(o.Goods),
+			Cashier:   o.Cashier,
 			Amount:    l.Amount(o.Amount, o.Currency),
 			IsSale:    o.AtTill(),
 			Name:      orderName(o.Number, o.OrderID),
 			DecidedAt: o.DecidedAt,
 			State:     l.listedOrderChip(o),
 			IsTwin:    o.Twin,
+		}
+		if o.WalkIn() && row.Goods != "" {
+			row.Heading = row.Goods
+			row.Goods = ""
 		}
 		if o.State == "part_refunded" {
 			row.Returned = l.Amount(o.Returned(), o.Currency)
@@ -57,6 +66,16 @@ func (l *Language) orderRows(orders []store.OrderRow) (rows []orderRow) {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+// goodsOfSale names the first few articles, and counts the others.
+func (l *Language) goodsOfSale(names []string) string {
+	const mostNamed = 3
+	named := Visible(strings.Join(names[:min(len(names), mostNamed)], ", "))
+	if len(names) <= mostNamed {
+		return named
+	}
+	return l.Say("orders.more_goods", "Names", named, "Count", len(names)-mostNamed)
 }
 
 // listedOrderChip words a state by where the order came from.

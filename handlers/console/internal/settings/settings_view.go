@@ -23,6 +23,7 @@ type settingsView struct {
 	Sources    *sourcesCard    // nil, like the next two, without a shop or a readable file
 	Keeper     *keeperCard
 	Targets    *targetsCard
+	FoldsWeb   bool       // a counter uses none of those three, so they stand behind one line
 	Alerts     *entryView // nil without a readable file
 	Zone       *zoneForm  // nil unless the file is managed
 
@@ -108,6 +109,7 @@ func (c *Pages) newSettingsView(v *page.Visit, s currentSettings) settingsView {
 		view.Sources = newSourcesCard(l, o, !c.NoUnsigned)
 		view.Keeper = newKeeperCard(o.Targets)
 		view.Targets = newTargetsCard(l, o.Targets, s.missing)
+		view.FoldsWeb = v.Uses.Counter && !v.Uses.WebShop && !hasConnection(o, s.missing)
 	}
 	view.Alerts = new(newEntryView(l, o.Alerts))
 	if o.State == setup.Managed {
@@ -117,6 +119,12 @@ func (c *Pages) newSettingsView(v *page.Visit, s currentSettings) settingsView {
 		}
 	}
 	return view
+}
+
+// hasConnection reports whether the settings name a source of orders, a gateway or a warehouse, or did before a restore.
+func hasConnection(o *setup.Overview, missing []MissingTarget) bool {
+	hasTarget := slices.ContainsFunc(o.Targets, func(e setup.Entry) bool { return e.Host != "" || len(e.Overrides) > 0 })
+	return hasTarget || len(o.Sources) > 0 || len(o.Senders) > 0 || len(missing) > 0
 }
 
 func (view settingsView) needsPassword() bool {

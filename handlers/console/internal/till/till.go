@@ -23,6 +23,7 @@ type tillView struct {
 	Zone       string // the shop's, by its name; the machine's own has none, and is UTC with an Offset
 	Offset     int    // in milliseconds
 	Currency   string
+	Sign       string // stands for Currency beside an amount: its local symbol, or its code
 	Zero       string // an amount of nothing, with the currency's decimals
 	CanSell    bool
 	CanManage  bool // add articles, and set limits and rounding
@@ -49,6 +50,7 @@ func (c *Pages) tillPage(v *page.Visit, name, title string) error {
 		Region:      v.Lang.Region.Tag,
 		TimeLayout:  v.Lang.Region.Minutes(),
 		Currency:    string(currency),
+		Sign:        v.Lang.CurrencySign(string(currency)),
 		Zero:        currency.Zero().String(),
 		CanSell:     visitor.MaySell(),
 		CanManage:   visitor.MayOperate(),

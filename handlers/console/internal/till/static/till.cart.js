@@ -1,6 +1,6 @@
 // The cart of the page Sell: its dialogs and its rows. booking/cart.mjs keeps its lines.
 import { Cart, isCountable } from "./booking/cart.mjs";
-import { api, button, byId, complain, device, figure, h, isZero, measure, moment, newKey, say, tab, till } from "./till.js";
+import { api, button, byId, complain, device, figure, h, isZero, measure, moment, newKey, say, signOf, tab, till } from "./till.js";
 import { ask, goHome, quiet, textField } from "./till.input.js";
 import { booking, showLast } from "./till.acts.js";
 import { confirmUnusual } from "./till.unusual.js";
@@ -165,7 +165,7 @@ export function showCart() {
   const row = byId("lines").querySelector(".marked"), list = byId("lines");
   if (row) list.scrollTop = Math.min(row.offsetTop, Math.max(list.scrollTop, row.offsetTop + row.offsetHeight - list.clientHeight));
   byId("total").textContent = priced ? figure(priced.total) : lines.length ? "?" : figure(till.dataset.zero);
-  byId("currency").textContent = priced?.currency ?? till.dataset.currency;
+  byId("currency").textContent = signOf(priced?.currency ?? till.dataset.currency);
   byId("pieces").textContent = priced ? " · " + say("till.sell.pieces", { N: figure(String(piecesOf(priced))) }) : "";
   showLast(!lines.length && !warnings.length);
   byId("empty").hidden = lines.length > 0 || !byId("last").hidden;

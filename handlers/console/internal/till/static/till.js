@@ -34,11 +34,15 @@ export function figure(text) {
   figureFormats[places] ??= new Intl.NumberFormat(till.dataset.region, { minimumFractionDigits: places, maximumFractionDigits: places });
   return figureFormats[places].format(text);
 }
-// withCurrency writes an amount as the other pages do: the region says on which side the currency's code stands.
+// signOf is the symbol of the shop's only currency, and otherwise the currency's code.
+export const signOf = (currency) => currency === till.dataset.currency ? till.dataset.sign : currency;
+// withCurrency writes an amount as the other pages do: the region says on which side the currency's sign stands.
 export function withCurrency(text, currency) {
   const places = text.split(".")[1]?.length ?? 0;
-  const options = { style: "currency", currency, currencyDisplay: "code", minimumFractionDigits: places, maximumFractionDigits: places };
-  return new Intl.NumberFormat(till.dataset.region, options).format(text);
+  const currencyDisplay = signOf(currency) === currency ? "code" : "narrowSymbol";
+  const options = { style: "currency", currency, currencyDisplay, minimumFractionDigits: places, maximumFractionDigits: places };
+  const parts = new Intl.NumberFormat(till.dataset.region, options).formatToParts(text);
+  return parts.map((part) => part.type === "currency" ? signOf(currency) : part.value).join("");
 }
 export const isZero = (text) => !/[1-9]/.test(text ?? "");
 export const measure = (quantity, unit) => figure(quantity) + (unit === "kilo" ? "\u00a0kg" : "");
