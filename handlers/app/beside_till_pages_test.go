@@ -18,7 +18,7 @@ func TestPagesOfSales(t *testing.T) {
 		s.page("/").has("Open the till").lacks(trial...).lacks("state-up", "NOT CONNECTED")
 		s.sellADay()
 		s.page("/").has("$162.90", "Best sellers", "No backup of the last week").lacks(trial...).lacks("All is well")
-		s.page("/orders").has("Walk-in customer", "Doña Lupe").lacks("twin", "simulated")
+		s.page("/orders").has("Café molido, Queso Oaxaca", "Doña Lupe").lacks("twin", "simulated")
 		for _, n := range "12345678" {
 			s.page("/orders/sale-@-"+string(n)).has("200 OK", "/till/paper/@-"+string(n)).
 				lacks(trial[:6]...).lacks("/refund?", "/money?", "twin", "deposit", "owed to", "walk-in%29")
