@@ -188,6 +188,7 @@ func New(opt Options) *Server {
 	s.api = &api.Service{
 		DB:           opt.DB,
 		Director:     &s.director,
+		Gate:         s.gate,
 		Inbox:        s.inbox,
 		Rules:        opt.Rules,
 		RunRelay:     opt.RunRelay,

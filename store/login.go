@@ -9,8 +9,11 @@ import (
 // The types of package login. They are documented there.
 type (
 	Account    = login.Account
+	Approval   = login.Approval
 	LoginDebt  = login.LoginDebt
 	NewSession = login.NewSession
+	PINTry     = login.PINTry
+	Seller     = login.Seller
 	Session    = login.Session
 	Token      = login.Token
 )

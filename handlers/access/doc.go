@@ -13,6 +13,7 @@
 //   - a shop that listens for its set-up shows other machines the page of its code alone until it has an account:
 //     TestOnlyTheCodesPage in package handlers
 //   - each login has a key of its own, whatever the browser brought along: TestNoFixation in package console
+//   - a PIN works only within a session that may sell, and opens the till alone: TestSwitchByPIN in package handlers
 //
 // # Passwords and logins
 //
@@ -22,4 +23,9 @@
 //
 // After 5 wrong passwords, a network address gets one try a minute. After 30 from all addresses together, a user gets one try
 // every 20 seconds. Further tries get 429, and a new password does not reset the count.
+//
+// # PINs
+//
+// A PIN is hashed like a password, and within the same bound. Ten wrong tries lock it until it is set again; package
+// store/internal/login has the rule. Whoever has the database can try all PINs within minutes, which is why one is no login.
 package access

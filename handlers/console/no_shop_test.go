@@ -35,7 +35,7 @@ func wordOfAShop(lang, text string) string {
 }
 
 // troublesOfAShop are the ids of the troubles that need an order, a source of orders or a gateway.
-var troublesOfAShop = strings.Fields(`orders_refused taken_back money_questions events_differ lines_unmatched orders_held
+var troublesOfAShop = strings.Fields(`orders_refused taken_back money_questions events_differ lines_unmatched orders_held pin_locked
 	read_denied read_no_list read_failed read_late
 	list_fails list_gap webhook_silent refunds_unread source_clock no_credit_limits debts_leave_list`)
 

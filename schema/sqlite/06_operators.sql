@@ -8,7 +8,11 @@ CREATE TABLE accounts (
   password    TEXT    NOT NULL -- an argon2id hash in the PHC string format
               CONSTRAINT accounts_password CHECK (substr(password, 1, 10) = '$argon2id$'),
   created_at  INTEGER NOT NULL,
-  changed_at  INTEGER NOT NULL
+  changed_at  INTEGER NOT NULL,
+  pin         TEXT    NOT NULL DEFAULT '' -- for the till: a hash like the password's, or ''
+              CONSTRAINT accounts_pin CHECK (pin = '' OR substr(pin, 1, 10) = '$argon2id$'),
+  pin_penalty INTEGER NOT NULL DEFAULT 0, -- grows with each wrong try, until it locks the PIN
+  rights      TEXT    NOT NULL DEFAULT '' -- of a cashier: JSON, or '' for the default
 ) STRICT, WITHOUT ROWID;
 
 -- Browser logins. A session expires by the machine's boot clock alone; begun_at and used_at are for display.
@@ -23,6 +27,7 @@ CREATE TABLE sessions (
   boot      TEXT    NOT NULL CONSTRAINT sessions_boot CHECK (boot <> ''), -- which boot of the machine
   born_ms   INTEGER NOT NULL, -- the time since boot at the login
   seen_ms   INTEGER NOT NULL, -- the time since boot at the last use
+  switched_from TEXT NOT NULL DEFAULT '', -- after a switch by PIN: the user who logged in. It then has the role cashier.
   CONSTRAINT sessions_secret_once UNIQUE (secret)
 ) STRICT;
 
@@ -40,7 +45,20 @@ CREATE TABLE tokens (
   created_at    INTEGER NOT NULL,
   used_at       INTEGER,
   hold_refunds  INTEGER NOT NULL DEFAULT 0, -- 1: real refunds of the orders that it sends wait for a person
+  rights        TEXT    NOT NULL DEFAULT '', -- as in accounts
   CONSTRAINT tokens_secret_once UNIQUE (secret)
+) STRICT, WITHOUT ROWID;
+
+-- An owner's approval of one act at a till that is beyond its cashier's rights. It expires by the machine's boot clock.
+CREATE TABLE approvals (
+  kind      TEXT    NOT NULL, -- this and the next two: as till_journal will have them
+  act_id    TEXT    NOT NULL,
+  digest    TEXT    NOT NULL,
+  cashier   TEXT    NOT NULL,
+  approver  TEXT    NOT NULL REFERENCES accounts (name) ON DELETE CASCADE,
+  boot      TEXT    NOT NULL,
+  born_ms   INTEGER NOT NULL,
+  PRIMARY KEY (kind, act_id)
 ) STRICT, WITHOUT ROWID;
 
 -- The rate limit on logins: a leaky bucket for each user and network address. Tries add to a debt that passing time pays

@@ -4,10 +4,10 @@
 CREATE TABLE till_journal (
   seq         INTEGER NOT NULL PRIMARY KEY,
   -- payment: of debt; unpayment: its reversal; float, in, out: cash in the drawer; no_sale: the drawer was only opened;
-  -- void: goods that were rung up and not sold
+  -- void: goods that were rung up and not sold; delivery: goods that were received
   kind        TEXT    NOT NULL
               CONSTRAINT till_journal_kind CHECK (
-                kind IN ('sale', 'return', 'payment', 'unpayment', 'float', 'in', 'out', 'closing', 'no_sale', 'void', 'correction')
+                kind IN ('sale', 'return', 'payment', 'unpayment', 'float', 'in', 'out', 'closing', 'no_sale', 'void', 'correction', 'delivery')
               ),
   act_id      TEXT    NOT NULL, -- the caller's idempotency key
   digest      TEXT    NOT NULL, -- of the request

@@ -27,15 +27,18 @@ const (
 	DrawerOpened Kind = "no_sale"    // the drawer is opened without any money to book
 	Void         Kind = "void"       // goods were rung up, and then not sold
 	Correction   Kind = "correction" // the owner corrects a typing error
+	Delivery     Kind = "delivery"   // goods are received at the till
 )
 
 // Kinds are all that there are, in the order of a closing.
 func Kinds() []Kind {
-	return []Kind{Float, Sale, Return, Payment, Unpayment, CashIn, CashOut, Closing, DrawerOpened, Void, Correction}
+	return []Kind{Float, Sale, Return, Payment, Unpayment, CashIn, CashOut, Closing, DrawerOpened, Void, Correction, Delivery}
 }
 
 // IsMemo reports whether an entry of this kind only records that something happened. It is in no sum, and opens no drawer.
-func (k Kind) IsMemo() bool { return k == DrawerOpened || k == Void || k == Correction }
+func (k Kind) IsMemo() bool {
+	return k == DrawerOpened || k == Void || k == Correction || k == Delivery
+}
 
 // PaysOut reports whether money leaves the shop by an entry of this kind.
 func (k Kind) PaysOut() bool { return k == Return || k == Unpayment || k == CashOut }
@@ -47,7 +50,7 @@ func (k Kind) letter() string {
 
 var kindLetters = map[Kind]string{
 	Return: "R", Payment: "P", Unpayment: "U", Float: "F", CashIn: "I", CashOut: "O", Closing: "Z",
-	DrawerOpened: "N", Void: "V", Correction: "C",
+	DrawerOpened: "N", Void: "V", Correction: "C", Delivery: "D",
 }
 
 // Way is how money is paid at a till. Card and Transfer are only noted.
@@ -195,6 +198,7 @@ type Request struct {
 	Till     string   `json:"till"`     // "" is FirstTill
 	Currency Currency `json:"currency"` // seldom needed: a sale has its articles', and other acts the shop's
 	Who      string   `json:"-"`
+	Cashier  Cashier  `json:"-"` // whose rights the act is held against
 }
 
 // FirstTill is the name of the till of a request that names none.

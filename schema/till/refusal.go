@@ -12,6 +12,10 @@ type Refusal struct {
 	Name   string `json:"name,omitempty"`   // the article, customer or text that it is about
 	Amount string `json:"amount,omitempty"` // the amount or quantity that the sentence names
 	Why    string `json:"-"`                // one English sentence
+
+	// A refusal for lack of a right has these. Its Name is the cashier, and its Amount her largest discount.
+	Lacks  Right  `json:"lacks,omitempty"`
+	Digest string `json:"digest,omitempty"` // of the request, which an approval must name
 }
 
 func (r *Refusal) Error() string { return r.Why }
@@ -33,6 +37,7 @@ const (
 	BadCurrency Code = "bad_currency"
 	BadLines    Code = "bad_lines" // none, or too many; Amount is the most
 	BadRequest  Code = "bad_request"
+	BadPIN      Code = "bad_pin" // Name is empty
 	Scanned     Code = "scanned" // a barcode stands in place of an amount or a quantity
 	NoReason    Code = "no_reason"
 )
@@ -71,10 +76,21 @@ const (
 	PriceChanged  Code = "price_changed"   // the article Name has another price than the person saw
 )
 
+// The codes of acts beyond a cashier's rights, and of the PIN of the user Name.
+const (
+	NeedsApproval   Code = "needs_approval"
+	ApprovalDiffers Code = "approval_differs" // the one with this id was for other content, or for another cashier
+	ApprovalExpired Code = "approval_expired"
+	NoPIN           Code = "no_pin"    // the user has none, or is no owner and so can't approve
+	WrongPIN        Code = "wrong_pin" // Amount tries are left
+	PINLocked       Code = "pin_locked"
+)
+
 // Codes are all that there are.
 func Codes() []Code {
 	return []Code{BadID, BadText, BadName, BadAmount, BadQuantity, BadDiscount, BadTax, BadWay, BadCurrency, BadLines, BadRequest, Scanned, NoReason,
 		IDReused, NoArticle, NoPrice, WholePieces, TwoCurrencies, TotalChanged, Short, Overpaid, NoCustomer, WhichCustomer, NameTaken, NoLimit, OverLimit, NoCredit,
+		BadPIN, NeedsApproval, ApprovalDiffers, ApprovalExpired, NoPIN, WrongPIN, PINLocked,
 		NotOwed, NoSale, NotInSale, TooMany, TooMuch, NothingLeft, NoRestocking, NotAtTill, NotOpen, CodeTaken, CountedSince, HasWarehouse,
 		BadPercent, NoStockKept, ZeroPrice, HugePrice, PriceChanged}
 }

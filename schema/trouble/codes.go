@@ -131,6 +131,7 @@ var (
 	CertificateExpires = Code{"certificate_expires", Warning, "certificate expires"}
 	CertificateEarly   = Code{"certificate_early", Warning, "certificate not valid yet"}
 	Exposed            = Code{"exposed", Notice, ""}
+	PINLocked          = Code{"pin_locked", Warning, "PIN of * locked"}
 	BackupFailed       = Code{"backup_failed", Warning, "backup failed"}
 	BackupStuck        = Code{"backup_stuck", Warning, "backup failed"}
 	StickFailed        = Code{"stick_failed", Warning, "backup failed"}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/internal/httpjson"
 	"comanda/handlers/triage"
@@ -21,6 +22,7 @@ import (
 type Service struct {
 	DB           *store.DB
 	Director     *triage.Director // books the till's sales
+	Gate         *access.Gate     // checks PINs
 	Inbox        Inbox
 	Rules        *classify.Rules
 	RunRelay     func(context.Context) (RelayRun, error)

@@ -87,12 +87,19 @@ func (s *Service) tillRoutes() []access.Route {
 		{Method: get, Path: "/api/articles/:id/stock", Level: access.View, Handler: s.listStockMoves},
 		{Method: get, Path: "/api/unmatched-lines", Level: access.View, Handler: s.listUnmatched},
 
+		{Method: get, Path: "/api/till/staff", Level: access.TillView, Handler: s.listPINHolders},
+		{Method: post, Path: "/api/till/switch", Level: access.Till, Handler: s.postSwitch},
+		{Method: post, Path: "/api/till/approvals", Level: access.Till, Handler: s.postApproval},
+		{Method: get, Path: "/api/till/rights", Level: access.View, Handler: s.listRights},
+		{Method: put, Path: "/api/till/rights", Level: access.Operate, Handler: s.putRights},
+
 		// The searches respond with one short page, and tell a cashier nothing of tickets, gateways or the shop's totals.
 		{Method: get, Path: "/api/till/customers", Level: access.TillView, Handler: s.findTillCustomers},
 		{Method: get, Path: "/api/till/sales", Level: access.TillView, Handler: s.findTillSales},
 
 		{Method: post, Path: "/api/till/sales", Level: access.Till, Handler: s.postSale},
 		{Method: post, Path: "/api/till/returns", Level: access.Till, Handler: s.postReturn},
+		{Method: post, Path: "/api/till/deliveries", Level: access.Till, Handler: s.postGoods},
 		{Method: post, Path: "/api/till/payments", Level: access.Till, Handler: s.postDebtPayment},
 		{Method: post, Path: "/api/till/drawer", Level: access.Till, Handler: s.postCash},
 		{Method: post, Path: "/api/till/customers", Level: access.Till, Handler: s.postTillCustomer},

@@ -45,6 +45,9 @@ func readTillAct(c echo.Context, into any, r *till.Request) (preview bool, err e
 		return false, err
 	}
 	r.Who = access.VisitorOf(c).Name()
+	if !preview { // a preview books nothing, so it needs no right
+		r.Cashier = cashierOf(access.VisitorOf(c))
+	}
 	return preview, readRequest(c, into)
 }
 

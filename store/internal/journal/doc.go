@@ -6,7 +6,7 @@
 // in schema/till. A sale is decided by the director in handlers/triage, which calls the steps of sales.go in turn.
 //
 // It writes its own tables, and through package shop the book and the customers' accounts. It reads articles from package
-// stock, and moves none: tickets do that.
+// stock, and moves only those of a delivery: tickets do the rest. It reads rights and approvals from package login.
 //
 // A method that returns a *till.Refusal has booked nothing, so its transaction may go on.
 package journal

@@ -15,7 +15,8 @@ type Outcome struct {
 // plan is an act that may be booked, or the first entry of a repeat.
 type plan struct {
 	Outcome
-	back givenBack // only a return has it
+	back givenBack       // only a return has it
+	cart []till.CartLine // only a sale has them
 }
 
 // request names an act: a known id is its repeat if the digest is the same.
@@ -25,8 +26,8 @@ type request struct {
 	digest string
 }
 
-// planUnlessRepeat answers a repeat with its first entry, and otherwise plans the act. It writes nothing, so a preview ends
-// after it.
+// planUnlessRepeat answers a repeat with its first entry, and otherwise plans the act and holds it against the cashier's
+// rights. It writes nothing, so a preview ends after it.
 func (tx *Tx) planUnlessRepeat(r request, planAct func() (plan, error)) (plan, error) {
 	if err := r.Check(); err != nil {
 		return plan{}, err
@@ -36,7 +37,12 @@ func (tx *Tx) planUnlessRepeat(r request, planAct func() (plan, error)) (plan, e
 		return plan{}, err
 	}
 	if !repeat {
-		return planAct()
+		p, err := planAct()
+		if err != nil {
+			return p, err
+		}
+		err = tx.authorize(r, &p)
+		return p, err
 	}
 	p := plan{Outcome: Outcome{Entry: first, Repeat: true}}
 	if first.Digest != r.digest {

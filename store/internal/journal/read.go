@@ -119,7 +119,7 @@ const (
 	AND (+seq < $4 OR at < (SELECT b.at FROM till_journal AS b WHERE b.seq = $4)) ORDER BY at DESC, seq DESC LIMIT $5`
 	// By till_journal_drawer. Memos are listed only by their kind, since a caller may add up all that it gets.
 	sqlEntriesOfDrawer = selectEntries + ` WHERE drawer = $1 AND seq < $2
-	AND (kind || '' = $3 OR ($3 = '' AND kind || '' NOT IN ('no_sale', 'void', 'correction'))) ORDER BY seq DESC LIMIT $4`
+	AND (kind || '' = $3 OR ($3 = '' AND kind || '' NOT IN ('no_sale', 'void', 'correction', 'delivery'))) ORDER BY seq DESC LIMIT $4`
 )
 
 // TillEntries lists entries, newest first.

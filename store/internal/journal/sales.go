@@ -24,6 +24,7 @@ func (tx *Tx) PriceSale(c till.Cart, preview bool) (PricedSale, error) {
 		c.Payments = []till.Offer{{Way: till.Cash}}
 	}
 	p, err := tx.planUnlessRepeat(r, func() (p plan, err error) {
+		p.cart = c.Lines
 		p.Entry, err = tx.price(c)
 		return p, err
 	})

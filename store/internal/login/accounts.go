@@ -53,7 +53,7 @@ const (
 	sqlEndAccountSessions = `DELETE FROM sessions WHERE account = $1`
 )
 
-// SetAccount makes an account or gives it another password and role, and ends its sessions. Like SetRole,
+// SetAccount makes an account or gives it another password and role, and ends its sessions and its PIN. Like SetRole,
 // RemoveAccount and PutToken it may return ErrNoOwner.
 func (tx *Tx) SetAccount(name, role, password, who string) error {
 	if _, err := tx.sql.Exec(sqlSetAccount, name, role, password, tx.Now()); err != nil {
@@ -62,15 +62,21 @@ func (tx *Tx) SetAccount(name, role, password, who string) error {
 	if _, err := tx.sql.Exec(sqlEndAccountSessions, name); err != nil {
 		return err
 	}
+	if err := tx.endTillAccess(name); err != nil {
+		return err
+	}
 	return tx.logChange(who, "password set", "account "+name, role)
 }
 
 const sqlSetRole = `UPDATE accounts SET role = $2 WHERE name = $1 AND role <> $2`
 
-// SetRole gives an account another role. Its sessions go on with that role.
+// SetRole gives an account another role. Its logins go on with that role, and its PIN ends.
 func (tx *Tx) SetRole(name, role, who string) error {
 	n, err := tx.sql.Exec(sqlSetRole, name, role)
 	if err != nil || n == 0 {
+		return err
+	}
+	if err := tx.endTillAccess(name); err != nil {
 		return err
 	}
 	return tx.logChange(who, "role set", "account "+name, role)
@@ -81,6 +87,9 @@ const sqlRemoveAccount = `DELETE FROM accounts WHERE name = $1`
 // RemoveAccount takes an account away, and its sessions with it. False means that there was none.
 func (tx *Tx) RemoveAccount(name, who string) (bool, error) {
 	if _, err := tx.sql.Exec(sqlEndAccountSessions, name); err != nil {
+		return false, err
+	}
+	if err := tx.endTillAccess(name); err != nil {
 		return false, err
 	}
 	n, err := tx.sql.Exec(sqlRemoveAccount, name)

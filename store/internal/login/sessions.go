@@ -24,7 +24,7 @@ const sessionSeen = time.Minute
 type Session struct {
 	ID      int64
 	Account string
-	Role    string // of the account, as it is now
+	Role    string // of the account, as it is now; after a switch by PIN always RoleCashier
 	Address string
 	Agent   string // the browser's User-Agent
 	BegunAt int64
@@ -34,7 +34,8 @@ type Session struct {
 
 // $1 is the clock's origin. A session born by $2 or last seen by $3 is over. One last seen by $4 is worth a write.
 const (
-	sessionColumns = `SELECT s.id, s.account, a.role, s.address, s.agent, s.begun_at, s.used_at, s.seen_ms <= $4
+	sessionColumns = `SELECT s.id, s.account, CASE s.switched_from WHEN '' THEN a.role ELSE 'cashier' END,
+	s.address, s.agent, s.begun_at, s.used_at, s.seen_ms <= $4
 	FROM sessions AS s JOIN accounts AS a ON a.name = s.account WHERE s.boot = $1 AND s.born_ms > $2 AND s.seen_ms > $3`
 	sqlSession  = sessionColumns + ` AND s.secret = $5`
 	sqlSessions = sessionColumns + ` ORDER BY s.id DESC`

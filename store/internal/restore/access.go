@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"comanda/schema/till"
 	"comanda/store/internal/backup"
 	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
@@ -20,7 +21,7 @@ func KeepAccess(ctx context.Context, outboxTx *outbox.Tx, replaced string, v bac
 	if err := k.read(ctx, replaced); err != nil {
 		return k.kept, err
 	}
-	for _, step := range []func() error{k.keepUsers, k.keepTokens, k.keepKey, k.endSessions, k.noteRevived} {
+	for _, step := range []func() error{k.keepUsers, k.keepTokens, k.keepTillAccess, k.keepKey, k.endSessions, k.noteRevived} {
 		if err := step(); err != nil {
 			return k.kept, err
 		}
@@ -150,6 +151,39 @@ func (k *accessKeeper) keepTokens() error {
 		}
 		if err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// keepTillAccess gives each user and token the PIN, the wrong tries and the rights that it has in the file that vouches for it.
+// A restore must not lift a limit or a lock.
+func (k *accessKeeper) keepTillAccess() error {
+	var all []till.Cashier
+	for _, name := range namesOf(k.backup.users.rows, k.replaced.users.rows) {
+		all = append(all, till.Cashier{Name: name})
+	}
+	for _, name := range namesOf(k.backup.tokens.rows, k.replaced.tokens.rows) {
+		all = append(all, till.Cashier{Name: name, IsToken: true})
+	}
+	for _, c := range all {
+		revived := k.kept.Users
+		if c.IsToken {
+			revived = k.kept.Tokens
+		}
+		if slices.Contains(revived, c.Name) {
+			continue
+		}
+		want, isKnown := k.replaced.tillAccess[c]
+		if !isKnown { // the backup's limits are better than none
+			want = login.TillAccess{Rights: k.backup.tillAccess[c].Rights}
+		}
+		changed, err := login.CarryTillAccess(k.logins, c, want, k.who)
+		if err != nil {
+			return err
+		}
+		if changed {
+			k.kept.Changes++
 		}
 	}
 	return nil

@@ -3,10 +3,12 @@ package restore
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
 
+	"comanda/schema/till"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
@@ -19,6 +21,8 @@ type keyring struct {
 	sessions map[string]int64    // the id of each secret
 	changes  map[string][]change // by subject, oldest first
 	hasLog   bool                // changes lacks nothing
+
+	tillAccess map[till.Cashier]login.TillAccess // empty for a file from before PINs and rights
 }
 
 // table is rows by their names.
@@ -54,13 +58,16 @@ const (
 )
 
 const (
-	sqlUsers    = `SELECT name, role, password FROM accounts`
-	sqlTokens   = `SELECT name, role, secret, hold_refunds = 1 FROM tokens`
-	sqlSessions = `SELECT id, secret FROM sessions`
+	sqlUsers      = `SELECT name, role, password FROM accounts`
+	sqlTokens     = `SELECT name, role, secret, hold_refunds = 1 FROM tokens`
+	sqlSessions   = `SELECT id, secret FROM sessions`
+	sqlTillAccess = `SELECT FALSE, name, pin, pin_penalty, rights FROM accounts UNION ALL SELECT TRUE, name, '', 0, rights FROM tokens`
 	// By operator_log_subject.
 	sqlAccessChanges = `SELECT subject, at, action, detail FROM operator_log
 	WHERE (subject > 'account ' AND subject < 'account!' AND action IN ('password set', 'role set', '` + userRemoved + `'))
 		OR (subject > 'token ' AND subject < 'token!' AND action IN ('token added', '` + tokenRevoked + `'))
+		OR (subject > 'account ' AND subject < 'account!' AND action IN ('` + login.PINSet + `', '` + login.PINRemoved + `', '` + login.RightsSet + `'))
+		OR (subject > 'token ' AND subject < 'token!' AND action = '` + login.RightsSet + `')
 		OR (subject = '` + keySubject + `' AND action = 'made') ORDER BY id`
 )
 
@@ -114,6 +121,21 @@ func readKeyring(each eachRow) (keyring, error) {
 		k.sessions[string(secret)] = id
 		return nil
 	})
+	k.tillAccess = map[till.Cashier]login.TillAccess{}
+	tillErr := each(sqlTillAccess, func(scan func(...any) error) error {
+		var c till.Cashier
+		var a login.TillAccess
+		if err := scan(&c.IsToken, &c.Name, &a.PIN, &a.PINPenalty, &a.Rights); err != nil {
+			return err
+		}
+		isWholePIN := a.PIN == "" || strings.HasPrefix(a.PIN, "$argon2id$")
+		areWholeRights := a.Rights == "" || json.Unmarshal([]byte(a.Rights), new(till.Rights)) == nil
+		if !isWholePIN || !areWholeRights {
+			return errSpoiltRow
+		}
+		k.tillAccess[c] = a
+		return nil
+	})
 	logErr := each(sqlAccessChanges, func(scan func(...any) error) error {
 		var subject string
 		var c change
@@ -124,7 +146,7 @@ func readKeyring(each eachRow) (keyring, error) {
 		return nil
 	})
 	k.users.whole, k.tokens.whole, k.hasLog = usersErr == nil, tokensErr == nil, logErr == nil
-	return k, errors.Join(usersErr, tokensErr, sessionsErr, logErr)
+	return k, errors.Join(usersErr, tokensErr, sessionsErr, tillErr, logErr)
 }
 
 // readReplacedKeyring returns the zero value, which vouches for nobody, for the path "" and for a file beyond reading.

@@ -9,6 +9,7 @@ import (
 	"comanda/schema/trouble"
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
@@ -34,7 +35,7 @@ func (tx *Tx) TroubleList() (trouble.List, error) {
 // Every page reads it, so each of its finders must be quick.
 func (tx *Tx) ShopTroubles() (trouble.List, error) {
 	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles,
-		tx.differingTroubles, tx.unmatchedTroubles, tx.pauseTroubles, tx.catchUpTroubles}
+		tx.differingTroubles, tx.unmatchedTroubles, tx.pinTroubles, tx.pauseTroubles, tx.catchUpTroubles}
 	found, err := engine.Map(tx.sql, finders, func(find func() (trouble.List, error)) (trouble.List, error) { return find() })
 	return trouble.Gather(found...), err
 }
@@ -122,6 +123,14 @@ func (tx *Tx) differingTroubles() (trouble.List, error) {
 func (tx *Tx) unmatchedTroubles() (trouble.List, error) {
 	open, err := stock.OpenLines(stock.In(tx.outboxTx))
 	return counted(trouble.LinesUnmatched, open), err
+}
+
+func (tx *Tx) pinTroubles() (all trouble.List, err error) {
+	locked, err := login.LockedPINs(login.In(tx.outboxTx))
+	for _, user := range locked {
+		all = append(all, trouble.New(trouble.PINLocked, user))
+	}
+	return all, err
 }
 
 func (tx *Tx) pauseTroubles() (trouble.List, error) {

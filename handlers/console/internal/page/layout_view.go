@@ -3,6 +3,7 @@ package page
 import (
 	"fmt"
 	"net/url"
+	"slices"
 )
 
 // htmxConfig lets htmx load nothing foreign and evaluate nothing, as the Content-Security-Policy demands.
@@ -23,6 +24,7 @@ type layoutView struct {
 	HomeHref        string
 	MainMenu        []menuItem
 	MoreMenu        []menuItem
+	Seller          string // on the till's pages: the user in whose name it books
 
 	HoldText      string // why the server sends nothing, or ""
 	OffersRestore bool
@@ -90,10 +92,18 @@ func (l *Language) layoutOf(s Sheet) layoutView {
 	if hasRole {
 		view.HelpHref = s.Help()
 	}
+	if s.You.MaySell() && isTillScreen(s.Page) {
+		view.Seller = s.You.Account
+	}
 	if s.You.Account != "" {
 		view.LoggedInAs = l.Say("you.are", "Name", s.You.Account, "Role", l.Say("role."+s.You.Role))
 	}
 	return view
+}
+
+// isTillScreen reports whether a template is one of those that run the till's scripts.
+func isTillScreen(name string) bool {
+	return slices.Contains([]string{"till", "till_return", "till_drawer", "till_receive"}, name)
 }
 
 func (l *Language) menuItems(links []menuLink) (items []menuItem) {

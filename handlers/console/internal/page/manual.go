@@ -11,10 +11,11 @@ import (
 // HelpSections maps each view to the section of the manual that explains it. The login has none, since the manual
 // needs a login too.
 var HelpSections = map[string]string{
-	"till":        "sell",
-	"till_return": "sell#take-goods-back",
-	"till_drawer": "sell#the-drawer",
-	"cashiers":    "setup#cashiers",
+	"till":         "sell",
+	"till_return":  "sell#take-goods-back",
+	"till_drawer":  "sell#the-drawer",
+	"till_receive": "sell#receive-a-delivery",
+	"cashiers":     "setup#cashiers",
 
 	"customers":     "credit",
 	"customer":      "credit",

@@ -72,6 +72,9 @@ func (l *Language) tillTabs(current string, mayOperate bool) []menuItem {
 	if mayOperate {
 		tabs = append(tabs, menuItem{Label: l.Say("cashiers.title"), Href: "/cashiers", IsCurrent: current == "cashiers"})
 	}
+	if !mayOperate || current == "till_receive" { // the owner has a page of her own for deliveries, with costs
+		tabs = append(tabs, menuItem{Label: l.Say("till_receive.title"), Href: TillPath + "/receive", IsCurrent: current == "till_receive"})
+	}
 	return tabs
 }
 

@@ -23,6 +23,7 @@ var mendedAt = map[trouble.Code]string{
 	trouble.StickFailed:    BackupsPath,
 	trouble.StickStuck:     BackupsPath,
 	trouble.NoCreditLimits: "/customers",
+	trouble.PINLocked:      "/cashiers",
 }
 
 // TroubleSentences says each trouble by its own text. English is marked as such, also on a page in another language.

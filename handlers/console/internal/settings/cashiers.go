@@ -1,45 +1,32 @@
 package settings
 
 import (
+	"errors"
 	"net/http"
 
+	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
 const cashiersPath = "/cashiers"
 
-// cashiersView is the owner's page of the cashiers' logins.
-type cashiersView struct {
-	Cashiers []accountForm
-	HasOwner bool // a cashier can be added only beside a user who may act
-	Password *PasswordPrompt
-}
-
-func newCashiersView(accounts []store.Account, password *PasswordPrompt) cashiersView {
-	view := cashiersView{Password: password}
-	for _, a := range accounts {
-		switch a.Role {
-		case store.RoleCashier:
-			view.Cashiers = append(view.Cashiers, accountForm{Name: a.Name, ChangedAt: a.ChangedAt, Password: password})
-		case store.RoleOperate:
-			view.HasOwner = true
-		}
-	}
-	return view
-}
-
 // cashiers is GET /cashiers.
 func (c *Pages) cashiers(v *page.Visit) error {
 	var accounts []store.Account
-	if err := v.View(func(tx *store.Tx) (err error) { accounts, err = tx.Accounts(); return err }); err != nil {
+	var sellers []store.Seller
+	err := v.View(func(tx *store.Tx) error {
+		return tx.Together(store.Into(&accounts, tx.Accounts), store.Into(&sellers, tx.Sellers))
+	})
+	if err != nil {
 		return err
 	}
 	password, err := AskForPassword(v)
 	if err != nil {
 		return err
 	}
-	return v.Show(http.StatusOK, "cashiers", page.Sheet{Body: newCashiersView(accounts, password)})
+	return v.Show(http.StatusOK, "cashiers", page.Sheet{Body: newCashiersView(v.Lang, accounts, sellers, password)})
 }
 
 // changeCashier is POST /cashiers. The only role that it gives is that of a cashier.
@@ -50,4 +37,76 @@ func (c *Pages) changeCashier(v *page.Visit) error {
 	}
 	f.Set("role", store.RoleCashier)
 	return c.saveAccount(v, f, cashiersPath)
+}
+
+// setPIN is POST /cashiers/pin. It asks for the password, or a cashier at the owner's open browser could give herself the PIN
+// that approves.
+func (c *Pages) setPIN(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	name := f.Get("user")
+	removes := f.Get("do") == "remove"
+	if access.CheckName(name) != "" {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	if !removes && !access.IsGoodPIN(f.Get("pin")) {
+		return refuseAccess(v, cashiersPath, page.AccessFault("pin.bad"))
+	}
+	if err := c.mayChangeAccess(v, name, f); err != nil {
+		return refuseAccess(v, cashiersPath, err)
+	}
+	var hash string
+	if !removes {
+		hash, err = c.Gate.Hash(v.Request().Context(), f.Get("pin"))
+	}
+	if errors.Is(err, access.ErrBusy) {
+		return refuseAccess(v, cashiersPath, page.AccessFault("login.busy"))
+	}
+	if err != nil {
+		return err
+	}
+	done := v.Lang.Say("pin.done.set", "Name", name)
+	if removes {
+		done = v.Lang.Say("pin.done.removed", "Name", name)
+	}
+	return changeSeller(v, done, func(tx *store.Tx) (bool, error) { return tx.SetPIN(name, hash, v.Who()) })
+}
+
+// setRights is POST /cashiers/rights.
+func (c *Pages) setRights(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	cashier := till.Cashier{Name: f.Get("user")}
+	if f.Has("token") {
+		cashier = till.Cashier{Name: f.Get("token"), IsToken: true}
+	}
+	if access.CheckName(cashier.Name) != "" {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	rights, err := till.ReadRights(till.Typed(f.Get("max_discount")), f["granted"])
+	if err != nil {
+		return refuseAccess(v, cashiersPath, page.AccessFault("rights.bad"))
+	}
+	done := v.Lang.Say("rights.done", "Name", cashier.Name)
+	return changeSeller(v, done, func(tx *store.Tx) (bool, error) { return tx.SetRights(cashier, rights, v.Who()) })
+}
+
+// changeSeller runs a change that reports whether its user or token still exists, and leads back to the page.
+func changeSeller(v *page.Visit, done string, change func(*store.Tx) (bool, error)) error {
+	var exists bool
+	err := v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		exists, err = change(tx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if !exists {
+		return refuseAccess(v, cashiersPath, page.AccessFault("access.changed"))
+	}
+	return v.Done(cashiersPath, done)
 }

@@ -46,6 +46,8 @@ func (c *Pages) Routes() []access.Route {
 		c.Route(http.MethodPost, "/sessions", access.View, c.endSession), // endSession requires the role operate for another account's session
 		c.Form(cashiersPath, c.cashiers),
 		c.Post(cashiersPath, c.changeCashier),
+		c.Post(cashiersPath+"/pin", c.setPIN),
+		c.Post(cashiersPath+"/rights", c.setRights),
 
 		page.BeforeCode(c.Route(http.MethodGet, page.CodePath, access.Open, c.codePage)),
 		page.BeforeCode(c.Route(http.MethodPost, page.CodePath, access.Open, c.giveCode)),

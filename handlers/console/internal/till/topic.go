@@ -29,6 +29,7 @@ func (c *Pages) Routes() []access.Route {
 		screen("/till", "till", "till.title"),
 		screen("/till/return", "till_return", "till_return.title"),
 		screen("/till/drawer", "till_drawer", "till_drawer.title"),
+		screen("/till/receive", "till_receive", "till_receive.title"),
 		c.Route(http.MethodGet, "/till/paper/:id", access.TillView, c.paper),
 		c.Route(http.MethodGet, "/till/account/:id", access.TillView, c.accountPaper),
 	}

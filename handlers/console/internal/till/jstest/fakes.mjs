@@ -3,6 +3,7 @@
 import { Api } from "../static/booking/api.mjs";
 import { Booking, retryDelayMs } from "../static/booking/booking.mjs";
 import { Cart } from "../static/booking/cart.mjs";
+import { Delivery } from "../static/booking/delivery.mjs";
 import { Store, Tab } from "../static/booking/storage.mjs";
 
 export const milk = { sku: "MILK", name: "Milk", unit: "piece", quantity: "1" };
@@ -40,6 +41,9 @@ export class Server {
   attempts = [];
   /** What happens to the next attempts, in order. */
   failures = [];
+  /** With {total, pin}, an act above that total needs an approval by that PIN. */
+  limit = null;
+  #approved = new Set();
   #requestsById = new Map();
 
   fetch = async (path, { body }) => {
@@ -57,7 +61,18 @@ export class Server {
     return this.journal.map((entry) => entry.total);
   }
 
+  #approve({ kind, id, digest, name, pin }) {
+    if (pin !== this.limit.pin) {
+      return refusal("wrong_pin");
+    }
+    this.#approved.add([kind, id, digest].join());
+    return json(200, { name });
+  }
+
   #handle(path, request) {
+    if (path === "/api/till/approvals") {
+      return this.#approve(request);
+    }
     const content = JSON.stringify(Object.entries(request).sort());
     const first = this.journal.find((entry) => entry.id === request.id);
     if (first && this.#requestsById.get(request.id) !== content) {
@@ -82,9 +97,14 @@ export class Server {
       return refusal("total_changed");
     }
 
-    const entry = { id: request.id, kind: request.kind ?? "sale", line_items: lines, total: String(total) };
+    const kind = request.kind ?? (path.startsWith("/api/till/deliveries") ? "delivery" : "sale");
+    const entry = { id: request.id, kind, line_items: lines, total: String(total) };
     if (path.endsWith("?preview=1")) {
       return json(200, entry);
+    }
+    const needsApproval = this.limit && total > this.limit.total;
+    if (needsApproval && !this.#approved.has([kind, request.id, content].join())) {
+      return refusal("needs_approval", { lacks: ["discount"], digest: content });
     }
     entry.number = "T-" + (this.journal.length + 1);
     this.journal.push(entry);
@@ -157,6 +177,7 @@ class Page {
   overdueQuestions = 0;
   wantsOverdue = false;
   confirmLine = () => {};
+  askApproval = async () => false;
   /** Runs after each failed attempt. By default the delay passes at once. */
   whileWaiting = () => this.#shop.timers.tick(retryDelayMs);
   #shop;
@@ -190,9 +211,11 @@ class Page {
         return this.wantsOverdue;
       },
       droppedText: () => "dropped",
+      askApproval: (approval, refused) => this.askApproval(approval, refused),
       storageFullText: () => "storage full",
     };
     this.cart = new Cart({ ...shared, device: new Store(shop.localStorage), view: cartView });
+    this.delivery = new Delivery(shared);
     this.booking = new Booking({ ...shared, tillName: () => "1", view: bookingView });
   }
 

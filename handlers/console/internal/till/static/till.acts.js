@@ -3,10 +3,11 @@ import { Booking } from "./booking/booking.mjs";
 import { channelName } from "./booking/storage.mjs";
 import { api, byId, complain, device, figure, fill, h, isZero, measure, moment, newKey, say, tab, till, tillName } from "./till.js";
 import { ask, modal } from "./till.input.js";
+import { askApproval, offerSwitch } from "./till.staff.js";
 
 export const booking = new Booking({
   api, tab, tillName, newId: newKey, now: () => Date.now(),
-  view: { lock: lockPage, unlock: unlockPage, confirmOverdue, droppedText, storageFullText: () => say("till.fault.storage") },
+  view: { lock: lockPage, unlock: unlockPage, confirmOverdue, askApproval, droppedText, storageFullText: () => say("till.fault.storage") },
 });
 
 // book and sell return the entry of their act. If they throw, nothing was booked.
@@ -58,6 +59,7 @@ export const sums = (rows) => h("dl", { class: "sums" }, rows.filter(Boolean).ma
 // moneyOf lists what an entry pays in which way. The sum that the cashier hands over stands out, and so does a new debt.
 export function moneyOf(e) {
   const back = e.kind === "return";
+  if (e.kind === "delivery") return sums(e.line_items.map((l) => [l.name + (l.unit === "kilo" ? " (kg)" : ""), l.quantity]));
   if (e.closing) {
     const { expected, counted, difference } = e.closing;
     const verdict = isZero(difference) ? say("till.closing.right") : difference.startsWith("-") ? say("till.closing.short") : say("till.closing.over");
@@ -80,12 +82,12 @@ export const paperLink = (number, label = say("till.print"), copy = true) =>
 
 const receiptOf = (e) => h("div", {},
   h("p", {}, h("b", {}, nameOf(e)), [e.number && moment(e.at), e.customer_id, e.note].filter(Boolean).map((text) => " · " + text)),
-  sums(e.line_items.map((l) => [`${measure(l.quantity, l.unit)} × ${l.name}`, l.total])), moneyOf(e));
+  e.kind !== "delivery" && sums(e.line_items.map((l) => [`${measure(l.quantity, l.unit)} × ${l.name}`, l.total])), moneyOf(e));
 
 // showLast shows the tab's last act on the page that books its kind.
 export function showLast(shown = true) {
   const e = booking.last, box = byId("last");
-  box.hidden = !shown || !e || ({ sale: "till", return: "till_return" }[e.kind] ?? "till_drawer") !== till.dataset.page;
+  box.hidden = !shown || !e || ({ sale: "till", return: "till_return", delivery: "till_receive" }[e.kind] ?? "till_drawer") !== till.dataset.page;
   if (box.hidden) return;
   const link = paperLink(e.number, [say("till.print"), h("kbd", { "aria-hidden": "true" }, "F7")], false);
   link.setAttribute("aria-keyshortcuts", "F7");
@@ -121,5 +123,6 @@ export async function openTill(refresh) {
   if (booking.isPending) await booking.resume().then((booked) => booked && showBooked(booked), tellNotBooked).then(named);
   const needsName = !device.get("name") && !("demo" in till.dataset); // a visitor sells at the sample's only till
   if (needsName && "sells" in till.dataset) await askName().then(named).catch(complain);
+  offerSwitch();
   till.dataset.ready = "";
 }

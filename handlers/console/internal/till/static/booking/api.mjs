@@ -7,7 +7,7 @@
  * @property {string} [reason]
  * @property {string} [detail]
  * @property {boolean} [maybe_kept] Set on a 503 whose commit has an unknown outcome.
- * @property {{code?: string, name?: string, amount?: string, line?: number}} [refusal]
+ * @property {{code?: string, name?: string, amount?: string, line?: number, lacks?: string[], digest?: string}} [refusal]
  */
 
 /**
@@ -48,6 +48,11 @@ export class Fault extends Error {
     this.line = problem.refusal?.line;
     /** What the refusal names, such as an article or an entry's number. */
     this.about = problem.refusal?.name;
+    /** The amount that it names. */
+    this.amount = problem.refusal?.amount;
+    /** The rights that the cashier lacks for the act. An approval must name the digest. */
+    this.lacks = problem.refusal?.lacks;
+    this.digest = problem.refusal?.digest;
 
     const isFromComanda = Boolean(problem.type);
     const wasRolledBack = status === 503 && !problem.maybe_kept;

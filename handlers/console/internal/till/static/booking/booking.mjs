@@ -7,6 +7,7 @@
 // pass the browser's.
 
 import { Fault, noResponse } from "./api.mjs";
+import { Approval } from "./approval.mjs";
 import { salesPath } from "./cart.mjs";
 
 /** @import { Api, Entry } from "./api.mjs" */
@@ -33,6 +34,7 @@ import { salesPath } from "./cart.mjs";
  *   each failed attempt.
  * @property {() => void} unlock It may be called when the page is not locked.
  * @property {(preview: Entry, at: number) => Promise<boolean>} confirmOverdue Asks whether to book an overdue act now.
+ * @property {(approval: Approval, refusal: Fault) => Promise<boolean>} askApproval Reports whether an owner has granted it.
  * @property {(preview: Entry, at: number) => string} droppedText Says that an overdue act is given up.
  * @property {() => string} storageFullText
  */
@@ -143,14 +145,15 @@ export class Booking {
   async #settle(act, wasSent) {
     this.#isSettling = true;
     try {
-      let booked = await this.#sendUntilAnswered(act, wasSent);
+      let booked = await this.#sendWithApproval(act, wasSent);
       while (!booked.entry.number) {
         act = await this.#renewOverdue(act, booked.entry);
-        booked = await this.#sendUntilAnswered(act, false);
+        booked = await this.#sendWithApproval(act, false);
       }
       // One write, so that no reload finds a sold cart without its pending act.
       const cart = booked.entry.kind === "sale" ? undefined : this.#tab.state.cart;
-      this.#tab.update({ pending: undefined, last: booked.entry, cart });
+      const delivery = booked.entry.kind === "delivery" ? undefined : this.#tab.state.delivery;
+      this.#tab.update({ pending: undefined, last: booked.entry, cart, delivery });
       return booked;
     } catch (fault) {
       this.#tab.update({ pending: undefined, cart: this.#cartAfter(fault) });
@@ -172,6 +175,29 @@ export class Booking {
       return { ...cart, key: this.#newId() };
     }
     return cart;
+  }
+
+  /**
+   * Sends an act as #sendUntilAnswered does. If it is beyond the cashier's rights, it asks for an approval and sends it again.
+   * @param {PendingAct} act
+   * @param {boolean} wasSent
+   * @returns {Promise<Booked>}
+   */
+  async #sendWithApproval(act, wasSent) {
+    try {
+      return await this.#sendUntilAnswered(act, wasSent);
+    } catch (fault) {
+      const needsApproval = fault instanceof Fault && fault.lacks !== undefined;
+      if (!needsApproval) {
+        throw fault;
+      }
+      const approval = await Approval.of(this.#api, act, fault);
+      const isGranted = await this.#view.askApproval(approval, fault);
+      if (!isGranted) {
+        throw fault;
+      }
+    }
+    return this.#sendWithApproval(this.#renew(act), false); // the owner may have taken minutes to come
   }
 
   /**
@@ -231,6 +257,11 @@ export class Booking {
     if (!isWanted) {
       throw new Error(this.#view.droppedText(preview, act.at));
     }
+    return this.#renew(act);
+  }
+
+  /** @param {PendingAct} act */
+  #renew(act) {
     const renewed = { ...act, at: this.#now() };
     this.#tab.update({ pending: renewed });
     return renewed;

@@ -6,12 +6,14 @@
 /** @import { Entry } from "./api.mjs" */
 /** @import { PendingAct } from "./booking.mjs" */
 /** @import { CartState } from "./cart.mjs" */
+/** @import { DeliveryLine } from "./delivery.mjs" */
 
 /** @typedef {Pick<Storage, "getItem" | "setItem">} WebStorage */
 
 /**
  * @typedef {object} TabState
  * @property {CartState} [cart]
+ * @property {DeliveryLine[]} [delivery] The goods that are being received.
  * @property {PendingAct} [pending] The act whose outcome is not known yet.
  * @property {Entry} [last] The last act that was booked.
  * @property {string} [holder] The id of the page that has this state open.
