@@ -218,6 +218,7 @@ var good = map[string][]string{
 	"till_settings": {"id", "1", "cash_step", "''"},
 	"letterhead":    {"id", "1", "name", "''", "note", "''", "language", "''", "paper", "'80'"},
 	"login_debts":   {"kind", "'account'", "subject", "'ana'", "debt_ms", "1", "boot", "'b'", "asked_ms", "1", "told", "0"},
+	"approvals":     {"kind", "'sale'", "act_id", "'1'", "digest", "'d'", "cashier", "'eva'", "approver", "'ana'", "boot", "'b'", "born_ms", "1"},
 }
 
 // insert is a good row of table with some columns set otherwise.

@@ -70,6 +70,10 @@ func TestSwitchAndApproval(t *testing.T) {
 	d.look(onPhone, "approval")
 	d.press(ownersPIN + kb.Enter)
 	d.sees("#last", "Mercancía recibida")
+	var number string
+	d.eval(t, `JSON.parse(sessionStorage["comanda.till.tab"]).last.number`, &number)
+	d.open(t, d.base+"/till/paper/"+number+"?lang=es")
+	d.sees("main", "Autorizó ana", "Leche entera 1 L 24")
 
 	const approved = `SELECT count(*) FROM till_journal WHERE who = 'eva' AND approver = 'ana'`
 	if n := must(d.shop.Query(t.Context(), approved))(t); n != "2" {

@@ -30,10 +30,12 @@ func entryDocument(words *page.Language, f paperFacts, isCopy bool) (paper.Docum
 	}
 
 	doc.Add(w.facts(f))
-	doc.Add(w.lines(f.Lines)...)
 	if f.Closing != nil {
 		w.addClosing(&doc, *f.Closing, f.withExceptions)
+	} else if f.Kind == till.Delivery {
+		doc.Add(w.received(f.Lines))
 	} else if f.Kind != till.DrawerOpened {
+		doc.Add(w.lines(f.Lines)...)
 		doc.Add(w.totals(f.Entry))
 	}
 	doc.Add(w.taxes(f.Entry))
@@ -67,6 +69,7 @@ func (w paperWriter) facts(f paperFacts) (b paper.Block) {
 	b.Add(w.say("slip.date"), w.minute(f.At))
 	b.Add(w.say("paper.till"), page.Visible(f.Till))
 	b.Add(w.say("paper.cashier"), page.Visible(f.Who))
+	b.Add(w.say("paper.approver"), page.Visible(f.Approver))
 	b.Add(w.say("slip.customer"), page.Visible(f.customer))
 	switch f.Kind {
 	case till.Return:
@@ -85,6 +88,14 @@ func (w paperWriter) lines(lines []till.Line) (all []paper.Block) {
 		all = append(all, b)
 	}
 	return all
+}
+
+// received lists the lines of a delivery, which have no amounts.
+func (w paperWriter) received(lines []till.Line) (b paper.Block) {
+	for _, l := range lines {
+		b.Add(page.Visible(l.Name), w.measure(l))
+	}
+	return b
 }
 
 // measure writes a line's quantity, a weight to the gram.
