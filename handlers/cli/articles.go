@@ -40,7 +40,8 @@ func (c *articlesImportCmd) Run(s *session) error {
 		return articlelist.Read(data, articlelist.Options{Currency: c.Currency, Decimal: c.Decimal, Shop: c.Shop, Tax: c.Tax, AddTax: c.AddTax, IDs: c.IDs,
 			Costs: c.Costs, Stock: c.Stock, Columns: columns, SkipOdd: c.SkipOdd})
 	}
-	job := listImport[articlelist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, columns: columns, read: read, changes: s.articleChanges, end: articlesEnd}
+	job := listImport[articlelist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, columns: columns, read: read,
+		json: s.articlesJSON, changes: s.articleChanges, end: articlesEnd}
 	return job.run(s.ctx, s)
 }
 

@@ -37,7 +37,9 @@ func (c *creditImportCmd) Run(s *session) error {
 	if c.Yes {
 		ctx = context.WithoutCancel(ctx) // an interrupted write would leave its outcome unknown
 	}
-	job := listImport[creditlist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, columns: columns, read: read, changes: s.limitChanges, end: limitsEnd}
+	printJSON := func(plan creditlist.Plan) error { return s.json(plan) }
+	job := listImport[creditlist.Plan]{importFlags: c.importFlags, db: c.DB, asJSON: c.JSON, columns: columns, read: read,
+		json: printJSON, changes: s.limitChanges, end: limitsEnd}
 	return job.run(ctx, s)
 }
 

@@ -26,6 +26,7 @@ type listImport[P listimport.Plan] struct {
 	asJSON  bool
 	columns spreadsheet.Choice
 	read    func(spreadsheet.Choice) listimport.List[P]
+	json    func(P) error  // prints a plan as JSON
 	changes func(P) error  // prints those of a plan without faults
 	end     func(P) string // sums such a plan up
 }
@@ -46,7 +47,7 @@ func (i listImport[P]) run(ctx context.Context, s *session) error {
 	summary := result.Plan.Summary()
 	switch {
 	case i.asJSON:
-		err = s.json(result.Plan)
+		err = i.json(result.Plan)
 	case len(summary.Faults) > 0:
 		err = i.printReading(s, result)
 		s.remarks("", summary.Faults)

@@ -107,8 +107,12 @@ func shownText(f till.ArticleField, a *till.Article, separator string) string {
 	return strings.Join(items, separator)
 }
 
-// fingerprint is the same for two changes only if they turn the same article into the same one.
+// fingerprint is the same for two changes only if they turn the same values of the same article into the same ones. So an
+// edit of a field that a row leaves alone does not stop its import.
 type fingerprint [16]byte
+
+// contextFields give a price or a cost its meaning, so a fingerprint has them even if they stay.
+var contextFields = []string{till.FieldSKU, till.FieldCurrency, till.FieldUnit, till.FieldTaxRate, till.FieldFirstTaxRate}
 
 // fingerprint leaves out the answer to NoStock, so that it can be given with the confirmation.
 func (c Change) fingerprint() fingerprint {
@@ -122,7 +126,10 @@ func (c Change) fingerprint() fingerprint {
 			continue
 		}
 		for _, f := range articleFields {
-			add(f.Text(a))
+			if c.Was == nil || slices.Contains(c.Fields, f.Name) || slices.Contains(contextFields, f.Name) {
+				add(f.Name)
+				add(f.Text(a))
+			}
 		}
 		add(strings.Join(a.FormerCodes, "\n"))
 	}
@@ -161,25 +168,23 @@ func (c Changes) All() iter.Seq[Change] {
 
 func (c Changes) of(row changedRow) Change { return c.basis.outcomeOf(row.index).Change }
 
-// MarshalJSON writes an array. A known article has its differences, since the JSON of Was has no cost.
-func (c Changes) MarshalJSON() ([]byte, error) {
-	text := []byte{'['}
-	for change := range c.All() {
-		shown := struct {
-			Change
-			Differences []Difference `json:"differences,omitempty"`
-		}{Change: change}
-		if change.Was != nil {
-			shown.Differences = change.Differences()
-		}
-		one, err := json.Marshal(shown)
-		if err != nil {
-			return nil, err
-		}
-		if len(text) > 1 {
-			text = append(text, ',')
-		}
-		text = append(text, one...)
+// ForJSON is the change as a plan's JSON has it. A known article has its differences, since the JSON of Was has no cost.
+func (c Change) ForJSON() any {
+	shown := struct {
+		Change
+		Differences []Difference `json:"differences,omitempty"`
+	}{Change: c}
+	if c.Was != nil {
+		shown.Differences = c.Differences()
 	}
-	return append(text, ']'), nil
+	return shown
+}
+
+// MarshalJSON writes an array. That of a long list takes hundreds of megabytes, so the command streams it instead.
+func (c Changes) MarshalJSON() ([]byte, error) {
+	all := []any{}
+	for change := range c.All() {
+		all = append(all, change.ForJSON())
+	}
+	return json.Marshal(all)
 }

@@ -57,6 +57,24 @@ type sheetFacts struct {
 	repeatsCosts                bool // it has the column downloadedCost
 }
 
+// detach copies the entry's texts into one allocation. Each is a substring of the row's whole line, and would keep the
+// columns that are not read in memory.
+func (e *entry) detach() {
+	fields := []*string{&e.SKU, &e.Name, &e.identity, &e.price.Text, &e.cost.Text, &e.texts}
+	for i := range e.Barcodes {
+		fields = append(fields, &e.Barcodes[i])
+	}
+	texts := make([]string, len(fields))
+	for i, field := range fields {
+		texts[i] = *field
+	}
+	rest := strings.Join(texts, "")
+	for i, field := range fields {
+		*field = rest[:len(texts[i])]
+		rest = rest[len(texts[i]):]
+	}
+}
+
 // id is the zero value if no vendor knows the row.
 func (e *entry) id() till.VendorID {
 	if !e.hasID {

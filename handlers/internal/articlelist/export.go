@@ -59,8 +59,11 @@ func exportColumns() (all []exportColumn) {
 // repeatedCost tells a later import which costs were edited. See costIsUntouched.
 var repeatedCost = exportColumn{"downloaded_cost", func(a *till.Article, _ string) spreadsheet.Cell { return number(a.Cost) }}
 
+// listSeparator stands between the items of a list in one cell.
+const listSeparator = " | "
+
 func cellOf(f till.ArticleField, a *till.Article, lang string) spreadsheet.Cell {
-	value := shownText(f, a, " | ")
+	value := shownText(f, a, listSeparator)
 	yesOrNo := func(is bool) spreadsheet.Cell {
 		if is {
 			return spreadsheet.Text(exportYes.In(lang))

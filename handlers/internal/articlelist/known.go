@@ -64,16 +64,22 @@ type catalogue struct {
 	byKey    map[string]*knownArticle   // by the keys of all their codes; the first that was added has a key
 	sharers  map[string][]*knownArticle // the others for sale that have a key, as in an older file
 	shadowed map[string]*knownArticle   // by their code, those that its key does not lead to
+
+	departments map[string]int // the number of articles for sale in each
 }
 
 func newCatalogue() catalogue {
-	return catalogue{byKey: map[string]*knownArticle{}, sharers: map[string][]*knownArticle{}, shadowed: map[string]*knownArticle{}}
+	return catalogue{byKey: map[string]*knownArticle{}, sharers: map[string][]*knownArticle{}, shadowed: map[string]*knownArticle{},
+		departments: map[string]int{}}
 }
 
 // addKnown takes the articles for sale before the archived ones.
 func (c *catalogue) addKnown(article till.Article) {
 	a := pack(&article)
 	c.known = append(c.known, a)
+	if !article.Archived && article.Department != "" {
+		c.departments[article.Department]++
+	}
 	for _, code := range a.Codes() {
 		key := till.CodeKey(code)
 		first := c.byKey[key]

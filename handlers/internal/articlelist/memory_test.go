@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"testing"
 
 	"comanda/handlers/internal/listimport"
@@ -21,9 +22,10 @@ func TestLongListStaysSmall(t *testing.T) {
 	testrun.Slow(t, "plans 20,000 rows")
 	const rows, mostBytesPerRow = 20_000, 400
 	s := newArticleShop(t)
-	file := []byte("Code,Name,Price,Cost,Department,Stock,Barcode\n")
+	file := []byte("Code,Name,Price,Cost,Department,Stock,Barcode,Remarks\n")
+	unread := strings.Repeat("x", 200)
 	for i := range rows {
-		file = fmt.Appendf(file, "K%d,Article number %[1]d,%d.50,1.10,Aisle %d,5,75%011[1]d\n", i, i%90+2, i%20)
+		file = fmt.Appendf(file, "K%d,Article number %[1]d,%d.50,1.10,Aisle %d,5,75%011[1]d,%[4]s\n", i, i%90+2, i%20, unread)
 	}
 	before := memory().HeapAlloc
 	list := Read(file, s.opt)
@@ -36,6 +38,18 @@ func TestLongListStaysSmall(t *testing.T) {
 	}
 	runtime.KeepAlive(list)
 	runtime.KeepAlive(p)
+}
+
+func TestCellsAreFreedAsTheyAreRead(t *testing.T) {
+	file, _ := listimport.Read([]byte("sku,name,price\nA,Agua,5\nB,Pan,8"), "articles", []string{"sku", "name", "price"}, nil)
+	var l List
+	l.addSheet(file, file.Sheets[0])
+	if len(l.entries) != 2 || file.Sheets[0].Rows[0].Cells != nil {
+		t.Errorf("%d rows are read, and the sheet still has %v", len(l.entries), file.Sheets[0].Rows)
+	}
+	if first := l.layout.Rows()[0]; first[1] != "Agua" {
+		t.Errorf("the layout's first row is %q", first)
+	}
 }
 
 func TestImportHasItsOwnLimitOfMemory(t *testing.T) {

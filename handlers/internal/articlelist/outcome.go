@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
@@ -44,6 +45,9 @@ func (b *basis) outcomeOf(index int) *outcome {
 	given := e.given()
 	o.namedCurrency = cmp.Or(given[till.FieldCurrency], e.sheet.priceCurrency)
 	delete(given, till.FieldCurrency)
+	if spelling, isNew := b.spellings[given[till.FieldDepartment]]; isNew {
+		given[till.FieldDepartment] = spelling
+	}
 	var takesStock bool
 	var err error
 	if m.was == nil {
@@ -181,13 +185,21 @@ func (o *outcome) patchOf(given map[string]string, m meaning) till.ArticlePatch 
 	return patch
 }
 
-// setsBarcodes is false for those that a spreadsheet has only written in another way.
+// setsBarcodes is false for those that a spreadsheet has only written in another way, and for the unchanged cell of our
+// download. That may read as other barcodes, since one can have a comma or a space in it.
 func setsBarcodes(e *entry, was *knownArticle) bool {
 	if len(e.Barcodes) == 0 {
 		return false
 	}
+	if was == nil {
+		return true
+	}
 	sameKey := func(a, b string) bool { return till.CodeKey(a) == till.CodeKey(b) }
-	return was == nil || !slices.EqualFunc(e.Barcodes, was.Barcodes, sameKey)
+	if slices.EqualFunc(e.Barcodes, was.Barcodes, sameKey) {
+		return false
+	}
+	downloaded := splitBarcodes(strings.Join(was.Barcodes, listSeparator))
+	return !slices.EqualFunc(e.Barcodes, downloaded, sameKey)
 }
 
 // codesGivenUp are the present and former codes of an article that the list gives to another.

@@ -216,3 +216,84 @@ func TestWordsForNone(t *testing.T) {
 	}
 	newArticleShop(t).apply("sku,name,price\nA,Agua,#N/A\nB,Pan,5", "line 2: “#N/A”", refused)
 }
+
+// An edit of any article has the rest of a list planned again. An article that was sold by then still takes its stock.
+func TestFirstStockSurvivesANewPlan(t *testing.T) {
+	s := newArticleShop(t)
+	s.apply("sku,name,price\nZ,Zapato,40")
+	file := "sku,name,price,stock\nZ,Zapato,40,12\n"
+	for i := range pieceSize {
+		file += fmt.Sprintf("K%d,Cosa %[1]d,5,1\n", i)
+	}
+	p, err := s.afterFirstPiece(t.Context(), Read([]byte(file), s.opt), "", func(tx *store.Tx) error {
+		_, _, err := tx.MoveStock("Z", till.StockAct{ID: "delivery", Kind: till.Received, Quantity: "2"}, "another")
+		if err != nil {
+			return err
+		}
+		_, _, err = tx.PutArticle(till.ArticleForm{SKU: "OTHER", Price: "1"}, "another")
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !p.Applied || !strings.Contains(s.export("en"), "Z,Zapato,40.00,MXN,14,") {
+		t.Errorf("the stock is not 12 + 2, and applied is %t", p.Applied)
+	}
+}
+
+func TestDepartmentsKeepOneSpelling(t *testing.T) {
+	s := newArticleShop(t)
+	s.put(till.ArticleForm{SKU: "A", Name: "Agua", Price: "5", Currency: "MXN", Department: "Bebidas frías"})
+	for _, c := range []struct{ rows, want string }{
+		{"B,Boing,5,bebidas frias\nC,Cacao,5,Dulces\nD,Dona,5,DULCES\nE,Elote,5,🌽", "Bebidas frías, Dulces, 🌽"},
+		{"C,Cacao,5,dulces", "Bebidas frías, Dulces, 🌽"},
+		{"C,Cacao,5,dulces\nD,Dona,5,dulces", "Bebidas frías, dulces, 🌽"},
+	} {
+		file := "sku,name,price,department\n" + c.rows
+		s.apply(file)
+		s.apply(file, `"new":0,"changed":0`)
+		s.update(func(tx *store.Tx) error {
+			departments, err := tx.Departments()
+			if got := strings.Join(departments, ", "); got != c.want {
+				t.Errorf("after %q the departments are %q, want %q", c.rows, got, c.want)
+			}
+			return err
+		})
+	}
+}
+
+func TestDownloadLeavesOddBarcodesAlone(t *testing.T) {
+	s := newArticleShop(t)
+	barcodes := []string{"LOT,7", "LOT;8", "'80s", "12345678 9", "=X"}
+	for i, barcode := range barcodes {
+		s.put(till.ArticleForm{SKU: fmt.Sprint("K", i), Price: "5", Currency: "MXN", Barcodes: []string{barcode}})
+	}
+	s.apply(s.export("en"), `"new":0,"changed":0,"unchanged":5`)
+}
+
+func TestEditOfAnotherFieldStopsNoImport(t *testing.T) {
+	for _, c := range []struct {
+		edit        till.ArticleForm
+		wantApplied bool
+	}{
+		{till.ArticleForm{SKU: "A", Name: "Agua mineral", Price: "5"}, true},
+		{till.ArticleForm{SKU: "A", Name: "Agua", Price: "7"}, false},
+		{till.ArticleForm{SKU: "A", Name: "Agua", Price: "5", Unit: till.Kilo}, false},
+	} {
+		s := newArticleShop(t)
+		s.apply("sku,name,price\nA,Agua,5")
+		list := Read([]byte("sku,price\nA,6"), s.opt)
+		preview, err := list.Preview(t.Context(), s.db)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.put(c.edit)
+		p, err := list.Import(t.Context(), s.db, preview.Digest(), "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if all := s.export("en"); p.Applied != c.wantApplied || !strings.Contains(all, "A,"+c.edit.Name+",") {
+			t.Errorf("after %+v, applied is %t:\n%s", c.edit, p.Applied, all)
+		}
+	}
+}

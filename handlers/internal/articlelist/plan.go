@@ -60,6 +60,7 @@ type basis struct {
 	ids          knownIDs
 	neverStocked map[*knownArticle]bool // of the known articles to which a row gives a stock
 	given        map[string]string      // see givenCodes
+	spellings    map[string]string      // see spellDepartments
 }
 
 type planner struct {
@@ -86,6 +87,11 @@ type tally struct {
 
 // Preview compares the list with the shop's articles.
 func (l List) Preview(ctx context.Context, db *store.DB) (Plan, error) {
+	return l.preview(ctx, db, nil)
+}
+
+// preview lets the articles with the codes in firstStocks take their row's stock, even if they have moved by now.
+func (l List) preview(ctx context.Context, db *store.DB, firstStocks []string) (Plan, error) {
 	p := planner{basis: basis{opt: l.opt, entries: l.entries}, catalogue: newCatalogue()}
 	p.Plan = Plan{Faults: slices.Clone(l.report.Faults), Doubts: l.report.Doubts, Notes: l.report.Notes, Skipped: l.skipped, Columns: l.layout.Columns}
 	if len(l.entries) > 0 {
@@ -101,6 +107,11 @@ func (l List) Preview(ctx context.Context, db *store.DB) (Plan, error) {
 	p.byName = nil // only identify needs it
 	if err := p.readNeverStocked(ctx, db); err != nil {
 		return Plan{}, err
+	}
+	for _, sku := range firstStocks {
+		if a := p.withSKU(sku); a != nil {
+			p.neverStocked[a] = true
+		}
 	}
 	if !l.opt.SkipOdd {
 		return p.plan(nil), nil
@@ -119,6 +130,7 @@ func (p planner) plan(leftOut listimport.Places) Plan {
 	p.asked = map[spreadsheet.Phrase]bool{}
 	p.tallies = map[spreadsheet.Phrase]tally{}
 	p.given = p.givenCodes(leftOut)
+	p.spellings = p.spellDepartments(leftOut)
 	p.staying = p.stayingArticles(leftOut)
 	for i := range p.entries {
 		if !leftOut[p.entries[i].at] {

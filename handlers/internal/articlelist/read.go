@@ -85,10 +85,11 @@ func Read(data []byte, opt Options) List {
 	if rows > MostArticles || report.Faults.Has(spreadsheet.TooManyRows) || report.Faults.Has(spreadsheet.TooLarge) {
 		return List{report: listimport.Refusal(tooLong.With(MostArticles, spreadsheet.MaxBytes>>20))}
 	}
-	l := List{opt: opt, report: report, entries: make([]entry, 0, rows)}
+	l := List{opt: opt, report: report}
 	for _, s := range file.Sheets {
 		l.addSheet(file, s)
 	}
+	l.entries = slices.Clone(l.entries) // without the spare capacity
 	l.checkIDs()
 	l.report.End(len(l.entries), noRows)
 	if len(l.entries) > 0 && opt.AddTax {
@@ -126,10 +127,12 @@ func (l *List) addSheet(file listimport.File, s listimport.Sheet) {
 		if lacksPrice {
 			c.ifNew = append(c.ifNew, NoPriceColumn.With(headings))
 		}
-		l.readSheet(s.Sheet, c)
 	}
 	if isFirst && (isRead || len(s.Header) > len(l.layout.Header)) {
 		l.layout = file.Layout(s, shownFields, c.shown())
+	}
+	if isRead {
+		l.readSheet(s.Sheet, c)
 	}
 }
 
@@ -148,6 +151,8 @@ type reader struct {
 	noted       map[string]bool // the notes that were given once for the whole sheet
 }
 
+// readSheet takes the cells out of the sheet as it goes. They are several times the size of the file, and together with all
+// entries they would be the peak memory of an import.
 func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	at := spreadsheet.Place{Sheet: s.Name}
 	if len(l.entries) > 0 { // the layout shows those of the first sheet
@@ -178,7 +183,8 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	r.sharedCodes = r.codesOfSeveralVariants(s.Rows)
 	r.noCodes = r.repeatedNones(s.Rows)
 	r.facts = r.sheetFacts()
-	for _, row := range s.Rows {
+	for i, row := range s.Rows {
+		s.Rows[i].Cells = nil
 		if why, skip := r.skip(row); skip {
 			l.skipped.Add(row.Place, why)
 		} else {

@@ -105,6 +105,7 @@ func (r *reader) entry(row spreadsheet.Row) entry {
 		texts = append(append(texts, text...), textEnd...)
 	}
 	e.texts = string(texts)
+	e.detach()
 	return e
 }
 
@@ -152,7 +153,7 @@ func (r *reader) readNames(row spreadsheet.Row, e *entry) {
 	r.readID(row, e, options)
 	cells := []string{e.SKU, e.Name}
 	for _, i := range r.of[barcode] {
-		cells, e.Barcodes = append(cells, row.Cell(i).Text), append(e.Barcodes, splitBarcodes(row.Cell(i).Text)...)
+		cells, e.Barcodes = append(cells, row.Cell(i).Text), append(e.Barcodes, splitBarcodes(unguarded(row.Cell(i).Text))...)
 	}
 	for _, text := range cells {
 		switch {
@@ -257,9 +258,11 @@ func (r *reader) readDepartment(row spreadsheet.Row) (string, spreadsheet.Remark
 	if r.vendor == till.Square {
 		called = squaresToken.ReplaceAllString(called, "")
 	}
+	hasEmoji := strings.ContainsFunc(called, func(r rune) bool { return unicode.Is(unicode.So, r) })
 	switch {
 	case spreadsheet.IsFailedFormula(text):
 		return "", spreadsheet.Remarks{formulaError.With(text)}
+	case hasEmoji: // it needs no words to be a name
 	case isNone(called) || slices.Contains(noDepartment, spreadsheet.Words(called)):
 		return "", nil
 	case strings.ContainsAny(called[:1], "=+-@"):

@@ -53,7 +53,7 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan
 		if written > 0 {
 			tries = 0
 		}
-		rest, err = l.Preview(ctx, db)
+		rest, err = l.preview(ctx, db, rest.Changes.firstStocks(unwritten))
 		if err != nil {
 			return Plan{}, unfinished(saved, err)
 		}
@@ -85,6 +85,17 @@ func unfinished(saved int, cause error) error {
 		return cause
 	}
 	return &Unfinished{saved, cause}
+}
+
+// firstStocks are the codes of the known articles to which some rows give their first stock. That stock was confirmed, so a
+// sale during the import is subtracted from it, whether or not the rest is planned again.
+func (c Changes) firstStocks(rows []changedRow) (skus []string) {
+	for _, row := range rows {
+		if was := c.basis.meanings[row.index].was; c.basis.neverStocked[was] {
+			skus = append(skus, was.SKU)
+		}
+	}
+	return skus
 }
 
 // areAmong reports whether some rows of another plan make each of the changes.

@@ -51,10 +51,11 @@ func (c *Pages) importArticles(v *page.Visit, file *page.Upload) error {
 	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
 		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids"), Costs: f.Get("costs"), Stock: f.Get("stock")}
 	opt.SkipOdd = true
-	var list articlelist.List
+	var shops []string
 	read := func(columns spreadsheet.Choice) listimport.List[articlelist.Plan] {
 		opt.Columns = columns
-		list = articlelist.Read(file.Data, opt)
+		list := articlelist.Read(file.Data, opt)
+		shops = list.Shops // not the list, which would stay in memory while the file is read with remembered columns
 		return list
 	}
 	result, err := page.ImportList(v, file, page.ListKind[articlelist.Plan]{Words: "articles_import.column.", Fields: articlelist.Fields, Read: read})
@@ -80,7 +81,7 @@ func (c *Pages) importArticles(v *page.Visit, file *page.Upload) error {
 	}
 	view := importView{
 		Saved:   p.Saved,
-		Preview: viewPreview(v.Lang, result, opt, list.Shops),
+		Preview: viewPreview(v.Lang, result, opt, shops),
 		Upload:  viewUpload(v, uploadForm{IsAnother: true, Currency: opt.Currency}),
 	}
 	return v.Show(result.Status(), "articles_import", page.Sheet{Path: "/articles/import", Body: view})
