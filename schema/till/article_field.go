@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"comanda/schema/fold"
 	"comanda/schema/money"
 )
@@ -154,7 +156,13 @@ func listField(name string, at func(*Article) *[]string, read func(typed []strin
 
 // readPlain reads a short text, such as a department.
 func readPlain(what string) func(*Article, string) (string, error) {
-	return func(_ *Article, typed string) (string, error) { return plainText(what, typed, mostName) }
+	return func(_ *Article, typed string) (string, error) { return composedText(what, typed) }
+}
+
+// composedText is plainText in NFC. Some programs write an accent as a character of its own, and the same name must be the
+// same text by whichever way it comes.
+func composedText(what, typed string) (string, error) {
+	return plainText(what, norm.NFC.String(typed), mostName)
 }
 
 func readCode(_ *Article, typed string) (string, error) {
@@ -163,7 +171,7 @@ func readCode(_ *Article, typed string) (string, error) {
 
 // readName calls an article without a name by its code.
 func readName(a *Article, typed string) (string, error) {
-	return plainText("an article's name", cmp.Or(strings.TrimSpace(fold.Seen(typed)), a.SKU), mostName)
+	return composedText("an article's name", cmp.Or(strings.TrimSpace(fold.Seen(typed)), a.SKU))
 }
 
 // readCurrency takes an empty text for the currency that the article has, since it can't be without one.

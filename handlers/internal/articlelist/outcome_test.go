@@ -297,3 +297,9 @@ func TestEditOfAnotherFieldStopsNoImport(t *testing.T) {
 		}
 	}
 }
+
+func TestAccentsAreComposedByEveryWay(t *testing.T) {
+	s := newArticleShop(t)
+	s.put(till.ArticleForm{SKU: "A", Name: "Cafe\u0301", Department: "Te\u0301", Price: "5", Currency: "MXN"})
+	s.apply("sku,name,department,price\nA,Cafe\u0301,Te\u0301,5", `"changed":0,"unchanged":1`)
+}
