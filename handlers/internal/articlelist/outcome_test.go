@@ -166,6 +166,32 @@ func TestFirstStockMeetsASaleAndACount(t *testing.T) {
 	s.stocks("A Atril 10; B Bajo 8")
 }
 
+// The list's stock is a count at the start of the import. It includes an earlier sale, and a later one comes off it.
+func TestFirstStockDoesNotDependOnTheRelaysSpeed(t *testing.T) {
+	for _, relayIsFirst := range []bool{true, false} {
+		t.Run(fmt.Sprint("the relay is first: ", relayIsFirst), func(t *testing.T) {
+			s := newWebShop(t)
+			s.apply("sku,name,price\nA,Atril,40")
+			s.order("own/1", sold{"A", "", "", 1})
+			p, err := Read([]byte("sku,stock\nA,12"), s.opt).Preview(t.Context(), s.db)
+			if err != nil {
+				t.Fatal(err)
+			}
+			s.order("own/2", sold{"A", "", "", 2})
+			if relayIsFirst {
+				s.carryOut()
+			}
+			if unwritten, err := p.write(t.Context(), s.db, "test"); err != nil || unwritten != nil {
+				t.Fatal(unwritten, err)
+			}
+			if !relayIsFirst {
+				s.carryOut()
+			}
+			s.stocks("A Atril 10")
+		})
+	}
+}
+
 func TestListWithoutStockMayKeepNone(t *testing.T) {
 	s := newArticleShop(t)
 	const file = "sku,name,price\nA,Corte,40"

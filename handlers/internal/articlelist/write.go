@@ -123,7 +123,10 @@ func (p Plan) write(ctx context.Context, db *store.DB, who string) (unwritten []
 		piece := store.ArticlesPiece{Changes: make([]store.ArticleChange, len(rows)), Mark: mark, Left: left}
 		for j, row := range rows {
 			c := p.Changes.of(row)
-			piece.Changes[j] = store.ArticleChange{Article: c.Article, Was: c.Was, FirstCount: c.Stock != nil, VendorID: c.VendorID, TakesID: c.takesID}
+			piece.Changes[j] = store.ArticleChange{Article: c.Article, Was: c.Was, VendorID: c.VendorID, TakesID: c.takesID}
+			if c.Was != nil && c.Stock != nil {
+				piece.Changes[j].FirstCountMark = max(p.mark, 1) // a new database has the mark 0
+			}
 		}
 		var done bool
 		err := db.Accept(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {

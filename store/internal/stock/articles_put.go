@@ -1,6 +1,7 @@
 package stock
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -21,9 +22,9 @@ type ArticleChange struct {
 	till.Article
 	Was *till.Article // nil for a new one
 
-	// FirstCount makes Stock the first count of a known article, which NeverStocked has named. What has moved since then is
-	// added to it, and a count since then stands in its place.
-	FirstCount bool
+	// FirstCountMark makes Stock the first count of a known article, which NeverStocked has named. It is the StockMark from
+	// before that question, or 0 for no count. What was sold since then comes off it, and a later count stands in its place.
+	FirstCountMark int64
 
 	VendorID till.VendorID // replaces the id that an import has given it at that vendor; the zero value changes none
 	TakesID  bool          // orders have taught that id to another article, which loses it
@@ -179,7 +180,7 @@ const (
 	sqlDropCodes   = `DELETE FROM article_codes WHERE (code, sku) IN (SELECT value ->> 0, value ->> 1` + engine.InRows + `)`
 	sqlPutCodes    = `INSERT INTO article_codes (code, sku) SELECT value ->> 0, value ->> 1` + engine.InRows
 	sqlFirstCounts = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq) SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, 'counted',
-	value ->> 2, value ->> 2, '', '', $2, $3, value ->> 3, CAST(value ->> 0 AS BIGINT)` + engine.InRows
+	value ->> 2, value ->> 3, '', '', $2, $3, value ->> 4, CAST(value ->> 5 AS BIGINT)` + engine.InRows
 )
 
 // put writes whole articles and their codes. It changes a level only by a first count.
@@ -236,20 +237,19 @@ func codeRows(a *till.Article) (rows [][]string) {
 	return rows
 }
 
-func (tx *Tx) putRows(changes []ArticleChange, shelves []shelf, who string) (err error) {
+func (tx *Tx) putRows(changes []ArticleChange, shelves []shelf, who string) error {
 	var articles, counts [][]string
 	var levels [][]any // of known articles
 	for i := range changes {
 		c := &changes[i]
 		s := shelves[i]
-		mayBeCounted := c.Was == nil || (c.FirstCount && s.countedSeq == 0)
+		mayBeCounted := c.Was == nil || (c.FirstCountMark > 0 && s.countedSeq == 0)
 		if mayBeCounted && c.Stock != nil && !c.Untracked {
-			s.level = s.level.Add(*c.Stock).Short()
-			s.countedSeq, err = tx.sql.Seq()
+			count, err := tx.firstCount(&s, c)
 			if err != nil {
 				return err
 			}
-			counts = append(counts, []string{strconv.FormatInt(s.countedSeq, 10), s.id, c.Stock.Short().String(), outbox.Key("first count", s.id)})
+			counts = append(counts, count)
 			if c.Was != nil {
 				levels = append(levels, []any{c.SKU, s.level.String(), bit(c.IsLow(s.level)), s.countedSeq})
 			}
@@ -263,6 +263,26 @@ func (tx *Tx) putRows(changes []ArticleChange, shelves []shelf, who string) (err
 		return err
 	}
 	return tx.sql.ExecRows(sqlFirstCounts, counts, who, tx.Now())
+}
+
+// firstCount gives a shelf the stock of a change, and returns the row of sqlFirstCounts. A known article counts as counted
+// at its mark, so that its level does not depend on whether the relay or the import writes first.
+func (tx *Tx) firstCount(s *shelf, c *ArticleChange) (row []string, err error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return nil, err
+	}
+	mark := cmp.Or(c.FirstCountMark, seq)
+	m := till.Move{Quantity: c.Stock.Short(), Change: *c.Stock}
+	if !s.level.IsZero() { // few have moved during the import, and the others are spared a query
+		if _, err := tx.count(s, &m, &mark); err != nil {
+			return nil, err
+		}
+	}
+	s.countedSeq = mark
+	s.level = s.level.Add(m.Change).Short()
+	key := outbox.Key("first count", s.id)
+	return []string{strconv.FormatInt(seq, 10), s.id, m.Quantity.String(), m.Change.Short().String(), key, strconv.FormatInt(mark, 10)}, nil
 }
 
 const (
