@@ -16,48 +16,35 @@ import (
 	"comanda/store"
 )
 
-// percentForm asks to change the prices of a selection by a percentage, and has what that would do.
+// percentForm is the bulk edit that changes prices by a percentage.
 type percentForm struct {
-	selection
+	bulkEdit
 
 	ID      string // is drawn when the page is opened
 	Lowers  bool
 	Percent string // as it was typed; "" until then
 	Step    string
-	Steps   []money.Amount
 
-	Selected  int
-	Changes   []percentChange
-	BelowCost int // how many of the new prices are
-	Problem   string
-	Stale     bool // a confirmation has found other changes than its preview had
+	Steps []money.Amount
+	By    till.Repricing
 }
 
-type percentChange struct {
-	till.PriceChange
-	Margin    *money.Amount // at the new price
-	BelowCost bool
-}
+// percentPage is GET /articles/prices. With ?percent= it has the preview.
+func (c *Pages) percentPage(v *page.Visit) error { return previewBulk(v, readPercentForm) }
 
-// digest stands for all the changes, so that a confirmation saves just what its preview has reckoned.
-func (s percentForm) digest() string {
-	sum := sha256.New()
-	for _, c := range s.Changes {
-		fmt.Fprintf(sum, "%q %s %s %s\n", c.SKU, c.Old, c.New, c.Currency)
-	}
-	return fmt.Sprintf("%.16x", sum.Sum(nil))
-}
+// savePercent is POST /articles/prices.
+func (c *Pages) savePercent(v *page.Visit) error { return c.confirmBulk(v, readPercentForm) }
 
 // actID names what the person asks for. A second confirmation has the same one, although the prices are others by then.
 // So has the preview to which the browser's Back leads, also with another rounding.
-func (s percentForm) actID() string {
+func (s *percentForm) actID() string {
 	asked := fmt.Sprintf("%q %t %q", s.ID, s.Lowers, s.Percent)
 	return fmt.Sprintf("%.12x", sha256.Sum256([]byte(asked)))
 }
 
-func readPercentForm(f url.Values) (percentForm, error) {
+func readPercentForm(f url.Values) (bulkForm, error) {
 	chosen, err := readSelection(f)
-	s := percentForm{selection: chosen, ID: cmp.Or(f.Get("id"), rand.Text()),
+	s := &percentForm{bulkEdit: bulkEdit{selection: chosen}, ID: cmp.Or(f.Get("id"), rand.Text()),
 		Lowers: f.Get("way") == "lower", Percent: strings.Trim(f.Get("percent"), "+% "), Step: f.Get("step")}
 	if unsigned, hasMinus := strings.CutPrefix(s.Percent, "-"); hasMinus {
 		s.Percent, s.Lowers = unsigned, true
@@ -84,7 +71,7 @@ func (s *percentForm) readSteps(tx *store.Tx) error {
 	return nil
 }
 
-func (s percentForm) repricing() (by till.Repricing, err error) {
+func (s *percentForm) repricing() (by till.Repricing, err error) {
 	i := slices.IndexFunc(s.Steps, func(step money.Amount) bool { return step.String() == s.Step })
 	if i < 0 {
 		return by, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
@@ -97,151 +84,83 @@ func (s percentForm) repricing() (by till.Repricing, err error) {
 	return by, err
 }
 
-// reckon gives the form its changes, or its Problem. saved is true if this very act was confirmed before.
-func (s *percentForm) reckon(v *page.Visit) (by till.Repricing, saved bool, err error) {
-	err = v.View(func(tx *store.Tx) error {
+// reckon finds the edit Done if this very act was confirmed before, since a percentage must not apply twice.
+func (s *percentForm) reckon(v *page.Visit) error {
+	var isSaved bool
+	err := v.View(func(tx *store.Tx) error {
 		return tx.Together(
 			func() error { return s.readSteps(tx) },
-			func() (err error) { saved, err = tx.Repriced(s.actID()); return err })
+			func() (err error) { isSaved, err = tx.Repriced(s.actID()); return err })
 	})
 	if err != nil {
-		return by, false, err
+		return err
 	}
-	if saved {
-		return by, true, nil
+	if isSaved {
+		s.Done = v.Lang.Say("prices.saved_before")
+		return nil
 	}
-	articles, err := s.articles(v)
+	articles, err := s.readSelected(v, "percent.too_many")
 	if err != nil {
-		return by, false, err
+		return err
 	}
-	if len(articles) > store.MostPrices {
-		s.Problem = v.Lang.Say("percent.too_many", "Most", store.MostPrices)
-		return by, false, nil
+	if s.Problem != "" || s.Percent == "" {
+		return nil
 	}
-	s.Selected = len(articles)
-	if s.Percent == "" {
-		return by, false, nil
-	}
-	by, err = s.repricing()
+	s.By, err = s.repricing()
 	if err == nil {
-		err = s.change(articles, by)
+		s.Changes, err = repriced(articles, s.By)
 	}
 	problem, code := articleRefusal(v.Lang, err)
 	if code == "" {
-		return by, false, err
+		return err
 	}
 	if code == till.ZeroPrice {
 		problem += " " + v.Lang.Say("percent.zero_advice")
 	}
-	s.Problem, s.Changes, s.BelowCost = problem, nil, 0
-	return by, false, nil
+	s.Problem = problem
+	return nil
 }
 
-func (s *percentForm) change(articles []till.Article, by till.Repricing) error {
-	for _, a := range articles {
-		c, changes, err := by.Change(a)
+func repriced(articles []till.Article, by till.Repricing) (all []bulkChange, err error) {
+	for _, was := range articles {
+		c, changes, err := by.Change(was)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if !changes {
 			continue
 		}
-		a.Price = c.New
-		s.Changes = append(s.Changes, percentChange{PriceChange: c, Margin: a.Margin(), BelowCost: a.SellsAtLoss()})
-		if a.SellsAtLoss() {
-			s.BelowCost++
-		}
+		now := was
+		now.Price = c.New
+		all = append(all, bulkChange{was, now, fmt.Sprintf("%s %s %s", c.Old, c.New, c.Currency)})
 	}
-	return nil
+	return all, nil
 }
 
-// percentPage is GET /articles/prices. With ?percent= it has the preview.
-func (c *Pages) percentPage(v *page.Visit) error {
-	s, err := readPercentForm(v.QueryParams())
-	if err != nil {
-		return err
-	}
-	_, saved, err := s.reckon(v)
-	if err != nil {
-		return err
-	}
-	if saved {
-		return s.savedBefore(v)
-	}
-	return s.show(v)
-}
-
-func (s percentForm) savedBefore(v *page.Visit) error {
-	return v.Done(s.Path(s.After), v.Lang.Say("prices.saved_before"))
-}
-
-func (s percentForm) show(v *page.Visit) error {
-	status := http.StatusOK
-	if s.Stale {
-		status = http.StatusConflict
-	} else if s.Problem != "" {
-		status = http.StatusUnprocessableEntity
-	}
-	var path string
-	if v.Request().Method == http.MethodPost { // a link can't repeat it
-		path = s.Path(s.After)
-	}
-	return v.Show(status, "articles_percent", page.Sheet{Path: path, Body: s.view(v.Lang)})
-}
-
-// savePercent is POST /articles/prices, with the digest of a preview.
-func (c *Pages) savePercent(v *page.Visit) error {
-	f, err := v.Form()
-	if err != nil {
-		return err
-	}
-	asked, err := readPercentForm(f)
-	if err != nil {
-		return err
-	}
-	s := asked
-	by, saved, err := s.reckon(v)
-	if err != nil {
-		return err
-	}
-	if saved {
-		return s.savedBefore(v)
-	}
-	if len(s.Changes) == 0 || s.digest() != f.Get("digest") {
-		return asked.showStale(v)
+func (s *percentForm) confirm(v *page.Visit, db *store.DB, digest string) error {
+	if !s.wasPreviewed(digest) {
+		return errStale
 	}
 	changes := make([]till.PriceChange, len(s.Changes))
-	for i, change := range s.Changes {
-		changes[i] = change.PriceChange
+	for i, c := range s.Changes {
+		changes[i] = c.was.ChangeOfPrice(c.now.Price)
 	}
 	var added bool
 	who := v.Who()
-	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
-		added, err = tx.Reprice(s.actID(), by, changes, who)
+	err := db.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
+		added, err = tx.Reprice(s.actID(), s.By, changes, who)
 		return err
 	})
 	if _, code := articleRefusal(v.Lang, err); code == till.PriceChanged {
-		return asked.showStale(v)
+		return errStale
 	}
 	if err != nil {
 		return err
 	}
-	if !added {
-		return s.savedBefore(v)
+	if added {
+		s.Done = v.Lang.Say("prices.saved", "N", len(changes))
+	} else {
+		s.Done = v.Lang.Say("prices.saved_before")
 	}
-	return v.Done(s.Path(s.After), v.Lang.Say("prices.saved", "N", len(changes)))
-}
-
-// showStale shows the preview anew. It asks once more whether the act is saved, since the other half of a double click
-// may be what has changed the prices.
-func (s percentForm) showStale(v *page.Visit) error {
-	_, saved, err := s.reckon(v)
-	if err != nil {
-		return err
-	}
-	if saved {
-		return s.savedBefore(v)
-	}
-	s.Stale = true
-	return s.show(v)
+	return nil
 }

@@ -1,105 +1,53 @@
 package articles
 
-import (
-	"slices"
+import "comanda/handlers/console/internal/page"
 
-	"comanda/handlers/console/internal/page"
-)
-
-// changesShown is how many rows a preview has.
-const changesShown = 200
-
-// percentView is the page that changes prices by a percentage.
-type percentView struct {
-	BackHref  string
-	IsStale   bool
-	Problem   string
-	Selection selectionView
-	Hidden    []hiddenField
-
-	Lowers  bool
-	Percent string
-	Steps   []option
-
-	Preview        *percentPreview
-	ChangesNothing bool
+var percentWording = bulkWording{
+	title:     "articles_percent.title",
+	stale:     "percent.stale",
+	preview:   "percent.preview",
+	unchanged: "percent.unchanged",
+	save:      "percent.save",
 }
 
-type percentPreview struct {
-	Heading   string
-	Count     int
-	Unchanged int
-	CutAfter  int // 0 if Rows are all
-	BelowCost int
-	Rows      []percentRow
-	Hidden    []hiddenField
+type percentFields struct {
+	Lowers   bool
+	Percent  string
+	HasFocus bool
+	Steps    []option
 }
 
-type percentRow struct {
-	Name     string
-	Old, New string
-	Margin   *marginView
-}
+type percentCells struct{ Old, New string }
 
-func (s percentForm) view(l *page.Language) percentView {
-	view := percentView{
-		BackHref:  s.Path(s.After),
-		IsStale:   s.Stale,
-		Problem:   s.Problem,
-		Selection: s.describe(l, s.Selected),
-		Hidden:    append(s.hidden(), hiddenField{"id", s.ID}),
-		Lowers:    s.Lowers,
-		Percent:   s.Percent,
-	}
+func (s *percentForm) view(l *page.Language) (string, bulkView) {
+	fields := percentFields{Lowers: s.Lowers, Percent: s.Percent, HasFocus: len(s.Changes) == 0}
 	for _, step := range s.Steps {
-		view.Steps = append(view.Steps, option{step.String(), l.Shelf(step, ""), step.String() == s.Step})
+		fields.Steps = append(fields.Steps, option{step.String(), l.Shelf(step, ""), step.String() == s.Step})
 	}
+	view := s.pageView(l, "/articles/prices", percentWording)
+	view.Hidden = append(view.Hidden, hiddenField{"id", s.ID})
+	view.Fields = fields
 	if len(s.Changes) > 0 {
-		view.Preview = s.preview(l, view.Hidden)
+		view.Preview = s.preview(l)
 	} else {
 		view.ChangesNothing = s.Percent != "" && s.Problem == ""
 	}
-	return view
+	return "articles_percent", view
 }
 
-func (s percentForm) preview(l *page.Language, selection []hiddenField) *percentPreview {
+func (s *percentForm) preview(l *page.Language) *bulkPreview {
 	way, heading := "raise", "percent.raised"
 	if s.Lowers {
 		way = "lower"
 		heading = "percent.lowered"
 	}
-	asked := []hiddenField{{"way", way}, {"percent", s.Percent}, {"step", s.Step}, {"digest", s.digest()}}
-	preview := &percentPreview{
-		Heading:   l.Say(heading, "N", len(s.Changes), "Percent", s.Percent),
-		Count:     len(s.Changes),
-		Unchanged: s.Selected - len(s.Changes),
-		BelowCost: s.BelowCost,
-		Hidden:    slices.Concat(selection, asked),
-	}
-	if len(s.Changes) > changesShown {
-		preview.CutAfter = changesShown
-	}
-	for _, c := range firstShown(s.Changes, func(c percentChange) bool { return c.BelowCost }) {
-		preview.Rows = append(preview.Rows, percentRow{
-			Name:   c.Name,
-			Old:    quantity(l, c.Old, ""),
-			New:    l.Amount(c.New.String(), string(c.Currency)) + perUnit(c.Unit),
-			Margin: marginOf(l, c.Margin),
-		})
-	}
-	return preview
-}
-
-// firstShown are the changes that a preview has room for. Those that end below their cost come first.
-func firstShown[C any](changes []C, isBelowCost func(C) bool) []C {
-	var below, others []C
-	for _, c := range changes {
-		if isBelowCost(c) {
-			below = append(below, c)
-		} else if len(others) < changesShown {
-			others = append(others, c)
+	asked := []hiddenField{{"id", s.ID}, {"way", way}, {"percent", s.Percent}, {"step", s.Step}}
+	preview := s.previewView(l, percentWording, asked, func(c bulkChange) any {
+		return percentCells{
+			Old: quantity(l, c.was.Price, ""),
+			New: l.Amount(c.now.Price.String(), string(c.now.Currency)) + perUnit(c.now.Unit),
 		}
-	}
-	all := append(below, others...)
-	return all[:min(len(all), changesShown)]
+	})
+	preview.Heading = l.Say(heading, "N", len(s.Changes), "Percent", s.Percent)
+	return preview
 }

@@ -2,7 +2,6 @@ package articles
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -14,38 +13,38 @@ import (
 	"comanda/store"
 )
 
-// taxForm asks to give a selection a tax rate, and has what that would do.
+// taxForm is the bulk edit that gives articles a tax rate.
 type taxForm struct {
-	selection
+	bulkEdit
+
 	Rate string // as it was typed; "" until then
 	Way  string // the answer of a shop that has not said how it types costs
 
-	Shop     till.Shop // with that answer
-	AsksWay  bool      // the shop has not said it, and an article with a cost would change
-	Selected int
-	Changes  []taxChange
-	Problem  string
-	Stale    bool // a confirmation has found other changes than its preview had
+	Shop    till.Shop // with that answer
+	AsksWay bool      // the shop has not said it, and an article with a cost would change
 }
 
-type taxChange struct{ was, now till.Article }
+// taxPage is GET /articles/tax. With ?rate= it has the preview.
+func (c *Pages) taxPage(v *page.Visit) error { return previewBulk(v, readTaxForm) }
+
+// saveTax is POST /articles/tax.
+func (c *Pages) saveTax(v *page.Visit) error { return c.confirmBulk(v, readTaxForm) }
 
 // taxPiece is how many articles one transaction changes, for which sales wait.
 const taxPiece = 1000
 
-func readTaxForm(f url.Values) (taxForm, error) {
+func readTaxForm(f url.Values) (bulkForm, error) {
 	chosen, err := readSelection(f)
 	if err != nil {
-		return taxForm{}, err
+		return nil, err
 	}
-	s := taxForm{selection: chosen, Rate: strings.Trim(f.Get("rate"), "% "), Way: f.Get("costs")}
+	s := &taxForm{bulkEdit: bulkEdit{selection: chosen}, Rate: strings.Trim(f.Get("rate"), "% "), Way: f.Get("costs")}
 	if !slices.Contains([]string{"", costsWithTax, costsWithoutTax}, s.Way) {
-		return s, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	return s, nil
 }
 
-// reckon gives the form its changes, or its Problem.
 func (s *taxForm) reckon(v *page.Visit) error {
 	err := v.View(func(tx *store.Tx) (err error) {
 		s.Shop, err = tx.TillShop()
@@ -57,16 +56,11 @@ func (s *taxForm) reckon(v *page.Visit) error {
 	if !s.Shop.CostsSaid {
 		s.Shop.CostsWithTax = s.Way == costsWithTax
 	}
-	articles, err := s.articles(v)
+	articles, err := s.readSelected(v, "tax.too_many")
 	if err != nil {
 		return err
 	}
-	if len(articles) > store.MostPrices {
-		s.Problem = v.Lang.Say("tax.too_many", "Most", store.MostPrices)
-		return nil
-	}
-	s.Selected = len(articles)
-	if s.Rate == "" {
+	if s.Problem != "" || s.Rate == "" {
 		return nil
 	}
 	patch := till.ArticlePatch{CostsWithTax: s.Shop.CostsWithTax}
@@ -83,84 +77,43 @@ func (s *taxForm) reckon(v *page.Visit) error {
 		if now.TaxRate.Equal(was.TaxRate) {
 			continue
 		}
-		s.Changes = append(s.Changes, taxChange{was, now})
+		figures := fmt.Sprintf("%v %v %v %v", was.TaxRate, now.TaxRate, was.Cost, now.Cost)
+		s.Changes = append(s.Changes, bulkChange{was, now, figures})
 		s.AsksWay = s.AsksWay || (was.Cost != nil && !s.Shop.CostsSaid)
 	}
 	return nil
 }
 
 // lacksAnswer reports whether the changes depend on a way of typing costs that nobody has named.
-func (s taxForm) lacksAnswer() bool { return s.AsksWay && s.Way == "" }
+func (s *taxForm) lacksAnswer() bool { return s.AsksWay && s.Way == "" }
 
-// digest stands for all the changes, so that a confirmation saves just what its preview has reckoned.
-func (s taxForm) digest() string {
-	sum := sha256.New()
-	for _, c := range s.Changes {
-		fmt.Fprintf(sum, "%q %v %v %v %v\n", c.was.SKU, c.was.TaxRate, c.now.TaxRate, c.was.Cost, c.now.Cost)
-	}
-	return fmt.Sprintf("%.16x", sum.Sum(nil))
-}
+// isComplete reports whether the form has all that a preview needs.
+func (s *taxForm) isComplete() bool { return s.Problem == "" && s.Rate != "" && !s.lacksAnswer() }
 
-// taxPage is GET /articles/tax. With ?rate= it has the preview.
-func (c *Pages) taxPage(v *page.Visit) error {
-	s, err := readTaxForm(v.QueryParams())
-	if err != nil {
-		return err
-	}
-	if err := s.reckon(v); err != nil {
-		return err
-	}
-	return s.show(v)
-}
-
-func (s taxForm) show(v *page.Visit) error {
-	status := http.StatusOK
-	if s.Problem != "" {
-		status = http.StatusUnprocessableEntity
-	} else if s.Stale {
-		status = http.StatusConflict
-	}
-	var path string
-	if v.Request().Method == http.MethodPost { // a link can't repeat it
-		path = s.Path(s.After)
-	}
-	return v.Show(status, "articles_tax", page.Sheet{Path: path, Body: s.view(v.Lang)})
-}
-
-// saveTax is POST /articles/tax, with the digest of a preview. A rate can be set twice without harm, so it is saved in
-// pieces. A form that is sent again shows what an interruption has left, or finds nothing to do.
-func (c *Pages) saveTax(v *page.Visit) error {
-	f, err := v.Form()
-	if err != nil {
-		return err
-	}
-	s, err := readTaxForm(f)
-	if err != nil {
-		return err
-	}
-	if err := s.reckon(v); err != nil {
-		return err
-	}
-	if s.Problem != "" || s.Rate == "" || s.lacksAnswer() {
-		return s.show(v)
+// confirm saves in pieces, since a rate can be set twice without harm. A form that is sent again shows what an interruption
+// has left, or finds nothing to do.
+func (s *taxForm) confirm(v *page.Visit, db *store.DB, digest string) error {
+	if !s.isComplete() {
+		return nil
 	}
 	if len(s.Changes) == 0 {
-		return v.Done(s.Path(s.After), v.Lang.Say("tax.nothing"))
+		s.Done = v.Lang.Say("tax.nothing")
+		return nil
 	}
-	if s.digest() != f.Get("digest") {
-		s.Stale = true
-		return s.show(v)
+	if !s.wasPreviewed(digest) {
+		return errStale
 	}
 	ctx, who := context.WithoutCancel(v.Request().Context()), v.Who()
 	for piece := range slices.Chunk(s.Changes, taxPiece) {
-		if err := c.DB.AtTill(ctx, func(tx *store.Tx) error { return s.save(tx, piece, who) }); err != nil {
+		if err := db.AtTill(ctx, func(tx *store.Tx) error { return s.save(tx, piece, who) }); err != nil {
 			return err
 		}
 	}
-	return v.Done(s.Path(s.After), v.Lang.Say("tax.saved", "N", len(s.Changes)))
+	s.Done = v.Lang.Say("tax.saved", "N", len(s.Changes))
+	return nil
 }
 
-func (s taxForm) save(tx *store.Tx, piece []taxChange, who string) error {
+func (s *taxForm) save(tx *store.Tx, piece []bulkChange, who string) error {
 	skus := make([]string, len(piece))
 	for i, c := range piece {
 		skus[i] = c.was.SKU
