@@ -70,7 +70,7 @@ func (w *walk) readWebSums() webSums {
 
 // noteMugCost remembers what a mug has cost while an order may have been decided. A restore can have it decided again.
 func (w *walk) noteMugCost() {
-	cost := w.till.articles[mug].cost
+	cost := w.till.articles[mug].cost.cents()
 	for _, o := range w.orders {
 		undecided := !o.arrived || o.standing == held || len(o.tickets) == 0
 		mayBeDecided := undecided || o.compared || w.gap != nil

@@ -28,6 +28,10 @@
 //
 //   - Each article is as the owner left it. Compared: Its price, cost, taxes and department, and the taxes of each sold or
 //     returned line. An import that was cut off leaves each article as it was or as the list has it.
+//   - An import sets a stock only where nothing has ever moved, and once. Compared: Each level, beside the model's. The stock
+//     counts from the import's start: a sale during the import comes off it, and a count during the import replaces it.
+//   - A new tax rate keeps the cost as the shop types it. Compared: The cost without tax, beside what the owner pays, after
+//     the article's form, a list, an edited download and the page for a selection. The API keeps the cost without tax.
 //   - A web order keeps the cost of its moment. Compared: What a chosen order adds to the report when it is sold, when its
 //     article's cost changes, and when a piece comes back. The share of the other web orders is not reckoned.
 //   - A shop's cancellation puts an order's pieces back into stock, except those that were returned as damaged before the

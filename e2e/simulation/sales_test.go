@@ -20,7 +20,7 @@ func (w *walk) newOrder(door string, standing standing) *order {
 	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, w.dice.Uint64(), price), soldAt: time.Now(), simulatedOnce: w.settings.simulated,
 		byID: map[string]*promise{}, pardoned: map[pardon]bool{}, sighted: map[string]bool{}}
 	o.id = fmt.Sprint(map[string]string{"woo": "woo/", "stripe": "stripe/cs_", "kiosk": "kiosk/", "till": "T-"}[door], o.payment.n)
-	o.mugCosts = []cents{w.till.articles[mug].cost}
+	o.mugCosts = []cents{w.till.articles[mug].cost.cents()}
 	o.onlyLooksOld = w.looksOlderThanRestore(o)
 	o.compared = o.onlyLooksOld
 	o.payment.order, w.byID[o.id], w.orders = o, o, append(w.orders, o)

@@ -18,7 +18,8 @@ import (
 // articleRow is a row of the list of articles.
 type articleRow struct {
 	SKU, Department, Stock string
-	Price, Cost            cents
+	Price                  cents
+	Cost                   micros
 	TaxRate                rate `json:"tax_rate"`
 	FirstTaxRate           rate `json:"first_tax_rate"`
 	Untracked              bool
@@ -68,11 +69,12 @@ func (w *walk) drawPrice() cents { return 5*peso + cents(w.dice.IntN(9000)) }
 // costStep divides every cost, so that a gram costs whole cents.
 const costStep = 10 * peso
 
-func costFor(price cents) cents { return max(1, price/(12*peso)) * costStep }
+func costFor(price cents) micros { return (max(1, price/(12*peso)) * costStep).micros() }
 
 // otherCost is never the same.
-func (w *walk) otherCost(cost cents) cents {
-	return oneOf(w, cost+costStep, cost%(7*costStep)+2*costStep)
+func (w *walk) otherCost(cost micros) micros {
+	step := costStep.micros()
+	return oneOf(w, cost+step, cost%(7*step)+2*step)
 }
 
 // putArticle saves a ware as the model has it. Its cost, department, first tax and keeping of stock must stay unless they are said.
@@ -116,7 +118,7 @@ func (w *walk) receiveWithCost() bool {
 }
 
 func (w *walk) takeBackAtAnotherCost() bool {
-	hasCost := func(it item) bool { return it.cost > 0 }
+	hasCost := func(it item) bool { return it.isWare() && it.cost > 0 }
 	sale := w.lately(those(w.till.all("sale"), func(d *deed) bool { return slices.ContainsFunc(d.items, hasCost) }))
 	if sale == nil {
 		return false
@@ -133,6 +135,15 @@ func (w *walk) twoWares() []int {
 	return []int{w.dice.IntN(firstByKilo), firstByKilo + w.dice.IntN(len(skus)-firstByKilo)}
 }
 
+// submit posts a form until it is answered, and wants a status. One that is saved leads to a page with the status 200.
+func (w *walk) submit(path string, form url.Values, status int) (first, last answer) {
+	first, last = w.insist(path, []byte(form.Encode()), map[string]string{"Content-Type": "application/x-www-form-urlencoded"}, 40)
+	if last.status != status {
+		w.tillFault(viewDiffers, "%s gets %d, not %d: %.600s", path, last.status, status, tags.ReplaceAll(last.body, []byte(" ")))
+	}
+	return first, last
+}
+
 // confirmPrices sends a form that gives two wares new prices. Sometimes another person has changed the second since the
 // form was shown, and it must then get the status outdated and change neither.
 func (w *walk) confirmPrices(path string, form url.Values, wares []int, prices []cents, outdated int) {
@@ -142,10 +153,7 @@ func (w *walk) confirmPrices(path string, form url.Values, wares []int, prices [
 		w.putArticle(wares[1], nil)
 		status = outdated
 	}
-	first, a := w.insist(path, []byte(form.Encode()), map[string]string{"Content-Type": "application/x-www-form-urlencoded"}, 40)
-	if a.status != status {
-		w.tillFault(viewDiffers, "the new prices get %d, not %d: %.600s", a.status, status, tags.ReplaceAll(a.body, []byte(" ")))
-	}
+	first, a := w.submit(path, form, status)
 	if a.taken() {
 		for i, ware := range wares {
 			w.till.articles[ware].price = prices[i]
@@ -172,6 +180,15 @@ func (w *walk) typePrices() bool {
 
 var hiddenField = regexp.MustCompile(`type="hidden" name="(id|digest)" value="([^"]*)"`)
 
+// preview opens the preview of a form, and adds to the form what its confirmation needs.
+func (w *walk) preview(path string, form url.Values) {
+	page := w.box.request(http.MethodGet, path+"?"+form.Encode(), nil, nil)
+	w.must(page)
+	for _, field := range hiddenField.FindAllSubmatch(page.body, -1) {
+		form.Set(string(field[1]), html.UnescapeString(string(field[2])))
+	}
+}
+
 func (w *walk) repriceByPercent() bool {
 	by, step := oneOf(w, -10*perCent, 15*perCent/2, 25*perCent), oneOf[cents](w, 1, 10, 50)
 	form := url.Values{"percent": {by.String()}, "step": {step.String()}}
@@ -185,11 +202,7 @@ func (w *walk) repriceByPercent() bool {
 		prices = append(prices, share(old, 100*perCent+by, 100*perCent*rate(step))*step)
 		form.Add("pick", skus[ware])
 	}
-	preview := w.box.request(http.MethodGet, "/articles/prices?"+form.Encode(), nil, nil)
-	w.must(preview)
-	for _, field := range hiddenField.FindAllSubmatch(preview.body, -1) {
-		form.Set(string(field[1]), html.UnescapeString(string(field[2])))
-	}
+	w.preview("/articles/prices", form)
 	w.confirmPrices("/articles/prices", form, wares, prices, http.StatusConflict)
 	return true
 }

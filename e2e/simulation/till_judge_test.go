@@ -183,6 +183,7 @@ func (w *walk) readMugs() {
 			o.taken, o.out = true, o.out-int(m.Change/piece)
 			w.till.deeds = append(w.till.deeds, &deed{kind: "mugs", order: o.id, items: []item{{quantity: -m.Change}}})
 			w.till.shelves[mug], w.traces.unseen = w.till.shelves[mug]+m.Change, true
+			w.till.histories[mug].hasMoved = true
 		}
 	}
 }
@@ -198,6 +199,12 @@ func (w *walk) judgeShelves() {
 		right := w.till.articles[ware]
 		f.same(sku, shown[sku].article().String(), right.String())
 		f.same("the level of "+sku, shown[sku].Stock, w.levelShown(right, w.till.shelves[ware]))
+	}
+	for _, code := range w.till.noteRest() {
+		var row articleRow
+		w.box.get("/api/articles/"+code, &row)
+		tin := w.till.tins[code]
+		f.same("the level of "+code, row.Stock, w.levelShown(tin.article, tin.level))
 	}
 	w.tillAgrees("the shelves", f)
 }

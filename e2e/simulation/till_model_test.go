@@ -13,9 +13,10 @@ import (
 // The judge's own drawers, shelves and debts. They follow from what people did at the shop's own tills.
 
 type (
-	cents int
-	grams int // thousandths of a kilo, or of a piece
-	rate  int // tenths of a per cent
+	cents  int
+	micros int // millionths of a peso, for a cost from which a tax was taken out
+	grams  int // thousandths of a kilo, or of a piece
+	rate   int // tenths of a per cent
 )
 
 const (
@@ -37,6 +38,23 @@ func (c *cents) UnmarshalJSON(text []byte) error { return readScaled(text, c, pe
 func (g *grams) UnmarshalJSON(text []byte) error { return readScaled(text, g, piece) }
 func (r *rate) UnmarshalJSON(text []byte) error  { return readScaled(text, r, perCent) }
 
+const microsInCent = 10_000
+
+func (c cents) micros() micros { return micros(c) * microsInCent }
+
+// cents is for the cost of an article that is being sold, which the steps keep round.
+func (m micros) cents() cents { return cents(m / microsInCent) }
+
+func (m micros) String() string {
+	if m%microsInCent == 0 {
+		return m.cents().String()
+	}
+	return fmt.Sprintf("%.6f", float64(m)/float64(peso.micros()))
+}
+
+func (m micros) MarshalText() ([]byte, error)     { return []byte(m.String()), nil }
+func (m *micros) UnmarshalJSON(text []byte) error { return readScaled(text, m, peso.micros()) }
+
 func readScaled[T ~int](text []byte, into *T, one T) error {
 	n, err := strconv.ParseFloat(strings.Trim(string(text), `"`), 64)
 	if *into = T(math.Round(n * float64(one))); math.Abs(float64(*into)-n*float64(one)) > 0.001 {
@@ -57,6 +75,7 @@ const (
 	firstByKilo = 3
 	withoutCost = 4
 	freeLine    = -1
+	tinLine     = -2
 )
 
 var tills = []string{"1", "door"}
@@ -66,23 +85,26 @@ type counter struct {
 	deeds     []*deed
 	judged    int // so many of them, at the last calm
 	articles  [len(skus)]article
-	tins      map[string]article // by their codes; an import replaces the map
+	tins      map[string]stocked // by their codes; a change replaces the map
 	shelves   [len(skus)]grams
+	histories [len(skus)]stockHistory
 	counting  [len(skus)]*shelfCount
 	resting   [len(skus)]*grams // the level at which an article's stock ceased to be kept; nil if tickets may have waited then
 	coin      cents             // cash is rounded to it
 	customers []string          // all but the forgotten ones; a change replaces the slice
 	newLimit  cents             // of a customer whom a cashier adds
 	mugsRead  int               // the last movement of mugs that the walk has seen
+
+	costsSaid, costsWithTax bool // the owner has said how she types costs, and with tax
 }
 
 // article is what the owner has said of one.
 type article struct {
-	price, cost           cents // of a unit; a cost of 0 is none
-	taxRate, firstTaxRate rate  // the tax is due on the first tax too
+	price                 cents  // of a unit
+	cost                  micros // of a unit, without tax; 0 is none
+	taxRate, firstTaxRate rate   // the tax is due on the first tax too
 	department            string
 	untracked             bool
-	firstCount            grams // of a tin
 }
 
 // taxesIn finds both taxes in an amount, and the first of them.
@@ -118,6 +140,7 @@ type deed struct {
 // item is a line of a sale or a return.
 type item struct {
 	line, ware int
+	tin        string // the code of a tinLine
 	quantity   grams
 	total      cents
 
@@ -127,6 +150,8 @@ type item struct {
 	priceChange      cents // of the whole line, if it is repriced
 	repriced, raised bool
 }
+
+func (it item) isWare() bool { return it.ware >= 0 }
 
 func (d *deed) paysOut() bool    { return d.kind == "return" || d.kind == "unpayment" || d.kind == "out" }
 func (d *deed) exactCash() cents { return d.total - d.card - d.debt }
@@ -259,7 +284,7 @@ func (c *counter) sums() (s sums) {
 // stockLines are the quantities that a warehouse must get for a deed, by the keys of their tickets.
 func (d *deed) stockLines() map[string]grams {
 	lines := map[string]grams{}
-	for _, it := range those(d.items, func(it item) bool { return it.ware != freeLine && it.ware != soldOutWare }) {
+	for _, it := range those(d.items, func(it item) bool { return it.isWare() && it.ware != soldOutWare }) {
 		if d.kind == "sale" {
 			lines["inventory:"+d.order+":"+skus[it.ware]] += it.quantity
 		} else if d.restock {

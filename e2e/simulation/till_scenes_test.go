@@ -17,6 +17,15 @@ const (
 	levelRested       scene = "counter: a stock is kept again, and its level has stood still"
 	importHalted      scene = "counter: an import is cut between two pieces"
 	importStruck      scene = "counter: an import is cut while it writes"
+	firstStockTaken   scene = "counter: an import gives a known article its first stock"
+	firstStockSold    scene = "counter: an article is sold while its first stock is imported"
+	firstStockCounted scene = "counter: an article is counted while its first stock is imported"
+	firstStockCut     scene = "counter: an import is cut before it has saved a first stock"
+	paidKeptByForm    scene = "counter: a rate in the article's form keeps the cost with tax"
+	paidKeptByList    scene = "counter: a rate in a list keeps the cost with tax"
+	paidKeptByExport  scene = "counter: a rate in an edited download keeps the cost with tax"
+	paidKeptByPage    scene = "counter: a rate for a selection keeps the cost with tax"
+	netKeptByAPI      scene = "counter: a rate by the API keeps the cost without tax, although the shop types it with tax"
 	webOrderCounted   scene = "counter: a web order keeps its cost and taxes through a change and a return"
 	shopsOrderCounted scene = "counter: a web order counts with its line's own price and tax"
 	oldDebtEntered    scene = "counter: a new customer has an old debt"
@@ -26,7 +35,9 @@ const (
 )
 
 var allScenes = []scene{costReceived, pricesRepeated, pricesOutdated, backAtOldCost, twoTaxesSold, twoTaxesBack, untrackedSold, levelRested,
-	importHalted, importStruck, webOrderCounted, shopsOrderCounted, oldDebtEntered, customerTwice, saleInFavour, saleBeyondLimit}
+	importHalted, importStruck, firstStockTaken, firstStockSold, firstStockCounted, firstStockCut,
+	paidKeptByForm, paidKeptByList, paidKeptByExport, paidKeptByPage, netKeptByAPI,
+	webOrderCounted, shopsOrderCounted, oldDebtEntered, customerTwice, saleInFavour, saleBeyondLimit}
 
 func (w *walk) note(s scene, happened bool) {
 	if happened {

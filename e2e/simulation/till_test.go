@@ -34,6 +34,8 @@ var tillSteps = []step{
 	{"an article's first tax changes", 2, inGap, (*walk).changeFirstTax},
 	{"an article's stock is kept or no longer", 3, inGap, (*walk).switchStock},
 	{"a list of articles is imported", 1, inGap, (*walk).importList},
+	{"a first stock is imported", 1, ordinary, (*walk).importFirstStock},
+	{"a tax rate changes", 2, inGap, (*walk).changeRate},
 	{"a web order counts in the report", 1, ordinary, (*walk).reportWebOrder},
 	{"the owner adds a customer", 1, inGap, (*walk).ownerAddsCustomer},
 	{"a cashier adds a customer", 1, inGap, (*walk).cashierAddsCustomer},
@@ -155,7 +157,7 @@ func (w *walk) sellTo(customer string, onAccount bool) {
 		it.line = i + 1
 		if it.ware != freeLine {
 			it.tax, it.firstTax = w.till.articles[it.ware].taxesIn(it.total)
-			it.cost = w.till.articles[it.ware].cost
+			it.cost = w.till.articles[it.ware].cost.cents()
 		}
 		d.items, lines, d.total = append(d.items, it), append(lines, asked), d.total+it.total
 	}
@@ -199,7 +201,7 @@ func (w *walk) sellTo(customer string, onAccount bool) {
 	w.shelve(d.items, -1)
 	w.note(saleInFavour, d.debt > 0 && owes < 0)
 	w.note(saleBeyondLimit, d.debt > limit)
-	for _, it := range those(d.items, func(it item) bool { return it.ware != freeLine }) {
+	for _, it := range those(d.items, item.isWare) {
 		w.note(twoTaxesSold, it.firstTax > 0 && it.tax > it.firstTax)
 		w.note(untrackedSold, w.till.articles[it.ware].untracked)
 	}
@@ -207,7 +209,14 @@ func (w *walk) sellTo(customer string, onAccount bool) {
 
 func (w *walk) shelve(items []item, sign grams) {
 	for _, it := range those(items, func(it item) bool { return it.ware != freeLine }) {
-		w.till.shelves[it.ware] += sign * it.quantity
+		code := it.tin
+		if it.isWare() {
+			code = skus[it.ware]
+		}
+		s, _ := w.till.stocked(code)
+		s.level += sign * it.quantity
+		s.ticketMayWait = true
+		w.till.put(map[string]stocked{code: s})
 	}
 }
 
@@ -259,8 +268,8 @@ func (w *walk) takeBackOf(sale *deed) {
 	if r.restock {
 		w.shelve(r.items, +1)
 	}
-	for _, it := range those(r.items, func(it item) bool { return it.ware != freeLine }) {
-		w.note(backAtOldCost, r.restock && it.cost != w.till.articles[it.ware].cost)
+	for _, it := range those(r.items, item.isWare) {
+		w.note(backAtOldCost, r.restock && it.cost.micros() != w.till.articles[it.ware].cost)
 		w.note(twoTaxesBack, it.firstTax > 0 && it.tax > it.firstTax)
 	}
 }
@@ -375,6 +384,7 @@ func (w *walk) noteStock(ware int, body object, change grams) bool {
 	booked := w.enter(&deed{kind: "stock", path: "/api/articles/" + skus[ware] + "/stock", body: body}, refusal)
 	if booked {
 		w.till.shelves[ware] += change
+		w.till.histories[ware].hasMoved = true
 	}
 	return booked
 }

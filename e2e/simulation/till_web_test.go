@@ -19,7 +19,7 @@ func (s webShare) String() string {
 
 // plus adds mugs that were sold as an article was then. A return has its figures below 0.
 func (s webShare) plus(total, tax cents, quantity int, then article) webShare {
-	cost := cents(quantity) * then.cost
+	cost := cents(quantity) * then.cost.cents()
 	return webShare{s.orders, s.total + total, s.profit + total - tax - cost, s.cost + cost}
 }
 
