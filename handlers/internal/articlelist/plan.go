@@ -32,6 +32,8 @@ type Plan struct {
 
 	canSkip bool
 	mark    int64 // from before the articles were read
+
+	firstMark int64 // of the confirmed plan, if this one replaces it; first stocks count from there
 }
 
 // Digest is the same for two plans only if they make the same changes, but for the answer to NoStock.

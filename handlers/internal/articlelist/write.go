@@ -1,6 +1,7 @@
 package articlelist
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,6 +40,7 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan
 		return Plan{}, err
 	}
 	rest, saved := confirmed, 0
+	firstMark := confirmed.mark
 	for tries := 1; tries <= mostTries; tries++ {
 		unwritten, err := rest.write(ctx, db, who)
 		written := rest.Changes.Len() - len(unwritten)
@@ -58,6 +60,7 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan
 			return Plan{}, unfinished(saved, err)
 		}
 		rest.Saved = saved
+		rest.firstMark = firstMark
 		if len(rest.Faults) > 0 || !rest.Changes.areAmong(unwritten) {
 			return rest, nil
 		}
@@ -125,7 +128,7 @@ func (p Plan) write(ctx context.Context, db *store.DB, who string) (unwritten []
 			c := p.Changes.of(row)
 			piece.Changes[j] = store.ArticleChange{Article: c.Article, Was: c.Was, VendorID: c.VendorID, TakesID: c.takesID}
 			if c.Was != nil && c.Stock != nil {
-				piece.Changes[j].FirstCountMark = max(p.mark, 1) // a new database has the mark 0
+				piece.Changes[j].FirstCountMark = max(cmp.Or(p.firstMark, p.mark), 1) // a new database has the mark 0
 			}
 		}
 		var done bool
