@@ -21,7 +21,7 @@ var cashiersRoutes = []string{
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /api/till/customers", "GET /api/till/sales",
 	"GET /api/till", "GET /api/till/journal", "GET /api/till/journal/:id", "GET /api/articles", "GET /api/articles/:id",
 	"GET /till/receive", "POST /api/till/deliveries", "GET /api/till/staff", "POST /api/till/switch", "POST /api/till/approvals",
-	"POST /api/till/sales", "POST /api/till/returns", "POST /api/till/payments", "POST /api/till/drawer",
+	"POST /api/till/sales", "POST /api/till/returns", "POST /api/till/payments", "POST /api/till/drawer", "POST /api/till/voids",
 	"GET /api/till/tiles", "POST /api/till/customers",
 }
 

@@ -176,7 +176,12 @@ func (a answered) till() {
 	twice("/api/till/payments", `"customer_id":"C","amount":"1"`, `"customer_id":"C","amount":"2"`)
 	twice("/api/till/returns", `"sale":"`+sale.OrderID+`","all":true,"way":"card"`, `"sale":"x"`)
 	a.do("GET", "/api/till", "", 200)
-	twice("/api/till/drawer", `"kind":"closing","amount":"1"`, `"kind":"closing","amount":"2"`)
+	twice("/api/till/voids", `"cause":"lowered","line_items":[{"sku":"A","quantity":"2","kept":{"sku":"A"}}]`, `"cause":"emptied"`)
+	closing := twice("/api/till/drawer", `"kind":"closing","amount":"1","stays":"1"`, `"kind":"closing","amount":"2"`).entry()
+	a.do("POST", "/api/till/drawer", `{"id":"1","kind":"float","amount":"2"}`, 201)
+	twice("/api/till/corrections", `"entry":"`+closing.Number.String()+`","was":"1","amount":"10","stays_was":"1","stays":"2","note":"slip"`, `"entry":"x"`)
+	a.do("GET", "/api/till/journal?kind=closing", "", 200)
+	a.do("GET", "/api/till/journal?kind=float", "", 200)
 	for _, path := range []string{"till/journal?kind=sale", "till/journal/" + sale.Number.Barcode(), "articles", "articles/A", "articles/A/stock", "orders/" + sale.OrderID + "/statement"} {
 		a.do("GET", "/api/"+path, "", 200)
 	}

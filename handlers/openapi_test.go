@@ -62,6 +62,7 @@ var notForPrograms = []string{
 	"POST /rail/confirm", "POST /rail/act", "POST /truth", "POST /relay", "POST /backup", "POST /targets/:id", "POST /sample",
 	"GET /sources", "GET /deliveries", "GET /deliveries/:id", "GET /waiting", "POST /deliveries/retry", "POST /sources/gap", "POST /waiting/confirm", "POST /waiting/act",
 	"GET /customers", "GET /customers/:id", "POST /customers", "GET /credit/confirm", "GET /credit/slip", "POST /credit/undo", "POST /credit/mode", "POST /credit/note",
+	"GET /credit/correct", "POST /credit/correct",
 	"GET /rail/confirm", "GET /waiting/confirm", "GET /attention/confirm", "POST /attention/settle", "POST /attention/undo", "POST /rail/undo", "POST /waiting/undo",
 	"GET /runs", "GET /runs/:id", "GET /runs/:id/step", "GET /runs/:id/supply", "GET /runs/:id/cancel", "GET /runs/restored",
 	"POST /runs/:id/act", "POST /runs/:id/supply", "POST /runs/restored",

@@ -65,6 +65,8 @@ func plans() []struct{ name, text, want string } {
 		{"the last number", sqlText("journal.sqlLastNumber"), "SEARCH s USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 2 | SEARCH epochs | CORRELATED SCALAR SUBQUERY 1 | SEARCH till_journal USING COVERING INDEX sqlite_autoindex_till_journal_2 (kind=? AND series=?)"},
 		{"a sale's returns", sqlText("journal.sqlReturns"), "SEARCH j USING INDEX till_journal_returns (order_id=?)" + entrysCustomer + " | USE TEMP B-TREE FOR ORDER BY"},
 		{"the journal by kind", sqlText("journal.sqlEntriesOfKind"), "SEARCH j USING INDEX till_journal_kind_at (kind=? AND at>? AND at<?) | SCALAR SUBQUERY 3 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?) | SCALAR SUBQUERY 4 | SEARCH b USING INTEGER PRIMARY KEY (rowid=?)" + entrysCustomer},
+		{"a till's last closing", sqlText("journal.sqlLastClosing"), "SEARCH j USING INDEX till_journal_closings (till=? AND currency=?)" + entrysCustomer},
+		{"the corrections of entries", sqlText("journal.sqlCorrectionsAfter"), "SEARCH j USING INDEX till_journal_corrections (corrects>? AND corrects<?)" + entrysCustomer},
 		{"a drawer's journal", sqlText("journal.sqlEntriesOfDrawer"), "SEARCH j USING INDEX till_journal_drawer (drawer=? AND seq<?)" + entrysCustomer},
 		{"open line", sqlText("shop.sqlOpenLine"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?)"},
 		{"event, order or set-up", sqlText("shop.sqlKnownOrSetUp"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH events USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | UNION ALL | SEARCH orders USING COVERING INDEX sqlite_autoindex_orders_1 (order_id=?) | UNION ALL | SEARCH operator_log USING COVERING INDEX operator_log_subject (subject=?)"},

@@ -49,3 +49,32 @@ func TestUpgradeSumsTheOldJournal(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+// A released closing stood with the one who counted, and the sums had it so.
+func TestUpgradeMovesAShortageToWhoWorked(t *testing.T) {
+	testrun.Slow(t, "migrates an empty database")
+	path := outboxtest.EmptyPath(t)
+	all := steps(t)
+	mustMigrate(t, path, all[:slices.IndexFunc(all, func(s schema.Step) bool { return s.Version == 81 })])
+	app := raw(t, path)
+	const closing = `{"opened_at":900000,"sums":[],"rounding":"0","expected":"300.00","counted":"226.50","difference":"-73.50"}`
+	mustExec(t, app, `INSERT INTO till_journal (seq, kind, act_id, digest, series, n, till, drawer, order_id, currency, total, rounding, change, line_items, payments, closing, note, who, at) VALUES
+		(1, 'float', 'f', '', 'BCDFG', 1, '1', 1, '', 'MXN', '0.00', '0', '0', '[]', '[]', '', '', 'ana', 900000),
+		(2, 'payment', 'p', '', 'BCDFG', 1, '1', 1, '', 'MXN', '300.00', '0', '0', '[]', '[]', '', '', 'beto "b"', 900000),
+		(3, 'unpayment', 'BCDFG-P1', '', 'BCDFG', 1, '1', 1, '', 'MXN', '300.00', '0', '0', '[]', '[]', '', '', 'console ana', 900000),
+		(4, 'closing', 'z', '', 'BCDFG', 1, '1', 1, '', 'MXN', '226.50', '0', '0', '[]', '[]', '`+closing+`', '', 'ana', 900000)`)
+	mustExec(t, app, `INSERT INTO sales_cursor (id, last_entry, writes) VALUES (1, 4, 1)`)
+	mustExec(t, app, "INSERT INTO sales_sums (topic, span, quarter, part, size, sums) VALUES ('people', 1, 1, 0, 1, 'MXN\tcash_missing\tana\t\t1 73.5   \n')")
+	noError(t, app.Close())
+
+	db := open(t, path, Options{})
+	rows := view(t, db, func(tx *Tx) ([]SalesRow, error) { return tx.SalesByPerson(900_000, 1_800_000) })
+	slices.SortFunc(rows, func(a, b SalesRow) int { return a.Total.Cmp(b.Total) })
+	var got []string
+	for _, row := range rows {
+		got = append(got, fmt.Sprint(row.Name, " ", row.Kind, " ", row.Total.Short()))
+	}
+	if want := []string{`beto "b" cash_missing 73.5`, `beto "b" unpayment 300`}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -86,6 +86,7 @@ const (
 	EntryReturn         = shop.EntryReturn
 	EntryPayment        = shop.EntryPayment
 	EntryCharge         = shop.EntryCharge
+	EntryCorrection     = shop.EntryCorrection
 	ModeOrder           = shop.ModeOrder
 	ModeAccount         = shop.ModeAccount
 	ModeBook            = shop.ModeBook

@@ -460,7 +460,9 @@ func (d *tillDay) closeDrawer() {
 	d.sees("#act", "Efectivo contado")
 	const expected = "927.20"
 	d.until(d.t, "no expected sum before the count", `!document.body.textContent.includes("`+expected+`")`)
-	d.press(expected + kb.F2)
+	d.press(expected + kb.Enter + "0" + kb.F2)
+	d.sees("#unusual", "¿Contó "+expected+"?")
+	d.press(kb.F2)
 	d.sees("#last", "Efectivo esperado "+expected, "Diferencia 0.00")
 	d.sees("#closings", "-Z1", clerk, "Cuadra", "195.00")
 	d.look(atCounter, "drawer")

@@ -144,7 +144,7 @@ func (d *tillDay) overdueClosing() {
 	d.click(d.t, "#close button")
 	d.sees("#act", "Efectivo contado")
 	must(0, d.server.EndGently(d.t.Context()))(d.t)
-	d.press("100" + kb.F2)
+	d.press("100" + kb.Enter + "0" + kb.F2)
 	d.hoursPass()
 	d.must(d.t, chromedp.Navigate("about:blank"))
 	d.restart("")

@@ -54,7 +54,7 @@ func (s *session) printTable(db *store.DB, r wholeReport, name string) (err erro
 	case name == sales.TableDebts:
 		t = sales.Debts(r.Debtors, inEnglish)
 	case name == sales.TableExceptions:
-		t, err = sales.Exceptions(s.ctx, db, x.ExceptionFilter(r.Period, nil, ""), "", r.From.Location(), inEnglish)
+		t, err = sales.Exceptions(s.ctx, db, x.ExceptionFilter(r.Period, nil, ""), r.From.Location(), inEnglish)
 	default:
 		err = Usage(fmt.Errorf("%q is no table: say sales, articles, departments, cashiers, cashier_days, exceptions or debts", name))
 	}

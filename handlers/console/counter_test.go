@@ -85,8 +85,8 @@ func TestFirstPageOfACounter(t *testing.T) {
 	t.Parallel()
 	s, _ := newEvening(t)
 	s.get("/").hasMenu("/ /till /articles /customers /reports").
-		wants(200, "53.20", "15.00", "by this time", "1 customer owes", "Doña Lupe", "3 × Aceite", "eva · Price lowered (1)", "28.00", "Cash that should be in it").
-		lacks("refunds and deliveries", "NOT CONNECTED", "SIMULATED", "curl ", "Cash taken out")
+		wants(200, "53.20", "15.00", "by this time", "1 customer owes", "Doña Lupe", "3 × Aceite", "eva · Price lowered (1)", "28.00", "Cash that should be in it", "Cash taken out").
+		lacks("refunds and deliveries", "NOT CONNECTED", "SIMULATED", "curl ")
 	for _, path := range []string{"/orders", "/attention", "/rail", "/day", "/graph"} { // out of the menu
 		s.get(path).wants(200)
 	}

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/handlers/spreadsheet"
@@ -30,7 +31,8 @@ type WayTotal struct {
 	Net       money.Amount `json:"net"`
 }
 
-// Closing is the closing of a drawer. It belongs to the period in which the drawer was counted.
+// Closing is the closing of a drawer. It belongs to the period in which the drawer was counted. Its figures are the
+// corrected ones.
 type Closing struct {
 	Number     string        `json:"number"`
 	Till       string        `json:"till"`
@@ -40,6 +42,45 @@ type Closing struct {
 	Expected   money.Amount  `json:"expected"`
 	Counted    money.Amount  `json:"counted"`
 	Difference money.Amount  `json:"difference"` // below 0 if cash is missing
+
+	WorkedBy        []string      `json:"worked_by,omitempty"`        // those with whom the difference stands
+	Stays           *money.Amount `json:"stays,omitempty"`            // nil if the closing did not say
+	TakenOut        *money.Amount `json:"taken_out,omitempty"`        // the rest of Counted
+	FloatDifference *money.Amount `json:"float_difference,omitempty"` // of the shift's float against what had stayed; nil if they were not compared
+	AsBooked        *till.Count   `json:"as_booked,omitempty"`        // nil unless it was corrected
+}
+
+func closingOf(booked till.Entry, zone *time.Location) Closing {
+	e := booked.Current()
+	c := Closing{
+		Number: e.Number.String(), Till: e.Till, Who: e.Who, At: time.UnixMilli(e.At).In(zone), Currency: e.Currency,
+		Expected: e.Closing.Expected, Counted: e.Closing.Counted, Difference: e.Closing.Difference,
+		WorkedBy: e.StandsWith, Stays: e.Closing.Stays, TakenOut: e.Closing.TakenOut,
+	}
+	if e.Handover != nil && e.Handover.Counted != nil {
+		c.FloatDifference = &e.Handover.Difference
+	}
+	if booked.Restated != nil {
+		c.AsBooked = booked.Closing
+	}
+	return c
+}
+
+// laterCells are those of the columns after "difference".
+func (c Closing) laterCells() []spreadsheet.Cell {
+	amounts := []*money.Amount{c.Stays, c.TakenOut, c.FloatDifference, nil, nil}
+	if c.AsBooked != nil {
+		amounts = []*money.Amount{c.Stays, c.TakenOut, c.FloatDifference, &c.AsBooked.Counted, &c.AsBooked.Difference}
+	}
+	cells := []spreadsheet.Cell{spreadsheet.Text(strings.Join(c.WorkedBy, ", "))}
+	for _, a := range amounts {
+		var cell spreadsheet.Cell
+		if a != nil {
+			cell = spreadsheet.Number(a.String())
+		}
+		cells = append(cells, cell)
+	}
+	return cells
 }
 
 func (r *Report) readTill(tx *store.Tx) error {
@@ -53,8 +94,7 @@ func (r *Report) readTill(tx *store.Tx) error {
 	}
 	closings, err := tx.TillEntries(store.JournalFilter{Kind: till.Closing, From: from, Until: to, Limit: math.MaxInt32})
 	for _, e := range slices.Backward(closings) {
-		r.Closings = append(r.Closings, Closing{e.Number.String(), e.Till, e.Who, time.UnixMilli(e.At).In(r.From.Location()), e.Currency,
-			e.Closing.Expected, e.Closing.Counted, e.Closing.Difference})
+		r.Closings = append(r.Closings, closingOf(e, r.From.Location()))
 	}
 	return err
 }
@@ -90,10 +130,11 @@ func (r Report) tillSheets(say Words) []spreadsheet.Table {
 				w.Sold, w.Returned, w.Collected, w.Net))
 		}
 	}
-	closings := say.headed("closings", "date", "number", "till", "cashier", "currency", "expected", "counted", "difference")
+	closings := say.headed("closings", "date", "number", "till", "cashier", "currency", "expected", "counted", "difference",
+		"worked_by", "stays", "taken_out", "float_difference", "counted_as_booked", "difference_as_booked")
 	for _, c := range r.Closings {
-		closings.Rows = append(closings.Rows, numbers([]spreadsheet.Cell{spreadsheet.Time(c.At), text(c.Number), text(c.Till), text(c.Who), text(string(c.Currency))},
-			c.Expected, c.Counted, c.Difference))
+		row := numbers([]spreadsheet.Cell{spreadsheet.Time(c.At), text(c.Number), text(c.Till), text(c.Who), text(string(c.Currency))}, c.Expected, c.Counted, c.Difference)
+		closings.Rows = append(closings.Rows, append(row, c.laterCells()...))
 	}
 	return slices.DeleteFunc([]spreadsheet.Table{ways, closings}, func(t spreadsheet.Table) bool { return len(t.Rows) == 0 })
 }

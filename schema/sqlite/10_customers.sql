@@ -48,14 +48,14 @@ CREATE TABLE credit_entries (
   entry_key    TEXT    NOT NULL UNIQUE, -- makes a repeat count once
   customer_id  TEXT    NOT NULL,
   currency     TEXT    NOT NULL,
-  kind         TEXT    NOT NULL CONSTRAINT credit_entries_kind CHECK (kind IN ('order', 'return', 'payment', 'charge')),
+  kind         TEXT    NOT NULL CONSTRAINT credit_entries_kind CHECK (kind IN ('order', 'return', 'payment', 'charge', 'correction')),
   order_id     TEXT    NOT NULL,        -- or ''
   amount       TEXT    NOT NULL,        -- signed: a positive one adds debt
   balance      TEXT    NOT NULL,        -- after this entry
   note         TEXT    NOT NULL,
   who          TEXT    NOT NULL,
   at           INTEGER NOT NULL,
-  CONSTRAINT credit_entries_sign CHECK ((kind IN ('return', 'payment')) = (substr(amount, 1, 1) = '-'))
+  CONSTRAINT credit_entries_sign CHECK (kind = 'correction' OR (kind IN ('return', 'payment')) = (substr(amount, 1, 1) = '-'))
 ) STRICT;
 
 -- A customer's account statement.

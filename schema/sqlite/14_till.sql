@@ -14,7 +14,8 @@ CREATE TABLE till_journal (
   series      TEXT    NOT NULL, -- till_series.series
   n           INTEGER NOT NULL CONSTRAINT till_journal_n CHECK (n > 0), -- its number within kind and series
   till        TEXT    NOT NULL,
-  drawer      INTEGER NOT NULL, -- the seq of the act that opened the drawer; 0 for an act without cash while none is open
+  drawer      INTEGER NOT NULL, -- the seq of the act that opened the drawer; 0 for an act without cash while none is open.
+                                -- A correction has that of the act that it corrects.
   order_id    TEXT    NOT NULL, -- of a sale or a return
   currency    TEXT    NOT NULL,
   total       TEXT    NOT NULL,
@@ -41,6 +42,9 @@ CREATE INDEX till_journal_drawer ON till_journal (drawer, seq);
 
 -- The returns of a sale.
 CREATE INDEX till_journal_returns ON till_journal (order_id) WHERE kind = 'return';
+
+-- The closings of a till in order, by which cash is followed from shift to shift.
+CREATE INDEX till_journal_closings ON till_journal (till, currency, seq) WHERE kind = 'closing';
 
 -- The corrections of one subject, in order.
 CREATE INDEX till_journal_corrections ON till_journal (corrects, seq) WHERE kind = 'correction';

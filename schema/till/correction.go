@@ -18,6 +18,9 @@ type Corrected struct {
 	Of      string       `json:"of"`
 	Was     money.Amount `json:"was"`
 	Is      money.Amount `json:"is"`
+
+	Stays    *Recounted `json:"stays,omitempty"`    // of a closing, if that is corrected
+	Restates []int64    `json:"restates,omitempty"` // the sequence numbers of the entries whose figures it changes
 }
 
 // Key is the same for all corrections of one figure, and "" for nil.

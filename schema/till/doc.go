@@ -6,5 +6,6 @@
 //
 //   - An amount is rounded once a line, halves up: TestPrice.
 //   - The returns of a line add up to what was paid for it, in whatever pieces it comes back: TestReturnsAddUp.
+//   - A correction changes no entry. [Entry.After] restates one, and [Entry.Current] has its corrected figures.
 //   - An entry's payments add up to its total and its rounding: TestPay.
 package till

@@ -14,6 +14,9 @@ type Drawer struct {
 	Currency Currency `json:"currency"`
 	OpenedAt int64    `json:"opened_at"`
 	Sums     Sums     `json:"sums,omitzero"`
+
+	Carried  money.Amount `json:"carried,omitzero"` // left by the last closing, and not counted by a float
+	Handover *Handover    `json:"-"`                // for CashAct.Reckon; nil unless the last closing has said what stays
 }
 
 // Sum is the money of one kind of entry that was paid in one way. The way "" has their totals.
@@ -94,6 +97,10 @@ type Count struct {
 	Expected   money.Amount `json:"expected"`
 	Counted    money.Amount `json:"counted"`
 	Difference money.Amount `json:"difference"` // below 0 if cash is missing
+
+	// Both are nil unless the closing has said what stays. They add up to Counted.
+	Stays    *money.Amount `json:"stays,omitempty"`
+	TakenOut *money.Amount `json:"taken_out,omitempty"`
 }
 
 // CashAct asks for a float, for cash to go in or out, for a closing, or for the drawer to open without a sale.
@@ -102,11 +109,14 @@ type CashAct struct {
 	Kind   Kind   `json:"kind"`   // Float, CashIn, CashOut, Closing or DrawerOpened
 	Amount Typed  `json:"amount"` // of a closing: the cash that was counted
 	Note   string `json:"note"`   // the reason, which CashIn and CashOut need
+
+	Stays Typed `json:"stays,omitempty"` // of a closing: the cash that it leaves for the next shift; "" does not say
 }
 
 // Digest is the same for requests that ask for the same act.
 func (c CashAct) Digest() string {
 	c.Request, c.Amount = c.canonical(), c.Amount.canonical()
+	c.Stays = c.Stays.canonical()
 	return digestOf(c)
 }
 
@@ -114,6 +124,9 @@ func (c CashAct) Digest() string {
 func (c CashAct) Reckon(d Drawer) (e Entry, err error) {
 	if e, err = c.Entry(c.Kind, d.Currency); err != nil {
 		return e, err
+	}
+	if c.Stays != "" && c.Kind != Closing {
+		return e, Refuse(BadRequest, string(c.Stays), "", "only a closing says what stays")
 	}
 	var noted error
 	e.Note, noted = plainText("a note", c.Note, mostNote)
@@ -134,15 +147,18 @@ func (c CashAct) Reckon(d Drawer) (e Entry, err error) {
 		return e, Refuse(BadAmount, string(c.Amount), "", "the amount must be above 0")
 	case moves && e.Note == "":
 		return e, Refuse(NoReason, "", "", "say in the note why this cash goes in or out")
-	case c.Kind != Closing:
+	case c.Kind == Float:
+		e.pay(Cash, e.Total)
+		e.takeOver(d)
+		return e, nil
+	case moves:
 		e.pay(Cash, e.Total)
 		return e, nil
 	case d.ID == 0:
 		return e, Refuse(NotOpen, e.Till, "", "the drawer of the till %q is not open: it was closed, and nothing has happened at it since", e.Till)
 	}
-	expected := d.Sums.Net(Cash).Like(e.Total)
-	e.Closing = &Count{d.OpenedAt, d.Sums, d.Sums.Rounding().Like(e.Total), expected, e.Total, e.Total.Sub(expected)}
-	return e, nil
+	err = e.close(d, c.Stays)
+	return e, err
 }
 
 // DebtPayment asks for a payment of a customer's debt.

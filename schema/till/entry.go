@@ -124,12 +124,25 @@ type Entry struct {
 	At         int64        `json:"at"`
 	Details
 
+	Restated *Restated `json:"corrected,omitempty"` // nil unless a correction has changed its figures
+
 	Digest string `json:"-"` // of its request
 }
 
 // Details are the members that few entries have. The journal stores them as one JSON object.
 type Details struct {
 	Corrects *Corrected `json:"corrects,omitempty"` // of a correction
+	Voided   *Voided    `json:"void,omitempty"`     // of a void
+
+	// Handover is of the first float and of the closing of a shift whose last closing has said what stays.
+	Handover       *Handover `json:"handover,omitempty"`
+	IsFurtherFloat bool      `json:"further_float,omitempty"` // its drawer had a float already
+
+	// StandsWith names who answers for the entry in place of Who: those who worked a closing's drawer, the cashier who had
+	// a voided cart, or the one whose payment is taken back.
+	StandsWith []string `json:"stands_with,omitempty"`
+
+	OtherWay money.Amount `json:"other_way,omitzero"` // of a return: so much went back in another way than it had come
 }
 
 // By is the amount that was paid in a way.

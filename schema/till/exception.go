@@ -1,6 +1,10 @@
 package till
 
-import "comanda/schema/money"
+import (
+	"slices"
+
+	"comanda/schema/money"
+)
 
 // ExceptionKind is a way in which an entry differs from a sale at the shop's prices.
 type ExceptionKind string
@@ -15,11 +19,28 @@ const (
 	CashTakenOut ExceptionKind = "cash_out"
 	CashMissing  ExceptionKind = "cash_missing"
 	CashOver     ExceptionKind = "cash_over"
+
+	FloatShort       ExceptionKind = "float_short" // less than the last closing has left
+	FloatOver        ExceptionKind = "float_over"
+	FurtherFloat     ExceptionKind = "further_float"
+	TakenAtClosing   ExceptionKind = "closing_out"
+	CartEmptied      ExceptionKind = "cart_emptied"
+	CartAbandoned    ExceptionKind = "cart_abandoned"
+	CartLowered      ExceptionKind = "cart_lowered" // after its total was shown for payment
+	LineRemoved      ExceptionKind = "line_removed" // before that
+	OpenedNoSale     ExceptionKind = "no_sale"
+	SoldByTransfer   ExceptionKind = "sale_transfer" // no terminal's total vouches for it, as for a card
+	DebtWithoutCash  ExceptionKind = "debt_no_cash"  // paid by card or transfer
+	PaymentTakenBack ExceptionKind = "unpayment"
+	ReturnOtherWay   ExceptionKind = "return_other_way" // a part of a ReturnTaken
+	Mistyped         ExceptionKind = "corrected"        // its amount is the size of the typing error
 )
 
-// ExceptionKinds are all that there are, in the order of a report.
+// ExceptionKinds are all that there are, in the order of a report's columns. A new one goes last.
 func ExceptionKinds() []ExceptionKind {
-	return []ExceptionKind{Discounted, PriceLowered, PriceRaised, FreeLine, ReturnTaken, CashTakenOut, CashMissing, CashOver}
+	return []ExceptionKind{Discounted, PriceLowered, PriceRaised, FreeLine, ReturnTaken, CashTakenOut, CashMissing, CashOver,
+		FloatShort, FloatOver, FurtherFloat, TakenAtClosing, CartEmptied, CartAbandoned, CartLowered, LineRemoved, OpenedNoSale,
+		SoldByTransfer, DebtWithoutCash, PaymentTakenBack, ReturnOtherWay, Mistyped}
 }
 
 // Exception is something that a cashier did, and that the owner wants to see.
@@ -29,21 +50,116 @@ type Exception struct {
 	Line   *Line        // nil if it is of the whole entry
 }
 
-// Exceptions lists those of an entry.
+// Exceptions lists those of an entry, by its corrected figures. Those of a correction are found at the entries that it restates.
 func (e Entry) Exceptions() (all []Exception) {
+	add := func(kind ExceptionKind, amount money.Amount) {
+		all = append(all, Exception{Kind: kind, Amount: amount})
+	}
+	addAboveZero := func(kind ExceptionKind, amount money.Amount) {
+		if amount.Sign() > 0 {
+			add(kind, amount)
+		}
+	}
+	now := e.Current()
 	switch e.Kind {
 	case Sale:
 		for i := range e.Lines {
 			all = append(all, e.Lines[i].exceptions()...)
 		}
+		for _, p := range e.Payments {
+			if p.Way == Transfer {
+				add(SoldByTransfer, p.Amount)
+			}
+		}
 	case Return:
-		all = append(all, Exception{Kind: ReturnTaken, Amount: e.Total})
+		add(ReturnTaken, e.Total)
+		addAboveZero(ReturnOtherWay, e.OtherWay)
+	case Payment:
+		addAboveZero(DebtWithoutCash, e.By(Card).Add(e.By(Transfer)))
+	case Unpayment:
+		add(PaymentTakenBack, e.Total)
 	case CashOut:
-		all = append(all, Exception{Kind: CashTakenOut, Amount: e.Total})
+		add(CashTakenOut, now.Total)
+	case DrawerOpened:
+		add(OpenedNoSale, e.Total)
+	case Void:
+		add(e.Voided.exceptionKind(), e.Total)
+	case Float:
+		if e.IsFurtherFloat {
+			add(FurtherFloat, now.Total)
+		}
+		if now.Handover != nil {
+			addAboveZero(FloatShort, now.Handover.Difference.Neg())
+			addAboveZero(FloatOver, now.Handover.Difference)
+		}
 	case Closing:
-		all = e.Closing.exceptions()
+		if now.Closing == nil { // a preview
+			break
+		}
+		addAboveZero(CashMissing, now.Closing.Difference.Neg())
+		addAboveZero(CashOver, now.Closing.Difference)
+		if now.Closing.TakenOut != nil {
+			addAboveZero(TakenAtClosing, *now.Closing.TakenOut)
+		}
+	}
+	if e.WasMistyped() {
+		add(Mistyped, typingError(e, now))
 	}
 	return all
+}
+
+func (v *Voided) exceptionKind() ExceptionKind {
+	switch {
+	case v == nil || v.Cause == Emptied:
+		return CartEmptied
+	case v.Cause == Abandoned:
+		return CartAbandoned
+	case v.WasShown:
+		return CartLowered
+	}
+	return LineRemoved
+}
+
+// typingError is the distance of a corrected figure from the booked one. Of a closing it is the larger of two.
+func typingError(booked, now Entry) money.Amount {
+	distance := func(a, b money.Amount) money.Amount { return a.Less(b).Add(b.Less(a)) }
+	size := distance(booked.Total, now.Total)
+	if booked.Closing != nil && booked.Closing.Stays != nil {
+		size = money.Max(size, distance(*booked.Closing.Stays, *now.Closing.Stays))
+	}
+	return size.Like(booked.Total)
+}
+
+// Share is the part of an exception that stands with one person.
+type Share struct {
+	Who    string
+	Amount money.Amount
+}
+
+// Shares divides one of the entry's exceptions evenly among those who answer for it. The shares add up to its amount, so
+// no total counts it twice.
+func (e Entry) Shares(x Exception) []Share {
+	people := e.answerable(x.Kind)
+	if len(people) == 1 {
+		return []Share{{Who: people[0], Amount: x.Amount}}
+	}
+	shares := make([]Share, len(people))
+	for i, who := range people {
+		amount := x.Amount.Share(money.Whole(int64(i)), one, money.Whole(int64(len(people))), e.Currency.places())
+		shares[i] = Share{Who: who, Amount: amount}
+	}
+	return shares
+}
+
+func (e Entry) answerable(kind ExceptionKind) []string {
+	isOwnAct := kind == TakenAtClosing || kind == Mistyped
+	switch {
+	case kind == FloatShort || kind == FloatOver: // either count may be the wrong one
+		return slices.Compact([]string{e.Handover.LeftBy, e.Who})
+	case isOwnAct || len(e.StandsWith) == 0:
+		return []string{e.Who}
+	}
+	return e.StandsWith
 }
 
 func (l *Line) exceptions() (all []Exception) {
@@ -61,17 +177,6 @@ func (l *Line) exceptions() (all []Exception) {
 		all = append(all, Exception{Discounted, l.Discount, l})
 	}
 	return all
-}
-
-// exceptions is empty for the nil Count of a preview.
-func (c *Count) exceptions() []Exception {
-	switch {
-	case c == nil || c.Difference.IsZero():
-		return nil
-	case c.Difference.Sign() < 0:
-		return []Exception{{Kind: CashMissing, Amount: c.Difference.Neg()}}
-	}
-	return []Exception{{Kind: CashOver, Amount: c.Difference}}
 }
 
 // TaxIn is the tax in an amount that was paid for the article.

@@ -93,6 +93,7 @@ func (b Back) Reckon(sale Entry, earlier []Entry, owes money.Amount, shop Shop) 
 	}
 	e.CustomerID = sale.CustomerID
 	e.payBack(b.Way, sale, earlier, owes, shop)
+	e.OtherWay = e.inOtherWays(sale, earlier)
 	return e, e.Expect(b.Total)
 }
 
@@ -162,6 +163,18 @@ func (e *Entry) payBack(chosen Way, sale Entry, earlier []Entry, owes money.Amou
 		rest = rest.Less(room)
 	}
 	e.PayOutCash(rest, sale, earlier, shop)
+}
+
+// inOtherWays is the money of a return that goes back in a way beyond what the sale has brought in that way.
+func (e Entry) inOtherWays(sale Entry, earlier []Entry) (beyond money.Amount) {
+	for _, w := range []Way{Cash, Card, Transfer} {
+		room := sale.Exactly(w)
+		for _, r := range earlier {
+			room = room.Less(r.Exactly(w))
+		}
+		beyond = beyond.Add(e.Exactly(w).Less(room))
+	}
+	return beyond.Like(e.Total)
 }
 
 // PayOutCash has an amount go back in cash. It is rounded together with the earlier returns of its order, so that many

@@ -102,9 +102,11 @@ func (s *Service) tillRoutes() []access.Route {
 		{Method: post, Path: "/api/till/deliveries", Level: access.Till, Handler: s.postGoods},
 		{Method: post, Path: "/api/till/payments", Level: access.Till, Handler: s.postDebtPayment},
 		{Method: post, Path: "/api/till/drawer", Level: access.Till, Handler: s.postCash},
+		{Method: post, Path: "/api/till/voids", Level: access.Till, Handler: s.postVoid},
 		{Method: post, Path: "/api/till/customers", Level: access.Till, Handler: s.postTillCustomer},
 
 		{Method: put, Path: "/api/till", Level: access.Operate, Handler: s.putTill},
+		{Method: post, Path: "/api/till/corrections", Level: access.Operate, Handler: s.postCorrection},
 		{Method: put, Path: "/api/till/new-customers", Level: access.Operate, Handler: s.putNewCustomerLimit},
 		{Method: put, Path: "/api/articles/:id", Level: access.Operate, Handler: s.putArticle},
 		{Method: post, Path: "/api/articles/:id/stock", Level: access.Operate, Handler: s.postStockMove},

@@ -38,8 +38,9 @@ func (s *Service) getTill(c echo.Context) error {
 	for _, d := range drawers {
 		if access.VisitorOf(c).Role == store.RoleCashier {
 			d.Sums = nil
+			d.Carried = money.Amount{}
 		}
-		state.Drawers = append(state.Drawers, openDrawer{d, d.Sums.BelowZero()})
+		state.Drawers = append(state.Drawers, openDrawer{d, d.BelowZero()})
 	}
 	return ok(c, state, err)
 }
@@ -91,7 +92,8 @@ func (s *Service) listJournal(c echo.Context) error {
 	p, err := readPage(c.Request().Context(), s.DB, l, "journal", func(e till.Entry) string { return number(e.Seq) },
 		func(tx *store.Tx, limit int) ([]till.Entry, error) {
 			f.Limit = limit
-			return tx.TillEntries(f)
+			entries, err := tx.TillEntries(f)
+			return access.VisitorOf(c).Readable(entries), err
 		})
 	return ok(c, p, err)
 }
@@ -111,8 +113,13 @@ func (s *Service) getJournalEntry(c echo.Context) error {
 		}
 		return err
 	})
-	if err == nil && !found {
+	if err != nil {
+		return err
+	}
+	readable := access.VisitorOf(c).Readable([]till.Entry{answer.Entry})
+	if !found || len(readable) == 0 {
 		return problem.NotFound("no entry of the till has this number")
 	}
-	return ok(c, answer, err)
+	answer.Entry = readable[0]
+	return ok(c, answer, nil)
 }

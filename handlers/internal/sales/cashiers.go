@@ -40,6 +40,7 @@ type Tally struct {
 	Kind   till.ExceptionKind `json:"kind"`
 	Count  int64              `json:"count"`
 	Amount money.Amount       `json:"amount"`
+	Shared money.Amount       `json:"shared,omitzero"` // so much of Amount is a person's shares of what stands with several
 }
 
 // Tallies adds up the exceptions of some entries in one currency.
@@ -48,7 +49,7 @@ func Tallies(entries []till.Entry) (all []Tally) {
 	for _, e := range entries {
 		for _, x := range e.Exceptions() {
 			had := byKind[x.Kind]
-			byKind[x.Kind] = Tally{x.Kind, had.Count + 1, had.Amount.Add(x.Amount)}
+			byKind[x.Kind] = Tally{Kind: x.Kind, Count: had.Count + 1, Amount: had.Amount.Add(x.Amount)}
 		}
 	}
 	for _, kind := range till.ExceptionKinds() {
@@ -77,10 +78,11 @@ func (c inCurrency) bySeller(rows sums) map[Seller]sums {
 func (c inCurrency) tallies(rows sums) []Tally {
 	all := []Tally{}
 	for _, kind := range till.ExceptionKinds() {
-		t := Tally{Kind: kind, Amount: c.zero}
+		t := Tally{Kind: kind, Amount: c.zero, Shared: c.zero}
 		for _, row := range rows {
 			if row.Kind == string(kind) {
 				t.Count, t.Amount = t.Count+count(row.N), t.Amount.Add(row.Total)
+				t.Shared = t.Shared.Add(row.Net)
 			}
 		}
 		if t.Count > 0 {

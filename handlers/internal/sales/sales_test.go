@@ -226,12 +226,12 @@ func TestWhatTheCashiersDid(t *testing.T) {
 	week := s.period(report.Week, "")
 	for range 2 { // with a backlog, and without
 		r := s.read(Query{Period: week})
-		s.same(r.Sales[0].Cashiers[0].Exceptions, "[{discount 1 2.40} {price_lowered 1 59.00} {price_raised 1 10.00} {free_line 1 9.00}]")
-		s.same(r.Sales[0].Cashiers[1].Exceptions, "[{return 1 1.00} {cash_out 1 230.00} {cash_missing 1 19.00}]")
+		s.same(tallied(r.Sales[0].Cashiers[0]), "discount 2.40, price_lowered 59.00, price_raised 10.00, free_line 9.00, cash_missing 9.50 (9.50 shared)")
+		s.same(tallied(r.Sales[0].Cashiers[1]), "return 1.00, cash_out 230.00, cash_missing 9.50 (9.50 shared)")
 		day := r.Sales[0].CashierDays[1]
 		s.same(fmt.Sprint(day.From.Format(time.DateOnly), " ", day.Who, " ", day.Total), tuesday+" ana 51.20")
 		s.same(s.kindsByPage(r.ExceptionFilter(week, nil, "")), "[closing out return sale]")
-		s.same(s.kindsByPage(r.ExceptionFilter(week, new("eva"), "")), "[sale]")
+		s.same(s.kindsByPage(r.ExceptionFilter(week, new("eva"), "")), "[closing sale]")
 		s.same(s.kindsByPage(r.ExceptionFilter(week, nil, till.CashTakenOut)), "[out]")
 		s.same(s.kindsByPage(r.ExceptionFilter(s.period(report.Day, monday), nil, "")), "[sale]")
 		s.view(func(tx *store.Tx) error {

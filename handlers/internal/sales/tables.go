@@ -3,6 +3,7 @@ package sales
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/handlers/report"
@@ -81,8 +82,12 @@ func tallyCells(tallies []Tally) (all cells) {
 	for _, kind := range till.ExceptionKinds() {
 		var amount money.Amount
 		for _, t := range tallies {
-			if t.Kind == kind {
-				amount = t.Amount
+			if t.Kind != kind {
+				continue
+			}
+			amount = t.Amount
+			if kind == till.OpenedNoSale { // it has no amount, so its column counts
+				amount = money.Whole(t.Count)
 			}
 		}
 		all = append(all, number(&amount))
@@ -148,10 +153,11 @@ func (x Tables) Table(name string) (spreadsheet.Table, bool) {
 	return t, true
 }
 
-// Exceptions has a row for each exception, newest first, of one kind unless that is "". It reads a page in each transaction.
-func Exceptions(ctx context.Context, db *store.DB, f store.ExceptionFilter, kind till.ExceptionKind, zone *time.Location, say report.Words) (spreadsheet.Table, error) {
-	t := newTable(say, TableExceptions, []string{"time", "number", "cashier", "till", "kind", "currency", "amount", "article", "quantity", "list_price", "price", "note"})
-	text := spreadsheet.Text
+// Exceptions has a row for each person's share of an exception that the filter asks for, newest first. It reads a page in
+// each transaction.
+func Exceptions(ctx context.Context, db *store.DB, f store.ExceptionFilter, zone *time.Location, say report.Words) (spreadsheet.Table, error) {
+	t := newTable(say, TableExceptions, []string{"time", "number", "cashier", "till", "kind", "currency", "amount", "article", "quantity", "list_price", "price", "note",
+		"approver", "shared_with", "booked_by", "as_booked"})
 	f.Limit = 500
 	for {
 		var page []till.Entry
@@ -163,20 +169,59 @@ func Exceptions(ctx context.Context, db *store.DB, f store.ExceptionFilter, kind
 			return t, err
 		}
 		for _, e := range page {
-			for _, x := range e.Exceptions() {
-				if kind != "" && x.Kind != kind {
-					continue
-				}
-				head := cells{spreadsheet.Time(time.UnixMilli(e.At).In(zone)), text(e.Number.String()), text(e.Who), text(e.Till), text(say(string(x.Kind))),
-					text(string(e.Currency)), number(&x.Amount)}
-				t.Rows = append(t.Rows, slices.Concat(head, lineCells(x.Line), cells{text(e.Note)}))
-			}
+			t.Rows = append(t.Rows, exceptionRows(e, f, zone, say)...)
 			f.BeforeAt, f.BeforeSeq = e.At, e.Seq
 		}
 		if len(page) < f.Limit {
 			return t, nil
 		}
 	}
+}
+
+func exceptionRows(e till.Entry, f store.ExceptionFilter, zone *time.Location, say report.Words) (rows []cells) {
+	text := spreadsheet.Text
+	var asBooked *money.Amount
+	if e.WasMistyped() {
+		asBooked = &e.Total
+	}
+	for _, x := range e.Exceptions() {
+		shares := e.Shares(x)
+		for _, share := range shares {
+			if !f.Has(share.Who, x.Kind) {
+				continue
+			}
+			head := cells{spreadsheet.Time(time.UnixMilli(e.At).In(zone)), text(e.Number.String()), text(share.Who), text(e.Till), text(say(string(x.Kind))),
+				text(string(e.Currency)), number(&share.Amount)}
+			tail := cells{text(noteOf(e, x)), text(e.Approver), text(others(shares, share.Who)), text(e.Who), number(asBooked)}
+			rows = append(rows, slices.Concat(head, lineCells(x.Line), tail))
+		}
+	}
+	return rows
+}
+
+// noteOf is the entry's note, or the reason of its last correction.
+func noteOf(e till.Entry, x till.Exception) string {
+	note := e.Note
+	if x.Kind != till.Mistyped {
+		return note
+	}
+	for _, by := range e.Restated.By {
+		if by.Of == e.Number {
+			note = by.Note
+		}
+	}
+	return note
+}
+
+// others names those who share an exception with a person.
+func others(shares []till.Share, who string) string {
+	var names []string
+	for _, share := range shares {
+		if share.Who != who {
+			names = append(names, share.Who)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 func lineCells(l *till.Line) cells {

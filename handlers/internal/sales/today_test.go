@@ -23,6 +23,8 @@ func TestToday(t *testing.T) {
 	s.sell(till.Cash, `{"sku":"A","quantity":"3"}`)
 	s.sell(till.Cash, `{"sku":"B","price":"90"}`)
 	s.cash(till.CashOut, "5", "gas")
+	s.cash(till.Float, "5", "")
+	s.cash(till.Float, "6", "") // routine
 
 	for range 2 { // before and after the sums have caught up
 		var all []Today
@@ -43,10 +45,7 @@ func TestToday(t *testing.T) {
 		if len(today.GivenAway) != 1 {
 			t.Fatalf("those who gave something away are %s", text(today.GivenAway))
 		}
-		given := today.GivenAway[0].Exceptions
-		if len(given) != 1 || given[0].Kind != till.PriceLowered || given[0].Amount.String() != "10.00" {
-			t.Errorf("eva gave away %s", text(given))
-		}
+		s.same(tallied(today.GivenAway[0]), "price_lowered 10.00, cash_out 5.00")
 		s.sum()
 	}
 }

@@ -36,7 +36,7 @@ UNION ALL SELECT e.order_id FROM events AS e WHERE ` + backup.LacksSale + `;`
 AND EXISTS (SELECT 1 FROM events WHERE event_id = t.aggregate_id AND source = '` + book.Till + `');`
 
 	sqlNoDrawerGone = `SELECT j.till, j.currency FROM till_journal AS j WHERE j.seq = j.drawer AND NOT EXISTS (SELECT 1 FROM drawers WHERE id = j.drawer)
-AND (SELECT l.kind FROM till_journal AS l WHERE l.drawer = j.drawer ORDER BY l.seq DESC LIMIT 1) <> 'closing';`
+AND (SELECT l.kind FROM till_journal AS l WHERE l.drawer = j.drawer AND l.kind <> 'correction' ORDER BY l.seq DESC LIMIT 1) <> 'closing';`
 )
 
 var tillInvariants = []invariant{
@@ -71,7 +71,7 @@ func (db *DB) checkTill(ctx context.Context) (all []Check) {
 	var wrong []string
 	for i := 0; i < len(drawers) && err == nil; i++ {
 		var sums till.Sums
-		if sums, err = db.sumEntries(ctx, drawers[i].ID, last); !slices.EqualFunc(sums, drawers[i].Sums, sameSum) {
+		if sums, err = db.sumDrawer(ctx, drawers[i].ID, last); !slices.EqualFunc(sums, drawers[i].Sums, sameSum) {
 			wrong = append(wrong, fmt.Sprint(drawers[i].Till, " ", drawers[i].Currency))
 		}
 	}
@@ -96,9 +96,20 @@ func sameSum(a, b till.Sum) bool {
 	return a.Kind == b.Kind && a.Way == b.Way && a.Count == b.Count && a.Amount.Equal(b.Amount)
 }
 
-// sumEntries adds a drawer's entries up to a sequence number. Entries never change, so each page has a read of its own.
-func (db *DB) sumEntries(ctx context.Context, drawer, last int64) (sums till.Sums, err error) {
-	for f := (journal.JournalFilter{Drawer: drawer, Before: last + 1, Limit: 500}); ; {
+// sumDrawer adds a drawer's entries and their corrections up to a sequence number.
+func (db *DB) sumDrawer(ctx context.Context, drawer, last int64) (till.Sums, error) {
+	booked, err := db.sumEntries(ctx, journal.JournalFilter{Drawer: drawer, Before: last + 1})
+	if err != nil {
+		return nil, err
+	}
+	corrected, err := db.sumEntries(ctx, journal.JournalFilter{Drawer: drawer, Before: last + 1, Kind: till.Correction})
+	return booked.Add(corrected), err
+}
+
+// sumEntries has a read of its own for each page, since entries never change.
+func (db *DB) sumEntries(ctx context.Context, f journal.JournalFilter) (sums till.Sums, err error) {
+	f.Limit = 500
+	for {
 		var page []till.Entry
 		err := db.View(ctx, func(tx *Tx) (err error) {
 			page, err = journal.In(tx.outboxTx).TillEntries(f)
@@ -108,7 +119,8 @@ func (db *DB) sumEntries(ctx context.Context, drawer, last int64) (sums till.Sum
 			return sums, err
 		}
 		for _, e := range page {
-			sums, f.Before = sums.Plus(e), e.Seq
+			sums = sums.Plus(e).Add(e.Corrects.Change())
+			f.Before = e.Seq
 		}
 	}
 }

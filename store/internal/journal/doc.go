@@ -5,6 +5,8 @@
 // to, and enters the journal. Start at BookReturn in returns.go; the shared steps are in journal.go, and the reckoning is
 // in schema/till. A sale is decided by the director in handlers/triage, which calls the steps of sales.go in turn.
 //
+// A correction is a new entry. Readers get the wrong entry as it was booked, with its corrected figures beside: restated.go.
+//
 // It writes its own tables, and through package shop the book and the customers' accounts. It reads articles from package
 // stock, and moves only those of a delivery: tickets do the rest. It reads rights and approvals from package login.
 //

@@ -11,10 +11,12 @@ import (
 
 const (
 	selectDrawers = `SELECT till, currency, id, opened_at, sums FROM drawers`
-	sqlDrawers    = selectDrawers + ` ORDER BY till, currency`
-	sqlDrawersOf  = selectDrawers + ` WHERE till = $1 ORDER BY currency`
-	sqlPutDrawer  = `INSERT INTO drawers (till, currency, id, opened_at, sums) VALUES ($1, $2, $3, $4, $5) ON CONFLICT (till, currency) DO UPDATE SET sums = excluded.sums`
-	sqlEndDrawer  = `DELETE FROM drawers WHERE till = $1 AND currency = $2`
+	// By till_journal_closings.
+	sqlDrawers = `SELECT till, currency, id, opened_at, sums, coalesce((SELECT j.seq FROM till_journal AS j
+	WHERE j.kind = 'closing' AND j.till = d.till AND j.currency = d.currency ORDER BY j.seq DESC LIMIT 1), 0) FROM drawers AS d ORDER BY till, currency`
+	sqlDrawersOf = selectDrawers + ` WHERE till = $1 ORDER BY currency`
+	sqlPutDrawer = `INSERT INTO drawers (till, currency, id, opened_at, sums) VALUES ($1, $2, $3, $4, $5) ON CONFLICT (till, currency) DO UPDATE SET sums = excluded.sums`
+	sqlEndDrawer = `DELETE FROM drawers WHERE till = $1 AND currency = $2`
 )
 
 func scanDrawer(scan func(...any) error, d *till.Drawer) error {
@@ -27,7 +29,19 @@ func scanDrawer(scan func(...any) error, d *till.Drawer) error {
 
 // Drawers lists the drawers that are open.
 func (tx *Tx) Drawers() ([]till.Drawer, error) {
-	return engine.Collect(tx.sql, sqlDrawers, nil, scanDrawer)
+	var lastClosings []int64
+	drawers, err := engine.Collect(tx.sql, sqlDrawers, nil, func(scan func(...any) error, d *till.Drawer) error {
+		var lastClosing int64
+		err := scanDrawer(func(columns ...any) error { return scan(append(columns, &lastClosing)...) }, d)
+		if lastClosing != 0 && !d.HasFloat() {
+			lastClosings = append(lastClosings, lastClosing)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return drawers, tx.carryCash(drawers, lastClosings)
 }
 
 // drawer returns a till's drawer in a currency. Its ID is 0 if it is not open. The currency "" stands for that of the till's
@@ -56,6 +70,9 @@ func (tx *Tx) drawer(name string, c till.Currency) (till.Drawer, error) {
 
 // moveDrawer adds an entry to its drawer, which it opens if need be. A closing ends the drawer.
 func (tx *Tx) moveDrawer(e *till.Entry) error {
+	if e.Kind == till.Correction { // it has the drawer of the entry that it corrects
+		return nil
+	}
 	d, err := tx.drawer(e.Till, e.Currency)
 	if err != nil {
 		return err
@@ -73,8 +90,8 @@ func (tx *Tx) moveDrawer(e *till.Entry) error {
 	return err
 }
 
-// MoveCash books a float, cash that goes in or out, or a closing. The preview of a closing tells nothing of the drawer,
-// so that the count comes first.
+// MoveCash books a float, cash that goes in or out, or a closing. A preview tells nothing of the drawer, so
+// that the count comes first.
 func (tx *Tx) MoveCash(c till.CashAct, preview bool) (Outcome, error) {
 	r := request{c.Kind, c.Request, c.Digest()}
 	p, err := tx.planUnlessRepeat(r, func() (plan, error) { return tx.planCash(c, preview) })
@@ -99,9 +116,26 @@ func (tx *Tx) planCash(c till.CashAct, preview bool) (p plan, err error) {
 	if err := stock.RefuseCode(tx.stockTx, c.Amount); err != nil {
 		return p, err
 	}
+	if err := stock.RefuseCode(tx.stockTx, c.Stays); err != nil {
+		return p, err
+	}
+	isCount := c.Kind == till.Float || c.Kind == till.Closing
+	if isCount && !preview {
+		d.Handover, err = tx.handoverOf(d)
+		if err != nil {
+			return p, err
+		}
+	}
 	p.Entry, err = c.Reckon(d)
+	if err != nil {
+		return p, err
+	}
 	if preview {
 		p.Closing = nil
+		return p, nil
+	}
+	if c.Kind == till.Closing {
+		p.StandsWith, err = tx.whoWorked(d.ID)
 	}
 	return p, err
 }

@@ -81,9 +81,9 @@ func (tx *Tx) enter(e *till.Entry) (err error) {
 	if e.Closing != nil {
 		closing = jsonOf(e.Closing)
 	}
-	var details string
-	if e.Details != (till.Details{}) {
-		details = jsonOf(e.Details)
+	details := jsonOf(e.Details)
+	if details == "{}" {
+		details = ""
 	}
 	_, err = tx.sql.Exec(sqlInsertEntry, e.Seq, string(e.Kind), e.ID, e.Digest, e.Number.Series, e.Number.N, e.Till, e.Drawer, e.OrderID, string(e.Currency),
 		e.Total.String(), e.Rounding.String(), e.Change.String(), jsonOf(e.CostedLines()), jsonOf(e.Payments), closing, e.Note, e.Who, e.At,

@@ -99,6 +99,8 @@ func (tx *Tx) takeOutOfDrawer(id, who string) error {
 	}
 	e.Kind = till.Unpayment
 	e.ID = id
+	e.Details = till.Details{StandsWith: []string{e.Who}} // she had the money
+	e.Approver = ""
 	e.Who = who
 	if err := tx.number(&e, e.Digest); err != nil {
 		return err

@@ -1,6 +1,8 @@
 package journal
 
 import (
+	"slices"
+
 	"comanda/schema/till"
 	"comanda/store/internal/engine"
 )
@@ -20,21 +22,23 @@ const (
 	sqlEntriesWith  = selectEntries + ` WHERE seq IN (SELECT value FROM json_each($1)) ORDER BY +at DESC, +seq DESC`
 )
 
-// EntriesSince lists the entries of all kinds after a sequence number, in the order in which they were booked.
+// EntriesSince lists the entries of all kinds after a sequence number, in the order in which they were booked
+// and without their corrections.
 func EntriesSince(tx *Tx, seq int64, limit int) ([]till.Entry, error) {
 	return engine.Collect(tx.sql, sqlEntriesSince, []any{seq, limit}, scanEntry)
 }
 
 // EntriesWith lists the entries with some sequence numbers, newest first.
 func EntriesWith(tx *Tx, seqs []int64) ([]till.Entry, error) {
-	return engine.Collect(tx.sql, sqlEntriesWith, []any{engine.IDList(seqs)}, scanEntry)
+	return tx.restated(sqlEntriesWith, engine.IDList(seqs))
 }
 
 // By till_journal_drawer. A free line's JSON begins with its name, since it has no sku.
-const sqlDrawerExceptions = selectEntries + ` WHERE drawer = $1 AND (kind || '' IN ('return', 'out') OR instr(line_items, '"discount":') > 0
-	OR instr(line_items, '"list_price":') > 0 OR instr(line_items, '{"name":') > 0) ORDER BY seq`
+const sqlDrawerExceptions = selectEntries + ` WHERE drawer = $1 AND (kind || '' NOT IN ('sale', 'closing') OR instr(line_items, '"discount":') > 0
+	OR instr(line_items, '"list_price":') > 0 OR instr(line_items, '{"name":') > 0 OR instr(payments, '"transfer"') > 0) ORDER BY seq`
 
 // DrawerExceptions lists the entries of a drawer that have exceptions, oldest first and without its closing.
 func (tx *Tx) DrawerExceptions(drawer int64) ([]till.Entry, error) {
-	return engine.Collect(tx.sql, sqlDrawerExceptions, []any{drawer}, scanEntry)
+	entries, err := tx.restated(sqlDrawerExceptions, drawer)
+	return slices.DeleteFunc(entries, func(e till.Entry) bool { return len(e.Exceptions()) == 0 }), err
 }

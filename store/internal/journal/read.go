@@ -84,7 +84,8 @@ func (tx *Tx) TillEntryByID(kind till.Kind, id string) (till.Entry, bool, error)
 // By till_journal_number.
 const sqlEntryByNumber = selectEntries + ` WHERE kind = $1 AND series = $2 AND n = $3`
 
-// TillEntry returns the entry with a number as it is printed, scanned or typed, or the sale with an order's id.
+// TillEntry returns the entry with a number as it is printed, scanned or typed, or the sale with an order's id. Like
+// the lists, it comes with its corrections.
 func (tx *Tx) TillEntry(name string) (till.Entry, bool, error) {
 	n, is := till.NumberOf(name)
 	if !is {
@@ -93,7 +94,7 @@ func (tx *Tx) TillEntry(name string) (till.Entry, bool, error) {
 	if !is {
 		return till.Entry{}, false, nil
 	}
-	return engine.First(tx.sql, sqlEntryByNumber, []any{string(n.Kind), n.Series, n.N}, scanEntry)
+	return tx.firstRestated(sqlEntryByNumber, string(n.Kind), n.Series, n.N)
 }
 
 // By till_journal_returns.
@@ -126,7 +127,7 @@ const (
 func (tx *Tx) TillEntries(f JournalFilter) ([]till.Entry, error) {
 	before := cmp.Or(f.Before, math.MaxInt64)
 	if f.Drawer != 0 {
-		return engine.Collect(tx.sql, sqlEntriesOfDrawer, []any{f.Drawer, before, string(f.Kind), f.Limit}, scanEntry)
+		return tx.restated(sqlEntriesOfDrawer, f.Drawer, before, string(f.Kind), f.Limit)
 	}
-	return engine.Collect(tx.sql, sqlEntriesOfKind, []any{string(f.Kind), f.From, cmp.Or(f.Until, math.MaxInt64), before, f.Limit}, scanEntry)
+	return tx.restated(sqlEntriesOfKind, string(f.Kind), f.From, cmp.Or(f.Until, math.MaxInt64), before, f.Limit)
 }

@@ -130,6 +130,7 @@ func (tx *Tx) planOrdersReturn(b till.Back, s till.Shop) (p plan, err error) {
 	}
 	inCash := p.Total.Sub(p.By(till.Account))
 	p.PayOutCash(inCash, till.Entry{}, earlier, s)
+	p.OtherWay = inCash // no cash of this order has come into a drawer
 	return p, nil
 }
 

@@ -21,12 +21,16 @@ func (tx *Tx) countEntry(e till.Entry) error {
 	if e.Kind == till.Closing || e.Kind.IsMemo() {
 		return nil
 	}
-	quarter := shop.QuarterOf(e.At)
+	return tx.addToTotals(e.At, e.Currency, till.Sums{}.Plus(e))
+}
+
+func (tx *Tx) addToTotals(at int64, c till.Currency, more till.Sums) error {
+	quarter := shop.QuarterOf(at)
 	before, err := tx.sumQuarters(quarter, quarter+1)
 	if err != nil {
 		return err
 	}
-	_, err = tx.sql.Exec(sqlPutTotals, quarter, string(e.Currency), jsonOf(before[e.Currency].Plus(e)))
+	_, err = tx.sql.Exec(sqlPutTotals, quarter, string(c), jsonOf(before[c].Add(more)))
 	return err
 }
 

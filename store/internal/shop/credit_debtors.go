@@ -64,7 +64,7 @@ const sqlEntriesBefore = `SELECT ` + entryColumns + ` FROM credit_entries WHERE 
 // dateDebts walks back through an account until it has found the debts of its balance. Payments go to the oldest debt, so
 // the balance is owed for the newest ones.
 func (tx *Tx) dateDebts(d *Debtor) error {
-	w := debtWalk{Debtor: d, left: d.Owes, later: map[string]money.Amount{}, takenBack: map[string]bool{}}
+	w := debtWalk{Debtor: d, left: d.Owes, later: map[string]money.Amount{}, takenBack: map[string]bool{}, corrected: map[int64]money.Amount{}}
 	before := int64(math.MaxInt64)
 	for limit := 16; w.left.Sign() > 0; limit *= 4 {
 		page, err := engine.Collect(tx.sql, sqlEntriesBefore, []any{d.CustomerID, d.Currency, before, limit}, scanEntry)
@@ -91,6 +91,7 @@ type debtWalk struct {
 	left      money.Amount            // of the balance, whose debts are older
 	later     map[string]money.Amount // by order: its returns and the payments that name it
 	takenBack map[string]bool         // the ids of payments
+	corrected map[int64]money.Amount  // by the Seq of a charge: the sum of its corrections
 }
 
 func (w *debtWalk) pass(e Entry) error {
@@ -101,6 +102,11 @@ func (w *debtWalk) pass(e Entry) error {
 	if w.left.Sign() <= 0 {
 		return nil
 	}
+	if e.Kind == EntryCorrection { // it changes a debt as of that debt's day
+		w.corrected[e.Corrects] = w.corrected[e.Corrects].Add(amount)
+		return nil
+	}
+	amount = amount.Add(w.corrected[e.Seq])
 	if e.Kind == EntryPayment && !w.takenBack[e.NotedID()] {
 		w.PaidAt = max(w.PaidAt, e.At)
 	}

@@ -18,6 +18,8 @@ const (
 	EntryReturn  = "return"  // a share, or a part of it, came back
 	EntryPayment = "payment" // the customer paid
 	EntryCharge  = "charge"  // a debt without an order, or a payment that is taken back
+
+	EntryCorrection = "correction" // the owner has raised or lowered a mistyped charge; it is no payment
 )
 
 // Entry is one change of a customer's balance. Only Forget edits entries, and pruning keeps them.
@@ -34,6 +36,9 @@ type Entry struct {
 	Who        string `json:"who"`
 	At         int64  `json:"at"`
 	TakesBack  string `json:"takes_back,omitempty"` // of a charge: the id of the payment that it takes back
+
+	Corrects  int64  `json:"corrects,omitempty"`  // of a correction: the Seq of its charge
+	Corrected string `json:"corrected,omitempty"` // of a charge that was corrected: its right amount; only Entries and AccountEntry set it
 }
 
 // NotedID is the id under which a person noted the entry, or the payment that it takes back; "" for any other entry.
@@ -44,8 +49,11 @@ func (e Entry) NotedID() string {
 	return e.TakesBack
 }
 
-// Reference is the id under which a person noted the entry, or else its order.
-func (e Entry) Reference() string { return cmp.Or(e.NotedID(), e.OrderID, e.Key) }
+// Reference is the id under which a person noted the entry, or else its order or the number of its correction.
+func (e Entry) Reference() string {
+	_, correction := parseCorrectionKey(e.Key)
+	return cmp.Or(e.NotedID(), e.OrderID, correction, e.Key)
+}
 
 const entryColumns = `seq, entry_key, customer_id, currency, kind, order_id, amount, balance, note, who, at`
 
@@ -54,6 +62,7 @@ func scanEntry(scan func(...any) error, e *Entry) error {
 	if id, takesBack := strings.CutPrefix(e.Key, takenBack); takesBack {
 		e.TakesBack = id
 	}
+	e.Corrects, _ = parseCorrectionKey(e.Key)
 	return err
 }
 
@@ -218,5 +227,9 @@ const sqlEntries = `SELECT ` + entryColumns + ` FROM credit_entries WHERE custom
 
 // Entries lists a customer's entries, newest first, below a sequence number; 0 means all.
 func (tx *Tx) Entries(customerID string, before int64, limit int) ([]Entry, error) {
-	return engine.Collect(tx.sql, sqlEntries, []any{customerID, cmp.Or(before, math.MaxInt64), limit}, scanEntry)
+	entries, err := engine.Collect(tx.sql, sqlEntries, []any{customerID, cmp.Or(before, math.MaxInt64), limit}, scanEntry)
+	if err != nil {
+		return nil, err
+	}
+	return entries, tx.noteCorrections(entries)
 }

@@ -142,6 +142,7 @@ func (tx *Tx) accountSince(first Entry) (a laterEntries, err error) {
 		a.balance = a.balance.Add(amount)
 		ofPayment := e.Kind == EntryPayment || strings.HasPrefix(e.Key, "undo:")
 		switch {
+		case e.Kind == EntryCorrection && e.Corrects < first.Seq: // it changes an older debt
 		case e.OrderID == "" && ofPayment:
 			a.paid = a.paid.Sub(amount)
 		case e.OrderID == "" || newerOrders[e.OrderID]:

@@ -35,9 +35,10 @@ func scanDue(scan func(...any) error, d *dueOrder) error { return scan(&d.number
 
 // salesSet is some entries and web orders, with what they change in the sums.
 type salesSet struct {
-	entries []till.Entry
-	changes placedSums
-	orders  map[int64]string // the new rows of sales_of_orders; "" for one that goes
+	entries  []till.Entry
+	restated []till.Entry // older entries, as the corrections among those have left them
+	changes  placedSums
+	orders   map[int64]string // the new rows of sales_of_orders; "" for one that goes
 }
 
 func newSalesSet() salesSet { return salesSet{changes: placedSums{}, orders: map[int64]string{}} }
@@ -78,6 +79,20 @@ func (s *salesSet) addEntries(tx *Tx, after int64, limit int) (err error) {
 			}
 		}
 		s.changes.addEntry(e, articles, restocked[[2]string{e.OrderID, e.Number.String()}])
+	}
+	return s.addCorrections(tx)
+}
+
+// addCorrections moves the exceptions of the entries that a correction restates, at those entries' times.
+func (s *salesSet) addCorrections(tx *Tx) error {
+	all, err := journal.Restatements(journal.In(tx.outboxTx), s.entries)
+	if err != nil {
+		return err
+	}
+	for _, r := range all {
+		s.changes.addExceptions(r.Before, SalesFigures.neg)
+		s.changes.addExceptions(r.After, asItIs)
+		s.restated = append(s.restated, r.After)
 	}
 	return nil
 }

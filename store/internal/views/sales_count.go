@@ -61,8 +61,22 @@ func (p placedSums) addEntry(e till.Entry, articles []string, restocked bool) {
 		}
 		p.addGoods(e.At, seller, articles[i], l.Department, f)
 	}
+	p.addExceptions(e, asItIs)
+}
+
+func asItIs(f SalesFigures) SalesFigures { return f }
+
+// addExceptions adds each person's share of an entry's exceptions, or with SalesFigures.neg takes it out.
+func (p placedSums) addExceptions(e till.Entry, sign func(SalesFigures) SalesFigures) {
 	for _, x := range e.Exceptions() {
-		p.add(ofPeople, e.At, SalesKey{Currency: seller.Currency, Kind: string(x.Kind), Name: e.Who}, SalesFigures{N: one, Total: x.Amount})
+		shares := e.Shares(x)
+		for _, share := range shares {
+			f := SalesFigures{N: one, Total: share.Amount}
+			if len(shares) > 1 {
+				f.Net = share.Amount
+			}
+			p.add(ofPeople, e.At, SalesKey{Currency: string(e.Currency), Kind: string(x.Kind), Name: share.Who}, sign(f))
+		}
 	}
 }
 

@@ -209,7 +209,7 @@ func (tx *Tx) TillExceptions(f ExceptionFilter) ([]till.Entry, error) {
 		return nil, err
 	}
 	places := slices.Concat(found...)
-	for _, e := range u.entries {
+	for _, e := range slices.Concat(u.entries, u.restated) {
 		place := entryPlace{e.At, e.Seq}
 		if e.At >= f.From && slices.Compare(place[:], end[:]) < 0 && f.fits(e) {
 			places = append(places, place)
@@ -225,7 +225,18 @@ func (tx *Tx) TillExceptions(f ExceptionFilter) ([]till.Entry, error) {
 }
 
 func (f ExceptionFilter) fits(e till.Entry) bool {
-	return slices.ContainsFunc(e.Exceptions(), func(x till.Exception) bool {
-		return slices.ContainsFunc(f.Of, func(k SalesKey) bool { return k.Kind == string(x.Kind) && k.Name == oneField(e.Who) })
-	})
+	for _, x := range e.Exceptions() {
+		for _, share := range e.Shares(x) {
+			if f.Has(share.Who, x.Kind) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// Has reports whether the filter asks for a person's exceptions of a kind.
+func (f ExceptionFilter) Has(who string, kind till.ExceptionKind) bool {
+	name := oneField(who)
+	return slices.ContainsFunc(f.Of, func(k SalesKey) bool { return k.Kind == string(kind) && k.Name == name })
 }

@@ -31,7 +31,7 @@ const (
 type SalesFigures struct {
 	N        money.Amount // of an article its quantity; of a person the number of sales or exceptions
 	Total    money.Amount // with tax
-	Net      money.Amount // without tax
+	Net      money.Amount // without tax; of exceptions, so much of Total is shares of those that stand with several people
 	Uncosted money.Amount // so much of Net is of lines without a cost
 	Cost     money.Amount // of the other lines, not rounded; goods that came back broken stay in it
 }

@@ -204,17 +204,22 @@ func (s *salesStep) write(tx *Tx) (written bool, err error) {
 		return func() error { return tx.sql.ExecEach(text, args) }
 	}
 	err = tx.Together(each(sqlDropParts, replaced), each(sqlDropOrderSums, gone), each(sqlPutOrderSums, put), each(sqlEndDue, ended),
-		func() error { return tx.sql.ExecRows(sqlAddException, exceptionRows(s.entries)) })
+		func() error {
+			return tx.sql.ExecRows(sqlAddException, exceptionRows(slices.Concat(s.entries, s.restated)))
+		})
 	if err != nil {
 		return false, err
 	}
 	return true, tx.sql.ExecEach(sqlAddPart, added)
 }
 
+// exceptionRows are only added. One whose exception a correction has ended still finds its entry, which then shows none.
 func exceptionRows(entries []till.Entry) (rows [][]string) {
 	for _, e := range entries {
 		for _, x := range e.Exceptions() {
-			rows = append(rows, []string{oneField(e.Who), string(x.Kind), shop.Digits(e.At), shop.Digits(e.Seq)})
+			for _, share := range e.Shares(x) {
+				rows = append(rows, []string{oneField(share.Who), string(x.Kind), shop.Digits(e.At), shop.Digits(e.Seq)})
+			}
 		}
 	}
 	return rows

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"comanda/handlers/acts"
@@ -170,7 +171,7 @@ func (s *postingSheet) read(tx *store.Tx) error {
 	return err
 }
 
-// notePosting is POST /credit/note. A charge's undo is the opposite entry, so the history shows both.
+// notePosting is POST /credit/note. A charge's undo corrects it to 0, since a payment would count as collected.
 func (c *Pages) notePosting(v *page.Visit) error {
 	form, err := v.Form()
 	if err != nil {
@@ -189,13 +190,11 @@ func (c *Pages) notePosting(v *page.Visit) error {
 	if posted.Duplicate {
 		return v.Done(path, v.Lang.Say("posting.before"))
 	}
-	if form.Has("undo") {
-		return v.Done(path, v.Lang.Say("posting.undone"))
-	}
 	back := page.Undo{Path: "/credit/undo", Fields: url.Values{"id": {p.ID}, "customer": {posted.CustomerID}}}
 	if p.Kind == store.EntryCharge {
-		back = page.Undo{Path: "/credit/note", Fields: url.Values{"undo": {"1"}, "kind": {store.EntryPayment}, "id": {p.ID + "-undo"}, "customer": {posted.CustomerID},
-			"amount": {p.Amount}, "currency": {p.Currency}, "note": {v.Lang.Say("posting.mistake")}}}
+		seq := strconv.FormatInt(posted.Seq, 10)
+		back = page.Undo{Path: "/credit/correct", Fields: url.Values{"id": {"undo-charge-" + seq}, "charge": {seq}, "was": {posted.Amount},
+			"amount": {"0"}, "note": {v.Lang.Say("posting.mistake")}}}
 	}
 	return v.Done(path, v.Lang.Say("posting.done."+p.Kind, "Sum", v.Lang.Amount(p.Amount, p.Currency)), back)
 }

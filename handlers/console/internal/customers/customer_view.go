@@ -48,6 +48,9 @@ type entryRow struct {
 	At        int64
 	Balance   string
 	Who, Note string // "" unless a person noted it
+
+	Corrected        string // says a charge's right amount, or is ""
+	OffersCorrection bool   // Href leads to the form
 }
 
 func newCustomerView(v *page.Visit, s customerSheet) customerView {
@@ -69,7 +72,7 @@ func newCustomerView(v *page.Visit, s customerSheet) customerView {
 		view.Namesakes = append(view.Namesakes, namesake{ID: other.ID, Href: page.CustomerPath(other.ID)})
 	}
 	if hasAccount {
-		view.History = newHistoryView(v.Lang, s)
+		view.History = newHistoryView(v, s)
 	}
 	if s.Older != 0 {
 		view.OlderHref = href("/customers", "id", s.ID, "before", s.Older)
@@ -86,10 +89,15 @@ func newCustomerView(v *page.Visit, s customerSheet) customerView {
 	return view
 }
 
-func newHistoryView(l *page.Language, s customerSheet) *historyView {
+func newHistoryView(v *page.Visit, s customerSheet) *historyView {
 	history := &historyView{PrintHref: page.AccountPath(s.ID)}
 	for _, e := range s.Entries {
-		history.Entries = append(history.Entries, newEntryRow(l, e, s.Names[e.OrderID].Number))
+		row := newEntryRow(v.Lang, e, s.Names[e.OrderID].Number)
+		if e.IsCorrectable() && v.MayOperate() {
+			row.Href = href("/credit/correct", "charge", e.Seq)
+			row.OffersCorrection = true
+		}
+		history.Entries = append(history.Entries, row)
 	}
 	return history
 }
@@ -105,6 +113,9 @@ func newEntryRow(l *page.Language, e store.Entry, orderNumber string) entryRow {
 		Balance:   l.Owes(e.Balance, e.Currency),
 		Who:       l.Who(e.Who),
 		Note:      e.Note,
+	}
+	if e.Corrected != "" {
+		row.Corrected = l.Say("customer.entry.corrected", "Sum", l.Amount(e.Corrected, e.Currency))
 	}
 	if e.Reference() == e.OrderID && orderNumber != "" {
 		row.Reference = orderNumber

@@ -30,6 +30,8 @@ func (c *Pages) Routes() []access.Route {
 		c.Get("/credit/confirm", c.confirmPosting),
 		c.Post("/credit/mode", c.setBookMode),
 		c.Post("/credit/note", c.notePosting),
+		c.Get("/credit/correct", c.correctionPage),
+		c.Post("/credit/correct", c.correctCharge),
 		c.Post("/credit/undo", c.undoPayment),
 		c.Get("/credit/import", c.importPage),
 		c.Post("/credit/import", c.WithUpload(c.importCredit)),

@@ -140,7 +140,8 @@ func (p *TillPart) lowText() string {
 // shortSentences tells of the drawers that lacked cash when they were counted.
 func (p *TillPart) shortSentences(now int64) (all []page.Sentence) {
 	l := p.Lang
-	for _, e := range p.Closings {
+	for _, booked := range p.Closings {
+		e := booked.Current()
 		if e.Closing.Difference.Sign() >= 0 {
 			continue
 		}

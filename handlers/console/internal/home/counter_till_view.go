@@ -5,7 +5,6 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/sales"
 	"comanda/schema/money"
-	"comanda/schema/till"
 )
 
 // closingsShown is how many closings the card of the drawers lists.
@@ -58,6 +57,7 @@ type drawerRow struct {
 type closingRow struct {
 	Name, Href string
 	Counted    string
+	AtFirst    string // the count before its correction, or ""
 	Difference money.Amount
 	Currency   string
 	At         int64
@@ -169,19 +169,24 @@ func newDrawersView(p *TillPart) *drawersView {
 	for _, d := range p.Drawers {
 		view.Open = append(view.Open, drawerRow{
 			Name:     l.Say("home.till", "Name", page.Visible(d.Till)),
-			Cash:     l.Amount(d.Sums.Net(till.Cash).String(), string(d.Currency)),
+			Cash:     l.Amount(d.Cash().String(), string(d.Currency)),
 			OpenedAt: d.OpenedAt,
 		})
 	}
-	for _, e := range p.Closings[:min(len(p.Closings), closingsShown)] {
-		view.Closings = append(view.Closings, closingRow{
+	for _, booked := range p.Closings[:min(len(p.Closings), closingsShown)] {
+		e := booked.Current()
+		row := closingRow{
 			Name:       l.Say("home.till", "Name", page.Visible(e.Till)),
 			Href:       page.PaperPath(e.Number),
 			Counted:    l.Amount(e.Closing.Counted.String(), string(e.Currency)),
 			Difference: e.Closing.Difference,
 			Currency:   string(e.Currency),
 			At:         e.At,
-		})
+		}
+		if !booked.Total.Equal(e.Total) {
+			row.AtFirst = l.Say("corrected.at_first", "Sum", l.Amount(booked.Total.String(), string(e.Currency)))
+		}
+		view.Closings = append(view.Closings, row)
 	}
 	return view
 }
@@ -240,7 +245,7 @@ func givenAwayRows(p *TillPart, day sales.Today) (rows []givenAwayRow) {
 				Seller: p.Seller(cashier.Seller),
 				Kind:   p.Lang.Say("reports.column." + string(tally.Kind)),
 				Href:   "/reports/cashiers?" + string(page.QueryWith("who", ":"+cashier.Who, "kind", tally.Kind)),
-				Sum:    p.Lang.Amount(tally.Amount.String(), day.Currency),
+				Sum:    p.TallySum(tally, day.Currency),
 				Count:  tally.Count,
 			})
 		}

@@ -22,6 +22,7 @@ var HelpSections = map[string]string{
 	"customer_form": "credit",
 	"posting":       "credit#payments-and-charges",
 	"payment":       "credit#payments-and-charges",
+	"correction":    "credit#payments-and-charges",
 
 	"articles":           "articles",
 	"article":            "articles",

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -100,67 +99,4 @@ func (l *Language) matchedValue(o store.OrderRow, m store.Match) string {
 		return l.Buyer(o.CustomerName) + " (" + Visible(m.Value) + ")"
 	}
 	return Visible(m.Value)
-}
-
-// exceptionRow is one unusual act of a cashier, such as a discount.
-type exceptionRow struct {
-	Href   string
-	Kind   string
-	Amount string
-	Lines  []exceptionLine
-	Note   string
-	At     int64
-	Number till.Number
-	Who    string
-}
-
-type exceptionLine struct {
-	Separator string
-	Quantity  string
-	Name      string
-	Change    string // of its price, or ""
-}
-
-// exceptionRows lists those of one kind, or with "" all. With toPaper a sale leads to its paper, for a reader who may not
-// open its order.
-func (l *Language) exceptionRows(entries []till.Entry, kind till.ExceptionKind, toPaper bool) (rows []exceptionRow) {
-	for _, entry := range entries {
-		href := OrderPath(entry.OrderID)
-		if entry.OrderID == "" || toPaper {
-			href = PaperPath(entry.Number)
-		}
-		for _, e := range entry.Exceptions() {
-			if kind != "" && e.Kind != kind {
-				continue
-			}
-			rows = append(rows, exceptionRow{
-				Href:   href,
-				Kind:   l.Say("reports.column." + string(e.Kind)),
-				Amount: l.Amount(e.Amount.String(), string(entry.Currency)),
-				Lines:  l.exceptionLines(entry, e),
-				Note:   entry.Note,
-				At:     entry.At,
-				Number: entry.Number,
-				Who:    entry.Who,
-			})
-		}
-	}
-	return rows
-}
-
-// exceptionLines are the exception's own line, or else all of its entry.
-func (l *Language) exceptionLines(entry till.Entry, e till.Exception) (lines []exceptionLine) {
-	if e.Line == nil {
-		for i, line := range entry.Lines {
-			lines = append(lines, exceptionLine{Separator: separatorBefore(i), Quantity: l.Shelf(line.Quantity, line.Unit), Name: line.Name})
-		}
-		return lines
-	}
-	line := exceptionLine{Quantity: l.Shelf(e.Line.Quantity, e.Line.Unit), Name: e.Line.Name}
-	if !e.Line.Listed.IsZero() {
-		currency := string(entry.Currency)
-		line.Change = l.Say("reports.price_changed",
-			"Price", l.Amount(e.Line.Price.String(), currency), "Listed", l.Amount(e.Line.Listed.String(), currency))
-	}
-	return []exceptionLine{line}
 }

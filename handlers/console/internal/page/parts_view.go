@@ -25,9 +25,10 @@ func (l *Language) partFuncs() template.FuncMap {
 		"runchip":      l.runChip,
 		"runrows":      l.runRows,
 
-		"orderchip":    l.orderChip,
-		"orderrows":    l.orderRows,
-		"exceptionsof": l.exceptionRows,
+		"orderchip":     l.orderChip,
+		"orderrows":     l.orderRows,
+		"exceptionsof":  l.exceptionRows,
+		"exceptionsfor": l.personsExceptionRows,
 
 		"decimaloptions": l.decimalOptions,
 		"columnfields":   l.columnFields,

@@ -75,7 +75,7 @@ func (s *cashiersSheet) download(v *page.Visit) error {
 	if v.QueryParam("table") != sales.TableExceptions || s.Behind {
 		return downloadSales(v, &s.reportSheet)
 	}
-	t, err := sales.Exceptions(v.Request().Context(), v.Site.DB, s.ExceptionFilter(s.Period, s.Who, s.Kind), s.Kind, s.From.Location(), columnNames(v.Lang))
+	t, err := sales.Exceptions(v.Request().Context(), v.Site.DB, s.ExceptionFilter(s.Period, s.Who, s.Kind), s.From.Location(), columnNames(v.Lang))
 	if err != nil {
 		return err
 	}

@@ -42,6 +42,7 @@ type exceptionsView struct {
 	Kinds     []link // none unless there are several to choose from
 	Entries   []till.Entry
 	Kind      till.ExceptionKind // the only one that is shown, or ""
+	Who       *string            // the only one whose exceptions are shown, or nil
 	OlderHref string             // "" on the last page
 	Downloads downloadLinks
 }
@@ -96,7 +97,7 @@ func (c inCurrency) cashierSteps(days []sales.CashierDay) *cashierSteps {
 }
 
 func newExceptionsView(l *page.Language, s *cashiersSheet) exceptionsView {
-	view := exceptionsView{Entries: s.Entries, Kind: s.Kind, Downloads: newDownloadLinks(s.address, sales.TableExceptions)}
+	view := exceptionsView{Entries: s.Entries, Kind: s.Kind, Who: s.Who, Downloads: newDownloadLinks(s.address, sales.TableExceptions)}
 	if s.Older != "" {
 		view.OlderHref = s.address.with("before", s.Older)
 	}

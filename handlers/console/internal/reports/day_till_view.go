@@ -1,6 +1,8 @@
 package reports
 
 import (
+	"slices"
+
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/report"
 	"comanda/schema/money"
@@ -23,6 +25,10 @@ type closingRow struct {
 	Till, Who         string
 	Expected, Counted string
 	Difference        drawerChip
+
+	// These are "" where they tell nothing.
+	WorkedBy, Stays, Float          string
+	ExpectedAtFirst, CountedAtFirst string
 }
 
 // drawerChip says whether a drawer held what it should.
@@ -51,7 +57,7 @@ func newTillMoneyView(l *page.Language, m report.TillMoney) tillMoneyView {
 
 func newClosingRow(l *page.Language, c report.Closing) closingRow {
 	currency := string(c.Currency)
-	return closingRow{
+	row := closingRow{
 		Number:     c.Number,
 		Href:       "/till/paper/" + c.Number,
 		At:         c.At.UnixMilli(),
@@ -61,6 +67,24 @@ func newClosingRow(l *page.Language, c report.Closing) closingRow {
 		Counted:    l.Amount(c.Counted.String(), currency),
 		Difference: newDrawerChip(l, c.Difference, currency),
 	}
+	say := func(word string, a money.Amount) string { return l.Say(word, "Sum", l.Amount(a.String(), currency)) }
+	workedAlone := len(c.WorkedBy) == 0 || slices.Equal(c.WorkedBy, []string{c.Who})
+	if !workedAlone {
+		row.WorkedBy = l.Say("day.worked_by", "Names", l.People(c.WorkedBy))
+	}
+	if c.Stays != nil {
+		row.Stays = say("day.stays", *c.Stays)
+	}
+	if c.FloatDifference != nil && !c.FloatDifference.IsZero() {
+		row.Float = l.Say("day.float", "Verdict", newDrawerChip(l, *c.FloatDifference, currency).Text)
+	}
+	if c.AsBooked != nil && !c.AsBooked.Expected.Equal(c.Expected) {
+		row.ExpectedAtFirst = say("corrected.at_first", c.AsBooked.Expected)
+	}
+	if c.AsBooked != nil && !c.AsBooked.Counted.Equal(c.Counted) {
+		row.CountedAtFirst = say("corrected.at_first", c.AsBooked.Counted)
+	}
+	return row
 }
 
 // newDrawerChip words a closing's difference as the page Drawer does.

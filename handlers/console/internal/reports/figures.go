@@ -44,6 +44,14 @@ func (ReportWords) ReturnsOf(cashiers []sales.Cashier) (sum money.Amount) {
 	return sum
 }
 
+// TallySum is "" for acts without money.
+func (w ReportWords) TallySum(t sales.Tally, currency string) string {
+	if t.Kind == till.OpenedNoSale {
+		return ""
+	}
+	return w.Lang.Amount(t.Amount.String(), currency)
+}
+
 // Seller names a person at the till, or the web.
 func (w ReportWords) Seller(s sales.Seller) string {
 	switch {

@@ -26,9 +26,10 @@ type remark struct {
 
 // tallyView is a cashier's exceptions of one kind.
 type tallyView struct {
-	Label string
-	Count int64
-	Sum   string
+	Label  string
+	Count  int64
+	Sum    string // "" for acts without money
+	Shared string // says how much of Sum is shared with others, or is ""
 }
 
 // inCurrency words the figures of a report in one of its currencies.
@@ -60,7 +61,11 @@ func (c inCurrency) remarks(f sales.Compared) (all []remark) {
 
 func (c inCurrency) tallies(exceptions []sales.Tally) (all []tallyView) {
 	for _, t := range exceptions {
-		all = append(all, tallyView{Label: c.Lang.Say("reports.column." + string(t.Kind)), Count: t.Count, Sum: c.money(t.Amount)})
+		view := tallyView{Label: c.Lang.Say("reports.column." + string(t.Kind)), Count: t.Count, Sum: c.TallySum(t, c.currency)}
+		if !t.Shared.IsZero() {
+			view.Shared = c.Lang.Say("reports.shared_part", "Sum", c.money(t.Shared))
+		}
+		all = append(all, view)
 	}
 	return all
 }

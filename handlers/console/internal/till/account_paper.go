@@ -95,11 +95,15 @@ func accountDocument(words *page.Language, f accountFacts, u uses.Set) paper.Doc
 		entries = append(entries, paper.TextBlock(w.say("paper.no_entries")))
 	}
 	for _, e := range f.entries {
-		entries = append(entries, paper.Block{Pairs: []paper.Pair{
+		b := paper.Block{Pairs: []paper.Pair{
 			{Label: w.date(e.At), Value: page.Visible(page.PaperName(e.Reference()))},
 			{Label: entryLabel(words, e), Value: words.Amount(e.Amount, e.Currency), Style: paper.Bold},
 			{Label: w.say("paper.running"), Value: words.Amount(e.Balance, e.Currency)},
-		}})
+		}}
+		if e.Corrected != "" {
+			b.Add(w.say("till.correct.is"), words.Amount(e.Corrected, e.Currency))
+		}
+		entries = append(entries, b)
 	}
 	doc.Add(entries...)
 

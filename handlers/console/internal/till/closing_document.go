@@ -11,13 +11,16 @@ import (
 const allWays till.Way = ""
 
 // addClosing adds the sums of a drawer. Returns and cash that was taken out are negative in each of its sections.
-func (w paperWriter) addClosing(doc *paper.Document, count till.Count, withExceptions []till.Entry) {
+func (w paperWriter) addClosing(doc *paper.Document, e till.Entry, withExceptions []till.Entry) {
+	count := *e.Closing
 	doc.Add(w.exceptions(withExceptions))
 	// The sums over all ways come first. Cash comes last, since the count follows it.
 	for _, way := range []till.Way{allWays, till.Card, till.Transfer, till.Account, till.Cash} {
 		doc.Add(w.waySums(count, way))
 	}
+	doc.Add(w.handover(e.Handover))
 	doc.Add(w.cashCount(count))
+	doc.Add(w.whatStays(count))
 }
 
 func (w paperWriter) exceptions(entries []till.Entry) paper.Block {
@@ -38,7 +41,7 @@ func (w paperWriter) exceptions(entries []till.Entry) paper.Block {
 func (w paperWriter) cashOutReasons(entries []till.Entry) (all []paper.Pair) {
 	for _, e := range entries {
 		if e.Kind == till.CashOut {
-			all = append(all, paper.Pair{Label: "· " + page.Visible(e.Note), Value: w.bare(e.Total.Neg()), IsQuote: true})
+			all = append(all, paper.Pair{Label: "· " + page.Visible(e.Note), Value: w.bare(e.Current().Total.Neg()), IsQuote: true})
 		}
 	}
 	return all

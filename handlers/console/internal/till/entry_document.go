@@ -30,15 +30,8 @@ func entryDocument(words *page.Language, f paperFacts, isCopy bool) (paper.Docum
 	}
 
 	doc.Add(w.facts(f))
-	if f.Closing != nil {
-		w.addClosing(&doc, *f.Closing, f.withExceptions)
-	} else if f.Kind == till.Delivery {
-		doc.Add(w.received(f.Lines))
-	} else if f.Kind != till.DrawerOpened {
-		doc.Add(w.lines(f.Lines)...)
-		doc.Add(w.totals(f.Entry))
-	}
-	doc.Add(w.taxes(f.Entry))
+	w.addFigures(&doc, f)
+	doc.Add(w.corrections(f.Entry))
 	if f.balance != "" {
 		doc.Add(paper.Block{Pairs: []paper.Pair{{Label: w.say("paper.balance"), Value: words.Owes(f.balance, w.currency)}}})
 	}
@@ -51,6 +44,27 @@ func entryDocument(words *page.Language, f paperFacts, isCopy bool) (paper.Docum
 		doc.Signature = w.say("paper.signature")
 	}
 	return doc, nil
+}
+
+// addFigures adds the goods and the money of an entry, as they are corrected.
+func (w paperWriter) addFigures(doc *paper.Document, f paperFacts) {
+	e := f.Current()
+	switch e.Kind {
+	case till.Closing:
+		w.addClosing(doc, e, f.withExceptions)
+	case till.Void:
+		doc.Add(w.void(e))
+	case till.Correction:
+		doc.Add(w.correction(*e.Corrects))
+	case till.Delivery:
+		doc.Add(w.received(e.Lines))
+	case till.DrawerOpened:
+	default:
+		doc.Add(w.lines(e.Lines)...)
+		doc.Add(w.totals(e))
+		doc.Add(w.taxes(e))
+		doc.Add(w.handover(e.Handover))
+	}
 }
 
 func (w paperWriter) disclaimer(e till.Entry) string {
@@ -70,6 +84,9 @@ func (w paperWriter) facts(f paperFacts) (b paper.Block) {
 	b.Add(w.say("paper.till"), page.Visible(f.Till))
 	b.Add(w.say("paper.cashier"), page.Visible(f.Who))
 	b.Add(w.say("paper.approver"), page.Visible(f.Approver))
+	if len(f.StandsWith) > 0 && !slices.Equal(f.StandsWith, []string{f.Who}) {
+		b.Add(w.say("paper.worked_by"), w.words.People(f.StandsWith))
+	}
 	b.Add(w.say("slip.customer"), page.Visible(f.customer))
 	switch f.Kind {
 	case till.Return:

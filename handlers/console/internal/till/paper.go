@@ -10,7 +10,7 @@ import (
 )
 
 // paperFacts are an entry at a till, and what else its paper shows. The figures are those of the entry's time, whenever it
-// is printed.
+// is printed, unless the owner has corrected them.
 type paperFacts struct {
 	till.Entry
 	shop           store.Letterhead
@@ -27,6 +27,7 @@ type paperPageView struct {
 	ExceptionsToPaper bool         // a cashier may not open orders
 	Order             *link        // nil without an order that the visitor may open
 	OffersLetterhead  bool
+	CorrectHref       string // "" unless the visitor may correct the entry
 }
 
 type link struct{ Label, Href string }
@@ -38,6 +39,12 @@ func (c *Pages) paper(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
+
+	readable := access.VisitorOf(v.Context).Readable([]till.Entry{facts.Entry})
+	if len(readable) == 0 {
+		return page.Refusal{Status: http.StatusNotFound, Word: "paper.unknown"}
+	}
+	facts.Entry = readable[0]
 
 	isCopy := v.QueryParam("copy") != ""
 	path := page.PaperPath(facts.Number)
@@ -65,6 +72,9 @@ func newPaperPageView(v *page.Visit, f paperFacts) *paperPageView {
 		Exceptions:        f.withExceptions,
 		ExceptionsToPaper: visitor.IsCashier(),
 		OffersLetterhead:  visitor.MayOperate() && f.shop.Name == "",
+	}
+	if f.Kind.IsTyped() && visitor.MayOperate() {
+		view.CorrectHref = "/till/drawer?correct=" + f.Number.String()
 	}
 	if f.OrderID == "" || visitor.IsCashier() {
 		return view

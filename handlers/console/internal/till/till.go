@@ -25,6 +25,7 @@ type tillView struct {
 	Currency   string
 	Sign       string // stands for Currency beside an amount: its local symbol, or its code
 	Zero       string // an amount of nothing, with the currency's decimals
+	Who        string // the visitor's name, as the journal has it
 	CanSell    bool
 	CanManage  bool // add articles, and set limits and rounding
 
@@ -52,6 +53,7 @@ func (c *Pages) tillPage(v *page.Visit, name, title string) error {
 		Currency:    string(currency),
 		Sign:        v.Lang.CurrencySign(string(currency)),
 		Zero:        currency.Zero().String(),
+		Who:         visitor.Name(),
 		CanSell:     visitor.MaySell(),
 		CanManage:   visitor.MayOperate(),
 		HasArticles: currency != "",

@@ -5,6 +5,7 @@ import { Booking, retryDelayMs } from "../static/booking/booking.mjs";
 import { Cart } from "../static/booking/cart.mjs";
 import { Delivery } from "../static/booking/delivery.mjs";
 import { Store, Tab } from "../static/booking/storage.mjs";
+import { Voids, voidsPath } from "../static/booking/voids.mjs";
 
 export const milk = { sku: "MILK", name: "Milk", unit: "piece", quantity: "1" };
 export const bread = { sku: "BREAD", name: "Bread", unit: "piece", quantity: "1" };
@@ -44,10 +45,17 @@ export class Server {
   /** With {total, pin}, an act above that total needs an approval by that PIN. */
   limit = null;
   #approved = new Set();
+  /** The voids by their ids, and what happens to the next requests that carry one. */
+  voids = new Map();
+  voidFailures = [];
   #requestsById = new Map();
 
   fetch = async (path, { body }) => {
     const request = JSON.parse(body);
+    if (path === voidsPath) {
+      const failure = this.voidFailures.shift();
+      return failure ? failure(() => this.#handleVoid(request)) : this.#handleVoid(request);
+    }
     const handle = () => this.#handle(path, request);
     if (!request.till) {
       return handle();
@@ -67,6 +75,15 @@ export class Server {
     }
     this.#approved.add([kind, id, digest].join());
     return json(200, { name });
+  }
+
+  #handleVoid(request) {
+    const isSold = this.journal.some((entry) => entry.id === request.cart);
+    if (request.cause === "abandoned" && isSold) {
+      return refusal("cart_sold");
+    }
+    this.voids.set(request.id, request);
+    return json(201, { id: request.id });
   }
 
   #handle(path, request) {
@@ -145,6 +162,7 @@ export class MemoryStorage {
 export class Shop {
   server = new Server();
   localStorage = new MemoryStorage();
+  cashier = "beto";
   time = Date.UTC(2027, 0, 4);
   #ids = 0;
 
@@ -214,7 +232,10 @@ class Page {
       askApproval: (approval, refused) => this.askApproval(approval, refused),
       storageFullText: () => "storage full",
     };
-    this.cart = new Cart({ ...shared, device: new Store(shop.localStorage), view: cartView });
+    const device = new Store(shop.localStorage);
+    const cashier = shop.cashier;
+    this.voids = new Voids({ ...shared, device, tillName: () => "1", cashier: () => cashier });
+    this.cart = new Cart({ ...shared, device, voids: this.voids, view: cartView });
     this.delivery = new Delivery(shared);
     this.booking = new Booking({ ...shared, tillName: () => "1", view: bookingView });
   }

@@ -1,9 +1,13 @@
 // What the cashier sees of an act: the wait for its outcome, its receipt, and its refusal. booking/booking.mjs books it.
 import { Booking } from "./booking/booking.mjs";
 import { channelName } from "./booking/storage.mjs";
+import { Voids } from "./booking/voids.mjs";
 import { api, byId, complain, device, figure, fill, h, isZero, measure, moment, newKey, say, tab, till, tillName } from "./till.js";
 import { ask, modal } from "./till.input.js";
 import { askApproval, offerSwitch } from "./till.staff.js";
+import { cashRows, isOff } from "./till.cash.js";
+
+export const voids = new Voids({ api, tab, device, tillName, cashier: () => till.dataset.who, newId: newKey, now: () => Date.now() });
 
 export const booking = new Booking({
   api, tab, tillName, newId: newKey, now: () => Date.now(),
@@ -15,6 +19,8 @@ export const book = (path, request) => booking.book(path, request).then(showBook
 export const sell = (cart, payment) => booking.sell(cart, payment).then(showBooked);
 
 async function showBooked({ entry, duplicate }) {
+  if (entry.kind === "sale") voids.forget(entry.id);
+  if (entry.kind === "closing") voids.abandonAll();
   showLast();
   if (duplicate) await ask({ id: "repeat", title: say("till.repeat.title"), lead: say("till.repeat.text"), extra: receiptOf(entry) });
   else if (device.get("print")) window.comandaPrint?.(entry.number);
@@ -60,11 +66,7 @@ export const sums = (rows) => h("dl", { class: "sums" }, rows.filter(Boolean).ma
 export function moneyOf(e) {
   const back = e.kind === "return";
   if (e.kind === "delivery") return sums(e.line_items.map((l) => [l.name + (l.unit === "kilo" ? " (kg)" : ""), l.quantity]));
-  if (e.closing) {
-    const { expected, counted, difference } = e.closing;
-    const verdict = isZero(difference) ? say("till.closing.right") : difference.startsWith("-") ? say("till.closing.short") : say("till.closing.over");
-    return sums([[say("till.closing.expected"), expected], [say("till.closing.counted"), counted], [verdict, difference.replace("-", ""), isZero(difference) ? "main" : "main off"]]);
-  }
+  if (cashRows(e)) return sums(cashRows(e));
   const owed = e.kind === "sale" && e.payments.some((p) => p.way === "account");
   const standsOut = (p) => back ? p.way === "cash" : p.way === "account";
   const givesChange = e.kind === "sale" && e.payments.some((p) => p.way === "cash") && !(owed && isZero(e.change));
@@ -91,7 +93,7 @@ export function showLast(shown = true) {
   if (box.hidden) return;
   const link = paperLink(e.number, [say("till.print"), h("kbd", { "aria-hidden": "true" }, "F7")], false);
   link.setAttribute("aria-keyshortcuts", "F7");
-  box.classList.toggle("off", Boolean(e.closing) && !isZero(e.closing.difference));
+  box.classList.toggle("off", isOff(e));
   fill(box, h("h2", {}, say("till.booked", { What: nameOf(e) })), moneyOf(e), link);
   box.scrollIntoView({ block: "nearest" });
 }
@@ -124,5 +126,6 @@ export async function openTill(refresh) {
   const needsName = !device.get("name") && !("demo" in till.dataset); // a visitor sells at the sample's only till
   if (needsName && "sells" in till.dataset) await askName().then(named).catch(complain);
   offerSwitch();
+  if ("sells" in till.dataset) voids.start();
   till.dataset.ready = "";
 }

@@ -2,13 +2,13 @@
 import { Cart, isCountable } from "./booking/cart.mjs";
 import { api, button, byId, complain, device, figure, h, isZero, measure, moment, newKey, say, signOf, tab, till } from "./till.js";
 import { ask, goHome, quiet, textField } from "./till.input.js";
-import { booking, showLast } from "./till.acts.js";
+import { booking, showLast, voids } from "./till.acts.js";
 import { confirmUnusual } from "./till.unusual.js";
 import { offerFloat } from "./till.float.js";
 import { lookUp, scanned } from "./till.sell.js";
 
 export const cart = new Cart({
-  api, tab, device, newId: newKey, now: () => Date.now(),
+  api, tab, device, voids, newId: newKey, now: () => Date.now(),
   view: {
     showFault: complain,
     confirmLine: confirmUnusual,

@@ -1,12 +1,17 @@
 // The page Drawer. It shows no sum of an open drawer: the expected cash is told only by the closing, after the count.
-import { api, button, byId, complain, figure, fill, h, isZero, moment, say, tillName } from "./till.js";
+import { api, button, byId, complain, figure, fill, h, isZero, moment, say, till, tillName } from "./till.js";
 import { ask } from "./till.input.js";
-import { book, booking, moneyOf, nameOf, openTill, paperLink, sums } from "./till.acts.js";
+import { book, booking, moneyOf, nameOf, openTill, paperLink, sums, voids } from "./till.acts.js";
+import { atFirst, current, personName } from "./till.cash.js";
+import { correct } from "./till.correct.js";
+import { bookCount } from "./till.count.js";
 import { addCustomer, chooseDebtor, creditOf } from "./till.customer.js";
 
 // act asks for the amount of an act, and books it.
 async function act(form, path, request) {
-  if (await ask({ id: "act", ok: say("till.drawer.book"), books: true, ...form, submit: (values) => book(path, { ...request, ...values }) })) await refresh();
+  const isCount = request.kind === "float" || request.kind === "closing";
+  const submit = (values) => isCount ? bookCount({ ...request, ...values }) : book(path, { ...request, ...values });
+  if (await ask({ id: "act", ok: say("till.drawer.book"), books: true, ...form, submit })) await refresh();
 }
 const amountField = (label = say("till.drawer.amount"), value) => ({ name: "amount", label, value, number: true, need: true });
 
@@ -17,7 +22,12 @@ const moveCash = (kind) => act({
 
 const closeDrawer = ({ currency }) => act({
   title: say("till.kind.closing"), lead: say("till.drawer.close_lead"), ok: say("till.drawer.close"),
-  fields: [amountField(say("till.drawer.counted", { Currency: currency })), { name: "note", label: say("till.drawer.note") }],
+  fields: [
+    amountField(say("till.drawer.counted", { Currency: currency })),
+    { name: "stays", label: say("till.cash.stays_field"), number: true, need: true },
+    { name: "note", label: say("till.drawer.note") },
+  ],
+  extra: voids.openCarts > 0 && h("p", { class: "due" }, say("till.cash.open_carts", { N: voids.openCarts })),
 }, "/api/till/drawer", { kind: "closing", currency });
 
 async function takePayment() {
@@ -64,15 +74,27 @@ function sumsTable(all) {
     h("tbody", {}, all.filter((s) => !s.way).map((s) => h("tr", {}, h("th", { scope: "row" }, `${say("till.kind." + s.kind)} (${s.count})`), ways.map((way) => cell(s.kind, way)))))));
 }
 
+const correctButton = (e) => "operates" in till.dataset && e.kind !== "payment" &&
+  button(say("till.correct.do"), () => correct(e).then((done) => done && refresh()), { class: "correct", "aria-label": say("till.correct.title", { What: nameOf(e) }) });
+
+const correctionsOf = (e) => (e.corrected?.by ?? []).map((by) => h("p", { class: "quiet" },
+  say("till.correct.by", { Name: personName(by.who), Of: by.of, When: moment(by.at) }), by.note && " · " + by.note));
+
 function closingRow(e) {
-  const { sums: all, rounding, difference, opened_at } = e.closing;
-  const verdict = isZero(difference) ? say("till.drawer.right") : difference.startsWith("-") ? say("till.drawer.short", { Amount: figure(difference.slice(1)) }) : say("till.drawer.over", { Amount: figure(difference) });
-  return h("details", { class: "card", open: e.number === booking.last?.number },
-    h("summary", {}, h("b", {}, e.number), " · ", [say("till.name.is", { Name: e.till }), moment(e.at), e.who].filter(Boolean).join(" · "), " ",
-      h("span", { class: isZero(difference) ? "chip level-ok" : "chip level-warning" }, verdict),
-      e.closing.expected.startsWith("-") && [" ", h("span", { class: "chip level-warning" }, say("till.drawer.closed_below_zero"))]),
-    h("p", { class: "quiet" }, say("till.drawer.opened", { When: moment(opened_at) }), e.note && " · " + e.note),
-    sumsTable(all), !isZero(rounding) && sums([[say("till.rounding"), rounding]]), moneyOf(e), h("p", {}, paperLink(e.number, say("till.print_again"))));
+  const { closing, handover } = current(e), { sums: all, rounding, difference, opened_at } = closing;
+  const verdictOn = (amount) => isZero(amount) ? say("till.drawer.right") : amount.startsWith("-") ? say("till.drawer.short", { Amount: figure(amount.slice(1)) }) : say("till.drawer.over", { Amount: figure(amount) });
+  const chip = (text, level = "warning") => [" ", h("span", { class: "chip level-" + level }, text)];
+  const acts = h("ul", { class: "lines" });
+  const toggle = (event) => event.target.open && readActs(e.drawer, ["float", "in", "out"], 100).then((found) => fill(acts, found.map(actRow)), complain);
+  return h("details", { class: "card", open: e.number === booking.last?.number || e.drawer === booking.last?.drawer, toggle },
+    h("summary", {}, h("b", {}, e.number), " · ", [say("till.name.is", { Name: e.till }), moment(e.at), e.who].filter(Boolean).join(" · "),
+      chip(verdictOn(difference), isZero(difference) ? "ok" : "warning"),
+      !isZero(handover?.difference) && chip(say("till.kind.float") + ": " + verdictOn(handover.difference)),
+      closing.expected.startsWith("-") && chip(say("till.drawer.closed_below_zero")), e.corrected && chip(say("till.correct.chip"), "ok")),
+    h("p", { class: "quiet" }, say("till.drawer.opened", { When: moment(opened_at) }),
+      e.stands_with && " · " + say("till.cash.worked_by", { Names: e.stands_with.map(personName).join(", ") }), e.note && " · " + e.note),
+    sumsTable(all), !isZero(rounding) && sums([[say("till.rounding"), rounding]]), moneyOf(e), correctionsOf(e),
+    h("p", { class: "buttons" }, paperLink(e.number, say("till.print_again")), correctButton(e)), acts);
 }
 
 async function showClosings(cursor = "") {
@@ -82,14 +104,34 @@ async function showClosings(cursor = "") {
     next && button(say("till.show_more"), () => showClosings(next).catch(complain)));
 }
 
+async function readActs(drawer, kinds, limit) {
+  const pages = await Promise.all(kinds.map((kind) => api.read("/api/till/journal", { drawer, kind, limit })));
+  return pages.flatMap((p) => p.items).sort((a, b) => b.seq - a.seq);
+}
+
+function actRow(e) {
+  const { total, handover } = current(e), difference = handover?.difference;
+  const off = !isZero(difference) && say(difference.startsWith("-") ? "till.cash.float_short" : "till.cash.float_over") + " " + figure(difference.replace("-", ""));
+  return h("li", {},
+    h("span", { class: "what" }, h("b", {}, nameOf(e)), h("small", {}, [moment(e.at), e.who, e.customer_id, e.note, atFirst(e.total, total)].filter(Boolean).join(" · ")),
+      off && h("small", { class: "short" }, off)),
+    h("b", { class: "num" }, (e.kind === "out" ? "−" : "") + figure(total)), paperLink(e.number), correctButton(e));
+}
+
 // showActs lists what was booked on this page since the drawers were opened.
 async function showActs(drawers) {
-  const pages = await Promise.all(drawers.flatMap((d) => ["float", "in", "out", "payment"].map((kind) => api.read("/api/till/journal", { drawer: d.id, kind, limit: 20 }))));
-  const acts = pages.flatMap((p) => p.items).sort((a, b) => b.seq - a.seq).slice(0, 20);
+  const found = await Promise.all(drawers.map((d) => readActs(d.id, ["float", "in", "out", "payment"], 20)));
+  const acts = found.flat().sort((a, b) => b.seq - a.seq);
   byId("acts").hidden = !acts.length;
-  fill(byId("acts").querySelector("ul"), acts.map((e) => h("li", {},
-    h("span", { class: "what" }, h("b", {}, nameOf(e)), h("small", {}, [moment(e.at), e.who, e.customer_id, e.note].filter(Boolean).join(" · "))),
-    h("b", { class: "num" }, (e.kind === "out" ? "−" : "") + figure(e.total)), paperLink(e.number))));
+  fill(byId("acts").querySelector("ul"), acts.map(actRow));
+}
+
+// A paper's link names the entry to correct. It leaves the address, so that a reload does not ask again.
+async function correctFromLink() {
+  const number = new URLSearchParams(location.search).get("correct");
+  if (!number || !("operates" in till.dataset)) return;
+  history.replaceState(null, "", location.pathname);
+  if (await correct(await api.read("/api/till/journal/" + encodeURIComponent(number)))) await refresh();
 }
 
 async function refresh() {
@@ -115,4 +157,4 @@ byId("take-payment").addEventListener("click", takePayment);
 byId("add-customer").addEventListener("click", () => newCustomer().catch(complain));
 byId("set-new-limit")?.addEventListener("click", setNewCustomerLimit);
 byId("set-rounding")?.addEventListener("click", setRounding);
-openTill(refresh);
+openTill(refresh).then(correctFromLink).catch(complain);

@@ -2,7 +2,9 @@
 // a cashier types the customer's cash without looking.
 import { api, say, tab, till, tillName } from "./till.js";
 import { ask, quiet } from "./till.input.js";
-import { book } from "./till.acts.js";
+import { moneyOf } from "./till.acts.js";
+import { isOff } from "./till.cash.js";
+import { bookCount } from "./till.count.js";
 import { cart, queue } from "./till.cart.js";
 import { scanned } from "./till.sell.js";
 
@@ -35,9 +37,10 @@ export async function offerFloat() {
 
 async function askFloat(currency) {
   await quiet();
-  return ask({
+  const float = await ask({
     id: "offer-float", title: say("till.float.title"), lead: say("till.float.lead"), ok: say("till.drawer.book"), pass: say("till.float.pass"), books: true, onScan: scanned,
     fields: [{ name: "amount", label: say("till.kind.float"), number: true }],
-    submit: ({ amount }) => book("/api/till/drawer", { kind: "float", amount, currency }),
+    submit: ({ amount }) => bookCount({ kind: "float", amount, currency }),
   });
+  if (float && isOff(float)) await ask({ id: "float-differs", title: say("till.cash.differs"), lead: say("till.cash.differs_lead"), extra: moneyOf(float) });
 }

@@ -10,6 +10,7 @@ import { cart, showCart } from "./till.cart.js";
 // pay asks for the payments and books the sale, until that is done or the cashier leaves. A refusal keeps the cart.
 export async function pay() {
   if (!cart.priced) return cart.reprice(); // the cashier must see a total first
+  cart.showTotal();
   const paying = { parts: [], way: "cash", amount: "", customer: null };
   for (let fault = null; cart.priced && await askPayment(paying, fault);) {
     try {

@@ -4,6 +4,7 @@ import { Fault } from "./api.mjs";
 
 /** @import { Api, Entry, PricedLine } from "./api.mjs" */
 /** @import { Store, Tab } from "./storage.mjs" */
+/** @import { Voids } from "./voids.mjs" */
 
 /**
  * A line as the cashier has asked for it. Numbers are the text that was typed.
@@ -31,6 +32,7 @@ import { Fault } from "./api.mjs";
  * @property {Line[]} lines
  * @property {Warning[]} warnings
  * @property {Entry | null} priced null if there are no lines, or the server has not priced them.
+ * @property {{by: string}} [shown] The cashier who has last shown its total for payment, and may have taken the money.
  */
 
 /** @typedef {CartState & {id: string, at: number}} ParkedCart */
@@ -61,6 +63,7 @@ export class Cart {
   #tab;
   #device;
   #view;
+  #voids;
   #newId;
   #now;
   #selected = -1;
@@ -71,14 +74,16 @@ export class Cart {
    * @param {Tab} options.tab
    * @param {Store} options.device
    * @param {CartView} options.view
+   * @param {Voids} options.voids
    * @param {() => string} options.newId
    * @param {() => number} options.now
    */
-  constructor({ api, tab, device, view, newId, now }) {
+  constructor({ api, tab, device, view, voids, newId, now }) {
     this.#api = api;
     this.#tab = tab;
     this.#device = device;
     this.#view = view;
+    this.#voids = voids;
     this.#newId = newId;
     this.#now = now;
   }
@@ -181,7 +186,15 @@ export class Cart {
     await this.#setLines([...this.lines]);
   }
 
+  /** Call it when the total is shown for payment. */
+  showTotal() {
+    this.#update({ shown: { by: this.#voids.cashier } });
+    this.#voids.watch();
+  }
+
+  /** Ends the cart without a sale. */
   clear() {
+    this.#voids.noteEmptied(this.#state);
     this.#tab.update({ cart: undefined });
   }
 
@@ -219,7 +232,10 @@ export class Cart {
     // The key comes with the first line, so copies of an empty cart become sales of their own.
     const key = this.lines.length === 0 ? this.#newId() : this.key;
     const noted = priced ? this.#noteListPrices(lines, priced) : lines;
-    this.#update({ key, lines: noted, priced });
+    const shown = this.lines.length > 0 ? this.#state.shown : undefined;
+    this.#voids.noteChange(this.#state, { lines: noted, priced });
+    this.#update({ key, lines: noted, priced, shown });
+    this.#voids.watch();
 
     if (changedAt >= 0) {
       this.#selected = changedAt;
@@ -282,7 +298,7 @@ export class Cart {
       return;
     }
     this.#device.set("parked", [...this.parked, { ...this.#state, id: this.#newId(), at: this.#now() }]);
-    this.clear();
+    this.#tab.update({ cart: undefined });
   }
 
   /**
@@ -315,6 +331,6 @@ function canMerge(line) {
  * Returns a line as the API takes it. The API refuses members that it does not know.
  * @param {Line} line
  */
-function lineItem({ sku, name, quantity, amount, price, discount, tax_rate }) {
+export function lineItem({ sku, name, quantity, amount, price, discount, tax_rate }) {
   return { sku, name: sku ? undefined : name, quantity, amount, price, discount, tax_rate };
 }
