@@ -188,6 +188,10 @@ var allowed = map[string]map[string]string{
 		"beginsWithMagic: os.Open(path)":                         "an encrypted backup, by the form of its name, and no link",
 		"remove: store.RemoveFile(filepath.Join(s.dir, b.name))": "the same",
 	},
+	"handlers/internal/printing/usb_linux.go": {
+		`model: os.ReadFile(u.interfaceOf(node) + "/../" + attribute)`:                        "a text in sysfs",
+		"open: os.OpenFile(path, os.O_RDWR|unix.O_NONBLOCK|unix.O_NOFOLLOW|unix.O_NOCTTY, 0)": "a printer's character device, and no link",
+	},
 	"handlers/internal/whole/kept.go": {
 		"ReadKept: os.ReadFile(settingsFile + keptSuffix)": "a note: its name is the settings' with more behind it",
 	},

@@ -19,6 +19,7 @@ const cashierToken = "comanda_CASHIER"
 var cashiersRoutes = []string{
 	"POST /logout", "GET /manual/sell", "GET /till/paper/:id", "GET /till/account/:id", "GET /settings/logo",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /api/till/customers", "GET /api/till/sales",
+	"GET /api/till/printer", "POST /api/till/print-jobs", "GET /api/till/print-jobs/:id",
 	"GET /api/till", "GET /api/till/journal", "GET /api/till/journal/:id", "GET /api/articles", "GET /api/articles/:id",
 	"GET /till/receive", "POST /api/till/deliveries", "GET /api/till/staff", "POST /api/till/switch", "POST /api/till/approvals",
 	"POST /api/till/sales", "POST /api/till/returns", "POST /api/till/payments", "POST /api/till/drawer", "POST /api/till/voids",

@@ -49,6 +49,7 @@ var notForPrograms = []string{
 	"GET /reports", "GET /reports/articles", "GET /reports/cashiers", "GET /reports/debts",
 	"GET /centre", "GET /centre/orders",
 	"POST /settings/refunds",
+	"GET /settings/printers", "POST /settings/printers", "POST /settings/printers/remove", "POST /settings/printers/test",
 	"GET /cashiers", "POST /cashiers", "POST /cashiers/pin", "POST /cashiers/rights", "GET /till/receive",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
 	"GET /restore", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up", "POST /restore/step",
@@ -213,6 +214,7 @@ func TestOpenAPIAnswers(t *testing.T) {
 	answered{newRig(t), a.came}.centre()
 	answered{newRig(t), a.came}.till()
 	answered{newRig(t), a.came}.staff()
+	answered{newPrintingCounter(t).rig, a.came}.printJobs()
 	answered{newRig(t), a.came}.runs()
 	a.orders()
 	a.tickets()

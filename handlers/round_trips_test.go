@@ -205,7 +205,7 @@ func (c *counter) addresses() map[string][]string {
 		"/runs/:id": {run}, "/api/runs/:id": {run},
 		"/orders/:id": orders, "/api/orders/:id": orders, "/tickets/:id": {dead}, "/api/tickets/:id": {dead}, "/deliveries/:id": {"2"}, "/api/deliveries/:id": {"2"},
 		"/customers/:id": {"lupe", "CUS-7"}, "/api/customers/:id": {"lupe"}, "/till/account/:id": {"lupe"}, "/api/articles/:id": {"S1"},
-		"/till/paper/:id": {number}, "/api/till/journal/:id": {number},
+		"/till/paper/:id": {number}, "/api/till/journal/:id": {number}, "/api/till/print-jobs/:id": {number},
 		"/manual/:id": {"sell"}, "/static/:id": {"none"}, "/problems/:id": {"conflict"}, "/welcome/:id": {"none"},
 
 		"/orders": {"", "?q=sal", "?q=lupe", "?state=needs_you"}, "/search": {"?q=lupe"}, "/api/search": {"?q=sal"}, "/rail": {"", "?status=dead"},

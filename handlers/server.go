@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/inbox"
 	"comanda/handlers/internal/api"
+	"comanda/handlers/internal/printing"
 	"comanda/handlers/internal/problem"
 	"comanda/handlers/triage"
 	"comanda/schema/trouble"
@@ -51,6 +52,8 @@ type Options struct {
 	Graph any
 	// Console answers / and the pages below it; nil answers 404 there.
 	Console Pages
+	// Printing drives the tills' receipt printers; with nil no till has one. The console has it.
+	Printing *printing.Spooler
 	// Metrics answers /metrics; nil answers 404.
 	Metrics http.Handler
 	// Observe is called after each answer and must be quick. It may be nil.
@@ -190,6 +193,7 @@ func New(opt Options) *Server {
 		Director:     &s.director,
 		Gate:         s.gate,
 		Inbox:        s.inbox,
+		Printing:     opt.Printing,
 		Rules:        opt.Rules,
 		RunRelay:     opt.RunRelay,
 		TargetNames:  opt.TargetNames,

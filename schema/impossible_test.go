@@ -232,6 +232,8 @@ var impossible = []struct {
 		insert("outbox", "aggregate_id", "'S'", "effect_type", "'part_refund'"), "sold at the till"},
 	{"a second rounding of cash", insert("till_settings", "id", "2"), "till_settings_one"},
 	{"a third way to type costs", insert("till_settings", "costs", "'some'"), "till_settings_costs"},
+	{"a printer of another width", insert("till_printers", "line_width", "40"), "till_printers_width"},
+	{"a drawer on another pin", insert("till_printers", "drawer_pin", "1"), "till_printers_pin"},
 
 	{"another history", insert("operator_log") + "; UPDATE operator_log SET who = 'nobody'", "operator_log is append-only"},
 	{"a shorter history", insert("operator_log") + "; DELETE FROM operator_log", "operator_log is append-only"},

@@ -216,6 +216,7 @@ var good = map[string][]string{
 		"currency", "''", "total", "''", "rounding", "''", "change", "''", "line_items", "''", "payments", "''", "closing", "''", "note", "''", "who", "''", "at", "1"},
 	"drawers":       {"till", "''", "currency", "''", "id", "1", "opened_at", "1", "sums", "''"},
 	"till_settings": {"id", "1", "cash_step", "''"},
+	"till_printers": {"till", "'1'", "address", "'a:9100'", "line_width", "32", "cuts", "0", "drawer_pin", "2"},
 	"letterhead":    {"id", "1", "name", "''", "note", "''", "language", "''", "paper", "'80'"},
 	"login_debts":   {"kind", "'account'", "subject", "'ana'", "debt_ms", "1", "boot", "'b'", "asked_ms", "1", "told", "0"},
 	"approvals":     {"kind", "'sale'", "act_id", "'1'", "digest", "'d'", "cashier", "'eva'", "approver", "'ana'", "boot", "'b'", "born_ms", "1"},

@@ -21,6 +21,7 @@ type (
 	TypedPrice    = stock.TypedPrice
 	JournalFilter = journal.JournalFilter
 	TillOutcome   = journal.Outcome
+	TillPrinter   = journal.Printer
 	ArticleLabel  = stock.ArticleLabel
 	Debtor        = shop.Debtor
 	Debt          = shop.Debt

@@ -154,7 +154,7 @@ func (a *Appliance) recordServer(ctx context.Context, first func(*store.Tx) erro
 	return err
 }
 
-func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
+func (a *Appliance) handlerOptions(pages *console.Console) handlers.Options {
 	c, k := a.server.config, a.server.keys
 	opt := handlers.Options{
 		DB: a.db, Graph: a.env.graph(c.Remote), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
@@ -163,7 +163,7 @@ func (a *Appliance) handlerOptions(pages handlers.Pages) handlers.Options {
 		Senders: k.Senders, Sources: k.Sources, Marks: a.holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
 		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
-		Now: a.env.Now, Space: a.env.Disk.Space,
+		Now: a.env.Now, Space: a.env.Disk.Space, Printing: pages.Printing(),
 	}
 	if k.Pair != nil {
 		opt.Certified = k.Pair.Certifies
@@ -206,6 +206,7 @@ func (a *Appliance) consoleOptions() console.Options {
 	opt.Troubles = func() trouble.List { return a.server.handlers.TroubleList() } // the handlers are built after the console
 	opt.ListFailure = func(source string) error { return a.server.handlers.Inbox().ListFailure(source) }
 	opt.Uses = a.lostUses
+	opt.PrinterNetwork = printerNetwork(a.network)
 	opt.NoUnsigned = !c.Webhooks.Unsigned()
 	opt.RefundsUnsigned = refundsUnsigned(c)
 	opt.PaidRefunds = c.PaidRefunds()

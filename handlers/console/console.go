@@ -17,6 +17,7 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/console/internal/till"
+	"comanda/handlers/internal/printing"
 )
 
 var library = page.NewLibrary(
@@ -71,6 +72,7 @@ func New(opt Options) *Console {
 	c.customers = &customers.Pages{Site: site, Presets: opt.Presets}
 	c.reports = &reports.Pages{Site: site}
 	c.till = &till.Pages{Site: site}
+	c.till.Printing = printing.New(printing.Options{DB: opt.DB, Papers: c.till.Document, Network: opt.PrinterNetwork, Log: opt.Log})
 	c.orders = &orders.Pages{Site: site, Rules: opt.Rules, Setup: opt.Setup, ListFailure: opt.ListFailure}
 	c.backup = &backup.Pages{Site: site, Backups: opt.Backups, Keeper: opt.Keeper, ReadAccountChange: c.settings.ReadAccountChange}
 	c.runs = &runs.Pages{Site: site}
@@ -111,8 +113,12 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 // ShowError answers with the page for an unknown address, a change to a held file, or a defect.
 func (c *Console) ShowError(e echo.Context, status int) error { return c.site.ShowError(e, status) }
 
-// Close ends the streams and waits for the background goroutines.
+// Printing drives the tills' receipt printers, for handlers.Options. It is the console's, which words the papers.
+func (c *Console) Printing() *printing.Spooler { return c.till.Printing }
+
+// Close ends the streams and the print jobs, and waits for the background goroutines.
 func (c *Console) Close() error {
+	c.till.Printing.Close()
 	c.site.Close()
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/graph"
 	"comanda/handlers/internal/paidrefund"
+	"comanda/handlers/internal/printing"
 	"comanda/handlers/internal/recovery"
 	"comanda/handlers/internal/uses"
 	"comanda/handlers/internal/whole"
@@ -51,6 +52,8 @@ type Options struct {
 	Missing func(*store.Tx) ([]string, error)
 	// ListFailure returns why the server's last read of a source's list failed, or nil. It may be nil.
 	ListFailure func(source string) error
+	// PrinterNetwork is the way to receipt printers on the network. The zero value reaches none.
+	PrinterNetwork printing.Network
 	// Restart has the server start anew once the running requests are answered. With nil, saved settings wait for a
 	// restart by hand.
 	Restart func(Restart)

@@ -106,6 +106,17 @@ CREATE TABLE till_settings (
   new_customer_limit  TEXT    NOT NULL DEFAULT '0' -- the credit limit of a customer who is added at a till
 ) STRICT;
 
+-- The receipt printer of each till that has one.
+CREATE TABLE till_printers (
+  till        TEXT    NOT NULL PRIMARY KEY,
+  address     TEXT    NOT NULL, -- HOST:PORT, or the path of a USB printer
+  line_width  INTEGER NOT NULL  -- in characters
+              CONSTRAINT till_printers_width CHECK (line_width IN (32, 42, 48)),
+  cuts        INTEGER NOT NULL,
+  drawer_pin  INTEGER NOT NULL  -- 0 without a cash drawer
+              CONSTRAINT till_printers_pin CHECK (drawer_pin IN (0, 2, 5))
+) STRICT, WITHOUT ROWID;
+
 -- How the shop appears on receipts. It is in the database so that every process and backup has it.
 CREATE TABLE letterhead (
   id        INTEGER NOT NULL PRIMARY KEY CONSTRAINT letterhead_one CHECK (id = 1),

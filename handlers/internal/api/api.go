@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/printing"
 	"comanda/handlers/triage"
 	"comanda/store"
 )
@@ -24,6 +25,7 @@ type Service struct {
 	Director     *triage.Director // books the till's sales
 	Gate         *access.Gate     // checks PINs
 	Inbox        Inbox
+	Printing     *printing.Spooler
 	Rules        *classify.Rules
 	RunRelay     func(context.Context) (RelayRun, error)
 	TargetNames  []string

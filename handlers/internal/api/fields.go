@@ -36,17 +36,20 @@ func (s *Service) readFields(c echo.Context, known []string, into map[string]any
 }
 
 // previewAsked reads ?preview=1. An unreadable value is an error, so that a mistyped preview never acts.
-func previewAsked(c echo.Context) (bool, error) {
-	if !c.QueryParams().Has("preview") {
+func previewAsked(c echo.Context) (bool, error) { return flagAsked(c, "preview") }
+
+// flagAsked reads a parameter that is 1 or 0. A missing one is 0.
+func flagAsked(c echo.Context, name string) (bool, error) {
+	if !c.QueryParams().Has(name) {
 		return false, nil
 	}
-	switch c.QueryParam("preview") {
+	switch c.QueryParam(name) {
 	case "0", "false":
 		return false, nil
 	case "1", "true":
 		return true, nil
 	}
-	return false, problem.BadRequest(`"preview" must be 1 or 0`)
+	return false, problem.BadRequest(`"` + name + `" must be 1 or 0`)
 }
 
 // holdsNull reports a null, which encoding/json would read as false, 0 or "": "happened": null must not mean no.

@@ -105,6 +105,10 @@ func (s *Service) tillRoutes() []access.Route {
 		{Method: post, Path: "/api/till/voids", Level: access.Till, Handler: s.postVoid},
 		{Method: post, Path: "/api/till/customers", Level: access.Till, Handler: s.postTillCustomer},
 
+		{Method: get, Path: "/api/till/printer", Level: access.TillView, Handler: s.getTillPrinter},
+		{Method: get, Path: "/api/till/print-jobs/:id", Level: access.TillView, Handler: s.getPrintJob},
+		{Method: post, Path: "/api/till/print-jobs", Level: access.Till, Handler: s.postPrintJob},
+
 		{Method: put, Path: "/api/till", Level: access.Operate, Handler: s.putTill},
 		{Method: post, Path: "/api/till/corrections", Level: access.Operate, Handler: s.postCorrection},
 		{Method: put, Path: "/api/till/new-customers", Level: access.Operate, Handler: s.putNewCustomerLimit},

@@ -39,8 +39,12 @@ func readRequest(c echo.Context, into any) error {
 	return nil
 }
 
-// readTillAct is readRequest for an act that bears its cashier's name. It also reads ?preview=1.
+// readTillAct is readRequest for an act that bears its cashier's name. It also reads ?preview=1, and what is asked of the
+// printer.
 func readTillAct(c echo.Context, into any, r *till.Request) (preview bool, err error) {
+	if err := notePrintWish(c); err != nil {
+		return false, err
+	}
 	if preview, err = previewAsked(c); err != nil {
 		return false, err
 	}
@@ -90,7 +94,7 @@ func (s *Service) postSale(c echo.Context) error {
 			answer.Shortages = append(answer.Shortages, shortage{l.SKU, l.Name, level.Sub(l.Quantity).Short()})
 		}
 	}
-	return created(c, !preview && !answer.Repeat, answer, problem.OfTriage(err))
+	return s.answerAct(c, preview, answer.TillOutcome, answer, problem.OfTriage(err))
 }
 
 // levelsOf reads a cart's articles for their levels. A failure costs only the warnings, and stops no sale.
@@ -143,5 +147,5 @@ func (s *Service) book(c echo.Context, preview bool, act func(*store.Tx) (store.
 		out, err = act(tx)
 		return err
 	})
-	return created(c, !preview && !out.Repeat, out, err)
+	return s.answerAct(c, preview, out, out, err)
 }

@@ -39,6 +39,7 @@ INSERT INTO sales_sums VALUES ('people', 1, 1, 0, 0, '');
 INSERT INTO sales_due VALUES (900, 1);
 INSERT INTO sales_of_orders VALUES (900, '[]');
 INSERT INTO till_exceptions VALUES ('ana', 'discount', 1, 1);
+INSERT INTO till_printers VALUES ('caja ñ', '/dev/usb/lp0', 32, 0, 2);
 INSERT INTO rules VALUES ('never', 'mail');
 INSERT INTO refused_bodies (received_at, problem, detail, body, body_bytes) VALUES (1, 'json', '', X'', 0);
 INSERT INTO sources (name, seen_at) VALUES ('shop', 1);

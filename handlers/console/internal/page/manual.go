@@ -87,6 +87,7 @@ var HelpSections = map[string]string{
 	"slip":          "setup#the-receipt-for-a-customer",
 	"paper":         "setup#the-receipt-for-a-customer",
 	"account_paper": "setup#the-receipt-for-a-customer",
+	"printers":      "printer",
 	"error":         "operate",
 	"import":        "credit#import-credit-limits",
 	"reconcile":     "reports#reconcile-a-statement",

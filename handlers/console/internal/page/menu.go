@@ -40,7 +40,7 @@ var sections = map[string]section{
 	"centre":    {path: "/centre", pages: []string{"centre", "box_orders"}},
 	"reconcile": {path: "/reconcile", pages: []string{"reconcile"}},
 	"sources":   {path: "/sources", pages: []string{"sources", "deliver"}},
-	"settings":  {path: "/settings", pages: []string{"setting", "letterhead", "keeper", "network"}},
+	"settings":  {path: "/settings", pages: []string{"setting", "letterhead", "printers", "keeper", "network"}},
 	"backups":   {path: BackupsPath, pages: []string{"backups"}},
 	"manual":    {path: "/manual", pages: []string{"manual"}},
 	"technical": {path: "/technical", pages: []string{"technical"}},

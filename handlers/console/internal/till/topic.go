@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/printing"
 )
 
 //go:embed templates words static
@@ -18,6 +19,7 @@ var Topic = &page.Topic{Name: "till", Files: files}
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {
 	*page.Site
+	Printing *printing.Spooler
 }
 
 // Routes lists the pages with their access levels.
@@ -32,5 +34,9 @@ func (c *Pages) Routes() []access.Route {
 		screen("/till/receive", "till_receive", "till_receive.title"),
 		c.Route(http.MethodGet, "/till/paper/:id", access.TillView, c.paper),
 		c.Route(http.MethodGet, "/till/account/:id", access.TillView, c.accountPaper),
+		c.Form(printersPath, c.printers),
+		c.Post(printersPath, c.setPrinter),
+		c.Post(printersPath+"/remove", c.removePrinter),
+		c.Post(printersPath+"/test", c.testPrinter),
 	}
 }

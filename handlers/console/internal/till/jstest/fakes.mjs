@@ -172,6 +172,7 @@ export class Shop {
   }
 
   newId = () => "id-" + ++this.#ids;
+  queryOfAct = () => "";
 
   /** Opens a page in a new tab, or in the tab with this sessionStorage. */
   open(sessionStorage = new MemoryStorage()) {
@@ -237,7 +238,7 @@ class Page {
     this.voids = new Voids({ ...shared, device, tillName: () => "1", cashier: () => cashier });
     this.cart = new Cart({ ...shared, device, voids: this.voids, view: cartView });
     this.delivery = new Delivery(shared);
-    this.booking = new Booking({ ...shared, tillName: () => "1", view: bookingView });
+    this.booking = new Booking({ ...shared, tillName: () => "1", queryOfAct: shop.queryOfAct, view: bookingView });
   }
 
   sell() {

@@ -3,6 +3,7 @@ import { Booking } from "./booking/booking.mjs";
 import { channelName } from "./booking/storage.mjs";
 import { Voids } from "./booking/voids.mjs";
 import { api, byId, complain, device, figure, fill, h, isZero, measure, moment, newKey, say, tab, till, tillName } from "./till.js";
+import { findPrinter, printBooked, printer } from "./till.printer.js";
 import { ask, modal } from "./till.input.js";
 import { askApproval, offerSwitch } from "./till.staff.js";
 import { cashRows, isOff } from "./till.cash.js";
@@ -10,6 +11,7 @@ import { cashRows, isOff } from "./till.cash.js";
 export const voids = new Voids({ api, tab, device, tillName, cashier: () => till.dataset.who, newId: newKey, now: () => Date.now() });
 
 export const booking = new Booking({
+  queryOfAct: (isRetry) => printer.queryOfAct(isRetry),
   api, tab, tillName, newId: newKey, now: () => Date.now(),
   view: { lock: lockPage, unlock: unlockPage, confirmOverdue, askApproval, droppedText, storageFullText: () => say("till.fault.storage") },
 });
@@ -23,7 +25,7 @@ async function showBooked({ entry, duplicate }) {
   if (entry.kind === "closing") voids.abandonAll();
   showLast();
   if (duplicate) await ask({ id: "repeat", title: say("till.repeat.title"), lead: say("till.repeat.text"), extra: receiptOf(entry) });
-  else if (device.get("print")) window.comandaPrint?.(entry.number);
+  else printBooked(entry);
   return entry;
 }
 
@@ -113,7 +115,7 @@ async function askName() {
 export async function openTill(refresh) {
   const named = () => {
     byId("till-name").textContent = say("till.name.is", { Name: tillName() });
-    return refresh?.();
+    return Promise.all([findPrinter(), refresh?.()]);
   };
   byId("till-name").addEventListener("click", () => askName().then(named).catch(complain));
   byId("print-always").checked = !!device.get("print");

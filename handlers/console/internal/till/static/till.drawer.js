@@ -30,6 +30,11 @@ const closeDrawer = ({ currency }) => act({
   extra: voids.openCarts > 0 && h("p", { class: "due" }, say("till.cash.open_carts", { N: voids.openCarts })),
 }, "/api/till/drawer", { kind: "closing", currency });
 
+const openDrawer = () => act({
+  title: say("till.printer.open_drawer"), lead: say("till.printer.open_lead"), ok: say("till.printer.open_drawer"),
+  fields: [{ name: "note", label: say("till.drawer.note") }],
+}, "/api/till/drawer", { kind: "no_sale" });
+
 async function takePayment() {
   const c = await chooseDebtor();
   if (!c) return;
@@ -154,6 +159,7 @@ async function refresh() {
 
 for (const kind of ["float", "in", "out"]) byId(kind).addEventListener("click", () => moveCash(kind));
 byId("take-payment").addEventListener("click", takePayment);
+byId("open-drawer").addEventListener("click", openDrawer);
 byId("add-customer").addEventListener("click", () => newCustomer().catch(complain));
 byId("set-new-limit")?.addEventListener("click", setNewCustomerLimit);
 byId("set-rounding")?.addEventListener("click", setRounding);

@@ -51,6 +51,7 @@ export class Booking {
   #newId;
   #now;
   #tillName;
+  #queryOfAct;
   #isSettling = false;
   #endDelay = () => {};
 
@@ -62,14 +63,16 @@ export class Booking {
    * @param {() => string} options.newId
    * @param {() => number} options.now
    * @param {() => string} options.tillName
+   * @param {(isRetry: boolean) => string} options.queryOfAct What an attempt asks of the receipt printer.
    */
-  constructor({ api, tab, view, newId, now, tillName }) {
+  constructor({ api, tab, view, newId, now, tillName, queryOfAct }) {
     this.#api = api;
     this.#tab = tab;
     this.#view = view;
     this.#newId = newId;
     this.#now = now;
     this.#tillName = tillName;
+    this.#queryOfAct = queryOfAct;
   }
 
   /** Whether an act waits for its outcome. */
@@ -210,7 +213,7 @@ export class Booking {
   async #sendUntilAnswered(act, wasSent) {
     try {
       for (;;) {
-        const result = await this.#send(act);
+        const result = await this.#send(act, wasSent);
         if (!(result instanceof Fault)) {
           return { entry: result, duplicate: Boolean(result.repeat) && !wasSent };
         }
@@ -229,11 +232,12 @@ export class Booking {
   /**
    * Makes one attempt. An overdue act is only previewed, which finds its entry if it was booked, and books nothing.
    * @param {PendingAct} act
+   * @param {boolean} isRetry
    * @returns {Promise<Entry | Fault>}
    */
-  async #send(act) {
+  async #send(act, isRetry) {
     const age = Math.abs(this.#now() - act.at); // the clock may have been set back
-    const path = age < overdueAfterMs ? act.path : act.path + "?preview=1";
+    const path = age < overdueAfterMs ? act.path + this.#queryOfAct(isRetry) : act.path + "?preview=1";
     let entry;
     try {
       entry = await this.#api.call("POST", path, act.body);

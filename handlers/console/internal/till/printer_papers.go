@@ -1,0 +1,71 @@
+package till
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/paper"
+	"comanda/handlers/internal/printing"
+	"comanda/handlers/internal/uses"
+	"comanda/store"
+)
+
+// Document builds a paper for a receipt printer. It is a printing.Papers.
+func (c *Pages) Document(ctx context.Context, subject printing.Subject) (doc paper.Document, err error) {
+	wordsOf := func(shop store.Letterhead) *page.Language {
+		return cmp.Or(c.Languages()[shop.Language], c.LanguageOf(&http.Request{Header: subject.Header}))
+	}
+	err = c.DB.View(ctx, func(tx *store.Tx) error {
+		switch {
+		case subject.IsTest:
+			shop, err := tx.Letterhead()
+			if err != nil {
+				return err
+			}
+			doc, err = testDocument(wordsOf(shop), shop)
+			return err
+		case subject.CustomerID != "":
+			var facts accountFacts
+			err := facts.read(tx, subject.CustomerID)
+			if err != nil {
+				return err
+			}
+			shopUses, err := uses.Read(tx, c.LedgerTypes)
+			if err != nil {
+				return err
+			}
+			doc = accountDocument(wordsOf(facts.shop), facts, shopUses)
+			return nil
+		}
+		var facts paperFacts
+		err := facts.read(tx, subject.Number)
+		if err != nil {
+			return err
+		}
+		doc, err = entryDocument(wordsOf(facts.shop), facts, subject.IsCopy)
+		return err
+	})
+	return doc, err
+}
+
+// testDocument shows whether width, accents, logo and barcode come out right.
+func testDocument(words *page.Language, shop store.Letterhead) (paper.Document, error) {
+	const scanned = "COMANDA"
+	barcode, err := paper.NewBarcode(scanned, "")
+	if err != nil {
+		return paper.Document{}, err
+	}
+	doc := paper.Document{
+		Head:    letterheadOf(shop),
+		Title:   words.Say("printers.test.title"),
+		Barcode: barcode,
+		Foot:    []paper.Line{{Text: scanned}},
+	}
+	width := paper.TextBlock(words.Say("printers.test.width"))
+	width.Add("<--", "-->")
+	doc.Add(width)
+	doc.Add(paper.TextBlock(words.Say("printers.test.accents")), paper.TextBlock("áéíóú ÁÉÍÓÚ ñÑ üÜ ¿¡"))
+	return doc, nil
+}

@@ -1,0 +1,21 @@
+// Package printing sends a till's papers to its receipt printer, and opens the cash drawer that is plugged into it.
+//
+// It is at-most-once on purpose, and so uses no ticket of the outbox. A lost receipt costs a copy, but a drawer that opens
+// late, or twice, may open with nobody in front of it. A job lives in memory, is tried once, and expires within seconds.
+//
+// Invariants, and the tests that hold them:
+//
+//   - only the request that made a commit opens the drawer: TestDrawerOpensOnceForAnAct in package handlers, and
+//     TestKillsNeverOpenTheDrawerTwice in package e2e
+//   - a printer that is stopped, or does not read, gets no job that it could carry out later: TestStoppedPrinterGetsNothing,
+//     TestPrinterThatNeverReads
+//   - a job that has waited is dropped: TestJobsExpire
+//   - what the kernel still holds of a failed job is discarded: TestAbortResetsTheConnection
+//   - only the first print of a fresh entry lacks the mark of a copy: TestOnlyTheFirstPrintIsNoCopy
+//   - no file but a device of Linux's driver usblp is opened: TestOnlyAPrinterIsOpened
+//
+// # Limits
+//
+// A printer that answers no status query may be out of paper unnoticed, and then keeps a job, its kick included, until it is
+// refilled. Any printer can do so with a job that arrives in the moment in which its paper ends.
+package printing
