@@ -40,7 +40,7 @@ func TestModulesImportEachOther(t *testing.T) {
 			load(path.Join(path.Dir(address), imported[1]))
 		}
 	}
-	for _, address := range []string{"/till", "/till/return", "/till/drawer"} {
+	for _, address := range []string{"/till", "/till/return", "/till/drawer", "/till/receive"} {
 		tag := moduleTag.FindStringSubmatch(s.get(address).body)
 		if tag == nil {
 			t.Fatalf("%s has no module", address)
