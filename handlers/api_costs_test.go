@@ -83,6 +83,8 @@ func TestCashierSeesNoCost(t *testing.T) {
 	sale := c.sell("cash 50 + account", "C 2", "L 1")
 	ids := []string{"C", "L", "lupe", "1", sale.Number.String(), sale.OrderID, c.back(sale, "1").entry().Number.String()}
 	ids = append(ids, c.act("till/drawer", `"kind":"closing","amount":"1"`).entry().Number.String())
+	c.article("M", `"name":"Mezcal","price":"300","cost":"7.13"`, "10")
+	ids = append(ids, "M", c.act("articles/M/corrections", `"subject":"cost","was":"7.13","is":"71.37","reason":"typo"`).entry().Number.String())
 	c.carryOut()
 
 	// The cost of one and of two pieces, with tax too, their profit, and the members that would hold them.

@@ -163,6 +163,7 @@ func (a answered) till() {
 		return first
 	}
 	twice("/api/articles/A/stock", `"kind":"received","quantity":"1"`, `"kind":"lost","quantity":"1"`)
+	a.stockValue()
 	sale := twice("/api/till/sales", `"customer_id":"C","line_items":[{"sku":"A","quantity":"3","price":"9","discount":"5%"}],"payments":[{"way":"account"}]`, `"line_items":[]`).entry()
 	for _, search := range []string{"/api/till/sales", "/api/till/customers"} {
 		a.do("GET", search, "", 200)

@@ -55,6 +55,7 @@ var notForPrograms = []string{
 	"GET /restore", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up", "POST /restore/step",
 	"GET /articles", "GET /articles/export", "GET /articles/import", "POST /articles/import", "GET /articles/stock", "POST /articles/stock",
 	"POST /articles", "GET /articles/prices", "POST /articles/prices", "GET /articles/tax", "POST /articles/tax",
+	"GET /articles/correct", "POST /articles/correct", "GET /reports/losses", "GET /reports/stock",
 	"GET /articles/unmatched", "POST /articles/unmatched", "GET /article", "POST /article",
 	"GET /credit/import", "POST /credit/import", "GET /reconcile", "POST /reconcile",
 	"GET /refund", "POST /refund", "POST /refund/undo", "POST /refund/paid", "GET /money", "POST /money",

@@ -213,7 +213,8 @@ func (c *counter) addresses() map[string][]string {
 		"/rail/confirm": {"?do=retry&status=dead&all=1"}, "/waiting/confirm": {"?do=accept&all=given+back"}, "/attention/confirm": {"?kind=differ"},
 		"/api/till/sales": {"", "?q=sal"}, "/api/till/customers": {"", "?q=c"}, "/api/till/journal": {"?kind=sale"},
 		"/articles": {"", "?show=low", "?department=x"}, "/articles/prices": {"?percent=10"}, "/articles/tax": {"?rate=16"},
-		"/articles/stock": {"?kind=received", "?kind=received&sku=S1"}, "/day/receipts": {"?format=csv"},
+		"/articles/correct": {"?sku=S1&subject=cost"},
+		"/articles/stock":   {"?kind=received", "?kind=received&sku=S1"}, "/day/receipts": {"?format=csv"},
 	}
 }
 

@@ -202,6 +202,12 @@ var good = map[string][]string{
 	"ordered_types":   {"effect_type", "'note'"},
 	"delivery_counts": {"source", "'other'", "state", "'decided'", "n", "1"},
 
+	"article_costs": {"article", "'A'", "seq", "1", "source", "'edit'", "who", "''", "at", "1", "former_cost", "''", "former_currency", "'MXN'",
+		"former_tax_rate", "'0'", "former_first_tax_rate", "'0'"},
+	"cost_corrections": {"seq", "1", "article", "'A'", "cost_seq", "0", "was", "'2.55'", "cost", "'25.50'", "reason", "'typo'", "who", "''", "at", "1"},
+	"stock_differences": {"move", "1", "concerns", "1", "origin", "1", "article", "'A'", "kind", "'lost'", "change", "'-1'", "cost", "''",
+		"cost_seq", "0", "currency", "'MXN'", "at", "1"},
+
 	"customer_trigrams": {"segment", "0", "trigram", "'ana'", "block", "0", "bits", "2"},
 
 	"pruned_keys":      {"effect_key", "'gone'", "ticket_id", "9", "withdrawn", "0"},

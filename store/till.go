@@ -32,6 +32,15 @@ type (
 	MatchedLine   = stock.MatchedLine
 )
 
+// The types of the stock's value. They are documented in package stock.
+type (
+	ArticleCost     = stock.ArticleCost
+	CostCorrection  = stock.CostCorrection
+	CostSource      = stock.CostSource
+	Holding         = stock.Holding
+	StockDifference = stock.StockDifference
+)
+
 // MostPrices is how many prices may change at once.
 const MostPrices = stock.MostPrices
 

@@ -108,4 +108,5 @@ var pages = strings.Fields(strings.ReplaceAll(`
 	/api/tickets /api/tickets?status=done /api/tickets/1 /api/ledger /api/effects /api/stats /api/targets /api/sources /api/deliveries /api/sales
 	/api/customers /api/customers/cus-ROUND/account /api/customers/cus-ROUND/history
 	/api/till /api/till/sales /api/till/customers /api/till/journal?kind=sale /api/articles?limit=10 /api/articles/sku-ROUND/stock
+	/reports/losses?span=month /api/articles/sku-ROUND/costs
 	/readyz /metrics`, "ROUND", firstRound))

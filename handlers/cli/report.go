@@ -18,7 +18,7 @@ type reportCmd struct {
 	Date    string `arg:"" optional:"" help:"A date in it, such as 2026-11-30, or yesterday; today if not given."`
 	Zone    string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
 	Through string `placeholder:"DATE" env:"-" help:"Report up to the end of this date instead, such as 2026-12-15."`
-	Table   string `placeholder:"NAME" env:"-" help:"Print one table as CSV: sales, articles, departments, cashiers, cashier_days, exceptions or debts."`
+	Table   string `placeholder:"NAME" env:"-" help:"Print one table as CSV: sales, articles, departments, cashiers, cashier_days, exceptions, debts, losses or stock."`
 	CSV     bool   `name:"csv" env:"-" help:"Print CSV: a row for each day, source and currency. A period of more than 62 days has months or years in place of days."`
 	Recount bool   `env:"-" help:"Rebuild the index for search and totals first. Use it after another program has changed old orders."`
 	fileFlag
@@ -53,7 +53,7 @@ func (c *reportCmd) Run(s *session) error {
 		for _, in := range r.Sales {
 			err = cmp.Or(err, s.printSales(in))
 		}
-		return err
+		return cmp.Or(err, s.printLosses(r.Losses), s.printStock(r.Stock))
 	})
 }
 

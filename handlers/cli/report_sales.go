@@ -13,17 +13,21 @@ import (
 	"comanda/store"
 )
 
-// wholeReport is the money of a period, its sales, and the debts of today.
+// wholeReport is the money of a period, its sales and losses, and the debts and the stock of today.
 type wholeReport struct {
 	report.Report
 	Before  report.Period      `json:"before"`
 	Sales   []sales.InCurrency `json:"sales"`
 	Debtors []sales.Debtor     `json:"debtors"`
+	Losses  []sales.Losses     `json:"losses"`
+	Stock   []sales.StockValue `json:"stock"`
+
+	lossList []sales.Loss
 }
 
 // query is that of a command, whose user can read the file and so sees costs.
 func (r wholeReport) query() sales.Query {
-	return sales.Query{Period: r.Period, Costs: true, Goods: true}
+	return sales.Query{Period: r.Period, Costs: true, Goods: true, WithLosses: true}
 }
 
 // read reports whether the figures are complete.
@@ -39,6 +43,13 @@ func (r *wholeReport) read(tx *store.Tx, period report.Period, withSales bool) (
 		return false, err
 	}
 	r.Before, r.Sales = sold.Before, sold.Sales
+	r.Losses = sold.Losses
+	r.lossList = sold.LossList
+	stock, err := sales.ReadStock(tx)
+	if err != nil {
+		return false, err
+	}
+	r.Stock = stock.Values
 	r.Debtors, err = sales.Debtors(tx, period.From.Location())
 	return r.Behind == 0 && !sold.Behind, err
 }
@@ -47,16 +58,20 @@ func inEnglish(name string) string { return name }
 
 // printTable prints one of the reports' tables as CSV.
 func (s *session) printTable(db *store.DB, r wholeReport, name string) (err error) {
-	x := sales.Tables{Query: r.query(), Report: sales.Report{Before: r.Before, Sales: r.Sales}, Say: inEnglish}
+	x := sales.Tables{Query: r.query(), Report: sales.Report{Before: r.Before, Sales: r.Sales, LossList: r.lossList}, Say: inEnglish}
 	t, known := x.Table(name)
 	switch {
 	case known:
 	case name == sales.TableDebts:
 		t = sales.Debts(r.Debtors, inEnglish)
+	case name == sales.TableLosses:
+		t, err = sales.LossTable(s.ctx, db, r.lossList, inEnglish, inEnglish)
+	case name == sales.TableStock:
+		t = sales.StockTable(sales.StockReport{Values: r.Stock}, inEnglish)
 	case name == sales.TableExceptions:
 		t, err = sales.Exceptions(s.ctx, db, x.ExceptionFilter(r.Period, nil, ""), r.From.Location(), inEnglish)
 	default:
-		err = Usage(fmt.Errorf("%q is no table: say sales, articles, departments, cashiers, cashier_days, exceptions or debts", name))
+		err = Usage(fmt.Errorf("%q is no table: say sales, articles, departments, cashiers, cashier_days, exceptions, debts, losses or stock", name))
 	}
 	if err != nil {
 		return err

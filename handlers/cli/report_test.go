@@ -41,6 +41,8 @@ func TestReportCommand(t *testing.T) {
 		{"day 2024-02-01 --through 2024-03-15", 0, "160.00 (1600)"},
 		{"day 2024-02-01 --through 2024-01-15", 2, "swap the dates"},
 		{"month --table cashiers", 0, "cashier,count,currency,total,net,without_cost,cost,profit"},
+		{"month --table losses", 0, "quantity,currency,unit_cost,cost,who,note"},
+		{"day --table stock", 0, "at_cost,at_price"},
 		{"month --table x", 2, "is no table"},
 		{"day 29/02/2024", 2, "like 2026-11-30"},
 		{"day --csv --json", 2, "not both"},

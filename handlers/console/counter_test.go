@@ -15,7 +15,6 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/uses"
 	"comanda/handlers/internal/whole"
-	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -308,9 +307,8 @@ func TestCutListsAreNotRanked(t *testing.T) {
 	t.Parallel()
 	for beyond, want := range []int{home.CardRows, 0} {
 		debts := home.OwingMost(make([]store.Balance, home.MostBalances+beyond))
-		low := home.RunOutFirst(slices.Repeat([]till.Article{{Stock: new(money.Amount)}}, home.MostLow+beyond))
-		if len(debts) != want || len(low) != want {
-			t.Errorf("%d beyond the caps, %d debts and %d articles are ranked, want %d", beyond, len(debts), len(low), want)
+		if len(debts) != want {
+			t.Errorf("%d beyond the cap, %d debts are ranked, want %d", beyond, len(debts), want)
 		}
 	}
 }

@@ -113,7 +113,9 @@ CREATE TABLE stock_moves (
   who        TEXT    NOT NULL,
   at         INTEGER NOT NULL,
   cost       TEXT    NOT NULL DEFAULT '', -- of received goods, without tax; '' for none
-  price      TEXT    NOT NULL DEFAULT ''  -- the new price that came with them; '' for none
+  price      TEXT    NOT NULL DEFAULT '', -- the new price that came with them; '' for none
+  adds_to    INTEGER NOT NULL DEFAULT 0,  -- of a further part of a count: the seq of the first part
+  corrects   INTEGER NOT NULL DEFAULT 0   -- of a correction: the seq of the move; quantity is then the difference to that one's
 ) STRICT;
 
 -- The history of an article.
@@ -130,6 +132,55 @@ CREATE TRIGGER stock_moves_no_update BEFORE UPDATE ON stock_moves
 BEGIN
   SELECT RAISE(ABORT, 'stock_moves is append-only');
 END;
+
+-- Each row begins a new cost of an article, and keeps the one that it ends. So adding an article writes no row: its first
+-- cost has the seq 0, and its present one stands in articles.
+CREATE TABLE article_costs (
+  article                TEXT    NOT NULL, -- articles.id
+  seq                    INTEGER NOT NULL, -- orders and moves from this number on take the new cost
+  source                 TEXT    NOT NULL, -- delivery, edit, import or tax; '' if that was not recorded
+  who                    TEXT    NOT NULL,
+  at                     INTEGER NOT NULL,
+  former_cost            TEXT    NOT NULL, -- without tax; '' for none
+  former_currency        TEXT    NOT NULL,
+  former_tax_rate        TEXT    NOT NULL,
+  former_first_tax_rate  TEXT    NOT NULL,
+  PRIMARY KEY (article, seq)
+) STRICT, WITHOUT ROWID;
+
+-- The corrections of mistyped costs. The newest one of a cost counts for all that has taken that cost.
+CREATE TABLE cost_corrections (
+  seq       INTEGER NOT NULL PRIMARY KEY, -- till_journal.seq
+  article   TEXT    NOT NULL,
+  cost_seq  INTEGER NOT NULL,             -- article_costs.seq, or 0
+  was       TEXT    NOT NULL,
+  cost      TEXT    NOT NULL,
+  reason    TEXT    NOT NULL,
+  who       TEXT    NOT NULL,
+  at        INTEGER NOT NULL
+) STRICT;
+
+-- The corrections of one cost, in order.
+CREATE INDEX cost_corrections_of ON cost_corrections (article, cost_seq, seq);
+
+-- What losses and counts have taken from the stock or added to it, so that a report reads no sold moves. A difference is
+-- the sum of the rows with one origin. Later rows come from a ticket that was waiting, a second part, a recount or a correction.
+CREATE TABLE stock_differences (
+  move      INTEGER NOT NULL, -- the stock move that made this row
+  concerns  INTEGER NOT NULL, -- the move whose difference it changes; the same for a loss or a count itself
+  origin    INTEGER NOT NULL, -- the loss, or the count's first part; the columns below, but for change, are of its moment
+  article   TEXT    NOT NULL,
+  kind      TEXT    NOT NULL CONSTRAINT stock_differences_kind CHECK (kind IN ('lost', 'counted', 'first_count')),
+  change    TEXT    NOT NULL, -- of the stock level, signed
+  cost      TEXT    NOT NULL, -- of one unit, without tax; '' for none
+  cost_seq  INTEGER NOT NULL, -- as in cost_corrections
+  currency  TEXT    NOT NULL,
+  at        INTEGER NOT NULL,
+  PRIMARY KEY (move, concerns)
+) STRICT, WITHOUT ROWID;
+
+-- The differences of a period.
+CREATE INDEX stock_differences_at ON stock_differences (at) WHERE change <> '0';
 
 -- Order lines that named no known article. One row stands for all lines of a source with the same SKU and vendor's id.
 CREATE TABLE unmatched_lines (

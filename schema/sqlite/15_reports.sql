@@ -61,9 +61,11 @@ CREATE TABLE customer_trigrams (
 
 -- How far sales_sums has come.
 CREATE TABLE sales_cursor (
-  id          INTEGER NOT NULL PRIMARY KEY CONSTRAINT sales_cursor_one CHECK (id = 1),
-  last_entry  INTEGER NOT NULL, -- the sums include till_journal up to this seq
-  writes      INTEGER NOT NULL  -- counts their changes, so that two processes don't add the same batch
+  id           INTEGER NOT NULL PRIMARY KEY CONSTRAINT sales_cursor_one CHECK (id = 1),
+  last_entry   INTEGER NOT NULL,           -- the sums include till_journal up to this seq
+  writes       INTEGER NOT NULL,           -- counts their changes, so that two processes don't add the same batch
+  swept_entry  INTEGER NOT NULL DEFAULT 0, -- if the next entry corrects a cost: the sums have the new cost up to this seq
+  swept_order  INTEGER NOT NULL DEFAULT 0  -- and up to the web order with this number
 ) STRICT;
 
 -- The sums behind the sales reports. A span's sums are those of all its parts. The table has a rowid because long rows in

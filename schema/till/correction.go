@@ -10,6 +10,8 @@ const (
 	OfEntry Subject = "entry" // the number of a closing, a float, or cash that went in or out
 	OfDebt  Subject = "debt"  // the sequence number of a charge on a customer's account
 	OfCost  Subject = "cost"  // an article's permanent id
+
+	OfQuantity Subject = "quantity" // the sequence number of a delivery, a loss or a count
 )
 
 // Corrected is what a correction changes. The wrong figure stays where it was booked.

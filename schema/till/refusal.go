@@ -71,6 +71,7 @@ const (
 	CartSold       Code = "cart_sold"       // the cart of a void was sold as Name
 	NoEntry        Code = "no_entry"        // no entry or charge has the number Name
 	NotCorrectable Code = "not_correctable" // the entry or charge Name has no typed amount
+	NotInHistory   Code = "not_in_history"  // the article Name has no such cost or movement to correct
 	FigureChanged  Code = "figure_changed"  // the figure is Amount now
 	SameFigure     Code = "same_figure"     // the figure is Amount already
 	CodeTaken      Code = "code_taken"      // the barcode or code Amount is that of the article Name
@@ -98,7 +99,7 @@ func Codes() []Code {
 		IDReused, NoArticle, NoPrice, WholePieces, TwoCurrencies, TotalChanged, Short, Overpaid, NoCustomer, WhichCustomer, NameTaken, NoLimit, OverLimit, NoCredit,
 		BadPIN, NeedsApproval, ApprovalDiffers, ApprovalExpired, NoPIN, WrongPIN, PINLocked,
 		NotOwed, NoSale, NotInSale, TooMany, TooMuch, NothingLeft, NoRestocking, NotAtTill, NotOpen, CodeTaken, CountedSince, HasWarehouse,
-		BadStays, CartSold, NoEntry, NotCorrectable, FigureChanged, SameFigure,
+		BadStays, CartSold, NoEntry, NotCorrectable, NotInHistory, FigureChanged, SameFigure,
 		BadPercent, NoStockKept, ZeroPrice, HugePrice, PriceChanged}
 }
 

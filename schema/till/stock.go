@@ -33,6 +33,11 @@ type Move struct {
 	// What a delivery has made the article's cost, without tax, and its price. nil has left it. No cashier reads a movement.
 	Cost  *money.Amount `json:"cost,omitempty"`
 	Price *money.Amount `json:"price,omitempty"`
+
+	AddsTo int64 `json:"adds_to,omitzero"` // of a further part of a count: the Seq of the first part
+	// Corrects is the Seq of the movement whose quantity this one corrects. It has that one's kind, and its Quantity is the
+	// difference. Its Change is 0 if a count has put the level right already.
+	Corrects int64 `json:"corrects,omitzero"`
 }
 
 // StockAct is a person's word on an article's stock.
@@ -48,11 +53,20 @@ type StockAct struct {
 	// Received goods may give the article a new cost and a new price. "" leaves it as it is.
 	Cost  Typed `json:"cost"` // of one unit, without tax
 	Price Typed `json:"price"`
+
+	// A count may name the Seq of the article's last count in one of these. Both then make one difference in the reports.
+	AddsTo   int64 `json:"adds_to,omitzero"`  // Quantity was found in another place
+	Replaces int64 `json:"replaces,omitzero"` // that count was wrong
+
+	// IsOpening marks a count with which the keeping of an article's stock begins. It makes no difference in the reports.
+	IsOpening bool `json:"-"`
+	// IsAlone refuses a count if another was saved after Mark, which its person can't have seen.
+	IsAlone bool `json:"-"`
 }
 
 // Move checks the act, and returns its movement. That of a count still lacks its change.
 func (s StockAct) Move(a Article) (m Move, err error) {
-	m = Move{SKU: a.SKU, Kind: s.Kind}
+	m = Move{SKU: a.SKU, Kind: s.Kind, AddsTo: s.AddsTo}
 	var noted error
 	m.Note, noted = plainText("a note", s.Note, mostNote)
 	switch s.Kind {
@@ -76,6 +90,13 @@ func (s StockAct) Move(a Article) (m Move, err error) {
 	if s.Kind != Received && s.Cost+s.Price != "" {
 		return m, Refuse(BadRequest, string(s.Kind), "", "only received goods take a cost or a price")
 	}
+	namesCount := s.AddsTo != 0 || s.Replaces != 0
+	if namesCount && s.Kind != Counted {
+		return m, Refuse(BadRequest, string(s.Kind), "", "only a count takes adds_to or replaces")
+	}
+	if s.AddsTo != 0 && s.Replaces != 0 {
+		return m, Refuse(BadRequest, string(s.Kind), "", "give adds_to or replaces, not both")
+	}
 	if s.Cost != "" {
 		cost, err := s.Cost.Cost(a.Currency)
 		if err != nil {
@@ -89,6 +110,6 @@ func (s StockAct) Move(a Article) (m Move, err error) {
 
 // Repeats reports whether a movement says the same as the first one with its id.
 func (m Move) Repeats(first Move) bool {
-	sameGoods := m.Kind == first.Kind && m.Quantity.Equal(first.Quantity)
+	sameGoods := m.Kind == first.Kind && m.Quantity.Equal(first.Quantity) && m.AddsTo == first.AddsTo
 	return sameGoods && SamePrice(m.Cost, first.Cost) && SamePrice(m.Price, first.Price)
 }

@@ -85,6 +85,9 @@ func (s *Service) tillRoutes() []access.Route {
 		{Method: get, Path: "/api/articles", Level: access.TillView, Handler: s.listArticles},
 		{Method: get, Path: "/api/articles/:id", Level: access.TillView, Handler: s.getArticle},
 		{Method: get, Path: "/api/articles/:id/stock", Level: access.View, Handler: s.listStockMoves},
+		{Method: get, Path: "/api/articles/:id/costs", Level: access.View, Handler: s.listCosts},
+		{Method: get, Path: "/api/stock/value", Level: access.View, Handler: s.getStockValue},
+		{Method: get, Path: "/api/stock/losses", Level: access.View, Handler: s.listLosses},
 		{Method: get, Path: "/api/unmatched-lines", Level: access.View, Handler: s.listUnmatched},
 
 		{Method: get, Path: "/api/till/staff", Level: access.TillView, Handler: s.listPINHolders},
@@ -114,6 +117,7 @@ func (s *Service) tillRoutes() []access.Route {
 		{Method: put, Path: "/api/till/new-customers", Level: access.Operate, Handler: s.putNewCustomerLimit},
 		{Method: put, Path: "/api/articles/:id", Level: access.Operate, Handler: s.putArticle},
 		{Method: post, Path: "/api/articles/:id/stock", Level: access.Operate, Handler: s.postStockMove},
+		{Method: post, Path: "/api/articles/:id/corrections", Level: access.Operate, Handler: s.postStockCorrection},
 		{Method: put, Path: "/api/unmatched-lines/:id", Level: access.Operate, Handler: s.matchLine},
 	}
 }

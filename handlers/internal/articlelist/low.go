@@ -2,11 +2,13 @@ package articlelist
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/schema/till"
+	"comanda/store"
 )
 
 // RecentDays is the period whose sales tell how urgent an article is.
@@ -17,6 +19,34 @@ type Low struct {
 	till.Article
 	Sold  money.Amount  // in the recent days, less returns
 	Lasts *money.Amount // days at that pace; nil if it has run out or does not sell
+
+	exactly money.Amount // Lasts with decimals, which tell an hour from half a day
+}
+
+// RankLow gives articles that have a stock their recent sales, and sorts them ByUrgency. It reads the sales' sums of the
+// recent days once, however many the articles are.
+func RankLow(tx *store.Tx, articles []till.Article) ([]Low, error) {
+	if len(articles) == 0 {
+		return nil, nil
+	}
+	skus := make([]string, len(articles))
+	for i, a := range articles {
+		skus[i] = a.SKU
+	}
+	now := time.UnixMilli(tx.Now())
+	since := now.Add(-RecentDays * 24 * time.Hour).UnixMilli()
+	var sold map[string]money.Amount
+	var firstSale int64
+	err := tx.Together(store.Into(&firstSale, tx.FirstSaleAt), func() (err error) { sold, err = tx.SoldSince(skus, since); return err })
+	if err != nil {
+		return nil, err
+	}
+	all := make([]Low, len(articles))
+	for i, a := range articles {
+		all[i] = NewLow(a, sold[a.SKU], now.Sub(time.UnixMilli(firstSale)))
+	}
+	slices.SortStableFunc(all, ByUrgency)
+	return all, nil
 }
 
 // NewLow takes an article that has a stock, and its sales of the recent days. A new shop has traded for less time, and its
@@ -26,6 +56,7 @@ func NewLow(a till.Article, sold money.Amount, traded time.Duration) Low {
 	l := Low{Article: a, Sold: money.Max(sold, money.Amount{}).Short()}
 	if !l.IsOut() && !l.Sold.IsZero() {
 		l.Lasts = new(a.Stock.Of(money.Whole(days), l.Sold, 0))
+		l.exactly = a.Stock.Of(money.Whole(days), l.Sold, 6)
 	}
 	return l
 }
@@ -60,7 +91,7 @@ func ByUrgency(a, b Low) int {
 	case losesSales:
 		return b.Sold.Cmp(a.Sold)
 	case willRunOut:
-		return cmp.Or(a.Lasts.Cmp(*b.Lasts), b.Sold.Cmp(a.Sold))
+		return cmp.Or(a.exactly.Cmp(b.exactly), b.Sold.Cmp(a.Sold))
 	}
 	return a.Stock.Cmp(*b.Stock)
 }

@@ -19,15 +19,22 @@ type Query struct {
 	Costs bool // its reader may see costs and profit
 	Goods bool // it has articles and departments, which cost most of its time
 
+	WithLosses bool // it has the losses of stock too, if its reader may see costs
+
 	Department *string // if it is not nil, the goods are only those that were sold in this department
 	Ends       int     // if it is not 0, Articles may lack all but so many of the best sellers and of the worst, which saves time
 }
+
+func (q Query) hasLosses() bool { return q.WithLosses && q.Costs }
 
 // Report is the sales of a period.
 type Report struct {
 	Before report.Period `json:"before"`
 	Sales  []InCurrency  `json:"sales"`
 	Behind bool          `json:"-"` // the figures are incomplete, since the sums are catching up
+
+	Losses   []Losses `json:"losses,omitempty"` // of each currency that has any, with sales or without
+	LossList []Loss   `json:"-"`                // newest first
 }
 
 // InCurrency is the sales in one currency.
@@ -129,6 +136,10 @@ func Read(tx *store.Tx, q Query) (Report, error) {
 	if q.Goods {
 		reads = append(reads, func() error { return x.readGoods(tx) })
 	}
+	var losses []Loss
+	if q.hasLosses() {
+		reads = append(reads, func() (err error) { losses, err = q.readLosses(tx); return err })
+	}
 	if err := tx.Together(reads...); err != nil {
 		return r, err
 	}
@@ -139,6 +150,7 @@ func Read(tx *store.Tx, q Query) (Report, error) {
 	for _, code := range slices.Sorted(maps.Keys(currencies)) {
 		r.Sales = append(r.Sales, inCurrency{&x, code, till.Currency(code).Zero()}.report())
 	}
+	r.addLosses(losses)
 	return r, nil
 }
 

@@ -109,14 +109,14 @@ func (x Tables) Table(name string) (spreadsheet.Table, bool) {
 	add := func(parts ...cells) { t.Rows = append(t.Rows, slices.Concat(parts...)) }
 	switch name {
 	case TableSales:
-		t = newTable(x.Say, name, []string{"from", "count"}, x.comparedColumns())
+		t = newTable(x.Say, name, []string{"from", "count"}, x.comparedColumns(), x.lossColumns())
 		when := spreadsheet.Day
 		if x.Step() == report.Hour {
 			when = spreadsheet.Time
 		}
 		for _, in := range x.Sales {
 			for _, s := range in.Steps {
-				add(cells{when(s.From), spreadsheet.Count(*s.Count)}, x.comparedCells(in.Currency, s.Compared))
+				add(cells{when(s.From), spreadsheet.Count(*s.Count)}, x.comparedCells(in.Currency, s.Compared), x.lossCells(in.Currency, s.From))
 			}
 		}
 	case TableArticles:

@@ -86,6 +86,7 @@ const sqlEntryByNumber = selectEntries + ` WHERE kind = $1 AND series = $2 AND n
 
 // TillEntry returns the entry with a number as it is printed, scanned or typed, or the sale with an order's id. Like
 // the lists, it comes with its corrections.
+// A correction of stock has no paper, and is not found: cashiers look entries up by number, and must not see a cost.
 func (tx *Tx) TillEntry(name string) (till.Entry, bool, error) {
 	n, is := till.NumberOf(name)
 	if !is {
@@ -94,7 +95,11 @@ func (tx *Tx) TillEntry(name string) (till.Entry, bool, error) {
 	if !is {
 		return till.Entry{}, false, nil
 	}
-	return tx.firstRestated(sqlEntryByNumber, string(n.Kind), n.Series, n.N)
+	e, found, err := tx.firstRestated(sqlEntryByNumber, string(n.Kind), n.Series, n.N)
+	if e.IsOfStock() {
+		return till.Entry{}, false, err
+	}
+	return e, found, err
 }
 
 // By till_journal_returns.

@@ -39,7 +39,7 @@ func (tx *Tx) ImportPiece(p ArticlesPiece, who string) (mark int64, done bool, e
 	}
 	changes := slices.Clone(p.Changes) // in the order of the tables' keys, far fewer pages are written
 	slices.SortFunc(changes, func(a, b ArticleChange) int { return strings.Compare(a.SKU, b.SKU) })
-	if err := tx.put(changes, who); err != nil {
+	if err := tx.put(changes, CostByImport, who); err != nil {
 		return 0, false, err
 	}
 	if p.Left == 0 {

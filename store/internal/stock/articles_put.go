@@ -48,7 +48,7 @@ func (tx *Tx) PatchArticle(sku string, p till.ArticlePatch, who string) (_ till.
 	if err := tx.checkCodes(c); err != nil {
 		return c.Article, false, err
 	}
-	if err := tx.put([]ArticleChange{c}, who); err != nil {
+	if err := tx.put([]ArticleChange{c}, CostByEdit, who); err != nil {
 		return c.Article, false, err
 	}
 	if err := outbox.LogAs(tx.outboxTx, who, outbox.LogArticleSet, c.SKU, textOf(c.Price)+" "+string(c.Currency)); err != nil {
@@ -184,7 +184,7 @@ const (
 )
 
 // put writes whole articles and their codes. It changes a level only by a first count.
-func (tx *Tx) put(changes []ArticleChange, who string) error {
+func (tx *Tx) put(changes []ArticleChange, source CostSource, who string) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
@@ -222,6 +222,9 @@ func (tx *Tx) put(changes []ArticleChange, who string) error {
 	}
 	slices.SortFunc(coded, slices.Compare)
 	if err := tx.sql.ExecRows(sqlPutCodes, coded); err != nil {
+		return err
+	}
+	if err := tx.endCosts(endedCosts(changes, shelves), seq, source, who); err != nil {
 		return err
 	}
 	return tx.putIDs(changes, shelves, seq)

@@ -174,5 +174,8 @@ func (tx *Tx) move(s *shelf, m till.Move, key string, cause int64) error {
 		return nil
 	}
 	m.Kind, m.Change = till.Counted, m.Change.Neg()
-	return tx.add(s, &m, outbox.Key("in count", key), cause)
+	if err := tx.add(s, &m, outbox.Key("in count", key), cause); err != nil {
+		return err
+	}
+	return tx.setOff(*s, m, cause)
 }

@@ -26,6 +26,14 @@
 // They are stored without tax, on the article and on each line in the journal. The JSON of till.Article and till.Line has none,
 // so an answer tells a cost only where one is added for a visitor who may see it (TestCashierSeesNoCost).
 //
+// Each typed cost holds from its sequence number up to the next (costs.go). A correction replaces it for all orders and
+// movements between the two, and overwrites none of them: readers look it up (corrections.go).
+//
+// # Differences
+//
+// A loss and a count also write a row of stock_differences with the cost of their moment. Whatever changes the difference
+// later adds a row with the same origin, so it lands on the day of the loss or count (differences.go).
+//
 // # Codes
 //
 // They are stored under till.IndexKey, which never changes, and compared by till.CodeKey. So shelvesCoded reads the rows of a

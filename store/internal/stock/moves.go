@@ -13,18 +13,18 @@ import (
 const (
 	moveColumns = `seq, sku, kind, quantity, change, order_id, note, who, at`
 	// A movement is kept under its article's id, and shown with the present code.
-	selectMoves = `SELECT seq, coalesce((SELECT a.sku FROM articles AS a WHERE a.id = m.sku), m.sku), kind, quantity, change, order_id, note, who, at, cost, price
-	FROM stock_moves AS m`
+	selectMoves = `SELECT seq, coalesce((SELECT a.sku FROM articles AS a WHERE a.id = m.sku), m.sku), kind, quantity, change, order_id, note, who, at, cost, price,
+	adds_to, corrects FROM stock_moves AS m`
 
-	sqlInsertMove = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq, cost, price) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)
-	ON CONFLICT (move_key) DO NOTHING`
+	sqlInsertMove = `INSERT INTO stock_moves (` + moveColumns + `, move_key, cause_seq, cost, price, adds_to, corrects)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15) ON CONFLICT (move_key) DO NOTHING`
 	sqlSetLevel = `UPDATE articles SET stock = $2, low = $3, counted_seq = $4 WHERE sku = $1`
 )
 
 func scanMove(scan func(...any) error, m *till.Move) error {
 	var quantity, change, cost, price string
 	var faults [5]error
-	faults[0] = scan(&m.Seq, &m.SKU, (*string)(&m.Kind), &quantity, &change, &m.OrderID, &m.Note, &m.Who, &m.At, &cost, &price)
+	faults[0] = scan(&m.Seq, &m.SKU, (*string)(&m.Kind), &quantity, &change, &m.OrderID, &m.Note, &m.Who, &m.At, &cost, &price, &m.AddsTo, &m.Corrects)
 	m.Quantity, faults[1] = money.Parse(quantity)
 	m.Change, faults[2] = money.Parse(change)
 	m.Cost, faults[3] = optional(cost)
@@ -39,7 +39,7 @@ func (tx *Tx) add(s *shelf, m *till.Move, key string, cause int64) (err error) {
 	}
 	m.At, m.Change = tx.Now(), m.Change.Short()
 	n, err := tx.sql.Exec(sqlInsertMove, m.Seq, s.id, string(m.Kind), m.Quantity.String(), m.Change.String(), m.OrderID, m.Note, m.Who, m.At, key, cmp.Or(cause, m.Seq),
-		textOf(m.Cost), textOf(m.Price))
+		textOf(m.Cost), textOf(m.Price), m.AddsTo, m.Corrects)
 	if err != nil || n == 0 {
 		return err
 	}
@@ -76,11 +76,8 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 	if repeat {
 		return first, false, nil
 	}
-	switch {
-	case s.Untracked:
-		return m, false, till.Refuse(till.NoStockKept, s.Name, "", "no stock is kept of %q: change that, or its cost and price, in the article itself", s.Name)
-	case !s.shown:
-		return m, false, till.Refuse(till.HasWarehouse, "", "", "your warehouse keeps the stock, so change it there")
+	if err := s.checkKept(); err != nil {
+		return m, false, err
 	}
 	if m, err = act.Move(s.Article); err != nil {
 		return m, false, err
@@ -92,16 +89,46 @@ func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move,
 	if err := RefuseCode(tx, act.Price); err != nil {
 		return m, false, err
 	}
-	var cause int64
-	if m.Kind == till.Counted {
-		if cause, err = tx.count(&s, &m, act.Mark); err != nil {
-			return m, false, err
+	switch m.Kind {
+	case till.Counted:
+		err = tx.bookCount(&s, &m, key, act)
+	case till.Lost:
+		err = tx.bookLoss(&s, &m, key)
+	default:
+		err = tx.bookDelivery(&s, &m, key)
+	}
+	return m, err == nil, err
+}
+
+func (tx *Tx) bookLoss(s *shelf, m *till.Move, key string) error {
+	if err := tx.add(s, m, key, 0); err != nil {
+		return err
+	}
+	return tx.beginDifference(*s, *m, ofLoss)
+}
+
+func (tx *Tx) bookDelivery(s *shelf, m *till.Move, key string) error {
+	if err := tx.add(s, m, key, 0); err != nil {
+		return err
+	}
+	// A cost that is typed again is a figure of its own, so that correcting it leaves the earlier sales alone.
+	if m.Cost != nil {
+		if err := tx.endCosts([][]string{endedCost(s.id, s.Article)}, m.Seq, CostByDelivery, m.Who); err != nil {
+			return err
 		}
 	}
-	if err := tx.add(&s, &m, key, cause); err != nil {
-		return m, false, err
+	return tx.takeCostAndPrice(s.Article, *m)
+}
+
+// checkKept refuses an article whose level does not count.
+func (s shelf) checkKept() error {
+	switch {
+	case s.Untracked:
+		return till.Refuse(till.NoStockKept, s.Name, "", "no stock is kept of %q: change that, or its cost and price, in the article itself", s.Name)
+	case !s.shown:
+		return till.Refuse(till.HasWarehouse, "", "", "your warehouse keeps the stock, so change it there")
 	}
-	return m, true, tx.takeCostAndPrice(s.Article, m)
+	return nil
 }
 
 // repeatedMove returns the movement that an act has made before, and refuses another act with its id. The article may have
@@ -138,7 +165,7 @@ func (tx *Tx) takeCostAndPrice(a till.Article, m till.Move) error {
 }
 
 // By stock_moves_sku. No movement is written before its cause.
-const sqlMovesAfter = `SELECT ` + moveColumns + `, cost, price FROM stock_moves WHERE sku = $1 AND seq > $2 AND cause_seq > $2`
+const sqlMovesAfter = `SELECT ` + moveColumns + `, cost, price, adds_to, corrects FROM stock_moves WHERE sku = $1 AND seq > $2 AND cause_seq > $2`
 
 // count gives a count its change, and returns its mark. The level becomes the quantity that was counted, and all that has
 // happened on the shelf since the mark. Tickets from before the mark that still wait are set off by Carried.
@@ -151,7 +178,7 @@ func (tx *Tx) count(s *shelf, m *till.Move, given *int64) (int64, error) {
 		mark = min(max(*given, 1), mark)
 	}
 	if mark < s.countedSeq {
-		return 0, till.Refuse(till.CountedSince, s.Name, "", "%q was counted again after this count began: count it anew, if the level is still wrong", s.Name)
+		return 0, s.countedSince()
 	}
 	since, err := engine.Collect(tx.sql, sqlMovesAfter, []any{s.id, mark}, scanMove)
 	m.Change, s.countedSeq = m.Quantity.Sub(s.level), mark

@@ -38,7 +38,7 @@ func (tx *Tx) SetTaxRate(skus []string, rate till.Typed, shop till.Shop, who str
 	if len(changes) == 0 {
 		return 0, nil
 	}
-	if err := tx.put(changes, who); err != nil {
+	if err := tx.put(changes, CostByTax, who); err != nil {
 		return 0, err
 	}
 	percent := changes[0].TaxRate.String()

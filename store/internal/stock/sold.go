@@ -88,7 +88,8 @@ type Former struct {
 
 // It finds no article that is younger than the order. Adding an article does not have older orders summed again, so they
 // would count for it only after a recount.
-const sqlFormer = `SELECT a.currency, coalesce(f.cost, a.cost), coalesce(f.department, a.department),
+const sqlFormer = `SELECT a.currency, coalesce((SELECT k.cost FROM cost_corrections AS k WHERE k.article = $1
+	AND k.cost_seq = ` + costSeqAt + ` ORDER BY k.seq DESC LIMIT 1), f.cost, a.cost), coalesce(f.department, a.department),
 	coalesce(f.tax_rate, a.tax_rate), coalesce(f.first_tax_rate, a.first_tax_rate)
 	FROM articles AS a LEFT JOIN former_articles AS f ON f.article = a.id
 	AND f.last_order = (SELECT min(last_order) FROM former_articles WHERE article = $1 AND last_order >= $2) WHERE a.id = $1 AND +a.added_seq < $2`

@@ -29,6 +29,8 @@
 // (store/internal/shop/goods_sold.go), and replace what sales_of_orders has of it. A trigger keeps an article's earlier cost,
 // department and taxes in former_articles, so the order gets those of its moment.
 //
+// At a correction of a cost the cursor waits while the earlier sales with that cost are summed again (sales_costs.go).
+//
 // # The customer index
 //
 // A search finds a word anywhere in a customer's name or id by the trigrams in customer_trigrams, with one seek for each

@@ -24,8 +24,9 @@ const (
 
 	sqlMarkSalesDue = `INSERT INTO sales_due (number, marks) SELECT o.rowid, 1 FROM orders AS o WHERE o.rowid` + inNumbers + ` AND ` + isWebOrder + `
 	ON CONFLICT (number) DO UPDATE SET marks = sales_due.marks + 1`
-	sqlSalesCursor = `SELECT ` + lastSummed + `, coalesce((SELECT writes FROM sales_cursor WHERE id = 1), 0)`
-	sqlSalesDue    = `SELECT number, marks FROM sales_due ORDER BY number LIMIT $1`
+	sqlSalesCursor = `SELECT ` + lastSummed + `, coalesce((SELECT writes FROM sales_cursor WHERE id = 1), 0),
+	coalesce((SELECT swept_entry FROM sales_cursor WHERE id = 1), 0), coalesce((SELECT swept_order FROM sales_cursor WHERE id = 1), 0)`
+	sqlSalesDue = `SELECT number, marks FROM sales_due ORDER BY number LIMIT $1`
 )
 
 // dueOrder is a row of sales_due.
@@ -39,6 +40,8 @@ type salesSet struct {
 	restated []till.Entry // older entries, as the corrections among those have left them
 	changes  placedSums
 	orders   map[int64]string // the new rows of sales_of_orders; "" for one that goes
+	swept    sweep
+	isCut    bool // the entries end before a correction whose sweep is not finished
 }
 
 func newSalesSet() salesSet { return salesSet{changes: placedSums{}, orders: map[int64]string{}} }
@@ -52,9 +55,39 @@ func (s *salesSet) addEntries(tx *Tx, after int64, limit int) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := s.sweepCorrections(tx); err != nil {
+		return err
+	}
+	goods, err := tx.goodsOfEntries(s.entries)
+	if err != nil {
+		return err
+	}
+	if goods.mayBeCorrected {
+		if err := s.correctReturns(tx, goods); err != nil {
+			return err
+		}
+	}
+	for i, e := range s.entries {
+		s.changes.addEntry(e, goods.articles[i], goods.isRestocked(e))
+	}
+	return s.addCorrections(tx)
+}
+
+// entryGoods is what the sums need to know of some entries' lines.
+type entryGoods struct {
+	articles       [][]string // for each entry, the id of each line's article
+	restocked      map[[2]string]bool
+	mayBeCorrected bool // there is a return, and some cost was corrected
+}
+
+func (g entryGoods) isRestocked(e till.Entry) bool {
+	return g.restocked[[2]string{e.OrderID, e.Number.String()}]
+}
+
+func (tx *Tx) goodsOfEntries(entries []till.Entry) (g entryGoods, err error) {
 	var sold []stock.SoldAs
 	var returned, ids []string
-	for _, e := range s.entries {
+	for _, e := range entries {
 		for _, l := range e.Lines {
 			if l.SKU != "" {
 				sold = append(sold, stock.SoldAs{SKU: l.SKU, Key: outbox.Key(outbox.LedgerInventory, e.OrderID, l.SKU)})
@@ -64,23 +97,28 @@ func (s *salesSet) addEntries(tx *Tx, after int64, limit int) (err error) {
 			returned = append(returned, e.OrderID)
 		}
 	}
-	var restocked map[[2]string]bool
 	err = tx.Together(
 		func() (err error) { ids, err = stock.IDsOfSold(stock.In(tx.outboxTx), sold); return err },
-		func() (err error) { restocked, err = tx.restockedReturns(returned); return err })
+		func() (err error) { g.restocked, err = tx.restockedReturns(returned); return err },
+		func() (err error) {
+			if len(returned) > 0 {
+				g.mayBeCorrected, err = stock.HasCostCorrections(stock.In(tx.outboxTx))
+			}
+			return err
+		})
 	if err != nil {
-		return err
+		return g, err
 	}
-	for _, e := range s.entries {
+	for _, e := range entries {
 		articles := make([]string, len(e.Lines))
 		for i, l := range e.Lines {
 			if l.SKU != "" {
 				articles[i], ids = cmp.Or(ids[0], l.SKU), ids[1:]
 			}
 		}
-		s.changes.addEntry(e, articles, restocked[[2]string{e.OrderID, e.Number.String()}])
+		g.articles = append(g.articles, articles)
 	}
-	return s.addCorrections(tx)
+	return g, nil
 }
 
 // addCorrections moves the exceptions of the entries that a correction restates, at those entries' times.
@@ -141,7 +179,8 @@ func (s *salesSet) addOrders(tx *Tx, numbers []int64) error {
 	for i, o := range orders {
 		now := sumsOfOrder(o, goods[i])
 		text := now.json()
-		if text == stored[i] {
+		_, isAdded := s.orders[found[i]] // it may be both due and swept
+		if text == stored[i] || isAdded {
 			continue
 		}
 		s.orders[found[i]] = text
@@ -188,7 +227,8 @@ func (tx *Tx) readUnsummed() (u unsummed, err error) {
 	var numbers []int64
 	var index IndexBacklog
 	var hasArticles bool
-	err = tx.Together(tx.find(sqlSalesCursor, nil, &cursor, new(int64)), tx.find(sqlHasArticles, nil, &hasArticles), engine.Into(&index, tx.IndexBacklog),
+	err = tx.Together(tx.find(sqlSalesCursor, nil, &cursor, new(int64), &u.swept.entry, &u.swept.order),
+		tx.find(sqlHasArticles, nil, &hasArticles), engine.Into(&index, tx.IndexBacklog),
 		engine.CollectInto(&due, tx.sql, sqlSalesDue, []any{mostUnsummed + 1}, scanDue),
 		engine.CollectInto(&numbers, tx.sql, sqlNewWebOrders, []any{mostUnindexed}, engine.ScanID))
 	if err != nil {
@@ -205,6 +245,6 @@ func (tx *Tx) readUnsummed() (u unsummed, err error) {
 	err = tx.Together(
 		func() error { return u.addEntries(tx, cursor, mostUnsummed) },
 		func() error { return u.addOrders(tx, numbers[:min(len(numbers), mostOrders)]) })
-	u.behind = len(u.entries) == mostUnsummed || (hasArticles && ordersLeftOut)
+	u.behind = len(u.entries) == mostUnsummed || u.isCut || (hasArticles && ordersLeftOut)
 	return u, err
 }

@@ -14,9 +14,10 @@ import (
 // salesSetSize is the most entries, and the most orders, that one transaction sums.
 const salesSetSize = 256
 
-// The count of entries ends at $1.
+// The count of entries ends at $1. A correction of a cost counts as that many, since readers can't always finish its sweep.
 const sqlSalesBacklog = `SELECT (SELECT count(*) FROM (SELECT 1 FROM till_journal WHERE seq > ` + lastSummed + ` ORDER BY seq LIMIT $1) AS entries)
-	+ (SELECT count(*) FROM (SELECT 1 FROM sales_due ORDER BY number LIMIT $1) AS due), ` + newestOrder
+	+ (SELECT count(*) FROM (SELECT 1 FROM sales_due ORDER BY number LIMIT $1) AS due)
+	+ CASE WHEN EXISTS (SELECT 1 FROM cost_corrections WHERE seq > ` + lastSummed + `) THEN CAST($1 AS BIGINT) ELSE 0 END, ` + newestOrder
 
 // sumSales works off some of the backlog of the sums while it has at least so many rows. A set is read and reckoned outside the
 // write lock, so sales wait only for its few rows to be written.
@@ -72,7 +73,8 @@ type salesStep struct {
 
 func (s *salesStep) read(tx *Tx) error {
 	s.salesSet = newSalesSet()
-	err := tx.Together(tx.find(sqlSalesCursor, nil, &s.cursor, &s.writes), engine.CollectInto(&s.due, tx.sql, sqlSalesDue, []any{salesSetSize}, scanDue))
+	err := tx.Together(tx.find(sqlSalesCursor, nil, &s.cursor, &s.writes, &s.swept.entry, &s.swept.order),
+		engine.CollectInto(&s.due, tx.sql, sqlSalesDue, []any{salesSetSize}, scanDue))
 	if err != nil {
 		return err
 	}
@@ -153,8 +155,9 @@ func (tx *Tx) readTexts(add func(key string, f SalesFigures), query string, args
 }
 
 const (
-	sqlMoveSalesCursor = `INSERT INTO sales_cursor (id, last_entry, writes) VALUES (1, $1, CAST($2 AS BIGINT) + 1)
-	ON CONFLICT (id) DO UPDATE SET last_entry = excluded.last_entry, writes = excluded.writes WHERE sales_cursor.writes = $2`
+	sqlMoveSalesCursor = `INSERT INTO sales_cursor (id, last_entry, writes, swept_entry, swept_order) VALUES (1, $1, CAST($2 AS BIGINT) + 1, $3, $4)
+	ON CONFLICT (id) DO UPDATE SET last_entry = excluded.last_entry, writes = excluded.writes, swept_entry = excluded.swept_entry,
+	swept_order = excluded.swept_order WHERE sales_cursor.writes = $2`
 	sqlAddPart      = `INSERT INTO sales_sums (topic, span, quarter, part, size, sums) VALUES ($1, $2, $3, $4, $5, $6)`
 	sqlAddException = `INSERT INTO till_exceptions (who, kind, at, seq)
 	SELECT value ->> 0, value ->> 1, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT)` + engine.InRows + ` ON CONFLICT DO NOTHING`
@@ -169,7 +172,7 @@ func (s *salesStep) write(tx *Tx) (written bool, err error) {
 	if len(s.entries) > 0 {
 		cursor = s.entries[len(s.entries)-1].Seq
 	}
-	moved, err := tx.sql.Exec(sqlMoveSalesCursor, cursor, s.writes)
+	moved, err := tx.sql.Exec(sqlMoveSalesCursor, cursor, s.writes, s.swept.entry, s.swept.order)
 	if err != nil {
 		return false, err
 	}
@@ -227,4 +230,5 @@ func exceptionRows(entries []till.Entry) (rows [][]string) {
 
 // sqlDropSales empty the sums. The order index marks every web order as due again.
 var sqlDropSales = []string{`DELETE FROM sales_sums`, `DELETE FROM sales_due`, `DELETE FROM sales_of_orders`, `DELETE FROM till_exceptions`,
-	`INSERT INTO sales_cursor (id, last_entry, writes) VALUES (1, 0, 1) ON CONFLICT (id) DO UPDATE SET last_entry = 0, writes = sales_cursor.writes + 1`}
+	`INSERT INTO sales_cursor (id, last_entry, writes) VALUES (1, 0, 1) ON CONFLICT (id) DO UPDATE SET last_entry = 0, writes = sales_cursor.writes + 1,
+	swept_entry = 0, swept_order = 0`}

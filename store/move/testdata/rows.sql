@@ -34,7 +34,10 @@ INSERT INTO unmatched_lines VALUES ('0a', 'shop', 'woocommerce', '6', 'product-6
 INSERT INTO missed_moves VALUES ('inventory:shop/2:product-6', '0a', 'sold', '2', 1, 'shop/2');
 INSERT INTO stock_waits VALUES ('shop/2');
 INSERT INTO former_articles VALUES ('ñ', 1, '8.50', 'Té', '16', '0');
-INSERT INTO sales_cursor VALUES (1, 0, 1) ON CONFLICT DO NOTHING;
+INSERT INTO article_costs VALUES ('ñ', 2, 'edit', 'ana', 1, '8.50', 'MXN', '16', '0');
+INSERT INTO cost_corrections VALUES (3, 'ñ', 0, '8.50', '85.00', 'typo', 'ana', 1);
+INSERT INTO stock_differences VALUES (4, 4, 4, 'ñ', 'lost', '-1', '8.50', 0, 'MXN', 1);
+INSERT INTO sales_cursor VALUES (1, 0, 1, 0, 0) ON CONFLICT DO NOTHING;
 INSERT INTO sales_sums VALUES ('people', 1, 1, 0, 0, '');
 INSERT INTO sales_due VALUES (900, 1);
 INSERT INTO sales_of_orders VALUES (900, '[]');

@@ -59,10 +59,12 @@ type articleRecord struct {
 	ids           []till.VendorID // that orders name
 	moves         []till.Move     // one more than a page has, if there are older ones
 	orders        page.OrderNames // of those
+	costs         []store.ArticleCost
+	olderCosts    int64 // where their next page begins, or 0
 }
 
-// read takes "" for a new article. The movements begin below before, or with 0 at the newest.
-func (r *articleRecord) read(tx *store.Tx, sku string, before int64) (err error) {
+// read takes "" for a new article. The movements begin below before and the costs below costsBefore, or with 0 at the newest.
+func (r *articleRecord) read(tx *store.Tx, sku string, before, costsBefore int64) (err error) {
 	if r.keepsStock, err = tx.KeepsStock(); err != nil {
 		return err
 	}
@@ -90,6 +92,10 @@ func (r *articleRecord) read(tx *store.Tx, sku string, before int64) (err error)
 	if r.moves, err = tx.StockMoves(a.SKU, before, articlesOnAPage+1); err != nil {
 		return err
 	}
+	r.costs, r.olderCosts, err = tx.ArticleCosts(a.SKU, costsBefore, costsOnAPage)
+	if err != nil {
+		return err
+	}
 	r.orders, err = page.NameOrders(tx, r.moves, func(m till.Move) string { return m.OrderID })
 	return err
 }
@@ -111,8 +117,9 @@ func (c *Pages) article(v *page.Visit) error {
 // showArticle keeps the form as it was sent if that has a Problem.
 func (c *Pages) showArticle(v *page.Visit, sku string, s articleEdit) error {
 	before, _ := strconv.ParseInt(v.QueryParam("before"), 10, 64) // 0 begins with the newest
+	costsBefore, _ := strconv.ParseInt(v.QueryParam("costs"), 10, 64)
 	var r articleRecord
-	if err := v.View(func(tx *store.Tx) error { return r.read(tx, sku, before) }); err != nil {
+	if err := v.View(func(tx *store.Tx) error { return r.read(tx, sku, before, costsBefore) }); err != nil {
 		return err
 	}
 	status := http.StatusOK
@@ -287,7 +294,7 @@ func (l lateRefusal) Error() string { return l.refusal.Why }
 
 // putCounted saves a form, and then the stock that was typed in it, if that is kept here.
 func (s articleEdit) putCounted(tx *store.Tx, sku string, patch till.ArticlePatch, id, who string) (till.Article, error) {
-	count := till.StockAct{ID: id, Kind: till.Counted, Quantity: till.Typed(s.First)}
+	count := till.StockAct{ID: id, Kind: till.Counted, Quantity: till.Typed(s.First), IsOpening: true}
 	a, _, err := tx.PatchArticle(sku, patch, who)
 	if err != nil {
 		return a, err

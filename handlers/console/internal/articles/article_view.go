@@ -18,6 +18,7 @@ type articleView struct {
 	Facts        *articleFacts    // nil for a new one
 	Form         *articleFormView // nil for a viewer
 	HasWarehouse bool
+	Costs        *costsView // nil if it has never had a cost
 	Moves        *movesView // nil for a new one, and with a warehouse
 }
 
@@ -111,12 +112,13 @@ type movesView struct {
 }
 
 type moveRow struct {
-	OrderHref string
-	Kind      string
-	Change    string
-	At        int64
-	Remarks   []string // its order, its person and its note
-	IsInCount bool
+	Href       string // of its order, or of the form that corrects it
+	CanCorrect bool
+	Kind       string
+	Change     string
+	At         int64
+	Remarks    []string // its order, its person and its note
+	IsInCount  bool
 }
 
 func viewArticle(v *page.Visit, r articleRecord, s articleEdit) articleView {
@@ -130,8 +132,9 @@ func viewArticle(v *page.Visit, r articleRecord, s articleEdit) articleView {
 	view.Title = page.Visible(r.article.Name)
 	view.Facts = viewFacts(v, r)
 	if r.keepsStock {
-		view.Moves = viewMoves(v.Lang, r)
+		view.Moves = viewMoves(v, r)
 	}
+	view.Costs = viewCosts(v, r)
 	return view
 }
 
@@ -225,14 +228,19 @@ func viewForm(l *page.Language, r articleRecord, s articleEdit) *articleFormView
 	return form
 }
 
-func viewMoves(l *page.Language, r articleRecord) *movesView {
+func viewMoves(v *page.Visit, r articleRecord) *movesView {
 	view := &movesView{}
 	moves, hasOlder := store.Page(r.moves, articlesOnAPage)
 	if hasOlder {
 		view.OlderHref = href("/article", "sku", r.article.SKU, "before", moves[len(moves)-1].Seq) + "#moves"
 	}
 	for _, m := range moves {
-		view.Rows = append(view.Rows, viewMove(l, m, r.article.Unit, r.orders[m.OrderID].Number))
+		row := viewMove(v.Lang, m, r.article.Unit, r.orders[m.OrderID].Number)
+		row.CanCorrect = m.OrderID == "" && v.MayOperate() && r.article.Stock != nil
+		if row.CanCorrect {
+			row.Href = correctionHref(m.SKU, till.OfQuantity, cmp.Or(m.Corrects, m.Seq))
+		}
+		view.Rows = append(view.Rows, row)
 	}
 	return view
 }
@@ -242,11 +250,17 @@ func viewMove(l *page.Language, m till.Move, unit till.Unit, number string) move
 	row := moveRow{Kind: l.Say("stock.kind." + string(m.Kind)), Change: l.Shelf(m.Change, unit), At: m.At}
 	isOfOrder := m.OrderID != ""
 	if isOfOrder {
-		row.OrderHref = page.OrderPath(m.OrderID)
+		row.Href = page.OrderPath(m.OrderID)
 	}
-	if m.Kind == till.Counted && isOfOrder {
+	switch {
+	case m.Corrects != 0:
+		row.Kind = l.Say("correct.of_move", "Kind", row.Kind, "Quantity", signed(l, m.Quantity, unit))
+		row.IsInCount = m.Change.IsZero()
+	case m.AddsTo != 0:
+		row.Kind = l.Say("recount.part", "Quantity", l.Shelf(m.Quantity, unit))
+	case m.Kind == till.Counted && isOfOrder:
 		row.IsInCount = true
-	} else if m.Kind == till.Counted {
+	case m.Kind == till.Counted:
 		row.Kind += ": " + l.Shelf(m.Quantity, unit)
 	}
 	if isOfOrder && m.Change.IsZero() { // no stock was kept then

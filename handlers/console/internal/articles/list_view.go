@@ -31,6 +31,7 @@ func (h listingHead) view(v *page.Visit) headView {
 	addTab("", "articles.all")
 	if h.KeepsStock {
 		addTab("low", "articles.low")
+		view.Tabs = append(view.Tabs, link{Label: v.Lang.Say("value.tab"), Href: "/reports/stock"})
 	}
 	addTab("archived", "articles.archived")
 	return view

@@ -4,12 +4,10 @@ import (
 	"math"
 	"net/http"
 	"slices"
-	"time"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/articlelist"
 	"comanda/handlers/spreadsheet"
-	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -21,29 +19,12 @@ func readLow(v *page.Visit, q articleQuery) ([]articlelist.Low, error) {
 		return nil, err
 	}
 	found = slices.DeleteFunc(found, func(a till.Article) bool { return !a.Low }) // a code finds any article
-	if len(found) == 0 {
-		return nil, nil
-	}
-	skus := make([]string, len(found))
-	for i, a := range found {
-		skus[i] = a.SKU
-	}
-	now := v.Site.DB.Now()
-	since := now.Add(-articlelist.RecentDays * 24 * time.Hour).UnixMilli()
-	var sold map[string]money.Amount
-	var firstSale int64
-	err = v.View(func(tx *store.Tx) error {
-		return tx.Together(store.Into(&firstSale, tx.FirstSaleAt), func() (err error) { sold, err = tx.SoldSince(skus, since); return err })
+	var all []articlelist.Low
+	err = v.View(func(tx *store.Tx) (err error) {
+		all, err = articlelist.RankLow(tx, found)
+		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-	all := make([]articlelist.Low, len(found))
-	for i, a := range found {
-		all[i] = articlelist.NewLow(a, sold[a.SKU], now.Sub(time.UnixMilli(firstSale)))
-	}
-	slices.SortStableFunc(all, articlelist.ByUrgency)
-	return all, nil
+	return all, err
 }
 
 // lowArticles is GET /articles?show=low.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -32,14 +33,17 @@ type stockForm struct {
 	Quantity till.Typed
 	Problem  string
 	Delivery deliveryForm
+	Recount  recountForm
 
 	Done  []till.Move // since Since, newest first
 	Named map[string]till.Article
+	Costs deliveryCosts // of Done, in a delivery
 }
 
 func readStockForm(f url.Values) (stockForm, error) {
 	s := stockForm{Kind: till.MoveKind(f.Get("kind")), Note: f.Get("note"), Text: strings.TrimSpace(f.Get("q")), ID: f.Get("id"), Quantity: till.Typed(strings.TrimSpace(f.Get("quantity")))}
 	s.Delivery = readDeliveryForm(f)
+	s.Recount = readRecountForm(f)
 	s.Since, _ = strconv.ParseInt(f.Get("since"), 10, 64)
 	s.Mark, _ = strconv.ParseInt(f.Get("mark"), 10, 64)
 	if s.Kind != till.Received && s.Kind != till.Counted && s.Kind != till.Lost {
@@ -89,18 +93,15 @@ func (c *Pages) showStock(v *page.Visit, sku string, s stockForm) error {
 				return err
 			}
 		}
+		if s.Kind == till.Counted && s.Article != nil {
+			if err := s.Recount.read(tx, s.Article.SKU, s.Since); err != nil {
+				return err
+			}
+		}
 		if s.Since == 0 {
 			return nil
 		}
-		if s.Done, err = tx.StockMovesByHand(s.Kind, s.Since, articlesOnAPage); err != nil {
-			return err
-		}
-		var skus []string
-		for _, m := range s.Done {
-			skus = append(skus, m.SKU)
-		}
-		s.Named, err = tx.ArticlesWith(skus)
-		return err
+		return s.readDone(tx, v)
 	})
 	if err != nil {
 		return err
@@ -111,6 +112,42 @@ func (c *Pages) showStock(v *page.Visit, sku string, s stockForm) error {
 	}
 	view := s.view(v.Lang)
 	return v.Show(status, "articles_stock", page.Sheet{Title: view.Title, Path: s.Path(), Body: view})
+}
+
+// mostLines is beyond any supplier's paper.
+const mostLines = 5000
+
+// readDone reads what has been entered since the person began. A delivery has all its lines, for its total, and none that
+// another person receives meanwhile.
+func (s *stockForm) readDone(tx *store.Tx, v *page.Visit) error {
+	limit := articlesOnAPage
+	if s.Kind == till.Received {
+		limit = mostLines
+	}
+	moves, err := tx.StockMovesByHand(s.Kind, s.Since, limit)
+	if err != nil {
+		return err
+	}
+	s.Done = foldMoves(moves)
+	if s.Kind == till.Received {
+		you := v.Lang.Who(v.Who())
+		s.Done = slices.DeleteFunc(s.Done, func(m till.Move) bool { return v.Lang.Who(m.Who) != you })
+	}
+	if len(s.Done) == 0 {
+		return nil
+	}
+	var skus []string
+	for _, m := range s.Done {
+		skus = append(skus, m.SKU)
+	}
+	s.Named, err = tx.ArticlesWith(skus)
+	if err != nil {
+		return err
+	}
+	if s.Kind != till.Received {
+		return nil
+	}
+	return s.Costs.read(tx, s.Done)
 }
 
 // choose finds the article by its code, or else by the text.
@@ -175,7 +212,11 @@ func (c *Pages) moveStock(v *page.Visit) error {
 	if s.Since == 0 {
 		next = page.ArticlePath(sku)
 	}
-	text := v.Lang.Say("stock.done."+string(s.Kind), "Name", page.Visible(a.Name), "Quantity", v.Lang.Shelf(m.Quantity, a.Unit), "Stock", v.Lang.Shelf(*a.Stock, a.Unit))
+	word := "stock.done." + string(s.Kind)
+	if m.AddsTo != 0 {
+		word = "recount.added"
+	}
+	text := v.Lang.Say(word, "Name", page.Visible(a.Name), "Quantity", v.Lang.Shelf(m.Quantity, a.Unit), "Stock", v.Lang.Shelf(*a.Stock, a.Unit))
 	return v.Tell(next, &page.Flash{Text: text, Notes: s.Delivery.result(v.Lang, a)})
 }
 
@@ -186,6 +227,7 @@ func (s stockForm) book(tx *store.Tx, l *page.Language, sku, who string) (m till
 		return m, a, objected, err
 	}
 	act := till.StockAct{ID: s.ID, Kind: s.Kind, Quantity: s.Quantity, Mark: &s.Mark, Note: s.Note}
+	s.Recount.addTo(&act)
 	if known { // MoveStock refuses any other
 		objected, err = s.Delivery.addTo(&act, l, a)
 	}

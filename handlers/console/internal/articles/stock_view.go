@@ -14,6 +14,7 @@ type stockView struct {
 	Untracked *articleName // was chosen, and no stock is kept of it
 	Form      *quantityForm
 	Search    *stockSearch
+	Total     *deliveryTotal // of a delivery that has lines
 	Done      []doneRow
 }
 
@@ -23,6 +24,7 @@ type quantityForm struct {
 	Margin             *marginView
 	Label, Quantity    string
 	Delivery           *deliveryView // nil for a count or a loss
+	Recount            *recountView  // nil unless the article was counted just before
 	Note               string
 	CancelHref         string
 	Hint               string
@@ -56,6 +58,7 @@ type doneRow struct {
 	articleName
 	Quantity   string
 	Stock      string
+	Cost       string // of a line of a delivery, with its amount
 	NewPrice   string
 	Difference string // of a count
 }
@@ -72,18 +75,33 @@ func (s stockForm) view(l *page.Language) stockView {
 	} else {
 		view.Search = s.search(l)
 	}
+	if s.Kind == till.Received && len(s.Done) > 0 {
+		view.Total = s.Costs.total(l, s.Done, s.Named)
+	}
 	for _, m := range s.Done {
 		a := s.Named[m.SKU]
 		row := doneRow{articleName: nameOf(a), Quantity: l.Shelf(m.Quantity, a.Unit), Stock: quantity(l, a.Stock, a.Unit)}
 		if m.Price != nil {
 			row.NewPrice = l.ArticlePrice(a)
 		}
-		if s.Kind == till.Counted {
+		if s.Kind == till.Received {
+			row.Cost = s.lineCost(l, m, a)
+		}
+		if s.Kind == till.Counted && m.AddsTo == 0 {
 			row.Difference = l.Shelf(m.Change, a.Unit)
 		}
 		view.Done = append(view.Done, row)
 	}
 	return view
+}
+
+func (s stockForm) lineCost(l *page.Language, m till.Move, a till.Article) string {
+	unit, amount, hasCost := s.Costs.line(m, a)
+	if !hasCost {
+		return l.Say("value.no_cost")
+	}
+	currency := string(a.Currency)
+	return l.Shelf(m.Quantity, a.Unit) + " × " + l.Amount(unit.String(), currency) + " = " + l.Amount(amount.String(), currency)
 }
 
 // hidden begins the hidden fields of both forms.
@@ -115,6 +133,8 @@ func (s stockForm) quantityForm(l *page.Language, a till.Article) *quantityForm 
 		form.Hint = l.Say("receive.last_cost")
 	case till.Counted:
 		form.Hint = l.Say("stock.count_now")
+		form.Hidden = append(form.Hidden, hiddenField{"earlier", strconv.FormatInt(s.Recount.Earlier.Seq, 10)})
+		form.Recount = s.Recount.view(l, a.Unit)
 	}
 	return form
 }

@@ -33,6 +33,8 @@ func (c *Pages) Routes() []access.Route {
 		c.Post("/articles/import", c.WithUpload(c.importArticles)),
 		c.Form("/articles/stock", c.stockPage),
 		c.Post("/articles/stock", c.moveStock),
+		c.Form(correctionPath, c.correctionPage),
+		c.Post(correctionPath, c.saveCorrection),
 		c.Get(UnmatchedPath, c.unmatchedPage),
 		c.Post(UnmatchedPath, c.matchLine),
 		c.Get("/article", c.article),

@@ -90,7 +90,7 @@ func (c *Pages) counter(v *page.Visit) error {
 		readRest := func() error { return s.read(tx, c) }
 		return tx.Together(readSteps, readRest)
 	}
-	readParts := func(tx *store.Tx) error { return s.readParts(tx, v.Uses, c.Zone, you.SeesCosts()) }
+	readParts := func(tx *store.Tx) error { return s.readParts(tx, v.Uses, c.Zone, you.SeesCosts(), &c.lowRanked) }
 	if err := v.ViewByUses(readStatus, readParts); err != nil {
 		return err
 	}
@@ -106,11 +106,11 @@ func (c *Pages) counter(v *page.Visit) error {
 }
 
 // readParts reads the part of each use.
-func (s *CounterSheet) readParts(tx *store.Tx, u uses.Set, zone *time.Location, costs bool) error {
+func (s *CounterSheet) readParts(tx *store.Tx, u uses.Set, zone *time.Location, costs bool, ranked *lowCache) error {
 	var reads []func() error
 	if u.Counter {
 		s.Till = new(TillPart)
-		reads = append(reads, func() error { return s.Till.read(tx, zone, costs) })
+		reads = append(reads, func() error { return s.Till.read(tx, zone, costs, ranked) })
 	}
 	if u.WebShop || u.Lesson() {
 		s.Orders = new(OrdersPart)

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/reports"
+	"comanda/handlers/internal/articlelist"
 	"comanda/handlers/internal/sales"
 	"comanda/schema/till"
 	"comanda/store"
@@ -40,7 +40,7 @@ type TillPart struct {
 	MoreDebts bool     // than were added up
 
 	KeepsStock bool
-	Low        []till.Article // those that have run out first
+	Low        []articlelist.Low // the most urgent
 	LowCount   int
 	MoreLow    bool // than were counted
 }
@@ -55,13 +55,13 @@ type debtor struct {
 var weekAgoWords = []string{"home.last_sunday", "home.last_monday", "home.last_tuesday", "home.last_wednesday", "home.last_thursday",
 	"home.last_friday", "home.last_saturday"}
 
-func (p *TillPart) read(tx *store.Tx, zone *time.Location, costs bool) error {
+func (p *TillPart) read(tx *store.Tx, zone *time.Location, costs bool, ranked *lowCache) error {
 	p.WeekAgo = weekAgoWords[time.UnixMilli(tx.Now()).In(zone).Weekday()]
 	return tx.Together(store.Into(&p.Behind, tx.SalesBehind), store.Into(&p.Drawers, tx.Drawers), store.Into(&p.KeepsStock, tx.KeepsStock),
 		func() (err error) { p.Sales, err = sales.ReadToday(tx, zone, costs, CardRows); return err },
 		func() error { return p.readClosings(tx) },
 		func() error { return p.readDebts(tx) },
-		func() error { return p.readLow(tx) })
+		func() error { return p.readLow(tx, ranked) })
 }
 
 func (p *TillPart) readClosings(tx *store.Tx) error {
@@ -111,21 +111,6 @@ func OwingMost(all []store.Balance) []store.Balance {
 		return cmp.Or(b.Owes.Cmp(a.Owes), cmp.Compare(a.CustomerID, b.CustomerID))
 	})
 	return all[:min(len(all), CardRows)]
-}
-
-// RunOutFirst ranks the low articles. Like OwingMost it gives none of a list that was cut.
-func RunOutFirst(all []till.Article) []till.Article {
-	if len(all) > MostLow {
-		return nil
-	}
-	slices.SortStableFunc(all, func(a, b till.Article) int { return orders.Rank(a.Stock.Sign() > 0) - orders.Rank(b.Stock.Sign() > 0) })
-	return all[:min(len(all), CardRows)]
-}
-
-func (p *TillPart) readLow(tx *store.Tx) error {
-	all, err := tx.Articles(store.ArticleFilter{Low: true, Limit: MostLow + 1})
-	p.Low, p.LowCount, p.MoreLow = RunOutFirst(all), min(len(all), MostLow), len(all) > MostLow
-	return err
 }
 
 // lowText says how many articles are low.

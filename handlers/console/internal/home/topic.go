@@ -39,6 +39,8 @@ type Pages struct {
 	NoUnsigned      bool
 	RefundsUnsigned bool
 	Break           breakit.Game
+
+	lowRanked lowCache
 }
 
 // Routes lists the pages with their access levels.

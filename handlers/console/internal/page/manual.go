@@ -27,6 +27,7 @@ var HelpSections = map[string]string{
 	"articles":           "articles",
 	"article":            "articles",
 	"articles_stock":     "articles#keep-the-stock",
+	"articles_correct":   "articles#correct-a-typing-error",
 	"articles_low":       "articles#what-to-order",
 	"articles_percent":   "articles#change-prices",
 	"articles_tax":       "articles#change-the-tax-rate",
@@ -58,6 +59,8 @@ var HelpSections = map[string]string{
 	"reports":          "reports",
 	"reports_articles": "reports#what-sells",
 	"reports_cashiers": "reports#what-the-cashiers-did",
+	"reports_losses":   "reports#losses-and-the-value-of-the-stock",
+	"reports_stock":    "reports#losses-and-the-value-of-the-stock",
 	"reports_debts":    "reports#who-owes",
 
 	"runs":          "workflows#read-a-run",

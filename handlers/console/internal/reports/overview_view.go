@@ -15,12 +15,16 @@ import (
 type overviewView struct {
 	Head       reportHead
 	Currencies []currencyOverview
+
+	LossesAlone []*lossFigures // in currencies without sales
+	StockLinks  []link
 }
 
 // currencyOverview is the page's part for one currency.
 type currencyOverview struct {
 	Currency string
 	Figures  salesFigures
+	Losses   *lossFigures // nil without any
 	Chart    chartView
 	Steps    stepsTable
 
@@ -87,6 +91,7 @@ func newOverviewView(v *page.Visit, s *reportSheet) overviewView {
 	for _, sold := range s.Sales {
 		view.Currencies = append(view.Currencies, s.in(v.Lang, sold.Currency).overview(sold))
 	}
+	view.addLosses(v.Lang, s)
 	return view
 }
 

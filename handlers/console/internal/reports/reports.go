@@ -61,6 +61,7 @@ func (c *Pages) reports(v *page.Visit) error {
 	}
 	isDownload := v.QueryParam("format") != ""
 	s.Goods = true
+	s.WithLosses = true
 	if !isDownload {
 		s.Ends = articlesShown
 	}

@@ -37,6 +37,8 @@ func (c *Pages) Routes() []access.Route {
 		c.Get("/reports/articles", c.articlesReport),
 		c.Get("/reports/cashiers", c.cashiersReport),
 		c.Get("/reports/debts", c.debtsReport),
+		c.Get(lossesPath, c.lossesReport),
+		c.Get(stockPath, c.stockReport),
 		c.Get("/day", c.day),
 		c.Get("/day/receipts", c.downloadReceipts),
 		c.Get("/reconcile", c.reconcilePage),
