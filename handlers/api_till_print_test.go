@@ -1,6 +1,7 @@
 package handlers
 
 import (
+	"fmt"
 	"net"
 	"net/http/cookiejar"
 	"net/url"
@@ -10,6 +11,7 @@ import (
 	"comanda/handlers/console"
 	"comanda/handlers/internal/printing"
 	"comanda/handlers/internal/printing/printertest"
+	"comanda/schema/till"
 	"comanda/store"
 )
 
@@ -133,6 +135,45 @@ func TestOwnerSetsUpAPrinter(t *testing.T) {
 	post("/test", form).wants(200, "is out of paper")
 	post("/remove", form).wants(200, "through the browser again")
 	c.get("/api/till/printer?till=caja+2").wants(200, `"printer":false`)
+}
+
+// A cashier without the right opens the drawer once for each count. If she does not count then, the report says so.
+func TestOpeningToCount(t *testing.T) {
+	c := newStaffedCounter(t)
+	acts := 0
+	drawer := func(who clerk, fields string) reply {
+		t.Helper()
+		acts++
+		return who.send("till/drawer", fmt.Sprintf(`{"id":"%d",%s}`, acts, fields))
+	}
+	openings := func(answer reply) (people []string) {
+		t.Helper()
+		entry := answer.wants(201).entry()
+		for _, x := range entry.Exceptions() {
+			if x.Kind == till.OpenedNoSale {
+				people = append(people, entry.Shares(x)[0].Who)
+			}
+		}
+		return people
+	}
+	const toCount = `"kind":"no_sale","to_count":true`
+	drawer(c.eva, `"kind":"float","amount":"5","to_count":true`).wants(400)
+
+	for _, count := range []string{`"kind":"float","amount":"100"`, `"kind":"closing","amount":"100"`} {
+		reads(t, openings(drawer(c.eva, toCount)), "[]")
+		drawer(c.eva, toCount).refused(till.NeedsApproval)
+		reads(t, openings(drawer(c.eva, count)), "[]")
+	}
+
+	drawer(c.eva, `"kind":"float","amount":"100"`).wants(201)
+	drawer(c.eva, toCount).wants(201)
+	c.tablet.send("till/sales", `{"id":"after",`+cartOf("cash", "B 1")+`}`).wants(201)
+	reads(t, openings(drawer(c.owner, toCount)), "[owner]")
+	reads(t, openings(drawer(c.owner, `"kind":"closing","amount":"120"`)), "[eva]")
+
+	c.eva.send("till/sales", `{"id":"next",`+cartOf("cash", "B 1")+`}`).wants(201)
+	drawer(c.owner, toCount).wants(201)
+	reads(t, drawer(c.owner, `"kind":"closing","amount":"1"`).wants(201).entry().StandsWith, "[eva]")
 }
 
 // printJobs needs the rig of a printingCounter.

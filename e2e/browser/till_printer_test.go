@@ -35,8 +35,9 @@ func TestTillWithAPrinter(t *testing.T) {
 	d.press(kb.F2)
 	d.sees("#last", "Cajón abierto")
 	printed(1, 0, 0)
-	d.tabTo(t, "#float")
-	d.press(kb.Enter + "500" + kb.F2)
+	d.tap("#float", "")
+	d.sees("dialog", "Abrir el cajón para contar")
+	d.press("500" + kb.F2)
 	d.sees("#last", "Fondo de caja")
 	printed(2, 0, 0)
 
@@ -61,4 +62,11 @@ func TestTillWithAPrinter(t *testing.T) {
 	d.tap("#printer-notice button", "Imprimir una copia")
 	printed(3, 2, 1)
 	d.until(t, "no notice, and nothing for the browser", `!document.querySelector("#printer-notice, #printed")`)
+
+	d.goTo("/till/drawer")
+	d.tap("#close button", "")
+	d.tap(".to-count", "Abrir el cajón para contar")
+	printed(4, 2, 1)
+	d.booked("no_sale", 2)
+	d.look(atCounter, "to-count")
 }

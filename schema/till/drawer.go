@@ -111,6 +111,8 @@ type CashAct struct {
 	Note   string `json:"note"`   // the reason, which CashIn and CashOut need
 
 	Stays Typed `json:"stays,omitempty"` // of a closing: the cash that it leaves for the next shift; "" does not say
+
+	ToCount bool `json:"to_count,omitempty"` // of DrawerOpened: a float or a closing is to follow
 }
 
 // Digest is the same for requests that ask for the same act.
@@ -127,6 +129,9 @@ func (c CashAct) Reckon(d Drawer) (e Entry, err error) {
 	}
 	if c.Stays != "" && c.Kind != Closing {
 		return e, Refuse(BadRequest, string(c.Stays), "", "only a closing says what stays")
+	}
+	if c.ToCount && c.Kind != DrawerOpened {
+		return e, Refuse(BadRequest, "", "", "only no_sale opens the drawer to count")
 	}
 	var noted error
 	e.Note, noted = plainText("a note", c.Note, mostNote)

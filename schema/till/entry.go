@@ -143,6 +143,15 @@ type Details struct {
 	StandsWith []string `json:"stands_with,omitempty"`
 
 	OtherWay money.Amount `json:"other_way,omitzero"` // of a return: so much went back in another way than it had come
+
+	ToCount     bool         `json:"to_count,omitempty"`     // of DrawerOpened: it is the one that the next count allows
+	IdleOpening *IdleOpening `json:"idle_opening,omitempty"` // of a float or a closing
+}
+
+// IdleOpening is an opening of the drawer to count it, after which customers were served or much time passed before the count.
+type IdleOpening struct {
+	Number Number `json:"number"`
+	Who    string `json:"who"`
 }
 
 // By is the amount that was paid in a way.

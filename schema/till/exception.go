@@ -81,7 +81,9 @@ func (e Entry) Exceptions() (all []Exception) {
 	case CashOut:
 		add(CashTakenOut, now.Total)
 	case DrawerOpened:
-		add(OpenedNoSale, e.Total)
+		if !e.ToCount {
+			add(OpenedNoSale, e.Total)
+		}
 	case Void:
 		add(e.Voided.exceptionKind(), e.Total)
 	case Float:
@@ -101,6 +103,9 @@ func (e Entry) Exceptions() (all []Exception) {
 		if now.Closing.TakenOut != nil {
 			addAboveZero(TakenAtClosing, *now.Closing.TakenOut)
 		}
+	}
+	if e.IdleOpening != nil {
+		add(OpenedNoSale, e.Currency.Zero())
 	}
 	if e.WasMistyped() {
 		add(Mistyped, typingError(e, now))
@@ -154,6 +159,8 @@ func (e Entry) Shares(x Exception) []Share {
 func (e Entry) answerable(kind ExceptionKind) []string {
 	isOwnAct := kind == TakenAtClosing || kind == Mistyped
 	switch {
+	case kind == OpenedNoSale && e.IdleOpening != nil:
+		return []string{e.IdleOpening.Who}
 	case kind == FloatShort || kind == FloatOver: // either count may be the wrong one
 		return slices.Compact([]string{e.Handover.LeftBy, e.Who})
 	case isOwnAct || len(e.StandsWith) == 0:

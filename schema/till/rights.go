@@ -104,6 +104,9 @@ var rightOfKind = map[Kind]Right{Return: RightReturn, CashOut: RightCashOut, Del
 
 // Lacking returns the rights that an entry needs beyond r. cart has the lines from which a sale was priced.
 func (r Rights) Lacking(e Entry, cart []CartLine) Right {
+	if e.ToCount { // everybody has to count
+		return 0
+	}
 	needed := rightOfKind[e.Kind]
 	if e.Kind != Sale {
 		return needed &^ r.Granted

@@ -134,6 +134,17 @@ func (tx *Tx) planCash(c till.CashAct, preview bool) (p plan, err error) {
 		p.Closing = nil
 		return p, nil
 	}
+	if c.ToCount {
+		_, isUsedUp, err := tx.openingToCount(d)
+		p.ToCount = !isUsedUp
+		return p, err
+	}
+	if isCount {
+		p.IdleOpening, err = tx.idleOpening(d)
+		if err != nil {
+			return p, err
+		}
+	}
 	if c.Kind == till.Closing {
 		p.StandsWith, err = tx.whoWorked(d.ID)
 	}

@@ -53,8 +53,8 @@ func (tx *Tx) carryCash(drawers []till.Drawer, lastClosings []int64) error {
 	return nil
 }
 
-// By till_journal_drawer.
-const sqlDrawerPeople = `SELECT DISTINCT who, kind FROM till_journal WHERE drawer = $1 ORDER BY who, kind`
+// By till_journal_drawer. Opening a drawer to count it is no work at it.
+const sqlDrawerPeople = `SELECT DISTINCT who, kind FROM till_journal WHERE drawer = $1 AND instr(details, '"to_count":true') = 0 ORDER BY who, kind`
 
 // whoWorked lists those with whom a drawer's difference stands: who has served a customer from it, or opened it without a
 // sale. An owner who only brings the float or fetches cash is not among them, unless nobody else has been at the drawer.

@@ -83,6 +83,9 @@ func (l *Language) exceptionRow(entry till.Entry, x till.Exception, people []str
 	if !slices.Contains(people, entry.Who) {
 		row.Remarks = append(row.Remarks, l.Say(bookedByWord(entry.Kind), "Name", l.Person(l.Who(entry.Who))))
 	}
+	if x.Kind == till.OpenedNoSale && entry.IdleOpening != nil {
+		row.Remarks = append(row.Remarks, l.Say("exception.idle_opening", "Number", entry.IdleOpening.Number.String()))
+	}
 	if entry.Approver != "" {
 		row.Remarks = append(row.Remarks, l.Say("exception.approved", "Name", Visible(entry.Approver)))
 	}

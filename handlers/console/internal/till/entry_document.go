@@ -2,6 +2,7 @@ package till
 
 import (
 	"slices"
+	"strings"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/paper"
@@ -86,6 +87,9 @@ func (w paperWriter) facts(f paperFacts) (b paper.Block) {
 	b.Add(w.say("paper.approver"), page.Visible(f.Approver))
 	if len(f.StandsWith) > 0 && !slices.Equal(f.StandsWith, []string{f.Who}) {
 		b.Add(w.say("paper.worked_by"), w.words.People(f.StandsWith))
+	}
+	if f.IdleOpening != nil {
+		b.Add(w.say("paper.idle_opening"), strings.TrimSpace(f.IdleOpening.Number.String()+" "+page.Visible(f.IdleOpening.Who)))
 	}
 	b.Add(w.say("slip.customer"), page.Visible(f.customer))
 	switch f.Kind {

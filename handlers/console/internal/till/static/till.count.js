@@ -1,9 +1,10 @@
 // Books a float or a closing. A count far from the usual is confirmed first; the server books whatever it is asked to.
 import { doubtAbout } from "./booking/counts.mjs";
-import { api, figure, say, tillName } from "./till.js";
+import { api, button, figure, h, say, tillName } from "./till.js";
 import { ask } from "./till.input.js";
 import { book } from "./till.acts.js";
 import { current } from "./till.cash.js";
+import { printer } from "./till.printer.js";
 
 const drawerPath = "/api/till/drawer";
 
@@ -30,4 +31,11 @@ export async function bookCount(request) {
     if (!isRight) throw new Error(say("till.cash.not_taken"));
   }
   return book(drawerPath, request);
+}
+
+// openToCount is a button for the form of a count, where a drawer is set up. A further opening needs the right to it.
+export function openToCount(currency) {
+  const wrong = h("p", { class: "wrong", role: "alert" });
+  const open = () => book(drawerPath, { kind: "no_sale", to_count: true, currency }).then(() => "", (fault) => fault.message).then((text) => wrong.textContent = text);
+  return printer.hasDrawer && h("div", {}, button(say("till.printer.to_count"), (e) => e.detail > 1 || open(), { class: "to-count", key: "F4" }), wrong);
 }

@@ -4,7 +4,7 @@ import { ask } from "./till.input.js";
 import { book, booking, moneyOf, nameOf, openTill, paperLink, sums, voids } from "./till.acts.js";
 import { atFirst, current, personName } from "./till.cash.js";
 import { correct } from "./till.correct.js";
-import { bookCount } from "./till.count.js";
+import { bookCount, openToCount } from "./till.count.js";
 import { addCustomer, chooseDebtor, creditOf } from "./till.customer.js";
 
 // act asks for the amount of an act, and books it.
@@ -18,6 +18,7 @@ const amountField = (label = say("till.drawer.amount"), value) => ({ name: "amou
 const moveCash = (kind) => act({
   title: say("till.kind." + kind), lead: kind === "float" && say("till.drawer.float_lead"),
   fields: kind === "float" ? [amountField()] : [amountField(), { name: "note", label: say("till.drawer.reason"), need: true }],
+  extra: kind === "float" && openToCount(),
 }, "/api/till/drawer", { kind });
 
 const closeDrawer = ({ currency }) => act({
@@ -27,7 +28,7 @@ const closeDrawer = ({ currency }) => act({
     { name: "stays", label: say("till.cash.stays_field"), number: true, need: true },
     { name: "note", label: say("till.drawer.note") },
   ],
-  extra: voids.openCarts > 0 && h("p", { class: "due" }, say("till.cash.open_carts", { N: voids.openCarts })),
+  extra: [openToCount(currency), voids.openCarts > 0 && h("p", { class: "due" }, say("till.cash.open_carts", { N: voids.openCarts }))],
 }, "/api/till/drawer", { kind: "closing", currency });
 
 const openDrawer = () => act({
