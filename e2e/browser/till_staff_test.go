@@ -26,8 +26,13 @@ func TestSwitchAndApproval(t *testing.T) {
 		d.await("the saved PIN", `document.querySelector("#flash")?.innerText.includes("Se guardó el PIN")`)
 	}
 
+	d.sitAt(onPhone)
+	d.goTo("/till")
+	d.look(onPhone, "seller")
+	d.sitAt(atCounter)
 	d.goTo("/till")
 	d.sees("#seller", owner)
+	d.look(atCounter, "seller")
 	d.press(kb.F10)
 	d.tap("#switch label", clerk)
 	d.press("1357" + kb.Enter)

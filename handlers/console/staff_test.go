@@ -43,7 +43,7 @@ func TestOwnerSetsPINsAndRights(t *testing.T) {
 		t.Fatal("a PIN was set without the password")
 	}
 	setPIN("2580", goodPassword).wants(200, "The PIN of ana is saved").never("No owner has a PIN that works")
-	s.do("GET", "/till", nil, asAna()).wants(200, "ana is selling")
+	s.do("GET", "/till", nil, asAna()).wants(200, `id="seller"`, "<bdi>ana</bdi>")
 
 	for range 10 {
 		s.update(func(tx *store.Tx) error {
