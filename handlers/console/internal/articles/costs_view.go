@@ -40,8 +40,10 @@ func viewCosts(v *page.Visit, r articleRecord) *costsView {
 	}
 	l := v.Lang
 	view := &costsView{Heading: l.Say("costs.title")}
-	if isTaxed(*r.article) {
-		view.Heading += " · " + costLabel(l, r.shop.CostsWithTax)
+	if isTaxed(*r.article) && r.shop.CostsWithTax {
+		view.Heading += ", " + l.Say("receive.with_tax")
+	} else if isTaxed(*r.article) {
+		view.Heading += ", " + l.Say("receive.without_tax")
 	}
 	if r.olderCosts != 0 {
 		view.OlderHref = href("/article", "sku", r.article.SKU, "costs", r.olderCosts) + "#costs"
