@@ -120,7 +120,7 @@ func TestOwnerSetsUpAPrinter(t *testing.T) {
 	post("", form).wants(422, "such as 192.168.1.50", `value="&lt;b&gt;"`)
 	c.get("/api/till/printer?till=caja+2").wants(200, `{"printer":false,"drawer":false}`)
 	form.Set("address", c.printer.Address)
-	post("", form).wants(200, "Till caja 2", "80 mm, 48 characters a line")
+	post("", form).wants(200, "Till: caja 2", "80 mm, 48 characters a line")
 	c.get("/api/till/printer?till=caja+2").wants(200, `{"printer":true,"drawer":true}`)
 
 	post("/test", form).wants(200, "has taken the test")
