@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/console"
 	"comanda/schema/till"
 )
 
@@ -17,12 +16,7 @@ func TestReleasedClosingKeepsItsDigest(t *testing.T) {
 // Before her float is booked, nothing that a cashier may ask tells her what another person has left.
 func TestFloatIsCountedBlind(t *testing.T) {
 	t.Parallel()
-	var pages *console.Console
-	c := newCounter(t, func(o *Options) {
-		pages = console.New(console.Options{DB: o.DB})
-		o.Console = pages
-	})
-	t.Cleanup(func() { _ = pages.Close() })
+	c := newPrintingCounter(t)
 	c.act("till/drawer", `"kind":"float","amount":"1000"`).wants(201)
 	closing := c.act("till/drawer", `"kind":"closing","amount":"1000","stays":"862.50"`).entry().Number.String()
 	correction := c.act("till/corrections", `"entry":"`+closing+`","was":"1000","amount":"1000","stays_was":"862.50","stays":"862.25","note":"862"`).entry()
@@ -49,6 +43,11 @@ func TestFloatIsCountedBlind(t *testing.T) {
 				t.Errorf("the cashier reads %s in %s", secret, answer.body)
 			}
 		}
+	}
+	asCashier("POST", "/api/till/print-jobs", `{"number":"`+closing+`"}`).wants(201)
+	c.printed(0, 1, "her copy of the closing")
+	if strings.Contains(c.printer.Received(), "862.") {
+		t.Error("the printer tells her what stays")
 	}
 	asCashier("POST", "/api/till/drawer", float).wants(201, `"left":"862.25"`, `"difference":"-162.25"`)
 }

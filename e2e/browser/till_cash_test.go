@@ -46,7 +46,6 @@ func TestCashFromShiftToShift(t *testing.T) {
 	d.logIn(owner)
 	d.goTo("/till/drawer")
 	d.sees("#closings", "-Z2")
-	d.click(t, "#closings summary")
 	d.sees("#closings .lines", "Faltante en el fondo 162.50")
 	d.click(t, "#closings p .correct")
 	d.sees("#correct")

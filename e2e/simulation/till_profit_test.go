@@ -40,16 +40,32 @@ func (s cashierSums) exception(who, kind string, amount cents) {
 
 func (c *counter) cashierSums() cashierSums {
 	s := cashierSums{}
+	hasFloat := map[string]bool{} // by till
 	for _, d := range c.deeds {
 		who := map[string]string{"door": "token " + doorCashier}[d.till]
+		if d.kind == "closing" {
+			hasFloat[d.till] = false
+		}
 		switch {
 		case d.kind == "sale":
 			s.addSale(who, d)
 		case d.kind == "return":
 			s.exception(who, "return", d.total)
+			if beyond := c.inOtherWays(d); beyond > 0 {
+				s.exception(who, "return_other_way", beyond)
+			}
 			for _, it := range d.items {
 				s.addGoods(who, it, -1, d.restock)
 			}
+		case d.kind == "float":
+			if hasFloat[d.till] {
+				s.exception(who, "further_float", d.total)
+			}
+			hasFloat[d.till] = true
+		case d.kind == "payment" && d.card > 0:
+			s.exception(who, "debt_no_cash", d.card)
+		case d.kind == "unpayment" && d.till != "":
+			s.exception(who, "unpayment", d.total)
 		case d.kind == "out":
 			s.exception(who, "cash_out", d.total)
 		case d.difference < 0:
@@ -59,6 +75,22 @@ func (c *counter) cashierSums() cashierSums {
 		}
 	}
 	return s
+}
+
+// inOtherWays is the money of a return that goes back in cash or to a card beyond what its sale has brought in that way.
+func (c *counter) inOtherWays(back *deed) cents {
+	if back.of == nil {
+		return back.exactCash()
+	}
+	cash, card := back.of.exactCash(), back.of.card
+	for _, earlier := range c.after(back.of) {
+		if earlier == back {
+			break
+		}
+		cash = max(0, cash-earlier.exactCash())
+		card = max(0, card-earlier.card)
+	}
+	return max(0, back.exactCash()-cash) + max(0, back.card-card)
 }
 
 func (s cashierSums) addSale(who string, sale *deed) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/access"
 	"comanda/handlers/internal/httpjson"
 	"comanda/handlers/internal/printing"
 	"comanda/handlers/internal/problem"
@@ -94,6 +95,9 @@ func (s *Service) postPrintJob(c echo.Context) error {
 	}
 
 	subject := printing.Subject{Number: asked.Number, CustomerID: asked.CustomerID, Header: c.Request().Header.Clone()}
+	if visitor := access.VisitorOf(c); visitor.IsCashier() {
+		subject.Cashier = visitor.Name()
+	}
 	err = s.DB.View(ctx, func(tx *store.Tx) error { return findSubject(tx, &subject) })
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ type Subject struct {
 	Number     string // of an entry
 	CustomerID string // of an account
 	IsTest     bool
+	Cashier    string // who asks for the paper of an entry, if that is a cashier; see till.Entry.BlindFor
 
 	IsCopy bool        // of an entry; the spooler decides it
 	Header http.Header // of the request, whose language the paper has if the letterhead names none

@@ -44,6 +44,9 @@ func (c *Pages) Document(ctx context.Context, subject printing.Subject) (doc pap
 		if err != nil {
 			return err
 		}
+		if subject.Cashier != "" {
+			facts.Entry = facts.BlindFor(subject.Cashier)
+		}
 		doc, err = entryDocument(wordsOf(facts.shop), facts, subject.IsCopy)
 		return err
 	})
