@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"comanda/schema/till"
+	"comanda/store"
 )
 
 func TestCorrectionOfACostByAPI(t *testing.T) {
@@ -35,6 +36,21 @@ func TestCorrectionOfACostByAPI(t *testing.T) {
 	c.hire()
 	c.do("GET", "/api/till/journal?kind=correction", "", bearer(cashierToken)...).wants(200, `"items":[]`)
 	c.do("GET", "/api/till/journal/"+entry.Number.String(), "", bearer(cashierToken)...).wants(404)
+}
+
+// The console takes a shop with a recent act at a till for a counter, which a web shop is not.
+func TestCorrectionIsNoSignOfATill(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.article("R", `"name":"Refresco","price":"40","cost":"2.55"`, "10")
+	c.act("articles/R/corrections", `"subject":"cost","was":"2.55","is":"25.50","reason":"typo"`).wants(201)
+	c.update(func(tx *store.Tx) error {
+		traces, err := tx.Traces()
+		if traces.TillAt != 0 {
+			t.Errorf("the till was last used at %d, want never", traces.TillAt)
+		}
+		return err
+	})
 }
 
 // stockValue calls the routes on the stock's value for TestOpenAPIAnswers.

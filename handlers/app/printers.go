@@ -11,6 +11,6 @@ func printerNetwork(network *effects.Network) printing.Network {
 		Check: func(address string) error {
 			return effects.CheckAddress("the printer's address", "http://"+address, "", true)
 		},
-		Dial: network.PooledTransport(0).DialContext, // it judges each IP address that a name leads to,
+		Dial: network.PooledTransport(0).DialContext, // it judges each IP address that a name leads to
 	}
 }

@@ -32,8 +32,9 @@ type EffectTrace struct {
 const mostTypes = 200
 
 const (
-	// The order index is some seconds behind, so the newest orders are asked too.
-	sqlLastActs = `SELECT coalesce((SELECT at FROM till_journal ORDER BY seq DESC LIMIT 1), 0),
+	// The order index is some seconds behind, so the newest orders are asked too. A correction is no sign of a till, since
+	// a web shop corrects costs and debts too.
+	sqlLastActs = `SELECT coalesce((SELECT at FROM till_journal WHERE kind <> 'correction' ORDER BY seq DESC LIMIT 1), 0),
 	coalesce((SELECT max(o.decided_at) FROM (SELECT event_id, decided_at FROM orders ORDER BY rowid DESC LIMIT 5) AS o
 		WHERE coalesce((SELECT e.source FROM events AS e WHERE e.event_id = o.event_id), '') <> '` + book.Till + `'), 0),
 	coalesce((SELECT quarter + span FROM index_totals WHERE span = $1 AND source <> '` + book.Till + `' AND kind <> '` + shop.Collected + `' AND n > 0
