@@ -41,6 +41,7 @@ type box struct {
 	address string
 	machine *machine.Machine
 	client  *http.Client
+	token   string     // the owner's, once the shop asks for a login
 	dice    *rand.Rand // for how long it stays off
 	server  unit
 	relay   unit

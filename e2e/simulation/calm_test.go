@@ -29,6 +29,9 @@ func (w *walk) openShop() {
 	}
 	w.openAccounts()
 	w.openTills()
+	if w.staffed {
+		w.hireStaff()
+	}
 	w.awaitGoLive()
 	w.rest()
 }
@@ -56,6 +59,9 @@ func (w *walk) calmDown(last bool) {
 	}
 	w.seeToMessages()
 	w.seeToSales()
+	if w.staffed {
+		w.judgeStaff()
+	}
 	for _, o := range w.orders {
 		o.changed = true
 	}

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -18,7 +19,8 @@ import (
 type answer struct {
 	status   int
 	body     []byte
-	repeated bool // an earlier try may have had its effect
+	session  string // the cookie that a login has set
+	repeated bool   // an earlier try may have had its effect
 }
 
 func (a answer) taken() bool    { return a.status/100 == 2 }
@@ -30,6 +32,10 @@ func (b *box) try(method, path string, body []byte, headers map[string]string) (
 	r, err := http.NewRequest(method, b.url()+path, bytes.NewReader(body))
 	check(err)
 	r.Header.Set("Content-Type", "application/json")
+	_, isUser := headers["Cookie"]
+	if b.token != "" && !isUser && !strings.HasPrefix(path, "/webhooks/") {
+		r.Header.Set("Authorization", "Bearer "+b.token)
+	}
 	for name, value := range headers {
 		r.Header.Set(name, value)
 	}
@@ -39,6 +45,7 @@ func (b *box) try(method, path string, body []byte, headers map[string]string) (
 			return
 		}
 		defer response.Body.Close()
+		a.session = sessionSetBy(response)
 		if a.body, err = io.ReadAll(response.Body); err == nil {
 			a.status = response.StatusCode
 		}
@@ -48,6 +55,18 @@ func (b *box) try(method, path string, body []byte, headers map[string]string) (
 		b.wait(time.Millisecond) // to learn of a kill
 	}
 	return a
+}
+
+// sessionSetBy looks through the redirects that have led to a response.
+func sessionSetBy(response *http.Response) string {
+	for ; response != nil; response = response.Request.Response {
+		for _, cookie := range response.Cookies() {
+			if cookie.Name == "comanda_session" && cookie.Value != "" {
+				return cookie.Name + "=" + cookie.Value
+			}
+		}
+	}
+	return ""
 }
 
 // request repeats itself until it is answered, as every sender must.

@@ -75,7 +75,8 @@ func (c *counts) withPrefix(title, prefix string) group {
 func (c *counts) String() string {
 	var text strings.Builder
 	rest := maps.Clone(c.Of)
-	groups := append(toReach(), group{"at the counter", named("", allScenes...)}, c.withPrefix("questions that were needed", neededPrefix),
+	groups := append(toReach(), group{"at the counter", named("", allScenes...)}, group{"with --staff", named("", staffScenes...)},
+		c.withPrefix("questions that were needed", neededPrefix),
 		group{"pardons", named("", allPardons...)}, group{"broken rules", named("", allRules...)})
 	for _, figure := range refundFigures {
 		maps.DeleteFunc(rest, func(name string, _ int) bool { return strings.HasPrefix(name, figure.prefix) })

@@ -12,9 +12,10 @@ import (
 
 // stockHistory is what the model knows of an article's movements.
 type stockHistory struct {
-	hasMoved      bool // for certain
-	ticketMayWait bool // of a sale or a return, which moves the stock only when it is carried out
-	isCounted     bool // a tin, by hand
+	hasMoved      bool  // for certain
+	ticketMayWait bool  // of a sale or a return, which moves the stock only when it is carried out
+	isCounted     bool  // a tin, by hand
+	costBy        *deed // has typed the present cost of a valued tin
 }
 
 // stocked is a ware or a tin, with the level that it has once no ticket waits.
@@ -165,18 +166,30 @@ func (w *walk) importFirstStock() bool {
 }
 
 func (w *walk) sellTin(code string) {
-	tin := w.till.tins[code]
-	it := item{line: 1, ware: tinLine, tin: code, quantity: piece * oneOf[grams](w, 1, 2, 3), cost: tin.cost.cents()}
-	it.total = share(tin.price, it.quantity, piece)
+	it := w.till.tinItem(code, piece*oneOf[grams](w, 1, 2, 3))
+	w.enterSale(saleByCard(it, object{"sku": code, "quantity": it.quantity}))
+}
+
+func (c *counter) tinItem(code string, quantity grams) item {
+	tin := c.tins[code]
+	return item{line: 1, ware: tinLine, tin: code, quantity: quantity, total: share(tin.price, quantity, piece), cost: tin.cost.cents(), costBy: tin.costBy}
+}
+
+func saleByCard(it item, asked object) *deed {
 	d := &deed{kind: "sale", path: "/api/till/sales", items: []item{it}, total: it.total, card: it.total}
 	d.body = object{
-		"line_items": []object{{"sku": code, "quantity": it.quantity}},
+		"line_items": []object{asked},
 		"payments":   []object{{"way": "card", "amount": d.card}},
 		"total":      d.total,
 	}
-	w.enter(d, "")
-	d.order = "sale-" + d.number
-	w.shelve(d.items, -1)
+	return d
+}
+
+func (w *walk) enterSale(d *deed) {
+	if w.enter(d, "") {
+		d.order = "sale-" + d.number
+		w.shelve(d.items, -1)
+	}
 }
 
 func (w *walk) countTin(code string) {

@@ -28,7 +28,10 @@ type traces struct {
 type entry struct {
 	ID, Number, Till string
 	Drawer           int
-	Total, Change    cents
+	Who, Approver    string
+	StandsWith       []string `json:"stands_with"`
+	At               int64
+	Change           cents
 	Payments         []struct {
 		Way    string
 		Amount cents
@@ -37,7 +40,25 @@ type entry struct {
 		Tax      cents
 		FirstTax cents `json:"first_tax"`
 	} `json:"line_items"`
-	Closing struct{ Expected, Difference cents }
+	counted
+	Corrected *counted
+}
+
+// counted are the figures of an entry that a correction can change.
+type counted struct {
+	Total   cents
+	Closing struct {
+		Expected, Difference, Stays cents
+		TakenOut                    cents `json:"taken_out"`
+	}
+	Handover struct{ Left, Difference cents }
+}
+
+func (e entry) current() counted {
+	if e.Corrected != nil {
+		return *e.Corrected
+	}
+	return e.counted
 }
 
 func (w *walk) tellTill(format string, args ...any) {
@@ -84,12 +105,18 @@ func (a answer) refusesAs(code string) bool {
 // enter asks for a deed until it is answered, and reports whether it was booked. refusal is the code that it must get, or "".
 func (w *walk) enter(d *deed, refusal string) bool {
 	d.body["id"] = w.newID("C")
-	if d.kind != "stock" {
+	if !d.is("stock", "correction") {
 		d.till = cmp.Or(d.till, oneOf(w, tills...))
 		d.body["till"] = d.till
 	}
 	text, _ := json.Marshal(d.body)
-	first, a := w.insist(d.path, text, w.loginAt(d.till), 10)
+	d.who = w.whoDoes(d)
+	var first, a answer
+	if w.staffed {
+		first, a, refusal = w.sendAsStaff(d, text, refusal)
+	} else {
+		first, a = w.insist(d.path, text, w.loginAt(d.till), 10)
+	}
 	switch {
 	case first.taken() && a.status != http.StatusOK:
 		w.tillFault(doubled, "the repeat of %v gets %v", d.body["id"], a)
@@ -105,7 +132,11 @@ func (w *walk) enter(d *deed, refusal string) bool {
 	case a.status == http.StatusOK && !first.taken():
 		w.counts.add("an act at the till is booked, and a fault takes its answer")
 	}
-	if d.till != "" {
+	if d.kind == "stock" {
+		var moved struct{ Seq int }
+		w.box.decode(a.body, &moved)
+		d.seq = moved.Seq
+	} else {
 		var e entry
 		w.box.decode(a.body, &e)
 		w.judgeEntry(d, e)
@@ -132,7 +163,9 @@ func (w *walk) judgeEntry(d *deed, e entry) {
 	}
 	w.traces.printed[series]++
 	d.number, d.drawer = e.Number, e.Drawer
+	d.at = e.At
 	f, by := figures{}, map[string]cents{}
+	d.compareNames(&f, e)
 	for _, p := range e.Payments {
 		by[p.Way] += p.Amount
 	}
@@ -149,11 +182,8 @@ func (w *walk) judgeEntry(d *deed, e entry) {
 		}
 		f.same("each line's taxes and first tax", fmt.Sprint(said), fmt.Sprint(right))
 	}
-	if d.kind == "closing" {
-		cash, _ := w.till.inDrawer(d.till)
-		f.same("the expected cash", e.Closing.Expected, cash)
-		f.same("the difference", e.Closing.Difference, d.total-cash)
-		d.difference = d.total - cash
+	if d.is("float", "closing") {
+		w.judgeCount(&f, d, e)
 	}
 	w.tillAgrees(e.Number, f)
 }

@@ -5,7 +5,6 @@ package simulation
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -133,8 +132,22 @@ type deed struct {
 
 	// The total is the sum of card, debt and cash before its rounding. The direction follows from the kind.
 	total, card, debt, cash, change cents
-	difference                      cents // of a closing
 	limit                           cents // of a new account, whose debt is the old one
+
+	who, approver string
+	at            int64 // on its paper
+	seq           int   // of a charge, a movement of stock or a cost
+
+	// total and stays are what was typed, and these what was really moved, counted and left.
+	really, reallyStays cents
+	stays               *cents // nil unless a closing says what stays; of its correction, the right figure
+
+	toCount          bool   // it is the one free opening for the next count
+	mark, standsWith string // of a void: its kind in the cashiers' report, and who had the cart
+
+	move        stockMove // of a correction of stock, it has the right figure
+	corrects    typedFigure
+	rightAmount cents // of a correction of cash or of a charge
 }
 
 // item is a line of a sale or a return.
@@ -146,6 +159,8 @@ type item struct {
 
 	tax, firstTax    cents // the first is a part of the other
 	cost             cents // of one unit at that moment
+	costBy           *deed // has typed that cost, if it can be corrected
+	each, listed     cents // the price of a unit as it is sold, and the one to compare with; 0 if no right depends on them
 	discount         cents
 	priceChange      cents // of the whole line, if it is repriced
 	repriced, raised bool
@@ -167,33 +182,18 @@ func (c *counter) after(first *deed) []*deed {
 
 func (c *counter) round(amount cents) cents { return share(amount, 1, c.coin) * c.coin }
 
-// inDrawer is a till's cash, and the deeds since its last closing.
-func (c *counter) inDrawer(till string) (cash cents, since []*deed) {
-	for _, d := range slices.Backward(c.deeds) {
-		switch {
-		case d.till != till:
-			continue
-		case d.kind == "closing":
-			return cash, since
-		case d.paysOut():
-			cash -= d.cash
-		default:
-			cash += d.cash
-		}
-		since = append(since, d)
-	}
-	return cash, since
-}
-
 // debts are what a customer owes in all, and on each sale. A payment goes to the oldest debt. A balance in the customer's
 // favour is below 0.
 func (c *counter) debts(customer string) (owes cents, open map[*deed]cents) {
 	deeds, paid := those(c.deeds, func(d *deed) bool { return d.customer == customer }), cents(0)
 	open = map[*deed]cents{}
+	all := c.corrections()
 	for _, d := range deeds {
 		switch d.kind {
-		case "sale", "account":
+		case "sale":
 			open[d] = d.debt
+		case "account", "charge":
+			open[d] = all.amountOf(d)
 		case "return":
 			open[d.of] -= d.debt
 		case "payment", "advance":

@@ -25,6 +25,22 @@ func (w *walk) loginAt(till string) map[string]string {
 	return map[string]string{"Authorization": "Bearer " + w.traces.token}
 }
 
+// whoDoes names the person of a deed that is about to be booked.
+func (w *walk) whoDoes(d *deed) string {
+	isOwners := d.is("stock", "correction", "unpayment")
+	switch {
+	case d.who != "":
+		return d.who
+	case w.staffed && isOwners:
+		return office
+	case w.staffed:
+		return w.personAt(d.till)
+	case d.till == "door" && !isOwners:
+		return "token " + doorCashier
+	}
+	return ""
+}
+
 // cashierFigure names a sum of one till's cashier.
 type cashierFigure struct{ who, what string }
 
@@ -39,42 +55,46 @@ func (s cashierSums) exception(who, kind string, amount cents) {
 }
 
 func (c *counter) cashierSums() cashierSums {
-	s := cashierSums{}
-	hasFloat := map[string]bool{} // by till
+	s, all := cashierSums{}, c.corrections()
 	for _, d := range c.deeds {
-		who := map[string]string{"door": "token " + doorCashier}[d.till]
-		if d.kind == "closing" {
-			hasFloat[d.till] = false
-		}
+		s.addTypingError(d, all)
 		switch {
 		case d.kind == "sale":
-			s.addSale(who, d)
+			s.addSale(d.who, d, all)
 		case d.kind == "return":
-			s.exception(who, "return", d.total)
+			s.exception(d.who, "return", d.total)
 			if beyond := c.inOtherWays(d); beyond > 0 {
-				s.exception(who, "return_other_way", beyond)
+				s.exception(d.who, "return_other_way", beyond)
 			}
 			for _, it := range d.items {
-				s.addGoods(who, it, -1, d.restock)
+				s.addGoods(d.who, all.costed(it), -1, d.restock)
 			}
-		case d.kind == "float":
-			if hasFloat[d.till] {
-				s.exception(who, "further_float", d.total)
-			}
-			hasFloat[d.till] = true
 		case d.kind == "payment" && d.card > 0:
-			s.exception(who, "debt_no_cash", d.card)
+			s.exception(d.who, "debt_no_cash", d.card)
 		case d.kind == "unpayment" && d.till != "":
-			s.exception(who, "unpayment", d.total)
+			s.exception(d.of.who, "unpayment", d.total)
 		case d.kind == "out":
-			s.exception(who, "cash_out", d.total)
-		case d.difference < 0:
-			s.exception(who, "cash_missing", -d.difference)
-		case d.difference > 0:
-			s.exception(who, "cash_over", d.difference)
+			s.exception(d.who, "cash_out", all.amountOf(d))
+		case d.kind == "no_sale" && !d.toCount:
+			s.exception(d.who, "no_sale", 0)
+		case d.kind == "void":
+			s.exception(d.standsWith, d.mark, d.total)
+		}
+	}
+	for _, till := range tills {
+		for _, in := range c.shifts(till) {
+			s.addShift(in)
 		}
 	}
 	return s
+}
+
+// costed gives an item the cost of its moment as that is corrected.
+func (all corrections) costed(it item) item {
+	if it.costBy != nil {
+		it.cost = all.costOf(it.costBy).cents()
+	}
+	return it
 }
 
 // inOtherWays is the money of a return that goes back in cash or to a card beyond what its sale has brought in that way.
@@ -93,10 +113,10 @@ func (c *counter) inOtherWays(back *deed) cents {
 	return max(0, back.exactCash()-cash) + max(0, back.card-card)
 }
 
-func (s cashierSums) addSale(who string, sale *deed) {
+func (s cashierSums) addSale(who string, sale *deed, all corrections) {
 	s.add(who, "the number of sales", peso)
 	for _, it := range sale.items {
-		s.addGoods(who, it, +1, true)
+		s.addGoods(who, all.costed(it), +1, true)
 		if it.ware == freeLine {
 			s.exception(who, "free_line", it.total)
 		}

@@ -39,6 +39,39 @@ var allScenes = []scene{costReceived, pricesRepeated, pricesOutdated, backAtOldC
 	paidKeptByForm, paidKeptByList, paidKeptByExport, paidKeptByPage, netKeptByAPI,
 	webOrderCounted, shopsOrderCounted, oldDebtEntered, customerTwice, saleInFavour, saleBeyondLimit}
 
+// The scenes of --staff.
+const (
+	floatAgrees           scene = "staff: a float agrees with what was left"
+	floatDiffers          scene = "staff: a float differs from what was left"
+	floatMissing          scene = "staff: a shift without a float begins with what was left"
+	floatTwice            scene = "staff: a drawer gets a further float"
+	closingReleased       scene = "staff: a closing does not say what stays"
+	theftBetweenFound     scene = "staff: a float shows a theft between two shifts"
+	theftShared           scene = "staff: a theft stands with several people"
+	openedTwiceToCount    scene = "staff: a drawer is opened twice for one count"
+	correctedWhileOpen    scene = "staff: cash is corrected in an open drawer"
+	correctedAfterClosing scene = "staff: cash is corrected after its closing"
+	staysCorrected        scene = "staff: what stays is corrected after the next closing"
+	chargeCorrected       scene = "staff: a charge is corrected"
+	correctedAgain        scene = "staff: a correction is corrected"
+	correctionTwice       scene = "staff: a correction is sent twice"
+	correctionStale       scene = "staff: a correction names a figure that has changed"
+	actApproved           scene = "staff: the owner approves an act"
+	approvalMisused       scene = "staff: an approval is tried for another act or cashier"
+	approvalExpired       scene = "staff: an approval expires"
+	beyondOnlyTogether    scene = "staff: a price and a discount pass the limit only together"
+	cashierReceives       scene = "staff: a cashier receives a delivery"
+	countInTwoParts       scene = "staff: a count has two parts"
+	soldCostCorrected     scene = "staff: a cost is corrected at which goods were sold"
+	correctedBeforeCount  scene = "staff: a quantity is corrected that a count has followed"
+	stockValued           scene = "staff: the stock's value is judged"
+)
+
+var staffScenes = []scene{floatAgrees, floatDiffers, floatMissing, floatTwice, closingReleased, theftBetweenFound, theftShared,
+	openedTwiceToCount, correctedWhileOpen, correctedAfterClosing, staysCorrected, chargeCorrected, correctedAgain, correctionTwice,
+	correctionStale, actApproved, approvalMisused, approvalExpired, beyondOnlyTogether, cashierReceives, countInTwoParts,
+	soldCostCorrected, correctedBeforeCount, stockValued}
+
 func (w *walk) note(s scene, happened bool) {
 	if happened {
 		w.counts.add(string(s))

@@ -55,8 +55,12 @@ func (w *walk) openTills() {
 // serve is a queue at the tills, while the program is still busy with a step.
 func (w *walk) serve(when occasion) {
 	defer w.turn("queue")()
+	among := tillSteps
+	if w.staffed {
+		among = slices.Concat(tillSteps, staffSteps)
+	}
 	for left := 1 + w.dice.IntN(10); left > 0 && !w.box.dark(); left-- {
-		s := w.draw(tillSteps, w.weightAtTill)
+		s := w.draw(among, func(i int) int { return w.weightAtTill(among[i]) })
 		pause := oneOf(w, 0, 0, w.upTo(time.Second))
 		if s.fits&when&inGap == when&inGap && w.take(s, left) {
 			w.pass(pause)
@@ -64,11 +68,11 @@ func (w *walk) serve(when occasion) {
 	}
 }
 
-func (w *walk) weightAtTill(i int) int {
-	if w.wantsOften(tillSteps[i]) {
-		return max(tillSteps[i].weight, 10)
+func (w *walk) weightAtTill(s step) int {
+	if w.wantsOften(s) {
+		return max(s.weight, 10)
 	}
-	return tillSteps[i].weight
+	return s.weight
 }
 
 func (w *walk) setPrice(ware int) {
@@ -126,6 +130,11 @@ func (w *walk) cartLine() (it item, asked object) {
 		fallthrough
 	default:
 		asked["sku"] = skus[it.ware]
+	}
+	it.each = each
+	it.listed = each
+	if it.ware != freeLine {
+		it.listed = w.till.articles[it.ware].price
 	}
 	if it.ware != freeLine && each != w.till.articles[it.ware].price {
 		change := w.till.articles[it.ware].price - each
@@ -330,8 +339,9 @@ func (w *walk) unpayDebt() bool {
 		return true
 	}
 	d := &deed{kind: "unpayment", of: p, customer: p.customer, body: object{"id": p.number}, total: p.total, card: p.card, cash: p.cash}
-	if _, since := w.till.inDrawer(p.till); slices.Contains(since, p) {
+	if slices.Contains(w.till.shiftAt(p.till).deeds, p) {
 		d.till = p.till
+		d.who = w.whoDoes(d)
 		w.judgeEntry(d, w.lastEntry(p.drawer))
 	}
 	w.till.deeds = append(w.till.deeds, d)
@@ -339,24 +349,35 @@ func (w *walk) unpayDebt() bool {
 }
 
 func (w *walk) moveCash() bool {
+	if w.staffed {
+		return w.moveRealCash()
+	}
 	kind, amount := oneOf(w, "float", "in", "out"), 1+cents(w.dice.IntN(50000))
 	return w.enter(&deed{kind: kind, path: "/api/till/drawer", body: object{"kind": kind, "amount": amount, "note": "asked"}, total: amount, cash: amount}, "")
 }
 
 // closeDrawer is sometimes miscounted.
 func (w *walk) closeDrawer(till string) {
-	cash, since := w.till.inDrawer(till)
-	d := &deed{kind: "closing", till: till, path: "/api/till/drawer", total: max(0, cash+oneOf(w, 0, 0, -19*peso, 50))}
+	if w.staffed {
+		w.closeShift(till)
+		return
+	}
+	s := w.till.shiftAt(till)
+	d := &deed{kind: "closing", till: till, path: "/api/till/drawer", total: max(0, s.expected()+oneOf(w, 0, 0, -19*peso, 50))}
 	d.body = object{"kind": d.kind, "amount": d.total}
-	w.enter(d, map[bool]string{true: "not_open"}[len(since) == 0])
+	w.enter(d, map[bool]string{true: "not_open"}[!s.isOpen()])
 }
 
 // repeatDeed asks again long after the answer came, or uses the id at the other till.
 func (w *walk) repeatDeed() bool {
 	d := w.lately(those(w.till.deeds, func(d *deed) bool { return d.path != "" }))
-	if d == nil {
-		return false
+	if d != nil {
+		w.repeat(d)
 	}
+	return d != nil
+}
+
+func (w *walk) repeat(d *deed) {
 	body, status := maps.Clone(d.body), http.StatusOK
 	if d.till != "" && w.chance(30) {
 		body["till"], status = "third", http.StatusConflict
@@ -370,7 +391,6 @@ func (w *walk) repeatDeed() bool {
 	if a.status != status || (a.taken() && e.Number != d.number) {
 		w.tillFault(doubled, "the repeat of %v %s gets %v", d.body["id"], d.number, a)
 	}
-	return true
 }
 
 // noteStock tells the program of a change on a shelf, and reports whether that was booked.
@@ -381,7 +401,11 @@ func (w *walk) noteStock(ware int, body object, change grams) bool {
 	} else if !w.settings.ownStock {
 		refusal = "has_a_warehouse"
 	}
-	booked := w.enter(&deed{kind: "stock", path: "/api/articles/" + skus[ware] + "/stock", body: body}, refusal)
+	d := &deed{kind: "stock", path: "/api/articles/" + skus[ware] + "/stock", body: body}
+	if body["kind"] == "lost" {
+		d.move = stockMove{code: skus[ware], kind: "lost", quantity: -change, cost: w.till.articles[ware].cost}
+	}
+	booked := w.enter(d, refusal)
 	if booked {
 		w.till.shelves[ware] += change
 		w.till.histories[ware].hasMoved = true

@@ -46,7 +46,7 @@ func (w *walk) applySettings() bool {
 	}
 	w.tellRecent("the settings are applied")
 	w.rough, w.shop.leftAloneTill = true, time.Time{}
-	a := w.box.request(http.MethodPost, "/settings/apply", nil, map[string]string{"Content-Type": "application/x-www-form-urlencoded"})
+	a := w.confirm("/settings/apply", url.Values{})
 	w.must(a)
 	if bytes.Contains(a.body, []byte("did not start")) {
 		w.giveUpRun(refusesWork, "the settings do not start: %s", tags.ReplaceAll(a.body, []byte(" ")))

@@ -29,6 +29,7 @@ type scenario struct {
 	outbox    bool   // an application uses the box, and no shop
 	workflows bool   // an application starts runs, and there is no shop
 	oneShelf  bool   // the web shop and the counter sell from one shelf
+	staffed   bool   // the tills have cashiers with logins, rights and shifts
 	matching  bool   // the shop's staff often retry and discard by a filter
 }
 
@@ -50,6 +51,7 @@ type walk struct {
 	app      *application // nil for a shop
 	flows    *workflows   // nil unless workflows is set
 	shelf    *shelf       // nil unless oneShelf is set
+	staff    *staff       // nil unless staffed is set
 	weights  []int        // of the steps, this week
 
 	dice     *rand.Rand // of this turn
@@ -167,7 +169,7 @@ func (w *walk) awaitRound(due time.Time) {
 func (w *walk) live(when occasion) {
 	defer w.turn("live")()
 	staffAway, queue := w.chance(80), w.chance(15)
-	if slices.ContainsFunc(tillSteps, w.wantsOften) {
+	if w.staffed || slices.ContainsFunc(tillSteps, w.wantsOften) {
 		queue = w.chance(50)
 	}
 	if w.stirred || w.rough {
