@@ -66,7 +66,7 @@ func (w *walk) enterCorrection(d *deed, refusal string) bool {
 		delete(d.body, "charge")
 		d.body["entry"] = earlier.number
 	}
-	if earlier != nil && earlier.body["was"] != d.body["was"] && !w.calm && w.chance(30) {
+	if earlier != nil && earlier.body["was"] != d.body["was"] && !w.calm && w.chance(40) {
 		d.body["was"] = earlier.body["was"]
 		refusal = "figure_changed"
 		w.note(correctionStale, true)

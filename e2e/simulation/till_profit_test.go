@@ -27,15 +27,19 @@ func (w *walk) loginAt(till string) map[string]string {
 
 // whoDoes names the person of a deed that is about to be booked.
 func (w *walk) whoDoes(d *deed) string {
-	isOwners := d.is("stock", "correction", "unpayment")
+	isOwners := d.is("stock", "correction")
 	switch {
 	case d.who != "":
 		return d.who
+	case d.kind == "unpayment" && w.staffed: // it is done on the customer's page, and so has the operator log's name
+		return "api " + office + " from 127.0.0.1"
+	case d.kind == "unpayment":
+		return "api 127.0.0.1"
 	case w.staffed && isOwners:
 		return office
 	case w.staffed:
 		return w.personAt(d.till)
-	case d.till == "door" && !isOwners:
+	case d.till == "door":
 		return "token " + doorCashier
 	}
 	return ""

@@ -88,6 +88,7 @@ func (w *walk) hireStaff() {
 	}
 	w.setPIN()
 	w.limitRights(limitedCashiers[0])
+	w.setRights(limitedCashiers[1], rights{10, defaultRights.granted})
 	w.addValuedTins()
 }
 
@@ -277,7 +278,7 @@ func (w *walk) sendApproved(d *deed, text []byte, digest string, isSound bool) (
 		if isSound && w.chance(40) {
 			w.misuseApproval(d)
 		}
-		dawdles := d.is("out", "no_sale", "delivery") && !w.calm && w.chance(15)
+		dawdles := d.is("out", "no_sale", "delivery") && !w.calm && w.chance(30)
 		if dawdles {
 			w.pass(approvalLife)
 		}

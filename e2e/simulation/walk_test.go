@@ -169,9 +169,10 @@ func (w *walk) awaitRound(due time.Time) {
 func (w *walk) live(when occasion) {
 	defer w.turn("live")()
 	staffAway, queue := w.chance(80), w.chance(15)
-	if w.staffed || slices.ContainsFunc(tillSteps, w.wantsOften) {
+	if slices.ContainsFunc(tillSteps, w.wantsOften) {
 		queue = w.chance(50)
 	}
+	queue = queue || w.staffed
 	if w.stirred || w.rough {
 		w.settle()
 	}
