@@ -43,11 +43,11 @@ CREATE INDEX till_journal_drawer ON till_journal (drawer, seq);
 -- The returns of a sale.
 CREATE INDEX till_journal_returns ON till_journal (order_id) WHERE kind = 'return';
 
--- The closings of a till in order, by which cash is followed from shift to shift.
-CREATE INDEX till_journal_closings ON till_journal (till, currency, seq) WHERE kind = 'closing';
-
 -- The corrections of one subject, in order.
 CREATE INDEX till_journal_corrections ON till_journal (corrects, seq) WHERE kind = 'correction';
+
+-- The closings of a till in order, by which cash is followed from shift to shift.
+CREATE INDEX till_journal_closings ON till_journal (till, currency, seq) WHERE kind = 'closing';
 
 -- An act is never deleted.
 CREATE TRIGGER till_journal_no_delete BEFORE DELETE ON till_journal
