@@ -48,11 +48,12 @@ func ReadBook(tx *Tx, orderID string) (*OrderBook, error) {
 
 // bookQueries are the statements of readBooks whose columns depend on the schema.
 type bookQueries struct {
-	orders, movements string
-	hasDates          bool // the table vendor_dates exists
+	orders, movements  string
+	hasDates           bool // the table vendor_dates exists
+	hasCostCorrections bool // the table cost_corrections exists
 }
 
-var todaysBook = bookQueries{orders: sqlBookOrders, movements: sqlBookMovements, hasDates: true}
+var todaysBook = bookQueries{orders: sqlBookOrders, movements: sqlBookMovements, hasDates: true, hasCostCorrections: true}
 
 func readBookBy(tx *Tx, q bookQueries, orderID string) (*OrderBook, error) {
 	all, err := tx.readBooks(q, []string{orderID})

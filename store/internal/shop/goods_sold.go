@@ -67,7 +67,7 @@ func (tx *Tx) goodsOfOrders(q bookQueries, orders []Order, back undoGoods) ([][]
 			return nil, nil
 		}
 		b.Statement = book.State(b.Rows)
-		return tx.goodsOf(b, o, back)
+		return tx.goodsOf(q, b, o, back)
 	})
 }
 
@@ -86,18 +86,22 @@ func (tx *Tx) readableBooks(q bookQueries, ids []string) (map[string]*OrderBook,
 	return books, nil
 }
 
-func (tx *Tx) goodsOf(b *OrderBook, o Order, back undoGoods) (known []GoodsSold, err error) {
+func (tx *Tx) goodsOf(q bookQueries, b *OrderBook, o Order, back undoGoods) (known []GoodsSold, err error) {
 	asked := make([]stock.SoldAs, len(b.Articles))
 	told := tx.orderLines(o.OrderID)
 	for i, a := range b.Articles {
 		names := func() (stock.Line, error) { return told.line(a.SKU) }
 		asked[i] = stock.SoldAs{SKU: a.SKU, Key: outbox.Key(outbox.LedgerInventory, o.OrderID, a.SKU), Names: names}
 	}
+	asOfOrder := stock.AsOfOrder
+	if !q.hasCostCorrections {
+		asOfOrder = stock.AsOfOrderUncorrected
+	}
 	var articles []stock.Former
 	var lines []SoldLine
 	var sale Sale
 	err = tx.Together(
-		func() (err error) { articles, err = stock.AsOfOrder(stock.In(tx.outboxTx), asked, o.Seq); return err },
+		func() (err error) { articles, err = asOfOrder(stock.In(tx.outboxTx), asked, o.Seq); return err },
 		func() (err error) { lines, err = tx.soldLines(b); return err },
 		func() (err error) { sale, _, err = tx.Sale(o.OrderID); return err })
 	if err != nil {

@@ -88,11 +88,16 @@ type Former struct {
 
 // It finds no article that is younger than the order. Adding an article does not have older orders summed again, so they
 // would count for it only after a recount.
-const sqlFormer = `SELECT a.currency, coalesce((SELECT k.cost FROM cost_corrections AS k WHERE k.article = $1
-	AND k.cost_seq = ` + costSeqAt + ` ORDER BY k.seq DESC LIMIT 1), f.cost, a.cost), coalesce(f.department, a.department),
+const (
+	sqlFormer = `SELECT a.currency, coalesce((SELECT k.cost FROM cost_corrections AS k WHERE k.article = $1
+	AND k.cost_seq = ` + costSeqAt + ` ORDER BY k.seq DESC LIMIT 1), f.cost, a.cost), ` + restOfFormer
+	sqlFormerUncorrected = `SELECT a.currency, coalesce(f.cost, a.cost), ` + restOfFormer
+
+	restOfFormer = `coalesce(f.department, a.department),
 	coalesce(f.tax_rate, a.tax_rate), coalesce(f.first_tax_rate, a.first_tax_rate)
 	FROM articles AS a LEFT JOIN former_articles AS f ON f.article = a.id
 	AND f.last_order = (SELECT min(last_order) FROM former_articles WHERE article = $1 AND last_order >= $2) WHERE a.id = $1 AND +a.added_seq < $2`
+)
 
 func scanFormer(scan func(...any) error, a *till.Article) error {
 	var cost, rate, firstRate string
@@ -112,6 +117,15 @@ func scanFormer(scan func(...any) error, a *till.Article) error {
 
 // AsOfOrder returns the article of each line of the order with a sequence number.
 func AsOfOrder(tx *Tx, lines []SoldAs, seq int64) ([]Former, error) {
+	return asOfOrder(tx, sqlFormer, lines, seq)
+}
+
+// AsOfOrderUncorrected is AsOfOrder for a database from before costs could be corrected, which lacks their tables.
+func AsOfOrderUncorrected(tx *Tx, lines []SoldAs, seq int64) ([]Former, error) {
+	return asOfOrder(tx, sqlFormerUncorrected, lines, seq)
+}
+
+func asOfOrder(tx *Tx, query string, lines []SoldAs, seq int64) ([]Former, error) {
 	ids, err := IDsOfSold(tx, lines)
 	if err != nil {
 		return nil, err
@@ -121,7 +135,7 @@ func AsOfOrder(tx *Tx, lines []SoldAs, seq int64) ([]Former, error) {
 			return f, nil
 		}
 		var existed bool
-		f.Article, existed, err = engine.First(tx.sql, sqlFormer, []any{id, seq}, scanFormer)
+		f.Article, existed, err = engine.First(tx.sql, query, []any{id, seq}, scanFormer)
 		if existed {
 			f.ID = id
 		}
