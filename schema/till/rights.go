@@ -86,9 +86,13 @@ func ReadRights(maxDiscount Typed, granted []string) (Rights, error) {
 	if !isNumber || perCent.Places() > 2 || perCent.Above(hundred) {
 		return Rights{}, Refuse(BadPercent, string(maxDiscount), hundred.String(), "%.40q is no largest discount: write a percentage from 0 to 100", maxDiscount)
 	}
+	notGrantable := Refuse(BadRequest, "", "", "the rights that can be granted are %s", strings.Join(Grantable.Names(), ", "))
 	set, err := parseRights(granted)
-	if err != nil || set&^Grantable != 0 {
-		return Rights{}, Refuse(BadRequest, "", "", "the rights that can be granted are %s", strings.Join(Grantable.Names(), ", "))
+	if err != nil {
+		return Rights{}, notGrantable
+	}
+	if set&^Grantable != 0 {
+		return Rights{}, notGrantable
 	}
 	return Rights{MaxDiscount: perCent, Granted: set}, nil
 }

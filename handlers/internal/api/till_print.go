@@ -58,8 +58,11 @@ type tillPrinter struct {
 
 func (s *Service) printerOf(ctx context.Context, typedName string) (tillName string, _ tillPrinter, err error) {
 	tillName, err = till.TillName(typedName)
-	if err != nil || s.Printing == nil {
+	if err != nil {
 		return tillName, tillPrinter{}, err
+	}
+	if s.Printing == nil {
+		return tillName, tillPrinter{}, nil
 	}
 	printer, found, err := s.Printing.PrinterOf(ctx, tillName)
 	return tillName, tillPrinter{HasPrinter: found, HasDrawer: printer.DrawerPin != 0}, err

@@ -43,7 +43,10 @@ func (c *logoCache) raster(file []byte, dots int) *raster {
 
 func logoRaster(file []byte, dots int) *raster {
 	logo, _, err := image.Decode(bytes.NewReader(file))
-	if err != nil || logo.Bounds().Empty() {
+	if err != nil {
+		return nil
+	}
+	if logo.Bounds().Empty() {
 		return nil
 	}
 	size := logo.Bounds().Size()

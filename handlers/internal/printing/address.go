@@ -53,7 +53,10 @@ func hostAndPort(typed string) (string, error) {
 		port = usualPort
 	}
 	number, err := strconv.ParseUint(port, 10, 16)
-	if err != nil || number == 0 {
+	if err != nil {
+		return "", ErrNoAddress
+	}
+	if number == 0 {
 		return "", ErrNoAddress
 	}
 	ip, err := netip.ParseAddr(host)

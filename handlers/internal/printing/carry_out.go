@@ -122,8 +122,11 @@ func (s *Spooler) sendPaper(j *job, printer store.TillPrinter, session *session)
 	data, lacking := s.encoder.Encode(doc, escpos.Format{Columns: printer.Columns, Cuts: printer.Cuts})
 	j.result.Unprintable = lacking
 	err = session.deliver(data, time.Now().Add(s.timeouts.transfer))
-	if err != nil || session.isSilent {
+	if err != nil {
 		return err
+	}
+	if session.isSilent {
+		return nil
 	}
 	// The roll may have ended meanwhile. Being offline says nothing here, since some printers are while they cut.
 	status, _ := session.askStatus(s.timeouts.answer)

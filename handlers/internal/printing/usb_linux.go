@@ -39,7 +39,10 @@ func (u usbPrinters) list() (all []Device) {
 func (u usbPrinters) inspect(path string) (fs.FileInfo, error) {
 	number, hasPrefix := strings.CutPrefix(path, u.prefix)
 	_, err := strconv.ParseUint(number, 10, 16)
-	if !hasPrefix || err != nil {
+	if err != nil {
+		return nil, Refused
+	}
+	if !hasPrefix {
 		return nil, Refused
 	}
 	node, err := os.Lstat(path)
@@ -50,7 +53,10 @@ func (u usbPrinters) inspect(path string) (fs.FileInfo, error) {
 		return nil, Refused
 	}
 	driver, err := os.Readlink(u.interfaceOf(node) + "/driver")
-	if err != nil || filepath.Base(driver) != "usblp" {
+	if err != nil {
+		return nil, Refused
+	}
+	if filepath.Base(driver) != "usblp" {
 		return nil, Refused
 	}
 	return node, nil
@@ -88,7 +94,11 @@ func (u usbPrinters) open(path string) (link, error) {
 		return nil, deviceFault(err)
 	}
 	opened, err := file.Stat()
-	if err != nil || !os.SameFile(node, opened) { // it was replaced after the inspection
+	if err != nil {
+		_ = file.Close()
+		return nil, Refused
+	}
+	if !os.SameFile(node, opened) { // it was replaced after the inspection
 		_ = file.Close()
 		return nil, Refused
 	}

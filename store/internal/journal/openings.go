@@ -33,8 +33,11 @@ func (tx *Tx) openingToCount(d till.Drawer) (_ till.Entry, found bool, err error
 // idleOpening returns the opening to count of a drawer that is counted now, if it was used for something else; or nil.
 func (tx *Tx) idleOpening(d till.Drawer) (*till.IdleOpening, error) {
 	opening, found, err := tx.openingToCount(d)
-	if err != nil || !found {
+	if err != nil {
 		return nil, err
+	}
+	if !found {
+		return nil, nil
 	}
 	var seq int64
 	hasServed, err := tx.sql.Find(sqlServedSince, []any{d.ID, opening.Seq}, &seq)

@@ -31,8 +31,11 @@ const (
 // changed meanwhile.
 func (tx *Tx) Approve(a Approval, right PINTry) (bool, error) {
 	isCurrent, err := tx.forgivePIN(right)
-	if err != nil || !isCurrent {
+	if err != nil {
 		return false, err
+	}
+	if !isCurrent {
+		return false, nil
 	}
 	boot, now := outbox.Stopwatch(tx.outboxTx)
 	if _, err := tx.sql.Exec(sqlForgetApprovals, boot, now-(24*time.Hour).Milliseconds()); err != nil {

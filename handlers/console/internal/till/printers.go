@@ -96,11 +96,17 @@ var errPrinterForm = page.Refusal{Status: http.StatusBadRequest, Word: "error.fo
 // readPrinter reads a form. Its field device has the path of a USB printer, or is empty for the field address.
 func readPrinter(form url.Values) (store.TillPrinter, error) {
 	columns, err := strconv.Atoi(form.Get("columns"))
-	if err != nil || !slices.Contains(printerColumns, columns) {
+	if err != nil {
+		return store.TillPrinter{}, errPrinterForm
+	}
+	if !slices.Contains(printerColumns, columns) {
 		return store.TillPrinter{}, errPrinterForm
 	}
 	pin, err := strconv.Atoi(form.Get("drawer_pin"))
-	if err != nil || !slices.Contains(drawerPins, pin) {
+	if err != nil {
+		return store.TillPrinter{}, errPrinterForm
+	}
+	if !slices.Contains(drawerPins, pin) {
 		return store.TillPrinter{}, errPrinterForm
 	}
 	printer := store.TillPrinter{Till: form.Get("till"), Address: form.Get("device"), Columns: columns, Cuts: form.Has("cuts"), DrawerPin: pin}
