@@ -27,5 +27,5 @@
 // # PINs
 //
 // A PIN is hashed like a password, and within the same bound. Ten wrong tries lock it until it is set again; package
-// store/internal/login has the rule. Whoever has the database can try all PINs within minutes, which is why one is no login.
+// store/internal/login has the rule. A thief with a copy of the database can try all PINs within minutes, which is why one is no login.
 package access

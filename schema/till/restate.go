@@ -224,7 +224,7 @@ func (c CashCorrection) recountStays(now Entry) (*Recounted, error) {
 	return &Recounted{Was: was, Is: is}, nil
 }
 
-// checkSeen refuses a correction of a figure that somebody else has corrected meanwhile.
+// checkSeen refuses a correction of a figure that another user has corrected meanwhile.
 func checkSeen(seen Typed, now money.Amount) error {
 	amount, ok := seen.number()
 	if !ok {

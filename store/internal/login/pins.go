@@ -57,7 +57,7 @@ func (tx *Tx) endUsesOfPIN(name string) error {
 
 const (
 	sqlDropPIN = `UPDATE accounts SET pin = '', pin_penalty = 0 WHERE name = $1`
-	// Those that began with the user's password, whoever has them now.
+	// Those that began with the user's password, and were then switched to another user.
 	sqlEndSwitchedSessions = `DELETE FROM sessions WHERE switched_from = $1`
 )
 
@@ -122,7 +122,7 @@ const sqlSwitchSession = `UPDATE sessions SET secret = $2, account = $3,
 	switched_from = CASE switched_from WHEN '' THEN account ELSE switched_from END WHERE id = $1`
 
 // SwitchSession hands the session with the secret from to the user of a right try, under the secret to. From then on it has
-// the role cashier, whoever that user is. False means that the session has ended or may not sell, or that the PIN has
+// the role cashier, even for an owner. False means that the session has ended or may not sell, or that the PIN has
 // changed.
 func (tx *Tx) SwitchSession(from, to [32]byte, right PINTry, who string) (bool, error) {
 	isCurrent, err := tx.forgivePIN(right)

@@ -102,7 +102,7 @@ func bookedByWord(kind till.Kind) string {
 	return "exception.sent_by"
 }
 
-// Person names somebody at the till, who may have had no login.
+// Person names a cashier, who may have had no login.
 func (l *Language) Person(who string) string {
 	return cmp.Or(Visible(who), l.Say("reports.no_login"))
 }
