@@ -20,7 +20,7 @@ func TestFloatIsCountedBlind(t *testing.T) {
 	c.act("till/drawer", `"kind":"float","amount":"1000"`).wants(201)
 	closing := c.act("till/drawer", `"kind":"closing","amount":"1000","stays":"862.50"`).entry().Number.String()
 	correction := c.act("till/corrections", `"entry":"`+closing+`","was":"1000","amount":"1000","stays_was":"862.50","stays":"862.25","note":"862"`).entry()
-	c.sell("cash", "B 1")
+	c.sell("card", "B 1")
 	c.get("/api/till").wants(200, `"carried":"862.25"`)
 	c.hire()
 	asCashier := func(method, path, body string) reply {
@@ -50,4 +50,15 @@ func TestFloatIsCountedBlind(t *testing.T) {
 		t.Error("the printer tells her what stays")
 	}
 	asCashier("POST", "/api/till/drawer", float).wants(201, `"left":"862.25"`, `"difference":"-162.25"`)
+}
+
+func TestVoidCannotStandWithAnInventedName(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	c.hire()
+	const notice = `{"id":"v","cause":"emptied","cashier":"ghost","line_items":[{"sku":"B"}]}`
+	void := c.do("POST", "/api/till/voids", notice, append(bearer(cashierToken), "Content-Type", "application/json")...).wants(201).entry()
+	if len(void.StandsWith) > 0 {
+		t.Errorf("it stands with %v, want its sender", void.StandsWith)
+	}
 }

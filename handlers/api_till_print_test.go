@@ -23,8 +23,13 @@ type printingCounter struct {
 
 func newPrintingCounter(t *testing.T) printingCounter {
 	t.Helper()
+	return withPrinter(t, newCounter)
+}
+
+func withPrinter(t *testing.T, open func(*testing.T, ...func(*Options)) *counter) printingCounter {
+	t.Helper()
 	printer := printertest.Listen(t, printertest.Ready)
-	c := newCounter(t, func(o *Options) {
+	c := open(t, func(o *Options) {
 		network := printing.Network{Check: func(string) error { return nil }, Dial: new(net.Dialer).DialContext}
 		pages := console.New(console.Options{DB: o.DB, PrinterNetwork: network})
 		t.Cleanup(func() { _ = pages.Close() })
@@ -186,5 +191,18 @@ func (a answered) printJobs() {
 	a.do("POST", "/api/till/print-jobs", `{"number":"`+sale.Number.String()+`"}`, 201)
 	for _, unknown := range []string{`{"number":"x"}`, `{"customer_id":"x"}`, `{"till":"2","customer_id":"lupe"}`} {
 		a.do("POST", "/api/till/print-jobs", unknown, 404)
+	}
+}
+
+func TestReceiptHasTheSymbolThatPrintersKnow(t *testing.T) {
+	t.Parallel()
+	for currency, want := range map[string]string{"MXN": "$20.00", "ILS": "ILS 20.00"} { // printers lack the shekel's sign
+		c := withPrinter(t, func(t *testing.T, change ...func(*Options)) *counter { return &counter{rig: newRig(t, change...)} })
+		c.put("/api/articles/B", `{"name":"Bolillo","price":"20","currency":"`+currency+`"}`).wants(201)
+		c.act("till/sales"+asThePageAsks, cartOf("cash", "B 1")).wants(201)
+		c.printed(1, 1, "a sale")
+		if !strings.Contains(c.printer.Received(), want) {
+			t.Errorf("the receipt lacks %q: %q", want, c.printer.Received())
+		}
 	}
 }

@@ -34,11 +34,8 @@ type (
 
 // The types of the stock's value. They are documented in package stock.
 type (
-	ArticleCost     = stock.ArticleCost
-	CostCorrection  = stock.CostCorrection
-	CostSource      = stock.CostSource
-	Holding         = stock.Holding
-	StockDifference = stock.StockDifference
+	ArticleCost = stock.ArticleCost
+	Holding     = stock.Holding
 )
 
 // MostPrices is how many prices may change at once.

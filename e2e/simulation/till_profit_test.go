@@ -77,6 +77,8 @@ func (c *counter) cashierSums() cashierSums {
 			s.exception(d.who, "debt_no_cash", d.card)
 		case d.kind == "unpayment" && d.till != "":
 			s.exception(d.of.who, "unpayment", d.total)
+		case d.kind == "in":
+			s.exception(d.who, "cash_in", all.amountOf(d))
 		case d.kind == "out":
 			s.exception(d.who, "cash_out", all.amountOf(d))
 		case d.kind == "no_sale" && !d.toCount:
@@ -119,6 +121,9 @@ func (c *counter) inOtherWays(back *deed) cents {
 
 func (s cashierSums) addSale(who string, sale *deed, all corrections) {
 	s.add(who, "the number of sales", peso)
+	if sale.debt > 0 {
+		s.exception(who, "sale_account", sale.debt)
+	}
 	for _, it := range sale.items {
 		s.addGoods(who, all.costed(it), +1, true)
 		if it.ware == freeLine {

@@ -51,10 +51,14 @@ func (d *deed) hasTypedCash() bool { return d.is("float", "in", "out", "closing"
 
 func (s shift) isOpen() bool { return slices.ContainsFunc(s.deeds, (*deed).opensShift) }
 
+// firstFloat is the float with which the shift begins. Once cash has moved, none can count what was handed over.
 func (s shift) firstFloat() *deed {
-	for _, d := range s.deeds {
+	for _, d := range those(s.deeds, (*deed).opensShift) {
 		if d.kind == "float" {
 			return d
+		}
+		if s.isHandedOver() && d.cash != 0 {
+			break
 		}
 	}
 	return nil
@@ -228,6 +232,10 @@ func (s cashierSums) addShift(in shift) {
 	s.addDifference(in.workers(), in.closingDifference(), "cash_missing", "cash_over")
 	if z.stays != nil && in.amountOf(z) > in.staysOf(z) {
 		s.exception(z.who, "closing_out", in.amountOf(z)-in.staysOf(z))
+	}
+	endsHandovers := z.stays == nil && in.isHandedOver()
+	if endsHandovers && in.amountOf(z) > 0 {
+		s.exception(z.who, "closing_out", in.amountOf(z))
 	}
 }
 

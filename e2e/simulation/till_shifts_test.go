@@ -44,7 +44,8 @@ func (w *walk) moveRealCash() bool {
 // bookFloat counts what the last closing has left, or else brings cash.
 func (w *walk) bookFloat(till string) {
 	s, amount := w.till.shiftAt(till), w.drawCash()
-	counts := s.isHandedOver() && s.firstFloat() == nil
+	hasMovedCash := slices.ContainsFunc(s.deeds, func(d *deed) bool { return d.opensShift() && d.cash != 0 })
+	counts := s.isHandedOver() && s.firstFloat() == nil && !hasMovedCash
 	if counts {
 		amount = s.beganWith()
 	}

@@ -83,6 +83,9 @@ func (g *Gate) withPIN(c echo.Context, name, pin string, ofOwner bool, use func(
 	if try.IsLocked {
 		return errPINLocked(name)
 	}
+	if try.Hash == "" && ofOwner {
+		return till.Refuse(till.NoPIN, name, "", "%.40q is no owner with a PIN: only an owner approves, and sets her PIN on the page Cashiers", name)
+	}
 	if try.Hash == "" {
 		return errNoPIN(name)
 	}

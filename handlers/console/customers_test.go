@@ -81,7 +81,7 @@ func TestLimitIsToldAsTheTillAppliesIt(t *testing.T) {
 	const left, eachOrder = "$971.00 available of $1,000.00", "$1,000.00 for each order"
 	s.get("/customers").wants(200, left, "at the till a limit covers the whole debt", "unless you choose").lacks(eachOrder)
 	s.get(page.CustomerPath("C/1")).wants(200, left).lacks(eachOrder)
-	s.reads(page.AccountPath("C/1"), "MXN 971.00 disponibles")
+	s.reads(page.AccountPath("C/1"), "$971.00 disponibles")
 
 	s.update(func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "woo", SeenAt: tx.Now()}) })
 	s.get("/customers").wants(200, "At the till: "+left, eachOrder)

@@ -83,7 +83,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 	sale := s.sell(mixedCart)
 	first := s.reads(page.PaperPath(sale), "La Esquina RFC XAXX010101000 Recibo de venta Folio "+sale.String(), "Caja 1 Cajero eva",
 		"Queso <b>Oaxaca</b> 0.250 kg × 150.00 37.50", "Jabón 2 × 29.00 58.00 Descuento -5.80",
-		"Total MXN 89.70 Redondeo -0.20 Efectivo 100.00 Tarjeta 20.00 Cambio 30.50", "0% 37.50 0.00 16% 45.00 7.20",
+		"Total $89.70 Redondeo -0.20 Efectivo 100.00 Tarjeta 20.00 Cambio 30.50", "0% 37.50 0.00 16% 45.00 7.20",
 		"no es un comprobante fiscal")
 	if strings.Contains(first, "España") {
 		t.Errorf("a customer reads about Spain: %s", first)
@@ -98,25 +98,25 @@ func TestPaperOfEveryKind(t *testing.T) {
 	back := books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, (*store.Tx).BookReturn)
 	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, (*store.Tx).MoveCash)
 	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, (*store.Tx).MoveCash)
-	s.reads(page.PaperPath(float), "Fondo de caja", "Total MXN 500.00")
-	if untaxed := s.reads(page.PaperPath(owed), "Cliente Doña Lupe", "Fiado 300.00", "Debe MXN 300.00", "Firma"); strings.Contains(untaxed, "Impuestos") {
+	s.reads(page.PaperPath(float), "Fondo de caja", "Total $500.00")
+	if untaxed := s.reads(page.PaperPath(owed), "Cliente Doña Lupe", "Fiado 300.00", "Debe $300.00", "Firma"); strings.Contains(untaxed, "Impuestos") {
 		t.Errorf("a sale without tax has a table of taxes: %s", untaxed)
 	}
-	s.reads(page.PaperPath(payment), "Recibo de abono", "Efectivo 50.00", "Debe MXN 250.00")
-	s.reads(page.PaperPath(back), "De la venta "+sale.String(), "Total MXN 26.10 Redondeo -0.10 Devuelto en efectivo 26.00", "16% 22.50 3.60")
+	s.reads(page.PaperPath(payment), "Recibo de abono", "Efectivo 50.00", "Debe $250.00")
+	s.reads(page.PaperPath(back), "De la venta "+sale.String(), "Total $26.10 Redondeo -0.10 Devuelto en efectivo 26.00", "16% 22.50 3.60")
 	s.reads(page.PaperPath(in), "Entrada de efectivo", "monedas")
 	s.reads(page.PaperPath(out), "Salida de efectivo", "hielo")
-	s.reads(page.AccountPath("C/1"), "Cuenta Cliente Doña Lupe", owed.String()+" Compra MXN 300.00 Saldo MXN 300.00", payment.String()+" Abono", "Debe MXN 250.00")
+	s.reads(page.AccountPath("C/1"), "Cuenta Cliente Doña Lupe", owed.String()+" Compra $300.00 Saldo $300.00", payment.String()+" Abono", "Debe $250.00")
 
 	s.update(func(tx *store.Tx) error {
 		_, _, err := tx.TakeBackPayment("C/1", payment.String(), "", "test")
 		return err
 	})
 	s.reads(page.PaperPath(payment), "Sin valor")
-	s.reads(page.PaperPath(till.Number{Series: sale.Series, Kind: till.Unpayment, N: 1}), "Abono anulado", payment.String(), "Debe MXN 300.00")
+	s.reads(page.PaperPath(till.Number{Series: sale.Series, Kind: till.Unpayment, N: 1}), "Abono anulado", payment.String(), "Debe $300.00")
 	s.reads(page.PaperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, (*store.Tx).MoveCash)), "Corte", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
 		"Tarjeta Ventas (1) 20.00 Total 20.00", "Fiado Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",
-		"Esperado MXN 513.50 Contado MXN 500.00 Faltante MXN 13.50", "Devolución (1) -26.10")
+		"Esperado $513.50 Contado $500.00 Faltante $13.50", "Devolución (1) -26.10")
 	for _, path := range []string{"/", "/day"} {
 		s.get(path).wants(200, `level-warning">$13.50 short<`)
 	}

@@ -29,7 +29,8 @@ ALTER TABLE till_journal ENABLE TRIGGER till_journal_no_update;
 
 -- The reports' sums are counted again if the journal has an act whose exceptions are new, or may stand with somebody else.
 INSERT INTO sales_cursor (id, last_entry, writes) SELECT 1, 0, 1
-WHERE EXISTS (SELECT 1 FROM till_journal WHERE kind IN ('closing', 'payment', 'unpayment') OR payments LIKE '%"transfer"%')
+WHERE EXISTS (SELECT 1 FROM till_journal WHERE kind IN ('closing', 'payment', 'unpayment', 'in')
+  OR payments LIKE '%"transfer"%' OR payments LIKE '%"account"%')
 ON CONFLICT (id) DO UPDATE SET last_entry = 0, writes = sales_cursor.writes + 1;
 INSERT INTO sales_due (number, marks) SELECT number, 1 FROM sales_of_orders WHERE EXISTS (SELECT 1 FROM sales_cursor WHERE last_entry = 0) AND EXISTS (SELECT 1 FROM till_journal)
 ON CONFLICT (number) DO NOTHING;

@@ -101,6 +101,8 @@ type Count struct {
 	// Both are nil unless the closing has said what stays. They add up to Counted.
 	Stays    *money.Amount `json:"stays,omitempty"`
 	TakenOut *money.Amount `json:"taken_out,omitempty"`
+
+	isBlind bool // both were removed for a cashier
 }
 
 // CashAct asks for a float, for cash to go in or out, for a closing, or for the drawer to open without a sale.

@@ -136,7 +136,7 @@ type Details struct {
 
 	// Handover is of the first float and of the closing of a shift whose last closing has said what stays.
 	Handover       *Handover `json:"handover,omitempty"`
-	IsFurtherFloat bool      `json:"further_float,omitempty"` // its drawer had a float already
+	IsFurtherFloat bool      `json:"further_float,omitempty"` // it adds to a float, or to cash that was left and not counted
 
 	// StandsWith names who answers for the entry in place of Who: those who worked a closing's drawer, the cashier who had
 	// a voided cart, or the one whose payment is taken back.
@@ -146,6 +146,10 @@ type Details struct {
 
 	ToCount     bool         `json:"to_count,omitempty"`     // of DrawerOpened: it is the one that the next count allows
 	IdleOpening *IdleOpening `json:"idle_opening,omitempty"` // of a float or a closing
+
+	// InUnusedCurrency is of a float or a closing in another currency than the articles', in which no customer was served
+	// in this shift. The drawer opens for it all the same, and the shop's own cash is not counted.
+	InUnusedCurrency bool `json:"unused_currency,omitempty"`
 }
 
 // IdleOpening is an opening of the drawer to count it, after which customers were served or much time passed before the count.

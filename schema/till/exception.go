@@ -34,13 +34,15 @@ const (
 	PaymentTakenBack ExceptionKind = "unpayment"
 	ReturnOtherWay   ExceptionKind = "return_other_way" // a part of a ReturnTaken
 	Mistyped         ExceptionKind = "corrected"        // its amount is the size of the typing error
+	CashPutIn        ExceptionKind = "cash_in"          // it opens the drawer, whatever its amount
+	SoldOnAccount    ExceptionKind = "sale_account"     // the customer may have paid cash
 )
 
 // ExceptionKinds are all that there are, in the order of a report's columns. A new one goes last.
 func ExceptionKinds() []ExceptionKind {
 	return []ExceptionKind{Discounted, PriceLowered, PriceRaised, FreeLine, ReturnTaken, CashTakenOut, CashMissing, CashOver,
 		FloatShort, FloatOver, FurtherFloat, TakenAtClosing, CartEmptied, CartAbandoned, CartLowered, LineRemoved, OpenedNoSale,
-		SoldByTransfer, DebtWithoutCash, PaymentTakenBack, ReturnOtherWay, Mistyped}
+		SoldByTransfer, DebtWithoutCash, PaymentTakenBack, ReturnOtherWay, Mistyped, CashPutIn, SoldOnAccount}
 }
 
 // Exception is something that a cashier did, and that the owner wants to see.
@@ -66,11 +68,8 @@ func (e Entry) Exceptions() (all []Exception) {
 		for i := range e.Lines {
 			all = append(all, e.Lines[i].exceptions()...)
 		}
-		for _, p := range e.Payments {
-			if p.Way == Transfer {
-				add(SoldByTransfer, p.Amount)
-			}
-		}
+		addAboveZero(SoldByTransfer, e.By(Transfer))
+		addAboveZero(SoldOnAccount, e.By(Account))
 	case Return:
 		add(ReturnTaken, e.Total)
 		addAboveZero(ReturnOtherWay, e.OtherWay)
@@ -78,6 +77,8 @@ func (e Entry) Exceptions() (all []Exception) {
 		addAboveZero(DebtWithoutCash, e.By(Card).Add(e.By(Transfer)))
 	case Unpayment:
 		add(PaymentTakenBack, e.Total)
+	case CashIn:
+		add(CashPutIn, now.Total)
 	case CashOut:
 		add(CashTakenOut, now.Total)
 	case DrawerOpened:
@@ -100,17 +101,27 @@ func (e Entry) Exceptions() (all []Exception) {
 		}
 		addAboveZero(CashMissing, now.Closing.Difference.Neg())
 		addAboveZero(CashOver, now.Closing.Difference)
-		if now.Closing.TakenOut != nil {
-			addAboveZero(TakenAtClosing, *now.Closing.TakenOut)
-		}
+		addAboveZero(TakenAtClosing, now.takenAtClosing())
 	}
-	if e.IdleOpening != nil {
+	if e.IdleOpening != nil || e.InUnusedCurrency {
 		add(OpenedNoSale, e.Currency.Zero())
 	}
 	if e.WasMistyped() {
 		add(Mistyped, typingError(e, now))
 	}
 	return all
+}
+
+// takenAtClosing is the cash that a closing has taken out. At a till whose cash is followed from shift to shift, a closing
+// that does not say what stays takes all, or a cashier could end the comparison unseen.
+func (e Entry) takenAtClosing() money.Amount {
+	switch {
+	case e.Closing.TakenOut != nil:
+		return *e.Closing.TakenOut
+	case e.Handover != nil && !e.Closing.isBlind:
+		return e.Closing.Counted
+	}
+	return money.Amount{}
 }
 
 func (v *Voided) exceptionKind() ExceptionKind {
@@ -157,7 +168,7 @@ func (e Entry) Shares(x Exception) []Share {
 }
 
 func (e Entry) answerable(kind ExceptionKind) []string {
-	isOwnAct := kind == TakenAtClosing || kind == Mistyped
+	isOwnAct := kind == TakenAtClosing || kind == Mistyped || kind == OpenedNoSale
 	switch {
 	case kind == OpenedNoSale && e.IdleOpening != nil:
 		return []string{e.IdleOpening.Who}

@@ -42,9 +42,19 @@ func (h *Handover) settle() {
 	}
 }
 
-// HasFloat reports whether the drawer's cash was counted at the beginning of its shift.
+// HasFloat reports whether a float was booked in the drawer's shift.
 func (d Drawer) HasFloat() bool {
 	return slices.ContainsFunc(d.Sums, func(s Sum) bool { return s.Kind == Float })
+}
+
+// HasMovedCash reports whether cash has entered or left the drawer in its shift.
+func (d Drawer) HasMovedCash() bool {
+	return slices.ContainsFunc(d.Sums, func(s Sum) bool { return s.Way == Cash })
+}
+
+// HasServed reports whether a customer was served from the drawer in its shift.
+func (d Drawer) HasServed() bool {
+	return slices.ContainsFunc(d.Sums, func(s Sum) bool { return s.Kind == Sale || s.Kind == Return || s.Kind == Payment })
 }
 
 // Cash is the money that the drawer should hold.
@@ -54,9 +64,11 @@ func (d Drawer) Cash() money.Amount { return d.Sums.Net(Cash).Add(d.Carried) }
 func (d Drawer) BelowZero() bool { return d.Cash().Sign() < 0 }
 
 // takeOver compares a drawer's first float with what the last closing has left. A further float only adds cash, so it can't
-// make up for the difference of the first.
+// make up for the difference of the first. So does one after cash has moved: what the closing left can't be counted any
+// more, and a difference would stand with the cashier who left it.
 func (e *Entry) takeOver(d Drawer) {
-	if d.HasFloat() {
+	isTooLateToCompare := d.Handover != nil && d.HasMovedCash()
+	if d.HasFloat() || isTooLateToCompare {
 		e.IsFurtherFloat = true
 		return
 	}
@@ -124,5 +136,6 @@ func (e Entry) BlindFor(cashier string) Entry {
 func (c Count) blind() *Count {
 	c.Stays = nil
 	c.TakenOut = nil
+	c.isBlind = true
 	return &c
 }

@@ -210,6 +210,9 @@ func (c CashCorrection) recountStays(now Entry) (*Recounted, error) {
 	if now.Closing == nil || now.Closing.Stays == nil {
 		return nil, Refuse(BadRequest, now.Number.String(), "", "%s did not say what stays in the drawer, so leave stays out", now.Number)
 	}
+	if c.Stays == "" || c.StaysWas == "" {
+		return nil, Refuse(BadRequest, "", "", "to correct what stays, give both stays_was, the figure that you saw, and stays")
+	}
 	was := *now.Closing.Stays
 	is, err := c.Stays.Money(now.Currency)
 	if err != nil {

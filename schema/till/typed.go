@@ -73,7 +73,9 @@ func (t Typed) Money(c Currency) (money.Amount, error) {
 	switch {
 	case t.isBarcode():
 		return n, t.AsScan()
-	case !ok || n.Places() > c.places() || n.Above(mostAmount) || (c.places() < 3 && perhapsGroup.MatchString(string(t))):
+	case ok && n.Above(mostAmount):
+		return n, Refuse(BadAmount, string(t), "", "%.40q is too much: an amount may be %s at most", t, mostAmount)
+	case !ok || n.Places() > c.places() || (c.places() < 3 && perhapsGroup.MatchString(string(t))):
 		return n, Refuse(BadAmount, string(t), "", "%.40q is no amount in %s: write it like %s, without a minus and without a sign for the thousands", t, c, money.Whole(1250).Like(c.Zero()))
 	}
 	return n.Like(c.Zero()), nil

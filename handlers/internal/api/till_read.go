@@ -25,6 +25,7 @@ type tillState struct {
 type openDrawer struct {
 	till.Drawer
 	BelowZero bool `json:"below_zero,omitempty"`
+	AddsFloat bool `json:"adds_float,omitempty"` // a float would be added to the carried cash, and not count it
 }
 
 // getTill is GET /api/till. A cashier is not told a drawer's sums, so that the count comes first.
@@ -36,11 +37,12 @@ func (s *Service) getTill(c echo.Context) error {
 			store.Into(&state.NewCustomerLimit, tx.NewCustomerLimit), store.Into(&drawers, tx.Drawers))
 	})
 	for _, d := range drawers {
+		addsFloat := !d.Carried.IsZero() && d.HasMovedCash()
 		if access.VisitorOf(c).Role == store.RoleCashier {
 			d.Sums = nil
 			d.Carried = money.Amount{}
 		}
-		state.Drawers = append(state.Drawers, openDrawer{d, d.BelowZero()})
+		state.Drawers = append(state.Drawers, openDrawer{Drawer: d, BelowZero: d.BelowZero(), AddsFloat: addsFloat})
 	}
 	return ok(c, state, err)
 }

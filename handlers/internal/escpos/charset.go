@@ -44,6 +44,13 @@ func (c *charset) encode(text string) string {
 	return encoded.String()
 }
 
+// CanPrint reports whether a text is printed without a question mark in place of a character.
+func CanPrint(text string) bool {
+	var c charset
+	c.encode(text)
+	return len(c.lacking) == 0
+}
+
 func encodeRune(r rune) (encoded string, ok bool) {
 	isInvisible := unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf) // an accent that is left over, a joiner, a soft hyphen
 	switch {

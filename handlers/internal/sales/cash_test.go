@@ -4,12 +4,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"comanda/handlers/report"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 func tallied(c Cashier) string {
@@ -169,11 +171,32 @@ func TestCashStaysInSightWithoutAFloatAndWithTwo(t *testing.T) {
 	s.same(fmt.Sprint(s.reread(second).Current().Closing.Difference, s.reread(float).Current().Handover.Difference), "0.00 0.00")
 	s.did("beto", monday, "closing_out 100.00, corrected 100.00")
 
-	// A closing that does not say what stays ends the chain.
+	// A closing that does not say what stays takes all, and ends the chain.
 	s.atDrawer("caro", `"kind":"closing","amount":"400"`)
+	s.did("caro", monday, "further_float 100.00, closing_out 400.00")
 	s.sellFor("ana", "100")
 	s.holds("100.00")
 	s.same(s.atDrawer("ana", `"kind":"float","amount":"7"`).Handover, "<nil>")
+}
+
+// The owner brings change in a shift that began without a float. That is no count of what Ana has left.
+func TestFloatInMidShiftAddsCash(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.sellFor("ana", "800")
+	left := s.atDrawer("ana", `"kind":"closing","amount":"800","stays":"800"`)
+	s.sellFor("beto", "100")
+	float := s.atDrawer("owner", `"kind":"float","amount":"200"`)
+	s.holds("1100.00")
+	closing := s.atDrawer("beto", `"kind":"closing","amount":"1100","stays":"1100"`)
+	s.same(closing.Closing.Difference, "0.00")
+	s.did("ana", monday, "")
+	s.did("owner", monday, "further_float 200.00")
+
+	s.booked(s.correct(left, `"was":"800","amount":"800","stays_was":"800","stays":"700"`))
+	s.booked(s.correct(float, `"was":"200","amount":"300"`))
+	s.same(s.reread(closing).Current().Closing.Difference, "0.00")
+	s.same(len(s.reread(float).Restated.By), "1")
 }
 
 func TestDifferenceStandsWithThoseWhoWorked(t *testing.T) {
@@ -214,6 +237,7 @@ func TestEveryWayOutOfTheDrawerIsMarked(t *testing.T) {
 		return err
 	})
 	s.atDrawer("beto", `"kind":"no_sale"`)
+	s.atDrawer("beto", `"kind":"in","amount":"0.01","note":"coins"`)
 	void := func(sender, members string) (store.TillOutcome, error) {
 		return try(s, sender, members, (*store.Tx).BookVoid)
 	}
@@ -227,8 +251,22 @@ func TestEveryWayOutOfTheDrawerIsMarked(t *testing.T) {
 	s.same(refusalCode(void("ana", `"cause":"lost","line_items":[{"sku":"A"}]`)), "bad_request")
 
 	s.did("beto", monday, "return 277.40, cart_emptied 260.00, cart_abandoned 34.80, cart_lowered 680.00, line_removed 9.00, no_sale 0.00, "+
-		"sale_transfer 17.40, debt_no_cash 90.00, unpayment 40.00, return_other_way 260.00")
+		"sale_transfer 17.40, debt_no_cash 90.00, unpayment 40.00, return_other_way 260.00, cash_in 0.01, sale_account 260.00")
 	s.same(s.report(report.Day, monday).Total, "277.40")
+}
+
+func TestAnotherCurrencyGivesNoFreeOpening(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.sellFor("ana", "100")
+	for _, members := range []string{`"kind":"no_sale","to_count":true`, `"kind":"float","amount":"0"`, `"kind":"closing","amount":"0","stays":"0"`} {
+		usual := s.atDrawer("ana", members+`,"currency":"MXN"`)
+		other := s.atDrawer("beto", members+`,"currency":"USD"`)
+		opensIdly := func(e till.Entry) bool {
+			return slices.ContainsFunc(e.Exceptions(), func(x till.Exception) bool { return x.Kind == till.OpenedNoSale })
+		}
+		s.same(fmt.Sprint(members, opensIdly(usual), opensIdly(other)), members+"false true")
+	}
 }
 
 func TestCorrectionsOfCash(t *testing.T) {
@@ -249,6 +287,7 @@ func TestCorrectionsOfCash(t *testing.T) {
 	for members, code := range map[string]string{
 		`"was":"622","amount":"620"`:                                "figure_changed",
 		`"was":"62200","amount":"622","stays_was":"50","stays":"5"`: "figure_changed",
+		`"was":"62200","amount":"622","stays":"5"`:                  "bad_request",
 		`"was":"62200","amount":"62200"`:                            "same_figure",
 		`"was":"62200","amount":"62.20"`:                            "bad_stays",
 		`"was":"62200","amount":"-622"`:                             "bad_amount",
@@ -331,4 +370,25 @@ func TestCorrectionOfAnOldDebt(t *testing.T) {
 	})
 	s.same(len(open) == 1 && open[0].Amount == "7.40", "true")
 	s.doctorPasses()
+}
+
+func TestCorrectedDebtMakesNoTill(t *testing.T) {
+	t.Parallel()
+	s := &shop{TB: t, db: storetest.New(t, store.Options{Synchronous: "OFF"})}
+	var charge store.Entry
+	s.update(func(tx *store.Tx) error {
+		err := errors.Join(tx.SetCredit(store.Credit{CustomerID: "lupe", Currency: "MXN", Limit: "100.00"}, "test"), tx.SetCustomerMode("lupe", store.ModeAccount, "test"))
+		if err != nil {
+			return err
+		}
+		charge, _, err = tx.NoteEntry("notebook", store.Entry{Kind: store.EntryCharge, CustomerID: "lupe", Amount: "2300.00", Currency: "MXN"})
+		return err
+	})
+	s.booked(try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"one zero","was":"2300","amount":"230"`, charge.Seq), (*store.Tx).CorrectCash))
+	var usesTill bool
+	s.view(func(tx *store.Tx) (err error) {
+		usesTill, err = tx.UsesTill()
+		return err
+	})
+	s.same(usesTill, "false")
 }

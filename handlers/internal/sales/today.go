@@ -22,7 +22,7 @@ type Today struct {
 
 // givenAway are the exceptions by which money may have left the shop. The others are a counter's daily routine.
 var givenAway = []till.ExceptionKind{till.Discounted, till.PriceLowered, till.ReturnTaken, till.ReturnOtherWay, till.CashTakenOut, till.CashMissing,
-	till.FloatShort, till.CartEmptied, till.CartAbandoned, till.CartLowered, till.OpenedNoSale, till.DebtWithoutCash, till.PaymentTakenBack}
+	till.FloatShort, till.TakenAtClosing, till.CartEmptied, till.CartAbandoned, till.CartLowered, till.OpenedNoSale, till.DebtWithoutCash, till.PaymentTakenBack}
 
 // ReadToday is a short report for a page that is opened often. It reads the sums of two days and the names of the best
 // articles, so its cost grows neither with the shop's past nor with its articles.

@@ -206,8 +206,8 @@ func copyIn(ctx context.Context, from, to string) error {
 	return engine.LoadDump(ctx, source, to)
 }
 
-// SQLUsesTill asks whether the shop has an article, or has booked anything at a till.
-const SQLUsesTill = `SELECT EXISTS (SELECT 1 FROM articles) OR EXISTS (SELECT 1 FROM till_series)`
+// SQLUsesTill asks whether the shop has an article, or has booked anything at a till. A web shop corrects a debt without one.
+const SQLUsesTill = `SELECT EXISTS (SELECT 1 FROM articles) OR EXISTS (SELECT 1 FROM till_journal WHERE kind <> 'correction')`
 
 // prepare checks the private copy, begins its epoch, and closes the refunds that the replaced file had closed.
 func (done *Restoration) prepare(ctx context.Context, db *DB, r RestoreRequest, m *Manifest, keep KeepClosed) error {

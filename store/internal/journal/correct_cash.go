@@ -135,8 +135,8 @@ func (tx *Tx) dependingOn(wrong till.Entry, changesWhatStays bool) (seqs []int64
 	if nextDrawer == 0 {
 		return seqs, nil
 	}
-	float, hasFloat, err := tx.firstRestated(sqlFirstFloat, nextDrawer)
-	if hasFloat {
+	float, _, err := tx.firstRestated(sqlFirstFloat, nextDrawer)
+	if float.Handover != nil {
 		seqs = append(seqs, float.Seq)
 	}
 	return seqs, err

@@ -11,9 +11,11 @@ import (
 
 const (
 	selectDrawers = `SELECT till, currency, id, opened_at, sums FROM drawers`
-	// By till_journal_closings.
+	// By till_journal_closings and till_journal_drawer. The CASE spares a drawer without a float the search for one.
 	sqlDrawers = `SELECT till, currency, id, opened_at, sums, coalesce((SELECT j.seq FROM till_journal AS j
-	WHERE j.kind = 'closing' AND j.till = d.till AND j.currency = d.currency ORDER BY j.seq DESC LIMIT 1), 0) FROM drawers AS d ORDER BY till, currency`
+	WHERE j.kind = 'closing' AND j.till = d.till AND j.currency = d.currency ORDER BY j.seq DESC LIMIT 1), 0),
+	CASE WHEN instr(sums, '"float"') = 0 THEN '' ELSE coalesce((SELECT f.details FROM till_journal AS f
+	WHERE f.drawer = d.id AND f.kind || '' = 'float' ORDER BY f.seq LIMIT 1), '') END FROM drawers AS d ORDER BY till, currency`
 	sqlDrawersOf = selectDrawers + ` WHERE till = $1 ORDER BY currency`
 	sqlPutDrawer = `INSERT INTO drawers (till, currency, id, opened_at, sums) VALUES ($1, $2, $3, $4, $5) ON CONFLICT (till, currency) DO UPDATE SET sums = excluded.sums`
 	sqlEndDrawer = `DELETE FROM drawers WHERE till = $1 AND currency = $2`
@@ -32,8 +34,16 @@ func (tx *Tx) Drawers() ([]till.Drawer, error) {
 	var lastClosings []int64
 	drawers, err := engine.Collect(tx.sql, sqlDrawers, nil, func(scan func(...any) error, d *till.Drawer) error {
 		var lastClosing int64
-		err := scanDrawer(func(columns ...any) error { return scan(append(columns, &lastClosing)...) }, d)
-		if lastClosing != 0 && !d.HasFloat() {
+		var floatDetails string
+		err := scanDrawer(func(columns ...any) error { return scan(append(columns, &lastClosing, &floatDetails)...) }, d)
+		if err != nil {
+			return err
+		}
+		var firstFloat till.Details
+		if floatDetails != "" {
+			err = json.Unmarshal([]byte(floatDetails), &firstFloat)
+		}
+		if lastClosing != 0 && firstFloat.Handover == nil {
 			lastClosings = append(lastClosings, lastClosing)
 		}
 		return err
@@ -134,16 +144,22 @@ func (tx *Tx) planCash(c till.CashAct, preview bool) (p plan, err error) {
 		p.Closing = nil
 		return p, nil
 	}
-	if c.ToCount {
-		_, isUsedUp, err := tx.openingToCount(d)
-		p.ToCount = !isUsedUp
+	if !isCount && !c.ToCount {
+		return p, nil
+	}
+	isUnused, err := tx.isInUnusedCurrency(d)
+	if err != nil {
 		return p, err
 	}
-	if isCount {
-		p.IdleOpening, err = tx.idleOpening(d)
-		if err != nil {
-			return p, err
-		}
+	if c.ToCount {
+		_, isUsedUp, err := tx.openingToCount(d)
+		p.ToCount = !isUsedUp && !isUnused
+		return p, err
+	}
+	p.InUnusedCurrency = isUnused
+	p.IdleOpening, err = tx.idleOpening(d)
+	if err != nil {
+		return p, err
 	}
 	if c.Kind == till.Closing {
 		p.StandsWith, err = tx.whoWorked(d.ID)

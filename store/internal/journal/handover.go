@@ -19,22 +19,21 @@ const (
 // handoverOf returns the cash that the last closing has left to a drawer, with the count of its first float if it has one.
 // It is nil if that closing did not say what stays.
 func (tx *Tx) handoverOf(d till.Drawer) (*till.Handover, error) {
-	if !d.HasFloat() {
-		last, _, err := tx.firstRestated(sqlLastClosing, d.Till, string(d.Currency))
-		return last.HandsOver(), err
+	if d.HasFloat() {
+		float, _, err := tx.firstRestated(sqlFirstFloat, d.ID)
+		if err != nil {
+			return nil, err
+		}
+		if handover := float.Current().Handover; handover != nil {
+			handover.Float = float.Number
+			return handover, nil
+		}
 	}
-	float, _, err := tx.firstRestated(sqlFirstFloat, d.ID)
-	if err != nil {
-		return nil, err
-	}
-	handover := float.Current().Handover
-	if handover != nil {
-		handover.Float = float.Number
-	}
-	return handover, nil
+	last, _, err := tx.firstRestated(sqlLastClosing, d.Till, string(d.Currency))
+	return last.HandsOver(), err
 }
 
-// carryCash gives the drawers without a float the cash that their last closings have left.
+// carryCash gives drawers the cash that their last closings have left, and that no float has counted.
 func (tx *Tx) carryCash(drawers []till.Drawer, lastClosings []int64) error {
 	if len(lastClosings) == 0 {
 		return nil

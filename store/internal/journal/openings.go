@@ -50,3 +50,13 @@ func (tx *Tx) idleOpening(d till.Drawer) (*till.IdleOpening, error) {
 	}
 	return &till.IdleOpening{Number: opening.Number, Who: opening.Who}, nil
 }
+
+// isInUnusedCurrency reports whether a drawer is in another currency than the articles', and has served no customer. All
+// currencies of a till lie in one real drawer, so each would otherwise give a cashier further free openings.
+func (tx *Tx) isInUnusedCurrency(d till.Drawer) (bool, error) {
+	if d.HasServed() {
+		return false, nil
+	}
+	usual, err := tx.ArticlesCurrency()
+	return usual != "" && usual != d.Currency, err
+}

@@ -35,7 +35,8 @@ func EntriesWith(tx *Tx, seqs []int64) ([]till.Entry, error) {
 
 // By till_journal_drawer. A free line's JSON begins with its name, since it has no sku.
 const sqlDrawerExceptions = selectEntries + ` WHERE drawer = $1 AND (kind || '' NOT IN ('sale', 'closing') OR instr(line_items, '"discount":') > 0
-	OR instr(line_items, '"list_price":') > 0 OR instr(line_items, '{"name":') > 0 OR instr(payments, '"transfer"') > 0) ORDER BY seq`
+	OR instr(line_items, '"list_price":') > 0 OR instr(line_items, '{"name":') > 0 OR instr(payments, '"transfer"') > 0
+	OR instr(payments, '"account"') > 0) ORDER BY seq`
 
 // DrawerExceptions lists the entries of a drawer that have exceptions, oldest first and without its closing.
 func (tx *Tx) DrawerExceptions(drawer int64) ([]till.Entry, error) {

@@ -1,6 +1,9 @@
 package journal
 
-import "comanda/schema/till"
+import (
+	"comanda/schema/till"
+	"comanda/store/internal/login"
+)
 
 // BookVoid records goods that were rung up and not sold. It moves neither money nor stock.
 func (tx *Tx) BookVoid(v till.VoidNotice, preview bool) (Outcome, error) {
@@ -23,6 +26,10 @@ func (tx *Tx) planVoid(v till.VoidNotice) (p plan, err error) {
 	if err := tx.refuseSoldCart(v); err != nil {
 		return p, err
 	}
+	v.Cashier, err = tx.cartsCashier(v)
+	if err != nil {
+		return p, err
+	}
 	articles, err := tx.ArticlesWith(v.SKUs())
 	if err != nil {
 		return p, err
@@ -33,6 +40,20 @@ func (tx *Tx) planVoid(v till.VoidNotice) (p plan, err error) {
 	}
 	p.Entry, err = v.Price(articles, s)
 	return p, err
+}
+
+// cartsCashier is the cashier whom a notice names, or "" for its sender. A sender with a login can name only a user, or
+// the void would stand with a person who does not exist.
+func (tx *Tx) cartsCashier(v till.VoidNotice) (string, error) {
+	hasLogin := v.Request.Cashier != till.Cashier{}
+	if !hasLogin || v.Cashier == "" {
+		return v.Cashier, nil
+	}
+	isUser, err := login.IsUser(login.In(tx.outboxTx), v.Cashier)
+	if !isUser {
+		return "", err
+	}
+	return v.Cashier, nil
 }
 
 // refuseSoldCart spares a cashier whose tab was closed before it had the response to its sale.

@@ -51,6 +51,11 @@ func RightsOf(tx *Tx, c till.Cashier) (till.Rights, error) {
 	return rightsOfRole(role, stored)
 }
 
+// IsUser reports whether a name is a user's.
+func IsUser(tx *Tx, name string) (bool, error) {
+	return tx.sql.Find(sqlUserRights, []any{name}, new(string), new(string))
+}
+
 func rightsOfRole(role, stored string) (rights till.Rights, err error) {
 	switch {
 	case role == RoleOperate:

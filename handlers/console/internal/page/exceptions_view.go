@@ -86,6 +86,9 @@ func (l *Language) exceptionRow(entry till.Entry, x till.Exception, people []str
 	if x.Kind == till.OpenedNoSale && entry.IdleOpening != nil {
 		row.Remarks = append(row.Remarks, l.Say("exception.idle_opening", "Number", entry.IdleOpening.Number.String()))
 	}
+	if x.Kind == till.OpenedNoSale && entry.InUnusedCurrency {
+		row.Remarks = append(row.Remarks, l.Say("exception.unused_currency", "Currency", string(entry.Currency)))
+	}
 	if entry.Approver != "" {
 		row.Remarks = append(row.Remarks, l.Say("exception.approved", "Name", Visible(entry.Approver)))
 	}
@@ -126,11 +129,17 @@ func (l *Language) exceptionRemarks(entry till.Entry, x till.Exception) (all []s
 	case till.CashMissing, till.CashOver:
 		all = append(all, l.wholeDifferenceSentence(now))
 	case till.TakenAtClosing:
+		if now.Closing.Stays == nil {
+			all = append(all, l.Say("exception.stays_unsaid"))
+			break
+		}
 		all = append(all, l.Say("exception.stays", "Sum", sum(*now.Closing.Stays)))
 	case till.CartEmptied, till.CartAbandoned:
 		if entry.Voided != nil && entry.Voided.WasShown {
 			all = append(all, l.Say("exception.was_shown"))
 		}
+	case till.SoldOnAccount:
+		all = append(all, l.Say("exception.on_account_of", "Name", Visible(entry.CustomerID)))
 	case till.DebtWithoutCash:
 		all = append(all, l.Say("exception.debt."+string(entry.Payments[0].Way), "Name", Visible(entry.CustomerID)))
 	case till.PaymentTakenBack:

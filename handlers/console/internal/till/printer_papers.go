@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/escpos"
 	"comanda/handlers/internal/paper"
 	"comanda/handlers/internal/printing"
 	"comanda/handlers/internal/uses"
@@ -14,10 +15,14 @@ import (
 
 // Document builds a paper for a receipt printer. It is a printing.Papers.
 func (c *Pages) Document(ctx context.Context, subject printing.Subject) (doc paper.Document, err error) {
-	wordsOf := func(shop store.Letterhead) *page.Language {
-		return cmp.Or(c.Languages()[shop.Language], c.LanguageOf(&http.Request{Header: subject.Header}))
-	}
 	err = c.DB.View(ctx, func(tx *store.Tx) error {
+		shopUses, err := uses.Read(tx, c.LedgerTypes)
+		if err != nil {
+			return err
+		}
+		wordsOf := func(shop store.Letterhead) *page.Language {
+			return printerWords(cmp.Or(c.Languages()[shop.Language], c.LanguageOf(&http.Request{Header: subject.Header})), shopUses)
+		}
 		switch {
 		case subject.IsTest:
 			shop, err := tx.Letterhead()
@@ -32,15 +37,11 @@ func (c *Pages) Document(ctx context.Context, subject printing.Subject) (doc pap
 			if err != nil {
 				return err
 			}
-			shopUses, err := uses.Read(tx, c.LedgerTypes)
-			if err != nil {
-				return err
-			}
 			doc = accountDocument(wordsOf(facts.shop), facts, shopUses)
 			return nil
 		}
 		var facts paperFacts
-		err := facts.read(tx, subject.Number)
+		err = facts.read(tx, subject.Number)
 		if err != nil {
 			return err
 		}
@@ -51,6 +52,16 @@ func (c *Pages) Document(ctx context.Context, subject printing.Subject) (doc pap
 		return err
 	})
 	return doc, err
+}
+
+// printerWords writes the shop's currency as its symbol, unless printers lack that.
+func printerWords(words *page.Language, shopUses uses.Set) *page.Language {
+	local := words.ForUses(shopUses)
+	if escpos.CanPrint(local.CurrencySign(shopUses.Currency)) {
+		return local
+	}
+	shopUses.Currency = ""
+	return words.ForUses(shopUses)
 }
 
 // testDocument shows whether width, accents, logo and barcode come out right.

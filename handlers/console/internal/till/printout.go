@@ -41,6 +41,7 @@ func (p *Printout) Choose(v *page.Visit, path, locale string) {
 	c := v.Site
 	usual := cmp.Or(c.Languages()[p.Shop.Language], v.Lang)
 	p.Words = cmp.Or(languageNear(c, v.QueryParam("lang"), usual), languageNear(c, locale, usual), usual)
+	p.Words = p.Words.ForUses(v.Uses)
 	p.Lang = p.Words.Code
 	p.Tag = p.Words.Region.Tag
 	p.Choices = p.choices(v, path)

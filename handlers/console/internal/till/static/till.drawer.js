@@ -15,11 +15,17 @@ async function act(form, path, request) {
 }
 const amountField = (label = say("till.drawer.amount"), value) => ({ name: "amount", label, value, number: true, need: true });
 
-const moveCash = (kind) => act({
-  title: say("till.kind." + kind), lead: kind === "float" && say("till.drawer.float_lead"),
-  fields: kind === "float" ? [amountField()] : [amountField(), { name: "note", label: say("till.drawer.reason"), need: true }],
-  extra: kind === "float" && openToCount(),
+const moveCash = (kind) => kind === "float" ? bookFloat() : act({
+  title: say("till.kind." + kind), fields: [amountField(), { name: "note", label: say("till.drawer.reason"), need: true }],
 }, "/api/till/drawer", { kind });
+
+// The drawer is read anew, since another device of this till may have sold from it.
+async function bookFloat() {
+  const { drawers } = await api.read("/api/till");
+  const addsFloat = drawers.some((d) => d.till === tillName() && d.adds_float);
+  const lead = addsFloat ? say("till.drawer.float_adds") : say("till.drawer.float_lead");
+  await act({ title: say("till.kind.float"), lead, fields: [amountField()], extra: openToCount() }, "/api/till/drawer", { kind: "float" });
+}
 
 const closeDrawer = ({ currency }) => act({
   title: say("till.kind.closing"), lead: say("till.drawer.close_lead"), ok: say("till.drawer.close"),

@@ -14,7 +14,7 @@ async function shiftBegins(currency) {
   const { drawers } = await api.read("/api/till");
   const drawer = drawers.find((d) => d.till === tillName() && d.currency === currency);
   if (!drawer) return true;
-  if (drawer.id === drawerUnderWay) return false;
+  if (drawer.adds_float || drawer.id === drawerUnderWay) return false;
   for (const kind of ["sale", "float"]) { // a return or a payment of debt may have opened it
     const { items } = await api.read("/api/till/journal", { drawer: drawer.id, kind, limit: 1 });
     if (items.length) {

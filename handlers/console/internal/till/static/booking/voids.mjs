@@ -34,8 +34,8 @@ export const voidsPath = "/api/till/voids";
 
 export const tickMs = 15 * 1000;
 
-/** A browser runs the timers of a hidden tab only once a minute. */
-export const abandonedAfterMs = 3 * 60 * 1000;
+/** A browser may freeze a hidden tab, which then looks closed. After so long its customer has gone in either case. */
+export const abandonedAfterMs = 60 * 60 * 1000;
 
 export class Voids {
   #api;
