@@ -72,9 +72,9 @@ func TestADayAtTheTill(t *testing.T) {
 	d.stayedHome(t, d.base)
 }
 
-func openTillDay(t *testing.T) *tillDay {
+func openTillDay(t *testing.T, serveFlags ...string) *tillDay {
 	d := &tillDay{cashier: &cashier{browser: newBrowser(t), t: t}, shop: shoptest.OnFile(t, e2etest.BuiltProgram(t))}
-	d.server = must(d.shop.Serve("", "--host", e2etest.NetworkName))(t)
+	d.server = must(d.shop.Serve("", append(serveFlags, "--host", e2etest.NetworkName)...))(t)
 	d.base = strings.Replace(d.server.URL, "127.0.0.1", e2etest.NetworkName, 1)
 	for sku, article := range map[string]string{
 		"LECHE": `"name":"Leche entera 1 L","price":"28.50","barcodes":["` + milkCode + `"]`,
