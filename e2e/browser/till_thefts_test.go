@@ -32,6 +32,8 @@ func TestDayOfThefts(t *testing.T) {
 	d.sitAt(onPhone)
 	d.logIn(owner)
 	d.open(t, d.base+"/")
+	d.sees("#headline", "faltaron $83.00 en la caja 2")
+	d.sees("#given li", "eva · Faltante en el fondo", "su parte", "$81.25")
 	d.look(onPhone, "thefts-home")
 
 	const mostTaps = 3

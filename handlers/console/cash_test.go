@@ -34,7 +34,7 @@ func TestOwnerFollowsTheCashAndCorrectsIt(t *testing.T) {
 	closing := s.atDrawer("owner", till.CashAct{Kind: till.Closing, Amount: "808.50", Stays: "500"})
 
 	s.get("/").wants(200, "Float short", "Cart emptied")
-	s.get("/reports/cashiers?who=:eva").wants(200, "ana left", "862.50", "and eva counted", "Shared in equal parts by ana, eva.", "81.25 of it shared",
+	s.get("/reports/cashiers?who=:eva").wants(200, "ana left", "862.50", "and eva counted", "Shared in equal parts by ana, eva.", "their share",
 		"Counted by owner.", "83.00 short", "Queso <b>Oaxaca</b>", "Its total had been shown").lacks("Taken out at the closing")
 	s.get("/reports/cashiers?who=:owner").wants(200, "Taken out at the closing", "308.50").lacks("79.50")
 	s.reads(page.PaperPath(left), "Se queda en el cajón", "862.50", "137.50")

@@ -138,7 +138,7 @@ func LaterSentences(v *page.Visit, s *CounterSheet, warnings trouble.List) (all 
 func belowZeroSentences(l *page.Language, drawers []till.Drawer) (all []page.Sentence) {
 	for _, d := range drawers {
 		lacks := l.Amount(d.Cash().Neg().String(), string(d.Currency))
-		all = append(all, page.Sentence{Level: "warn", Text: l.Say("say.below_zero", "Name", page.Visible(d.Till), "Sum", lacks), Link: "/till/drawer"})
+		all = append(all, page.Sentence{Level: "warn", Text: l.Say("say.below_zero", "Name", bareTillName(l, d.Till), "Sum", lacks), Link: "/till/drawer"})
 	}
 	return all
 }

@@ -131,7 +131,7 @@ func (p *TillPart) shortSentences(now int64) (all []page.Sentence) {
 			continue
 		}
 		lacks := l.Amount(e.Closing.Difference.Neg().String(), string(e.Currency))
-		all = append(all, page.Sentence{Level: "warn", Text: l.Say("say.short", "Name", page.Visible(e.Till), "Sum", lacks, "Time", l.Near(e.At, now)), Link: page.PaperPath(e.Number)})
+		all = append(all, page.Sentence{Level: "warn", Text: l.Say("say.short", "Name", bareTillName(l, e.Till), "Sum", lacks, "Time", l.Near(e.At, now)), Link: page.PaperPath(e.Number)})
 	}
 	return all
 }

@@ -1,6 +1,8 @@
 package home
 
 import (
+	"strings"
+
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/sales"
@@ -88,6 +90,7 @@ type bestRow struct{ Quantity, Name, Href, Total string }
 type givenAwayRow struct {
 	Seller, Kind, Href, Sum string
 	Count                   int64
+	Shared                  string // "" unless others answer for it too
 }
 
 func newTillView(v *page.Visit, s *CounterSheet) *tillView {
@@ -168,7 +171,7 @@ func newDrawersView(p *TillPart) *drawersView {
 	view := &drawersView{}
 	for _, d := range p.Drawers {
 		view.Open = append(view.Open, drawerRow{
-			Name:     l.Say("home.till", "Name", page.Visible(d.Till)),
+			Name:     l.Say("home.till", "Name", bareTillName(l, d.Till)),
 			Cash:     l.Amount(d.Cash().String(), string(d.Currency)),
 			OpenedAt: d.OpenedAt,
 		})
@@ -176,7 +179,7 @@ func newDrawersView(p *TillPart) *drawersView {
 	for _, booked := range p.Closings[:min(len(p.Closings), closingsShown)] {
 		e := booked.Current()
 		row := closingRow{
-			Name:       l.Say("home.till", "Name", page.Visible(e.Till)),
+			Name:       l.Say("home.till", "Name", bareTillName(l, e.Till)),
 			Href:       page.PaperPath(e.Number),
 			Counted:    l.Amount(e.Closing.Counted.String(), string(e.Currency)),
 			Difference: e.Closing.Difference,
@@ -189,6 +192,12 @@ func newDrawersView(p *TillPart) *drawersView {
 		view.Closings = append(view.Closings, row)
 	}
 	return view
+}
+
+// bareTillName is for a text that has the word "till" before the name, since many shops call theirs "till 2".
+func bareTillName(l *page.Language, name string) string {
+	word := strings.ToLower(l.Say("reports.column.till"))
+	return page.Visible(strings.TrimPrefix(name, word+" "))
 }
 
 func newDebtsView(p *TillPart) debtsView {
@@ -247,6 +256,7 @@ func givenAwayRows(p *TillPart, day sales.Today) (rows []givenAwayRow) {
 				Href:   "/reports/cashiers?" + string(page.QueryWith("who", ":"+cashier.Who, "kind", tally.Kind)),
 				Sum:    p.TallySum(tally, day.Currency),
 				Count:  tally.Count,
+				Shared: p.TallyShared(tally, day.Currency),
 			})
 		}
 	}

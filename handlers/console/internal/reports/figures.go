@@ -52,6 +52,17 @@ func (w ReportWords) TallySum(t sales.Tally, currency string) string {
 	return w.Lang.Amount(t.Amount.String(), currency)
 }
 
+// TallyShared says how much of a person's sum is a share of what stands with several. It is "" if nothing is.
+func (w ReportWords) TallyShared(t sales.Tally, currency string) string {
+	switch {
+	case t.Shared.IsZero():
+		return ""
+	case t.Shared.Equal(t.Amount):
+		return w.Lang.Say("reports.shared_whole")
+	}
+	return w.Lang.Say("reports.shared_part", "Sum", w.Lang.Amount(t.Shared.String(), currency))
+}
+
 // Seller names a person at the till, or the web.
 func (w ReportWords) Seller(s sales.Seller) string {
 	switch {

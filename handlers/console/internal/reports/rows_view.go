@@ -61,11 +61,12 @@ func (c inCurrency) remarks(f sales.Compared) (all []remark) {
 
 func (c inCurrency) tallies(exceptions []sales.Tally) (all []tallyView) {
 	for _, t := range exceptions {
-		view := tallyView{Label: c.Lang.Say("reports.column." + string(t.Kind)), Count: t.Count, Sum: c.TallySum(t, c.currency)}
-		if !t.Shared.IsZero() {
-			view.Shared = c.Lang.Say("reports.shared_part", "Sum", c.money(t.Shared))
-		}
-		all = append(all, view)
+		all = append(all, tallyView{
+			Label:  c.Lang.Say("reports.column." + string(t.Kind)),
+			Count:  t.Count,
+			Sum:    c.TallySum(t, c.currency),
+			Shared: c.TallyShared(t, c.currency),
+		})
 	}
 	return all
 }
