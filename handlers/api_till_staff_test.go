@@ -270,7 +270,7 @@ func TestCashierReceivesADelivery(t *testing.T) {
 		}
 	}
 	c.owner.call("GET", "articles/A", "").wants(200, `"stock":"59"`, `"cost":"77.77"`)
-	c.owner.call("GET", "articles/K/stock", "").wants(200, `"change":"2.5"`, `"note":"`+number+`"`, `"who":"eva"`)
+	c.owner.call("GET", "articles/K/stock", "").wants(200, `"change":"2.5"`, `"note":"`+number+` · Lala"`, `"who":"eva"`)
 	c.owner.call("GET", "till", "").wants(200, `"drawers":[]`)
 
 	c.limit(userEva, `"max_discount":"0","granted":["receive"]`)

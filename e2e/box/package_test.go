@@ -88,6 +88,10 @@ ExecStartPost=comanda backup /var/backups/comanda/one.db`)
 		cat /proc/$(systemctl show -P MainPID comanda)/status`, "comanda 700", "comanda 600", "NoNewPrivs:\t1", "CapBnd:\t0000000000000000")
 	b.as("root", `mkdir /media/late; mount -t tmpfs -o uid=comanda stick /media/late
 		nsenter --mount --target $(systemctl show -P MainPID comanda) runuser -u comanda -- touch /media/late/seen; test -e /media/late/seen`)
+	// A node with the numbers of /dev/null stands for a printer that is plugged in after the start.
+	b.as("root", `service=$(systemctl show -P MainPID comanda); grep -P "^Groups:.*\b$(getent group lp | cut -d: -f3)\b" /proc/$service/status
+		mknod -m 660 /dev/usb/lp0 c 1 3; chgrp lp /dev/usb/lp0
+		nsenter --mount --target $service setpriv --reuid comanda --regid comanda --groups lp sh -ec 'test -c /dev/usb/lp0; echo >/dev/usb/lp0; ls /sys/dev/char'`)
 	t.Log(b.as("root", "systemd-analyze security --threshold 20 comanda | tail -1"))
 	b.run(`echo 'batch = 0' | sudo tee -a /etc/comanda/comanda.toml; sudo systemctl restart comanda || true
 		systemctl show -p ExecMainStatus -p SubState comanda`, "=78", "=failed")

@@ -77,3 +77,12 @@ func TestOwnerCorrectsAnOldDebt(t *testing.T) {
 	s.reads(page.AccountPath("C/1"), "2,300.00", "Corregido a", "Corrección de un cargo")
 	s.get("/reports/debts").wants(200, "230.00", "No payment since then")
 }
+
+func TestNewCustomerCanGetAnOldDebt(t *testing.T) {
+	t.Parallel()
+	s := newPaperShop(t)
+	s.update(func(tx *store.Tx) error {
+		return tx.SetCredit(store.Credit{CustomerID: "Rosa", Currency: "MXN", Limit: "500.00"}, "test")
+	})
+	s.get(page.CustomerPath("Rosa")).wants(200, `name="kind" value="charge"`)
+}

@@ -23,7 +23,7 @@ func (tx *Tx) ReceiveGoods(g till.Goods, preview bool) (Outcome, error) {
 		return p.Outcome, err
 	}
 	for i, l := range g.Lines {
-		act := till.StockAct{ID: fmt.Sprintf("%s/%d", p.Number, i+1), Kind: till.Received, Quantity: l.Quantity, Note: p.Number.String()}
+		act := till.StockAct{ID: fmt.Sprintf("%s/%d", p.Number, i+1), Kind: till.Received, Quantity: l.Quantity, Note: movementNote(p.Entry)}
 		if _, _, err := tx.MoveStock(l.SKU, act, p.Who); err != nil {
 			// Not wrapped: a caller commits after a *till.Refusal, and the lines before this one are written.
 			if refusal, is := errors.AsType[*till.Refusal](err); is {
@@ -34,6 +34,15 @@ func (tx *Tx) ReceiveGoods(g till.Goods, preview bool) (Outcome, error) {
 	}
 	err = tx.enter(&p.Entry)
 	return p.Outcome, err
+}
+
+// movementNote leads from an article's history to the delivery, and names the supplier. It is cut to fit a note.
+func movementNote(delivery till.Entry) string {
+	const mostRunes = 40
+	if delivery.Note == "" {
+		return delivery.Number.String()
+	}
+	return fmt.Sprintf("%s · %.*s", delivery.Number, mostRunes, delivery.Note)
 }
 
 func (tx *Tx) planDelivery(g till.Goods) (p plan, err error) {

@@ -54,7 +54,8 @@ type entryRow struct {
 }
 
 func newCustomerView(v *page.Visit, s customerSheet) customerView {
-	hasAccount := s.Account || len(s.Entries) > 0
+	mayOweAtTill := page.HasTill(v.Uses) && s.Mode != store.ModeOrder
+	hasAccount := s.Account || mayOweAtTill || len(s.Entries) > 0
 	view := customerView{
 		Name:       s.Label(),
 		ID:         idBesideName(s.Customer),

@@ -95,8 +95,12 @@ func accountDocument(words *page.Language, f accountFacts, u uses.Set) paper.Doc
 		entries = append(entries, paper.TextBlock(w.say("paper.no_entries")))
 	}
 	for _, e := range f.entries {
+		reference := page.Visible(page.PaperName(e.Reference()))
+		if e.Kind == store.EntryCharge { // its id is random, and is on no other paper
+			reference = ""
+		}
 		b := paper.Block{Pairs: []paper.Pair{
-			{Label: w.date(e.At), Value: page.Visible(page.PaperName(e.Reference()))},
+			{Label: w.date(e.At), Value: reference},
 			{Label: entryLabel(words, e), Value: words.Amount(e.Amount, e.Currency), Style: paper.Bold},
 			{Label: w.say("paper.running"), Value: words.Amount(e.Balance, e.Currency)},
 		}}
