@@ -34,8 +34,11 @@ const (
 // and approvals that the former PIN has given. False means that there is no such user.
 func (tx *Tx) SetPIN(name, hash, who string) (bool, error) {
 	n, err := tx.sql.Exec(sqlSetPIN, name, hash)
-	if err != nil || n == 0 {
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	if err := tx.endUsesOfPIN(name); err != nil {
 		return false, err
@@ -126,8 +129,11 @@ const sqlSwitchSession = `UPDATE sessions SET secret = $2, account = $3,
 // changed.
 func (tx *Tx) SwitchSession(from, to [32]byte, right PINTry, who string) (bool, error) {
 	isCurrent, err := tx.forgivePIN(right)
-	if err != nil || !isCurrent {
+	if err != nil {
 		return false, err
+	}
+	if !isCurrent {
+		return false, nil
 	}
 	s, _, err := tx.Session(from)
 	if err != nil {

@@ -87,8 +87,11 @@ func (tx *Tx) SetRights(c till.Cashier, rights till.Rights, who string) (bool, e
 		statement = sqlSetTokenRights
 	}
 	n, err := tx.sql.Exec(statement, c.Name, string(stored))
-	if err != nil || n == 0 {
+	if err != nil {
 		return false, err
+	}
+	if n == 0 {
+		return false, nil
 	}
 	return true, tx.Log(who, RightsSet, subjectOf(c), string(stored))
 }
