@@ -20,6 +20,9 @@ const (
 
 	// originalWithin is how long after an act its first print counts as the original.
 	originalWithin = 15 * time.Minute
+
+	// responseHeadStart lets an act's response go out before its job competes for the CPU.
+	responseHeadStart = 3 * time.Millisecond
 )
 
 // timeouts bound the steps of a job.
@@ -182,6 +185,7 @@ func (s *Spooler) enqueue(j *job) {
 
 // work carries out a job, and then those that are queued for its till.
 func (s *Spooler) work(first *job) {
+	time.Sleep(responseHeadStart)
 	for j := first; j != nil; j = s.next(first.till) {
 		err := s.carryOut(j)
 		if stateOf(err) == Failed && s.ctx.Err() == nil {
