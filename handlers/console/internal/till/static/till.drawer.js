@@ -19,13 +19,12 @@ const moveCash = (kind) => kind === "float" ? bookFloat() : act({
   title: say("till.kind." + kind), fields: [amountField(), { name: "note", label: say("till.drawer.reason"), need: true }],
 }, "/api/till/drawer", { kind });
 
-// The drawer is read anew, since another device of this till may have sold from it.
-async function bookFloat() {
-  const { drawers } = await api.read("/api/till");
-  const addsFloat = drawers.some((d) => d.till === tillName() && d.adds_float);
-  const lead = addsFloat ? say("till.drawer.float_adds") : say("till.drawer.float_lead");
-  await act({ title: say("till.kind.float"), lead, fields: [amountField()], extra: openToCount() }, "/api/till/drawer", { kind: "float" });
-}
+let addsFloat = false; // the shift has begun with the cash that the last closing left
+
+const bookFloat = () => act({
+  title: say("till.kind.float"), lead: addsFloat ? say("till.drawer.float_adds") : say("till.drawer.float_lead"),
+  fields: [amountField()], extra: openToCount(),
+}, "/api/till/drawer", { kind: "float" });
 
 const closeDrawer = ({ currency }) => act({
   title: say("till.kind.closing"), lead: say("till.drawer.close_lead"), ok: say("till.drawer.close"),
@@ -150,6 +149,7 @@ async function refresh() {
   try {
     const state = await api.read("/api/till"), mine = state.drawers.filter((d) => d.till === tillName()), others = state.drawers.filter((d) => !mine.includes(d));
     cashStep = state.cash_step;
+    addsFloat = mine.some((d) => d.adds_float);
     byId("state").textContent = (mine.length ? say("till.drawer.opened", { When: moment(mine[0].opened_at) }) : say("till.drawer.closed")) +
       (others.length ? " · " + say("till.drawer.others", { Names: [...new Set(others.map((d) => d.till))].join(", ") }) : "");
     fill(byId("below-zero"), state.drawers.filter((d) => d.below_zero).map((d) => h("p", { class: "due" }, say("till.drawer.below_zero", { Name: d.till }))));
