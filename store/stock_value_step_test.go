@@ -8,6 +8,7 @@ import (
 
 	"comanda/schema"
 	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/internal/stock"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
@@ -29,7 +30,7 @@ func TestUpgradeListsOldLosses(t *testing.T) {
 	noError(t, app.Close())
 
 	db := open(t, path, Options{})
-	differences := view(t, db, func(tx *Tx) ([]StockDifference, error) { return tx.StockDifferences(0, 2) })
+	differences := view(t, db, func(tx *Tx) ([]stock.StockDifference, error) { return tx.StockDifferences(0, 2) })
 	if got := fmt.Sprint(differences); got != "[{20 A counted -1 <nil> MXN 1} {12 A lost -2 <nil> MXN 1}]" {
 		t.Errorf("the differences are %s", got)
 	}
