@@ -99,7 +99,13 @@ func compareSizes(s *shop, measure meter, paths []string, grown func()) {
 	maps.Copy(smallJourneys, s.measurePages(measure, home))
 	s.schedule(fewScheduled+1, 10*fewScheduled)
 	grown()
-	large := s.measurePages(measure, home)
+	// A session's first call of a function reads the catalogue, and a page may meet a new session several times in a row.
+	large := samples{}
+	for range 4 {
+		for path, both := range s.measurePages(measure, home) {
+			large[path] = append(large[path], both...)
+		}
+	}
 	// An effect's chart reads its newest tickets up to a limit, which lies above both sizes.
 	isOfChart := func(text string, _ cost) bool {
 		return strings.Contains(text, "id, status, coalesce(processed_at, created_at) FROM outbox")
@@ -111,7 +117,7 @@ func compareSizes(s *shop, measure meter, paths []string, grown func()) {
 	s.compare(smallJourneys, large)
 }
 
-// samples are the costs of each journey or page, each measured twice.
+// samples are the costs of each journey or page, each measured at least twice.
 type samples map[string][]map[string]cost
 
 func (s *shop) measureJourneys(measure meter) samples {
@@ -135,7 +141,7 @@ func (s *shop) measurePages(measure meter, paths []string) samples {
 	return all
 }
 
-// compare reports each statement that has grown in both samples of some work. One sample may hold a split of a page, or
+// compare reports each statement that has grown in all samples of some work. One sample may hold a split of a page, or
 // a background job.
 func (s *shop) compare(small, large samples) {
 	// A job may meet the same journey at one size and another at the other, so all samples tell what a call may cost.
@@ -159,7 +165,8 @@ func (s *shop) compare(small, large samples) {
 				// A tree gains a level, which may double the pages. The second term finds a loop over small pieces.
 				return (isComparable && c.each() > 3*usual[text]+10) || c.pages > 4*inAll+1000
 			}
-			if hasGrown(c) && hasGrown(large[name][0][text]) && !reported[text] {
+			wasOnceCheap := slices.ContainsFunc(large[name], func(sample map[string]cost) bool { return !hasGrown(sample[text]) })
+			if !wasOnceCheap && !reported[text] {
 				reported[text] = true
 				s.t.Errorf("%s: %d pages in %d calls, and at a tenth of the size %d a call:\n%s", name, c.pages, c.calls, usual[text], brief(text))
 			}
