@@ -60,3 +60,17 @@ func TestPlansOfStockValue(t *testing.T) {
 		}
 	}
 }
+
+func TestCorrectionWithoutItsEntryEndsTheSumming(t *testing.T) {
+	t.Parallel()
+	path := outboxtest.EmptyPath(t)
+	db := open(t, path, Options{})
+	mustExec(t, raw(t, path), `INSERT INTO cost_corrections VALUES (3, 'A', 0, '8.50', '85.00', 'typo', 'ana', 1)`)
+	sets := 0
+	noError(t, db.Index(t.Context(), 1, func(int64) {
+		sets++
+		if sets > 3 {
+			t.Fatal("the sums are still counted, although the journal is empty")
+		}
+	}))
+}

@@ -15,9 +15,11 @@ import (
 const salesSetSize = 256
 
 // The count of entries ends at $1. A correction of a cost counts as that many, since readers can't always finish its sweep.
+// One that lies past the journal's end has no entry, and the cursor would never pass it.
 const sqlSalesBacklog = `SELECT (SELECT count(*) FROM (SELECT 1 FROM till_journal WHERE seq > ` + lastSummed + ` ORDER BY seq LIMIT $1) AS entries)
 	+ (SELECT count(*) FROM (SELECT 1 FROM sales_due ORDER BY number LIMIT $1) AS due)
-	+ CASE WHEN EXISTS (SELECT 1 FROM cost_corrections WHERE seq > ` + lastSummed + `) THEN CAST($1 AS BIGINT) ELSE 0 END, ` + newestOrder
+	+ CASE WHEN EXISTS (SELECT 1 FROM cost_corrections WHERE seq > ` + lastSummed + ` AND seq <= (SELECT max(j.seq) FROM till_journal AS j))
+	THEN CAST($1 AS BIGINT) ELSE 0 END, ` + newestOrder
 
 // sumSales works off some of the backlog of the sums while it has at least so many rows. A set is read and reckoned outside the
 // write lock, so sales wait only for its few rows to be written.
