@@ -215,7 +215,8 @@ func (w *walk) receiveAtTill() bool {
 		Seq  int
 		Note string
 	}
-	moves := those(items[listedMove](w.box, "/api/articles/"+code+"/stock?"), func(m listedMove) bool { return m.Note == d.number })
+	note := d.number + " · the van"
+	moves := those(items[listedMove](w.box, "/api/articles/"+code+"/stock?"), func(m listedMove) bool { return m.Note == note })
 	if len(moves) != 1 {
 		w.tillFault(viewDiffers, "%s has moved %s %d times", d.number, code, len(moves))
 	}
