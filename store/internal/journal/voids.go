@@ -42,15 +42,15 @@ func (tx *Tx) planVoid(v till.VoidNotice) (p plan, err error) {
 	return p, err
 }
 
-// cartsCashier is the cashier whom a notice names, or "" for its sender. A sender with a login can name only a user, or
-// the void would stand with a person who does not exist.
+// cartsCashier is the cashier whom a notice names, or "" for its sender. A sender with a login can name only a user
+// or a token, or the void would stand with a person who does not exist.
 func (tx *Tx) cartsCashier(v till.VoidNotice) (string, error) {
 	hasLogin := v.Request.Cashier != till.Cashier{}
 	if !hasLogin || v.Cashier == "" {
 		return v.Cashier, nil
 	}
-	isUser, err := login.IsUser(login.In(tx.outboxTx), v.Cashier)
-	if !isUser {
+	exists, err := login.HasLogin(login.In(tx.outboxTx), v.Cashier)
+	if !exists {
 		return "", err
 	}
 	return v.Cashier, nil

@@ -3,6 +3,7 @@ package login
 import (
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"comanda/schema/till"
 	"comanda/store/internal/engine"
@@ -51,9 +52,14 @@ func RightsOf(tx *Tx, c till.Cashier) (till.Rights, error) {
 	return rightsOfRole(role, stored)
 }
 
-// IsUser reports whether a name is a user's.
-func IsUser(tx *Tx, name string) (bool, error) {
-	return tx.sql.Find(sqlUserRights, []any{name}, new(string), new(string))
+// HasLogin reports whether a name, as the till's journal writes it, is that of a user or a token.
+func HasLogin(tx *Tx, who string) (bool, error) {
+	query := sqlUserRights
+	name, isToken := strings.CutPrefix(who, "token ")
+	if isToken {
+		query = sqlTokenRights
+	}
+	return tx.sql.Find(query, []any{name}, new(string), new(string))
 }
 
 func rightsOfRole(role, stored string) (rights till.Rights, err error) {
