@@ -122,7 +122,7 @@ func TestRightsOfCashiersAndTokens(t *testing.T) {
 		{"return", "till/returns", fmt.Sprintf(`"sale":%q,"line_items":[{"line":1,"quantity":"1"}]`, sale.Number)},
 		{"cash_out", "till/drawer", `"kind":"out","amount":"1","note":"gas"`},
 		{"receive", "till/deliveries", `"line_items":[{"sku":"B","quantity":"1"}]`},
-		{"open_drawer", "till/drawer", `"kind":"no_sale"`},
+		{"open_drawer", "till/drawer", `"kind":"no_sale","amount":""`},
 	}
 	// lacks tries every act, and checks which are refused.
 	lacks := func(k clerk, want string) {
