@@ -38,6 +38,15 @@
 //     program heard of it.
 //   - The courier gets each accepted order once. Compared: The order of its versions, and the last one beside the order's
 //     address, articles and money.
+//   - A warehouse gets each line once, and a sale at the till gets no refund ticket.
+//   - The evidence rules a "paid twice" warning out if the other refund is comanda's own, names other articles, or is over three
+//     seconds later than the response to comanda's, by one vendor's dates or the shop's Date header. That header rules nothing
+//     out if the record arrives late and another clock puts it near the send. No notice may say that comanda sent a refund
+//     that it never made, and partial refunds within a line's price must raise no warning about that article.
+//   - Sales and profit must be exact with --shelf. Otherwise they must lie within bounds, where the ground truth leaves open a
+//     refund's share of the shipping, or an article's cost when its order was decided.
+//   - The age of the newest USB backup is checked after each customer while a drive is plugged in. No backup is expected while
+//     the box is down, but an overdue one must follow its start within a second. A run prints the median and the maximum.
 //
 // A nameless echo that comes while a refund or a line waits, and a courier's answer that can't be read, are only counted. A
 // pardoned send must still be told, unless the other payment is cash that no system knows of, or whose record looks just like a
@@ -85,6 +94,11 @@
 // # Recovery
 //
 // The files recovery_test.go, repair*_test.go and anew_test.go have the steps of --recovery, and e2e/SIMULATION.md has their rules.
+//
+// An order that has really lost rows of movements, returns or remarks is exempt from the sums that follow from them: its
+// statement, its receipt, its share of the reports, and the courier's figures. If it has lost returns, its earlier partial
+// returns may be missing, and their goods may stay out of stock. If it came in comanda's own format and has lost movements, the
+// gateway's webhooks about it may reach nobody. Its sends and its account are still checked, and no sale at the till is exempt.
 //
 // # Workflows
 //
