@@ -5,12 +5,25 @@
 // to, and enters the journal. Start at BookReturn in returns.go; the shared steps are in journal.go, and the reckoning is
 // in schema/till. A sale is decided by the director in handlers/triage, which calls the steps of sales.go in turn.
 //
-// A correction is a new entry. Readers get the wrong entry as it was booked, with its corrected figures beside: restated.go.
-//
 // It writes its own tables, and through package shop the book and the customers' accounts. It reads articles from package
 // stock, and moves only those of a delivery: tickets do the rest. It reads rights and approvals from package login.
 //
 // A method that returns a *till.Refusal has booked nothing, so its transaction may go on.
+//
+// # Cash between shifts
+//
+// A closing may say how much cash stays in the drawer. The next shift's first float is compared with that, unless cash has
+// moved before it. Without such a count, the cash that stayed is added to the expected sum (handover.go). Only a float and a
+// closing look up the last closing, so this costs a sale nothing. A closing stores who worked its drawer, and
+// till.Entry.Shares divides a difference among them.
+//
+// # Corrections
+//
+// A correction is a new entry that lists the entries whose figures it changes. Readers get each of those as it was booked,
+// with the corrected figures in Restated (restated.go), and pages use till.Entry.Current. The correction's transaction moves
+// the open drawer and the totals of the wrong entry's time. The sales sums subtract each restated entry's old exceptions and
+// add its new ones, so a recount gives the same result. A corrected charge gets an account entry of the kind correction, which
+// is in no total.
 package journal
 
 import (

@@ -5,4 +5,15 @@
 //
 // It changes tickets only through package shop, whose gate holds those refunds, and users only through package login.
 // Package backup swaps the files.
+//
+// # An interim shop
+//
+// An interim shop is a file that was begun anew after a loss. It records the lost file's name, creation time and public
+// recovery keys as its lineage. A backup with those marks may then replace it, but a whole backup only if one of those keys
+// has decrypted it.
+//
+// The interim shop's idempotency keys had another prefix, so no lookup finds its requests. Its sent refunds are therefore
+// carried over like those paid by hand. If it has made any other request, or may have forgotten one, each ticket of the gap
+// waits for an operator. If its file may have lost a refund, the restore logs each order that it still names, and the gate holds
+// their refunds. If it is gone or can't be read to its end, the gate also holds the refunds of orders without a time.
 package restore
