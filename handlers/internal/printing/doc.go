@@ -14,6 +14,13 @@
 //   - only the first print of a fresh entry lacks the mark of a copy: TestOnlyTheFirstPrintIsNoCopy
 //   - no file but a device of Linux's driver usblp is opened: TestOnlyAPrinterIsOpened
 //
+// # A job
+//
+// Each till has a bounded queue in memory, and tills that share a printer take turns. A job asks for the status, kicks the
+// drawer, and prints, in that order. The kick expires 5 s after the request arrived, and the paper after 10 s. Each step needs
+// proof that the printer took it: the response to a status query, or from a silent printer the close that follows our
+// half-close. Otherwise the connection is reset, so that the kernel delivers nothing later.
+//
 // # Limits
 //
 // A printer that answers no status query may be out of paper unnoticed, and then keeps a job, its kick included, until it is

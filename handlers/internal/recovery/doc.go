@@ -27,4 +27,12 @@
 //
 // A file whose pages are whole, and that only lacks acknowledged changes, gets no stand-in. It is served without taking
 // orders until its owner accepts the loss.
+//
+// # A repair
+//
+// A repair builds a new file in a background goroutine, and only reads the damaged one, so a kill, a stop or a full disk changes
+// nothing. A lossless result is swapped in at once, between two starts. Any other waits for the owner, who sees its losses beside
+// those of the newest good backup. What the backup lacks is counted by its sequence number, which a manifest or the drive's
+// note has, and otherwise by the clock. comanda repair has no [Desk], and reads the guards through [RepairCommand]. Both leave
+// the report in a note beside the database, from which the console derives the steps that follow.
 package recovery
