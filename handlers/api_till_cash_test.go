@@ -52,7 +52,7 @@ func TestFloatIsCountedBlind(t *testing.T) {
 	asCashier("POST", "/api/till/drawer", float).wants(201, `"left":"862.25"`, `"difference":"-162.25"`)
 }
 
-// The till asks for a count only while a float would be compared with what was left.
+// The till asks for a count only while a float would be compared with the cash left at the last closing.
 func TestTillSaysWhenAFloatIsAdded(t *testing.T) {
 	t.Parallel()
 	c := newCounter(t)

@@ -9,7 +9,7 @@ import (
 	"comanda/schema/trouble"
 )
 
-// A stand-in has neither the shop's books nor its tokens, so whatever a route read there would be untrue: nobody would owe
+// A stand-in has neither the shop's books nor its tokens, so every read of it would be untrue: no customer would owe
 // anything, a sale would be unknown, a token would be wrong. Every address therefore gets 503, except those named here.
 // A new route needs no care.
 

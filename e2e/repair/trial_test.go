@@ -59,7 +59,7 @@ func TestRepairTrial(t *testing.T) {
 var (
 	// Counters, and the reports that are written later.
 	remade = regexp.MustCompile(`^(sqlite_|index_|sales_|customer_trigrams$|till_exceptions$|sequence$)`)
-	// What an epoch or a new search index writes into old rows.
+	// The columns of old rows that an epoch or a new search index changes.
 	rewritten = []string{"outbox.detail", "outbox.cause", "outbox.cause_args", "customers.indexed_as", "losses.accepted"}
 )
 

@@ -9,7 +9,7 @@ import (
 )
 
 // beginAnewAndRestore loses the file just after a backup. A new shop trades and refunds for a while, and the backup then
-// replaces it. Senders repeat that time's orders and the staff its returns, but nobody says again how a refund has ended.
+// replaces it. Senders repeat that time's orders and the staff its returns, but the staff do not enter a refund's outcome again.
 func (w *walk) beginAnewAndRestore() bool {
 	if w.settings.reports { // the centre would take the new shop for another box
 		return false
@@ -42,7 +42,7 @@ func (w *walk) beginAnewAndRestore() bool {
 	return true
 }
 
-// olderShop is what the walk knows of the lost shop, and the interim shop does not.
+// olderShop is the walk's record of the lost shop, which the interim shop lacks.
 type olderShop struct {
 	name   string // in keys
 	orders []*order

@@ -20,7 +20,7 @@ type page struct {
 	tree   string // the table, or one of its indexes
 }
 
-// contents is what a stopped box's file holds.
+// contents is the pages and rows of a stopped box's file.
 type contents struct {
 	pageSize int64
 	pages    []page
@@ -33,9 +33,9 @@ type row struct {
 }
 
 var (
-	// Counters, schedules, and the reports that are written later. The judge compares what the views make of them.
+	// Counters, schedules, and the reports that are written later. The judge compares them through the views.
 	derivedTable = regexp.MustCompile(`^(sqlite_|index_|sales_|customer_trigrams$|till_exceptions$|sequence$|questions$|rechecks$|ticket_counts$|delivery_counts$)`)
-	// What a repair writes into old rows.
+	// The columns of old rows that a repair changes.
 	rewrittenColumns = []string{"outbox.detail", "outbox.cause", "outbox.cause_args", "customers.indexed_as", "losses.accepted", "sources.pull_at", "returns.parked"}
 )
 

@@ -13,7 +13,7 @@ import (
 // moneyTables can tell that a refund was made, or is not owed.
 var moneyTables = []string{"ledger", "outbox", "attempts", "returns", "movements", "remarks"}
 
-// repairReport is what `comanda repair` says.
+// repairReport is the output of `comanda repair`.
 type repairReport struct {
 	Whole, Money bool
 	Losses       []tableLoss
@@ -125,7 +125,7 @@ func (w *walk) hasLost(orderID string, tables ...string) bool {
 	return slices.ContainsFunc(tables, func(table string) bool { return !w.lostAt(orderID, table).IsZero() })
 }
 
-// lostBook reports whether rows are lost from which the program adds up what has gone back of an order, and what is owed.
+// lostBook reports whether rows are lost from which the program adds up an order's refunded and owed amounts.
 func (w *walk) lostBook(orderID string) bool {
 	return w.hasLost(orderID, "movements", "returns", "remarks")
 }
@@ -144,7 +144,7 @@ func (w *walk) mugsOfLostReturns(o *order) (sum int) {
 	return sum
 }
 
-// doubtfulDebts bounds what the program may have booked too much as collected: orders on credit that were paid up, and whose
+// doubtfulDebts bounds the excess that the program may have booked as collected: orders on credit that were paid up, and whose
 // book may have lost a deposit or a return by then.
 func (w *walk) doubtfulDebts() (sum int) {
 	for _, o := range slices.Concat(w.past, w.orders) {
@@ -190,7 +190,7 @@ func (t ticket) wasRebuilt() bool {
 	return t.inReview() && strings.Contains(t.Detail, "a part of this ticket was lost")
 }
 
-// stillOwed is what the staff find there.
+// stillOwed reports whether the staff's own books show a refund as owed.
 func (o *order) stillOwed(t ticket) bool {
 	p := o.promiseOf(t.Key)
 	return p != nil && !o.uncollected() && min(o.lacks(p), o.covered()) >= t.amount()
@@ -211,7 +211,7 @@ func (w *walk) asksForPaidMoney(o *order, q question) bool {
 	return w.lostBook(o.id) && p != nil && min(o.lacks(p), o.covered()) == 0
 }
 
-// settleByHand is for a refund that the gateway has not made. The customer gets what is owed in cash.
+// settleByHand is for a refund that the gateway has not made. The customer gets the owed amount in cash.
 func (w *walk) settleByHand(o *order, t ticket) bool {
 	w.counts.add("repair: a refund is settled by hand")
 	w.onTicket(o, t, "resolve", object{"happened": false}) // it is refused unless the ticket is in doubt

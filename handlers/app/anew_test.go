@@ -66,7 +66,7 @@ func TestBeginningAnewIsNotFinal(t *testing.T) {
 		o.book("returns", `{"id":"2","sale":"@-1","line_items":[{"sku":"A","quantity":"1"}]}`)
 		o.book("payments", `{"id":"3","customer_id":"Rosa","amount":"41"}`)
 
-		// Anybody can give a shop that name, and copy a backup for a key of their own.
+		// A stranger can give a shop that name, and copy a backup for a key of their own.
 		namesake := newBox()
 		namesake.remove("shop.db")
 		namesake.serve("--shop", "centro")
@@ -171,7 +171,7 @@ func TestRefundsOfAnInterimShopStayClosed(t *testing.T) {
 	})
 }
 
-// No lookup under the older shop's keys finds what an interim shop has sent.
+// No lookup under the older shop's keys finds the requests that an interim shop has sent.
 func TestNoRefundFollowsAnUnknownOneOfAnInterimShop(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		for _, accident := range []string{"no outcome", "lost", "lost and begun anew"} {

@@ -68,7 +68,7 @@ func settingsPath(line settings.CommandLine) string {
 	if err != nil {
 		return ""
 	}
-	_, _ = parser.Parse(line.Args) // the start reports what is wrong
+	_, _ = parser.Parse(line.Args) // the start reports the error
 	return env.Path
 }
 

@@ -45,15 +45,19 @@ func (e Env) host(ctx context.Context, c settings.ServeConfig) error {
 	defer h.desk.Close()
 	defer h.board.Close(answerWithin)
 	stopBegan := make(chan time.Time, 1)
-	defer context.AfterFunc(ctx, func() { stopBegan <- time.Now() })()
+	stopWatching := context.AfterFunc(ctx, func() { stopBegan <- time.Now() })
+	defer stopWatching()
 	a, err := h.startFirst(ctx, c)
 	for first := true; err == nil; first = false {
 		if err = a.runCommand(ctx, first); !errors.Is(err, errRestart) {
 			return err
 		}
 		a, err = h.startAnew(ctx, h.config)
-		if err != nil && ctx.Err() != nil {
-			h.backUpBetweenStarts(ctx, <-stopBegan)
+		if err != nil {
+			if ctx.Err() != nil { // a signal has ended the restart
+				h.backUpBetweenStarts(ctx, <-stopBegan)
+			}
+			return err
 		}
 	}
 	return err
@@ -87,7 +91,8 @@ func (h *host) start(ctx context.Context, c settings.ServeConfig, before *Applia
 }
 
 func (h *host) explain(ctx context.Context, c settings.ServeConfig, failure error) bool {
-	defer h.tellOfLongCheck(c)()
+	checked := h.tellOfLongCheck(c)
+	defer checked()
 	return h.desk.Explain(ctx, failure)
 }
 

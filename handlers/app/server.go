@@ -105,7 +105,8 @@ func (a *Appliance) buildServer() (err error) {
 
 // buildBackups makes the keeper and the uploader of whole backups.
 func (a *Appliance) buildBackups() {
-	s, c := a.server, a.server.config
+	s := a.server
+	c := s.config
 	if a.db.Folder() != "" {
 		s.keeper = whole.NewKeeper(a.db, c.Line(), c.Backup.Keep, a.env.Disk)
 		s.uploader = a.newUploader()

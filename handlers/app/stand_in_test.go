@@ -100,8 +100,8 @@ func TestNoRouteAnswersFromAStandIn(t *testing.T) {
 	})
 }
 
-// loseTheLastCommits leaves the stopped box as a crash does after which the end of the -wal is gone: the file lacks what
-// trade has done, and the lock file of the server knows better.
+// loseTheLastCommits leaves the stopped box as a crash does after which the end of the -wal is gone: the file lacks the
+// commits of trade, and the lock file of the server knows better.
 func (b *box) loseTheLastCommits(trade func()) {
 	b.Helper()
 	before := readFile(b.T, b.db)
@@ -247,7 +247,7 @@ func TestUnreadSettingsAreReportedWithTheirBackup(t *testing.T) {
 		o.stop()
 		o.refuses("relay").has("shop.toml is not in UTF-8", "the backup "+stick, "secrets/original.toml")
 
-		// Whoever has edited the file expects the start to fail.
+		// A person who has edited the file expects the start to fail.
 		o.write("shop.toml", "managed = true\nbatch = 'many'\n")
 		o.refuses("serve").lacks("backup")
 		o.write("shop.toml", "managed = true\nbatch = [\n")

@@ -10,8 +10,8 @@ import (
 	"comanda/store"
 )
 
-// An orderly stop saves what no backup has yet. That comes after the process has recorded its clean stop, and before the
-// database is closed. So the backup has the last commit, and a kill in the middle of it leaves the stop a clean one.
+// An orderly stop saves the changes that no backup has yet. That comes after the process has recorded its clean stop, and
+// before the database is closed. So the backup has the last commit, and a kill in the middle of it leaves the stop a clean one.
 
 // lastBackups has one function for each destination. They run side by side, and ctx has their common deadline. Each decides
 // by itself whether it lacks a change (whole.Keeper.ChangedSince), and logs its outcome. One that outlasts ctx is abandoned.
@@ -125,7 +125,7 @@ func (a *Appliance) saveToStick(ctx context.Context) {
 	}
 }
 
-// logLastStop tells, at the first start of a process, what became of the backup of the stop before it.
+// logLastStop logs, at the first start of a process, the outcome of the previous stop's backup.
 func (a *Appliance) logLastStop() {
 	if !a.keepsWholeBackups() {
 		return

@@ -91,7 +91,7 @@ func previewText(words Words, r store.RepairReport, backup *recovery.Found) stri
 // goneRows is how many rows could be neither read nor made again, at the least.
 func goneRows(l store.TableLoss) int64 { return max(0, l.Rows-l.Rebuilt) }
 
-// goneText sums up what is really gone, before the details of each table.
+// goneText sums up the rows that are gone for good, before the details of each table.
 func goneText(words Words, losses []store.TableLoss) string {
 	var tables []string
 	for _, l := range losses {

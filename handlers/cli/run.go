@@ -95,6 +95,7 @@ func advice(err error) string {
 	case errors.Is(err, store.ErrFull):
 		return "the disk is full, nothing was written: free some space and try again (" + err.Error() + ")"
 	case store.IsDamage(err):
+		// The same advice as WayOut in store/internal/engine, which this package can't import.
 		return "the file is damaged: stop every comanda on it, then run `comanda repair`, or restore it from a backup, " +
 			"as `comanda help file` shows (" + err.Error() + ")"
 	case errors.Is(err, store.ErrUnknownOutcome):

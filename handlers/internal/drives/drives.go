@@ -31,7 +31,7 @@ const Folder = "comanda-backups"
 // Drive is a file system on a USB disk, or a USB disk without one that can be used.
 type Drive struct {
 	ID            string   `json:"id"`    // the file system's UUID; "" if its kind is not supported
-	Label         string   `json:"label"` // anybody's text
+	Label         string   `json:"label"` // untrusted text
 	Bytes         int64    `json:"bytes"`
 	FileSystem    string   `json:"file_system"` // as people call it; "" if there is none
 	IsReadOnly    bool     `json:"read_only"`

@@ -65,7 +65,7 @@ func regionOf(endpoint *url.URL) string {
 	if m := regionInHost.FindStringSubmatch(endpoint.Hostname()); m != nil {
 		return m[1]
 	}
-	return "us-east-1" // what a service without regions expects
+	return "us-east-1" // a service without regions expects this one
 }
 
 // mostResponse bounds any response but a download. A page of a listing has about 500 KB.
@@ -129,15 +129,17 @@ const (
 // versioning asks the bucket. versionID is that of an upload.
 func (b *Bucket) versioning(ctx context.Context, versionID string) Versioning {
 	var answer minio.BucketVersioningConfiguration
-	err := b.call(ctx, answerWithin, func(ctx context.Context, core *minio.Core) (err error) {
+	err := b.call(ctx, responseTimeout, func(ctx context.Context, core *minio.Core) (err error) {
 		answer, err = core.GetBucketVersioning(ctx, b.name)
 		return err
 	})
-	switch {
-	case err == nil && answer.Enabled():
-		return VersioningOn
-	case err == nil:
+	if err == nil {
+		if answer.Enabled() {
+			return VersioningOn
+		}
 		return VersioningOff
+	}
+	switch {
 	case isTransient(err), ctx.Err() != nil:
 		return ""
 	case versionID == "" || versionID == "null":

@@ -14,7 +14,7 @@ const (
 
 	gigabyte = 1_000_000_000
 
-	// dailyBytes is what the backups of any 24 hours may have together. The rest of a gigabyte is for the protocols.
+	// dailyBytes bounds the total size of the backups of any 24 hours. The rest of a gigabyte is for the protocols.
 	dailyBytes = 960_000_000
 
 	spareUploads = 2 // of a day, for a closing and a retry
@@ -30,7 +30,7 @@ func interval(bytes int64) time.Duration {
 	return time.Duration(hours) * time.Hour
 }
 
-// allowance is what may be sent within 24 hours if a backup has some size. One that exceeds a gigabyte gets room for retries,
+// allowance is the most bytes to send within 24 hours if a backup has some size. One that exceeds a gigabyte gets room for retries,
 // and none for a second backup.
 func allowance(bytes int64) int64 {
 	if bytes > gigabyte {
@@ -66,7 +66,7 @@ func (b budget) with(now time.Time, bytes int64) budget {
 	return append(slices.DeleteFunc(slices.Clone(b), hasExpired), spending{At: now.UnixMilli(), Bytes: bytes})
 }
 
-// notAfter dates back what a clock that was ahead has dated, which would otherwise stop the uploads until then.
+// notAfter dates back the spendings from a clock that was ahead, which would otherwise stop the uploads until then.
 func (b budget) notAfter(now time.Time) budget {
 	b = slices.Clone(b)
 	for i := range b {

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 )
 
-// countedBody counts what the transport has taken of a request's body.
+// countedBody counts the bytes that the transport has read of a request's body.
 type countedBody struct {
 	io.ReadCloser
 	bytes atomic.Int64

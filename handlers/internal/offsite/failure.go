@@ -85,7 +85,7 @@ func transportFailure(err error, wasConnected bool) Failure {
 // mostSkew is how far S3 lets the time of a signature differ from its own.
 const mostSkew = 15 * time.Minute
 
-// plainWord is what may be repeated of a response: a code or a region.
+// plainWord matches the parts of a response that may be repeated: a code or a region.
 var plainWord = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]{0,59}$`)
 
 // responseFailure classifies an error response. skew is the distance between the box's clock and the response's date.

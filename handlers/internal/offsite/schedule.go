@@ -16,10 +16,10 @@ const (
 	longestBackoff = 30 * time.Minute
 )
 
-// restPerLook is how many times as long as a look for changes took the schedule rests, however often others commit.
-const restPerLook = 50
+// restPerCheck makes the schedule rest so many times as long as its check for changes took, however often the file changes.
+const restPerCheck = 50
 
-// Run uploads what is due until ctx ends. There is no queue: each try takes the database as it is then.
+// Run uploads each backup that is due, until ctx ends. There is no queue: each try takes the database as it is then.
 func (u *Uploader) Run(ctx context.Context) { u.schedule.Run(ctx, u.turn) }
 
 // turn runs soon after each commit.
@@ -35,7 +35,7 @@ func (u *Uploader) turn(ctx context.Context, _ wake.Cause) wake.Next {
 	if err != nil {
 		return wake.Pause(firstBackoff)
 	}
-	rest := min(restPerLook*time.Since(began), whole.MostLost)
+	rest := min(restPerCheck*time.Since(began), whole.MostLost)
 	if !changes.HasKey {
 		u.noteFailure(ctx, Failure{Code: Keyless})
 		return wake.Asleep() // making a key is a commit
@@ -56,7 +56,8 @@ func (u *Uploader) turn(ctx context.Context, _ wake.Cause) wake.Next {
 		return wake.Pause(firstBackoff)
 	}
 	u.failures++
-	return wake.Pause(min(firstBackoff<<min(u.failures-1, 10), longestBackoff))
+	doublings := min(u.failures-1, 10) // bounded, or the shift would overflow
+	return wake.Pause(min(firstBackoff<<doublings, longestBackoff))
 }
 
 // changes may read an application's own tables whole.
@@ -71,12 +72,14 @@ func (u *Uploader) changes(ctx context.Context, s state) (changes whole.Changes,
 	if changes.Traded {
 		return changes, nil
 	}
-	changed, unread := u.opt.Keeper.ChangedSince(ctx, s.Last.Origin.Mark)
-	changes.Traded = changed || unread != nil // the backup then reports the error
+	changes.Traded, err = u.opt.Keeper.ChangedSince(ctx, s.Last.Origin.Mark)
+	if err != nil { // the backup then reports the error
+		changes.Traded = true
+	}
 	return changes, nil
 }
 
-// dueAt is when the next backup is wanted, whatever the budget says.
+// dueAt is when the next backup is wanted, regardless of the budget.
 func (u *Uploader) dueAt(s state, changes whole.Changes, now time.Time) time.Time {
 	last := time.UnixMilli(s.Last.MadeAt)
 	clockWentBack := now.Before(last)
@@ -92,7 +95,7 @@ func (u *Uploader) dueAt(s state, changes whole.Changes, now time.Time) time.Tim
 // leastStopWait is the time that a stop gives an upload, unless the latest one took more than half of it.
 const leastStopWait = 5 * time.Second
 
-// Finish uploads what the bucket lacks, for a server that stops. It does not begin if the bucket is failing, or if the
+// Finish uploads a stopping server's unsaved changes. It does not begin if the bucket is failing, or if the
 // latest upload took longer than ctx has left. It gives a bucket that hangs up after twice that upload's time.
 func (u *Uploader) Finish(ctx context.Context) {
 	if !u.IsSetUp() || u.opt.DB.IsGrounded() {

@@ -95,9 +95,11 @@ func (b *Bucket) find(ctx context.Context, s Search, most int) (Search, error) {
 			listed++
 			return listed < most
 		})
-		isOutOfTime := ctx.Err() != nil && listed > 0
-		if err != nil && !isOutOfTime {
-			return Search{}, err
+		if err != nil {
+			isOutOfTime := ctx.Err() != nil && listed > 0 // the next call goes on from here
+			if !isOutOfTime {
+				return Search{}, err
+			}
 		}
 		if !isComplete {
 			s.after = cmp.Or(keyBefore, lastKey, s.after)
@@ -161,7 +163,7 @@ func (b *Bucket) Download(ctx context.Context, v Version, save func(io.Reader) e
 	if err != nil {
 		return err
 	}
-	ctx, stall, stop := withStallTimer(ctx, answerWithin)
+	ctx, stall, stop := withStallTimer(ctx, responseTimeout)
 	defer stop()
 	body, _, _, err := core.GetObject(ctx, b.name, v.Key, minio.GetObjectOptions{VersionID: v.ID})
 	if err != nil {

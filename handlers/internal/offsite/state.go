@@ -13,7 +13,7 @@ import (
 	"comanda/store"
 )
 
-// state is what a box remembers of its uploads. Its times are Unix milliseconds. It has no secret and no object's name.
+// state is a box's record of its uploads. Its times are Unix milliseconds. It has no secret and no object's name.
 type state struct {
 	Bucket       string     `json:"bucket"` // with its address; the next five fields speak of it
 	Last         uploaded   `json:"last"`
@@ -75,7 +75,7 @@ func (f *stateFile) reload() {
 	f.current.Store(&s)
 }
 
-// update saves a change. What a failing disk does not take holds in memory. change must not write into the slice Sent.
+// update saves a change. If the disk fails, it is kept in memory. change must not write into the slice Sent.
 func (f *stateFile) update(ctx context.Context, change func(*state)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

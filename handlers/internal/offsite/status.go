@@ -8,7 +8,7 @@ import (
 	"comanda/store"
 )
 
-// Status is what a page says of the off-site backups.
+// Status describes the off-site backups for a page.
 type Status struct {
 	Newest      whole.Newest  // zero unless the bucket has a backup of this database that today's key opens
 	Interval    time.Duration // between two uploads while there is trade
@@ -41,7 +41,7 @@ func (u *Uploader) Status(tx *store.Tx) (Status, error) {
 	return status, nil
 }
 
-// lastsFor is the time after which a failure is a trouble. A router that restarts alerts nobody.
+// lastsFor is the time after which a failure is a trouble. A router that restarts raises no alert.
 const lastsFor = 3 * time.Hour
 
 // TroubleList has a failure that lasts, and a bucket that says that it keeps no versions. It does not block.

@@ -18,15 +18,15 @@ const (
 	usualPartBytes = 8 << 20
 	mostParts      = 10_000 // as S3 has it
 
-	answerWithin = time.Minute
-	slowestLink  = 8_000 // bytes a second; a request that is slower counts as hanging
+	responseTimeout = time.Minute
+	slowestLink     = 8_000 // bytes a second; a request that is slower counts as hanging
 
 	mostTries      = 5 // of one request of a multipart upload
 	firstPartPause = 15 * time.Second
 )
 
 func timeFor(bytes int64) time.Duration {
-	return answerWithin + time.Duration(bytes/slowestLink)*time.Second
+	return responseTimeout + time.Duration(bytes/slowestLink)*time.Second
 }
 
 // stallTimer ends a transfer that stands still.
@@ -130,7 +130,7 @@ type multipart struct {
 }
 
 func (m *multipart) begin(ctx context.Context) error {
-	return m.call(ctx, answerWithin, func(ctx context.Context, core *minio.Core) (err error) {
+	return m.call(ctx, responseTimeout, func(ctx context.Context, core *minio.Core) (err error) {
 		m.id, err = core.NewMultipartUpload(ctx, m.name, m.key, minio.PutObjectOptions{})
 		return err
 	})
@@ -180,7 +180,7 @@ func (m *multipart) sendPart(ctx context.Context, part *io.SectionReader) error 
 
 // abort may be refused to a credential that only adds. The bucket's lifecycle rule then removes the parts.
 func (m *multipart) abort(ctx context.Context) {
-	_ = m.call(ctx, answerWithin, func(ctx context.Context, core *minio.Core) error {
+	_ = m.call(ctx, responseTimeout, func(ctx context.Context, core *minio.Core) error {
 		return core.AbortMultipartUpload(ctx, m.name, m.key, m.id)
 	})
 }

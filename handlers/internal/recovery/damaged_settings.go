@@ -26,7 +26,7 @@ var (
 	ErrNotWritten    = errors.New("the settings could not be written")
 )
 
-// DamagedSettings are managed settings that a disk or a power cut has spoilt. All that is known of their shop lies beside them.
+// DamagedSettings are managed settings that a disk or a power cut has corrupted. All that is known of their shop lies beside them.
 type DamagedSettings struct {
 	File     string
 	Listener Listener // of the last start
@@ -46,7 +46,7 @@ func FindDamagedSettings(path string) *DamagedSettings {
 	if guards.Listener == nil {
 		return nil
 	}
-	kept, _ := whole.ReadKept(path) // if that is spoilt too, nothing proves ownership
+	kept, _ := whole.ReadKept(path) // if that is corrupt too, nothing proves ownership
 	s := &DamagedSettings{File: path, Listener: *guards.Listener, db: guards.File, kept: kept}
 	if !s.IsStillDamaged() {
 		return nil

@@ -216,7 +216,8 @@ func (d *Desk) Restore(b *Backup, visitor store.NewSession) Step {
 			}
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			d.busy, d.outcome = false, &Outcome{Installed: done, Failure: failure}
+			d.busy = false
+			d.outcome = &Outcome{Installed: done, Failure: failure}
 		},
 	}
 }

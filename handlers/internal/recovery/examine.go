@@ -75,9 +75,9 @@ func (d *Desk) NeedsStandIn(damage store.DamageKind) bool {
 		d.suspected = true
 		return true
 	case store.UnexaminedDamage: // the start examines it; if that fails, another would fail too
-		isNews := !d.suspected
+		isFirstTime := !d.suspected
 		d.suspected = true
-		return isNews
+		return isFirstTime
 	}
 	return false
 }

@@ -167,7 +167,7 @@ func (g Guards) apply(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
-	if g.Cashier && !hasCashier && slices.ContainsFunc(users, isOwner) { // without an owner nobody could log in
+	if g.Cashier && !hasCashier && slices.ContainsFunc(users, isOwner) { // without an owner that would lock every visitor out
 		_, secret := access.NewToken()
 		_, err := tx.AddToken(formerCashiers, store.RoleCashier, secret, byGuards)
 		failures = append(failures, err)

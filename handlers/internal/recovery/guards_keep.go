@@ -37,7 +37,7 @@ func InheritGuards(ctx context.Context, db *store.DB, c settings.ServeConfig) er
 	isAnother := own.Shop != kept.Shop || own.MadeAt != kept.MadeAt
 	isUnused := epoch.Number == 0 && len(orders) == 0
 	isNew := isAnother && isUnused
-	if isNew || (epoch.Open() && isNews(kept.lineage(), *own.Lineage)) {
+	if isNew || (epoch.Open() && hasUnknownFile(kept.lineage(), *own.Lineage)) {
 		if err := db.Update(ctx, func(tx *store.Tx) error { return tx.InheritLineage(kept.lineage(), byGuards) }); err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ func lossOfOwner(ctx context.Context, c settings.ServeConfig, db string) *Loss {
 	return findHarm(ctx, c, db, store.FileSpoilt)
 }
 
-// KeepLogin gives the user admin a password that nobody knows, if the file lacks an owner whom no person has removed. It reports
+// KeepLogin gives the user admin a random password that is not kept, if the file lacks an owner whom no person has removed. It reports
 // whether it has done so.
 func KeepLogin(ctx context.Context, db *store.DB, c settings.ServeConfig) (bool, error) {
 	var own Guards

@@ -9,7 +9,7 @@ import (
 	"comanda/store"
 )
 
-// Lineage is that of the box's file. That of a lost one is put together from what has outlived it.
+// Lineage is that of the box's file. That of a lost one is put together from its guards, its remains or its backups.
 func (d *Desk) Lineage(ctx context.Context) store.Lineage {
 	loss, _ := d.State()
 	if loss == nil {
@@ -55,15 +55,15 @@ func (l *Loss) lineage(ctx context.Context, backups string) store.Lineage {
 	return store.Lineage{Own: store.ShopFile{Shop: l.Shop}}
 }
 
-// isNews reports whether the kept lineage has a file that the database's own lacks.
-func isNews(kept, own store.Lineage) bool {
+// hasUnknownFile reports whether the kept lineage has a file that the database's own lacks.
+func hasUnknownFile(kept, own store.Lineage) bool {
 	return slices.ContainsFunc(append(slices.Clone(kept.Former), kept.Own), func(f store.ShopFile) bool {
 		return !f.Is(own.Own) && !slices.ContainsFunc(own.Former, f.Is)
 	})
 }
 
 // isOfInterim tells by its label whether a backup is of a shop that was begun anew, since a whole one can't be read without its
-// key. It decides only what a list says. If an older file has the same name in keys, the date tells them apart.
+// key. It decides only how a list shows the backup. If an older file has the same name in keys, the date tells them apart.
 func (f Found) isOfInterim(l store.Lineage) bool {
 	files := append(slices.Clone(l.Former), l.Own)
 	return slices.ContainsFunc(files, func(file store.ShopFile) bool {

@@ -14,9 +14,7 @@ const largestGlanced = 32 << 20
 // markNoTrade gives the flaw NoTrade to the backups without trade, if any other that can be restored may have some.
 // own is the box's file.
 func (d *Desk) markNoTrade(ctx context.Context, all []Found, own store.ShopFile) {
-	loss, _ := d.State()
-	here, err := d.Here(ctx)
-	ownLacksTrade := loss == nil && err == nil && !here.Traded
+	ownLacksTrade := d.ownFileLacksTrade(ctx)
 
 	var without []*Found
 	var mayHaveTrade bool
@@ -40,6 +38,16 @@ func (d *Desk) markNoTrade(ctx context.Context, all []Found, own store.ShopFile)
 			f.Flaw = NoTrade
 		}
 	}
+}
+
+// ownFileLacksTrade is false for a file that is lost or can't be read, since that may have had trade.
+func (d *Desk) ownFileLacksTrade(ctx context.Context) bool {
+	loss, _ := d.State()
+	here, err := d.Here(ctx)
+	if err != nil {
+		return false
+	}
+	return loss == nil && !here.Traded
 }
 
 func (f Found) isPlainWithoutTrade(ctx context.Context) bool {

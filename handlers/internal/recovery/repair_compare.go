@@ -12,12 +12,12 @@ import (
 // Comparison sets a ready repair beside the newest good backup.
 type Comparison struct {
 	Backup        *Found       // nil if there is none
-	Later         *store.Trade // what the repaired file has and that backup lacks; nil if it could not be counted
+	Later         *store.Trade // the trade that the repaired file has and that backup lacks; nil if it could not be counted
 	PrefersBackup bool
 	LosesNoTrade  bool // that is sure, and not merely none was found
 }
 
-// Compare needs no recovery key, since it counts in the repaired file what came after the backup. backup may be nil.
+// Compare needs no recovery key, since it counts the trade after the backup in the repaired file. backup may be nil.
 func (r *Repair) Compare(ctx context.Context, backup *Found) Comparison {
 	c := Comparison{Backup: backup}
 	if c.Backup == nil {
@@ -38,7 +38,7 @@ func pointOf(db string, backup Found) store.BackupPoint {
 	if point, isKnown := whole.PointOf(db, backup.Path); isKnown {
 		return point
 	}
-	// A name has only the second, and what was sold within it may have come after the backup.
+	// A name has only the second, and a sale within it may have come after the backup.
 	point := store.BackupPoint{HasAllUpTo: backup.MadeAt.Truncate(time.Second).Add(-time.Millisecond)}
 	if !backup.Whole() {
 		manifest := whole.Plain(backup.Path).Manifest // zero without one
@@ -79,9 +79,9 @@ func prefersBackup(report store.RepairReport, later store.Trade) bool {
 
 // Matters reports whether a shop would miss the rows. It does not miss its logins, nor the records that only explain the past.
 func Matters(loss store.TableLoss) bool {
-	isPassing := loss.Topic == "history" || slices.Contains([]string{"sessions", "login_debts", "approvals"}, loss.Table)
+	isExpendable := loss.Topic == "history" || slices.Contains([]string{"sessions", "login_debts", "approvals"}, loss.Table)
 	isRebuilt := loss.Exact && MissingRows(loss) == 0 && loss.Suspect == 0
-	return loss.Money || (!isPassing && !isRebuilt)
+	return loss.Money || (!isExpendable && !isRebuilt)
 }
 
 // MissingRows is how many rows a repaired table lacks at the least.

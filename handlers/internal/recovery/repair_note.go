@@ -9,7 +9,7 @@ import (
 	"comanda/store"
 )
 
-// repairNote keeps beside the database what a repair has lost, since the owner needs that list for days.
+// repairNote keeps the list of a repair's losses beside the database, since the owner needs that list for days.
 type repairNote struct {
 	Epoch   int64              `json:"epoch"`
 	KnownAt int64              `json:"known_at"` // tells that epoch from another file's of the same number

@@ -197,7 +197,7 @@ func (d *Desk) StandIn() (file string, held settings.ServeConfig) {
 }
 
 // Started follows a start that has succeeded, with the damage that it has found. If it serves the database itself, the desk
-// removes what a loss has left.
+// removes the stand-in and the other leftovers of a loss.
 func (d *Desk) Started(damage store.DamageKind) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

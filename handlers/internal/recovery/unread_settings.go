@@ -31,13 +31,11 @@ func FindUnreadSettings(path string) *UnreadSettings {
 	if err != nil {
 		return nil
 	}
-	text, _, err := config.ReadText(path)
-	_, statErr := os.Stat(path)
-	isBlank := statErr != nil || (err == nil && len(bytes.TrimSpace(text)) == 0)
-	if err == nil && !isBlank && isTOML(text) {
+	isReadable, isBlank := examineSettings(path)
+	if isReadable {
 		return nil
 	}
-	kept, _ := whole.ReadKept(path) // it may be spoilt too
+	kept, _ := whole.ReadKept(path) // it may be corrupt too
 	wasManaged := kept.Key != ""
 	if isBlank && !wasManaged { // a till needs no settings, and may never have had any
 		return nil
@@ -47,6 +45,21 @@ func FindUnreadSettings(path string) *UnreadSettings {
 		return nil
 	}
 	return &UnreadSettings{File: path, Backup: backup}
+}
+
+// examineSettings reports whether the file at path has TOML that can be read, and whether it is missing or empty.
+func examineSettings(path string) (isReadable, isBlank bool) {
+	if _, err := os.Stat(path); err != nil {
+		return false, true
+	}
+	text, _, err := config.ReadText(path)
+	if err != nil {
+		return false, false
+	}
+	if len(bytes.TrimSpace(text)) == 0 {
+		return false, true
+	}
+	return isTOML(text), false
 }
 
 func isTOML(text []byte) bool {

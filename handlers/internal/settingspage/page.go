@@ -66,7 +66,7 @@ func (p *Page) Watch(ctx context.Context) {
 	}
 }
 
-// view is what the page displays.
+// view is the data of the page's template.
 type view struct {
 	Language string
 	Words    map[string]string

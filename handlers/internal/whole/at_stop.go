@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// StopOutcome is what became of the backup of an orderly stop.
+// StopOutcome says how the backup of an orderly stop has ended.
 type StopOutcome string
 
 // The outcomes. The zero value says that the stop had nothing to save, or nowhere to save it.

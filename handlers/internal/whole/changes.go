@@ -7,7 +7,7 @@ import (
 	"comanda/store"
 )
 
-// Mark tells what a backup holds. Marks compare only within one series and epoch.
+// Mark identifies the state of the database that a backup holds. Marks compare only within one series and epoch.
 type Mark struct {
 	Seq    int64  `json:"seq"`
 	Tables string `json:"application_tables,omitempty"` // see store.DB.ApplicationDigest
@@ -19,7 +19,10 @@ func (c *Copy) Mark() Mark { return Mark{Seq: c.Seq, Tables: c.tables} }
 // ChangedSince reports whether the database has something that a backup lacks: trade, or a change in an application's own
 // tables. The backups' own record and idle upkeep are neither. It may read those tables whole, so no page calls it.
 func (k *Keeper) ChangedSince(ctx context.Context, mark Mark) (changed bool, err error) {
-	err = k.db.View(ctx, func(tx *store.Tx) (err error) { changed, err = k.knownChangeSince(tx, mark); return err })
+	err = k.db.View(ctx, func(tx *store.Tx) (err error) {
+		changed, err = k.knownChangeSince(tx, mark)
+		return err
+	})
 	if err != nil {
 		return false, err
 	}

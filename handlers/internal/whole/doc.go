@@ -15,7 +15,7 @@
 //   - after a kill, database and settings are both old or both new: TestKillAtEachStep
 //   - a backup writes nothing to the shop's disk that it needs, and no plain text anywhere: TestAFailingDisk, TestStick
 //   - a dead disk costs 15 minutes of trade, and an idle shop's stick is not written: TestADayOfTrade
-//   - an orderly stop saves what is unsaved, an application's own tables too: TestAStopSavesWhatIsUnsaved, TestApplicationTablesAreTrade
+//   - an orderly stop backs up unsaved changes, also in an application's own tables: TestAStopSavesWhatIsUnsaved, TestApplicationTablesAreTrade
 //   - thinning removes only its own series, whatever the clock does: TestThinning, TestForeignAndFormerFiles
 //   - a full stick keeps its newest good backup: TestAFullStick
 package whole

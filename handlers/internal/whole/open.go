@@ -82,7 +82,8 @@ func decrypt(ctx context.Context, r io.Reader, key string) (plain io.Reader, ope
 	plain, err = age.Decrypt(in, keys...)
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
 		return nil, "", ErrWrongKey
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, "", ErrCutShort
 	}
 	return authentic{ctx, plain}, openedWith, nil

@@ -10,7 +10,7 @@ import (
 	"comanda/store"
 )
 
-// Label is what the name and the length of a whole backup tell without its key.
+// Label describes a whole backup by its name and its length, without its key.
 type Label struct {
 	Shop     string    // its name in keys; "" if it has none, or a person has named the file
 	MadeAt   time.Time // zero if a person has named the file

@@ -11,7 +11,7 @@ import (
 
 const (
 	tryAgain    = time.Minute // the first pause after a failure
-	restPerRead = 50          // times as long as the look for a change took
+	restPerRead = 50          // times as long as the check for a change took
 )
 
 // Run writes the scheduled backups until ctx ends. It does not wait for a stick that hangs.

@@ -67,7 +67,10 @@ func (k *Keeper) lacksChange(ctx context.Context, s standing) bool {
 		return true
 	}
 	changed, err := k.ChangedSince(ctx, s.note.Mark)
-	return changed || err != nil
+	if err != nil {
+		return true
+	}
+	return changed
 }
 
 // Recent is how long a backup counts once the shop has changed.

@@ -35,10 +35,18 @@ func askRemains(ctx context.Context, path, question string) (answer bool, err er
 	return answer, err
 }
 
+// knowsAllRefunds reports whether the interim file at path has a record of each refund that it has made.
+func knowsAllRefunds(ctx context.Context, path string, file ShopFile) bool {
+	lacksRefunds, err := askRemains(ctx, path, sqlLacksRefunds)
+	if err != nil {
+		return false
+	}
+	return !lacksRefunds && !file.Unread
+}
+
 // ordersInDoubt lists the orders of the interim file at path, unless its refunds are all known. An id may come more than once.
 func ordersInDoubt(ctx context.Context, path string, file ShopFile) (ids []string) {
-	lacksRefunds, err := askRemains(ctx, path, sqlLacksRefunds)
-	if err == nil && !lacksRefunds && !file.Unread {
+	if knowsAllRefunds(ctx, path, file) {
 		return nil
 	}
 	_ = engine.InspectRemains(ctx, path, func(c *sql.Conn) error { // it may be gone

@@ -13,7 +13,7 @@ import (
 )
 
 // A shop that is begun anew after a loss has another name in its keys, so its box's older backups look like another shop's.
-// Each file therefore records the files that its box has served. Only the box writes that record: what a backup says of its
+// Each file therefore records the files that its box has served. Only the box writes that record: a backup's record of its
 // own lineage gives it no right.
 
 // Lineage is a file, and the other files that its box has served. It holds no secret.
@@ -45,11 +45,11 @@ func (l Lineage) Had(backup ShopFile, openedWith string) bool {
 	return !l.Own.Is(backup) && slices.ContainsFunc(l.Former, func(f ShopFile) bool { return l.vouches(f, backup, openedWith) })
 }
 
-// vouches never goes by a name alone, which anybody can give a shop, nor by the keys that a backup lists.
+// vouches never goes by a name alone, which a stranger can give a shop too, nor by the keys that a backup lists.
 func (l Lineage) vouches(former, backup ShopFile, openedWith string) bool {
 	hasOtherName := former.Shop != "" && former.Shop != backup.Shop
-	hasOtherBirth := former.MadeAt != 0 && former.MadeAt != backup.MadeAt
-	if hasOtherName || hasOtherBirth {
+	hasOtherMadeAt := former.MadeAt != 0 && former.MadeAt != backup.MadeAt
+	if hasOtherName || hasOtherMadeAt {
 		return false
 	}
 	if openedWith != "" && len(former.Keys) > 0 {
@@ -59,7 +59,7 @@ func (l Lineage) vouches(former, backup ShopFile, openedWith string) bool {
 	return former.MadeAt != 0 || isAcceptedAnyway
 }
 
-// AsLost is the lineage of a file that can't be read. Nobody knows any more what its box's interim shops have sent.
+// AsLost is the lineage of a file that can't be read. The requests that its box's interim shops have sent are then unknown.
 func AsLost(l Lineage) Lineage {
 	l.Own.Unsettled = l.Own.Interim
 	l.Own.Unread = l.Own.Interim
@@ -210,7 +210,14 @@ func (k kinship) handedOn(ctx context.Context, path string, wasRead bool) (Linea
 	}
 	sent, sentErr := askRemains(ctx, path, sqlSentUnsettled)
 	lacksOrders, ordersErr := askRemains(ctx, path, sqlLacksOrders)
-	l.Own.Unsettled = sent || sentErr != nil || !wasRead
-	l.Own.Unread = lacksOrders || sentErr != nil || ordersErr != nil || !wasRead
+	l.Own.Unsettled = sent || !wasRead
+	l.Own.Unread = lacksOrders || !wasRead
+	if sentErr != nil { // a file that can't be asked may have sent any request, and had any order
+		l.Own.Unsettled = true
+		l.Own.Unread = true
+	}
+	if ordersErr != nil {
+		l.Own.Unread = true
+	}
 	return l, nil
 }

@@ -71,7 +71,7 @@ const (
 		FROM epochs AS e ORDER BY e.id DESC LIMIT 1) IS TRUE`
 )
 
-// TradeAfter counts what the repaired file at path shows from after a backup. The file must be closed.
+// TradeAfter counts the trade after a backup in the repaired file at path. The file must be closed.
 func TradeAfter(ctx context.Context, path string, backup Point) (t Trade, err error) {
 	seq := backup.Seq
 	upTo := backup.HasAllUpTo.UnixMilli()

@@ -34,13 +34,18 @@ type Copy struct {
 type fileState struct{ size, walSize, written, walWritten int64 }
 
 func stateOf(path string) (s fileState) {
-	if st, err := os.Stat(path); err == nil {
-		s.size = st.Size()
-		s.written = st.ModTime().UnixNano()
+	file, err := os.Stat(path)
+	if err == nil {
+		s.size = file.Size()
+		s.written = file.ModTime().UnixNano()
 	}
-	if st, err := os.Stat(path + "-wal"); err == nil && st.Size() > 0 { // a reader leaves an empty one
-		s.walSize = st.Size()
-		s.walWritten = st.ModTime().UnixNano()
+	wal, err := os.Stat(path + "-wal")
+	if err != nil {
+		return s
+	}
+	if wal.Size() > 0 { // a reader leaves an empty one
+		s.walSize = wal.Size()
+		s.walWritten = wal.ModTime().UnixNano()
 	}
 	return s
 }

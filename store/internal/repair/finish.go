@@ -25,9 +25,9 @@ type mender struct {
 	closed    []string
 	shopName  shopName
 
-	// logIsMoney says that the operator log has lost lines after an earlier epoch. Such lines can hold a refund back: they name
-	// the orders that a repair has lost, and tell that no lookup finds the requests of an interim shop.
-	logIsMoney bool
+	// logMayHaveLostHolds says that the operator log has lost lines after an earlier epoch. Such lines can hold a refund
+	// back: they name the orders that a repair has lost, and tell that no lookup finds the requests of an interim shop.
+	logMayHaveLostHolds bool
 
 	hadLostMoney     bool // an earlier repair has lost rows about money
 	hasUnnamedOrders bool // see Report.Unnamed
@@ -66,7 +66,7 @@ func finish(ctx context.Context, db *backup.DB, r Request, found *salvage.Result
 	if report.Whole {
 		return report, nil
 	}
-	// The person who installs the file accepts what is still incomplete, or its first start would call it damaged.
+	// The person who installs the file accepts the orders that are still incomplete, or its first start would call it damaged.
 	after, err := db.Verify(ctx)
 	if err != nil {
 		return report, err
@@ -84,7 +84,7 @@ func (m *mender) run(ctx context.Context, verified backup.Verified) (Report, err
 	if err != nil {
 		return Report{}, err
 	}
-	m.logIsMoney = (earlier.Number > 0 || m.Lost("epochs")) && m.Lost("operator_log")
+	m.logMayHaveLostHolds = (earlier.Number > 0 || m.Lost("epochs")) && m.Lost("operator_log")
 	if _, err := m.sql.Find(sqlHadLostMoney, nil, &m.hadLostMoney); err != nil {
 		return Report{}, err
 	}
@@ -146,7 +146,7 @@ func (m *mender) report() Report {
 			isMoney = false
 		}
 		if table == "operator_log" {
-			isMoney = m.logIsMoney
+			isMoney = m.logMayHaveLostHolds
 		}
 		r.Money = r.Money || isMoney
 		r.Losses = append(r.Losses, Loss{Table: table, Topic: topic, Money: isMoney, Rows: max(l.Rows, l.Rebuilt), Exact: l.Exact,

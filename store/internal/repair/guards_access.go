@@ -65,7 +65,7 @@ func (m *mender) closeAccess() error {
 	return err
 }
 
-// noteLostLogins follows closeAccess, which reads what the log said before. It keeps the next repair from missing them again.
+// noteLostLogins follows closeAccess, which needs the log without these lines. It keeps the next repair from missing them again.
 func (m *mender) noteLostLogins() error {
 	subjects, err := engine.Collect(m.sql, sqlMissingLogins, nil, engine.ScanText)
 	if err != nil {

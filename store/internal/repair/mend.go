@@ -12,7 +12,7 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// mend makes again what other rows tell of lost ones, and changes the rows that would be stuck without them.
+// mend rebuilds lost rows from other rows, and changes the rows that would be stuck without them.
 func (m *mender) mend() error {
 	steps := []struct {
 		isDue bool
@@ -23,7 +23,7 @@ func (m *mender) mend() error {
 		{m.Lost("ledger"), "fill the ledger", m.rebuildLedger},
 		{m.Lost("external_effects_log"), "fill the log of simulated effects", m.rebuildEffects},
 		{m.Lost("events"), "make the lost events again", m.rebuildEvents},
-		{m.Lost("orders") || m.NewestLost || m.logIsMoney, "note the lost orders", m.noteLostOrders},
+		{m.Lost("orders") || m.NewestLost || m.logMayHaveLostHolds, "note the lost orders", m.noteLostOrders},
 		{m.Lost("delivery_bodies"), "set the messages without a body aside", m.mendDeliveries},
 		{m.Lost("outbox", "turns"), "free the tickets that wait for lost ones", m.mendTurns},
 		{m.Lost("till_series"), "note the till's series", m.rebuildSeries},
@@ -191,7 +191,7 @@ func (m *mender) noteLostOrders() error {
 
 // namesEveryLostOrder needs one witness that has all orders: the events, or an index with as many ids as rows are lost.
 func (m *mender) namesEveryLostOrder() bool {
-	hasLostNames := m.logIsMoney && (m.hadLostMoney || m.UnnamedMayBeLost)
+	hasLostNames := m.logMayHaveLostHolds && (m.hadLostMoney || m.UnnamedMayBeLost)
 	if m.NewestLost || hasLostNames {
 		return false
 	}

@@ -23,7 +23,7 @@ import (
 	"comanda/store/testrun"
 )
 
-// contents is what a repair without a loss must keep.
+// contents lists the rows that a repair without a loss must keep.
 func (s *shopFile) contents() (all []string) {
 	for _, query := range []string{`SELECT type, name, sql FROM sqlite_schema ORDER BY type = 'trigger', CASE type WHEN 'trigger' THEN rowid END, name`,
 		`SELECT rowid, * FROM orders`, `SELECT rowid, * FROM events`, `SELECT * FROM outbox`, `SELECT * FROM ledger`, `SELECT * FROM attempts`,

@@ -5,7 +5,7 @@ type Request struct {
 	File string
 	Who  string // for the operator log
 
-	// The rest is what a caller may know of the file from elsewhere. It is used only if the file's own row is missing.
+	// A caller may know the other fields from outside the file. Each is used only if the file's own row is missing.
 	Shop     string // its name in keys
 	MadeAt   int64  // see backup.Tx.MadeAt
 	HadOwner bool   // a user could operate it, so the box asked for a password
@@ -23,7 +23,7 @@ type Report struct {
 	// Money says that rows about money may be lost. Each refund of an earlier order then needs a person, for ever.
 	Money bool `json:"money"`
 	// Unnamed says that orders may be lost whose ids nothing tells. The refund of each order that carries no time then needs a
-	// person too, for ever. It implies Money.
+	// person too, until 90 days after the catch-up. It implies Money.
 	Unnamed bool `json:"unnamed_orders"`
 
 	Losses []Loss `json:"losses"` // by table name
@@ -31,9 +31,9 @@ type Report struct {
 	NewestLost bool     `json:"newest_changes_lost"`
 	Recounted  []string `json:"recounted"` // damaged tables that were made anew from others, at no loss
 
-	// Closed lists what the repair has closed because a guard's rows may be lost. A person must open each again:
+	// Closed lists the guards that the repair has closed because their rows may be lost. A person must open each again:
 	//
-	//	"users"    users may be lost; if no owner was left, the user admin has a password that nobody knows
+	//	"users"    users may be lost; if no owner was left, the user admin has a random password that is not kept
 	//	"tokens"   tokens may be lost; the token former-cashiers keeps the login at the box if a cashier may be lost
 	//	"relay"    the relay is paused
 	//	"targets"  lost targets are real again, and paused
@@ -45,13 +45,13 @@ type Report struct {
 	Closed []string `json:"closed"`
 
 	InDoubt  int      `json:"in_doubt"` // tickets that count as perhaps sent
-	Findings []string `json:"findings"` // what the check of a backup finds in the repaired file, in English
+	Findings []string `json:"findings"` // the faults that a backup's check finds in the repaired file, in English
 
 	Held     bool   `json:"held"`     // see outbox.OnHold
 	Replaced string `json:"replaced"` // the new name of the damaged file; "" before Install
 }
 
-// Loss is what one table may have lost.
+// Loss describes the rows that one table may have lost.
 type Loss struct {
 	Table string `json:"table"`
 	// Topic says to a shopkeeper what the table holds: "orders", "refunds", "till", "stock", "customers", "access",

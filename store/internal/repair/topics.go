@@ -10,7 +10,7 @@ var derivedTables = strings.Fields(`sequence sqlite_sequence ticket_counts ticke
 	index_cursor index_terms index_totals index_refunds index_open customer_trigrams sales_cursor sales_sums sales_due sales_of_orders
 	till_exceptions till_totals drawers credit_balances article_codes`)
 
-// topics sorts the other tables by what they hold. Those under money can tell that a refund was made, or is not owed.
+// topics sorts the other tables by their contents. Those under money can tell that a refund was made, or is not owed.
 var topics = []struct{ name, money, other string }{
 	{"orders", `events orders sales deliveries delivery_bodies pruned_orders`,
 		`event_copies classes refused_bodies delivery_answers delivery_names handovers handover_details forwarding forward_due box_orders box_totals`},

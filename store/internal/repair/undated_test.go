@@ -13,7 +13,7 @@ import (
 	"comanda/store/storetest"
 )
 
-// wantOfNew takes an order without a time, and checks what its refund meets.
+// wantOfNew takes an order without a time, and checks the cause for which its refund is held.
 func (s *shopFile) wantOfNew(id string, want store.CauseCode) {
 	s.Helper()
 	s.update(func(tx *store.Tx) error { return shoptest.Accept(tx, id) })

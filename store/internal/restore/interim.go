@@ -38,7 +38,7 @@ type InterimAct struct {
 	Note       string
 }
 
-// InterimLine is a line of a sale, a return or an order. What its source lacks is "".
+// InterimLine is a line of a sale, a return or an order. A field that its source lacks is "".
 type InterimLine struct{ SKU, Name, Quantity, Total string }
 
 const (

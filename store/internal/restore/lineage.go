@@ -42,7 +42,7 @@ func KeepLineage(outboxTx *outbox.Tx, replaced backup.Lineage, who string) error
 		return err
 	}
 	known := slices.IndexFunc(own.Former, replaced.Own.Is)
-	if known >= 0 && replaced.Own.Unsettled { // it has run since the backup, so its requests are news again
+	if known >= 0 && replaced.Own.Unsettled { // it has run since the backup, so it may have sent further requests
 		own.Former[known].Unsettled = false
 	}
 	if known >= 0 && replaced.Own.Unread { // and so are its orders

@@ -8,7 +8,7 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// The till's journal tells what a repair has lost of a sale's book. Without its payments a sale would pass for a web order,
+// The till's journal has the facts of the rows that a repair has lost from a sale's book. Without its payments a sale would pass for a web order,
 // whose money a gateway may give back. Without its payouts a return would be owed again, and without its own row it would
 // lower no debt.
 
@@ -77,8 +77,10 @@ func (tx *Tx) rebookReturn(e till.Entry, added *Rebooked) error {
 		return err
 	}
 	r, err := PlanTillReturn(tx, b, e, false)
-	isRefused := errors.As(err, new(*PartRefusal)) // its money counts without its articles too
-	if err != nil && !isRefused {
+	if errors.As(err, new(*PartRefusal)) { // its money counts without its articles too
+		err = nil
+	}
+	if err != nil {
 		return err
 	}
 	r.ID = id

@@ -16,7 +16,7 @@ type damageView struct {
 
 type acceptForm struct {
 	LastOrderAt   int64 // the newest that the file still has; 0 without one
-	LaterBackupAt int64 // of a good backup that may have what is missing, or 0
+	LaterBackupAt int64 // of a good backup that may have the missing changes, or 0
 	Password      *settings.PasswordPrompt
 }
 

@@ -44,7 +44,7 @@ type stickCard struct {
 	Choice       *stickChoice // nil unless the visitor may operate the stick
 }
 
-// stopNote tells what became of the backup when comanda was last switched off.
+// stopNote is the outcome of the backup when comanda was last switched off.
 type stopNote struct {
 	Text      string
 	At        int64

@@ -45,7 +45,7 @@ func (c *Pages) bucketPage(v *page.Visit) error {
 	return c.showBucket(v, http.StatusOK, s, downloadRefusal(v.Lang, failure))
 }
 
-// notOwnBackups are the faults of an object that somebody else has put into the folder of a recovery key, or has spoilt.
+// notOwnBackups are the faults of an object in a recovery key's folder that a stranger has added or corrupted.
 var notOwnBackups = []error{whole.ErrNoBackup, whole.ErrWrongKey, whole.ErrCutShort, whole.ErrOutside}
 
 func downloadRefusal(l *page.Language, err error) *page.Flash {
@@ -131,7 +131,7 @@ func searchAnew(v *page.Visit, bucket *offsite.Bucket, recoveryKey string, befor
 // localMinute is the value of an input of the type datetime-local.
 const localMinute = "2006-01-02T15:04"
 
-// readBefore is zero for an empty field. A time that can't be read is refused, or the list would offer what a thief has added.
+// readBefore is zero for an empty field. A time that can't be read is refused, or the list would offer a thief's uploads.
 func (c *Pages) readBefore(f url.Values) (time.Time, error) {
 	if f.Get("before") == "" {
 		return time.Time{}, nil

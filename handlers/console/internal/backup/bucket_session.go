@@ -100,7 +100,10 @@ func beginDownload(desk *recovery.Desk, from bucketState, version offsite.Versio
 		d.err = turn.Open(ctx, from.recoveryKey)
 		chosen := desk.Chosen()
 		turn.End()
-		if d.err != nil && chosen != nil { // it lay in this key's folder, so no other key is worth trying
+		if d.err == nil {
+			return
+		}
+		if chosen != nil { // it lay in this key's folder, so no other key is worth trying
 			desk.Discard(chosen.ID)
 		}
 	}()

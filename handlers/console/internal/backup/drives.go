@@ -72,7 +72,7 @@ func newStickChoice(v *page.Visit, plugged []drives.Drive, mountPoints []string)
 	return choice
 }
 
-// offerSticks adds to the card what only an operator sees.
+// offerSticks adds the choice of drives to the card, which only an operator sees.
 func (c *Pages) offerSticks(v *page.Visit, card *stickCard) {
 	plugged := pluggedInDrives(v)
 	card.Choice = newStickChoice(v, plugged, store.RemovableDisks(c.Keeper.File()))

@@ -13,7 +13,7 @@ import (
 	"comanda/store"
 )
 
-// InterimPath is the list of what a shop did between beginning anew and the restore of its older backup.
+// InterimPath is the list of a shop's trade between beginning anew and the restore of its older backup.
 const InterimPath = "/restore/interim"
 
 const actsOfPage = 500
@@ -24,10 +24,17 @@ func keptFiles(tx *store.Tx) ([]store.ShopFile, error) {
 	return slices.DeleteFunc(lineage.Former, func(f store.ShopFile) bool { return f.KeptAs == "" }), err
 }
 
+func readKeptFiles(v *page.Visit) (files []store.ShopFile, err error) {
+	err = v.View(func(tx *store.Tx) (err error) {
+		files, err = keptFiles(tx)
+		return err
+	})
+	return files, err
+}
+
 // interimHref is "" without a list, and if the file can't be read, which the page's other reads tell.
 func interimHref(v *page.Visit) string {
-	var files []store.ShopFile
-	_ = v.View(func(tx *store.Tx) (err error) { files, err = keptFiles(tx); return err })
+	files, _ := readKeptFiles(v)
 	if len(files) == 0 || v.Uses.NoShop() {
 		return ""
 	}
@@ -71,8 +78,8 @@ func (c *Pages) interim(v *page.Visit) error {
 	if c.IsShut() { // the stand-in would say that there is no such list
 		return v.ShowUnusable()
 	}
-	var files []store.ShopFile
-	if err := v.View(func(tx *store.Tx) (err error) { files, err = keptFiles(tx); return err }); err != nil {
+	files, err := readKeptFiles(v)
+	if err != nil {
 		return err
 	}
 	chosen := len(files) - 1
@@ -102,7 +109,7 @@ func (c *Pages) interim(v *page.Visit) error {
 		view.Others = append(view.Others, page.Offer{Label: other.KeptAs, Path: InterimPath + "?" + url.Values{"file": {other.KeptAs}}.Encode()})
 	}
 	var present []bool
-	err := v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *store.Tx) (err error) {
 		present, err = store.Map(tx, acts, func(act store.InterimAct) (bool, error) { return isPresent(tx, act) })
 		return err
 	})

@@ -54,7 +54,7 @@ func showRepairing(v *page.Visit, repair *recovery.Repair) error {
 }
 
 // expectRepaired is the state with the users of the repaired file in place of a backup's. If those may be lost, the visitor
-// chooses a login, since the one that is left may be nobody's.
+// chooses a login, since the user that is left may have an unknown password.
 func expectRepaired(v *page.Visit, s deskState) (deskState, error) {
 	users, err := v.Confirmers()
 	needsUser := access.VisitorOf(v.Context).ByCode || v.Site.Recovery.NeedsUser()

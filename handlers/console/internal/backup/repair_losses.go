@@ -10,7 +10,7 @@ import (
 	"comanda/store"
 )
 
-// RepairLosses is what a repaired file lacks, in a shopkeeper's words. The template "repairlosses" shows it.
+// RepairLosses lists the records that a repaired file lacks, in a shopkeeper's words. The template "repairlosses" shows it.
 type RepairLosses struct {
 	Lines        []lossLine
 	Consequences []string
@@ -47,7 +47,7 @@ type lossGroup struct {
 	names                     []string
 }
 
-// NewRepairLosses lists first what a shop would miss.
+// NewRepairLosses lists first the records that a shop would miss.
 func NewRepairLosses(l *page.Language, report *store.RepairReport) *RepairLosses {
 	view := &RepairLosses{}
 	if report.NewestLost {

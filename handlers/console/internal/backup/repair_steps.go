@@ -9,7 +9,7 @@ import (
 )
 
 // A restore forgets each act whole, so the act is entered again. A repair loses a part of an act, and the sums that the act
-// has moved stay as they are, unless they were damaged too and had to be added up from what was left.
+// has moved stay as they are, unless they were damaged too and had to be added up from the remaining rows.
 
 func drawersLackEntries(r store.RepairReport) bool {
 	wereAddedUp := slices.Contains(r.Recounted, "drawers") || slices.Contains(r.Recounted, "till_totals")
@@ -56,7 +56,7 @@ func isTickable(name string) bool {
 	return name != OldOrders && slices.ContainsFunc(all, func(s RestoredStep) bool { return s.Name == name })
 }
 
-// stillCounted tells which sums include the lost rows, so that nobody enters those again.
+// stillCounted tells which sums include the lost rows, so that the owner does not enter those again.
 func stillCounted(l *page.Language, r store.RepairReport) (sentences []string) {
 	switch {
 	case drawersLackEntries(r):

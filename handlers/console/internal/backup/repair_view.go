@@ -19,7 +19,7 @@ type repairOffer struct {
 	Password *settings.PasswordPrompt
 }
 
-// comparisonView sets what a repair lacks beside what the newest good backup would lose.
+// comparisonView sets the losses of a repair beside those of restoring the newest good backup.
 type comparisonView struct {
 	Advice   string
 	Repaired repairedCard
@@ -85,7 +85,7 @@ func newComparisonView(l *page.Language, desk *deskState, password *settings.Pas
 	return view
 }
 
-// laterTradeLines say what the backup would lose. They count in the repaired file, which may lack some of that itself.
+// laterTradeLines list the trade that the backup would lose. They count in the repaired file, which may lack some of that itself.
 func laterTradeLines(l *page.Language, c recovery.Comparison, report store.RepairReport) (lines []string) {
 	later := c.Later
 	if later == nil {

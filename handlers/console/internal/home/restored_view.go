@@ -12,7 +12,7 @@ import (
 type restoredView struct {
 	Title            string
 	KnownAt, BeganAt int64                // the gap of which the backup knows nothing
-	Access           []accessRow          // who may enter, if the backup has decided that
+	Access           []accessRow          // the users and tokens, if they are the backup's
 	MayFollowTheft   bool                 // a backup has been restored, and the visitor may change keys
 	InterimHref      string               // the list of a shop that was begun anew meanwhile, or ""
 	IsRepair         bool                 // so the lost records may be of any age, and there is no gap

@@ -32,7 +32,7 @@ func (c *Site) Damage() string {
 	return Damaged
 }
 
-// unusableView is the page for whoever asks for the books or the till while the file can't be used. The visitor may be
+// unusableView is the page for a visitor who asks for the books or the till while the file can't be used. The visitor may be
 // unknown, so it speaks to the cashier and to the owner.
 type unusableView struct {
 	Heading string

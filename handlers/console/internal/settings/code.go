@@ -37,7 +37,7 @@ type codeView struct {
 	IsUseless   bool   // no code works, so the page only says how to make a user
 	Error       string // of the last try, or ""
 	IsAfterLoss bool
-	ForTill     string           // what a cashier does meanwhile, or ""
+	ForTill     string           // the advice for a cashier meanwhile, or ""
 	KeyForm     *recoveryKeyForm // nil unless the recovery key does as well
 	Code        string           // as it was typed
 	Command     boxCommand

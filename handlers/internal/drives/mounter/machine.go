@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// machine reads what the system knows of its disks. It changes nothing.
+// machine reads the system's disks, mount table and fstab. It changes nothing.
 type machine struct {
 	root      string                                // "" outside tests
 	probe     func(device string) map[string]string // blkid's tags; none without a file system

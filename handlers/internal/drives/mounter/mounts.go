@@ -100,7 +100,7 @@ func (m *mounter) attach(v volume) error {
 	if err := os.MkdirAll(v.point(), 0o755); err != nil {
 		return err
 	}
-	// The source is the open folder, whatever has its name by now. A bind mount keeps nosuid, nodev and noexec.
+	// The source is the open folder, even if another has taken its name by now. A bind mount keeps nosuid, nodev and noexec.
 	if err := unix.Mount(fmt.Sprintf("/proc/self/fd/%d", folder.Fd()), v.point(), "", unix.MS_BIND, ""); err != nil {
 		return fmt.Errorf("bind %s: %w", v.point(), err)
 	}
@@ -174,7 +174,7 @@ func (m *mounter) unmount(id string) error {
 	return nil
 }
 
-// sweep ends the mounts of drives that were pulled out, and forgets those that somebody else has unmounted.
+// sweep ends the mounts of drives that were pulled out, and forgets those that another program has unmounted.
 func (m *mounter) sweep() {
 	if len(m.mounted) == 0 {
 		return

@@ -64,7 +64,7 @@ const zeroUUID = "0000-0000"
 // efiPartitionTypes are those of GPT and MBR. macOS puts such a partition on every drive that it formats.
 var efiPartitionTypes = []string{"c12a7328-f81f-11d2-ba4b-00a0c93ec93b", "0xef"}
 
-// volumes lists what the USB disks offer. It leaves out each disk that holds a part of the system.
+// volumes lists the volumes of the USB disks. It leaves out each disk that holds a part of the system.
 func (m machine) volumes() ([]volume, error) {
 	mounts, err := m.mounts()
 	if err != nil {
@@ -124,7 +124,7 @@ func (m machine) isUSBDisk(diskDir string) bool {
 	return onUSB.MatchString(place) && hasMedium && !isOptical
 }
 
-// offeredBy judges a disk as a whole: what is true of one partition bars the others too.
+// offeredBy judges a disk as a whole: a reason to refuse one partition bars the others too.
 func (m machine) offeredBy(diskDir string, mounts []mountEntry, fstab []string) []volume {
 	volumes := m.volumesOn(diskDir)
 	for i := range volumes {
@@ -192,7 +192,7 @@ func (m machine) isPluggedIn(v volume) bool {
 	return isSameMedium && m.bytesOf(v.diskDir) > 0 && m.attribute(v.sysDir, "dev") == v.number
 }
 
-// noteMounts reports whether anybody but a desktop or this program has mounted the volume.
+// noteMounts reports whether the volume has a mount that is neither a desktop's nor this program's.
 func (v *volume) noteMounts(mounts []mountEntry) (isOfSystem bool) {
 	for _, entry := range mounts {
 		// The root's source may be /dev/root, and btrfs has numbers of its own.

@@ -18,7 +18,7 @@ const (
 	lockPage    = 1<<30/pageSize + 1 // SQLite never uses it
 )
 
-// Header is what the first page says of the file. It is zero if that can't be read.
+// Header is the database header on the first page. It is zero if that can't be read.
 type Header struct {
 	IsValid       bool
 	ApplicationID int

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Damage is what a walk could not read.
+// Damage counts the pages and rows that a walk could not read.
 type Damage struct {
 	Pages int   // broken ones
 	Rows  int64 // that are surely lost

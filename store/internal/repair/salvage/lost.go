@@ -39,7 +39,7 @@ func (c *copier) countEntries(ctx context.Context, t *table) error {
 	return nil
 }
 
-// entry is what an index has of a row, by the names of the columns.
+// entry is a row's values in an index, by the names of the columns.
 type entry map[string]any
 
 // eachEntry visits the entries of an index that can be read.

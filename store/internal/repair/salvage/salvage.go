@@ -1,7 +1,7 @@
 // Package salvage copies the readable rows of a damaged SQLite file into a new one of the same schema version, and says what
 // each table has lost. Rows keep their rowids, and no trigger fires for them.
 //
-// Its statements are built from the tables that it finds, and it knows little of what they mean. It mends only what needs the
+// Its statements are built from the tables that it finds, and it knows little of their meaning. It fixes only the rows that need the
 // damaged file's indexes, or must be right before the new file can be opened. Package repair does the rest.
 package salvage
 
@@ -24,7 +24,7 @@ type Request struct {
 	MadeAt       int64 // for a lost record of the migrations
 }
 
-// Result is what Copy has found.
+// Result is the damage that Copy has found.
 type Result struct {
 	BrokenPages int
 	Losses      map[string]*Loss // by table

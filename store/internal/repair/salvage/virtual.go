@@ -44,7 +44,7 @@ func (c *copier) shadowsOf(virtual object) (names []string) {
 	return names
 }
 
-// createEmpty keeps what is left of the data under other names. With a hole in it, every check of the file would fail.
+// createEmpty keeps the remaining data under other names. With a hole in it, every check of the file would fail.
 func (c *copier) createEmpty(ctx context.Context, plan *schemaPlan, virtual object, shadows []string) error {
 	for _, name := range shadows {
 		aside := "damaged_" + name
