@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -15,10 +16,12 @@ import (
 	"comanda/store/testrun"
 )
 
+const effectsPagePath = "../effects/README.md"
+
 // effectsPage returns the code of effects/README.md: the file and the line of each example, and the INSERT.
 func effectsPage(t *testing.T) (code []string, insert string) {
 	t.Helper()
-	text := string(must(os.ReadFile("../effects/README.md"))(t))
+	text := string(must(os.ReadFile(effectsPagePath))(t))
 	for _, block := range e2etest.GoBlocks.FindAllStringSubmatch(text, -1) {
 		code = append(code, block[1])
 	}
@@ -41,6 +44,24 @@ func settleAdded(t *testing.T, exe, insert, how string, flags ...string) {
 	e2etest.Await(t, p.File, `SELECT o.status, l.how FROM outbox o LEFT JOIN ledger l ON l.effect_key = o.idempotency_key`, "done | "+how)
 	if err := p.EndAll(t.Context(), server); err != nil {
 		t.Error(err)
+	}
+}
+
+// The page has a command that runs the tests of both its examples, and skips neither.
+func TestEffectsPageRunsItsTests(t *testing.T) {
+	declared := declaredTests(t, "../e2e/added_effect_test.go")
+	var run []string
+	for _, command := range testCommands(e2etest.ReadText(t, effectsPagePath)) {
+		for _, test := range command.selects(declared) {
+			if !command.skips(test) {
+				run = append(run, test.name)
+			}
+		}
+	}
+	for _, want := range []string{"TestAddedEffectIsSent", "TestAddedEffectWorksInCode"} {
+		if !slices.Contains(run, want) {
+			t.Errorf("no command of the page runs %s; they run %q", want, run)
+		}
 	}
 }
 

@@ -75,32 +75,6 @@ func TestDocumentsNameRealFiles(t *testing.T) {
 	}
 }
 
-// Every `go test PACKAGE -run NAME` of a page selects a test. Go would pass with none.
-func TestDocumentsRunRealTests(t *testing.T) {
-	declaration, declared := regexp.MustCompile(`(?m)^func (Test\w+)\(`), map[string][]string{}
-	for _, path := range treeFiles(t, "_test.go") {
-		pkg := filepath.ToSlash(filepath.Dir(path))[1:] // "./store"
-		for _, m := range declaration.FindAllStringSubmatch(e2etest.ReadText(t, path), -1) {
-			declared[pkg] = append(declared[pkg], m[1])
-			for above := pkg; above != "."; above = above[:strings.LastIndex(above, "/")] {
-				declared[above+"/..."] = append(declared[above+"/..."], m[1])
-			}
-		}
-	}
-	goTest := regexp.MustCompile(`go test (?:-tags \w+ )?((?:\./\w\S* )+)(?:-timeout \w+ )?-run '?([\w|\\$]+)`)
-	for _, path := range documents(t) {
-		for _, m := range goTest.FindAllStringSubmatch(e2etest.ReadText(t, path), -1) {
-			for pkg := range strings.FieldsSeq(m[1]) {
-				for name := range strings.SplitSeq(strings.ReplaceAll(m[2], `\`, ""), "|") {
-					if !slices.ContainsFunc(declared[pkg], regexp.MustCompile(name).MatchString) {
-						t.Errorf("%s runs %s in %s, which has no such test", path, name, pkg)
-					}
-				}
-			}
-		}
-	}
-}
-
 // Every flag that the README or the manual names is one of the program's.
 func TestDocumentsNameRealFlags(t *testing.T) {
 	known := map[string]bool{"--help": true, "--help-all": true, "--version": true}
