@@ -88,7 +88,7 @@ func TestMoves(t *testing.T) {
 				continue
 			}
 			found++
-			isPart := text == sqlText("outbox.stopUnbegun")
+			isPart := text == sqlText("outbox.stopUnbegun") || text == sqlText("outbox.setDone")
 			if f.Name.Name != "outbox" {
 				t.Errorf("package %s sets a ticket's status; call a function of the outbox:\n%s", f.Name.Name, text)
 			} else if !listed[text] && !isPart {

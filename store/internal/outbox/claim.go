@@ -295,8 +295,7 @@ func SetClaimed(tx *Tx, ids []int64, r ClaimRequest) ([]Ticket, error) {
 	if err != nil {
 		return nil, err
 	}
-	tickets, err := engine.Collect(tx.sql, sqlSetClaimed,
-		[]any{engine.IDList(ids), r.Token, r.Holder, max(1, r.Lease.Milliseconds()), tx.now, seq}, scanClaimed)
+	tickets, err := tx.markClaimed(ids, r, seq)
 	if err != nil {
 		return nil, err
 	}

@@ -19,12 +19,14 @@ const (
 
 // Settling names the token: a worker that lost its lease changes nothing. $1 is a JSON array of ids, so
 // that a whole claim costs one statement.
-const sqlDone = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, ` + noWhy + `
-	WHERE id IN (SELECT value FROM json_each($1)) AND status || '' = 'processing' AND claim_token = $2 RETURNING id, effect_type`
+const (
+	setDone        = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, ` + noWhy
+	isStillClaimed = ` WHERE id IN (SELECT value FROM json_each($1)) AND status || '' = 'processing' AND claim_token = $2`
+	sqlDone        = setDone + isStillClaimed + ` RETURNING id, effect_type`
+)
 
 // The same without the fence, for the build that shows why it is needed.
-const sqlDoneUnfenced = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, ` + noWhy + `
-	WHERE id IN (SELECT value FROM json_each($1)) AND $2 <> '' RETURNING id, effect_type`
+const sqlDoneUnfenced = setDone + ` WHERE id IN (SELECT value FROM json_each($1)) AND $2 <> '' RETURNING id, effect_type`
 
 // The ledger is the lock of the effect: a row that is there already is not new, and nothing goes out.
 const sqlInsertLedger = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
@@ -98,6 +100,9 @@ func (tx *Tx) insertLedger(ids []int64, ledgerType, how string, seq int64) ([]in
 func (tx *Tx) markClaimedDone(tickets []Ticket, token string, seq int64) ([]int64, error) {
 	if err := tx.hooks.BeforeDone(); err != nil {
 		return nil, err
+	}
+	if engine.WithFence && !tx.db.OnServer() && len(tickets) > 0 {
+		return tx.markDoneOnFile(tickets, token, seq)
 	}
 	text := sqlDone
 	if !engine.WithFence {

@@ -32,10 +32,12 @@ var Moves = []Move{
 
 	// A relay.
 	{from(StatusPending), StatusProcessing, "a claim", sqlSetClaimed},
+	{from(StatusPending), StatusProcessing, "a claim on a file", sqlSetClaimedQuietly},
 	{from(StatusPending), StatusProcessing, "a claim as a draft", sqlClaimAmong},
 	{from(StatusPending), StatusProcessing, "a claim that shares its transaction", sqlMarkClaiming},
 	{from(StatusPending), StatusProcessing, "a claim that also freezes its letters", sqlMarkAndFreeze},
 	{from(StatusProcessing), StatusDone, "a local effect", sqlDone},
+	{from(StatusProcessing), StatusDone, "local effects of one type on a file", sqlDoneOfType},
 	{from(StatusProcessing), StatusPending, "a try that is to be repeated", sqlRequeue},
 	{from(StatusProcessing), StatusPending, "a relay that stops", sqlRelease},
 	{from(StatusProcessing), StatusReview, "a try that needs a person", sqlPark},
