@@ -314,18 +314,21 @@ func (tx *Tx) CancelledBefore(orderID string, at int64) (cancelled bool, err err
 	return cancelled && since < at, err
 }
 
+// By movements_order and movements_payment. Every decision of a shop's order asks this, so it reads one column.
+const sqlAmountsBack = `SELECT amount FROM movements WHERE order_id = $1 AND +kind <> 'payment'
+	UNION ALL SELECT amount FROM movements WHERE payment = $2 AND payment <> '' AND +kind <> 'payment'`
+
 // HasRefunds reports whether a refund or a dispute was reported of an order or of a payment, which may be "".
 func (tx *Tx) HasRefunds(orderID, payment string) (bool, error) {
 	payment, err := tx.paymentCalled(payment)
 	if err != nil {
 		return false, err
 	}
-	all, err := engine.Collect(tx.sql, sqlBookMovements, []any{TextList([]string{orderID}), TextList(nonEmpty(payment))}, ScanMovement)
+	amounts, err := engine.Collect(tx.sql, sqlAmountsBack, []any{orderID, payment}, engine.ScanText)
 	if err != nil {
 		return false, err
 	}
-	return slices.ContainsFunc(all, func(m book.Movement) bool {
-		ofNothing := m.Amount != "" && SignOf(m.Amount) == 0 // one without an amount may be of all
-		return m.Kind != book.Payment && !ofNothing
+	return slices.ContainsFunc(amounts, func(amount string) bool {
+		return amount == "" || SignOf(amount) != 0 // one without an amount may be of all
 	}), nil
 }

@@ -15,12 +15,25 @@ const sqlDateSale = `UPDATE sales SET as_of = $2 WHERE order_id = $1 AND as_of <
 func (tx *Tx) DateSale(orderID string, at int64) error { return tx.sql.Do(sqlDateSale, orderID, at) }
 
 // By deliveries_order.
-const sqlRetrySkipped = `UPDATE deliveries SET state = 'waiting', settled_at = NULL, reason = '', tries = 0, due_at = 0
-	WHERE order_id = $1 AND order_id <> '' AND state || '' = 'skipped' AND has_body = 1`
+const (
+	isSkippedVersion = `order_id = $1 AND order_id <> '' AND state || '' = 'skipped' AND has_body = 1`
+	sqlHasSkipped    = `SELECT 1 FROM deliveries WHERE ` + isSkippedVersion + ` LIMIT 1`
+	sqlRetrySkipped  = `UPDATE deliveries SET state = 'waiting', settled_at = NULL, reason = '', tries = 0, due_at = 0 WHERE ` + isSkippedVersion
+)
 
 // RetrySkipped has the versions of an order read again that were skipped since it was not decided. The message of a hold may
 // have overtaken that of the payment.
-func (tx *Tx) RetrySkipped(orderID string) error { return tx.sql.Do(sqlRetrySkipped, orderID) }
+func (tx *Tx) RetrySkipped(orderID string) error {
+	// Few orders have such a version, and on SQLite an UPDATE that finds no row costs several times as much as this read.
+	found, err := tx.sql.Find(sqlHasSkipped, []any{orderID}, new(int64))
+	if err != nil {
+		return err
+	}
+	if !found {
+		return nil
+	}
+	return tx.sql.Do(sqlRetrySkipped, orderID)
+}
 
 // By deliveries_order.
 const sqlLastDelivery = `SELECT coalesce(max(+id), 0) FROM deliveries WHERE order_id = $1 AND order_id <> ''`
