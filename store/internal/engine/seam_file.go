@@ -154,7 +154,9 @@ func (db onFile) ownReader(ctx context.Context) (*sql.Conn, func() error, error)
 // growLookaside gives a new connection room for its small allocations (https://sqlite.org/malloc.html#lookaside). Prepared
 // statements fill the default, and each value of each row then goes through the driver's one allocator and its lock.
 func (c *conn) growLookaside() {
-	const slotBytes, slots = 1200, 400
+	// The statements that take orders and settle their tickets keep thousands of allocations, mostly for their triggers. SQLite
+	// cuts part of this memory into slots of 128 bytes, which gives 6,800 in all.
+	const slotBytes, slots = 512, 3000
 	tls, args := libc.NewTLS(), libc.NewVaList(uintptr(0), int32(slotBytes), int32(slots))
 	defer tls.Close()
 	defer libc.Xfree(tls, args)
