@@ -58,8 +58,8 @@
 // reads only the first 32 due refunds for all gateways together, so that a backlog delays no other target. Behind those, each
 // gateway's lane searches by itself.
 //
-// On PostgreSQL orders wait for the round trips of a local pass. So while they keep coming, the loop rests for up to 250 ms
-// after each batch that is not full (relay/rest.go). The lanes do not rest.
+// Orders wait while a local pass writes. So while they keep coming, the loop rests after each batch that is not full
+// (relay/rest.go): for up to 20 ms on SQLite, and 250 ms on PostgreSQL. The lanes do not rest.
 //
 // # Sets, and fewer commits
 //

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,11 +18,57 @@ func ordersDuringFirst(db *store.DB) func(context.Context, store.Work) error {
 		if w.OrderID != "O-1" {
 			return nil
 		}
-		return db.AcceptDraft(ctx, nil, func(tx *store.Tx) error {
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: "later", EffectType: "test", Payload: "{}", Key: store.Key("test", "later")})
-			return err
-		})
+		return acceptOrder(ctx, db, "later")
 	}
+}
+
+func acceptOrder(ctx context.Context, db *store.DB, id string) error {
+	return db.AcceptDraft(ctx, nil, func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(store.NewTicket{OrderID: id, EffectType: "test", Payload: "{}", Key: store.Key("test", id)})
+		return err
+	})
+}
+
+func TestStreamIsBatchedAndIsolatedOrderIsNot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const effectTakes, stream = 3500 * time.Microsecond, 60
+		db := openFile(t)
+		slowEffect := func(context.Context, store.Work) error {
+			time.Sleep(effectTakes)
+			return nil
+		}
+		_, stop := startLoop(t, newRunner(t, db, slowEffect, func(o *Options) { o.Workers = stream }))
+		defer stop()
+		synctest.Wait()
+		accept := func(id string) {
+			if err := acceptOrder(t.Context(), db, id); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		before := db.Commits()
+		for i := range stream {
+			accept(fmt.Sprint("stream-", i))
+			time.Sleep(time.Millisecond)
+		}
+		time.Sleep(longestRestOnFile + 2*effectTakes)
+		if done := counts(t, db).Done; done != stream {
+			t.Errorf("%d tickets are done one rest after the stream, want %d", done, stream)
+		}
+		if ofRelay := db.Commits() - before - stream; ofRelay > 10 {
+			t.Errorf("the relay made %d commits for %d orders, want two for each rest", ofRelay, stream)
+		}
+
+		before = db.Commits()
+		accept("isolated")
+		time.Sleep(effectTakes)
+		synctest.Wait()
+		done := counts(t, db).Done
+		commits := db.Commits() - before
+		if done != stream+1 || commits != 2 {
+			t.Errorf("after an isolated order %d tickets are done by %d commits, want %d by 2", done, commits, stream+1)
+		}
+	})
 }
 
 func TestOnlyOrdersAskForARest(t *testing.T) {

@@ -128,14 +128,12 @@ func (db *DB) UpdateDraft(ctx context.Context, keys []string, fn func(*Tx) error
 
 // AcceptDraft is Accept as UpdateDraft is Update.
 func (db *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
-	if db.Drafts() {
-		now := time.Now()
-		db.acceptedAt.Store(&now)
-	}
+	now := time.Now()
+	db.acceptedAt.Store(&now)
 	return db.outboxDB.AcceptDraft(ctx, keys, withLayers(fn))
 }
 
-// DraftAcceptedSince reports whether AcceptDraft was called after t. It is false on a file, which has no drafts.
+// DraftAcceptedSince reports whether AcceptDraft was called after t, on a file too.
 func (db *DB) DraftAcceptedSince(t time.Time) bool {
 	last := db.acceptedAt.Load()
 	return last != nil && last.After(t)
