@@ -14,6 +14,7 @@
 //   - A mapping that would give a decided order another id is refused: TestChangedMapping.
 //   - A delivery whose mapping ends the process twice is set aside, and no other with it: TestDeadlyDeliveries.
 //   - Only a pull that ended whole moves the start of the next: TestPullsOverlap.
+//   - A lane pauses briefly while requests keep coming, and never for an isolated webhook: TestLaneYieldsOnlyToRequests.
 //
 // # Lists and webhooks
 //

@@ -3,6 +3,7 @@ package inbox
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -24,12 +25,19 @@ const (
 // may have left it behind.
 const passAfter = 2 * time.Second
 
+// yieldFor is how long a lane pauses while requests keep coming, since a sender waits for a response and not for a decision.
+//   - Between two passes it lets webhooks share the commit of their decisions. A longer pause would make that commit long
+//     enough to delay the next response.
+//   - Between two pages of a backlog it leaves the CPUs to the requests: mapping can fill all of them.
+const yieldFor = 5 * time.Millisecond
+
 // lane decides the deliveries of one source, so that a shop that does not answer holds up no other.
 type lane struct {
 	*Inbox
 	source *Source
 	ahead  int64         // the last delivery that readAhead has seen
 	soon   time.Duration // until the first postponed delivery is due, by the last pass
+	found  bool          // the last pass has found a due delivery
 	beaten time.Time     // when the last sign of life was written
 }
 
@@ -40,6 +48,7 @@ func (l *lane) run(ctx context.Context) {
 // round makes one pass, and says when the next delivery or sign of life is due.
 func (l *lane) round(ctx context.Context, _ wake.Cause) wake.Next {
 	l.soon = beatEvery
+	l.found = false
 	more, err := l.beatAndPass(ctx)
 	if ctx.Err() != nil {
 		return wake.End()
@@ -53,6 +62,11 @@ func (l *lane) round(ctx context.Context, _ wake.Cause) wake.Next {
 		return wake.In(0)
 	}
 	l.ahead = 0
+	anotherHasCome := len(l.bells[l.source.Name]) > 0
+	if l.found && anotherHasCome {
+		_ = wake.Sleep(ctx, yieldFor) // the job ends with ctx
+		return wake.In(0)
+	}
 	sinceBeat := l.now().Round(0).Sub(l.beaten).Abs()
 	return wake.In(min(l.soon, beatEvery-sinceBeat))
 }
@@ -77,8 +91,11 @@ func (l *lane) pass(ctx context.Context) (more bool, err error) {
 		if len(page) == 0 {
 			return false, l.decide(ctx, sales)
 		}
+		l.found = true
 		after = page[len(page)-1].ID
+		began := time.Now()
 		readings := l.readAll(ctx, page)
+		l.yieldInBacklog(ctx, page, began)
 		for _, r := range readings {
 			bytes += int64(len(r.delivery.Body))
 		}
@@ -92,6 +109,13 @@ func (l *lane) pass(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	return true, l.decide(ctx, sales)
+}
+
+// yieldInBacklog pauses after the mapping of a full page, if a request has come since that began.
+func (l *lane) yieldInBacklog(ctx context.Context, page []store.Delivery, began time.Time) {
+	if len(page) == passPage && l.director.DB.DraftAcceptedSince(began) {
+		_ = wake.Sleep(ctx, yieldFor) // the pass's next transaction fails with ctx
+	}
 }
 
 // waiting reads the next deliveries of the source that are due. Those that it passes over shorten l.soon.
@@ -131,17 +155,16 @@ func (l *lane) readAhead(ctx context.Context, after int64) error {
 		if len(page) == 0 {
 			return nil
 		}
-		var back []reading
-		for _, d := range page {
+		began := time.Now()
+		readings := readEach(page, func(d store.Delivery) reading {
 			r := reading{delivery: d, source: l.source, asked: d.Asked}
-			if !l.single(ctx, &r) {
-				continue
+			if l.single(ctx, &r) {
+				r.result, r.err = l.mapOne(ctx, r)
 			}
-			r.result, r.err = l.mapOne(ctx, r)
-			if r.takesBack() {
-				back = append(back, r)
-			}
-		}
+			return r
+		})
+		l.yieldInBacklog(ctx, page, began)
+		back := slices.DeleteFunc(readings, func(r reading) bool { return !r.takesBack() })
 		if _, err := l.settleFirst(ctx, back); err != nil {
 			return err
 		}

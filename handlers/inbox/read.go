@@ -29,15 +29,20 @@ type reading struct {
 	err      error    // why it can't be used, or not yet
 }
 
-// readAll maps deliveries, several at a time, and keeps their order.
+// readAll maps deliveries, with their look-ups.
 func (b *Inbox) readAll(ctx context.Context, page []store.Delivery) []reading {
-	readings := make([]reading, len(page))
 	batches := b.batches(ctx, page)
+	return readEach(page, func(d store.Delivery) reading { return b.read(ctx, d, batches[d.Batch]) })
+}
+
+// readEach calls read for several deliveries at a time, and keeps their order.
+func readEach(page []store.Delivery, read func(store.Delivery) reading) []reading {
+	readings := make([]reading, len(page))
 	var all errgroup.Group
 	all.SetLimit(readWorkers)
 	for i, d := range page {
 		all.Go(func() error {
-			readings[i] = b.read(ctx, d, batches[d.Batch])
+			readings[i] = read(d)
 			return nil
 		})
 	}
