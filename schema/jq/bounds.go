@@ -35,15 +35,14 @@ type watch struct {
 	bounds  Bounds
 	steps   int
 	begun   time.Time
-	checked time.Time
-	heap    int64 // the fewest bytes seen
+	checked time.Duration // after begun
+	heap    int64         // the fewest bytes seen
 	over    chan struct{}
 	why     error
 }
 
 func newWatch(ctx context.Context, b Bounds) *watch {
-	now := time.Now()
-	w := &watch{Context: ctx, bounds: b, begun: now, checked: now}
+	w := &watch{Context: ctx, bounds: b, begun: time.Now()}
 	if b.Memory > 0 {
 		w.heap = heapBytes()
 	}
@@ -69,11 +68,11 @@ func (w *watch) check() error {
 	if w.bounds.Steps > 0 && w.steps > w.bounds.Steps {
 		return ErrSteps
 	}
-	now := time.Now()
-	if now.Sub(w.checked) < time.Millisecond {
+	elapsed := time.Since(w.begun) // it reads one clock, where time.Now reads two
+	if elapsed-w.checked < time.Millisecond {
 		return nil
 	}
-	w.checked = now
+	w.checked = elapsed
 	if err := w.Context.Err(); err != nil {
 		return err
 	}
@@ -84,7 +83,7 @@ func (w *watch) check() error {
 			return ErrMemory
 		}
 	}
-	if now.Sub(w.begun) > w.bounds.Time {
+	if elapsed > w.bounds.Time {
 		return ErrTime
 	}
 	return nil

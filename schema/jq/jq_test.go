@@ -53,7 +53,7 @@ func TestRunEndsWithItsContext(t *testing.T) {
 
 func TestGarbageIsNoAllowance(t *testing.T) {
 	w := newWatch(t.Context(), Bounds{Time: time.Minute, Memory: 1})
-	w.heap, w.checked = math.MaxInt64, w.begun.Add(-time.Second)
+	w.heap, w.checked = math.MaxInt64, -time.Second
 	if err := w.check(); err != nil || w.heap == math.MaxInt64 {
 		t.Errorf("%d bytes, %v", w.heap, err)
 	}
