@@ -32,7 +32,9 @@ func turns(r rune) bool { return r > unicode.MaxASCII && unicode.Is(unicode.Bidi
 
 func (g *guard) Write(b []byte) (int, error) {
 	g.mu.Lock()
-	if last, _ := utf8.DecodeLastRune(b); len(g.begun) == 0 && last != utf8.RuneError && !bytes.ContainsFunc(b, turns) {
+	last, _ := utf8.DecodeLastRune(b)
+	hasWholeRunes := len(g.begun) == 0 && last != utf8.RuneError
+	if hasWholeRunes && (isPlainASCII(b) || !bytes.ContainsFunc(b, turns)) {
 		g.mu.Unlock()
 		return g.w.Write(b) // a long list is not copied
 	}

@@ -44,7 +44,7 @@ func Hides(r rune, terminal bool) bool {
 // the same. Characters below a space are layout, since the encoder has escaped those in strings.
 func SpellOut(text []byte) []byte {
 	spell := func(r rune) bool { return r >= 0x7f && Hides(r, true) }
-	if !bytes.ContainsFunc(text, spell) {
+	if isPlainASCII(text) || !bytes.ContainsFunc(text, spell) {
 		return text
 	}
 	var b bytes.Buffer
@@ -59,4 +59,15 @@ func SpellOut(text []byte) []byte {
 		}
 	}
 	return b.Bytes()
+}
+
+// isPlainASCII reports whether all bytes are below DEL. Every log line passes here, and decoding its runes costs as much as
+// formatting it.
+func isPlainASCII(text []byte) bool {
+	for _, c := range text {
+		if c >= 0x7f {
+			return false
+		}
+	}
+	return true
 }
