@@ -174,6 +174,9 @@ func (r *round) commit(all []*drafting) error {
 	r.activity.wasLocked(began, false)
 	r.health.commit(err, done.Wrote)
 	r.drafts.committed.Add(int64(len(all)))
+	if done.Admitted > 1 { // more than the ticket that was announced
+		defer r.jobs.OthersChanged()
+	}
 	for _, d := range all {
 		r.remove(d)
 		if err != nil {

@@ -34,6 +34,19 @@ const oftenEnough = 100 * time.Millisecond
 // AdmitArrivals has a server admit the tickets that other clients have committed, unless Listen sees to that.
 func AdmitArrivals(ctx context.Context, db *DB) {
 	if db.OnServer() && db.others.often.Load() == 0 {
-		_ = db.asWriter(ctx, db.pollOthers) // the caller's write meets the same error
+		Poll(ctx, db)
+	}
+}
+
+// Poll looks for the commits of other processes now, and on a server admits their tickets.
+func Poll(ctx context.Context, db *DB) {
+	_ = db.asWriter(ctx, db.pollOthers) // the caller's write meets the same error
+}
+
+// AdmitFirst has a draft's own round trip admit the tickets of other programs, before its statements. A transaction that runs
+// under the lock leaves them to the next poll.
+func AdmitFirst(tx *Tx) {
+	if tx.draft != nil {
+		tx.draft.Admits = true
 	}
 }

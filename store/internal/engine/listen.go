@@ -22,6 +22,8 @@ type listening struct {
 
 	lastCommit atomic.Int64  // the DB's age at its own last commit, or when a poll last found another's
 	unheard    chan struct{} // a poll has admitted tickets that a server's bell did not announce
+
+	onArrival atomic.Pointer[func(effectType string) bool]
 }
 
 // Jobs returns the runner of the process's background work. It hears of this DB's commits, and during Listen of others'.
@@ -67,6 +69,15 @@ func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan s
 	return db.others.changed, nil
 }
 
+// OnArrival has Listen offer fn the type of each ticket that PostgreSQL announces. fn must not block. It returns true if it will
+// make a claim that is Announced, and the poll that would admit the ticket then comes some milliseconds later. nil ends that.
+func (db *DB) OnArrival(fn func(effectType string) (willClaim bool)) { db.others.onArrival.Store(&fn) }
+
+func (db *DB) offerArrival(effectType string) (willClaim bool) {
+	fn := db.others.onArrival.Load()
+	return fn != nil && *fn != nil && (*fn)(effectType)
+}
+
 // untilClosed returns a context that also ends when the DB is closed.
 func (db *DB) untilClosed(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
@@ -99,6 +110,7 @@ func (db *DB) followBell(ctx context.Context, every time.Duration) *serverBell {
 	}
 	go db.server.FollowBell(ctx, postgres.Listener{
 		Poll:        func() { offer(bell.rung) },
+		Offer:       db.offerArrival,
 		Unheard:     db.others.unheard,
 		LongestRest: every,
 		Working:     &bell.working,

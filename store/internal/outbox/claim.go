@@ -34,6 +34,15 @@ type ClaimRequest struct {
 	Scope    Scope             // whose tickets; the zero value is LocalEffects()
 	TargetOf map[string]string // the target of each ticket type; a type that is not in it has none
 
+	// Prefetch is how many tickets of an at-least-once effect may be claimed beyond Limit, which may then be 0. They are the
+	// last ones of the claim.
+	Prefetch int
+	// Template is the attempt of any ticket of an own effect, whose letter lacks only the key and the body. Letter.Mapped
+	// says that the body is the payload. With it ClaimWith may begin the sends by itself: see Claim.Begun.
+	Template *Begin
+	// Announced says that a notification has told of a ticket for this claim: see engine.DB.OnArrival.
+	Announced bool
+
 	Patience  Patience            // with tickets that can't be claimed or freed
 	OnSetback func(Setback, Fate) // is told of each; may be nil
 }
@@ -58,6 +67,15 @@ type Claim struct {
 	chosen    []int64           // by a draft, before it had the lock
 	slot      probeSlot         // of a probe
 	failAlone []int64           // see FailsAlone
+	most      int               // tickets that it may take
+	// metFailing says that a due ticket fails alone, whether or not it was claimed.
+	metFailing bool
+
+	target      *targetState // nil for local effects
+	haltsBefore int64        // see Interrupted
+
+	begun map[int64]Begun // by ticket: see Begun
+	past  Past            // of each of those
 }
 
 // Left is how much of the lease is left, by Go's clock and by the time since boot, whichever is further.
@@ -180,42 +198,22 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 
 // emptyClaim is a claim before it has any tickets.
 func (tx *Tx) emptyClaim(r ClaimRequest, made reading) Claim {
-	return Claim{Token: r.Token, timeline: tx.timeline(), until: made.at.Add(r.Lease), made: made, boot: tx.db.opt.Boot}
+	c := Claim{Token: r.Token, timeline: tx.timeline(), until: made.at.Add(r.Lease), made: made, boot: tx.db.opt.Boot, most: r.Limit}
+	if r.Scope.real {
+		c.target = tx.db.stateOf(r.Scope.target)
+		c.haltsBefore = c.target.halts.Load()
+	}
+	return c
 }
 
 // openClaim does all of a claim but to mark its tickets, and returns those that it has chosen.
 func (tx *Tx) openClaim(c *Claim, r ClaimRequest, made reading) (ids []int64, err error) {
 	*c = tx.emptyClaim(r, made)
-	if err := NotePass(tx, r.Holder, BusyNoteAfter); err != nil {
-		return nil, err
-	}
-	if err := FollowClock(tx); err != nil {
-		return nil, err
-	}
-	if err := tx.checkFloors(); err != nil {
-		return nil, err
-	}
-	for _, v := range r.Void {
-		freed, parked, err := Free(tx, v)
-		if err != nil {
-			return nil, err
-		}
-		c.Freed += freed
-		c.Parked += parked
-	}
-	c.Paused, err = tx.Paused()
+	all, kinds, err := tx.checkClaim(c, r, true)
 	if err != nil {
 		return nil, err
 	}
-	if c.Paused {
-		return nil, nil
-	}
-	all, err := tx.overviewFor(r)
-	if err != nil {
-		return nil, err
-	}
-	kinds := tx.typesInScope(all, r, c)
-	if c.Halted != NotHalted {
+	if c.Paused || c.Halted != NotHalted {
 		return nil, nil
 	}
 	err = tx.sql.Glance(func() (err error) {
@@ -231,8 +229,47 @@ func (tx *Tx) openClaim(c *Claim, r ClaimRequest, made reading) (ids []int64, er
 	return ids, nil
 }
 
+// checkClaim does all that precedes the choice of tickets, and returns the types that the claim may take. It sets c.Paused,
+// c.Halted and c.Probe.
+func (tx *Tx) checkClaim(c *Claim, r ClaimRequest, withFloors bool) (all overview, kinds []string, err error) {
+	if err := tx.noteBusyPass(r.Holder); err != nil {
+		return all, nil, err
+	}
+	if err := FollowClock(tx); err != nil {
+		return all, nil, err
+	}
+	if withFloors {
+		if err := tx.checkFloors(); err != nil {
+			return all, nil, err
+		}
+	}
+	for _, v := range r.Void {
+		freed, parked, err := Free(tx, v)
+		if err != nil {
+			return all, nil, err
+		}
+		c.Freed += freed
+		c.Parked += parked
+	}
+	c.Paused, err = tx.Paused()
+	if err != nil {
+		return all, nil, err
+	}
+	if c.Paused {
+		return all, nil, nil
+	}
+	all, err = tx.overviewFor(r)
+	if err != nil {
+		return all, nil, err
+	}
+	return all, tx.typesInScope(all, r, c), nil
+}
+
 // choose returns the tickets for a claim. A draft may get more than it takes.
 func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]int64, error) {
+	if c.Probe && r.Limit == 0 { // a probe needs a worker
+		return nil, nil
+	}
 	if c.Probe {
 		id, err := tx.chooseProbe(c, r.Scope, all.targets[r.Scope.target], kinds)
 		if err != nil {
@@ -244,8 +281,10 @@ func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]
 		ids, _, err := tx.together([]int64{id})
 		return ids, err
 	}
-	limit := r.Limit
-	if tx.sql.Drafted() && tx.claiming == nil && tx.db.contested.Load() {
+	prefetch := r.prefetchFor(all.targets[r.Scope.target].Delivery)
+	c.most = r.Limit + prefetch
+	limit := c.most
+	if tx.sql.Drafted() && tx.claiming == nil && tx.db.contested.Load() && prefetch == 0 {
 		limit *= spareTimes
 	}
 	due, err := tx.dueIn(r.Scope, kinds, limit)
@@ -255,12 +294,22 @@ func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]
 	if err := tx.sql.AwaitAnswers(); err != nil { // the guess is the last claim's tickets
 		return nil, err
 	}
-	ids, someFailAlone, err := tx.together(due)
+	if prefetch > 0 {
+		due, err = tx.cutPrefetch(due, r.Limit)
+		if err != nil {
+			return nil, err
+		}
+	}
+	var ids []int64
+	ids, c.metFailing, err = tx.together(due)
 	if err != nil {
 		return nil, err
 	}
-	if !someFailAlone || !r.Scope.back.applies {
+	if !c.metFailing || !r.Scope.back.applies {
 		return ids, nil
+	}
+	if r.Limit == 0 { // the back of the line is for free workers only
+		return nil, nil
 	}
 	due, c.failAlone, err = tx.frontFirst(r.Scope, kinds, r.Limit)
 	if err != nil {

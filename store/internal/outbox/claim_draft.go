@@ -51,8 +51,8 @@ func (tx *Tx) claimAmong(c *Claim, ids []int64, r ClaimRequest) error {
 	if err != nil {
 		return err
 	}
-	c.chosen = ids[:min(len(ids), r.Limit)]
-	args := []any{engine.IDList(ids), r.Token, r.Holder, max(1, r.Lease.Milliseconds()), tx.now, seq, tx.now + LongestWait.Milliseconds(), r.Limit}
+	c.chosen = ids[:min(len(ids), c.most)]
+	args := []any{engine.IDList(ids), r.Token, r.Holder, max(1, r.Lease.Milliseconds()), tx.now, seq, tx.now + LongestWait.Milliseconds(), c.most}
 	err = tx.sql.Later(sqlClaimAmong, args, func(scan func(...any) error) error {
 		c.Tickets = append(c.Tickets, Ticket{})
 		return scanClaimed(scan, &c.Tickets[len(c.Tickets)-1])

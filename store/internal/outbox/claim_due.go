@@ -17,9 +17,11 @@ const SQLPendingTypes = `/*SQLite*/ WITH RECURSIVE kinds(kind) AS (
 	OR (SELECT due_at FROM outbox WHERE status = 'pending' AND effect_type = kind AND due_at > 0 ORDER BY due_at LIMIT 1) > 0 ORDER BY kind*/`
 
 // The oldest new tickets of a type: they lie in id order at due_at = 0 in outbox_pending.
-const sqlNew = `SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
-	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/` + andAdmitted + `
-	ORDER BY id LIMIT $2`
+const (
+	fromNew = `FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
+	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/` + andAdmitted
+	sqlNew = `SELECT id ` + fromNew + ` ORDER BY id LIMIT $2`
+)
 
 // The tickets whose due time has passed longest ago, and backoffs that end more than LongestWait ahead.
 const sqlDelayed = `SELECT id FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andAdmitted + `

@@ -29,10 +29,13 @@ const sqlRaiseFloors = `SELECT /*SQLite*/ NULL /*PostgreSQL raise_floors()*/`
 
 // raiseFloors lets a server's claims skip finished tickets. It does so about once in 500 claimed ones.
 func (tx *Tx) raiseFloors(claimed []int64) error {
-	due := tx.db.OnServer() && slices.ContainsFunc(claimed, func(id int64) bool { return id%500 == 0 })
-	if !due {
+	if !tx.db.OnServer() || !floorsMayLag(claimed) {
 		return nil
 	}
 	_, err := tx.sql.Exec(sqlRaiseFloors)
 	return err
+}
+
+func floorsMayLag(claimed []int64) bool {
+	return slices.ContainsFunc(claimed, func(id int64) bool { return id%500 == 0 })
 }

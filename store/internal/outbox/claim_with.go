@@ -51,48 +51,93 @@ var errClaimApart = errors.New("this claim needs a transaction of its own")
 // what is left of its choice.
 const apartFor = 2 * time.Second
 
-func (db *DB) mustClaimApart(r ClaimRequest) bool {
+func (db *DB) mustClaimApart() bool {
 	overtaken := db.overtakenAt.Load()
 	contested := overtaken != nil && time.Since(*overtaken) < apartFor
-	return contested || len(r.Void) > 0 || db.floorsInDoubt(db.Now().UnixMilli())
+	return contested || db.floorsInDoubt(db.Now().UnixMilli())
 }
 
 // ClaimWith claims tickets and runs with in the same transaction, also if it has claimed none. with may begin
 // the attempts of the claim's tickets, and after that end other tickets. It must not change the claim's tickets before
 // their attempts, since their rows are read only once. It is a draft with the given keys.
 //
+// A claim by r.Template gets its tickets only with its commit. with then runs before it, and is given an empty claim.
+//
 // It searches for no faulty ticket and frees no lease. After any error but an unknown outcome, nothing was written, and
 // DB.Claim may still succeed.
 func ClaimWith(ctx context.Context, db *DB, r ClaimRequest, keys []string, with func(*Tx, Claim) error) (Claim, error) {
-	if db.mustClaimApart(r) {
+	byTemplate := db.mayClaimByTemplate(r)
+	if r.Announced && !byTemplate {
+		engine.Poll(ctx, db.file)
+	}
+	if len(r.Void) > 0 || (!byTemplate && db.mustClaimApart()) {
 		return Claim{}, errClaimApart
 	}
 	if r.Token == "" {
 		r.Token = NewToken()
 	}
 	engine.AdmitArrivals(ctx, db.file)
-	made, began := readClocks(db.opt.Boot), time.Now()
-	var c Claim
-	var wasSure bool
-	err := db.UpdateDraft(ctx, keys, func(tx *Tx) error {
-		tx.claimBegan = began
-		tx.claiming = newClaiming(r)
-		wasRefused := wasSure && tx.sql.Drafted()
-		if wasRefused {
-			tx.giveWay(&c, made)
-		} else if err := tx.readClaim(&c, made); err != nil {
-			return err
-		}
-		tx.sql.WhenSure(func() { wasSure = true })
-		if err := with(tx, c); err != nil {
-			return err
-		}
-		return tx.markClaiming()
-	})
+	j := joinedClaim{request: r, with: with, made: readClocks(db.opt.Boot), began: time.Now(), byTemplate: byTemplate}
+	j.template.request = r
+	err := db.UpdateDraft(ctx, keys, j.run)
+	rowsWereLost := err != nil && j.template.committed
+	if rowsWereLost && j.template.readAgain(ctx, db, j.claim) == nil {
+		err = nil
+	}
 	if err != nil {
 		return Claim{}, err
 	}
-	return c, nil
+	if j.template.committed {
+		j.template.fill(db, &j.claim)
+	}
+	return j.claim, nil
+}
+
+// joinedClaim is the state of a ClaimWith, whose transaction may run several times.
+type joinedClaim struct {
+	request    ClaimRequest
+	with       func(*Tx, Claim) error
+	made       reading
+	began      time.Time
+	byTemplate bool // it is tried first
+
+	claim    Claim
+	template templateClaim
+	wasSure  bool // a run of the general claim has gone to the server
+}
+
+func (j *joinedClaim) run(tx *Tx) error {
+	tx.claimBegan = j.began
+	// A draft whose statement has failed runs under the lock, and there the general claim does better.
+	if !j.byTemplate || !tx.sql.Drafted() {
+		return j.runGeneral(tx)
+	}
+	mayGo, err := j.template.open(tx, &j.claim, j.made)
+	if err != nil {
+		return err
+	}
+	if !mayGo {
+		return j.runGeneral(tx)
+	}
+	if err := j.with(tx, j.claim); err != nil {
+		return err
+	}
+	return j.template.write(tx, j.claim)
+}
+
+func (j *joinedClaim) runGeneral(tx *Tx) error {
+	tx.claiming = newClaiming(j.request)
+	wasRefused := j.wasSure && tx.sql.Drafted()
+	if wasRefused {
+		tx.giveWay(&j.claim, j.made)
+	} else if err := tx.readClaim(&j.claim, j.made); err != nil {
+		return err
+	}
+	tx.sql.WhenSure(func() { j.wasSure = true })
+	if err := j.with(tx, j.claim); err != nil {
+		return err
+	}
+	return tx.markClaiming()
 }
 
 // giveWay leaves the claim empty, since another relay wants the same tickets. Wake has the caller try again, by DB.Claim.
@@ -124,6 +169,9 @@ func (tx *Tx) readClaim(c *Claim, made reading) error {
 		return err
 	}
 	if _, err := tx.drawAttempts(r.Token, ids); err != nil { // now, so that a draft needs no further round trip
+		return err
+	}
+	if err := tx.reconsiderTemplate(*c, r, ids); err != nil {
 		return err
 	}
 	if err := tx.sql.AwaitAnswers(); err != nil {

@@ -27,6 +27,8 @@ type DB struct {
 	floorsChecked atomic.Int64              // see checkFloors
 	contested     atomic.Bool               // another relay took tickets of the last draft of a claim
 	overtakenAt   atomic.Pointer[time.Time] // when that last happened to a ClaimWith
+	floorsLag     atomic.Bool               // the next claim by template raises them
+	targets       sync.Map                  // a *targetState by name
 
 	digests engine.DigestCache
 	skipped skipList
@@ -39,6 +41,20 @@ type DB struct {
 	movedIn     atomic.Bool
 	grounded    atomic.Pointer[Grounding]
 	verdict     atomic.Pointer[verdict] // see DamageOf
+}
+
+// targetState is what a process remembers of a real target from one claim to the next.
+type targetState struct {
+	needsGeneral atomic.Bool  // its latest tickets did not fit its template
+	halts        atomic.Int64 // see Claim.Interrupted
+}
+
+func (db *DB) stateOf(target string) *targetState {
+	state, known := db.targets.Load(target)
+	if !known {
+		state, _ = db.targets.LoadOrStore(target, &targetState{})
+	}
+	return state.(*targetState)
 }
 
 // Open is [engine.Open], and notes the signs by which MoveIn tells a copy from the original.

@@ -60,6 +60,8 @@ type OrderSQL struct {
 	InGap   string // whether the original of a restored file may have known the order before the epoch e
 	OfOrder string // whether the ticket's aggregate is an order of the shop
 	Private string // personal data for the request as a JSON object, or the empty text
+
+	StepIsHeld string // whether the ticket is a step that its run does not simply let go
 }
 
 // The places of those expressions in a statement, each with its answer in an outbox by itself.
@@ -68,6 +70,7 @@ const (
 	orderInGap   = `/* in gap */ outbox.seq < e.seq`
 	ofOrder      = `/* of order */ FALSE`
 	orderPrivate = `/* private */ ''`
+	stepIsHeld   = `/* step is held */ FALSE`
 )
 
 // Fill puts the expressions into a statement.
@@ -76,6 +79,7 @@ func (o OrderSQL) Fill(text string) string {
 		return text
 	}
 	text = strings.ReplaceAll(text, orderPrivate, o.Private)
+	text = strings.ReplaceAll(text, stepIsHeld, o.StepIsHeld)
 	text = strings.ReplaceAll(text, ofOrder, o.OfOrder)
 	return strings.ReplaceAll(strings.ReplaceAll(text, orderRefs, o.Refs), orderInGap, o.InGap)
 }

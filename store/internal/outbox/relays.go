@@ -51,6 +51,17 @@ func NotePass(tx *Tx, holder string, after time.Duration) error {
 	return tx.sql.Do(sqlNotePass, holder, os.Getpid(), tx.now, after.Milliseconds())
 }
 
+// noteBusyPass is NotePass for a claim. On a server even a statement that changes nothing takes time under the write lock, so
+// there it is sent once a second.
+func (tx *Tx) noteBusyPass(holder string) error {
+	last, hasPassed := tx.db.passes.Load(holder)
+	inSameSecond := hasPassed && last.(int64)/1000 == tx.now/1000
+	if tx.db.OnServer() && inSameSecond {
+		return nil
+	}
+	return NotePass(tx, holder, BusyNoteAfter)
+}
+
 // A few steps for each type in outbox_pending, and one each in outbox_backoff and outbox_processing.
 const sqlNothingWaits = `SELECT NOT EXISTS (SELECT 1 FROM (` + SQLPendingTypes + `) AS types
 		WHERE (SELECT min(due_at) FROM outbox WHERE status = 'pending' AND effect_type = kind) <= $1)
@@ -109,6 +120,7 @@ func (tx *Tx) Pause(paused bool, who string) error {
 	action := "relay resumed"
 	if paused {
 		action = "relay paused"
+		tx.noteHaltOfAll()
 	}
 	return tx.Log(who, action, "", "")
 }

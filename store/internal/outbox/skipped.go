@@ -61,6 +61,18 @@ func (l *skipList) without(ids []int64, at time.Time) []int64 {
 	return slices.DeleteFunc(ids, func(id int64) bool { return l.tickets[id].until.After(at) })
 }
 
+// at lists the tickets whose pause lasts beyond a moment.
+func (l *skipList) at(moment time.Time) (ids []int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for id, s := range l.tickets {
+		if s.until.After(moment) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 // unskipped removes the skipped tickets from ids.
 func (tx *Tx) unskipped(ids []int64) []int64 {
 	if tx.claimBegan.IsZero() {

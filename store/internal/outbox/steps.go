@@ -19,6 +19,8 @@ const tellsItsRun = `cause_args = cause_args`
 
 // Conditions on a row of outbox. For an EXISTS, PostgreSQL might hash the whole table.
 const (
+	// isStep is IsStepKey.
+	isStep = `(substr(outbox.idempotency_key, 1, 13) = 'comanda.step:')`
 	// StepIsInDoubt selects the tickets with a send whose outcome is unknown.
 	StepIsInDoubt = `(SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + ` LIMIT 1) IS NOT NULL`
 	// StepHasHappened selects the tickets whose effect is known to have happened, whatever their state.

@@ -13,6 +13,7 @@ func (tx *Tx) pause(name, by string, why Why, credential any) (int64, error) {
 	if err := FollowClock(tx); err != nil {
 		return 0, err
 	}
+	tx.noteHalt(name)
 	return tx.sql.Exec(sqlPauseTarget, why.after(name, by, tx.now, credential)...)
 }
 
@@ -67,6 +68,7 @@ func (tx *Tx) HoldTarget(name string, waitMS int64) error {
 	if err != nil {
 		return err
 	}
+	tx.noteHalt(name)
 	_, err = tx.sql.Exec(sqlHold, name, until, tx.now+LongestWait.Milliseconds(), tx.now)
 	return err
 }

@@ -159,6 +159,7 @@ const sqlSetStanding = `UPDATE targets SET missed = $2, risked = $3, unsent = $4
 // changeStanding brings a target's row from what it was to what a verdict says.
 func (tx *Tx) changeStanding(was Target, is blame.Target, try Try) error {
 	if is.Failing() {
+		tx.noteHalt(was.Name)
 		// The times of its troubles are about to be written, so they must be by today's clock.
 		if err := FollowClock(tx); err != nil {
 			return err

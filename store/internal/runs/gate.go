@@ -8,8 +8,15 @@ type StepGate struct {
 	Stopped bool // the run is rolled back, and the ticket is no undo
 }
 
-const sqlStepFacts = `SELECT r.held = 1, s.undo = 0 AND r.state IN ('rolling_back', 'rolled_back', 'cancelled'), s.refusal_is_final = 1
+const (
+	isStopped    = `s.undo = 0 AND r.state IN ('rolling_back', 'rolled_back', 'cancelled')`
+	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, s.refusal_is_final = 1
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
+
+	// StepIsHeld selects the rows of outbox for which AskStepGate would not return the zero value.
+	StepIsHeld = `coalesce((SELECT (SELECT r.held = 1 OR ` + isStopped + ` FROM runs AS r WHERE r.id = s.run_id)
+	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
+)
 
 // AskStepGate is called in the transaction that begins a send. It costs a ticket that is no step nothing.
 func (tx *Tx) AskStepGate(t outbox.Ticket) (StepGate, error) {

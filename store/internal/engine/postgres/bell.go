@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -48,8 +49,9 @@ const (
 
 // Listener is the one who polls for arrivals. All fields are required.
 type Listener struct {
-	Poll        func()          // asks for a poll, and does not block
-	Unheard     <-chan struct{} // a poll that Poll had not asked for has found tickets
+	Poll        func()                                   // asks for a poll, and does not block
+	Offer       func(effectType string) (willClaim bool) // may take the place of a poll, and does not block
+	Unheard     <-chan struct{}                          // a poll that Poll had not asked for has found tickets
 	LongestRest time.Duration
 	Working     *atomic.Bool // FollowBell keeps it true while notifications are known to arrive
 }
@@ -60,6 +62,7 @@ type bell struct {
 	server  *Server
 	conn    *Conn
 	rung    bool      // since it was last armed
+	rungFor string    // the type of the ticket that has rung it, if that is known
 	heardAt time.Time // of the last notification of any kind
 }
 
@@ -108,10 +111,12 @@ func (s *Server) newBell(l Listener) *bell {
 func (b *bell) onNotification(_ *pgconn.PgConn, n *pgconn.Notification) {
 	b.heardAt = time.Now()
 	b.Working.Store(true)
-	switch n.Payload {
-	case arrivalPayload:
+	effectType, isArrival := strings.CutPrefix(n.Payload, arrivalPrefix)
+	switch {
+	case isArrival:
 		b.rung = true
-	case probePayload, b.server.name: // neither is news to this process
+		b.rungFor = effectType
+	case n.Payload == probePayload, n.Payload == b.server.name: // neither is news to this process
 	default:
 		b.Poll()
 	}
@@ -125,6 +130,7 @@ func (b *bell) follow(ctx context.Context) error {
 	known := int64(math.MaxInt64) // the count before the last rest
 	for {
 		b.rung = false
+		b.rungFor = ""
 		answer, err := b.conn.one(ctx, sqlArm, known)
 		if err != nil {
 			return err
@@ -135,7 +141,9 @@ func (b *bell) follow(ctx context.Context) error {
 			if err := b.wait(ctx); err != nil {
 				return err
 			}
-			b.Poll()
+			if !b.Offer(b.rungFor) {
+				b.Poll()
+			}
 			known, count = 0, 1
 		}
 		rest := max(leastRest, restPerTicket*time.Duration(count-known))

@@ -30,6 +30,7 @@ const (
 type Draft struct {
 	Numbers
 	Alone    bool // its statements are not mixed with those of other drafts
+	Admits   bool // its commit admits the arrivals first
 	Thorough bool // every result is rehearsed, after all the writes before it: a trigger may change any table
 
 	guesses *Guesses
@@ -70,6 +71,7 @@ func NewDraft(g *Guesses) *Draft {
 func (d *Draft) Restart() {
 	d.steps, d.writes, d.settled, d.open, d.hint, d.Alone = d.steps[:0], d.writes[:0], 0, 0, nil, false
 	d.openWrite = false
+	d.Admits = false
 }
 
 // Outdate drops the answers too.

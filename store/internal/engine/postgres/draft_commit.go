@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -32,12 +33,16 @@ func (w *Writer) MayDraft() bool {
 	return w.connected() && w.compared == w.session && w.standing != "" && w.recorded == w.Timeline && !w.Unsettled()
 }
 
-// addLock begins a batch's transaction, and returns the place of the statement that reads the newest commit.
-func (w *Writer) addLock(b *batch, token int64) int {
+// addLock begins a batch's transaction, and returns the place of the statement that reads the newest commit. An admission
+// comes just before that one, so the drafts' sequence numbers follow those of the admitted tickets.
+func (w *Writer) addLock(b *batch, token int64, admits bool) int {
 	waits := min(draftWaits, w.server.config.BusyTimeout/5)
 	b.add(Statement{Text: `BEGIN`})
 	b.add(Statement{sqlWaitFor, []any{strconv.FormatInt(max(1, waits.Milliseconds()), 10)}})
 	b.add(Statement{Text: sqlLock})
+	if admits {
+		b.add(Statement{Text: sqlAdmit})
+	}
 	b.add(Statement{sqlDraftHead, []any{w.standing, w.newest, ^token}})
 	return len(b.statements) - 1
 }
@@ -59,6 +64,8 @@ type Committed struct {
 	Wrote bool
 	Seq   int64 // the last number of the sequence, if the drafts took any and it is known
 	Late  error // why the results of Late statements are missing
+
+	Admitted int64 // tickets of other programs
 }
 
 // CommitDrafts sends the lock, sure drafts and COMMIT in one round trip. After an error nothing was written, unless its
@@ -66,7 +73,8 @@ type Committed struct {
 func (w *Writer) CommitDrafts(ctx context.Context, drafts []*Draft, counts Counts) (done Committed, err error) {
 	own := commit{token: rand.Int64(), Counts: counts}
 	c := composer{texts: w.wordings, before: map[*Draft]int64{}}
-	head := w.addLock(&c.batch, own.token)
+	admits := slices.ContainsFunc(drafts, func(d *Draft) bool { return d.Admits })
+	head := w.addLock(&c.batch, own.token, admits)
 	if err := c.addDrafts(drafts); err != nil {
 		return done, err
 	}
@@ -77,6 +85,9 @@ func (w *Writer) CommitDrafts(ctx context.Context, drafts []*Draft, counts Count
 		appended := all[len(c.statements)-1]
 		w.newest, own.id = all[head].number(0), appended.number(0)
 		c.deliver(all)
+		if admits {
+			done.Admitted = all[head-1].number(0)
+		}
 		if c.taken > 0 {
 			done.Seq = appended.number(1)
 		}

@@ -71,7 +71,7 @@ func (w *Writer) Rehearse(ctx context.Context, drafts []*Draft) error {
 		for i := range d.steps[:last+1] {
 			if s := &d.steps[i]; s.key.after > 0 && s.key.after <= d.settled && (s.asks || s.writes()) {
 				if len(b.statements) == reads {
-					w.addLock(&b, rand.Int64())
+					w.addLock(&b, rand.Int64(), false)
 				}
 				b.add(s.Statement, part{d, s})
 			}

@@ -18,8 +18,8 @@ const announceAfter = IdleAfter / 2
 
 // The payloads on the channel. Any other is the name of a process that announces work.
 const (
-	arrivalPayload = "" // of the schema's function note_arrival
-	probePayload   = "probe"
+	arrivalPrefix = "ticket:" // of the schema's function note_arrival; the ticket's type follows
+	probePayload  = "probe"
 )
 
 const (

@@ -1,0 +1,1 @@
+-- Only PostgreSQL builds requests in SQL, and notifies of a ticket's arrival.

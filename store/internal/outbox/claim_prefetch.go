@@ -1,0 +1,61 @@
+package outbox
+
+import (
+	"slices"
+
+	"comanda/store/internal/engine"
+)
+
+// A claim of an at-least-once effect may take tickets that have no worker yet. A crash leaves them in doubt, which in that mode
+// only means that they are sent.
+
+// mayBePrefetched selects an application's small tickets that were never claimed. A retry may be of a ticket that crashes the
+// process, and a step of a run or a ticket of an order must meet its gate just before its send.
+const mayBePrefetched = `(attempts = 0 AND ` + isSmall + ` AND NOT ` + isStep + ` AND NOT ` + ofOrder + `)`
+
+// prefetchFor is how many tickets a claim may take beyond its limit. The database's delivery mode decides, since during a
+// deploy the process may have another.
+func (r ClaimRequest) prefetchFor(delivery DeliveryMode) int {
+	if delivery != AtLeastOnce || !IsOwnEffect(r.Scope.target) {
+		return 0
+	}
+	return r.Prefetch
+}
+
+const sqlFirstNotToPrefetch = `SELECT id FROM outbox WHERE ` + isAmong + ` AND NOT ` + mayBePrefetched + ` ORDER BY ` + engine.Sorted + `id LIMIT 1`
+
+// cutPrefetch returns the first limit due tickets, and those after them up to the first that may not be prefetched. That one
+// is then the next to get a worker.
+func (tx *Tx) cutPrefetch(due []int64, limit int) ([]int64, error) {
+	if len(due) <= limit {
+		return due, nil
+	}
+	var first int64
+	found, err := tx.sql.Find(tx.db.orders.Fill(sqlFirstNotToPrefetch), []any{engine.IDList(due[limit:])}, &first)
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return due, nil
+	}
+	return due[:slices.Index(due, first)], nil
+}
+
+// Interrupted reports whether this process has paused the claim's target or the relay since the claim, or has found the target
+// failing. A prefetched ticket must then not be sent.
+func (c Claim) Interrupted() bool { return c.target != nil && c.target.halts.Load() != c.haltsBefore }
+
+// noteHalt interrupts the standing claims of a target once this transaction is committed.
+func (tx *Tx) noteHalt(target string) {
+	state := tx.db.stateOf(target)
+	tx.sql.OnCommit(func() { state.halts.Add(1) })
+}
+
+// noteHaltOfAll is noteHalt for every target.
+func (tx *Tx) noteHaltOfAll() {
+	tx.sql.OnCommit(func() {
+		for _, state := range tx.db.targets.Range {
+			state.(*targetState).halts.Add(1)
+		}
+	})
+}
