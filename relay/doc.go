@@ -25,6 +25,9 @@
 //   - No request leaves before its attempt, and a crash puts few in doubt: TestKillFindsEverySendAndFewDoubts.
 //   - A ticket of a set holds up no other: TestSlowRequestHoldsUpNoOtherResult, TestBrokenTicketOfASet.
 //   - Gate and fence hold for each ticket of a set: TestRefusedTicketOfASet, TestLostTicketOfASet.
+//   - On PostgreSQL a batch takes one round trip, and survives its loss: TestBatchTakesOneRoundTrip, TestTemplateClaimOutlivesALostResponse.
+//   - A prefetch keeps to pauses, order and rate: TestPauseStopsThePrefetch, TestOrderHoldsWithPrefetch, TestRateHoldsWithPrefetch.
+//   - A function that crashes the process is found behind a prefetch: TestCrashingCallIsFoundBehindAPrefetch.
 //   - A target's rate holds, also across a restart: TestRateHoldsInEveryWindow, TestRateHoldsAcrossARestart.
 //   - A success is written down however late it comes: TestLateSuccessAfterALostLease.
 //   - Offline is a state and no ticket's failure: TestThreeDaysOffline.
@@ -85,7 +88,13 @@
 //
 // On PostgreSQL such a transaction is refused whole if another relay takes one of its tickets. The process then makes its
 // claims apart for two seconds (store/internal/outbox/claim_with.go). One claim in ten seconds is apart there too, since it
-// checks the floors of the queue.
+// checks the floors of the queue. Neither concerns a claim by template, which chooses its tickets under the write lock
+// (store/internal/outbox/claim_template.go). It begins those that need no decision, and only claims the others. If these are the
+// most, or the first due ticket is large or suspect, the target's claims are general ones until their tickets would fit again.
+//
+// While an at-least-once lane prefetches, its results claim nothing. Its passes make all claims, each when half of the queue is
+// gone (relay/lane_room.go). A target whose timeout is under 2.5 s is not prefetched, since the wait comes out of that timeout.
+// Neither is one whose letters ask it something first, nor a function with a retry budget of 1.
 //
 // # News before a refund
 //

@@ -12,7 +12,7 @@ import (
 )
 
 // lane sends the tickets of one real target, so that a slow or offline target holds up no other. It claims tickets for
-// free workers only, so none queues while its lease runs.
+// free workers only, so none queues while its lease runs. lane_prefetch.go has the one exception.
 type lane struct {
 	remote       Remote
 	r            *Runner
@@ -20,6 +20,8 @@ type lane struct {
 	pace         *pacer
 	backoff      func(failures int64) time.Duration
 	workers      workers
+	prefetch     *prefetcher
+	announced    atomic.Bool   // a notification has told of a ticket for the next claim
 	poke         chan struct{} // a ticket may have become due
 	halted       atomic.Value  // the store.Halt of the last poll
 	pulse        pulse         // a beat for each pass that ended well
@@ -37,6 +39,7 @@ type lane struct {
 	freedAt      time.Time               // when it last searched for void leases; guarded by claiming
 
 	loads, begins, results *gathering
+	settles, returns       *gathering // of jobs without a worker: successes, and tickets that are given back
 }
 
 func newLane(r *Runner, remote Remote) *lane {
@@ -53,7 +56,10 @@ func newLane(r *Runner, remote Remote) *lane {
 		loads:    newGathering(remote.Concurrency),
 		begins:   newGathering(remote.Concurrency),
 		results:  newGathering(remote.Concurrency),
+		settles:  newGathering(mostPrefetched),
+		returns:  newGathering(mostPrefetched),
 	}
+	l.prefetch = newPrefetcher(remote, l.workers)
 	l.failedPasses.log = l.log
 	l.backoff = r.opt.Backoff
 	if hasOwnWaits {
@@ -85,7 +91,7 @@ func (l *lane) run(ctx context.Context, fell func(error)) {
 func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitGroup) wake.Next {
 	l.pulse.rouse()
 	slept := l.nap.Swap(nil)
-	l.foundDue.Store(slept != nil && slept.due.Load())
+	l.foundDue.Store(l.announced.Load() || (slept != nil && slept.due.Load()))
 	l.failing.Store(false)
 	started, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, running)
 	if ctx.Err() != nil {
@@ -93,6 +99,7 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	}
 	if err != nil {
 		l.backlog.Store(nil)
+		l.prefetch.drop()
 		l.failedPasses.failed(err)
 		l.failing.Store(true)
 		return wake.Pause(l.failedPasses.wait())
@@ -123,7 +130,7 @@ func (l *lane) limit() time.Duration {
 	return limit
 }
 
-// pass waits for a free worker and for the target's pace, claims at most limit tickets for the free workers, and starts
+// pass waits for room and for the target's pace, claims at most limit tickets for that room, and starts
 // them in running. polled is when the lane last polled: while claims come back full, once in voidEvery is enough.
 func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (started int, err error) {
 	mustPoll := time.Since(*polled) > voidEvery
@@ -139,16 +146,17 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	if err := l.resumePace(ctx); err != nil {
 		return 0, err
 	}
-	workers := l.takeWorkers(ctx, limit)
-	if workers == 0 {
+	inBacklog := !polled.IsZero()
+	room := l.takeRoom(ctx, limit, inBacklog)
+	if room.size() == 0 {
 		return 0, ctx.Err()
 	}
-	idle := workers
-	defer func() { l.workers.free(idle) }()
+	var n int
+	defer func() { l.freeRoom(room, n) }()
 
-	claim, err := l.claimBy(workers, func(want store.ClaimRequest) (claimed, error) { return l.freeAndClaim(ctx, want) })
-	n := len(claim.Tickets)
-	moreMayBeDue := n >= workers && !claim.Probe
+	claim, err := l.claimBy(room, func(want store.ClaimRequest) (claimed, error) { return l.freeAndClaim(ctx, want) })
+	n = len(claim.Tickets)
+	moreMayBeDue := n >= room.size() && !claim.Probe
 	if !moreMayBeDue {
 		*polled = time.Time{} // so the next pass polls
 	} else if mustPoll {
@@ -163,13 +171,13 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 		}
 		return 0, nil
 	}
-	idle -= n
 	sum.add(Tally{Claimed: n})
+	l.prefetch.enqueue(claim.jobs[min(n, room.workers):])
 	l.start(ctx, claim, sum, running)
 	return n, nil
 }
 
-// start gives each ticket of a claim to a worker.
+// start runs the job of each ticket of a claim.
 func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *sync.WaitGroup) {
 	l.r.opt.Crash("relay.claimed")
 	sends, cancel := l.r.graceful(ctx, claim.Claim)
@@ -181,7 +189,7 @@ func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *
 		running.Go(func() {
 			defer left.Done()
 			defer l.pokeAfterTicket(j)
-			defer l.freeWorkerOf(j)
+			defer l.freePlaceOf(j)
 			defer l.back.end(j)
 			sum.add(l.carry(sends, j))
 		})
@@ -191,12 +199,6 @@ func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *
 		cancel()
 		l.r.watch.Drop(claim.Token)
 	})
-}
-
-func (l *lane) freeWorkerOf(j *job) {
-	if !j.handedOn {
-		l.workers.free(1)
-	}
 }
 
 // pokeAfterTicket wakes this lane, since a worker is free and its ticket may be pending again, and those in which the
@@ -250,24 +252,6 @@ func (l *lane) logHalt(why store.Halt) {
 	case store.HaltNotReal:
 		l.log.Error("this target was made local; its effects are simulated in this file from now on")
 	}
-}
-
-// takeWorkers takes as many free workers as the pace allows now, at least one.
-func (l *lane) takeWorkers(ctx context.Context, limit int) (n int) {
-	if limit < 1 || !l.workers.take(ctx) {
-		return 0
-	}
-	if !l.pace.await(ctx) {
-		l.workers.free(1)
-		return 0
-	}
-	for n = 1; n < limit && l.workers.tryTake(); n++ {
-		if l.pace.take(1) == 0 {
-			l.workers.free(1)
-			return n
-		}
-	}
-	return n
 }
 
 // veil is a text for the log, without the secret path of the target's address.

@@ -10,7 +10,7 @@ import (
 )
 
 // A send needs three writes: claim, attempt and result. Where nothing is read in between, the attempt joins the claim. In a
-// backlog that claim joins the results which free its workers, so a whole set of tickets costs one commit. Tickets are
+// backlog that claim joins the results which free its workers, so a whole set of tickets costs one commit. Such tickets are
 // still claimed for free workers only, so a crash puts no more in doubt than there are workers.
 
 // claimed is a claim with a job for each of its tickets.
@@ -27,22 +27,26 @@ func withJobs(claim store.Claim) claimed {
 	return c
 }
 
-// claimBy has makeClaim claim up to limit tickets, and counts them. Their token stays in the watch until start drops it. The
-// caller has taken limit turns of the pace, and those that find no ticket are given back.
-func (l *lane) claimBy(limit int, makeClaim func(store.ClaimRequest) (claimed, error)) (c claimed, err error) {
+// claimBy has makeClaim claim tickets for the room, and counts them. Their token stays in the watch until start drops it. The
+// turns of the pace that find no ticket are given back.
+func (l *lane) claimBy(room room, makeClaim func(store.ClaimRequest) (claimed, error)) (c claimed, err error) {
 	taken := time.Now()
 	defer func() {
-		l.pace.giveBack(limit - len(c.jobs))
+		l.pace.giveBack(room.size() - len(c.jobs))
 		l.pace.claimed(len(c.jobs), taken)
 	}()
 	l.claiming.lock()
 	defer l.claiming.unlock()
-	want := l.r.newRequest(limit)
+	want := l.r.newRequest(room.workers)
+	want.Prefetch = room.spare
 	want.Scope = l.back.narrow(l.scope(), l.remote.Concurrency)
 	c, err = makeClaim(want)
 	if err != nil {
 		l.r.watch.Drop(want.Token)
 		return claimed{}, err
+	}
+	if c.Paused || c.Halted != store.NotHalted || c.Probe {
+		l.prefetch.drop()
 	}
 	if len(c.jobs) == 0 {
 		l.r.watch.Drop(want.Token)
@@ -56,9 +60,10 @@ func (l *lane) claimBy(limit int, makeClaim func(store.ClaimRequest) (claimed, e
 	return c, nil
 }
 
-// freeAndClaim is claim. Once in voidEvery it frees void leases in the same transaction.
+// freeAndClaim is claim. Once in voidEvery it frees void leases in the same transaction, unless a new ticket waits for it.
 func (l *lane) freeAndClaim(ctx context.Context, want store.ClaimRequest) (c claimed, err error) {
-	if time.Since(l.freedAt) <= voidEvery {
+	want.Announced = l.announced.Swap(false)
+	if want.Announced || time.Since(l.freedAt) <= voidEvery {
 		return l.claim(ctx, want)
 	}
 	err = l.r.withVoidLeases(ctx, func(void []store.VoidLease) (_ store.Claim, err error) {
@@ -86,8 +91,11 @@ func (l *lane) claim(ctx context.Context, want store.ClaimRequest) (claimed, err
 
 // claimAndBegin claims tickets, begins those that it can, and records the successes of earlier jobs, in one transaction.
 func (l *lane) claimAndBegin(ctx context.Context, want store.ClaimRequest, succeeded []*job) (claimed, error) {
+	want.Template = l.template()
 	var c claimed
-	_, err := l.r.opt.DB.ClaimWith(ctx, want, aggregatesOf(succeeded), func(tx *store.Tx, claim store.Claim) error {
+	var began time.Duration
+	committed, err := l.r.opt.DB.ClaimWith(ctx, want, aggregatesOf(succeeded), func(tx *store.Tx, claim store.Claim) error {
+		began = l.uptime()
 		c = withJobs(claim)
 		if err := l.beginWithClaim(ctx, tx, c); err != nil {
 			return err
@@ -103,7 +111,36 @@ func (l *lane) claimAndBegin(ctx context.Context, want store.ClaimRequest, succe
 	if err != nil {
 		return claimed{}, err
 	}
+	wentByTemplate := len(committed.Tickets) > len(c.jobs)
+	if wentByTemplate {
+		return l.withBegunJobs(committed, began), nil
+	}
 	return c, nil
+}
+
+// template is store.ClaimRequest.Template.
+func (l *lane) template() *store.Begin {
+	if l.remote.Template == nil || !l.beginsWithClaim() {
+		return nil
+	}
+	attempt := l.attempt(&job{letter: *l.remote.Template}, "send")
+	return &attempt
+}
+
+// withBegunJobs is withJobs for a claim by template, which has taken most of its tickets through steps 1 to 4 of send. began is
+// the uptime before it wrote their attempts.
+func (l *lane) withBegunJobs(claim store.Claim, began time.Duration) claimed {
+	c := withJobs(claim)
+	for _, j := range c.jobs {
+		attempt, past, isBegun := claim.Begun(j.ticket.ID)
+		if !isBegun {
+			continue
+		}
+		j.effect = l.r.opt.Effects[j.ticket.EffectType]
+		j.next = planned{step: step{do: stepSend}, past: past, attempt: attempt, at: began}
+		j.begunWithClaim = true
+	}
+	return c
 }
 
 // beginsWithClaim reports whether the lane's tickets need no read between their claim and their attempt.
@@ -180,14 +217,14 @@ type backlog struct {
 }
 
 // standingBacklog returns nil unless results may claim the next tickets. Once in voidEvery they leave that to a pass, which
-// also frees void leases and shows that the lane lives.
+// also frees void leases and shows that the lane lives. While tickets are prefetched, passes make all claims.
 func (l *lane) standingBacklog() *backlog {
 	b := l.backlog.Load()
 	if b == nil {
 		return nil
 	}
 	stopping := b.ctx.Err() != nil || l.r.closed.Load()
-	if stopping || time.Since(b.polled) > voidEvery {
+	if stopping || time.Since(b.polled) > voidEvery || l.prefetch.isActive() {
 		return nil
 	}
 	return b
@@ -205,7 +242,7 @@ func (l *lane) recordAndClaim(succeeded []*job) error {
 			return nil
 		}
 	}
-	return l.updateSet(succeeded, func(tx *store.Tx) error { return l.recordIn(tx, succeeded) })
+	return l.recordSet(succeeded)
 }
 
 // handOn records successes, claims as many tickets for their workers as the pace allows, and starts those.
@@ -215,7 +252,7 @@ func (l *lane) handOn(b *backlog, succeeded []*job) (recorded bool, err error) {
 	if workers == 0 {
 		return false, nil
 	}
-	c, err := l.claimBy(workers, func(want store.ClaimRequest) (claimed, error) { return l.claimAndBegin(b.ctx, want, succeeded) })
+	c, err := l.claimBy(room{workers: workers}, func(want store.ClaimRequest) (claimed, error) { return l.claimAndBegin(b.ctx, want, succeeded) })
 	if len(c.jobs) < workers || c.Probe {
 		l.backlog.CompareAndSwap(b, nil)
 	}
@@ -223,8 +260,9 @@ func (l *lane) handOn(b *backlog, succeeded []*job) (recorded bool, err error) {
 		return err == nil, err
 	}
 	for _, j := range ofLoop[:len(c.jobs)] {
-		j.handedOn = true
+		j.holds = neither
 	}
-	l.start(b.ctx, c, &tallies{}, b.running)
+	// The next set goes to the database first. It would otherwise wait for a processor behind all these sends.
+	b.running.Go(func() { l.start(b.ctx, c, &tallies{}, b.running) })
 	return true, nil
 }

@@ -42,7 +42,7 @@ func (l *lane) judgeAndRecord(j *job, reply store.Reply, interrupted bool) *end 
 func (l *lane) record(j *job) error {
 	plainSuccess := j.result.reply.Evidence == store.Happened && j.next.past.Unknown == 0 && !j.claim.Probe
 	if plainSuccess {
-		err := l.results.join(j, resultBytes(j), l.otherResultsIn(j), l.recordAndClaim)
+		err := l.recordInSet(j)
 		if err == nil {
 			return nil
 		}
@@ -52,6 +52,18 @@ func (l *lane) record(j *job) error {
 		// A held row is not awaited, since that would keep the worker for as long as another client likes.
 		return fileUnavailable(err) && !j.canSaveReplyAlone(err)
 	})
+}
+
+// recordInSet records a plain success together with others.
+func (l *lane) recordInSet(j *job) error {
+	if l.prefetch.passWorkerOn(j) {
+		return l.settles.join(j, 0, unforeseen, l.recordSet)
+	}
+	return l.results.join(j, resultBytes(j), l.otherResultsIn(j), l.recordAndClaim)
+}
+
+func (l *lane) recordSet(succeeded []*job) error {
+	return l.updateSet(succeeded, func(tx *store.Tx) error { return l.recordIn(tx, succeeded) })
 }
 
 // canSaveReplyAlone reports whether the job's reply is judged, and what has failed may be another row than its attempt's.

@@ -42,6 +42,21 @@ func (o lookout) ticketsMayBeDue() {
 	o.r.planner.ticketsMayBeDue()
 }
 
+// ticketArrived has the sleeping lane of a ticket type claim at once, if that takes it one round trip, and reports whether it
+// will. The lane then needs no look.
+func (o lookout) ticketArrived(effectType string) bool {
+	for _, l := range o.r.lanes {
+		halted, _ := l.halted.Load().(store.Halt)
+		isReady := l.nap.Load() != nil && halted == store.NotHalted
+		if l.remote.Name == effectType && l.remote.Template != nil && isReady {
+			l.announced.Store(true)
+			offer(l.poke)
+			return true
+		}
+	}
+	return false
+}
+
 // sleeper is a lane that was asleep when a look began.
 type sleeper struct {
 	lane *lane

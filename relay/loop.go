@@ -40,6 +40,8 @@ func (l *Loop) Run(ctx context.Context) error {
 	defer lanes.Wait()
 	if every := l.runner.opt.Listen; every > 0 {
 		job.Others = wake.AtOnce
+		db.OnArrival(l.runner.lookout.ticketArrived)
+		defer db.OnArrival(nil)
 		lanes.Go(func() { _, _ = db.Listen(ctx, every) }) // it fails when the file is closed, or the loop has ended
 	}
 	for _, lane := range l.runner.lanes {

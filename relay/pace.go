@@ -85,7 +85,14 @@ const lateClaim = 50 * time.Millisecond
 // claimed follows a claim of n tickets whose turns were taken by the time taken. If it has had to wait for the database,
 // those turns move to the present. Otherwise the next window's requests would follow too closely.
 func (p *pacer) claimed(n int, taken time.Time) {
-	if p.burst == 0 || time.Since(taken) < lateClaim {
+	if time.Since(taken) >= lateClaim {
+		p.postpone(n, taken)
+	}
+}
+
+// postpone moves the last n turns that were taken by the time taken to the present.
+func (p *pacer) postpone(n int, taken time.Time) {
+	if p.burst == 0 {
 		return
 	}
 	p.mu.Lock()

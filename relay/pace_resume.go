@@ -15,9 +15,13 @@ func (l *lane) resumePace(ctx context.Context) error {
 	if l.pace.burst == 0 || l.pace.resumed.Load() {
 		return nil
 	}
+	var lag time.Duration // of a request behind its attempt's row
+	if l.remote.mayPrefetch() {
+		lag = longestQueued
+	}
 	var ages []time.Duration
 	err := l.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-		ages, err = tx.RecentRequests(l.remote.Name, l.pace.window, l.pace.burst)
+		ages, err = tx.RecentRequests(l.remote.Name, l.pace.window+lag, l.pace.burst)
 		return err
 	})
 	if store.IsDamage(err) { // a bad page must not stop the lane, and the rate is kept if every turn counts as just taken
@@ -26,6 +30,9 @@ func (l *lane) resumePace(ctx context.Context) error {
 	}
 	if err != nil {
 		return fmt.Errorf("read the target's recent requests: %w", err)
+	}
+	for i, age := range ages {
+		ages[i] = max(0, age-lag)
 	}
 	l.pace.resume(ages)
 	return nil

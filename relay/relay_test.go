@@ -24,6 +24,10 @@ func TestMain(m *testing.M) {
 		fmt.Println("not killed:", dieBeforeSends(path))
 		os.Exit(1)
 	}
+	if path := os.Getenv(crashingCallVar); path != "" {
+		fmt.Println("not killed:", callUntilKilled(path))
+		os.Exit(1)
+	}
 	os.Exit(m.Run())
 }
 

@@ -62,6 +62,14 @@ type Remote struct {
 	// the transaction that claims a ticket, which saves a commit.
 	PlainLetters bool
 
+	// Template is nil unless the client's letters differ only in a plain key and the body, and the effect's Check accepts any
+	// JSON that such a body can be made of. On PostgreSQL the claim then stores them by itself, which saves two round trips.
+	Template *store.Letter
+
+	// LettersAskNothing says that the client's Letter makes no request. It may then run before its ticket has a worker, so
+	// the tickets of an at-least-once effect can be prefetched.
+	LettersAskNothing bool
+
 	// Renewable is nil unless the credential can change while the process runs. It then takes the place of Credential.
 	Renewable Renewable
 

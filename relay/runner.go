@@ -109,6 +109,7 @@ func (r *Runner) Stopped() <-chan struct{} {
 			_ = r.lockLocal(context.Background()) // it fails only when its context ends
 			for _, l := range r.lanes {
 				l.workers.takeAll()
+				l.prefetch.spare.takeAll()
 			}
 		}()
 	})

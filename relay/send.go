@@ -44,7 +44,9 @@ type job struct {
 
 	begunWithClaim bool // its claim's transaction has taken it through steps 1 to 4
 	tried          bool // a request of it has shown how its target is
-	handedOn       bool // its worker has gone to a ticket that was claimed with its result
+
+	holds  holding
+	queued *queued // nil unless it was prefetched, and may still be in the queue
 }
 
 // send takes a claimed ticket to its real target, and returns how the job has ended. The process may die between any two
@@ -89,6 +91,10 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 		}
 	}
 
+	if !l.awaitWorker(j) {
+		return l.giveBack(j)
+	}
+
 	// 5. Send the letter once, with no transaction open. The timeout counts from before the attempt was written, so the
 	// attempt's row bounds the time in which bytes can leave.
 	timeLeft := l.remote.Timeout - (l.uptime() - j.next.at)
@@ -102,6 +108,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	letter.Attempt = int(l.remote.failedTries(j.ticket, j.next.past)) + 1
 	reply := l.remote.Client.Send(sending, letter)
 	j.answeredIn = time.Since(began)
+	l.prefetch.observe(j, l.remote.policy(j.next.past))
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), j.answeredIn)
 	l.r.opt.Crash("effect.after_send")
 	reply = reply.Hiding(j.outgoing.Hide)

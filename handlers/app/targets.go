@@ -93,6 +93,7 @@ func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remo
 		if i >= 0 {
 			r.Address = store.InCode
 			r.Client = caller{a.env.Funcs[i]}
+			r.LettersAskNothing = true
 			r.RateSetting = fmt.Sprint("app.Func.Rate = ", t.Rate)
 		} else if err := a.addHTTP(&r, t); err != nil {
 			return nil, err
@@ -117,7 +118,8 @@ func (a *Appliance) addHTTP(r *relay.Remote, t settings.TargetConfig) error {
 		a.credentials = append(a.credentials, c)
 	}
 	client.Heard = a.versions.Add(t.Table().Version(t.Name))
-	r.Client = a.network.Target(client)
+	sender := a.network.Target(client)
+	r.Client = sender
 	r.Address = store.Address(t.URL)
 	r.Credential = t.Presents()
 	r.RateSetting = t.SettingWith("rate", rateText(t.Rate))
@@ -128,6 +130,10 @@ func (a *Appliance) addHTTP(r *relay.Remote, t settings.TargetConfig) error {
 	r.LookupGrace = t.LookupGrace
 	r.PendingFor = t.PendingFor
 	r.PlainLetters = t.Dialect == nil || t.Dialect.Plain()
+	r.LettersAskNothing = t.Dialect == nil || (t.Dialect.At.Ask == "" && t.Dialect.At.Also == "" && t.Dialect.Config.Paths == "")
+	if t.Effect && r.PlainLetters {
+		r.Template = sender.Template()
+	}
 	if t.Dialect != nil {
 		r.CanFollow = t.Dialect.At.Follow != ""
 		r.Knows = t.Dialect.Knows

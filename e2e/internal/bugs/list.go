@@ -118,7 +118,7 @@ var All = []Bug{
 		"OLD; if j.begunWithClaim && BUG { l.remote.Client.Send(ctx, j.next.attempt.Letter) }",
 		onBothDatabases(Test{"relay", "TestKillFindsEverySendAndFewDoubts"})),
 	change("a set begins more tickets than there are workers", "relay/lane_claim.go", "c, err = makeClaim(want)",
-		"if BUG { want.Limit++ }; OLD; if len(c.jobs) > limit && BUG { c.jobs, c.Tickets = c.jobs[:limit], c.Tickets[:limit] }",
+		"if BUG { want.Limit++ }; OLD; if n := room.size(); len(c.jobs) > n && BUG { c.jobs, c.Tickets = c.jobs[:n], c.Tickets[:n] }",
 		onBothDatabases(Test{"relay", "TestKillBetweenAttemptsAndSends"})),
 	change("a set sends the ticket that the gate has refused", "relay/lane_begin.go", "if j.next.do == stepSend {",
 		"if j.next.do == stepStop && len(jobs) > 1 && BUG { j.next.do = stepSend }; OLD",
@@ -139,6 +139,23 @@ var All = []Bug{
 		byTests(Test{"relay", "TestSetIsNotRecordedAfterAFailover"})),
 	change("a set is begun with a failure's result", "relay/lane_result.go", "if plainSuccess", "OLD || BUG",
 		onBothDatabases(Test{"relay", "TestNoTicketIsBegunWithAFailure"})),
+
+	// Claims by template, and prefetch.
+	change("a claim by template ignores a pause", "store/internal/outbox/claim_template.go", "if !isOrdinary || !hasOwnTypeOnly || !leaseOutlastsSend",
+		"if c.Halted == HaltPaused && BUG { isOrdinary = true }; OLD",
+		byTests(Test{"relay", "TestTemplateClaimKeepsToTheTarget"})),
+	change("a claim by template begins a ticket that was tried", "store/internal/outbox/claim_template.go", "if row.attempt != 0 {",
+		"if row.attempt == 0 && BUG { row.attempt = row.ID }; OLD",
+		byTests(Test{"relay", "TestTemplateClaimLeavesDecisionsToTheRelay"})),
+	change("a claim by template is not read again after a lost response", "store/internal/outbox/claim_with.go", "err != nil && j.template.committed", "OLD && !BUG",
+		byTests(Test{"relay", "TestTemplateClaimOutlivesALostResponse"})),
+	change("the default mode is prefetched", "store/internal/outbox/claim_prefetch.go", "delivery != AtLeastOnce", "(OLD && !BUG)",
+		onBothDatabases(Test{"store/internal/outbox", "TestPrefetchTakesOnlyWhatMayWait"})),
+	change("a prefetched ticket outlives a pause", "relay/lane_prefetch.go", "j.claim.Interrupted()", "(OLD && !BUG)",
+		onBothDatabases(Test{"relay", "TestPauseStopsThePrefetch"})),
+	change("a prefetched ticket is given back unfenced", "relay/lane_prefetch.go", "if _, err := tx.Release(token, byToken[token]); err != nil {",
+		"if now, _ := tx.Ticket(byToken[token][0]); now.ClaimToken != nil && BUG { byToken[*now.ClaimToken] = byToken[token]; token = *now.ClaimToken }; OLD",
+		onBothDatabases(Test{"relay", "TestGivingBackIsFenced"})),
 
 	// The guards.
 	guard("unique-key", "WithUniqueKey", SeenBy{Proof: &Proof{

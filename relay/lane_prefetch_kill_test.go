@@ -1,0 +1,102 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+
+	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
+	"comanda/store/testrun"
+)
+
+// crashingCallVar gives a child process the database for callUntilKilled.
+const crashingCallVar = "RELAY_TEST_CRASHING_CALL"
+
+const (
+	crashingBudget = 3
+	beforeCrashing = 30 // tickets, after which the lane prefetches
+)
+
+// crashingFunction is an at-least-once function with one worker.
+func crashingFunction(g *gateway) Remote {
+	remote := prefetching(g, 1)
+	remote.Address = store.InCode
+	remote.PlainLetters = false
+	remote.RetryBudget = crashingBudget
+	return remote
+}
+
+// callUntilKilled runs a relay whose function kills the process when it gets the payload "kills". In the first process it waits
+// until other tickets are prefetched. If it returns, it has failed.
+func callUntilKilled(path string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	db, err := store.Open(ctx, path, store.Options{Readers: 1, Synchronous: "OFF"})
+	if err != nil {
+		return err
+	}
+	holder, err := db.NewHolder(ctx, 1)
+	if err != nil {
+		return err
+	}
+	g := newGateway()
+	g.set(func(_ context.Context, l store.Letter) store.Reply {
+		if string(l.Body) != `test "kills"` {
+			return g.perform(l)
+		}
+		// Earlier successes are recorded first, so that the count of the tickets in doubt is the prefetch.
+		const ready = `SELECT 1 WHERE (SELECT count(*) FROM ledger) = $1 AND (SELECT count(*) FROM attempts) > $1 + 1`
+		for ctx.Err() == nil {
+			answer, _ := db.Query(ctx, ready, beforeCrashing) // an error has no rows
+			if len(answer.Rows) > 0 {
+				deaths["killed"]()
+			}
+			time.Sleep(time.Millisecond)
+		}
+		return timedOut
+	})
+	schedule, err := ParseSchedule("@every 1s")
+	if err != nil {
+		return err
+	}
+	r := NewRunner(Options{DB: db, Holder: holder, Workers: 1, Remotes: []Remote{crashingFunction(g)},
+		Effects: Effects{"test": checked(func(string) error { return nil })}})
+	return errors.Join(NewLoop(r, schedule).Run(ctx), ctx.Err())
+}
+
+// The kill leaves the prefetched tickets in doubt too. They are not prefetched again, so further crashes count against the
+// guilty one alone.
+func TestCrashingCallIsFoundBehindAPrefetch(t *testing.T) {
+	testrun.Slow(t, "starts several processes")
+	const tickets, guilty = beforeCrashing + 10, beforeCrashing + 1
+	db, g := storetest.New(t, store.Options{Synchronous: "OFF"}), newGateway()
+	markAtLeastOnce(t, db, store.InCode, false)
+	put(t, db, tickets)
+	setTicket(t, db, `payload = '"kills"'`, guilty)
+	for crash := 1; crash <= crashingBudget; crash++ {
+		child := exec.CommandContext(t.Context(), os.Args[0])
+		child.Env = append(os.Environ(), crashingCallVar+"="+pgtest.Address(t, db.Path()))
+		out, err := child.CombinedOutput()
+		calls := numberOf(t, db, fmt.Sprint(`SELECT count(*) FROM attempts WHERE outcome IS NULL AND ticket_id = `, guilty))
+		if calls != int64(crash) {
+			t.Fatalf("%d calls have not ended after %d processes: %v %s", calls, crash, err, out)
+		}
+	}
+
+	r := remoteRunner(t, db, crashingFunction(g))
+	testrun.Await(t, "all tickets to end", func() bool {
+		runOnce(t, r)
+		c := counts(t, db)
+		return c.Done+c.Review == tickets
+	})
+	if got := ticket(t, db, guilty); got.Status != store.StatusReview || counts(t, db).Review != 1 {
+		t.Errorf("the ticket that crashes is %s, and %d are in review", got.Status, counts(t, db).Review)
+	}
+	wantTicket(t, db, guilty+1, store.StatusDone, "send open", "send done")
+}
