@@ -32,6 +32,9 @@ type comandaCourier struct {
 func openComandaCourier(ctx context.Context, b bench, d delivery, address string) (courier, error) {
 	settings := filepath.Join(b.dir, "target.toml")
 	text := d.errand.settings(address) + fmt.Sprintf("rate = '0'\nconcurrency = %d\n", d.workers)
+	if d.atLeastOnce {
+		text += "delivery = 'at-least-once'\n"
+	}
 	if w, isWorkflow := d.errand.(workflowErrand); isWorkflow {
 		text += w.workflow()
 	}

@@ -29,6 +29,8 @@ type delivery struct {
 	delay   time.Duration // of the receiver's answers
 	peer    string        // names the courier; "" is comanda
 	large   bool          // the database has the plan's done tickets
+
+	atLeastOnce bool // comanda's delivery mode; the peers have no other
 }
 
 // The figures that a trial of deliveries takes beside its own.
@@ -46,6 +48,7 @@ const (
 
 func (d delivery) by(peer string) delivery {
 	d.peer = peer
+	d.atLeastOnce = false
 	return d
 }
 
@@ -56,6 +59,9 @@ func (d delivery) trial(figure string, take func(context.Context, bench, courier
 	}
 	if d.large {
 		name += ", large"
+	}
+	if d.atLeastOnce {
+		name += ", at-least-once"
 	}
 	if d.peer != "" {
 		name += ", " + d.peer

@@ -33,6 +33,7 @@ func deliveryRows() []row {
 	const (
 		attempt = "each attempt is on disk before its send"
 		gate    = attempt + "; the order's book, and the gate"
+		modes   = ": default mode, at-least-once"
 		slowly  = 20 * time.Millisecond
 	)
 	hooks := func(at distance, workers int, delay time.Duration) delivery {
@@ -42,25 +43,33 @@ func deliveryRows() []row {
 	besideRiver := func(measure func(delivery) trial, d delivery) []cell {
 		return []cell{{of: measure(d), by: measure(d.by(peerRiver))}}
 	}
+	inBothModes := func(measure func(delivery) trial, d delivery) []cell {
+		repeating := d
+		repeating.atLeastOnce = true
+		return slices.Concat(besideRiver(measure, d), besideRiver(measure, repeating))
+	}
 	besideFresh := func(fresh delivery) []cell {
 		large := fresh
 		large.large = true
 		return []cell{{of: backlog(large), by: backlog(fresh)}}
 	}
-	memory := func(at distance) cell { return cell{of: backlog(hooks(at, 64, 0)), aside: asideMemory} }
+	memory := func(at distance) []cell {
+		cells := inBothModes(backlog, hooks(at, 64, 0))
+		return []cell{{of: cells[0].of, aside: asideMemory}, {of: cells[1].of, aside: asideMemory}}
+	}
 	return []row{
-		{"sqlite-4", "SQLite, backlog, 4 at once, answered at once, beside River", besideRiver(backlog, hooks(inFile, 4, 0)), attempt},
-		{"sqlite-64", "SQLite, backlog, 64 at once, answered at once, beside River", besideRiver(backlog, hooks(inFile, 64, 0)), attempt},
-		{"pg-slow-4", "PostgreSQL, backlog, 4 at once, answered after 20 ms, beside River", besideRiver(backlog, hooks(near, 4, slowly)), attempt},
-		{"pg-slow-64", "PostgreSQL, backlog, 64 at once, answered after 20 ms, beside River", besideRiver(backlog, hooks(near, 64, slowly)), attempt},
-		{"pg-64", "PostgreSQL, backlog, 64 at once, answered at once, beside River", besideRiver(backlog, hooks(near, 64, 0)), attempt},
+		{"sqlite-4", "SQLite, backlog, 4 at once, answered at once, beside River" + modes, inBothModes(backlog, hooks(inFile, 4, 0)), attempt},
+		{"sqlite-64", "SQLite, backlog, 64 at once, answered at once, beside River" + modes, inBothModes(backlog, hooks(inFile, 64, 0)), attempt},
+		{"pg-slow-4", "PostgreSQL, backlog, 4 at once, answered after 20 ms, beside River" + modes, inBothModes(backlog, hooks(near, 4, slowly)), attempt},
+		{"pg-slow-64", "PostgreSQL, backlog, 64 at once, answered after 20 ms, beside River" + modes, inBothModes(backlog, hooks(near, 64, slowly)), attempt},
+		{"pg-64", "PostgreSQL, backlog, 64 at once, answered at once, beside River" + modes, inBothModes(backlog, hooks(near, 64, 0)), attempt},
 		{"sqlite-large", "SQLite, backlog, 4 at once: a large database as a share of a fresh one", besideFresh(hooks(inFile, 4, 0)), ""},
 		{"pg-large", "PostgreSQL, backlog, 4 at once: a large database as a share of a fresh one", besideFresh(hooks(near, 4, 0)), ""},
-		{"sqlite-latency", "SQLite, from COMMIT to arrival at 20 a second, as a multiple of River's", besideRiver(latency, hooks(inFile, 4, 0)), attempt},
-		{"pg-latency", "PostgreSQL, from COMMIT to arrival at 20 a second, as a multiple of River's", besideRiver(latency, hooks(near, 4, 0)), attempt},
+		{"sqlite-latency", "SQLite, from COMMIT to arrival at 20 a second, as a multiple of River's" + modes, inBothModes(latency, hooks(inFile, 4, 0)), attempt},
+		{"pg-latency", "PostgreSQL, from COMMIT to arrival at 20 a second, as a multiple of River's" + modes, inBothModes(latency, hooks(near, 4, 0)), attempt},
 		{"sqlite-refunds", "SQLite, backlog of orders' refunds, 16 at once, beside River", besideRiver(backlog, refunds(inFile)), gate},
 		{"pg-refunds", "PostgreSQL, backlog of orders' refunds, 16 at once, beside River", besideRiver(backlog, refunds(near)), gate},
-		{"memory", "a server's own memory with 64 at once, MiB: SQLite, PostgreSQL", []cell{memory(inFile), memory(near)}, ""},
+		{"memory", "a server's own memory with 64 at once, MiB: both modes on SQLite, and both on PostgreSQL", slices.Concat(memory(inFile), memory(near)), ""},
 	}
 }
 
