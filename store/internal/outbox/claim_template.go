@@ -41,7 +41,7 @@ const (
 const (
 	// The oldest due tickets, as Tx.due finds them.
 	withDue = `due AS MATERIALIZED (SELECT id FROM (SELECT id FROM (SELECT id ` + fromNew + ` ORDER BY id LIMIT $4) AS new UNION ALL ` + sqlDelayed + `) AS found
-		WHERE id NOT IN (SELECT value FROM json_each($5)) ORDER BY id LIMIT $6 + $7)`
+		WHERE id NOT IN (SELECT value FROM json_each($5)) ORDER BY id LIMIT CAST($6 AS BIGINT) + $7)`
 
 	// A ticket that Tx.together would set apart needs the general claim, and so does a large one.
 	withJudged = `judged AS MATERIALIZED (SELECT id, row_number() OVER by_id AS place, sum(octet_length(payload)) OVER by_id AS bytes_so_far,
