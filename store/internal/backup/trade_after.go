@@ -57,7 +57,7 @@ const (
 		UNION ALL SELECT order_id FROM events WHERE outcome = 'decided'
 			AND rowid > coalesce((SELECT rowid FROM events WHERE seq <= $1 ORDER BY rowid DESC LIMIT 1), 0)
 		UNION ALL SELECT aggregate_id FROM tickets WHERE is_of_lost_order
-			AND NOT EXISTS (SELECT 1 FROM outbox WHERE aggregate_id = tickets.aggregate_id AND seq <= $1))),
+			AND NOT EXISTS (SELECT 1 FROM outbox WHERE aggregate_id = tickets.aggregate_id AND seq <= $1)) AS named),
 	sold AS (SELECT order_id FROM journaled
 		UNION SELECT order_id FROM known WHERE EXISTS (SELECT 1 FROM events WHERE event_id = known.order_id AND source = '` + book.Till + `'))
 	SELECT (SELECT count(*) FROM sold),
