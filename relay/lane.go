@@ -60,6 +60,10 @@ func newLane(r *Runner, remote Remote) *lane {
 		returns:  newGathering(mostPrefetched),
 	}
 	l.prefetch = newPrefetcher(remote, l.workers)
+	if remote.mayPrefetch() { // a whole queue must get its attempts before it has waited for too long
+		l.loads = newGathering(max(remote.Concurrency, mostPrefetched))
+		l.begins = newGathering(max(remote.Concurrency, mostPrefetched))
+	}
 	l.failedPasses.log = l.log
 	l.backoff = r.opt.Backoff
 	if hasOwnWaits {
@@ -172,7 +176,7 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 		return 0, nil
 	}
 	sum.add(Tally{Claimed: n})
-	l.prefetch.enqueue(claim.jobs[min(n, room.workers):])
+	l.prefetch.enqueue(claim.jobs[min(n, room.workers):], claim.turnsAt)
 	l.start(ctx, claim, sum, running)
 	return n, nil
 }

@@ -80,7 +80,7 @@ func (l *lane) returnUnusedProbe(j *job) {
 		return
 	}
 	if l.beginsWithClaim() { // it has read nothing at the target either, so it has not used its turn of the rate
-		l.pace.giveBack(1)
+		l.pace.giveBack(1, time.Now())
 	}
 	// If this fails, the next probe only comes at its time.
 	_ = l.r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) error { return tx.ReturnProbe(l.remote.Name, j.claim) })

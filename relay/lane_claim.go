@@ -16,7 +16,8 @@ import (
 // claimed is a claim with a job for each of its tickets.
 type claimed struct {
 	store.Claim
-	jobs []*job
+	jobs    []*job
+	turnsAt time.Time // when their turns of the pace count
 }
 
 func withJobs(claim store.Claim) claimed {
@@ -32,8 +33,8 @@ func withJobs(claim store.Claim) claimed {
 func (l *lane) claimBy(room room, makeClaim func(store.ClaimRequest) (claimed, error)) (c claimed, err error) {
 	taken := time.Now()
 	defer func() {
-		l.pace.giveBack(room.size() - len(c.jobs))
-		l.pace.claimed(len(c.jobs), taken)
+		l.pace.giveBack(room.size()-len(c.jobs), taken)
+		c.turnsAt = l.pace.claimed(len(c.jobs), taken)
 	}()
 	l.claiming.lock()
 	defer l.claiming.unlock()

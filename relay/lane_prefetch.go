@@ -18,7 +18,7 @@ import (
 const (
 	// mostPrefetched bounds the queue. The store prefetches no payload above 16 KiB, so the queue has 4 MiB of them at most.
 	mostPrefetched = 256
-	// largestPrefetchedBody ends the prefetch of an effect whose formula makes large requests of small payloads.
+	// largestPrefetchedBody bounds their requests, since a formula may make a large one of a small payload.
 	largestPrefetchedBody = 32 << 10
 
 	// prefetchFor is the work that the queue aims to hold, which is a few times the latency of a claim.
@@ -42,8 +42,9 @@ type prefetcher struct {
 
 // queued is a job's place in the queue.
 type queued struct {
-	since     time.Time
-	gotWorker chan bool // false if the queue was dropped
+	since  time.Time
+	turnAt time.Time    // of its turn of the pace
+	place  chan holding // gets a worker, or the spare slot again if the queue is dropped
 }
 
 // mayPrefetch reports whether the settings of a target allow it.
@@ -121,13 +122,13 @@ func (p *prefetcher) awaitRoom(ctx context.Context) bool {
 }
 
 // enqueue adds jobs that hold spare slots.
-func (p *prefetcher) enqueue(jobs []*job) {
+func (p *prefetcher) enqueue(jobs []*job, turnsAt time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := time.Now()
 	for _, j := range jobs {
 		j.holds = aSpareSlot
-		j.queued = &queued{since: now, gotWorker: make(chan bool, 1)}
+		j.queued = &queued{since: now, turnAt: turnsAt, place: make(chan holding, 1)}
 		p.queue = append(p.queue, j)
 	}
 	for len(p.queue) > 0 && p.workers.tryTake() {
@@ -151,7 +152,7 @@ func (p *prefetcher) handToFirst() {
 	first := p.queue[0]
 	p.queue = slices.Delete(p.queue, 0, 1)
 	p.spare.free(1)
-	first.queued.gotWorker <- true
+	first.queued.place <- aWorker
 	offer(p.shrunk)
 }
 
@@ -160,7 +161,7 @@ func (p *prefetcher) drop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, j := range p.queue {
-		j.queued.gotWorker <- false
+		j.queued.place <- aSpareSlot
 	}
 	p.queue = nil
 	offer(p.shrunk)
@@ -178,17 +179,10 @@ func (p *prefetcher) leave(j *job) {
 		offer(p.shrunk)
 	}
 	select {
-	case gotWorker := <-j.queued.gotWorker:
-		j.takeWorkerIf(gotWorker)
+	case j.holds = <-j.queued.place:
 	default:
 	}
 	j.queued = nil
-}
-
-func (j *job) takeWorkerIf(gotWorker bool) {
-	if gotWorker {
-		j.holds = aWorker
-	}
 }
 
 // passWorkerOn lets a job that has only its success left to record do so without its worker, and reports whether it has.
@@ -201,17 +195,26 @@ func (p *prefetcher) passWorkerOn(j *job) bool {
 	return true
 }
 
+// isTooLargeToWait reports whether a prefetched job must be released before its attempt, since its formula has made a large request.
+func (p *prefetcher) isTooLargeToWait(j *job) bool {
+	if j.queued == nil || len(j.letter.Body) <= largestPrefetchedBody {
+		return false
+	}
+	p.backOff()
+	return true
+}
+
 // awaitWorker reports whether a job may send. A prefetched one first waits for its worker.
 func (l *lane) awaitWorker(j *job) bool {
 	if j.queued == nil {
 		return true
 	}
 	since := j.queued.since
+	turnAt := j.queued.turnAt
 	expiry := time.NewTimer(longestQueued - time.Since(since))
 	defer expiry.Stop()
 	select {
-	case gotWorker := <-j.queued.gotWorker:
-		j.takeWorkerIf(gotWorker)
+	case j.holds = <-j.queued.place:
 	case <-expiry.C:
 	case <-j.stopping:
 	}
@@ -220,10 +223,11 @@ func (l *lane) awaitWorker(j *job) bool {
 		l.prefetch.backOff()
 		return false
 	}
-	if j.holds != aWorker || j.claim.Interrupted() || j.isStopping() {
+	isStopping := j.isStopping() || l.r.closed.Load()
+	if j.holds != aWorker || j.claim.Interrupted() || isStopping {
 		return false
 	}
-	l.pace.postpone(1, since)
+	l.pace.postpone(1, turnAt)
 	return true
 }
 

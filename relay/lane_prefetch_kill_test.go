@@ -51,7 +51,7 @@ func callUntilKilled(path string) error {
 			return g.perform(l)
 		}
 		// Earlier successes are recorded first, so that the count of the tickets in doubt is the prefetch.
-		const ready = `SELECT 1 WHERE (SELECT count(*) FROM ledger) = $1 AND (SELECT count(*) FROM attempts) > $1 + 1`
+		const ready = `SELECT 1 WHERE (SELECT count(*) FROM ledger) = $1 AND (SELECT count(*) FROM attempts WHERE ticket_id = $1 + 2) > 0`
 		for ctx.Err() == nil {
 			answer, _ := db.Query(ctx, ready, beforeCrashing) // an error has no rows
 			if len(answer.Rows) > 0 {
@@ -98,5 +98,7 @@ func TestCrashingCallIsFoundBehindAPrefetch(t *testing.T) {
 	if got := ticket(t, db, guilty); got.Status != store.StatusReview || counts(t, db).Review != 1 {
 		t.Errorf("the ticket that crashes is %s, and %d are in review", got.Status, counts(t, db).Review)
 	}
-	wantTicket(t, db, guilty+1, store.StatusDone, "send open", "send done")
+	if tries := attempts(t, db, guilty+1); len(tries) != 2 {
+		t.Errorf("the ticket behind it has the attempts %q, want the prefetched one and its send", tries)
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 const quickly = 10 * time.Millisecond
@@ -126,6 +127,7 @@ func TestLaneThatMustNotPrefetch(t *testing.T) {
 		"the default mode in this process": {func(r *Remote) { r.Delivery = store.ExactlyOnce }, quickly},
 		"a letter that asks the target":    {func(r *Remote) { r.LettersAskNothing = false }, quickly},
 		"a short timeout":                  {func(r *Remote) { r.Timeout = time.Second }, quickly},
+		"a function with one try":          {func(r *Remote) { r.Address = store.InCode; r.RetryBudget = 1 }, quickly},
 		"a slow target":                    {func(*Remote) {}, 2 * slowestPrefetched},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -141,12 +143,86 @@ func TestLaneThatMustNotPrefetch(t *testing.T) {
 				put(t, db, 25)
 				remote := prefetching(g, 1)
 				c.change(&remote)
+				markAtLeastOnce(t, db, remote.Address, false)
 				startLoop(t, remoteRunner(t, db, remote))
 				time.Sleep(10 * time.Second)
 				wantAllDoneOnce(t, db, g, 25)
 			})
 		})
 	}
+}
+
+// Its order's gate must be asked just before its send.
+func TestTicketOfAnOrderIsNotPrefetched(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, g := openAtLeastOnce(t, false), newGateway()
+		g.set(after(quickly, g))
+		put(t, db, 200)
+		outside(t, db, saleOf("O-24"))
+		startLoop(t, remoteRunner(t, db, prefetching(g, 1)))
+		time.Sleep(20*quickly + quickly/2)
+		if before, own := ticket(t, db, 23).Status, ticket(t, db, 24).Status; before != store.StatusProcessing || own != store.StatusPending {
+			t.Errorf("during request %d, ticket 23 is %s and the order's is %s", sentOf(g), before, own)
+		}
+		time.Sleep(5 * time.Second)
+		wantAllDoneOnce(t, db, g, 200)
+	})
+}
+
+// saleOf makes an aggregate an order of the shop.
+func saleOf(order string) string {
+	return `INSERT INTO sales (order_id, source, state, cause, first_at) VALUES ('` + order + `', 'shop', 'held', 'unpaid', 1)`
+}
+
+// largeLetters makes requests of 40 KiB from ticket 21 on.
+type largeLetters struct{ *gateway }
+
+func (g largeLetters) Letter(ctx context.Context, o store.Outgoing) (store.Letter, error) {
+	letter, err := g.gateway.Letter(ctx, o)
+	if o.Payload != "{}" {
+		letter.Body = make([]byte, 40<<10)
+	}
+	return letter, err
+}
+
+func TestLargeRequestsAreNotPrefetched(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, g := openAtLeastOnce(t, false), newGateway()
+		g.set(func(_ context.Context, l store.Letter) store.Reply {
+			time.Sleep(quickly)
+			if n := numberOf(t, db, `SELECT count(*) FROM attempts WHERE ticket_id > 20 AND outcome IS NULL`); n > 1 {
+				t.Errorf("%d large requests are begun for one worker", n)
+			}
+			return g.perform(l)
+		})
+		put(t, db, 30)
+		outside(t, db, `UPDATE outbox SET payload = '[]' WHERE id > 20`)
+		remote := prefetching(g, 1)
+		remote.Client = largeLetters{g}
+		remote.PlainLetters = false
+		startLoop(t, remoteRunner(t, db, remote))
+		time.Sleep(5 * time.Second)
+		wantAllDoneOnce(t, db, g, 30)
+	})
+}
+
+// A function's tickets get their attempts after their claim, and all of a queue must have them in time.
+func TestPrefetchOnASlowDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const tickets = 400
+		slowSync := func(int, time.Duration, error) { time.Sleep(quickly) }
+		db, g := storetest.New(t, store.Options{Boot: fakeBoot, Synchronous: "OFF", Committed: slowSync}), newGateway()
+		markAtLeastOnce(t, db, gatewayAddress, false)
+		put(t, db, tickets)
+		remote := prefetching(g, 2)
+		remote.PlainLetters = false
+		startLoop(t, remoteRunner(t, db, remote))
+		time.Sleep(10 * time.Second)
+		wantAllDoneOnce(t, db, g, tickets)
+		if n := numberOf(t, db, `SELECT count(*) FROM attempts WHERE outcome = 'not sent'`); n > 0 {
+			t.Errorf("%d tickets were given back", n)
+		}
+	})
 }
 
 func TestPauseStopsThePrefetch(t *testing.T) {
@@ -189,9 +265,13 @@ func TestPauseByAnotherProcessStopsThePrefetch(t *testing.T) {
 		withFullPrefetch(t, db, g)
 		last := sentOf(g) + waitingOf(t, db, g)
 		outside(t, db, `UPDATE relay_state SET paused = 1`)
+		paused := time.Now()
 		time.Sleep(time.Second)
 		if sent := sentOf(g); sent >= last {
 			t.Errorf("%d requests, although only %d tickets were claimed at the pause", sent, last)
+		}
+		if late := g.at[len(g.at)-1].Sub(paused); late > prefetchFor {
+			t.Errorf("a request began %v after the pause", late)
 		}
 		wantNoDoubtAndNoCharge(t, db)
 	})
@@ -256,30 +336,39 @@ func TestStopGivesThePrefetchBack(t *testing.T) {
 	})
 }
 
-// A prefetched ticket begins later than its claim, and so must its turn.
+// A prefetched ticket begins later than its claim and its attempt, and so must its turn.
 func TestRateHoldsWithPrefetch(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const rate, tickets = 40, 200
-		db, g := openAtLeastOnce(t, false), newGateway()
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
-			if sentOf(g) <= rate { // so the first second's requests wait longer than those of the next
-				time.Sleep(quickly)
-			}
-			return g.perform(l)
+	for name, restarts := range map[string]bool{"in one process": false, "across a restart": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				const rate, tickets = 40, 200
+				db, g := openAtLeastOnce(t, false), newGateway()
+				g.set(func(_ context.Context, l store.Letter) store.Reply {
+					if sentOf(g) <= rate { // so the first second's requests wait longer than those of the next
+						time.Sleep(quickly)
+					}
+					return g.perform(l)
+				})
+				put(t, db, tickets)
+				remote := prefetching(g, 1)
+				remote.Own = true
+				remote.Rate = rate
+				_, stop := startLoop(t, remoteRunner(t, db, remote))
+				if restarts {
+					time.Sleep(time.Second / 2)
+					stop()
+					startLoop(t, remoteRunner(t, db, remote))
+				}
+				time.Sleep(10 * time.Second)
+				wantAllDoneOnce(t, db, g, tickets)
+				for i := rate; i < len(g.at); i++ {
+					if span := g.at[i].Sub(g.at[i-rate]); span < time.Second-timerSlack {
+						t.Fatalf("%d requests within %v, up to number %d", rate+1, span, i+1)
+					}
+				}
+			})
 		})
-		put(t, db, tickets)
-		remote := prefetching(g, 1)
-		remote.Own = true
-		remote.Rate = rate
-		startLoop(t, remoteRunner(t, db, remote))
-		time.Sleep(10 * time.Second)
-		wantAllDoneOnce(t, db, g, tickets)
-		for i := rate; i < len(g.at); i++ {
-			if span := g.at[i].Sub(g.at[i-rate]); span < time.Second-timerSlack {
-				t.Fatalf("%d requests within %v, up to number %d", rate+1, span, i+1)
-			}
-		}
-	})
+	}
 }
 
 // A worker goes on before its success is recorded, but the next ticket of that aggregate does not.
@@ -289,14 +378,17 @@ func TestOrderHoldsWithPrefetch(t *testing.T) {
 		db, g := openAtLeastOnce(t, true), newGateway()
 		var mu sync.Mutex
 		ended := map[int][]int{}
+		var mostWaiting int
 		g.set(func(_ context.Context, l store.Letter) store.Reply {
 			var aggregate, n int
 			if _, err := fmt.Sscanf(l.Key, "test:%d:%d", &aggregate, &n); err != nil {
 				t.Error(err)
 			}
 			time.Sleep(quickly * time.Duration(1+(aggregate+n)%3) / 2)
+			waiting := waitingOf(t, db, g)
 			mu.Lock()
 			defer mu.Unlock()
+			mostWaiting = max(mostWaiting, waiting)
 			ended[aggregate] = append(ended[aggregate], n)
 			return g.perform(l)
 		})
@@ -314,6 +406,9 @@ func TestOrderHoldsWithPrefetch(t *testing.T) {
 		startLoop(t, remoteRunner(t, db, remote))
 		time.Sleep(5 * time.Second)
 		wantAllDoneOnce(t, db, g, len(tickets))
+		if mostWaiting < 3 {
+			t.Errorf("at most %d tickets were prefetched", mostWaiting)
+		}
 		for aggregate, order := range ended {
 			if !slices.IsSorted(order) {
 				t.Errorf("the tickets of aggregate %d ended in the order %v", aggregate, order)

@@ -195,6 +195,7 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 		"its key is in the ledger": {`INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('test:O-12', 'O-12', 'test', 'done')`, store.StatusDone, 0},
 		"a send is in doubt": {`INSERT INTO attempts (ticket_id, claim_token, begun_at, kind, target, address) VALUES (12, 'gone', 1, 'send', 'test', '` + gatewayAddress + `');
 			DELETE FROM claimed_by`, store.StatusReview, 0},
+		"it belongs to an order":     {saleOf("O-12"), store.StatusDone, 1},
 		"its payload is not JSON":    {`UPDATE outbox SET payload = 'poison' WHERE id = 12`, store.StatusReview, 0},
 		"its payload has 1 MB":       {`UPDATE outbox SET payload = '"' || repeat('x', 1000000) || '"' WHERE id = 12`, store.StatusDone, 1},
 		"it has crashed the process": {`UPDATE outbox SET crashes = 2 WHERE id = 12`, store.StatusDone, 1},
@@ -226,6 +227,26 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 				return s.ask(`SELECT bool_or(template) FROM claimed_by WHERE ticket_id > 30`) == "t"
 			})
 		})
+	}
+}
+
+// A caller that repeats single passes takes an empty one for the end.
+func TestSinglePassTakesALargeTicket(t *testing.T) {
+	s := newTemplated(t)
+	put(t, s.db, 1)
+	s.ask(`UPDATE outbox SET payload = '"' || repeat('x', 20000) || '"'`)
+	if got := runOnce(t, s.runner()); got.Done != 1 {
+		t.Errorf("%+v", got)
+	}
+}
+
+// The server sends a claim's rows while it holds the write lock.
+func TestTemplateClaimIsBoundedInBytes(t *testing.T) {
+	s := newTemplated(t)
+	put(t, s.db, 20)
+	s.ask(`UPDATE outbox SET payload = '"' || repeat('x', 16 * 1024 - 2) || '"'`)
+	if c := s.claim(s.runner().lanes[0], 20); len(c.jobs) != 16 {
+		t.Errorf("%d payloads of 16 KiB in one claim, want 256 KiB", len(c.jobs))
 	}
 }
 

@@ -72,38 +72,46 @@ func (p *pacer) take(n int) int {
 	return n
 }
 
-// giveBack returns n turns that were just taken, and for which the claim has found no ticket.
-func (p *pacer) giveBack(n int) {
+// giveBack returns n turns that were taken by the time taken, and have led to no request.
+func (p *pacer) giveBack(n int, taken time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.turns = p.turns[:max(len(p.turns)-n, 0)]
+	p.remove(n, taken)
+}
+
+// remove takes out the last n turns that are no later than taken. Later ones are those of other requests. The caller holds mu.
+func (p *pacer) remove(n int, taken time.Time) {
+	older := len(p.turns)
+	for older > 0 && p.turns[older-1].After(taken) {
+		older--
+	}
+	p.turns = slices.Delete(p.turns, max(older-n, 0), older)
 }
 
 // lateClaim is how long a claim may take before its tickets count as begun later than their turns.
 const lateClaim = 50 * time.Millisecond
 
 // claimed follows a claim of n tickets whose turns were taken by the time taken. If it has had to wait for the database,
-// those turns move to the present. Otherwise the next window's requests would follow too closely.
-func (p *pacer) claimed(n int, taken time.Time) {
-	if time.Since(taken) >= lateClaim {
-		p.postpone(n, taken)
+// those turns move to the present. Otherwise the next window's requests would follow too closely. It returns their time.
+func (p *pacer) claimed(n int, taken time.Time) time.Time {
+	if time.Since(taken) < lateClaim {
+		return taken
 	}
+	return p.postpone(n, taken)
 }
 
-// postpone moves the last n turns that were taken by the time taken to the present.
-func (p *pacer) postpone(n int, taken time.Time) {
+// postpone moves n turns that were taken by the time taken to the present, which it returns.
+func (p *pacer) postpone(n int, taken time.Time) time.Time {
 	if p.burst == 0 {
-		return
+		return time.Now()
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	older := len(p.turns)
-	for older > 0 && p.turns[older-1].After(taken) {
-		older--
-	}
-	p.turns = slices.Delete(p.turns, max(older-n, 0), older)
-	p.turns = append(p.turns, slices.Repeat([]time.Time{time.Now()}, n)...)
+	now := time.Now()
+	p.remove(n, taken)
+	p.turns = append(p.turns, slices.Repeat([]time.Time{now}, n)...)
 	p.turns = p.turns[max(len(p.turns)-p.burst, 0):]
+	return now
 }
 
 // next is the time until the next turn, or 0 if a ticket may begin now.

@@ -71,6 +71,10 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 			return ended
 		}
 
+		if l.prefetch.isTooLargeToWait(j) {
+			return l.release(j)
+		}
+
 		// 3. Plan by the earlier sends and ask the gate, which is the shop's own check that the ticket may still go, and
 		// 4. write the attempt. This is one transaction, so that no news can come between the gate's answer and the attempt.
 		err := l.planAndBegin(ctx, j)

@@ -209,7 +209,7 @@ func (tx *Tx) emptyClaim(r ClaimRequest, made reading) Claim {
 // openClaim does all of a claim but to mark its tickets, and returns those that it has chosen.
 func (tx *Tx) openClaim(c *Claim, r ClaimRequest, made reading) (ids []int64, err error) {
 	*c = tx.emptyClaim(r, made)
-	all, kinds, err := tx.checkClaim(c, r, true)
+	all, kinds, err := tx.checkClaim(c, r)
 	if err != nil {
 		return nil, err
 	}
@@ -231,14 +231,14 @@ func (tx *Tx) openClaim(c *Claim, r ClaimRequest, made reading) (ids []int64, er
 
 // checkClaim does all that precedes the choice of tickets, and returns the types that the claim may take. It sets c.Paused,
 // c.Halted and c.Probe.
-func (tx *Tx) checkClaim(c *Claim, r ClaimRequest, withFloors bool) (all overview, kinds []string, err error) {
+func (tx *Tx) checkClaim(c *Claim, r ClaimRequest) (all overview, kinds []string, err error) {
 	if err := tx.noteBusyPass(r.Holder); err != nil {
 		return all, nil, err
 	}
 	if err := FollowClock(tx); err != nil {
 		return all, nil, err
 	}
-	if withFloors {
+	if !r.Announced { // such a ticket is found without the floors, and its latency matters most
 		if err := tx.checkFloors(); err != nil {
 			return all, nil, err
 		}

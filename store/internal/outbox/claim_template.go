@@ -77,13 +77,15 @@ const (
 		SELECT $13 + row_number() OVER (ORDER BY id), id, $10, 'send', $1, $15, $16, $17, $2, $18, $19, $20, attempts FROM claimed WHERE body IS NOT NULL
 		RETURNING ticket_id, id AS attempt)`
 
-	// A row with the attempt -1 says that the general claim is needed: for the first due ticket, or for one whose update
+	// A row with the attempt needsGeneralMark says that the general claim is needed: for the first due ticket, or for one whose update
 	// had no effect.
 	sqlClaimByTemplate = `WITH ` + withDue + `, ` + withJudged + `, ` + withChosen + `, ` + withClaimed + `, ` + withAttempts + `
 		SELECT ` + claimedColumns + `, body, coalesce(CAST((SELECT jsonb_object_agg(ticket_id, attempt) FROM begun) -> CAST(id AS text) AS bigint), 0) FROM claimed
 		UNION ALL SELECT 0, '', '', '', '', 0, 0, '', '', '', NULL, 0, NULL, -1
 		WHERE (SELECT needs_general FROM judged WHERE place = 1) OR (SELECT count(*) FROM claimed) < (SELECT count(*) FROM chosen)`
 )
+
+const needsGeneralMark = -1
 
 // templateRow is a claimed ticket, with its body and its attempt if the claim has begun its send.
 type templateRow struct {
@@ -113,8 +115,7 @@ func (db *DB) mayClaimByTemplate(r ClaimRequest) bool {
 func (t *templateClaim) open(tx *Tx, c *Claim, made reading) (bool, error) {
 	r := t.request
 	*c = tx.emptyClaim(r, made)
-	// An announced ticket is found without the floors, and its latency matters most.
-	all, kinds, err := tx.checkClaim(c, r, !r.Announced)
+	all, kinds, err := tx.checkClaim(c, r)
 	if err != nil {
 		return false, err
 	}
@@ -207,14 +208,29 @@ func (t *templateClaim) readAgain(ctx context.Context, db *DB, c Claim) error {
 	})
 }
 
-// fill gives a committed claim its tickets, and notes what the target's next claim must do.
-func (t *templateClaim) fill(db *DB, c *Claim) {
+// result returns a committed claim with its tickets. If the first due ticket needs the general claim, that follows at once, so
+// an empty claim still means that nothing is due.
+func (t *templateClaim) result(ctx context.Context, db *DB, c Claim) Claim {
+	isMarked := t.fill(db, &c)
+	if !isMarked || len(c.Tickets) > 0 {
+		return c
+	}
+	general, err := db.Claim(ctx, t.request)
+	if err != nil { // the first transaction stands, so the next claim must report it
+		db.signal()
+		return c
+	}
+	return general
+}
+
+// fill gives a claim its rows, notes how the target's next claim must go, and reports whether one of them was needsGeneralMark.
+func (t *templateClaim) fill(db *DB, c *Claim) (isMarked bool) {
 	state := db.stateOf(t.request.Scope.target)
 	c.begun = make(map[int64]Begun, len(t.rows))
 	for _, row := range t.rows {
-		if row.attempt == -1 {
+		if row.attempt == needsGeneralMark {
 			state.needsGeneral.Store(true)
-			db.signal()
+			isMarked = true
 			continue
 		}
 		c.Tickets = append(c.Tickets, row.Ticket)
@@ -230,6 +246,7 @@ func (t *templateClaim) fill(db *DB, c *Claim) {
 	if floorsMayLag(idsOf(c.Tickets)) {
 		db.floorsLag.Store(true)
 	}
+	return isMarked
 }
 
 const sqlCountFitting = `SELECT count(*) FROM outbox WHERE ` + isAmong + ` AND ` + isSmall + ` AND ` + fitsTemplate

@@ -88,7 +88,7 @@ func ClaimWith(ctx context.Context, db *DB, r ClaimRequest, keys []string, with 
 		return Claim{}, err
 	}
 	if j.template.committed {
-		j.template.fill(db, &j.claim)
+		return j.template.result(ctx, db, j.claim), nil
 	}
 	return j.claim, nil
 }

@@ -36,6 +36,9 @@
 // after a pause is announced on the same channel (notify.go). With max_prepared_transactions above 0 only a plain COMMIT rings,
 // so there an idle comanda may need a second to find a ticket.
 //
+// The outbox's pages are filled by half (fillfactor), so that an admission writes to no index. A ticket's request takes up that
+// room later, and the table of a shop with local effects alone is up to twice as large for it.
+//
 // Admission looks at the first 500 arrivals, at the same cost on tables of any size (TestAdmissionDoesNotGrow). After a full
 // batch it pauses for as long as that took, so claims and orders come in between. While another transaction holds all of them,
 // or the first of their one aggregate, later ones wait for its end. After an error that may be one row's (is_row_fault), it
