@@ -75,8 +75,8 @@ func TestBellAnnouncesTickets(t *testing.T) {
 	b.awaitAdmitted() // in more batches than the bell asks for polls
 }
 
-// ringing is the channel and the empty payload of an arrival's notification.
-var ringing = regexp.MustCompile(`comanda_\d+\x00\x00`)
+// ringing is the channel and the payload of an arrival's notification.
+var ringing = regexp.MustCompile(`comanda_\d+\x00ticket:mail\x00`)
 
 // isNotification recognises the server's message of an arrival.
 func isNotification(toServer bool, data []byte) bool {

@@ -127,10 +127,7 @@ func (j *joinedClaim) run(tx *Tx) error {
 
 func (j *joinedClaim) runGeneral(tx *Tx) error {
 	tx.claiming = newClaiming(j.request)
-	wasRefused := j.wasSure && tx.sql.Drafted()
-	if wasRefused {
-		tx.giveWay(&j.claim, j.made)
-	} else if err := tx.readClaim(&j.claim, j.made); err != nil {
+	if err := j.readOrGiveWay(tx); err != nil {
 		return err
 	}
 	tx.sql.WhenSure(func() { j.wasSure = true })
@@ -138,6 +135,17 @@ func (j *joinedClaim) runGeneral(tx *Tx) error {
 		return err
 	}
 	return tx.markClaiming()
+}
+
+func (j *joinedClaim) readOrGiveWay(tx *Tx) error {
+	wasRefused := j.wasSure && tx.sql.Drafted()
+	if !wasRefused {
+		return tx.readClaim(&j.claim, j.made)
+	}
+	tx.giveWay(&j.claim, j.made)
+	_, _, err := tx.checkClaim(&j.claim, j.request) // the cause may be a pause, which must stop the caller's prefetch
+	j.claim.Probe = false                           // it has taken no turn to probe
+	return err
 }
 
 // giveWay leaves the claim empty, since another relay wants the same tickets. Wake has the caller try again, by DB.Claim.
