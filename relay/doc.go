@@ -28,6 +28,8 @@
 //   - On PostgreSQL a batch takes one round trip, and survives its loss: TestBatchTakesOneRoundTrip, TestTemplateClaimOutlivesALostResponse.
 //   - A prefetch keeps to pauses, order and rate: TestPauseStopsThePrefetch, TestOrderHoldsWithPrefetch, TestRateHoldsWithPrefetch.
 //   - A function that crashes the process is found behind a prefetch: TestCrashingCallIsFoundBehindAPrefetch.
+//   - Refunds of a set end as they would one after the other: TestRefundsOfOneOrderInASet, TestRefundsOfOnePaymentInASet,
+//     TestRefundsOfASetShareTheLimit, TestRefundByHandOvertakesASet.
 //   - A target's rate holds, also across a restart: TestRateHoldsInEveryWindow, TestRateHoldsAcrossARestart.
 //   - A success is written down however late it comes: TestLateSuccessAfterALostLease.
 //   - Offline is a state and no ticket's failure: TestThreeDaysOffline.
@@ -70,15 +72,16 @@
 // leaves its claim.
 //
 // Steps 1, 4 and 7 of lane.send take a set of tickets, and cost one statement for each table of the outbox
-// (relay/lane_sets.go). A refund's book is read order by order. A set is the workers that have reached the step while the set
-// before was written, so a slow request holds up no other's result. A lone ticket is a set of one. If a set fails, each of its
-// tickets repeats the step alone.
+// (relay/lane_sets.go). A set is the workers that have reached the step while the set before was written, so a slow request
+// holds up no other's result. A lone ticket is a set of one. If a set fails, each of its tickets repeats the step alone.
 //
 // A set has at most half of the workers, or 16 if that is more, so that the others send while it is written. In a backlog whose
 // answers come sooner than a commit ends, a set of results waits up to 2 ms to fill up.
 //
-// A refund takes step 4 as a set of one, since its gate and the refund limits count the attempts of other refunds. A result
-// that is no plain success is recorded alone, since it changes how the next one is judged.
+// Refunds also look for news as a set, and read their books together (TestCostOfRefundsInASet). At each step a set of them
+// waits up to 10 ms for the other refunds of the same claims. One whose gate must see the attempt of another in its set begins
+// alone, after that set (relay/lane_begin_refunds.go). A result that is no plain success is recorded alone, since it changes
+// how the next one is judged.
 //
 // Where the letter needs no request and no formula, one transaction has the claim and steps 1 to 4. While claims come back
 // full, one has a set of successes and the claim for their workers. Such a claim reads its tickets with one statement, and if

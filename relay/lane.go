@@ -32,6 +32,7 @@ type lane struct {
 	foundDue     atomic.Bool         // the lookout has made the poll of this pass
 	failing      atomic.Bool         // the last pass failed, and the next waits for its backoff
 	waits        waits
+	looks        *gathering // of refunds, for lookAhead
 	back         backOfLine
 	backlog      atomic.Pointer[backlog] // nil while claims are not full
 	claiming     chanLock                // one claim at a time, so that each knows the tickets of those before it
@@ -53,6 +54,7 @@ func newLane(r *Runner, remote Remote) *lane {
 		pulse:   newPulse(),
 
 		claiming: newChanLock(),
+		looks:    newGathering(remote.Concurrency),
 		loads:    newGathering(remote.Concurrency),
 		begins:   newGathering(remote.Concurrency),
 		results:  newGathering(remote.Concurrency),
@@ -65,6 +67,7 @@ func newLane(r *Runner, remote Remote) *lane {
 		l.begins = newGathering(max(remote.Concurrency, mostPrefetched))
 	}
 	l.failedPasses.log = l.log
+	l.keepRefundClaimsTogether()
 	l.backoff = r.opt.Backoff
 	if hasOwnWaits {
 		l.backoff = backoff(remote.RetryBase, remote.RetryMax)

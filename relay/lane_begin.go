@@ -18,22 +18,31 @@ type planned struct {
 	past    store.Past
 	attempt store.Begun   // of stepSend: the attempt's row, and the frozen letter
 	at      time.Duration // the uptime before that row was written
+
+	deferred bool // nothing is planned, since its gate must see the attempt of another job of its set
 }
 
 // planAndBegin sets j.next. If that is a send, the same transaction writes the attempt's row, which is on disk when
 // planAndBegin returns no error.
 func (l *lane) planAndBegin(ctx context.Context, j *job) error {
 	j.stopped = ctx.Err() != nil
-	if l.beginsInSets() {
-		err := l.begins.join(j, len(j.letter.Body), unforeseen, func(jobs []*job) error {
-			return l.updateSet(jobs, func(tx *store.Tx) error { return l.planAndBeginIn(tx, jobs) })
-		})
-		if err == nil || mayBeWritten(err) {
-			return mayRequest(j.next.attempt, err)
-		}
+	err := l.begins.join(j, l.beginBytes(j), unforeseen, func(jobs []*job) error {
+		return l.updateSet(jobs, func(tx *store.Tx) error { return l.planAndBeginIn(tx, jobs) })
+	})
+	isPlanned := err == nil && !j.next.deferred
+	if isPlanned || mayBeWritten(err) {
+		return mayRequest(j.next.attempt, err)
 	}
-	err := l.update(j, func(tx *store.Tx) error { return l.planAndBeginIn(tx, []*job{j}) })
+	err = l.update(j, func(tx *store.Tx) error { return l.planAndBeginIn(tx, []*job{j}) })
 	return mayRequest(j.next.attempt, err)
+}
+
+// beginBytes is about what a job's beginning adds to a draft. That of a refund includes the reads of its gate.
+func (l *lane) beginBytes(j *job) int {
+	if l.sendsRefunds() {
+		return len(j.letter.Body) + 1<<10
+	}
+	return len(j.letter.Body)
 }
 
 func (l *lane) planAndBeginIn(tx *store.Tx, jobs []*job) error {
@@ -42,14 +51,24 @@ func (l *lane) planAndBeginIn(tx *store.Tx, jobs []*job) error {
 	if err != nil {
 		return err
 	}
+	jobs, err = l.deferDependent(tx, jobs)
+	if err != nil {
+		return err
+	}
+	err = l.eachOfSet(tx, jobs, func(j *job) (err error) {
+		j.next = planned{past: pasts[j.ticket.ID], at: now}
+		j.next.step, err = l.nextStep(tx, j, j.next.past)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := l.holdOverLimit(tx, jobs); err != nil {
+		return err
+	}
 	var sending []*job
 	var rows []store.Begin
 	for _, j := range jobs {
-		j.next = planned{past: pasts[j.ticket.ID], at: now}
-		j.next.step, err = l.nextStep(tx, j, j.next.past)
-		if err != nil {
-			return err
-		}
 		if j.next.do == stepSend {
 			sending = append(sending, j)
 			rows = append(rows, l.attempt(j, "send"))

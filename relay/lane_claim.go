@@ -146,7 +146,7 @@ func (l *lane) withBegunJobs(claim store.Claim, began time.Duration) claimed {
 
 // beginsWithClaim reports whether the lane's tickets need no read between their claim and their attempt.
 func (l *lane) beginsWithClaim() bool {
-	return l.remote.PlainLetters && l.beginsInSets() && !l.remote.repeatable()
+	return l.remote.PlainLetters && !l.sendsRefunds() && !l.remote.repeatable()
 }
 
 // beginWithClaim takes the ordinary tickets of a claim through steps 1 to 4 of send. Any other is left as it is, and its worker

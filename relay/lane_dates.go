@@ -19,9 +19,8 @@ func (l *lane) arrivedNow(began time.Duration) arrival {
 	return arrival{at: book.Uptime{Boot: boot, MS: ms}, latency: l.uptime() - began}
 }
 
-// noteDates gives the book the dates in a target's response about a refund, by which it tells a later refund from a double
-// payment.
-func (l *lane) noteDates(tx *store.Tx, j *job, dates store.ResponseDates, receipt string, arrived arrival) error {
+// datesOf returns the dates in a target's response about a refund. By them the book tells a later refund from a double payment.
+func (l *lane) datesOf(j *job, dates store.ResponseDates, receipt string, arrived arrival) []book.VendorDate {
 	if !j.reads.hasOrder {
 		return nil
 	}
@@ -31,14 +30,30 @@ func (l *lane) noteDates(tx *store.Tx, j *job, dates store.ResponseDates, receip
 	}
 	header := book.VendorDate{Return: j.ticket.Key, Kind: book.DateOfResponse, Clock: clock, Date: dates.Header, Latency: arrived.latency.Milliseconds()}
 	refund := book.VendorDate{Return: j.ticket.Key, Kind: book.DateOfRefund, Clock: clock, Date: dates.Made, Receipt: receipt}
+	var given []book.VendorDate
 	for _, d := range []book.VendorDate{header, refund} {
 		if d.Date <= 0 {
 			continue
 		}
 		d.Known = arrived.at
-		if err := shopOf(tx).NoteVendorDate(j.ticket.AggregateID, d); err != nil {
-			return err
+		given = append(given, d)
+	}
+	return given
+}
+
+// noteDates gives the book the dates in one response.
+func (l *lane) noteDates(tx *store.Tx, j *job, dates store.ResponseDates, receipt string, arrived arrival) error {
+	return shopOf(tx).NoteVendorDates(map[string][]book.VendorDate{j.ticket.AggregateID: l.datesOf(j, dates, receipt, arrived)})
+}
+
+// noteResultDates is noteDates for the replies to a set of sends.
+func (l *lane) noteResultDates(tx *store.Tx, jobs []*job) error {
+	byOrder := map[string][]book.VendorDate{}
+	for _, j := range jobs {
+		dates := l.datesOf(j, j.result.reply.Dates, j.result.reply.Receipt, j.result.arrived)
+		if len(dates) > 0 {
+			byOrder[j.ticket.AggregateID] = append(byOrder[j.ticket.AggregateID], dates...)
 		}
 	}
-	return nil
+	return shopOf(tx).NoteVendorDates(byOrder)
 }

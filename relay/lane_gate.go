@@ -39,7 +39,7 @@ func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
 	return step{do: stepSend}, nil
 }
 
-// refundMayGo is the step for a refund that the gate lets through. It still needs fresh news, and room within the limits.
+// refundMayGo is the step for a refund that the gate lets through. It still needs fresh news. holdOverLimit follows.
 func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
 	w, err := shopOf(tx).WantLists(l.waiter(j, past))
 	if err != nil {
@@ -52,16 +52,6 @@ func (l *lane) refundMayGo(tx *store.Tx, j *job, past store.Past) (step, error) 
 		return step{do: stepRelease}, nil
 	case j.reads.garbledTooLong:
 		return l.withoutList(j, past), nil
-	case past.Unknown > 0: // a repeat counts against no limit again
-		return step{do: stepSend}, nil
-	}
-	limit, err := shopOf(tx).ExceededLimit(j.ticket, l.r.opt.RefundLimits)
-	if err != nil {
-		return step{}, err
-	}
-	if limit != nil {
-		why := "nothing was sent: it would exceed the refund limit of " + limit.Text + ". If it is right, retry it with --confirm 'send again', or in the console"
-		return parks(store.NewWhy(why, store.CauseOverLimit, "limit", limit.Text)), nil
 	}
 	return step{do: stepSend}, nil
 }

@@ -1,14 +1,10 @@
 package relay
 
-import (
-	"context"
-
-	"comanda/store"
-)
+import "comanda/store"
 
 // load reads a job's ticket afresh, and brings the record of its earlier sends up to date.
 func (l *lane) load(j *job) error {
-	if err := l.read(j); err != nil {
+	if err := l.viewInSet(l.loads, j, l.readTickets); err != nil {
 		return err
 	}
 	if l.remote.repeatable() {
@@ -23,18 +19,6 @@ func (l *lane) load(j *job) error {
 		return l.write(j, func(tx *store.Tx) error { return l.mindGap(tx, j) })
 	}
 	return nil
-}
-
-// read reads a job's ticket, with those of other jobs if it can.
-func (l *lane) read(j *job) error {
-	view := func(jobs []*job) error {
-		return l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) error { return l.readTickets(tx, jobs) })
-	}
-	err := l.loads.join(j, 0, unforeseen, view)
-	if err == nil {
-		return nil
-	}
-	return view([]*job{j})
 }
 
 // changeAndReload changes the ticket and reads it again, in one transaction.
@@ -56,7 +40,7 @@ func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 	if err != nil {
 		return err
 	}
-	for _, j := range jobs {
+	return l.eachOfSet(tx, jobs, func(j *job) (err error) {
 		outgoing, found := all[j.ticket.ID]
 		if !found {
 			return store.ErrNotFound
@@ -75,9 +59,6 @@ func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 			}
 		}
 		j.takenByShop, err = shopOf(tx).LeftToShop(j.ticket)
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+		return err
+	})
 }

@@ -9,6 +9,8 @@ import (
 // reads is what a refund's present step needs to have read, and how far that has got.
 type reads struct {
 	// Set by lookAhead.
+	past      store.Past
+	wait      store.Wait      // whatever its next step is
 	hasOrder  bool            // without one, no list is read
 	needsList bool            // the payment's refunds at the gateway
 	shop      string          // the source at which the order's own records are to be read, or ""

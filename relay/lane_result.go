@@ -99,12 +99,12 @@ func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
 	}
 	last.result.blame = blame
 
+	if err := l.noteResultDates(tx, jobs); err != nil {
+		return err
+	}
 	var rows []store.Ended
 	var firstProof bool
 	for _, j := range jobs {
-		if err := l.noteDates(tx, j, j.result.reply.Dates, j.result.reply.Receipt, j.result.arrived); err != nil {
-			return err
-		}
 		l.weigh(j, blame)
 		rows = append(rows, j.result.row)
 		firstProof = firstProof || (j.result.verdict.proves && !j.next.past.Proven)
@@ -195,13 +195,11 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, blame sto
 
 // applyNews applies a gateway's webhooks that came before the answer which named their refund.
 func applyNews(tx *store.Tx, jobs ...*job) error {
+	var refunds []*job
 	for _, j := range jobs {
-		if !store.IsRefund(j.ticket.EffectType) {
-			continue
-		}
-		if err := shopOf(tx).ApplyNews(j.ticket.ID); err != nil {
-			return err
+		if store.IsRefund(j.ticket.EffectType) {
+			refunds = append(refunds, j)
 		}
 	}
-	return nil
+	return preloading(tx, refunds, func(j *job) error { return shopOf(tx).ApplyNews(j.ticket.ID) })
 }

@@ -15,15 +15,16 @@ import (
 // the jobs that have reached the step while the set before it was served, so a slow request holds up no other job. If a set
 // fails, each of its jobs repeats the step as a set of one, and only the faulty one gets an error.
 
-// beginsInSets reports whether several jobs may share a beginning. A refund begins alone: its gate and the refund limits
-// count the attempts of other refunds, and so must see them written.
-func (l *lane) beginsInSets() bool { return store.Family(l.remote.Name) != store.LedgerRefund }
+// sendsRefunds reports whether the lane's tickets have books. They read news before each send, and depend on one another.
+func (l *lane) sendsRefunds() bool { return store.Family(l.remote.Name) == store.LedgerRefund }
 
 // gathering forms the sets of one step.
 type gathering struct {
 	most    int           // jobs in a set
 	serving chanLock      // held while a set is served
 	took    time.Duration // to serve the last set; guarded by serving
+
+	keepsClaims bool // see awaitClaims
 
 	mu   sync.Mutex
 	next *jobSet
@@ -37,9 +38,17 @@ func newGathering(workers int) *gathering {
 	return &gathering{serving: newChanLock(), most: min(workers, half)}
 }
 
+// keepRefundClaimsTogether sets keepsClaims for each step of a lane that sends refunds.
+func (l *lane) keepRefundClaimsTogether() {
+	for _, g := range []*gathering{l.loads, l.looks, l.begins, l.results} {
+		g.keepsClaims = l.sendsRefunds()
+	}
+}
+
 type jobSet struct {
 	jobs   []*job
 	bytes  int
+	joined chan struct{} // signalled by each job
 	sealed chan struct{} // no further job joins it
 	served chan struct{}
 	err    error
@@ -75,6 +84,9 @@ func (g *gathering) join(j *job, bytes int, othersIn time.Duration, serve func([
 	defer close(set.served)
 	g.serving.lock()
 	defer g.serving.unlock()
+	if g.keepsClaims {
+		g.awaitClaims(set)
+	}
 	g.linger(set, othersIn)
 	g.seal(set)
 	began := time.Now()
@@ -98,6 +110,34 @@ func (g *gathering) linger(set *jobSet, othersIn time.Duration) {
 	}
 }
 
+// longestClaimWait bounds what a slow request can cost the other refunds of its claim, at each step.
+const longestClaimWait = 10 * time.Millisecond
+
+// awaitClaims waits until a set has all the jobs of its jobs' claims, but no longer than a second set would take. A refund has
+// four steps in sets, and at each the first job of a claim would otherwise go alone.
+func (g *gathering) awaitClaims(set *jobSet) {
+	timeout := time.After(min(g.took, longestClaimWait))
+	for !g.hasWholeClaims(set) {
+		select {
+		case <-set.joined:
+		case <-set.sealed:
+			return
+		case <-timeout:
+			return
+		}
+	}
+}
+
+func (g *gathering) hasWholeClaims(set *jobSet) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	present := map[string]int{}
+	for _, j := range set.jobs {
+		present[j.claim.Token]++
+	}
+	return !slices.ContainsFunc(set.jobs, func(j *job) bool { return present[j.claim.Token] < len(j.claim.Tickets) })
+}
+
 func (g *gathering) add(j *job, bytes int) (set *jobSet, isFirst bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -105,11 +145,12 @@ func (g *gathering) add(j *job, bytes int) (set *jobSet, isFirst bool) {
 		g.sealNext()
 	}
 	if g.next == nil {
-		g.next = &jobSet{sealed: make(chan struct{}), served: make(chan struct{}), err: errSetPanicked}
+		g.next = &jobSet{joined: make(chan struct{}, 1), sealed: make(chan struct{}), served: make(chan struct{}), err: errSetPanicked}
 	}
 	set = g.next
 	set.jobs = append(set.jobs, j)
 	set.bytes += bytes
+	offer(set.joined)
 	if len(set.jobs) == g.most {
 		g.sealNext()
 	}
@@ -129,6 +170,40 @@ func (g *gathering) seal(set *jobSet) {
 func (g *gathering) sealNext() {
 	close(g.next.sealed)
 	g.next = nil
+}
+
+// viewInSet reads for a job, with other jobs if it can.
+func (l *lane) viewInSet(g *gathering, j *job, read func(*store.Tx, []*job) error) error {
+	view := func(jobs []*job) error {
+		return l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) error { return read(tx, jobs) })
+	}
+	err := g.join(j, 0, unforeseen, view)
+	if err == nil {
+		return nil
+	}
+	return view([]*job{j})
+}
+
+// eachOfSet calls fn for each job, up to an error. Refunds share their reads of the shop. Few other tickets have a book, so
+// those of a whole set would be read in vain.
+func (l *lane) eachOfSet(tx *store.Tx, jobs []*job, fn func(*job) error) error {
+	if l.sendsRefunds() {
+		return preloading(tx, jobs, fn)
+	}
+	return eachJob(jobs, fn)
+}
+
+func preloading(tx *store.Tx, jobs []*job, fn func(*job) error) error {
+	return shopOf(tx).Preload(ticketsOf(jobs), func() error { return eachJob(jobs, fn) })
+}
+
+func eachJob(jobs []*job, fn func(*job) error) error {
+	for _, j := range jobs {
+		if err := fn(j); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // updateSet is update for a set. After a failover it only fails, and leaves the rest to each job's own update.
@@ -162,6 +237,14 @@ func idsOf(jobs []*job) []int64 {
 	all := make([]int64, len(jobs))
 	for i, j := range jobs {
 		all[i] = j.ticket.ID
+	}
+	return all
+}
+
+func ticketsOf(jobs []*job) []store.Ticket {
+	all := make([]store.Ticket, len(jobs))
+	for i, j := range jobs {
+		all[i] = j.ticket
 	}
 	return all
 }

@@ -53,6 +53,7 @@ func TestManyRefundsAreRecordedAsDrafts(t *testing.T) {
 	s.passes(0, 0)
 	results := s.runner.lanes[0].results.serving
 	results.lock()
+	before := s.db.DraftCounts().Locked
 	passed := make(chan error, 1)
 	go func() {
 		_, err := s.runner.RunOnce(t.Context())
@@ -62,7 +63,6 @@ func TestManyRefundsAreRecordedAsDrafts(t *testing.T) {
 		sent, _, _ := s.g.seen()
 		return sent == refunds
 	})
-	before := s.db.DraftCounts().Locked
 	results.unlock()
 	if err := <-passed; err != nil {
 		t.Fatal(err)

@@ -117,30 +117,11 @@ func (l *lane) spareTime(j *job) time.Duration {
 // lookAhead finds out, before any request, what a refund must wait for, and notes in j.reads what its next step needs to
 // have read. It only reads; planAndBegin decides.
 func (l *lane) lookAhead(j *job) (store.Wait, error) {
-	var w store.Wait
-	var past store.Past
-	err := l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) (err error) {
-		past, err = tx.Past(j.ticket, l.remote.Name, l.remote.Address)
-		if err != nil {
-			return err
-		}
-		readWait := func() (err error) {
-			w, err = shopOf(tx).RefundWait(l.waiter(j, past))
-			return err
-		}
-		readGarbled := func() (err error) {
-			j.reads.garbled, err = shopOf(tx).Garbled(j.ticket.ID)
-			return err
-		}
-		readTrouble := func() (err error) {
-			j.reads.trouble, err = shopOf(tx).ListTrouble(l.remote.Name)
-			return err
-		}
-		return tx.Together(readWait, readGarbled, readTrouble)
-	})
-	if err != nil {
+	if err := l.viewInSet(l.looks, j, l.lookAheadIn); err != nil {
 		return store.Wait{}, err
 	}
+	w := j.reads.wait
+	past := j.reads.past
 	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
 	if next.do != stepSend { // only a send moves money, so no other step waits for news or records
 		w.Why = ""
@@ -152,6 +133,28 @@ func (l *lane) lookAhead(j *job) (store.Wait, error) {
 	j.reads.needsList = w.HasOrder && l.remote.needsList(next, past)
 	j.reads.shop = w.Shop
 	return w, nil
+}
+
+// lookAheadIn makes the reads of lookAhead for a set.
+func (l *lane) lookAheadIn(tx *store.Tx, jobs []*job) error {
+	pasts, err := tx.Pasts(idsOf(jobs), l.remote.Name, l.remote.Address)
+	if err != nil {
+		return err
+	}
+	trouble, err := shopOf(tx).ListTrouble(l.remote.Name)
+	if err != nil {
+		return err
+	}
+	return l.eachOfSet(tx, jobs, func(j *job) (err error) {
+		j.reads.past = pasts[j.ticket.ID]
+		j.reads.trouble = trouble
+		j.reads.wait, err = shopOf(tx).RefundWait(l.waiter(j, j.reads.past))
+		if err != nil {
+			return err
+		}
+		j.reads.garbled, err = shopOf(tx).Garbled(j.ticket.ID)
+		return err
+	})
 }
 
 // keepWaiting puts a refund back, with no charge, until its next look. Its pauses grow with the time that it has waited.

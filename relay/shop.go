@@ -10,6 +10,9 @@ import (
 // shopSide is all that the relay asks of the layers above the outbox. Each call is part of the relay's own transaction.
 // The methods are documented in store/internal/shop, and TestLayers in store keeps other calls out.
 type shopSide interface {
+	// To ask about a set of tickets with few statements.
+	Preload(tickets []store.Ticket, fn func() error) error
+
 	// Before a send.
 	LeftToShop(t store.Ticket) (bool, error)
 	Goods(t store.Ticket) (string, error)
@@ -22,12 +25,13 @@ type shopSide interface {
 	EndWish(w store.RecordWish, cause store.ReadCause, detail string) error
 	Garbled(ticket int64) (store.Garbled, error)
 	ListTrouble(target string) (store.ReadCause, error)
-	ExceededLimit(t store.Ticket, limits []store.Limit) (*store.Limit, error)
+	OrdersPaidBy(payment string) ([]string, error)
+	ExceededLimits(tickets []store.Ticket, limits []store.Limit) (map[int64]*store.Limit, error)
 	OtherDecision(t store.Ticket) ([]store.Outgoing, error)
 
 	// After a target's answer, or the lack of one.
 	BookListing(o store.Outgoing, target string, rows []book.Report) error
-	NoteVendorDate(orderID string, d book.VendorDate) error
+	NoteVendorDates(byOrder map[string][]book.VendorDate) error
 	NoteGarbled(ticket int64) error
 	EndGarbled(ticket int64) error
 	SetListTrouble(target string, cause store.ReadCause, detail string) error

@@ -256,7 +256,7 @@ func TestIndexPlans(t *testing.T) {
 	bounded := regexp.MustCompile(`^SCAN (w|wanted)$|^SCAN (k|state) VIRTUAL|jsonb?_each|VALUES|CONSTANT|INDEX outbox_(pending|accepted)$`) // by the open tickets, or the arguments
 	for _, text := range []string{sqlText("views.sqlSummaries"), sqlText("views.sqlSummaryTickets"), sqlText("shop.sqlOrdersRefundTickets"),
 		sqlText("views.sqlTwins"), sqlText("views.sqlWithinWindow"), sqlText("views.sqlStaleOrders"), sqlText("shop.sqlStaleOrder"),
-		sqlText("shop.sqlStaleTicket"), sqlText("views.sqlOrdersAfter"), sqlText("views.sqlOrdersBefore"), sqlText("views.sqlLinesSize"),
+		sqlText("shop.sqlStaleOrders"), sqlText("shop.sqlStaleTicket"), sqlText("views.sqlOrdersAfter"), sqlText("views.sqlOrdersBefore"), sqlText("views.sqlLinesSize"),
 		sqlText("views.sqlIndexedStates"), sqlText("views.sqlTermsInUse"), sqlText("views.sqlUnindexed"),
 		sqlText("views.sqlStepTaken"), sqlText("views.sqlIndexedRefunds"), sqlText("views.sqlSumTotals"), sqlText("views.sqlTermBits"),
 		sqlText("views.sqlExactBits"), sqlText("views.sqlOrderAmounts")} {

@@ -176,7 +176,8 @@ func TestPartPlans(t *testing.T) {
 		sqlText("shop.sqlBookRemarks"), sqlText("shop.sqlBookMovements"), sqlText("shop.sqlOrdersRefundTickets"), sqlText("shop.sqlRefundTickets"),
 		sqlText("shop.sqlStockWaitsFor"), sqlText("shop.sqlFollowsShop"), sqlText("shop.sqlMovedNames"), sqlText("shop.sqlShopHasSpoken"), sqlText("shop.sqlFollowedSince"),
 		sqlText("shop.sqlHasBook"), sqlText("shop.sqlWaitingGoods"), sqlText("shop.sqlOrdersPaidBy"), sqlText("shop.sqlPlaceOfRefund"), sqlText("shop.sqlAdopt"),
-		sqlText("shop.sqlShopsRemarks")} {
+		sqlText("shop.sqlShopsRemarks"), sqlText("shop.sqlOrdersPaidByAny"), sqlText("shop.sqlNewsHints"), sqlText("shop.sqlOrigins"),
+		sqlText("shop.sqlHandovers"), sqlText("shop.sqlGarbled"), sqlText("shop.sqlToWeigh")} {
 		rows, err := other.Query(`EXPLAIN QUERY PLAN `+query, "[]", 2, 3, 4)
 		if err != nil {
 			t.Fatal(err)

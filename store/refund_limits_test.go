@@ -1,7 +1,9 @@
 package store
 
 import (
+	"maps"
 	"math/big"
+	"slices"
 	"testing"
 	"time"
 )
@@ -34,4 +36,51 @@ func TestRefundLimits(t *testing.T) {
 	weigh("the clock is set back", 5, "0.30", "MXN", "count")
 	m.Pass(49 * time.Hour)
 	weigh("an hour later", 5, "0.30", "MXN", "")
+}
+
+func TestRefundLimitsOfABatch(t *testing.T) {
+	limits := []Limit{{Text: "money", Most: big.NewRat(700, 1), Currency: "MXN", Within: time.Hour}, {Text: "count", Most: big.NewRat(5, 1), Within: time.Hour}}
+	refunds := []struct{ what, amount, currency, setUp, heldBy string }{
+		{"counted by an earlier try", "400", "MXN", `INSERT INTO limited_refunds (ticket_id, counted_at) VALUES ($1, 9000000000000)`, ""},
+		{"discarded since its claim", "300", "MXN", `UPDATE outbox SET status = 'discarded', processed_at = 1 WHERE id = $1`, ""},
+		{"it fits", "200", "MXN", "", ""},
+		{"too much beside those", "101", "MXN", "", "money"},
+		{"the exact rest, since the held one takes nothing", "100", "MXN", "", ""},
+		{"let out by a person", "50", "MXN", `INSERT INTO limited_refunds (ticket_id, released) VALUES ($1, 1)`, ""},
+		{"another currency", "900", "USD", "", ""},
+		{"a sixth", "1", "USD", "", "count"},
+	}
+	for name, batchSize := range map[string]int{"one by one": 1, "in two batches": len(refunds) / 2, "in one batch": len(refunds)} {
+		t.Run(name, func(t *testing.T) {
+			db := open(t, migratedPath(t), Options{})
+			other := raw(t, db.Path())
+			var tickets []Ticket
+			for i, id := range put(t, db, TicketIssueRefund, len(refunds)) {
+				payload := RefundPayload(refunds[i].amount, refunds[i].currency)
+				tickets = append(tickets, Ticket{ID: id, EffectType: TicketIssueRefund, Payload: payload})
+				mustExec(t, other, `UPDATE outbox SET payload = $2 WHERE id = $1`, id, payload)
+				if refunds[i].setUp != "" {
+					mustExec(t, other, refunds[i].setUp, id)
+				}
+			}
+			exceeded := map[int64]*Limit{}
+			for batch := range slices.Chunk(tickets, batchSize) {
+				update(t, db, func(tx *Tx) error {
+					some, err := tx.ExceededLimits(batch, limits)
+					maps.Copy(exceeded, some)
+					return err
+				})
+			}
+			for i, r := range refunds {
+				var heldBy string
+				if limit := exceeded[tickets[i].ID]; limit != nil {
+					heldBy = limit.Text
+				}
+				if heldBy != r.heldBy {
+					t.Errorf("%s: held by %q, want %q", r.what, heldBy, r.heldBy)
+				}
+			}
+			wantNumber(t, db, 2, `SELECT count(*) FROM limited_refunds WHERE counted_at IS NULL`)
+		})
+	}
 }

@@ -31,5 +31,6 @@ func noteShopsTime(tx *store.Tx, s *Source, w store.RecordWish, began time.Time,
 	if err != nil {
 		return err
 	}
-	return tx.NoteVendorDate(w.OrderID, book.VendorDate{Return: ticket.Key, Kind: book.DateOfRecords, Clock: book.Shop, Date: now.UnixMilli(), Latency: latency.Milliseconds()})
+	date := book.VendorDate{Return: ticket.Key, Kind: book.DateOfRecords, Clock: book.Shop, Date: now.UnixMilli(), Latency: latency.Milliseconds()}
+	return tx.NoteVendorDates(map[string][]book.VendorDate{w.OrderID: {date}})
 }

@@ -205,6 +205,10 @@ func (tx *Tx) EndAttempt(e Ended) error { return tx.EndAttempts([]Ended{e}) }
 
 // EndAttempts writes the results of attempts, late or not.
 func (tx *Tx) EndAttempts(all []Ended) error {
+	// The hooks of these ends read what they have written. A claim that is marked among those reads costs a further rehearsal.
+	if err := tx.markClaiming(); err != nil {
+		return err
+	}
 	firstSeq, err := tx.sql.Seqs(int64(len(all)))
 	if err != nil {
 		return err

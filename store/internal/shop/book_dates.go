@@ -1,10 +1,13 @@
 package shop
 
 import (
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	"comanda/schema/book"
+	"comanda/store/internal/engine"
 )
 
 // wallBoot stands for the boot on a machine without a boot clock, where only the wall clock can measure a duration.
@@ -40,17 +43,26 @@ func parseUptime(text string) book.Uptime {
 const vendorDateColumns = `order_id, effect_key, kind, boot, boot_ms, clock, vendor_at, latency_ms, receipt`
 
 // A newer date replaces an older one of its kind, so days of retries add no rows.
-const sqlPutVendorDate = `INSERT INTO vendor_dates (` + vendorDateColumns + `) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+const sqlPutVendorDates = `INSERT INTO vendor_dates (` + vendorDateColumns + `) SELECT value ->> 0, value ->> 1, value ->> 2, value ->> 3,
+	CAST(value ->> 4 AS BIGINT), value ->> 5, CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT), value ->> 8` + engine.InRows + `
 	ON CONFLICT (order_id, effect_key, kind, boot) DO UPDATE SET boot_ms = excluded.boot_ms, clock = excluded.clock,
 	vendor_at = excluded.vendor_at, latency_ms = excluded.latency_ms, receipt = excluded.receipt`
 
-// NoteVendorDate keeps a date from a vendor's response to a request about a refund of an order. Without d.Known it is known now.
-func (tx *Tx) NoteVendorDate(orderID string, d book.VendorDate) error {
-	if d.Known.Boot == "" {
-		d.Known = tx.uptime()
+// NoteVendorDates keeps the dates from vendors' responses to requests about refunds, by order. A return has at most one of each
+// kind among them. A date without Known is known now.
+func (tx *Tx) NoteVendorDates(byOrder map[string][]book.VendorDate) error {
+	var rows [][]string
+	for _, orderID := range slices.Sorted(maps.Keys(byOrder)) {
+		for _, d := range byOrder[orderID] {
+			if d.Known.Boot == "" {
+				d.Known = tx.uptime()
+			}
+			tx.touch(orderID) // it may raise or end a warning
+			rows = append(rows, []string{orderID, d.Return, string(d.Kind), d.Known.Boot, Digits(d.Known.MS), string(d.Clock), Digits(d.Date),
+				Digits(d.Latency), d.Receipt})
+		}
 	}
-	tx.touch(orderID) // it may raise or end a warning
-	return tx.sql.Do(sqlPutVendorDate, orderID, d.Return, string(d.Kind), d.Known.Boot, d.Known.MS, string(d.Clock), d.Date, d.Latency, d.Receipt)
+	return tx.insertRows(sqlPutVendorDates, rows)
 }
 
 // By the primary key.
@@ -65,7 +77,7 @@ func (tx *Tx) readVendorDates(all map[string]*OrderBook, args []any) error {
 			return err
 		}
 		b := all[orderID]
-		if b != nil {
+		if b != nil && b.hasReturns { // as when its book is read alone
 			b.Rows.Dates = append(b.Rows.Dates, d)
 		}
 		return nil

@@ -14,6 +14,7 @@ import (
 
 func (tx *Tx) touch(orderIDs ...string) {
 	for _, id := range orderIDs {
+		tx.preloading().invalidate(id)
 		if tx.touched == nil {
 			tx.touched = new([]string)
 		}
@@ -28,12 +29,33 @@ func NoBook(err error) bool {
 	return errors.Is(err, outbox.ErrNotFound) || errors.Is(err, ErrUnreadable)
 }
 
+// followBatchSize bounds the books that are in memory at once.
+const followBatchSize = 64
+
 // followTouched follows the touched orders, and those that doing so touches.
 func (tx *Tx) followTouched() error {
 	for tx.touched != nil && len(*tx.touched) > 0 {
+		orders := slices.Clone((*tx.touched)[:min(len(*tx.touched), followBatchSize)])
+		if err := tx.inBatch(preload{orders: orders}, func() error { return tx.followNext(len(orders)) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// followed collects the writes that nearly every followed order needs and no step reads, for one statement each.
+type followed struct {
+	rechecks map[string]int64 // by order: the movement that names its round
+	changed  []string
+}
+
+// followNext follows up to n of the touched orders.
+func (tx *Tx) followNext(n int) error {
+	done := followed{rechecks: map[string]int64{}}
+	for i := 0; i < n && len(*tx.touched) > 0; i++ {
 		id := (*tx.touched)[0]
 		*tx.touched = (*tx.touched)[1:]
-		err := tx.follow(id)
+		err := tx.follow(id, &done)
 		if NoBook(err) {
 			continue
 		}
@@ -41,16 +63,20 @@ func (tx *Tx) followTouched() error {
 			return err
 		}
 	}
-	return nil
+	if err := tx.beginRechecks(done.rechecks, firstRecheck); err != nil {
+		return err
+	}
+	return tx.ordersChanged(done.changed)
 }
 
-func (tx *Tx) follow(orderID string) error {
+func (tx *Tx) follow(orderID string, done *followed) error {
 	b, err := OpenBook(tx, orderID)
 	if err != nil {
 		return err
 	}
-	if err := tx.planRechecks(b); err != nil {
-		return err
+	newest, canFail := b.newestStanding()
+	if canFail {
+		done.rechecks[orderID] = max(done.rechecks[orderID], newest.Seq)
 	}
 	if b.Rows.Order.Standing == book.Undecided {
 		if err := tx.followSale(b); err != nil {
@@ -83,7 +109,8 @@ func (tx *Tx) follow(orderID string) error {
 			return err
 		}
 	}
-	return tx.orderChanged(orderID)
+	done.changed = append(done.changed, orderID)
+	return nil
 }
 
 // CauseGivenBack is why a sale waits of which money has gone back.

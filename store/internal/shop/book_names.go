@@ -161,3 +161,25 @@ func (tx *Tx) touchPaidBy(payment string) error {
 	tx.touch(all...)
 	return err
 }
+
+// The orders of sqlOrdersPaidBy for the payments in the TextList $1, by the same indexes.
+const (
+	sqlOrdersPaidByAny = `SELECT order_id FROM sales WHERE payment_id IS NOT NULL AND payment_id` + inSubquery + `SELECT value FROM json_each($1, '$')
+		UNION ALL SELECT name FROM names WHERE thing` + inSubquery + `SELECT thing FROM names WHERE name` + InTexts + endSubquery + endSubquery + `
+	UNION SELECT order_id FROM movements WHERE payment <> '' AND kind = 'payment' AND payment` + inSubquery + `
+		SELECT coalesce((SELECT thing FROM names WHERE name = k.value), k.value) FROM json_each($1, '$') AS k` + endSubquery + ` ORDER BY 1`
+
+	// PostgreSQL gets an array, which it can't plan as a join that walks the whole table.
+	inSubquery  = ` /*SQLite*/ IN ( /*PostgreSQL = ANY (ARRAY(*/ `
+	endSubquery = ` /*SQLite*/ ) /*PostgreSQL ))*/`
+)
+
+// touchPaidByAny is touchPaidBy for any number of payments.
+func (tx *Tx) touchPaidByAny(payments []string) error {
+	if len(payments) == 0 {
+		return nil
+	}
+	orders, err := engine.Collect(tx.sql, sqlOrdersPaidByAny, []any{TextList(payments)}, engine.ScanText)
+	tx.touch(orders...)
+	return err
+}

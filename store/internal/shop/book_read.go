@@ -43,7 +43,12 @@ type OrderBook struct {
 
 // ReadBook loads an order's book and makes its statement.
 func ReadBook(tx *Tx, orderID string) (*OrderBook, error) {
-	return readBookBy(tx, todaysBook, orderID)
+	batch := tx.preloading()
+	b, err := batch.books.take(orderID, batch.orders, func(ids []string) (map[string]*OrderBook, error) { return tx.readBooks(todaysBook, ids) })
+	if err != nil {
+		return nil, err
+	}
+	return tx.withStatement(b)
 }
 
 // bookQueries are the statements of readBooks whose columns depend on the schema.
@@ -60,12 +65,16 @@ func readBookBy(tx *Tx, q bookQueries, orderID string) (*OrderBook, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := all[orderID]
+	return tx.withStatement(all[orderID])
+}
+
+// withStatement completes a book of readBooks. It returns ErrNotFound for nil.
+func (tx *Tx) withStatement(b *OrderBook) (*OrderBook, error) {
 	if b == nil {
 		return nil, outbox.ErrNotFound
 	}
 	if b.Rows.Order.Unpaid && b.Rows.Order.Standing != book.Undecided {
-		share, err := tx.openShare(orderID)
+		share, err := tx.openShare(b.Rows.Order.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -124,14 +133,11 @@ func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook
 	if len(orderIDs) == 0 {
 		return all, nil
 	}
-	var anyRemarks, anyReturns bool
 	args := []any{TextList(orderIDs)}
 	err := tx.eachOfBook(q.orders, args, func(scan func(...any) error) error {
 		b, err := scanBookOrder(scan)
 		if b != nil {
 			all[b.Rows.Order.ID] = b
-			anyRemarks = anyRemarks || b.hasRemarks
-			anyReturns = anyReturns || b.hasReturns
 		}
 		return err
 	})
@@ -139,7 +145,25 @@ func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook
 		return all, err
 	}
 	if len(all) == 0 {
-		return all, nil
+		return all, tx.askAhead(q, orderIDs)
+	}
+	err = tx.readBookRows(q, all, args)
+	completeOutlines(all)
+	for _, b := range all {
+		b.addLineTotals()
+	}
+	if err != nil {
+		return all, err
+	}
+	return all, tx.readPaymentMethods(all, orderIDs)
+}
+
+// readBookRows adds the rows of the other tables to books that have their orders.
+func (tx *Tx) readBookRows(q bookQueries, all map[string]*OrderBook, args []any) error {
+	var anyRemarks, anyReturns bool
+	for _, b := range all {
+		anyRemarks = anyRemarks || b.hasRemarks
+		anyReturns = anyReturns || b.hasReturns
 	}
 	var reads []func() error // of one statement each, so they end in this order
 	if anyReturns {
@@ -153,15 +177,35 @@ func (tx *Tx) readBooks(q bookQueries, orderIDs []string) (map[string]*OrderBook
 	}
 	reads = append(reads, func() error { return tx.readMovements(q.movements, all, args) })
 	reads = append(reads, func() error { return tx.readRefundTickets(all, args) })
-	err = tx.Together(reads...)
-	completeOutlines(all)
-	for _, b := range all {
-		b.addLineTotals()
+	return tx.Together(reads...)
+}
+
+// askAhead is for a draft that has just booked refunds of these orders, and so far only guesses that they have no books. It
+// makes the reads that will follow, and drops their results. A later rehearsal for them would repeat all the draft's writes.
+func (tx *Tx) askAhead(q bookQueries, orderIDs []string) error {
+	if tx.refunded == nil || !tx.sql.Guessing() {
+		return nil
 	}
-	if err != nil {
-		return all, err
+	likely := map[string]*OrderBook{}
+	for _, id := range orderIDs {
+		payment, isRefunded := (*tx.refunded)[id]
+		if !isRefunded {
+			return nil
+		}
+		likely[id] = &OrderBook{payment: payment, hasReturns: true}
 	}
-	return all, tx.readPaymentMethods(all, orderIDs)
+	return tx.readBookRows(q, likely, []any{TextList(orderIDs)})
+}
+
+// noteRefunded tells askAhead of an order that has a stored return.
+func (tx *Tx) noteRefunded(orderID, payment string) {
+	if !tx.sql.Drafted() {
+		return
+	}
+	if tx.refunded == nil {
+		tx.refunded = &map[string]string{}
+	}
+	(*tx.refunded)[orderID] = payment
 }
 
 // scanBookOrder returns nil for an id that has neither an order nor a sale.

@@ -140,6 +140,7 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 		return err
 	}
 	var u unwritten
+	var payments []string
 	for _, t := range tickets {
 		m := t.Movement(state)
 		r, isReturn := t.AsReturn()
@@ -162,11 +163,17 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 			continue
 		}
 		tx.touch(t.OrderID)
-		if err := tx.touchPaidBy(t.Payment); err != nil {
-			return err
+		if isReturn {
+			tx.noteRefunded(t.OrderID, t.Payment)
+		}
+		if t.Payment != "" {
+			payments = append(payments, t.Payment)
 		}
 	}
-	return tx.write(u)
+	if err := tx.write(u); err != nil {
+		return err
+	}
+	return tx.touchPaidByAny(payments) // after the write, so that a draft asks this in the same round trip as the books
 }
 
 // isBooked reports whether the book has a ticket's movement already.
@@ -180,7 +187,10 @@ func (tx *Tx) isBooked(t RefundTicket, m book.Movement) (bool, error) {
 	return tx.sql.Find(sqlKnowsOurMovement, []any{t.OrderID, m.Key, string(m.State), m.GatewayID, t.Key}, new(int64))
 }
 
-const sqlRefundOrder = `SELECT aggregate_id FROM outbox WHERE id = $1 AND (` + outbox.IsRefundType + ` OR effect_type || '' = '` + outbox.Record + `')`
+const (
+	isRefundOrRecord = `(` + outbox.IsRefundType + ` OR effect_type || '' = '` + outbox.Record + `')`
+	sqlRefundOrder   = `SELECT aggregate_id FROM outbox WHERE id = $1 AND ` + isRefundOrRecord
+)
 
 // touchTicket is touch for the order of a ticket, if that is a refund or a record.
 func (tx *Tx) touchTicket(id int64) error {

@@ -113,6 +113,7 @@ func (tx *Tx) insertMovements(all ...book.Movement) error {
 
 // storeMovements writes movements that have their sequence numbers.
 func (tx *Tx) storeMovements(all []book.Movement) error {
+	clear(tx.preloading().books) // a movement is in the book of every order with its payment
 	var rows [][]string
 	for _, m := range all {
 		rows = append(rows, []string{Digits(m.Seq), m.OrderID, m.Payment, string(m.Kind), string(m.Teller), m.Source, string(m.Way), string(m.State), m.Amount, m.Currency,

@@ -27,6 +27,9 @@
 // when it first arrived has only an outline (sales_outline.go). That gives it a book once money has gone back, and a failed
 // refund of it raises a question.
 //
+// Orders that are followed or gated together share their reads (preload.go). An order that is touched meanwhile is read again,
+// and so is every order once a movement is stored (TestPreloadedBookFollowsChanges).
+//
 // A payment with the source (till) marks an order of the till: nothing stops its lines, and its returns are rows of the book
 // without a refund ticket (book_till.go, TestSaleGetsNoRefundTicket).
 //

@@ -96,5 +96,5 @@ func BeginRechecksLate(tx *Tx, b *OrderBook, oldest time.Duration) error {
 		return nil
 	}
 	ageMS := min(max(0, tx.Now()-newest.KnownAt), oldest.Milliseconds())
-	return tx.beginRechecks(b.OrderID, newest.Seq, time.Duration(ageMS)*time.Millisecond+firstRecheck)
+	return tx.beginRechecks(map[string]int64{b.OrderID: newest.Seq}, time.Duration(ageMS)*time.Millisecond+firstRecheck)
 }

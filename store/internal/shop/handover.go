@@ -61,21 +61,35 @@ type handover struct {
 	floor                  int    // above all versions that the original of a restored file may have handed on; or 0
 }
 
-const sqlHandover = `SELECT accepted = 1, version, cancellations, told, as_of, sale_digest, buyer_digest, coalesce(sale, ''), coalesce(buyer, '')
-	FROM handovers AS h LEFT JOIN handover_details AS d ON d.order_id = h.order_id WHERE h.order_id = $1`
+const sqlHandovers = `SELECT h.order_id, accepted = 1, version, cancellations, told, as_of, sale_digest, buyer_digest, coalesce(sale, ''), coalesce(buyer, '')
+	FROM handovers AS h LEFT JOIN handover_details AS d ON d.order_id = h.order_id WHERE h.order_id` + InTexts + ` ORDER BY h.order_id`
 
 func (tx *Tx) handover(orderID string) (h handover, found bool, err error) {
-	var told []byte
-	found, err = tx.sql.Find(sqlHandover, []any{orderID}, &h.accepted, &h.version, &h.cancellations, &told, &h.asOf, &h.saleDigest, &h.buyerDigest, &h.sale, &h.buyer)
+	batch := tx.preloading()
+	row, err := batch.handovers.take(orderID, batch.orders, tx.readHandovers)
 	if err != nil {
 		return h, false, err
 	}
-	if !found {
+	if row == nil {
 		return h, false, nil
 	}
-	_ = json.Unmarshal(told, &h.told) // without them every field counts as changed
+	h = *row
 	_, err = tx.sql.Find(sqlVersionFloor, []any{orderID}, &h.floor)
 	return h, true, err
+}
+
+func (tx *Tx) readHandovers(orderIDs []string) (map[string]*handover, error) {
+	all := map[string]*handover{}
+	err := tx.sql.Each(sqlHandovers, []any{TextList(orderIDs)}, func(scan func(...any) error) error {
+		var orderID string
+		var h handover
+		var told []byte
+		err := scan(&orderID, &h.accepted, &h.version, &h.cancellations, &told, &h.asOf, &h.saleDigest, &h.buyerDigest, &h.sale, &h.buyer)
+		_ = json.Unmarshal(told, &h.told) // without them every field counts as changed
+		all[orderID] = &h
+		return err
+	})
+	return all, err
 }
 
 // A restored file does not know what its original has told of an order. So the versions go on from the second of the restore,

@@ -1,6 +1,8 @@
 package shop
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"comanda/schema/book"
@@ -37,21 +39,19 @@ type Recheck struct {
 	movement int64 // names its round
 }
 
-const sqlBeginRechecks = `INSERT INTO rechecks (order_id, movement, age_ms, misses, due_at) VALUES ($1, $2, $3, 0, $4)
+const sqlBeginRechecks = `INSERT INTO rechecks (order_id, movement, age_ms, misses, due_at)
+	SELECT value ->> 0, CAST(value ->> 1 AS BIGINT), CAST(value ->> 2 AS BIGINT), 0, CAST(value ->> 3 AS BIGINT)` + engine.InRows + `
 	ON CONFLICT (order_id) DO UPDATE SET movement = excluded.movement, age_ms = excluded.age_ms, misses = 0, pending_ms = 0, due_at = excluded.due_at
 	WHERE rechecks.movement < excluded.movement`
 
-// planRechecks begins a round, unless the order has had one for the refunds that it has now.
-func (tx *Tx) planRechecks(b *OrderBook) error {
-	newest, some := b.newestStanding()
-	if !some {
-		return nil
+// beginRechecks begins a round for the newest movement of each order, unless the order has had one for that movement.
+func (tx *Tx) beginRechecks(movements map[string]int64, age time.Duration) error {
+	due := tx.Now() + firstRecheck.Milliseconds()
+	var rows [][]string
+	for _, orderID := range slices.Sorted(maps.Keys(movements)) {
+		rows = append(rows, []string{orderID, Digits(movements[orderID]), Digits(age.Milliseconds()), Digits(due)})
 	}
-	return tx.beginRechecks(b.OrderID, newest.Seq, firstRecheck)
-}
-
-func (tx *Tx) beginRechecks(orderID string, movement int64, age time.Duration) error {
-	return tx.sql.Do(sqlBeginRechecks, orderID, movement, age.Milliseconds(), tx.Now()+firstRecheck.Milliseconds())
+	return tx.insertRows(sqlBeginRechecks, rows)
 }
 
 // Both by rechecks_due.

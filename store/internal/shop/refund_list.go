@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"comanda/schema/book"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -61,7 +62,7 @@ type Garbled struct {
 func (g Garbled) Overdue() bool { return g.For >= garbledFor }
 
 const (
-	sqlGarbled     = `SELECT since, state = 'waived' FROM garbled_lists WHERE ticket_id = $1`
+	sqlGarbled     = `SELECT ticket_id, since, state = 'waived' FROM garbled_lists WHERE ticket_id IN (SELECT value FROM json_each($1)) ORDER BY ticket_id`
 	sqlNoteGarbled = `INSERT INTO garbled_lists (ticket_id, since, state) VALUES ($1, $2, 'tried') ON CONFLICT (ticket_id) DO NOTHING`
 	sqlEndGarbled  = `DELETE FROM garbled_lists WHERE ticket_id = $1`
 	sqlAskOfList   = `UPDATE garbled_lists SET state = 'asked' WHERE ticket_id = $1`
@@ -70,12 +71,21 @@ const (
 
 // Garbled reads how a refund's list stands. A clock that was set may bring the question early, and never sends a refund.
 func (tx *Tx) Garbled(ticket int64) (g Garbled, err error) {
-	var since int64
-	g.Known, err = tx.sql.Find(sqlGarbled, []any{ticket}, &since, &g.Waived)
-	if g.Known {
+	batch := tx.preloading()
+	return batch.garbled.take(ticket, batch.tickets, tx.readGarbled)
+}
+
+func (tx *Tx) readGarbled(tickets []int64) (map[int64]Garbled, error) {
+	all := map[int64]Garbled{}
+	err := tx.sql.Each(sqlGarbled, []any{engine.IDList(tickets)}, func(scan func(...any) error) error {
+		var ticket, since int64
+		g := Garbled{Known: true}
+		err := scan(&ticket, &since, &g.Waived)
 		g.For = time.Duration(outbox.Since(tx.outboxTx, since)) * time.Millisecond
-	}
-	return g, err
+		all[ticket] = g
+		return err
+	})
+	return all, err
 }
 
 // NoteGarbled notes that a refund's list could not be understood. The hour counts from the first such note.

@@ -90,8 +90,14 @@ const sqlTicketNews = `SELECT wire_key, receipt, payment_id, outcome, says, aske
 
 // ApplyNews brings a refund's ticket in line with the news of it. Applying it again changes nothing.
 func (tx *Tx) ApplyNews(ticket int64) error {
-	if err := tx.touchTicket(ticket); err != nil {
+	batch := tx.preloading()
+	hint, err := batch.news.take(ticket, batch.tickets, tx.readNewsHints)
+	if err != nil {
 		return err
+	}
+	tx.touch(hint.orderID)
+	if !hint.mayHaveNews {
+		return nil
 	}
 	all, err := engine.Collect(tx.sql, sqlTicketNews, []any{ticket}, func(scan func(...any) error, n *News) error {
 		return scan(&n.Key, &n.Receipt, &n.Payment, (*string)(&n.Outcome), &n.Says, &n.Asked)
@@ -116,6 +122,31 @@ func (tx *Tx) ApplyNews(ticket int64) error {
 		}
 	}
 	return nil
+}
+
+// newsHint spares most refunds the search for their news.
+type newsHint struct {
+	orderID     string // "" unless the ticket is a refund or a record
+	mayHaveNews bool   // under its present key, or under any receipt that it has had
+}
+
+// By the primary keys, attempts_ticket_id and refund_news_receipt. For an EXISTS, PostgreSQL might hash the whole table.
+const sqlNewsHints = `SELECT id, CASE WHEN ` + isRefundOrRecord + ` THEN aggregate_id ELSE '' END,
+	coalesce((SELECT 1 FROM refund_news AS n WHERE n.wire_key = outbox.wire_key LIMIT 1),
+		(SELECT 1 FROM attempts AS a WHERE a.ticket_id = outbox.id AND +a.receipt <> ''
+		AND (SELECT 1 FROM refund_news AS n WHERE n.receipt = a.receipt LIMIT 1) = 1 LIMIT 1), 0) = 1
+	FROM outbox WHERE id IN (SELECT value FROM json_each($1)) ORDER BY id`
+
+func (tx *Tx) readNewsHints(tickets []int64) (map[int64]newsHint, error) {
+	all := map[int64]newsHint{}
+	err := tx.sql.Each(sqlNewsHints, []any{engine.IDList(tickets)}, func(scan func(...any) error) error {
+		var id int64
+		var hint newsHint
+		err := scan(&id, &hint.orderID, &hint.mayHaveNews)
+		all[id] = hint
+		return err
+	})
+	return all, err
 }
 
 // How the ticket is in the ledger, whether a failure of its key is known, and whether that key may be another shop's.

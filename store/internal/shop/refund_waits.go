@@ -47,16 +47,37 @@ func (w *Wait) await(why outbox.Why) {
 	w.Cause = why.Cause
 }
 
-// By the primary keys.
-const sqlRefundsOrder = `SELECT coalesce((SELECT source FROM sales WHERE order_id = $1), ''),
-	EXISTS (SELECT 1 FROM orders WHERE order_id = $1) OR EXISTS (SELECT 1 FROM pruned_orders WHERE order_id = $1)`
+// origin is where a refund's order comes from.
+type origin struct {
+	exists bool
+	source string // "" for an order in comanda's own format
+}
+
+// By the primary keys. For an EXISTS, PostgreSQL might hash the whole table.
+const sqlOrigins = `SELECT k.value, coalesce((SELECT source FROM sales WHERE order_id = k.value), ''),
+	coalesce((SELECT 1 FROM orders WHERE order_id = k.value), (SELECT 1 FROM pruned_orders WHERE order_id = k.value), 0) = 1 FROM json_each($1, '$') AS k`
+
+func (tx *Tx) readOrigins(orderIDs []string) (map[string]origin, error) {
+	all := map[string]origin{}
+	err := tx.sql.Each(sqlOrigins, []any{TextList(orderIDs)}, func(scan func(...any) error) error {
+		var orderID string
+		var o origin
+		err := scan(&orderID, &o.source, &o.exists)
+		all[orderID] = o
+		return err
+	})
+	return all, err
+}
 
 // RefundWait only reads. So it does not yet wait for a list that is behind: see WantLists.
 func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
-	var own string // the order's source; "" for an order in comanda's own format
-	if _, err := tx.sql.Find(sqlRefundsOrder, []any{r.Ticket.AggregateID}, &own, &w.HasOrder); err != nil {
+	batch := tx.preloading()
+	order, err := batch.origins.take(r.Ticket.AggregateID, batch.orders, tx.readOrigins)
+	if err != nil {
 		return w, err
 	}
+	own := order.source
+	w.HasOrder = order.exists
 	if !w.HasOrder {
 		return w, nil
 	}
@@ -105,13 +126,22 @@ func (tx *Tx) listenersOf(r Waiter, own string) ([]listener, error) {
 	if own == "" && !anySource {
 		return nil, nil
 	}
-	sources, err := engine.Collect(tx.sql, sqlListeners, []any{silentFrom, r.Ticket.ID}, func(scan func(...any) error, s *listener) error {
+	sources, err := engine.Collect(tx.sql, sqlListeners, []any{silentFrom}, func(scan func(...any) error, s *listener) error {
 		return scan(&s.name, &s.seenAt, (*string)(&s.list), &s.listAt, (*string)(&s.records), &s.failed, &s.unheard)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(sources, func(s listener) bool { return s.name != own && !anySource }), nil
+	sources = slices.DeleteFunc(sources, func(s listener) bool { return s.name != own && !anySource })
+	if !slices.ContainsFunc(sources, func(s listener) bool { return s.unheard }) {
+		return sources, nil
+	}
+	var createdAt int64
+	found, err := tx.sql.Find(sqlTicketCreated, []any{r.Ticket.ID}, &createdAt)
+	for i, s := range sources {
+		sources[i].unheard = s.unheard && found && createdAt > s.listAt
+	}
+	return sources, err
 }
 
 // WantLists is RefundWait in the transaction that would begin the send. It also asks for the lists that are behind.
@@ -140,8 +170,11 @@ type listener struct {
 	unheard        bool // no webhook tells of its refunds, and the ticket is younger than listAt
 }
 
-const sqlListeners = `SELECT name, seen_at, list_state, list_at, records, pull_error <> '',
-	(by_list = 1 OR missed_webhooks >= $1) AND EXISTS (SELECT 1 FROM outbox WHERE id = $2 AND created_at > list_at) FROM sources ORDER BY name`
+const (
+	// It names no ticket, so a draft asks it once for a whole batch.
+	sqlListeners     = `SELECT name, seen_at, list_state, list_at, records, pull_error <> '', by_list = 1 OR missed_webhooks >= $1 FROM sources ORDER BY name`
+	sqlTicketCreated = `SELECT created_at FROM outbox WHERE id = $1`
+)
 
 // within reports whether a time is that near. One far ahead was written under a wrong clock.
 func (tx *Tx) within(at int64, d time.Duration) bool {

@@ -1,0 +1,341 @@
+package relay
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math/big"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/schema/book"
+	"comanda/store"
+	"comanda/store/pglab"
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+// passAsOneSet makes a pass whose refunds all begin in one set, and whose sends take a second. meanwhile, which may be nil,
+// runs after their lists were read.
+func (s *till) passAsOneSet(meanwhile func()) {
+	s.g.set(after(time.Second, s.g.gateway))
+	s.remote.Concurrency = setWorkers
+	s.passes(0, 0)
+	begins := s.runner.lanes[0].begins.serving
+	begins.lock()
+	var pass sync.WaitGroup
+	pass.Go(func() {
+		if _, err := s.runner.RunOnce(s.Context()); err != nil {
+			s.Error(err)
+		}
+	})
+	synctest.Wait()
+	if meanwhile != nil {
+		meanwhile()
+	}
+	begins.unlock()
+	pass.Wait()
+}
+
+// wantRefunds checks the number of requests so far, and the numbers of tickets that are done and in review.
+func (s *till) wantRefunds(sends int, done, inReview int64) {
+	s.Helper()
+	sent, _, _ := s.g.seen()
+	if c := counts(s.T, s.db); sent != sends || c.Done != done || c.Review != inReview {
+		s.Fatalf("%d sends and %+v; want %d sends, %d done and %d in review", sent, c, sends, done, inReview)
+	}
+}
+
+// refundOrders gives back 300 each of n new orders, whose ids begin with the prefix and whose payments with "pi_" and it.
+func (s *till) refundOrders(prefix string, n int) {
+	for i := range n {
+		order := fmt.Sprint(prefix, i)
+		s.sell(order, "pi_"+order)
+		s.part(order, "a")
+	}
+}
+
+func TestRefundsOfOneOrderInASet(t *testing.T) {
+	atTill(t, "the payment covers only one", func(s *till) {
+		write(s.T, s.db, func(tx *store.Tx) error {
+			payload := store.RefundPayload("600.00", "MXN")
+			_, err := tx.InsertTickets(store.NewTicket{OrderID: "P", EffectType: store.TicketIssueRefund, Payload: payload, Key: "refund:first"},
+				store.NewTicket{OrderID: "P", EffectType: store.TicketIssueRefund, Payload: payload, Key: "refund:second"})
+			return err
+		})
+		s.refundOrders("O", 2)
+		s.passAsOneSet(nil)
+		s.wantRefunds(3, 3, 1)
+	})
+	atTill(t, "it covers all, so none waits for another claim", func(s *till) {
+		for _, part := range []string{"a", "b", "c"} {
+			s.part("P", part)
+		}
+		s.passAsOneSet(nil)
+		s.wantRefunds(3, 3, 0)
+		if claims := s.value(`SELECT max(attempts) FROM outbox`); claims != "1" {
+			s.Errorf("one was claimed %s times", claims)
+		}
+		s.asks()
+	})
+}
+
+func TestRefundsOfOnePaymentInASet(t *testing.T) {
+	for name, c := range map[string]struct {
+		keyless bool
+		payment string
+		sends   int
+	}{
+		"a keyless gateway gets one at a time": {true, "pi_1", 1},
+		"also under another name":              {true, "ch_1", 1},
+		"but not of another payment":           {true, "pi_2", 2},
+		"a gateway with keys gets both":        {false, "pi_1", 2},
+	} {
+		atTill(t, name, func(s *till) {
+			s.g.keyless = c.keyless
+			write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("P", "shop", book.Report{Payments: []string{"pi_1", "ch_1"}}) })
+			s.sell("Q", c.payment)
+			s.part("P", "a")
+			s.part("Q", "a")
+			var sendsAtOnce int
+			time.AfterFunc(time.Second/2, func() { sendsAtOnce, _, _ = s.g.seen() })
+			s.passAsOneSet(nil)
+			if sendsAtOnce != c.sends {
+				s.Errorf("%d sends were under way at once, want %d", sendsAtOnce, c.sends)
+			}
+		})
+	}
+}
+
+func TestRefundsOfASetShareTheLimit(t *testing.T) {
+	atTill(t, "two of five fit", func(s *till) {
+		limit := store.Limit{Text: "700 MXN/h", Most: big.NewRat(700, 1), Currency: "MXN", Within: time.Hour}
+		s.change = append(s.change, func(o *Options) { o.RefundLimits = []store.Limit{limit} })
+		s.refundOrders("O", 5)
+		s.passAsOneSet(nil)
+		s.wantRefunds(2, 2, 3)
+		if held := s.value(`SELECT count(*) FROM outbox WHERE id > 2 AND cause = '` + string(store.CauseOverLimit) + `'`); held != "3" {
+			s.Errorf("%s of the three newest are held by the limit", held)
+		}
+	})
+	atTill(t, "one that the gate refuses takes nothing of it", func(s *till) {
+		limit := store.Limit{Text: "600 MXN/h", Most: big.NewRat(600, 1), Currency: "MXN", Within: time.Hour}
+		s.change = append(s.change, func(o *Options) { o.RefundLimits = []store.Limit{limit} })
+		s.refundOrders("O", 3)
+		s.passAsOneSet(func() { write(s.T, s.db, refundByHand("pi_O1")) })
+		s.wantRefunds(2, 2, 1)
+		if weighed := s.value(`SELECT count(*) FROM limited_refunds`); weighed != "2" {
+			s.Errorf("%s were weighed", weighed)
+		}
+	})
+}
+
+func refundByHand(payment string) func(*store.Tx) error {
+	return func(tx *store.Tx) error { return tx.Book("", "stripe", listedRefund("re_9", payment)) }
+}
+
+func TestGateStopsOneRefundOfASet(t *testing.T) {
+	atTill(t, "a refund by hand after the list was read", func(s *till) {
+		s.refundOrders("O", 3)
+		s.passAsOneSet(func() { write(s.T, s.db, refundByHand("pi_O1")) })
+		s.want(2, store.StatusReview, "re_9", 2)
+		s.wantRefunds(2, 2, 1)
+	})
+	atTill(t, "an unreadable book", func(s *till) {
+		s.refundOrders("O", 3)
+		outside(s.T, s.db, `UPDATE returns SET line_items = '[1]' WHERE order_id = 'O1'`)
+		s.passAsOneSet(nil)
+		s.want(2, store.StatusReview, "can't be read", 2)
+		s.wantRefunds(2, 2, 1)
+	})
+}
+
+// The book of each is followed, although they are read and written together.
+func TestEachRefundOfASetIsFollowed(t *testing.T) {
+	atTill(t, "its checks are planned, and its dates kept", func(s *till) {
+		s.refundOrders("O", 3)
+		s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+			reply := s.g.perform(l)
+			reply.Dates = store.ResponseDates{Header: 1000, Made: 2000}
+			return reply
+		})
+		s.remote.Concurrency = setWorkers
+		s.passes(0, 0)
+		results := s.runner.lanes[0].results.serving
+		results.lock()
+		time.AfterFunc(time.Second, results.unlock)
+		s.passes(1, 0)
+		checks := s.value(`SELECT count(*) FROM rechecks AS r JOIN movements AS m ON m.seq = r.movement AND m.order_id = r.order_id`)
+		dates := s.value(`SELECT count(*) FROM vendor_dates AS d JOIN outbox AS t ON t.idempotency_key = d.effect_key AND t.aggregate_id = d.order_id`)
+		if checks != "3" || dates != "6" {
+			s.Errorf("%s checks and %s dates", checks, dates)
+		}
+	})
+}
+
+func TestSetWaitsOnlyForItsClaims(t *testing.T) {
+	const write = time.Second
+	for name, c := range map[string]struct {
+		claimed                 int
+		secondAfter, firstWaits time.Duration
+	}{
+		"a lone refund":      {1, time.Millisecond, 0},
+		"the other is quick": {2, time.Millisecond, time.Millisecond},
+		"the other hangs":    {2, time.Minute, longestClaimWait},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				g := newGathering(16)
+				g.keepsClaims = true
+				g.took = write
+				claim := store.Claim{Token: "one", Tickets: make([]store.Ticket, c.claimed)}
+				join := func() { _ = g.join(&job{claim: claim}, 0, unforeseen, func([]*job) error { return nil }) }
+				var second sync.WaitGroup
+				second.Go(func() {
+					time.Sleep(c.secondAfter)
+					join()
+				})
+				began := time.Now()
+				join()
+				if waited := time.Since(began); waited != c.firstWaits {
+					t.Errorf("it waited %v, want %v", waited, c.firstWaits)
+				}
+				second.Wait()
+			})
+		})
+	}
+}
+
+// tillOnServer is a till on PostgreSQL in real time, whose relay has so many workers.
+func tillOnServer(t *testing.T, url string, workers int, limits ...store.Limit) *till {
+	s := &till{T: t, db: openOnServer(t, url), g: &listingGateway{gateway: newGateway(), can: true}}
+	markReal(t, s.db, store.LedgerRefund)
+	s.remote = remoteOf(s.g.gateway)
+	s.remote.Name = store.LedgerRefund
+	s.remote.Client = s.g
+	s.remote.Concurrency = workers
+	s.change = append(s.change, func(o *Options) { o.RefundLimits = limits })
+	s.passes(0, 0)
+	return s
+}
+
+// passInFullSets makes a pass on a server. It holds up each step of the lane until all jobs that will reach it have done so.
+func (s *till) passInFullSets(claimed, sent int) {
+	l := s.runner.lanes[0]
+	steps := []*gathering{l.loads, l.looks, l.begins, l.results}
+	sizes := []int{claimed, claimed, claimed, sent}
+	for _, g := range steps {
+		g.serving.lock()
+	}
+	passed := make(chan error, 1)
+	go func() {
+		_, err := s.runner.RunOnce(s.Context())
+		passed <- err
+	}()
+	for i, g := range steps {
+		testrun.Await(s.T, "a full set", func() bool {
+			g.mu.Lock()
+			defer g.mu.Unlock()
+			return g.next != nil && len(g.next.jobs) >= sizes[i]
+		})
+		g.serving.unlock()
+	}
+	if err := <-passed; err != nil {
+		s.Fatal(err)
+	}
+}
+
+// Another process books a refund by hand when the gates have been asked, and the attempts are on their way to the server.
+func TestRefundByHandOvertakesASet(t *testing.T) {
+	pgtest.Long(t)
+	url := pgtest.URL(t)
+	line := pgtest.Proxy(t, url+"&sslmode=disable")
+	s := tillOnServer(t, line.URL(), setWorkers)
+	other := openOnServer(t, url)
+	s.refundOrders("O", 3)
+	var once sync.Once
+	line.CutWhen(func(toServer bool, data []byte) bool {
+		writesAttempts := toServer && bytes.Contains(data, []byte(`"send"`))
+		if writesAttempts {
+			once.Do(func() {
+				if err := other.Update(t.Context(), refundByHand("pi_O1")); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		return false
+	})
+	before := s.db.DraftCounts()
+	s.passInFullSets(3, 2)
+	s.want(2, store.StatusReview, "re_9", 2)
+	s.wantRefunds(2, 2, 1)
+	if now := s.db.DraftCounts(); now.Refused == before.Refused || now.Locked != before.Locked {
+		t.Errorf("the drafts went from %+v to %+v; want a refusal, and none under the lock", before, now)
+	}
+}
+
+// execute is the message of PostgreSQL's protocol that runs one statement.
+var execute = []byte("E\x00\x00\x00\x09\x00\x00\x00\x00\x00")
+
+func TestCostOfRefundsInASet(t *testing.T) {
+	pgtest.Long(t)
+	const refunds = 15
+	const mostStatements = 20 // of each refund, with its share of the claim and of the heartbeat
+	line := pgtest.Proxy(t, pgtest.URL(t)+"&sslmode=disable")
+	s := tillOnServer(t, line.URL(), refunds+1, store.Limit{Text: "100/h", Most: big.NewRat(100, 1), Within: time.Hour})
+	s.refundOrders("O", refunds)
+
+	var statements atomic.Int64
+	line.CutWhen(func(toServer bool, data []byte) bool {
+		if toServer {
+			statements.Add(int64(bytes.Count(data, execute)))
+		}
+		return false
+	})
+	locked := s.db.DraftCounts().Locked
+	s.passInFullSets(refunds, refunds)
+	each := float64(statements.Load()) / refunds
+	t.Logf("%.1f statements a refund", each)
+
+	s.wantRefunds(refunds, refunds, 0)
+	if each < 1 || each > mostStatements {
+		t.Errorf("a refund costs %.1f statements, want at most %d", each, mostStatements)
+	}
+	if now := s.db.DraftCounts().Locked; now != locked {
+		t.Errorf("%d transactions ran under the lock", now-locked)
+	}
+}
+
+// A result is written by two rehearsals and its commit, also when its transaction claims the next refunds.
+func TestRehearsalsOfRefundsInABacklog(t *testing.T) {
+	pgtest.Long(t)
+	const refunds, workers = 40, 4
+	const mostWrites = 3*refunds + 2*workers // a draft may be overtaken
+	url := pgtest.URL(t)
+	s := tillOnServer(t, url, workers)
+	ask := func(query string) string {
+		answer, err := pglab.Ask(t.Context(), url, query)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return answer
+	}
+	// A sequence also counts what is rolled back.
+	ask(`CREATE SEQUENCE writes; CREATE FUNCTION count_write() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('writes'); RETURN NEW; END $$;
+		CREATE TRIGGER count_write BEFORE INSERT ON ledger FOR EACH ROW EXECUTE FUNCTION count_write()`)
+	s.refundOrders("O", refunds)
+	startLoopBy(t, s.runner, "@every 1s")
+	wantEachSentOnce(t, s.db, s.g.gateway, refunds)
+	writes, err := strconv.Atoi(ask(`SELECT last_value FROM writes`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("%d writes", writes)
+	if writes > mostWrites {
+		t.Errorf("the results of %d refunds were written %d times, want at most %d", refunds, writes, mostWrites)
+	}
+}
