@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"fmt"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -33,7 +34,12 @@ func TestStreamIsBatchedAndIsolatedOrderIsNot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const effectTakes, stream = 3500 * time.Microsecond, 60
 		db := openFile(t)
-		slowEffect := func(context.Context, store.Work) error {
+		var acceptedAt sync.Map
+		slowEffect := func(_ context.Context, w store.Work) error {
+			at, _ := acceptedAt.Load(w.OrderID)
+			if waited := time.Since(at.(time.Time)); waited > longestRestOnFile+effectTakes {
+				t.Errorf("%s has waited %v, longer than a pass and a rest", w.OrderID, waited)
+			}
 			time.Sleep(effectTakes)
 			return nil
 		}
@@ -41,6 +47,7 @@ func TestStreamIsBatchedAndIsolatedOrderIsNot(t *testing.T) {
 		defer stop()
 		synctest.Wait()
 		accept := func(id string) {
+			acceptedAt.Store(id, time.Now())
 			if err := acceptOrder(t.Context(), db, id); err != nil {
 				t.Fatal(err)
 			}
