@@ -53,15 +53,16 @@ func waitingOf(t *testing.T, db *store.DB, g *gateway) int {
 }
 
 // withFullPrefetch runs two workers on 200 tickets, until some are prefetched. The two requests under way end 5 ms later.
-func withFullPrefetch(t *testing.T, db *store.DB, g *gateway) (stop func()) {
+func withFullPrefetch(t *testing.T, db *store.DB, g *gateway) (r *Runner, stop func()) {
 	t.Helper()
 	put(t, db, 200)
-	_, stop = startLoop(t, remoteRunner(t, db, prefetching(g, 2)))
+	r = remoteRunner(t, db, prefetching(g, 2))
+	_, stop = startLoop(t, r)
 	time.Sleep(20*quickly + quickly/2)
 	if waiting := waitingOf(t, db, g); waiting < 4 {
 		t.Fatalf("%d tickets are prefetched", waiting)
 	}
-	return stop
+	return r, stop
 }
 
 func wantAllDoneOnce(t *testing.T, db *store.DB, g *gateway, tickets int) {
@@ -156,16 +157,22 @@ func TestLaneThatMustNotPrefetch(t *testing.T) {
 func TestTicketOfAnOrderIsNotPrefetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openAtLeastOnce(t, false), newGateway()
-		g.set(after(quickly, g))
-		put(t, db, 200)
-		outside(t, db, saleOf("O-24"))
+		g.set(func(_ context.Context, l store.Letter) store.Reply {
+			time.Sleep(quickly)
+			if l.Key != "test:O-38" {
+				return g.perform(l)
+			}
+			next, own := ticket(t, db, 39).Status, ticket(t, db, 40).Status
+			if next != store.StatusProcessing || own != store.StatusPending {
+				t.Errorf("ticket 39 is %s, and the order's is %s", next, own)
+			}
+			return g.perform(l)
+		})
+		put(t, db, 50)
+		outside(t, db, saleOf("O-40"))
 		startLoop(t, remoteRunner(t, db, prefetching(g, 1)))
-		time.Sleep(20*quickly + quickly/2)
-		if before, own := ticket(t, db, 23).Status, ticket(t, db, 24).Status; before != store.StatusProcessing || own != store.StatusPending {
-			t.Errorf("during request %d, ticket 23 is %s and the order's is %s", sentOf(g), before, own)
-		}
-		time.Sleep(5 * time.Second)
-		wantAllDoneOnce(t, db, g, 200)
+		time.Sleep(time.Second)
+		wantAllDoneOnce(t, db, g, 50)
 	})
 }
 
@@ -312,7 +319,7 @@ func TestGivingBackIsFenced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openAtLeastOnce(t, false), newGateway()
 		g.set(after(quickly, g))
-		stop := withFullPrefetch(t, db, g)
+		_, stop := withFullPrefetch(t, db, g)
 		taken := waitingOf(t, db, g)
 		outside(t, db, `UPDATE outbox SET claim_token = 'another', lease_holder = 'by hand' WHERE status = 'processing'`)
 		stop()
@@ -323,17 +330,25 @@ func TestGivingBackIsFenced(t *testing.T) {
 }
 
 func TestStopGivesThePrefetchBack(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		db, g := openAtLeastOnce(t, false), newGateway()
-		g.set(after(quickly, g))
-		stop := withFullPrefetch(t, db, g)
-		before := sentOf(g)
-		stop()
-		if sent, done := sentOf(g), counts(t, db).Done; sent != before || done != int64(sent) {
-			t.Errorf("%d requests before the stop and %d after it, and %d tickets are done", before, sent, done)
-		}
-		wantNoDoubtAndNoCharge(t, db)
-	})
+	for name, stopsRunner := range map[string]bool{"of the loop": false, "of the runner alone": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				db, g := openAtLeastOnce(t, false), newGateway()
+				g.set(after(quickly, g))
+				runner, stopLoop := withFullPrefetch(t, db, g)
+				before := sentOf(g)
+				if stopsRunner {
+					<-runner.Stopped()
+				} else {
+					stopLoop()
+				}
+				if sent, done := sentOf(g), counts(t, db).Done; sent != before || done != int64(sent) {
+					t.Errorf("%d requests before the stop and %d after it, and %d tickets are done", before, sent, done)
+				}
+				wantNoDoubtAndNoCharge(t, db)
+			})
+		})
+	}
 }
 
 // A prefetched ticket begins later than its claim and its attempt, and so must its turn.
