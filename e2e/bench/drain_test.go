@@ -29,7 +29,7 @@ func BenchmarkDrain(b *testing.B) {
 			p := shoptest.OnFile(b, exe)
 			must(0, p.MakeFile(b.Context()))(b)
 			must(0, prove.PutBurst(b.Context(), p, n))(b)
-			return []figure{{"simulated tickets a second", float64(n) / drainAll(b, p, n).Seconds()}}
+			return []figure{{"simulated tickets per second", float64(n) / drainAll(b, p, n).Seconds()}}
 		}
 	})
 }
@@ -54,7 +54,7 @@ func BenchmarkRemote(b *testing.B) {
 				client := must(harness.OpenOutside(p.File))(b) // the store would not open an older build's file
 				spent := must(client.Answer(b.Context(), `SELECT (max(ended_at) - min(begun_at)) / 1000.0 FROM attempts;`))(b)
 				must(0, client.Close())(b)
-				return []figure{{fmt.Sprintf("refunds a second to a gateway, %d connections", l.connections), float64(l.refunds) / must(strconv.ParseFloat(spent, 64))(b)}}
+				return []figure{{fmt.Sprintf("refunds per second to a gateway, %d connections", l.connections), float64(l.refunds) / must(strconv.ParseFloat(spent, 64))(b)}}
 			}
 		})
 	}
@@ -101,8 +101,8 @@ func BenchmarkRefunds(b *testing.B) {
 			if sent != int64(n) || lists.Load() < sent {
 				b.Fatalf("%d refunds made %d sends and %d reads of a list", n, sent, lists.Load())
 			}
-			return []figure{{"orders refunded at a gateway a second", float64(n) / spent.Seconds()},
-				{"processor time of a refunded order, ms", (processorMs(b, s.server.PID) - processor) / float64(n)}}
+			return []figure{{"orders refunded at a gateway per second", float64(n) / spent.Seconds()},
+				{"CPU time per refunded order, ms", (processorMs(b, s.server.PID) - processor) / float64(n)}}
 		}
 	})
 }

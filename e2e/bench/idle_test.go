@@ -86,9 +86,9 @@ var (
 func (m *idleMeter) counts() []figure {
 	trace := must(os.ReadFile(m.trace))(m.b)
 	return []figure{
-		{"wake-ups a minute", procSum(m.b, m.pid, "task/*/status", "voluntary_ctxt_switches:")},
-		{"transactions a minute", float64(len(tracedRead.FindAll(trace, -1)))},
-		{"syncs a minute", float64(len(tracedSync.FindAll(trace, -1)))},
-		{"processor time a minute, ms", processorMs(m.b, m.pid)},
+		{"wake-ups per minute", procSum(m.b, m.pid, "task/*/status", "voluntary_ctxt_switches:")},
+		{"transactions per minute", float64(len(tracedRead.FindAll(trace, -1)))},
+		{"fsyncs per minute", float64(len(tracedSync.FindAll(trace, -1)))},
+		{"CPU time per minute, ms", processorMs(m.b, m.pid)},
 	}
 }

@@ -96,7 +96,7 @@ func BenchmarkOrders(b *testing.B) {
 				s := newBenchServer(b, shoptest.OnFile(b, exe), "--no-relay")
 				return func() []figure {
 					t, rate := s.send(l.senders, scaled(l.burst))
-					return []figure{{"orders a second, " + l.name, rate}, {"p99 of their answers, " + l.name + ", ms", t.at(0.99)},
+					return []figure{{"orders per second, " + l.name, rate}, {"p99 latency of orders, " + l.name + ", ms", t.at(0.99)},
 						{"memory with " + l.name + ", MiB", residentMiB(b, s.server.PID)}}
 				}
 			})
@@ -116,9 +116,9 @@ func BenchmarkCost(b *testing.B) {
 					awaitDone(b, s.sql, 3*s.sent)
 					spent := time.Since(began)
 					s.awaitIndex()
-					return []figure{{"orders answered and carried out a second, " + l.name, n / spent.Seconds()},
-						{"processor time of an order, " + l.name + ", ms", (processorMs(b, s.server.PID) - processor) / n},
-						{"room of an order in the file, " + l.name + ", bytes", (s.usedBytes() - room) / n},
+					return []figure{{"end-to-end throughput in orders/s, " + l.name, n / spent.Seconds()},
+						{"CPU time per order, " + l.name + ", ms", (processorMs(b, s.server.PID) - processor) / n},
+						{"bytes per order, " + l.name, (s.usedBytes() - room) / n},
 						{"memory with the relay on, " + l.name + ", MiB", residentMiB(b, s.server.PID)}}
 				}
 			})
@@ -155,8 +155,8 @@ func BenchmarkLone(b *testing.B) {
 				awaitRow(b, s.sql, lookEvery, sqlEffect, "refund:"+id)
 				inserted = append(inserted, ms(time.Since(began)))
 			}
-			return []figure{{"from a lone order to its answer, ms", median(answered)}, {"from a lone order to its simulated effects on disk, ms", median(done)},
-				{"from another program's INSERT to its effect on disk, ms", median(inserted)}, {"written to the disk for a lone order, kB", written / float64(n)}}
+			return []figure{{"response latency of an isolated order, ms", median(answered)}, {"end-to-end latency of an isolated order, ms", median(done)},
+				{"end-to-end latency of an application's INSERT, ms", median(inserted)}, {"bytes written per isolated order, kB", written / float64(n)}}
 		}
 	})
 }
@@ -185,8 +185,8 @@ func BenchmarkBackup(b *testing.B) {
 			must(0, os.Remove(to))(b)
 			slices.Sort(beside)
 			slices.Sort(alone)
-			return []figure{{"a backup of 20,000 orders, s", spent.Seconds()}, {"p99 of the answers beside it, ms", beside.at(0.99)},
-				{"the longest answer beside it, ms", beside.at(1)}, {"p99 of the answers without it, ms", alone.at(0.99)}}
+			return []figure{{"a backup of 20,000 orders, s", spent.Seconds()}, {"p99 latency of orders during it, ms", beside.at(0.99)},
+				{"max latency of orders during it, ms", beside.at(1)}, {"p99 latency of orders without it, ms", alone.at(0.99)}}
 		}
 	})
 }

@@ -59,8 +59,8 @@ func BenchmarkWebhooks(b *testing.B) {
 					began := time.Now()
 					t, rate := s.send(l.senders, n)
 					awaitRow(b, s.sql, 5*time.Millisecond, `SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM deliveries WHERE state = 'waiting')`)
-					return []figure{{"webhooks answered a second, " + l.name, rate}, {"p99 of the webhooks' answers, " + l.name + ", ms", t.at(0.99)},
-						{"the longest of them, " + l.name + ", ms", t.at(1)}, {"webhooks decided a second, " + l.name, float64(n) / time.Since(began).Seconds()}}
+					return []figure{{"webhooks acknowledged per second, " + l.name, rate}, {"p99 latency of webhooks, " + l.name + ", ms", t.at(0.99)},
+						{"max latency of webhooks, " + l.name + ", ms", t.at(1)}, {"webhooks decided per second, " + l.name, float64(n) / time.Since(began).Seconds()}}
 				}
 			})
 		})
@@ -77,7 +77,7 @@ func BenchmarkWebhooks(b *testing.B) {
 					awaitRow(b, s.sql, lookEvery, `SELECT 1 FROM orders WHERE order_id = $1`, fmt.Sprint("shop/", s.sent-1))
 					decided = append(decided, ms(time.Since(began)))
 				}
-				return []figure{{"from a lone webhook to its decision, ms", median(decided)}}
+				return []figure{{"latency from an isolated webhook to its decision, ms", median(decided)}}
 			}
 		})
 	})

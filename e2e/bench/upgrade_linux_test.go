@@ -18,6 +18,6 @@ func BenchmarkUpgrade(b *testing.B) {
 	if err != nil {
 		b.Fatalf("%v: %s", err, cmd.Stderr)
 	}
-	printFigures(b, [][]figure{{{"the upgrade of 1,000,000 orders, s", time.Since(began).Seconds()}, {"its most memory, MiB", float64(peakKB) / 1024},
+	printFigures(b, [][]figure{{{"the upgrade of 1,000,000 orders, s", time.Since(began).Seconds()}, {"its peak memory, MiB", float64(peakKB) / 1024},
 		{"the growth of the file by it, %", 100 * float64(must(os.Stat(file))(b).Size()-size) / float64(size)}}})
 }

@@ -93,7 +93,7 @@ func BenchmarkYears(b *testing.B) {
 		began := time.Now()
 		server := must(p.Serve("", "--no-relay"))(b)
 		timeGet(b, server.URL+"/readyz")
-		starts = append(starts, []figure{{"from the start to the first answer, ms", ms(time.Since(began))}})
+		starts = append(starts, []figure{{"from the start to the first response, ms", ms(time.Since(began))}})
 		must(0, p.EndAll(b.Context(), server))(b)
 	}
 	printFigures(b, starts)
@@ -113,7 +113,7 @@ func BenchmarkYears(b *testing.B) {
 	all := slices.Collect(maps.Values(pages))
 	_, rate := s.send(1, scaled(1000))
 	printFigures(b, [][]figure{{{fmt.Sprintf("the median of %d pages and searches, ms", len(all)), median(all)},
-		{"the slowest of them, ms", slices.Max(all)}, {"orders a second into this file, 1 sender", rate}}})
+		{"the slowest of them, ms", slices.Max(all)}, {"orders per second into this file, 1 sender", rate}}})
 }
 
 // timeGet is how many milliseconds a page takes.

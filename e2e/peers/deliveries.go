@@ -53,9 +53,9 @@ func (d delivery) by(peer string) delivery {
 }
 
 func (d delivery) trial(figure string, take func(context.Context, bench, courier, *receiver) (float64, error)) trial {
-	name := fmt.Sprintf("%s, %s, %d at once", figure, d.at.database(), d.workers)
+	name := fmt.Sprintf("%s, %s, %d workers", figure, d.at.database(), d.workers)
 	if d.delay > 0 {
-		name += fmt.Sprint(", answered after ", d.delay)
+		name += fmt.Sprint(", delay ", d.delay)
 	}
 	if d.large {
 		name += ", large"

@@ -58,18 +58,18 @@ func deliveryRows() []row {
 		return []cell{{of: cells[0].of, aside: asideMemory}, {of: cells[1].of, aside: asideMemory}}
 	}
 	return []row{
-		{"sqlite-4", "SQLite, backlog, 4 at once, answered at once, beside River" + modes, inBothModes(backlog, hooks(inFile, 4, 0)), attempt},
-		{"sqlite-64", "SQLite, backlog, 64 at once, answered at once, beside River" + modes, inBothModes(backlog, hooks(inFile, 64, 0)), attempt},
-		{"pg-slow-4", "PostgreSQL, backlog, 4 at once, answered after 20 ms, beside River" + modes, inBothModes(backlog, hooks(near, 4, slowly)), attempt},
-		{"pg-slow-64", "PostgreSQL, backlog, 64 at once, answered after 20 ms, beside River" + modes, inBothModes(backlog, hooks(near, 64, slowly)), attempt},
-		{"pg-64", "PostgreSQL, backlog, 64 at once, answered at once, beside River" + modes, inBothModes(backlog, hooks(near, 64, 0)), attempt},
-		{"sqlite-large", "SQLite, backlog, 4 at once: a large database as a share of a fresh one", besideFresh(hooks(inFile, 4, 0)), ""},
-		{"pg-large", "PostgreSQL, backlog, 4 at once: a large database as a share of a fresh one", besideFresh(hooks(near, 4, 0)), ""},
+		{"sqlite-4", "SQLite, backlog, 4 workers, no delay, beside River" + modes, inBothModes(backlog, hooks(inFile, 4, 0)), attempt},
+		{"sqlite-64", "SQLite, backlog, 64 workers, no delay, beside River" + modes, inBothModes(backlog, hooks(inFile, 64, 0)), attempt},
+		{"pg-slow-4", "PostgreSQL, backlog, 4 workers, 20 ms, beside River" + modes, inBothModes(backlog, hooks(near, 4, slowly)), attempt},
+		{"pg-slow-64", "PostgreSQL, backlog, 64 workers, 20 ms, beside River" + modes, inBothModes(backlog, hooks(near, 64, slowly)), attempt},
+		{"pg-64", "PostgreSQL, backlog, 64 workers, no delay, beside River" + modes, inBothModes(backlog, hooks(near, 64, 0)), attempt},
+		{"sqlite-large", "SQLite, backlog, 4 workers: a large database as a share of a fresh one", besideFresh(hooks(inFile, 4, 0)), ""},
+		{"pg-large", "PostgreSQL, backlog, 4 workers: a large database as a share of a fresh one", besideFresh(hooks(near, 4, 0)), ""},
 		{"sqlite-latency", "SQLite, from COMMIT to arrival at 20 a second, as a multiple of River's" + modes, inBothModes(latency, hooks(inFile, 4, 0)), attempt},
 		{"pg-latency", "PostgreSQL, from COMMIT to arrival at 20 a second, as a multiple of River's" + modes, inBothModes(latency, hooks(near, 4, 0)), attempt},
-		{"sqlite-refunds", "SQLite, backlog of orders' refunds, 16 at once, beside River", besideRiver(backlog, refunds(inFile)), gate},
-		{"pg-refunds", "PostgreSQL, backlog of orders' refunds, 16 at once, beside River", besideRiver(backlog, refunds(near)), gate},
-		{"memory", "a server's own memory with 64 at once, MiB: both modes on SQLite, and both on PostgreSQL", slices.Concat(memory(inFile), memory(near)), ""},
+		{"sqlite-refunds", "SQLite, backlog of orders' refunds, 16 workers, beside River", besideRiver(backlog, refunds(inFile)), gate},
+		{"pg-refunds", "PostgreSQL, backlog of orders' refunds, 16 workers, beside River", besideRiver(backlog, refunds(near)), gate},
+		{"memory", "a server's own memory with 64 workers, MiB: both modes on SQLite, and both on PostgreSQL", slices.Concat(memory(inFile), memory(near)), ""},
 	}
 }
 
@@ -98,7 +98,7 @@ func orderRows() []row {
 		{"servers-relays", "2.5 ms away, 32 senders in all, relays on" + shares, several(true, inAll, 2, 4), ""},
 		{"each", "2.5 ms away, one sender for each server, relays off" + share, several(false, each, 4), ""},
 		{"each-relays", "2.5 ms away, one sender for each server, relays on" + share, several(true, each, 4), ""},
-		{"trips", "round trips: a lone order, and in a backlog a real refund and a shop's order", []cell{{of: loneTrips}, {of: refundTrips}, {of: shopTrips}}, ""},
+		{"trips", "round trips: an isolated order, and in a backlog a real refund and a shop's order", []cell{{of: loneTrips}, {of: refundTrips}, {of: shopTrips}}, ""},
 		{"application", "an application's transactions with a ticket, as a share of those with a plain table", []cell{{of: application("outbox"), by: application("plain")}}, ""},
 	}
 }
@@ -211,7 +211,7 @@ func printTable(w io.Writer, p plan, programs []string, got figures) error {
 	for _, r := range p.rows {
 		line(r.key+": "+r.name, func(column int) string { return r.text(got, column) }, r.more)
 	}
-	line("\nthe figures behind them: median (least–most)", program, "")
+	line("\nthe figures behind them: median (min–max)", program, "")
 	for _, one := range trials(p.rows) {
 		line(one.name, spread(one.name), "")
 		for _, name := range one.asides {

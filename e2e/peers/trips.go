@@ -16,7 +16,7 @@ import (
 )
 
 // loneTrips is the median over orders that come one after another, so it leaves out the server's chores.
-var loneTrips = trial{name: "round trips of a lone order, relay off", at: counted, take: func(ctx context.Context, b bench) (float64, error) {
+var loneTrips = trial{name: "round trips of an isolated order, relay off", at: counted, take: func(ctx context.Context, b bench) (float64, error) {
 	return b.serve(ctx, 1, false, func(c *comanda) (float64, error) {
 		trips := make([]float64, b.backlog/4)
 		for i := range trips {
@@ -31,7 +31,7 @@ var loneTrips = trial{name: "round trips of a lone order, relay off", at: counte
 }}
 
 // refundTrips counts all of a server's round trips while it sends waiting refunds to a gateway that pays every request.
-var refundTrips = trial{name: "round trips of a real refund in a backlog, 16 at once", at: counted, take: func(ctx context.Context, b bench) (float64, error) {
+var refundTrips = trial{name: "round trips of a real refund in a backlog, 16 workers", at: counted, take: func(ctx context.Context, b bench) (float64, error) {
 	paid := newTally(b.backlog)
 	gateway := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		paid.worked(r.Header.Get("Idempotency-Key"))

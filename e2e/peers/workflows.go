@@ -130,12 +130,12 @@ func workflowRows() []row {
 	elements := cell{of: fanCPU(of(fan{elements: 1000}, inFile, 4)), by: fanCPU(of(fan{elements: 100}, inFile, 4))}
 	waiting := waitingRuns(of(sleeper{}, inFile, 4))
 	return []row{
-		{"sqlite-steps", "SQLite, steps of three-step runs as a share of independent tickets: 4 and 64 at once", share[:2], ""},
+		{"sqlite-steps", "SQLite, steps of three-step runs as a share of independent tickets: 4 and 64 workers", share[:2], ""},
 		{"pg-steps", "PostgreSQL, the same", share[2:], ""},
-		{"sqlite-runs", "SQLite, three-step runs beside River, whose workers insert the next job: 4 and 64 at once", besideRiver[:2], more},
+		{"sqlite-runs", "SQLite, three-step runs beside River, whose workers insert the next job: 4 and 64 workers", besideRiver[:2], more},
 		{"pg-runs", "PostgreSQL, the same", besideRiver[2:], more},
-		{"pg-dbos", "PostgreSQL, three-step runs beside DBOS: 4 and 64 at once", besideDBOS, "each attempt is on disk before its send; jq"},
-		{"step-latency", "from a step's response to the next request, as a multiple of a lone ticket's latency: SQLite, PostgreSQL", stepLatencies, ""},
+		{"pg-dbos", "PostgreSQL, three-step runs beside DBOS: 4 and 64 workers", besideDBOS, "each attempt is on disk before its send; jq"},
+		{"step-latency", "from a step's response to the next request, as a multiple of an isolated ticket's latency: SQLite, PostgreSQL", stepLatencies, ""},
 		{"elements", "SQLite, CPU time of a run with 1,000 elements, as a multiple of one with 100", []cell{elements}, ""},
 		{"waiting", "SQLite, waiting runs: the server's CPU time in ms a second, and its memory in MiB", []cell{{of: waiting}, {of: waiting, aside: asideMemory}}, ""},
 	}
