@@ -73,7 +73,7 @@
 //
 // Steps 1, 4 and 7 of lane.send take a set of tickets, and cost one statement for each table of the outbox
 // (relay/lane_sets.go). A set is the workers that have reached the step while the set before was written, so a slow request
-// holds up no other's result. A lone ticket is a set of one. If a set fails, each of its tickets repeats the step alone.
+// hardly delays another's result. A lone ticket is a set of one. If a set fails, each of its tickets repeats the step alone.
 //
 // A set has at most half of the workers, or 16 if that is more, so that the others send while it is written. In a backlog whose
 // answers come sooner than a commit ends, a set of results waits up to 2 ms to fill up.

@@ -70,6 +70,9 @@ func TestRefundsOfOneOrderInASet(t *testing.T) {
 		s.refundOrders("O", 2)
 		s.passAsOneSet(nil)
 		s.wantRefunds(3, 3, 1)
+		if held := s.value(`SELECT idempotency_key FROM outbox WHERE status = 'review'`); held != "refund:second" {
+			s.Errorf("%s is held, want the younger one", held)
+		}
 	})
 	atTill(t, "it covers all, so none waits for another claim", func(s *till) {
 		for _, part := range []string{"a", "b", "c"} {
@@ -207,6 +210,20 @@ func TestSetWaitsOnlyForItsClaims(t *testing.T) {
 				second.Wait()
 			})
 		})
+	}
+}
+
+func TestOnlyRefundsWaitForTheirClaims(t *testing.T) {
+	db := openRemote(t)
+	for target, waits := range map[string]bool{store.LedgerRefund: true, store.LedgerInventory: false} {
+		remote := remoteOf(newGateway())
+		remote.Name = target
+		l := remoteRunner(t, db, remote).lanes[0]
+		for step, g := range []*gathering{l.loads, l.looks, l.begins, l.results} {
+			if g.keepsClaims != waits {
+				t.Errorf("%s, step %d: keepsClaims is %t", target, step+1, g.keepsClaims)
+			}
+		}
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 // Each step of a send that reads or writes takes a set of jobs, and costs one statement for each table of the outbox. A set is
-// the jobs that have reached the step while the set before it was served, so a slow request holds up no other job. If a set
-// fails, each of its jobs repeats the step as a set of one, and only the faulty one gets an error.
+// the jobs that have reached the step while the set before it was served, so a slow request holds up another job by
+// milliseconds at most. If a set fails, each of its jobs repeats the step as a set of one, and only the faulty one gets an error.
 
 // sendsRefunds reports whether the lane's tickets have books. They read news before each send, and depend on one another.
 func (l *lane) sendsRefunds() bool { return store.Family(l.remote.Name) == store.LedgerRefund }

@@ -111,7 +111,7 @@ func (l *lane) pass(ctx context.Context) (more bool, err error) {
 	return true, l.decide(ctx, sales)
 }
 
-// yieldInBacklog pauses after the mapping of a full page, if a request has come since that began.
+// yieldInBacklog pauses after the mapping of a full page, if an order or a message was accepted since that began.
 func (l *lane) yieldInBacklog(ctx context.Context, page []store.Delivery, began time.Time) {
 	if len(page) == passPage && l.director.DB.DraftAcceptedSince(began) {
 		_ = wake.Sleep(ctx, yieldFor) // the pass's next transaction fails with ctx

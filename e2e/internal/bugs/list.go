@@ -139,6 +139,12 @@ var All = []Bug{
 		byTests(Test{"relay", "TestSetIsNotRecordedAfterAFailover"})),
 	change("a set is begun with a failure's result", "relay/lane_result.go", "if plainSuccess", "OLD || BUG",
 		onBothDatabases(Test{"relay", "TestNoTicketIsBegunWithAFailure"})),
+	change("a set's refunds of one order don't see each other", "relay/lane_begin_refunds.go", "return beginning[order]", "OLD && !BUG",
+		onBothDatabases(Test{"relay", "TestRefundsOfOneOrderInASet"})),
+	change("a set's refunds each get the rest of a limit", "store/internal/shop/refund_limits.go", "u.add(t.ID, t.Payload)", "if !BUG { OLD }",
+		onBothDatabases(Test{"store", "TestRefundLimitsOfABatch"})),
+	change("a set's books miss a new movement", "store/internal/shop/book_write.go", "clear(tx.preloading().books)", "if !BUG { OLD }",
+		onBothDatabases(Test{"store", "TestPreloadedBookFollowsChanges"})),
 
 	// Claims by template, and prefetch.
 	change("a claim by template ignores a pause", "store/internal/outbox/claim_template.go", "if !isOrdinary || !hasOwnTypeOnly || !leaseOutlastsSend",

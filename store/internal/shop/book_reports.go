@@ -316,7 +316,7 @@ func (tx *Tx) CancelledBefore(orderID string, at int64) (cancelled bool, err err
 
 // By movements_order and movements_payment. Every decision of a shop's order asks this, so it reads one column.
 const sqlAmountsBack = `SELECT amount FROM movements WHERE order_id = $1 AND +kind <> 'payment'
-	UNION ALL SELECT amount FROM movements WHERE payment = $2 AND payment <> '' AND +kind <> 'payment'`
+	UNION ALL SELECT amount FROM movements WHERE payment = $2 AND payment <> '' AND +kind <> 'payment' /*SQLite*/ /*PostgreSQL ORDER BY 1*/`
 
 // HasRefunds reports whether a refund or a dispute was reported of an order or of a payment, which may be "".
 func (tx *Tx) HasRefunds(orderID, payment string) (bool, error) {

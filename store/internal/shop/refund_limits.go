@@ -42,7 +42,8 @@ const (
 	// By limited_refunds_counted. Times ahead count too, since the clock may have been set back.
 	sqlCounted = `SELECT ticket_id, payload FROM limited_refunds CROSS JOIN
 	/*SQLite*/ outbox /*PostgreSQL LATERAL (SELECT id, payload, status FROM outbox WHERE id = ticket_id LIMIT 1) AS its*/
-	WHERE /*SQLite*/ id = ticket_id AND /*PostgreSQL*/ counted_at > CAST($1 AS BIGINT) - $2 AND ` + countsInLimits
+	WHERE /*SQLite*/ id = ticket_id AND /*PostgreSQL*/ counted_at > CAST($1 AS BIGINT) - $2 AND ` + countsInLimits + `
+	/*SQLite*/ /*PostgreSQL ORDER BY +ticket_id*/`
 	sqlWeighed = `INSERT INTO limited_refunds (ticket_id, counted_at) SELECT CAST(value ->> 0 AS BIGINT), CAST(nullif(value ->> 1, '') AS BIGINT)` + engine.InRows + `
 	ON CONFLICT (ticket_id) DO UPDATE SET counted_at = excluded.counted_at`
 	// A person's retry of a held refund lets it out.
