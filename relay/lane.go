@@ -160,6 +160,9 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	}
 	var n int
 	defer func() { l.freeRoom(room, n) }()
+	if l.r.closed.Load() { // the runner was stopped during that wait
+		return 0, nil
+	}
 
 	claim, err := l.claimBy(room, func(want store.ClaimRequest) (claimed, error) { return l.freeAndClaim(ctx, want) })
 	n = len(claim.Tickets)

@@ -51,7 +51,7 @@ func (l *lane) awaitFirstWorker(ctx context.Context, limit int) bool {
 
 // takeSpare takes the slots that the queue lacks, at most limit.
 func (l *lane) takeSpare(limit int) int {
-	if l.r.closed.Load() || !l.looping.Load() {
+	if !l.looping.Load() { // a single pass has no use for a queue
 		return 0
 	}
 	wanted, present := l.prefetch.depth()
