@@ -153,7 +153,8 @@ func startWideRun(tx *store.Tx) error {
 		return err
 	}
 	compiled, _ := workflow.Compile(definition)
-	return tx.StorePlans([]store.PlannedRun{{DueRun: due[0], Plan: compiled.Plan(context.Background(), due[0].Run)}})
+	_, err = tx.StorePlans([]store.PlannedRun{{DueRun: due[0], Plan: compiled.Plan(context.Background(), due[0].Run)}})
+	return err
 }
 
 func must(t testing.TB, err error) {

@@ -41,6 +41,7 @@ func (l *lane) hold(j *job) *end {
 
 // keepResults stores the results of the steps among jobs that have succeeded.
 func keepResults(tx *store.Tx, jobs []*job) error {
+	var results []store.StepResult
 	for _, j := range jobs {
 		if !store.IsStepKey(j.ticket.Key) {
 			continue
@@ -53,11 +54,9 @@ func keepResults(tx *store.Tx, jobs []*job) error {
 			continue
 		}
 		wasLate := j.result.end.outcome != string(store.Done)
-		if err := runsOf(tx).KeepStepResult(j.ticket.ID, result, wasLate); err != nil {
-			return err
-		}
+		results = append(results, store.StepResult{Ticket: j.ticket.ID, JSON: result, WasLate: wasLate})
 	}
-	return nil
+	return runsOf(tx).KeepStepResults(results...)
 }
 
 // resultOf is "" if the result is missing. A response without JSON means null, unless it may be a service's bare "I have done

@@ -20,7 +20,7 @@ type lookout struct {
 
 // nap is one sleep of a lane. A look that ends after the lane has woken marks a nap that is over, and so misleads no pass.
 type nap struct {
-	due atomic.Bool // a look has found a ticket, so the lane need not poll
+	due atomic.Bool // a look has found a ticket or a plan has added one, so the lane need not poll
 }
 
 // lookAfter is how soon a look follows a commit of this process that did not ask for one, such as a pause.

@@ -126,6 +126,8 @@ func (p *planner) pass(ctx context.Context) (result passResult, err error) {
 	if err != nil {
 		return result, err
 	}
+	// A workflow without due runs has none that waits for its turn, so its next pass need not go round.
+	maps.DeleteFunc(p.after, func(name string, _ int64) bool { return !slices.Contains(toPlan, name) })
 	var failures []error
 	for _, name := range toStart {
 		failures = append(failures, p.startRuns(ctx, name, &result))

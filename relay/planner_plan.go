@@ -154,7 +154,39 @@ func (p *planner) storeAll(ctx context.Context, planned []store.PlannedRun) erro
 }
 
 func (p *planner) store(ctx context.Context, planned ...store.PlannedRun) error {
-	return p.r.opt.DB.Update(ctx, func(tx *store.Tx) error { return runsOf(tx).StorePlans(planned) })
+	var stored []store.PlannedRun
+	err := p.r.opt.DB.UpdateDraft(ctx, nil, func(tx *store.Tx) (err error) {
+		stored, err = runsOf(tx).StorePlans(planned)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	p.wakeLanes(stored)
+	return nil
+}
+
+// wakeLanes wakes the lanes that have new steps, and nothing else. A lane need not poll for a step that is due at once. For a
+// delayed one it polls, and so learns how long to sleep.
+func (p *planner) wakeLanes(stored []store.PlannedRun) {
+	hasDueStep := map[string]bool{} // by effect, for each one with a new step
+	for _, run := range stored {
+		for _, t := range run.Plan.Add {
+			hasDueStep[t.Effect] = hasDueStep[t.Effect] || t.Delay == 0
+		}
+	}
+	for _, l := range p.r.lanes {
+		isDue, hasNewStep := hasDueStep[l.remote.Name]
+		if !hasNewStep {
+			continue
+		}
+		nap := l.nap.Load()
+		halted, _ := l.halted.Load().(store.Halt)
+		if isDue && nap != nil && halted == store.NotHalted {
+			nap.due.Store(true)
+		}
+		offer(l.poke)
+	}
 }
 
 func isFaultOfOneRun(err error) bool {

@@ -58,7 +58,7 @@ func (p *planner) startClaimed(token, name string, tickets []store.Ticket, resul
 		badInputs[t.ID] = checkInput(t.Payload)
 	}
 	var started int
-	err := p.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
+	err := p.r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) error {
 		var ready []store.Ticket
 		for _, t := range tickets {
 			mayStart, err := admit(tx, token, t, badInputs[t.ID])

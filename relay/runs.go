@@ -16,12 +16,12 @@ type runsSide interface {
 	WorkflowDefinition(digest string) (workflow.Definition, error)
 	DueWorkflows() ([]string, error)
 	DueRuns(name string, after int64, limit int) ([]store.DueRun, error)
-	StorePlans([]store.PlannedRun) error
+	StorePlans([]store.PlannedRun) ([]store.PlannedRun, error)
 
 	// To send a step.
 	AskStepGate(t store.Ticket) (store.StepGate, error)
 	HoldStep(token string, ticket int64, gate store.StepGate) (bool, error)
-	KeepStepResult(ticket int64, result string, wasLate bool) error
+	KeepStepResults(...store.StepResult) error
 
 	// To add periodic tickets.
 	Schedules() ([]store.Schedule, error)

@@ -288,3 +288,20 @@ func TestNoticeMakesAnOrderNeedYou(t *testing.T) {
 		}
 	}
 }
+
+func TestTicketsOfSeveralOrdersMakeThemStale(t *testing.T) {
+	t.Parallel()
+	s := newTill(t)
+	for _, id := range []string{"web/1", "web/2", "web/3"} {
+		s.sell(pesos(id, "C", "5.00"), "A")
+	}
+	s.index()
+	var tickets []NewTicket
+	for i, id := range []string{"web/1", "no order", "web/3", "web/1"} {
+		tickets = append(tickets, NewTicket{OrderID: id, EffectType: "hook", Payload: "{}", Key: fmt.Sprint("hook:", i)})
+	}
+	update(t, s.db, func(tx *Tx) error { _, err := tx.InsertTickets(tickets...); return err })
+	const countStale = `SELECT count(*) FROM index_open WHERE ticket_id = 0`
+	wantNumber(t, s.db, 2, countStale)
+	wantNumber(t, s.db, 0, countStale+` AND number = (SELECT rowid FROM orders WHERE order_id = 'web/2')`)
+}

@@ -22,6 +22,7 @@ type (
 	RunStory    = runs.RunStory
 	Schedule    = runs.Schedule
 	StepGate    = runs.StepGate
+	StepResult  = runs.StepResult
 	WaitingRuns = runs.WaitingRuns
 )
 

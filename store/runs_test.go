@@ -59,7 +59,7 @@ func (f flow) plans() (all []PlannedRun) {
 
 func (f flow) store(plans []PlannedRun) {
 	f.Helper()
-	update(f, f.db, func(tx *Tx) error { return tx.StorePlans(plans) })
+	update(f, f.db, func(tx *Tx) error { _, err := tx.StorePlans(plans); return err })
 }
 
 func (f flow) planAll() {
@@ -79,7 +79,7 @@ func (f flow) succeed(t Ticket) {
 		if _, err := tx.Remember(t.ID, t.EffectType, "remote"); err != nil {
 			return err
 		}
-		return tx.KeepStepResult(t.ID, t.Payload, false)
+		return tx.KeepStepResults(StepResult{Ticket: t.ID, JSON: t.Payload})
 	})
 }
 
@@ -214,7 +214,7 @@ func TestStatementsOfRunsScanNoTable(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := open(t, migratedPath(t), Options{})
 	for _, name := range strings.Fields(`sqlStartRuns sqlDueWorkflows sqlDueRuns sqlTicketsOfRuns sqlVersions sqlBeginRollback sqlStoreStates sqlAddSteps
-		sqlKeepResult sqlRunIsDue sqlTicketsOfRun sqlStepFacts sqlLacksResult sqlReplanLacking sqlDoubtUnfinished sqlSteps
+		sqlKeepResults sqlRunIsDue sqlTicketsOfRun sqlStepFacts sqlLacksResult sqlReplanLacking sqlDoubtUnfinished sqlSteps
 		sqlRunByKey sqlRunOfOne sqlAllRuns sqlWaitingRuns sqlRunsInState sqlAggregateRuns sqlCountWaiting`) {
 		got := plan(t, db, sqlText("runs."+name))
 		for step := range strings.SplitSeq(got, " | ") {

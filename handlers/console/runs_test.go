@@ -138,7 +138,8 @@ func (f flows) planOnce(tx *store.Tx, name string) error {
 		}
 		plans = append(plans, store.PlannedRun{DueRun: run, Plan: compiled.Plan(f.Context(), run.Run)})
 	}
-	return tx.StorePlans(plans)
+	_, err = tx.StorePlans(plans)
+	return err
 }
 
 // succeed makes the pending tickets of an effect done. The result "" is missing.
@@ -153,7 +154,7 @@ func (f flows) succeed(effect, result string) {
 			return err
 		}
 		for _, t := range tickets {
-			if err := tx.KeepStepResult(t.ID, result, false); err != nil {
+			if err := tx.KeepStepResults(store.StepResult{Ticket: t.ID, JSON: result}); err != nil {
 				return err
 			}
 		}

@@ -55,6 +55,24 @@ func (tx *Tx) InsertTickets(tickets ...NewTicket) (added int, err error) {
 
 // InsertFirstTickets is InsertTickets without the hook BeforeInsert, for an order that has no tickets yet.
 func InsertFirstTickets(tx *Tx, tickets []NewTicket) (added int, err error) {
+	added, err = tx.insertAll(tickets)
+	if added > 0 {
+		tx.wake = true
+		tx.sql.InviteStandby()
+	}
+	return added, err
+}
+
+// InsertSteps is InsertTickets for the steps of runs. It does not signal Wake or invite the standby: a step is never a local
+// effect, and the relay that has planned it wakes just its lane.
+func InsertSteps(tx *Tx, tickets []NewTicket) (added int, err error) {
+	if err := tx.hooks.BeforeInsert(tickets); err != nil {
+		return 0, err
+	}
+	return tx.insertAll(tickets)
+}
+
+func (tx *Tx) insertAll(tickets []NewTicket) (added int, err error) {
 	for _, insert := range TicketInserts {
 		for len(tickets) >= insert.rows {
 			n, err := tx.insertRows(insert.Text, tickets[:insert.rows])
@@ -63,10 +81,6 @@ func InsertFirstTickets(tx *Tx, tickets []NewTicket) (added int, err error) {
 			}
 			added, tickets = added+int(n), tickets[insert.rows:]
 		}
-	}
-	if added > 0 {
-		tx.wake = true
-		tx.sql.InviteStandby()
 	}
 	return added, nil
 }

@@ -20,37 +20,49 @@ type PlannedRun struct {
 // ErrStepKeyTaken is StorePlans' answer if another program has inserted a ticket with the key of a step.
 var ErrStepKeyTaken = errors.New("another ticket has the key of a step")
 
-// StorePlans carries out the plans of runs that have not changed since they were read. The others stay due.
-func (tx *Tx) StorePlans(all []PlannedRun) error {
+// StorePlans carries out the plans of runs that have not changed since they were read, and returns those. The others stay due.
+// It may be part of a draft. The caller wakes the lanes of the new steps: see outbox.InsertSteps.
+func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
+	if slices.ContainsFunc(all, PlannedRun.readsWhatItWrites) {
+		if err := tx.sql.NoDraft(); err != nil {
+			return nil, err
+		}
+	}
 	current, err := tx.dropOutdated(all)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if len(current) == 0 {
-		return nil
+		return nil, nil
 	}
 	if err := tx.storeStates(current); err != nil { // first, since a ticket that is discarded makes its run due again
-		return err
+		return nil, err
 	}
 	if err := tx.addSteps(current); err != nil {
-		return err
+		return nil, err
 	}
 	for _, r := range current {
 		if err := tx.presumeSent(r); err != nil {
-			return err
+			return nil, err
 		}
 		if err := tx.discard(r); err != nil {
-			return err
+			return nil, err
 		}
 		if err := tx.endDelays(r); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return current, nil
+}
+
+// readsWhatItWrites reports whether storing the plan reads tickets after it has written some. A draft would rehearse that
+// under the lock, run by run.
+func (r PlannedRun) readsWhatItWrites() bool {
+	return r.doubtedSeq != 0 || len(r.Plan.Discard) > 0 || r.Plan.State == workflow.RollingBack
 }
 
 const (
-	sqlVersions      = `SELECT id, version FROM runs WHERE id` + inList
+	sqlVersions      = `SELECT id, version FROM runs WHERE id` + inList + ` ORDER BY id`
 	sqlBeginRollback = `UPDATE runs SET state = 'rolling_back', failed_step = $2, due = 1, version = version + 1 WHERE id = $1 AND state || '' = 'running' AND held = 0`
 )
 
@@ -60,6 +72,7 @@ func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
 	var ids []int64
 	for _, r := range all {
 		ids = append(ids, r.ID)
+		tx.sql.Uses(r.aggregate) // as the results of its steps do
 	}
 	versions := map[int64]int64{}
 	err = tx.sql.Each(sqlVersions, []any{engine.IDList(ids)}, func(scan func(...any) error) error {
@@ -69,6 +82,9 @@ func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
 		return err
 	})
 	if err != nil {
+		return nil, err
+	}
+	if err := tx.sql.AwaitAnswers(); err != nil {
 		return nil, err
 	}
 	for _, r := range all {
@@ -131,7 +147,7 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 			rows = append(rows, []string{decimal(r.ID), t.Step, "0", "0", "", string(t.Status), "0", ""})
 		}
 	}
-	added, err := tx.outbox.InsertTickets(tickets...)
+	added, err := outbox.InsertSteps(tx.outbox, tickets)
 	if err != nil {
 		return err
 	}

@@ -46,30 +46,35 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.doubted_seq, r.state <> 
 
 // DueRuns reads the oldest due runs of a workflow whose ids are above after.
 func (tx *Tx) DueRuns(name string, after int64, limit int) ([]DueRun, error) {
-	effects, err := tx.effects()
-	if err != nil {
+	var effects map[string]bool
+	var all []DueRun
+	readRuns := func() ([]DueRun, error) { return tx.dueWithoutTickets(name, after, limit) }
+	if err := tx.sql.Together(engine.Into(&effects, tx.effects), engine.Into(&all, readRuns)); err != nil {
 		return nil, err
 	}
-	var all []DueRun
+	if len(all) == 0 {
+		return nil, nil
+	}
+	for i := range all {
+		all[i].Run.Effects = effects
+	}
+	return tx.withTickets(all)
+}
+
+func (tx *Tx) dueWithoutTickets(name string, after int64, limit int) (all []DueRun, err error) {
 	room := dueBytes
 	err = tx.sql.Each(sqlDueRuns, []any{name, after, limit}, func(scan func(...any) error) error {
 		if room <= 0 {
 			return engine.ErrEnough
 		}
-		d := DueRun{Run: workflow.Run{Effects: effects}, ticketIDs: map[workflow.Ref]int64{}}
+		d := DueRun{ticketIDs: map[workflow.Ref]int64{}}
 		err := scan(&d.ID, &d.Digest, &d.version, &d.doubtedSeq, &d.Run.RollingBack, &d.Run.Cancelled, &d.Run.Held, &d.Run.UnplannedInDoubt,
 			&d.key, &d.aggregate, &d.Run.Input)
 		all = append(all, d)
 		room -= len(d.Run.Input)
 		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-	if len(all) == 0 {
-		return nil, nil
-	}
-	return tx.withTickets(all)
+	return all, err
 }
 
 const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), coalesce(s.result, ''), s.element, ` + factColumns + `

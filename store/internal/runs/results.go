@@ -5,22 +5,43 @@ import (
 )
 
 const (
-	// The first result stands, since a successor may have read it.
-	sqlKeepResult = `UPDATE run_steps SET result = $2 WHERE ticket_id = $1 AND result IS NULL`
-	sqlRunIsDue   = `UPDATE runs SET due = 1, version = version + 1 WHERE state <> 'completed' AND state <> 'failed'
+	// The first result stands, since a successor may have read it. $1 is as for engine.OfOwnRow, by ticket.
+	sqlKeepResults = `UPDATE run_steps SET result =
+	/*SQLite*/ value ->> 0 FROM (SELECT key AS own_id, value FROM jsonb_each($1)) WHERE ticket_id = CAST(own_id AS BIGINT)
+	/*PostgreSQL (SELECT $1::text::jsonb) -> ticket_id::text ->> 0
+	WHERE ticket_id = ANY (ARRAY(SELECT jsonb_object_keys($1::text::jsonb)::bigint))*/ AND result IS NULL`
+	sqlRunIsDue = `UPDATE runs SET due = 1, version = version + 1 WHERE state <> 'completed' AND state <> 'failed'
 	AND id = (SELECT run_id FROM run_steps WHERE ticket_id = $1)`
 )
 
-// KeepStepResult stores the result of a step in the transaction that makes it done. wasLate says that the ticket had ended
-// before, so that nothing else tells its run.
-func (tx *Tx) KeepStepResult(ticket int64, result string, wasLate bool) error {
-	if err := tx.sql.Do(sqlKeepResult, ticket, result); err != nil {
-		return err
-	}
-	if !wasLate {
+// StepResult is the result of a step's ticket.
+type StepResult struct {
+	Ticket  int64
+	JSON    string
+	WasLate bool // the ticket had ended before, so nothing else tells its run
+}
+
+// KeepStepResults stores the results of steps in the transaction that makes them done.
+func (tx *Tx) KeepStepResults(all ...StepResult) error {
+	if len(all) == 0 {
 		return nil
 	}
-	return tx.sql.Do(sqlRunIsDue, ticket)
+	rows := map[int64][]string{}
+	for _, r := range all {
+		rows[r.Ticket] = []string{r.JSON}
+	}
+	if err := tx.sql.Do(sqlKeepResults, engine.RowsByID(rows)); err != nil {
+		return err
+	}
+	for _, r := range all {
+		if !r.WasLate {
+			continue
+		}
+		if err := tx.sql.Do(sqlRunIsDue, r.Ticket); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 const (

@@ -15,9 +15,12 @@ const sqlStartRuns = `INSERT INTO runs (id, workflow, digest, started_at)
 // StartRuns starts a run for each claimed ticket of a workflow, and makes the ticket done. It returns how many have started.
 func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started int, err error) {
 	var claimed []int64
+	var expected [][]any
 	for _, t := range tickets {
 		claimed = append(claimed, t.ID)
+		expected = append(expected, []any{t.ID})
 	}
+	tx.sql.Expect(len(expected), expected...)
 	ids, err := engine.Collect(tx.sql, sqlStartRuns, []any{engine.IDList(claimed), token, name, tx.sql.Now()}, engine.ScanID)
 	if err != nil {
 		return 0, err

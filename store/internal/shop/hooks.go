@@ -1,6 +1,8 @@
 package shop
 
 import (
+	"slices"
+
 	"comanda/schema/book"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/runs"
@@ -14,15 +16,11 @@ func (db *DB) newHooks(tx *outbox.Tx) outbox.Hooks {
 }
 
 func (h hooks) BeforeInsert(tickets []outbox.NewTicket) error {
-	for i, t := range tickets {
-		if i > 0 && t.OrderID == tickets[i-1].OrderID {
-			continue
-		}
-		if err := h.tx.orderChanged(t.OrderID); err != nil {
-			return err
-		}
+	var orderIDs []string
+	for _, t := range tickets {
+		orderIDs = append(orderIDs, t.OrderID)
 	}
-	return nil
+	return h.tx.ordersChanged(slices.Compact(orderIDs))
 }
 
 func (h hooks) Inserted(tickets []outbox.NewTicket, firstSeq int64) error {

@@ -9,7 +9,7 @@ import (
 )
 
 // The keys that comanda derives by itself begin with its name, and CheckKey refuses them to applications. The schema's trigger
-// outbox_step_changed repeats the first.
+// outbox_step_changed repeats the first, and so does PostgreSQL's function give_way_together.
 const (
 	stepPrefix     = "comanda.step"
 	periodicPrefix = "comanda.periodic"

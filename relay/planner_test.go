@@ -1,0 +1,212 @@
+package relay
+
+import (
+	"bytes"
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// addWorkflow stores the workflow "flow", and returns the option that lets a runner start its runs. Its second step sends the
+// result of the first, and its third waits for 300 ms.
+func addWorkflow(t *testing.T, db *store.DB) func(*Options) {
+	t.Helper()
+	flow := workflow.Definition{Name: "flow", Steps: []workflow.Step{
+		{Name: "first", Effect: "test"},
+		{Name: "second", Effect: "test", After: []string{"first"}, Payload: "{got: .steps.first}"},
+		{Name: "third", Effect: "test", After: []string{"second"}, Delay: "300ms"},
+	}}
+	err := db.Update(t.Context(), func(tx *store.Tx) error { return tx.SetWorkflows([]workflow.Definition{flow}, "test") })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return func(o *Options) { o.Effects["flow"] = Workflow{Name: "flow"} }
+}
+
+// putRuns adds the tickets that start n runs, each with an aggregate of its own.
+func putRuns(t *testing.T, db *store.DB, prefix string, n int) {
+	t.Helper()
+	var tickets []store.NewTicket
+	for i := range n {
+		name := fmt.Sprint(prefix, i)
+		tickets = append(tickets, store.NewTicket{OrderID: name, EffectType: "flow", Payload: "{}", Key: "flow:" + name})
+	}
+	err := db.Update(t.Context(), func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(tickets...)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func planOnce(t *testing.T, r *Runner, wantPlanned int) {
+	t.Helper()
+	result, err := r.planner.pass(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.planned != wantPlanned {
+		t.Fatalf("%d runs were planned, want %d", result.planned, wantPlanned)
+	}
+}
+
+// resultFor is a result that needs escaping, and differs from run to run.
+func resultFor(j *job) string { return `["` + j.ticket.AggregateID + `","ñ\"\\\n"]` }
+
+// succeed records the successes of claimed steps as one set.
+func (s *templated) succeed(l *lane, jobs []*job) {
+	s.Helper()
+	for _, j := range jobs {
+		j.result.reply = s.g.perform(j.next.attempt.Letter)
+		j.result.reply.Result = resultFor(j)
+	}
+	if err := l.recordSet(jobs); err != nil {
+		s.Fatal(err)
+	}
+}
+
+// It also sees the statements that triggers make.
+const sqlWatchWrites = `CREATE TABLE writes (what text);
+	CREATE FUNCTION note_write() RETURNS trigger LANGUAGE plpgsql AS
+		$$ BEGIN INSERT INTO writes VALUES (TG_OP || ' ' || TG_TABLE_NAME); RETURN NULL; END $$;
+	CREATE TRIGGER note_write AFTER INSERT OR UPDATE ON runs EXECUTE FUNCTION note_write();
+	CREATE TRIGGER note_write AFTER INSERT OR UPDATE ON run_steps EXECUTE FUNCTION note_write();
+	CREATE TRIGGER note_write AFTER INSERT ON index_open EXECUTE FUNCTION note_write()`
+
+// wantDraft requires that work commits one draft, which has just these statements on the watched tables.
+func (s *templated) wantDraft(what, wantWrites string, work func()) {
+	s.Helper()
+	s.ask(`DELETE FROM writes`)
+	before := s.db.DraftCounts()
+	work()
+	after := s.db.DraftCounts()
+	before.Committed++
+	if after != before {
+		s.Errorf("%s: the drafts count %+v, want %+v", what, after, before)
+	}
+	writes := s.ask(`SELECT string_agg(what, ', ' ORDER BY what COLLATE "C") FROM writes`)
+	if writes != wantWrites {
+		s.Errorf("%s:\n got %s\nwant %s", what, writes, wantWrites)
+	}
+}
+
+func TestBatchOfStepsCostsNoStatementForEachRun(t *testing.T) {
+	s := newTemplated(t)
+	r := remoteRunner(t, s.db, s.remote, addWorkflow(t, s.db))
+	l := r.lanes[0]
+	const runs = 4
+	putRuns(t, s.db, "run", runs)
+	s.ask(sqlWatchWrites)
+
+	want := r.newRequest(runs)
+	want.Scope = store.RealTarget("flow", store.InWorkflow)
+	claim, err := s.db.Claim(t.Context(), want)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.wantDraft("the starts", "INSERT runs", func() {
+		if err := r.planner.startClaimed(claim.Token, "flow", claim.Tickets, &passResult{}); err != nil {
+			t.Fatal(err)
+		}
+	})
+	s.wantDraft("the plans", "INSERT index_open, INSERT run_steps, UPDATE runs", func() { planOnce(t, r, runs) })
+	first := s.claim(l, runs).jobs
+	s.wantDraft("the results", "UPDATE run_steps, UPDATE runs", func() { s.succeed(l, first) })
+
+	planOnce(t, r, runs)
+	second := s.claim(l, runs).jobs
+	if len(second) != runs {
+		t.Fatalf("%d second steps were claimed", len(second))
+	}
+	for _, j := range second {
+		if want := `{"got":` + resultFor(j) + `}`; j.ticket.Payload != want {
+			t.Errorf("a second step has the payload %s, want %s", j.ticket.Payload, want)
+		}
+	}
+}
+
+func TestLonePlanTakesFewStatements(t *testing.T) {
+	s := newTemplated(t)
+	r := remoteRunner(t, s.db, s.remote, addWorkflow(t, s.db))
+	l := r.lanes[0]
+	var statements atomic.Int64
+	s.proxy.CutWhen(func(toServer bool, data []byte) bool {
+		if toServer {
+			statements.Add(int64(bytes.Count(data, []byte("E\x00\x00\x00\x09\x00")))) // the protocol's Execute
+		}
+		return false
+	})
+	// The first plans still learn their guesses, so the best one counts.
+	fewest := int64(1000)
+	for i := range 8 {
+		putRuns(t, s.db, fmt.Sprint("run", i, "-"), 1)
+		planOnce(t, r, 1)
+		planOnce(t, r, 0) // the planner's loop goes on until it finds nothing
+		s.succeed(l, s.claim(l, 1).jobs)
+		statements.Store(0)
+		planOnce(t, r, 1)
+		fewest = min(fewest, statements.Load())
+		s.claim(l, 1) // the second step stays in flight
+	}
+	const most = 27
+	if fewest > most {
+		t.Errorf("finding, reading and planning one run took %d statements, want %d at most", fewest, most)
+	}
+}
+
+func TestPlanWakesOnlyItsLane(t *testing.T) {
+	db := openRemote(t, "test", "other")
+	other := remoteOf(newGateway())
+	other.Name = "other"
+	r := remoteRunner(t, db, remoteOf(newGateway()), addWorkflow(t, db), func(o *Options) { o.Remotes = append(o.Remotes, other) })
+	putRuns(t, db, "run", 1)
+	<-db.Wake()
+	for _, l := range r.lanes {
+		l.nap.Store(&nap{})
+	}
+	planOnce(t, r, 1)
+
+	if len(db.Wake()) > 0 {
+		t.Error("the plan has woken the local loop, and with it the lookout")
+	}
+	own := r.lanes[0]
+	if len(own.poke) == 0 {
+		t.Error("the step's lane was not woken")
+	}
+	if !own.nap.Load().due.Load() {
+		t.Error("the step's lane will poll before it claims")
+	}
+	if len(r.lanes[1].poke) > 0 {
+		t.Error("another lane was woken")
+	}
+}
+
+// A step that only the lookout's safety net finds comes a second late.
+func TestStepsGoOutWhenTheyAreDue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db := openRemote(t, "test")
+		g := newGateway()
+		remote := remoteOf(g)
+		remote.Concurrency = 4
+		_, stop := startLoopBy(t, remoteRunner(t, db, remote, addWorkflow(t, db)), "@every 1h")
+		time.Sleep(time.Minute)
+		began := time.Now()
+		putRuns(t, db, "run", 1)
+		time.Sleep(time.Minute)
+		stop()
+
+		var after []time.Duration
+		for _, at := range g.at {
+			after = append(after, at.Sub(began).Truncate(100*time.Millisecond))
+		}
+		if got := fmt.Sprint(after); got != "[0s 0s 300ms]" {
+			t.Errorf("the steps went out after %s", got)
+		}
+	})
+}

@@ -1,0 +1,1 @@
+-- Only PostgreSQL marks the runs of several steps by one statement.
