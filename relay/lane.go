@@ -141,6 +141,7 @@ func (l *lane) limit() time.Duration {
 // them in running. polled is when the lane last polled: while claims come back full, once in voidEvery is enough.
 func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (started int, err error) {
 	mustPoll := time.Since(*polled) > voidEvery
+	knowsNextDue := mustPoll && !l.foundDue.Load() // only a poll that reads tells that
 	if mustPoll {
 		due, err := l.poll(ctx, l.scope())
 		if err != nil {
@@ -176,7 +177,7 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 		return 0, err
 	}
 	if n == 0 {
-		if !mustPoll {
+		if !knowsNextDue {
 			offer(l.poke) // the next pass polls, to learn when a ticket is due
 		}
 		return 0, nil

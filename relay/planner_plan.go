@@ -169,20 +169,23 @@ func (p *planner) store(ctx context.Context, planned ...store.PlannedRun) error 
 // wakeLanes wakes the lanes that have new steps, and nothing else. A lane need not poll for a step that is due at once. For a
 // delayed one it polls, and so learns how long to sleep.
 func (p *planner) wakeLanes(stored []store.PlannedRun) {
-	hasDueStep := map[string]bool{} // by effect, for each one with a new step
+	hasNewStep := map[string]bool{} // by effect
+	hasDueStep := map[string]bool{}
 	for _, run := range stored {
 		for _, t := range run.Plan.Add {
-			hasDueStep[t.Effect] = hasDueStep[t.Effect] || t.Delay == 0
+			hasNewStep[t.Effect] = true
+			if t.Delay == 0 {
+				hasDueStep[t.Effect] = true
+			}
 		}
 	}
 	for _, l := range p.r.lanes {
-		isDue, hasNewStep := hasDueStep[l.remote.Name]
-		if !hasNewStep {
+		if !hasNewStep[l.remote.Name] {
 			continue
 		}
 		nap := l.nap.Load()
 		halted, _ := l.halted.Load().(store.Halt)
-		if isDue && nap != nil && halted == store.NotHalted {
+		if hasDueStep[l.remote.Name] && nap != nil && halted == store.NotHalted {
 			nap.due.Store(true)
 		}
 		offer(l.poke)

@@ -155,8 +155,8 @@ func TestLonePlanTakesFewStatements(t *testing.T) {
 		s.claim(l, 1) // the second step stays in flight
 	}
 	const most = 27
-	if fewest > most {
-		t.Errorf("finding, reading and planning one run took %d statements, want %d at most", fewest, most)
+	if fewest == 0 || fewest > most {
+		t.Errorf("finding, reading and planning one run took %d statements, want 1 to %d", fewest, most)
 	}
 }
 

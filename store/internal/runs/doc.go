@@ -8,8 +8,10 @@
 // reads the due runs (due.go), plans them with no transaction open, and stores each plan unless the run's version has
 // changed meanwhile (apply.go). So any number of relays may plan one run, and a crash only repeats the planning.
 //
-// On PostgreSQL a start, and a plan that only goes forward, are drafts: they hold the write lock across no round trip. A batch
-// of starts, plans or results costs no statement for each run (TestBatchOfStepsCostsNoStatementForEachRun in package relay).
+// On PostgreSQL a start, and a plan that only goes forward, are drafts: they hold the write lock across no round trip, unless
+// their batch has over 128 KiB, or a run that is in doubt or discards steps. A batch of starts, plans or results mostly costs no
+// statement for each run (TestBatchOfStepsCostsNoStatementForEachRun in package relay). A delayed step does, and so does a start
+// by a rule's ticket or in a database that has had an epoch.
 //
 // A relay may claim a step between a cancellation and the next plan, so the transaction that begins a send asks the run
 // again (gate.go).

@@ -1,7 +1,10 @@
 package runs
 
 import (
+	"slices"
+
 	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -47,11 +50,21 @@ func (tx *Tx) doubtNewRuns(ids []int64) error {
 	if epoch.Number == 0 {
 		return nil
 	}
-	for _, id := range ids {
-		mayHaveStarted, err := tx.mayHaveStarted(id)
-		if err != nil {
+	inDoubt, err := engine.Map(tx.sql, ids, tx.mayHaveStarted)
+	if err != nil {
+		return err
+	}
+	if err := tx.sql.AwaitAnswers(); err != nil {
+		return err
+	}
+	// Closing a doubt reads what it has written, so a draft would need a rehearsal under the lock for each run.
+	if slices.Contains(inDoubt, true) {
+		if err := tx.sql.NoDraft(); err != nil {
 			return err
 		}
+	}
+	for i, id := range ids {
+		mayHaveStarted := inDoubt[i]
 		if mayHaveStarted {
 			if err := tx.sql.Do(sqlDoubtRun, id); err != nil {
 				return err
