@@ -86,14 +86,14 @@
 // Where the letter needs no request and no formula, one transaction has the claim and steps 1 to 4. While claims come back
 // full, one has a set of successes and the claim for their workers. Such a claim reads its tickets with one statement, and if
 // all get a new letter, one more marks them and freezes those. A lone ticket takes two commits, and a set in a backlog one
-// (relay/lane_claim.go). Tickets are still claimed for free workers only, so a crash puts no more in doubt than there are
-// workers. A ticket with an unknown send, a probe and any ticket that a restore may concern take the steps one by one.
+// (relay/lane_claim.go). Without prefetch, tickets are claimed for free workers only, so a crash puts no more in doubt than there
+// are workers. A ticket with an unknown send, a probe and any ticket that a restore may concern take the steps one by one.
 //
 // On PostgreSQL such a transaction is refused whole if another relay takes one of its tickets. The process then makes its
 // claims apart for two seconds (store/internal/outbox/claim_with.go). One claim in ten seconds is apart there too, since it
 // checks the floors of the queue. Neither concerns a claim by template, which chooses its tickets under the write lock
-// (store/internal/outbox/claim_template.go). It begins those that need no decision, and only claims the others. If these are the
-// most, or the first due ticket is large or suspect, the target's claims are general ones until their tickets would fit again.
+// (store/internal/outbox/claim_template.go). It begins those that need no decision, and only claims the others. If it begins fewer
+// than half, or the first due ticket is large or may be poison, the target uses the general claim until its tickets fit again.
 //
 // While an at-least-once lane prefetches, its results claim nothing. Its passes make all claims, each when half of the queue is
 // gone (relay/lane_room.go). A target whose timeout is under 2.5 s is not prefetched, since the wait comes out of that timeout.

@@ -14,7 +14,7 @@ import (
 //   - At a keyless gateway a refund waits for the sends of every order with its payment. It is deferred too.
 //   - The refund limits count all sends. The store weighs the whole set in its order.
 
-// deferDependent returns the jobs that may begin together, oldest first, so that the older ticket gets what is left of a
+// deferDependent returns the jobs that may begin together, oldest first, so that the older ticket gets the remainder of a
 // payment. Each of the others begins alone, after the set's commit.
 func (l *lane) deferDependent(tx *store.Tx, jobs []*job) (independent []*job, err error) {
 	if !l.sendsRefunds() || len(jobs) == 1 {

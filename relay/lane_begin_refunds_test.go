@@ -341,7 +341,7 @@ func TestRehearsalsOfRefundsInABacklog(t *testing.T) {
 		}
 		return answer
 	}
-	// A sequence also counts what is rolled back.
+	// A sequence also counts the writes that are rolled back.
 	ask(`CREATE SEQUENCE writes; CREATE FUNCTION count_write() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM nextval('writes'); RETURN NEW; END $$;
 		CREATE TRIGGER count_write BEFORE INSERT ON ledger FOR EACH ROW EXECUTE FUNCTION count_write()`)
 	s.refundOrders("O", refunds)

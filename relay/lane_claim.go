@@ -10,8 +10,8 @@ import (
 )
 
 // A send needs three writes: claim, attempt and result. Where nothing is read in between, the attempt joins the claim. In a
-// backlog that claim joins the results which free its workers, so a whole set of tickets costs one commit. Such tickets are
-// still claimed for free workers only, so a crash puts no more in doubt than there are workers.
+// backlog that claim joins the results which free its workers, so a whole set of tickets costs one commit. Unless the lane
+// prefetches, tickets are claimed for free workers only, so a crash puts no more in doubt than there are workers.
 
 // claimed is a claim with a job for each of its tickets.
 type claimed struct {

@@ -250,7 +250,7 @@ func TestTemplateClaimIsBoundedInBytes(t *testing.T) {
 	}
 }
 
-// The original database may have sent what is added before the catch-up.
+// The original database may have sent the tickets that are added before the catch-up.
 func TestTemplateClaimMindsAnEpoch(t *testing.T) {
 	s := newTemplated(t)
 	s.ask(`INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses)

@@ -98,7 +98,7 @@
 // An order that has really lost rows of movements, returns or remarks is exempt from the sums that follow from them: its
 // statement, its receipt, its share of the reports, and the courier's figures. If it has lost returns, its earlier partial
 // returns may be missing, and their goods may stay out of stock. If it came in comanda's own format and has lost movements, the
-// gateway's webhooks about it may reach nobody. Its sends and its account are still checked, and no sale at the till is exempt.
+// gateway's webhooks about it may never arrive. Its sends and its account are still checked, and no sale at the till is exempt.
 //
 // # Workflows
 //

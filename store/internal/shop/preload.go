@@ -10,7 +10,7 @@ import (
 // The rules of the book are written for one order at a time. To spare a batch the N+1 queries, the first read of a kind
 // is made for the whole batch, and the other orders take their rows from that result.
 
-// preload is the state of one batch. A row is handed out once, so whoever has changed it reads it again.
+// preload is the state of one batch. A row is handed out once, so a caller that has changed it gets a fresh read.
 type preload struct {
 	orders  []string // whose preloaded rows are still valid
 	tickets []int64
