@@ -24,7 +24,7 @@ type gathering struct {
 	serving chanLock      // held while a set is served
 	took    time.Duration // to serve the last set; guarded by serving
 
-	keepsClaims bool // see awaitClaims
+	keepsClaims bool // awaitClaims precedes every set, since a refund has four steps in sets
 
 	mu   sync.Mutex
 	next *jobSet
@@ -84,10 +84,7 @@ func (g *gathering) join(j *job, bytes int, othersIn time.Duration, serve func([
 	defer close(set.served)
 	g.serving.lock()
 	defer g.serving.unlock()
-	if g.keepsClaims {
-		g.awaitClaims(set)
-	}
-	g.linger(set, othersIn)
+	g.awaitOthers(set, othersIn)
 	g.seal(set)
 	began := time.Now()
 	set.err = serve(set.jobs)
@@ -98,23 +95,26 @@ func (g *gathering) join(j *job, bytes int, othersIn time.Duration, serve func([
 // longestLinger bounds what a slow request can cost the results of others.
 const longestLinger = 2 * time.Millisecond
 
-// linger lets a set fill up, if that is likely to be quicker than serving a second one.
-func (g *gathering) linger(set *jobSet, othersIn time.Duration) {
-	worthIt := min(g.took, longestLinger)
-	if othersIn >= worthIt {
-		return
-	}
-	select {
-	case <-set.sealed:
-	case <-time.After(worthIt):
+// awaitOthers lets a set grow, if that is likely to be quicker than serving a second one. Quick requests soon fill it. Of slow
+// ones only those are awaited that began together.
+func (g *gathering) awaitOthers(set *jobSet, othersIn time.Duration) {
+	linger := min(g.took, longestLinger)
+	switch {
+	case othersIn < linger:
+		select {
+		case <-set.sealed:
+		case <-time.After(linger):
+		}
+	case othersIn != unforeseen, g.keepsClaims:
+		g.awaitClaims(set)
 	}
 }
 
-// longestClaimWait bounds what a slow request can cost the other refunds of its claim, at each step.
+// longestClaimWait bounds what a slow request can cost the other tickets of its claim, at each step.
 const longestClaimWait = 10 * time.Millisecond
 
-// awaitClaims waits until a set has all the jobs of its jobs' claims, but no longer than a second set would take. A refund has
-// four steps in sets, and at each the first job of a claim would otherwise go alone.
+// awaitClaims waits until a set has all the jobs of its jobs' claims, but no longer than a second set would take. The first job of
+// a claim would otherwise go alone, until every ticket has a transaction of its own.
 func (g *gathering) awaitClaims(set *jobSet) {
 	timeout := time.After(min(g.took, longestClaimWait))
 	for !g.hasWholeClaims(set) {
