@@ -279,6 +279,9 @@ func (a *answer) moved() store.TicketCause {
 
 // message is the target's own sentence in its answer, or "".
 func (a *answer) message() string {
+	if len(a.object) == 0 {
+		return ""
+	}
 	for _, name := range []string{"message", "error", "detail", "title", "code"} {
 		if m := clean(a.conceal(scalar(a.object[name])), 200); m != "" {
 			return m

@@ -53,7 +53,7 @@ func Veil(effect, address, text string) string {
 	if secret && origin != "" {
 		text = strings.ReplaceAll(text, origin+path, origin+"/…")
 	}
-	text = pathInText.ReplaceAllStringFunc(text, func(found string) string {
+	text = replacePaths(text, func(found string) string {
 		at, p := splitAddress(found)
 		repeats := secret && (strings.HasPrefix(p, path) || strings.HasPrefix(path, strings.TrimSuffix(p, "…")))
 		mayBeItsHost := own || origin == "" || at == origin
@@ -69,6 +69,14 @@ func Veil(effect, address, text string) string {
 		}
 	}
 	return text
+}
+
+// replacePaths replaces each match of pathInText. Every reply comes through here, and most have no path.
+func replacePaths(text string, replace func(found string) string) string {
+	if !strings.Contains(text, "/") {
+		return text
+	}
+	return pathInText.ReplaceAllStringFunc(text, replace)
 }
 
 // splitAddress returns an address's scheme with its host, and its path, as they are written.
