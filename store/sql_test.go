@@ -157,8 +157,9 @@ func TestEveryStatementPrepares(t *testing.T) {
 	// Four are only parts of statements, and one is for an older schema.
 	unfit := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop")}
-	onServerOnly := sqlText("outbox.sqlClaimByTemplate")
-	unfit = append(unfit, onServerOnly, shop.OrderSQL.Fill(onServerOnly))
+	for _, onServerOnly := range []string{sqlText("outbox.sqlClaimByTemplate"), sqlText("outbox.sqlClaimArrival")} {
+		unfit = append(unfit, onServerOnly, shop.OrderSQL.Fill(onServerOnly))
+	}
 	texts = slices.DeleteFunc(append(texts, variants()...), func(text string) bool { return slices.Contains(unfit, text) })
 	for _, text := range texts {
 		s, err := client.PrepareContext(t.Context(), text)

@@ -18,9 +18,10 @@ const SQLPendingTypes = `/*SQLite*/ WITH RECURSIVE kinds(kind) AS (
 
 // The oldest new tickets of a type: they lie in id order at due_at = 0 in outbox_pending.
 const (
-	fromNew = `FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
-	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/` + andAdmitted
-	sqlNew = `SELECT id ` + fromNew + ` ORDER BY id LIMIT $2`
+	fromAnyNew = `FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0
+	/*SQLite*/ /*PostgreSQL AND id >= coalesce((SELECT floor FROM queue_floors WHERE effect_type = $1), -9223372036854775808)*/`
+	fromNew = fromAnyNew + andAdmitted
+	sqlNew  = `SELECT id ` + fromNew + ` ORDER BY id LIMIT $2`
 )
 
 // The tickets whose due time has passed longest ago, and backoffs that end more than LongestWait ahead.

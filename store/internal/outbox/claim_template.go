@@ -29,12 +29,15 @@ const (
 	isUntried = `attempts = 0 AND wire_key IS NULL AND wire_head IS NULL AND (SELECT 1 FROM attempts WHERE ticket_id = outbox.id LIMIT 1) IS NULL
 		AND (SELECT 1 FROM ledger WHERE effect_key = idempotency_key) IS NULL`
 
-	// isPastEveryEpoch selects an application's tickets that no restore or failover concerns, as PastEveryGap does.
-	isPastEveryEpoch = `outbox.seq > (SELECT coalesce(max(coalesce(caught_up_seq, 9223372036854775807)), -1) FROM epochs WHERE id > 0)`
+	// No restore or failover concerns an application's ticket whose sequence number is above lastCatchUp, as in PastEveryGap.
+	lastCatchUp = `(SELECT coalesce(max(coalesce(caught_up_seq, 9223372036854775807)), -1) FROM epochs WHERE id > 0)`
+
+	// needsGeneral selects the tickets that Tx.together would set apart, and large ones.
+	needsGeneral = `(crashes >= $8 OR fails_alone <> 0 OR ` + IsImpossible + ` OR NOT ` + isSmall + `)`
 
 	// fitsTemplate selects the tickets whose send needs no decision by the relay. The shop has no gate and no personal data for a
 	// ticket that belongs to none of its orders.
-	fitsTemplate = `(` + isUntried + ` AND ` + isPastEveryEpoch + ` AND NOT ` + ofOrder + ` AND NOT ` + stepIsHeld + `)`
+	fitsTemplate = `(` + isUntried + ` AND outbox.seq > ` + lastCatchUp + ` AND NOT ` + ofOrder + ` AND NOT ` + stepIsHeld + `)`
 )
 
 // The parts of sqlClaimByTemplate. Its arguments are listed in templateArgs, and the first four are those of sqlDelayed.
@@ -43,10 +46,8 @@ const (
 	withDue = `due AS MATERIALIZED (SELECT id FROM (SELECT id FROM (SELECT id ` + fromNew + ` ORDER BY id LIMIT $4) AS new UNION ALL ` + sqlDelayed + `) AS found
 		WHERE id NOT IN (SELECT value FROM json_each($5)) ORDER BY id LIMIT CAST($6 AS BIGINT) + $7)`
 
-	// A ticket that Tx.together would set apart needs the general claim, and so does a large one.
 	withJudged = `judged AS MATERIALIZED (SELECT id, row_number() OVER by_id AS place, sum(octet_length(payload)) OVER by_id AS bytes_so_far,
-		crashes >= $8 OR fails_alone <> 0 OR ` + IsImpossible + ` OR NOT ` + isSmall + ` AS needs_general,
-		` + fitsTemplate + ` AS fits, ` + isStep + ` AS is_step
+		` + needsGeneral + ` AS needs_general, ` + fitsTemplate + ` AS fits, ` + isStep + ` AS is_step
 		FROM outbox WHERE id = ANY (ARRAY(SELECT id FROM due)) WINDOW by_id AS (ORDER BY id))`
 
 	// The claim ends before the first ticket that it can't take, so that none is overtaken. Beyond its limit, that is
@@ -56,18 +57,19 @@ const (
 
 	isFitting = `outbox.id = ANY (ARRAY(SELECT id FROM chosen WHERE fits))`
 
-	// The key and the body of a ticket that fits; NULL otherwise. A payload that is not JSON fails the statement, and the
-	// general claim then finds its ticket.
-	requestOfRow = `(SELECT first_wire_key(coalesce((` + SQLShop + `), ''), idempotency_key) AS key,
-		CASE WHEN $9 THEN CAST(CAST(payload AS json) AS text) ELSE default_body(payload, aggregate_id, effect_type, idempotency_key) END AS body
-		WHERE ` + isFitting + ` OFFSET 0)`
+	// setTemplate claims a row and stores its request. It takes a condition, and then endTemplate. A row that fails the condition,
+	// or whose key or body is NULL, is only claimed. A payload that is not JSON fails the statement, and the general claim then finds
+	// its ticket.
+	setTemplate = `SET status = 'processing', attempts = min(attempts, 9223372036854775806) + 1,
+		claim_token = $10, lease_holder = $11, lease_ms = $12, claimed_at = $2, claimed_seq = $13,
+		(wire_key, wire_head, wire_body) = (SELECT coalesce(key, wire_key), CASE WHEN key IS NULL THEN wire_head ELSE $14 END, coalesce(convert_to(body, 'UTF8'), wire_body)
+			FROM (SELECT) AS one LEFT JOIN (SELECT first_wire_key(coalesce((` + SQLShop + `), ''), idempotency_key) AS key,
+			CASE WHEN $9 THEN CAST(CAST(payload AS json) AS text) ELSE default_body(payload, aggregate_id, effect_type, idempotency_key) END AS body WHERE `
+	endTemplate = ` OFFSET 0) AS request ON key IS NOT NULL AND body IS NOT NULL)`
 
 	// The request is built from the row that is updated, and the due time is checked there, since an application may change
 	// its ticket while this statement runs.
-	withClaimed = `claimed AS (UPDATE outbox SET status = 'processing', attempts = min(attempts, 9223372036854775806) + 1,
-		claim_token = $10, lease_holder = $11, lease_ms = $12, claimed_at = $2, claimed_seq = $13,
-		(wire_key, wire_head, wire_body) = (SELECT coalesce(key, wire_key), CASE WHEN key IS NULL THEN wire_head ELSE $14 END, coalesce(convert_to(body, 'UTF8'), wire_body)
-			FROM (SELECT) AS one LEFT JOIN ` + requestOfRow + ` AS request ON key IS NOT NULL AND body IS NOT NULL)
+	withClaimed = `claimed AS (UPDATE outbox ` + setTemplate + isFitting + endTemplate + `
 		WHERE id = ANY (ARRAY(SELECT id FROM chosen)) AND status || '' = 'pending' AND (due_at <= $2 OR due_at > $3 AND due_at <> not_before AND ` + NotHeldBack + `)
 		RETURNING ` + claimedColumns + `, CASE WHEN ` + isFitting + ` THEN wire_body END AS body)`
 
@@ -103,6 +105,7 @@ type templateClaim struct {
 	request   ClaimRequest
 	rows      []templateRow
 	committed bool // though its rows may have been lost with the connection
+	ofArrival bool // it goes by sqlClaimArrival
 }
 
 // mayClaimByTemplate reports whether a claim is worth trying by its template.
@@ -132,7 +135,10 @@ func (t *templateClaim) open(tx *Tx, c *Claim, made reading) (bool, error) {
 
 // write adds the claim's statement to the draft.
 func (t *templateClaim) write(tx *Tx, c Claim) error {
-	if t.request.Announced {
+	text := sqlClaimByTemplate
+	if t.ofArrival {
+		text = sqlClaimArrival
+	} else if t.request.Announced {
 		engine.AdmitFirst(tx.sql)
 	}
 	if tx.db.floorsLag.Load() {
@@ -147,7 +153,7 @@ func (t *templateClaim) write(tx *Tx, c Claim) error {
 	}
 	t.rows = nil
 	tx.sql.OnCommit(func() { t.committed = true })
-	return tx.sql.Later(tx.db.orders.Fill(sqlClaimByTemplate), args, func(scan func(...any) error) error {
+	return tx.sql.Later(tx.db.orders.Fill(text), args, func(scan func(...any) error) error {
 		var row templateRow
 		err := scanTemplateRow(scan, &row)
 		t.rows = append(t.rows, row)
@@ -158,8 +164,8 @@ func (t *templateClaim) write(tx *Tx, c Claim) error {
 // templateArgs returns the arguments of sqlClaimByTemplate.
 func (tx *Tx) templateArgs(r ClaimRequest, delivery DeliveryMode) ([]any, error) {
 	prefetch := r.prefetchFor(delivery)
-	// The claim takes one number, and each attempt another. Those that find no ticket stay unused.
-	seq, err := tx.sql.Seqs(1 + int64(r.Limit+prefetch))
+	// An arrival takes one number, the claim the next, and each attempt another. Those that find no ticket stay unused.
+	firstSeq, err := tx.sql.Seqs(2 + int64(r.Limit+prefetch))
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +179,7 @@ func (tx *Tx) templateArgs(r ClaimRequest, delivery DeliveryMode) ([]any, error)
 	return []any{
 		r.Scope.target, tx.now, tx.now + LongestWait.Milliseconds(), r.Limit + prefetch + len(skipped), // $1 to $4
 		engine.IDList(skipped), r.Limit, prefetch, aloneAfter, b.Letter.Mapped, // $5 to $9
-		r.Token, r.Holder, max(1, r.Lease.Milliseconds()), seq, string(head), // $10 to $14
+		r.Token, r.Holder, max(1, r.Lease.Milliseconds()), firstSeq + 1, string(head), // $10 to $14
 		b.Address, b.KeyTTL, b.Timeout, boot, bootMS, Synchronised(tx), // $15 to $20
 	}, nil
 }
@@ -208,19 +214,28 @@ func (t *templateClaim) readAgain(ctx context.Context, db *DB, c Claim) error {
 	})
 }
 
-// result returns a committed claim with its tickets. If the first due ticket needs the general claim, that follows at once, so
-// an empty claim still means that nothing is due.
+// result returns a committed claim with its tickets. If the first due ticket needs another kind of claim, that follows at once,
+// so an empty claim still means that nothing is due.
 func (t *templateClaim) result(ctx context.Context, db *DB, c Claim) Claim {
 	isMarked := t.fill(db, &c)
-	if !isMarked || len(c.Tickets) > 0 {
+	if len(c.Tickets) > 0 {
 		return c
 	}
-	general, err := db.Claim(ctx, t.request)
+	var second Claim
+	var err error
+	switch {
+	case t.ofArrival:
+		second, err = db.admitAndClaim(ctx, t.request)
+	case isMarked:
+		second, err = db.Claim(ctx, t.request)
+	default:
+		return c
+	}
 	if err != nil { // the first transaction stands, so the next claim must report it
 		db.signal()
 		return c
 	}
-	return general
+	return second
 }
 
 // fill gives a claim its rows, notes how the target's next claim must go, and reports whether one of them was needsGeneralMark.

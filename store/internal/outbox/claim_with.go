@@ -79,6 +79,7 @@ func ClaimWith(ctx context.Context, db *DB, r ClaimRequest, keys []string, with 
 	engine.AdmitArrivals(ctx, db.file)
 	j := joinedClaim{request: r, with: with, made: readClocks(db.opt.Boot), began: time.Now(), byTemplate: byTemplate}
 	j.template.request = r
+	j.template.ofArrival = byTemplate && db.mayClaimArrival(r)
 	err := db.UpdateDraft(ctx, keys, j.run)
 	rowsWereLost := err != nil && j.template.committed
 	if rowsWereLost && j.template.readAgain(ctx, db, j.claim) == nil {

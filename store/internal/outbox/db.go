@@ -45,8 +45,9 @@ type DB struct {
 
 // targetState is what a process remembers of a real target from one claim to the next.
 type targetState struct {
-	needsGeneral atomic.Bool  // its latest tickets did not fit its template
-	halts        atomic.Int64 // see Claim.Interrupted
+	needsGeneral   atomic.Bool  // its latest tickets did not fit its template
+	halts          atomic.Int64 // see Claim.Interrupted
+	arrivalsToSkip atomic.Int64 // see arrivalBackoff
 }
 
 func (db *DB) stateOf(target string) *targetState {

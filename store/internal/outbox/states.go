@@ -37,6 +37,7 @@ var Moves = []Move{
 	{from(StatusPending), StatusProcessing, "a claim that shares its transaction", sqlMarkClaiming},
 	{from(StatusPending), StatusProcessing, "a claim that also freezes its letters", sqlMarkAndFreeze},
 	{from(StatusPending), StatusProcessing, "a claim by template", sqlClaimByTemplate},
+	{from(StatusPending), StatusProcessing, "a claim that admits its ticket", sqlClaimArrival},
 	{from(StatusProcessing), StatusDone, "a local effect", sqlDone},
 	{from(StatusProcessing), StatusDone, "local effects of one type on a file", sqlDoneOfType},
 	{from(StatusProcessing), StatusPending, "a try that is to be repeated", sqlRequeue},

@@ -25,10 +25,11 @@
 //
 // The poll comes every 75 ms, and at once when the bell rings (store/internal/engine/postgres/bell.go). The same trigger draws
 // a number from the sequence arrivals_bell, and notifies with the ticket's type if that is 1. A sleeping lane of that type
-// may then admit and claim it in one transaction (engine.AdmitFirst), and the poll follows later. A relay listens on a session of its own, and sets the
-// sequence to 0 after a rest without arrivals, which lasts 10 to 75 ms. So a busy application does not notify. The bell is only
-// a hint. When a poll or a probe finds a ticket that it did not announce, it is armed again. No object that the trigger uses
-// is unlogged, since a promoted standby may be unable to read one (TestApplicationUsesNoUnloggedObject).
+// may then admit and claim it in one transaction (store/internal/outbox/claim_arrival.go), and the poll follows later. A relay
+// listens on a session of its own, and sets the sequence to 0 after a rest without arrivals, which lasts 10 to 75 ms. So a busy
+// application does not notify. The bell is only a hint. When a poll or a probe finds a ticket that it did not announce, it is
+// armed again. No object that the trigger uses is unlogged, since a promoted standby may be unable to read one
+// (TestApplicationUsesNoUnloggedObject).
 //
 // After 10 s without work the poll slows to once a second, but only while notifications are known to arrive. A listener that
 // has had none for 5 s sends itself a probe through another session. If that does not arrive, the session is replaced and the
