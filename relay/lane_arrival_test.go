@@ -1,8 +1,11 @@
 package relay
 
 import (
+	"context"
 	"fmt"
 	"testing"
+
+	"github.com/jackc/pgx/v5"
 
 	"comanda/store"
 )
@@ -108,6 +111,29 @@ func TestClaimLeavesOtherArrivalsToAdmission(t *testing.T) {
 				t.Errorf("%s tickets have no sequence number", waiting)
 			}
 		})
+	}
+}
+
+// A statement that waited for the row would fail after 20 ms, and its batch would be refused.
+func TestClaimDoesNotAwaitAHeldArrival(t *testing.T) {
+	a := newArrivals(t)
+	a.ask(insertOf("A", "a"))
+	holder, err := pgx.Connect(t.Context(), a.url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = holder.Close(context.Background()) }()
+	if _, err := holder.Exec(t.Context(), `BEGIN; UPDATE outbox SET payload = '"new"'`); err != nil {
+		t.Fatal(err)
+	}
+	if begun := a.announced(1); begun != "[]" || a.db.DraftCounts().Refused != 0 {
+		t.Errorf("%s was begun, and %d batches were refused", begun, a.db.DraftCounts().Refused)
+	}
+	if _, err := holder.Exec(t.Context(), `COMMIT`); err != nil {
+		t.Fatal(err)
+	}
+	if begun := a.announced(1); begun != "[a]" {
+		t.Errorf("after the commit %s was begun", begun)
 	}
 }
 

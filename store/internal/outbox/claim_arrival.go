@@ -5,8 +5,9 @@ import "context"
 // On PostgreSQL an application's ticket must be admitted before it is claimed, and that costs as much as the claim. So the claim
 // that a notification triggers does both in one UPDATE, if the ticket is the only one that waits and needs nothing but its
 // sequence number. For any other it finds nothing, and the schema's function admit_tickets does the work.
+// TestBothAdmissionsWriteTheSameRows in package relay holds it to that function.
 
-// The parts of sqlClaimArrival. It has the arguments of sqlClaimByTemplate.
+// The parts of sqlClaimArrival. It is given the arguments of sqlClaimByTemplate, and needs none of $3 to $7.
 const (
 	arrivalSeq = `$13 - 1`
 
@@ -21,9 +22,14 @@ const (
 	needsOnlyANumber = `seq = 0 AND (SELECT 1 FROM pruned_keys WHERE effect_key = idempotency_key) IS NULL
 		AND (SELECT 1 FROM lines WHERE lines.aggregate_id = outbox.aggregate_id LIMIT 1) IS NULL`
 
-	// The application may change its ticket while this statement runs, so the row is checked again when it is updated.
+	// A row that the application holds is not awaited, since all writers would wait too.
+	freeArrival = `(SELECT id FROM outbox WHERE id = (SELECT ticket_id FROM arrival) FOR NO KEY UPDATE SKIP LOCKED)`
+
+	// The application may change its ticket before it is locked, so the row is checked again when it is updated. An arrival is
+	// no step of a run, since those are inserted with their sequence numbers.
 	withClaimedArrival = `claimed AS (UPDATE outbox ` + setTemplate + `TRUE` + endTemplate + `, seq = ` + arrivalSeq + `
-		WHERE id = (SELECT ticket_id FROM arrival) AND status || '' = 'pending' AND due_at + 0 = 0 AND ` + isFirstNew + ` AND ` + needsOnlyANumber + `
+		WHERE id = ` + freeArrival + ` AND status || '' = 'pending' AND effect_type || '' = $1 AND due_at + 0 = 0
+		AND ` + isFirstNew + ` AND ` + needsOnlyANumber + `
 		AND NOT ` + needsGeneral + ` AND ` + isUntried + ` AND ` + arrivalSeq + ` > ` + lastCatchUp + ` AND NOT ` + ofOrder + `
 		RETURNING ` + claimedColumns + `, wire_body AS body)`
 
@@ -36,7 +42,7 @@ const (
 )
 
 // arrivalBackoff is how many notifications go without sqlClaimArrival after it has found nothing. An application that commits
-// several tickets at once would otherwise pay for a needless round trip each time.
+// several tickets at once would otherwise pay for a needless commit each time.
 const arrivalBackoff = 8
 
 // mayClaimArrival reports whether a claim by template should try sqlClaimArrival. It counts the claim towards the backoff.
@@ -49,6 +55,6 @@ func (db *DB) mayClaimArrival(r ClaimRequest) bool {
 
 // admitAndClaim follows a sqlClaimArrival that has found nothing.
 func (db *DB) admitAndClaim(ctx context.Context, r ClaimRequest) (Claim, error) {
-	db.stateOf(r.Scope.target).arrivalsToSkip.Store(1 + arrivalBackoff)
+	db.stateOf(r.Scope.target).arrivalsToSkip.Store(1 + arrivalBackoff) // the first is the claim below
 	return ClaimWith(ctx, db, r, nil, func(*Tx, Claim) error { return nil })
 }
