@@ -76,7 +76,7 @@
 // hardly delays another's result. A lone ticket is a set of one. If a set fails, each of its tickets repeats the step alone.
 //
 // A set has at most half of the workers, or 16 if that is more, so that the others send while it is written. In a backlog whose
-// answers come sooner than a commit ends, a set of results waits up to 2 ms to fill up. Where they come later, it waits up to
+// responses come sooner than a commit ends, a set of results waits up to 2 ms to fill up. Where they come later, it waits up to
 // 10 ms for the other tickets of its claims.
 //
 // Refunds also look for news as a set, and read their books together (TestCostOfRefundsInASet). At each step a set of them

@@ -195,15 +195,15 @@ func TestSetWaitsOnlyForItsClaims(t *testing.T) {
 				g := newGathering(16)
 				g.keepsClaims = true
 				g.took = write
-				claim := store.Claim{Token: "one", Tickets: make([]store.Ticket, c.claimed)}
-				join := func() { _ = g.join(&job{claim: claim}, 0, unforeseen, func([]*job) error { return nil }) }
+				jobs := append(jobsOfOneClaim(c.claimed), &job{})
+				join := func(j *job) { _ = g.join(j, 0, unforeseen, func([]*job) error { return nil }) }
 				var second sync.WaitGroup
 				second.Go(func() {
 					time.Sleep(c.secondAfter)
-					join()
+					join(jobs[1])
 				})
 				began := time.Now()
-				join()
+				join(jobs[0])
 				if waited := time.Since(began); waited != c.firstWaits {
 					t.Errorf("it waited %v, want %v", waited, c.firstWaits)
 				}
@@ -213,7 +213,7 @@ func TestSetWaitsOnlyForItsClaims(t *testing.T) {
 	}
 }
 
-func TestOnlyRefundsWaitForTheirClaims(t *testing.T) {
+func TestOnlyRefundsWaitForTheirClaimsAtEachStep(t *testing.T) {
 	db := openRemote(t)
 	for target, waits := range map[string]bool{store.LedgerRefund: true, store.LedgerInventory: false} {
 		remote := remoteOf(newGateway())

@@ -25,6 +25,9 @@ func withJobs(claim store.Claim) claimed {
 	for _, t := range claim.Tickets {
 		c.jobs = append(c.jobs, &job{claim: claim, ticket: t})
 	}
+	for _, j := range c.jobs {
+		j.ofClaim = c.jobs
+	}
 	return c
 }
 

@@ -113,7 +113,7 @@ func (g *gathering) awaitOthers(set *jobSet, othersIn time.Duration) {
 // longestClaimWait bounds what a slow request can cost the other tickets of its claim, at each step.
 const longestClaimWait = 10 * time.Millisecond
 
-// awaitClaims waits until a set has all the jobs of its jobs' claims, but no longer than a second set would take. The first job of
+// awaitClaims waits until no job of a set's claims is still to come, but no longer than a second set would take. The first job of
 // a claim would otherwise go alone, until every ticket has a transaction of its own.
 func (g *gathering) awaitClaims(set *jobSet) {
 	timeout := time.After(min(g.took, longestClaimWait))
@@ -131,11 +131,8 @@ func (g *gathering) awaitClaims(set *jobSet) {
 func (g *gathering) hasWholeClaims(set *jobSet) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	present := map[string]int{}
-	for _, j := range set.jobs {
-		present[j.claim.Token]++
-	}
-	return !slices.ContainsFunc(set.jobs, func(j *job) bool { return present[j.claim.Token] < len(j.claim.Tickets) })
+	isToCome := func(j *job) bool { return j.lastJoined.Load() != g && !j.hasEnded.Load() }
+	return !slices.ContainsFunc(set.jobs, func(j *job) bool { return slices.ContainsFunc(j.ofClaim, isToCome) })
 }
 
 func (g *gathering) add(j *job, bytes int) (set *jobSet, isFirst bool) {
@@ -149,6 +146,7 @@ func (g *gathering) add(j *job, bytes int) (set *jobSet, isFirst bool) {
 	}
 	set = g.next
 	set.jobs = append(set.jobs, j)
+	j.lastJoined.Store(g)
 	set.bytes += bytes
 	offer(set.joined)
 	if len(set.jobs) == g.most {

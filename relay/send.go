@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"comanda/store"
@@ -16,6 +17,11 @@ type job struct {
 	claim  store.Claim
 	ticket store.Ticket
 	place  int64 // of its claim among the lane's
+
+	// The jobs of one claim wait for each other: see awaitClaims.
+	ofClaim    []*job
+	lastJoined atomic.Pointer[gathering]
+	hasEnded   atomic.Bool
 
 	// Set by start.
 	stopping <-chan struct{} // closed when the process is told to stop
@@ -124,6 +130,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 // carry is a worker's whole task: it sends a ticket and reports how that has ended. A panic parks the ticket.
 func (l *lane) carry(ctx context.Context, j *job) (sum Tally) {
 	began := time.Now()
+	defer j.hasEnded.Store(true)
 	defer l.resumeIfOutdated(j, l.credential())
 	defer func() {
 		if p := recover(); p != nil {
