@@ -267,10 +267,15 @@ func (a *answer) explain() (none store.TicketCause, sentence error) {
 			translate.Errorf("%s, but its body did not arrive whole: %s", s, translate.Phrase(plain(a.cut)))
 	case !utf8.Valid(a.body):
 		return store.NewCause(store.CauseAnswered, "kind", "charset", "answer", s), translate.Errorf("%s, in an unknown character set", s)
-	case !a.isObject() && a.status != http.StatusNoContent:
+	case !a.isObject() && !a.needsNoBody():
 		return store.NewCause(store.CauseAnswered, "kind", "not_json", "answer", s), translate.Errorf("%s, and not a JSON object", s)
 	}
 	return none, errors.New(s)
+}
+
+// needsNoBody reports whether an answer's status tells all, so that its lack of JSON is no part of the reason.
+func (a *answer) needsNoBody() bool {
+	return a.status == http.StatusNoContent || (a.status >= 400 && len(a.body) == 0)
 }
 
 func (a *answer) moved() store.TicketCause {
