@@ -24,6 +24,9 @@ func (c Config) checkDelivery() error {
 	case "", exactlyOnce, string(store.AtLeastOnce):
 		return nil
 	}
+	if lettersOf(c.Delivery) == "atmostonce" {
+		return translate.Errorf(`for at-most-once, leave delivery out and set key-ttl = "0s"`)
+	}
 	meant := meantDelivery(c.Delivery)
 	if meant != "" {
 		return translate.Errorf("there is no delivery %.50q: did you mean %q?", c.Delivery, meant)
@@ -34,7 +37,7 @@ func (c Config) checkDelivery() error {
 // meantDelivery returns the mode that text spells in another case or with other separators, or "". It does not go by edit
 // distance, since "at-most-once" is close to "at-least-once" and means the opposite.
 func meantDelivery(text string) string {
-	switch notLetters.ReplaceAllString(strings.ToLower(text), "") {
+	switch lettersOf(text) {
 	case "atleastonce":
 		return string(store.AtLeastOnce)
 	case "exactlyonce":
@@ -42,5 +45,7 @@ func meantDelivery(text string) string {
 	}
 	return ""
 }
+
+func lettersOf(text string) string { return notLetters.ReplaceAllString(strings.ToLower(text), "") }
 
 var notLetters = regexp.MustCompile(`[^a-z]`)
