@@ -42,7 +42,7 @@ type grammar struct {
 	Backup  backupCmd  `cmd:"" help:"Make a checked copy of the database. The shop can keep running."`
 	Restore restoreCmd `cmd:"" help:"Replace the database with a backup, without sending anything twice."`
 	Repair  repairCmd  `cmd:"" help:"Save all that can be read from a damaged database into a new one. It only shows what is lost until you add --yes."`
-	Upgrade upgradeCmd `cmd:"" help:"Upgrade the database to this program's schema, after a backup. Starting comanda does the same."`
+	Upgrade upgradeCmd `cmd:"" help:"Upgrade the database to this program's schema. A SQLite file is backed up first. Starting comanda does the same."`
 	Migrate migrateCmd `cmd:"" help:"Create the tables or bring them up to date, and exit. It is for a deploy pipeline: it sends nothing and needs no secret of an effect. A file is backed up first, and PostgreSQL is not."`
 	Move    moveCmd    `cmd:"" help:"Move the shop from its file to PostgreSQL, or back, and compare every table."`
 
