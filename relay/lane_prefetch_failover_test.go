@@ -1,0 +1,152 @@
+package relay
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"comanda/store"
+	"comanda/store/pglab"
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+// A failover loses a claim with a full prefetch, and the new primary gives the ids of its tickets and attempts to others. The test
+// starts the claim's jobs itself, after the failover, so that the machine's speed can't change the order of events.
+func TestFailoverWithAFullPrefetch(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	const sending, waiting = 2, 10
+	const lost = sending + waiting
+	full := room{workers: sending, spare: waiting}
+	primary := pgtest.Server(t)
+	standby := pgtest.Standby(t, primary, pglab.Async)
+	db, err := store.Open(t.Context(), primary.URL(standby), store.Options{Readers: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = db.Close() })
+	markAtLeastOnce(t, db, gatewayAddress, false)
+	g := newGateway()
+	remote := prefetching(g, sending)
+	remote.Timeout = time.Minute // it counts from the attempt, and must outlast the failover
+	r := remoteRunner(t, db, remote)
+	l := r.lanes[0]
+
+	cutOffStandby(t, primary, standby)
+	put(t, db, lost)
+	stale := claimWithPrefetch(t, l, full)
+	tooOld := time.After(longestQueued)
+	failOver(t, db, primary, standby)
+
+	// The application adds other tickets before it adds the lost ones again, and another relay claims those.
+	write(t, db, func(tx *store.Tx) error {
+		for i := range lost {
+			aggregate := fmt.Sprint("N-", i+1)
+			if _, err := tx.InsertTickets(store.NewTicket{OrderID: aggregate, EffectType: "test", Payload: "{}", Key: store.Key("test", aggregate)}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	put(t, db, lost)
+	other := remoteRunner(t, db, remote).lanes[0]
+	fresh := claimWithPrefetch(t, other, full)
+	for i, j := range stale.jobs {
+		heir := fresh.jobs[i]
+		if heir.ticket.ID != j.ticket.ID || heir.next.attempt.ID != j.next.attempt.ID {
+			t.Fatalf("%s has ticket %d and attempt %d, want %d and %d", heir.ticket.Key, heir.ticket.ID, heir.next.attempt.ID, j.ticket.ID, j.next.attempt.ID)
+		}
+	}
+	before := rowsOfTickets(t, standby)
+
+	// The sending jobs end first, so the queue has workers and only its age can stop it.
+	<-tooOld
+	runJobs(t, l, stale.Claim, stale.jobs[:sending])
+	runJobs(t, l, stale.Claim, stale.jobs[sending:])
+	if sent := slices.Sorted(slices.Values(g.sent)); !slices.Equal(sent, []string{"test:O-1", "test:O-2"}) {
+		t.Errorf("the lost claim has sent %q, want only the tickets of its workers", sent)
+	}
+	if after := rowsOfTickets(t, standby); after != before {
+		t.Fatalf("the lost claim has changed the new primary's rows from\n%s\nto\n%s", before, after)
+	}
+
+	g.forget()
+	runJobs(t, other, fresh.Claim, fresh.jobs)
+	_, stop := startLoop(t, r)
+	testrun.Await(t, "all tickets to be done", func() bool { return counts(t, db).Done == 2*lost })
+	stop()
+	wantAllDoneOnce(t, db, g, 2*lost)
+}
+
+// cutOffStandby lets a standby catch up, and keeps all later commits from it.
+func cutOffStandby(t *testing.T, primary, standby *pglab.Server) {
+	t.Helper()
+	written, err := pglab.Ask(t.Context(), primary.URL(), `SELECT pg_current_wal_flush_lsn()`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := standby.Await(t.Context(), `SELECT pg_last_wal_replay_lsn() >= '`+written+`'`); err != nil {
+		t.Fatal(err)
+	}
+	standby.Link.Hold()
+}
+
+// claimWithPrefetch is a lane's pass up to the start of its jobs. The claim must fill the room.
+func claimWithPrefetch(t *testing.T, l *lane, room room) claimed {
+	t.Helper()
+	if err := allowJoinedClaims(t.Context(), l.r); err != nil {
+		t.Fatal(err)
+	}
+	l.takeFree(l.workers, room.workers)
+	l.takeFree(l.prefetch.spare, room.spare)
+	c, err := l.claimBy(room, func(want store.ClaimRequest) (claimed, error) { return l.claimAndBegin(t.Context(), want, nil) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(c.jobs) != room.size() {
+		t.Fatalf("%d tickets are claimed, want %d", len(c.jobs), room.size())
+	}
+	l.prefetch.enqueue(c.jobs[room.workers:], c.turnsAt)
+	return c
+}
+
+// failOver promotes a standby that lacks commits, accepts their loss as a server without a shop does, and ends the failover.
+func failOver(t *testing.T, db *store.DB, primary, standby *pglab.Server) {
+	t.Helper()
+	primary.Kill()
+	if err := standby.Promote(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	testrun.Await(t, "the new primary to take a write", func() bool {
+		return db.Update(t.Context(), func(tx *store.Tx) error { return tx.NoteHeldByRate("test", "") }) == nil
+	})
+	testrun.Await(t, "the loss to be accepted", func() bool {
+		accepted, _ := store.AcceptFailoverWithoutShop(t.Context(), db) // a reader may still have a connection to the former primary
+		return accepted
+	})
+	write(t, db, func(tx *store.Tx) error {
+		_, err := tx.CatchUp("test")
+		return err
+	})
+}
+
+// runJobs starts some jobs of a claim, and waits for their end.
+func runJobs(t *testing.T, l *lane, claim store.Claim, jobs []*job) {
+	var running sync.WaitGroup
+	l.start(t.Context(), claimed{Claim: claim, jobs: jobs}, &tallies{}, &running)
+	running.Wait()
+}
+
+// rowsOfTickets prints every row that a result could change.
+func rowsOfTickets(t *testing.T, server *pglab.Server) string {
+	t.Helper()
+	rows, err := pglab.Ask(t.Context(), server.URL(), `SELECT string_agg(line, E'\n' ORDER BY line) FROM (SELECT 'ticket ' || outbox::text AS line FROM outbox
+		UNION ALL SELECT 'attempt ' || a::text FROM attempts AS a UNION ALL SELECT 'ledger ' || ledger::text FROM ledger) AS lines`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return rows
+}
