@@ -27,6 +27,9 @@ const (
 	slowestPrefetched = 100 * time.Millisecond
 	// longestQueued bounds the age of a claim's checks at its send. So a pause by another process stops the queue within it.
 	longestQueued = 250 * time.Millisecond
+	// sendsPerSlot is how many timely sends let the queue grow by one, after a ticket has waited for too long. If it came back
+	// at its full length, an overloaded machine would give back much of what it claims.
+	sendsPerSlot = 8
 )
 
 // prefetcher is a lane's queue of claimed tickets that wait for a worker.
@@ -38,6 +41,7 @@ type prefetcher struct {
 	mu      sync.Mutex
 	queue   []*job        // oldest first
 	latency time.Duration // a moving average of the target's responses
+	timely  int           // sends since a ticket has waited for too long, up to those for a full queue
 }
 
 // queued is a job's place in the queue.
@@ -57,7 +61,7 @@ func (r Remote) mayPrefetch() bool {
 }
 
 func newPrefetcher(r Remote, own workers) *prefetcher {
-	p := &prefetcher{workers: own, spare: make(workers), shrunk: make(chan struct{}, 1), latency: longestQueued}
+	p := &prefetcher{workers: own, spare: make(workers), shrunk: make(chan struct{}, 1), latency: longestQueued, timely: sendsPerSlot * mostPrefetched}
 	if r.mayPrefetch() {
 		p.spare = make(workers, 2*mostPrefetched) // as many again may be waiting for their results to be written
 	}
@@ -76,6 +80,7 @@ func (p *prefetcher) observe(j *job, policy doubtPolicy) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.latency += (min(j.answeredIn, time.Second) - p.latency) / 8
+	p.timely = min(p.timely+1, sendsPerSlot*mostPrefetched)
 }
 
 // backOff ends the prefetch until the target has proved quick again.
@@ -83,6 +88,14 @@ func (p *prefetcher) backOff() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.latency = max(p.latency, longestQueued)
+}
+
+// startSlowly is backOff, after which the queue begins with one ticket for each worker.
+func (p *prefetcher) startSlowly() {
+	p.backOff()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.timely = 0
 }
 
 // depth returns the length that the queue should have, which is 0 while nothing is prefetched, and its present length.
@@ -94,7 +107,7 @@ func (p *prefetcher) depth() (wanted, present int) {
 	}
 	// Workers tend to finish together, so each has at least one ticket waiting.
 	perWorker := 1 + prefetchFor/max(p.latency, time.Microsecond)
-	return min(cap(p.workers)*int(perWorker), mostPrefetched), len(p.queue)
+	return min(cap(p.workers)*int(perWorker), cap(p.workers)+p.timely/sendsPerSlot, mostPrefetched), len(p.queue)
 }
 
 // isActive reports whether tickets are prefetched, or some still wait.
@@ -220,7 +233,7 @@ func (l *lane) awaitWorker(j *job) bool {
 	}
 	l.prefetch.leave(j)
 	if time.Since(since) >= longestQueued {
-		l.prefetch.backOff()
+		l.prefetch.startSlowly()
 		return false
 	}
 	isStopping := j.isStopping() || l.r.closed.Load()

@@ -298,6 +298,29 @@ func TestRetryAfterStopsThePrefetch(t *testing.T) {
 	})
 }
 
+// Both workers stall once in 100 requests. A queue that came back at its full length would be given back each time.
+func TestPrefetchStartsSlowlyAfterAStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const tickets = 600
+		db, g := openAtLeastOnce(t, false), newGateway()
+		var requests atomic.Int64
+		g.set(func(ctx context.Context, l store.Letter) store.Reply {
+			if requests.Add(1)%100 >= 98 {
+				return after(2*longestQueued, g)(ctx, l)
+			}
+			return after(time.Millisecond, g)(ctx, l)
+		})
+		put(t, db, tickets)
+		startLoop(t, remoteRunner(t, db, prefetching(g, 2)))
+		time.Sleep(20 * time.Second)
+		wantAllDoneOnce(t, db, g, tickets)
+		const firstQueue, laterQueues = 102, 5 * (2 + 100/sendsPerSlot)
+		if n := numberOf(t, db, `SELECT count(*) FROM attempts WHERE outcome = 'not sent'`); n == 0 || n > firstQueue+laterQueues {
+			t.Errorf("%d tickets were given back, want up to %d", n, firstQueue+laterQueues)
+		}
+	})
+}
+
 // Another relay can then take them, and no lease runs out in the queue.
 func TestHangingWorkersGiveThePrefetchBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
