@@ -13,7 +13,11 @@ import (
 func (l *lane) report(j *job, e *end, began time.Time) Tally {
 	var sum Tally
 	level := slog.LevelInfo
-	switch e.outcome {
+	outcome := e.outcome
+	if e.err != nil && outcome != outcomeLost { // the transaction that would have had that outcome has failed
+		outcome = outcomeUnsettled
+	}
+	switch outcome {
 	case outcomeDone, outcomeAlreadyDone:
 		sum.Done = 1
 	case outcomeRetried:
@@ -34,11 +38,11 @@ func (l *lane) report(j *job, e *end, began time.Time) Tally {
 	case outcomeTooLate, outcomeUnsettled:
 		level = slog.LevelError
 	}
-	attrs := ticketAttrs(&j.ticket, e.outcome, time.Since(began))
+	attrs := ticketAttrs(&j.ticket, outcome, time.Since(began))
 	if e.detail != "" {
 		attrs = append(attrs, slog.String("detail", l.veil(e.detail)))
 	}
-	observed := cmp.Or(e.outcome, outcomeUnsettled)
+	observed := cmp.Or(outcome, outcomeUnsettled)
 	if e.err != nil {
 		level = slog.LevelError
 		observed = outcomeUnsettled

@@ -46,7 +46,7 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	tries := r.failedTries(t, p)
 	switch {
 	case p.InLedger:
-		return step{do: stepMarkDone, why: "its effect is in the ledger"}
+		return step{do: stepMarkDone, why: "its effect is known to have happened"}
 	case p.Unknown == 0:
 		return step{do: stepSend}
 	case policy == repeatAlways && tries >= budget:
