@@ -94,9 +94,13 @@ func (t Trouble) Loss() string {
 	if t.LostDeliveries > 0 {
 		deliveries = fmt.Sprintf(", and %d acknowledged messages of mapped sources", t.LostDeliveries)
 	}
+	withoutShop := ""
+	if t.LostOrders == 0 && t.LostDeliveries == 0 {
+		withoutShop = ". A database without a shop goes on by itself"
+	}
 	return fmt.Sprintf("%d acknowledged orders are missing from the database%s (%d commits), as after a failover to an asynchronous standby. "+
 		"No order is taken and nothing is sent, since it could be carried out twice: run `comanda doctor --accept-loss`, "+
-		"then have the senders repeat their orders", t.LostOrders, deliveries, t.LostCommits)
+		"then have the senders repeat their orders%s", t.LostOrders, deliveries, t.LostCommits, withoutShop)
 }
 
 // logLoss logs the loss whenever it has grown, since the processes add their parts one by one.
