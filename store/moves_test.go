@@ -88,7 +88,8 @@ func TestMoves(t *testing.T) {
 				continue
 			}
 			found++
-			isPart := slices.Contains([]string{sqlText("outbox.stopUnbegun"), sqlText("outbox.setDone"), sqlText("outbox.withClaimed")}, text)
+			isPart := slices.Contains([]string{sqlText("outbox.stopUnbegun"), sqlText("outbox.setDone"), sqlText("outbox.withClaimed"),
+				sqlText("outbox.withClaimedArrival")}, text)
 			if f.Name.Name != "outbox" {
 				t.Errorf("package %s sets a ticket's status; call a function of the outbox:\n%s", f.Name.Name, text)
 			} else if !listed[text] && !isPart {

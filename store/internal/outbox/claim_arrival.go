@@ -22,22 +22,20 @@ const (
 	needsOnlyANumber = `seq = 0 AND (SELECT 1 FROM pruned_keys WHERE effect_key = idempotency_key) IS NULL
 		AND (SELECT 1 FROM lines WHERE lines.aggregate_id = outbox.aggregate_id LIMIT 1) IS NULL`
 
-	// A row that the application holds is not awaited, since all writers would wait too.
-	freeArrival = `(SELECT id FROM outbox WHERE id = (SELECT ticket_id FROM arrival) FOR NO KEY UPDATE SKIP LOCKED)`
+	// The lock keeps the application from changing its ticket after this check. A row that it holds is not awaited, since all
+	// writers would wait too. An arrival is no step of a run, since those are inserted with their sequence numbers.
+	withPlain = `plain AS MATERIALIZED (SELECT id FROM outbox WHERE id = (SELECT ticket_id FROM arrival) AND effect_type || '' = $1 AND due_at + 0 = 0
+		AND ` + isFirstNew + ` AND ` + needsOnlyANumber + ` AND NOT ` + needsGeneral + ` AND ` + isUntried + `
+		AND ` + arrivalSeq + ` > ` + lastCatchUp + ` AND NOT ` + ofOrder + ` FOR NO KEY UPDATE SKIP LOCKED)`
 
-	// The application may change its ticket before it is locked, so the row is checked again when it is updated. An arrival is
-	// no step of a run, since those are inserted with their sequence numbers.
 	withClaimedArrival = `claimed AS (UPDATE outbox ` + setTemplate + `TRUE` + endTemplate + `, seq = ` + arrivalSeq + `
-		WHERE id = ` + freeArrival + ` AND status || '' = 'pending' AND effect_type || '' = $1 AND due_at + 0 = 0
-		AND ` + isFirstNew + ` AND ` + needsOnlyANumber + `
-		AND NOT ` + needsGeneral + ` AND ` + isUntried + ` AND ` + arrivalSeq + ` > ` + lastCatchUp + ` AND NOT ` + ofOrder + `
-		RETURNING ` + claimedColumns + `, wire_body AS body)`
+		WHERE id = (SELECT id FROM plain) AND status || '' = 'pending' RETURNING ` + claimedColumns + `, wire_body AS body)`
 
 	withAdmitted = `numbered AS (UPDATE arrivals SET seq = ` + arrivalSeq + ` WHERE seq = 0 AND place = (SELECT place FROM arrival) AND EXISTS (SELECT FROM claimed)),
 		in_line AS (INSERT INTO lines (aggregate_id, place, ticket_id) SELECT aggregate_id, 1, id FROM claimed
 		WHERE EXISTS (SELECT FROM ordered_types WHERE effect_type = $1))`
 
-	sqlClaimArrival = `WITH ` + withArrival + `, ` + withClaimedArrival + `, ` + withAdmitted + `, ` + withAttempts + `
+	sqlClaimArrival = `WITH ` + withArrival + `, ` + withPlain + `, ` + withClaimedArrival + `, ` + withAdmitted + `, ` + withAttempts + `
 		SELECT ` + claimedColumns + `, body, coalesce((SELECT attempt FROM begun), 0) FROM claimed`
 )
 
