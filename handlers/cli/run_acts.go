@@ -14,7 +14,7 @@ type chosenRuns struct {
 	IDs      []int64 `arg:"" optional:"" name:"id" help:"The runs' numbers."`
 	Restored bool    `env:"-" help:"Take all runs that wait after a restore or a failover, in place of numbers."`
 
-	Previewed string `env:"-" placeholder:"MARK" help:"The mark that the preview of --restored has printed. With it, the act is done unless the waiting runs have changed."`
+	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview of --restored has printed. With it, the act is done unless the waiting runs have changed."`
 }
 
 // runActFlags are shared by the acts on several runs.

@@ -17,7 +17,7 @@ type chosenTickets struct {
 	EffectType string  `env:"-" placeholder:"TYPE" help:"Take the tickets of this effect type."`
 	Aggregate  string  `env:"-" placeholder:"ID" help:"Only the tickets with this aggregate_id."`
 	Before     int64   `env:"-" placeholder:"N" help:"Take only tickets with a number below this one."`
-	Previewed  string  `env:"-" placeholder:"MARK" help:"The mark that the preview has printed. With it, the act is done for the tickets of that preview."`
+	Previewed  string  `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. With it, the act is done for the tickets of that preview."`
 }
 
 const (
