@@ -31,6 +31,7 @@ func acceptOrder(ctx context.Context, db *store.DB, id string) error {
 }
 
 func TestStreamIsBatchedAndIsolatedOrderIsNot(t *testing.T) {
+	pgtest.FileOnly(t, "a file's rest and commits; TestOnlyOrdersAskForARest has a server's")
 	synctest.Test(t, func(t *testing.T) {
 		const effectTakes, stream = 3500 * time.Microsecond, 60
 		db := openFile(t)

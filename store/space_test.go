@@ -4,7 +4,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
@@ -13,7 +15,9 @@ import (
 // A nearly full disk stops optional writes only. They resume once there is room.
 func TestTightDiskStopsWhatCanWait(t *testing.T) {
 	used := 97
-	db := open(t, migratedPath(t), Options{Space: func(string) (Space, error) { return Space{Used: used}, nil }})
+	var passes atomic.Int64 // each comes a second later, since a server is told of one pass a second
+	now := func() time.Time { return time.Now().Add(time.Duration(passes.Load()) * time.Second) }
+	db := open(t, migratedPath(t), Options{Now: now, Space: func(string) (Space, error) { return Space{Used: used}, nil }})
 	look := func(percent int, tight bool) {
 		t.Helper()
 		used = percent
@@ -23,6 +27,7 @@ func TestTightDiskStopsWhatCanWait(t *testing.T) {
 	}
 	pass := func(want int64) {
 		t.Helper()
+		passes.Add(1)
 		claim(t, db, ClaimRequest{Holder: "h"})
 		wantNumber(t, db, want, `SELECT count(*) FROM relays`)
 	}
