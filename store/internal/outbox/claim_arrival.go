@@ -11,7 +11,7 @@ import "context"
 const (
 	arrivalSeq = `$13 - 1`
 
-	// admit_tickets deletes old arrivals when it meets a place that 500 divides, so those are left to it.
+	// admit_tickets deletes old arrivals when it meets a place that is a multiple of 500, so those are left to it.
 	withArrival = `arrival AS MATERIALIZED (SELECT min(place) AS place, min(ticket_id) AS ticket_id
 		FROM (SELECT place, ticket_id FROM arrivals WHERE seq = 0 ORDER BY place LIMIT 2) AS waiting HAVING count(*) = 1 AND min(place) % 500 <> 0)`
 
@@ -24,6 +24,7 @@ const (
 
 	// The lock keeps the application from changing its ticket after this check. A row that it holds is not awaited, since all
 	// writers would wait too. An arrival is no step of a run, since those are inserted with their sequence numbers.
+	// The concatenation and the addition keep the planner from other indexes than the primary key.
 	withPlain = `plain AS MATERIALIZED (SELECT id FROM outbox WHERE id = (SELECT ticket_id FROM arrival) AND effect_type || '' = $1 AND due_at + 0 = 0
 		AND ` + isFirstNew + ` AND ` + needsOnlyANumber + ` AND NOT ` + needsGeneral + ` AND ` + isUntried + `
 		AND ` + arrivalSeq + ` > ` + lastCatchUp + ` AND NOT ` + ofOrder + ` FOR NO KEY UPDATE SKIP LOCKED)`
