@@ -46,8 +46,9 @@ func besidePicky(t *testing.T, name string, reply store.Reply, change func(*Remo
 			_, stop := startLoop(t, remoteRunner(t, p.db, remote, func(o *Options) { o.Backoff = nil }))
 			defer stop()
 			story(p)
-			if p.most > remote.Concurrency {
-				t.Errorf("%d sends at once", p.most)
+			most := p.mostAtOnce()
+			if most > remote.Concurrency {
+				t.Errorf("%d sends at once", most)
 			}
 		})
 	})
@@ -68,6 +69,12 @@ func (p *picky) answer(ctx context.Context, l store.Letter) store.Reply {
 		<-ctx.Done()
 	}
 	return reply
+}
+
+func (p *picky) mostAtOnce() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.most
 }
 
 func (p *picky) set(change func()) {
