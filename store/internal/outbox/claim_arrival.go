@@ -24,7 +24,7 @@ const (
 
 	// The lock keeps the application from changing its ticket after this check. A row that it holds is not awaited, since all
 	// writers would wait too. An arrival is no step of a run, since those are inserted with their sequence numbers.
-	// The concatenation and the addition keep the planner from other indexes than the primary key.
+	// The concatenation and the addition hide their columns from the planner, so that it uses the primary key and no other index.
 	withPlain = `plain AS MATERIALIZED (SELECT id FROM outbox WHERE id = (SELECT ticket_id FROM arrival) AND effect_type || '' = $1 AND due_at + 0 = 0
 		AND ` + isFirstNew + ` AND ` + needsOnlyANumber + ` AND NOT ` + needsGeneral + ` AND ` + isUntried + `
 		AND ` + arrivalSeq + ` > ` + lastCatchUp + ` AND NOT ` + ofOrder + ` FOR NO KEY UPDATE SKIP LOCKED)`
