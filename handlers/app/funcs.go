@@ -32,6 +32,9 @@ type Func struct {
 	// Delivery is ExactlyOnce unless it is set. With AtLeastOnce, a call in doubt is always repeated under the same key,
 	// also after a restore, and no act of a person asks what has happened.
 	Delivery store.DeliveryMode
+	// RemembersRefusals promises that the service behind the function stores a rejection under the idempotency key, so that
+	// ticket.ErrPermanent also proves that earlier calls with that key had no effect. It is refused with AtLeastOnce.
+	RemembersRefusals bool
 	// Ordered has the tickets of one aggregate carried out one by one, in the order of their commits. All ordered effects
 	// share that order.
 	Ordered bool
@@ -61,6 +64,8 @@ func (f Func) target() settings.TargetConfig {
 		Keep:      durationText(f.Keep),
 		RetryBase: durationText(f.RetryBase),
 		RetryMax:  durationText(f.RetryMax),
+
+		RemembersRefusals: f.RemembersRefusals,
 	}
 	if f.RetryBudget != 0 {
 		table.RetryBudget = &f.RetryBudget

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"slices"
 
 	"comanda/schema/translate"
@@ -11,33 +12,35 @@ var (
 	errKeyAge = translate.Errorf("a send in doubt is repeated however old its key is")
 	errLookup = translate.Errorf("a send in doubt is repeated, and never looked up")
 	errAny2xx = translate.Errorf("any 2xx response is done, whatever its body")
+	errFinal  = translate.Errorf("a rejection is final, whatever came before it")
 )
 
 // againstAtLeastOnce lists the settings that at-least-once delivery would ignore. They are refused, since each was written
 // to prevent a duplicate or a false success.
 var againstAtLeastOnce = []cautiousSetting{
-	{"key-ttl", "", errKeyAge},
-	{"lookup-url", "", errLookup},
-	{"lookup-grace", "", errLookup},
-	{"lookup", "", errLookup},
-	{"follow-url", "", errLookup},
-	{"found", "", errLookup},
-	{"answer", "", errAny2xx},
-	{"success-words", "", errAny2xx},
+	{"key-ttl", nil, errKeyAge},
+	{"lookup-url", nil, errLookup},
+	{"lookup-grace", nil, errLookup},
+	{"lookup", nil, errLookup},
+	{"follow-url", nil, errLookup},
+	{"found", nil, errLookup},
+	{"answer", nil, errAny2xx},
+	{"success-words", nil, errAny2xx},
 	{"accept", "json", errAny2xx},
 	{"on-202", "pending", errAny2xx},
-	{"pending-for", "", errAny2xx},
+	{"pending-for", nil, errAny2xx},
+	{"remembers-refusals", true, errFinal},
 }
 
 type cautiousSetting struct {
 	key    string
-	value  string // "" stands for any value
+	value  any // nil stands for any value
 	reason error
 }
 
 func (s cautiousSetting) isIn(table map[string]any) bool {
 	value := table[s.key]
-	if s.value != "" {
+	if s.value != nil {
 		return value == s.value
 	}
 	return value != nil && value != ""
@@ -70,8 +73,8 @@ func (d *decoder) checkDelivery(path, name string, t Target, own, merged map[str
 			continue
 		}
 		setting := other.key
-		if other.value != "" {
-			setting += ` = "` + other.value + `"`
+		if other.value != nil {
+			setting += fmt.Sprintf(" = %#v", other.value)
 		}
 		why := translate.Errorf(`delivery = "at-least-once" can't stand beside %s in line %d, since %s: leave one of them out`,
 			setting, d.keyLines.line(at(path, other.key)), other.reason)

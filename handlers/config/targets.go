@@ -123,6 +123,9 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	if len(t.Config.PayloadHeaders) > 0 && !t.Effect {
 		d.problems.add(d.keyLines.line(at(path, "payload-headers")), "%s: only an [effect.NAME] can have payload-headers", cmp.Or(t.Name, kind))
 	}
+	if t.Config.RemembersRefusals && !t.Effect {
+		d.problems.add(d.keyLines.line(at(path, "remembers-refusals")), "%s: only an [effect.NAME] can have remembers-refusals", cmp.Or(t.Name, kind))
+	}
 	if t.Config.Ordered && (!t.Effect || t.Name == store.Centre) {
 		d.problems.add(d.keyLines.line(at(path, "ordered")), "%s: only an [effect.NAME] can be ordered", cmp.Or(t.Name, kind))
 	}

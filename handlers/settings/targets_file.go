@@ -112,6 +112,9 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if table.Config.Verbatim && f.KeyHeader == "body" {
 		return c, errors.New(`key = "body" would change a verbatim payload: name a header for the key`)
 	}
+	if table.Config.RemembersRefusals && f.KeyTTL == 0 {
+		return c, translate.Errorf("remembers-refusals needs a service that remembers keys, and key-ttl is 0: leave one of them out")
+	}
 	for name := range table.Config.PayloadHeaders {
 		if strings.EqualFold(strings.ReplaceAll(name, "_", "-"), strings.ReplaceAll(f.KeyHeader, "_", "-")) {
 			return c, fmt.Errorf("payload-headers: %s carries the key, which no payload may change: take another name", name)

@@ -117,6 +117,8 @@ func (t TargetConfig) Policy() store.EffectPolicy {
 		Delivery:         t.Table().Mode(),
 		NeedsExactlyOnce: t.NeedsExactlyOnce,
 		KeyFormat:        fmt.Sprintf("header=%s uuid=%t quoted=%t", strings.ToLower(t.KeyHeader), t.UUIDKey, t.QuoteKey),
+
+		RemembersRefusals: t.Table().RemembersRefusals,
 	}
 }
 

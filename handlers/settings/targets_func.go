@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"comanda/store"
 )
 
 // CheckFunc checks the target of a Go function by the rules of an [effect.NAME], and completes it. The function's settings
@@ -15,6 +17,10 @@ func (c RelayConfig) CheckFunc(t TargetConfig) (TargetConfig, error) {
 	}
 	if t.Concurrency < 0 || t.Timeout < 0 || !(t.Rate >= 0) { // so written, it refuses NaN too
 		return t, fmt.Errorf("the effect %s has a negative Concurrency, Rate or Timeout", t.Name)
+	}
+	t.NeedsExactlyOnce = t.Table().RemembersRefusals
+	if t.NeedsExactlyOnce && t.Table().Mode() == store.AtLeastOnce {
+		return t, fmt.Errorf("the effect %s has both RemembersRefusals and Delivery: app.AtLeastOnce: leave one of them out", t.Name)
 	}
 	t.readTable()
 	lease := cmp.Or(c.Lease, 2*time.Minute) // settings that were made in code may leave it at 0

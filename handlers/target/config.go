@@ -91,6 +91,8 @@ type Config struct {
 	Delivery string `toml:"delivery"` // of an own effect: at-least-once, or exactly-once, which is the default
 	URLEnv   string `toml:"url-env"`  // of an own effect: the environment variable that holds its url
 
+	RemembersRefusals bool `toml:"remembers-refusals"` // of an own effect: see store.EffectPolicy
+
 	// An own effect's values in place of the settings of the same names.
 	RetryBudget *int   `toml:"retry-budget"`
 	RetryBase   string `toml:"retry-base"`

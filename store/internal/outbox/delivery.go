@@ -19,6 +19,10 @@ type EffectPolicy struct {
 	Delivery         DeliveryMode // refunds and stock ignore it
 	NeedsExactlyOnce bool         // it has a setting, such as a lookup, beside which at-least-once is refused
 	KeyFormat        string       // stands for the settings that shape its keys on the wire
+
+	// RemembersRefusals promises that the service stores a rejection under the idempotency key. It is set only in the
+	// default mode, and only where the service remembers keys.
+	RemembersRefusals bool
 }
 
 const (
