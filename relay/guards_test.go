@@ -167,7 +167,7 @@ func TestReplyInLightOfItsPast(t *testing.T) {
 		"a proxy's 404, never proven":     {store.Past{}, store.Reply{Evidence: store.NoPlace, Unreachable: true}, store.NoPlace, doRequeue},
 		"made before":                     {store.Past{}, store.Reply{Evidence: store.Unknown, MadeBefore: true}, store.Unknown, doRequeue},
 	} {
-		if v := (Remote{}).judge(store.Ticket{}, c.past, inLightOf(c.past, c.reply), time.Second, store.Blame{}); v.outcome != c.outcome || v.do != c.do {
+		if v := (Remote{}).judge(store.Ticket{}, c.past, Remote{}.inLightOf(c.past, c.reply), time.Second, store.Blame{}); v.outcome != c.outcome || v.do != c.do {
 			t.Errorf("%s: %+v", name, v)
 		}
 	}

@@ -172,7 +172,8 @@ func (l *lane) stop(j *job, why store.Why) *end {
 }
 
 // buryIn ends a ticket that the target has rejected for good.
-func (l *lane) buryIn(tx *store.Tx, j *job, past store.Past, why store.Why) (end, error) {
+func (l *lane) buryIn(tx *store.Tx, j *job, v verdict) (end, error) {
+	why := v.reason()
 	var ours bool
 	var err error
 	outcome := outcomeDead
@@ -189,10 +190,7 @@ func (l *lane) buryIn(tx *store.Tx, j *job, past store.Past, why store.Why) (end
 	if err != nil {
 		return e, err
 	}
-	// A function knows of its own earlier calls, so its refusal clears them up. At-least-once keeps the doubt on record,
-	// and so does a step, since its run would be compensated around a call that may have had its effect.
-	clearsDoubts := l.remote.policy(past) == repeatOwnCalls && !store.IsStepKey(j.ticket.Key)
-	if ours && past.Unknown > 0 && clearsDoubts {
+	if ours && v.endsDoubt {
 		return e, tx.CloseUnknown(j.ticket.ID)
 	}
 	return e, nil

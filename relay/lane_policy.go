@@ -46,14 +46,14 @@ func (r Remote) failedTries(t store.Ticket, p store.Past) int64 {
 }
 
 // read corrects the evidence of a reply for the policy.
-func (policy doubtPolicy) read(p store.Past, reply store.Reply) store.Reply {
-	switch policy {
+func (r Remote) read(p store.Past, reply store.Reply) store.Reply {
+	switch r.policy(p) {
 	case repeatOwnCalls:
 		return reply
 	case repeatAlways:
 		return readAtLeastOnce(p, reply)
 	}
-	return inLightOf(p, reply)
+	return r.inLightOf(p, reply)
 }
 
 // readAtLeastOnce leaves no reply that needs a lookup or a person's word. A refusal is final whatever came before it.

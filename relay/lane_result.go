@@ -27,7 +27,7 @@ type sendResult struct {
 // of the ticket needs the claim to be still ours. interrupted means that the process was stopped or paused during the send.
 func (l *lane) judgeAndRecord(j *job, reply store.Reply, interrupted bool) *end {
 	toldNothing := reply.Evidence == store.Unknown || reply.Evidence == store.NotSent
-	reply = l.remote.policy(j.next.past).read(j.next.past, reply)
+	reply = l.remote.read(j.next.past, reply)
 	j.result = sendResult{reply: reply, arrived: l.arrivedNow(j.next.at), cutShort: interrupted && toldNothing}
 
 	if err := l.record(j); err != nil {
@@ -185,7 +185,7 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, blame sto
 	case doFail:
 		return parkFailedIn(tx, j, v.reason())
 	case doBury:
-		return l.buryIn(tx, j, past, v.reason())
+		return l.buryIn(tx, j, v)
 	}
 	if blame.Offline && !blame.Charge {
 		return requeueIn(tx, j, outcomeOffline, v.requeue)

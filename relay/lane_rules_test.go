@@ -95,7 +95,7 @@ func TestJudge(t *testing.T) {
 		{"503 with a wait", later, known, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 3 * 3600_000, Failures: 1}}},
 		{"time-out, offline", timedOut, known, 0, targets, verdict{outcome: "unknown", do: doRequeue}},
 	} {
-		got := Remote{KeyTTL: time.Hour, RetryBudget: 3}.judge(store.Ticket{Failures: c.failures}, c.past, inLightOf(c.past, c.reply), time.Minute, c.blame)
+		got := Remote{KeyTTL: time.Hour, RetryBudget: 3}.judge(store.Ticket{Failures: c.failures}, c.past, Remote{}.inLightOf(c.past, c.reply), time.Minute, c.blame)
 		if got.detail != "" && got.cause.Code == "" {
 			t.Errorf("%s: %q has no cause", c.name, got.detail)
 		}

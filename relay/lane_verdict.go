@@ -17,6 +17,8 @@ type verdict struct {
 	proves  bool // the address has taken an effect
 	detail  string
 	cause   store.TicketCause // of detail
+
+	endsDoubt bool // of doBury: no earlier send has taken effect either
 }
 
 func (v verdict) reason() store.Why { return store.Why{Detail: v.detail, Cause: v.cause} }
@@ -44,7 +46,7 @@ func (r Remote) judge(t store.Ticket, p store.Past, reply store.Reply, wait time
 		v.do = doAwait
 		v.proves = true
 	case store.Rejected:
-		v.do = doBury
+		return r.rejected(v, t, p, reply)
 	case store.Failed:
 		v.do = doFail
 		failed := hasFailed(answer)
@@ -58,6 +60,9 @@ func (r Remote) judge(t store.Ticket, p store.Past, reply store.Reply, wait time
 	default:
 		if r.policy(p) == repeatAlways {
 			return r.withinBudget(v.again(reply, wait, blame), t, p)
+		}
+		if r.isRejectedAgain(p, reply) {
+			return v.parked(r.rejectedInDoubt(p, answer))
 		}
 		return r.unknown(v, reply, wait, blame)
 	}
@@ -139,7 +144,7 @@ func hasFailed(answer store.Why) store.Why {
 }
 
 // inLightOf corrects the evidence of a reply by the ticket's earlier sends.
-func inLightOf(p store.Past, reply store.Reply) store.Reply {
+func (r Remote) inLightOf(p store.Past, reply store.Reply) store.Reply {
 	refusal := reply.Evidence == store.Rejected || reply.Evidence == store.Failed
 	switch {
 	case reply.Replayed && !p.MayBeStored && !refusal:
@@ -148,7 +153,7 @@ func inLightOf(p store.Past, reply store.Reply) store.Reply {
 		reply.Final = true
 		const why = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered "
 		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, "kind", "key_known"), reply.Why()))
-	case refusal && p.Unknown > 0:
+	case refusal && p.Unknown > 0 && !r.rejectionEndsDoubt(p, reply):
 		reply.Evidence = store.Unknown
 		const why = "refused, but an earlier try may have been carried out: "
 		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, "kind", "refused_repeat"), reply.Why()))

@@ -34,6 +34,8 @@ type Past struct {
 	Age          Proof  // how sure that age is
 	LastMS       int64  // how long ago the last byte of one can have left, at the least
 
+	RejectedStatus int // the HTTP status with which a repeat of them was last rejected, or 0
+
 	Accepted   bool  // the target has accepted the effect and has not finished
 	AcceptedMS int64 // how long ago, by the wall clock
 
@@ -175,6 +177,9 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, target, address string) error {
 		p.LastMS = min(p.LastMS, last)
 		if u.address != address {
 			p.Elsewhere = Veil(target, u.address, u.address)
+		}
+		if p.LastCause.Args.Get("kind") == "refused_repeat" {
+			p.RejectedStatus = p.LastStatus
 		}
 		if u.doubtful {
 			p.NeedsPerson = true
