@@ -11,15 +11,18 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	if err != nil {
 		return step{}, false, err
 	}
+	// A rollback repeats its own send in doubt, to learn its outcome. After a presumed send the step must not happen now,
+	// since a lost database may have compensated the steps before it.
+	mayRepeat := !past.Presumed && !gate.NoRepeat
 	switch {
 	case gate.Held, gate.Stopped && past.Unknown == 0:
 		return step{do: stepHold}, true, nil
-	case !gate.Stopped, !past.Presumed: // a rollback repeats its own send in doubt, to learn its outcome
+	case !gate.Stopped, mayRepeat:
 		return step{}, false, nil
-	case l.remote.CanLookup: // a lost database may have compensated the steps before it, so it must not happen now
+	case l.remote.CanLookup:
 		return step{do: stepLookup}, true, nil
 	}
-	return parks(store.NewWhy(notSentAgain+"its run is being rolled back", store.CauseRunInDoubt)), true, nil
+	return parks(store.NewWhy(notSentAgain+"its run no longer wants it", store.CauseRunInDoubt, "kind", "stopped")), true, nil
 }
 
 // hold leaves a step pending until its run withdraws it or goes on. The run may have gone on since it was asked.

@@ -30,6 +30,7 @@ type (
 const (
 	RunCancel   = runs.RunCancel
 	RunContinue = runs.RunContinue
+	RunEnd      = runs.RunEnd
 	RunRefresh  = runs.RunRefresh
 	RunSupply   = runs.RunSupply
 )
@@ -50,7 +51,7 @@ func IsUndoKey(key string) bool { return IsStepKey(key) && strings.HasSuffix(key
 // any of its steps.
 func StepKeyPrefix(key string) string {
 	if !IsStepKey(key) {
-		key = form.StepKey(key, "", 0, false)
+		return form.StepKeyPrefix(key)
 	}
 	parts := strings.SplitAfterN(key, ":", 3)
 	return parts[0] + parts[1]

@@ -28,7 +28,7 @@ CREATE TABLE runs (
                         OR state = 'rolled_back'
                         OR state = 'cancelled'
                       ),
-  cancelled           INTEGER NOT NULL DEFAULT 0,  -- by a person
+  cancelled           INTEGER NOT NULL DEFAULT 0,  -- if it is still running, it ends as failed without a rollback
   failed_step         TEXT    NOT NULL DEFAULT '',
   incomplete          INTEGER NOT NULL DEFAULT 0,  -- a person has discarded an undo
   waits_for           TEXT    NOT NULL DEFAULT '', -- why it needs a person, as a code; the next four say where
@@ -44,6 +44,7 @@ CREATE TABLE runs (
   started_at          INTEGER NOT NULL,
   ended_at            INTEGER,
   ended_seq           INTEGER NOT NULL DEFAULT 0,
+  order_cancelled     INTEGER NOT NULL DEFAULT 0,  -- its order has asked for its cancellation, which a pivot can delay or prevent
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -75,8 +76,19 @@ CREATE TABLE run_steps (
   refusal_is_final  INTEGER NOT NULL DEFAULT 0,  -- no person may retry it after one
   element           TEXT    NOT NULL DEFAULT '', -- JSON, if an undo may need it
   result            TEXT,                        -- JSON; NULL until the ticket is done, and if the result is missing
+  pivot             INTEGER NOT NULL DEFAULT 0,
+  acknowledged      INTEGER NOT NULL DEFAULT 0,  -- it was done when an operator cancelled the run, or continued its rollback
   PRIMARY KEY (run_id, step, undo, item),
   CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NULL) = (passed = 'skipped' OR passed = 'empty'))
+) STRICT;
+
+-- Tells whether a run has passed its pivot.
+CREATE INDEX run_steps_pivots ON run_steps (run_id) WHERE pivot = 1;
+
+-- The payloads of steps that hold personal data. They stand apart from the outbox for the same reason as private_letters.
+CREATE TABLE private_payloads (
+  ticket_id  INTEGER PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
+  payload    TEXT    NOT NULL
 ) STRICT;
 
 -- The schedules of [[periodic]], as the last start has set them.
@@ -100,7 +112,7 @@ BEGIN
   WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = NEW.id)
     AND state <> 'completed'
     AND state <> 'failed'
-    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running')
+    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0)
     AND NOT (
       OLD.status = 'processing'
       AND NEW.status = 'done'

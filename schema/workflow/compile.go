@@ -53,6 +53,9 @@ func Compile(d Definition) (*Workflow, []Problem) {
 	graphIsWhole := len(c.problems) == 0
 	for _, s := range c.steps {
 		c.compileKeys(s, graphIsWhole)
+		if graphIsWhole {
+			c.checkAgainstPivots(s)
+		}
 	}
 	if len(c.problems) > 0 {
 		return nil, c.problems

@@ -40,9 +40,12 @@ type Step struct {
 	UndoPayload string `toml:"undo-payload" json:"undo_payload,omitempty"`
 	// Optional lets the run go on if the step is refused. Its result is then null.
 	Optional bool `toml:"optional" json:"optional,omitempty"`
+	// Pivot marks a step that can't be undone. Once one of its tickets is done, the run only goes forward and nothing is
+	// compensated. No rollback begins while one is in flight or in doubt.
+	Pivot bool `toml:"pivot" json:"pivot,omitempty"`
 }
 
-// HasUndo reports whether a failure rolls a run back.
+// HasUndo reports whether a failure rolls a run back, unless the run has passed a pivot.
 func (d Definition) HasUndo() bool {
 	return slices.ContainsFunc(d.Steps, func(s Step) bool { return s.Undo != "" })
 }
@@ -63,7 +66,7 @@ func (d Definition) SameGraph(other Definition) bool {
 
 func (s Step) sameNode(other Step) bool {
 	sameEffects := s.Effect == other.Effect && s.Undo == other.Undo
-	sameKind := s.Optional == other.Optional && (s.Each == "") == (other.Each == "")
+	sameKind := s.Optional == other.Optional && s.Pivot == other.Pivot && (s.Each == "") == (other.Each == "")
 	sameAfter := slices.Equal(slices.Sorted(slices.Values(s.After)), slices.Sorted(slices.Values(other.After)))
 	return s.Name == other.Name && sameEffects && sameKind && sameAfter
 }

@@ -10,6 +10,8 @@
 //	run.go         what the planner gets and returns
 //	plan.go        going forward
 //	rollback.go    compensating
+//	pivot.go       the point of no return
+//	withdraw.go    ending the open tickets of a run that stops
 //
 // compile.go checks a definition. scope.go and expression.go run its jq, and reads.go finds the results that an expression needs.
 //
@@ -17,7 +19,9 @@
 //
 //   - A step sees only the results of the steps that it depends on: TestStepSeesNoOtherBranch, TestWrongDefinitions.
 //   - A step fails only when it is known not to have happened: TestPlan.
-//   - Nothing is compensated while a step is in flight or in doubt: TestRollback.
+//   - Nothing is compensated while a step is in flight or in doubt, unless its outcome can't matter: TestRollback.
+//   - Nothing is compensated once a pivot is done, and no rollback begins while its outcome is open: TestPivot.
+//   - A cancellation asks before it undoes the basis of a step that can't be undone: TestCancellationAsks.
 //   - A step is compensated after those that depended on it: TestRollback.
 //   - A missing result is never taken for null: TestPlan, TestReads.
 package workflow

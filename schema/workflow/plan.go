@@ -18,8 +18,12 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 			p.tickets[t.Step] = append(p.tickets[t.Step], t)
 		}
 	}
+	p.acceptLatePivots()
 	p.plan.FailedStep = p.failedStep()
 	hasFailed := p.plan.FailedStep != ""
+	donePivot, isPastPivot := p.pivotTicket(Done)
+	_, pivotIsOpen := p.pivotTicket(InFlight, InDoubt)
+	needsRollback := run.CancelRequested || (hasFailed && w.hasUndo)
 
 	switch {
 	case run.Held: // the lost database may have rolled it back
@@ -27,10 +31,18 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 		if run.RollingBack {
 			p.plan.State = RollingBack
 		}
-	case run.RollingBack, hasFailed && w.hasUndo:
+	case run.Ending:
+		p.endWithoutRollback()
+	case run.RollingBack && isPastPivot:
+		p.stopRollback(donePivot)
+	case run.RollingBack:
 		p.rollBack(ctx)
-	default:
+	case isPastPivot, !needsRollback:
 		p.goForward(ctx)
+	case pivotIsOpen:
+		p.awaitPivot()
+	default:
+		p.rollBack(ctx)
 	}
 	return p.plan
 }
@@ -41,14 +53,15 @@ type planner struct {
 	run      Run
 	tickets  map[string][]Ticket // by step, without the undos
 	undos    map[Ref]Ticket
-	input    *any // see decodedInput
+	private  map[*step]bool // see isPrivate
+	input    *any           // see decodedInput
 	plan     Plan
 }
 
 // failedStep returns the first step that is not optional and is known not to have happened, or "". In a rollback the
 // withdrawn steps look the same, so the answer of the plan that began it is the one that counts.
 func (p *planner) failedStep() string {
-	if p.run.RollingBack {
+	if p.run.RollingBack || p.run.Ending {
 		return ""
 	}
 	for _, s := range p.workflow.steps {
@@ -159,6 +172,8 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 			return nil, "", wait
 		}
 		t.RefusalIsFinal = s.Optional || p.workflow.hasUndo
+		t.Pivot = s.Pivot
+		t.Private = p.isPrivate(s)
 		if s.each != nil && s.Undo != "" {
 			t.Element = encode(elements[i])
 		}
@@ -183,9 +198,9 @@ func (t Ticket) needsPerson() bool {
 	return t.Status == InDoubt || t.Status == Parked || t.Status == Refused
 }
 
-// hasFailed is true of DoneLate too, since the run has gone on as if it had not happened.
+// hasFailed is true of DoneLate and Abandoned too, since the run has gone on as if it had not happened.
 func (t Ticket) hasFailed() bool {
-	return t.Status == Refused || t.Status == Discarded || t.Status == DoneLate
+	return t.Status == Refused || t.Status == Discarded || t.Status == DoneLate || t.Status == Abandoned
 }
 
 func (t Ticket) hasHappened() bool { return t.Status == Done || t.Status == DoneLate }

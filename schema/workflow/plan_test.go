@@ -27,13 +27,16 @@ var (
 )
 
 // ticketsFrom reads tickets such as "reserve:done:{"id":1}", "lines.1:refused" or "undo-reserve:unsent".
+// One that begins with ! is acknowledged.
 func ticketsFrom(text string) (all []Ticket) {
 	for _, word := range strings.Fields(text) {
+		word, isAcknowledged := strings.CutPrefix(word, "!")
 		parts := strings.SplitN(word+"::", ":", 3)
 		name, isUndo := strings.CutPrefix(parts[0], "undo-")
 		name, index, _ := strings.Cut(name, ".")
 		item, _ := strconv.Atoi(index)
-		all = append(all, Ticket{Ref: Ref{name, item, isUndo}, Status: Status(parts[1]), Result: strings.TrimRight(parts[2], ":"), Element: `"e` + index + `"`})
+		all = append(all, Ticket{Ref: Ref{name, item, isUndo}, Status: Status(parts[1]), Result: strings.TrimRight(parts[2], ":"), Element: `"e` + index + `"`,
+			Acknowledged: isAcknowledged})
 	}
 	return all
 }
@@ -48,6 +51,9 @@ func summary(p Plan) string {
 	}
 	for _, t := range p.Discard {
 		words = append(words, "-"+t.Step)
+	}
+	for _, t := range p.Abandon {
+		words = append(words, "abandon-"+t.Step)
 	}
 	if p.Wait.Cause != "" {
 		words = append(words, strings.TrimSpace(fmt.Sprintf("%s(%s) %s", p.Wait.Cause, p.Wait.Step, p.Wait.Detail)))

@@ -15,28 +15,25 @@ func (p *planner) rollBack(ctx context.Context) {
 		return
 	}
 	p.plan.State = RolledBack
-	if p.run.Cancelled {
+	if p.isCancelled() {
 		p.plan.State = Cancelled
 	}
 }
 
-// stopSteps withdraws the steps that have not happened, and reports whether the outcome of all is final. A ticket that
-// this plan discards is not final yet, since a relay may claim it first.
+// isCancelled is false for a request that came after a failure had begun the rollback.
+func (p *planner) isCancelled() bool {
+	return p.run.Cancelled || (p.run.CancelRequested && !p.run.RollingBack)
+}
+
+// stopSteps withdraws the steps that have not happened, and reports whether every outcome that matters is final.
 func (p *planner) stopSteps(ctx context.Context) (allFinal bool) {
 	allFinal = true
 	for _, s := range p.workflow.steps {
-		for _, t := range p.tickets[s.Name] {
-			switch t.Status {
-			case Unsent, Parked, Refused:
-				p.plan.Discard = append(p.plan.Discard, t)
-				allFinal = false
-			case InDoubt:
-				p.waitForTicket(t)
-				allFinal = false
-			case InFlight:
-				allFinal = false
-			}
+		isFinal := p.withdrawStep(s)
+		if p.mayAbandon(s) {
+			continue
 		}
+		allFinal = allFinal && isFinal
 		// The lost database may have sent this step. Its tickets are added in doubt, to be looked up and never to be sent.
 		if p.run.UnplannedInDoubt && p.isReady(s) {
 			p.start(ctx, s)
@@ -49,8 +46,8 @@ func (p *planner) stopSteps(ctx context.Context) (allFinal bool) {
 
 // compensate undoes the steps from the last to the first, and reports whether all undos have ended.
 func (p *planner) compensate(ctx context.Context) (allEnded bool) {
-	allEnded = true
-	mustWait := map[*step]bool{} // for the undo of a step that depended on it
+	mustWait := p.askAboutIrreversibleSteps() // for an operator, or for the undo of a step that depended on it
+	allEnded = len(mustWait) == 0
 	for _, s := range slices.Backward(p.workflow.steps) {
 		if s.Undo == "" {
 			continue
@@ -64,6 +61,29 @@ func (p *planner) compensate(ctx context.Context) (allEnded bool) {
 		}
 	}
 	return allEnded
+}
+
+// askAboutIrreversibleSteps keeps a cancellation from voiding the payment of a parcel that has left. It returns the steps
+// whose undos need an operator's decision. It asks even if they have gone out, since a success may be learnt late.
+func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
+	held = map[*step]bool{}
+	if !p.isCancelled() || p.reliesOnPivot() {
+		return held
+	}
+	isNews := func(t Ticket) bool { return t.hasHappened() && !t.Acknowledged }
+	for _, s := range p.workflow.steps {
+		first := slices.IndexFunc(p.tickets[s.Name], isNews)
+		if first < 0 || s.Optional || s.Undo != "" {
+			continue
+		}
+		for _, ancestor := range s.ancestors {
+			if ancestor.Undo != "" && slices.ContainsFunc(p.tickets[ancestor.Name], Ticket.hasHappened) {
+				held[ancestor] = true
+				p.wait(Wait{Cause: WaitsIrreversible, Ref: p.tickets[s.Name][first].Ref})
+			}
+		}
+	}
+	return held
 }
 
 // undo adds the missing undos of a step unless they must wait, and reports whether it is fully compensated.
@@ -109,7 +129,7 @@ func (p *planner) addUndos(ctx context.Context, s *step, tickets []Ticket) {
 	room := maxStepBytes
 	for _, t := range tickets {
 		payload, wait := undoPayload(ctx, s, scope, t, &room)
-		undo := NewTicket{Ref: Ref{Step: t.Step, Item: t.Item, Undo: true}, Effect: s.Undo, Payload: payload}
+		undo := NewTicket{Ref: Ref{Step: t.Step, Item: t.Item, Undo: true}, Effect: s.Undo, Payload: payload, Private: p.undoIsPrivate(s)}
 		if wait == nil {
 			wait = p.checkPayload(undo)
 		}

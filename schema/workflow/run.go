@@ -7,11 +7,19 @@ type Run struct {
 	Input   string // JSON
 	Tickets []Ticket
 	Effects map[string]bool // those that are set up
+	// AtLeastOnce has the effects with that delivery mode.
+	AtLeastOnce map[string]bool
+	// PrivateMembers names the members of Input that are personal data. See NewTicket.Private.
+	PrivateMembers []string
 	// CheckPayload returns why an effect would refuse a payload. nil accepts all.
 	CheckPayload func(effect, payload string) error
 
-	RollingBack bool // a step has failed earlier, or a person has cancelled the run. That is final
+	RollingBack bool // a step has failed earlier, or the run was cancelled. Only a pivot or an operator stops that
 	Cancelled   bool
+	// CancelRequested is a cancellation that awaits the outcome of a pivot. It lapses if the pivot is done.
+	CancelRequested bool
+	// Ending says that an operator has ended the run as it stands. It fails once its open tickets have ended.
+	Ending bool
 
 	// Held says that the database was restored, and no person has said yet how the run is to go on.
 	Held bool
@@ -32,6 +40,8 @@ type Ticket struct {
 	Status  Status
 	Result  string // JSON; "" if it is missing
 	Element string // its .item as JSON, if its step has an undo
+
+	Acknowledged bool // it was done when an operator cancelled the run, or continued its rollback
 }
 
 // Status is a ticket's state, as far as it matters to the planner.
@@ -47,6 +57,7 @@ const (
 	Discarded Status = "discarded" // it has not happened, and never will
 	Done      Status = "done"
 	DoneLate  Status = "done_late" // it was discarded, and has turned out to have happened
+	Abandoned Status = "abandoned" // it may have happened, and its run has stopped without finding out
 	Skipped   Status = "skipped"   // no ticket: When gave false or null
 	Empty     Status = "empty"     // no ticket: Each gave no element
 )
@@ -59,7 +70,7 @@ const (
 	Running     State = "running"
 	RollingBack State = "rolling_back"
 	Completed   State = "completed"
-	Failed      State = "failed"      // a step was discarded, in a workflow without an undo
+	Failed      State = "failed"      // without a rollback, since an operator has discarded a step or ended the run
 	RolledBack  State = "rolled_back" // after a step has failed
 	Cancelled   State = "cancelled"   // and rolled back
 )
@@ -76,7 +87,8 @@ type Plan struct {
 	Add     []NewTicket
 	Pass    []Ticket // steps that are Skipped or Empty
 	Discard []Ticket
-	Wait    Wait // the zero value unless a person is needed
+	Abandon []Ticket // to be discarded although they may have happened
+	Wait    Wait     // the zero value unless a person is needed
 }
 
 // NewTicket is a ticket that a plan adds.
@@ -87,7 +99,9 @@ type NewTicket struct {
 	Element string // see Ticket
 	Delay   time.Duration
 
-	RefusalIsFinal bool // so no person may retry it after one
+	RefusalIsFinal bool // so no person may retry it after one, unless the run has passed a pivot and needs the step
+	Pivot          bool // its step is one
+	Private        bool // its payload, element and result may hold personal data
 }
 
 // Wait is why a run needs a person.
@@ -110,4 +124,6 @@ const (
 	WaitsExpression    WaitCause = "expression"     // fix the expression and have the run take it, or cancel the run
 	WaitsNoEffect      WaitCause = "no_effect"      // set the effect up
 	WaitsKeyTaken      WaitCause = "key_taken"      // another ticket has the key of a step: cancel the run
+	WaitsIrreversible  WaitCause = "irreversible"   // a step without an undo is done: continue the rollback, or end the run
+	WaitsLatePivot     WaitCause = "late_pivot"     // a pivot has stopped the rollback: continue the run forward, or end it
 )

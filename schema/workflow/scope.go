@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"comanda/schema/jq"
@@ -141,6 +142,10 @@ func undoPayload(ctx context.Context, s *step, scope map[string]any, t Ticket, r
 		scope["result"] = result
 	}
 	if s.each != nil {
+		isErased := t.Element == ""
+		if isErased && s.undoPayload.reads.includes("item") {
+			return "", s.undoPayload.waitFor(Ref{Step: t.Step, Item: t.Item, Undo: true}, errors.New(".item was erased with a customer's data"))
+		}
 		scope["item"], _ = jq.Decode([]byte(t.Element)) // encode has written it
 	}
 	payload, err := s.undoPayload.payload(ctx, scope, room)

@@ -91,7 +91,7 @@ var sentences = map[Objection]string{
 	notDone:         "is not done, and only a done ticket is sent again as a new one",
 	calledOff:       "is not the newest word on an order that has had a cancellation, so it is not sent again",
 	resentAndPruned: "was sent again under this id before, and that ticket is pruned: for one more, give another id",
-	stepIsStopped:   "is a step of a run that is rolled back, and a rollback is final: to try once more, start a new run",
+	stepIsStopped:   "is a step of a run that is stopped or rolled back, and a rollback is final: to try once more, start a new run",
 	stepWasRefused:  "is a step whose refusal is final, since its run is rolled back or goes on without it",
 	stepNotResent:   "belongs to a run, and goes out only as a part of it: to have it go out again, start a new run",
 	copyKeyTaken:    "is not sent again under this id, since another ticket has taken the key that its copy would get: give another id",

@@ -186,10 +186,10 @@ const (
 
 // The causes that a workflow's run gives its steps.
 const (
-	CauseRunHolds      CauseCode = "run_holds"       // kind: restored or rollback
-	CauseRunRolledBack CauseCode = "run_rolled_back" // it is withdrawn; with kind "refused", it quotes the refusal
+	CauseRunHolds      CauseCode = "run_holds"       // kind: restored, rollback or stopped
+	CauseRunRolledBack CauseCode = "run_rolled_back" // it is withdrawn; kind: refused, which quotes the refusal, or stopped, without a rollback
 	CauseOptionalStep  CauseCode = "optional_step"   // it was refused, and quotes that
-	CauseRunInDoubt    CauseCode = "run_in_doubt"    // a lost database may have sent it, and its run is rolled back
+	CauseRunInDoubt    CauseCode = "run_in_doubt"    // it may have gone out, and its run allows no repeat; kind: stopped or abandoned
 )
 
 // The causes that tell how a try has ended. Each has a kind, except a target's answer that stands by itself.

@@ -71,7 +71,8 @@ const sqlTooLate = `UPDATE outbox SET detail = '` + tooLate + `' || detail, ` + 
 	WHERE id = $1 AND status IN ('dead', 'discarded')`
 
 const sqlGivenUpDone = `UPDATE outbox SET status = 'done', processed_at = $2, ended_seq = $3, ` + noWhy + `
-	WHERE id = $1 AND status || '' = 'discarded' AND cause IN ('` + string(CauseGivenUp) + `', '` + string(CauseRunRolledBack) + `') RETURNING id, effect_type`
+	WHERE id = $1 AND status || '' = 'discarded' AND cause IN ('` + string(CauseGivenUp) + `', '` + string(CauseRunRolledBack) + `', '` + string(CauseRunInDoubt) + `')
+	RETURNING id, effect_type`
 
 // doneAfterItsEnd takes the success of a ticket that is dead or discarded. One that was given up in doubt becomes Done,
 // since the person knew that it might have happened. So does a step of a rollback, which its run then compensates. Any other is

@@ -29,6 +29,8 @@ type Hooks interface {
 	Failed(ticket int64) error
 	// Buried says that a ticket was rejected for good.
 	Buried(ticket int64, orderID string) error
+	// RunsStarted names the tickets that have started runs of workflows.
+	RunsStarted(tickets []Ticket)
 	// ClockSet says that the wall clock of a boot was set by step milliseconds.
 	ClockSet(step int64, boot string) error
 	// EpochBegins comes before a new epoch puts the unfinished tickets in doubt.
@@ -49,6 +51,7 @@ func (noHooks) Done([]int64, string) error        { return nil }
 func (noHooks) DoneTooLate(int64) error           { return nil }
 func (noHooks) Failed(int64) error                { return nil }
 func (noHooks) Buried(int64, string) error        { return nil }
+func (noHooks) RunsStarted([]Ticket)              {}
 func (noHooks) ClockSet(int64, string) error      { return nil }
 func (noHooks) EpochBegins() error                { return nil }
 func (noHooks) BeforeCommit() error               { return nil }

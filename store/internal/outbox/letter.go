@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 
@@ -54,6 +55,8 @@ type Outgoing struct {
 
 	FrozenRestocks bool // Letter.Restocks of its frozen letter
 	FrozenIsStale  bool // a person's retry has asked for a letter by today's settings in its place
+
+	privatePayload string // of a step: it takes the place of the payload in its row
 }
 
 // Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
@@ -90,13 +93,13 @@ const outgoingColumns = `created_at, ` + orderRefs + `, coalesce(wire_key, ''),
 	coalesce((SELECT receipt FROM attempts WHERE ticket_id = outbox.id AND +receipt <> ''
 		AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = outbox.id), -1) ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), ''),
 	coalesce((SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + ` LIMIT 1), (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), 0) = 1,
-	json_extract(wire_head, '$.restocks') IS NOT NULL, json_extract(wire_head, '$.stale') IS NOT NULL, ` + orderPrivate
+	json_extract(wire_head, '$.restocks') IS NOT NULL, json_extract(wire_head, '$.stale') IS NOT NULL, ` + orderPrivate + `, ` + privatePayload
 
 const sqlOutgoing = `SELECT id, aggregate_id, payload, idempotency_key, ` + outgoingColumns + ` FROM outbox WHERE ` + isAmong + ` ORDER BY id`
 
 // fields are the places of outgoingColumns.
 func (o *Outgoing) fields() []any {
-	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale, &o.Private}
+	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale, &o.Private, &o.privatePayload}
 }
 
 // Outgoing is Outgoings for one ticket, or returns ErrNotFound.
@@ -117,7 +120,7 @@ func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 func (tx *Tx) Outgoings(tickets []int64) (map[int64]Outgoing, error) {
 	all, err := tx.readOutgoings(tickets)
 	for id, o := range all {
-		o.Payload = withPrivate(o.Payload, o.Private)
+		o.Payload = cmp.Or(o.privatePayload, WithPrivate(o.Payload, o.Private))
 		all[id] = o
 	}
 	return all, err

@@ -11,8 +11,20 @@ import (
 // A higher layer may have personal data for a ticket's request. It is never in the ticket's row, which pages and receipts
 // print, and whose updates leave old copies in the file: it joins the payload on the way out, and its letter is frozen apart.
 
-// withPrivate adds the members of the JSON object private to those of a payload.
-func withPrivate(payload, private string) string {
+// A step's payload is built from that data by jq, so the whole payload stands apart. These are for a row of outbox.
+const (
+	privatePayload = `CASE WHEN ` + isStep + ` THEN coalesce((SELECT apart.payload FROM private_payloads AS apart WHERE apart.ticket_id = outbox.id), '') ELSE '' END`
+	// HasPrivatePayload selects those steps.
+	HasPrivatePayload = `(` + privatePayload + ` <> '')`
+	// PrivateData is OrderSQL.Private, in a statement that goes through Fill.
+	PrivateData = orderPrivate
+)
+
+// Fill is OrderSQL.Fill for a layer that knows no orders.
+func Fill(tx *Tx, text string) string { return tx.db.orders.Fill(text) }
+
+// WithPrivate adds the members of the JSON object private to those of a payload.
+func WithPrivate(payload, private string) string {
 	rest, isObject := strings.CutPrefix(payload, `{"`)
 	members, closed := strings.CutSuffix(private, "}")
 	hasMembers := closed && members != "{"

@@ -70,8 +70,9 @@ var Moves = []Move{
 	{from(StatusPending), StatusDiscarded, "an order that is taken back", sqlDiscardLines},
 	{from(StatusPending), StatusDiscarded, "news that is no longer true", sqlWithdraw},
 
-	// A workflow's run, with its steps that are known not to have happened.
+	// A workflow's run.
 	{from(StatusPending, StatusReview, StatusDead), StatusDiscarded, "a rollback, or an optional step's refusal", sqlDiscardSteps},
+	{from(StatusPending, StatusReview, StatusDead), StatusDiscarded, "a rollback that does not await an optional step", sqlAbandonSteps},
 
 	// A bad row. On a server, the schema's function park_unadmitted also takes one from pending to review.
 	{from(StatusPending, StatusProcessing), StatusPending, "a refused write", sqlSetBack},

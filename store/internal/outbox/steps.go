@@ -13,6 +13,9 @@ const InWorkflow = "a workflow"
 // IsStepKey reports whether a ticket with this key is a step of a run.
 func IsStepKey(key string) bool { return form.IsStepKey(key) }
 
+// RunsStarted calls the hook of that name.
+func RunsStarted(tx *Tx, tickets []Ticket) { tx.hooks.RunsStarted(tickets) }
+
 // tellsItsRun is for the SET of a statement that ends a claim and changes no cause. It fires the trigger outbox_step_changed, so
 // that a rollback can withdraw the step.
 const tellsItsRun = `cause_args = cause_args`
@@ -28,9 +31,9 @@ const (
 		(SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND kind = 'send' AND +outcome = 'done' AND closed_seq = 0 LIMIT 1)) IS NOT NULL`
 )
 
-// IsRefusal reports whether a step has ended by its service's refusal, and not by a person's word.
+// IsRefusal reports whether a step has ended by its service's refusal, and not by a person's word or its order's gate.
 func IsRefusal(status string, cause CauseCode) bool {
-	return status == StatusDead && cause != CauseDidNotHappen
+	return status == StatusDead && cause != CauseDidNotHappen && cause != CauseGoodsStopped
 }
 
 // A step that a relay has claimed, or that may have happened, is left as it is.
@@ -47,8 +50,8 @@ func (tx *Tx) discardSteps(tickets []int64, why Why) error {
 
 const sqlStepsAwaitingPresumed = `SELECT id FROM outbox WHERE ` + isAmong + ` AND status || '' = 'pending' AND ` + awaitsPresumed
 
-// WithdrawSteps discards those steps of a rollback that can't have had an effect.
-func WithdrawSteps(tx *Tx, tickets []int64) error {
+// WithdrawSteps discards those tickets of a run that can't have had an effect.
+func WithdrawSteps(tx *Tx, tickets []int64, why Why) error {
 	inGap, err := engine.Collect(tx.sql, tx.db.orders.Fill(sqlStepsAwaitingPresumed), []any{engine.IDList(tickets)}, engine.ScanID)
 	if err != nil {
 		return err
@@ -58,7 +61,20 @@ func WithdrawSteps(tx *Tx, tickets []int64) error {
 			return err
 		}
 	}
-	return tx.discardSteps(tickets, NewWhy("withdrawn, since its run is rolled back", CauseRunRolledBack))
+	return tx.discardSteps(tickets, why)
+}
+
+const sqlAbandonSteps = `UPDATE outbox SET status = 'discarded', processed_at = $2, ended_seq = $3, detail = $4, cause = $5, cause_args = $6
+	WHERE ` + isAmong + ` AND status || '' IN ('pending', 'review', 'dead') AND NOT ` + StepHasHappened
+
+// AbandonSteps discards steps whose outcome their run does not need, unless a relay has them. Their sends stay in doubt.
+func AbandonSteps(tx *Tx, tickets []int64) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	why := NewWhy("it may have happened, and is not sent again, since it is optional and its run has stopped", CauseRunInDoubt, "kind", "abandoned")
+	return tx.sql.Do(sqlAbandonSteps, why.after(engine.IDList(tickets), tx.now, seq)...)
 }
 
 const sqlEndDelays = `UPDATE outbox SET due_at = 0, not_before = 0 WHERE ` + isAmong + ` AND status || '' = 'pending' AND not_before > 0 AND due_at = not_before`
@@ -73,16 +89,13 @@ func EndDelays(tx *Tx, tickets []int64) error {
 	return err
 }
 
-// DiscardRefusedStep ends a refused step for good. Its run is rolled back, or else the step was optional.
-func DiscardRefusedStep(tx *Tx, ticket int64, inRollback bool) error {
+// DiscardRefusedStep ends a refused step for good. The refusal is appended to why.
+func DiscardRefusedStep(tx *Tx, ticket int64, why Why) error {
 	t, err := tx.LightTicket(ticket)
 	if err != nil {
 		return err
 	}
-	why := NewWhy("refused, and its run goes on without it: "+t.Detail, CauseOptionalStep)
-	if inRollback {
-		why = NewWhy("refused, and its run is rolled back: "+t.Detail, CauseRunRolledBack, "kind", "refused")
-	}
+	why.Detail += ": " + t.Detail
 	return tx.discardSteps([]int64{ticket}, why.Quoting(t.Why()))
 }
 
@@ -126,7 +139,7 @@ type StepFacts struct {
 	IsStep         bool
 	StartedRun     bool // it is no step, and has started a run
 	Held           bool // its run waits for a person after a restore
-	Stopped        bool // its run is rolled back, and it is no undo
+	Stopped        bool // its run no longer wants it
 	RefusalIsFinal bool // a refusal rolls its run back, or lets it go on without the step
 }
 

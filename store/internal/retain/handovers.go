@@ -8,10 +8,11 @@ import (
 
 // By handover_details_by_age and outbox_order_id.
 const sqlOldDetails = `SELECT order_id FROM handover_details AS d WHERE source = $1 AND noted_at < $2
-	AND NOT EXISTS (SELECT 1 FROM outbox WHERE aggregate_id = d.order_id AND ` + shop.IsHandover + ` AND (` + outbox.IsUnfinished + ` OR processed_at >= $2))
+	AND NOT EXISTS (SELECT 1 FROM outbox WHERE aggregate_id = d.order_id AND ` + shop.IsHandover + ` AND (` + outbox.IsUnfinished + ` OR processed_at >= $2
+		OR (SELECT ended_at IS NULL OR ended_at >= $2 FROM runs WHERE runs.id = outbox.id)))
 	ORDER BY noted_at LIMIT $3`
 
-// DropAddresses forgets the buyers of at most limit orders of a source whose last message and last ticket ended before a
+// DropAddresses forgets the buyers of at most limit orders of a source whose last message, ticket and run ended before a
 // time in Unix milliseconds, and returns of how many.
 func (tx *Tx) DropAddresses(source string, before int64, limit int) (int, error) {
 	orders, err := engine.Collect(tx.sql, sqlOldDetails, []any{source, before, limit}, engine.ScanText)

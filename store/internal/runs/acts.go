@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"unicode/utf8"
 
 	"comanda/schema/workflow"
@@ -14,8 +13,9 @@ import (
 
 // The acts of a person on a run.
 const (
-	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back
-	RunContinue = "continue" // after a restore
+	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
+	RunContinue = "continue" // after a restore, or after a step that can't be undone has stopped its rollback
+	RunEnd      = "end"      // in the latter case: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's expressions
 	RunSupply   = "supply"   // a result that is missing
 )
@@ -45,9 +45,13 @@ type RunConflict struct {
 var runObjections = map[string]string{
 	"ended":        "has ended",
 	"rolling_back": "is being rolled back already",
+	"ending":       "is ending already",
+	"pivot_open":   "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and resolve its ticket",
+	"asks":         "waits for your decision about a step that can't be undone: continue the run, or end it",
+	"not_asking":   "waits for no decision about a step that can't be undone: to stop a run, cancel it",
 	"maybe_sent":   "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
 	"other_step":   "is in no rollback that waits to hear whether this step was sent",
-	"not_held":     "does not wait after a restore or a failover, so there is nothing to continue",
+	"not_held":     "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
 	"not_waiting":  "waits for no expression and no result, and a run keeps its definition",
 	"unchanged":    "has today's expressions already: fix the workflow in the settings, and start comanda with them",
 	"other_graph":  "has other steps than today's workflow, or another order of them: put those back, or cancel the run",
@@ -76,15 +80,16 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	switch a.Do {
 	case RunCancel:
 		code = outbox.LogRunCancelled
-		statement := sqlCancel
 		if a.NotSent != "" {
-			statement = sqlNotSent
 			detail = "not sent: " + a.NotSent
 		}
-		err = tx.goOn(r, statement)
+		err = tx.cancel(r, a.NotSent)
 	case RunContinue:
 		code = outbox.LogRunContinued
-		err = tx.goOn(r, sqlContinue)
+		err = tx.resume(r)
+	case RunEnd:
+		code = outbox.LogRunEnded
+		err = tx.goOn(r, sqlEnd)
 	case RunRefresh:
 		code = outbox.LogRunRefreshed
 		err = tx.sql.Do(sqlRefresh, id)
@@ -110,40 +115,17 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 	case r.State.Ended():
 		return "ended", nil
 	case a.Do == RunCancel:
-		return r.objectionToCancel(a.NotSent), nil
-	case a.Do == RunContinue && !r.held:
+		return tx.objectionToCancel(r, a.NotSent)
+	case a.Do == RunContinue && !r.held && !r.awaitsDecision():
 		return "not_held", nil
+	case a.Do == RunEnd && !r.awaitsDecision():
+		return "not_asking", nil
 	case a.Do == RunRefresh:
 		return tx.objectionToRefresh(r)
 	case a.Do == RunSupply:
 		return tx.objectionToSupply(r, a)
 	}
 	return "", nil
-}
-
-// objectionToCancel keeps a request that is merely repeated from saying that a step was not sent.
-func (r Run) objectionToCancel(notSent string) string {
-	doubted := r.doubtedStep()
-	switch {
-	case notSent != "" && notSent != doubted:
-		return "other_step"
-	case notSent == "" && doubted != "":
-		return "maybe_sent"
-	case notSent == "" && r.State == workflow.RollingBack && !r.held:
-		return "rolling_back"
-	}
-	return ""
-}
-
-// doubtedStep returns the step whose tickets a rollback can't make, or "". A rollback makes those only of a step that a lost
-// database may have sent.
-func (r Run) doubtedStep() string {
-	causes := []workflow.WaitCause{workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken}
-	cannotPlanStep := slices.Contains(causes, r.WaitsFor) && !r.WaitsUndo
-	if r.State != workflow.RollingBack || !cannotPlanStep {
-		return ""
-	}
-	return r.WaitsStep
 }
 
 const sqlTodaysDigest = `SELECT digest FROM workflows WHERE name = $1`
@@ -207,28 +189,7 @@ func (tx *Tx) supply(id int64, a RunAct) error {
 const (
 	// The next plan finds out whether it still needs a person.
 	replan = `due = 1, version = version + 1, waits_for = CASE held WHEN 1 THEN waits_for ELSE '' END`
-	goOn   = `due = 1, version = version + 1, held = 0, waits_for = ''`
 
-	sqlReplan   = `UPDATE runs SET ` + replan + ` WHERE id = $1`
-	sqlRefresh  = `UPDATE runs SET ` + replan + `, digest = (SELECT digest FROM workflows WHERE name = workflow) WHERE id = $1`
-	sqlContinue = `UPDATE runs SET ` + goOn + ` WHERE id = $1`
-	// A rollback that a failure has begun keeps that cause.
-	sqlCancel = `UPDATE runs SET ` + goOn + `, cancelled = CASE state WHEN 'running' THEN 1 ELSE cancelled END, state = 'rolling_back'
-	WHERE id = $1`
-	sqlNotSent = `UPDATE runs SET ` + goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
+	sqlReplan  = `UPDATE runs SET ` + replan + ` WHERE id = $1`
+	sqlRefresh = `UPDATE runs SET ` + replan + `, digest = (SELECT digest FROM workflows WHERE name = workflow) WHERE id = $1`
 )
-
-// goOn runs sqlContinue, sqlCancel or sqlNotSent, and lets the steps that a restore has held back meet the gate again.
-func (tx *Tx) goOn(r Run, statement string) error {
-	if err := tx.sql.Do(statement, r.ID); err != nil {
-		return err
-	}
-	if !r.held {
-		return nil
-	}
-	tickets, err := TicketsOfRun(tx, r.ID)
-	if err != nil {
-		return err
-	}
-	return outbox.ReleaseSteps(tx.outbox, tickets)
-}

@@ -48,6 +48,9 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 		if err := tx.discard(r); err != nil {
 			return nil, err
 		}
+		if err := tx.abandon(r); err != nil {
+			return nil, err
+		}
 		if err := tx.endDelays(r); err != nil {
 			return nil, err
 		}
@@ -58,12 +61,22 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 // readsWhatItWrites reports whether storing the plan reads tickets after it has written some. A draft would rehearse that
 // under the lock, run by run.
 func (r PlannedRun) readsWhatItWrites() bool {
-	return r.doubtedSeq != 0 || len(r.Plan.Discard) > 0 || r.Plan.State == workflow.RollingBack
+	return r.doubtedSeq != 0 || len(r.Plan.Discard) > 0 || r.stops()
 }
+
+// stops reports whether the plan withdraws the run's steps, with or without a rollback.
+func (r PlannedRun) stops() bool { return r.rollsBack() || r.Run.Ending }
+
+func (r PlannedRun) rollsBack() bool {
+	return slices.Contains([]workflow.State{workflow.RollingBack, workflow.RolledBack, workflow.Cancelled}, r.Plan.State)
+}
+
+func (r PlannedRun) beginsRollback() bool { return r.rollsBack() && !r.Run.RollingBack }
 
 const (
 	sqlVersions      = `SELECT id, version FROM runs WHERE id` + inList + ` ORDER BY id`
-	sqlBeginRollback = `UPDATE runs SET state = 'rolling_back', failed_step = $2, due = 1, version = version + 1 WHERE id = $1 AND state || '' = 'running' AND held = 0`
+	sqlBeginRollback = `UPDATE runs SET state = 'rolling_back', failed_step = $2, cancelled = order_cancelled, due = 1, version = version + 1
+	WHERE id = $1 AND state || '' = 'running' AND held = 0 AND cancelled = 0`
 )
 
 // dropOutdated returns the plans that still hold. An outdated one still begins its rollback, since a failure is final. Otherwise
@@ -88,24 +101,38 @@ func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
 		return nil, err
 	}
 	for _, r := range all {
+		if r.beginsRollback() {
+			isAllowed, err := tx.beginRollback(r)
+			if err != nil {
+				return nil, err
+			}
+			if !isAllowed {
+				continue
+			}
+		}
 		version, exists := versions[r.ID]
 		if exists && version == r.version {
 			current = append(current, r)
-			continue
-		}
-		if r.Plan.State != workflow.RollingBack {
-			continue
-		}
-		if err := tx.sql.Do(sqlBeginRollback, r.ID, r.Plan.FailedStep); err != nil {
-			return nil, err
 		}
 	}
 	return current, nil
 }
 
+// beginRollback does nothing if a relay has claimed a pivot since the run was read. The run then stays due.
+func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
+	pivot, err := tx.pivotState(r.ID)
+	if err != nil {
+		return false, err
+	}
+	if pivot != beforePivot {
+		return false, nil
+	}
+	return true, tx.sql.Do(sqlBeginRollback, r.ID, r.Plan.FailedStep)
+}
+
 const sqlStoreStates = `UPDATE runs SET version = version + 1,
 	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq) = (SELECT
-	value ->> 0, CASE runs.state WHEN 'running' THEN value ->> 1 ELSE runs.failed_step END, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
+	value ->> 0, CASE WHEN runs.state = 'running' AND runs.cancelled = 0 THEN value ->> 1 ELSE runs.failed_step END, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
 	value ->> 4, value ->> 5, CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT), value ->> 8,
 	CASE value ->> 9 WHEN '1' THEN coalesce(runs.ended_at, $2) END, CASE value ->> 9 WHEN '1' THEN CAST($3 AS BIGINT) ELSE 0 END` + engine.OfOwnRow
 
@@ -118,33 +145,33 @@ func (tx *Tx) storeStates(all []PlannedRun) error {
 	for _, r := range all {
 		p := r.Plan
 		// A claim, and a backoff before the rollback, have changed tickets without telling the run. The next plan sees them.
-		beginsRollback := !r.Run.RollingBack
-		staysDue := p.State == workflow.RollingBack && (beginsRollback || len(p.Discard) > 0)
+		isStopping := r.stops() && !p.State.Ended()
+		staysDue := isStopping && (r.beginsRollback() || len(p.Discard) > 0)
 		rows[r.ID] = []string{string(p.State), p.FailedStep, bit(p.Incomplete), bit(staysDue),
-			string(p.Wait.Cause), p.Wait.Step, decimal(p.Wait.Item), bit(p.Wait.Undo), p.Wait.Detail, bit(p.State.Ended())}
+			string(p.Wait.Cause), p.Wait.Step, decimal(p.Wait.Item), bit(p.Wait.Undo), r.private.hide(p.Wait.Detail), bit(p.State.Ended())}
 	}
 	return tx.sql.Do(sqlStoreStates, engine.RowsByID(rows), tx.sql.Now(), seq)
 }
 
 // A step that has passed has an empty key, which no ticket has.
-const sqlAddSteps = `INSERT INTO run_steps (run_id, step, undo, item, ticket_id, passed, refusal_is_final, element)
+const sqlAddSteps = `INSERT INTO run_steps (run_id, step, undo, item, ticket_id, passed, refusal_is_final, element, pivot)
 	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
-	(SELECT id FROM outbox WHERE idempotency_key = value ->> 4), value ->> 5, CAST(value ->> 6 AS BIGINT), value ->> 7` + engine.InRows
+	(SELECT id FROM outbox WHERE idempotency_key = value ->> 4), value ->> 5, CAST(value ->> 6 AS BIGINT), value ->> 7, CAST(value ->> 8 AS BIGINT)` + engine.InRows
 
 func (tx *Tx) addSteps(all []PlannedRun) error {
 	var tickets []outbox.NewTicket
 	var rows [][]string
 	for _, r := range all {
 		for _, t := range r.Plan.Add {
-			ticket := outbox.NewTicket{OrderID: r.aggregate, EffectType: t.Effect, Payload: t.Payload, Key: r.keyOf(t.Ref)}
+			ticket := outbox.NewTicket{OrderID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref)}
 			if t.Delay > 0 && r.Plan.State == workflow.Running { // a rollback adds a step only to have it looked up
 				ticket.NotBefore = tx.timeIn(t.Delay)
 			}
 			tickets = append(tickets, ticket)
-			rows = append(rows, []string{decimal(r.ID), t.Step, bit(t.Undo), decimal(t.Item), ticket.Key, "", bit(t.RefusalIsFinal), t.Element})
+			rows = append(rows, []string{decimal(r.ID), t.Step, bit(t.Undo), decimal(t.Item), ticket.Key, "", bit(t.RefusalIsFinal), t.Element, bit(t.Pivot)})
 		}
 		for _, t := range r.Plan.Pass {
-			rows = append(rows, []string{decimal(r.ID), t.Step, "0", "0", "", string(t.Status), "0", ""})
+			rows = append(rows, []string{decimal(r.ID), t.Step, "0", "0", "", string(t.Status), "0", "", "0"})
 		}
 	}
 	added, err := outbox.InsertSteps(tx.outbox, tickets)
@@ -153,6 +180,9 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 	}
 	if added < len(tickets) {
 		return ErrStepKeyTaken
+	}
+	if err := tx.addPrivatePayloads(all); err != nil {
+		return err
 	}
 	return tx.sql.ExecRows(sqlAddSteps, rows)
 }
@@ -175,41 +205,4 @@ func (tx *Tx) presumeSent(r PlannedRun) error {
 	return tx.sql.ForAll(len(r.Plan.Add), func(i int) error {
 		return outbox.PresumeStepSent(tx.outbox, r.keyOf(r.Plan.Add[i].Ref), r.doubtedSeq)
 	})
-}
-
-func (tx *Tx) discard(r PlannedRun) error {
-	var unsent []int64
-	for _, t := range r.Plan.Discard {
-		id := r.ticketIDs[t.Ref]
-		if t.Status != workflow.Refused {
-			unsent = append(unsent, id)
-			continue
-		}
-		if err := outbox.DiscardRefusedStep(tx.outbox, id, r.Plan.State == workflow.RollingBack); err != nil {
-			return err
-		}
-	}
-	for some := range slices.Chunk(unsent, engine.RowsAtOnce) {
-		if err := outbox.WithdrawSteps(tx.outbox, some); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// endDelays is for the steps of a rollback that can't be withdrawn, since a lost database may have sent them.
-func (tx *Tx) endDelays(r PlannedRun) error {
-	if r.Plan.State != workflow.RollingBack {
-		return nil
-	}
-	var awaited []int64
-	for _, t := range r.Run.Tickets {
-		if t.Status == workflow.InFlight && !t.Undo {
-			awaited = append(awaited, r.ticketIDs[t.Ref])
-		}
-	}
-	if len(awaited) == 0 {
-		return nil
-	}
-	return outbox.EndDelays(tx.outbox, awaited)
 }

@@ -65,8 +65,14 @@ func scanDefinition(scan func(...any) error, d *workflow.Definition) error {
 	if err := scan(&text); err != nil {
 		return err
 	}
-	if err := json.Unmarshal([]byte(text), d); err != nil {
-		return fmt.Errorf("read a workflow's definition: %w", err)
+	decoded, err := decodeDefinition(text)
+	*d = decoded
+	return err
+}
+
+func decodeDefinition(text string) (d workflow.Definition, err error) {
+	if err := json.Unmarshal([]byte(text), &d); err != nil {
+		return d, fmt.Errorf("read a workflow's definition: %w", err)
 	}
-	return nil
+	return d, nil
 }

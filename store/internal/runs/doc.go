@@ -14,7 +14,8 @@
 // by a rule's ticket or in a database that has had an epoch.
 //
 // A relay may claim a step between a cancellation and the next plan, so the transaction that begins a send asks the run
-// again (gate.go).
+// again (gate.go). Likewise, the transaction that begins a rollback reads the pivots again (pivot.go).
 //
-// This layer imports only the outbox. The shop's layer calls it where it hears of an epoch or checks a person's act.
+// This layer imports only the outbox. The shop's layer calls it where it hears of an epoch, checks a person's act, or
+// follows an order for which a rule has started a run.
 package runs

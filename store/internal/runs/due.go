@@ -16,6 +16,7 @@ type DueRun struct {
 	Run    workflow.Run
 
 	key, aggregate string
+	private        privateInput
 	version        int64
 	doubtedSeq     int64
 	ticketIDs      map[workflow.Ref]int64
@@ -41,12 +42,12 @@ const dueBytes = 8 << 20
 
 // By runs_due.
 const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.doubted_seq, r.state <> 'running', r.cancelled = 1, r.held = 1, r.unplanned_in_doubt = 1,
-	o.idempotency_key, o.aggregate_id, o.payload
-	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 ORDER BY id LIMIT $3) AS r JOIN outbox AS o ON o.id = r.id ORDER BY r.id`
+	r.order_cancelled = 1, ` + isEnding + `, outbox.idempotency_key, outbox.aggregate_id, outbox.payload, ` + outbox.PrivateData + `
+	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
 // DueRuns reads the oldest due runs of a workflow whose ids are above after.
 func (tx *Tx) DueRuns(name string, after int64, limit int) ([]DueRun, error) {
-	var effects map[string]bool
+	var effects stepEffects
 	var all []DueRun
 	readRuns := func() ([]DueRun, error) { return tx.dueWithoutTickets(name, after, limit) }
 	if err := tx.sql.Together(engine.Into(&effects, tx.effects), engine.Into(&all, readRuns)); err != nil {
@@ -56,20 +57,23 @@ func (tx *Tx) DueRuns(name string, after int64, limit int) ([]DueRun, error) {
 		return nil, nil
 	}
 	for i := range all {
-		all[i].Run.Effects = effects
+		all[i].Run.Effects = effects.real
+		all[i].Run.AtLeastOnce = effects.atLeastOnce
 	}
 	return tx.withTickets(all)
 }
 
 func (tx *Tx) dueWithoutTickets(name string, after int64, limit int) (all []DueRun, err error) {
 	room := dueBytes
-	err = tx.sql.Each(sqlDueRuns, []any{name, after, limit}, func(scan func(...any) error) error {
+	err = tx.sql.Each(outbox.Fill(tx.outbox, sqlDueRuns), []any{name, after, limit}, func(scan func(...any) error) error {
 		if room <= 0 {
 			return engine.ErrEnough
 		}
 		d := DueRun{ticketIDs: map[workflow.Ref]int64{}}
 		err := scan(&d.ID, &d.Digest, &d.version, &d.doubtedSeq, &d.Run.RollingBack, &d.Run.Cancelled, &d.Run.Held, &d.Run.UnplannedInDoubt,
-			&d.key, &d.aggregate, &d.Run.Input)
+			&d.Run.CancelRequested, &d.Run.Ending, &d.key, &d.aggregate, &d.private.rest, &d.private.data)
+		d.Run.Input = outbox.WithPrivate(d.private.rest, d.private.data)
+		d.Run.PrivateMembers = d.private.members()
 		all = append(all, d)
 		room -= len(d.Run.Input)
 		return err
@@ -77,7 +81,7 @@ func (tx *Tx) dueWithoutTickets(name string, after int64, limit int) (all []DueR
 	return all, err
 }
 
-const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), coalesce(s.result, ''), s.element, ` + factColumns + `
+const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), coalesce(s.result, ''), s.element, s.acknowledged = 1, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` ORDER BY s.run_id, s.step, s.undo, s.item`
 
 // withTickets reads the tickets of runs that are sorted by id, and leaves out the runs for which there is no room.
@@ -92,7 +96,7 @@ func (tx *Tx) withTickets(all []DueRun) ([]DueRun, error) {
 		var runID, ticketID int64
 		var t workflow.Ticket
 		var facts ticketFacts
-		if err := scan(append([]any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element}, facts.fields()...)...); err != nil {
+		if err := scan(append([]any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element, &t.Acknowledged}, facts.fields()...)...); err != nil {
 			return err
 		}
 		d := &all[positions[runID]]
@@ -109,14 +113,19 @@ func (tx *Tx) withTickets(all []DueRun) ([]DueRun, error) {
 	return all[:fitting], err
 }
 
-const sqlEffects = `SELECT name FROM targets WHERE mode = 'real' AND url <> '` + outbox.InWorkflow + `'`
+const sqlEffects = `SELECT name, delivery FROM targets WHERE mode = 'real' AND url <> '` + outbox.InWorkflow + `'`
 
-// effects are those that a step can have now. A step is never simulated.
-func (tx *Tx) effects() (map[string]bool, error) {
-	names, err := engine.Collect(tx.sql, sqlEffects, nil, engine.ScanText)
-	all := map[string]bool{}
-	for _, name := range names {
-		all[name] = true
-	}
+// stepEffects are those that a step can have now. A step is never simulated.
+type stepEffects struct{ real, atLeastOnce map[string]bool }
+
+func (tx *Tx) effects() (stepEffects, error) {
+	all := stepEffects{real: map[string]bool{}, atLeastOnce: map[string]bool{}}
+	err := tx.sql.Each(sqlEffects, nil, func(scan func(...any) error) error {
+		var name, delivery string
+		err := scan(&name, &delivery)
+		all.real[name] = true
+		all.atLeastOnce[name] = delivery == string(outbox.AtLeastOnce)
+		return err
+	})
 	return all, err
 }

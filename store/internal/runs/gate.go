@@ -1,30 +1,87 @@
 package runs
 
-import "comanda/store/internal/outbox"
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/outbox"
+)
 
 // StepGate is what a run says to a send of one of its tickets. The zero value lets it go.
 type StepGate struct {
-	Held    bool // the run waits for a person after a restore
-	Stopped bool // the run is rolled back, and the ticket is no undo
+	Held     bool // the run waits for a person after a restore
+	Stopped  bool // the run no longer wants the ticket. A send in doubt may still be repeated, to learn its outcome
+	NoRepeat bool // with Stopped: not even that
 }
 
 const (
-	isStopped    = `s.undo = 0 AND r.state IN ('rolling_back', 'rolled_back', 'cancelled')`
-	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, s.refusal_is_final = 1
+	isEnding  = `(r.cancelled = 1 AND r.state IN ('running', 'failed'))`
+	isStopped = `(` + isEnding + ` OR s.undo = 0 AND r.state IN ('rolling_back', 'rolled_back', 'cancelled'))`
+	// A pivot that has a ticket may turn out done, which stops every undo.
+	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
+	sqlStepFacts  = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
-	// StepIsHeld selects the rows of outbox for which AskStepGate would not return the zero value.
-	StepIsHeld = `coalesce((SELECT (SELECT r.held = 1 OR ` + isStopped + ` FROM runs AS r WHERE r.id = s.run_id)
+	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value.
+	StepIsHeld = `coalesce((SELECT (SELECT r.held = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )
 
 // AskStepGate is called in the transaction that begins a send. It costs a ticket that is no step nothing.
-func (tx *Tx) AskStepGate(t outbox.Ticket) (StepGate, error) {
+func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if !outbox.IsStepKey(t.Key) {
-		return StepGate{}, nil
+		return gate, nil
 	}
-	facts, err := FactsOf(tx, t)
-	return StepGate{Held: facts.Held, Stopped: facts.Stopped}, err
+	var undoAtPivot bool
+	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID}, &gate.Held, &gate.Stopped, &undoAtPivot); err != nil {
+		return gate, err
+	}
+	if !gate.Stopped && !undoAtPivot {
+		return gate, nil
+	}
+	step, err := tx.stepOf(t.ID)
+	if err != nil {
+		return gate, err
+	}
+	if undoAtPivot && step.runIsPastPivot {
+		return StepGate{Held: gate.Held, Stopped: true, NoRepeat: true}, nil
+	}
+	if step.Optional && step.Undo == "" { // the planner abandons it if it is at-least-once
+		delivery, err := tx.outbox.DeliveryOf(t)
+		gate.NoRepeat = delivery == outbox.AtLeastOnce
+		return gate, err
+	}
+	return gate, nil
+}
+
+// ticketStep is the step to which a ticket belongs.
+type ticketStep struct {
+	workflow.Step  // the zero value for a ticket of no run
+	refusalIsFinal bool
+	runIsPastPivot bool
+}
+
+const sqlStepOfTicket = `SELECT (SELECT definition FROM workflow_definitions WHERE digest = runs.digest), own.step, own.refusal_is_final = 1, ` + isPastPivot + `
+	FROM run_steps AS own JOIN runs ON runs.id = own.run_id WHERE own.ticket_id = $1`
+
+func (tx *Tx) stepOf(ticket int64) (step ticketStep, err error) {
+	var text string
+	found, err := tx.sql.Find(sqlStepOfTicket, []any{ticket}, &text, &step.Name, &step.refusalIsFinal, &step.runIsPastPivot)
+	if err != nil {
+		return step, err
+	}
+	if !found {
+		return step, nil
+	}
+	definition, err := decodeDefinition(text)
+	if err != nil {
+		return step, err
+	}
+	i := slices.IndexFunc(definition.Steps, func(s workflow.Step) bool { return s.Name == step.Name })
+	if i >= 0 {
+		step.Step = definition.Steps[i]
+	}
+	return step, nil
 }
 
 const sqlStartedRun = `SELECT 1 FROM runs WHERE id = $1`
@@ -33,17 +90,27 @@ const sqlStartedRun = `SELECT 1 FROM runs WHERE id = $1`
 func FactsOf(tx *Tx, t outbox.Ticket) (f outbox.StepFacts, err error) {
 	switch {
 	case outbox.IsStepKey(t.Key):
-		f.IsStep, err = tx.sql.Find(sqlStepFacts, []any{t.ID}, &f.Held, &f.Stopped, &f.RefusalIsFinal)
+		return tx.factsOfStep(t)
 	case outbox.IsOwnEffect(t.EffectType) && t.Status == outbox.StatusDone:
 		f.StartedRun, err = tx.sql.Find(sqlStartedRun, []any{t.ID}, new(int64))
 	}
 	return f, err
 }
 
+func (tx *Tx) factsOfStep(t outbox.Ticket) (outbox.StepFacts, error) {
+	var gate StepGate
+	var step ticketStep
+	err := tx.sql.Together(
+		func() (err error) { gate, err = tx.AskStepGate(t); return err },
+		func() (err error) { step, err = tx.stepOf(t.ID); return err })
+	awaitsRetry := step.runIsPastPivot && !step.Optional
+	return outbox.StepFacts{IsStep: step.Name != "", Held: gate.Held, Stopped: gate.Stopped, RefusalIsFinal: step.refusalIsFinal && !awaitsRetry}, err
+}
+
 // HoldStep gives up the claim of a step that its run does not let go. It stays pending until a plan withdraws it, or a
 // person has its run go on. False means that the claim was lost.
 func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) {
-	why := outbox.NewWhy("its run is being rolled back", outbox.CauseRunHolds, "kind", "rollback")
+	why := outbox.NewWhy("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
 	if gate.Held {
 		why = outbox.NewWhy("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
 	}

@@ -17,11 +17,14 @@ type Run struct {
 	Workflow    string         `json:"workflow"`
 	AggregateID string         `json:"aggregate_id"`
 	State       workflow.State `json:"state"`
-	Cancelled   bool           `json:"cancelled"`   // by a person
+	Cancelled   bool           `json:"cancelled"`   // by a person, or with its order
 	FailedStep  string         `json:"failed_step"` // or ""
 	Incomplete  bool           `json:"incomplete"`  // a person has discarded an undo
 	StartedAt   int64          `json:"started_at"`
 	EndedAt     *int64         `json:"ended_at"`
+
+	// CancelledWithOrder says that a rule has started it for an order, and that order's end has cancelled it.
+	CancelledWithOrder bool `json:"cancelled_with_order,omitempty"`
 
 	// WaitsFor is why it needs a person, or "". The next fields say where, as in workflow.Wait.
 	WaitsFor    workflow.WaitCause `json:"waits_for"`
@@ -35,11 +38,11 @@ type Run struct {
 }
 
 const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step, r.incomplete = 1, r.started_at, r.ended_at,
-	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1`
+	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1, r.cancelled = 1 AND r.order_cancelled = 1`
 
 func scanRun(scan func(...any) error, r *Run) error {
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
-		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held)
+		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder)
 	if r.WaitsFor == "" { // an act has ended the wait, and the next plan clears the rest
 		r.WaitsStep = ""
 		r.WaitsItem = 0

@@ -13,12 +13,14 @@ import (
 
 const (
 	hasUndo = `(SELECT has_undo FROM workflow_definitions WHERE digest = runs.digest) = 1`
-	setHeld = `held = 1, waits_for = '` + string(workflow.WaitsRestored) + `', waits_step = '', waits_item = 0, waits_undo = 0, waits_detail = ''`
+	// A run that was past its pivot in the copy, or was ending as it stood, has been rolled back nowhere.
+	onlyGoesForward = `(state = 'running' AND (cancelled = 1 OR ` + isPastPivot + `))`
+	setHeld         = `held = 1, waits_for = '` + string(workflow.WaitsRestored) + `', waits_step = '', waits_item = 0, waits_undo = 0, waits_detail = ''`
 
 	// A run that was rolling back in the copy has started no further step anywhere.
 	sqlDoubtUnfinished = `UPDATE runs SET due = 1, version = version + 1, doubted_seq = CASE doubted_seq WHEN 0 THEN $1 ELSE doubted_seq END,
 	unplanned_in_doubt = CASE state WHEN 'running' THEN 1 ELSE unplanned_in_doubt END WHERE ` + isUnfinished
-	sqlHoldUnfinished = `UPDATE runs SET ` + setHeld + ` WHERE ` + isUnfinished + ` AND ` + hasUndo
+	sqlHoldUnfinished = `UPDATE runs SET ` + setHeld + ` WHERE ` + isUnfinished + ` AND ` + hasUndo + ` AND NOT ` + onlyGoesForward
 
 	// The ticket may be older than earlier epochs too.
 	sqlDoubtRun = `UPDATE runs SET doubted_seq = max(1, (SELECT seq FROM outbox WHERE id = $1)), unplanned_in_doubt = 1 WHERE id = $1`

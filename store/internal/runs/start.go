@@ -32,6 +32,7 @@ func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started in
 		return 0, err
 	}
 	tickets = slices.DeleteFunc(slices.Clone(tickets), func(t outbox.Ticket) bool { return !slices.Contains(ids, t.ID) })
+	outbox.RunsStarted(tx.outbox, tickets)
 	_, err = tx.outbox.RememberAll(tickets, name, "remote")
 	return len(ids), err
 }

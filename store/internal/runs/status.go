@@ -39,6 +39,8 @@ func (f ticketFacts) forPlanner() workflow.Status {
 		return workflow.Unsent
 	case isWithRelay:
 		return workflow.InFlight
+	case f.status == outbox.StatusDiscarded && f.cause == string(outbox.CauseRunInDoubt):
+		return workflow.Abandoned
 	case f.inDoubt:
 		return workflow.InDoubt
 	case f.status == outbox.StatusDiscarded:

@@ -22,7 +22,7 @@ type RunStep struct {
 	TicketID int64  // 0 without one
 	Result   string // JSON; "" if it has none yet, or if it is missing
 	Detail   string // why it is not done, or ""
-	InReview bool   // so a retry needs a confirmation
+	InReview bool   // or stopped for its order, so a retry needs a confirmation
 	Attempts int64
 	DueAt    int64 // of a pending ticket that waits for its delay or a backoff, in Unix milliseconds; otherwise 0
 }
@@ -48,7 +48,7 @@ func (tx *Tx) RunStory(id int64) (s RunStory, err error) {
 	if err != nil {
 		return s, err
 	}
-	for _, do := range []string{RunContinue, RunRefresh, RunCancel} {
+	for _, do := range []string{RunContinue, RunRefresh, RunCancel, RunEnd} {
 		objection, err := tx.objectionTo(s.Run, RunAct{Do: do, NotSent: s.doubtedStep()})
 		if err != nil {
 			return s, err
@@ -64,6 +64,6 @@ func scanStep(scan func(...any) error, s *RunStep) error {
 	var facts ticketFacts
 	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Attempts, &s.DueAt, &s.Detail}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
-	s.InReview = facts.status == outbox.StatusReview
+	s.InReview = facts.status == outbox.StatusReview || facts.cause == string(outbox.CauseGoodsStopped)
 	return err
 }

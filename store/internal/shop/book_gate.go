@@ -63,10 +63,10 @@ func (tx *Tx) wordRefusal(t outbox.Ticket, why outbox.Why) (outbox.Why, error) {
 const sqlHasBook = `SELECT 1 FROM remarks WHERE order_id = $1 UNION ALL SELECT 1 FROM returns WHERE order_id = $1
 	UNION ALL SELECT 1 FROM movements WHERE order_id = $1 AND kind <> 'payment' LIMIT 1`
 
-// meetsGate reports whether its order's book may have something against a ticket.
+// meetsGate reports whether its order's book may have something against a ticket of money or stock.
 func (tx *Tx) meetsGate(t outbox.Ticket) (bool, error) {
 	switch {
-	case outbox.IsRefund(t.EffectType), t.EffectType == outbox.Record, momentOf(t) != "":
+	case outbox.IsRefund(t.EffectType), t.EffectType == outbox.Record:
 		return true, nil
 	case t.EffectType == outbox.TicketInventorySync, t.EffectType == outbox.TicketInventoryRelease:
 		return tx.sql.Find(sqlHasBook, []any{t.AggregateID}, new(int64))
@@ -79,7 +79,11 @@ func (tx *Tx) gate(t outbox.Ticket) (verdict, error) {
 	if err != nil {
 		return verdict{}, err
 	}
-	if !meets {
+	ofRule, handsOn, err := tx.handoverOf(t)
+	if err != nil {
+		return verdict{}, err
+	}
+	if !meets && !handsOn {
 		return verdict{}, nil
 	}
 	refund := outbox.IsRefund(t.EffectType)
@@ -100,8 +104,8 @@ func (tx *Tx) gate(t outbox.Ticket) (verdict, error) {
 		return tx.gateRefund(b, t)
 	case t.EffectType == outbox.Record:
 		return gateRecord(b, t), nil
-	case momentOf(t) != "":
-		stop, err := tx.gateHandover(b, t)
+	case handsOn:
+		stop, err := tx.gateHandover(b, ofRule, t.Key)
 		return verdict{why: whyStopped(stop), book: b}, err
 	}
 	t, err = tx.Ticket(t.ID) // a claim does not read when it was made
@@ -225,6 +229,11 @@ func (tx *Tx) StopFor(token string, t outbox.Ticket, why outbox.Why) (bool, erro
 	}
 	if released == 0 {
 		return false, nil
+	}
+	if outbox.IsStepKey(t.Key) { // following the book leaves steps to this gate
+		if _, err := tx.stopTicket(t, asStopped(v.why)); err != nil {
+			return false, err
+		}
 	}
 	tx.touch(t.AggregateID)
 	return true, tx.followTouched()

@@ -1,6 +1,7 @@
 package shop
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -165,6 +166,9 @@ func (tx *Tx) handOn(b *OrderBook) error {
 			tx.touch(b.OrderID) // its cancellation or a change follows
 		}
 	}
+	if err := tx.cancelRuns(b); err != nil {
+		return err
+	}
 	return tx.stopHandovers(b)
 }
 
@@ -301,8 +305,8 @@ func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
 }
 
 // gateHandover says why a ticket must not hand its order on, or returns the zero value. An order that has ended, or is on
-// hold, still goes out where a rule will tell of that.
-func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
+// hold, still goes out where a rule will tell of that. key is that of t, or of a step of its run.
+func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket, key string) (book.Stop, error) {
 	h, found, err := tx.handover(b.OrderID)
 	if err != nil {
 		return book.Stop{}, err
@@ -330,7 +334,10 @@ func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
 	case moment == OrderAccepted && !ended && h.lacksStreet():
 		objection = book.Stop{Ground: book.ForNoStreet, Text: "this order is to be shipped, and the shop gave no street for it"}
 	}
-	return b.StopOfHandover(t.Key, objection), nil
+	if outbox.IsStepKey(key) {
+		key = cmp.Or(b.confirmedKeyOfRun(t), key)
+	}
+	return b.StopOfHandover(key, objection), nil
 }
 
 // isOutdatedHandover reports whether a done ticket told an earlier version of an order that has had a cancellation. The
@@ -369,7 +376,7 @@ func (tx *Tx) stopHandovers(b *OrderBook) error {
 		if momentOf(t) == "" {
 			continue
 		}
-		stop, err := tx.gateHandover(b, t)
+		stop, err := tx.gateHandover(b, t, t.Key)
 		if err != nil {
 			return err
 		}

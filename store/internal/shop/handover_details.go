@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
 )
 
 // Details is a shop's word on an order, for the rules that hand it on.
@@ -15,7 +16,8 @@ type Details struct {
 }
 
 // orderBuyer is OrderSQL.Private.
-const orderBuyer = `CASE WHEN ` + IsHandover + ` THEN coalesce((SELECT buyer FROM handover_details WHERE order_id = outbox.aggregate_id), '') ELSE '' END`
+const orderBuyer = `CASE WHEN ` + IsHandover + ` OR ` + outbox.HasPrivatePayload + `
+	THEN coalesce((SELECT buyer FROM handover_details WHERE order_id = outbox.aggregate_id), '') ELSE '' END`
 
 // HasOrderRules reports whether a rule hands orders on. Without one no Details are needed.
 func (tx *Tx) HasOrderRules() (bool, error) {
@@ -87,6 +89,9 @@ func (tx *Tx) NoteDetails(orderID string, d Details) error {
 func DropDetails(tx *Tx, orderID string) error {
 	return outbox.Overwriting(tx.outboxTx, func() error {
 		if _, err := tx.sql.Exec(sqlDropDetails, orderID); err != nil {
+			return err
+		}
+		if err := runs.DropPrivateData(runs.In(tx.outboxTx), orderID); err != nil {
 			return err
 		}
 		return outbox.DropPrivateLetters(tx.outboxTx, orderID)

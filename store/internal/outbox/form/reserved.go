@@ -20,15 +20,28 @@ const longestRunKey = 100
 
 // StepKey is the idempotency key of a run's ticket, such as "comanda.step:checkout%3A17:reserve:0".
 func StepKey(runKey, step string, item int, undo bool) string {
-	run := keyEscaper.Replace(runKey)
-	if len(run) > longestRunKey { // no escaped key has "%h"
-		run = fmt.Sprintf("%%h%x", sha256.Sum256([]byte(runKey)))
-	}
-	key := Key(stepPrefix+":"+run, step, strconv.Itoa(item))
+	key := StepKeyPrefix(runKey) + Key(keyEscaper.Replace(step), strconv.Itoa(item))
 	if undo {
 		return key + ":undo"
 	}
 	return key
+}
+
+// StepKeyPrefix is the beginning that the keys of a run's tickets share.
+func StepKeyPrefix(runKey string) string {
+	run := keyEscaper.Replace(runKey)
+	if len(run) > longestRunKey {
+		return fmt.Sprintf("%s%x:", hashedPrefix, sha256.Sum256([]byte(runKey)))
+	}
+	return stepPrefix + ":" + run + ":"
+}
+
+// hashedPrefix is unambiguous, since no escaped key has "%h".
+const hashedPrefix = stepPrefix + ":%h"
+
+// RunKeyMayContain is false if a step's key shows that the key of its run does not contain a text.
+func RunKeyMayContain(stepKey, text string) bool {
+	return strings.HasPrefix(stepKey, hashedPrefix) || strings.Contains(stepKey, keyEscaper.Replace(text))
 }
 
 // IsStepKey reports whether a key is one of StepKey's.

@@ -1,0 +1,28 @@
+-- Pivots, and runs that belong to an order.
+ALTER TABLE runs ADD COLUMN order_cancelled bigint NOT NULL DEFAULT 0;
+ALTER TABLE run_steps ADD COLUMN pivot bigint NOT NULL DEFAULT 0;
+ALTER TABLE run_steps ADD COLUMN acknowledged bigint NOT NULL DEFAULT 0;
+CREATE INDEX run_steps_pivots ON run_steps (run_id) WHERE pivot = 1;
+
+-- A rollback asks about no step that was done when an operator cancelled its run.
+UPDATE run_steps SET acknowledged = 1
+WHERE run_id IN (SELECT id FROM runs WHERE state IN ('rolling_back', 'cancelled') AND cancelled = 1)
+  AND (SELECT ended_seq FROM outbox WHERE id = run_steps.ticket_id AND status = 'done')
+    < (SELECT min(seq) FROM operator_log WHERE subject = 'run ' || run_steps.run_id AND act = 'run.cancelled');
+
+CREATE TABLE private_payloads (
+  ticket_id  bigint NOT NULL PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
+  payload    text COLLATE "C" NOT NULL
+);
+
+-- A run that is being cancelled must hear of a backoff, to withdraw the step.
+CREATE OR REPLACE FUNCTION mark_run_due() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT SET enable_seqscan = off AS $$
+BEGIN
+  UPDATE runs
+  SET due = 1, version = version + 1
+  WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = NEW.id)
+    AND state <> 'completed'
+    AND state <> 'failed'
+    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0);
+  RETURN NULL;
+END $$;

@@ -1,0 +1,151 @@
+package workflow
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// shipping returns a chain of charge, ship and mail, after change has edited it.
+func shipping(change func(charge, ship, mail *Step)) Definition {
+	steps := []Step{
+		{Name: "charge", Effect: "charge", Payload: "1", Undo: "void", UndoPayload: "1"},
+		{Name: "ship", Effect: "ship", Payload: "1", After: []string{"charge"}},
+		{Name: "mail", Effect: "mail", Payload: "1", After: []string{"ship"}},
+	}
+	change(&steps[0], &steps[1], &steps[2])
+	return Definition{Steps: steps}
+}
+
+var (
+	withPivot    = shipping(func(_, ship, _ *Step) { ship.Pivot = true })
+	withoutPivot = shipping(func(_, _, _ *Step) {})
+)
+
+func TestPivot(t *testing.T) {
+	requested := Run{CancelRequested: true}
+	rollingBack := Run{RollingBack: true}
+	for _, c := range []planCase{
+		{"a rejected pivot rolls back", withPivot, Run{}, "charge:done ship:refused", "rolling_back -ship"},
+		{"a rejection behind it waits", withPivot, Run{}, "charge:done ship:done mail:refused", "running refused(mail)"},
+		{"a discard behind it fails the run", withPivot, Run{}, "charge:done ship:done mail:discarded", "failed"},
+		{"a skipped one is not passed", withPivot, Run{}, "charge:done ship:skipped mail:discarded", "rolling_back +void1"},
+		{"nor one without elements", withPivot, Run{}, "charge:done ship:empty mail:discarded", "rolling_back +void1"},
+
+		{"one element is rejected, and one is done", withPivot, Run{}, "charge:done ship.0:refused ship.1:done", "running refused(ship)"},
+		{"or in flight", withPivot, Run{}, "charge:done ship.0:refused ship.1:in_flight", "running"},
+		{"or in doubt", withPivot, Run{}, "charge:done ship.0:refused ship.1:in_doubt", "running in_doubt(ship)"},
+		{"or unsent", withPivot, Run{}, "charge:done ship.0:refused ship.1:unsent", "rolling_back -ship -ship"},
+
+		{"a requested cancellation awaits it", withPivot, requested, "charge:done ship:in_flight", "running"},
+		{"and lapses", withPivot, requested, "charge:done ship:done", "running +mail1"},
+		{"or takes effect", withPivot, requested, "charge:done ship:parked", "rolling_back -ship"},
+
+		{"an ending run withdraws its steps", withPivot, Run{Ending: true}, "charge:done ship:done mail:unsent", "running -mail"},
+		{"and its undos", withoutPivot, Run{Ending: true}, "charge:done undo-charge:unsent", "running -charge"},
+		{"and awaits a doubt", withPivot, Run{Ending: true}, "charge:done ship:done mail:in_doubt", "running in_doubt(mail)"},
+		{"and then fails", withPivot, Run{Ending: true}, "charge:done ship:done", "failed"},
+
+		{"a late one stops the rollback", withPivot, rollingBack, "charge:done ship:done_late", "rolling_back late_pivot(ship)"},
+		{"and its unsent undos", withPivot, rollingBack, "charge:done ship:done undo-charge:unsent", "rolling_back -charge"},
+		{"and is reported after its end", withPivot, rollingBack, "charge:done ship:done undo-charge:done", "rolling_back late_pivot(ship)"},
+		{"and lets the run go forward again", withPivot, Run{}, "charge:done ship:done_late", "running +mail1"},
+	} {
+		t.Run(c.name, c.check)
+	}
+}
+
+func TestCancellationAsks(t *testing.T) {
+	cancelled := Run{RollingBack: true, Cancelled: true}
+	optional := shipping(func(_, ship, _ *Step) { ship.Optional = true })
+	independent := shipping(func(_, ship, _ *Step) { ship.After = nil })
+	laterPivot := shipping(func(_, _, mail *Step) { mail.Pivot = true })
+	for _, c := range []planCase{
+		{"about a step that was done since", withoutPivot, cancelled, "!charge:done ship:done", "rolling_back irreversible(ship)"},
+		{"or an element", withoutPivot, cancelled, "!charge:done !ship.0:done ship.1:done", "rolling_back irreversible(ship)"},
+		{"also after the undo", withoutPivot, cancelled, "!charge:done ship:done_late undo-charge:done", "rolling_back irreversible(ship)"},
+		{"and behind a skipped pivot", withPivot, cancelled, "!charge:done ship:skipped mail:done", "rolling_back irreversible(mail)"},
+		{"not about one that the operator knew", withoutPivot, cancelled, "!charge:done !ship:done", "rolling_back +void1"},
+		{"nor an optional one", optional, cancelled, "charge:done ship:done", "rolling_back +void1"},
+		{"nor an independent one", independent, cancelled, "charge:done ship:done", "rolling_back +void1"},
+		{"nor one before a pivot", laterPivot, cancelled, "charge:done ship:done", "rolling_back +void1"},
+		{"nor with nothing to undo", withoutPivot, cancelled, "charge:skipped ship:done", "cancelled"},
+		{"nor after a rejection", withoutPivot, Run{RollingBack: true}, "charge:done ship:done mail:discarded", "rolling_back +void1"},
+	} {
+		t.Run(c.name, c.check)
+	}
+}
+
+func TestRollbackAbandonsOnlyAStepThatCannotMatter(t *testing.T) {
+	run := Run{RollingBack: true, AtLeastOnce: map[string]bool{"ship": true}}
+	restored := run
+	restored.UnplannedInDoubt = true
+	optional := shipping(func(_, ship, _ *Step) { ship.Optional = true })
+	withUndo := shipping(func(_, ship, _ *Step) { ship.Optional, ship.Undo = true, "recall" })
+	const inDoubt = "charge:done ship:in_doubt"
+	const waits = "rolling_back in_doubt(ship)"
+	for _, c := range []planCase{
+		{"in doubt", optional, run, inDoubt, "rolling_back +void1 abandon-ship"},
+		{"in flight", optional, run, "charge:done ship:in_flight undo-charge:done", "rolled_back abandon-ship"},
+		{"once", optional, run, "charge:done ship:abandoned undo-charge:done", "rolled_back"},
+		{"not in the default mode", optional, Run{RollingBack: true}, inDoubt, waits},
+		{"not a required one", withoutPivot, run, inDoubt, waits},
+		{"not one with an undo", withUndo, run, inDoubt, waits},
+		{"not one whose successor a lost database may have sent", optional, restored, inDoubt, waits},
+	} {
+		t.Run(c.name, c.check)
+	}
+}
+
+func TestStepsAroundAPivot(t *testing.T) {
+	for want, change := range map[string]func(charge, ship, mail *Step){
+		"ship: a pivot can't be undone":     func(_, ship, _ *Step) { ship.Undo = "recall" },
+		"ship: a pivot can't be optional":   func(_, ship, _ *Step) { ship.Optional = true },
+		"mail: it comes after the pivot":    func(_, _, mail *Step) { mail.Undo = "unsay" },
+		"mail: it could fail beside":        func(_, _, mail *Step) { mail.After = nil },
+		"charge: it has an undo, and could": func(charge, ship, _ *Step) { charge.Optional, ship.After = true, nil },
+		"valid: an optional step beside it": func(_, _, mail *Step) { mail.After, mail.Optional = nil, true },
+		"valid: a second pivot beside it":   func(_, ship, mail *Step) { mail.After, mail.Pivot = ship.After, true },
+	} {
+		d := shipping(change)
+		d.Steps[1].Pivot = true
+		_, problems := Compile(d)
+		if strings.HasPrefix(want, "valid") && len(problems) == 0 {
+			continue
+		}
+		if len(problems) != 1 || !strings.Contains(problems[0].Says, want) {
+			t.Errorf("got %v, want %q", problems, want)
+		}
+	}
+	if withPivot.SameGraph(withoutPivot) {
+		t.Error("a refresh could add a pivot to a run, or take it away")
+	}
+}
+
+func TestPersonalDataIsFollowedThroughARun(t *testing.T) {
+	after := []string{"label", "count"}
+	w, problems := Compile(Definition{Steps: []Step{
+		{Name: "label", Effect: "e", Payload: `.input.address.city`, Undo: "e", UndoPayload: `.result`},
+		{Name: "count", Effect: "e", Payload: `.input.total`, Undo: "e"},
+		{Name: "whole", Effect: "e"},
+		{Name: "elements", Effect: "e", Each: `[.input.address]`},
+		{Name: "echo", Effect: "e", After: after, Payload: `.steps.label`},
+		{Name: "plain", Effect: "e", After: after, Payload: `.steps.count`},
+	}})
+	if problems != nil {
+		t.Fatal(problems)
+	}
+	for rollingBack, want := range map[bool][]string{false: {"whole", "elements", "echo"}, true: {"count", "label"}} {
+		run := Run{Input: `{"address":{}}`, PrivateMembers: []string{"address"}, Effects: map[string]bool{"e": true},
+			Tickets: ticketsFrom("label:done:1 count:done:1"), RollingBack: rollingBack}
+		var private []string
+		for _, ticket := range w.Plan(t.Context(), run).Add {
+			if ticket.Private {
+				private = append(private, ticket.Step)
+			}
+		}
+		if !slices.Equal(private, want) {
+			t.Errorf("the private tickets are those of %v, want %v", private, want)
+		}
+	}
+}

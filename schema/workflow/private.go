@@ -1,0 +1,33 @@
+package workflow
+
+import "slices"
+
+// isPrivate reports whether the payloads of a step may hold personal data of the run's input. A service may echo that data,
+// so it also reaches every step that reads this one's result.
+func (p *planner) isPrivate(s *step) bool {
+	if len(p.run.PrivateMembers) == 0 {
+		return false
+	}
+	if p.private == nil {
+		p.private = map[*step]bool{}
+		for _, other := range p.workflow.steps { // its ancestors come first
+			getsWholeInput := other.payload == nil
+			p.private[other] = getsWholeInput || p.readsPrivate(other, other.each) || p.readsPrivate(other, other.payload)
+		}
+	}
+	return p.private[s]
+}
+
+// undoIsPrivate is isPrivate for a step's undo, which also sees the step's result and element.
+func (p *planner) undoIsPrivate(s *step) bool {
+	return p.isPrivate(s) || p.readsPrivate(s, s.undoPayload)
+}
+
+func (p *planner) readsPrivate(s *step, e *expression) bool {
+	if e == nil {
+		return false
+	}
+	readsMember := func(member string) bool { return e.reads.includes("input", member) }
+	readsResult := func(ancestor *step) bool { return p.private[ancestor] && e.reads.includes("steps", ancestor.Name) }
+	return slices.ContainsFunc(p.run.PrivateMembers, readsMember) || slices.ContainsFunc(s.ancestors, readsResult)
+}

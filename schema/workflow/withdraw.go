@@ -1,0 +1,68 @@
+package workflow
+
+import "slices"
+
+// endWithoutRollback brings every ticket to a known end, and leaves the done steps as they are.
+func (p *planner) endWithoutRollback() {
+	allFinal := p.withdrawUndos()
+	for _, s := range p.workflow.steps {
+		if !p.withdrawStep(s) {
+			allFinal = false
+		}
+	}
+	p.plan.State = Running
+	if allFinal {
+		p.plan.State = Failed
+	}
+}
+
+// withdrawStep is withdraw for the tickets of a step.
+func (p *planner) withdrawStep(s *step) (allFinal bool) {
+	allFinal = true
+	mayAbandon := p.mayAbandon(s)
+	for _, t := range p.tickets[s.Name] {
+		isUnknown := t.Status == InFlight || t.Status == InDoubt
+		if isUnknown && mayAbandon {
+			p.plan.Abandon = append(p.plan.Abandon, t)
+			allFinal = false
+		} else if !p.withdraw(t) {
+			allFinal = false
+		}
+	}
+	return allFinal
+}
+
+// withdrawUndos is withdraw for all undos of the run.
+func (p *planner) withdrawUndos() (allFinal bool) {
+	allFinal = true
+	for _, t := range p.run.Tickets {
+		if t.Undo && !p.withdraw(t) {
+			allFinal = false
+		}
+	}
+	return allFinal
+}
+
+// withdraw discards a ticket that has not happened, and reports whether its outcome is final. A ticket that this plan
+// discards is not final yet, since a relay may claim it first.
+func (p *planner) withdraw(t Ticket) (isFinal bool) {
+	switch t.Status {
+	case Unsent, Parked, Refused:
+		p.plan.Discard = append(p.plan.Discard, t)
+		return false
+	case InDoubt:
+		p.waitForTicket(t)
+		return false
+	}
+	return t.Status != InFlight
+}
+
+// mayAbandon reports whether no outcome of a step can change what is compensated, and its effect asks no operator about a
+// send in doubt. After a restore the outcome also tells whether a lost database can have sent the steps behind it.
+func (p *planner) mayAbandon(s *step) bool {
+	if !s.Optional || s.Undo != "" || !p.run.AtLeastOnce[s.Effect] {
+		return false
+	}
+	hasSuccessor := slices.ContainsFunc(p.workflow.steps, func(other *step) bool { return other.dependsOn(s) })
+	return !p.run.UnplannedInDoubt || !hasSuccessor
+}

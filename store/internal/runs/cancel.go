@@ -1,0 +1,138 @@
+package runs
+
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/outbox"
+)
+
+// This file has the acts that change a run's direction.
+
+// awaitsDecision reports whether a step that can't be undone has stopped the run's rollback.
+func (r Run) awaitsDecision() bool {
+	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
+}
+
+// objectionToCancel keeps a request that is merely repeated from answering a question of the rollback.
+func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
+	doubted := r.doubtedStep()
+	switch {
+	case notSent != "" && notSent != doubted:
+		return "other_step", nil
+	case notSent != "":
+		return "", nil
+	case doubted != "":
+		return "maybe_sent", nil
+	case r.awaitsDecision():
+		return "asks", nil
+	case r.State == workflow.RollingBack && r.held:
+		return "", nil
+	case r.State == workflow.RollingBack:
+		return "rolling_back", nil
+	case r.Cancelled:
+		return "ending", nil
+	}
+	pivot, err := tx.pivotState(r.ID)
+	if err != nil {
+		return "", err
+	}
+	if pivot == atPivot {
+		return "pivot_open", nil
+	}
+	return "", nil
+}
+
+// doubtedStep returns the step whose tickets a rollback can't make, or "". A rollback makes those only of a step that a lost
+// database may have sent.
+func (r Run) doubtedStep() string {
+	causes := []workflow.WaitCause{workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken}
+	cannotPlanStep := slices.Contains(causes, r.WaitsFor) && !r.WaitsUndo
+	if r.State != workflow.RollingBack || !cannotPlanStep {
+		return ""
+	}
+	return r.WaitsStep
+}
+
+const (
+	goOn       = `UPDATE runs SET due = 1, version = version + 1, held = 0, waits_for = ''`
+	byOperator = `, cancelled = 1, order_cancelled = 0`
+
+	sqlContinue  = goOn + ` WHERE id = $1`
+	sqlNotSent   = goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
+	sqlCancel    = goOn + byOperator + `, state = 'rolling_back' WHERE id = $1`
+	sqlEnd       = goOn + byOperator + `, state = 'running' WHERE id = $1`
+	sqlGoForward = goOn + `, cancelled = 0, state = 'running' WHERE id = $1`
+
+	sqlAcknowledge = `UPDATE run_steps SET acknowledged = 1 WHERE run_id = $1 AND undo = 0
+	AND (SELECT ` + outbox.StepHasHappened + ` FROM outbox WHERE outbox.id = run_steps.ticket_id)`
+)
+
+func (tx *Tx) cancel(r Run, notSent string) error {
+	if notSent != "" {
+		return tx.goOn(r, sqlNotSent)
+	}
+	if r.State == workflow.RollingBack { // a restore has held it, and it keeps its cause
+		return tx.goOn(r, sqlContinue)
+	}
+	pivot, err := tx.pivotState(r.ID)
+	if err != nil {
+		return err
+	}
+	if pivot == pastPivot {
+		return tx.goOn(r, sqlEnd)
+	}
+	return tx.goOn(r, sqlAcknowledge, sqlCancel)
+}
+
+func (tx *Tx) resume(r Run) error {
+	switch r.WaitsFor {
+	case workflow.WaitsIrreversible:
+		return tx.goOn(r, sqlAcknowledge, sqlContinue)
+	case workflow.WaitsLatePivot:
+		return tx.goOn(r, sqlGoForward)
+	}
+	return tx.goOn(r, sqlContinue)
+}
+
+// goOn runs an act's statements, and lets the steps that the run has held back meet the gate again.
+func (tx *Tx) goOn(r Run, statements ...string) error {
+	if err := tx.sql.ExecAll(statements, r.ID); err != nil {
+		return err
+	}
+	if !r.held && !r.awaitsDecision() {
+		return nil
+	}
+	tickets, err := TicketsOfRun(tx, r.ID)
+	if err != nil {
+		return err
+	}
+	return outbox.ReleaseSteps(tx.outbox, tickets)
+}
+
+// Neither acknowledges a step or ends the hold after a restore, since no operator has looked at the run.
+const (
+	cancelWithOrder    = `UPDATE runs SET ` + replan + `, order_cancelled = 1`
+	sqlRequestCancel   = cancelWithOrder + ` WHERE id = $1`
+	sqlCancelWithOrder = cancelWithOrder + `, cancelled = 1, state = 'rolling_back' WHERE id = $1`
+
+	// MayBeCancelled selects the rows of runs that CancelWithOrder takes.
+	MayBeCancelled = `runs.state || '' = 'running' AND runs.cancelled = 0 AND runs.order_cancelled = 0`
+)
+
+// CancelWithOrder cancels a run whose order has ended. An order can't be asked to try again, so at a pivot in flight or in
+// doubt the planner keeps the request until the outcome is known. A run past its pivot goes on.
+func CancelWithOrder(tx *Tx, run int64) error {
+	pivot, err := tx.pivotState(run)
+	if err != nil {
+		return err
+	}
+	if pivot == pastPivot {
+		return nil
+	}
+	outbox.MadeDue(tx.outbox)
+	if pivot == atPivot {
+		return tx.sql.Do(sqlRequestCancel, run)
+	}
+	return tx.sql.Do(sqlCancelWithOrder, run)
+}

@@ -1,0 +1,72 @@
+package runs
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// privateInput is a run's input in two parts. Personal data joins the rest for each plan, and is never in a row of outbox.
+type privateInput struct {
+	data string // as Outgoing.Private of the ticket that has started the run; mostly ""
+	rest string // that ticket's payload
+}
+
+func (in privateInput) members() []string {
+	if in.data == "" {
+		return nil
+	}
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal([]byte(in.data), &members) // comanda has written it
+	return slices.Sorted(maps.Keys(members))
+}
+
+// hide takes the personal data out of a message, such as one of jq.
+func (in privateInput) hide(text string) string { return outbox.Outgoing{Private: in.data}.Hide(text) }
+
+// publicPayload is the payload for a step's row of outbox, which pages and receipts show.
+func (d DueRun) publicPayload(t workflow.NewTicket) string {
+	switch {
+	case !t.Private:
+		return t.Payload
+	case t.Payload == d.Run.Input:
+		return d.private.rest
+	}
+	return `{"hidden":"personal data"}`
+}
+
+const sqlAddPrivatePayloads = `INSERT INTO private_payloads (ticket_id, payload)
+	SELECT (SELECT id FROM outbox WHERE idempotency_key = value ->> 0), value ->> 1` + engine.InRows
+
+// addPrivatePayloads follows the insert of the plans' tickets.
+func (tx *Tx) addPrivatePayloads(all []PlannedRun) error {
+	var rows [][]string
+	for _, r := range all {
+		for _, t := range r.Plan.Add {
+			if t.Private {
+				rows = append(rows, []string{r.keyOf(t.Ref), t.Payload})
+			}
+		}
+	}
+	if len(rows) == 0 {
+		return nil
+	}
+	// An insert can move rows to another page, and must leave no copy in the old one.
+	return outbox.Overwriting(tx.outbox, func() error { return tx.sql.ExecRows(sqlAddPrivatePayloads, rows) })
+}
+
+// By outbox_order_id. A result that is gone counts as missing, so no late undo takes it for null.
+const (
+	isPrivateStep          = `ticket_id IN (SELECT id FROM outbox WHERE aggregate_id = $1 AND ` + outbox.HasPrivatePayload + `)`
+	sqlDropPrivateResults  = `UPDATE run_steps SET result = NULL, element = '' WHERE ` + isPrivateStep
+	sqlDropPrivatePayloads = `DELETE FROM private_payloads WHERE ` + isPrivateStep
+)
+
+// DropPrivateData deletes the payloads, elements and results that may hold personal data, in the ended runs of an aggregate.
+func DropPrivateData(tx *Tx, aggregate string) error {
+	return tx.sql.ExecAll([]string{sqlDropPrivateResults, sqlDropPrivatePayloads}, aggregate)
+}
