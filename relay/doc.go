@@ -172,13 +172,15 @@
 // only if the same lookup finds the newest effect known to be done before that grace. One ticket is sent anew twelve times at
 // most, and gets five new keys at most. After that it goes to review.
 //
-// A refused repeat leaves the outcome unknown, because the first request may have worked. Retrying a dead ticket confirms that
+// A refused repeat leaves the outcome unknown, because the first request may have worked. lane_rejection.go has the
+// exception for a service that stores rejections (TestWhichRejectionEndsADoubt). Retrying a dead ticket confirms that
 // nothing was refunded, and so allows a new key. If the very first send gets a stored success (Idempotent-Replayed), a person
 // must check whose refund that is.
 //
 // A Go function (handlers/app/funcs.go) is a real target at the address store.InCode, so it has a lane, attempts and presumed
 // sends. Its error is an unknown send. It is called again whatever the key's age, until RetryBudget calls have failed or
-// never ended, and its refusal closes them. A call that asks for a later one, or reports an outage, is not counted.
+// never ended, and its refusal closes them; that of a step only with RemembersRefusals. A call that asks for a later one,
+// or reports an outage, is not counted.
 //
 // # Failures and probes
 //
