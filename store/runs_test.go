@@ -26,23 +26,36 @@ var packAndShip = workflow.Definition{Name: "flow", Steps: []workflow.Step{
 	{Name: "ship", Effect: "ship", After: []string{"pack"}, Payload: ".steps.pack"},
 }}
 
-func startFlow(t *testing.T, input string) flow {
+func startFlow(t *testing.T, input string) flow { return startFlowOf(t, packAndShip, input) }
+
+func startFlowOf(t *testing.T, d workflow.Definition, input string) flow {
+	f := newFlow(t, d)
+	update(t, f.db, func(tx *Tx) error {
+		_, err := tx.InsertTickets(NewTicket{OrderID: "ana", EffectType: "flow", Payload: input, Key: "flow:1"})
+		return err
+	})
+	f.start()
+	return f
+}
+
+// newFlow has no run yet.
+func newFlow(t *testing.T, d workflow.Definition) flow {
 	f := flow{T: t, db: open(t, migratedPath(t), Options{})}
-	f.compiled, _ = workflow.Compile(packAndShip)
+	f.compiled, _ = workflow.Compile(d)
 	update(t, f.db, func(tx *Tx) error {
 		if _, err := tx.MakeReal([]TargetAddress{{Name: "pack", URL: gate}, {Name: "unpack", URL: gate}, {Name: "ship", URL: gate}}, "test"); err != nil {
 			return err
 		}
-		if err := tx.SetWorkflows([]workflow.Definition{packAndShip}, "test"); err != nil {
-			return err
-		}
-		_, err := tx.InsertTickets(NewTicket{OrderID: "ana", EffectType: "flow", Payload: input, Key: "flow:1"})
-		return err
+		return tx.SetWorkflows([]workflow.Definition{d}, "test")
 	})
+	return f
+}
+
+// start starts the run of the workflow's next ticket.
+func (f *flow) start() {
 	c := f.claim("flow", InWorkflow, 1)
 	f.id = c.Tickets[0].ID
-	update(t, f.db, func(tx *Tx) error { _, err := tx.StartRuns(c.Token, "flow", c.Tickets); return err })
-	return f
+	update(f, f.db, func(tx *Tx) error { _, err := tx.StartRuns(c.Token, "flow", c.Tickets); return err })
 }
 
 func (f flow) claim(name, address string, limit int) Claim {

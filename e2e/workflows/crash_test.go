@@ -18,7 +18,18 @@ func TestCheckoutSurvivesEveryCrash(t *testing.T) {
 	})
 }
 
-// A crash around the refused request leaves that step in doubt, so a person must end it.
+func TestRememberedRejectionSurvivesEveryCrash(t *testing.T) {
+	testrun.Slow(t, "a crash at every point")
+	t.Parallel()
+	comandatest.CrashAtEveryPoint(t, func(t *testing.T, open func(comandatest.Options) *comandatest.Box) {
+		sc := openScene(t, setup{others: asRememberingFunc}, open)
+		sc.will("charge", refuses, refuses, refuses)
+		sc.begin()
+		sc.ends("rolled_back", "reserve free")
+	})
+}
+
+// Without that setting, a crash around the refused request leaves that step in doubt, so a person must end it.
 func TestRollbackSurvivesEveryCrash(t *testing.T) {
 	testrun.Slow(t, "a crash at every point")
 	t.Parallel()

@@ -8,7 +8,7 @@ import (
 	"comanda/schema/workflow"
 )
 
-// A refusal says nothing about an earlier send, whatever the effect's mode. Here that send has charged the card.
+// Without remembers-refusals, a refusal says nothing about an earlier send, whatever the effect's mode. Here that send has charged the card.
 func TestRefusalAfterADoubtCompensatesNothing(t *testing.T) {
 	t.Parallel()
 	for name, settings := range map[string]string{"function": asFunc, "at-least-once function": asAtLeastOnceFunc, "at-least-once": atLeastOnce, "exactly-once": ""} {

@@ -43,6 +43,9 @@ const (
 	honoursNoKeys = `key-ttl = "0s"`
 	hasLookup     = `lookup-url = "https://services.example/lookup?key={key}"`
 
+	remembersRefusals = `remembers-refusals = true`
+
+	asRememberingFunc = "a function that remembers refusals"
 	asFunc            = "a function"
 	asAtLeastOnceFunc = "an at-least-once function"
 	leftOut           = "left out"
@@ -99,7 +102,8 @@ func (sc *scene) options(s setup) comandatest.Options {
 		case asAtLeastOnceFunc:
 			f.Delivery = app.AtLeastOnce
 			opt.Funcs = append(opt.Funcs, f)
-		case asFunc:
+		case asFunc, asRememberingFunc:
+			f.RemembersRefusals = settings == asRememberingFunc
 			opt.Funcs = append(opt.Funcs, f)
 		default:
 			opt.Settings += fmt.Sprintf("\n[effect.%s]\nurl = 'https://services.example/%[1]s'\nverbatim = true\nretry-budget = 3\n%s\n", name, settings)

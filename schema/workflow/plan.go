@@ -80,6 +80,8 @@ func (p *planner) goForward(ctx context.Context) {
 	for _, s := range p.workflow.steps {
 		if p.isReady(s) {
 			p.start(ctx, s)
+		} else if p.isPrivate(s) {
+			p.rebuild(ctx, s)
 		}
 		for _, t := range p.tickets[s.Name] {
 			switch {

@@ -1,6 +1,9 @@
 package workflow
 
-import "slices"
+import (
+	"context"
+	"slices"
+)
 
 // isPrivate reports whether the payloads of a step may hold personal data of the run's input. A service may echo that data,
 // so it also reaches every step that reads this one's result.
@@ -30,4 +33,23 @@ func (p *planner) readsPrivate(s *step, e *expression) bool {
 	readsMember := func(member string) bool { return e.reads.includes("input", member) }
 	readsResult := func(ancestor *step) bool { return p.private[ancestor] && e.reads.includes("steps", ancestor.Name) }
 	return slices.ContainsFunc(p.run.PrivateMembers, readsMember) || slices.ContainsFunc(s.ancestors, readsResult)
+}
+
+// rebuild gives the unsent tickets of a step the current personal data, since a buyer may correct an address during a delay.
+// The elements of a step are fixed, so one that takes them from such data keeps its payloads.
+func (p *planner) rebuild(ctx context.Context, s *step) {
+	isUnsent := func(t Ticket) bool { return t.Status == Unsent || t.Status == Parked }
+	tickets := p.tickets[s.Name]
+	if !slices.ContainsFunc(tickets, isUnsent) || p.readsPrivate(s, s.each) {
+		return
+	}
+	rebuilt, _, _ := p.ticketsOf(ctx, s)
+	if len(rebuilt) != len(tickets) { // an expression fails or decides otherwise now
+		return
+	}
+	for i, t := range tickets {
+		if isUnsent(t) {
+			p.plan.Rebuild = append(p.plan.Rebuild, rebuilt[i])
+		}
+	}
 }

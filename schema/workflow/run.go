@@ -9,7 +9,7 @@ type Run struct {
 	Effects map[string]bool // those that are set up
 	// AtLeastOnce has the effects with that delivery mode.
 	AtLeastOnce map[string]bool
-	// PrivateMembers names the members of Input that are personal data. See NewTicket.Private.
+	// PrivateMembers names the members of Input that are personal data. Only those can change. See NewTicket.Private.
 	PrivateMembers []string
 	// CheckPayload returns why an effect would refuse a payload. nil accepts all.
 	CheckPayload func(effect, payload string) error
@@ -85,7 +85,8 @@ type Plan struct {
 	Incomplete bool   // a person has discarded an undo
 
 	Add     []NewTicket
-	Pass    []Ticket // steps that are Skipped or Empty
+	Rebuild []NewTicket // private tickets that exist, with their current payloads
+	Pass    []Ticket    // steps that are Skipped or Empty
 	Discard []Ticket
 	Abandon []Ticket // to be discarded although they may have happened
 	Wait    Wait     // the zero value unless a person is needed

@@ -181,7 +181,7 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 	if added < len(tickets) {
 		return ErrStepKeyTaken
 	}
-	if err := tx.addPrivatePayloads(all); err != nil {
+	if err := tx.setPrivatePayloads(all); err != nil {
 		return err
 	}
 	return tx.sql.ExecRows(sqlAddSteps, rows)

@@ -39,14 +39,16 @@ func (d DueRun) publicPayload(t workflow.NewTicket) string {
 	return `{"hidden":"personal data"}`
 }
 
-const sqlAddPrivatePayloads = `INSERT INTO private_payloads (ticket_id, payload)
-	SELECT (SELECT id FROM outbox WHERE idempotency_key = value ->> 0), value ->> 1` + engine.InRows
+// A request that is frozen stays as it is, whatever happens to its payload.
+const sqlSetPrivatePayloads = `INSERT INTO private_payloads (ticket_id, payload)
+	SELECT (SELECT id FROM outbox WHERE idempotency_key = value ->> 0), value ->> 1` + engine.InRows + `
+	ON CONFLICT (ticket_id) DO UPDATE SET payload = excluded.payload WHERE private_payloads.payload <> excluded.payload`
 
-// addPrivatePayloads follows the insert of the plans' tickets.
-func (tx *Tx) addPrivatePayloads(all []PlannedRun) error {
+// setPrivatePayloads follows the insert of the plans' tickets.
+func (tx *Tx) setPrivatePayloads(all []PlannedRun) error {
 	var rows [][]string
 	for _, r := range all {
-		for _, t := range r.Plan.Add {
+		for _, t := range slices.Concat(r.Plan.Add, r.Plan.Rebuild) {
 			if t.Private {
 				rows = append(rows, []string{r.keyOf(t.Ref), t.Payload})
 			}
@@ -55,8 +57,17 @@ func (tx *Tx) addPrivatePayloads(all []PlannedRun) error {
 	if len(rows) == 0 {
 		return nil
 	}
-	// An insert can move rows to another page, and must leave no copy in the old one.
-	return outbox.Overwriting(tx.outbox, func() error { return tx.sql.ExecRows(sqlAddPrivatePayloads, rows) })
+	// A row that is replaced or moved must leave no copy in the file.
+	return outbox.Overwriting(tx.outbox, func() error { return tx.sql.ExecRows(sqlSetPrivatePayloads, rows) })
+}
+
+// By outbox_order_id.
+const sqlReplanAggregate = `UPDATE runs SET due = 1, version = version + 1 WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $1) AND state || '' = 'running'`
+
+// PrivateDataChanged has the runs of an aggregate rebuild their unsent steps.
+func PrivateDataChanged(tx *Tx, aggregate string) error {
+	outbox.MadeDue(tx.outbox)
+	return tx.sql.Do(sqlReplanAggregate, aggregate)
 }
 
 // By outbox_order_id. A result that is gone counts as missing, so no late undo takes it for null.

@@ -69,6 +69,12 @@ func (tx *Tx) NoteDetails(orderID string, d Details) error {
 	if !isNew { // a change that was made and undone before this word may still arrive
 		return tx.sql.Do(sqlDateDetails, orderID, d.At)
 	}
+	hasOtherBuyer := d.Buyer != "" && d.Buyer != h.buyer
+	if hasOtherBuyer && h.version > 0 {
+		if err := runs.PrivateDataChanged(runs.In(tx.outboxTx), orderID); err != nil {
+			return err
+		}
+	}
 	if d.Buyer != "" {
 		h.buyerDigest = digestOf(d.Buyer)
 	}

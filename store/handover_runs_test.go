@@ -1,0 +1,139 @@
+package store
+
+import (
+	"strings"
+	"testing"
+
+	"comanda/schema/book"
+	"comanda/schema/workflow"
+	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/internal/shop/shoptest"
+)
+
+// orderFlow is a flow that a rule starts for an order.
+type orderFlow struct {
+	flow
+	order string
+}
+
+func acceptOrder(t *testing.T, order string, rules ...Rule) orderFlow {
+	d := workflow.Definition{Name: "flow", Steps: []workflow.Step{
+		{Name: "pack", Effect: "pack", Undo: "unpack"},
+		{Name: "ship", Effect: "ship", After: []string{"pack"}, Payload: `{to: .input.street}`},
+	}}
+	f := orderFlow{flow: newFlow(t, d), order: order}
+	update(t, f.db, func(tx *Tx) error {
+		if _, err := tx.SetRules(rules, "test"); err != nil {
+			return err
+		}
+		_, err := tx.Record(shoptest.DecisionOf(shoptest.Pesos(order, "C", "5.00"), "A"))
+		return err
+	})
+	f.moveTo("Tinoco")
+	return f
+}
+
+var onAccepted = Rule{On: "order.accepted", Ticket: "flow"}
+
+func (f orderFlow) moveTo(street string) {
+	details := Details{Source: "shop", Sale: `{"line_items":[]}`, Buyer: `{"street":"` + street + `"}`}
+	update(f, f.db, func(tx *Tx) error { return tx.NoteDetails(f.order, details) })
+}
+
+func (f orderFlow) shopSays(word book.Says) {
+	update(f, f.db, func(tx *Tx) error { return tx.Remark(f.order, book.Remark{Says: word}) })
+}
+
+// send takes an effect's next ticket through the order's gate to a service that echoes it, with a plan before and after.
+func (f orderFlow) send(effect string) Ticket {
+	f.planAll()
+	c := f.claim(effect, gate, 1)
+	ticket := c.Tickets[0]
+	why := view(f, f.db, func(tx *Tx) (Why, error) { return tx.AskGate(ticket) })
+	if why == (Why{}) {
+		ticket.Payload = view(f, f.db, func(tx *Tx) (Outgoing, error) { return tx.Outgoing(ticket.ID, effect) }).Payload
+		f.succeed(ticket)
+	} else {
+		update(f, f.db, func(tx *Tx) error {
+			_, err := tx.StopFor(c.Token, ticket, why)
+			return err
+		})
+	}
+	f.planAll()
+	return ticket
+}
+
+func TestOrdersEndCancelsItsRun(t *testing.T) {
+	f := acceptOrder(t, "H", onAccepted)
+	f.start()
+	f.send("pack")
+	f.shopSays(book.Cancelled)
+	f.send("unpack")
+	f.is("cancelled pack:done unpack:done ship:discarded")
+}
+
+func TestRunOfAnOrderThatHasEnded(t *testing.T) {
+	f := acceptOrder(t, "H", onAccepted, Rule{On: "order.cancelled", Ticket: "flow"})
+	f.shopSays(book.Cancelled)
+	f.start()
+	f.planAll()
+	f.is("cancelled")
+
+	f.start() // that of order.cancelled
+	f.shopSays(book.OnHold)
+	f.send("pack")
+	f.send("ship")
+	f.is("completed pack:done ship:done")
+}
+
+func TestStepsMeetTheGateOfTheirOrder(t *testing.T) {
+	confirmed := func(order string) orderFlow {
+		f := acceptOrder(t, order, onAccepted)
+		f.start()
+		f.shopSays(book.OnHold)
+		stopped := f.send("pack")
+		f.is("running pack:parked")
+		update(t, f.db, func(tx *Tx) error {
+			_, err := tx.Act(stopped.ID, TicketAct{Do: ActRetry, SendAgain: true, Who: "ana"})
+			return err
+		})
+		f.send("pack")
+		return f
+	}
+	f := confirmed(strings.Repeat("H", 80)) // the keys of its steps are hashed
+	f.send("ship")
+	f.is("completed pack:done ship:done")
+
+	f = confirmed("H")
+	f.shopSays(book.OffHold)
+	f.shopSays(book.OnHold)
+	f.send("ship")
+	f.is("running pack:done ship:parked")
+}
+
+func TestRunKeepsItsBuyerApart(t *testing.T) {
+	f := acceptOrder(t, "H", onAccepted)
+	dropAddresses := func() {
+		update(t, f.db, func(tx *Tx) error {
+			_, err := tx.DropAddresses("shop", tx.Now()+1, 10)
+			return err
+		})
+	}
+	f.start()
+	dropAddresses() // the run still needs it
+	sent := f.send("pack").Payload
+	if !strings.HasPrefix(sent, `{"street":"Tinoco","`) {
+		t.Errorf("the first step got %s", sent)
+	}
+	f.moveTo("Tinoco 2")
+	sent = f.send("ship").Payload
+	if sent != `{"to":"Tinoco 2"}` {
+		t.Errorf("the step that was planned before the correction got %s", sent)
+	}
+	outboxtest.WantNumber(t, f.db, 0, `SELECT count(*) FROM outbox WHERE payload LIKE '%Tinoco%'`)
+
+	const copies = `SELECT (SELECT count(*) FROM private_payloads) + (SELECT count(result) FROM run_steps)`
+	outboxtest.WantNumber(t, f.db, 4, copies)
+	dropAddresses()
+	outboxtest.WantNumber(t, f.db, 0, copies)
+}
