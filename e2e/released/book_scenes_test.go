@@ -7,8 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"time"
-
-	"comanda/e2e/internal/e2etest"
 )
 
 // kioskSettings add a shop whose records have dates, or which tells only the sum of an order's refunds.
@@ -48,7 +46,7 @@ func (s *oldShop) sold(order string, parts ...int) {
 
 func (s *oldShop) statement(order string) fields {
 	s.t.Helper()
-	return s.object(e2etest.Fetched(s.t, s.server, "/api/orders/"+url.PathEscape(order)+"/statement"))
+	return s.get("/api/orders/" + url.PathEscape(order) + "/statement")
 }
 
 // onMoney is a person's act on an order's money.

@@ -30,6 +30,8 @@ type bookRelease struct {
 	settings string
 	trade    func(*oldShop) // makes the data, and leaves the server running
 	inFlight bool           // a relay would send its tickets at once, so responses are compared without one
+	hasStaff bool           // it has users with PINs, and a printer
+	hasRuns  bool           // it has unfinished workflow runs, and a periodic entry
 
 	undoubted []string                      // the orders that `upgrade --check` lists
 	corrected func(bookAnswers) bookAnswers // nil if today's responses are the released ones
@@ -42,6 +44,10 @@ var bookReleases = []bookRelease{
 		undoubted: undoubted, corrected: bookAnswers.corrected, check: (*oldShop).onlyOverpaidIsWrong,
 	},
 	{commit: "a269e49b", settings: profitSettings, trade: (*oldShop).tradeForProfit, inFlight: true, check: (*oldShop).checkProfitShop},
+	{
+		commit: "6acd0954", settings: profitSettings + workflowSettings(), trade: (*oldShop).tradeWithWorkflows,
+		inFlight: true, hasStaff: true, hasRuns: true, check: (*oldShop).checkWorkflowShop,
+	},
 }
 
 // The recordings of each such release.
@@ -86,6 +92,11 @@ type bookAnswers struct {
 	DayBefore  fields            // its report
 	Till       fields            // its sales
 	Articles   fields            // not recorded of 93c415e8
+
+	// Recorded since 6acd0954.
+	Staff         fields
+	Runs          runAnswers
+	LaterRequests []string // with which the released program went on to finish the runs
 }
 
 // Today's program says of the money in the released file what the released one said, but for the corrections.
@@ -272,11 +283,12 @@ func (r bookRelease) shop(t *testing.T, answers string) (s *oldShop, was bookAns
 	s = newOldShop(t, shoptest.OnFile(t, e2etest.BuiltProgram(t)), was.Vendors)
 	s.settings = r.settings
 	s.noRelay = r.inFlight
+	s.hasStaff = r.hasStaff
 	return s, was
 }
 
-// record has the released program keep the shop's books, and saves its answers.
-func (r bookRelease) record(t *testing.T, p *prove.Proof, answers string) *oldShop {
+// record has the released program keep the shop's books, and saves its answers. saveData runs while the server is stopped.
+func (r bookRelease) record(t *testing.T, p *prove.Proof, answers string, saveData func(*oldShop)) {
 	t.Helper()
 	s := newOldShop(t, p, &oldVendors{Orders: map[string]fields{}})
 	s.settings = r.settings
@@ -286,9 +298,21 @@ func (r bookRelease) record(t *testing.T, p *prove.Proof, answers string) *oldSh
 	was := s.bookAnswers(day)
 	dropRelativeToNow(was.Report)
 	dropRelativeToNow(was.DayBefore)
-	pack(t, must(json.MarshalIndent(was, "", " "))(t), r.path(t, answers))
+	if r.hasStaff {
+		was.Staff = s.staffAnswers()
+	}
+	if r.hasRuns {
+		was.Runs = s.runAnswers()
+	}
 	s.close()
-	return s
+	saveData(s)
+	if r.hasRuns {
+		done := slices.Clone(s.vendors.Steps.Done)
+		was.LaterRequests = s.finishRuns()
+		s.close()
+		s.vendors.Steps.Done = done // the service is recorded as it stood when the data was saved
+	}
+	pack(t, must(json.MarshalIndent(was, "", " "))(t), r.path(t, answers))
 }
 
 // dropRelativeToNow removes the figures of a report that depend on the day on which it is read.
@@ -306,20 +330,22 @@ func dropRelativeToNow(report fields) {
 
 func (r bookRelease) recordFile(t *testing.T) {
 	t.Helper()
-	s := r.record(t, shoptest.OnFile(t, *released), bookFileAnswers)
-	pack(t, must(os.ReadFile(s.File))(t), r.path(t, bookFile))
-	backup, key := filepath.Join(s.Dir, "shop.tar.age"), filepath.Join(s.Dir, "key")
-	s.run("backup", "--whole", backup, "--new-key", key)
-	s.write(r.path(t, bookBackup), string(must(os.ReadFile(backup))(t)))
-	s.write(r.path(t, bookBackupKey), string(must(os.ReadFile(key))(t)))
+	r.record(t, shoptest.OnFile(t, *released), bookFileAnswers, func(s *oldShop) {
+		pack(t, must(os.ReadFile(s.File))(t), r.path(t, bookFile))
+		backup, key := filepath.Join(s.Dir, "shop.tar.age"), filepath.Join(s.Dir, "key")
+		s.run("backup", "--whole", backup, "--new-key", key)
+		s.write(r.path(t, bookBackup), string(must(os.ReadFile(backup))(t)))
+		s.write(r.path(t, bookBackupKey), string(must(os.ReadFile(key))(t)))
+	})
 }
 
 func (r bookRelease) recordDump(t *testing.T) {
 	t.Helper()
-	s := r.record(t, shoptest.OnURL(t, *released, pgtest.Server(t).URL()), bookServerAnswers)
-	dump := filepath.Join(s.Dir, "shop.dump")
-	runPostgres(t, "pg_dump", "--format=custom", "--compress=0", "--file", dump, s.File)
-	pack(t, must(os.ReadFile(dump))(t), r.path(t, bookDump))
+	r.record(t, shoptest.OnURL(t, *released, pgtest.Server(t).URL()), bookServerAnswers, func(s *oldShop) {
+		dump := filepath.Join(s.Dir, "shop.dump")
+		runPostgres(t, "pg_dump", "--format=custom", "--compress=0", "--file", dump, s.File)
+		pack(t, must(os.ReadFile(dump))(t), r.path(t, bookDump))
+	})
 }
 
 // runPostgres runs one of PostgreSQL's own programs.
@@ -343,8 +369,8 @@ func (s *oldShop) bookAnswers(day string) bookAnswers {
 	a.History["ANA"] = s.run("credit", "history", "ANA")
 	dayBefore := must(time.Parse(time.DateOnly, day))(s.t).AddDate(0, 0, -1).Format(time.DateOnly)
 	a.DayBefore = s.object([]byte(s.run("report", "day", dayBefore, "--json")))
-	a.Till = s.object(e2etest.Fetched(s.t, s.server, "/api/till/journal?kind=sale"))
-	a.Articles = s.object(e2etest.Fetched(s.t, s.server, "/api/articles"))
+	a.Till = s.get("/api/till/journal?kind=sale")
+	a.Articles = s.get("/api/articles")
 	return a
 }
 

@@ -36,6 +36,7 @@ var releases = []struct {
 	{"e952c3b", "testdata/e952c3b/face.txt", shopFace},
 	{"93c415e8", "testdata/93c415e8/face.txt", bookFace},
 	{"a269e49b", "testdata/a269e49b/face.txt", profitFace},
+	{"6acd0954", "testdata/6acd0954/face.txt", workflowFace},
 }
 
 // widened turns the lines of a released face into today's, where something that was required has become optional.

@@ -87,7 +87,7 @@ func (s *oldShop) object(text []byte) (f fields) {
 
 func (s *oldShop) refunds(order string) fields {
 	s.t.Helper()
-	return s.object(e2etest.Fetched(s.t, s.server, "/api/orders/"+url.PathEscape(order)+"/refunds"))
+	return s.get("/api/orders/" + url.PathEscape(order) + "/refunds")
 }
 
 var unfinished = regexp.MustCompile(`(?m)^verdict\W+(not finished|needs a person)`)
@@ -114,7 +114,7 @@ func (s *oldShop) standing(day string) oldAnswers {
 	for order := range strings.SplitSeq(s.ask(`SELECT order_id FROM orders`), "\n") {
 		a.Refunds[order] = s.refunds(order)
 	}
-	for _, sale := range s.object(e2etest.Fetched(s.t, s.server, "/api/sales?limit=500"))["items"].([]any) {
+	for _, sale := range s.get("/api/sales?limit=500")["items"].([]any) {
 		a.Notices = append(a.Notices, sale.(fields)["order_id"].(string))
 	}
 	slices.Sort(a.Notices)

@@ -45,7 +45,14 @@ func (s *oldShop) finishInFlight(was bookAnswers) {
 	s.wantEffects(effectsBeforeKill)
 	s.wantRows(sqlMugsInStock, "84")
 	s.close()
+	s.openWithRelay()
+	e2etest.Await(s.t, s.File, `SELECT idempotency_key, detail FROM outbox WHERE status IN ('pending', 'processing')`, harness.NoRow)
+	s.wantRows(`SELECT idempotency_key, status, detail FROM outbox WHERE status <> 'done'`, harness.NoRow)
+	s.wantRows(sqlMugsInStock, "80") // five have left, and one has come back
+}
 
+// openWithRelay starts a server that sends the recorded tickets.
+func (s *oldShop) openWithRelay() {
 	// A real vendor keeps its address, but these get a new port in each run. A send to another address would go to review.
 	s.execute(`UPDATE attempts SET address = replace(address, $1, $2)`, s.vendors.RecordedURL, s.vendors.url)
 	s.execute(`UPDATE epochs SET addresses = replace(addresses, $1, $2)`, s.vendors.RecordedURL, s.vendors.url)
@@ -54,9 +61,6 @@ func (s *oldShop) finishInFlight(was bookAnswers) {
 	if s.restored {
 		s.run("restore", "--caught-up")
 	}
-	e2etest.Await(s.t, s.File, `SELECT idempotency_key, detail FROM outbox WHERE status IN ('pending', 'processing')`, harness.NoRow)
-	s.wantRows(`SELECT idempotency_key, status, detail FROM outbox WHERE status <> 'done'`, harness.NoRow)
-	s.wantRows(sqlMugsInStock, "80") // five have left, and one has come back
 }
 
 func (s *oldShop) repeatPruned(was bookAnswers) {

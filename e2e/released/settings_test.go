@@ -84,7 +84,7 @@ func profitFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
 	}
 	s.till("ORD-3", "CUS-3", fields{"line_items": []harness.Line{{SKU: "UNKNOWN", Quantity: 1}}})
 	return slices.Concat(face, settingFace(t, p.Exe, profitTables), jsonFace(t, p, profitJSON), exitFace(t, p, server, profitExitCodes),
-		pageFace(t, server, profitBookmarks), reportTableFace(t, p))
+		pageFace(t, server, profitBookmarks), reportTableFace(t, p, profitReports))
 }
 
 var profitTables = []string{
@@ -105,10 +105,12 @@ var profitBookmarks = []string{
 	"/reports", "/reports/articles", "/reports/cashiers", "/reports/debts", "/articles/prices", "/settings/stock", "/technical", "/manual/effects",
 }
 
+var profitReports = []string{"sales", "articles", "departments", "cashiers", "cashier_days", "exceptions", "debts"}
+
 // reportTableFace are the columns of the reports' CSV tables.
-func reportTableFace(t *testing.T, p *prove.Proof) (face []string) {
+func reportTableFace(t *testing.T, p *prove.Proof, tables []string) (face []string) {
 	t.Helper()
-	for _, table := range []string{"sales", "articles", "departments", "cashiers", "cashier_days", "exceptions", "debts"} {
+	for _, table := range tables {
 		out, errs, code := e2etest.Run(t, nil, p.Exe, "report", "day", "--table", table, "--db", p.File)
 		if code != 0 {
 			t.Errorf("the table %s exits with %d: %s", table, code, errs)

@@ -5,6 +5,7 @@ package released
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -29,6 +30,7 @@ type oldShop struct {
 	settings string // all but those of the gateway
 	noRelay  bool   // the server sends no tickets
 	restored bool   // the database is an adopted copy
+	hasStaff bool   // every request needs a login
 }
 
 // oldMachine lets every machine open the shop's file.
@@ -96,6 +98,9 @@ func (s *oldShop) open(gateway string) {
 		flags = append(flags, "--no-relay")
 	}
 	s.server = must(s.Serve("", flags...))(s.t)
+	if s.hasStaff {
+		s.logIn()
+	}
 }
 
 func (s *oldShop) close() {
@@ -131,6 +136,17 @@ func (s *oldShop) calm() {
 	}
 	e2etest.Await(s.t, s.File, `SELECT (SELECT count(*) FROM deliveries WHERE state = 'waiting') + (SELECT count(*) FROM outbox WHERE status = 'processing'
 		OR status = 'pending' AND accepted_at IS NULL AND NOT EXISTS (SELECT 1 FROM targets WHERE paused IS NOT NULL AND effect_type LIKE '%' || name || '%'))`, "0")
+}
+
+func (s *oldShop) get(path string) fields {
+	s.t.Helper()
+	res := must(s.Client.HTTP.Get(s.server.URL + path))(s.t)
+	defer res.Body.Close()
+	body := must(io.ReadAll(res.Body))(s.t)
+	if res.StatusCode != http.StatusOK {
+		s.t.Fatalf("GET %s: %d %s", path, res.StatusCode, body)
+	}
+	return s.object(body)
 }
 
 func (s *oldShop) post(path string, body fields) {

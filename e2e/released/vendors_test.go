@@ -28,6 +28,7 @@ type oldVendors struct {
 	Refunds []fields          // at the gateway, oldest first
 	Orders  map[string]fields // as the web shops last told them, by comanda's id
 	Mails   []fields          // the requests that an application's service has carried out
+	Steps   stepService
 
 	RecordedURL string // where the released program reached them
 
@@ -60,6 +61,8 @@ func (v *oldVendors) open(t testing.TB) {
 			_ = json.NewEncoder(w).Encode(body) // the client may be gone
 		})
 	}
+	routes.HandleFunc("POST /steps/", v.Steps.post)
+	routes.HandleFunc("GET /steps", v.Steps.find)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost && v.hang.Load() {
 			routes.ServeHTTP(httptest.NewRecorder(), r)
