@@ -51,7 +51,7 @@ func (a answered) runs() {
 	a.do("GET", "/api/tickets/5", "", 200).wants(200, `"run_id":1`)
 
 	const supplied = `{"step":"reserve","result":null}`
-	for do, body := range map[string]string{"cancel": "", "continue": "", "refresh": "", "supply": supplied} {
+	for do, body := range map[string]string{"cancel": "", "continue": "", "end": "", "refresh": "", "supply": supplied} {
 		a.do("POST", "/api/runs/99/"+do, body, 404)
 		a.do("POST", "/api/runs/4/"+do, body, 409).wants(409, `"state":"not_started"`)
 		a.do("POST", "/api/runs/1/"+do, `{"force":true}`, 400)
@@ -90,4 +90,10 @@ func (a answered) runs() {
 	r.exec(`UPDATE runs SET waits_for = 'expression', waits_step = 'reserve', unplanned_in_doubt = 1 WHERE id = 3`)
 	a.do("POST", "/api/runs/3/cancel", "", 409).wants(409, "may have sent")
 	a.do("POST", "/api/runs/3/cancel", notSent, 200)
+
+	for cause, advice := range map[string]string{"irreversible": "goes on with the rollback", "late_pivot": "goes forward"} {
+		r.exec(`UPDATE runs SET state = 'rolling_back', waits_step = 'reserve', waits_for = '` + cause + `' WHERE id = 1`)
+		a.do("GET", "/api/runs/1", "", 200).wants(200, advice, "comanda runs end 1", `"offers":["continue","end"]`)
+		a.do("POST", "/api/runs/1/end", "", 200).wants(200, "ending without a rollback", `"rolled_back":0`, `"outcome":"stays"`)
+	}
 }

@@ -21,7 +21,7 @@ func sampleCheckout() app.Workflow {
 			Undo: "stock.free", UndoPayload: `{ reservation: .result.id }`},
 		{Name: "charge", Effect: "card.charge", After: []string{"reserve"}, Payload: `{ card: .input.card, amount: "360.00", reservation: .steps.reserve.id }`,
 			Undo: "card.void", UndoPayload: `{ charge: .result.id }`},
-		{Name: "ship", Effect: "parcel.ship", After: []string{"charge"}, Payload: `{ reservation: .steps.reserve.id }`},
+		{Name: "ship", Effect: "parcel.ship", After: []string{"charge"}, Payload: `{ reservation: .steps.reserve.id }`, Pivot: true},
 		{Name: "receipt", Effect: "receipt.send", After: []string{"charge"}, Payload: `{ charge: .steps.charge.id }`, Optional: true},
 	}}
 }
@@ -31,7 +31,7 @@ func checkoutEffects() []app.Func {
 	return []app.Func{
 		{Type: "stock.reserve", Call: sampleService("reservation")},
 		{Type: "stock.free", Call: sampleService("release")},
-		{Type: "card.charge", Call: chargeSampleCard},
+		{Type: "card.charge", Call: chargeSampleCard, RemembersRefusals: true}, // a key has one card, so it always gets the same response
 		{Type: "card.void", Call: sampleService("void")},
 		{Type: "parcel.ship", Call: sampleService("parcel")},
 		{Type: "receipt.send", Call: sampleService("mail")},

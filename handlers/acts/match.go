@@ -63,7 +63,7 @@ func (m Match) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	if err := m.previewReleases(ctx, db, &r); err != nil {
+	if err := m.previewConsequences(ctx, db, &r); err != nil {
 		return Report{}, err
 	}
 	covered.count, covered.digest = len(r.Tickets), m.digest(r.Tickets)

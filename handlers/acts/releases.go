@@ -39,13 +39,18 @@ func (a Act) releasedBy(tx *store.Tx, ids ...int64) ([]Released, error) {
 	})
 }
 
-// previewReleases fills in r.Releases for all of r.Tickets together: two tickets may release one that neither does alone.
-func (a Act) previewReleases(ctx context.Context, db *store.DB, r *Report) error {
+// previewConsequences fills in r.Releases and r.Compensation for all of r.Tickets together: two tickets may release one
+// that neither does alone, or be steps of one run.
+func (a Act) previewConsequences(ctx context.Context, db *store.DB, r *Report) error {
 	if !a.endsTickets() {
 		return nil
 	}
 	return db.View(ctx, func(tx *store.Tx) (err error) {
 		r.Releases, err = a.releasedBy(tx, r.ids()...)
+		if err != nil {
+			return err
+		}
+		r.Compensation, err = a.compensationOf(tx, r.Tickets)
 		return err
 	})
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/bojanz/currency"
 
+	"comanda/handlers/internal/compensation"
 	"comanda/handlers/internal/ticketact"
 	"comanda/store"
 )
@@ -62,6 +63,9 @@ type Report struct {
 	Refused []One  `json:"refused"` // those whose state does not allow it
 
 	Releases []Released `json:"releases,omitempty"` // the tickets that waited behind those which the act ends
+
+	// Compensation is what a discard does to runs. A preview has it, and so has an act on one ticket, which needs no preview.
+	Compensation compensation.Summary `json:"compensation,omitzero"`
 
 	Previewed string `json:"previewed,omitempty"`   // of a Match's preview: the mark that its act needs
 	Older     int64  `json:"next_before,omitempty"` // of a Match: more may match below this id
@@ -138,7 +142,7 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	if err != nil {
 		return r, err
 	}
-	err = a.previewReleases(ctx, db, &r)
+	err = a.previewConsequences(ctx, db, &r)
 	r.Preview = true
 	a.sumUp(&r)
 	return r, err
@@ -169,6 +173,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	ids := a.sorted()
 	all := make([]One, len(ids))
 	var waits []Wait
+	var compensated compensation.Summary
 	turns, err := byOrder(ctx, db, ids)
 	if err != nil {
 		return r, err
@@ -184,6 +189,12 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 			}
 			all[i].releases = &releases
 		}
+		if len(ids) == 1 {
+			compensated, err = a.compensationOf(tx, reportOf(all).Tickets)
+			if err != nil {
+				return err
+			}
+		}
 		if turn == len(turns)-1 {
 			waits, err = a.waits(tx, reportOf(all).Tickets)
 		}
@@ -194,6 +205,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	}
 	r = reportOf(all)
 	r.Waits = waits
+	r.Compensation = compensated
 	r.gatherReleases()
 	a.sumUp(&r)
 	return r, nil
@@ -365,6 +377,9 @@ func (a Act) says(r Report) string {
 	}
 	if len(r.Sums) > 0 {
 		s += "; " + sumsText(r.Sums) + " in all"
+	}
+	for _, clause := range r.Compensation.Clauses() {
+		s += "; " + clause
 	}
 	if len(r.Releases) > 0 {
 		s += "; " + r.releasesText()

@@ -95,6 +95,7 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 		m.Classify += ", then by the model " + c.Classify.Model + " at " + withoutSecret("classify-url", c.Classify.URL)
 	}
 	m.Warnings = append([]string{}, c.Warnings...)
+	m.Warnings = append(m.Warnings, pivotAdvice(m.Workflows)...)
 	if m.Problems == nil {
 		m.Problems = []config.Problem{}
 	}

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 
 	"comanda/schema/workflow"
@@ -22,6 +24,9 @@ func (s *session) explainWorkflows(m meaning) {
 		onFailure := "a failure holds the steps that depend on it"
 		if w.HasUndo() {
 			onFailure = "a failure rolls the run back"
+			if hasPivot(w) {
+				onFailure += " until a pivot is done"
+			}
 		}
 		line("workflow "+w.Name, plural(len(w.Steps), "step")+"; "+onFailure)
 		for _, step := range w.Steps {
@@ -46,6 +51,42 @@ func stepMeaning(step workflow.Step) string {
 	add(step.Each != "", "for each element")
 	add(step.Delay != "", "delayed by "+step.Delay)
 	add(step.Optional, "optional")
+	add(step.Pivot, "pivot")
 	add(step.Undo != "", "undone by "+step.Undo)
 	return strings.Join(parts, ", ")
+}
+
+func hasPivot(w workflow.Definition) bool {
+	return slices.ContainsFunc(w.Steps, func(s workflow.Step) bool { return s.Pivot })
+}
+
+// pivotAdvice warns of each workflow in which a rollback could void the payment of a parcel that has left.
+func pivotAdvice(all []workflow.Definition) (warnings []string) {
+	for _, w := range all {
+		names := irreversibleSteps(w)
+		if len(names) > 0 && !hasPivot(w) {
+			warnings = append(warnings, fmt.Sprintf("workflow %s has no pivot, so a rollback can compensate earlier steps while these, which have no undo, stay done: %s. "+
+				"Set pivot = true on the step from which a run must only go forward", w.Name, strings.Join(names, ", ")))
+		}
+	}
+	return warnings
+}
+
+// irreversibleSteps names the steps that are not optional, have no undo, and depend on a step that has one.
+func irreversibleSteps(w workflow.Definition) (names []string) {
+	hasOrFollowsUndo := map[string]bool{}
+	followsUndo := func(s workflow.Step) bool {
+		return slices.ContainsFunc(s.After, func(parent string) bool { return hasOrFollowsUndo[parent] })
+	}
+	for range w.Steps { // they may be listed in any order, and each pass gets at least one step further
+		for _, s := range w.Steps {
+			hasOrFollowsUndo[s.Name] = s.Undo != "" || followsUndo(s)
+		}
+	}
+	for _, s := range w.Steps {
+		if s.Undo == "" && !s.Optional && followsUndo(s) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
 }

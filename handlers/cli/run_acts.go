@@ -36,6 +36,11 @@ type runContinueCmd struct {
 	runActFlags
 }
 
+type runEndCmd struct {
+	IDs []int64 `arg:"" name:"id" help:"The runs' numbers."`
+	runActFlags
+}
+
 type runRefreshCmd struct {
 	IDs []int64 `arg:"" name:"id" help:"The runs' numbers."`
 	runActFlags
@@ -84,6 +89,10 @@ func (s *session) runWithKey(file, key string) (int64, error) {
 
 func (c *runContinueCmd) Run(s *session) error {
 	return s.actOnRuns(c.chosenRuns, c.runActFlags, store.RunAct{Do: store.RunContinue})
+}
+
+func (c *runEndCmd) Run(s *session) error {
+	return s.actOnRuns(chosenRuns{IDs: c.IDs}, c.runActFlags, store.RunAct{Do: store.RunEnd})
 }
 
 func (c *runRefreshCmd) Run(s *session) error {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"comanda/handlers/internal/compensation"
 	"comanda/handlers/internal/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
@@ -16,8 +17,9 @@ type runsCmd struct {
 	List runListCmd `cmd:"" help:"List runs, newest first."`
 	Show runShowCmd `cmd:"" help:"Show a run with its steps and results, and say what it waits for."`
 
-	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone."`
-	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover."`
+	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone unless a pivot is done."`
+	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
+	End      runEndCmd      `cmd:"" help:"End runs as failed whose rollback has stopped at a step that can't be undone. Nothing more is compensated."`
 	Refresh  runRefreshCmd  `cmd:"" help:"Give waiting runs today's expressions. Their steps and the order of those must be unchanged."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened."`
 }
@@ -89,6 +91,12 @@ func runCells(r store.Run) []string {
 	if r.FailedStep != "" {
 		details = append(details, r.FailedStep+" has failed")
 	}
+	if r.CancelledWithOrder {
+		details = append(details, "cancelled with its order")
+	}
+	if compensation.IsEnding(r) {
+		details = append(details, "ending without a rollback")
+	}
 	if r.Incomplete {
 		details = append(details, "an undo was discarded")
 	}
@@ -144,6 +152,12 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 		row("  aggregate", r.AggregateID)
 		row("  input", shortJSON(r.Input))
 		row("  started at", instant(r.StartedAt))
+		compensates := strings.Join(r.Compensation.Clauses(), "; ")
+		if slices.Contains(r.Offers, store.RunCancel) {
+			row("  if cancelled", compensates)
+		} else if r.WaitsFor == workflow.WaitsIrreversible {
+			row("  if continued", compensates)
+		}
 		if r.EndedAt != nil {
 			row("  ended at", instant(*r.EndedAt))
 		}

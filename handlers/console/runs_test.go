@@ -410,6 +410,7 @@ func TestRestoredRunsGoOnTogether(t *testing.T) {
 	f.restore()
 	f.says("/attention", "202 runs wait after a restore", "Continue all", "/runs?waiting=restored")
 	f.says(single, "because the database was restored").press(single+"/act", "do", "continue").wants(200, "The run goes on.")
+	f.says("/runs/restored?do=cancel", "This rolls back 200 runs.", "may be rolled back: 1.")
 	question := f.says("/runs").open("Continue all").wants(200, "Continue 201 runs")
 
 	late := f.start("checkout", `{}`, "cart-late")

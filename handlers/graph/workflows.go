@@ -78,6 +78,9 @@ func stepDetails(s workflow.Step) (lines []string) {
 	if s.Optional {
 		add("optional", "true")
 	}
+	if s.Pivot {
+		add("pivot", "true")
+	}
 	add("undo", s.Undo)
 	return lines
 }

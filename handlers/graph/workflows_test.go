@@ -23,6 +23,15 @@ func lessonGraph() Graph {
 	return New([]Effect{refund}).WithWorkflow(lesson).WithRule("order.accepted", "cumbre").WithPeriodic("nightly", "0 3 * * *", "cumbre")
 }
 
+func TestAPivotIsInAllFourFormats(t *testing.T) {
+	g := New([]Effect{refund}).WithWorkflow(workflow.Definition{Name: "w", Steps: []workflow.Step{{Name: "ship", Effect: "ship", Pivot: true}}})
+	for _, got := range []string{g.Text(), g.Mermaid(), asJSON(t, g), g.SVG(SVGOptions{})} {
+		if !strings.Contains(got, "pivot") {
+			t.Errorf("no pivot in\n%s", got)
+		}
+	}
+}
+
 func TestAWorkflowIsInAllFourFormats(t *testing.T) {
 	g := lessonGraph()
 	formats := map[string]string{"text": g.Text(), "mermaid": g.Mermaid(), "json": asJSON(t, g), "svg": g.SVG(SVGOptions{}),

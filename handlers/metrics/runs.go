@@ -9,6 +9,7 @@ import (
 var waitCauses = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsInDoubt, workflow.WaitsParked, workflow.WaitsRefused,
 	workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
+	workflow.WaitsIrreversible, workflow.WaitsLatePivot,
 }
 
 // runCounts are the figures of the workflows. A database without any has no series.

@@ -36,7 +36,7 @@ func prunedRuns(s store.Story) map[string]bool {
 
 // endedByRun reports whether a step was discarded by its run's own rules, and not by a person.
 func endedByRun(t store.Ticket) bool {
-	return t.Cause.Code == store.CauseRunRolledBack || t.Cause.Code == store.CauseOptionalStep
+	return t.Cause.Code == store.CauseRunRolledBack || t.Cause.Code == store.CauseOptionalStep || t.Cause.Code == store.CauseRunInDoubt
 }
 
 // openRuns is the verdict on runs that go on although none of their tickets is open, as before a plan or after a jq error.

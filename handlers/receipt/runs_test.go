@@ -40,3 +40,12 @@ func TestVerdictsOnRuns(t *testing.T) {
 		}
 	}
 }
+
+func TestAbandonedStepIsNotGivenUp(t *testing.T) {
+	abandoned := store.Ticket{ID: 2, Key: "comanda.step:cart:mail:0", EffectType: "own", Status: store.StatusDiscarded}
+	abandoned.Cause.Code = store.CauseRunInDoubt
+	v := Judge(store.Story{Runs: []store.Run{{Key: "cart", State: workflow.RolledBack}}, Tickets: []store.Ticket{abandoned}})
+	if v.Code != RolledBack {
+		t.Errorf("%s: %s", v.Code, v.Text)
+	}
+}

@@ -46,7 +46,7 @@ func (s *Service) actOn(kind ticketact.Act) echo.HandlerFunc {
 		if err != nil {
 			return err
 		}
-		t := ticketStory{Releases: r.Releases}
+		t := ticketStory{Releases: r.Releases, Compensation: r.Compensation}
 		err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, r.Tickets[0].ID) })
 		return ok(c, t, err)
 	}

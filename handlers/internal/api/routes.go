@@ -49,6 +49,7 @@ func (s *Service) Routes() []access.Route {
 		act(http.MethodPost, "/api/runs/continue", s.actOnRestoredRuns(store.RunContinue)),
 		act(http.MethodPost, "/api/runs/:id/cancel", s.cancelRun),
 		act(http.MethodPost, "/api/runs/:id/continue", s.actOnRun(store.RunContinue)),
+		act(http.MethodPost, "/api/runs/:id/end", s.actOnRun(store.RunEnd)),
 		act(http.MethodPost, "/api/runs/:id/refresh", s.actOnRun(store.RunRefresh)),
 		act(http.MethodPost, "/api/runs/:id/supply", s.supplyResult),
 		act(http.MethodPut, "/api/customers/:id/credit", s.putCredit),

@@ -8,6 +8,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/compensation"
 	"comanda/handlers/internal/problem"
 	"comanda/store"
 )
@@ -53,7 +54,9 @@ type ticketStory struct {
 	Advice  string             `json:"advice,omitempty"`
 
 	Releases []acts.Released `json:"releases,omitempty"` // only in the answer to an act
-	RunID    int64           `json:"run_id,omitempty"`   // only in the answer to a GET
+
+	Compensation compensation.Summary `json:"compensation,omitzero"` // only in the answer to a discard
+	RunID        int64                `json:"run_id,omitempty"`      // only in the answer to a GET
 }
 
 func (t *ticketStory) read(tx *store.Tx, id int64) (err error) {

@@ -128,7 +128,7 @@ func (s *Service) cancelRun(c echo.Context) error {
 	return s.carryOnRun(c, act)
 }
 
-// actOnRun is POST /api/runs/{id}/continue|refresh.
+// actOnRun is POST /api/runs/{id}/continue|end|refresh.
 func (s *Service) actOnRun(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		if _, err := s.readFields(c, nil, nil); err != nil {

@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/compensation"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -39,6 +41,9 @@ type Report struct {
 	Refused []One  `json:"refused"` // those whose state does not allow it
 
 	Previewed string `json:"previewed,omitempty"` // of a preview with Restored: the mark that binds the act to these runs
+
+	// Compensation is what a cancellation does to the steps. A preview has it, and so has an act on one run, which needs no preview.
+	Compensation compensation.Summary `json:"compensation,omitzero"`
 }
 
 // One is the result of an act for one run.
@@ -48,10 +53,12 @@ type One struct {
 	Workflow string `json:"workflow,omitempty"`
 	State    string `json:"state"`            // as it is now; NotStarted, or "unknown" if there is no such run
 	Why      string `json:"reason,omitempty"` // of a refusal
+
+	waitedFor workflow.WaitCause // before the act
 }
 
 func oneOf(r store.Run) One {
-	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State)}
+	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor}
 }
 
 // errOnlyTried rolls back the transaction of a preview.
@@ -63,13 +70,34 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	if a.Restored { // each of these can be continued or cancelled
-		r := a.report(chosen, true)
-		r.Previewed = markOf(chosen)
-		return r, nil
+	all, err := a.try(ctx, db, chosen)
+	if err != nil {
+		return Report{}, err
 	}
-	var all []One
+	var compensated compensation.Summary
+	err = db.View(ctx, func(tx *store.Tx) (err error) {
+		compensated, err = a.compensationOf(tx, all)
+		return err
+	})
+	if err != nil {
+		return Report{}, err
+	}
+	r := a.report(all, compensated, true)
+	if a.Restored {
+		r.Previewed = markOf(allowedIDs(all))
+	}
+	return r, nil
+}
+
+// try finds out which runs refuse the act, in transactions that it rolls back.
+func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, err error) {
+	if a.Restored && a.Do == store.RunContinue { // each of these can be continued
+		return chosen, nil
+	}
 	for some := range slices.Chunk(chosen, runsInTurn) {
+		if len(all) > 0 {
+			time.Sleep(betweenTurns)
+		}
 		var tried []One
 		err := db.Update(ctx, func(tx *store.Tx) (err error) {
 			tried, err = a.carryIn(tx, some, true)
@@ -79,11 +107,27 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 			return errOnlyTried
 		})
 		if !errors.Is(err, errOnlyTried) {
-			return Report{}, err
+			return nil, err
 		}
 		all = append(all, tried...)
 	}
-	return a.report(all, true), nil
+	return all, nil
+}
+
+func (a Act) compensationOf(tx *store.Tx, all []One) (compensation.Summary, error) {
+	if a.Do != store.RunCancel {
+		return compensation.Summary{}, nil
+	}
+	return compensation.OfCancel(tx, allowedIDs(all))
+}
+
+func allowedIDs(all []One) (ids []int64) {
+	for _, one := range all {
+		if one.Why == "" {
+			ids = append(ids, one.ID)
+		}
+	}
+	return ids
 }
 
 // Carry does the act in short transactions. A run whose state does not allow it is left alone and reported. The error is an
@@ -93,9 +137,16 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	if a.Previewed != "" && len(chosen) > 0 && a.Previewed != markOf(chosen) {
-		return Report{}, ErrNotAsPreviewed
+	if a.Previewed != "" && len(chosen) > 0 {
+		chosen, err = a.try(ctx, db, chosen)
+		if err != nil {
+			return Report{}, err
+		}
+		if a.Previewed != markOf(allowedIDs(chosen)) {
+			return Report{}, ErrNotAsPreviewed
+		}
 	}
+	var compensated compensation.Summary
 	var all []One
 	for some := range slices.Chunk(chosen, runsInTurn) {
 		if len(all) > 0 {
@@ -104,6 +155,12 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
 		var done []One
 		err := db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
 			done, err = a.carryIn(tx, some, false)
+			if err != nil {
+				return err
+			}
+			if len(chosen) == 1 {
+				compensated, err = a.compensationOf(tx, done)
+			}
 			return err
 		})
 		if err != nil {
@@ -115,15 +172,15 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
 		}
 		all = append(all, done...)
 	}
-	return a.report(all, false), nil
+	return a.report(all, compensated, false), nil
 }
 
 // markOf is the number of some runs and a hash of their ids. The newest id would not do, since an older ticket can start its
 // run later. Nor would the number alone, since one run may leave while another joins.
-func markOf(runs []One) string {
+func markOf(runs []int64) string {
 	hash := sha256.New()
-	for _, one := range runs {
-		fmt.Fprintln(hash, one.ID)
+	for _, id := range runs {
+		fmt.Fprintln(hash, id)
 	}
 	return fmt.Sprintf("%d.%x", len(runs), hash.Sum(nil)[:8])
 }
@@ -166,6 +223,10 @@ func restoredRuns(ctx context.Context, db *store.DB) (all []One, err error) {
 
 func (a Act) carryIn(tx *store.Tx, chosen []One, isPreview bool) (all []One, err error) {
 	for _, c := range chosen {
+		if c.Why != "" { // the preview has promised to leave it alone
+			all = append(all, c)
+			continue
+		}
 		one, err := a.carryOne(tx, c.ID, isPreview)
 		if err != nil {
 			return nil, err
@@ -199,7 +260,8 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	case isPreview:
 		return one, err
 	}
-	return oneOf(after), err
+	one.State = string(after.State)
+	return one, err
 }
 
 func (a Act) refuseAbsent(tx *store.Tx, id int64) (One, error) {
@@ -215,8 +277,8 @@ func (a Act) refuseAbsent(tx *store.Tx, id int64) (One, error) {
 	return One{ID: id, Key: p.Key, Workflow: p.Workflow, State: NotStarted, Why: why}, err
 }
 
-func (a Act) report(all []One, isPreview bool) Report {
-	r := Report{Preview: isPreview, Runs: []One{}, Refused: []One{}}
+func (a Act) report(all []One, compensated compensation.Summary, isPreview bool) Report {
+	r := Report{Preview: isPreview, Runs: []One{}, Refused: []One{}, Compensation: compensated}
 	for _, one := range all {
 		if one.Why == "" {
 			r.Runs = append(r.Runs, one)
@@ -224,29 +286,53 @@ func (a Act) report(all []One, isPreview bool) Report {
 			r.Refused = append(r.Refused, one)
 		}
 	}
-	r.Text = a.says(len(r.Runs))
+	r.Text = a.says(r)
+	for _, clause := range compensated.Clauses() {
+		r.Text += "; " + clause
+	}
 	if len(r.Refused) > 0 {
 		r.Text += "; " + countRuns(len(r.Refused)) + " left alone"
 	}
 	return r
 }
 
-func (a Act) says(n int) string {
+func (a Act) says(r Report) string {
+	n := len(r.Runs)
 	switch {
-	case n == 0 && a.Restored:
+	case n == 0 && a.Restored && len(r.Refused) == 0:
 		return "this does nothing: no run waits after a restore or a failover"
 	case n == 0:
 		return "this does nothing"
 	case a.NotSent != "":
 		return "this goes on with the rollback, on your word that step " + a.NotSent + " was not sent"
 	case a.Do == store.RunCancel:
-		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn, and done steps that have an undo are compensated"
+		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn"
 	case a.Do == store.RunContinue:
-		return "this continues " + countRuns(n) + "; unfinished steps count as perhaps sent"
+		return continuesText(r.Runs)
+	case a.Do == store.RunEnd:
+		return "this ends " + countRuns(n) + " as failed: done steps stay done, and nothing more is compensated"
 	case a.Do == store.RunRefresh:
 		return "this gives " + countRuns(n) + " today's expressions"
 	}
 	return "this stores the result of step " + a.Step
+}
+
+// continuesText has a clause for each cause, since that decides in which direction a run goes on.
+func continuesText(runs []One) string {
+	counts := map[workflow.WaitCause]int{}
+	for _, one := range runs {
+		counts[one.waitedFor]++
+	}
+	var clauses []string
+	add := func(cause workflow.WaitCause, format string) {
+		if counts[cause] > 0 {
+			clauses = append(clauses, fmt.Sprintf(format, countRuns(counts[cause])))
+		}
+	}
+	add(workflow.WaitsRestored, "this continues %s; unfinished steps count as perhaps sent")
+	add(workflow.WaitsIrreversible, "this continues the rollback of %s, although a step without an undo stays done")
+	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or compensated are not sent again")
+	return strings.Join(clauses, "; ")
 }
 
 func countRuns(n int) string {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/compensation"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -13,7 +14,7 @@ import (
 // explain says in one sentence what a run waits for or how it has ended, and names the command that helps, if one does.
 func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 	if r.State.Ended() {
-		return r.ending(), "", nil
+		return r.ending() + r.notes(), "", nil
 	}
 	var cause string
 	if r.WaitsFor != "" {
@@ -21,10 +22,28 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 	} else {
 		cause, advice, err = r.waitForRelay(tx)
 	}
+	cause += r.notes()
+	if compensation.IsEnding(r.Run) {
+		return "the run is ending without a rollback, and waits " + cause, advice, err
+	}
+	if AwaitsDecision(r.Run) {
+		return fmt.Sprintf("the run began to roll back%s, and waits %s", r.whyRolledBack(), cause), advice, err
+	}
 	if r.State == workflow.RollingBack {
 		return fmt.Sprintf("the run is rolling back%s, and waits %s", r.whyRolledBack(), cause), advice, err
 	}
 	return "the run waits " + cause, advice, err
+}
+
+// notes are the last clauses of the summary.
+func (r Run) notes() (text string) {
+	if r.undoneSteps != "" {
+		text += "; compensated already: " + r.undoneSteps
+	}
+	if r.blockingPivot != "" {
+		text += fmt.Sprintf("; it can't be cancelled until the outcome of its pivot %s is known", r.blockingPivot)
+	}
+	return text
 }
 
 func (r Run) ending() string {
@@ -32,6 +51,9 @@ func (r Run) ending() string {
 	case workflow.Completed:
 		return "the run has completed"
 	case workflow.Failed:
+		if r.Cancelled {
+			return "the run has failed, since a person has ended it as it stood"
+		}
 		return fmt.Sprintf("the run has failed, since step %s was discarded", r.FailedStep)
 	}
 	text := "the run was rolled back" + r.whyRolledBack()
@@ -42,6 +64,9 @@ func (r Run) ending() string {
 }
 
 func (r Run) whyRolledBack() string {
+	if r.CancelledWithOrder {
+		return " since its order has ended"
+	}
 	if r.Cancelled {
 		return " since a person has cancelled it"
 	}
@@ -70,6 +95,10 @@ func (r Run) waitForPerson() (cause, advice string) {
 		advice = fmt.Sprintf("ask its service, then `comanda tickets resolve %d --happened --reason TEXT`, or the same with --not-happened", ticket)
 	case workflow.WaitsParked:
 		cause = step + " has not happened, and is no longer tried"
+		detail := r.ticket(ref).Detail
+		if detail != "" {
+			cause += " (" + detail + ")"
+		}
 		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
 	case workflow.WaitsRefused:
 		cause = step + " was refused"
@@ -90,6 +119,13 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsKeyTaken:
 		cause = "another ticket has the idempotency key of one of its steps"
 		advice = cancel
+	case workflow.WaitsIrreversible:
+		cause = step + " is done and has no undo"
+		advice = fmt.Sprintf("`comanda runs continue %d` goes on with the rollback all the same; `comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
+	case workflow.WaitsLatePivot:
+		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
+		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+
+			"`comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
 	default:
 		cause = string(r.WaitsFor)
 	}
@@ -140,7 +176,7 @@ func (r Run) waitForRelay(tx *store.Tx) (cause, advice string, err error) {
 func (r Run) openTickets() (all []workflow.Ref) {
 	add := func(step string, tickets []Ticket, isUndo bool) {
 		for _, t := range tickets {
-			if IsAwaited(r.State, t.Status, isUndo) {
+			if IsAwaited(r.Run, t.Status, isUndo) {
 				all = append(all, workflow.Ref{Step: step, Item: t.Item, Undo: isUndo})
 			}
 		}

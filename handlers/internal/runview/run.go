@@ -5,7 +5,9 @@ package runview
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
+	"comanda/handlers/internal/compensation"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -32,6 +34,12 @@ type Run struct {
 
 	Steps  []Step   `json:"steps"`  // in the order of the definition
 	Offers []string `json:"offers"` // the acts that it allows now
+
+	// Compensation is what a cancellation would do to the steps, or has yet to do.
+	Compensation compensation.Summary `json:"compensation,omitzero"`
+
+	blockingPivot string
+	undoneSteps   string
 }
 
 // Step is one step of a run. It has no tickets before it has begun, and none if it is skipped or empty.
@@ -40,6 +48,7 @@ type Step struct {
 	Effect  string   `json:"effect"`
 	Undo    string   `json:"undo,omitempty"`
 	Each    bool     `json:"each"`
+	Pivot   bool     `json:"pivot,omitempty"`
 	Status  string   `json:"status"` // NotStarted, or the most urgent workflow.Status among its tickets
 	Tickets []Ticket `json:"tickets"`
 	Undos   []Ticket `json:"undos"`
@@ -80,6 +89,12 @@ func fromStory(story store.RunStory) Run {
 		Results:        map[string]json.RawMessage{},
 		MissingResults: []string{},
 		Offers:         append([]string{}, story.Offers...),
+		blockingPivot:  compensation.BlockingPivot(story),
+		undoneSteps:    UndoneSteps(story),
+	}
+	isBeingCancelled := story.Cancelled && !story.State.Ended()
+	if isBeingCancelled || slices.Contains(story.Offers, store.RunCancel) {
+		r.Compensation = compensation.OfRun(story)
 	}
 	for _, defined := range story.Definition.Steps {
 		step := stepOf(defined, story.Steps)
@@ -99,13 +114,13 @@ func fromStory(story store.RunStory) Run {
 
 // byUrgency decides which status stands for a step whose tickets differ.
 var byUrgency = []workflow.Status{
-	workflow.InDoubt, workflow.Refused, workflow.Parked, workflow.InFlight, workflow.Unsent, workflow.DoneLate, workflow.Discarded,
-	workflow.Done, workflow.Skipped, workflow.Empty,
+	workflow.InDoubt, workflow.Refused, workflow.Parked, workflow.InFlight, workflow.Unsent, workflow.DoneLate, workflow.Abandoned,
+	workflow.Discarded, workflow.Done, workflow.Skipped, workflow.Empty,
 }
 
 func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 	step := Step{
-		Name: defined.Name, Effect: defined.Effect, Undo: defined.Undo, Each: defined.Each != "",
+		Name: defined.Name, Effect: defined.Effect, Undo: defined.Undo, Each: defined.Each != "", Pivot: defined.Pivot,
 		Status: NotStarted, Tickets: []Ticket{}, Undos: []Ticket{},
 	}
 	occurs := map[workflow.Status]bool{}
@@ -149,7 +164,7 @@ func (s Step) result(isOptional bool) json.RawMessage {
 	}
 	var results []json.RawMessage
 	for _, t := range s.Tickets {
-		hasFailed := t.Status == workflow.Refused || t.Status == workflow.Discarded || t.Status == workflow.DoneLate
+		hasFailed := t.Status == workflow.Refused || t.Status == workflow.Discarded || t.Status == workflow.DoneLate || t.Status == workflow.Abandoned
 		switch {
 		case hasFailed && isOptional:
 			results = append(results, json.RawMessage("null"))
@@ -177,11 +192,33 @@ func HasHappened(status workflow.Status) bool {
 	return status == workflow.Done || status == workflow.DoneLate
 }
 
-// IsAwaited reports whether a run in this state waits for a relay to end a ticket. A rollback does not wait for an unsent
+// UndoneSteps lists the steps with an undo that has happened, or is "" if the run is in an ordinary rollback, where that
+// is no news.
+func UndoneSteps(story store.RunStory) string {
+	isRollback := story.State == workflow.RollingBack || story.State == workflow.RolledBack || story.State == workflow.Cancelled
+	if isRollback && !AwaitsDecision(story.Run) {
+		return ""
+	}
+	var names []string
+	for _, t := range story.Steps {
+		if t.Undo && HasHappened(t.Status) {
+			names = append(names, t.Step)
+		}
+	}
+	return strings.Join(slices.Compact(names), ", ")
+}
+
+// AwaitsDecision reports whether a step that can't be undone has stopped a run's rollback.
+func AwaitsDecision(r store.Run) bool {
+	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
+}
+
+// IsAwaited reports whether a run waits for a relay to end a ticket. A run that stops does not wait for an unsent
 // step, since its next plan withdraws that.
-func IsAwaited(state workflow.State, status workflow.Status, isUndo bool) bool {
+func IsAwaited(r store.Run, status workflow.Status, isUndo bool) bool {
 	if status == workflow.Unsent {
-		return isUndo || state != workflow.RollingBack
+		isWithdrawn := compensation.IsEnding(r) || (r.State == workflow.RollingBack && !isUndo)
+		return !isWithdrawn
 	}
 	return status == workflow.InFlight
 }

@@ -72,14 +72,17 @@ func (tx *Tx) ticketTroubles() (trouble.List, error) {
 // runTroubles counts the runs that need a person. A run that has ended, also by a rollback, needs none.
 func (tx *Tx) runTroubles() (trouble.List, error) {
 	counts, err := runs.In(tx.outboxTx).CountWaitingRuns()
-	var waiting, restored int64
+	var waiting, restored, irreversible int64
 	for _, c := range counts {
 		waiting += c.N
 		if c.Cause == workflow.WaitsRestored {
 			restored += c.N
 		}
+		if c.Cause == workflow.WaitsIrreversible || c.Cause == workflow.WaitsLatePivot {
+			irreversible += c.N
+		}
 	}
-	return counted(trouble.RunsWait, waiting, "Restored", restored), err
+	return counted(trouble.RunsWait, waiting, "Restored", restored, "Irreversible", irreversible), err
 }
 
 func (tx *Tx) asideTroubles() (trouble.List, error) {

@@ -2,12 +2,15 @@ package runs
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/compensation"
+	"comanda/handlers/internal/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -25,17 +28,36 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 	return v.Show(http.StatusOK, "run_cancel", page.Sheet{Title: title, Body: newCancelView(v.Lang, story)})
 }
 
-// actOnRun is POST /runs/{id}/act with do=cancel, continue or refresh.
+// actOnRun is POST /runs/{id}/act with do=cancel, continue, end or refresh.
 func (c *Pages) actOnRun(v *page.Visit) error {
 	f, err := v.Form()
 	if err != nil {
 		return err
 	}
 	do := f.Get("do")
-	if !slices.Contains([]string{store.RunCancel, store.RunContinue, store.RunRefresh}, do) {
+	if !slices.Contains([]string{store.RunCancel, store.RunContinue, store.RunEnd, store.RunRefresh}, do) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	return carryOut(v, store.RunAct{Do: do, NotSent: f.Get("not_sent")})
+	return carryOut(v, store.RunAct{Do: do, NotSent: f.Get("not_sent")}, f.Get("question"))
+}
+
+// questionOf identifies the decision that a run waits for, or is "". A form repeats it, since continue goes on with the
+// rollback after one question, and forward after another.
+func questionOf(r store.Run) string {
+	if !runview.AwaitsDecision(r) {
+		return ""
+	}
+	return fmt.Sprintf("%s:%s:%d", r.WaitsFor, r.WaitsStep, r.WaitsItem)
+}
+
+var errOtherQuestion = errors.New("the form answers another question than the run's")
+
+// actWord ends the ids of an act's texts.
+func actWord(r store.Run, do string) string {
+	if do == store.RunContinue && runview.AwaitsDecision(r) {
+		return do + "_" + string(r.WaitsFor)
+	}
+	return do
 }
 
 // isCancelledAgain reports whether a cancellation would be a person's word that a lost database has not sent a step.
@@ -44,22 +66,37 @@ func isCancelledAgain(r store.Run) bool {
 }
 
 // carryOut does an act on the run in the path, and leads to its page. That says what was done, or why nothing was.
-func carryOut(v *page.Visit, act store.RunAct) error {
+func carryOut(v *page.Visit, act store.RunAct, question string) error {
 	act.Who = v.Who()
 	id := runID(v)
-	err := v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
-		_, err := tx.ActOnRun(id, act)
+	var before, after store.Run
+	err := v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+		before, err = tx.Run(id)
+		if err != nil {
+			return err
+		}
+		isAnswer := act.Do == store.RunContinue || act.Do == store.RunEnd
+		if isAnswer && question != questionOf(before) {
+			return errOtherQuestion
+		}
+		after, err = tx.ActOnRun(id, act)
 		return err
 	})
-	var conflict *store.RunConflict
-	if errors.As(err, &conflict) {
-		why := v.Lang.SayOr("run.objection."+conflict.Code, conflict.Error())
+	refuse := func(why string) error {
 		return v.Tell(page.RunPath(id), &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true, Notes: []string{why}})
 	}
-	if err != nil {
+	var conflict *store.RunConflict
+	switch {
+	case errors.As(err, &conflict):
+		return refuse(v.Lang.SayOr("run.objection."+conflict.Code, conflict.Error()))
+	case errors.Is(err, errOtherQuestion):
+		return refuse(v.Lang.Say("run.other_question"))
+	case err != nil:
 		return err
+	case act.Do == store.RunCancel && compensation.IsEnding(after): // the pivot may have been done since the preview
+		return v.Done(page.RunPath(id), v.Lang.Say("run.did.end"))
 	}
-	return v.Done(page.RunPath(id), v.Lang.Say("run.did."+act.Do))
+	return v.Done(page.RunPath(id), v.Lang.Say("run.did."+actWord(before, act.Do)))
 }
 
 // supplyForm is the fields of the form for a missing result.
@@ -115,7 +152,7 @@ func (c *Pages) supplyResult(v *page.Visit) error {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	act := store.RunAct{Do: store.RunSupply, Step: f.Get("step"), Item: item, Result: f.Get("result")}
-	err = carryOut(v, act)
+	err = carryOut(v, act, "")
 	if errors.Is(err, store.ErrRefused) {
 		return showSupply(v, http.StatusUnprocessableEntity, supplyForm{Step: act.Step, Item: item, Typed: act.Result, IsWrong: true})
 	}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/compensation"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -15,6 +15,7 @@ import (
 type cancelView struct {
 	Workflow, Aggregate               string
 	Undone, Awaited, Stays, Withdrawn []stepTally
+	DonePivot                         string       // "" unless the run has passed one
 	IsRestored                        bool         // the run waits after a restore
 	NotSent                           *notSentView // nil for a run's first cancellation
 	Action, BackHref                  string
@@ -35,11 +36,13 @@ func newCancelView(l *page.Language, story store.RunStory) cancelView {
 		Workflow:   story.Workflow,
 		Aggregate:  story.AggregateID,
 		IsRestored: story.WaitsFor == workflow.WaitsRestored,
+		DonePivot:  compensation.DonePivot(story),
 		Action:     actPath(story.ID),
 		BackHref:   page.RunPath(story.ID),
 	}
+	forecast := compensation.Forecast(story)
 	for _, step := range stepsOf(story) {
-		view.add(l, step)
+		view.add(l, step, forecast[step.Name])
 	}
 	slices.Reverse(view.Undone) // as they will be undone
 	if isCancelledAgain(story.Run) {
@@ -50,53 +53,27 @@ func newCancelView(l *page.Language, story store.RunStory) cancelView {
 }
 
 // add puts a step on each list that one of its elements belongs to.
-func (view *cancelView) add(l *page.Language, step StepOfRun) {
+func (view *cancelView) add(l *page.Language, step StepOfRun, counts map[compensation.Outcome]int64) {
 	if len(step.all) == 0 {
 		view.Withdrawn = append(view.Withdrawn, stepTally{Name: step.Name})
 	}
-	counts := map[*[]stepTally]int64{}
-	for _, e := range step.all {
-		counts[view.listFor(step.Step, e)]++
-	}
-	for list, n := range counts {
-		if list == nil {
-			continue
+	addTo := func(list *[]stepTally, n int64, fate string) {
+		if n == 0 {
+			return
 		}
-		tally := stepTally{Name: step.Name, Fate: view.fateOn(l, list, step.Step)}
+		tally := stepTally{Name: step.Name, Fate: fate}
 		if step.Each != "" {
 			tally.Elements = n
 		}
 		*list = append(*list, tally)
 	}
-}
-
-// listFor returns nil for an element that a cancellation does not change.
-func (view *cancelView) listFor(step workflow.Step, e stepElement) *[]stepTally {
-	switch e.Do.Status {
-	case workflow.InFlight, workflow.InDoubt:
-		return &view.Awaited
-	case workflow.Unsent, workflow.Parked, workflow.Refused:
-		return &view.Withdrawn
-	}
-	switch {
-	case !runview.HasHappened(e.Do.Status), e.State == stepUndone:
-		return nil
-	case step.Undo == "", e.State == stepNotUndone:
-		return &view.Stays
-	}
-	return &view.Undone
-}
-
-func (view *cancelView) fateOn(l *page.Language, list *[]stepTally, step workflow.Step) string {
-	switch {
-	case list == &view.Undone:
-		return l.Say("run_cancel.by", "Effect", page.Visible(step.Undo))
-	case list == &view.Awaited && step.Undo != "":
-		return l.Say("run_cancel.then_undone", "Effect", page.Visible(step.Undo))
-	case list == &view.Awaited:
-		return l.Say("run_cancel.then_stays")
-	}
-	return ""
+	undo := page.Visible(step.Undo)
+	addTo(&view.Undone, counts[compensation.Undone], l.Say("run_cancel.by", "Effect", undo))
+	addTo(&view.Awaited, counts[compensation.UndoneIfDone], l.Say("run_cancel.then_undone", "Effect", undo))
+	addTo(&view.Awaited, counts[compensation.StaysIfDone], l.Say("run_cancel.then_stays"))
+	addTo(&view.Awaited, counts[compensation.PivotOpen], l.Say("run_cancel.then_pivot"))
+	addTo(&view.Stays, counts[compensation.Stays]+counts[compensation.PivotDone], "")
+	addTo(&view.Withdrawn, counts[compensation.Withdrawn], "")
 }
 
 // supplyView is the form for a missing result. It has a page of its own, which no live update clears.

@@ -98,10 +98,14 @@ func drawGraph(l *page.Language, steps []StepOfRun, columns int) runDrawing {
 
 // nodeNote is a step's effect, or how many of its elements are in its state.
 func nodeNote(l *page.Language, s StepOfRun) string {
-	if s.Each == "" || s.elements() == 0 {
-		return page.CutTo(page.Visible(s.Effect), noteLetters)
+	prefix := ""
+	if s.Pivot {
+		prefix = l.Say("run.pivot") + " · "
 	}
-	return l.Say("run.some_of", "Some", s.counts()[0].N, "All", s.elements())
+	if s.Each == "" || s.elements() == 0 {
+		return page.CutTo(prefix+page.Visible(s.Effect), noteLetters)
+	}
+	return prefix + l.Say("run.some_of", "Some", s.counts()[0].N, "All", s.elements())
 }
 
 func topOf(row int) int { return drawingEdge + row*(nodeHeight+rowGap) }

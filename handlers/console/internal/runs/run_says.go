@@ -5,6 +5,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/compensation"
 	"comanda/handlers/internal/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
@@ -43,14 +44,41 @@ func runSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at r
 func endSentence(l *page.Language, r store.Run) page.Sentence {
 	text := l.Say("run.ended."+string(r.State), "Step", r.FailedStep)
 	switch {
+	case r.State == workflow.Failed && r.Cancelled:
+		return page.Sentence{Level: "warn", Text: l.Say("run.ended_by_person")}
 	case r.Incomplete:
 		return page.Sentence{Level: "warn", Text: l.Say("run.ended_incomplete")}
+	case r.CancelledWithOrder:
+		return page.Sentence{Level: "note", Text: l.Say("run.ended_with_order")}
 	case r.State == workflow.Completed:
 		return page.Sentence{Level: "good", Text: text}
 	case r.State == workflow.Failed:
 		return page.Sentence{Level: "warn", Text: text}
 	}
 	return page.Sentence{Level: "note", Text: text}
+}
+
+// runNotes follow the sentence. They say why the run stops or can't be stopped, and what that leaves behind.
+func runNotes(l *page.Language, story store.RunStory) (notes []string) {
+	if story.CancelledWithOrder && !story.State.Ended() {
+		notes = append(notes, l.Say("run.note.with_order"))
+	}
+	if compensation.IsEnding(story.Run) {
+		notes = append(notes, l.Say("run.note.ending"))
+	}
+	pivot := compensation.BlockingPivot(story)
+	if pivot != "" {
+		notes = append(notes, l.Say("run.note.pivot_open", "Name", pivot))
+	}
+	undone := runview.UndoneSteps(story)
+	if undone != "" {
+		notes = append(notes, l.Say("run.note.undone", "Steps", undone))
+	}
+	if story.WaitsFor == workflow.WaitsIrreversible {
+		remaining := compensation.Summary{Steps: compensation.OfRun(story).Steps}
+		notes = append(notes, l.Say("run.note.if_continued")+" "+l.Compensation(remaining))
+	}
+	return notes
 }
 
 func personSentence(l *page.Language, story store.RunStory) page.Sentence {
@@ -81,7 +109,7 @@ func ticketSentence(l *page.Language, story store.RunStory, steps []StepOfRun, a
 	var told *stepTicket
 	first := len(TicketHolds)
 	for _, t := range shownTickets(steps) {
-		if !runview.IsAwaited(story.State, t.Status, t.Undo) {
+		if !runview.IsAwaited(story.Run, t.Status, t.Undo) {
 			continue
 		}
 		rank := slices.Index(TicketHolds, at.holdOf(t))

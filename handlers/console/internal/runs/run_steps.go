@@ -38,6 +38,7 @@ const (
 	stepFailed    stepState = "failed"
 	stepDone      stepState = "done"
 	stepUndone    stepState = "undone"
+	stepAbandoned stepState = "abandoned"
 	stepDiscarded stepState = "discarded"
 	stepSkipped   stepState = "skipped"
 	stepEmpty     stepState = "empty"
@@ -65,6 +66,7 @@ var StepLooks = []stepLook{
 	{stepPending, "○", "info"},
 	{stepNotUndone, "!", "warn"},
 	{stepFailed, "✕", "warn"},
+	{stepAbandoned, "?", "grey"},
 	{stepDone, "✓", "good"},
 	{stepUndone, "↩", "grey"},
 	{stepDiscarded, "–", "grey"},
@@ -183,6 +185,8 @@ func (e stepElement) stateIn(run store.Run) stepState {
 		return stepInDoubt
 	case workflow.Refused:
 		return stepRefused
+	case workflow.Abandoned:
+		return stepAbandoned
 	case workflow.Skipped:
 		return stepSkipped
 	case workflow.Empty:
@@ -223,7 +227,7 @@ func (s StepOfRun) stateIn(run store.Run) stepState {
 		return stepStopped
 	case len(s.all) > 0:
 		return slices.MinFunc(s.all, byUrgency).State
-	case run.State == workflow.Running:
+	case run.State == workflow.Running && !run.Cancelled, run.WaitsFor == workflow.WaitsLatePivot:
 		return stepNotBegun
 	}
 	return stepNotRun

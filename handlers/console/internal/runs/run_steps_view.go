@@ -42,7 +42,7 @@ type stepView struct {
 // definitionView is what the settings say of a step. What they leave out is "".
 type definitionView struct {
 	Effect, After, When, Each, Delay, Undo string
-	IsOptional                             bool
+	IsOptional, IsPivot                    bool
 }
 
 // stateCountView is how many elements of a step are in a state.
@@ -78,6 +78,7 @@ func newStepView(v *page.Visit, step StepOfRun) stepView {
 			Delay:      step.Delay,
 			Undo:       step.Undo,
 			IsOptional: step.Optional,
+			IsPivot:    step.Pivot,
 		},
 	}
 	if step.Each != "" && step.elements() > 0 {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -32,6 +33,8 @@ type runView struct {
 	Says            page.Sentence // what it waits for, or how it has ended
 	ExpressionError string        // in English; "" unless the run waits for that
 	Advice          string        // "" without any
+	Notes           []string
+	Question        string // see questionOf
 	Offers          []runOffer
 	Drawings        []runDrawing
 	Facts           runFacts
@@ -60,13 +63,15 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 	view := runView{
 		Run:      story.Run,
 		Says:     runSentence(l, story, steps, at),
+		Notes:    runNotes(l, story),
+		Question: questionOf(story.Run),
 		Drawings: drawRun(l, steps),
 		Facts:    newRunFacts(l, story),
 	}
 	if story.WaitsFor == workflow.WaitsExpression {
 		view.ExpressionError = story.WaitsDetail
 	}
-	if story.WaitsFor == workflow.WaitsExpression || story.WaitsFor == workflow.WaitsRestored {
+	if story.WaitsFor == workflow.WaitsExpression || story.WaitsFor == workflow.WaitsRestored || runview.AwaitsDecision(story.Run) {
 		view.Advice = l.Say("run.advice." + string(story.WaitsFor))
 	}
 	if id := stuckTicket(story); id != 0 {
@@ -105,7 +110,7 @@ func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
 	for _, do := range story.Offers {
 		switch {
 		case do != store.RunCancel:
-			offers = append(offers, runOffer{Label: l.Say("run.act." + do), Href: actPath(story.ID), Do: do})
+			offers = append(offers, runOffer{Label: l.Say("run.act." + actWord(story.Run, do)), Href: actPath(story.ID), Do: do})
 		case isCancelledAgain(story.Run):
 			offers = append(offers, runOffer{Label: l.Say("run.act.say_not_sent"), Href: cancelPath})
 		default:

@@ -13,6 +13,7 @@ import (
 // review, and that ticket is counted in its place.
 var CausesOfTheRun = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
+	workflow.WaitsIrreversible, workflow.WaitsLatePivot,
 }
 
 // RunCounts are the numbers of runs by workflow.

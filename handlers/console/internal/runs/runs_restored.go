@@ -14,11 +14,13 @@ import (
 
 // restoredRunsView asks before an act on all runs that wait after a restore.
 type restoredRunsView struct {
-	Workflows []restoredWorkflow
-	Means     string // what the act does to them
-	Do        string
-	Previewed string // binds the act to the runs that were counted
-	Button    string
+	Workflows    []restoredWorkflow
+	Means        string // what the act does to them
+	Compensation string
+	LeftAlone    int // runs that refuse it
+	Do           string
+	Previewed    string // binds the act to the runs that were counted
+	Button       string
 }
 
 // restoredWorkflow counts one workflow's runs among them.
@@ -49,12 +51,12 @@ func (c *Pages) confirmRestoredRuns(v *page.Visit) error {
 	if !isActOnAll(do) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	act := runview.Act{RunAct: store.RunAct{Do: do}, Restored: true}
+	act := runview.Act{RunAct: store.RunAct{Do: do, Who: v.Who()}, Restored: true}
 	preview, err := act.Preview(v.Request().Context(), c.DB)
 	if err != nil {
 		return err
 	}
-	if len(preview.Runs) == 0 {
+	if len(preview.Runs) == 0 && len(preview.Refused) == 0 {
 		return v.Back("/runs")
 	}
 	byWorkflow := map[string]int64{}
@@ -62,6 +64,8 @@ func (c *Pages) confirmRestoredRuns(v *page.Visit) error {
 		byWorkflow[r.Workflow]++
 	}
 	view := newRestoredRunsView(v.Lang, do, preview.Previewed, byWorkflow)
+	view.Compensation = v.Lang.Compensation(preview.Compensation)
+	view.LeftAlone = len(preview.Refused)
 	title := v.Lang.Say("runs_restored.ask."+do, "N", len(preview.Runs))
 	return v.Show(http.StatusOK, "runs_restored", page.Sheet{Title: title, Body: view})
 }
@@ -84,8 +88,12 @@ func (c *Pages) actOnRestoredRuns(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	if len(report.Runs) == 0 {
-		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true})
+	flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: len(report.Runs) == 0}
+	if len(report.Runs) > 0 {
+		flash.Text = v.Lang.Say("runs_restored.did."+act.Do, "N", len(report.Runs))
 	}
-	return v.Done("/runs", v.Lang.Say("runs_restored.did."+act.Do, "N", len(report.Runs)))
+	if len(report.Refused) > 0 {
+		flash.Notes = []string{v.Lang.Say("runs_restored.left_alone", "N", len(report.Refused))}
+	}
+	return v.Tell("/runs", flash)
 }

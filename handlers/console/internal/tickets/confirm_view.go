@@ -41,6 +41,7 @@ type consequences struct {
 
 	MayHaveHappened bool
 	Releases        *page.Releases
+	Compensation    string
 	IsTakenBack     bool
 	GivesUpRefund   bool
 	Questions       []string // that a retry would answer with no
@@ -123,10 +124,14 @@ func newConsequences(l *page.Language, kind ticketact.Act, p *actPreview) conseq
 		Sums:            r.Sums,
 		MayHaveHappened: r.InDoubtDiscarded() > 0,
 		Releases:        l.Releases("confirm.releases", r.Releases),
+		Compensation:    l.Compensation(r.Compensation),
 		IsTakenBack:     p.TakenBack > 0,
 		GivesUpRefund:   p.HasTakenBackRefund && kind.Ends == ticketact.Always,
 		Questions:       p.Questions,
 		Waits:           l.WaitTexts(r.Waits),
+	}
+	if kind.AsksIfHappened() && c.Compensation != "" {
+		c.Compensation = l.Say("confirm.if_not_done") + " " + c.Compensation
 	}
 	if kind.Ends == ticketact.IfHappened {
 		c.Releases = l.Releases("confirm.releases_if_done", r.Releases)

@@ -1,0 +1,18 @@
+package acts
+
+import (
+	"comanda/handlers/internal/compensation"
+	"comanda/store"
+)
+
+// compensationOf reads what the act does to the runs whose steps it discards. It reads nothing for other tickets.
+func (a Act) compensationOf(tx *store.Tx, tickets []One) (compensation.Summary, error) {
+	discards := a.Do == store.ActDiscard || (a.Do == store.ActSettle && !a.Happened)
+	keys := map[int64]string{}
+	for _, t := range tickets {
+		if discards && store.IsStepKey(t.Key) {
+			keys[t.ID] = t.Key
+		}
+	}
+	return compensation.OfDiscard(tx, keys)
+}

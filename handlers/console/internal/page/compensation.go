@@ -1,0 +1,25 @@
+package page
+
+import (
+	"strings"
+
+	"comanda/handlers/internal/compensation"
+)
+
+// Compensation says what an act does to the steps of runs. It is "" for an act that stops no run.
+func (l *Language) Compensation(s compensation.Summary) string {
+	var sentences []string
+	if s.RolledBack > 0 {
+		sentences = append(sentences, l.Say("compensation.rolled_back", "N", s.RolledBack))
+	}
+	for _, outcome := range compensation.Outcomes {
+		names := s.Names(outcome)
+		if names != "" {
+			sentences = append(sentences, l.Say("compensation."+string(outcome), "Steps", names))
+		}
+	}
+	if s.Unexamined > 0 {
+		sentences = append(sentences, l.Say("compensation.unexamined", "Count", s.Unexamined))
+	}
+	return strings.Join(sentences, " ")
+}

@@ -1,0 +1,93 @@
+// Package compensation tells an operator what a cancellation or a discard does to the steps of runs.
+package compensation
+
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// Outcome is what becomes of a step when its run is stopped.
+type Outcome string
+
+// The outcomes.
+const (
+	PivotDone    Outcome = "pivot_done"     // it stays done, and nothing is compensated
+	PivotOpen    Outcome = "pivot_open"     // it is in flight or in doubt, and decides whether anything is compensated
+	Undone       Outcome = "undone"         // it is done, and is compensated
+	UndoneIfDone Outcome = "undone_if_done" // the same for a step in flight or in doubt
+	Stays        Outcome = "stays"          // it is done, and is not compensated
+	StaysIfDone  Outcome = "stays_if_done"  // the same for a step in flight or in doubt
+	Withdrawn    Outcome = "withdrawn"      // it is never sent
+)
+
+// Outcomes has the order in which they are told.
+var Outcomes = []Outcome{PivotDone, PivotOpen, Undone, UndoneIfDone, Stays, StaysIfDone, Withdrawn}
+
+// Forecast counts a run's tickets by step and by their outcome if the run is stopped now. It leaves out those that were
+// discarded or compensated earlier.
+func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
+	steps := map[string]workflow.Step{}
+	counts := map[string]map[Outcome]int64{}
+	for _, step := range story.Definition.Steps {
+		steps[step.Name] = step
+		counts[step.Name] = map[Outcome]int64{}
+	}
+	undos := map[workflow.Ref]workflow.Status{}
+	for _, t := range story.Steps {
+		if t.Undo {
+			undos[workflow.Ref{Step: t.Step, Item: t.Item}] = t.Status
+		}
+	}
+	compensates := rollsBack(story)
+	for _, t := range story.Steps {
+		undo := undos[t.Ref]
+		if t.Undo || undo == workflow.Done || undo == workflow.DoneLate {
+			continue
+		}
+		step := steps[t.Step]
+		getsUndo := compensates && step.Undo != "" && undo != workflow.Discarded
+		ifDone, ifOpen := Stays, StaysIfDone
+		if step.Pivot {
+			ifDone, ifOpen = PivotDone, PivotOpen
+		} else if getsUndo {
+			ifDone, ifOpen = Undone, UndoneIfDone
+		}
+		switch t.Status {
+		case workflow.Done, workflow.DoneLate:
+			counts[t.Step][ifDone]++
+		case workflow.InFlight, workflow.InDoubt, workflow.Abandoned:
+			counts[t.Step][ifOpen]++
+		case workflow.Unsent, workflow.Parked, workflow.Refused:
+			counts[t.Step][Withdrawn]++
+		}
+	}
+	return counts
+}
+
+func rollsBack(story store.RunStory) bool { return DonePivot(story) == "" && !IsEnding(story.Run) }
+
+// IsEnding reports whether an operator has ended a run without a rollback, and it has not failed yet.
+func IsEnding(r store.Run) bool { return r.State == workflow.Running && r.Cancelled }
+
+// DonePivot names a pivot that the run has passed, or is "".
+func DonePivot(story store.RunStory) string { return pivotIn(story, workflow.Done, workflow.DoneLate) }
+
+// BlockingPivot names the pivot in flight or in doubt because of which the run can't be cancelled, or is "".
+func BlockingPivot(story store.RunStory) string {
+	if story.State != workflow.Running || !rollsBack(story) {
+		return ""
+	}
+	return pivotIn(story, workflow.InFlight, workflow.InDoubt)
+}
+
+func pivotIn(story store.RunStory, statuses ...workflow.Status) string {
+	for _, step := range story.Definition.Steps {
+		matches := func(t store.RunStep) bool { return t.Step == step.Name && slices.Contains(statuses, t.Status) }
+		if step.Pivot && slices.ContainsFunc(story.Steps, matches) {
+			return step.Name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,61 @@
+package compensation
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// mostNamed is how many steps a text names for one outcome.
+const mostNamed = 10
+
+// Names lists the steps with an outcome, as in "reserve ×3, charge", or is "".
+func (s Summary) Names(outcome Outcome) string {
+	hasSeveralWorkflows := slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Workflow != s.Steps[0].Workflow })
+	var names []string
+	for _, step := range s.Steps {
+		if step.Outcome != outcome {
+			continue
+		}
+		name := step.Name
+		if hasSeveralWorkflows {
+			name = step.Workflow + "/" + name
+		}
+		if step.Runs > 1 {
+			name += fmt.Sprintf(" ×%d", step.Runs)
+		}
+		names = append(names, name)
+	}
+	if len(names) > mostNamed {
+		names = append(names[:mostNamed], fmt.Sprintf("… (+%d)", len(names)-mostNamed))
+	}
+	return strings.Join(names, ", ")
+}
+
+var labels = map[Outcome]string{
+	PivotDone:    "nothing is compensated in a run that is past its pivot",
+	PivotOpen:    "nothing is compensated in a run whose pivot turns out done",
+	Undone:       "to be compensated",
+	UndoneIfDone: "to be compensated if done",
+	Stays:        "done, and can't be compensated",
+	StaysIfDone:  "perhaps done, and can't be compensated",
+}
+
+// Clauses is the summary in English, as parts of a sentence.
+func (s Summary) Clauses() (all []string) {
+	if s.RolledBack == 1 {
+		all = append(all, "it rolls back 1 run")
+	} else if s.RolledBack > 1 {
+		all = append(all, fmt.Sprintf("it rolls back %d runs", s.RolledBack))
+	}
+	for _, outcome := range Outcomes {
+		names := s.Names(outcome)
+		if names != "" {
+			all = append(all, labels[outcome]+": "+names)
+		}
+	}
+	if s.Unexamined > 0 {
+		all = append(all, fmt.Sprintf("further runs that were not examined, and may be rolled back: %d", s.Unexamined))
+	}
+	return all
+}
