@@ -89,6 +89,7 @@ func everyCause(t *testing.T) map[string]store.TicketCause {
 func TestEveryCauseHasItsTexts(t *testing.T) {
 	t.Parallel()
 	ids := append(slices.Collect(maps.Keys(everyCause(t))), "why.unsent.parked", "why.unsent.stopped")
+	ids = append(ids, "why.run_in_doubt", "why.run_holds.rollback") // earlier releases have stored these
 	for _, name := range page.Warnings {
 		ids = append(ids, "why.warning."+name)
 	}
