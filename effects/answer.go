@@ -39,7 +39,7 @@ type answer struct {
 	header     http.Header
 	tooLong    bool
 	body       []byte                     // in UTF-8; nil unless it is whole
-	raw        []byte                     // all that came of the body, as it came
+	raw        []byte                     // all that came of the body, in its own character set
 	from       *Target                    // may be nil
 	replayed   bool                       // it is marked as a stored answer
 	object     map[string]json.RawMessage // nil when the body is not one JSON object
@@ -52,11 +52,14 @@ type answer struct {
 	key        string   // the idempotency key that it says it belongs to; "" when it names none
 	cut        error    // the body did not arrive whole, or is too long
 	secrets    []string // our secrets, to be hidden if the target echoes them
+
+	credentials []string // those of the secrets that no result may contain
+	undecoded   bool     // its Content-Encoding is unknown, or does not fit the body
 }
 
 // read takes in a response, and at most so many bytes of its body.
 func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer {
-	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: retryafter.Read(res.Header, t.now()), secrets: t.secrets, from: t,
+	a := &answer{status: res.StatusCode, header: res.Header, retryAfter: retryafter.Read(res.Header, t.now()), secrets: t.secrets, credentials: t.credentials, from: t,
 		key: strings.Trim(res.Header.Get("Idempotency-Key"), `"`), replayed: isReplay(res.Header)}
 	if a.isRedirect() {
 		a.location = whereTo(res)
@@ -71,12 +74,23 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 		a.cut = cmp.Or(ctx.Err(), err) // the end of the time says more than the broken read that it causes
 		return a
 	}
-	if len(body) > most {
+	toUTF8 := inUTF8
+	if t.isOwnEffect() {
+		toUTF8 = fromCharset
+		content, ok := decompressed(body, res.Header, most)
+		if !ok {
+			a.body = body
+			a.undecoded = true
+			return a
+		}
+		a.raw = content
+	}
+	if len(a.raw) > most {
 		a.tooLong = true
 		a.cut = fmt.Errorf("its answer is longer than %d KiB", most>>10)
 		return a
 	}
-	a.body = inUTF8(body, res.Header.Get("Content-Type"))
+	a.body = toUTF8(a.raw, res.Header.Get("Content-Type"))
 	a.object = object(a.body)
 	a.json = a.object != nil || (json.Valid(a.body) && utf8.Valid(a.body))
 	a.ambiguous = a.json && a.object == nil && a.beginsAsObject()
@@ -190,8 +204,10 @@ func (a *answer) beginsAsObject() bool { return bytes.HasPrefix(bytes.TrimSpace(
 func (a *answer) text(name string) string { return a.hide(scalar(a.object[name])) }
 
 // hide removes our secrets from a target's text, also as they would stand in an address.
-func (a *answer) hide(s string) string {
-	for _, secret := range a.secrets {
+func (a *answer) hide(s string) string { return masked(s, a.secrets) }
+
+func masked(s string, secrets []string) string {
+	for _, secret := range secrets {
 		if len(s) < len(secret) { // no escape makes it shorter, and most texts are empty
 			continue
 		}
@@ -206,10 +222,12 @@ func (a *answer) hide(s string) string {
 // would blank out common words.
 const shortestKey = 8
 
-// secrets returns the token and the query values of the addresses that may be tokens, both raw and decoded.
-func (c TargetConfig) secrets() (all []string) {
+// secrets returns the token and the query values of the addresses that may be tokens, both raw and decoded. credentials
+// are those that are taken to be tokens.
+func (c TargetConfig) secrets() (all, credentials []string) {
 	if c.Token != "" {
 		all = append(all, c.Token)
+		credentials = append(credentials, c.Token)
 	}
 	for _, address := range []string{c.URL, c.LookupURL} {
 		u, err := url.Parse(address)
@@ -217,16 +235,20 @@ func (c TargetConfig) secrets() (all []string) {
 			continue
 		}
 		for pair := range strings.SplitSeq(u.RawQuery, "&") {
-			_, value, _ := strings.Cut(pair, "=")
+			name, value, _ := strings.Cut(pair, "=")
 			decoded, _ := url.QueryUnescape(value)
 			for _, v := range []string{value, decoded} {
-				if len(v) >= shortestKey && !strings.Contains(v, "{") {
-					all = append(all, v)
+				if len(v) < shortestKey || strings.Contains(v, "{") {
+					continue
+				}
+				all = append(all, v)
+				if isCredential(name, cmp.Or(decoded, value)) {
+					credentials = append(credentials, v)
 				}
 			}
 		}
 	}
-	return all
+	return all, credentials
 }
 
 func (a *answer) statusLine() string {

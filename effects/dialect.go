@@ -63,7 +63,7 @@ func (a *answer) told(w store.Word, err error) (is string, why store.Why, receip
 	if w.Says != "" && a.cause == "" {
 		why = store.Why{Detail: a.statusLine() + ": " + clean(a.conceal(w.Says), 300)}
 	}
-	return w.Is, why, clean(a.hide(w.Receipt), 200)
+	return w.Is, why, a.receipt(w.Receipt)
 }
 
 // weighWord corrects the reply r, which the status alone gave, by the dialect's word; false means that it has none. A word

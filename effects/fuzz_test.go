@@ -122,7 +122,7 @@ func FuzzAnswer(f *testing.F) {
 				t.Fatalf("%d %q says %q", status, body, text)
 			}
 		}
-		if reply.Evidence == store.Happened && (status < 200 || status > 299 || a.statement(nil).state > stateDone) {
+		if reply.Evidence == store.Happened && (status < 200 || status > 299 || a.statement(readingRules{}, nil).state > stateDone) {
 			t.Fatalf("%d %q is a success", status, body)
 		}
 		if found.Knowledge == store.Found && (status < 200 || status > 299 || found.Receipt == "") {

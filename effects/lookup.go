@@ -57,6 +57,9 @@ func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter) s
 	}
 	f := t.tell(x.answer, o)
 	f.Dates.Header = t.dateHeader(x.answer)
+	if f.Knowledge == store.Found && store.IsStepKey(o.EffectKey) {
+		return t.withLookupResult(x.answer, o, f)
+	}
 	return f
 }
 
@@ -125,6 +128,9 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	return f
 }
 
+// absentWords are the states by which a lookup may say that it has found nothing, so unknown-states does not cover them.
+var absentWords = strings.Fields(`notfound unknown missing absent none`)
+
 // tellFound interprets a 2xx that is a JSON object.
 func (t *Target) tellFound(a *answer, o store.Outgoing, f store.Finding) store.Finding {
 	s := t.statement(a)
@@ -139,12 +145,16 @@ func (t *Target) tellFound(a *answer, o store.Outgoing, f store.Finding) store.F
 		return f
 	}
 	switch {
+	case s.isUnprovenFailure():
+		return f
 	case s.state == stateFailed:
 		f.Knowledge = store.FoundFailed
 	case t.conf.AcceptAny, s.taught:
 		f.Knowledge = store.Found
+	case s.skipsUnknownWords && a.saysOneOf(absentWords):
+		return f.Saying(after(f.Why(), remarkBeginning(a.beginning())))
 	case s.state == stateStrange:
-		f = f.Saying(after(f.Why(), t.strangeWord()))
+		f = f.Saying(after(f.Why(), t.strangeWord(s)))
 	case s.state > stateDone, t.onlyAccepts(a):
 		f.Knowledge = store.FoundPending
 	default:

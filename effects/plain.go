@@ -19,15 +19,30 @@ var plainWords = strings.Fields(`sent delivered 204`)
 
 // statement reads an answer with the target's words.
 func (t *Target) statement(a *answer) statement {
-	if !t.conf.AcceptPlain {
-		return a.statement(t.conf.SuccessWords)
-	}
-	s := a.statement(slices.Concat(t.conf.SuccessWords, plainWords))
-	if a.saysOneOf(t.conf.SuccessWords) {
+	own := t.isOwnEffect()
+	s := a.statement(readingRules{ownEffect: own, skipsUnknownWords: own && t.conf.UnknownStatesDone}, t.successWords())
+	if t.conf.AcceptPlain && a.saysOneOf(t.conf.SuccessWords) {
 		s.state = stateDone
 		s.taught = true
 	}
-	return s
+	if s.state < stateError {
+		return s
+	}
+	members, _, _ := objectMembers(a.body) // a list has none
+	return a.checkFailure(s, members, t.successWords())
+}
+
+// successWords are the target's words of success beside doneWords.
+func (t *Target) successWords() []string {
+	if t.conf.AcceptPlain {
+		return slices.Concat(t.conf.SuccessWords, plainWords)
+	}
+	return t.conf.SuccessWords
+}
+
+// isOwnEffect reports whether the target is an application's own service. Only such a one has the plain reading.
+func (t *Target) isOwnEffect() bool {
+	return t.conf.AcceptPlain || (t.conf.Name != "" && store.IsOwnEffect(t.conf.Name))
 }
 
 // statementOnSend reads the answer to a letter. In the plain reading only its top level counts, without the members that
@@ -38,17 +53,17 @@ func (t *Target) statementOnSend(a *answer, l store.Letter) statement {
 		return whole
 	}
 	if t.showsNewResource(a) {
-		whole = a.readInto(statement{knownOnly: true}, plainWords)
+		whole = a.statement(readingRules{ownEffect: true, knownOnly: true}, plainWords)
 	}
 	members, _, _ := objectMembers(a.body) // a list has none
 	members = withoutRepeated(members, l)
-	top := statement{receipt: whole.receipt, amount: whole.amount, knownOnly: whole.knownOnly}
-	top.readTop(members, slices.Concat(t.conf.SuccessWords, plainWords))
+	top := statement{receipt: whole.receipt, amount: whole.amount, readingRules: whole.readingRules}
+	top.readTop(members, t.successWords())
 	if top.state <= stateDone && t.follows() && t.isUnfinished(whole) { // that is no failure, and the lookup will tell
 		return whole
 	}
 	top.because = a.shown(top.because)
-	return top
+	return a.checkFailure(top, members, t.successWords())
 }
 
 // showsNewResource reports whether an unknown state in a response is no cause for doubt. The body of a 201 is the resource
@@ -123,7 +138,7 @@ func (a *answer) doubt() store.Why {
 		return store.NewWhy(", but it is too long to be read", store.CauseAnswered, "kind", "too_long")
 	case a.isPage():
 		return store.NewWhy(", but it is a web page, which may come from a login or a proxy", store.CauseAnswered, "kind", "web_page")
-	case badObject, badList:
+	case badObject, badList, a.undecoded:
 		return store.NewWhy(", but its JSON can't be read for certain", store.CauseAnswered, "kind", "bad_json")
 	case stateOf(bare(a.firstWord()), nil) >= stateError:
 		word := clean(a.hide(a.firstWord()), 30)
@@ -140,7 +155,7 @@ func (t *Target) weighPlain(a *answer, l store.Letter, s statement) (_ store.Evi
 	case a.doubt().Cause.Code != "" && (a.tooLong || !a.repeats(l)):
 		return store.Doubtful, []store.Why{a.doubt(), t.askOrAccept()}
 	case s.state == stateStrange:
-		return store.Doubtful, []store.Why{s.but(), t.strangeWord()}
+		return store.Doubtful, []store.Why{s.but(), t.strangeWord(s)}
 	case t.isUnfinished(s):
 		return store.Accepted, []store.Why{s.but(), t.ifSuccess()}
 	case t.onlyAccepts(a):
@@ -152,7 +167,7 @@ func (t *Target) weighPlain(a *answer, l store.Letter, s statement) (_ store.Evi
 // tellPlain interprets the answer to a lookup that is no JSON. A 2xx without a word may mean "found" or "nothing found".
 func (t *Target) tellPlain(a *answer, f store.Finding) store.Finding {
 	word := bare(a.loneWord())
-	is := stateOf(word, slices.Concat(t.conf.SuccessWords, plainWords))
+	is := stateOf(word, t.successWords())
 	switch {
 	case a.status == http.StatusNotFound:
 		f.Knowledge = store.Absent

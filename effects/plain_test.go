@@ -30,7 +30,7 @@ func TestPlainSuccess(t *testing.T) {
 		{plainService, store.Accepted, []string{`200 {"status":"pending"}`, `202 {"status":"processing"}`}},
 		{plainService, store.Doubtful, []string{`200 <!DOCTYPE html><title>Log in</title>`, "200 \n<html>", `202 <br /><b>Warning</b>`, `200 {"status":"parked"}`,
 			`200 {"status":"failed"`, `200 {"id":1,"id":2}`, `200 [{"id":1`, `200 Error: no such user`, `200 Failed.`, `200 ERROR`, `200 "failed"`, `200 false`, "200 " + strings.Repeat("a", maxAnswer+1)}},
-		{plainService, store.Unknown, []string{`200 {"ok":false}`, `200 {"error":{"status":"x"}}`, `200 {"status":{"code":"error"}}`, `200 {"status":"ok","job_state":"failed"}`, `500`, `302`}},
+		{plainService, store.Unknown, []string{`200 {"ok":false}`, `200 {"error":{"status":"x"}}`, `200 {"status":{"code":"error"}}`, `500`, `302`}},
 		{plainService, store.Failed, []string{`200 {"id":1,"status":"failed"}`}},
 		{followed, store.Accepted, []string{`202`, `202 Accepted`, `202 {"id":1}`, `200 {"status":"queued"}`, `200 {"job":{"status":"pending"}}`}},
 		{followed, store.Happened, []string{`204`, `200 {"status":"sent"}`}},

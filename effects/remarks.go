@@ -27,10 +27,22 @@ var (
 	remarkOfList    = store.NewWhy("it was answered ", store.CauseAnswered, "kind", "of_list")
 	remarkAskFailed = store.NewWhy("nothing was sent, since ask failed: ", store.CauseAnswered, "kind", "ask_failed")
 	remarkOfLookup  = store.NewWhy("the lookup answered ", store.CauseLookup, "kind", "answered")
+
+	remarkResultTooLarge   = store.NewWhy("; the step's result is missing, since it is larger than 64 KiB", store.CauseAnswered, "kind", "result_too_large")
+	remarkResultUnreadable = store.NewWhy("; the step's result is missing, since the body can't be read as JSON", store.CauseAnswered, "kind", "result_unreadable")
+	remarkResultCredential = store.NewWhy("; the step's result is missing, since it contains the effect's token, its secret or a key from its URL", store.CauseAnswered, "kind", "result_credential")
 )
+
+func remarkResultFailed(text string) store.Why {
+	return store.NewWhy("; the step's result is missing: "+text, store.CauseAnswered, "kind", "result_failed", "text", text)
+}
 
 // but is the remark that names the part of a body which keeps it from being a success.
 func (s statement) but() store.Why {
+	if s.isContradicted() {
+		return store.NewWhy(", but it contradicts itself: "+s.because.text+", and "+s.contrary.text, store.CauseAnswered, "kind", "contradiction",
+			"member", s.because.member, "answer", s.because.word, "other", s.contrary.member, "text", s.contrary.word)
+	}
 	return store.NewWhy(", but "+s.because.text, store.CauseAnswered, "kind", "state", "member", s.because.member, "answer", s.because.word)
 }
 
@@ -43,10 +55,15 @@ func remarkOtherAmount(amount string) store.Why {
 	return store.NewWhy(sentence, store.CauseAnswered, "kind", "other_amount", "amount", amount)
 }
 
-func (t *Target) strangeWord() store.Why {
+func (t *Target) strangeWord(s statement) store.Why {
 	advice := t.ifSuccess()
 	setting := t.setting("success-words")
-	return store.NewWhy(", an unknown word: ask the target and resolve it"+advice.Detail, store.CauseAnswered, "kind", "strange_word", "setting", setting)
+	sentence := ", an unknown word: ask the target and resolve it" + advice.Detail
+	if s.ownEffect && s.because.isUnknownWord() {
+		sentence += `; if the effect moves no money, unknown-states = "done" there accepts every unknown word`
+		return store.NewWhy(sentence, store.CauseAnswered, "kind", "unknown_state", "setting", setting)
+	}
+	return store.NewWhy(sentence, store.CauseAnswered, "kind", "strange_word", "setting", setting)
 }
 
 func (t *Target) ifSuccess() store.Why {

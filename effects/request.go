@@ -76,6 +76,7 @@ func (t *Target) requestWith(ctx context.Context, by channel, l store.Letter, to
 	x := t.roundTrip(ctx, by, req)
 	if x.answer != nil {
 		x.answer.secrets = slices.Concat(x.answer.secrets, secrets)
+		x.answer.credentials = slices.Concat(x.answer.credentials, withoutUserName(secrets, token))
 	}
 	return x
 }

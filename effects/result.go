@@ -3,6 +3,8 @@ package effects
 import (
 	"bytes"
 	"encoding/json"
+	"net/http"
+	"strings"
 
 	"comanda/schema/workflow"
 	"comanda/store"
@@ -10,20 +12,73 @@ import (
 
 // withResult adds the response's JSON to the reply of a success, for the next steps of a workflow.
 func (a *answer) withResult(r store.Reply) store.Reply {
-	if !a.isWhole() {
-		r.ResultIsLost = true
+	var whyMissing store.Why
+	switch {
+	case a.tooLong:
+		whyMissing = remarkResultTooLarge
+	case a.json:
+		r.Result, whyMissing = a.asResult(a.body)
+	case !a.isWhole(), a.undecoded, a.claimsJSON():
+		whyMissing = remarkResultUnreadable
+	default: // an empty body, or plain text
 		return r
 	}
-	if !a.json {
+	if r.Result != "" {
 		return r
 	}
+	r.ResultIsLost = true
+	return r.Saying(after(r.Why(), whyMissing))
+}
+
+// claimsJSON reports whether a body that is not empty has the content type or the first character of JSON.
+func (a *answer) claimsJSON() bool {
+	body := bytes.TrimLeft(a.body, " \t\r\n\x00\ufeff\xff") // with what a byte order mark or UTF-16 puts first
+	mediaType, _, _ := strings.Cut(strings.ToLower(a.header.Get("Content-Type")), ";")
+	beginsAsJSON := bytes.IndexAny(body, `{["`) == 0
+	return !a.isBlank() && (beginsAsJSON || strings.Contains(mediaType, "json"))
+}
+
+// asResult returns JSON without its white space, and otherwise unchanged. If it can't be stored, the result is "".
+func (a *answer) asResult(value []byte) (result string, whyMissing store.Why) {
 	var compact bytes.Buffer
-	_ = json.Compact(&compact, a.body) // it was read as JSON
-	result := a.hide(compact.String())
-	if len(result) > workflow.MaxResult || !json.Valid([]byte(result)) { // hiding a secret may have broken it
-		r.ResultIsLost = true
-		return r
+	if err := json.Compact(&compact, value); err != nil {
+		return "", remarkResultUnreadable
 	}
-	r.Result = result
-	return r
+	if compact.Len() > workflow.MaxResult {
+		return "", remarkResultTooLarge
+	}
+	if a.hasCredential(compact.Bytes()) { // pages and the API show results
+		return "", remarkResultCredential
+	}
+	return compact.String(), store.Why{}
+}
+
+// resultDialect is a Dialect that can take a step's result from the response to a lookup.
+type resultDialect interface {
+	LookupResult(o store.Outgoing, status int, h http.Header, body []byte) ([]byte, error)
+}
+
+// withLookupResult adds the value of lookup-result to the finding of a step that is done. The step is done without it too.
+func (t *Target) withLookupResult(a *answer, o store.Outgoing, f store.Finding) store.Finding {
+	dialect, hasResults := t.conf.Dialect.(resultDialect)
+	if !hasResults {
+		return f
+	}
+	var body []byte // plain text is null
+	if a.json {
+		body = a.body
+	}
+	value, err := dialect.LookupResult(o, a.status, a.header, body)
+	if err != nil {
+		return f.Saying(after(f.Why(), remarkResultFailed(clean(a.conceal(err.Error()), 300))))
+	}
+	if value == nil {
+		return f
+	}
+	result, whyMissing := a.asResult(value)
+	if result == "" {
+		return f.Saying(after(f.Why(), whyMissing))
+	}
+	f.Result = result
+	return f
 }

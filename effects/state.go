@@ -69,11 +69,23 @@ type statement struct {
 	amount  string // as written
 	taught  bool   // the target's own word of success has overruled all others
 
-	knownOnly bool // set before reading: a word that is in no list names no state
+	// Of an own effect's failure or error: see checkFailure.
+	guessed  bool // no documented field states the failure
+	contrary sign // a part of the body that says otherwise
+	undone   sign // a part of the body with one of undoneWords
+
+	readingRules
+}
+
+// readingRules are set before a body is read.
+type readingRules struct {
+	ownEffect         bool
+	knownOnly         bool // a value that is in no list names no state
+	skipsUnknownWords bool // the same, for words alone
 }
 
 // blank returns an empty statement that reads by the same rules as s.
-func (s *statement) blank() statement { return statement{knownOnly: s.knownOnly} }
+func (s *statement) blank() statement { return statement{readingRules: s.readingRules} }
 
 // sign is a member of a body that names a state.
 type sign struct {
@@ -86,9 +98,20 @@ func itsValue(member, word string) sign { return sign{"its " + member + " is " +
 
 func itsFlag(member, word string) sign { return sign{member + " is " + word, member, word} }
 
+// aList is the word of a sign whose value is a list.
+const aList = "[…]"
+
+// isUnknownWord reports whether unknown-states covers a sign. A list or an HTTP error code may state a failure.
+func (s sign) isUnknownWord() bool {
+	return stateOf(bare(s.word), nil) == stateStrange && s.word != aList && !httpFault.MatchString(s.word)
+}
+
 // note keeps the highest state that a body names.
 func (s *statement) note(is state, because sign) {
 	if is == stateStrange && s.knownOnly {
+		return
+	}
+	if is == stateStrange && s.skipsUnknownWords && because.isUnknownWord() {
 		return
 	}
 	if is > s.state {
@@ -109,15 +132,13 @@ var oneWord = regexp.MustCompile(`^[A-Za-z_-]{1,30}$`)
 const stateDepth = 12
 
 // statement reads the states that an answer names. more are further words of success.
-func (a *answer) statement(more []string) statement { return a.readInto(statement{}, more) }
-
-// readInto is statement by the rules of s, which is empty.
-func (a *answer) readInto(s statement, more []string) statement {
+func (a *answer) statement(rules readingRules, more []string) statement {
+	s := statement{readingRules: rules}
 	if a.json {
 		s.read(bytes.TrimSpace(a.body), more, stateDepth)
 	}
 	s.because = a.shown(s.because)
-	s.receipt = clean(a.hide(s.receipt), 200)
+	s.receipt = a.receipt(s.receipt)
 	return s
 }
 
@@ -221,6 +242,9 @@ func isLikeState(m member) bool {
 
 // readLikeState notes such a member's word in related, and a failure in s too.
 func (s *statement) readLikeState(m member, more []string, related *statement) {
+	if s.ignores(m) {
+		return
+	}
 	text := scalar(m.value)
 	is := stateOf(bare(text), more)
 	because := itsValue(m.name, text)
@@ -236,6 +260,9 @@ func isForeign(name string) bool {
 
 // readMember notes the state that one member names by itself.
 func (s *statement) readMember(m member, more []string) {
+	if s.ignores(m) {
+		return
+	}
 	name := bare(m.name)
 	text := scalar(m.value)
 	isBoolean := m.value[0] == 't' || m.value[0] == 'f'
@@ -258,7 +285,7 @@ func (s *statement) readMember(m member, more []string) {
 	case (name == "code" || name == "statuscode") && httpFault.MatchString(word):
 		s.note(stateError, itsValue(m.name, text))
 	case slices.Contains(stateNames, name) && m.value[0] == '[':
-		s.note(stateStrange, sign{"its " + m.name + " is a list", m.name, "[…]"})
+		s.note(stateStrange, sign{"its " + m.name + " is a list", m.name, aList})
 	case slices.Contains(stateNames, name) && m.value[0] == '{': // {"status":{"code":"FAILED"}}
 		var inner struct{ Code, Value, Name json.RawMessage }
 		_ = json.Unmarshal(m.value, &inner) // an object always fits

@@ -53,7 +53,7 @@ func TestStatusDecides(t *testing.T) {
 		{TargetConfig{Name: "refund", AcceptAny: true}, 200, `{"refund":{"id":1,"status":"failed"}}`, store.Failed},
 		{TargetConfig{Name: "refund.stripe", AcceptAny: true}, 200, `{"ok":false}`, store.Unknown},
 		{TargetConfig{Name: "inventory", AcceptAny: true}, 200, `{"ok":false}`, store.Unknown},
-		{TargetConfig{Name: "mail"}, 200, `{"data":{"id":1,"status":"failed"}}`, store.Failed},
+		{TargetConfig{Name: "mail"}, 200, `{"data":{"id":1,"status":"failed"}}`, store.Doubtful},
 		{TargetConfig{Name: "mail", AcceptAny: true, Dialect: stubborn{word: "failed"}}, 200, `{}`, store.Failed},
 		{followed, 202, ``, store.Accepted},
 		{followed, 200, `{"status":"queued"}`, store.Accepted},

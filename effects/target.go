@@ -63,6 +63,8 @@ type Target struct {
 	lists   channel
 	now     func() time.Time
 	secrets []string // our secrets, to be hidden if the target echoes them
+
+	credentials []string // those of the secrets that no result may contain
 }
 
 // channel is the way of one kind of requests.
@@ -87,8 +89,9 @@ func newTarget(c TargetConfig, letters, lookups http.RoundTripper) *Target {
 	if c.AcceptPlain { // a service may repeat the whole payload
 		most = maxPage
 	}
+	secrets, credentials := c.secrets()
 	return &Target{conf: c, letters: channel{letters, most}, lookups: channel{lookups, most}, lists: channel{lookups, maxPage},
-		now: time.Now, secrets: c.secrets()}
+		now: time.Now, secrets: secrets, credentials: credentials}
 }
 
 // idleLetters is how long a connection is kept for the next letter. Servers wait longer before they close theirs:

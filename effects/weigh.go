@@ -104,11 +104,13 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 	switch {
 	case a.ambiguous && !t.conf.AcceptPlain:
 		return r
+	case s.isUnprovenFailure():
+		return s.reply(r, store.Doubtful, s.but())
 	case s.state == stateFailed && s.receipt != "": // without an id, the word may speak of the request alone
 		r.Final = true
 		return s.reply(r, store.Failed, s.but())
 	case s.state >= stateError:
-		r.Final = s.state == stateFailed || a.replayed
+		r.Final = s.state == stateFailed || (a.replayed && !s.isContradicted())
 		return s.reply(r, store.Unknown, s.but())
 	case a.replayed && otherAmount(s.amount, l):
 		r.Final = true
@@ -131,7 +133,7 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 // statusDecides reports whether a 2xx is a success whatever its body says. Money and stock are never taken on trust so.
 func (t *Target) statusDecides(a *answer) bool {
 	if t.conf.AcceptAny {
-		return t.conf.Name != "" && store.IsOwnEffect(t.conf.Name)
+		return t.isOwnEffect()
 	}
 	// A written answer is there to judge the body. One that it could not read may have held a failure.
 	dialect, canTell := t.conf.Dialect.(interface{ HasAnswer() bool })
@@ -158,7 +160,7 @@ func (t *Target) weighStrictly(a *answer, s statement, r store.Reply) store.Repl
 	case !a.isObject():
 		return r.Saying(after(r.Why(), remarkAcceptAny))
 	case s.state == stateStrange:
-		return s.reply(r, store.Doubtful, s.but(), t.strangeWord())
+		return s.reply(r, store.Doubtful, s.but(), t.strangeWord(s))
 	case s.state == statePending, s.state == stateReceived && a.status != http.StatusAccepted:
 		return s.reply(r, store.Accepted, s.but())
 	case t.onlyAccepts(a):

@@ -23,6 +23,8 @@ type EffectPolicy struct {
 	// RemembersRefusals promises that the service stores a rejection under the idempotency key. It is set only in the
 	// default mode, and only where the service remembers keys.
 	RemembersRefusals bool
+	// UnknownStatesDone lets a 2xx be done although its state is an unknown word.
+	UnknownStatesDone bool
 }
 
 const (

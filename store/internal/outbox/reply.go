@@ -44,7 +44,7 @@ type Reply struct {
 
 	// Of Happened, for a step of a workflow. Neither is set for a response without JSON.
 	Result       string // JSON
-	ResultIsLost bool   // the response was too large, or broke off
+	ResultIsLost bool   // it is too large or unreadable, or contains a credential
 
 	caused string // the Detail that Saying has given with Cause
 }
@@ -104,6 +104,8 @@ type Finding struct {
 	Unreachable bool
 	Cause       Cause // as in Reply
 	Dates       ResponseDates
+
+	Result string // of Found, for a step of a workflow: JSON, or "" if the result is missing
 
 	caused string // as in Reply
 }

@@ -1,0 +1,88 @@
+package effects
+
+import (
+	"bytes"
+	"compress/flate"
+	"compress/gzip"
+	"compress/zlib"
+	"errors"
+	"io"
+	"mime"
+	"net/http"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/net/html/charset"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// maxCodings bounds the work that one Content-Encoding can ask for.
+const maxCodings = 4
+
+// decompressed undoes a body's Content-Encoding. It stops as soon as it has more than most bytes. A body that can't be
+// decoded is returned as it came.
+func decompressed(body []byte, h http.Header, most int) (_ []byte, ok bool) {
+	codings := strings.Fields(strings.ReplaceAll(strings.Join(h.Values("Content-Encoding"), ","), ",", " "))
+	if len(codings) > maxCodings {
+		return body, false
+	}
+	content := body
+	for _, coding := range slices.Backward(codings) {
+		if len(content) == 0 || len(content) > most {
+			break
+		}
+		r, err := decompressor(strings.ToLower(coding), content)
+		if err != nil {
+			return body, false
+		}
+		content, err = io.ReadAll(io.LimitReader(r, int64(most)+1))
+		if err != nil {
+			return body, false
+		}
+	}
+	return content, true
+}
+
+func decompressor(coding string, content []byte) (io.Reader, error) {
+	switch coding {
+	case "identity", "none", "utf-8", "utf8": // only the first is standard, but none of them names a compression
+		return bytes.NewReader(content), nil
+	case "gzip", "x-gzip":
+		return gzip.NewReader(bytes.NewReader(content))
+	case "deflate":
+		r, err := zlib.NewReader(bytes.NewReader(content))
+		if errors.Is(err, zlib.ErrHeader) { // some servers leave out the zlib wrapper
+			return flate.NewReader(bytes.NewReader(content)), nil
+		}
+		return r, err
+	}
+	return nil, errors.New("unknown content coding")
+}
+
+// defaultCharsets are declared by frameworks whatever the body is, so a body in valid UTF-8 overrules them.
+var defaultCharsets = []string{"windows-1252", "utf-16le", "utf-16be"}
+
+// fromCharset is inUTF8 for every character set of the web. A body that is not valid in its character set is returned as it
+// came, since a replacement character would alter an id.
+func fromCharset(body []byte, contentType string) []byte {
+	_, params, _ := mime.ParseMediaType(contentType) // one that can't be read names no character set
+	declared, name := charset.Lookup(params["charset"])
+	isUTF8 := utf8.Valid(body) && bytes.IndexByte(body, 0) < 0
+	isOverruled := isUTF8 && slices.Contains(defaultCharsets, name)
+
+	converted := inUTF8(body, contentType)
+	if declared != nil && name != "utf-8" && !isOverruled {
+		var err error
+		converted, _, err = transform.Bytes(unicode.BOMOverride(declared.NewDecoder()), body)
+		if err != nil {
+			return body
+		}
+	}
+	replacement := []byte("\uFFFD")
+	if bytes.Count(converted, replacement) > bytes.Count(body, replacement) {
+		return body
+	}
+	return converted
+}
