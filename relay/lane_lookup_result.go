@@ -117,7 +117,7 @@ func (l *lane) maySendAnew(j *job, past store.Past, a lookupResult) bool {
 func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, blame store.Blame) (end, error) {
 	switch a.Knowledge {
 	case store.Found:
-		return closeAndMarkDoneIn(tx, j)
+		return applyFound(tx, j, a.Result)
 	case store.FoundFailed:
 		return parkFailedIn(tx, j, hasFailed(a.Why()))
 	case store.Unclear:
@@ -136,6 +136,19 @@ func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult
 		return applyAbsent(tx, j, past, a)
 	}
 	return l.applyFailedLookup(tx, j, a, blame)
+}
+
+// applyFound marks a ticket done. A step's result is stored with that, so that its run never sees one without the other.
+func applyFound(tx *store.Tx, j *job, result string) (end, error) {
+	e, err := closeAndMarkDoneIn(tx, j)
+	if err != nil {
+		return e, err
+	}
+	if result == "" {
+		return e, nil
+	}
+	wasLate := e.outcome != string(store.Done)
+	return e, runsOf(tx).KeepStepResults(store.StepResult{Ticket: j.ticket.ID, JSON: result, WasLate: wasLate})
 }
 
 // applyUnclear settles a ticket whose target has answered the lookup, and did not say.

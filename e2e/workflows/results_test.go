@@ -46,6 +46,36 @@ func TestMissingResultWaitsAndCanBeSupplied(t *testing.T) {
 	}
 }
 
+func TestLookupResult(t *testing.T) {
+	t.Parallel()
+	for expression, whyMissing := range map[string]string{
+		`.body`:        "",
+		`.body.job`:    "lookup-result gave null",
+		`empty`:        "lookup-result gave no result",
+		`.body, .body`: "lookup-result gave more than one result",
+		`.body.id.job`: "lookup-result stopped",
+		`"x" * 65535`:  "larger than 64 KiB",
+	} {
+		t.Run(expression, func(t *testing.T) {
+			t.Parallel()
+			sc := newScene(t, setup{effects: map[string]string{"reserve": honoursNoKeys + "\n" + hasLookup + "\nlookup-result = '" + expression + "'"}})
+			sc.will("reserve", losesResponse)
+			sc.begin()
+			sc.Advance(time.Hour)
+			if whyMissing == "" {
+				sc.ends("completed", "reserve charge ship")
+				sc.sent("charge", `{"reservation":"reserve-1"}`)
+				return
+			}
+			sc.waits("running", workflow.WaitsMissingResult, "reserve")
+			story := sc.command("tickets", "show", sc.id("reserve"))
+			if !strings.Contains(story, whyMissing) {
+				t.Errorf("the story lacks %q:\n%s", whyMissing, story)
+			}
+		})
+	}
+}
+
 func TestResponseWithoutJSONIsNull(t *testing.T) {
 	t.Parallel()
 	sc := newScene(t, setup{})

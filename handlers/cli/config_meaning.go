@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -136,6 +137,9 @@ func notesOn(t TargetConfig) (all []string) {
 	if c.URLEnv != "" {
 		all = append(all, "its address comes from the environment variable "+c.URLEnv)
 	}
+	for _, key := range slices.Sorted(maps.Keys(t.Inherited)) {
+		all = append(all, "from [effect-defaults]: "+key+" = "+shownDefault(key, t.Inherited[key]))
+	}
 	if len(c.Serves) > 0 {
 		all = append(all, "serves payments by "+strings.Join(c.Serves, ", ")+"; others go to another gateway, or to review")
 	}
@@ -160,6 +164,16 @@ func notesOn(t TargetConfig) (all []string) {
 		steps += " a lookup, then"
 	}
 	return append(all, steps+" a person")
+}
+
+// shownDefault is a value of [effect-defaults]. Addresses, headers and the bodies of requests may hold a secret.
+func shownDefault(key string, value any) string {
+	_, isTable := value.(map[string]any)
+	buildsRequest := slices.Contains([]string{"send", "amend", "ask", "refs", "lookup", "test"}, key)
+	if isTable || buildsRequest || strings.HasSuffix(key, "-url") {
+		return "…"
+	}
+	return config.Setting{Value: value}.Text()
 }
 
 func meaningOf(c source.Config) sourceMeaning {

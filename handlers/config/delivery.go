@@ -24,6 +24,8 @@ var againstAtLeastOnce = []cautiousSetting{
 	{"lookup", nil, errLookup},
 	{"follow-url", nil, errLookup},
 	{"found", nil, errLookup},
+	{"lookup-result", nil, errLookup},
+	{"unknown-states", "review", errAny2xx},
 	{"answer", nil, errAny2xx},
 	{"success-words", nil, errAny2xx},
 	{"accept", "json", errAny2xx},

@@ -58,7 +58,7 @@ func CheckEffectName(name string) error {
 }
 
 // effects reads the tables [effect.NAME].
-func (d *decoder) effects(value any, flags []Flag, f *File) {
+func (d *decoder) effects(value any, defaults map[string]any, flags []Flag, f *File) {
 	tables, ok := value.(map[string]any)
 	if !ok {
 		d.problems.add(d.keyLines.line("effect"), "write each effect as a table with its name, such as [effect.receipt]")
@@ -67,7 +67,7 @@ func (d *decoder) effects(value any, flags []Flag, f *File) {
 	for _, table := range EffectTables(tables) {
 		name, path := table.Name(), at("effect", table.Path...)
 		d.refuseInner(name, path, table.Value)
-		t := d.target(path, "effect", Target{Name: name, Effect: true, Flags: map[string]Setting{}}, table.Value, flags, f)
+		t := d.effect(table, defaults, flags, f)
 		switch err := CheckEffectName(name); {
 		case err != nil:
 			d.problems.add(t.Line, "%s", err)

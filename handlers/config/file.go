@@ -38,6 +38,9 @@ type File struct {
 	Named     []string           // every file and folder that it names, absolute
 	Warnings  []string           // faults that don't stop a start
 
+	// EffectDefaults are the values of [effect-defaults] that this package can't check: its flags and its secret-file.
+	EffectDefaults map[string]Setting
+
 	// Getenv reads the variables that the file names. nil means those of the process.
 	Getenv func(name string) string
 }
@@ -127,6 +130,7 @@ func (f *File) take(flags []Flag, problems *Problems) {
 		return
 	}
 	d := &decoder{dir: filepath.Dir(f.Path), keyLines: findKeyLines(text), problems: problems}
+	defaults := d.effectDefaults(top[defaultsTable], flags, f)
 	for key, value := range top {
 		switch {
 		case isTarget(key, flags):
@@ -138,7 +142,8 @@ func (f *File) take(flags []Flag, problems *Problems) {
 				f.Warnings = append(f.Warnings, "managed = true counts only as the first line: move it there if the console may write this file")
 			}
 		case key == "effect":
-			d.effects(value, flags, f)
+			d.effects(value, defaults, flags, f)
+		case key == defaultsTable: // before the effects
 		case key == store.Centre:
 			d.centre(value, flags, f)
 		case key == "rule": // after the effects that they name

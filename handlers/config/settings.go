@@ -96,7 +96,7 @@ func noSetting(path, name string, flags []Flag) string {
 const whereSettingsAre = "`comanda serve --help-all` names the settings, and --refund-url is url in [refund]"
 
 func noSuchTable(table string, flags []Flag) string {
-	known := []string{"source", "classify", "effect", "rule", "offsite"}
+	known := []string{"source", "classify", "effect", defaultsTable, "rule", "offsite"}
 	for _, f := range flags {
 		name, _, _ := strings.Cut(f.Name, "-")
 		known = append(known, name)

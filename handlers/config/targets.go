@@ -20,6 +20,8 @@ type Target struct {
 	Config target.Config
 	// Flags are its settings, such as url. They are nil for a target with flags of its own, and stand in File.Settings then.
 	Flags map[string]Setting
+	// Inherited are the keys that it has from [effect-defaults], as they are written there. Config and Flags include them.
+	Inherited map[string]any
 
 	urlEnvLine       int
 	NeedsExactlyOnce bool // it is an effect with a setting beside which at-least-once is refused
@@ -91,29 +93,7 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	if err != nil {
 		d.problems.add(d.keyLines.line(at(path, "preset")), "%s", err)
 	}
-	prefix, into := kind+"-", f.Settings
-	if t.Flags != nil {
-		prefix, into = "", t.Flags
-	}
-	keys := keysOf(reflect.TypeFor[target.Config]())
-	known := targetKeys(kind, prefix, flags, keys)
-	for _, key := range slices.Sorted(maps.Keys(table)) {
-		name := prefix + cmp.Or(map[string]string{"key": "key-header"}[key], key)
-		_, given := into[name]
-		switch {
-		case slices.Contains(keys, key):
-			d.table(path, map[string]any{key: table[key]}, &t.Config)
-		case reflect.TypeOf(table[key]).Kind() == reflect.Map && slices.Contains(target.Presets(kind), key+"@1"):
-			d.problems.add(d.keyLines.line(at(path, key)), "write [[%s]] with preset = %q, once for each gateway", kind, key)
-		case key == "limit" && kind == store.LedgerRefund: // one for all gateways
-			d.settings(at(path, key), "refund-limit", table[key], flags, f.Settings)
-		case own[key] != nil:
-			d.settings(at(path, key), name, table[key], known, into)
-		case !given:
-			d.settings(at(path, "preset"), name, table[key], known, into)
-			into[name] = Setting{Value: into[name].Value, Line: into[name].Line, OfPreset: true}
-		}
-	}
+	d.targetValues(path, kind, &t, own, table, flags, f)
 	if kind != store.LedgerRefund && t.Config.ListURL+t.Config.List+t.Config.Listed != "" {
 		d.problems.add(t.Line, "%s: only [refund] has a list of refunds: leave list-url, list and listed out", cmp.Or(t.Name, kind))
 	}
@@ -123,8 +103,14 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	if len(t.Config.PayloadHeaders) > 0 && !t.Effect {
 		d.problems.add(d.keyLines.line(at(path, "payload-headers")), "%s: only an [effect.NAME] can have payload-headers", cmp.Or(t.Name, kind))
 	}
-	if t.Config.RemembersRefusals && !t.Effect {
-		d.problems.add(d.keyLines.line(at(path, "remembers-refusals")), "%s: only an [effect.NAME] can have remembers-refusals", cmp.Or(t.Name, kind))
+	for _, key := range []string{"lookup-result", "remembers-refusals", "unknown-states"} {
+		if isSet(table[key]) && !t.Effect {
+			d.problems.add(d.keyLines.line(at(path, key)), "%s: only an [effect.NAME] can have %s", cmp.Or(t.Name, kind), key)
+		}
+	}
+	mayLookUp := t.Effect && t.Config.Mode() == store.ExactlyOnce
+	if t.Config.LookupResult != "" && mayLookUp && !hasLookup(table) {
+		d.problems.add(d.keyLines.line(at(path, "lookup-result")), "%s: lookup-result reads the response to a lookup: add lookup-url, or leave it out", t.Name)
 	}
 	if t.Config.Ordered && (!t.Effect || t.Name == store.Centre) {
 		d.problems.add(d.keyLines.line(at(path, "ordered")), "%s: only an [effect.NAME] can be ordered", cmp.Or(t.Name, kind))
@@ -150,6 +136,40 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	}
 	return t
 }
+
+// targetValues decodes the keys of a table into t. own is the table as written, and table includes its preset.
+func (d *decoder) targetValues(path, kind string, t *Target, own, table map[string]any, flags []Flag, f *File) {
+	prefix, into := kind+"-", f.Settings
+	if t.Flags != nil {
+		prefix, into = "", t.Flags
+	}
+	keys := keysOf(reflect.TypeFor[target.Config]())
+	known := targetKeys(kind, prefix, flags, keys)
+	for _, key := range slices.Sorted(maps.Keys(table)) {
+		name := prefix + cmp.Or(map[string]string{"key": "key-header"}[key], key)
+		_, given := into[name]
+		switch {
+		case slices.Contains(keys, key):
+			d.table(path, map[string]any{key: table[key]}, &t.Config)
+		case reflect.TypeOf(table[key]).Kind() == reflect.Map && slices.Contains(target.Presets(kind), key+"@1"):
+			d.problems.add(d.keyLines.line(at(path, key)), "write [[%s]] with preset = %q, once for each gateway", kind, key)
+		case key == "limit" && kind == store.LedgerRefund: // one for all gateways
+			d.settings(at(path, key), "refund-limit", table[key], flags, f.Settings)
+		case own[key] != nil:
+			d.settings(at(path, key), name, table[key], known, into)
+		case !given:
+			d.settings(at(path, "preset"), name, table[key], known, into)
+			into[name] = Setting{Value: into[name].Value, Line: into[name].Line, OfPreset: true}
+		}
+	}
+}
+
+func hasLookup(table map[string]any) bool {
+	return isSet(table["lookup-url"]) || isSet(table["lookup"]) || isSet(table["follow-url"])
+}
+
+// isSet reports whether a key has a value that switches something on.
+func isSet(value any) bool { return value != nil && value != "" && value != false }
 
 // targetKeys are all keys of a table under a prefix: the flags of its kind, and more. An effect has those of stock.
 func targetKeys(kind, prefix string, flags []Flag, more []string) (known []Flag) {

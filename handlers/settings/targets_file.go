@@ -48,6 +48,9 @@ func (f TargetSets) AllTargets(file *config.File, lease time.Duration) (all []Ta
 			}
 		}
 	}
+	if wrong := checkEffectDefaults(file, lease); wrong != nil { // each effect would repeat it
+		return all, errors.Join(err, wrong)
+	}
 	for _, table := range tables {
 		if table.Effect {
 			add(ofEffect(file, table, lease))
@@ -134,6 +137,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	}
 	c.Effect = table.Effect
 	c.NeedsExactlyOnce = table.NeedsExactlyOnce
+	c.Inherited = table.Inherited
 	c.readTable()
 	_, namesAccept := table.Flags["accept"]
 	c.Webhook = table.Effect && table.Config.SecretFile != "" && !namesAccept

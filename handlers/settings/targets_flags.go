@@ -109,6 +109,8 @@ type TargetConfig struct {
 	InsecureHTTP bool // plain http will do for URL and LookupURL
 
 	NeedsExactlyOnce bool // see store.EffectPolicy
+
+	Inherited map[string]any // see config.Target
 }
 
 // Policy is the target's store.EffectPolicy. It is made nowhere else.
@@ -119,6 +121,7 @@ func (t TargetConfig) Policy() store.EffectPolicy {
 		KeyFormat:        fmt.Sprintf("header=%s uuid=%t quoted=%t", strings.ToLower(t.KeyHeader), t.UUIDKey, t.QuoteKey),
 
 		RemembersRefusals: t.Table().RemembersRefusals,
+		UnknownStatesDone: t.Table().UnknownStates == "done",
 	}
 }
 

@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,16 @@ type table struct {
 	path       []string // "source", "#0" for the first [[source]]
 	// values are its keys in one spelling, see tomldoc.Name. A table without values is not in the file.
 	values map[string]string
+	// defaults are the values of [effect-defaults], if it is an effect.
+	defaults map[string]string
+}
+
+// withDefaults returns the table's values, and all that it may inherit.
+func (t table) withDefaults() map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, t.defaults)
+	maps.Copy(all, t.values)
+	return all
 }
 
 // document is the decoded file, seen as the tables that have a form.
@@ -54,6 +65,7 @@ func (d document) tables(kind string) (all []table) {
 		for _, effect := range config.EffectTables(named) {
 			t := d.table(append([]string{kind}, effect.Path...)...)
 			t.name = effect.Name()
+			t.defaults = d.table("effect-defaults").values
 			all = append(all, t)
 		}
 	case kind != Source && all == nil:

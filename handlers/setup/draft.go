@@ -102,7 +102,7 @@ func (e *Editor) fault(f *Form, field Field, value string) *Refusal {
 	case !httpAddress.MatchString(value):
 		return &Refusal{Code: "address"}
 	default:
-		plainHTTP := f.table.values["insecure-http"] == "true" || e.opt.Overrides[f.Kind+"-insecure-http"].Value == "true"
+		plainHTTP := f.table.withDefaults()["insecure-http"] == "true" || e.opt.Overrides[f.Kind+"-insecure-http"].Value == "true"
 		if err := e.opt.CheckAddress(field.Key, value, "insecure-http = true in the file", plainHTTP); err != nil {
 			return &Refusal{Code: "address", Says: sentences(err), Why: err}
 		}
@@ -199,7 +199,8 @@ func (d *draft) keepSecretsHome(overrides map[string]Override) error {
 			return &Refusal{Code: "overridden", Says: []string{by}}
 		}
 	}
-	for key, value := range t.values {
+	values := t.withDefaults()
+	for key, value := range values {
 		if requestPart.MatchString(key) {
 			return ErrByHand
 		}
@@ -208,7 +209,7 @@ func (d *draft) keepSecretsHome(overrides map[string]Override) error {
 			return ErrByHand
 		}
 	}
-	if t.values["token-file"]+t.values["client-file"] != "" && !token && !client {
+	if values["token-file"]+values["client-file"] != "" && !token && !client {
 		return &Refusal{Code: "moved", Key: "token"}
 	}
 	return nil

@@ -173,7 +173,7 @@ func (f *Form) targetFields() {
 	f.add(refunds, Field{Key: "name", Type: typeText, Rare: true})
 	f.add(refunds, Field{Key: "serves", Type: typeList, Default: plain(p["serves"]), Rare: true})
 	for _, key := range []string{"timeout", "rate", "key-ttl"} {
-		f.add(cautious || key != "key-ttl", Field{Key: key, Type: typeText, Default: plain(p[key]), Rare: true})
+		f.add(cautious || key != "key-ttl", Field{Key: key, Type: typeText, Default: cmp.Or(plain(p[key]), f.table.defaults[key]), Rare: true})
 	}
 }
 
@@ -187,7 +187,7 @@ func (f *Form) fill(field *Field, overrides map[string]Override) {
 	switch {
 	case f.Preset != "" && (field.Type == typeAddress || field.Type == typeSecret): // those of the former vendor
 	case field.Type == typeSecret || holdsSecret(f.Kind, field.Key, value):
-		field.Stored = value != ""
+		field.Stored = f.table.withDefaults()[field.fileKey()] != ""
 	case field.Key == "unknown":
 		field.Value = f.creditChoice()
 	case field.Key == "trial" && !f.Exists:

@@ -74,7 +74,7 @@ func (e *Editor) list(o *Overview, d document) {
 
 func (e *Editor) entry(t table) Entry {
 	before, _ := e.started().find(t.kind, t.name) // a new table has no values there
-	entry := Entry{Ref: Ref{t.kind, t.name, t.values["preset"]}, Trial: t.values["trial"] == "true", Pending: !maps.Equal(before.values, t.values)}
+	entry := Entry{Ref: Ref{t.kind, t.name, t.values["preset"]}, Trial: t.values["trial"] == "true", Pending: !maps.Equal(before.withDefaults(), t.withDefaults())}
 	entry.ByList = t.kind == Source && t.values["secret-file"] == "" && t.values["signature"] != "none"
 	entry.Limited = t.values["limit"]+e.opt.Overrides[t.kind+"-limit"].By != ""
 	preset, _ := target.Merged(t.kind, map[string]any{"preset": entry.Preset}) // a table may have none

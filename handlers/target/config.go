@@ -91,7 +91,9 @@ type Config struct {
 	Delivery string `toml:"delivery"` // of an own effect: at-least-once, or exactly-once, which is the default
 	URLEnv   string `toml:"url-env"`  // of an own effect: the environment variable that holds its url
 
-	RemembersRefusals bool `toml:"remembers-refusals"` // of an own effect: see store.EffectPolicy
+	RemembersRefusals bool   `toml:"remembers-refusals"` // of an own effect: see store.EffectPolicy
+	UnknownStates     string `toml:"unknown-states"`     // of an own effect: done, or review, which is the default
+	LookupResult      string `toml:"lookup-result"`      // of an own effect, jq: a step's result, from what Found sees
 
 	// An own effect's values in place of the settings of the same names.
 	RetryBudget *int   `toml:"retry-budget"`
@@ -124,6 +126,7 @@ func (c Config) Check() (all []Problem) {
 	}
 	oneOf("method", strings.ToUpper(c.Method), "POST", "PUT", "PATCH", "DELETE")
 	oneOf("encode", c.Encode, "json", "form")
+	oneOf("unknown-states", c.UnknownStates, "done", "review")
 	oneOf("token-auth", c.TokenAuth, "form", "basic")
 	if c.Encode == "form" && c.Send == "" {
 		add("encode", "a form needs send, which gives its fields")

@@ -56,7 +56,7 @@ func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	formulas := map[string]*mapping.Formula{}
 	var faults []Problem
 	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"amend", c.Amend}, {"restocks", c.Restocks}, {"record", c.Record}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
-		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}} {
+		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}, {"lookup-result", c.LookupResult}} {
 		var err error
 		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id", "$article"); err != nil {
 			faults = append(faults, problem(f[0], err))
