@@ -99,3 +99,18 @@ func TestUnknownStatesDone(t *testing.T) {
 		}
 	}
 }
+
+func TestUndoIsNotDoneByAFailedRefund(t *testing.T) {
+	undo := stepLetter
+	undo.IsUndo = true
+	for body, want := range map[string]store.Evidence{
+		`{"id":1,"refunded":false}`:                     store.Doubtful,
+		`{"id":1,"refund_status":"failed"}`:             store.Doubtful,
+		`{"id":1,"status":"released","refunded":false}`: store.Happened,
+	} {
+		r := NewTarget(chargeEffect, fixedResponse{body: body}).Send(t.Context(), undo)
+		if r.Evidence != want || r.Final {
+			t.Errorf("%s is %+v", body, r)
+		}
+	}
+}

@@ -135,7 +135,7 @@ var absentWords = strings.Fields(`notfound unknown missing absent none`)
 func (t *Target) tellFound(a *answer, o store.Outgoing, f store.Finding) store.Finding {
 	s := t.statement(a)
 	if store.IsUndoKey(o.EffectKey) {
-		s = s.forUndo()
+		s = s.forUndo(a)
 	}
 	f.Receipt = s.receipt
 	if s.state > stateDone {

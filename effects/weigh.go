@@ -89,7 +89,7 @@ func asStored(r store.Reply) store.Reply {
 func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Reply {
 	s := t.statementOnSend(a, l)
 	if l.IsUndo {
-		s = s.forUndo()
+		s = s.forUndo(a)
 	}
 	byStatus := t.statusDecides(a)
 	anyBodyWillDo := byStatus || (t.conf.AcceptPlain && a.isWhole())
