@@ -1,0 +1,16 @@
+package workflows
+
+import (
+	"testing"
+
+	"comanda/schema/workflow"
+)
+
+// An at-least-once effect repeats any other send in doubt. Here the lost database may have freed the stock.
+func TestRollbackDoesNotRepeatAPresumedSend(t *testing.T) {
+	t.Parallel()
+	sc := restoredBeforeCharge(t, setup{others: atLeastOnce}, func(*scene) {})
+	sc.act(cancel)
+	sc.got("")
+	sc.waits("rolling_back", workflow.WaitsInDoubt, "charge")
+}
