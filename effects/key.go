@@ -11,10 +11,19 @@ import (
 	"comanda/store"
 )
 
+// keyOf is the key from which a ticket's key on the wire is made. A refund or a movement of stock goes by its usual key: a
+// restored database may lack the ticket that had taken it, and must still send the same key.
+func keyOf(o store.Outgoing) string {
+	if store.IsOwnEffect(o.LedgerType) {
+		return o.EffectKey
+	}
+	return store.UsualKey(o.EffectKey)
+}
+
 // keySum is the SHA-256 of everything that tells one key from another. It holds nothing of the file but the shop's
 // name, so a new file with that name makes the same keys.
 func keySum(o store.Outgoing, payment string) [sha256.Size]byte {
-	return sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%d", o.Shop, o.EffectKey, payment, o.Retired))
+	return sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%d", o.Shop, keyOf(o), payment, o.Retired))
 }
 
 // uuidKey is a key of 36 letters, digits and hyphens: a UUID of version 8 (RFC 9562, 5.8).
@@ -32,11 +41,11 @@ var notInPlainKey = regexp.MustCompile(`[^A-Za-z0-9:-]`)
 // A shop without a name keeps WireKey.
 func plainKey(o store.Outgoing) string {
 	if o.Shop == "" && o.Retired == 0 {
-		return WireKey(o.EffectKey)
+		return WireKey(keyOf(o))
 	}
-	kept := notInPlainKey.ReplaceAllString(o.EffectKey, "-")
+	kept := notInPlainKey.ReplaceAllString(keyOf(o), "-")
 	rest := "_" + strings.ReplaceAll(kept, ":", "_")
-	if kept == o.EffectKey && o.Retired == 0 && len(o.Shop+rest) <= maxWireKey {
+	if kept == keyOf(o) && o.Retired == 0 && len(o.Shop+rest) <= maxWireKey {
 		return o.Shop + rest
 	}
 	sum := keySum(o, "")

@@ -213,6 +213,10 @@ func CheckEffectName(name string) error { return outbox.CheckEffectName(name) }
 // TargetOf is the target of a built-in or configured effect, by its name in the ledger.
 func TargetOf(ledgerType string) string { return outbox.TargetOf(ledgerType) }
 
+// UsualKey returns the key that a shop's ticket would have if no other effect had taken it: "refund:ORD-1" for
+// "refund:ORD-1%comanda". It returns any other key as it is.
+func UsualKey(key string) string { return outbox.UsualKey(key) }
+
 // Key builds an idempotency key: the prefix and its parts joined by colons, "inventory:ORD-1:SKU-9". See [outbox.Key].
 func Key(prefix string, parts ...string) string { return outbox.Key(prefix, parts...) }
 

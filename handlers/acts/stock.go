@@ -30,7 +30,7 @@ func (s Stock) String() string {
 func StockOf(story store.Story, r book.Return, to Connected) Stock {
 	worst, order := -1, story.Money.OrderID
 	for _, l := range r.Lines {
-		line := store.Key(store.LedgerInventory, order, l.SKU)
+		line := story.ShopKey(store.Key(store.LedgerInventory, order, l.SKU))
 		if !slices.ContainsFunc(story.Ledger, func(l store.LedgerRow) bool { return l.EffectKey == line }) {
 			continue
 		}
@@ -39,7 +39,7 @@ func StockOf(story store.Story, r book.Return, to Connected) Stock {
 		}
 		state := stockKept
 		if !l.PutBack.IsZero() {
-			state = releaseState(story, store.Key(store.LedgerRelease, order, l.SKU, r.ID), to.Warehouse || story.Stocked[l.SKU] || story.AwaitsRefund)
+			state = releaseState(story, story.ShopKey(store.Key(store.LedgerRelease, order, l.SKU, r.ID)), to.Warehouse || story.Stocked[l.SKU] || story.AwaitsRefund)
 		}
 		worst = max(worst, slices.Index(stocks, state))
 	}

@@ -139,7 +139,7 @@ func (f facts) decidedKeys() []string {
 		return nil
 	}
 	if f.Order.Decision == store.LedgerRefund {
-		return []string{store.Key(store.LedgerRefund, f.Order.OrderID)}
+		return []string{f.ShopKey(store.Key(store.LedgerRefund, f.Order.OrderID))}
 	}
 	var lines []struct {
 		SKU string `json:"sku"`
@@ -147,7 +147,7 @@ func (f facts) decidedKeys() []string {
 	_ = json.Unmarshal(f.Order.LineItems, &lines) // of an order put in by hand they may be anything: then nothing was decided
 	keys := make([]string, len(lines))
 	for i, l := range lines {
-		keys[i] = store.Key(store.LedgerInventory, f.Order.OrderID, l.SKU)
+		keys[i] = f.ShopKey(store.Key(store.LedgerInventory, f.Order.OrderID, l.SKU))
 	}
 	return keys
 }

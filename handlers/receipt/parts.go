@@ -27,7 +27,7 @@ func (f facts) partKeys() map[string]bool {
 	keys := map[string]bool{}
 	for _, p := range partsOf(f.Story) {
 		for _, key := range append(p.ReleaseKeys(f.Order.OrderID), p.Key) {
-			keys[key] = true
+			keys[f.ShopKey(key)] = true
 		}
 	}
 	for _, r := range f.money.Returns {
@@ -68,7 +68,7 @@ func (f facts) linesReleased() int {
 		}
 	}
 	for sku, isBack := range back {
-		_, out := f.ledger[store.Key(store.LedgerInventory, f.Order.OrderID, sku)]
+		_, out := f.ledger[f.ShopKey(store.Key(store.LedgerInventory, f.Order.OrderID, sku))]
 		if out && isBack {
 			n++
 		}

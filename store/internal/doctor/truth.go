@@ -131,6 +131,7 @@ func CheckTruth(ctx context.Context, db *DB) []Check {
 	for _, i := range invariants {
 		all = append(all, db.askInvariant(ctx, i))
 	}
+	all = append(all, db.checkDroppedRefunds(ctx)...)
 	return append(all, db.CheckBook(ctx)...)
 }
 

@@ -122,6 +122,7 @@ const (
 	CauseCrashes      CauseCode = "crashes"       // times
 	CauseWriteRefused CauseCode = "write_refused" // error
 	CauseNotAdmitted  CauseCode = "not_admitted"  // error; the function park_unadmitted of a server writes it
+	CauseKeyTaken     CauseCode = "key_taken"     // key: the usual key of this refund, which another effect has
 	CauseImpossible   CauseCode = "impossible"    // status: what the row said, in SQL's quotes; rule: the constraint that it broke
 	CauseRowLost      CauseCode = "row_lost"      // a repair has made it again from the indexes, or does not know its turn
 )

@@ -80,6 +80,7 @@ var neededArgs = map[CauseCode][]string{
 	CauseCrashes:       {"times"},
 	CauseWriteRefused:  {"error"},
 	CauseNotAdmitted:   {"error"},
+	CauseKeyTaken:      {"key"},
 	CauseImpossible:    {"rule"},
 	CauseDiscarded:     {"reason"},
 	CauseGivenUp:       {"reason"},

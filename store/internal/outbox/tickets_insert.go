@@ -17,7 +17,12 @@ type NewTicket struct {
 	NotBefore  time.Time // it waits until then; the zero time or a past one means at once
 }
 
-const sqlInsertTickets = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, seq) VALUES `
+const sqlInsertTickets = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, seq)
+	SELECT * FROM ( VALUES `
+
+// unlessPruned ends the rows. The trigger outbox_key_was_pruned lets refunds and lines through, and the ledger row of an
+// application's pruned ticket would then pass for theirs.
+const unlessPruned = `) AS new_rows WHERE (SELECT 1 FROM pruned_keys WHERE effect_key = column4) IS NULL`
 
 // onKeyConflict lets a ticket that is on the rail already stand as it is.
 const onKeyConflict = ` ON CONFLICT (idempotency_key) DO NOTHING`
@@ -36,9 +41,9 @@ type ticketInsert struct {
 func insertOf(n int) ticketInsert {
 	rows := make([]string, n)
 	for i := range rows {
-		rows[i] = fmt.Sprintf("($%d, $%d, $%d, $%d, 'pending', $1, $2 + %d)", 4*i+3, 4*i+4, 4*i+5, 4*i+6, i)
+		rows[i] = fmt.Sprintf("($%d, $%d, $%d, $%d, 'pending', CAST($1 AS BIGINT), $2 + %d)", 4*i+3, 4*i+4, 4*i+5, 4*i+6, i)
 	}
-	text := sqlInsertTickets + strings.Join(rows, ", ")
+	text := sqlInsertTickets + strings.Join(rows, ", ") + unlessPruned
 	if engine.WithUniqueKey {
 		text += onKeyConflict
 	}
@@ -50,11 +55,10 @@ func (tx *Tx) InsertTickets(tickets ...NewTicket) (added int, err error) {
 	if err := tx.hooks.BeforeInsert(tickets); err != nil {
 		return 0, err
 	}
-	return InsertFirstTickets(tx, tickets)
+	return tx.insertAndWake(tickets)
 }
 
-// InsertFirstTickets is InsertTickets without the hook BeforeInsert, for an order that has no tickets yet.
-func InsertFirstTickets(tx *Tx, tickets []NewTicket) (added int, err error) {
+func (tx *Tx) insertAndWake(tickets []NewTicket) (added int, err error) {
 	added, err = tx.insertAll(tickets)
 	if added > 0 {
 		tx.wake = true

@@ -60,7 +60,7 @@ const (
 	stopUnbegun = `UPDATE outbox SET status = 'dead', processed_at = $2, ended_seq = $3, detail = $5, cause = $6, cause_args = $7
 	WHERE aggregate_id = $1 AND ` + IsUnbegun
 	sqlStopTicket    = stopUnbegun + ` AND id = $4`
-	sqlStopAnnounced = stopUnbegun + ` AND substr(idempotency_key, length(effect_type) + 1) = $4`
+	sqlStopAnnounced = stopUnbegun + ` AND substr(` + usualKey + `, length(effect_type) + 1) = $4`
 )
 
 // StopUnbegun makes a ticket dead unless it has begun, and with it the tickets that announce it at a stage. Their keys are
@@ -80,14 +80,14 @@ func StopUnbegun(tx *Tx, t Ticket, stage string, why Why) (stopped bool, err err
 	if n == 0 {
 		return false, nil
 	}
-	_, err = tx.sql.Exec(sqlStopAnnounced, why.after(t.AggregateID, tx.now, seq, ":"+stage+":"+t.Key)...)
+	_, err = tx.sql.Exec(sqlStopAnnounced, why.after(t.AggregateID, tx.now, seq, ":"+stage+":"+UsualKey(t.Key))...)
 	return true, err
 }
 
 // By outbox_order_id.
 const sqlWithdraw = `UPDATE outbox SET status = 'discarded', processed_at = $3, ended_seq = $4, detail = $6, cause = $7, cause_args = $8
 	WHERE aggregate_id = $1 AND ` + IsUnbegun + ` AND 1 IN (instr(idempotency_key, effect_type || ':' || $5 || ':'), instr(idempotency_key, effect_type || ':' || $5 || '.'))
-	AND substr(idempotency_key, length(idempotency_key) - length($2) + 1) = $2`
+	AND substr(` + usualKey + `, length(` + usualKey + `) - length($2) + 1) = $2`
 
 // Withdraw discards the unbegun tickets that announce a refund at a stage, since it has failed at seq. Their keys are
 // TYPE:STAGE:KEY, or TYPE:STAGE.2:KEY for a repeat.
@@ -96,7 +96,7 @@ func Withdraw(tx *Tx, refund Ticket, stage string, seq int64) error {
 		return err
 	}
 	why := NewWhy("withdrawn before it was sent: the refund that it tells of has failed after all", CauseWithdrawn)
-	_, err := tx.sql.Exec(sqlWithdraw, why.after(refund.AggregateID, ":"+refund.Key, tx.now, seq, stage)...)
+	_, err := tx.sql.Exec(sqlWithdraw, why.after(refund.AggregateID, ":"+UsualKey(refund.Key), tx.now, seq, stage)...)
 	return err
 }
 

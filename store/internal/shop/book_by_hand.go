@@ -129,12 +129,13 @@ func (tx *Tx) tellShop(b *OrderBook, note book.Movement) error {
 	}
 	key := outbox.Key(outbox.Record, b.OrderID, note.Key)
 	// The goods go with one record at most, and with none once the return's own refund has set out with them.
-	hadRecord := slices.ContainsFunc(b.HandPayments(), func(other book.HandPayment) bool { return other.Ticket == recordKeyOf(p.Pays) })
+	hadRecord := slices.ContainsFunc(b.HandPayments(), func(other book.HandPayment) bool { return outbox.UsualKey(other.Ticket) == recordKeyOf(p.Pays) })
 	if p.Pays != "" && !hadRecord && !ownTry.letter.Restocks && !ownTry.presumed {
 		key = recordKeyOf(p.Pays)
 	}
 	payload, _ := json.Marshal(p) // a note's amount is a number
-	if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: b.OrderID, EffectType: outbox.Record, Payload: string(payload), Key: key}); err != nil {
+	key, _, err = outbox.InsertShopTicket(tx.outboxTx, outbox.NewTicket{OrderID: b.OrderID, EffectType: outbox.Record, Payload: string(payload), Key: key})
+	if err != nil {
 		return err
 	}
 	return tx.Remark(b.OrderID, book.Remark{Says: book.ToRecord, Refund: note.Seq, Return: key})
@@ -250,21 +251,27 @@ func (tx *Tx) recordsDone(ids ...int64) error {
 }
 
 // recordKeyOf is the key of the record that stands in for a return's refund, and takes its goods back to the shop.
-func recordKeyOf(returnKey string) string { return outbox.Record + ":" + returnKey }
+func recordKeyOf(returnKey string) string { return outbox.Record + ":" + outbox.UsualKey(returnKey) }
 
 // refundOf is the ticket that tells the shop of a return: its record if it has one, or else its refund. One that only
 // lowers a debt has neither.
 func (tx *Tx) refundOf(r book.Return) (outbox.Ticket, error) {
-	t, found, err := outbox.TicketByKey(tx.outboxTx, recordKeyOf(r.Key))
+	t, found, err := outbox.ShopTicket(tx.outboxTx, outbox.Record, recordKeyOf(r.Key))
 	if err != nil {
 		return t, err
 	}
 	if found {
 		return t, nil
 	}
-	t, _, err = outbox.TicketByKey(tx.outboxTx, r.Key)
+	t, found, err = outbox.TicketByKey(tx.outboxTx, r.Key)
+	if err != nil {
+		return t, err
+	}
+	if found && !outbox.IsRefund(t.EffectType) { // an application's ticket has the key
+		return outbox.Ticket{}, nil
+	}
 	t.Key = r.Key // the ledger may have it all the same
-	return t, err
+	return t, nil
 }
 
 // goodsOfRecord fills in the goods of a record, and the names of the shop's records that are known to be other money.
@@ -275,7 +282,7 @@ func (tx *Tx) goodsOfRecord(g *goods, t outbox.Ticket, at stockPlaces) error {
 	if err := tx.goodsOfRefund(g, asRefund, at); err != nil {
 		return err
 	}
-	g.Restock = g.Restock && t.Key == recordKeyOf(p.Pays)
+	g.Restock = g.Restock && outbox.UsualKey(t.Key) == recordKeyOf(p.Pays)
 	b, err := ReadBook(tx, t.AggregateID)
 	if NoBook(err) {
 		return nil

@@ -37,7 +37,7 @@ func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAc
 	}
 	for i, l := range r.Lines {
 		key := outbox.Key(outbox.LedgerInventory, b.OrderID, l.SKU)
-		if slices.ContainsFunc(unsent, func(t outbox.Ticket) bool { return t.Key == key }) {
+		if slices.ContainsFunc(unsent, func(t outbox.Ticket) bool { return outbox.UsualKey(t.Key) == key }) {
 			r.Lines[i].PutBack = money.Amount{} // it has never left the stock
 		}
 		if !r.Lines[i].PutBack.IsZero() {
@@ -89,7 +89,10 @@ func (tx *Tx) unsentLines(b *OrderBook, cancelled []book.Line, whole bool) (all 
 		if !whole && !allOfIt {
 			continue
 		}
-		key := outbox.Key(outbox.LedgerInventory, b.OrderID, a.SKU)
+		key, err := tx.lineKey(b.OrderID, a.SKU)
+		if err != nil {
+			return nil, err
+		}
 		t, found, err := outbox.TicketByKey(tx.outboxTx, key)
 		if err != nil {
 			return nil, err

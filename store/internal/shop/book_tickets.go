@@ -89,7 +89,7 @@ func (t RefundTicket) AsReturn() (book.Return, bool) {
 		return book.Return{}, false
 	}
 	r := book.Return{Key: t.Key, Cause: book.ForTicket, Amount: amount, Promise: book.Stands, At: t.CreatedAt, Seq: t.Seq}
-	ofWholeOrder := t.Key == outbox.Key(outbox.LedgerRefund, t.OrderID)
+	ofWholeOrder := outbox.UsualKey(t.Key) == outbox.Key(outbox.LedgerRefund, t.OrderID)
 	switch {
 	case ofWholeOrder && t.Decision != outbox.LedgerInventory:
 		r.Cause = book.ForRefusal

@@ -2,6 +2,7 @@ package shop
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"comanda/schema/book"
@@ -104,7 +105,7 @@ func (tx *Tx) release(line outbox.Ticket) error {
 	if payload == "" {
 		return nil
 	}
-	_, err = tx.InsertTickets(outbox.NewTicket{
+	_, _, err = outbox.InsertShopTicket(tx.outboxTx, outbox.NewTicket{
 		OrderID: line.AggregateID, EffectType: outbox.TicketInventoryRelease, Payload: payload, Key: ReleaseKey(line.Key),
 	})
 	return err
@@ -190,11 +191,12 @@ func (tx *Tx) lineEnded(orderID string) error {
 		return err
 	}
 	r := book.Return{Key: outbox.Key(outbox.LedgerRefund, orderID), Cause: book.ForTakingBack, Amount: b.Left, ToAccount: money.Min(b.Left, b.OnCredit()), Promise: book.Stands, At: tx.Now()}
-	if _, made := b.Return(r.Key); made {
+	made := slices.ContainsFunc(b.Returns, func(other book.Promised) bool { return outbox.UsualKey(other.Key) == r.Key })
+	if made {
 		return nil
 	}
 	if !r.Money().IsZero() {
-		_, err = tx.InsertTickets(outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketIssueRefund, Payload: RefundPayload(r.Money().String(), b.Currency), Key: r.Key})
+		r.Key, _, err = outbox.InsertShopTicket(tx.outboxTx, outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketIssueRefund, Payload: RefundPayload(r.Money().String(), b.Currency), Key: r.Key})
 		if err != nil {
 			return err
 		}

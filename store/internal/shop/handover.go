@@ -294,14 +294,14 @@ func (tx *Tx) handoversBeforeCopy(t outbox.Ticket) ([]int64, error) {
 }
 
 func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
-	added, err := tx.InsertTickets(t)
+	key, added, err := outbox.InsertShopTicket(tx.outboxTx, t)
 	if err != nil {
 		return err
 	}
-	if added == 0 || len(earlier) == 0 {
+	if !added || len(earlier) == 0 {
 		return nil
 	}
-	return outbox.ComesAfter(tx.outboxTx, t.Key, earlier)
+	return outbox.ComesAfter(tx.outboxTx, key, earlier)
 }
 
 // gateHandover says why a ticket must not hand its order on, or returns the zero value. An order that has ended, or is on

@@ -16,7 +16,7 @@ func (tx *Tx) askOfUntoldHold(orderID string) error {
 		if r.On != OrderAccepted || rules.tell(r.Ticket, OrderChanged) {
 			continue
 		}
-		t, found, err := outbox.TicketByKey(tx.outboxTx, r.Ticket+":"+OrderAccepted+":"+orderID)
+		t, found, err := outbox.ShopTicket(tx.outboxTx, r.Ticket, r.Ticket+":"+OrderAccepted+":"+orderID)
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ const sqlAwaitsComparing = `SELECT e.known_at FROM outbox, epochs AS e WHERE out
 // OtherDecision returns the tickets that the other decision would have made, if t is a line or the refund of an order of the
 // gap and they are still to be looked up. They have no keys for the wire yet.
 func (tx *Tx) OtherDecision(t outbox.Ticket) (others []outbox.Outgoing, err error) {
-	if t.EffectType != outbox.TicketInventorySync && t.Key != outbox.Key(outbox.LedgerRefund, t.AggregateID) {
+	if t.EffectType != outbox.TicketInventorySync && outbox.UsualKey(t.Key) != outbox.Key(outbox.LedgerRefund, t.AggregateID) {
 		return nil, nil
 	}
 	var since int64

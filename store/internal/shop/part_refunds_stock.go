@@ -104,6 +104,11 @@ func typedQuantity(l PartLine, article book.Article) (money.Amount, error) {
 	return quantity, nil
 }
 
+// lineKey is the key of the ticket for a decided line.
+func (tx *Tx) lineKey(orderID, sku string) (string, error) {
+	return outbox.ShopKey(tx.outboxTx, outbox.TicketInventorySync, outbox.Key(outbox.LedgerInventory, orderID, sku))
+}
+
 func (tx *Tx) inLedger(key string) (bool, error) {
 	return tx.sql.Find(outbox.SQLInLedger, []any{key}, new(bool))
 }
@@ -146,14 +151,14 @@ func (tx *Tx) restock(orderID string, r book.Return) error {
 }
 
 func (tx *Tx) addRelease(release outbox.NewTicket, way wayBack) error {
-	added, err := tx.InsertTickets(release)
+	key, added, err := outbox.InsertShopTicket(tx.outboxTx, release)
 	if err != nil {
 		return err
 	}
-	if added == 0 { // it was made while another line of its return had to wait
+	if !added { // it was made while another line of its return had to wait
 		return nil
 	}
-	return tx.sendBack(release.Key, way)
+	return tx.sendBack(key, way)
 }
 
 // vendorIDs are the members of sales.sale that tickets need.

@@ -11,8 +11,9 @@ import (
 
 // owns reports whether a ticket is a part's refund, one of its releases, or a rule's announcement of it.
 func (p Part) owns(t outbox.Ticket) bool {
-	return t.Key == p.Key || strings.HasSuffix(t.Key, ":"+stageDecided+":"+p.Key) ||
-		(t.EffectType == outbox.TicketInventoryRelease && slices.Contains(p.ReleaseKeys(t.AggregateID), t.Key))
+	usual := outbox.UsualKey(t.Key)
+	return t.Key == p.Key || strings.HasSuffix(usual, ":"+stageDecided+":"+p.Key) ||
+		(t.EffectType == outbox.TicketInventoryRelease && slices.Contains(p.ReleaseKeys(t.AggregateID), usual))
 }
 
 // MayUndo reports whether a part stands and none of its tickets can have left. The parts of an order that is

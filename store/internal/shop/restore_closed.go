@@ -133,15 +133,17 @@ func (tx *Tx) enterAgain(c ClosedRefund) error {
 
 // By remarks_order, the key of outbox, and operator_log_subject. A person may open a ticket again that was closed so.
 const sqlClosedBefore = `SELECT effect_key, word, names, amount, at FROM remarks AS r WHERE order_id = $1 AND says = 'closed'
-	AND NOT EXISTS (SELECT 1 FROM outbox AS t, operator_log AS l WHERE t.idempotency_key = r.effect_key
+	AND NOT EXISTS (SELECT 1 FROM outbox AS t, operator_log AS l
+		WHERE t.idempotency_key IN (r.effect_key, r.effect_key || '` + outbox.FallbackSuffix + `', replace(r.effect_key, '` + outbox.FallbackSuffix + `', ''))
 		AND l.subject = 'ticket ' || CAST(t.id AS TEXT) AND l.act = '` + string(outbox.LogClosedAgain) + `') ORDER BY seq`
 
-// closedBefore returns the remarks about an order's refunds that are still to be closed, by their key.
+// closedBefore returns the remarks about an order's refunds that are still to be closed, by their usual key.
 func (tx *Tx) closedBefore(orderID string) (map[string][]book.Remark, error) {
 	all, err := engine.Collect(tx.sql, sqlClosedBefore, []any{orderID}, ScanClosed)
 	byKey := map[string][]book.Remark{}
 	for _, r := range all {
-		byKey[r.Return] = append(byKey[r.Return], r)
+		key := outbox.UsualKey(r.Return) // only one of the two files may have an application's ticket with this key
+		byKey[key] = append(byKey[key], r)
 	}
 	return byKey, err
 }
@@ -160,8 +162,8 @@ func (tx *Tx) closeAgain(orderID string) error {
 		return err
 	}
 	for _, t := range tickets {
-		said := closed[t.Key]
-		if said == nil || !isUnclaimed(t) {
+		said := closed[outbox.UsualKey(t.Key)]
+		if said == nil || outbox.IsOwnEffect(t.EffectType) || !isUnclaimed(t) {
 			continue
 		}
 		if err := tx.closeTicketAgain(t, said); err != nil {
@@ -229,6 +231,7 @@ func (tx *Tx) payAgain(t outbox.Ticket, said []book.Remark) error {
 		})
 		if !r.Amount.IsZero() && !isNoted {
 			note.OrderID, note.Payment, note.Currency = b.OrderID, b.payment, b.Currency
+			note.Pays = t.Key // one of the two may be a fallback key
 			notes = append(notes, note)
 		}
 	}

@@ -45,7 +45,7 @@ func (tx *Tx) gateOfGap(t outbox.Ticket) (outbox.Why, error) {
 	if err != nil {
 		return outbox.Why{}, err
 	}
-	if len(closed[t.Key]) > 0 {
+	if len(closed[outbox.UsualKey(t.Key)]) > 0 {
 		return whyClosedBefore, nil
 	}
 	afterDamage, err := tx.gateOfDamage(t.ID)

@@ -105,7 +105,7 @@ func (tx *Tx) addRuleTickets(rules []Rule, stage string, causes []outbox.Ticket)
 			tickets = append(tickets, outbox.NewTicket{OrderID: cause.AggregateID, EffectType: r.Ticket, Key: key, Payload: payload})
 		}
 	}
-	_, err := tx.InsertTickets(tickets...)
+	_, err := outbox.InsertShopTickets(tx.outboxTx, tickets)
 	return err
 }
 
@@ -117,6 +117,16 @@ func (tx *Tx) ruleKey(r Rule, stage string, cause outbox.Ticket) (string, error)
 		earlier, found, err := outbox.KeyTakenBy(tx.outboxTx, key)
 		if err != nil {
 			return "", err
+		}
+		if found && earlier.EffectType != r.Ticket {
+			key, err = outbox.ShopKey(tx.outboxTx, r.Ticket, key)
+			if err != nil {
+				return "", err
+			}
+			earlier, found, err = outbox.KeyTakenBy(tx.outboxTx, key)
+			if err != nil {
+				return "", err
+			}
 		}
 		if !found {
 			return key, nil

@@ -111,7 +111,7 @@ func isOwnLine(t outbox.Ticket) bool {
 	if json.Unmarshal([]byte(t.Payload), &line) != nil {
 		return false
 	}
-	return t.Key == outbox.Key(outbox.LedgerInventory, t.AggregateID, line.SKU)
+	return outbox.UsualKey(t.Key) == outbox.Key(outbox.LedgerInventory, t.AggregateID, line.SKU)
 }
 
 // touchShopLines has the new lines of a shop that keeps the stock settled before their transaction ends.

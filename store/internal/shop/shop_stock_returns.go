@@ -36,7 +36,11 @@ func (tx *Tx) ledgerHow(key string) (how string, err error) {
 // takenTwice reports whether a warehouse beside the shop has taken goods of a return, or is about to.
 func (tx *Tx) takenTwice(orderID string, r book.Return, at stockPlaces) (bool, error) {
 	for _, l := range r.Lines {
-		how, err := tx.ledgerHow(outbox.Key(outbox.LedgerInventory, orderID, l.SKU))
+		key, err := tx.lineKey(orderID, l.SKU)
+		if err != nil {
+			return false, err
+		}
+		how, err := tx.ledgerHow(key)
 		if err != nil {
 			return false, err
 		}
@@ -330,7 +334,7 @@ func (b *OrderBook) linesLeft() (all []book.Line) {
 // hasRelease reports whether a ticket exists that puts a line of this return back into the stock.
 func (tx *Tx) hasRelease(orderID string, r book.Return) (bool, error) {
 	for _, l := range r.Lines {
-		_, found, err := outbox.TicketByKey(tx.outboxTx, outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID))
+		_, found, err := outbox.ShopTicket(tx.outboxTx, outbox.TicketInventoryRelease, outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID))
 		if err != nil {
 			return false, err
 		}

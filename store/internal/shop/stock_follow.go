@@ -115,7 +115,11 @@ func (f *follower) followChange(a *articleStock) error {
 // wentOut reports whether an article's decided line is behind it. Any movement that follows the shop says so too: the line
 // may have been discarded, or the article added later.
 func (tx *Tx) wentOut(orderID, sku string) (bool, error) {
-	done, err := tx.inLedger(outbox.Key(outbox.LedgerInventory, orderID, sku))
+	key, err := tx.lineKey(orderID, sku)
+	if err != nil {
+		return false, err
+	}
+	done, err := tx.inLedger(key)
 	if err != nil {
 		return false, err
 	}
@@ -133,8 +137,7 @@ func (tx *Tx) wentOut(orderID, sku string) (bool, error) {
 // awaitLine leaves an article until its line is done. A line of which no piece is wanted any more is discarded, if there is no
 // money to decide about. Otherwise the gate stops it, and the person who decides may send it after all.
 func (f *follower) awaitLine(a *articleStock) error {
-	key := outbox.Key(outbox.LedgerInventory, f.b.OrderID, a.sku)
-	line, found, err := outbox.TicketByKey(f.outboxTx, key)
+	line, found, err := outbox.ShopTicket(f.outboxTx, outbox.TicketInventorySync, outbox.Key(outbox.LedgerInventory, f.b.OrderID, a.sku))
 	if err != nil {
 		return err
 	}
@@ -144,7 +147,7 @@ func (f *follower) awaitLine(a *articleStock) error {
 	if err := outbox.MindGapOf(f.outboxTx, f.b.OrderID); err != nil { // before the line is taken for unsent
 		return err
 	}
-	left, err := f.mayHaveLeft(key)
+	left, err := f.mayHaveLeft(line.Key)
 	if err != nil {
 		return err
 	}
@@ -284,14 +287,17 @@ func (f *follower) move(m book.StockMove) error {
 	if comesBack {
 		t.EffectType, ledger, quantity = outbox.TicketInventoryRelease, outbox.LedgerRelease, m.More.Neg()
 	}
-	m.Key = outbox.Key(ledger, f.b.OrderID, m.SKU, "shop", strconv.Itoa(len(f.moves)+1))
+	m.Key, err = outbox.ShopKey(f.outboxTx, t.EffectType, outbox.Key(ledger, f.b.OrderID, m.SKU, "shop", strconv.Itoa(len(f.moves)+1)))
+	if err != nil {
+		return err
+	}
 	payload, _ := json.Marshal(goodsLine{PartLine{SKU: m.SKU, Quantity: quantityOf(quantity.Short())}, refs}) // texts always can be
 	t.Key, t.Payload = m.Key, string(payload)
 	if err := f.note(m); err != nil {
 		return err
 	}
 	if !comesBack {
-		_, err := f.InsertTickets(t)
+		_, _, err := outbox.InsertShopTicket(f.outboxTx, t)
 		return err
 	}
 	// If releases go to the order's shop, that has these pieces back already, and only comanda's own level lacks them.
@@ -314,7 +320,7 @@ func (f *follower) refsOfLine(sku string) (map[string]string, error) {
 			key = m.Key
 		}
 	}
-	line, _, err := outbox.TicketByKey(f.outboxTx, key)
+	line, _, err := outbox.ShopTicket(f.outboxTx, outbox.TicketInventorySync, key)
 	return ownRefs(line), err
 }
 

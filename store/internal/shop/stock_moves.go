@@ -52,8 +52,11 @@ func (tx *Tx) moveStock(ids []int64) error {
 func (tx *Tx) goodsOfTicket(t goodsTicket, l book.Line, order *orderLines) (g stock.Goods, err error) {
 	g = stock.Goods{Move: till.Move{Kind: till.Sold, Quantity: l.Quantity.Short(), OrderID: t.AggregateID}, Key: t.Key, Cause: t.Seq}
 	lineKey := outbox.Key(outbox.LedgerInventory, t.AggregateID, l.SKU)
-	if lineKey != t.Key {
-		g.LineKey = lineKey
+	if lineKey != outbox.UsualKey(t.Key) {
+		g.LineKey, err = tx.lineKey(t.AggregateID, l.SKU)
+		if err != nil {
+			return g, err
+		}
 	}
 	var refs map[string]string
 	if t.vendor != "" {
@@ -87,7 +90,7 @@ func (tx *Tx) cameBackAt(release outbox.Ticket, sku string) (int64, error) {
 	err := tx.sql.Each(sqlReturnsOfOrder, []any{release.AggregateID}, func(scan func(...any) error) error {
 		var r book.Return
 		err := scan(&r.ID, &r.Seq)
-		if outbox.Key(outbox.LedgerRelease, release.AggregateID, sku, r.ID) == release.Key {
+		if outbox.Key(outbox.LedgerRelease, release.AggregateID, sku, r.ID) == outbox.UsualKey(release.Key) {
 			at = r.Seq
 		}
 		return err

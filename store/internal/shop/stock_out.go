@@ -103,7 +103,8 @@ func (tx *Tx) readStock(b *OrderBook) (s *orderStock, err error) {
 		one := &articleStock{ArticleAtShop: s.shop.Articles[a.SKU], sku: a.SKU, none: s.shop.None, putBack: a.PutBack}
 		// A person who sends a line of which the shop has put back all knows better. If it has put back a part, sending the line
 		// is the only way to take the rest, so that part still follows.
-		sentKnowingly := b.SentAfterAll(outbox.Key(outbox.LedgerInventory, b.OrderID, a.SKU)) > s.shop.Changed
+		key := outbox.Key(outbox.LedgerInventory, b.OrderID, a.SKU)
+		sentKnowingly := max(b.SentAfterAll(key), b.SentAfterAll(key+outbox.FallbackSuffix)) > s.shop.Changed
 		if sentKnowingly && !one.Sold.Above(one.byShop()) {
 			one.none, one.Uncounted, one.Out = false, false, one.Sold
 		}
@@ -261,7 +262,11 @@ func (r road) mayBeInCount() bool {
 }
 
 // roadOf finds the road of a release's key, and its ticket.
-func (tx *Tx) roadOf(s *orderStock, key string) (road, outbox.Ticket, error) {
+func (tx *Tx) roadOf(s *orderStock, usual string) (road, outbox.Ticket, error) {
+	key, err := outbox.ShopKey(tx.outboxTx, outbox.TicketInventoryRelease, usual)
+	if err != nil {
+		return 0, outbox.Ticket{}, err
+	}
 	t, found, err := outbox.TicketByKey(tx.outboxTx, key)
 	if err != nil {
 		return 0, t, err

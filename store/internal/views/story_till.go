@@ -52,7 +52,7 @@ func (tx *Tx) tillStory(s *Story, orderID string) error {
 		s.Till = slices.Insert(s.Till, 0, sale)
 	}
 	for _, sku := range skus { // a line that has moved stock may have found its article by another name
-		s.Stocked[sku] = articles[sku].Stock != nil || articles[sku].Untracked || s.Moved[outbox.Key(outbox.LedgerInventory, orderID, sku)]
+		s.Stocked[sku] = articles[sku].Stock != nil || articles[sku].Untracked || s.Moved[s.ShopKey(outbox.Key(outbox.LedgerInventory, orderID, sku))]
 	}
 	return err
 }

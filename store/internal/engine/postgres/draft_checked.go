@@ -189,12 +189,18 @@ func (w wording) write(f *form, binds int) string {
 }
 
 // repeated inserts the rows of a statement so many times. It has no ON CONFLICT: after a conflict its drafts go one by one.
+// The rows may be filtered, by `SELECT * FROM ( VALUES …) AS new_rows WHERE` and a condition without arguments.
 func repeated(text string, binds, times int) string {
 	head, rows, _ := strings.Cut(text, " VALUES ")
 	rows, _, _ = strings.Cut(rows, "ON CONFLICT")
+	filter := ""
+	end := strings.Index(rows, ") AS new_rows ")
+	if end >= 0 {
+		rows, filter = rows[:end], rows[end:]
+	}
 	all := make([]string, times)
 	for i := range all {
 		all[i] = rebind(rows, func(n int) string { return bind(i*binds + n) })
 	}
-	return head + " VALUES " + strings.Join(all, ", ")
+	return head + " VALUES " + strings.Join(all, ", ") + filter
 }
