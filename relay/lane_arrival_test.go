@@ -89,7 +89,7 @@ func TestClaimLeavesOtherArrivalsToAdmission(t *testing.T) {
 		"two arrive together":          {"", insertOf("A", "a") + insertOf("B", "b"), "[a]"},
 		"an older one is due":          {insertOf("B", "b"), insertOf("A", "a"), "[b]"},
 		"its aggregate has a line":     {orderedTest + insertOf("A", "b"), `UPDATE outbox SET status = 'review';` + insertOf("A", "a"), "[]"},
-		"its key was pruned meanwhile": {"", insertOf("A", "a") + `INSERT INTO pruned_keys VALUES ('a', 77, 0)`, "[]"},
+		"its key was pruned meanwhile": {"", insertOf("A", "a") + `INSERT INTO pruned_keys VALUES ('a', 77, 0, '')`, "[]"},
 		"its key is in the ledger":     {"", insertOf("A", "a") + `INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('a', 'A', 'test', 'done')`, "[]"},
 		"it is scheduled":              {"", insertOf("A", "a") + `UPDATE outbox SET not_before = now_ms() + 3600000`, "[]"},
 		"it has another type":          {"", insertOf("A", "a") + `UPDATE outbox SET effect_type = 'other'`, "[]"},

@@ -18,7 +18,7 @@ const (
 	mailByKey   = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O', 'mail', '{}', $1) ON CONFLICT DO NOTHING`
 	mailIsDone  = `UPDATE outbox SET status = 'done', processed_at = 1 WHERE idempotency_key = $1`
 	ledgerMail  = `INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ($1, 'O', 'mail', 'done')`
-	keyIsPruned = `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) VALUES ($1, 900, 0)`
+	keyIsPruned = `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn, discarded_type) VALUES ($1, 900, 0, 'mail')`
 )
 
 // mailStates has the statements that leave an application's ticket with the key $1 in a state.
@@ -124,7 +124,7 @@ func TestReleaseWaitsForALineUnderAFallbackKey(t *testing.T) {
 }
 
 func TestRulesUnderFallbackKeys(t *testing.T) {
-	for _, state := range []string{"pending", "done and pruned"} {
+	for _, state := range []string{"pending", "done and pruned", "discarded and pruned"} {
 		t.Run(state, func(t *testing.T) {
 			db := open(t, migratedPath(t), Options{})
 			ruleAll(t, db)

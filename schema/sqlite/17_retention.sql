@@ -57,7 +57,8 @@ CREATE INDEX pruned_refund_receipt ON pruned_tickets (receipt) WHERE refund IS N
 CREATE TABLE pruned_keys (
   effect_key  TEXT    NOT NULL PRIMARY KEY,
   ticket_id   INTEGER NOT NULL,
-  withdrawn   INTEGER NOT NULL -- 1: comanda discarded a rule's ticket, so the rule may add another under the next key
+  withdrawn   INTEGER NOT NULL, -- 1: comanda discarded a rule's ticket, so the rule may add another under the next key
+  discarded_type TEXT NOT NULL DEFAULT '' -- of a discarded ticket, which has no ledger row; '' before schema 88
 ) STRICT, WITHOUT ROWID;
 
 -- The customers that `comanda forget` has begun to erase. A row is deleted once the bytes are overwritten.

@@ -24,11 +24,11 @@ var ledgerNames = map[string]string{TicketIssueRefund: LedgerRefund, TicketInven
 
 // Whether the key $1 belongs to another effect than that of the type $2, which the ledger calls $3. The ledger is asked first,
 // since it outlasts the ticket. An effect in code without a target may have any name there, so another name proves nothing.
-// A ticket that was discarded and pruned has left no type, but it was not of a built-in one.
+// A discarded ticket that an earlier release has pruned has left no type, but it was not of a built-in one.
 const sqlKeyOfOtherEffect = `SELECT 1 WHERE coalesce(
 	(SELECT effect_type <> $3 FROM ledger WHERE effect_key = $1 AND ($2 IN ` + shopNames + ` OR EXISTS (SELECT 1 FROM targets WHERE name = $2))),
 	(SELECT effect_type <> $2 FROM outbox WHERE idempotency_key = $1),
-	(SELECT $2 IN ` + shopNames + ` FROM pruned_keys WHERE effect_key = $1))`
+	(SELECT $2 IN ` + shopNames + ` OR discarded_type NOT IN ('', $2) FROM pruned_keys WHERE effect_key = $1))`
 
 // ShopKey returns the key that the shop's ticket of a type has or would get: the usual one, unless another effect has that.
 func ShopKey(tx *Tx, ticketType, usual string) (string, error) {

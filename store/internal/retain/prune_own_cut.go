@@ -49,8 +49,9 @@ const (
 	inSet        = ` IN (SELECT value FROM json_each($1))`
 	subjectInSet = `subject IN (SELECT 'ticket ' || value FROM json_each($1))`
 
-	sqlKeepKeys = `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn)
-	SELECT idempotency_key, id, CASE WHEN ` + outbox.IsWithdrawn + ` THEN 1 ELSE 0 END FROM outbox WHERE id` + inSet + ` ON CONFLICT DO NOTHING`
+	sqlKeepKeys = `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn, discarded_type)
+	SELECT idempotency_key, id, CASE WHEN ` + outbox.IsWithdrawn + ` THEN 1 ELSE 0 END, CASE status WHEN 'discarded' THEN effect_type ELSE '' END
+	FROM outbox WHERE id` + inSet + ` ON CONFLICT DO NOTHING`
 	sqlDropAttempts       = `DELETE FROM attempts WHERE ticket_id` + inSet
 	sqlDropRetiredKeys    = `DELETE FROM retired_keys WHERE ticket_id` + inSet
 	sqlDropPrivateLetters = `DELETE FROM private_letters WHERE ticket_id` + inSet

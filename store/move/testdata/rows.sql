@@ -66,7 +66,7 @@ INSERT INTO epochs VALUES (1, 'found to lack acknowledged changes', 1, 2, '', 0,
 INSERT INTO nights VALUES (1, 1);
 INSERT INTO turns SELECT 500, min(id) FROM outbox;
 INSERT INTO ordered_types VALUES ('note');
-INSERT INTO pruned_keys VALUES ('pruned', 900, 0);
+INSERT INTO pruned_keys VALUES ('pruned', 900, 0, 'mail');
 INSERT INTO effect_retention VALUES ('note', 1000, 1);
 INSERT INTO lines VALUES ('o', 1, 500);
 INSERT INTO private_letters VALUES (500, X'00C3');
