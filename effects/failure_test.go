@@ -81,6 +81,8 @@ func TestUnknownStatesDone(t *testing.T) {
 		`"status":"active","state":"pending"`: store.Accepted,
 		`"status":"declined"`:                 store.Failed,
 		`"status":"active","ok":false`:        store.Unknown,
+		`"status":"paymentFailed"`:            store.Doubtful,
+		`"status":"PENDING_REVIEW"`:           store.Doubtful,
 		`"status":500`:                        store.Doubtful,
 		`"status":["failed"]`:                 store.Doubtful,
 	} {
@@ -104,9 +106,10 @@ func TestUndoIsNotDoneByAFailedRefund(t *testing.T) {
 	undo := stepLetter
 	undo.IsUndo = true
 	for body, want := range map[string]store.Evidence{
-		`{"id":1,"refunded":false}`:                     store.Doubtful,
-		`{"id":1,"refund_status":"failed"}`:             store.Doubtful,
-		`{"id":1,"status":"released","refunded":false}`: store.Happened,
+		`{"id":1,"refunded":false}`:                       store.Doubtful,
+		`{"id":1,"refund_status":"pending"}`:              store.Accepted,
+		`{"id":1,"status":"ok","refund_status":"failed"}`: store.Doubtful,
+		`{"id":1,"status":"released","refunded":false}`:   store.Happened,
 	} {
 		r := NewTarget(chargeEffect, fixedResponse{body: body}).Send(t.Context(), undo)
 		if r.Evidence != want || r.Final {

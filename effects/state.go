@@ -101,8 +101,17 @@ func itsFlag(member, word string) sign { return sign{member + " is " + word, mem
 // aList is the word of a sign whose value is a list.
 const aList = "[…]"
 
-// isUnknownWord reports whether unknown-states covers a sign. A list or an HTTP error code may state a failure.
+var wordPart = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+`)
+
+// isUnknownWord reports whether unknown-states covers a sign. A list or an HTTP error code may state a failure, and
+// so does a compound such as payment_failed.
 func (s sign) isUnknownWord() bool {
+	for _, part := range wordPart.FindAllString(s.word, -1) {
+		is := stateOf(bare(part), nil)
+		if is == statePending || is >= stateError {
+			return false
+		}
+	}
 	return stateOf(bare(s.word), nil) == stateStrange && s.word != aList && !httpFault.MatchString(s.word)
 }
 

@@ -15,7 +15,7 @@ func (s sign) saysUndone() bool {
 // forUndo corrects the reading of a response to the undo of a workflow's step. There, "voided" may speak of the step or of
 // the undo itself, so it counts as an unknown word. As a failure, it would let a retry undo the step twice.
 func (s statement) forUndo(a *answer) statement {
-	if s.state == stateUnnamed {
+	if s.state <= stateDone && !s.taught {
 		return s.withRefundFields(a)
 	}
 	if s.state == stateFailed && s.undone != (sign{}) {
@@ -26,18 +26,21 @@ func (s statement) forUndo(a *answer) statement {
 	return s
 }
 
-// withRefundFields is for a response that names no other state. An undo may well be a refund, so {"refunded": false} must not
-// make it done. Such a field leaves a doubt, and proves no failure.
+// withRefundFields reads the fields that only a refund has, since an undo may well be one. They can leave it pending or in
+// doubt, and prove no failure.
 func (s statement) withRefundFields(a *answer) statement {
 	members, _, _ := objectMembers(a.body) // a list has none
 	var asRefund statement
+	asRefund.knownOnly = true
 	for _, m := range members {
-		if slices.Contains(refundNames, bare(m.name)) {
+		name := bare(m.name)
+		isOverruled := name == "refunded" && s.state == stateDone // it is false after a void or a partial refund too
+		if slices.Contains(refundNames, name) && !isOverruled {
 			asRefund.readMember(m, nil)
 		}
 	}
-	if asRefund.state == stateFailed {
-		s.state = stateFailed
+	if asRefund.state > stateDone {
+		s.state = asRefund.state
 		s.guessed = true
 		s.because = a.shown(asRefund.because)
 	}

@@ -16,6 +16,7 @@ type checkedSettings struct {
 		Notes []string
 	}
 	Problems []config.Problem
+	Warnings []string
 }
 
 // checkDefaults runs `config check` on two effects. The defaults begin in line 2, and own ends the table of the last effect.
@@ -74,5 +75,12 @@ func TestWrongEffectSettingIsReportedOnce(t *testing.T) {
 		if len(problems) != 1 || !strings.Contains(problems[0].String(), c.want) {
 			t.Errorf("%+v gives %v", c, problems)
 		}
+	}
+}
+
+func TestSharedWordOfAnUndoIsWarnedOf(t *testing.T) {
+	warnings := checkDefaults(newRig(t), "success-words = ['paid', 'canceled']", "").Warnings
+	if !strings.Contains(strings.Join(warnings, "\n"), "only to the effect of an undo") {
+		t.Errorf("the warnings are %q", warnings)
 	}
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +24,9 @@ var tableKeys = []string{"headers", "payload-headers", "with"}
 
 // alternatives are the keys that do one job. An effect that sets one of a pair inherits neither.
 var alternatives = [][2]string{{"key", "key-header"}, {"token-file", "client-file"}, {"send", "verbatim"}}
+
+// undoneWord matches the states that are a success for an undo, and a failure for its step.
+var undoneWord = regexp.MustCompile(`(?i)\b(cancell?ed|voided)\b`)
 
 // effectDefaults checks [effect-defaults] by itself, so that a wrong value is found even if no effect inherits it.
 func (d *decoder) effectDefaults(value any, flags []Flag, f *File) map[string]any {
@@ -49,6 +53,9 @@ func (d *decoder) effectDefaults(value any, flags []Flag, f *File) map[string]an
 	}
 	for _, p := range t.Config.Check() {
 		d.problems.add(lineOf(p.Key), "%s: %s", defaultsTable, p.Why)
+	}
+	if undoneWord.MatchString(fmt.Sprint(defaults["success-words"])) {
+		f.Warnings = append(f.Warnings, "success-words in [effect-defaults] makes a cancelled or voided charge count as done: give such a word only to the effect of an undo")
 	}
 	f.EffectDefaults = t.Flags
 	if t.Config.SecretFile != "" {
