@@ -132,8 +132,31 @@ func TestRunKeepsItsBuyerApart(t *testing.T) {
 	}
 	outboxtest.WantNumber(t, f.db, 0, `SELECT count(*) FROM outbox WHERE payload LIKE '%Tinoco%'`)
 
+	story := view(t, f.db, func(tx *Tx) (RunStory, error) { return tx.RunStory(f.id) })
+	if story.Steps[1].Result != `{"to":"…"}` {
+		t.Errorf("pages show the result %s", story.Steps[1].Result)
+	}
+
 	const copies = `SELECT (SELECT count(*) FROM private_payloads) + (SELECT count(result) FROM run_steps)`
 	outboxtest.WantNumber(t, f.db, 4, copies)
 	dropAddresses()
 	outboxtest.WantNumber(t, f.db, 0, copies)
+}
+
+func TestStepDoesNotFollowTheNewsThatShouldStopIt(t *testing.T) {
+	f := acceptOrder(t, "H", onAccepted, Rule{On: "order.changed", Ticket: "flow"}, Rule{On: "order.cancelled", Ticket: "flow"})
+	f.start()
+	f.shopSays(book.OnHold)
+	stopped := f.send("pack")
+	f.is("running pack:parked")
+	for _, want := range []string{"running pack:parked", "running pack:done ship:unsent"} { // the runs for the address and the hold
+		f.start()
+		f.send("pack")
+		f.is(want)
+	}
+	f.shopSays(book.Cancelled)
+	why := view(t, f.db, func(tx *Tx) (Why, error) { return tx.AskGate(stopped) })
+	if !strings.HasPrefix(why.Detail, "this order was cancelled") {
+		t.Errorf("after the cancellation the gate says %q", why.Detail)
+	}
 }

@@ -74,6 +74,16 @@ func TestPlanFromBeforeAPivotsClaimBeginsNoRollback(t *testing.T) {
 	f.is("running pack:done ship:unsent ship:done")
 }
 
+func TestRollbackBeginsWhenThePivotBacksOff(t *testing.T) {
+	f := packedFlow(t, `[1, 2]`)
+	c := f.claim("ship", gate, 2)
+	f.refuse(c, 1)
+	f.planAll()
+	f.backOff(c)
+	f.planAll()
+	f.is("rolling_back pack:done unpack:unsent ship:discarded ship:discarded")
+}
+
 func TestLatePivotStopsAClaimedUndo(t *testing.T) {
 	for act, state := range map[string]string{RunContinue: "completed", RunEnd: "failed"} {
 		f := packedFlow(t, `[1]`)

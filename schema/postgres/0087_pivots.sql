@@ -15,7 +15,7 @@ CREATE TABLE private_payloads (
   payload    text COLLATE "C" NOT NULL
 );
 
--- A run that is being cancelled must hear of a backoff, to withdraw the step.
+-- A run that is ending, or whose rollback awaits a pivot, must hear of a backoff, to withdraw the step.
 CREATE OR REPLACE FUNCTION mark_run_due() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT SET enable_seqscan = off AS $$
 BEGIN
   UPDATE runs
@@ -23,6 +23,6 @@ BEGIN
   WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = NEW.id)
     AND state <> 'completed'
     AND state <> 'failed'
-    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0);
+    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0 AND failed_step = '');
   RETURN NULL;
 END $$;

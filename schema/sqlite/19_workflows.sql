@@ -112,7 +112,7 @@ BEGIN
   WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = NEW.id)
     AND state <> 'completed'
     AND state <> 'failed'
-    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0)
+    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0 AND failed_step = '')
     AND NOT (
       OLD.status = 'processing'
       AND NEW.status = 'done'

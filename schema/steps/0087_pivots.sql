@@ -15,7 +15,7 @@ CREATE TABLE private_payloads (
   payload    TEXT    NOT NULL
 ) STRICT;
 
--- A run that is being cancelled must hear of a backoff, to withdraw the step.
+-- A run that is ending, or whose rollback awaits a pivot, must hear of a backoff, to withdraw the step.
 DROP TRIGGER outbox_step_changed;
 CREATE TRIGGER outbox_step_changed AFTER UPDATE OF processed_at, cause_args ON outbox
 WHEN NEW.idempotency_key > 'comanda.step:' AND NEW.idempotency_key < 'comanda.step;' AND NEW.status <> 'processing'
@@ -25,7 +25,7 @@ BEGIN
   WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = NEW.id)
     AND state <> 'completed'
     AND state <> 'failed'
-    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0)
+    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0 AND failed_step = '')
     AND NOT (
       OLD.status = 'processing'
       AND NEW.status = 'done'

@@ -36,11 +36,10 @@ func (p *planner) readsPrivate(s *step, e *expression) bool {
 }
 
 // rebuild gives the unsent tickets of a step the current personal data, since a buyer may correct an address during a delay.
-// The elements of a step are fixed, so one that takes them from such data keeps its payloads.
 func (p *planner) rebuild(ctx context.Context, s *step) {
 	isUnsent := func(t Ticket) bool { return t.Status == Unsent || t.Status == Parked }
 	tickets := p.tickets[s.Name]
-	if !slices.ContainsFunc(tickets, isUnsent) || p.readsPrivate(s, s.each) {
+	if !slices.ContainsFunc(tickets, isUnsent) {
 		return
 	}
 	rebuilt, _, _ := p.ticketsOf(ctx, s)

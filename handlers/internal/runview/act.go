@@ -305,6 +305,8 @@ func (a Act) says(r Report) string {
 		return "this does nothing"
 	case a.NotSent != "":
 		return "this goes on with the rollback, on your word that step " + a.NotSent + " was not sent"
+	case a.Do == store.RunCancel && r.Compensation.Names(compensation.StaysIfDone) != "":
+		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn, but a step in doubt may be sent again until you resolve its ticket"
 	case a.Do == store.RunCancel:
 		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn"
 	case a.Do == store.RunContinue:

@@ -90,6 +90,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsRestored:
 		cause = "the database was restored or has failed over, and the lost one may have rolled the run back"
 		advice = fmt.Sprintf("look at its services, then `comanda runs continue %d` or `comanda runs cancel %[1]d`", r.ID)
+		if r.blockingPivot != "" {
+			advice = "say by `comanda tickets resolve` whether step " + r.blockingPivot + " has happened, " + advice
+		}
 	case workflow.WaitsInDoubt:
 		cause = fmt.Sprintf("it is not known whether %s has happened", step)
 		advice = fmt.Sprintf("ask its service, then `comanda tickets resolve %d --happened --reason TEXT`, or the same with --not-happened", ticket)
@@ -110,6 +113,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 			item = fmt.Sprintf(" --item %d", ref.Item)
 		}
 		advice = fmt.Sprintf("`comanda runs supply %d %s%s --result JSON`", r.ID, ref.Step, item)
+		advice += fmt.Sprintf("; `comanda tickets show %d` says how it was done, and a lookup gives a result only with lookup-result", ticket)
 	case workflow.WaitsExpression:
 		cause = fmt.Sprintf("an expression of %s has failed: %s", r.wholeName(ref), r.WaitsDetail)
 		advice = fmt.Sprintf("fix it in the settings, restart comanda, then `comanda runs refresh %d`%s", r.ID, orCancel)

@@ -46,7 +46,7 @@ var runObjections = map[string]string{
 	"ended":        "has ended",
 	"rolling_back": "is being rolled back already",
 	"ending":       "is ending already",
-	"pivot_open":   "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and resolve its ticket",
+	"pivot_open":   "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and use `comanda tickets resolve`",
 	"asks":         "waits for your decision about a step that can't be undone: continue the run, or end it",
 	"not_asking":   "waits for no decision about a step that can't be undone: to stop a run, cancel it",
 	"maybe_sent":   "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",

@@ -3,7 +3,9 @@ package runs
 import (
 	"encoding/json"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
@@ -27,6 +29,47 @@ func (in privateInput) members() []string {
 
 // hide takes the personal data out of a message, such as one of jq.
 func (in privateInput) hide(text string) string { return outbox.Outgoing{Private: in.data}.Hide(text) }
+
+// shortestMasked is in bytes. A shorter value, such as a country's code, identifies nobody.
+const shortestMasked = 4
+
+// maskResults hides the personal data that services have echoed. It matches whole values, so that ids stay readable.
+func (in privateInput) maskResults(steps []RunStep) {
+	if in.data == "" {
+		return
+	}
+	isPrivate := map[string]bool{}
+	mapStrings(in.data, func(value string) string {
+		isPrivate[strings.ToLower(value)] = len(value) >= shortestMasked
+		return value
+	})
+	for i := range steps {
+		steps[i].Result = mapStrings(steps[i].Result, func(value string) string {
+			if isPrivate[strings.ToLower(value)] {
+				return "…"
+			}
+			return value
+		})
+	}
+}
+
+var jsonString = regexp.MustCompile(`"(\\.|[^"\\])*":?`)
+
+// mapStrings replaces the string values in compact JSON, and leaves all other bytes as they are.
+func mapStrings(text string, replace func(string) string) string {
+	return jsonString.ReplaceAllStringFunc(text, func(literal string) string {
+		var value string
+		if err := json.Unmarshal([]byte(literal), &value); err != nil { // a member's name, with its colon
+			return literal
+		}
+		replaced := replace(value)
+		if replaced == value {
+			return literal
+		}
+		encoded, _ := json.Marshal(replaced) // a string always can be
+		return string(encoded)
+	})
+}
 
 // publicPayload is the payload for a step's row of outbox, which pages and receipts show.
 func (d DueRun) publicPayload(t workflow.NewTicket) string {

@@ -20,7 +20,7 @@ type RunStep struct {
 	workflow.Ref
 	Status   workflow.Status
 	TicketID int64  // 0 without one
-	Result   string // JSON; "" if it has none yet, or if it is missing
+	Result   string // JSON, with a buyer's data masked; "" if it has none yet, or if it is missing
 	Detail   string // why it is not done, or ""
 	InReview bool   // or stopped for its order, so a retry needs a confirmation
 	Attempts int64
@@ -28,7 +28,7 @@ type RunStep struct {
 }
 
 const (
-	sqlInput = `SELECT payload FROM outbox WHERE id = $1`
+	sqlInput = `SELECT payload, ` + outbox.PrivateData + ` FROM outbox WHERE id = $1`
 	sqlSteps = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), coalesce(s.result, ''), coalesce(outbox.attempts, 0),
 	CASE WHEN outbox.status = 'pending' AND due_at > $2 AND ` + outbox.NotHeldBack + ` THEN due_at ELSE 0 END,
 	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, ` + factColumns + `
@@ -41,13 +41,18 @@ func (tx *Tx) RunStory(id int64) (s RunStory, err error) {
 	if err != nil {
 		return s, err
 	}
+	var private privateInput
 	err = tx.sql.Together(
-		func() (err error) { _, err = tx.sql.Find(sqlInput, []any{id}, &s.Input); return err },
+		func() (err error) {
+			_, err = tx.sql.Find(outbox.Fill(tx.outbox, sqlInput), []any{id}, &s.Input, &private.data)
+			return err
+		},
 		func() (err error) { s.Definition, err = tx.WorkflowDefinition(s.digest); return err },
 		engine.CollectInto(&s.Steps, tx.sql, sqlSteps, []any{id, tx.sql.Now()}, scanStep))
 	if err != nil {
 		return s, err
 	}
+	private.maskResults(s.Steps)
 	for _, do := range []string{RunContinue, RunRefresh, RunCancel, RunEnd} {
 		objection, err := tx.objectionTo(s.Run, RunAct{Do: do, NotSent: s.doubtedStep()})
 		if err != nil {

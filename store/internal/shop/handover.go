@@ -335,6 +335,7 @@ func (tx *Tx) gateHandover(b *OrderBook, t outbox.Ticket, key string) (book.Stop
 		objection = book.Stop{Ground: book.ForNoStreet, Text: "this order is to be shipped, and the shop gave no street for it"}
 	}
 	if outbox.IsStepKey(key) {
+		objection = cmp.Or(b.objectionToStep(t), objection)
 		key = cmp.Or(b.confirmedKeyOfRun(t), key)
 	}
 	return b.StopOfHandover(key, objection), nil

@@ -21,10 +21,10 @@ func followsOrder(start outbox.Ticket) bool {
 	return moment == OrderAccepted || moment == OrderChanged
 }
 
-const sqlStartOfStep = `SELECT id, effect_type, idempotency_key FROM outbox WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = $1 AND undo = 0)`
+const sqlStartOfStep = `SELECT id, effect_type, idempotency_key, payload FROM outbox WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = $1 AND undo = 0)`
 
 func scanStart(scan func(...any) error, t *outbox.Ticket) error {
-	return scan(&t.ID, &t.EffectType, &t.Key)
+	return scan(&t.ID, &t.EffectType, &t.Key, &t.Payload)
 }
 
 // handoverOf returns the rule's ticket for which t hands an order on: t itself, or the ticket that has started its run.
@@ -37,6 +37,18 @@ func (tx *Tx) handoverOf(t outbox.Ticket) (ofRule outbox.Ticket, found bool, err
 	}
 	start, _, err := engine.First(tx.sql, sqlStartOfStep, []any{t.ID}, scanStart)
 	return start, followsOrder(start), err
+}
+
+// objectionToStep stops a step even where a rule tells of the order's end or hold. That rule's ticket waits for a plain
+// ticket but not for a run, so the step would arrive after it. A run whose input has the hold tells of it by itself.
+func (b *OrderBook) objectionToStep(start outbox.Ticket) book.Stop {
+	switch {
+	case b.Ended() != "":
+		return book.Stop{Ground: book.ForUntoldEnd, Text: "this order was " + b.Ended()}
+	case b.OnHold && objectOf(start.Payload)["on_hold"] != true:
+		return book.Stop{Ground: book.ForUntoldHold, Text: "this order is on hold at the shop"}
+	}
+	return book.Stop{}
 }
 
 // stoppingRemarks are those that can give the gate a new objection.
@@ -59,7 +71,7 @@ func (b *OrderBook) confirmedKeyOfRun(start outbox.Ticket) string {
 }
 
 // By outbox_order_id.
-const sqlRunsToCancel = `SELECT id, effect_type, idempotency_key FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + `
+const sqlRunsToCancel = `SELECT id, effect_type, idempotency_key, '' FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + `
 	AND (SELECT ` + runs.MayBeCancelled + ` FROM runs WHERE runs.id = outbox.id) ORDER BY id`
 
 // cancelRuns cancels the runs of an order that has ended.
