@@ -22,7 +22,10 @@ type node struct {
 	delay     time.Duration
 	hasUndo   bool
 	optional  bool
+	isPivot   bool
 }
+
+func (n *node) dependsOn(other *node) bool { return slices.Contains(n.ancestors(), other) }
 
 func (n *node) ancestors() (all []*node) {
 	for _, parent := range n.parents {
@@ -40,7 +43,11 @@ type job struct {
 	Undo bool   `json:"undo"`
 }
 
-func (j job) result() string { return fmt.Sprintf(`{"id":"%s/%s/%d"}`, j.Run, j.Step, j.Item) }
+// result has values that a float, careless escaping or the masking of a URL's query would change. It is written as
+// json.Marshal would write it.
+func (j job) result() string {
+	return fmt.Sprintf(`{"id":"warehouse-%s/%s/%d","serial":9007199254740993,"text":" a\"ñ\\ "}`, j.Run, j.Step, j.Item)
+}
 
 // facts are what has become of a job.
 type facts struct {
@@ -49,6 +56,12 @@ type facts struct {
 	inDoubt   bool      // comanda has sent it, and can't know the outcome
 	confirmed bool      // comanda has learnt that it has happened
 	givenUp   bool      // it has failed for good
+	inFlight  bool      // its service has the request, and has not responded yet
+	rejected  bool      // with no send in doubt, and the operator has not retried it
+	resolved  bool      // by the operator, and not sent since
+	accepted  bool      // it was confirmed when the operator cancelled the run, or continued the rollback
+
+	rejectionsInDoubt int // in a row, since the operator's last retry
 }
 
 // model is one run.
@@ -57,8 +70,9 @@ type model struct {
 	nodes     []*node
 	began     time.Time
 	jobs      map[job]*facts
-	failed    bool // a step that is not optional was given up
-	cancelled bool
+	rollsBack bool
+	cancelled bool // which has begun the rollback
+	ending    bool // the operator has ended the run as it stands
 	faults    []string
 }
 
@@ -91,14 +105,55 @@ func (m *model) hasUndo() bool {
 	return slices.ContainsFunc(m.nodes, func(n *node) bool { return n.hasUndo })
 }
 
-func (m *model) rollsBack() bool { return m.cancelled || (m.failed && m.hasUndo()) }
+func (m *model) anyJob(n *node, fits func(*facts) bool) bool {
+	return slices.ContainsFunc(m.jobsOf(n), func(j job) bool { return fits(m.of(j)) })
+}
+
+func (m *model) anyPivot(fits func(*facts) bool) bool {
+	return slices.ContainsFunc(m.nodes, func(n *node) bool { return n.isPivot && m.anyJob(n, fits) })
+}
+
+func (f *facts) hasHappened() bool { return f.key != "" }
+
+func (m *model) isPastPivot() bool { return m.anyPivot(func(f *facts) bool { return f.confirmed }) }
+
+func (m *model) awaitsPivot() bool {
+	return !m.isPastPivot() && m.anyPivot(func(f *facts) bool { return f.inFlight || f.inDoubt })
+}
+
+// isStopped reports whether the run no longer wants a job.
+func (m *model) isStopped(j job) bool { return m.ending || (m.rollsBack && !j.Undo) }
+
+// isAbandoned reports whether the run goes on without learning a job's outcome.
+func (m *model) isAbandoned(j job) bool {
+	n := m.node(j.Step)
+	return m.isStopped(j) && n.optional && !n.hasUndo && n.effect == "repeated"
+}
+
+// needsConsent reports whether undoing basis would surprise the operator who has cancelled the run: a step that relies on it,
+// and can't be undone, has turned out done since.
+func (m *model) needsConsent(basis, later *node) bool {
+	isIrreversible := !later.hasUndo && !later.optional
+	isNews := m.anyJob(later, func(f *facts) bool { return f.hasHappened() && !f.accepted })
+	wouldBeUndone := basis.hasUndo && m.anyJob(basis, (*facts).hasHappened)
+	return m.cancelled && isIrreversible && isNews && wouldBeUndone && later.dependsOn(basis)
+}
 
 // requested checks that a request may be made now. saw is .steps for a step, and .result for an undo.
 func (m *model) requested(j job, saw json.RawMessage, now time.Time) {
 	f := m.of(j)
-	if f.confirmed || f.givenUp {
+	if f.confirmed || f.givenUp || f.rejected {
 		m.fault("%+v is sent after its end", j)
 	}
+	mayRepeat := f.inDoubt && !m.isAbandoned(j)
+	if m.isStopped(j) && !mayRepeat {
+		m.fault("%+v is sent after its run has stopped", j)
+	}
+	if f.rejectionsInDoubt >= 2 {
+		m.fault("%+v is repeated after two identical rejections", j)
+	}
+	f.inFlight = true
+	f.resolved = false
 	if j.Undo {
 		m.checkUndo(j, string(saw))
 	} else {
@@ -110,9 +165,6 @@ func (m *model) checkStep(j job, saw string, now time.Time) {
 	n := m.node(j.Step)
 	if !slices.Contains(m.jobsOf(n), j) {
 		m.fault("%+v should not exist", j)
-	}
-	if m.rollsBack() && !m.of(j).inDoubt {
-		m.fault("%+v is sent in a rollback", j)
 	}
 	ready := m.began
 	results := map[string]any{}
@@ -157,20 +209,30 @@ func (m *model) resultOf(n *node) any {
 func (m *model) checkUndo(undo job, saw string) {
 	step := undo
 	step.Undo = false
-	if !m.rollsBack() || m.of(step).key == "" {
+	if !m.rollsBack || m.of(step).key == "" {
 		m.fault("%+v compensates a step that has not happened, or a run that has not failed", undo)
 	}
 	if saw != step.result() {
 		m.fault("%+v sees the result %s", undo, saw)
 	}
+	if m.anyPivot((*facts).hasHappened) {
+		m.fault("%+v is sent behind a done pivot", undo)
+	}
+	for _, later := range m.nodes {
+		// A pivot before this step was skipped, and protects nothing.
+		hasPivotAhead := slices.ContainsFunc(m.nodes, func(n *node) bool { return n.isPivot && !later.dependsOn(n) })
+		if !hasPivotAhead && m.needsConsent(m.node(undo.Step), later) {
+			m.fault("%+v silently undoes the basis of %s", undo, later.name)
+		}
+	}
 	for _, other := range slices.Collect(maps.Keys(m.jobs)) {
 		if other.Undo {
 			continue
 		}
-		if m.of(other).inDoubt {
+		if m.of(other).inDoubt && !m.isAbandoned(other) {
 			m.fault("%+v is sent while %+v is in doubt", undo, other)
 		}
-		dependsOnIt := slices.Contains(m.node(other.Step).ancestors(), m.node(undo.Step))
+		dependsOnIt := m.node(other.Step).dependsOn(m.node(undo.Step))
 		if dependsOnIt && m.owesUndo(other) {
 			m.fault("%+v is sent before the undo of %+v", undo, other)
 		}
@@ -182,6 +244,26 @@ func (m *model) owesUndo(step job) bool {
 	undo.Undo = true
 	hasEnded := m.of(undo).confirmed || m.of(undo).givenUp
 	return m.node(step.Step).hasUndo && m.of(step).key != "" && !hasEnded
+}
+
+// needsOperator reports whether the evidence leaves a reason for a run's wait.
+func (m *model) needsOperator(cause string, j job) bool {
+	f := m.of(j)
+	switch cause {
+	case "in_doubt":
+		return f.inDoubt && !m.isAbandoned(j)
+	case "missing_result":
+		return f.resolved && f.confirmed
+	case "parked":
+		return f.resolved && !f.confirmed && !m.isStopped(j)
+	case "refused":
+		cannotRollBack := j.Undo || !m.hasUndo() || m.isPastPivot()
+		return f.rejected && cannotRollBack && !m.isStopped(j)
+	case "irreversible":
+		hasPivot := m.anyPivot(func(*facts) bool { return true })
+		return !hasPivot && slices.ContainsFunc(m.nodes, func(basis *node) bool { return m.needsConsent(basis, m.node(j.Step)) })
+	}
+	return false
 }
 
 // worked notes that a service has done a job, or has recognised its key.
@@ -200,19 +282,63 @@ func (m *model) learnt(j job) {
 	f := m.of(j)
 	f.inDoubt = false
 	f.confirmed = f.key != ""
+	m.rollBackIfDue()
 }
 
-func (m *model) refused(j job) {
-	isFinal := m.node(j.Step).optional || m.hasUndo() || m.cancelled
-	if isFinal && !j.Undo && !m.of(j).inDoubt {
-		m.gaveUp(j)
+// doubted notes a response that tells nothing, or the lack of one.
+func (m *model) doubted(j job) {
+	m.of(j).inDoubt = true
+	m.of(j).rejectionsInDoubt = 0
+}
+
+// refused notes a rejection that has reached comanda. One that is known to be stored under the key covers the earlier sends.
+func (m *model) refused(j job, isKnownStored bool) {
+	f := m.of(j)
+	if f.inDoubt && !isKnownStored {
+		f.rejectionsInDoubt++
+		return
 	}
+	f.inDoubt = false
+	if m.node(j.Step).optional && !j.Undo {
+		f.givenUp = true
+	} else {
+		f.rejected = true
+	}
+	m.rollBackIfDue()
+}
+
+func (m *model) retried(j job) {
+	m.of(j).rejected = false
+	m.of(j).rejectionsInDoubt = 0
 }
 
 func (m *model) gaveUp(j job) {
 	m.of(j).givenUp = true
-	if !j.Undo && !m.node(j.Step).optional {
-		m.failed = true
+	m.rollBackIfDue()
+}
+
+func (m *model) rollBackIfDue() {
+	mayRollBack := m.hasUndo() && !m.ending && !m.isPastPivot() && !m.awaitsPivot()
+	if mayRollBack && slices.ContainsFunc(m.nodes, m.hasFailed) {
+		m.rollsBack = true
+	}
+}
+
+func (m *model) mayBeCancelled() bool { return !m.rollsBack && !m.ending && !m.awaitsPivot() }
+
+func (m *model) cancel() {
+	if m.isPastPivot() {
+		m.ending = true
+		return
+	}
+	m.cancelled = true
+	m.rollsBack = true
+	m.acceptDoneSteps()
+}
+
+func (m *model) acceptDoneSteps() {
+	for _, f := range m.jobs {
+		f.accepted = f.confirmed
 	}
 }
 
@@ -223,11 +349,12 @@ func (m *model) end() (state string, incomplete bool) {
 		for _, j := range m.jobsOf(n) {
 			f := m.of(j)
 			switch {
-			case f.inDoubt:
+			case f.inDoubt && !m.isAbandoned(j):
 				m.fault("%+v is still in doubt", j)
-			case m.rollsBack() && m.owesUndo(j):
+			case m.ending:
+			case m.rollsBack && m.owesUndo(j):
 				m.fault("%+v was not compensated", j)
-			case !m.rollsBack() && !isBlocked && !f.confirmed && !f.givenUp:
+			case !m.rollsBack && !isBlocked && !f.confirmed && !f.givenUp:
 				m.fault("%+v was left out", j)
 			}
 			j.Undo = true
@@ -235,16 +362,18 @@ func (m *model) end() (state string, incomplete bool) {
 		}
 	}
 	switch {
+	case m.ending:
+		return "failed", incomplete
 	case m.cancelled:
 		return "cancelled", incomplete
-	case m.rollsBack():
+	case m.rollsBack:
 		return "rolled_back", incomplete
-	case m.failed:
+	case slices.ContainsFunc(m.nodes, m.hasFailed):
 		return "failed", incomplete
 	}
 	return "completed", incomplete
 }
 
 func (m *model) hasFailed(n *node) bool {
-	return !n.optional && slices.ContainsFunc(m.jobsOf(n), func(j job) bool { return m.of(j).givenUp })
+	return !n.optional && m.anyJob(n, func(f *facts) bool { return f.givenUp || f.rejected })
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,11 +20,11 @@ import (
 	"comanda/store/testrun"
 )
 
-// TestRandomGraphs plays random workflows with refusals, lost responses, cancellations and an operator's acts against the
-// model of model_test.go. A subtest's name is its seed.
+// TestRandomGraphs plays random workflows with pivots, refusals, lost responses, cancellations and an operator's acts against
+// the model of model_test.go. A subtest's name is its seed.
 func TestRandomGraphs(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(testrun.Size(3, 30)) {
+	for seed := range uint64(testrun.Size(4, 30)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			newGame(t, seed).play()
@@ -31,19 +32,25 @@ func TestRandomGraphs(t *testing.T) {
 	}
 }
 
-const runsInAGame = 6
+const runsInAGame = 10
 
 // A backoff of a millisecond has no room for jitter, so a seed always takes the same course.
 const gameSettings = `
 retry-base   = "1ms"
 retry-max    = "1ms"
 retry-budget = 3
-effect.keyed    = { url = "https://services.example/keyed", verbatim = true }
+effect.keyed    = { url = "https://services.example/keyed?site=warehouse", verbatim = true }
 effect.keyless  = { url = "https://services.example/keyless", verbatim = true, key-ttl = "0s" }
 effect.repeated = { url = "https://services.example/repeated", verbatim = true, delivery = "at-least-once" }
+effect.storing  = { url = "https://services.example/storing", verbatim = true, remembers-refusals = true }
+effect.marking  = { url = "https://services.example/marking", verbatim = true }
 `
 
-var gameEffects = []string{"keyed", "keyless", "repeated", "function"}
+// storingEffects replay the first outcome under a key, also a rejection. "marking" says so in a header, and has no setting.
+var (
+	storingEffects = []string{"storing", "marking", "storing_function"}
+	gameEffects    = append([]string{"keyed", "keyless", "repeated", "function"}, storingEffects...)
+)
 
 // game is one seed: its runs, their services and their operator.
 type game struct {
@@ -52,15 +59,17 @@ type game struct {
 	box    *comandatest.Box
 	db     *store.DB // the operator's
 	models []*model
+	stored map[string]reply // by key, of storingEffects
 	trace  []string
 }
 
 func newGame(t *testing.T, seed uint64) *game {
-	g := &game{t: t, dice: rand.New(rand.NewPCG(seed, 0))}
+	g := &game{t: t, dice: rand.New(rand.NewPCG(seed, 0)), stored: map[string]reply{}}
 	call := func(_ context.Context, sent ticket.Ticket) (any, error) {
-		return returnOf(g.take("function", sent.Key, sent.Payload))
+		return returnOf(g.take(sent.Type, sent.Key, sent.Payload, http.Header{}))
 	}
-	opt := comandatest.Options{Settings: gameSettings, Services: g, Funcs: []app.Func{{Type: "function", Call: call}}, Now: newYearsNoon}
+	funcs := []app.Func{{Type: "function", Call: call}, {Type: "storing_function", Call: call, RemembersRefusals: true}}
+	opt := comandatest.Options{Settings: gameSettings, Services: g, Funcs: funcs, Now: newYearsNoon}
 	for i := range runsInAGame {
 		m := &model{name: fmt.Sprint("flow", i), nodes: g.randomGraph(), began: newYearsNoon, jobs: map[job]*facts{}}
 		g.models = append(g.models, m)
@@ -77,12 +86,16 @@ func newGame(t *testing.T, seed uint64) *game {
 func (g *game) oneIn(n int) bool { return g.dice.IntN(n) == 0 }
 
 func (g *game) randomGraph() (nodes []*node) {
-	mayHaveUndos := !g.oneIn(3)
+	mayHaveUndos := !g.oneIn(5)
 	for i := range 2 + g.dice.IntN(5) {
 		n := &node{name: fmt.Sprint("s", i), effect: gameEffects[g.dice.IntN(len(gameEffects))], items: 1,
-			isSkipped: g.oneIn(8), hasEach: g.oneIn(4), hasUndo: mayHaveUndos && !g.oneIn(4), optional: g.oneIn(5)}
+			isSkipped: g.oneIn(8), hasEach: g.oneIn(4), hasUndo: mayHaveUndos && !g.oneIn(3), optional: g.oneIn(5)}
 		if n.hasEach {
 			n.items = g.dice.IntN(4)
+		}
+		if n.optional && g.oneIn(2) { // like a notification
+			n.effect = "repeated"
+			n.hasUndo = false
 		}
 		if g.oneIn(6) {
 			n.delay = 90 * time.Second
@@ -94,14 +107,48 @@ func (g *game) randomGraph() (nodes []*node) {
 		}
 		nodes = append(nodes, n)
 	}
+	if g.oneIn(2) {
+		g.addPivots(nodes)
+	} else if mayHaveUndos && g.oneIn(2) { // like a checkout whose author has forgotten the pivot
+		nodes[0].hasUndo = true
+		nodes = append(nodes, &node{name: "ship", effect: "keyed", items: 1, parents: []*node{nodes[0]}})
+	}
 	g.dice.Shuffle(len(nodes), func(a, b int) { nodes[a], nodes[b] = nodes[b], nodes[a] })
 	return nodes
+}
+
+// addPivots makes one or two neighbours pivots, in a list that has parents first. Only optional steps without an undo may
+// stay beside them.
+func (g *game) addPivots(nodes []*node) {
+	first := 1 + g.dice.IntN(len(nodes)-1)
+	end := min(len(nodes), first+1+g.dice.IntN(2))
+	for _, pivot := range nodes[first:end] {
+		pivot.isPivot = true
+		pivot.hasUndo = false
+		pivot.optional = false
+		if g.oneIn(3) {
+			pivot.hasEach = true
+			pivot.items = 3
+		}
+		for _, earlier := range nodes[:first] {
+			mayStayBeside := earlier.optional && !earlier.hasUndo
+			if !mayStayBeside && !pivot.dependsOn(earlier) {
+				pivot.parents = append(pivot.parents, earlier)
+			}
+		}
+		for _, later := range nodes[end:] {
+			later.hasUndo = false
+			if !later.optional && !later.dependsOn(pivot) {
+				later.parents = append(later.parents, pivot)
+			}
+		}
+	}
 }
 
 func workflowOf(m *model) app.Workflow {
 	w := app.Workflow{Name: m.name}
 	for _, n := range m.nodes {
-		s := app.Step{Name: n.name, Effect: n.effect, Optional: n.optional, When: fmt.Sprint(!n.isSkipped)}
+		s := app.Step{Name: n.name, Effect: n.effect, Optional: n.optional, Pivot: n.isPivot, When: fmt.Sprint(!n.isSkipped)}
 		item := "0"
 		if n.hasEach {
 			s.Each = fmt.Sprintf("[range(%d)]", n.items)
@@ -130,13 +177,13 @@ func (g *game) note(format string, args ...any) {
 
 func (g *game) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	payload, _ := io.ReadAll(req.Body)
-	r, result := g.take(req.URL.Path[1:], req.Header.Get("Idempotency-Key"), payload)
+	r, result := g.take(req.URL.Path[1:], req.Header.Get("Idempotency-Key"), payload, w.Header())
 	w.Header().Set("Content-Type", "application/json")
 	respond(w, r, result)
 }
 
-// take is every service. It may also refuse the repeat of a request whose work it has done.
-func (g *game) take(effect, key string, payload []byte) (reply, string) {
+// take is every service. One that stores no outcomes may refuse the repeat of a request whose work it has done.
+func (g *game) take(effect, key string, payload []byte, header http.Header) (reply, string) {
 	var sent struct {
 		job
 		Saw json.RawMessage
@@ -149,27 +196,62 @@ func (g *game) take(effect, key string, payload []byte) (reply, string) {
 	m := g.models[j.Run[len("flow")]-'0']
 	m.requested(j, sent.Saw, g.box.Now())
 
-	r := succeeds
-	if g.oneIn(3) || (m.of(j).inDoubt && g.oneIn(2)) {
-		r = []reply{refuses, fails, losesResponse}[g.dice.IntN(3)]
+	g.cancelSometimes(m, j)
+	m.of(j).inFlight = false
+
+	outcome := succeeds
+	if g.oneIn(4) || (m.of(j).inDoubt && g.oneIn(2)) {
+		outcome = []reply{refuses, fails}[g.dice.IntN(2)]
 	}
-	g.note("%+v by %s: %s", j, effect, []string{"succeeds", "is refused", "fails", "loses its response"}[r])
-	if g.oneIn(30) {
+	isKnownStored := false
+	if outcome != fails && slices.Contains(storingEffects, effect) {
+		outcome, isKnownStored = g.storeOrReplay(effect, key, outcome, header)
+	}
+	if outcome == succeeds {
+		m.worked(j, key, effect != "keyless", g.box.Now())
+	}
+	isOftenLost := g.stored[key] == refuses || effect == "repeated" // these doubts have rules of their own
+	isLost := g.oneIn(8) || (isOftenLost && g.oneIn(2))
+	g.note("%+v by %s %s; response lost: %t", j, effect, []string{"succeeds", "is refused", "fails"}[outcome], isLost)
+	switch {
+	case isLost:
+		m.doubted(j)
+		return losesResponse, ""
+	case outcome == fails:
+		m.doubted(j)
+	case outcome == refuses:
+		m.refused(j, isKnownStored)
+	default:
+		m.learnt(j)
+	}
+	return outcome, j.result()
+}
+
+// storeOrReplay returns the first outcome under a key, and whether comanda can know that it is stored.
+func (g *game) storeOrReplay(effect, key string, fresh reply, header http.Header) (outcome reply, isKnownStored bool) {
+	_, isReplay := g.stored[key]
+	if !isReplay {
+		g.stored[key] = fresh
+	}
+	if effect != "marking" {
+		return g.stored[key], true
+	}
+	header.Set("Idempotent-Replayed", fmt.Sprint(isReplay))
+	return g.stored[key], isReplay
+}
+
+// cancelSometimes is called during a request. It favours the moment at which a cancellation can do most harm, and also
+// strikes other runs between their sends.
+func (g *game) cancelSometimes(m *model, inFlight job) {
+	n := m.node(inFlight.Step)
+	followsUndo := slices.ContainsFunc(n.ancestors(), func(earlier *node) bool { return earlier.hasUndo })
+	isRisky := followsUndo && !n.hasUndo && !m.isPastPivot()
+	if g.oneIn(40) || (isRisky && g.oneIn(2)) {
 		g.cancel(m)
 	}
-	switch r {
-	case succeeds:
-		m.worked(j, key, effect != "keyless", g.box.Now())
-		m.learnt(j)
-	case losesResponse:
-		m.worked(j, key, effect != "keyless", g.box.Now())
-		m.of(j).inDoubt = true
-	case fails:
-		m.of(j).inDoubt = true
-	case refuses:
-		m.refused(j)
+	if g.oneIn(40) {
+		g.cancel(g.models[g.dice.IntN(len(g.models))])
 	}
-	return r, j.result()
 }
 
 func (g *game) actOnRun(m *model, act store.RunAct) error {
@@ -184,16 +266,32 @@ func (g *game) actOnRun(m *model, act store.RunAct) error {
 	})
 }
 
-// cancel is for a run that has not ended.
 func (g *game) cancel(m *model) {
 	err := g.actOnRun(m, cancel)
 	g.note("%s: cancel: %v", m.name, err)
-	if (err != nil) != m.rollsBack() {
+	var conflict *store.RunConflict
+	if errors.As(err, &conflict) && conflict.State.Ended() { // judge checks that end
+		return
+	}
+	if (err == nil) != m.mayBeCancelled() {
 		m.fault("a cancellation gives %v", err)
 	}
 	if err == nil {
-		m.cancelled = true
+		m.cancel()
 	}
+}
+
+// decide answers a rollback's question about a step that can't be undone.
+func (g *game) decide(m *model) {
+	act := goOn
+	if g.oneIn(2) {
+		act = store.RunAct{Do: store.RunEnd}
+		m.ending = true
+	} else {
+		m.acceptDoneSteps()
+	}
+	g.note("%s: %s", m.name, act.Do)
+	check(g.t, g.actOnRun(m, act))
 }
 
 // actOnTicket reports whether the act was allowed.
@@ -225,7 +323,7 @@ func (g *game) play() {
 	for round, isBusy := 0, true; isBusy && round < 200; round++ {
 		isBusy = false
 		for _, m := range g.models {
-			if run := g.box.Run(m.name); !run.State.Ended() {
+			if run := g.box.Run(m.name); !run.State.Ended() && len(m.faults) == 0 {
 				isBusy = true
 				g.operate(m, run)
 			}
@@ -243,6 +341,10 @@ func (g *game) play() {
 
 // operate takes one act on a run. The operator never lies, but also tries what is forbidden.
 func (g *game) operate(m *model, run store.RunStory) {
+	awaited := job{Run: m.name, Step: run.WaitsStep, Item: run.WaitsItem, Undo: run.WaitsUndo}
+	if run.WaitsFor != "" && !m.needsOperator(string(run.WaitsFor), awaited) {
+		m.fault("the wait for %+v is needless: %s", awaited, run.WaitsFor)
+	}
 	if g.oneIn(25) {
 		g.cancel(m)
 		return
@@ -250,16 +352,22 @@ func (g *game) operate(m *model, run store.RunStory) {
 	for _, i := range g.dice.Perm(len(run.Steps)) {
 		step := run.Steps[i]
 		j := job{Run: m.name, Step: step.Step, Item: step.Item, Undo: step.Undo}
-		isAskedFor := run.WaitsFor != "" && run.WaitsStep == j.Step && run.WaitsItem == j.Item && run.WaitsUndo == j.Undo
+		isAskedFor := run.WaitsFor != "" && j == awaited
 		switch {
+		case m.isAbandoned(j):
+			continue
+		case isAskedFor && run.WaitsFor == "irreversible":
+			g.decide(m)
 		case isAskedFor && run.WaitsFor == "missing_result":
 			check(g.t, g.actOnRun(m, store.RunAct{Do: store.RunSupply, Step: j.Step, Item: j.Item, Result: j.result()}))
 		case m.of(j).inDoubt && g.oneIn(5): // allowed or not, it must leave the doubt
-			g.actOnTicket(j, step.TicketID, store.TicketAct{Do: store.ActRetry, SendAgain: true})
+			g.retry(m, j, step.TicketID)
 		case m.of(j).inDoubt && (isAskedFor || g.oneIn(4)):
 			g.resolve(m, j, step.TicketID)
 		case isAskedFor && g.oneIn(2):
-			g.actOnTicket(j, step.TicketID, store.TicketAct{Do: store.ActRetry, SendAgain: true})
+			if !g.retry(m, j, step.TicketID) && run.WaitsFor == "refused" {
+				m.fault("%+v waits after its rejection, and can't be retried", j)
+			}
 		case isAskedFor, step.Status == "unsent" && g.oneIn(20):
 			if g.actOnTicket(j, step.TicketID, store.TicketAct{Do: store.ActDiscard}) {
 				m.gaveUp(j)
@@ -271,6 +379,14 @@ func (g *game) operate(m *model, run store.RunStory) {
 	}
 }
 
+func (g *game) retry(m *model, j job, id int64) (isAllowed bool) {
+	isAllowed = g.actOnTicket(j, id, store.TicketAct{Do: store.ActRetry, SendAgain: true})
+	if isAllowed {
+		m.retried(j)
+	}
+	return isAllowed
+}
+
 func (g *game) resolve(m *model, j job, id int64) {
 	if g.actOnTicket(j, id, store.TicketAct{Do: store.ActDiscard}) {
 		m.fault("%+v was discarded in doubt", j)
@@ -278,6 +394,7 @@ func (g *game) resolve(m *model, j job, id int64) {
 	if !g.actOnTicket(j, id, store.TicketAct{Do: store.ActResolve, Happened: m.of(j).key != ""}) {
 		m.fault("%+v is in doubt, and can't be resolved", j)
 	}
+	m.of(j).resolved = true
 	m.learnt(j)
 }
 
@@ -299,6 +416,12 @@ func (g *game) judge(m *model) {
 	run := g.box.Run(m.name)
 	if string(run.State) != state || run.Incomplete != incomplete {
 		m.fault("the run is %s, incomplete %t, and waits for %q; want %s, %t", run.State, run.Incomplete, run.WaitsFor, state, incomplete)
+	}
+	for _, step := range run.Steps {
+		j := job{Run: m.name, Step: step.Step, Item: step.Item, Undo: step.Undo}
+		if m.of(j).inDoubt != (step.Status == "abandoned") {
+			m.fault("%+v is shown as %s; in doubt: %t", j, step.Status, m.of(j).inDoubt)
+		}
 	}
 	g.t.Logf("%s is %s", m.name, run.State)
 	if len(m.faults) == 0 {
