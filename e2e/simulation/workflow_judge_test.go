@@ -39,6 +39,51 @@ func (r *flowRun) undoOf(ref callRef) *stepCall {
 	return r.calls[ref]
 }
 
+// pivots is empty if the run has no pivot, or skips it.
+func (r *flowRun) pivots() (all []callRef) {
+	for _, s := range r.flow.steps {
+		if s.isPivot {
+			all = append(all, r.refs(s)...)
+		}
+	}
+	return all
+}
+
+func (r *flowRun) isPastPivot() bool {
+	return slices.ContainsFunc(r.pivots(), func(ref callRef) bool { return r.calls[ref].hasHappened() })
+}
+
+func (c *stepCall) isIrreversible() bool {
+	return c.hasHappened() && !c.step.hasUndo && !c.step.optional
+}
+
+func (w *walk) hasCrashedDuring(r *flowRun) bool {
+	return len(w.lapses) > 0 && w.lapses[len(w.lapses)-1].After(r.startedAt)
+}
+
+// judgeWait objects to a wait for the operator that the evidence has made needless.
+func (w *walk) judgeWait(r *flowRun, l listedRun, ref callRef) {
+	c := r.calls[ref]
+	isNeedless := false
+	switch l.WaitsFor {
+	case "in_doubt":
+		// A crash can lose the rejection, or the proof that the key is still remembered.
+		isDisproved := c.disproved && !r.wasRestored && !w.hasCrashedDuring(r)
+		isAbandoned := l.State == "rolling_back" && c.step.mayBeAbandoned()
+		isNeedless = isDisproved || isAbandoned
+	case "refused":
+		mustRollBack := r.flow.hasUndo() && !r.isPastPivot()
+		isNeedless = !ref.Undo && (c.step.optional || mustRollBack)
+	case "irreversible":
+		isNeedless = !c.isIrreversible() || len(r.pivots()) > 0
+	case "late_pivot": // only a restore can hide a pivot's send from a cancellation
+		isNeedless = !r.isPastPivot() || !r.wasRestored
+	}
+	if isNeedless {
+		w.faultOfRun(r, needlessQuestion, "the evidence leaves no reason to wait for %v: %s", ref, l.WaitsFor)
+	}
+}
+
 // judgeStepRequest is called as any request of a step or an undo arrives.
 func (w *walk) judgeStepRequest(r *flowRun, asked stepRequest) {
 	if r.isHeld {
@@ -63,16 +108,20 @@ func (w *walk) judgeStepRequest(r *flowRun, asked stepRequest) {
 	}
 
 	// After a crash, a send may be in doubt although its service has never seen it. A rollback repeats that one.
-	hasCrashed := len(w.lapses) > 0 && w.lapses[len(w.lapses)-1].After(r.startedAt)
 	wasCancelled := !r.cancelledAt.IsZero() && time.Since(r.cancelledAt) > time.Second
-	if wasCancelled && c.requests == 0 && !hasCrashed {
+	if wasCancelled && c.requests == 0 && !w.hasCrashedDuring(r) {
 		w.faultOfRun(r, outOfTurn, "%v is first sent after the run was cancelled", asked.callRef)
+	}
+	if wasCancelled && c.step.mayBeAbandoned() {
+		w.faultOfRun(r, outOfTurn, "%v is sent after the run was cancelled, although its outcome changes nothing", asked.callRef)
 	}
 }
 
 func (w *walk) judgeUndoRequest(r *flowRun, asked stepRequest) {
 	done := r.calls[callRef{Step: asked.Step, Item: asked.Item}]
 	switch {
+	case r.isPastPivot():
+		w.faultOfRun(r, wronglyCompensated, "%v is sent behind a done pivot", asked.callRef)
 	case !r.mayStop:
 		w.faultOfRun(r, wronglyCompensated, "%v is sent, and nothing has failed", asked.callRef)
 	case !done.hasHappened():
@@ -85,7 +134,11 @@ func (w *walk) judgeUndoRequest(r *flowRun, asked stepRequest) {
 	for _, s := range r.flow.steps {
 		for _, ref := range r.refs(s) {
 			c := r.calls[ref]
-			if c.hasHappened() && !c.told {
+			// Such a step is the last of its workflow, so only a cancellation can have begun this rollback.
+			if c.isIrreversible() && !c.accepted && s.dependsOn(done.step) {
+				w.faultOfRun(r, wronglyCompensated, "%v silently undoes the basis of %v", asked.callRef, ref)
+			}
+			if c.hasHappened() && !c.told && !s.mayBeAbandoned() {
 				w.faultOfRun(r, wronglyCompensated, "%v is sent while %v is in doubt", asked.callRef, ref)
 			}
 			if !s.hasUndo || !s.dependsOn(done.step) || !c.hasHappened() {
@@ -138,6 +191,12 @@ func (w *walk) judgeRunEnd(r *flowRun, l listedRun) {
 	if !r.mayStop {
 		w.faultOfRun(r, lostAcknowledged, "it is %s, and nothing has failed", l.State)
 	}
+	if r.isPastPivot() {
+		if l.State != "failed" {
+			w.faultOfRun(r, viewDiffers, "it is %s behind a done pivot", l.State)
+		}
+		return
+	}
 	lacksUndo := false
 	for _, s := range those(r.flow.steps, func(s *flowStep) bool { return s.hasUndo }) {
 		for _, ref := range r.refs(s) {
@@ -162,7 +221,7 @@ func (w *walk) judgeCompleted(r *flowRun) {
 	for _, s := range r.flow.steps {
 		for _, ref := range r.refs(s) {
 			c := r.calls[ref]
-			mayLack := s.optional && (c.refused || c.givenUp)
+			mayLack := s.optional && (c.refused || c.givenUp || r.wasResumed)
 			if !c.hasHappened() && !mayLack {
 				w.faultOfRun(r, falselyDone, "it is completed without %v", ref)
 			}
@@ -238,7 +297,11 @@ func (w *walk) judgeDoneSteps(r *flowRun, shownDone map[*stepCall]bool) {
 	for _, s := range r.flow.steps {
 		for _, ref := range r.refs(s) {
 			for _, c := range []*stepCall{r.calls[ref], r.undoOf(ref)} {
-				if c != nil && shownDone[c] != c.hasHappened() {
+				if c == nil || shownDone[c] == c.hasHappened() {
+					continue
+				}
+				isAbandoned := c.hasHappened() && s.mayBeAbandoned() && r.mayStop
+				if !isAbandoned {
 					w.faultOfRun(r, viewDiffers, "%v or its undo has the result %q at its service, and done is %v", ref, c.id, shownDone[c])
 				}
 			}

@@ -18,6 +18,7 @@ type listedRun struct {
 	Key        string `json:"idempotency_key"`
 	State      string
 	Incomplete bool
+	Cancelled  bool
 	WaitsFor   string `json:"waits_for"`
 	WaitsStep  string `json:"waits_step"`
 	WaitsItem  int    `json:"waits_item"`
@@ -53,7 +54,15 @@ func (w *walk) seeToRuns() bool {
 		ref := callRef{Step: l.WaitsStep, Item: l.WaitsItem, Undo: l.WaitsUndo}
 		w.tellRun(r, "it is %s, and waits: %s, %v", l.State, l.WaitsFor, ref)
 		w.counts.add("a run waits: " + l.WaitsFor)
+		w.judgeWait(r, l, ref)
 		switch l.WaitsFor {
+		case "irreversible":
+			r.acceptDoneSteps()
+			w.actOnRun(r, "continue", fmt.Sprint("/api/runs/", l.ID), object{})
+		case "late_pivot":
+			r.wasResumed = true
+			r.cancelledAt = time.Time{}
+			w.actOnRun(r, "continue", fmt.Sprint("/api/runs/", l.ID), object{})
 		case "restored":
 			w.decideAfterRestore(r, l)
 		case "missing_result":
@@ -69,6 +78,12 @@ func (w *walk) seeToRuns() bool {
 	return len(waiting) > 0
 }
 
+func (r *flowRun) acceptDoneSteps() {
+	for _, c := range r.calls {
+		c.accepted = c.told
+	}
+}
+
 // decideAfterRestore must cancel a run that the lost database has begun to compensate.
 func (w *walk) decideAfterRestore(r *flowRun, l listedRun) {
 	if !r.flow.hasUndo() {
@@ -80,11 +95,29 @@ func (w *walk) decideAfterRestore(r *flowRun, l listedRun) {
 		w.counts.add("a restored run had been rolled back")
 	}
 	if mustCancel || w.chance(25) {
-		r.mayStop = true
-		w.actOnRun(r, "cancel", fmt.Sprint("/api/runs/", l.ID), object{})
+		if !w.cancelRun(r, l) {
+			w.resolvePivots(r)
+			w.cancelRun(r, l)
+		}
 		return
 	}
 	w.actOnRun(r, "continue", fmt.Sprint("/api/runs/", l.ID), object{})
+}
+
+// resolvePivots follows the advice of a cancellation that was refused after a restore.
+func (w *walk) resolvePivots(r *flowRun) {
+	for _, t := range items[ticket](w.box, "/api/tickets?aggregate_id="+r.key+"&") {
+		var asked stepRequest
+		check(json.Unmarshal([]byte(t.Payload), &asked))
+		isOpen := t.onRail() || t.stopped()
+		if !isOpen || !slices.Contains(r.pivots(), asked.callRef) {
+			continue
+		}
+		c := r.calls[asked.callRef]
+		c.told = c.hasHappened()
+		a := w.box.post(fmt.Sprint("/api/tickets/", t.ID, "/resolve"), object{"happened": c.hasHappened(), "reason": "asked"})
+		w.tellRun(r, "the operator resolves %v, which is %s: %d", asked.callRef, t.Status, a.status)
+	}
 }
 
 // decideAllAfterRestore continues all runs that wait, or cancels all if the lost database has begun to compensate any.
@@ -104,11 +137,18 @@ func (w *walk) decideAllAfterRestore() {
 		w.tellRun(r, "the operator: %s all that wait after the restore", act)
 		r.isHeld = false
 		r.mayStop = r.mayStop || act == "cancel"
+		if act == "cancel" {
+			r.acceptDoneSteps()
+		}
 	}
 	w.must(w.box.post("/api/runs/"+act, object{"restored": true}))
 	w.counts.add("all restored runs get a person's " + act)
 	for _, l := range those(w.listRuns(), func(l listedRun) bool { return l.WaitsFor == "restored" }) {
-		w.faultOfRun(w.flows.byKey[l.Key], refusesWork, "it still waits after the restore")
+		r := w.flows.byKey[l.Key]
+		r.isHeld = true
+		if act != "cancel" || !w.mayAwaitPivot(r) {
+			w.faultOfRun(r, refusesWork, "it still waits after the restore")
+		}
 	}
 }
 
@@ -131,7 +171,7 @@ func (w *walk) resolveStep(r *flowRun, ref callRef) {
 	w.actOnRun(r, "resolve", path, object{"happened": c.hasHappened(), "reason": "asked"})
 }
 
-// retryOrDiscardStep can have an undo's refusal fixed, and that of a sign-up. A checkout's refusal stands.
+// retryOrDiscardStep can have an undo's refusal fixed, and that of a step whose run can't be rolled back.
 func (w *walk) retryOrDiscardStep(r *flowRun, ref callRef) {
 	path, found := w.stoppedTicket(r, ref)
 	if !found {
@@ -142,7 +182,7 @@ func (w *walk) retryOrDiscardStep(r *flowRun, ref callRef) {
 		w.faultOfRun(r, viewDiffers, "%v has happened, and is shown as a step that has not", ref)
 		return
 	}
-	refusalStands := c.refused && !ref.Undo && r.flow.hasUndo()
+	refusalStands := c.refused && !ref.Undo && r.flow.hasUndo() && !r.isPastPivot()
 	if refusalStands || w.chance(25) {
 		c.givenUp = true
 		r.mayStop = r.mayStop || (!ref.Undo && !c.step.optional)
@@ -188,20 +228,62 @@ func (w *walk) cancelSomeRun() bool {
 		return false
 	}
 	l := oneOf(w, running...)
-	r := w.flows.byKey[l.Key]
+	return w.cancelRun(w.flows.byKey[l.Key], l)
+}
+
+// cancelDuringOutage strikes while a step is in flight, or in doubt between two sends.
+func (w *walk) cancelDuringOutage() bool {
+	r := w.startRun()
+	s := w.someServiceOf(r)
+	c := r.calls[callRef{Step: s.name}]
+	if c == nil {
+		return false
+	}
+	s.flaky += oneOf(w, 1, 2, 5)
+	for c.requests == 0 && time.Since(r.startedAt) < 30*time.Second {
+		w.pass(200 * time.Millisecond)
+	}
+	for _, l := range w.listRuns() {
+		if l.Key == r.key {
+			return w.cancelRun(r, l)
+		}
+	}
+	return false
+}
+
+// cancelRun reports whether the cancellation was accepted.
+func (w *walk) cancelRun(r *flowRun, l listedRun) bool {
 	r.mayStop = true
 	r.isHeld = false
+	r.acceptDoneSteps()
 	w.tellRun(r, "the operator cancels it")
 	path := fmt.Sprint("/api/runs/", l.ID)
 	a := w.box.post(path+"/cancel", object{})
+	if a.repeated { // a crash has let time pass
+		r.acceptDoneSteps()
+	}
 	if a.taken() {
 		r.cancelledAt = time.Now()
+		w.counts.add("a run gets a person's cancel")
 		return true
 	}
+	w.tellRun(r, "  that gets %v", a)
 	var now listedRun
 	w.box.get(path, &now)
-	if a.status != http.StatusConflict || now.State == "running" {
+	r.isHeld = now.WaitsFor == "restored"
+	hasStopped := now.State != "running" || now.Cancelled
+	switch {
+	case a.status == http.StatusConflict && hasStopped:
+	case a.status == http.StatusConflict && w.mayAwaitPivot(r):
+		w.counts.add("a cancellation is refused at a pivot")
+	default:
 		w.faultOfRun(r, refusesWork, "the cancellation gets %v", a)
 	}
 	return false
+}
+
+// mayAwaitPivot allows for a send that is in doubt after a crash or a restore, although its service has never seen it.
+func (w *walk) mayAwaitPivot(r *flowRun) bool {
+	mayBeUnseen := r.wasRestored || w.hasCrashedDuring(r)
+	return slices.ContainsFunc(r.pivots(), func(ref callRef) bool { return r.calls[ref].requests > 0 || mayBeUnseen })
 }

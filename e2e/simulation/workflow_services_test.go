@@ -22,7 +22,10 @@ type flowStep struct {
 	after          []*flowStep
 	forEachItem    bool
 	needsCoupon    bool
+	needsCarrier   bool
 	optional       bool
+	isPivot        bool
+	atLeastOnce    bool
 	hasUndo        bool
 	delay          time.Duration
 	refusedPercent int
@@ -31,10 +34,10 @@ type flowStep struct {
 // width is the number of a step's tickets in this run.
 func (r *flowRun) width(s *flowStep) int {
 	switch {
+	case s.needsCoupon && !r.hasCoupon, s.needsCarrier && !r.hasCarrier:
+		return 0
 	case s.forEachItem:
 		return r.items
-	case s.needsCoupon && !r.hasCoupon:
-		return 0
 	}
 	return 1
 }
@@ -47,7 +50,11 @@ func (s *flowStep) dependsOn(other *flowStep) bool {
 	return slices.ContainsFunc(s.after, func(parent *flowStep) bool { return parent == other || parent.dependsOn(other) })
 }
 
-// openWorkflows has a checkout that is rolled back and a sign-up that is not, with a service for each step.
+// mayBeAbandoned reports whether a rollback goes on without learning the step's outcome.
+func (s *flowStep) mayBeAbandoned() bool { return s.optional && s.atLeastOnce && !s.hasUndo }
+
+// openWorkflows has a checkout that is rolled back, a sign-up that is not, a dispatch with a pivot, and a booking that
+// lacks one. Each step has its own service.
 func (w *walk) openWorkflows() {
 	defer w.turn("workflows")()
 	reserve := &flowStep{name: "reserve", forEachItem: true, hasUndo: true, refusedPercent: 5}
@@ -60,15 +67,28 @@ func (w *walk) openWorkflows() {
 	welcome := &flowStep{name: "welcome", after: []*flowStep{account}, delay: 10 * time.Second, refusedPercent: 10}
 	profile := &flowStep{name: "profile", after: []*flowStep{account}, refusedPercent: 20}
 
+	pay := &flowStep{name: "pay", hasUndo: true, refusedPercent: 10}
+	notify := &flowStep{name: "notify", after: []*flowStep{pay}, optional: true, atLeastOnce: true, refusedPercent: 10}
+	parcel := &flowStep{name: "parcel", after: []*flowStep{pay}, isPivot: true, forEachItem: true, needsCarrier: true, delay: 5 * time.Second, refusedPercent: 30}
+	invoice := &flowStep{name: "invoice", after: []*flowStep{parcel}, refusedPercent: 25}
+
+	seat := &flowStep{name: "seat", hasUndo: true, refusedPercent: 10}
+	issue := &flowStep{name: "issue", after: []*flowStep{seat}, refusedPercent: 20}
+
 	w.flows = &workflows{byKey: map[string]*flowRun{}, flows: []*flow{
 		{"checkout", []*flowStep{reserve, coupon, charge, ship, mail}},
 		{"signup", []*flowStep{account, welcome, profile}},
+		{"dispatch", []*flowStep{pay, notify, parcel, invoice}},
+		{"booking", []*flowStep{seat, issue}},
 	}}
 	for _, f := range w.flows.flows {
 		for _, step := range f.steps {
-			s := &stepService{w: w, step: step, atLeastOnce: w.chance(20), isTerse: w.chance(30), byKey: map[string]*stepCall{}, refusedKeys: map[string]bool{}}
-			s.honoursKeys = w.chance(70) || s.atLeastOnce
-			s.findsKeys = w.chance(30) && !s.atLeastOnce
+			step.atLeastOnce = step.atLeastOnce || w.chance(20)
+			s := &stepService{w: w, step: step, isTerse: w.chance(30), byKey: map[string]*stepCall{}, refusedKeys: map[string]bool{}}
+			s.honoursKeys = w.chance(70) || s.step.atLeastOnce
+			s.findsKeys = w.chance(30) && !s.step.atLeastOnce
+			s.promisesReplay = s.storesRejections() && w.chance(50)
+			s.marksReplays = s.storesRejections() && w.chance(50)
 			s.service = w.add(&service{name: step.name, inHouse: true, mishaps: plainMishaps, answer: s.respond})
 			w.flows.services = append(w.flows.services, s)
 		}
@@ -94,11 +114,14 @@ func (w *walk) workflowSettings() string {
 
 func (s *stepService) effectSettings(verb string) string {
 	text := fmt.Sprintf("[effect.%s.%s]\nurl = \"%s/%[2]s\"\nverbatim = true\ntimeout = \"5s\"\n", s.name, verb, s.url())
-	if s.atLeastOnce {
+	if s.step.atLeastOnce {
 		text += "delivery = \"at-least-once\"\n"
 	}
 	if !s.honoursKeys {
 		text += "key-ttl = \"0s\"\n"
+	}
+	if s.promisesReplay {
+		text += "remembers-refusals = true\n"
 	}
 	if s.findsKeys {
 		text += fmt.Sprintf("lookup-url = \"%s/?key={key}\"\n", s.url())
@@ -108,7 +131,7 @@ func (s *stepService) effectSettings(verb string) string {
 
 // settings make each payload a stepRequest.
 func (s *flowStep) settings() string {
-	text := fmt.Sprintf("name = %q\neffect = \"%[1]s.do\"\noptional = %v\n", s.name, s.optional)
+	text := fmt.Sprintf("name = %q\neffect = \"%[1]s.do\"\noptional = %v\npivot = %v\n", s.name, s.optional, s.isPivot)
 	item := "0"
 	if s.forEachItem {
 		item = ".item"
@@ -117,6 +140,9 @@ func (s *flowStep) settings() string {
 	if s.needsCoupon {
 		text += "when = '.input.coupon'\n"
 	}
+	if s.needsCarrier {
+		text += "when = '.input.carrier'\n"
+	}
 	if s.delay > 0 {
 		text += fmt.Sprintf("delay = %q\n", s.delay)
 	}
@@ -124,7 +150,7 @@ func (s *flowStep) settings() string {
 	for _, parent := range s.after {
 		after = append(after, fmt.Sprintf("%q", parent.name))
 		if parent.forEachItem {
-			ids = append(ids, ".steps."+parent.name+"[].id")
+			ids = append(ids, "(.steps."+parent.name+" // [])[].id")
 		} else {
 			ids = append(ids, "(.steps."+parent.name+".id // empty)")
 		}
@@ -169,6 +195,8 @@ type stepCall struct {
 	happenedAt time.Time
 	told       bool // the program has been told that it has happened
 	givenUp    bool // the operator has discarded it
+	accepted   bool // the operator could see it done when cancelling the run, or continuing the rollback
+	disproved  bool // the last response was a rejection that the program can know to be stored
 }
 
 func (c *stepCall) hasHappened() bool { return c.id != "" }
@@ -176,16 +204,20 @@ func (c *stepCall) hasHappened() bool { return c.id != "" }
 // stepService carries out a step and its undo.
 type stepService struct {
 	*service
-	w           *walk
-	step        *flowStep
-	honoursKeys bool
-	findsKeys   bool
-	atLeastOnce bool
-	isTerse     bool // it responds to a repeat without the result
+	w              *walk
+	step           *flowStep
+	honoursKeys    bool
+	findsKeys      bool
+	promisesReplay bool // of rejections, by remembers-refusals
+	marksReplays   bool // of rejections, by a header
+	isTerse        bool // it responds to a repeat without the result
 
 	byKey       map[string]*stepCall
 	refusedKeys map[string]bool
 }
+
+// storesRejections is false with at-least-once delivery, where an operator's retry has the same key.
+func (s *stepService) storesRejections() bool { return s.honoursKeys && !s.step.atLeastOnce }
 
 func (s *stepService) respond(request *http.Request, body []byte, m mishap) reply {
 	if request.Method == http.MethodGet {
@@ -201,6 +233,7 @@ func (s *stepService) respond(request *http.Request, body []byte, m mishap) repl
 	}
 	s.w.judgeStepRequest(r, asked)
 	c.requests++
+	c.disproved = false
 	if m != "" && chance(s.dice, 50) {
 		s.w.tellRun(r, "  the request for %v is lost: %s", asked.callRef, m)
 		return reply{mishap: m}
@@ -225,9 +258,8 @@ func (s *stepService) carryOut(r *flowRun, asked stepRequest, key string) reply 
 	}
 	if c.refused || s.refusedKeys[key] {
 		s.w.tellRun(r, "  %v is refused", asked.callRef)
-		s.refusedKeys[key] = s.honoursKeys && !s.atLeastOnce // an at-least-once retry has the same key
 		r.mayStop = r.mayStop || (!asked.Undo && !s.step.optional)
-		return reply{status: http.StatusUnprocessableEntity, body: object{"message": "declined"}}
+		return s.reject(c, key)
 	}
 
 	s.w.judgeStepEffect(r, asked, key)
@@ -237,6 +269,17 @@ func (s *stepService) carryOut(r *flowRun, asked stepRequest, key string) reply 
 	s.byKey[key] = c
 	s.w.tellRun(r, "  %v happens as %s, with %v", asked.callRef, c.id, asked.IDs)
 	return c.confirmation()
+}
+
+func (s *stepService) reject(c *stepCall, key string) reply {
+	a := reply{status: http.StatusUnprocessableEntity, body: object{"message": "declined"}}
+	isMarked := s.marksReplays && s.refusedKeys[key]
+	if isMarked {
+		a.header = map[string]string{"Idempotent-Replayed": "true"}
+	}
+	a.given = func() { c.disproved = s.promisesReplay || isMarked }
+	s.refusedKeys[key] = s.storesRejections()
+	return a
 }
 
 func (c *stepCall) confirmation() reply {

@@ -4,6 +4,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -17,17 +18,20 @@ type workflows struct {
 
 // flowRun is a run, as the application, its operator and its services know it.
 type flowRun struct {
-	key       string
-	flow      *flow
-	items     int
-	hasCoupon bool
-	startedAt time.Time
+	key        string
+	flow       *flow
+	items      int
+	hasCoupon  bool
+	hasCarrier bool
+	startedAt  time.Time
 
 	calls       map[callRef]*stepCall
 	story       []string
 	mayStop     bool      // a required step was refused or discarded, or the operator has cancelled the run
 	cancelledAt time.Time // zero after a restore, which may have lost the cancellation
 	isHeld      bool      // it has an undo, and nobody has continued or cancelled it since the last restore
+	wasRestored bool      // so a send of the lost database may be in doubt
+	wasResumed  bool      // it went forward again after a rollback had withdrawn steps
 	undoSeen    bool      // a service has been asked for an undo
 	judged      bool      // its end, since the last restore
 	faulty      bool
@@ -37,9 +41,11 @@ type flowRun struct {
 var troubleSteps = []step{
 	{"start a run", 30, ordinary, (*walk).startSomeRun},
 	{"start runs while services lose responses", 20, ordinary, (*walk).startRunsInTrouble},
+	{"a step is rejected after a lost response", 15, ordinary, (*walk).rejectAfterDoubt},
 	{"a step's service is down", 3, ordinary, (*walk).closeStepService},
 	{"see to the runs that wait", 25, ordinary, (*walk).seeToRuns},
 	{"cancel a run", 10, ordinary, (*walk).cancelSomeRun},
+	{"cancel a run during a step's outage", 15, ordinary, (*walk).cancelDuringOutage},
 	{"the box goes down during runs", 5, ordinary, (*walk).strikeRuns},
 }
 
@@ -85,8 +91,9 @@ func (w *walk) startSomeRun() bool {
 
 func (w *walk) startRun() *flowRun {
 	checkout, signup := w.flows.flows[0], w.flows.flows[1]
-	r := &flowRun{flow: oneOf(w, checkout, checkout, checkout, signup), items: oneOf(w, 0, 1, 2, 3), hasCoupon: w.chance(50),
-		startedAt: time.Now(), calls: map[callRef]*stepCall{}}
+	dispatch, booking := w.flows.flows[2], w.flows.flows[3]
+	r := &flowRun{flow: oneOf(w, checkout, checkout, checkout, signup, dispatch, dispatch, dispatch, booking), items: oneOf(w, 0, 1, 2, 3),
+		hasCoupon: w.chance(50), hasCarrier: w.chance(85), startedAt: time.Now(), calls: map[callRef]*stepCall{}}
 	r.key = w.newID(r.flow.name + "-")
 	for _, s := range r.flow.steps {
 		for item := range r.width(s) {
@@ -103,19 +110,38 @@ func (w *walk) startRun() *flowRun {
 }
 
 func (w *walk) addRun(r *flowRun) {
-	input := object{"run": r.key, "items": r.items, "coupon": r.hasCoupon}
+	input := object{"run": r.key, "items": r.items, "coupon": r.hasCoupon, "carrier": r.hasCarrier}
 	w.tellRun(r, "the application adds it: %v", input)
 	w.must(w.box.post("/api/tickets", object{"aggregate_id": r.key, "effect_type": r.flow.name, "idempotency_key": r.key, "payload": input}))
 }
 
 func (w *walk) startRunsInTrouble() bool {
-	for range 3 {
-		oneOf(w, w.flows.services...).flaky += oneOf(w, 1, 1, 2, 5)
-	}
 	for range oneOf(w, 1, 3) {
-		w.startRun()
+		r := w.startRun()
+		for range 2 {
+			w.someServiceOf(r).flaky += oneOf(w, 1, 1, 2, 5)
+		}
 	}
 	return true
+}
+
+// rejectAfterDoubt has the operator look soon, since a later crash or restore would excuse a wait.
+func (w *walk) rejectAfterDoubt() bool {
+	r := w.startRun()
+	s := w.someServiceOf(r)
+	c := r.calls[callRef{Step: s.name}]
+	if c == nil || c.requests > 0 {
+		return false
+	}
+	c.refused = true
+	s.flaky++
+	w.pass(time.Minute)
+	w.seeToRuns()
+	return true
+}
+
+func (w *walk) someServiceOf(r *flowRun) *stepService {
+	return oneOf(w, those(w.flows.services, func(s *stepService) bool { return slices.Contains(r.flow.steps, s.step) })...)
 }
 
 func (w *walk) closeStepService() bool {
@@ -149,6 +175,7 @@ func (w *walk) restoreRuns() bool {
 	w.pass(w.upTo(oneOf(w, time.Second, 30*time.Second)))
 	backup := w.box.backUp()
 	inBackup := len(w.flows.runs)
+	pastPivot := those(w.flows.runs, (*flowRun).isPastPivot) // the lost database can't have rolled these back
 	for _, r := range w.flows.runs {
 		w.tellRun(r, "a backup is made")
 	}
@@ -165,7 +192,8 @@ func (w *walk) restoreRuns() bool {
 		w.tellRun(r, "the backup is restored")
 		r.cancelledAt = time.Time{}
 		r.judged = false
-		r.isHeld = r.flow.hasUndo()
+		r.wasRestored = true
+		r.isHeld = r.flow.hasUndo() && !slices.Contains(pastPivot, r)
 	}
 	w.box.start()
 	for _, r := range w.flows.runs[inBackup:] {
