@@ -19,7 +19,7 @@ type orderFlow struct {
 func acceptOrder(t *testing.T, order string, rules ...Rule) orderFlow {
 	d := workflow.Definition{Name: "flow", Steps: []workflow.Step{
 		{Name: "pack", Effect: "pack", Undo: "unpack"},
-		{Name: "ship", Effect: "ship", After: []string{"pack"}, Payload: `{to: .input.street}`},
+		{Name: "ship", Effect: "ship", After: []string{"pack"}, Payload: `{to: .input.street}`, When: `.input.street != "abroad"`},
 	}}
 	f := orderFlow{flow: newFlow(t, d), order: order}
 	update(t, f.db, func(tx *Tx) error {
@@ -159,4 +159,20 @@ func TestStepDoesNotFollowTheNewsThatShouldStopIt(t *testing.T) {
 	if !strings.HasPrefix(why.Detail, "this order was cancelled") {
 		t.Errorf("after the cancellation the gate says %q", why.Detail)
 	}
+}
+
+func TestStepThatNoLongerFitsTheBuyerAsksOnce(t *testing.T) {
+	f := acceptOrder(t, "H", onAccepted)
+	f.start()
+	f.send("pack")
+	f.moveTo("abroad")
+	f.planAll()
+	f.is("running pack:done ship:parked")
+	ship := number(t, f.db, `SELECT id FROM outbox WHERE effect_type = 'ship'`)
+	update(t, f.db, func(tx *Tx) error {
+		_, err := tx.Act(ship, TicketAct{Do: ActRetry, SendAgain: true, Who: "ana"})
+		return err
+	})
+	f.send("ship")
+	f.is("completed pack:done ship:done")
 }

@@ -45,6 +45,7 @@ func TestPivot(t *testing.T) {
 		{"and its undos", withoutPivot, Run{Ending: true}, "charge:done undo-charge:unsent", "running -charge"},
 		{"and awaits a doubt", withPivot, Run{Ending: true}, "charge:done ship:done mail:in_doubt", "running in_doubt(mail)"},
 		{"and then fails", withPivot, Run{Ending: true}, "charge:done ship:done", "failed"},
+		{"unless a lost database may have gone on", withPivot, Run{Ending: true, UnplannedInDoubt: true}, "charge:done ship:done", "running +mail1"},
 
 		{"a late one stops the rollback", withPivot, rollingBack, "charge:done ship:done_late", "rolling_back late_pivot(ship)"},
 		{"and its unsent undos", withPivot, rollingBack, "charge:done ship:done undo-charge:unsent", "rolling_back -charge"},
@@ -147,5 +148,14 @@ func TestPersonalDataIsFollowedThroughARun(t *testing.T) {
 		if !slices.Equal(private, want) {
 			t.Errorf("the private tickets are those of %v, want %v", private, want)
 		}
+	}
+}
+
+func TestRejectedStepIsRebuiltBeforeItsRetry(t *testing.T) {
+	w, _ := Compile(oneStep(Step{}))
+	run := Run{Input: `{"address":2}`, PrivateMembers: []string{"address"}, Effects: map[string]bool{"only": true}, Tickets: ticketsFrom("only:refused")}
+	rebuilt := w.Plan(t.Context(), run).Rebuild
+	if len(rebuilt) != 1 || rebuilt[0].Payload != run.Input {
+		t.Errorf("the plan rebuilds %+v", rebuilt)
 	}
 }

@@ -32,7 +32,7 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 			p.plan.State = RollingBack
 		}
 	case run.Ending:
-		p.endWithoutRollback()
+		p.endWithoutRollback(ctx)
 	case run.RollingBack && isPastPivot:
 		p.stopRollback(donePivot)
 	case run.RollingBack:

@@ -35,20 +35,22 @@ func (p *planner) readsPrivate(s *step, e *expression) bool {
 	return slices.ContainsFunc(p.run.PrivateMembers, readsMember) || slices.ContainsFunc(s.ancestors, readsResult)
 }
 
-// rebuild gives the unsent tickets of a step the current personal data, since a buyer may correct an address during a delay.
+// rebuild gives the open tickets of a step the current personal data, since a buyer may correct an address during a delay or
+// after a rejection. A send in doubt is still repeated with its frozen request.
 func (p *planner) rebuild(ctx context.Context, s *step) {
-	isUnsent := func(t Ticket) bool { return t.Status == Unsent || t.Status == Parked }
+	isOpen := func(t Ticket) bool { return t.Status == Unsent || t.Status == InFlight || t.needsPerson() }
 	tickets := p.tickets[s.Name]
-	if !slices.ContainsFunc(tickets, isUnsent) {
+	if !slices.ContainsFunc(tickets, isOpen) || !p.run.Effects[s.Effect] {
 		return
 	}
 	rebuilt, _, _ := p.ticketsOf(ctx, s)
-	if len(rebuilt) != len(tickets) { // an expression fails or decides otherwise now
-		return
-	}
+	stillFits := len(rebuilt) == len(tickets) // or else an expression fails or decides otherwise now
 	for i, t := range tickets {
-		if isUnsent(t) {
+		switch {
+		case stillFits && isOpen(t):
 			p.plan.Rebuild = append(p.plan.Rebuild, rebuilt[i])
+		case t.Status == Unsent:
+			p.plan.Outdated = append(p.plan.Outdated, t)
 		}
 	}
 }

@@ -84,12 +84,13 @@ type Plan struct {
 	FailedStep string // the first step that has failed, or ""
 	Incomplete bool   // a person has discarded an undo
 
-	Add     []NewTicket
-	Rebuild []NewTicket // private tickets that exist, with their current payloads
-	Pass    []Ticket    // steps that are Skipped or Empty
-	Discard []Ticket
-	Abandon []Ticket // to be discarded although they may have happened
-	Wait    Wait     // the zero value unless a person is needed
+	Add      []NewTicket
+	Rebuild  []NewTicket // private tickets that exist, with their current payloads
+	Outdated []Ticket    // unsent private tickets that can't be rebuilt, and need an operator
+	Pass     []Ticket    // steps that are Skipped or Empty
+	Discard  []Ticket
+	Abandon  []Ticket // to be discarded although they may have happened
+	Wait     Wait     // the zero value unless a person is needed
 }
 
 // NewTicket is a ticket that a plan adds.

@@ -1,17 +1,18 @@
 package workflow
 
-import "slices"
+import (
+	"context"
+	"slices"
+)
 
-// endWithoutRollback brings every ticket to a known end, and leaves the done steps as they are.
-func (p *planner) endWithoutRollback() {
-	allFinal := p.withdrawUndos()
-	for _, s := range p.workflow.steps {
-		if !p.withdrawStep(s) {
-			allFinal = false
-		}
-	}
+// endWithoutRollback brings every ticket to a known end, and leaves the done steps as they are. A failed run is never planned
+// again, so it also waits for the steps that a rollback would discard after its end.
+func (p *planner) endWithoutRollback(ctx context.Context) {
+	undosAreFinal := p.withdrawUndos()
+	stepsAreFinal := p.stopSteps(ctx)
+	isDiscarding := len(p.plan.Discard) > 0 || len(p.plan.Abandon) > 0
 	p.plan.State = Running
-	if allFinal {
+	if undosAreFinal && stepsAreFinal && !isDiscarding {
 		p.plan.State = Failed
 	}
 }

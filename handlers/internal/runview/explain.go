@@ -141,7 +141,7 @@ func (r Run) cancelAdvice() string {
 	if !slices.Contains(r.Offers, store.RunCancel) {
 		return ""
 	}
-	if r.State == workflow.RollingBack {
+	if r.State == workflow.RollingBack || r.Cancelled {
 		return fmt.Sprintf("check that the lost database has not sent step %s, then `comanda runs cancel %d --not-sent %[1]s`", r.WaitsStep, r.ID)
 	}
 	return fmt.Sprintf("`comanda runs cancel %d`", r.ID)

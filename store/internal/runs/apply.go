@@ -48,6 +48,9 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 		if err := tx.discard(r); err != nil {
 			return nil, err
 		}
+		if err := tx.parkOutdated(r); err != nil {
+			return nil, err
+		}
 		if err := tx.abandon(r); err != nil {
 			return nil, err
 		}
@@ -61,7 +64,7 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 // readsWhatItWrites reports whether storing the plan reads tickets after it has written some. A draft would rehearse that
 // under the lock, run by run.
 func (r PlannedRun) readsWhatItWrites() bool {
-	return r.doubtedSeq != 0 || len(r.Plan.Discard) > 0 || r.stops()
+	return r.doubtedSeq != 0 || len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
 }
 
 // stops reports whether the plan withdraws the run's steps, with or without a rollback.
@@ -164,7 +167,7 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 	for _, r := range all {
 		for _, t := range r.Plan.Add {
 			ticket := outbox.NewTicket{OrderID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref)}
-			if t.Delay > 0 && r.Plan.State == workflow.Running { // a rollback adds a step only to have it looked up
+			if t.Delay > 0 && !r.stops() { // a run that stops adds a step only to have it looked up
 				ticket.NotBefore = tx.timeIn(t.Delay)
 			}
 			tickets = append(tickets, ticket)

@@ -48,7 +48,8 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 func (r Run) doubtedStep() string {
 	causes := []workflow.WaitCause{workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken}
 	cannotPlanStep := slices.Contains(causes, r.WaitsFor) && !r.WaitsUndo
-	if r.State != workflow.RollingBack || !cannotPlanStep {
+	isStopping := r.State == workflow.RollingBack || r.Cancelled
+	if !isStopping || !cannotPlanStep {
 		return ""
 	}
 	return r.WaitsStep

@@ -104,6 +104,29 @@ func (tx *Tx) setPrivatePayloads(all []PlannedRun) error {
 	return outbox.Overwriting(tx.outbox, func() error { return tx.sql.ExecRows(sqlSetPrivatePayloads, rows) })
 }
 
+// An operator's retry is the answer, so a ticket that has waited for one before is left to go.
+const sqlNeverParked = `SELECT 1 FROM outbox WHERE id = $1 AND ended_seq = 0`
+
+// parkOutdated keeps steps from going to an address that the buyer has replaced.
+func (tx *Tx) parkOutdated(r PlannedRun) error {
+	why := outbox.NewWhy("the buyer's data has changed, and this step's expressions now fail or decide otherwise: discard it, or retry it to send its earlier payload",
+		outbox.CauseRunHolds, "kind", "outdated")
+	for _, t := range r.Plan.Outdated {
+		id := r.ticketIDs[t.Ref]
+		neverParked, err := tx.sql.Find(sqlNeverParked, []any{id}, new(int64))
+		if err != nil {
+			return err
+		}
+		if !neverParked {
+			continue
+		}
+		if _, err := outbox.ParkUnbegun(tx.outbox, id, why); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // By outbox_order_id.
 const sqlReplanAggregate = `UPDATE runs SET due = 1, version = version + 1 WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $1) AND state || '' = 'running'`
 

@@ -17,9 +17,9 @@ const (
 	onlyGoesForward = `(state = 'running' AND (cancelled = 1 OR ` + isPastPivot + `))`
 	setHeld         = `held = 1, waits_for = '` + string(workflow.WaitsRestored) + `', waits_step = '', waits_item = 0, waits_undo = 0, waits_detail = ''`
 
-	// A run that was rolling back in the copy has started no further step anywhere.
+	// A run that was rolling back or ending in the copy has started no further step anywhere.
 	sqlDoubtUnfinished = `UPDATE runs SET due = 1, version = version + 1, doubted_seq = CASE doubted_seq WHEN 0 THEN $1 ELSE doubted_seq END,
-	unplanned_in_doubt = CASE state WHEN 'running' THEN 1 ELSE unplanned_in_doubt END WHERE ` + isUnfinished
+	unplanned_in_doubt = CASE WHEN state = 'running' AND cancelled = 0 THEN 1 ELSE unplanned_in_doubt END WHERE ` + isUnfinished
 	sqlHoldUnfinished = `UPDATE runs SET ` + setHeld + ` WHERE ` + isUnfinished + ` AND ` + hasUndo + ` AND NOT ` + onlyGoesForward
 
 	// The ticket may be older than earlier epochs too.
