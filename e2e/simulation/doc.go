@@ -102,7 +102,8 @@
 //
 // # Workflows
 //
-// The files workflow_*_test.go have the scenario --workflows, and e2e/SIMULATION.md has its rules.
+// The files workflow_*_test.go have the scenario --workflows, and order_runs*_test.go have --order-runs. e2e/SIMULATION.md
+// has their rules.
 //
 // # An application's outbox
 //

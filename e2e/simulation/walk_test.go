@@ -28,6 +28,7 @@ type scenario struct {
 	often     string // a pattern for the names of steps that are made frequent
 	outbox    bool   // an application uses the box, and no shop
 	workflows bool   // an application starts runs, and there is no shop
+	orderRuns bool   // a rule starts a run for each web order
 	oneShelf  bool   // the web shop and the counter sell from one shelf
 	staffed   bool   // the tills have cashiers with logins, rights and shifts
 	recovery  bool   // the file is also repaired, and the shop begun anew
@@ -51,6 +52,7 @@ type walk struct {
 	centre   *centre
 	app      *application // nil for a shop
 	flows    *workflows   // nil unless workflows is set
+	web      *orderRuns   // nil unless orderRuns is set
 	shelf    *shelf       // nil unless oneShelf is set
 	staff    *staff       // nil unless staffed is set
 	weights  []int        // of the steps, this week
@@ -114,7 +116,7 @@ func (w *walk) run() {
 		}
 	}()
 	w.calm = w.faultless
-	if w.app == nil && w.flows == nil && w.shelf == nil {
+	if w.app == nil && w.flows == nil && w.web == nil && w.shelf == nil {
 		w.openShop()
 	}
 	w.began = time.Now()
@@ -125,6 +127,10 @@ func (w *walk) run() {
 	}
 	if w.flows != nil {
 		w.runWorkflows()
+		return
+	}
+	if w.web != nil {
+		w.runOrderRuns()
 		return
 	}
 	if w.shelf != nil {

@@ -55,22 +55,25 @@ var workflowSteps = append([]step{
 	{"the runs come to rest", 2, ordinary, (*walk).calmRuns},
 }, troubleSteps...)
 
-func (w *walk) runWorkflows() {
-	w.box.save("comanda.toml", w.workflowSettings())
+func (w *walk) runWorkflows() { w.runSteps(w.workflowSettings(), workflowSteps, w.finishRuns) }
+
+// runSteps starts the box, and takes steps of a table for the scenario's days.
+func (w *walk) runSteps(settings string, table []step, finish func()) {
+	w.box.save("comanda.toml", settings)
 	w.box.start()
 	calendar := w.stream("calendar")
 	for round, due := 0, time.Duration(0); due < time.Duration(w.days*float64(day)); round++ {
 		end := w.turn("round ", round)
 		due += upTo(calendar, pick(calendar, 10*time.Second, time.Minute, 5*time.Minute))
 		w.pass(max(0, time.Until(w.began.Add(due))))
-		w.takeOneOf(workflowSteps)
+		w.takeOneOf(table)
 		end()
 		if len(w.broken) > 0 && !w.goOn {
 			return
 		}
 	}
 	defer w.turn("calm")()
-	w.finishRuns()
+	finish()
 }
 
 func (w *walk) takeOneOf(table []step) {
