@@ -11,24 +11,27 @@ import (
 	"comanda/store"
 )
 
-// keyOf is the key from which a ticket's key on the wire is made. A refund or a movement of stock goes by its usual key: a
-// restored database may lack the ticket that had taken it, and must still send the same key.
-func keyOf(o store.Outgoing) string {
-	if store.IsOwnEffect(o.LedgerType) {
-		return o.EffectKey
+// withoutFallback gives a refund or a movement of stock under a fallback key the successor of its usual key on the wire. The
+// application's ticket may have used the usual one at the same service. A restored database may lack that ticket, and its
+// lookups then find the successor like any later key.
+func withoutFallback(o store.Outgoing) store.Outgoing {
+	usual := store.UsualKey(o.EffectKey)
+	if usual != o.EffectKey && !store.IsOwnEffect(o.LedgerType) {
+		o.EffectKey = usual
+		o.Retired++
 	}
-	return store.UsualKey(o.EffectKey)
+	return o
 }
 
 // keySum is the SHA-256 of everything that tells one key from another. It holds nothing of the file but the shop's
 // name, so a new file with that name makes the same keys.
 func keySum(o store.Outgoing, payment string) [sha256.Size]byte {
-	return sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%d", o.Shop, keyOf(o), payment, o.Retired))
+	return sha256.Sum256(fmt.Appendf(nil, "%s\x00%s\x00%s\x00%d", o.Shop, o.EffectKey, payment, o.Retired))
 }
 
 // uuidKey is a key of 36 letters, digits and hyphens: a UUID of version 8 (RFC 9562, 5.8).
 func uuidKey(o store.Outgoing) string {
-	b := keySum(o, o.Refs()["payment"])
+	b := keySum(withoutFallback(o), o.Refs()["payment"])
 	b[6] = b[6]&0x0F | 0x80 // the version
 	b[8] = b[8]&0x3F | 0x80 // the variant
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:16])
@@ -40,12 +43,13 @@ var notInPlainKey = regexp.MustCompile(`[^A-Za-z0-9:-]`)
 // key that loses something on the way, or follows a retired one, gets a hash after two hyphens, which no shop's name has.
 // A shop without a name keeps WireKey.
 func plainKey(o store.Outgoing) string {
+	o = withoutFallback(o)
 	if o.Shop == "" && o.Retired == 0 {
-		return WireKey(keyOf(o))
+		return WireKey(o.EffectKey)
 	}
-	kept := notInPlainKey.ReplaceAllString(keyOf(o), "-")
+	kept := notInPlainKey.ReplaceAllString(o.EffectKey, "-")
 	rest := "_" + strings.ReplaceAll(kept, ":", "_")
-	if kept == keyOf(o) && o.Retired == 0 && len(o.Shop+rest) <= maxWireKey {
+	if kept == o.EffectKey && o.Retired == 0 && len(o.Shop+rest) <= maxWireKey {
 		return o.Shop + rest
 	}
 	sum := keySum(o, "")

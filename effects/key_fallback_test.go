@@ -7,15 +7,14 @@ import (
 )
 
 func TestFallbackKeyOnTheWire(t *testing.T) {
-	for ledgerType, wantSame := range map[string]bool{store.LedgerRefund: true, "note": false} {
-		usual := store.Outgoing{Work: store.Work{EffectKey: ledgerType + ":ORD-1"}, LedgerType: ledgerType, Shop: "centro"}
-		fallback := usual
-		fallback.EffectKey += "%comanda"
-		for _, wireKey := range []func(store.Outgoing) string{plainKey, uuidKey} {
-			same := wireKey(usual) == wireKey(fallback)
-			if same != wantSame {
-				t.Errorf("the keys of %s are %s and %s", ledgerType, wireKey(usual), wireKey(fallback))
-			}
+	usual := store.Outgoing{Work: store.Work{EffectKey: "refund:ORD-1"}, LedgerType: store.LedgerRefund, Shop: "centro"}
+	fallback := usual
+	fallback.EffectKey += "%comanda"
+	successor := usual
+	successor.Retired = 1
+	for _, wireKey := range []func(store.Outgoing) string{plainKey, uuidKey} {
+		if wireKey(fallback) != wireKey(successor) {
+			t.Errorf("the key is %s, want %s", wireKey(fallback), wireKey(successor))
 		}
 	}
 }

@@ -212,7 +212,8 @@ func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
 	if err != nil {
 		return err
 	}
-	if v.refuses() {
+	asksAboutItsKey := t.Cause.Code == outbox.CauseKeyTaken // no answer about the book settles that
+	if v.refuses() || asksAboutItsKey {
 		return nil
 	}
 	_, err = tx.Act(t.ID, TicketAct{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason, onlyAnswersBook: true})
