@@ -33,6 +33,9 @@ func (l *lane) atTheGate(tx *store.Tx, j *job, past store.Past) (step, error) {
 	if store.IsRefund(j.ticket.EffectType) {
 		return l.refundMayGo(tx, j, past)
 	}
+	if store.IsStepKey(j.ticket.Key) {
+		return l.stepMayGo(tx, j, past)
+	}
 	if j.isManualRefund() && j.outgoing.WentOut {
 		return l.withoutRepeat(past), nil
 	}

@@ -33,6 +33,7 @@ func (l *lane) readFirst(ctx context.Context, j *job) *end {
 			return ended
 		}
 	}
+	j.wait = l.waits.take(j.ticket.ID)
 	if store.IsRefund(j.ticket.EffectType) {
 		return l.readForRefund(ctx, j)
 	}
@@ -43,7 +44,6 @@ func (l *lane) readFirst(ctx context.Context, j *job) *end {
 // its shop, and the payment's refunds at its gateway. The list comes last, to be as fresh as can be.
 func (l *lane) readForRefund(ctx context.Context, j *job) *end {
 	j.reads = reads{}
-	j.wait = l.waits.take(j.ticket.ID)
 	linger := lingerFor
 	switch {
 	case !j.wait.since.IsZero(): // it was put back before, so its news are not of the quick kind

@@ -25,6 +25,18 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	return parks(store.NewWhy(notSentAgain+"its run no longer wants it", store.CauseRunInDoubt, "kind", "stopped")), true, nil
 }
 
+// stepMayGo follows the gates. A step of an order's run still waits for the order's unprocessed news.
+func (l *lane) stepMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
+	w, err := shopOf(tx).StepWait(l.waiter(j, past))
+	if err != nil {
+		return step{}, err
+	}
+	if w.Waits() {
+		return step{do: stepWait, why: w.Why, cause: w.Cause, through: w.Through}, nil
+	}
+	return step{do: stepSend}, nil
+}
+
 // hold leaves a step pending until its run withdraws it or goes on. The run may have gone on since it was asked.
 func (l *lane) hold(j *job) *end {
 	return l.finish(j, func(tx *store.Tx) (end, error) {

@@ -19,6 +19,7 @@ type shopSide interface {
 	ArticleAt(t store.Ticket, vendor string) (string, error)
 	AskGate(t store.Ticket) (store.Why, error)
 	RefundWait(w store.Waiter) (store.Wait, error)
+	StepWait(w store.Waiter) (store.Wait, error)
 	WantLists(w store.Waiter) (store.Wait, error)
 	WishRecords(w store.RecordWish, running time.Duration) (store.RecordsWait, error)
 	RecordState(w store.RecordWish) (store.RecordState, error)

@@ -126,6 +126,10 @@ func TestRunKeepsItsBuyerApart(t *testing.T) {
 		t.Errorf("the first step got %s", sent)
 	}
 	f.moveTo("Tinoco 2")
+	waiter := Waiter{Ticket: ticketWithKey(t, f.db, "comanda.step:flow%3Aorder.accepted%3AH:ship:0")}
+	if !view(t, f.db, func(tx *Tx) (Wait, error) { return tx.StepWait(waiter) }).Waits() {
+		t.Error("the step does not wait for its new payload")
+	}
 	sent = f.send("ship").Payload
 	if sent != `{"to":"Tinoco 2"}` {
 		t.Errorf("the step that was planned before the correction got %s", sent)

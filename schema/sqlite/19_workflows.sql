@@ -45,6 +45,7 @@ CREATE TABLE runs (
   ended_at            INTEGER,
   ended_seq           INTEGER NOT NULL DEFAULT 0,
   order_cancelled     INTEGER NOT NULL DEFAULT 0,  -- its order has asked for its cancellation, which a pivot can delay or prevent
+  stale_payloads      INTEGER NOT NULL DEFAULT 0,  -- its buyer has changed since it was last planned
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 

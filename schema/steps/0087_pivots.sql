@@ -1,5 +1,6 @@
 -- Pivots, and runs that belong to an order.
 ALTER TABLE runs ADD COLUMN order_cancelled INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE runs ADD COLUMN stale_payloads INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE run_steps ADD COLUMN pivot INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE run_steps ADD COLUMN acknowledged INTEGER NOT NULL DEFAULT 0;
 CREATE INDEX run_steps_pivots ON run_steps (run_id) WHERE pivot = 1;

@@ -133,7 +133,8 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	return true, tx.sql.Do(sqlBeginRollback, r.ID, r.Plan.FailedStep)
 }
 
-const sqlStoreStates = `UPDATE runs SET version = version + 1,
+// The plan of a run that is held rebuilds no payload.
+const sqlStoreStates = `UPDATE runs SET version = version + 1, stale_payloads = CASE held WHEN 1 THEN stale_payloads ELSE 0 END,
 	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq) = (SELECT
 	value ->> 0, CASE WHEN runs.state = 'running' AND runs.cancelled = 0 THEN value ->> 1 ELSE runs.failed_step END, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
 	value ->> 4, value ->> 5, CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT), value ->> 8,

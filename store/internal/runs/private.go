@@ -128,7 +128,8 @@ func (tx *Tx) parkOutdated(r PlannedRun) error {
 }
 
 // By outbox_order_id.
-const sqlReplanAggregate = `UPDATE runs SET due = 1, version = version + 1 WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $1) AND state || '' = 'running'`
+const sqlReplanAggregate = `UPDATE runs SET due = 1, version = version + 1, stale_payloads = 1
+	WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $1) AND state || '' = 'running'`
 
 // PrivateDataChanged has the runs of an aggregate rebuild their unsent steps.
 func PrivateDataChanged(tx *Tx, aggregate string) error {

@@ -114,7 +114,7 @@ func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 	if w.Waits() || len(sources) == 0 {
 		return w, nil
 	}
-	err = tx.awaitDeliveries(&w, sources, r)
+	err = tx.awaitDeliveries(&w, sources, r, refundAwaitsMessage)
 	return w, err
 }
 
@@ -226,7 +226,12 @@ const (
 	AND (received_at BETWEEN $4 AND $5 OR due_at <= $6 AND (due_at >= $4 OR $7) OR order_id || '' = $2 AND due_at >= $4) LIMIT 1`
 )
 
-func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {
+func refundAwaitsMessage(id int64, source string) outbox.Why {
+	sentence := fmt.Sprintf("waits until message %d of the source %s has been read, which may tell of another refund", id, source)
+	return outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "message", "message", Digits(id), "source", source)
+}
+
+func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter, why func(id int64, source string) outbox.Why) error {
 	w.Through = r.Through
 	if w.Through == 0 {
 		if _, err := tx.sql.Find(sqlNewestDelivery, nil, &w.Through); err != nil {
@@ -242,8 +247,7 @@ func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter) error {
 			return err
 		}
 		if unread {
-			sentence := fmt.Sprintf("waits until message %d of the source %s has been read, which may tell of another refund", id, s.name)
-			w.await(outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "message", "message", Digits(id), "source", s.name))
+			w.await(why(id, s.name))
 			return nil
 		}
 	}
