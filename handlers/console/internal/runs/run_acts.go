@@ -55,7 +55,7 @@ var errOtherQuestion = errors.New("the form answers another question than the ru
 // actWord ends the ids of an act's texts.
 func actWord(r store.Run, do string) string {
 	if do == store.RunContinue && runview.AwaitsDecision(r) {
-		return do + "_" + string(r.WaitsFor)
+		return "continue_" + string(r.WaitsFor)
 	}
 	return do
 }
