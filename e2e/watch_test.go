@@ -144,7 +144,7 @@ func TestWatch(t *testing.T) {
 	}
 	all = withoutTakenOver(all)
 	for _, at := range []int{0, len(all) / 3, len(all) / 2, len(all) - 5} {
-		seq := all[at].Seq
+		seq := min(all[at].Seq, all[len(all)-1].Seq-1) // the last lines may share a number, and some must be left
 		rest := slices.DeleteFunc(slices.Clone(all), func(c store.Change) bool { return c.Seq <= seq })
 		again := watch(t, p, "--since", strconv.FormatInt(seq, 10))
 		again.await(t, "the rest", func() bool { return len(again.told()) >= len(rest) })
