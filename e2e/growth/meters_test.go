@@ -14,8 +14,9 @@ import (
 	sqlitelib "modernc.org/sqlite/lib"
 )
 
-// cost is how often a statement has run, and how many pages it has touched in all, cached or not.
-type cost struct{ calls, pages int64 }
+// cost is how often a statement has run, how many pages it has touched in all, cached or not, and how often SQLite has
+// prepared it again.
+type cost struct{ calls, pages, reprepared int64 }
 
 func (c cost) each() int64 { return c.pages / max(c.calls, 1) }
 
@@ -51,7 +52,7 @@ func serverMeter(s *shop) meter {
 
 func add(costs map[string]cost, text string, c cost) {
 	if !strings.Contains(text, ownMark) {
-		costs[text] = cost{costs[text].calls + c.calls, costs[text].pages + c.pages}
+		costs[text] = cost{costs[text].calls + c.calls, costs[text].pages + c.pages, costs[text].reprepared + c.reprepared}
 	}
 }
 
@@ -89,6 +90,7 @@ func statementEnded(tls *libc.TLS, _ uint32, handle, statement, _ uintptr) int32
 	counts := tls.Alloc(twoInts)
 	defer tls.Free(twoInts)
 	c := cost{calls: 1}
+	c.reprepared = int64(sqlitelib.Xsqlite3_stmt_status(tls, statement, sqlitelib.SQLITE_STMTSTATUS_REPREPARE, reset))
 	for _, counter := range []int32{sqlitelib.SQLITE_DBSTATUS_CACHE_HIT, sqlitelib.SQLITE_DBSTATUS_CACHE_MISS} {
 		sqlitelib.Xsqlite3_db_status(tls, handle, counter, counts, counts+4, reset)
 		c.pages += int64(libc.AtomicLoadPInt32(counts))

@@ -329,7 +329,10 @@ func (db *DB) openConn(ctx context.Context, dsn string) (*conn, error) {
 		if err == nil {
 			own := &conn{sql: c, prepared: map[string]*sql.Stmt{}}
 			db.conns = append(db.conns, own)
-			return own, own.findHandle()
+			if err := own.findHandle(); err != nil {
+				return nil, err
+			}
+			return own, own.stabilizePlans()
 		}
 		err = translate(err)
 		if !errors.Is(err, ErrBusy) || time.Now().After(deadline) {

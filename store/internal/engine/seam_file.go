@@ -157,8 +157,26 @@ func (c *conn) growLookaside() {
 	// The statements that take orders and settle their tickets keep thousands of allocations, mostly for their triggers. SQLite
 	// cuts part of this memory into slots of 128 bytes, which gives 6,800 in all.
 	const slotBytes, slots = 512, 3000
-	tls, args := libc.NewTLS(), libc.NewVaList(uintptr(0), int32(slotBytes), int32(slots))
+	c.configure(sqlitelib.SQLITE_DBCONFIG_LOOKASIDE, uintptr(0), int32(slotBytes), int32(slots)) // a refusal costs only speed
+}
+
+// stabilizePlans turns on the query planner stability guarantee (https://sqlite.org/queryplanner-ng.html#qpstab), under
+// which no plan depends on a bound value. Without it SQLite compiles a statement again at every call if it has a bound
+// LIMIT, or compares a parameter with a column that a partial index tests. So a statement gets a partial index only if its
+// own text implies the index's condition.
+func (c *conn) stabilizePlans() error {
+	const on, noReadBack = int32(1), uintptr(0)
+	result := c.configure(sqlitelib.SQLITE_DBCONFIG_ENABLE_QPSG, on, noReadBack)
+	if result != sqlitelib.SQLITE_OK {
+		return fmt.Errorf("turn on SQLite's query planner stability guarantee: result code %d", result)
+	}
+	return nil
+}
+
+// configure calls sqlite3_db_config, and returns its result code.
+func (c *conn) configure(option int32, values ...any) int32 {
+	tls, args := libc.NewTLS(), libc.NewVaList(values...)
 	defer tls.Close()
 	defer libc.Xfree(tls, args)
-	sqlitelib.Xsqlite3_db_config(tls, c.handle, sqlitelib.SQLITE_DBCONFIG_LOOKASIDE, args) // a refusal costs only speed
+	return sqlitelib.Xsqlite3_db_config(tls, c.handle, option, args)
 }

@@ -156,19 +156,15 @@ func Plan(t testing.TB, db File, text string) string {
 	for strings.Contains(text, "$"+strconv.Itoa(len(args)+1)) {
 		args = append(args, 1)
 	}
-	client := filetest.Client(t, db.Path())
-	defer client.Close()
-	rows, err := client.QueryContext(context.Background(), "EXPLAIN QUERY PLAN "+text, args...)
+	// Another client would lack the engine's settings, and let the bound values shape the plan.
+	answer, err := db.Query(t.Context(), "EXPLAIN QUERY PLAN "+text, args...)
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
-	defer rows.Close()
+	const detailColumn = 3
 	var steps []string
-	for rows.Next() {
-		var id, parent, unused int
-		var step string
-		NoError(t, rows.Scan(&id, &parent, &unused, &step))
-		steps = append(steps, step)
+	for _, row := range answer.Rows {
+		steps = append(steps, fmt.Sprint(row[detailColumn]))
 	}
 	return strings.Join(steps, " | ")
 }
