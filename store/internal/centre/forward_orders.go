@@ -30,10 +30,10 @@ func (tx *Tx) takeUnsent(s *ForwardStep) ([]ReportedOrder, error) {
 	for n := s.past; n > 0 && len(numbers) < reportOrders; n-- {
 		numbers = append(numbers, n)
 	}
-	if numbers, err = views.Fitting(tx.viewsTx, numbers, reportBytes); err != nil {
+	if numbers, err = views.Fitting(tx.views, numbers, reportBytes); err != nil {
 		return nil, err
 	}
-	left, err := views.Summaries(tx.viewsTx, numbers)
+	left, err := views.Summaries(tx.views, numbers)
 	if err != nil {
 		return nil, err
 	}

@@ -90,7 +90,7 @@ func bookCheck(code, name string, found []string, err error, detail string) Chec
 }
 
 func (tx *Tx) examineBooks(orders []string, f *bookFindings) error {
-	all, err := tx.Statements(orders)
+	all, err := tx.shop.Statements(orders)
 	if errors.Is(err, shop.ErrUnreadable) {
 		all = nil // then one by one, to find the order
 	} else if err != nil {
@@ -100,7 +100,7 @@ func (tx *Tx) examineBooks(orders []string, f *bookFindings) error {
 		s, found := all[id]
 		var err error
 		if !found {
-			s, err = tx.Statement(id)
+			s, err = tx.shop.Statement(id)
 		}
 		switch {
 		case errors.Is(err, shop.ErrUnreadable):
@@ -172,7 +172,7 @@ func refundsByName(s book.Statement) map[string]int {
 func (tx *Tx) countsElsewhere(name, orderID string) (string, error) {
 	others, err := engine.Collect(tx.sql, sqlOthersWithName, []any{name, orderID}, engine.ScanText)
 	for _, id := range others {
-		s, err := tx.Statement(id)
+		s, err := tx.shop.Statement(id)
 		if err != nil && !shop.NoBook(err) {
 			return "", err
 		}

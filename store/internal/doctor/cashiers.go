@@ -11,10 +11,10 @@ import (
 func checkCashiers(ctx context.Context, db *DB) []Check {
 	var has bool
 	err := db.View(ctx, func(tx *Tx) (err error) {
-		if has, err = tx.HasCashier(); err != nil {
+		if has, err = tx.login.HasCashier(); err != nil {
 			return err
 		}
-		return tx.CheckOwner()
+		return tx.login.CheckOwner()
 	})
 	switch {
 	case errors.Is(err, login.ErrNoOwner):

@@ -15,14 +15,14 @@ UNION ALL SELECT box, state, -count(*) FROM box_orders GROUP BY box, state) AS c
 func checkCentre(ctx context.Context, db *DB) (all []Check) {
 	var boxes []centre.Box
 	err := db.View(ctx, func(tx *Tx) error {
-		f, err := tx.Forwarding()
+		f, err := tx.centre.Forwarding()
 		if err != nil {
 			return err
 		}
 		if f.On {
 			all = append(all, judgeForwarding(f, tx.Now()))
 		}
-		boxes, err = tx.Boxes()
+		boxes, err = tx.centre.Boxes()
 		return err
 	})
 	if err != nil {

@@ -17,10 +17,6 @@ type (
 	outboxDB = outbox.DB
 	backupDB = backup.DB
 	outboxTx = outbox.Tx
-	loginTx  = login.Tx
-	shopTx   = shop.Tx
-	centreTx = centre.Tx
-	retainTx = retain.Tx
 )
 
 // DB is this layer's side of one open database.
@@ -48,14 +44,14 @@ func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
 // Tx is this layer's side of one transaction.
 type Tx struct {
 	*outboxTx
-	*loginTx
-	*shopTx
-	*centreTx
-	*retainTx
-	sql *engine.Tx
+	login  *login.Tx
+	shop   *shop.Tx
+	centre *centre.Tx
+	retain *retain.Tx
+	sql    *engine.Tx
 }
 
 // In returns this layer's side of a transaction.
 func In(tx *outbox.Tx) *Tx {
-	return &Tx{outboxTx: tx, loginTx: login.In(tx), shopTx: shop.In(tx), centreTx: centre.In(tx), retainTx: retain.In(tx), sql: outbox.SQL(tx)}
+	return &Tx{outboxTx: tx, login: login.In(tx), shop: shop.In(tx), centre: centre.In(tx), retain: retain.In(tx), sql: outbox.SQL(tx)}
 }

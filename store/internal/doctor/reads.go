@@ -11,7 +11,7 @@ import (
 func checkReads(ctx context.Context, db *DB) (all []Check) {
 	var troubles []shop.ReadTrouble
 	err := db.View(ctx, func(tx *Tx) (err error) {
-		troubles, err = tx.ReadTroubles()
+		troubles, err = tx.shop.ReadTroubles()
 		return err
 	})
 	if err != nil {

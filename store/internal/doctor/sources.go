@@ -8,7 +8,7 @@ import (
 // checkSources has a line for each source whose list a server reads.
 func checkSources(ctx context.Context, db *DB) (all []Check) {
 	err := db.View(ctx, func(tx *Tx) error {
-		sources, err := tx.Sources()
+		sources, err := tx.shop.Sources()
 		all = nil
 		for _, s := range sources {
 			if !s.Served(tx.Now()) || (s.PulledAt == 0 && s.PullError == "") {

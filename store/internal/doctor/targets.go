@@ -37,7 +37,7 @@ func checkTargets(ctx context.Context, db *DB) []Check {
 		if err != nil || !slices.ContainsFunc(targets, func(t outbox.Target) bool { return t.Real() && outbox.Family(t.Name) == outbox.LedgerRefund }) {
 			return err
 		}
-		tokens, err := tx.TokensThatRefund()
+		tokens, err := tx.login.TokensThatRefund()
 		for _, name := range tokens {
 			all = append(all, Check{Code: "token", Of: name, Name: "token " + name, Level: LevelWarning, Answer: "its orders are refunded for real, without a person", Detail: login.TokenRefundsAdvice})
 		}

@@ -14,7 +14,7 @@ func checkTasks(ctx context.Context, db *DB) []Check {
 	c := Check{Code: "nightly_care", Name: "nightly care", SQL: retain.SQLTaskRuns, Level: LevelOK, Answer: "no run yet"}
 	var runs []retain.TaskRun
 	err := db.View(ctx, func(tx *Tx) (err error) {
-		runs, err = tx.TaskRuns(100)
+		runs, err = tx.retain.TaskRuns(100)
 		return err
 	})
 	if err != nil {

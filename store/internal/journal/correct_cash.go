@@ -32,7 +32,7 @@ func (tx *Tx) CorrectCash(c till.CashCorrection, preview bool) (Outcome, error) 
 		return p.Outcome, err
 	}
 	if wrong.charge != nil {
-		err = shop.CorrectCharge(tx.shopTx, *wrong.charge, p.Entry)
+		err = shop.CorrectCharge(tx.shop, *wrong.charge, p.Entry)
 		p.Note = "" // it may name the customer, so it stands on the account alone, where it can be forgotten
 	} else {
 		err = tx.correctSums(wrong.entry, p.Corrects.Change())
@@ -77,7 +77,7 @@ func (tx *Tx) findMistyped(c till.CashCorrection) (mistyped, error) {
 
 func (tx *Tx) findCharge(seq int64) (mistyped, error) {
 	name := shop.Digits(seq)
-	charge, found, err := tx.AccountEntry(seq)
+	charge, found, err := tx.shop.AccountEntry(seq)
 	if err != nil {
 		return mistyped{}, err
 	}

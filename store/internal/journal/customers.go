@@ -22,7 +22,7 @@ const sqlSetNewCustomerLimit = `INSERT INTO till_settings (id, cash_step, new_cu
 
 // SetNewCustomerLimit changes no customer's limit. It returns a *till.Refusal for a text that is no amount.
 func (tx *Tx) SetNewCustomerLimit(typed till.Typed, who string) error {
-	currency, err := tx.ArticlesCurrency()
+	currency, err := tx.stock.ArticlesCurrency()
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (tx *Tx) SetNewCustomerLimit(typed till.Typed, who string) error {
 // AddCustomerAtTill adds a customer with an account, its limit and its old debt, and returns the id. It refuses a name that
 // the book has in any spelling, so it changes no other customer, and a repeat books no debt again.
 func (tx *Tx) AddCustomerAtTill(form till.CustomerForm, who string) (id string, err error) {
-	currency, err := tx.ArticlesCurrency()
+	currency, err := tx.stock.ArticlesCurrency()
 	if err != nil {
 		return "", err
 	}
@@ -65,13 +65,13 @@ func (tx *Tx) AddCustomerAtTill(form till.CustomerForm, who string) (id string, 
 		return "", err
 	}
 	id = c.Name
-	if err := tx.SetCredit(shop.Credit{CustomerID: id, Currency: string(currency), Limit: c.Limit.String()}, who); err != nil {
+	if err := tx.shop.SetCredit(shop.Credit{CustomerID: id, Currency: string(currency), Limit: c.Limit.String()}, who); err != nil {
 		return "", err
 	}
-	if err := tx.NameCustomer(id, c.Name, who); err != nil {
+	if err := tx.shop.NameCustomer(id, c.Name, who); err != nil {
 		return "", err
 	}
-	if err := tx.SetCustomerMode(id, shop.ModeAccount, who); err != nil {
+	if err := tx.shop.SetCustomerMode(id, shop.ModeAccount, who); err != nil {
 		return "", err
 	}
 	if c.Debt.IsZero() {
@@ -83,7 +83,7 @@ func (tx *Tx) AddCustomerAtTill(form till.CustomerForm, who string) (id string, 
 		return "", err
 	}
 	debt := shop.Entry{Kind: shop.EntryCharge, CustomerID: id, Amount: c.Debt.String(), Currency: string(currency), Note: c.Note, Who: who}
-	_, _, err = tx.NoteEntry("till-"+shop.Digits(seq), debt)
+	_, _, err = tx.shop.NoteEntry("till-"+shop.Digits(seq), debt)
 	return id, err
 }
 
@@ -94,7 +94,7 @@ func (tx *Tx) refuseTakenName(name string) error {
 	if shop.IsOfSource(name) { // the name becomes the id, and would give a web shop's customer a limit
 		return till.Refuse(till.BadName, name, "", "%q looks like the id of a web shop's customer: type this one's name", name)
 	}
-	namesakes, err := tx.FindCustomer(name)
+	namesakes, err := tx.shop.FindCustomer(name)
 	if err != nil {
 		return err
 	}

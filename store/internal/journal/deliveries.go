@@ -24,7 +24,7 @@ func (tx *Tx) ReceiveGoods(g till.Goods, preview bool) (Outcome, error) {
 	}
 	for i, l := range g.Lines {
 		act := till.StockAct{ID: fmt.Sprintf("%s/%d", p.Number, i+1), Kind: till.Received, Quantity: l.Quantity, Note: movementNote(p.Entry)}
-		if _, _, err := tx.MoveStock(l.SKU, act, p.Who); err != nil {
+		if _, _, err := tx.stock.MoveStock(l.SKU, act, p.Who); err != nil {
 			// Not wrapped: a caller commits after a *till.Refusal, and the lines before this one are written.
 			if refusal, is := errors.AsType[*till.Refusal](err); is {
 				err = fmt.Errorf("line %d of a planned delivery was refused: %s", i+1, refusal.Why)
@@ -46,7 +46,7 @@ func movementNote(delivery till.Entry) string {
 }
 
 func (tx *Tx) planDelivery(g till.Goods) (p plan, err error) {
-	currency, err := tx.ArticlesCurrency()
+	currency, err := tx.stock.ArticlesCurrency()
 	if err != nil {
 		return p, err
 	}
@@ -58,7 +58,7 @@ func (tx *Tx) planDelivery(g till.Goods) (p plan, err error) {
 	for _, l := range g.Lines {
 		skus = append(skus, l.SKU)
 	}
-	articles, err := tx.ArticlesWith(skus)
+	articles, err := tx.stock.ArticlesWith(skus)
 	if err != nil {
 		return p, err
 	}
@@ -90,7 +90,7 @@ func (tx *Tx) receivedLine(asked till.GoodsLine, articles map[string]till.Articl
 	if err != nil {
 		return till.Line{}, err
 	}
-	if err := stock.RefuseCode(tx.stockTx, asked.Quantity); err != nil {
+	if err := stock.RefuseCode(tx.stock, asked.Quantity); err != nil {
 		return till.Line{}, err
 	}
 	return till.Line{SKU: a.SKU, Name: a.Name, Unit: a.Unit, Quantity: move.Quantity}, nil

@@ -33,19 +33,15 @@ import (
 	"comanda/store/internal/stock"
 )
 
-// Lower layers are embedded under unexported names, which package store does not hand on.
-type (
-	outboxTx = outbox.Tx
-	shopTx   = shop.Tx
-	stockTx  = stock.Tx
-)
+// The outbox is embedded under an unexported name, which package store does not hand on.
+type outboxTx = outbox.Tx
 
 // Tx is this layer's side of one transaction.
 type Tx struct {
 	*outboxTx
-	*shopTx
-	*stockTx
-	sql *engine.Tx
+	shop  *shop.Tx
+	stock *stock.Tx
+	sql   *engine.Tx
 }
 
 // In returns this layer's side of a transaction.

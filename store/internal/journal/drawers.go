@@ -66,7 +66,7 @@ func (tx *Tx) drawer(name string, c till.Currency) (till.Drawer, error) {
 		return open[0], nil
 	}
 	if c == "" {
-		if c, err = tx.ArticlesCurrency(); err != nil {
+		if c, err = tx.stock.ArticlesCurrency(); err != nil {
 			return till.Drawer{}, err
 		}
 	}
@@ -123,10 +123,10 @@ func (tx *Tx) planCash(c till.CashAct, preview bool) (p plan, err error) {
 	if err != nil {
 		return p, err
 	}
-	if err := stock.RefuseCode(tx.stockTx, c.Amount); err != nil {
+	if err := stock.RefuseCode(tx.stock, c.Amount); err != nil {
 		return p, err
 	}
-	if err := stock.RefuseCode(tx.stockTx, c.Stays); err != nil {
+	if err := stock.RefuseCode(tx.stock, c.Stays); err != nil {
 		return p, err
 	}
 	isCount := c.Kind == till.Float || c.Kind == till.Closing

@@ -57,6 +57,6 @@ func (tx *Tx) isInUnusedCurrency(d till.Drawer) (bool, error) {
 	if d.HasServed() {
 		return false, nil
 	}
-	usual, err := tx.ArticlesCurrency()
+	usual, err := tx.stock.ArticlesCurrency()
 	return usual != "" && usual != d.Currency, err
 }

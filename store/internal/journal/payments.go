@@ -42,7 +42,7 @@ func (tx *Tx) planPayment(asked till.DebtPayment) (p plan, err error) {
 	if err := currency.Check(); err != nil {
 		return p, err
 	}
-	balance, err := tx.Balance(customer.ID, string(currency))
+	balance, err := tx.shop.Balance(customer.ID, string(currency))
 	if err != nil {
 		return p, err
 	}
@@ -57,7 +57,7 @@ func (tx *Tx) planPayment(asked till.DebtPayment) (p plan, err error) {
 
 func (tx *Tx) notePayment(e till.Entry) error {
 	payment := shop.Entry{Kind: shop.EntryPayment, CustomerID: e.CustomerID, Currency: string(e.Currency), Amount: e.Total.String(), Who: whoAt(e)}
-	_, added, err := tx.NoteEntry(e.Number.String(), payment)
+	_, added, err := tx.shop.NoteEntry(e.Number.String(), payment)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (tx *Tx) notePayment(e till.Entry) error {
 
 // TakeBackPayment is that of package shop. A payment that a till has taken leaves that till's open drawer too.
 func TakeBackPayment(tx *Tx, customerID, id, note, who string) (shop.Entry, bool, error) {
-	back, added, err := tx.shopTx.TakeBackPayment(customerID, id, note, who)
+	back, added, err := tx.shop.TakeBackPayment(customerID, id, note, who)
 	if err != nil {
 		return back, added, err
 	}

@@ -18,7 +18,7 @@ func Rebook(tx *Tx) (added shop.Rebooked, err error) {
 			return added, nil
 		}
 		for _, e := range entries {
-			if err := shop.RebookAtTill(tx.shopTx, e, &added); err != nil {
+			if err := shop.RebookAtTill(tx.shop, e, &added); err != nil {
 				return added, err
 			}
 			after = e.Seq

@@ -46,13 +46,13 @@ type givenBack struct {
 func (tx *Tx) writeReturn(back givenBack, e till.Entry) (err error) {
 	switch {
 	case back.ofSale != nil:
-		err = shop.BookTillReturn(tx.shopTx, *back.ofSale, e)
+		err = shop.BookTillReturn(tx.shop, *back.ofSale, e)
 	case back.paying != nil:
 		back.paying.ID = e.Number.String()
-		_, err = tx.DoMoney(*back.paying)
+		_, err = tx.shop.DoMoney(*back.paying)
 	default:
 		back.part.ID = e.Number.String()
-		_, err = tx.GiveBack(*back.part)
+		_, err = tx.shop.GiveBack(*back.part)
 	}
 	return err
 }
@@ -81,7 +81,7 @@ func (tx *Tx) planSalesReturn(b till.Back, sale till.Entry, s till.Shop) (p plan
 	if err != nil {
 		return p, err
 	}
-	its, err := shop.ReadBook(tx.shopTx, sale.OrderID)
+	its, err := shop.ReadBook(tx.shop, sale.OrderID)
 	if err != nil {
 		return p, err
 	}
@@ -91,7 +91,7 @@ func (tx *Tx) planSalesReturn(b till.Back, sale till.Entry, s till.Shop) (p plan
 	if p.Entry, err = b.Reckon(sale, earlier, its.Owes, s); err != nil {
 		return p, err
 	}
-	r, err := shop.PlanTillReturn(tx.shopTx, its, p.Entry, b.Restock)
+	r, err := shop.PlanTillReturn(tx.shop, its, p.Entry, b.Restock)
 	if err != nil {
 		return p, err
 	}
@@ -139,7 +139,7 @@ func (tx *Tx) typedOrder(id string) (shop.Order, bool, error) {
 	if !shop.IsPlain(id, 1, 100) {
 		return shop.Order{}, false, nil
 	}
-	return tx.Order(id)
+	return tx.shop.Order(id)
 }
 
 // plannedID stands for the number of a return until it has one.
@@ -158,7 +158,7 @@ func (tx *Tx) planPaying(p *plan, b till.Back) error {
 		}
 		act.Amount = amount.String()
 	}
-	r, err := tx.PlanMoney(act)
+	r, err := tx.shop.PlanMoney(act)
 	if err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) error {
 	if err != nil {
 		return err
 	}
-	its, err := tx.Statement(o.OrderID)
+	its, err := tx.shop.Statement(o.OrderID)
 	if err != nil {
 		return err
 	}
@@ -193,7 +193,7 @@ func (tx *Tx) planPart(p *plan, b till.Back, o shop.Order) error {
 			return err
 		}
 	}
-	r, err := tx.PlanPart(part)
+	r, err := tx.shop.PlanPart(part)
 	if b.Total == "" && refusesAmount(err) {
 		return till.Refuse(till.BadLines, "", strconv.Itoa(till.MostLines), "this order's prices don't say what goes back for these articles: give the total")
 	}
@@ -258,7 +258,7 @@ func (tx *Tx) noteGoods(p *plan, lines []shop.PartLine) error {
 	}
 	goods := make([]string, len(lines))
 	for i, l := range lines {
-		name, err := shop.NameInCatalogue(tx.shopTx, p.OrderID, l.SKU) // the order's own name may be personal, and a note is never erased
+		name, err := shop.NameInCatalogue(tx.shop, p.OrderID, l.SKU) // the order's own name may be personal, and a note is never erased
 		if err != nil {
 			return err
 		}

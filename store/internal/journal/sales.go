@@ -52,7 +52,7 @@ func (s *PricedSale) TakeNumber() error {
 // Book puts the payments into the book of the sale's order, which must be recorded by now, and the sale into the journal
 // and its drawer.
 func (s *PricedSale) Book() error {
-	if err := shop.BookTillSale(s.tx.shopTx, s.Entry); err != nil {
+	if err := shop.BookTillSale(s.tx.shop, s.Entry); err != nil {
 		return err
 	}
 	return s.tx.enter(&s.Entry)
@@ -60,7 +60,7 @@ func (s *PricedSale) Book() error {
 
 // price reckons a cart with its payments and its customer.
 func (tx *Tx) price(c till.Cart) (e till.Entry, err error) {
-	articles, err := tx.ArticlesWith(c.SKUs())
+	articles, err := tx.stock.ArticlesWith(c.SKUs())
 	if err != nil {
 		return e, err
 	}
@@ -92,7 +92,7 @@ func (tx *Tx) price(c till.Cart) (e till.Entry, err error) {
 // refuseScannedQuantities refuses the first line whose quantity is an article's code: a scanner has typed into that field.
 func (tx *Tx) refuseScannedQuantities(lines []till.CartLine) error {
 	for i, l := range lines {
-		err := stock.RefuseCode(tx.stockTx, l.Quantity)
+		err := stock.RefuseCode(tx.stock, l.Quantity)
 		if refusal, is := errors.AsType[*till.Refusal](err); is {
 			refusal.Line = i + 1
 		}
@@ -111,7 +111,7 @@ func (tx *Tx) customer(name string) (c shop.Customer, err error) {
 	var all []shop.Customer
 	standsForMany := name == shop.Forgotten || name == till.WalkIn
 	if shop.IsPlain(name, 1, 200) && !standsForMany {
-		if all, err = tx.FindCustomer(name); err != nil {
+		if all, err = tx.shop.FindCustomer(name); err != nil {
 			return c, err
 		}
 	}

@@ -23,7 +23,7 @@ func (tx *Tx) TillShop() (s till.Shop, err error) {
 	if s.CashStep, err = money.Parse(step); err != nil {
 		return s, err
 	}
-	s.Currency, err = tx.ArticlesCurrency()
+	s.Currency, err = tx.stock.ArticlesCurrency()
 	return s, err
 }
 

@@ -10,7 +10,7 @@ func (tx *Tx) CorrectStock(sku string, c till.StockCorrection) (Outcome, error) 
 	r := request{kind: till.Correction, Request: c.Request, digest: c.Digest(sku)}
 	var planned stock.PlannedCorrection
 	p, err := tx.planUnlessRepeat(r, func() (p plan, err error) {
-		planned, err = stock.PlanCorrection(tx.stockTx, sku, c)
+		planned, err = stock.PlanCorrection(tx.stock, sku, c)
 		p.Entry = planned.Entry
 		return p, err
 	})
@@ -26,5 +26,5 @@ func (tx *Tx) CorrectStock(sku string, c till.StockCorrection) (Outcome, error) 
 	if err := tx.enter(&p.Entry); err != nil {
 		return p.Outcome, err
 	}
-	return p.Outcome, stock.BookCorrection(tx.stockTx, planned, p.Entry)
+	return p.Outcome, stock.BookCorrection(tx.stock, planned, p.Entry)
 }

@@ -30,7 +30,7 @@ func (tx *Tx) planVoid(v till.VoidNotice) (p plan, err error) {
 	if err != nil {
 		return p, err
 	}
-	articles, err := tx.ArticlesWith(v.SKUs())
+	articles, err := tx.stock.ArticlesWith(v.SKUs())
 	if err != nil {
 		return p, err
 	}

@@ -54,8 +54,10 @@ func (tx *Tx) noteHalt(target string) {
 // noteHaltOfAll is noteHalt for every target.
 func (tx *Tx) noteHaltOfAll() {
 	tx.sql.OnCommit(func() {
-		for _, state := range tx.db.targets.Range {
-			state.(*targetState).halts.Add(1)
+		tx.db.mu.Lock()
+		defer tx.db.mu.Unlock()
+		for _, state := range tx.db.targets {
+			state.halts.Add(1)
 		}
 	})
 }

@@ -22,13 +22,15 @@ type DB struct {
 	hooks  func(*Tx) Hooks
 	orders OrderSQL
 	wake   chan struct{}
-	passes sync.Map // the last pass of each relay of this process, by holder, in Unix milliseconds
+
+	mu      sync.Mutex              // guards the two maps
+	passes  map[string]int64        // the last pass of each relay of this process, by holder, in Unix milliseconds
+	targets map[string]*targetState // by name
 
 	floorsChecked atomic.Int64              // see checkFloors
 	contested     atomic.Bool               // another relay took tickets of the last draft of a claim
 	overtakenAt   atomic.Pointer[time.Time] // when that last happened to a ClaimWith
 	floorsLag     atomic.Bool               // the next claim by template raises them
-	targets       sync.Map                  // a *targetState by name
 
 	digests engine.DigestCache
 	skipped skipList
@@ -51,16 +53,18 @@ type targetState struct {
 }
 
 func (db *DB) stateOf(target string) *targetState {
-	state, known := db.targets.Load(target)
-	if !known {
-		state, _ = db.targets.LoadOrStore(target, &targetState{})
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	if db.targets[target] == nil {
+		db.targets[target] = &targetState{}
 	}
-	return state.(*targetState)
+	return db.targets[target]
 }
 
 // Open is [engine.Open], and notes the signs by which MoveIn tells a copy from the original.
 func Open(ctx context.Context, path string, opt engine.Options, above Above) (*DB, error) {
 	db := &DB{hooks: above.Hooks, orders: above.Orders, wake: make(chan struct{}, 1), synchronised: opt.Synchronised}
+	db.passes, db.targets = map[string]int64{}, map[string]*targetState{}
 	if db.hooks == nil {
 		db.hooks = func(*Tx) Hooks { return noHooks{} }
 	}

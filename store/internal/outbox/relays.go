@@ -24,11 +24,26 @@ func (tx *Tx) Relays() ([]Relay, error) {
 		if err := scan(&r.Holder, &r.PID, &r.StartedAt, &r.LastPassAt); err != nil {
 			return err
 		}
-		if own, found := tx.db.passes.Load(r.Holder); found {
-			r.LastPassAt = own.(int64)
+		own, found := tx.db.lastPass(r.Holder)
+		if found {
+			r.LastPassAt = own
 		}
 		return nil
 	})
+}
+
+// lastPass returns the time of the last pass of a relay of this process, in Unix milliseconds.
+func (db *DB) lastPass(holder string) (at int64, found bool) {
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	at, found = db.passes[holder]
+	return at, found
+}
+
+func (db *DB) setLastPass(holder string, at int64) {
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	db.passes[holder] = at
 }
 
 // A pass is noted when the last note is $4 ms old, and when the clock has gone backwards.
@@ -44,7 +59,7 @@ const (
 
 // NotePass notes a pass of a relay, unless the last note is younger than after.
 func NotePass(tx *Tx, holder string, after time.Duration) error {
-	tx.sql.OnCommit(func() { tx.db.passes.Store(holder, tx.now) })
+	tx.sql.OnCommit(func() { tx.db.setLastPass(holder, tx.now) })
 	if tx.db.Tight() {
 		return nil
 	}
@@ -54,8 +69,8 @@ func NotePass(tx *Tx, holder string, after time.Duration) error {
 // noteBusyPass is NotePass for a claim. On a server even a statement that changes nothing takes time under the write lock, so
 // there it is sent once a second.
 func (tx *Tx) noteBusyPass(holder string) error {
-	last, hasPassed := tx.db.passes.Load(holder)
-	inSameSecond := hasPassed && last.(int64)/1000 == tx.now/1000
+	last, hasPassed := tx.db.lastPass(holder)
+	inSameSecond := hasPassed && last/1000 == tx.now/1000
 	if tx.db.OnServer() && inSameSecond {
 		return nil
 	}

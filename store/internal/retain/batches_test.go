@@ -26,7 +26,7 @@ func TestLongJobGivesWayToOrders(t *testing.T) {
 			db, began := open(t, path, engine.Options{Synchronous: "OFF"}), time.Now()
 			noError(t, db.inBatches(t.Context(), &courtesy{patience: c.patience}, func(tx *Tx, i int) (_ bool, err error) {
 				if i == 0 || (c.orders && i%batchSteps == 0) {
-					_, err = tx.Record(decisionOf(pesos(fmt.Sprint(i), "C", "1.00")))
+					_, err = tx.shop.Record(decisionOf(pesos(fmt.Sprint(i), "C", "1.00")))
 				}
 				return i < 5*batchSteps, err
 			}))

@@ -9,12 +9,10 @@ import (
 	"comanda/store/internal/views"
 )
 
-// Lower layers are embedded under unexported names, which package store does not hand on.
+// The outbox is embedded under an unexported name, which package store does not hand on.
 type (
 	outboxDB = outbox.DB
 	outboxTx = outbox.Tx
-	shopTx   = shop.Tx
-	viewsTx  = views.Tx
 )
 
 // DB is this layer's side of one open database.
@@ -36,12 +34,12 @@ func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
 // Tx is this layer's side of one transaction.
 type Tx struct {
 	*outboxTx
-	*shopTx
-	*viewsTx
-	sql *engine.Tx
+	shop  *shop.Tx
+	views *views.Tx
+	sql   *engine.Tx
 }
 
 // In returns this layer's side of a transaction.
 func In(tx *outbox.Tx) *Tx {
-	return &Tx{outboxTx: tx, shopTx: shop.In(tx), viewsTx: views.In(tx), sql: outbox.SQL(tx)}
+	return &Tx{outboxTx: tx, shop: shop.In(tx), views: views.In(tx), sql: outbox.SQL(tx)}
 }

@@ -184,11 +184,11 @@ type forgetting struct {
 }
 
 func (f *forgetting) find(tx *Tx, typed string) error {
-	terms, err := tx.Terms(typed, "") // not FindCustomer, which takes "cus-7" for "CUS-7"
+	terms, err := tx.shop.Terms(typed, "") // not FindCustomer, which takes "cus-7" for "CUS-7"
 	if err != nil {
 		return err
 	}
-	if f.customer, _, err = tx.Customer(terms.CustomerID); err != nil {
+	if f.customer, _, err = tx.shop.Customer(terms.CustomerID); err != nil {
 		return err
 	}
 	if f.report.Resumed, err = tx.sql.Find(sqlIsForgetting, []any{f.digest}, new(int)); err != nil {

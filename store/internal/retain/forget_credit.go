@@ -33,11 +33,11 @@ func ForgetCredit(tx *Tx, customer string, r *ForgetReport) error {
 	if err := tx.checkBalance(customer); err != nil { // an order may have come since the first check
 		return err
 	}
-	c, _, err := tx.Customer(customer)
+	c, _, err := tx.shop.Customer(customer)
 	if err != nil {
 		return err
 	}
-	if err := views.ForgetTrigrams(tx.viewsTx, customer); err != nil {
+	if err := views.ForgetTrigrams(tx.views, customer); err != nil {
 		return err
 	}
 	if err := tx.sql.ExecAll([]string{sqlForgetActs, sqlForgetCustomer}, customer); err != nil {

@@ -110,11 +110,11 @@ func (db *DB) traceEmail(ctx context.Context, address string, t *traces) error {
 }
 
 func (tx *Tx) traceBuyer(orderID string, t *traces) error {
-	sale, _, err := tx.Sale(orderID)
+	sale, _, err := tx.shop.Sale(orderID)
 	if err != nil {
 		return err
 	}
-	o, decided, err := tx.Order(orderID)
+	o, decided, err := tx.shop.Order(orderID)
 	customer, guest := sale.Customer()
 	if decided {
 		customer = o.CustomerID

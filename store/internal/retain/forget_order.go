@@ -49,7 +49,7 @@ var sqlForgetOrder = []string{
 
 // closedStory returns an order's story and the hash of its receipt, or ErrStillOpen.
 func (tx *Tx) closedStory(orderID string, seal Seal) (s views.Story, sum []byte, err error) {
-	if s, err = tx.Story(orderID); err != nil {
+	if s, err = tx.views.Story(orderID); err != nil {
 		return s, nil, err
 	}
 	sum, open := sealStory(s, seal)
@@ -80,7 +80,7 @@ func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOn
 	if err != nil {
 		return err
 	}
-	if err := views.ForgetTerms(tx.viewsTx, orderID, customer, names...); err != nil {
+	if err := views.ForgetTerms(tx.views, orderID, customer, names...); err != nil {
 		return err
 	}
 	if err := tx.forgetSalesLineNames(s.Sale); err != nil {
@@ -145,7 +145,7 @@ func (tx *Tx) forgetSalesLineNames(sale *shop.Sale) error {
 
 // checkRefusals keeps the body of an open refusal, which may be an order's only copy.
 func (tx *Tx) checkRefusals(t traces) error {
-	open, err := tx.RefusedBodies(0, shop.RefusedKept)
+	open, err := tx.shop.RefusedBodies(0, shop.RefusedKept)
 	for _, r := range open {
 		if slices.Contains(t.refused, strconv.FormatInt(r.ID, 10)) || slices.Contains(t.orders, r.OrderID) {
 			return fmt.Errorf("%w: refused body %d may be an order of theirs: have it sent again, or dismiss it in the console", ErrStillOpen, r.ID)

@@ -70,7 +70,7 @@ func (db *DB) spellingsOf(ctx context.Context, c shop.Customer) ([]string, error
 	}
 	err := db.View(ctx, func(tx *Tx) error {
 		for _, id := range slices.Sorted(maps.Keys(alike)) {
-			terms, err := tx.Terms(id, "")
+			terms, err := tx.shop.Terms(id, "")
 			if err != nil {
 				return err
 			}

@@ -18,7 +18,7 @@ func (tx *Tx) DropAddresses(source string, before int64, limit int) (int, error)
 	orders, err := engine.Collect(tx.sql, sqlOldDetails, []any{source, before, limit}, engine.ScanText)
 	for _, id := range orders {
 		if err == nil {
-			err = shop.DropDetails(tx.shopTx, id)
+			err = shop.DropDetails(tx.shop, id)
 		}
 	}
 	return len(orders), err
@@ -28,7 +28,7 @@ func (tx *Tx) DropAddresses(source string, before int64, limit int) (int, error)
 const sqlForgetHandover = `DELETE FROM handovers WHERE order_id = $1`
 
 func (tx *Tx) forgetHandover(orderID string) error {
-	if err := shop.DropDetails(tx.shopTx, orderID); err != nil {
+	if err := shop.DropDetails(tx.shop, orderID); err != nil {
 		return err
 	}
 	_, err := tx.sql.Exec(sqlForgetHandover, orderID)

@@ -201,7 +201,7 @@ func (db *DB) pruneOrders(ctx context.Context, p Pruning, orders []string, r *Pr
 }
 
 func (tx *Tx) pruneIfOld(p Pruning, orderID string) (PruneReport, error) {
-	s, err := tx.Story(orderID)
+	s, err := tx.views.Story(orderID)
 	if err != nil || !olderThan(s, p.bodies) {
 		return PruneReport{}, err
 	}

@@ -101,7 +101,7 @@ var (
 
 // ApplyCut seals an order with its receipt, and deletes the rows of the cut.
 func ApplyCut(tx *Tx, orderID string, receipt []byte, c Cut) error {
-	if _, err := shop.OpenBook(tx.shopTx, orderID); err != nil && !shop.NoBook(err) { // stores the rows that so far follow from its tickets
+	if _, err := shop.OpenBook(tx.shop, orderID); err != nil && !shop.NoBook(err) { // stores the rows that so far follow from its tickets
 		return err
 	}
 	seq, err := tx.sql.Seq()

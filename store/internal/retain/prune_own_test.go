@@ -55,7 +55,7 @@ func (a *application) sent(key, status string) (id int64) {
 	a.Helper()
 	effect, _, _ := strings.Cut(key, ":")
 	a.update(func(tx *Tx) error {
-		t, _, err := tx.AddTicket(outbox.NewTicket{OrderID: "user of " + key, EffectType: effect, Key: key, Payload: `{"to":"ana"}`}, "api")
+		t, _, err := tx.shop.AddTicket(outbox.NewTicket{OrderID: "user of " + key, EffectType: effect, Key: key, Payload: `{"to":"ana"}`}, "api")
 		if err != nil {
 			return err
 		}
@@ -181,7 +181,7 @@ func TestPrunedKeyAddsNoTicket(t *testing.T) {
 		}
 		a.update(func(tx *Tx) error {
 			n := outbox.NewTicket{OrderID: "user", EffectType: "mail", Key: key, Payload: "{}", NotBefore: a.Wall.Add(day)}
-			had, added, err := tx.AddTicket(n, "api")
+			had, added, err := tx.shop.AddTicket(n, "api")
 			if added || had.Status != status {
 				t.Errorf("%s: added %v, status %q", key, added, had.Status)
 			}
@@ -228,7 +228,7 @@ func TestRuleKnowsItsPrunedTickets(t *testing.T) {
 	for status, want := range map[string]int64{"discarded": 1, "done": 0} {
 		a := newApplication(t)
 		a.update(func(tx *Tx) error {
-			_, err := tx.SetRules([]shop.Rule{{On: "refund.done", Ticket: "mail"}}, "test")
+			_, err := tx.shop.SetRules([]shop.Rule{{On: "refund.done", Ticket: "mail"}}, "test")
 			return err
 		})
 		id := a.sent("mail:done:refund:O", status)
@@ -236,7 +236,7 @@ func TestRuleKnowsItsPrunedTickets(t *testing.T) {
 		noError(t, err)
 		a.prune(Pruning{}, 1, 1, 1)
 		a.update(func(tx *Tx) error {
-			refund, _, err := tx.AddTicket(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":1,"currency":"MXN"}`}, "api")
+			refund, _, err := tx.shop.AddTicket(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":1,"currency":"MXN"}`}, "api")
 			if err != nil {
 				return err
 			}

@@ -44,7 +44,7 @@ type OrderBook struct {
 // ReadBook loads an order's book and makes its statement.
 func ReadBook(tx *Tx, orderID string) (*OrderBook, error) {
 	batch := tx.preloading()
-	b, err := batch.books.take(orderID, batch.orders, func(ids []string) (map[string]*OrderBook, error) { return tx.readBooks(todaysBook, ids) })
+	b, err := takeRow(&batch.books, orderID, batch.orders, func(ids []string) (map[string]*OrderBook, error) { return tx.readBooks(todaysBook, ids) })
 	if err != nil {
 		return nil, err
 	}

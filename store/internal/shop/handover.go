@@ -67,7 +67,7 @@ const sqlHandovers = `SELECT h.order_id, accepted = 1, version, cancellations, t
 
 func (tx *Tx) handover(orderID string) (h handover, found bool, err error) {
 	batch := tx.preloading()
-	row, err := batch.handovers.take(orderID, batch.orders, tx.readHandovers)
+	row, err := takeRow(&batch.handovers, orderID, batch.orders, tx.readHandovers)
 	if err != nil {
 		return h, false, err
 	}

@@ -22,7 +22,8 @@ type preload struct {
 	news      preloaded[int64, newsHint]
 }
 
-// preloaded holds the rows of one kind by key. It is nil until they are first needed.
+// preloaded holds the rows of one kind by key. It is nil until they are first needed. It has no methods, since every package
+// that uses a Tx would compile them for each kind.
 type preloaded[K comparable, V any] map[K]V
 
 // Preload runs fn, in which Goods, AskGate, RefundWait, WantLists, Garbled and ApplyNews share their statements among
@@ -59,10 +60,10 @@ func (p *preload) invalidate(orderID string) {
 	p.orders = slices.DeleteFunc(p.orders, func(id string) bool { return id == orderID })
 }
 
-// take returns the row of a key, or the zero value if read finds none. batch has the keys whose rows may be preloaded.
-func (p *preloaded[K, V]) take(key K, batch []K, read func(keys []K) (map[K]V, error)) (row V, err error) {
+// takeRow returns the row of a key, or the zero value if read finds none. batch has the keys whose rows may be preloaded.
+func takeRow[K comparable, V any](p *preloaded[K, V], key K, batch []K, read func(keys []K) (map[K]V, error)) (row V, err error) {
 	if len(batch) > 1 && *p == nil && slices.Contains(batch, key) {
-		if err := p.fill(batch, read); err != nil {
+		if err := preloadRows(p, batch, read); err != nil {
 			return row, err
 		}
 	}
@@ -75,7 +76,7 @@ func (p *preloaded[K, V]) take(key K, batch []K, read func(keys []K) (map[K]V, e
 	return rows[key], err
 }
 
-func (p *preloaded[K, V]) fill(batch []K, read func(keys []K) (map[K]V, error)) error {
+func preloadRows[K comparable, V any](p *preloaded[K, V], batch []K, read func(keys []K) (map[K]V, error)) error {
 	*p = preloaded[K, V]{}
 	rows, err := read(batch)
 	if errors.Is(err, ErrUnreadable) { // only a read of its own tells whose amount that is

@@ -72,7 +72,7 @@ const (
 // Garbled reads how a refund's list stands. A clock that was set may bring the question early, and never sends a refund.
 func (tx *Tx) Garbled(ticket int64) (g Garbled, err error) {
 	batch := tx.preloading()
-	return batch.garbled.take(ticket, batch.tickets, tx.readGarbled)
+	return takeRow(&batch.garbled, ticket, batch.tickets, tx.readGarbled)
 }
 
 func (tx *Tx) readGarbled(tickets []int64) (map[int64]Garbled, error) {

@@ -91,7 +91,7 @@ const sqlTicketNews = `SELECT wire_key, receipt, payment_id, outcome, says, aske
 // ApplyNews brings a refund's ticket in line with the news of it. Applying it again changes nothing.
 func (tx *Tx) ApplyNews(ticket int64) error {
 	batch := tx.preloading()
-	hint, err := batch.news.take(ticket, batch.tickets, tx.readNewsHints)
+	hint, err := takeRow(&batch.news, ticket, batch.tickets, tx.readNewsHints)
 	if err != nil {
 		return err
 	}

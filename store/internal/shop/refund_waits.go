@@ -72,7 +72,7 @@ func (tx *Tx) readOrigins(orderIDs []string) (map[string]origin, error) {
 // RefundWait only reads. So it does not yet wait for a list that is behind: see WantLists.
 func (tx *Tx) RefundWait(r Waiter) (w Wait, err error) {
 	batch := tx.preloading()
-	order, err := batch.origins.take(r.Ticket.AggregateID, batch.orders, tx.readOrigins)
+	order, err := takeRow(&batch.origins, r.Ticket.AggregateID, batch.orders, tx.readOrigins)
 	if err != nil {
 		return w, err
 	}

@@ -19,7 +19,7 @@ import (
 
 // follower moves the stock of one order.
 type follower struct {
-	*Tx
+	tx    *Tx
 	b     *OrderBook
 	stock *orderStock
 	moves []book.StockMove
@@ -44,7 +44,7 @@ func (tx *Tx) followStock(b *OrderBook) error {
 	if err != nil {
 		return err
 	}
-	f := &follower{Tx: tx, b: b, stock: pieces, moves: b.StockMoves()}
+	f := &follower{tx: tx, b: b, stock: pieces, moves: b.StockMoves()}
 	for _, a := range pieces.articles {
 		if err := f.followChange(a); err != nil {
 			return err
@@ -73,9 +73,9 @@ func (tx *Tx) followStock(b *OrderBook) error {
 // noteWaiting has the order followed again when one of its tickets is done, or no longer.
 func (f *follower) noteWaiting() error {
 	if f.waits {
-		return f.sql.Do(sqlStockWaits, f.b.OrderID)
+		return f.tx.sql.Do(sqlStockWaits, f.b.OrderID)
 	}
-	return f.sql.Do(sqlStockWaitsNo, f.b.OrderID)
+	return f.tx.sql.Do(sqlStockWaitsNo, f.b.OrderID)
 }
 
 // moved adds up an article's movements of some reasons.
@@ -94,7 +94,7 @@ func (f *follower) followChange(a *articleStock) error {
 	if more.IsZero() {
 		return nil
 	}
-	wentOut, err := f.wentOut(f.b.OrderID, a.sku)
+	wentOut, err := f.tx.wentOut(f.b.OrderID, a.sku)
 	if err != nil {
 		return err
 	}
@@ -137,17 +137,17 @@ func (tx *Tx) wentOut(orderID, sku string) (bool, error) {
 // awaitLine leaves an article until its line is done. A line of which no piece is wanted any more is discarded, if there is no
 // money to decide about. Otherwise the gate stops it, and the person who decides may send it after all.
 func (f *follower) awaitLine(a *articleStock) error {
-	line, found, err := outbox.ShopTicket(f.outboxTx, outbox.TicketInventorySync, outbox.Key(outbox.LedgerInventory, f.b.OrderID, a.sku))
+	line, found, err := outbox.ShopTicket(f.tx.outboxTx, outbox.TicketInventorySync, outbox.Key(outbox.LedgerInventory, f.b.OrderID, a.sku))
 	if err != nil {
 		return err
 	}
 	if !found || line.Status == outbox.StatusDiscarded {
 		return nil
 	}
-	if err := outbox.MindGapOf(f.outboxTx, f.b.OrderID); err != nil { // before the line is taken for unsent
+	if err := outbox.MindGapOf(f.tx.outboxTx, f.b.OrderID); err != nil { // before the line is taken for unsent
 		return err
 	}
-	left, err := f.mayHaveLeft(line.Key)
+	left, err := f.tx.mayHaveLeft(line.Key)
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func (f *follower) awaitLine(a *articleStock) error {
 		f.waits = true
 		return nil
 	}
-	if err := f.discard(line, whyCancelled); err != nil {
+	if err := f.tx.discard(line, whyCancelled); err != nil {
 		return err
 	}
 	return f.note(book.StockMove{For: book.ForUnsent, SKU: a.sku, More: a.Decided.Neg()})
@@ -184,14 +184,14 @@ func (f *follower) movesHere() (bool, error) {
 	if f.stock.at.lines || f.wasFollowedByHand() {
 		return false, nil
 	}
-	warehouse, err := f.Target(outbox.LedgerInventory)
+	warehouse, err := f.tx.Target(outbox.LedgerInventory)
 	if err != nil {
 		return false, err
 	}
 	if warehouse.Real() {
 		return true, nil
 	}
-	return f.keepsOwnStock()
+	return f.tx.keepsOwnStock()
 }
 
 // wasFollowedByHand reports whether the shop's last change is from before comanda followed any. The manual had a person correct
@@ -249,11 +249,11 @@ func (f *follower) putRetakenBack(a *articleStock) error {
 
 // leaveReleases marks releases done whose pieces the shop has put back, and has the order followed again.
 func (f *follower) leaveReleases(releases []outbox.Ticket) error {
-	if err := outbox.MindGapOf(f.outboxTx, f.b.OrderID); err != nil { // before any is taken for unsent
+	if err := outbox.MindGapOf(f.tx.outboxTx, f.b.OrderID); err != nil { // before any is taken for unsent
 		return err
 	}
 	for _, t := range releases {
-		left, err := f.mayHaveLeft(t.Key)
+		left, err := f.tx.mayHaveLeft(t.Key)
 		if err != nil {
 			return err
 		}
@@ -261,10 +261,10 @@ func (f *follower) leaveReleases(releases []outbox.Ticket) error {
 			f.waits = true
 			continue
 		}
-		if _, err := f.Remember(t.ID, outbox.LedgerRelease, ByShop); err != nil {
+		if _, err := f.tx.Remember(t.ID, outbox.LedgerRelease, ByShop); err != nil {
 			return err
 		}
-		f.touch(f.b.OrderID)
+		f.tx.touch(f.b.OrderID)
 	}
 	return nil
 }
@@ -272,7 +272,7 @@ func (f *follower) leaveReleases(releases []outbox.Ticket) error {
 // note adds a movement to the book.
 func (f *follower) note(m book.StockMove) error {
 	f.moves = append(f.moves, m)
-	return f.Remark(f.b.OrderID, m.Remark())
+	return f.tx.Remark(f.b.OrderID, m.Remark())
 }
 
 // move adds a movement with its ticket. Its key has one part more than that of a return's release, so the two never meet.
@@ -287,7 +287,7 @@ func (f *follower) move(m book.StockMove) error {
 	if comesBack {
 		t.EffectType, ledger, quantity = outbox.TicketInventoryRelease, outbox.LedgerRelease, m.More.Neg()
 	}
-	m.Key, err = outbox.ShopKey(f.outboxTx, t.EffectType, outbox.Key(ledger, f.b.OrderID, m.SKU, "shop", strconv.Itoa(len(f.moves)+1)))
+	m.Key, err = outbox.ShopKey(f.tx.outboxTx, t.EffectType, outbox.Key(ledger, f.b.OrderID, m.SKU, "shop", strconv.Itoa(len(f.moves)+1)))
 	if err != nil {
 		return err
 	}
@@ -297,16 +297,16 @@ func (f *follower) move(m book.StockMove) error {
 		return err
 	}
 	if !comesBack {
-		_, _, err := outbox.InsertShopTicket(f.outboxTx, t)
+		_, _, err := outbox.InsertShopTicket(f.tx.outboxTx, t)
 		return err
 	}
 	// If releases go to the order's shop, that has these pieces back already, and only comanda's own level lacks them.
-	return f.addRelease(t, wayBack{byRefund: m.For == book.ForChange && f.stock.at.releases})
+	return f.tx.addRelease(t, wayBack{byRefund: m.For == book.ForChange && f.stock.at.releases})
 }
 
 // refsOfLine are the vendor's ids of an article. Of one that was edited away, only the ticket that took it still has them.
 func (f *follower) refsOfLine(sku string) (map[string]string, error) {
-	sale, err := f.saleRefs(f.b.OrderID)
+	sale, err := f.tx.saleRefs(f.b.OrderID)
 	if err != nil {
 		return nil, err
 	}
@@ -320,7 +320,7 @@ func (f *follower) refsOfLine(sku string) (map[string]string, error) {
 			key = m.Key
 		}
 	}
-	line, _, err := outbox.ShopTicket(f.outboxTx, outbox.TicketInventorySync, key)
+	line, _, err := outbox.ShopTicket(f.tx.outboxTx, outbox.TicketInventorySync, key)
 	return ownRefs(line), err
 }
 

@@ -33,7 +33,7 @@ func Carried(tx *Tx, all []Goods) error {
 	if err != nil {
 		return err
 	}
-	c := carrying{Tx: tx, shelves: map[string]*shelf{}, unmatched: map[string]*UnmatchedLine{}}
+	c := carrying{tx: tx, shelves: map[string]*shelf{}, unmatched: map[string]*UnmatchedLine{}}
 	if err := c.learn(distinct, findings); err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (tx *Tx) findGoods(g Goods) (f goodsFinding, err error) {
 
 // carrying has one copy of each row that a set of tickets changes.
 type carrying struct {
-	*Tx
+	tx        *Tx
 	shelves   map[string]*shelf
 	unmatched map[string]*UnmatchedLine
 	learnt    map[ArticleID]*shelf // the ids that this set has taught, each without its SKU
@@ -102,7 +102,7 @@ type carrying struct {
 
 func (c *carrying) shelf(s shelf) *shelf {
 	if c.shelves[s.id] == nil {
-		c.sql.Uses("article " + s.SKU)
+		c.tx.sql.Uses("article " + s.SKU)
 		c.shelves[s.id] = &s
 	}
 	return c.shelves[s.id]
@@ -118,11 +118,11 @@ func (c *carrying) learn(distinct []Goods, findings []goodsFinding) error {
 			continue
 		}
 		c.learnt[id] = c.shelf(f.shelf)
-		if err := c.teach(l, f.shelf.id); err != nil {
+		if err := c.tx.teach(l, f.shelf.id); err != nil {
 			return err
 		}
 		for _, waiting := range f.waiting {
-			if _, err := c.closeLine(waiting, c.learnt[id]); err != nil {
+			if _, err := c.tx.closeLine(waiting, c.learnt[id]); err != nil {
 				return err
 			}
 		}
@@ -132,25 +132,25 @@ func (c *carrying) learn(distinct []Goods, findings []goodsFinding) error {
 
 func (c *carrying) carry(g Goods, f goodsFinding) error {
 	if f.found {
-		return c.move(c.shelf(f.shelf), g.Move, g.Key, g.Cause)
+		return c.tx.move(c.shelf(f.shelf), g.Move, g.Key, g.Cause)
 	}
 	learnt := c.learnt[ArticleID{VendorID: g.Line.VendorID, Source: g.Line.Source}]
 	isNoStock := f.unmatched != nil && f.unmatched.State == LineNoStock
 	if learnt != nil && !isNoStock {
-		return c.move(learnt, g.Move, g.Key, g.Cause)
+		return c.tx.move(learnt, g.Move, g.Key, g.Cause)
 	}
 	if !f.keepsStock {
 		return nil
 	}
 	id := g.Line.id()
 	if c.unmatched[id] == nil {
-		c.sql.Uses("line " + id)
+		c.tx.sql.Uses("line " + id)
 		c.unmatched[id] = f.unmatched
 	}
 	if c.unmatched[id] == nil {
 		c.unmatched[id] = &UnmatchedLine{ID: id, Source: g.Line.Source, SKU: g.Line.SKU, Vendor: g.Line.Vendor, VendorID: g.Line.ID, State: LineOpen}
 	}
-	return c.miss(c.unmatched[id], g)
+	return c.tx.miss(c.unmatched[id], g)
 }
 
 // move moves the stock of one ticket. A count that was made after its cause has included the goods, and is corrected.

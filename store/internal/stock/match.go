@@ -217,7 +217,7 @@ func (tx *Tx) matchAnew(open []UnmatchedLine) error {
 	if err != nil {
 		return err
 	}
-	c := carrying{Tx: tx, shelves: map[string]*shelf{}}
+	c := carrying{tx: tx, shelves: map[string]*shelf{}}
 	for i, f := range findings {
 		if !f.found {
 			continue

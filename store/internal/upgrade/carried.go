@@ -37,7 +37,7 @@ const (
 
 // writeCarried stores the rows. A movement may get another sequence number, and a remark that names it follows it.
 func (tx *transaction) writeCarried(c carried) error {
-	if err := shop.StoreReturns(tx.shopTx, c.returns); err != nil {
+	if err := shop.StoreReturns(tx.shop, c.returns); err != nil {
 		return err
 	}
 	var ofMovements, ofRemarks []*int64
@@ -63,11 +63,11 @@ func (tx *transaction) writeCarried(c carried) error {
 		*refund = *seq
 	}
 	for _, r := range c.remarks {
-		if err := shop.StoreRemark(tx.shopTx, r.OrderID, r.Row); err != nil {
+		if err := shop.StoreRemark(tx.shop, r.OrderID, r.Row); err != nil {
 			return err
 		}
 	}
-	return shop.StoreMovements(tx.shopTx, c.movements)
+	return shop.StoreMovements(tx.shop, c.movements)
 }
 
 // nearSeqs is how many neighbours of a taken sequence number are tried.

@@ -37,7 +37,7 @@ func CompareReadings(ctx context.Context, db *shop.DB, take func([]ChangedSums))
 
 func (tx *transaction) changedReadings(orderIDs []string) (all []ChangedSums, err error) {
 	for _, id := range orderIDs {
-		b, err := shop.ReadOlderBook(tx.shopTx, id) // a check changes no schema on a server
+		b, err := shop.ReadOlderBook(tx.shop, id) // a check changes no schema on a server
 		if shop.NoBook(err) {
 			continue
 		}
@@ -62,13 +62,13 @@ func (tx *transaction) changedReadings(orderIDs []string) (all []ChangedSums, er
 func keptStatement(f book.Facts) book.Statement { return book.State(oldbook.With(f, oldbook.Keep(f))) }
 
 func (tx *transaction) changeOf(b *shop.OrderBook, old book.Statement) (ChangedSums, error) {
-	after, err := shop.GivenBackOf(tx.shopTx, b)
+	after, err := shop.GivenBackOf(tx.shop, b)
 	if err != nil {
 		return ChangedSums{}, err
 	}
 	was := *b // GivenBackOf needs a statement's methods, and asks them nothing that a reading decides
 	was.Outside, was.Reduced, was.Returns, was.Left, was.InDoubt = old.Outside, old.Reduced, old.Returns, old.Left, old.InDoubt
-	before, err := shop.GivenBackOf(tx.shopTx, &was)
+	before, err := shop.GivenBackOf(tx.shop, &was)
 	if err != nil {
 		return ChangedSums{}, err
 	}

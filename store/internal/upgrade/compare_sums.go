@@ -129,7 +129,7 @@ func (tx *transaction) sumsOf(orderID string) (c ChangedSums, err error) {
 		knownAtShop = money.Max(knownAtShop, amount)
 	}
 	facts := o.facts()
-	g, err := shop.GivenBackOf(tx.shopTx, &shop.OrderBook{Statement: keptStatement(facts), Rows: facts})
+	g, err := shop.GivenBackOf(tx.shop, &shop.OrderBook{Statement: keptStatement(facts), Rows: facts})
 	if err != nil {
 		return c, err
 	}

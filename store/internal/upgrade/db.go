@@ -8,17 +8,14 @@ import (
 	"comanda/store/internal/shop"
 )
 
-type (
-	outboxTx = outbox.Tx
-	shopTx   = shop.Tx
-)
+type outboxTx = outbox.Tx
 
 // transaction is this layer's side of one transaction.
 type transaction struct {
 	*outboxTx
-	*shopTx
-	sql *engine.Tx
-	db  *shop.DB
+	shop *shop.Tx
+	sql  *engine.Tx
+	db   *shop.DB
 }
 
 func update(ctx context.Context, db *shop.DB, fn func(*transaction) error) error {
@@ -31,6 +28,6 @@ func view(ctx context.Context, db *shop.DB, fn func(*transaction) error) error {
 
 func inLayer(db *shop.DB, fn func(*transaction) error) func(*outbox.Tx) error {
 	return func(tx *outbox.Tx) error {
-		return fn(&transaction{outboxTx: tx, shopTx: shop.In(tx), sql: outbox.SQL(tx), db: db})
+		return fn(&transaction{outboxTx: tx, shop: shop.In(tx), sql: outbox.SQL(tx), db: db})
 	}
 }

@@ -76,7 +76,7 @@ func (tx *transaction) carryPayments(s orderSlice) error {
 	var rows carried
 	for _, n := range all {
 		if n.vendorOrder != "" {
-			if err := tx.NameVendorOrder(n.orderID, n.vendorOrder); err != nil {
+			if err := tx.shop.NameVendorOrder(n.orderID, n.vendorOrder); err != nil {
 				return err
 			}
 		}

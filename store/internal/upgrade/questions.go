@@ -46,7 +46,7 @@ func (tx *transaction) mayHaveAnswers(s orderSlice) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := tx.Statements(ids)
+	all, err := tx.shop.Statements(ids)
 	if shop.NoBook(err) { // one order is unreadable, so each is tried alone
 		return ids, nil
 	}
@@ -93,12 +93,12 @@ func (tx *transaction) carryAnswers(orderID string) error {
 	if err := tx.writeCarried(rows); err != nil {
 		return err
 	}
-	b, err = shop.ReadBook(tx.shopTx, orderID)
+	b, err = shop.ReadBook(tx.shop, orderID)
 	if err != nil {
 		return err
 	}
 	if len(b.Questions) == 0 {
 		return nil
 	}
-	return shop.IndexBook(tx.shopTx, b)
+	return shop.IndexBook(tx.shop, b)
 }

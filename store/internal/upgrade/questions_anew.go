@@ -34,15 +34,15 @@ func (tx *transaction) askAnew(after string) (string, error) {
 }
 
 func (tx *transaction) askOrderAnew(orderID string) error {
-	b, err := shop.ReadBook(tx.shopTx, orderID)
+	b, err := shop.ReadBook(tx.shop, orderID)
 	if err != nil {
 		return err
 	}
 	if b.NeverPaid() {
-		b, err = shop.GateWaiting(tx.shopTx, orderID)
+		b, err = shop.GateWaiting(tx.shop, orderID)
 		if err != nil {
 			return err
 		}
 	}
-	return shop.IndexBook(tx.shopTx, b)
+	return shop.IndexBook(tx.shop, b)
 }

@@ -65,24 +65,24 @@ func (tx *transaction) carryReading(orderID string) error {
 	case !waits:
 		b, err = tx.closeNewQuestions(b)
 	case b.Rows.Order.Standing != book.Undecided:
-		b, err = shop.GateWaiting(tx.shopTx, orderID)
+		b, err = shop.GateWaiting(tx.shop, orderID)
 	}
 	if err != nil {
 		return err
 	}
-	return shop.IndexBook(tx.shopTx, b)
+	return shop.IndexBook(tx.shop, b)
 }
 
 // readKeepingSums is ReadBook, after it has stored the old joins that the order needs to keep its sums.
 func (tx *transaction) readKeepingSums(orderID string) (*shop.OrderBook, error) {
-	b, err := shop.ReadBook(tx.shopTx, orderID)
+	b, err := shop.ReadBook(tx.shop, orderID)
 	if err != nil {
 		return nil, err
 	}
 	if len(oldbook.Keep(b.Rows)) == 0 {
 		return b, nil
 	}
-	b, err = shop.OpenBook(tx.shopTx, orderID) // a remark can name only a stored row
+	b, err = shop.OpenBook(tx.shop, orderID) // a remark can name only a stored row
 	if err != nil {
 		return nil, err
 	}
@@ -103,11 +103,11 @@ func (tx *transaction) addCarried(b *shop.OrderBook, remarks []book.Remark) (*sh
 	}
 	for _, r := range remarks {
 		r.Carried = true
-		if err := shop.StoreRemark(tx.shopTx, b.OrderID, r); err != nil {
+		if err := shop.StoreRemark(tx.shop, b.OrderID, r); err != nil {
 			return nil, err
 		}
 	}
-	return shop.ReadBook(tx.shopTx, b.OrderID)
+	return shop.ReadBook(tx.shop, b.OrderID)
 }
 
 // closeNewQuestions holds the rule that an upgrade asks nothing new about a finished order, unless it is certain that too

@@ -40,7 +40,7 @@ func (tx *transaction) carryRechecks(after string) (upTo string, err error) {
 
 // carryOutline gives a book to an order that had ended when it first arrived. Of its ids only the payment's was kept.
 func (tx *transaction) carryOutline(orderID string) error {
-	sale, known, err := tx.Sale(orderID)
+	sale, known, err := tx.shop.Sale(orderID)
 	if err != nil {
 		return err
 	}
@@ -51,17 +51,17 @@ func (tx *transaction) carryOutline(orderID string) error {
 	if sale.PaymentID != nil {
 		refs["payment"] = *sale.PaymentID
 	}
-	return tx.OutlineSale(orderID, nil, "", refs)
+	return tx.shop.OutlineSale(orderID, nil, "", refs)
 }
 
 // carryRound begins an order's round at the age that its newest refund has.
 func (tx *transaction) carryRound(orderID string) error {
-	b, err := shop.ReadBook(tx.shopTx, orderID)
+	b, err := shop.ReadBook(tx.shop, orderID)
 	if shop.NoBook(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return shop.BeginRechecksLate(tx.shopTx, b, canFailFor)
+	return shop.BeginRechecksLate(tx.shop, b, canFailFor)
 }

@@ -107,7 +107,7 @@ func (tx *transaction) carryDeliveries(after string) (string, error) {
 }
 
 func (tx *transaction) carryNews(c *carried, m book.Movement) error {
-	if err := shop.PlaceMovement(tx.shopTx, &m); err != nil {
+	if err := shop.PlaceMovement(tx.shop, &m); err != nil {
 		return err
 	}
 	if m.OrderID != "" || m.Payment != "" { // any other stays news, for a ticket that may yet get its id
@@ -117,7 +117,7 @@ func (tx *transaction) carryNews(c *carried, m book.Movement) error {
 }
 
 func (tx *transaction) carryGone(c *carried, d shop.Delivery) error {
-	payment, err := shop.PaymentOf(tx.shopTx, d.OrderID)
+	payment, err := shop.PaymentOf(tx.shop, d.OrderID)
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ func (tx *transaction) reviseWarnings(after string) (string, error) {
 }
 
 func (tx *transaction) reviseWarningsOf(orderID string) error {
-	b, err := shop.ReadBook(tx.shopTx, orderID)
+	b, err := shop.ReadBook(tx.shop, orderID)
 	if err != nil {
 		return err
 	}
@@ -52,5 +52,5 @@ func (tx *transaction) reviseWarningsOf(orderID string) error {
 	if err != nil {
 		return err
 	}
-	return shop.IndexBook(tx.shopTx, b)
+	return shop.IndexBook(tx.shop, b)
 }

@@ -37,7 +37,7 @@ const (
 func (tx *Tx) Customers(q CustomerQuery) (_ []shop.Customer, err error) {
 	var after shop.Customer
 	if q.After != "" {
-		if after, _, err = tx.Customer(q.After); err != nil {
+		if after, _, err = tx.shop.Customer(q.After); err != nil {
 			return nil, err
 		}
 	}

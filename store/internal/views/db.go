@@ -8,11 +8,10 @@ import (
 	"comanda/store/internal/shop"
 )
 
-// Lower layers are embedded under unexported names, which package store does not hand on.
+// The outbox is embedded under an unexported name, which package store does not hand on.
 type (
 	outboxDB = outbox.DB
 	outboxTx = outbox.Tx
-	shopTx   = shop.Tx
 )
 
 // DB is this layer's side of one open database.
@@ -39,8 +38,8 @@ func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
 // Tx is this layer's side of one transaction.
 type Tx struct {
 	*outboxTx
-	*shopTx
-	sql *engine.Tx
+	shop *shop.Tx
+	sql  *engine.Tx
 
 	// These are kept in a transaction that only reads.
 	backlog      func() (unindexed, error)
@@ -49,5 +48,5 @@ type Tx struct {
 
 // In returns this layer's side of a transaction.
 func In(tx *outbox.Tx) *Tx {
-	return &Tx{outboxTx: tx, shopTx: shop.In(tx), sql: outbox.SQL(tx)}
+	return &Tx{outboxTx: tx, shop: shop.In(tx), sql: outbox.SQL(tx)}
 }

@@ -31,7 +31,7 @@ func DeriveRows(tx *Tx) error {
 			return err
 		}
 	}
-	if err := shop.DeriveQuestions(tx.shopTx); err != nil {
+	if err := shop.DeriveQuestions(tx.shop); err != nil {
 		return err
 	}
 	return tx.DropIndex() // a dump numbers the orders anew

@@ -59,7 +59,7 @@ func (tx *Tx) findOrder(id string) (Hit, bool, error) {
 }
 
 func (tx *Tx) findNumber(number string) (Hit, bool, error) {
-	ids, err := tx.OrdersNumbered(number)
+	ids, err := tx.shop.OrdersNumbered(number)
 	if len(ids) != 1 {
 		return Hit{}, false, err
 	}
@@ -72,7 +72,7 @@ func (tx *Tx) OrderCalled(text string) (string, error) {
 	if _, found, err := tx.findOrder(text); found || err != nil || text == "" {
 		return text, err
 	}
-	ids, err := tx.OrdersNumbered(text)
+	ids, err := tx.shop.OrdersNumbered(text)
 	switch {
 	case len(ids) == 0:
 		return text, err

@@ -12,7 +12,6 @@ var layer = shoptest.OnShop(On)
 
 // The shared fixtures, for this package's Tx.
 var (
-	accept    = shoptest.Accept[*Tx]
 	claim     = outboxtest.Claim
 	idsOf     = outboxtest.IDs
 	mustExec  = filetest.Exec
@@ -23,6 +22,8 @@ var (
 	settleAll = outboxtest.SettleAll[*Tx]
 	update    = outboxtest.Update[*Tx]
 )
+
+func accept(tx *Tx, id string) error { return shoptest.Accept(tx.shop, id) }
 
 // view reads one thing in a transaction of its own.
 func view[T any](t testing.TB, db *DB, fn func(*Tx) (T, error)) T {

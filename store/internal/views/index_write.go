@@ -72,7 +72,7 @@ func (tx *Tx) writeIndex(cursor int64, numbers []int64, orders []OrderSummary, h
 		func() error { return tx.addBits(sqlAddTerms, terms) },
 		func() error { return tx.sql.Do(sqlMarkDue, list) }, // no row without a centre
 		func() error { return tx.sql.Do(sqlMarkSalesDue, list) },
-		func() error { return shop.AddTotals(tx.shopTx, totals) })
+		func() error { return shop.AddTotals(tx.shop, totals) })
 }
 
 // unindex takes orders out of the totals, and returns the removal of their rows that can change. Of the terms that is the

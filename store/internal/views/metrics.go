@@ -91,7 +91,7 @@ func (db *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, err er
 func (tx *Tx) metrics(targets []string) (d Metrics, err error) {
 	var behind time.Duration
 	var relays []outbox.Relay
-	err = tx.Together(engine.Into(&behind, tx.ClockBehind), engine.Into(&d.Paused, tx.Paused), engine.Into(&relays, tx.Relays),
+	err = tx.Together(engine.Into(&behind, tx.shop.ClockBehind), engine.Into(&d.Paused, tx.Paused), engine.Into(&relays, tx.Relays),
 		engine.Into(&d.OldestPending, tx.oldestOfTypes), engine.Into(&d.CatchUpLeft, tx.catchUpLeft),
 		func() (err error) { d.Targets, err = tx.AllTargets(targets); return err },
 		func() error { return tx.depths(&d) },

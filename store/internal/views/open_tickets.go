@@ -121,7 +121,7 @@ func (tx *Tx) markStopped(all []OpenTicket) error {
 		orders[i] = t.AggregateID
 	}
 	slices.Sort(orders)
-	statements, err := tx.Statements(slices.Compact(orders))
+	statements, err := tx.shop.Statements(slices.Compact(orders))
 	if err != nil && !shop.NoBook(err) { // an unreadable order must not hide the list
 		return err
 	}

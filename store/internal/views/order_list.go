@@ -216,10 +216,10 @@ func (l *listing) rowsOf(orders []OrderSummary) ([]OrderRow, error) {
 	var names map[string]shop.OrderName
 	var customers []shop.Customer
 	err := l.tx.Together(
-		func() (err error) { names, err = l.tx.OrderNames(ids...); return err },
+		func() (err error) { names, err = l.tx.shop.OrderNames(ids...); return err },
 		func() (err error) {
 			customers, err = engine.Map(l.tx.sql, orders, func(s OrderSummary) (c shop.Customer, err error) {
-				c, _, err = l.tx.Customer(s.CustomerID)
+				c, _, err = l.tx.shop.Customer(s.CustomerID)
 				return c, err
 			})
 			return err

@@ -101,11 +101,11 @@ func (tx *Tx) OrdersOnStatement(receipts, payments, orders []string) (all []Name
 	if err != nil || len(ids) == 0 {
 		return nil, err
 	}
-	names, err := tx.OrderNames(ids...)
+	names, err := tx.shop.OrderNames(ids...)
 	for _, id := range ids {
 		var out outbox.Outgoing
 		_, noRefs := tx.sql.Find(sqlRefsOfOrder, []any{id}, &out.SaleRefs)
-		s, unstated := tx.Statement(id)
+		s, unstated := tx.shop.Statement(id)
 		if errors.Is(unstated, outbox.ErrNotFound) { // a ticket without an order
 			unstated = nil
 		}
@@ -127,12 +127,12 @@ func (tx *Tx) idsOnStatement(receipts, payments, orders []string) (ids []string,
 		}
 	}
 	for _, id := range payments {
-		if ids, err = tx.OrdersPaidBy(id); len(ids) > 0 || err != nil {
+		if ids, err = tx.shop.OrdersPaidBy(id); len(ids) > 0 || err != nil {
 			return ids, err
 		}
 	}
 	for _, id := range orders {
-		numbered, unread := tx.OrdersNumbered(id)
+		numbered, unread := tx.shop.OrdersNumbered(id)
 		ids, err = engine.Collect(tx.sql, sqlOrdersByID, []any{id}, engine.ScanText)
 		if ids = slices.Concat(ids, numbered); len(ids) > 0 || cmp.Or(err, unread) != nil {
 			return distinct(ids), cmp.Or(err, unread)

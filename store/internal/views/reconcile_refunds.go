@@ -31,7 +31,7 @@ func (tx *Tx) RefundsOf(orderID string) ([]Refund, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := tx.Statement(orderID)
+	s, err := tx.shop.Statement(orderID)
 	if err == nil {
 		all = statedRefunds(s, all)
 	} else if !errors.Is(err, outbox.ErrNotFound) {
@@ -44,8 +44,8 @@ func (tx *Tx) RefundsOf(orderID string) ([]Refund, error) {
 	if err != nil {
 		return nil, err
 	}
-	customer, _, err := tx.Customer(o.CustomerID)
-	names, unnamed := tx.OrderNames(orderID)
+	customer, _, err := tx.shop.Customer(o.CustomerID)
+	names, unnamed := tx.shop.OrderNames(orderID)
 	err = cmp.Or(err, unnamed)
 	for i := range all {
 		r := &all[i]
@@ -160,7 +160,7 @@ func (tx *Tx) readRefundIDs(r *Refund) error {
 	payments := distinct(append(r.Payments, r.Refs["payment"], r.Refs["charge"], r.Refs["intent"]))
 	r.Payments = nil
 	for _, payment := range payments {
-		names, err := tx.PaymentNames(payment)
+		names, err := tx.shop.PaymentNames(payment)
 		if err != nil {
 			return err
 		}

@@ -172,7 +172,7 @@ func (s *salesSet) addOrders(tx *Tx, numbers []int64) error {
 	if err != nil {
 		return err
 	}
-	goods, err := shop.GoodsOfOrders(tx.shopTx, orders, daySums)
+	goods, err := shop.GoodsOfOrders(tx.shop, orders, daySums)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (tx *Tx) correctedReports(numbers []int64) (all []CorrectedReport, err erro
 	if err != nil {
 		return nil, err
 	}
-	before, after, err := shop.CompareGoods(tx.shopTx, orders, daySums)
+	before, after, err := shop.CompareGoods(tx.shop, orders, daySums)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (tx *Tx) correctedReports(numbers []int64) (all []CorrectedReport, err erro
 		if c.Before == c.After {
 			continue
 		}
-		c.GivenBack, err = shop.ReleasedGivenBack(tx.shopTx, o.OrderID)
+		c.GivenBack, err = shop.ReleasedGivenBack(tx.shop, o.OrderID)
 		if err != nil {
 			return nil, err
 		}

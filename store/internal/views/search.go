@@ -162,7 +162,7 @@ func (s search) why(o OrderSummary) (matches []Match) {
 
 // heldSummaries presents the newest sales that wait for a person as orders.
 func (tx *Tx) heldSummaries() (all []OrderSummary, err error) {
-	sales, err := tx.HeldSales("", 0, mostHeldRead)
+	sales, err := tx.shop.HeldSales("", 0, mostHeldRead)
 	for _, sale := range sales {
 		var told struct {
 			shop.Order

@@ -24,7 +24,7 @@ func TestNamesAreFoundInTheIndex(t *testing.T) {
 	t.Parallel()
 	db := openNew(t)
 	for id, name := range map[string]string{"1": "Ana Ruiz-Paz", "2": "Mariana Sol", "3": "Bodega 007"} {
-		update(t, db, func(tx *Tx) error { return tx.NameCustomer(id, name, "test") })
+		update(t, db, func(tx *Tx) error { return tx.shop.NameCustomer(id, name, "test") })
 	}
 	for range 2 {
 		fits := view(t, db, func(tx *Tx) (map[string][]string, error) { return tx.namesWith([]string{"ana", "ruiz/p", "So", "7"}) })

@@ -99,7 +99,7 @@ func (tx *Tx) story(orderID string, brief bool) (Story, error) {
 		return s, err
 	}
 	if b != nil && s.Order != nil && (s.Order.Compensating || slices.ContainsFunc(b.Rows.Returns, shop.IsPart)) {
-		back, err := shop.GivenBackOf(tx.shopTx, b)
+		back, err := shop.GivenBackOf(tx.shop, b)
 		s.Back = &back
 		if err != nil {
 			return s, err
@@ -138,12 +138,12 @@ func (tx *Tx) storyRows(s *Story, orderID string, brief bool) error {
 		engine.CollectInto(&s.Refused, tx.sql, shop.SQLOrderRefused, args, shop.ScanRefused),
 		engine.Into(&usesTill, journal.In(tx.outboxTx).UsesTill),
 		func() (err error) { s.Runs, err = tx.runsOf(orderID, brief); return err },
-		func() (err error) { s.Told, err = tx.OrderDeliveries(orderID); return err },
-		func() (err error) { s.Copies, err = shop.CopiesOf(tx.shopTx, orderID); return err },
-		func() (err error) { s.Pruned, err = shop.PrunedOf(tx.shopTx, orderID); return err },
+		func() (err error) { s.Told, err = tx.shop.OrderDeliveries(orderID); return err },
+		func() (err error) { s.Copies, err = shop.CopiesOf(tx.shop, orderID); return err },
+		func() (err error) { s.Pruned, err = shop.PrunedOf(tx.shop, orderID); return err },
 		func() (err error) { s.Acts, err = outbox.ActsOnOrder(tx.outboxTx, orderID); return err },
 		func() error {
-			sale, found, err := tx.Sale(orderID)
+			sale, found, err := tx.shop.Sale(orderID)
 			if found {
 				s.Sale = &sale
 			}
@@ -182,14 +182,14 @@ func (tx *Tx) wholeRows(s *Story, orderID string) error {
 
 // moneyStory adds the statement, and returns the order's book, or nil.
 func (tx *Tx) moneyStory(s *Story, orderID string) (*shop.OrderBook, error) {
-	b, err := shop.ReadBook(tx.shopTx, orderID)
+	b, err := shop.ReadBook(tx.shop, orderID)
 	if shop.NoBook(err) { // the story of an unreadable order is the way to mend it
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
 	s.Money = &b.Statement
-	s.AwaitsRefund, err = shop.AwaitsRefund(tx.shopTx, b)
+	s.AwaitsRefund, err = shop.AwaitsRefund(tx.shop, b)
 	return b, err
 }
 

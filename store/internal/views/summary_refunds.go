@@ -21,11 +21,11 @@ func (tx *Tx) addStatements(orders []OrderSummary) error {
 			ids = append(ids, s.OrderID)
 		}
 	}
-	all, err := tx.Statements(ids)
+	all, err := tx.shop.Statements(ids)
 	if shop.NoBook(err) { // one unreadable order must not hide the others
 		all, err = map[string]book.Statement{}, nil
 		for _, id := range ids {
-			one, err := tx.Statements([]string{id})
+			one, err := tx.shop.Statements([]string{id})
 			if err != nil && !shop.NoBook(err) {
 				return err
 			}

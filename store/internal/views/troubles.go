@@ -86,15 +86,15 @@ func (tx *Tx) runTroubles() (trouble.List, error) {
 }
 
 func (tx *Tx) asideTroubles() (trouble.List, error) {
-	aside, err := tx.AsideCount()
+	aside, err := tx.shop.AsideCount()
 	return counted(trouble.DeliveriesAside, aside), err
 }
 
 func (tx *Tx) refusedTroubles() (trouble.List, error) {
 	var refused int64
 	var tooLarge trouble.List
-	err := tx.Together(engine.Into(&refused, tx.RefusedCount),
-		func() (err error) { tooLarge, err = shop.BodiesTooLarge(tx.shopTx); return err })
+	err := tx.Together(engine.Into(&refused, tx.shop.RefusedCount),
+		func() (err error) { tooLarge, err = shop.BodiesTooLarge(tx.shop); return err })
 	return counted(trouble.OrdersRefused, refused, "TooLarge", tooLarge), err
 }
 
@@ -103,7 +103,7 @@ func (tx *Tx) refusedTroubles() (trouble.List, error) {
 func (tx *Tx) noticeTroubles() (trouble.List, error) {
 	var notices int64
 	var topics map[book.Topic]int64
-	if err := tx.Together(engine.Into(&notices, tx.NoticeCount), engine.Into(&topics, tx.QuestionCounts)); err != nil {
+	if err := tx.Together(engine.Into(&notices, tx.shop.NoticeCount), engine.Into(&topics, tx.shop.QuestionCounts)); err != nil {
 		return nil, err
 	}
 	var asked int64
@@ -119,7 +119,7 @@ func (tx *Tx) noticeTroubles() (trouble.List, error) {
 }
 
 func (tx *Tx) differingTroubles() (trouble.List, error) {
-	differing, err := tx.DifferingCount()
+	differing, err := tx.shop.DifferingCount()
 	return counted(trouble.EventsDiffer, differing), err
 }
 
@@ -148,7 +148,7 @@ func (tx *Tx) pauseTroubles() (trouble.List, error) {
 var quietCauses = []string{"trial", "before go-live"}
 
 func (tx *Tx) heldTroubles() (trouble.List, error) {
-	held, err := tx.HeldCauses()
+	held, err := tx.shop.HeldCauses()
 	var urgent int64
 	for _, h := range held {
 		if !slices.Contains(quietCauses, h.Cause) {

@@ -35,7 +35,7 @@ func (tx *Tx) Twins(orderID string) ([]shop.Order, error) {
 	if err != nil {
 		return nil, err
 	}
-	return twins, shop.NameOrders(tx.shopTx, twins)
+	return twins, shop.NameOrders(tx.shop, twins)
 }
 
 func (tx *Tx) twinsOf(s OrderSummary, farthest int64, most int) (twins []shop.Order, err error) {
