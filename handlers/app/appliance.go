@@ -13,6 +13,7 @@ import (
 
 	"comanda/effects"
 	"comanda/handlers/internal/apiversion"
+	"comanda/handlers/internal/apiversion/noticelog"
 	"comanda/handlers/internal/build"
 	"comanda/handlers/internal/recovery"
 	"comanda/handlers/internal/uses"
@@ -167,7 +168,7 @@ func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (er
 	if err := a.refuseLoss(ctx); err != nil {
 		return err
 	}
-	v := build.Read()
+	v := build.Read(store.EngineVersion)
 	a.metrics = metrics.New(metrics.Options{Targets: a.effects.TargetOf(), Names: a.targets, // first, to count the commits of opening
 		Build: map[string]string{"version": v.Version, "commit": v.Commit, "go": v.Go, "sqlite": v.SQLite}})
 	disk := a.env.Disk
@@ -227,7 +228,7 @@ func (a *Appliance) buildRelay(ctx context.Context, schedule cron.Schedule, remo
 	})
 	a.opened(a.depart)
 	a.watchdog = &upkeep.Watchdog{DB: a.db, Rail: upkeep.NewRail(a.db, a.log), Log: a.log, Others: a.troubles}
-	a.versions.DB = a.db
+	a.versions.Save = noticelog.Saver(a.db)
 	if a.server == nil || !a.server.config.NoRelay {
 		a.loop = relay.NewLoop(a.runner, schedule)
 		a.watchdog.Loop = a.loop

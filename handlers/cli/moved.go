@@ -150,7 +150,7 @@ func ServiceLine(ctx context.Context, db *store.DB, wrong []string) string {
 type Version = build.Version
 
 // ReadVersion reads this program's build information.
-func ReadVersion() Version { return build.Read() }
+func ReadVersion() Version { return build.Read(store.EngineVersion) }
 
 // Built is when the commit was made that this program was built from; the zero time where that is not known.
 func Built() time.Time { return build.Time() }

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/store"
 	"comanda/store/wake"
 )
 
@@ -100,7 +99,7 @@ func (w *Watcher) Why() string {
 
 // WarnIfOpen warns of a private file that others can read. It does not refuse, since containers often mount secrets so.
 func (w *Watcher) WarnIfOpen(log *slog.Logger) {
-	mode, fix, err := store.FileExposure(w.Private)
+	mode, fix, err := exposure(w.Private)
 	if err != nil {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/internal/apiversion"
+	"comanda/handlers/internal/apiversion/noticelog"
 	"comanda/store"
 )
 
@@ -25,11 +26,11 @@ func APIVersions(ctx context.Context, file *config.File, path string, disk store
 		versions = append(versions, t.Config.Version(t.Name))
 	}
 	judge := func(tx *store.Tx) (err error) {
-		all, err = apiversion.Reports(tx, versions, now)
+		all, err = apiversion.Reports(noticelog.Reader(tx), versions, now)
 		return err
 	}
 	if path == "" || !peek(ctx, path, disk, judge) {
-		_ = judge(nil) // only the database can fail
+		all, _ = apiversion.Reports(nil, versions, now) // only the database can fail
 	}
 	return all
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"comanda/handlers/secret"
-	"comanda/store"
 	"comanda/store/testrun"
 )
 
@@ -34,7 +33,7 @@ func TestReread(t *testing.T) {
 			t.Fatal(err)
 		}
 		if text != "" {
-			file, err := store.CreatePrivate(path)
+			file, err := createPrivate(path)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -13,7 +13,6 @@ import (
 
 	"comanda/handlers/order"
 	"comanda/schema/trouble"
-	"comanda/store"
 )
 
 // Heard is given a request and the headers of its answer.
@@ -32,13 +31,22 @@ var clauses = map[string]struct {
 	argument string
 }{replaced: {trouble.APIReplaced, "Served"}, sunset: {trouble.APISunset, "Day"}, deprecated: {trouble.APIDeprecated, "Why"}}
 
-// noticeIn is the clause that a line of the operator log has kept. An older release kept only its sentence.
-func noticeIn(line store.OperatorAct, kind string) trouble.Trouble {
-	named := line.Args.Get("named")
-	if named == "" {
-		return trouble.Quote(trouble.Notice, "", line.Detail)
+// Notice is what a vendor has said about a version, as it is stored. Package noticelog stores it, so that the packages which
+// only read settings link no database.
+type Notice struct {
+	Of       string // as in Version
+	Version  string
+	Kind     string
+	Named    string // the version, day or reason that the vendor has named; "" if an older release stored the notice
+	Sentence string
+	At       time.Time // set when it is read back
+}
+
+func (n Notice) clause() trouble.Trouble {
+	if n.Named == "" {
+		return trouble.Quote(trouble.Notice, "", n.Sentence)
 	}
-	return trouble.New(clauses[kind].code, "", clauses[kind].argument, named)
+	return trouble.New(clauses[n.Kind].code, "", clauses[n.Kind].argument, n.Named)
 }
 
 // notices reads an answer's headers: Shopify's own, Sunset (RFC 8594) and Deprecation (RFC 9745). It gives a clause for
@@ -74,19 +82,11 @@ const (
 	noteLasts = 30 * 24 * time.Hour
 )
 
-// action names a kind of notice in the operator log. It has the version, so that moving on ends the notice.
-func (v Version) action(kind string) string {
-	return strings.Join(strings.Fields("api version "+v.Name()+" "+kind), " ")
-}
-
-// codeOf is the code of a kind of notice in the operator log. Its arguments are the version, and what the vendor has named.
-func codeOf(kind string) store.ActCode { return store.ActCode("api." + kind) }
-
-// Watch keeps the vendors' notices in the operator log, where the doctor finds them. DB must be set before the first request.
+// Watch collects the vendors' notices, and saves them for the doctor. Save must be set before the first request.
 type Watch struct {
-	DB  *store.DB
-	Log *slog.Logger
-	Now func() time.Time
+	Save func(context.Context, Notice) error
+	Log  *slog.Logger
+	Now  func() time.Time
 
 	mu      sync.Mutex
 	watched []watched
@@ -141,9 +141,8 @@ func (w *Watch) keep(ctx context.Context, v Version, kind string, notice trouble
 	says := notice.String()
 	named := fmt.Sprint(notice.Args[clauses[kind].argument])
 	w.Log.Warn("a vendor gives notice about its API", "of", v.Of, "version", v.Name(), "says", says)
-	line := store.OperatorAct{Who: "comanda", Code: codeOf(kind), Action: v.action(kind), Subject: v.Of, Detail: says,
-		Args: store.Says("api_notice", "version", v.Name(), "kind", kind, "named", named)}
-	if err := w.DB.Update(ctx, func(tx *store.Tx) error { return tx.LogAct(line) }); err != nil {
+	err := w.Save(ctx, Notice{Of: v.Of, Version: v.Name(), Kind: kind, Named: named, Sentence: says})
+	if err != nil {
 		w.Log.Warn("the notice could not be kept for the doctor", "error", err)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"comanda/schema/trouble"
-	"comanda/store"
 )
 
 // warnBefore is a quarter, in which Shopify releases one more version.
@@ -33,12 +32,15 @@ func (r Report) Sentence() string {
 	return trouble.New(trouble.APIVersion, r.Of, "Version", r.Version, "Advice", r.Warning).String()
 }
 
-// Reports judges the versions that have a name, an end or a notice. Without tx it goes by the settings alone.
-func Reports(tx *store.Tx, versions []Version, now time.Time) (all []Report, err error) {
+// ReadNotices returns the stored notices of one kind about a source or a target, oldest first.
+type ReadNotices func(of, kind string) ([]Notice, error)
+
+// Reports judges the versions that have a name, an end or a notice. If read is nil, it goes by the settings alone.
+func Reports(read ReadNotices, versions []Version, now time.Time) (all []Report, err error) {
 	for _, v := range versions {
 		var heard trouble.List
-		if tx != nil {
-			if heard, err = v.heard(tx, now); err != nil {
+		if read != nil {
+			if heard, err = v.heard(read, now); err != nil {
 				return nil, err
 			}
 		}
@@ -50,15 +52,19 @@ func Reports(tx *store.Tx, versions []Version, now time.Time) (all []Report, err
 }
 
 // heard is the newest notice of each kind that still counts.
-func (v Version) heard(tx *store.Tx, now time.Time) (all trouble.List, err error) {
+func (v Version) heard(read ReadNotices, now time.Time) (all trouble.List, err error) {
 	for _, kind := range []string{replaced, sunset, deprecated} {
-		acts, err := tx.ActsOf(v.Of, codeOf(kind))
+		stored, err := read(v.Of, kind)
 		if err != nil {
 			return nil, err
 		}
-		acts = slices.DeleteFunc(acts, func(a store.OperatorAct) bool { return a.Args.Get("version") != v.Name() })
-		if n := len(acts); n > 0 && now.Sub(time.UnixMilli(acts[n-1].At)) < noteLasts {
-			all = append(all, noticeIn(acts[n-1], kind))
+		stored = slices.DeleteFunc(stored, func(n Notice) bool { return n.Version != v.Name() }) // moving on ends a notice
+		if len(stored) == 0 {
+			continue
+		}
+		newest := stored[len(stored)-1]
+		if now.Sub(newest.At) < noteLasts {
+			all = append(all, newest.clause())
 		}
 	}
 	return all, nil

@@ -5,8 +5,6 @@ import (
 	"runtime"
 	"runtime/debug"
 	"time"
-
-	"comanda/store"
 )
 
 // unknownCommit is the commit of a build without version control.
@@ -20,9 +18,10 @@ type Version struct {
 	SQLite  string `json:"sqlite"`
 }
 
-// Read reads this program's build information.
-func Read() Version {
-	v := Version{Version: "dev", Commit: unknownCommit, Go: runtime.Version(), SQLite: store.EngineVersion}
+// Read reads this program's build information. sqlite is store.EngineVersion, which the caller passes so that this package
+// links no database.
+func Read(sqlite string) Version {
+	v := Version{Version: "dev", Commit: unknownCommit, Go: runtime.Version(), SQLite: sqlite}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return v

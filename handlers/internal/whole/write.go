@@ -57,7 +57,7 @@ type Copy struct {
 // and its disk full or read-only. Without a line the backup has no settings. A copy with Findings or Unread files is no
 // error. It can be encrypted until Close or the end of ctx.
 func Take(ctx context.Context, path string, line *settings.CommandLine, opt store.Options) (_ *Copy, err error) {
-	c := &Copy{Facts: Facts{Format: format, Version: build.Read().Version}, files: map[string][]byte{}}
+	c := &Copy{Facts: Facts{Format: format, Version: build.Read(store.EngineVersion).Version}, files: map[string][]byte{}}
 	if line != nil {
 		if err := c.collect(*line); err != nil {
 			return nil, fmt.Errorf("collect the settings: %w", err)

@@ -1,0 +1,10 @@
+package signature
+
+import (
+	"os"
+
+	"comanda/store"
+)
+
+// createPrivate needs the store only on Windows, where a mode does not keep other users out.
+func createPrivate(path string) (*os.File, error) { return store.CreatePrivate(path) }
