@@ -372,6 +372,9 @@ var allowed = map[string]map[string]string{
 	"store/internal/engine/open.go": {
 		"openConn: sql.Open(DriverName, dsn)": "SQLite itself",
 	},
+	"store/internal/engine/open_writer.go": {
+		"hasOurMarks: sql.Open(DriverName, probeDSN(path, quiet))": "SQLite itself",
+	},
 	"store/internal/engine/rewrite_wal.go": {
 		"openWAL: platform.OpenFile(name, os.O_RDWR|platform.NoFollow)": "the -wal, on which SQLite takes no lock: its locks are on the file and on the -shm",
 	},

@@ -52,7 +52,7 @@ func (db *DB) Checkpoint(ctx context.Context) (done Checkpointed, err error) {
 func (db *DB) WriteBack(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, careAside)
 	defer cancel()
-	c, done, err := db.aside(ctx, writerDSN(db.path, 0, db.opt.Synchronous, false))
+	c, done, err := db.aside(ctx, writerDSN(db.path, 0, db.opt.Synchronous, false)+switchToWAL)
 	if err != nil {
 		return err
 	}

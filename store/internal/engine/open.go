@@ -76,7 +76,7 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := admit(ctx, full, opt); err != nil {
+	if err := cmp.Or(checkPair(ctx, full, opt), checkEmptied(full), ctx.Err()); err != nil {
 		return nil, unlessInterrupted(ctx, full, err)
 	}
 	db, err := openOnce(ctx, full, opt)
@@ -90,18 +90,6 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 		db.keepBallast()
 	}
 	return db, nil
-}
-
-// admit makes the checks that come before the first write.
-func admit(ctx context.Context, path string, opt Options) error {
-	if err := cmp.Or(checkPair(ctx, path, opt), checkEmptied(path), ctx.Err()); err != nil {
-		return err
-	}
-	h, err := probe(ctx, path)
-	if err != nil {
-		return err
-	}
-	return noteRestored(path, h, opt)
 }
 
 func newDB(path string, opt Options) *DB {
@@ -237,9 +225,9 @@ func (db *DB) connect(ctx context.Context) error {
 	if err := checkEngine(EngineVersion); err != nil {
 		return err
 	}
-	w, err := db.openWriter(ctx)
+	w, err := db.openCheckedWriter(ctx)
 	if err != nil {
-		return db.openError(err)
+		return err
 	}
 	db.writer = w
 	w.growLookaside()
@@ -284,26 +272,6 @@ func (db *DB) connect(ctx context.Context) error {
 	_ = platform.CopyACL(db.path+"-wal", db.path)
 	_ = platform.CopyACL(db.path+"-shm", db.path)
 	return db.noteIdentity()
-}
-
-// openWriter opens the writer's connection, and makes the file if there is none.
-func (db *DB) openWriter(ctx context.Context) (w *conn, err error) {
-	st, missing := platform.Stat(db.path)
-	fresh := missing != nil || st.Size() == 0
-	dsn := writerDSN(db.path, db.opt.BusyTimeout, db.opt.Synchronous, fresh) + db.opt.otherVFS()
-	if missing == nil {
-		db.identity.file = st
-		return db.openConn(ctx, dsn)
-	}
-	like, err := newModel(db.path)
-	if err != nil {
-		return nil, err
-	}
-	w, err = db.openConn(ctx, dsn+like.dsn())
-	if err == nil {
-		_ = platform.Protect(db.path) // another user's process may have made it, and the doctor reports a wide one
-	}
-	return w, errors.Join(err, like.remove())
 }
 
 func (db *DB) openError(err error) error {

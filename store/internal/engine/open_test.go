@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/schema"
+	"comanda/store/internal/filetest"
 	"comanda/store/testrun"
 )
 
@@ -130,6 +131,39 @@ func TestRefusedFilesStayUntouched(t *testing.T) {
 			after := folder(t, filepath.Dir(path))
 			if diff := cmp.Diff(before, after); diff != "" {
 				t.Errorf("the directory was touched (-before +after):\n%.600s", diff)
+			}
+		})
+	}
+}
+
+// Opening reads the header of a cleanly closed file on the writer's connection. That must not write to a damaged file, as
+// closing the connection would if there were a -wal to checkpoint.
+func TestUnreadableSchemaIsRefusedUntouched(t *testing.T) {
+	const spoil = `PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = 'CREATE nonsense' WHERE name = 'outbox'`
+	for name, parts := range map[string][]string{"closed": {""}, "killed": {"", "-wal"}} {
+		t.Run(name, func(t *testing.T) {
+			live, path := migratedPath(t), newPath(t)
+			client := raw(t, live)
+			mustExec(t, client, spoil)
+			if name == "closed" {
+				client.Close()
+			}
+			for _, part := range parts {
+				filetest.CopyOpen(t, live+part, path+part)
+			}
+			before := folder(t, filepath.Dir(path))
+			db, err := Open(t.Context(), path, Options{})
+			if err == nil {
+				db.Close()
+			}
+			if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "comanda repair") {
+				t.Errorf("Open: %v, want ErrRefused and the way out", err)
+			}
+			after := folder(t, filepath.Dir(path))
+			for file, content := range before {
+				if after[file] != content {
+					t.Errorf("%s was changed", file)
+				}
 			}
 		})
 	}

@@ -47,7 +47,6 @@ func writerDSN(path string, busy time.Duration, synchronous string, fresh bool) 
 	if fresh {
 		q.Set("_auto_vacuum", "INCREMENTAL")
 	}
-	q.Set("_journal_mode", "WAL")
 	q.Set("_synchronous", synchronous)
 	q.Set("_foreign_keys", "ON")
 	q.Set("_txlock", "immediate")
@@ -57,6 +56,9 @@ func writerDSN(path string, busy time.Duration, synchronous string, fresh bool) 
 	q.Add("_pragma", fmt.Sprintf("journal_size_limit(%d)", walLong))
 	return FileURI(path, q)
 }
+
+// switchToWAL is added to writerDSN for a file that may have another journal mode.
+const switchToWAL = "&_journal_mode=WAL"
 
 // readerDSN opens path for reading only: by the open mode and by query_only. None of its settings makes SQLite parse the
 // schema, which is nearly all the cost of a connection.
