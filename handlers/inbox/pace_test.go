@@ -113,6 +113,38 @@ func likeStripe(c *source.Config) {
 	c.Pull.Allowance = stripe.Pull.Allowance
 }
 
+// A second server knows nothing of the order, and would go back to the slow pace if it took the next turn.
+func TestServerThatFindsAnOrderKeepsTheList(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &timedList{orders: map[string]time.Time{}}
+		first, second := l.source(t, byList), l.source(t, byList)
+		likeStripe(&first.Config)
+		likeStripe(&second.Config)
+		r := timedShop(t, first)
+		other := r.another(second)
+		pull := func(b *Inbox, s *Source) (reads int, wait time.Duration) {
+			t.Helper()
+			before := len(l.reads)
+			wait, err := b.pull(t.Context(), s)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return len(l.reads) - before, wait
+		}
+		pass(time.Minute)
+		l.sell("1", 0)
+		pull(r.inbox, first)
+		for minute := 1; minute <= 7; minute++ {
+			pass(time.Minute)
+			othersReads, _ := pull(other, second)
+			reads, wait := pull(r.inbox, first)
+			if othersReads != 0 || reads != 1 || wait != time.Minute {
+				t.Fatalf("minute %d: the other server made %d reads, and this one %d with a pause of %s", minute, othersReads, reads, wait)
+			}
+		}
+	})
+}
+
 func TestSlowListIsQuickWhileOrdersCome(t *testing.T) {
 	testrun.Slow(t, "hours of virtual time")
 	synctest.Test(t, func(t *testing.T) {

@@ -205,7 +205,13 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 	if nothingToWrite && sameLimits {
 		return rest, nil
 	}
+	// Only this server knows that an order has made the pace quick, so it reserves the list before another takes a turn.
+	next := turn{row: t.row, pace: s.paceNow(t.row)}
+	nextLease, nextReserves := next.lease()
+	hasQuickened := whole && r.until == 0 && nextReserves && rest <= next.pace
+	var reservedUntil int64
 	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
+		reservedUntil = 0
 		row, _, err := tx.OpenSource(s.Name)
 		if err != nil {
 			return err
@@ -220,7 +226,11 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 			row.PullFailures++
 		}
 		stillOurs := row.PullAt == t.row.PullAt
-		if stillOurs && !staysReserved {
+		switch {
+		case stillOurs && hasQuickened:
+			row.PullAt = tx.Now() + nextLease.Milliseconds()
+			reservedUntil = row.PullAt
+		case stillOurs && !staysReserved:
 			row.PullAt = tx.Now() + rest.Milliseconds()
 		}
 		if relisted {
@@ -237,7 +247,7 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 		return rest, cmp.Or(failure, err)
 	}
 	if !staysReserved {
-		r.until = 0
+		r.until, r.pace = reservedUntil, next.pace
 	}
 	return rest, failure
 }
