@@ -62,6 +62,9 @@ func (w *walk) glance() (busy string) {
 	}
 	for _, o := range w.orders {
 		was := those(slices.Concat(o.tickets, o.handovers), ticket.onRail)
+		for _, t := range open[o.id] { // a ticket may learn of the restore at a later try, and keep its status
+			w.noteCompared(o, t)
+		}
 		slices.SortFunc(was, byID)
 		slices.SortFunc(open[o.id], byID)
 		o.shaken = o.shaken || ((w.rough || w.down) && (o.changed || len(was) > 0))
@@ -113,9 +116,7 @@ func (w *walk) readTickets(o *order) {
 		if !slices.ContainsFunc(before, func(old ticket) bool { return old.ID == t.ID && old.Status == t.Status }) {
 			o.changed = true
 			w.counts.add("ticket " + t.Status)
-			if o.misdated && !w.caughtUpAt.IsZero() && strings.Contains(t.Detail, "restored") { // a slow clock has dated it before the restore
-				o.compared = true
-			}
+			w.noteCompared(o, t)
 			if t.stopped() && t.refund() {
 				o.mustAsk = ""
 			}
@@ -128,6 +129,13 @@ func (w *walk) readTickets(o *order) {
 			o.takenBack = true
 			o.oweAll()
 		}
+	}
+}
+
+// noteCompared marks an order that the program takes for one of a restore's gap, because a slow clock has dated it so.
+func (w *walk) noteCompared(o *order, t ticket) {
+	if o.misdated && !w.caughtUpAt.IsZero() && strings.Contains(t.Detail, "restored") {
+		o.compared = true
 	}
 }
 
