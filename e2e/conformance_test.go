@@ -21,9 +21,30 @@ import (
 const storeLayers = `comanda/store comanda/store/internal/outbox comanda/store/internal/login comanda/store/internal/backup comanda/store/internal/shop
 	comanda/store/internal/views comanda/store/internal/centre comanda/store/internal/retain comanda/store/internal/doctor`
 
-// The quick tests of store, relay and handlers pass with a PostgreSQL schema in place of each file.
+// suite is some packages, and how many of their tests must run on PostgreSQL. That count lies a little under the real one:
+// a fixture that falls back to a file must not pass.
+type suite struct {
+	name, packages string
+	least          int
+}
+
+const handlersPackages = "comanda/handlers/..."
+
+// The quick and slow tests of store and relay pass with a PostgreSQL schema in place of each file. So do those of handlers
+// that run SQL of their own.
 func TestConformance(t *testing.T) {
 	pgtest.Long(t)
+	skipped := redundantTests(t, withDatabase(t, handlersPackages))
+	t.Logf("%d tests of handlers run no SQL of their own on PostgreSQL", len(skipped))
+	repeatOnPostgres(t, skipped,
+		suite{"relay", "comanda/relay/...", 200}, // the longest package starts first
+		suite{"store", storeLayers, 320},
+		suite{"handlers", handlersPackages, 150},
+		suite{"years", "comanda/e2e/years", 4})
+}
+
+// repeatOnPostgres runs the quick and slow tests of the suites, except the skipped ones.
+func repeatOnPostgres(t *testing.T, skipped []string, suites ...suite) {
 	url, pool := os.Getenv(pgtest.Var), "test_"+strings.ToLower(rand.Text())
 	if url == "" {
 		url = conformanceServer(t)
@@ -31,11 +52,6 @@ func TestConformance(t *testing.T) {
 		t.Cleanup(func() { pgtest.DropPool(t, pool) })
 	}
 	release := must(pglab.Ask(t.Context(), url, `SHOW server_version`))(t)
-	// The least counts lie a little under the real ones: a fixture that falls back to a file must not pass.
-	suites := []struct {
-		name, packages string
-		least          int
-	}{{"store", storeLayers, 190}, {"relay", "comanda/relay/...", 100}, {"handlers", "comanda/handlers/...", 200}, {"years", "comanda/e2e/years", 4}}
 	var limit time.Duration
 	if end, has := t.Deadline(); has {
 		limit = time.Until(end) * 9 / 10 // so that a test that hangs is named
@@ -43,6 +59,9 @@ func TestConformance(t *testing.T) {
 	// One command runs all suites, so that no processor waits for the longest package of a suite. A package waits
 	// for its server over a third of the time, so three run on two cores.
 	cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=3", "-parallel=2", "-timeout="+limit.String())
+	if len(skipped) > 0 {
+		cmd.Args = append(cmd.Args, "-skip=^("+strings.Join(skipped, "|")+")$")
+	}
 	cmd.Env = append(os.Environ(), testrun.Var+"=slow", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
 	suiteOf := map[string]int{}
 	for i, suite := range suites {

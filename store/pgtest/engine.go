@@ -24,10 +24,12 @@ func Either[T any](file, server T) T {
 // FileOnlyMark begins the message of FileOnly.
 const FileOnlyMark = "file only: "
 
-// FileOnly skips a test on PostgreSQL. matter is the thing that only a file has, such as "the -wal".
+// FileOnly skips a test on PostgreSQL, and in the run on SQLite that chooses the tests for it. matter is the thing that only
+// a file has, such as "the -wal".
 func FileOnly(t testing.TB, matter string) {
 	t.Helper()
-	if On() {
+	isChoosing := os.Getenv("COMANDA_TEST_STATEMENTS") != "" // see package storetest
+	if On() || isChoosing {
 		t.Skip(FileOnlyMark + matter)
 	}
 }

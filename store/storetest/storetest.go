@@ -22,7 +22,9 @@ var template filetest.Template
 // If pgtest.On, it returns the URL of a PostgreSQL schema.
 func Path(t testing.TB) string {
 	t.Helper()
-	return template.Path(t, opener(t))
+	path := template.Path(t, opener(t))
+	reportStatements(t, path)
+	return path
 }
 
 // File is Path for a test that needs a file of that name, whichever the engine under test is.

@@ -324,6 +324,7 @@ func (db *DB) Close() error {
 	for range db.opt.Readers {
 		<-db.readers.free // a running View still has its connection
 	}
+	db.reportStatements()
 	return db.closeConns()
 }
 
