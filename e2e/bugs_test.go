@@ -86,7 +86,7 @@ func testsWithBugs(t *testing.T, pkg string) (exe string) {
 		return must(os.Executable())(t)
 	}
 	exe = filepath.Join(t.TempDir(), "bugs.test")
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-tags=integration", "-ldflags=-w", "-overlay", must(e2etest.BugsOverlay())(t), "-o", exe, "comanda/"+pkg)
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-tags=integration", "-ldflags=-w", e2etest.Unoptimized, "-overlay", must(e2etest.BugsOverlay())(t), "-o", exe, "comanda/"+pkg)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", build, err, out)
 	}

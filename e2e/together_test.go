@@ -191,7 +191,7 @@ func newerProgram(t *testing.T) string {
 	t.Helper()
 	steps := must(os.ReadDir("../schema/steps"))(t)
 	name := fmt.Sprintf("schema/steps/%04d_colour.sql", len(steps)+1)
-	return e2etest.BuiltWith(t, map[string]string{name: "ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';\n"})
+	return e2etest.BuiltWith(t, map[string]string{name: "ALTER TABLE outbox ADD COLUMN colour TEXT NOT NULL DEFAULT 'blue';\n"}, e2etest.Unoptimized)
 }
 
 // postTo sends a refund's order to a server and returns its answer's status and body.

@@ -26,7 +26,7 @@ func TestRepairTrial(t *testing.T) {
 	rows := newShop(t, traded).rows()
 	pages := rand.New(rand.NewPCG(1, 2)).Perm(len(traded.file) / schema.PageSize)
 	counts := map[string]int{}
-	for _, page := range pages[:testrun.Size(5, 200)] {
+	for _, page := range pages[:testrun.Size(5, testrun.FullSize(60, 200))] {
 		t.Run(fmt.Sprint("page ", page+1), func(t *testing.T) {
 			damaged := traded
 			damaged.file = slices.Clone(traded.file)
@@ -56,6 +56,10 @@ func TestRepairTrial(t *testing.T) {
 		})
 	}
 	t.Logf("of a file with %d pages: %v", len(pages), counts)
+	const outcomes = 3
+	if testrun.All() && len(counts) < outcomes {
+		t.Error("these pages do not meet each outcome of a repair: try more of them")
+	}
 }
 
 var (

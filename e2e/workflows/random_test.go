@@ -24,7 +24,7 @@ import (
 // the model of model_test.go. A subtest's name is its seed.
 func TestRandomGraphs(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(testrun.Size(4, 30)) {
+	for seed := range uint64(testrun.Size(1, 30)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			newGame(t, seed).play()

@@ -74,7 +74,9 @@ func buildOwnProgram(t *testing.T, code string) *ownProgram {
 	p.write("go.sum", read(t, root+"/go.sum"))
 	p.write("go.mod", strings.Replace(read(t, root+"/go.mod"), "module comanda", "module example.com/users", 1))
 	edit, _, _ := strings.Cut(manualsCode("sh")[0], "\n")
-	build := exec.Command("sh", "-ec", strings.Replace(edit, "../comanda", "'"+root+"'", 1)+"\ngo build -o users .")
+	// With -trimpath, as in CI, another module shares no compiled package of ours. Optimizing them all would take longest.
+	const buildCommand = "go build -ldflags=-w '-gcflags=comanda/...=-N -l -dwarf=false' -o users ."
+	build := exec.Command("sh", "-ec", strings.Replace(edit, "../comanda", "'"+root+"'", 1)+"\n"+buildCommand)
 	build.Dir, build.Env = p.dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

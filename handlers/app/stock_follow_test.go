@@ -264,7 +264,7 @@ func (o *shelfOrder) returnHere(way string, restock bool) string {
 // are in, the reports have the cost of the mugs that are out, and no ticket waits for a person.
 func TestStockFollowsAnyOrderOfActs(t *testing.T) {
 	testrun.Slow(t, "seeded acts")
-	orders, acts := testrun.Size(3, 12), 8
+	orders, acts := testrun.Size(3, testrun.FullSize(6, 12)), 8
 	for seed, k := range keepings {
 		t.Run(k.name, func(t *testing.T) {
 			inKeptShopOfEitherEngine(t, k, func(s *stockShop) {

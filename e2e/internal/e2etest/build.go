@@ -55,6 +55,10 @@ var BugsOverlay = sync.OnceValues(func() (string, error) {
 	return bugs.Overlay(dir, treeRoot())
 })
 
+// Unoptimized is a flag for a build whose overlay changes a low package, so that nearly all of ours are compiled again.
+// That takes far longer than the program then runs.
+const Unoptimized = "-gcflags=comanda/...=-N -l -dwarf=false"
+
 func buildProgram(name string, withBugs bool) (string, error) {
 	if runtime.GOOS == "windows" {
 		name += ".exe"
@@ -66,7 +70,7 @@ func buildProgram(name string, withBugs bool) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return build(name, nil, "build", "-overlay", list, "comanda")
+	return build(name, nil, "build", Unoptimized, "-overlay", list, "comanda")
 }
 
 // BuiltForWindows is the Windows program that `go VERB ARGS` makes, which is built when it is first asked for.

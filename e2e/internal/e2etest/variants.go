@@ -4,6 +4,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,11 +12,12 @@ import (
 )
 
 // BuiltWith builds the program with these texts in place of its files, which are named from the top.
-func BuiltWith(t *testing.T, texts map[string]string) (exe string) {
+func BuiltWith(t *testing.T, texts map[string]string, flags ...string) (exe string) {
 	t.Helper()
 	dir := t.TempDir()
 	exe = filepath.Join(dir, "comanda")
-	GoTool(t, treeRoot(), "build", "-ldflags=-w", "-overlay", Must(overlay.Add(dir, treeRoot(), texts))(t), "-o", exe, ".")
+	args := []string{"build", "-ldflags=-w", "-overlay", Must(overlay.Add(dir, treeRoot(), texts))(t), "-o", exe}
+	GoTool(t, treeRoot(), slices.Concat(args, flags, []string{"."})...)
 	return exe
 }
 

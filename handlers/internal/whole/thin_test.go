@@ -49,7 +49,7 @@ func tradingTimes(rng *rand.Rand, days int) (all []time.Time) {
 }
 
 func TestThinning(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range uint64(testrun.Size(2, 12)) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		times, keep := tradingTimes(rng, 260), 1+rng.IntN(10)
 		s := paperStick{series: series{keep: keep}}
@@ -79,7 +79,7 @@ func TestThinning(t *testing.T) {
 // Whenever and however often the clock jumps by a year, the same backups stay as if a minute had passed.
 func TestAClockThatJumpsThinsNothing(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	for seed := range uint64(12) {
+	for seed := range uint64(testrun.Size(2, 12)) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		right, wrong := paperStick{series: series{keep: 7}}, paperStick{series: series{keep: 7}}
 		var off time.Duration

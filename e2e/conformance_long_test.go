@@ -1,0 +1,15 @@
+//go:build long
+
+package e2e
+
+import (
+	"testing"
+
+	"comanda/store/pgtest"
+)
+
+// The tests of handlers that TestConformance leaves out pass on PostgreSQL too.
+func TestAllHandlersOnPostgres(t *testing.T) {
+	pgtest.Long(t)
+	repeatOnPostgres(t, nil, suite{"handlers", handlersPackages, 550})
+}
