@@ -37,21 +37,26 @@ func redundantTests(t *testing.T, packages []string) (names []string) {
 	}
 	statements := statementsByTest(out)
 
-	// go test -skip takes names, whatever their package.
 	isNeeded, declarations := map[string]bool{}, map[string]int{}
 	for _, file := range treeFiles(t, "_test.go") {
-		for _, function := range testFunction.FindAllStringSubmatch(e2etest.ReadText(t, file), -1) {
+		source := e2etest.ReadText(t, file)
+		branchesOnDatabase := strings.Contains(source, "pgtest.On()") // perhaps in a helper
+		for _, function := range testFunction.FindAllStringSubmatch(source, -1) {
 			name, body := function[1], function[2]
 			declarations[name]++
-			isNeeded[name] = declarations[name] > 1 || postgresMatters.MatchString(body)
+			isAmbiguous := declarations[name] > 1            // go test -skip takes names, whatever their package
+			isConcurrent := strings.Contains(name, "AtOnce") // the two databases lock differently
+			isNeeded[name] = isAmbiguous || isConcurrent || branchesOnDatabase || postgresMatters.MatchString(body)
 		}
 	}
 	return redundant(statements, isNeeded)
 }
 
-// statementsByTest reads the output of go test -json. It returns the statements of each top-level test that has passed.
+// statementsByTest reads the output of go test -json. It returns the statements of each top-level test that has passed. One
+// with a skipped part is left out, since it may run that part on PostgreSQL.
 func statementsByTest(out []byte) map[string]map[string]bool {
 	recorded, passed := map[string]map[string]bool{}, map[string]map[string]bool{}
+	hasSkipped := map[string]bool{}
 	for line := range bytes.Lines(out) {
 		var e struct{ Action, Test, Key, Value string }
 		err := json.Unmarshal(line, &e)
@@ -65,7 +70,9 @@ func statementsByTest(out []byte) map[string]map[string]bool {
 		switch {
 		case e.Action == "attr" && e.Key == "statement":
 			recorded[top][e.Value] = true
-		case e.Action == "pass" && !isSubtest:
+		case e.Action == "skip":
+			hasSkipped[top] = true
+		case e.Action == "pass" && !isSubtest && !hasSkipped[top]:
 			passed[top] = recorded[top]
 		}
 	}
@@ -121,6 +128,8 @@ func TestOnlyTestsWithoutOwnSQLAreLeftOut(t *testing.T) {
 	}
 	ran("AFailed", "fail", "statement=common", "statement=rare")
 	ran("ASkipped", "skip", "statement=common", "statement=rare")
+	ran("APartSkipped/file", "skip")
+	ran("APartSkipped", "pass")
 	ran("Common", "pass", "statement=common")
 	ran("Needed", "pass", "statement=common")
 	ran("NoDatabase", "pass")
