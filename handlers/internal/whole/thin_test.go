@@ -79,7 +79,7 @@ func TestThinning(t *testing.T) {
 // Whenever and however often the clock jumps by a year, the same backups stay as if a minute had passed.
 func TestAClockThatJumpsThinsNothing(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	for seed := range uint64(testrun.Size(2, 12)) {
+	for seed := range uint64(12) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		right, wrong := paperStick{series: series{keep: 7}}, paperStick{series: series{keep: 7}}
 		var off time.Duration
