@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -51,13 +50,22 @@ func (db *DB) openCleanlyClosed(ctx context.Context) (*conn, error) {
 	}
 	const fresh = false
 	w, err := db.openConn(ctx, writerDSN(db.path, db.opt.BusyTimeout, db.opt.Synchronous, fresh)+db.opt.otherVFS())
-	if err == nil && hasUsualHeader(ctx, w, db.path) {
-		db.identity.file = file
-		return w, nil
+	if err != nil {
+		db.discardConns()
+		return nil, err
 	}
-	_ = db.closeConns() // nothing was written
+	if !hasUsualHeader(ctx, w, db.path) {
+		db.discardConns()
+		return nil, errNeedsProbe
+	}
+	db.identity.file = file
+	return w, nil
+}
+
+// discardConns closes the connections of an attempt that has written nothing, so that another can begin.
+func (db *DB) discardConns() {
+	_ = db.closeConns()
 	db.conns, db.pools = nil, nil
-	return nil, cmp.Or(err, errNeedsProbe)
 }
 
 // hasOurMarks reports whether a file without a -wal has comanda's application id, and a version that this program knows.
@@ -70,9 +78,12 @@ func hasOurMarks(ctx context.Context, path string) bool {
 	}
 	defer file.Close()
 	var app, version int
-	appErr := file.QueryRowContext(ctx, `PRAGMA application_id`).Scan(&app)
-	versionErr := file.QueryRowContext(ctx, `PRAGMA user_version`).Scan(&version)
-	if appErr != nil || versionErr != nil {
+	err = file.QueryRowContext(ctx, `PRAGMA application_id`).Scan(&app)
+	if err != nil {
+		return false
+	}
+	err = file.QueryRowContext(ctx, `PRAGMA user_version`).Scan(&version)
+	if err != nil {
 		return false
 	}
 	return version > 0 && checkHeader(path, app, version) == nil

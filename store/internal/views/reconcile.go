@@ -127,8 +127,12 @@ func (tx *Tx) idsOnStatement(receipts, payments, orders []string) (ids []string,
 		}
 	}
 	for _, id := range payments {
-		if ids, err = tx.shop.OrdersPaidBy(id); len(ids) > 0 || err != nil {
-			return ids, err
+		ids, err = tx.shop.OrdersPaidBy(id)
+		if err != nil {
+			return nil, err
+		}
+		if len(ids) > 0 {
+			return ids, nil
 		}
 	}
 	for _, id := range orders {
