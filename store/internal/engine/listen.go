@@ -139,7 +139,7 @@ func (db *DB) keepPolling(ctx context.Context, bell *serverBell, every time.Dura
 func (db *DB) watchServer() {
 	ctx, stop := db.untilClosed(context.Background())
 	defer stop()
-	// Tests stretch the heartbeat in order to pass months of virtual time without a round trip for each minute.
+	// Tests stretch the heartbeat in order to pass months of virtual time without a round trip at every glance.
 	pollsAtGlances := db.opt.Heartbeat <= wake.GlanceEvery
 	db.jobs.Run(ctx, wake.Job{Glance: pollsAtGlances, Do: func(ctx context.Context, why wake.Cause) wake.Next {
 		if db.others.steady.Load() > 0 {
