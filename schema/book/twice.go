@@ -139,7 +139,8 @@ func (s sending) mayBeDoubledBy(e *entry) bool {
 	case !e.echoed.IsZero(): // the answer to another send may yet name it, but none names a shop's nameless record
 		cameNameless := slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Teller == Shop && m.GatewayID == "" })
 		isLaterAtGateway := s.endedBefore(e, Gateway, e.dateBy(Gateway))
-		return cameNameless && !isLaterAtGateway && s.rulesOutCopy(e)
+		isLaterAtShop := e.wasPaidOutByShop() && s.endedBefore(e, Shop, e.dateBy(Shop))
+		return cameNameless && !isLaterAtGateway && !isLaterAtShop && s.rulesOutCopy(e)
 	case e.onlyBy(Person), e.noted && e.Way.ByHand(): // our record of it at the shop tells nothing new
 		return s.mayBeDoubledByNote(e)
 	case e.Origin == ShopsWord:
@@ -161,11 +162,15 @@ func (s sending) mayBeDoubledAtGateway(e *entry) bool {
 	}
 	// A refund of 10:15 may be copied at 10:30, so a copy's date counts only until the gateway has reported.
 	var atShop int64
-	paidOutByShop := slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Teller == Shop && m.State != Reported })
-	if paidOutByShop || !e.toldBy(Gateway) {
+	if e.wasPaidOutByShop() || !e.toldBy(Gateway) {
 		atShop = e.dateBy(Shop)
 	}
 	return !s.endedBefore(e, Gateway, atGateway) && !s.endedBefore(e, Shop, atShop)
+}
+
+// wasPaidOutByShop reports whether the shop has moved the money itself, so that its date is that of the payout.
+func (e *entry) wasPaidOutByShop() bool {
+	return slices.ContainsFunc(e.Movements, func(m Movement) bool { return m.Teller == Shop && m.State != Reported })
 }
 
 // looksTooOld reports whether the gateway's refund that is taken for ours is older than the send by both other clocks. Once a
