@@ -49,6 +49,41 @@ func TestSumThatFallsAndRisesIsNews(t *testing.T) {
 	c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a review 300; instead?")
 }
 
+// The sums 200, 0 and 300 are 100 in cash if the 0 is a late webhook, and 300 if the shop has deleted its record of the 200.
+func TestYesAfterAFallPaysOnlyTheCertainShare(t *testing.T) {
+	const tickets = " | inventory:A pending; part_refund:a discarded 200;"
+	endings := map[book.Act]string{
+		book.ActNo:  "back 300, owed 100, left 600" + tickets + " part_refund:rest pending 100;",
+		book.ActYes: "back 400, owed 0, left 600" + tickets + " part_refund:rest done 100;",
+	}
+	for answer, ending := range endings {
+		t.Run(string(answer), func(t *testing.T) {
+			c := newCounter(t, "A")
+			asksAbout := func(want string) {
+				t.Helper()
+				q := c.statement().Questions[0]
+				if q.News[0].Amount.Short().String() != want {
+					t.Errorf("want a question about %s, got %+v", want, q)
+				}
+			}
+			c.gateway("re_1", "200", book.Done)
+			c.shopSays(shopsSum("200"))
+			c.part("a", "200")
+			c.shopSays(shopsSum("0"))
+			c.shopSays(shopsSum("300"))
+			asksAbout("300") // a No would be about all of the rise
+			c.act(MoneyAct{Do: book.ActYes})
+			c.wants("back 300, owed 100, left 600" + tickets + " rest?")
+
+			c.act(MoneyAct{Do: book.ActRest, ID: "rest", Return: "a"})
+			c.wants("back 300, owed 100, left 600" + tickets + " part_refund:rest review 100; instead?")
+			asksAbout("200")
+			c.act(MoneyAct{Do: answer})
+			c.wants(ending)
+		})
+	}
+}
+
 // Of the shop's sum of 500, 300 are taken for the copy of our refund. A person knows that all 500 were cash.
 func TestShareOfASumCanBeParted(t *testing.T) {
 	c := newCounter(t, "A")

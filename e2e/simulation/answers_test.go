@@ -201,13 +201,15 @@ func (o *order) inItsPlace(q question) int {
 	return 0
 }
 
-// placedAlready reports whether money pays its promise by another report than one. The half of a return that was paid by
+// placedAlready reports whether money pays its promise already, as by another report. The half of a return that was paid by
 // hand, and noted, was not paid in place of the other half too.
 func (o *order) placedAlready(r *payout, seq int) bool {
 	ofItsPromise := func(key string) bool { return o.promiseOf(key) == r.pays }
 	tellsOfIt := func(m movement) bool { return m.Seq != seq && o.behind(m) == r }
 	return slices.ContainsFunc(o.statement.Refunds, func(said statedRefund) bool {
-		return said.Counts && said.Free == 0 && slices.ContainsFunc(said.Pays, ofItsPromise) && slices.ContainsFunc(said.Movements, tellsOfIt)
+		paysItsPromise := said.Counts && said.Free == 0 && slices.ContainsFunc(said.Pays, ofItsPromise)
+		holdsAllOfIt := said.ID == seq && int(said.Amount) >= r.amount // the question is about the other share of a sum's rise
+		return paysItsPromise && (holdsAllOfIt || slices.ContainsFunc(said.Movements, tellsOfIt))
 	})
 }
 

@@ -225,7 +225,7 @@ const (
 
 // A person's remarks.
 const (
-	Pays       Says = "pays"        // the refund Refund was made in place of the return Return
+	Pays       Says = "pays"        // the refund Refund was made in place of the return Return; with an Amount, only so much of it
 	NotPays    Says = "not_pays"    // it was not, after all
 	NotInstead Says = "not_instead" // the ticket Return is to go out in spite of the question Word about Refund and the refunds Names; without Word, of all that is known so far
 	Struck     Says = "struck"      // the refund Refund did not happen

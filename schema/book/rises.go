@@ -15,7 +15,8 @@ type sum struct {
 	copyOf *entry       // a refund that some of the rise is taken for
 	whole  bool         // it only says that the whole order has gone back
 
-	records []*entry // of a closing record: all that add up to the total
+	afterFall bool     // the sum before it was below an earlier one
+	records   []*entry // of a closing record: all that add up to the total
 }
 
 // addRises holds the rule that each rise of a shop's sum is one nameless record. The sums 200 and 500 are the records 200
@@ -25,7 +26,8 @@ type sum struct {
 // is of 200.
 func (w *work) addRises() {
 	var rises []*entry
-	last := map[string]*entry{} // by source
+	last := map[string]*entry{}          // by source
+	highest := map[string]money.Amount{} // likewise
 	for _, m := range w.Movements {
 		if m.Kind != Sum || m.OwnID == AllBack {
 			continue
@@ -43,7 +45,9 @@ func (w *work) addRises() {
 			rise = rise.Less(before.sum.total)
 			nameless = nameless.Less(w.nameless(before))
 			e.sum.after = before.date
+			e.sum.afterFall = highest[m.Source].Above(before.sum.total)
 		}
+		highest[m.Source] = money.Max(highest[m.Source], e.sum.total)
 		e.sum.rise = money.Min(rise, nameless)
 		e.sum.named = rise.Less(e.sum.rise)
 		e.Amount, e.Flaw = e.sum.rise, ""

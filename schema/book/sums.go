@@ -49,7 +49,7 @@ func (w *work) handOnAnswers() {
 			return e.ID > yes.Seq && e.sum == nil && e.toldBy(Shop) && e.isNamedBy(rise)
 		})
 		slices.SortFunc(later, byShopsOrder)
-		rest := money.Min(rise.sum.named, w.promisedBy(rise.Pays).Less(rise.sum.rise))
+		rest := money.Min(rise.sum.named, w.confirmedFor(rise).Less(rise.sum.rise))
 		for _, exactly := range []bool{true, false} {
 			for _, e := range later {
 				fits := e.Amount.Equal(rest) || (!exactly && rest.Above(e.Amount))
@@ -213,20 +213,20 @@ func (w *work) asKept(rise *entry, above money.Amount, covered []*entry, spent m
 }
 
 // asSaid is how much of a rise is money of its own, once people have had their say. All of it is if a person has parted
-// it. If it was paid in place of a return of 300, at least 300 of it are.
+// it. If a Yes has confirmed 300 of it for a return, at least those 300 are.
 func (w *work) asSaid(rise *entry, above money.Amount) money.Amount {
 	if w.isParted(rise) {
 		return money.Max(above, rise.sum.rise)
 	}
-	return money.Max(above, money.Min(w.promisedBy(rise.Pays), rise.sum.rise))
+	return money.Max(above, money.Min(w.confirmedFor(rise), rise.sum.rise))
 }
 
-// promisedBy is the money of the returns with some keys.
-func (w *work) promisedBy(keys []string) (all money.Amount) {
-	for _, key := range keys {
+// confirmedFor is the money of the returns that a rise pays, as far as people have confirmed it.
+func (w *work) confirmedFor(rise *entry) (all money.Amount) {
+	for _, key := range rise.Pays {
 		p := w.byKey[key]
 		if p != nil {
-			all = all.Add(p.Money())
+			all = all.Add(w.mostPaidBy(rise, p))
 		}
 	}
 	return all

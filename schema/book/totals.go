@@ -76,6 +76,7 @@ func (w *work) shareOut(refunds []*entry) (shares []share) {
 				}
 				amount := e.Free
 				if !ours {
+					amount = money.Min(amount, w.mostPaidBy(e, p))
 					amount = money.Min(amount, p.Money().Less(paid[p]))
 					paid[p] = paid[p].Add(amount)
 				}

@@ -32,6 +32,7 @@ func TestNoGuessPassesTheGate(t *testing.T) {
 		{"an echo before the second part", []step{sent("a", "300"), record("51", "300"), part("b", "300")}, "back 300, owed 300, left 400"},
 		{"cash that is joined with other cash", []step{part("a", "300"), part("b", "300"), byHand("a", "300", ByCash, ""), record("51", "300")}, parked},
 		{"a sum that falls and rises", []step{total("300"), part("a", "300"), total("0"), total("300")}, "back 300, reported 300, owed 300, left 400, instead?"},
+		{"an older release's yes after a fall keeps its sums", []step{total("200"), part("a", "200"), total("0"), total("300"), yes("a")}, "back 400, reported 400, left 600"},
 		{"a sum that only falls", []step{total("300"), part("a", "300"), total("0")}, "back 300, reported 300, owed 300, left 400"},
 		{"a no answers only what was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToFirst}, "back 300, reported 300, owed 300, left 400, instead?"},
 		{"a no to all that was shown", []step{part("a", "300"), record("51", "100"), record("52", "200"), noToBoth}, "back 300, reported 300, owed 300, left 400"},

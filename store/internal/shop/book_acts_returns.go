@@ -151,12 +151,17 @@ func (tx *Tx) planYes(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, 
 		p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
 		return p, nil
 	}
+	yes := b.Yes(r.Key, payer)
+	if !yes.Amount.IsZero() {
+		free = yes.Amount
+	}
 	p.amount = money.Min(free, r.Lacks)
 	if p.amount.IsZero() {
 		return p, &PartRefusal{Code: "nothing", Why: "this refund does not count, or pays other returns already"}
 	}
 	p.do = func() error {
-		if err := tx.Remark(b.OrderID, book.Remark{Says: book.Pays, Return: r.Key, Refund: payer}); err != nil {
+		err := tx.Remark(b.OrderID, yes)
+		if err != nil {
 			return err
 		}
 		return tx.endTicketOf(b.OrderID, r.Key, a.Who)

@@ -97,6 +97,10 @@ func (b bookStory) remarkMoment(r book.Remark) Moment {
 	if r.Refund != 0 {
 		amount, detail = b.refunds[r.Refund].Amount, b.refunds[r.Refund].Reference
 	}
+	confirmsShare := r.Says == book.Pays && !r.Amount.IsZero()
+	if confirmsShare {
+		amount = r.Amount
+	}
 	hasList := r.Says == book.Listed || r.Says == book.Added || r.Says == book.Edited
 	if hasList || r.Word == string(book.AskCorrected) {
 		detail = strings.Join(r.Names, ", ")

@@ -249,7 +249,7 @@ func yesSaysTooMuch(t *told, paid []*payout, r *promise) bool {
 func (w *world) sayPays(r *promise, seq int64) {
 	w.saidPays = append(w.saidPays, seq)
 	w.endRun()
-	w.remark(book.Remark{Says: book.Pays, Return: r.key, Refund: seq})
+	w.remark(w.statement().Yes(r.key, seq))
 	w.endTicket(r)
 }
 
