@@ -74,10 +74,13 @@ func buildOwnProgram(t *testing.T, code string) *ownProgram {
 	p.write("go.sum", read(t, root+"/go.sum"))
 	p.write("go.mod", strings.Replace(read(t, root+"/go.mod"), "module comanda", "module example.com/users", 1))
 	edit, _, _ := strings.Cut(manualsCode("sh")[0], "\n")
-	// With -trimpath, as in CI, another module shares no compiled package of ours. Optimizing them all would take longest.
-	const buildCommand = "go build -ldflags=-w '-gcflags=comanda/...=-N -l -dwarf=false' -o users ."
-	build := exec.Command("sh", "-ec", strings.Replace(edit, "../comanda", "'"+root+"'", 1)+"\n"+buildCommand)
-	build.Dir, build.Env = p.dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off")
+	// With -trimpath, as in CI, a required module's version is compiled into its packages, so all of ours would be compiled
+	// again. So go list checks that the other module can make each import, and the file is then built with our go.mod.
+	script := strings.Replace(edit, "../comanda", `"$ROOT"`, 1) + `
+		go list -deps . >/dev/null
+		go build -C "$ROOT" -ldflags=-w -o "$PWD/users" "$PWD/main.go"`
+	build := exec.Command("sh", "-ec", script)
+	build.Dir, build.Env = p.dir, append(os.Environ(), "GOPROXY=off", "GOWORK=off", "ROOT="+root)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -139,7 +142,7 @@ func (p *ownProgram) awaitRest() {
 	})
 }
 
-// The manual's program, built from another module, keeps its promise through a rollback, a repeat, a crowd and a kill.
+// The manual's program, whose imports resolve in another module, keeps its promise through a rollback, a repeat, a crowd and a kill.
 func TestExampleFromAnotherModule(t *testing.T) {
 	testrun.Long(t, "builds of its own")
 	code := manualsCode("go")

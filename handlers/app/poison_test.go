@@ -25,7 +25,7 @@ func withMailer(t *testing.T, name, settings string, test func(*mailer)) {
 		testrun.Slow(t, "a long simulated time")
 		path := storetest.Path(t)
 		synctest.Test(t, func(t *testing.T) {
-			m := &mailer{rig: newRig(t), fails: map[string]int{}}
+			m := &mailer{rig: newRigOfEitherEngine(t), fails: map[string]int{}}
 			m.db = pgtest.Address(t, path)
 			if pgtest.On() {
 				m.env.Disk.Heartbeat = 365 * 24 * time.Hour

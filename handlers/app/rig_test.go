@@ -17,6 +17,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 )
 
@@ -35,7 +36,14 @@ type rig struct {
 // today is far from both the bubble's clock and the machine's.
 var today = time.Date(2091, time.March, 4, 12, 0, 0, 0, time.UTC)
 
+// newRig has a SQLite file, so the conformance run has no reason to repeat its test.
 func newRig(t *testing.T) *rig {
+	pgtest.FileOnly(t, "the rig's file")
+	return newRigOfEitherEngine(t)
+}
+
+// newRigOfEitherEngine is for a test that replaces db with a database of storetest.
+func newRigOfEitherEngine(t *testing.T) *rig {
 	r := &rig{T: t, dir: t.TempDir(), listeners: map[string]*listener{}}
 	r.db = filepath.Join(r.dir, "shop.db")
 	began := time.Now()

@@ -54,7 +54,7 @@ func inKeptShopOfEitherEngine(t *testing.T, k keeping, test func(*stockShop)) {
 		inKeptShop(t, k, test)
 		return
 	}
-	s := &stockShop{rig: newRig(t)}
+	s := &stockShop{rig: newRigOfEitherEngine(t)}
 	s.db = storetest.Path(t)
 	s.server = storetest.Client(t, s.db)
 	s.open(k.tables)

@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/testrun"
 )
 
@@ -22,6 +23,7 @@ import (
 // and the console, and a Spanish page leads with its own. A trouble that stands in the database reaches its readers too.
 func TestTroubleShowsAlikeEverywhere(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
+	pgtest.FileOnly(t, "the rig's file")
 	const damaged = "the file is damaged and takes no orders: at least 3 acknowledged changes are missing"
 	const refuses = "target refund paused: it does not let us in"
 	path := filepath.Join(t.TempDir(), "n")
