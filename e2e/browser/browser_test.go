@@ -52,6 +52,8 @@ func newBrowser(t *testing.T) *browser {
 	opts := append(slices.Clone(chromedp.DefaultExecAllocatorOptions[:]), chromedp.ExecPath(exe), chromedp.WindowSize(1200, 900),
 		chromedp.UserDataDir(tmp), chromedp.Env("TMPDIR="+tmp, "HOME="+tmp), chromedp.WSURLReadTimeout(2*time.Minute),
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("disable-quic", true), chromedp.Flag("no-proxy-server", true),
+		// No page stays open for long enough to repay V8's optimizing compilers.
+		chromedp.Flag("js-flags", "--no-turbofan --no-maglev"),
 		chromedp.Flag("host-resolver-rules", "MAP "+e2etest.NetworkName+" 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.*, EXCLUDE 192.0.2.1"))
 	ctx, stop := chromedp.NewExecAllocator(context.WithoutCancel(t.Context()), opts...)
 	t.Cleanup(stop)

@@ -14,6 +14,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/sample"
 	"comanda/e2e/internal/shoptest"
+	"comanda/store/testrun"
 )
 
 // menuScreens are a phone and a laptop, light and dark, in both languages. Four of the eight hold every pair of these, and
@@ -85,14 +86,21 @@ func (b *browser) walkTheMenu(t *testing.T, base, shop string, wanted []string, 
 	b.eval(t, `localStorage.setItem("comanda.till.name", '"1"'), true`, new(bool)) // or the till asks for its name
 	for _, l := range menuScreens() {
 		b.lookLike(t, l)
+		isSpanish := strings.HasPrefix(l.lang, "es")
+		// The Spanish screens have both sizes and both colour schemes, and the English ones have the same markup.
+		runsAxe := testrun.FullSize(isSpanish, true)
 		for i := 0; i < len(paths); i++ {
 			name := shop + regexp.MustCompile(`\W+`).ReplaceAllString(paths[i], "-")
 			b.open(t, base+paths[i])
-			b.looksRight(t, l, name)
+			if runsAxe {
+				b.looksRight(t, l, name)
+			} else {
+				b.fitsScreen(t, l, name)
+			}
 			b.hasOneLineOfHeader(t, l, name)
 			b.showsEveryReportTab(t, l, name)
 			b.hasNoSpoiltSign(t, name)
-			if strings.HasPrefix(l.lang, "es") {
+			if isSpanish {
 				b.speaksNoEnglish(t, name)
 			}
 			var linked []string

@@ -104,6 +104,12 @@ func (b *browser) looksRight(t *testing.T, l screen, name string) {
 	if found := b.violations(t); len(found) > 0 {
 		t.Errorf("%s, %s: %s", name, l.name, strings.Join(found, "\n  "))
 	}
+	b.fitsScreen(t, l, name)
+}
+
+// fitsScreen is looksRight without axe-core, which takes most of its time.
+func (b *browser) fitsScreen(t *testing.T, l screen, name string) {
+	t.Helper()
 	var wide, hit bool
 	b.eval(t, fmt.Sprintf("document.documentElement.scrollWidth > %d", l.width), &wide) // innerWidth grows with what does not fit
 	b.eval(t, "window.hit === 1", &hit)
