@@ -29,7 +29,7 @@ var postgresMatters = regexp.MustCompile(`pgtest\.|OnServer\(|\\x00|\\u0000|%00|
 // redundantTests names the tests of these packages of handlers that would run no SQL of their own on PostgreSQL.
 func redundantTests(t *testing.T, packages []string) (names []string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-json", "-vet=off", "-count=1"}, packages...)...)
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{"test", "-json", "-vet=off", "-count=1", skipFlag(costlyOnPostgres)}, packages...)...)
 	cmd.Env = append(os.Environ(), testrun.Var+"=slow", "COMANDA_TEST_STATEMENTS=1", "COMANDA_TEST_POSTGRES=")
 	out, err := cmd.Output()
 	if err != nil {

@@ -13,3 +13,9 @@ func TestAllHandlersOnPostgres(t *testing.T) {
 	pgtest.Long(t)
 	repeatOnPostgres(t, nil, suite{"handlers", handlersPackages, 550})
 }
+
+// So do all tests of store and relay, with those of costlyOnPostgres.
+func TestAllBelowHandlersOnPostgres(t *testing.T) {
+	pgtest.Long(t)
+	repeatOnPostgres(t, nil, belowHandlers...)
+}

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"comanda/store/pglab"
 	"comanda/store/pgtest"
 	"comanda/store/testrun"
@@ -30,17 +32,38 @@ type suite struct {
 
 const handlersPackages = "comanda/handlers/..."
 
+// costlyOnPostgres are left to .ci/long. Each repeats a few statements thousands of times, or opens the database again and
+// again, and together they would take a fifth of the run.
+var costlyOnPostgres = []string{
+	"TestArrivalBehindBadTickets",
+	"TestCashierSeesNoCost",
+	"TestNoDeadWords",
+	"TestOneAlertForManyFailures",
+	"TestOutageOfOwnService",
+	"TestReasonsDecideNothing",
+	"TestStockFollowsAnyOrderOfActs",
+	"TestTaskRunsThoughRestartsAreFrequent",
+	"TestVerifyKeepsNobody",
+}
+
+// belowHandlers are the other suites. Those with the longest packages start first.
+var belowHandlers = []suite{
+	{"relay", "comanda/relay/...", 200},
+	{"store", storeLayers, 320},
+	{"years", "comanda/e2e/years", 4},
+}
+
+// skipFlag has go test leave out some top-level tests.
+func skipFlag(tests []string) string { return "-skip=^(" + strings.Join(tests, "|") + ")$" }
+
 // The quick and slow tests of store and relay pass with a PostgreSQL schema in place of each file. So do those of handlers
 // that run SQL of their own.
 func TestConformance(t *testing.T) {
 	pgtest.Long(t)
 	skipped := redundantTests(t, withDatabase(t, handlersPackages))
 	t.Logf("%d tests of handlers run no SQL of their own on PostgreSQL", len(skipped))
-	repeatOnPostgres(t, skipped,
-		suite{"relay", "comanda/relay/...", 200}, // the longest package starts first
-		suite{"store", storeLayers, 320},
-		suite{"handlers", handlersPackages, 150},
-		suite{"years", "comanda/e2e/years", 4})
+	suites := append(belowHandlers, suite{"handlers", handlersPackages, 150})
+	repeatOnPostgres(t, append(skipped, costlyOnPostgres...), suites...)
 }
 
 // repeatOnPostgres runs the quick and slow tests of the suites, except the skipped ones.
@@ -60,7 +83,7 @@ func repeatOnPostgres(t *testing.T, skipped []string, suites ...suite) {
 	// for its server over a third of the time, so three run on two cores.
 	cmd := exec.Command("go", "test", "-json", "-vet=off", "-count=1", "-p=3", "-parallel=2", "-timeout="+limit.String())
 	if len(skipped) > 0 {
-		cmd.Args = append(cmd.Args, "-skip=^("+strings.Join(skipped, "|")+")$")
+		cmd.Args = append(cmd.Args, skipFlag(skipped))
 	}
 	cmd.Env = append(os.Environ(), testrun.Var+"=slow", pgtest.EngineVar+"=postgres", pgtest.Var+"="+url, pgtest.PoolVar+"="+pool)
 	suiteOf := map[string]int{}
@@ -104,12 +127,23 @@ func withDatabase(t *testing.T, patterns string) (packages []string) {
 
 // conformanceServer starts a server with a database that sorts by a language, as most do, and not by bytes as SQLite does.
 func conformanceServer(t *testing.T) (url string) {
-	url = pgtest.Server(t, "max_connections=500", "timezone=Asia/Kathmandu").URL()
+	// Nobody kills this server, so its shared memory needs no file on the disk.
+	url = pgtest.Server(t, "max_connections=500", "timezone=Asia/Kathmandu", "dynamic_shared_memory_type=posix").URL()
+	cheapenLogins(t, url)
 	if _, err := pglab.Ask(t.Context(), url, `CREATE DATABASE shop TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'es-MX'`); err != nil {
 		t.Logf("the database sorts by bytes: %v", err)
 		return url
 	}
 	return strings.TrimSuffix(url, "postgres") + "shop"
+}
+
+// cheapenLogins hashes the password with one iteration, since the tests open thousands of sessions. That needs PostgreSQL 16.
+func cheapenLogins(t *testing.T, url string) {
+	password := must(pgconn.ParseConfig(url))(t).Password
+	_, err := pglab.Ask(t.Context(), url, `SET scram_iterations = 1; ALTER ROLE CURRENT_USER PASSWORD '`+password+`'`)
+	if err != nil {
+		t.Logf("logins stay slow: %v", err)
+	}
 }
 
 // suiteCounts counts top-level tests.

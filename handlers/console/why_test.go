@@ -114,7 +114,7 @@ var joinedWords = []string{"action.wrote on this disk", "action.chose on this di
 
 // So has each action of the operator log, and each sentence of a detail.
 func TestEveryActHasItsTexts(t *testing.T) {
-	testrun.Slow(t, "searches the whole tree")
+	testrun.Long(t, "searches the whole tree")
 	t.Parallel()
 	source := productSource(t)
 	ids := slices.Clone(joinedWords)
