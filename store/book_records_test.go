@@ -1,6 +1,7 @@
 package store
 
 import (
+	"strings"
 	"testing"
 
 	"comanda/schema/book"
@@ -62,7 +63,8 @@ func TestYesAfterAFallPaysOnlyTheCertainShare(t *testing.T) {
 			asksAbout := func(want string) {
 				t.Helper()
 				q := c.statement().Questions[0]
-				if q.News[0].Amount.Short().String() != want {
+				hasAmounts := q.Amount.Short().String() == want && q.News[0].Amount.Equal(q.Amount)
+				if !hasAmounts || !strings.HasPrefix(q.Text, "a refund of "+want) {
 					t.Errorf("want a question about %s, got %+v", want, q)
 				}
 			}

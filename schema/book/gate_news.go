@@ -63,7 +63,7 @@ func (w *work) askAbout(news []*entry, p *Promised) *Question {
 		return 0
 	}
 	slices.SortStableFunc(news, func(a, b *entry) int { return cmp.Compare(weight(a), weight(b)) })
-	q := &Question{Topic: AskInstead, Refund: news[0].ID, Amount: news[0].Amount, Answers: []Act{ActYes, ActNo}}
+	q := &Question{Topic: AskInstead, Refund: news[0].ID, Amount: news[0].askedAmount(), Answers: []Act{ActYes, ActNo}}
 	for _, e := range news {
 		q.News = append(q.News, w.news(e))
 	}
@@ -78,7 +78,7 @@ func (w *work) insteadText(news []*entry, p *Promised) string {
 	if len(news) > 1 {
 		var each []string
 		for _, e := range news[:min(len(news), mostNamed)] {
-			each = append(each, w.say(e.Amount)+e.called())
+			each = append(each, w.say(e.askedAmount())+e.called())
 		}
 		if len(news) > mostNamed {
 			each = append(each, fmt.Sprintf("and %d more", len(news)-mostNamed))
@@ -89,9 +89,9 @@ func (w *work) insteadText(news []*entry, p *Promised) string {
 	original := w.takenFor(e)
 	if original != nil {
 		return fmt.Sprintf("a refund of %s was reported outside comanda%s: is that the known refund of %s%s, or was it made in place of this one of %s?",
-			w.say(e.Amount), e.called(), w.say(original.Amount), original.called(), w.say(p.Money()))
+			w.say(e.askedAmount()), e.called(), w.say(original.Amount), original.called(), w.say(p.Money()))
 	}
-	return fmt.Sprintf("a refund of %s was made outside comanda%s: was it made in place of this one of %s?", w.say(e.Amount), e.called(), w.say(p.Money()))
+	return fmt.Sprintf("a refund of %s was made outside comanda%s: was it made in place of this one of %s?", w.say(e.askedAmount()), e.called(), w.say(p.Money()))
 }
 
 // askDisputed holds the rule that a dispute parks waiting refunds. The customer disputes 400, and our refund of 100 may be

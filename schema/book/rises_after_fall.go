@@ -22,6 +22,15 @@ func (s Statement) Yes(key string, report int64) Remark {
 	return yes
 }
 
+// askedAmount is the amount by which a question names a report of the certain reading. The second question about a rise
+// after a fall leaves out the confirmed share, or it would read like the first and get the same answer.
+func (e *entry) askedAmount() money.Amount {
+	if e.isRiseAfterFall() {
+		return e.Free
+	}
+	return e.Amount
+}
+
 // mostPaidBy is the most of a return that a refund made elsewhere can pay.
 func (w *work) mostPaidBy(e *entry, p *Promised) money.Amount {
 	if !e.isRiseAfterFall() {
