@@ -55,8 +55,8 @@
 // the lookout has work for it.
 //
 // A shop with many targets has many lanes, and most commits concern none of them. So the lookout (relay/lookout.go) reads the
-// targets and the queue once for all sleeping lanes (store/internal/outbox/claim_outlook.go), and wakes those that have a
-// ticket. It looks at once after new tickets and after another process's commit, a second after any other commit, and when the
+// queue once for all sleeping lanes, and then the targets that have tickets (store/internal/outbox/claim_outlook.go). It wakes
+// the lanes with a due one. It looks at once after new tickets and after another process's commit, a second after any other commit, and when the
 // next ticket or probe is due.
 //
 // A lane polls by itself when it was awake at a look, when one of its tickets has ended, and when the look has failed. The look

@@ -78,7 +78,7 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 	if len(sleepers) == 0 {
 		return wake.Asleep()
 	}
-	outlooks, err := o.read(ctx, sleepers)
+	withTickets, outlooks, err := o.read(ctx, sleepers)
 	if err != nil { // the fault may be one lane's alone, so each polls by itself and reports what it meets
 		for _, s := range sleepers {
 			offer(s.lane.poke)
@@ -87,7 +87,7 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 	}
 	var soonest time.Duration
 	for i, outlook := range outlooks {
-		sleepers[i].wakeFor(outlook)
+		withTickets[i].wakeFor(outlook)
 		if outlook.NextIn > 0 && (soonest == 0 || outlook.NextIn < soonest) {
 			soonest = outlook.NextIn
 		}
@@ -95,16 +95,35 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 	return whenDue(soonest)
 }
 
-func (o lookout) read(ctx context.Context, sleepers []sleeper) (outlooks []store.Outlook, err error) {
-	var scopes []store.Scope
-	for _, s := range sleepers {
-		scopes = append(scopes, s.lane.scope())
-	}
-	err = o.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
+// read returns the sleepers whose targets have pending tickets, and their outlooks. It reads nothing for the others.
+func (o lookout) read(ctx context.Context, sleepers []sleeper) (withTickets []sleeper, outlooks []store.Outlook, err error) {
+	err = o.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) error {
+		hasTickets, err := o.r.targetsWithTickets(tx)
+		if err != nil {
+			return err
+		}
+		withTickets = nil
+		var scopes []store.Scope
+		for _, s := range sleepers {
+			if hasTickets[store.Family(s.lane.remote.Name)] {
+				withTickets = append(withTickets, s)
+				scopes = append(scopes, s.lane.scope())
+			}
+		}
 		outlooks, err = tx.Outlooks(scopes, o.r.targetOf)
 		return err
 	})
-	return outlooks, err
+	return withTickets, outlooks, err
+}
+
+// targetsWithTickets is the set of this process's targets and workflows that have pending tickets.
+func (r *Runner) targetsWithTickets(tx *store.Tx) (map[string]bool, error) {
+	kinds, err := tx.PendingTypes()
+	targets := map[string]bool{}
+	for _, kind := range kinds {
+		targets[r.targetOf[kind]] = true
+	}
+	return targets, err
 }
 
 // wakeFor pokes the lane if it has a ticket, must search for one, or has a new halt to log.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -16,6 +15,55 @@ import (
 
 // periodicPoll is how soon the schedules are served again after an error, or while the relays are paused.
 const periodicPoll = 10 * time.Second
+
+// periodicEntries are the entries that this process's settings name.
+type periodicEntries struct {
+	turn    chanLock // guards the entries
+	entries map[string]*periodicEntry
+}
+
+func newPeriodicEntries(names []string) periodicEntries {
+	all := periodicEntries{turn: newChanLock(), entries: map[string]*periodicEntry{}}
+	for _, name := range names {
+		all.entries[name] = &periodicEntry{}
+	}
+	return all
+}
+
+// periodicEntry caches what follows from an entry's row, so that one entry's slot does not make all others compute theirs.
+type periodicEntry struct {
+	row      store.Schedule
+	zone     *time.Location
+	schedule cron.Schedule
+
+	idleFrom, idleUntil time.Time // the row has no slot to serve in between
+}
+
+// follow takes the entry's current row, which another process may have changed.
+func (e *periodicEntry) follow(row store.Schedule) error {
+	if row == e.row {
+		return nil
+	}
+	isParsed := e.schedule != nil && row.Cron == e.row.Cron && row.Zone == e.row.Zone
+	if isParsed {
+		*e = periodicEntry{row: row, zone: e.zone, schedule: e.schedule}
+		return nil
+	}
+	zone, err := time.LoadLocation(cmp.Or(row.Zone, "Local"))
+	if err != nil {
+		return err
+	}
+	schedule, err := ParseSchedule(row.Cron)
+	if err != nil {
+		return err
+	}
+	every, isInterval := schedule.(cron.ConstantDelaySchedule)
+	if isInterval {
+		schedule = interval(every.Delay)
+	}
+	*e = periodicEntry{row: row, zone: zone, schedule: schedule}
+	return nil
+}
 
 // keepPeriodic adds the periodic tickets until ctx ends. fell is told of a panic.
 func (r *Runner) keepPeriodic(ctx context.Context, fell func(error)) {
@@ -37,6 +85,8 @@ func (r *Runner) addPeriodic(ctx context.Context) (nextIn time.Duration, err err
 	if len(r.opt.Periodic) == 0 {
 		return 0, nil
 	}
+	r.periodic.turn.lock()
+	defer r.periodic.turn.unlock()
 	var schedules []store.Schedule
 	var paused bool
 	err = r.opt.DB.View(ctx, func(tx *store.Tx) error {
@@ -50,10 +100,11 @@ func (r *Runner) addPeriodic(ctx context.Context) (nextIn time.Duration, err err
 	}
 	var failures []error
 	for _, s := range schedules {
-		if !slices.Contains(r.opt.Periodic, s.Name) {
+		entry := r.periodic.entries[s.Name]
+		if entry == nil {
 			continue
 		}
-		in, err := r.serve(ctx, s)
+		in, err := r.serve(ctx, s, entry)
 		if err != nil {
 			failures = append(failures, fmt.Errorf("periodic %s: %w", s.Name, err))
 		}
@@ -65,21 +116,17 @@ func (r *Runner) addPeriodic(ctx context.Context) (nextIn time.Duration, err err
 }
 
 // serve adds the ticket of a schedule's latest slot, unless that was served, and returns the time until the next one.
-func (r *Runner) serve(ctx context.Context, s store.Schedule) (nextIn time.Duration, err error) {
-	zone, err := time.LoadLocation(cmp.Or(s.Zone, "Local"))
-	if err != nil {
+func (r *Runner) serve(ctx context.Context, s store.Schedule, e *periodicEntry) (nextIn time.Duration, err error) {
+	if err := e.follow(s); err != nil {
 		return 0, err
 	}
-	schedule, err := ParseSchedule(s.Cron)
-	if err != nil {
-		return 0, err
+	now := r.opt.DB.Now().In(e.zone)
+	isIdle := !now.Before(e.idleFrom) && now.Before(e.idleUntil)
+	if isIdle {
+		return max(e.idleUntil.Sub(now), time.Millisecond), nil
 	}
-	if every, isInterval := schedule.(cron.ConstantDelaySchedule); isInterval {
-		schedule = interval(every.Delay)
-	}
-	now := r.opt.DB.Now().In(zone)
-	served := time.UnixMilli(s.ServedAt).In(zone)
-	slot := latestSlot(schedule, served, now)
+	served := time.UnixMilli(s.ServedAt).In(e.zone)
+	slot := latestSlot(e.schedule, served, now)
 
 	// A clock that was far ahead must not stop the schedule until then. A slot that comes twice has its key already.
 	clockWasAhead := served.After(now.Add(time.Minute))
@@ -92,7 +139,9 @@ func (r *Runner) serve(ctx context.Context, s store.Schedule) (nextIn time.Durat
 			return 0, err
 		}
 	}
-	next := schedule.Next(now)
+	next := e.schedule.Next(now)
+	e.idleFrom = now
+	e.idleUntil = next
 	if next.IsZero() {
 		return 0, nil
 	}

@@ -143,15 +143,24 @@ func (p *planner) pass(ctx context.Context) (result passResult, err error) {
 
 // look names the workflows that have due tickets, and those that have due runs.
 func (p *planner) look(ctx context.Context, result *passResult) (toStart, toPlan []string, err error) {
-	var scopes []store.Scope
-	for _, name := range p.names {
-		scopes = append(scopes, store.RealTarget(name, store.InWorkflow))
-	}
+	var withTickets []string
 	var outlooks []store.Outlook
 	err = p.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
 		toPlan, err = runsOf(tx).DueWorkflows()
 		if err != nil {
 			return err
+		}
+		hasTickets, err := p.r.targetsWithTickets(tx)
+		if err != nil {
+			return err
+		}
+		withTickets = nil
+		var scopes []store.Scope
+		for _, name := range p.names {
+			if hasTickets[name] {
+				withTickets = append(withTickets, name)
+				scopes = append(scopes, store.RealTarget(name, store.InWorkflow))
+			}
 		}
 		outlooks, err = tx.Outlooks(scopes, p.r.targetOf)
 		return err
@@ -161,7 +170,7 @@ func (p *planner) look(ctx context.Context, result *passResult) (toStart, toPlan
 	}
 	for i, outlook := range outlooks {
 		if outlook.Due {
-			toStart = append(toStart, p.names[i])
+			toStart = append(toStart, withTickets[i])
 		}
 		result.comeBackIn(outlook.NextIn)
 	}

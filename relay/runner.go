@@ -27,6 +27,7 @@ type Runner struct {
 	elsewhere atomic.Pointer[[]string] // see Loop.Unaddressed
 	rechecker *rechecker
 	planner   *planner
+	periodic  periodicEntries
 	made      time.Time
 	stopping  sync.Once
 	closed    atomic.Bool // Stopped was called
@@ -43,6 +44,7 @@ func NewRunner(opt Options) *Runner {
 	}
 	r.rechecker = newRechecker(r)
 	r.planner = newPlanner(r)
+	r.periodic = newPeriodicEntries(opt.Periodic)
 	return r
 }
 

@@ -50,6 +50,9 @@ func IDList(ids []int64) string {
 	return string(append(b, ']'))
 }
 
+// TextList is texts as a JSON array, for json_each($1, '$').
+func TextList(texts []string) string { return string(appendRow(nil, texts)) }
+
 // ExecAll runs statements that share their arguments, in their order and in one round trip.
 func (tx *Tx) ExecAll(texts []string, args ...any) error {
 	return tx.ForAll(len(texts), func(i int) error { return tx.Do(texts[i], args...) })

@@ -59,13 +59,15 @@ func (tx *Tx) BeginAttempts(all []Begin) ([]Begun, error) {
 	if len(all) == 0 {
 		return nil, nil
 	}
-	targets, err := tx.targetsByName()
-	if err != nil {
-		return nil, err
-	}
 	tickets := make([]int64, len(all))
+	names := make([]string, len(all))
 	for i, b := range all {
 		tickets[i] = b.Ticket
+		names[i] = b.Target
+	}
+	targets, err := tx.targetsNamed(names...)
+	if err != nil {
+		return nil, err
 	}
 	rows, err := tx.readFrozen(tickets)
 	if err != nil {

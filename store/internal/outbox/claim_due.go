@@ -29,8 +29,13 @@ const sqlDelayed = `SELECT id FROM (SELECT id FROM outbox WHERE status = 'pendin
 		ORDER BY due_at, id LIMIT $4) AS passed
 	UNION ALL SELECT id FROM (SELECT id FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3 LIMIT $4) AS far`
 
-func (tx *Tx) pendingTypes() ([]string, error) {
-	return engine.Collect(tx.sql, SQLPendingTypes, nil, engine.ScanText)
+// PendingTypes lists the effect types that have pending tickets. Its cost does not grow with the number of those tickets.
+func (tx *Tx) PendingTypes() (kinds []string, err error) {
+	err = tx.sql.Glance(func() (err error) {
+		kinds, err = engine.Collect(tx.sql, SQLPendingTypes, nil, engine.ScanText)
+		return err
+	})
+	return kinds, err
 }
 
 // due returns the ids of the oldest due tickets, at most limit. It reads the index alone,

@@ -31,6 +31,9 @@ func (tx *Tx) Outlooks(scopes []Scope, targetOf map[string]string) ([]Outlook, e
 
 func (tx *Tx) outlooks(scopes []Scope, targetOf map[string]string, thorough bool) ([]Outlook, error) {
 	outlooks := make([]Outlook, len(scopes))
+	if len(scopes) == 0 {
+		return outlooks, nil
+	}
 	paused, err := tx.Paused()
 	if err != nil {
 		return nil, err
@@ -43,7 +46,7 @@ func (tx *Tx) outlooks(scopes []Scope, targetOf map[string]string, thorough bool
 		return nil, err
 	}
 	tx.now -= clock.step // due times were written before the clock's step; only a claim shifts them
-	all, err := tx.overview()
+	all, err := tx.overview(scopes, targetOf)
 	if err != nil {
 		return nil, err
 	}

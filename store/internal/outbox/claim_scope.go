@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 )
 
@@ -42,26 +41,41 @@ type overview struct {
 	targets map[string]Target
 }
 
-func (tx *Tx) overview() (all overview, err error) {
-	err = tx.sql.Glance(func() (err error) {
-		all.pending, err = tx.pendingTypes()
-		return err
-	})
+// overview reads the targets of the scopes. Those of local effects follow from the pending tickets.
+func (tx *Tx) overview(scopes []Scope, targetOf map[string]string) (all overview, err error) {
+	all.pending, err = tx.PendingTypes()
 	if err != nil {
 		return all, err
 	}
-	all.targets, err = tx.targetsByName()
+	var names []string
+	for _, scope := range scopes {
+		if scope.real {
+			names = append(names, scope.target)
+			continue
+		}
+		for _, kind := range all.pending {
+			names = append(names, cmp.Or(targetOf[kind], kind))
+		}
+	}
+	all.targets, err = tx.targetsNamed(names...)
 	return all, err
 }
 
 // overviewFor is the overview of a claim. A real target's few types are known, and looking at each costs less than finding
 // out which have tickets.
-func (tx *Tx) overviewFor(r ClaimRequest) (overview, error) {
+func (tx *Tx) overviewFor(r ClaimRequest) (all overview, err error) {
 	if !r.Scope.real {
-		return tx.overview()
+		return tx.overview([]Scope{r.Scope}, r.TargetOf)
 	}
-	targets, err := tx.targetsByName()
-	return overview{pending: slices.Sorted(maps.Keys(r.TargetOf)), targets: targets}, err
+	family := Family(r.Scope.target)
+	for kind, target := range r.TargetOf {
+		if target == family {
+			all.pending = append(all.pending, kind)
+		}
+	}
+	slices.Sort(all.pending)
+	all.targets, err = tx.targetsNamed(r.Scope.target)
+	return all, err
 }
 
 // typesInScope returns the ticket types that a claim may take, and sets c.Halted, c.Probe and c.Elsewhere.

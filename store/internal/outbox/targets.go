@@ -119,7 +119,8 @@ func (tx *Tx) Target(name string) (Target, error) {
 // AllTargets lists the program's targets in the order of names, then those that only the file knows. A family's gateways
 // follow it.
 func (tx *Tx) AllTargets(names []string) ([]Target, error) {
-	known, err := tx.targetsByName()
+	targets, err := tx.Targets()
+	known := byName(targets)
 	inFile := slices.Sorted(maps.Keys(known))
 	all := []Target{}
 	listed := map[string]bool{}
@@ -148,13 +149,25 @@ func (t Target) pausedByOperator() bool { return t.Paused != nil && *t.Paused ==
 
 func (t Target) pausedByAnswer() bool { return t.Paused != nil && *t.Paused == "answer" }
 
-func (tx *Tx) targetsByName() (map[string]Target, error) {
-	byName := map[string]Target{}
-	targets, err := tx.Targets()
+func byName(targets []Target) map[string]Target {
+	all := map[string]Target{}
 	for _, t := range targets {
-		byName[t.Name] = t
+		all[t.Name] = t
 	}
-	return byName, err
+	return all
+}
+
+const sqlTargetsNamed = `SELECT ` + targetColumns + ` FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) ORDER BY name`
+
+// targetsNamed reads some targets and their families. Claims and sends read no others, so an idle target costs them nothing.
+func (tx *Tx) targetsNamed(names ...string) (map[string]Target, error) {
+	var wanted []string
+	for _, name := range names {
+		wanted = append(wanted, name, Family(name))
+	}
+	slices.Sort(wanted)
+	targets, err := engine.Collect(tx.sql, sqlTargetsNamed, []any{engine.TextList(slices.Compact(wanted))}, scanTarget)
+	return byName(targets), err
 }
 
 // TargetAddress is a target's address as a relay gives it at its start.

@@ -22,8 +22,12 @@ type DueRun struct {
 	ticketIDs      map[workflow.Ref]int64
 }
 
-// By runs_due.
-const sqlDueWorkflows = `SELECT name FROM workflows WHERE (SELECT id FROM runs WHERE due = 1 AND workflow = name ORDER BY id LIMIT 1) IS NOT NULL ORDER BY name`
+// It steps from one workflow to the next in runs_due, so an idle workflow costs nothing.
+const sqlDueWorkflows = `WITH RECURSIVE kinds(kind) AS (
+	SELECT (SELECT workflow FROM runs WHERE due = 1 ORDER BY workflow LIMIT 1)
+	UNION ALL
+	SELECT (SELECT workflow FROM runs WHERE due = 1 AND workflow > kind ORDER BY workflow LIMIT 1) FROM kinds WHERE kind IS NOT NULL
+) SELECT kind FROM kinds WHERE kind IS NOT NULL`
 
 // DueWorkflows names the workflows that have a due run. It names none while the relays are paused.
 func (tx *Tx) DueWorkflows() ([]string, error) {
