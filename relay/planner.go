@@ -15,10 +15,11 @@ import (
 
 // planner starts the runs of workflows and plans those that are due. It sends nothing: the lanes send the steps.
 type planner struct {
-	r     *Runner
-	names []string // of the workflows whose runs this process starts. It plans the runs of any
-	bell  chan struct{}
-	inUse atomic.Bool // the database has had a workflow, so commits may concern the planner
+	r       *Runner
+	names   []string       // of the workflows whose runs this process starts. It plans the runs of any
+	workers map[string]int // by effect
+	bell    chan struct{}
+	inUse   atomic.Bool // the database has had a workflow, so commits may concern the planner
 
 	turn         chanLock                      // one pass at a time; it guards the fields below
 	compiled     map[string]*workflow.Workflow // by digest
@@ -30,6 +31,10 @@ type planner struct {
 func newPlanner(r *Runner) *planner {
 	p := &planner{r: r, bell: make(chan struct{}, 1), turn: newChanLock(), failedPasses: failedPasses{log: r.opt.Log},
 		compiled: map[string]*workflow.Workflow{}, after: map[string]int64{}, setAside: map[int64]time.Time{}}
+	p.workers = map[string]int{}
+	for _, l := range r.lanes {
+		p.workers[l.remote.Name] = l.remote.Concurrency
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.opt.Effects)) {
 		if _, isWorkflow := r.opt.Effects[name].(Workflow); isWorkflow {
 			p.names = append(p.names, name)

@@ -109,7 +109,7 @@ func (p *planner) planSome(ctx context.Context, due []store.DueRun, result *pass
 		}
 		run.Run.CheckPayload = p.checkPayload
 		plan := p.compiled[run.Digest].Plan(ctx, run.Run)
-		planned = append(planned, store.PlannedRun{DueRun: run, Plan: plan})
+		planned = append(planned, store.PlannedRun{DueRun: run, Plan: plan, Workers: p.workers})
 		tickets += len(plan.Add) + len(plan.Discard)
 		for _, t := range plan.Add {
 			bytes += len(t.Payload)

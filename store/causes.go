@@ -32,6 +32,7 @@ const (
 	CauseClosedBefore  = outbox.CauseClosedBefore
 	CauseQuestion      = outbox.CauseQuestion
 	CauseRunHolds      = outbox.CauseRunHolds
+	CauseOutsideWindow = outbox.CauseOutsideWindow
 	CauseRunRolledBack = outbox.CauseRunRolledBack
 	CauseOptionalStep  = outbox.CauseOptionalStep
 	CauseRunInDoubt    = outbox.CauseRunInDoubt

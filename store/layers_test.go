@@ -47,7 +47,7 @@ var layers = map[string][]string{
 
 // outboxTables are the only tables that the outbox's SQL may name. The table shop has the file's name, a part of its keys.
 var outboxTables = strings.Fields(`outbox ticket_counts attempts retired_keys turns lines ordered_types pruned_keys effect_retention private_letters ledger external_effects_log targets relays relay_state
-	private_payloads epochs home losses processes unclean_stops clock operator_log shop sequence schema_steps`)
+	private_payloads step_windows epochs home losses processes unclean_stops clock operator_log shop sequence schema_steps`)
 
 func layerDirs() (dirs []string) {
 	for _, name := range slices.Sorted(maps.Keys(layers)) {

@@ -19,7 +19,7 @@ func plans() []struct{ name, text, want string } {
 		{"pending types", outbox.SQLPendingTypes, "CO-ROUTINE kinds | SETUP | SEARCH outbox USING COVERING INDEX outbox_pending | RECURSIVE STEP | SCAN kinds | " +
 			"CORRELATED SCALAR SUBQUERY 2 | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type>?) | SCAN kinds"},
 		{"new heads", sqlText("outbox.sqlNew"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at=?)"}, // in id order, without sorting
-		{"delayed heads", sqlText("outbox.sqlDelayed"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | CO-ROUTINE passed | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?) | SCAN passed | UNION ALL | CO-ROUTINE far | SEARCH outbox USING INDEX outbox_backoff (effect_type=? AND due_at>?) | SCAN far"},
+		{"delayed heads", sqlText("outbox.sqlDelayed"), "COMPOUND QUERY | LEFT-MOST SUBQUERY | CO-ROUTINE passed | SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?) | SCAN passed | CORRELATED SCALAR SUBQUERY 1 | SEARCH step_windows USING INTEGER PRIMARY KEY (rowid=?) | UNION ALL | CO-ROUTINE far | SEARCH outbox USING INDEX outbox_backoff (effect_type=? AND due_at>?) | SCAN far"},
 		{"mark", sqlText("outbox.sqlSetClaimed"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},
 		{"leases", outbox.SQLLeases, "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR GROUP BY"},
 		{"in flight", sqlText("outbox.sqlInFlight"), "SCAN outbox USING INDEX outbox_processing | USE TEMP B-TREE FOR ORDER BY"},

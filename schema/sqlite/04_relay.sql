@@ -67,6 +67,9 @@ CREATE TABLE targets (
   key_ttl_ms         INTEGER,                       -- of an own effect: for how long its service remembers a key
   key_ttl_seq        INTEGER NOT NULL DEFAULT 0,    -- when that last grew, or the url or key_format changed
   key_format         TEXT    NOT NULL DEFAULT '',   -- the settings that shape its keys on the wire
+  trims_results      INTEGER NOT NULL DEFAULT 0,    -- 1: a step with the key result has used this effect
+  suspect_ticket     INTEGER NOT NULL DEFAULT 0,    -- a ticket of the one aggregate that has had the latest failures; or 0
+  suspicion          INTEGER NOT NULL DEFAULT 0,    -- how strong the evidence against that aggregate is, from 0 to 3
   CONSTRAINT targets_paused_has_time CHECK ((paused IS NULL) = (paused_at IS NULL))
 ) STRICT, WITHOUT ROWID;
 

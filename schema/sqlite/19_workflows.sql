@@ -46,6 +46,7 @@ CREATE TABLE runs (
   ended_seq           INTEGER NOT NULL DEFAULT 0,
   order_cancelled     INTEGER NOT NULL DEFAULT 0,  -- its order has asked for its cancellation, which a pivot can delay or prevent
   stale_payloads      INTEGER NOT NULL DEFAULT 0,  -- its buyer has changed since it was last planned
+  plan_crashes        INTEGER NOT NULL DEFAULT 0,  -- processes that have died while planning it, since its last whole plan
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -91,6 +92,71 @@ CREATE TABLE private_payloads (
   ticket_id  INTEGER PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
   payload    TEXT    NOT NULL
 ) STRICT;
+
+-- The sliding windows of wide steps. A ticket is open if it has one of its window's slots, waiting if it is held back for
+-- one, and parked if it needs none for now.
+CREATE TABLE step_windows (
+  ticket_id  INTEGER NOT NULL PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
+  window_id  INTEGER NOT NULL,           -- shared by the tickets of one step, or of its undo
+  size       INTEGER NOT NULL,           -- of the window
+  is_limit   INTEGER NOT NULL,           -- 1: it comes from parallel, so a ticket keeps its slot between attempts
+  state      TEXT    NOT NULL DEFAULT 'waiting'
+             CONSTRAINT step_windows_state CHECK (state = 'waiting' OR state = 'open' OR state = 'parked'),
+  opened_at  INTEGER NOT NULL DEFAULT 0, -- when it got its slot, or a little earlier
+  behind_id  INTEGER NOT NULL DEFAULT 0  -- the newest ticket at that time, behind which it stands in the queue
+) STRICT;
+
+-- Counts a window's open tickets, and finds its next one.
+CREATE INDEX step_windows_by_state ON step_windows (window_id, state, ticket_id);
+
+-- Makes a ticket due when it gets a slot.
+CREATE TRIGGER step_windows_opened AFTER UPDATE OF opened_at ON step_windows
+BEGIN
+  UPDATE outbox
+  SET due_at = max(not_before, NEW.opened_at),
+    detail = CASE cause WHEN 'outside_window' THEN '' ELSE detail END,
+    cause = CASE cause WHEN 'outside_window' THEN '' ELSE cause END
+  WHERE id = NEW.ticket_id AND due_at = 4611686018427387904;
+END;
+
+-- Moves a window on in the transaction that changes one of its tickets, whichever program does that.
+CREATE TRIGGER outbox_window_moves AFTER UPDATE OF processed_at, cause_args ON outbox
+WHEN NEW.idempotency_key > 'comanda.step:' AND NEW.idempotency_key < 'comanda.step;' AND NEW.status <> 'processing'
+  AND EXISTS (SELECT 1 FROM step_windows WHERE ticket_id = NEW.id)
+BEGIN
+  -- A ticket gives up its slot when it ends or needs an operator, and without a limit also after its first attempt.
+  UPDATE step_windows
+  SET state = CASE
+    WHEN NEW.status <> 'pending' THEN 'parked'
+    WHEN is_limit = 1 AND state = 'parked' THEN 'waiting'
+    WHEN is_limit = 1 OR NEW.due_at = 4611686018427387904 THEN state
+    WHEN state = 'open' AND OLD.status = 'pending' THEN state
+    ELSE 'parked'
+  END
+  WHERE ticket_id = NEW.id;
+
+  -- An operator's retry keeps to the limit.
+  UPDATE outbox
+  SET due_at = 4611686018427387904
+  WHERE id = NEW.id AND due_at <> 4611686018427387904 AND (SELECT state FROM step_windows WHERE ticket_id = NEW.id) = 'waiting';
+
+  UPDATE outbox SET due_at = 0 WHERE id = NEW.id AND NEW.status <> 'pending' AND NEW.due_at = 4611686018427387904;
+
+  -- The next ticket takes a free slot. The earlier of two times has passed even if the clock was set in between.
+  UPDATE step_windows
+  SET state = 'open',
+    opened_at = max(1, min(coalesce(OLD.claimed_at, 1), coalesce(NEW.processed_at, NEW.due_at))),
+    behind_id = (SELECT max(id) FROM outbox)
+  WHERE ticket_id = (
+    SELECT (SELECT min(ticket_id) FROM step_windows WHERE window_id = own.window_id AND state = 'waiting')
+    FROM step_windows AS own
+    WHERE own.ticket_id = NEW.id
+      AND own.size > (SELECT count(*) FROM step_windows WHERE window_id = own.window_id AND state = 'open')
+  );
+
+  DELETE FROM step_windows
+  WHERE ticket_id = NEW.id AND state = 'parked' AND (is_limit = 0 OR NEW.status = 'done' OR NEW.status = 'discarded');
+END;
 
 -- The schedules of [[periodic]], as the last start has set them.
 CREATE TABLE periodic (

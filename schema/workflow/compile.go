@@ -170,6 +170,12 @@ func (c *compiler) compileKeys(s *step, graphIsWhole bool) {
 		c.refuse(s, "undo-payload", "undo-payload needs undo, the effect that gets it")
 	}
 
+	if s.Parallel < 0 || s.Parallel > MaxElements {
+		c.refuse(s, "parallel", "parallel must be a number from 1 to %d, not %d", MaxElements, s.Parallel)
+	} else if s.Parallel > 0 && s.Each == "" {
+		c.refuse(s, "parallel", "parallel needs each, since it limits how many elements are under way at once")
+	}
+
 	delay, ok := readDelay(s.Delay)
 	if !ok {
 		c.refuse(s, "delay", `delay must be a time such as "90s", "12h" or "7d", of at most %d days, not %.50q`, maxDelayDays, s.Delay)

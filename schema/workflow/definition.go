@@ -30,6 +30,9 @@ type Step struct {
 	When string `toml:"when" json:"when,omitempty"`
 	// Each gives an array. The step has one ticket for each element, which is .item, and its result is the array of their results.
 	Each string `toml:"each" json:"each,omitempty"`
+	// Parallel is how many of those tickets may be under way at once, and likewise their undos. A ticket that awaits an automatic
+	// retry counts. 0 leaves the limit to the effect's concurrency.
+	Parallel int `toml:"parallel" json:"parallel,omitempty"`
 	// Payload gives a ticket's payload. The default is .input, or .item with Each.
 	Payload string `toml:"payload" json:"payload,omitempty"`
 	// Delay is how long the step waits once it is ready, such as "90s", "12h" or "7d".
@@ -50,7 +53,7 @@ func (d Definition) HasUndo() bool {
 	return slices.ContainsFunc(d.Steps, func(s Step) bool { return s.Undo != "" })
 }
 
-// SameGraph reports whether two definitions differ at most in their expressions and delays, so that a run of one can go
+// SameGraph reports whether two definitions differ at most in their expressions, delays and Parallel, so that a run of one can go
 // on with the other.
 func (d Definition) SameGraph(other Definition) bool {
 	if len(d.Steps) != len(other.Steps) {

@@ -169,7 +169,7 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 		return nil, "", wait
 	}
 	for i, payload := range payloads {
-		t := NewTicket{Ref: Ref{Step: s.Name, Item: i}, Effect: s.Effect, Payload: payload, Delay: s.delay}
+		t := NewTicket{Ref: Ref{Step: s.Name, Item: i}, Effect: s.Effect, Payload: payload, Delay: s.delay, Parallel: s.Parallel}
 		if wait := p.checkPayload(t); wait != nil {
 			return nil, "", wait
 		}

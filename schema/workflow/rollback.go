@@ -129,7 +129,8 @@ func (p *planner) addUndos(ctx context.Context, s *step, tickets []Ticket) {
 	room := maxStepBytes
 	for _, t := range tickets {
 		payload, wait := undoPayload(ctx, s, scope, t, &room)
-		undo := NewTicket{Ref: Ref{Step: t.Step, Item: t.Item, Undo: true}, Effect: s.Undo, Payload: payload, Private: p.undoIsPrivate(s)}
+		undo := NewTicket{Ref: Ref{Step: t.Step, Item: t.Item, Undo: true}, Effect: s.Undo, Payload: payload,
+			Parallel: s.Parallel, Private: p.undoIsPrivate(s)}
 		if wait == nil {
 			wait = p.checkPayload(undo)
 		}

@@ -96,10 +96,11 @@ type Plan struct {
 // NewTicket is a ticket that a plan adds.
 type NewTicket struct {
 	Ref
-	Effect  string
-	Payload string // JSON
-	Element string // see Ticket
-	Delay   time.Duration
+	Effect   string
+	Payload  string // JSON
+	Element  string // see Ticket
+	Delay    time.Duration
+	Parallel int // as in its Step
 
 	RefusalIsFinal bool // so no person may retry it after one, unless the run has passed a pivot and needs the step
 	Pivot          bool // its step is one

@@ -187,7 +187,8 @@ const (
 
 // The causes that a workflow's run gives its steps.
 const (
-	CauseRunHolds      CauseCode = "run_holds"       // kind: restored, rollback, stopped or outdated
+	CauseRunHolds      CauseCode = "run_holds" // kind: restored, rollback, stopped or outdated
+	CauseOutsideWindow CauseCode = "outside_window"
 	CauseRunRolledBack CauseCode = "run_rolled_back" // it is withdrawn; kind: refused, which quotes the refusal, or stopped, without a rollback
 	CauseOptionalStep  CauseCode = "optional_step"   // it was refused, and quotes that
 	CauseRunInDoubt    CauseCode = "run_in_doubt"    // it may have gone out, and its run allows no repeat; kind: stopped or abandoned

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"slices"
 
 	"comanda/store/internal/engine"
@@ -24,10 +25,19 @@ const (
 	sqlNew  = `SELECT id ` + fromNew + ` ORDER BY id LIMIT $2`
 )
 
-// The tickets whose due time has passed longest ago, and backoffs that end more than LongestWait ahead.
-const sqlDelayed = `SELECT id FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andAdmitted + `
+// The tickets whose due time has passed longest ago, and backoffs that end more than LongestWait ahead, as for scanQueued.
+const sqlDelayed = `SELECT id, ` + queuePosition + ` FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andAdmitted + `
 		ORDER BY due_at, id LIMIT $4) AS passed
-	UNION ALL SELECT id FROM (SELECT id FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3 LIMIT $4) AS far`
+	UNION ALL SELECT id, id FROM (SELECT id FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3 LIMIT $4) AS far`
+
+// queuePosition orders the due tickets. It is a ticket's id, but an element of a wide step joins the back of the queue when it
+// enters its window. That is how runs take turns at an effect.
+const queuePosition = `coalesce((SELECT behind_id + 1 FROM step_windows WHERE ticket_id = id), id)`
+
+// queued is a due ticket with its queuePosition.
+type queued struct{ id, position int64 }
+
+func scanQueued(scan func(...any) error, q *queued) error { return scan(&q.id, &q.position) }
 
 // PendingTypes lists the effect types that have pending tickets. Its cost does not grow with the number of those tickets.
 func (tx *Tx) PendingTypes() (kinds []string, err error) {
@@ -38,26 +48,31 @@ func (tx *Tx) PendingTypes() (kinds []string, err error) {
 	return kinds, err
 }
 
-// due returns the ids of the oldest due tickets, at most limit. It reads the index alone,
-// so a bad row can't make it fail.
+// due returns the ids of the first due tickets in the queue, at most limit. It reads no ticket's row, so a bad one can't make
+// it fail.
 func (tx *Tx) due(kinds []string, limit int) ([]int64, error) {
-	var ids []int64
+	var all []queued
 	read := limit + tx.db.skipped.len()
 	for _, kind := range kinds {
 		fresh, err := engine.Collect(tx.sql, sqlNew, []any{kind, read}, engine.ScanID)
 		if err != nil {
 			return nil, err
 		}
-		delayed, err := engine.Collect(tx.sql, sqlDelayed, []any{kind, tx.now, tx.now + LongestWait.Milliseconds(), read}, engine.ScanID)
+		delayed, err := engine.Collect(tx.sql, sqlDelayed, []any{kind, tx.now, tx.now + LongestWait.Milliseconds(), read}, scanQueued)
 		if err != nil {
 			return nil, err
 		}
-		ids = append(ids, fresh...)
-		ids = append(ids, delayed...)
+		for _, id := range fresh {
+			all = append(all, queued{id: id, position: id})
+		}
+		all = append(all, delayed...)
 	}
-	ids = tx.unskipped(ids)
-	slices.Sort(ids)
-	ids = slices.Compact(ids) // a wrong index may hold a ticket twice
+	slices.SortFunc(all, func(a, b queued) int { return cmp.Or(cmp.Compare(a.position, b.position), cmp.Compare(a.id, b.id)) })
+	var ids []int64
+	for _, q := range all {
+		ids = append(ids, q.id)
+	}
+	ids = slices.Compact(tx.unskipped(ids)) // a wrong index may hold a ticket twice
 	return ids[:min(len(ids), limit)], nil
 }
 

@@ -47,7 +47,7 @@ func (tx *Tx) frontFirst(s Scope, kinds []string, limit int) (ids, failAlone []i
 	if err != nil {
 		return nil, nil, err
 	}
-	slices.SortFunc(front, func(a, b inLine) int { return cmp.Compare(a.id, b.id) })
+	slices.SortFunc(front, func(a, b inLine) int { return cmp.Or(cmp.Compare(a.position, b.position), cmp.Compare(a.id, b.id)) })
 	slices.SortFunc(back, byPlace)
 
 	fromBack := max(0, limit-len(front))
@@ -68,9 +68,10 @@ func (tx *Tx) frontFirst(s Scope, kinds []string, limit int) (ids, failAlone []i
 
 // inLine is a due ticket, as inLineColumns read it.
 type inLine struct {
-	id     int64
-	place  int64 // the sequence number since which it waits
-	cameAt int64 // when it was added, or became due
+	id       int64
+	place    int64 // the sequence number since which it waits
+	cameAt   int64 // when it was added, or became due
+	position int64 // see queuePosition
 }
 
 func byPlace(a, b inLine) int { return cmp.Or(cmp.Compare(a.place, b.place), cmp.Compare(a.id, b.id)) }
@@ -94,7 +95,7 @@ func (tx *Tx) firstOfEach(s Scope, kinds []string, limit int, queries ...string)
 func (tx *Tx) firstOf(s Scope, kind string, limit int, query string) ([]inLine, error) {
 	for read := limit; ; read *= 16 {
 		rows, err := engine.Collect(tx.sql, query, []any{kind, tx.now, read}, func(scan func(...any) error, one *inLine) error {
-			return scan(&one.id, &one.place, &one.cameAt)
+			return scan(&one.id, &one.place, &one.cameAt, &one.position)
 		})
 		if err != nil {
 			return nil, err

@@ -108,7 +108,7 @@ func (tx *Tx) chooseProbe(c *Claim, s Scope, t Target, kinds []string) (int64, e
 }
 
 const (
-	inLineColumns = `SELECT id, max(seq, failed_seq), max(created_at, due_at) FROM outbox `
+	inLineColumns = `SELECT id, max(seq, failed_seq), max(created_at, due_at), ` + queuePosition + ` FROM outbox `
 	// By outbox_pending. Each reads past the tickets that were tried.
 	fromUntried        = inLineColumns + `WHERE status = 'pending' AND effect_type = $1 AND failed_seq = 0` + andAdmitted
 	sqlNewestUntried   = fromUntried + ` AND due_at = 0 AND $2 <> 0 ORDER BY id DESC LIMIT $3`

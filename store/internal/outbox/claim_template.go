@@ -43,12 +43,12 @@ const (
 // The parts of sqlClaimByTemplate. Its arguments are listed in templateArgs, and the first four are those of sqlDelayed.
 const (
 	// The oldest due tickets, as Tx.due finds them.
-	withDue = `due AS MATERIALIZED (SELECT id FROM (SELECT id FROM (SELECT id ` + fromNew + ` ORDER BY id LIMIT $4) AS new UNION ALL ` + sqlDelayed + `) AS found
-		WHERE id NOT IN (SELECT value FROM json_each($5)) ORDER BY id LIMIT CAST($6 AS BIGINT) + $7)`
+	withDue = `due AS MATERIALIZED (SELECT id, in_queue FROM (SELECT id, id AS in_queue FROM (SELECT id ` + fromNew + ` ORDER BY id LIMIT $4) AS new UNION ALL ` + sqlDelayed + `) AS found
+		WHERE id NOT IN (SELECT value FROM json_each($5)) ORDER BY in_queue, id LIMIT CAST($6 AS BIGINT) + $7)`
 
-	withJudged = `judged AS MATERIALIZED (SELECT id, row_number() OVER by_id AS place, sum(octet_length(payload)) OVER by_id AS bytes_so_far,
+	withJudged = `judged AS MATERIALIZED (SELECT id, row_number() OVER queue AS place, sum(octet_length(payload)) OVER queue AS bytes_so_far,
 		` + needsGeneral + ` AS needs_general, ` + fitsTemplate + ` AS fits, ` + isStep + ` AS is_step
-		FROM outbox WHERE id = ANY (ARRAY(SELECT id FROM due)) WINDOW by_id AS (ORDER BY id))`
+		FROM outbox WHERE id = ANY (ARRAY(SELECT id FROM due)) WINDOW queue AS (ORDER BY array_position(ARRAY(SELECT id FROM due ORDER BY in_queue, id), id)))`
 
 	// The claim ends before the first ticket that it can't take, so that none is overtaken. Beyond its limit, that is
 	// one which mayBePrefetched would leave out too.

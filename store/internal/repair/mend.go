@@ -217,9 +217,14 @@ const (
 	sqlDropLines      = `DELETE FROM lines WHERE ticket_id NOT IN ` + unfinishedTickets
 	sqlDropTurns      = `DELETE FROM turns WHERE ticket_id NOT IN ` + unfinishedTickets + ` OR after_id NOT IN ` + unfinishedTickets
 
-	// 2^62 is the due time of a ticket that a row of turns holds back.
+	// A window that has lost all its open tickets would never move again.
+	sqlDropSlots          = `DELETE FROM step_windows WHERE ticket_id NOT IN ` + unfinishedTickets
+	sqlDropStalledWindows = `DELETE FROM step_windows WHERE state = 'waiting' AND window_id NOT IN (SELECT window_id FROM step_windows WHERE state = 'open')`
+
+	// 2^62 is the due time of a ticket that a row of turns or of step_windows holds back.
 	sqlFreeStranded = `UPDATE outbox SET due_at = 0 WHERE due_at = 4611686018427387904
-	AND NOT EXISTS (SELECT 1 FROM turns WHERE ticket_id = outbox.id) RETURNING id`
+	AND NOT EXISTS (SELECT 1 FROM turns WHERE ticket_id = outbox.id)
+	AND NOT EXISTS (SELECT 1 FROM step_windows WHERE ticket_id = outbox.id) RETURNING id`
 )
 
 // mendTurns leaves a ticket to a person if it is no longer known which other one it waits for.
@@ -230,7 +235,13 @@ func (m *mender) mendTurns() error {
 	if err := m.drop("turns", sqlDropTurns); err != nil {
 		return err
 	}
-	if !m.Lost("turns") {
+	if err := m.drop("step_windows", sqlDropSlots); err != nil {
+		return err
+	}
+	if err := m.drop("step_windows", sqlDropStalledWindows); err != nil {
+		return err
+	}
+	if !m.Lost("turns") && !m.Lost("step_windows") {
 		return nil
 	}
 	stranded, err := engine.Collect(m.sql, sqlFreeStranded, nil, engine.ScanID)

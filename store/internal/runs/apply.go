@@ -15,6 +15,8 @@ import (
 type PlannedRun struct {
 	DueRun
 	Plan workflow.Plan
+	// Workers is the concurrency of each effect in the process that has made the plan. It sizes the windows of wide steps.
+	Workers map[string]int
 }
 
 // ErrStepKeyTaken is StorePlans' answer if another program has inserted a ticket with the key of a step.
@@ -42,6 +44,9 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 		return nil, err
 	}
 	for _, r := range current {
+		if err := tx.openWindows(r); err != nil {
+			return nil, err
+		}
 		if err := tx.presumeSent(r); err != nil {
 			return nil, err
 		}

@@ -1,0 +1,102 @@
+package runs
+
+import (
+	"cmp"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// All tickets of a wide step are added at once, but only a sliding window of them is claimable. The others are held back like
+// tickets that wait for an earlier one. This file opens a window, and the trigger outbox_window_moves moves it on.
+
+const (
+	smallestWindow = 8
+	// assumedWorkers is for an effect that only another process has.
+	assumedWorkers = 16
+)
+
+// openWindows follows the insert of a plan's tickets.
+func (tx *Tx) openWindows(r PlannedRun) error {
+	for _, tickets := range byStep(r.Plan.Add) {
+		first := tickets[0]
+		if first.Parallel == 0 && len(tickets) <= smallestWindow {
+			continue
+		}
+		size, err := tx.windowSize(cmp.Or(r.Workers[first.Effect], assumedWorkers))
+		if err != nil {
+			return err
+		}
+		if first.Parallel > 0 {
+			size = min(size, first.Parallel)
+		} else if len(tickets) <= size {
+			continue
+		}
+		if err := tx.openWindow(r.ID, tickets, size); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// byStep splits a plan's tickets into those of each step and of each undo, which the planner adds one after the other.
+func byStep(all []workflow.NewTicket) (steps [][]workflow.NewTicket) {
+	start := 0
+	for i, t := range all {
+		isLast := i+1 == len(all) || all[i+1].Step != t.Step || all[i+1].Undo != t.Undo
+		if isLast {
+			steps = append(steps, all[start:i+1])
+			start = i + 1
+		}
+	}
+	return steps
+}
+
+const sqlCountRelays = `SELECT count(*) FROM relays`
+
+// windowSize has two tickets for each worker of each process, since a worker claims its next ticket before its last one has ended.
+func (tx *Tx) windowSize(workers int) (int, error) {
+	var relays int
+	err := tx.sql.Glance(func() error {
+		_, err := tx.sql.Find(sqlCountRelays, nil, &relays)
+		return err
+	})
+	return max(smallestWindow, 2*workers*max(relays, 1)), err
+}
+
+const (
+	ofStep = ` FROM run_steps WHERE run_id = $1 AND step = $2 AND undo = $3`
+	// Undos may be added by several plans, and share one window all the same.
+	windowID = `(SELECT min(ticket_id + 0)` + ofStep + `)`
+	ofItems  = ofStep + ` AND item IN (SELECT value FROM json_each($4))`
+
+	sqlJoinWindow = `INSERT INTO step_windows (ticket_id, window_id, size, is_limit)
+	SELECT ticket_id, ` + windowID + `, CAST($5 AS BIGINT), CAST($6 AS BIGINT)` + ofItems
+	sqlHoldElements = `UPDATE outbox SET ` + outbox.HeldBack + `, detail = 'it waits for earlier elements of its step', cause = '` + string(outbox.CauseOutsideWindow) + `'
+	WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT ticket_id` + ofItems + `) /*SQLite*/ /*PostgreSQL )*/`
+	sqlFillWindow = `/*SQLite*/ UPDATE step_windows SET state = 'open', opened_at = $5, behind_id = (SELECT max(id) FROM outbox)
+	WHERE ticket_id IN (SELECT ticket_id FROM step_windows WHERE window_id = ` + windowID + ` AND state = 'waiting' ORDER BY ticket_id
+		LIMIT max(0, $4 - (SELECT count(*) FROM step_windows WHERE window_id = ` + windowID + ` AND state = 'open')))
+	/*PostgreSQL SELECT fill_window(` + windowID + `, $4, $5)*/`
+)
+
+// openWindow holds back the new tickets of one step or undo, and releases as many as the window has room for.
+func (tx *Tx) openWindow(run int64, tickets []workflow.NewTicket, size int) error {
+	if err := outbox.FollowClock(tx.outbox); err != nil { // or a later claim would shift the due times that are written here
+		return err
+	}
+	var items []int64
+	for _, t := range tickets {
+		items = append(items, int64(t.Item))
+	}
+	first := tickets[0]
+	isLimit := first.Parallel > 0
+	if err := tx.sql.Do(sqlJoinWindow, run, first.Step, first.Undo, engine.IDList(items), size, isLimit); err != nil {
+		return err
+	}
+	if err := tx.sql.Do(sqlHoldElements, run, first.Step, first.Undo, engine.IDList(items)); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlFillWindow, run, first.Step, first.Undo, size, max(1, tx.sql.Now()))
+}
