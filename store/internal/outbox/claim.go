@@ -70,6 +70,8 @@ type Claim struct {
 	most      int               // tickets that it may take
 	// metFailing says that a due ticket fails alone, whether or not it was claimed.
 	metFailing bool
+	// ofOtherAggregate is the ticket that probeByOtherAggregate has chosen, or 0.
+	ofOtherAggregate int64
 
 	target      *targetState // nil for local effects
 	haltsBefore int64        // see Interrupted
@@ -262,7 +264,8 @@ func (tx *Tx) checkClaim(c *Claim, r ClaimRequest) (all overview, kinds []string
 	if err != nil {
 		return all, nil, err
 	}
-	return all, tx.typesInScope(all, r, c), nil
+	kinds = tx.typesInScope(all, r, c)
+	return all, kinds, tx.probeByOtherAggregate(c, all.targets[r.Scope.target])
 }
 
 // choose returns the tickets for a claim. A draft may get more than it takes.

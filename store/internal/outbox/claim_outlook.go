@@ -73,8 +73,11 @@ type survey struct {
 func (s survey) outlook(scope Scope) (Outlook, error) {
 	var c Claim
 	kinds := s.tx.typesInScope(s.all, ClaimRequest{Scope: scope, TargetOf: s.targetOf}, &c)
+	t := s.all.targets[scope.target]
+	if err := s.tx.probeByOtherAggregate(&c, t); err != nil {
+		return Outlook{}, err
+	}
 	if c.Halted != NotHalted {
-		t := s.all.targets[scope.target]
 		until := t.ProbeAt
 		if t.held(s.tx.now) {
 			until = t.HoldUntil

@@ -85,6 +85,10 @@ type probeSlot struct {
 
 // chooseProbe picks the ticket that probes a target, or 0 if none is due, and notes the next probe in c.slot.
 func (tx *Tx) chooseProbe(c *Claim, s Scope, t Target, kinds []string) (int64, error) {
+	if c.ofOtherAggregate != 0 { // it takes no turn from the regular probes
+		c.slot = probeSlot{turn: t.turn, nextTurn: t.turn, nextAt: t.ProbeAt}
+		return c.ofOtherAggregate, nil
+	}
 	plan := s.probing.plan(t, tx.now)
 	gap := plan.Gap
 	if plan.Costly { // its end sets the time. This covers a read and a send, should its process die
@@ -167,5 +171,8 @@ func (tx *Tx) takeSlot(target string, slot probeSlot) error {
 
 // ReturnProbe lets the next ticket probe a target at once, in place of a claim's probe that has made no request.
 func (tx *Tx) ReturnProbe(target string, c Claim) error {
+	if c.ofOtherAggregate != 0 {
+		return nil
+	}
 	return tx.sql.Do(sqlReturnSlot, target, c.slot.nextAt, int64(c.slot.turn))
 }

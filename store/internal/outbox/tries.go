@@ -37,6 +37,8 @@ func (t Try) request() blame.Request {
 	return blame.Request{Outcome: t.outcome(), Probe: t.Probe, OnlyAsked: t.onlyAsked(), OwnService: t.Scope.probing.OwnService}
 }
 
+func (t Try) wasAnswered() bool { return t.outcome() == blame.Took || t.outcome() == blame.Answered }
+
 func (t Try) onlyAsked() bool { return t.Read || t.Reply.Evidence == NotSent }
 
 // mayLockAccount reports whether a vendor has refused the credential. An application's own service locks no account, and
@@ -78,7 +80,7 @@ func (tx *Tx) NoteTry(try Try) (Blame, error) {
 		return Blame{}, err
 	}
 	r := try.request()
-	answered := r.Outcome == blame.Took || r.Outcome == blame.Answered
+	answered := try.wasAnswered()
 	if !t.Real() || (answered && t.untroubled()) {
 		return Blame{Charge: answered}, nil
 	}
@@ -97,7 +99,11 @@ func (tx *Tx) NoteTry(try Try) (Blame, error) {
 	if err != nil {
 		return Blame{}, err
 	}
-	if err := tx.changeStanding(t, v.Target, try); err != nil {
+	suspicion, err := tx.noteSuspicion(t, try)
+	if err != nil {
+		return Blame{}, err
+	}
+	if err := tx.changeStanding(t, v.Target, try, suspicion); err != nil {
 		return Blame{}, err
 	}
 	return Blame{Charge: v.Charge, ToPerson: v.ToPerson, Failing: v.Target.Failing(), Misses: v.Target.Misses, Offline: v.Target.Offline,
@@ -157,7 +163,7 @@ func (tx *Tx) noteFailure(try Try, failsAlone bool) error {
 const sqlSetStanding = `UPDATE targets SET missed = $2, risked = $3, unsent = $4, busy = $5, held_since = $6, cautious = $7, probe_turn = $8 WHERE name = $1`
 
 // changeStanding brings a target's row from what it was to what a verdict says.
-func (tx *Tx) changeStanding(was Target, is blame.Target, try Try) error {
+func (tx *Tx) changeStanding(was Target, is blame.Target, try Try, suspicion blame.Suspicion) error {
 	if is.Failing() {
 		tx.noteHalt(was.Name)
 		// The times of its troubles are about to be written, so they must be by today's clock.
@@ -187,6 +193,14 @@ func (tx *Tx) changeStanding(was Target, is blame.Target, try Try) error {
 	}
 	if err := tx.changePause(was, is, try); err != nil {
 		return err
+	}
+	// The service takes other aggregates' tickets, so the wait that it asks of this one delays only the regular probes.
+	concernsSuspect := suspicion == blame.Confirmed && !try.wasAnswered() && was.Paused == nil
+	if try.Reply.RetryAfter > 0 && concernsSuspect {
+		if !is.Failing() {
+			return nil
+		}
+		return tx.ProbeIn(t.Name, max(plan.Gap, try.Reply.RetryAfter))
 	}
 	// A 429 speaks for the whole target. Another answer's wait may be for its ticket alone, until the target fails.
 	waitIsForAll := try.Reply.Evidence == NotYet || is.Failing()

@@ -1,0 +1,78 @@
+package relay
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"comanda/store"
+)
+
+func ownService(r *Remote) { r.Own = true }
+
+// addFailingAggregate adds n failing tickets that share an aggregate.
+func (p *picky) addFailingAggregate(n int) {
+	var tickets []store.NewTicket
+	for range n {
+		p.added++
+		tickets = append(tickets, store.NewTicket{OrderID: "large", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:bad", p.added)})
+	}
+	write(p.T, p.db, func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(tickets...)
+		return err
+	})
+}
+
+func (p *picky) wantNewTicketDone(within time.Duration) {
+	p.Helper()
+	p.add(1, "good", atOnce)
+	time.Sleep(within)
+	status := ticket(p.T, p.db, int64(p.added)).Status
+	if status != store.StatusDone {
+		p.Fatalf("ticket %d of another aggregate is %s after %v", p.added, status, within)
+	}
+}
+
+func TestOneAggregateHoldsUpNoOther(t *testing.T) {
+	unavailable := store.Reply{Evidence: store.Unknown, Status: 503, Unreachable: true}
+	for name, reply := range map[string]store.Reply{"429": tooMany, "503": unavailable} {
+		besidePicky(t, name, reply, ownService, func(p *picky) {
+			p.addFailingAggregate(20)
+			time.Sleep(20*time.Second + time.Second/3)
+			for range 4 {
+				p.wantNewTicketDone(200 * time.Millisecond)
+			}
+		})
+	}
+
+	throttled := tooMany
+	throttled.RetryAfter = time.Minute
+	besidePicky(t, "Retry-After holds all only until another has succeeded", throttled, ownService, func(p *picky) {
+		p.addFailingAggregate(20)
+		time.Sleep(time.Second)
+		p.g.forget()
+		p.add(1, "good", atOnce)
+		time.Sleep(50 * time.Second)
+		early, _ := p.sends()
+		if len(early) > 0 {
+			p.Errorf("%v were sent during the first Retry-After", early)
+		}
+		time.Sleep(15 * time.Second)
+		for range 4 {
+			p.wantNewTicketDone(200 * time.Millisecond)
+		}
+	})
+
+	besidePicky(t, "an outage keeps the breaker open", unavailable, ownService, func(p *picky) {
+		p.addFailingAggregate(20)
+		time.Sleep(20*time.Second + time.Second/3)
+		p.g.forget()
+		p.add(50, "bad", atOnce)
+		time.Sleep(time.Second)
+		sent, _ := p.sends()
+		const workersAndOneProbe = 5
+		if len(sent) > workersAndOneProbe {
+			p.Errorf("%v were sent within a second", sent)
+		}
+	})
+}
