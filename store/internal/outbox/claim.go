@@ -185,6 +185,7 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	if tx.sql.Drafted() {
 		return tx.claimAmong(c, ids, r)
 	}
+	slices.Sort(ids)
 	return tx.forTickets(ids, "", func(ids []int64) error {
 		claimed, err := SetClaimed(tx, ids, r)
 		if err != nil {
@@ -208,7 +209,7 @@ func (tx *Tx) emptyClaim(r ClaimRequest, made reading) Claim {
 	return c
 }
 
-// openClaim does all of a claim but to mark its tickets, and returns those that it has chosen.
+// openClaim does all of a claim but to mark its tickets, and returns those that it has chosen, in the order of the queue.
 func (tx *Tx) openClaim(c *Claim, r ClaimRequest, made reading) (ids []int64, err error) {
 	*c = tx.emptyClaim(r, made)
 	all, kinds, err := tx.checkClaim(c, r)

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"slices"
 
 	"comanda/store/internal/engine"
 )
@@ -14,7 +15,8 @@ const (
 	claimsInVain = 3 // in a row, after which a claim gives up
 )
 
-const sqlClaimAmong = `UPDATE outbox ` + setClaimed + ` WHERE id IN (SELECT id FROM outbox WHERE ` + isChosen + ` AND (due_at <= $5 OR due_at > $7 AND due_at <> not_before AND ` + NotHeldBack + `) ORDER BY id LIMIT $8)
+const sqlClaimAmong = `UPDATE outbox ` + setClaimed + ` WHERE id IN (SELECT id FROM outbox WHERE ` + isChosen + ` AND (due_at <= $5 OR due_at > $7 AND due_at <> not_before AND ` + NotHeldBack + `)
+	ORDER BY /*SQLite*/ id /*PostgreSQL array_position(ARRAY(SELECT value FROM json_each($1)), id)*/ LIMIT $8)
 	RETURNING ` + claimedColumns
 
 // draftClaim has claim fill c. A claim that other relays keep overtaking comes back empty, since they do the work.
@@ -51,7 +53,7 @@ func (tx *Tx) claimAmong(c *Claim, ids []int64, r ClaimRequest) error {
 	if err != nil {
 		return err
 	}
-	c.chosen = ids[:min(len(ids), c.most)]
+	c.chosen = slices.Sorted(slices.Values(ids[:min(len(ids), c.most)]))
 	args := []any{engine.IDList(ids), r.Token, r.Holder, max(1, r.Lease.Milliseconds()), tx.now, seq, tx.now + LongestWait.Milliseconds(), c.most}
 	err = tx.sql.Later(sqlClaimAmong, args, func(scan func(...any) error) error {
 		c.Tickets = append(c.Tickets, Ticket{})

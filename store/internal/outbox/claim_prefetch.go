@@ -22,7 +22,7 @@ func (r ClaimRequest) prefetchFor(delivery DeliveryMode) int {
 	return r.Prefetch
 }
 
-const sqlFirstNotToPrefetch = `SELECT id FROM outbox WHERE ` + isAmong + ` AND NOT ` + mayBePrefetched + ` ORDER BY ` + engine.Sorted + `id LIMIT 1`
+const sqlNotToPrefetch = `SELECT id FROM outbox WHERE ` + isAmong + ` AND NOT ` + mayBePrefetched + ` ORDER BY ` + engine.Sorted + `id`
 
 // cutPrefetch returns the first limit due tickets, and those after them up to the first that may not be prefetched. That one
 // is then the next to get a worker.
@@ -30,15 +30,16 @@ func (tx *Tx) cutPrefetch(due []int64, limit int) ([]int64, error) {
 	if len(due) <= limit {
 		return due, nil
 	}
-	var first int64
-	found, err := tx.sql.Find(tx.db.orders.Fill(sqlFirstNotToPrefetch), []any{engine.IDList(due[limit:])}, &first)
+	unfit, err := engine.Collect(tx.sql, tx.db.orders.Fill(sqlNotToPrefetch), []any{engine.IDList(due[limit:])}, engine.ScanID)
 	if err != nil {
 		return nil, err
 	}
-	if !found {
-		return due, nil
+	for i := limit; i < len(due); i++ {
+		if slices.Contains(unfit, due[i]) {
+			return due[:i], nil
+		}
 	}
-	return due[:slices.Index(due, first)], nil
+	return due, nil
 }
 
 // Interrupted reports whether this process has paused the claim's target or the relay since the claim, or has found the target

@@ -172,6 +172,7 @@ func (tx *Tx) readClaim(c *Claim, made reading) error {
 	if len(ids) == 0 {
 		return nil
 	}
+	slices.Sort(ids)
 	args := []any{engine.IDList(ids), tx.now, tx.now + LongestWait.Milliseconds()}
 	c.Tickets, err = engine.Collect(tx.sql, tx.db.orders.Fill(sqlStillDue), args, tx.claiming.scan)
 	if err != nil {
