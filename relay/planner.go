@@ -21,16 +21,19 @@ type planner struct {
 	bell    chan struct{}
 	inUse   atomic.Bool // the database has had a workflow, so commits may concern the planner
 
-	turn         chanLock                      // one pass at a time; it guards the fields below
-	compiled     map[string]*workflow.Workflow // by digest
-	after        map[string]int64              // by workflow: the last run that was planned, where its next pass goes on
-	setAside     map[int64]time.Time           // runs whose plans could not be stored, and until when they are left alone
+	definitions *definitions
+	crashes     *planCrashes
+	slow        *slowPlans
+
+	turn         chanLock         // one pass at a time; it guards the fields below
+	after        map[string]int64 // by workflow: the last run that was planned, where its next pass goes on
 	failedPasses failedPasses
 }
 
 func newPlanner(r *Runner) *planner {
 	p := &planner{r: r, bell: make(chan struct{}, 1), turn: newChanLock(), failedPasses: failedPasses{log: r.opt.Log},
-		compiled: map[string]*workflow.Workflow{}, after: map[string]int64{}, setAside: map[int64]time.Time{}}
+		after: map[string]int64{}, definitions: newDefinitions(), crashes: &planCrashes{r: r}}
+	p.slow = newSlowPlans(p, planMemory())
 	p.workers = map[string]int{}
 	for _, l := range r.lanes {
 		p.workers[l.remote.Name] = l.remote.Concurrency
@@ -45,6 +48,8 @@ func newPlanner(r *Runner) *planner {
 
 // run makes passes until ctx ends. fell is told of a panic.
 func (p *planner) run(ctx context.Context, fell func(error)) {
+	awaitWorkers := p.slow.start(ctx, fell)
+	defer awaitWorkers()
 	p.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: lookAfter, Others: wake.AtOnce, Bell: p.bell, Recover: fell, Do: p.round})
 }
 
@@ -110,7 +115,7 @@ func (p *planner) findOutIfInUse(ctx context.Context) {
 // passResult is what one pass has done.
 type passResult struct {
 	Tally                 // of the tickets that start runs
-	planned int           // runs
+	planned int           // runs, also those that were left to slowPlans
 	wasFull bool          // more runs are due
 	nextIn  time.Duration // until a ticket starts a run, or a run that was set aside is tried again; 0 if there is none
 }
@@ -127,6 +132,9 @@ func (r *passResult) comeBackIn(d time.Duration) {
 func (p *planner) pass(ctx context.Context) (result passResult, err error) {
 	p.turn.lock()
 	defer p.turn.unlock()
+	if err := p.crashes.countOnce(ctx); err != nil {
+		return result, err
+	}
 	toStart, toPlan, err := p.look(ctx, &result)
 	if err != nil {
 		return result, err

@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
+	"runtime/debug"
 	"time"
 
 	"comanda/schema/workflow"
@@ -14,28 +13,29 @@ import (
 
 // The bounds of one batch of plans. Sends and orders wait for its transaction, and other workflows for its jq.
 const (
-	planFor      = 100 * time.Millisecond
-	planTickets  = 1000
-	planBytes    = 4 << 20
-	setAsideWait = 5 * time.Second
+	planFor     = 100 * time.Millisecond
+	planTickets = 1000
+	planBytes   = 4 << 20
 )
 
 // planRuns reads a batch of a workflow's due runs, plans them with no transaction open, and stores the plans.
 func (p *planner) planRuns(ctx context.Context, name string, result *passResult) error {
-	due, err := p.readDue(ctx, name)
+	except, backIn := p.slow.excluded()
+	result.comeBackIn(backIn)
+	due, err := p.nextDue(ctx, store.DueFilter{Workflow: name, After: p.after[name], Limit: p.r.opt.Batch, Except: except})
 	if err != nil {
 		return fmt.Errorf("read the runs of %s: %w", name, err)
 	}
-	planned := p.planSome(ctx, due, result)
-	if ctx.Err() != nil { // an expression that was cut off is no error of the run
+	planned, tried := p.planSome(ctx, name, due)
+	if ctx.Err() != nil || tried == 0 {
 		return nil
 	}
+	result.planned += tried
+	result.wasFull = result.wasFull || len(due) == p.r.opt.Batch || tried < len(due)
+	p.after[name] = due[tried-1].ID
 	if len(planned) == 0 {
 		return nil
 	}
-	result.planned += len(planned)
-	result.wasFull = result.wasFull || len(due) == p.r.opt.Batch || len(planned) < len(due)
-	p.after[name] = planned[len(planned)-1].ID
 
 	p.r.opt.Crash("plan.before_write")
 	if err := p.storeAll(ctx, planned); err != nil {
@@ -45,80 +45,78 @@ func (p *planner) planRuns(ctx context.Context, name string, result *passResult)
 	return nil
 }
 
-// readDue goes round the due runs by id, so that one which keeps changing takes no other's turn. It also compiles their
-// definitions.
-func (p *planner) readDue(ctx context.Context, name string) (due []store.DueRun, err error) {
-	maps.DeleteFunc(p.setAside, func(_ int64, until time.Time) bool { return time.Now().After(until) })
-	definitions := map[string]workflow.Definition{}
-	err = p.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-		due, err = p.nextDue(tx, name)
-		if err != nil {
-			return err
-		}
-		for _, run := range due {
-			_, isRead := definitions[run.Digest]
-			if isRead || p.compiled[run.Digest] != nil {
-				continue
-			}
-			definitions[run.Digest], err = runsOf(tx).WorkflowDefinition(run.Digest)
-			if err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	for digest, definition := range definitions {
-		compiled, problems := workflow.Compile(definition)
-		if len(problems) > 0 {
-			return nil, fmt.Errorf("a stored definition can't be used: %s", problems[0].Says)
-		}
-		p.compiled[digest] = compiled
-	}
-	return due, nil
-}
-
-// nextDue reads the due runs after the last one that was planned, and then those from the beginning.
-func (p *planner) nextDue(tx *store.Tx, name string) ([]store.DueRun, error) {
-	after := p.after[name]
-	due, err := runsOf(tx).DueRuns(name, after, p.r.opt.Batch)
-	if err != nil {
-		return nil, err
-	}
-	if after == 0 || len(due) == p.r.opt.Batch {
-		return due, nil
-	}
-	earlier, err := runsOf(tx).DueRuns(name, 0, p.r.opt.Batch-len(due))
-	if err != nil {
-		return nil, err
-	}
-	earlier = slices.DeleteFunc(earlier, func(run store.DueRun) bool { return run.ID > after })
-	return append(due, earlier...), nil
-}
-
-// planSome plans runs until one of a batch's bounds is reached.
-func (p *planner) planSome(ctx context.Context, due []store.DueRun, result *passResult) (planned []store.PlannedRun) {
+// planSome plans runs until one of a batch's bounds is reached. It has tried the first so many, and left the slow ones to p.slow.
+func (p *planner) planSome(ctx context.Context, name string, due []store.DueRun) (planned []store.PlannedRun, tried int) {
 	began := time.Now()
 	var tickets, bytes int
 	for _, run := range due {
-		if until, isSetAside := p.setAside[run.ID]; isSetAside {
-			result.comeBackIn(max(time.Until(until), time.Millisecond))
-			continue
-		}
-		run.Run.CheckPayload = p.checkPayload
-		plan := p.compiled[run.Digest].Plan(ctx, run.Run)
-		planned = append(planned, store.PlannedRun{DueRun: run, Plan: plan, Workers: p.workers})
-		tickets += len(plan.Add) + len(plan.Discard)
-		for _, t := range plan.Add {
-			bytes += len(t.Payload)
+		tried++
+		one := p.planInBatch(ctx, run)
+		switch {
+		case ctx.Err() != nil:
+			return nil, 0
+		case errors.Is(one.Plan.Err, workflow.ErrOverBudget):
+			p.slow.add(name, run)
+		case one.Plan.Err != nil:
+			p.setAside(run, one.Plan.Err)
+		default:
+			planned = append(planned, one)
+			tickets += len(one.Plan.Add) + len(one.Plan.Discard)
+			for _, t := range one.Plan.Add {
+				bytes += len(t.Payload)
+			}
 		}
 		if tickets >= planTickets || bytes >= planBytes || time.Since(began) >= planFor {
 			break
 		}
 	}
+	return planned, tried
+}
+
+// planInBatch plans a run within the smallest budget. Without a loop nothing would take a slow plan over, so it has the full one.
+func (p *planner) planInBatch(ctx context.Context, run store.DueRun) store.PlannedRun {
+	p.slow.drop(run.ID) // it has changed, so a plan that is under way could not be stored
+	budget := p.slow.fullBudget()
+	if p.slow.isRunning.Load() {
+		if mustPlanAlone(run) {
+			return store.PlannedRun{Plan: workflow.Plan{Err: workflow.ErrOverBudget}}
+		}
+		budget = batchBudget
+	}
+	if p.crashes.takeSuspect(run.ID) {
+		unmark := p.crashes.mark(run.ID)
+		defer unmark()
+	}
+	return p.plan(ctx, run, budget)
+}
+
+// plan plans one run. A panic, as in an effect's check of a payload, makes the run wait like one that kills the process.
+func (p *planner) plan(ctx context.Context, run store.DueRun, budget workflow.Budget) (planned store.PlannedRun) {
+	run.Run.Budget = budget
+	run.Run.Crashes = run.Crashes >= mostPlanCrashes
+	planned = store.PlannedRun{DueRun: run, Workers: p.workers}
+
+	input := run.Run // a copy, so that the batch does not keep the loader's page
+	input.CheckPayload = p.checkPayload
+	input.Load = p.loader(ctx, run.ID)
+	compiled := p.definitions.compiled(run.Digest)
+	defer func() {
+		cause := recover()
+		if cause == nil {
+			return
+		}
+		p.r.opt.Log.Error("the plan of a run panicked", "run", run.ID, "panic", cause, "stack", string(debug.Stack()))
+		input.Crashes = true
+		planned.Plan = compiled.Plan(ctx, input)
+	}()
+	planned.Plan = compiled.Plan(ctx, input)
 	return planned
+}
+
+// setAside leaves a run alone for a while, so that its fault holds up no other.
+func (p *planner) setAside(run store.DueRun, why error) {
+	p.r.opt.Log.Error("the plan of a run could not be made or stored, and is tried again", "run", run.ID, "error", why)
+	p.slow.setAside(run.ID, run.Version)
 }
 
 // checkPayload accepts any payload for an effect that only another process has.
@@ -142,8 +140,7 @@ func (p *planner) storeAll(ctx context.Context, planned []store.PlannedRun) erro
 			err = p.store(ctx, withoutNewTickets(run))
 		}
 		if isFaultOfOneRun(err) {
-			p.r.opt.Log.Error("the plan of a run could not be stored, and is tried again", "run", run.ID, "error", err)
-			p.setAside[run.ID] = time.Now().Add(setAsideWait)
+			p.setAside(run.DueRun, err)
 			continue
 		}
 		if err != nil {
@@ -161,6 +158,12 @@ func (p *planner) store(ctx context.Context, planned ...store.PlannedRun) error 
 	})
 	if err != nil {
 		return err
+	}
+	for _, run := range stored {
+		wait := run.Plan.Wait
+		if wait.Cause == workflow.WaitsMemory || wait.Cause == workflow.WaitsCrashes {
+			p.r.opt.Log.Error("a run can't be planned, and waits for an operator", "run", run.ID, "step", wait.Step, "cause", wait.Cause)
+		}
 	}
 	p.wakeLanes(stored)
 	return nil

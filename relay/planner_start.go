@@ -2,8 +2,10 @@ package relay
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"unicode/utf8"
 
 	"comanda/schema/jq"
 	"comanda/schema/workflow"
@@ -85,6 +87,9 @@ func (p *planner) startClaimed(token, name string, tickets []store.Ticket, resul
 func checkInput(payload string) error {
 	if len(payload) > workflow.MaxPayload {
 		return fmt.Errorf("a run's input may have %d MiB at most", workflow.MaxPayload>>20)
+	}
+	if utf8.ValidString(payload) && json.Valid([]byte(payload)) { // decoding it could take twenty times its size
+		return nil
 	}
 	if _, err := jq.Decode([]byte(payload)); err != nil {
 		return fmt.Errorf("a run's input must be JSON: %w", err)

@@ -15,7 +15,10 @@ type runsSide interface {
 	Workflows() ([]workflow.Definition, error)
 	WorkflowDefinition(digest string) (workflow.Definition, error)
 	DueWorkflows() ([]string, error)
-	DueRuns(name string, after int64, limit int) ([]store.DueRun, error)
+	RunsToPlan(store.DueFilter) ([]store.DueRun, error)
+	StepValues(run int64, from workflow.Ref, limit int) ([]workflow.Ticket, error)
+	DueRunIDs() ([]int64, error)
+	CountPlanCrashes(ids []int64) error
 	StorePlans([]store.PlannedRun) ([]store.PlannedRun, error)
 
 	// To send a step.

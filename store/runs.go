@@ -10,6 +10,7 @@ import (
 
 // The types of package runs. They are documented there.
 type (
+	DueFilter   = runs.DueFilter
 	DueRun      = runs.DueRun
 	Periodic    = runs.Periodic
 	PlannedRun  = runs.PlannedRun

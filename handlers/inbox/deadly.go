@@ -57,6 +57,9 @@ func newDeathWatch(marks Marks, sources map[string]*Source) *deathWatch {
 	}
 	for _, mark := range marks.LeftMarks() {
 		key, deaths := mark&^deathBits, mark&deathBits
+		if deaths == 0 { // the mark of a run's plan
+			continue
+		}
 		if s := w.byKey[key]; s != nil {
 			s.deaths = max(s.deaths, deaths)
 			continue

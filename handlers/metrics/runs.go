@@ -9,6 +9,7 @@ import (
 var waitCauses = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsInDoubt, workflow.WaitsParked, workflow.WaitsRefused,
 	workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
+	workflow.WaitsMemory, workflow.WaitsCrashes,
 	workflow.WaitsIrreversible, workflow.WaitsLatePivot,
 }
 

@@ -4,17 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"runtime/metrics"
 	"time"
 )
 
-// Bounds limit one run. Results and Time are required; any other bound that is 0 does not apply.
+// Bounds limit one run. Results is required; any other bound that is 0 does not apply.
 type Bounds struct {
 	Results int
 	Time    time.Duration
 	Steps   int   // instructions of jq
 	Memory  int64 // bytes by which the heap of the whole process may grow meanwhile
 	Output  int   // bytes of all results as JSON, roughly; it also limits their depth
+
+	// Collect has garbage collected before Memory counts as exceeded, so that only live values count.
+	Collect bool
+	// Spent has the run's instructions added to it, for a bound on several runs together. It may be nil.
+	Spent *int64
 }
 
 // The errors of the bounds. No try of jq can catch them.
@@ -37,6 +43,7 @@ type watch struct {
 	begun   time.Time
 	checked time.Duration // after begun
 	heap    int64         // the fewest bytes seen
+	isLarge bool          // the heap has grown so far that a few instructions could exhaust the memory
 	over    chan struct{}
 	why     error
 }
@@ -52,7 +59,8 @@ func newWatch(ctx context.Context, b Bounds) *watch {
 // Done is closed once a bound is passed, or soon after the caller's context has ended. Until then it is nil.
 func (w *watch) Done() <-chan struct{} {
 	w.steps++
-	if w.steps%8 == 0 && w.why == nil {
+	isTimeToCheck := w.steps%8 == 0 || w.isLarge
+	if isTimeToCheck && w.why == nil {
 		if w.why = w.check(); w.why != nil {
 			w.over = make(chan struct{})
 			close(w.over)
@@ -76,17 +84,33 @@ func (w *watch) check() error {
 	if err := w.Context.Err(); err != nil {
 		return err
 	}
-	if w.bounds.Memory > 0 {
-		heap := heapBytes()
-		w.heap = min(w.heap, heap) // garbage from before the run is no allowance
-		if heap-w.heap > w.bounds.Memory {
-			return ErrMemory
-		}
+	if w.bounds.Memory > 0 && w.exceedsMemory() {
+		return ErrMemory
 	}
-	if elapsed > w.bounds.Time {
+	if w.bounds.Time > 0 && elapsed > w.bounds.Time {
 		return ErrTime
 	}
 	return nil
+}
+
+func (w *watch) exceedsMemory() bool {
+	most := w.bounds.Memory
+	grown := w.growth()
+	w.isLarge = grown > most/4
+	if !w.bounds.Collect {
+		return grown > most
+	}
+	if grown <= most+most/4 { // without this margin, a run near its bound would do little but collect
+		return false
+	}
+	runtime.GC()
+	return w.growth() > most
+}
+
+func (w *watch) growth() int64 {
+	heap := heapBytes()
+	w.heap = min(w.heap, heap) // garbage from before the run is no allowance
+	return heap - w.heap
 }
 
 func heapBytes() int64 {

@@ -71,8 +71,12 @@ func (p *Program) Run(ctx context.Context, b Bounds, input any, values ...any) (
 			err = fmt.Errorf("%w: %v", ErrPanic, cause)
 		}
 	}()
+	watch := newWatch(ctx, b)
+	if b.Spent != nil {
+		defer func() { *b.Spent += int64(watch.steps) }()
+	}
 	left := b.Output
-	for all := p.code.RunWithContext(newWatch(ctx, b), input, values...); ; {
+	for all := p.code.RunWithContext(watch, input, values...); ; {
 		value, more := all.Next()
 		if !more {
 			return results, nil

@@ -14,6 +14,7 @@
 //	withdraw.go    ending the open tickets of a run that stops
 //
 // compile.go checks a definition. scope.go and expression.go run its jq, and reads.go finds the results that an expression needs.
+// decode.go loads those, and budget.go bounds the work and the memory of a plan.
 //
 // # Rules, and the tests that hold them
 //
@@ -24,4 +25,5 @@
 //   - A cancellation asks before it undoes the basis of a step that can't be undone: TestCancellationAsks.
 //   - A step is compensated after those that depended on it: TestRollback.
 //   - A missing result is never taken for null: TestPlan, TestReads.
+//   - A plan loads only the results that it names, within its budget: TestPlanLoadsOnlyWhatItNames, TestBudget.
 package workflow

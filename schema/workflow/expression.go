@@ -5,19 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/itchyny/gojq"
 
 	"comanda/schema/jq"
-)
-
-// The bounds of an expression. The count of instructions is the one that usually ends a loop, since it gives the same
-// result on every machine.
-const (
-	maxInstructions = 2_000_000
-	maxMemory       = 512 << 20
-	planTime        = 10 * time.Second // for all expressions of a plan together
 )
 
 // expression is the compiled jq of one key of a step.
@@ -41,19 +32,13 @@ func compileExpression(key, source string) (*expression, error) {
 }
 
 // run returns the expression's one value.
-func (e *expression) run(ctx context.Context, scope map[string]any, maxBytes int) (any, error) {
-	bounds := jq.Bounds{Results: 1, Time: planTime, Steps: maxInstructions, Memory: maxMemory, Output: maxBytes}
-	if err := ctx.Err(); err != nil { // a short expression ends before it looks at the time
-		return nil, errTooLong
-	}
-	values, err := e.program.Run(ctx, bounds, scope)
+func (e *expression) run(ctx context.Context, m *meter, scope map[string]any, maxBytes int) (any, error) {
+	values, err := m.run(ctx, e.program, scope, maxBytes)
 	switch {
 	case errors.Is(err, jq.ErrResults):
 		return nil, errors.New("it gives several values: put [ ] around it to make an array of them")
 	case errors.Is(err, jq.ErrOutput):
 		return nil, fmt.Errorf("it gives more than %d MiB", maxBytes>>20)
-	case errors.Is(err, jq.ErrSteps), errors.Is(err, jq.ErrTime), errors.Is(err, context.DeadlineExceeded):
-		return nil, errTooLong
 	case err != nil:
 		return nil, err
 	case len(values) == 0:
@@ -62,11 +47,9 @@ func (e *expression) run(ctx context.Context, scope map[string]any, maxBytes int
 	return values[0], nil
 }
 
-var errTooLong = errors.New("it does too much work, or never ends")
-
 // payload returns the expression's value as JSON, and takes its size off the room that its step has left.
-func (e *expression) payload(ctx context.Context, scope map[string]any, room *int) (string, error) {
-	value, err := e.run(ctx, scope, MaxPayload)
+func (e *expression) payload(ctx context.Context, m *meter, scope map[string]any, room *int) (string, error) {
+	value, err := e.run(ctx, m, scope, MaxPayload)
 	if err != nil {
 		return "", err
 	}
@@ -78,13 +61,17 @@ func (e *expression) payload(ctx context.Context, scope map[string]any, room *in
 	if *room < 0 {
 		return "", fmt.Errorf("the payloads of this step have more than %d MiB together", maxStepBytes>>20)
 	}
-	return text, nil
+	return text, m.reserve(2 * int64(len(text))) // the database needs a copy
 }
 
 // waitFor is the Wait for an error of the expression. The message may quote any data, so it becomes one short line.
 func (e *expression) waitFor(ref Ref, err error) *Wait {
 	message := fmt.Sprintf("%s: %.300s", e.key, err)
-	return &Wait{Cause: WaitsExpression, Ref: ref, Detail: strings.Map(func(r rune) rune { return max(r, ' ') }, message)}
+	cause := WaitsExpression
+	if errors.Is(err, errNoMemory) {
+		cause = WaitsMemory
+	}
+	return &Wait{Cause: cause, Ref: ref, Detail: strings.Map(func(r rune) rune { return max(r, ' ') }, message)}
 }
 
 func encode(value any) string {

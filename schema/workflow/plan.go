@@ -1,16 +1,16 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"slices"
 )
 
-// Plan decides what a run does next. The run's tickets must be in the order of their elements. If ctx ends, the plan is
-// worthless, since an expression that was cut off looks like one that failed.
+// Plan decides what a run does next. The run's tickets must be in the order of their elements. A plan with an Err must not
+// be stored.
 func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
-	ctx, cancel := context.WithTimeout(ctx, planTime)
-	defer cancel()
-	p := &planner{workflow: w, run: run, tickets: map[string][]Ticket{}, undos: map[Ref]Ticket{}}
+	p := &planner{workflow: w, run: run, tickets: map[string][]Ticket{}, undos: map[Ref]Ticket{}, meter: newMeter(run.Budget)}
+	defer p.meter.stop()
 	for _, t := range run.Tickets {
 		if t.Undo {
 			p.undos[t.Ref] = t
@@ -44,6 +44,10 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 	default:
 		p.rollBack(ctx)
 	}
+	p.plan.Err = cmp.Or(ctx.Err(), p.loadErr)
+	if p.plan.Err == nil && p.meter.isExceeded && p.meter.Tentative {
+		p.plan.Err = ErrOverBudget
+	}
 	return p.plan
 }
 
@@ -55,6 +59,9 @@ type planner struct {
 	undos    map[Ref]Ticket
 	private  map[*step]bool // see isPrivate
 	input    *any           // see decodedInput
+	results  decodedResults
+	meter    *meter
+	loadErr  error
 	plan     Plan
 }
 
@@ -147,6 +154,9 @@ func (p *planner) start(ctx context.Context, s *step) {
 
 // ticketsOf returns a step's tickets, or the status with which it passes without any, or the reason why it must wait.
 func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, pass Status, wait *Wait) {
+	if p.run.Crashes {
+		return nil, "", &Wait{Cause: WaitsCrashes, Ref: Ref{Step: s.Name}}
+	}
 	isWanted, wait := p.isWanted(ctx, s)
 	if wait != nil {
 		return nil, "", wait

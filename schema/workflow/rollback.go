@@ -121,6 +121,10 @@ func (p *planner) addUndos(ctx context.Context, s *step, tickets []Ticket) {
 		p.wait(Wait{Cause: WaitsNoEffect, Ref: Ref{Step: s.Name, Undo: true}, Detail: s.Undo})
 		return
 	}
+	if p.run.Crashes {
+		p.wait(Wait{Cause: WaitsCrashes, Ref: Ref{Step: s.Name, Undo: true}})
+		return
+	}
 	scope, wait := p.scope(s, s.undoPayload)
 	if wait != nil {
 		p.wait(*wait)
@@ -128,7 +132,7 @@ func (p *planner) addUndos(ctx context.Context, s *step, tickets []Ticket) {
 	}
 	room := maxStepBytes
 	for _, t := range tickets {
-		payload, wait := undoPayload(ctx, s, scope, t, &room)
+		payload, wait := p.undoPayload(ctx, s, scope, t, &room)
 		undo := NewTicket{Ref: Ref{Step: t.Step, Item: t.Item, Undo: true}, Effect: s.Undo, Payload: payload,
 			Parallel: s.Parallel, Private: p.undoIsPrivate(s)}
 		if wait == nil {
@@ -139,7 +143,7 @@ func (p *planner) addUndos(ctx context.Context, s *step, tickets []Ticket) {
 			continue
 		}
 		p.wait(*wait)
-		if wait.Cause == WaitsExpression { // it may never end, for any of a thousand elements
+		if wait.Cause != WaitsMissingResult { // it may never end, for any of a thousand elements
 			return
 		}
 	}

@@ -13,6 +13,11 @@ type Run struct {
 	PrivateMembers []string
 	// CheckPayload returns why an effect would refuse a payload. nil accepts all.
 	CheckPayload func(effect, payload string) error
+	// Load reads the result and the element of a ticket that is Unread.
+	Load   func(Ref) (result, element string, err error)
+	Budget Budget
+	// Crashes says that planning this run keeps killing the process. No payload is built then, and no expression runs.
+	Crashes bool
 
 	RollingBack bool // a step has failed earlier, or the run was cancelled. Only a pivot or an operator stops that
 	Cancelled   bool
@@ -40,6 +45,7 @@ type Ticket struct {
 	Status  Status
 	Result  string // JSON; "" if it is missing
 	Element string // its .item as JSON, if its step has an undo
+	Unread  bool   // those two are left to Run.Load
 
 	Acknowledged bool // it was done when an operator cancelled the run, or continued its rollback
 }
@@ -91,6 +97,9 @@ type Plan struct {
 	Discard  []Ticket
 	Abandon  []Ticket // to be discarded although they may have happened
 	Wait     Wait     // the zero value unless a person is needed
+
+	// Err is the error of the context or of Run.Load, or ErrOverBudget. The other fields mean nothing then.
+	Err error
 }
 
 // NewTicket is a ticket that a plan adds.
@@ -125,8 +134,15 @@ const (
 	WaitsRefused       WaitCause = "refused"        // likewise
 	WaitsMissingResult WaitCause = "missing_result" // supply the ticket's result
 	WaitsExpression    WaitCause = "expression"     // fix the expression and have the run take it, or cancel the run
+	WaitsMemory        WaitCause = "memory"         // start with more memory, or as for WaitsExpression
+	WaitsCrashes       WaitCause = "crashes"        // its plan kills the process: remove the cause and continue the run, or as for WaitsExpression
 	WaitsNoEffect      WaitCause = "no_effect"      // set the effect up
 	WaitsKeyTaken      WaitCause = "key_taken"      // another ticket has the key of a step: cancel the run
 	WaitsIrreversible  WaitCause = "irreversible"   // a step without an undo is done: continue the rollback, or end the run
 	WaitsLatePivot     WaitCause = "late_pivot"     // a pivot has stopped the rollback: continue the run forward, or end it
 )
+
+// IsOfExpression reports whether a step's expressions could not be run to their end, so that other ones may help.
+func (c WaitCause) IsOfExpression() bool {
+	return c == WaitsExpression || c == WaitsMemory || c == WaitsCrashes
+}

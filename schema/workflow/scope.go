@@ -13,69 +13,12 @@ import (
 // maxStepBytes bounds the payloads of one step together, since they are written in one transaction.
 const maxStepBytes = 16 << 20
 
-// scope is the input of an expression: the run's input, and those results of earlier steps that the expression can read.
-func (p *planner) scope(s *step, e *expression) (map[string]any, *Wait) {
-	results := map[string]any{}
-	for _, ancestor := range s.ancestors {
-		if !e.reads.includes("steps", ancestor.Name) {
-			continue
-		}
-		result, wait := p.resultOf(ancestor)
-		if wait != nil {
-			return nil, wait
-		}
-		results[ancestor.Name] = result
-	}
-	return map[string]any{"input": p.decodedInput(), "steps": results}, nil
-}
-
-func (p *planner) decodedInput() any {
-	if p.input == nil {
-		input, _ := jq.Decode([]byte(p.run.Input)) // no run starts with any other input than JSON
-		p.input = &input
-	}
-	return *p.input
-}
-
-// resultOf is the result of a step that has ended.
-func (p *planner) resultOf(s *step) (any, *Wait) {
-	all := []any{}
-	for _, t := range p.tickets[s.Name] {
-		switch t.Status {
-		case Skipped:
-			return nil, nil
-		case Empty:
-			return all, nil
-		case Done:
-			result, wait := t.decodedResult()
-			if wait != nil {
-				return nil, wait
-			}
-			all = append(all, result)
-		default: // an optional step that has failed
-			all = append(all, nil)
-		}
-	}
-	if s.each == nil && len(all) == 1 {
-		return all[0], nil
-	}
-	return all, nil
-}
-
-func (t Ticket) decodedResult() (any, *Wait) {
-	result, err := jq.Decode([]byte(t.Result))
-	if err != nil {
-		return nil, &Wait{Cause: WaitsMissingResult, Ref: t.Ref}
-	}
-	return result, nil
-}
-
 func (p *planner) evaluate(ctx context.Context, s *step, e *expression, maxBytes int) (any, *Wait) {
 	scope, wait := p.scope(s, e)
 	if wait != nil {
 		return nil, wait
 	}
-	value, err := e.run(ctx, scope, maxBytes)
+	value, err := e.run(ctx, p.meter, scope, maxBytes)
 	if err != nil {
 		return nil, e.waitFor(Ref{Step: s.Name}, err)
 	}
@@ -123,7 +66,7 @@ func (p *planner) payloads(ctx context.Context, s *step, elements []any) ([]stri
 		if s.each != nil {
 			scope["item"] = element
 		}
-		payload, err := s.payload.payload(ctx, scope, &room)
+		payload, err := s.payload.payload(ctx, p.meter, scope, &room)
 		if err != nil {
 			return nil, s.payload.waitFor(Ref{Step: s.Name, Item: i}, err)
 		}
@@ -133,22 +76,27 @@ func (p *planner) payloads(ctx context.Context, s *step, elements []any) ([]stri
 }
 
 // undoPayload adds a ticket's own result and element to the scope of its step.
-func undoPayload(ctx context.Context, s *step, scope map[string]any, t Ticket, room *int) (string, *Wait) {
-	if s.undoPayload.reads.includes("result") {
-		result, wait := t.decodedResult()
-		if wait != nil {
-			return "", wait
+func (p *planner) undoPayload(ctx context.Context, s *step, scope map[string]any, t Ticket, room *int) (string, *Wait) {
+	readsResult := s.undoPayload.reads.includes("result")
+	readsItem := s.each != nil && s.undoPayload.reads.includes("item")
+	if readsResult || readsItem {
+		t = p.loaded(t)
+	}
+	if readsResult {
+		result, err := jq.Decode([]byte(t.Result))
+		if err != nil {
+			return "", &Wait{Cause: WaitsMissingResult, Ref: t.Ref}
 		}
 		scope["result"] = result
 	}
-	if s.each != nil {
+	if readsItem {
 		isErased := t.Element == ""
-		if isErased && s.undoPayload.reads.includes("item") {
+		if isErased {
 			return "", s.undoPayload.waitFor(Ref{Step: t.Step, Item: t.Item, Undo: true}, errors.New(".item was erased with a customer's data"))
 		}
 		scope["item"], _ = jq.Decode([]byte(t.Element)) // encode has written it
 	}
-	payload, err := s.undoPayload.payload(ctx, scope, room)
+	payload, err := s.undoPayload.payload(ctx, p.meter, scope, room)
 	if err != nil {
 		return "", s.undoPayload.waitFor(Ref{Step: t.Step, Item: t.Item, Undo: true}, err)
 	}

@@ -117,6 +117,12 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsExpression:
 		cause = fmt.Sprintf("an expression of %s has failed: %s", r.wholeName(ref), r.WaitsDetail)
 		advice = fmt.Sprintf("fix it in the settings, restart comanda, then `comanda runs refresh %d`%s", r.ID, orCancel)
+	case workflow.WaitsMemory:
+		cause = fmt.Sprintf("the expressions of %s, with the results that they read, need more memory than the process can spare", r.wholeName(ref))
+		advice = fmt.Sprintf("restart comanda with more memory, or with expressions that need less and then `comanda runs refresh %d`%s", r.ID, orCancel)
+	case workflow.WaitsCrashes:
+		cause = fmt.Sprintf("planning %s crashes the process", r.wholeName(ref))
+		advice = fmt.Sprintf("find the cause in the log, then `comanda runs continue %d` tries again, or `comanda runs refresh %[1]d` with changed expressions%s", r.ID, orCancel)
 	case workflow.WaitsNoEffect:
 		cause = fmt.Sprintf("%s needs the effect %s, which is not set up", r.wholeName(ref), r.WaitsDetail)
 		advice = fmt.Sprintf("start comanda with [effect.%s] or its Go function%s", r.WaitsDetail, orCancel)

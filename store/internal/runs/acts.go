@@ -14,7 +14,7 @@ import (
 // The acts of a person on a run.
 const (
 	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
-	RunContinue = "continue" // after a restore, or after a step that can't be undone has stopped its rollback
+	RunContinue = "continue" // after a restore, a rollback's question, or a plan that has crashed or lacked memory
 	RunEnd      = "end"      // in the latter case: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's expressions
 	RunSupply   = "supply"   // a result that is missing
@@ -116,7 +116,7 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 		return "ended", nil
 	case a.Do == RunCancel:
 		return tx.objectionToCancel(r, a.NotSent)
-	case a.Do == RunContinue && !r.held && !r.awaitsDecision():
+	case a.Do == RunContinue && !r.mayContinue():
 		return "not_held", nil
 	case a.Do == RunEnd && !r.awaitsDecision():
 		return "not_asking", nil
@@ -128,10 +128,15 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 	return "", nil
 }
 
+func (r Run) mayContinue() bool {
+	mayPlanAgain := r.WaitsFor == workflow.WaitsCrashes || r.WaitsFor == workflow.WaitsMemory
+	return r.held || r.awaitsDecision() || mayPlanAgain
+}
+
 const sqlTodaysDigest = `SELECT digest FROM workflows WHERE name = $1`
 
 func (tx *Tx) objectionToRefresh(r Run) (string, error) {
-	if r.WaitsFor != workflow.WaitsExpression && r.WaitsFor != workflow.WaitsMissingResult {
+	if !r.WaitsFor.IsOfExpression() && r.WaitsFor != workflow.WaitsMissingResult {
 		return "not_waiting", nil
 	}
 	var digest string
@@ -191,5 +196,5 @@ const (
 	replan = `due = 1, version = version + 1, waits_for = CASE held WHEN 1 THEN waits_for ELSE '' END`
 
 	sqlReplan  = `UPDATE runs SET ` + replan + ` WHERE id = $1`
-	sqlRefresh = `UPDATE runs SET ` + replan + `, digest = (SELECT digest FROM workflows WHERE name = workflow) WHERE id = $1`
+	sqlRefresh = `UPDATE runs SET ` + replan + `, plan_crashes = 0, digest = (SELECT digest FROM workflows WHERE name = workflow) WHERE id = $1`
 )

@@ -1,8 +1,6 @@
 package runs
 
 import (
-	"slices"
-
 	"comanda/schema/workflow"
 	"comanda/store/internal/outbox"
 )
@@ -46,8 +44,8 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 // doubtedStep returns the step whose tickets a rollback can't make, or "". A rollback makes those only of a step that a lost
 // database may have sent.
 func (r Run) doubtedStep() string {
-	causes := []workflow.WaitCause{workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken}
-	cannotPlanStep := slices.Contains(causes, r.WaitsFor) && !r.WaitsUndo
+	lacksTickets := r.WaitsFor.IsOfExpression() || r.WaitsFor == workflow.WaitsNoEffect || r.WaitsFor == workflow.WaitsKeyTaken
+	cannotPlanStep := lacksTickets && !r.WaitsUndo
 	isStopping := r.State == workflow.RollingBack || r.Cancelled
 	if !isStopping || !cannotPlanStep {
 		return ""
@@ -56,7 +54,7 @@ func (r Run) doubtedStep() string {
 }
 
 const (
-	goOn       = `UPDATE runs SET due = 1, version = version + 1, held = 0, waits_for = ''`
+	goOn       = `UPDATE runs SET due = 1, version = version + 1, held = 0, plan_crashes = 0, waits_for = ''`
 	byOperator = `, cancelled = 1, order_cancelled = 0`
 
 	sqlContinue  = goOn + ` WHERE id = $1`

@@ -14,9 +14,10 @@ const (
 	sqlAddDefinition = `INSERT INTO workflow_definitions (digest, definition, has_undo) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`
 	sqlSetWorkflow   = `INSERT INTO workflows (name, digest) VALUES ($1, $2)
 	ON CONFLICT (name) DO UPDATE SET digest = excluded.digest WHERE workflows.digest <> excluded.digest`
-	// By runs_waiting. An expression may have run out of time only because the machine was busy.
+	// By runs_waiting. This start may have other effects, or more memory.
 	sqlReplanLacking = `UPDATE runs SET due = 1, version = version + 1 WHERE waits_for <> ''
-	AND waits_for IN ('` + string(workflow.WaitsNoEffect) + `', '` + string(workflow.WaitsExpression) + `', '` + string(workflow.WaitsKeyTaken) + `')`
+	AND waits_for IN ('` + string(workflow.WaitsNoEffect) + `', '` + string(workflow.WaitsExpression) + `', '` + string(workflow.WaitsKeyTaken) + `',
+	'` + string(workflow.WaitsMemory) + `')`
 )
 
 // SetWorkflows records the definitions with which new runs start, in every process of the database. It follows MakeReal,

@@ -15,9 +15,11 @@ type DueRun struct {
 	Digest string // see Tx.WorkflowDefinition
 	Run    workflow.Run
 
+	Version int64 // grows with every change that may alter its plan
+	Crashes int   // see Tx.CountPlanCrashes
+
 	key, aggregate string
 	private        privateInput
-	version        int64
 	doubtedSeq     int64
 	ticketIDs      map[workflow.Ref]int64
 }
@@ -44,17 +46,47 @@ func (tx *Tx) DueWorkflows() ([]string, error) {
 // dueBytes is about how much of inputs and results one call of DueRuns reads. It always reads one run whole.
 const dueBytes = 8 << 20
 
-// By runs_due.
-const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.doubted_seq, r.state <> 'running', r.cancelled = 1, r.held = 1, r.unplanned_in_doubt = 1,
-	r.order_cancelled = 1, ` + isEnding + `, outbox.idempotency_key, outbox.aggregate_id, outbox.payload, ` + outbox.PrivateData + `
-	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
+// ticketBytes is about what a ticket takes in memory, without its result and its element.
+const ticketBytes = 400
 
-// DueRuns reads the oldest due runs of a workflow whose ids are above after.
+// By runs_due.
+const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_seq, r.state <> 'running', r.cancelled = 1, r.held = 1, r.unplanned_in_doubt = 1,
+	r.order_cancelled = 1, ` + isEnding + `, outbox.idempotency_key, outbox.aggregate_id, outbox.payload, ` + outbox.PrivateData + `
+	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2
+		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
+
+// DueFilter selects the oldest due runs of a workflow whose ids are above After.
+type DueFilter struct {
+	Workflow string
+	After    int64
+	Limit    int
+	Except   map[int64]int64 // the ids of runs that are left out for as long as they have these versions
+	Effects  []string        // those that the runs' definitions name. Any other counts as not set up
+}
+
+// RunsToPlan reads due runs with a few small results. It leaves the others Unread, for Tx.StepValues.
+func (tx *Tx) RunsToPlan(f DueFilter) ([]DueRun, error) { return tx.readDue(f, fewValues) }
+
+// DueRuns reads the oldest due runs of a workflow whose ids are above after, with all their results.
 func (tx *Tx) DueRuns(name string, after int64, limit int) ([]DueRun, error) {
+	targets, err := tx.outbox.Targets()
+	if err != nil {
+		return nil, err
+	}
+	f := DueFilter{Workflow: name, After: after, Limit: limit}
+	for _, t := range targets {
+		f.Effects = append(f.Effects, t.Name)
+	}
+	return tx.readDue(f, allValues)
+}
+
+func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	var effects stepEffects
 	var all []DueRun
-	readRuns := func() ([]DueRun, error) { return tx.dueWithoutTickets(name, after, limit) }
-	if err := tx.sql.Together(engine.Into(&effects, tx.effects), engine.Into(&all, readRuns)); err != nil {
+	err := tx.sql.Together(
+		func() (err error) { effects, err = tx.effects(f.Effects); return err },
+		func() (err error) { all, err = tx.dueWithoutTickets(f); return err })
+	if err != nil {
 		return nil, err
 	}
 	if len(all) == 0 {
@@ -64,17 +96,21 @@ func (tx *Tx) DueRuns(name string, after int64, limit int) ([]DueRun, error) {
 		all[i].Run.Effects = effects.real
 		all[i].Run.AtLeastOnce = effects.atLeastOnce
 	}
-	return tx.withTickets(all)
+	return tx.withTickets(all, values)
 }
 
-func (tx *Tx) dueWithoutTickets(name string, after int64, limit int) (all []DueRun, err error) {
+func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
+	var except []string
+	for _, id := range slices.Sorted(maps.Keys(f.Except)) {
+		except = append(except, decimal(id)+":"+decimal(f.Except[id]))
+	}
 	room := dueBytes
-	err = tx.sql.Each(outbox.Fill(tx.outbox, sqlDueRuns), []any{name, after, limit}, func(scan func(...any) error) error {
+	err = tx.sql.Each(outbox.Fill(tx.outbox, sqlDueRuns), []any{f.Workflow, f.After, f.Limit, engine.TextList(except)}, func(scan func(...any) error) error {
 		if room <= 0 {
 			return engine.ErrEnough
 		}
 		d := DueRun{ticketIDs: map[workflow.Ref]int64{}}
-		err := scan(&d.ID, &d.Digest, &d.version, &d.doubtedSeq, &d.Run.RollingBack, &d.Run.Cancelled, &d.Run.Held, &d.Run.UnplannedInDoubt,
+		err := scan(&d.ID, &d.Digest, &d.Version, &d.Crashes, &d.doubtedSeq, &d.Run.RollingBack, &d.Run.Cancelled, &d.Run.Held, &d.Run.UnplannedInDoubt,
 			&d.Run.CancelRequested, &d.Run.Ending, &d.key, &d.aggregate, &d.private.rest, &d.private.data)
 		d.Run.Input = outbox.WithPrivate(d.private.rest, d.private.data)
 		d.Run.PrivateMembers = d.private.members()
@@ -85,22 +121,23 @@ func (tx *Tx) dueWithoutTickets(name string, after int64, limit int) (all []DueR
 	return all, err
 }
 
-const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), coalesce(s.result, ''), s.element, s.acknowledged = 1, ` + factColumns + `
+const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
+	CASE WHEN ` + isChosen + ` THEN s.element ELSE '' END, NOT ` + isChosen + `, s.acknowledged = 1, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` ORDER BY s.run_id, s.step, s.undo, s.item`
 
 // withTickets reads the tickets of runs that are sorted by id, and leaves out the runs for which there is no room.
-func (tx *Tx) withTickets(all []DueRun) ([]DueRun, error) {
+func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 	positions := map[int64]int{}
 	for i, d := range all {
 		positions[d.ID] = i
 	}
 	room := dueBytes
 	fitting := len(all)
-	err := tx.sql.Each(sqlTicketsOfRuns, []any{engine.IDList(slices.Sorted(maps.Keys(positions)))}, func(scan func(...any) error) error {
+	err := tx.sql.Each(sqlTicketsOfRuns, []any{engine.IDList(slices.Sorted(maps.Keys(positions))), values.items, values.bytes}, func(scan func(...any) error) error {
 		var runID, ticketID int64
 		var t workflow.Ticket
 		var facts ticketFacts
-		if err := scan(append([]any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element, &t.Acknowledged}, facts.fields()...)...); err != nil {
+		if err := scan(append([]any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element, &t.Unread, &t.Acknowledged}, facts.fields()...)...); err != nil {
 			return err
 		}
 		d := &all[positions[runID]]
@@ -108,7 +145,7 @@ func (tx *Tx) withTickets(all []DueRun) ([]DueRun, error) {
 			fitting = positions[runID]
 			return engine.ErrEnough
 		}
-		room -= len(t.Result) + len(t.Element)
+		room -= ticketBytes + len(t.Result) + len(t.Element)
 		t.Status = facts.forPlanner()
 		d.Run.Tickets = append(d.Run.Tickets, t)
 		d.ticketIDs[t.Ref] = ticketID
@@ -117,14 +154,14 @@ func (tx *Tx) withTickets(all []DueRun) ([]DueRun, error) {
 	return all[:fitting], err
 }
 
-const sqlEffects = `SELECT name, delivery FROM targets WHERE mode = 'real' AND url <> '` + outbox.InWorkflow + `'`
+const sqlEffects = `SELECT name, delivery FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) AND mode = 'real' AND url <> '` + outbox.InWorkflow + `'`
 
 // stepEffects are those that a step can have now. A step is never simulated.
 type stepEffects struct{ real, atLeastOnce map[string]bool }
 
-func (tx *Tx) effects() (stepEffects, error) {
+func (tx *Tx) effects(names []string) (stepEffects, error) {
 	all := stepEffects{real: map[string]bool{}, atLeastOnce: map[string]bool{}}
-	err := tx.sql.Each(sqlEffects, nil, func(scan func(...any) error) error {
+	err := tx.sql.Each(sqlEffects, []any{engine.TextList(names)}, func(scan func(...any) error) error {
 		var name, delivery string
 		err := scan(&name, &delivery)
 		all.real[name] = true

@@ -84,7 +84,7 @@ func runNotes(l *page.Language, story store.RunStory) (notes []string) {
 func personSentence(l *page.Language, story store.RunStory) page.Sentence {
 	ref := waitedFor(story.Run)
 	label := stepLabel(story.Definition, ref)
-	isOfWholeStep := story.WaitsFor == workflow.WaitsNoEffect || story.WaitsFor == workflow.WaitsExpression
+	isOfWholeStep := story.WaitsFor == workflow.WaitsNoEffect || story.WaitsFor.IsOfExpression()
 	if isOfWholeStep && ref.Item == 0 {
 		label = ref.Step
 	}

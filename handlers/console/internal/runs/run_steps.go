@@ -219,7 +219,7 @@ func stateOfUndo(status workflow.Status) stepState {
 }
 
 func (s StepOfRun) stateIn(run store.Run) stepState {
-	cannotBePlanned := run.WaitsFor == workflow.WaitsExpression || run.WaitsFor == workflow.WaitsNoEffect
+	cannotBePlanned := run.WaitsFor.IsOfExpression() || run.WaitsFor == workflow.WaitsNoEffect
 	switch {
 	case cannotBePlanned && run.WaitsStep == s.Name && run.WaitsUndo:
 		return stepUndoStuck

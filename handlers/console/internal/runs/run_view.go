@@ -71,7 +71,7 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 	if story.WaitsFor == workflow.WaitsExpression {
 		view.ExpressionError = story.WaitsDetail
 	}
-	if story.WaitsFor == workflow.WaitsExpression || story.WaitsFor == workflow.WaitsRestored || runview.AwaitsDecision(story.Run) {
+	if story.WaitsFor.IsOfExpression() || story.WaitsFor == workflow.WaitsRestored || runview.AwaitsDecision(story.Run) {
 		view.Advice = l.Say("run.advice." + string(story.WaitsFor))
 	}
 	if id := stuckTicket(story); id != 0 {

@@ -13,6 +13,7 @@ import (
 // review, and that ticket is counted in its place.
 var CausesOfTheRun = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
+	workflow.WaitsMemory, workflow.WaitsCrashes,
 	workflow.WaitsIrreversible, workflow.WaitsLatePivot,
 }
 

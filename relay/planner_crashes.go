@@ -1,0 +1,85 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+
+	"comanda/store"
+)
+
+// A plan that kills the process is found by a mark that outlives it: see store.Holder.Mark. On PostgreSQL a mark costs two round
+// trips, so only two kinds of plans have one: slow ones, and the first plan of each run that was due when the process started.
+// A run that has killed a process is still due then.
+
+const (
+	// After planAloneAfter crashes a run is planned at the last level of slowPlans, which takes one run at a time. So a run that
+	// was only planned beside the culprit gets no further charge.
+	planAloneAfter = 2
+	// After mostPlanCrashes a run waits for an operator. With the first crash, which may have left no mark, that makes five.
+	mostPlanCrashes = 4
+	// planMarkStep makes a run's mark from its id. The inbox's marks are no multiples of it.
+	planMarkStep = 4
+)
+
+func mustPlanAlone(run store.DueRun) bool {
+	return run.Crashes >= planAloneAfter && run.Crashes < mostPlanCrashes
+}
+
+// planCrashes is guarded by the planner's turn, except for mark.
+type planCrashes struct {
+	r         *Runner
+	isCounted bool
+	suspects  map[int64]bool // the runs that were due at the start, and were not planned since; nil until they are read
+}
+
+// countOnce charges the runs whose marks dead processes have left, and reads the suspects.
+func (c *planCrashes) countOnce(ctx context.Context) error {
+	if !c.isCounted {
+		if err := c.count(ctx); err != nil {
+			return fmt.Errorf("count the crashes of plans: %w", err)
+		}
+		c.isCounted = true
+	}
+	if c.suspects != nil {
+		return nil
+	}
+	var due []int64
+	err := c.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+		due, err = runsOf(tx).DueRunIDs()
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("list the due runs: %w", err)
+	}
+	c.suspects = map[int64]bool{}
+	for _, id := range due {
+		c.suspects[id] = true
+	}
+	return nil
+}
+
+func (c *planCrashes) count(ctx context.Context) error {
+	var runs []int64
+	for _, mark := range c.r.opt.Holder.LeftMarks() {
+		if mark%planMarkStep == 0 {
+			runs = append(runs, mark/planMarkStep)
+		}
+	}
+	if len(runs) == 0 {
+		return nil
+	}
+	c.r.opt.Log.Warn("a process has died while it planned these runs", "runs", runs)
+	return c.r.opt.DB.Update(ctx, func(tx *store.Tx) error { return runsOf(tx).CountPlanCrashes(runs) })
+}
+
+// takeSuspect reports whether this is the first plan of a run that was due at the start.
+func (c *planCrashes) takeSuspect(run int64) bool {
+	isSuspect := c.suspects[run]
+	delete(c.suspects, run)
+	return isSuspect
+}
+
+func (c *planCrashes) mark(run int64) (unmark func()) {
+	end := c.r.opt.Holder.Mark(run * planMarkStep)
+	return func() { end(false) }
+}
