@@ -50,7 +50,7 @@ type PagingDialect interface {
 
 // lookAt makes one request of a lookup.
 func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter) store.Finding {
-	x := t.request(ctx, t.lookups, q)
+	x := t.request(ctx, t.lookups.forResult(o.TrimsResult), q)
 	if x.answer == nil {
 		r := x.unanswered(q.URL)
 		return store.Finding{Knowledge: store.CouldNotAsk, Status: r.Status, Unreachable: r.Unreachable}.Saying(x.askedInVain(q.URL))

@@ -10,14 +10,22 @@ import (
 	"comanda/store"
 )
 
+// forResult is the channel for a request of a step. It reads a larger response if the relay keeps only a part of it.
+func (c channel) forResult(isTrimmed bool) channel {
+	if isTrimmed {
+		c.most = workflow.MaxResponse
+	}
+	return c
+}
+
 // withResult adds the response's JSON to the reply of a success, for the next steps of a workflow.
-func (a *answer) withResult(r store.Reply) store.Reply {
+func (a *answer) withResult(r store.Reply, isTrimmed bool) store.Reply {
 	var whyMissing store.Why
 	switch {
 	case a.tooLong:
 		whyMissing = remarkResultTooLarge
 	case a.json:
-		r.Result, whyMissing = a.asResult(a.body)
+		r.Result, whyMissing = a.asResult(a.body, isTrimmed)
 	case !a.isWhole(), a.undecoded, a.claimsJSON():
 		whyMissing = remarkResultUnreadable
 	default: // an empty body, or plain text
@@ -39,12 +47,12 @@ func (a *answer) claimsJSON() bool {
 }
 
 // asResult returns JSON without its white space, and otherwise unchanged. If it can't be stored, the result is "".
-func (a *answer) asResult(value []byte) (result string, whyMissing store.Why) {
+func (a *answer) asResult(value []byte, isTrimmed bool) (result string, whyMissing store.Why) {
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, value); err != nil {
 		return "", remarkResultUnreadable
 	}
-	if compact.Len() > workflow.MaxResult {
+	if compact.Len() > workflow.MaxResult && !isTrimmed {
 		return "", remarkResultTooLarge
 	}
 	if a.hasCredential(compact.Bytes()) { // pages and the API show results
@@ -75,7 +83,7 @@ func (t *Target) withLookupResult(a *answer, o store.Outgoing, f store.Finding) 
 	if value == nil {
 		return f
 	}
-	result, whyMissing := a.asResult(value)
+	result, whyMissing := a.asResult(value, o.TrimsResult)
 	if result == "" {
 		return f.Saying(after(f.Why(), whyMissing))
 	}

@@ -26,7 +26,7 @@ func (t *Target) veil(text string) string {
 }
 
 func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
-	x := t.request(ctx, t.letters, t.posted(l))
+	x := t.request(ctx, t.letters.forResult(l.TrimsResult), t.posted(l))
 	switch {
 	case x.answer == nil:
 		return x.unanswered(t.conf.URL)
@@ -36,7 +36,7 @@ func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
 	}
 	reply := t.weigh(x.answer, l)
 	if reply.Evidence == store.Happened && l.WantsResult {
-		return x.answer.withResult(reply)
+		return x.answer.withResult(reply, l.TrimsResult)
 	}
 	return reply
 }

@@ -58,6 +58,9 @@ func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 				return err
 			}
 		}
+		if err := readResultExpression(tx, j); err != nil {
+			return err
+		}
 		j.takenByShop, err = shopOf(tx).LeftToShop(j.ticket)
 		return err
 	})

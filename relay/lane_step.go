@@ -1,6 +1,10 @@
 package relay
 
-import "comanda/store"
+import (
+	"cmp"
+
+	"comanda/store"
+)
 
 // A step of a workflow's run is sent like any ticket, with two additions: its run is asked before each send, and its result
 // is stored with its success.
@@ -93,5 +97,5 @@ func resultOf(tx *store.Tx, j *job) (string, error) {
 			return "", nil
 		}
 	}
-	return "null", nil
+	return cmp.Or(j.resultOfNull, "null"), nil
 }

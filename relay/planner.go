@@ -33,7 +33,7 @@ type planner struct {
 func newPlanner(r *Runner) *planner {
 	p := &planner{r: r, bell: make(chan struct{}, 1), turn: newChanLock(), failedPasses: failedPasses{log: r.opt.Log},
 		after: map[string]int64{}, definitions: newDefinitions(), crashes: &planCrashes{r: r}}
-	p.slow = newSlowPlans(p, planMemory())
+	p.slow = newSlowPlans(p, r.planMemory)
 	p.workers = map[string]int{}
 	for _, l := range r.lanes {
 		p.workers[l.remote.Name] = l.remote.Concurrency

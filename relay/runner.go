@@ -17,21 +17,22 @@ var ErrPaused = errors.New("the relay is paused")
 
 // Runner claims, carries out and settles tickets: local effects in one pass at a time, each real target in its lane.
 type Runner struct {
-	opt       Options
-	watch     *store.Watch
-	local     chan struct{} // the lock of local passes
-	waiters   atomic.Int32  // passes that wait for that lock
-	lanes     []*lane       // one for each target with an address
-	lookout   lookout
-	targetOf  map[string]string        // the target of each effect type
-	elsewhere atomic.Pointer[[]string] // see Loop.Unaddressed
-	rechecker *rechecker
-	planner   *planner
-	periodic  periodicEntries
-	made      time.Time
-	stopping  sync.Once
-	closed    atomic.Bool // Stopped was called
-	stopped   chan struct{}
+	opt        Options
+	watch      *store.Watch
+	local      chan struct{} // the lock of local passes
+	waiters    atomic.Int32  // passes that wait for that lock
+	lanes      []*lane       // one for each target with an address
+	lookout    lookout
+	targetOf   map[string]string        // the target of each effect type
+	elsewhere  atomic.Pointer[[]string] // see Loop.Unaddressed
+	rechecker  *rechecker
+	planner    *planner
+	planMemory int64 // bytes
+	periodic   periodicEntries
+	made       time.Time
+	stopping   sync.Once
+	closed     atomic.Bool // Stopped was called
+	stopped    chan struct{}
 }
 
 // NewRunner returns a Runner. It starts nothing.
@@ -43,6 +44,7 @@ func NewRunner(opt Options) *Runner {
 		r.lanes = append(r.lanes, newLane(r, remote))
 	}
 	r.rechecker = newRechecker(r)
+	r.planMemory = planMemory()
 	r.planner = newPlanner(r)
 	r.periodic = newPeriodicEntries(opt.Periodic)
 	return r

@@ -24,6 +24,7 @@ type runsSide interface {
 	// To send a step.
 	AskStepGate(t store.Ticket) (store.StepGate, error)
 	HoldStep(token string, ticket int64, gate store.StepGate) (bool, error)
+	ResultExpression(c store.Claim, ticket int64) (string, error)
 	KeepStepResults(...store.StepResult) error
 
 	// To add periodic tickets.

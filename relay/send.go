@@ -36,6 +36,10 @@ type job struct {
 	restored    bool // it may fall into the gap of an epoch
 	addedInGap  bool // as in store.Past
 
+	// Of a step: see lane_trim.go.
+	resultExpression string
+	resultOfNull     string // what that keeps of a response without JSON
+
 	// Set by readFirst.
 	letter store.Letter // empty if an earlier try has frozen one
 	wait   wait
@@ -114,6 +118,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	began := time.Now()
 	letter := j.next.attempt.Letter
 	letter.WantsResult = store.IsStepKey(j.ticket.Key)
+	letter.TrimsResult = j.outgoing.TrimsResult
 	letter.IsUndo = store.IsUndoKey(j.ticket.Key)
 	letter.Attempt = int(l.remote.failedTries(j.ticket, j.next.past)) + 1
 	reply := l.remote.Client.Send(sending, letter)
@@ -121,7 +126,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	l.prefetch.observe(j, l.remote.policy(j.next.past))
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), j.answeredIn)
 	l.r.opt.Crash("effect.after_send")
-	reply = reply.Hiding(j.outgoing.Hide)
+	reply = l.trimReply(j, reply).Hiding(j.outgoing.Hide)
 
 	// 6. Judge the reply, and 7. record it. A success writes the ledger row and marks the ticket done.
 	return l.judgeAndRecord(j, reply, l.interruptedSince(ctx, j.next.at))

@@ -36,7 +36,10 @@ func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
 	if !l.WantsResult {
 		return store.Reply{Evidence: store.Happened}
 	}
-	return replyWith(result)
+	if l.TrimsResult {
+		return replyWith(result, workflow.MaxResponse)
+	}
+	return replyWith(result, workflow.MaxResult)
 }
 
 func (c caller) call(ctx context.Context, t ticket.Ticket) (result any, err error) {
@@ -47,15 +50,15 @@ func (c caller) call(ctx context.Context, t ticket.Ticket) (result any, err erro
 }
 
 // replyWith is the reply of a success. A result that can't be stored is missing, since the effect has happened all the same.
-func replyWith(result any) store.Reply {
+func replyWith(result any, maxBytes int) store.Reply {
 	lost := store.Reply{Evidence: store.Happened, ResultIsLost: true}
 	text, err := json.Marshal(result)
 	if err != nil {
 		lost.Detail = storable(fmt.Sprintf("its result can't be written as JSON: %.200s", err))
 		return lost
 	}
-	if len(text) > workflow.MaxResult || !utf8.Valid(text) {
-		lost.Detail = fmt.Sprintf("its result must be JSON in UTF-8, of at most %d KiB", workflow.MaxResult>>10)
+	if len(text) > maxBytes || !utf8.Valid(text) {
+		lost.Detail = fmt.Sprintf("its result must be JSON in UTF-8, of at most %d KiB", maxBytes>>10)
 		return lost
 	}
 	return store.Reply{Evidence: store.Happened, Result: string(text)}

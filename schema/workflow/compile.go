@@ -164,6 +164,7 @@ func (c *compiler) compileKeys(s *step, graphIsWhole bool) {
 		payload = cmp.Or(payload, ".item")
 	}
 	s.payload = compile("payload", payload, members...)
+	compile("result", s.Result, "result") // the relay runs it: see Trimmer
 	if s.Undo != "" {
 		s.undoPayload = compile("undo-payload", cmp.Or(s.UndoPayload, "{input, result}"), append(members, "result")...)
 	} else if s.UndoPayload != "" {

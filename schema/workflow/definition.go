@@ -8,6 +8,7 @@ const (
 	MaxElements = 1000     // of a step's Each
 	MaxResult   = 64 << 10 // bytes of one ticket's result
 	MaxPayload  = 1 << 20  // bytes of a run's input, and of one ticket's payload
+	MaxResponse = 2 << 20  // bytes of a response from which a step's Result keeps a part
 )
 
 // Definition is a workflow as the tables [[workflow.NAME.step]] or a Go program give it. A ticket whose type is its name
@@ -35,6 +36,9 @@ type Step struct {
 	Parallel int `toml:"parallel" json:"parallel,omitempty"`
 	// Payload gives a ticket's payload. The default is .input, or .item with Each.
 	Payload string `toml:"payload" json:"payload,omitempty"`
+	// Result gives the part of a response that is kept as the ticket's result, and sees only that response as .result. If it
+	// fails, the result is missing.
+	Result string `toml:"result" json:"result,omitempty"`
 	// Delay is how long the step waits once it is ready, such as "90s", "12h" or "7d".
 	Delay string `toml:"delay" json:"delay,omitempty"`
 	// Undo is the effect that compensates each of the step's tickets that was done.

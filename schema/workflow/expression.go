@@ -64,14 +64,18 @@ func (e *expression) payload(ctx context.Context, m *meter, scope map[string]any
 	return text, m.reserve(2 * int64(len(text))) // the database needs a copy
 }
 
-// waitFor is the Wait for an error of the expression. The message may quote any data, so it becomes one short line.
+// describe makes one short line of an error of the expression, which may quote any data.
+func (e *expression) describe(err error) string {
+	return strings.Map(func(r rune) rune { return max(r, ' ') }, fmt.Sprintf("%s: %.300s", e.key, err))
+}
+
+// waitFor is the Wait for an error of the expression.
 func (e *expression) waitFor(ref Ref, err error) *Wait {
-	message := fmt.Sprintf("%s: %.300s", e.key, err)
 	cause := WaitsExpression
 	if errors.Is(err, errNoMemory) {
 		cause = WaitsMemory
 	}
-	return &Wait{Cause: cause, Ref: ref, Detail: strings.Map(func(r rune) rune { return max(r, ' ') }, message)}
+	return &Wait{Cause: cause, Ref: ref, Detail: e.describe(err)}
 }
 
 func encode(value any) string {

@@ -73,8 +73,9 @@ type Claim struct {
 	// ofOtherAggregate is the ticket that probeByOtherAggregate has chosen, or 0.
 	ofOtherAggregate int64
 
-	target      *targetState // nil for local effects
-	haltsBefore int64        // see Interrupted
+	target       *targetState // nil for local effects
+	haltsBefore  int64        // see Interrupted
+	trimsResults bool         // see TrimsResults
 
 	begun map[int64]Begun // by ticket: see Begun
 	past  Past            // of each of those
@@ -266,7 +267,9 @@ func (tx *Tx) checkClaim(c *Claim, r ClaimRequest) (all overview, kinds []string
 		return all, nil, err
 	}
 	kinds = tx.typesInScope(all, r, c)
-	return all, kinds, tx.probeByOtherAggregate(c, all.targets[r.Scope.target])
+	target := all.targets[r.Scope.target]
+	c.trimsResults = target.trimsResults
+	return all, kinds, tx.probeByOtherAggregate(c, target)
 }
 
 // choose returns the tickets for a claim. A draft may get more than it takes.

@@ -30,6 +30,8 @@ type Letter struct {
 	Attempt int `json:"-"`
 	// WantsResult is not frozen either. It asks for Reply.Result, which only a step of a workflow needs.
 	WantsResult bool `json:"-"`
+	// TrimsResult is not frozen either. It is as in Outgoing.
+	TrimsResult bool `json:"-"`
 	// IsUndo is not frozen either. It says that the letter compensates a step of a workflow.
 	IsUndo bool `json:"-"`
 }
@@ -55,6 +57,7 @@ type Outgoing struct {
 
 	FrozenRestocks bool // Letter.Restocks of its frozen letter
 	FrozenIsStale  bool // a person's retry has asked for a letter by today's settings in its place
+	TrimsResult    bool // the relay keeps a part of this step's result, which may therefore have up to workflow.MaxResponse bytes
 
 	privatePayload string // of a step: it takes the place of the payload in its row
 }

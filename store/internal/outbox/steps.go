@@ -13,6 +13,9 @@ const InWorkflow = "a workflow"
 // IsStepKey reports whether a ticket with this key is a step of a run.
 func IsStepKey(key string) bool { return form.IsStepKey(key) }
 
+// TrimsResults reports whether a step of the claim's effect may keep only a part of its response.
+func TrimsResults(c Claim) bool { return c.trimsResults }
+
 // RunsStarted calls the hook of that name.
 func RunsStarted(tx *Tx, tickets []Ticket) { tx.hooks.RunsStarted(tickets) }
 

@@ -36,6 +36,7 @@ type Target struct {
 	rateSetting            string
 	rateNotedAt            int64
 	needsExactlyOnce       bool
+	trimsResults           bool
 	suspect                int64 // a ticket: see suspect.go
 	suspicion              blame.Suspicion
 	familyPaused           bool // set by AllTargets
@@ -79,13 +80,13 @@ func (t Target) held(now int64) bool {
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
 	missed, risked, failed_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args, busy <> 0, cautious <> 0, probe_turn,
-	rate_setting, coalesce(rate_noted_at, 0), delivery, needs_exactly_once <> 0, suspect_ticket, suspicion`
+	rate_setting, coalesce(rate_noted_at, 0), delivery, needs_exactly_once <> 0, suspect_ticket, suspicion, trims_results <> 0`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.failedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args),
 		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt, (*string)(&t.Delivery), &t.needsExactlyOnce,
-		&t.suspect, (*int64)(&t.suspicion))
+		&t.suspect, (*int64)(&t.suspicion), &t.trimsResults)
 	if err != nil {
 		return err
 	}

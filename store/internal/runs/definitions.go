@@ -33,6 +33,9 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 		if err := tx.sql.Do(sqlSetWorkflow, d.Name, digest); err != nil {
 			return err
 		}
+		if err := tx.markTrimmingEffects(d); err != nil {
+			return err
+		}
 		if err := outbox.MakeOneReal(tx.outbox, outbox.TargetAddress{Name: d.Name, URL: outbox.InWorkflow}, who); err != nil {
 			return err
 		}

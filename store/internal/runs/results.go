@@ -1,7 +1,9 @@
 package runs
 
 import (
+	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
 const (
@@ -55,4 +57,29 @@ const (
 // TicketsOfRun lists all tickets of the run that a ticket has started or belongs to, and nothing for any other ticket.
 func TicketsOfRun(tx *Tx, ticket int64) ([]int64, error) {
 	return engine.Collect(tx.sql, sqlTicketsOfRun, []any{ticket}, engine.ScanID)
+}
+
+// The mark stays, since runs keep their definitions.
+const sqlMarkTrimming = `UPDATE targets SET trims_results = 1 WHERE name = $1 AND trims_results = 0`
+
+// markTrimmingEffects tells every process for which effects it must call ResultExpression. The steps of others need no such read.
+func (tx *Tx) markTrimmingEffects(d workflow.Definition) error {
+	for _, s := range d.Steps {
+		if s.Result == "" {
+			continue
+		}
+		if err := tx.sql.Do(sqlMarkTrimming, s.Effect); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ResultExpression returns the workflow.Step.Result of a claimed ticket's step, or "".
+func (tx *Tx) ResultExpression(c outbox.Claim, ticket int64) (string, error) {
+	if !outbox.TrimsResults(c) {
+		return "", nil
+	}
+	step, err := tx.stepOf(ticket)
+	return step.Result, err
 }

@@ -1,0 +1,56 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"comanda/schema/jq"
+)
+
+// maxTrimCPUTime is short, since the ticket's lease runs meanwhile.
+const maxTrimCPUTime = 5 * time.Second
+
+// Trimmer is the compiled Result of a step. It is safe for concurrent use.
+type Trimmer struct{ expression *expression }
+
+// NewTrimmer compiles the Result of a step.
+func NewTrimmer(source string) (*Trimmer, error) {
+	e, err := compileExpression("result", source)
+	if err != nil {
+		return nil, fmt.Errorf("compile a step's result: %w", err)
+	}
+	return &Trimmer{e}, nil
+}
+
+// Trim returns the JSON that is kept of a response's JSON. memory is as in Budget. The error is one short line.
+func (t *Trimmer) Trim(response string, memory int64) (string, error) {
+	kept, err := t.trim(response, memory)
+	if err != nil {
+		return "", errors.New(t.expression.describe(err))
+	}
+	return kept, nil
+}
+
+func (t *Trimmer) trim(response string, memory int64) (string, error) {
+	m := newMeter(Budget{Memory: memory, CPUTime: maxTrimCPUTime})
+	defer m.stop()
+	if err := m.reserve(decodedSize(response)); err != nil {
+		return "", err
+	}
+	decoded, err := jq.Decode([]byte(response))
+	if err != nil {
+		return "", err
+	}
+	// A process that is stopping still records its responses, so nothing may interrupt this.
+	value, err := t.expression.run(context.Background(), m, map[string]any{"result": decoded}, MaxResponse)
+	if err != nil {
+		return "", err
+	}
+	kept := encode(value)
+	if len(kept) > MaxResult {
+		return "", fmt.Errorf("it gives more than %d KiB", MaxResult>>10)
+	}
+	return kept, nil
+}
