@@ -334,6 +334,8 @@ func continuesText(runs []One) string {
 	add(workflow.WaitsRestored, "this continues %s; unfinished steps count as perhaps sent")
 	add(workflow.WaitsIrreversible, "this continues the rollback of %s, although a step without an undo stays done")
 	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or compensated are not sent again")
+	add(workflow.WaitsMemory, "this plans %s again, with the memory that the process has now")
+	add(workflow.WaitsCrashes, "this plans %s again, which may crash the process again")
 	return strings.Join(clauses, "; ")
 }
 
