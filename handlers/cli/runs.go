@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"bufio"
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -109,23 +112,28 @@ func (c *runShowCmd) Run(s *session) error {
 	if (c.ID == 0) == (c.Key == "") {
 		return Usage(errors.New("name the run by its number or by --key, and not by both"))
 	}
+	return s.withFile(c.DB, func(db *store.DB) error { return c.show(s, db) })
+}
+
+func (c *runShowCmd) show(s *session, db *store.DB) error {
 	var found runview.Found
-	err := s.withFile(c.DB, func(db *store.DB) error {
-		return db.View(s.ctx, func(tx *store.Tx) (err error) {
-			if c.Key != "" {
-				found, err = runview.FindByKey(tx, c.Key)
-			} else {
-				found, err = runview.Find(tx, c.ID)
-			}
-			return err
-		})
+	err := db.View(s.ctx, func(tx *store.Tx) (err error) {
+		if c.Key != "" {
+			found, err = runview.FindByKey(tx, c.Key)
+		} else {
+			found, err = runview.Find(tx, c.ID)
+		}
+		return err
 	})
 	switch {
 	case err != nil:
 		return err
 	case found.Run != nil && c.JSON:
-		return s.json(found.Run)
+		return s.streamRun(db, found.Run)
 	case found.Run != nil:
+		if err := s.readShownResults(db, found.Run); err != nil {
+			return err
+		}
 		return c.printRun(s, *found.Run)
 	case found.Pending != nil && c.JSON:
 		return s.json(found.Pending)
@@ -135,6 +143,47 @@ func (c *runShowCmd) Run(s *session) error {
 		return nil
 	}
 	return errors.New(found.Why)
+}
+
+// streamRun is json for a run, whose results may not fit into the memory.
+func (s *session) streamRun(db *store.DB, r *runview.Run) error {
+	text, err := s.jsonText(r, "")
+	if err != nil {
+		return err
+	}
+	out := bufio.NewWriterSize(s.program.Stdout, blockBytes)
+	err = r.Expand(s.ctx, db, out, text, func(result json.RawMessage, before []byte) ([]byte, error) {
+		line := before[bytes.LastIndexByte(before, '\n')+1:]
+		indentation := line[:len(line)-len(bytes.TrimLeft(line, " "))]
+		indented, err := s.jsonText(result, string(indentation))
+		return bytes.TrimSuffix(indented, []byte("\n")), err
+	})
+	if err != nil {
+		return err
+	}
+	return out.Flush()
+}
+
+// readShownResults reads the results that get a row of the table. Of a wide step, no ticket with a result does.
+func (s *session) readShownResults(db *store.DB, r *runview.Run) error {
+	for _, step := range r.Steps {
+		for _, tickets := range [][]runview.Ticket{step.Tickets, step.Undos} {
+			if len(tickets) > elementRows {
+				continue
+			}
+			for i, t := range tickets {
+				if t.Result == nil {
+					continue
+				}
+				var result bytes.Buffer
+				if err := r.Expand(s.ctx, db, &result, t.Result, nil); err != nil {
+					return err
+				}
+				tickets[i].Result = result.Bytes()
+			}
+		}
+	}
+	return nil
 }
 
 func (c *runShowCmd) printHead(s *session, id int64, name, state, summary, advice string) {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bufio"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -14,18 +15,23 @@ import (
 	"comanda/handlers/internal/httpjson"
 	"comanda/handlers/internal/problem"
 	"comanda/handlers/internal/runview"
+	"comanda/handlers/strictjson"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
 
 // listRuns is GET /api/runs, newest first.
 func (s *Service) listRuns(c echo.Context) error {
-	l, err := readList(c, "workflow", "state", "aggregate_id", "waiting", "key")
+	l, err := readList(c, "workflow", "state", "aggregate_id", "waiting", "key", "results")
+	if err != nil {
+		return err
+	}
+	withResults, err := wantsResults(c)
 	if err != nil {
 		return err
 	}
 	if l.values.Has("key") {
-		return s.findRun(c, l)
+		return s.findRun(c, l, withResults)
 	}
 	f := store.RunFilter{Workflow: l.values.Get("workflow"), State: workflow.State(l.values.Get("state")), AggregateID: l.values.Get("aggregate_id")}
 	if f.State != "" && !slices.Contains(runview.States, f.State) {
@@ -62,13 +68,13 @@ type runByKey struct {
 	Detail     string           `json:"detail,omitempty"` // why there is no item
 }
 
-func (s *Service) findRun(c echo.Context, l list) error {
+func (s *Service) findRun(c echo.Context, l list, withResults bool) error {
 	key := l.values.Get("key")
 	if key == "" || !isText(key) {
 		return problem.BadRequest("key must be text in UTF-8, and not empty")
 	}
 	for name := range l.values {
-		if name != "key" && name != "limit" {
+		if name != "key" && name != "limit" && name != "results" {
 			return problem.BadRequest("key names one run, and takes no other filter and no cursor")
 		}
 	}
@@ -77,12 +83,49 @@ func (s *Service) findRun(c echo.Context, l list) error {
 		found, err = runview.FindByKey(tx, key)
 		return err
 	})
+	if err != nil {
+		return err
+	}
 	p := runByKey{NotStarted: found.Pending, Pruned: found.Pruned, Detail: found.Why}
 	p.Items = []runview.Run{}
-	if found.Run != nil {
-		p.Items = append(p.Items, *found.Run)
+	if found.Run == nil {
+		return ok(c, p, nil)
 	}
-	return ok(c, p, err)
+	if !withResults {
+		found.Run.DropResults()
+	}
+	p.Items = append(p.Items, *found.Run)
+	return s.streamRun(c, found.Run, p)
+}
+
+// wantsResults is false for results=false, by which a caller polls a run's state.
+func wantsResults(c echo.Context) (bool, error) {
+	switch c.QueryParam("results") {
+	case "", "true", "1":
+		return true, nil
+	case "false", "0":
+		return false, nil
+	}
+	return false, problem.BadRequest("results must be true or false")
+}
+
+// streamRun responds with a document that contains the run.
+func (s *Service) streamRun(c echo.Context, run *runview.Run, document any) error {
+	text, err := strictjson.Encode(document)
+	if err != nil {
+		return err
+	}
+	text = append(text, '\n')
+	c.Response().Header().Set(echo.HeaderContentType, "application/json")
+	out := bufio.NewWriterSize(c.Response(), 64<<10) // so that an early error still gets its status
+	err = run.Expand(c.Request().Context(), s.DB, out, text, nil)
+	if err == nil {
+		return out.Flush()
+	}
+	if c.Response().Committed {
+		panic(http.ErrAbortHandler) // the caller must not take a part for the whole
+	}
+	return err
 }
 
 // getRun is GET /api/runs/{id}. It responds with 202 while the ticket with that id has not started its run.
@@ -91,7 +134,11 @@ func (s *Service) getRun(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.writeRun(c, id)
+	withResults, err := wantsResults(c)
+	if err != nil {
+		return err
+	}
+	return s.writeRun(c, id, withResults)
 }
 
 func runID(c echo.Context) (int64, error) {
@@ -102,7 +149,7 @@ func runID(c echo.Context) (int64, error) {
 	return id, nil
 }
 
-func (s *Service) writeRun(c echo.Context, id int64) error {
+func (s *Service) writeRun(c echo.Context, id int64, withResults bool) error {
 	var found runview.Found
 	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		found, err = runview.Find(tx, id)
@@ -112,7 +159,10 @@ func (s *Service) writeRun(c echo.Context, id int64) error {
 	case err != nil:
 		return err
 	case found.Run != nil:
-		return httpjson.Write(c, http.StatusOK, found.Run)
+		if !withResults {
+			found.Run.DropResults()
+		}
+		return s.streamRun(c, found.Run, found.Run)
 	case found.Pending != nil:
 		return httpjson.Write(c, http.StatusAccepted, found.Pending)
 	}
@@ -183,7 +233,7 @@ func (s *Service) carryOnRun(c echo.Context, what store.RunAct) error {
 	if len(r.Refused) > 0 {
 		return refusalProblem(r.Refused[0].State, r.Refused[0].Why)
 	}
-	return s.writeRun(c, id)
+	return s.writeRun(c, id, true)
 }
 
 // actOnRestoredRuns is POST /api/runs/cancel|continue. The body must name the runs, so that a path which lacks its id

@@ -79,7 +79,7 @@ func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory)) 
 			s.Unexamined += len(runs) - i
 			break
 		}
-		story, err := tx.RunStory(id)
+		story, err := tx.RunOutline(id)
 		if err != nil {
 			return fmt.Errorf("read run %d: %w", id, err)
 		}

@@ -20,7 +20,7 @@ var States = []workflow.State{
 // StateNames is States for an error message.
 const StateNames = "running, rolling_back, completed, failed, rolled_back or cancelled"
 
-// Run is a run with its steps and their results.
+// Run is a run with its steps and their results. Most results of a large run are placeholders, so its JSON must go through Expand.
 type Run struct {
 	store.Run
 	Summary string          `json:"summary"`          // what it waits for, or how it has ended
@@ -40,6 +40,8 @@ type Run struct {
 
 	blockingPivot string
 	undoneSteps   string
+	story         store.RunStory
+	marker        string // of its placeholders
 }
 
 // Step is one step of a run. It has no tickets before it has begun, and none if it is skipped or empty.
@@ -73,7 +75,7 @@ type Ticket struct {
 
 // Read reads a run, or returns store.ErrNotFound.
 func Read(tx *store.Tx, id int64) (Run, error) {
-	story, err := tx.RunStory(id)
+	story, err := tx.RunOutline(id)
 	if err != nil {
 		return Run{}, err
 	}
@@ -92,12 +94,13 @@ func fromStory(story store.RunStory) Run {
 		blockingPivot:  compensation.BlockingPivot(story),
 		undoneSteps:    UndoneSteps(story),
 	}
+	rows := r.withPlaceholders(story)
 	isBeingCancelled := story.Cancelled && !story.State.Ended()
 	if isBeingCancelled || slices.Contains(story.Offers, store.RunCancel) {
 		r.Compensation = compensation.OfRun(story)
 	}
 	for _, defined := range story.Definition.Steps {
-		step := stepOf(defined, story.Steps)
+		step := stepOf(defined, rows)
 		r.Steps = append(r.Steps, step)
 		if result := step.result(defined.Optional); result != nil {
 			r.Results[step.Name] = result

@@ -33,18 +33,19 @@ func (in privateInput) hide(text string) string { return outbox.Outgoing{Private
 // shortestMasked is in bytes. A shorter value, such as a country's code, identifies nobody.
 const shortestMasked = 4
 
-// maskResults hides the personal data that services have echoed. It matches whole values, so that ids stay readable.
-func (in privateInput) maskResults(steps []RunStep) {
+// masker returns a function that hides the personal data which a service has echoed in a result. It matches whole values, so
+// that ids stay readable.
+func (in privateInput) masker() func(result string) string {
 	if in.data == "" {
-		return
+		return func(result string) string { return result }
 	}
 	isPrivate := map[string]bool{}
 	mapStrings(in.data, func(value string) string {
 		isPrivate[strings.ToLower(value)] = len(value) >= shortestMasked
 		return value
 	})
-	for i := range steps {
-		steps[i].Result = mapStrings(steps[i].Result, func(value string) string {
+	return func(result string) string {
+		return mapStrings(result, func(value string) string {
 			if isPrivate[strings.ToLower(value)] {
 				return "…"
 			}

@@ -13,6 +13,8 @@ type RunStory struct {
 	Definition workflow.Definition
 	Steps      []RunStep // in the order of their names, the undos last, and then by element
 	Offers     []string  // the acts that a person can take now, apart from RunSupply
+
+	private privateInput
 }
 
 // RunStep is one ticket of a run, or the note that a step has needed none.
@@ -21,6 +23,7 @@ type RunStep struct {
 	Status   workflow.Status
 	TicketID int64  // 0 without one
 	Result   string // JSON, with a buyer's data masked; "" if it has none yet, or if it is missing
+	Unread   bool   // it has a result, which is left to Tx.StepResults
 	Detail   string // why it is not done, or ""
 	InReview bool   // or stopped for its order, so a retry needs a confirmation
 	Attempts int64
@@ -29,30 +32,49 @@ type RunStep struct {
 
 const (
 	sqlInput = `SELECT payload, ` + outbox.PrivateData + ` FROM outbox WHERE id = $1`
-	sqlSteps = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), coalesce(s.result, ''), coalesce(outbox.attempts, 0),
-	CASE WHEN outbox.status = 'pending' AND due_at > $2 AND ` + outbox.NotHeldBack + ` THEN due_at ELSE 0 END,
+	sqlSteps = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
+	NOT ` + isChosen + ` AND ` + resultBytes + ` > 0, coalesce(outbox.attempts, 0),
+	CASE WHEN outbox.status = 'pending' AND due_at > $4 AND ` + outbox.NotHeldBack + ` THEN due_at ELSE 0 END,
 	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id = $1 ORDER BY s.step, s.undo, s.item`
 )
 
 // RunStory reads a run's steps, or returns ErrNotFound. Tx.Ticket has their payloads, and Tx.Attempts their attempts.
-func (tx *Tx) RunStory(id int64) (s RunStory, err error) {
+func (tx *Tx) RunStory(id int64) (RunStory, error) { return tx.readStory(id, allValues) }
+
+// RunOutline is RunStory with only a few small results, so its size does not depend on theirs. The others are Unread.
+func (tx *Tx) RunOutline(id int64) (RunStory, error) { return tx.readStory(id, fewValues) }
+
+// StepResults reads the results of up to limit tickets of one step, from a ticket on. They are masked like those of the story.
+func (tx *Tx) StepResults(s RunStory, from workflow.Ref, limit int) (map[workflow.Ref]string, error) {
+	tickets, err := tx.StepValues(s.ID, from, limit)
+	mask := s.private.masker()
+	results := map[workflow.Ref]string{}
+	for _, t := range tickets {
+		results[t.Ref] = mask(t.Result)
+	}
+	return results, err
+}
+
+func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 	s.Run, err = tx.Run(id)
 	if err != nil {
 		return s, err
 	}
-	var private privateInput
 	err = tx.sql.Together(
 		func() (err error) {
-			_, err = tx.sql.Find(outbox.Fill(tx.outbox, sqlInput), []any{id}, &s.Input, &private.data)
+			_, err = tx.sql.Find(outbox.Fill(tx.outbox, sqlInput), []any{id}, &s.Input, &s.private.data)
 			return err
 		},
 		func() (err error) { s.Definition, err = tx.WorkflowDefinition(s.digest); return err },
-		engine.CollectInto(&s.Steps, tx.sql, sqlSteps, []any{id, tx.sql.Now()}, scanStep))
+		engine.CollectInto(&s.Steps, tx.sql, sqlSteps, []any{id, values.items, values.bytes, tx.sql.Now()}, scanStep))
 	if err != nil {
 		return s, err
 	}
-	private.maskResults(s.Steps)
+	mask := s.private.masker()
+	for i := range s.Steps {
+		s.Steps[i].Result = mask(s.Steps[i].Result)
+	}
 	for _, do := range []string{RunContinue, RunRefresh, RunCancel, RunEnd} {
 		objection, err := tx.objectionTo(s.Run, RunAct{Do: do, NotSent: s.doubtedStep()})
 		if err != nil {
@@ -67,7 +89,7 @@ func (tx *Tx) RunStory(id int64) (s RunStory, err error) {
 
 func scanStep(scan func(...any) error, s *RunStep) error {
 	var facts ticketFacts
-	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Attempts, &s.DueAt, &s.Detail}, facts.fields()...)...)
+	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, &s.Detail}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
 	s.InReview = facts.status == outbox.StatusReview || facts.cause == string(outbox.CauseGoodsStopped)
 	return err

@@ -21,7 +21,7 @@ func runID(v *page.Visit) int64 { return page.RowID(v.ID()) }
 
 func readStory(v *page.Visit) (story store.RunStory, err error) {
 	err = v.View(func(tx *store.Tx) error {
-		story, err = tx.RunStory(runID(v))
+		story, err = tx.RunOutline(runID(v))
 		return err
 	})
 	return story, err
@@ -33,7 +33,7 @@ func (c *Pages) run(v *page.Visit) error {
 	var steps []StepOfRun
 	var at relayFacts
 	err := v.View(func(tx *store.Tx) (err error) {
-		story, err = tx.RunStory(runID(v))
+		story, err = tx.RunOutline(runID(v))
 		if err != nil {
 			return err
 		}
@@ -42,7 +42,7 @@ func (c *Pages) run(v *page.Visit) error {
 			steps[i].showMostUrgent()
 		}
 		return tx.Together(
-			func() error { return readShownTickets(tx, story.Run, steps) },
+			func() error { return readShownTickets(tx, story, steps) },
 			func() error { return at.read(tx, c.TargetNames) })
 	})
 	if err != nil {
@@ -65,7 +65,7 @@ func (c *Pages) runStep(v *page.Visit) error {
 	var run store.Run
 	var step StepOfRun
 	err = v.View(func(tx *store.Tx) error {
-		story, err := tx.RunStory(runID(v))
+		story, err := tx.RunOutline(runID(v))
 		if err != nil {
 			return err
 		}
@@ -76,7 +76,7 @@ func (c *Pages) runStep(v *page.Visit) error {
 		steps[0].Shown = steps[0].all[from:min(from+elementsOnAPage, len(steps[0].all))]
 		run = story.Run
 		step = steps[0]
-		return readShownTickets(tx, story.Run, steps)
+		return readShownTickets(tx, story, steps)
 	})
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func ReadTicketsRun(tx *store.Tx, ticket int64) (*TicketsRun, error) {
 	if run.ID == ticket {
 		return of, nil
 	}
-	story, err := tx.RunStory(run.ID)
+	story, err := tx.RunOutline(run.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,11 @@ func ReadTicketsRun(tx *store.Tx, ticket int64) (*TicketsRun, error) {
 			of.Step = t.Step
 			of.Label = stepLabel(story.Definition, t.Ref)
 			of.IsUndo = t.Undo
-			of.Result, _ = excerptUpTo(t.Result, wholeResultBytes)
+			result, err := readResult(tx, story, t)
+			if err != nil {
+				return nil, err
+			}
+			of.Result, _ = excerptUpTo(result, wholeResultBytes)
 		}
 	}
 	return of, nil

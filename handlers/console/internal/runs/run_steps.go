@@ -285,7 +285,7 @@ func shownTickets(steps []StepOfRun) (all []*stepTicket) {
 	return all
 }
 
-func readShownTickets(tx *store.Tx, run store.Run, steps []StepOfRun) error {
+func readShownTickets(tx *store.Tx, run store.RunStory, steps []StepOfRun) error {
 	var reads []func() error
 	for _, t := range shownTickets(steps) {
 		if t.TicketID != 0 {
@@ -295,9 +295,13 @@ func readShownTickets(tx *store.Tx, run store.Run, steps []StepOfRun) error {
 	return tx.Together(reads...)
 }
 
-func (t *stepTicket) read(tx *store.Tx, run store.Run) (err error) {
+func (t *stepTicket) read(tx *store.Tx, run store.RunStory) (err error) {
 	if t.lacksResult() && !run.State.Ended() {
 		t.Supply = supplyPath(run.ID, t.Ref)
+	}
+	t.Result, err = readResult(tx, run, t.RunStep)
+	if err != nil {
+		return err
 	}
 	t.Ticket, err = tx.LightTicket(t.TicketID)
 	if errors.Is(err, store.ErrNotFound) { // another program has deleted it, and the run must still be shown
@@ -310,9 +314,18 @@ func (t *stepTicket) read(tx *store.Tx, run store.Run) (err error) {
 	return err
 }
 
+// readResult is for a ticket that is shown. A page reads no other large result.
+func readResult(tx *store.Tx, story store.RunStory, t store.RunStep) (string, error) {
+	if !t.Unread {
+		return t.Result, nil
+	}
+	results, err := tx.StepResults(story, t.Ref, 1)
+	return results[t.Ref], err
+}
+
 // lacksResult reports whether the ticket is done without a result. Nothing reads that of an undo.
 func (t *stepTicket) lacksResult() bool {
-	return runview.HasHappened(t.Status) && t.Result == "" && !t.Undo
+	return runview.HasHappened(t.Status) && t.Result == "" && !t.Unread && !t.Undo
 }
 
 // stepLabel names a ticket's step, and the index of its element as `comanda runs supply --item` takes it: "notify[3]".
