@@ -30,11 +30,7 @@ func (s *session) jsonText(v any, prefix string) ([]byte, error) {
 	if err := e.Encode(v); err != nil {
 		return nil, fmt.Errorf("the answer can't be written as JSON: %w", err)
 	}
-	text := b.Bytes()
-	if s.program.Terminal {
-		text = terminal.SpellOut(text)
-	}
-	return text, nil
+	return terminal.VisibleJSON(b.Bytes(), s.program.Terminal), nil
 }
 
 // table prints aligned rows; every cell is made visible.

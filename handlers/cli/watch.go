@@ -86,7 +86,7 @@ func (c *watchCmd) print(s *session, changes []store.Change) error {
 		}
 		fmt.Fprintf(&b, "%d  %s  %-12s %s  %s\n", one.Seq, instant(one.At), one.Kind, terminal.Visible(about, true), terminal.Visible(one.Text, true))
 	}
-	_, err := s.program.Stdout.Write(b.Bytes())
+	_, err := s.program.Stdout.Write(terminal.VisibleJSON(b.Bytes(), s.program.Terminal))
 	if isBrokenPipe(err) {
 		return errNobodyReads
 	}

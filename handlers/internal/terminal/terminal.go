@@ -42,8 +42,11 @@ func Hides(r rune, terminal bool) bool {
 
 // SpellOut writes invisible characters of a JSON text as \uXXXX. They can only stand inside strings, so the document stays
 // the same. Characters below a space are layout, since the encoder has escaped those in strings.
-func SpellOut(text []byte) []byte {
-	spell := func(r rune) bool { return r >= 0x7f && Hides(r, true) }
+func SpellOut(text []byte) []byte { return VisibleJSON(text, true) }
+
+// VisibleJSON is SpellOut for the characters that Visible spells out. A pipe may end at a terminal too.
+func VisibleJSON(text []byte, terminal bool) []byte {
+	spell := func(r rune) bool { return r >= 0x7f && Hides(r, terminal) }
 	if isPlainASCII(text) || !bytes.ContainsFunc(text, spell) {
 		return text
 	}
