@@ -66,6 +66,14 @@ func (a answered) runs() {
 	a.do("POST", "/api/runs/1/supply", supplied, 200).wants(200, `"results":{"reserve":null},"missing_results":[]`)
 	a.do("POST", "/api/runs/1/supply", supplied, 409)
 
+	large := `"` + strings.Repeat("x", 60_000) + `"`
+	r.exec(`UPDATE run_steps SET result = '` + large + `'`)
+	for _, path := range []string{"/api/runs/1?", "/api/runs?key=k%2F1&"} {
+		a.do("GET", path+"results=true", "", 200).wants(200, `"results":{"reserve":`+large+`}`, `"result":`+large+`}`)
+		a.do("GET", path+"results=false", "", 200).wants(200, `"results":{},"missing_results":[]`, `"attempts":0}`)
+		a.do("GET", path+"results=no", "", 400)
+	}
+
 	a.do("POST", "/api/runs/cancel", "", 400)
 	previewed := func(says string) (body string) {
 		var report struct{ Previewed string }

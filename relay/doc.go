@@ -46,6 +46,8 @@
 //   - A refund waits for news, and never for ever: TestRefundWaitsForDeliveries, TestRefundWaitsForLists.
 //   - A refund that fails later is found, and no send waits for that: TestRefundIsCheckedWhileItCanFail, TestCheckGivesWay.
 //   - One target's backlog holds up no other target: TestTargetsAreApart.
+//   - One run or aggregate holds up no other: TestRunsTakeTurns, TestOneAggregateHoldsUpNoOther, TestSlowPlanRunsBesideTheOthers,
+//     TestPlanThatKillsTheProcess.
 //
 // # Waking
 //

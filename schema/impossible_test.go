@@ -219,6 +219,7 @@ var impossible = []struct {
 	{"a run in no known state", insert("runs", "state", "'x'"), "runs_state"},
 	{"a completed run without an end", insert("runs", "ended_at", "NULL"), "runs_ended_has_time"},
 	{"a step without a ticket that has not passed", "INSERT INTO run_steps (run_id, step, undo, item) VALUES (1, 'a', 0, 0)", "run_steps_ticket_or_passed"},
+	{"a ticket in an unknown state of its window", insert("step_windows", "state", "'closed'"), "step_windows_state"},
 	{"a keep below nothing", insert("effect_retention", "keep_ms", "-1"), "effect_retention_keep"},
 	{"a target with a source's trouble", insert("read_troubles", "cause", "'late'"), "read_troubles_cause"},
 	{"one ticket in two lines", insert("lines") + "; " + insert("lines", "aggregate_id", "'p'"), "UNIQUE constraint failed: lines.ticket_id"},

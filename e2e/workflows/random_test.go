@@ -152,6 +152,7 @@ func workflowOf(m *model) app.Workflow {
 		item := "0"
 		if n.hasEach {
 			s.Each = fmt.Sprintf("[range(%d)]", n.items)
+			s.Parallel = max(n.items-1, 0) // so that the last element waits for a slot
 			item = ".item"
 		}
 		names := fmt.Sprintf(`run: .input.run, step: %q, item: %s`, n.name, item)

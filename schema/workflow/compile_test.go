@@ -30,6 +30,9 @@ func TestWrongDefinitions(t *testing.T) {
 		"1 payload step b: payload reads .item, and sees only .input, .steps": second(Step{Payload: ".item"}),
 		"1 undo-payload step b: undo-payload needs undo":                      second(Step{UndoPayload: "1"}),
 		"1 delay step b: delay must be":                                       second(Step{Delay: "-1s"}),
+		"1 parallel step b: parallel needs each":                              second(Step{Parallel: 2}),
+		"1 parallel step b: parallel must be":                                 second(Step{Each: ".input", Parallel: -1}),
+		"1 result step b: result reads .id, and sees only .result":            second(Step{Result: "{id}"}),
 	} {
 		_, problems := Compile(Definition{Steps: steps})
 		if len(problems) != 1 {

@@ -1,0 +1,74 @@
+package relay
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"testing"
+
+	"comanda/schema/workflow"
+	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
+	"comanda/store/testrun"
+)
+
+// deadlyPlanVar gives a child process the database for planUnlessKilled.
+const deadlyPlanVar = "RELAY_TEST_DEADLY_PLAN"
+
+// planUnlessKilled plans the due runs. The payload 13 kills the process in the middle of its plan.
+func planUnlessKilled(ctx context.Context, path string) error {
+	db, err := store.Open(ctx, path, store.Options{Readers: 1, Synchronous: "OFF"})
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	holder, err := db.NewHolder(ctx, 1)
+	if err != nil {
+		return err
+	}
+	defer holder.Close()
+	deadly := checked(func(payload string) error {
+		if payload == "13" {
+			deaths["killed"]()
+		}
+		return nil
+	})
+	opt := Options{DB: db, Holder: holder, Effects: Effects{"flow": Workflow{Name: "flow"}, "test": deadly}}
+	return NewRunner(opt).planner.drain(ctx, &tallies{})
+}
+
+func TestPlanThatKillsTheProcess(t *testing.T) {
+	path, isChild := os.LookupEnv(deadlyPlanVar)
+	if isChild {
+		if err := planUnlessKilled(t.Context(), path); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
+	testrun.Slow(t, "starts several processes")
+	f := flows{&picky{T: t, db: storetest.New(t, store.Options{Synchronous: "OFF"})}}
+	markReal(t, f.db, "test")
+	write(t, f.db, func(tx *store.Tx) error {
+		return tx.SetWorkflows([]workflow.Definition{{Name: "flow", Steps: counting}}, "test")
+	})
+	f.begin("before", 1)
+	f.begin("deadly", 13)
+	f.begin("behind", 2)
+
+	const crashes = 5
+	for start := 1; start <= crashes+1; start++ {
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), deadlyPlanVar+"="+pgtest.Address(t, f.db.Path()))
+		out, err := child.CombinedOutput()
+		hasDied := err != nil
+		if hasDied != (start <= crashes) {
+			t.Fatalf("start %d ended with %v: %s", start, err, out)
+		}
+	}
+	f.wantAfter(0, "deadly", "running crashes")
+	steps := f.number(`SELECT count(*) FROM run_steps`)
+	if steps != 2 {
+		t.Errorf("the two other runs have %d steps", steps)
+	}
+}
