@@ -171,7 +171,15 @@ func (tx *Tx) targetsNamed(names ...string) (map[string]Target, error) {
 		wanted = append(wanted, name, Family(name))
 	}
 	slices.Sort(wanted)
-	targets, err := engine.Collect(tx.sql, sqlTargetsNamed, []any{engine.TextList(slices.Compact(wanted))}, scanTarget)
+	wanted = slices.Compact(wanted)
+	if len(wanted) == 0 {
+		return map[string]Target{}, nil
+	}
+	text, arg := sqlTargetsNamed, engine.TextList(wanted)
+	if len(wanted) == 1 { // SQLite builds a temporary table for a list, which costs more than the row
+		text, arg = sqlTarget, wanted[0]
+	}
+	targets, err := engine.Collect(tx.sql, text, []any{arg}, scanTarget)
 	return byName(targets), err
 }
 
