@@ -38,3 +38,11 @@ func cpuTime(b *testing.B) time.Duration {
 	}
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
+
+// BenchmarkPeriodicSlot reports the CPU time of one slot of a periodic entry within an Advance.
+func BenchmarkPeriodicSlot(b *testing.B) {
+	box := comandatest.Open(b, mailEveryMinute())
+	began := cpuTime(b)
+	box.Advance(time.Duration(b.N) * time.Minute)
+	b.ReportMetric((cpuTime(b)-began).Seconds()*1000/float64(b.N), "cpu-ms/op")
+}

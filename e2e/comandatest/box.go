@@ -54,7 +54,8 @@ type Box struct {
 	log      *logTail
 	client   *sql.DB
 
-	lastDated int64 // see dateNewTickets
+	lastDated  int64                // see dateNewTickets
+	statements map[string]*sql.Stmt // see prepared
 
 	// These are nil while the box is stopped.
 	appliance *app.Appliance
@@ -72,6 +73,7 @@ func Open(t testing.TB, opt Options) *Box {
 	client, err := sql.Open("sqlite", dsn)
 	b.check("open the database", err)
 	b.client = client
+	b.statements = map[string]*sql.Stmt{}
 
 	t.Cleanup(b.close)
 	b.Start(opt)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -13,7 +14,8 @@ import (
 	"comanda/store"
 )
 
-// mostPasses ends a Drain or an Advance whose work keeps making more work. A pass sends one ticket.
+// mostPasses ends a Drain or an Advance whose work keeps making more work. A pass sends one ticket. The count begins again
+// at each slot of a periodic entry.
 const mostPasses = 20_000
 
 // Drain carries out tickets and plans runs until nothing is due or in flight. The clock stands still, so a ticket that has
@@ -38,13 +40,35 @@ func (b *Box) drain(passes int) (left int) {
 			return left
 		}
 		b.check("drain", err)
-		if tally == (relay.Tally{}) {
+		if tally == (relay.Tally{}) || b.isIdle() {
 			return left
 		}
 	}
 	b.t.Fatalf("comandatest: there is still work after %d passes of the relay: look for a ticket that keeps adding another, "+
 		"or advance the clock in smaller steps", mostPasses)
 	return 0
+}
+
+const sqlHasWork = `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'pending') OR EXISTS (SELECT 1 FROM outbox WHERE status = 'processing')
+	OR EXISTS (SELECT 1 FROM runs WHERE due = 1) OR EXISTS (SELECT 1 FROM rechecks)`
+
+// isIdle spares a drain the last pass, which would find nothing.
+func (b *Box) isIdle() bool {
+	b.t.Helper()
+	var hasWork bool
+	b.check("look for open work", b.prepared(sqlHasWork).QueryRow().Scan(&hasWork))
+	return !hasWork
+}
+
+// prepared compiles a statement once, since a long Advance runs it many thousand times.
+func (b *Box) prepared(query string) *sql.Stmt {
+	b.t.Helper()
+	if b.statements[query] == nil {
+		statement, err := b.client.Prepare(query)
+		b.check("prepare a statement", err)
+		b.statements[query] = statement
+	}
+	return b.statements[query]
 }
 
 const (
@@ -58,9 +82,9 @@ const (
 func (b *Box) dateNewTickets() {
 	b.t.Helper()
 	var last int64
-	b.check("read the new tickets", b.client.QueryRow(sqlLastTicket).Scan(&last))
+	b.check("read the new tickets", b.prepared(sqlLastTicket).QueryRow().Scan(&last))
 	if last > b.lastDated {
-		_, err := b.client.Exec(sqlDateTickets, b.Now().UnixMilli(), b.lastDated)
+		_, err := b.prepared(sqlDateTickets).Exec(b.Now().UnixMilli(), b.lastDated)
 		b.check("date the new tickets", err)
 	}
 	b.lastDated = last
@@ -87,7 +111,11 @@ func (b *Box) Advance(d time.Duration) {
 	}
 	passes := b.drain(mostPasses)
 	for b.Now().Before(end) {
-		b.clock.moveTo(b.nextStop(began, end))
+		slots := b.nextSlots(b.Now())
+		b.clock.moveTo(b.nextStop(began, end, slots))
+		if slices.ContainsFunc(slots, b.Now().Equal) {
+			passes = mostPasses
+		}
 		passes = b.drain(passes)
 	}
 }
@@ -98,10 +126,10 @@ const (
 )
 
 // nextStop is the next moment of an Advance at which there may be work.
-func (b *Box) nextStop(began, end time.Time) time.Time {
+func (b *Box) nextStop(began, end time.Time, slots []time.Time) time.Time {
 	b.t.Helper()
 	now := b.Now()
-	stops := append(b.nextSlots(now), b.readTime(sqlNextDue, now))
+	stops := append(slices.Clone(slots), b.readTime(sqlNextDue, now))
 
 	// A circuit breaker probes once a minute, which would make 43,200 passes of a month's outage. So the gaps between probes
 	// grow with the time that has passed.
@@ -123,7 +151,7 @@ func (b *Box) nextStop(began, end time.Time) time.Time {
 func (b *Box) readTime(query string, now time.Time) time.Time {
 	b.t.Helper()
 	var ms sql.NullInt64
-	b.check("read the next due time", b.client.QueryRow(query, now.UnixMilli()).Scan(&ms))
+	b.check("read the next due time", b.prepared(query).QueryRow(now.UnixMilli()).Scan(&ms))
 	if !ms.Valid {
 		return time.Time{}
 	}
