@@ -131,8 +131,8 @@ func TestCancellationInTheMiddleOfAWindow(t *testing.T) {
 	})
 }
 
-func TestWaitingElementKeepsItsSlotOnlyUnderParallel(t *testing.T) {
-	for parallel, want := range map[int]int{0: 20, 3: 3} {
+func TestElementInBackoffCountsOnlyTowardsParallel(t *testing.T) {
+	for parallel, want := range map[int]int{0: 20, 3: 3, 12: 12} {
 		withFlow(t, fanOut(parallel, ""), nil, func(f flows) {
 			f.failFirst(want, store.Reply{Evidence: store.NotYet, Later: time.Minute})
 			f.begin("run", 20)

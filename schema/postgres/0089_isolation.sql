@@ -8,9 +8,9 @@ CREATE TABLE step_windows (
   ticket_id  bigint NOT NULL PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
   window_id  bigint NOT NULL,
   size       bigint NOT NULL,
-  is_limit   bigint NOT NULL,
+  parallel   bigint NOT NULL,
   state      text COLLATE "C" NOT NULL DEFAULT 'waiting'
-             CONSTRAINT step_windows_state CHECK (state = 'waiting' OR state = 'open' OR state = 'parked'),
+             CONSTRAINT step_windows_state CHECK (state = 'waiting' OR state = 'open' OR state = 'retrying' OR state = 'parked'),
   opened_at  bigint NOT NULL DEFAULT 0,
   behind_id  bigint NOT NULL DEFAULT 0
 );
@@ -18,12 +18,14 @@ CREATE TABLE step_windows (
 CREATE INDEX step_windows_by_state ON step_windows (window_id, state, ticket_id);
 
 -- Gives a window's free slots to its next tickets.
-CREATE FUNCTION fill_window(which bigint, slots bigint, at bigint) RETURNS void LANGUAGE plpgsql SET search_path FROM CURRENT SET enable_seqscan = off AS $$
+CREATE FUNCTION fill_window(which bigint, slots bigint, most bigint, at bigint) RETURNS void LANGUAGE plpgsql SET search_path FROM CURRENT SET enable_seqscan = off AS $$
 DECLARE opened bigint[];
 BEGIN
   opened := ARRAY(
     SELECT ticket_id FROM step_windows WHERE window_id = which AND state = 'waiting' ORDER BY ticket_id
-    LIMIT greatest(0, slots - (SELECT count(*) FROM step_windows WHERE window_id = which AND state = 'open')));
+    LIMIT greatest(0, least(
+      slots - (SELECT count(*) FROM step_windows WHERE window_id = which AND state = 'open'),
+      nullif(most, 0) - (SELECT count(*) FROM step_windows WHERE window_id = which AND state IN ('open', 'retrying')))));
   IF cardinality(opened) = 0 THEN
     RETURN;
   END IF;
@@ -41,29 +43,31 @@ BEGIN
     RETURN NULL;
   END IF;
 
-  -- A ticket gives up its slot when it ends or needs an operator, and without a limit also after its first attempt.
+  -- A ticket gives up its slot after its first attempt. It counts towards parallel until it ends or needs an operator.
   UPDATE step_windows
   SET state = CASE
     WHEN NEW.status <> 'pending' THEN 'parked'
-    WHEN is_limit = 1 AND state = 'parked' THEN 'waiting'
-    WHEN is_limit = 1 OR NEW.due_at = 4611686018427387904 THEN state
+    WHEN parallel > 0 AND state = 'parked' THEN 'waiting'
+    WHEN NEW.due_at = 4611686018427387904 THEN state
     WHEN state = 'open' AND OLD.status = 'pending' THEN state
+    WHEN parallel > 0 AND state = 'waiting' THEN state
+    WHEN parallel > 0 THEN 'retrying'
     ELSE 'parked'
   END
   WHERE ticket_id = NEW.id;
 
   -- An operator's retry keeps to the limit.
   UPDATE outbox
-  SET due_at = 4611686018427387904
+  SET due_at = 4611686018427387904, detail = 'it waits for earlier elements of its step', cause = 'outside_window'
   WHERE id = NEW.id AND due_at <> 4611686018427387904 AND (SELECT state FROM step_windows WHERE ticket_id = NEW.id) = 'waiting';
 
   UPDATE outbox SET due_at = 0 WHERE id = NEW.id AND NEW.status <> 'pending' AND NEW.due_at = 4611686018427387904;
 
-  PERFORM fill_window(window_id, size, greatest(1, least(coalesce(OLD.claimed_at, 1), coalesce(NEW.processed_at, NEW.due_at))))
+  PERFORM fill_window(window_id, size, parallel, greatest(1, least(coalesce(OLD.claimed_at, 1), coalesce(NEW.processed_at, NEW.due_at))))
   FROM step_windows WHERE ticket_id = NEW.id;
 
   DELETE FROM step_windows
-  WHERE ticket_id = NEW.id AND state = 'parked' AND (is_limit = 0 OR NEW.status = 'done' OR NEW.status = 'discarded');
+  WHERE ticket_id = NEW.id AND state = 'parked' AND (parallel = 0 OR NEW.status = 'done' OR NEW.status = 'discarded');
   RETURN NULL;
 END $$;
 CREATE TRIGGER outbox_window_moves AFTER UPDATE OF processed_at, cause_args ON outbox FOR EACH ROW
@@ -101,9 +105,10 @@ BEGIN
     RETURN;
   END IF;
   FOR freed IN
-    WITH gone AS (DELETE FROM step_windows WHERE ticket_id = ANY (tickets) RETURNING window_id, size, ticket_id)
-    SELECT window_id, max(size) AS size, max(ticket_id) AS ticket_id FROM gone GROUP BY window_id
+    WITH gone AS (DELETE FROM step_windows WHERE ticket_id = ANY (tickets) RETURNING window_id, size, parallel, ticket_id)
+    SELECT window_id, max(size) AS size, max(parallel) AS parallel, max(ticket_id) AS ticket_id FROM gone GROUP BY window_id
   LOOP
-    PERFORM fill_window(freed.window_id, freed.size, greatest(1, least(claimed_at, processed_at))) FROM outbox WHERE id = freed.ticket_id;
+    PERFORM fill_window(freed.window_id, freed.size, freed.parallel, greatest(1, least(claimed_at, processed_at)))
+    FROM outbox WHERE id = freed.ticket_id;
   END LOOP;
 END $$;

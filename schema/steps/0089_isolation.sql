@@ -7,10 +7,10 @@ ALTER TABLE targets ADD COLUMN suspicion INTEGER NOT NULL DEFAULT 0;
 CREATE TABLE step_windows (
   ticket_id  INTEGER NOT NULL PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
   window_id  INTEGER NOT NULL,           -- shared by the tickets of one step, or of its undo
-  size       INTEGER NOT NULL,           -- of the window
-  is_limit   INTEGER NOT NULL,           -- 1: it comes from parallel, so a ticket keeps its slot between attempts
+  size       INTEGER NOT NULL,           -- the most tickets that may be open
+  parallel   INTEGER NOT NULL,           -- the most tickets that may be open or retrying; 0 is no limit
   state      TEXT    NOT NULL DEFAULT 'waiting'
-             CONSTRAINT step_windows_state CHECK (state = 'waiting' OR state = 'open' OR state = 'parked'),
+             CONSTRAINT step_windows_state CHECK (state = 'waiting' OR state = 'open' OR state = 'retrying' OR state = 'parked'),
   opened_at  INTEGER NOT NULL DEFAULT 0, -- when it got its slot, or a little earlier
   behind_id  INTEGER NOT NULL DEFAULT 0  -- the newest ticket at that time, behind which it stands in the queue
 ) STRICT;
@@ -30,20 +30,22 @@ CREATE TRIGGER outbox_window_moves AFTER UPDATE OF processed_at, cause_args ON o
 WHEN NEW.idempotency_key > 'comanda.step:' AND NEW.idempotency_key < 'comanda.step;' AND NEW.status <> 'processing'
   AND EXISTS (SELECT 1 FROM step_windows WHERE ticket_id = NEW.id)
 BEGIN
-  -- A ticket gives up its slot when it ends or needs an operator, and without a limit also after its first attempt.
+  -- A ticket gives up its slot after its first attempt. It counts towards parallel until it ends or needs an operator.
   UPDATE step_windows
   SET state = CASE
     WHEN NEW.status <> 'pending' THEN 'parked'
-    WHEN is_limit = 1 AND state = 'parked' THEN 'waiting'
-    WHEN is_limit = 1 OR NEW.due_at = 4611686018427387904 THEN state
+    WHEN parallel > 0 AND state = 'parked' THEN 'waiting'
+    WHEN NEW.due_at = 4611686018427387904 THEN state
     WHEN state = 'open' AND OLD.status = 'pending' THEN state
+    WHEN parallel > 0 AND state = 'waiting' THEN state
+    WHEN parallel > 0 THEN 'retrying'
     ELSE 'parked'
   END
   WHERE ticket_id = NEW.id;
 
   -- An operator's retry keeps to the limit.
   UPDATE outbox
-  SET due_at = 4611686018427387904
+  SET due_at = 4611686018427387904, detail = 'it waits for earlier elements of its step', cause = 'outside_window'
   WHERE id = NEW.id AND due_at <> 4611686018427387904 AND (SELECT state FROM step_windows WHERE ticket_id = NEW.id) = 'waiting';
 
   UPDATE outbox SET due_at = 0 WHERE id = NEW.id AND NEW.status <> 'pending' AND NEW.due_at = 4611686018427387904;
@@ -58,8 +60,12 @@ BEGIN
     FROM step_windows AS own
     WHERE own.ticket_id = NEW.id
       AND own.size > (SELECT count(*) FROM step_windows WHERE window_id = own.window_id AND state = 'open')
+      AND (
+        own.parallel = 0
+        OR own.parallel > (SELECT count(*) FROM step_windows WHERE window_id = own.window_id AND state IN ('open', 'retrying'))
+      )
   );
 
   DELETE FROM step_windows
-  WHERE ticket_id = NEW.id AND state = 'parked' AND (is_limit = 0 OR NEW.status = 'done' OR NEW.status = 'discarded');
+  WHERE ticket_id = NEW.id AND state = 'parked' AND (parallel = 0 OR NEW.status = 'done' OR NEW.status = 'discarded');
 END;

@@ -80,7 +80,8 @@ func AbandonSteps(tx *Tx, tickets []int64) error {
 	return tx.sql.Do(sqlAbandonSteps, why.after(engine.IDList(tickets), tx.now, seq)...)
 }
 
-const sqlEndDelays = `UPDATE outbox SET due_at = 0, not_before = 0 WHERE ` + isAmong + ` AND status || '' = 'pending' AND not_before > 0
+// It fires outbox_window_moves, which holds an element back again if its step has parallel.
+const sqlEndDelays = `UPDATE outbox SET due_at = 0, not_before = 0, ` + tellsItsRun + ` WHERE ` + isAmong + ` AND status || '' = 'pending' AND not_before > 0
 	AND (due_at = not_before OR (SELECT state FROM step_windows WHERE ticket_id = outbox.id) = 'waiting')`
 
 // EndDelays makes due those of some steps that wait for their delay. One that is in doubt is then looked up now, and its

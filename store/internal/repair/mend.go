@@ -25,7 +25,7 @@ func (m *mender) mend() error {
 		{m.Lost("events"), "make the lost events again", m.rebuildEvents},
 		{m.Lost("orders") || m.NewestLost || m.logMayHaveLostHolds, "note the lost orders", m.noteLostOrders},
 		{m.Lost("delivery_bodies"), "set the messages without a body aside", m.mendDeliveries},
-		{m.Lost("outbox", "turns"), "free the tickets that wait for lost ones", m.mendTurns},
+		{m.Lost("outbox", "turns", "step_windows"), "free the tickets that wait for lost ones", m.mendTurns},
 		{m.Lost("till_series"), "note the till's series", m.rebuildSeries},
 		{m.Lost("movements", "returns"), "book the till's sales again", m.rebookTill},
 		{m.Lost("articles"), "forget the vendors' ids of lost articles", m.dropArticleIDs},
@@ -218,8 +218,9 @@ const (
 	sqlDropTurns      = `DELETE FROM turns WHERE ticket_id NOT IN ` + unfinishedTickets + ` OR after_id NOT IN ` + unfinishedTickets
 
 	// A window that has lost all its open tickets would never move again.
-	sqlDropSlots          = `DELETE FROM step_windows WHERE ticket_id NOT IN ` + unfinishedTickets
-	sqlDropStalledWindows = `DELETE FROM step_windows WHERE state = 'waiting' AND window_id NOT IN (SELECT window_id FROM step_windows WHERE state = 'open')`
+	sqlDropSlots = `DELETE FROM step_windows WHERE ticket_id NOT IN ` + unfinishedTickets + `
+	OR state <> 'parked' AND ticket_id NOT IN (SELECT id FROM outbox WHERE status IN ('pending', 'processing'))`
+	sqlDropStalledWindows = `DELETE FROM step_windows WHERE state = 'waiting' AND window_id NOT IN (SELECT window_id FROM step_windows WHERE state IN ('open', 'retrying'))`
 
 	// 2^62 is the due time of a ticket that a row of turns or of step_windows holds back.
 	sqlFreeStranded = `UPDATE outbox SET due_at = 0 WHERE due_at = 4611686018427387904
@@ -241,7 +242,8 @@ func (m *mender) mendTurns() error {
 	if err := m.drop("step_windows", sqlDropStalledWindows); err != nil {
 		return err
 	}
-	if !m.Lost("turns") && !m.Lost("step_windows") {
+	mayBeStranded := m.Lost("turns", "step_windows") || m.Of("step_windows").Dropped > 0
+	if !mayBeStranded {
 		return nil
 	}
 	stranded, err := engine.Collect(m.sql, sqlFreeStranded, nil, engine.ScanID)

@@ -28,9 +28,7 @@ func (tx *Tx) openWindows(r PlannedRun) error {
 		if err != nil {
 			return err
 		}
-		if first.Parallel > 0 {
-			size = min(size, first.Parallel)
-		} else if len(tickets) <= size {
+		if first.Parallel == 0 && len(tickets) <= size {
 			continue
 		}
 		if err := tx.openWindow(r.ID, tickets, size); err != nil {
@@ -71,14 +69,15 @@ const (
 	windowID = `(SELECT min(ticket_id + 0)` + ofStep + `)`
 	ofItems  = ofStep + ` AND item IN (SELECT value FROM json_each($4))`
 
-	sqlJoinWindow = `INSERT INTO step_windows (ticket_id, window_id, size, is_limit)
+	sqlJoinWindow = `INSERT INTO step_windows (ticket_id, window_id, size, parallel)
 	SELECT ticket_id, ` + windowID + `, CAST($5 AS BIGINT), CAST($6 AS BIGINT)` + ofItems
 	sqlHoldElements = `UPDATE outbox SET ` + outbox.HeldBack + `, detail = 'it waits for earlier elements of its step', cause = '` + string(outbox.CauseOutsideWindow) + `'
 	WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT ticket_id` + ofItems + `) /*SQLite*/ /*PostgreSQL )*/`
-	sqlFillWindow = `/*SQLite*/ UPDATE step_windows SET state = 'open', opened_at = $5, behind_id = (SELECT max(id) FROM outbox)
+	sqlFillWindow = `/*SQLite*/ UPDATE step_windows SET state = 'open', opened_at = $6, behind_id = (SELECT max(id) FROM outbox)
 	WHERE ticket_id IN (SELECT ticket_id FROM step_windows WHERE window_id = ` + windowID + ` AND state = 'waiting' ORDER BY ticket_id
-		LIMIT max(0, $4 - (SELECT count(*) FROM step_windows WHERE window_id = ` + windowID + ` AND state = 'open')))
-	/*PostgreSQL SELECT fill_window(` + windowID + `, $4, $5)*/`
+		LIMIT (SELECT max(0, min($4 - count(*) FILTER (WHERE state = 'open'), CASE $5 WHEN 0 THEN $4 ELSE $5 - count(*) END))
+			FROM step_windows WHERE window_id = ` + windowID + ` AND state IN ('open', 'retrying')))
+	/*PostgreSQL SELECT fill_window(` + windowID + `, $4, $5, $6)*/`
 )
 
 // openWindow holds back the new tickets of one step or undo, and releases as many as the window has room for.
@@ -91,12 +90,11 @@ func (tx *Tx) openWindow(run int64, tickets []workflow.NewTicket, size int) erro
 		items = append(items, int64(t.Item))
 	}
 	first := tickets[0]
-	isLimit := first.Parallel > 0
-	if err := tx.sql.Do(sqlJoinWindow, run, first.Step, first.Undo, engine.IDList(items), size, isLimit); err != nil {
+	if err := tx.sql.Do(sqlJoinWindow, run, first.Step, first.Undo, engine.IDList(items), size, first.Parallel); err != nil {
 		return err
 	}
 	if err := tx.sql.Do(sqlHoldElements, run, first.Step, first.Undo, engine.IDList(items)); err != nil {
 		return err
 	}
-	return tx.sql.Do(sqlFillWindow, run, first.Step, first.Undo, size, max(1, tx.sql.Now()))
+	return tx.sql.Do(sqlFillWindow, run, first.Step, first.Undo, size, first.Parallel, max(1, tx.sql.Now()))
 }
