@@ -57,9 +57,24 @@ func TestOneAggregateHoldsUpNoOther(t *testing.T) {
 		if len(early) > 0 {
 			p.Errorf("%v were sent during the first Retry-After", early)
 		}
-		time.Sleep(15 * time.Second)
+		time.Sleep(75 * time.Second)
+		p.g.forget()
 		for range 4 {
 			p.wantNewTicketDone(200 * time.Millisecond)
+		}
+		sent, _ := p.sends()
+		if len(sent) > 4 {
+			p.Errorf("%v were sent during the failing aggregate's own Retry-After", sent)
+		}
+
+		// Once that aggregate has recovered, its next 429 may be the whole service's.
+		p.set(func() { p.reply = store.Reply{Evidence: store.Happened} })
+		time.Sleep(10 * time.Minute)
+		p.set(func() { p.reply = throttled })
+		p.addFailingAggregate(1)
+		time.Sleep(time.Second)
+		if target(p.T, p.db).HoldUntil <= time.Now().UnixMilli() {
+			p.Error("a later Retry-After does not hold the target")
 		}
 	})
 

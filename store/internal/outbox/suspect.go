@@ -10,7 +10,8 @@ import (
 // since an aggregate's id may be personal data.
 
 const (
-	sqlSameAggregate = `SELECT 1 FROM outbox WHERE id = $1 AND aggregate_id || '' = (SELECT aggregate_id FROM outbox WHERE id = $2)`
+	// A success at a healthy target writes nothing, so a suspicion lapses when its ticket is done.
+	sqlSameAggregate = `SELECT 1 FROM outbox WHERE id = $1 AND aggregate_id || '' = (SELECT aggregate_id FROM outbox WHERE id = $2 AND ` + IsUnfinished + `)`
 	sqlSetSuspect    = `UPDATE targets SET suspect_ticket = $2, suspicion = $3 WHERE name = $1`
 )
 
@@ -24,6 +25,12 @@ func (tx *Tx) noteSuspicion(t Target, try Try) (_ blame.Suspicion, err error) {
 		}
 	}
 	suspicion := t.suspicion.After(t.standing(), try.request(), ofSuspect)
+	closesForOthers := suspicion == blame.Confirmed && try.wasAnswered() && t.standing().Failing()
+	if closesForOthers {
+		if err := tx.postponeSuspect(t); err != nil {
+			return blame.NoSuspect, err
+		}
+	}
 	suspect := t.suspect
 	switch {
 	case suspicion == blame.NoSuspect:
@@ -35,6 +42,18 @@ func (tx *Tx) noteSuspicion(t Target, try Try) (_ blame.Suspicion, err error) {
 		return suspicion, nil
 	}
 	return suspicion, tx.sql.Do(sqlSetSuspect, t.Name, suspect, int64(suspicion))
+}
+
+// By outbox_pending. Of a longer backlog, the next tickets open the breaker again.
+const sqlPostponeSuspect = `UPDATE outbox SET due_at = $4 WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT id FROM ` + fromOpenTickets + `
+	AND due_at <= $2 ORDER BY due_at, id LIMIT 1000) AS due WHERE aggregate_id = (SELECT aggregate_id FROM outbox WHERE id = $3)) /*SQLite*/ /*PostgreSQL )*/`
+
+// postponeSuspect keeps the suspect's due tickets waiting until the next probe would have gone, which honours its Retry-After.
+func (tx *Tx) postponeSuspect(t Target) error {
+	if t.Paused != nil || t.probeDue(tx.now) {
+		return nil
+	}
+	return tx.sql.Do(sqlPostponeSuspect, t.Name, tx.now, t.suspect, t.ProbeAt)
 }
 
 // The oldest due tickets of other aggregates than that of ticket $3, by outbox_pending. Every poll of a failing target runs

@@ -23,7 +23,7 @@ func (s Suspicion) After(was Target, r Request, ofSuspect bool) Suspicion {
 		if ofSuspect {
 			return NoSuspect
 		}
-		if r.Probe && s != NoSuspect {
+		if r.Probe && s.LetsOthersProbe() {
 			return Confirmed
 		}
 		return s
