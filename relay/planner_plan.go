@@ -204,5 +204,6 @@ func withoutNewTickets(run store.PlannedRun) store.PlannedRun {
 	run.Plan.Wait = workflow.Wait{Cause: workflow.WaitsKeyTaken, Ref: run.Plan.Add[0].Ref}
 	run.Plan.Add = nil
 	run.Plan.Pass = nil
+	run.Plan.IsPartial = false
 	return run
 }

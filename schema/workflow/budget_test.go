@@ -111,3 +111,21 @@ func TestCrashingRunRunsNoExpression(t *testing.T) {
 		t.Run(c.name, c.check)
 	}
 }
+
+func TestStepsThatFitOneByOneNeedNoOperator(t *testing.T) {
+	w, _ := Compile(Definition{Steps: []Step{{Name: "a", Effect: "e", Payload: ".input"}, {Name: "b", Effect: "e", Payload: ".input"}}})
+	input := `"` + strings.Repeat("x", 1_000_000) + `"`
+	plan := w.Plan(t.Context(), Run{Input: input, Effects: map[string]bool{"e": true}, Budget: Budget{Memory: 4 << 20}})
+	if len(plan.Add) != 1 || !plan.IsPartial || plan.Wait.Cause != "" {
+		t.Errorf("%d new tickets, partial: %t, %+v", len(plan.Add), plan.IsPartial, plan.Wait)
+	}
+}
+
+func TestCrashingRunParksNoPrivateStep(t *testing.T) {
+	w, _ := Compile(oneStep(Step{}))
+	run := Run{Input: "{}", Effects: map[string]bool{"only": true}, PrivateMembers: []string{"name"}, Tickets: ticketsFrom("only:unsent"), Crashes: true}
+	plan := w.Plan(t.Context(), run)
+	if len(plan.Outdated) > 0 || !plan.RebuildIsOwed || plan.Wait.Cause != WaitsCrashes {
+		t.Errorf("%+v", plan)
+	}
+}

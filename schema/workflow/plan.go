@@ -194,8 +194,12 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 	return tickets, "", nil
 }
 
-// wait keeps the first reason of a plan.
+// wait keeps the first reason of a plan. A step that lacks memory may fit once the plan's other payloads are stored.
 func (p *planner) wait(w Wait) {
+	if w.Cause == WaitsMemory && len(p.plan.Add) > 0 {
+		p.plan.IsPartial = true
+		return
+	}
 	if p.plan.Wait.Cause == "" {
 		p.plan.Wait = w
 	}

@@ -43,7 +43,13 @@ func (p *planner) rebuild(ctx context.Context, s *step) {
 	if !slices.ContainsFunc(tickets, isOpen) || !p.run.Effects[s.Effect] {
 		return
 	}
-	rebuilt, _, _ := p.ticketsOf(ctx, s)
+	rebuilt, _, wait := p.ticketsOf(ctx, s)
+	lacksMeans := wait != nil && (wait.Cause == WaitsMemory || wait.Cause == WaitsCrashes)
+	if lacksMeans { // that says nothing about the payloads
+		p.plan.RebuildIsOwed = true
+		p.wait(*wait)
+		return
+	}
 	stillFits := len(rebuilt) == len(tickets) // or else an expression fails or decides otherwise now
 	for i, t := range tickets {
 		switch {

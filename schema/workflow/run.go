@@ -90,6 +90,9 @@ type Plan struct {
 	FailedStep string // the first step that has failed, or ""
 	Incomplete bool   // a person has discarded an undo
 
+	IsPartial     bool // its new payloads have left no memory for further ones, so the run is to be planned again
+	RebuildIsOwed bool // some private tickets could not be compared with the current personal data
+
 	Add      []NewTicket
 	Rebuild  []NewTicket // private tickets that exist, with their current payloads
 	Outdated []Ticket    // unsent private tickets that can't be rebuilt, and need an operator

@@ -139,12 +139,12 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 }
 
 // The plan of a run that is held rebuilds no payload.
-const sqlStoreStates = `UPDATE runs SET version = version + 1, stale_payloads = CASE held WHEN 1 THEN stale_payloads ELSE 0 END,
-	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq, plan_crashes) = (SELECT
+const sqlStoreStates = `UPDATE runs SET version = version + 1,
+	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq, plan_crashes, stale_payloads) = (SELECT
 	value ->> 0, CASE WHEN runs.state = 'running' AND runs.cancelled = 0 THEN value ->> 1 ELSE runs.failed_step END, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
 	value ->> 4, value ->> 5, CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT), value ->> 8,
 	CASE value ->> 9 WHEN '1' THEN coalesce(runs.ended_at, $2) END, CASE value ->> 9 WHEN '1' THEN CAST($3 AS BIGINT) ELSE 0 END,
-	CASE value ->> 10 WHEN '1' THEN runs.plan_crashes ELSE 0 END` + engine.OfOwnRow
+	CASE value ->> 10 WHEN '1' THEN runs.plan_crashes ELSE 0 END, CASE WHEN runs.held = 1 OR value ->> 11 = '1' THEN runs.stale_payloads ELSE 0 END` + engine.OfOwnRow
 
 func (tx *Tx) storeStates(all []PlannedRun) error {
 	seq, err := tx.sql.Seq()
@@ -157,8 +157,9 @@ func (tx *Tx) storeStates(all []PlannedRun) error {
 		// A claim, and a backoff before the rollback, have changed tickets without telling the run. The next plan sees them.
 		isStopping := r.stops() && !p.State.Ended()
 		staysDue := isStopping && (r.beginsRollback() || len(p.Discard) > 0)
-		rows[r.ID] = []string{string(p.State), p.FailedStep, bit(p.Incomplete), bit(staysDue),
-			string(p.Wait.Cause), p.Wait.Step, decimal(p.Wait.Item), bit(p.Wait.Undo), r.private.hide(p.Wait.Detail), bit(p.State.Ended()), bit(r.Run.Crashes)}
+		rows[r.ID] = []string{string(p.State), p.FailedStep, bit(p.Incomplete), bit(staysDue || p.IsPartial),
+			string(p.Wait.Cause), p.Wait.Step, decimal(p.Wait.Item), bit(p.Wait.Undo), r.private.hide(p.Wait.Detail), bit(p.State.Ended()),
+			bit(r.Run.Crashes), bit(p.RebuildIsOwed)}
 	}
 	return tx.sql.Do(sqlStoreStates, engine.RowsByID(rows), tx.sql.Now(), seq)
 }
