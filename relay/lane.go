@@ -32,7 +32,6 @@ type lane struct {
 	foundDue     atomic.Bool         // the lookout has made the poll of this pass
 	failing      atomic.Bool         // the last pass failed, and the next waits for its backoff
 	waits        waits
-	trimmers     trimmers
 	looks        *gathering // of refunds, for lookAhead
 	back         backOfLine
 	backlog      atomic.Pointer[backlog] // nil while claims are not full
@@ -55,7 +54,6 @@ func newLane(r *Runner, remote Remote) *lane {
 		pulse:   newPulse(),
 
 		claiming: newChanLock(),
-		trimmers: newTrimmers(),
 		looks:    newGathering(remote.Concurrency),
 		loads:    newGathering(remote.Concurrency),
 		begins:   newGathering(remote.Concurrency),

@@ -2,6 +2,8 @@ package relay
 
 import (
 	"cmp"
+	"errors"
+	"time"
 
 	"comanda/schema/workflow"
 	"comanda/store"
@@ -10,27 +12,52 @@ import (
 // A step with the key result keeps only a part of its response. That happens between the request and the transaction that
 // records it, so the whole response is never stored.
 
-// trimmers runs the expressions of one lane, one at a time, since a decoded response can take tens of megabytes.
+// maxTrimCPUTime is short, since the ticket keeps its worker meanwhile, and its success is not recorded yet.
+const maxTrimCPUTime = 2 * time.Second
+
+// trimmers runs the expressions of all lanes. A decoded response can take tens of megabytes, so only one small and one large
+// one are trimmed at a time.
 type trimmers struct {
-	turn     chanLock
+	small    chanLock // also guards bySource
+	large    chanLock
+	memory   int64 // for a large one
 	bySource map[string]*workflow.Trimmer
 }
 
-func newTrimmers() trimmers {
-	return trimmers{turn: newChanLock(), bySource: map[string]*workflow.Trimmer{}}
+func newTrimmers(memory int64) trimmers {
+	return trimmers{small: newChanLock(), large: newChanLock(), memory: memory, bySource: map[string]*workflow.Trimmer{}}
 }
 
-func (t trimmers) trim(source, response string, memory int64) (string, error) {
-	t.turn.lock()
-	defer t.turn.unlock()
-	if t.bySource[source] == nil {
-		trimmer, err := workflow.NewTrimmer(source)
+// trim returns the part of a response that a job's step keeps.
+func (t trimmers) trim(j *job, response string) (string, error) {
+	kept, trimmer, err := t.trimSmall(j.resultExpression, response)
+	if errors.Is(err, workflow.ErrOverBudget) {
+		t.large.lock()
+		defer t.large.unlock()
+		kept, err = trimmer.Trim(response, workflow.Budget{Memory: t.memory, CPUTime: maxTrimCPUTime})
+	}
+	if err == nil {
+		return kept, nil
+	}
+	if j.outgoing.Private != "" { // jq quotes values cut short, which no mask would recognise
+		return "", errors.New("result: it has failed, and its message may contain personal data")
+	}
+	return "", err
+}
+
+func (t trimmers) trimSmall(source, response string) (kept string, trimmer *workflow.Trimmer, err error) {
+	t.small.lock()
+	defer t.small.unlock()
+	trimmer = t.bySource[source]
+	if trimmer == nil {
+		trimmer, err = workflow.NewTrimmer(source)
 		if err != nil {
-			return "", err
+			return "", nil, err
 		}
 		t.bySource[source] = trimmer
 	}
-	return t.bySource[source].Trim(response, memory)
+	kept, err = trimmer.Trim(response, batchBudget)
+	return kept, trimmer, err
 }
 
 // readResultExpression is part of loading a job. Nothing reads the result of an undo.
@@ -49,7 +76,7 @@ func (l *lane) trimReply(j *job, reply store.Reply) store.Reply {
 	if j.resultExpression == "" || reply.Evidence != store.Happened || reply.ResultIsLost {
 		return reply
 	}
-	kept, err := l.trimmers.trim(j.resultExpression, cmp.Or(reply.Result, "null"), l.r.planMemory)
+	kept, err := l.r.trimmers.trim(j, cmp.Or(reply.Result, "null"))
 	if err != nil {
 		reply.Result = ""
 		reply.ResultIsLost = true
@@ -68,7 +95,7 @@ func (l *lane) trimFinding(j *job, f store.Finding) store.Finding {
 	if j.resultExpression == "" || f.Result == "" {
 		return f
 	}
-	kept, err := l.trimmers.trim(j.resultExpression, f.Result, l.r.planMemory)
+	kept, err := l.r.trimmers.trim(j, f.Result)
 	f.Result = kept
 	if err != nil {
 		return f.Saying(withMissingResult(f.Why(), err)).Hiding(j.outgoing.Hide)

@@ -28,6 +28,7 @@ type Runner struct {
 	rechecker  *rechecker
 	planner    *planner
 	planMemory int64 // bytes
+	trimmers   trimmers
 	periodic   periodicEntries
 	made       time.Time
 	stopping   sync.Once
@@ -45,6 +46,7 @@ func NewRunner(opt Options) *Runner {
 	}
 	r.rechecker = newRechecker(r)
 	r.planMemory = planMemory()
+	r.trimmers = newTrimmers(r.planMemory)
 	r.planner = newPlanner(r)
 	r.periodic = newPeriodicEntries(opt.Periodic)
 	return r

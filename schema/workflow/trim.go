@@ -4,13 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"comanda/schema/jq"
 )
-
-// maxTrimCPUTime is short, since the ticket's lease runs meanwhile.
-const maxTrimCPUTime = 5 * time.Second
 
 // Trimmer is the compiled Result of a step. It is safe for concurrent use.
 type Trimmer struct{ expression *expression }
@@ -24,18 +20,21 @@ func NewTrimmer(source string) (*Trimmer, error) {
 	return &Trimmer{e}, nil
 }
 
-// Trim returns the JSON that is kept of a response's JSON. memory is as in Budget. The error is one short line.
-func (t *Trimmer) Trim(response string, memory int64) (string, error) {
-	kept, err := t.trim(response, memory)
+// Trim returns the JSON that is kept of a response's JSON. The error is ErrOverBudget, or else one short line.
+func (t *Trimmer) Trim(response string, budget Budget) (string, error) {
+	m := newMeter(budget)
+	defer m.stop()
+	kept, err := t.trim(m, response)
+	if m.isExceeded && m.Tentative {
+		return "", ErrOverBudget
+	}
 	if err != nil {
 		return "", errors.New(t.expression.describe(err))
 	}
 	return kept, nil
 }
 
-func (t *Trimmer) trim(response string, memory int64) (string, error) {
-	m := newMeter(Budget{Memory: memory, CPUTime: maxTrimCPUTime})
-	defer m.stop()
+func (t *Trimmer) trim(m *meter, response string) (string, error) {
 	if err := m.reserve(decodedSize(response)); err != nil {
 		return "", err
 	}
