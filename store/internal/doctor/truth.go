@@ -147,7 +147,7 @@ func CheckTickets(ctx context.Context, db *DB) []Check {
 	waiting, adviceOnWaiting := db.judgeWaiting(ctx)
 	return []Check{
 		db.ask(ctx, "waiting", "tickets waiting", `SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing') AND accepted_at IS NULL
-AND NOT (due_at = not_before AND due_at > /*SQLite*/ unixepoch() * 1000 /*PostgreSQL now_ms()*/)`,
+AND NOT ((due_at = not_before OR cause = 'outside_window') AND not_before > /*SQLite*/ unixepoch() * 1000 /*PostgreSQL now_ms()*/)`,
 			some(waiting, adviceOnWaiting)),
 		db.ask(ctx, "at_target", "tickets pending at their target", outbox.SQLAtTarget,
 			some(LevelOK, "accepted there and not finished: a lookup settles them, or `comanda tickets resolve`")),

@@ -239,10 +239,11 @@ func (m *mender) mendTurns() error {
 	if err := m.drop("step_windows", sqlDropSlots); err != nil {
 		return err
 	}
-	if err := m.drop("step_windows", sqlDropStalledWindows); err != nil {
+	stalled, err := m.sql.Exec(sqlDropStalledWindows)
+	if err != nil {
 		return err
 	}
-	mayBeStranded := m.Lost("turns", "step_windows") || m.Of("step_windows").Dropped > 0
+	mayBeStranded := m.Lost("turns", "step_windows") || stalled > 0
 	if !mayBeStranded {
 		return nil
 	}
