@@ -39,6 +39,7 @@ var costlyOnPostgres = []string{
 	"TestCashierSeesNoCost",
 	"TestNoDeadWords",
 	"TestOneAlertForManyFailures",
+	"TestOutageKeepsFewAttempts",
 	"TestOutageOfOwnService",
 	"TestReasonsDecideNothing",
 	"TestStockFollowsAnyOrderOfActs",
