@@ -44,9 +44,6 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 		return nil, err
 	}
 	for _, r := range current {
-		if err := tx.openWindows(r); err != nil {
-			return nil, err
-		}
 		if err := tx.presumeSent(r); err != nil {
 			return nil, err
 		}
@@ -195,7 +192,28 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 	if err := tx.setPrivatePayloads(all); err != nil {
 		return err
 	}
-	return tx.sql.ExecRows(sqlAddSteps, rows)
+	return tx.linkSteps(all, rows)
+}
+
+// linkSteps ties the new tickets to their runs, and those of wide steps to their windows.
+func (tx *Tx) linkSteps(all []PlannedRun, rows [][]string) error {
+	var windows []window
+	for _, r := range all {
+		held, err := tx.holdWideSteps(r)
+		if err != nil {
+			return err
+		}
+		windows = append(windows, held...)
+	}
+	if err := tx.sql.ExecRows(sqlAddSteps, rows); err != nil {
+		return err
+	}
+	for _, w := range windows {
+		if err := tx.openWindow(w); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // timeIn is the time after a delay. A box that has booted in 1970 shows a time that no ticket can wait for, so its steps

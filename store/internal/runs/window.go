@@ -17,8 +17,19 @@ const (
 	assumedWorkers = 16
 )
 
-// openWindows follows the insert of a plan's tickets.
-func (tx *Tx) openWindows(r PlannedRun) error {
+// window has the new tickets of one wide step, or of its undo.
+type window struct {
+	run     int64
+	tickets []workflow.NewTicket
+	size    int
+}
+
+const sqlHoldElements = `UPDATE outbox SET ` + outbox.HeldBack + `, detail = 'it waits for earlier elements of its step',
+	cause = '` + string(outbox.CauseOutsideWindow) + `', cause_args = '' WHERE idempotency_key IN (SELECT value FROM json_each($1, '$'))`
+
+// holdWideSteps holds back the new tickets of a plan's wide steps, and returns their windows. It comes before their rows of
+// run_steps are added, or each ticket would make its run due again.
+func (tx *Tx) holdWideSteps(r PlannedRun) (windows []window, err error) {
 	for _, tickets := range byStep(r.Plan.Add) {
 		first := tickets[0]
 		if first.Parallel == 0 && len(tickets) <= smallestWindow {
@@ -26,16 +37,21 @@ func (tx *Tx) openWindows(r PlannedRun) error {
 		}
 		size, err := tx.windowSize(cmp.Or(r.Workers[first.Effect], assumedWorkers))
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if first.Parallel == 0 && len(tickets) <= size {
 			continue
 		}
-		if err := tx.openWindow(r.ID, tickets, size); err != nil {
-			return err
+		var keys []string
+		for _, t := range tickets {
+			keys = append(keys, r.keyOf(t.Ref))
 		}
+		if err := tx.sql.Do(sqlHoldElements, engine.TextList(keys)); err != nil {
+			return nil, err
+		}
+		windows = append(windows, window{run: r.ID, tickets: tickets, size: size})
 	}
-	return nil
+	return windows, nil
 }
 
 // byStep splits a plan's tickets into those of each step and of each undo, which the planner adds one after the other.
@@ -71,8 +87,6 @@ const (
 
 	sqlJoinWindow = `INSERT INTO step_windows (ticket_id, window_id, size, parallel)
 	SELECT ticket_id, ` + windowID + `, CAST($5 AS BIGINT), CAST($6 AS BIGINT)` + ofItems
-	sqlHoldElements = `UPDATE outbox SET ` + outbox.HeldBack + `, detail = 'it waits for earlier elements of its step', cause = '` + string(outbox.CauseOutsideWindow) + `'
-	WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT ticket_id` + ofItems + `) /*SQLite*/ /*PostgreSQL )*/`
 	sqlFillWindow = `/*SQLite*/ UPDATE step_windows SET state = 'open', opened_at = $6, behind_id = (SELECT max(id) FROM outbox)
 	WHERE ticket_id IN (SELECT ticket_id FROM step_windows WHERE window_id = ` + windowID + ` AND state = 'waiting' ORDER BY ticket_id
 		LIMIT (SELECT max(0, min($4 - count(*) FILTER (WHERE state = 'open'), CASE $5 WHEN 0 THEN $4 ELSE $5 - count(*) END))
@@ -80,21 +94,18 @@ const (
 	/*PostgreSQL SELECT fill_window(` + windowID + `, $4, $5, $6)*/`
 )
 
-// openWindow holds back the new tickets of one step or undo, and releases as many as the window has room for.
-func (tx *Tx) openWindow(run int64, tickets []workflow.NewTicket, size int) error {
+// openWindow releases as many of a window's tickets as it has room for.
+func (tx *Tx) openWindow(w window) error {
 	if err := outbox.FollowClock(tx.outbox); err != nil { // or a later claim would shift the due times that are written here
 		return err
 	}
 	var items []int64
-	for _, t := range tickets {
+	for _, t := range w.tickets {
 		items = append(items, int64(t.Item))
 	}
-	first := tickets[0]
-	if err := tx.sql.Do(sqlJoinWindow, run, first.Step, first.Undo, engine.IDList(items), size, first.Parallel); err != nil {
+	first := w.tickets[0]
+	if err := tx.sql.Do(sqlJoinWindow, w.run, first.Step, first.Undo, engine.IDList(items), w.size, first.Parallel); err != nil {
 		return err
 	}
-	if err := tx.sql.Do(sqlHoldElements, run, first.Step, first.Undo, engine.IDList(items)); err != nil {
-		return err
-	}
-	return tx.sql.Do(sqlFillWindow, run, first.Step, first.Undo, size, first.Parallel, max(1, tx.sql.Now()))
+	return tx.sql.Do(sqlFillWindow, w.run, first.Step, first.Undo, w.size, first.Parallel, max(1, tx.sql.Now()))
 }
