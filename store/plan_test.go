@@ -41,12 +41,12 @@ func plans() []struct{ name, text, want string } {
 		{"park a ticket", sqlText("outbox.sqlPark"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"bury", sqlText("outbox.sqlBury"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"soonest wait", sqlText("outbox.sqlSoonest"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)"},
-		{"the newest untried", sqlText("outbox.sqlNewestUntried"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at=?)"},
-		{"the newest that has become due", sqlText("outbox.sqlNewestOfDelayed"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)"},
-		{"the oldest untried", sqlText("outbox.sqlOldestUntried"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at<?)"},
-		{"tried longest ago", sqlText("outbox.sqlLongestTried"), "SEARCH outbox USING INDEX outbox_failed (effect_type=? AND failed_seq>?)"},
-		{"the front of the line", sqlText("outbox.sqlFrontNew"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at=?)"},
-		{"the back of the line", sqlText("outbox.sqlBackOfLine"), "SEARCH outbox USING INDEX outbox_failed (effect_type=? AND failed_seq>?)"},
+		{"the newest untried", sqlText("outbox.sqlNewestUntried"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at=?)" + withPosition},
+		{"the newest that has become due", sqlText("outbox.sqlNewestOfDelayed"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)" + withPosition},
+		{"the oldest untried", sqlText("outbox.sqlOldestUntried"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at<?)" + withPosition},
+		{"tried longest ago", sqlText("outbox.sqlLongestTried"), "SEARCH outbox USING INDEX outbox_failed (effect_type=? AND failed_seq>?)" + withPosition},
+		{"the front of the line", sqlText("outbox.sqlFrontNew"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at=?)" + withPosition},
+		{"the back of the line", sqlText("outbox.sqlBackOfLine"), "SEARCH outbox USING INDEX outbox_failed (effect_type=? AND failed_seq>?)" + withPosition},
 		{"freeze", sqlText("outbox.sqlFreeze"), byOwnRow("outbox")},
 		{"claim and freeze", sqlText("outbox.sqlMarkAndFreeze"), byOwnRow("outbox")},
 		{"end an attempt", sqlText("outbox.sqlEndAttempts"), byOwnRow("attempts")},
@@ -255,3 +255,6 @@ func TestDoneTicketsLeaveTheClaimsIndexes(t *testing.T) {
 		return err
 	})
 }
+
+// withPosition ends the plan of a statement that reads each ticket's position in the queue.
+const withPosition = " | CORRELATED SCALAR SUBQUERY 1 | SEARCH step_windows USING INTEGER PRIMARY KEY (rowid=?)"

@@ -26,7 +26,7 @@ type DueRun struct {
 
 // It steps from one workflow to the next in runs_due, so an idle workflow costs nothing.
 const sqlDueWorkflows = `WITH RECURSIVE kinds(kind) AS (
-	SELECT (SELECT workflow FROM runs WHERE due = 1 ORDER BY workflow LIMIT 1)
+	SELECT (SELECT workflow FROM runs WHERE due = 1 AND workflow > '' ORDER BY workflow LIMIT 1)
 	UNION ALL
 	SELECT (SELECT workflow FROM runs WHERE due = 1 AND workflow > kind ORDER BY workflow LIMIT 1) FROM kinds WHERE kind IS NOT NULL
 ) SELECT kind FROM kinds WHERE kind IS NOT NULL`
