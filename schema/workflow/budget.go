@@ -104,9 +104,9 @@ func (m *meter) run(ctx context.Context, program *jq.Program, scope any, maxByte
 		return nil, err
 	}
 	steps := min(maxInstructions, m.Instructions-m.instructions)
-	// One instruction can double the values, so they get half of the free memory. Other goroutines' allocations count too,
-	// which the least share allows for.
-	memory := min(maxMemory, max((m.Memory-m.memory)/2, m.Memory/4))
+	// One instruction can double a value, and a doubling value leaves as much again in holes of the heap. Under ulimit -d that
+	// address space is lost to SQLite for good.
+	memory := min(maxMemory, m.Memory/5)
 	bounds := jq.Bounds{Results: 1, Steps: int(steps), Memory: memory, Output: maxBytes, Collect: !m.Tentative, Spent: &m.instructions}
 	values, err := program.Run(ctx, bounds, scope)
 	switch {

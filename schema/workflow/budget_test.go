@@ -57,7 +57,7 @@ func TestBudget(t *testing.T) {
 		budget  Budget
 		want    WaitCause
 	}{
-		"results that fit":             {"[.steps.stock[].id]", Budget{Memory: 16 << 20}, ""},
+		"results that fit":             {"[.steps.stock[].id]", Budget{Memory: 64 << 20}, ""},
 		"results that don't":           {"[.steps.stock[].id]", Budget{Memory: 1 << 20}, WaitsMemory},
 		"a value that keeps doubling":  {`reduce range(28) as $i ("x"; . + .) | length`, Budget{Memory: 8 << 20}, WaitsMemory},
 		"the work of two expressions":  {"[range(1000)] | length", Budget{Instructions: 5000}, WaitsExpression},
