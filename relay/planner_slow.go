@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -211,6 +212,9 @@ func (s *slowPlans) planAndStore(ctx context.Context, plan *slowPlan, budget wor
 	isUnchanged := len(due) == 1 && due[0].ID == plan.run && due[0].Version == plan.version
 	if !isUnchanged {
 		return nil
+	}
+	if !budget.Tentative { // the garbage of earlier plans would otherwise add to this one's memory
+		runtime.GC()
 	}
 	unmark := p.crashes.mark(plan.run)
 	defer unmark()
