@@ -119,6 +119,50 @@ BEGIN
   WHERE id = NEW.ticket_id AND due_at = 4611686018427387904;
 END;
 
+-- The schedules of [[periodic]], as the last start has set them.
+CREATE TABLE periodic (
+  name         TEXT    NOT NULL PRIMARY KEY,
+  cron         TEXT    NOT NULL,
+  zone         TEXT    NOT NULL, -- '' is the machine's
+  effect_type  TEXT    NOT NULL,
+  served_at    INTEGER NOT NULL  -- no slot up to this time gets a ticket any more
+) STRICT, WITHOUT ROWID;
+
+-- Marks a run as due in the transaction that changes one of its tickets, whichever program does that. Every end of a ticket
+-- and every piece of news sets one of these two columns, and a claim sets neither. Two changes can't alter the plan, and are
+-- left out so that a step with many elements is not planned once for each: a backoff in a run that goes forward, and a
+-- success while the step's last element is still pending.
+CREATE TRIGGER outbox_step_changed AFTER UPDATE OF processed_at, cause_args ON outbox
+WHEN NEW.idempotency_key > 'comanda.step:' AND NEW.idempotency_key < 'comanda.step;' AND NEW.status <> 'processing'
+BEGIN
+  UPDATE runs
+  SET due = 1, version = version + 1
+  WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = NEW.id)
+    AND state <> 'completed'
+    AND state <> 'failed'
+    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0 AND failed_step = '')
+    AND NOT (
+      OLD.status = 'processing'
+      AND NEW.status = 'done'
+      AND EXISTS (
+        SELECT 1
+        FROM outbox
+        WHERE status || '' = 'pending'
+          AND id = (
+            SELECT (
+              SELECT ticket_id
+              FROM run_steps
+              WHERE run_id = own.run_id AND step = own.step AND undo = own.undo
+              ORDER BY item DESC
+              LIMIT 1
+            )
+            FROM run_steps AS own
+            WHERE own.ticket_id = NEW.id
+          )
+      )
+    );
+END;
+
 -- Moves a window on in the transaction that changes one of its tickets, whichever program does that.
 CREATE TRIGGER outbox_window_moves AFTER UPDATE OF processed_at, cause_args ON outbox
 WHEN NEW.idempotency_key > 'comanda.step:' AND NEW.idempotency_key < 'comanda.step;' AND NEW.status <> 'processing'
@@ -162,50 +206,6 @@ BEGIN
 
   DELETE FROM step_windows
   WHERE ticket_id = NEW.id AND state = 'parked' AND (parallel = 0 OR NEW.status = 'done' OR NEW.status = 'discarded');
-END;
-
--- The schedules of [[periodic]], as the last start has set them.
-CREATE TABLE periodic (
-  name         TEXT    NOT NULL PRIMARY KEY,
-  cron         TEXT    NOT NULL,
-  zone         TEXT    NOT NULL, -- '' is the machine's
-  effect_type  TEXT    NOT NULL,
-  served_at    INTEGER NOT NULL  -- no slot up to this time gets a ticket any more
-) STRICT, WITHOUT ROWID;
-
--- Marks a run as due in the transaction that changes one of its tickets, whichever program does that. Every end of a ticket
--- and every piece of news sets one of these two columns, and a claim sets neither. Two changes can't alter the plan, and are
--- left out so that a step with many elements is not planned once for each: a backoff in a run that goes forward, and a
--- success while the step's last element is still pending.
-CREATE TRIGGER outbox_step_changed AFTER UPDATE OF processed_at, cause_args ON outbox
-WHEN NEW.idempotency_key > 'comanda.step:' AND NEW.idempotency_key < 'comanda.step;' AND NEW.status <> 'processing'
-BEGIN
-  UPDATE runs
-  SET due = 1, version = version + 1
-  WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = NEW.id)
-    AND state <> 'completed'
-    AND state <> 'failed'
-    AND NOT (OLD.status = 'processing' AND NEW.status = 'pending' AND state = 'running' AND cancelled = 0 AND order_cancelled = 0 AND failed_step = '')
-    AND NOT (
-      OLD.status = 'processing'
-      AND NEW.status = 'done'
-      AND EXISTS (
-        SELECT 1
-        FROM outbox
-        WHERE status || '' = 'pending'
-          AND id = (
-            SELECT (
-              SELECT ticket_id
-              FROM run_steps
-              WHERE run_id = own.run_id AND step = own.step AND undo = own.undo
-              ORDER BY item DESC
-              LIMIT 1
-            )
-            FROM run_steps AS own
-            WHERE own.ticket_id = NEW.id
-          )
-      )
-    );
 END;
 
 -- Counts a new run.
