@@ -9,7 +9,7 @@ import (
 const (
 	// reservedMemory is for everything but plans.
 	reservedMemory = 128 << 20
-	// leastPlanMemory lets even the smallest box decode an input of the largest size.
+	// leastPlanMemory is for a box that has little more than reservedMemory.
 	leastPlanMemory = 32 << 20
 )
 

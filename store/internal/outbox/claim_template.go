@@ -122,7 +122,10 @@ func (t *templateClaim) open(tx *Tx, c *Claim, made reading) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	isOrdinary := !c.Paused && c.Halted == NotHalted && !c.Probe && !c.trimsResults && !FailedOver(tx.db)
+	if c.trimsResults { // the relay must read each step's expression before its send
+		return false, nil
+	}
+	isOrdinary := !c.Paused && c.Halted == NotHalted && !c.Probe && !FailedOver(tx.db)
 	hasOwnTypeOnly := slices.Equal(kinds, []string{r.Scope.target})
 	leaseOutlastsSend := c.Left().Milliseconds() >= r.Template.Timeout
 	if !isOrdinary || !hasOwnTypeOnly || !leaseOutlastsSend {

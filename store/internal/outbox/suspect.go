@@ -44,7 +44,7 @@ func (tx *Tx) noteSuspicion(t Target, try Try) (_ blame.Suspicion, err error) {
 	return suspicion, tx.sql.Do(sqlSetSuspect, t.Name, suspect, int64(suspicion))
 }
 
-// By outbox_pending. Of a longer backlog, the next tickets open the breaker again.
+// By outbox_pending. If the suspect has more tickets than this reads, their failures open the breaker again.
 const sqlPostponeSuspect = `UPDATE outbox SET due_at = $4 WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT id FROM ` + fromOpenTickets + `
 	AND due_at <= $2 ORDER BY due_at, id LIMIT 1000) AS due WHERE aggregate_id = (SELECT aggregate_id FROM outbox WHERE id = $3)) /*SQLite*/ /*PostgreSQL )*/`
 

@@ -15,7 +15,7 @@ import (
 const (
 	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
 	RunContinue = "continue" // after a restore, a rollback's question, or a plan that has crashed or lacked memory
-	RunEnd      = "end"      // in the latter case: compensate nothing more, and end it as failed
+	RunEnd      = "end"      // after a rollback's question: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's expressions
 	RunSupply   = "supply"   // a result that is missing
 )
