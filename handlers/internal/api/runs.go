@@ -125,6 +125,7 @@ func (s *Service) streamRun(c echo.Context, run *runview.Run, document any) erro
 	if c.Response().Committed {
 		panic(http.ErrAbortHandler) // the caller must not take a part for the whole
 	}
+	c.Response().Header().Del(echo.HeaderContentType) // a problem has its own, and echo replaces none
 	return err
 }
 
