@@ -17,7 +17,8 @@ type Bounds struct {
 	Memory  int64 // bytes by which the heap of the whole process may grow meanwhile
 	Output  int   // bytes of all results as JSON, roughly; it also limits their depth
 
-	// Collect has garbage collected before Memory counts as exceeded, so that only live values count.
+	// Collect has garbage collected before Memory counts as exceeded, so that only the run's own live values count.
+	// The expression may then run several times.
 	Collect bool
 	// Spent has the run's instructions added to it, for a bound on several runs together. It may be nil.
 	Spent *int64
@@ -43,6 +44,7 @@ type watch struct {
 	begun   time.Time
 	checked time.Duration // after begun
 	heap    int64         // the fewest bytes seen
+	latest  int64         // the bytes at the last check
 	isLarge bool          // the heap has grown so far that a few instructions could exhaust the memory
 	over    chan struct{}
 	why     error
@@ -107,8 +109,15 @@ func (w *watch) exceedsMemory() bool {
 	return w.growth() > most
 }
 
+// growthWasOwn follows a run that has exceeded its memory. It reports whether most of that memory has gone with the run.
+func (w *watch) growthWasOwn() bool {
+	runtime.GC()
+	return w.latest-heapBytes() > w.bounds.Memory*3/4
+}
+
 func (w *watch) growth() int64 {
 	heap := heapBytes()
+	w.latest = heap
 	w.heap = min(w.heap, heap) // garbage from before the run is no allowance
 	return heap - w.heap
 }

@@ -38,6 +38,9 @@ func TestGuardsChangeNoResult(t *testing.T) {
 		`(.a[] | select(. > 1)) |= empty`, `.a[.a[0]] = (7, 8)`, `.x.y //= 1`, `(.s, .n) = 0`, `.s[0] |= 1`, `(1 | .) |= 2`, `.. |= .`, `[setpath(["a", 5], ["b"]; 1, 2)]`,
 		`pick(.a[1], .o.k)`, `.a | join(",", "-"), add, @csv, @sh, "\(.)", @base64 "\(.)"`, `.n | tostring, tojson`, `.o | join(1)`, `[.a, [.a]] | flatten, flatten(1), add(.[])`,
 		`def add: 5; def join(s): 6; add, join(1)`, `with_entries(.value |= type)`, `del(.a[0])`,
+		`[(6, 8) / (1, 2)], "a,b" / ",", (.n /= 2), 1 / 0`, `.s / 1`, `[.a, [4]] | transpose, index(4), indices([[4]])`, `.a | flatten(-1)`, `path(.a | .[index(2)])`,
+		`"a1B2" | explode, split("1"), split("b"; "i"), [splits("\\d")], [scan("\\d"), scan("b"; "i")], rindex("B"), ("[1]" | fromjson)`, `.s | gsub("("; "")`,
+		`"a1B2" | gsub("(?<d>\\d)"; "<" + .d), gsub("b"; "x"; "i"), sub("a"; "x", "y"; null), [match("\\d"; "g").offset], capture("(?<a>a)"; null)`, `.s | scan("x"; 1)`,
 	} {
 		results, err := compiled(t, source).Run(t.Context(), Bounds{Results: 9, Time: time.Minute}, input)
 		if err != nil {
@@ -55,5 +58,49 @@ func TestGuardsChangeNoResult(t *testing.T) {
 		if fmt.Sprint(results) != fmt.Sprint(want) {
 			t.Errorf("%s gives %v, want %v", source, results, want)
 		}
+	}
+}
+
+// The input of each is small, and its value would take 8 MB or more.
+func TestOneInstructionKeepsToTheMemory(t *testing.T) {
+	const text, rows = `"1," * 250000 | `, `[range(1000)] as $row | [$row[] | $row] | `
+	bounds := Bounds{Results: 1, Memory: 4 << 20}
+	for _, source := range []string{
+		`"x" * 8000000`, rows + `add`, rows + `add(.[])`, rows + `flatten`, rows + `flatten(1)`, rows + `transpose`,
+		text + `explode`, text + `indices("1")`, text + `index("1")`, text + `rindex("1")`, text + `"[" + . + "1]" | fromjson`,
+		text + `split("")`, text + `. / ""`, text + `. /= ""`, text + `split(","; null)`, text + `splits(",")`, text + `scan("1")`,
+		text + `gsub("1"; "")`, text + `sub("1"; ""; "gi")`, text + `match("1"; "gm")`, text + `capture("1"; "g")`,
+	} {
+		p := compiled(t, "try ("+source+" | length) catch 0")
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := p.Run(t.Context(), bounds, nil)
+		runtime.ReadMemStats(&after)
+		allocated := int64(after.TotalAlloc - before.TotalAlloc)
+		if !errors.Is(err, ErrMemory) || allocated > bounds.Memory {
+			t.Errorf("%s: %v, after %d bytes", source, err, allocated)
+		}
+	}
+	if _, err := compiled(t, text+`gsub("2"; "") | split("2")`).Run(t.Context(), bounds, nil); err != nil {
+		t.Errorf("a long text without a match: %v", err)
+	}
+}
+
+func TestMemoryOfOthersFailsNoRun(t *testing.T) {
+	var others [][]byte
+	allocate := gojq.WithFunction("others_allocate", 0, 0, func(input any, _ []any) any {
+		if len(others) < 3 {
+			others = append(others, make([]byte, 16<<20))
+			time.Sleep(2 * time.Millisecond) // the heap is read once a millisecond
+		}
+		return input
+	})
+	p, err := Compile(`others_allocate | last(range(100))`, nil, allocate)
+	if err != nil {
+		t.Fatal(err)
+	}
+	runtime.GC()
+	if _, err := p.Run(t.Context(), Bounds{Results: 1, Memory: 4 << 20, Collect: true}, nil); err != nil {
+		t.Error(err)
 	}
 }

@@ -4,11 +4,13 @@ package jq
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"reflect"
 	"slices"
 	"unicode/utf8"
@@ -26,6 +28,7 @@ func Compile(source string, variables []string, functions ...gojq.CompilerOption
 	if err != nil {
 		return nil, err
 	}
+	variables = append(slices.Clip(variables), memoryVariable)
 	code, err := gojq.Compile(guarded(query), slices.Concat(guards, functions, []gojq.CompilerOption{gojq.WithVariables(variables)})...)
 	if err != nil {
 		return nil, err
@@ -64,17 +67,43 @@ var ErrPanic = errors.New("failed within jq")
 // Run returns the results for an input and the values of the variables, all as Decode makes them. With an error it
 // returns the results that came before it. The error is that of a bound, of ctx, ErrPanic, or the expression's own.
 func (p *Program) Run(ctx context.Context, b Bounds, input any, values ...any) (results []any, err error) {
+	values = append(slices.Clip(values), float64(cmp.Or(b.Memory, math.MaxInt64)))
+	watch := newWatch(ctx, b)
+	results, err = p.run(watch, input, values)
+
+	// Go can't say whose memory it is. So with Collect a run starts again, until the heap has twice shrunk at its end.
+	const maxRestarts, proofsNeeded = 8, 2
+	proofs := 0
+	for range maxRestarts {
+		if !b.Collect || !errors.Is(watch.why, ErrMemory) {
+			break
+		}
+		if watch.growthWasOwn() {
+			proofs++
+		}
+		if proofs == proofsNeeded {
+			break
+		}
+		watch = newWatch(ctx, b)
+		results, err = p.run(watch, input, values)
+	}
+	if b.Spent != nil {
+		*b.Spent += int64(watch.steps)
+	}
+	return results, err
+}
+
+func (p *Program) run(watch *watch, input any, values []any) (results []any, err error) {
 	defer func() {
-		if cause := recover(); cause == any(tooLarge{}) {
-			err = ErrValue
-		} else if cause != nil {
+		switch cause := recover().(type) {
+		case nil:
+		case tooLarge:
+			err = cause.err
+		default:
 			err = fmt.Errorf("%w: %v", ErrPanic, cause)
 		}
 	}()
-	watch := newWatch(ctx, b)
-	if b.Spent != nil {
-		defer func() { *b.Spent += int64(watch.steps) }()
-	}
+	b := watch.bounds
 	left := b.Output
 	for all := p.code.RunWithContext(watch, input, values...); ; {
 		value, more := all.Next()

@@ -1,6 +1,10 @@
 package workflow
 
-import "comanda/schema/jq"
+import (
+	"comanda/schema/jq"
+
+	"comanda/schema/internal/jsonsize"
+)
 
 // A plan reads and decodes only the values that its expressions name, and keeps the results for one step at a time.
 
@@ -48,7 +52,7 @@ func (p *planner) decodedInput() (any, error) {
 	if p.input != nil {
 		return *p.input, nil
 	}
-	if err := p.meter.reserve(decodedSize(p.run.Input)); err != nil {
+	if err := p.meter.reserve(jsonsize.Decoded(p.run.Input)); err != nil {
 		return nil, err
 	}
 	input, _ := jq.Decode([]byte(p.run.Input)) // no run starts with any other input than JSON
@@ -93,7 +97,7 @@ func (p *planner) makeRoomFor(result string) error {
 	if err := p.meter.checkWork(); err != nil {
 		return err
 	}
-	bytes := decodedSize(result)
+	bytes := jsonsize.Decoded(result)
 	if err := p.meter.reserve(bytes); err != nil {
 		return err
 	}

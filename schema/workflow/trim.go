@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"comanda/schema/internal/jsonsize"
 	"comanda/schema/jq"
 )
 
@@ -35,7 +36,7 @@ func (t *Trimmer) Trim(response string, budget Budget) (string, error) {
 }
 
 func (t *Trimmer) trim(m *meter, response string) (string, error) {
-	if err := m.reserve(decodedSize(response)); err != nil {
+	if err := m.reserve(jsonsize.Decoded(response)); err != nil {
 		return "", err
 	}
 	decoded, err := jq.Decode([]byte(response))
