@@ -140,6 +140,14 @@ func TestRunKeepsItsBuyerApart(t *testing.T) {
 	if story.Steps[1].Result != `{"to":"…"}` {
 		t.Errorf("pages show the result %s", story.Steps[1].Result)
 	}
+	ship := story.Steps[1].Ref
+	paged := view(t, f.db, func(tx *Tx) (string, error) {
+		page, err := tx.StepResults(story, ship, 1)
+		return page[ship], err
+	})
+	if paged != `{"to":"…"}` {
+		t.Errorf("a page of results has %s", paged)
+	}
 
 	const copies = `SELECT (SELECT count(*) FROM private_payloads) + (SELECT count(result) FROM run_steps)`
 	outboxtest.WantNumber(t, f.db, 4, copies)

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
@@ -33,25 +34,34 @@ func (in privateInput) hide(text string) string { return outbox.Outgoing{Private
 // shortestMasked is in bytes. A shorter value, such as a country's code, identifies nobody.
 const shortestMasked = 4
 
-// masker returns a function that hides the personal data which a service has echoed in a result. It matches whole values, so
-// that ids stay readable.
+// masker returns a function that hides the personal data which a service has echoed in a result. A step's result expression may
+// have joined several values, so it hides each string that contains one. It matches whole words, so that ids stay readable.
 func (in privateInput) masker() func(result string) string {
 	if in.data == "" {
 		return func(result string) string { return result }
 	}
-	isPrivate := map[string]bool{}
+	var private []string
 	mapStrings(in.data, func(value string) string {
-		isPrivate[strings.ToLower(value)] = len(value) >= shortestMasked
+		if len(value) >= shortestMasked {
+			private = append(private, spacedWords(value))
+		}
 		return value
 	})
 	return func(result string) string {
 		return mapStrings(result, func(value string) string {
-			if isPrivate[strings.ToLower(value)] {
+			words := spacedWords(value)
+			if slices.ContainsFunc(private, func(p string) bool { return strings.Contains(words, p) }) {
 				return "…"
 			}
 			return value
 		})
 	}
+}
+
+// spacedWords returns a text in lower case, with a space around each word. An id such as ch_1000 is one word.
+func spacedWords(text string) string {
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(`,;:/|<>()[]"`, r) }
+	return " " + strings.Join(strings.FieldsFunc(strings.ToLower(text), isSeparator), " ") + " "
 }
 
 var jsonString = regexp.MustCompile(`"(\\.|[^"\\])*":?`)
