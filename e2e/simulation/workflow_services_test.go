@@ -135,7 +135,7 @@ func (s *flowStep) settings() string {
 	item := "0"
 	if s.forEachItem {
 		item = ".item"
-		text += "each = '[range(.input.items)]'\nparallel = 2\n"
+		text += "each = '[range(.input.items)]'\nparallel = 2\nresult = '{id: .result.id}'\n"
 	}
 	if s.needsCoupon {
 		text += "when = '.input.coupon'\n"
