@@ -78,6 +78,15 @@ func TestOneAggregateHoldsUpNoOther(t *testing.T) {
 		}
 	})
 
+	besidePicky(t, "one ticket's Retry-After holds all only once", throttled, ownService, func(p *picky) {
+		p.addFailingAggregate(1)
+		time.Sleep(time.Second)
+		p.wantNewTicketDone(90 * time.Second)
+		for range 20 {
+			p.wantNewTicketDone(10 * time.Second)
+		}
+	})
+
 	besidePicky(t, "an outage keeps the breaker open", unavailable, ownService, func(p *picky) {
 		p.addFailingAggregate(20)
 		time.Sleep(20*time.Second + time.Second/3)

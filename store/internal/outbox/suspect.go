@@ -16,15 +16,15 @@ const (
 )
 
 // noteSuspicion records what a request shows about a target's suspect.
-func (tx *Tx) noteSuspicion(t Target, try Try) (_ blame.Suspicion, err error) {
-	var ofSuspect bool
+func (tx *Tx) noteSuspicion(t Target, ticket blame.Ticket, try Try) (_ blame.Suspicion, err error) {
+	link := blame.Link{FailedLast: try.Ticket == t.suspect}
 	if t.suspicion != blame.NoSuspect {
-		ofSuspect, err = tx.sql.Find(sqlSameAggregate, []any{try.Ticket, t.suspect}, new(int64))
+		link.SameAggregate, err = tx.sql.Find(sqlSameAggregate, []any{try.Ticket, t.suspect}, new(int64))
 		if err != nil {
 			return blame.NoSuspect, err
 		}
 	}
-	suspicion := t.suspicion.After(t.standing(), try.request(), ofSuspect)
+	suspicion := t.suspicion.After(t.standing(), ticket, try.request(), link)
 	closesForOthers := suspicion == blame.Confirmed && try.wasAnswered() && t.standing().Failing()
 	if closesForOthers {
 		if err := tx.postponeSuspect(t); err != nil {

@@ -99,7 +99,7 @@ func (tx *Tx) NoteTry(try Try) (Blame, error) {
 	if err != nil {
 		return Blame{}, err
 	}
-	suspicion, err := tx.noteSuspicion(t, try)
+	suspicion, err := tx.noteSuspicion(t, ticket, try)
 	if err != nil {
 		return Blame{}, err
 	}

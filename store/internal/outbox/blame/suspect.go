@@ -9,18 +9,24 @@ const (
 	NoSuspect   Suspicion = iota // nothing has failed, or several aggregates have
 	FailedOnce                   // the suspect has had the only failure since a success
 	FailedAgain                  // it has had several, and no other aggregate any
-	Confirmed                    // another aggregate's probe has then succeeded
+	Confirmed                    // another aggregate has succeeded while it kept failing
 )
 
-// After is the suspicion after a request. was is the target before it, and ofSuspect says that its ticket has the suspect's
-// aggregate. If a failure leaves any suspicion, its own aggregate is the suspect.
-func (s Suspicion) After(was Target, r Request, ofSuspect bool) Suspicion {
+// Link says how a request's ticket is related to the suspect.
+type Link struct {
+	SameAggregate bool
+	FailedLast    bool // this very ticket has had the latest failure
+}
+
+// After is the suspicion after a request. was and ticket are as for Judge. If a failure leaves any suspicion, its own aggregate
+// is the suspect.
+func (s Suspicion) After(was Target, ticket Ticket, r Request, link Link) Suspicion {
 	if !r.OwnService {
 		return NoSuspect
 	}
 	switch r.Outcome {
 	case Took, Answered:
-		if ofSuspect {
+		if link.SameAggregate {
 			return NoSuspect
 		}
 		if r.Probe && s.LetsOthersProbe() {
@@ -28,7 +34,10 @@ func (s Suspicion) After(was Target, r Request, ofSuspect bool) Suspicion {
 		}
 		return s
 	case Missed, Crashed, Busy:
-		if ofSuspect {
+		if link.FailedLast && ticket.OthersTaken { // a success of its own aggregate would have ended the suspicion
+			return Confirmed
+		}
+		if link.SameAggregate {
 			return max(s, FailedAgain)
 		}
 		wasHealthy := was == Target{}
