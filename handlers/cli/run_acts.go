@@ -50,7 +50,7 @@ type runSupplyCmd struct {
 	ID     int64  `arg:"" name:"id" help:"The run's number."`
 	Step   string `arg:"" name:"step" help:"The step's name."`
 	Item   int    `env:"-" placeholder:"N" help:"The index of the element, from 0, if the step has each."`
-	Result string `env:"-" required:"" placeholder:"JSON" help:"The result, as the step's service would have given it. It can't be changed afterwards."`
+	Result string `env:"-" required:"" placeholder:"JSON" help:"The result, as later steps are to see it: the step's result expression is not applied. It can't be changed afterwards."`
 	fileFlag
 	jsonFlag
 }

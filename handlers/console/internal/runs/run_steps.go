@@ -198,7 +198,8 @@ func (e stepElement) stateIn(run store.Run) stepState {
 		}
 		return stepDiscarded
 	case workflow.Done, workflow.DoneLate:
-		if run.WaitsFor == workflow.WaitsMissingResult && waitedFor(run) == e.Do.Ref {
+		isAwaitedStep := run.WaitsFor == workflow.WaitsMissingResult && run.WaitsStep == e.Do.Step
+		if isAwaitedStep && e.Do.lacksResult() {
 			return stepNoResult
 		}
 		return stepDone
