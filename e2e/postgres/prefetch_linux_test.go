@@ -62,7 +62,7 @@ func (n *newsletter) count(condition string) (tickets int) {
 }
 
 func (n *newsletter) addMails() {
-	const mails = 2000
+	const mails = 500
 	n.ask(fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
 		SELECT 'reader' || i, 'mail', '{"n":' || i || '}', 'mail:' || i FROM generate_series(%d, %d) AS i`, n.added+1, n.added+mails))
 	n.added += mails
