@@ -17,6 +17,8 @@ type Bounds struct {
 	Memory  int64 // bytes by which the heap of the whole process may grow meanwhile
 	Output  int   // bytes of all results as JSON, roughly; it also limits their depth
 
+	// Comparisons is how many values one instruction may compare, or work that takes as long. More is ErrTime.
+	Comparisons int64
 	// Collect has garbage collected before Memory counts as exceeded, so that only the run's own live values count.
 	// The expression may then run several times.
 	Collect bool

@@ -10,12 +10,37 @@ import (
 	"comanda/schema/internal/jsonsize"
 )
 
-// call is an instruction that is about to run. The functions of this file estimate the bytes of its value. Operands of the
+// call is an instruction that is about to run. The functions of this file estimate its memory and its work. Operands of the
 // wrong type count as empty, since the instruction reports them itself.
 type call struct {
-	input  any
-	args   []any
-	memory float64 // an estimate may stop counting beyond it
+	input any
+	args  []any
+
+	memory, comparisons float64 // the bounds; an estimate may stop counting beyond them
+}
+
+func (c call) check(bytes, comparisons float64) error {
+	if bytes > c.memory {
+		return ErrMemory
+	}
+	if comparisons > c.comparisons {
+		return ErrTime
+	}
+	return nil
+}
+
+func withinMemory(estimate func(call) float64) func(call) error {
+	return func(c call) error { return c.check(estimate(c), 0) }
+}
+
+func withinMostValue(estimate func(call) float64) func(call) error {
+	return func(c call) error {
+		bytes := estimate(c)
+		if bytes > MostValue {
+			return ErrValue
+		}
+		return c.check(bytes, 0)
+	}
 }
 
 const (
@@ -100,22 +125,84 @@ func bytesOfPieces(c call) float64 {
 	return 2 * elementBytes * float64(strings.Count(c.text(), separator))
 }
 
-// bytesOfMatches takes a regular expression and its flags. Each match is an object, and so is each of its groups.
-func bytesOfMatches(c call) float64 {
+// bytesOfMerge takes the two objects of a deep merge.
+func bytesOfMerge(c call) float64 {
+	return objectBytes * countMerged(c.args[0], c.args[1], c.memory/objectBytes)
+}
+
+func countMerged(left, right any, limit float64) float64 {
+	l, _ := left.(map[string]any)
+	r, _ := right.(map[string]any)
+	if l == nil || r == nil {
+		return 0
+	}
+	count := 1.0
+	for name := range r {
+		if count > limit {
+			break
+		}
+		count += countMerged(l[name], r[name], limit-count)
+	}
+	return count
+}
+
+// leastValueBytes is far below what a value takes. So only one whose parts share their memory has too many values for it.
+const leastValueBytes = 4
+
+// checkWalk is for an instruction that visits all values within its input.
+func checkWalk(c call) error {
+	values := countValues(c.input, c.memory/leastValueBytes)
+	return c.check(leastValueBytes*values, values)
+}
+
+// checkPairs is for an instruction that compares each element of its input with each of its argument.
+func checkPairs(c call) error {
+	others, _ := c.args[0].([]any)
+	values := countValues(c.input, c.memory/leastValueBytes)
+	return c.check(leastValueBytes*values, values*float64(max(1, len(others))))
+}
+
+func countValues(v any, limit float64) float64 {
+	count := 1.0
+	switch v := v.(type) {
+	case []any:
+		for _, item := range v {
+			if count > limit {
+				break
+			}
+			count += countValues(item, limit-count)
+		}
+	case map[string]any:
+		for _, item := range v {
+			if count > limit {
+				break
+			}
+			count += countValues(item, limit-count)
+		}
+	}
+	return count
+}
+
+// checkMatches takes a regular expression and its flags. Each match and each of its groups is an object, for whose offset gojq
+// reads the text from its beginning.
+func checkMatches(c call) error {
 	pattern, _ := c.args[0].(string)
 	flags, _ := c.args[1].(string)
 	if !strings.Contains(flags, "g") {
-		return 0
+		return nil
 	}
-	worstCase := objectBytes * float64(1+strings.Count(pattern, "(")) * float64(len(c.text()))
-	if worstCase <= c.memory { // so an ordinary text is not searched twice
-		return worstCase
+	const bytesInComparison = 16
+	length := float64(len(c.text()))
+	checkObjects := func(objects float64) error { return c.check(objectBytes*objects, objects*length/bytesInComparison) }
+	worstCase := length * float64(1+strings.Count(pattern, "("))
+	if checkObjects(worstCase) == nil { // so an ordinary text is not searched twice
+		return nil
 	}
 	goFlags := strings.NewReplacer("g", "", "m", "s").Replace(flags)
 	re, err := regexp.Compile("(?" + goFlags + ":" + pattern + ")")
-	if err != nil {
-		return 0
+	if err != nil { // the instruction reports it
+		return nil
 	}
-	matchBytes := objectBytes * float64(1+re.NumSubexp())
-	return matchBytes * float64(len(re.FindAllStringIndex(c.text(), int(c.memory/matchBytes)+1)))
+	matches := re.FindAllStringIndex(c.text(), int(min(length, c.memory/objectBytes))+1)
+	return checkObjects(float64(len(matches)) * float64(1+re.NumSubexp()))
 }

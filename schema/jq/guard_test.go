@@ -38,6 +38,8 @@ func TestGuardsChangeNoResult(t *testing.T) {
 		`(.a[] | select(. > 1)) |= empty`, `.a[.a[0]] = (7, 8)`, `.x.y //= 1`, `(.s, .n) = 0`, `.s[0] |= 1`, `(1 | .) |= 2`, `.. |= .`, `[setpath(["a", 5], ["b"]; 1, 2)]`,
 		`pick(.a[1], .o.k)`, `.a | join(",", "-"), add, @csv, @sh, "\(.)", @base64 "\(.)"`, `.n | tostring, tojson`, `.o | join(1)`, `[.a, [.a]] | flatten, flatten(1), add(.[])`,
 		`def add: 5; def join(s): 6; add, join(1)`, `with_entries(.value |= type)`, `del(.a[0])`,
+		`.a[4] = (1, 2)`, `.a - [2], [(5, 6) - (.n, 1)], (.n -= 1), [(1, 2) < (.n, 0)], .a == .a`, `.s - .a`, `path(.a[] | select(. > (1 + 0)))`, `error(.o)`, `.s | error`,
+		`.a | sort, sort_by(-.), group_by(1), unique, unique_by(1), min, max, min_by(-.), max_by(-.)`, `.a | contains([1]), inside([1]), format("csv"), IN(1, .), IN(.[]; 3)`,
 		`[(6, 8) / (1, 2)], "a,b" / ",", (.n /= 2), 1 / 0`, `.s / 1`, `[.a, [4]] | transpose, index(4), indices([[4]])`, `.a | flatten(-1)`, `path(.a | .[index(2)])`,
 		`"a1B2" | explode, split("1"), split("b"; "i"), [splits("\\d")], [scan("\\d"), scan("b"; "i")], rindex("B"), ("[1]" | fromjson)`, `.s | gsub("("; "")`,
 		`"a1B2" | gsub("(?<d>\\d)"; "<" + .d), gsub("b"; "x"; "i"), sub("a"; "x", "y"; null), [match("\\d"; "g").offset], capture("(?<a>a)"; null)`, `.s | scan("x"; 1)`,
@@ -61,12 +63,14 @@ func TestGuardsChangeNoResult(t *testing.T) {
 	}
 }
 
-// The input of each is small, and its value would take 8 MB or more.
+// The input of each is small, and its value would take 8 MB or more. So would the copy of a tree, which some only walk.
 func TestOneInstructionKeepsToTheMemory(t *testing.T) {
 	const text, rows = `"1," * 250000 | `, `[range(1000)] as $row | [$row[] | $row] | `
+	const tree = `reduce range(21) as $i ({}; {a: ., b: .}) | `
 	bounds := Bounds{Results: 1, Memory: 4 << 20}
 	for _, source := range []string{
 		`"x" * 8000000`, rows + `add`, rows + `add(.[])`, rows + `flatten`, rows + `flatten(1)`, rows + `transpose`,
+		`[] | .[500000] = 1`, tree + `. * .`, tree + `. == . | 1`, tree + `[., .] | sort`, tree + `[.] - [.]`, tree + `contains(.) | 1`, tree + `IN(.) | 1`,
 		text + `explode`, text + `indices("1")`, text + `index("1")`, text + `rindex("1")`, text + `"[" + . + "1]" | fromjson`,
 		text + `split("")`, text + `. / ""`, text + `. /= ""`, text + `split(","; null)`, text + `splits(",")`, text + `scan("1")`,
 		text + `gsub("1"; "")`, text + `sub("1"; ""; "gi")`, text + `match("1"; "gm")`, text + `capture("1"; "g")`,

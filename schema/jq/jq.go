@@ -4,13 +4,11 @@ package jq
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"reflect"
 	"slices"
 	"unicode/utf8"
@@ -28,7 +26,7 @@ func Compile(source string, variables []string, functions ...gojq.CompilerOption
 	if err != nil {
 		return nil, err
 	}
-	variables = append(slices.Clip(variables), memoryVariable)
+	variables = append(slices.Clip(variables), boundsVariable)
 	code, err := gojq.Compile(guarded(query), slices.Concat(guards, functions, []gojq.CompilerOption{gojq.WithVariables(variables)})...)
 	if err != nil {
 		return nil, err
@@ -67,7 +65,7 @@ var ErrPanic = errors.New("failed within jq")
 // Run returns the results for an input and the values of the variables, all as Decode makes them. With an error it
 // returns the results that came before it. The error is that of a bound, of ctx, ErrPanic, or the expression's own.
 func (p *Program) Run(ctx context.Context, b Bounds, input any, values ...any) (results []any, err error) {
-	values = append(slices.Clip(values), float64(cmp.Or(b.Memory, math.MaxInt64)))
+	values = append(slices.Clip(values), b.forGuards())
 	watch := newWatch(ctx, b)
 	results, err = p.run(watch, input, values)
 

@@ -13,11 +13,14 @@ import (
 
 // The bounds on work. None is a wall time, so neither load nor a frozen process makes a run invalid.
 const (
-	maxInstructions     = 2_000_000   // of one expression
+	maxInstructions     = 4_000_000   // of one expression, with those of the guards that package jq adds
 	maxPlanInstructions = 500_000_000 // of all expressions of a plan
 	maxPlanCPUTime      = time.Minute // for instructions that are costly by themselves, such as sort
 	maxMemory           = 512 << 20   // of the values that one expression builds
 )
+
+// comparisonTime turns CPU time into a bound for one instruction, which can't be interrupted.
+const comparisonTime = 20 * time.Nanosecond
 
 // Budget is what one plan may use. The zero value has the full bounds on work, and no bound on decoded values.
 type Budget struct {
@@ -108,10 +111,14 @@ func (m *meter) run(ctx context.Context, program *jq.Program, scope any, maxByte
 	// address space is lost to SQLite for good.
 	memory := min(maxMemory, m.Memory/5)
 	bounds := jq.Bounds{Results: 1, Steps: int(steps), Memory: memory, Output: maxBytes, Collect: !m.Tentative, Spent: &m.instructions}
+	bounds.Comparisons = int64(m.CPUTime / comparisonTime)
 	values, err := program.Run(ctx, bounds, scope)
 	switch {
 	case errors.Is(err, jq.ErrSteps):
 		m.isExceeded = m.isExceeded || steps < maxInstructions
+		return nil, errTooLong
+	case errors.Is(err, jq.ErrTime):
+		m.isExceeded = true
 		return nil, errTooLong
 	case errors.Is(err, jq.ErrMemory):
 		m.isExceeded = true

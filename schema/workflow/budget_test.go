@@ -62,6 +62,7 @@ func TestBudget(t *testing.T) {
 		"a value that keeps doubling":  {`reduce range(28) as $i ("x"; . + .) | length`, Budget{Memory: 8 << 20}, WaitsMemory},
 		"the work of two expressions":  {"[range(1000)] | length", Budget{Instructions: 5000}, WaitsExpression},
 		"instructions that are costly": {"[range(50000)] as $a | [range(500) | $a | sort | 1]", Budget{CPUTime: time.Millisecond}, WaitsExpression},
+		"one that would take minutes":  {"[range(100000)] | . - .", Budget{}, WaitsExpression},
 	} {
 		w, run := afterStock(t, c.payload)
 		run.Budget = c.budget
