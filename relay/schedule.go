@@ -16,7 +16,7 @@ func ParseSchedule(spec string) (s cron.Schedule, err error) {
 			s, err = nil, fmt.Errorf("schedule %q can't be read", spec)
 		}
 	}()
-	if s, err = cron.ParseStandard(spec); err != nil {
+	if s, err = cron.ParseStandard(withSundayAsZero(spec)); err != nil {
 		return nil, fmt.Errorf("schedule %q can't be read: %w", spec, err)
 	}
 	if standsStill(spec) {
@@ -67,12 +67,15 @@ func (d daily) Next(t time.Time) time.Time {
 }
 
 // onTheWall applies the rules of Daily to a cron spec that names hours. A spec for every hour needs none, since it is
-// due again within the hour.
+// due again within the hour: see hourly.
 func onTheWall(s cron.Schedule) cron.Schedule {
 	const everyHour = 1 << 63 // how the parser notes a star
 	spec, ok := s.(*cron.SpecSchedule)
-	if !ok || spec.Hour&everyHour != 0 {
+	if !ok {
 		return s
+	}
+	if spec.Hour&everyHour != 0 {
+		return hourly{*spec}
 	}
 	loc := spec.Location
 	shown := *spec
@@ -123,11 +126,7 @@ func firstShown(wall time.Time, loc *time.Location) time.Time {
 	at := wall.Add(-24 * time.Hour).In(loc)
 	for {
 		_, offset := at.Zone()
-		_, change := at.ZoneBounds()
-		// Beyond a zone's listed changes, Go ends every year after 365 days. On a leap year's last day that end has passed.
-		if !change.IsZero() && !change.After(at) {
-			change = change.Add(24 * time.Hour)
-		}
+		change := nextZoneChange(at)
 		shown := wall.Add(-time.Duration(offset) * time.Second).In(loc)
 		switch {
 		case !shown.After(at): // the change itself went past it
