@@ -104,7 +104,8 @@ CREATE TABLE attempts (
   made_before         INTEGER NOT NULL DEFAULT 0,      -- 1: the target says that the effect exists already, ours or not
   cause               TEXT    NOT NULL DEFAULT '',     -- detail as a code
   cause_args          TEXT    NOT NULL DEFAULT '',
-  added_in_gap        INTEGER NOT NULL DEFAULT 0,      -- 1: the presumed send of an application's ticket that the copy lacked
+  added_in_gap        INTEGER NOT NULL DEFAULT 0,      -- 1: a presumed send that is as old as the gap, and may be repeated
+  doubted_seq         INTEGER NOT NULL DEFAULT 0,      -- not 0: it also stands for the epochs that have ended since then
   CONSTRAINT attempts_end_has_outcome CHECK ((ended_at IS NULL) = (outcome IS NULL))
 ) STRICT;
 
@@ -125,7 +126,7 @@ CREATE INDEX attempts_receipt ON attempts (receipt) WHERE receipt <> '';
 
 -- Numbers an attempt by its ticket's claim. Counting rows would not do: a claim can leave none, or a lookup and a send.
 CREATE TRIGGER attempts_numbered AFTER INSERT ON attempts
-WHEN NEW.number = 0
+WHEN NEW.number = 0 AND NEW.claim_token <> 'epoch'
 BEGIN
   UPDATE attempts SET number = coalesce((SELECT attempts FROM outbox WHERE id = NEW.ticket_id), 0) WHERE id = NEW.id;
 END;

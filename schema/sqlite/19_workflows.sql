@@ -47,6 +47,7 @@ CREATE TABLE runs (
   order_cancelled     INTEGER NOT NULL DEFAULT 0,  -- its order has asked for its cancellation, which a pivot can delay or prevent
   stale_payloads      INTEGER NOT NULL DEFAULT 0,  -- its buyer has changed since it was last planned
   plan_crashes        INTEGER NOT NULL DEFAULT 0,  -- processes that have died while planning it, since its last whole plan
+  refreshed_seq       INTEGER NOT NULL DEFAULT 0,  -- when it last got another definition
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -80,6 +81,7 @@ CREATE TABLE run_steps (
   result            TEXT,                        -- JSON; NULL until the ticket is done, and if the result is missing
   pivot             INTEGER NOT NULL DEFAULT 0,
   acknowledged      INTEGER NOT NULL DEFAULT 0,  -- it was done when an operator cancelled the run, or continued its rollback
+  certainly_unsent  INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before it was planned can have sent it
   PRIMARY KEY (run_id, step, undo, item),
   CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NULL) = (passed = 'skipped' OR passed = 'empty'))
 ) STRICT;
@@ -123,10 +125,21 @@ END;
 CREATE TABLE periodic (
   name         TEXT    NOT NULL PRIMARY KEY,
   cron         TEXT    NOT NULL,
-  zone         TEXT    NOT NULL, -- '' is the machine's
+  zone         TEXT    NOT NULL, -- 'Local' is that of a server's machine, and '' that of a relay's
   effect_type  TEXT    NOT NULL,
-  served_at    INTEGER NOT NULL  -- no slot up to this time gets a ticket any more
+  served_at    INTEGER NOT NULL, -- no slot up to this time gets a ticket any more
+  zone_rules   TEXT    NOT NULL DEFAULT '', -- that machine's zone, as a TZif file in base64
+  overlap      TEXT    NOT NULL DEFAULT '',
+  last_key     TEXT    NOT NULL DEFAULT '', -- of its latest ticket
+  role         TEXT    NOT NULL DEFAULT ''  -- of the process that has set it: 'server' or 'relay'
 ) STRICT, WITHOUT ROWID;
+
+-- The workflows, schedules and rules of each running process.
+CREATE TABLE deployments (
+  holder    TEXT    NOT NULL PRIMARY KEY,
+  start     INTEGER NOT NULL, -- counts the starts; the highest one wins
+  settings  TEXT    NOT NULL  -- JSON
+) STRICT;
 
 -- Marks a run as due in the transaction that changes one of its tickets, whichever program does that. Every end of a ticket
 -- and every piece of news sets one of these two columns, and a claim sets neither. Two changes can't alter the plan, and are

@@ -5,6 +5,7 @@ package trouble
 // The writer and the disk, as the watchdog sees them.
 var (
 	DatabaseAway     = Code{"database_away", Fault, "database away"}
+	DatabaseLogin    = Code{"database_login", Fault, "database away"}
 	DatabaseHeld     = Code{"database_held", Fault, "database held"}
 	CommitUnanswered = Code{"commit_unanswered", Fault, "commit unanswered"}
 	FileLocked       = Code{"file_locked", Fault, "file held"}
@@ -67,6 +68,7 @@ var (
 // The relay, and the tickets that it can't reach.
 var (
 	RelayPaused       = Code{"relay_paused", Notice, ""}
+	VersionsDiffer    = Code{"versions_differ", Notice, ""}
 	LoopStalled       = Code{"loop_stalled", Wedged, "relay stalled"}
 	LaneStalled       = Code{"lane_stalled", Wedged, "relay stalled"}
 	RelayPanicked     = Code{"relay_panicked", Warning, "relay panicked"}

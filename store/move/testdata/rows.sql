@@ -80,4 +80,4 @@ INSERT INTO runs (id, workflow, digest, due, started_at) VALUES (498, 'mail', 'd
 INSERT INTO run_steps (run_id, step, undo, item, ticket_id, result) VALUES (498, 'a', 0, 0, 499, '{"a":"\u0000"}');
 INSERT INTO private_payloads VALUES (499, '{"customer_name":"Doña Lupe"}');
 INSERT INTO step_windows VALUES (499, 499, 2, 1, 'parked', 1, 499);
-INSERT INTO periodic VALUES ('nightly', '0 3 * * *', '', 'mail', 1);
+INSERT INTO periodic VALUES ('nightly', '0 3 * * *', '', 'mail', 1, '', 'skip', '', 'server');
