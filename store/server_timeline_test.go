@@ -129,9 +129,7 @@ func TestRecoveryIsNoFailover(t *testing.T) {
 		loses, then := s.story(history{t, primary.URL(heir) + "?search_path=" + name, name, primary, heir})
 		lost, after[name] = append(lost, loses), then
 	}
-	point, err := pglab.Ask(t.Context(), primary.URL(), `SELECT pg_current_wal_flush_lsn()`)
-	noError(t, err)
-	noError(t, heir.Await(t.Context(), `SELECT pg_last_wal_receive_lsn() >= '`+point+`'`))
+	awaitReceipt(t, primary, heir)
 	heir.Link.Hold()
 	for _, loses := range lost {
 		loses()

@@ -156,12 +156,12 @@ func TestApplicationOutlivesSwitchoverFailoverAndRestore(t *testing.T) {
 	a.buy(1)
 	a.ends(1, "done", "done")
 
-	t.Log("a clean switchover, after which the application is the first to write")
-	a.server.Halt()
+	t.Log("a switchover while no comanda runs, after which the application is the first to write")
+	a.stop()
 	first.Stop()
 	a.do(second.Promote(t.Context()))
 	a.buy(2)
-	a.server.Resume()
+	a.start(a.File)
 	a.ends(2, "done", "review")
 	a.buy(3)
 	a.ends(3, "done", "review")
@@ -223,5 +223,21 @@ func (a *application) runTool(name string, args ...string) {
 	out, err := exec.CommandContext(a.t.Context(), filepath.Join(must(pglab.Programs())(a.t), name), args...).CombinedOutput()
 	if err != nil {
 		a.t.Fatalf("%s: %v: %s", name, err, out)
+	}
+}
+
+func TestApplicationNeedsNoOperatorAfterTwoSwitchovers(t *testing.T) {
+	first := serverToBreak(t)
+	second := pgtest.Standby(t, first, pglab.Async)
+	third := pgtest.Standby(t, second, pglab.Async)
+	a := newApplication(t, first.URL(second, third))
+	for n, pair := range [][2]*pglab.Server{{first, second}, {second, third}} {
+		a.do(pair[1].Await(t.Context(), fmt.Sprintf(`SELECT received_tli = %d AND status = 'streaming' FROM pg_stat_wal_receiver`, n+1)))
+		a.buy(2 * n)
+		a.ends(2*n, "done", "done")
+		pair[0].Stop()
+		a.do(pair[1].Promote(t.Context()))
+		a.buy(2*n + 1)
+		a.ends(2*n+1, "done", "done")
 	}
 }

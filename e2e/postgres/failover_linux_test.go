@@ -79,6 +79,25 @@ func TestPostgresFailsOverToAsynchronousStandby(t *testing.T) {
 	tr.endsWell(standby.URL(), busy)
 }
 
+// Two busy servers go through a clean switchover to an asynchronous standby, and no refund waits for an operator.
+func TestPostgresSwitchesOverToAsynchronousStandby(t *testing.T) {
+	primary := serverToBreak(t)
+	standby := pgtest.Standby(t, primary, pglab.Async)
+	tr := newTrade(t, primary.URL(standby))
+	a, b := must(tr.Serve(""))(t), must(tr.Serve(""))(t)
+	stop := tr.load(a, b)
+	tr.takes(60)
+	primary.Stop()
+	tr.do(standby.Promote(t.Context()))
+	tr.takes(60)
+	stop()
+	epochs := must(pglab.Ask(t.Context(), standby.URL(), `SELECT count(*) FROM epochs`))(t)
+	if epochs != "0" {
+		t.Fatal(a.Complain("has begun an epoch"))
+	}
+	tr.endsWell(standby.URL(), a)
+}
+
 func TestPostgresStopBeforeComparing(t *testing.T) {
 	server := serverToBreak(t)
 	tr := newTrade(t, server.URL())

@@ -31,13 +31,15 @@ type Server struct {
 // New makes a server and starts it. Settings have the form "fsync=off". Its error may be ErrNotInstalled.
 func New(ctx context.Context, settings ...string) (*Server, error) {
 	s := &Server{password: rand.Text(), settings: settings}
-	return s.create(ctx, func() error {
-		file := filepath.Join(s.home.dir, "password")
-		if err := errors.Join(os.WriteFile(file, []byte(s.password), 0o600), s.home.own(file)); err != nil {
-			return err
-		}
-		return s.run(ctx, "initdb", "--username=postgres", "--auth=scram-sha-256", "--pwfile="+file, "--encoding=UTF8", "--locale=C", "--no-sync")
-	})
+	return s.create(ctx, func() error { return s.initdb(ctx) })
+}
+
+func (s *Server) initdb(ctx context.Context) error {
+	file := filepath.Join(s.home.dir, "password")
+	if err := errors.Join(os.WriteFile(file, []byte(s.password), 0o600), s.home.own(file)); err != nil {
+		return err
+	}
+	return s.run(ctx, "initdb", "--username=postgres", "--auth=scram-sha-256", "--pwfile="+file, "--encoding=UTF8", "--locale=C", "--no-sync")
 }
 
 // create has fill make the data directory, and starts the server on a free port.
@@ -180,4 +182,21 @@ func (s *Server) Close() error {
 		s.Link.Close()
 	}
 	return s.home.remove()
+}
+
+// Upgrade stops the server, takes its data to a new cluster of the same release with pg_upgrade, and starts that.
+func (s *Server) Upgrade(ctx context.Context) error {
+	s.Stop()
+	old := s.Dir() + ".old"
+	if err := errors.Join(os.RemoveAll(old), os.Rename(s.Dir(), old)); err != nil {
+		return err
+	}
+	if err := s.initdb(ctx); err != nil {
+		return err
+	}
+	err := s.run(ctx, "pg_upgrade", "--old-bindir", s.home.programs, "--old-datadir", old, "--new-datadir", s.Dir(), "--username=postgres", "--link", "--no-sync")
+	if err != nil {
+		return err
+	}
+	return s.Start(ctx)
 }

@@ -29,6 +29,8 @@ func (db *DB) WatchReach(ctx context.Context, every time.Duration) {
 // would not bring the server back, and would forget the acknowledged commits by which a failover's loss is counted.
 func (w WriterState) TroubleList(limit time.Duration) trouble.List {
 	switch {
+	case w.loginIsRefused:
+		return trouble.List{trouble.New(trouble.DatabaseLogin, "")}
 	case w.Unreached > limit:
 		return trouble.List{waitOf(trouble.DatabaseAway, w.Unreached)}
 	case w.For <= limit || w.Away: // WatchReach knows whether it still is

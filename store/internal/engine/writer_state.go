@@ -26,6 +26,8 @@ type WriterState struct {
 	OnServer  bool
 	Away      bool          // it is Locked, and its last try did not reach the server
 	Unreached time.Duration // since the oldest read of WatchReach that the server has not answered
+
+	loginIsRefused bool
 }
 
 // String is the state in words, for a person.
@@ -67,6 +69,7 @@ func (db *DB) Writer() WriterState {
 	if since := db.activity.unreached.Load(); since != nil {
 		state.Unreached = time.Since(*since)
 	}
+	state.loginIsRefused = db.OnServer() && db.server.LoginIsRefused()
 	if state.Doing == Idle {
 		state.For = 0
 	}

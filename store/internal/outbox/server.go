@@ -69,7 +69,16 @@ func (tx *Tx) Outlived(c Claim) bool {
 	if !tx.timeline().PromotedSince(c.timeline) {
 		return false
 	}
-	return c.timeline.Alone() || FailedOver(tx.db)
+	return FailedOver(tx.db) || (c.timeline.Alone() && !tx.switchedOverCleanly(c.timeline))
+}
+
+// switchedOverCleanly reports whether no process has lost a commit since a timeline.
+func (tx *Tx) switchedOverCleanly(since postgres.Timeline) bool {
+	epoch, err := tx.Epoch()
+	if err != nil { // which has ended the transaction
+		return false
+	}
+	return !epoch.Open() && tx.db.server().Writer.KeptCommitsSince(since)
 }
 
 // FailedOver reports whether a server has lost acknowledged commits, and no operator has accepted that.

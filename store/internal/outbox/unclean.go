@@ -66,6 +66,9 @@ func (db *DB) Arrive(ctx context.Context, h *Holder) (stop UncleanStop, err erro
 		return UncleanStop{}, fmt.Errorf("look for processes that did not stop: %w", err)
 	}
 	db.recordCommits(h)
+	if db.OnServer() {
+		_ = db.server().AwaitWitnesses(ctx, h.ID) // it fails only when this process is stopping
+	}
 	if len(heard) > 0 {
 		_ = db.sweepLocks(ctx) // the rest is swept at the next start
 	}

@@ -24,7 +24,8 @@ func IsURL(db string) bool {
 type address struct {
 	config *pgconn.Config
 	schema string        // the parameter search_path, or "" for the role's own
-	latest *atomic.Int32 // the host of the latest session, as an index for connect
+	latest *atomic.Int32 // the host of the latest session, as an index for dial
+	login  *login
 
 	trustsStorage bool // the parameter trust_storage
 }
@@ -45,6 +46,8 @@ func parseAddress(url string) (address, error) {
 			"percent-encode signs such as / ? # @ %% in the password, and check the parameters and the files that they name")
 	}
 	a := address{config: config, schema: config.RuntimeParams["search_path"], latest: new(atomic.Int32)}
+	a.login = &login{url: "postgres://" + rest}
+	a.login.working.Store(config)
 	if strings.Contains(a.schema, ",") || strings.HasPrefix(a.schema, "pg_") {
 		return address{}, refuse("search_path must name one schema, and none of PostgreSQL's own: write search_path=comanda")
 	}
@@ -75,9 +78,9 @@ func parseAddress(url string) (address, error) {
 	return a, nil
 }
 
-// connect makes a session on the primary. Of several hosts it tries that of the latest session first: after a failover
+// dial makes a session on the primary. Of several hosts it tries that of the latest session first: after a failover
 // the old primary may swallow packets, or come back and take writes.
-func (a address) connect(ctx context.Context, onNotice pgconn.NoticeHandler) (*pgconn.PgConn, error) {
+func (a address) dial(ctx context.Context, onNotice pgconn.NoticeHandler) (*pgconn.PgConn, error) {
 	var errs []error
 	hosts, latest := a.byHost(), int(a.latest.Load())
 	for i := range hosts {

@@ -18,6 +18,7 @@ type Conn struct {
 	address  address
 	settings string        // SQL that each new session runs
 	patience time.Duration // for an answer, after which the session is given up; 0 is no limit
+	onLost   func()        // is called when a statement finds that the session has ended; it may be nil
 
 	mu       sync.Mutex
 	session  *pgconn.PgConn
@@ -108,6 +109,9 @@ func (c *Conn) use(fn func() error) error {
 		defer time.AfterFunc(c.patience, func() { _ = socket.Close() }).Stop()
 	}
 	err := fn()
+	if !c.connected() && c.onLost != nil {
+		c.onLost()
+	}
 	switch {
 	case err == nil:
 	case !c.connected() && c.patience > 0 && time.Since(began) >= c.patience:

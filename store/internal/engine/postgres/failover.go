@@ -23,6 +23,7 @@ const remembered = 100_000
 // remember follows each commit of this process.
 func (w *Writer) remember(c commit) {
 	w.saw(c.id, c.token)
+	w.server.ownCommit.Store(c.id)
 	if len(w.acknowledged) == 2*remembered {
 		w.acknowledged = slices.Delete(w.acknowledged, 0, remembered)
 	}
@@ -52,6 +53,9 @@ func (w *Writer) recordLoss(ctx context.Context) (err error) {
 		return err
 	}
 	w.missed = missed
+	if missed || kept < len(w.acknowledged) {
+		w.intact = nil
+	}
 	var note []Statement
 	if gone := w.acknowledged[kept:]; len(gone) > 0 {
 		var sum Counts
@@ -79,7 +83,9 @@ func (w *Writer) compareAtLast() {
 		w.server.config.Log.Warn("this process stops before it could compare its acknowledged orders with the database. If an asynchronous standby takes over, "+
 			"give the check to `comanda sql` before any comanda starts: 0 means that commits are missing, so ask the targets what they did, then have the senders repeat their orders",
 			"check", fmt.Sprintf("SELECT count(*) FROM commits WHERE id = %d AND token = %d", last.id, last.token), "error", err)
+		return
 	}
+	w.server.followUpgrade(ctx)
 }
 
 // Trouble is the known damage of the database. Its zero value is none.

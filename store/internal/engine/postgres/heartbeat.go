@@ -32,15 +32,17 @@ type heart struct {
 }
 
 const (
-	sqlBeat = `INSERT INTO heartbeats (holder, machine, pid, beats, beat_at) VALUES ($1, $2, $3, 0, now_ms())
-	ON CONFLICT (holder) DO UPDATE SET beats = heartbeats.beats + 1, beat_at = excluded.beat_at`
+	sqlBeat = `INSERT INTO heartbeats (holder, machine, pid, beats, beat_at, seen_commit) VALUES ($1, $2, $3, 0, now_ms(), $4)
+	ON CONFLICT (holder) DO UPDATE SET beats = heartbeats.beats + 1, beat_at = excluded.beat_at, seen_commit = excluded.seen_commit`
 	sqlHearts = `SELECT holder, beats FROM heartbeats`
 	sqlHeart  = `SELECT machine, pid, now_ms() - beat_at FROM heartbeats WHERE holder = $1`
-	sqlDepart = `DELETE FROM heartbeats WHERE holder = $1`
+	// Until a promotion has been judged, a process that has gone is evidence: it can't confirm its commits.
+	sqlDepart = `DELETE FROM heartbeats WHERE holder = $1
+	AND split_part(timeline(), ' ', 1) = (SELECT split_part(timeline, ' ', 1) FROM server_state WHERE id = 1)`
 )
 
-func beatOf(holder string) Statement {
-	return Statement{sqlBeat, []any{holder, processTable(), os.Getpid()}}
+func (s *Server) beatOf(holder string) Statement {
+	return Statement{sqlBeat, []any{holder, processTable(), os.Getpid(), s.seenCommit.Load()}}
 }
 
 // OnDeath has fn called when the heartbeat of another process has ended. fn must be quick.
@@ -54,7 +56,7 @@ func (s *Server) OnDeath(fn func()) {
 func (s *Server) Arrive(ctx context.Context, holder string) error {
 	s.hearts.mu.Lock()
 	defer s.hearts.mu.Unlock()
-	_, err := s.aside.first(ctx, beatOf(holder))
+	_, err := s.aside.first(ctx, s.beatOf(holder))
 	if err == nil {
 		s.hearts.own[holder] = true
 	}
@@ -101,8 +103,16 @@ func ended(pid int) bool {
 }
 
 func (s *Server) keepBeating(ctx context.Context) {
-	for wake.Sleep(ctx, s.config.Heartbeat) == nil {
-		_ = s.refresh(ctx) // writes report a server that is away
+	const beatsBetweenChecks = 60
+	for beat := 1; wake.Sleep(ctx, s.config.Heartbeat) == nil; beat++ {
+		if err := s.refresh(ctx); err != nil { // writes report a server that is away
+			continue
+		}
+		if beat%beatsBetweenChecks == 0 {
+			s.followUpgrade(ctx)
+			s.noteStandby(ctx)
+		}
+		s.retryLogin(ctx)
 	}
 }
 
@@ -118,7 +128,7 @@ func (s *Server) refresh(ctx context.Context) error {
 	}
 	ask := []Statement{{Text: sqlTrouble}, {Text: sqlHearts}, {Text: sqlNewest}}
 	for holder := range h.own {
-		ask = append(ask, beatOf(holder))
+		ask = append(ask, s.beatOf(holder))
 	}
 	known := s.trouble.Load()
 	all, err := s.aside.Send(ctx, ask...)

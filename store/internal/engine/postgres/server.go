@@ -44,7 +44,8 @@ type Server struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
-	loggedLoss atomic.Int64 // in commits
+	loggedLoss            atomic.Int64 // in commits
+	ownCommit, seenCommit atomic.Int64 // the newest ids in commits that the Writer has made and seen
 }
 
 // The settings of sessions. A role or a database may have other defaults for any of them.
@@ -78,6 +79,7 @@ func Open(ctx context.Context, config Config) (*Server, error) {
 			return nil, errors.Join(err, s.Close())
 		}
 	}
+	s.followUpgrade(ctx)
 	ctx, s.stop = context.WithCancel(context.Background())
 	s.running.Go(func() { s.keepBeating(ctx) })
 	return s, nil
@@ -94,8 +96,12 @@ func (s *Server) String() string { return s.address.String() }
 func (s *Server) Close() error {
 	s.stop()
 	s.Writer.compareAtLast()
+	var unconfirmed error
+	if !s.config.Serves {
+		unconfirmed = s.AwaitWitnesses(context.Background(), "")
+	}
 	s.running.Wait()
-	return errors.Join(s.aside.Close(), s.Writer.Close())
+	return errors.Join(unconfirmed, s.aside.Close(), s.Writer.Close())
 }
 
 const sqlSyncs = `current_setting('fsync') = 'on' AND current_setting('full_page_writes') = 'on'`

@@ -12,6 +12,7 @@ import (
 // A promotion and a recovery to a point in time both begin a timeline, and nothing in the database tells them apart. So a
 // new timeline is trusted only on the word of a witness: a server that watched the old one to its end, and finds on the
 // new one the last commit that it saw. Any process that misses its last sighting overrules that word.
+// An asynchronous standby promises nothing, so it needs the further evidence of switchover.go.
 
 // Timeline is the value of the schema's function timeline, such as "00000002 synchronous" or "00000001 alone".
 type Timeline string
@@ -43,6 +44,8 @@ type sighting struct {
 	id, token  int64
 	at, uptime int64 // by the database's clock, and by this machine's
 	on         *pgconn.PgConn
+	timeline   Timeline
+	endedAt    int64 // the uptime at which that session was found to have ended, or 0
 }
 
 // witnessFor is how long a sighting counts. A process that is cut off can't tell whether the primary has gone on.
@@ -54,7 +57,8 @@ func (w *Writer) Unsettled() bool { return w.missed || w.promoted }
 // saw notes the newest commit. A commit on a history that is still in question is no evidence.
 func (w *Writer) saw(id, token int64) {
 	if !w.Unsettled() {
-		w.seen = sighting{id, token, w.server.Now().UnixMilli(), w.server.config.Uptime(), w.session}
+		w.seen = sighting{id: id, token: token, at: w.server.Now().UnixMilli(), uptime: w.server.config.Uptime(), on: w.session, timeline: w.Timeline}
+		w.server.seenCommit.Store(id)
 	}
 }
 
@@ -75,12 +79,18 @@ func (w *Writer) judgeTimeline(ctx context.Context) (wait bool, err error) {
 	r, err := w.one(ctx, sqlLastWrite)
 	loaded := r.number(0) == 0 // a dump gets its own epoch
 	w.trusted = loaded
-	if err != nil || loaded || w.missed || w.recorded.Alone() {
+	if err != nil || loaded || w.missed {
 		return false, err
 	}
 	config := w.server.config
 	w.trusted = config.Serves && w.seen.id != 0 && config.Uptime()-w.seen.uptime < witnessFor.Milliseconds() &&
 		r.number(1)-w.seen.at < missedBeats*config.Heartbeat.Milliseconds() // or the others wrote on while it was away
+	if w.trusted && w.recorded.Alone() {
+		w.trusted, err = w.provesSwitchover(ctx)
+		if err != nil {
+			return false, err
+		}
+	}
 	if w.giveUp.IsZero() {
 		w.giveUp = time.Now().Add(config.BusyTimeout)
 	}
@@ -110,10 +120,16 @@ func (w *Writer) Doubt() (asynchronous bool, seenAt int64) {
 }
 
 // PromotedOnce reports whether the timeline that a write has found directly follows the recorded one.
-func (w *Writer) PromotedOnce() bool {
-	before, errBefore := strconv.ParseUint(w.recorded.number(), 16, 32)
-	now, errNow := strconv.ParseUint(w.Timeline.number(), 16, 32)
-	return w.promoted && errBefore == nil && errNow == nil && now == before+1
+func (w *Writer) PromotedOnce() bool { return w.promoted && w.promotions() == 1 }
+
+// promotions is the distance from the recorded timeline to the server's. It is 0 if they have names in place of numbers.
+func (w *Writer) promotions() int64 {
+	before, errBefore := strconv.ParseInt(w.recorded.number(), 16, 64)
+	now, errNow := strconv.ParseInt(w.Timeline.number(), 16, 64)
+	if errBefore != nil || errNow != nil {
+		return 0
+	}
+	return now - before
 }
 
 const (

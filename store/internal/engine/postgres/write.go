@@ -29,6 +29,7 @@ type Writer struct {
 	admitFails   bool // and the log says so
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
+	intact       []string       // the numbers of the timelines since this process last missed a commit
 
 	found    string // all that Begin has last read, as one text
 	standing string // the same after AllowDrafts; "" again after the next Begin, or if a draft has found it changed
@@ -47,7 +48,9 @@ func (s *Server) newWriter() *Writer {
 	settings := fmt.Sprintf(`%s; %s; SET idle_in_transaction_session_timeout = '2s'; SET tcp_user_timeout = 4000;
 	SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET statement_timeout = 0; SET lock_timeout = %d`,
 		byIndex, durableCommits, max(1, s.config.BusyTimeout.Milliseconds()))
-	return &Writer{Conn: s.newConn(settings, s.patience()), server: s, wordings: map[wording]string{}}
+	w := &Writer{Conn: s.newConn(settings, s.patience()), server: s, wordings: map[wording]string{}}
+	w.onLost = w.noteSessionEnd
+	return w
 }
 
 // patience is how long the answer to a write may take, its wait for the lock or for a standby included.
@@ -92,6 +95,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 		err = failure{fmt.Errorf("%s %s", w.server, adviceSyncs), Sick}
 	case w.mustCompare():
 		if err = w.recordLoss(ctx); err == nil {
+			w.server.followUpgrade(ctx)
 			return w.Begin(ctx)
 		}
 	default:
@@ -104,11 +108,15 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	}
 	w.compared, w.changed, w.newest = w.session, false, all[4].number(0)
 	w.recorded, w.Timeline = Timeline(all[2].text(3)), Timeline(all[2].text(4))
+	if !w.KeptCommitsSince(w.Timeline) {
+		w.intact = append(w.intact, w.Timeline.number())
+	}
 	if wait, err := w.judgeTimeline(ctx); err != nil {
 		w.Rollback()
 		return Versions{}, err
 	} else if wait {
 		w.Rollback()
+		w.server.confirmIntact(ctx, w.Timeline)
 		time.Sleep(retryPause)
 		return w.Begin(ctx)
 	}
