@@ -13,7 +13,8 @@ import (
 	"comanda/store/wake"
 )
 
-// periodicPoll is how soon the schedules are served again after an error, or while the relays are paused.
+// periodicPoll is how soon the schedules are served again after an error, while the relays are paused, or after a commit
+// that may have changed one.
 const periodicPoll = 10 * time.Second
 
 // periodicEntries are the entries that this process's settings name.
@@ -44,12 +45,7 @@ func (e *periodicEntry) follow(row store.Schedule) error {
 	if row == e.row {
 		return nil
 	}
-	isParsed := e.schedule != nil && row.Cron == e.row.Cron && row.Zone == e.row.Zone
-	if isParsed {
-		*e = periodicEntry{row: row, zone: e.zone, schedule: e.schedule}
-		return nil
-	}
-	zone, err := time.LoadLocation(cmp.Or(row.Zone, "Local"))
+	zone, err := row.Location()
 	if err != nil {
 		return err
 	}
@@ -67,7 +63,10 @@ func (e *periodicEntry) follow(row store.Schedule) error {
 
 // keepPeriodic adds the periodic tickets until ctx ends. fell is told of a panic.
 func (r *Runner) keepPeriodic(ctx context.Context, fell func(error)) {
-	r.opt.DB.Jobs().Run(ctx, wake.Job{Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+	if len(r.opt.Periodic) == 0 {
+		return
+	}
+	r.opt.DB.Jobs().Run(ctx, wake.Job{Own: periodicPoll, Others: periodicPoll, Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		nextIn, err := r.addPeriodic(ctx)
 		if ctx.Err() != nil {
 			return wake.End()

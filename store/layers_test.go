@@ -28,6 +28,7 @@ var layers = map[string][]string{
 	"journal": {"shop", "stock", "login", "backup", "outbox"},
 	"restore": {"shop", "backup", "login", "outbox"},
 	"upgrade": {"upgrade/oldbook", "shop", "outbox"},
+	"deploy":  {"shop", "runs", "outbox"},
 	"shop":    {"stock", "runs", "backup", "outbox", "outbox/form"},
 	"runs":    {"outbox", "outbox/form"},
 	"stock":   {"outbox"},

@@ -191,6 +191,27 @@ func TestScheduledTicketAfterARestore(t *testing.T) {
 	}
 }
 
+func TestScheduledTicketTrustsTheOriginalsClock(t *testing.T) {
+	const hour = 3_600_000
+	for setBack, want := range map[int64]bool{0: false, hour: true} {
+		r := newScheduledRail(t)
+		ahead := r.add("mail", "b", aMonth)
+		update(t, r.db, func(tx *Tx) error {
+			if _, err := tx.MakeReal([]TargetAddress{{Name: "mail", URL: gate, KeyTTL: time.Hour}}, "test"); err != nil {
+				return err
+			}
+			if _, err := outbox.BeginEpoch(tx.outboxTx, "restored", 0, "test"); err != nil {
+				return err
+			}
+			return outbox.SQL(tx.outboxTx).Do(`UPDATE epochs SET synchronised = 0, parted_at = began_at, parted_boot = boot, parted_boot_ms = boot_ms - $1`, setBack)
+		})
+		inDoubt := view(t, r.db, func(tx *Tx) (bool, error) { return outbox.DuePresumed(tx.outboxTx, ahead) })
+		if inDoubt != want {
+			t.Errorf("with a clock that was set back by %d ms, the ticket is in doubt: %t", setBack, inDoubt)
+		}
+	}
+}
+
 // Neither tickets that wait nor those that fall due together are read by a claim.
 func TestManyScheduledTicketsSlowNoClaim(t *testing.T) {
 	testrun.Long(t, "100,000 tickets")

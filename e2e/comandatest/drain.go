@@ -1,7 +1,6 @@
 package comandatest
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -162,7 +161,7 @@ func (b *Box) readTime(query string, now time.Time) time.Time {
 func (b *Box) nextSlots(now time.Time) (slots []time.Time) {
 	b.t.Helper()
 	for _, s := range read(b, "the schedules", (*store.Tx).Schedules) {
-		zone, err := time.LoadLocation(cmp.Or(s.Zone, "Local"))
+		zone, err := s.Location()
 		b.check("read the time zone of "+s.Name, err)
 		schedule, err := relay.ParseSchedule(s.Cron)
 		b.check("read the schedule of "+s.Name, err)

@@ -28,6 +28,7 @@ type flowStep struct {
 	atLeastOnce    bool
 	hasUndo        bool
 	delay          time.Duration
+	keyTTL         time.Duration // 0 is the default
 	refusedPercent int
 }
 
@@ -53,8 +54,8 @@ func (s *flowStep) dependsOn(other *flowStep) bool {
 // mayBeAbandoned reports whether a rollback goes on without learning the step's outcome.
 func (s *flowStep) mayBeAbandoned() bool { return s.optional && s.atLeastOnce && !s.hasUndo }
 
-// openWorkflows has a checkout that is rolled back, a sign-up that is not, a dispatch with a pivot, and a booking that
-// lacks one. Each step has its own service.
+// openWorkflows has a checkout that is rolled back, a sign-up that is not, a dispatch with a pivot, a booking that
+// lacks one, and an onboarding that sleeps through restores. Each step has its own service.
 func (w *walk) openWorkflows() {
 	defer w.turn("workflows")()
 	reserve := &flowStep{name: "reserve", forEachItem: true, hasUndo: true, refusedPercent: 5}
@@ -75,11 +76,15 @@ func (w *walk) openWorkflows() {
 	seat := &flowStep{name: "seat", hasUndo: true, refusedPercent: 10}
 	issue := &flowStep{name: "issue", after: []*flowStep{seat}, refusedPercent: 20}
 
+	tip := &flowStep{name: "tip", delay: onboardingDelay}
+	survey := &flowStep{name: "survey", after: []*flowStep{tip}, keyTTL: onboardingDelay} // too short for a repeat after a restore
+
 	w.flows = &workflows{byKey: map[string]*flowRun{}, flows: []*flow{
 		{"checkout", []*flowStep{reserve, coupon, charge, ship, mail}},
 		{"signup", []*flowStep{account, welcome, profile}},
 		{"dispatch", []*flowStep{pay, notify, parcel, invoice}},
 		{"booking", []*flowStep{seat, issue}},
+		{"onboarding", []*flowStep{tip, survey}},
 	}}
 	for _, f := range w.flows.flows {
 		for _, step := range f.steps {
@@ -119,6 +124,9 @@ func (s *stepService) effectSettings(verb string) string {
 	}
 	if !s.honoursKeys {
 		text += "key-ttl = \"0s\"\n"
+	}
+	if s.honoursKeys && !s.step.atLeastOnce && s.step.keyTTL > 0 {
+		text += fmt.Sprintf("key-ttl = %q\n", s.step.keyTTL)
 	}
 	if s.promisesReplay {
 		text += "remembers-refusals = true\n"

@@ -52,6 +52,7 @@ var troubleSteps = []step{
 var workflowSteps = append([]step{
 	{"a second relay plans runs, or stops", 3, ordinary, (*walk).toggleRunRelay},
 	{"restore a backup with unfinished runs", 4, ordinary, (*walk).restoreRuns},
+	{"restore a backup with sleeping runs", 2, ordinary, (*walk).restoreSleepingRuns},
 	{"the runs come to rest", 2, ordinary, (*walk).calmRuns},
 }, troubleSteps...)
 
@@ -95,7 +96,11 @@ func (w *walk) startSomeRun() bool {
 func (w *walk) startRun() *flowRun {
 	checkout, signup := w.flows.flows[0], w.flows.flows[1]
 	dispatch, booking := w.flows.flows[2], w.flows.flows[3]
-	r := &flowRun{flow: oneOf(w, checkout, checkout, checkout, signup, dispatch, dispatch, dispatch, booking), items: oneOf(w, 0, 1, 2, 3),
+	return w.startRunOf(oneOf(w, checkout, checkout, checkout, signup, dispatch, dispatch, dispatch, booking))
+}
+
+func (w *walk) startRunOf(f *flow) *flowRun {
+	r := &flowRun{flow: f, items: oneOf(w, 0, 1, 2, 3),
 		hasCoupon: w.chance(50), hasCarrier: w.chance(85), startedAt: time.Now(), calls: map[callRef]*stepCall{}}
 	r.key = w.newID(r.flow.name + "-")
 	for _, s := range r.flow.steps {

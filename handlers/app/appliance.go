@@ -43,15 +43,16 @@ type Appliance struct {
 	lostUses   *uses.Set      // of the file that was lost, or nil
 	leavesFile atomic.Bool    // it stops because its file can't be used, so closing that may fail
 
-	db       *store.DB
-	host     store.Host
-	holder   *store.Holder
-	runner   *relay.Runner
-	loop     *relay.Loop // nil with --no-relay
-	watchdog *upkeep.Watchdog
-	versions *apiversion.Watch
-	boot     *upkeep.BootReport // nil until the start is recorded
-	server   *server            // nil in a relay
+	db         *store.DB
+	host       store.Host
+	holder     *store.Holder
+	runner     *relay.Runner
+	loop       *relay.Loop // nil with --no-relay
+	watchdog   *upkeep.Watchdog
+	versions   *apiversion.Watch
+	boot       *upkeep.BootReport // nil until the start is recorded
+	deployment *store.Deployment
+	server     *server // nil in a relay
 
 	closers []func() error // each undoes a step of the start, oldest first
 	stop    *orderlyStop   // nil while it runs, and before a restart

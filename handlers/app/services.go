@@ -108,6 +108,7 @@ func (a *Appliance) services() (all []service) {
 			add(s.model.Run)
 		}
 	}
+	add(func(ctx context.Context) { a.deployment.Watch(ctx, a.log) })
 	add(a.care().Run)
 	add(func(ctx context.Context) { upkeep.Forward(ctx, a.db, a.log) })
 	return all

@@ -8,7 +8,7 @@ import (
 
 // troubles asks each part of the appliance for the watchdog, in the order in which /readyz tells them. No part may block.
 func (a *Appliance) troubles() trouble.List {
-	return slices.Concat(a.startTroubles(), a.versions.TroubleList(), a.credentialTroubles(), a.server.troubles())
+	return slices.Concat(a.startTroubles(), a.versions.TroubleList(), a.deployment.TroubleList(), a.credentialTroubles(), a.server.troubles())
 }
 
 // startTroubles says how the start found the database. A stand-in is always held, which is no news beside its own reason.

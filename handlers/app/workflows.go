@@ -147,6 +147,9 @@ func (n *names) checkPeriodic(p config.Periodic, earlier []string) {
 	if _, err := relay.ParseSchedule(p.Cron); err != nil {
 		n.refuse(p.Line("cron"), `periodic %s: %s: write five fields, such as cron = "0 3 * * *"`, p.Name, err)
 	}
+	if !slices.Contains([]string{"", "allow", "skip"}, p.Overlap) {
+		n.refuse(p.Line("overlap"), `periodic %s: overlap must be "allow" or "skip", not %.50q`, p.Name, p.Overlap)
+	}
 	known := slices.Concat(slices.Sorted(maps.Keys(n.ordered)), n.workflows)
 	if !slices.Contains(known, p.Ticket) {
 		n.refuse(p.Line("ticket"), "periodic %s: ticket must be an effect of your own or a workflow, and %s", p.Name, n.unknownEffect(p.Ticket, known))
@@ -169,22 +172,16 @@ func (a *Appliance) addWorkflows(c settings.RemoteConfig) error {
 }
 
 // recordWorkflows is a part of the transaction that records a start.
-func (a *Appliance) recordWorkflows(tx *store.Tx) error {
-	var definitions []workflow.Definition
+func (a *Appliance) recordWorkflows(tx *store.Tx) (err error) {
+	shared := store.SharedSettings{IsServer: a.server != nil, Zone: a.zoneName(), Rules: a.config.Remote.Rules}
 	for _, w := range a.env.workflowsOf(a.config.Remote) {
-		definitions = append(definitions, w.Definition)
+		shared.Workflows = append(shared.Workflows, w.Definition)
 	}
-	if err := tx.SetWorkflows(definitions, "start"); err != nil {
-		return fmt.Errorf("keep the workflows: %w", err)
-	}
-	var schedules []store.Periodic
 	for _, p := range a.env.periodicOf(a.config.Remote) {
-		schedules = append(schedules, p.Periodic)
+		shared.Periodic = append(shared.Periodic, p.Periodic)
 	}
-	if err := tx.SetPeriodic(schedules, a.zoneName()); err != nil {
-		return fmt.Errorf("keep the periodic tickets: %w", err)
-	}
-	return nil
+	a.deployment, err = store.RecordDeployment(a.db, tx, a.holder, shared)
+	return err
 }
 
 // zoneName is the shop's time zone. A relay has no flag for it, so without one in its file it leaves that to a server.

@@ -217,3 +217,8 @@ func InView(tx *Tx) bool { return tx.readOnly }
 
 // MadeDue has the commit signal Wake. A higher layer calls it when a statement of its own has made a ticket due.
 func MadeDue(tx *Tx) { tx.wake = true }
+
+// LogOnCommit writes a line to the process's log if the transaction commits.
+func LogOnCommit(tx *Tx, message string, args ...any) {
+	tx.sql.OnCommit(func() { tx.db.opt.Log.Info(message, args...) })
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"comanda/store/internal/engine"
@@ -73,9 +74,12 @@ const (
 	unfinishedReal = ` FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget + `
 	AND NOT (status = 'pending' AND attempts = 0 AND not_before > $1 AND ` + isOwnType + `)`
 	sqlUnfinishedReal = `SELECT id` + unfinishedReal
-	// The second column says that the ticket is younger than the parting. An application may reach a promoted server before
+	// added_in_gap says that the ticket is younger than the parting. An application may reach a promoted server before
 	// comanda does. If the epoch continues another ($2), the tickets of the copy are in doubt already.
-	sqlToDoubt = `SELECT id, ` + ofApplication + ` AND ($2 OR attempts = 0 AND created_at > $3)` + unfinishedReal
+	sqlDoubtTickets = `INSERT INTO attempts ` + presumedColumns + ` SELECT id, $4, $4, ` + presumedValues + `, new_seq, new_seq, added_in_gap, 0, attempts
+	FROM (SELECT id, attempts, $5 - 1 + row_number() OVER (ORDER BY ` + engine.Sorted + `id) AS new_seq,
+		CASE WHEN ($2 OR attempts = 0 AND created_at > $3) AND ` + ofApplication + ` THEN 1 ELSE 0 END AS added_in_gap
+		FROM outbox WHERE ` + isAmong + `) AS unfinished`
 )
 
 // BeginEpoch returns how many tickets it has put in doubt. A knownAt of 0 is taken from the newest rows.
@@ -110,22 +114,22 @@ func (tx *Tx) beginEpoch(start epochStart) (doubted int, err error) {
 
 // doubtUnfinished gives the unfinished tickets their presumed sends, and counts them.
 func (tx *Tx) doubtUnfinished(start epochStart) (int, error) {
-	type unfinished struct {
-		id         int64
-		addedInGap bool
-	}
-	args := []any{tx.now, start.continues, cmp.Or(start.replayedAt, math.MaxInt64)}
-	tickets, err := engine.Collect(tx.sql, tx.db.orders.Fill(sqlToDoubt), args, func(scan func(...any) error, t *unfinished) error {
-		return scan(&t.id, &t.addedInGap)
-	})
+	tickets, err := engine.Collect(tx.sql, sqlUnfinishedReal, []any{tx.now}, engine.ScanID)
 	if err != nil {
 		return 0, err
 	}
-	for _, t := range tickets {
-		if err := tx.presumeSend(t.id, t.addedInGap); err != nil {
+	const batchSize = 2000 // a server's statement has a timeout
+	for batch := range slices.Chunk(tickets, batchSize) {
+		firstSeq, err := tx.sql.Seqs(int64(len(batch)))
+		if err != nil {
 			return 0, err
 		}
-		if err := tx.WarnOfGap(t.id); err != nil {
+		ids := engine.IDList(batch)
+		_, err = tx.sql.Exec(tx.db.orders.Fill(sqlDoubtTickets), ids, start.continues, cmp.Or(start.replayedAt, math.MaxInt64), tx.now, firstSeq)
+		if err != nil {
+			return 0, err
+		}
+		if err := tx.warnOfGap(ids); err != nil {
 			return 0, err
 		}
 	}

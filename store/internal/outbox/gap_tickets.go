@@ -53,21 +53,22 @@ func (tx *Tx) doubtUnnumbered() error {
 	return nil
 }
 
-// A ticket's open presumed sends, if all are added_in_gap: a sequence number from the time when the ticket was added, and whether
-// a lookup has found nothing since the newest.
-const sqlAddedInGap = `SELECT min(min(a.seq), (SELECT seq FROM outbox WHERE id = $1)),
+// A ticket's open presumed sends, if all are added_in_gap: a sequence number from the time when the doubt began, whether the
+// ticket has an unknown send from before the oldest, and whether a lookup has found nothing since the newest.
+const sqlAddedInGap = `SELECT min(min(coalesce(nullif(a.doubted_seq, 0), a.seq)), (SELECT seq FROM outbox WHERE id = $1)),
+	min(a.id) > (SELECT min(id + 0) FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + `),
 	max(a.seq) < (SELECT coalesce(max(seq), 0) FROM attempts WHERE ticket_id = $1 AND kind = 'lookup' AND +outcome = '` + string(Absent) + `')
 	FROM attempts AS a WHERE ticket_id = $1 AND ` + IsUnknown + ` AND ` + IsPresumed + ` HAVING min(added_in_gap) = 1`
 
-// addGapAge gives p the age of the gap, if its presumed sends have one. The ticket's own sends are all younger.
-func (tx *Tx) addGapAge(p *Past, ticket int64, target string) error {
+// addGapAge gives p the age of the gap, if its presumed sends have one. ownAge is the proof for the ticket's own sends.
+func (tx *Tx) addGapAge(p *Past, ownAge Proof, ticket int64, target string) error {
 	var addedSeq int64
-	var lookedUp bool
-	added, err := tx.sql.Find(sqlAddedInGap, []any{ticket}, &addedSeq, &lookedUp)
+	var hasOlderSend, lookedUp bool
+	added, err := tx.sql.Find(sqlAddedInGap, []any{ticket}, &addedSeq, &hasOlderSend, &lookedUp)
 	if err != nil {
 		return err
 	}
-	if !added {
+	if !added || (hasOlderSend && ownAge != AgeProven) {
 		return nil
 	}
 	gap, err := tx.ageOfGap(addedSeq)

@@ -64,7 +64,8 @@ type OrderSQL struct {
 	OfOrder string // whether the ticket's aggregate is an order of the shop
 	Private string // personal data for the request as a JSON object, or the empty text
 
-	StepIsHeld string // whether the ticket is a step that its run does not simply let go
+	StepIsHeld      string // whether the ticket is a step that its run does not simply let go
+	PlannedAsUnsent string // whether it is a step that no database which was lost before its plan can have sent
 }
 
 // The places of those expressions in a statement, each with its answer in an outbox by itself.
@@ -74,6 +75,8 @@ const (
 	ofOrder      = `/* of order */ FALSE`
 	orderPrivate = `/* private */ ''`
 	stepIsHeld   = `/* step is held */ FALSE`
+
+	plannedAsUnsent = `/* planned as unsent */ FALSE`
 )
 
 // Fill puts the expressions into a statement.
@@ -83,6 +86,7 @@ func (o OrderSQL) Fill(text string) string {
 	}
 	text = strings.ReplaceAll(text, orderPrivate, o.Private)
 	text = strings.ReplaceAll(text, stepIsHeld, o.StepIsHeld)
+	text = strings.ReplaceAll(text, plannedAsUnsent, o.PlannedAsUnsent)
 	text = strings.ReplaceAll(text, ofOrder, o.OfOrder)
 	return strings.ReplaceAll(strings.ReplaceAll(text, orderRefs, o.Refs), orderInGap, o.InGap)
 }

@@ -19,12 +19,14 @@ const (
 	IsPresumed = `claim_token = '` + PresumedToken + `'`
 
 	// The rest are conditions on a row of outbox.
+	hasPresumed = `(SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsPresumed + ` LIMIT 1) IS NOT NULL`
+
 	ofRealTarget = `EXISTS (SELECT 1 FROM targets WHERE mode = 'real' AND name <> '` + Centre + `' AND name IN (outbox.effect_type, CASE outbox.effect_type
 		WHEN '` + TicketIssueRefund + `' THEN '` + LedgerRefund + `' WHEN '` + TicketInventorySync + `' THEN '` + LedgerInventory + `'
 		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `' WHEN '` + Record + `' THEN '` + LedgerRefund + `'
 		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE ` + keyPrefix + ` END))`
 
-	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE /*SQLite*/ /*PostgreSQL e.id > 0 AND*/ ` + ticketInGap + ` AND NOT ` + aheadOfEpoch + `
+	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE /*SQLite*/ /*PostgreSQL e.id > 0 AND*/ ` + ticketInGap + ` AND NOT ` + outOfReach + `
 		AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsPresumed + ` AND seq > e.seq))`
 	awaitsPresumed = `(` + lacksPresumed + ` AND ` + ofRealTarget + `)`
 )
@@ -33,8 +35,11 @@ const (
 	sqlAwaitsPresumed = `SELECT 1 FROM outbox WHERE id = $1 AND ` + awaitsPresumed
 	sqlNeedsPresumed  = `SELECT ` + addedSinceEpoch + ` AND ` + lacksPresumed + ` FROM outbox WHERE id = $1 AND (` + lacksPresumed + `
 	OR $2 AND (SELECT ` + IsPresumed + ` AND closed_seq > 0 FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1))`
-	sqlPresumeSend = `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, detail, cause, cause_args, seq, ended_seq, added_in_gap)
-	VALUES ($1, '` + PresumedToken + `', 'send', $2, $2, 'unknown', ` + gapSentence + `, ` + promotedCause + `, ` + promotedArgs + `, $3, $3, $4)`
+	presumedColumns = `(ticket_id, begun_at, ended_at, claim_token, kind, outcome, detail, cause, cause_args,
+	seq, ended_seq, added_in_gap, doubted_seq, number)`
+	presumedValues = `'` + PresumedToken + `', 'send', 'unknown', ` + gapSentence + `, ` + promotedCause + `, ` + promotedArgs
+	sqlPresumeSend = `INSERT INTO attempts ` + presumedColumns + ` VALUES ($1, $2, $2, ` + presumedValues + `, $3, $3, $4, $5,
+	coalesce((SELECT attempts FROM outbox WHERE id = $1), 0))`
 )
 
 // MindGap gives a ticket of a real target its presumed send, if it is due one. A target with a look-up is asked once
@@ -79,11 +84,15 @@ func MindGapOf(tx *Tx, order string) error {
 func PresumeSend(tx *Tx, ticket int64) error { return tx.presumeSend(ticket, false) }
 
 func (tx *Tx) presumeSend(ticket int64, addedInGap bool) error {
+	return tx.presumeSendSince(ticket, addedInGap, 0)
+}
+
+func (tx *Tx) presumeSendSince(ticket int64, addedInGap bool, doubtedSeq int64) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	_, err = tx.sql.Exec(sqlPresumeSend, ticket, tx.now, seq, addedInGap)
+	_, err = tx.sql.Exec(sqlPresumeSend, ticket, tx.now, seq, addedInGap, doubtedSeq)
 	return err
 }
 
@@ -94,13 +103,15 @@ const warnedArgs = `json_set(` + argsOrNone + `, '$.` + ArgPerhapsSent + endWarn
 const sqlWarnOfGap = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox
 	SET detail = CASE WHEN instr(detail, $2) + instr(detail, $3) = 0 THEN ` + gapSentence + ` || '; last: ' || detail ELSE detail END,
 	` + causeOrOther + `, cause_args = CASE WHEN ` + wasPromoted + ` THEN json_set(` + warnedArgs + `, '$.` + ArgPromoted + `', 'yes') ELSE ` + warnedArgs + ` END
-	WHERE id = $1 AND status IN ('dead', 'review') AND cause <> '` + string(CausePerhapsTwice) + `'
-	AND +effect_type NOT IN (` + atLeastOnceEffects + `) AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsPresumed + `)`
+	WHERE ` + isAmong + ` AND status || '' IN ('dead', 'review') AND cause <> '` + string(CausePerhapsTwice) + `'
+	AND +effect_type NOT IN (` + atLeastOnceEffects + `) AND ` + hasPresumed
 
 // WarnOfGap puts PerhapsSent before the detail of a ticket that waits for a person and has a presumed send. The detail
 // alone may advise to send it again. An at-least-once ticket gets no warning, since nobody needs to ask what happened.
-func (tx *Tx) WarnOfGap(ticket int64) error {
-	_, err := tx.sql.Exec(sqlWarnOfGap, ticket, PerhapsSent, perhapsSentPromoted)
+func (tx *Tx) WarnOfGap(ticket int64) error { return tx.warnOfGap(engine.IDList([]int64{ticket})) }
+
+func (tx *Tx) warnOfGap(ids string) error {
+	_, err := tx.sql.Exec(sqlWarnOfGap, ids, PerhapsSent, perhapsSentPromoted)
 	return err
 }
 
@@ -136,6 +147,7 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 	if p.Unknown == 1 || last < p.LastMS {
 		p.LastMS = last
 	}
+	ownAge := p.Age
 	p.Age = AgeUnproven
 	if answered { // or a person's "send again" would come back to them for ever
 		_, err = tx.sql.Find(sqlConfirmed, []any{ticket}, &p.Confirmed)
@@ -152,7 +164,7 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 	if !IsOwnEffect(target) {
 		return nil
 	}
-	return tx.addGapAge(p, ticket, target)
+	return tx.addGapAge(p, ownAge, ticket, target)
 }
 
 const sqlTakeKey = `UPDATE outbox SET wire_key = $2 WHERE id = $1`

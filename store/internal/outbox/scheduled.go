@@ -24,11 +24,13 @@ const (
 	isOwnType = `effect_type NOT IN ` + RefundTypeList + ` AND effect_type NOT IN ('` + TicketInventorySync + `', '` + TicketInventoryRelease + `')`
 	// honoursNoKeys selects the tickets of effects with key-ttl = "0s".
 	honoursNoKeys = `EXISTS (SELECT 1 FROM targets WHERE name = outbox.effect_type AND key_ttl_ms = 0 AND delivery = '' AND url LIKE 'http%')`
+	// clockRanOn says that epoch e began by the original's own clock, which was not set in between.
+	clockRanOn = `(e.boot <> '' AND e.boot = e.parted_boot AND abs(e.began_at - e.parted_at - (e.boot_ms - e.parted_boot_ms)) < 2000)`
 	// aheadOfEpoch selects the tickets of a backup whose time had not come when epoch e began, by a clock that can be
 	// trusted. A person may have sent one early, so money and stock stay in doubt, and so does an effect
 	// whose service honours no keys.
 	aheadOfEpoch = `(outbox.not_before > e.began_at AND outbox.seq < e.seq AND ` + isOwnType + ` AND NOT ` + honoursNoKeys + `
-		AND (e.synchronised <> 0 AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL))`
+		AND ((e.synchronised <> 0 OR ` + clockRanOn + `) AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL))`
 )
 
 // Scheduled reports whether the ticket is pending with NotBefore as its due time, which may have come.

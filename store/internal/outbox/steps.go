@@ -1,6 +1,8 @@
 package outbox
 
 import (
+	"math"
+
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox/form"
 )
@@ -51,18 +53,10 @@ func (tx *Tx) discardSteps(tickets []int64, why Why) error {
 	return tx.sql.Do(sqlDiscardSteps, why.after(engine.IDList(tickets), tx.now, seq)...)
 }
 
-const sqlStepsAwaitingPresumed = `SELECT id FROM outbox WHERE ` + isAmong + ` AND status || '' = 'pending' AND ` + awaitsPresumed
-
 // WithdrawSteps discards those tickets of a run that can't have had an effect.
 func WithdrawSteps(tx *Tx, tickets []int64, why Why) error {
-	inGap, err := engine.Collect(tx.sql, tx.db.orders.Fill(sqlStepsAwaitingPresumed), []any{engine.IDList(tickets)}, engine.ScanID)
-	if err != nil {
+	if err := tx.mindGapOfSteps(tickets, math.MaxInt64); err != nil { // the original of a restored database may have sent them
 		return err
-	}
-	for _, id := range inGap { // the original of a restored database may have sent them
-		if err := PresumeSend(tx, id); err != nil {
-			return err
-		}
 	}
 	return tx.discardSteps(tickets, why)
 }
@@ -102,20 +96,6 @@ func DiscardRefusedStep(tx *Tx, ticket int64, why Why) error {
 	}
 	why.Detail += ": " + t.Detail
 	return tx.discardSteps([]int64{ticket}, why.Quoting(t.Why()))
-}
-
-// A presumed send has an age only if no epoch has ended since $2, so that the oldest gap is still known.
-const sqlStepToPresume = `SELECT id, ` + ofApplication + ` AND NOT EXISTS (SELECT 1 FROM epochs WHERE caught_up_seq > $2) FROM outbox WHERE idempotency_key = $1`
-
-// PresumeStepSent gives a new step a presumed send. The original of a restored database may have planned it too, at some
-// time since the sequence number sinceSeq.
-func PresumeStepSent(tx *Tx, key string, sinceSeq int64) error {
-	var id int64
-	var addedInGap bool
-	if _, err := tx.sql.Find(tx.db.orders.Fill(sqlStepToPresume), []any{key, sinceSeq}, &id, &addedInGap); err != nil {
-		return err
-	}
-	return tx.presumeSend(id, addedInGap)
 }
 
 // HoldStep makes a claimed step pending with a due time that never comes. False means that the claim was lost.

@@ -52,9 +52,10 @@ var runObjections = map[string]string{
 	"maybe_sent":   "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
 	"other_step":   "is in no rollback that waits to hear whether this step was sent",
 	"not_held":     "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
-	"not_waiting":  "waits for no expression and no result, and a run keeps its definition",
+	"not_waiting":  "has started all steps that have changed, and waits for no expression and no result",
 	"unchanged":    "has today's expressions already: fix the workflow in the settings, and start comanda with them",
 	"other_graph":  "has other steps than today's workflow, or another order of them: put those back, or cancel the run",
+	"in_doubt":     "may have started a step in a lost database, so that step must keep its each and its when",
 	"not_missing":  "has no such step that is done and lacks its result",
 }
 
@@ -92,7 +93,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 		err = tx.goOn(r, sqlEnd)
 	case RunRefresh:
 		code = outbox.LogRunRefreshed
-		err = tx.sql.Do(sqlRefresh, id)
+		err = tx.refresh(r)
 	case RunSupply:
 		code = outbox.LogRunSupplied
 		err = tx.supply(id, a)
@@ -117,11 +118,12 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 	case a.Do == RunCancel:
 		return tx.objectionToCancel(r, a.NotSent)
 	case a.Do == RunContinue && !r.mayContinue():
-		return "not_held", nil
+		return tx.objectionToRepeat(r)
 	case a.Do == RunEnd && !r.awaitsDecision():
 		return "not_asking", nil
 	case a.Do == RunRefresh:
-		return tx.objectionToRefresh(r)
+		_, objection, err := tx.refreshedDefinition(r)
+		return objection, err
 	case a.Do == RunSupply:
 		return tx.objectionToSupply(r, a)
 	}
@@ -131,33 +133,6 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 func (r Run) mayContinue() bool {
 	mayPlanAgain := r.WaitsFor == workflow.WaitsCrashes || r.WaitsFor == workflow.WaitsMemory
 	return r.held || r.awaitsDecision() || mayPlanAgain
-}
-
-const sqlTodaysDigest = `SELECT digest FROM workflows WHERE name = $1`
-
-func (tx *Tx) objectionToRefresh(r Run) (string, error) {
-	if !r.WaitsFor.IsOfExpression() && r.WaitsFor != workflow.WaitsMissingResult {
-		return "not_waiting", nil
-	}
-	var digest string
-	if _, err := tx.sql.Find(sqlTodaysDigest, []any{r.Workflow}, &digest); err != nil {
-		return "", err
-	}
-	if digest == r.digest {
-		return "unchanged", nil
-	}
-	own, err := tx.WorkflowDefinition(r.digest)
-	if err != nil {
-		return "", err
-	}
-	todays, err := tx.WorkflowDefinition(digest)
-	if err != nil {
-		return "", err
-	}
-	if !own.SameGraph(todays) {
-		return "other_graph", nil
-	}
-	return "", nil
 }
 
 const (
@@ -195,6 +170,5 @@ const (
 	// The next plan finds out whether it still needs a person.
 	replan = `due = 1, version = version + 1, waits_for = CASE held WHEN 1 THEN waits_for ELSE '' END`
 
-	sqlReplan  = `UPDATE runs SET ` + replan + ` WHERE id = $1`
-	sqlRefresh = `UPDATE runs SET ` + replan + `, plan_crashes = 0, digest = (SELECT digest FROM workflows WHERE name = workflow) WHERE id = $1`
+	sqlReplan = `UPDATE runs SET ` + replan + ` WHERE id = $1`
 )

@@ -225,13 +225,3 @@ func (tx *Tx) timeIn(delay time.Duration) time.Time {
 func (d DueRun) keyOf(ref workflow.Ref) string {
 	return form.StepKey(d.key, ref.Step, ref.Item, ref.Undo)
 }
-
-// presumeSent puts the new tickets of a run in doubt if a lost database may have sent them.
-func (tx *Tx) presumeSent(r PlannedRun) error {
-	if r.doubtedSeq == 0 {
-		return nil
-	}
-	return tx.sql.ForAll(len(r.Plan.Add), func(i int) error {
-		return outbox.PresumeStepSent(tx.outbox, r.keyOf(r.Plan.Add[i].Ref), r.doubtedSeq)
-	})
-}

@@ -90,6 +90,10 @@ func (tx *Tx) resume(r Run) error {
 		return tx.goOn(r, sqlAcknowledge, sqlContinue)
 	case workflow.WaitsLatePivot:
 		return tx.goOn(r, sqlGoForward)
+	case workflow.WaitsRestored, workflow.WaitsInDoubt:
+		if err := tx.allowRepeats(r.ID); err != nil {
+			return err
+		}
 	}
 	return tx.goOn(r, sqlContinue)
 }

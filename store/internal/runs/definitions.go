@@ -25,9 +25,8 @@ const (
 // new tickets wait.
 func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 	for _, d := range all {
-		text, _ := json.Marshal(d) // texts always can be
-		digest := fmt.Sprintf("%.10x", sha256.Sum256(text))
-		if err := tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo()); err != nil {
+		digest, err := tx.addDefinition(d)
+		if err != nil {
 			return err
 		}
 		if err := tx.sql.Do(sqlSetWorkflow, d.Name, digest); err != nil {
@@ -41,6 +40,12 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 		}
 	}
 	return tx.sql.Do(sqlReplanLacking)
+}
+
+func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {
+	text, _ := json.Marshal(d) // texts always can be
+	digest = fmt.Sprintf("%.10x", sha256.Sum256(text))
+	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo())
 }
 
 const sqlDefinition = `SELECT definition FROM workflow_definitions WHERE digest = $1`

@@ -9,7 +9,7 @@ import (
 )
 
 // After a restore, or a promotion that may have lost commits, the lost database may have gone on with a run, or rolled it
-// back. So every ticket that is planned for it from then on is presumed sent, and a run with an undo waits for a person.
+// back. So the tickets that are planned for it from then on are in doubt (doubt.go), and a run with an undo waits for a person.
 
 const (
 	hasUndo = `(SELECT has_undo FROM workflow_definitions WHERE digest = runs.digest) = 1`
@@ -23,8 +23,9 @@ const (
 	sqlHoldUnfinished = `UPDATE runs SET ` + setHeld + ` WHERE ` + isUnfinished + ` AND ` + hasUndo + ` AND NOT ` + onlyGoesForward
 
 	// The ticket may be older than earlier epochs too.
-	sqlDoubtRun = `UPDATE runs SET doubted_seq = max(1, (SELECT seq FROM outbox WHERE id = $1)), unplanned_in_doubt = 1 WHERE id = $1`
-	sqlHoldRun  = `UPDATE runs SET ` + setHeld + ` WHERE id = $1 AND ` + hasUndo
+	sqlDoubtRun = `UPDATE runs SET doubted_seq = coalesce((SELECT min(doubted_seq) FROM attempts WHERE ticket_id = $1 AND doubted_seq > 0),
+	max(1, (SELECT seq FROM outbox WHERE id = $1))), unplanned_in_doubt = 1 WHERE id = $1`
+	sqlHoldRun = `UPDATE runs SET ` + setHeld + ` WHERE id = $1 AND ` + hasUndo
 )
 
 // EpochBegins puts the unfinished runs in doubt.

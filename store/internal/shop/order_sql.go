@@ -7,7 +7,8 @@ import (
 )
 
 // OrderSQL answers the outbox's questions about an order.
-var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap, OfOrder: ofOrder, Private: orderBuyer, StepIsHeld: runs.StepIsHeld}
+var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap, OfOrder: ofOrder, Private: orderBuyer,
+	StepIsHeld: runs.StepIsHeld, PlannedAsUnsent: runs.PlannedAsUnsent}
 
 // BodyText is the column body as text. PostgreSQL's cast would give hex digits.
 const BodyText = `/*SQLite*/ CAST(body AS TEXT) /*PostgreSQL as_text(body)*/`

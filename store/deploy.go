@@ -1,0 +1,14 @@
+package store
+
+import "comanda/store/internal/deploy"
+
+// The types of package deploy. They are documented there.
+type (
+	Deployment     = deploy.Deployment
+	SharedSettings = deploy.Settings
+)
+
+// RecordDeployment is part of a start's transaction. It makes a process's workflows and schedules the current ones.
+func RecordDeployment(db *DB, tx *Tx, h *Holder, s SharedSettings) (*Deployment, error) {
+	return deploy.Record(db.outboxDB, tx.outboxTx, h.ID, s)
+}

@@ -1,0 +1,101 @@
+package deploy
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
+)
+
+func (s Settings) role() string {
+	if s.IsServer {
+		return "server"
+	}
+	return "relay"
+}
+
+const (
+	sqlStoredZone = `SELECT zone, zone_rules FROM periodic ORDER BY zone DESC LIMIT 1`
+	sqlSetRole    = `UPDATE periodic SET role = $2 WHERE name = $1`
+	// Other rules are another schedule, which adds nothing for the past.
+	sqlSetZoneRules = `UPDATE periodic SET zone_rules = $1, served_at = CASE WHEN zone_rules <> '' AND zone IN ('', 'Local') THEN $2 ELSE served_at END
+	WHERE zone_rules <> $1`
+)
+
+// applyPeriodic stores the schedules of the running processes, all with one time zone.
+func (d *Deployment) applyPeriodic(tx *outbox.Tx, running []process, isStart bool) error {
+	var storedZone, rules string
+	if _, err := outbox.SQL(tx).Find(sqlStoredZone, nil, &storedZone, &rules); err != nil {
+		return err
+	}
+	zone := storedZone
+	for _, p := range running {
+		if len(p.Periodic) > 0 {
+			zone = cmp.Or(p.Zone, zone)
+		}
+	}
+	names, err := setEntries(tx, running, zone)
+	if err != nil {
+		return err
+	}
+	if err := forgetEntries(tx, running, names); err != nil {
+		return err
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	if rules == "" || (isStart && d.setsMachineZone(running, storedZone)) {
+		rules = runs.ZoneRules(time.Local)
+	}
+	return outbox.SQL(tx).Do(sqlSetZoneRules, rules, tx.Now())
+}
+
+// setsMachineZone reports whether this machine's zone replaces the stored one. A rolling deploy keeps the zone, and a relay
+// leaves it to a server.
+func (d *Deployment) setsMachineZone(running []process, storedZone string) bool {
+	hasPeer := slices.ContainsFunc(running, func(p process) bool { return p.holder != d.own.holder && p.IsServer == d.own.IsServer })
+	mayChoose := len(d.own.Periodic) > 0 && (d.own.IsServer || storedZone == "")
+	return mayChoose && !hasPeer
+}
+
+func setEntries(tx *outbox.Tx, running []process, zone string) (names []string, err error) {
+	for _, p := range slices.Backward(running) {
+		for _, entry := range p.Periodic {
+			if slices.Contains(names, entry.Name) {
+				continue
+			}
+			names = append(names, entry.Name)
+			if err := runs.In(tx).SetPeriodic([]runs.Periodic{entry}, zone); err != nil {
+				return nil, err
+			}
+			if err := outbox.SQL(tx).Do(sqlSetRole, entry.Name, p.role()); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return names, nil
+}
+
+// An entry of an earlier release has no role.
+const sqlForgetEntries = `DELETE FROM periodic WHERE coalesce(nullif(role, ''), 'server') = $2 AND name NOT IN (SELECT value FROM json_each($1, '$'))`
+
+// forgetEntries removes the entries that no running process has. One that only a server has must outlast that server's
+// downtime, so it takes a process of the same role to remove it.
+func forgetEntries(tx *outbox.Tx, running []process, kept []string) error {
+	lacksSettings, err := tx.LacksSettings()
+	if err != nil {
+		return err
+	}
+	if lacksSettings {
+		return nil
+	}
+	for _, p := range running {
+		if err := outbox.SQL(tx).Do(sqlForgetEntries, engine.TextList(kept), p.role()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

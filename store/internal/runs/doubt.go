@@ -1,0 +1,139 @@
+package runs
+
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// A lost database has provably stopped at a step whose delay had not ended. It can't have sent that step, the steps behind it,
+// or their undos. Any other ticket that is planned for a run in doubt is presumed sent.
+
+// PlannedAsUnsent selects the rows of outbox for which that was proven when they were planned.
+const PlannedAsUnsent = `coalesce((SELECT certainly_unsent = 1 FROM run_steps WHERE ticket_id = outbox.id), FALSE)`
+
+const (
+	sqlCertainlyUnsent = `SELECT s.step, s.item FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id
+	WHERE s.run_id = $1 AND s.undo = 0 AND ` + outbox.CertainlyUnsent
+	// An operator may have cut the delay short, so a service that can't deduplicate keeps its doubt.
+	sqlMarkUnsent = `UPDATE run_steps SET certainly_unsent = 1
+	WHERE ticket_id = (SELECT id FROM outbox WHERE idempotency_key = $1 AND ` + outbox.HonoursKeys + `)`
+)
+
+// presumeSent puts the new tickets of a run in doubt if a lost database may have sent them.
+func (tx *Tx) presumeSent(r PlannedRun) error {
+	if r.doubtedSeq == 0 || len(r.Plan.Add) == 0 {
+		return nil
+	}
+	unsent, err := engine.Collect(tx.sql, outbox.Fill(tx.outbox, sqlCertainlyUnsent), []any{r.ID}, func(scan func(...any) error, ref *workflow.Ref) error {
+		return scan(&ref.Step, &ref.Item)
+	})
+	if err != nil {
+		return err
+	}
+	for _, tickets := range byStep(r.Plan.Add) {
+		isUnreached, err := tx.isUnreached(r, tickets[0], unsent)
+		if err != nil {
+			return err
+		}
+		err = tx.sql.ForAll(len(tickets), func(i int) error {
+			t := tickets[i]
+			undoesUnsent := t.Undo && slices.Contains(unsent, workflow.Ref{Step: t.Step, Item: t.Item})
+			return tx.recordDoubt(r, t.Ref, isUnreached || undoesUnsent)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (tx *Tx) recordDoubt(r PlannedRun, ref workflow.Ref, isUnsent bool) error {
+	if isUnsent {
+		marked, err := tx.sql.Exec(sqlMarkUnsent, r.keyOf(ref))
+		if err != nil {
+			return err
+		}
+		if marked > 0 {
+			return nil
+		}
+	}
+	return outbox.PresumeSentSince(tx.outbox, r.keyOf(ref), r.doubtedSeq)
+}
+
+// isUnreached reports whether the lost database has stopped before a new ticket's step, or within its delay.
+func (tx *Tx) isUnreached(r PlannedRun, t workflow.NewTicket, unsent []workflow.Ref) (bool, error) {
+	definition, err := tx.WorkflowDefinition(r.Digest)
+	if err != nil {
+		return false, err
+	}
+	ancestors := ancestorsOf(definition, t.Step)
+	if slices.ContainsFunc(unsent, func(ref workflow.Ref) bool { return slices.Contains(ancestors, ref.Step) }) {
+		return true, nil
+	}
+	// With other results the lost database may have skipped the step, and so its delay.
+	maySkip := slices.ContainsFunc(definition.Steps, func(s workflow.Step) bool { return s.Name == t.Step && (s.When != "" || s.Each != "") })
+	if t.Delay == 0 || maySkip {
+		return false, nil
+	}
+	// A run that has started or was refreshed since the backup may have had another definition there.
+	var definedSeq int64
+	if _, err := tx.sql.Find(sqlDefinedSeq, []any{r.ID}, &definedSeq); err != nil {
+		return false, err
+	}
+	return outbox.DelayOutlastsGap(tx.outbox, r.doubtedSeq, t.Delay, definedSeq)
+}
+
+const sqlDefinedSeq = `SELECT max(refreshed_seq, (SELECT ended_seq FROM outbox WHERE id = $1)) FROM runs WHERE id = $1`
+
+func ancestorsOf(d workflow.Definition, step string) (ancestors []string) {
+	parents := map[string][]string{}
+	for _, s := range d.Steps {
+		parents[s.Name] = s.After
+	}
+	ancestors = slices.Clone(parents[step])
+	for i := 0; i < len(ancestors); i++ {
+		for _, parent := range parents[ancestors[i]] {
+			if !slices.Contains(ancestors, parent) {
+				ancestors = append(ancestors, parent)
+			}
+		}
+	}
+	return ancestors
+}
+
+const sqlDoubtedSeq = `SELECT doubted_seq FROM runs WHERE id = $1`
+
+// allowRepeats is for a run that an operator continues after a restore. It treats the tickets that the backup had like those
+// that are planned from now on.
+func (tx *Tx) allowRepeats(run int64) error {
+	var doubtedSeq int64
+	if _, err := tx.sql.Find(sqlDoubtedSeq, []any{run}, &doubtedSeq); err != nil {
+		return err
+	}
+	tickets, err := TicketsOfRun(tx, run)
+	if err != nil {
+		return err
+	}
+	return outbox.AllowRepeats(tx.outbox, tickets, doubtedSeq)
+}
+
+const sqlAwaitsRepeat = `SELECT 1 FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id WHERE s.run_id = $1 AND ` + outbox.AwaitsRepeat + ` LIMIT 1`
+
+// objectionToRepeat is for continuing a run that a restore has not held, since it has no undo or is past its pivot.
+func (tx *Tx) objectionToRepeat(r Run) (string, error) {
+	goesForward := r.State == workflow.Running && !r.Cancelled
+	if !goesForward || r.WaitsFor != workflow.WaitsInDoubt {
+		return "not_held", nil
+	}
+	awaits, err := tx.sql.Find(outbox.Fill(tx.outbox, sqlAwaitsRepeat), []any{r.ID}, new(int64))
+	if err != nil {
+		return "", err
+	}
+	if !awaits {
+		return "not_held", nil
+	}
+	return "", nil
+}
