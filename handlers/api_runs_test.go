@@ -74,6 +74,16 @@ func (a answered) runs() {
 		a.do("GET", path+"results=no", "", 400)
 	}
 
+	for _, body := range []string{`{"preview":true}`, `{"workflow":"checkout"}`, `{"state":"failed","preview":true}`, `{"restored":true,"waiting":true}`} {
+		a.do("POST", "/api/runs/refresh", body, 400)
+	}
+	var matching struct{ Previewed string }
+	a.do("POST", "/api/runs/refresh", `{"workflow":"checkout","preview":true}`, 200).into(&matching)
+	confirmed := fmt.Sprintf(`{"workflow":"checkout","previewed":%q}`, matching.Previewed)
+	a.do("POST", "/api/runs/cancel", confirmed, 409)
+	a.do("POST", "/api/runs/refresh", `{"workflow":"checkout","previewed":"1"}`, 409)
+	a.do("POST", "/api/runs/refresh", confirmed, 200).wants(200, "this gives 2 runs")
+
 	a.do("POST", "/api/runs/cancel", "", 400)
 	previewed := func(says string) (body string) {
 		var report struct{ Previewed string }

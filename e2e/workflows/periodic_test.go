@@ -116,3 +116,29 @@ func TestPeriodicTicketStartsARun(t *testing.T) {
 	sc.Advance(2 * time.Hour)
 	sc.did("reserve charge ship reserve charge ship")
 }
+
+func TestEntryThatIsPutBackAddsNothingForThePast(t *testing.T) {
+	t.Parallel()
+	box := comandatest.Open(t, reporting("UTC", "0 3 * * *", newYearsNoon))
+	for _, cron := range []string{"", "0 3 * * *"} {
+		box.Stop()
+		box.Advance(2 * day)
+		box.Start(reporting("UTC", cron, time.Time{}))
+		box.Drain()
+	}
+	requireSlots(t, box, "")
+}
+
+func TestOverlappingSlotsAreSkipped(t *testing.T) {
+	t.Parallel()
+	const entry = "[[periodic]]\nname = 'often'\ncron = '@every 25m'\nticket = 'checkout'\noverlap = 'skip'\n"
+	sc := newScene(t, setup{steps: delayedCharge(), settings: entry})
+	sc.Advance(100 * time.Minute) // the first and the fourth slot
+	sc.did("reserve charge ship reserve")
+
+	sc.command("targets", "pause", "checkout")
+	sc.Advance(4 * time.Hour)
+	if len(sc.Tickets("checkout")) != 3 {
+		t.Errorf("want one ticket that waits behind two runs, got %v", sc.Tickets("checkout"))
+	}
+}

@@ -21,7 +21,7 @@ func TestRunKeepsItsDefinition(t *testing.T) {
 	changed := checkout()
 	changed[2].Effect = "recall"
 	sc.deploy(setup{steps: changed})
-	requireConflict(t, sc.try(refresh), "not_waiting")
+	requireConflict(t, sc.try(refresh), "other_graph")
 
 	sc.Advance(time.Hour)
 	sc.ends("completed", "reserve charge ship")
@@ -194,4 +194,40 @@ func TestPayloadThatItsEffectRefusesCanBeFixed(t *testing.T) {
 	sc.deploy(with("{sku: .item}", "{sku: .item}"))
 	sc.act(refresh)
 	sc.ends("rolled_back", "reserve free")
+}
+
+func TestRefreshByFilterChangesOnlyUnstartedSteps(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{steps: delayedCharge()})
+	sc.begin()
+	changed := delayedCharge()
+	changed[1].UndoPayload = `{version: 2}`
+	changed[2].Payload = `{version: 2}`
+	sc.deploy(setup{steps: changed})
+	sc.byFilter("runs", "refresh", "--workflow", "checkout")
+	sc.command("runs", "refresh", "--workflow", "checkout", "--yes") // a repeat is no failure
+	requireConflict(t, sc.try(refresh), "not_waiting")
+	sc.will("ship", refuses)
+	sc.Advance(time.Hour)
+	sc.sent("ship", `{"version":2}`)
+	sc.sent("void", `{"total":12}`)
+}
+
+func TestCancelByFilterTakesOnlyPreviewedRuns(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{steps: delayedCharge()})
+	sc.Add(runTicket("ends", `{}`))
+	sc.Advance(30 * time.Minute)
+	sc.begin()
+	_, err := sc.Command("runs", "cancel", "--workflow", "checkout")
+	token := previewToken.FindStringSubmatch(err.Error())[1]
+	sc.Add(runTicket("later", `{}`))
+	sc.Advance(40 * time.Minute)
+
+	sc.refused("must not be empty", "runs", "cancel", "--workflow", "checkout", "--aggregate", "", "--yes")
+	sc.refused("preview it again", "runs", "cancel", "--state", "running", "--previewed", token)
+	sc.do("runs", "cancel", "--workflow", "checkout", "--previewed", token)
+	for key, state := range map[string]string{"ends": "completed", "run": "cancelled", "later": "running"} {
+		sc.Require(key, state)
+	}
 }

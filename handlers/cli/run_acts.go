@@ -6,6 +6,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/runview"
+	"comanda/schema/workflow"
 	"comanda/store"
 )
 
@@ -14,7 +15,23 @@ type chosenRuns struct {
 	IDs      []int64 `arg:"" optional:"" name:"id" help:"The runs' numbers."`
 	Restored bool    `env:"-" help:"Take all runs that wait after a restore or a failover, in place of numbers."`
 
-	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview of --restored has printed. With it, the act is done unless the waiting runs have changed."`
+	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. With it, the act takes only the runs of that preview."`
+}
+
+// runFilterFlags choose unfinished runs in place of their numbers.
+type runFilterFlags struct {
+	Workflow  runview.FilterValue `env:"-" placeholder:"NAME" help:"Take the unfinished runs of this workflow."`
+	State     runview.FilterValue `env:"-" placeholder:"STATE" help:"Take the runs in this state: running or rolling_back."`
+	Aggregate runview.FilterValue `env:"-" placeholder:"ID" help:"Take the unfinished runs with this aggregate_id."`
+	Waiting   bool                `env:"-" help:"Take the runs that wait for a person."`
+}
+
+func (f runFilterFlags) filter() runview.Filter {
+	return runview.Filter{Workflow: string(f.Workflow), State: workflow.State(f.State), AggregateID: string(f.Aggregate), Waiting: f.Waiting}
+}
+
+func (c chosenRuns) act(what store.RunAct, filter runview.Filter) runview.Act {
+	return runview.Act{RunAct: what, IDs: c.IDs, Restored: c.Restored, Filter: filter, Previewed: c.Previewed}
 }
 
 // runActFlags are shared by the acts on several runs.
@@ -26,6 +43,7 @@ type runActFlags struct {
 
 type runCancelCmd struct {
 	chosenRuns
+	runFilterFlags
 	Key     string `env:"-" placeholder:"KEY" help:"A run's idempotency key, in place of its number."`
 	NotSent string `env:"-" placeholder:"STEP" help:"Say that a lost database has not sent this step, for which the run's rollback waits."`
 	runActFlags
@@ -42,7 +60,8 @@ type runEndCmd struct {
 }
 
 type runRefreshCmd struct {
-	IDs []int64 `arg:"" name:"id" help:"The runs' numbers."`
+	chosenRuns
+	runFilterFlags
 	runActFlags
 }
 
@@ -66,7 +85,7 @@ func (c *runCancelCmd) Run(s *session) error {
 	if c.NotSent != "" && len(c.IDs) != 1 {
 		return Usage(errors.New("--not-sent is for one run: give its number"))
 	}
-	return s.actOnRuns(c.chosenRuns, c.runActFlags, store.RunAct{Do: store.RunCancel, NotSent: c.NotSent})
+	return s.actOnRuns(c.act(store.RunAct{Do: store.RunCancel, NotSent: c.NotSent}, c.filter()), c.runActFlags)
 }
 
 // runWithKey returns the id of a run, which may not have started yet.
@@ -88,34 +107,34 @@ func (s *session) runWithKey(file, key string) (int64, error) {
 }
 
 func (c *runContinueCmd) Run(s *session) error {
-	return s.actOnRuns(c.chosenRuns, c.runActFlags, store.RunAct{Do: store.RunContinue})
+	return s.actOnRuns(c.act(store.RunAct{Do: store.RunContinue}, runview.Filter{}), c.runActFlags)
 }
 
 func (c *runEndCmd) Run(s *session) error {
-	return s.actOnRuns(chosenRuns{IDs: c.IDs}, c.runActFlags, store.RunAct{Do: store.RunEnd})
+	return s.actOnRuns(runview.Act{RunAct: store.RunAct{Do: store.RunEnd}, IDs: c.IDs}, c.runActFlags)
 }
 
 func (c *runRefreshCmd) Run(s *session) error {
-	return s.actOnRuns(chosenRuns{IDs: c.IDs}, c.runActFlags, store.RunAct{Do: store.RunRefresh})
+	return s.actOnRuns(c.act(store.RunAct{Do: store.RunRefresh}, c.filter()), c.runActFlags)
 }
 
 func (c *runSupplyCmd) Run(s *session) error {
 	what := store.RunAct{Do: store.RunSupply, Step: c.Step, Item: c.Item, Result: c.Result}
-	return s.actOnRuns(chosenRuns{IDs: []int64{c.ID}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag}, what)
+	return s.actOnRuns(runview.Act{RunAct: what, IDs: []int64{c.ID}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
 }
 
 // actOnRuns previews or carries out an act, and prints the result for each run.
-func (s *session) actOnRuns(c chosenRuns, f runActFlags, what store.RunAct) error {
-	if c.Restored == (len(c.IDs) > 0) {
-		return Usage(errors.New("name runs by their numbers or by --restored, and not by both"))
+func (s *session) actOnRuns(a runview.Act, f runActFlags) error {
+	isBulk := a.Restored || a.Filter.IsSet()
+	if isBulk == (len(a.IDs) > 0) || (a.Restored && a.Filter.IsSet()) {
+		return Usage(errors.New("name runs by their numbers or by --restored, and not by both. cancel and refresh also take a filter, such as --workflow"))
 	}
-	if c.Previewed != "" && !c.Restored {
-		return Usage(errors.New("--previewed belongs to --restored"))
+	if a.Previewed != "" && !isBulk {
+		return Usage(errors.New("--previewed belongs to --restored, or to a filter"))
 	}
-	what.Who = who()
-	a := runview.Act{RunAct: what, IDs: c.IDs, Restored: c.Restored, Previewed: c.Previewed}
+	a.Who = who()
 	do := a.Carry
-	preview := !f.Yes && c.Previewed == "" && (c.Restored || len(c.IDs) > 1)
+	preview := !f.Yes && a.Previewed == "" && (isBulk || len(a.IDs) > 1)
 	if preview {
 		do = a.Preview
 	}
@@ -128,14 +147,14 @@ func (s *session) actOnRuns(c chosenRuns, f runActFlags, what store.RunAct) erro
 		return usageOf(err)
 	}
 	rows := acts.MostAtOnce
-	if c.Restored {
+	if isBulk {
 		rows = matchingRows
 	}
 	if err := s.told(f.JSON, r, r.Text, func(row func(...string)) { runReportRows(r, rows, row) }); err != nil {
 		return err
 	}
-	if preview && len(r.Runs) > 0 && c.Restored {
-		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this for these runs, or add --yes for all that wait by then")
+	if preview && len(r.Runs) > 0 && isBulk {
+		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this for these runs, or add --yes for all that match by then")
 	}
 	if preview && len(r.Runs) > 0 {
 		return errPreview

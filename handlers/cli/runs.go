@@ -23,7 +23,7 @@ type runsCmd struct {
 	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone unless a pivot is done."`
 	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
 	End      runEndCmd      `cmd:"" help:"End runs as failed whose rollback has stopped at a step that can't be undone. Nothing more is compensated."`
-	Refresh  runRefreshCmd  `cmd:"" help:"Give waiting runs today's expressions. Their steps and the order of those must be unchanged."`
+	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's expressions and delays, for the steps that they have not started. Their steps and the order of those must be unchanged."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened."`
 }
 

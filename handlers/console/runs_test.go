@@ -511,3 +511,17 @@ func TestWorkflowAmongTheTargets(t *testing.T) {
 	f.says("/", "The workflow “checkout”", "Not started")
 	f.says("/tickets/1", "Its workflow is paused")
 }
+
+func TestRunsThatMatchAreCancelledTogether(t *testing.T) {
+	t.Parallel()
+	f := newFlows(t, checkout())
+	f.start("checkout", `{}`, "cart-1", "cart-2")
+	f.says("/runs").lacks("Cancel these runs")
+	f.submit("/runs/matching", url.Values{"do": {"cancel"}, "previewed": {"1"}}).wants(400)
+	list := f.says("/runs?workflow=checkout")
+	list.wants(200, "Refresh these runs")
+	question := list.open("Cancel these runs…").wants(200, "Cancel 2 runs?")
+	late := f.start("checkout", `{}`, "cart-late")
+	question.press("/runs/matching?workflow=checkout").wants(200, "2 runs")
+	f.says(late, "Cancel the run")
+}

@@ -45,8 +45,9 @@ func (s *Service) Routes() []access.Route {
 		view("/api/centre/orders", s.listBoxOrders),
 
 		act(http.MethodPost, "/api/tickets", s.postTicket),
-		act(http.MethodPost, "/api/runs/cancel", s.actOnRestoredRuns(store.RunCancel)),
-		act(http.MethodPost, "/api/runs/continue", s.actOnRestoredRuns(store.RunContinue)),
+		act(http.MethodPost, "/api/runs/cancel", s.actOnManyRuns(store.RunCancel)),
+		act(http.MethodPost, "/api/runs/continue", s.actOnManyRuns(store.RunContinue)),
+		act(http.MethodPost, "/api/runs/refresh", s.actOnManyRuns(store.RunRefresh)),
 		act(http.MethodPost, "/api/runs/:id/cancel", s.cancelRun),
 		act(http.MethodPost, "/api/runs/:id/continue", s.actOnRun(store.RunContinue)),
 		act(http.MethodPost, "/api/runs/:id/end", s.actOnRun(store.RunEnd)),

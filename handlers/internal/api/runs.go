@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -237,18 +238,31 @@ func (s *Service) carryOnRun(c echo.Context, what store.RunAct) error {
 	return s.writeRun(c, id, true)
 }
 
-// actOnRestoredRuns is POST /api/runs/cancel|continue. The body must name the runs, so that a path which lacks its id
+// actOnManyRuns is POST /api/runs/cancel|continue|refresh. The body must name the runs, so that a path which lacks its id
 // does not act on all.
-func (s *Service) actOnRestoredRuns(do string) echo.HandlerFunc {
+func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		a := runview.Act{RunAct: store.RunAct{Do: do, Who: who(c)}}
 		into := map[string]any{"restored": &a.Restored, "preview": new(bool), "previewed": &a.Previewed}
-		preview, err := s.readFields(c, []string{"restored", "preview", "previewed"}, into)
+		if do != store.RunContinue {
+			into["workflow"] = (*runview.FilterValue)(&a.Filter.Workflow)
+			into["state"] = (*runview.FilterValue)(&a.Filter.State)
+			into["aggregate_id"] = (*runview.FilterValue)(&a.Filter.AggregateID)
+			into["waiting"] = &a.Filter.Waiting
+		}
+		preview, err := s.readFields(c, slices.Sorted(maps.Keys(into)), into)
 		if err != nil {
 			return err
 		}
-		if !a.Restored {
-			return problem.BadRequest(`give {"restored": true} for all runs that wait after a restore; one run is POST /api/runs/{id}/` + do)
+		if a.Restored == a.Filter.IsSet() {
+			return problem.BadRequest(`give {"restored": true} for all runs that wait after a restore, or else for cancel and refresh a filter such as ` +
+				`{"workflow": "checkout"}; one run is POST /api/runs/{id}/` + do)
+		}
+		if !isText(a.Filter.Workflow) || !isText(a.Filter.AggregateID) {
+			return problem.BadRequest("workflow and aggregate_id must be text in UTF-8")
+		}
+		if a.Filter.IsSet() && !preview && a.Previewed == "" {
+			return problem.BadRequest(`an act on all runs that match needs the mark of its preview, as "previewed": preview it first`)
 		}
 		carry := a.Carry
 		if preview {
@@ -258,6 +272,6 @@ func (s *Service) actOnRestoredRuns(do string) echo.HandlerFunc {
 		if errors.Is(err, runview.ErrNotAsPreviewed) {
 			return refusalProblem("changed", err.Error())
 		}
-		return ok(c, r, err)
+		return ok(c, r, actProblem(err))
 	}
 }

@@ -20,18 +20,19 @@ const (
 	betweenTurns = 20 * time.Millisecond // lets another process's writer have the file
 )
 
-// Act is one act on the runs with some ids, or on all that wait after a restore.
+// Act is one act on the runs with some ids, on all that wait after a restore, or on all that match a filter.
 type Act struct {
 	store.RunAct
 	IDs      []int64
-	Restored bool // in place of IDs
+	Restored bool   // in place of IDs
+	Filter   Filter // in place of both
 
-	// Previewed is the mark of a preview with Restored, or "" for whichever runs wait now.
+	// Previewed is the mark of a preview with Restored or Filter, or "" for whichever runs match now.
 	Previewed string
 }
 
 // ErrNotAsPreviewed refuses an act that would reach other runs than a person has seen.
-var ErrNotAsPreviewed = errors.New("nothing was done, since the runs that wait after the restore or failover are no longer those of the preview: preview it again")
+var ErrNotAsPreviewed = errors.New("nothing was done, since the runs are no longer those of the preview: preview it again")
 
 // Report is the result of an act, or its preview.
 type Report struct {
@@ -40,7 +41,7 @@ type Report struct {
 	Runs    []One  `json:"runs"`    // those that the act is for
 	Refused []One  `json:"refused"` // those whose state does not allow it
 
-	Previewed string `json:"previewed,omitempty"` // of a preview with Restored: the mark that binds the act to these runs
+	Previewed string `json:"previewed,omitempty"` // of a preview with Restored or Filter: the mark that binds the act to these runs
 
 	// Compensation is what a cancellation does to the steps. A preview has it, and so has an act on one run, which needs no preview.
 	Compensation compensation.Summary `json:"compensation,omitzero"`
@@ -55,10 +56,12 @@ type One struct {
 	Why      string `json:"reason,omitempty"` // of a refusal
 
 	waitedFor workflow.WaitCause // before the act
+	startedAt int64
+	isCurrent bool // a refresh would change nothing
 }
 
 func oneOf(r store.Run) One {
-	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor}
+	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt}
 }
 
 // errOnlyTried rolls back the transaction of a preview.
@@ -85,6 +88,9 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	r := a.report(all, compensated, true)
 	if a.Restored {
 		r.Previewed = markOf(allowedIDs(all))
+	}
+	if a.Filter.IsSet() {
+		r.Previewed = a.coverageOf(all).String()
 	}
 	return r, nil
 }
@@ -138,12 +144,9 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
 		return Report{}, err
 	}
 	if a.Previewed != "" && len(chosen) > 0 {
-		chosen, err = a.try(ctx, db, chosen)
+		chosen, err = a.asPreviewed(ctx, db, chosen)
 		if err != nil {
 			return Report{}, err
-		}
-		if a.Previewed != markOf(allowedIDs(chosen)) {
-			return Report{}, ErrNotAsPreviewed
 		}
 	}
 	var compensated compensation.Summary
@@ -175,6 +178,21 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
 	return a.report(all, compensated, false), nil
 }
 
+// asPreviewed returns those of the chosen runs that the preview has shown, or ErrNotAsPreviewed.
+func (a Act) asPreviewed(ctx context.Context, db *store.DB, chosen []One) ([]One, error) {
+	if a.Filter.IsSet() {
+		return a.covered(ctx, db, chosen)
+	}
+	tried, err := a.try(ctx, db, chosen)
+	if err != nil {
+		return nil, err
+	}
+	if a.Previewed != markOf(allowedIDs(tried)) {
+		return nil, ErrNotAsPreviewed
+	}
+	return tried, nil
+}
+
 // markOf is the number of some runs and a hash of their ids. The newest id would not do, since an older ticket can start its
 // run later. Nor would the number alone, since one run may leave while another joins.
 func markOf(runs []int64) string {
@@ -188,7 +206,10 @@ func markOf(runs []int64) string {
 // choose returns the runs of the act, oldest first. Of those that are named, it knows only the ids.
 func (a Act) choose(ctx context.Context, db *store.DB) (chosen []One, err error) {
 	if a.Restored {
-		return restoredRuns(ctx, db)
+		return a.restoredRuns(ctx, db)
+	}
+	if a.Filter.IsSet() {
+		return a.matching(ctx, db)
 	}
 	if len(a.IDs) > acts.MostAtOnce {
 		return nil, acts.Problem(fmt.Sprintf("name at most %d runs at once", acts.MostAtOnce))
@@ -199,8 +220,28 @@ func (a Act) choose(ctx context.Context, db *store.DB) (chosen []One, err error)
 	return chosen, nil
 }
 
-func restoredRuns(ctx context.Context, db *store.DB) (all []One, err error) {
-	f := store.RunFilter{WaitsFor: workflow.WaitsRestored, Limit: runsInTurn}
+// restoredRuns lists the runs that a restore holds. Continuing also takes those that it has only left with a step in review.
+func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
+	held, err := listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsRestored})
+	if err != nil {
+		return nil, err
+	}
+	if a.Do != store.RunContinue {
+		return held, nil
+	}
+	inDoubt, err := listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsInDoubt})
+	if err != nil {
+		return nil, err
+	}
+	tried, err := Act{RunAct: a.RunAct}.try(ctx, db, inDoubt)
+	if err != nil {
+		return nil, err
+	}
+	return append(held, slices.DeleteFunc(tried, func(one One) bool { return one.Why != "" })...), nil
+}
+
+func listAll(ctx context.Context, db *store.DB, f store.RunFilter) (all []One, err error) {
+	f.Limit = runsInTurn
 	for {
 		var some []store.Run
 		err := db.View(ctx, func(tx *store.Tx) (err error) {
@@ -245,8 +286,13 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 		return One{}, err
 	}
 	one := oneOf(before)
-	if a.Restored && before.WaitsFor != workflow.WaitsRestored { // another person has decided since it was listed
+	isRepeat := a.Do == store.RunContinue && before.WaitsFor == workflow.WaitsInDoubt
+	if a.Restored && before.WaitsFor != workflow.WaitsRestored && !isRepeat { // another person has decided since it was listed
 		one.Why = fmt.Sprintf("run %d no longer waits after the restore or failover", id)
+		return one, nil
+	}
+	if !a.Filter.stillMatches(before) {
+		one.Why = fmt.Sprintf("run %d no longer matches the filter", id)
 		return one, nil
 	}
 	after, err := tx.ActOnRun(id, a.RunAct)
@@ -254,6 +300,7 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	switch {
 	case errors.As(err, &conflict):
 		one.Why = conflict.Error()
+		one.isCurrent = conflict.Code == "unchanged" || conflict.Code == "not_waiting"
 		return one, nil
 	case errors.Is(err, store.ErrRefused):
 		return One{}, acts.Problem(err.Error())
@@ -280,9 +327,11 @@ func (a Act) refuseAbsent(tx *store.Tx, id int64) (One, error) {
 func (a Act) report(all []One, compensated compensation.Summary, isPreview bool) Report {
 	r := Report{Preview: isPreview, Runs: []One{}, Refused: []One{}, Compensation: compensated}
 	for _, one := range all {
-		if one.Why == "" {
+		switch {
+		case one.Why == "":
 			r.Runs = append(r.Runs, one)
-		} else {
+		case one.isCurrent && a.Filter.IsSet(): // nobody has named it, and so a repeated act succeeds
+		default:
 			r.Refused = append(r.Refused, one)
 		}
 	}
@@ -301,6 +350,8 @@ func (a Act) says(r Report) string {
 	switch {
 	case n == 0 && a.Restored && len(r.Refused) == 0:
 		return "this does nothing: no run waits after a restore or a failover"
+	case n == 0 && a.Filter.IsSet() && len(r.Refused) == 0:
+		return "this does nothing: no unfinished run matches and needs it"
 	case n == 0:
 		return "this does nothing"
 	case a.NotSent != "":
@@ -332,6 +383,7 @@ func continuesText(runs []One) string {
 		}
 	}
 	add(workflow.WaitsRestored, "this continues %s; unfinished steps count as perhaps sent")
+	add(workflow.WaitsInDoubt, "this repeats the steps in doubt of %s under their keys, if their services still remember those")
 	add(workflow.WaitsIrreversible, "this continues the rollback of %s, although a step without an undo stays done")
 	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or compensated are not sent again")
 	add(workflow.WaitsMemory, "this plans %s again, with the memory that the process has now")

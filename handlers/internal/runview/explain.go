@@ -96,6 +96,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsInDoubt:
 		cause = fmt.Sprintf("it is not known whether %s has happened", step)
 		advice = fmt.Sprintf("ask its service, then `comanda tickets resolve %d --happened --reason TEXT`, or the same with --not-happened", ticket)
+		if slices.Contains(r.story.Offers, store.RunContinue) {
+			advice = fmt.Sprintf("`comanda runs continue %d` repeats it if its service still remembers the key; or else %s", r.ID, advice)
+		}
 	case workflow.WaitsParked:
 		cause = step + " has not happened, and is no longer tried"
 		detail := r.ticket(ref).Detail

@@ -32,23 +32,35 @@ type runsSheet struct {
 	Pruned bool
 }
 
-// runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY.
-func (c *Pages) runs(v *page.Visit) error {
+func readFilters(v *page.Visit) (runsSheet, error) {
 	s := runsSheet{
 		Workflow: v.QueryParam("workflow"),
 		State:    v.QueryParam("state"),
 		Waiting:  v.QueryParam("waiting"),
 		Search:   v.QueryParam("q"),
 	}
-	var err error
-	s.Before, err = page.Before(v)
-	if err != nil {
-		return err
-	}
 	knowsState := s.State == "" || slices.Contains(runview.States, workflow.State(s.State))
 	knowsCause := s.Waiting == "" || s.Waiting == anyCause || slices.Contains(CausesOfTheRun, workflow.WaitCause(s.Waiting))
 	if !knowsState || !knowsCause || !page.IsPlainText(v.QueryParams()) {
-		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
+		return s, page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
+	}
+	return s, nil
+}
+
+// filters has the pairs for ListPath.
+func (s *runsSheet) filters() []any {
+	return []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search}
+}
+
+// runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY.
+func (c *Pages) runs(v *page.Visit) error {
+	s, err := readFilters(v)
+	if err != nil {
+		return err
+	}
+	s.Before, err = page.Before(v)
+	if err != nil {
+		return err
 	}
 	err = v.View(func(tx *store.Tx) error {
 		return tx.Together(

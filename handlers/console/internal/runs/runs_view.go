@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,6 +17,7 @@ type runsView struct {
 	OffersRestoredActs bool
 	Tabs               []runsTab
 	Filter             filterView
+	BulkActs           []link // on the runs that match it
 
 	// If the search is a key without a run, one of these may say why.
 	OnlyTicket *onlyTicketView
@@ -76,7 +78,13 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 		view.EmptyText = l.Say("runs.empty")
 		view.OffersManual = true
 	}
-	filters := []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search}
+	isActedOn := func(r store.Run) bool { return !r.State.Ended() && r.AggregateID == cmp.Or(s.Search, r.AggregateID) } // a key is no filter
+	if v.MayOperate() && s.actFilter().IsSet() && slices.ContainsFunc(s.Runs, isActedOn) {
+		for _, do := range []string{store.RunRefresh, store.RunCancel} {
+			view.BulkActs = append(view.BulkActs, link{Label: l.Say("runs_matching.offer." + do), Href: s.matchingPath() + "&do=" + do})
+		}
+	}
+	filters := s.filters()
 	if s.Before != 0 {
 		view.NewestHref = ListPath(filters...)
 	}

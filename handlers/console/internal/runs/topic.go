@@ -37,7 +37,9 @@ func (c *Pages) Routes() []access.Route {
 		c.Post("/runs/:id/act", c.actOnRun),
 		c.Form("/runs/:id/supply", c.askForResult),
 		c.Post("/runs/:id/supply", c.supplyResult),
-		c.Form("/runs/restored", c.confirmRestoredRuns),
-		c.Post("/runs/restored", c.actOnRestoredRuns),
+		c.Form(restoredPath, c.confirmBulkAct),
+		c.Post(restoredPath, c.carryBulkAct),
+		c.Form("/runs/matching", c.confirmBulkAct),
+		c.Post("/runs/matching", c.carryBulkAct),
 	}
 }

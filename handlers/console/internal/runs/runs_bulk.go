@@ -1,0 +1,153 @@
+package runs
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/runview"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// bulkActView asks before an act on all runs that wait after a restore, or that match a filter.
+type bulkActView struct {
+	Workflows    []workflowCount
+	Means        string // what the act does to them
+	Compensation string
+	LeftAlone    string // about the runs that refuse it
+	Action       string // the form's address
+	Do           string
+	Previewed    string // binds the act to the runs that were counted
+	Button       string
+}
+
+// workflowCount counts one workflow's runs among them.
+type workflowCount struct {
+	Name, Href string
+	N          int64
+}
+
+// bulkAct is an act with the list of its runs.
+type bulkAct struct {
+	runview.Act
+	list   runsSheet
+	action string
+	words  string // the prefix of the texts that depend on how the runs are chosen
+}
+
+// readBulkAct reads the runs of an act from the address, which has the filters of the list.
+func readBulkAct(v *page.Visit, do string) (bulkAct, error) {
+	act := runview.Act{RunAct: store.RunAct{Do: do, Who: v.Who()}}
+	badForm := page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	if v.Path() == restoredPath {
+		if do != store.RunContinue && do != store.RunCancel {
+			return bulkAct{}, badForm
+		}
+		act.Restored = true
+		return bulkAct{Act: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: "runs_restored"}, nil
+	}
+	list, err := readFilters(v)
+	if err != nil {
+		return bulkAct{}, err
+	}
+	act.Filter = list.actFilter()
+	if !act.Filter.IsSet() || (do != store.RunRefresh && do != store.RunCancel) {
+		return bulkAct{}, badForm
+	}
+	return bulkAct{Act: act, list: list, action: list.matchingPath(), words: "runs_matching"}, nil
+}
+
+const restoredPath = "/runs/restored"
+
+func (s *runsSheet) matchingPath() string {
+	return fmt.Sprint("/runs/matching?", page.QueryWith(s.filters()...))
+}
+
+// actFilter is the zero value for a list without a filter, and for one of runs that have ended.
+func (s *runsSheet) actFilter() runview.Filter {
+	state := workflow.State(s.State)
+	if state != "" && state.Ended() {
+		return runview.Filter{}
+	}
+	f := runview.Filter{Workflow: s.Workflow, State: state, AggregateID: s.Search, Waiting: s.Waiting != ""}
+	if s.Waiting != anyCause {
+		f.WaitsFor = workflow.WaitCause(s.Waiting)
+	}
+	return f
+}
+
+func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkActView {
+	view := bulkActView{
+		Means:        l.Say(act.words + ".means." + act.Do),
+		Compensation: l.Compensation(preview.Compensation),
+		Action:       act.action,
+		Do:           act.Do,
+		Previewed:    preview.Previewed,
+		Button:       l.Say("runs_restored.button." + act.Do),
+	}
+	if len(preview.Refused) > 0 {
+		view.LeftAlone = l.Say(act.words+".left_alone", "N", len(preview.Refused))
+	}
+	byWorkflow := map[string]int64{}
+	for _, r := range preview.Runs {
+		byWorkflow[r.Workflow]++
+	}
+	for _, name := range slices.Sorted(maps.Keys(byWorkflow)) {
+		act.list.Workflow = name
+		view.Workflows = append(view.Workflows, workflowCount{Name: name, Href: ListPath(act.list.filters()...), N: byWorkflow[name]})
+	}
+	return view
+}
+
+// confirmBulkAct is GET /runs/restored?do=continue, and GET /runs/matching?workflow=checkout&do=refresh.
+func (c *Pages) confirmBulkAct(v *page.Visit) error {
+	act, err := readBulkAct(v, v.QueryParam("do"))
+	if err != nil {
+		return err
+	}
+	preview, err := act.Preview(v.Request().Context(), c.DB)
+	if err != nil {
+		return err
+	}
+	if len(preview.Runs) == 0 && len(preview.Refused) == 0 {
+		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("runs_matching.none")})
+	}
+	title := v.Lang.Say(act.words+".ask."+act.Do, "N", len(preview.Runs))
+	return v.Show(http.StatusOK, "runs_restored", page.Sheet{Title: title, Body: newBulkActView(v.Lang, act, preview)})
+}
+
+// carryBulkAct is the POST of those pages. If it is cut off, the runs that it has not reached are unchanged.
+func (c *Pages) carryBulkAct(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	act, err := readBulkAct(v, f.Get("do"))
+	if err != nil {
+		return err
+	}
+	act.Previewed = f.Get("previewed")
+	if act.Previewed == "" {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	report, err := act.Carry(v.Request().Context(), c.DB)
+	if errors.Is(err, runview.ErrNotAsPreviewed) {
+		why := v.Lang.Say("runs_restored.changed")
+		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true, Notes: []string{why}})
+	}
+	if err != nil {
+		return err
+	}
+	flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: len(report.Runs) == 0}
+	if len(report.Runs) > 0 {
+		flash.Text = v.Lang.Say("runs_restored.did."+act.Do, "N", len(report.Runs))
+	}
+	if len(report.Refused) > 0 {
+		flash.Notes = []string{v.Lang.Say(act.words+".left_alone", "N", len(report.Refused))}
+	}
+	return v.Tell("/runs", flash)
+}
