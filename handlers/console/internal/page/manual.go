@@ -69,7 +69,7 @@ var HelpSections = map[string]string{
 	"reports_debts":    "reports#who-owes",
 
 	"runs":          "workflows#read-a-run",
-	"runs_restored": "workflows#after-a-restore",
+	"runs_restored": "failover#runs",
 	"run":           "workflows#when-a-run-waits-for-a-person",
 	"run_step":      "workflows#read-a-run",
 	"run_cancel":    "workflows#failure-and-compensation",
