@@ -20,7 +20,7 @@ import (
 )
 
 // deadlyMap asks for 8 GB in one instruction that no guard of jq sees, if the body says so.
-var deadlyMap = cmp.Or(os.Getenv("LIFE_MAP"), `(if .deadly then .a[500000000] = 1 end) | `+shoptest.Config().Map)
+var deadlyMap = cmp.Or(os.Getenv("LIFE_MAP"), `(if .deadly then fromstream([[500000000], 1]) end) | `+shoptest.Config().Map)
 
 func deadlyShop(t *testing.T, items ...string) *Source {
 	s := shopSource(t, func(c *source.Config) {
