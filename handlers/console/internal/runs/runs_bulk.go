@@ -36,8 +36,16 @@ type bulkAct struct {
 	runview.Act
 	list   runsSheet
 	action string
-	words  string // the prefix of the texts that depend on how the runs are chosen
+	words  bulkWords
 }
+
+// bulkWords has the ids of the texts that depend on how the runs are chosen. The act completes the first two.
+type bulkWords struct{ ask, means, leftAlone string }
+
+var (
+	restoredWords = bulkWords{"runs_restored.ask.", "runs_restored.means.", "runs_restored.left_alone"}
+	matchingWords = bulkWords{"runs_matching.ask.", "runs_matching.means.", "runs_matching.left_alone"}
+)
 
 // readBulkAct reads the runs of an act from the address, which has the filters of the list.
 func readBulkAct(v *page.Visit, do string) (bulkAct, error) {
@@ -48,7 +56,7 @@ func readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 			return bulkAct{}, badForm
 		}
 		act.Restored = true
-		return bulkAct{Act: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: "runs_restored"}, nil
+		return bulkAct{Act: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: restoredWords}, nil
 	}
 	list, err := readFilters(v)
 	if err != nil {
@@ -58,7 +66,7 @@ func readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 	if !act.Filter.IsSet() || (do != store.RunRefresh && do != store.RunCancel) {
 		return bulkAct{}, badForm
 	}
-	return bulkAct{Act: act, list: list, action: list.matchingPath(), words: "runs_matching"}, nil
+	return bulkAct{Act: act, list: list, action: list.matchingPath(), words: matchingWords}, nil
 }
 
 const restoredPath = "/runs/restored"
@@ -82,7 +90,7 @@ func (s *runsSheet) actFilter() runview.Filter {
 
 func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkActView {
 	view := bulkActView{
-		Means:        l.Say(act.words + ".means." + act.Do),
+		Means:        l.Say(act.words.means + act.Do),
 		Compensation: l.Compensation(preview.Compensation),
 		Action:       act.action,
 		Do:           act.Do,
@@ -90,7 +98,7 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 		Button:       l.Say("runs_restored.button." + act.Do),
 	}
 	if len(preview.Refused) > 0 {
-		view.LeftAlone = l.Say(act.words+".left_alone", "N", len(preview.Refused))
+		view.LeftAlone = l.Say(act.words.leftAlone, "N", len(preview.Refused))
 	}
 	byWorkflow := map[string]int64{}
 	for _, r := range preview.Runs {
@@ -116,7 +124,7 @@ func (c *Pages) confirmBulkAct(v *page.Visit) error {
 	if len(preview.Runs) == 0 && len(preview.Refused) == 0 {
 		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("runs_matching.none")})
 	}
-	title := v.Lang.Say(act.words+".ask."+act.Do, "N", len(preview.Runs))
+	title := v.Lang.Say(act.words.ask+act.Do, "N", len(preview.Runs))
 	return v.Show(http.StatusOK, "runs_restored", page.Sheet{Title: title, Body: newBulkActView(v.Lang, act, preview)})
 }
 
@@ -147,7 +155,7 @@ func (c *Pages) carryBulkAct(v *page.Visit) error {
 		flash.Text = v.Lang.Say("runs_restored.did."+act.Do, "N", len(report.Runs))
 	}
 	if len(report.Refused) > 0 {
-		flash.Notes = []string{v.Lang.Say(act.words+".left_alone", "N", len(report.Refused))}
+		flash.Notes = []string{v.Lang.Say(act.words.leftAlone, "N", len(report.Refused))}
 	}
 	return v.Tell("/runs", flash)
 }
