@@ -24,6 +24,15 @@ func TestSetIsNotRecordedAfterAFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = db.Close() })
+	// Another process will not confirm its commits on the new primary, so they may be lost.
+	other, err := store.Open(t.Context(), primary.URL(), store.Options{Readers: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = other.Close() })
+	if _, err := other.NewHolder(t.Context(), 1); err != nil {
+		t.Fatal(err)
+	}
 	markReal(t, db, "test")
 	put(t, db, 2)
 	g := newGateway()
