@@ -48,6 +48,8 @@ var widened = strings.NewReplacer(
 	"/tickets/retry\ttakes application/json\t"+`needs ["ids"]`, "/tickets/retry\ttakes application/json\tneeds []",
 	"/tickets/discard\ttakes application/json\t"+`needs ["ids" "reason"]`, "/tickets/discard\ttakes application/json\t"+`needs ["reason"]`,
 	"PUT /api/till\ttakes application/json\t"+`needs ["cash_step"]`, "PUT /api/till\ttakes application/json\tneeds []",
+	"comanda runs refresh ID...", "comanda runs refresh [ID...]",
+	"/runs/cancel\ttakes application/json\t"+`needs ["restored"]`, "/runs/cancel\ttakes application/json\tneeds []",
 )
 
 // The public face of each released program (commands, flags, their environment names and defaults, settings, exit codes,
