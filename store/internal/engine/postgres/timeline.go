@@ -77,10 +77,13 @@ func (w *Writer) judgeTimeline(ctx context.Context) (wait bool, err error) {
 		return false, nil
 	}
 	r, err := w.one(ctx, sqlLastWrite)
+	if err != nil {
+		return false, err
+	}
 	loaded := r.number(0) == 0 // a dump gets its own epoch
 	w.trusted = loaded
-	if err != nil || loaded || w.missed {
-		return false, err
+	if loaded || w.missed {
+		return false, nil
 	}
 	config := w.server.config
 	w.trusted = config.Serves && w.seen.id != 0 && config.Uptime()-w.seen.uptime < witnessFor.Milliseconds() &&
