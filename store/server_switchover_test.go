@@ -48,6 +48,12 @@ func TestAsynchronousPromotionNeedsEvidence(t *testing.T) {
 			h.process(brief)
 			return h.write, nothing
 		}},
+		"nobody_knew_of_the_standby": {"1", func(h history) (_, _ func()) {
+			h.process(brief)
+			table := h.name + ".server_state"
+			asClient(h.T, h.primary.URL(), `LOCK `+table+`; UPDATE `+table+` SET had_standby = false; ALTER TABLE `+table+` ADD CHECK (NOT had_standby)`)
+			return nothing, nothing
+		}},
 		"the_only_server_was_frozen": {"1", func(h history) (_, _ func()) {
 			resume := h.stall(h.process(brief))
 			thaw := time.After(5 * time.Second)

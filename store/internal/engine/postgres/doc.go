@@ -59,7 +59,7 @@
 // A server reads the newest commit once a heartbeat, so a recovery that loses only that last second of another, stopped process
 // goes unnoticed. So does one within five minutes of the witness losing its connection, to a point just after that.
 // An asynchronous standby's loss of a command or of a new process goes unnoticed if a proxy had closed the witness's session, which
-// looks like the primary's end. If pg_stat_replication has never shown a standby, that also holds for the primary's last second.
+// looks like the primary's end.
 // A copy of a stopped server's files passes for the original, with or without pg_upgrade.
 //
 // The doctor compares a server's schema by names, so it misses an index or a trigger that was redefined. DB.Path is a server's

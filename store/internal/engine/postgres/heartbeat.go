@@ -59,6 +59,7 @@ func (s *Server) Arrive(ctx context.Context, holder string) error {
 	_, err := s.aside.first(ctx, s.beatOf(holder))
 	if err == nil {
 		s.hearts.own[holder] = true
+		s.noteStandby(ctx)
 	}
 	return err
 }
@@ -103,13 +104,15 @@ func ended(pid int) bool {
 }
 
 func (s *Server) keepBeating(ctx context.Context) {
-	const beatsBetweenChecks = 60
+	const beatsBetweenUpgradeChecks, beatsBetweenStandbyChecks = 60, 10
 	for beat := 1; wake.Sleep(ctx, s.config.Heartbeat) == nil; beat++ {
 		if err := s.refresh(ctx); err != nil { // writes report a server that is away
 			continue
 		}
-		if beat%beatsBetweenChecks == 0 {
+		if beat%beatsBetweenUpgradeChecks == 0 {
 			s.followUpgrade(ctx)
+		}
+		if beat%beatsBetweenStandbyChecks == 0 {
 			s.noteStandby(ctx)
 		}
 		s.retryLogin(ctx)

@@ -9,11 +9,12 @@ import (
 	"comanda/store/wake"
 )
 
-// The promotion of an asynchronous standby has lost none of comanda's commits if both of these hold:
+// The promotion of an asynchronous standby has lost none of comanda's commits if all of these hold:
 //
 //   - Every process with a heartbeat finds the last commit that it has seen or made.
 //   - One of them was polling the old primary until that closed the session. So it has seen the commits of commands, and of
 //     processes so new that the standby lacks their heartbeats: both wait for that in AwaitWitnesses.
+//   - The standby has had_standby set. So the authors of all later commits knew that they had to wait.
 
 // longestSilence is how long before its end a session must still have responded. It is shorter than the timeout of a
 // response, so a process that was cut off or frozen is no witness.
@@ -26,7 +27,7 @@ func (w *Writer) noteSessionEnd() {
 	}
 }
 
-const sqlUnconfirmed = `SELECT count(*) FROM heartbeats WHERE intact_on <> $1`
+const sqlIsConfirmed = `SELECT had_standby AND NOT EXISTS (SELECT 1 FROM heartbeats WHERE intact_on <> $1) FROM server_state WHERE id = 1`
 
 // provesSwitchover runs under the lock, in a process that has found its own last sighting.
 func (w *Writer) provesSwitchover(ctx context.Context) (bool, error) {
@@ -35,11 +36,11 @@ func (w *Writer) provesSwitchover(ctx context.Context) (bool, error) {
 	if !stayedToTheEnd || !sawLastPrimary {
 		return false, nil
 	}
-	unconfirmed, err := w.one(ctx, sqlUnconfirmed, w.Timeline.number())
+	isConfirmed, err := w.one(ctx, sqlIsConfirmed, w.Timeline.number())
 	if err != nil {
 		return false, err
 	}
-	return unconfirmed.number(0) == 0, nil
+	return isConfirmed.number(0) == 1, nil
 }
 
 const sqlConfirmIntact = `UPDATE heartbeats SET intact_on = $2 WHERE holder = $1 AND intact_on <> $2`
@@ -61,7 +62,7 @@ const (
 )
 
 func (s *Server) noteStandby(ctx context.Context) {
-	_, _ = s.aside.first(ctx, Statement{Text: sqlNoteStandby}) // a hosted service may hide its standbys
+	_, _ = s.aside.first(ctx, Statement{Text: sqlNoteStandby}) // without it an epoch begins, which is safe
 }
 
 // AwaitWitnesses returns once every process that could vouch for a switchover has seen this one's last commit. One that has
