@@ -231,6 +231,48 @@ func (w *walk) cancelSomeRun() bool {
 	return w.cancelRun(w.flows.byKey[l.Key], l)
 }
 
+// cancelByFilter cancels the runs of one workflow. A run that starts after the preview must go on.
+func (w *walk) cancelByFilter() bool {
+	f := w.startRun().flow
+	w.pass(w.upTo(2 * time.Second))
+	var preview, done struct {
+		Runs      []listedRun
+		Previewed string
+	}
+	a := w.box.post("/api/runs/cancel", object{"workflow": f.name, "preview": true})
+	w.must(a)
+	check(json.Unmarshal(a.body, &preview))
+	if len(preview.Runs) == 0 {
+		return false
+	}
+	w.startRunOf(f)
+	w.pass(w.upTo(time.Second))
+
+	for _, l := range preview.Runs {
+		r := w.flows.byKey[l.Key]
+		w.tellRun(r, "the operator cancels it by a filter")
+		r.mayStop = true
+		r.isHeld = false
+		r.acceptDoneSteps()
+	}
+	a = w.box.post("/api/runs/cancel", object{"workflow": f.name, "previewed": preview.Previewed})
+	if a.repeated { // a crash has let time pass
+		for _, l := range preview.Runs {
+			w.flows.byKey[l.Key].acceptDoneSteps()
+		}
+	}
+	if a.status == http.StatusConflict { // a pivot has gone out since the preview
+		return true
+	}
+	w.must(a)
+	check(json.Unmarshal(a.body, &done))
+	for _, l := range done.Runs {
+		w.flows.byKey[l.Key].cancelledAt = time.Now()
+		w.counts.add("a run is cancelled by a filter")
+	}
+	return true
+}
+
 // cancelDuringOutage strikes while a step is in flight, or in doubt between two sends.
 func (w *walk) cancelDuringOutage() bool {
 	r := w.startRun()

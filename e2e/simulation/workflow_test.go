@@ -45,6 +45,7 @@ var troubleSteps = []step{
 	{"a step's service is down", 3, ordinary, (*walk).closeStepService},
 	{"see to the runs that wait", 25, ordinary, (*walk).seeToRuns},
 	{"cancel a run", 10, ordinary, (*walk).cancelSomeRun},
+	{"cancel the runs of a workflow", 4, ordinary, (*walk).cancelByFilter},
 	{"cancel a run during a step's outage", 15, ordinary, (*walk).cancelDuringOutage},
 	{"the box goes down during runs", 5, ordinary, (*walk).strikeRuns},
 }
