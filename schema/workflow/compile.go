@@ -14,6 +14,10 @@ import (
 type Workflow struct {
 	steps   []*step // each after those that it depends on
 	hasUndo bool
+
+	definition Definition
+	end        *step       // stands for the end of a run, and depends on all steps
+	output     *expression // nil if nothing needs it
 }
 
 type step struct {
@@ -22,8 +26,9 @@ type step struct {
 	parents   []*step
 	ancestors []*step // all that it depends on, directly or not
 	delay     time.Duration
+	timeout   time.Duration
 
-	when, each, payload, undoPayload *expression // nil if there is none
+	when, each, payload, undoPayload, notBefore, failWhen *expression // nil if there is none
 }
 
 // Problem is one fault of a definition.
@@ -50,28 +55,35 @@ func Compile(d Definition) (*Workflow, []Problem) {
 		c.link(s)
 	}
 	sorted := c.sort()
-	graphIsWhole := len(c.problems) == 0
+	c.graphIsWhole = len(c.problems) == 0
 	for _, s := range c.steps {
-		c.compileKeys(s, graphIsWhole)
-		if graphIsWhole {
+		c.compileKeys(s)
+		c.checkSignal(s)
+		if c.graphIsWhole {
 			c.checkAgainstPivots(s)
 		}
 	}
+	w := &Workflow{steps: sorted, hasUndo: d.HasUndo(), definition: d, end: &step{index: -1, ancestors: sorted}}
+	c.compileEnd(w)
 	if len(c.problems) > 0 {
 		return nil, c.problems
 	}
-	return &Workflow{steps: sorted, hasUndo: d.HasUndo()}, nil
+	return w, nil
 }
 
 type compiler struct {
-	steps    []*step
-	byName   map[string]*step
-	problems []Problem
+	steps        []*step
+	byName       map[string]*step
+	problems     []Problem
+	graphIsWhole bool
 }
 
 func (c *compiler) refuse(s *step, key, format string, args ...any) {
-	name := cmp.Or(fmt.Sprintf("%.50s", s.Name), strconv.Itoa(s.index+1))
-	c.problems = append(c.problems, Problem{Step: s.index, Key: key, Says: "step " + name + ": " + fmt.Sprintf(format, args...)})
+	says := fmt.Sprintf(format, args...)
+	if s.index >= 0 {
+		says = "step " + cmp.Or(fmt.Sprintf("%.50s", s.Name), strconv.Itoa(s.index+1)) + ": " + says
+	}
+	c.problems = append(c.problems, Problem{Step: s.index, Key: key, Says: says})
 }
 
 var stepName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,39}$`)
@@ -88,7 +100,7 @@ func (c *compiler) add(s *step) {
 	default:
 		c.byName[s.Name] = s
 	}
-	if s.Effect == "" {
+	if s.Effect == "" && s.Signal == "" {
 		c.refuse(s, "", `effect is missing: write effect = "…", the effect that carries it out`)
 	}
 }
@@ -138,35 +150,37 @@ func (s *step) addAncestors(parent *step) {
 	}
 }
 
-// compileKeys checks what the expressions read only if the graph is whole. Otherwise one mistake would be told many times.
-func (c *compiler) compileKeys(s *step, graphIsWhole bool) {
-	compile := func(key, source string, members ...string) *expression {
-		if source == "" {
-			return nil
-		}
-		e, err := compileExpression(key, source)
-		if err != nil {
-			c.refuse(s, key, "%s is no valid jq: %.200s%s", key, err, c.quotingHint(source))
-			return nil
-		}
-		if graphIsWhole {
-			c.checkReads(s, e, members)
-		}
-		return e
+// expression checks what an expression reads only if the graph is whole. Otherwise one mistake would be told many times.
+func (c *compiler) expression(s *step, key, source string, members ...string) *expression {
+	if source == "" {
+		return nil
 	}
+	e, err := compileExpression(key, source)
+	if err != nil {
+		c.refuse(s, key, "%s is no valid jq: %.200s%s", key, err, c.quotingHint(source))
+		return nil
+	}
+	if c.graphIsWhole {
+		c.checkReads(s, e, members)
+	}
+	return e
+}
 
-	members := []string{"input", "steps"}
-	s.when = compile("when", s.When, members...)
-	s.each = compile("each", s.Each, members...)
+func (c *compiler) compileKeys(s *step) {
+	members := []string{"input", "steps", "errors"}
+	s.notBefore = c.expression(s, "not-before", s.NotBefore, members...)
+	s.when = c.expression(s, "when", s.When, members...)
+	s.each = c.expression(s, "each", s.Each, members...)
 	payload := s.Payload
 	if s.Each != "" {
 		members = append(members, "item")
 		payload = cmp.Or(payload, ".item")
 	}
-	s.payload = compile("payload", payload, members...)
-	compile("result", s.Result, "result") // the relay runs it: see Trimmer
+	s.payload = c.expression(s, "payload", payload, members...)
+	c.expression(s, "result", s.Result, "result") // the relay runs it: see Trimmer
+	s.failWhen = c.expression(s, "fail-when", s.FailWhen, append(members, "result")...)
 	if s.Undo != "" {
-		s.undoPayload = compile("undo-payload", cmp.Or(s.UndoPayload, "{input, result}"), append(members, "result")...)
+		s.undoPayload = c.expression(s, "undo-payload", cmp.Or(s.UndoPayload, "{input, result}"), append(members, "result")...)
 	} else if s.UndoPayload != "" {
 		c.refuse(s, "undo-payload", "undo-payload needs undo, the effect that gets it")
 	}
@@ -177,11 +191,22 @@ func (c *compiler) compileKeys(s *step, graphIsWhole bool) {
 		c.refuse(s, "parallel", "parallel needs each, since it limits how many elements are under way at once")
 	}
 
-	delay, ok := readDelay(s.Delay)
-	if !ok {
-		c.refuse(s, "delay", `delay must be a time such as "90s", "12h" or "7d", of at most %d days, not %.50q`, maxDelayDays, s.Delay)
+	s.delay = c.duration(s, "delay", s.Delay)
+	if s.Delay != "" && s.NotBefore != "" {
+		c.refuse(s, "not-before", "not-before and delay both say when the step goes out: leave one out")
 	}
-	s.delay = delay
+}
+
+func (c *compiler) duration(s *step, key, text string) time.Duration {
+	length, ok := readDelay(text)
+	mayBeZero := text == "" || key == "delay"
+	switch {
+	case !ok:
+		c.refuse(s, key, `%s must be a time such as "90s", "12h" or "7d", of at most %d days, not %.50q`, key, maxDelayDays, text)
+	case length < time.Millisecond && !mayBeZero:
+		c.refuse(s, key, "%s must be at least 1ms: to wait without a limit, leave it out", key)
+	}
+	return length
 }
 
 // checkReads refuses a path that could only give null.
@@ -191,16 +216,21 @@ func (c *compiler) checkReads(s *step, e *expression, members []string) {
 			c.refuse(s, e.key, "%s reads .%.50s, and sees only .%s", e.key, path[0], strings.Join(members, ", ."))
 			return
 		}
-		if len(path) < 2 || path[0] != "steps" {
+		namesStep := len(path) >= 2 && (path[0] == "steps" || path[0] == "errors")
+		if !namesStep {
 			continue
 		}
 		other := c.byName[path[1]]
-		if other == nil {
-			c.refuse(s, e.key, "%s reads .steps.%.50s, and there is no such step%s", e.key, path[1], c.quotingHint(e.source))
+		reading := fmt.Sprintf("%s reads .%s.%.50s", e.key, path[0], path[1])
+		switch {
+		case other == nil:
+			c.refuse(s, e.key, "%s, and there is no such step%s", reading, c.quotingHint(e.source))
 			return
-		}
-		if !slices.Contains(s.ancestors, other) {
-			c.refuse(s, e.key, "%s reads .steps.%s, and sees only the steps that it depends on: name that step in after", e.key, other.Name)
+		case !slices.Contains(s.ancestors, other):
+			c.refuse(s, e.key, "%s, and sees only the steps that it depends on: name that step in after", reading)
+			return
+		case path[0] == "errors" && !other.Optional:
+			c.refuse(s, e.key, "%s, and the run does not go on if that step fails: make it optional", reading)
 			return
 		}
 	}
@@ -209,8 +239,10 @@ func (c *compiler) checkReads(s *step, e *expression, members []string) {
 // quotingHint is "" unless an expression names a step with a hyphen, which jq takes for a subtraction.
 func (c *compiler) quotingHint(source string) string {
 	for _, s := range c.steps {
-		if strings.Contains(s.Name, "-") && strings.Contains(source, ".steps."+s.Name) {
-			return fmt.Sprintf(". A name with - needs quotes: write .steps.%q", s.Name)
+		for _, member := range []string{".steps.", ".errors."} {
+			if strings.Contains(s.Name, "-") && strings.Contains(source, member+s.Name) {
+				return fmt.Sprintf(". A name with - needs quotes: write %s%q", member, s.Name)
+			}
 		}
 	}
 	return ""

@@ -38,12 +38,18 @@ func (p *planner) scope(s *step, e *expression) (map[string]any, *Wait) {
 		p.results.byStep[ancestor] = result
 		results[ancestor.Name] = result
 	}
+	if e.namesErrors {
+		scope["errors"] = p.errorsBefore(s, e)
+	}
 	if e.reads.includes("input") {
 		input, err := p.decodedInput()
 		if err != nil {
 			return nil, overBudget(err)
 		}
 		scope["input"] = input
+		if s == p.workflow.end {
+			scope["input"] = p.withoutPrivate(input)
+		}
 	}
 	return scope, nil
 }

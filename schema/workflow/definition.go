@@ -1,6 +1,9 @@
 package workflow
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // The limits of a workflow.
 const (
@@ -16,10 +19,18 @@ const (
 type Definition struct {
 	Name  string `json:"name"`
 	Steps []Step `json:"steps"`
+
+	// Deadline cancels a run that is unfinished this long after its start, such as "2h". It lapses once a pivot is done.
+	Deadline string `json:"deadline,omitempty"`
+	// Output is jq for the result of a completed run, and sees all steps. The default is .steps.
+	Output string `json:"output,omitempty"`
+	// OnEnd is an effect or a workflow. It gets one ticket when a run ends, with the members run, workflow, state, output,
+	// failed_step and error.
+	OnEnd string `json:"on_end,omitempty"`
 }
 
 // Step is one node of a workflow's graph. Its expressions are jq. They see the run's .input, and under .steps.NAME the
-// result of each step that it depends on, directly or not.
+// result of each step that it depends on, directly or not. If such a step is optional and has failed, .errors.NAME is its Failure.
 type Step struct {
 	// Name has lower-case letters, digits, _ and -.
 	Name string `toml:"name" json:"name"`
@@ -50,11 +61,26 @@ type Step struct {
 	// Pivot marks a step that can't be undone. Once one of its tickets is done, the run only goes forward and nothing is
 	// compensated. No rollback begins while one is in flight or in doubt.
 	Pivot bool `toml:"pivot" json:"pivot,omitempty"`
+	// Signal stands in place of Effect. The step waits for the signal with this name, whose data is its result.
+	Signal string `toml:"signal" json:"signal,omitempty"`
+	// Timeout fails the step if it has waited this long for its signal. Without it the step waits for as long as its run goes on.
+	Timeout string `toml:"timeout" json:"timeout,omitempty"`
+	// NotBefore gives the time at which the step goes out, in RFC 3339. It excludes Delay.
+	NotBefore string `toml:"not-before" json:"not_before,omitempty"`
+	// FailWhen also sees the .result of a done ticket. Unless it gives false or null, the step fails, and is compensated like
+	// any done step.
+	FailWhen string `toml:"fail-when" json:"fail_when,omitempty"`
 }
 
 // HasUndo reports whether a failure rolls a run back, unless the run has passed a pivot.
 func (d Definition) HasUndo() bool {
 	return slices.ContainsFunc(d.Steps, func(s Step) bool { return s.Undo != "" })
+}
+
+// DeadlineIn is Deadline as a duration, or 0.
+func (d Definition) DeadlineIn() time.Duration {
+	length, _ := readDelay(d.Deadline) // Compile checks it
+	return length
 }
 
 // SameGraph reports whether two definitions differ at most in their expressions, delays and Parallel, so that a run of one can go
@@ -72,7 +98,7 @@ func (d Definition) SameGraph(other Definition) bool {
 }
 
 func (s Step) sameNode(other Step) bool {
-	sameEffects := s.Effect == other.Effect && s.Undo == other.Undo
+	sameEffects := s.Effect == other.Effect && s.Undo == other.Undo && s.Signal == other.Signal
 	sameKind := s.Optional == other.Optional && s.Pivot == other.Pivot && (s.Each == "") == (other.Each == "")
 	sameAfter := slices.Equal(slices.Sorted(slices.Values(s.After)), slices.Sorted(slices.Values(other.After)))
 	return s.Name == other.Name && sameEffects && sameKind && sameAfter

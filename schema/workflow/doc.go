@@ -12,6 +12,9 @@
 //	rollback.go    compensating
 //	pivot.go       the point of no return
 //	withdraw.go    ending the open tickets of a run that stops
+//	signal.go      steps that wait for a signal
+//	failure.go     fail-when and .errors
+//	end.go         the output, and the ticket for on-end
 //
 // compile.go checks a definition. scope.go and expression.go run its jq, and reads.go finds the results that an expression needs.
 // decode.go loads those, and budget.go bounds the work and the memory of a plan.
@@ -19,7 +22,8 @@
 // # Rules, and the tests that hold them
 //
 //   - A step sees only the results of the steps that it depends on: TestStepSeesNoOtherBranch, TestWrongDefinitions.
-//   - A step fails only when it is known not to have happened: TestPlan.
+//   - A step fails only when it is known not to have happened, or by its fail-when: TestPlan.
+//   - A signal is taken, compensated, kept or a dead letter, and never two of these: TestSignalModel.
 //   - Nothing is compensated while a step is in flight or in doubt, unless its outcome can't matter: TestRollback.
 //   - Nothing is compensated once a pivot is done, and no rollback begins while its outcome is open: TestPivot.
 //   - A cancellation asks before it undoes the basis of a step that can't be undone: TestCancellationAsks.

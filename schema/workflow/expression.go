@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/itchyny/gojq"
@@ -17,7 +18,12 @@ type expression struct {
 	source  string
 	program *jq.Program
 	reads   reads
+	// namesErrors is false for an expression such as . or .input.errors. Its scope gets no such member, or the payloads of
+	// released workflows would change.
+	namesErrors bool
 }
+
+var nestedErrors = regexp.MustCompile(`\.(input|steps|result|item)\.[\w.]*errors`)
 
 func compileExpression(key, source string) (*expression, error) {
 	query, err := gojq.Parse(source)
@@ -28,7 +34,9 @@ func compileExpression(key, source string) (*expression, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &expression{key: key, source: source, program: program, reads: readsOf(query)}, nil
+	e := &expression{key: key, source: source, program: program, reads: readsOf(query)}
+	e.namesErrors = e.reads.includes("errors") && strings.Contains(nestedErrors.ReplaceAllString(source, ""), "errors")
+	return e, nil
 }
 
 // run returns the expression's one value.

@@ -8,6 +8,9 @@ func (c *compiler) checkAgainstPivots(s *step) {
 		if s.Undo != "" {
 			c.refuse(s, "undo", "a pivot can't be undone: leave undo or pivot out")
 		}
+		if s.FailWhen != "" {
+			c.refuse(s, "fail-when", "a pivot that is done can't fail its run: leave fail-when or pivot out")
+		}
 		if s.Optional {
 			c.refuse(s, "optional", "a pivot can't be optional: leave optional or pivot out")
 		}

@@ -3,6 +3,7 @@ package workflow
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 )
 
@@ -18,12 +19,31 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 			p.tickets[t.Step] = append(p.tickets[t.Step], t)
 		}
 	}
+	p.signals = maps.Clone(run.Signals)
 	p.acceptLatePivots()
+	p.chooseDirection(ctx)
+	p.dismissSignals()
+	p.announceEnd()
+
+	p.plan.Err = cmp.Or(ctx.Err(), p.loadErr)
+	if p.plan.Err == nil && p.meter.isExceeded && p.meter.Tentative {
+		p.plan.Err = ErrOverBudget
+	}
+	return p.plan
+}
+
+func (p *planner) chooseDirection(ctx context.Context) {
+	run := p.run
+	p.deliverToPivots(ctx)
+	verdictWait := p.judgeResults(ctx)
 	p.plan.FailedStep = p.failedStep()
-	hasFailed := p.plan.FailedStep != ""
 	donePivot, isPastPivot := p.pivotTicket(Done)
+	p.plan.DeadlineLapses = isPastPivot && p.workflow.definition.Deadline != ""
 	_, pivotIsOpen := p.pivotTicket(InFlight, InDoubt)
-	needsRollback := run.CancelRequested || (hasFailed && w.hasUndo)
+	hasMetDeadline := run.PastDeadline && p.haveEnded(p.workflow.steps)
+	mustCancel := run.CancelRequested && !hasMetDeadline
+	hasFailed := p.plan.FailedStep != ""
+	needsRollback := mustCancel || (hasFailed && p.workflow.hasUndo) || p.stepFailedForGood() != ""
 
 	switch {
 	case run.Held: // the lost database may have rolled it back
@@ -38,17 +58,13 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 	case run.RollingBack:
 		p.rollBack(ctx)
 	case isPastPivot, !needsRollback:
+		p.plan.Wait = verdictWait
 		p.goForward(ctx)
 	case pivotIsOpen:
 		p.awaitPivot()
 	default:
 		p.rollBack(ctx)
 	}
-	p.plan.Err = cmp.Or(ctx.Err(), p.loadErr)
-	if p.plan.Err == nil && p.meter.isExceeded && p.meter.Tentative {
-		p.plan.Err = ErrOverBudget
-	}
-	return p.plan
 }
 
 // planner is one call of Plan.
@@ -63,9 +79,13 @@ type planner struct {
 	meter    *meter
 	loadErr  error
 	plan     Plan
+
+	signals    map[string]string // those of the run that this plan has not dealt with
+	output     string            // see complete
+	isStopping bool              // see stopSteps
 }
 
-// failedStep returns the first step that is not optional and is known not to have happened, or "". In a rollback the
+// failedStep returns the first step that is not optional and has failed, or "". In a rollback the
 // withdrawn steps look the same, so the answer of the plan that began it is the one that counts.
 func (p *planner) failedStep() string {
 	if p.run.RollingBack || p.run.Ending {
@@ -73,10 +93,10 @@ func (p *planner) failedStep() string {
 	}
 	for _, s := range p.workflow.steps {
 		if !s.Optional && slices.ContainsFunc(p.tickets[s.Name], Ticket.hasFailed) {
-			return s.Name
+			return cmp.Or(p.stepFailedForGood(), s.Name)
 		}
 	}
-	return ""
+	return p.stepFailedForGood()
 }
 
 // goForward starts the steps that are ready. They are sorted by their dependencies, so a step that is skipped lets the
@@ -90,13 +110,14 @@ func (p *planner) goForward(ctx context.Context) {
 		} else if p.isPrivate(s) {
 			p.rebuild(ctx, s)
 		}
+		p.deliver(ctx, s)
 		for _, t := range p.tickets[s.Name] {
 			switch {
 			case t.Status == Refused && s.Optional:
 				p.plan.Discard = append(p.plan.Discard, t)
 			case t.needsPerson():
 				p.waitForTicket(t)
-			case t.Status == Unsent, t.Status == InFlight:
+			case t.Status == Unsent, t.Status == InFlight, t.Status == Waiting:
 				isBusy = true
 			}
 		}
@@ -105,10 +126,10 @@ func (p *planner) goForward(ctx context.Context) {
 
 	switch {
 	case allEnded:
-		p.plan.State = Completed
-	case isBusy, p.plan.Wait.Cause != "":
+		p.complete(ctx)
+	case isBusy, p.plan.IsPartial, p.plan.Wait.Cause != "":
 		p.plan.State = Running
-	default: // all that is left depends on a step that a person has discarded
+	default: // all that is left depends on a step that has failed
 		p.plan.State = Failed
 	}
 }
@@ -118,14 +139,18 @@ func (p *planner) isReady(s *step) bool {
 	if len(p.tickets[s.Name]) > 0 {
 		return false
 	}
-	return !slices.ContainsFunc(s.parents, func(parent *step) bool { return !p.hasEnded(parent) })
+	return p.haveEnded(s.parents)
+}
+
+func (p *planner) haveEnded(steps []*step) bool {
+	return !slices.ContainsFunc(steps, func(s *step) bool { return !p.hasEnded(s) })
 }
 
 // hasEnded reports whether the steps after s may start.
 func (p *planner) hasEnded(s *step) bool {
 	for _, t := range p.tickets[s.Name] {
-		succeeded := t.Status == Done || t.Status == Skipped || t.Status == Empty
-		mayFail := s.Optional && t.hasFailed()
+		succeeded := p.isAccepted(s, t) || t.Status == Skipped || t.Status == Empty
+		mayFail := s.Optional && (t.hasFailed() || t.Verdict == Fails)
 		if !succeeded && !mayFail {
 			return false
 		}
@@ -138,6 +163,10 @@ func (p *planner) start(ctx context.Context, s *step) {
 	tickets, pass, wait := p.ticketsOf(ctx, s)
 	if wait != nil {
 		p.wait(*wait)
+		return
+	}
+	if pass == Waiting {
+		p.moveSignalStep(s, Waiting)
 		return
 	}
 	if pass != "" {
@@ -164,6 +193,9 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 	if !isWanted {
 		return nil, Skipped, nil
 	}
+	if s.Signal != "" {
+		return nil, Waiting, nil
+	}
 	elements, wait := p.elements(ctx, s)
 	if wait != nil {
 		return nil, "", wait
@@ -178,15 +210,19 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 	if wait != nil {
 		return nil, "", wait
 	}
+	notBefore, wait := p.notBefore(ctx, s)
+	if wait != nil {
+		return nil, "", wait
+	}
 	for i, payload := range payloads {
-		t := NewTicket{Ref: Ref{Step: s.Name, Item: i}, Effect: s.Effect, Payload: payload, Delay: s.delay, Parallel: s.Parallel}
+		t := NewTicket{Ref: Ref{Step: s.Name, Item: i}, Effect: s.Effect, Payload: payload, Delay: s.delay, NotBefore: notBefore, Parallel: s.Parallel}
 		if wait := p.checkPayload(t); wait != nil {
 			return nil, "", wait
 		}
 		t.RefusalIsFinal = s.Optional || p.workflow.hasUndo
 		t.Pivot = s.Pivot
 		t.Private = p.isPrivate(s)
-		if s.each != nil && s.Undo != "" {
+		if s.each != nil && (s.Undo != "" || s.failWhen != nil) {
 			t.Element = encode(elements[i])
 		}
 		tickets = append(tickets, t)
@@ -216,7 +252,7 @@ func (t Ticket) needsPerson() bool {
 
 // hasFailed is true of DoneLate and Abandoned too, since the run has gone on as if it had not happened.
 func (t Ticket) hasFailed() bool {
-	return t.Status == Refused || t.Status == Discarded || t.Status == DoneLate || t.Status == Abandoned
+	return t.Status == Refused || t.Status == Discarded || t.Status == DoneLate || t.Status == Abandoned || t.Status == TimedOut
 }
 
 func (t Ticket) hasHappened() bool { return t.Status == Done || t.Status == DoneLate }

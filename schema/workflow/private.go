@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"maps"
 	"slices"
 )
 
@@ -14,7 +15,7 @@ func (p *planner) isPrivate(s *step) bool {
 	if p.private == nil {
 		p.private = map[*step]bool{}
 		for _, other := range p.workflow.steps { // its ancestors come first
-			getsWholeInput := other.payload == nil
+			getsWholeInput := other.payload == nil && other.Signal == ""
 			p.private[other] = getsWholeInput || p.readsPrivate(other, other.each) || p.readsPrivate(other, other.payload)
 		}
 	}
@@ -59,4 +60,17 @@ func (p *planner) rebuild(ctx context.Context, s *step) {
 			p.plan.Outdated = append(p.plan.Outdated, t)
 		}
 	}
+}
+
+// withoutPrivate is the input as a run's output sees it. The output goes into a ticket, where it can't be erased with the input.
+func (p *planner) withoutPrivate(input any) any {
+	members, isObject := input.(map[string]any)
+	if !isObject {
+		return input
+	}
+	public := maps.Clone(members)
+	for _, name := range p.run.PrivateMembers {
+		delete(public, name)
+	}
+	return public
 }

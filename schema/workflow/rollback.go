@@ -14,9 +14,13 @@ func (p *planner) rollBack(ctx context.Context) {
 	if !p.compensate(ctx) {
 		return
 	}
-	p.plan.State = RolledBack
-	if p.isCancelled() {
+	switch {
+	case p.isCancelled():
 		p.plan.State = Cancelled
+	case p.workflow.hasUndo:
+		p.plan.State = RolledBack
+	case !p.isDiscarding():
+		p.plan.State = Failed
 	}
 }
 
@@ -27,8 +31,14 @@ func (p *planner) isCancelled() bool {
 
 // stopSteps withdraws the steps that have not happened, and reports whether every outcome that matters is final.
 func (p *planner) stopSteps(ctx context.Context) (allFinal bool) {
+	p.isStopping = true
 	allFinal = true
 	for _, s := range p.workflow.steps {
+		if s.Signal != "" {
+			isFinal := p.stopWaiting(ctx, s)
+			allFinal = allFinal && isFinal
+			continue
+		}
 		isFinal := p.withdrawStep(s)
 		if p.mayAbandon(s) {
 			continue
@@ -46,6 +56,7 @@ func (p *planner) stopSteps(ctx context.Context) (allFinal bool) {
 
 // compensate undoes the steps from the last to the first, and reports whether all undos have ended.
 func (p *planner) compensate(ctx context.Context) (allEnded bool) {
+	p.takeSignalsToUndo(ctx)
 	mustWait := p.askAboutIrreversibleSteps() // for an operator, or for the undo of a step that depended on it
 	allEnded = len(mustWait) == 0
 	for _, s := range slices.Backward(p.workflow.steps) {

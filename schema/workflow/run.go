@@ -30,7 +30,22 @@ type Run struct {
 	Held bool
 	// UnplannedInDoubt says that a database which was lost may have gone on with steps that have no ticket here.
 	UnplannedInDoubt bool
+	// MayLackSignals says that the application has yet to repeat the signals which that database had.
+	MayLackSignals bool
+
+	Key        string
+	FailedStep string // as the plan that began its rollback has said
+	// PastDeadline says that CancelRequested comes from the deadline, which spares a run whose steps have all ended.
+	PastDeadline bool
+	// Signals has the data of the signals that no step has taken yet, by name. The name "" is the ticket behind CancelRequested.
+	Signals map[string]string
+	// LoadFailure reads why a step has a ticket that has not happened.
+	LoadFailure func(step string) (Failure, error)
+	// Mask hides the personal data that results bring into the JSON of the output. It may be nil.
+	Mask func(string) string
 }
+
+func (r Run) mayGoForward() bool { return !r.Held && !r.RollingBack && !r.Ending }
 
 // Ref names a ticket within its run.
 type Ref struct {
@@ -44,10 +59,11 @@ type Ticket struct {
 	Ref
 	Status  Status
 	Result  string // JSON; "" if it is missing
-	Element string // its .item as JSON, if its step has an undo
+	Element string // its .item as JSON, if its step has an Undo or a FailWhen
 	Unread  bool   // those two are left to Run.Load
 
 	Acknowledged bool // it was done when an operator cancelled the run, or continued its rollback
+	Verdict      Verdict
 }
 
 // Status is a ticket's state, as far as it matters to the planner.
@@ -66,6 +82,8 @@ const (
 	Abandoned Status = "abandoned" // it may have happened, and its run has stopped without finding out
 	Skipped   Status = "skipped"   // no ticket: When gave false or null
 	Empty     Status = "empty"     // no ticket: Each gave no element
+	Waiting   Status = "waiting"   // no ticket yet: the step waits for its signal
+	TimedOut  Status = "timed_out" // no ticket: the signal has not come in time
 )
 
 // State is the state of a run. These words are stored, and shown by the API.
@@ -76,7 +94,7 @@ const (
 	Running     State = "running"
 	RollingBack State = "rolling_back"
 	Completed   State = "completed"
-	Failed      State = "failed"      // without a rollback, since an operator has discarded a step or ended the run
+	Failed      State = "failed"      // without a rollback, since nothing can be undone, or an operator has ended the run
 	RolledBack  State = "rolled_back" // after a step has failed
 	Cancelled   State = "cancelled"   // and rolled back
 )
@@ -90,8 +108,9 @@ type Plan struct {
 	FailedStep string // the first step that has failed, or ""
 	Incomplete bool   // a person has discarded an undo
 
-	IsPartial     bool // its new payloads have left no memory for further ones, so the run is to be planned again
-	RebuildIsOwed bool // some private tickets could not be compared with the current personal data
+	IsPartial      bool // the run is to be planned again, as when its new payloads have left no memory for further ones
+	RebuildIsOwed  bool // some private tickets could not be compared with the current personal data
+	DeadlineLapses bool // its definition has one, and a pivot is done
 
 	Add      []NewTicket
 	Rebuild  []NewTicket // private tickets that exist, with their current payloads
@@ -101,6 +120,12 @@ type Plan struct {
 	Abandon  []Ticket // to be discarded although they may have happened
 	Wait     Wait     // the zero value unless a person is needed
 
+	Judged      []Ticket // done tickets with their new verdicts
+	SignalSteps []SignalStep
+	Untaken     map[string]Untaken // the signals that become dead letters, by name
+	Output      string             // JSON, if the run is completed and its definition has an Output
+	OnEnd       *EndTicket         // nil unless the run has ended and its definition has an OnEnd
+
 	// Err is the error of the context or of Run.Load, or ErrOverBudget. The other fields mean nothing then.
 	Err error
 }
@@ -108,11 +133,12 @@ type Plan struct {
 // NewTicket is a ticket that a plan adds.
 type NewTicket struct {
 	Ref
-	Effect   string
-	Payload  string // JSON
-	Element  string // see Ticket
-	Delay    time.Duration
-	Parallel int // as in its Step
+	Effect    string
+	Payload   string // JSON
+	Element   string // see Ticket
+	Delay     time.Duration
+	NotBefore time.Time // in place of Delay; it may have passed
+	Parallel  int       // as in its Step
 
 	RefusalIsFinal bool // so no person may retry it after one, unless the run has passed a pivot and needs the step
 	Pivot          bool // its step is one
@@ -122,7 +148,7 @@ type NewTicket struct {
 // Wait is why a run needs a person.
 type Wait struct {
 	Cause  WaitCause
-	Ref           // of the ticket or the step that is the cause
+	Ref           // of the ticket or the step that is the cause; the zero value for the run's output
 	Detail string // jq's message, or the name of an effect
 }
 
@@ -143,6 +169,7 @@ const (
 	WaitsKeyTaken      WaitCause = "key_taken"      // another ticket has the key of a step: cancel the run
 	WaitsIrreversible  WaitCause = "irreversible"   // a step without an undo is done: continue the rollback, or end the run
 	WaitsLatePivot     WaitCause = "late_pivot"     // a pivot has stopped the rollback: continue the run forward, or end it
+	WaitsCatchUp       WaitCause = "catch_up"       // a rollback must know whether a lost database had a signal: repeat the signals, and catch up
 )
 
 // IsOfExpression reports whether a step's expressions could not be run to their end, so that other ones may help.

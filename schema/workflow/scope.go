@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
+	"time"
 
 	"comanda/schema/jq"
 )
@@ -75,26 +77,55 @@ func (p *planner) payloads(ctx context.Context, s *step, elements []any) ([]stri
 	return payloads, nil
 }
 
-// undoPayload adds a ticket's own result and element to the scope of its step.
-func (p *planner) undoPayload(ctx context.Context, s *step, scope map[string]any, t Ticket, room *int) (string, *Wait) {
-	readsResult := s.undoPayload.reads.includes("result")
-	readsItem := s.each != nil && s.undoPayload.reads.includes("item")
+// notBefore returns the zero time for a step without NotBefore, and in a run that stops, which sends no step.
+func (p *planner) notBefore(ctx context.Context, s *step) (time.Time, *Wait) {
+	if s.notBefore == nil || p.isStopping {
+		return time.Time{}, nil
+	}
+	value, wait := p.evaluate(ctx, s, s.notBefore, MaxPayload)
+	if wait != nil {
+		return time.Time{}, wait
+	}
+	noTime := s.notBefore.waitFor(Ref{Step: s.Name}, fmt.Errorf(`it must give a time such as "2030-01-31T09:00:00-06:00", and gives %.50s`, encode(value)))
+	text, _ := value.(string)
+	at, err := time.Parse(time.RFC3339, strings.ToUpper(text))
+	if err != nil {
+		return time.Time{}, noTime
+	}
+	if at.Year() == 9999 { // with its offset, it may be later than a ticket can wait
+		return time.Time{}, noTime
+	}
+	return at, nil
+}
+
+// addOwnValues adds a ticket's own result and element to the scope of its step, if an expression reads them.
+func (p *planner) addOwnValues(s *step, e *expression, scope map[string]any, t Ticket) *Wait {
+	readsResult := e.reads.includes("result")
+	readsItem := s.each != nil && e.reads.includes("item")
 	if readsResult || readsItem {
 		t = p.loaded(t)
 	}
 	if readsResult {
 		result, err := jq.Decode([]byte(t.Result))
 		if err != nil {
-			return "", &Wait{Cause: WaitsMissingResult, Ref: t.Ref}
+			return &Wait{Cause: WaitsMissingResult, Ref: t.Ref}
 		}
 		scope["result"] = result
 	}
 	if readsItem {
 		isErased := t.Element == ""
 		if isErased {
-			return "", s.undoPayload.waitFor(Ref{Step: t.Step, Item: t.Item, Undo: true}, errors.New(".item was erased with a customer's data"))
+			return e.waitFor(Ref{Step: t.Step, Item: t.Item, Undo: e == s.undoPayload}, errors.New(".item was erased with a customer's data"))
 		}
 		scope["item"], _ = jq.Decode([]byte(t.Element)) // encode has written it
+	}
+	return nil
+}
+
+func (p *planner) undoPayload(ctx context.Context, s *step, scope map[string]any, t Ticket, room *int) (string, *Wait) {
+	wait := p.addOwnValues(s, s.undoPayload, scope, t)
+	if wait != nil {
+		return "", wait
 	}
 	payload, err := s.undoPayload.payload(ctx, p.meter, scope, room)
 	if err != nil {

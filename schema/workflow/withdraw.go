@@ -5,17 +5,18 @@ import (
 	"slices"
 )
 
-// endWithoutRollback brings every ticket to a known end, and leaves the done steps as they are. A failed run is never planned
-// again, so it also waits for the steps that a rollback would discard after its end.
+// endWithoutRollback brings every ticket to a known end, and leaves the done steps as they are.
 func (p *planner) endWithoutRollback(ctx context.Context) {
 	undosAreFinal := p.withdrawUndos()
 	stepsAreFinal := p.stopSteps(ctx)
-	isDiscarding := len(p.plan.Discard) > 0 || len(p.plan.Abandon) > 0
 	p.plan.State = Running
-	if undosAreFinal && stepsAreFinal && !isDiscarding {
+	if undosAreFinal && stepsAreFinal && !p.isDiscarding() {
 		p.plan.State = Failed
 	}
 }
+
+// isDiscarding keeps a run from ending as failed. A relay may claim such a ticket first, and a failed run is never planned again.
+func (p *planner) isDiscarding() bool { return len(p.plan.Discard) > 0 || len(p.plan.Abandon) > 0 }
 
 // withdrawStep is withdraw for the tickets of a step.
 func (p *planner) withdrawStep(s *step) (allFinal bool) {
@@ -64,6 +65,10 @@ func (p *planner) mayAbandon(s *step) bool {
 	if !s.Optional || s.Undo != "" || !p.run.AtLeastOnce[s.Effect] {
 		return false
 	}
-	hasSuccessor := slices.ContainsFunc(p.workflow.steps, func(other *step) bool { return other.dependsOn(s) })
-	return !p.run.UnplannedInDoubt || !hasSuccessor
+	return !p.hidesLostSteps(s)
+}
+
+// hidesLostSteps reports whether a lost database may have sent steps behind s.
+func (p *planner) hidesLostSteps(s *step) bool {
+	return p.run.UnplannedInDoubt && slices.ContainsFunc(p.workflow.steps, func(other *step) bool { return other.dependsOn(s) })
 }
