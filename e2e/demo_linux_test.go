@@ -82,4 +82,9 @@ func TestDemoCheckoutCompletesOrRollsBack(t *testing.T) {
 		WHERE status = 'done' AND id IN (SELECT ticket_id FROM run_steps_v WHERE run_id = r.id)) FROM runs_v AS r ORDER BY id`
 	const pair = "completed | card.charge parcel.ship receipt.send stock.reserve\nrolled_back | stock.free stock.reserve"
 	e2etest.Await(t, file, query, pair+"\n"+pair)
+
+	page := e2etest.VisitPage(t, d.Base+"/demo/checkout", "form=ABCDEFGH23&card=later", 200)
+	e2etest.Await(t, file, `SELECT step FROM run_steps_v WHERE status = 'waiting' AND timeout_at IS NOT NULL`, "paid")
+	e2etest.VisitPage(t, d.Base+regexp.MustCompile(`/runs/\d+/signal`).FindString(page), "name=payment&approved=true", 200)
+	e2etest.Await(t, file, `SELECT state FROM runs_v ORDER BY id DESC LIMIT 1`, "completed")
 }

@@ -16,7 +16,7 @@ func (a answered) runs() {
 	r := a.r
 	r.t.Helper()
 	define := func(payload string) {
-		d := workflow.Definition{Name: "checkout", Steps: []workflow.Step{{Name: "reserve", Effect: "stock.reserve", Payload: payload}}}
+		d := workflow.Definition{Name: "checkout", Steps: []workflow.Step{{Name: "reserve", Effect: "stock.reserve", Payload: payload}, {Name: "paid", Signal: "payment"}}}
 		err := r.db.Update(r.t.Context(), func(tx *store.Tx) error { return tx.SetWorkflows([]workflow.Definition{d}, "test") })
 		if err != nil {
 			r.t.Fatal(err)
@@ -38,7 +38,7 @@ func (a answered) runs() {
 	a.do("GET", "/api/runs?limit=2&waiting=1&workflow=checkout&state=running&aggregate_id=A", "", 200).into(&first)
 	a.do("GET", "/api/runs?cursor="+*first.Next, "", 200).wants(200, `{"items":[{"id":1,`, `"next":null`)
 	a.do("GET", "/api/runs?state=failed", "", 200).wants(200, `"items":[]`)
-	for _, query := range []string{"state=done", "waiting=0", "key=", "key=%00", "workflow=%ff", "key=k&state=running", "status=running"} {
+	for _, query := range []string{"state=done", "waiting=0", "key=", "key=%00", "workflow=%ff", "key=k&state=running", "status=running", "wait=1s", "key=k&wait=soon", "key=k&wait=-1s"} {
 		a.do("GET", "/api/runs?"+query, "", 400)
 	}
 	a.do("GET", "/api/runs?key=k%2F1", "", 200).wants(200, `"results":{},"missing_results":["reserve"]`, `"result_missing":true`)
@@ -50,8 +50,15 @@ func (a answered) runs() {
 	a.do("GET", "/api/runs/k", "", 404)
 	a.do("GET", "/api/tickets/5", "", 200).wants(200, `"run_id":1`)
 
+	const signal = `{"signal":"payment","data":{"id":1}}`
+	a.do("POST", "/api/runs/1/signal", signal, 200).wants(200, `"signal_kept":true`)
+	a.do("POST", "/api/runs/1/signal", signal, 409)
+	const asTicket = `{"aggregate_id":"A","effect_type":"comanda.signal","idempotency_key":"p1","payload":{"run":"k/9"%s}}`
+	a.do("POST", "/api/tickets", fmt.Sprintf(asTicket, ""), 400)
+	a.do("POST", "/api/tickets", fmt.Sprintf(asTicket, `,"signal":"payment"`), 201)
+
 	const supplied = `{"step":"reserve","result":null}`
-	for do, body := range map[string]string{"cancel": "", "continue": "", "end": "", "refresh": "", "supply": supplied} {
+	for do, body := range map[string]string{"cancel": "", "continue": "", "end": "", "refresh": "", "supply": supplied, "signal": signal} {
 		a.do("POST", "/api/runs/99/"+do, body, 404)
 		a.do("POST", "/api/runs/4/"+do, body, 409).wants(409, `"state":"not_started"`)
 		a.do("POST", "/api/runs/1/"+do, `{"force":true}`, 400)

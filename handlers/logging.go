@@ -147,7 +147,9 @@ func (s *Server) guard(next echo.HandlerFunc) echo.HandlerFunc {
 func (s *Server) limit(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		defer s.inFlight.Add(-1)
-		if s.inFlight.Add(1) > maxInFlight && !isProbe(c.Request()) {
+		inFlight := s.inFlight.Add(1)
+		isFull := inFlight > maxInFlight && inFlight-int64(s.api.Waiters.Len()) > maxInFlight // those have a limit of their own
+		if isFull && !isProbe(c.Request()) {
 			return problem.NotNow("busy", 1, "too many requests at once; nothing was kept", nil)
 		}
 		return next(c)

@@ -68,7 +68,7 @@ var notForPrograms = []string{
 	"GET /credit/correct", "POST /credit/correct",
 	"GET /rail/confirm", "GET /waiting/confirm", "GET /attention/confirm", "POST /attention/settle", "POST /attention/undo", "POST /rail/undo", "POST /waiting/undo",
 	"GET /runs", "GET /runs/:id", "GET /runs/:id/step", "GET /runs/:id/supply", "GET /runs/:id/cancel", "GET /runs/restored",
-	"POST /runs/:id/act", "POST /runs/:id/supply", "POST /runs/restored", "GET /runs/matching", "POST /runs/matching",
+	"POST /runs/:id/act", "POST /runs/:id/supply", "GET /runs/:id/signal", "POST /runs/:id/signal", "POST /runs/restored", "GET /runs/matching", "POST /runs/matching",
 	"GET /code", "POST /code", "GET /network", "POST /network",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
 	"GET /orders/:id/slip", "GET /settings", "GET /settings/logo", "GET /settings/shop", "GET /settings/edit",

@@ -230,6 +230,9 @@ func (s *Server) HTTPServer() *http.Server { return httpserver.New(s, s.opt.Log)
 // appliance and the console too. A tunnel or a proxy that ends at it brings nothing else along.
 func (s *Server) WebhookServer() *http.Server { return httpserver.New(s.webhooks, s.opt.Log) }
 
+// EndWaits has the requests that wait for a run respond at once, so that they don't hold up a shutdown.
+func (s *Server) EndWaits() { s.api.Waiters.Close() }
+
 // Close waits until the refused bodies that were taken are kept. It does not close the DB.
 func (s *Server) Close() error {
 	s.refused.close()

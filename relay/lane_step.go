@@ -2,6 +2,7 @@ package relay
 
 import (
 	"cmp"
+	"time"
 
 	"comanda/store"
 )
@@ -18,8 +19,9 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	// A rollback repeats its own send in doubt, to learn its outcome. After a presumed send the step must not happen now,
 	// since a lost database may have compensated the steps before it.
 	mayRepeat := !past.Presumed && !gate.NoRepeat
+	isUnwanted := gate.Stopped || gate.PastDeadline
 	switch {
-	case gate.Held, gate.Stopped && past.Unknown == 0:
+	case gate.Held, isUnwanted && past.Unknown == 0:
 		return step{do: stepHold}, true, nil
 	case !gate.Stopped, mayRepeat:
 		return step{}, false, nil
@@ -41,6 +43,8 @@ func (l *lane) stepMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
 	return step{do: stepSend}, nil
 }
 
+const pastDeadlineWait = 3 * time.Second
+
 // hold leaves a step pending until its run withdraws it or goes on. The run may have gone on since it was asked.
 func (l *lane) hold(j *job) *end {
 	return l.finish(j, func(tx *store.Tx) (end, error) {
@@ -50,6 +54,9 @@ func (l *lane) hold(j *job) *end {
 		}
 		isInDoubt := j.next.past.Unknown > 0
 		stillHolds := gate.Held || (gate.Stopped && !isInDoubt)
+		if !stillHolds && gate.PastDeadline { // a signal or a pivot may yet lift that, and neither releases held steps
+			return requeueIn(tx, j, outcomeReleased, store.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})
+		}
 		if !stillHolds {
 			return requeueIn(tx, j, outcomeReleased, store.Requeue{})
 		}

@@ -66,6 +66,13 @@ func (p *planner) stepEnded() {
 	offer(p.bell)
 }
 
+// signalsArePending starts the planner of a database without workflows, where such a signal must still reach review.
+func (p *planner) signalsArePending() {
+	if !p.inUse.Swap(true) {
+		offer(p.bell)
+	}
+}
+
 // gatherFor is the pause between two passes while a lane has a backlog. New steps would only queue there, and a pass over
 // many runs costs little more than one over a single run.
 const gatherFor = 25 * time.Millisecond
@@ -116,11 +123,12 @@ func (p *planner) findOutIfInUse(ctx context.Context) {
 type passResult struct {
 	Tally                 // of the tickets that start runs
 	planned int           // runs, also those that were left to slowPlans
+	events  int           // signals, cancellations and timers
 	wasFull bool          // more runs are due
-	nextIn  time.Duration // until a ticket starts a run, or a run that was set aside is tried again; 0 if there is none
+	nextIn  time.Duration // until a ticket or a timer is due, or a run that was set aside is tried again; 0 if there is none
 }
 
-func (r passResult) worked() bool { return r.Claimed > 0 || r.planned > 0 }
+func (r passResult) worked() bool { return r.Claimed > 0 || r.planned > 0 || r.events > 0 }
 
 func (r *passResult) comeBackIn(d time.Duration) {
 	if d > 0 && (r.nextIn == 0 || d < r.nextIn) {
@@ -135,14 +143,27 @@ func (p *planner) pass(ctx context.Context) (result passResult, err error) {
 	if err := p.crashes.countOnce(ctx); err != nil {
 		return result, err
 	}
-	toStart, toPlan, err := p.look(ctx, &result)
+	due, err := p.look(ctx, &result)
 	if err != nil {
 		return result, err
 	}
+	var failures []error
+	if due.signals { // first, so that a run starts with its early cancellation
+		failures = append(failures, p.dispatchSignals(ctx, &result))
+	}
+	if due.timers {
+		failures = append(failures, p.fireTimers(ctx, &result))
+	}
+	toPlan := due.toPlan
+	if result.events > 0 {
+		failures = append(failures, p.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
+			toPlan, err = runsOf(tx).DueWorkflows()
+			return err
+		}))
+	}
 	// A workflow without due runs has none that waits for its turn, so its next pass need not go round.
 	maps.DeleteFunc(p.after, func(name string, _ int64) bool { return !slices.Contains(toPlan, name) })
-	var failures []error
-	for _, name := range toStart {
+	for _, name := range due.toStart {
 		failures = append(failures, p.startRuns(ctx, name, &result))
 		if !slices.Contains(toPlan, name) {
 			toPlan = append(toPlan, name)
@@ -154,40 +175,57 @@ func (p *planner) pass(ctx context.Context) (result passResult, err error) {
 	return result, errors.Join(failures...)
 }
 
-// look names the workflows that have due tickets, and those that have due runs.
-func (p *planner) look(ctx context.Context, result *passResult) (toStart, toPlan []string, err error) {
+// dueWork is what a pass has to do.
+type dueWork struct {
+	toStart, toPlan []string // the workflows that have due tickets, and those that have due runs
+	signals, timers bool
+}
+
+func (p *planner) look(ctx context.Context, result *passResult) (due dueWork, err error) {
 	var withTickets []string
-	var outlooks []store.Outlook
+	var outlooks []store.Outlook // of those workflows, and then that of the signals if there are any
+	var timers store.Outlook
 	err = p.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
-		toPlan, err = runsOf(tx).DueWorkflows()
+		due.toPlan, err = runsOf(tx).DueWorkflows()
 		if err != nil {
 			return err
 		}
-		hasTickets, err := p.r.targetsWithTickets(tx)
+		timers, err = runsOf(tx).TimerOutlook()
+		if err != nil {
+			return err
+		}
+		kinds, err := tx.PendingTypes()
 		if err != nil {
 			return err
 		}
 		withTickets = nil
 		var scopes []store.Scope
-		for _, name := range p.names {
-			if hasTickets[name] {
-				withTickets = append(withTickets, name)
-				scopes = append(scopes, store.RealTarget(name, store.InWorkflow))
+		for _, kind := range kinds {
+			if slices.Contains(p.names, kind) {
+				withTickets = append(withTickets, kind)
+				scopes = append(scopes, store.RealTarget(kind, store.InWorkflow))
 			}
+		}
+		if slices.ContainsFunc(kinds, store.GoesToRun) {
+			scopes = append(scopes, store.Signals())
 		}
 		outlooks, err = tx.Outlooks(scopes, p.r.targetOf)
 		return err
 	})
 	if err != nil {
-		return nil, nil, err
+		return due, err
 	}
+	due.timers = timers.Due
+	result.comeBackIn(timers.NextIn)
 	for i, outlook := range outlooks {
-		if outlook.Due {
-			toStart = append(toStart, withTickets[i])
-		}
 		result.comeBackIn(outlook.NextIn)
+		if i == len(withTickets) {
+			due.signals = outlook.Due
+		} else if outlook.Due {
+			due.toStart = append(due.toStart, withTickets[i])
+		}
 	}
-	return toStart, toPlan, nil
+	return due, nil
 }
 
 // mostPassesInDrain lets RunOnce return although a run keeps changing. What is left stays due.

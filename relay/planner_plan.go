@@ -62,6 +62,10 @@ func (p *planner) planSome(ctx context.Context, name string, due []store.DueRun)
 		default:
 			planned = append(planned, one)
 			tickets += len(one.Plan.Add) + len(one.Plan.Discard)
+			bytes += len(one.Plan.Output)
+			if one.Plan.OnEnd != nil {
+				bytes += len(one.Plan.OnEnd.Payload)
+			}
 			for _, t := range one.Plan.Add {
 				bytes += len(t.Payload)
 			}
@@ -99,6 +103,7 @@ func (p *planner) plan(ctx context.Context, run store.DueRun, budget workflow.Bu
 	input := run.Run // a copy, so that the batch does not keep the loader's page
 	input.CheckPayload = p.checkPayload
 	input.Load = p.loader(ctx, run.ID)
+	input.LoadFailure = p.failureLoader(ctx, run.ID)
 	compiled := p.definitions.compiled(run.Digest)
 	defer func() {
 		cause := recover()
@@ -177,7 +182,7 @@ func (p *planner) wakeLanes(stored []store.PlannedRun) {
 	for _, run := range stored {
 		for _, t := range run.Plan.Add {
 			hasNewStep[t.Effect] = true
-			if t.Delay == 0 {
+			if t.Delay == 0 && t.NotBefore.IsZero() {
 				hasDueStep[t.Effect] = true
 			}
 		}

@@ -72,6 +72,20 @@ func (p *planner) loader(ctx context.Context, run int64) func(workflow.Ref) (str
 	}
 }
 
+// failureLoader returns the workflow.Run.LoadFailure of a run.
+func (p *planner) failureLoader(ctx context.Context, run int64) func(string) (workflow.Failure, error) {
+	return func(step string) (failure workflow.Failure, err error) {
+		err = p.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+			failure, err = runsOf(tx).StepFailure(run, step)
+			return err
+		})
+		if err != nil {
+			return failure, fmt.Errorf("read why step %s has failed: %w", step, err)
+		}
+		return failure, nil
+	}
+}
+
 // definitions caches the compiled definitions that runs have. It is safe for concurrent use.
 type definitions struct {
 	mu       sync.Mutex

@@ -47,6 +47,10 @@ func (p *planner) startOrPark(token, name string, t store.Ticket, result *passRe
 		return refusal
 	}
 	result.Review++
+	return p.park(token, t, refusal)
+}
+
+func (p *planner) park(token string, t store.Ticket, refusal error) error {
 	return p.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
 		_, err := tx.ReviewFor(token, t.ID, "failed", whyOf(refusal))
 		return err

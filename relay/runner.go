@@ -88,9 +88,12 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 
 // noteUnaddressed records for the watchdog those of the targets that have no lane in this process.
 func (r *Runner) noteUnaddressed(targets []string) {
+	if slices.ContainsFunc(targets, store.GoesToRun) {
+		r.planner.signalsArePending()
+	}
 	targets = slices.DeleteFunc(slices.Clone(targets), func(name string) bool {
 		hasLane := slices.ContainsFunc(r.lanes, func(l *lane) bool { return store.Family(l.remote.Name) == name })
-		return hasLane || slices.Contains(r.planner.names, name)
+		return hasLane || slices.Contains(r.planner.names, name) || store.GoesToRun(name)
 	})
 	r.elsewhere.Store(&targets)
 }

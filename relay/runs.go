@@ -17,9 +17,15 @@ type runsSide interface {
 	DueWorkflows() ([]string, error)
 	RunsToPlan(store.DueFilter) ([]store.DueRun, error)
 	StepValues(run int64, from workflow.Ref, limit int) ([]workflow.Ticket, error)
+	StepFailure(run int64, step string) (workflow.Failure, error)
 	DueRunIDs() ([]int64, error)
 	CountPlanCrashes(ids []int64) error
 	StorePlans([]store.PlannedRun) ([]store.PlannedRun, error)
+
+	// To give runs their signals, timeouts and deadlines.
+	DispatchSignal(token string, t store.Ticket) error
+	TimerOutlook() (store.Outlook, error)
+	FireTimers(limit int) (int, error)
 
 	// To send a step.
 	AskStepGate(t store.Ticket) (store.StepGate, error)

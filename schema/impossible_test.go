@@ -289,7 +289,7 @@ func TestEachConstraintIsShown(t *testing.T) {
 	for _, s := range steps {
 		words := strings.Fields(s.SQL)
 		for i, w := range words {
-			if w == "CONSTRAINT" && !shown[words[i+1]] {
+			if w == "CONSTRAINT" && !shown[strings.TrimSuffix(words[i+1], ";")] {
 				t.Errorf("%s: no test shows what %s refuses", s.Name, words[i+1])
 			}
 		}

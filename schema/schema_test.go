@@ -215,6 +215,10 @@ var good = map[string][]string{
 	"runs":             {"id", "1", "workflow", "'w'", "digest", "'d'", "state", "'completed'", "started_at", "1", "ended_at", "1"},
 	"periodic":         {"name", "'n'", "cron", "'@daily'", "zone", "''", "effect_type", "'note'", "served_at", "1"},
 	"step_windows":     {"ticket_id", "1", "window_id", "1", "size", "1", "parallel", "0"},
+	"run_timers":       {"run_id", "1", "step", "''", "due_at", "1", "length_ms", "1"},
+
+	"workflow_definitions": {"digest", "'d'", "definition", "'{}'", "has_undo", "0"},
+
 	"private_letters":  {"ticket_id", "1", "body", "X'7B7D'"},
 	"handovers":        {"order_id", "'o'"},
 	"handover_details": {"order_id", "'o'", "source", "'shop'", "noted_at", "1", "sale", "'{}'", "buyer", "''"},

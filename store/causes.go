@@ -36,6 +36,8 @@ const (
 	CauseRunRolledBack = outbox.CauseRunRolledBack
 	CauseOptionalStep  = outbox.CauseOptionalStep
 	CauseRunInDoubt    = outbox.CauseRunInDoubt
+	CauseNoRun         = outbox.CauseNoRun
+	CauseUntaken       = outbox.CauseUntaken
 	CauseAwaitsOther   = outbox.CauseAwaitsOther
 	CauseNotOwed       = outbox.CauseNotOwed
 	CausePaidAlready   = outbox.CausePaidAlready

@@ -26,7 +26,7 @@ var layers = map[string][]string{
 	"centre":  {"views", "shop", "outbox"},
 	"views":   {"journal", "shop", "stock", "runs", "login", "backup", "outbox"},
 	"journal": {"shop", "stock", "login", "backup", "outbox"},
-	"restore": {"shop", "backup", "login", "outbox"},
+	"restore": {"shop", "runs", "backup", "login", "outbox"},
 	"upgrade": {"upgrade/oldbook", "shop", "outbox"},
 	"deploy":  {"shop", "runs", "outbox"},
 	"shop":    {"stock", "runs", "backup", "outbox", "outbox/form"},

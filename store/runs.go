@@ -10,21 +10,22 @@ import (
 
 // The types of package runs. They are documented there.
 type (
-	DueFilter   = runs.DueFilter
-	DueRun      = runs.DueRun
-	Periodic    = runs.Periodic
-	PlannedRun  = runs.PlannedRun
-	Run         = runs.Run
-	RunAct      = runs.RunAct
-	RunConflict = runs.RunConflict
-	RunCount    = runs.RunCount
-	RunFilter   = runs.RunFilter
-	RunStep     = runs.RunStep
-	RunStory    = runs.RunStory
-	Schedule    = runs.Schedule
-	StepGate    = runs.StepGate
-	StepResult  = runs.StepResult
-	WaitingRuns = runs.WaitingRuns
+	DueFilter    = runs.DueFilter
+	DueRun       = runs.DueRun
+	Periodic     = runs.Periodic
+	PlannedRun   = runs.PlannedRun
+	Run          = runs.Run
+	RunAct       = runs.RunAct
+	RunConflict  = runs.RunConflict
+	RunCount     = runs.RunCount
+	RunFilter    = runs.RunFilter
+	RunStep      = runs.RunStep
+	RunStory     = runs.RunStory
+	Schedule     = runs.Schedule
+	StepGate     = runs.StepGate
+	StepResult   = runs.StepResult
+	WaitingRuns  = runs.WaitingRuns
+	WaitingSteps = runs.WaitingSteps
 )
 
 // The acts of a person on a run.
@@ -34,6 +35,7 @@ const (
 	RunEnd      = runs.RunEnd
 	RunRefresh  = runs.RunRefresh
 	RunSupply   = runs.RunSupply
+	RunSignal   = runs.RunSignal
 )
 
 // InWorkflow is the address of a target that is a workflow.
@@ -57,3 +59,15 @@ func StepKeyPrefix(key string) string {
 	parts := strings.SplitAfterN(key, ":", 3)
 	return parts[0] + parts[1]
 }
+
+// GoesToRun reports whether a ticket's type is that of a signal or a cancellation.
+func GoesToRun(effectType string) bool { return form.GoesToRun(effectType) }
+
+// CheckSignal refuses a payload that a ticket of such a type can't have.
+func CheckSignal(effectType, payload string) error {
+	_, err := form.ReadSignal(effectType, payload)
+	return err
+}
+
+// Signals is the scope of the tickets that go to runs.
+func Signals() Scope { return outbox.Signals() }

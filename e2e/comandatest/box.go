@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -55,6 +56,7 @@ type Box struct {
 	client   *sql.DB
 
 	lastDated  int64                // see dateNewTickets
+	signals    int                  // that Signal has added
 	statements map[string]*sql.Stmt // see prepared
 
 	// These are nil while the box is stopped.
@@ -209,6 +211,16 @@ func (b *Box) Add(t ticket.Ticket) (added bool) {
 	b.check("add the ticket "+t.Key, err)
 	b.check("add the ticket "+t.Key, tx.Commit())
 	return added
+}
+
+// Signal adds a signal for the run with a key, and returns the new key of its ticket. data is JSON, or "" for null. To choose
+// the key, as for a repeat, give a [ticket.Signal] to [Box.Add].
+func (b *Box) Signal(run, name, data string) (key string) {
+	b.t.Helper()
+	b.signals++
+	key = fmt.Sprintf("signal:%s:%d", name, b.signals)
+	b.Add(ticket.Signal{Run: run, Name: name, Key: key, AggregateID: "signals", Data: []byte(data)}.Ticket())
+	return key
 }
 
 func (b *Box) mustRun(method string) {

@@ -14,7 +14,8 @@ import (
 
 // crashPoints leaves out effect.before_commit, which lies inside a transaction. A crash there leaves the same file as one at
 // relay.claimed.
-var crashPoints = []string{"relay.claimed", "effect.before_send", "effect.after_send", "effect.after_commit", "plan.before_write", "plan.after_commit"}
+var crashPoints = []string{"relay.claimed", "effect.before_send", "effect.after_send", "effect.after_commit", "plan.before_write", "plan.after_commit",
+	"signal.before_write", "signal.after_commit", "timeout.before_write", "timeout.after_commit"}
 
 // CrashAt plans a crash for the nth time from now, counted from 1, that comanda comes to a point:
 //
@@ -24,6 +25,10 @@ var crashPoints = []string{"relay.claimed", "effect.before_send", "effect.after_
 //	effect.after_commit  a simulated effect of the shop is on disk
 //	plan.before_write    the next steps of a run are planned, and not on disk
 //	plan.after_commit    they are on disk
+//	signal.before_write  a signal or a cancellation is due, and its run does not know of it
+//	signal.after_commit  its run knows of it, and has not been planned since
+//	timeout.before_write a timeout or a deadline is due
+//	timeout.after_commit it has fired, and its run has not been planned since
 //
 // The Drain or Advance that comes to the point abandons the appliance there, starts a new one on the same file, and goes on.
 // If the crash has not happened by the end of the test, the test fails.

@@ -92,7 +92,7 @@ func (b *Box) dateNewTickets() {
 // Now reads the box's clock.
 func (b *Box) Now() time.Time { return b.clock.now() }
 
-// Advance lets time pass. It drains now, at each moment when a backoff or a delay ends or a periodic ticket is due, and at
+// Advance lets time pass. It drains now, at each moment when a backoff, a delay or a timeout ends or a periodic ticket is due, and at
 // the end. So three days give a daily schedule three tickets.
 //
 // While the box is stopped, it only moves the clock. That is downtime.
@@ -121,6 +121,7 @@ func (b *Box) Advance(d time.Duration) {
 
 const (
 	sqlNextDue   = `SELECT min(due_at) FROM outbox WHERE status = 'pending' AND due_at > $1`
+	sqlNextTimer = `SELECT min(due_at) FROM run_timers WHERE due_at > $1`
 	sqlNextProbe = `SELECT min(at) FROM (SELECT probe_at AS at FROM targets UNION ALL SELECT hold_until FROM targets) WHERE at > $1`
 )
 
@@ -128,7 +129,7 @@ const (
 func (b *Box) nextStop(began, end time.Time, slots []time.Time) time.Time {
 	b.t.Helper()
 	now := b.Now()
-	stops := append(slices.Clone(slots), b.readTime(sqlNextDue, now))
+	stops := append(slices.Clone(slots), b.readTime(sqlNextDue, now), b.readTime(sqlNextTimer, now))
 
 	// A circuit breaker probes once a minute, which would make 43,200 passes of a month's outage. So the gaps between probes
 	// grow with the time that has passed.

@@ -14,12 +14,13 @@ import (
 	"comanda/store/wake"
 )
 
-// sampleCheckout is the workflow that the page /demo/checkout starts. Its input is {"card": "good"} or {"card": "declined"}.
+// sampleCheckout is the workflow that the page /demo/checkout starts. The card in its input is "good", "declined" or "later".
 func sampleCheckout() app.Workflow {
 	return app.Workflow{Name: "checkout", Steps: []app.Step{
 		{Name: "reserve", Effect: "stock.reserve", Payload: `{ sku: "CF-ARA-500", quantity: 2 }`,
 			Undo: "stock.free", UndoPayload: `{ reservation: .result.id }`},
-		{Name: "charge", Effect: "card.charge", After: []string{"reserve"}, Payload: `{ card: .input.card, amount: "360.00", reservation: .steps.reserve.id }`,
+		{Name: "paid", Signal: "payment", After: []string{"reserve"}, When: `.input.card == "later"`, Timeout: "1m", FailWhen: `.result.approved | not`},
+		{Name: "charge", Effect: "card.charge", After: []string{"paid"}, Payload: `{ card: .input.card, amount: "360.00", reservation: .steps.reserve.id }`,
 			Undo: "card.void", UndoPayload: `{ charge: .result.id }`},
 		{Name: "ship", Effect: "parcel.ship", After: []string{"charge"}, Payload: `{ reservation: .steps.reserve.id }`, Pivot: true},
 		{Name: "receipt", Effect: "receipt.send", After: []string{"charge"}, Payload: `{ charge: .steps.charge.id }`, Optional: true},

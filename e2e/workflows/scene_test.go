@@ -57,6 +57,8 @@ type setup struct {
 	effects  map[string]string // the settings of some effects
 	others   string            // the settings of the rest
 	settings string            // further tables
+
+	deadline, output, onEnd string
 }
 
 // scene is a box with its services. Its methods are about the run with the key "run".
@@ -90,7 +92,8 @@ func (sc *scene) options(s setup) comandatest.Options {
 	if s.steps == nil {
 		s.steps = checkout()
 	}
-	opt := comandatest.Options{Settings: s.settings, Services: sc.services, Workflows: []app.Workflow{{Name: "checkout", Steps: s.steps}}}
+	opt := comandatest.Options{Settings: s.settings, Services: sc.services}
+	opt.Workflows = []app.Workflow{{Name: "checkout", Steps: s.steps, Deadline: s.deadline, Output: s.output, OnEnd: s.onEnd}}
 	for _, name := range []string{"reserve", "free", "charge", "void", "ship", "recall"} {
 		settings, hasOwn := s.effects[name]
 		if !hasOwn {

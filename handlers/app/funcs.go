@@ -111,7 +111,7 @@ func (e Env) withFuncs(c settings.RelayConfig) ([]settings.TargetConfig, error) 
 // Add adds t inside tx, a *sql.Tx or a pgx.Tx on the appliance's database. It is ticket.Outbox.Add, and also refuses a
 // type that no effect of this appliance carries out. It may be called before, during and after Run.
 func (a *Appliance) Add(ctx context.Context, tx any, t ticket.Ticket) (added bool, err error) {
-	if a.effects[t.Type] == nil {
+	if a.effects[t.Type] == nil && !store.GoesToRun(t.Type) {
 		return false, fmt.Errorf("%w: there is no effect %.50q: add an app.Func, or an [effect.NAME] to the settings", ticket.ErrInvalid, t.Type)
 	}
 	if err := a.effects.Check(t.Type, cmp.Or(string(t.Payload), "{}")); err != nil {

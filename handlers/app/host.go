@@ -199,12 +199,14 @@ func (a *Appliance) serveHTTP(ctx context.Context) error {
 	select {
 	case <-restart:
 		s.pages.EndStreams()
+		s.handlers.EndWaits()
 		s.board.Drain(answerWithin)
 		return errRestart
 	case err = <-s.board.Failed():
 	case <-ctx.Done():
 	}
 	s.pages.EndStreams()
+	s.handlers.EndWaits()
 	s.board.Close(requestWait(ctx))
 	return err
 }

@@ -68,6 +68,7 @@ func (e Env) checkWorkflows(c settings.RemoteConfig) []config.Problem {
 	}
 	for _, w := range workflows {
 		n.checkSteps(w)
+		n.checkOnEnd(w, workflows)
 	}
 	var schedules []string
 	for _, p := range e.periodicOf(c) {
@@ -108,6 +109,29 @@ func (n *names) checkSteps(w config.Workflow) {
 	for i, s := range w.Steps {
 		check(i, "effect", s.Effect)
 		check(i, "undo", s.Undo)
+	}
+}
+
+func (n *names) checkOnEnd(w config.Workflow, all []config.Workflow) {
+	if w.OnEnd == "" {
+		return
+	}
+	line := w.Line(-1, "on-end")
+	known := slices.Concat(slices.Sorted(maps.Keys(n.ordered)), n.workflows)
+	if !slices.Contains(known, w.OnEnd) {
+		n.refuse(line, "workflow %s: on-end must be an effect of your own or a workflow, and %s", w.Name, n.unknownEffect(w.OnEnd, known))
+	}
+	onEnd := map[string]string{}
+	for _, other := range all {
+		onEnd[other.Name] = other.OnEnd
+	}
+	chain := []string{w.Name}
+	for next := w.OnEnd; next != "" && len(chain) <= len(all); next = onEnd[next] {
+		chain = append(chain, next)
+		if next == w.Name {
+			n.refuse(line, "workflow %s: on-end makes a cycle, which would never end: %s", w.Name, strings.Join(chain, " → "))
+			return
+		}
 	}
 }
 

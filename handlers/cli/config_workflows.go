@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,6 +23,9 @@ func (s *session) explainWorkflows(m meaning) {
 	line := func(left, right string) { s.printf("%-22s %s\n", s.show(left), s.show(right)) }
 	for _, w := range m.Workflows {
 		onFailure := "a failure holds the steps that depend on it"
+		if slices.ContainsFunc(w.Steps, func(s workflow.Step) bool { return !s.Optional && s.Timeout+s.FailWhen != "" }) {
+			onFailure = "a rejection holds the steps that depend on it, and a timeout or a fail-when ends the run"
+		}
 		if w.HasUndo() {
 			onFailure = "a failure rolls the run back"
 			if hasPivot(w) {
@@ -32,6 +36,12 @@ func (s *session) explainWorkflows(m meaning) {
 		for _, step := range w.Steps {
 			line("", stepMeaning(step))
 		}
+		if w.Deadline != "" {
+			line("", "an unfinished run is cancelled after "+w.Deadline)
+		}
+		if w.OnEnd != "" {
+			line("", "a run's end gives a ticket for "+w.OnEnd)
+		}
 	}
 	for _, p := range m.Periodic {
 		line("periodic "+p.Name, "gives a ticket for "+p.Ticket+" at "+p.Cron)
@@ -40,7 +50,7 @@ func (s *session) explainWorkflows(m meaning) {
 
 // stepMeaning leaves the expressions to `comanda graph`.
 func stepMeaning(step workflow.Step) string {
-	parts := []string{step.Name + ": " + step.Effect}
+	parts := []string{step.Name + ": " + cmp.Or(step.Effect, "waits for the signal "+step.Signal)}
 	add := func(applies bool, text string) {
 		if applies {
 			parts = append(parts, text)
@@ -50,6 +60,9 @@ func stepMeaning(step workflow.Step) string {
 	add(step.When != "", "on a condition")
 	add(step.Each != "", "for each element")
 	add(step.Delay != "", "delayed by "+step.Delay)
+	add(step.NotBefore != "", "at a time from the data")
+	add(step.Timeout != "", "for up to "+step.Timeout)
+	add(step.FailWhen != "", "may fail by its result")
 	add(step.Optional, "optional")
 	add(step.Pivot, "pivot")
 	add(step.Undo != "", "undone by "+step.Undo)

@@ -74,6 +74,38 @@ type runSupplyCmd struct {
 	jsonFlag
 }
 
+type runSignalCmd struct {
+	Args []string `arg:"" name:"id-and-signal" help:"The run's number unless --key is given, and then the signal's name."`
+	Key  string   `env:"-" placeholder:"KEY" help:"The run's idempotency key, in place of its number."`
+	Data string   `env:"-" placeholder:"JSON" help:"The signal's data, which becomes its step's result. The default is null."`
+	fileFlag
+	jsonFlag
+}
+
+func (c *runSignalCmd) Run(s *session) error {
+	id, err := c.runID(s)
+	if err != nil {
+		return err
+	}
+	what := store.RunAct{Do: store.RunSignal, Signal: c.Args[len(c.Args)-1], Result: c.Data}
+	return s.actOnRuns(runview.Act{RunAct: what, IDs: []int64{id}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
+}
+
+func (c *runSignalCmd) runID(s *session) (int64, error) {
+	if c.Key != "" && len(c.Args) == 1 {
+		return s.runWithKey(c.DB, c.Key)
+	}
+	wrong := Usage(errors.New("name the run and the signal, as in `comanda runs signal 12 approval` or `comanda runs signal --key expense:7 approval`"))
+	if c.Key != "" || len(c.Args) != 2 {
+		return 0, wrong
+	}
+	id, err := strconv.ParseInt(c.Args[0], 10, 64)
+	if err != nil {
+		return 0, wrong
+	}
+	return id, nil
+}
+
 func (c *runCancelCmd) Run(s *session) error {
 	if c.Key != "" {
 		id, err := s.runWithKey(c.DB, c.Key)

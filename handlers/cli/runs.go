@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -20,6 +21,8 @@ type runsCmd struct {
 	List runListCmd `cmd:"" help:"List runs, newest first."`
 	Show runShowCmd `cmd:"" help:"Show a run with its steps and results, and say what it waits for."`
 
+	Start    runStartCmd    `cmd:"" help:"Start a run, which a running comanda carries out."`
+	Signal   runSignalCmd   `cmd:"" help:"Send a signal to a run, such as an approval."`
 	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone unless a pivot is done."`
 	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
 	End      runEndCmd      `cmd:"" help:"End runs as failed whose rollback has stopped at a step that can't be undone. Nothing more is compensated."`
@@ -97,6 +100,9 @@ func runCells(r store.Run) []string {
 	if r.CancelledWithOrder {
 		details = append(details, "cancelled with its order")
 	}
+	if r.CancelledBy != "" {
+		details = append(details, "cancelled by a "+r.CancelledBy)
+	}
 	if compensation.IsEnding(r) {
 		details = append(details, "ending without a rollback")
 	}
@@ -129,7 +135,7 @@ func (c *runShowCmd) show(s *session, db *store.DB) error {
 	case err != nil:
 		return err
 	case found.Run != nil && c.JSON:
-		return s.streamRun(db, found.Run)
+		return s.streamRun(db, found.Run, found.Run)
 	case found.Run != nil:
 		if err := s.readShownResults(db, found.Run); err != nil {
 			return err
@@ -145,9 +151,9 @@ func (c *runShowCmd) show(s *session, db *store.DB) error {
 	return errors.New(found.Why)
 }
 
-// streamRun is json for a run, whose results may not fit into the memory.
-func (s *session) streamRun(db *store.DB, r *runview.Run) error {
-	text, err := s.jsonText(r, "")
+// streamRun is json for a run or a part of it, whose results may not fit into the memory.
+func (s *session) streamRun(db *store.DB, r *runview.Run, part any) error {
+	text, err := s.jsonText(part, "")
 	if err != nil {
 		return err
 	}
@@ -207,6 +213,12 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 		} else if r.WaitsFor == workflow.WaitsIrreversible {
 			row("  if continued", compensates)
 		}
+		if r.DeadlineAt != 0 {
+			row("  deadline", instant(r.DeadlineAt))
+		}
+		if r.HasOwnOutput() {
+			row("  output", shortJSON(r.Output))
+		}
 		if r.EndedAt != nil {
 			row("  ended at", instant(*r.EndedAt))
 		}
@@ -218,10 +230,16 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 	return s.table(func(row func(...string)) {
 		row("step", "effect", "status", "ticket", "attempts", "result or cause")
 		for _, step := range r.Steps {
-			if len(step.Tickets) == 0 {
-				row(step.Name, step.Effect, step.Status, "-", "-", shortJSON(r.Results[step.Name]))
+			effect := cmp.Or(step.Effect, "signal "+step.Signal)
+			switch {
+			case step.SignalKept:
+				row(step.Name, effect, step.Status, "-", "-", "its signal has come, and is kept")
+			case step.TimeoutAt != 0:
+				row(step.Name, effect, step.Status, "-", "-", "times out at "+instant(step.TimeoutAt))
+			case len(step.Tickets) == 0:
+				row(step.Name, effect, step.Status, "-", "-", shortJSON(r.Results[step.Name]))
 			}
-			ticketRows(row, step, step.Name, step.Effect, step.Tickets)
+			ticketRows(row, step, step.Name, effect, step.Tickets)
 			ticketRows(row, step, "undo "+step.Name, step.Undo, step.Undos)
 		}
 	})
@@ -245,6 +263,9 @@ func ticketRows(row func(...string), step runview.Step, name, effect string, tic
 			result = "(missing)"
 		} else if t.Result == nil && t.Detail != "" {
 			result = t.Detail
+		}
+		if t.ResultFails {
+			result = "fail-when is true of " + result
 		}
 		row(label, effect, string(t.Status), strconv.FormatInt(t.ID, 10), strconv.FormatInt(t.Attempts, 10), result)
 	}

@@ -51,7 +51,7 @@ const unfitName = "an effect can't be called %.50q: take a name in lower case, o
 // CheckEffectName refuses a name that neither a table [effect.NAME] nor a Go function may have.
 func CheckEffectName(name string) error {
 	err := store.CheckEffectName(name)
-	if err == nil && (!effectName.MatchString(name) || len(name) > longestEffectName || !store.IsOwnEffect(name) || slices.Contains(graphNames, name)) {
+	if err == nil && (!effectName.MatchString(name) || len(name) > longestEffectName || !store.IsOwnEffect(name) || store.GoesToRun(name) || slices.Contains(graphNames, name)) {
 		err = fmt.Errorf(unfitName, name)
 	}
 	return err

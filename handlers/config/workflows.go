@@ -17,6 +17,9 @@ type Workflow struct {
 
 // Line is where a key of a step stands, or else the step, or the workflow for a step of -1. It is 0 without a file.
 func (w Workflow) Line(step int, key string) int {
+	if step < 0 && key != "" {
+		return w.lines.line(at(w.path, key))
+	}
 	return w.lines.line(at(item(at(w.path, "step"), max(step, 0)), key))
 }
 
@@ -31,6 +34,7 @@ func (d *decoder) workflows(value any) (all []Workflow) {
 		w := Workflow{Definition: workflow.Definition{Name: table.Name()}, path: at("workflow", table.Path...), lines: d.keyLines}
 		before := len(d.problems.List)
 		w.Steps = d.steps(w, table.Value)
+		d.workflowKeys(&w, table.Value)
 		if len(d.problems.List) > before { // a key that was not read would be reported again as missing
 			continue
 		}
@@ -46,17 +50,34 @@ func (d *decoder) workflows(value any) (all []Workflow) {
 	return all
 }
 
+// workflowKeys reads the keys beside a workflow's steps.
+func (d *decoder) workflowKeys(w *Workflow, value any) {
+	table, _ := value.(map[string]any)
+	if w.Steps == nil { // that is reported
+		return
+	}
+	into := map[string]*string{"deadline": &w.Deadline, "output": &w.Output, "on-end": &w.OnEnd}
+	for _, key := range slices.Sorted(maps.Keys(table)) {
+		text, isText := table[key].(string)
+		switch {
+		case key == "step":
+		case into[key] == nil:
+			d.problems.add(w.Line(-1, key), "workflow %s: it has only steps, deadline, output and on-end, and no key %.50s. "+
+				"Beside it, a workflow whose name goes on with a dot needs quotes", w.Name, key)
+		case !isText:
+			d.problems.add(w.Line(-1, key), "workflow %s: %s must be a text in quotes", w.Name, key)
+		default:
+			*into[key] = text
+		}
+	}
+}
+
 func (d *decoder) steps(w Workflow, value any) (steps []workflow.Step) {
 	table, _ := value.(map[string]any)
 	list, isList := table["step"].([]any)
 	if !isList {
 		d.problems.add(d.keyLines.line(w.path), "write each step of a workflow as a table with the workflow's name, such as [[workflow.checkout.step]]")
 		return nil
-	}
-	for _, key := range slices.Sorted(maps.Keys(table)) {
-		if key != "step" {
-			d.problems.add(d.keyLines.line(at(w.path, key)), "workflow %s: it has only steps, and no key %.50s. Beside it, a workflow whose name goes on with a dot needs quotes", w.Name, key)
-		}
 	}
 	for i, one := range list {
 		keys, isTable := one.(map[string]any)

@@ -53,14 +53,31 @@ func (g Graph) startedBy(name string) string {
 			all = append(all, g.word(wordSchedule)+" "+oneLine(p.Name)+" ("+oneLine(p.Cron)+")")
 		}
 	}
+	for _, d := range g.workflows {
+		if d.OnEnd == name {
+			all = append(all, oneLine(d.Name)+" (on-end)")
+		}
+	}
 	return g.word(wordStartedBy) + " " + strings.Join(all, "; ")
 }
 
 func (g Graph) workflowTitle(d workflow.Definition) string {
-	return g.word(wordWorkflow) + " " + oneLine(d.Name)
+	title := g.word(wordWorkflow) + " " + oneLine(d.Name)
+	if d.Deadline != "" {
+		title += " · deadline: " + oneLine(d.Deadline)
+	}
+	if d.OnEnd != "" {
+		title += " · on-end: " + oneLine(d.OnEnd)
+	}
+	return title
 }
 
-func stepTitle(s workflow.Step) string { return oneLine(s.Name) + " → " + oneLine(s.Effect) }
+func stepTitle(s workflow.Step) string {
+	if s.Signal != "" {
+		return oneLine(s.Name) + " ← signal " + oneLine(s.Signal)
+	}
+	return oneLine(s.Name) + " → " + oneLine(s.Effect)
+}
 
 // stepDetails are the keys of a step that shape the run. They are those of the settings, so they are not translated.
 func stepDetails(s workflow.Step) (lines []string) {
@@ -75,6 +92,9 @@ func stepDetails(s workflow.Step) (lines []string) {
 	add("when", s.When)
 	add("each", s.Each)
 	add("delay", s.Delay)
+	add("not-before", s.NotBefore)
+	add("timeout", s.Timeout)
+	add("fail-when", s.FailWhen)
 	if s.Optional {
 		add("optional", "true")
 	}

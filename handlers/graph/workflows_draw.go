@@ -107,7 +107,7 @@ func (g Graph) workflowsMermaid(b *strings.Builder, ids map[string]string) {
 func stepMermaid(b *strings.Builder, prefix string, steps []workflow.Step, n int) (entry string) {
 	s := steps[n]
 	id := fmt.Sprintf("%ss%d", prefix, n)
-	inBox := workflow.Step{Each: s.Each, Delay: s.Delay, Optional: s.Optional, Pivot: s.Pivot}
+	inBox := workflow.Step{Each: s.Each, Delay: s.Delay, NotBefore: s.NotBefore, Timeout: s.Timeout, FailWhen: s.FailWhen, Optional: s.Optional, Pivot: s.Pivot}
 	label := mermaidLabel(append([]string{stepTitle(s)}, stepDetails(inBox)...)...)
 	if s.Each == "" {
 		fmt.Fprintf(b, "    %s[%s]\n", id, label)

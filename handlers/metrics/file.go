@@ -46,6 +46,8 @@ var metrics = []struct {
 	{"outbox_tickets_created_total", "Tickets put on the rail since the file was made.", nil},
 	{"runs", "Runs that are not pruned, by workflow and state.", []string{"workflow", "state"}},
 	{"runs_waiting", "Runs that wait for a person, by workflow and cause.", []string{"workflow", "cause"}},
+	{"steps_awaiting_signal", "Steps of runs that wait for a signal, by workflow. They need no person.", []string{"workflow"}},
+	{"steps_past_timeout", "Steps that still wait although their timeout has passed, as after a restore, by workflow.", []string{"workflow"}},
 	{"lab_effects_total", "Effects of the lab's own world since the file was made.", nil},
 	{"recorded_attempts_total", "Attempts recorded since the file was made.", nil},
 	{"relay_paused", "1 while the relays of the file are paused.", nil},

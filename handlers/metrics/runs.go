@@ -10,18 +10,20 @@ var waitCauses = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsInDoubt, workflow.WaitsParked, workflow.WaitsRefused,
 	workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 	workflow.WaitsMemory, workflow.WaitsCrashes,
-	workflow.WaitsIrreversible, workflow.WaitsLatePivot,
+	workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp,
 }
 
 // runCounts are the figures of the workflows. A database without any has no series.
 type runCounts struct {
-	workflows []workflow.Definition
-	byState   []store.RunCount
-	waiting   []store.WaitingRuns
+	workflows      []workflow.Definition
+	byState        []store.RunCount
+	waiting        []store.WaitingRuns
+	awaitingSignal map[string]store.WaitingSteps
 }
 
 func (r *runCounts) read(tx *store.Tx) error {
-	return tx.Together(store.Into(&r.workflows, tx.Workflows), store.Into(&r.byState, tx.RunCounts), store.Into(&r.waiting, tx.CountWaitingRuns))
+	return tx.Together(store.Into(&r.workflows, tx.Workflows), store.Into(&r.byState, tx.RunCounts), store.Into(&r.waiting, tx.CountWaitingRuns),
+		store.Into(&r.awaitingSignal, tx.CountWaitingSteps))
 }
 
 // collect gives each state and each cause a series, also at 0, so that an alert on it ends.
@@ -39,6 +41,8 @@ func (r runCounts) collect(gauge func(name string, value float64, labels ...stri
 		for _, state := range runview.States {
 			gauge("runs", float64(inState[series{w.Name, string(state)}]), w.Name, string(state))
 		}
+		gauge("steps_awaiting_signal", float64(r.awaitingSignal[w.Name].N), w.Name)
+		gauge("steps_past_timeout", float64(r.awaitingSignal[w.Name].Overdue), w.Name)
 		for _, cause := range waitCauses {
 			gauge("runs_waiting", float64(waiting[series{w.Name, string(cause)}]), w.Name, string(cause))
 		}

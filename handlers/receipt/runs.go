@@ -9,14 +9,15 @@ import (
 
 // withoutRunStarts leaves out the ledger rows of the tickets that have started runs. Such a row only keeps the key from
 // starting a second run: no target was asked, and the effects are those of the steps. That of a pruned run is known by the
-// keys of its steps.
+// keys of its steps. Signals and cancellations ask no target either.
 func withoutRunStarts(s store.Story) []store.LedgerRow {
 	isRun := prunedRuns(s)
 	for _, r := range s.Runs {
 		isRun[store.StepKeyPrefix(r.Key)] = true
 	}
 	return slices.DeleteFunc(slices.Clone(s.Ledger), func(l store.LedgerRow) bool {
-		return len(isRun) > 0 && !store.IsStepKey(l.EffectKey) && isRun[store.StepKeyPrefix(l.EffectKey)]
+		startsRun := len(isRun) > 0 && !store.IsStepKey(l.EffectKey) && isRun[store.StepKeyPrefix(l.EffectKey)]
+		return startsRun || store.GoesToRun(l.EffectType)
 	})
 }
 

@@ -16,6 +16,10 @@ type (
 	Ticket = enqueue.Ticket
 	// Outbox is comanda's table of tickets, in the database of the caller's transaction. The zero value is usable.
 	Outbox = enqueue.Outbox
+	// Signal is an outside event for which a step of a run waits. Add its Ticket.
+	Signal = enqueue.Signal
+	// Cancellation cancels a run. Add its Ticket.
+	Cancellation = enqueue.Cancellation
 )
 
 var (

@@ -5,7 +5,8 @@
 CREATE TABLE workflow_definitions (
   digest      TEXT    NOT NULL PRIMARY KEY, -- of definition
   definition  TEXT    NOT NULL,             -- JSON
-  has_undo    INTEGER NOT NULL
+  has_undo    INTEGER NOT NULL,
+  deadline_ms INTEGER NOT NULL DEFAULT 0
 ) STRICT;
 
 -- The definition with which a workflow's new runs start, as the last start has set it.
@@ -44,10 +45,12 @@ CREATE TABLE runs (
   started_at          INTEGER NOT NULL,
   ended_at            INTEGER,
   ended_seq           INTEGER NOT NULL DEFAULT 0,
-  order_cancelled     INTEGER NOT NULL DEFAULT 0,  -- its order has asked for its cancellation, which a pivot can delay or prevent
+  order_cancelled     INTEGER NOT NULL DEFAULT 0,  -- a cancellation that no operator has made; a pivot can delay or prevent it
   stale_payloads      INTEGER NOT NULL DEFAULT 0,  -- its buyer has changed since it was last planned
   plan_crashes        INTEGER NOT NULL DEFAULT 0,  -- processes that have died while planning it, since its last whole plan
   refreshed_seq       INTEGER NOT NULL DEFAULT 0,  -- when it last got another definition
+  cancelled_by        TEXT    NOT NULL DEFAULT '', -- with order_cancelled: 'ticket', 'deadline', or '' for its order
+  output              TEXT,                        -- JSON, once it is completed, if its definition has an expression for that
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -75,19 +78,46 @@ CREATE TABLE run_steps (
   undo              INTEGER NOT NULL,
   item              INTEGER NOT NULL,            -- the index of its element, or 0
   ticket_id         INTEGER UNIQUE REFERENCES outbox (id),
-  passed            TEXT    NOT NULL DEFAULT '', -- why it has no ticket: skipped or empty
+  passed            TEXT    NOT NULL DEFAULT '', -- its status if it has no ticket, or done_late for a signal that is only compensated
   refusal_is_final  INTEGER NOT NULL DEFAULT 0,  -- no person may retry it after one
   element           TEXT    NOT NULL DEFAULT '', -- JSON, if an undo may need it
   result            TEXT,                        -- JSON; NULL until the ticket is done, and if the result is missing
   pivot             INTEGER NOT NULL DEFAULT 0,
   acknowledged      INTEGER NOT NULL DEFAULT 0,  -- it was done when an operator cancelled the run, or continued its rollback
   certainly_unsent  INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before it was planned can have sent it
+  verdict           TEXT    NOT NULL DEFAULT '', -- of its fail-when: passes or fails
   PRIMARY KEY (run_id, step, undo, item),
-  CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NULL) = (passed = 'skipped' OR passed = 'empty'))
+  CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NOT NULL) = (passed = '' OR passed = 'done_late'))
 ) STRICT;
 
 -- Tells whether a run has passed its pivot.
 CREATE INDEX run_steps_pivots ON run_steps (run_id) WHERE pivot = 1;
+
+-- The signals and cancellations that no step has taken, by the key of a run that need not have started.
+CREATE TABLE run_signals (
+  ticket_id  INTEGER NOT NULL PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
+  run_key    TEXT    NOT NULL,
+  name       TEXT    NOT NULL, -- '' for a cancellation
+  kept       INTEGER NOT NULL  -- 1: it is the first with its name, and the run's plans see it while it is pending
+) STRICT;
+
+-- Finds the signals of a run.
+CREATE INDEX run_signals_by_run ON run_signals (run_key, kept);
+
+-- The timeouts of waiting steps, and the deadlines of runs.
+CREATE TABLE run_timers (
+  run_id     INTEGER NOT NULL REFERENCES runs (id) ON DELETE CASCADE,
+  step       TEXT    NOT NULL, -- '' for the deadline
+  due_at     INTEGER NOT NULL,
+  length_ms  INTEGER NOT NULL,
+  PRIMARY KEY (run_id, step)
+) STRICT;
+
+-- Finds the next timer.
+CREATE INDEX run_timers_due ON run_timers (due_at);
+
+-- Counts the steps that wait for a signal.
+CREATE INDEX run_steps_waiting ON run_steps (run_id) WHERE passed = 'waiting';
 
 -- The payloads of steps that hold personal data. They stand apart from the outbox for the same reason as private_letters.
 CREATE TABLE private_payloads (
@@ -256,11 +286,14 @@ SELECT
   r.incomplete,
   o.payload AS input,
   strftime('%Y-%m-%dT%H:%M:%fZ', r.started_at / 1000.0, 'unixepoch') AS started_at,
-  strftime('%Y-%m-%dT%H:%M:%fZ', r.ended_at / 1000.0, 'unixepoch') AS ended_at
+  strftime('%Y-%m-%dT%H:%M:%fZ', r.ended_at / 1000.0, 'unixepoch') AS ended_at,
+  r.output,
+  (SELECT strftime('%Y-%m-%dT%H:%M:%fZ', due_at / 1000.0, 'unixepoch') FROM run_timers WHERE run_id = r.id AND step = '') AS deadline_at
 FROM runs AS r
 JOIN outbox AS o ON o.id = r.id;
 
--- The steps of those runs, with their results. status is that of the ticket, or else skipped or empty.
+-- The steps of those runs, with their results. status is that of the ticket, or else
+-- skipped, empty, waiting, timed_out or discarded.
 CREATE VIEW run_steps_v AS
 SELECT
   s.run_id,
@@ -270,7 +303,8 @@ SELECT
   s.undo,
   s.ticket_id,
   coalesce(t.status, s.passed) AS status,
-  s.result
+  s.result,
+  (SELECT strftime('%Y-%m-%dT%H:%M:%fZ', due_at / 1000.0, 'unixepoch') FROM run_timers WHERE run_id = s.run_id AND step = s.step) AS timeout_at
 FROM run_steps AS s
 JOIN outbox AS started ON started.id = s.run_id
 LEFT JOIN outbox AS t ON t.id = s.ticket_id;

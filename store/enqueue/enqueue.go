@@ -81,6 +81,11 @@ func (t Ticket) row() (form.Ticket, error) {
 		return form.Ticket{}, err
 	}
 	row := form.Ticket{AggregateID: t.AggregateID, EffectType: t.Type, Payload: cmp.Or(string(t.Payload), "{}"), Key: t.Key, NotBefore: notBefore}
+	if form.GoesToRun(row.EffectType) {
+		if _, err := form.ReadSignal(row.EffectType, row.Payload); err != nil {
+			return row, err
+		}
+	}
 	return row, cmp.Or(checkType(row.EffectType), checkPayload(row.Payload), checkID("aggregate_id", row.AggregateID), form.CheckKey(row, row.EffectType))
 }
 

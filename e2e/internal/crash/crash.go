@@ -19,6 +19,7 @@ const CrashVar = "COMANDA_CRASH_AT"
 var crashPointNames = []string{
 	"triage.before_commit", "triage.after_commit", "relay.claimed", "effect.before_commit", "effect.after_commit",
 	"effect.before_send", "effect.after_send", "plan.before_write", "plan.after_commit",
+	"signal.before_write", "signal.after_commit", "timeout.before_write", "timeout.after_commit",
 }
 
 // CrashPoints parses a plan, announces it on warn and returns the function that every crash point calls, or nil for an empty

@@ -14,6 +14,7 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/internal/httpjson"
 	"comanda/handlers/internal/printing"
+	"comanda/handlers/internal/runview"
 	"comanda/handlers/triage"
 	"comanda/store"
 )
@@ -36,6 +37,7 @@ type Service struct {
 	ClockDoubt   func(context.Context) string
 	Now          func() time.Time
 	Zone         *time.Location
+	Waiters      runview.Waiters
 }
 
 // Inbox decides the messages of connected shops.

@@ -53,6 +53,7 @@ func (s *Service) Routes() []access.Route {
 		act(http.MethodPost, "/api/runs/:id/end", s.actOnRun(store.RunEnd)),
 		act(http.MethodPost, "/api/runs/:id/refresh", s.actOnRun(store.RunRefresh)),
 		act(http.MethodPost, "/api/runs/:id/supply", s.supplyResult),
+		act(http.MethodPost, "/api/runs/:id/signal", s.signalRun),
 		act(http.MethodPut, "/api/customers/:id/credit", s.putCredit),
 		act(http.MethodPut, "/api/customers/:id/account", s.putAccount),
 		act(http.MethodPost, "/api/customers/:id/payments", s.postEntry(store.EntryPayment)),

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/labstack/echo/v4"
@@ -23,7 +24,7 @@ import (
 
 // listRuns is GET /api/runs, newest first.
 func (s *Service) listRuns(c echo.Context) error {
-	l, err := readList(c, "workflow", "state", "aggregate_id", "waiting", "key", "results")
+	l, err := readList(c, "workflow", "state", "aggregate_id", "waiting", "key", "results", "wait")
 	if err != nil {
 		return err
 	}
@@ -33,6 +34,9 @@ func (s *Service) listRuns(c echo.Context) error {
 	}
 	if l.values.Has("key") {
 		return s.findRun(c, l, withResults)
+	}
+	if l.values.Has("wait") {
+		return problem.BadRequest("wait needs key, the run to wait for")
 	}
 	f := store.RunFilter{Workflow: l.values.Get("workflow"), State: workflow.State(l.values.Get("state")), AggregateID: l.values.Get("aggregate_id")}
 	if f.State != "" && !slices.Contains(runview.States, f.State) {
@@ -75,12 +79,21 @@ func (s *Service) findRun(c echo.Context, l list, withResults bool) error {
 		return problem.BadRequest("key must be text in UTF-8, and not empty")
 	}
 	for name := range l.values {
-		if name != "key" && name != "limit" && name != "results" {
+		if !slices.Contains([]string{"key", "limit", "results", "wait"}, name) {
 			return problem.BadRequest("key names one run, and takes no other filter and no cursor")
 		}
 	}
+	if l.values.Has("wait") {
+		if err := s.awaitRun(c, key); err != nil {
+			return err
+		}
+	}
+	wokenAt := time.Now()
 	var found runview.Found
 	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+		if time.Since(wokenAt) > time.Second && s.Waiters.IsClosed() { // a thousand reads may outlast the grace period
+			return problem.NotNow("busy", 1, "comanda is stopping: ask again", nil)
+		}
 		found, err = runview.FindByKey(tx, key)
 		return err
 	})

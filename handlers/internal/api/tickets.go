@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -105,7 +106,7 @@ func (s *Service) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refu
 // answerPruned answers the repeat of a ticket that was pruned. Its payload can't be compared, but the ledger has the
 // aggregate and the effect of one that was done.
 func (s *Service) answerPruned(c echo.Context, asked store.NewTicket, t ticketStory) error {
-	differs := t.AggregateID != asked.OrderID || t.EffectType != s.LedgerTypes[asked.EffectType]
+	differs := t.AggregateID != asked.OrderID || t.EffectType != cmp.Or(s.LedgerTypes[asked.EffectType], asked.EffectType)
 	if t.Status == store.StatusDone && differs {
 		return refusalProblem(t.Status, fmt.Sprintf("ticket %d had this key and other content: a new ticket needs a key of its own", t.ID))
 	}
@@ -208,11 +209,14 @@ func (s *Service) checkTicket(t store.NewTicket) error {
 	if err := store.CheckEffectName(t.EffectType); err != nil {
 		return problem.BadRequest(err.Error())
 	}
-	if _, known := s.LedgerTypes[t.EffectType]; !known {
+	effect := ticketform.Effect{LedgerType: s.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.CheckPayload}
+	if store.GoesToRun(t.EffectType) {
+		effect = ticketform.Effect{LedgerType: t.EffectType, Verbatim: true, CheckPayload: store.CheckSignal}
+	} else if _, known := s.LedgerTypes[t.EffectType]; !known {
 		return problem.BadRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
 			t.EffectType, strings.Join(s.typesToOffer(), ", ")))
 	}
-	if err := ticketform.Check(t, ticketform.Effect{LedgerType: s.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.CheckPayload}); err != nil {
+	if err := ticketform.Check(t, effect); err != nil {
 		return problem.BadRequest(err.Error())
 	}
 	return nil

@@ -63,7 +63,17 @@ func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
 			counts[t.Step][Withdrawn]++
 		}
 	}
+	for _, step := range story.Definition.Steps {
+		if compensates && step.Undo != "" && HasKeptSignal(story, step) {
+			counts[step.Name][Undone]++
+		}
+	}
 	return counts
+}
+
+// HasKeptSignal reports whether a step's signal has come, and the step has not taken it yet.
+func HasKeptSignal(story store.RunStory, step workflow.Step) bool {
+	return step.Signal != "" && slices.Contains(story.KeptSignals, step.Signal)
 }
 
 func rollsBack(story store.RunStory) bool { return DonePivot(story) == "" && !IsEnding(story.Run) }

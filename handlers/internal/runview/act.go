@@ -364,6 +364,8 @@ func (a Act) says(r Report) string {
 		return continuesText(r.Runs)
 	case a.Do == store.RunEnd:
 		return "this ends " + countRuns(n) + " as failed: done steps stay done, and nothing more is compensated"
+	case a.Do == store.RunSignal:
+		return "this sends the signal " + a.Signal
 	case a.Do == store.RunRefresh:
 		return "this gives " + countRuns(n) + " today's expressions"
 	}

@@ -40,6 +40,12 @@ func (r Run) notes() (text string) {
 	if r.undoneSteps != "" {
 		text += "; compensated already: " + r.undoneSteps
 	}
+	if len(r.story.DeadSignals) > 0 {
+		text += fmt.Sprintf("; ticket %d is a signal that no step takes, and needs a person", r.story.DeadSignals[0])
+	}
+	if TimersAreHeld(r.story) {
+		text += "; no timeout or deadline fires before `comanda restore --caught-up`"
+	}
 	if r.blockingPivot != "" {
 		text += fmt.Sprintf("; it can't be cancelled until the outcome of its pivot %s is known", r.blockingPivot)
 	}
@@ -54,7 +60,7 @@ func (r Run) ending() string {
 		if r.Cancelled {
 			return "the run has failed, since a person has ended it as it stood"
 		}
-		return fmt.Sprintf("the run has failed, since step %s was discarded", r.FailedStep)
+		return "the run has failed, since " + r.failure("was discarded")
 	}
 	text := "the run was rolled back" + r.whyRolledBack()
 	if r.Incomplete {
@@ -67,13 +73,24 @@ func (r Run) whyRolledBack() string {
 	if r.CancelledWithOrder {
 		return " since its order has ended"
 	}
+	switch r.CancelledBy {
+	case "deadline":
+		return " since its deadline has passed"
+	case "ticket":
+		return " since a ticket has cancelled it"
+	}
 	if r.Cancelled {
 		return " since a person has cancelled it"
 	}
 	if r.FailedStep == "" {
 		return ""
 	}
-	return fmt.Sprintf(" since step %s has failed", r.FailedStep)
+	return " since " + r.failure("has failed")
+}
+
+func (r Run) failure(otherwise string) string {
+	how := map[string]string{"timeout": "has timed out", "fail_when": "has a result for which its fail-when is true", "": otherwise}
+	return "step " + r.FailedStep + " " + how[FailureKind(r.story)]
 }
 
 // waitForPerson continues "the run waits".
@@ -139,6 +156,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
 		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+
 			"`comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
+	case workflow.WaitsCatchUp:
+		cause = fmt.Sprintf("a lost database may have had the signal of %s, and gone on", step)
+		advice = "send the lost signals again, then `comanda restore --caught-up`"
 	default:
 		cause = string(r.WaitsFor)
 	}
@@ -171,6 +191,14 @@ func retryOrDiscard(t Ticket, isUndo bool) string {
 // waitForRelay continues "the run waits" for a run that needs no person. It tells of the first open ticket.
 func (r Run) waitForRelay(tx *store.Tx) (cause, advice string, err error) {
 	open := r.openTickets()
+	waiting := slices.IndexFunc(r.Steps, func(s Step) bool { return AwaitsSignal(r.story, s.Name) })
+	if waiting >= 0 {
+		cause, advice = r.waitForSignal(r.Steps[waiting])
+		if len(open) > 0 {
+			cause += ", and for " + r.name(open[0])
+		}
+		return cause, advice, nil
+	}
 	if len(open) == 0 {
 		return waitForPlan(tx, r.Workflow)
 	}
@@ -184,6 +212,27 @@ func (r Run) waitForRelay(tx *store.Tx) (cause, advice string, err error) {
 		cause += fmt.Sprintf(" (%d of its tickets are open)", len(open))
 	}
 	return cause, advice, err
+}
+
+func (r Run) waitForSignal(s Step) (cause, advice string) {
+	cause = "for the signal " + s.Signal
+	if s.TimeoutAt != 0 {
+		cause += " until " + instant(s.TimeoutAt)
+	}
+	return cause, fmt.Sprintf("`comanda runs signal %d %s --data JSON` sends it by hand", r.ID, s.Signal)
+}
+
+// AwaitsSignal reports whether a step waits, and its signal is still wanted and has not come.
+func AwaitsSignal(story store.RunStory, step string) bool {
+	isWaiting := func(t store.RunStep) bool { return t.Step == step && t.Status == workflow.Waiting }
+	isOpen := func(s workflow.Step) bool { return s.Name == step && slices.Contains(story.OpenSignals, s.Signal) }
+	return slices.ContainsFunc(story.Definition.Steps, isOpen) && slices.ContainsFunc(story.Steps, isWaiting)
+}
+
+// TimersAreHeld reports whether a restore keeps a timeout or the deadline of a run from firing.
+func TimersAreHeld(story store.RunStory) bool {
+	hasTimeout := func(t store.RunStep) bool { return t.Status == workflow.Waiting && t.DueAt != 0 }
+	return story.AwaitsCatchUp && (story.DeadlineAt != 0 || slices.ContainsFunc(story.Steps, hasTimeout))
 }
 
 func (r Run) openTickets() (all []workflow.Ref) {
@@ -279,6 +328,9 @@ func (r Run) name(ref workflow.Ref) string {
 
 // wholeName is name without the element.
 func (r Run) wholeName(ref workflow.Ref) string {
+	if ref.Step == "" {
+		return "its output"
+	}
 	if ref.Undo {
 		return "the undo of step " + ref.Step
 	}

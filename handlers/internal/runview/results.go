@@ -15,7 +15,7 @@ import (
 	"comanda/store"
 )
 
-// A run's JSON has each result twice, and can be larger than the memory. So it is encoded with a placeholder for each unread
+// A run's JSON has each result up to three times, and can be larger than the memory. So it is encoded with a placeholder for each unread
 // result, and those are replaced while it is written. A placeholder is a JSON string: a random marker, which no user's text can
 // foresee, and the index of a row of the story.
 
@@ -35,6 +35,9 @@ func (r *Run) withPlaceholders(story store.RunStory) []store.RunStep {
 // DropResults leaves all results out. The run still says which ones are missing.
 func (r *Run) DropResults() {
 	clear(r.Results)
+	if !r.HasOwnOutput() {
+		r.Output = nil
+	}
 	for _, step := range r.Steps {
 		for i := range step.Tickets {
 			step.Tickets[i].Result = nil

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"comanda/handlers/internal/compensation"
+	"comanda/handlers/strictjson"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -23,9 +24,13 @@ const StateNames = "running, rolling_back, completed, failed, rolled_back or can
 // Run is a run with its steps and their results. Most results of a large run are placeholders, so its JSON must go through Expand.
 type Run struct {
 	store.Run
-	Summary string          `json:"summary"`          // what it waits for, or how it has ended
-	Advice  string          `json:"advice,omitempty"` // the command that helps
-	Input   json.RawMessage `json:"input"`
+	Summary string            `json:"summary"`          // what it waits for, or how it has ended
+	Advice  string            `json:"advice,omitempty"` // the command that helps
+	Input   json.RawMessage   `json:"input"`
+	Output  json.RawMessage   `json:"output,omitempty"` // of a completed run, unless a part is missing
+	Error   *workflow.Failure `json:"error,omitempty"`  // as in the ticket for on-end
+
+	DeadlineAt int64 `json:"deadline_at,omitempty"` // in Unix milliseconds
 
 	// Results has a member for each step that has ended and whose whole result is known, so a null in it is a real null.
 	Results map[string]json.RawMessage `json:"results"`
@@ -44,7 +49,7 @@ type Run struct {
 	marker        string // of its placeholders
 }
 
-// Step is one step of a run. It has no tickets before it has begun, and none if it is skipped or empty.
+// Step is one step of a run. It has no tickets before it has begun, and none if it is skipped, empty or without its signal.
 type Step struct {
 	Name    string   `json:"name"`
 	Effect  string   `json:"effect"`
@@ -54,6 +59,10 @@ type Step struct {
 	Status  string   `json:"status"` // NotStarted, or the most urgent workflow.Status among its tickets
 	Tickets []Ticket `json:"tickets"`
 	Undos   []Ticket `json:"undos"`
+
+	Signal     string `json:"signal,omitempty"`      // in place of Effect
+	SignalKept bool   `json:"signal_kept,omitempty"` // it has come, and the step has not taken it yet
+	TimeoutAt  int64  `json:"timeout_at,omitempty"`  // while it waits, in Unix milliseconds
 }
 
 // NotStarted is the status of a step that has not begun, and the state of a Pending.
@@ -69,6 +78,7 @@ type Ticket struct {
 	Detail        string          `json:"detail,omitempty"` // why it is not done, such as its service's refusal
 	Result        json.RawMessage `json:"result,omitempty"`
 	ResultMissing bool            `json:"result_missing,omitempty"` // it has happened, and its result is not known
+	ResultFails   bool            `json:"result_fails,omitempty"`   // by its step's fail-when
 
 	isInReview bool
 }
@@ -80,6 +90,10 @@ func Read(tx *store.Tx, id int64) (Run, error) {
 		return Run{}, err
 	}
 	r := fromStory(story)
+	r.Error, err = readFailure(tx, story)
+	if err != nil {
+		return Run{}, err
+	}
 	r.Summary, r.Advice, err = r.explain(tx)
 	return r, err
 }
@@ -88,6 +102,7 @@ func fromStory(story store.RunStory) Run {
 	r := Run{
 		Run:            story.Run,
 		Input:          jsonOrNil(story.Input),
+		DeadlineAt:     story.DeadlineAt,
 		Results:        map[string]json.RawMessage{},
 		MissingResults: []string{},
 		Offers:         append([]string{}, story.Offers...),
@@ -101,6 +116,7 @@ func fromStory(story store.RunStory) Run {
 	}
 	for _, defined := range story.Definition.Steps {
 		step := stepOf(defined, rows)
+		step.SignalKept = compensation.HasKeptSignal(story, defined)
 		r.Steps = append(r.Steps, step)
 		if result := step.result(defined.Optional); result != nil {
 			r.Results[step.Name] = result
@@ -112,18 +128,33 @@ func fromStory(story store.RunStory) Run {
 	if len(r.MissingResults) > 0 && !r.State.Ended() {
 		r.Offers = append(r.Offers, store.RunSupply)
 	}
+	if len(story.OpenSignals) > 0 {
+		r.Offers = append(r.Offers, store.RunSignal)
+	}
+	r.Output = r.output()
 	return r
+}
+
+func (r Run) output() json.RawMessage {
+	if r.story.Definition.Output != "" {
+		return jsonOrNil(r.story.Output)
+	}
+	if r.State != workflow.Completed || len(r.Results) < len(r.Steps) {
+		return nil
+	}
+	results, _ := strictjson.Encode(r.Results) // each is valid JSON
+	return results
 }
 
 // byUrgency decides which status stands for a step whose tickets differ.
 var byUrgency = []workflow.Status{
 	workflow.InDoubt, workflow.Refused, workflow.Parked, workflow.InFlight, workflow.Unsent, workflow.DoneLate, workflow.Abandoned,
-	workflow.Discarded, workflow.Done, workflow.Skipped, workflow.Empty,
+	workflow.Discarded, workflow.Done, workflow.Skipped, workflow.Empty, workflow.Waiting, workflow.TimedOut,
 }
 
 func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 	step := Step{
-		Name: defined.Name, Effect: defined.Effect, Undo: defined.Undo, Each: defined.Each != "", Pivot: defined.Pivot,
+		Name: defined.Name, Effect: defined.Effect, Undo: defined.Undo, Each: defined.Each != "", Pivot: defined.Pivot, Signal: defined.Signal,
 		Status: NotStarted, Tickets: []Ticket{}, Undos: []Ticket{},
 	}
 	occurs := map[workflow.Status]bool{}
@@ -133,13 +164,16 @@ func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 		}
 		t := Ticket{
 			ID: row.TicketID, Item: row.Item, Status: row.Status, Attempts: row.Attempts, DueAt: row.DueAt,
-			Detail: row.Detail, Result: jsonOrNil(row.Result), isInReview: row.InReview,
+			Detail: row.Detail, Result: jsonOrNil(row.Result), isInReview: row.InReview, ResultFails: row.Verdict == workflow.Fails,
 		}
 		if row.Undo { // nothing reads an undo's result, so it is never missed
 			step.Undos = append(step.Undos, t)
 			continue
 		}
 		occurs[row.Status] = true
+		if row.Status == workflow.Waiting {
+			step.TimeoutAt = row.DueAt
+		}
 		t.ResultMissing = HasHappened(t.Status) && t.Result == nil
 		if t.ID != 0 {
 			step.Tickets = append(step.Tickets, t)
@@ -164,6 +198,12 @@ func (s Step) result(isOptional bool) json.RawMessage {
 		return json.RawMessage("null")
 	case string(workflow.Empty):
 		return json.RawMessage("[]")
+	}
+	if len(s.Tickets) == 0 { // it lacks its signal
+		if isOptional && s.Status != string(workflow.Waiting) {
+			return json.RawMessage("null")
+		}
+		return nil
 	}
 	var results []json.RawMessage
 	for _, t := range s.Tickets {
@@ -237,3 +277,33 @@ func jsonOrNil(text string) json.RawMessage {
 	}
 	return json.RawMessage(text)
 }
+
+// readFailure returns nil unless the run has ended without completing.
+func readFailure(tx *store.Tx, story store.RunStory) (*workflow.Failure, error) {
+	switch {
+	case !story.State.Ended(), story.State == workflow.Completed:
+		return nil, nil
+	case FailureKind(story) != "":
+		return &workflow.Failure{Cause: FailureKind(story)}, nil
+	case story.FailedStep != "":
+		failure, err := tx.StepFailure(story.ID, story.FailedStep)
+		return &failure, err
+	case story.CancelledBy == "deadline":
+		return &workflow.Failure{Cause: "deadline"}, nil
+	}
+	return &workflow.Failure{Cause: "cancelled"}, nil
+}
+
+// FailureKind is "timeout" or "fail_when" if a run's failed step has failed in that way, and otherwise "".
+func FailureKind(story store.RunStory) string {
+	switch {
+	case slices.ContainsFunc(story.Steps, func(t store.RunStep) bool { return t.Step == story.FailedStep && t.Verdict == workflow.Fails }):
+		return "fail_when"
+	case slices.ContainsFunc(story.Definition.Steps, func(s workflow.Step) bool { return s.Name == story.FailedStep && s.Signal != "" }):
+		return "timeout"
+	}
+	return ""
+}
+
+// HasOwnOutput reports whether Output is there and comes from an expression. It has no placeholder then.
+func (r Run) HasOwnOutput() bool { return r.story.Output != "" }

@@ -56,7 +56,7 @@ type Claim struct {
 	Paused  bool     // nothing was claimed because the relay is paused
 	Halted  Halt     // why nothing was claimed for a real target
 	Probe   bool     // one ticket was claimed to try a target that is failing
-	// Elsewhere are the real targets whose pending tickets a claim of local effects left alone.
+	// Elsewhere are the real targets, and the types of Signals, whose pending tickets a claim of local effects left alone.
 	Elsewhere []string
 
 	until time.Time // on Go's clock, which stops while the machine is suspended; Left corrects for that

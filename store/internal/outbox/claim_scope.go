@@ -3,11 +3,14 @@ package outbox
 import (
 	"cmp"
 	"slices"
+
+	"comanda/store/internal/outbox/form"
 )
 
 // Scope says whose tickets a claim takes.
 type Scope struct {
 	real            bool
+	signals         bool
 	target, address string
 	serves          func(gateway string) bool // see Serving
 	probing         Probing
@@ -16,6 +19,9 @@ type Scope struct {
 
 // LocalEffects is the scope of all targets that are not real in this file.
 func LocalEffects() Scope { return Scope{} }
+
+// Signals is the scope of the tickets that go to runs.
+func Signals() Scope { return Scope{signals: true} }
 
 // RealTarget is the scope of one real target. address is where this process sends; tickets are claimed only while it
 // is the address in the file, which is that of the process that was started last.
@@ -64,6 +70,9 @@ func (tx *Tx) overview(scopes []Scope, targetOf map[string]string) (all overview
 // overviewFor is the overview of a claim. A real target's few types are known, and looking at each costs less than finding
 // out which have tickets.
 func (tx *Tx) overviewFor(r ClaimRequest) (all overview, err error) {
+	if r.Scope.signals {
+		return all, nil
+	}
 	if !r.Scope.real {
 		return tx.overview([]Scope{r.Scope}, r.TargetOf)
 	}
@@ -80,6 +89,9 @@ func (tx *Tx) overviewFor(r ClaimRequest) (all overview, err error) {
 
 // typesInScope returns the ticket types that a claim may take, and sets c.Halted, c.Probe and c.Elsewhere.
 func (tx *Tx) typesInScope(all overview, r ClaimRequest, c *Claim) (kinds []string) {
+	if r.Scope.signals {
+		return []string{form.TicketSignal, form.TicketCancel}
+	}
 	if !r.Scope.real {
 		return localTypes(all, r, c)
 	}
@@ -96,6 +108,8 @@ func localTypes(all overview, r ClaimRequest, c *Claim) (kinds []string) {
 		// A type such as "refund" only has a built-in target's name. Its tickets are claimed here, and go to review.
 		misnamed := r.TargetOf[kind] == "" && kind != Centre && !IsOwnEffect(kind)
 		switch {
+		case form.GoesToRun(kind):
+			c.Elsewhere = append(c.Elsewhere, kind)
 		case misnamed:
 			kinds = append(kinds, kind)
 		case target.Real():

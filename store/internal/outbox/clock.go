@@ -89,6 +89,12 @@ func FollowClock(tx *Tx) error {
 	return LogSaying(tx, ClockWho, "clock set", "", detail, Says("clock_set", "step_ms", fmt.Sprint(step)))
 }
 
+// Until is the time in milliseconds until a stored due time, which may not have followed a step of the clock yet.
+func Until(tx *Tx, due int64) (int64, error) {
+	change, err := tx.compareClock()
+	return due + change.step - tx.now, err
+}
+
 // Since is the age of a time in milliseconds. One in the future was written by a wrong clock of an earlier boot, and
 // counts as old as it is far.
 func Since(tx *Tx, at int64) int64 { return max(tx.now-at, at-tx.now) }

@@ -34,7 +34,8 @@ const (
 	LogRunContinued ActCode = "run.continued"
 	LogRunEnded     ActCode = "run.ended"
 	LogRunRefreshed ActCode = "run.refreshed"
-	LogRunSupplied  ActCode = "run.supplied" // its detail is the step
+	LogRunSupplied  ActCode = "run.supplied"  // its detail is the step
+	LogRunSignalled ActCode = "run.signalled" // its detail is the signal
 )
 
 // The other lines that the store reads.
@@ -86,6 +87,7 @@ var actions = map[ActCode]string{
 	LogRunEnded:          "run ended",
 	LogRunRefreshed:      "run took new expressions",
 	LogRunSupplied:       "run got a result",
+	LogRunSignalled:      "run got a signal",
 	LogSettingsMissing:   "settings missing",
 	LogSettingsComplete:  "settings complete",
 	LogTookOver:          "copy took over",

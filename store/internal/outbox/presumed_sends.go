@@ -24,7 +24,7 @@ const (
 	ofRealTarget = `EXISTS (SELECT 1 FROM targets WHERE mode = 'real' AND name <> '` + Centre + `' AND name IN (outbox.effect_type, CASE outbox.effect_type
 		WHEN '` + TicketIssueRefund + `' THEN '` + LedgerRefund + `' WHEN '` + TicketInventorySync + `' THEN '` + LedgerInventory + `'
 		WHEN '` + TicketPartRefund + `' THEN '` + LedgerRefund + `' WHEN '` + Record + `' THEN '` + LedgerRefund + `'
-		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE ` + keyPrefix + ` END))`
+		WHEN '` + TicketInventoryRelease + `' THEN '` + LedgerRelease + `' ELSE ` + keyPrefix + ` END) AND NOT ` + goesToRun + `)`
 
 	lacksPresumed = `EXISTS (SELECT 1 FROM epochs AS e WHERE /*SQLite*/ /*PostgreSQL e.id > 0 AND*/ ` + ticketInGap + ` AND NOT ` + outOfReach + `
 		AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsPresumed + ` AND seq > e.seq))`

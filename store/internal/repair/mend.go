@@ -26,6 +26,8 @@ func (m *mender) mend() error {
 		{m.Lost("orders") || m.NewestLost || m.logMayHaveLostHolds, "note the lost orders", m.noteLostOrders},
 		{m.Lost("delivery_bodies"), "set the messages without a body aside", m.mendDeliveries},
 		{m.Lost("outbox", "turns", "step_windows"), "free the tickets that wait for lost ones", m.mendTurns},
+		{m.Lost("run_signals"), "hand the signals to their runs again", m.mendSignals},
+		{m.Lost("run_timers"), "set the timeouts and deadlines again", m.mendTimers},
 		{m.Lost("till_series"), "note the till's series", m.rebuildSeries},
 		{m.Lost("movements", "returns"), "book the till's sales again", m.rebookTill},
 		{m.Lost("articles"), "forget the vendors' ids of lost articles", m.dropArticleIDs},

@@ -8,6 +8,7 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
 )
 
@@ -85,6 +86,9 @@ func (tx *Tx) catchUp(who string, released backup.GapRefunds) (changed bool, err
 	}
 	if epochs == 0 && len(released) == 0 {
 		return false, nil
+	}
+	if err := runs.CaughtUp(runs.In(tx.outboxTx)); err != nil {
+		return false, err
 	}
 	var detail string
 	var says outbox.Args

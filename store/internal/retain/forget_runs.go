@@ -19,6 +19,7 @@ const (
 
 	// A result that is gone counts as missing, so no late undo takes it for null.
 	sqlForgetResult = `UPDATE run_steps SET result = NULL, element = '' WHERE ticket_id = $1`
+	sqlForgetOutput = `UPDATE runs SET output = NULL WHERE id = $1`
 )
 
 // withWholeRuns adds to some tickets the others of their runs.
@@ -32,7 +33,7 @@ func (db *DB) withWholeRuns(ctx context.Context, tickets []string) ([]string, er
 				if reached[id] {
 					continue
 				}
-				others, err := runs.TicketsOfRun(runs.In(tx.outboxTx), id)
+				others, err := runs.TicketsWithData(runs.In(tx.outboxTx), id)
 				if err != nil {
 					return err
 				}

@@ -31,6 +31,7 @@ var sqlForgetTicket = []string{
 	`UPDATE outbox SET payload = (SELECT ` + impersonal + ` FROM (SELECT payload AS doc) AS one),
 		detail = CASE WHEN ` + keepsItsCause + ` THEN detail ELSE '' END, cause = CASE WHEN ` + keepsItsCause + ` THEN cause ELSE '' END, cause_args = '' WHERE id = $1`,
 	sqlForgetResult,
+	sqlForgetOutput,
 	`UPDATE attempts SET detail = '', cause = '', cause_args = '' WHERE ticket_id = $1`,
 	`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
 	`UPDATE operator_log SET ` + blotOut + `

@@ -18,6 +18,7 @@ const (
 	RunEnd      = "end"      // after a rollback's question: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's expressions
 	RunSupply   = "supply"   // a result that is missing
+	RunSignal   = "signal"   // to a step that waits for it, or will
 )
 
 // RunAct is a person's act on one run.
@@ -33,6 +34,9 @@ type RunAct struct {
 	Step   string
 	Item   int
 	Result string // JSON
+
+	// Of RunSignal, whose data is Result.
+	Signal string
 }
 
 // RunConflict is the reason why an act on a run is refused.
@@ -43,20 +47,23 @@ type RunConflict struct {
 }
 
 var runObjections = map[string]string{
-	"ended":        "has ended",
-	"rolling_back": "is being rolled back already",
-	"ending":       "is ending already",
-	"pivot_open":   "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and use `comanda tickets resolve`",
-	"asks":         "waits for your decision about a step that can't be undone: continue the run, or end it",
-	"not_asking":   "waits for no decision about a step that can't be undone: to stop a run, cancel it",
-	"maybe_sent":   "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
-	"other_step":   "is in no rollback that waits to hear whether this step was sent",
-	"not_held":     "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
-	"not_waiting":  "has started all steps that have changed, and waits for no expression and no result",
-	"unchanged":    "has today's expressions already: fix the workflow in the settings, and start comanda with them",
-	"other_graph":  "has other steps than today's workflow, or another order of them: put those back, or cancel the run",
-	"in_doubt":     "may have started a step in a lost database, so that step must keep its each and its when",
-	"not_missing":  "has no such step that is done and lacks its result",
+	"ended":          "has ended",
+	"rolling_back":   "is being rolled back already",
+	"ending":         "is ending already",
+	"pivot_open":     "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and use `comanda tickets resolve`",
+	"asks":           "waits for your decision about a step that can't be undone: continue the run, or end it",
+	"not_asking":     "waits for no decision about a step that can't be undone: to stop a run, cancel it",
+	"maybe_sent":     "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
+	"other_step":     "is in no rollback that waits to hear whether this step was sent",
+	"not_held":       "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
+	"not_waiting":    "has started all steps that have changed, and waits for no expression and no result",
+	"unchanged":      "has today's expressions already: fix the workflow in the settings, and start comanda with them",
+	"other_graph":    "has other steps than today's workflow, or another order of them: put those back, or cancel the run",
+	"in_doubt":       "may have started a step in a lost database, so that step must keep its each and its when",
+	"not_missing":    "has no such step that is done and lacks its result",
+	"unknown_signal": "has no step that waits for a signal with this name",
+	"second_signal":  "has this signal already",
+	"late_signal":    "does not wait for this signal any more",
 }
 
 func (c *RunConflict) Error() string { return fmt.Sprintf("run %d %s", c.Run, runObjections[c.Code]) }
@@ -97,6 +104,10 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	case RunSupply:
 		code = outbox.LogRunSupplied
 		err = tx.supply(id, a)
+	case RunSignal:
+		code = outbox.LogRunSignalled
+		detail = a.Signal
+		err = tx.signal(r, a)
 	default:
 		err = fmt.Errorf("there is no act %q on a run", a.Do)
 	}
@@ -126,6 +137,8 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 		return objection, err
 	case a.Do == RunSupply:
 		return tx.objectionToSupply(r, a)
+	case a.Do == RunSignal:
+		return tx.objectionToNewSignal(r, a.Signal)
 	}
 	return "", nil
 }

@@ -37,27 +37,18 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 	if len(current) == 0 {
 		return nil, nil
 	}
-	if err := tx.storeStates(current); err != nil { // first, since a ticket that is discarded makes its run due again
-		return nil, err
+	// The states come first, since a ticket that is discarded makes its run due again.
+	for _, store := range []func([]PlannedRun) error{tx.storeStates, tx.addSteps, tx.storeSignalSteps, tx.storeTimers, tx.storeEnds} {
+		if err := store(current); err != nil {
+			return nil, err
+		}
 	}
-	if err := tx.addSteps(current); err != nil {
-		return nil, err
-	}
+	ofEachRun := []func(PlannedRun) error{tx.storeVerdicts, tx.endOtherSignals, tx.presumeSent, tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays}
 	for _, r := range current {
-		if err := tx.presumeSent(r); err != nil {
-			return nil, err
-		}
-		if err := tx.discard(r); err != nil {
-			return nil, err
-		}
-		if err := tx.parkOutdated(r); err != nil {
-			return nil, err
-		}
-		if err := tx.abandon(r); err != nil {
-			return nil, err
-		}
-		if err := tx.endDelays(r); err != nil {
-			return nil, err
+		for _, store := range ofEachRun {
+			if err := store(r); err != nil {
+				return nil, err
+			}
 		}
 	}
 	return current, nil
@@ -87,6 +78,10 @@ const (
 // dropOutdated returns the plans that still hold. An outdated one still begins its rollback, since a failure is final. Otherwise
 // a run whose elements keep being refused would never be quiet for long enough to be stopped.
 func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
+	all, err = tx.withOpenSignals(all)
+	if err != nil {
+		return nil, err
+	}
 	var ids []int64
 	for _, r := range all {
 		ids = append(ids, r.ID)
@@ -132,6 +127,15 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	if pivot != beforePivot {
 		return false, nil
 	}
+	_, hasCancelTicket := r.signalIDs[cancellation]
+	if hasCancelTicket { // it may have come before the run
+		if err := tx.sql.Do(sqlRequestCancel, r.ID, byTicket); err != nil {
+			return false, err
+		}
+	}
+	if err := tx.storeVerdicts(r); err != nil { // no later plan would find the cause again
+		return false, err
+	}
 	return true, tx.sql.Do(sqlBeginRollback, r.ID, r.Plan.FailedStep)
 }
 
@@ -153,7 +157,8 @@ func (tx *Tx) storeStates(all []PlannedRun) error {
 		p := r.Plan
 		// A claim, and a backoff before the rollback, have changed tickets without telling the run. The next plan sees them.
 		isStopping := r.stops() && !p.State.Ended()
-		staysDue := isStopping && (r.beginsRollback() || len(p.Discard) > 0)
+		awaitsDispatch := r.awaitsDispatch && p.Wait.Cause == workflow.WaitsCatchUp
+		staysDue := isStopping && (r.beginsRollback() || len(p.Discard) > 0 || awaitsDispatch)
 		rows[r.ID] = []string{string(p.State), p.FailedStep, bit(p.Incomplete), bit(staysDue || p.IsPartial),
 			string(p.Wait.Cause), p.Wait.Step, decimal(p.Wait.Item), bit(p.Wait.Undo), r.private.hide(p.Wait.Detail), bit(p.State.Ended()),
 			bit(r.Run.Crashes), bit(p.RebuildIsOwed)}
@@ -174,6 +179,9 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 			ticket := outbox.NewTicket{OrderID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref)}
 			if t.Delay > 0 && !r.stops() { // a run that stops adds a step only to have it looked up
 				ticket.NotBefore = tx.timeIn(t.Delay)
+			}
+			if t.NotBefore.After(tx.timeIn(0)) {
+				ticket.NotBefore = t.NotBefore
 			}
 			tickets = append(tickets, ticket)
 			rows = append(rows, []string{decimal(r.ID), t.Step, bit(t.Undo), decimal(t.Item), ticket.Key, "", bit(t.RefusalIsFinal), t.Element, bit(t.Pivot)})
@@ -223,5 +231,5 @@ func (tx *Tx) timeIn(delay time.Duration) time.Time {
 }
 
 func (d DueRun) keyOf(ref workflow.Ref) string {
-	return form.StepKey(d.key, ref.Step, ref.Item, ref.Undo)
+	return form.StepKey(d.Run.Key, ref.Step, ref.Item, ref.Undo)
 }

@@ -55,7 +55,7 @@ func (r Run) doubtedStep() string {
 
 const (
 	goOn       = `UPDATE runs SET due = 1, version = version + 1, held = 0, plan_crashes = 0, waits_for = ''`
-	byOperator = `, cancelled = 1, order_cancelled = 0`
+	byOperator = `, cancelled = 1, order_cancelled = 0, cancelled_by = ''`
 
 	sqlContinue  = goOn + ` WHERE id = $1`
 	sqlNotSent   = goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
@@ -113,29 +113,44 @@ func (tx *Tx) goOn(r Run, statements ...string) error {
 	return outbox.ReleaseSteps(tx.outbox, tickets)
 }
 
-// Neither acknowledges a step or ends the hold after a restore, since no operator has looked at the run.
+// The values of runs.cancelled_by.
 const (
-	cancelWithOrder    = `UPDATE runs SET ` + replan + `, order_cancelled = 1`
-	sqlRequestCancel   = cancelWithOrder + ` WHERE id = $1`
-	sqlCancelWithOrder = cancelWithOrder + `, cancelled = 1, state = 'rolling_back' WHERE id = $1`
+	byOrder    = ""
+	byTicket   = "ticket"
+	byDeadline = "deadline"
+)
+
+// None of these acknowledges a step or ends the hold after a restore, since no operator has looked at the run.
+const (
+	requestCancel    = `UPDATE runs SET ` + replan + `, order_cancelled = 1`
+	ifGoingForward   = ` WHERE id = $1 AND state || '' = 'running' AND cancelled = 0`
+	sqlRequestCancel = requestCancel + `, cancelled_by = $2` + ifGoingForward
+	sqlCancelAtOnce  = requestCancel + `, cancelled_by = $2, cancelled = 1, state = 'rolling_back'` + ifGoingForward
+	// A deadline is left to the next plan, since all steps may have ended.
+	sqlPassDeadline = requestCancel + `, cancelled_by = '` + byDeadline + `'` + ifGoingForward + ` AND order_cancelled = 0`
 
 	// MayBeCancelled selects the rows of runs that CancelWithOrder takes.
 	MayBeCancelled = `runs.state || '' = 'running' AND runs.cancelled = 0 AND runs.order_cancelled = 0`
 )
 
-// CancelWithOrder cancels a run whose order has ended. An order can't be asked to try again, so at a pivot in flight or in
-// doubt the planner keeps the request until the outcome is known. A run past its pivot goes on.
+// CancelWithOrder cancels a run whose order has ended.
 func CancelWithOrder(tx *Tx, run int64) error {
 	pivot, err := tx.pivotState(run)
 	if err != nil {
 		return err
 	}
+	return tx.requestCancel(run, pivot, byOrder)
+}
+
+// requestCancel is for a sender that can't be asked to try again. So at a pivot in flight or in doubt the planner keeps the
+// request until the outcome is known. A run past its pivot goes on.
+func (tx *Tx) requestCancel(run int64, pivot pivotState, by string) error {
 	if pivot == pastPivot {
 		return nil
 	}
 	outbox.MadeDue(tx.outbox)
 	if pivot == atPivot {
-		return tx.sql.Do(sqlRequestCancel, run)
+		return tx.sql.Do(sqlRequestCancel, run, by)
 	}
-	return tx.sql.Do(sqlCancelWithOrder, run)
+	return tx.sql.Do(sqlCancelAtOnce, run, by)
 }

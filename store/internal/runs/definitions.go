@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	sqlAddDefinition = `INSERT INTO workflow_definitions (digest, definition, has_undo) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING`
+	sqlAddDefinition = `INSERT INTO workflow_definitions (digest, definition, has_undo, deadline_ms) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING`
 	sqlSetWorkflow   = `INSERT INTO workflows (name, digest) VALUES ($1, $2)
 	ON CONFLICT (name) DO UPDATE SET digest = excluded.digest WHERE workflows.digest <> excluded.digest`
 	// By runs_waiting. This start may have other effects, or more memory.
@@ -45,7 +45,7 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {
 	text, _ := json.Marshal(d) // texts always can be
 	digest = fmt.Sprintf("%.10x", sha256.Sum256(text))
-	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo())
+	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo(), d.DeadlineIn().Milliseconds())
 }
 
 const sqlDefinition = `SELECT definition FROM workflow_definitions WHERE digest = $1`

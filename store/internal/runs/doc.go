@@ -16,6 +16,10 @@
 // A relay may claim a step between a cancellation and the next plan, so the transaction that begins a send asks the run
 // again (gate.go). Likewise, the transaction that begins a rollback reads the pivots again (pivot.go).
 //
+// A step that waits for a signal has a row without a ticket, so no relay and no restore concerns it. A signal is filed under its
+// run's key (signal_dispatch.go), and a plan makes it the step's ticket (signal_plan.go). timers.go decides between a signal and a
+// timeout.
+//
 // This layer imports only the outbox. The shop's layer calls it where it hears of an epoch, checks a person's act, or
 // follows an order for which a rule has started a run.
 package runs

@@ -6,30 +6,36 @@ import (
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/form"
 )
 
 // A lost database has provably stopped at a step whose delay had not ended. It can't have sent that step, the steps behind it,
-// or their undos. Any other ticket that is planned for a run in doubt is presumed sent.
+// or their undos. Any other ticket that is planned for a run in doubt is presumed sent. A step that waits proves nothing, since
+// the lost database may have had its signal.
 
 // PlannedAsUnsent selects the rows of outbox for which that was proven when they were planned.
 const PlannedAsUnsent = `coalesce((SELECT certainly_unsent = 1 FROM run_steps WHERE ticket_id = outbox.id), FALSE)`
 
 const (
 	sqlCertainlyUnsent = `SELECT s.step, s.item FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id
-	WHERE s.run_id = $1 AND s.undo = 0 AND ` + outbox.CertainlyUnsent
+	WHERE s.run_id = $1 AND s.undo = 0 AND outbox.effect_type <> '` + form.TicketSignal + `' AND ` + outbox.CertainlyUnsent
 	// An operator may have cut the delay short, so a service that can't deduplicate keeps its doubt.
 	sqlMarkUnsent = `UPDATE run_steps SET certainly_unsent = 1
 	WHERE ticket_id = (SELECT id FROM outbox WHERE idempotency_key = $1 AND ` + outbox.HonoursKeys + `)`
 )
+
+func (tx *Tx) certainlyUnsent(run int64) ([]workflow.Ref, error) {
+	return engine.Collect(tx.sql, outbox.Fill(tx.outbox, sqlCertainlyUnsent), []any{run}, func(scan func(...any) error, ref *workflow.Ref) error {
+		return scan(&ref.Step, &ref.Item)
+	})
+}
 
 // presumeSent puts the new tickets of a run in doubt if a lost database may have sent them.
 func (tx *Tx) presumeSent(r PlannedRun) error {
 	if r.doubtedSeq == 0 || len(r.Plan.Add) == 0 {
 		return nil
 	}
-	unsent, err := engine.Collect(tx.sql, outbox.Fill(tx.outbox, sqlCertainlyUnsent), []any{r.ID}, func(scan func(...any) error, ref *workflow.Ref) error {
-		return scan(&ref.Step, &ref.Item)
-	})
+	unsent, err := tx.certainlyUnsent(r.ID)
 	if err != nil {
 		return err
 	}
@@ -68,6 +74,11 @@ func (tx *Tx) isUnreached(r PlannedRun, t workflow.NewTicket, unsent []workflow.
 	definition, err := tx.WorkflowDefinition(r.Digest)
 	if err != nil {
 		return false, err
+	}
+	// An early signal is compensated even if the run has never reached its step.
+	undoesSignal := slices.ContainsFunc(definition.Steps, func(s workflow.Step) bool { return s.Name == t.Step && s.Signal != "" })
+	if undoesSignal {
+		return false, nil
 	}
 	ancestors := ancestorsOf(definition, t.Step)
 	if slices.ContainsFunc(unsent, func(ref workflow.Ref) bool { return slices.Contains(ancestors, ref.Step) }) {

@@ -18,10 +18,13 @@ type DueRun struct {
 	Version int64 // grows with every change that may alter its plan
 	Crashes int   // see Tx.CountPlanCrashes
 
-	key, aggregate string
+	aggregate      string
 	private        privateInput
 	doubtedSeq     int64
 	ticketIDs      map[workflow.Ref]int64
+	signalIDs      map[string]int64 // by name
+	keptBytes      int
+	awaitsDispatch bool // of a signal that was repeated just before --caught-up
 }
 
 // It steps from one workflow to the next in runs_due, so an idle workflow costs nothing.
@@ -51,7 +54,8 @@ const ticketBytes = 400
 
 // By runs_due.
 const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_seq, r.state <> 'running', r.cancelled = 1, r.held = 1, r.unplanned_in_doubt = 1,
-	r.order_cancelled = 1, ` + isEnding + `, outbox.idempotency_key, outbox.aggregate_id, outbox.payload, ` + outbox.PrivateData + `
+	r.order_cancelled = 1, ` + isEnding + `, outbox.idempotency_key, outbox.aggregate_id, outbox.payload, ` + outbox.PrivateData + `,
+	r.failed_step, r.cancelled_by = '` + byDeadline + `', ` + keptBytes + `
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -92,6 +96,12 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	if len(all) == 0 {
 		return nil, nil
 	}
+	if err := tx.markLackOfSignals(all); err != nil {
+		return nil, err
+	}
+	if err := tx.readSignals(all); err != nil {
+		return nil, err
+	}
 	for i := range all {
 		all[i].Run.Effects = effects.real
 		all[i].Run.AtLeastOnce = effects.atLeastOnce
@@ -111,18 +121,20 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 		}
 		d := DueRun{ticketIDs: map[workflow.Ref]int64{}}
 		err := scan(&d.ID, &d.Digest, &d.Version, &d.Crashes, &d.doubtedSeq, &d.Run.RollingBack, &d.Run.Cancelled, &d.Run.Held, &d.Run.UnplannedInDoubt,
-			&d.Run.CancelRequested, &d.Run.Ending, &d.key, &d.aggregate, &d.private.rest, &d.private.data)
+			&d.Run.CancelRequested, &d.Run.Ending, &d.Run.Key, &d.aggregate, &d.private.rest, &d.private.data,
+			&d.Run.FailedStep, &d.Run.PastDeadline, &d.keptBytes)
 		d.Run.Input = outbox.WithPrivate(d.private.rest, d.private.data)
 		d.Run.PrivateMembers = d.private.members()
+		d.Run.Mask = d.private.masker()
 		all = append(all, d)
-		room -= len(d.Run.Input)
+		room -= len(d.Run.Input) + d.keptBytes
 		return err
 	})
 	return all, err
 }
 
 const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
-	CASE WHEN ` + isChosen + ` THEN s.element ELSE '' END, NOT ` + isChosen + `, s.acknowledged = 1, ` + factColumns + `
+	CASE WHEN ` + isChosen + ` THEN s.element ELSE '' END, NOT ` + isChosen + `, s.acknowledged = 1, s.verdict, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` ORDER BY s.run_id, s.step, s.undo, s.item`
 
 // withTickets reads the tickets of runs that are sorted by id, and leaves out the runs for which there is no room.
@@ -137,7 +149,7 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 		var runID, ticketID int64
 		var t workflow.Ticket
 		var facts ticketFacts
-		if err := scan(append([]any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element, &t.Unread, &t.Acknowledged}, facts.fields()...)...); err != nil {
+		if err := scan(append([]any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element, &t.Unread, &t.Acknowledged, (*string)(&t.Verdict)}, facts.fields()...)...); err != nil {
 			return err
 		}
 		d := &all[positions[runID]]

@@ -9,9 +9,10 @@ import (
 
 // StepGate is what a run says to a send of one of its tickets. The zero value lets it go.
 type StepGate struct {
-	Held     bool // the run waits for a person after a restore
-	Stopped  bool // the run no longer wants the ticket. A send in doubt may still be repeated, to learn its outcome
-	NoRepeat bool // with Stopped: not even that
+	Held         bool // the run waits for a person after a restore
+	Stopped      bool // the run no longer wants the ticket. A send in doubt may still be repeated, to learn its outcome
+	NoRepeat     bool // with Stopped: not even that
+	PastDeadline bool // so its next plan is likely to withdraw the ticket
 }
 
 const (
@@ -19,11 +20,14 @@ const (
 	isStopped = `(` + isEnding + ` OR s.undo = 0 AND r.state IN ('rolling_back', 'rolled_back', 'cancelled'))`
 	// A pivot that has a ticket may turn out done, which stops every undo.
 	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
-	sqlStepFacts  = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `
+	// deadlineAt is 0 for one that has fired, and NULL without one.
+	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
+	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value.
-	StepIsHeld = `coalesce((SELECT (SELECT r.held = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` FROM runs AS r WHERE r.id = s.run_id)
+	StepIsHeld = `coalesce((SELECT (SELECT r.held = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + `
+		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )
 
@@ -33,14 +37,21 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		return gate, nil
 	}
 	var undoAtPivot bool
-	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID}, &gate.Held, &gate.Stopped, &undoAtPivot); err != nil {
+	var deadlineAt *int64
+	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID}, &gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt); err != nil {
 		return gate, err
 	}
-	if !gate.Stopped && !undoAtPivot {
+	isOverdue := deadlineAt != nil && *deadlineAt <= tx.sql.Now()
+	if !gate.Stopped && !undoAtPivot && !isOverdue {
 		return gate, nil
 	}
 	step, err := tx.stepOf(t.ID)
 	if err != nil {
+		return gate, err
+	}
+	if isOverdue && !gate.Stopped { // after downtime the lanes may be quicker than the planner
+		areHeld, err := tx.timersAreHeld()
+		gate.PastDeadline = !areHeld && !step.runIsPastPivot
 		return gate, err
 	}
 	if undoAtPivot && step.runIsPastPivot {

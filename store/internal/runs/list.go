@@ -17,7 +17,7 @@ type Run struct {
 	Workflow    string         `json:"workflow"`
 	AggregateID string         `json:"aggregate_id"`
 	State       workflow.State `json:"state"`
-	Cancelled   bool           `json:"cancelled"`   // by a person, or with its order
+	Cancelled   bool           `json:"cancelled"`   // by a person, with its order, or as CancelledBy says
 	FailedStep  string         `json:"failed_step"` // or ""
 	Incomplete  bool           `json:"incomplete"`  // a person has discarded an undo
 	StartedAt   int64          `json:"started_at"`
@@ -25,6 +25,8 @@ type Run struct {
 
 	// CancelledWithOrder says that a rule has started it for an order, and that order's end has cancelled it.
 	CancelledWithOrder bool `json:"cancelled_with_order,omitempty"`
+	// CancelledBy is "ticket" or "deadline" if one of those has cancelled it.
+	CancelledBy string `json:"cancelled_by,omitempty"`
 
 	// WaitsFor is why it needs a person, or "". The next fields say where, as in workflow.Wait.
 	WaitsFor    workflow.WaitCause `json:"waits_for"`
@@ -38,11 +40,12 @@ type Run struct {
 }
 
 const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step, r.incomplete = 1, r.started_at, r.ended_at,
-	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1, r.cancelled = 1 AND r.order_cancelled = 1`
+	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1, r.cancelled = 1 AND r.order_cancelled = 1 AND r.cancelled_by = '',
+	CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END`
 
 func scanRun(scan func(...any) error, r *Run) error {
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
-		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder)
+		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy)
 	if r.WaitsFor == "" { // an act has ended the wait, and the next plan clears the rest
 		r.WaitsStep = ""
 		r.WaitsItem = 0
@@ -56,7 +59,8 @@ const (
 	selectRuns  = `SELECT ` + runColumns + ` FROM runs AS r JOIN outbox AS o ON o.id = r.id`
 	sqlRun      = selectRuns + ` WHERE r.id = $1`
 	sqlRunByKey = selectRuns + ` WHERE o.idempotency_key = $1`
-	sqlRunOfOne = selectRuns + ` WHERE r.id = (` + sqlRunOf + `)`
+	sqlRunOfOne = selectRuns + ` WHERE r.id = coalesce((` + sqlRunOf + `),
+	(SELECT id FROM outbox WHERE idempotency_key = (SELECT run_key FROM run_signals WHERE ticket_id = $1)))`
 )
 
 // Run returns one run, or ErrNotFound.
@@ -66,7 +70,7 @@ func (tx *Tx) Run(id int64) (Run, error) { return tx.oneRun(sqlRun, id) }
 // it, and after the run was pruned.
 func (tx *Tx) RunByKey(key string) (Run, error) { return tx.oneRun(sqlRunByKey, key) }
 
-// RunOfTicket returns the run that a ticket has started or is a step of, or ErrNotFound.
+// RunOfTicket returns the run that a ticket has started, or is a step or a signal of, or ErrNotFound.
 func (tx *Tx) RunOfTicket(ticket int64) (Run, error) { return tx.oneRun(sqlRunOfOne, ticket) }
 
 func (tx *Tx) oneRun(query string, arg any) (Run, error) {
@@ -169,4 +173,39 @@ func (tx *Tx) CountWaitingRuns() ([]WaitingRuns, error) {
 	return engine.Collect(tx.sql, sqlCountWaiting, nil, func(scan func(...any) error, w *WaitingRuns) error {
 		return scan(&w.Workflow, (*string)(&w.Cause), &w.N)
 	})
+}
+
+// WaitingSteps counts a workflow's steps that wait for a signal.
+type WaitingSteps struct {
+	N       int64
+	Overdue int64 // their timeouts have passed and not fired, as after a restore
+}
+
+// By run_steps_waiting and run_timers_due.
+const sqlCountWaitingSteps = `SELECT (SELECT workflow FROM runs WHERE id = run_id), count(*) FILTER (WHERE overdue = 0), count(*) FILTER (WHERE overdue = 1)
+	FROM (SELECT run_id, 0 AS overdue FROM run_steps WHERE passed = '` + string(workflow.Waiting) + `'
+		UNION ALL SELECT run_id, 1 FROM run_timers WHERE due_at < $1 AND step <> '') AS steps GROUP BY 1`
+
+// CountWaitingSteps counts by workflow.
+func (tx *Tx) CountWaitingSteps() (map[string]WaitingSteps, error) {
+	counts := map[string]WaitingSteps{}
+	err := tx.sql.Each(sqlCountWaitingSteps, []any{tx.sql.Now()}, func(scan func(...any) error) error {
+		var name string
+		var steps WaitingSteps
+		err := scan(&name, &steps.N, &steps.Overdue)
+		counts[name] = steps
+		return err
+	})
+	return counts, err
+}
+
+// A run that is due may have lost its cause to wait.
+const sqlKeysAtRest = `SELECT o.idempotency_key FROM outbox AS o LEFT JOIN runs AS r ON r.id = o.id
+	WHERE o.idempotency_key IN (SELECT value FROM json_each($1, '$'))
+	AND CASE WHEN r.id IS NULL THEN o.status NOT IN ('pending', 'processing') ELSE r.ended_at IS NOT NULL OR r.waits_for <> '' AND r.due = 0 END
+	UNION ALL SELECT effect_key FROM pruned_keys WHERE effect_key IN (SELECT value FROM json_each($1, '$'))`
+
+// RunsAtRest returns those of some keys whose runs have ended, need an operator, or will not start by themselves.
+func (tx *Tx) RunsAtRest(keys []string) ([]string, error) {
+	return engine.Collect(tx.sql, sqlKeysAtRest, []any{engine.TextList(keys)}, engine.ScanText)
 }

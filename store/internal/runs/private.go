@@ -152,10 +152,11 @@ func PrivateDataChanged(tx *Tx, aggregate string) error {
 const (
 	isPrivateStep          = `ticket_id IN (SELECT id FROM outbox WHERE aggregate_id = $1 AND ` + outbox.HasPrivatePayload + `)`
 	sqlDropPrivateResults  = `UPDATE run_steps SET result = NULL, element = '' WHERE ` + isPrivateStep
+	sqlDropPrivateOutputs  = `UPDATE runs SET output = NULL WHERE id IN (SELECT run_id FROM run_steps WHERE ` + isPrivateStep + `)`
 	sqlDropPrivatePayloads = `DELETE FROM private_payloads WHERE ` + isPrivateStep
 )
 
-// DropPrivateData deletes the payloads, elements and results that may hold personal data, in the ended runs of an aggregate.
+// DropPrivateData deletes the payloads, elements, results and outputs that may hold personal data, in the ended runs of an aggregate.
 func DropPrivateData(tx *Tx, aggregate string) error {
-	return tx.sql.ExecAll([]string{sqlDropPrivateResults, sqlDropPrivatePayloads}, aggregate)
+	return tx.sql.ExecAll([]string{sqlDropPrivateResults, sqlDropPrivateOutputs, sqlDropPrivatePayloads}, aggregate)
 }

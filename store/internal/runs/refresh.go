@@ -34,7 +34,8 @@ func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection strin
 	if !own.SameGraph(todays) {
 		return own, "other_graph", nil
 	}
-	if r.waitsForExpression() { // it may be the undo of a step that has started
+	todays.Deadline = own.Deadline // its timer is set
+	if r.waitsForExpression() {    // it may be the undo of a step that has started
 		return todays, "", nil
 	}
 	started, err := engine.Collect(tx.sql, sqlStartedSteps, []any{r.ID}, engine.ScanText)

@@ -96,3 +96,37 @@ func (tx *Tx) mayHaveStarted(ticket int64) (bool, error) {
 	}
 	return outbox.DuePresumed(tx.outbox, ticket)
 }
+
+const sqlDoubtEndedRun = `UPDATE runs SET doubted_seq = coalesce((SELECT min(e.seq) FROM epochs AS e WHERE e.id > 0 AND e.seq > runs.ended_seq
+	AND (e.caught_up_seq IS NULL OR (SELECT seq < e.caught_up_seq OR created_at < e.caught_up_at FROM outbox WHERE id = $2))), 0)
+	WHERE id = $1 AND doubted_seq = 0`
+
+// doubtEndedRun is for a late signal from before --caught-up, which the lost database may have compensated.
+func (tx *Tx) doubtEndedRun(run, signal int64) error { return tx.sql.Do(sqlDoubtEndedRun, run, signal) }
+
+// A due run may have a plan under way that has read the open epoch.
+const sqlReplanAtCatchUp = `UPDATE runs SET ` + replan + ` WHERE id IN (SELECT id FROM runs WHERE due = 1
+	UNION ALL SELECT id FROM runs WHERE waits_for <> '' AND waits_for = '` + string(workflow.WaitsCatchUp) + `')`
+
+// CaughtUp lets the rollbacks and the timers go on that have waited for lost signals.
+func CaughtUp(tx *Tx) error {
+	outbox.MadeDue(tx.outbox)
+	return tx.sql.Do(sqlReplanAtCatchUp)
+}
+
+// markLackOfSignals sets workflow.Run.MayLackSignals.
+func (tx *Tx) markLackOfSignals(all []DueRun) error {
+	if !slices.ContainsFunc(all, func(d DueRun) bool { return d.Run.UnplannedInDoubt }) {
+		return nil
+	}
+	epoch, err := tx.outbox.Epoch()
+	if err != nil {
+		return err
+	}
+	signalled, isWhole, err := outbox.RunsWithDueSignals(tx.outbox)
+	for i, d := range all {
+		all[i].awaitsDispatch = !epoch.Open() && (len(signalled[d.Run.Key]) > 0 || !isWhole)
+		all[i].Run.MayLackSignals = epoch.Open() || all[i].awaitsDispatch
+	}
+	return err
+}

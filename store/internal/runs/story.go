@@ -12,7 +12,14 @@ type RunStory struct {
 	Input      string // JSON
 	Definition workflow.Definition
 	Steps      []RunStep // in the order of their names, the undos last, and then by element
-	Offers     []string  // the acts that a person can take now, apart from RunSupply
+	Offers     []string  // the acts that a person can take now, apart from RunSupply and RunSignal
+
+	Output        string   // JSON; "" unless it is completed and its definition has an expression for that
+	DeadlineAt    int64    // in Unix milliseconds; 0 if none is to come
+	KeptSignals   []string // the names of those that no step has taken yet
+	OpenSignals   []string // the names of those that an operator can send now
+	DeadSignals   []int64  // the first tickets of those that wait for an operator, since no step takes them
+	AwaitsCatchUp bool     // no timeout or deadline fires until then
 
 	private privateInput
 }
@@ -27,14 +34,19 @@ type RunStep struct {
 	Detail   string // why it is not done, or ""
 	InReview bool   // or stopped for its order, so a retry needs a confirmation
 	Attempts int64
-	DueAt    int64 // of a pending ticket that waits for its delay or a backoff, in Unix milliseconds; otherwise 0
+	DueAt    int64 // of a pending ticket that waits for its delay or a backoff, or a waiting step's timeout, in Unix milliseconds; otherwise 0
+	Verdict  workflow.Verdict
 }
 
 const (
-	sqlInput = `SELECT payload, ` + outbox.PrivateData + ` FROM outbox WHERE id = $1`
-	sqlSteps = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
+	sqlInput       = `SELECT payload, ` + outbox.PrivateData + ` FROM outbox WHERE id = $1`
+	sqlDeadSignals = `SELECT ticket_id FROM run_signals WHERE run_key = $1 AND kept = 0 AND name <> ''
+	AND (SELECT status IN ('dead', 'review') FROM outbox WHERE id = ticket_id) LIMIT 10`
+	sqlEndOfRun = `SELECT coalesce(output, ''), coalesce((SELECT due_at FROM run_timers WHERE run_id = $1 AND step = ''), 0) FROM runs WHERE id = $1`
+	sqlSteps    = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
 	NOT ` + isChosen + ` AND ` + resultBytes + ` > 0, coalesce(outbox.attempts, 0),
-	CASE WHEN outbox.status = 'pending' AND due_at > $4 AND ` + outbox.NotHeldBack + ` THEN due_at ELSE 0 END,
+	CASE WHEN outbox.status = 'pending' AND due_at > $4 AND ` + outbox.NotHeldBack + ` THEN due_at
+		WHEN s.ticket_id IS NULL THEN coalesce((SELECT t.due_at FROM run_timers AS t WHERE t.run_id = s.run_id AND t.step = s.step), 0) ELSE 0 END, s.verdict,
 	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id = $1 ORDER BY s.step, s.undo, s.item`
 )
@@ -67,6 +79,8 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 			return err
 		},
 		func() (err error) { s.Definition, err = tx.WorkflowDefinition(s.digest); return err },
+		func() (err error) { _, err = tx.sql.Find(sqlEndOfRun, []any{id}, &s.Output, &s.DeadlineAt); return err },
+		engine.CollectInto(&s.DeadSignals, tx.sql, sqlDeadSignals, []any{s.Key}, engine.ScanID),
 		engine.CollectInto(&s.Steps, tx.sql, sqlSteps, []any{id, values.items, values.bytes, tx.sql.Now()}, scanStep))
 	if err != nil {
 		return s, err
@@ -84,12 +98,41 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 			s.Offers = append(s.Offers, do)
 		}
 	}
-	return s, nil
+	err = tx.addSignals(&s)
+	return s, err
+}
+
+func (tx *Tx) addSignals(s *RunStory) error {
+	if s.State.Ended() {
+		return nil
+	}
+	epoch, err := tx.outbox.Epoch()
+	if err != nil {
+		return err
+	}
+	s.AwaitsCatchUp = epoch.Open()
+	s.KeptSignals, err = tx.keptNames(s.Key)
+	if err != nil {
+		return err
+	}
+	for _, step := range s.Definition.Steps {
+		if step.Signal == "" {
+			continue
+		}
+		objection, err := tx.objectionToSignal(s.Run, step.Signal)
+		if err != nil {
+			return err
+		}
+		if objection == "" {
+			s.OpenSignals = append(s.OpenSignals, step.Signal)
+		}
+	}
+	return nil
 }
 
 func scanStep(scan func(...any) error, s *RunStep) error {
 	var facts ticketFacts
-	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, &s.Detail}, facts.fields()...)...)
+	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, (*string)(&s.Verdict), &s.Detail}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
 	s.InReview = facts.status == outbox.StatusReview || facts.cause == string(outbox.CauseGoodsStopped)
 	return err

@@ -85,6 +85,9 @@ func (h hooks) ClockSet(step int64, boot string) error {
 	if err := h.tx.stepRechecks(step); err != nil {
 		return err
 	}
+	if err := runs.ClockSet(runs.In(h.tx.outboxTx), step); err != nil {
+		return err
+	}
 	return h.tx.stepSources(step, boot)
 }
 

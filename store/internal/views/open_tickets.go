@@ -61,7 +61,7 @@ const isRetrying = `(status IN ('pending', 'processing') AND accepted_at IS NULL
 	AND outbox.attempts > CASE WHEN status = 'processing' THEN 2 ELSE 1 END)`
 
 const (
-	dueSince    = `CASE WHEN status = 'pending' AND accepted_at IS NULL AND ` + outbox.NotHeldBack + ` THEN max(created_at, not_before) ELSE 0 END`
+	dueSince    = `CASE WHEN status = 'pending' AND accepted_at IS NULL AND ` + outbox.NotHeldBack + ` AND ` + outbox.NotKept + ` THEN max(created_at, not_before) ELSE 0 END`
 	openColumns = `id, status, effect_type, aggregate_id, coalesce(o.customer_id, ''), ` + outbox.LightPayload + `, created_at, ` + dueSince + `, ` + isRetrying + `, coalesce(o.compensating, 0), o.order_id IS NOT NULL, ` + outbox.FrozenFor + `, `
 	withOrder   = `LEFT JOIN orders AS o ON o.order_id = aggregate_id WHERE `
 	openRows    = ` FROM outbox ` + withOrder

@@ -99,7 +99,7 @@ const (
 	sqlOldestPending = `SELECT effect_type, max(created_at, not_before) FROM outbox
 		WHERE id IN (SELECT min(+id) FROM outbox WHERE due_at = 0 AND ` + isBacklog + ` GROUP BY effect_type)
 	UNION ALL SELECT effect_type, min(max(created_at, not_before)) FROM outbox
-		WHERE due_at > 0 AND NOT (` + outbox.ScheduledAfter + `$1) AND ` + isBacklog + ` GROUP BY effect_type`
+		WHERE due_at > 0 AND NOT (` + outbox.ScheduledAfter + `$1) AND ` + isBacklog + ` AND ` + outbox.NotKept + ` GROUP BY effect_type`
 )
 
 // OldestPending is how long the oldest pending ticket has waited since it was added or its time came, in milliseconds; 0

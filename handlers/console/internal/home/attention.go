@@ -189,6 +189,8 @@ func remedy(c store.Cause, delivery store.DeliveryMode) (advice string, offered 
 	switch word := page.ReasonWord(c.Why(), c.Stopped()); {
 	case word == "unknown_type" && c.EffectState == store.EffectUntaken:
 		return word, []string{store.ActRetry, store.ActDiscard}
+	case word == "untaken":
+		return word, []string{store.ActDiscard}
 	case delivery == store.AtLeastOnce && !c.Happened:
 		return "at_least_once", []string{store.ActRetry, store.ActDiscard}
 	case c.Happened, c.EffectState == store.EffectInDoubt:

@@ -18,7 +18,7 @@ type demoCheckoutView struct {
 	Form string // its id
 }
 
-// demoCheckoutPage is GET /demo/checkout: two buttons that start a run of the demo's workflow.
+// demoCheckoutPage is GET /demo/checkout: the buttons that start a run of the demo's workflow.
 func (c *Pages) demoCheckoutPage(v *page.Visit) error {
 	return v.Show(http.StatusOK, "demo_checkout", page.Sheet{Body: demoCheckoutView{Form: page.NewFormID()}})
 }
@@ -32,7 +32,7 @@ func (c *Pages) startDemoCheckout(v *page.Visit) error {
 		return err
 	}
 	card := f.Get("card")
-	isKnownCard := card == "good" || card == "declined"
+	isKnownCard := card == "good" || card == "declined" || card == "later"
 	if !isKnownCard || !demoFormID.MatchString(f.Get("form")) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}

@@ -74,6 +74,7 @@ var HelpSections = map[string]string{
 	"run_step":      "workflows#read-a-run",
 	"run_cancel":    "workflows#failure-and-compensation",
 	"run_supply":    "workflows#results",
+	"run_signal":    "signals#send-a-signal",
 
 	"order":         "returns",
 	"receipt":       "orders#the-audit-trail",

@@ -70,6 +70,8 @@ func ReasonWord(why store.Why, stopped bool) string {
 		return "retries_spent"
 	case code == store.CauseEffectFailed && args["kind"] == "unknown_type":
 		return "unknown_type"
+	case code == store.CauseUntaken, code == store.CauseNoRun:
+		return "untaken"
 	case code == store.CauseOverLimit:
 		return "limit"
 	case args["topic"] == string(book.AskInstead), args["topic"] == string(book.AskUncovered):

@@ -108,6 +108,8 @@ type TicketsRun struct {
 	Label  string // the step, with the index of the element
 	IsUndo bool
 	Result string // whole
+
+	isSignal bool // unless it has a Step
 }
 
 // ReadTicketsRun returns nil for a ticket without a run.
@@ -123,6 +125,7 @@ func ReadTicketsRun(tx *store.Tx, ticket int64) (*TicketsRun, error) {
 	if run.ID == ticket {
 		return of, nil
 	}
+	of.isSignal = true
 	story, err := tx.RunOutline(run.ID)
 	if err != nil {
 		return nil, err

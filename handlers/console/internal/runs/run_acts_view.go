@@ -54,7 +54,7 @@ func newCancelView(l *page.Language, story store.RunStory) cancelView {
 
 // add puts a step on each list that one of its elements belongs to.
 func (view *cancelView) add(l *page.Language, step StepOfRun, counts map[compensation.Outcome]int64) {
-	if len(step.all) == 0 {
+	if len(step.all) == 0 && step.Signal == "" {
 		view.Withdrawn = append(view.Withdrawn, stepTally{Name: step.Name})
 	}
 	addTo := func(list *[]stepTally, n int64, fate string) {

@@ -102,6 +102,9 @@ func nodeNote(l *page.Language, s StepOfRun) string {
 	if s.Pivot {
 		prefix = l.Say("run.pivot") + " · "
 	}
+	if s.Signal != "" {
+		return page.CutTo(prefix+l.Say("run.signal")+": "+s.Signal, noteLetters)
+	}
 	if s.Each == "" || s.elements() == 0 {
 		return page.CutTo(prefix+page.Visible(s.Effect), noteLetters)
 	}

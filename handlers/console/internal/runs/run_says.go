@@ -32,22 +32,43 @@ func (f *relayFacts) read(tx *store.Tx, targetNames []string) error {
 func runSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
 	switch {
 	case story.State.Ended():
-		return endSentence(l, story.Run)
+		return endSentence(l, story)
 	case story.WaitsFor != "":
 		return personSentence(l, story)
 	case at.paused:
 		return page.Sentence{Level: "warn", Text: l.Say("run.waits.all_paused"), Link: "/relay"}
 	}
-	return ticketSentence(l, story, steps, at)
+	ofTickets := ticketSentence(l, story, steps, at)
+	waiting := slices.IndexFunc(steps, func(s StepOfRun) bool { return runview.AwaitsSignal(story, s.Name) })
+	if waiting < 0 || ofTickets.Level == "warn" {
+		return ofTickets
+	}
+	return page.Sentence{Level: "note", Text: signalSentence(l, steps[waiting], at.now)}
 }
 
-func endSentence(l *page.Language, r store.Run) page.Sentence {
+func signalSentence(l *page.Language, step StepOfRun, now int64) string {
+	timeoutAt := step.all[0].Do.DueAt
+	if timeoutAt == 0 {
+		return l.Say("run.awaits_signal", "Name", step.Signal)
+	}
+	return l.Say("run.awaits_signal_until", "Name", step.Signal, "Time", l.Near(timeoutAt, now))
+}
+
+func endSentence(l *page.Language, r store.RunStory) page.Sentence {
 	text := l.Say("run.ended."+string(r.State), "Step", r.FailedStep)
+	kind := runview.FailureKind(r)
+	if r.State == workflow.Failed && kind != "" {
+		text = l.Say("run.failed_by."+kind, "Step", r.FailedStep)
+	}
 	switch {
 	case r.State == workflow.Failed && r.Cancelled:
 		return page.Sentence{Level: "warn", Text: l.Say("run.ended_by_person")}
 	case r.Incomplete:
 		return page.Sentence{Level: "warn", Text: l.Say("run.ended_incomplete")}
+	case r.State == workflow.RolledBack && kind == "timeout":
+		return page.Sentence{Level: "note", Text: l.Say("run.timed_out", "Step", r.FailedStep)}
+	case r.CancelledBy != "":
+		return page.Sentence{Level: "note", Text: l.Say("run.cancelled_by." + r.CancelledBy)}
 	case r.CancelledWithOrder:
 		return page.Sentence{Level: "note", Text: l.Say("run.ended_with_order")}
 	case r.State == workflow.Completed:
@@ -62,6 +83,15 @@ func endSentence(l *page.Language, r store.Run) page.Sentence {
 func runNotes(l *page.Language, story store.RunStory) (notes []string) {
 	if story.CancelledWithOrder && !story.State.Ended() {
 		notes = append(notes, l.Say("run.note.with_order"))
+	}
+	if story.CancelledBy != "" && !story.State.Ended() {
+		notes = append(notes, l.Say("run.cancelled_by."+story.CancelledBy))
+	}
+	if len(story.DeadSignals) > 0 {
+		notes = append(notes, l.Say("run.note.dead_signal"))
+	}
+	if runview.TimersAreHeld(story) {
+		notes = append(notes, l.Say("run.note.timers_held"))
 	}
 	if compensation.IsEnding(story.Run) {
 		notes = append(notes, l.Say("run.note.ending"))
@@ -95,6 +125,9 @@ func personSentence(l *page.Language, story store.RunStory) page.Sentence {
 
 // stepPhrase names a step or its undo within a sentence.
 func stepPhrase(l *page.Language, label string, isUndo bool) string {
+	if label == "" {
+		return l.Say("run.the_output")
+	}
 	if isUndo {
 		return l.Say("run.the_undo", "Name", label)
 	}

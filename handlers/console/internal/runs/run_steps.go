@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/compensation"
 	"comanda/handlers/internal/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
@@ -34,6 +35,8 @@ const (
 	stepInFlight  stepState = "in_flight"
 	stepUndoing   stepState = "undoing"
 	stepPending   stepState = "pending"
+	stepWaiting   stepState = "waiting" // for its signal
+	stepTimedOut  stepState = "timed_out"
 	stepNotUndone stepState = "not_undone" // a person has discarded its undo
 	stepFailed    stepState = "failed"
 	stepDone      stepState = "done"
@@ -64,8 +67,10 @@ var StepLooks = []stepLook{
 	{stepInFlight, "▶", "info"},
 	{stepUndoing, "↩", "warn"},
 	{stepPending, "○", "info"},
+	{stepWaiting, "○", "info"},
 	{stepNotUndone, "!", "warn"},
 	{stepFailed, "✕", "warn"},
+	{stepTimedOut, "✕", "warn"},
 	{stepAbandoned, "?", "grey"},
 	{stepDone, "✓", "good"},
 	{stepUndone, "↩", "grey"},
@@ -87,7 +92,8 @@ type StepOfRun struct {
 	State stepState
 	Shown []stepElement
 
-	all []stepElement // by index; a step without `each` has one
+	hasKeptSignal bool
+	all           []stepElement // by index; a step without `each` has one
 }
 
 // stepElement is one ticket of a step, with its undo.
@@ -119,7 +125,7 @@ func stepsOf(story store.RunStory) []StepOfRun {
 	elements := elementsOf(story)
 	var steps []StepOfRun
 	for _, step := range inDependencyOrder(story.Definition.Steps) {
-		s := StepOfRun{Step: step, RunID: story.ID, all: elements[step.Name]}
+		s := StepOfRun{Step: step, RunID: story.ID, all: elements[step.Name], hasKeptSignal: compensation.HasKeptSignal(story, step)}
 		s.State = s.stateIn(story.Run)
 		steps = append(steps, s)
 	}
@@ -185,6 +191,10 @@ func (e stepElement) stateIn(run store.Run) stepState {
 		return stepInDoubt
 	case workflow.Refused:
 		return stepRefused
+	case workflow.Waiting:
+		return stepWaiting
+	case workflow.TimedOut:
+		return stepTimedOut
 	case workflow.Abandoned:
 		return stepAbandoned
 	case workflow.Skipped:
@@ -201,6 +211,9 @@ func (e stepElement) stateIn(run store.Run) stepState {
 		isAwaitedStep := run.WaitsFor == workflow.WaitsMissingResult && run.WaitsStep == e.Do.Step
 		if isAwaitedStep && e.Do.lacksResult() {
 			return stepNoResult
+		}
+		if e.Do.Verdict == workflow.Fails {
+			return stepFailed
 		}
 		return stepDone
 	}

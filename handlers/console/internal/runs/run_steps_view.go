@@ -37,11 +37,15 @@ type stepView struct {
 	Counts      []stateCountView // none for a step without `each`
 	Elements    []elementView
 	AllElements *link // nil if Elements has all
+
+	TimesOut      template.HTML // "" unless it waits with a timeout
+	HasKeptSignal bool
 }
 
 // definitionView is what the settings say of a step. What they leave out is "".
 type definitionView struct {
 	Effect, After, When, Each, Delay, Undo string
+	Signal, Timeout, NotBefore, FailWhen   string
 	IsOptional, IsPivot                    bool
 }
 
@@ -79,7 +83,15 @@ func newStepView(v *page.Visit, step StepOfRun) stepView {
 			Undo:       step.Undo,
 			IsOptional: step.Optional,
 			IsPivot:    step.Pivot,
+			Signal:     step.Signal,
+			Timeout:    step.Timeout,
+			NotBefore:  page.CutTo(step.NotBefore, expressionLetters),
+			FailWhen:   page.CutTo(step.FailWhen, expressionLetters),
 		},
+		HasKeptSignal: step.hasKeptSignal,
+	}
+	if step.State == stepWaiting && step.all[0].Do.DueAt != 0 {
+		view.TimesOut = l.When(step.all[0].Do.DueAt)
 	}
 	if step.Each != "" && step.elements() > 0 {
 		for _, count := range step.counts() {

@@ -56,6 +56,8 @@ type runFacts struct {
 	Ended               template.HTML // "" until it has
 	Ticket              link          // that has started it
 	Input               excerptView
+	Deadline            template.HTML // "" if none is to come
+	Output              string        // "" unless an expression has given one
 }
 
 func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relayFacts) runView {
@@ -77,6 +79,9 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 	if id := stuckTicket(story); id != 0 {
 		label := l.Say("run.open_ticket", "ID", strconv.FormatInt(id, 10))
 		view.Offers = append(view.Offers, runOffer{Label: label, Href: ticketPath(id), IsPrimary: true})
+	}
+	for _, id := range story.DeadSignals {
+		view.Offers = append(view.Offers, runOffer{Label: l.Say("run.open_ticket", "ID", strconv.FormatInt(id, 10)), Href: ticketPath(id)})
 	}
 	if v.MayOperate() {
 		view.Offers = append(view.Offers, actOffers(l, story)...)
@@ -106,6 +111,12 @@ func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
 		href := supplyPath(story.ID, waitedFor(story.Run))
 		offers = append(offers, runOffer{Label: l.Say("run.act.supply"), Href: href, IsPrimary: true})
 	}
+	for _, step := range story.Definition.Steps {
+		if slices.Contains(story.OpenSignals, step.Signal) {
+			label := l.Say("run.act.signal", "Name", step.Signal)
+			offers = append(offers, runOffer{Label: label, Href: signalPath(story.ID, step.Signal), IsPrimary: runview.AwaitsSignal(story, step.Name)})
+		}
+	}
 	cancelPath := page.RunPath(story.ID) + "/cancel"
 	for _, do := range story.Offers {
 		switch {
@@ -131,6 +142,12 @@ func newRunFacts(l *page.Language, story store.RunStory) runFacts {
 	}
 	if story.EndedAt != nil {
 		facts.Ended = l.When(*story.EndedAt)
+	}
+	if story.DeadlineAt != 0 {
+		facts.Deadline = l.When(story.DeadlineAt)
+	}
+	if story.Output != "" {
+		facts.Output, _ = excerptUpTo(story.Output, 10*excerptBytes)
 	}
 	return facts
 }
@@ -172,6 +189,8 @@ func newTicketsRunView(l *page.Language, of *TicketsRun) ticketsRunView {
 		view.Role = l.Say("ticket.undo_of_run", "Name", of.Label)
 	case of.Step != "":
 		view.Role = l.Say("ticket.step_of_run", "Name", of.Label)
+	case of.isSignal:
+		view.Role = l.Say("ticket.signal_of_run")
 	default:
 		view.Role = l.Say("ticket.started_run")
 	}

@@ -37,6 +37,8 @@ func (c *Pages) Routes() []access.Route {
 		c.Post("/runs/:id/act", c.actOnRun),
 		c.Form("/runs/:id/supply", c.askForResult),
 		c.Post("/runs/:id/supply", c.supplyResult),
+		c.Form("/runs/:id/signal", c.askForSignal),
+		c.Post("/runs/:id/signal", c.sendSignal),
 		c.Form(restoredPath, c.confirmBulkAct),
 		c.Post(restoredPath, c.carryBulkAct),
 		c.Form("/runs/matching", c.confirmBulkAct),

@@ -13,6 +13,7 @@ import (
 const (
 	stepPrefix     = "comanda.step"
 	periodicPrefix = "comanda.periodic"
+	endPrefix      = "comanda.end"
 )
 
 // longestRunKey is in bytes, once it is escaped. A longer one is hashed, so that a step's key stays below 170 bytes.
@@ -50,4 +51,9 @@ func IsStepKey(key string) bool { return strings.HasPrefix(key, stepPrefix+":") 
 // PeriodicKey is the idempotency key of a schedule's slot, such as "comanda.periodic:nightly:20260301T030000Z".
 func PeriodicKey(name string, slot time.Time) string {
 	return Key(periodicPrefix, name, slot.UTC().Format("20060102T150405Z"))
+}
+
+// EndKey is the idempotency key of the ticket that tells of a run's end, such as "comanda.end:checkout%3A17:completed".
+func EndKey(runKey, state string) string {
+	return endPrefix + strings.TrimPrefix(StepKeyPrefix(runKey), stepPrefix) + state
 }

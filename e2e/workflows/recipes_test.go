@@ -1,0 +1,116 @@
+package workflows
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/e2e/comandatest"
+)
+
+// recipe opens a box with the settings under a heading of the manual's page, and starts the run "run".
+func recipe(t *testing.T, heading, workflow string, prepare func(*scene) http.Handler) *scene {
+	t.Helper()
+	t.Parallel()
+	page, err := os.ReadFile("../../handlers/manual/recipes.md")
+	check(t, err)
+	_, section, _ := strings.Cut(string(page), "## "+heading)
+	_, settings, _ := strings.Cut(section, "```toml")
+	settings, _, _ = strings.Cut(settings, "```")
+	sc := &scene{t: t, services: newServices()}
+	sc.Box = comandatest.Open(t, comandatest.Options{Settings: settings, Services: prepare(sc)})
+	sc.do("runs", "start", workflow, "--key", "run")
+	return sc
+}
+
+func plainServices(sc *scene) http.Handler { return sc.services }
+
+func (sc *scene) heard(effect, part string) {
+	sc.t.Helper()
+	if !strings.Contains(sc.payloads[effect], part) {
+		sc.t.Fatalf("%s got %s, which lacks %s", effect, sc.payloads[effect], part)
+	}
+}
+
+func TestRecipeWebhook(t *testing.T) {
+	sc := recipe(t, "Wait for a webhook", "checkout", plainServices)
+	sc.Signal("run", "payment", `{"id":"pay_1"}`)
+	sc.Drain()
+	sc.ends("completed", "reserve ship")
+	sc.heard("ship", "pay_1")
+
+	sc.do("runs", "start", "checkout", "--key", "late")
+	sc.Advance(15 * time.Minute)
+	sc.Signal("late", "payment", `{"id":"pay_2"}`)
+	sc.Drain()
+	sc.did("reserve ship reserve free refund")
+	sc.heard("refund", "pay_2")
+}
+
+func TestRecipeApproval(t *testing.T) {
+	sc := recipe(t, "Ask for an approval", "expense", plainServices)
+	sc.do("runs", "start", "expense", "--key", "denied")
+	sc.do("runs", "start", "expense", "--key", "ignored")
+	sc.command("runs", "signal", "--key", "run", "approval", "--data", `{"approved":true}`)
+	sc.refused("has this signal already", "runs", "signal", "1", "approval")
+	sc.do("runs", "signal", "--key", "denied", "approval", "--data", `{"approved":false}`)
+	sc.Require("denied", "failed")
+	sc.Advance(3 * day)
+	sc.Require("ignored", "failed")
+	sc.ends("completed", "ask ask ask pay")
+}
+
+func TestRecipeResult(t *testing.T) {
+	sc := recipe(t, "Start a run and await its result", "quote", plainServices)
+	output := sc.command("runs", "start", "quote", "--key", "run", "--wait")
+	if !strings.Contains(output, `"quote": "price-1"`) {
+		t.Errorf("the command prints %s", output)
+	}
+	sc.refused("other content", "runs", "start", "quote", "--key", "run", "--input", "1")
+	sc.refused("has not started", "runs", "start", "quote", "--wait", "--timeout", "1ms")
+}
+
+func TestRecipeFailure(t *testing.T) {
+	sc := recipe(t, "Handle a failure", "renewal", func(sc *scene) http.Handler {
+		sc.will("charge", refuses)
+		return sc.services
+	})
+	sc.ends("completed", "remind ended")
+	sc.heard("remind", `"reason":"declined"`)
+	sc.heard("ended", `"output":{"paid":false}`)
+}
+
+func TestRecipePolling(t *testing.T) {
+	polls := 0
+	sc := recipe(t, "Poll a slow job", "export", func(sc *scene) http.Handler {
+		mux := http.NewServeMux()
+		mux.Handle("/mail", sc.services)
+		mux.HandleFunc("/exports", func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			if r.Method == http.MethodGet {
+				polls++
+			}
+			if polls < 3 {
+				fmt.Fprint(w, `{"status":"pending"}`)
+				return
+			}
+			fmt.Fprint(w, `{"status":"done","url":"export.csv"}`)
+		})
+		return mux
+	})
+	sc.Advance(time.Hour)
+	sc.ends("completed", "mail")
+	sc.heard("mail", "export.csv")
+}
+
+func TestRecipeDeadline(t *testing.T) {
+	sc := recipe(t, "Give up after a deadline", "trip", plainServices)
+	sc.Advance(2*time.Hour - time.Second)
+	sc.ends("running", "book")
+	sc.Advance(time.Second)
+	sc.ends("cancelled", "book cancel")
+	sc.refused("its deadline has passed", "runs", "start", "trip", "--key", "run", "--wait")
+}

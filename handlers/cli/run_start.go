@@ -1,0 +1,133 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/ticketform"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+type runStartCmd struct {
+	Workflow  string              `arg:"" name:"workflow" help:"The workflow's name."`
+	Input     string              `env:"-" default:"{}" placeholder:"JSON" help:"The run's input."`
+	Key       runview.FilterValue `env:"-" placeholder:"KEY" help:"The run's idempotency key, with which the command can be repeated. The default is a random one."`
+	Aggregate runview.FilterValue `env:"-" placeholder:"ID" help:"The run's aggregate_id. The default is the workflow's name."`
+	Wait      bool                `env:"-" help:"Wait until the run has ended or needs a person. Print its output if it has completed, and exit with 1 otherwise."`
+	Timeout   time.Duration       `env:"-" placeholder:"TIME" help:"With --wait, give up after this time, such as 30s. The run goes on."`
+	fileFlag
+	jsonFlag
+}
+
+func (c *runStartCmd) Run(s *session) error {
+	if c.Timeout < 0 || (c.Timeout > 0 && !c.Wait) {
+		return Usage(errors.New("--timeout takes a time such as 30s, and needs --wait"))
+	}
+	if !json.Valid([]byte(c.Input)) || !utf8.ValidString(c.Input) || len(c.Input) > workflow.MaxPayload {
+		return Usage(errors.New(`--input must be JSON of at most 1 MiB, such as '{"total": 80}'`))
+	}
+	start := store.NewTicket{
+		EffectType: c.Workflow, Payload: c.Input,
+		OrderID: cmp.Or(string(c.Aggregate), c.Workflow), Key: cmp.Or(string(c.Key), c.Workflow+":"+strings.ToLower(rand.Text())),
+	}
+	if err := ticketform.Check(start, ticketform.Effect{LedgerType: c.Workflow, Verbatim: true}); err != nil {
+		return Usage(err)
+	}
+	return s.withFile(c.DB, func(db *store.DB) error {
+		var id int64
+		err := db.Update(s.ctx, func(tx *store.Tx) (err error) {
+			id, err = addRun(tx, start)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		if c.Wait {
+			return c.await(s, db, id, start.Key)
+		}
+		if c.JSON {
+			return (&runShowCmd{ID: id, jsonFlag: c.jsonFlag}).show(s, db)
+		}
+		s.printf("run %d of %s has the key %s\n", id, c.Workflow, s.show(start.Key))
+		return nil
+	})
+}
+
+// addRun also succeeds for a repeat.
+func addRun(tx *store.Tx, start store.NewTicket) (id int64, err error) {
+	known, err := tx.Workflows()
+	if err != nil {
+		return 0, err
+	}
+	if !slices.ContainsFunc(known, func(d workflow.Definition) bool { return d.Name == start.EffectType }) {
+		return 0, fmt.Errorf("comanda has never been started with a workflow called %.100q: `comanda config check` lists those of the settings", start.EffectType)
+	}
+	pruned, err := tx.PrunedTicket(start.Key)
+	if err != nil {
+		return 0, err
+	}
+	if pruned != nil {
+		return 0, errors.New("the ticket with this key has ended and was pruned, and the key starts no run again")
+	}
+	t, isNew, err := tx.AddTicket(start, who())
+	if err != nil {
+		return 0, err
+	}
+	if !isNew && !store.SameTicket(start, t, time.UnixMilli(tx.Now())) {
+		return 0, fmt.Errorf("ticket %d has this key and other content: a new run needs a key of its own", t.ID)
+	}
+	return t.ID, nil
+}
+
+// await leaves standard output to the run's output, or with --json to the whole run.
+func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) error {
+	fmt.Fprintf(s.program.Stderr, "waiting for run %d, which has the key %s\n", id, s.show(key))
+	ctx := s.ctx
+	if c.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
+		defer cancel()
+	}
+	if err := new(runview.Waiters).Await(ctx, db, key); err != nil {
+		return err
+	}
+	var found runview.Found
+	err := db.View(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
+		found, err = runview.Find(tx, id)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	r := found.Run
+	if r == nil {
+		return errors.New(found.Why)
+	}
+	var outcome error
+	if r.State != workflow.Completed {
+		outcome = fmt.Errorf("run %d is %s: %s", id, r.State, r.Summary)
+	}
+	if r.Error != nil && r.Error.Message != "" {
+		outcome = fmt.Errorf("%w: %q", outcome, r.Error.Message)
+	}
+	switch {
+	case c.JSON:
+		return cmp.Or(s.streamRun(db, r, r), outcome)
+	case outcome != nil:
+		return outcome
+	case r.Output == nil:
+		fmt.Fprintf(s.program.Stderr, "the run has completed, and has no output, since a result is missing: see `comanda runs show %d`\n", id)
+		return nil
+	}
+	return s.streamRun(db, r, r.Output)
+}

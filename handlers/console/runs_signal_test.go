@@ -1,0 +1,26 @@
+package console
+
+import (
+	"net/url"
+	"testing"
+
+	"comanda/schema/workflow"
+)
+
+func TestManagerAnswersOnTheRunsPage(t *testing.T) {
+	t.Parallel()
+	f := newFlows(t, workflow.Definition{Name: "expense", Deadline: "7d", Output: ".steps.decision", Steps: []workflow.Step{
+		{Name: "decision", Signal: "approval", Timeout: "3d", FailWhen: ".result.approved != true"},
+	}})
+	for answer, outcome := range map[string]string{"true": `"approved": true`, "false": "failed because of the result of the step “decision”"} {
+		run := f.start("expense", `{"sum":80}`, answer)
+		f.says("/attention").lacks("expense")
+		f.says(run, "waits for the signal “approval” until", "Times out", "Deadline").open("Send the signal “approval”").wants(200, "Approve", `"sum": 80`)
+		f.submit(run+"/signal", url.Values{"name": {"approval"}, "data": {"{yes"}}).wants(422, "must be JSON", "{yes</textarea>")
+		for _, says := range []string{"The signal is sent.", "has this signal already"} {
+			f.submit(run+"/signal", url.Values{"name": {"approval"}, "approved": {answer}}).wants(200, says)
+		}
+		f.plan()
+		f.says(run, outcome).lacks("Send the signal", "Deadline")
+	}
+}

@@ -1,0 +1,90 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"comanda/store"
+)
+
+// signalsAtOnce bounds a transaction of signals or timers, which has several statements for each.
+const signalsAtOnce = 32
+
+// dispatchSignals hands a batch of signals and cancellations to their runs. Nothing leaves the database, so their claim shares
+// that transaction.
+func (p *planner) dispatchSignals(ctx context.Context, result *passResult) error {
+	want := p.r.newRequest(min(p.r.opt.Batch, signalsAtOnce))
+	defer p.r.watch.Drop(want.Token)
+	want.Scope = store.Signals()
+
+	p.r.opt.Crash("signal.before_write")
+	var claim store.Claim
+	err := p.r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+		claim, err = tx.Claim(want)
+		if err != nil {
+			return err
+		}
+		for _, t := range claim.Tickets {
+			if err := runsOf(tx).DispatchSignal(claim.Token, t); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if store.IsRowFault(err) || store.IsRowHeld(err) {
+		claim, err = p.dispatchOneByOne(ctx, want)
+	}
+	if err != nil {
+		return fmt.Errorf("dispatch signals: %w", err)
+	}
+	p.r.opt.Crash("signal.after_commit")
+	result.countEvents(len(claim.Tickets))
+	return nil
+}
+
+// dispatchOneByOne keeps one bad row from holding up the other signals.
+func (p *planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest) (store.Claim, error) {
+	claim, err := p.r.freeAndClaim(ctx, want)
+	if err != nil {
+		return claim, err
+	}
+	var failures []error
+	for _, t := range claim.Tickets {
+		failures = append(failures, p.dispatchOrPark(claim.Token, t))
+	}
+	return claim, errors.Join(failures...)
+}
+
+func (p *planner) dispatchOrPark(token string, t store.Ticket) error {
+	refusal := p.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return runsOf(tx).DispatchSignal(token, t) })
+	if !store.IsRowFault(refusal) {
+		return refusal
+	}
+	return p.park(token, t, refusal)
+}
+
+// fireTimers fires a batch of timeouts and deadlines.
+func (p *planner) fireTimers(ctx context.Context, result *passResult) error {
+	p.r.opt.Crash("timeout.before_write")
+	var handled int
+	err := p.r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+		handled, err = runsOf(tx).FireTimers(signalsAtOnce)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("fire timeouts and deadlines: %w", err)
+	}
+	p.r.opt.Crash("timeout.after_commit")
+	result.countEvents(handled)
+	return nil
+}
+
+// countEvents asks for a later pass if a signal or a timer was due, and none could be handled.
+func (r *passResult) countEvents(n int) {
+	r.events += n
+	r.wasFull = r.wasFull || n >= signalsAtOnce
+	if n == 0 {
+		r.comeBackIn(pollAfter)
+	}
+}

@@ -1,0 +1,53 @@
+package outbox
+
+import (
+	"comanda/store/internal/outbox/form"
+)
+
+// A signal is never sent, so it is never in doubt. It stays pending until its run takes it or makes it a dead letter.
+
+const (
+	goesToRun = `outbox.effect_type || '' IN ('` + form.TicketSignal + `', '` + form.TicketCancel + `')`
+
+	// NotKept leaves out the signals that wait for their runs, which are no backlog.
+	NotKept = `cause <> '` + string(CauseSignalKept) + `'`
+)
+
+const sqlBurySignal = `UPDATE outbox SET status = 'dead', processed_at = $2, ended_seq = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
+	detail = $4, cause = $5, cause_args = $6 WHERE id = $1 AND status || '' IN ('pending', 'processing')`
+
+// BurySignal makes a signal a dead letter, whether or not it is claimed.
+func BurySignal(tx *Tx, ticket int64, why Why) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	tx.sql.OnCommit(func() {
+		tx.db.opt.Log.Warn("a signal or a cancellation is a dead letter", "ticket", ticket, "detail", why.Detail)
+	})
+	return tx.sql.Do(sqlBurySignal, why.after(ticket, tx.now, seq)...)
+}
+
+// Unlike a claim, it also sees the rows that PostgreSQL has yet to admit.
+const sqlDueSignals = `SELECT CASE WHEN octet_length(payload) <= $2 THEN payload ELSE '' END FROM outbox WHERE id IN (
+	SELECT id FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = '` + form.TicketSignal + `' AND due_at <= $1 ORDER BY due_at, id LIMIT $3) AS due
+	UNION ALL SELECT id FROM outbox WHERE status = 'processing' AND effect_type || '' = '` + form.TicketSignal + `')`
+
+// RunsWithDueSignals returns the names of the signals that are committed and not yet dispatched, by run key. With a backlog
+// of signals the set is not whole.
+func RunsWithDueSignals(tx *Tx) (names map[string][]string, isWhole bool, err error) {
+	const most = 500
+	names = map[string][]string{}
+	read := 0
+	err = tx.sql.Each(sqlDueSignals, []any{tx.now, form.LargestSignal, most}, func(scan func(...any) error) error {
+		var payload string
+		if err := scan(&payload); err != nil {
+			return err
+		}
+		read++
+		s, _ := form.ReadSignal(form.TicketSignal, payload) // a malformed one names no run
+		names[s.Run] = append(names[s.Run], s.Name)
+		return nil
+	})
+	return names, read < most, err
+}

@@ -1,0 +1,83 @@
+package runs
+
+import (
+	"fmt"
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/form"
+)
+
+// objectionToSignal refuses what would be a dead letter or be compensated, since an operator is there to hear that.
+func (tx *Tx) objectionToSignal(r Run, signal string) (string, error) {
+	step, why, err := tx.stepForSignal(r, signal)
+	if err != nil {
+		return "", err
+	}
+	kept, err := tx.keptNames(r.Key)
+	if err != nil {
+		return "", err
+	}
+	isStopping := r.State != workflow.Running || r.Cancelled
+	mayBeLost := r.held || r.WaitsFor == workflow.WaitsCatchUp
+	switch {
+	case why != "":
+		return string(why), nil
+	case slices.Contains(kept, signal):
+		return string(workflow.UntakenSecond), nil
+	case !mayTakeSignal(step.Status), isStopping && !mayBeLost:
+		return string(workflow.UntakenLate), nil
+	}
+	return "", nil
+}
+
+// objectionToNewSignal also keeps an operator from overtaking the application's own signal while no relay runs.
+func (tx *Tx) objectionToNewSignal(r Run, signal string) (string, error) {
+	due, _, err := outbox.RunsWithDueSignals(tx.outbox)
+	if err != nil {
+		return "", err
+	}
+	if slices.Contains(due[r.Key], signal) {
+		return string(workflow.UntakenSecond), nil
+	}
+	return tx.objectionToSignal(r, signal)
+}
+
+// signal adds an operator's signal. It is kept at once, so that a second operator is refused.
+func (tx *Tx) signal(r Run, a RunAct) error {
+	payload, err := form.Signal{Run: r.Key, Name: a.Signal, Data: []byte(a.Result)}.Encode()
+	if err != nil {
+		return engine.Refuse("%s", err)
+	}
+	if _, err := form.ReadSignal(form.TicketSignal, payload); err != nil {
+		return engine.Refuse("%s", err)
+	}
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	key := form.Key(form.TicketSignal, decimal(r.ID), a.Signal, decimal(seq))
+	added, err := tx.outbox.InsertTickets(outbox.NewTicket{OrderID: r.AggregateID, EffectType: form.TicketSignal, Payload: payload, Key: key})
+	if err != nil {
+		return err
+	}
+	if added == 0 {
+		return fmt.Errorf("add a signal: another ticket has the key %q", key)
+	}
+	t, _, err := outbox.TicketByKey(tx.outbox, key)
+	if err != nil {
+		return err
+	}
+	if err := tx.sql.Do(sqlKeepInstead, r.Key, a.Signal); err != nil {
+		return err
+	}
+	if err := tx.sql.Do(sqlFileSignal, t.ID, r.Key, a.Signal, true); err != nil {
+		return err
+	}
+	if err := outbox.FollowClock(tx.outbox); err != nil {
+		return err
+	}
+	return tx.signalHasCome(r.ID, true)
+}

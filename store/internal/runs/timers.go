@@ -1,0 +1,212 @@
+package runs
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// A timer is a step's timeout or a run's deadline. It fires under the write lock, and only if no signal for it is committed.
+// Firing changes the run's version, so a plan that has not seen it is not stored.
+
+// deadline stands in a timer for the name of a step.
+const deadline = ""
+
+const (
+	sqlSetDeadlines = `INSERT INTO run_timers (run_id, step, due_at, length_ms) SELECT r.id, '', $3 + d.deadline_ms, d.deadline_ms
+	FROM workflow_definitions AS d CROSS JOIN runs AS r WHERE d.digest = (SELECT digest FROM workflows WHERE name = $2) AND d.deadline_ms > 0 AND r.id` + inList
+	sqlSetTimeouts = `INSERT INTO run_timers (run_id, step, due_at, length_ms)
+	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, $2 + CAST(value ->> 2 AS BIGINT), CAST(value ->> 2 AS BIGINT)` + engine.InRows + `
+	ON CONFLICT DO NOTHING`
+	sqlDropTimer    = `DELETE FROM run_timers WHERE run_id = $1 AND step = $2`
+	sqlDropTimersOf = `DELETE FROM run_timers WHERE run_id` + inList
+)
+
+// storeTimers sets the timeouts of the steps that begin to wait, and drops the timers that can't fire any more.
+func (tx *Tx) storeTimers(all []PlannedRun) error {
+	var timeouts [][]string
+	var dropped [][]any
+	var stopped []int64
+	for _, r := range all {
+		if r.stops() || r.Plan.State.Ended() {
+			stopped = append(stopped, r.ID)
+			continue
+		}
+		if r.Plan.DeadlineLapses {
+			dropped = append(dropped, []any{r.ID, deadline})
+		}
+		for _, s := range r.Plan.SignalSteps {
+			switch {
+			case s.Status != workflow.Waiting:
+				dropped = append(dropped, []any{r.ID, s.Step})
+			case s.Timeout > 0:
+				timeouts = append(timeouts, []string{decimal(r.ID), s.Step, decimal(s.Timeout.Milliseconds())})
+			}
+		}
+	}
+	if len(stopped) > 0 {
+		if err := tx.sql.Do(sqlDropTimersOf, engine.IDList(stopped)); err != nil {
+			return err
+		}
+	}
+	if err := tx.sql.ExecEach(sqlDropTimer, dropped); err != nil {
+		return err
+	}
+	if len(timeouts) == 0 {
+		return nil
+	}
+	if err := outbox.FollowClock(tx.outbox); err != nil { // or its last step would be added to these timers too
+		return err
+	}
+	return tx.sql.ExecRows(sqlSetTimeouts, timeouts, tx.sql.Now())
+}
+
+// A timer that began after the old clock's present ($2) was set by an earlier boot, whose clock this step only catches up with.
+const sqlShiftTimers = `UPDATE run_timers SET due_at = due_at + $1 WHERE due_at - length_ms <= $2`
+
+// ClockSet lets the timers keep their lengths when the wall clock is set by so many milliseconds.
+func ClockSet(tx *Tx, step int64) error {
+	return tx.sql.Do(sqlShiftTimers, step, tx.sql.Now()-step+outbox.ClockStep.Milliseconds())
+}
+
+// timersAreHeld is true after a restore, since the signal that would have won may have been lost.
+func (tx *Tx) timersAreHeld() (bool, error) {
+	var isPaused bool
+	var epoch outbox.Epoch
+	err := tx.sql.Together(
+		func() (err error) { isPaused, err = tx.outbox.Paused(); return err },
+		func() (err error) { epoch, err = tx.outbox.Epoch(); return err })
+	return isPaused || epoch.Open(), err
+}
+
+const sqlNextTimer = `SELECT due_at FROM run_timers ORDER BY due_at LIMIT 1`
+
+// TimerOutlook tells whether a timeout or a deadline is due, or else when the next one is.
+func (tx *Tx) TimerOutlook() (o outbox.Outlook, err error) {
+	var due int64
+	found, err := tx.sql.Find(sqlNextTimer, nil, &due)
+	if err != nil {
+		return o, err
+	}
+	if !found {
+		return o, nil
+	}
+	areHeld, err := tx.timersAreHeld()
+	if err != nil {
+		return o, err
+	}
+	if areHeld {
+		return o, nil
+	}
+	ms, err := outbox.Until(tx.outbox, due)
+	return outbox.Outlook{Due: ms <= 0, NextIn: time.Duration(max(0, min(ms, outbox.LongestWait.Milliseconds()))) * time.Millisecond}, err
+}
+
+type timer struct {
+	run    int64
+	runKey string
+	step   string
+}
+
+// A run's second timer waits for the plan that follows its first, so the earlier one decides after downtime too.
+const sqlDueTimers = `SELECT run_id, coalesce((SELECT idempotency_key FROM outbox WHERE id = run_id), ''), step FROM run_timers WHERE due_at <= $1
+	AND (SELECT 1 FROM runs WHERE id = run_id AND due + 0 = 1 AND (cancelled_by = '` + byDeadline + `'
+		OR (SELECT 1 FROM run_steps AS s WHERE s.run_id = runs.id AND passed = '` + string(workflow.TimedOut) + `' LIMIT 1) = 1)) IS NULL ORDER BY due_at LIMIT $2`
+
+// FireTimers fires up to limit timeouts and deadlines, and returns how many are no longer due. It leaves those of runs with a
+// signal that has yet to be dispatched.
+func (tx *Tx) FireTimers(limit int) (handled int, err error) {
+	if err := outbox.FollowClock(tx.outbox); err != nil {
+		return 0, err
+	}
+	areHeld, err := tx.timersAreHeld()
+	if err != nil {
+		return 0, err
+	}
+	signalled, isWhole, err := outbox.RunsWithDueSignals(tx.outbox)
+	if err != nil {
+		return 0, err
+	}
+	if areHeld || !isWhole {
+		return 0, nil
+	}
+	due, err := engine.Collect(tx.sql, sqlDueTimers, []any{tx.sql.Now(), limit + len(signalled)}, func(scan func(...any) error, t *timer) error {
+		return scan(&t.run, &t.runKey, &t.step)
+	})
+	if err != nil {
+		return 0, err
+	}
+	var chosen []timer
+	for _, t := range due {
+		isSecond := slices.ContainsFunc(chosen, func(first timer) bool { return first.run == t.run })
+		if len(signalled[t.runKey]) == 0 && !isSecond {
+			chosen = append(chosen, t)
+		}
+	}
+	return len(chosen), tx.sql.ForAll(len(chosen), func(i int) error { return tx.fire(chosen[i]) })
+}
+
+const sqlTimeOut = `UPDATE run_steps SET passed = '` + string(workflow.TimedOut) + `'
+	WHERE run_id = $1 AND step = $2 AND undo = 0 AND item = 0 AND passed || '' = '` + string(workflow.Waiting) + `'`
+
+func (tx *Tx) fire(t timer) error {
+	r, err := tx.Run(t.run)
+	if errors.Is(err, outbox.ErrNotFound) { // another program has deleted its ticket
+		return tx.sql.Do(sqlDropTimer, t.run, t.step)
+	}
+	if err != nil {
+		return err
+	}
+	hasLost, err := tx.losesToKeptSignal(r, t)
+	if err != nil {
+		return err
+	}
+	if hasLost {
+		return tx.restartTimer(t.run, t.step)
+	}
+	if err := tx.sql.Do(sqlDropTimer, t.run, t.step); err != nil {
+		return err
+	}
+	if r.State != workflow.Running || r.Cancelled {
+		return nil
+	}
+	if t.step == deadline {
+		return tx.sql.Do(sqlPassDeadline, t.run)
+	}
+	if err := tx.sql.Do(sqlTimeOut, t.run, t.step); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlMakeDue, t.run)
+}
+
+// losesToKeptSignal reports whether a waiting step has a signal that only lacks its plan.
+func (tx *Tx) losesToKeptSignal(r Run, t timer) (bool, error) {
+	kept, err := tx.keptNames(r.Key)
+	if err != nil {
+		return false, err
+	}
+	for _, name := range kept {
+		step, why, err := tx.stepForSignal(r, name)
+		if err != nil {
+			return false, err
+		}
+		isRival := t.step == deadline || t.step == step.Step
+		if why == "" && step.Status == workflow.Waiting && isRival {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// A held run may keep its signal for days, so even the shortest timer rests for a second.
+const sqlRestartTimer = `UPDATE run_timers SET due_at = $3 + max(length_ms, 1000), length_ms = max(length_ms, 1000) WHERE run_id = $1 AND step = $2 AND due_at + 0 <= $3`
+
+// restartTimer begins a timer again if it is due and a signal has beaten it. A deadline would otherwise take the signal's
+// victory back at once, and refund a buyer who has paid during downtime.
+func (tx *Tx) restartTimer(run int64, step string) error {
+	return tx.sql.Do(sqlRestartTimer, run, step, tx.sql.Now())
+}
