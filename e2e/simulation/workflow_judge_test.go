@@ -76,6 +76,8 @@ func (w *walk) judgeWait(r *flowRun, l listedRun, ref callRef) {
 		isNeedless = !ref.Undo && (c.step.optional || mustRollBack)
 	case "irreversible":
 		isNeedless = !c.isIrreversible() || len(r.pivots()) > 0
+	case "catch_up":
+		isNeedless = r.payment() == nil || !r.wasRestored
 	case "late_pivot": // only a restore can hide a pivot's send from a cancellation
 		isNeedless = !r.isPastPivot() || !r.wasRestored
 	}
@@ -118,6 +120,7 @@ func (w *walk) judgeStepRequest(r *flowRun, asked stepRequest) {
 }
 
 func (w *walk) judgeUndoRequest(r *flowRun, asked stepRequest) {
+	r.noteExpiry()
 	done := r.calls[callRef{Step: asked.Step, Item: asked.Item}]
 	switch {
 	case r.isPastPivot():
@@ -141,7 +144,8 @@ func (w *walk) judgeUndoRequest(r *flowRun, asked stepRequest) {
 			if c.hasHappened() && !c.told && !s.mayBeAbandoned() {
 				w.faultOfRun(r, wronglyCompensated, "%v is sent while %v is in doubt", asked.callRef, ref)
 			}
-			if !s.hasUndo || !s.dependsOn(done.step) || !c.hasHappened() {
+			isLatePayment := s.awaitsSignal && !r.isPaidInTime
+			if !s.hasUndo || !s.dependsOn(done.step) || !c.hasHappened() || isLatePayment {
 				continue
 			}
 			undo := r.undoOf(ref)
@@ -188,6 +192,7 @@ func (w *walk) judgeRunEnd(r *flowRun, l listedRun) {
 		w.judgeCompleted(r)
 		return
 	}
+	r.noteExpiry()
 	if !r.mayStop {
 		w.faultOfRun(r, lostAcknowledged, "it is %s, and nothing has failed", l.State)
 	}
@@ -238,6 +243,7 @@ func (w *walk) calmRuns() (anyWaits bool) {
 		s.flaky = 0
 	}
 	w.box.heal()
+	w.pass(time.Second) // a late payment may take a run up again
 	for began := time.Now(); ; w.pass(30 * time.Second) {
 		listed := w.listRuns()
 		silent := those(listed, func(l listedRun) bool { return l.isUnfinished() && !l.waits() })

@@ -30,10 +30,11 @@ func (l listedRun) waits() bool        { return l.WaitsFor != "" }
 
 // listRuns also judges the runs that have ended since it was last called.
 func (w *walk) listRuns() []listedRun {
+	mayGoOn := w.withOpenPayments()
 	all := items[listedRun](w.box, "/api/runs?")
 	for _, l := range all {
 		r := w.flows.byKey[l.Key]
-		if !l.isUnfinished() && !r.judged {
+		if !l.isUnfinished() && !r.judged && !slices.Contains(mayGoOn, r) {
 			r.judged = true
 			w.judgeRunEnd(r, l)
 		}
@@ -63,6 +64,7 @@ func (w *walk) seeToRuns() bool {
 			r.wasResumed = true
 			r.cancelledAt = time.Time{}
 			w.actOnRun(r, "continue", fmt.Sprint("/api/runs/", l.ID), object{})
+		case "catch_up": // which follows
 		case "restored":
 			w.decideAfterRestore(r, l)
 		case "missing_result":

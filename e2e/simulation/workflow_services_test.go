@@ -25,6 +25,7 @@ type flowStep struct {
 	needsCarrier   bool
 	optional       bool
 	isPivot        bool
+	awaitsSignal   bool
 	atLeastOnce    bool
 	hasUndo        bool
 	delay          time.Duration
@@ -55,7 +56,7 @@ func (s *flowStep) dependsOn(other *flowStep) bool {
 func (s *flowStep) mayBeAbandoned() bool { return s.optional && s.atLeastOnce && !s.hasUndo }
 
 // openWorkflows has a checkout that is rolled back, a sign-up that is not, a dispatch with a pivot, a booking that
-// lacks one, and an onboarding that sleeps through restores. Each step has its own service.
+// lacks one, an onboarding that sleeps through restores, and a prepaid order. Each step has its own service.
 func (w *walk) openWorkflows() {
 	defer w.turn("workflows")()
 	reserve := &flowStep{name: "reserve", forEachItem: true, hasUndo: true, refusedPercent: 5}
@@ -79,12 +80,17 @@ func (w *walk) openWorkflows() {
 	tip := &flowStep{name: "tip", delay: onboardingDelay}
 	survey := &flowStep{name: "survey", after: []*flowStep{tip}, keyTTL: onboardingDelay} // too short for a repeat after a restore
 
+	hold := &flowStep{name: "hold", hasUndo: true, refusedPercent: 10}
+	paid := &flowStep{name: "paid", after: []*flowStep{hold}, awaitsSignal: true, hasUndo: true}
+	deliver := &flowStep{name: "deliver", after: []*flowStep{paid}, isPivot: true, refusedPercent: 15}
+
 	w.flows = &workflows{byKey: map[string]*flowRun{}, flows: []*flow{
 		{"checkout", []*flowStep{reserve, coupon, charge, ship, mail}},
 		{"signup", []*flowStep{account, welcome, profile}},
 		{"dispatch", []*flowStep{pay, notify, parcel, invoice}},
 		{"booking", []*flowStep{seat, issue}},
 		{"onboarding", []*flowStep{tip, survey}},
+		{"prepaid", []*flowStep{hold, paid, deliver}},
 	}}
 	for _, f := range w.flows.flows {
 		for _, step := range f.steps {
@@ -108,6 +114,7 @@ func (w *walk) workflowSettings() string {
 			text += s.effectSettings("undo")
 		}
 	}
+	text += fmt.Sprintf("[workflow.prepaid]\ndeadline = %q\n", prepaidDeadline)
 	for _, f := range w.flows.flows {
 		for _, s := range f.steps {
 			text += fmt.Sprintf("[[workflow.%s.step]]\n%s", f.name, s.settings())
@@ -139,7 +146,7 @@ func (s *stepService) effectSettings(verb string) string {
 
 // settings make each payload a stepRequest.
 func (s *flowStep) settings() string {
-	text := fmt.Sprintf("name = %q\neffect = \"%[1]s.do\"\noptional = %v\npivot = %v\n", s.name, s.optional, s.isPivot)
+	text := fmt.Sprintf("name = %q\noptional = %v\npivot = %v\n", s.name, s.optional, s.isPivot)
 	item := "0"
 	if s.forEachItem {
 		item = ".item"
@@ -165,7 +172,11 @@ func (s *flowStep) settings() string {
 	}
 	text += fmt.Sprintf("after = [%s]\n", strings.Join(after, ", "))
 	names := fmt.Sprintf("run: .input.run, step: %q, item: %s", s.name, item)
-	text += fmt.Sprintf("payload = '{ %s, ids: [%s] }'\n", names, strings.Join(ids, ", "))
+	if s.awaitsSignal {
+		text += fmt.Sprintf("signal = %q\ntimeout = %q\n", s.name, paymentTimeout)
+	} else {
+		text += fmt.Sprintf("effect = \"%s.do\"\npayload = '{ %s, ids: [%s] }'\n", s.name, names, strings.Join(ids, ", "))
+	}
 	if s.hasUndo {
 		text += fmt.Sprintf("undo = \"%s.undo\"\nundo-payload = '{ %s, undo: true, ids: [.result.id] }'\n", s.name, names)
 	}

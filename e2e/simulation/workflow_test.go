@@ -25,16 +25,17 @@ type flowRun struct {
 	hasCarrier bool
 	startedAt  time.Time
 
-	calls       map[callRef]*stepCall
-	story       []string
-	mayStop     bool      // a required step was refused or discarded, or the operator has cancelled the run
-	cancelledAt time.Time // zero after a restore, which may have lost the cancellation
-	isHeld      bool      // it has an undo, and nobody has continued or cancelled it since the last restore
-	wasRestored bool      // so a send of the lost database may be in doubt
-	wasResumed  bool      // it went forward again after a rollback had withdrawn steps
-	undoSeen    bool      // a service has been asked for an undo
-	judged      bool      // its end, since the last restore
-	faulty      bool
+	calls        map[callRef]*stepCall
+	story        []string
+	mayStop      bool      // a required step was refused or discarded, or the operator has cancelled the run
+	cancelledAt  time.Time // zero after a restore, which may have lost the cancellation
+	isHeld       bool      // it has an undo, and nobody has continued or cancelled it since the last restore
+	wasRestored  bool      // so a send of the lost database may be in doubt
+	wasResumed   bool      // it went forward again after a rollback had withdrawn steps
+	undoSeen     bool      // a service has been asked for an undo
+	isPaidInTime bool      // before anything could stop it
+	judged       bool      // its end, since the last restore
+	faulty       bool
 }
 
 // troubleSteps are those that may also be taken between a backup and its restore.
@@ -45,6 +46,9 @@ var troubleSteps = []step{
 	{"a step's service is down", 3, ordinary, (*walk).closeStepService},
 	{"see to the runs that wait", 25, ordinary, (*walk).seeToRuns},
 	{"cancel a run", 10, ordinary, (*walk).cancelSomeRun},
+	{"cancel a run by a ticket", 6, ordinary, (*walk).cancelByTicket},
+	{"start a run that awaits its payment", 20, ordinary, (*walk).startPrepaid},
+	{"pay a run", 15, ordinary, (*walk).paySomeRun},
 	{"cancel the runs of a workflow", 4, ordinary, (*walk).cancelByFilter},
 	{"cancel a run during a step's outage", 15, ordinary, (*walk).cancelDuringOutage},
 	{"the box goes down during runs", 5, ordinary, (*walk).strikeRuns},
@@ -101,6 +105,12 @@ func (w *walk) startRun() *flowRun {
 }
 
 func (w *walk) startRunOf(f *flow) *flowRun {
+	r := w.newRun(f)
+	w.addRun(r)
+	return r
+}
+
+func (w *walk) newRun(f *flow) *flowRun {
 	r := &flowRun{flow: f, items: oneOf(w, 0, 1, 2, 3),
 		hasCoupon: w.chance(50), hasCarrier: w.chance(85), startedAt: time.Now(), calls: map[callRef]*stepCall{}}
 	r.key = w.newID(r.flow.name + "-")
@@ -114,7 +124,6 @@ func (w *walk) startRunOf(f *flow) *flowRun {
 	}
 	w.flows.runs = append(w.flows.runs, r)
 	w.flows.byKey[r.key] = r
-	w.addRun(r)
 	return r
 }
 
@@ -177,16 +186,20 @@ func (w *walk) toggleRunRelay() bool {
 }
 
 // restoreRuns goes back to a backup after which runs have started, gone on and been rolled back. As the manual says, the
-// application adds the lost runs again before --caught-up.
+// application adds the lost runs and payments again before --caught-up.
 func (w *walk) restoreRuns() bool {
 	w.startRun()
 	w.startRun()
+	w.startRunOf(w.prepaid())
 	w.pass(w.upTo(oneOf(w, time.Second, 30*time.Second)))
 	backup := w.box.backUp()
 	inBackup := len(w.flows.runs)
 	pastPivot := those(w.flows.runs, (*flowRun).isPastPivot) // the lost database can't have rolled these back
 	for _, r := range w.flows.runs {
 		w.tellRun(r, "a backup is made")
+	}
+	if w.chance(60) {
+		w.pay(w.flows.runs[inBackup-1])
 	}
 	for n := range 5 {
 		end := w.turn("gap ", n)
@@ -208,6 +221,9 @@ func (w *walk) restoreRuns() bool {
 	for _, r := range w.flows.runs[inBackup:] {
 		w.addRun(r)
 	}
+	if w.chance(50) {
+		w.repeatPayments()
+	}
 	w.pass(w.upTo(oneOf(w, time.Millisecond, time.Minute)))
 	if w.chance(50) {
 		w.decideAllAfterRestore()
@@ -215,6 +231,7 @@ func (w *walk) restoreRuns() bool {
 	if w.chance(50) {
 		w.seeToRuns()
 	}
+	w.repeatPayments()
 	w.box.mustRun("restore", "--caught-up")
 	return true
 }

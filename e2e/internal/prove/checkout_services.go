@@ -36,6 +36,29 @@ effect  = "parcel.ship"
 payload = '{ cart: .input.cart, reserve: .steps.reserve.id, charge: .steps.charge.id }'
 `
 
+// prepaidWorkflow gets its charge as a signal. It takes a name and a timeout.
+const prepaidWorkflow = `
+[[workflow.%[1]s.step]]
+name         = "reserve"
+effect       = "stock.reserve"
+undo         = "stock.free"
+undo-payload = '{ cart: .input.cart, reserve: .result.id }'
+
+[[workflow.%[1]s.step]]
+name         = "charge"
+after        = ["reserve"]
+signal       = "payment"
+timeout      = %[2]q
+undo         = "card.void"
+undo-payload = '{ cart: .input.cart, charge: .result.id }'
+
+[[workflow.%[1]s.step]]
+name    = "ship"
+after   = ["charge"]
+effect  = "parcel.ship"
+payload = '{ cart: .input.cart, reserve: .steps.reserve.id, charge: .steps.charge.id }'
+`
+
 // checkoutEffect has a short backoff and a small retry budget, so that a send which stays in doubt soon goes to review.
 const checkoutEffect = `
 [effect.%s.%s]
@@ -93,7 +116,7 @@ func openCheckoutServices(p *Proof) (*checkoutServices, error) {
 	}
 	s := &checkoutServices{carts: map[string]*cart{}}
 	mux := http.NewServeMux()
-	settings := checkoutWorkflow
+	settings := checkoutWorkflow + fmt.Sprintf(prepaidWorkflow, "prepaid", "1h") + fmt.Sprintf(prepaidWorkflow, "expiring", "50ms")
 	for _, call := range checkoutCalls {
 		mux.HandleFunc("POST /"+call.name, func(w http.ResponseWriter, r *http.Request) { s.respond(w, r, call) })
 		settings += fmt.Sprintf(checkoutEffect, call.service, call.name, "http://"+listener.Addr().String())
@@ -116,6 +139,15 @@ func (s *checkoutServices) newCart(refused string, ignoresKeys bool) string {
 	name := fmt.Sprint("cart-", len(s.carts)+1)
 	s.carts[name] = &cart{name: name, refused: refused, ignoresKeys: ignoresKeys, ids: map[string]string{}, idByKey: map[string]string{}}
 	return name
+}
+
+// pay is a charge that the buyer makes, and returns its id.
+func (s *checkoutServices) pay(name string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	id := "payment-of-" + name
+	s.carts[name].ids["charge"] = id
+	return id
 }
 
 func (s *checkoutServices) respond(w http.ResponseWriter, r *http.Request, call checkoutCall) {

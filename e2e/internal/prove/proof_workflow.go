@@ -26,7 +26,7 @@ var checkoutCases = []checkoutCase{
 	{says: "workflow.undeliverable", refused: "ship", trail: "reserve charge (ship) void free", state: "rolled_back"},
 }
 
-// runCrashPoints are all that a run passes.
+// runCrashPoints are all that a run without signals passes.
 var runCrashPoints = []string{"relay.claimed", "plan.before_write", "plan.after_commit", "effect.before_send", "effect.after_send"}
 
 // mostPasses is far more than one checkout passes any crash point.
@@ -69,6 +69,11 @@ func proveWorkflow(ctx context.Context, p *Proof) error {
 		}
 	}
 	w.say("workflow.review", "Reviews", w.reviews)
+	for _, c := range prepaidCases {
+		if err := w.killAroundPayment(ctx, c); err != nil {
+			return err
+		}
+	}
 	if err := w.control(ctx); err != nil {
 		return err
 	}
@@ -223,8 +228,7 @@ func (w *workflowProof) control(ctx context.Context) error {
 // checkOut starts a cart's run, and gives it to a relay with a crash plan. If that is killed, another takes the run to its end.
 func (w *workflowProof) checkOut(ctx context.Context, cart, plan string) (checkoutEnd, error) {
 	end := checkoutEnd{cart: cart}
-	start := fmt.Sprintf(`{"effect_type":"checkout","aggregate_id":%[1]q,"idempotency_key":%[1]q,"payload":{"cart":%[1]q}}`, cart)
-	if err := w.Client.Call(ctx, http.MethodPost, w.server.URL+"/api/tickets", start, nil); err != nil {
+	if err := w.addTicket(ctx, "checkout", cart, fmt.Sprintf(`{"cart":%q}`, cart)); err != nil {
 		return end, err
 	}
 	if err := w.relayUntilEnd(ctx, &end, plan); err != nil {

@@ -1,0 +1,142 @@
+//go:build integration
+
+package simulation
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// A buyer pays a prepaid order early, in time, late, twice or never. The payment is the record of its step, so the judge expects
+// either a delivery or its refund.
+
+const (
+	paymentTimeout  = time.Minute
+	prepaidDeadline = 10 * time.Minute
+)
+
+func (w *walk) prepaid() *flow { return w.flows.flows[5] }
+
+// payment is nil for a run of another workflow.
+func (r *flowRun) payment() *stepCall { return r.calls[callRef{Step: "paid"}] }
+
+// noteExpiry lets a run stop if its time has run out. A payment that was acknowledged in time must win.
+func (r *flowRun) noteExpiry() {
+	if r.payment() == nil {
+		return
+	}
+	hold := r.calls[callRef{Step: "hold"}]
+	hasTimedOut := hold.hasHappened() && time.Since(hold.happenedAt) >= paymentTimeout-time.Millisecond && !r.isPaidInTime
+	r.mayStop = r.mayStop || hasTimedOut || time.Since(r.startedAt) >= prepaidDeadline-time.Millisecond
+}
+
+func (w *walk) startPrepaid() bool {
+	r := w.newRun(w.prepaid())
+	if w.chance(20) {
+		w.pay(r)
+		w.pass(w.upTo(time.Minute))
+		w.counts.add("a payment comes before its run")
+	}
+	w.addRun(r)
+	if !r.payment().hasHappened() && w.chance(60) {
+		w.pass(oneOf(w, w.upTo(time.Second), paymentTimeout-time.Second+w.upTo(2*time.Second)))
+		w.pay(r)
+	}
+	return true
+}
+
+func (w *walk) paySomeRun() bool {
+	all := those(w.flows.runs, func(r *flowRun) bool { return r.payment() != nil })
+	if len(all) == 0 {
+		return false
+	}
+	r := oneOf(w, all[max(0, len(all)-3):]...)
+	if r.payment().hasHappened() {
+		w.payAgain(r)
+	} else {
+		w.pay(r)
+	}
+	return true
+}
+
+func (w *walk) pay(r *flowRun) {
+	c := r.payment()
+	c.id = w.newID("pay-")
+	c.happenedAt = time.Now()
+	c.told = true
+	w.sendPayment(r, c.id)
+	r.noteExpiry()
+	r.isPaidInTime = !r.mayStop
+	r.judged = false
+	w.counts.add(fmt.Sprint("a payment is in time: ", r.isPaidInTime))
+}
+
+func (w *walk) sendPayment(r *flowRun, id string) {
+	w.tellRun(r, "the application sends the payment %s", id)
+	w.addForRun("comanda.signal", id, object{"run": r.key, "signal": "paid", "data": object{"id": id}})
+}
+
+// addForRun gives the ticket an aggregate of its own, by which ticketForRun finds it.
+func (w *walk) addForRun(effectType, key string, payload object) {
+	w.must(w.box.post("/api/tickets", object{"aggregate_id": key, "effect_type": effectType, "idempotency_key": key, "payload": payload}))
+}
+
+// ticketForRun is the zero value if a restore has lost it.
+func (w *walk) ticketForRun(key string) (found ticket) {
+	for _, t := range items[ticket](w.box, "/api/tickets?aggregate_id="+key+"&") {
+		found = t
+	}
+	return found
+}
+
+// payAgain expects a dead letter. The services object if a delivery or a refund names this payment.
+func (w *walk) payAgain(r *flowRun) {
+	id := w.newID("pay-")
+	w.sendPayment(r, id)
+	for began := time.Now(); w.ticketForRun(id).Status != "dead"; w.pass(time.Second) {
+		if time.Since(began) > alertWithin {
+			w.faultOfRun(r, lostAcknowledged, "its second payment is %s", w.ticketForRun(id).Status)
+			return
+		}
+	}
+	w.counts.add("a second payment is a dead letter")
+}
+
+// withOpenPayments lists the runs that a payment may still take up again.
+func (w *walk) withOpenPayments() []*flowRun {
+	return those(w.flows.runs, func(r *flowRun) bool {
+		isPaid := r.payment() != nil && r.payment().hasHappened()
+		return isPaid && !r.judged && slices.Contains([]string{"", "pending", "processing"}, w.ticketForRun(r.payment().id).Status)
+	})
+}
+
+// repeatPayments follows a restore.
+func (w *walk) repeatPayments() {
+	for _, l := range w.listRuns() {
+		if !l.isUnfinished() { // so it was in the backup, and a late payment is refunded without an operator
+			w.flows.byKey[l.Key].isHeld = false
+		}
+	}
+	for _, r := range w.flows.runs {
+		if r.payment() != nil && r.payment().hasHappened() {
+			w.sendPayment(r, r.payment().id)
+		}
+	}
+}
+
+func (w *walk) cancelByTicket() bool {
+	r := w.startRun()
+	w.pass(w.upTo(oneOf(w, time.Second, 10*time.Second)))
+	r.mayStop = true
+	w.tellRun(r, "the application cancels it")
+	key := w.newID("cancel-")
+	w.addForRun("comanda.cancel", key, object{"run": r.key})
+	w.pass(time.Second)
+	status := w.ticketForRun(key).Status
+	if status == "done" {
+		r.cancelledAt = time.Now()
+	}
+	w.counts.add("a cancellation by a ticket is " + status)
+	return true
+}
