@@ -13,6 +13,9 @@ const (
 	NotKept = `cause <> '` + string(CauseSignalKept) + `'`
 )
 
+// GoesToRun reports whether a ticket's type is that of a signal or a cancellation.
+func GoesToRun(effectType string) bool { return form.GoesToRun(effectType) }
+
 const sqlBurySignal = `UPDATE outbox SET status = 'dead', processed_at = $2, ended_seq = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
 	detail = $4, cause = $5, cause_args = $6 WHERE id = $1 AND status || '' IN ('pending', 'processing')`
 

@@ -4,7 +4,6 @@ import (
 	"comanda/schema/book"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/outbox/form"
 	"comanda/store/internal/shop"
 )
 
@@ -77,7 +76,7 @@ func (tx *Tx) effectTraces() (all []EffectTrace, err error) {
 		if err := scan(&e.Type, &status, &e.At, &orders); err != nil {
 			return err
 		}
-		if !outbox.IsOwnEffect(e.Type) || form.GoesToRun(e.Type) {
+		if !outbox.IsOwnEffect(e.Type) || outbox.GoesToRun(e.Type) {
 			return nil
 		}
 		e.Waits = status == outbox.StatusPending || status == outbox.StatusProcessing
