@@ -261,9 +261,10 @@ func TestGoodRowsAreTaken(t *testing.T) {
 	mustExec(t, db, insert("outbox", "idempotency_key", "'later'"))
 	mustExec(t, db, insert("accounts"))
 	mustExec(t, db, insert("deliveries"))
+	mustExec(t, db, insert("runs"))
 	for table := range good {
 		switch table {
-		case "relay_state", "sequence", "clock", "outbox", "accounts", "deliveries": // they have their one row, or it was just put in
+		case "relay_state", "sequence", "clock", "outbox", "accounts", "deliveries", "runs": // they have their one row, or it was just put in
 		default:
 			mustExec(t, db, insert(table))
 		}

@@ -1,6 +1,8 @@
 package runs
 
 import (
+	"slices"
+
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -73,6 +75,7 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 	if err != nil {
 		return s, err
 	}
+	var epoch outbox.Epoch
 	err = tx.sql.Together(
 		func() (err error) {
 			_, err = tx.sql.Find(outbox.Fill(tx.outbox, sqlInput), []any{id}, &s.Input, &s.private.data)
@@ -80,6 +83,8 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 		},
 		func() (err error) { s.Definition, err = tx.WorkflowDefinition(s.digest); return err },
 		func() (err error) { _, err = tx.sql.Find(sqlEndOfRun, []any{id}, &s.Output, &s.DeadlineAt); return err },
+		func() (err error) { epoch, err = tx.outbox.Epoch(); return err },
+		func() (err error) { s.KeptSignals, err = tx.keptNames(s.Key); return err },
 		engine.CollectInto(&s.DeadSignals, tx.sql, sqlDeadSignals, []any{s.Key}, engine.ScanID),
 		engine.CollectInto(&s.Steps, tx.sql, sqlSteps, []any{id, values.items, values.bytes, tx.sql.Now()}, scanStep))
 	if err != nil {
@@ -98,36 +103,26 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 			s.Offers = append(s.Offers, do)
 		}
 	}
-	err = tx.addSignals(&s)
+	s.AwaitsCatchUp = epoch.Open()
+	s.OpenSignals, err = tx.openSignals(s)
 	return s, err
 }
 
-func (tx *Tx) addSignals(s *RunStory) error {
+func (tx *Tx) openSignals(s RunStory) (names []string, err error) {
 	if s.State.Ended() {
-		return nil
+		return nil, nil
 	}
-	epoch, err := tx.outbox.Epoch()
+	steps := slices.DeleteFunc(slices.Clone(s.Definition.Steps), func(step workflow.Step) bool { return step.Signal == "" })
+	objections, err := engine.Map(tx.sql, steps, func(step workflow.Step) (string, error) { return tx.objectionToSignal(s.Run, step.Signal) })
 	if err != nil {
-		return err
+		return nil, err
 	}
-	s.AwaitsCatchUp = epoch.Open()
-	s.KeptSignals, err = tx.keptNames(s.Key)
-	if err != nil {
-		return err
-	}
-	for _, step := range s.Definition.Steps {
-		if step.Signal == "" {
-			continue
-		}
-		objection, err := tx.objectionToSignal(s.Run, step.Signal)
-		if err != nil {
-			return err
-		}
-		if objection == "" {
-			s.OpenSignals = append(s.OpenSignals, step.Signal)
+	for i, step := range steps {
+		if objections[i] == "" {
+			names = append(names, step.Signal)
 		}
 	}
-	return nil
+	return names, nil
 }
 
 func scanStep(scan func(...any) error, s *RunStep) error {
