@@ -50,11 +50,15 @@ const unfitName = "an effect can't be called %.50q: take a name in lower case, o
 
 // CheckEffectName refuses a name that neither a table [effect.NAME] nor a Go function may have.
 func CheckEffectName(name string) error {
-	err := store.CheckEffectName(name)
-	if err == nil && (!effectName.MatchString(name) || len(name) > longestEffectName || !store.IsOwnEffect(name) || store.GoesToRun(name) || slices.Contains(graphNames, name)) {
-		err = fmt.Errorf(unfitName, name)
+	if err := store.CheckEffectName(name); err != nil {
+		return err
 	}
-	return err
+	isWellFormed := effectName.MatchString(name) && len(name) <= longestEffectName
+	isReserved := !store.IsOwnEffect(name) || store.GoesToRun(name) || slices.Contains(graphNames, name)
+	if !isWellFormed || isReserved {
+		return fmt.Errorf(unfitName, name)
+	}
+	return nil
 }
 
 // effects reads the tables [effect.NAME].

@@ -252,7 +252,7 @@ func (t Ticket) needsPerson() bool {
 
 // hasFailed is true of DoneLate and Abandoned too, since the run has gone on as if it had not happened.
 func (t Ticket) hasFailed() bool {
-	return t.Status == Refused || t.Status == Discarded || t.Status == DoneLate || t.Status == Abandoned || t.Status == TimedOut
+	return slices.Contains([]Status{Refused, Discarded, TimedOut, DoneLate, Abandoned}, t.Status)
 }
 
 func (t Ticket) hasHappened() bool { return t.Status == Done || t.Status == DoneLate }
