@@ -183,6 +183,9 @@ func (f *Follower) catchUp(ctx context.Context, to int64, tell func([]Change) er
 	if err != nil {
 		return err
 	}
+	byID := func(a, b found) int { return cmp.Compare(a.id, b.id) } // PostgreSQL returns the rows of one claim in any order
+	slices.SortStableFunc(tickets, byID)
+	slices.SortStableFunc(attempts, byID)
 	all = slices.Concat(attempts, all, tickets) // under one number the cause comes first
 	slices.SortStableFunc(all, func(a, b found) int { return cmp.Compare(a.seq, b.seq) })
 	if err := f.tellAll(ctx, all, tell); err != nil {

@@ -95,12 +95,12 @@ func (s *Server) String() string { return s.address.String() }
 // Close ends the heartbeat and the sessions, except those of readers.
 func (s *Server) Close() error {
 	s.stop()
+	s.running.Wait() // the last checks need the heartbeat's session
 	s.Writer.compareAtLast()
 	var unconfirmed error
 	if !s.config.Serves {
 		unconfirmed = s.AwaitWitnesses(context.Background(), "")
 	}
-	s.running.Wait()
 	return errors.Join(unconfirmed, s.aside.Close(), s.Writer.Close())
 }
 
