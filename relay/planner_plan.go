@@ -62,7 +62,10 @@ func (p *planner) planSome(ctx context.Context, name string, due []store.DueRun)
 		default:
 			planned = append(planned, one)
 			tickets += len(one.Plan.Add) + len(one.Plan.Discard)
-			bytes += len(one.Plan.Output)
+			bytes += len(one.Plan.Output) + len(one.Plan.Result)
+			if one.Plan.Next != nil {
+				bytes += len(one.Plan.Next.Payload)
+			}
 			if one.Plan.OnEnd != nil {
 				bytes += len(one.Plan.OnEnd.Payload)
 			}
@@ -204,9 +207,19 @@ func isFaultOfOneRun(err error) bool {
 	return errors.Is(err, store.ErrStepKeyTaken) || store.IsRowFault(err) || store.IsRowHeld(err)
 }
 
-// withoutNewTickets is the plan of a run that must wait for a person, since another ticket has the key of one of its steps.
+// withoutNewTickets is the plan of a run that must wait for a person, since another ticket has the key of one of its steps
+// or of its next run.
 func withoutNewTickets(run store.PlannedRun) store.PlannedRun {
-	run.Plan.Wait = workflow.Wait{Cause: workflow.WaitsKeyTaken, Ref: run.Plan.Add[0].Ref}
+	run.Plan.Wait = workflow.Wait{Cause: workflow.WaitsKeyTaken}
+	if run.Plan.Next == nil {
+		run.Plan.Wait.Ref = run.Plan.Add[0].Ref
+	} else {
+		run.Plan.State = workflow.Running
+		run.Plan.Next = nil
+	}
+	if run.Run.Parent != nil {
+		run.Plan.Outcome = workflow.ChildWaits
+	}
 	run.Plan.Add = nil
 	run.Plan.Pass = nil
 	run.Plan.IsPartial = false

@@ -60,6 +60,9 @@ func StepKeyPrefix(key string) string {
 	return parts[0] + parts[1]
 }
 
+// StepKeyPrefixOfRun is StepKeyPrefix for the key of a run alone. That of a child is also the key of its parent's step.
+func StepKeyPrefixOfRun(runKey string) string { return form.StepKeyPrefix(runKey) }
+
 // GoesToRun reports whether a ticket's type is that of a signal or a cancellation.
 func GoesToRun(effectType string) bool { return form.GoesToRun(effectType) }
 

@@ -30,14 +30,13 @@ func (b *Box) Tickets(effectType string) []store.Ticket {
 	return all
 }
 
-// Run returns the run that the ticket with this key has started, with its steps and their results. The test fails if there
-// is none.
+// Run returns the run that the ticket with this key has started, with its steps and their results. The first key of a chain
+// gives its newest run. The test fails if there is none.
 func (b *Box) Run(key string) store.RunStory {
 	b.t.Helper()
-	t := b.Ticket(key)
-	run, isRun := b.runOf(t)
+	run, isRun := b.runOf(key)
 	if !isRun {
-		b.t.Fatalf("comandatest: the ticket %q has started no run\n%s", key, b.ticketStory(t))
+		b.t.Fatalf("comandatest: the ticket %q has started no run\n%s", key, b.ticketStory(b.Ticket(key)))
 	}
 	return run
 }
@@ -57,12 +56,15 @@ func (b *Box) RequireDone(key string) {
 
 func (b *Box) require(key, ofTicket, ofRun string) {
 	b.t.Helper()
-	t := b.Ticket(key)
-	run, isRun := b.runOf(t)
+	run, isRun := b.runOf(key)
 	if isRun && string(run.State) != ofRun {
 		b.t.Fatalf("the run %q is %s, want %s\n%s", key, run.State, ofRun, b.runStory(run))
 	}
-	if !isRun && t.Status != ofTicket {
+	if isRun {
+		return
+	}
+	t := b.Ticket(key)
+	if t.Status != ofTicket {
 		b.t.Fatalf("the ticket %q is %s, want %s\n%s", key, t.Status, ofTicket, b.ticketStory(t))
 	}
 }
@@ -84,14 +86,17 @@ func (b *Box) tickets(f store.TicketFilter) []store.Ticket {
 	return read(b, "tickets", func(tx *store.Tx) ([]store.Ticket, error) { return tx.Tickets(f) })
 }
 
-func (b *Box) runOf(t store.Ticket) (run store.RunStory, isRun bool) {
+func (b *Box) runOf(key string) (run store.RunStory, isRun bool) {
 	b.t.Helper()
 	run = read(b, "a run", func(tx *store.Tx) (store.RunStory, error) {
-		run, err := tx.RunStory(t.ID)
+		newest, err := tx.RunByKey(key)
 		if errors.Is(err, store.ErrNotFound) {
 			return store.RunStory{}, nil
 		}
-		return run, err
+		if err != nil {
+			return store.RunStory{}, err
+		}
+		return tx.RunStory(newest.ID)
 	})
 	return run, run.ID != 0
 }
@@ -168,6 +173,9 @@ func (b *Box) stepStory(step store.RunStep) string {
 	}
 	if step.TicketID == 0 {
 		return fmt.Sprintf("%s: %s", name, step.Status)
+	}
+	if step.ChildID != 0 {
+		return fmt.Sprintf("%s: run %d, %s", name, step.ChildID, step.Child)
 	}
 	t := read(b, "a step", func(tx *store.Tx) (store.Ticket, error) { return tx.Ticket(step.TicketID) })
 	story := name + ": " + b.ticketStory(t)

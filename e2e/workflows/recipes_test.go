@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"bytes"
 	"fmt"
 	"net/http"
 	"os"
@@ -9,21 +10,27 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
+	"comanda/handlers/ticket"
 )
 
 // recipe opens a box with the settings under a heading of the manual's page, and starts the run "run".
-func recipe(t *testing.T, heading, workflow string, prepare func(*scene) http.Handler) *scene {
+func recipe(t *testing.T, heading, workflow string, prepare func(*scene) http.Handler, flags ...string) *scene {
 	t.Helper()
 	t.Parallel()
-	page, err := os.ReadFile("../../handlers/manual/recipes.md")
-	check(t, err)
-	_, section, _ := strings.Cut(string(page), "## "+heading)
-	_, settings, _ := strings.Cut(section, "```toml")
-	settings, _, _ = strings.Cut(settings, "```")
 	sc := &scene{t: t, services: newServices()}
-	sc.Box = comandatest.Open(t, comandatest.Options{Settings: settings, Services: prepare(sc)})
-	sc.do("runs", "start", workflow, "--key", "run")
+	sc.Box = comandatest.Open(t, comandatest.Options{Settings: settingsInManual(t, "recipes", heading), Services: prepare(sc)})
+	sc.do(append([]string{"runs", "start", workflow, "--key", "run"}, flags...)...)
 	return sc
+}
+
+func settingsInManual(t *testing.T, page, heading string) string {
+	text, err := os.ReadFile("../../handlers/manual/" + page + ".md")
+	check(t, err)
+	for _, mark := range []string{"## " + heading, "```toml", "\n"} {
+		_, text, _ = bytes.Cut(text, []byte(mark))
+	}
+	settings, _, _ := strings.Cut(string(text), "```")
+	return settings
 }
 
 func plainServices(sc *scene) http.Handler { return sc.services }
@@ -113,4 +120,50 @@ func TestRecipeDeadline(t *testing.T) {
 	sc.Advance(time.Second)
 	sc.ends("cancelled", "book cancel")
 	sc.refused("its deadline has passed", "runs", "start", "trip", "--key", "run", "--wait")
+}
+
+func TestRecipeChild(t *testing.T) {
+	sc := recipe(t, "Call a sub-workflow", "order", plainServices, "--input", `{"skus":["A","B"]}`)
+	sc.RequireDone("run")
+	sc.heard("ship", `"labels":["label-1","label-2"]`)
+	sc.will("label", succeeds, refuses)
+	sc.do("runs", "start", "order", "--key", "bad", "--input", `{"skus":["A","B"]}`)
+	sc.Require("bad", "rolled_back")
+	sc.counted("free", 2)
+}
+
+func TestRecipeSubscription(t *testing.T) {
+	sc := recipe(t, "Bill a subscription", "subscription", plainServices, "--input", `{"month":1}`)
+	sc.do("runs", "start", "subscription", "--key", "short", "--input", `{"month":1}`)
+	sc.Advance(70 * day)
+	sc.do("runs", "cancel", "--key", "short")
+	sc.Advance(400 * day)
+	sc.RequireDone("run")
+	sc.counted("charge", 12+2)
+}
+
+func TestRecipeAccount(t *testing.T) {
+	sc := recipe(t, "Run one at a time", "payout", func(sc *scene) http.Handler {
+		sc.will("pay", fails)
+		return sc.services
+	}, "--aggregate", "ana")
+	sc.do("runs", "start", "payout", "--aggregate", "ana")
+	sc.Advance(time.Hour)
+	sc.did("balance pay balance pay")
+}
+
+func TestRecipeDebounce(t *testing.T) {
+	sc := recipe(t, "Debounce", "sync", func(sc *scene) http.Handler {
+		sc.will("sync", fails)
+		return sc.services
+	}, "--aggregate", "crm")
+	sc.do("runs", "start", "sync", "--aggregate", "crm")
+	for edit := range 4 {
+		sc.Add(ticket.Ticket{Type: "reindex", Key: fmt.Sprint("edit", edit), AggregateID: "doc", NotBefore: sc.Now().Add(time.Minute),
+			Payload: fmt.Appendf(nil, `{"edit":%d}`, edit)})
+		sc.Advance(40 * time.Second)
+	}
+	sc.Advance(time.Minute)
+	sc.did("sync index")
+	sc.heard("index", `"edit":3`)
 }

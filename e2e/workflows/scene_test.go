@@ -58,7 +58,9 @@ type setup struct {
 	others   string            // the settings of the rest
 	settings string            // further tables
 
-	deadline, output, onEnd string
+	deadline, output, onEnd, again, exclusive string
+
+	children []app.Workflow
 }
 
 // scene is a box with its services. Its methods are about the run with the key "run".
@@ -93,7 +95,8 @@ func (sc *scene) options(s setup) comandatest.Options {
 		s.steps = checkout()
 	}
 	opt := comandatest.Options{Settings: s.settings, Services: sc.services}
-	opt.Workflows = []app.Workflow{{Name: "checkout", Steps: s.steps, Deadline: s.deadline, Output: s.output, OnEnd: s.onEnd}}
+	opt.Workflows = []app.Workflow{{Name: "checkout", Steps: s.steps, Deadline: s.deadline, Output: s.output, OnEnd: s.onEnd, Again: s.again, Exclusive: s.exclusive}}
+	opt.Workflows = append(opt.Workflows, s.children...)
 	for _, name := range []string{"reserve", "free", "charge", "void", "ship", "recall"} {
 		settings, hasOwn := s.effects[name]
 		if !hasOwn {

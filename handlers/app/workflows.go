@@ -63,12 +63,14 @@ func (e Env) checkWorkflows(c settings.RemoteConfig) []config.Problem {
 		n.ordered[f.Type] = f.Ordered
 	}
 	workflows := e.workflowsOf(c)
+	catalog := workflow.Catalog{}
 	for _, w := range workflows {
+		catalog[w.Name] = w.Definition
 		n.addWorkflow(w)
 	}
 	for _, w := range workflows {
-		n.checkSteps(w)
-		n.checkOnEnd(w, workflows)
+		n.checkSteps(w, catalog)
+		n.checkOnEnd(w)
 	}
 	var schedules []string
 	for _, p := range e.periodicOf(c) {
@@ -93,9 +95,9 @@ func (n *names) addWorkflow(w config.Workflow) {
 	n.workflows = append(n.workflows, w.Name)
 }
 
-func (n *names) checkSteps(w config.Workflow) {
+func (n *names) checkSteps(w config.Workflow, catalog workflow.Catalog) {
 	_, problems := workflow.Compile(w.Definition)
-	for _, p := range problems {
+	for _, p := range append(problems, catalog.Check(w.Definition)...) {
 		n.refuse(w.Line(p.Step, p.Key), "workflow %s: %s", w.Name, p.Says)
 	}
 	check := func(step int, key, effect string) {
@@ -109,10 +111,13 @@ func (n *names) checkSteps(w config.Workflow) {
 	for i, s := range w.Steps {
 		check(i, "effect", s.Effect)
 		check(i, "undo", s.Undo)
+		if s.Workflow != "" && !slices.Contains(n.workflows, s.Workflow) {
+			n.refuse(w.Line(i, "workflow"), "workflow %s: step %s: %s", w.Name, s.Name, n.unknownWorkflow(s.Workflow))
+		}
 	}
 }
 
-func (n *names) checkOnEnd(w config.Workflow, all []config.Workflow) {
+func (n *names) checkOnEnd(w config.Workflow) {
 	if w.OnEnd == "" {
 		return
 	}
@@ -121,18 +126,18 @@ func (n *names) checkOnEnd(w config.Workflow, all []config.Workflow) {
 	if !slices.Contains(known, w.OnEnd) {
 		n.refuse(line, "workflow %s: on-end must be an effect of your own or a workflow, and %s", w.Name, n.unknownEffect(w.OnEnd, known))
 	}
-	onEnd := map[string]string{}
-	for _, other := range all {
-		onEnd[other.Name] = other.OnEnd
+}
+
+func (n *names) unknownWorkflow(name string) string {
+	_, isEffect := n.ordered[name]
+	like := config.Nearest(name, n.workflows)
+	switch {
+	case isEffect:
+		return fmt.Sprintf("%s is an effect: write effect = %[1]q", name)
+	case like != "":
+		return fmt.Sprintf("there is no valid workflow %.50q: did you mean %s?", name, like)
 	}
-	chain := []string{w.Name}
-	for next := w.OnEnd; next != "" && len(chain) <= len(all); next = onEnd[next] {
-		chain = append(chain, next)
-		if next == w.Name {
-			n.refuse(line, "workflow %s: on-end makes a cycle, which would never end: %s", w.Name, strings.Join(chain, " → "))
-			return
-		}
-	}
+	return fmt.Sprintf("there is no valid workflow %.50q", name)
 }
 
 // faultAsStep says why an effect can't be a step or an undo, or is "".
@@ -144,7 +149,7 @@ func (n *names) faultAsStep(effect string) string {
 	case isOwn:
 		return ""
 	case slices.Contains(n.workflows, effect):
-		return fmt.Sprintf("%s is a workflow, and a step must be an effect", effect)
+		return fmt.Sprintf("%s is a workflow, and no effect: a step starts it with workflow = %[1]q, and an undo can't", effect)
 	case !store.IsOwnEffect(effect), slices.Contains(n.inCode, effect):
 		return fmt.Sprintf("%s is built in, and a step must be an effect of your own", effect)
 	}

@@ -39,6 +39,12 @@ func (s *session) explainWorkflows(m meaning) {
 		if w.Deadline != "" {
 			line("", "an unfinished run is cancelled after "+w.Deadline)
 		}
+		if w.Again != "" {
+			line("", "a completed run may start the next")
+		}
+		if w.Exclusive != "" {
+			line("", "one run at a time for each aggregate: "+w.Exclusive)
+		}
 		if w.OnEnd != "" {
 			line("", "a run's end gives a ticket for "+w.OnEnd)
 		}
@@ -51,6 +57,9 @@ func (s *session) explainWorkflows(m meaning) {
 // stepMeaning leaves the expressions to `comanda graph`.
 func stepMeaning(step workflow.Step) string {
 	parts := []string{step.Name + ": " + cmp.Or(step.Effect, "waits for the signal "+step.Signal)}
+	if step.Workflow != "" {
+		parts[0] = step.Name + ": a child run of " + step.Workflow
+	}
 	add := func(applies bool, text string) {
 		if applies {
 			parts = append(parts, text)

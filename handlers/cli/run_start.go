@@ -103,7 +103,7 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 	}
 	var found runview.Found
 	err := db.View(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
-		found, err = runview.Find(tx, id)
+		found, err = runview.FindByKey(tx, key)
 		return err
 	})
 	if err != nil {
@@ -115,7 +115,7 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 	}
 	var outcome error
 	if r.State != workflow.Completed {
-		outcome = fmt.Errorf("run %d is %s: %s", id, r.State, r.Summary)
+		outcome = fmt.Errorf("run %d is %s: %s", r.ID, r.State, r.Summary)
 	}
 	if r.Error != nil && r.Error.Message != "" {
 		outcome = fmt.Errorf("%w: %q", outcome, r.Error.Message)
@@ -126,7 +126,7 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 	case outcome != nil:
 		return outcome
 	case r.Output == nil:
-		fmt.Fprintf(s.program.Stderr, "the run has completed, and has no output, since a result is missing: see `comanda runs show %d`\n", id)
+		fmt.Fprintf(s.program.Stderr, "the run has completed, and has no output, since a result is missing: see `comanda runs show %d`\n", r.ID)
 		return nil
 	}
 	return s.streamRun(db, r, r.Output)

@@ -24,10 +24,10 @@ type runsCmd struct {
 	Start    runStartCmd    `cmd:"" help:"Start a run, which a running comanda carries out."`
 	Signal   runSignalCmd   `cmd:"" help:"Send a signal to a run, such as an approval."`
 	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone unless a pivot is done."`
-	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
+	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A failed child then counts as not happened. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
 	End      runEndCmd      `cmd:"" help:"End runs as failed whose rollback has stopped at a step that can't be undone. Nothing more is compensated."`
 	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's expressions and delays, for the steps that they have not started. Their steps and the order of those must be unchanged."`
-	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened."`
+	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened, or have a failed child count as done."`
 }
 
 type runListCmd struct {
@@ -100,8 +100,16 @@ func runCells(r store.Run) []string {
 	if r.CancelledWithOrder {
 		details = append(details, "cancelled with its order")
 	}
-	if r.CancelledBy != "" {
+	if r.CancelledBy == "exclusive" {
+		details = append(details, "dropped")
+	} else if r.CancelledBy != "" {
 		details = append(details, "cancelled by a "+r.CancelledBy)
+	}
+	if r.Queued {
+		details = append(details, "queued")
+	}
+	if r.ParentID != 0 {
+		details = append(details, fmt.Sprint("child of run ", r.ParentID))
 	}
 	if compensation.IsEnding(r) {
 		details = append(details, "ending without a rollback")
@@ -205,6 +213,7 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 	err := s.table(func(row func(...string)) {
 		row("  key", r.Key)
 		row("  aggregate", r.AggregateID)
+		relativeRows(row, r)
 		row("  input", shortJSON(r.Input))
 		row("  started at", instant(r.StartedAt))
 		compensates := strings.Join(r.Compensation.Clauses(), "; ")
@@ -231,6 +240,9 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 		row("step", "effect", "status", "ticket", "attempts", "result or cause")
 		for _, step := range r.Steps {
 			effect := cmp.Or(step.Effect, "signal "+step.Signal)
+			if step.Workflow != "" {
+				effect = "workflow " + step.Workflow
+			}
 			switch {
 			case step.SignalKept:
 				row(step.Name, effect, step.Status, "-", "-", "its signal has come, and is kept")
@@ -243,6 +255,21 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 			ticketRows(row, step, "undo "+step.Name, step.Undo, step.Undos)
 		}
 	})
+}
+
+func relativeRows(row func(...string), r runview.Run) {
+	lead := func(label string, id int64) {
+		if id != 0 {
+			row(label, fmt.Sprint("run ", id))
+		}
+	}
+	lead("  parent", r.ParentID)
+	if r.FirstKey != "" {
+		row("  chain", fmt.Sprintf("number %d of %s", r.Iteration, r.FirstKey))
+	}
+	lead("  previous", r.PreviousID)
+	lead("  next", r.NextID)
+	lead("  newest", r.NewestID)
 }
 
 // elementRows is how many tickets of one step get a row. Of more, only those get one that need a look.
@@ -266,6 +293,9 @@ func ticketRows(row func(...string), step runview.Step, name, effect string, tic
 		}
 		if t.ResultFails {
 			result = "fail-when is true of " + result
+		}
+		if t.ChildID != 0 {
+			result = strings.TrimSuffix(fmt.Sprintf("run %d: %s", t.ChildID, result), ": -")
 		}
 		row(label, effect, string(t.Status), strconv.FormatInt(t.ID, 10), strconv.FormatInt(t.Attempts, 10), result)
 	}

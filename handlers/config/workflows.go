@@ -56,13 +56,13 @@ func (d *decoder) workflowKeys(w *Workflow, value any) {
 	if w.Steps == nil { // that is reported
 		return
 	}
-	into := map[string]*string{"deadline": &w.Deadline, "output": &w.Output, "on-end": &w.OnEnd}
+	into := map[string]*string{"deadline": &w.Deadline, "output": &w.Output, "on-end": &w.OnEnd, "again": &w.Again, "exclusive": &w.Exclusive}
 	for _, key := range slices.Sorted(maps.Keys(table)) {
 		text, isText := table[key].(string)
 		switch {
 		case key == "step":
 		case into[key] == nil:
-			d.problems.add(w.Line(-1, key), "workflow %s: it has only steps, deadline, output and on-end, and no key %.50s. "+
+			d.problems.add(w.Line(-1, key), "workflow %s: it has only steps, deadline, output, on-end, again and exclusive, and no key %.50s. "+
 				"Beside it, a workflow whose name goes on with a dot needs quotes", w.Name, key)
 		case !isText:
 			d.problems.add(w.Line(-1, key), "workflow %s: %s must be a text in quotes", w.Name, key)

@@ -54,6 +54,9 @@ func (g Graph) startedBy(name string) string {
 		}
 	}
 	for _, d := range g.workflows {
+		if slices.ContainsFunc(d.Steps, func(s workflow.Step) bool { return s.Workflow == name }) {
+			all = append(all, g.word(wordWorkflow)+" "+oneLine(d.Name))
+		}
 		if d.OnEnd == name {
 			all = append(all, oneLine(d.Name)+" (on-end)")
 		}
@@ -66,13 +69,46 @@ func (g Graph) workflowTitle(d workflow.Definition) string {
 	if d.Deadline != "" {
 		title += " · deadline: " + oneLine(d.Deadline)
 	}
+	if d.Exclusive != "" {
+		title += " · exclusive: " + oneLine(d.Exclusive)
+	}
+	if d.Again != "" {
+		title += " · again: " + oneLine(d.Again)
+	}
 	if d.OnEnd != "" {
 		title += " · on-end: " + oneLine(d.OnEnd)
 	}
 	return title
 }
 
+// tree is a workflow with the children that are drawn inside its steps.
+type tree struct {
+	workflow.Definition
+	children map[string]tree // by step
+}
+
+// treeOf draws each child only in the first step that starts it, so a drawing stays small and a cycle ends.
+func (g Graph) treeOf(root workflow.Definition) tree {
+	isDrawn := map[string]bool{}
+	var grow func(workflow.Definition) tree
+	grow = func(d workflow.Definition) tree {
+		isDrawn[d.Name] = true
+		t := tree{Definition: d, children: map[string]tree{}}
+		for _, s := range inOrder(d.Steps) {
+			i := slices.IndexFunc(g.workflows, func(child workflow.Definition) bool { return child.Name == s.Workflow })
+			if i >= 0 && !isDrawn[s.Workflow] {
+				t.children[s.Name] = grow(g.workflows[i])
+			}
+		}
+		return t
+	}
+	return grow(root)
+}
+
 func stepTitle(s workflow.Step) string {
+	if s.Workflow != "" {
+		return oneLine(s.Name) + " → workflow " + oneLine(s.Workflow)
+	}
 	if s.Signal != "" {
 		return oneLine(s.Name) + " ← signal " + oneLine(s.Signal)
 	}

@@ -15,13 +15,13 @@ func (g Graph) workflowsText() string {
 		b.WriteString("\n" + g.word(periodicHeading) + "\n  " + strings.Join(lines, "\n  ") + "\n")
 	}
 	for _, d := range g.workflows {
-		b.WriteString("\n" + g.workflowTitle(d) + "\n  " + g.startedBy(d.Name) + "\n\n" + stepsText(d))
+		b.WriteString("\n" + g.workflowTitle(d) + "\n  " + g.startedBy(d.Name) + "\n\n" + stepsText(g.treeOf(d)))
 	}
 	return b.String()
 }
 
-func stepsText(d workflow.Definition) string {
-	rows, lanes := layOut(d)
+func stepsText(t tree) string {
+	rows, lanes := layOut(t.Definition)
 	textX := margin + 2*lanes + 1
 	var c canvas
 	y := 0
@@ -35,7 +35,7 @@ func stepsText(d workflow.Definition) string {
 		}
 		c.put(textX, y, stepTitle(row.step))
 		y++
-		lines := stepDetails(row.step)
+		lines := append(stepDetails(row.step), framed(t.children[row.step.Name])...)
 		if i < len(rows)-1 {
 			lines = append(lines, "")
 		}
@@ -50,6 +50,18 @@ func stepsText(d workflow.Definition) string {
 		}
 	}
 	return c.String()
+}
+
+// framed is the text of a child inside its step.
+func framed(child tree) []string {
+	if len(child.Steps) == 0 {
+		return nil
+	}
+	lines := []string{"╭─"}
+	for line := range strings.Lines(stepsText(child)) {
+		lines = append(lines, "┆"+strings.TrimSuffix(line, "\n"))
+	}
+	return append(lines, "╰─")
 }
 
 // joint is the character of a lane in a step's own row, or "". A lane that is only crossed stays whole.
@@ -89,8 +101,9 @@ func (g Graph) workflowsMermaid(b *strings.Builder, ids map[string]string) {
 		id := fmt.Sprintf("w%d", i)
 		fmt.Fprintf(b, "  subgraph %s[%s]\n", id, mermaidLabel(g.workflowTitle(d)))
 		var roots []string
+		t := g.treeOf(d)
 		for n := range d.Steps {
-			entry := stepMermaid(b, id, d.Steps, n)
+			entry := stepMermaid(b, id, t, n)
 			if len(d.Steps[n].After) == 0 {
 				roots = append(roots, entry)
 			}
@@ -104,14 +117,22 @@ func (g Graph) workflowsMermaid(b *strings.Builder, ids map[string]string) {
 
 // stepMermaid draws step n with its edges, and returns the node at which it is entered. A condition is a diamond before
 // it, and an undo a node beside it.
-func stepMermaid(b *strings.Builder, prefix string, steps []workflow.Step, n int) (entry string) {
-	s := steps[n]
+func stepMermaid(b *strings.Builder, prefix string, t tree, n int) (entry string) {
+	s := t.Steps[n]
 	id := fmt.Sprintf("%ss%d", prefix, n)
 	inBox := workflow.Step{Each: s.Each, Delay: s.Delay, NotBefore: s.NotBefore, Timeout: s.Timeout, FailWhen: s.FailWhen, Optional: s.Optional, Pivot: s.Pivot}
 	label := mermaidLabel(append([]string{stepTitle(s)}, stepDetails(inBox)...)...)
-	if s.Each == "" {
+	child, hasChild := t.children[s.Name]
+	switch {
+	case hasChild: // a subgraph's title has room for one line
+		fmt.Fprintf(b, "    subgraph %s[%s]\n", id, strings.ReplaceAll(label, "<br/>", " · "))
+		for inner := range child.Steps {
+			stepMermaid(b, id, child, inner)
+		}
+		b.WriteString("    end\n")
+	case s.Each == "":
 		fmt.Fprintf(b, "    %s[%s]\n", id, label)
-	} else {
+	default:
 		fmt.Fprintf(b, "    %s[[%s]]\n", id, label)
 	}
 	entry = id
@@ -119,7 +140,7 @@ func stepMermaid(b *strings.Builder, prefix string, steps []workflow.Step, n int
 		entry = id + "w"
 		fmt.Fprintf(b, "    %s{%s} --> %s\n", entry, mermaidLabel("when: "+oneLine(s.When)), id)
 	}
-	for p, parent := range steps {
+	for p, parent := range t.Steps {
 		if slices.Contains(s.After, parent.Name) {
 			fmt.Fprintf(b, "    %ss%d --> %s\n", prefix, p, entry)
 		}
@@ -151,8 +172,12 @@ const (
 
 func laneX(lane int) float64 { return edgeOfAll + pad + float64(lane)*laneStep }
 
-func stepsWide(d workflow.Definition) (wide float64) {
-	for _, s := range d.Steps {
+func stepsWide(t tree) (wide float64) {
+	for _, child := range t.children {
+		_, lanes := layOut(child.Definition)
+		wide = max(wide, float64(lanes)*laneStep+stepsWide(child))
+	}
+	for _, s := range t.Steps {
 		wide = max(wide, charWide*1.1*float64(width(stepTitle(s))))
 		for _, line := range stepDetails(s) {
 			wide = max(wide, charWide*float64(width(line)))
@@ -165,7 +190,7 @@ func stepsWide(d workflow.Definition) (wide float64) {
 func (s *sheet) widenForWorkflows() {
 	for _, d := range s.graph.workflows {
 		_, lanes := layOut(d)
-		s.wide = max(s.wide, laneX(lanes)+stepsWide(d)+edgeOfAll)
+		s.wide = max(s.wide, laneX(lanes)+stepsWide(s.graph.treeOf(d))+edgeOfAll)
 	}
 }
 
@@ -184,21 +209,32 @@ func (s *sheet) workflows() {
 		s.b.WriteString(`<g class="workflow">`)
 		s.paragraph("heading", edgeOfAll, textSize, `font-weight="600"`, g.workflowTitle(d))
 		s.paragraph("label", edgeOfAll+pad, smallSize, "", g.startedBy(d.Name))
-		rows, lanes := layOut(d)
-		wide := stepsWide(d)
-		for _, row := range rows {
-			s.step(row, lanes, wide)
-		}
+		s.steps(g.treeOf(d))
 		s.b.WriteString("</g>\n")
 		s.y += lineStep / 2
 	}
 }
 
-// step draws one row of a workflow from s.y on.
-func (s *sheet) step(row stepRow, lanes int, wide float64) {
+func (s *sheet) steps(t tree) {
+	rows, lanes := layOut(t.Definition)
+	wide := stepsWide(t)
+	for _, row := range rows {
+		s.step(row, lanes, wide, t.children[row.step.Name])
+	}
+}
+
+// step draws one row of a workflow from s.y on, with its child inside its box.
+func (s *sheet) step(row stepRow, lanes int, wide float64, child tree) {
 	details := stepDetails(row.step)
 	tall := stepTall + float64(len(details))*detailRow
 	top := s.y
+	if len(child.Steps) > 0 {
+		s.y += tall
+		fmt.Fprintf(&s.b, `<g class="child" transform="translate(%.1f 0)">`, laneX(lanes)-edgeOfAll)
+		s.steps(child)
+		s.b.WriteString("</g>")
+		tall = s.y - top
+	}
 	middle := top + stepTall/2
 	bottom := top + tall + stepGap
 	dotX := laneX(row.lane)

@@ -10,7 +10,7 @@ var waitCauses = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsInDoubt, workflow.WaitsParked, workflow.WaitsRefused,
 	workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 	workflow.WaitsMemory, workflow.WaitsCrashes,
-	workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp,
+	workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp, workflow.WaitsChildFailed, workflow.WaitsTreeLimit,
 }
 
 // runCounts are the figures of the workflows. A database without any has no series.

@@ -13,10 +13,10 @@ import (
 func withoutRunStarts(s store.Story) []store.LedgerRow {
 	isRun := prunedRuns(s)
 	for _, r := range s.Runs {
-		isRun[store.StepKeyPrefix(r.Key)] = true
+		isRun[store.StepKeyPrefixOfRun(r.Key)] = true
 	}
 	return slices.DeleteFunc(slices.Clone(s.Ledger), func(l store.LedgerRow) bool {
-		startsRun := len(isRun) > 0 && !store.IsStepKey(l.EffectKey) && isRun[store.StepKeyPrefix(l.EffectKey)]
+		startsRun := len(isRun) > 0 && isRun[store.StepKeyPrefixOfRun(l.EffectKey)]
 		return startsRun || store.GoesToRun(l.EffectType)
 	})
 }
@@ -30,7 +30,7 @@ func prunedRuns(s store.Story) map[string]bool {
 		}
 	}
 	for _, r := range s.Runs {
-		delete(pruned, store.StepKeyPrefix(r.Key))
+		delete(pruned, store.StepKeyPrefixOfRun(r.Key))
 	}
 	return pruned
 }

@@ -6,7 +6,8 @@ CREATE TABLE workflow_definitions (
   digest      TEXT    NOT NULL PRIMARY KEY, -- of definition
   definition  TEXT    NOT NULL,             -- JSON
   has_undo    INTEGER NOT NULL,
-  deadline_ms INTEGER NOT NULL DEFAULT 0
+  deadline_ms INTEGER NOT NULL DEFAULT 0,
+  exclusive   TEXT    NOT NULL DEFAULT ''
 ) STRICT;
 
 -- The definition with which a workflow's new runs start, as the last start has set it.
@@ -49,8 +50,19 @@ CREATE TABLE runs (
   stale_payloads      INTEGER NOT NULL DEFAULT 0,  -- its buyer has changed since it was last planned
   plan_crashes        INTEGER NOT NULL DEFAULT 0,  -- processes that have died while planning it, since its last whole plan
   refreshed_seq       INTEGER NOT NULL DEFAULT 0,  -- when it last got another definition
-  cancelled_by        TEXT    NOT NULL DEFAULT '', -- with order_cancelled: 'ticket', 'deadline', or '' for its order
+  cancelled_by        TEXT    NOT NULL DEFAULT '', -- with order_cancelled: 'ticket', 'deadline', 'parent', 'exclusive', or '' for its order
   output              TEXT,                        -- JSON, once it is completed, if its definition has an expression for that
+  parent_id           INTEGER,                     -- the run whose step has started it, or its chain
+  root_id             INTEGER,                     -- its topmost ancestor; NULL without a parent
+  descendants         INTEGER NOT NULL DEFAULT 0,  -- of a root: the children that its tree has planned
+  first_id            INTEGER,                     -- the first run of its chain, which may be pruned; NULL in that run
+  first_key           TEXT,                        -- that run's key; likewise
+  previous_id         INTEGER,                     -- the run before it in its chain
+  next_id             INTEGER,                     -- the run after it
+  iteration           INTEGER NOT NULL DEFAULT 1,  -- its number in its chain
+  continued           INTEGER NOT NULL DEFAULT 0,  -- an operator has let its tree or chain go on since the last restore
+  exclusive_to        TEXT,                        -- its aggregate, if its workflow is exclusive
+  queue_place         INTEGER NOT NULL DEFAULT 0,  -- its place in commit order, until it holds that aggregate
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -86,12 +98,28 @@ CREATE TABLE run_steps (
   acknowledged      INTEGER NOT NULL DEFAULT 0,  -- it was done when an operator cancelled the run, or continued its rollback
   certainly_unsent  INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before it was planned can have sent it
   verdict           TEXT    NOT NULL DEFAULT '', -- of its fail-when: passes or fails
+  child_id          INTEGER,                     -- the run that its ticket has started, or the newest of that chain
+  child             TEXT    NOT NULL DEFAULT '', -- the outcome of that run
+  child_decision    TEXT    NOT NULL DEFAULT '', -- discarded or done, for a child that has ended without completing
+  unreached_seq     INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before this can have completed that child
   PRIMARY KEY (run_id, step, undo, item),
   CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NOT NULL) = (passed = '' OR passed = 'done_late'))
 ) STRICT;
 
 -- Tells whether a run has passed its pivot.
 CREATE INDEX run_steps_pivots ON run_steps (run_id) WHERE pivot = 1;
+
+-- Finds the children of a run.
+CREATE INDEX runs_by_parent ON runs (parent_id) WHERE parent_id IS NOT NULL;
+
+-- Finds the newest run of a chain.
+CREATE INDEX runs_newest ON runs (first_key) WHERE first_key IS NOT NULL AND next_id IS NULL;
+
+-- Finds the run that holds an aggregate, and the queue behind it.
+CREATE INDEX runs_exclusive ON runs (exclusive_to, workflow, queue_place) WHERE exclusive_to IS NOT NULL AND ended_at IS NULL;
+
+-- Tells whether a step still has a running child.
+CREATE INDEX run_steps_running_children ON run_steps (run_id, step) WHERE child = 'running';
 
 -- The signals and cancellations that no step has taken, by the key of a run that need not have started.
 CREATE TABLE run_signals (
@@ -107,7 +135,7 @@ CREATE INDEX run_signals_by_run ON run_signals (run_key, kept);
 -- The timeouts of waiting steps, and the deadlines of runs.
 CREATE TABLE run_timers (
   run_id     INTEGER NOT NULL REFERENCES runs (id) ON DELETE CASCADE,
-  step       TEXT    NOT NULL, -- '' for the deadline
+  step       TEXT    NOT NULL, -- '' for the deadline, and '.' for a timer that only has the run planned
   due_at     INTEGER NOT NULL,
   length_ms  INTEGER NOT NULL,
   PRIMARY KEY (run_id, step)
@@ -206,10 +234,12 @@ BEGIN
     );
 END;
 
--- Moves a window on in the transaction that changes one of its tickets, whichever program does that.
+-- Moves a window on in the transaction that changes one of its tickets, whichever program does that. A child run keeps
+-- its slot until its last plan.
 CREATE TRIGGER outbox_window_moves AFTER UPDATE OF processed_at, cause_args ON outbox
 WHEN NEW.idempotency_key > 'comanda.step:' AND NEW.idempotency_key < 'comanda.step;' AND NEW.status <> 'processing'
   AND EXISTS (SELECT 1 FROM step_windows WHERE ticket_id = NEW.id)
+  AND NOT EXISTS (SELECT 1 FROM runs WHERE id = NEW.id)
 BEGIN
   -- A ticket gives up its slot after its first attempt. It counts towards parallel until it ends or needs an operator.
   UPDATE step_windows
@@ -288,12 +318,18 @@ SELECT
   strftime('%Y-%m-%dT%H:%M:%fZ', r.started_at / 1000.0, 'unixepoch') AS started_at,
   strftime('%Y-%m-%dT%H:%M:%fZ', r.ended_at / 1000.0, 'unixepoch') AS ended_at,
   r.output,
-  (SELECT strftime('%Y-%m-%dT%H:%M:%fZ', due_at / 1000.0, 'unixepoch') FROM run_timers WHERE run_id = r.id AND step = '') AS deadline_at
+  (SELECT strftime('%Y-%m-%dT%H:%M:%fZ', due_at / 1000.0, 'unixepoch') FROM run_timers WHERE run_id = r.id AND step = '') AS deadline_at,
+  r.parent_id,
+  r.first_key,
+  r.iteration,
+  r.next_id,
+  CASE WHEN r.queue_place > 0 AND r.state = 'running' THEN 1 ELSE 0 END AS queued,
+  CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END AS cancelled_by
 FROM runs AS r
 JOIN outbox AS o ON o.id = r.id;
 
 -- The steps of those runs, with their results. status is that of the ticket, or else
--- skipped, empty, waiting, timed_out or discarded.
+-- skipped, empty, waiting, timed_out or discarded. A child run has the status that a ticket in its place would have.
 CREATE VIEW run_steps_v AS
 SELECT
   s.run_id,
@@ -302,9 +338,17 @@ SELECT
   s.item,
   s.undo,
   s.ticket_id,
-  coalesce(t.status, s.passed) AS status,
+  CASE
+    WHEN s.child = '' THEN coalesce(t.status, s.passed)
+    WHEN s.child = 'completed' THEN 'done'
+    WHEN s.child_decision <> '' THEN s.child_decision
+    WHEN s.child = 'running' THEN 'processing'
+    WHEN s.child = 'waiting' OR s.child = 'failed' THEN 'review'
+    ELSE 'dead'
+  END AS status,
   s.result,
-  (SELECT strftime('%Y-%m-%dT%H:%M:%fZ', due_at / 1000.0, 'unixepoch') FROM run_timers WHERE run_id = s.run_id AND step = s.step) AS timeout_at
+  (SELECT strftime('%Y-%m-%dT%H:%M:%fZ', due_at / 1000.0, 'unixepoch') FROM run_timers WHERE run_id = s.run_id AND step = s.step) AS timeout_at,
+  s.child_id
 FROM run_steps AS s
 JOIN outbox AS started ON started.id = s.run_id
 LEFT JOIN outbox AS t ON t.id = s.ticket_id;

@@ -16,8 +16,9 @@ type Workflow struct {
 	hasUndo bool
 
 	definition Definition
-	end        *step       // stands for the end of a run, and depends on all steps
-	output     *expression // nil if nothing needs it
+	end        *step // stands for the end of a run, and depends on all steps
+	output     *expression
+	again      *expression // nil if there is none
 }
 
 type step struct {
@@ -59,6 +60,7 @@ func Compile(d Definition) (*Workflow, []Problem) {
 	for _, s := range c.steps {
 		c.compileKeys(s)
 		c.checkSignal(s)
+		c.checkChild(s)
 		if c.graphIsWhole {
 			c.checkAgainstPivots(s)
 		}
@@ -100,7 +102,7 @@ func (c *compiler) add(s *step) {
 	default:
 		c.byName[s.Name] = s
 	}
-	if s.Effect == "" && s.Signal == "" {
+	if s.Effect == "" && s.Signal == "" && s.Workflow == "" {
 		c.refuse(s, "", `effect is missing: write effect = "…", the effect that carries it out`)
 	}
 }

@@ -47,7 +47,7 @@ func (p *planner) scope(s *step, e *expression) (map[string]any, *Wait) {
 			return nil, overBudget(err)
 		}
 		scope["input"] = input
-		if s == p.workflow.end {
+		if e == p.workflow.output && p.run.Parent == nil {
 			scope["input"] = p.withoutPrivate(input)
 		}
 	}
@@ -71,6 +71,9 @@ func (p *planner) resultOf(s *step) (result any, missing *Wait, err error) {
 	result, isDecoded := p.results.byStep[s]
 	if isDecoded {
 		return result, nil, nil
+	}
+	if len(p.tickets[s.Name]) == 0 { // an optional step of a cancelled child
+		return nil, nil, nil
 	}
 	all := []any{}
 	for _, t := range p.tickets[s.Name] {

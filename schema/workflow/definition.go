@@ -12,6 +12,9 @@ const (
 	MaxResult   = 64 << 10 // bytes of one ticket's result
 	MaxPayload  = 1 << 20  // bytes of a run's input, and of one ticket's payload
 	MaxResponse = 2 << 20  // bytes of a response from which a step's Result keeps a part
+
+	MaxDepth       = 4      // levels of children below a run
+	MaxDescendants = 10_000 // of one run; a chain counts once
 )
 
 // Definition is a workflow as the tables [[workflow.NAME.step]] or a Go program give it. A ticket whose type is its name
@@ -27,6 +30,11 @@ type Definition struct {
 	// OnEnd is an effect or a workflow. It gets one ticket when a run ends, with the members run, workflow, state, output,
 	// failed_step and error.
 	OnEnd string `json:"on_end,omitempty"`
+	// Again is jq that sees what Output sees. When a run completes, it gives the input of the next run, or null to end the chain.
+	Again string `json:"again,omitempty"`
+	// Exclusive allows one run at a time for each aggregate, in commit order. "queue" makes later runs wait, "skip" drops them,
+	// and "latest" keeps only the newest that has not begun.
+	Exclusive string `json:"exclusive,omitempty"`
 }
 
 // Step is one node of a workflow's graph. Its expressions are jq. They see the run's .input, and under .steps.NAME the
@@ -70,6 +78,8 @@ type Step struct {
 	// FailWhen also sees the .result of a done ticket. Unless it gives false or null, the step fails, and is compensated like
 	// any done step.
 	FailWhen string `toml:"fail-when" json:"fail_when,omitempty"`
+	// Workflow stands in place of Effect. Each ticket starts a child run with its payload, and has that run's output as its result.
+	Workflow string `toml:"workflow" json:"workflow,omitempty"`
 }
 
 // HasUndo reports whether a failure rolls a run back, unless the run has passed a pivot.
@@ -98,7 +108,7 @@ func (d Definition) SameGraph(other Definition) bool {
 }
 
 func (s Step) sameNode(other Step) bool {
-	sameEffects := s.Effect == other.Effect && s.Undo == other.Undo && s.Signal == other.Signal
+	sameEffects := s.Effect == other.Effect && s.Undo == other.Undo && s.Signal == other.Signal && s.Workflow == other.Workflow
 	sameKind := s.Optional == other.Optional && s.Pivot == other.Pivot && (s.Each == "") == (other.Each == "")
 	sameAfter := slices.Equal(slices.Sorted(slices.Values(s.After)), slices.Sorted(slices.Values(other.After)))
 	return s.Name == other.Name && sameEffects && sameKind && sameAfter

@@ -14,9 +14,11 @@
 //	withdraw.go    ending the open tickets of a run that stops
 //	signal.go      steps that wait for a signal
 //	failure.go     fail-when and .errors
-//	end.go         the output, and the ticket for on-end
+//	end.go         the output, the next run of a chain, and the ticket for on-end
+//	child.go       what a child run is to its parent
 //
-// compile.go checks a definition. scope.go and expression.go run its jq, and reads.go finds the results that an expression needs.
+// compile.go checks a definition, and calls.go how several start each other.
+// scope.go and expression.go run its jq, and reads.go finds the results that an expression needs.
 // decode.go loads those, and budget.go bounds the work and the memory of a plan.
 //
 // # Rules, and the tests that hold them
@@ -28,6 +30,7 @@
 //   - Nothing is compensated once a pivot is done, and no rollback begins while its outcome is open: TestPivot.
 //   - A cancellation asks before it undoes the basis of a step that can't be undone: TestCancellationAsks.
 //   - A step is compensated after those that depended on it: TestRollback.
+//   - Each done step of a tree is compensated once, by its own undo or by that of an ancestor's step: TestTreeModel.
 //   - A missing result is never taken for null: TestPlan, TestReads.
 //   - A plan loads only the results that it names, within its budget: TestPlanLoadsOnlyWhatItNames, TestBudget.
 package workflow

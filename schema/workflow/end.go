@@ -19,33 +19,80 @@ const maxOutput = MaxPayload / 2
 func (c *compiler) compileEnd(w *Workflow) {
 	d := w.definition
 	c.duration(w.end, "deadline", d.Deadline)
-	if d.Output != "" || d.OnEnd != "" {
-		w.output = c.expression(w.end, "output", cmp.Or(d.Output, ".steps"), "input", "steps", "errors")
+	w.output = c.expression(w.end, "output", cmp.Or(d.Output, ".steps"), "input", "steps", "errors")
+	w.again = c.expression(w.end, "again", d.Again, "input", "steps", "errors")
+	if !slices.Contains([]string{"", "queue", "skip", "latest"}, d.Exclusive) {
+		c.refuse(w.end, "exclusive", `exclusive must be "queue", "skip" or "latest", not %.50q`, d.Exclusive)
 	}
 }
 
-// complete ends a run whose steps have all ended, unless its Output fails. A default output that can't be built is left out,
-// so that a result which nobody has asked for needs no operator.
+// complete ends a run whose steps have all ended, unless its Again or its Output fails. Only the last run of a chain has an output.
 func (p *planner) complete(ctx context.Context) {
-	output, wait := p.buildOutput(ctx)
-	hasExpression := p.workflow.definition.Output != ""
-	if wait != nil && hasExpression {
-		p.plan.State = Running
+	next, wait := p.nextRun(ctx)
+	if wait == nil && next == nil {
+		wait = p.giveOutput(ctx)
+	}
+	if wait != nil {
 		p.wait(*wait)
 		return
 	}
 	p.plan.State = Completed
-	p.output = output
-	if hasExpression { // the default is stored already, as the steps' results
-		p.plan.Output = output
-	}
+	p.plan.Next = next
 }
 
-func (p *planner) buildOutput(ctx context.Context) (string, *Wait) {
-	e := p.workflow.output
+// nextRun returns nil at the end of a chain.
+func (p *planner) nextRun(ctx context.Context) (*NewTicket, *Wait) {
+	e := p.workflow.again
 	if e == nil {
-		return "", nil
+		return nil, nil
 	}
+	input, wait := p.evaluateAtEnd(ctx, e, MaxPayload)
+	if wait != nil {
+		return nil, wait
+	}
+	switch input {
+	case "null":
+		return nil, nil
+	case "true", "false": // a condition in its place would never stop
+		return nil, e.waitFor(Ref{}, fmt.Errorf("it gives %s, and must give the next run's input, or null to stop", input))
+	}
+	p.findPrivateSteps()
+	return &NewTicket{Effect: p.workflow.definition.Name, Payload: input, Private: p.readsPrivate(p.workflow.end, e)}, nil
+}
+
+func (p *planner) mayStartNextRun() bool {
+	goesOn := p.plan.State == Running && !p.run.Ending
+	return p.plan.Next != nil || (goesOn && p.workflow.again != nil)
+}
+
+// giveOutput leaves out a default output that can't be built, so that a result which nobody reads needs no operator.
+func (p *planner) giveOutput(ctx context.Context) *Wait {
+	d := p.workflow.definition
+	isChild := p.run.Parent != nil
+	if d.Output == "" && d.OnEnd == "" && !isChild {
+		return nil
+	}
+	limit := maxOutput
+	if isChild {
+		limit = MaxResult
+	}
+	output, wait := p.evaluateAtEnd(ctx, p.workflow.output, limit)
+	if isChild {
+		p.plan.Result = output
+	}
+	p.output = output
+	if p.run.Mask != nil {
+		p.output = p.run.Mask(output)
+	}
+	if d.Output == "" { // the default is stored already, as the steps' results
+		return nil
+	}
+	p.plan.Output = p.output
+	return wait
+}
+
+// evaluateAtEnd returns JSON of at most limit bytes.
+func (p *planner) evaluateAtEnd(ctx context.Context, e *expression, limit int) (string, *Wait) {
 	if p.run.Crashes {
 		return "", &Wait{Cause: WaitsCrashes}
 	}
@@ -53,20 +100,17 @@ func (p *planner) buildOutput(ctx context.Context) (string, *Wait) {
 	if wait != nil {
 		return "", wait
 	}
-	output := encode(value)
-	if len(output) > maxOutput {
-		return "", e.waitFor(Ref{}, fmt.Errorf("it gives more than %d KiB", maxOutput>>10))
+	text := encode(value)
+	if len(text) > limit {
+		return "", e.waitFor(Ref{}, fmt.Errorf("it gives more than %d KiB", limit>>10))
 	}
-	if p.run.Mask != nil {
-		return p.run.Mask(output), nil
-	}
-	return output, nil
+	return text, nil
 }
 
 // announceEnd gives every plan of an ended run its EndTicket. The ticket's key has the state, so a repeat adds nothing.
 func (p *planner) announceEnd() {
 	d := p.workflow.definition
-	if d.OnEnd == "" || !p.plan.State.Ended() {
+	if d.OnEnd == "" || !p.plan.State.Ended() || p.plan.Next != nil {
 		return
 	}
 	var failedStep any
@@ -78,7 +122,7 @@ func (p *planner) announceEnd() {
 		failure = cmp.Or(p.failureOf(p.workflow.steps[i]), failure)
 	}
 	payload := fmt.Sprintf(`{"run":%s,"workflow":%s,"state":%q,"output":%s,"failed_step":%s,"error":%s}`,
-		encode(p.run.Key), encode(d.Name), p.plan.State, cmp.Or(p.output, "null"), encode(failedStep), encode(failure.value()))
+		encode(cmp.Or(p.run.FirstKey, p.run.Key)), encode(d.Name), p.plan.State, cmp.Or(p.output, "null"), encode(failedStep), encode(failure.value()))
 	p.plan.OnEnd = &EndTicket{Type: d.OnEnd, Payload: payload}
 }
 
@@ -87,6 +131,8 @@ func (p *planner) cancellation() *Failure {
 	switch {
 	case p.plan.State == Cancelled && p.run.PastDeadline:
 		return &Failure{Cause: "deadline"}
+	case p.plan.State == Cancelled && p.run.Dropped:
+		return &Failure{Cause: "dropped"}
 	case p.plan.State == Cancelled, p.run.Ending:
 		return &Failure{Cause: "cancelled"}
 	}

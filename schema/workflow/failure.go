@@ -16,7 +16,7 @@ const (
 
 // Failure is why a step has failed. It is the value of .errors.NAME, and the error in the ticket of OnEnd.
 type Failure struct {
-	// Cause is rejected, discarded, timeout or fail_when. For a run that was cancelled, it is cancelled or deadline.
+	// Cause is rejected, discarded, timeout or fail_when. For a run that was cancelled, it is cancelled, deadline or dropped.
 	Cause   string
 	Status  int    // of the service's response; 0 without one
 	Message string // the service's, or an operator's reason

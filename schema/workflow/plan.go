@@ -24,6 +24,7 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 	p.chooseDirection(ctx)
 	p.dismissSignals()
 	p.announceEnd()
+	p.plan.Outcome = p.outcome()
 
 	p.plan.Err = cmp.Or(ctx.Err(), p.loadErr)
 	if p.plan.Err == nil && p.meter.isExceeded && p.meter.Tentative {
@@ -47,16 +48,15 @@ func (p *planner) chooseDirection(ctx context.Context) {
 
 	switch {
 	case run.Held: // the lost database may have rolled it back
-		p.plan = Plan{State: Running, Wait: Wait{Cause: WaitsRestored}}
-		if run.RollingBack {
-			p.plan.State = RollingBack
-		}
+		p.hold()
 	case run.Ending:
 		p.endWithoutRollback(ctx)
 	case run.RollingBack && isPastPivot:
 		p.stopRollback(donePivot)
 	case run.RollingBack:
 		p.rollBack(ctx)
+	case run.Queued && !needsRollback:
+		p.plan.State = Running
 	case isPastPivot, !needsRollback:
 		p.plan.Wait = verdictWait
 		p.goForward(ctx)
@@ -64,6 +64,17 @@ func (p *planner) chooseDirection(ctx context.Context) {
 		p.awaitPivot()
 	default:
 		p.rollBack(ctx)
+	}
+}
+
+// hold has only the topmost held run of a tree ask for an operator, whose answer is for all.
+func (p *planner) hold() {
+	p.plan = Plan{State: Running}
+	if p.run.RollingBack {
+		p.plan.State = RollingBack
+	}
+	if p.run.Parent == nil || !p.run.Parent.IsHeld {
+		p.plan.Wait.Cause = WaitsRestored
 	}
 }
 
@@ -81,7 +92,7 @@ type planner struct {
 	plan     Plan
 
 	signals    map[string]string // those of the run that this plan has not dealt with
-	output     string            // see complete
+	output     string            // see giveOutput
 	isStopping bool              // see stopSteps
 }
 
@@ -124,11 +135,11 @@ func (p *planner) goForward(ctx context.Context) {
 		allEnded = allEnded && p.hasEnded(s)
 	}
 
+	p.plan.State = Running
 	switch {
 	case allEnded:
 		p.complete(ctx)
 	case isBusy, p.plan.IsPartial, p.plan.Wait.Cause != "":
-		p.plan.State = Running
 	default: // all that is left depends on a step that has failed
 		p.plan.State = Failed
 	}
@@ -170,15 +181,22 @@ func (p *planner) start(ctx context.Context, s *step) {
 		return
 	}
 	if pass != "" {
-		note := Ticket{Ref: Ref{Step: s.Name}, Status: pass}
-		p.plan.Pass = append(p.plan.Pass, note)
-		p.tickets[s.Name] = []Ticket{note}
+		p.pass(s, pass)
 		return
+	}
+	if s.Workflow != "" {
+		p.run.Descendants += len(tickets)
 	}
 	p.plan.Add = append(p.plan.Add, tickets...)
 	for _, t := range tickets {
 		p.tickets[s.Name] = append(p.tickets[s.Name], Ticket{Ref: t.Ref, Status: Unsent})
 	}
+}
+
+func (p *planner) pass(s *step, status Status) {
+	note := Ticket{Ref: Ref{Step: s.Name}, Status: status}
+	p.plan.Pass = append(p.plan.Pass, note)
+	p.tickets[s.Name] = []Ticket{note}
 }
 
 // ticketsOf returns a step's tickets, or the status with which it passes without any, or the reason why it must wait.
@@ -203,8 +221,12 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 	if len(elements) == 0 {
 		return nil, Empty, nil
 	}
-	if !p.run.Effects[s.Effect] {
-		return nil, "", &Wait{Cause: WaitsNoEffect, Ref: Ref{Step: s.Name}, Detail: s.Effect}
+	if !p.isSetUp(s) {
+		return nil, "", &Wait{Cause: WaitsNoEffect, Ref: Ref{Step: s.Name}, Detail: s.ticketType()}
+	}
+	addsChildren := s.Workflow != "" && len(p.tickets[s.Name]) == 0
+	if addsChildren && p.run.Descendants+len(elements) > MaxDescendants {
+		return nil, "", &Wait{Cause: WaitsTreeLimit, Ref: Ref{Step: s.Name}}
 	}
 	payloads, wait := p.payloads(ctx, s, elements)
 	if wait != nil {
@@ -215,12 +237,13 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 		return nil, "", wait
 	}
 	for i, payload := range payloads {
-		t := NewTicket{Ref: Ref{Step: s.Name, Item: i}, Effect: s.Effect, Payload: payload, Delay: s.delay, NotBefore: notBefore, Parallel: s.Parallel}
+		t := NewTicket{Ref: Ref{Step: s.Name, Item: i}, Effect: s.ticketType(), Payload: payload, Delay: s.delay, NotBefore: notBefore, Parallel: s.Parallel}
 		if wait := p.checkPayload(t); wait != nil {
 			return nil, "", wait
 		}
 		t.RefusalIsFinal = s.Optional || p.workflow.hasUndo
 		t.Pivot = s.Pivot
+		t.StartsChild = s.Workflow != ""
 		t.Private = p.isPrivate(s)
 		if s.each != nil && (s.Undo != "" || s.failWhen != nil) {
 			t.Element = encode(elements[i])
@@ -230,20 +253,34 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 	return tickets, "", nil
 }
 
+func (s *step) ticketType() string { return cmp.Or(s.Effect, s.Workflow) }
+
+func (p *planner) isSetUp(s *step) bool {
+	return p.run.Effects[s.Effect] || p.run.Workflows[s.Workflow]
+}
+
 // wait keeps the first reason of a plan. A step that lacks memory may fit once the plan's other payloads are stored.
 func (p *planner) wait(w Wait) {
 	if w.Cause == WaitsMemory && len(p.plan.Add) > 0 {
 		p.plan.IsPartial = true
 		return
 	}
-	if p.plan.Wait.Cause == "" {
+	isFirstOwnCause := p.plan.Wait.Cause == WaitsChild && w.Cause != WaitsChild // a child's is listed under that child
+	if p.plan.Wait.Cause == "" || isFirstOwnCause {
 		p.plan.Wait = w
 	}
 }
 
 func (p *planner) waitForTicket(t Ticket) {
 	causes := map[Status]WaitCause{InDoubt: WaitsInDoubt, Parked: WaitsParked, Refused: WaitsRefused}
-	p.wait(Wait{Cause: causes[t.Status], Ref: t.Ref})
+	switch t.Child {
+	case "":
+		p.wait(Wait{Cause: causes[t.Status], Ref: t.Ref})
+	case ChildWaits:
+		p.wait(Wait{Cause: WaitsChild, Ref: t.Ref})
+	default:
+		p.wait(Wait{Cause: WaitsChildFailed, Ref: t.Ref})
+	}
 }
 
 func (t Ticket) needsPerson() bool {

@@ -9,17 +9,20 @@ import (
 // isPrivate reports whether the payloads of a step may hold personal data of the run's input. A service may echo that data,
 // so it also reaches every step that reads this one's result.
 func (p *planner) isPrivate(s *step) bool {
-	if len(p.run.PrivateMembers) == 0 {
-		return false
-	}
-	if p.private == nil {
-		p.private = map[*step]bool{}
-		for _, other := range p.workflow.steps { // its ancestors come first
-			getsWholeInput := other.payload == nil && other.Signal == ""
-			p.private[other] = getsWholeInput || p.readsPrivate(other, other.each) || p.readsPrivate(other, other.payload)
-		}
-	}
+	p.findPrivateSteps()
 	return p.private[s]
+}
+
+func (p *planner) findPrivateSteps() {
+	hasPrivateData := len(p.run.PrivateMembers) > 0 || p.run.InputIsPrivate
+	if !hasPrivateData || p.private != nil {
+		return
+	}
+	p.private = map[*step]bool{}
+	for _, s := range p.workflow.steps { // its ancestors come first
+		getsWholeInput := s.payload == nil && s.Signal == ""
+		p.private[s] = getsWholeInput || p.readsPrivate(s, s.each) || p.readsPrivate(s, s.payload)
+	}
 }
 
 // undoIsPrivate is isPrivate for a step's undo, which also sees the step's result and element.
@@ -31,6 +34,9 @@ func (p *planner) readsPrivate(s *step, e *expression) bool {
 	if e == nil {
 		return false
 	}
+	if p.run.InputIsPrivate && e.reads.includes("input") {
+		return true
+	}
 	readsMember := func(member string) bool { return e.reads.includes("input", member) }
 	readsResult := func(ancestor *step) bool { return p.private[ancestor] && e.reads.includes("steps", ancestor.Name) }
 	return slices.ContainsFunc(p.run.PrivateMembers, readsMember) || slices.ContainsFunc(s.ancestors, readsResult)
@@ -41,7 +47,7 @@ func (p *planner) readsPrivate(s *step, e *expression) bool {
 func (p *planner) rebuild(ctx context.Context, s *step) {
 	isOpen := func(t Ticket) bool { return t.Status == Unsent || t.Status == InFlight || t.needsPerson() }
 	tickets := p.tickets[s.Name]
-	if !slices.ContainsFunc(tickets, isOpen) || !p.run.Effects[s.Effect] {
+	if !slices.ContainsFunc(tickets, isOpen) || !p.isSetUp(s) {
 		return
 	}
 	rebuilt, _, wait := p.ticketsOf(ctx, s)
@@ -62,7 +68,8 @@ func (p *planner) rebuild(ctx context.Context, s *step) {
 	}
 }
 
-// withoutPrivate is the input as a run's output sees it. The output goes into a ticket, where it can't be erased with the input.
+// withoutPrivate is the input as the output of a run without a parent sees it. That goes into a ticket, where it can't be
+// erased with the input.
 func (p *planner) withoutPrivate(input any) any {
 	members, isObject := input.(map[string]any)
 	if !isObject {

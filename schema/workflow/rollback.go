@@ -11,6 +11,9 @@ func (p *planner) rollBack(ctx context.Context) {
 	if !p.stopSteps(ctx) {
 		return
 	}
+	if p.completeInstead(ctx) {
+		return
+	}
 	if !p.compensate(ctx) {
 		return
 	}
@@ -81,10 +84,9 @@ func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 	if !p.isCancelled() || p.reliesOnPivot() {
 		return held
 	}
-	isNews := func(t Ticket) bool { return t.hasHappened() && !t.Acknowledged }
 	for _, s := range p.workflow.steps {
-		first := slices.IndexFunc(p.tickets[s.Name], isNews)
-		if first < 0 || s.Optional || s.Undo != "" {
+		first := slices.IndexFunc(p.tickets[s.Name], s.staysUnacknowledged)
+		if first < 0 {
 			continue
 		}
 		for _, ancestor := range s.ancestors {
@@ -96,6 +98,16 @@ func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 	}
 	return held
 }
+
+// staysDone reports whether a required step's ticket has had an effect that no undo takes back.
+func (s *step) staysDone(t Ticket) bool {
+	if t.hasHappened() {
+		return !s.Optional && s.Undo == ""
+	}
+	return !s.Optional && t.Child == ChildLeftSteps
+}
+
+func (s *step) staysUnacknowledged(t Ticket) bool { return s.staysDone(t) && !t.Acknowledged }
 
 // undo adds the missing undos of a step unless they must wait, and reports whether it is fully compensated.
 func (p *planner) undo(ctx context.Context, s *step, mustWait bool) (hasEnded bool) {

@@ -43,9 +43,18 @@ type Run struct {
 	LoadFailure func(step string) (Failure, error)
 	// Mask hides the personal data that results bring into the JSON of the output. It may be nil.
 	Mask func(string) string
+	// InputIsPrivate says that any part of Input may be personal data, since an expression has built it from some.
+	InputIsPrivate bool
+
+	Workflows   map[string]bool // those that are set up
+	Parent      *Parent         // nil unless the run is a child
+	Descendants int             // that the root of its tree has so far
+	FirstKey    string          // of its chain; "" in the first run
+	Queued      bool            // another run may hold its aggregate
+	Dropped     bool            // Exclusive has cancelled it
 }
 
-func (r Run) mayGoForward() bool { return !r.Held && !r.RollingBack && !r.Ending }
+func (r Run) mayGoForward() bool { return !r.Held && !r.Queued && !r.RollingBack && !r.Ending }
 
 // Ref names a ticket within its run.
 type Ref struct {
@@ -64,6 +73,7 @@ type Ticket struct {
 
 	Acknowledged bool // it was done when an operator cancelled the run, or continued its rollback
 	Verdict      Verdict
+	Child        Outcome // "" unless it has started a run
 }
 
 // Status is a ticket's state, as far as it matters to the planner.
@@ -125,6 +135,9 @@ type Plan struct {
 	Untaken     map[string]Untaken // the signals that become dead letters, by name
 	Output      string             // JSON, if the run is completed and its definition has an Output
 	OnEnd       *EndTicket         // nil unless the run has ended and its definition has an OnEnd
+	Next        *NewTicket         // starts the next run of its chain; mostly nil
+	Outcome     Outcome            // of a child
+	Result      string             // of a completed child, for its parent's step; "" if it is missing
 
 	// Err is the error of the context or of Run.Load, or ErrOverBudget. The other fields mean nothing then.
 	Err error
@@ -143,6 +156,7 @@ type NewTicket struct {
 	RefusalIsFinal bool // so no person may retry it after one, unless the run has passed a pivot and needs the step
 	Pivot          bool // its step is one
 	Private        bool // its payload, element and result may hold personal data
+	StartsChild    bool // Effect is a workflow
 }
 
 // Wait is why a run needs a person.
@@ -170,9 +184,12 @@ const (
 	WaitsIrreversible  WaitCause = "irreversible"   // a step without an undo is done: continue the rollback, or end the run
 	WaitsLatePivot     WaitCause = "late_pivot"     // a pivot has stopped the rollback: continue the run forward, or end it
 	WaitsCatchUp       WaitCause = "catch_up"       // a rollback must know whether a lost database had a signal: repeat the signals, and catch up
+	WaitsChild         WaitCause = "child"          // a descendant needs the person, and has the cause
+	WaitsChildFailed   WaitCause = "child_failed"   // a child has ended without completing: continue the run without it, or supply its result
+	WaitsTreeLimit     WaitCause = "tree_limit"     // a step's children would exceed MaxDescendants: as for WaitsExpression
 )
 
-// IsOfExpression reports whether a step's expressions could not be run to their end, so that other ones may help.
+// IsOfExpression reports whether a step's expressions could not give it its tickets, so that other ones may help.
 func (c WaitCause) IsOfExpression() bool {
-	return c == WaitsExpression || c == WaitsMemory || c == WaitsCrashes
+	return c == WaitsExpression || c == WaitsMemory || c == WaitsCrashes || c == WaitsTreeLimit
 }

@@ -44,7 +44,8 @@ func (c *compiler) checkSignal(s *step) {
 		c.refuse(s, "signal", "an earlier step waits for this signal, and a signal goes to one step")
 	}
 	for _, key := range []struct{ name, value string }{
-		{"effect", s.Effect}, {"each", s.Each}, {"payload", s.Payload}, {"result", s.Result}, {"delay", s.Delay}, {"not-before", s.NotBefore},
+		{"effect", s.Effect}, {"workflow", s.Workflow},
+		{"each", s.Each}, {"payload", s.Payload}, {"result", s.Result}, {"delay", s.Delay}, {"not-before", s.NotBefore},
 	} {
 		if key.value != "" {
 			c.refuse(s, key.name, "a step with signal sends nothing, so it takes no %s", key.name)
@@ -191,7 +192,7 @@ func (p *planner) whyUntaken(signal string) Untaken {
 	isCancellation := signal == ""
 	i := slices.IndexFunc(p.workflow.steps, func(s *step) bool { return s.Signal == signal })
 	switch {
-	case isCancellation && mayRollBack:
+	case isCancellation && (mayRollBack || p.mayStartNextRun()): // that run is then cancelled before its first step
 		return ""
 	case isCancellation:
 		return UntakenTooFar

@@ -48,6 +48,16 @@ func (p *planner) withdrawUndos() (allFinal bool) {
 // withdraw discards a ticket that has not happened, and reports whether its outcome is final. A ticket that this plan
 // discards is not final yet, since a relay may claim it first.
 func (p *planner) withdraw(t Ticket) (isFinal bool) {
+	// A late success may have resumed a child that was discarded. A run that compensates nothing needs no decision on a failed one.
+	switch {
+	case t.Child == ChildRuns:
+		return false
+	case t.Child == ChildWaits:
+		p.waitForTicket(t)
+		return false
+	case t.Child == ChildFailed && p.run.Ending:
+		return true
+	}
 	switch t.Status {
 	case Unsent, Parked, Refused:
 		p.plan.Discard = append(p.plan.Discard, t)

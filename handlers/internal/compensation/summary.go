@@ -37,6 +37,31 @@ func OfRun(story store.RunStory) (s Summary) {
 	return s
 }
 
+// OfTree is OfRun with the unfinished descendants.
+func OfTree(tx *store.Tx, story store.RunStory) (s Summary, err error) {
+	err = s.examine(tx, s.addRun(story), s.addRun)
+	return s, err
+}
+
+// OfChildren is the part of OfTree that concerns the descendants.
+func OfChildren(tx *store.Tx, story store.RunStory) (s Summary, err error) {
+	err = s.examine(tx, cancelledChildren(story), s.addRun)
+	return s, err
+}
+
+// cancelledChildren are those that the run's rollback cancels.
+func cancelledChildren(story store.RunStory) (ids []int64) {
+	if !rollsBack(story) {
+		return nil
+	}
+	for _, t := range story.Steps {
+		if t.Child == workflow.ChildRuns || t.Child == workflow.ChildWaits {
+			ids = append(ids, t.ChildID)
+		}
+	}
+	return ids
+}
+
 // OfCancel is the summary of cancelling some runs.
 func OfCancel(tx *store.Tx, runs []int64) (s Summary, err error) {
 	err = s.examine(tx, runs, s.addRun)
@@ -67,14 +92,16 @@ func OfDiscard(tx *store.Tx, keys map[int64]string) (s Summary, err error) {
 		isListed[prefix] = true
 		runs = append(runs, run.ID)
 	}
-	err = s.examine(tx, runs, func(story store.RunStory) { s.addDiscard(story, keys) })
+	err = s.examine(tx, runs, func(story store.RunStory) []int64 { return s.addDiscard(story, keys) })
 	return s, err
 }
 
-// examine calls add for each run within the bounds, and counts the others.
-func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory)) error {
+// examine calls add for each run within the bounds, and counts the others. add returns further runs to examine.
+func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory) []int64) error {
 	ticketsRead := 0
-	for i, id := range runs {
+	runs = slices.Clone(runs)
+	for i := 0; i < len(runs); i++ {
+		id := runs[i]
 		if i == mostRuns || ticketsRead >= mostTickets {
 			s.Unexamined += len(runs) - i
 			break
@@ -84,12 +111,13 @@ func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory)) 
 			return fmt.Errorf("read run %d: %w", id, err)
 		}
 		ticketsRead += len(story.Steps)
-		add(story)
+		isListed := func(child int64) bool { return slices.Contains(runs, child) }
+		runs = append(runs, slices.DeleteFunc(add(story), isListed)...)
 	}
 	return nil
 }
 
-func (s *Summary) addDiscard(story store.RunStory, keys map[int64]string) {
+func (s *Summary) addDiscard(story store.RunStory, keys map[int64]string) (children []int64) {
 	losesTicket := map[string]bool{}
 	losesUndo := map[string]bool{}
 	for _, t := range story.Steps {
@@ -105,15 +133,15 @@ func (s *Summary) addDiscard(story store.RunStory, keys map[int64]string) {
 	failsRun := slices.ContainsFunc(story.Definition.Steps, func(step workflow.Step) bool { return losesTicket[step.Name] && !step.Optional })
 	goesForward := story.State == workflow.Running && !story.Cancelled
 	if failsRun && goesForward && story.Definition.HasUndo() {
-		s.addRun(story)
-		return
+		return s.addRun(story)
 	}
 	for _, name := range slices.Sorted(maps.Keys(losesUndo)) {
 		s.count(story.Workflow, name, Stays)
 	}
+	return nil
 }
 
-func (s *Summary) addRun(story store.RunStory) {
+func (s *Summary) addRun(story store.RunStory) (children []int64) {
 	if rollsBack(story) {
 		s.RolledBack++
 	}
@@ -125,6 +153,7 @@ func (s *Summary) addRun(story store.RunStory) {
 			}
 		}
 	}
+	return cancelledChildren(story)
 }
 
 func (s *Summary) count(workflowName, name string, outcome Outcome) {

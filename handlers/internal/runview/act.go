@@ -307,6 +307,7 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	case isPreview:
 		return one, err
 	}
+	one.ID = after.ID // the act may have gone to the newest run of a chain
 	one.State = string(after.State)
 	return one, err
 }
@@ -385,6 +386,9 @@ func continuesText(runs []One) string {
 		}
 	}
 	add(workflow.WaitsRestored, "this continues %s; unfinished steps count as perhaps sent")
+	add("", "this continues the whole tree of %s; unfinished steps count as perhaps sent")
+	add(workflow.WaitsChild, "this repeats the steps in doubt below %s under their keys, if their services still remember those")
+	add(workflow.WaitsChildFailed, "this lets %s count a child as not happened; what that child has left done is not compensated")
 	add(workflow.WaitsInDoubt, "this repeats the steps in doubt of %s under their keys, if their services still remember those")
 	add(workflow.WaitsIrreversible, "this continues the rollback of %s, although a step without an undo stays done")
 	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or compensated are not sent again")

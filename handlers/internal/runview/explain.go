@@ -1,6 +1,7 @@
 package runview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -17,9 +18,12 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 		return r.ending() + r.notes(), "", nil
 	}
 	var cause string
-	if r.WaitsFor != "" {
+	switch {
+	case r.BlockedBy != nil:
+		cause, advice = r.waitForOtherRun(*r.BlockedBy)
+	case r.WaitsFor != "":
 		cause, advice = r.waitForPerson()
-	} else {
+	default:
 		cause, advice, err = r.waitForRelay(tx)
 	}
 	cause += r.notes()
@@ -54,7 +58,14 @@ func (r Run) notes() (text string) {
 
 func (r Run) ending() string {
 	switch r.State {
+	case workflow.Cancelled:
+		if r.CancelledBy == "exclusive" {
+			return "the run was dropped before it began, in favour of another run for its aggregate"
+		}
 	case workflow.Completed:
+		if r.NextID != 0 {
+			return fmt.Sprintf("the run has completed, and run %d has followed it", r.NextID)
+		}
 		return "the run has completed"
 	case workflow.Failed:
 		if r.Cancelled {
@@ -76,6 +87,10 @@ func (r Run) whyRolledBack() string {
 	switch r.CancelledBy {
 	case "deadline":
 		return " since its deadline has passed"
+	case "parent":
+		return " since its parent has cancelled it"
+	case "exclusive":
+		return " since it was dropped"
 	case "ticket":
 		return " since a ticket has cancelled it"
 	}
@@ -91,6 +106,33 @@ func (r Run) whyRolledBack() string {
 func (r Run) failure(otherwise string) string {
 	how := map[string]string{"timeout": "has timed out", "fail_when": "has a result for which its fail-when is true", "": otherwise}
 	return "step " + r.FailedStep + " " + how[FailureKind(r.story)]
+}
+
+// waitForOtherRun continues "the run waits".
+func (r Run) waitForOtherRun(other store.Run) (cause, advice string) {
+	name := fmt.Sprintf("run %d of %s", other.ID, other.Workflow)
+	show := fmt.Sprintf("`comanda runs show %d`", other.ID)
+	ref := workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}
+	switch {
+	case r.WaitsFor == workflow.WaitsChild:
+		return fmt.Sprintf("for %s, where %s needs a person (%s)", r.name(ref), name, cmp.Or(string(other.WaitsFor), "answered just now")), show
+	case r.WaitsFor == workflow.WaitsChildFailed:
+		cause = fmt.Sprintf("for a person: %s is %s, which has ended as %s", r.name(ref), name, other.State)
+		advice = fmt.Sprintf("%s says what it has left done. Undo that by hand, then `comanda runs continue %d` counts the step as not happened; "+
+			"or finish it by hand, then %s counts it as done", show, r.ID, r.supplyCommand(ref))
+		return cause, advice
+	case other.Workflow == r.Workflow:
+		return fmt.Sprintf("in the queue behind %s, which holds its aggregate", name), show
+	}
+	return fmt.Sprintf("with its ancestor, %s, which needs a person after a restore or a failover", name), show
+}
+
+func (r Run) supplyCommand(ref workflow.Ref) string {
+	item := ""
+	if r.step(ref.Step).Each {
+		item = fmt.Sprintf(" --item %d", ref.Item)
+	}
+	return fmt.Sprintf("`comanda runs supply %d %s%s --result JSON`", r.ID, ref.Step, item)
 }
 
 // waitForPerson continues "the run waits".
@@ -128,11 +170,11 @@ func (r Run) waitForPerson() (cause, advice string) {
 		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
 	case workflow.WaitsMissingResult:
 		cause = step + " has happened, and its result is missing"
-		item := ""
-		if r.step(ref.Step).Each {
-			item = fmt.Sprintf(" --item %d", ref.Item)
+		advice = r.supplyCommand(ref)
+		if r.ticket(ref).ChildID != 0 {
+			advice += fmt.Sprintf("; the results of run %d are missing or over %d KiB, and its workflow has no output that keeps less", r.ticket(ref).ChildID, workflow.MaxResult>>10)
+			break
 		}
-		advice = fmt.Sprintf("`comanda runs supply %d %s%s --result JSON`", r.ID, ref.Step, item)
 		advice += fmt.Sprintf("; `comanda tickets show %d` says how it was done, and a lookup gives a result only with lookup-result", ticket)
 	case workflow.WaitsExpression:
 		cause = fmt.Sprintf("an expression of %s has failed: %s", r.wholeName(ref), r.WaitsDetail)
@@ -143,7 +185,15 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsCrashes:
 		cause = fmt.Sprintf("planning %s crashes the process", r.wholeName(ref))
 		advice = fmt.Sprintf("find the cause in the log, then `comanda runs continue %d` tries again, or `comanda runs refresh %[1]d` with changed expressions%s", r.ID, orCancel)
+	case workflow.WaitsTreeLimit:
+		cause = fmt.Sprintf("%s would give its tree more than %d descendants, which is the limit", r.wholeName(ref), workflow.MaxDescendants)
+		advice = fmt.Sprintf("cancel the tree's topmost run, or restart comanda with a narrower each and then `comanda runs refresh %d`", r.ID)
 	case workflow.WaitsNoEffect:
+		if r.step(ref.Step).Workflow == r.WaitsDetail {
+			cause = fmt.Sprintf("%s needs the workflow %s, which is not set up", r.wholeName(ref), r.WaitsDetail)
+			advice = "start comanda with that workflow" + orCancel
+			break
+		}
 		cause = fmt.Sprintf("%s needs the effect %s, which is not set up", r.wholeName(ref), r.WaitsDetail)
 		advice = fmt.Sprintf("start comanda with [effect.%s] or its Go function%s", r.WaitsDetail, orCancel)
 	case workflow.WaitsKeyTaken:
@@ -201,6 +251,10 @@ func (r Run) waitForRelay(tx *store.Tx) (cause, advice string, err error) {
 	}
 	if len(open) == 0 {
 		return waitForPlan(tx, r.Workflow)
+	}
+	child := r.ticket(open[0]).ChildID
+	if child != 0 {
+		return fmt.Sprintf("for %s, which is run %d", r.name(open[0]), child), fmt.Sprintf("`comanda runs show %d`", child), nil
 	}
 	t, err := tx.LightTicket(r.ticket(open[0]).ID)
 	if err != nil {
@@ -329,7 +383,7 @@ func (r Run) name(ref workflow.Ref) string {
 // wholeName is name without the element.
 func (r Run) wholeName(ref workflow.Ref) string {
 	if ref.Step == "" {
-		return "its output"
+		return "its end"
 	}
 	if ref.Undo {
 		return "the undo of step " + ref.Step

@@ -41,8 +41,20 @@ func Find(tx *store.Tx, id int64) (Found, error) {
 	return findByTicket(tx, t)
 }
 
-// FindByKey looks for the run with an idempotency key.
+// FindByKey looks for the run with an idempotency key. The first key of a chain finds its newest run.
 func FindByKey(tx *store.Tx, key string) (Found, error) {
+	run, err := tx.RunByKey(key)
+	if errors.Is(err, store.ErrNotFound) {
+		return findWithoutRun(tx, key)
+	}
+	if err != nil {
+		return Found{}, err
+	}
+	whole, err := Read(tx, run.ID)
+	return Found{Run: &whole}, err
+}
+
+func findWithoutRun(tx *store.Tx, key string) (Found, error) {
 	tickets, err := tx.Tickets(store.TicketFilter{Key: key, Brief: true})
 	if err != nil {
 		return Found{}, err

@@ -32,6 +32,10 @@ type Run struct {
 
 	DeadlineAt int64 `json:"deadline_at,omitempty"` // in Unix milliseconds
 
+	// BlockedBy is the descendant that needs an operator or has failed, the ancestor that is held, or the run that holds its aggregate.
+	BlockedBy *store.Run `json:"blocked_by,omitempty"`
+	NewestID  int64      `json:"newest_id,omitempty"` // of its chain, unless that is this run
+
 	// Results has a member for each step that has ended and whose whole result is known, so a null in it is a real null.
 	Results map[string]json.RawMessage `json:"results"`
 	// MissingResults names the steps with a ticket that has happened and lacks its result.
@@ -60,6 +64,7 @@ type Step struct {
 	Tickets []Ticket `json:"tickets"`
 	Undos   []Ticket `json:"undos"`
 
+	Workflow   string `json:"workflow,omitempty"`    // in place of Effect
 	Signal     string `json:"signal,omitempty"`      // in place of Effect
 	SignalKept bool   `json:"signal_kept,omitempty"` // it has come, and the step has not taken it yet
 	TimeoutAt  int64  `json:"timeout_at,omitempty"`  // while it waits, in Unix milliseconds
@@ -79,6 +84,7 @@ type Ticket struct {
 	Result        json.RawMessage `json:"result,omitempty"`
 	ResultMissing bool            `json:"result_missing,omitempty"` // it has happened, and its result is not known
 	ResultFails   bool            `json:"result_fails,omitempty"`   // by its step's fail-when
+	ChildID       int64           `json:"child_id,omitempty"`       // the run that it has started, or the newest of that chain
 
 	isInReview bool
 }
@@ -90,6 +96,13 @@ func Read(tx *store.Tx, id int64) (Run, error) {
 		return Run{}, err
 	}
 	r := fromStory(story)
+	isBeingCancelled := story.Cancelled && !story.State.Ended()
+	if isBeingCancelled || slices.Contains(story.Offers, store.RunCancel) {
+		r.Compensation, err = compensation.OfTree(tx, story)
+		if err != nil {
+			return Run{}, err
+		}
+	}
 	r.Error, err = readFailure(tx, story)
 	if err != nil {
 		return Run{}, err
@@ -103,6 +116,8 @@ func fromStory(story store.RunStory) Run {
 		Run:            story.Run,
 		Input:          jsonOrNil(story.Input),
 		DeadlineAt:     story.DeadlineAt,
+		BlockedBy:      story.Blocker,
+		NewestID:       story.NewestID,
 		Results:        map[string]json.RawMessage{},
 		MissingResults: []string{},
 		Offers:         append([]string{}, story.Offers...),
@@ -110,10 +125,6 @@ func fromStory(story store.RunStory) Run {
 		undoneSteps:    UndoneSteps(story),
 	}
 	rows := r.withPlaceholders(story)
-	isBeingCancelled := story.Cancelled && !story.State.Ended()
-	if isBeingCancelled || slices.Contains(story.Offers, store.RunCancel) {
-		r.Compensation = compensation.OfRun(story)
-	}
 	for _, defined := range story.Definition.Steps {
 		step := stepOf(defined, rows)
 		step.SignalKept = compensation.HasKeptSignal(story, defined)
@@ -125,7 +136,8 @@ func fromStory(story store.RunStory) Run {
 			r.MissingResults = append(r.MissingResults, step.Name)
 		}
 	}
-	if len(r.MissingResults) > 0 && !r.State.Ended() {
+	takesResult := len(r.MissingResults) > 0 || r.WaitsFor == workflow.WaitsChildFailed
+	if takesResult && !r.State.Ended() {
 		r.Offers = append(r.Offers, store.RunSupply)
 	}
 	if len(story.OpenSignals) > 0 {
@@ -139,7 +151,7 @@ func (r Run) output() json.RawMessage {
 	if r.story.Definition.Output != "" {
 		return jsonOrNil(r.story.Output)
 	}
-	if r.State != workflow.Completed || len(r.Results) < len(r.Steps) {
+	if r.State != workflow.Completed || r.NextID != 0 || len(r.Results) < len(r.Steps) {
 		return nil
 	}
 	results, _ := strictjson.Encode(r.Results) // each is valid JSON
@@ -155,7 +167,7 @@ var byUrgency = []workflow.Status{
 func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 	step := Step{
 		Name: defined.Name, Effect: defined.Effect, Undo: defined.Undo, Each: defined.Each != "", Pivot: defined.Pivot, Signal: defined.Signal,
-		Status: NotStarted, Tickets: []Ticket{}, Undos: []Ticket{},
+		Workflow: defined.Workflow, Status: NotStarted, Tickets: []Ticket{}, Undos: []Ticket{},
 	}
 	occurs := map[workflow.Status]bool{}
 	for _, row := range rows {
@@ -163,7 +175,7 @@ func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 			continue
 		}
 		t := Ticket{
-			ID: row.TicketID, Item: row.Item, Status: row.Status, Attempts: row.Attempts, DueAt: row.DueAt,
+			ID: row.TicketID, Item: row.Item, Status: row.Status, Attempts: row.Attempts, DueAt: row.DueAt, ChildID: row.ChildID,
 			Detail: row.Detail, Result: jsonOrNil(row.Result), isInReview: row.InReview, ResultFails: row.Verdict == workflow.Fails,
 		}
 		if row.Undo { // nothing reads an undo's result, so it is never missed
@@ -288,6 +300,8 @@ func readFailure(tx *store.Tx, story store.RunStory) (*workflow.Failure, error) 
 	case story.FailedStep != "":
 		failure, err := tx.StepFailure(story.ID, story.FailedStep)
 		return &failure, err
+	case story.CancelledBy == "exclusive":
+		return &workflow.Failure{Cause: "dropped"}, nil
 	case story.CancelledBy == "deadline":
 		return &workflow.Failure{Cause: "deadline"}, nil
 	}

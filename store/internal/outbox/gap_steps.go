@@ -17,6 +17,11 @@ const (
 	CertainlyUnsent = `EXISTS (SELECT 1 FROM epochs AS e WHERE e.id = (SELECT max(id) FROM epochs) AND ` + outOfReach + `
 		AND (outbox.processed_at IS NULL OR outbox.ended_seq > e.seq)) AND NOT ` + hasPresumed + ` AND NOT ` + lacksPresumed
 
+	// FoundUnsent selects the tickets that were sent after a lookup or an operator had ruled out their presumed send of the last epoch.
+	FoundUnsent = `coalesce((SELECT lost.closed_seq > (SELECT max(seq) FROM epochs) AND lost.closed_seq <= (SELECT max(seq) FROM attempts
+		WHERE ticket_id = outbox.id AND kind = 'send') FROM attempts AS lost WHERE ticket_id = outbox.id AND ` + IsPresumed + `
+		ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), FALSE) AND (SELECT delivery FROM targets WHERE name = outbox.effect_type) = ''`
+
 	// HonoursKeys is false for the tickets of effects with key-ttl = "0s".
 	HonoursKeys = `NOT ` + honoursNoKeys
 )

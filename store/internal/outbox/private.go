@@ -16,6 +16,8 @@ const (
 	privatePayload = `CASE WHEN ` + isStep + ` THEN coalesce((SELECT apart.payload FROM private_payloads AS apart WHERE apart.ticket_id = outbox.id), '') ELSE '' END`
 	// HasPrivatePayload selects those steps.
 	HasPrivatePayload = `(` + privatePayload + ` <> '')`
+	// PrivatePayload is that payload, or the empty text.
+	PrivatePayload = privatePayload
 	// PrivateData is OrderSQL.Private, in a statement that goes through Fill.
 	PrivateData = orderPrivate
 )

@@ -1,6 +1,8 @@
 package outbox
 
 import (
+	"slices"
+
 	"comanda/store/internal/outbox/form"
 )
 
@@ -36,11 +38,22 @@ const sqlDueSignals = `SELECT CASE WHEN octet_length(payload) <= $2 THEN payload
 	SELECT id FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = '` + form.TicketSignal + `' AND due_at <= $1 ORDER BY due_at, id LIMIT $3) AS due
 	UNION ALL SELECT id FROM outbox WHERE status = 'processing' AND effect_type || '' = '` + form.TicketSignal + `')`
 
-// RunsWithDueSignals returns the names of the signals that are committed and not yet dispatched, by run key. With a backlog
+// DueSignals has the names of signals by the run key in their payloads.
+type DueSignals map[string][]string
+
+// For returns those of one run. firstKey is that of its chain, or "".
+func (s DueSignals) For(key, firstKey string) []string {
+	if firstKey == "" {
+		return s[key]
+	}
+	return slices.Concat(s[key], s[firstKey])
+}
+
+// RunsWithDueSignals returns the signals that are committed and not yet dispatched. With a backlog
 // of signals the set is not whole.
-func RunsWithDueSignals(tx *Tx) (names map[string][]string, isWhole bool, err error) {
+func RunsWithDueSignals(tx *Tx) (names DueSignals, isWhole bool, err error) {
 	const most = 500
-	names = map[string][]string{}
+	names = DueSignals{}
 	read := 0
 	err = tx.sql.Each(sqlDueSignals, []any{tx.now, form.LargestSignal, most}, func(scan func(...any) error) error {
 		var payload string

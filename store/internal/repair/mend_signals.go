@@ -9,11 +9,12 @@ func (m *mender) mendSignals() error { return m.sql.Do(sqlDispatchAgain) }
 
 const (
 	sqlRebuildDeadlines = `INSERT INTO run_timers (run_id, step, due_at, length_ms) SELECT r.id, '', r.started_at + d.deadline_ms, d.deadline_ms
-	FROM runs AS r JOIN workflow_definitions AS d ON d.digest = r.digest WHERE r.state = 'running' AND d.deadline_ms > 0 ON CONFLICT DO NOTHING`
+	FROM runs AS r JOIN workflow_definitions AS d ON d.digest = r.digest WHERE r.state = 'running' AND r.queue_place = 0 AND d.deadline_ms > 0 ON CONFLICT DO NOTHING`
 
 	lacksTimer       = ` FROM run_steps WHERE passed = 'waiting' AND NOT EXISTS (SELECT 1 FROM run_timers AS t WHERE t.run_id = run_steps.run_id AND t.step = run_steps.step)`
-	sqlReplanWaiting = `UPDATE runs SET due = 1, version = version + 1 WHERE id IN (SELECT run_id` + lacksTimer + `)`
-	sqlRestartWaits  = `DELETE` + lacksTimer
+	sqlReplanWaiting = `UPDATE runs SET due = 1, version = version + 1 WHERE id IN (SELECT run_id` + lacksTimer + `)
+	OR state = 'running' AND NOT EXISTS (SELECT 1 FROM run_steps WHERE run_id = runs.id)`
+	sqlRestartWaits = `DELETE` + lacksTimer
 )
 
 // mendTimers has each step without a timer begin its wait again, with its whole timeout.

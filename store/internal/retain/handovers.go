@@ -3,13 +3,14 @@ package retain
 import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
 )
 
 // By handover_details_by_age and outbox_order_id.
 const sqlOldDetails = `SELECT order_id FROM handover_details AS d WHERE source = $1 AND noted_at < $2
 	AND NOT EXISTS (SELECT 1 FROM outbox WHERE aggregate_id = d.order_id AND ` + shop.IsHandover + ` AND (` + outbox.IsUnfinished + ` OR processed_at >= $2
-		OR (SELECT ended_at IS NULL OR ended_at >= $2 FROM runs WHERE runs.id = outbox.id)))
+		OR (SELECT ended_at IS NULL OR ended_at >= $2 FROM runs WHERE runs.id = ` + runs.NewestRun + `)))
 	ORDER BY noted_at LIMIT $3`
 
 // DropAddresses forgets the buyers of at most limit orders of a source whose last message, ticket and run ended before a

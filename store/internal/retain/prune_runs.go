@@ -7,10 +7,13 @@ import (
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/runs"
+	"comanda/store/internal/shop"
 )
 
 // A run is pruned whole, by the age of its end and the days of `comanda prune`. An effect's keep does not reach its steps,
 // since a successor or an undo may still need them. The keys of all its tickets stay.
+//
+// A tree goes once all its runs are old, from the leaves up, so that no transaction has to take ten thousand runs.
 
 // isOfRun selects the tickets that have started a run or are its steps.
 const isOfRun = `coalesce((SELECT 1 FROM runs WHERE runs.id = outbox.id), (SELECT 1 FROM run_steps WHERE ticket_id = outbox.id)) IS NOT NULL`
@@ -20,10 +23,17 @@ type endedRun struct {
 	id, seq           int64
 	endedSeq, endedAt int64
 	isFinal           bool
+	isStep            bool // its ticket is one of its parent's
+	goesWithParent    bool // false for the runs between the first and the newest of a chain
+	hasChildren       bool
 }
 
 const (
-	runColumns  = `id, (SELECT seq FROM outbox WHERE outbox.id = runs.id), ended_seq, coalesce(ended_at, 0), ended_at IS NOT NULL AND due = 0`
+	// The steps of an order's chain meet the gate of its first ticket.
+	gatesChain = `(SELECT ` + shop.IsHandover + ` AND (SELECT ended_at IS NULL FROM runs AS r WHERE r.id = ` + runs.NewestRun + `) FROM outbox WHERE outbox.id = runs.id)`
+	runColumns = `id, (SELECT seq FROM outbox WHERE outbox.id = runs.id), ended_seq, coalesce(ended_at, 0),
+	ended_at IS NOT NULL AND due = 0 AND (next_id IS NULL OR NOT coalesce(` + gatesChain + `, FALSE)), parent_id IS NOT NULL AND first_id IS NULL,
+	parent_id IS NOT NULL AND (first_id IS NULL OR next_id IS NULL), (SELECT 1 FROM runs AS child WHERE child.parent_id = runs.id LIMIT 1) IS NOT NULL`
 	sqlRunSlice = `SELECT ` + runColumns + ` FROM runs WHERE id > $1 ORDER BY id LIMIT $2`
 	sqlOneRun   = `SELECT ` + runColumns + ` FROM runs WHERE id = $1`
 
@@ -33,12 +43,13 @@ const (
 )
 
 func scanEndedRun(scan func(...any) error, r *endedRun) error {
-	return scan(&r.id, &r.seq, &r.endedSeq, &r.endedAt, &r.isFinal)
+	return scan(&r.id, &r.seq, &r.endedSeq, &r.endedAt, &r.isFinal, &r.isStep, &r.goesWithParent, &r.hasChildren)
 }
 
 func (r endedRun) isOld(h Horizon) bool { return r.isFinal && h.old(r.endedSeq, r.endedAt) }
 
 func (db *DB) pruneRuns(ctx context.Context, p Pruning, report *PruneReport) error {
+	inTrees := map[int64]bool{} // a dry run would meet these again
 	for after := int64(math.MinInt64); ; {
 		var slice []endedRun
 		var controls []int64
@@ -59,11 +70,67 @@ func (db *DB) pruneRuns(ctx context.Context, p Pruning, report *PruneReport) err
 			return nil
 		}
 		after = slice[len(slice)-1].id
-		old := slices.DeleteFunc(slice, func(r endedRun) bool { return !r.isOld(p.tickets) })
+		tops := slices.DeleteFunc(slice, func(r endedRun) bool { return !r.isOld(p.tickets) || r.goesWithParent })
+		old, err := db.withOldTrees(ctx, p, tops, controls, inTrees)
+		if err != nil {
+			return err
+		}
 		if err := db.pruneOldRuns(ctx, p, old, controls, report); err != nil {
 			return err
 		}
 	}
+}
+
+// withOldTrees returns the ids of some runs, each after its descendants. It leaves out a tree of which any run must stay.
+func (db *DB) withOldTrees(ctx context.Context, p Pruning, tops []endedRun, controls []int64, inTrees map[int64]bool) (old []int64, err error) {
+	for _, top := range tops {
+		if inTrees[top.id] {
+			continue
+		}
+		if !top.hasChildren {
+			old = append(old, top.id)
+			continue
+		}
+		var tree []int64
+		err := db.View(ctx, func(tx *Tx) (err error) {
+			tree, err = tx.oldTree(p, top.id, controls)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range slices.Backward(tree) {
+			old = append(old, id)
+			inTrees[id] = true
+		}
+	}
+	return old, nil
+}
+
+const sqlRunsAmong = `SELECT ` + runColumns + ` FROM runs WHERE id IN (SELECT value FROM json_each($1))`
+
+func (tx *Tx) oldTree(p Pruning, top int64, controls []int64) ([]int64, error) {
+	tree, err := runs.WithDescendants(runs.In(tx.outboxTx), top)
+	if err != nil {
+		return nil, err
+	}
+	all, err := engine.Collect(tx.sql, sqlRunsAmong, []any{engine.IDList(tree)}, scanEndedRun)
+	if err != nil {
+		return nil, err
+	}
+	steps, err := runs.StepsOf(runs.In(tx.outboxTx), tree...)
+	if err != nil {
+		return nil, err
+	}
+	hasYoungRun := slices.ContainsFunc(all, func(r endedRun) bool { return !r.isOld(p.tickets) })
+	if hasYoungRun || hasControl(steps, controls) {
+		return nil, nil
+	}
+	return tree, nil
+}
+
+func hasControl(tickets, controls []int64) bool {
+	return slices.ContainsFunc(tickets, func(id int64) bool { return slices.Contains(controls, id) })
 }
 
 // controlTickets are the tickets with which the effects' lookups are tested. Their runs stay.
@@ -78,13 +145,13 @@ func (tx *Tx) controlTickets() ([]int64, error) {
 	})
 }
 
-func (db *DB) pruneOldRuns(ctx context.Context, p Pruning, old []endedRun, controls []int64, report *PruneReport) error {
+func (db *DB) pruneOldRuns(ctx context.Context, p Pruning, old, controls []int64, report *PruneReport) error {
 	if len(old) == 0 {
 		return db.rest(ctx, &courtesy{}, min(p.GiveWay, restAfterRead))
 	}
 	cuts := make([]ownCut, len(old))
 	err := db.inBatches(ctx, p.courtesy, func(tx *Tx, i int) (more bool, err error) {
-		cuts[i], err = tx.pruneRun(p, old[i].id, controls)
+		cuts[i], err = tx.pruneRun(p, old[i], controls)
 		return i+1 < len(old), err
 	})
 	if err != nil {
@@ -99,13 +166,16 @@ func (tx *Tx) pruneRun(p Pruning, id int64, controls []int64) (cut ownCut, err e
 	if err != nil {
 		return cut, err
 	}
-	ids, err := runs.TicketsOfRun(runs.In(tx.outboxTx), id)
+	ids, err := runs.StepsOf(runs.In(tx.outboxTx), id)
 	if err != nil {
 		return cut, err
 	}
-	hasControl := slices.ContainsFunc(ids, func(id int64) bool { return slices.Contains(controls, id) })
-	if !run.isOld(p.tickets) || hasControl {
+	childHasStayed := run.hasChildren && !p.DryRun
+	if !run.isOld(p.tickets) || hasControl(ids, controls) || childHasStayed {
 		return cut, nil
+	}
+	if !run.isStep {
+		ids = append(ids, id)
 	}
 	tickets, err := engine.Collect(tx.sql, sqlOwnTickets, []any{engine.IDList(ids)}, scanOwnTicket)
 	if err != nil {

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"unicode/utf8"
@@ -14,10 +15,10 @@ import (
 // The acts of a person on a run.
 const (
 	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
-	RunContinue = "continue" // after a restore, a rollback's question, or a plan that has crashed or lacked memory
+	RunContinue = "continue" // after a restore, a rollback's question, a failed child, or a plan that has crashed or lacked memory
 	RunEnd      = "end"      // after a rollback's question: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's expressions
-	RunSupply   = "supply"   // a result that is missing
+	RunSupply   = "supply"   // a result that is missing, or that of a failed child
 	RunSignal   = "signal"   // to a step that waits for it, or will
 )
 
@@ -75,6 +76,14 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	if err != nil {
 		return r, err
 	}
+	isForChain := a.Do == RunCancel || a.Do == RunSignal // a quick chain would outrun its operator
+	if isForChain && r.NextID != 0 {
+		r, err = tx.RunByKey(cmp.Or(r.FirstKey, r.Key))
+		if err != nil {
+			return r, err
+		}
+		id = r.ID
+	}
 	objection, err := tx.objectionTo(r, a)
 	if err != nil {
 		return r, err
@@ -97,7 +106,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 		err = tx.resume(r)
 	case RunEnd:
 		code = outbox.LogRunEnded
-		err = tx.goOn(r, sqlEnd)
+		err = tx.stop(r, sqlEnd)
 	case RunRefresh:
 		code = outbox.LogRunRefreshed
 		err = tx.refresh(r)
@@ -145,12 +154,12 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 
 func (r Run) mayContinue() bool {
 	mayPlanAgain := r.WaitsFor == workflow.WaitsCrashes || r.WaitsFor == workflow.WaitsMemory
-	return r.held || r.awaitsDecision() || mayPlanAgain
+	return r.held || r.awaitsDecision() || mayPlanAgain || r.WaitsFor == workflow.WaitsChildFailed
 }
 
 const (
 	isTheStep      = `run_id = $1 AND step = $2 AND undo = 0 AND item = $3`
-	sqlLacksResult = `SELECT 1 FROM ` + withTickets + ` WHERE ` + isTheStep + ` AND result IS NULL AND ` + outbox.StepHasHappened
+	sqlLacksResult = `SELECT 1 FROM ` + withTickets + ` WHERE ` + isTheStep + ` AND result IS NULL AND (` + hasHappened + ` OR ` + isUndecidedChild + `)`
 	sqlSupply      = `UPDATE run_steps SET result = $4 WHERE ` + isTheStep
 )
 
@@ -174,6 +183,9 @@ func (tx *Tx) supply(id int64, a RunAct) error {
 		return engine.Refuse("a result must be JSON in UTF-8, of at most %d KiB", workflow.MaxResult>>10)
 	}
 	if err := tx.sql.Do(sqlSupply, id, a.Step, a.Item, result.String()); err != nil {
+		return err
+	}
+	if err := tx.decideOnChild(id, workflow.Ref{Step: a.Step, Item: a.Item}, workflow.Done); err != nil {
 		return err
 	}
 	return tx.sql.Do(sqlReplan, id)

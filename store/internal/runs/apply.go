@@ -34,16 +34,20 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 	if err != nil {
 		return nil, err
 	}
+	current, err = tx.withinTreeLimit(current)
+	if err != nil {
+		return nil, err
+	}
 	if len(current) == 0 {
 		return nil, nil
 	}
 	// The states come first, since a ticket that is discarded makes its run due again.
-	for _, store := range []func([]PlannedRun) error{tx.storeStates, tx.addSteps, tx.storeSignalSteps, tx.storeTimers, tx.storeEnds} {
+	for _, store := range []func([]PlannedRun) error{tx.storeStates, tx.addSteps, tx.storeSignalSteps, tx.storeTimers, tx.storeEnds, tx.reportToParents} {
 		if err := store(current); err != nil {
 			return nil, err
 		}
 	}
-	ofEachRun := []func(PlannedRun) error{tx.storeVerdicts, tx.endOtherSignals, tx.presumeSent, tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays}
+	ofEachRun := []func(PlannedRun) error{tx.storeVerdicts, tx.endOtherSignals, tx.presumeSent, tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays, tx.passOn}
 	for _, r := range current {
 		for _, store := range ofEachRun {
 			if err := store(r); err != nil {
@@ -51,13 +55,15 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 			}
 		}
 	}
-	return current, nil
+	return current, tx.moveQueues(current)
 }
 
 // readsWhatItWrites reports whether storing the plan reads tickets after it has written some. A draft would rehearse that
 // under the lock, run by run.
 func (r PlannedRun) readsWhatItWrites() bool {
-	return r.doubtedSeq != 0 || len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
+	endsTickets := len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
+	beginsOtherRun := r.Plan.Next != nil || r.movesQueue()
+	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun
 }
 
 // stops reports whether the plan withdraws the run's steps, with or without a rollback.
@@ -136,16 +142,24 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	if err := tx.storeVerdicts(r); err != nil { // no later plan would find the cause again
 		return false, err
 	}
-	return true, tx.sql.Do(sqlBeginRollback, r.ID, r.Plan.FailedStep)
+	begun, err := tx.sql.Exec(sqlBeginRollback, r.ID, r.Plan.FailedStep)
+	if err != nil {
+		return false, err
+	}
+	if begun == 0 || r.Run.Descendants == 0 {
+		return true, nil
+	}
+	return true, tx.stopChildrenOf(r.ID)
 }
 
 // The plan of a run that is held rebuilds no payload.
 const sqlStoreStates = `UPDATE runs SET version = version + 1,
-	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq, plan_crashes, stale_payloads) = (SELECT
+	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq, plan_crashes, stale_payloads, cancelled) = (SELECT
 	value ->> 0, CASE WHEN runs.state = 'running' AND runs.cancelled = 0 THEN value ->> 1 ELSE runs.failed_step END, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
 	value ->> 4, value ->> 5, CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT), value ->> 8,
 	CASE value ->> 9 WHEN '1' THEN coalesce(runs.ended_at, $2) END, CASE value ->> 9 WHEN '1' THEN CAST($3 AS BIGINT) ELSE 0 END,
-	CASE value ->> 10 WHEN '1' THEN runs.plan_crashes ELSE 0 END, CASE WHEN runs.held = 1 OR value ->> 11 = '1' THEN runs.stale_payloads ELSE 0 END` + engine.OfOwnRow
+	CASE value ->> 10 WHEN '1' THEN runs.plan_crashes ELSE 0 END, CASE WHEN runs.held = 1 OR value ->> 11 = '1' THEN runs.stale_payloads ELSE 0 END,
+	CASE value ->> 0 WHEN 'completed' THEN 0 ELSE runs.cancelled END` + engine.OfOwnRow
 
 func (tx *Tx) storeStates(all []PlannedRun) error {
 	seq, err := tx.sql.Seq()

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -54,7 +55,7 @@ func (r Run) doubtedStep() string {
 }
 
 const (
-	goOn       = `UPDATE runs SET due = 1, version = version + 1, held = 0, plan_crashes = 0, waits_for = ''`
+	goOn       = `UPDATE runs SET due = 1, version = version + 1, continued = max(continued, held), held = 0, plan_crashes = 0, waits_for = ''`
 	byOperator = `, cancelled = 1, order_cancelled = 0, cancelled_by = ''`
 
 	sqlContinue  = goOn + ` WHERE id = $1`
@@ -63,8 +64,8 @@ const (
 	sqlEnd       = goOn + byOperator + `, state = 'running' WHERE id = $1`
 	sqlGoForward = goOn + `, cancelled = 0, state = 'running' WHERE id = $1`
 
-	sqlAcknowledge = `UPDATE run_steps SET acknowledged = 1 WHERE run_id = $1 AND undo = 0
-	AND (SELECT ` + outbox.StepHasHappened + ` FROM outbox WHERE outbox.id = run_steps.ticket_id)`
+	sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
+	AND (child = 'left_steps' OR (SELECT ` + hasHappened + ` FROM outbox WHERE outbox.id = s.ticket_id))`
 )
 
 func (tx *Tx) cancel(r Run, notSent string) error {
@@ -72,52 +73,71 @@ func (tx *Tx) cancel(r Run, notSent string) error {
 		return tx.goOn(r, sqlNotSent)
 	}
 	if r.State == workflow.RollingBack { // a restore has held it, and it keeps its cause
-		return tx.goOn(r, sqlContinue)
+		return tx.stop(r, sqlContinue)
 	}
 	pivot, err := tx.pivotState(r.ID)
 	if err != nil {
 		return err
 	}
 	if pivot == pastPivot {
-		return tx.goOn(r, sqlEnd)
+		return tx.stop(r, sqlEnd)
 	}
-	return tx.goOn(r, sqlAcknowledge, sqlCancel)
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return err
+	}
+	if err := tx.sql.Do(sqlAcknowledge, engine.IDList(tree)); err != nil {
+		return err
+	}
+	return tx.stop(r, sqlCancel)
 }
 
-func (tx *Tx) resume(r Run) error {
-	switch r.WaitsFor {
-	case workflow.WaitsIrreversible:
-		return tx.goOn(r, sqlAcknowledge, sqlContinue)
-	case workflow.WaitsLatePivot:
+// stop is goOn for an act that also stops the run's descendants.
+func (tx *Tx) stop(r Run, statement string) error {
+	if err := tx.goOn(r, statement); err != nil {
+		return err
+	}
+	if !r.isInTree {
+		return nil
+	}
+	return tx.stopDescendants([]int64{r.ID}, true)
+}
+
+func (tx *Tx) resume(r Run) (err error) {
+	switch {
+	case r.held, r.WaitsFor == workflow.WaitsInDoubt, r.WaitsFor == workflow.WaitsChild:
+		err = tx.continueAfterRestore(r)
+	case r.WaitsFor == workflow.WaitsLatePivot:
 		return tx.goOn(r, sqlGoForward)
-	case workflow.WaitsRestored, workflow.WaitsInDoubt:
-		if err := tx.allowRepeats(r.ID); err != nil {
-			return err
-		}
+	case r.WaitsFor == workflow.WaitsIrreversible:
+		err = tx.sql.Do(sqlAcknowledge, engine.IDList([]int64{r.ID}))
+	case r.WaitsFor == workflow.WaitsChildFailed:
+		err = tx.decideOnChild(r.ID, workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}, workflow.Discarded)
+	}
+	if err != nil {
+		return err
 	}
 	return tx.goOn(r, sqlContinue)
 }
 
-// goOn runs an act's statements, and lets the steps that the run has held back meet the gate again.
-func (tx *Tx) goOn(r Run, statements ...string) error {
-	if err := tx.sql.ExecAll(statements, r.ID); err != nil {
+// goOn runs an act's statement, and lets the steps that the run has held back meet the gate again.
+func (tx *Tx) goOn(r Run, statement string) error {
+	if err := tx.sql.Do(statement, r.ID); err != nil {
 		return err
 	}
 	if !r.held && !r.awaitsDecision() {
 		return nil
 	}
-	tickets, err := TicketsOfRun(tx, r.ID)
-	if err != nil {
-		return err
-	}
-	return outbox.ReleaseSteps(tx.outbox, tickets)
+	return tx.releaseSteps([]int64{r.ID})
 }
 
 // The values of runs.cancelled_by.
 const (
-	byOrder    = ""
-	byTicket   = "ticket"
-	byDeadline = "deadline"
+	byOrder     = ""
+	byTicket    = "ticket"
+	byDeadline  = "deadline"
+	byParent    = "parent"
+	byExclusive = "exclusive"
 )
 
 // None of these acknowledges a step or ends the hold after a restore, since no operator has looked at the run.
@@ -143,14 +163,14 @@ func CancelWithOrder(tx *Tx, run int64) error {
 }
 
 // requestCancel is for a sender that can't be asked to try again. So at a pivot in flight or in doubt the planner keeps the
-// request until the outcome is known. A run past its pivot goes on.
+// request until the outcome is known. A run past its pivot goes on, and hands the request to its next run.
 func (tx *Tx) requestCancel(run int64, pivot pivotState, by string) error {
-	if pivot == pastPivot {
-		return nil
-	}
 	outbox.MadeDue(tx.outbox)
-	if pivot == atPivot {
+	if pivot != beforePivot {
 		return tx.sql.Do(sqlRequestCancel, run, by)
 	}
-	return tx.sql.Do(sqlCancelAtOnce, run, by)
+	if err := tx.sql.Do(sqlCancelAtOnce, run, by); err != nil {
+		return err
+	}
+	return tx.stopChildrenOf(run)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	sqlAddDefinition = `INSERT INTO workflow_definitions (digest, definition, has_undo, deadline_ms) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING`
+	sqlAddDefinition = `INSERT INTO workflow_definitions (digest, definition, has_undo, deadline_ms, exclusive) VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING`
 	sqlSetWorkflow   = `INSERT INTO workflows (name, digest) VALUES ($1, $2)
 	ON CONFLICT (name) DO UPDATE SET digest = excluded.digest WHERE workflows.digest <> excluded.digest`
 	// By runs_waiting. This start may have other effects, or more memory.
@@ -32,6 +32,9 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 		if err := tx.sql.Do(sqlSetWorkflow, d.Name, digest); err != nil {
 			return err
 		}
+		if err := tx.makeExclusive(d); err != nil {
+			return err
+		}
 		if err := tx.markTrimmingEffects(d); err != nil {
 			return err
 		}
@@ -45,7 +48,7 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {
 	text, _ := json.Marshal(d) // texts always can be
 	digest = fmt.Sprintf("%.10x", sha256.Sum256(text))
-	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo(), d.DeadlineIn().Milliseconds())
+	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo(), d.DeadlineIn().Milliseconds(), d.Exclusive)
 }
 
 const sqlDefinition = `SELECT definition FROM workflow_definitions WHERE digest = $1`
@@ -84,4 +87,29 @@ func decodeDefinition(text string) (d workflow.Definition, err error) {
 		return d, fmt.Errorf("read a workflow's definition: %w", err)
 	}
 	return d, nil
+}
+
+// definitionCache decodes each definition once for a batch of runs. Its keys are digests.
+type definitionCache map[string]workflow.Definition
+
+func (c definitionCache) step(tx *Tx, digest, name string) (workflow.Step, error) {
+	_, isCached := c[digest]
+	if !isCached {
+		d, err := tx.WorkflowDefinition(digest)
+		if err != nil {
+			return workflow.Step{}, err
+		}
+		c[digest] = d
+	}
+	return stepNamed(c[digest], name), nil
+}
+
+// stepNamed returns the zero value if there is no such step.
+func stepNamed(d workflow.Definition, name string) workflow.Step {
+	for _, s := range d.Steps {
+		if s.Name == name {
+			return s
+		}
+	}
+	return workflow.Step{}
 }

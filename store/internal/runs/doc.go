@@ -20,6 +20,10 @@
 // run's key (signal_dispatch.go), and a plan makes it the step's ticket (signal_plan.go). timers.go decides between a signal and a
 // timeout.
 //
+// A step's ticket for a workflow starts a child (child_start.go), whose plans write their outcome into that step's row
+// (child_report.go). So a parent's plan reads no other run. A cancellation and a hold reach a whole tree in one transaction
+// (tree.go). chain.go starts the run that again asks for, and exclusive.go passes an aggregate from run to run.
+//
 // This layer imports only the outbox. The shop's layer calls it where it hears of an epoch, checks a person's act, or
 // follows an order for which a rule has started a run.
 package runs

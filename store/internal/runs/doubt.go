@@ -18,7 +18,8 @@ const PlannedAsUnsent = `coalesce((SELECT certainly_unsent = 1 FROM run_steps WH
 
 const (
 	sqlCertainlyUnsent = `SELECT s.step, s.item FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id
-	WHERE s.run_id = $1 AND s.undo = 0 AND outbox.effect_type <> '` + form.TicketSignal + `' AND ` + outbox.CertainlyUnsent
+	WHERE s.run_id = $1 AND s.undo = 0 AND outbox.effect_type <> '` + form.TicketSignal + `'
+	AND (s.unreached_seq > (SELECT max(seq) FROM epochs) OR ` + outbox.CertainlyUnsent + `)`
 	// An operator may have cut the delay short, so a service that can't deduplicate keeps its doubt.
 	sqlMarkUnsent = `UPDATE run_steps SET certainly_unsent = 1
 	WHERE ticket_id = (SELECT id FROM outbox WHERE idempotency_key = $1 AND ` + outbox.HonoursKeys + `)`
@@ -115,31 +116,73 @@ func ancestorsOf(d workflow.Definition, step string) (ancestors []string) {
 	return ancestors
 }
 
-const sqlDoubtedSeq = `SELECT doubted_seq FROM runs WHERE id = $1`
+// The application has repeated its signals by --caught-up, so the lost database never had a later one.
+const sqlStepsBeyondLoss = `SELECT s.step FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id WHERE s.run_id = $1 AND s.undo = 0
+	AND CASE outbox.effect_type WHEN '` + form.TicketSignal + `' THEN (SELECT outbox.seq > caught_up_seq AND outbox.created_at > caught_up_at
+		FROM epochs WHERE id = (SELECT max(id) FROM epochs)) ELSE ` + outbox.FoundUnsent + ` END`
 
-// allowRepeats is for a run that an operator continues after a restore. It treats the tickets that the backup had like those
-// that are planned from now on.
-func (tx *Tx) allowRepeats(run int64) error {
-	var doubtedSeq int64
-	if _, err := tx.sql.Find(sqlDoubtedSeq, []any{run}, &doubtedSeq); err != nil {
-		return err
+// endIsUnreached reports whether a completed run in doubt has proven that the lost database never completed it. Without that, all
+// later runs of its chain would stay in doubt.
+func (tx *Tx) endIsUnreached(r PlannedRun) (bool, error) {
+	if r.doubtedSeq == 0 {
+		return false, nil
 	}
-	tickets, err := TicketsOfRun(tx, run)
+	unsent, err := tx.certainlyUnsent(r.ID)
+	if err != nil {
+		return false, err
+	}
+	beyondLoss, err := engine.Collect(tx.sql, sqlStepsBeyondLoss, []any{r.ID}, engine.ScanText)
+	if err != nil {
+		return false, err
+	}
+	definition, err := tx.WorkflowDefinition(r.Digest)
+	isRequired := func(step string) bool { return !stepNamed(definition, step).Optional }
+	return len(unsent) > 0 || slices.ContainsFunc(beyondLoss, isRequired), err
+}
+
+const sqlDoubtedSeq = `SELECT coalesce(min(nullif(doubted_seq, 0)), 0) FROM runs WHERE id` + inList
+
+// continueAfterRestore lets a run's tree go on. It treats the tickets that the backup had like those that are planned from now on.
+func (tx *Tx) continueAfterRestore(r Run) error {
+	top, err := tx.topmostHeld(r)
 	if err != nil {
 		return err
 	}
-	return outbox.AllowRepeats(tx.outbox, tickets, doubtedSeq)
+	tree, err := tx.unfinishedTree(top)
+	if err != nil {
+		return err
+	}
+	var doubtedSeq int64
+	if _, err := tx.sql.Find(sqlDoubtedSeq, []any{engine.IDList(tree)}, &doubtedSeq); err != nil {
+		return err
+	}
+	tickets, err := StepsOf(tx, tree...)
+	if err != nil {
+		return err
+	}
+	if err := outbox.AllowRepeats(tx.outbox, tickets, doubtedSeq); err != nil {
+		return err
+	}
+	if !r.isInTree || !r.held {
+		return nil
+	}
+	return tx.release(tree)
 }
 
-const sqlAwaitsRepeat = `SELECT 1 FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id WHERE s.run_id = $1 AND ` + outbox.AwaitsRepeat + ` LIMIT 1`
+const sqlAwaitsRepeat = `SELECT 1 FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id WHERE s.run_id` + inList + ` AND ` + outbox.AwaitsRepeat + ` LIMIT 1`
 
 // objectionToRepeat is for continuing a run that a restore has not held, since it has no undo or is past its pivot.
 func (tx *Tx) objectionToRepeat(r Run) (string, error) {
 	goesForward := r.State == workflow.Running && !r.Cancelled
-	if !goesForward || r.WaitsFor != workflow.WaitsInDoubt {
+	mayBeInDoubt := r.WaitsFor == workflow.WaitsInDoubt || r.WaitsFor == workflow.WaitsChild
+	if !goesForward || !mayBeInDoubt {
 		return "not_held", nil
 	}
-	awaits, err := tx.sql.Find(outbox.Fill(tx.outbox, sqlAwaitsRepeat), []any{r.ID}, new(int64))
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return "", err
+	}
+	awaits, err := tx.sql.Find(outbox.Fill(tx.outbox, sqlAwaitsRepeat), []any{engine.IDList(tree)}, new(int64))
 	if err != nil {
 		return "", err
 	}

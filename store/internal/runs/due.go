@@ -25,6 +25,19 @@ type DueRun struct {
 	signalIDs      map[string]int64 // by name
 	keptBytes      int
 	awaitsDispatch bool // of a signal that was repeated just before --caught-up
+	hasNewBuyer    bool
+
+	workflow    string
+	parent      int64 // 0 without one
+	root, first int64 // of its tree and of its chain; mostly its own id
+	iteration   int64
+	reported    workflow.Outcome // as its parent knows it
+	hasSlot     bool             // in the window of its parent's step
+	isExclusive bool
+}
+
+func (d DueRun) hasChildren() bool {
+	return slices.ContainsFunc(d.Run.Tickets, func(t workflow.Ticket) bool { return t.Child != "" })
 }
 
 // It steps from one workflow to the next in runs_due, so an idle workflow costs nothing.
@@ -55,7 +68,9 @@ const ticketBytes = 400
 // By runs_due.
 const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_seq, r.state <> 'running', r.cancelled = 1, r.held = 1, r.unplanned_in_doubt = 1,
 	r.order_cancelled = 1, ` + isEnding + `, outbox.idempotency_key, outbox.aggregate_id, outbox.payload, ` + outbox.PrivateData + `,
-	r.failed_step, r.cancelled_by = '` + byDeadline + `', ` + keptBytes + `
+	r.failed_step, r.cancelled_by, ` + keptBytes + `, ` + outbox.PrivatePayload + `, r.stale_payloads = 1,
+	coalesce(r.parent_id, 0), coalesce(r.root_id, r.id), coalesce((SELECT descendants FROM runs WHERE id = r.root_id), r.descendants),
+	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to IS NOT NULL, r.queue_place > 0
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -102,7 +117,11 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	if err := tx.readSignals(all); err != nil {
 		return nil, err
 	}
+	if err := tx.readParents(all); err != nil {
+		return nil, err
+	}
 	for i := range all {
+		all[i].Run.Workflows = effects.workflows
 		all[i].Run.Effects = effects.real
 		all[i].Run.AtLeastOnce = effects.atLeastOnce
 	}
@@ -119,13 +138,15 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 		if room <= 0 {
 			return engine.ErrEnough
 		}
-		d := DueRun{ticketIDs: map[workflow.Ref]int64{}}
+		d := DueRun{ticketIDs: map[workflow.Ref]int64{}, workflow: f.Workflow}
+		var cancelledBy string
 		err := scan(&d.ID, &d.Digest, &d.Version, &d.Crashes, &d.doubtedSeq, &d.Run.RollingBack, &d.Run.Cancelled, &d.Run.Held, &d.Run.UnplannedInDoubt,
 			&d.Run.CancelRequested, &d.Run.Ending, &d.Run.Key, &d.aggregate, &d.private.rest, &d.private.data,
-			&d.Run.FailedStep, &d.Run.PastDeadline, &d.keptBytes)
-		d.Run.Input = outbox.WithPrivate(d.private.rest, d.private.data)
-		d.Run.PrivateMembers = d.private.members()
-		d.Run.Mask = d.private.masker()
+			&d.Run.FailedStep, &cancelledBy, &d.keptBytes, &d.private.built, &d.hasNewBuyer,
+			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.isExclusive, &d.Run.Queued)
+		d.Run.PastDeadline = cancelledBy == byDeadline
+		d.Run.Dropped = cancelledBy == byExclusive
+		d.private.giveTo(&d.Run)
 		all = append(all, d)
 		room -= len(d.Run.Input) + d.keptBytes
 		return err
@@ -159,6 +180,7 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 		}
 		room -= ticketBytes + len(t.Result) + len(t.Element)
 		t.Status = facts.forPlanner()
+		t.Child = facts.child
 		d.Run.Tickets = append(d.Run.Tickets, t)
 		d.ticketIDs[t.Ref] = ticketID
 		return nil
@@ -166,17 +188,19 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 	return all[:fitting], err
 }
 
-const sqlEffects = `SELECT name, delivery FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) AND mode = 'real' AND url <> '` + outbox.InWorkflow + `'`
+const sqlEffects = `SELECT name, delivery, url = '` + outbox.InWorkflow + `' FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) AND mode = 'real'`
 
 // stepEffects are those that a step can have now. A step is never simulated.
-type stepEffects struct{ real, atLeastOnce map[string]bool }
+type stepEffects struct{ real, atLeastOnce, workflows map[string]bool }
 
 func (tx *Tx) effects(names []string) (stepEffects, error) {
-	all := stepEffects{real: map[string]bool{}, atLeastOnce: map[string]bool{}}
+	all := stepEffects{real: map[string]bool{}, atLeastOnce: map[string]bool{}, workflows: map[string]bool{}}
 	err := tx.sql.Each(sqlEffects, []any{engine.TextList(names)}, func(scan func(...any) error) error {
 		var name, delivery string
-		err := scan(&name, &delivery)
-		all.real[name] = true
+		var isWorkflow bool
+		err := scan(&name, &delivery, &isWorkflow)
+		all.workflows[name] = isWorkflow
+		all.real[name] = !isWorkflow
 		all.atLeastOnce[name] = delivery == string(outbox.AtLeastOnce)
 		return err
 	})

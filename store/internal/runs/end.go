@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"slices"
 
 	"comanda/schema/workflow"
@@ -22,7 +23,7 @@ func (tx *Tx) storeEnds(all []PlannedRun) error {
 		if r.Plan.OnEnd == nil {
 			continue
 		}
-		t := outbox.NewTicket{OrderID: r.aggregate, EffectType: r.Plan.OnEnd.Type, Payload: r.Plan.OnEnd.Payload, Key: form.EndKey(r.Run.Key, string(r.Plan.State))}
+		t := outbox.NewTicket{OrderID: r.aggregate, EffectType: r.Plan.OnEnd.Type, Payload: r.Plan.OnEnd.Payload, Key: form.EndKey(r.firstKey(), string(r.Plan.State))}
 		if r.doubtedSeq == 0 {
 			tickets = append(tickets, t)
 		} else if err := tx.addEndInDoubt(r, t); err != nil {
@@ -47,12 +48,11 @@ func (tx *Tx) addEndInDoubt(r PlannedRun, t outbox.NewTicket) error {
 	if err != nil {
 		return err
 	}
-	unsent, err := tx.certainlyUnsent(r.ID)
+	isUnreached, err := tx.endIsUnreached(r)
 	if err != nil {
 		return err
 	}
-	isUnreached := r.Plan.State == workflow.Completed && len(unsent) > 0
-	if added == 0 || isUnreached {
+	if added == 0 || (isUnreached && r.Plan.State == workflow.Completed) {
 		return nil
 	}
 	return outbox.PresumeSentSince(tx.outbox, t.Key, r.doubtedSeq)
@@ -63,34 +63,38 @@ const (
 	sqlSignalsOfRun  = `SELECT ticket_id FROM run_signals WHERE run_key = $1`
 )
 
-// TicketsWithData is TicketsOfRun with the signals that no step has taken, and with all to which on-end has passed the output.
-func TicketsWithData(tx *Tx, ticket int64) ([]int64, error) {
-	r, isOfRun, err := engine.First(tx.sql, sqlRunOfOne, []any{ticket}, scanRun)
-	if err != nil {
-		return nil, err
-	}
-	if !isOfRun {
-		return nil, nil
-	}
-	var keys []string
-	for _, state := range []workflow.State{workflow.Completed, workflow.Failed, workflow.RolledBack, workflow.Cancelled} {
-		keys = append(keys, form.EndKey(r.Key, string(state)))
-	}
-	var own, signals, ends []int64
-	err = tx.sql.Together(
-		engine.CollectInto(&own, tx.sql, sqlTicketsOfRun, []any{r.ID}, engine.ScanID),
-		engine.CollectInto(&signals, tx.sql, sqlSignalsOfRun, []any{r.Key}, engine.ScanID),
-		engine.CollectInto(&ends, tx.sql, sqlTicketsByKeys, []any{engine.TextList(keys)}, engine.ScanID))
-	if err != nil {
-		return nil, err
-	}
-	all := slices.Concat(own, signals, ends)
-	for _, end := range ends {
-		ofNextRun, err := TicketsWithData(tx, end)
+// TicketsWithData lists the tickets to which a ticket's run may have passed its data: those of its whole tree with their signals,
+// and those of the runs that follow by again and on-end. It lists nothing for a ticket of no run.
+func TicketsWithData(tx *Tx, ticket int64) (all []int64, err error) {
+	seen := map[int64]bool{}
+	for open := []int64{ticket}; len(open) > 0; open = open[1:] {
+		if open[0] == 0 || seen[open[0]] {
+			continue
+		}
+		r, isOfRun, err := engine.First(tx.sql, sqlRunOfOne, []any{open[0]}, scanRun)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, ofNextRun...)
+		if !isOfRun || seen[r.ID] {
+			continue
+		}
+		seen[r.ID] = true
+		var keys []string
+		for _, state := range []workflow.State{workflow.Completed, workflow.Failed, workflow.RolledBack, workflow.Cancelled} {
+			keys = append(keys, form.EndKey(cmp.Or(r.FirstKey, r.Key), string(state)))
+		}
+		own := []int64{r.ID}
+		var steps, signals, ends, children []int64
+		err = tx.sql.Together(
+			engine.CollectInto(&steps, tx.sql, sqlStepsOfRuns, []any{engine.IDList(own)}, engine.ScanID),
+			engine.CollectInto(&children, tx.sql, sqlChildren, []any{engine.IDList(own)}, engine.ScanID),
+			engine.CollectInto(&signals, tx.sql, sqlSignalsOfRun, []any{r.Key}, engine.ScanID),
+			engine.CollectInto(&ends, tx.sql, sqlTicketsByKeys, []any{engine.TextList(keys)}, engine.ScanID))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, slices.Concat(own, steps, signals, ends)...)
+		open = append(open, slices.Concat(children, ends, []int64{r.ParentID, r.NextID})...)
 	}
 	return all, nil
 }

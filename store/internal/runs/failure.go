@@ -15,8 +15,15 @@ const sqlFailedTickets = `SELECT outbox.status, outbox.cause, outbox.cause_args,
 
 // StepFailure tells why the first ticket of a step has failed. It passes over those that a rollback has withdrawn.
 func (tx *Tx) StepFailure(run int64, step string) (workflow.Failure, error) {
+	child, hasChild, err := engine.First(tx.sql, sqlFailedChild, []any{run, step}, scanRun)
+	if err != nil {
+		return workflow.Failure{}, err
+	}
+	if hasChild {
+		return tx.childFailure(child)
+	}
 	failure := workflow.Failure{Cause: "discarded"}
-	err := tx.sql.Each(sqlFailedTickets, []any{run, step}, func(scan func(...any) error) error {
+	err = tx.sql.Each(sqlFailedTickets, []any{run, step}, func(scan func(...any) error) error {
 		var status string
 		var cause outbox.Cause
 		var httpStatus int
@@ -35,6 +42,16 @@ func (tx *Tx) StepFailure(run int64, step string) (workflow.Failure, error) {
 		}
 		return engine.ErrEnough
 	})
+	return failure, err
+}
+
+const sqlFailedChild = selectRuns + ` WHERE r.id = (SELECT child_id FROM run_steps WHERE run_id = $1 AND step = $2 AND undo = 0
+	AND (SELECT state <> 'completed' AND ended_at IS NOT NULL AND cancelled_by <> '` + byParent + `' FROM runs WHERE id = child_id) ORDER BY item LIMIT 1)`
+
+// childFailure is a rejection, with the response that has failed the child.
+func (tx *Tx) childFailure(child Run) (workflow.Failure, error) {
+	failure, err := tx.StepFailure(child.ID, child.FailedStep)
+	failure.Cause = "rejected"
 	return failure, err
 }
 

@@ -1,8 +1,6 @@
 package runs
 
 import (
-	"slices"
-
 	"comanda/schema/workflow"
 	"comanda/store/internal/outbox"
 )
@@ -88,10 +86,7 @@ func (tx *Tx) stepOf(ticket int64) (step ticketStep, err error) {
 	if err != nil {
 		return step, err
 	}
-	i := slices.IndexFunc(definition.Steps, func(s workflow.Step) bool { return s.Name == step.Name })
-	if i >= 0 {
-		step.Step = definition.Steps[i]
-	}
+	step.Step = stepNamed(definition, step.Name)
 	return step, nil
 }
 
@@ -99,10 +94,13 @@ const sqlStartedRun = `SELECT 1 FROM runs WHERE id = $1`
 
 // FactsOf reads what a ticket's run has to say to a person's act.
 func FactsOf(tx *Tx, t outbox.Ticket) (f outbox.StepFacts, err error) {
-	switch {
-	case outbox.IsStepKey(t.Key):
-		return tx.factsOfStep(t)
-	case outbox.IsOwnEffect(t.EffectType) && t.Status == outbox.StatusDone:
+	if outbox.IsStepKey(t.Key) {
+		f, err = tx.factsOfStep(t)
+		if err != nil {
+			return f, err
+		}
+	}
+	if !f.IsStep && outbox.IsOwnEffect(t.EffectType) && t.Status == outbox.StatusDone {
 		f.StartedRun, err = tx.sql.Find(sqlStartedRun, []any{t.ID}, new(int64))
 	}
 	return f, err

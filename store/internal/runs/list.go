@@ -25,7 +25,7 @@ type Run struct {
 
 	// CancelledWithOrder says that a rule has started it for an order, and that order's end has cancelled it.
 	CancelledWithOrder bool `json:"cancelled_with_order,omitempty"`
-	// CancelledBy is "ticket" or "deadline" if one of those has cancelled it.
+	// CancelledBy is "ticket", "deadline" or "parent" if one of those has cancelled it, and "exclusive" if it was dropped.
 	CancelledBy string `json:"cancelled_by,omitempty"`
 
 	// WaitsFor is why it needs a person, or "". The next fields say where, as in workflow.Wait.
@@ -35,17 +35,29 @@ type Run struct {
 	WaitsUndo   bool               `json:"waits_undo,omitempty"`
 	WaitsDetail string             `json:"waits_detail,omitempty"`
 
-	digest string
-	held   bool
+	ParentID int64 `json:"parent_id,omitempty"`
+	Queued   bool  `json:"queued,omitempty"` // it has not begun, since its workflow is exclusive
+
+	// Its place in a chain. The first run has only NextID. The other runs may have been pruned.
+	FirstKey   string `json:"first_key,omitempty"`
+	Iteration  int64  `json:"iteration,omitempty"`
+	PreviousID int64  `json:"previous_id,omitempty"`
+	NextID     int64  `json:"next_id,omitempty"`
+
+	isInTree bool
+	digest   string
+	held     bool
 }
 
 const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step, r.incomplete = 1, r.started_at, r.ended_at,
 	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1, r.cancelled = 1 AND r.order_cancelled = 1 AND r.cancelled_by = '',
-	CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END`
+	CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END, coalesce(r.parent_id, 0), r.queue_place > 0 AND r.state = 'running', coalesce(r.first_key, ''),
+	coalesce(nullif(r.iteration, 1), 0), coalesce(r.previous_id, 0), coalesce(r.next_id, 0), r.parent_id IS NOT NULL OR r.descendants > 0`
 
 func scanRun(scan func(...any) error, r *Run) error {
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
-		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy)
+		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy,
+		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree)
 	if r.WaitsFor == "" { // an act has ended the wait, and the next plan clears the rest
 		r.WaitsStep = ""
 		r.WaitsItem = 0
@@ -58,8 +70,9 @@ func scanRun(scan func(...any) error, r *Run) error {
 const (
 	selectRuns  = `SELECT ` + runColumns + ` FROM runs AS r JOIN outbox AS o ON o.id = r.id`
 	sqlRun      = selectRuns + ` WHERE r.id = $1`
-	sqlRunByKey = selectRuns + ` WHERE o.idempotency_key = $1`
-	sqlRunOfOne = selectRuns + ` WHERE r.id = coalesce((` + sqlRunOf + `),
+	sqlRunByKey = selectRuns + ` WHERE r.id = coalesce((SELECT id FROM runs WHERE first_key = $1 AND next_id IS NULL),
+	(SELECT id FROM outbox WHERE idempotency_key = $1))`
+	sqlRunOfOne = selectRuns + ` WHERE r.id = coalesce((SELECT id FROM runs WHERE id = $1), (SELECT run_id FROM run_steps WHERE ticket_id = $1),
 	(SELECT id FROM outbox WHERE idempotency_key = (SELECT run_key FROM run_signals WHERE ticket_id = $1)))`
 )
 
@@ -67,7 +80,7 @@ const (
 func (tx *Tx) Run(id int64) (Run, error) { return tx.oneRun(sqlRun, id) }
 
 // RunByKey returns the run with an idempotency key. It returns ErrNotFound also while that key's ticket waits to start
-// it, and after the run was pruned.
+// it, and after the run was pruned. The first key of a chain gives its newest run.
 func (tx *Tx) RunByKey(key string) (Run, error) { return tx.oneRun(sqlRunByKey, key) }
 
 // RunOfTicket returns the run that a ticket has started, or is a step or a signal of, or ErrNotFound.
@@ -95,16 +108,19 @@ type RunFilter struct {
 	Limit       int
 }
 
+// hasOwnCause leaves out the ancestors of a run that waits, so that one cause is listed and counted once.
+const hasOwnCause = `waits_for || '' <> '` + string(workflow.WaitsChild) + `'`
+
 // The lists run newest first. Each chooses its ids in one index. The concatenations keep the planner from the others.
 const (
 	matches = ` AND id < $1 AND ($3 = '' OR workflow || '' = $3) AND ($4 = '' OR state || '' = $4) AND ($5 = '' OR waits_for || '' = $5)`
 	newest  = ` ORDER BY id DESC LIMIT $2) ORDER BY r.id DESC`
 
 	sqlAllRuns       = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE id < $1` + newest
-	sqlWaitingRuns   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE waits_for <> ''` + matches + newest
+	sqlWaitingRuns   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE waits_for <> '' AND ($5 <> '' OR ` + hasOwnCause + `)` + matches + newest
 	sqlRunsInState   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE state = $4 AND workflow = $3 AND id < $1` + newest
 	sqlAggregateRuns = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $6)
-	AND (NOT $7 OR waits_for || '' <> '')` + matches + newest
+	AND (NOT $7 OR waits_for || '' <> '' AND ` + hasOwnCause + `)` + matches + newest
 )
 
 // Runs lists runs, newest first.
@@ -166,7 +182,7 @@ type WaitingRuns struct {
 }
 
 // By runs_waiting.
-const sqlCountWaiting = `SELECT workflow || '', waits_for, count(*) FROM runs WHERE waits_for <> '' GROUP BY 1, 2 ORDER BY 1, 2`
+const sqlCountWaiting = `SELECT workflow || '', waits_for, count(*) FROM runs WHERE waits_for <> '' AND ` + hasOwnCause + ` GROUP BY 1, 2 ORDER BY 1, 2`
 
 // CountWaitingRuns counts the runs that need a person.
 func (tx *Tx) CountWaitingRuns() ([]WaitingRuns, error) {
@@ -184,7 +200,7 @@ type WaitingSteps struct {
 // By run_steps_waiting and run_timers_due.
 const sqlCountWaitingSteps = `SELECT (SELECT workflow FROM runs WHERE id = run_id), count(*) FILTER (WHERE overdue = 0), count(*) FILTER (WHERE overdue = 1)
 	FROM (SELECT run_id, 0 AS overdue FROM run_steps WHERE passed = '` + string(workflow.Waiting) + `'
-		UNION ALL SELECT run_id, 1 FROM run_timers WHERE due_at < $1 AND step <> '') AS steps GROUP BY 1`
+		UNION ALL SELECT run_id, 1 FROM run_timers WHERE due_at < $1 AND step <> '' AND step <> '` + lookAgain + `') AS steps GROUP BY 1`
 
 // CountWaitingSteps counts by workflow.
 func (tx *Tx) CountWaitingSteps() (map[string]WaitingSteps, error) {
@@ -200,10 +216,13 @@ func (tx *Tx) CountWaitingSteps() (map[string]WaitingSteps, error) {
 }
 
 // A run that is due may have lost its cause to wait.
-const sqlKeysAtRest = `SELECT o.idempotency_key FROM outbox AS o LEFT JOIN runs AS r ON r.id = o.id
-	WHERE o.idempotency_key IN (SELECT value FROM json_each($1, '$'))
-	AND CASE WHEN r.id IS NULL THEN o.status NOT IN ('pending', 'processing') ELSE r.ended_at IS NOT NULL OR r.waits_for <> '' AND r.due = 0 END
-	UNION ALL SELECT effect_key FROM pruned_keys WHERE effect_key IN (SELECT value FROM json_each($1, '$'))`
+const (
+	isAtRest      = `r.ended_at IS NOT NULL OR r.waits_for <> '' AND r.due = 0`
+	sqlKeysAtRest = `SELECT value FROM json_each($1, '$') WHERE coalesce(
+	(SELECT ` + isAtRest + ` FROM runs AS r WHERE first_key = value AND next_id IS NULL),
+	(SELECT coalesce((SELECT ` + isAtRest + ` FROM runs AS r WHERE r.id = o.id), o.status NOT IN ('pending', 'processing')) FROM outbox AS o WHERE idempotency_key = value),
+	(SELECT TRUE FROM pruned_keys WHERE effect_key = value), FALSE)`
+)
 
 // RunsAtRest returns those of some keys whose runs have ended, need an operator, or will not start by themselves.
 func (tx *Tx) RunsAtRest(keys []string) ([]string, error) {

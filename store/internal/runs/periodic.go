@@ -79,7 +79,8 @@ func (tx *Tx) ServeSchedule(s Schedule, now, slot time.Time) (added bool, err er
 }
 
 const sqlIsUnfinished = `SELECT 1 FROM outbox WHERE idempotency_key = $1
-	AND (` + outbox.IsUnfinished + ` OR (SELECT ended_at IS NULL FROM runs WHERE runs.id = outbox.id))`
+	AND (` + outbox.IsUnfinished + ` OR (SELECT ended_at IS NULL FROM runs WHERE runs.id = outbox.id))
+	UNION ALL SELECT 1 FROM runs WHERE first_key = $1 AND next_id IS NULL AND ended_at IS NULL`
 
 func (tx *Tx) wouldOverlap(s Schedule) (bool, error) {
 	if s.Overlap != "skip" {

@@ -1,9 +1,6 @@
 package runs
 
-import (
-	"comanda/schema/workflow"
-	"comanda/store/internal/outbox"
-)
+import "comanda/schema/workflow"
 
 // A claim does not change a run's version, so a plan or a page may not know that a pivot is in flight. Each transaction that
 // begins a rollback therefore reads the pivots itself, under the same lock as a claim.
@@ -21,7 +18,7 @@ const (
 const (
 	sqlPivots = `SELECT ` + factColumns + ` FROM ` + withTickets + ` WHERE s.run_id = $1 AND s.pivot = 1 ORDER BY s.ticket_id`
 	// isPastPivot is pastPivot for a row of runs.
-	isPastPivot = `(SELECT 1 FROM ` + withTickets + ` WHERE s.run_id = runs.id AND s.pivot = 1 AND ` + outbox.StepHasHappened + ` LIMIT 1) IS NOT NULL`
+	isPastPivot = `(SELECT 1 FROM ` + withTickets + ` WHERE s.run_id = runs.id AND s.pivot = 1 AND ` + hasHappened + ` LIMIT 1) IS NOT NULL`
 )
 
 func (tx *Tx) pivotState(run int64) (state pivotState, err error) {
@@ -32,7 +29,7 @@ func (tx *Tx) pivotState(run int64) (state pivotState, err error) {
 		}
 		status := facts.forPlanner()
 		switch {
-		case facts.happened:
+		case status == workflow.Done, status == workflow.DoneLate, facts.happened && facts.child == "":
 			state = pastPivot
 		case status == workflow.InFlight, status == workflow.InDoubt:
 			state = max(state, atPivot)

@@ -15,8 +15,22 @@ import (
 
 // privateInput is a run's input in two parts. Personal data joins the rest for each plan, and is never in a row of outbox.
 type privateInput struct {
-	data string // as Outgoing.Private of the ticket that has started the run; mostly ""
-	rest string // that ticket's payload
+	data  string // as Outgoing.Private of the ticket that has started the run; mostly ""
+	rest  string // that ticket's payload
+	built string // its private payload, if a parent or an earlier run has made it; mostly ""
+}
+
+// hiddenPayload stands in a row of outbox for a payload that an expression has built from personal data.
+const hiddenPayload = `{"hidden":"personal data"}`
+
+func (in privateInput) giveTo(run *workflow.Run) {
+	run.Input = outbox.WithPrivate(in.rest, in.data)
+	run.PrivateMembers = in.members()
+	run.Mask = in.masker()
+	if in.built != "" && in.rest == hiddenPayload {
+		run.Input = in.built
+		run.InputIsPrivate = true
+	}
 }
 
 func (in privateInput) members() []string {
@@ -90,7 +104,7 @@ func (d DueRun) publicPayload(t workflow.NewTicket) string {
 	case t.Payload == d.Run.Input:
 		return d.private.rest
 	}
-	return `{"hidden":"personal data"}`
+	return hiddenPayload
 }
 
 // A request that is frozen stays as it is, whatever happens to its payload.
@@ -98,16 +112,28 @@ const sqlSetPrivatePayloads = `INSERT INTO private_payloads (ticket_id, payload)
 	SELECT (SELECT id FROM outbox WHERE idempotency_key = value ->> 0), value ->> 1` + engine.InRows + `
 	ON CONFLICT (ticket_id) DO UPDATE SET payload = excluded.payload WHERE private_payloads.payload <> excluded.payload`
 
+const sqlRebuildChildren = `UPDATE runs SET due = 1, version = version + 1, stale_payloads = 1 WHERE parent_id = $1 AND state || '' = 'running'`
+
 // setPrivatePayloads follows the insert of the plans' tickets.
 func (tx *Tx) setPrivatePayloads(all []PlannedRun) error {
 	var rows [][]string
 	for _, r := range all {
+		if r.hasNewBuyer && r.hasChildren() { // they may have been planned before their inputs were rebuilt
+			if err := tx.sql.Do(sqlRebuildChildren, r.ID); err != nil {
+				return err
+			}
+		}
 		for _, t := range slices.Concat(r.Plan.Add, r.Plan.Rebuild) {
 			if t.Private {
 				rows = append(rows, []string{r.keyOf(t.Ref), t.Payload})
 			}
 		}
 	}
+	return tx.keepApart(rows)
+}
+
+// keepApart stores private payloads. Each row has a key and a payload.
+func (tx *Tx) keepApart(rows [][]string) error {
 	if len(rows) == 0 {
 		return nil
 	}
@@ -150,9 +176,10 @@ func PrivateDataChanged(tx *Tx, aggregate string) error {
 
 // By outbox_order_id. A result that is gone counts as missing, so no late undo takes it for null.
 const (
-	isPrivateStep          = `ticket_id IN (SELECT id FROM outbox WHERE aggregate_id = $1 AND ` + outbox.HasPrivatePayload + `)`
-	sqlDropPrivateResults  = `UPDATE run_steps SET result = NULL, element = '' WHERE ` + isPrivateStep
-	sqlDropPrivateOutputs  = `UPDATE runs SET output = NULL WHERE id IN (SELECT run_id FROM run_steps WHERE ` + isPrivateStep + `)`
+	isPrivateStep         = `ticket_id IN (SELECT id FROM outbox WHERE aggregate_id = $1 AND ` + outbox.HasPrivatePayload + `)`
+	sqlDropPrivateResults = `UPDATE run_steps SET result = NULL, element = '' WHERE ` + isPrivateStep
+	sqlDropPrivateOutputs = `UPDATE runs SET output = NULL WHERE id IN (SELECT run_id FROM run_steps WHERE ` + isPrivateStep + `
+	UNION ALL SELECT ticket_id FROM private_payloads WHERE ` + isPrivateStep + `)`
 	sqlDropPrivatePayloads = `DELETE FROM private_payloads WHERE ` + isPrivateStep
 )
 

@@ -34,6 +34,7 @@ func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection strin
 	if !own.SameGraph(todays) {
 		return own, "other_graph", nil
 	}
+	todays.Exclusive = own.Exclusive
 	todays.Deadline = own.Deadline // its timer is set
 	if r.waitsForExpression() {    // it may be the undo of a step that has started
 		return todays, "", nil

@@ -18,14 +18,15 @@ const (
 	setHeld         = `held = 1, waits_for = '` + string(workflow.WaitsRestored) + `', waits_step = '', waits_item = 0, waits_undo = 0, waits_detail = ''`
 
 	// A run that was rolling back or ending in the copy has started no further step anywhere.
-	sqlDoubtUnfinished = `UPDATE runs SET due = 1, version = version + 1, doubted_seq = CASE doubted_seq WHEN 0 THEN $1 ELSE doubted_seq END,
+	sqlDoubtUnfinished = `UPDATE runs SET due = 1, version = version + 1, continued = 0, doubted_seq = CASE doubted_seq WHEN 0 THEN $1 ELSE doubted_seq END,
 	unplanned_in_doubt = CASE WHEN state = 'running' AND cancelled = 0 THEN 1 ELSE unplanned_in_doubt END WHERE ` + isUnfinished
 	sqlHoldUnfinished = `UPDATE runs SET ` + setHeld + ` WHERE ` + isUnfinished + ` AND ` + hasUndo + ` AND NOT ` + onlyGoesForward
 
 	// The ticket may be older than earlier epochs too.
 	sqlDoubtRun = `UPDATE runs SET doubted_seq = coalesce((SELECT min(doubted_seq) FROM attempts WHERE ticket_id = $1 AND doubted_seq > 0),
 	max(1, (SELECT seq FROM outbox WHERE id = $1))), unplanned_in_doubt = 1 WHERE id = $1`
-	sqlHoldRun = `UPDATE runs SET ` + setHeld + ` WHERE id = $1 AND ` + hasUndo
+	sqlRootsToHold = `SELECT coalesce(root_id, id) FROM runs WHERE id` + inList + ` AND continued = 0 AND ` + hasUndo + ` ORDER BY id`
+	sqlHeldTrees   = `SELECT coalesce(root_id, id) FROM runs WHERE ` + isUnfinished + ` AND held = 1 AND (root_id IS NOT NULL OR descendants > 0)`
 )
 
 // EpochBegins puts the unfinished runs in doubt.
@@ -38,6 +39,13 @@ func EpochBegins(tx *Tx) error {
 		return err
 	}
 	if err := tx.sql.Do(sqlHoldUnfinished); err != nil {
+		return err
+	}
+	roots, err := engine.Collect(tx.sql, sqlHeldTrees, nil, engine.ScanID)
+	if err != nil {
+		return err
+	}
+	if err := tx.holdTrees(roots); err != nil {
 		return err
 	}
 	// A step that was about to be withdrawn is in doubt now, and must reach a relay to be looked up.
@@ -61,11 +69,12 @@ func (tx *Tx) doubtNewRuns(ids []int64) error {
 		return err
 	}
 	// Closing a doubt reads what it has written, so a draft would need a rehearsal under the lock for each run.
-	if slices.Contains(inDoubt, true) {
+	if slices.Contains(inDoubt, true) || epoch.Open() {
 		if err := tx.sql.NoDraft(); err != nil {
 			return err
 		}
 	}
+	var toHold []int64
 	for i, id := range ids {
 		mayHaveStarted := inDoubt[i]
 		if mayHaveStarted {
@@ -77,12 +86,22 @@ func (tx *Tx) doubtNewRuns(ids []int64) error {
 			}
 		}
 		if mayHaveStarted || epoch.Open() {
-			if err := tx.sql.Do(sqlHoldRun, id); err != nil {
-				return err
-			}
+			toHold = append(toHold, id)
 		}
 	}
-	return nil
+	return tx.holdNewRuns(toHold)
+}
+
+// holdNewRuns holds those with an undo, and their trees, unless an operator has let those go on already.
+func (tx *Tx) holdNewRuns(ids []int64) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	roots, err := engine.Collect(tx.sql, sqlRootsToHold, []any{engine.IDList(ids)}, engine.ScanID)
+	if err != nil {
+		return err
+	}
+	return tx.holdTrees(roots)
 }
 
 // mayHaveStarted reports whether a workflow's ticket has a presumed send, or is due one.
@@ -125,7 +144,7 @@ func (tx *Tx) markLackOfSignals(all []DueRun) error {
 	}
 	signalled, isWhole, err := outbox.RunsWithDueSignals(tx.outbox)
 	for i, d := range all {
-		all[i].awaitsDispatch = !epoch.Open() && (len(signalled[d.Run.Key]) > 0 || !isWhole)
+		all[i].awaitsDispatch = !epoch.Open() && (len(signalled.For(d.Run.Key, d.Run.FirstKey)) > 0 || !isWhole)
 		all[i].Run.MayLackSignals = epoch.Open() || all[i].awaitsDispatch
 	}
 	return err

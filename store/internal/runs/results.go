@@ -46,19 +46,6 @@ func (tx *Tx) KeepStepResults(all ...StepResult) error {
 	return nil
 }
 
-const (
-	// sqlRunOf is the run that ticket $1 has started or belongs to.
-	sqlRunOf = `SELECT id FROM runs WHERE id = $1 UNION ALL SELECT run_id FROM run_steps WHERE ticket_id = $1`
-
-	sqlTicketsOfRun = `SELECT id FROM runs WHERE id = (` + sqlRunOf + `)
-	UNION ALL SELECT ticket_id FROM run_steps WHERE run_id = (` + sqlRunOf + `) AND ticket_id IS NOT NULL`
-)
-
-// TicketsOfRun lists all tickets of the run that a ticket has started or belongs to, and nothing for any other ticket.
-func TicketsOfRun(tx *Tx, ticket int64) ([]int64, error) {
-	return engine.Collect(tx.sql, sqlTicketsOfRun, []any{ticket}, engine.ScanID)
-}
-
 // The mark stays, since runs keep their definitions.
 const sqlMarkTrimming = `UPDATE targets SET trims_results = 1 WHERE name = $1 AND trims_results = 0`
 

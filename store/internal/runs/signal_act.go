@@ -39,7 +39,7 @@ func (tx *Tx) objectionToNewSignal(r Run, signal string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if slices.Contains(due[r.Key], signal) {
+	if slices.Contains(due.For(r.Key, r.FirstKey), signal) {
 		return string(workflow.UntakenSecond), nil
 	}
 	return tx.objectionToSignal(r, signal)

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -62,6 +63,7 @@ func (tx *Tx) DispatchSignal(token string, t outbox.Ticket) error {
 	if !isOurs {
 		return nil
 	}
+	s.Run = cmp.Or(r.Key, s.Run) // the first key of a chain names its newest run
 	if err := tx.sql.Do(sqlFileSignal, t.ID, s.Run, s.Name, false); err != nil {
 		return err
 	}
@@ -110,6 +112,15 @@ func (tx *Tx) dispatchCancel(d dispatch, r Run) error {
 		return err
 	}
 	isEnding := r.State == workflow.Running && r.Cancelled
+	if pivot == pastPivot && r.State == workflow.Running {
+		definition, err := tx.WorkflowDefinition(r.digest)
+		if err != nil {
+			return err
+		}
+		if definition.Again != "" { // it is kept for the next run
+			pivot = atPivot
+		}
+	}
 	if pivot == pastPivot || isEnding || r.isClosed() {
 		return tx.buryUntaken(d.ticket.ID, workflow.UntakenTooFar)
 	}

@@ -7,13 +7,20 @@ import (
 	"comanda/store/internal/outbox"
 )
 
+const isExclusive = `(SELECT exclusive FROM workflow_definitions WHERE digest = (SELECT digest FROM workflows WHERE name = $3)) <> ''`
+
 // It names the claim's token, so a relay that has lost its lease starts nothing.
-const sqlStartRuns = `INSERT INTO runs (id, workflow, digest, started_at)
-	SELECT id, $3, (SELECT digest FROM workflows WHERE name = $3), $4 FROM outbox
+const sqlStartRuns = `INSERT INTO runs (id, workflow, digest, started_at, exclusive_to, queue_place)
+	SELECT id, $3, (SELECT digest FROM workflows WHERE name = $3), $4,
+	CASE WHEN ` + isExclusive + ` THEN aggregate_id END, CASE WHEN ` + isExclusive + ` THEN ` + commitOrder + ` ELSE 0 END FROM outbox
 	WHERE id` + inList + ` AND status || '' = 'processing' AND claim_token = $2 ON CONFLICT DO NOTHING RETURNING id`
 
 // StartRuns starts a run for each claimed ticket of a workflow, and makes the ticket done. It returns how many have started.
 func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started int, err error) {
+	tickets, children, err := tx.admitChildren(token, tickets)
+	if err != nil {
+		return 0, err
+	}
 	var claimed []int64
 	var expected [][]any
 	for _, t := range tickets {
@@ -28,10 +35,13 @@ func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started in
 	if len(ids) == 0 {
 		return 0, nil
 	}
+	if err := tx.adopt(children); err != nil {
+		return 0, err
+	}
 	if err := tx.doubtNewRuns(ids); err != nil {
 		return 0, err
 	}
-	if err := tx.sql.Do(sqlSetDeadlines, engine.IDList(ids), name, tx.sql.Now()); err != nil {
+	if err := tx.sql.Do(sqlSetDeadlines, engine.IDList(ids), tx.sql.Now()); err != nil {
 		return 0, err
 	}
 	tickets = slices.DeleteFunc(slices.Clone(tickets), func(t outbox.Ticket) bool { return !slices.Contains(ids, t.ID) })

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"slices"
 
 	"comanda/schema/workflow"
@@ -23,6 +24,11 @@ type RunStory struct {
 	DeadSignals   []int64  // the first tickets of those that wait for an operator, since no step takes them
 	AwaitsCatchUp bool     // no timeout or deadline fires until then
 
+	// Blocker is the descendant that needs an operator or has failed, the ancestor that is held after a restore, or the run that
+	// holds its aggregate. Mostly it is nil.
+	Blocker  *Run
+	NewestID int64 // of its chain; 0 unless it has a NextID
+
 	private privateInput
 }
 
@@ -38,17 +44,20 @@ type RunStep struct {
 	Attempts int64
 	DueAt    int64 // of a pending ticket that waits for its delay or a backoff, or a waiting step's timeout, in Unix milliseconds; otherwise 0
 	Verdict  workflow.Verdict
+	ChildID  int64 // the run that its ticket has started, or the newest of that chain; otherwise 0
+	Child    workflow.Outcome
 }
 
 const (
 	sqlInput       = `SELECT payload, ` + outbox.PrivateData + ` FROM outbox WHERE id = $1`
 	sqlDeadSignals = `SELECT ticket_id FROM run_signals WHERE run_key = $1 AND kept = 0 AND name <> ''
 	AND (SELECT status IN ('dead', 'review') FROM outbox WHERE id = ticket_id) LIMIT 10`
-	sqlEndOfRun = `SELECT coalesce(output, ''), coalesce((SELECT due_at FROM run_timers WHERE run_id = $1 AND step = ''), 0) FROM runs WHERE id = $1`
-	sqlSteps    = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
+	sqlEndOfRun = `SELECT coalesce(output, ''), coalesce((SELECT due_at FROM run_timers WHERE run_id = $1 AND step = ''), 0),
+	coalesce((SELECT newest.id FROM runs AS newest WHERE first_key = $2 AND next_id IS NULL AND newest.id <> $1), 0) FROM runs WHERE id = $1`
+	sqlSteps = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
 	NOT ` + isChosen + ` AND ` + resultBytes + ` > 0, coalesce(outbox.attempts, 0),
 	CASE WHEN outbox.status = 'pending' AND due_at > $4 AND ` + outbox.NotHeldBack + ` THEN due_at
-		WHEN s.ticket_id IS NULL THEN coalesce((SELECT t.due_at FROM run_timers AS t WHERE t.run_id = s.run_id AND t.step = s.step), 0) ELSE 0 END, s.verdict,
+		WHEN s.ticket_id IS NULL THEN coalesce((SELECT t.due_at FROM run_timers AS t WHERE t.run_id = s.run_id AND t.step = s.step), 0) ELSE 0 END, s.verdict, coalesce(s.child_id, 0),
 	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id = $1 ORDER BY s.step, s.undo, s.item`
 )
@@ -82,7 +91,11 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 			return err
 		},
 		func() (err error) { s.Definition, err = tx.WorkflowDefinition(s.digest); return err },
-		func() (err error) { _, err = tx.sql.Find(sqlEndOfRun, []any{id}, &s.Output, &s.DeadlineAt); return err },
+		func() (err error) {
+			_, err = tx.sql.Find(sqlEndOfRun, []any{id, cmp.Or(s.FirstKey, s.Key)}, &s.Output, &s.DeadlineAt, &s.NewestID)
+			return err
+		},
+		func() (err error) { s.Blocker, err = tx.blockerOf(s.Run); return err },
 		func() (err error) { epoch, err = tx.outbox.Epoch(); return err },
 		func() (err error) { s.KeptSignals, err = tx.keptNames(s.Key); return err },
 		engine.CollectInto(&s.DeadSignals, tx.sql, sqlDeadSignals, []any{s.Key}, engine.ScanID),
@@ -127,8 +140,9 @@ func (tx *Tx) openSignals(s RunStory) (names []string, err error) {
 
 func scanStep(scan func(...any) error, s *RunStep) error {
 	var facts ticketFacts
-	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, (*string)(&s.Verdict), &s.Detail}, facts.fields()...)...)
+	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, (*string)(&s.Verdict), &s.ChildID, &s.Detail}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
+	s.Child = facts.child
 	s.InReview = facts.status == outbox.StatusReview || facts.cause == string(outbox.CauseGoodsStopped)
 	return err
 }

@@ -13,18 +13,33 @@ import (
 // A timer is a step's timeout or a run's deadline. It fires under the write lock, and only if no signal for it is committed.
 // Firing changes the run's version, so a plan that has not seen it is not stored.
 
-// deadline stands in a timer for the name of a step.
-const deadline = ""
+// These stand in a timer for the name of a step.
+const (
+	deadline  = ""
+	lookAgain = "." // it only has its run planned
+)
+
+const lookAgainMS = 1000
 
 const (
-	sqlSetDeadlines = `INSERT INTO run_timers (run_id, step, due_at, length_ms) SELECT r.id, '', $3 + d.deadline_ms, d.deadline_ms
-	FROM workflow_definitions AS d CROSS JOIN runs AS r WHERE d.digest = (SELECT digest FROM workflows WHERE name = $2) AND d.deadline_ms > 0 AND r.id` + inList
+	sqlSetDeadlines = `INSERT INTO run_timers (run_id, step, due_at, length_ms) SELECT id, '', $2 + length_ms, length_ms
+	FROM (SELECT id, (SELECT deadline_ms FROM workflow_definitions WHERE digest = runs.digest) AS length_ms
+		FROM runs WHERE id` + inList + ` AND queue_place = 0) AS begun WHERE length_ms > 0 ON CONFLICT DO NOTHING`
 	sqlSetTimeouts = `INSERT INTO run_timers (run_id, step, due_at, length_ms)
 	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, $2 + CAST(value ->> 2 AS BIGINT), CAST(value ->> 2 AS BIGINT)` + engine.InRows + `
 	ON CONFLICT DO NOTHING`
 	sqlDropTimer    = `DELETE FROM run_timers WHERE run_id = $1 AND step = $2`
 	sqlDropTimersOf = `DELETE FROM run_timers WHERE run_id` + inList
 )
+
+// startDeadline and planLater must follow outbox.FollowClock.
+func (tx *Tx) startDeadline(run int64) error {
+	return tx.sql.Do(sqlSetDeadlines, engine.IDList([]int64{run}), tx.sql.Now())
+}
+
+func (tx *Tx) planLater(run int64) error {
+	return tx.sql.ExecRows(sqlSetTimeouts, [][]string{{decimal(run), lookAgain, decimal(lookAgainMS)}}, tx.sql.Now())
+}
 
 // storeTimers sets the timeouts of the steps that begin to wait, and drops the timers that can't fire any more.
 func (tx *Tx) storeTimers(all []PlannedRun) error {
@@ -107,13 +122,15 @@ func (tx *Tx) TimerOutlook() (o outbox.Outlook, err error) {
 }
 
 type timer struct {
-	run    int64
-	runKey string
-	step   string
+	run      int64
+	runKey   string
+	firstKey string // of its chain
+	step     string
 }
 
 // A run's second timer waits for the plan that follows its first, so the earlier one decides after downtime too.
-const sqlDueTimers = `SELECT run_id, coalesce((SELECT idempotency_key FROM outbox WHERE id = run_id), ''), step FROM run_timers WHERE due_at <= $1
+const sqlDueTimers = `SELECT run_id, coalesce((SELECT idempotency_key FROM outbox WHERE id = run_id), ''),
+	coalesce((SELECT first_key FROM runs WHERE id = run_id), ''), step FROM run_timers WHERE due_at <= $1
 	AND (SELECT 1 FROM runs WHERE id = run_id AND due + 0 = 1 AND (cancelled_by = '` + byDeadline + `'
 		OR (SELECT 1 FROM run_steps AS s WHERE s.run_id = runs.id AND passed = '` + string(workflow.TimedOut) + `' LIMIT 1) = 1)) IS NULL ORDER BY due_at LIMIT $2`
 
@@ -135,7 +152,7 @@ func (tx *Tx) FireTimers(limit int) (handled int, err error) {
 		return 0, nil
 	}
 	due, err := engine.Collect(tx.sql, sqlDueTimers, []any{tx.sql.Now(), limit + len(signalled)}, func(scan func(...any) error, t *timer) error {
-		return scan(&t.run, &t.runKey, &t.step)
+		return scan(&t.run, &t.runKey, &t.firstKey, &t.step)
 	})
 	if err != nil {
 		return 0, err
@@ -143,7 +160,7 @@ func (tx *Tx) FireTimers(limit int) (handled int, err error) {
 	var chosen []timer
 	for _, t := range due {
 		isSecond := slices.ContainsFunc(chosen, func(first timer) bool { return first.run == t.run })
-		if len(signalled[t.runKey]) == 0 && !isSecond {
+		if len(signalled.For(t.runKey, t.firstKey)) == 0 && !isSecond {
 			chosen = append(chosen, t)
 		}
 	}

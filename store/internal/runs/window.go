@@ -32,7 +32,8 @@ const sqlHoldElements = `UPDATE outbox SET ` + outbox.HeldBack + `, detail = 'it
 func (tx *Tx) holdWideSteps(r PlannedRun) (windows []window, err error) {
 	for _, tickets := range byStep(r.Plan.Add) {
 		first := tickets[0]
-		if first.Parallel == 0 && len(tickets) <= smallestWindow {
+		// A child may sleep for weeks, so only parallel holds its siblings back.
+		if first.Parallel == 0 && (len(tickets) <= smallestWindow || first.StartsChild) {
 			continue
 		}
 		size, err := tx.windowSize(cmp.Or(r.Workers[first.Effect], assumedWorkers))
@@ -41,6 +42,9 @@ func (tx *Tx) holdWideSteps(r PlannedRun) (windows []window, err error) {
 		}
 		if first.Parallel == 0 && len(tickets) <= size {
 			continue
+		}
+		if first.StartsChild {
+			size = first.Parallel
 		}
 		var keys []string
 		for _, t := range tickets {

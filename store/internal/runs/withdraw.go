@@ -12,6 +12,12 @@ func (tx *Tx) discard(r PlannedRun) error {
 	var unsent []int64
 	whyUnsent, whyRefused := r.discardReasons()
 	for _, t := range r.Plan.Discard {
+		if t.Child != "" {
+			if err := tx.decideOnChild(r.ID, t.Ref, workflow.Discarded); err != nil {
+				return err
+			}
+			continue
+		}
 		id := r.ticketIDs[t.Ref]
 		if t.Status != workflow.Refused {
 			unsent = append(unsent, id)
@@ -62,7 +68,7 @@ func (tx *Tx) endDelays(r PlannedRun) error {
 	}
 	var awaited []int64
 	for _, t := range r.Run.Tickets {
-		if t.Status == workflow.InFlight && !t.Undo {
+		if t.Status == workflow.InFlight && !t.Undo && t.Child == "" {
 			awaited = append(awaited, r.ticketIDs[t.Ref])
 		}
 	}

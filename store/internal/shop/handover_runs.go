@@ -21,13 +21,15 @@ func followsOrder(start outbox.Ticket) bool {
 	return moment == OrderAccepted || moment == OrderChanged
 }
 
-const sqlStartOfStep = `SELECT id, effect_type, idempotency_key, payload FROM outbox WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = $1 AND undo = 0)`
+const sqlStartOfStep = `SELECT id, effect_type, idempotency_key, payload FROM outbox WHERE id = (SELECT coalesce(first_id, id) FROM runs
+	WHERE id = (SELECT coalesce(root_id, id) FROM runs WHERE id = (SELECT run_id FROM run_steps WHERE ticket_id = $1 AND undo = 0)))`
 
 func scanStart(scan func(...any) error, t *outbox.Ticket) error {
 	return scan(&t.ID, &t.EffectType, &t.Key, &t.Payload)
 }
 
-// handoverOf returns the rule's ticket for which t hands an order on: t itself, or the ticket that has started its run.
+// handoverOf returns the rule's ticket for which t hands an order on: t itself, or the ticket that has started its run,
+// or that run's tree or chain.
 func (tx *Tx) handoverOf(t outbox.Ticket) (ofRule outbox.Ticket, found bool, err error) {
 	if !outbox.IsStepKey(t.Key) {
 		return t, momentOf(t) != "", nil
@@ -71,8 +73,8 @@ func (b *OrderBook) confirmedKeyOfRun(start outbox.Ticket) string {
 }
 
 // By outbox_order_id.
-const sqlRunsToCancel = `SELECT id, effect_type, idempotency_key, '' FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + `
-	AND (SELECT ` + runs.MayBeCancelled + ` FROM runs WHERE runs.id = outbox.id) ORDER BY id`
+const sqlRunsToCancel = `SELECT ` + runs.NewestRun + `, effect_type, idempotency_key, '' FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + `
+	AND (SELECT ` + runs.MayBeCancelled + ` FROM runs WHERE runs.id = ` + runs.NewestRun + `) ORDER BY outbox.id`
 
 // cancelRuns cancels the runs of an order that has ended.
 func (tx *Tx) cancelRuns(b *OrderBook) error {

@@ -6,7 +6,10 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-const sqlNewsForRun = `SELECT stale_payloads = 1, coalesce(sources.name, ''), coalesce(sources.seen_at, 0)
+// A child's input is rebuilt by its parent.
+const sqlNewsForRun = `WITH RECURSIVE lineage(id) AS (SELECT run_id FROM run_steps WHERE ticket_id = $3
+		UNION ALL SELECT (SELECT parent_id FROM runs WHERE runs.id = lineage.id) FROM lineage WHERE id IS NOT NULL)
+	SELECT (SELECT max((SELECT stale_payloads FROM runs WHERE runs.id = lineage.id)) FROM lineage) = 1, coalesce(sources.name, ''), coalesce(sources.seen_at, 0)
 	FROM runs LEFT JOIN sources ON sources.name = (SELECT source FROM sales WHERE order_id = $2) WHERE runs.id = $1`
 
 // StepWait is RefundWait for a step of an order's run. After downtime such a step is due at once, and must not overtake a
@@ -21,7 +24,7 @@ func (tx *Tx) StepWait(r Waiter) (w Wait, err error) {
 	}
 	var isStale bool
 	var source listener
-	if _, err := tx.sql.Find(sqlNewsForRun, []any{start.ID, r.Ticket.AggregateID}, &isStale, &source.name, &source.seenAt); err != nil {
+	if _, err := tx.sql.Find(sqlNewsForRun, []any{start.ID, r.Ticket.AggregateID, r.Ticket.ID}, &isStale, &source.name, &source.seenAt); err != nil {
 		return w, err
 	}
 	if isStale {

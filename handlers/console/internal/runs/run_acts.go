@@ -17,7 +17,16 @@ import (
 
 // confirmCancel is GET /runs/{id}/cancel.
 func (c *Pages) confirmCancel(v *page.Visit) error {
-	story, err := readStory(v)
+	var story store.RunStory
+	var children compensation.Summary
+	err := v.View(func(tx *store.Tx) (err error) {
+		story, err = newestOfChain(tx, runID(v))
+		if err != nil {
+			return err
+		}
+		children, err = compensation.OfChildren(tx, story)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -25,7 +34,21 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 		return v.Back(page.RunPath(story.ID))
 	}
 	title := v.Lang.Say("run_cancel.heading", "ID", strconv.FormatInt(story.ID, 10))
-	return v.Show(http.StatusOK, "run_cancel", page.Sheet{Title: title, Body: newCancelView(v.Lang, story)})
+	view := newCancelView(v.Lang, story)
+	view.Children = v.Lang.Compensation(children)
+	return v.Show(http.StatusOK, "run_cancel", page.Sheet{Title: title, Body: view})
+}
+
+// newestOfChain is for a run that may have been followed by others since its page was shown.
+func newestOfChain(tx *store.Tx, id int64) (store.RunStory, error) {
+	story, err := tx.RunOutline(id)
+	if err != nil {
+		return story, err
+	}
+	if story.NewestID == 0 {
+		return story, nil
+	}
+	return tx.RunOutline(story.NewestID)
 }
 
 // actOnRun is POST /runs/{id}/act with do=cancel, continue, end or refresh.
@@ -44,7 +67,7 @@ func (c *Pages) actOnRun(v *page.Visit) error {
 // questionOf identifies the decision that a run waits for, or is "". A form repeats it, since continue goes on with the
 // rollback after one question, and forward after another.
 func questionOf(r store.Run) string {
-	if !runview.AwaitsDecision(r) {
+	if !runview.AwaitsDecision(r) && r.WaitsFor != workflow.WaitsChildFailed {
 		return ""
 	}
 	return fmt.Sprintf("%s:%s:%d", r.WaitsFor, r.WaitsStep, r.WaitsItem)
@@ -54,7 +77,7 @@ var errOtherQuestion = errors.New("the form answers another question than the ru
 
 // actWord ends the ids of an act's texts.
 func actWord(r store.Run, do string) string {
-	if do == store.RunContinue && runview.AwaitsDecision(r) {
+	if do == store.RunContinue && questionOf(r) != "" {
 		return "continue_" + string(r.WaitsFor)
 	}
 	return do
@@ -63,7 +86,7 @@ func actWord(r store.Run, do string) string {
 // isCancelledAgain reports whether a cancellation would be a person's word that a lost database has not sent a step.
 func isCancelledAgain(r store.Run) bool {
 	isStopping := r.State == workflow.RollingBack || compensation.IsEnding(r)
-	return isStopping && r.WaitsFor != workflow.WaitsRestored
+	return isStopping && r.WaitsFor != workflow.WaitsRestored && r.WaitsFor != ""
 }
 
 // carryOut does an act on the run in the path, and leads to its page. That says what was done, or why nothing was.
@@ -95,9 +118,9 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 	case err != nil:
 		return err
 	case act.Do == store.RunCancel && compensation.IsEnding(after): // the pivot may have been done since the preview
-		return v.Done(page.RunPath(id), v.Lang.Say("run.did.end"))
+		return v.Done(page.RunPath(after.ID), v.Lang.Say("run.did.end"))
 	}
-	return v.Done(page.RunPath(id), v.Lang.Say("run.did."+actWord(before, act.Do)))
+	return v.Done(page.RunPath(after.ID), v.Lang.Say("run.did."+actWord(before, act.Do)))
 }
 
 // supplyForm is the fields of the form for a missing result.
@@ -132,7 +155,8 @@ func showSupply(v *page.Visit, status int, form supplyForm) error {
 		return store.ErrNotFound
 	}
 	ticket := stepTicket{RunStep: story.Steps[i]}
-	if !ticket.lacksResult() || story.State.Ended() {
+	takesResult := ticket.lacksResult() || ticket.AwaitsDecision()
+	if !takesResult || story.State.Ended() {
 		return v.Back(page.RunPath(story.ID))
 	}
 	view := newSupplyView(v.Lang, story, ticket.RunStep, form)

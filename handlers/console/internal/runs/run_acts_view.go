@@ -16,6 +16,7 @@ type cancelView struct {
 	Workflow, Aggregate               string
 	Undone, Awaited, Stays, Withdrawn []stepTally
 	DonePivot                         string       // "" unless the run has passed one
+	Children                          string       // what becomes of its unfinished descendants
 	IsRestored                        bool         // the run waits after a restore
 	NotSent                           *notSentView // nil for a run's first cancellation
 	Action, BackHref                  string
@@ -86,9 +87,13 @@ type supplyView struct {
 
 func newSupplyView(l *page.Language, story store.RunStory, ticket store.RunStep, form supplyForm) supplyView {
 	label := stepLabel(story.Definition, ticket.Ref)
+	about := "run_supply.about"
+	if ticket.AwaitsDecision() {
+		about = "run_supply.about_child"
+	}
 	return supplyView{
 		supplyForm: form,
-		About:      l.Say("run_supply.about", "Name", label, "ID", strconv.FormatInt(story.ID, 10)),
+		About:      l.Say(about, "Name", label, "ID", strconv.FormatInt(story.ID, 10)),
 		Ticket:     ticketLink(l, ticket.TicketID),
 		Action:     page.RunPath(story.ID) + "/supply",
 		BackHref:   page.RunPath(story.ID),

@@ -106,7 +106,7 @@ func nodeNote(l *page.Language, s StepOfRun) string {
 		return page.CutTo(prefix+l.Say("run.signal")+": "+s.Signal, noteLetters)
 	}
 	if s.Each == "" || s.elements() == 0 {
-		return page.CutTo(prefix+page.Visible(s.Effect), noteLetters)
+		return page.CutTo(prefix+page.Visible(cmp.Or(s.Effect, s.Workflow)), noteLetters)
 	}
 	return prefix + l.Say("run.some_of", "Some", s.counts()[0].N, "All", s.elements())
 }

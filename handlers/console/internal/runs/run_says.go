@@ -33,6 +33,8 @@ func runSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at r
 	switch {
 	case story.State.Ended():
 		return endSentence(l, story)
+	case story.Blocker != nil && story.WaitsFor == "":
+		return blockerSentence(l, story)
 	case story.WaitsFor != "":
 		return personSentence(l, story)
 	case at.paused:
@@ -44,6 +46,14 @@ func runSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at r
 		return ofTickets
 	}
 	return page.Sentence{Level: "note", Text: signalSentence(l, steps[waiting], at.now)}
+}
+
+func blockerSentence(l *page.Language, story store.RunStory) page.Sentence {
+	other := RunTitle(l, *story.Blocker)
+	if story.Blocker.Workflow == story.Workflow {
+		return page.Sentence{Level: "note", Text: l.Say("run.queued_behind", "Other", other)}
+	}
+	return page.Sentence{Level: "warn", Text: l.Say("run.held_with", "Other", other)}
 }
 
 func signalSentence(l *page.Language, step StepOfRun, now int64) string {
@@ -119,7 +129,11 @@ func personSentence(l *page.Language, story store.RunStory) page.Sentence {
 		label = ref.Step
 	}
 	step := stepPhrase(l, label, ref.Undo)
-	text := l.Say("run.needs."+string(story.WaitsFor), "Step", step, "Effect", page.Visible(story.WaitsDetail))
+	other := "?"
+	if story.Blocker != nil {
+		other = RunTitle(l, *story.Blocker)
+	}
+	text := l.Say("run.needs."+string(story.WaitsFor), "Step", step, "Other", other, "Effect", page.Visible(story.WaitsDetail))
 	return page.Sentence{Level: "bad", Text: text}
 }
 
@@ -135,7 +149,7 @@ func stepPhrase(l *page.Language, label string, isUndo bool) string {
 }
 
 // TicketHolds are what a ticket can wait for without a person. Of several tickets, the first of these is told.
-var TicketHolds = []string{"effect_paused", "effect_away", "backoff", "response", "accepted", "rate", "sending", "delay"}
+var TicketHolds = []string{"effect_paused", "effect_away", "backoff", "response", "accepted", "child", "rate", "sending", "delay"}
 
 // ticketSentence tells of one of the run's open tickets. Each step shows its most urgent ones, so those are enough.
 func ticketSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
@@ -172,6 +186,8 @@ func (f relayFacts) holdOf(t *stepTicket) string {
 		}
 	}
 	switch {
+	case t.ChildID != 0:
+		return "child"
 	case t.Ticket.AtTarget():
 		return "accepted"
 	case t.Ticket.Status == store.StatusProcessing:

@@ -202,7 +202,7 @@ func (e stepElement) stateIn(run store.Run) stepState {
 	case workflow.Empty:
 		return stepEmpty
 	case workflow.Discarded:
-		wasTried := e.Do.Attempts > 0
+		wasTried := e.Do.Attempts > 0 || e.Do.ChildID != 0
 		if e.Do.Step == run.FailedStep && wasTried {
 			return stepFailed
 		}

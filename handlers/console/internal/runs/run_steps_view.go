@@ -46,6 +46,7 @@ type stepView struct {
 type definitionView struct {
 	Effect, After, When, Each, Delay, Undo string
 	Signal, Timeout, NotBefore, FailWhen   string
+	Workflow                               string
 	IsOptional, IsPivot                    bool
 }
 
@@ -84,6 +85,7 @@ func newStepView(v *page.Visit, step StepOfRun) stepView {
 			IsOptional: step.Optional,
 			IsPivot:    step.Pivot,
 			Signal:     step.Signal,
+			Workflow:   step.Workflow,
 			Timeout:    step.Timeout,
 			NotBefore:  page.CutTo(step.NotBefore, expressionLetters),
 			FailWhen:   page.CutTo(step.FailWhen, expressionLetters),
@@ -167,7 +169,10 @@ func newTicketView(l *page.Language, t *stepTicket) ticketView {
 		OmittedBytes: t.Ticket.PayloadOmitted,
 		Attempts:     newAttemptsView(l, t),
 	}
-	if t.Ticket.ProcessedAt != nil {
+	if t.ChildID != 0 { // its ticket is done from its start
+		view.Link = new(runLink(l, "run.open_run", t.ChildID))
+		view.Status = ""
+	} else if t.Ticket.ProcessedAt != nil {
 		view.Processed = l.When(*t.Ticket.ProcessedAt)
 	}
 	if t.DueAt != 0 {

@@ -58,6 +58,7 @@ type runFacts struct {
 	Input               excerptView
 	Deadline            template.HTML // "" if none is to come
 	Output              string        // "" unless an expression has given one
+	Relatives           []link        // its parent, and the other runs of its chain
 }
 
 func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relayFacts) runView {
@@ -73,8 +74,12 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 	if story.WaitsFor == workflow.WaitsExpression {
 		view.ExpressionError = story.WaitsDetail
 	}
-	if story.WaitsFor.IsOfExpression() || story.WaitsFor == workflow.WaitsRestored || runview.AwaitsDecision(story.Run) {
+	if story.WaitsFor.IsOfExpression() || story.WaitsFor == workflow.WaitsRestored || view.Question != "" {
 		view.Advice = l.Say("run.advice." + string(story.WaitsFor))
+	}
+	if story.Blocker != nil {
+		other := runLink(l, "run.open_run", story.Blocker.ID)
+		view.Offers = append(view.Offers, runOffer{Label: other.Label, Href: other.Href, IsPrimary: true})
 	}
 	if id := stuckTicket(story); id != 0 {
 		label := l.Say("run.open_ticket", "ID", strconv.FormatInt(id, 10))
@@ -94,7 +99,7 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 
 // stuckTicket is the ticket that a person must see to before the run goes on, or 0.
 func stuckTicket(story store.RunStory) (id int64) {
-	if story.WaitsFor == "" || slices.Contains(CausesOfTheRun, story.WaitsFor) {
+	if story.WaitsFor == "" || story.WaitsFor == workflow.WaitsChild || slices.Contains(CausesOfTheRun, story.WaitsFor) {
 		return 0
 	}
 	for _, t := range story.Steps {
@@ -107,7 +112,7 @@ func stuckTicket(story store.RunStory) (id int64) {
 
 // actOffers are the buttons for a visitor who may operate.
 func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
-	if story.WaitsFor == workflow.WaitsMissingResult {
+	if story.WaitsFor == workflow.WaitsMissingResult || story.WaitsFor == workflow.WaitsChildFailed {
 		href := supplyPath(story.ID, waitedFor(story.Run))
 		offers = append(offers, runOffer{Label: l.Say("run.act.supply"), Href: href, IsPrimary: true})
 	}
@@ -136,6 +141,7 @@ func newRunFacts(l *page.Language, story store.RunStory) runFacts {
 		Workflow:  link{Label: story.Workflow, Href: ListPath("workflow", story.Workflow)},
 		Aggregate: link{Label: story.AggregateID, Href: page.OrderPath(story.AggregateID)},
 		Key:       story.Key,
+		Relatives: relativesOf(l, story),
 		Started:   l.When(story.StartedAt),
 		Ticket:    ticketLink(l, story.ID),
 		Input:     newExcerptView(story.Input, ticketPath(story.ID)),
@@ -150,6 +156,23 @@ func newRunFacts(l *page.Language, story store.RunStory) runFacts {
 		facts.Output, _ = excerptUpTo(story.Output, 10*excerptBytes)
 	}
 	return facts
+}
+
+func runLink(l *page.Language, word string, id int64) link {
+	return link{Label: l.Say(word, "ID", strconv.FormatInt(id, 10)), Href: page.RunPath(id)}
+}
+
+func relativesOf(l *page.Language, story store.RunStory) (links []link) {
+	add := func(word string, id int64) {
+		if id != 0 {
+			links = append(links, runLink(l, word, id))
+		}
+	}
+	add("run.parent", story.ParentID)
+	add("run.previous", story.PreviousID)
+	add("run.next", story.NextID)
+	add("run.newest", story.NewestID)
+	return links
 }
 
 // elementsView is a page of one step's elements.

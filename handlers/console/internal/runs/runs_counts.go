@@ -14,7 +14,7 @@ import (
 var CausesOfTheRun = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 	workflow.WaitsMemory, workflow.WaitsCrashes,
-	workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp,
+	workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp, workflow.WaitsChildFailed, workflow.WaitsTreeLimit,
 }
 
 // RunCounts are the numbers of runs by workflow.

@@ -37,12 +37,25 @@ func StepKeyPrefix(runKey string) string {
 	return stepPrefix + ":" + run + ":"
 }
 
+// NextRunKey is the idempotency key of a later run of a chain, such as "comanda.step:plan%3A17:run-2".
+func NextRunKey(firstKey string, iteration int64) string {
+	return StepKeyPrefix(firstKey) + "run-" + strconv.FormatInt(iteration, 10)
+}
+
 // hashedPrefix is unambiguous, since no escaped key has "%h".
 const hashedPrefix = stepPrefix + ":%h"
 
-// RunKeyMayContain is false if a step's key shows that the key of its run does not contain a text.
+// RunKeyMayContain is false if a step's key shows that no key from which it is derived contains a text.
 func RunKeyMayContain(stepKey, text string) bool {
-	return strings.HasPrefix(stepKey, hashedPrefix) || strings.Contains(stepKey, keyEscaper.Replace(text))
+	hash := hashedPrefix
+	for range strings.Count(stepKey, stepPrefix) { // each derivation escapes once more
+		text = keyEscaper.Replace(text)
+		if strings.Contains(stepKey, hash) || strings.Contains(stepKey, text) {
+			return true
+		}
+		hash = keyEscaper.Replace(hash)
+	}
+	return false
 }
 
 // IsStepKey reports whether a key is one of StepKey's.

@@ -1,0 +1,163 @@
+package workflow
+
+import (
+	"context"
+	"slices"
+)
+
+// A child run is planned by itself. Each of its plans has an Outcome, from which the status of its parent's ticket follows.
+
+// Outcome is how a child run stands, or the newest run of its chain. These words are stored.
+type Outcome string
+
+// The outcomes.
+const (
+	ChildRuns       Outcome = "running"
+	ChildWaits      Outcome = "waiting" // for an operator
+	ChildCompleted  Outcome = "completed"
+	ChildRolledBack Outcome = "rolled_back"
+	ChildLeftSteps  Outcome = "left_steps" // it is rolled back apart from steps without an undo, which no operator has seen
+	ChildFailed     Outcome = "failed"     // it has ended, and is neither done nor undone
+)
+
+// Status is that of the parent's ticket. decision is "" until the parent has made it Discarded, or an operator Done.
+func (o Outcome) Status(decision Status) Status {
+	switch {
+	case decision == Discarded && o == ChildCompleted:
+		return DoneLate
+	case decision != "":
+		return decision
+	case o == ChildRuns:
+		return InFlight
+	case o == ChildCompleted:
+		return Done
+	case o == ChildRolledBack, o == ChildLeftSteps:
+		return Refused
+	}
+	return InDoubt
+}
+
+// Parent is what a child's plan knows of the run that has started it.
+type Parent struct {
+	Step       Step
+	IsHeld     bool // after a restore
+	IsStopping bool // it rolls back, or has
+	HasDecided bool // the child had ended, and the parent has gone on
+}
+
+func (c *compiler) checkChild(s *step) {
+	if s.Workflow == "" {
+		return
+	}
+	if s.Effect != "" {
+		c.refuse(s, "workflow", "effect and workflow both say what carries the step out: leave one out")
+	}
+	if s.Result != "" {
+		c.refuse(s, "result", "its result is the output of workflow %.50s: set output there", s.Workflow)
+	}
+}
+
+func (p *planner) outcome() Outcome {
+	switch {
+	case p.run.Parent == nil:
+		return ""
+	case p.plan.Wait.Cause != "":
+		return ChildWaits
+	case !p.plan.State.Ended(), p.plan.Next != nil:
+		return ChildRuns
+	case p.plan.State == Completed:
+		return ChildCompleted
+	case p.plan.State == Failed, p.plan.Incomplete:
+		return ChildFailed
+	}
+	return p.outcomeOfRollback()
+}
+
+// outcomeOfRollback keeps a half-done child from passing for one that has not happened. The undo of its parent's step is only for
+// a whole child, so it would never refund the charge of one without undos, or those of a chain's other runs.
+func (p *planner) outcomeOfRollback() Outcome {
+	hasOtherRuns := p.run.FirstKey != ""
+	isHalfDone := hasOtherRuns || (!p.workflow.hasUndo && p.hasTicket((*step).staysDone))
+	switch {
+	case isHalfDone && p.run.Parent.Step.coversChild():
+		return ChildFailed
+	case hasOtherRuns, !p.reliesOnPivot() && p.hasTicket((*step).staysUnacknowledged):
+		return ChildLeftSteps
+	}
+	return ChildRolledBack
+}
+
+func (p *planner) hasTicket(matches func(*step, Ticket) bool) bool {
+	return slices.ContainsFunc(p.workflow.steps, func(s *step) bool {
+		return slices.ContainsFunc(p.tickets[s.Name], func(t Ticket) bool { return matches(s, t) })
+	})
+}
+
+// completeInstead completes a cancelled child whose steps have all turned out done, and reports whether its rollback must not go on.
+// Only its parent's step compensates it then. So it does not matter whether a lost database saw the cancellation or the last
+// success first: both compensate under the same key. Its next run, if any, starts cancelled.
+func (p *planner) completeInstead(ctx context.Context) bool {
+	if p.run.Parent == nil || !p.isCancelled() || p.run.Crashes {
+		return false
+	}
+	undoesItself := len(p.undos) > 0 || (p.run.Parent.HasDecided && p.workflow.hasUndo)
+	if undoesItself || !p.hasTurnedOutDone(ctx) {
+		return false
+	}
+	for _, s := range p.workflow.steps {
+		wait := p.judge(ctx, s)
+		if wait != nil {
+			p.wait(*wait)
+			return true
+		}
+	}
+	if p.stepFailedForGood() != "" {
+		return false
+	}
+	if !p.isDiscarding() { // a completed run is never planned again
+		p.complete(ctx)
+	}
+	return true
+}
+
+// hasTurnedOutDone does without the optional steps if the parent rolls back. A child that is cancelled alone needs them all.
+func (p *planner) hasTurnedOutDone(ctx context.Context) bool {
+	mayHaveBegun := p.run.UnplannedInDoubt || p.hasTicket(func(_ *step, t Ticket) bool { return t.hasHappened() })
+	if !mayHaveBegun {
+		return false
+	}
+	for _, s := range p.workflow.steps {
+		if p.isReady(s) {
+			p.passIfNeedless(ctx, s)
+		}
+		if s.Optional && p.run.Parent.IsStopping {
+			continue
+		}
+		tickets := p.tickets[s.Name]
+		for i, t := range tickets {
+			if t.Status == DoneLate && !p.workflow.hasUndo {
+				tickets[i].Status = Done
+			}
+		}
+		if !p.hasEnded(s) || slices.ContainsFunc(tickets, Ticket.hasFailed) {
+			return false
+		}
+	}
+	return true
+}
+
+// passIfNeedless lets a step end that would have needed no ticket.
+func (p *planner) passIfNeedless(ctx context.Context, s *step) {
+	isWanted, wait := p.isWanted(ctx, s)
+	if wait != nil {
+		return
+	}
+	if !isWanted {
+		p.pass(s, Skipped)
+		return
+	}
+	elements, wait := p.elements(ctx, s)
+	if wait == nil && len(elements) == 0 {
+		p.pass(s, Empty)
+	}
+}

@@ -1,0 +1,172 @@
+package runs
+
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// Each run of an exclusive workflow starts in a queue, where it has no step and costs nothing. A queue moves on when a plan is
+// stored for one of its runs, or for the end of the run that holds its aggregate. Workflows have no cycle, so these waits have none.
+
+// commitOrder is a ticket's place. PostgreSQL gives out ids before the commit.
+const commitOrder = `/*SQLite*/ max(1, outbox.id) /*PostgreSQL greatest(1, outbox.seq)*/`
+
+const sqlMakeExclusive = `UPDATE runs SET version = version + 1, exclusive_to = (SELECT aggregate_id FROM outbox WHERE outbox.id = runs.id)
+	WHERE ` + isUnfinished + ` AND workflow = $1 AND exclusive_to IS NULL`
+
+// makeExclusive lets the runs from before a workflow was exclusive hold their aggregates too.
+func (tx *Tx) makeExclusive(d workflow.Definition) error {
+	if d.Exclusive == "" {
+		return nil
+	}
+	return tx.sql.Do(sqlMakeExclusive, d.Name)
+}
+
+// queue has the runs of one workflow for one aggregate.
+type queue struct{ aggregate, workflow string }
+
+func (r PlannedRun) movesQueue() bool { return r.isExclusive && (r.Run.Queued || r.endsChain()) }
+
+func (tx *Tx) moveQueues(all []PlannedRun) error {
+	var queues []queue
+	for _, r := range all {
+		q := queue{aggregate: r.aggregate, workflow: r.workflow}
+		if r.movesQueue() && !slices.Contains(queues, q) {
+			queues = append(queues, q)
+		}
+	}
+	if len(queues) == 0 {
+		return nil
+	}
+	if err := outbox.FollowClock(tx.outbox); err != nil {
+		return err
+	}
+	unstarted, err := tx.earliestUnstarted(queues)
+	if err != nil {
+		return err
+	}
+	return tx.sql.ForAll(len(queues), func(i int) error { return tx.moveQueue(queues[i], unstarted[queues[i]]) })
+}
+
+// Claims go by id. So on SQLite an earlier ticket can only be at the head of the backlog, or with another relay.
+const sqlEarliestUnstarted = `SELECT aggregate_id, min(` + commitOrder + `) FROM (
+	SELECT * FROM (SELECT id, seq, aggregate_id FROM outbox WHERE status = 'pending' AND effect_type = $2 AND due_at = 0
+		/*SQLite*/ AND id < (SELECT max(id) FROM runs WHERE state = 'running' AND workflow = $2) /*PostgreSQL AND seq <> 0*/) AS due
+	UNION ALL SELECT id, seq, aggregate_id FROM outbox WHERE status = 'processing' AND effect_type || '' = $2) AS outbox
+	WHERE aggregate_id || '' IN (SELECT value FROM json_each($1, '$')) GROUP BY aggregate_id`
+
+// earliestUnstarted returns the place of each queue's first ticket that is about to start a run.
+func (tx *Tx) earliestUnstarted(queues []queue) (map[queue]int64, error) {
+	aggregates := map[string][]string{}
+	for _, q := range queues {
+		aggregates[q.workflow] = append(aggregates[q.workflow], q.aggregate)
+	}
+	places := map[queue]int64{}
+	for name, list := range aggregates {
+		err := tx.sql.Each(sqlEarliestUnstarted, []any{engine.TextList(list), name}, func(scan func(...any) error) error {
+			q := queue{workflow: name}
+			var place int64
+			err := scan(&q.aggregate, &place)
+			places[q] = place
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return places, nil
+}
+
+// All go by runs_exclusive.
+const (
+	ofQueue  = ` FROM runs WHERE exclusive_to = $1 AND workflow = $2 AND ended_at IS NULL`
+	isQueued = ` AND queue_place > 0 AND state || '' = 'running'`
+	itsMode  = `(SELECT exclusive FROM workflow_definitions WHERE digest = runs.digest)`
+
+	sqlHolder       = selectRuns + ` WHERE r.id = (SELECT id` + ofQueue + ` AND queue_place = 0 LIMIT 1)`
+	sqlFirstInQueue = `SELECT id, queue_place, ` + itsMode + ofQueue + isQueued + ` ORDER BY queue_place LIMIT 1`
+	sqlLastInQueue  = `SELECT id, queue_place, ` + itsMode + ofQueue + isQueued + ` ORDER BY queue_place DESC LIMIT 1`
+	sqlGiveTurn     = `UPDATE runs SET queue_place = 0, due = 1, version = version + 1 WHERE id = $3
+	AND (SELECT id` + ofQueue + ` AND queue_place = 0 LIMIT 1) IS NULL`
+)
+
+type queuedRun struct {
+	id, place int64
+	mode      string
+}
+
+func (tx *Tx) queued(query string, q queue) (queuedRun, bool, error) {
+	return engine.First(tx.sql, query, []any{q.aggregate, q.workflow}, func(scan func(...any) error, r *queuedRun) error {
+		return scan(&r.id, &r.place, &r.mode)
+	})
+}
+
+func (tx *Tx) moveQueue(q queue, unstarted int64) error {
+	last, found, err := tx.queued(sqlLastInQueue, q)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return nil
+	}
+	if last.mode == "latest" {
+		if err := tx.dropSuperseded(q, last); err != nil {
+			return err
+		}
+	}
+	first, found, err := tx.queued(sqlFirstInQueue, q)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return nil
+	}
+	if unstarted != 0 && unstarted < first.place { // the timer is for the case that this ticket starts no run
+		return tx.planLater(first.id)
+	}
+	given, err := tx.sql.Exec(sqlGiveTurn, q.aggregate, q.workflow, first.id)
+	if err != nil {
+		return err
+	}
+	if given > 0 {
+		if err := tx.startDeadline(first.id); err != nil {
+			return err
+		}
+	}
+	if last.mode == "skip" {
+		return tx.drop(q, last.mode, last.place)
+	}
+	return nil
+}
+
+// By outbox_order_id.
+const sqlNewerIsScheduled = `SELECT 1 FROM outbox WHERE (SELECT own.not_before FROM outbox AS own WHERE own.id = $3) > 0
+	AND aggregate_id = $1 AND id > $3 AND effect_type || '' = $2 AND status || '' IN ('pending', 'processing') AND not_before > 0 LIMIT 1`
+
+// dropSuperseded keeps the last run of a queue. One that was scheduled also yields to a newer scheduled ticket, which debounces.
+func (tx *Tx) dropSuperseded(q queue, last queuedRun) error {
+	yields, err := tx.sql.Find(sqlNewerIsScheduled, []any{q.aggregate, q.workflow, last.id}, new(int64))
+	if err != nil {
+		return err
+	}
+	if yields {
+		return tx.drop(q, last.mode, last.place)
+	}
+	return tx.drop(q, last.mode, last.place-1)
+}
+
+const (
+	toDrop  = ` WHERE id IN (SELECT id` + ofQueue + isQueued + ` AND queue_place <= $4 AND ` + itsMode + ` = $3)`
+	sqlDrop = `UPDATE runs SET due = 1, version = version + 1, held = 0, waits_for = '', state = 'rolling_back', cancelled = 1, order_cancelled = 1,
+	cancelled_by = '` + byExclusive + `'` + toDrop + ` AND doubted_seq = 0`
+	sqlHoldInsteadOfDrop = `UPDATE runs SET ` + setHeld + `, version = version + 1` + toDrop + ` AND held = 0 AND continued = 0`
+)
+
+// drop cancels the queued runs with a mode, up to a place. A lost database may have dropped a run in doubt, or carried half of it
+// out. So an operator decides on that one.
+func (tx *Tx) drop(q queue, mode string, upTo int64) error {
+	return tx.sql.ExecAll([]string{sqlDrop, sqlHoldInsteadOfDrop}, q.aggregate, q.workflow, mode, upTo)
+}
