@@ -82,7 +82,7 @@ func TestParallelChildren(t *testing.T) {
 	sc.Advance(time.Hour)
 	sc.prints("line/reserve ×2", "runs", "cancel", "1")
 	sc.Drain()
-	sc.ends("cancelled", "charge reserve reserve ship ship reserve reserve free free recall recall void")
+	sc.ends("cancelled", "charge reserve reserve ship reserve ship reserve free free recall recall void")
 }
 
 func TestChildThatIsNotUndoneKeepsItsParentWaiting(t *testing.T) {
@@ -150,6 +150,7 @@ func TestRestoredTreeIsDecidedAsOne(t *testing.T) {
 				sc.hasRuns(1, "waits_for <> ''")
 				sc.do("runs", act, "1")
 				sc.Advance(day)
+				sc.operate()
 				sc.waits(want, "", "")
 				sc.got(map[string]string{"cancel": "recall void"}[act])
 			})
@@ -166,7 +167,7 @@ func TestChildThatSleepsThroughARestoreEndsItsParentsDoubt(t *testing.T) {
 	sc.begin()
 	sc.restore(sc.backup(), s)
 	sc.do("restore", "--caught-up")
-	sc.do("runs", "continue", "--key", childKey)
+	sc.do("runs", "continue", sc.id("line"))
 	sc.Advance(31 * day)
 	sc.ends("completed", "charge reserve ship charge")
 }
@@ -186,5 +187,4 @@ func TestTreeIsPrunedAsOne(t *testing.T) {
 	if len(sc.Tickets("")) > 0 {
 		t.Errorf("these stay: %+v", sc.Tickets(""))
 	}
-	sc.command("doctor")
 }

@@ -5,11 +5,10 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
 )
 
 const sqlParents = `SELECT s.ticket_id, s.step, s.child, s.child_decision <> '', parent.digest, parent.held = 1,
-	parent.state IN ('rolling_back', 'rolled_back', 'cancelled'), (SELECT 1 FROM step_windows AS w WHERE w.ticket_id = s.ticket_id) IS NOT NULL
+	parent.state IN ('rolling_back', 'rolled_back', 'cancelled'), coalesce((SELECT parallel FROM step_windows AS w WHERE w.ticket_id = s.ticket_id), 0)
 	FROM run_steps AS s JOIN runs AS parent ON parent.id = s.run_id WHERE s.ticket_id` + inList
 
 // readParents sets workflow.Run.Parent.
@@ -29,10 +28,10 @@ func (tx *Tx) readParents(all []DueRun) error {
 		workflow.Parent
 		ticket                int64
 		step, outcome, digest string
-		hasSlot               bool
+		slots                 int
 	}
 	rows, err := engine.Collect(tx.sql, sqlParents, []any{engine.IDList(tickets)}, func(scan func(...any) error, r *row) error {
-		return scan(&r.ticket, &r.step, &r.outcome, &r.HasDecided, &r.digest, &r.IsHeld, &r.IsStopping, &r.hasSlot)
+		return scan(&r.ticket, &r.step, &r.outcome, &r.HasDecided, &r.digest, &r.IsHeld, &r.IsStopping, &r.slots)
 	})
 	if err != nil {
 		return err
@@ -45,7 +44,7 @@ func (tx *Tx) readParents(all []DueRun) error {
 		}
 		children[r.ticket].Run.Parent = &r.Parent
 		children[r.ticket].reported = workflow.Outcome(r.outcome)
-		children[r.ticket].hasSlot = r.hasSlot
+		children[r.ticket].slots = r.slots
 	}
 	return nil
 }
@@ -95,19 +94,18 @@ func (tx *Tx) reportToParents(all []PlannedRun) error {
 	return tx.sql.ExecEach(sqlWakeAfterLast, wakesAfterLast)
 }
 
-const (
-	ofOwnWindow         = ` FROM step_windows WHERE state = 'waiting' AND window_id = (SELECT window_id FROM step_windows WHERE ticket_id = $1)`
-	sqlReleaseNextChild = `UPDATE outbox SET due_at = not_before, detail = '', cause = '' WHERE id = (SELECT min(ticket_id)` + ofOwnWindow + `) AND ` + outbox.HeldBack
-	sqlPassSlot         = `UPDATE step_windows SET state = 'open' WHERE ticket_id = (SELECT min(ticket_id)` + ofOwnWindow + `)`
-	sqlLeaveWindow      = `DELETE FROM step_windows WHERE ticket_id = $1`
-)
+const sqlLeaveWindow = `DELETE FROM step_windows WHERE ticket_id = $1`
 
 // giveUpSlot lets the next child of a step with parallel start once this one has ended.
 func (tx *Tx) giveUpSlot(r PlannedRun) error {
-	if !r.endsChain() || !r.hasSlot {
+	if !r.endsChain() || r.slots == 0 {
 		return nil
 	}
-	return tx.sql.ExecAll([]string{sqlReleaseNextChild, sqlPassSlot, sqlLeaveWindow}, r.first)
+	if err := tx.sql.Do(sqlLeaveWindow, r.first); err != nil {
+		return err
+	}
+	const longAgo = 1 // by any clock
+	return tx.sql.Do(sqlFillWindow, r.parent, r.Run.Parent.Step.Name, false, r.slots, r.slots, longAgo)
 }
 
 const (

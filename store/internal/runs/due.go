@@ -32,7 +32,7 @@ type DueRun struct {
 	root, first int64 // of its tree and of its chain; mostly its own id
 	iteration   int64
 	reported    workflow.Outcome // as its parent knows it
-	hasSlot     bool             // in the window of its parent's step
+	slots       int              // the parallel of its parent's step, if it has one of those
 	isExclusive bool
 }
 
