@@ -188,3 +188,33 @@ func TestStepThatNoLongerFitsTheBuyerAsksOnce(t *testing.T) {
 	f.send("ship")
 	f.is("completed pack:done ship:done")
 }
+
+func TestChildFollowsTheOrderOfItsParent(t *testing.T) {
+	f := acceptOrder(t, "H", onAccepted)
+	parent := workflow.Definition{Name: "flow", Steps: []workflow.Step{{Name: "lines", Workflow: "line", Payload: `{to: .input.street}`}}}
+	line := packLine
+	line.Again = ".input"
+	f.compiled, _ = workflow.Compile(parent)
+	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{parent, line}, "test") })
+	f.start()
+	tree := family{f.flow}
+	tree.settle()
+	f.moveTo("Tinoco 2")
+	tree.store(tree.plansOf("line")) // before its parent has rebuilt its input
+	for range 2 {
+		tree.settle()
+		sent := f.send("pack").Payload
+		if sent != `{"to":"Tinoco 2"}` {
+			t.Errorf("the child's step got %s", sent)
+		}
+	}
+	outboxtest.WantNumber(t, f.db, 0, `SELECT count(*) FROM outbox WHERE payload LIKE '%Tinoco%'`)
+	f.shopSays(book.OnHold)
+	tree.settle()
+	f.send("pack")
+	tree.settle()
+	f.is("running lines:in_doubt")
+	f.shopSays(book.Cancelled)
+	tree.settle()
+	f.is("cancelled lines:discarded")
+}

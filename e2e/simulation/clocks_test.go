@@ -90,7 +90,7 @@ func (c vendorClock) refund(document object) object {
 // drawClocks leaves all clocks right in a quarter of the seeds.
 func (w *walk) drawClocks() {
 	defer w.turn("clocks")()
-	if w.faultless || w.outbox || w.workflows || w.orderRuns || w.chance(25) {
+	if w.faultless || w.outbox || w.workflows || w.trees || w.orderRuns || w.chance(25) {
 		return
 	}
 	eitherWay := func(errors ...time.Duration) time.Duration {

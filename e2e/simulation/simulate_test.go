@@ -32,6 +32,7 @@ var (
 	oftenFlag     = flag.String("often", "", "makes the steps frequent whose names match this regular expression")
 	outboxFlag    = flag.Bool("outbox", false, "an application uses the box as its outbox, in place of a shop")
 	workflowsFlag = flag.Bool("workflows", false, "an application starts runs of workflows, in place of a shop")
+	treesFlag     = flag.Bool("trees", false, "an application starts exclusive runs with children and chains, in place of a shop")
 	orderRunsFlag = flag.Bool("order-runs", false, "runs pack and ship web orders that change, and an application takes the keys of refunds")
 	shelfFlag     = flag.Bool("shelf", false, "a WooCommerce and the counter sell from one shelf, which the judge compares with both stocks")
 	staffFlag     = flag.Bool("staff", false, "the tills have cashiers with limited rights, who hand cash over, steal and mistype")
@@ -70,6 +71,9 @@ func simulate(t *testing.T, s scenario, trace io.Writer) (r result) {
 		if s.workflows {
 			w.openWorkflows()
 		}
+		if s.trees {
+			w.openTrees()
+		}
 		if s.orderRuns {
 			w.openOrderRuns()
 		}
@@ -105,6 +109,9 @@ func (s scenario) again() string {
 	if s.workflows {
 		command += " --workflows"
 	}
+	if s.trees {
+		command += " --trees"
+	}
 	if s.orderRuns {
 		command += " --order-runs"
 	}
@@ -133,7 +140,7 @@ func (r result) report(s scenario) string {
 // TestSimulate is the command .ci/simulate. Without flags it is two stormy days. A plain `go test` can't repeat a history,
 // so a fault that it found by chance could not be looked into: there it is a calm day.
 func TestSimulate(t *testing.T) {
-	s := scenario{seed: *seedFlag, stir: *stirFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag, often: *oftenFlag, outbox: *outboxFlag, workflows: *workflowsFlag, orderRuns: *orderRunsFlag, oneShelf: *shelfFlag, staffed: *staffFlag, recovery: *recoveryFlag, matching: *matchingFlag}
+	s := scenario{seed: *seedFlag, stir: *stirFlag, days: *daysFlag, orders: *ordersFlag, storm: *stormFlag, idle: *idleFlag, control: control(*controlFlag), goOn: *goOnFlag, often: *oftenFlag, outbox: *outboxFlag, workflows: *workflowsFlag, trees: *treesFlag, orderRuns: *orderRunsFlag, oneShelf: *shelfFlag, staffed: *staffFlag, recovery: *recoveryFlag, matching: *matchingFlag}
 	byCommand := false
 	flag.Visit(func(f *flag.Flag) { byCommand = byCommand || !strings.HasPrefix(f.Name, "test.") })
 	if !byCommand {
@@ -145,9 +152,9 @@ func TestSimulate(t *testing.T) {
 	if !(s.days > 0 && s.days <= 36500) || s.orders < 1 || s.orders > 1000 || s.storm < 0 || s.storm > 1000 || s.idle < 0 || s.idle > 6*time.Hour || (s.control != "" && s.control != shortKeys && s.control != noSync) {
 		t.Fatal("give --days above 0 and up to 36500, --orders from 1 and --storm from 0, both up to 1000, --idle up to 6h, and --control as keys or sync")
 	}
-	modes := those([]bool{s.outbox, s.workflows, s.orderRuns, s.oneShelf, s.staffed, s.recovery}, func(isSet bool) bool { return isSet })
+	modes := those([]bool{s.outbox, s.workflows, s.trees, s.orderRuns, s.oneShelf, s.staffed, s.recovery}, func(isSet bool) bool { return isSet })
 	if len(modes) > 1 {
-		t.Fatal("give only one of --outbox, --workflows, --order-runs, --shelf, --staff and --recovery")
+		t.Fatal("give only one of --outbox, --workflows, --trees, --order-runs, --shelf, --staff and --recovery")
 	}
 	r := simulate(t, s, traceFile(t))
 	if *countsFlag != "" {

@@ -29,6 +29,7 @@ type scenario struct {
 	outbox    bool   // an application uses the box, and no shop
 	workflows bool   // an application starts runs, and there is no shop
 	orderRuns bool   // a rule starts a run for each web order
+	trees     bool   // runs have children and chains
 	oneShelf  bool   // the web shop and the counter sell from one shelf
 	staffed   bool   // the tills have cashiers with logins, rights and shifts
 	recovery  bool   // the file is also repaired, and the shop begun anew
@@ -52,6 +53,7 @@ type walk struct {
 	centre   *centre
 	app      *application // nil for a shop
 	flows    *workflows   // nil unless workflows is set
+	forest   *forest      // nil unless trees is set
 	web      *orderRuns   // nil unless orderRuns is set
 	shelf    *shelf       // nil unless oneShelf is set
 	staff    *staff       // nil unless staffed is set
@@ -116,7 +118,7 @@ func (w *walk) run() {
 		}
 	}()
 	w.calm = w.faultless
-	if w.app == nil && w.flows == nil && w.web == nil && w.shelf == nil {
+	if w.app == nil && w.flows == nil && w.forest == nil && w.web == nil && w.shelf == nil {
 		w.openShop()
 	}
 	w.began = time.Now()
@@ -127,6 +129,10 @@ func (w *walk) run() {
 	}
 	if w.flows != nil {
 		w.runWorkflows()
+		return
+	}
+	if w.forest != nil {
+		w.runSteps(w.treeSettings(), treeSteps, w.finishTrees)
 		return
 	}
 	if w.web != nil {

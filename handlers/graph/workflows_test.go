@@ -95,3 +95,14 @@ func TestAnInvalidWorkflowIsDrawnToo(t *testing.T) {
 		t.Error("an expression is not escaped")
 	}
 }
+
+func TestAChildIsDrawnInsideItsParent(t *testing.T) {
+	parent := workflow.Definition{Name: "order", Steps: []workflow.Step{{Name: "triage", Workflow: "cumbre"}, {Name: "cycle", Workflow: "order"}}}
+	g := lessonGraph().WithWorkflow(parent)
+	for inside, drawing := range map[string]string{"╭─": g.Text(), "subgraph w1s0[": g.Mermaid(), `<g class="child"`: g.SVG(SVGOptions{})} {
+		_, child, _ := strings.Cut(drawing, inside)
+		if strings.Count(child, "ask.credit") != 1 {
+			t.Errorf("the child's step does not follow %s once:\n%s", inside, drawing)
+		}
+	}
+}
