@@ -126,7 +126,7 @@ func (d *definitions) load(tx *store.Tx, digest string) error {
 	defer d.mu.Unlock()
 	d.byDigest[digest] = compiled
 	for _, s := range definition.Steps {
-		for _, effect := range []string{s.Effect, s.Undo, s.Workflow} {
+		for _, effect := range []string{s.Effect, s.Undo, s.Workflow, definition.Name} {
 			if effect != "" && !slices.Contains(d.effects[definition.Name], effect) {
 				d.effects[definition.Name] = append(d.effects[definition.Name], effect)
 			}

@@ -218,3 +218,21 @@ func TestChildFollowsTheOrderOfItsParent(t *testing.T) {
 	tree.settle()
 	f.is("cancelled lines:discarded")
 }
+
+func TestChainOfAnOrderGetsItsCorrectedAddress(t *testing.T) {
+	f := acceptOrder(t, "H", onAccepted)
+	d := workflow.Definition{Name: "flow", Again: ".input", Steps: []workflow.Step{{Name: "pack", Effect: "pack", Payload: ".input.street"}}}
+	f.compiled, _ = workflow.Compile(d)
+	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{d}, "test") })
+	f.start()
+	f.send("pack")
+	f.moveTo("Tinoco 2")
+	sent := f.send("pack").Payload
+	if sent != `"Tinoco 2"` {
+		t.Errorf("the second run sent %s", sent)
+	}
+	outboxtest.WantNumber(t, f.db, 0, `SELECT count(*) FROM outbox WHERE payload LIKE '%Tinoco%'`)
+	f.shopSays(book.Cancelled)
+	f.planAll()
+	outboxtest.WantNumber(t, f.db, 3, `SELECT iteration FROM runs WHERE state = 'cancelled'`)
+}

@@ -16,7 +16,7 @@ var packLine = workflow.Definition{Name: "line", Steps: []workflow.Step{{Name: "
 func startFamily(t *testing.T, step workflow.Step, others ...workflow.Definition) family {
 	step.Name = "lines"
 	step.Workflow = "line"
-	f := family{startFlowOf(t, workflow.Definition{Name: "flow", Steps: []workflow.Step{step}}, "{}")}
+	f := family{startFlowOf(t, workflow.Definition{Name: "flow", Deadline: "1h", Steps: []workflow.Step{step}}, "{}")}
 	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows(others, "test") })
 	f.planAll()
 	return f
@@ -128,6 +128,19 @@ func TestExclusiveRunDoesNotOvertakeAnotherRelaysClaim(t *testing.T) {
 		packs := f.claim("pack", gate, 9).Tickets
 		if len(packs) != 1 || packs[0].Payload != want {
 			t.Errorf("%s: want only %s: %+v", mode, want, packs)
+		}
+	}
+}
+
+func TestParentsDeadlineStopsTheStepsOfAChildThatIsNoPivot(t *testing.T) {
+	for _, isPivot := range []bool{false, true} {
+		f := startFamily(t, workflow.Step{Pivot: isPivot}, packLine)
+		f.settle()
+		update(t, f.db, func(tx *Tx) error { return outbox.SQL(tx.outboxTx).Do(`UPDATE run_timers SET due_at = 1`) })
+		pack := f.claim("pack", gate, 1).Tickets[0]
+		got := view(t, f.db, func(tx *Tx) (StepGate, error) { return tx.AskStepGate(pack) })
+		if got.PastDeadline == isPivot {
+			t.Errorf("with pivot = %v the gate is %+v", isPivot, got)
 		}
 	}
 }

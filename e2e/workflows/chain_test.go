@@ -18,6 +18,7 @@ func TestFirstKeyReachesTheNewestRun(t *testing.T) {
 	sc.begin()
 	sc.pay("p1")
 	sc.Advance(40 * day)
+	sc.refused("has ended", "runs", "signal", "1", "payment") // a repeat must not answer the next run
 	sc.pruneMonth()
 	sc.hasRuns(1, "true")
 	sc.prints("number 2 of run", "runs", "show", "--key", "run")
@@ -60,4 +61,36 @@ func TestChainIsInDoubtAsFarAsTheLostDatabaseGot(t *testing.T) {
 	sc.Advance(2 * day)
 	sc.waits("running", "", "")
 	sc.got("charge charge charge")
+}
+
+func TestChainOfARemovedWorkflowWaits(t *testing.T) {
+	t.Parallel()
+	s := setup{again: ".input", steps: []app.Step{{Name: "charge", Effect: "charge", Delay: "1d"}}}
+	sc := newScene(t, s)
+	sc.begin()
+	without := sc.options(s)
+	without.Workflows = nil
+	sc.Stop()
+	sc.Start(without)
+	sc.Advance(5 * day)
+	sc.waits("running", workflow.WaitsNoEffect, "")
+	sc.deploy(s)
+	sc.Advance(day)
+	sc.ends("running", "charge charge")
+}
+
+func TestChildThatCompletesPastItsDeadlineEndsItsChain(t *testing.T) {
+	t.Parallel()
+	s := withChild()
+	s.others = honoursNoKeys
+	s.children = []app.Workflow{{Name: "line", Again: ".input", Deadline: "2h", Steps: []app.Step{{Name: "ship", Effect: "ship", Delay: "1h"}}}}
+	sc := newScene(t, s)
+	sc.will("ship", losesResponse)
+	sc.begin()
+	sc.Advance(day)
+	sc.act(cancel)
+	sc.do("tickets", "resolve", sc.id("ship"), "--happened", "--reason", "test")
+	sc.Advance(day)
+	sc.waits("rolling_back", workflow.WaitsChildFailed, "lines")
+	sc.did("charge ship")
 }

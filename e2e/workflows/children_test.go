@@ -90,7 +90,8 @@ func TestChildThatIsNotUndoneKeepsItsParentWaiting(t *testing.T) {
 	sc := newScene(t, withChild())
 	sc.will("free", refuses)
 	sc.begin()
-	sc.do("runs", "cancel", "--key", childKey)
+	sc.prints("checkout/charge", "runs", "cancel", "--key", childKey)
+	sc.Drain()
 	sc.waits("running", workflow.WaitsChild, "lines")
 	sc.prints("run 3 of line needs a person (refused)", "runs", "show", "1")
 	listed := sc.command("runs", "list", "--waiting")
@@ -187,4 +188,19 @@ func TestTreeIsPrunedAsOne(t *testing.T) {
 	if len(sc.Tickets("")) > 0 {
 		t.Errorf("these stay: %+v", sc.Tickets(""))
 	}
+}
+
+func TestChildsSignalBeatsItsParentsDeadline(t *testing.T) {
+	t.Parallel()
+	s := withChild()
+	s.deadline = "2h"
+	s.children[0].Steps[0] = app.Step{Name: "reserve", Signal: "payment"}
+	sc := newScene(t, s)
+	sc.begin()
+	sc.Signal(childKey, "payment", "")
+	sc.Stop()
+	sc.Advance(day)
+	sc.Start(sc.options(s))
+	sc.Advance(day)
+	sc.ends("completed", "charge ship")
 }

@@ -228,6 +228,9 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 		if r.HasOwnOutput() {
 			row("  output", shortJSON(r.Output))
 		}
+		if r.Error != nil && r.Error.Message != "" {
+			row("  error", r.Error.Message)
+		}
 		if r.EndedAt != nil {
 			row("  ended at", instant(*r.EndedAt))
 		}

@@ -20,7 +20,7 @@ func TestPagesLeadThroughATree(t *testing.T) {
 	})
 	f.plan()
 	f.says("/runs/1", "which is a child run of notify", `href="/runs/2"`)
-	f.says("/runs/1/cancel", "Its unfinished children")
+	f.says("/runs/1/cancel", "With its parent and its children")
 	f.succeed("mail.send", "{}")
 	f.says("/runs/2", "Parent: run 1", "Next: run 4")
 	f.says("/runs/1", "another run needs a person", "Open run 4").hasBadge("1")

@@ -11,6 +11,8 @@ ALTER TABLE runs ADD COLUMN iteration bigint NOT NULL DEFAULT 1;
 ALTER TABLE runs ADD COLUMN continued bigint NOT NULL DEFAULT 0;
 ALTER TABLE runs ADD COLUMN exclusive_to text COLLATE "C";
 ALTER TABLE runs ADD COLUMN queue_place bigint NOT NULL DEFAULT 0;
+ALTER TABLE runs ADD COLUMN deadline_above bigint NOT NULL DEFAULT 0;
+ALTER TABLE workflows ADD COLUMN removed bigint NOT NULL DEFAULT 0;
 ALTER TABLE run_steps ADD COLUMN child_id bigint;
 ALTER TABLE run_steps ADD COLUMN child text COLLATE "C" NOT NULL DEFAULT '';
 ALTER TABLE run_steps ADD COLUMN child_decision text COLLATE "C" NOT NULL DEFAULT '';

@@ -13,7 +13,8 @@ CREATE TABLE workflow_definitions (
 -- The definition with which a workflow's new runs start, as the last start has set it.
 CREATE TABLE workflows (
   name    TEXT NOT NULL PRIMARY KEY,
-  digest  TEXT NOT NULL REFERENCES workflow_definitions (digest)
+  digest  TEXT NOT NULL REFERENCES workflow_definitions (digest),
+  removed INTEGER NOT NULL DEFAULT 0 -- no running process had it at the last deployment
 ) STRICT, WITHOUT ROWID;
 
 -- A run of a workflow. The ticket that has started it holds its key, its aggregate and its input.
@@ -63,6 +64,7 @@ CREATE TABLE runs (
   continued           INTEGER NOT NULL DEFAULT 0,  -- an operator has let its tree or chain go on since the last restore
   exclusive_to        TEXT,                        -- its aggregate, if its workflow is exclusive
   queue_place         INTEGER NOT NULL DEFAULT 0,  -- its place in commit order, until it holds that aggregate
+  deadline_above      INTEGER NOT NULL DEFAULT 0,  -- an ancestor has a deadline
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 

@@ -101,7 +101,7 @@ func (p *planner) completeInstead(ctx context.Context) bool {
 		return false
 	}
 	undoesItself := len(p.undos) > 0 || (p.run.Parent.HasDecided && p.workflow.hasUndo)
-	if undoesItself || !p.hasTurnedOutDone(ctx) {
+	if undoesItself || !p.finishSteps(ctx) {
 		return false
 	}
 	for _, s := range p.workflow.steps {
@@ -120,8 +120,9 @@ func (p *planner) completeInstead(ctx context.Context) bool {
 	return true
 }
 
-// hasTurnedOutDone does without the optional steps if the parent rolls back. A child that is cancelled alone needs them all.
-func (p *planner) hasTurnedOutDone(ctx context.Context) bool {
+// finishSteps ends the steps that need no further send, and reports whether those were all. It does without the optional ones
+// if the parent rolls back. A child that is cancelled alone needs those too.
+func (p *planner) finishSteps(ctx context.Context) (allDone bool) {
 	mayHaveBegun := p.run.UnplannedInDoubt || p.hasTicket(func(_ *step, t Ticket) bool { return t.hasHappened() })
 	if !mayHaveBegun {
 		return false

@@ -47,7 +47,7 @@ func (p *planner) scope(s *step, e *expression) (map[string]any, *Wait) {
 			return nil, overBudget(err)
 		}
 		scope["input"] = input
-		if e == p.workflow.output && p.run.Parent == nil {
+		if s == p.workflow.end && !p.endSeesPrivate {
 			scope["input"] = p.withoutPrivate(input)
 		}
 	}

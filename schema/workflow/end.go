@@ -40,13 +40,13 @@ func (p *planner) complete(ctx context.Context) {
 	p.plan.Next = next
 }
 
-// nextRun returns nil at the end of a chain.
+// nextRun returns nil at the end of a chain. PrivateMembers join each run anew, so that a corrected address reaches it.
 func (p *planner) nextRun(ctx context.Context) (*NewTicket, *Wait) {
 	e := p.workflow.again
 	if e == nil {
 		return nil, nil
 	}
-	input, wait := p.evaluateAtEnd(ctx, e, MaxPayload)
+	input, wait := p.evaluateAtEnd(ctx, e, MaxPayload, p.run.InputIsPrivate)
 	if wait != nil {
 		return nil, wait
 	}
@@ -56,8 +56,11 @@ func (p *planner) nextRun(ctx context.Context) (*NewTicket, *Wait) {
 	case "true", "false": // a condition in its place would never stop
 		return nil, e.waitFor(Ref{}, fmt.Errorf("it gives %s, and must give the next run's input, or null to stop", input))
 	}
-	p.findPrivateSteps()
-	return &NewTicket{Effect: p.workflow.definition.Name, Payload: input, Private: p.readsPrivate(p.workflow.end, e)}, nil
+	name := p.workflow.definition.Name
+	if !p.run.Workflows[name] && !p.isStopping {
+		return nil, &Wait{Cause: WaitsNoEffect, Detail: name}
+	}
+	return &NewTicket{Effect: name, Payload: input, Private: p.run.hasPrivateData()}, nil
 }
 
 func (p *planner) mayStartNextRun() bool {
@@ -76,13 +79,13 @@ func (p *planner) giveOutput(ctx context.Context) *Wait {
 	if isChild {
 		limit = MaxResult
 	}
-	output, wait := p.evaluateAtEnd(ctx, p.workflow.output, limit)
+	output, wait := p.evaluateAtEnd(ctx, p.workflow.output, limit, isChild)
 	if isChild {
 		p.plan.Result = output
 	}
 	p.output = output
-	if p.run.Mask != nil {
-		p.output = p.run.Mask(output)
+	if isChild && p.run.hasPrivateData() { // it is left out if it can't do without that data
+		p.output, _ = p.evaluateAtEnd(ctx, p.workflow.output, limit, false)
 	}
 	if d.Output == "" { // the default is stored already, as the steps' results
 		return nil
@@ -91,8 +94,9 @@ func (p *planner) giveOutput(ctx context.Context) *Wait {
 	return wait
 }
 
-// evaluateAtEnd returns JSON of at most limit bytes.
-func (p *planner) evaluateAtEnd(ctx context.Context, e *expression, limit int) (string, *Wait) {
+// evaluateAtEnd returns JSON of at most limit bytes. Only a value that is erased with the personal data may have any.
+func (p *planner) evaluateAtEnd(ctx context.Context, e *expression, limit int, isErasable bool) (string, *Wait) {
+	p.endSeesPrivate = isErasable
 	if p.run.Crashes {
 		return "", &Wait{Cause: WaitsCrashes}
 	}
@@ -104,7 +108,10 @@ func (p *planner) evaluateAtEnd(ctx context.Context, e *expression, limit int) (
 	if len(text) > limit {
 		return "", e.waitFor(Ref{}, fmt.Errorf("it gives more than %d KiB", limit>>10))
 	}
-	return text, nil
+	if isErasable {
+		return text, nil
+	}
+	return p.mask(text), nil
 }
 
 // announceEnd gives every plan of an ended run its EndTicket. The ticket's key has the state, so a repeat adds nothing.

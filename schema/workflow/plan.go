@@ -91,9 +91,10 @@ type planner struct {
 	loadErr  error
 	plan     Plan
 
-	signals    map[string]string // those of the run that this plan has not dealt with
-	output     string            // see giveOutput
-	isStopping bool              // see stopSteps
+	signals        map[string]string // those of the run that this plan has not dealt with
+	output         string            // see giveOutput
+	isStopping     bool              // see stopSteps
+	endSeesPrivate bool              // see evaluateAtEnd
 }
 
 // failedStep returns the first step that is not optional and has failed, or "". In a rollback the

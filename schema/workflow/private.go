@@ -4,25 +4,33 @@ import (
 	"context"
 	"maps"
 	"slices"
+
+	"comanda/schema/jq"
 )
 
 // isPrivate reports whether the payloads of a step may hold personal data of the run's input. A service may echo that data,
 // so it also reaches every step that reads this one's result.
 func (p *planner) isPrivate(s *step) bool {
-	p.findPrivateSteps()
+	if !p.run.hasPrivateData() {
+		return false
+	}
+	if p.private == nil {
+		p.private = map[*step]bool{}
+		for _, other := range p.workflow.steps { // its ancestors come first
+			getsWholeInput := other.payload == nil && other.Signal == ""
+			p.private[other] = getsWholeInput || p.readsPrivate(other, other.each) || p.readsPrivate(other, other.payload)
+		}
+	}
 	return p.private[s]
 }
 
-func (p *planner) findPrivateSteps() {
-	hasPrivateData := len(p.run.PrivateMembers) > 0 || p.run.InputIsPrivate
-	if !hasPrivateData || p.private != nil {
-		return
+func (r Run) hasPrivateData() bool { return len(r.PrivateMembers) > 0 || r.InputIsPrivate }
+
+func (p *planner) mask(text string) string {
+	if p.run.Mask == nil {
+		return text
 	}
-	p.private = map[*step]bool{}
-	for _, s := range p.workflow.steps { // its ancestors come first
-		getsWholeInput := s.payload == nil && s.Signal == ""
-		p.private[s] = getsWholeInput || p.readsPrivate(s, s.each) || p.readsPrivate(s, s.payload)
-	}
+	return p.run.Mask(text)
 }
 
 // undoIsPrivate is isPrivate for a step's undo, which also sees the step's result and element.
@@ -68,9 +76,11 @@ func (p *planner) rebuild(ctx context.Context, s *step) {
 	}
 }
 
-// withoutPrivate is the input as the output of a run without a parent sees it. That goes into a ticket, where it can't be
-// erased with the input.
+// withoutPrivate is the input for an expression whose value goes into a ticket, where it can't be erased with the input.
 func (p *planner) withoutPrivate(input any) any {
+	if p.run.InputIsPrivate {
+		input, _ = jq.Decode([]byte(p.mask(p.run.Input))) // it stays JSON
+	}
 	members, isObject := input.(map[string]any)
 	if !isObject {
 		return input

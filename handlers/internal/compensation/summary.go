@@ -37,32 +37,15 @@ func OfRun(story store.RunStory) (s Summary) {
 	return s
 }
 
-// OfTree is OfRun with the unfinished descendants.
-func OfTree(tx *store.Tx, story store.RunStory) (s Summary, err error) {
-	err = s.examine(tx, s.addRun(story), s.addRun)
-	return s, err
-}
-
-// OfChildren is the part of OfTree that concerns the descendants.
-func OfChildren(tx *store.Tx, story store.RunStory) (s Summary, err error) {
-	err = s.examine(tx, cancelledChildren(story), s.addRun)
-	return s, err
-}
-
-// cancelledChildren are those that the run's rollback cancels.
-func cancelledChildren(story store.RunStory) (ids []int64) {
-	if !rollsBack(story) {
-		return nil
+// OfTree is OfRun with the other runs that the cancellation stops.
+func OfTree(tx *store.Tx, story store.RunStory) (Summary, error) {
+	if len(relatives(story)) == 0 {
+		return OfRun(story), nil
 	}
-	for _, t := range story.Steps {
-		if t.Child == workflow.ChildRuns || t.Child == workflow.ChildWaits {
-			ids = append(ids, t.ChildID)
-		}
-	}
-	return ids
+	return OfCancel(tx, []int64{story.ID})
 }
 
-// OfCancel is the summary of cancelling some runs.
+// OfCancel is the summary of cancelling some runs, and of what that does to their trees.
 func OfCancel(tx *store.Tx, runs []int64) (s Summary, err error) {
 	err = s.examine(tx, runs, s.addRun)
 	return s, err
@@ -92,36 +75,88 @@ func OfDiscard(tx *store.Tx, keys map[int64]string) (s Summary, err error) {
 		isListed[prefix] = true
 		runs = append(runs, run.ID)
 	}
-	err = s.examine(tx, runs, func(story store.RunStory) []int64 { return s.addDiscard(story, keys) })
+	isDiscarded := func(t store.RunStep) bool { return keys[t.TicketID] != "" }
+	err = s.examine(tx, runs, func(story store.RunStory) []reached { return s.addDiscard(story, isDiscarded) })
 	return s, err
 }
 
-// examine calls add for each run within the bounds, and counts the others. add returns further runs to examine.
-func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory) []int64) error {
+// reached is a run that an act reaches, directly or through its tree.
+type reached struct {
+	run         int64
+	isStopped   bool  // by its parent
+	isEnding    bool  // with isStopped: without a rollback
+	failedChild int64 // whose rollback rejects its step
+}
+
+// relatives are the unfinished children of a run that stops, and the parent of one that rolls back.
+func relatives(story store.RunStory) (all []reached) {
+	compensates := rollsBack(story)
+	if story.ParentID != 0 && compensates {
+		all = append(all, reached{run: story.ParentID, failedChild: story.ID})
+	}
+	for _, t := range story.Steps {
+		if t.Child == workflow.ChildRuns || t.Child == workflow.ChildWaits {
+			all = append(all, reached{run: t.ChildID, isStopped: true, isEnding: !compensates})
+		}
+	}
+	return all
+}
+
+// examine calls add for each run within the bounds, follows the relatives that it returns, and counts the others.
+func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory) []reached) error {
+	var all []reached
+	isListed := map[int64]bool{}
+	list := func(more ...reached) {
+		for _, r := range more {
+			if !isListed[r.run] {
+				isListed[r.run] = true
+				all = append(all, r)
+			}
+		}
+	}
+	for _, id := range runs {
+		list(reached{run: id})
+	}
 	ticketsRead := 0
-	runs = slices.Clone(runs)
-	for i := 0; i < len(runs); i++ {
-		id := runs[i]
+	for i := 0; i < len(all); i++ {
 		if i == mostRuns || ticketsRead >= mostTickets {
-			s.Unexamined += len(runs) - i
+			s.Unexamined += len(all) - i
 			break
 		}
-		story, err := tx.RunOutline(id)
+		r := all[i]
+		story, err := tx.RunOutline(r.run)
 		if err != nil {
-			return fmt.Errorf("read run %d: %w", id, err)
+			return fmt.Errorf("read run %d: %w", r.run, err)
 		}
 		ticketsRead += len(story.Steps)
-		isListed := func(child int64) bool { return slices.Contains(runs, child) }
-		runs = append(runs, slices.DeleteFunc(add(story), isListed)...)
+		switch {
+		case r.isStopped:
+			story.Cancelled = story.Cancelled || r.isEnding
+			list(s.addRun(story)...)
+		case r.failedChild != 0:
+			list(s.addRejection(story, r.failedChild)...)
+		default:
+			list(add(story)...)
+		}
 	}
 	return nil
 }
 
-func (s *Summary) addDiscard(story store.RunStory, keys map[int64]string) (children []int64) {
+// addRejection is for the parent of a child that rolls back.
+func (s *Summary) addRejection(story store.RunStory, child int64) []reached {
+	i := slices.IndexFunc(story.Steps, func(t store.RunStep) bool { return t.ChildID == child })
+	if i < 0 || !rollsBack(story) {
+		return nil
+	}
+	story.Steps[i].Status = workflow.Refused
+	return s.addDiscard(story, func(t store.RunStep) bool { return t.ChildID == child })
+}
+
+func (s *Summary) addDiscard(story store.RunStory, isLost func(store.RunStep) bool) []reached {
 	losesTicket := map[string]bool{}
 	losesUndo := map[string]bool{}
 	for _, t := range story.Steps {
-		if keys[t.TicketID] == "" {
+		if !isLost(t) {
 			continue
 		}
 		if t.Undo {
@@ -141,7 +176,7 @@ func (s *Summary) addDiscard(story store.RunStory, keys map[int64]string) (child
 	return nil
 }
 
-func (s *Summary) addRun(story store.RunStory) (children []int64) {
+func (s *Summary) addRun(story store.RunStory) []reached {
 	if rollsBack(story) {
 		s.RolledBack++
 	}
@@ -153,7 +188,7 @@ func (s *Summary) addRun(story store.RunStory) (children []int64) {
 			}
 		}
 	}
-	return cancelledChildren(story)
+	return relatives(story)
 }
 
 func (s *Summary) count(workflowName, name string, outcome Outcome) {

@@ -172,7 +172,8 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = step + " has happened, and its result is missing"
 		advice = r.supplyCommand(ref)
 		if r.ticket(ref).ChildID != 0 {
-			advice += fmt.Sprintf("; the results of run %d are missing or over %d KiB, and its workflow has no output that keeps less", r.ticket(ref).ChildID, workflow.MaxResult>>10)
+			advice += fmt.Sprintf(", with the child's results by step, as far as this run reads them. One was missing, or they exceed %d KiB: see `comanda runs show %d`",
+				workflow.MaxResult>>10, r.ticket(ref).ChildID)
 			break
 		}
 		advice += fmt.Sprintf("; `comanda tickets show %d` says how it was done, and a lookup gives a result only with lookup-result", ticket)
@@ -189,7 +190,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = fmt.Sprintf("%s would give its tree more than %d descendants, which is the limit", r.wholeName(ref), workflow.MaxDescendants)
 		advice = fmt.Sprintf("cancel the tree's topmost run, or restart comanda with a narrower each and then `comanda runs refresh %d`", r.ID)
 	case workflow.WaitsNoEffect:
-		if r.step(ref.Step).Workflow == r.WaitsDetail {
+		if r.WaitsDetail == r.step(ref.Step).Workflow || r.WaitsDetail == r.Workflow {
 			cause = fmt.Sprintf("%s needs the workflow %s, which is not set up", r.wholeName(ref), r.WaitsDetail)
 			advice = "start comanda with that workflow" + orCancel
 			break

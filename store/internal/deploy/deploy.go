@@ -86,6 +86,9 @@ func applyWorkflows(tx *outbox.Tx, running []process) error {
 			}
 		}
 	}
+	if err := runs.KeepOnlyWorkflows(runs.In(tx), winners); err != nil {
+		return err
+	}
 	return runs.In(tx).SetWorkflows(winners, "start")
 }
 

@@ -59,7 +59,7 @@ type Outgoing struct {
 	FrozenIsStale  bool // a person's retry has asked for a letter by today's settings in its place
 	TrimsResult    bool // the relay keeps a part of this step's result, which may therefore have up to workflow.MaxResponse bytes
 
-	privatePayload string // of a step: it takes the place of the payload in its row
+	PrivatePayload string // of a step: it takes the place of the payload in its row
 }
 
 // Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
@@ -96,13 +96,13 @@ const outgoingColumns = `created_at, ` + orderRefs + `, coalesce(wire_key, ''),
 	coalesce((SELECT receipt FROM attempts WHERE ticket_id = outbox.id AND +receipt <> ''
 		AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = outbox.id), -1) ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), ''),
 	coalesce((SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + ` LIMIT 1), (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), 0) = 1,
-	json_extract(wire_head, '$.restocks') IS NOT NULL, json_extract(wire_head, '$.stale') IS NOT NULL, ` + orderPrivate + `, ` + privatePayload
+	json_extract(wire_head, '$.restocks') IS NOT NULL, json_extract(wire_head, '$.stale') IS NOT NULL, ` + orderPrivate + `, ` + PrivatePayload
 
 const sqlOutgoing = `SELECT id, aggregate_id, payload, idempotency_key, ` + outgoingColumns + ` FROM outbox WHERE ` + isAmong + ` ORDER BY id`
 
 // fields are the places of outgoingColumns.
 func (o *Outgoing) fields() []any {
-	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale, &o.Private, &o.privatePayload}
+	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale, &o.Private, &o.PrivatePayload}
 }
 
 // Outgoing is Outgoings for one ticket, or returns ErrNotFound.
@@ -123,7 +123,7 @@ func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 func (tx *Tx) Outgoings(tickets []int64) (map[int64]Outgoing, error) {
 	all, err := tx.readOutgoings(tickets)
 	for id, o := range all {
-		o.Payload = cmp.Or(o.privatePayload, WithPrivate(o.Payload, o.Private))
+		o.Payload = cmp.Or(o.PrivatePayload, WithPrivate(o.Payload, o.Private))
 		all[id] = o
 	}
 	return all, err

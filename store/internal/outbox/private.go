@@ -13,11 +13,10 @@ import (
 
 // A step's payload is built from that data by jq, so the whole payload stands apart. These are for a row of outbox.
 const (
-	privatePayload = `CASE WHEN ` + isStep + ` THEN coalesce((SELECT apart.payload FROM private_payloads AS apart WHERE apart.ticket_id = outbox.id), '') ELSE '' END`
-	// HasPrivatePayload selects those steps.
-	HasPrivatePayload = `(` + privatePayload + ` <> '')`
 	// PrivatePayload is that payload, or the empty text.
-	PrivatePayload = privatePayload
+	PrivatePayload = `CASE WHEN ` + isStep + ` THEN coalesce((SELECT apart.payload FROM private_payloads AS apart WHERE apart.ticket_id = outbox.id), '') ELSE '' END`
+	// HasPrivatePayload selects those steps.
+	HasPrivatePayload = `(` + PrivatePayload + ` <> '')`
 	// PrivateData is OrderSQL.Private, in a statement that goes through Fill.
 	PrivateData = orderPrivate
 )

@@ -30,10 +30,14 @@ type endedRun struct {
 
 const (
 	// The steps of an order's chain meet the gate of its first ticket.
-	gatesChain = `(SELECT ` + shop.IsHandover + ` AND (SELECT ended_at IS NULL FROM runs AS r WHERE r.id = ` + runs.NewestRun + `) FROM outbox WHERE outbox.id = runs.id)`
-	runColumns = `id, (SELECT seq FROM outbox WHERE outbox.id = runs.id), ended_seq, coalesce(ended_at, 0),
-	ended_at IS NOT NULL AND due = 0 AND (next_id IS NULL OR NOT coalesce(` + gatesChain + `, FALSE)), parent_id IS NOT NULL AND first_id IS NULL,
-	parent_id IS NOT NULL AND (first_id IS NULL OR next_id IS NULL), (SELECT 1 FROM runs AS child WHERE child.parent_id = runs.id LIMIT 1) IS NOT NULL`
+	gatesChain     = `(SELECT ` + shop.IsHandover + ` AND (SELECT ended_at IS NULL FROM runs AS r WHERE r.id = ` + runs.NewestRun + `) FROM outbox WHERE outbox.id = runs.id)`
+	isFinalRun     = `ended_at IS NOT NULL AND due = 0 AND (next_id IS NULL OR NOT coalesce(` + gatesChain + `, FALSE))`
+	isStepOfParent = `parent_id IS NOT NULL AND first_id IS NULL`
+	goesWithParent = `parent_id IS NOT NULL AND (first_id IS NULL OR next_id IS NULL)`
+	hasChildren    = `(SELECT 1 FROM runs AS child WHERE child.parent_id = runs.id LIMIT 1) IS NOT NULL`
+
+	runColumns = `id, (SELECT seq FROM outbox WHERE outbox.id = runs.id), ended_seq, coalesce(ended_at, 0), ` +
+		isFinalRun + `, ` + isStepOfParent + `, ` + goesWithParent + `, ` + hasChildren
 	sqlRunSlice = `SELECT ` + runColumns + ` FROM runs WHERE id > $1 ORDER BY id LIMIT $2`
 	sqlOneRun   = `SELECT ` + runColumns + ` FROM runs WHERE id = $1`
 

@@ -76,8 +76,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	if err != nil {
 		return r, err
 	}
-	isForChain := a.Do == RunCancel || a.Do == RunSignal // a quick chain would outrun its operator
-	if isForChain && r.NextID != 0 {
+	if a.Do == RunCancel && r.NextID != 0 { // a quick chain would outrun its operator
 		r, err = tx.RunByKey(cmp.Or(r.FirstKey, r.Key))
 		if err != nil {
 			return r, err

@@ -150,7 +150,7 @@ const (
 	sqlPassDeadline = requestCancel + `, cancelled_by = '` + byDeadline + `'` + ifGoingForward + ` AND order_cancelled = 0`
 
 	// MayBeCancelled selects the rows of runs that CancelWithOrder takes.
-	MayBeCancelled = `runs.state || '' = 'running' AND runs.cancelled = 0 AND runs.order_cancelled = 0`
+	MayBeCancelled = `runs.state || '' = 'running' AND runs.cancelled = 0 AND (runs.order_cancelled = 0 OR runs.cancelled_by = '` + byDeadline + `')`
 )
 
 // CancelWithOrder cancels a run whose order has ended.

@@ -18,12 +18,10 @@ func (r PlannedRun) endsChain() bool { return r.Plan.State.Ended() && r.Plan.Nex
 func (d DueRun) firstKey() string { return cmp.Or(d.Run.FirstKey, d.Run.Key) }
 
 const (
-	// A cancellation that came too late for one run stops the next. A deadline is each run's own.
 	sqlStartNextRun = `INSERT INTO runs (id, workflow, digest, started_at, due, parent_id, root_id, first_id, first_key, previous_id, iteration,
-		continued, exclusive_to, doubted_seq, unplanned_in_doubt, order_cancelled, cancelled_by)
+		continued, exclusive_to, doubted_seq, unplanned_in_doubt, deadline_above)
 	SELECT CAST($2 AS BIGINT), workflow, (SELECT digest FROM workflows WHERE name = runs.workflow), CAST($3 AS BIGINT), CAST($4 AS BIGINT), parent_id, root_id,
-		coalesce(first_id, id), CAST($5 AS TEXT), id, iteration + 1, continued, exclusive_to, CAST($6 AS BIGINT), CASE WHEN $6 = 0 THEN 0 ELSE 1 END,
-		CASE cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE order_cancelled END, CASE cancelled_by WHEN '` + byDeadline + `' THEN '' ELSE cancelled_by END
+		coalesce(first_id, id), CAST($5 AS TEXT), id, iteration + 1, continued, exclusive_to, CAST($6 AS BIGINT), CASE WHEN $6 = 0 THEN 0 ELSE 1 END, deadline_above
 	FROM runs WHERE id = $1`
 	sqlLinkNextRun = `UPDATE runs SET next_id = $2 WHERE id = $1`
 	sqlFollowChild = `UPDATE run_steps SET child_id = $2 WHERE ticket_id = (SELECT first_id FROM runs WHERE id = $2) AND child_id = $1`
@@ -43,7 +41,7 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 	if err != nil {
 		return err
 	}
-	isCancelled := (r.Run.Cancelled || r.Run.CancelRequested) && !r.Run.PastDeadline
+	isCancelled := r.cancelsChain()
 	if isCancelled && !hasSent { // or its rollback would follow a lost database through empty runs for ever
 		doubtedSeq = 0
 	}
@@ -51,16 +49,10 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 	if err := tx.sql.Do(sqlStartNextRun, r.ID, ticket.ID, tx.sql.Now(), isDue, r.firstKey(), doubtedSeq); err != nil {
 		return err
 	}
-	isByOperator := isCancelled && !r.Run.CancelRequested
-	if isByOperator {
-		if err := tx.sql.Do(sqlCancel, ticket.ID); err != nil {
-			return err
-		}
-	}
 	if err := tx.sql.ExecAll([]string{sqlLinkNextRun, sqlFollowChild}, r.ID, ticket.ID); err != nil {
 		return err
 	}
-	if err := tx.sql.Do(sqlMoveCancel, r.Run.Key, ticket.Key); err != nil {
+	if err := tx.cancelNextRun(r, ticket); err != nil {
 		return err
 	}
 	if err := tx.startDeadline(ticket.ID); err != nil {
@@ -79,17 +71,40 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 	return tx.makeDone(ticket)
 }
 
+// cancelsChain reports whether a run has completed in spite of a cancellation. A deadline that was met or has lapsed is none.
+func (r PlannedRun) cancelsChain() bool {
+	return r.Run.Cancelled || (r.Run.CancelRequested && !r.Run.PastDeadline)
+}
+
+func (tx *Tx) cancelNextRun(r PlannedRun, next outbox.Ticket) error {
+	if !r.cancelsChain() {
+		return nil
+	}
+	isByOperator := !r.Run.CancelRequested
+	if isByOperator {
+		return tx.sql.Do(sqlCancel, next.ID)
+	}
+	if err := tx.sql.Do(sqlMoveCancel, r.Run.Key, next.Key); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlCancelAtOnce, next.ID, r.cancelledBy)
+}
+
 func (tx *Tx) addNextTicket(r PlannedRun) (outbox.Ticket, error) {
 	next := *r.Plan.Next
 	key := form.NextRunKey(r.firstKey(), r.iteration+1)
-	added, err := outbox.InsertSteps(tx.outbox, []outbox.NewTicket{{OrderID: r.aggregate, EffectType: next.Effect, Payload: r.publicPayload(next), Key: key}})
+	payload := next.Payload
+	if r.Run.InputIsPrivate {
+		payload = hiddenPayload
+	}
+	added, err := outbox.InsertSteps(tx.outbox, []outbox.NewTicket{{OrderID: r.aggregate, EffectType: next.Effect, Payload: payload, Key: key}})
 	if err != nil {
 		return outbox.Ticket{}, err
 	}
 	if added == 0 {
 		return outbox.Ticket{}, ErrStepKeyTaken
 	}
-	if next.Private {
+	if next.Private { // only such a ticket gets its buyer
 		if err := tx.keepApart([][]string{{key, next.Payload}}); err != nil {
 			return outbox.Ticket{}, err
 		}

@@ -146,7 +146,8 @@ func (tx *Tx) addToCatalog(catalog workflow.Catalog, name string) error {
 }
 
 const (
-	sqlAdopt = `UPDATE runs SET (parent_id, root_id, continued) = (SELECT parent.id, coalesce(parent.root_id, parent.id), parent.continued
+	sqlAdopt = `UPDATE runs SET (parent_id, root_id, continued, deadline_above) = (SELECT parent.id, coalesce(parent.root_id, parent.id), parent.continued,
+	coalesce((SELECT 1 FROM workflow_definitions WHERE digest = parent.digest AND deadline_ms > 0), parent.deadline_above)
 	FROM runs AS parent WHERE parent.id = (SELECT run_id FROM run_steps WHERE ticket_id = runs.id)) WHERE id` + inList
 	sqlChildrenRun = `UPDATE run_steps SET child = 'running', child_id = ticket_id WHERE ticket_id` + inList
 )

@@ -45,6 +45,20 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 	return tx.sql.Do(sqlReplanLacking)
 }
 
+const (
+	isRemoved      = `CASE WHEN name IN (SELECT value FROM json_each($1, '$')) THEN 0 ELSE 1 END`
+	sqlMarkRemoved = `UPDATE workflows SET removed = ` + isRemoved + ` WHERE removed <> ` + isRemoved
+)
+
+// KeepOnlyWorkflows has the runs wait that would start any other, by a step or by again. It comes before SetWorkflows.
+func KeepOnlyWorkflows(tx *Tx, deployed []workflow.Definition) error {
+	var names []string
+	for _, d := range deployed {
+		names = append(names, d.Name)
+	}
+	return tx.sql.Do(sqlMarkRemoved, engine.TextList(names))
+}
+
 func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {
 	text, _ := json.Marshal(d) // texts always can be
 	digest = fmt.Sprintf("%.10x", sha256.Sum256(text))

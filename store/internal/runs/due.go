@@ -26,6 +26,7 @@ type DueRun struct {
 	keptBytes      int
 	awaitsDispatch bool // of a signal that was repeated just before --caught-up
 	hasNewBuyer    bool
+	cancelledBy    string
 
 	workflow    string
 	parent      int64 // 0 without one
@@ -139,13 +140,12 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 			return engine.ErrEnough
 		}
 		d := DueRun{ticketIDs: map[workflow.Ref]int64{}, workflow: f.Workflow}
-		var cancelledBy string
 		err := scan(&d.ID, &d.Digest, &d.Version, &d.Crashes, &d.doubtedSeq, &d.Run.RollingBack, &d.Run.Cancelled, &d.Run.Held, &d.Run.UnplannedInDoubt,
 			&d.Run.CancelRequested, &d.Run.Ending, &d.Run.Key, &d.aggregate, &d.private.rest, &d.private.data,
-			&d.Run.FailedStep, &cancelledBy, &d.keptBytes, &d.private.built, &d.hasNewBuyer,
+			&d.Run.FailedStep, &d.cancelledBy, &d.keptBytes, &d.private.built, &d.hasNewBuyer,
 			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.isExclusive, &d.Run.Queued)
-		d.Run.PastDeadline = cancelledBy == byDeadline
-		d.Run.Dropped = cancelledBy == byExclusive
+		d.Run.PastDeadline = d.cancelledBy == byDeadline
+		d.Run.Dropped = d.cancelledBy == byExclusive
 		d.private.giveTo(&d.Run)
 		all = append(all, d)
 		room -= len(d.Run.Input) + d.keptBytes
@@ -188,7 +188,8 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 	return all[:fitting], err
 }
 
-const sqlEffects = `SELECT name, delivery, url = '` + outbox.InWorkflow + `' FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) AND mode = 'real'`
+const sqlEffects = `SELECT name, delivery, url = '` + outbox.InWorkflow + `' FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) AND mode = 'real'
+	AND (url <> '` + outbox.InWorkflow + `' OR (SELECT removed FROM workflows WHERE workflows.name = targets.name) = 0)`
 
 // stepEffects are those that a step can have now. A step is never simulated.
 type stepEffects struct{ real, atLeastOnce, workflows map[string]bool }

@@ -1,7 +1,10 @@
 package runs
 
 import (
+	"slices"
+
 	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -20,11 +23,12 @@ const (
 	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
 	// deadlineAt is 0 for one that has fired, and NULL without one.
 	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
-	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END
+	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
+	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value.
-	StepIsHeld = `coalesce((SELECT (SELECT r.held = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + `
+	StepIsHeld = `coalesce((SELECT (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + `
 		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )
@@ -36,10 +40,17 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	}
 	var undoAtPivot bool
 	var deadlineAt *int64
-	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID}, &gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt); err != nil {
+	var parent int64 // 0 unless an ancestor has a deadline
+	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID}, &gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent); err != nil {
 		return gate, err
 	}
 	isOverdue := deadlineAt != nil && *deadlineAt <= tx.sql.Now()
+	if !isOverdue {
+		isOverdue, err = tx.isOverdueFrom(parent)
+		if err != nil {
+			return gate, err
+		}
+	}
 	if !gate.Stopped && !undoAtPivot && !isOverdue {
 		return gate, nil
 	}
@@ -61,6 +72,27 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		return gate, err
 	}
 	return gate, nil
+}
+
+const sqlDeadlineOfRun = `SELECT coalesce(` + deadlineAt + ` <= $2, FALSE), CASE deadline_above WHEN 1 THEN parent_id ELSE 0 END FROM runs AS r WHERE id = $1`
+
+// isOverdueFrom reports whether the deadline of a run or of an ancestor has passed, and no pivot shields the run's children from it.
+func (tx *Tx) isOverdueFrom(run int64) (isOverdue bool, err error) {
+	var path []int64
+	for run != 0 && !isOverdue && len(path) < workflow.MaxDepth {
+		path = append(path, run)
+		if _, err := tx.sql.Find(sqlDeadlineOfRun, []any{run, tx.sql.Now()}, &isOverdue, &run); err != nil {
+			return false, err
+		}
+	}
+	if !isOverdue {
+		return false, nil
+	}
+	pivots, err := engine.Map(tx.sql, path, tx.pivotState)
+	if err != nil {
+		return false, err
+	}
+	return slices.Max(pivots) == beforePivot, nil
 }
 
 // ticketStep is the step to which a ticket belongs.

@@ -79,5 +79,5 @@ func (tx *Tx) signal(r Run, a RunAct) error {
 	if err := outbox.FollowClock(tx.outbox); err != nil {
 		return err
 	}
-	return tx.signalHasCome(r.ID, true)
+	return tx.signalHasCome(r, true)
 }

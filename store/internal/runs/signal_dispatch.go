@@ -168,20 +168,28 @@ func (tx *Tx) dispatchToStep(d dispatch, r Run) error {
 		}
 	}
 	isNew := d.ticket.Cause.Code != outbox.CauseSignalKept
-	return tx.signalHasCome(r.ID, isNew && mayTakeSignal(step.Status))
+	return tx.signalHasCome(r, isNew && mayTakeSignal(step.Status))
 }
 
 func mayTakeSignal(step workflow.Status) bool { return step == "" || step == workflow.Waiting }
 
 const sqlMakeDue = `UPDATE runs SET due = 1, version = version + 1 WHERE id = $1`
 
-func (tx *Tx) signalHasCome(run int64, isInTime bool) error {
-	if isInTime {
-		if err := tx.restartTimer(run, deadline); err != nil {
+// signalHasCome lets a signal that is in time beat the overdue deadlines of its run and of that run's ancestors.
+func (tx *Tx) signalHasCome(r Run, isInTime bool) error {
+	if !isInTime {
+		return tx.sql.Do(sqlMakeDue, r.ID)
+	}
+	ancestors, err := tx.lineage(r.ParentID)
+	if err != nil {
+		return err
+	}
+	for _, run := range append(ancestors, r) {
+		if err := tx.restartTimer(run.ID, deadline); err != nil {
 			return err
 		}
 	}
-	return tx.sql.Do(sqlMakeDue, run)
+	return tx.sql.Do(sqlMakeDue, r.ID)
 }
 
 const sqlSignalStep = `SELECT passed, ticket_id IS NOT NULL FROM run_steps WHERE run_id = $1 AND step = $2 AND undo = 0 AND item = 0`

@@ -47,6 +47,7 @@ func (tx *Tx) readSignalsOf(d *DueRun) error {
 		if name == cancellation {
 			d.Run.CancelRequested = true
 			d.Run.PastDeadline = false
+			d.cancelledBy = byTicket
 		}
 		return nil
 	})

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -122,20 +123,17 @@ func (tx *Tx) TimerOutlook() (o outbox.Outlook, err error) {
 }
 
 type timer struct {
-	run      int64
-	runKey   string
-	firstKey string // of its chain
-	step     string
+	run  int64
+	step string
 }
 
 // A run's second timer waits for the plan that follows its first, so the earlier one decides after downtime too.
-const sqlDueTimers = `SELECT run_id, coalesce((SELECT idempotency_key FROM outbox WHERE id = run_id), ''),
-	coalesce((SELECT first_key FROM runs WHERE id = run_id), ''), step FROM run_timers WHERE due_at <= $1
+const sqlDueTimers = `SELECT run_id, step FROM run_timers WHERE due_at <= $1
 	AND (SELECT 1 FROM runs WHERE id = run_id AND due + 0 = 1 AND (cancelled_by = '` + byDeadline + `'
 		OR (SELECT 1 FROM run_steps AS s WHERE s.run_id = runs.id AND passed = '` + string(workflow.TimedOut) + `' LIMIT 1) = 1)) IS NULL ORDER BY due_at LIMIT $2`
 
 // FireTimers fires up to limit timeouts and deadlines, and returns how many are no longer due. It leaves those of runs with a
-// signal that has yet to be dispatched.
+// signal that has yet to be dispatched, and those of their ancestors.
 func (tx *Tx) FireTimers(limit int) (handled int, err error) {
 	if err := outbox.FollowClock(tx.outbox); err != nil {
 		return 0, err
@@ -151,8 +149,13 @@ func (tx *Tx) FireTimers(limit int) (handled int, err error) {
 	if areHeld || !isWhole {
 		return 0, nil
 	}
-	due, err := engine.Collect(tx.sql, sqlDueTimers, []any{tx.sql.Now(), limit + len(signalled)}, func(scan func(...any) error, t *timer) error {
-		return scan(&t.run, &t.runKey, &t.firstKey, &t.step)
+	lineages, err := engine.Map(tx.sql, slices.Sorted(maps.Keys(signalled)), tx.lineageByKey)
+	if err != nil {
+		return 0, err
+	}
+	spared := slices.Concat(lineages...)
+	due, err := engine.Collect(tx.sql, sqlDueTimers, []any{tx.sql.Now(), limit + len(spared)}, func(scan func(...any) error, t *timer) error {
+		return scan(&t.run, &t.step)
 	})
 	if err != nil {
 		return 0, err
@@ -160,7 +163,8 @@ func (tx *Tx) FireTimers(limit int) (handled int, err error) {
 	var chosen []timer
 	for _, t := range due {
 		isSecond := slices.ContainsFunc(chosen, func(first timer) bool { return first.run == t.run })
-		if len(signalled.For(t.runKey, t.firstKey)) == 0 && !isSecond {
+		isSpared := slices.ContainsFunc(spared, func(r Run) bool { return r.ID == t.run })
+		if !isSpared && !isSecond {
 			chosen = append(chosen, t)
 		}
 	}
@@ -178,7 +182,7 @@ func (tx *Tx) fire(t timer) error {
 	if err != nil {
 		return err
 	}
-	hasLost, err := tx.losesToKeptSignal(r, t)
+	hasLost, err := tx.losesInTree(r, t)
 	if err != nil {
 		return err
 	}
@@ -198,6 +202,25 @@ func (tx *Tx) fire(t timer) error {
 		return err
 	}
 	return tx.sql.Do(sqlMakeDue, t.run)
+}
+
+const sqlWithKeptSignals = selectRuns + ` WHERE r.id` + inList + ` AND (SELECT 1 FROM run_signals WHERE run_key = o.idempotency_key AND kept = 1 LIMIT 1) = 1`
+
+// losesInTree is losesToKeptSignal, for a deadline also in the run's descendants.
+func (tx *Tx) losesInTree(r Run, t timer) (bool, error) {
+	if !r.isInTree || t.step != deadline {
+		return tx.losesToKeptSignal(r, t)
+	}
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return false, err
+	}
+	signalled, err := engine.Collect(tx.sql, sqlWithKeptSignals, []any{engine.IDList(tree)}, scanRun)
+	if err != nil {
+		return false, err
+	}
+	losses, err := engine.Map(tx.sql, signalled, func(r Run) (bool, error) { return tx.losesToKeptSignal(r, t) })
+	return slices.Contains(losses, true), err
 }
 
 // losesToKeptSignal reports whether a waiting step has a signal that only lacks its plan.

@@ -55,6 +55,15 @@ func (tx *Tx) lineage(id int64) (all []Run, err error) {
 	return all, nil
 }
 
+// lineageByKey returns nothing for the key of no run.
+func (tx *Tx) lineageByKey(key string) ([]Run, error) {
+	r, _, err := engine.First(tx.sql, sqlRunByKey, []any{key}, scanRun)
+	if err != nil {
+		return nil, err
+	}
+	return tx.lineage(r.ID)
+}
+
 const (
 	ifForward = ` AND state || '' = 'running' AND cancelled = 0`
 	ofEnding  = ` WHERE parent_id IN (SELECT id FROM runs AS r WHERE id` + inList + ` AND ` + isEnding + `)` + ifForward

@@ -18,13 +18,13 @@ import (
 // confirmCancel is GET /runs/{id}/cancel.
 func (c *Pages) confirmCancel(v *page.Visit) error {
 	var story store.RunStory
-	var children compensation.Summary
+	var tree compensation.Summary
 	err := v.View(func(tx *store.Tx) (err error) {
 		story, err = newestOfChain(tx, runID(v))
 		if err != nil {
 			return err
 		}
-		children, err = compensation.OfChildren(tx, story)
+		tree, err = compensation.OfTree(tx, story)
 		return err
 	})
 	if err != nil {
@@ -35,7 +35,9 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 	}
 	title := v.Lang.Say("run_cancel.heading", "ID", strconv.FormatInt(story.ID, 10))
 	view := newCancelView(v.Lang, story)
-	view.Children = v.Lang.Compensation(children)
+	if story.ParentID != 0 || slices.ContainsFunc(story.Steps, func(t store.RunStep) bool { return t.ChildID != 0 }) {
+		view.Tree = v.Lang.Compensation(tree)
+	}
 	return v.Show(http.StatusOK, "run_cancel", page.Sheet{Title: title, Body: view})
 }
 

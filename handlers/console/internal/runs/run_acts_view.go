@@ -16,7 +16,7 @@ type cancelView struct {
 	Workflow, Aggregate               string
 	Undone, Awaited, Stays, Withdrawn []stepTally
 	DonePivot                         string       // "" unless the run has passed one
-	Children                          string       // what becomes of its unfinished descendants
+	Tree                              string       // "" for a run without a parent and children
 	IsRestored                        bool         // the run waits after a restore
 	NotSent                           *notSentView // nil for a run's first cancellation
 	Action, BackHref                  string
