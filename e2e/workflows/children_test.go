@@ -203,4 +203,36 @@ func TestChildsSignalBeatsItsParentsDeadline(t *testing.T) {
 	sc.Start(sc.options(s))
 	sc.Advance(day)
 	sc.ends("completed", "charge ship")
+	sc.prints("done: its signals", "receipt", "signals")
+}
+
+func TestRestoredChildWithASignalIsNotCompensatedOnAGuess(t *testing.T) {
+	t.Parallel()
+	s := withChild()
+	s.children[0].Steps[1] = app.Step{Name: "paid", Signal: "payment", After: []string{"reserve"}}
+	sc := newScene(t, s)
+	sc.begin()
+	sc.restore(sc.backup(), s)
+	sc.act(cancel)
+	sc.Signal(childKey, "payment", "")
+	sc.do("restore", "--caught-up")
+	sc.Advance(time.Hour)
+	sc.waits("rolling_back", workflow.WaitsChildFailed, "lines")
+	sc.got("")
+}
+
+func TestChildIsRemovedAndChangedInMidRun(t *testing.T) {
+	t.Parallel()
+	s := setup{steps: []app.Step{{Name: "lines", Workflow: "line", Delay: "1h"}}, children: []app.Workflow{
+		{Name: "line", Again: "if .input.total then {} else null end", Steps: []app.Step{{Name: "ship", Effect: "ship", Delay: "1h"}}}}}
+	sc := newScene(t, s)
+	sc.begin()
+	sc.deploy(setup{})
+	sc.Advance(day)
+	sc.waits("running", workflow.WaitsNoEffect, "lines")
+	sc.deploy(s)
+	sc.Drain()
+	sc.deploy(withChild()) // the run's step could not compensate this line
+	sc.Advance(day)
+	sc.ends("completed", "ship ship")
 }

@@ -106,3 +106,13 @@ func (f facts) runsIn(state workflow.State) (n int) {
 	}
 	return n
 }
+
+// hasSignals reports whether a run has taken a signal or a cancellation of this aggregate, which need not be its own.
+func (f facts) hasSignals() bool {
+	for _, l := range f.ledger {
+		if store.GoesToRun(l.EffectType) {
+			return true
+		}
+	}
+	return false
+}

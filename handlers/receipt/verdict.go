@@ -310,6 +310,8 @@ func (f facts) happened() Verdict {
 		return Verdict{Code: InventoryOnce, Text: "accepted: it has no lines, and nothing to move"}
 	case len(f.Runs) > 0:
 		return Verdict{Code: DoneOnce, Text: "done: no step had an effect"}
+	case f.Order == nil && f.hasSignals():
+		return Verdict{Code: DoneOnce, Text: "done: its signals have gone to their runs"}
 	default:
 		return Verdict{Code: Contradiction, N: 1, Text: "contradiction: nothing was decided and nothing happened"}
 	}

@@ -114,10 +114,23 @@ func (p *planner) completeInstead(ctx context.Context) bool {
 	if p.stepFailedForGood() != "" {
 		return false
 	}
-	if !p.isDiscarding() { // a completed run is never planned again
+	switch {
+	case p.isDiscarding(): // it is never planned again after either end
+	case p.run.UnplannedInDoubt && p.workflow.hasUndo && p.hasTicket(p.isLastSignal):
+		// The lost database may have had that signal in time or too late, and so may have sent either kind of undo.
+		p.plan.State = Failed
+	default:
 		p.complete(ctx)
 	}
 	return true
+}
+
+// isLastSignal reports whether a ticket is a signal, and no send behind it proves that it came in time.
+func (p *planner) isLastSignal(s *step, t Ticket) bool {
+	isProof := func(later *step, sent Ticket) bool {
+		return later.Effect != "" && later.dependsOn(s) && sent.hasHappened()
+	}
+	return s.Signal != "" && t.hasHappened() && !p.hasTicket(isProof)
 }
 
 // finishSteps ends the steps that need no further send, and reports whether those were all. It does without the optional ones

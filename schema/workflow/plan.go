@@ -129,6 +129,8 @@ func (p *planner) goForward(ctx context.Context) {
 				p.plan.Discard = append(p.plan.Discard, t)
 			case t.needsPerson():
 				p.waitForTicket(t)
+			case s.Workflow != "" && t.Status == Unsent && !p.isSetUp(s):
+				p.wait(Wait{Cause: WaitsNoEffect, Ref: t.Ref, Detail: s.Workflow})
 			case t.Status == Unsent, t.Status == InFlight, t.Status == Waiting:
 				isBusy = true
 			}

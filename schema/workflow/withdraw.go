@@ -78,7 +78,10 @@ func (p *planner) mayAbandon(s *step) bool {
 	return !p.hidesLostSteps(s)
 }
 
-// hidesLostSteps reports whether a lost database may have sent steps behind s.
+// hidesLostSteps reports whether a lost database may have sent steps behind s, also those of the run's parent.
 func (p *planner) hidesLostSteps(s *step) bool {
-	return p.run.UnplannedInDoubt && slices.ContainsFunc(p.workflow.steps, func(other *step) bool { return other.dependsOn(s) })
+	if !p.run.UnplannedInDoubt {
+		return false
+	}
+	return p.run.Parent != nil || slices.ContainsFunc(p.workflow.steps, func(other *step) bool { return other.dependsOn(s) })
 }

@@ -45,6 +45,7 @@ func (db *DB) remnants(tx *Tx, t traces) (all []Remnant, err error) {
 	for _, target := range targets {
 		switch {
 		case !target.Real() || target.Address == "" || target.Address == outbox.SeveralGateways:
+		case target.Address == outbox.InWorkflow: // only its steps send anything
 		case target.Name == outbox.Centre:
 			all = append(all, Remnant{"centre", target.Address, "it keeps the orders' ids and amounts"})
 		default:

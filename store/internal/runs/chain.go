@@ -20,7 +20,7 @@ func (d DueRun) firstKey() string { return cmp.Or(d.Run.FirstKey, d.Run.Key) }
 const (
 	sqlStartNextRun = `INSERT INTO runs (id, workflow, digest, started_at, due, parent_id, root_id, first_id, first_key, previous_id, iteration,
 		continued, exclusive_to, doubted_seq, unplanned_in_doubt, deadline_above)
-	SELECT CAST($2 AS BIGINT), workflow, (SELECT digest FROM workflows WHERE name = runs.workflow), CAST($3 AS BIGINT), CAST($4 AS BIGINT), parent_id, root_id,
+	SELECT CAST($2 AS BIGINT), workflow, CAST($7 AS TEXT), CAST($3 AS BIGINT), CAST($4 AS BIGINT), parent_id, root_id,
 		coalesce(first_id, id), CAST($5 AS TEXT), id, iteration + 1, continued, exclusive_to, CAST($6 AS BIGINT), CASE WHEN $6 = 0 THEN 0 ELSE 1 END, deadline_above
 	FROM runs WHERE id = $1`
 	sqlLinkNextRun = `UPDATE runs SET next_id = $2 WHERE id = $1`
@@ -37,6 +37,10 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 	if err != nil {
 		return err
 	}
+	digest, err := tx.nextDigest(r)
+	if err != nil {
+		return err
+	}
 	hasSent, err := tx.hasSent(r)
 	if err != nil {
 		return err
@@ -46,7 +50,7 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 		doubtedSeq = 0
 	}
 	isDue := hasSent || isCancelled
-	if err := tx.sql.Do(sqlStartNextRun, r.ID, ticket.ID, tx.sql.Now(), isDue, r.firstKey(), doubtedSeq); err != nil {
+	if err := tx.sql.Do(sqlStartNextRun, r.ID, ticket.ID, tx.sql.Now(), isDue, r.firstKey(), doubtedSeq, digest); err != nil {
 		return err
 	}
 	if err := tx.sql.ExecAll([]string{sqlLinkNextRun, sqlFollowChild}, r.ID, ticket.ID); err != nil {
@@ -69,6 +73,29 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 		}
 	}
 	return tx.makeDone(ticket)
+}
+
+// nextDigest is that of the current definition. A child keeps its own if the current one does not fit its parent's step.
+func (tx *Tx) nextDigest(r PlannedRun) (string, error) {
+	current := r.Digest
+	if _, err := tx.sql.Find(sqlTodaysDigest, []any{r.workflow}, &current); err != nil {
+		return "", err
+	}
+	if current == r.Digest || r.Run.Parent == nil {
+		return current, nil
+	}
+	catalog := workflow.Catalog{}
+	if err := tx.addToCatalog(catalog, r.workflow); err != nil {
+		return "", err
+	}
+	ancestors, err := tx.workflowsFrom(r.parent)
+	if err != nil {
+		return "", err
+	}
+	if catalog.CheckChild(ancestors, r.Run.Parent.Step) != nil {
+		return r.Digest, nil
+	}
+	return current, nil
 }
 
 // cancelsChain reports whether a run has completed in spite of a cancellation. A deadline that was met or has lapsed is none.

@@ -102,12 +102,7 @@ func (tx *Tx) findMisfits(name string, starts []childStart) (map[int64]error, er
 		if !c.isNested {
 			return []string{c.workflow}, nil
 		}
-		lineage, err := tx.lineage(c.parent)
-		var names []string
-		for _, r := range lineage {
-			names = append(names, r.Workflow)
-		}
-		return names, err
+		return tx.workflowsFrom(c.parent)
 	})
 	if err != nil {
 		return nil, err
@@ -122,6 +117,15 @@ func (tx *Tx) findMisfits(name string, starts []childStart) (map[int64]error, er
 		misfits[c.ticket] = catalog.CheckChild(ancestors[i], step)
 	}
 	return misfits, nil
+}
+
+// workflowsFrom names those of a run and its ancestors.
+func (tx *Tx) workflowsFrom(run int64) (names []string, err error) {
+	lineage, err := tx.lineage(run)
+	for _, r := range lineage {
+		names = append(names, r.Workflow)
+	}
+	return names, err
 }
 
 const sqlCurrentDefinition = `SELECT definition FROM workflow_definitions WHERE digest = (SELECT digest FROM workflows WHERE name = $1)`

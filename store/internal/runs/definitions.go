@@ -46,8 +46,10 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 }
 
 const (
-	isRemoved      = `CASE WHEN name IN (SELECT value FROM json_each($1, '$')) THEN 0 ELSE 1 END`
-	sqlMarkRemoved = `UPDATE workflows SET removed = ` + isRemoved + ` WHERE removed <> ` + isRemoved
+	isRemoved        = `CASE WHEN name IN (SELECT value FROM json_each($1, '$')) THEN 0 ELSE 1 END`
+	sqlMarkRemoved   = `UPDATE workflows SET removed = ` + isRemoved + ` WHERE removed <> ` + isRemoved + ` RETURNING name`
+	sqlReplanCallers = `UPDATE runs SET due = 1, version = version + 1 WHERE id IN (SELECT (SELECT run_id FROM run_steps WHERE ticket_id = outbox.id)
+	FROM outbox WHERE status = 'pending' AND effect_type = $1) AND state || '' = 'running'`
 )
 
 // KeepOnlyWorkflows has the runs wait that would start any other, by a step or by again. It comes before SetWorkflows.
@@ -56,7 +58,11 @@ func KeepOnlyWorkflows(tx *Tx, deployed []workflow.Definition) error {
 	for _, d := range deployed {
 		names = append(names, d.Name)
 	}
-	return tx.sql.Do(sqlMarkRemoved, engine.TextList(names))
+	changed, err := engine.Collect(tx.sql, sqlMarkRemoved, []any{engine.TextList(names)}, engine.ScanText)
+	if err != nil {
+		return err
+	}
+	return tx.sql.ForAll(len(changed), func(i int) error { return tx.sql.Do(sqlReplanCallers, changed[i]) })
 }
 
 func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {

@@ -71,6 +71,8 @@ func endSentence(l *page.Language, r store.RunStory) page.Sentence {
 		text = l.Say("run.failed_by."+kind, "Step", r.FailedStep)
 	}
 	switch {
+	case r.State == workflow.Failed && r.CancelledBy != "":
+		return page.Sentence{Level: "warn", Text: l.Say("run.ended_in_doubt")}
 	case r.State == workflow.Failed && r.Cancelled:
 		return page.Sentence{Level: "warn", Text: l.Say("run.ended_by_person")}
 	case r.Incomplete:
