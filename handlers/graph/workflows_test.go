@@ -71,7 +71,7 @@ func TestBranchesPartAndJoin(t *testing.T) {
          delay: 1h
          optional: true
 `
-	if diff := cmp.Diff(want, stepsText(lesson)); diff != "" {
+	if diff := cmp.Diff(want, stepsText(tree{Definition: lesson})); diff != "" {
 		t.Error(diff)
 	}
 }
