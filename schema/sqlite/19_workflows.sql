@@ -120,9 +120,6 @@ CREATE INDEX runs_newest ON runs (first_key) WHERE first_key IS NOT NULL AND nex
 -- Finds the run that holds an aggregate, and the queue behind it.
 CREATE INDEX runs_exclusive ON runs (exclusive_to, workflow, queue_place) WHERE exclusive_to IS NOT NULL AND ended_at IS NULL;
 
--- Tells whether a step still has a running child.
-CREATE INDEX run_steps_running_children ON run_steps (run_id, step) WHERE child = 'running';
-
 -- The signals and cancellations that no step has taken, by the key of a run that need not have started.
 CREATE TABLE run_signals (
   ticket_id  INTEGER NOT NULL PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
@@ -148,6 +145,9 @@ CREATE INDEX run_timers_due ON run_timers (due_at);
 
 -- Counts the steps that wait for a signal.
 CREATE INDEX run_steps_waiting ON run_steps (run_id) WHERE passed = 'waiting';
+
+-- Tells whether a step still has a running child.
+CREATE INDEX run_steps_running_children ON run_steps (run_id, step) WHERE child = 'running';
 
 -- The payloads of steps that hold personal data. They stand apart from the outbox for the same reason as private_letters.
 CREATE TABLE private_payloads (

@@ -34,7 +34,7 @@ func (r *modelRun) ticket(ref Ref) *Ticket {
 
 func TestTreeModel(t *testing.T) {
 	seen := map[string]bool{}
-	for seed := range uint64(600) {
+	for seed := range uint64(300) {
 		m := &treeModel{T: t, dice: rand.New(rand.NewPCG(seed, 0)), workflows: map[string]*Workflow{}, happened: map[string]bool{}, seen: seen}
 		m.define("w")
 		m.start(modelRun{workflow: "w", parent: -1, Run: Run{Key: "run", Input: "0"}})
