@@ -24,17 +24,17 @@ type Definition struct {
 	Steps []Step `json:"steps"`
 
 	// Deadline cancels a run that is unfinished this long after its start, such as "2h". It lapses once a pivot is done.
-	Deadline string `json:"deadline,omitempty"`
+	Deadline string `toml:"deadline" json:"deadline,omitempty"`
 	// Output is jq for the result of a completed run, and sees all steps. The default is .steps.
-	Output string `json:"output,omitempty"`
+	Output string `toml:"output" json:"output,omitempty"`
 	// OnEnd is an effect or a workflow. It gets one ticket when a run ends, with the members run, workflow, state, output,
 	// failed_step and error.
-	OnEnd string `json:"on_end,omitempty"`
+	OnEnd string `toml:"on-end" json:"on_end,omitempty"`
 	// Again is jq that sees what Output sees. When a run completes, it gives the input of the next run, or null to end the chain.
-	Again string `json:"again,omitempty"`
+	Again string `toml:"again" json:"again,omitempty"`
 	// Exclusive allows one run at a time for each aggregate, in commit order. "queue" makes later runs wait, "skip" drops them,
 	// and "latest" keeps only the newest that has not begun.
-	Exclusive string `json:"exclusive,omitempty"`
+	Exclusive string `toml:"exclusive" json:"exclusive,omitempty"`
 }
 
 // Step is one node of a workflow's graph. Its expressions are jq. They see the run's .input, and under .steps.NAME the
