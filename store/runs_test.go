@@ -227,8 +227,9 @@ func TestStatementsOfRunsScanNoTable(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := open(t, migratedPath(t), Options{})
 	for _, name := range strings.Fields(`sqlStartRuns sqlDueWorkflows sqlDueRuns sqlTicketsOfRuns sqlVersions sqlBeginRollback sqlStoreStates sqlAddSteps
-		sqlKeepResults sqlRunIsDue sqlTicketsOfRun sqlStepFacts sqlLacksResult sqlReplanLacking sqlDoubtUnfinished sqlSteps
-		sqlRunByKey sqlRunOfOne sqlAllRuns sqlWaitingRuns sqlRunsInState sqlAggregateRuns sqlCountWaiting`) {
+		sqlKeepResults sqlRunIsDue sqlStepsOfRuns sqlStepFacts sqlLacksResult sqlReplanLacking sqlDoubtUnfinished sqlSteps
+		sqlRunByKey sqlRunOfOne sqlAllRuns sqlWaitingRuns sqlRunsInState sqlAggregateRuns sqlCountWaiting
+		sqlChildStarts sqlAdopt sqlParents sqlWakeAfterLast sqlCancelChildren sqlEndChildren sqlHolder sqlGiveTurn sqlDrop sqlKeysAtRest sqlHaveSent`) {
 		got := plan(t, db, sqlText("runs."+name))
 		for step := range strings.SplitSeq(got, " | ") {
 			table, _, _ := strings.Cut(strings.TrimPrefix(step, "SCAN "), " ")
