@@ -59,7 +59,7 @@ type Outgoing struct {
 	FrozenIsStale  bool // a person's retry has asked for a letter by today's settings in its place
 	TrimsResult    bool // the relay keeps a part of this step's result, which may therefore have up to workflow.MaxResponse bytes
 
-	PrivatePayload string // of a step: it takes the place of the payload in its row
+	privatePayload string // of a step: it takes the place of the payload in its row
 }
 
 // Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
@@ -102,7 +102,7 @@ const sqlOutgoing = `SELECT id, aggregate_id, payload, idempotency_key, ` + outg
 
 // fields are the places of outgoingColumns.
 func (o *Outgoing) fields() []any {
-	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale, &o.Private, &o.PrivatePayload}
+	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale, &o.Private, &o.privatePayload}
 }
 
 // Outgoing is Outgoings for one ticket, or returns ErrNotFound.
@@ -123,7 +123,7 @@ func (tx *Tx) Outgoing(ticket int64, ledgerType string) (Outgoing, error) {
 func (tx *Tx) Outgoings(tickets []int64) (map[int64]Outgoing, error) {
 	all, err := tx.readOutgoings(tickets)
 	for id, o := range all {
-		o.Payload = cmp.Or(o.PrivatePayload, WithPrivate(o.Payload, o.Private))
+		o.Payload = cmp.Or(o.privatePayload, WithPrivate(o.Payload, o.Private))
 		all[id] = o
 	}
 	return all, err
