@@ -146,7 +146,7 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if begun == 0 || r.Run.Descendants == 0 {
+	if begun == 0 {
 		return true, nil
 	}
 	return true, tx.stopChildrenOf(r.ID)
