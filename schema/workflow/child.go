@@ -116,13 +116,27 @@ func (p *planner) completeInstead(ctx context.Context) bool {
 	}
 	switch {
 	case p.isDiscarding(): // it is never planned again after either end
-	case p.run.UnplannedInDoubt && p.workflow.hasUndo && p.hasTicket(p.isLastSignal):
-		// The lost database may have had that signal in time or too late, and so may have sent either kind of undo.
+	case p.lostEndIsUnknown():
 		p.plan.State = Failed
 	default:
 		p.complete(ctx)
 	}
 	return true
+}
+
+// lostEndIsUnknown reports whether the same steps fit a lost database that has completed the child, and one that has cancelled it.
+// A last signal may have come in time or too late. Optional steps may have been rejected or never sent.
+func (p *planner) lostEndIsUnknown() bool {
+	if !p.run.UnplannedInDoubt {
+		return false
+	}
+	endsInSignal := p.workflow.hasUndo && p.hasTicket(p.isLastSignal)
+	hasOnlyFailures := !p.hasDoneTicket() && p.hasTicket(func(_ *step, t Ticket) bool { return t.hasFailed() })
+	return endsInSignal || (hasOnlyFailures && p.run.Parent.Step.coversChild())
+}
+
+func (p *planner) hasDoneTicket() bool {
+	return p.hasTicket(func(_ *step, t Ticket) bool { return t.hasHappened() })
 }
 
 // isLastSignal reports whether a ticket is a signal, and no send behind it proves that it came in time.
@@ -136,7 +150,7 @@ func (p *planner) isLastSignal(s *step, t Ticket) bool {
 // finishSteps ends the steps that need no further send, and reports whether those were all. It does without the optional ones
 // if the parent rolls back. A child that is cancelled alone needs those too.
 func (p *planner) finishSteps(ctx context.Context) (allDone bool) {
-	mayHaveBegun := p.run.UnplannedInDoubt || p.hasTicket(func(_ *step, t Ticket) bool { return t.hasHappened() })
+	mayHaveBegun := p.run.UnplannedInDoubt || p.hasDoneTicket()
 	if !mayHaveBegun {
 		return false
 	}

@@ -69,7 +69,7 @@ func (r Run) ending() string {
 		return "the run has completed"
 	case workflow.Failed:
 		if r.CancelledBy != "" {
-			return "the run's steps are done, and nothing is compensated, since a lost database may have sent either their undos or that of its parent's step"
+			return "nothing is compensated, since a lost database may have rolled the run back, or completed it and sent the undo of its parent's step"
 		}
 		if r.Cancelled {
 			return "the run has failed, since a person has ended it as it stood"
