@@ -32,7 +32,7 @@ func TestSmallPackagesLinkNoStore(t *testing.T) {
 		}
 		delete(imports, pkg) // one report is enough
 	}
-	for _, name := range []string{"certificate", "internal/apiversion", "internal/build", "mapping", "secret", "signature", "source", "vendor"} {
+	for _, name := range []string{"certificate", "internal/shop/apiversion", "internal/ops/build", "mapping", "secret", "signature", "source", "vendor"} {
 		follow("handlers/"+name, "handlers/"+name)
 	}
 }

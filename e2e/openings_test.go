@@ -157,39 +157,39 @@ var allowed = map[string]map[string]string{
 		"saveKey: store.RemoveFile(path)":      "the same, unfinished",
 		"saveKey: os.Open(filepath.Dir(path))": "a directory",
 	},
-	"handlers/internal/recovery/stand_in.go": {
+	"handlers/internal/ops/recovery/stand_in.go": {
 		"Started: store.RemoveFile(settings.CodeFile(d.config.DB))": "the one-time code, which never has the database's name",
 	},
-	"handlers/internal/recovery/guards_keep.go": {
+	"handlers/internal/ops/recovery/guards_keep.go": {
 		"forgetRemovedTill: store.RemoveFile(guardsFile(c))": "the guards, by their ending",
 	},
-	"handlers/internal/recovery/guards.go": {
+	"handlers/internal/ops/recovery/guards.go": {
 		"readGuardsAt: os.ReadFile(path)": "the guards, by their ending",
 	},
-	"handlers/internal/recovery/unread_settings.go": {
+	"handlers/internal/ops/recovery/unread_settings.go": {
 		"guardsBeside: os.ReadFile(path + guardsSuffix)": "the guards, by their ending",
 	},
-	"handlers/internal/recovery/repair_note.go": {
+	"handlers/internal/ops/recovery/repair_note.go": {
 		"RepairOf: os.ReadFile(db + repairNoteSuffix)": "a note, by its ending",
 	},
-	"handlers/internal/recovery/damaged_settings.go": {
+	"handlers/internal/ops/recovery/damaged_settings.go": {
 		"isBeyondEditing: os.Open(path)": "the settings, before any database is open",
 	},
-	"handlers/internal/settingspage/page.go": {
+	"handlers/internal/ops/settingspage/page.go": {
 		"putBack: os.Open(found.Path)": "an encrypted backup, before any database is open",
 	},
-	"handlers/internal/whole/original_settings.go": {
+	"handlers/internal/ops/whole/original_settings.go": {
 		"ReplaceSettings: os.Link(path, kept)":    "the damaged settings, before any database is open",
 		"ReplaceSettings: store.RemoveFile(kept)": "that link",
 	},
-	"handlers/internal/recovery/loss.go": {
+	"handlers/internal/ops/recovery/loss.go": {
 		`DiskRefuses: os.CreateTemp(filepath.Dir(path), ".comanda-probe-")`: "a new file under a name of its own",
 		"DiskRefuses: store.RemoveFile(f.Name())":                           "the same",
 	},
 	"store/internal/engine/condition.go": {
 		"conditionByHeader: os.Open(path)": "a broken file, between two starts or in a command that has not opened it",
 	},
-	"handlers/internal/recovery/open.go": {
+	"handlers/internal/ops/recovery/open.go": {
 		"Upload: store.CreatePrivate(s.File)": "a new file: O_EXCL opens none that is there",
 		"open: os.Open(b.path)":               "an upload, or one of backupsIn, which leaves the database out under any name",
 	},
@@ -197,42 +197,42 @@ var allowed = map[string]map[string]string{
 		"MarkBallast: os.OpenFile(b.path, os.O_RDWR|platform.NoFollow, 0)":                "the ballast, if it is a file of its own",
 		"ShopOfBallast: os.OpenFile(BallastPath(path), os.O_RDONLY|platform.NoFollow, 0)": "the same",
 	},
-	"handlers/internal/whole/stick.go": {
+	"handlers/internal/ops/whole/stick.go": {
 		"makeStickFolder: os.Mkdir(dir, 0o700)": "a directory",
 	},
-	"handlers/internal/whole/series.go": {
+	"handlers/internal/ops/whole/series.go": {
 		"beginsWithMagic: os.Open(path)":                         "an encrypted backup, by the form of its name, and no link",
 		"remove: store.RemoveFile(filepath.Join(s.dir, b.name))": "the same",
 	},
-	"handlers/internal/offsite/spool.go": {
+	"handlers/internal/ops/offsite/spool.go": {
 		"spoolOnDisk: store.CreatePrivate(scratch.File)": "an encrypted backup, which is a new file in a scratch folder",
 		"spoolOnDisk: os.Open(scratch.File)":             "the same",
 	},
-	"handlers/internal/printing/usb_linux.go": {
+	"handlers/internal/till/printing/usb_linux.go": {
 		`model: os.ReadFile(u.interfaceOf(node) + "/../" + attribute)`:                        "a text in sysfs",
 		"open: os.OpenFile(path, os.O_RDWR|unix.O_NONBLOCK|unix.O_NOFOLLOW|unix.O_NOCTTY, 0)": "a printer's character device, and no link",
 	},
-	"handlers/internal/whole/kept.go": {
+	"handlers/internal/ops/whole/kept.go": {
 		"ReadKept: os.ReadFile(settingsFile + keptSuffix)": "a note: its name is the settings' with more behind it",
 	},
-	"handlers/internal/winapp/address.go": {
+	"handlers/internal/ops/winapp/address.go": {
 		`writeAddress: os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)`: "a server's URL, under the database's name with more behind it, or in Program Files",
 		`readAddress: os.ReadFile(path)`:                                  "the same",
 	},
-	"handlers/internal/winapp/install_windows.go": {
+	"handlers/internal/ops/winapp/install_windows.go": {
 		`makeProgramFolder: os.MkdirAll(folder, 0o755)`:         "the program's folder, in which no shop may lie",
 		`tidyProgramFolder: store.RemoveFile(s.addressFile())`:  "the same",
 		`tidyProgramFolder: os.Remove(filepath.Dir(s.program))`: "the same",
 		`Remove: store.RemoveFile(s.program)`:                   "the same",
 	},
-	"handlers/internal/winapp/log.go": {
+	"handlers/internal/ops/winapp/log.go": {
 		`open: store.CreatePrivate(l.path)`:             "the log: its name is the database's with more behind it",
 		`open: os.OpenFile(l.path, os.O_WRONLY, 0)`:     "the same",
 		`rotate: store.RenameFile(l.path, l.path+".1")`: "the same",
 		`rotate: os.Truncate(l.path, 0)`:                "the same",
 		`lastLogged: os.ReadFile(path)`:                 "the same",
 	},
-	"handlers/internal/winapp/program.go": {
+	"handlers/internal/ops/winapp/program.go": {
 		`prepare: os.Open(p.from)`: "this program",
 		`prepare: os.OpenFile(p.draft(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o755)`: "its copy in Program Files",
 		`swap: store.RenameFile(p.to, p.old())`:                                     "the same",
@@ -242,7 +242,7 @@ var allowed = map[string]map[string]string{
 		`cleanUp: store.RemoveFile(p.draft())`:                                      "the same",
 		`cleanUp: store.RemoveFile(p.old())`:                                        "the same",
 	},
-	"handlers/internal/winapp/shop.go": {
+	"handlers/internal/ops/winapp/shop.go": {
 		`windowLock: flock.New(s.db + ".window")`:             "a lock file: its name is the database's with more behind it",
 		`makeFolder: os.MkdirAll(s.folder(), 0o700)`:          "a directory",
 		`makeSettings: store.RemoveFile(draft)`:               "new settings, under a name of their own",
@@ -258,11 +258,11 @@ var allowed = map[string]map[string]string{
 	"store/internal/engine/snapshot.go": {
 		"begin: sql.Open(DriverName, dsn)": "SQLite itself; without its locks only where no process can have the file open",
 	},
-	"handlers/internal/whole/open.go": {
+	"handlers/internal/ops/whole/open.go": {
 		"unpack: os.WriteFile(c.scratch.File+store.ManifestSuffix, facts, 0o600)": "a manifest in a private directory",
 		"unpackDatabase: store.CreatePrivate(c.scratch.File)":                     "a new file in the same",
 	},
-	"handlers/internal/whole/install.go": {
+	"handlers/internal/ops/whole/install.go": {
 		"stageFiles: os.Mkdir(p.Folder, 0o700)":          "a new directory",
 		"Finish: os.ReadFile(path + noteSuffix)":         "a note, under a name of its own",
 		`lock: flock.New(p.File + noteSuffix + ".lock")`: "its lock",
@@ -304,7 +304,7 @@ var allowed = map[string]map[string]string{
 	"store/internal/backup/restore.go": {
 		"copyIn: os.Open(from)": "the source, while restore has no database open",
 	},
-	"handlers/internal/whole/files.go": {
+	"handlers/internal/ops/whole/files.go": {
 		"putDated: os.Chtimes(path, time.Time{}, at)": "settings or a secret that it has just written",
 	},
 	"store/internal/engine/closed_file.go": {
@@ -414,7 +414,7 @@ func TestNothingButSQLiteOpensTheFile(t *testing.T) {
 		if f.pkg == "store/pglab" || f.pkg == "store/internal/engine/postgres" { // they are given no file's path
 			continue
 		}
-		if f.pkg == "handlers/internal/drives/mounter" { // a program of its own, which has no database open
+		if f.pkg == "handlers/internal/ops/drives/mounter" { // a program of its own, which has no database open
 			continue
 		}
 		if f.pkg == "store/internal/platform" || f.path == "store/platform.go" { // their callers are listed

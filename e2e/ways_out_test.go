@@ -47,7 +47,7 @@ var waysOut = map[string]map[string]string{
 		"a declaration: http.Client":   "goes by the transport that package app hands in",
 		"NewRemoteCredit: http.Client": "the same",
 	},
-	"handlers/internal/drives/drives.go": {"call: net.Dialer": "to the Unix socket of the box's own mounter"},
+	"handlers/internal/ops/drives/drives.go": {"call: net.Dialer": "to the Unix socket of the box's own mounter"},
 	"handlers/cli/health.go": {
 		"client: http.Client":    "asks the server that a person named on the command line",
 		"client: http.Transport": "the same",

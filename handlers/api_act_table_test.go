@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/internal/ticketact"
+	"comanda/handlers/internal/tickets/ticketact"
 )
 
 // A row of the table is of no use if the store does not know its name, or if its report has no sentence.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/web/httpjson"
 	"comanda/store"
 )
 

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"comanda/handlers/console"
-	"comanda/handlers/internal/printing"
-	"comanda/handlers/internal/printing/printertest"
+	"comanda/handlers/internal/till/printing"
+	"comanda/handlers/internal/till/printing/printertest"
 	"comanda/schema/till"
 	"comanda/store"
 )

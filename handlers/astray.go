@@ -7,7 +7,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 )
 
 // getProblem is GET /problems/NAME, the type of an error answer: it leads to the manual's word on it.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/manual"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/handlers/internal/httpjson"
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/httpjson"
+	"comanda/handlers/internal/web/problem"
 )
 
 // The memory limits for the bodies of all requests under way. The first freeBody bytes of each body are not counted, so

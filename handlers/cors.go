@@ -7,7 +7,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 )
 
 // corsMaxAge is how many seconds a browser remembers a preflight's answer; Chromium keeps none longer.

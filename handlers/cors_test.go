@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/inbox"
-	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/web/httpjson"
 	"comanda/store"
 )
 

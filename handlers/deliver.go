@@ -6,7 +6,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/inbox"
-	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/signature"
 	"comanda/handlers/triage"
 	"comanda/schema/book"

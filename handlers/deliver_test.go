@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/source"
 )
 

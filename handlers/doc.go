@@ -4,7 +4,7 @@
 // carry a ticket out.
 //
 // This package itself is the HTTP server: the webhooks that take orders, and the health checks. It mounts the routes of
-// internal/api and of the console. An order becomes tickets in Director.Triage of package triage.
+// internal/web/api and of the console. An order becomes tickets in Director.Triage of package triage.
 //
 // A request's walk: observe (request id, log line) → guard (panics) → limit → host check → cross-origin check →
 // echo's router → a handler, which is a thin shell over a plain function → the store. A handler

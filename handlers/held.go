@@ -6,7 +6,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 )
 
 // The reasons of a 503 for which a browser gets a page.

@@ -10,7 +10,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 )
 
 // hosts are the names under which the server is asked for. A page of another site whose name was made to lead here (DNS

@@ -14,7 +14,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/inbox"
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/order"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"

@@ -23,7 +23,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/signature"
 	"comanda/store"
 	"comanda/store/storetest"

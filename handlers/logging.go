@@ -13,7 +13,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/triage"
 )
 

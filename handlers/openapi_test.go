@@ -21,8 +21,8 @@ import (
 
 	"comanda/handlers/console"
 	"comanda/handlers/graph"
-	"comanda/handlers/internal/httpjson"
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/httpjson"
+	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/metrics"
 	"comanda/handlers/order"
 	"comanda/store/testrun"

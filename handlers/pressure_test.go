@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/web/httpjson"
 	"comanda/store/testrun"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 	"comanda/store"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 	"comanda/store"
 )
 

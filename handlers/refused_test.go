@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/internal/httpjson"
+	"comanda/handlers/internal/web/httpjson"
 	"comanda/store"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/problem"
 )
 
 // An order that is being decided takes many times its body in memory: lines, tickets, keys. So only bodies of a

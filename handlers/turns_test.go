@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/internal/httpjson"
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/httpjson"
+	"comanda/handlers/internal/web/problem"
 	"comanda/store/testrun"
 )
 

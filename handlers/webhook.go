@@ -9,8 +9,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/handlers/internal/httpjson"
-	"comanda/handlers/internal/problem"
+	"comanda/handlers/internal/web/httpjson"
+	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/triage"
 	"comanda/store"
 )

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	boxuses "comanda/handlers/internal/uses"
+	boxuses "comanda/handlers/internal/shop/uses"
 	"comanda/handlers/secret"
 	"comanda/store"
 )

@@ -1,7 +1,7 @@
 package acts
 
 import (
-	"comanda/handlers/internal/compensation"
+	"comanda/handlers/internal/tickets/compensation"
 	"comanda/store"
 )
 

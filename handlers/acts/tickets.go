@@ -16,8 +16,8 @@ import (
 
 	"github.com/bojanz/currency"
 
-	"comanda/handlers/internal/compensation"
-	"comanda/handlers/internal/ticketact"
+	"comanda/handlers/internal/tickets/compensation"
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
 )
 

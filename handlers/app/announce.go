@@ -1,7 +1,7 @@
 package app
 
 import (
-	"comanda/handlers/internal/winapp"
+	"comanda/handlers/internal/ops/winapp"
 )
 
 // announce tells the window or the Windows service, if there is one, where a browser finds this server.

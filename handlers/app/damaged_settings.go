@@ -7,11 +7,11 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/endpoint"
-	"comanda/handlers/internal/cmdline"
-	"comanda/handlers/internal/httpserver"
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/settingspage"
-	"comanda/handlers/internal/systemd"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/ops/settingspage"
+	"comanda/handlers/internal/ops/systemd"
+	"comanda/handlers/internal/settings/cmdline"
+	"comanda/handlers/internal/web/httpserver"
 	"comanda/handlers/settings"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/handlers/internal/systemd"
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/ops/systemd"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
 	"comanda/relay"
 	"comanda/store"

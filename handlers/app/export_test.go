@@ -3,7 +3,7 @@ package app
 import (
 	"syscall"
 
-	"comanda/handlers/internal/systemd"
+	"comanda/handlers/internal/ops/systemd"
 )
 
 // ErrWindowClosed is the cause of a stop when a console window is closed on Windows.

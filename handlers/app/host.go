@@ -11,7 +11,7 @@ import (
 
 	"comanda/handlers/console"
 	"comanda/handlers/endpoint"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/settings"
 	"comanda/store"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"comanda/handlers/certificate"
-	"comanda/handlers/internal/httpserver"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/web/httpserver"
 	"comanda/handlers/settings"
 )
 

@@ -3,8 +3,8 @@ package app
 import (
 	"slices"
 
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/uses"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/settings"
 	"comanda/store"
 )

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/internal/offsite/buckettest"
+	"comanda/handlers/internal/ops/offsite/buckettest"
 	"comanda/store/testrun"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/store"
 	"comanda/store/storetest"
 )

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"comanda/effects"
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/systemd"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/ops/systemd"
 	"comanda/handlers/receipt"
 	"comanda/handlers/settings"
 	"comanda/relay"

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/store"
 )
 

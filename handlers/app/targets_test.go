@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"comanda/effects"
-	"comanda/handlers/internal/apiversion"
+	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/settings"
 	"comanda/handlers/target"
 	"comanda/store"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/console"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/recovery"
 	"comanda/store"
 	"comanda/store/wake"
 )

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/handlers/internal/textfile"
+	"comanda/handlers/internal/text/textfile"
 	"comanda/handlers/secret"
 	"comanda/schema/translate"
 	"comanda/schema/trouble"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/internal/articlelist"
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/articlelist"
+	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/schema/till"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/internal/till/articlelist"
 	"comanda/store"
 	"comanda/store/storetest"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/schema/till"
 	"comanda/store"
 )

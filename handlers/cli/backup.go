@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
 	"comanda/store"
 )

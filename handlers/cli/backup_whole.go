@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/secret"
 	"comanda/handlers/settings"
 	"comanda/store"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/apiversion"
+	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
 	"comanda/handlers/target"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"comanda/handlers/creditlist"
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/spreadsheet"
 )
 

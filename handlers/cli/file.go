@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
 )
 

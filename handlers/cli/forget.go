@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/receipt"
 	"comanda/store"
 )

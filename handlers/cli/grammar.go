@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/settings/cmdline"
 
 	"github.com/alecthomas/kong"
 )

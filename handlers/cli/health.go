@@ -21,7 +21,7 @@ import (
 	"comanda/store/wake"
 
 	"comanda/handlers/certificate"
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
 )
 

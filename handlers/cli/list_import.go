@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )

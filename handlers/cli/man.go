@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/settings/cmdline"
 
 	"github.com/alecthomas/kong"
 )

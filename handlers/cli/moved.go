@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"comanda/handlers/endpoint"
-	"comanda/handlers/internal/build"
-	"comanda/handlers/internal/systemd"
+	"comanda/handlers/internal/ops/build"
+	"comanda/handlers/internal/ops/systemd"
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 	"comanda/store"

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/term"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/textfile"
+	"comanda/handlers/internal/text/textfile"
 	secretfile "comanda/handlers/secret"
 	"comanda/store"
 )

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"strings"
 
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
 )
 

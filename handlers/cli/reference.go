@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
 )
 

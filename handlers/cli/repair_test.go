@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/recovery"
 	"comanda/store"
 	"comanda/store/storetest"
 	"comanda/store/testrun"

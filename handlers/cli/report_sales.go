@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"comanda/handlers/internal/sales"
+	"comanda/handlers/internal/till/sales"
 	"comanda/handlers/report"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/internal/cmdline"
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/settings/cmdline"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )

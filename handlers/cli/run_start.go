@@ -12,8 +12,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"comanda/handlers/internal/runview"
-	"comanda/handlers/internal/ticketform"
+	"comanda/handlers/internal/tickets/runview"
+	"comanda/handlers/internal/tickets/ticketform"
 	"comanda/schema/workflow"
 	"comanda/store"
 )

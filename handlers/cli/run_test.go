@@ -18,7 +18,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 )
 
 // bench is a program of which nothing is carried out: it notes what it was asked to do.

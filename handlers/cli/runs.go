@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/handlers/internal/compensation"
-	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/tickets/compensation"
+	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"comanda/handlers/internal/cmdline"
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/config"
-	"comanda/handlers/internal/terminal"
-	"comanda/handlers/internal/winapp"
+	"comanda/handlers/internal/ops/winapp"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
 	"comanda/store"
 )

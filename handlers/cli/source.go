@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/textfile"
+	"comanda/handlers/internal/text/textfile"
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"comanda/handlers/creditlist"
-	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/internal/till/articlelist"
 	"comanda/handlers/reconcile"
 	"comanda/handlers/spreadsheet"
 )

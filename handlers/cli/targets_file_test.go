@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
 	"comanda/handlers/target"
 	"comanda/store"

@@ -9,7 +9,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/ticketact"
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/schema/book"
 	"comanda/store"
 )

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
 	"comanda/store/wake"
 )

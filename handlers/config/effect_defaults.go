@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/internal/tomldoc"
+	"comanda/handlers/internal/settings/tomldoc"
 	"comanda/handlers/target"
 	"comanda/store"
 )

@@ -14,8 +14,8 @@ import (
 	"unicode/utf8"
 
 	"comanda/handlers/classify"
-	"comanda/handlers/internal/textfile"
-	"comanda/handlers/internal/tomldoc"
+	"comanda/handlers/internal/settings/tomldoc"
+	"comanda/handlers/internal/text/textfile"
 	"comanda/handlers/source"
 	"comanda/store"
 )

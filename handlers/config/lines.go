@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"comanda/handlers/internal/tomldoc"
+	"comanda/handlers/internal/settings/tomldoc"
 )
 
 // keyLines says where the keys of a file stand: the path of a key, as at makes it, and its line from 1 on.

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/handlers/internal/tomldoc"
+	"comanda/handlers/internal/settings/tomldoc"
 )
 
 // Flag is a setting of the command line that may stand in the file too: refund-url as [refund] url.

@@ -17,7 +17,7 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/console/internal/till"
-	"comanda/handlers/internal/printing"
+	"comanda/handlers/internal/till/printing"
 )
 
 var library = page.NewLibrary(

@@ -13,8 +13,8 @@ import (
 	"comanda/handlers/console/internal/backup"
 	"comanda/handlers/console/internal/home"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/uses"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/internal/shop/uses"
 	"comanda/schema/till"
 	"comanda/store"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/storetest"

@@ -10,7 +10,7 @@ import (
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
-	"comanda/handlers/internal/ticketact"
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"

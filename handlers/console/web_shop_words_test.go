@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/console/internal/home"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/schema/trouble"
 	"comanda/store"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/bojanz/currency"
 
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/order"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/fold"

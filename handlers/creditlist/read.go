@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/order"
 	"comanda/handlers/spreadsheet"
 )

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/handlers/internal/apiversion"
+	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/mapping"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"comanda/handlers/internal/stray"
+	"comanda/handlers/internal/text/stray"
 	"comanda/handlers/order"
 )
 

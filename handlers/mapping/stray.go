@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"unicode/utf8"
 
-	"comanda/handlers/internal/stray"
+	"comanda/handlers/internal/text/stray"
 )
 
 // A delivery with bytes that are not UTF-8 is mapped twice: with those bytes read as letters, and without them. Where

@@ -1,7 +1,7 @@
 package metrics
 
 import (
-	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )

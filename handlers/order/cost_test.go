@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/internal/cputime"
+	"comanda/handlers/internal/ops/cputime"
 )
 
 func TestHostileBodies(t *testing.T) {

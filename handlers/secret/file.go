@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"comanda/handlers/internal/textfile"
+	"comanda/handlers/internal/text/textfile"
 	"comanda/schema/translate"
 	"comanda/schema/trouble"
 )

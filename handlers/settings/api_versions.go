@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/apiversion"
-	"comanda/handlers/internal/apiversion/noticelog"
+	"comanda/handlers/internal/shop/apiversion"
+	"comanda/handlers/internal/shop/apiversion/noticelog"
 	"comanda/store"
 )
 

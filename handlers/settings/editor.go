@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/inbox"
-	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/setup"
 	"comanda/store"
 )

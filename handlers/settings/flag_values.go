@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode"
 
-	"comanda/handlers/internal/textfile"
+	"comanda/handlers/internal/text/textfile"
 	"comanda/handlers/order"
 	"comanda/schema/translate"
 	"comanda/store"

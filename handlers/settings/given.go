@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/settings/cmdline"
 )
 
 // Given is what a command line says beside its comanda.toml.

@@ -4,7 +4,7 @@ import (
 	"io"
 	"log/slog"
 
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 )
 
 // LogConfig says how the program logs.

@@ -8,7 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/cmdline"
+	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
 	"comanda/handlers/vendor"

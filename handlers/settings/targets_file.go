@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/textfile"
+	"comanda/handlers/internal/text/textfile"
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
 	"comanda/handlers/target"

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/tomldoc"
+	"comanda/handlers/internal/settings/tomldoc"
 	"comanda/store"
 )
 

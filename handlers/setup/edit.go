@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/handlers/internal/tomldoc"
+	"comanda/handlers/internal/settings/tomldoc"
 )
 
 // assignment gives a key a string, a bool or a list. nil removes the key.

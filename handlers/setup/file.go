@@ -13,7 +13,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/tomldoc"
+	"comanda/handlers/internal/settings/tomldoc"
 	"comanda/store"
 )
 

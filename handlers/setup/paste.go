@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/tomldoc"
+	"comanda/handlers/internal/settings/tomldoc"
 )
 
 // Placeholder stands in lines to paste for an address that holds a secret.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/internal/cputime"
+	"comanda/handlers/internal/ops/cputime"
 )
 
 // refusedWithin is CPU time, with room for the race detector. BenchmarkRefuse prints what it takes.

@@ -1,7 +1,7 @@
 package source
 
 import (
-	"comanda/handlers/internal/apiversion"
+	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/mapping"
 )
 

@@ -15,7 +15,7 @@ import (
 
 // The packages that speak in phrases name exactly the ids of their catalogues.
 func TestEveryPhraseExists(t *testing.T) {
-	for _, dir := range []string{".", "../creditlist", "../internal/articlelist", "../internal/listimport", "../reconcile"} {
+	for _, dir := range []string{".", "../creditlist", "../internal/till/articlelist", "../internal/till/listimport", "../reconcile"} {
 		texts, err := translate.Texts(os.DirFS(dir), "en")
 		source, unread := os.ReadFile(dir + "/words.go")
 		if err != nil || unread != nil {

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"comanda/handlers/internal/apiversion"
+	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/mapping"
 	"comanda/schema/translate"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/apiversion"
+	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/mapping"
 	"comanda/handlers/source"
 	"comanda/store"

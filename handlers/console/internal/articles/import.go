@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/articlelist"
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/articlelist"
+	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/internal/till/articlelist"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
 	"comanda/store"

@@ -15,9 +15,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/drives"
-	"comanda/handlers/internal/offsite"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/drives"
+	"comanda/handlers/internal/ops/offsite"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/store"
 	"comanda/store/wake"
 )

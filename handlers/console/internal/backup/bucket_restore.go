@@ -12,9 +12,9 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/offsite"
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/offsite"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/ops/whole"
 )
 
 const bucketPath = "/restore/bucket"

@@ -3,7 +3,7 @@ package backup
 import (
 	"comanda/handlers/config"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/offsite"
+	"comanda/handlers/internal/ops/offsite"
 )
 
 // bucketView is the page that restores from a bucket. It has one of Form, List and Progress.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"comanda/handlers/config"
-	"comanda/handlers/internal/offsite"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/offsite"
+	"comanda/handlers/internal/ops/recovery"
 )
 
 // bucketSession is a restore from a bucket between its requests. Like the desk, a box has one at a time. Its credential and

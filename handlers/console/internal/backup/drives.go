@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/drives"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/drives"
+	"comanda/handlers/internal/ops/recovery"
 	"comanda/store"
 )
 

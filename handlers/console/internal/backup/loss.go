@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/manual"
 	"comanda/schema/trouble"
 )

@@ -11,7 +11,7 @@ import (
 	"comanda/handlers/config"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/offsite"
+	"comanda/handlers/internal/ops/offsite"
 	"comanda/handlers/setup"
 	"comanda/store"
 )

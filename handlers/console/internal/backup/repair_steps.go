@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/recovery"
 	"comanda/store"
 )
 

@@ -12,8 +12,8 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/schema/translate"
 	"comanda/store"
 )

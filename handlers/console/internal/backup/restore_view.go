@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/recovery"
 	"comanda/store"
 )
 

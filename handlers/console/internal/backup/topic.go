@@ -11,8 +11,8 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/offsite"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/offsite"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/setup"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/creditlist"
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/spreadsheet"
 )
 

@@ -12,7 +12,7 @@ import (
 	"comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
-	"comanda/handlers/internal/recovery"
+	"comanda/handlers/internal/ops/recovery"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
 	"comanda/store"

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/handlers/internal/articlelist"
+	"comanda/handlers/internal/till/articlelist"
 	"comanda/schema/till"
 	"comanda/store"
 )

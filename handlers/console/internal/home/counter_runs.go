@@ -4,7 +4,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
-	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )

@@ -8,8 +8,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/reports"
-	"comanda/handlers/internal/articlelist"
-	"comanda/handlers/internal/sales"
+	"comanda/handlers/internal/till/articlelist"
+	"comanda/handlers/internal/till/sales"
 	"comanda/schema/till"
 	"comanda/store"
 )

@@ -13,7 +13,7 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/graph"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/setup"
 	"comanda/schema/breakit"
 	"comanda/schema/trouble"

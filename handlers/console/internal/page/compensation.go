@@ -3,7 +3,7 @@ package page
 import (
 	"strings"
 
-	"comanda/handlers/internal/compensation"
+	"comanda/handlers/internal/tickets/compensation"
 )
 
 // Compensation says what an act does to the steps of runs. It is "" for an act that stops no run.

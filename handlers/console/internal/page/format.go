@@ -14,7 +14,7 @@ import (
 
 	"github.com/bojanz/currency"
 
-	"comanda/handlers/internal/terminal"
+	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"context"
 	"net/http"
 
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/spreadsheet"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/uses"
+	"comanda/handlers/internal/shop/uses"
 )
 
 // menuLink is a link of the menu.

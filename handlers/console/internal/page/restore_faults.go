@@ -3,8 +3,8 @@ package page
 import (
 	"errors"
 
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/whole"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/ops/whole"
 )
 
 // restoreFaults are the errors after which the page /restore says what to do.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/recovery"
-	"comanda/handlers/internal/uses"
+	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/internal/shop/uses"
 	"comanda/store"
 )
 

@@ -3,7 +3,7 @@ package page
 import (
 	"cmp"
 
-	"comanda/handlers/internal/listimport"
+	"comanda/handlers/internal/till/listimport"
 )
 
 func (l *Language) decimalOptions(chosen string) []selectOption {

@@ -11,7 +11,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/uses"
+	"comanda/handlers/internal/shop/uses"
 	"comanda/store"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/sales"
+	"comanda/handlers/internal/till/sales"
 	"comanda/schema/till"
 	"comanda/store"
 )

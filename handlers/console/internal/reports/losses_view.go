@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/sales"
+	"comanda/handlers/internal/till/sales"
 )
 
 // lossFigures are the losses of a period in one currency.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/sales"
+	"comanda/handlers/internal/till/sales"
 )
 
 // rankingView is a page of all articles by their sales.

@@ -10,7 +10,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/sales"
+	"comanda/handlers/internal/till/sales"
 	"comanda/handlers/report"
 	"comanda/store"
 )

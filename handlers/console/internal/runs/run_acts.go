@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/compensation"
-	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/tickets/compensation"
+	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )

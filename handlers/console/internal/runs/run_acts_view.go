@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/compensation"
+	"comanda/handlers/internal/tickets/compensation"
 	"comanda/schema/workflow"
 	"comanda/store"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/compensation"
-	"comanda/handlers/internal/runview"
+	"comanda/handlers/internal/tickets/compensation"
+	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 )

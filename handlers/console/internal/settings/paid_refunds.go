@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/paidrefund"
+	"comanda/handlers/internal/shop/paidrefund"
 	"comanda/handlers/setup"
 	"comanda/store"
 )

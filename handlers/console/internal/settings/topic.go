@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/paidrefund"
+	"comanda/handlers/internal/shop/paidrefund"
 	"comanda/handlers/setup"
 	"comanda/store"
 )

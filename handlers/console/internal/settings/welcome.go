@@ -15,7 +15,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/uses"
+	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/order"
 	"comanda/handlers/setup"
 	"comanda/store"

@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ticketact"
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/schema/book"
 	"comanda/store"
 )

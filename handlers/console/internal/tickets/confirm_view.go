@@ -10,7 +10,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ticketact"
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ticketact"
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
 )
 

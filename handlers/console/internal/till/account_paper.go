@@ -7,8 +7,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/paper"
-	"comanda/handlers/internal/uses"
+	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/internal/till/paper"
 	"comanda/store"
 )
 

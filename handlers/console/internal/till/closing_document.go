@@ -2,8 +2,8 @@ package till
 
 import (
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/paper"
-	"comanda/handlers/internal/sales"
+	"comanda/handlers/internal/till/paper"
+	"comanda/handlers/internal/till/sales"
 	"comanda/schema/till"
 )
 

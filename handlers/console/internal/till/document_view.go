@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/handlers/internal/paper"
+	"comanda/handlers/internal/till/paper"
 	"comanda/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/paper"
+	"comanda/handlers/internal/till/paper"
 	"comanda/schema/money"
 	"comanda/schema/till"
 )

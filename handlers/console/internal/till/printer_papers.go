@@ -6,10 +6,10 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/escpos"
-	"comanda/handlers/internal/paper"
-	"comanda/handlers/internal/printing"
-	"comanda/handlers/internal/uses"
+	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/internal/till/escpos"
+	"comanda/handlers/internal/till/paper"
+	"comanda/handlers/internal/till/printing"
 	"comanda/store"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/printing"
+	"comanda/handlers/internal/till/printing"
 )
 
 //go:embed templates words static

@@ -1,0 +1,69 @@
+package whole_test
+
+import (
+	"context"
+	"log/slog"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"comanda/handlers/config"
+	"comanda/handlers/internal/ops/offsite"
+	"comanda/handlers/internal/ops/offsite/buckettest"
+	"comanda/handlers/internal/ops/whole"
+	"comanda/store"
+	"comanda/store/testrun"
+)
+
+// uploading is a shop of some size, and a function that uploads it once. The bucket is in this process, on loopback and
+// behind TLS, and keeps no body.
+func uploading(b *testing.B, megabytes int) (db *store.DB, upload func()) {
+	check := func(err error) {
+		if err != nil {
+			panic(err)
+		}
+	}
+	db, err := store.Open(b.Context(), whole.GrownFile(b, megabytes), store.Options{})
+	check(err)
+	b.Cleanup(func() { db.Close() })
+	keeper := whole.NewKeeper(db, nil, 1, store.Options{})
+	_, public, err := whole.NewKey()
+	check(err)
+	check(keeper.SetKey(b.Context(), public, "test"))
+	bucket := &buckettest.Bucket{DropsBodies: true}
+	server := httptest.NewTLSServer(bucket)
+	b.Cleanup(server.Close)
+	to := config.Offsite{URL: server.URL, Bucket: buckettest.Name, KeyID: buckettest.Adder, SecretFile: filepath.Join(b.TempDir(), "secret")}
+	check(os.WriteFile(to.SecretFile, []byte("secret"), 0o600))
+	network := offsite.Network{Check: func(string, bool) error { return nil }, Transport: server.Client().Transport}
+	options := offsite.Options{DB: db, Keeper: keeper, Settings: to, Network: network, Log: slog.New(slog.DiscardHandler)}
+
+	return db, func() {
+		_ = os.Remove(db.Path() + ".offsite.json") // so that an upload is due, and the budget is whole
+		before := len(bucket.Backups())
+		uploader := offsite.NewUploader(options)
+		ctx, stop := context.WithCancel(b.Context())
+		ended := make(chan struct{})
+		go func() {
+			defer close(ended)
+			uploader.Run(ctx)
+		}()
+		testrun.Wait{Within: 30 * time.Minute, Every: 20 * time.Millisecond}.Await(b, "an upload", func() bool { return len(bucket.Backups()) > before })
+		stop()
+		<-ended
+	}
+}
+
+func BenchmarkSaleDuringUploads(b *testing.B) {
+	db, upload := uploading(b, testrun.FullSize(5, 200))
+	whole.SellBeside(b, db, upload)
+}
+
+func BenchmarkMemoryOfUpload(b *testing.B) {
+	_, upload := uploading(b, testrun.FullSize(40, 1000))
+	for b.Loop() {
+		b.ReportMetric(whole.PeakOf(upload), "upload-MB")
+	}
+}

@@ -1,0 +1,55 @@
+// Package api is the JSON API under /api. Package handlers mounts its routes behind the access checks and limits of the
+// server, and turns the errors that they return into responses. The tests are in package handlers too, where they drive
+// the real server and check every response against openapi.json.
+package api
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/access"
+	"comanda/handlers/classify"
+	"comanda/handlers/internal/tickets/runview"
+	"comanda/handlers/internal/till/printing"
+	"comanda/handlers/internal/web/httpjson"
+	"comanda/handlers/triage"
+	"comanda/store"
+)
+
+// Service holds what the routes need. Fields that handlers.Options has too are described there; of those, DB, ClockDoubt
+// and Now must be set.
+type Service struct {
+	DB           *store.DB
+	Director     *triage.Director // books the till's sales
+	Gate         *access.Gate     // checks PINs
+	Inbox        Inbox
+	Printing     *printing.Spooler
+	Rules        *classify.Rules
+	RunRelay     func(context.Context) (RelayRun, error)
+	TargetNames  []string
+	LedgerTypes  map[string]string
+	CheckPayload func(effectType, payload string) error
+	Verbatim     func(effectType string) bool
+	Graph        any
+	ClockDoubt   func(context.Context) string
+	Now          func() time.Time
+	Zone         *time.Location
+	Waiters      runview.Waiters
+}
+
+// Inbox decides the messages of connected shops.
+type Inbox interface {
+	Names() []string // of the configured sources
+	Wake()           // tells it that a message waits
+}
+
+// ok answers 200 with v, or returns err.
+func ok(c echo.Context, v any, err error) error {
+	if err != nil {
+		return err
+	}
+	return httpjson.Write(c, http.StatusOK, v)
+}

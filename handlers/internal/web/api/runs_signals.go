@@ -1,0 +1,66 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/internal/web/httpjson"
+	"comanda/handlers/internal/web/problem"
+	"comanda/store"
+)
+
+const longestWait = time.Minute
+
+// awaitRun holds a request with wait=30s until its run has ended or needs an operator. A longer wait than longestWait is cut.
+func (s *Service) awaitRun(c echo.Context, key string) error {
+	wrong := problem.BadRequest("wait must be a time such as 30s")
+	wait, err := time.ParseDuration(c.QueryParam("wait"))
+	if err != nil {
+		return wrong
+	}
+	if wait < 0 {
+		return wrong
+	}
+	wait = min(wait, longestWait)
+	conn := http.NewResponseController(c.Response())
+	respondBy := time.Now().Add(wait + time.Minute)
+	_ = conn.SetReadDeadline(respondBy) // a server without deadlines has none to move
+	_ = conn.SetWriteDeadline(respondBy)
+
+	ctx, cancel := context.WithTimeout(c.Request().Context(), wait)
+	defer cancel()
+	if err := s.Waiters.Await(ctx, s.DB, key); err != nil {
+		return problem.NotNow("busy", 1, err.Error(), nil)
+	}
+	return nil
+}
+
+// signalRun is POST /api/runs/{id}/signal.
+func (s *Service) signalRun(c echo.Context) error {
+	body, err := httpjson.Read(c.Request())
+	if err != nil {
+		return err
+	}
+	fields, err := readObject(body, "signal", "data")
+	if err != nil {
+		return err
+	}
+	var asked struct {
+		Signal string
+		Data   json.RawMessage
+	}
+	wrong := problem.BadRequest(`give the name of the "signal", and if you like its "data" as a JSON value; no other field and no query`)
+	if err := json.Unmarshal(body, &asked); err != nil {
+		return wrong
+	}
+	delete(fields, "signal")
+	delete(fields, "data")
+	if asked.Signal == "" || len(fields) > 0 || c.QueryString() != "" {
+		return wrong
+	}
+	return s.carryOnRun(c, store.RunAct{Do: store.RunSignal, Signal: asked.Signal, Result: string(asked.Data)})
+}

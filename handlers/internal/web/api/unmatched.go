@@ -1,0 +1,56 @@
+package api
+
+import (
+	"errors"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/internal/web/problem"
+	"comanda/handlers/order"
+	"comanda/schema/till"
+	"comanda/store"
+)
+
+// listUnmatched is GET /api/unmatched-lines: the lines of orders that have named no article.
+func (s *Service) listUnmatched(c echo.Context) error {
+	l, err := readList(c, "state")
+	if err != nil {
+		return err
+	}
+	state := store.LineOpen
+	if l.values.Has("state") {
+		state = store.LineState(l.values.Get("state"))
+	}
+	if !state.Known() {
+		return problem.BadRequest("state must be open, matched or no_stock")
+	}
+	before, err := l.before("unmatched")
+	if err != nil {
+		return err
+	}
+	p, err := readPage(c.Request().Context(), s.DB, l, "unmatched", func(u store.UnmatchedLine) string { return number(u.Seq) },
+		func(tx *store.Tx, limit int) ([]store.UnmatchedLine, error) {
+			return tx.UnmatchedLines(state, before, limit)
+		})
+	return ok(c, p, err)
+}
+
+// matchLine is PUT /api/unmatched-lines/{id}.
+func (s *Service) matchLine(c echo.Context) error {
+	var match store.LineMatch
+	if err := readRequest(c, &match); err != nil {
+		return err
+	}
+	if fault := order.CheckID("an article's code", match.SKU); match.SKU != "" && fault != "" {
+		return till.Refuse(till.BadID, match.SKU, "", "%s", fault)
+	}
+	var matched store.MatchedLine
+	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
+		matched, err = tx.MatchLine(pathID(c), match, who(c))
+		return err
+	})
+	if errors.Is(err, store.ErrNotFound) {
+		return problem.NotFound("no line has this id: it may have found its article meanwhile")
+	}
+	return ok(c, matched, err)
+}
