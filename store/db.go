@@ -13,7 +13,9 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/journal"
 	"comanda/store/internal/login"
+	"comanda/store/internal/operator"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/prune"
 	"comanda/store/internal/restore"
 	"comanda/store/internal/retain"
 	"comanda/store/internal/runs"
@@ -33,18 +35,20 @@ type (
 	retainDB = retain.DB
 	doctorDB = doctor.DB
 
-	outboxTx  = outbox.Tx
-	runsTx    = runs.Tx
-	loginTx   = login.Tx
-	stockTx   = stock.Tx
-	journalTx = journal.Tx
-	backupTx  = backup.Tx
-	shopTx    = shop.Tx
-	restoreTx = restore.Tx
-	viewsTx   = views.Tx
-	centreTx  = centre.Tx
-	retainTx  = retain.Tx
-	doctorTx  = doctor.Tx
+	outboxTx   = outbox.Tx
+	runsTx     = runs.Tx
+	operatorTx = operator.Tx
+	pruneTx    = prune.Tx
+	loginTx    = login.Tx
+	stockTx    = stock.Tx
+	journalTx  = journal.Tx
+	backupTx   = backup.Tx
+	shopTx     = shop.Tx
+	restoreTx  = restore.Tx
+	viewsTx    = views.Tx
+	centreTx   = centre.Tx
+	retainTx   = retain.Tx
+	doctorTx   = doctor.Tx
 )
 
 // DB is one open comanda database, with the methods of all layers. It is safe for concurrent use.
@@ -64,6 +68,8 @@ type DB struct {
 type Tx struct {
 	*outboxTx
 	*runsTx
+	*operatorTx
+	*pruneTx
 	*loginTx
 	*stockTx
 	*journalTx
@@ -192,6 +198,7 @@ func (db *DB) ClaimWith(ctx context.Context, r ClaimRequest, keys []string, with
 
 func withLayers(fn func(*Tx) error) func(*outbox.Tx) error {
 	return func(tx *outbox.Tx) error {
-		return fn(&Tx{tx, runs.In(tx), login.In(tx), stock.In(tx), journal.In(tx), backup.In(tx), shop.In(tx), restore.In(tx), views.In(tx), centre.In(tx), retain.In(tx), doctor.In(tx)})
+		return fn(&Tx{tx, runs.In(tx), shop.Operator(shop.In(tx)), prune.In(tx),
+			login.In(tx), stock.In(tx), journal.In(tx), backup.In(tx), shop.In(tx), restore.In(tx), views.In(tx), centre.In(tx), retain.In(tx), doctor.In(tx)})
 	}
 }

@@ -1,23 +1,26 @@
 package store
 
-import "comanda/store/internal/retain"
+import (
+	"comanda/store/internal/prune"
+	"comanda/store/internal/retain"
+)
 
-// The types of package retain. They are documented there.
+// The types of the packages prune and retain. They are documented there.
 type (
 	Erasure      = retain.Erasure
 	ForgetReport = retain.ForgetReport
-	Horizon      = retain.Horizon
-	PruneReport  = retain.PruneReport
+	Horizon      = prune.Horizon
+	PruneReport  = prune.Report
 	Pruning      = retain.Pruning
 	Remnant      = retain.Remnant
-	Retention    = retain.Retention
+	Retention    = prune.Retention
 	Seal         = retain.Seal
 	TaskRun      = retain.TaskRun
 )
 
-// The constants of package retain. They are documented there.
+// The constants of the packages prune and retain. They are documented there.
 const (
-	PruneGivesWay = retain.PruneGivesWay
+	PruneGivesWay = prune.GivesWay
 	TaskFailed    = retain.TaskFailed
 )
 

@@ -10,6 +10,7 @@ import (
 
 	"comanda/store/internal/engine/postgres"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
 
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
@@ -71,7 +72,7 @@ func TestNoWordsOfSQLiteAlone(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	var all string
 	for _, text := range commonStatements() {
-		all += postgres.Text(shop.OrderSQL.Fill(text)) + "\n"
+		all += postgres.Text(runs.WithStepSQL(shop.OrderSQL).Fill(text)) + "\n"
 	}
 	for _, found := range regexp.MustCompile(`(/\*|\*/).*`).FindAllString(all, -1) {
 		t.Errorf("%s\n\tis left of a second text: write /*SQLite*/ … /*PostgreSQL …*/, and no other comment", found)

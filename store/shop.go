@@ -68,7 +68,6 @@ type (
 	Source         = shop.Source
 	Terms          = shop.Terms
 	Text           = shop.Text
-	TicketAct      = shop.TicketAct
 	Unclassified   = shop.Unclassified
 	Wait           = shop.Wait
 	Waiter         = shop.Waiter

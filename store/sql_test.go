@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/stock"
 	"comanda/store/pgtest"
@@ -138,7 +139,7 @@ func variants() (texts []string) {
 		texts = append(texts, insert.Text)
 	}
 	for _, text := range readSource().texts(statement) {
-		if filled := shop.OrderSQL.Fill(text); filled != text {
+		if filled := runs.WithStepSQL(shop.OrderSQL).Fill(text); filled != text {
 			texts = append(texts, filled)
 		}
 	}
@@ -158,7 +159,7 @@ func TestEveryStatementPrepares(t *testing.T) {
 	unfit := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop")}
 	for _, onServerOnly := range []string{sqlText("outbox.sqlClaimByTemplate"), sqlText("outbox.sqlClaimArrival")} {
-		unfit = append(unfit, onServerOnly, shop.OrderSQL.Fill(onServerOnly))
+		unfit = append(unfit, onServerOnly, runs.WithStepSQL(shop.OrderSQL).Fill(onServerOnly))
 	}
 	texts = slices.DeleteFunc(append(texts, variants()...), func(text string) bool { return slices.Contains(unfit, text) })
 	for _, text := range texts {

@@ -82,6 +82,9 @@ func FollowClock(tx *Tx) error {
 	if _, err := tx.sql.Exec(sqlStepTargets, step, longest, tx.now-step+ClockStep.Milliseconds()); err != nil {
 		return err
 	}
+	if err := tx.db.runs.ClockSet(tx, step); err != nil {
+		return err
+	}
 	if err := tx.hooks.ClockSet(step, change.boot); err != nil {
 		return err
 	}

@@ -20,6 +20,7 @@ type DB struct {
 	*file
 	opt    engine.Options
 	hooks  func(*Tx) Hooks
+	runs   RunHooks
 	orders OrderSQL
 	wake   chan struct{}
 
@@ -63,7 +64,7 @@ func (db *DB) stateOf(target string) *targetState {
 
 // Open is [engine.Open], and notes the signs by which MoveIn tells a copy from the original.
 func Open(ctx context.Context, path string, opt engine.Options, above Above) (*DB, error) {
-	db := &DB{hooks: above.Hooks, orders: above.Orders, wake: make(chan struct{}, 1), synchronised: opt.Synchronised}
+	db := &DB{hooks: above.Hooks, runs: above.Runs.withDefaults(), orders: above.Orders, wake: make(chan struct{}, 1), synchronised: opt.Synchronised}
 	db.passes, db.targets = map[string]int64{}, map[string]*targetState{}
 	if db.hooks == nil {
 		db.hooks = func(*Tx) Hooks { return noHooks{} }

@@ -32,7 +32,7 @@
 //
 // # A person's act
 //
-// The outbox checks it (acts_allowed.go), logs it and moves the ticket (acts.go, acts_undo.go). The shop adds its gate to the
+// The outbox checks it (acts_allowed.go), logs it and moves the ticket (acts.go, acts_undo.go), led by package operator. The shop adds its gate to the
 // checks and draws the consequences for the order (operator_acts.go).
 //
 // # Tickets in turn

@@ -102,6 +102,9 @@ func (tx *Tx) beginEpoch(start epochStart) (doubted int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := tx.db.runs.EpochBegins(tx); err != nil {
+		return 0, err
+	}
 	if err := tx.hooks.EpochBegins(); err != nil {
 		return 0, err
 	}

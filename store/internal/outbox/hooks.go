@@ -6,6 +6,23 @@ import "strings"
 type Above struct {
 	Hooks  func(*Tx) Hooks // is called at the beginning of each transaction
 	Orders OrderSQL
+	Runs   RunHooks
+}
+
+// RunHooks are those of the layer of workflows. Each comes before its namesake in Hooks, and may be nil.
+type RunHooks struct {
+	ClockSet    func(tx *Tx, step int64) error
+	EpochBegins func(tx *Tx) error
+}
+
+func (h RunHooks) withDefaults() RunHooks {
+	if h.ClockSet == nil {
+		h.ClockSet = func(*Tx, int64) error { return nil }
+	}
+	if h.EpochBegins == nil {
+		h.EpochBegins = func(*Tx) error { return nil }
+	}
+	return h
 }
 
 // Hooks hear what happens to tickets. Each runs in the transaction of its cause, may write in it, and undoes it with an
@@ -63,6 +80,7 @@ type OrderSQL struct {
 	InGap   string // whether the original of a restored file may have known the order before the epoch e
 	OfOrder string // whether the ticket's aggregate is an order of the shop
 	Private string // personal data for the request as a JSON object, or the empty text
+	OfRule  string // whether a rule of the shop has added the ticket to hand an order on
 
 	StepIsHeld      string // whether the ticket is a step that its run does not simply let go
 	PlannedAsUnsent string // whether it is a step that no database which was lost before its plan can have sent
@@ -77,16 +95,25 @@ const (
 	stepIsHeld   = `/* step is held */ FALSE`
 
 	plannedAsUnsent = `/* planned as unsent */ FALSE`
+
+	// OfRule is OrderSQL.OfRule, in a statement that goes through Fill.
+	OfRule = `/* of rule */ FALSE`
 )
 
 // Fill puts the expressions into a statement.
 func (o OrderSQL) Fill(text string) string {
-	if o == (OrderSQL{}) {
-		return text
+	for _, answer := range [...]struct{ place, sql string }{
+		{orderPrivate, o.Private},
+		{stepIsHeld, o.StepIsHeld},
+		{plannedAsUnsent, o.PlannedAsUnsent},
+		{ofOrder, o.OfOrder},
+		{OfRule, o.OfRule},
+		{orderRefs, o.Refs},
+		{orderInGap, o.InGap},
+	} {
+		if answer.sql != "" {
+			text = strings.ReplaceAll(text, answer.place, answer.sql)
+		}
 	}
-	text = strings.ReplaceAll(text, orderPrivate, o.Private)
-	text = strings.ReplaceAll(text, stepIsHeld, o.StepIsHeld)
-	text = strings.ReplaceAll(text, plannedAsUnsent, o.PlannedAsUnsent)
-	text = strings.ReplaceAll(text, ofOrder, o.OfOrder)
-	return strings.ReplaceAll(strings.ReplaceAll(text, orderRefs, o.Refs), orderInGap, o.InGap)
+	return text
 }

@@ -179,3 +179,6 @@ func LogAll(tx *Tx, who string, code ActCode, acts [][2]string) error {
 
 // TicketSubject is how the operator log names a ticket.
 func TicketSubject(id int64) string { return fmt.Sprintf("ticket %d", id) }
+
+// Forgotten takes the place of a text that was erased.
+const Forgotten = "(forgotten)"

@@ -7,8 +7,8 @@ import (
 
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/operator"
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
 )
 
@@ -80,27 +80,8 @@ func (tx *Tx) catchUp(who string, released backup.GapRefunds) (changed bool, err
 	if err := tx.doubtQueuedRefunds(); err != nil {
 		return false, err
 	}
-	epochs, err := outbox.CloseEpochs(tx.outboxTx)
+	changed, err = operator.CatchUp(tx.outboxTx, who, releaseOf(released))
 	if err != nil {
-		return false, err
-	}
-	if epochs == 0 && len(released) == 0 {
-		return false, nil
-	}
-	if err := runs.CaughtUp(runs.In(tx.outboxTx)); err != nil {
-		return false, err
-	}
-	var detail string
-	var says outbox.Args
-	if len(released) > 0 {
-		detail = "lets go " + released.Total()
-		var sums []string
-		for _, s := range released.Sums() {
-			sums = append(sums, s.Amount.String()+" "+s.Currency)
-		}
-		says = outbox.Says("lets_go", "refunds", fmt.Sprint(len(released)), "sums", strings.Join(sums, " + "))
-	}
-	if err := outbox.LogSaying(tx.outboxTx, who, "epoch caught up", "", detail, says); err != nil {
 		return false, err
 	}
 	for _, r := range released {
@@ -108,7 +89,19 @@ func (tx *Tx) catchUp(who string, released backup.GapRefunds) (changed bool, err
 			return false, err
 		}
 	}
-	return true, shop.Unpark(shop.In(tx.outboxTx), released)
+	return changed, shop.Unpark(shop.In(tx.outboxTx), released)
+}
+
+func releaseOf(refunds backup.GapRefunds) operator.Release {
+	if len(refunds) == 0 {
+		return operator.Release{}
+	}
+	var sums []string
+	for _, s := range refunds.Sums() {
+		sums = append(sums, s.Amount.String()+" "+s.Currency)
+	}
+	says := outbox.Says("lets_go", "refunds", fmt.Sprint(len(refunds)), "sums", strings.Join(sums, " + "))
+	return operator.Release{Detail: "lets go " + refunds.Total(), Says: says}
 }
 
 // doubtQueuedRefunds gives each refund of the gap its presumed send while the epoch is open, so that it stays held afterwards.

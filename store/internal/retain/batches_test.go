@@ -7,11 +7,13 @@ import (
 	"time"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/prune"
 	"comanda/store/pgtest"
 )
 
 func TestLongJobGivesWayToOrders(t *testing.T) {
 	pgtest.FileOnly(t, "a simulated clock")
+	const restForOrders, batchSteps = 2 * time.Second, 200
 	for name, c := range map[string]struct {
 		orders         bool
 		patience, want time.Duration
@@ -24,7 +26,7 @@ func TestLongJobGivesWayToOrders(t *testing.T) {
 		path := migratedPath(t)
 		synctest.Test(t, func(t *testing.T) {
 			db, began := open(t, path, engine.Options{Synchronous: "OFF"}), time.Now()
-			noError(t, db.inBatches(t.Context(), &courtesy{patience: c.patience}, func(tx *Tx, i int) (_ bool, err error) {
+			noError(t, db.inBatches(t.Context(), &prune.Courtesy{Patience: c.patience}, func(tx *Tx, i int) (_ bool, err error) {
 				if i == 0 || (c.orders && i%batchSteps == 0) {
 					_, err = tx.shop.Record(decisionOf(pesos(fmt.Sprint(i), "C", "1.00")))
 				}

@@ -5,6 +5,7 @@ import (
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/prune"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
 )
@@ -16,10 +17,26 @@ type (
 )
 
 // DB is this layer's side of one open database.
-type DB struct{ *outboxDB }
+type DB struct {
+	*outboxDB
+	prune *prune.DB
+}
+
+const (
+	sqlNewestOrder = `SELECT coalesce(max(rowid), 0) FROM orders`
+	sqlOrderTimes  = `SELECT rowid, seq, decided_at FROM orders WHERE rowid < $1 ORDER BY rowid DESC LIMIT $2`
+)
 
 // On puts this layer on the outbox of a shop.
-func On(db *outbox.DB) *DB { return &DB{outboxDB: db} }
+func On(db *outbox.DB) *DB {
+	ofShop := prune.Shop{NewestOrder: sqlNewestOrder, OrderTimes: sqlOrderTimes, DoneDeleted: sqlShiftActivity, Size: views.SQLSize}
+	return &DB{outboxDB: db, prune: prune.On(db, ofShop)}
+}
+
+// inBatches is [prune.DB.InBatches], with this layer's Tx.
+func (db *DB) inBatches(ctx context.Context, c *prune.Courtesy, step func(tx *Tx, i int) (more bool, err error)) error {
+	return db.prune.InBatches(ctx, c, func(tx *prune.Tx, i int) (bool, error) { return step(In(prune.OutboxOf(tx)), i) })
+}
 
 // Update is the outbox's, with this layer's Tx.
 func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error {

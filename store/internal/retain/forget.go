@@ -13,6 +13,7 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/prune"
 	"comanda/store/internal/shop"
 )
 
@@ -153,7 +154,7 @@ func (db *DB) Erase(ctx context.Context, customer, who string, seal Seal) (e Era
 		err = f.check(ctx, db)
 	}
 	if err == nil {
-		err = db.inBatches(ctx, &courtesy{}, func(tx *Tx, i int) (bool, error) { return f.step(tx, i, false) })
+		err = db.inBatches(ctx, &prune.Courtesy{}, func(tx *Tx, i int) (bool, error) { return f.step(tx, i, false) })
 	}
 	if err != nil {
 		return Erasure{}, err
@@ -169,7 +170,7 @@ func (db *DB) endForgetting(ctx context.Context, digest string) error {
 		return outbox.Overwriting(tx.outboxTx, func() error { return tx.sql.ExecAll([]string{sqlEndForgetting}, digest) })
 	})
 	if err == nil {
-		_ = db.shrink(ctx, &courtesy{}) // the customer is gone, and any later checkpoint takes the digest too
+		_ = db.prune.Shrink(ctx, &prune.Courtesy{}) // the customer is gone, and any later checkpoint takes the digest too
 	}
 	return err
 }

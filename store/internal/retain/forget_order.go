@@ -10,6 +10,7 @@ import (
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/prune"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
 )
@@ -21,7 +22,6 @@ const (
 	impersonal = `CASE WHEN json_valid(doc) THEN json_replace(json_remove(doc, '$.reason'), '$.customer_id', '` + shop.Forgotten + `',
 	'$.refs', json((SELECT json_group_object(key, value) FROM json_each(doc, '$.refs') WHERE key IN ` + keptRefs + `))) ELSE '' END`
 	// The one change that operator_log_no_update allows.
-	blotOut        = `detail = '` + shop.Forgotten + `' || CASE confirmed WHEN 1 THEN ' (send again)' ELSE '' END, was_detail = '', was_cause_args = ''`
 	ticketsOfOrder = `FROM outbox WHERE aggregate_id = $1`
 )
 
@@ -42,7 +42,7 @@ var sqlForgetOrder = []string{
 	`UPDATE unmatched_lines SET name = '' WHERE order_id = $1`,
 	`UPDATE refused_bodies SET body = ` + noBytes + `, detail = '' WHERE order_id = $1`,
 	forgetReasons + `IN (SELECT 'refused body ' || id FROM refused_bodies WHERE order_id = $1)`,
-	`UPDATE operator_log SET ` + blotOut + `
+	`UPDATE operator_log SET ` + prune.BlotOut + `
 		WHERE subject = $1 AND ` + outbox.IsOnOrder + ` OR ` + outbox.IsOnTicket + `
 		AND subject IN (SELECT 'ticket ' || ticket_id FROM pruned_tickets WHERE order_id = $1)`,
 }
@@ -86,7 +86,7 @@ func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOn
 	if err := tx.forgetSalesLineNames(s.Sale); err != nil {
 		return err
 	}
-	cut, err := tx.planCut(s, byClockAlone(tx.Now(), 0), false)
+	cut, err := tx.planCut(s, prune.ByClockAlone(tx.Now(), 0), false)
 	if err == nil {
 		err = ApplyCut(tx, orderID, sum, cut)
 	}
@@ -173,7 +173,7 @@ func (tx *Tx) forgetDelivery(id int64, checkOnly bool) error {
 
 const (
 	// The reasons that people gave when they settled refusals and deliveries.
-	forgetReasons = `UPDATE operator_log SET ` + blotOut + `
+	forgetReasons = `UPDATE operator_log SET ` + prune.BlotOut + `
 	WHERE detail <> '' AND subject `
 	sqlForgetReason = forgetReasons + `= $1`
 

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/prune"
 )
 
 const (
@@ -34,7 +35,7 @@ var sqlForgetTicket = []string{
 	sqlForgetOutput,
 	`UPDATE attempts SET detail = '', cause = '', cause_args = '' WHERE ticket_id = $1`,
 	`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
-	`UPDATE operator_log SET ` + blotOut + `
+	`UPDATE operator_log SET ` + prune.BlotOut + `
 		WHERE ` + outbox.IsOnTicket + ` AND subject = (SELECT 'ticket ' || id FROM outbox WHERE id = $1)`,
 	`UPDATE pruned_tickets SET refund = (SELECT payload FROM outbox WHERE id = $1)
 		WHERE order_id = (SELECT aggregate_id FROM outbox WHERE id = $1) AND ticket_id = $1 AND refund IS NOT NULL`,

@@ -5,6 +5,7 @@ import (
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/prune"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
 )
@@ -12,7 +13,7 @@ import (
 // Cut lists the rows that one order loses. Its events, decision, ledger rows, simulated effects and book always stay:
 // they answer a repeated event, and keep a key from going out again.
 type Cut struct {
-	PruneReport
+	prune.Report
 	letters, AttemptsOf, WholeTickets []int64 // ids of tickets
 	events                            []string
 }
@@ -34,7 +35,7 @@ const (
 	(SELECT count(*) FROM attempts WHERE ticket_id = $1) FROM outbox WHERE id = $1`
 )
 
-func (tx *Tx) planCut(s views.Story, bodies Horizon, ticketsToo bool) (c Cut, err error) {
+func (tx *Tx) planCut(s views.Story, bodies prune.Horizon, ticketsToo bool) (c Cut, err error) {
 	for _, e := range s.Events {
 		if len(e.Body) > 0 {
 			c.events = append(c.events, e.EventID)
@@ -45,7 +46,7 @@ func (tx *Tx) planCut(s views.Story, bodies Horizon, ticketsToo bool) (c Cut, er
 		attempts                int
 	}
 	all, err := engine.Map(tx.sql, s.Tickets, func(t outbox.Ticket) (n needs, err error) {
-		_, err = tx.sql.Find(sqlTicketNeeds, []any{t.ID, bodies.youngSeq, tx.Now()}, &n.letter, &n.needed, &n.counted, &n.attempts)
+		_, err = tx.sql.Find(sqlTicketNeeds, []any{t.ID, prune.YoungSeq(bodies), tx.Now()}, &n.letter, &n.needed, &n.counted, &n.attempts)
 		return n, err
 	})
 	if err != nil {
@@ -59,7 +60,7 @@ func (tx *Tx) planCut(s views.Story, bodies Horizon, ticketsToo bool) (c Cut, er
 		if !needed && attempts > 0 {
 			c.AttemptsOf, c.Attempts = append(c.AttemptsOf, t.ID), c.Attempts+attempts
 		}
-		if outbox.IsOwnEffect(t.EffectType) { // its row goes by its own age: see prune_own.go
+		if outbox.IsOwnEffect(t.EffectType) { // its row goes by its own age: see package prune
 			continue
 		}
 		if !needed && !counted && ticketsToo && t.Status == outbox.StatusDone { // any other has no ledger row to guard its key
@@ -78,7 +79,6 @@ const (
 	sqlSealOrder = `INSERT INTO pruned_orders (order_id, receipt_sha256, pruned_at, seq, refs) VALUES ($1, $2, $3, $4,
 	(SELECT CASE WHEN json_valid(` + shop.BodyText + `) THEN ` + shop.BodyText + ` -> '$.refs' END FROM events
 		WHERE event_id = (SELECT event_id FROM orders WHERE order_id = $1) AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = $1))) ON CONFLICT DO NOTHING`
-	noLetter       = `id = id, wire_body = NULL, wire_head = json_set('{}', '$.for', coalesce(json_extract(wire_head, '$.for'), ''))`
 	sqlPruneEvents = `UPDATE events SET rowid = rowid, body = ` + noBytes + ` WHERE event_id = $1`
 )
 
@@ -94,7 +94,7 @@ var (
 	// together with its head, once no send is in doubt.
 	sqlPruneLetter = []string{
 		`UPDATE attempts SET closed_seq = (SELECT ended_seq + 1 FROM outbox WHERE id = $1) WHERE ticket_id = $1 AND ` + outbox.IsUnknown,
-		`UPDATE outbox SET ` + noLetter + ` WHERE id = $1 AND ` + outbox.HasLetterData,
+		`UPDATE outbox SET ` + prune.NoLetter + ` WHERE id = $1 AND ` + outbox.HasLetterData,
 		`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
 	}
 )

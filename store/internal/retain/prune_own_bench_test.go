@@ -15,6 +15,9 @@ import (
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/internal/prune"
+	"comanda/store/internal/shop"
+	"comanda/store/internal/views"
 	"comanda/store/pgtest"
 )
 
@@ -56,7 +59,7 @@ func BenchmarkWeeksOfAnOutbox(b *testing.B) {
 		machine.Pass(day)
 		_, err := db.PruneNightly(b.Context(), noSeal)
 		noError(b, err)
-		size, err := db.bytes(b.Context())
+		size, err := outbox.ReadNumber(b.Context(), db.outboxDB, views.SQLSize)
 		noError(b, err)
 		sizes = append(sizes, size)
 	}
@@ -78,7 +81,7 @@ func BenchmarkPruneOwn(b *testing.B) {
 	longest := make(chan time.Duration, 1)
 	go func() { longest <- sendUntil(ctx, b, db) }()
 	b.ResetTimer()
-	r, err := db.Prune(ctx, Pruning{Retention: usualDays, Seal: noSeal, GiveWay: PruneGivesWay})
+	r, err := db.Prune(ctx, Pruning{Retention: usualDays, Seal: noSeal, GiveWay: prune.GivesWay})
 	b.StopTimer()
 	stop()
 	b.ReportMetric((<-longest).Seconds()*1000, "ms-longest-send")
@@ -97,7 +100,7 @@ func sendUntil(ctx context.Context, b *testing.B, db *DB) (longest time.Duration
 		began := time.Now()
 		var t outbox.Ticket
 		err := db.Update(b.Context(), func(tx *Tx) (err error) {
-			t, _, err = tx.shop.AddTicket(outbox.NewTicket{OrderID: "user", EffectType: "push", Key: fmt.Sprint("push:", i), Payload: "{}"}, "api")
+			t, _, err = shop.Operator(tx.shop).AddTicket(outbox.NewTicket{OrderID: "user", EffectType: "push", Key: fmt.Sprint("push:", i), Payload: "{}"}, "api")
 			return err
 		})
 		if err == nil {

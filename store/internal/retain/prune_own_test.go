@@ -2,13 +2,13 @@ package retain
 
 import (
 	"database/sql"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/internal/prune"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/views"
 	"comanda/store/pgtest"
@@ -16,7 +16,7 @@ import (
 
 const day = 24 * time.Hour
 
-var usualDays = Retention{Nightly: true, BodiesDays: 30, TicketsDays: 400}
+var usualDays = prune.Retention{Nightly: true, BodiesDays: 30, TicketsDays: 400}
 
 // application is an outbox without orders, on a clock of its own.
 type application struct {
@@ -55,7 +55,7 @@ func (a *application) sent(key, status string) (id int64) {
 	a.Helper()
 	effect, _, _ := strings.Cut(key, ":")
 	a.update(func(tx *Tx) error {
-		t, _, err := tx.shop.AddTicket(outbox.NewTicket{OrderID: "user of " + key, EffectType: effect, Key: key, Payload: `{"to":"ana"}`}, "api")
+		t, _, err := shop.Operator(tx.shop).AddTicket(outbox.NewTicket{OrderID: "user of " + key, EffectType: effect, Key: key, Payload: `{"to":"ana"}`}, "api")
 		if err != nil {
 			return err
 		}
@@ -143,7 +143,7 @@ func TestKeepOfAnEffect(t *testing.T) {
 		a.sent(key, "done")
 	}
 	a.start(outbox.TargetAddress{Name: "once"})
-	a.update(func(tx *Tx) error { return tx.SetRetention(Retention{}, "test") })
+	a.update(func(tx *Tx) error { return prune.In(tx.outboxTx).SetRetention(prune.Retention{}, "test") })
 	night := func() {
 		_, err := a.db.PruneNightly(t.Context(), noSeal)
 		noError(t, err)
@@ -181,7 +181,7 @@ func TestPrunedKeyAddsNoTicket(t *testing.T) {
 		}
 		a.update(func(tx *Tx) error {
 			n := outbox.NewTicket{OrderID: "user", EffectType: "mail", Key: key, Payload: "{}", NotBefore: a.Wall.Add(day)}
-			had, added, err := tx.shop.AddTicket(n, "api")
+			had, added, err := shop.Operator(tx.shop).AddTicket(n, "api")
 			if added || had.Status != status {
 				t.Errorf("%s: added %v, status %q", key, added, had.Status)
 			}
@@ -236,7 +236,7 @@ func TestRuleKnowsItsPrunedTickets(t *testing.T) {
 		noError(t, err)
 		a.prune(Pruning{}, 1, 1, 1)
 		a.update(func(tx *Tx) error {
-			refund, _, err := tx.shop.AddTicket(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":1,"currency":"MXN"}`}, "api")
+			refund, _, err := shop.Operator(tx.shop).AddTicket(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":1,"currency":"MXN"}`}, "api")
 			if err != nil {
 				return err
 			}
@@ -247,43 +247,11 @@ func TestRuleKnowsItsPrunedTickets(t *testing.T) {
 	}
 }
 
-func TestPruningOwnTicketsScansNoTable(t *testing.T) {
-	pgtest.FileOnly(t, "SQLite's plans")
-	db := layer.New(t)
-	texts := append([]string{sqlOwnSlice, sqlOwnTickets, sqlLastSuccess, sqlDropPrivateLetters}, sqlThinOwn...)
-	for _, text := range append(texts, sqlDeleteOwn...) {
-		plan := outboxtest.Plan(t, db, text)
-		if strings.Contains(strings.ReplaceAll(plan, "SCAN json_each", ""), "SCAN ") || strings.Contains(plan, "TEMP B-TREE") {
-			t.Errorf("%s\n%s", text, plan)
-		}
-	}
-}
-
 func TestOwnTicketsOfSeveralSlices(t *testing.T) {
 	a := newApplication(t)
-	const n = ownSliceRows + setTickets + 1
+	const n = 1000 + 100 + 1 // a slice, a set and a ticket
 	fill(t, a.client, "mail", 0, n, a.Wall.UnixMilli())
 	a.prune(Pruning{}, n, n, n)
 	a.want(0, `outbox`)
 	a.want(n, `pruned_keys`)
-}
-
-func TestLargeTicketsGoInSmallSets(t *testing.T) {
-	e := ownEffect{rows: byClockAlone(10, 0)}
-	var slice []ownTicket
-	for id := range int64(5) {
-		slice = append(slice, ownTicket{id: id + 1, done: true, bytes: setBytes / 2})
-	}
-	if got := fmt.Sprint(e.setsOf(slice)); got != "[[1 2] [3 4] [5]]" {
-		t.Errorf("sets %s", got)
-	}
-}
-
-func TestWalkEndsAtASliceOfYoungTickets(t *testing.T) {
-	e := ownEffect{requests: Horizon{youngSeq: 20}, rows: Horizon{youngSeq: 10}}
-	for lowest, want := range map[int64]bool{0: true, 19: true, 20: false} {
-		if got := e.mayHoldOld([]ownTicket{{seq: 30}, {seq: lowest}}); got != want {
-			t.Errorf("a slice whose lowest sequence number is %d: %v", lowest, got)
-		}
-	}
 }

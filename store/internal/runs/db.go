@@ -1,11 +1,29 @@
 package runs
 
 import (
+	"context"
 	"strconv"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
+
+// Open opens the outbox with workflows: a restore or a failover holds their runs, and their timers follow the clock.
+func Open(ctx context.Context, path string, opt engine.Options, above outbox.Above) (*outbox.DB, error) {
+	above.Orders = WithStepSQL(above.Orders)
+	above.Runs = outbox.RunHooks{
+		ClockSet:    func(tx *outbox.Tx, step int64) error { return ClockSet(In(tx), step) },
+		EpochBegins: func(tx *outbox.Tx) error { return EpochBegins(In(tx)) },
+	}
+	return outbox.Open(ctx, path, opt, above)
+}
+
+// WithStepSQL adds this layer's answers to the outbox's questions.
+func WithStepSQL(answers outbox.OrderSQL) outbox.OrderSQL {
+	answers.StepIsHeld = StepIsHeld
+	answers.PlannedAsUnsent = PlannedAsUnsent
+	return answers
+}
 
 // Tx is this layer's side of one transaction.
 type Tx struct {

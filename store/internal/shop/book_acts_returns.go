@@ -8,6 +8,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/operator"
 	"comanda/store/internal/outbox"
 )
 
@@ -221,7 +222,8 @@ func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
 	if v.refuses() || asksAboutItsKey {
 		return nil
 	}
-	_, err = tx.Act(t.ID, TicketAct{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason, onlyAnswersBook: true})
+	acts := operator.In(tx.outboxTx, actHooks{tx: tx, onlyAnswersBook: true})
+	_, err = acts.Act(t.ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason})
 	if conflict, refused := err.(*outbox.Conflict); refused {
 		return &PartRefusal{Code: "in_doubt", Why: conflict.Why}
 	}
@@ -335,7 +337,7 @@ func (tx *Tx) discardWithLog(id int64, a MoneyAct) error {
 	if err := outbox.LogOnTicket(tx.outboxTx, a.Who, outbox.LogDiscarded, t, outbox.Remarks{Reason: reason}); err != nil {
 		return err
 	}
-	return tx.giveUp(t, whyDiscarded(reason))
+	return tx.giveUp(t, operator.WhyDiscarded(reason))
 }
 
 // discardHeld gives up the tickets that a hold has stopped.

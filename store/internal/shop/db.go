@@ -7,6 +7,7 @@ import (
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
 )
 
 // The outbox is embedded under unexported names, which package store does not hand on.
@@ -27,7 +28,7 @@ type DB struct {
 // Open opens the outbox with the shop's hooks. upgrade.FillBook must follow before the book is used.
 func Open(ctx context.Context, path string, opt engine.Options) (db *DB, err error) {
 	db = &DB{began: time.Now(), wishes: make(chan struct{}, 1)}
-	if db.outboxDB, err = outbox.Open(ctx, path, opt, outbox.Above{Hooks: db.newHooks, Orders: OrderSQL}); err != nil {
+	if db.outboxDB, err = runs.Open(ctx, path, opt, outbox.Above{Hooks: db.newHooks, Orders: OrderSQL}); err != nil {
 		return nil, err
 	}
 	return db, nil

@@ -1,13 +1,14 @@
 package shop
 
 import (
+	"comanda/store/internal/outbox"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 )
 
 // Forgotten stands in the place of a forgotten customer's id, and of free words about the customer's orders.
-const Forgotten = "(forgotten)"
+const Forgotten = outbox.Forgotten
 
 // Customer is the id of a sale's customer, which may be Forgotten, and whether that is a guest's.
 func (s Sale) Customer() (id string, guest bool) {

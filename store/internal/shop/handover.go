@@ -9,6 +9,7 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/operator"
 	"comanda/store/internal/outbox"
 )
 
@@ -263,7 +264,7 @@ func (tx *Tx) addHandovers(orderID, moment, name string, whole wholeOrder) error
 			continue
 		}
 		t := outbox.NewTicket{OrderID: orderID, EffectType: r.Ticket, Payload: string(payload), Key: r.Ticket + ":" + name + ":" + orderID}
-		if err := tx.addInTurn(t, rules.before(r.Ticket, open)); err != nil {
+		if err := operator.AddInTurn(tx.outboxTx, t, rules.before(r.Ticket, open)); err != nil {
 			return err
 		}
 	}
@@ -291,17 +292,6 @@ func (tx *Tx) handoversBeforeCopy(t outbox.Ticket) ([]int64, error) {
 	}
 	open, err := engine.Collect(tx.sql, sqlOpenHandovers, []any{t.AggregateID}, outbox.ScanTicket)
 	return rules.before(t.EffectType, open), err
-}
-
-func (tx *Tx) addInTurn(t outbox.NewTicket, earlier []int64) error {
-	key, added, err := outbox.InsertShopTicket(tx.outboxTx, t)
-	if err != nil {
-		return err
-	}
-	if !added || len(earlier) == 0 {
-		return nil
-	}
-	return outbox.ComesAfter(tx.outboxTx, key, earlier)
 }
 
 // gateHandover says why a ticket must not hand its order on, or returns the zero value. An order that has ended, or is on

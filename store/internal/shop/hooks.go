@@ -5,7 +5,6 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/runs"
 )
 
 // hooks are all that follows for a shop when the outbox changes a ticket. [outbox.Hooks] says when each is called.
@@ -85,18 +84,11 @@ func (h hooks) ClockSet(step int64, boot string) error {
 	if err := h.tx.stepRechecks(step); err != nil {
 		return err
 	}
-	if err := runs.ClockSet(runs.In(h.tx.outboxTx), step); err != nil {
-		return err
-	}
 	return h.tx.stepSources(step, boot)
 }
 
-// EpochBegins puts the runs of workflows in doubt. It has the refunds that awaited the end of an earlier epoch looked up anew,
-// and the sources' lists read.
+// EpochBegins has the refunds that awaited the end of an earlier epoch looked up anew, and the sources' lists read.
 func (h hooks) EpochBegins() error {
-	if err := runs.EpochBegins(runs.In(h.tx.outboxTx)); err != nil {
-		return err
-	}
 	if err := h.tx.makeListsDue(); err != nil {
 		return err
 	}

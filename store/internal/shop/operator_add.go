@@ -9,48 +9,16 @@ import (
 // ErrUnpaid is AddTicket's answer to a refund of an unpaid order.
 var ErrUnpaid = errors.New("this order was never paid, so no money is refunded for it")
 
-// AddTicket puts an operator's ticket on the rail unless its key is taken, and returns the ticket that has the key.
-// Of a ticket that was pruned, that is no more than its remains: see [outbox.PrunedByKey].
-func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added bool, err error) {
-	if err := tx.sql.NoDraft(); err != nil {
-		return t, false, err
-	}
-	added, err = tx.PutTicket(&t, n, who)
-	return t, added, err
-}
+func (h actHooks) BeforeAdd(n outbox.NewTicket) error { return h.tx.mayAddTicket(n) }
 
-// PutTicket is AddTicket for a draft, which fills a new ticket in only after its commit.
-func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added bool, err error) {
-	var found bool
-	*t, found, err = outbox.KeyTakenBy(tx.outboxTx, n.Key)
-	if err != nil {
-		return false, err
-	}
-	if found {
-		return false, nil
-	}
-	if err := tx.mayAddTicket(n); err != nil {
-		return false, err
-	}
-	if _, err = tx.InsertTickets(n); err != nil {
-		return false, err
-	}
-	tx.touch(n.OrderID)
-	if err := tx.followTouched(); err != nil {
-		return false, err
-	}
-	if err := outbox.LogOnKey(tx.outboxTx, who, "ticket added", n.Key); err != nil {
-		return false, err
-	}
-	return true, outbox.TicketLater(tx.outboxTx, t, n.Key)
+func (h actHooks) AfterAdd(n outbox.NewTicket) error {
+	h.tx.touch(n.OrderID)
+	return h.tx.followTouched()
 }
 
 func (tx *Tx) mayAddTicket(n outbox.NewTicket) error {
 	if n.EffectType == outbox.Centre {
 		return ErrReport
-	}
-	if err := outbox.CheckEffectName(n.EffectType); err != nil {
-		return err
 	}
 	if err := tx.refuseForwarded(n.OrderID); err != nil {
 		return err

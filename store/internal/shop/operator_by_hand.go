@@ -2,25 +2,24 @@ package shop
 
 import (
 	"comanda/schema/book"
+	"comanda/store/internal/operator"
 	"comanda/store/internal/outbox"
 )
 
-// itHappened ends a ticket whose effect a person has brought about or seen. For a refund it books that person's word.
-func (tx *Tx) itHappened(t outbox.Ticket, a TicketAct) error {
+// itHappened books a person's word that a refund was paid.
+func (tx *Tx) itHappened(t outbox.Ticket, a operator.TicketAct) error {
 	b, err := tx.bookOfRefund(t)
 	if err != nil {
 		return err
 	}
-	if b != nil {
-		if err := tx.noteByHand(b, t, a); err != nil {
-			return err
-		}
+	if b == nil {
+		return nil
 	}
-	return outbox.DoneByHand(tx.outboxTx, t.ID, a.LedgerType)
+	return tx.noteByHand(b, t, a)
 }
 
 // noteByHand books a refund that a person vouches for. If a send of ours is in doubt, it may be that very one.
-func (tx *Tx) noteByHand(b *OrderBook, t outbox.Ticket, a TicketAct) error {
+func (tx *Tx) noteByHand(b *OrderBook, t outbox.Ticket, a operator.TicketAct) error {
 	r, is := b.Return(t.Key)
 	if !is || !r.Money().Above(b.Settled(t.Key)) {
 		return nil
@@ -48,21 +47,9 @@ func (tx *Tx) addNotes(b *OrderBook, notes ...book.Movement) error {
 	return tx.touchPaidBy(b.payment)
 }
 
-func (tx *Tx) itDidNot(t outbox.Ticket, a TicketAct) error {
+func (tx *Tx) itDidNot(t outbox.Ticket) error {
 	if err := tx.strikePayers(t, book.Comanda); err != nil {
 		return err
 	}
-	if err := tx.CloseUnknown(t.ID); err != nil {
-		return err
-	}
-	if err := tx.sql.Do(sqlHeldNoMore, t.ID); err != nil {
-		return err
-	}
-	if err := outbox.DidNotHappen(tx.outboxTx, t, a.Reason); err != nil {
-		return err
-	}
-	if err := tx.lineEnded(t.AggregateID); err != nil {
-		return err
-	}
-	return tx.rulesOnFailed(t.ID)
+	return tx.sql.Do(sqlHeldNoMore, t.ID)
 }

@@ -5,47 +5,28 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/operator"
 	"comanda/store/internal/outbox"
 )
 
 // An undo never sends anything: it puts an item back among those that need a person.
 
-// undoWithin is how long an act on a ticket or a held order can be undone, in milliseconds.
-const undoWithin = 15 * 60 * 1000
-
-// Whether order $1 has moved on since seq $2: a ticket, an act, a word of its shop, pruning, or a restore of the file.
-const sqlMovedOn = `SELECT 1 FROM outbox WHERE aggregate_id = $1 AND seq > $2
-	UNION ALL SELECT 1 FROM deliveries WHERE order_id = $1 AND order_id <> '' AND seq > $2 AND state <> 'closed'
+// Whether order $1 has moved on since seq $2: a word of its shop, or pruning.
+const sqlMovedOn = `SELECT 1 FROM deliveries WHERE order_id = $1 AND order_id <> '' AND seq > $2 AND state <> 'closed'
 	UNION ALL SELECT 1 FROM deliveries WHERE payment_id = (SELECT payment_id FROM sales WHERE order_id = $1) AND payment_id <> '' AND seq > $2 AND state <> 'closed'
-	UNION ALL SELECT 1 FROM operator_log WHERE subject = $1 AND seq > $2
-	UNION ALL SELECT 1 FROM pruned_orders WHERE order_id = $1
-	UNION ALL SELECT 1 FROM epochs WHERE seq > $2 LIMIT 1`
+	UNION ALL SELECT 1 FROM pruned_orders WHERE order_id = $1 LIMIT 1`
 
-func (tx *Tx) movedOn(orderID string, seq, at int64) (bool, error) {
-	if tx.Now()-at > undoWithin {
-		return true, nil
-	}
-	return tx.sql.Find(sqlMovedOn, []any{orderID, seq}, new(int64))
+func (h actHooks) ChangedSince(orderID string, seq int64) (bool, error) {
+	return h.tx.sql.Find(sqlMovedOn, []any{orderID, seq}, new(int64))
 }
 
-// actToUndo returns a ticket's last act, and whether neither the ticket nor its order has moved on since.
-func (tx *Tx) actToUndo(s ticketFacts, seen string) (last outbox.OperatorAct, undoable bool, err error) {
-	last, err = outbox.LastOnTicket(tx.outboxTx, s.Ticket.ID)
-	if err != nil {
-		return last, false, err
-	}
-	if !s.MayUndo(last, seen) {
-		return last, false, nil
-	}
-	var moved, pruned bool
-	err = tx.Together(
-		func() (err error) { moved, err = tx.movedOn(s.Ticket.AggregateID, last.Seq, last.At); return err },
-		func() (err error) { _, pruned, err = outbox.PrunedByKey(tx.outboxTx, s.Ticket.Key); return err })
-	return last, !moved && !pruned, err
-}
+func (actHooks) IsOfRule(t outbox.Ticket) bool { return momentOf(t) != "" }
 
 // undoInBook has a discarded refund's return stand again, or strikes the note that it was paid by hand.
 func (tx *Tx) undoInBook(t outbox.Ticket) error {
+	if err := tx.endedTicketChanged(t.ID); err != nil {
+		return err
+	}
 	if !outbox.IsRefund(t.EffectType) {
 		return nil
 	}
@@ -56,43 +37,9 @@ func (tx *Tx) undoInBook(t outbox.Ticket) error {
 	return tx.strikePayers(t, book.Person)
 }
 
-func (tx *Tx) undo(t outbox.Ticket, last outbox.OperatorAct, who string) error {
-	line := outbox.OperatorAct{Who: who, Code: outbox.LogUndone, Subject: outbox.TicketSubject(t.ID), Detail: "was " + t.Status, Args: outbox.Says("was", "status", t.Status)}
-	if err := tx.LogAct(line); err != nil {
-		return err
-	}
-	if err := tx.endedTicketChanged(t.ID); err != nil {
-		return err
-	}
-	if err := tx.undoInBook(t); err != nil {
-		return err
-	}
-	if err := outbox.Undo(tx.outboxTx, t, last); err != nil {
-		return err
-	}
-	if outbox.MovesOrder(t.EffectType) { // those stand in no line
-		return nil
-	}
-	return tx.backInTurn(t)
-}
-
-// Warns in the detail of ticket $1, which ended at seq $2, if a ticket that would have waited for it was claimed since.
-// A later ticket has a higher id or a higher seq: on PostgreSQL neither alone follows the commits.
-const sqlOvertaken = `UPDATE outbox SET ` + outbox.SetOvertaken + ` WHERE id = $1 AND EXISTS (
-	SELECT 1 FROM outbox AS later WHERE aggregate_id = outbox.aggregate_id AND (id > $1 OR seq > outbox.seq) AND claimed_seq > $2
-	AND (status || '' IN ('done', 'processing') OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = later.id AND ` + outbox.IsUnknown + `))
-	AND (outbox.left_place > 0 AND +effect_type IN (SELECT effect_type FROM ordered_types) OR $3 AND ` + IsHandover + `))`
-
-// backInTurn has the unfinished tickets before and behind an ended one wait as they did before it ended.
+// backInTurn has the unfinished handovers before and behind an ended one wait as they did before it ended.
 func (tx *Tx) backInTurn(t outbox.Ticket) error {
-	if err := outbox.Rejoin(tx.outboxTx, t.ID); err != nil {
-		return err
-	}
-	handsOn := momentOf(t) != ""
-	if err := tx.sql.Do(sqlOvertaken, t.ID, t.EndedSeq, handsOn); err != nil {
-		return err
-	}
-	if !handsOn {
+	if outbox.MovesOrder(t.EffectType) || momentOf(t) == "" {
 		return nil
 	}
 	rules, err := tx.orderRules()
@@ -125,7 +72,7 @@ func (tx *Tx) ReopenSale(orderID string, seq int64, who string) (bool, error) {
 	if s.State != SaleClosed || s.Seq != seq {
 		return false, nil
 	}
-	moved, err := tx.movedOn(orderID, seq, *s.SettledAt)
+	moved, err := operator.MovedOn(Operator(tx), orderID, seq, *s.SettledAt)
 	if err != nil {
 		return false, err
 	}

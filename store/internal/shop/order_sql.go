@@ -3,12 +3,10 @@ package shop
 import (
 	"comanda/schema/book"
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/runs"
 )
 
 // OrderSQL answers the outbox's questions about an order.
-var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap, OfOrder: ofOrder, Private: orderBuyer,
-	StepIsHeld: runs.StepIsHeld, PlannedAsUnsent: runs.PlannedAsUnsent}
+var OrderSQL = outbox.OrderSQL{Refs: SaleRefs, InGap: inGap, OfOrder: ofOrder, Private: orderBuyer, OfRule: IsHandover}
 
 // BodyText is the column body as text. PostgreSQL's cast would give hex digits.
 const BodyText = `/*SQLite*/ CAST(body AS TEXT) /*PostgreSQL as_text(body)*/`

@@ -107,7 +107,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 		return byReleases, nil
 	}
 
-	var facts ticketFacts
+	var facts outbox.ActFacts
 	if refund.ID != 0 {
 		facts, err = tx.ticketFacts(refund.ID)
 		if err != nil {
@@ -154,7 +154,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 }
 
 // mayYetBeMade reports whether a refund is still on its way, or may turn out to have been made.
-func mayYetBeMade(refund outbox.Ticket, facts ticketFacts) bool {
+func mayYetBeMade(refund outbox.Ticket, facts outbox.ActFacts) bool {
 	switch refund.Status {
 	case outbox.StatusPending, outbox.StatusProcessing:
 		return true

@@ -1,4 +1,4 @@
-package retain
+package prune
 
 import (
 	"cmp"
@@ -25,8 +25,8 @@ type Horizon struct {
 	jumped    int64 // the sum of the gaps that did not count
 }
 
-// byClockAlone is the horizon of an operator who vouches for the clock.
-func byClockAlone(now, keep int64) Horizon {
+// ByClockAlone is the horizon of an operator who vouches for the clock.
+func ByClockAlone(now, keep int64) Horizon {
 	return Horizon{now: now, keep: keep, oldSeq: -1, youngSeq: math.MaxInt64}
 }
 
@@ -38,6 +38,12 @@ func (h Horizon) old(seq, at int64) bool {
 	return !recent && seq < h.youngSeq && (seq <= h.oldSeq || at <= h.Before())
 }
 
+// IsOld reports whether a row with this sequence number and time lies before the horizon.
+func IsOld(h Horizon, seq, at int64) bool { return h.old(seq, at) }
+
+// YoungSeq is the sequence number from which on all rows are young.
+func YoungSeq(h Horizon) int64 { return h.youngSeq }
+
 // clockReading is the wall clock at a sequence number.
 type clockReading struct{ rowid, seq, at int64 }
 
@@ -46,7 +52,6 @@ func scanReading(scan func(...any) error, r *clockReading) error {
 }
 
 const (
-	sqlOrderTimes = `SELECT rowid, seq, decided_at FROM orders WHERE rowid < $1 ORDER BY rowid DESC LIMIT $2`
 	sqlNights     = `SELECT 0, seq, at FROM nights WHERE seq > $1 AND seq < $2`
 	sqlNoteNight  = `INSERT INTO nights (seq, at) VALUES ($1, $2) ON CONFLICT DO NOTHING`
 )
@@ -55,7 +60,7 @@ const (
 func (tx *Tx) NoteNight() error {
 	seq, err := tx.sql.Seq()
 	if err == nil {
-		_, err = tx.sql.Exec(sqlNoteNight, seq, tx.Now())
+		_, err = tx.sql.Exec(sqlNoteNight, seq, tx.outboxTx.Now())
 	}
 	return err
 }
@@ -63,12 +68,12 @@ func (tx *Tx) NoteNight() error {
 // Horizon finds the rows that are older than keep. It walks back from now through the times of orders and nights, and
 // adds up the gaps between them. So neither a jump of years nor a boot in 1970 makes a row old.
 func (db *DB) Horizon(ctx context.Context, keep time.Duration) (Horizon, error) {
-	h := byClockAlone(db.Options().Now().UnixMilli(), keep.Milliseconds())
+	h := ByClockAlone(db.Options().Now().UnixMilli(), keep.Milliseconds())
 	later := h.now
 	for before := int64(math.MaxInt64); ; {
 		var page []clockReading
 		err := db.View(ctx, func(tx *Tx) (err error) {
-			page, before, err = tx.readings(before, h.youngSeq)
+			page, before, err = db.readings(tx, before, h.youngSeq)
 			return err
 		})
 		if err != nil {
@@ -91,8 +96,8 @@ func (db *DB) Horizon(ctx context.Context, keep time.Duration) (Horizon, error) 
 }
 
 // readings lists a page of orders before a rowid and the nights among them, newest first. next is the following page's rowid.
-func (tx *Tx) readings(before, beforeSeq int64) (page []clockReading, next int64, err error) {
-	if page, err = engine.Collect(tx.sql, sqlOrderTimes, []any{before, outbox.SliceRows}, scanReading); err != nil {
+func (db *DB) readings(tx *Tx, before, beforeSeq int64) (page []clockReading, next int64, err error) {
+	if page, err = engine.Collect(tx.sql, db.shop.OrderTimes, []any{before, outbox.SliceRows}, scanReading); err != nil {
 		return nil, 0, err
 	}
 	oldest := clockReading{rowid: before}

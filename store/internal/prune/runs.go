@@ -1,17 +1,18 @@
-package retain
+package prune
 
 import (
+	"time"
 	"context"
 	"math"
 	"slices"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/runs"
-	"comanda/store/internal/shop"
+	"comanda/store/internal/outbox"
 )
 
-// A run is pruned whole, by the age of its end and the days of `comanda prune`. An effect's keep does not reach its steps,
-// since a successor or an undo may still need them. The keys of all its tickets stay.
+// A run is pruned whole, by the age of its end and its workflow's keep, or else the days of `comanda prune`. An effect's keep
+// does not reach its steps, since a successor or an undo may still need them. The keys of all its tickets stay.
 //
 // A tree goes once all its runs are old, from the leaves up, so that no transaction has to take ten thousand runs.
 
@@ -20,7 +21,8 @@ const isOfRun = `coalesce((SELECT 1 FROM runs WHERE runs.id = outbox.id), (SELEC
 
 // endedRun is what pruning reads of a run.
 type endedRun struct {
-	id, seq           int64
+	workflow string
+	id, seq int64
 	endedSeq, endedAt int64
 	isFinal           bool
 	isStep            bool // its ticket is one of its parent's
@@ -30,13 +32,13 @@ type endedRun struct {
 
 const (
 	// The steps of an order's chain meet the gate of its first ticket.
-	gatesChain     = `(SELECT ` + shop.IsHandover + ` AND (SELECT ended_at IS NULL FROM runs AS r WHERE r.id = ` + runs.NewestRun + `) FROM outbox WHERE outbox.id = runs.id)`
+	gatesChain     = `(SELECT ` + outbox.OfRule + ` AND (SELECT ended_at IS NULL FROM runs AS r WHERE r.id = ` + runs.NewestRun + `) FROM outbox WHERE outbox.id = runs.id)`
 	isFinalRun     = `ended_at IS NOT NULL AND due = 0 AND (next_id IS NULL OR NOT coalesce(` + gatesChain + `, FALSE))`
 	isStepOfParent = `parent_id IS NOT NULL AND first_id IS NULL`
 	goesWithParent = `parent_id IS NOT NULL AND (first_id IS NULL OR next_id IS NULL)`
 	hasChildren    = `(SELECT 1 FROM runs AS child WHERE child.parent_id = runs.id LIMIT 1) IS NOT NULL`
 
-	runColumns = `id, (SELECT seq FROM outbox WHERE outbox.id = runs.id), ended_seq, coalesce(ended_at, 0), ` +
+	runColumns = `workflow, id, (SELECT seq FROM outbox WHERE outbox.id = runs.id), ended_seq, coalesce(ended_at, 0), ` +
 		isFinalRun + `, ` + isStepOfParent + `, ` + goesWithParent + `, ` + hasChildren
 	sqlRunSlice = `SELECT ` + runColumns + ` FROM runs WHERE id > $1 ORDER BY id LIMIT $2`
 	sqlOneRun   = `SELECT ` + runColumns + ` FROM runs WHERE id = $1`
@@ -47,18 +49,61 @@ const (
 )
 
 func scanEndedRun(scan func(...any) error, r *endedRun) error {
-	return scan(&r.id, &r.seq, &r.endedSeq, &r.endedAt, &r.isFinal, &r.isStep, &r.goesWithParent, &r.hasChildren)
+	return scan(&r.workflow, &r.id, &r.seq, &r.endedSeq, &r.endedAt, &r.isFinal, &r.isStep, &r.goesWithParent, &r.hasChildren)
 }
 
-func (r endedRun) isOld(h Horizon) bool { return r.isFinal && h.old(r.endedSeq, r.endedAt) }
+func (r endedRun) isOld(p Job) bool {
+	horizon, hasKeep := p.ofWorkflow[r.workflow]
+	if !hasKeep && p.onlyByKeep {
+		return false
+	}
+	if !hasKeep {
+		horizon = p.Tickets
+	}
+	return r.isFinal && horizon.old(r.endedSeq, r.endedAt)
+}
 
-func (db *DB) pruneRuns(ctx context.Context, p Pruning, report *PruneReport) error {
+const sqlWorkflowKeeps = `SELECT effect_type, keep_ms FROM effect_retention WHERE keep_ms > 0 AND effect_type IN (SELECT name FROM workflows)`
+
+func (db *DB) workflowHorizons(ctx context.Context, p Job) (map[string]Horizon, error) {
+	var workflows []ownEffect
+	err := db.View(ctx, func(tx *Tx) (err error) {
+		workflows, err = engine.Collect(tx.sql, sqlWorkflowKeeps, nil, func(scan func(...any) error, w *ownEffect) error {
+			return scan(&w.name, &w.keepMS)
+		})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	horizons := map[string]Horizon{}
+	for _, w := range workflows {
+		horizons[w.name], err = db.horizonOf(ctx, time.Duration(w.keepMS)*time.Millisecond, p.TrustClock)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return horizons, nil
+}
+
+func (db *DB) pruneRuns(ctx context.Context, p Job, report *Report) (err error) {
+	p.ofWorkflow, err = db.workflowHorizons(ctx, p)
+	if err != nil {
+		return err
+	}
+	if p.onlyByKeep && len(p.ofWorkflow) == 0 {
+		return nil
+	}
+	youngSeq := p.Tickets.youngSeq
+	for _, horizon := range p.ofWorkflow {
+		youngSeq = max(youngSeq, horizon.youngSeq)
+	}
 	inTrees := map[int64]bool{} // a dry run would meet these again
 	for after := int64(math.MinInt64); ; {
 		var slice []endedRun
 		var controls []int64
 		err := db.View(ctx, func(tx *Tx) (err error) {
-			slice, err = engine.Collect(tx.sql, sqlRunSlice, []any{after, ownSliceRows}, scanEndedRun)
+			slice, err = engine.Collect(tx.sql, outbox.Fill(tx.outboxTx, sqlRunSlice), []any{after, ownSliceRows}, scanEndedRun)
 			if err != nil {
 				return err
 			}
@@ -69,12 +114,12 @@ func (db *DB) pruneRuns(ctx context.Context, p Pruning, report *PruneReport) err
 			return err
 		}
 		// If a whole slice began after the horizon, so did the runs behind it.
-		mayHoldOld := slices.ContainsFunc(slice, func(r endedRun) bool { return r.seq < p.tickets.youngSeq })
+		mayHoldOld := slices.ContainsFunc(slice, func(r endedRun) bool { return r.seq < youngSeq })
 		if !mayHoldOld {
 			return nil
 		}
 		after = slice[len(slice)-1].id
-		tops := slices.DeleteFunc(slice, func(r endedRun) bool { return !r.isOld(p.tickets) || r.goesWithParent })
+		tops := slices.DeleteFunc(slice, func(r endedRun) bool { return !r.isOld(p) || r.goesWithParent })
 		old, err := db.withOldTrees(ctx, p, tops, controls, inTrees)
 		if err != nil {
 			return err
@@ -86,7 +131,7 @@ func (db *DB) pruneRuns(ctx context.Context, p Pruning, report *PruneReport) err
 }
 
 // withOldTrees returns the ids of some runs, each after its descendants. It leaves out a tree of which any run must stay.
-func (db *DB) withOldTrees(ctx context.Context, p Pruning, tops []endedRun, controls []int64, inTrees map[int64]bool) (old []int64, err error) {
+func (db *DB) withOldTrees(ctx context.Context, p Job, tops []endedRun, controls []int64, inTrees map[int64]bool) (old []int64, err error) {
 	for _, top := range tops {
 		if inTrees[top.id] {
 			continue
@@ -113,12 +158,12 @@ func (db *DB) withOldTrees(ctx context.Context, p Pruning, tops []endedRun, cont
 
 const sqlRunsAmong = `SELECT ` + runColumns + ` FROM runs WHERE id IN (SELECT value FROM json_each($1))`
 
-func (tx *Tx) oldTree(p Pruning, top int64, controls []int64) ([]int64, error) {
+func (tx *Tx) oldTree(p Job, top int64, controls []int64) ([]int64, error) {
 	tree, err := runs.WithDescendants(runs.In(tx.outboxTx), top)
 	if err != nil {
 		return nil, err
 	}
-	all, err := engine.Collect(tx.sql, sqlRunsAmong, []any{engine.IDList(tree)}, scanEndedRun)
+	all, err := engine.Collect(tx.sql, outbox.Fill(tx.outboxTx, sqlRunsAmong), []any{engine.IDList(tree)}, scanEndedRun)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +171,7 @@ func (tx *Tx) oldTree(p Pruning, top int64, controls []int64) ([]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	hasYoungRun := slices.ContainsFunc(all, func(r endedRun) bool { return !r.isOld(p.tickets) })
+	hasYoungRun := slices.ContainsFunc(all, func(r endedRun) bool { return !r.isOld(p) })
 	if hasYoungRun || hasControl(steps, controls) {
 		return nil, nil
 	}
@@ -149,12 +194,12 @@ func (tx *Tx) controlTickets() ([]int64, error) {
 	})
 }
 
-func (db *DB) pruneOldRuns(ctx context.Context, p Pruning, old, controls []int64, report *PruneReport) error {
+func (db *DB) pruneOldRuns(ctx context.Context, p Job, old, controls []int64, report *Report) error {
 	if len(old) == 0 {
-		return db.rest(ctx, &courtesy{}, min(p.GiveWay, restAfterRead))
+		return db.RestAfterRead(ctx, p)
 	}
 	cuts := make([]ownCut, len(old))
-	err := db.inBatches(ctx, p.courtesy, func(tx *Tx, i int) (more bool, err error) {
+	err := db.InBatches(ctx, p.Courtesy, func(tx *Tx, i int) (more bool, err error) {
 		cuts[i], err = tx.pruneRun(p, old[i], controls)
 		return i+1 < len(old), err
 	})
@@ -165,8 +210,8 @@ func (db *DB) pruneOldRuns(ctx context.Context, p Pruning, old, controls []int64
 }
 
 // pruneRun reads the run again under the write lock, since a late success may have taken its rollback up again.
-func (tx *Tx) pruneRun(p Pruning, id int64, controls []int64) (cut ownCut, err error) {
-	run, _, err := engine.First(tx.sql, sqlOneRun, []any{id}, scanEndedRun)
+func (tx *Tx) pruneRun(p Job, id int64, controls []int64) (cut ownCut, err error) {
+	run, _, err := engine.First(tx.sql, outbox.Fill(tx.outboxTx, sqlOneRun), []any{id}, scanEndedRun)
 	if err != nil {
 		return cut, err
 	}
@@ -175,7 +220,7 @@ func (tx *Tx) pruneRun(p Pruning, id int64, controls []int64) (cut ownCut, err e
 		return cut, err
 	}
 	childHasStayed := run.hasChildren && !p.DryRun
-	if !run.isOld(p.tickets) || hasControl(ids, controls) || childHasStayed {
+	if !run.isOld(p) || hasControl(ids, controls) || childHasStayed {
 		return cut, nil
 	}
 	if !run.isStep {

@@ -1,4 +1,4 @@
-package retain
+package prune
 
 import (
 	"context"
@@ -15,9 +15,9 @@ const (
 	batchSteps = 200
 )
 
-// courtesy sets the rests of a long job. The zero value takes no notice of orders.
-type courtesy struct {
-	patience time.Duration // how long the job will still give way to orders; a busy shop must not hold it up for ever
+// Courtesy sets the rests of a long job. The zero value takes no notice of orders.
+type Courtesy struct {
+	Patience time.Duration // how long the job will still give way to orders; a busy shop must not hold it up for ever
 	newest   int64         // the rowid of the last order at the previous rest
 }
 
@@ -27,26 +27,29 @@ const restForOrders = 2 * time.Second
 // A read holds no lock, but takes a core.
 const restAfterRead = 5 * time.Millisecond
 
-const sqlNewestOrder = `SELECT coalesce(max(rowid), 0) FROM orders`
+// RestAfterRead follows a read that has found nothing to prune. It uses no patience up.
+func (db *DB) RestAfterRead(ctx context.Context, p Job) error {
+	return wake.Sleep(ctx, min(p.GiveWay, restAfterRead))
+}
 
-// rest pauses for d, or for restForOrders if any process has taken an order since the previous rest began.
-func (db *DB) rest(ctx context.Context, p *courtesy, d time.Duration) error {
-	if p.patience > 0 {
-		newest, err := outbox.ReadNumber(ctx, db.outboxDB, sqlNewestOrder)
+// Rest pauses for d, or for restForOrders if any process has taken an order since the previous rest began.
+func (db *DB) Rest(ctx context.Context, p *Courtesy, d time.Duration) error {
+	if p.Patience > 0 {
+		newest, err := outbox.ReadNumber(ctx, db.outboxDB, db.shop.NewestOrder)
 		if err != nil {
 			return err
 		}
 		if p.newest != 0 && p.newest != newest {
-			d, p.patience = restForOrders, p.patience-restForOrders
+			d, p.Patience = restForOrders, p.Patience-restForOrders
 		}
 		p.newest = newest
 	}
 	return wake.Sleep(ctx, d)
 }
 
-// inBatches calls step with 0, 1, 2 and on until it reports no more, in short transactions. It rests at least as long as each
+// InBatches calls step with 0, 1, 2 and on until it reports no more, in short transactions. It rests at least as long as each
 // took. A step may run more than once.
-func (db *DB) inBatches(ctx context.Context, p *courtesy, step func(tx *Tx, i int) (more bool, err error)) error {
+func (db *DB) InBatches(ctx context.Context, p *Courtesy, step func(tx *Tx, i int) (more bool, err error)) error {
 	for done := 0; ; {
 		if err := errors.Join(ctx.Err(), db.Damage()); err != nil {
 			return err
@@ -68,8 +71,11 @@ func (db *DB) inBatches(ctx context.Context, p *courtesy, step func(tx *Tx, i in
 			return err
 		}
 		done = next
-		if err := db.rest(ctx, p, min(time.Since(began), time.Second)); err != nil {
+		if err := db.Rest(ctx, p, min(time.Since(began), time.Second)); err != nil {
 			return err
 		}
 	}
 }
+
+// OutboxOf is for the steps of a higher layer.
+func OutboxOf(tx *Tx) *outbox.Tx { return tx.outboxTx }

@@ -1,4 +1,4 @@
-package retain
+package prune
 
 import (
 	"context"
@@ -29,7 +29,7 @@ const sqlFinishedEffects = `SELECT DISTINCT c.effect_type, coalesce(r.keep_ms, 0
 	WHERE c.status IN ('done', 'discarded') AND c.n > 0 ORDER BY 1`
 
 // pruneOwnEffects prunes the finished tickets of all of an application's effects.
-func (db *DB) pruneOwnEffects(ctx context.Context, p Pruning, r *PruneReport) error {
+func (db *DB) pruneOwnEffects(ctx context.Context, p Job, r *Report) error {
 	var effects []ownEffect
 	err := db.View(ctx, func(tx *Tx) (err error) {
 		effects, err = engine.Collect(tx.sql, sqlFinishedEffects, nil, func(scan func(...any) error, e *ownEffect) error {
@@ -75,7 +75,7 @@ type ownTicket struct {
 	done, discarded   bool
 	hasLetter         bool
 	bytes, attempts   int
-	isOfRun           bool // see prune_runs.go
+	isOfRun           bool // see runs.go
 }
 
 func scanOwnTicket(scan func(...any) error, t *ownTicket) error {
@@ -93,8 +93,8 @@ func (e ownEffect) loses(t ownTicket) (requests, row bool) {
 	return row || (hasRequests && e.requests.old(t.endedSeq, t.endedAt)), row
 }
 
-func (db *DB) pruneOwnEffect(ctx context.Context, p Pruning, e ownEffect, r *PruneReport) (err error) {
-	e.requests, e.rows = p.bodies, p.tickets
+func (db *DB) pruneOwnEffect(ctx context.Context, p Job, e ownEffect, r *Report) (err error) {
+	e.requests, e.rows = p.Bodies, p.Tickets
 	if e.keepMS > 0 {
 		e.rows, err = db.horizonOf(ctx, time.Duration(e.keepMS)*time.Millisecond, p.TrustClock)
 		if err != nil {
@@ -158,15 +158,15 @@ func (e ownEffect) setsOf(slice []ownTicket) (sets [][]int64) {
 	return sets
 }
 
-func (db *DB) pruneSets(ctx context.Context, p Pruning, e ownEffect, sets [][]int64, r *PruneReport) error {
+func (db *DB) pruneSets(ctx context.Context, p Job, e ownEffect, sets [][]int64, r *Report) error {
 	if len(sets) == 0 { // young tickets must not use the patience up
-		return db.rest(ctx, &courtesy{}, min(p.GiveWay, restAfterRead))
+		return db.RestAfterRead(ctx, p)
 	}
-	if err := db.rest(ctx, p.courtesy, 0); err != nil {
+	if err := db.Rest(ctx, p.Courtesy, 0); err != nil {
 		return err
 	}
 	cuts := make([]ownCut, len(sets))
-	err := db.inBatches(ctx, p.courtesy, func(tx *Tx, i int) (more bool, err error) {
+	err := db.InBatches(ctx, p.Courtesy, func(tx *Tx, i int) (more bool, err error) {
 		more = i+1 < len(sets)
 		cuts[i], err = tx.planOwnCut(e, sets[i])
 		if err != nil {
@@ -184,14 +184,14 @@ func (db *DB) pruneSets(ctx context.Context, p Pruning, e ownEffect, sets [][]in
 }
 
 // reportCuts adds cuts that were made to the report, and takes their done tickets out of the chart's base.
-func (db *DB) reportCuts(ctx context.Context, p Pruning, cuts []ownCut, r *PruneReport) error {
+func (db *DB) reportCuts(ctx context.Context, p Job, cuts []ownCut, r *Report) error {
 	done := int64(0)
 	for _, c := range cuts {
-		r.add(c.PruneReport)
+		Add(r, c.Report)
 		done += c.done
 	}
 	if p.DryRun || done == 0 {
 		return nil
 	}
-	return db.Update(ctx, func(tx *Tx) error { return tx.sql.Do(sqlShiftActivity, done) })
+	return db.Update(ctx, func(tx *Tx) error { return tx.sql.Do(db.shop.DoneDeleted, done) })
 }

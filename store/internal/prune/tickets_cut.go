@@ -1,4 +1,4 @@
-package retain
+package prune
 
 import (
 	"comanda/store/internal/engine"
@@ -7,7 +7,7 @@ import (
 
 // ownCut lists what a set of an application's tickets loses.
 type ownCut struct {
-	PruneReport
+	Report
 	thinned, deleted []int64 // ids of the tickets that lose only their requests, and of those that go
 	done             int64   // how many of the latter are done
 }
@@ -44,6 +44,13 @@ func (c *ownCut) count(t ownTicket, losesRow bool) {
 	}
 }
 
+const (
+	// NoLetter is the SET that removes a ticket's stored request. Setting the rowid has SQLite merge pages that become empty.
+	NoLetter       = `id = id, wire_body = NULL, wire_head = json_set('{}', '$.for', coalesce(json_extract(wire_head, '$.for'), ''))`
+	// BlotOut is the SET that removes the free words of a line of the operator log.
+	BlotOut        = `detail = '` + outbox.Forgotten + `' || CASE confirmed WHEN 1 THEN ' (send again)' ELSE '' END, was_detail = '', was_cause_args = ''`
+)
+
 // The statements for the tickets whose ids are the JSON array $1. Each finds its rows by a key or an index.
 const (
 	inSet        = ` IN (SELECT value FROM json_each($1))`
@@ -60,14 +67,14 @@ const (
 var (
 	sqlThinOwn = []string{
 		sqlKeepKeys, sqlDropAttempts, sqlDropRetiredKeys,
-		`UPDATE outbox SET ` + noLetter + ` WHERE id` + inSet + ` AND wire_key IS NOT NULL`,
+		`UPDATE outbox SET ` + NoLetter + ` WHERE id` + inSet + ` AND wire_key IS NOT NULL`,
 	}
 	// A person's acts stay in the log, without their free words: forget could no longer find them by the ticket.
 	sqlDeleteOwn = []string{
 		sqlKeepKeys, sqlDropAttempts, sqlDropRetiredKeys,
 		`DELETE FROM outbox WHERE id` + inSet,
 		`DELETE FROM operator_log WHERE ` + subjectInSet + ` AND ` + outbox.IsAddition,
-		`UPDATE operator_log SET ` + blotOut + ` WHERE ` + subjectInSet + ` AND ` + outbox.IsOnTicket,
+		`UPDATE operator_log SET ` + BlotOut + ` WHERE ` + subjectInSet + ` AND ` + outbox.IsOnTicket,
 	}
 )
 

@@ -1,0 +1,6 @@
+package store
+
+import "comanda/store/internal/operator"
+
+// TicketAct is [operator.TicketAct].
+type TicketAct = operator.TicketAct
