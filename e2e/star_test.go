@@ -67,7 +67,8 @@ func isTestHelper(pkg string) bool {
 
 // The packages form a star: each knows store, and its own subpackages; store knows the schema. Only handlers/app knows both
 // the half that decides and the half that acts, so neither can reach the other. Only store speaks to a database, one file
-// here that plays an outside client, and the lab's world, which has a file of its own.
+// here that plays an outside client, and the lab's world, which has a file of its own. The library knows the acting half
+// alone, and hands an application its pool.
 func TestStar(t *testing.T) {
 	for _, f := range sources(t) {
 		if isTestHelper(f.pkg) {
@@ -77,8 +78,9 @@ func TestStar(t *testing.T) {
 		for _, spec := range f.Imports {
 			imported, _ := strconv.Unquote(spec.Path.Value)
 			if imported == "database/sql" || strings.HasPrefix(imported, "modernc.org/") {
-				if area != "store" && f.path != "e2e/internal/harness/outside.go" && f.pkg != "e2e/world" && f.pkg != "e2e/comandatest" {
-					t.Errorf("%s imports %s: only store, e2e/internal/harness/outside.go, the lab's world and the test kit speak to a database", f.path, imported)
+				isLibrarysPool := isLibrary(f.pkg) && imported == "database/sql"
+				if area != "store" && !isLibrarysPool && f.path != "e2e/internal/harness/outside.go" && f.pkg != "e2e/world" && f.pkg != "e2e/comandatest" {
+					t.Errorf("%s imports %s: only store, the library, e2e/internal/harness/outside.go, the lab's world and the test kit speak to a database", f.path, imported)
 				}
 				continue
 			}
@@ -89,6 +91,8 @@ func TestStar(t *testing.T) {
 		}
 	}
 }
+
+func isLibrary(pkg string) bool { return pkg == "relay/queue" || pkg == "relay/node" }
 
 // mayImport is the table of who may know whom. TestLayers in store has the layers inside it.
 func mayImport(f source, imported string) bool {
@@ -109,7 +113,9 @@ func mayImport(f source, imported string) bool {
 	case f.pkg == "handlers/app" && acting, f.pkg == "e2e/commands" && to == "handlers":
 		return true
 	case f.pkg == "e2e/comandatest": // it is an application's test, and also makes the relay's passes
-		return slices.Contains([]string{"handlers/ticket", "relay", "store"}, imported)
+		return slices.Contains([]string{"handlers/ticket", "relay", "store"}, imported) || isLibrary(imported)
+	case isLibrary(f.pkg) && to == "effects":
+		return true
 	case from == "store":
 		return to == "store" || to == "schema"
 	}

@@ -194,6 +194,7 @@ func New(opt Options) *Server {
 		RunRelay:     opt.RunRelay,
 		TargetNames:  opt.TargetNames,
 		LedgerTypes:  opt.LedgerTypes,
+		Waiters:      store.RunWaiters{Max: api.MaxWaiters},
 		CheckPayload: opt.CheckPayload,
 		Verbatim:     opt.Verbatim,
 		Graph:        opt.Graph,

@@ -20,6 +20,9 @@ type Options struct {
 	Log     *slog.Logger       // nil discards
 	Observe Observer           // its funcs may be nil
 
+	// RealOnly leaves every ticket pending that is not for one of Remotes or for a workflow. Nothing is simulated.
+	RealOnly bool
+
 	Listen time.Duration // between polls for commits of other processes, see ListenEvery; 0 leaves them to the schedule
 
 	StopWait time.Duration // how long a send or a Carry may go on after the relay was asked to stop; 0 means 8 s
@@ -67,6 +70,13 @@ func (o Options) withDefaults() Options {
 		o.Backoff = backoff(o.RetryBase, o.RetryMax)
 	}
 	return o
+}
+
+func (o Options) localScope() store.Scope {
+	if o.RealOnly {
+		return store.NoEffects()
+	}
+	return store.LocalEffects()
 }
 
 // backoff tells how long a failed try waits: full jitter under a doubling ceiling, as in

@@ -157,5 +157,5 @@ func (r *Runner) newRequest(limit int) store.ClaimRequest {
 	token := store.NewToken()
 	r.watch.Take(token)
 	return store.ClaimRequest{Limit: limit, Token: token, Lease: r.opt.Lease, Holder: r.opt.Holder.ID, TargetOf: r.targetOf,
-		Patience: r.opt.patience(), OnSetback: r.logSetback}
+		Scope: r.opt.localScope(), Patience: r.opt.patience(), OnSetback: r.logSetback}
 }

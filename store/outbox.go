@@ -109,6 +109,8 @@ const (
 	OldBoxOff              = outbox.OldBoxOff
 	GroundHeld             = outbox.GroundHeld
 	GroundForeign          = outbox.GroundForeign
+	GroundFailover         = outbox.GroundFailover
+	NotGrounded            = outbox.NotGrounded
 	TargetUp               = outbox.TargetUp
 	TargetPaused           = outbox.TargetPaused
 	TargetOffline          = outbox.TargetOffline
@@ -175,6 +177,9 @@ var (
 
 // LocalEffects is the scope of all targets that are not real in this file.
 func LocalEffects() Scope { return outbox.LocalEffects() }
+
+// NoEffects is [outbox.NoEffects].
+func NoEffects() Scope { return outbox.NoEffects() }
 
 // RealTarget is the scope of one real target. See [outbox.RealTarget].
 func RealTarget(name, address string) Scope { return outbox.RealTarget(name, address) }

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -17,11 +18,17 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/relay"
+	"comanda/relay/node"
+	"comanda/relay/queue"
 	"comanda/store"
 )
 
 // Options describe the application under test. The zero value is usable.
 type Options struct {
+	// Queue is the Config of a program on package queue. The box replaces its Database and Machine, and [Box.Queue] returns the
+	// open queue. It excludes Settings, Funcs, Workflows and Periodic, which describe a program on package app.
+	Queue queue.Config
+
 	// Settings is the text of comanda.toml.
 	Settings string
 	// Files are written beside it, by name, such as the file of a token-file.
@@ -59,10 +66,12 @@ type Box struct {
 	signals    int                  // that Signal has added
 	statements map[string]*sql.Stmt // see prepared
 
+	harness node.Harness
+
 	// These are nil while the box is stopped.
-	appliance *app.Appliance
-	db        *store.DB
-	runner    *relay.Runner
+	program io.Closer // an *app.Appliance or a *queue.Queue
+	db      *store.DB
+	runner  *relay.Runner
 }
 
 // Open starts comanda on a new file, and stops it at the end of the test. A test that has failed prints the end of its log.
@@ -87,7 +96,7 @@ func (b *Box) path() string { return filepath.Join(b.dir, "comanda.db") }
 // Start starts a box again after [Box.Stop], on the same file and with these options, as a deploy does.
 func (b *Box) Start(opt Options) {
 	b.t.Helper()
-	if b.appliance != nil {
+	if b.program != nil {
 		b.t.Fatal("comandatest: the box runs already: call Stop before Start")
 	}
 	b.opt = opt
@@ -97,7 +106,7 @@ func (b *Box) Start(opt Options) {
 	}
 	b.client.SetMaxIdleConns(2)
 	b.services = serve(b.t, opt.Services)
-	b.startAppliance()
+	b.startProgram()
 	b.dateNewTickets() // a restore may have set the ids back
 }
 
@@ -111,8 +120,12 @@ func (b *Box) writeFile(name, text string) {
 	b.check("write "+name, os.WriteFile(path, []byte(text), 0o600))
 }
 
-func (b *Box) startAppliance() {
+func (b *Box) startProgram() {
 	b.t.Helper()
+	if len(b.opt.Queue.Tasks)+len(b.opt.Queue.Periodic) > 0 {
+		b.openQueue()
+		return
+	}
 	env := b.env()
 	env.Lab.Drive = func(db *store.DB, runner *relay.Runner) {
 		b.db = db
@@ -123,7 +136,7 @@ func (b *Box) startAppliance() {
 	// With batches of one, every play of a test makes the same claims and plans, however slow the machine is.
 	appliance, err := app.Open(context.Background(), env, "relay", "--batch", "1")
 	b.check("start comanda", err)
-	b.appliance = appliance
+	b.program = appliance
 }
 
 // env is the outside of the appliance and of a command.
@@ -160,20 +173,20 @@ func (b *Box) Stop() {
 
 func (b *Box) stop() error {
 	b.client.SetMaxIdleConns(0) // a restore refuses a file that is open
-	err := b.closeAppliance()
+	err := b.closeProgram()
 	b.services.close()
 	return err
 }
 
-func (b *Box) closeAppliance() error {
-	appliance := b.appliance
-	b.appliance = nil
+func (b *Box) closeProgram() error {
+	program := b.program
+	b.program = nil
 	b.db = nil
 	b.runner = nil
-	if appliance == nil {
+	if program == nil {
 		return nil
 	}
-	return appliance.Close()
+	return program.Close()
 }
 
 func (b *Box) close() {
@@ -197,7 +210,11 @@ func (b *Box) DB() *sql.DB { return b.client }
 func (b *Box) Appliance() *app.Appliance {
 	b.t.Helper()
 	b.mustRun("Appliance")
-	return b.appliance
+	appliance, isAppliance := b.program.(*app.Appliance)
+	if !isAppliance {
+		b.t.Fatal("comandatest: a box with Options.Queue has no appliance: call Queue")
+	}
+	return appliance
 }
 
 // Add adds a ticket in a transaction of its own, and reports whether it is new.
@@ -207,7 +224,12 @@ func (b *Box) Add(t ticket.Ticket) (added bool) {
 	tx, err := b.client.Begin()
 	b.check("add the ticket "+t.Key, err)
 	defer func() { _ = tx.Rollback() }() // it does nothing after the commit
-	added, err = b.appliance.Add(context.Background(), tx, t)
+	add := ticket.Outbox{}.Add           // as another program would, without the types of a queue
+	appliance, isAppliance := b.program.(*app.Appliance)
+	if isAppliance {
+		add = appliance.Add
+	}
+	added, err = add(context.Background(), tx, t)
 	b.check("add the ticket "+t.Key, err)
 	b.check("add the ticket "+t.Key, tx.Commit())
 	return added
@@ -225,7 +247,7 @@ func (b *Box) Signal(run, name, data string) (key string) {
 
 func (b *Box) mustRun(method string) {
 	b.t.Helper()
-	if b.appliance == nil {
+	if b.program == nil {
 		b.t.Fatalf("comandatest: the box is stopped: call Start before %s", method)
 	}
 }

@@ -105,12 +105,12 @@ func (b *Box) passPoint(point string) {
 // restartAfterCrash finds the file as after a kill: the appliance can't record its stop, and leaves its claims and its lock file.
 func (b *Box) restartAfterCrash() {
 	b.t.Helper()
-	err := b.closeAppliance()
+	err := b.closeProgram()
 	if !errors.Is(err, store.ErrClosed) {
 		b.check("abandon comanda", err)
 	}
 	b.crashes.restarted()
-	b.startAppliance()
+	b.startProgram()
 }
 
 // crashes counts the crash points of one box.

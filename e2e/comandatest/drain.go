@@ -103,7 +103,7 @@ func (b *Box) Advance(d time.Duration) {
 	}
 	began := b.Now()
 	end := began.Add(d)
-	if b.appliance == nil {
+	if b.program == nil {
 		b.dateNewTickets()
 		b.clock.moveTo(end)
 		return

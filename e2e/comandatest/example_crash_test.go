@@ -5,18 +5,18 @@ import (
 	"testing"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
 	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 )
 
 func testPaysOnce(t *testing.T) {
 	comandatest.CrashAtEveryPoint(t, func(t *testing.T, open func(comandatest.Options) *comandatest.Box) {
 		paid := 0
-		pay := func(context.Context, ticket.Ticket) error {
+		pay := queue.NewEffect("pay", func(context.Context, queue.Ticket[struct{}]) error {
 			paid++ // not idempotent: it ignores the ticket's key
 			return nil
-		}
-		box := open(comandatest.Options{Funcs: []app.Func{{Type: "pay", Do: pay}}})
+		}, nil)
+		box := open(comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{pay}}})
 		box.Add(ticket.Ticket{Type: "pay", Key: "pay:1", AggregateID: "invoice-1"})
 		box.Drain()
 		box.RequireDone("pay:1")

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/robfig/cron/v3"
 
@@ -20,7 +19,7 @@ import (
 	"comanda/handlers/metrics"
 	"comanda/handlers/settings"
 	"comanda/relay"
-	"comanda/relay/upkeep"
+	"comanda/relay/node"
 	"comanda/schema/trouble"
 	"comanda/store"
 )
@@ -43,16 +42,10 @@ type Appliance struct {
 	lostUses   *uses.Set      // of the file that was lost, or nil
 	leavesFile atomic.Bool    // it stops because its file can't be used, so closing that may fail
 
-	db         *store.DB
-	host       store.Host
-	holder     *store.Holder
-	runner     *relay.Runner
-	loop       *relay.Loop // nil with --no-relay
-	watchdog   *upkeep.Watchdog
-	versions   *apiversion.Watch
-	boot       *upkeep.BootReport // nil until the start is recorded
-	deployment *store.Deployment
-	server     *server // nil in a relay
+	node     *node.Node
+	db       *store.DB // the node's
+	versions *apiversion.Watch
+	server   *server // nil in a relay
 
 	closers []func() error // each undoes a step of the start, oldest first
 	stop    *orderlyStop   // nil while it runs, and before a restart
@@ -93,9 +86,9 @@ func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
 	if err != nil {
 		return nil, errors.Join(err, a.Close())
 	}
-	a.arrive(ctx, progress)
+	a.arrive(ctx)
 	if drive := a.env.Lab.Drive; drive != nil {
-		drive(a.db, a.runner)
+		drive(a.db, a.node.Runner)
 	}
 	return a, nil
 }
@@ -112,11 +105,11 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 			return err
 		}
 	}
-	if err := a.openDatabase(ctx, progress); err != nil {
+	if err := a.openNode(ctx, progress, schedule, remotes); err != nil {
 		return err
 	}
-	if err := a.buildRelay(ctx, schedule, remotes); err != nil || a.server == nil {
-		return err
+	if a.server == nil {
+		return nil
 	}
 	if a.isHostedFile() {
 		if err := recovery.InheritGuards(ctx, a.db, a.server.config); err != nil {
@@ -165,7 +158,7 @@ func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remo
 	return schedule, remotes, settings.Usage(err)
 }
 
-func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (err error) {
+func (a *Appliance) openNode(ctx context.Context, progress func(string), schedule cron.Schedule, remotes []relay.Remote) (err error) {
 	if err := a.refuseLoss(ctx); err != nil {
 		return err
 	}
@@ -173,20 +166,26 @@ func (a *Appliance) openDatabase(ctx context.Context, progress func(string)) (er
 	a.metrics = metrics.New(metrics.Options{Targets: a.effects.TargetOf(), Names: a.targets, // first, to count the commits of opening
 		Build: map[string]string{"version": v.Version, "commit": v.Commit, "go": v.Go, "sqlite": v.SQLite}})
 	disk := a.env.Disk
-	disk.Ballast, disk.Committed, disk.Progress, disk.Log = !a.env.NoBallast, a.metrics.Commit, progress, a.log
-	if a.db, err = store.Open(ctx, a.config.DB, disk); err != nil {
+	disk.Ballast, disk.Committed, disk.Progress = !a.env.NoBallast, a.metrics.Commit, progress
+	if a.server != nil && a.server.config.NoRelay {
+		schedule = nil
+	}
+	home := a.config.Home
+	a.node, err = node.Open(ctx, node.Config{
+		Database: a.config.DB, Disk: disk, Log: a.log, Relay: a.relayOptions(remotes), Schedule: schedule, Shared: a.sharedSettings(),
+		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt,
+	})
+	if err != nil {
 		return err
 	}
+	a.db = a.node.DB
 	a.opened(a.db.Close)
 	a.opened(a.backUpAtStop)
+	a.opened(a.node.Depart)
 	a.metrics.Watch(a.db)
-	if err := upkeep.WarnOfClock(ctx, a.db, a.log); err != nil {
-		return err
-	}
-	if a.host, err = store.HostOf(ctx, a.db); err != nil {
-		return err
-	}
-	return a.db.View(ctx, a.addFormerEffects)
+	a.node.Watchdog.Others = a.troubles
+	a.versions.Save = noticelog.Saver(a.db)
+	return nil
 }
 
 // refuseLoss keeps a start without a stand-in from making a file with new keys where a shop's is gone.
@@ -205,36 +204,14 @@ func (a *Appliance) refuseLoss(ctx context.Context) error {
 	return loss
 }
 
-// addFormerEffects adds the effects of earlier settings, which an operator has made local: their tickets are simulated.
-func (a *Appliance) addFormerEffects(tx *store.Tx) error {
-	names, err := tx.MadeLocal()
-	for _, name := range names {
-		if a.effects[name] == nil && !slices.Contains(a.targets, name) {
-			a.effects[name] = effects.Configured{Name: name, Verbatim: true} // it may have been
-		}
-	}
-	return err
-}
-
-func (a *Appliance) buildRelay(ctx context.Context, schedule cron.Schedule, remotes []relay.Remote) (err error) {
+func (a *Appliance) relayOptions(remotes []relay.Remote) relay.Options {
 	c := a.config
-	if a.holder, err = a.db.NewHolder(ctx, c.Workers); err != nil {
-		return err
+	return relay.Options{
+		Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
+		Remotes: remotes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
+		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash,
+		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent},
 	}
-	a.runner = relay.NewRunner(relay.Options{
-		DB: a.db, Holder: a.holder, Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: a.stopWait(),
-		Remotes: remotes, Periodic: a.periodicNames(), RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
-		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash, Log: a.log,
-		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent}, Listen: relay.ListenEvery,
-	})
-	a.opened(a.depart)
-	a.watchdog = &upkeep.Watchdog{DB: a.db, Rail: upkeep.NewRail(a.db, a.log), Log: a.log, Others: a.troubles}
-	a.versions.Save = noticelog.Saver(a.db)
-	if a.server == nil || !a.server.config.NoRelay {
-		a.loop = relay.NewLoop(a.runner, schedule)
-		a.watchdog.Loop = a.loop
-	}
-	return nil
 }
 
 // record writes all that a start changes in the database in one transaction: the real targets, the shop's name, the rules,
@@ -249,7 +226,7 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 		if err := remote.NameShop(tx); err != nil {
 			return err
 		}
-		if err := a.recordWorkflows(tx); err != nil {
+		if err := a.node.Record(tx); err != nil {
 			return err
 		}
 		warnOfRules, err = remote.SetRules(tx)
@@ -270,42 +247,13 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 	return nil
 }
 
-// arrive registers the process, and examines the database after an unclean stop. What it finds is a warning, or keeps the
-// relay off; it ends no start.
-func (a *Appliance) arrive(ctx context.Context, progress func(string)) {
-	home := a.config.Home
-	a.boot = upkeep.Arrive(ctx, a.db, a.holder, cmp.Or(home.Machine, a.env.Machine), home.Adopt, a.log)
-	a.boot.Before(ctx, progress)
+// arrive is the node's, with the appliance's own checks. It ends no start.
+func (a *Appliance) arrive(ctx context.Context) {
+	a.node.Arrive(ctx)
 	a.restoreGuards(ctx)
 	a.removeLeftovers()
 	a.recallBackups(ctx)
 	a.logLastStop()
-}
-
-// depart releases the holder's lock once no effect is running, since that frees its tickets. It does not wait for an
-// effect that is overdue.
-func (a *Appliance) depart() error {
-	if a.boot == nil {
-		return a.holder.Close()
-	}
-	a.log.Info("stopped", "commits", a.db.Commits())
-	if !a.runner.Stop(time.Second) {
-		go func() {
-			<-a.runner.Stopped()
-			// The database is usually closed by now. The failed departure then leaves the lock file, without which the next
-			// start would take a file that is marked as in use for a copy.
-			_ = a.db.Depart(context.Background(), a.holder)
-			_ = a.holder.Close()
-		}()
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	upkeep.MarkShop(ctx, a.db)
-	if err := a.db.Depart(ctx, a.holder); err != nil {
-		a.log.Warn("the clean stop could not be recorded; the next start verifies the file", "error", err)
-	}
-	return a.holder.Close()
 }
 
 // opened notes how Close undoes a step.

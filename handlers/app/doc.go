@@ -1,12 +1,12 @@
 // Package app is the appliance as a value. It is the one package that sees both the deciding half (handlers) and the acting
-// half (relay and effects), and it builds every piece of both.
+// half (relay and effects), and it runs the second on package node.
 //
 // New opens everything that can fail, and Appliance.Run runs one list of services under one context. Main runs any command
 // line of the program. All three reach the disk, the network and the clocks through an Env, so one process can hold several
 // appliances, and can stop one and start it with other settings. Process is Main for a whole process, with its signals.
 //
-// A program of one's own gives its effects as Env.Funcs, starts with Process or Open, and calls Appliance.Add inside its
-// transactions. The examples show it.
+// A program that needs only effects and workflows uses [comanda/relay/queue]. One that also wants the console or the shop gives
+// its effects as Env.Funcs, starts with Process or Open, and calls Appliance.Add inside its transactions, as the example shows.
 //
 // Invariants, and the tests that hold them:
 //

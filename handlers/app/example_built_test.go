@@ -39,8 +39,14 @@ func manualsCode(language string) (all []string) {
 	return all
 }
 
+// programOf makes a program of an example's file.
+func programOf(t *testing.T, path string) string {
+	_, code, _ := strings.Cut(read(t, path), "\n")
+	return "package main\n" + strings.Replace(code, "func Example()", "func main()", 1)
+}
+
 func TestManualHasTheExample(t *testing.T) {
-	want := strings.NewReplacer("package app_test", "package main", "func Example()", "func main()").Replace(read(t, "example_test.go"))
+	want := programOf(t, "../../relay/queue/example_server_test.go")
 	if code := manualsCode("go"); len(code) == 0 || code[0] != want {
 		t.Errorf("go.md and go.es.md must begin with this code:\n%s", want)
 	}
@@ -92,7 +98,8 @@ func buildOwnProgram(t *testing.T, code string) *ownProgram {
 
 func (p *ownProgram) takeMail(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
-	call := r.Header.Get("Idempotency-Key") + " " + string(body)
+	key := regexp.MustCompile(`^.*_welcome_`).ReplaceAllString(r.Header.Get("Idempotency-Key"), "welcome:") // an HTTP effect adds a prefix
+	call := key + " " + string(body)
 	p.mu.Lock()
 	first := !slices.Contains(p.calls, call)
 	p.calls = append(p.calls, call)
@@ -146,16 +153,18 @@ func (p *ownProgram) awaitRest() {
 func TestExampleFromAnotherModule(t *testing.T) {
 	testrun.Long(t, "builds of its own")
 	code := manualsCode("go")
-	t.Run("SQLite", func(t *testing.T) { buildOwnProgram(t, code[0]).liveThroughIt() })
-	t.Run("PostgreSQL", func(t *testing.T) {
-		pgtest.Long(t)
-		driver, open, _ := strings.Cut(code[1], "\n\n")
-		text := regexp.MustCompile(`db, err := sql.Open.*\n`).ReplaceAllLiteralString(code[0], open)
-		p := buildOwnProgram(t, strings.Replace(text, "import (", driver+"\nimport (", 1))
-		p.db = pgtest.URL(t)
-		p.environ = append(p.environ, "COMANDA_DB="+p.db, "DATABASE_URL="+pgtest.URL(t))
-		p.liveThroughIt()
-	})
+	for name, program := range map[string]string{"queue": code[0], "app": programOf(t, "example_test.go")} {
+		t.Run(name+" on SQLite", func(t *testing.T) { buildOwnProgram(t, program).liveThroughIt() })
+		t.Run(name+" on PostgreSQL", func(t *testing.T) {
+			pgtest.Long(t)
+			driver, open, _ := strings.Cut(code[2], "\n\n")
+			text := regexp.MustCompile(`db(, err := sql.Open| := q.SQLite).*\n`).ReplaceAllLiteralString(program, open)
+			p := buildOwnProgram(t, strings.Replace(text, "import (", driver+"\nimport (", 1))
+			p.db = pgtest.URL(t)
+			p.environ = append(p.environ, "COMANDA_DB="+p.db, "DATABASE_URL="+pgtest.URL(t))
+			p.liveThroughIt()
+		})
+	}
 }
 
 func (p *ownProgram) liveThroughIt() {

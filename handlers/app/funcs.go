@@ -74,6 +74,15 @@ func (f Func) target() settings.TargetConfig {
 		Timeout: f.Timeout, Rate: f.Rate, Concurrency: f.Concurrency}
 }
 
+// call is a node.Func.
+func (f Func) call(ctx context.Context, t ticket.Ticket, attempt int) (result any, err error) {
+	ctx = ticket.WithAttempt(ctx, attempt)
+	if f.Call != nil {
+		return f.Call(ctx, t)
+	}
+	return nil, f.Do(ctx, t)
+}
+
 // durationText is a duration as a table has it. 0 is left out there.
 func durationText(d time.Duration) string {
 	if d == 0 {
@@ -117,8 +126,5 @@ func (a *Appliance) Add(ctx context.Context, tx any, t ticket.Ticket) (added boo
 	if err := a.effects.Check(t.Type, cmp.Or(string(t.Payload), "{}")); err != nil {
 		return false, fmt.Errorf("%w: this is no payload for %s: %.200s", ticket.ErrInvalid, t.Type, err)
 	}
-	if err := a.host.Admit(ctx, tx); err != nil {
-		return false, err
-	}
-	return ticket.Outbox{Schema: a.host.Schema}.Add(ctx, tx, t)
+	return a.node.AddWithin(ctx, tx, t)
 }

@@ -92,8 +92,8 @@ func (a *Appliance) buildServer() (err error) {
 	a.opened(s.pages.Close)
 	s.handlers = handlers.New(a.handlerOptions(s.pages))
 	a.opened(s.handlers.Close)
-	if a.env.Lab.Break != nil && a.loop != nil {
-		a.watchdog.Loop = besideGame{a.loop}
+	if a.env.Lab.Break != nil && a.node.Loop != nil {
+		a.node.Watchdog.Loop = besideGame{a.node.Loop}
 	}
 	for _, shop := range s.keys.Sources {
 		if shop.API != nil {
@@ -169,8 +169,8 @@ func (a *Appliance) handlerOptions(pages *console.Console) handlers.Options {
 	opt := handlers.Options{
 		DB: a.db, Graph: a.env.graph(c.Remote), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
-		Troubles: a.watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
-		Senders: k.Senders, Sources: k.Sources, Marks: a.holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
+		Troubles: a.node.Watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
+		Senders: k.Senders, Sources: k.Sources, Marks: a.node.Holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
 		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
 		Now: a.env.Now, Space: a.env.Disk.Space, Printing: pages.Printing(),
@@ -194,7 +194,7 @@ func (a *Appliance) runOnce(ctx context.Context) (handlers.RelayRun, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(a.server.running, cancel)()
-	tally, err := a.runner.RunOnce(ctx)
+	tally, err := a.node.Runner.RunOnce(ctx)
 	if errors.Is(err, relay.ErrPaused) {
 		err = handlers.ErrPaused
 	}

@@ -12,7 +12,6 @@ import (
 	"comanda/handlers/internal/ops/systemd"
 	"comanda/handlers/receipt"
 	"comanda/handlers/settings"
-	"comanda/relay"
 	"comanda/relay/upkeep"
 	"comanda/store/wake"
 )
@@ -38,7 +37,7 @@ func (a *Appliance) run(process context.Context, more ...service) error {
 		s.running = ctx
 		a.logDoors(ctx)
 	} else {
-		a.log.Info("relaying", "db", a.db.Path(), "holder", a.holder.ID)
+		a.log.Info("relaying", "db", a.db.Path(), "holder", a.node.Holder.ID)
 	}
 	for _, run := range append(a.services(), more...) {
 		g.Go(func() error { return run(ctx) })
@@ -58,7 +57,7 @@ func (a *Appliance) services() (all []service) {
 	}
 	manager := a.env.service()
 	if feed := manager.Feed(); feed != nil {
-		a.watchdog.Feed, a.watchdog.Every = feed, manager.Every()
+		a.node.Watchdog.Feed, a.node.Watchdog.Every = feed, manager.Every()
 	}
 	if s := a.server; s != nil {
 		all = append(all, a.serveHTTP)
@@ -67,19 +66,14 @@ func (a *Appliance) services() (all []service) {
 	for _, c := range a.credentials {
 		add(func(ctx context.Context) { c.watch(ctx, a.log) })
 	}
-	if a.loop != nil {
+	if a.node.Loop != nil {
 		add(a.runRelay)
-	} else { // a relay listens by itself
-		add(func(ctx context.Context) { _, _ = a.db.Listen(ctx, time.Second) }) // after an error the jobs poll
+	} else {
+		add(a.node.Listen)
 	}
-	add(a.watchdog.Run)
-	add(a.watchdog.Rail.Run)
-	add(a.boot.Run)
-	add(a.boot.WatchEpoch)
-	add(func(ctx context.Context) { upkeep.ResumeAfterFailovers(ctx, a.db, a.log) })
-	add(func(ctx context.Context) { upkeep.WatchDamage(ctx, a.db, a.log) })
-	add(func(ctx context.Context) { upkeep.KeepIndex(ctx, a.db, a.log) })
-	add(func(ctx context.Context) { upkeep.KeepMark(ctx, a.db) })
+	for _, run := range a.node.Services(a.nightlyTasks()...) {
+		add(run)
+	}
 	add(a.report)
 	if a.isHostedFile() {
 		add(a.watchFile)
@@ -108,8 +102,6 @@ func (a *Appliance) services() (all []service) {
 			add(s.model.Run)
 		}
 	}
-	add(func(ctx context.Context) { a.deployment.Watch(ctx, a.log) })
-	add(a.care().Run)
 	add(func(ctx context.Context) { upkeep.Forward(ctx, a.db, a.log) })
 	return all
 }
@@ -117,19 +109,16 @@ func (a *Appliance) services() (all []service) {
 func (a *Appliance) alerts() *upkeep.Alerts {
 	c := a.config.Remote
 	notifier := effects.NewNotifier(c.AlertURL, c.AlertPlain, a.network.Transport(0))
-	return &upkeep.Alerts{DB: a.db, Log: a.log, Watch: a.watchdog.Conditions, Tell: func(ctx context.Context, n upkeep.Notice) error {
+	return &upkeep.Alerts{DB: a.db, Log: a.log, Watch: a.node.Watchdog.Conditions, Tell: func(ctx context.Context, n upkeep.Notice) error {
 		return notifier.Notify(ctx, n.Cause, n.State, n.Text(), n.Since)
 	}}
 }
 
-// care runs the nightly tasks.
-func (a *Appliance) care() upkeep.Care {
-	var tasks []upkeep.Task
+func (a *Appliance) nightlyTasks() (tasks []upkeep.Task) {
 	if a.server != nil {
 		tasks = append(tasks, upkeep.Task{Name: "old deliveries", Do: a.server.handlers.Inbox().Forget})
 	}
-	tasks = append(tasks, upkeep.Task{Name: "prune", Do: func(ctx context.Context) (string, error) { return a.db.PruneNightly(ctx, receipt.Seal) }})
-	return upkeep.Care{DB: a.db, Schedule: relay.Nightly(), Tasks: append(tasks, upkeep.FileTasks(a.db)...), Log: a.log, Settle: 10 * time.Second}
+	return append(tasks, upkeep.Task{Name: "prune", Do: func(ctx context.Context) (string, error) { return a.db.PruneNightly(ctx, receipt.Seal) }})
 }
 
 // report tells the service manager, if there is one, that the appliance is ready, how it fares, and that it stops.
@@ -138,7 +127,7 @@ func (a *Appliance) report(ctx context.Context) {
 	manager.Tell(systemd.ServiceReady)
 	a.announce()
 	manager.Report(ctx, func(ctx context.Context) string {
-		return systemd.ServiceLine(ctx, a.db, a.watchdog.TroubleList())
+		return systemd.ServiceLine(ctx, a.db, a.node.Watchdog.TroubleList())
 	})
 	<-ctx.Done()
 	if !errors.Is(context.Cause(ctx), errRestart) {

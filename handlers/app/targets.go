@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
 	"comanda/relay"
+	"comanda/relay/node"
 	"comanda/store"
 )
 
@@ -91,9 +92,7 @@ func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remo
 		}
 		i := slices.IndexFunc(a.env.Funcs, func(f Func) bool { return f.Type == t.Name })
 		if i >= 0 {
-			r.Address = store.InCode
-			r.Client = caller{a.env.Funcs[i]}
-			r.LettersAskNothing = true
+			r = node.WithFunc(r, a.env.Funcs[i].call)
 			r.RateSetting = fmt.Sprint("app.Func.Rate = ", t.Rate)
 		} else if err := a.addHTTP(&r, t); err != nil {
 			return nil, err

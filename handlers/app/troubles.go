@@ -8,7 +8,7 @@ import (
 
 // troubles asks each part of the appliance for the watchdog, in the order in which /readyz tells them. No part may block.
 func (a *Appliance) troubles() trouble.List {
-	return slices.Concat(a.startTroubles(), a.versions.TroubleList(), a.deployment.TroubleList(), a.credentialTroubles(), a.server.troubles())
+	return slices.Concat(a.startTroubles(), a.versions.TroubleList(), a.node.Deployment.TroubleList(), a.credentialTroubles(), a.server.troubles())
 }
 
 // startTroubles says how the start found the database. A stand-in is always held, which is no news beside its own reason.
@@ -16,7 +16,7 @@ func (a *Appliance) startTroubles() trouble.List {
 	if len(a.standIn) > 0 {
 		return a.standIn
 	}
-	return a.boot.TroubleList()
+	return a.node.Boot.TroubleList()
 }
 
 // credentialTroubles has the targets' files of secrets that could not be read again.

@@ -98,7 +98,7 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	if err := new(runview.Waiters).Await(ctx, db, key); err != nil {
+	if err := new(store.RunWaiters).Await(ctx, db, key); err != nil {
 		return err
 	}
 	var found runview.Found

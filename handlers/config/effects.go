@@ -1,9 +1,7 @@
 package config
 
 import (
-	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -38,28 +36,8 @@ func isValue(v any) bool {
 	return !isTable
 }
 
-var effectName = regexp.MustCompile(`^[a-z][a-z0-9_-]*(\.[a-z0-9_-]+)*$`)
-
-// longestEffectName is in bytes.
-const longestEffectName = 64
-
-// graphNames are the graph's names of the built-in nodes.
-var graphNames = strings.Fields(`part-refund issue-refund inventory-sync inventory-release order-triage check-credit outbox outbox-relay`)
-
-const unfitName = "an effect can't be called %.50q: take a name in lower case, of at most 64 letters, digits, dots, - and _, that no built-in one has"
-
 // CheckEffectName refuses a name that neither a table [effect.NAME] nor a Go function may have.
-func CheckEffectName(name string) error {
-	if err := store.CheckEffectName(name); err != nil {
-		return err
-	}
-	isWellFormed := effectName.MatchString(name) && len(name) <= longestEffectName
-	isReserved := !store.IsOwnEffect(name) || store.GoesToRun(name) || slices.Contains(graphNames, name)
-	if !isWellFormed || isReserved {
-		return fmt.Errorf(unfitName, name)
-	}
-	return nil
-}
+func CheckEffectName(name string) error { return store.CheckNewEffectName(name) }
 
 // effects reads the tables [effect.NAME].
 func (d *decoder) effects(value any, defaults map[string]any, flags []Flag, f *File) {
@@ -76,7 +54,7 @@ func (d *decoder) effects(value any, defaults map[string]any, flags []Flag, f *F
 		case err != nil:
 			d.problems.add(t.Line, "%s", err)
 		case isTarget(name, flags):
-			d.problems.add(t.Line, unfitName, name)
+			d.problems.add(t.Line, "an effect can't be called %.50q: a built-in one has this name", name)
 		case seen[name]:
 			d.problems.add(t.Line, "the effect %s has two tables, with and without quotes: leave one of them out", name)
 		default:

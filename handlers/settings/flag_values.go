@@ -12,33 +12,12 @@ import (
 
 	"comanda/handlers/internal/text/textfile"
 	"comanda/handlers/order"
+	"comanda/schema/effect"
 	"comanda/schema/translate"
 	"comanda/store"
 )
 
-// checkURL accepts plain http and https addresses only. Its errors omit the address, which may hold a secret.
-func checkURL(flag, raw string) error {
-	u, err := url.Parse(raw)
-	switch {
-	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "":
-		return translate.Errorf("%s must be a complete address such as https://gateway.example/refunds", flag)
-	case !isPort(u):
-		return translate.Errorf("%s must have a port between 1 and 65535, or none", flag)
-	case u.User != nil:
-		return translate.Errorf("%s must not hold a name or password: put a token into a file and name that", flag)
-	case u.Fragment != "":
-		return translate.Errorf("%s must not have a part after #, which is never sent", flag)
-	}
-	return nil
-}
-
-func isPort(u *url.URL) bool {
-	if !strings.HasSuffix(u.Host, ":"+u.Port()) {
-		return true
-	}
-	n, err := strconv.Atoi(u.Port())
-	return err == nil && n > 0 && n <= 65535
-}
+func checkURL(flag, raw string) error { return effect.CheckURL(flag, raw) }
 
 // hostname is the host of an address that checkURL has taken.
 func hostname(address string) string {

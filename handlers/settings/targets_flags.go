@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/alecthomas/kong"
-	"golang.org/x/net/http/httpguts"
 
 	"comanda/handlers/signature"
 	"comanda/handlers/target"
+	"comanda/schema/effect"
 	"comanda/schema/translate"
 	"comanda/store"
 )
@@ -118,7 +118,7 @@ func (t TargetConfig) Policy() store.EffectPolicy {
 	return store.EffectPolicy{
 		Delivery:         t.Table().Mode(),
 		NeedsExactlyOnce: t.NeedsExactlyOnce,
-		KeyFormat:        fmt.Sprintf("header=%s uuid=%t quoted=%t", strings.ToLower(t.KeyHeader), t.UUIDKey, t.QuoteKey),
+		KeyFormat:        effect.KeyFormat(t.KeyHeader, t.UUIDKey, t.QuoteKey),
 
 		RemembersRefusals: t.Table().RemembersRefusals,
 		UnknownStatesDone: t.Table().UnknownStates == "done",
@@ -245,14 +245,11 @@ func (f targetFlags) checkAddresses(flag func(string) string, searched bool) err
 	return nil
 }
 
-// ownHeaders are those that a request needs for itself.
-var ownHeaders = strings.Fields("accept authorization connection content-length content-type host te trailer transfer-encoding upgrade user-agent")
-
 func (f targetFlags) check(flag func(string) string) error {
 	switch {
-	case f.Timeout < 100*time.Millisecond || f.Timeout > 10*time.Minute:
+	case f.Timeout < effect.MinTimeout || f.Timeout > 10*time.Minute:
 		return translate.Errorf("%s must be between 100ms and 10m, not %s", flag("timeout"), f.Timeout)
-	case f.KeyTTL < 0 || f.KeyTTL > 8760*time.Hour:
+	case f.KeyTTL < 0 || f.KeyTTL > effect.MaxKeyTTL:
 		return translate.Errorf("%s must be between 0 and 8760h, not %s", flag("key-ttl"), f.KeyTTL)
 	case f.LookupGrace < 0 || f.LookupGrace > 24*time.Hour:
 		return fmt.Errorf("%s must be between 0 and 24h, not %s", flag("lookup-grace"), f.LookupGrace)
@@ -260,9 +257,9 @@ func (f targetFlags) check(flag func(string) string) error {
 		return fmt.Errorf("%s must be between 1s and 8760h, not %s", flag("pending-for"), f.PendingFor)
 	case !slices.Contains([]string{"", "done", "pending"}, f.On202):
 		return fmt.Errorf("%s must be done or pending, not %q", flag("on-202"), f.On202)
-	case !httpguts.ValidHeaderFieldName(f.KeyHeader) || slices.Contains(ownHeaders, strings.ToLower(f.KeyHeader)):
+	case !effect.IsFreeHeader(f.KeyHeader):
 		return fmt.Errorf("%s must be the name of a header that has no other job, such as X-Idempotency-Key, not %q", flag("key-header"), f.KeyHeader)
-	case f.Concurrency < 1 || f.Concurrency > 256:
+	case f.Concurrency < 1 || f.Concurrency > effect.MaxConcurrency:
 		return fmt.Errorf("%s must be between 1 and 256, not %d", flag("concurrency"), f.Concurrency)
 	case slices.ContainsFunc(f.RejectCodes, func(code string) bool { return code == "" || code != strings.TrimSpace(code) }):
 		return fmt.Errorf("%s must be codes with a comma and nothing else between them, not %q", flag("reject-codes"), strings.Join(f.RejectCodes, ","))

@@ -5,13 +5,11 @@ import (
 	"strings"
 	"time"
 
+	"comanda/schema/effect"
 	"comanda/schema/translate"
 )
 
-const (
-	day         = 24 * time.Hour
-	mostKeptFor = 36500 // days, as for `comanda prune`
-)
+const day = 24 * time.Hour
 
 // KeptFor reads keep, which is whole days such as "7d" or a duration such as "12h". It is 0 for a table without keep, and
 // otherwise at least a millisecond.
@@ -20,7 +18,7 @@ func (c Config) KeptFor() (time.Duration, error) {
 		return 0, nil
 	}
 	keep, ok := daysOrDuration(c.Keep)
-	if !ok || keep < 0 || keep > mostKeptFor*day {
+	if !ok || keep < 0 || keep > effect.MaxKeep {
 		return 0, translate.Errorf(`keep must be a time such as "7d" or "12h", of at most 36500 days, not %q`, c.Keep)
 	}
 	return max(keep, time.Millisecond), nil

@@ -3,6 +3,7 @@ package target
 import (
 	"time"
 
+	"comanda/schema/effect"
 	"comanda/schema/translate"
 )
 
@@ -19,7 +20,7 @@ func (c Config) Retries() (r Retries, faults []Problem) {
 			return 0
 		}
 		d, _ := time.ParseDuration(text) // 0 for a text that is no duration
-		if d < time.Millisecond || d > 24*time.Hour {
+		if d < effect.MinBackoff || d > effect.MaxBackoff {
 			faults = append(faults, problem(key, translate.Errorf(`%s must be a time between "1ms" and "24h", not %q`, key, text)))
 		}
 		return d
@@ -30,7 +31,7 @@ func (c Config) Retries() (r Retries, faults []Problem) {
 		return r, faults
 	}
 	r.Budget = *c.RetryBudget
-	if r.Budget < 1 || r.Budget > 1000 {
+	if r.Budget < 1 || r.Budget > effect.MaxRetryBudget {
 		faults = append(faults, problem("retry-budget", translate.Errorf("retry-budget must be between 1 and 1000, not %d", r.Budget)))
 	}
 	return r, faults

@@ -1,8 +1,9 @@
 package ticket
 
 import (
-	"fmt"
 	"time"
+
+	"comanda/schema/effect"
 )
 
 // Later is the error by which an effect's function says that it has done nothing yet, and is to be called again after
@@ -12,6 +13,4 @@ import (
 func Later(wait time.Duration) error { return &LaterError{Wait: wait} }
 
 // LaterError is the error of [Later].
-type LaterError struct{ Wait time.Duration }
-
-func (e *LaterError) Error() string { return fmt.Sprintf("try again in %s", e.Wait) }
+type LaterError = effect.LaterError

@@ -5,8 +5,7 @@
 package ticket
 
 import (
-	"errors"
-
+	"comanda/schema/effect"
 	_ "comanda/store" // registers the driver
 	"comanda/store/enqueue"
 )
@@ -28,10 +27,10 @@ var (
 	// ErrKeyTaken is Add's answer if the key belongs to a ticket with other content. The transaction is as it was.
 	ErrKeyTaken = enqueue.ErrKeyTaken
 	// ErrPermanent is wrapped by an effect's error if no other try can succeed. The ticket is then dead.
-	ErrPermanent = errors.New("refused for good")
+	ErrPermanent = effect.ErrPermanent
 	// ErrUnavailable is wrapped by an effect's error if the service behind it is down. The ticket is tried again without
 	// using up its retry budget. After five such errors in a row the circuit breaker opens, and single tickets probe it.
-	ErrUnavailable = errors.New("the service is down")
+	ErrUnavailable = effect.ErrUnavailable
 )
 
 // SQLiteDSN is the name by which sql.Open("sqlite", …) shares the file at path with comanda: see [enqueue.SQLiteDSN].

@@ -70,6 +70,7 @@ CREATE TABLE targets (
   trims_results      INTEGER NOT NULL DEFAULT 0,    -- 1: a step with the key result has used this effect
   suspect_ticket     INTEGER NOT NULL DEFAULT 0,    -- a ticket of the one aggregate that has had the latest failures; or 0
   suspicion          INTEGER NOT NULL DEFAULT 0,    -- how strong the evidence against that aggregate is, from 0 to 3
+  in_library         INTEGER NOT NULL DEFAULT 0,    -- 1: a queue.Config has it, so the appliance's settings need not
   CONSTRAINT targets_paused_has_time CHECK ((paused IS NULL) = (paused_at IS NULL))
 ) STRICT, WITHOUT ROWID;
 

@@ -191,7 +191,7 @@ CREATE TABLE periodic (
   zone_rules   TEXT    NOT NULL DEFAULT '', -- that machine's zone, as a TZif file in base64
   overlap      TEXT    NOT NULL DEFAULT '',
   last_key     TEXT    NOT NULL DEFAULT '', -- of its latest ticket
-  role         TEXT    NOT NULL DEFAULT ''  -- of the process that has set it: 'server' or 'relay'
+  role         TEXT    NOT NULL DEFAULT ''  -- of the process that has set it: 'server', 'relay' or 'library'
 ) STRICT, WITHOUT ROWID;
 
 -- The workflows, schedules and rules of each running process.

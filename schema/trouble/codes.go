@@ -73,6 +73,7 @@ var (
 	LaneStalled       = Code{"lane_stalled", Wedged, "relay stalled"}
 	RelayPanicked     = Code{"relay_panicked", Warning, "relay panicked"}
 	TargetUnaddressed = Code{"target_unaddressed", Warning, "target * without address"}
+	TypeNotInQueue    = Code{"type_not_in_queue", Warning, "type * not in this queue"}
 	TicketsHidden     = Code{"tickets_hidden", Fault, "tickets hidden"}
 	IndexRebuilt      = Code{"index_rebuilt", Warning, "index rebuilt"}
 	TicketsUnwritable = Code{"tickets_unwritable", Warning, "tickets unwritable"}

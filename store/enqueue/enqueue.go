@@ -2,7 +2,7 @@
 // together or not at all. The database may be SQLite or PostgreSQL.
 //
 // It links no driver, no other module, and of comanda only the rules for a ticket (TestLinksNextToNothing). A program that
-// also runs comanda calls Appliance.Add of package app, which knows the schema and the effects.
+// also runs comanda uses [comanda/relay/queue], which knows the schema and the effects.
 package enqueue
 
 import (
@@ -22,7 +22,7 @@ import (
 
 // Ticket is one effect that is to happen.
 type Ticket struct {
-	// Type is the name of its effect: that of an app.Func, or of a table [effect.NAME].
+	// Type is the name of its effect: that of a Go function, or of a table [effect.NAME].
 	Type string
 	// Key is its idempotency key, such as "welcome:42". No two tickets share one, whatever their types.
 	Key string
@@ -72,6 +72,14 @@ func (o Outbox) Add(ctx context.Context, tx any, t Ticket) (added bool, err erro
 		return false, fmt.Errorf("add the ticket %q: %w", t.Key, ErrKeyTaken)
 	}
 	return added, nil
+}
+
+// Check returns ErrInvalid, with the reason, if Add would.
+func (t Ticket) Check() error {
+	if _, err := t.row(); err != nil {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	return nil
 }
 
 // row is the ticket as outbox takes it. It refuses one that could only go to review.

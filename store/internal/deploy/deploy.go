@@ -2,6 +2,8 @@
 //
 // Each process records its settings at its start. Of the running processes the one that has started last wins, item by item.
 // When a process has gone, any other one applies the settings of those that remain.
+//
+// Libraries, which are programs on package queue, and appliances never remove each other's items.
 package deploy
 
 import (
@@ -9,6 +11,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"time"
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
@@ -24,6 +27,9 @@ type Settings struct {
 	Periodic  []runs.Periodic       `json:"periodic"`
 	Zone      string                `json:"zone"` // as for SetPeriodic
 	Rules     []shop.Rule           `json:"rules"`
+
+	IsLibrary bool                     `json:"is_library,omitempty"` // it is neither a server nor a relay, and has no rules
+	Keep      map[string]time.Duration `json:"keep,omitempty"`       // for how long the ended runs of a workflow stay
 }
 
 // process is a row of deployments.
@@ -77,23 +83,65 @@ func (d *Deployment) hasGone(p process) bool {
 	return p.holder != d.own.holder && !outbox.HolderLives(d.db, p.holder)
 }
 
+func byKind(all []process) (appliances, libraries []process) {
+	for _, p := range all {
+		if p.IsLibrary {
+			libraries = append(libraries, p)
+		} else {
+			appliances = append(appliances, p)
+		}
+	}
+	return appliances, libraries
+}
+
 func applyWorkflows(tx *outbox.Tx, running []process) error {
 	var winners []workflow.Definition
+	owners := map[string]process{}
 	for _, p := range slices.Backward(running) {
 		for _, d := range p.Workflows {
-			if !slices.ContainsFunc(winners, func(w workflow.Definition) bool { return w.Name == d.Name }) {
+			_, isTaken := owners[d.Name]
+			if !isTaken {
 				winners = append(winners, d)
+				owners[d.Name] = p
 			}
 		}
 	}
-	if err := runs.KeepOnlyWorkflows(runs.In(tx), winners); err != nil {
+	kept, err := workflowsOfAbsentKind(tx, running)
+	if err != nil {
 		return err
 	}
-	return runs.In(tx).SetWorkflows(winners, "start")
+	if err := runs.KeepOnlyWorkflows(runs.In(tx), slices.AppendSeq(kept, maps.Keys(owners))); err != nil {
+		return err
+	}
+	if err := runs.In(tx).SetWorkflows(winners, "start"); err != nil {
+		return err
+	}
+	for _, d := range winners {
+		owner := owners[d.Name]
+		if err := outbox.SetOwner(tx, outbox.TargetAddress{Name: d.Name, Keep: owner.Keep[d.Name]}, owner.IsLibrary); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+const sqlWorkflowsOfKind = `SELECT name FROM workflows WHERE removed = 0 AND name IN (SELECT name FROM targets WHERE in_library = $1)`
+
+// workflowsOfAbsentKind names the libraries' workflows if no library runs, and the appliances' if no appliance does.
+func workflowsOfAbsentKind(tx *outbox.Tx, running []process) ([]string, error) {
+	appliances, libraries := byKind(running)
+	if len(appliances) > 0 && len(libraries) > 0 {
+		return nil, nil
+	}
+	return engine.Collect(outbox.SQL(tx), sqlWorkflowsOfKind, []any{len(libraries) == 0}, engine.ScanText)
 }
 
 func applyRules(tx *outbox.Tx, running []process) error {
-	rules := running[len(running)-1].Rules
+	appliances, _ := byKind(running)
+	if len(appliances) == 0 {
+		return nil
+	}
+	rules := appliances[len(appliances)-1].Rules
 	lacksSettings, err := tx.LacksSettings()
 	if err != nil {
 		return err
@@ -108,24 +156,26 @@ func applyRules(tx *outbox.Tx, running []process) error {
 // differences names the settings on which some processes disagree, as the file of settings names them.
 func differences(all []process) []string {
 	differing := map[string]bool{}
-	zones := map[string]bool{}
-	for i, p := range all {
+	for _, p := range all {
 		own := p.items()
-		next := all[(i+1)%len(all)].items() // in a ring, each difference shows between two neighbours
-		for name := range own {
-			if !reflect.DeepEqual(own[name], next[name]) {
-				differing[name] = true
+		for _, other := range all {
+			theirs := other.items()
+			isSameKind := p.IsLibrary == other.IsLibrary
+			for name := range own {
+				mustAgree := isSameKind || theirs[name] != nil
+				if mustAgree && !reflect.DeepEqual(own[name], theirs[name]) {
+					differing[name] = true
+				}
+			}
+			if isSameKind && p.setsZone() && other.setsZone() && p.Zone != other.Zone {
+				differing["zone"] = true
 			}
 		}
-		if p.Zone != "" && len(p.Periodic) > 0 {
-			zones[p.Zone] = true
-		}
-	}
-	if len(zones) > 1 {
-		differing["zone"] = true
 	}
 	return slices.Sorted(maps.Keys(differing))
 }
+
+func (s Settings) setsZone() bool { return s.Zone != "" && len(s.Periodic) > 0 }
 
 func (s Settings) items() map[string]any {
 	items := map[string]any{}
@@ -134,6 +184,9 @@ func (s Settings) items() map[string]any {
 	}
 	for _, p := range s.Periodic {
 		items["periodic."+p.Name] = p
+	}
+	if s.IsLibrary {
+		return items
 	}
 	rules := map[shop.Rule]bool{}
 	for _, r := range s.Rules {

@@ -11,6 +11,9 @@ import (
 )
 
 func (s Settings) role() string {
+	if s.IsLibrary {
+		return "library"
+	}
 	if s.IsServer {
 		return "server"
 	}
@@ -18,21 +21,22 @@ func (s Settings) role() string {
 }
 
 const (
-	sqlStoredZone = `SELECT zone, zone_rules FROM periodic ORDER BY zone DESC LIMIT 1`
+	sqlStoredZone = `SELECT zone, zone_rules FROM periodic WHERE role <> 'library' ORDER BY zone DESC LIMIT 1`
 	sqlSetRole    = `UPDATE periodic SET role = $2 WHERE name = $1`
 	// Other rules are another schedule, which adds nothing for the past.
 	sqlSetZoneRules = `UPDATE periodic SET zone_rules = $1, served_at = CASE WHEN zone_rules <> '' AND zone IN ('', 'Local') THEN $2 ELSE served_at END
-	WHERE zone_rules <> $1`
+	WHERE zone_rules <> $1 AND role <> 'library'`
 )
 
-// applyPeriodic stores the schedules of the running processes, all with one time zone.
+// applyPeriodic stores the schedules of the running processes. Those of appliances all get one time zone.
 func (d *Deployment) applyPeriodic(tx *outbox.Tx, running []process, isStart bool) error {
 	var storedZone, rules string
 	if _, err := outbox.SQL(tx).Find(sqlStoredZone, nil, &storedZone, &rules); err != nil {
 		return err
 	}
+	appliances, _ := byKind(running)
 	zone := storedZone
-	for _, p := range running {
+	for _, p := range appliances {
 		if len(p.Periodic) > 0 {
 			zone = cmp.Or(p.Zone, zone)
 		}
@@ -44,10 +48,10 @@ func (d *Deployment) applyPeriodic(tx *outbox.Tx, running []process, isStart boo
 	if err := forgetEntries(tx, running, names); err != nil {
 		return err
 	}
-	if len(names) == 0 {
+	if len(names) == 0 || len(appliances) == 0 {
 		return nil
 	}
-	if rules == "" || (isStart && d.setsMachineZone(running, storedZone)) {
+	if rules == "" || (isStart && d.setsMachineZone(appliances, storedZone)) {
 		rules = runs.ZoneRules(time.Local)
 	}
 	return outbox.SQL(tx).Do(sqlSetZoneRules, rules, tx.Now())
@@ -58,11 +62,15 @@ func (d *Deployment) applyPeriodic(tx *outbox.Tx, running []process, isStart boo
 func (d *Deployment) setsMachineZone(running []process, storedZone string) bool {
 	hasPeer := slices.ContainsFunc(running, func(p process) bool { return p.holder != d.own.holder && p.IsServer == d.own.IsServer })
 	mayChoose := len(d.own.Periodic) > 0 && (d.own.IsServer || storedZone == "")
-	return mayChoose && !hasPeer
+	return mayChoose && !hasPeer && !d.own.IsLibrary
 }
 
-func setEntries(tx *outbox.Tx, running []process, zone string) (names []string, err error) {
+func setEntries(tx *outbox.Tx, running []process, zoneOfShop string) (names []string, err error) {
 	for _, p := range slices.Backward(running) {
+		zone := zoneOfShop
+		if p.IsLibrary {
+			zone = p.Zone
+		}
 		for _, entry := range p.Periodic {
 			if slices.Contains(names, entry.Name) {
 				continue

@@ -11,6 +11,7 @@ import (
 type Scope struct {
 	real            bool
 	signals         bool
+	nothing         bool
 	target, address string
 	serves          func(gateway string) bool // see Serving
 	probing         Probing
@@ -19,6 +20,10 @@ type Scope struct {
 
 // LocalEffects is the scope of all targets that are not real in this file.
 func LocalEffects() Scope { return Scope{} }
+
+// NoEffects takes the place of LocalEffects in a process that simulates nothing. Its claims take no ticket. They still free
+// void leases, and name all pending types in Claim.Elsewhere.
+func NoEffects() Scope { return Scope{nothing: true} }
 
 // Signals is the scope of the tickets that go to runs.
 func Signals() Scope { return Scope{signals: true} }
@@ -108,7 +113,7 @@ func localTypes(all overview, r ClaimRequest, c *Claim) (kinds []string) {
 		// A type such as "refund" only has a built-in target's name. Its tickets are claimed here, and go to review.
 		misnamed := r.TargetOf[kind] == "" && kind != Centre && !IsOwnEffect(kind)
 		switch {
-		case form.GoesToRun(kind):
+		case form.GoesToRun(kind), r.Scope.nothing:
 			c.Elsewhere = append(c.Elsewhere, kind)
 		case misnamed:
 			kinds = append(kinds, kind)

@@ -37,6 +37,7 @@ type Target struct {
 	rateNotedAt            int64
 	needsExactlyOnce       bool
 	trimsResults           bool
+	inLibrary              bool
 	suspect                int64 // a ticket: see suspect.go
 	suspicion              blame.Suspicion
 	familyPaused           bool // set by AllTargets
@@ -80,13 +81,13 @@ func (t Target) held(now int64) bool {
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
 	missed, risked, failed_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args, busy <> 0, cautious <> 0, probe_turn,
-	rate_setting, coalesce(rate_noted_at, 0), delivery, needs_exactly_once <> 0, suspect_ticket, suspicion, trims_results <> 0`
+	rate_setting, coalesce(rate_noted_at, 0), delivery, needs_exactly_once <> 0, suspect_ticket, suspicion, trims_results <> 0, in_library <> 0`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.failedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args),
 		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt, (*string)(&t.Delivery), &t.needsExactlyOnce,
-		&t.suspect, (*int64)(&t.suspicion), &t.trimsResults)
+		&t.suspect, (*int64)(&t.suspicion), &t.trimsResults, &t.inLibrary)
 	if err != nil {
 		return err
 	}
@@ -223,34 +224,38 @@ func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string,
 	if err := tx.noteSettings(missing, who); err != nil {
 		return nil, err
 	}
-	for _, m := range addresses {
-		if err := MakeOneReal(tx, m, who); err != nil {
-			return nil, err
-		}
-	}
-	if err := tx.setRetention(addresses); err != nil {
-		return nil, err
-	}
-	if err := tx.setDelivery(addresses, who); err != nil {
-		return nil, err
-	}
-	if err := tx.setOrdered(addresses, who); err != nil {
+	if err := tx.recordTargets(addresses, false, who); err != nil {
 		return nil, err
 	}
 	return nil, tx.forgetGateways(known, addresses, who)
+}
+
+func (tx *Tx) recordTargets(addresses []TargetAddress, inLibrary bool, who string) error {
+	for _, m := range addresses {
+		if err := MakeOneReal(tx, m, who); err != nil {
+			return err
+		}
+		if err := SetOwner(tx, m, inLibrary); err != nil {
+			return err
+		}
+	}
+	if err := tx.setDelivery(addresses, who); err != nil {
+		return err
+	}
+	return tx.setOrdered(addresses, who)
 }
 
 // InCode is the address of a target that is a function of the running program.
 const InCode = "a Go function"
 
 // MissingAddresses lists the known targets that have an address in the file and none among addresses. A function or a workflow
-// is never missed, since an older and a newer program run side by side while one replaces the other.
+// is never missed, since an older and a newer program run side by side while one replaces the other. Nor is a library's effect.
 func MissingAddresses(known []Target, addresses []TargetAddress) (missing []string) {
 	for _, t := range known {
 		if t.isGateway() { // see forgetGateways
 			continue
 		}
-		inFile := t.Real() && t.Address != "" && t.Address != InCode && t.Address != InWorkflow
+		inFile := t.Real() && t.Address != "" && t.Address != InCode && t.Address != InWorkflow && !t.inLibrary
 		given := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
 		if inFile && !given {
 			missing = append(missing, t.Name)

@@ -52,8 +52,8 @@ func scanReading(scan func(...any) error, r *clockReading) error {
 }
 
 const (
-	sqlNights     = `SELECT 0, seq, at FROM nights WHERE seq > $1 AND seq < $2`
-	sqlNoteNight  = `INSERT INTO nights (seq, at) VALUES ($1, $2) ON CONFLICT DO NOTHING`
+	sqlNights    = `SELECT 0, seq, at FROM nights WHERE seq > $1 AND seq < $2`
+	sqlNoteNight = `INSERT INTO nights (seq, at) VALUES ($1, $2) ON CONFLICT DO NOTHING`
 )
 
 // NoteNight records that the file is in use at this time.

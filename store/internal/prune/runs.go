@@ -1,14 +1,14 @@
 package prune
 
 import (
-	"time"
 	"context"
 	"math"
 	"slices"
+	"time"
 
 	"comanda/store/internal/engine"
-	"comanda/store/internal/runs"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
 )
 
 // A run is pruned whole, by the age of its end and its workflow's keep, or else the days of `comanda prune`. An effect's keep
@@ -21,8 +21,8 @@ const isOfRun = `coalesce((SELECT 1 FROM runs WHERE runs.id = outbox.id), (SELEC
 
 // endedRun is what pruning reads of a run.
 type endedRun struct {
-	workflow string
-	id, seq int64
+	workflow          string
+	id, seq           int64
 	endedSeq, endedAt int64
 	isFinal           bool
 	isStep            bool // its ticket is one of its parent's

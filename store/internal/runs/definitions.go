@@ -53,11 +53,7 @@ const (
 )
 
 // KeepOnlyWorkflows has the runs wait that would start any other, by a step or by again. It comes before SetWorkflows.
-func KeepOnlyWorkflows(tx *Tx, deployed []workflow.Definition) error {
-	var names []string
-	for _, d := range deployed {
-		names = append(names, d.Name)
-	}
+func KeepOnlyWorkflows(tx *Tx, names []string) error {
 	changed, err := engine.Collect(tx.sql, sqlMarkRemoved, []any{engine.TextList(names)}, engine.ScanText)
 	if err != nil {
 		return err

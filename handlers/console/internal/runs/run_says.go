@@ -66,7 +66,7 @@ func signalSentence(l *page.Language, step StepOfRun, now int64) string {
 
 func endSentence(l *page.Language, r store.RunStory) page.Sentence {
 	text := l.Say("run.ended."+string(r.State), "Step", r.FailedStep)
-	kind := runview.FailureKind(r)
+	kind := r.FailureKind()
 	if r.State == workflow.Failed && kind != "" {
 		text = l.Say("run.failed_by."+kind, "Step", r.FailedStep)
 	}

@@ -4,6 +4,7 @@
 package uses
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -54,7 +55,7 @@ type facts struct {
 
 // Read finds the uses of a database. ledgerTypes has the target of each ticket type that the program knows.
 func Read(tx *store.Tx, ledgerTypes map[string]string) (Set, error) {
-	f := facts{now: tx.Now(), ledgerTypes: ledgerTypes}
+	f := facts{now: tx.Now(), ledgerTypes: map[string]string{}}
 	err := tx.Together(store.Into(&f.Traces, tx.Traces), store.Into(&f.setUp, tx.SetUp), store.Into(&f.targets, tx.Targets),
 		store.Into(&f.runs, tx.RunCounts),
 		func() error {
@@ -65,6 +66,12 @@ func Read(tx *store.Tx, ledgerTypes map[string]string) (Set, error) {
 		})
 	if err != nil {
 		return Set{}, err
+	}
+	maps.Copy(f.ledgerTypes, ledgerTypes)
+	for _, t := range f.targets {
+		if t.InLibrary() {
+			f.ledgerTypes[t.Name] = t.Name
+		}
 	}
 	return f.uses(), nil
 }

@@ -108,7 +108,7 @@ func (r Run) whyRolledBack() string {
 
 func (r Run) failure(otherwise string) string {
 	how := map[string]string{"timeout": "has timed out", "fail_when": "has a result for which its fail-when is true", "": otherwise}
-	return "step " + r.FailedStep + " " + how[FailureKind(r.story)]
+	return "step " + r.FailedStep + " " + how[r.story.FailureKind()]
 }
 
 // waitForOtherRun continues "the run waits".

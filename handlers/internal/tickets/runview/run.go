@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"comanda/handlers/internal/tickets/compensation"
-	"comanda/handlers/strictjson"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -103,7 +102,7 @@ func Read(tx *store.Tx, id int64) (Run, error) {
 			return Run{}, err
 		}
 	}
-	r.Error, err = readFailure(tx, story)
+	r.Error, err = tx.RunFailure(story)
 	if err != nil {
 		return Run{}, err
 	}
@@ -118,7 +117,6 @@ func fromStory(story store.RunStory) Run {
 		DeadlineAt:     story.DeadlineAt,
 		BlockedBy:      story.Blocker,
 		NewestID:       story.NewestID,
-		Results:        map[string]json.RawMessage{},
 		MissingResults: []string{},
 		Offers:         append([]string{}, story.Offers...),
 		blockingPivot:  compensation.BlockingPivot(story),
@@ -129,9 +127,6 @@ func fromStory(story store.RunStory) Run {
 		step := stepOf(defined, rows)
 		step.SignalKept = compensation.HasKeptSignal(story, defined)
 		r.Steps = append(r.Steps, step)
-		if result := step.result(defined.Optional); result != nil {
-			r.Results[step.Name] = result
-		}
 		if slices.ContainsFunc(step.Tickets, func(t Ticket) bool { return t.ResultMissing }) {
 			r.MissingResults = append(r.MissingResults, step.Name)
 		}
@@ -143,19 +138,9 @@ func fromStory(story store.RunStory) Run {
 	if len(story.OpenSignals) > 0 {
 		r.Offers = append(r.Offers, store.RunSignal)
 	}
-	r.Output = r.output()
+	story.Steps = rows
+	r.Results, r.Output = story.Results()
 	return r
-}
-
-func (r Run) output() json.RawMessage {
-	if r.story.Definition.Output != "" {
-		return jsonOrNil(r.story.Output)
-	}
-	if r.State != workflow.Completed || r.NextID != 0 || len(r.Results) < len(r.Steps) {
-		return nil
-	}
-	results, _ := strictjson.Encode(r.Results) // each is valid JSON
-	return results
 }
 
 // byUrgency decides which status stands for a step whose tickets differ.
@@ -198,48 +183,6 @@ func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 		}
 	}
 	return step
-}
-
-// result is what the steps after this one read. It is nil while the step has not ended, if it has failed, and if a part is
-// missing.
-func (s Step) result(isOptional bool) json.RawMessage {
-	switch s.Status {
-	case NotStarted:
-		return nil
-	case string(workflow.Skipped):
-		return json.RawMessage("null")
-	case string(workflow.Empty):
-		return json.RawMessage("[]")
-	}
-	if len(s.Tickets) == 0 { // it lacks its signal
-		if isOptional && s.Status != string(workflow.Waiting) {
-			return json.RawMessage("null")
-		}
-		return nil
-	}
-	var results []json.RawMessage
-	for _, t := range s.Tickets {
-		hasFailed := t.Status == workflow.Refused || t.Status == workflow.Discarded || t.Status == workflow.DoneLate || t.Status == workflow.Abandoned
-		switch {
-		case hasFailed && isOptional:
-			results = append(results, json.RawMessage("null"))
-		case HasHappened(t.Status) && !t.ResultMissing:
-			results = append(results, t.Result)
-		default:
-			return nil
-		}
-	}
-	if !s.Each {
-		return results[0]
-	}
-	array := json.RawMessage("[")
-	for i, result := range results {
-		if i > 0 {
-			array = append(array, ',')
-		}
-		array = append(array, result...)
-	}
-	return append(array, ']')
 }
 
 // HasHappened reports whether a ticket with this status has had its effect.
@@ -288,35 +231,6 @@ func jsonOrNil(text string) json.RawMessage {
 		return nil
 	}
 	return json.RawMessage(text)
-}
-
-// readFailure returns nil unless the run has ended without completing.
-func readFailure(tx *store.Tx, story store.RunStory) (*workflow.Failure, error) {
-	switch {
-	case !story.State.Ended(), story.State == workflow.Completed:
-		return nil, nil
-	case FailureKind(story) != "":
-		return &workflow.Failure{Cause: FailureKind(story)}, nil
-	case story.FailedStep != "":
-		failure, err := tx.StepFailure(story.ID, story.FailedStep)
-		return &failure, err
-	case story.CancelledBy == "exclusive":
-		return &workflow.Failure{Cause: "dropped"}, nil
-	case story.CancelledBy == "deadline":
-		return &workflow.Failure{Cause: "deadline"}, nil
-	}
-	return &workflow.Failure{Cause: "cancelled"}, nil
-}
-
-// FailureKind is "timeout" or "fail_when" if a run's failed step has failed in that way, and otherwise "".
-func FailureKind(story store.RunStory) string {
-	switch {
-	case slices.ContainsFunc(story.Steps, func(t store.RunStep) bool { return t.Step == story.FailedStep && t.Verdict == workflow.Fails }):
-		return "fail_when"
-	case slices.ContainsFunc(story.Definition.Steps, func(s workflow.Step) bool { return s.Name == story.FailedStep && s.Signal != "" }):
-		return "timeout"
-	}
-	return ""
 }
 
 // HasOwnOutput reports whether Output is there and comes from an expression. It has no placeholder then.

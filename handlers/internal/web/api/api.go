@@ -12,7 +12,6 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/classify"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/handlers/internal/till/printing"
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/triage"
@@ -37,7 +36,7 @@ type Service struct {
 	ClockDoubt   func(context.Context) string
 	Now          func() time.Time
 	Zone         *time.Location
-	Waiters      runview.Waiters
+	Waiters      store.RunWaiters
 }
 
 // Inbox decides the messages of connected shops.
@@ -53,3 +52,6 @@ func ok(c echo.Context, v any, err error) error {
 	}
 	return httpjson.Write(c, http.StatusOK, v)
 }
+
+// MaxWaiters leaves connections for the requests that bring the signals.
+const MaxWaiters = 1024

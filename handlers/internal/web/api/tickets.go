@@ -3,6 +3,7 @@ package api
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -27,7 +28,11 @@ func (s *Service) postTicket(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.checkTicket(asked); err != nil {
+	inLibrary, err := s.isInLibrary(c.Request().Context(), asked.EffectType)
+	if err != nil {
+		return err
+	}
+	if err := s.checkTicket(asked, inLibrary); err != nil {
 		return s.refuseUnlessRepeat(c, asked, err)
 	}
 	var t ticketStory
@@ -201,8 +206,23 @@ func (s *Service) typesToOffer() []string {
 	return own
 }
 
+// isInLibrary reports whether a type that this server lacks is one of a Go program on the same database.
+func (s *Service) isInLibrary(ctx context.Context, effectType string) (bool, error) {
+	_, isKnown := s.LedgerTypes[effectType]
+	isPossible := store.CheckNewEffectName(effectType) == nil
+	if isKnown || !isPossible {
+		return false, nil
+	}
+	var target store.Target
+	err := s.DB.View(ctx, func(tx *store.Tx) (err error) {
+		target, err = tx.Target(effectType)
+		return err
+	})
+	return target.InLibrary(), err
+}
+
 // checkTicket refuses a ticket that could only go to review.
-func (s *Service) checkTicket(t store.NewTicket) error {
+func (s *Service) checkTicket(t store.NewTicket, inLibrary bool) error {
 	if t.EffectType == store.TicketPartRefund {
 		return problem.BadRequest("a part refund is weighed against its order: POST /api/orders/{id}/refunds")
 	}
@@ -212,6 +232,8 @@ func (s *Service) checkTicket(t store.NewTicket) error {
 	effect := ticketform.Effect{LedgerType: s.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.CheckPayload}
 	if store.GoesToRun(t.EffectType) {
 		effect = ticketform.Effect{LedgerType: t.EffectType, Verbatim: true, CheckPayload: store.CheckSignal}
+	} else if inLibrary {
+		effect = ticketform.Effect{LedgerType: t.EffectType, Verbatim: true}
 	} else if _, known := s.LedgerTypes[t.EffectType]; !known {
 		return problem.BadRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
 			t.EffectType, strings.Join(s.typesToOffer(), ", ")))

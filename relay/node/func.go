@@ -1,4 +1,4 @@
-package app
+package node
 
 import (
 	"context"
@@ -9,13 +9,29 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"comanda/handlers/ticket"
+	"comanda/relay"
+	"comanda/schema/effect"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/enqueue"
 )
 
+// Func is an effect's Go function. attempt is as in store.Letter.
+type Func func(ctx context.Context, t enqueue.Ticket, attempt int) (result any, err error)
+
+// WithFunc makes a target call a function.
+func WithFunc(r relay.Remote, call Func) relay.Remote {
+	r.Address = store.InCode
+	r.Client = caller{r.Name, call}
+	r.LettersAskNothing = true
+	return r
+}
+
 // caller is the relay.Client of a Func. Its letter is the ticket itself.
-type caller struct{ f Func }
+type caller struct {
+	name string
+	call Func
+}
 
 func (caller) Key(o store.Outgoing) string { return o.EffectKey }
 
@@ -28,8 +44,8 @@ func (caller) Lookup(context.Context, store.Outgoing) store.Finding {
 }
 
 func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
-	t := ticket.Ticket{Type: c.f.Type, Key: l.Key, AggregateID: l.Header["aggregate"], Payload: l.Body}
-	result, err := c.call(ticket.WithAttempt(ctx, l.Attempt), t)
+	t := enqueue.Ticket{Type: c.name, Key: l.Key, AggregateID: l.Header["aggregate"], Payload: l.Body}
+	result, err := c.call(ctx, t, l.Attempt)
 	if err != nil {
 		return replyOf(err)
 	}
@@ -40,13 +56,6 @@ func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
 		return replyWith(result, workflow.MaxResponse)
 	}
 	return replyWith(result, workflow.MaxResult)
-}
-
-func (c caller) call(ctx context.Context, t ticket.Ticket) (result any, err error) {
-	if c.f.Call != nil {
-		return c.f.Call(ctx, t)
-	}
-	return nil, c.f.Do(ctx, t)
 }
 
 // replyWith is the reply of a success. A result that can't be stored is missing, since the effect has happened all the same.
@@ -67,9 +76,9 @@ func replyWith(result any, maxBytes int) store.Reply {
 // replyOf is the meaning of a function's error.
 func replyOf(err error) store.Reply {
 	reply := store.Reply{Evidence: store.Unknown, Detail: storable(fmt.Sprintf("%.500s", err))}
-	var later *ticket.LaterError
+	var later *effect.LaterError
 	switch {
-	case errors.Is(err, ticket.ErrPermanent):
+	case errors.Is(err, effect.ErrPermanent):
 		reply.Evidence = store.Rejected
 	case errors.As(err, &later):
 		reply.Evidence = store.NotYet
@@ -77,7 +86,7 @@ func replyOf(err error) store.Reply {
 		if later.Wait <= 0 {
 			reply.Later = time.Second
 		}
-	case errors.Is(err, ticket.ErrUnavailable): // it may wrap a timeout, so the outcome stays unknown
+	case errors.Is(err, effect.ErrUnavailable): // it may wrap a timeout, so the outcome stays unknown
 		reply.Unreachable = true
 		reply.ServiceDown = true
 	}

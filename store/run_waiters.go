@@ -1,4 +1,4 @@
-package runview
+package store
 
 import (
 	"context"
@@ -8,28 +8,25 @@ import (
 	"sync"
 	"time"
 
-	"comanda/store"
 	"comanda/store/wake"
 )
 
-// Waiters are callers that wait for runs. One query after a commit serves them all, and nothing runs while there is none. The
+// RunWaiters are callers that wait for runs. One query after a commit serves them all, and nothing runs while there is none. The
 // zero value is usable, with one database.
-type Waiters struct {
+type RunWaiters struct {
+	Max int // callers at once; 0 means any number
+
 	mu        sync.Mutex
 	keys      map[chan struct{}]string // by the channel that wakes a caller
 	stopWatch context.CancelFunc
 	isClosed  bool
 }
 
-// mostWaiters leaves connections for the requests that bring the signals.
-const mostWaiters = 1024
-
-// ErrTooManyWaiters is returned by Await.
-var ErrTooManyWaiters = errors.New("too many callers wait for runs")
+var errTooManyWaiters = errors.New("too many callers wait for runs")
 
 // Await returns nil once the run with a key has ended or needs an operator, ctx has ended, or w is closed. The caller then reads
-// the run to see which.
-func (w *Waiters) Await(ctx context.Context, db *store.DB, key string) error {
+// the run to see which. Its only error is that Max callers wait already.
+func (w *RunWaiters) Await(ctx context.Context, db *DB, key string) error {
 	woken, err := w.join(db, key)
 	if err != nil {
 		return err
@@ -44,21 +41,21 @@ func (w *Waiters) Await(ctx context.Context, db *store.DB, key string) error {
 }
 
 // Len is the number of callers that wait.
-func (w *Waiters) Len() int {
+func (w *RunWaiters) Len() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return len(w.keys)
 }
 
 // IsClosed reports whether Close was called.
-func (w *Waiters) IsClosed() bool {
+func (w *RunWaiters) IsClosed() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.isClosed
 }
 
 // Close ends all waits, also later ones.
-func (w *Waiters) Close() {
+func (w *RunWaiters) Close() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.isClosed = true
@@ -67,7 +64,7 @@ func (w *Waiters) Close() {
 	}
 }
 
-func (w *Waiters) join(db *store.DB, key string) (woken chan struct{}, err error) {
+func (w *RunWaiters) join(db *DB, key string) (woken chan struct{}, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	woken = make(chan struct{})
@@ -75,8 +72,8 @@ func (w *Waiters) join(db *store.DB, key string) (woken chan struct{}, err error
 	case w.isClosed:
 		close(woken)
 		return woken, nil
-	case len(w.keys) >= mostWaiters:
-		return nil, ErrTooManyWaiters
+	case w.Max > 0 && len(w.keys) >= w.Max:
+		return nil, errTooManyWaiters
 	case len(w.keys) == 0:
 		w.keys = map[chan struct{}]string{}
 		var ctx context.Context
@@ -87,7 +84,7 @@ func (w *Waiters) join(db *store.DB, key string) (woken chan struct{}, err error
 	return woken, nil
 }
 
-func (w *Waiters) leave(woken chan struct{}) {
+func (w *RunWaiters) leave(woken chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	_, isWaiting := w.keys[woken]
@@ -97,7 +94,7 @@ func (w *Waiters) leave(woken chan struct{}) {
 }
 
 // wake needs the lock.
-func (w *Waiters) wake(woken chan struct{}) {
+func (w *RunWaiters) wake(woken chan struct{}) {
 	close(woken)
 	delete(w.keys, woken)
 	if len(w.keys) == 0 {
@@ -106,7 +103,7 @@ func (w *Waiters) wake(woken chan struct{}) {
 }
 
 // watch rests after each query, so that on a busy database it takes a tenth of a core at most.
-func (w *Waiters) watch(ctx context.Context, db *store.DB) {
+func (w *RunWaiters) watch(ctx context.Context, db *DB) {
 	db.Jobs().Run(ctx, wake.Job{Own: wake.AtOnce, Others: 25 * time.Millisecond, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		w.mu.Lock()
 		keys := slices.Compact(slices.Sorted(maps.Values(w.keys)))
@@ -117,9 +114,9 @@ func (w *Waiters) watch(ctx context.Context, db *store.DB) {
 	}})
 }
 
-func (w *Waiters) wakeAtRest(ctx context.Context, db *store.DB, keys []string) {
+func (w *RunWaiters) wakeAtRest(ctx context.Context, db *DB, keys []string) {
 	var atRest []string
-	_ = db.View(ctx, func(tx *store.Tx) (err error) { // the next query may succeed, and the caller's own read reports a lasting error
+	_ = db.View(ctx, func(tx *Tx) (err error) { // the next query may succeed, and the caller's own read reports a lasting error
 		atRest, err = tx.RunsAtRest(keys)
 		return err
 	})

@@ -1,0 +1,45 @@
+package node
+
+import (
+	"context"
+	"fmt"
+
+	"comanda/store"
+	"comanda/store/enqueue"
+)
+
+// AddWithin is enqueue.Outbox.Add, and also refuses a transaction on another file.
+func (n *Node) AddWithin(ctx context.Context, tx any, t enqueue.Ticket) (added bool, err error) {
+	if err := n.host.Admit(ctx, tx); err != nil {
+		return false, err
+	}
+	return enqueue.Outbox{Schema: n.host.Schema}.Add(ctx, tx, t)
+}
+
+// Add is AddWithin for a ticket that is committed by itself. Calls share their commits with each other and with the relay.
+func (n *Node) Add(ctx context.Context, t enqueue.Ticket) (added bool, err error) {
+	if err := t.Check(); err != nil {
+		return false, err
+	}
+	asked := store.NewTicket{OrderID: t.AggregateID, EffectType: t.Type, Payload: string(t.Payload), Key: t.Key, NotBefore: t.NotBefore}
+	var existing []store.Ticket // stays empty for the key of a pruned ticket
+	err = n.DB.Accept(ctx, func(tx *store.Tx) error {
+		existing = nil
+		inserted, err := tx.InsertTickets(asked)
+		if err != nil {
+			return err
+		}
+		added = inserted > 0
+		if !added {
+			existing, err = tx.Tickets(store.TicketFilter{Key: t.Key, Limit: 1})
+		}
+		return err
+	})
+	if err != nil {
+		return false, fmt.Errorf("add the ticket %q: %w", t.Key, err)
+	}
+	if len(existing) > 0 && !store.SameTicket(asked, existing[0], n.DB.Now()) {
+		return false, fmt.Errorf("add the ticket %q: %w", t.Key, enqueue.ErrKeyTaken)
+	}
+	return added, nil
+}

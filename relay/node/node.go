@@ -1,0 +1,162 @@
+// Package node wires the engine of one process: its database, its relay and their upkeep. Package queue and the appliance both
+// run on it.
+//
+// A start calls Open, then Record inside a transaction of the caller, and then Arrive. After that the caller runs Services, and
+// RunRelay or Listen. A stop waits for those, calls Depart, and closes the database.
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/robfig/cron/v3"
+
+	"comanda/effects"
+	"comanda/relay"
+	"comanda/relay/upkeep"
+	"comanda/store"
+)
+
+// DefaultStopWait is how long a stop waits for the sends that are under way.
+const DefaultStopWait = 8 * time.Second
+
+// Config has the checked settings of a Node.
+type Config struct {
+	Database string
+	Disk     store.Options
+	Log      *slog.Logger // required
+
+	// Relay gets its DB, Holder, Log, Listen and Periodic from Open, which also adds to its Effects.
+	Relay    relay.Options
+	Schedule cron.Schedule // nil in a process without a relay loop
+	Shared   store.SharedSettings
+
+	Machine string
+	Adopt   bool
+}
+
+// Node is one process on an open database.
+type Node struct {
+	DB         *store.DB
+	Holder     *store.Holder
+	Runner     *relay.Runner
+	Loop       *relay.Loop // nil without Config.Schedule
+	Watchdog   *upkeep.Watchdog
+	Deployment *store.Deployment  // nil before Record
+	Boot       *upkeep.BootReport // nil before Arrive
+
+	config Config
+	host   store.Host
+}
+
+// Open opens, creates or migrates the database, and builds the relay. It records no setting.
+func Open(ctx context.Context, c Config) (*Node, error) {
+	c.Disk.Log = c.Log
+	c.Relay.StopWait = cmp.Or(c.Relay.StopWait, DefaultStopWait)
+	db, err := store.Open(ctx, c.Database, c.Disk)
+	if err != nil {
+		return nil, err
+	}
+	n := &Node{DB: db, config: c}
+	if err := n.join(ctx); err != nil {
+		return nil, errors.Join(err, db.Close())
+	}
+	n.buildRelay()
+	return n, nil
+}
+
+func (n *Node) join(ctx context.Context) (err error) {
+	if err := upkeep.WarnOfClock(ctx, n.DB, n.config.Log); err != nil {
+		return err
+	}
+	n.host, err = store.HostOf(ctx, n.DB)
+	if err != nil {
+		return err
+	}
+	if err := n.DB.View(ctx, n.addFormerEffects); err != nil {
+		return err
+	}
+	n.Holder, err = n.DB.NewHolder(ctx, n.config.Relay.Workers)
+	return err
+}
+
+// addFormerEffects adds the effects of earlier settings, which an operator has made local: their tickets are simulated.
+func (n *Node) addFormerEffects(tx *store.Tx) error {
+	opt := n.config.Relay
+	if opt.RealOnly {
+		return nil
+	}
+	targets := opt.Effects.Targets()
+	for _, remote := range opt.Remotes {
+		targets = append(targets, remote.Name)
+	}
+	names, err := tx.MadeLocal()
+	for _, name := range names {
+		if opt.Effects[name] == nil && !slices.Contains(targets, name) {
+			opt.Effects[name] = effects.Configured{Name: name, Verbatim: true} // it may have been
+		}
+	}
+	return err
+}
+
+func (n *Node) buildRelay() {
+	c := n.config
+	opt := c.Relay
+	opt.DB = n.DB
+	opt.Holder = n.Holder
+	opt.Log = c.Log
+	opt.Listen = relay.ListenEvery
+	for _, p := range c.Shared.Periodic {
+		opt.Periodic = append(opt.Periodic, p.Name)
+	}
+	n.Runner = relay.NewRunner(opt)
+	n.Watchdog = &upkeep.Watchdog{DB: n.DB, Rail: upkeep.NewRail(n.DB, c.Log), Log: c.Log}
+	if c.Schedule != nil {
+		n.Loop = relay.NewLoop(n.Runner, c.Schedule)
+		n.Watchdog.Loop = n.Loop
+	}
+}
+
+// Record makes this process's workflows and schedules the current ones. The same transaction has recorded its targets.
+func (n *Node) Record(tx *store.Tx) (err error) {
+	n.Deployment, err = store.RecordDeployment(n.DB, tx, n.Holder, n.config.Shared)
+	return err
+}
+
+// Arrive registers the process, and examines the database after an unclean stop or a restore. What it finds is a warning, or
+// keeps the relay off.
+func (n *Node) Arrive(ctx context.Context) {
+	c := n.config
+	n.Boot = upkeep.Arrive(ctx, n.DB, n.Holder, c.Machine, c.Adopt, c.Log)
+	n.Boot.Before(ctx, c.Disk.Report)
+}
+
+// Depart releases the holder's lock once no effect is running, since that frees its tickets. It does not wait for an
+// effect that is overdue.
+func (n *Node) Depart() error {
+	if n.Boot == nil {
+		return n.Holder.Close()
+	}
+	n.config.Log.Info("stopped", "commits", n.DB.Commits())
+	if !n.Runner.Stop(time.Second) {
+		go func() {
+			<-n.Runner.Stopped()
+			// The database is usually closed by now. The failed departure then leaves the lock file, without which the next
+			// start would take a file that is marked as in use for a copy.
+			_ = n.DB.Depart(context.Background(), n.Holder)
+			_ = n.Holder.Close()
+		}()
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	upkeep.MarkShop(ctx, n.DB)
+	if err := n.DB.Depart(ctx, n.Holder); err != nil {
+		n.config.Log.Warn("the clean stop could not be recorded; the next start verifies the file", "error", err)
+	}
+	return n.Holder.Close()
+}

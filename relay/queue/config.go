@@ -1,0 +1,92 @@
+package queue
+
+import (
+	"cmp"
+	"log/slog"
+	"os"
+	"time"
+
+	"comanda/relay/node"
+)
+
+// Config describes a [Queue]. Only Database and Tasks are required.
+//
+// Give all processes of a database the same Config. During a rolling deploy, the definitions of the latest [Open] apply, and a
+// process leaves the tickets pending whose effect it lacks. A program that only adds tickets can use [comanda/store/enqueue].
+type Config struct {
+	// Database is the path of a SQLite file, or a postgres:// URL. Open must be the one that creates the file. On PostgreSQL,
+	// add search_path=comanda to the URL to keep the tables in a schema of their own.
+	Database string
+
+	// Tasks are the effects and workflows. Those that a workflow or a Periodic names need not be listed.
+	Tasks []Task
+
+	// Periodic adds tickets on schedules.
+	Periodic []Periodic
+
+	// Zone is the time zone of those schedules, such as "America/Mexico_City". The default is "UTC".
+	Zone string
+
+	// Logger gets one line for each attempt, and a warning for whatever needs an operator. With nil, only warnings and errors
+	// are written, to standard error.
+	Logger *slog.Logger
+
+	// Retention is how long finished tickets and runs are kept before a nightly job prunes them. Their keys are kept for good,
+	// so a late repeat still adds nothing. 0 means the database's own setting, which is 400 days until "comanda prune" changes it.
+	Retention time.Duration
+
+	// Lease is how long a process that hangs keeps its tickets from the others. Those of a dead process are freed without that
+	// wait. It must be at least twice the longest [EffectOptions.Timeout], and the default is 2 minutes.
+	Lease time.Duration
+
+	// StopWait is how long [Queue.Close] waits for running calls before it cancels their contexts. The default is 8 seconds.
+	StopWait time.Duration
+
+	// Machine is a fixed name for this machine, by which a SQLite file notices that it was copied to another. Set it where the
+	// system's id changes, as in a container, and give the same name to comanda as --machine.
+	Machine string
+
+	// Adopt takes over a SQLite file from another machine, which must stay off. Set it for one start only.
+	Adopt bool
+}
+
+func (c Config) withDefaults() Config {
+	c.Zone = cmp.Or(c.Zone, "UTC")
+	c.Lease = cmp.Or(c.Lease, 2*time.Minute)
+	c.StopWait = cmp.Or(c.StopWait, node.DefaultStopWait)
+	if c.Logger == nil {
+		c.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	}
+	return c
+}
+
+// Task is an *[Effect] or a *[Workflow], whatever its type arguments are. No other type implements it.
+//
+// Its name is the type of its tickets, and is unique in a database. It has up to 64 lower-case letters, digits, dots, - and _.
+// The names of comanda's own shop are reserved, among them "refund", "inventory" and "release", so write "card.refund".
+type Task interface {
+	// register adds the task and those that it names, and returns its name.
+	register(*registry) string
+	// checkPayload returns why JSON does not decode into the task's payload or input.
+	checkPayload(text string) error
+	isWorkflow() bool
+}
+
+// Periodic adds one ticket for each slot of a schedule, however many processes run. After downtime, only the latest missed
+// slot is made up for.
+type Periodic struct {
+	// Name identifies the schedule across deploys, and is written like the name of a [Task].
+	Name string
+	// Cron has five fields, such as "0 3 * * *", or is "@every 10m".
+	Cron string
+	// Do gets the tickets. Its payload or input is [Slot], or struct{}.
+	Do Task
+	// SkipOverlap leaves a slot out while the previous ticket or run is unfinished.
+	SkipOverlap bool
+}
+
+// Slot is the payload of a ticket that a [Periodic] has added.
+type Slot struct {
+	Name string    `json:"name"` // of the Periodic
+	Time time.Time `json:"slot"` // for which the ticket was scheduled
+}

@@ -1,0 +1,75 @@
+// Package queue is a transactional outbox and a workflow engine for a Go program, on SQLite or PostgreSQL.
+//
+// A program that saves a row and then calls a service loses the call if it dies in between. With this package it saves a
+// ticket in the same transaction as the row. A relay in the background then carries the ticket out, through retries,
+// crashes and restarts.
+//
+// # Effects
+//
+// An [Effect] is a Go function or an HTTP request with a typed payload. Open a [Queue] with it, and start the relay:
+//
+//	welcome := queue.NewEffect("welcome", func(ctx context.Context, t queue.Ticket[Mail]) error {
+//		return mailer.Send(ctx, t.Key, t.Payload)
+//	}, nil)
+//
+//	q, err := queue.Open(ctx, queue.Config{Database: "app.db", Tasks: []queue.Task{welcome}})
+//	...
+//	defer q.Close()
+//	q.Start()
+//
+// Then add tickets in your own transactions. A key that was added before adds nothing.
+//
+//	tx, err := q.SQLite().BeginTx(ctx, nil) // on PostgreSQL, use your own pool
+//	...
+//	added, err := welcome.Add(ctx, q, tx, queue.Ticket[Mail]{Key: "welcome:" + id, Payload: mail})
+//	...
+//	err = tx.Commit()
+//
+// A function must be idempotent, because it is called again if the process dies before its outcome is on disk. Pass
+// [Ticket.Key] to the service as an idempotency key, and the effect happens once.
+//
+// # Workflows
+//
+// A [Workflow] is a graph of steps. A [Step] carries out an effect, waits for a [Signal], or starts another workflow. If a
+// step is rejected, the steps that are done are compensated by their undos, in reverse order.
+//
+//	approved := queue.Signal[Approval]("approved")
+//	checkout := &queue.Workflow[Order, Parcel]{
+//		Name: "checkout",
+//		Steps: []queue.Step{
+//			{Name: "charge", Do: charge, Undo: refund},
+//			{Name: "approval", After: []string{"charge"}, Signal: approved, Timeout: 24 * time.Hour},
+//			{Name: "ship", After: []string{"approval"}, Do: ship},
+//		},
+//		Output: ".steps.ship",
+//	}
+//
+// A [Run] is the handle for one key. Any process can make it at any time.
+//
+//	run := checkout.Run(q, "order-42")
+//	started, err := run.Start(ctx, tx, order, nil)
+//	added, err := run.Signal(ctx, nil, approved.Event("approval:7", approval))
+//	parcel, err := run.Await(ctx)
+//
+// No code is replayed, so functions need not be deterministic. A run keeps the steps with which it has started.
+//
+// # Payloads
+//
+// Values are stored as JSON by [encoding/json], and the jq expressions of a workflow see their JSON names. Decoding ignores
+// unknown members and allows missing ones. It refuses two things that would hand a function a zero value by mistake: an
+// object that has none of a struct's fields, and a null for a value that can't be nil, unless that is tagged omitempty or
+// omitzero. The function is not called then, and the ticket or the run waits for an operator.
+//
+// # Operations
+//
+// The program comanda works on the same database while yours runs. "comanda serve --no-relay --db app.db" serves its console
+// and API, and "comanda tickets" and "comanda runs" retry, resolve or discard what waits for an operator.
+//
+// After a restore or a failover, the lost database may have sent tickets that this one takes for unsent. They are repeated
+// where that is safe, and otherwise wait for an operator. Add the lost tickets again, and then run
+// "comanda restore --caught-up".
+//
+// # Tests
+//
+// Package [comanda/e2e/comandatest] runs a [Config] with a fake clock, and crashes it at every point.
+package queue

@@ -1,0 +1,193 @@
+package queue
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"comanda/effects"
+	"comanda/relay"
+	"comanda/relay/node"
+	"comanda/schema/effect"
+	"comanda/store"
+	"comanda/store/enqueue"
+)
+
+// Effect is one kind of work with a payload of type P. It has workers, a rate limit and a circuit breaker of its own, so a slow
+// effect holds up no other. It keeps no state, so it may be a package variable and serve several queues.
+type Effect[P any] struct {
+	name     string
+	options  EffectOptions
+	call     node.Func // nil for an HTTP effect
+	endpoint *Endpoint // nil for a function
+}
+
+// EffectOptions tune an [Effect]. A nil pointer and the zero value of each field give the defaults.
+type EffectOptions struct {
+	// AtLeastOnce repeats a call with an unknown outcome in every case, also after a restore. Use it where a duplicate does no
+	// harm, as for a mail. By default an operator is asked whenever the idempotency key may no longer prevent a duplicate.
+	AtLeastOnce bool
+
+	// RemembersRejections promises that the service stores a rejection under the idempotency key. A rejection then also proves
+	// that earlier calls had no effect, so a run rolls back without an operator even after a crash. It excludes AtLeastOnce.
+	RemembersRejections bool
+
+	// Ordered carries out the tickets of one [Ticket.AggregateID] one by one, in the order of their commits. All ordered effects
+	// share that order. An ordered effect can't be a step.
+	Ordered bool
+
+	// Concurrency is the number of calls at once in each process, up to 256. The default is 4.
+	Concurrency int
+
+	// Rate is the number of calls a second in each process. The default is no limit.
+	Rate float64
+
+	// Timeout ends the context of a call. It is at most half of [Config.Lease], which is also the default.
+	Timeout time.Duration
+
+	// RetryBudget is the number of failed calls after which the ticket waits for an operator, up to 1,000. The default is 12.
+	RetryBudget int
+
+	// RetryBase and RetryMax shape the exponential backoff, which has full jitter. The first wait is at most RetryBase, and none
+	// is longer than RetryMax. The defaults are 5 seconds and 6 hours.
+	RetryBase, RetryMax time.Duration
+
+	// Retention replaces [Config.Retention] for this effect's tickets. The steps of a run are kept for as long as the run.
+	Retention time.Duration
+}
+
+// NewEffect returns an effect that calls a function, with no transaction open. [Task] has the rules for name.
+//
+// The function may be called again for a ticket after it has done its work, so it must be idempotent. Its error decides what
+// follows:
+//
+//   - nil: the ticket is done.
+//   - [ErrPermanent]: it is rejected, and not retried.
+//   - [ErrUnavailable] or [Later]: it is retried without using its retry budget.
+//   - Any other: its outcome is unknown. It is retried with backoff, and waits for an operator once its budget is spent.
+//
+// After a panic the ticket waits for an operator.
+func NewEffect[P any](name string, do func(context.Context, Ticket[P]) error, options *EffectOptions) *Effect[P] {
+	if do == nil {
+		return newEffect[P](name, options)
+	}
+	withoutResult := func(ctx context.Context, t Ticket[P]) (any, error) { return nil, do(ctx, t) }
+	return NewEffectWithResult(name, withoutResult, options)
+}
+
+// NewEffectWithResult is [NewEffect] for a step whose result is needed by later steps, by its undo or by the run's output.
+//
+// The result is stored as JSON of at most 64 KiB, and only for a step. When the function is called again with a key, it must
+// return the result of its first success.
+func NewEffectWithResult[P, R any](name string, do func(context.Context, Ticket[P]) (R, error), options *EffectOptions) *Effect[P] {
+	e := newEffect[P](name, options)
+	if do == nil {
+		return e
+	}
+	e.call = func(ctx context.Context, t enqueue.Ticket, attempt int) (any, error) {
+		payload, err := decode[P](t.Payload)
+		if err != nil { // the type has changed since an earlier attempt, whose outcome stays unknown
+			return nil, err
+		}
+		result, err := do(ctx, Ticket[P]{Key: t.Key, Payload: payload, AggregateID: t.AggregateID, Attempt: attempt})
+		return &result, err
+	}
+	return e
+}
+
+func newEffect[P any](name string, options *EffectOptions) *Effect[P] {
+	e := &Effect[P]{name: name}
+	if options != nil {
+		e.options = *options
+	}
+	return e
+}
+
+// Add adds a ticket inside tx, and the relay carries it out once tx has committed. With a nil tx, Add commits it by itself.
+//
+// added is false if the same ticket was added before, which is no error. After [ErrInvalid] or [ErrKeyTaken] the transaction is
+// as it was. After any other error, roll it back and try again with the same key.
+func (e *Effect[P]) Add(ctx context.Context, q *Queue, tx Tx, t Ticket[P]) (added bool, err error) {
+	return addTyped(ctx, q, tx, e.name, e.options.Ordered, t)
+}
+
+func (*Effect[P]) isWorkflow() bool { return false }
+
+func (*Effect[P]) checkPayload(text string) error {
+	_, err := decode[P]([]byte(text))
+	return err
+}
+
+func (e *Effect[P]) register(r *registry) string {
+	if !r.reserve(e.name, e) {
+		return e.name
+	}
+	remote := r.remoteOf(e.name, e.options)
+	address := store.InCode
+	switch {
+	case e.endpoint != nil:
+		remote = r.withEndpoint(remote, *e.endpoint)
+		address = e.endpoint.URL
+	case e.call != nil:
+		remote = node.WithFunc(remote, e.call)
+	default:
+		r.refuse("effect %s: its function is nil", e.name)
+	}
+	r.effects[e.name] = typedEffect{effects.Configured{Name: e.name, Verbatim: true}, e}
+	r.definitions.Ordered[e.name] = remote.Ordered
+	r.remotes = append(r.remotes, remote)
+	r.targets = append(r.targets, store.TargetAddress{
+		Name: e.name, URL: address, Credential: remote.Credential, Ordered: remote.Ordered, KeyTTL: remote.KeyTTL,
+		LookedUp: remote.CanLookup, EffectPolicy: remote.EffectPolicy, Keep: r.retention("effect "+e.name+": Retention", e.options.Retention),
+	})
+	return e.name
+}
+
+// typedEffect has the relay refuse a payload before any attempt is recorded, so that its ticket is not in doubt.
+type typedEffect struct {
+	effects.Configured
+	task Task
+}
+
+// Check implements relay.Checker.
+func (e typedEffect) Check(payload string) error {
+	if err := e.Configured.Check(payload); err != nil {
+		return err
+	}
+	return e.task.checkPayload(payload)
+}
+
+// remoteOf checks the options, and fills in their defaults.
+func (r *registry) remoteOf(name string, o EffectOptions) relay.Remote {
+	retryMax := cmp.Or(o.RetryMax, max(6*time.Hour, o.RetryBase))
+	remote := relay.Remote{
+		Name:        name,
+		Ordered:     o.Ordered,
+		Concurrency: cmp.Or(o.Concurrency, 4),
+		Rate:        o.Rate,
+		RateSetting: fmt.Sprint("queue.EffectOptions.Rate = ", o.Rate),
+		Timeout:     cmp.Or(o.Timeout, r.config.Lease/2),
+		RetryBudget: cmp.Or(o.RetryBudget, 12),
+		RetryBase:   cmp.Or(o.RetryBase, min(5*time.Second, retryMax)),
+		RetryMax:    retryMax,
+	}
+	remote.RemembersRefusals = o.RemembersRejections
+	remote.NeedsExactlyOnce = o.RemembersRejections
+	if o.AtLeastOnce {
+		remote.Delivery = store.AtLeastOnce
+	}
+
+	of := "effect " + name + ": "
+	checkRange(r, of+"Concurrency", remote.Concurrency, 1, effect.MaxConcurrency)
+	checkRange(r, of+"Rate", remote.Rate, 0, math.Inf(1))
+	checkRange(r, of+"Timeout, which Config.Lease bounds,", remote.Timeout, effect.MinTimeout, r.config.Lease/2)
+	checkRange(r, of+"RetryBudget", remote.RetryBudget, 1, effect.MaxRetryBudget)
+	checkRange(r, of+"RetryBase", remote.RetryBase, effect.MinBackoff, effect.MaxBackoff)
+	checkRange(r, of+"RetryMax", remote.RetryMax, remote.RetryBase, effect.MaxBackoff)
+	if o.AtLeastOnce && o.RemembersRejections {
+		r.refuse("%sAtLeastOnce excludes RemembersRejections: leave one of them out", of)
+	}
+	return remote
+}

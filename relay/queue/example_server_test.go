@@ -1,0 +1,66 @@
+package queue_test
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"log"
+	"net/http"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"comanda/relay/queue"
+)
+
+type Mail struct {
+	To string `json:"to"`
+}
+
+var welcome = queue.NewHTTPEffect[Mail]("welcome", queue.Endpoint{URL: os.Getenv("MAIL_URL")}, nil)
+
+func Example() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	q, err := queue.Open(ctx, queue.Config{Database: cmp.Or(os.Getenv("COMANDA_DB"), "comanda.db"), Tasks: []queue.Task{welcome}})
+	check(err)
+	db := q.SQLite()
+	_, err = db.Exec(`CREATE TABLE IF NOT EXISTS my_users (id TEXT PRIMARY KEY, email TEXT NOT NULL UNIQUE)`)
+	check(err)
+	q.Start()
+
+	http.HandleFunc("PUT /users/{id}", func(w http.ResponseWriter, r *http.Request) {
+		if err := signUp(r.Context(), q, db, r.PathValue("id"), r.FormValue("email")); err != nil {
+			http.Error(w, err.Error(), http.StatusInternalServerError)
+		}
+	})
+	go func() { check(http.ListenAndServe("127.0.0.1:3000", nil)) }()
+	<-ctx.Done()
+	check(q.Close())
+}
+
+// signUp saves a user and the ticket for a welcome mail, or neither.
+func signUp(ctx context.Context, q *queue.Queue, db *sql.DB, id, email string) error {
+	tx, err := db.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback()
+	added, err := welcome.Add(ctx, q, tx, queue.Ticket[Mail]{Key: "welcome:" + id, AggregateID: id, Payload: Mail{To: email}})
+	if err != nil {
+		return err
+	}
+	if !added { // the request is a repeat
+		return nil
+	}
+	if _, err := tx.ExecContext(ctx, `INSERT INTO my_users VALUES ($1, $2)`, id, email); err != nil {
+		return err
+	}
+	return tx.Commit()
+}
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}

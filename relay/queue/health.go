@@ -1,0 +1,96 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"comanda/relay"
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// Health returns nil, or why this process can't do its work, such as a full disk, a damaged file or a database that is out of
+// reach. It does not block, so it suits a readiness probe after [Queue.Start]. A failing service or a dead letter is no such
+// fault, and is only logged.
+func (q *Queue) Health() error {
+	if q.harness == nil && q.background.Err() != nil {
+		return ErrClosed
+	}
+	faults := q.current().Watchdog.TroubleList().AtLeast(trouble.Fault)
+	if !q.isStarted.Load() {
+		faults = faults.Without(trouble.LoopStalled, trouble.LaneStalled)
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	return errors.New(faults.String())
+}
+
+// libraryLoop keeps the watchdog from advising flags and settings that a queue does not have. Queue.troubles has its own advice.
+type libraryLoop struct{ *relay.Loop }
+
+func (libraryLoop) Unaddressed() []string { return nil }
+
+func (q *Queue) troubles() trouble.List {
+	all := slices.Concat(q.node.Boot.TroubleList(), q.node.Deployment.TroubleList())
+	for _, ticketType := range q.node.Loop.Unaddressed() {
+		all = append(all, trouble.New(trouble.TypeNotInQueue, ticketType, "IsOwn", store.IsOwnEffect(ticketType)))
+	}
+	return all
+}
+
+// refuseLostFile keeps Open from creating a database in the place of one that has sent tickets.
+func refuseLostFile(path string) error {
+	if store.IsURL(path) {
+		return nil
+	}
+	at, err := store.SwapAt(path) // it puts back a file that a killed restore has set aside
+	if err != nil {
+		return nil // opening says why
+	}
+	_, wasUsed := store.ShopOfBallast(at.File)
+	info, err := os.Stat(at.File)
+	isEmpty := err == nil && info.Size() == 0
+	isLost := isEmpty || errors.Is(err, os.ErrNotExist)
+	if !wasUsed || !isLost {
+		return nil
+	}
+	return errorOf(ErrDamaged, "%s was in use and is gone or empty, and a new file would not know what was sent: put it back, "+
+		"or run `comanda restore BACKUP --db %[1]s`. To begin anew, delete the files %[1]s*", path)
+}
+
+// explainFailure examines the file after a start has failed.
+func explainFailure(ctx context.Context, path string, failure error) error {
+	isExplained := errors.Is(failure, ErrDamaged) || errors.Is(failure, ErrOtherMachine)
+	if isExplained || store.IsURL(path) || ctx.Err() != nil {
+		return failure
+	}
+	at, err := store.SwapAt(path)
+	if err != nil {
+		return failure
+	}
+	condition := store.ConditionOf(ctx, at.File, true)
+	_, wasUsed := store.ShopOfBallast(at.File)
+	lacksHeader := wasUsed && condition == store.FileUnrecognised
+	isBroken := slices.Contains([]store.FileCondition{store.FileOnlyWAL, store.FileCut, store.FileSpoilt}, condition)
+	if !isBroken && !lacksHeader {
+		return failure
+	}
+	return errorOf(ErrDamaged, "%s is damaged: keep its files, and run `comanda repair --db %[1]s` or restore a backup: %w", path, failure)
+}
+
+func refuseUnusable(db *store.DB) error {
+	grounding := db.Grounding()
+	switch grounding.Ground {
+	case store.GroundFailover: // the upkeep accepts the loss, and the failover's epoch guards the tickets
+		return nil
+	case store.GroundForeign, store.GroundHeld:
+		return fmt.Errorf("%w: if that one is off for good, open it once with Config.Adopt; in a container, also set Config.Machine", ErrOtherMachine)
+	case store.NotGrounded:
+		return db.Damage()
+	}
+	return errors.New(grounding.String())
+}

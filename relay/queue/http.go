@@ -1,0 +1,168 @@
+package queue
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/net/http/httpguts"
+
+	"comanda/effects"
+	"comanda/relay"
+	"comanda/schema/effect"
+	"comanda/store"
+)
+
+// Endpoint is the service behind an HTTP effect. Only URL is required. For any other kind of request, write a function.
+type Endpoint struct {
+	// URL gets each payload as a JSON body. It needs https, unless it is on this machine or InsecureHTTP is set.
+	URL          string
+	InsecureHTTP bool
+
+	// Method is POST, PUT, PATCH or DELETE. The default is POST.
+	Method string
+
+	// Header is added to each request. It is stored with the ticket, so a secret belongs in Token.
+	Header map[string]string
+
+	// Token is sent as a bearer token, or else as it is in the header TokenHeader. It is never stored or logged.
+	Token       string
+	TokenHeader string
+
+	// KeyHeader carries the idempotency key, which is made of the database's name and the ticket's key. The default is
+	// "Idempotency-Key".
+	KeyHeader string
+
+	// KeyTTL is how long the service remembers a key, by default 24 hours. A request with an unknown outcome is repeated only
+	// within that time. After that it is looked up, or waits for an operator.
+	KeyTTL time.Duration
+
+	// IgnoresKeys says that the service does not deduplicate. A request with an unknown outcome is then never simply repeated.
+	IgnoresKeys bool
+
+	// LookupURL has {key} in place of the idempotency key. A GET of it must respond with 200 if that request was carried out,
+	// and otherwise with a 404 in JSON.
+	LookupURL string
+
+	// LookupHasResult says that a lookup's body is the same as that of the response that was lost, and so is a step's result.
+	LookupHasResult bool
+
+	// SuccessWords are further values of a response's "status" or "state" that mean done, beside usual ones such as "succeeded".
+	SuccessWords []string
+
+	// RejectCodes are the values of a response's "code" that make a 404, 405 or 409 a rejection.
+	RejectCodes []string
+}
+
+// NewHTTPEffect returns an effect that sends each payload to a service. Every retry has the same bytes and the same idempotency
+// key, and no redirect is followed. [Task] has the rules for name.
+//
+// A 2xx is done unless its body reports another state, and its JSON is a step's result. A 400 or a 422 is a rejection. A 401
+// pauses the effect, a 429 waits for its Retry-After, and a 5xx or a timeout is retried. "comanda help services" has the details.
+func NewHTTPEffect[P any](name string, endpoint Endpoint, options *EffectOptions) *Effect[P] {
+	e := newEffect[P](name, options)
+	e.endpoint = &endpoint
+	return e
+}
+
+// withEndpoint makes a target send requests, as an [effect.NAME] with verbatim = true does.
+func (r *registry) withEndpoint(remote relay.Remote, e Endpoint) relay.Remote {
+	e.KeyHeader = cmp.Or(e.KeyHeader, "Idempotency-Key")
+	e.Method = strings.ToUpper(cmp.Or(e.Method, http.MethodPost))
+	of := "effect " + remote.Name + ": "
+	r.checkURLs(of, e)
+	r.checkHeaders(of, e)
+	r.checkDelivery(of, e, remote.EffectPolicy)
+
+	remote.NeedsExactlyOnce = remote.NeedsExactlyOnce || e.needsExactlyOnce()
+	remote.KeyFormat = effect.KeyFormat(e.KeyHeader, false, false)
+	remote.Address = store.Address(e.URL)
+	remote.Credential = fmt.Sprintf("%q %q %q %q %q", e.Token, e.TokenHeader, e.Method, e.LookupURL, e.Header)
+	remote.Own = true
+	remote.CanLookup = e.LookupURL != ""
+	remote.LookupGrace = time.Minute
+	remote.PlainLetters = true
+	remote.LettersAskNothing = true
+	client := effects.TargetConfig{
+		Name: remote.Name, URL: e.URL, Timeout: remote.Timeout, Token: e.Token, Auth: e.TokenHeader, KeyHeader: e.KeyHeader,
+		LookupURL: e.LookupURL, AcceptPlain: true, Done202: !remote.CanLookup, SuccessWords: e.SuccessWords, RejectCodes: e.RejectCodes,
+		Dialect: newDialect(e), EffectPolicy: remote.EffectPolicy,
+		Setting: func(key string) string { return key + " in the queue.Endpoint of " + remote.Name },
+	}
+	if !e.IgnoresKeys { // a request that fails on a reused connection may have arrived
+		remote.KeyTTL = cmp.Or(e.KeyTTL, 24*time.Hour)
+		client.Keep = remote.Concurrency
+	}
+	remote.Client = r.network.Target(client)
+	return remote
+}
+
+func (e Endpoint) needsExactlyOnce() bool {
+	return e.KeyTTL != 0 || e.IgnoresKeys || e.LookupURL != "" || len(e.SuccessWords) > 0
+}
+
+func (r *registry) checkDelivery(of string, e Endpoint, policy store.EffectPolicy) {
+	if e.KeyTTL != 0 {
+		checkRange(r, of+"KeyTTL", e.KeyTTL, time.Millisecond, effect.MaxKeyTTL)
+	}
+	if policy.Delivery == store.AtLeastOnce && e.needsExactlyOnce() {
+		r.refuse("%sAtLeastOnce repeats every request until it gets a 2xx: leave out KeyTTL, IgnoresKeys, LookupURL and SuccessWords", of)
+	}
+	if e.IgnoresKeys && (e.KeyTTL != 0 || policy.RemembersRefusals) {
+		r.refuse("%sIgnoresKeys excludes KeyTTL and RemembersRejections", of)
+	}
+}
+
+func (r *registry) checkURLs(of string, e Endpoint) {
+	host := r.hostOf(of+"URL", e.URL, e.InsecureHTTP)
+	if e.LookupURL == "" {
+		return
+	}
+	if !strings.Contains(e.LookupURL, "{key}") {
+		r.refuse("%sLookupURL must have {key} where the key goes", of)
+	}
+	lookupHost := r.hostOf(of+"LookupURL", strings.ReplaceAll(e.LookupURL, "{key}", "key"), e.InsecureHTTP)
+	if e.Token != "" && !strings.EqualFold(host, lookupHost) {
+		r.refuse("%sLookupURL must be at the host of URL, since Token goes to no other", of)
+	}
+}
+
+// hostOf checks a URL. No message quotes it, since it may hold a secret.
+func (r *registry) hostOf(field, address string, isInsecure bool) string {
+	err := cmp.Or(effect.CheckURL(field, address), effects.CheckAddress(field, address, "InsecureHTTP", isInsecure))
+	if err != nil {
+		r.refuse("%s", err)
+		return ""
+	}
+	if strings.ContainsAny(address, "{}") {
+		r.refuse("%s has a placeholder that nothing fills in: write a function for such a request", field)
+	}
+	parsed, _ := url.Parse(address) // CheckURL has parsed it
+	return parsed.Hostname()
+}
+
+func (r *registry) checkHeaders(of string, e Endpoint) {
+	if !slices.Contains([]string{http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete}, e.Method) {
+		r.refuse("%sMethod must be POST, PUT, PATCH or DELETE, not %.20q", of, e.Method)
+	}
+	if !effect.IsFreeHeader(e.KeyHeader) || e.KeyHeader == effects.KeyInBody {
+		r.refuse("%sKeyHeader must name a header that has no other job, not %.50q", of, e.KeyHeader)
+	}
+	isFree := func(name string) bool { return effect.IsFreeHeader(name) && !strings.EqualFold(name, e.KeyHeader) }
+	if e.TokenHeader != "" && !isFree(e.TokenHeader) && !strings.EqualFold(e.TokenHeader, "Authorization") {
+		r.refuse("%sTokenHeader must name a header that has no other job, not %.50q", of, e.TokenHeader)
+	}
+	if !httpguts.ValidHeaderFieldValue(e.Token) {
+		r.refuse("%sToken has a line break or another control character: trim it", of)
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.Header)) {
+		if !isFree(name) || !httpguts.ValidHeaderFieldValue(e.Header[name]) {
+			r.refuse("%sHeader can't have %.50q: it is malformed, or the request sets it itself", of, name)
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package queue
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/robfig/cron/v3"
+
+	"comanda/effects"
+	"comanda/relay"
+	"comanda/relay/node"
+	"comanda/relay/upkeep"
+	"comanda/store"
+	"comanda/store/enqueue"
+)
+
+// Open checks c, creates or migrates the database, and records the effects, workflows and schedules in it. After a crash it
+// also checks the file, and it notices a restore. Nothing is carried out before [Queue.Start]. ctx bounds only the opening.
+//
+// It returns [ErrConfig], [ErrDamaged], [ErrOtherMachine], or the reason why the database can't be reached.
+//
+// The database may also hold comanda's shop. A queue neither sends nor simulates the shop's tickets.
+func Open(ctx context.Context, c Config) (*Queue, error) {
+	q := &Queue{config: c.withDefaults(), harness: node.HarnessOf(ctx), network: &effects.Network{}}
+	if q.harness != nil {
+		q.network = &effects.Network{Dial: q.harness.Dial, Now: q.harness.Disk.Now, InMemory: true}
+	}
+	r, err := newRegistry(q.config, q.network)
+	if err != nil {
+		return nil, err
+	}
+	q.tasks = r.tasks
+	if err := q.open(ctx, r); err != nil {
+		return nil, fmt.Errorf("open the queue: %w", err)
+	}
+	return q, nil
+}
+
+func (q *Queue) open(ctx context.Context, r *registry) (err error) {
+	database := q.config.Database
+	if err := refuseLostFile(database); err != nil {
+		return err
+	}
+	q.node, err = node.Open(ctx, q.nodeConfig(r))
+	if err != nil {
+		return explainFailure(ctx, database, err)
+	}
+	q.background, q.stop = context.WithCancel(context.Background())
+	if err := q.arrive(ctx, r); err != nil {
+		closeErr := q.Close()
+		return errors.Join(explainFailure(ctx, database, err), closeErr)
+	}
+	return nil
+}
+
+func (q *Queue) nodeConfig(r *registry) node.Config {
+	c := q.config
+	config := node.Config{
+		Database: c.Database,
+		Disk:     store.Options{Ballast: true, Synchronised: store.ClockSynchronised},
+		Log:      c.Logger,
+		Relay: relay.Options{RealOnly: true, Effects: r.effects, Remotes: r.remotes, Lease: c.Lease, StopWait: c.StopWait,
+			Observe: relay.Observer{Sent: q.noteCall}},
+		Schedule: cron.Every(10 * time.Second),
+		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
+		Machine:  c.Machine,
+		Adopt:    c.Adopt,
+	}
+	if q.harness == nil {
+		return config
+	}
+	config.Disk = q.harness.Disk
+	config.Relay.Crash = q.harness.Crash
+	config.Relay.Batch = 1 // so that every play of a test makes the same claims
+	for i := range config.Relay.Remotes {
+		config.Relay.Remotes[i].Rate = 0 // a limit would wait on a real timer
+	}
+	return config
+}
+
+// arrive records the start, and refuses a database from which nothing could be sent.
+func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
+	n := q.node
+	err = n.DB.Update(ctx, func(tx *store.Tx) error {
+		if err := store.RecordLibraryTargets(tx, r.targets); err != nil {
+			return err
+		}
+		return n.Record(tx)
+	})
+	if err != nil {
+		return err
+	}
+	n.Arrive(ctx)
+	if err := cmp.Or(ctx.Err(), refuseUnusable(n.DB)); err != nil { // Arrive only logs that it was cut short
+		return err
+	}
+	upkeep.MarkShop(ctx, n.DB)
+	n.Watchdog.Loop = libraryLoop{n.Loop}
+	n.Watchdog.Others = q.troubles
+
+	if q.harness != nil {
+		q.harness.Node = n
+		return nil
+	}
+	var listening context.Context
+	listening, q.stopListening = context.WithCancel(q.background)
+	n.Listen(listening)
+	if !store.IsURL(q.config.Database) {
+		q.sqlite, err = sql.Open("sqlite", enqueue.SQLiteDSN(n.DB.Path()))
+	}
+	return err
+}

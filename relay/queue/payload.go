@@ -1,0 +1,157 @@
+package queue
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// encode also decodes the value, since its ticket would otherwise fail only after the caller's commit.
+func encode[T any](value T) (json.RawMessage, error) {
+	text, err := json.Marshal(&value)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	if hasOnlyUnexportedFields(reflect.TypeFor[T]()) && string(text) == "{}" {
+		return nil, fmt.Errorf("%w: %T has no exported field, so nothing of it would be stored", ErrInvalid, value)
+	}
+	_, err = decode[T](text)
+	return text, err
+}
+
+func hasOnlyUnexportedFields(t reflect.Type) bool {
+	if t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if t.Kind() != reflect.Struct || t.NumField() == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(reflect.VisibleFields(t), reflect.StructField.IsExported)
+}
+
+// isEmptyStruct reports whether T is struct{}, which takes any JSON.
+func isEmptyStruct[T any]() bool {
+	t := reflect.TypeFor[T]()
+	return t.Kind() == reflect.Struct && t.NumField() == 0
+}
+
+// decode has the rules that the package comment gives under "Payloads".
+func decode[T any](text []byte) (T, error) {
+	var value, zero T
+	if isEmptyStruct[T]() {
+		return zero, nil
+	}
+	if err := unmarshal(text, &value); err != nil {
+		return zero, errorOf(ErrInvalid, "the JSON does not decode into %s: %w", reflect.TypeFor[T](), err)
+	}
+	return value, nil
+}
+
+var errUnexpectedNull = errors.New("check the names in the jq expression, or use a pointer")
+
+func unmarshal[T any](text []byte, value *T) (err error) {
+	defer func() { // a type's own UnmarshalJSON also runs in the planner, where a panic would hold up every run
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v", p)
+		}
+	}()
+	if err := json.Unmarshal(text, value); err != nil {
+		return err
+	}
+	decoded := reflect.Indirect(reflect.ValueOf(value).Elem())
+	isZeroStruct := decoded.Kind() == reflect.Struct && decoded.IsZero()
+	if isZeroStruct {
+		if err := checkMembers[T](text); err != nil {
+			return err
+		}
+	}
+	if !bytes.Contains(text, []byte("null")) {
+		return nil
+	}
+	return checkNulls(text, value)
+}
+
+// mayDecode reports whether a task has a use for an object with the members of sample, which are null.
+func mayDecode(task Task, sample string) bool {
+	err := task.checkPayload(sample)
+	return err == nil || errors.Is(err, errUnexpectedNull)
+}
+
+// checkMembers refuses an object of which no member is a field of T. It asks the decoder, which knows tags and embedded structs.
+func checkMembers[T any](text []byte) error {
+	_, decodesItself := any(new(T)).(json.Unmarshaler)
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(text, &members) // anything but an object has no members
+	if decodesItself || len(members) == 0 {
+		return nil
+	}
+	for name := range members {
+		probe, _ := json.Marshal(map[string]any{name: nil}) // texts always can be
+		strict := json.NewDecoder(bytes.NewReader(probe))
+		strict.DisallowUnknownFields()
+		if strict.Decode(new(T)) == nil {
+			return nil
+		}
+	}
+	return fmt.Errorf("the type has no field for any of the members %.100s", strings.Join(slices.Sorted(maps.Keys(members)), ", "))
+}
+
+// checkNulls encodes a decoded value again, to find a null that has become a zero.
+func checkNulls(text []byte, value any) error {
+	again, err := json.Marshal(value)
+	if err != nil { // a type may be made for decoding only
+		return nil
+	}
+	var given, kept any
+	_ = json.Unmarshal(text, &given) // both are valid JSON, and a number out of range does not matter here
+	_ = json.Unmarshal(again, &kept)
+	path, isLost := findLostNull(given, kept)
+	if isLost {
+		return fmt.Errorf("the value%.100s is null: %w", path, errUnexpectedNull)
+	}
+	return nil
+}
+
+func findLostNull(given, kept any) (path string, isLost bool) {
+	keptMembers, isObject := kept.(map[string]any)
+	switch given := given.(type) {
+	case nil:
+		isEmptyObject := isObject && len(keptMembers) == 0
+		return "", kept != nil && !isEmptyObject
+	case []any:
+		keptItems, _ := kept.([]any)
+		for i := range min(len(given), len(keptItems)) {
+			path, isLost = findLostNull(given[i], keptItems[i])
+			if isLost {
+				return fmt.Sprintf("[%d]%s", i, path), true
+			}
+		}
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(given)) {
+			path, isLost = findLostNull(given[name], member(keptMembers, name))
+			if isLost {
+				return "." + name + path, true
+			}
+		}
+	}
+	return "", false
+}
+
+// member matches a name as encoding/json does: exactly, or else in any letter case.
+func member(object map[string]any, name string) any {
+	value, isExact := object[name]
+	if isExact {
+		return value
+	}
+	for other, value := range object {
+		if strings.EqualFold(other, name) {
+			return value
+		}
+	}
+	return nil
+}

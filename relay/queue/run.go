@@ -1,0 +1,120 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"comanda/store"
+)
+
+// Run is the handle for the run of a [Workflow] with one key. It holds no state, and is safe for concurrent use.
+type Run[I, O any] struct {
+	queue    *Queue
+	workflow *Workflow[I, O]
+	key      string
+}
+
+// Run returns the handle for an idempotency key, such as "order-42". It neither starts nor reads the run.
+func (w *Workflow[I, O]) Run(q *Queue, key string) Run[I, O] {
+	return Run[I, O]{queue: q, workflow: w, key: key}
+}
+
+// StartOptions are for [Run.Start]. A nil pointer gives the defaults.
+type StartOptions struct {
+	// AggregateID names what the run is about, such as an account, and its steps get it too. A workflow with Exclusive requires
+	// it. Otherwise it is derived from the key by default.
+	AggregateID string
+
+	// NotBefore delays the start until then. A repeat must name the same time.
+	NotBefore time.Time
+}
+
+// Start adds the run inside tx, and it begins once tx has committed. With a nil tx, Start commits it by itself.
+//
+// A key starts one run, ever. added is false if it was started before with the same input, which is no error. The errors are
+// those of [Effect.Add].
+func (r Run[I, O]) Start(ctx context.Context, tx Tx, input I, options *StartOptions) (added bool, err error) {
+	t := Ticket[I]{Key: r.key, Payload: input}
+	if options != nil {
+		t.AggregateID = options.AggregateID
+		t.NotBefore = options.NotBefore
+	}
+	return addTyped(ctx, r.queue, tx, r.workflow.Name, r.workflow.Exclusive != "", t)
+}
+
+// Await waits until the run has completed, in this process or another, and returns its output. Commit its start first.
+// Otherwise the error is one of these, or a fault of the database:
+//
+//   - a *[RunError]: the run has ended without completing.
+//   - [ErrNeedsOperator]: it can't go on by itself. Await it again after the operator's act.
+//   - the error of ctx, or [ErrClosed]: only the wait has ended, and the run goes on.
+//   - [ErrNotFound] or [ErrPruned]: there is no such run.
+//   - [ErrInvalid]: it has completed, and its output is missing or does not decode into O.
+func (r Run[I, O]) Await(ctx context.Context) (output O, err error) {
+	s, err := r.awaitRest(ctx)
+	if err == nil {
+		output, err = r.outcome(ctx, s)
+	}
+	if err != nil {
+		return output, fmt.Errorf("await the run %.100q: %w", r.key, err)
+	}
+	return output, nil
+}
+
+var errWouldBlock = errors.New("it waits, and the test's clock stands still: send its signal, or call Advance")
+
+func (r Run[I, O]) awaitRest(ctx context.Context) (snapshot, error) {
+	q := r.queue
+	if q.harness != nil {
+		q.harness.Drain()
+	}
+	for {
+		s, err := r.read(ctx, (*store.Tx).RunOutline)
+		switch {
+		case ctx.Err() != nil && !q.isStarted.Load():
+			return s, fmt.Errorf("%w; the run is not cancelled, but this process has not called Queue.Start", ctx.Err())
+		case ctx.Err() != nil:
+			return s, fmt.Errorf("%w; the run is not cancelled, and can be awaited again", ctx.Err())
+		case err == nil && s.isAtRest:
+			return s, nil
+		case q.harness == nil && q.waiters.IsClosed():
+			return s, ErrClosed
+		case err != nil:
+			return s, err
+		case q.harness != nil:
+			return s, errWouldBlock
+		}
+		if err := q.waiters.Await(ctx, q.node.DB, r.key); err != nil {
+			return s, err
+		}
+	}
+}
+
+func (r Run[I, O]) outcome(ctx context.Context, s snapshot) (output O, err error) {
+	switch {
+	case s.status.Err != nil:
+		return output, s.status.Err
+	case s.status.WaitsFor != "":
+		return output, fmt.Errorf("%w (%s): `comanda runs show %d` says what to do", ErrNeedsOperator, s.waitDetail, s.status.ID)
+	case isEmptyStruct[O]():
+		return output, nil
+	}
+	_, text := s.story.Results()
+	if text == nil { // an outline lacks large results
+		s, err = r.read(ctx, (*store.Tx).RunStory)
+		if err != nil {
+			return output, err
+		}
+		_, text = s.story.Results()
+	}
+	if text == nil {
+		return output, errorOf(ErrInvalid, "it has completed, but a part of its output is missing: see `comanda runs show %d`", s.status.ID)
+	}
+	output, err = decode[O](text)
+	if err != nil {
+		return output, fmt.Errorf("it has completed, but Workflow.Output does not fit: %w", err)
+	}
+	return output, nil
+}

@@ -1,0 +1,174 @@
+package queue
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// RunStatus is a snapshot of a run.
+type RunStatus struct {
+	// ID is the number by which the console and "comanda runs" know it.
+	ID int64
+
+	// State is "not_started", "running", "rolling_back", "completed", or one of those of [RunError].
+	State string
+
+	// Ended says that the run has completed, or that Err is set.
+	Ended bool
+
+	// Err is nil unless the run has ended without completing.
+	Err *RunError
+
+	// WaitsFor is why the run needs an operator, such as "in_doubt" or "refused". It is "" while the run goes on by itself or
+	// waits for a signal.
+	WaitsFor string
+
+	// Results has the result of each step that has one, by the step's name. [Result] decodes it.
+	Results map[string]json.RawMessage
+}
+
+// RunError is the outcome of a run that has ended without completing. Find it with [errors.As].
+type RunError struct {
+	// State is "rolled_back" or "cancelled" if the undos were sent. With "failed", the steps that were done still stand.
+	State string
+
+	// Incomplete says that an operator has discarded an undo, so its step still stands.
+	Incomplete bool
+
+	// Step names the step that has failed, or is "".
+	Step string
+
+	// Cause is "rejected", "timeout", "fail_when" or "discarded" for a step, and otherwise "cancelled", "deadline" or "dropped".
+	Cause string
+
+	// Status is the HTTP status of a rejection, or 0.
+	Status int
+
+	// Message is the text of the function's error, the service's response, or an operator's reason. It may be "".
+	Message string
+}
+
+// Error gives the state, the step and the cause in one line.
+func (e *RunError) Error() string {
+	text := "the run has ended as " + e.State
+	if e.Incomplete {
+		text += ", with an undo left out"
+	}
+	return joinDetails(text, e.Step, e.Cause, e.Message)
+}
+
+func joinDetails(parts ...string) string {
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ": ")
+}
+
+// Status reads the run with all its results, and does not wait. It returns [ErrNotFound] or [ErrPruned] if there is no such run.
+func (r Run[I, O]) Status(ctx context.Context) (RunStatus, error) {
+	s, err := r.read(ctx, (*store.Tx).RunStory)
+	if err != nil {
+		return RunStatus{}, fmt.Errorf("read the run %.100q: %w", r.key, err)
+	}
+	s.status.Results, _ = s.story.Results()
+	return s.status, nil
+}
+
+// Result decodes the result of a step. R is a slice for a step with Each, and a pointer for one that may be skipped. It returns
+// [ErrNotFound] while the step has no result, and [ErrInvalid] if that does not decode.
+func Result[R any](status RunStatus, step string) (result R, err error) {
+	text := status.Results[step]
+	if text == nil {
+		return result, fmt.Errorf("the result of step %.64q: %w", step, ErrNotFound)
+	}
+	result, err = decode[R](text)
+	if err != nil {
+		return result, fmt.Errorf("the result of step %.64q: %w", step, err)
+	}
+	return result, nil
+}
+
+// snapshot is what one transaction has read of a run.
+type snapshot struct {
+	status     RunStatus      // without Results
+	story      store.RunStory // empty before the run has started
+	workflow   string
+	isAtRest   bool // it has ended, or needs an operator
+	waitDetail string
+}
+
+// storyReader is Tx.RunStory, or Tx.RunOutline where large results are not needed.
+type storyReader func(tx *store.Tx, id int64) (store.RunStory, error)
+
+func (r Run[I, O]) read(ctx context.Context, readStory storyReader) (s snapshot, err error) {
+	if !isPossibleKey(r.key) {
+		return s, errUnknownKey
+	}
+	err = r.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+		s, err = readSnapshot(tx, r.key, readStory)
+		return err
+	})
+	if err != nil {
+		return snapshot{}, err
+	}
+	if s.workflow != r.workflow.Name {
+		return snapshot{}, fmt.Errorf("%w: the key belongs to %.64q, and not to %s", ErrNotFound, s.workflow, r.workflow.Name)
+	}
+	return s, nil
+}
+
+func readSnapshot(tx *store.Tx, key string, readStory storyReader) (s snapshot, err error) {
+	run, err := tx.RunByKey(key)
+	if errors.Is(err, store.ErrNotFound) {
+		return readUnstarted(tx, key)
+	}
+	if err != nil {
+		return s, err
+	}
+	s = snapshot{workflow: run.Workflow, status: RunStatus{ID: run.ID, State: string(run.State), Ended: run.State.Ended()}}
+	var atRest []string
+	err = tx.Together(
+		func() (err error) { s.story, err = readStory(tx, run.ID); return err },
+		func() (err error) { atRest, err = tx.RunsAtRest([]string{key}); return err })
+	if err != nil {
+		return s, err
+	}
+	s.isAtRest = len(atRest) > 0
+	if s.isAtRest && !s.status.Ended {
+		s.status.WaitsFor = string(run.WaitsFor)
+		s.waitDetail = joinDetails(run.WaitsStep, s.status.WaitsFor, run.WaitsDetail)
+	}
+	failure, err := tx.RunFailure(s.story)
+	if failure != nil {
+		s.status.Err = &RunError{State: s.status.State, Incomplete: run.Incomplete, Step: run.FailedStep,
+			Cause: failure.Cause, Status: failure.Status, Message: failure.Message}
+	}
+	return s, err
+}
+
+// readUnstarted reads the ticket that is to start a run.
+func readUnstarted(tx *store.Tx, key string) (snapshot, error) {
+	t, err := findTicket(tx, key)
+	if err != nil {
+		return snapshot{}, err
+	}
+	s := snapshot{workflow: t.EffectType, status: RunStatus{ID: t.ID, State: "not_started"}, isAtRest: true}
+	switch t.Status {
+	case store.StatusPending, store.StatusProcessing:
+		s.isAtRest = false
+	case store.StatusDiscarded:
+		s.status.State = string(workflow.Cancelled)
+		s.status.Ended = true
+		s.status.Err = &RunError{State: s.status.State, Cause: "cancelled", Message: t.Detail}
+	case store.StatusDone:
+		return s, fmt.Errorf("%w: the key belongs to a ticket of %.64q that has started no run", ErrNotFound, t.EffectType)
+	default:
+		s.status.WaitsFor = string(workflow.WaitsParked)
+		s.waitDetail = t.Detail
+	}
+	return s, nil
+}

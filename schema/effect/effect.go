@@ -1,0 +1,31 @@
+// Package effect has what the settings and Go programs agree on about an effect: the errors of a function, and the bounds of its
+// options.
+package effect
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// The errors by which a function says what has happened. Package queue documents them.
+var (
+	ErrPermanent   = errors.New("refused for good")
+	ErrUnavailable = errors.New("the service is down")
+)
+
+// LaterError says that a function has done nothing yet, and is to be called again.
+type LaterError struct{ Wait time.Duration }
+
+func (e *LaterError) Error() string { return fmt.Sprintf("try again in %s", e.Wait) }
+
+// The bounds of an effect's options.
+const (
+	MinBackoff     = time.Millisecond
+	MaxBackoff     = 24 * time.Hour
+	MaxRetryBudget = 1000
+	MaxConcurrency = 256
+	MinTimeout     = 100 * time.Millisecond
+	MaxKeyTTL      = 8760 * time.Hour
+	MaxKeep        = 36500 * 24 * time.Hour // as for `comanda prune`
+)
