@@ -2,6 +2,8 @@
 // real and ask the file what is true; the crash points that they need; the drill; and the demo's sample orders and its
 // game, "Break it".
 //
+// This package serves comanda itself; applications use [comanda/relay/queue].
+//
 // `comanda prove` and `go test ./e2e` run the same proofs.
 //
 // The code is in internal/prove, internal/crash, internal/sample and internal/breakit, and this package exports it.

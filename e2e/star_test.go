@@ -122,8 +122,9 @@ func mayImport(f source, imported string) bool {
 	return to == from || (to == "store" && from != "schema")
 }
 
-// Every package says what it is for.
+// Every package says what it is for, and whether that is an application.
 func TestEveryPackageHasADoc(t *testing.T) {
+	forUsers := strings.Fields("relay/queue store/enqueue e2e/comandatest handlers/app handlers/ticket handlers/order schema/money schema/book")
 	docs := map[string]string{}
 	for _, f := range sources(t) {
 		docs[f.pkg] += f.Doc.Text()
@@ -131,6 +132,10 @@ func TestEveryPackageHasADoc(t *testing.T) {
 	for pkg, doc := range docs {
 		if len(strings.Fields(doc)) < 5 {
 			t.Errorf("package %q has no doc comment", pkg)
+		}
+		isImportable := strings.HasPrefix(doc, "Package ") && !strings.Contains(pkg, "/internal/")
+		if isImportable && !slices.Contains(forUsers, pkg) && !strings.Contains(doc, "applications use [comanda/relay/queue]") {
+			t.Errorf("package %q does not point applications to relay/queue", pkg)
 		}
 	}
 }

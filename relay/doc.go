@@ -1,5 +1,7 @@
 // Package relay is the execution half: it claims tickets, carries them out and settles them. It never decides an order.
 //
+// This package serves comanda itself; applications use [comanda/relay/queue].
+//
 // Read these two functions first:
 //
 //   - Runner.runLocal in relay.go is the relay's four steps: pick up, mark, carry out, mark done.

@@ -1,5 +1,7 @@
 // Package store keeps a comanda database. In a running shop, only it and the packages below it run SQL.
 //
+// This package serves comanda itself; applications use [comanda/relay/queue].
+//
 // Writes go through DB.Update and reads through DB.View; no commit or rollback can be reached from inside either.
 //
 // This package is the front door: Open, DB and Tx are in db.go, and each file with a layer's name hands that layer's names

@@ -1,6 +1,8 @@
 // Package manual holds the manual, one topic a page, in English and Spanish. The console shows it at /manual, and
 // `comanda help TOPIC` prints a page. contents.go groups the pages by reader, and glossary.md fixes their words.
 //
+// This package serves comanda itself; applications use [comanda/relay/queue].
+//
 // A page is TOPIC.md, its translation TOPIC.es.md. Its first line is its title. Pages name each other by their files, as
 // [Sign orders](orders.md#sign-orders), so that they can be read on GitHub too. A picture stands on a line of its own, and
 // is pictures/TOPIC.LANG.png. moved.txt leads the addresses of earlier releases to their places.

@@ -1,6 +1,8 @@
 // Package node wires the engine of one process: its database, its relay and their upkeep. Package queue and the appliance both
 // run on it.
 //
+// This package serves comanda itself; applications use [comanda/relay/queue].
+//
 // A start calls Open, then Record inside a transaction of the caller, and then Arrive. After that the caller runs Services, and
 // RunRelay or Listen. A stop waits for those, calls Depart, and closes the database.
 package node

@@ -1,5 +1,7 @@
 // Package upkeep keeps a running appliance healthy. It claims and settles no tickets.
 //
+// This package serves comanda itself; applications use [comanda/relay/queue].
+//
 //   - Watchdog notices a stuck writer, loop or disk, and stops feeding the service manager: TestWedgedWriterIsSeenAndStarves.
 //   - Alerts notifies a person once for each cause, even when the file can't be read: TestAlertsWithoutTheFile.
 //   - Care runs the nightly tasks, once a night across all processes: TestTaskRunsOnceOverProcesses.
