@@ -1,6 +1,10 @@
 package relay
 
-import "comanda/store"
+import (
+	"cmp"
+
+	"comanda/store"
+)
 
 // A rejection says that one request had no effect. This file decides what it says about the earlier sends in doubt.
 
@@ -60,6 +64,7 @@ func (r Remote) rejectedInDoubt(p store.Past, rejection store.Why) store.Why {
 		if r.inCode() {
 			setting = "app.Func.RemembersRefusals"
 		}
+		setting = cmp.Or(r.RejectionSetting, setting)
 		sentence += ". If the service stores rejections under the idempotency key, set " + setting
 	}
 	return withLast(store.NewWhy(sentence, store.CauseUnknown, "kind", "rejected", "setting", setting), rejection)

@@ -20,6 +20,9 @@ type Options struct {
 	Log     *slog.Logger       // nil discards
 	Observe Observer           // its funcs may be nil
 
+	// CheckSignal sends a signal to review if its data does not suit its run's workflow. It must be quick, and may be nil.
+	CheckSignal func(workflow, signal string, data []byte) error
+
 	// RealOnly leaves every ticket pending that is not for one of Remotes or for a workflow. Nothing is simulated.
 	RealOnly bool
 

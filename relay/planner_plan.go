@@ -169,7 +169,7 @@ func (p *planner) store(ctx context.Context, planned ...store.PlannedRun) error 
 	}
 	for _, run := range stored {
 		wait := run.Plan.Wait
-		if wait.Cause == workflow.WaitsMemory || wait.Cause == workflow.WaitsCrashes {
+		if wait.Cause.IsOfExpression() {
 			p.r.opt.Log.Error("a run can't be planned, and waits for an operator", "run", run.ID, "step", wait.Step, "cause", wait.Cause)
 		}
 	}

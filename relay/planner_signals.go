@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -26,7 +27,7 @@ func (p *planner) dispatchSignals(ctx context.Context, result *passResult) error
 			return err
 		}
 		for _, t := range claim.Tickets {
-			if err := runsOf(tx).DispatchSignal(claim.Token, t); err != nil {
+			if err := p.dispatch(tx, claim.Token, t); err != nil {
 				return err
 			}
 		}
@@ -43,6 +44,39 @@ func (p *planner) dispatchSignals(ctx context.Context, result *passResult) error
 	return nil
 }
 
+func (p *planner) dispatch(tx *store.Tx, token string, t store.Ticket) error {
+	badData, err := p.checkSignal(tx, t)
+	if err != nil {
+		return err
+	}
+	if badData != nil {
+		_, err := tx.ReviewFor(token, t.ID, "undecodable", undecodable(badData.Error()))
+		return err
+	}
+	return runsOf(tx).DispatchSignal(token, t)
+}
+
+// checkSignal asks Options.CheckSignal. The workflow is "" for a signal that comes before its run.
+func (p *planner) checkSignal(tx *store.Tx, t store.Ticket) (badData, err error) {
+	if p.r.opt.CheckSignal == nil || store.CheckSignal(t.EffectType, t.Payload) != nil { // DispatchSignal refuses a malformed one
+		return nil, nil
+	}
+	signal := struct {
+		Run, Signal string
+		Data        json.RawMessage
+	}{Data: []byte("null")}
+	_ = json.Unmarshal([]byte(t.Payload), &signal) // it has been checked
+	starts, err := tx.Tickets(store.TicketFilter{Key: signal.Run, Brief: true, Limit: 1})
+	if err != nil {
+		return nil, err
+	}
+	var name string
+	if len(starts) > 0 {
+		name = starts[0].EffectType
+	}
+	return p.r.opt.CheckSignal(name, signal.Signal, signal.Data), nil
+}
+
 // dispatchOneByOne keeps one bad row from holding up the other signals.
 func (p *planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest) (store.Claim, error) {
 	claim, err := p.r.freeAndClaim(ctx, want)
@@ -57,7 +91,7 @@ func (p *planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest)
 }
 
 func (p *planner) dispatchOrPark(token string, t store.Ticket) error {
-	refusal := p.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return runsOf(tx).DispatchSignal(token, t) })
+	refusal := p.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return p.dispatch(tx, token, t) })
 	if !store.IsRowFault(refusal) {
 		return refusal
 	}

@@ -57,6 +57,8 @@ type Remote struct {
 	// RateSetting names Rate with its value, as a person writes it. The log and the console show it while the rate holds
 	// tickets back.
 	RateSetting string
+	// RejectionSetting names RemembersRefusals, if neither the settings nor an app.Func have set the target up.
+	RejectionSetting string
 
 	// PlainLetters says that the effect's Check and the client's Letter are quick and make no request. They then run inside
 	// the transaction that claims a ticket, which saves a commit.

@@ -17,6 +17,10 @@ func RecordDeployment(db *DB, tx *Tx, h *Holder, s SharedSettings) (*Deployment,
 }
 
 // RecordLibraryTargets is Tx.MakeReal for the start of a program on package queue. It leaves all other targets as they are.
-func RecordLibraryTargets(tx *Tx, addresses []TargetAddress) error {
+// names are those of its effects and workflows.
+func RecordLibraryTargets(tx *Tx, names []string, addresses []TargetAddress) error {
+	if err := deploy.RefuseNamesOfShop(tx.outboxTx, names); err != nil {
+		return err
+	}
 	return outbox.MakeLibraryReal(tx.outboxTx, addresses, "start")
 }

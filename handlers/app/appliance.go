@@ -126,7 +126,7 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 	if err := a.db.View(ctx, a.server.config.Webhooks.CloseIfSetUp); err != nil {
 		return err
 	}
-	return a.buildServer()
+	return a.buildServer(ctx)
 }
 
 func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remote, err error) {

@@ -14,10 +14,12 @@ import (
 	"comanda/handlers/console"
 	"comanda/handlers/creditlist"
 	"comanda/handlers/endpoint"
+	"comanda/handlers/graph"
 	"comanda/handlers/inbox"
 	"comanda/handlers/internal/ops/build"
 	"comanda/handlers/internal/ops/offsite"
 	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/internal/settings/library"
 	"comanda/handlers/internal/shop/paidrefund"
 	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/keys"
@@ -36,6 +38,7 @@ type server struct {
 	host      *host // nil in an appliance that is not restarted
 	board     *endpoint.Board
 	pages     *console.Console
+	graph     graph.Graph
 	keys      keys.Set
 	endpoints []endpoint.Endpoint
 	model     *classify.Model // nil without one
@@ -78,7 +81,7 @@ func (a *Appliance) openDoors(ctx context.Context) (err error) {
 	return err
 }
 
-func (a *Appliance) buildServer() (err error) {
+func (a *Appliance) buildServer(ctx context.Context) (err error) {
 	s, c := a.server, a.server.config
 	if c.Classify.URL != "" {
 		s.model, err = classify.Open(classify.Options{DB: a.db, Config: c.Classify, Transport: a.network.PooledTransport(1), Log: a.log, Now: a.env.Now})
@@ -86,6 +89,12 @@ func (a *Appliance) buildServer() (err error) {
 			return settings.Usage(err)
 		}
 	}
+	outline := c.Remote
+	_ = a.db.View(ctx, func(tx *store.Tx) (err error) { // a damaged file must be served too
+		outline, err = library.Outline(tx, outline)
+		return err
+	})
+	s.graph = a.env.graph(outline)
 	s.backups = upkeep.NewBackups(a.db, c.Backup.Dir, c.Backup.Every, c.Backup.Keep, a.log)
 	a.buildBackups()
 	s.pages = console.New(a.consoleOptions())
@@ -167,7 +176,7 @@ func (a *Appliance) recordServer(ctx context.Context, first func(*store.Tx) erro
 func (a *Appliance) handlerOptions(pages *console.Console) handlers.Options {
 	c, k := a.server.config, a.server.keys
 	opt := handlers.Options{
-		DB: a.db, Graph: a.env.graph(c.Remote), Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
+		DB: a.db, Graph: a.server.graph, Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Troubles: a.node.Watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.node.Holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
@@ -203,7 +212,7 @@ func (a *Appliance) runOnce(ctx context.Context) (handlers.RelayRun, error) {
 
 func (a *Appliance) consoleOptions() console.Options {
 	c := a.server.config
-	opt := console.Options{DB: a.db, Graph: a.env.graph(c.Remote), TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
+	opt := console.Options{DB: a.db, Graph: a.server.graph, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
 		Version: build.Read(store.EngineVersion).Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Keeper: a.server.keeper, Break: a.env.Lab.Break,
 		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing,
 		Listens: a.server.endpoints[0].Addr().String(), CodeFile: settings.CodeFile(c.DB)}

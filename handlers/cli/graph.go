@@ -2,7 +2,9 @@ package cli
 
 import (
 	"comanda/handlers/graph"
+	"comanda/handlers/internal/settings/library"
 	"comanda/handlers/settings"
+	"comanda/store"
 )
 
 type graphCmd struct {
@@ -16,7 +18,12 @@ func (c *graphCmd) Run(s *session) error {
 	if err != nil {
 		return Usage(err)
 	}
-	switch g := s.program.Graph(settings.Outline(s.file)); c.Format {
+	outline := settings.Outline(s.file)
+	_ = s.view(c.DB, "", func(tx *store.Tx) (err error) { // the graph of the settings needs no database
+		outline, err = library.Outline(tx, outline)
+		return err
+	})
+	switch g := s.program.Graph(outline); c.Format {
 	case "mermaid":
 		s.out.WriteString(g.In(words).Mermaid())
 	case "svg":

@@ -59,6 +59,9 @@ type Node struct {
 func Open(ctx context.Context, c Config) (*Node, error) {
 	c.Disk.Log = c.Log
 	c.Relay.StopWait = cmp.Or(c.Relay.StopWait, DefaultStopWait)
+	for _, remote := range c.Relay.Remotes {
+		c.Shared.Effects = append(c.Shared.Effects, remote.Name)
+	}
 	db, err := store.Open(ctx, c.Database, c.Disk)
 	if err != nil {
 		return nil, err

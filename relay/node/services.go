@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"comanda/relay"
@@ -25,7 +26,7 @@ func (n *Node) Services(nightly ...upkeep.Task) []func(context.Context) {
 	if db.Held() { // the services below change settings and remove rows
 		return all
 	}
-	care := upkeep.Care{DB: db, Schedule: relay.Nightly(), Tasks: append(nightly, upkeep.FileTasks(db)...), Log: log, Settle: 10 * time.Second}
+	care := upkeep.Care{DB: db, Schedule: relay.Nightly(), Tasks: slices.Concat(nightly, upkeep.FileTasks(db)), Log: log, Settle: 10 * time.Second}
 	return append(all, care.Run, func(ctx context.Context) { n.Deployment.Watch(ctx, log) })
 }
 

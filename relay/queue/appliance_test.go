@@ -15,6 +15,8 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/relay/queue"
+	"comanda/store"
+	"comanda/store/enqueue"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -69,6 +71,9 @@ func TestServerWithoutSettingsKeepsALibrarys(t *testing.T) {
 
 	url, _ := serve(t, database)
 	command(t, database, "doctor")
+	if !strings.Contains(command(t, database, "graph"), "lib.flow") {
+		t.Error("the graph lacks the workflow")
+	}
 	after := settingsOf(t, database, "LIKE 'lib.%'")
 	if after != before || !strings.Contains(before, "Auckland") {
 		t.Errorf("before: %s\nafter:  %s", before, after)
@@ -77,6 +82,9 @@ func TestServerWithoutSettingsKeepsALibrarys(t *testing.T) {
 	q := open(t, config)
 	q.Start()
 	awaitState(t, q, "1", "done")
+	clash := app.Env{Stderr: io.Discard, Environ: []string{"COMANDA_DB=" + database}}
+	clash.Funcs = []app.Func{{Type: "lib.hook", Do: func(context.Context, enqueue.Ticket) error { return nil }}}
+	wantError(t, errOf(app.Open(t.Context(), clash, "relay")), store.ErrRefused, "rename one")
 	noError(t, q.Close())
 
 	// Only a library removes what a library has set up.
@@ -114,6 +122,9 @@ func TestLibraryLeavesAShopAlone(t *testing.T) {
 	postTicket(t, url, `{"aggregate_id":"3","effect_type":"deliver","idempotency_key":"3","payload":{}}`)
 	stop()
 	before := settingsOf(t, database, "NOT LIKE 'lib.%'")
+
+	clash := queue.Config{Database: database, Tasks: []queue.Task{nothing[int]("courier")}}
+	wantError(t, errOf(queue.Open(t.Context(), clash)), store.ErrRefused, "rename yours")
 
 	var log testrun.Log
 	config := libraryConfig(database, bank.url)

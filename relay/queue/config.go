@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"log/slog"
 	"os"
+	"reflect"
 	"time"
 
 	"comanda/relay/node"
@@ -69,6 +70,8 @@ type Task interface {
 	register(*registry) string
 	// checkPayload returns why JSON does not decode into the task's payload or input.
 	checkPayload(text string) error
+	// resultType is that of its result as a step, or nil if that is not known.
+	resultType() reflect.Type
 	isWorkflow() bool
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"reflect"
 	"time"
 
 	"comanda/effects"
@@ -20,14 +21,15 @@ import (
 type Effect[P any] struct {
 	name     string
 	options  EffectOptions
-	call     node.Func // nil for an HTTP effect
-	endpoint *Endpoint // nil for a function
+	call     node.Func    // nil for an HTTP effect
+	result   reflect.Type // likewise
+	endpoint *Endpoint    // nil for a function
 }
 
 // EffectOptions tune an [Effect]. A nil pointer and the zero value of each field give the defaults.
 type EffectOptions struct {
 	// AtLeastOnce repeats a call with an unknown outcome in every case, also after a restore. Use it where a duplicate does no
-	// harm, as for a mail. By default an operator is asked whenever the idempotency key may no longer prevent a duplicate.
+	// harm, as for a mail. By default an operator is asked after a restore, and once [Endpoint.KeyTTL] has passed.
 	AtLeastOnce bool
 
 	// RemembersRejections promises that the service stores a rejection under the idempotency key. A rejection then also proves
@@ -60,8 +62,8 @@ type EffectOptions struct {
 
 // NewEffect returns an effect that calls a function, with no transaction open. [Task] has the rules for name.
 //
-// The function may be called again for a ticket after it has done its work, so it must be idempotent. Its error decides what
-// follows:
+// The function may be called again for a ticket after it has done its work, however much later, so it must be idempotent. If its
+// service forgets keys, look the work up first, or use [NewHTTPEffect], which minds that. Its error decides what follows:
 //
 //   - nil: the ticket is done.
 //   - [ErrPermanent]: it is rejected, and not retried.
@@ -86,6 +88,7 @@ func NewEffectWithResult[P, R any](name string, do func(context.Context, Ticket[
 	if do == nil {
 		return e
 	}
+	e.result = reflect.TypeFor[R]()
 	e.call = func(ctx context.Context, t enqueue.Ticket, attempt int) (any, error) {
 		payload, err := decode[P](t.Payload)
 		if err != nil { // the type has changed since an earlier attempt, whose outcome stays unknown
@@ -114,6 +117,8 @@ func (e *Effect[P]) Add(ctx context.Context, q *Queue, tx Tx, t Ticket[P]) (adde
 }
 
 func (*Effect[P]) isWorkflow() bool { return false }
+
+func (e *Effect[P]) resultType() reflect.Type { return e.result }
 
 func (*Effect[P]) checkPayload(text string) error {
 	_, err := decode[P]([]byte(text))
@@ -156,7 +161,10 @@ func (e typedEffect) Check(payload string) error {
 	if err := e.Configured.Check(payload); err != nil {
 		return err
 	}
-	return e.task.checkPayload(payload)
+	if err := e.task.checkPayload(payload); err != nil {
+		return fmt.Errorf("%w; its function or service was not called, so fix the type or the sender", err)
+	}
+	return nil
 }
 
 // remoteOf checks the options, and fills in their defaults.
@@ -174,6 +182,7 @@ func (r *registry) remoteOf(name string, o EffectOptions) relay.Remote {
 		RetryMax:    retryMax,
 	}
 	remote.RemembersRefusals = o.RemembersRejections
+	remote.RejectionSetting = "queue.EffectOptions.RemembersRejections"
 	remote.NeedsExactlyOnce = o.RemembersRejections
 	if o.AtLeastOnce {
 		remote.Delivery = store.AtLeastOnce

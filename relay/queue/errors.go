@@ -26,8 +26,9 @@ func Later(wait time.Duration) error { return &effect.LaterError{Wait: wait} }
 // ErrConfig is returned by [Open] for a wrong [Config]. The message lists each fault, and the database is untouched.
 var ErrConfig = errors.New("invalid queue.Config")
 
-// ErrDamaged is returned by [Open] if the database is corrupt, lacks commits that it had acknowledged, or was here and is gone.
-// Nothing is sent from it, and the message names the command that helps. Other calls return it once damage has been found.
+// ErrDamaged is returned by [Open] if a SQLite file is corrupt, lacks commits that it had acknowledged, or was here and is gone.
+// The message names the command that helps. If damage shows later, or a failover has lost commits, the calls that add something
+// return it, and [Queue.Health] reports it.
 var ErrDamaged = store.ErrDamaged
 
 // ErrOtherMachine is returned by [Open] for a SQLite file that another machine has used. Two copies would both send their

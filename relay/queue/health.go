@@ -13,11 +13,11 @@ import (
 )
 
 // Health returns nil, or why this process can't do its work, such as a full disk, a damaged file or a database that is out of
-// reach. It does not block, so it suits a readiness probe after [Queue.Start]. A failing service or a dead letter is no such
+// reach. It runs no query, so it suits a readiness probe after [Queue.Start]. A failing service or a dead letter is no such
 // fault, and is only logged.
 func (q *Queue) Health() error {
-	if q.harness == nil && q.background.Err() != nil {
-		return ErrClosed
+	if err := q.checkFile(); err != nil {
+		return err
 	}
 	faults := q.current().Watchdog.TroubleList().AtLeast(trouble.Fault)
 	if !q.isStarted.Load() {
@@ -27,6 +27,18 @@ func (q *Queue) Health() error {
 		return nil
 	}
 	return errors.New(faults.String())
+}
+
+// checkFile returns an error if the queue is closed, or its database is damaged or no longer at its path.
+func (q *Queue) checkFile() error {
+	if q.harness == nil && q.isClosed.Load() {
+		return ErrClosed
+	}
+	db := q.current().DB
+	if err := db.CheckPath(); err != nil {
+		return errorOf(ErrDamaged, "%w: close the queue, and put the files back or restore a backup", err)
+	}
+	return db.Damage()
 }
 
 // libraryLoop keeps the watchdog from advising flags and settings that a queue does not have. Queue.troubles has its own advice.
@@ -85,12 +97,15 @@ func explainFailure(ctx context.Context, path string, failure error) error {
 func refuseUnusable(db *store.DB) error {
 	grounding := db.Grounding()
 	switch grounding.Ground {
-	case store.GroundFailover: // the upkeep accepts the loss, and the failover's epoch guards the tickets
+	case store.GroundFailover: // the upkeep accepts the loss where that is safe, and Health reports it until then
 		return nil
 	case store.GroundForeign, store.GroundHeld:
 		return fmt.Errorf("%w: if that one is off for good, open it once with Config.Adopt; in a container, also set Config.Machine", ErrOtherMachine)
 	case store.NotGrounded:
-		return db.Damage()
+		if err := db.Damage(); err != nil {
+			return fmt.Errorf("%w (give each command --db %s)", err, db.Path())
+		}
+		return nil
 	}
 	return errors.New(grounding.String())
 }

@@ -49,6 +49,9 @@ type Endpoint struct {
 	// and otherwise with a 404 in JSON.
 	LookupURL string
 
+	// LookupGrace is how long a lookup may still miss a request that was carried out. The default is a minute.
+	LookupGrace time.Duration
+
 	// LookupHasResult says that a lookup's body is the same as that of the response that was lost, and so is a step's result.
 	LookupHasResult bool
 
@@ -85,7 +88,7 @@ func (r *registry) withEndpoint(remote relay.Remote, e Endpoint) relay.Remote {
 	remote.Credential = fmt.Sprintf("%q %q %q %q %q", e.Token, e.TokenHeader, e.Method, e.LookupURL, e.Header)
 	remote.Own = true
 	remote.CanLookup = e.LookupURL != ""
-	remote.LookupGrace = time.Minute
+	remote.LookupGrace = cmp.Or(e.LookupGrace, time.Minute)
 	remote.PlainLetters = true
 	remote.LettersAskNothing = true
 	client := effects.TargetConfig{
@@ -107,6 +110,7 @@ func (e Endpoint) needsExactlyOnce() bool {
 }
 
 func (r *registry) checkDelivery(of string, e Endpoint, policy store.EffectPolicy) {
+	checkRange(r, of+"LookupGrace", e.LookupGrace, 0, 24*time.Hour)
 	if e.KeyTTL != 0 {
 		checkRange(r, of+"KeyTTL", e.KeyTTL, time.Millisecond, effect.MaxKeyTTL)
 	}

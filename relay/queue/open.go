@@ -6,6 +6,8 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -18,12 +20,13 @@ import (
 	"comanda/store/enqueue"
 )
 
-// Open checks c, creates or migrates the database, and records the effects, workflows and schedules in it. After a crash it
-// also checks the file, and it notices a restore. Nothing is carried out before [Queue.Start]. ctx bounds only the opening.
+// Open checks c, creates or migrates the database, and records the effects, workflows and schedules in it. It notices a
+// crash and a restore. Nothing is carried out before [Queue.Start]. ctx bounds only the opening.
 //
 // It returns [ErrConfig], [ErrDamaged], [ErrOtherMachine], or the reason why the database can't be reached.
 //
-// The database may also hold comanda's shop. A queue neither sends nor simulates the shop's tickets.
+// The database may also hold comanda's shop. A queue neither sends nor simulates the shop's tickets, and can't take the
+// names of its effects and workflows.
 func Open(ctx context.Context, c Config) (*Queue, error) {
 	q := &Queue{config: c.withDefaults(), harness: node.HarnessOf(ctx), network: &effects.Network{}}
 	if q.harness != nil {
@@ -64,7 +67,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 		Disk:     store.Options{Ballast: true, Synchronised: store.ClockSynchronised},
 		Log:      c.Logger,
 		Relay: relay.Options{RealOnly: true, Effects: r.effects, Remotes: r.remotes, Lease: c.Lease, StopWait: c.StopWait,
-			Observe: relay.Observer{Sent: q.noteCall}},
+			CheckSignal: r.checkSignal, Observe: relay.Observer{Sent: q.noteCall}},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
 		Machine:  c.Machine,
@@ -86,7 +89,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 	n := q.node
 	err = n.DB.Update(ctx, func(tx *store.Tx) error {
-		if err := store.RecordLibraryTargets(tx, r.targets); err != nil {
+		if err := store.RecordLibraryTargets(tx, slices.Collect(maps.Keys(r.tasks)), r.targets); err != nil {
 			return err
 		}
 		return n.Record(tx)

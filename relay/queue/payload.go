@@ -52,7 +52,7 @@ func decode[T any](text []byte) (T, error) {
 	return value, nil
 }
 
-var errUnexpectedNull = errors.New("check the names in the jq expression, or use a pointer")
+var errUnexpectedNull = errors.New("give it a value, or use a pointer")
 
 func unmarshal[T any](text []byte, value *T) (err error) {
 	defer func() { // a type's own UnmarshalJSON also runs in the planner, where a panic would hold up every run
@@ -66,7 +66,7 @@ func unmarshal[T any](text []byte, value *T) (err error) {
 	decoded := reflect.Indirect(reflect.ValueOf(value).Elem())
 	isZeroStruct := decoded.Kind() == reflect.Struct && decoded.IsZero()
 	if isZeroStruct {
-		if err := checkMembers[T](text); err != nil {
+		if err := checkMembers(text, value); err != nil {
 			return err
 		}
 	}
@@ -83,12 +83,15 @@ func mayDecode(task Task, sample string) bool {
 }
 
 // checkMembers refuses an object of which no member is a field of T. It asks the decoder, which knows tags and embedded structs.
-func checkMembers[T any](text []byte) error {
+func checkMembers[T any](text []byte, value *T) error {
 	_, decodesItself := any(new(T)).(json.Unmarshaler)
 	var members map[string]json.RawMessage
 	_ = json.Unmarshal(text, &members) // anything but an object has no members
-	if decodesItself || len(members) == 0 {
+	if decodesItself || members == nil {
 		return nil
+	}
+	if len(members) == 0 {
+		return checkEmptyObject(value)
 	}
 	for name := range members {
 		probe, _ := json.Marshal(map[string]any{name: nil}) // texts always can be
@@ -99,6 +102,14 @@ func checkMembers[T any](text []byte) error {
 		}
 	}
 	return fmt.Errorf("the type has no field for any of the members %.100s", strings.Join(slices.Sorted(maps.Keys(members)), ", "))
+}
+
+func checkEmptyObject(decoded any) error {
+	again, _ := json.Marshal(decoded) // a type that is made for decoding only is not judged
+	if len(again) > len("{}") {
+		return errors.New("it is an empty object, and the type has fields that are not omitempty")
+	}
+	return nil
 }
 
 // checkNulls encodes a decoded value again, to find a null that has become a zero.
@@ -112,7 +123,7 @@ func checkNulls(text []byte, value any) error {
 	_ = json.Unmarshal(again, &kept)
 	path, isLost := findLostNull(given, kept)
 	if isLost {
-		return fmt.Errorf("the value%.100s is null: %w", path, errUnexpectedNull)
+		return fmt.Errorf("it has null at .%.100s: %w", strings.TrimPrefix(path, "."), errUnexpectedNull)
 	}
 	return nil
 }

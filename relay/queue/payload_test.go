@@ -29,7 +29,10 @@ func TestDecodeGivesNoZeroValueByMistake(t *testing.T) {
 	}{
 		{new(Effect[order]), `{"id":"1","other":null}`, ""},
 		{new(Effect[order]), `{"cents":0,"other":1}`, ""},
-		{new(Effect[order]), `{}`, ""},
+		{new(Effect[order]), `{}`, "empty object"},
+		{new(Effect[struct {
+			N int `json:",omitempty"`
+		}]), `{}`, ""},
 		{new(Effect[order]), `{"note":null,"Gift":null,"Lines":null,"id":"null"}`, ""},
 		{new(Effect[*order]), `null`, ""},
 		{new(Effect[struct{}]), `[1]`, ""},
@@ -37,11 +40,11 @@ func TestDecodeGivesNoZeroValueByMistake(t *testing.T) {
 		{new(Effect[End[order]]), `{"run":"1","output":null,"failed_step":null,"error":{"cause":"cancelled","status":null,"message":null}}`, ""},
 		{new(Effect[order]), `{"id":1}`, "cannot unmarshal number"},
 		{new(Effect[order]), `{"Cents":1.5}`, "cannot unmarshal number"},
-		{new(Effect[order]), `null`, "the value is null"},
-		{new(Effect[int]), `null`, "the value is null"},
-		{new(Effect[order]), `{"id":"1","cents":null}`, "value.cents is null"},
-		{new(Effect[order]), `{"At":null}`, "value.At is null"},
-		{new(Effect[order]), `{"Lines":[{"Cents":1},{"Cents":null}]}`, "value.Lines[1].Cents is null"},
+		{new(Effect[order]), `null`, "null at .:"},
+		{new(Effect[int]), `null`, "null at .:"},
+		{new(Effect[order]), `{"id":"1","cents":null}`, "null at .cents"},
+		{new(Effect[order]), `{"At":null}`, "null at .At"},
+		{new(Effect[order]), `{"Lines":[{"Cents":1},{"Cents":null}]}`, "null at .Lines[1].Cents"},
 		{new(Effect[order]), `{"input":{"id":"1"},"result":{}}`, "no field for any of the members input, result"},
 		{new(Effect[*order]), `{"input":1}`, "no field"},
 		{new(Effect[panicking]), `{}`, "a bug"},

@@ -35,6 +35,7 @@ type Queue struct {
 
 	lifecycle      sync.Mutex // held by Start and Close
 	isStarted      atomic.Bool
+	isClosed       atomic.Bool               // only once the calls have ended, which may add tickets until then
 	cancelCallsAt  atomic.Pointer[time.Time] // nil before Close
 	wasInterrupted atomic.Bool
 }
@@ -50,12 +51,12 @@ func (q *Queue) current() *node.Node {
 // Start starts the relay in the background, and returns at once. Call it when your functions are ready to be called, for
 // example after your own migrations. A second call does nothing.
 //
-// A queue that is never started can still add tickets and await runs, which another process carries out.
+// A queue that is never started can still add tickets and await runs, which another process carries out. It needs the whole
+// [Config] too, since [Open] removes the workflows and schedules that no running process has.
 func (q *Queue) Start() {
 	q.lifecycle.Lock()
 	defer q.lifecycle.Unlock()
-	isClosed := q.background.Err() != nil
-	if isClosed || q.isStarted.Load() || q.harness != nil {
+	if q.isClosed.Load() || q.isStarted.Load() || q.harness != nil {
 		return
 	}
 	q.isStarted.Store(true)
@@ -90,7 +91,7 @@ func (q *Queue) SQLite() *sql.DB {
 func (q *Queue) Close() error {
 	q.lifecycle.Lock()
 	defer q.lifecycle.Unlock()
-	if q.background.Err() != nil {
+	if q.isClosed.Load() {
 		return nil
 	}
 	q.cancelCallsAt.Store(new(time.Now().Add(q.config.StopWait)))
@@ -99,6 +100,7 @@ func (q *Queue) Close() error {
 	isOverdue := q.isStarted.Load() && !q.awaitRelay()
 	q.services.Wait()
 	q.network.Close()
+	q.isClosed.Store(true)
 
 	var err error
 	if isOverdue || q.wasInterrupted.Load() {

@@ -91,7 +91,9 @@ func TestRestoreRepeatsNoPayment(t *testing.T) {
 		bank := newBank(t)
 		pay := queue.NewHTTPEffect[int]("pay", queue.Endpoint{URL: bank.url, IgnoresKeys: true}, nil)
 		w := &queue.Workflow[int, struct{}]{Name: "w", Steps: []queue.Step{{Name: "pay", Do: pay}}}
-		q := open(t, queue.Config{Database: database, Tasks: []queue.Task{w}})
+		call := nothing[int]("call")
+		q := open(t, queue.Config{Database: database, Tasks: []queue.Task{w, call}})
+		must(call.Add(ctx, q, nil, queue.Ticket[int]{Key: "call"}))
 		must(pay.Add(ctx, q, nil, queue.Ticket[int]{Key: "ticket"}))
 		must(w.Run(q, "run").Start(ctx, nil, 0, nil))
 		command(t, database, "backup", backup)
@@ -101,7 +103,8 @@ func TestRestoreRepeatsNoPayment(t *testing.T) {
 		noError(t, q.Close())
 
 		restore(backup, database)
-		q = start(t, database, w)
+		q = start(t, database, w, call)
+		awaitState(t, q, "call", "review")
 		inDoubt := awaitState(t, q, "ticket", "review")
 		wantError(t, errOf(w.Run(q, "run").Await(ctx)), queue.ErrNeedsOperator, "comanda runs show")
 		command(t, database, "tickets", "resolve", fmt.Sprint(inDoubt.ID), "--happened", "--reason", "asked")
@@ -173,4 +176,17 @@ func TestFileOfAnotherMachineMustBeAdopted(t *testing.T) {
 	}
 	config.Adopt = true
 	noError(t, open(t, config).Health())
+}
+
+func TestRemovedFileTakesNoTicket(t *testing.T) {
+	testrun.OnlyOn(t, "linux", "the removal of an open file")
+	pay := nothing[int]("pay")
+	database := storetest.File(t, "app.db")
+	q := must(queue.Open(t.Context(), queue.Config{Database: database, Tasks: []queue.Task{pay}}))
+	defer q.Close()
+	tx := must(q.SQLite().Begin())
+	defer tx.Rollback()
+	noError(t, os.Remove(database))
+	wantError(t, errOf(pay.Add(t.Context(), q, tx, queue.Ticket[int]{Key: "1"})), queue.ErrDamaged, "put the files back")
+	wantError(t, q.Health(), queue.ErrDamaged, "removed")
 }

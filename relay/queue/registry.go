@@ -25,12 +25,14 @@ type registry struct {
 	remotes     []relay.Remote
 	targets     []store.TargetAddress
 	definitions node.Definitions
-	keep        map[string]time.Duration // by workflow
+	keep        map[string]time.Duration        // by workflow
+	signals     map[string]map[string]AnySignal // by name, and then by workflow
 }
 
 func newRegistry(c Config, network *effects.Network) (*registry, error) {
 	r := &registry{config: c, network: network, tasks: map[string]Task{}, effects: relay.Effects{}, keep: map[string]time.Duration{}}
 	r.definitions.Ordered = map[string]bool{}
+	r.signals = map[string]map[string]AnySignal{}
 	r.checkSettings()
 	for i, task := range c.Tasks {
 		r.add(fmt.Sprintf("Tasks[%d]", i), task)
@@ -89,9 +91,11 @@ func (r *registry) retention(field string, own time.Duration) time.Duration {
 	return own
 }
 
+func isNil(task Task) bool { return task == nil || reflect.ValueOf(task).IsZero() }
+
 // add registers the task in a field, and returns its name, or "" for nil.
 func (r *registry) add(field string, task Task) string {
-	if task == nil || reflect.ValueOf(task).IsZero() {
+	if isNil(task) {
 		r.refuse("%s is nil: create the effect or workflow before you name it", field)
 		return ""
 	}

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"math"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"comanda/effects"
+	"comanda/store/testrun"
 )
 
 func idle[P any](name string, options *EffectOptions) *Effect[P] {
@@ -31,31 +33,34 @@ func TestWrongConfigTouchesNoFile(t *testing.T) {
 	loop.Steps = []Step{{Name: "a", Do: loop}}
 
 	for want, c := range map[string]Config{
-		"Tasks is empty":               {},
-		`are called "pay"`:             tasks(pay, idle[order]("pay", nil)),
-		`are called "w"`:               steps(Step{Name: "a", Do: idle[order]("w", nil)}),
-		"such as app.issue_refund":     tasks(idle[order]("issue_refund", nil)),
-		"lower case":                   tasks(idle[order]("Pay", nil)),
-		"Tasks[0] is nil":              tasks((*Effect[order])(nil)),
-		"its function is nil":          tasks(NewEffect[order]("pay", nil, nil)),
-		"Config.Lease bounds":          tasks(idle[order]("pay", &EffectOptions{Timeout: time.Hour})),
-		"Rate must be":                 tasks(idle[order]("pay", &EffectOptions{Rate: math.NaN()})),
-		"RetryMax must be":             tasks(idle[order]("pay", &EffectOptions{RetryBase: time.Hour, RetryMax: time.Second})),
-		"excludes RemembersRejections": tasks(idle[order]("pay", &EffectOptions{AtLeastOnce: true, RemembersRejections: true})),
-		"either Do or Signal":          steps(Step{Name: "a"}),
-		"must be a queue.Undo":         steps(Step{Name: "a", Do: pay, Undo: idle[order]("void", nil)}),
-		"workflow w: step a":           steps(Step{Name: "a", Do: pay, Payload: "{"}),
-		"workflow loop":                tasks(loop),
-		"must be queue.Slot":           {Periodic: []Periodic{{Name: "p", Cron: "@daily", Do: pay}}},
-		"five fields":                  {Periodic: []Periodic{{Name: "p", Cron: "often", Do: idle[Slot]("tick", nil)}}},
-		`can't be "Local"`:             {Tasks: []Task{pay}, Zone: "Local"},
-		"complete address":             endpoint(Endpoint{}),
-		"InsecureHTTP":                 endpoint(Endpoint{URL: "http://service.example/"}),
-		"placeholder":                  endpoint(Endpoint{URL: url + "{id}"}),
-		`can't have "Authorization"`:   endpoint(Endpoint{URL: url, Header: map[string]string{"Authorization": "x"}}),
-		"line break":                   endpoint(Endpoint{URL: url, Token: "secret\n"}),
-		"at the host of URL":           endpoint(Endpoint{URL: url, Token: "secret", LookupURL: "https://other.example/{key}"}),
-		"leave out KeyTTL":             endpoint(Endpoint{URL: url, IgnoresKeys: true}),
+		"Tasks is empty":                     {},
+		`are called "pay"`:                   tasks(pay, idle[order]("pay", nil)),
+		`are called "w"`:                     steps(Step{Name: "a", Do: idle[order]("w", nil)}),
+		"such as app.issue_refund":           tasks(idle[order]("issue_refund", nil)),
+		"lower case":                         tasks(idle[order]("Pay", nil)),
+		"Tasks[0] is nil":                    tasks((*Effect[order])(nil)),
+		"its function is nil":                tasks(NewEffect[order]("pay", nil, nil)),
+		"Config.Lease bounds":                tasks(idle[order]("pay", &EffectOptions{Timeout: time.Hour})),
+		"Rate must be":                       tasks(idle[order]("pay", &EffectOptions{Rate: math.NaN()})),
+		"RetryMax must be":                   tasks(idle[order]("pay", &EffectOptions{RetryBase: time.Hour, RetryMax: time.Second})),
+		"excludes RemembersRejections":       tasks(idle[order]("pay", &EffectOptions{AtLeastOnce: true, RemembersRejections: true})),
+		"either Do or Signal":                steps(Step{Name: "a"}),
+		"must be a queue.Undo":               steps(Step{Name: "a", Do: pay, Undo: idle[order]("void", nil)}),
+		"workflow w: step a":                 steps(Step{Name: "a", Do: pay, Payload: "{"}),
+		".result.cents would always be null": steps(Step{Name: "a", Signal: Signal[line]("s"), FailWhen: ".result.cents < 5 | not"}),
+		".input.Gift.Price would":            steps(Step{Name: "a", Do: pay, Payload: `{id: "no. \(.input.Gift.Price)"}`}),
+		".steps.a.N would":                   steps(Step{Name: "a", Signal: Signal[line]("s")}, Step{Name: "b", Do: pay, Each: "[.steps.a.N]"}),
+		"workflow loop":                      tasks(loop),
+		"must be queue.Slot":                 {Periodic: []Periodic{{Name: "p", Cron: "@daily", Do: pay}}},
+		"five fields":                        {Periodic: []Periodic{{Name: "p", Cron: "often", Do: idle[Slot]("tick", nil)}}},
+		`can't be "Local"`:                   {Tasks: []Task{pay}, Zone: "Local"},
+		"complete address":                   endpoint(Endpoint{}),
+		"InsecureHTTP":                       endpoint(Endpoint{URL: "http://service.example/"}),
+		"placeholder":                        endpoint(Endpoint{URL: url + "{id}"}),
+		`can't have "Authorization"`:         endpoint(Endpoint{URL: url, Header: map[string]string{"Authorization": "x"}}),
+		"line break":                         endpoint(Endpoint{URL: url, Token: "secret\n"}),
+		"at the host of URL":                 endpoint(Endpoint{URL: url, Token: "secret", LookupURL: "https://other.example/{key}"}),
+		"leave out KeyTTL":                   endpoint(Endpoint{URL: url, IgnoresKeys: true}),
 	} {
 		dir := t.TempDir()
 		c.Database = filepath.Join(dir, "app.db")
@@ -64,6 +69,15 @@ func TestWrongConfigTouchesNoFile(t *testing.T) {
 		if !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), want) || len(files) > 0 {
 			t.Errorf("%v and %d files, want %q and none", err, len(files), want)
 		}
+	}
+}
+
+func TestRightPathsAreAccepted(t *testing.T) {
+	const payload = `.input.x = 1 | {a: .input.x}`
+	const when = `.input.id and .input.Cents and .input.Lines[0].Cents and (.input.Lines | any(.input.other))`
+	w := &Workflow[order, any]{Name: "w", Steps: []Step{{Name: "a", Do: idle[any]("any", nil), Payload: payload, When: when, FailWhen: ".result.x"}}}
+	if _, err := newRegistry(Config{Database: "unused", Tasks: []Task{w}}.withDefaults(), new(effects.Network)); err != nil {
+		t.Error(err)
 	}
 }
 
@@ -111,5 +125,22 @@ func TestLinksNoAppliance(t *testing.T) {
 	}
 	if !modules["modernc.org/sqlite"] || len(modules) > mostModules {
 		t.Errorf("it links %d modules, want at most %d: %v", len(modules), mostModules, modules)
+	}
+}
+
+// One call of reflect.Value.MethodByName with a variable name, as in text/template, keeps every exported method.
+func TestLinkerDropsTheShop(t *testing.T) {
+	testrun.Slow(t, "links a program")
+	program := filepath.Join(t.TempDir(), "small")
+	out, err := exec.Command("go", "build", "-o", program, "./testdata/small").CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	binary, err := os.ReadFile(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Contains(binary, []byte("runs.(*Tx).StorePlans")) || bytes.Contains(binary, []byte("views.(*Tx).ListOrders")) {
+		t.Error("it must have the planner's queries, and none of the console's: go build -ldflags=-dumpdep shows why, at <ReflectMethod>")
 	}
 }

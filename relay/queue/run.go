@@ -27,7 +27,7 @@ type StartOptions struct {
 	// it. Otherwise it is derived from the key by default.
 	AggregateID string
 
-	// NotBefore delays the start until then. A repeat must name the same time.
+	// NotBefore delays the start until then. Until then a repeat must name the same time.
 	NotBefore time.Time
 }
 
@@ -86,18 +86,22 @@ func (r Run[I, O]) awaitRest(ctx context.Context) (snapshot, error) {
 		case q.harness != nil:
 			return s, errWouldBlock
 		}
-		if err := q.waiters.Await(ctx, q.node.DB, r.key); err != nil {
+		waiting, cancel := context.WithTimeout(ctx, time.Minute) // only the next read would show a fault of the database
+		err = q.waiters.Await(waiting, q.node.DB, r.key)
+		cancel()
+		if err != nil {
 			return s, err
 		}
 	}
 }
 
 func (r Run[I, O]) outcome(ctx context.Context, s snapshot) (output O, err error) {
+	show := fmt.Sprintf("`comanda runs show %d --db %s`", s.status.ID, r.queue.current().DB.Path())
 	switch {
 	case s.status.Err != nil:
 		return output, s.status.Err
 	case s.status.WaitsFor != "":
-		return output, fmt.Errorf("%w (%s): `comanda runs show %d` says what to do", ErrNeedsOperator, s.waitDetail, s.status.ID)
+		return output, fmt.Errorf("%w (%s): %s says what to do", ErrNeedsOperator, s.waitDetail, show)
 	case isEmptyStruct[O]():
 		return output, nil
 	}
@@ -110,7 +114,7 @@ func (r Run[I, O]) outcome(ctx context.Context, s snapshot) (output O, err error
 		_, text = s.story.Results()
 	}
 	if text == nil {
-		return output, errorOf(ErrInvalid, "it has completed, but a part of its output is missing: see `comanda runs show %d`", s.status.ID)
+		return output, errorOf(ErrInvalid, "it has completed, but a part of its output is missing: see %s", show)
 	}
 	output, err = decode[O](text)
 	if err != nil {

@@ -119,13 +119,13 @@ func TestDefaultOutputHasLargeResults(t *testing.T) {
 func TestPayloadOfAnotherTypeReachesNoFunction(t *testing.T) {
 	book := map[string]int{}
 	checkout := newCheckout(book)
-	checkout.Steps[0].Payload = "{Cents: .input.cents}"
+	checkout.Steps[0].Payload = ".input | {Cents: .cents}"
 	box := comandatest.Open(t, inBox(checkout))
 	box.Add(enqueue.Ticket{Type: "charge", Key: "raw", AggregateID: "1", Payload: []byte(`{"Cents":"five"}`)})
 	run := checkout.Run(box.Queue(), "1")
 	must(run.Start(t.Context(), nil, purchase{500}, nil))
 
-	wantError(t, errOf(run.Await(t.Context())), queue.ErrNeedsOperator, "value.Cents is null")
+	wantError(t, errOf(run.Await(t.Context())), queue.ErrNeedsOperator, "null at .Cents")
 	status := must(box.Queue().Ticket(t.Context(), "raw"))
 	if status.State != "review" || !strings.Contains(status.Detail, "queue_test.purchase") || len(book) > 0 {
 		t.Fatalf("%+v, and the bank has %v", status, book)
@@ -134,6 +134,9 @@ func TestPayloadOfAnotherTypeReachesNoFunction(t *testing.T) {
 	box.Stop()
 	box.Start(inBox(newCheckout(book)))
 	must(box.Command("runs", "refresh", fmt.Sprint(must(run.Status(t.Context())).ID)))
+	junk := box.Signal("1", "approved", `"no"`)
+	box.Drain()
+	box.Require(junk, "review")
 	must(run.Signal(t.Context(), nil, approved.Event("yes", true)))
 	if book[must(run.Await(t.Context())).ID] != 500 {
 		t.Errorf("after the fix the bank has %v", book)
@@ -210,6 +213,7 @@ func TestHandleOnARealQueue(t *testing.T) {
 	wantError(t, errOf(run.Start(ctx, nil, purchase{3}, nil)), queue.ErrKeyTaken, "")
 	wantError(t, errOf(run.Start(ctx, (*sql.Tx)(nil), purchase{2}, nil)), queue.ErrInvalid, "never begun")
 	wantError(t, errOf(single.Run(q, "1").Await(ctx)), queue.ErrNotFound, `belongs to "checkout"`)
+	wantError(t, errOf(single.Run(q, "1").Cancel(ctx, nil)), queue.ErrKeyTaken, `belongs to "checkout"`)
 	wantError(t, errOf(single.Run(q, "2").Start(ctx, nil, 0, nil)), queue.ErrInvalid, "AggregateID")
 	wantError(t, errOf(nothing[int]("other").Add(ctx, q, nil, queue.Ticket[int]{Key: "2"})), queue.ErrInvalid, "Config.Tasks")
 	for _, key := range []string{"", "\x00", "\xff"} {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -28,7 +29,7 @@ type Ticket[P any] struct {
 	// Otherwise it is derived from Key by default.
 	AggregateID string
 
-	// NotBefore delays the ticket until then. A repeat must name the same time. The function is not told it.
+	// NotBefore delays the ticket until then. Until then a repeat must name the same time. The function is not told it.
 	NotBefore time.Time
 
 	// Attempt is set for the function. It starts at 1, and grows with each call that has used retry budget. It can't tell
@@ -65,8 +66,15 @@ func shortID(key string) string {
 }
 
 func (q *Queue) add(ctx context.Context, tx Tx, t enqueue.Ticket) (added bool, err error) {
+	if err := q.checkFile(); err != nil { // the caller's own commit would succeed, and the ticket be lost
+		return false, fmt.Errorf("add the ticket %.100q: %w", t.Key, err)
+	}
 	if tx == nil {
-		return q.current().Add(ctx, t)
+		added, err = q.current().Add(ctx, t)
+		if errors.Is(err, store.ErrBusy) {
+			return false, fmt.Errorf("%w; if you hold a transaction yourself, pass it in place of nil", err)
+		}
+		return added, err
 	}
 	if reflect.ValueOf(tx).IsZero() {
 		return false, fmt.Errorf("%w: the %T was never begun: pass a transaction, or a plain nil", ErrInvalid, tx)
@@ -86,15 +94,19 @@ type TicketStatus struct {
 
 // Ticket reads the ticket of an effect or a signal by its key. It returns [ErrNotFound] or [ErrPruned] if there is none.
 func (q *Queue) Ticket(ctx context.Context, key string) (TicketStatus, error) {
-	var t store.Ticket
-	err := q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+	t, err := q.readTicket(ctx, key)
+	return TicketStatus{ID: t.ID, State: t.Status, Detail: t.Detail}, err
+}
+
+func (q *Queue) readTicket(ctx context.Context, key string) (t store.Ticket, err error) {
+	err = q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
 		t, err = findTicket(tx, key)
 		return err
 	})
 	if err != nil {
-		return TicketStatus{}, fmt.Errorf("read the ticket %.100q: %w", key, err)
+		return store.Ticket{}, fmt.Errorf("read the ticket %.100q: %w", key, err)
 	}
-	return TicketStatus{ID: t.ID, State: t.Status, Detail: t.Detail}, nil
+	return t, nil
 }
 
 var errUnknownKey = fmt.Errorf("%w: check the key, and commit the transaction that adds it first", ErrNotFound)

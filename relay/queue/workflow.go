@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"reflect"
 	"time"
 
 	"comanda/relay"
@@ -43,7 +44,7 @@ type Workflow[I, O any] struct {
 // Step is one node of a [Workflow]. It needs a Name, and either Do or Signal.
 //
 // Its expressions are jq. They see the run's .input, and under .steps.NAME the result of each step that it depends on, directly
-// or not. Members have their JSON names, and letter case matters:
+// or not. Members have their JSON names, and letter case matters. [Open] checks plain paths like these against your types:
 //
 //	Payload: "{order: .input.id, charge: .steps.charge.id}"
 type Step struct {
@@ -126,6 +127,9 @@ type End[O any] struct {
 
 func (*Workflow[I, O]) isWorkflow() bool { return true }
 
+// resultType is nil, since jq builds the output, and O may decode only a part of it.
+func (*Workflow[I, O]) resultType() reflect.Type { return nil }
+
 func (*Workflow[I, O]) checkPayload(text string) error {
 	_, err := decode[I]([]byte(text))
 	return err
@@ -139,11 +143,15 @@ func (w *Workflow[I, O]) register(r *registry) string {
 	d := workflow.Definition{Name: w.Name, Output: w.Output, Deadline: durationText(w.Deadline), Again: w.Again, Exclusive: w.Exclusive}
 	for _, step := range w.Steps {
 		d.Steps = append(d.Steps, r.stepOf(of+"step "+step.Name+": ", step))
+		if step.Signal != nil {
+			r.addSignal(w.Name, step.Signal)
+		}
 	}
 	if w.OnEnd != nil {
 		const sample = `{"run":null,"workflow":null,"state":null,"output":null,"failed_step":null,"error":null}`
 		d.OnEnd = r.addFor(of+"OnEnd", w.OnEnd, sample, "a queue.End")
 	}
+	w.checkPaths(r, of)
 	r.effects[w.Name] = relay.Workflow{Name: w.Name}
 	r.keep[w.Name] = r.retention(of+"Retention", w.Retention)
 	r.definitions.Workflows = append(r.definitions.Workflows, d)

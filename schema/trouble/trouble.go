@@ -17,10 +17,8 @@
 package trouble
 
 import (
-	"embed"
 	"fmt"
 	"strings"
-	"sync"
 
 	"comanda/schema/translate"
 )
@@ -87,11 +85,15 @@ func (t Trouble) String() string { return t.In("en") }
 
 // In is the sentence in one of translate.Languages.
 func (t Trouble) In(lang string) string {
-	pairs := []any{"Subject", t.Subject}
+	values := map[string]any{"Subject": t.Subject}
 	for name, value := range t.Args {
-		pairs = append(pairs, name, argumentIn(lang, value))
+		values[name] = argumentIn(lang, value)
 	}
-	return catalogues()[lang].Say(t.Code.id, nil, pairs...)
+	text := parsedTexts()[lang][t.Code.id]
+	if text == nil {
+		return t.Code.id
+	}
+	return fill(text, values)
 }
 
 func argumentIn(lang string, value any) any {
@@ -103,19 +105,3 @@ func argumentIn(lang string, value any) any {
 	}
 	return value
 }
-
-//go:embed words
-var words embed.FS
-
-// catalogues are read at the first sentence, so a healthy process never pays for them.
-var catalogues = sync.OnceValue(func() map[string]*translate.Catalogue {
-	all := map[string]*translate.Catalogue{}
-	for _, lang := range translate.Languages {
-		catalogue, err := translate.Load(words, lang)
-		if err != nil {
-			panic(err) // of the build: the package's tests meet it
-		}
-		all[lang] = catalogue
-	}
-	return all
-})

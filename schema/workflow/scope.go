@@ -148,6 +148,9 @@ func (p *planner) checkPayload(t NewTicket) *Wait {
 	if t.Undo {
 		key = "undo-payload"
 	}
-	detail := fmt.Sprintf("%s: %s does not take it: %s. An expression such as {sku: .item} makes an object", key, t.Effect, err)
+	detail := fmt.Sprintf("%s: %s does not take it: %s", key, t.Effect, err)
+	if !strings.HasPrefix(t.Payload, "{") {
+		detail += ". An expression such as {sku: .item} makes an object"
+	}
 	return &Wait{Cause: WaitsExpression, Ref: t.Ref, Detail: detail}
 }

@@ -29,6 +29,7 @@ type Settings struct {
 	Rules     []shop.Rule           `json:"rules"`
 
 	IsLibrary bool                     `json:"is_library,omitempty"` // it is neither a server nor a relay, and has no rules
+	Effects   []string                 `json:"effects,omitempty"`    // the names of its real targets
 	Keep      map[string]time.Duration `json:"keep,omitempty"`       // for how long the ended runs of a workflow stay
 }
 
@@ -133,7 +134,8 @@ func workflowsOfAbsentKind(tx *outbox.Tx, running []process) ([]string, error) {
 	if len(appliances) > 0 && len(libraries) > 0 {
 		return nil, nil
 	}
-	return engine.Collect(outbox.SQL(tx), sqlWorkflowsOfKind, []any{len(libraries) == 0}, engine.ScanText)
+	librariesAreAbsent := len(libraries) == 0
+	return engine.Collect(outbox.SQL(tx), sqlWorkflowsOfKind, []any{librariesAreAbsent}, engine.ScanText)
 }
 
 func applyRules(tx *outbox.Tx, running []process) error {

@@ -35,6 +35,9 @@ func Record(db *outbox.DB, tx *outbox.Tx, holder string, s Settings) (*Deploymen
 	if err != nil {
 		return nil, fmt.Errorf("record this process's settings: %w", err)
 	}
+	if err := refuseSharedNames(d.own, running); err != nil {
+		return nil, err
+	}
 	if err := applyWorkflows(tx, running); err != nil {
 		return nil, fmt.Errorf("keep the workflows: %w", err)
 	}

@@ -45,6 +45,17 @@ func (db *DB) Prune(ctx context.Context, p Pruning) (prune.Report, error) {
 
 // PruneNightly is the task of the nightly care. It returns a line for the log. seal is as in Pruning.
 func (db *DB) PruneNightly(ctx context.Context, seal Seal) (string, error) {
+	var hasShop bool
+	err := db.View(ctx, func(tx *Tx) (err error) {
+		hasShop, err = shop.Exists(tx.shop)
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
+	if hasShop && seal == nil { // an order must be sealed before its tickets go
+		return "left to the shop's own process", nil
+	}
 	return db.prune.Nightly(ctx, db.shopPart(seal))
 }
 

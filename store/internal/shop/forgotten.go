@@ -1,10 +1,11 @@
 package shop
 
 import (
-	"comanda/store/internal/outbox"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+
+	"comanda/store/internal/outbox"
 )
 
 // Forgotten stands in the place of a forgotten customer's id, and of free words about the customer's orders.

@@ -63,9 +63,9 @@ func (h actHooks) BeforeMove(code outbox.ActCode, t outbox.Ticket, a operator.Ti
 	case outbox.LogDiscarded:
 		return h.tx.giveUpReturn(t)
 	case outbox.LogHappened, outbox.LogDoneByHand:
-		return h.tx.itHappened(t, a)
+		return h.tx.bookAsPaid(t, a)
 	case outbox.LogDidNotHappen:
-		return h.tx.itDidNot(t)
+		return h.tx.bookAsUnpaid(t)
 	case outbox.LogUndone:
 		return h.tx.undoInBook(t)
 	}

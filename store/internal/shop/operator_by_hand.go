@@ -6,8 +6,8 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// itHappened books a person's word that a refund was paid.
-func (tx *Tx) itHappened(t outbox.Ticket, a operator.TicketAct) error {
+// bookAsPaid books a person's word that a refund was paid.
+func (tx *Tx) bookAsPaid(t outbox.Ticket, a operator.TicketAct) error {
 	b, err := tx.bookOfRefund(t)
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (tx *Tx) addNotes(b *OrderBook, notes ...book.Movement) error {
 	return tx.touchPaidBy(b.payment)
 }
 
-func (tx *Tx) itDidNot(t outbox.Ticket) error {
+func (tx *Tx) bookAsUnpaid(t outbox.Ticket) error {
 	if err := tx.strikePayers(t, book.Comanda); err != nil {
 		return err
 	}

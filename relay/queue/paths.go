@@ -1,0 +1,161 @@
+package queue
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/itchyny/gojq"
+)
+
+// jq gives null for a misspelt name, so ".result.ok == false" would approve whatever has the field OK. Open therefore checks the
+// plain paths of each expression against the Go types.
+
+// scope has the types of what an expression sees. A nil type is not known.
+type scope struct {
+	input, result reflect.Type
+	steps         map[string]reflect.Type
+}
+
+// resultOf is the type of one ticket's result, before Step.Result has trimmed it.
+func resultOf(s Step) reflect.Type {
+	if s.Signal != nil {
+		return s.Signal.resultType()
+	}
+	if isNil(s.Do) {
+		return nil
+	}
+	return s.Do.resultType()
+}
+
+func (w *Workflow[I, O]) checkPaths(r *registry, of string) {
+	in := scope{input: reflect.TypeFor[I](), steps: map[string]reflect.Type{}}
+	for _, s := range w.Steps {
+		if s.Result == "" && s.Each == "" {
+			in.steps[s.Name] = resultOf(s)
+		}
+	}
+	in.check(r, of, w.Output, w.Again)
+	for _, s := range w.Steps {
+		of := of + "step " + s.Name + ": "
+		in.result = resultOf(s)
+		in.check(r, of, s.Result)
+		if s.Result != "" {
+			in.result = nil
+		}
+		in.check(r, of, s.Payload, s.UndoPayload, s.When, s.Each, s.FailWhen, s.NotBefore)
+	}
+}
+
+func (in scope) check(r *registry, of string, expressions ...string) {
+	for _, expression := range expressions {
+		query, err := gojq.Parse(expression)
+		if err != nil { // the definition's own check reports it
+			continue
+		}
+		for _, path := range pathsIn(query) {
+			in.checkPath(r, of, path)
+		}
+	}
+}
+
+func (in scope) checkPath(r *registry, of string, path []string) {
+	var t reflect.Type
+	rest := path[1:]
+	switch {
+	case path[0] == "input":
+		t = in.input
+	case path[0] == "result":
+		t = in.result
+	case path[0] == "steps" && len(rest) > 0:
+		t = in.steps[rest[0]]
+		rest = rest[1:]
+	}
+	for _, name := range rest {
+		members := membersOf(t)
+		if len(members) == 0 {
+			return
+		}
+		if members[name] == nil {
+			known := strings.Join(slices.Sorted(maps.Keys(members)), ", ")
+			r.refuse("%s.%s would always be null: the JSON of %s has the members %s", of, strings.Join(path, "."), t, known)
+			return
+		}
+		t = members[name]
+	}
+}
+
+// membersOf has a struct's fields by their JSON names, with those of embedded structs. It is empty for a type whose JSON is not known.
+func membersOf(t reflect.Type) map[string]reflect.Type {
+	if t != nil && t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if t == nil || t.Kind() != reflect.Struct || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Marshaler]()) {
+		return nil
+	}
+	members := map[string]reflect.Type{}
+	for _, field := range reflect.VisibleFields(t) {
+		tag := field.Tag.Get("json")
+		name, _, _ := strings.Cut(tag, ",")
+		if tag != "-" && (field.IsExported() || name != "") {
+			members[cmp.Or(name, field.Name)] = field.Type
+		}
+	}
+	return members
+}
+
+// pathsIn lists the paths such as .input.card.id that a query applies to its own input. It leaves out what follows a pipe, and
+// the arguments of functions, where the dot is another value.
+func pathsIn(q *gojq.Query) (paths [][]string) {
+	if q == nil {
+		return nil
+	}
+	switch q.Op {
+	case gojq.OpPipe:
+		return pathsIn(q.Left)
+	case gojq.OpComma, gojq.OpAdd, gojq.OpSub, gojq.OpMul, gojq.OpDiv, gojq.OpMod, gojq.OpAnd, gojq.OpOr, gojq.OpAlt,
+		gojq.OpEq, gojq.OpNe, gojq.OpGt, gojq.OpLt, gojq.OpGe, gojq.OpLe:
+		return append(pathsIn(q.Left), pathsIn(q.Right)...)
+	}
+	if q.Term == nil {
+		return nil
+	}
+	if q.Term.Index != nil && q.Term.Index.Name != "" {
+		return [][]string{pathOf(q.Term)}
+	}
+	for _, part := range partsOf(q.Term) {
+		paths = append(paths, pathsIn(part)...)
+	}
+	return paths
+}
+
+func pathOf(t *gojq.Term) []string {
+	path := []string{t.Index.Name}
+	for _, suffix := range t.SuffixList {
+		if suffix.Index == nil || suffix.Index.Name == "" {
+			break
+		}
+		path = append(path, suffix.Index.Name)
+	}
+	return path
+}
+
+func partsOf(t *gojq.Term) (parts []*gojq.Query) {
+	switch {
+	case t.Object != nil:
+		for _, member := range t.Object.KeyVals {
+			parts = append(parts, member.Val)
+		}
+		return parts
+	case t.Array != nil:
+		return []*gojq.Query{t.Array.Query}
+	case t.If != nil:
+		return []*gojq.Query{t.If.Cond, t.If.Then, t.If.Else}
+	case t.Str != nil:
+		return t.Str.Queries
+	}
+	return []*gojq.Query{t.Query}
+}
