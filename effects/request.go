@@ -56,6 +56,9 @@ func (t *Target) requestWith(ctx context.Context, by channel, l store.Letter, to
 	}
 	req.Header.Set("Accept", "application/json")
 	req.Header.Set("User-Agent", "comanda")
+	if l.Traceparent != "" {
+		req.Header.Set("Traceparent", l.Traceparent)
+	}
 	for name, value := range l.Header {
 		req.Header.Set(name, value)
 	}

@@ -121,4 +121,20 @@ func (a answered) runs() {
 		a.do("GET", "/api/runs/1", "", 200).wants(200, advice, "comanda runs end 1", `"offers":["continue","end"]`)
 		a.do("POST", "/api/runs/1/end", "", 200).wants(200, "ending without a rollback", `"rolled_back":0`, `"outcome":"stays"`)
 	}
+	a.rerun()
+}
+
+func (a answered) rerun() {
+	a.r.exec(`UPDATE runs SET state = 'failed', waits_for = '', due = 0, ended_at = 2 WHERE id = 1`)
+	const path = "/api/runs/rerun"
+	for _, body := range []string{`{"id":1}`, `{"workflow":"checkout","preview":true}`, `{"state":"failed","since":"then","preview":true}`} {
+		a.do("POST", path, body, 400)
+	}
+	a.do("POST", path, `{"id":99,"preview":true}`, 404)
+	var preview struct{ Previewed string }
+	a.do("POST", path, `{"id":1,"preview":true}`, 200).into(&preview)
+	a.do("POST", path, fmt.Sprintf(`{"id":2,"previewed":%q}`, preview.Previewed), 409)
+	confirmed := fmt.Sprintf(`{"id":1,"previewed":%q}`, preview.Previewed)
+	a.do("POST", path, confirmed, 200).wants(200, `"runs":[{"id":1,`, `"step":"reserve","standing":1`, `"signal":true`)
+	a.do("POST", path, confirmed, 200).wants(200, `"runs":[]`, "rerun_before")
 }

@@ -48,6 +48,10 @@ func (l *lane) report(j *job, e *end, began time.Time) Tally {
 		observed = outcomeUnsettled
 		attrs = append(attrs, slog.String("error", e.err.Error()))
 	}
+	if store.IsStepKey(j.ticket.Key) && l.log.Enabled(context.Background(), level) {
+		attrs = append(attrs, l.r.stepAttrs(&j.ticket)...)
+	}
+	attrs = append(attrs, traceAttrs(j.ticket.Traceparent())...)
 	l.log.LogAttrs(context.Background(), level, "ticket", attrs...)
 	l.r.opt.Observe.Settled(l.remote.Name, observed, time.Since(began))
 	return sum

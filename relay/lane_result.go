@@ -139,6 +139,9 @@ func (l *lane) weigh(j *job, blame store.Blame) {
 	j.result.verdict = v
 	j.result.row = store.Ended{ID: j.next.attempt.ID, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Cause: v.cause,
 		Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
+	if l.remote.Name != store.Centre { // its signs of life are no work
+		j.result.row.Sample = store.Sample{Target: l.remote.Name, Kind: reply.SampleKind(l.remote.inCode()), Took: j.answeredIn}
+	}
 }
 
 // succeededIn ends the jobs whose sends have succeeded. That also clears up their earlier unknown sends.

@@ -1,8 +1,12 @@
 package relay
 
-import "time"
+import (
+	"time"
 
-// Observer receives events for the metrics. Workers call its functions, so they must be quick; either may be nil. A
+	"comanda/store"
+)
+
+// Observer receives events for the metrics. Workers call its functions, so they must be quick; each may be nil. A
 // target is an effect's key prefix, or "other" for an unknown ticket type.
 type Observer struct {
 	// Settled reports one try at a ticket after its outcome is committed; took runs from its beginning to the commit. Outcome
@@ -11,6 +15,8 @@ type Observer struct {
 	// Sent is one request to a target outside. Kind is "send", with an outcome that is a store.Evidence, or "lookup",
 	// with one that is a store.Knowledge.
 	Sent func(target, kind, outcome string, took time.Duration)
+	// RunEnded reports the first end of a run, after its commit.
+	RunEnded func(store.RunEnding)
 }
 
 func (o Observer) withDefaults() Observer {
@@ -19,6 +25,9 @@ func (o Observer) withDefaults() Observer {
 	}
 	if o.Sent == nil {
 		o.Sent = func(string, string, string, time.Duration) {}
+	}
+	if o.RunEnded == nil {
+		o.RunEnded = func(store.RunEnding) {}
 	}
 	return o
 }

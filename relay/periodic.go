@@ -61,6 +61,15 @@ func (e *periodicEntry) follow(row store.Schedule) error {
 	return nil
 }
 
+// NextSlot is the first slot of a schedule after a time, or the zero time.
+func NextSlot(s store.Schedule, after time.Time) (time.Time, error) {
+	var e periodicEntry
+	if err := e.follow(s); err != nil {
+		return time.Time{}, err
+	}
+	return e.schedule.Next(after.In(e.zone)), nil
+}
+
 // keepPeriodic adds the periodic tickets until ctx ends. fell is told of a panic.
 func (r *Runner) keepPeriodic(ctx context.Context, fell func(error)) {
 	if len(r.opt.Periodic) == 0 {

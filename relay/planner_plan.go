@@ -113,7 +113,7 @@ func (p *planner) plan(ctx context.Context, run store.DueRun, budget workflow.Bu
 		if cause == nil {
 			return
 		}
-		p.r.opt.Log.Error("the plan of a run panicked", "run", run.ID, "panic", cause, "stack", string(debug.Stack()))
+		p.r.opt.Log.Error("the plan of a run panicked", "run", run.ID, "workflow", run.Workflow(), "panic", cause, "stack", string(debug.Stack()))
 		input.Crashes = true
 		planned.Plan = compiled.Plan(ctx, input)
 	}()
@@ -123,7 +123,7 @@ func (p *planner) plan(ctx context.Context, run store.DueRun, budget workflow.Bu
 
 // setAside leaves a run alone for a while, so that its fault holds up no other.
 func (p *planner) setAside(run store.DueRun, why error) {
-	p.r.opt.Log.Error("the plan of a run could not be made or stored, and is tried again", "run", run.ID, "error", why)
+	p.r.opt.Log.Error("the plan of a run could not be made or stored, and is tried again", "run", run.ID, "workflow", run.Workflow(), "error", why)
 	p.slow.setAside(run.ID, run.Version)
 }
 
@@ -168,10 +168,7 @@ func (p *planner) store(ctx context.Context, planned ...store.PlannedRun) error 
 		return err
 	}
 	for _, run := range stored {
-		wait := run.Plan.Wait
-		if wait.Cause.IsOfExpression() {
-			p.r.opt.Log.Error("a run can't be planned, and waits for an operator", "run", run.ID, "step", wait.Step, "cause", wait.Cause)
-		}
+		p.r.reportPlan(run)
 	}
 	p.wakeLanes(stored)
 	return nil

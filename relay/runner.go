@@ -30,6 +30,7 @@ type Runner struct {
 	planMemory int64 // bytes
 	trimmers   trimmers
 	periodic   periodicEntries
+	runLabels  runLabels
 	made       time.Time
 	stopping   sync.Once
 	closed     atomic.Bool // Stopped was called

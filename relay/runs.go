@@ -31,6 +31,7 @@ type runsSide interface {
 	AskStepGate(t store.Ticket) (store.StepGate, error)
 	HoldStep(token string, ticket int64, gate store.StepGate) (bool, error)
 	ResultExpression(c store.Claim, ticket int64) (string, error)
+	RunOfTicket(ticket int64) (store.Run, error)
 	KeepStepResults(...store.StepResult) error
 
 	// To add periodic tickets.

@@ -120,6 +120,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	letter.WantsResult = store.IsStepKey(j.ticket.Key)
 	letter.TrimsResult = j.outgoing.TrimsResult
 	letter.IsUndo = store.IsUndoKey(j.ticket.Key)
+	letter.Traceparent = j.ticket.Traceparent()
 	letter.Attempt = int(l.remote.failedTries(j.ticket, j.next.past)) + 1
 	reply := l.remote.Client.Send(sending, letter)
 	j.answeredIn = time.Since(began)

@@ -216,6 +216,9 @@ var good = map[string][]string{
 	"periodic":         {"name", "'n'", "cron", "'@daily'", "zone", "''", "effect_type", "'note'", "served_at", "1"},
 	"step_windows":     {"ticket_id", "1", "window_id", "1", "size", "1", "parallel", "0"},
 	"run_timers":       {"run_id", "1", "step", "''", "due_at", "1", "length_ms", "1"},
+	"samples":          {"seq", "1", "at", "1", "lines", "''"},
+	"trends":           {"name", "'a'", "minutes", "1", "start", "1", "counts", "''", "histogram", "''"},
+	"trend_states":     {"name", "'a'", "spike_at", "0", "state", "'{}'"},
 
 	"workflow_definitions": {"digest", "'d'", "definition", "'{}'", "has_undo", "0"},
 

@@ -21,6 +21,7 @@ import (
 	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/stock"
+	"comanda/store/internal/trend"
 	"comanda/store/internal/upgrade"
 	"comanda/store/internal/views"
 )
@@ -39,6 +40,7 @@ type (
 	runsTx     = runs.Tx
 	operatorTx = operator.Tx
 	pruneTx    = prune.Tx
+	trendTx    = trend.Tx
 	loginTx    = login.Tx
 	stockTx    = stock.Tx
 	journalTx  = journal.Tx
@@ -70,6 +72,7 @@ type Tx struct {
 	*runsTx
 	*operatorTx
 	*pruneTx
+	*trendTx
 	*loginTx
 	*stockTx
 	*journalTx
@@ -198,7 +201,7 @@ func (db *DB) ClaimWith(ctx context.Context, r ClaimRequest, keys []string, with
 
 func withLayers(fn func(*Tx) error) func(*outbox.Tx) error {
 	return func(tx *outbox.Tx) error {
-		return fn(&Tx{tx, runs.In(tx), shop.Operator(shop.In(tx)), prune.In(tx),
+		return fn(&Tx{tx, runs.In(tx), shop.Operator(shop.In(tx)), prune.In(tx), trend.In(tx),
 			login.In(tx), stock.In(tx), journal.In(tx), backup.In(tx), shop.In(tx), restore.In(tx), views.In(tx), centre.In(tx), retain.In(tx), doctor.In(tx)})
 	}
 }

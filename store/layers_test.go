@@ -24,13 +24,14 @@ var layers = map[string][]string{
 	"repair":   {"repair/salvage", "views", "journal", "restore", "shop", "stock", "backup", "login", "outbox"},
 	"retain":   {"prune", "centre", "views", "shop", "runs", "backup", "login", "outbox"},
 	"centre":   {"views", "shop", "outbox"},
-	"views":    {"journal", "shop", "stock", "runs", "login", "backup", "outbox"},
+	"views":    {"trend", "journal", "shop", "stock", "runs", "login", "backup", "outbox"},
 	"journal":  {"shop", "stock", "login", "backup", "outbox"},
 	"restore":  {"shop", "operator", "backup", "login", "outbox"},
 	"upgrade":  {"upgrade/oldbook", "shop", "outbox"},
 	"deploy":   {"shop", "runs", "outbox"},
 	"shop":     {"operator", "stock", "runs", "backup", "outbox", "outbox/form"},
 	"operator": {"runs", "outbox"},
+	"trend":    {"runs", "outbox"},
 	"prune":    {"runs", "outbox"},
 	"runs":     {"outbox", "outbox/form"},
 	"stock":    {"outbox"},
@@ -50,7 +51,7 @@ var layers = map[string][]string{
 
 // outboxTables are the only tables that the outbox's SQL may name. The table shop has the file's name, a part of its keys.
 var outboxTables = strings.Fields(`outbox ticket_counts attempts retired_keys turns lines ordered_types pruned_keys effect_retention private_letters ledger external_effects_log targets relays relay_state
-	private_payloads step_windows epochs home losses processes unclean_stops clock operator_log shop sequence schema_steps`)
+	private_payloads step_windows samples epochs home losses processes unclean_stops clock operator_log shop sequence schema_steps`)
 
 func layerDirs() (dirs []string) {
 	for _, name := range slices.Sorted(maps.Keys(layers)) {

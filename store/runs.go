@@ -14,6 +14,11 @@ type (
 	DueRun       = runs.DueRun
 	Periodic     = runs.Periodic
 	PlannedRun   = runs.PlannedRun
+	RepeatedStep = runs.RepeatedStep
+	Rerun        = runs.Rerun
+	RunEnding    = runs.RunEnding
+	RunFault     = runs.RunFault
+	StepSpan     = runs.StepSpan
 	Run          = runs.Run
 	RunAct       = runs.RunAct
 	RunConflict  = runs.RunConflict

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/robfig/cron/v3"
-
 	"comanda/relay"
 	"comanda/store"
 )
@@ -162,16 +160,8 @@ func (b *Box) readTime(query string, now time.Time) time.Time {
 func (b *Box) nextSlots(now time.Time) (slots []time.Time) {
 	b.t.Helper()
 	for _, s := range read(b, "the schedules", (*store.Tx).Schedules) {
-		zone, err := s.Location()
-		b.check("read the time zone of "+s.Name, err)
-		schedule, err := relay.ParseSchedule(s.Cron)
+		slot, err := relay.NextSlot(s, now)
 		b.check("read the schedule of "+s.Name, err)
-
-		slot := schedule.Next(now.In(zone))
-		if every, isInterval := schedule.(cron.ConstantDelaySchedule); isInterval { // its slots are whole multiples since 1970
-			seconds := int64(every.Delay / time.Second)
-			slot = time.Unix((now.Unix()/seconds+1)*seconds, 0)
-		}
 		slots = append(slots, slot)
 	}
 	return slots

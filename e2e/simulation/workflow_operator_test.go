@@ -17,6 +17,7 @@ type listedRun struct {
 	ID         int
 	Key        string `json:"idempotency_key"`
 	State      string
+	Workflow   string
 	Incomplete bool
 	Cancelled  bool
 	WaitsFor   string `json:"waits_for"`
@@ -31,7 +32,7 @@ func (l listedRun) waits() bool        { return l.WaitsFor != "" }
 // listRuns also judges the runs that have ended since it was last called.
 func (w *walk) listRuns() []listedRun {
 	mayGoOn := w.withOpenPayments()
-	all := items[listedRun](w.box, "/api/runs?")
+	all := those(items[listedRun](w.box, "/api/runs?"), func(l listedRun) bool { return l.Workflow != topUpWorkflow })
 	for _, l := range all {
 		r := w.flows.byKey[l.Key]
 		if !l.isUnfinished() && !r.judged && !slices.Contains(mayGoOn, r) {

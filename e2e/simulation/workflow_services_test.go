@@ -104,6 +104,7 @@ func (w *walk) openWorkflows() {
 			w.flows.services = append(w.flows.services, s)
 		}
 	}
+	w.flows.wallet = w.openWallet()
 }
 
 func (w *walk) workflowSettings() string {
@@ -120,6 +121,7 @@ func (w *walk) workflowSettings() string {
 			text += fmt.Sprintf("[[workflow.%s.step]]\n%s", f.name, s.settings())
 		}
 	}
+	text += w.flows.wallet.settings()
 	fmt.Fprint(w.history, text)
 	return text
 }

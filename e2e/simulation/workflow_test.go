@@ -14,6 +14,7 @@ type workflows struct {
 	runs     []*flowRun
 	byKey    map[string]*flowRun
 	services []*stepService
+	wallet   *wallet
 }
 
 // flowRun is a run, as the application, its operator and its services know it.
@@ -59,6 +60,7 @@ var workflowSteps = append([]step{
 	{"restore a backup with unfinished runs", 4, ordinary, (*walk).restoreRuns},
 	{"restore a backup with sleeping runs", 2, ordinary, (*walk).restoreSleepingRuns},
 	{"the runs come to rest", 2, ordinary, (*walk).calmRuns},
+	{"rerun an ended run", 5, ordinary, (*walk).rerunTopUp},
 }, troubleSteps...)
 
 func (w *walk) runWorkflows() { w.runSteps(w.workflowSettings(), workflowSteps, w.finishRuns) }

@@ -17,6 +17,8 @@ type Target struct {
 	Rate  string `json:"-"`     // the setting of the rate that holds its tickets back, or ""
 
 	DeliveryName string `json:"delivery,omitempty"` // of a real effect, as the settings spell it; "" for any other target
+
+	Response store.Attempt `json:"-"` // see store.Tx.OutageResponse
 }
 
 func deliveryName(t store.Target) string {
@@ -24,6 +26,14 @@ func deliveryName(t store.Target) string {
 		return ""
 	}
 	return cmp.Or(string(t.Delivery), "exactly-once")
+}
+
+// Guarantee is DeliveryName for people. It also tells at-most-once, which the settings spell as key-ttl = "0s".
+func (t Target) Guarantee() string {
+	if t.DeliveryName != "" && t.AtMostOnce() {
+		return "at-most-once"
+	}
+	return t.DeliveryName
 }
 
 // NamedItsWait reports whether Until is a time that the target has asked for. Otherwise it is that of the next probe.
@@ -40,7 +50,11 @@ func Targets(tx *store.Tx, names []string) ([]Target, error) {
 	till, unread := tx.UsesTill()
 	all := make([]Target, len(known))
 	for i, t := range known {
-		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now()), till, t.HeldByRate(tx.Now()), deliveryName(t)}
+		response, err := tx.OutageResponse(t)
+		if err != nil {
+			return nil, err
+		}
+		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now()), till, t.HeldByRate(tx.Now()), deliveryName(t), response}
 	}
 	return all, cmp.Or(err, unread)
 }

@@ -154,7 +154,11 @@ func notesOn(t TargetConfig) (all []string) {
 		return append(all, "delivery at-least-once: any 2xx is done; after a lost answer the same key again, until the retry budget is spent")
 	}
 	if t.Effect && t.Name != store.Centre {
-		all = append(all, "delivery exactly-once")
+		guarantee := "exactly-once"
+		if t.KeyTTL == 0 {
+			guarantee = "at-most-once"
+		}
+		all = append(all, "delivery "+guarantee)
 	}
 	steps := "after a lost answer:"
 	if t.KeyTTL > 0 {

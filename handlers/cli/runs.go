@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/handlers/internal/tickets/runview"
@@ -28,6 +29,7 @@ type runsCmd struct {
 	End      runEndCmd      `cmd:"" help:"End runs as failed whose rollback has stopped at a step that can't be undone. Nothing more is compensated."`
 	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's expressions and delays, for the steps that they have not started. Their steps and the order of those must be unchanged."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened, or have a failed child count as done."`
+	Rerun    runRerunCmd    `cmd:"" help:"Start ended runs again under new keys. It first previews which done steps would happen again."`
 }
 
 type runListCmd struct {
@@ -35,6 +37,7 @@ type runListCmd struct {
 	State     string `env:"-" placeholder:"STATE" help:"List only runs in this state: running, rolling_back, completed, failed, rolled_back or cancelled."`
 	Aggregate string `env:"-" placeholder:"ID" help:"List only the runs with this aggregate_id."`
 	Waiting   bool   `env:"-" help:"List only the runs that wait for a person."`
+	periodFlags
 	rowLimit
 	fileFlag
 	jsonFlag
@@ -55,16 +58,20 @@ func (c *runListCmd) Run(s *session) error {
 	if err := c.check(); err != nil {
 		return err
 	}
-	var runs []store.Run
+	filter := store.RunFilter{Workflow: c.Workflow, State: state, AggregateID: c.Aggregate, Waiting: c.Waiting, Limit: c.Limit + 1}
+	var runs []runview.Listed
 	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
-		runs, err = tx.Runs(store.RunFilter{Workflow: c.Workflow, State: state, AggregateID: c.Aggregate, Waiting: c.Waiting, Limit: c.Limit + 1})
+		if err := c.period().Apply(&filter, time.UnixMilli(tx.Now()).UTC()); err != nil {
+			return Usage(err)
+		}
+		runs, err = runview.List(tx, filter)
 		return err
 	})
 	if err != nil {
 		return err
 	}
 	runs, more := store.Page(runs, c.Limit)
-	out := newStream(s, c.JSON, runHead(), runCells)
+	out := newStream(s, c.JSON, append(runHead(), "took", "error"), listedCells)
 	for _, r := range runs {
 		if err := out.add(r); err != nil {
 			return err
@@ -89,8 +96,19 @@ func runHead() []string {
 	return []string{"run", "workflow", "state", "key", "started at", "ended at", "detail"}
 }
 
+func listedCells(r runview.Listed) []string {
+	var fault string
+	if r.Fault != nil {
+		fault = r.Fault.String()
+	}
+	return append(runCells(r.Run), (time.Duration(r.DurationMS) * time.Millisecond).String(), fault)
+}
+
 func runCells(r store.Run) []string {
 	var details []string
+	if r.WaitsUndo {
+		r.WaitsStep = "the undo of " + r.WaitsStep
+	}
 	if r.WaitsFor != "" {
 		details = append(details, strings.TrimSuffix(fmt.Sprintf("waits for a person: %s at %s", r.WaitsFor, r.WaitsStep), " at "))
 	}

@@ -53,7 +53,7 @@ func (c *targetListCmd) Run(s *session) error {
 	return s.table(func(line func(...string)) {
 		line("target", "mode", "state", "address", "why", "delivery")
 		for _, t := range rows {
-			line(t.Name, strings.ToUpper(t.Mode), t.State, textOrDash(t.Address), textOrDash(whyWaiting(t)), textOrDash(t.DeliveryName))
+			line(t.Name, strings.ToUpper(t.Mode), t.State, textOrDash(t.Address), textOrDash(whyWaiting(t)), textOrDash(t.Guarantee()))
 		}
 	})
 }
@@ -69,7 +69,9 @@ func whyWaiting(t acts.Target) string {
 	if t.Paused != nil && t.Address == store.InWorkflow {
 		all = append(all, pausedWorkflow)
 	}
-	if t.OfflineSince != nil {
+	if t.Response.HTTPStatus != 0 {
+		all = append(all, "circuit breaker open since "+instant(*t.OfflineSince)+": "+t.Response.Detail)
+	} else if t.OfflineSince != nil {
 		all = append(all, "not reached since "+instant(*t.OfflineSince))
 	}
 	if t.Cautious() {

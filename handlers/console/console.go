@@ -17,12 +17,13 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/console/internal/till"
+	"comanda/handlers/console/internal/trends"
 	"comanda/handlers/internal/till/printing"
 )
 
 var library = page.NewLibrary(
 	settings.Topic, articles.Topic, customers.Topic, reports.Topic, till.Topic,
-	orders.Topic, backup.Topic, runs.Topic, tickets.Topic, home.Topic,
+	orders.Topic, backup.Topic, runs.Topic, trends.Topic, tickets.Topic, home.Topic,
 )
 
 // Console is the operator's page. Close it before its DB.
@@ -36,6 +37,7 @@ type Console struct {
 	orders    *orders.Pages
 	backup    *backup.Pages
 	runs      *runs.Pages
+	trends    *trends.Pages
 	tickets   *tickets.Pages
 	home      *home.Pages
 }
@@ -78,6 +80,7 @@ func New(opt Options) *Console {
 	c.backup.Offsite = opt.Offsite
 	c.backup.Setup = opt.Setup
 	c.runs = &runs.Pages{Site: site}
+	c.trends = &trends.Pages{Site: site, NextSlot: opt.NextSlot}
 	c.tickets = &tickets.Pages{Site: site, Graph: opt.Graph, Settings: opt.Settings, Backups: opt.Backups, Sample: opt.Sample}
 	c.home = &home.Pages{
 		Site:            site,
@@ -108,7 +111,7 @@ func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []st
 	}
 	return slices.Concat(
 		c.site.Routes(), c.settings.Routes(), c.articles.Routes(), c.customers.Routes(), c.reports.Routes(), c.till.Routes(),
-		c.orders.Routes(), c.backup.Routes(), c.runs.Routes(), c.tickets.Routes(), c.home.Routes(),
+		c.orders.Routes(), c.backup.Routes(), c.runs.Routes(), c.trends.Routes(), c.tickets.Routes(), c.home.Routes(),
 	)
 }
 

@@ -63,7 +63,7 @@ func TestMenuFollowsTheUses(t *testing.T) {
 		{uses.Set{}, "counter orders attention day", "till articles customers reports reconcile " + rest},
 		{uses.Set{Counter: true}, "counter till articles customers attention reports", rest},
 		{uses.Set{WebShop: true, HasSources: true}, "counter orders attention reports", "till articles customers reconcile sources " + rest},
-		{uses.Set{Outbox: true, HasSources: true, Sells: true}, "counter rail attention", rest},
+		{uses.Set{Outbox: true, HasSources: true, Sells: true}, "counter rail trends attention", rest},
 	} {
 		main, more := page.MenuOf(c.uses)
 		if strings.Join(main, " ") != c.main || strings.Join(more, " ") != c.more {
@@ -168,8 +168,8 @@ func TestFirstPageOfAnOutbox(t *testing.T) {
 	s.bury(s.addOwn("user-7"), "rejected: 404 Not Found: no such user")
 	s.addOwn("user-70")
 	s.addOwn("<b>user</b>")
-	s.get("/").hasMenu("/ /rail /attention").
-		wants(200, "user.created", "Pending2", "Done0", "Need you1", "1 for you to see to", `<rect class="failed"`, `action="/search"`).
+	s.get("/").hasMenu("/ /rail /trends /attention").
+		wants(200, "user.created", "Pending2", "Done0", "Need you1", `href="/trend?name=user.created"`, `action="/search"`).
 		lacks("Send the first order", "refunds and deliveries", "SIMULATED", `class="find"`, `id="hour"`)
 	s.get("/attention").wants(200, "does not know what the ticket names", "no such user").lacks("payment or article")
 
@@ -191,25 +191,6 @@ func TestFirstPageOfAllThreeUses(t *testing.T) {
 		wants(200, `id="at-counter"`, "Today's orders", "1 order", "refunds that are on their way", `id="of-outbox"`).lacks(`id="lesson"`)
 	s.get("/attention").lacks("payment or article")
 	s.get("/orders?q=user-").wants(200, `id="found-tickets"`, "/tickets/").lacks("No order fits")
-}
-
-func TestEndsChart(t *testing.T) {
-	t.Parallel()
-	const now, hour = int64(1e12), int64(3_600_000)
-	ends := []store.End{{At: now + hour}, {At: now, Failed: true}, {At: now - 3*hour}}
-	c := home.NewEndsChart(ends, false, now)
-	first, last := c.Columns[0], c.Columns[home.EndsColumns-1]
-	if c.From != now-3*hour || c.Done != 2 || c.Failed != 1 {
-		t.Errorf("the chart is %+v", c)
-	}
-	if first.DoneHeight == 0 || first.FailedHeight != 0 || last.FailedY+last.FailedHeight != last.DoneY || last.FailedY < 0 {
-		t.Errorf("the first column is %+v, and the last %+v", first, last)
-	}
-	for isCut, want := range map[bool]int64{false: now - hour, true: now} {
-		if from := home.NewEndsChart(ends[1:2], isCut, now).From; from != want {
-			t.Errorf("with isCut %t it begins at %d, want %d", isCut, from, want)
-		}
-	}
 }
 
 // Each word of an outbox without a shop stands for another message, and has no placeholder that the other lacks.

@@ -27,16 +27,17 @@ type Options struct {
 	Troubles    func() trouble.List
 	DB          *store.DB
 	Graph       graph.Graph
-	TargetNames []string          // in the order in which they are shown
-	LedgerTypes map[string]string // the ledger's effect type for each ticket type
-	Settings    []Setting         // as this process was started
-	Rules       *classify.Rules   // classify an order that a person accepts; nil means the built-in rules
-	Setup       *setup.Editor     // of comanda.toml; nil hides its sources, targets and alerts
-	Presets     map[string]string // of the sources, as creditlist.Presets returns them
-	Listens     string            // HOST:PORT
-	CodeFile    string            // access.Setup.File, also where the server does not use one yet
-	NoUnsigned  bool              // /webhooks/orders takes no unsigned order
-	Version     string            // one line
+	NextSlot    func(s store.Schedule, after time.Time) (time.Time, error) // relay.NextSlot; without it no next slot is shown
+	TargetNames []string                                                   // in the order in which they are shown
+	LedgerTypes map[string]string                                          // the ledger's effect type for each ticket type
+	Settings    []Setting                                                  // as this process was started
+	Rules       *classify.Rules                                            // classify an order that a person accepts; nil means the built-in rules
+	Setup       *setup.Editor                                              // of comanda.toml; nil hides its sources, targets and alerts
+	Presets     map[string]string                                          // of the sources, as creditlist.Presets returns them
+	Listens     string                                                     // HOST:PORT
+	CodeFile    string                                                     // access.Setup.File, also where the server does not use one yet
+	NoUnsigned  bool                                                       // /webhooks/orders takes no unsigned order
+	Version     string                                                     // one line
 	// RefundsUnsigned says that an order without a signature can cause a real refund.
 	RefundsUnsigned bool
 	// PaidRefunds are the ways in which the settings refund a paid order for a credit limit.

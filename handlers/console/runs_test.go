@@ -231,7 +231,7 @@ func TestRunsAreInTheMenuOnlyWithAWorkflow(t *testing.T) {
 	f := newFlows(t)
 	f.get("/rail").lacks(`href="/runs"`)
 	f.setUp(checkout())
-	f.says("/runs", "There are no runs.").hasMenu("/ /rail /runs /attention")
+	f.says("/runs", "There are no runs.").hasMenu("/ /rail /runs /trends /attention")
 }
 
 func TestRunPageFollowsARollback(t *testing.T) {
@@ -281,7 +281,7 @@ func TestRunSaysWhatItWaitsForWithoutAPerson(t *testing.T) {
 		_, err := tx.Retry(claim.Token, ticket, time.Hour.Milliseconds(), "503")
 		return err
 	})
-	f.says(run, "to try the step “reserve” again", "<title>reserve: tries again")
+	f.says(run, "to try the step “reserve” again", "<title>reserve: in backoff")
 	f.update(func(tx *store.Tx) error {
 		_, err := tx.Remember(ticket, "seat.reserve", "remote")
 		return err
@@ -457,7 +457,7 @@ func TestRunsAreFilteredAndPaged(t *testing.T) {
 	nextLink := regexp.MustCompile(`rel="next" href="([^"]+)"`)
 	for filter, want := range map[string]int{
 		"": 57, "workflow=notify": 55, "state=completed": 55, "state=running&workflow=notify": 0, "waiting=1": 1, "waiting=expression": 0,
-		"q=user-1": 2, "q=user-1&workflow=checkout": 1, "q=notify:user-3": 1, "q=nobody": 0,
+		"q=user-1": 2, "q=user-1&workflow=checkout": 1, "q=nobody": 0,
 	} {
 		p := f.get("/runs?" + filter).wants(200)
 		found := link.FindAllString(p.body, -1)

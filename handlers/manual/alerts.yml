@@ -3,7 +3,10 @@ groups:
   - name: comanda
     rules:
       - alert: ComandaNeedsAPerson
-        expr: sum by (instance, target) (comanda_outbox_tickets{state=~"review|dead"}) > 0
+        expr: sum by (instance, target) (comanda_outbox_tickets{state=~"review|dead"} or -comanda_steps_rejected) > 0
+      # Rejections or rollbacks have suddenly risen. A steady share of declined cards is no spike.
+      - alert: ComandaFailureSpike
+        expr: comanda_failure_spike == 1
       # A run that was rolled back has ended, and needs nobody.
       - alert: ComandaRunNeedsAPerson
         expr: comanda_runs_waiting > 0

@@ -33,6 +33,7 @@ type Metrics struct {
 	turns    *prometheus.CounterVec
 	effects  *prometheus.HistogramVec
 	sends    *prometheus.HistogramVec
+	runs     *prometheus.HistogramVec
 	commits  prometheus.Histogram
 	members  prometheus.Histogram
 	failures prometheus.Counter
@@ -40,6 +41,9 @@ type Metrics struct {
 
 // From a tenth of a millisecond to a quarter of a minute: a local commit, a slow card, a gateway.
 var seconds = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 15}
+
+// A run may wait for days.
+var runSeconds = []float64{.01, .025, .05, .1, .25, .5, 1, 2.5, 5, 15, 60, 300, 1800, 7200, 86400, 604800}
 
 const perProcess = " Counted by this process since it started."
 
@@ -62,9 +66,10 @@ func New(opt Options) *Metrics {
 		members:  prometheus.NewHistogram(prometheus.HistogramOpts{Name: "comanda_commit_members", Help: "How many transactions shared a commit." + perProcess, Buckets: prometheus.ExponentialBuckets(1, 2, 8)}),
 		failures: prometheus.NewCounter(prometheus.CounterOpts{Name: "comanda_commit_failures_total", Help: "COMMITs that failed." + perProcess}),
 	}
+	m.runs = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "comanda_run_duration_seconds", Help: "From the start of a run to its end." + perProcess, Buckets: runSeconds}, []string{"workflow", "state"})
 	build := prometheus.NewGauge(prometheus.GaugeOpts{Name: "comanda_build_info", Help: "1, with the versions as labels.", ConstLabels: opt.Build})
 	build.Set(1)
-	m.registry.MustRegister(m.requests, m.accepts, m.turns, m.effects, m.sends, m.commits, m.members, m.failures, build,
+	m.registry.MustRegister(m.requests, m.accepts, m.turns, m.effects, m.sends, m.runs, m.commits, m.members, m.failures, build,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -94,6 +99,11 @@ func (m *Metrics) Settled(target, outcome string, took time.Duration) {
 // Sent counts a request to a target outside.
 func (m *Metrics) Sent(target, kind, outcome string, took time.Duration) {
 	m.sends.WithLabelValues(target, kind, outcome).Observe(took.Seconds())
+}
+
+// RunEnded counts a run that this process has ended.
+func (m *Metrics) RunEnded(end store.RunEnding) {
+	m.runs.WithLabelValues(end.Workflow, string(end.State)).Observe(end.Took.Seconds())
 }
 
 // Commit counts a commit of the file by this process.

@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"comanda/handlers/internal/tickets/runview"
+	"comanda/schema/trouble"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -19,15 +20,23 @@ type runCounts struct {
 	byState        []store.RunCount
 	waiting        []store.WaitingRuns
 	awaitingSignal map[string]store.WaitingSteps
+	rejected       map[string]int64
+	spikes         trouble.List
 }
 
 func (r *runCounts) read(tx *store.Tx) error {
 	return tx.Together(store.Into(&r.workflows, tx.Workflows), store.Into(&r.byState, tx.RunCounts), store.Into(&r.waiting, tx.CountWaitingRuns),
-		store.Into(&r.awaitingSignal, tx.CountWaitingSteps))
+		store.Into(&r.awaitingSignal, tx.CountWaitingSteps), store.Into(&r.rejected, tx.HandledRejections), store.Into(&r.spikes, tx.Spikes))
 }
 
 // collect gives each state and each cause a series, also at 0, so that an alert on it ends.
 func (r runCounts) collect(gauge func(name string, value float64, labels ...string)) {
+	for effect, n := range r.rejected {
+		gauge("steps_rejected", float64(n), effect)
+	}
+	for _, spike := range r.spikes {
+		gauge("failure_spike", 1, spike.Subject)
+	}
 	type series struct{ workflow, label string }
 	inState := map[series]int64{}
 	for _, c := range r.byState {

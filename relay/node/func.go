@@ -44,7 +44,7 @@ func (caller) Lookup(context.Context, store.Outgoing) store.Finding {
 }
 
 func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
-	t := enqueue.Ticket{Type: c.name, Key: l.Key, AggregateID: l.Header["aggregate"], Payload: l.Body}
+	t := enqueue.Ticket{Type: c.name, Key: l.Key, AggregateID: l.Header["aggregate"], Payload: l.Body, Traceparent: l.Traceparent}
 	result, err := c.call(ctx, t, l.Attempt)
 	if err != nil {
 		return replyOf(err)

@@ -7,6 +7,8 @@ import (
 
 	"comanda/relay"
 	"comanda/relay/upkeep"
+	"comanda/store"
+	"comanda/store/wake"
 )
 
 // Services is the upkeep beside the relay. Each works until its context ends, or until it has no more to do. nightly are the
@@ -27,7 +29,21 @@ func (n *Node) Services(nightly ...upkeep.Task) []func(context.Context) {
 		return all
 	}
 	care := upkeep.Care{DB: db, Schedule: relay.Nightly(), Tasks: slices.Concat(nightly, upkeep.FileTasks(db)), Log: log, Settle: 10 * time.Second}
-	return append(all, care.Run, func(ctx context.Context) { n.Deployment.Watch(ctx, log) })
+	return append(all, care.Run, n.keepTrends, func(ctx context.Context) { n.Deployment.Watch(ctx, log) })
+}
+
+// trendsAfter is how soon after a commit its samples are counted. Each count costs a commit.
+const trendsAfter = 3 * time.Second
+
+func (n *Node) keepTrends(ctx context.Context) {
+	jobs := n.DB.Jobs()
+	after := jobs.Stretch(trendsAfter)
+	jobs.Run(ctx, wake.Job{After: after, Own: after, Others: after, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+		if err := store.RollUpTrends(ctx, n.DB); err != nil { // the samples stay, and the watchdog reports a database that can't be used
+			return wake.Pause(time.Minute)
+		}
+		return wake.Asleep()
+	}})
 }
 
 // settleWithin is the time after StopWait in which tickets are settled or released.

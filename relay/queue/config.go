@@ -7,6 +7,9 @@ import (
 	"reflect"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+	"go.opentelemetry.io/otel/trace/noop"
+
 	"comanda/relay/node"
 )
 
@@ -31,6 +34,10 @@ type Config struct {
 	// Logger gets one line for each attempt, and a warning for whatever needs an operator. With nil, only warnings and errors
 	// are written, to standard error.
 	Logger *slog.Logger
+
+	// TracerProvider gets an OpenTelemetry span for each addition, each call and each run. With or without it, a ticket keeps the
+	// trace of the context that adds it, and passes it on to its function's context, its requests, and the steps of its run.
+	TracerProvider trace.TracerProvider
 
 	// Retention is how long finished tickets and runs are kept before a nightly job prunes them. Their keys are kept for good,
 	// so a late repeat still adds nothing. 0 means the database's own setting, which is 400 days until "comanda prune" changes it.
@@ -57,6 +64,9 @@ func (c Config) withDefaults() Config {
 	c.StopWait = cmp.Or(c.StopWait, node.DefaultStopWait)
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	}
+	if c.TracerProvider == nil {
+		c.TracerProvider = noop.NewTracerProvider()
 	}
 	return c
 }

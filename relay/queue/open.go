@@ -37,6 +37,10 @@ func Open(ctx context.Context, c Config) (*Queue, error) {
 		return nil, err
 	}
 	q.tasks = r.tasks
+	q.tracer = q.config.TracerProvider.Tracer("comanda/relay/queue")
+	for i, remote := range r.remotes {
+		r.remotes[i].Client = tracedClient{Client: remote.Client, name: remote.Name, tracer: q.tracer}
+	}
 	if err := q.open(ctx, r); err != nil {
 		return nil, fmt.Errorf("open the queue: %w", err)
 	}
@@ -67,7 +71,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 		Disk:     store.Options{Ballast: true, Synchronised: store.ClockSynchronised},
 		Log:      c.Logger,
 		Relay: relay.Options{RealOnly: true, Effects: r.effects, Remotes: r.remotes, Lease: c.Lease, StopWait: c.StopWait,
-			CheckSignal: r.checkSignal, Observe: relay.Observer{Sent: q.noteCall}},
+			CheckSignal: r.checkSignal, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun}},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
 		Machine:  c.Machine,

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"comanda/effects"
 	"comanda/relay/node"
 	"comanda/relay/upkeep"
@@ -25,6 +27,7 @@ type Queue struct {
 	harness *node.Harness // nil outside the test kit
 	network *effects.Network
 	sqlite  *sql.DB // nil on PostgreSQL and in the test kit
+	tracer  trace.Tracer
 	waiters store.RunWaiters
 
 	background    context.Context // ends with Close

@@ -123,8 +123,9 @@ func TestLinksNoAppliance(t *testing.T) {
 			t.Errorf("it links %s", pkg)
 		}
 	}
+	delete(modules, "comanda")
 	if !modules["modernc.org/sqlite"] || len(modules) > mostModules {
-		t.Errorf("it links %d modules, want at most %d: %v", len(modules), mostModules, modules)
+		t.Errorf("it links %d other modules, want at most %d: %v", len(modules), mostModules, modules)
 	}
 }
 

@@ -65,7 +65,7 @@ func shortID(key string) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(key)))
 }
 
-func (q *Queue) add(ctx context.Context, tx Tx, t enqueue.Ticket) (added bool, err error) {
+func (q *Queue) insert(ctx context.Context, tx Tx, t enqueue.Ticket) (added bool, err error) {
 	if err := q.checkFile(); err != nil { // the caller's own commit would succeed, and the ticket be lost
 		return false, fmt.Errorf("add the ticket %.100q: %w", t.Key, err)
 	}

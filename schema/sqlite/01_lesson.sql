@@ -97,6 +97,7 @@ CREATE TABLE outbox (
   cause_args        TEXT    NOT NULL DEFAULT '', -- JSON object of texts, or ''
   failed_seq        INTEGER NOT NULL DEFAULT 0,  -- its last request that the target did not take, or 0
   fails_alone       INTEGER NOT NULL DEFAULT 0,  -- 1: it has failed both before and after another ticket's success
+  traceparent       TEXT,                        -- of W3C Trace Context; a malformed one is ignored
   CONSTRAINT outbox_processing_is_claimed CHECK ((status = 'processing') = (claim_token IS NOT NULL)),
   CONSTRAINT outbox_processing_has_holder CHECK ((status = 'processing') = (lease_holder IS NOT NULL)),
   CONSTRAINT outbox_processing_has_lease CHECK ((status = 'processing') = (lease_ms IS NOT NULL)),

@@ -94,6 +94,8 @@ CREATE TABLE operator_log (
 
 -- The history of one subject.
 CREATE INDEX operator_log_subject ON operator_log (subject);
+-- Without the lines about added tickets, of which an application makes millions.
+CREATE INDEX operator_log_acts ON operator_log (id) WHERE act <> 'ticket';
 
 -- Refuses an INSERT OR REPLACE over an existing entry.
 CREATE TRIGGER operator_log_no_replace BEFORE INSERT ON operator_log

@@ -65,6 +65,8 @@ CREATE TABLE runs (
   exclusive_to        TEXT,                        -- its aggregate, if its workflow is exclusive
   queue_place         INTEGER NOT NULL DEFAULT 0,  -- its place in commit order, until it holds that aggregate
   deadline_above      INTEGER NOT NULL DEFAULT 0,  -- an ancestor has a deadline
+  has_ended           INTEGER NOT NULL DEFAULT 0,  -- at least once; a late success may take its rollback up again
+  erased              INTEGER NOT NULL DEFAULT 0,  -- its customer was forgotten, or a part of its tree was pruned
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -119,6 +121,7 @@ CREATE INDEX runs_newest ON runs (first_key) WHERE first_key IS NOT NULL AND nex
 
 -- Finds the run that holds an aggregate, and the queue behind it.
 CREATE INDEX runs_exclusive ON runs (exclusive_to, workflow, queue_place) WHERE exclusive_to IS NOT NULL AND ended_at IS NULL;
+CREATE INDEX runs_by_start ON runs (started_at, id);
 
 -- The signals and cancellations that no step has taken, by the key of a run that need not have started.
 CREATE TABLE run_signals (

@@ -101,6 +101,9 @@ var (
 	FamilyPaused  = Code{"family_paused", Notice, "target * paused"}
 	TargetOffline = Code{"target_offline", Warning, "target * offline"}
 	TargetHeld    = Code{"target_held", Warning, "target * held"}
+
+	RejectionsSpike = Code{"rejections_spike", Warning, "rejections of * rise"}
+	RollbacksSpike  = Code{"rollbacks_spike", Warning, "rollbacks of * rise"}
 )
 
 // Refunds that go out without a look at the gateway's list or at the shop's records.

@@ -34,6 +34,9 @@ type Ticket struct {
 	// NotBefore is the time until which it waits; the zero time means none. A repeat must name the same time. An
 	// app.Func is not told it.
 	NotBefore time.Time
+	// Traceparent is the W3C trace context that its sends, steps and children pass on. A malformed one is ignored, and a repeat
+	// may have another.
+	Traceparent string
 }
 
 var (
@@ -89,6 +92,7 @@ func (t Ticket) row() (form.Ticket, error) {
 		return form.Ticket{}, err
 	}
 	row := form.Ticket{AggregateID: t.AggregateID, EffectType: t.Type, Payload: cmp.Or(string(t.Payload), "{}"), Key: t.Key, NotBefore: notBefore}
+	row.Traceparent = form.Traceparent(t.Traceparent)
 	if form.GoesToRun(row.EffectType) {
 		if _, err := form.ReadSignal(row.EffectType, row.Payload); err != nil {
 			return row, err

@@ -194,6 +194,8 @@ type Ended struct {
 	Cause   Cause // of Detail
 
 	Replayed, Final, MadeBefore bool // as in Reply
+
+	Sample Sample // of a send that was made; its ID is filled in
 }
 
 // An attempt's result is written even if another claim has the ticket by now: evidence is not fenced.
@@ -219,6 +221,9 @@ func (tx *Tx) EndAttempts(all []Ended) error {
 	for i, e := range all {
 		rows[e.ID] = []string{strconv.Itoa(i), e.Outcome, strconv.Itoa(e.Status), e.Receipt, e.Detail, string(e.Cause.Code), string(e.Cause.Args),
 			bit(e.Replayed), bit(e.Final), bit(e.MadeBefore)}
+	}
+	if err := tx.sampleRequests(firstSeq, all); err != nil {
+		return err
 	}
 	_, ms := tx.boot()
 	if err := tx.sql.Do(sqlEndAttempts, engine.RowsByID(rows), tx.now, ms, firstSeq); err != nil {

@@ -327,11 +327,11 @@ func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]
 }
 
 // The columns that the relay needs. With all of them a drain took 6 % more processor time.
-const claimedColumns = `id, aggregate_id, effect_type, payload, idempotency_key, attempts, failures, detail, cause, cause_args, wire_key, lookups`
+const claimedColumns = `id, aggregate_id, effect_type, payload, idempotency_key, attempts, failures, detail, cause, cause_args, wire_key, lookups, traceparent`
 
 func claimedFields(t *Ticket) []any {
 	return []any{&t.ID, &t.AggregateID, &t.EffectType, &t.Payload, &t.Key, &t.Attempts, &t.Failures, &t.Detail,
-		(*string)(&t.Cause.Code), (*string)(&t.Cause.Args), &t.WireKey, &t.Lookups}
+		(*string)(&t.Cause.Code), (*string)(&t.Cause.Args), &t.WireKey, &t.Lookups, &t.RawTraceparent}
 }
 
 func scanClaimed(scan func(...any) error, t *Ticket) error { return scan(claimedFields(t)...) }

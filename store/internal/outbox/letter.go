@@ -34,6 +34,8 @@ type Letter struct {
 	TrimsResult bool `json:"-"`
 	// IsUndo is not frozen either. It says that the letter compensates a step of a workflow.
 	IsUndo bool `json:"-"`
+	// Traceparent is not frozen either. It is sent as that header, unless it is "" or the letter has its own.
+	Traceparent string `json:"-"`
 }
 
 // HasLetterData selects the tickets whose frozen letter holds something of their payload. A private body stands elsewhere.

@@ -119,6 +119,15 @@ func (tx *Tx) OperatorLog(before int64, limit int) ([]OperatorAct, error) {
 	return engine.Collect(tx.sql, sqlActsPage, []any{before, limit}, ScanAct)
 }
 
+// By operator_log_acts.
+const sqlActsWithoutAdditions = `SELECT ` + ActColumns + ` FROM operator_log /*SQLite*/ INDEXED BY operator_log_acts /*PostgreSQL*/
+	WHERE act <> '` + string(logOnTicket) + `' AND id < $1 ORDER BY id DESC LIMIT $2`
+
+// OperatorLogWithoutAdditions is OperatorLog without the lines that say who has added a ticket.
+func (tx *Tx) OperatorLogWithoutAdditions(before int64, limit int) ([]OperatorAct, error) {
+	return engine.Collect(tx.sql, sqlActsWithoutAdditions, []any{cmp.Or(before, math.MaxInt64), limit}, ScanAct)
+}
+
 // Log appends a line to the operator log for which no rule looks, whatever it says.
 func (tx *Tx) Log(who, action, subject, detail string) error {
 	return LogSaying(tx, who, action, subject, detail, "")

@@ -23,7 +23,8 @@ const (
 
 	isOwnType = `effect_type NOT IN ` + RefundTypeList + ` AND effect_type NOT IN ('` + TicketInventorySync + `', '` + TicketInventoryRelease + `')`
 	// honoursNoKeys selects the tickets of effects with key-ttl = "0s".
-	honoursNoKeys = `EXISTS (SELECT 1 FROM targets WHERE name = outbox.effect_type AND key_ttl_ms = 0 AND delivery = '' AND url LIKE 'http%')`
+	honoursNoKeys = `EXISTS (SELECT 1 FROM targets WHERE name = outbox.effect_type AND ` + hasNoKeyTTL + `)`
+	hasNoKeyTTL   = `key_ttl_ms = 0 AND delivery = '' AND url LIKE 'http%'`
 	// clockRanOn says that epoch e began by the original's own clock, which was not set in between.
 	clockRanOn = `(e.boot <> '' AND e.boot = e.parted_boot AND abs(e.began_at - e.parted_at - (e.boot_ms - e.parted_boot_ms)) < 2000)`
 	// aheadOfEpoch selects the tickets of a backup whose time had not come when epoch e began, by a clock that can be

@@ -37,6 +37,7 @@ type Target struct {
 	rateNotedAt            int64
 	needsExactlyOnce       bool
 	trimsResults           bool
+	honoursNoKeys          bool
 	inLibrary              bool
 	suspect                int64 // a ticket: see suspect.go
 	suspicion              blame.Suspicion
@@ -45,6 +46,9 @@ type Target struct {
 
 // Real reports whether this file sends the target's effects out for real.
 func (t Target) Real() bool { return t.Mode == "real" }
+
+// AtMostOnce reports whether it is an own effect whose requests are never repeated while their outcome is unknown.
+func (t Target) AtMostOnce() bool { return t.honoursNoKeys && IsOwnEffect(t.Name) }
 
 // WhyPaused is PausedWhy with its cause.
 func (t Target) WhyPaused() Why { return Why{t.PausedWhy, t.pausedCause} }
@@ -81,13 +85,14 @@ func (t Target) held(now int64) bool {
 
 const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at, hold_until, offline_since, proven_url, paused_credential,
 	missed, risked, failed_seq, admitted_seq, held_since, unsent <> 0, paused_cause, paused_cause_args, busy <> 0, cautious <> 0, probe_turn,
-	rate_setting, coalesce(rate_noted_at, 0), delivery, needs_exactly_once <> 0, suspect_ticket, suspicion, trims_results <> 0, in_library <> 0`
+	rate_setting, coalesce(rate_noted_at, 0), delivery, needs_exactly_once <> 0, suspect_ticket, suspicion, trims_results <> 0, in_library <> 0,
+	coalesce(` + hasNoKeyTTL + `, FALSE)`
 
 func scanTarget(scan func(...any) error, t *Target) error {
 	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.failedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args),
 		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt, (*string)(&t.Delivery), &t.needsExactlyOnce,
-		&t.suspect, (*int64)(&t.suspicion), &t.trimsResults, &t.inLibrary)
+		&t.suspect, (*int64)(&t.suspicion), &t.trimsResults, &t.inLibrary, &t.honoursNoKeys)
 	if err != nil {
 		return err
 	}

@@ -41,6 +41,8 @@ type Ticket struct {
 	PayloadOmitted int64 `json:"payload_omitted,omitempty"`
 	// Shortened says that a list has shortened one of the other texts, such as the aggregate or the key.
 	Shortened bool `json:"shortened,omitempty"`
+
+	RawTraceparent *string `json:"-"` // only a claim reads it
 }
 
 // TicketColumns are those that ScanTicket reads.

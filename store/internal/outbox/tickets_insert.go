@@ -15,6 +15,8 @@ type NewTicket struct {
 	Payload    string // JSON text
 	Key        string
 	NotBefore  time.Time // it waits until then; the zero time or a past one means at once
+
+	Traceparent string // of W3C Trace Context; a malformed one is left out
 }
 
 const sqlInsertTickets = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, seq)
@@ -104,6 +106,9 @@ func (tx *Tx) insertRows(text string, tickets []NewTicket) (int64, error) {
 		return 0, err
 	}
 	if err := tx.schedule(tickets, first); err != nil {
+		return 0, err
+	}
+	if err := tx.setTraceparents(tickets, first); err != nil {
 		return 0, err
 	}
 	return n, tx.hooks.Inserted(tickets, first)

@@ -3,8 +3,8 @@ package outbox
 import (
 	"context"
 	"slices"
-
-	"golang.org/x/time/rate"
+	"sync"
+	"time"
 
 	"comanda/store/internal/platform"
 )
@@ -45,11 +45,29 @@ func (db *DB) recordCommits(h *Holder) {
 	if db.OnServer() {
 		return
 	}
-	pace := rate.NewLimiter(watermarksPerSecond, watermarksPerSecond)
+	var pace watermarkPace
 	db.OnSeq(func(seq int64) {
 		h.testify(seq)
-		if db.movedIn.Load() && pace.Allow() {
+		if db.movedIn.Load() && pace.allow() {
 			platform.SetWatermark(db.Path(), seq)
 		}
 	})
+}
+
+// watermarkPace is a token bucket for one second's watermarks. It spares a program on package queue a module.
+type watermarkPace struct {
+	mu     sync.Mutex
+	fullAt time.Time
+}
+
+func (p *watermarkPace) allow() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	debt := max(0, p.fullAt.Sub(now)) + time.Second/watermarksPerSecond
+	if debt > time.Second {
+		return false
+	}
+	p.fullAt = now.Add(debt)
+	return true
 }

@@ -45,6 +45,7 @@ const (
 
 	sqlLookedUpEffects = `SELECT effect_type FROM effect_retention WHERE looked_up <> 0`
 	sqlDropSteps       = `DELETE FROM run_steps WHERE run_id = $1`
+	sqlMarkRoot        = `UPDATE runs SET erased = 1 WHERE id = (SELECT root_id FROM runs WHERE id = $1) AND erased = 0`
 	sqlDropRun         = `DELETE FROM runs WHERE id = $1`
 )
 
@@ -236,7 +237,7 @@ func (tx *Tx) pruneRun(p Job, id int64, controls []int64) (cut ownCut, err error
 	if p.DryRun {
 		return cut, nil
 	}
-	if err := tx.sql.ExecAll([]string{sqlDropSteps, sqlDropRun}, id); err != nil {
+	if err := tx.sql.ExecAll([]string{sqlDropSteps, sqlMarkRoot, sqlDropRun}, id); err != nil {
 		return cut, err
 	}
 	return cut, tx.applyOwnCut(cut)

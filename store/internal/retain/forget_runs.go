@@ -19,7 +19,7 @@ const (
 
 	// A result that is gone counts as missing, so no late undo takes it for null.
 	sqlForgetResult = `UPDATE run_steps SET result = NULL, element = '' WHERE ticket_id = $1`
-	sqlForgetOutput = `UPDATE runs SET output = NULL WHERE id = $1`
+	sqlForgetOutput = `UPDATE runs SET output = NULL, erased = 1 WHERE id = $1`
 )
 
 // withWholeRuns adds to some tickets the others of their runs.

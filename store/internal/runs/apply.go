@@ -154,12 +154,12 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 
 // The plan of a run that is held rebuilds no payload.
 const sqlStoreStates = `UPDATE runs SET version = version + 1,
-	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq, plan_crashes, stale_payloads, cancelled) = (SELECT
+	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq, plan_crashes, stale_payloads, cancelled, has_ended) = (SELECT
 	value ->> 0, CASE WHEN runs.state = 'running' AND runs.cancelled = 0 THEN value ->> 1 ELSE runs.failed_step END, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
 	value ->> 4, value ->> 5, CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT), value ->> 8,
 	CASE value ->> 9 WHEN '1' THEN coalesce(runs.ended_at, $2) END, CASE value ->> 9 WHEN '1' THEN CAST($3 AS BIGINT) ELSE 0 END,
 	CASE value ->> 10 WHEN '1' THEN runs.plan_crashes ELSE 0 END, CASE WHEN runs.held = 1 OR value ->> 11 = '1' THEN runs.stale_payloads ELSE 0 END,
-	CASE value ->> 0 WHEN 'completed' THEN 0 ELSE runs.cancelled END` + engine.OfOwnRow
+	CASE value ->> 0 WHEN 'completed' THEN 0 ELSE runs.cancelled END, CASE value ->> 9 WHEN '1' THEN 1 ELSE runs.has_ended END` + engine.OfOwnRow
 
 func (tx *Tx) storeStates(all []PlannedRun) error {
 	seq, err := tx.sql.Seq()
@@ -177,6 +177,9 @@ func (tx *Tx) storeStates(all []PlannedRun) error {
 			string(p.Wait.Cause), p.Wait.Step, decimal(p.Wait.Item), bit(p.Wait.Undo), r.private.hide(p.Wait.Detail), bit(p.State.Ended()),
 			bit(r.Run.Crashes), bit(p.RebuildIsOwed)}
 	}
+	if err := tx.sampleEnds(seq, all); err != nil {
+		return err
+	}
 	return tx.sql.Do(sqlStoreStates, engine.RowsByID(rows), tx.sql.Now(), seq)
 }
 
@@ -190,7 +193,7 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 	var rows [][]string
 	for _, r := range all {
 		for _, t := range r.Plan.Add {
-			ticket := outbox.NewTicket{OrderID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref)}
+			ticket := outbox.NewTicket{OrderID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref), Traceparent: r.traceparent}
 			if t.Delay > 0 && !r.stops() { // a run that stops adds a step only to have it looked up
 				ticket.NotBefore = tx.timeIn(t.Delay)
 			}

@@ -124,7 +124,7 @@ func (tx *Tx) addNextTicket(r PlannedRun) (outbox.Ticket, error) {
 	if r.Run.InputIsPrivate {
 		payload = hiddenPayload
 	}
-	added, err := outbox.InsertSteps(tx.outbox, []outbox.NewTicket{{OrderID: r.aggregate, EffectType: next.Effect, Payload: payload, Key: key}})
+	added, err := outbox.InsertSteps(tx.outbox, []outbox.NewTicket{{OrderID: r.aggregate, EffectType: next.Effect, Payload: payload, Key: key, Traceparent: r.traceparent}})
 	if err != nil {
 		return outbox.Ticket{}, err
 	}

@@ -7,6 +7,7 @@ import (
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/form"
 )
 
 // DueRun is a run that has changed since it was last planned.
@@ -35,7 +36,14 @@ type DueRun struct {
 	reported    workflow.Outcome // as its parent knows it
 	slots       int              // the parallel of its parent's step, if it has one of those
 	isExclusive bool
+
+	traceparent string
+	startedAt   int64
+	hasEnded    bool // at least once
 }
+
+// Workflow is the name of its workflow.
+func (d DueRun) Workflow() string { return d.workflow }
 
 func (d DueRun) hasChildren() bool {
 	return slices.ContainsFunc(d.Run.Tickets, func(t workflow.Ticket) bool { return t.Child != "" })
@@ -71,7 +79,8 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	r.order_cancelled = 1, ` + isEnding + `, outbox.idempotency_key, outbox.aggregate_id, outbox.payload, ` + outbox.PrivateData + `,
 	r.failed_step, r.cancelled_by, ` + keptBytes + `, ` + outbox.PrivatePayload + `, r.stale_payloads = 1,
 	coalesce(r.parent_id, 0), coalesce(r.root_id, r.id), coalesce((SELECT descendants FROM runs WHERE id = r.root_id), r.descendants),
-	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to IS NOT NULL, r.queue_place > 0
+	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to IS NOT NULL, r.queue_place > 0,
+	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -143,7 +152,9 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 		err := scan(&d.ID, &d.Digest, &d.Version, &d.Crashes, &d.doubtedSeq, &d.Run.RollingBack, &d.Run.Cancelled, &d.Run.Held, &d.Run.UnplannedInDoubt,
 			&d.Run.CancelRequested, &d.Run.Ending, &d.Run.Key, &d.aggregate, &d.private.rest, &d.private.data,
 			&d.Run.FailedStep, &d.cancelledBy, &d.keptBytes, &d.private.built, &d.hasNewBuyer,
-			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.isExclusive, &d.Run.Queued)
+			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.isExclusive, &d.Run.Queued,
+			&d.traceparent, &d.startedAt, &d.hasEnded)
+		d.traceparent = form.Traceparent(d.traceparent)
 		d.Run.PastDeadline = d.cancelledBy == byDeadline
 		d.Run.Dropped = d.cancelledBy == byExclusive
 		d.private.giveTo(&d.Run)

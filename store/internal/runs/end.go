@@ -3,12 +3,49 @@ package runs
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/form"
 )
+
+// RunEnding tells of a run's first end.
+type RunEnding struct {
+	ID          int64
+	Key         string
+	Workflow    string
+	State       workflow.State
+	FailedStep  string
+	Took        time.Duration
+	Traceparent string
+}
+
+// Ending returns nil unless the plan ends its run for the first time. now is in Unix milliseconds.
+func (r PlannedRun) Ending(now int64) *RunEnding {
+	if r.hasEnded || !r.Plan.State.Ended() {
+		return nil
+	}
+	return &RunEnding{ID: r.ID, Key: r.Run.Key, Workflow: r.workflow, State: r.Plan.State, FailedStep: cmp.Or(r.Run.FailedStep, r.Plan.FailedStep),
+		Took: time.Duration(max(0, now-r.startedAt)) * time.Millisecond, Traceparent: r.traceparent}
+}
+
+var sampleKinds = map[workflow.State]outbox.SampleKind{
+	workflow.Completed: outbox.SampleOK, workflow.RolledBack: outbox.SampleRolledBack,
+	workflow.Failed: outbox.SampleFailed, workflow.Cancelled: outbox.SampleCancelled,
+}
+
+func (tx *Tx) sampleEnds(seq int64, all []PlannedRun) error {
+	var samples []outbox.Sample
+	for _, r := range all {
+		end := r.Ending(tx.sql.Now())
+		if end != nil {
+			samples = append(samples, outbox.Sample{Target: end.Workflow, Kind: sampleKinds[end.State], Took: end.Took, ID: end.ID})
+		}
+	}
+	return outbox.AddSamples(tx.outbox, seq, samples)
+}
 
 const sqlStoreOutputs = `UPDATE runs SET (output) = (SELECT value ->> 0` + engine.OfOwnRow
 
@@ -24,6 +61,7 @@ func (tx *Tx) storeEnds(all []PlannedRun) error {
 			continue
 		}
 		t := outbox.NewTicket{OrderID: r.aggregate, EffectType: r.Plan.OnEnd.Type, Payload: r.Plan.OnEnd.Payload, Key: form.EndKey(r.firstKey(), string(r.Plan.State))}
+		t.Traceparent = r.traceparent
 		if r.doubtedSeq == 0 {
 			tickets = append(tickets, t)
 		} else if err := tx.addEndInDoubt(r, t); err != nil {

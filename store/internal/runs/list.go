@@ -106,6 +106,8 @@ type RunFilter struct {
 	WaitsFor    workflow.WaitCause // only those that need one for this cause
 	Before      int64              // only ids below this one; 0 means from the newest on
 	Limit       int
+
+	Since, Until int64 // only those that started from Since and before Until, in Unix milliseconds; 0 is no bound
 }
 
 // hasOwnCause leaves out the ancestors of a run that waits, so that one cause is listed and counted once.
@@ -113,33 +115,52 @@ const hasOwnCause = `waits_for || '' <> '` + string(workflow.WaitsChild) + `'`
 
 // The lists run newest first. Each chooses its ids in one index. The concatenations keep the planner from the others.
 const (
-	matches = ` AND id < $1 AND ($3 = '' OR workflow || '' = $3) AND ($4 = '' OR state || '' = $4) AND ($5 = '' OR waits_for || '' = $5)`
+	inRange = `id < $1 AND id >= $3 AND started_at + 0 >= $4 AND started_at + 0 < $5`
+	matches = ` AND ` + inRange + ` AND ($6 = '' OR workflow || '' = $6) AND ($7 = '' OR state || '' = $7) AND ($8 = '' OR waits_for || '' = $8)`
 	newest  = ` ORDER BY id DESC LIMIT $2) ORDER BY r.id DESC`
 
-	sqlAllRuns       = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE id < $1` + newest
-	sqlWaitingRuns   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE waits_for <> '' AND ($5 <> '' OR ` + hasOwnCause + `)` + matches + newest
-	sqlRunsInState   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE state = $4 AND workflow = $3 AND id < $1` + newest
-	sqlAggregateRuns = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $6)
-	AND (NOT $7 OR waits_for || '' <> '' AND ` + hasOwnCause + `)` + matches + newest
+	sqlAllRuns       = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE ` + inRange + newest
+	sqlWaitingRuns   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE waits_for <> '' AND ($8 <> '' OR ` + hasOwnCause + `)` + matches + newest
+	sqlRunsInState   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE state = $7 AND workflow = $6 AND ` + inRange + newest
+	sqlAggregateRuns = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $9)
+	AND (NOT $10 OR waits_for || '' <> '' AND ` + hasOwnCause + `)` + matches + newest
+
+	// By runs_by_start. A run that was scheduled for later has an early id, so ids alone don't tell the time.
+	sqlIDsInTime = `SELECT coalesce(min(id + 0), 1), coalesce(max(id + 0), 0) FROM runs WHERE started_at >= $1 AND started_at < $2`
 )
+
+// rangeOf returns the arguments of inRange and newest.
+func (tx *Tx) rangeOf(f RunFilter) ([]any, error) {
+	since, until := cmp.Or(f.Since, math.MinInt64), cmp.Or(f.Until, math.MaxInt64)
+	first, last := int64(math.MinInt64), int64(math.MaxInt64-1)
+	if f.Since != 0 || f.Until != 0 {
+		if _, err := tx.sql.Find(sqlIDsInTime, []any{since, until}, &first, &last); err != nil {
+			return nil, err
+		}
+	}
+	return []any{min(cmp.Or(f.Before, math.MaxInt64), last+1), f.Limit, first, since, until}, nil
+}
 
 // Runs lists runs, newest first.
 func (tx *Tx) Runs(f RunFilter) ([]Run, error) {
-	before := cmp.Or(f.Before, math.MaxInt64)
-	args := []any{before, f.Limit, f.Workflow, string(f.State), string(f.WaitsFor)}
+	bounds, err := tx.rangeOf(f)
+	if err != nil {
+		return nil, err
+	}
+	args := slices.Concat(bounds, []any{f.Workflow, string(f.State), string(f.WaitsFor)})
 	switch {
 	case f.AggregateID != "":
 		return engine.Collect(tx.sql, sqlAggregateRuns, append(args, f.AggregateID, f.Waiting), scanRun)
 	case f.Waiting, f.WaitsFor != "":
 		return engine.Collect(tx.sql, sqlWaitingRuns, args, scanRun)
 	case f.Workflow == "" && f.State == "":
-		return engine.Collect(tx.sql, sqlAllRuns, []any{before, f.Limit}, scanRun)
+		return engine.Collect(tx.sql, sqlAllRuns, bounds, scanRun)
 	}
-	return tx.mergeRuns(f, before)
+	return tx.mergeRuns(f, bounds)
 }
 
 // mergeRuns reads each matching pair of workflow and state, so that a rare one is not searched for among all others.
-func (tx *Tx) mergeRuns(f RunFilter, before int64) ([]Run, error) {
+func (tx *Tx) mergeRuns(f RunFilter, bounds []any) ([]Run, error) {
 	counts, err := tx.RunCounts()
 	if err != nil {
 		return nil, err
@@ -148,7 +169,7 @@ func (tx *Tx) mergeRuns(f RunFilter, before int64) ([]Run, error) {
 		return c.Workflow != cmp.Or(f.Workflow, c.Workflow) || c.State != cmp.Or(f.State, c.State)
 	})
 	lists, err := engine.Map(tx.sql, counts, func(c RunCount) ([]Run, error) {
-		return engine.Collect(tx.sql, sqlRunsInState, []any{before, f.Limit, c.Workflow, string(c.State)}, scanRun)
+		return engine.Collect(tx.sql, sqlRunsInState, slices.Concat(bounds, []any{c.Workflow, string(c.State)}), scanRun)
 	})
 	if err != nil {
 		return nil, err

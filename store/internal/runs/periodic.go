@@ -29,6 +29,11 @@ type Schedule struct {
 	lastKey   string
 }
 
+// LastSlot returns the latest slot that has got a ticket, with that ticket's key. Without one the key is "".
+func (s Schedule) LastSlot() (slot time.Time, key string) {
+	return form.SlotOf(s.lastKey), s.lastKey
+}
+
 // A new schedule begins now, so it has no missed slot.
 const sqlSetPeriodic = `INSERT INTO periodic (name, cron, effect_type, zone, served_at, overlap) VALUES ($1, $2, $3, $4, $5, $6)
 	ON CONFLICT (name) DO UPDATE SET cron = excluded.cron, effect_type = excluded.effect_type, overlap = excluded.overlap,

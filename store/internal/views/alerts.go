@@ -7,6 +7,7 @@ import (
 	"comanda/schema/trouble"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/trend"
 )
 
 // Condition is something that a person should hear of, while it lasts. Its detail holds counts and names of
@@ -42,6 +43,13 @@ func (tx *Tx) ConditionsChangeIn() (in time.Duration, err error) {
 	}
 	for _, change := range changes {
 		at(&change, 0)
+	}
+	spikes, err := trend.In(tx.outboxTx).Spikes()
+	if err != nil {
+		return 0, err
+	}
+	for _, spike := range spikes {
+		at(new(spike.Number("At")), trend.SpikeLapsesAfter)
 	}
 	targets, err := tx.Targets()
 	for _, t := range targets {

@@ -5,6 +5,7 @@ import (
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
 )
 
@@ -71,7 +72,8 @@ const (
 	// By outbox_aside.
 	sqlStuckTickets = `SELECT ` + openColumns + `detail, outbox.cause, cause_args, EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + `),
 	EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), ` + isAsked + `,
-	EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda')` + openRows + `status = $2 AND effect_type = $3` + outbox.AndAside + ` ORDER BY id DESC LIMIT $1`
+	EXISTS (SELECT 1 FROM movements WHERE order_id = aggregate_id AND kind <> 'payment' AND teller <> 'comanda')` + openRows + `status = $2 AND effect_type = $3` + outbox.AndAside + `
+	AND NOT (status || '' = 'dead' AND ` + runs.IsHandledRejection + `) ORDER BY id DESC LIMIT $1`
 
 	waitingColumns = openColumns + `'', '', '', FALSE, FALSE, FALSE, FALSE`
 	// By outbox_pending, in which the scheduled tickets lie between these two ranges and are not read.
@@ -190,11 +192,17 @@ func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 
 // By outbox_dead and outbox_review.
 const sqlStuckOrders = `SELECT count(DISTINCT CASE WHEN NOT ` + isAsked + ` THEN aggregate_id END), count(*)
-	FROM (SELECT aggregate_id FROM outbox WHERE status = 'dead' UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'review' LIMIT $1) AS stuck`
+	FROM (SELECT aggregate_id FROM outbox WHERE status = 'dead' AND NOT ` + runs.IsHandledRejection + `
+		UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'review' LIMIT $1) AS stuck`
 
 // StuckOrders counts the orders with a ticket that is dead or in review, and no open question. partial means that there may be more.
 func (tx *Tx) StuckOrders() (n int64, partial bool, err error) {
 	var read int64
 	_, err = tx.sql.Find(sqlStuckOrders, []any{MostOpen + 1}, &n, &read)
 	return n, read > MostOpen, err
+}
+
+// PendingTickets is WaitingTickets for one type, without the claimed ones.
+func (tx *Tx) PendingTickets(effectType string) ([]OpenTicket, error) {
+	return tx.pendingOf(effectType)
 }

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
 	"comanda/store/internal/stock"
+	"comanda/store/internal/trend"
 )
 
 // TroubleList reads the troubles that stand in the database, which are the same for every process. A grounded one counts
@@ -35,7 +37,7 @@ func (tx *Tx) TroubleList() (trouble.List, error) {
 // Every page reads it, so each of its finders must be quick.
 func (tx *Tx) ShopTroubles() (trouble.List, error) {
 	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles,
-		tx.differingTroubles, tx.unmatchedTroubles, tx.pinTroubles, tx.pauseTroubles, tx.catchUpTroubles}
+		tx.differingTroubles, tx.unmatchedTroubles, tx.pinTroubles, tx.pauseTroubles, tx.catchUpTroubles, trend.In(tx.outboxTx).Spikes}
 	found, err := engine.Map(tx.sql, finders, func(find func() (trouble.List, error)) (trouble.List, error) { return find() })
 	return trouble.Gather(found...), err
 }
@@ -53,6 +55,23 @@ const sqlTooLateCount = `SELECT
 	(SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status = 'dead') +
 	(SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status = 'discarded')`
 
+// By outbox_dead. They last for a moment, so the newest dead tickets have them all.
+const sqlHandledRejections = `SELECT effect_type, count(*) FROM (SELECT id, effect_type FROM outbox WHERE status = 'dead' ORDER BY id DESC LIMIT 5000) AS outbox
+	WHERE ` + runs.IsHandledRejection + ` GROUP BY 1`
+
+// HandledRejections counts by effect the dead steps that need nobody, since their runs go on or roll back by themselves.
+func (tx *Tx) HandledRejections() (map[string]int64, error) {
+	counts := map[string]int64{}
+	err := tx.sql.Each(sqlHandledRejections, nil, func(scan func(...any) error) error {
+		var effect string
+		var n int64
+		err := scan(&effect, &n)
+		counts[effect] = n
+		return err
+	})
+	return counts, err
+}
+
 func (tx *Tx) ticketTroubles() (trouble.List, error) {
 	var counts Counts
 	if err := tx.count(&counts, []string{sqlCountsRest}); err != nil {
@@ -61,6 +80,13 @@ func (tx *Tx) ticketTroubles() (trouble.List, error) {
 	var late int64
 	if _, err := tx.sql.Find(sqlTooLateCount, nil, &late); err != nil {
 		return nil, err
+	}
+	handled, err := tx.HandledRejections()
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range handled {
+		counts.Dead -= n
 	}
 	return slices.Concat(
 		counted(trouble.DeadLetters, counts.Dead),
@@ -163,14 +189,18 @@ func (tx *Tx) heldTroubles() (trouble.List, error) {
 func (tx *Tx) TargetTroubles() (all trouble.List, err error) {
 	targets, err := tx.Targets()
 	for _, t := range targets {
-		all = append(all, tx.troublesOf(t)...)
+		response, err := trend.In(tx.outboxTx).OutageResponse(t)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, tx.troublesOf(t, response)...)
 	}
 	return all, err
 }
 
 // troublesOf makes a warning of one trouble at most, so that a target raises one alert. The others are notices, and so is one
 // that may yet pass by itself. A target that refuses us is a warning at once, since nothing goes out until a person acts.
-func (tx *Tx) troublesOf(t outbox.Target) (all trouble.List) {
+func (tx *Tx) troublesOf(t outbox.Target, response outbox.Attempt) (all trouble.List) {
 	add := func(one trouble.Trouble, worthAnAlert bool) {
 		alerted := len(all.AtLeast(trouble.Warning)) > 0
 		if alerted || !worthAnAlert {
@@ -188,7 +218,11 @@ func (tx *Tx) troublesOf(t outbox.Target) (all trouble.List) {
 		add(trouble.New(trouble.FamilyPaused, t.Name), false)
 	}
 	if t.OfflineSince != nil {
-		add(trouble.New(trouble.TargetOffline, t.Name, "Since", *t.OfflineSince), longAgo(*t.OfflineSince))
+		var status string // and not the body, which may name a buyer
+		if response.HTTPStatus != 0 {
+			status = fmt.Sprint("HTTP ", response.HTTPStatus)
+		}
+		add(trouble.New(trouble.TargetOffline, t.Name, "Since", *t.OfflineSince, "Response", status), longAgo(*t.OfflineSince))
 	}
 	if t.HeldLong(tx.Now()) { // Until is 0 in the gap between two holds
 		add(trouble.New(trouble.TargetHeld, t.Name, "Until", t.HoldEnds(tx.Now())), true)

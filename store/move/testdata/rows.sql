@@ -82,4 +82,7 @@ INSERT INTO private_payloads VALUES (499, '{"customer_name":"Doña Lupe"}');
 INSERT INTO step_windows VALUES (499, 499, 2, 1, 'parked', 1, 499);
 INSERT INTO run_signals VALUES (499, 'mail:1', 'opened', 0);
 INSERT INTO run_timers VALUES (498, '', 253402300799999, 1);
+INSERT INTO samples VALUES (499, 1, '0 1 1 mail');
+INSERT INTO trends VALUES ('mail', 1, 1, '1', '0 1');
+INSERT INTO trend_states VALUES ('mail', 0, '{}');
 INSERT INTO periodic VALUES ('nightly', '0 3 * * *', '', 'mail', 1, '', 'skip', '', 'server');

@@ -199,6 +199,9 @@ func newStoppedTargetView(l *page.Language, t acts.Target) stoppedTargetView {
 		OffersTryNext: t.Cautious(),
 		OffersResume:  t.State != store.TargetOffline,
 	}
+	if t.State == store.TargetOffline && t.Response.ID != 0 {
+		view.Advice = l.Say("attention.do.failing")
+	}
 	if t.Cautious() {
 		view.Advice = l.Say("attention.do.cautious")
 	}

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"time"
 
 	"comanda/handlers/access"
 	"comanda/handlers/acts"
@@ -94,7 +93,7 @@ func (c *Pages) counter(v *page.Visit) error {
 		readRest := func() error { return s.read(tx, c) }
 		return tx.Together(readSteps, readRest)
 	}
-	readParts := func(tx *store.Tx) error { return s.readParts(tx, v.Uses, c.Zone, you.SeesCosts(), &c.lowRanked) }
+	readParts := func(tx *store.Tx) error { return s.readParts(tx, c, v.Uses, you.SeesCosts()) }
 	if err := v.ViewByUses(readStatus, readParts); err != nil {
 		return err
 	}
@@ -110,15 +109,15 @@ func (c *Pages) counter(v *page.Visit) error {
 }
 
 // readParts reads the part of each use.
-func (s *CounterSheet) readParts(tx *store.Tx, u uses.Set, zone *time.Location, costs bool, ranked *lowCache) error {
+func (s *CounterSheet) readParts(tx *store.Tx, c *Pages, u uses.Set, costs bool) error {
 	var reads []func() error
 	if u.Counter {
 		s.Till = new(TillPart)
-		reads = append(reads, func() error { return s.Till.read(tx, zone, costs, ranked) })
+		reads = append(reads, func() error { return s.Till.read(tx, c.Zone, costs, &c.lowRanked) })
 	}
 	if u.WebShop || u.Lesson() {
 		s.Orders = new(OrdersPart)
-		reads = append(reads, func() error { return s.Orders.read(tx, zone, u.Counter) })
+		reads = append(reads, func() error { return s.Orders.read(tx, c.Zone, u.Counter) })
 	}
 	if !u.Counter && !u.HasSources { // a working shop need not ask
 		reads = append(reads, func() (err error) {
@@ -129,7 +128,7 @@ func (s *CounterSheet) readParts(tx *store.Tx, u uses.Set, zone *time.Location, 
 	if u.Outbox {
 		s.Outbox = new(outboxPart)
 		effects := slices.DeleteFunc(slices.Clone(u.Effects), func(name string) bool { return slices.Contains(u.Workflows, name) })
-		reads = append(reads, func() error { return s.Outbox.read(tx, effects) })
+		reads = append(reads, func() error { return s.Outbox.read(tx, effects, c.LedgerTypes) })
 	}
 	if len(u.Workflows) > 0 {
 		s.Workflows = new(workflowsPart)

@@ -3,27 +3,23 @@ package home
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/trends"
 	"comanda/store"
 )
 
-const (
-	MostEffects = 24   // have a card
-	endsOfAll   = 2000 // tickets are read for the charts of all effects together, and as many again behind a backlog
-	endsSpan    = 24 * time.Hour
-	EndsColumns = 24
-	endsHigh    = 40 // in units of the template's viewBox
-	endsPitch   = 10
-)
+// MostEffects have a card.
+const MostEffects = 24
 
 // outboxPart is what is read for the first page of an outbox.
 type outboxPart struct {
 	Effects []effectCard
 	More    int // effects without a card
 
-	types []string // of all effects
+	types []string      // of all effects
+	hours []trends.Hour // of the same
 }
 
 // effectCard is how an own effect stands.
@@ -35,7 +31,7 @@ type effectCard struct {
 	MoreWait     bool  // than were counted
 	Oldest       int64 // how long a ticket has waited for its turn, in milliseconds
 	Done, Failed int64 // that the outbox still has
-	Chart        endsChart
+	Hour         trends.Hour
 	store.NotYetDue
 }
 
@@ -53,29 +49,24 @@ func countedOf(n int64) counted {
 	return counted{N: min(n, store.MostCounted), IsMore: n > store.MostCounted}
 }
 
-// endsChart shows when an effect's newest tickets were done or have failed.
-type endsChart struct {
-	From         int64
-	Columns      []endsColumn
-	Done, Failed int64
-	IsCut        bool // more may have ended in the last day
-}
-
-// endsColumn stacks the failed tickets of a span of time on the done ones.
-type endsColumn struct{ X, DoneY, DoneHeight, FailedY, FailedHeight int64 }
-
-func (p *outboxPart) read(tx *store.Tx, types []string) error {
+func (p *outboxPart) read(tx *store.Tx, types []string, ledgerTypes map[string]string) (err error) {
 	p.types = types
+	p.hours, err = store.Map(tx, types, func(effectType string) (trends.Hour, error) {
+		return trends.ReadHour(tx, cmp.Or(ledgerTypes[effectType], effectType))
+	})
+	if err != nil {
+		return err
+	}
 	shown, err := typesWithCards(tx, types)
 	if err != nil {
 		return err
 	}
 	p.More = len(types) - len(shown)
-	most := endsOfAll / max(2, len(shown))
 	var finished []store.Depth
 	err = tx.Together(store.Into(&finished, tx.Finished), func() (err error) {
 		p.Effects, err = store.Map(tx, shown, func(effectType string) (effectCard, error) {
-			return readCard(tx, effectType, most)
+			later, err := tx.NotYetDue(effectType)
+			return effectCard{Type: effectType, NotYetDue: later, Hour: p.hours[slices.Index(types, effectType)]}, err
 		})
 		return err
 	})
@@ -90,22 +81,6 @@ func (p *outboxPart) read(tx *store.Tx, types []string) error {
 		}
 	}
 	return err
-}
-
-// readCard reads what only the card shows. Its chart is of at most so many tickets.
-func readCard(tx *store.Tx, effectType string, mostEnds int) (effectCard, error) {
-	card := effectCard{Type: effectType}
-	readChart := func() error {
-		ends, isCut, err := tx.EndsSince(effectType, tx.Now()-endsSpan.Milliseconds(), mostEnds)
-		card.Chart = NewEndsChart(ends, isCut, tx.Now())
-		return err
-	}
-	readNotYetDue := func() (err error) {
-		card.NotYetDue, err = tx.NotYetDue(effectType)
-		return err
-	}
-	err := tx.Together(readChart, readNotYetDue)
-	return card, err
 }
 
 // typesWithCards chooses among too many effects: first those that fail, then those with tickets that wait.
@@ -178,41 +153,17 @@ func (p *outboxPart) isQuiet(t acts.Target) bool {
 	return slices.Contains(p.types, t.Name) && t.State == store.TargetUp && t.Rate == ""
 }
 
-// NewEndsChart begins at the first end. It spans at least an hour, unless ends of that hour were not read.
-func NewEndsChart(ends []store.End, isCut bool, now int64) endsChart {
-	if len(ends) == 0 {
-		return endsChart{IsCut: isCut}
-	}
-	c := endsChart{From: now - time.Hour.Milliseconds(), IsCut: isCut}
-	if isCut {
-		c.From = now
-	}
-	for _, e := range ends {
-		c.From = min(c.From, e.At)
-	}
-	var done, failed [EndsColumns]int64
-	var most int64
-	for _, e := range ends {
-		i := (min(e.At, now) - c.From) * EndsColumns / (now - c.From + 1)
-		if e.Failed {
-			failed[i]++
-			c.Failed++
-		} else {
-			done[i]++
-			c.Done++
+// symptomSentences tell of the effects that get worse, with a card or without. A target that is not up has its own sentence.
+func (p *outboxPart) symptomSentences(l *page.Language, targets []acts.Target) (all []page.Sentence) {
+	isStopped := StoppedFamilies(targets)
+	for _, hour := range p.hours {
+		if !isStopped[hour.Name] {
+			all = append(all, hour.Symptoms().Sentences(l)...)
 		}
-		most = max(most, done[i]+failed[i])
 	}
-	const least = 2 // so that one ticket shows beside a thousand
-	height := func(n int64) int64 {
-		if n == 0 {
-			return 0
-		}
-		return max(least, n*(endsHigh-least)/most)
+	const mostTold = 5
+	if len(all) > mostTold {
+		return append(all[:mostTold], page.Sentence{Level: "warn", Text: l.Say("attention.more", "N", len(all)-mostTold), Link: "/trends"})
 	}
-	for i := range int64(EndsColumns) {
-		d, f := height(done[i]), height(failed[i])
-		c.Columns = append(c.Columns, endsColumn{i * endsPitch, endsHigh - d, d, endsHigh - d - f, f})
-	}
-	return c
+	return all
 }

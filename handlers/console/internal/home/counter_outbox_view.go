@@ -4,6 +4,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
+	"comanda/handlers/console/internal/trends"
 	"comanda/store"
 )
 
@@ -38,7 +39,7 @@ type effectView struct {
 	Figures    []figureView
 	NextAt     int64 // when the next scheduled ticket is due; 0 without one
 
-	Chart        *endsChart // nil if no ticket has ended lately
+	Chart        *trends.Sparkline // nil without a request in the last hour
 	NoChartText  string
 	OffersManual bool // beside NoChartText
 }
@@ -60,7 +61,8 @@ func newOutboxView(v *page.Visit, p *outboxPart) *outboxView {
 func newEffectView(l *page.Language, card effectCard) effectView {
 	view := effectView{
 		Type:     card.Type,
-		Href:     railPath("type", card.Type),
+		Href:     page.TrendPath(card.Type),
+		Chart:    card.Hour.Sparkline(l),
 		Retrying: card.Retrying,
 		Figures:  effectFigures(l, card),
 		NextAt:   card.NextAt,
@@ -68,16 +70,10 @@ func newEffectView(l *page.Language, card effectCard) effectView {
 	if t := card.Service; t != nil {
 		view.Service = &serviceView{Target: *t, ShowsName: t.Name != card.Type, ShowsMode: !t.Real()}
 	}
-	switch {
-	case len(card.Chart.Columns) > 0:
-		view.Chart = &card.Chart
-	case !card.hasTickets():
+	view.NoChartText = l.Say("home.no_requests")
+	if !card.hasTickets() {
 		view.NoChartText = l.Say("home.no_tickets")
 		view.OffersManual = true
-	case card.Chart.IsCut:
-		view.NoChartText = l.Say("home.none_of_newest")
-	default:
-		view.NoChartText = l.Say("home.no_ends")
 	}
 	return view
 }
@@ -124,8 +120,9 @@ type workflowsView struct {
 
 type workflowView struct {
 	Name, Href string
-	IsRemoved  bool         // no run can start any more
-	Stopped    *acts.Target // nil while it is up
+	IsRemoved  bool              // no run can start any more
+	Stopped    *acts.Target      // nil while it is up
+	Chart      *trends.Sparkline // nil unless a run has ended in the last hour
 	Figures    []figureView
 }
 
@@ -134,7 +131,8 @@ func newWorkflowsView(l *page.Language, p *workflowsPart) *workflowsView {
 	for _, card := range p.Cards {
 		one := workflowView{
 			Name:      card.Name,
-			Href:      runs.ListPath("workflow", card.Name),
+			Href:      page.TrendPath(card.Name),
+			Chart:     card.Hour.Sparkline(l),
 			IsRemoved: card.Target == nil,
 			Figures:   workflowFigures(l, card),
 		}

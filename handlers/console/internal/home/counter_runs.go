@@ -4,6 +4,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
+	"comanda/handlers/console/internal/trends"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
@@ -21,6 +22,7 @@ type workflowCard struct {
 	Target     *acts.Target // nil if no run can start any more
 	States     []store.RunCount
 	NeedPerson int64
+	Hour       trends.Hour
 	NotStarted counted // tickets that wait to start a run
 }
 
@@ -41,7 +43,11 @@ func (p *workflowsPart) read(tx *store.Tx, names []string) error {
 			}
 		}
 		later, err := tx.NotYetDue(name)
+		if err != nil {
+			return card, err
+		}
 		card.NotStarted = countedOf(later.Scheduled)
+		card.Hour, err = trends.ReadHour(tx, name)
 		return card, err
 	})
 	return err

@@ -25,6 +25,8 @@ func StatusSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 	l := v.Lang
 	others := troubles.Without(page.InOwnWords...).Without(trouble.ListFails, trouble.ListGap, trouble.WebhookSilent)
 	faults, warnings := others.AtLeast(trouble.Fault), others.Below(trouble.Fault)
+	spikes := warnings.Only(trouble.RejectionsSpike, trouble.RollbacksSpike)
+	warnings = warnings.Without(trouble.RejectionsSpike, trouble.RollbacksSpike)
 	stop := stopSentence(v, s, faults)
 	waiting := l.Series(orders.OwedClauses(l, "say.waiting.", orders.SumOwed(s.Waiting)))
 	needed := neededClauses(v, s, s.Stuck)
@@ -37,9 +39,12 @@ func StatusSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 	}
 	calm := len(all) == 0
 	all = slices.Concat(all, l.TroubleSentences(faults), targetSentences(v, s, troubles), orders.SourceSentences(v, troubles), unreadSentences(v, s, troubles),
-		settings.PaidRefundSentences(l, s.PaidRefunds), belowZeroSentences(l, s.BelowZero))
+		settings.PaidRefundSentences(l, s.PaidRefunds), belowZeroSentences(l, s.BelowZero), l.TroubleSentences(spikes))
 	if stop.Text == "" {
 		all = append(all, retryingSentences(v, s)...)
+	}
+	if s.Outbox != nil {
+		all = append(all, s.Outbox.symptomSentences(l, s.Targets)...)
 	}
 	later := append(LaterSentences(v, s, warnings), s.Risks.Sentences(v.Lang, troubles)...)
 	if len(all) == 0 {
@@ -249,6 +254,11 @@ func targetSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 		case trouble.TargetPaused:
 			all = append(all, line("warn", "say.target_paused", t, 0))
 		case trouble.TargetOffline:
+			if t.Response.ID != 0 {
+				text := l.Say("say.target_fails", "Target", l.PartyAt(t), "Time", l.Near(first.Number("Since"), s.Now), "Status", t.Response.HTTPStatus)
+				all = append(all, page.Sentence{Level: "warn", Text: page.Capitalized(text), Link: "/attention"})
+				continue
+			}
 			offline = append(offline, line("warn", "say.target_offline", t, first.Number("Since")))
 			since = max(since, first.Number("Since"))
 		case trouble.TargetHeld:

@@ -12,6 +12,7 @@ import (
 	"comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
+	"comanda/handlers/console/internal/trends"
 	"comanda/handlers/graph"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/setup"
@@ -23,7 +24,7 @@ import (
 var files embed.FS
 
 // Topic is the templates, texts and static files of these pages.
-var Topic = &page.Topic{Name: "home", Files: files, Imports: []*page.Topic{settings.Topic, reports.Topic, orders.Topic, backup.Topic, runs.Topic, tickets.Topic}}
+var Topic = &page.Topic{Name: "home", Files: files, Imports: []*page.Topic{settings.Topic, reports.Topic, orders.Topic, backup.Topic, runs.Topic, trends.Topic, tickets.Topic}}
 
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {

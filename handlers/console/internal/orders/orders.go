@@ -2,6 +2,7 @@ package orders
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"net/http"
 	"net/url"
@@ -160,7 +161,12 @@ func (c *Pages) search(v *page.Visit) error {
 	var found bool
 	var pruned *store.PrunedKey
 	var paper till.Entry // one that belongs to no order, such as a closing
+	var run store.Run
 	err := v.View(func(tx *store.Tx) (err error) {
+		run, err = tx.RunByKey(q)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
 		if hit, found, err = tx.Find(q); err == nil && !found {
 			paper, _, err = tx.TillEntry(q)
 		}
@@ -182,6 +188,8 @@ func (c *Pages) search(v *page.Visit) error {
 	switch {
 	case err != nil:
 		return err
+	case run.ID != 0:
+		return v.Back(page.RunPath(run.ID))
 	case paper.Seq != 0:
 		return v.Back("/till/paper/" + paper.Number.String())
 	case pruned != nil && !store.MovesOrder(pruned.EffectType):

@@ -257,3 +257,25 @@ func dbArgument(db string) string {
 	}
 	return ShellQuoted(db)
 }
+
+// Duration is Age with fractions of a second.
+func (l *Language) Duration(d time.Duration) string {
+	switch {
+	case d >= time.Minute:
+		return l.Age(d.Milliseconds())
+	case d >= time.Second:
+		return l.numbers.Sprintf("%.1f\u00a0s", d.Seconds())
+	case d > 0 && d < time.Millisecond:
+		return l.numbers.Sprintf("%.2f\u00a0ms", d.Seconds()*1000)
+	}
+	return l.numbers.Sprintf("%d\u00a0ms", d.Round(time.Millisecond).Milliseconds())
+}
+
+// Share is a part of a whole in percent. Only nothing is 0, and only all is 100.
+func (l *Language) Share(part, whole int64) string {
+	percent := 100 * float64(part) / float64(max(whole, 1))
+	if part == 0 || part == whole {
+		return l.numbers.Sprintf("%.0f\u00a0%%", percent)
+	}
+	return l.numbers.Sprintf("%.1f\u00a0%%", min(max(percent, 0.1), 99.9))
+}

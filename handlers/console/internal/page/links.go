@@ -65,3 +65,6 @@ func SlipPath(id string) string {
 	}
 	return OrderPath(id) + "/slip"
 }
+
+// TrendPath is the page of an effect or a workflow.
+func TrendPath(name string) string { return "/trend?" + string(QueryWith("name", name)) }

@@ -74,6 +74,9 @@ var HelpSections = map[string]string{
 	"run_step":      "workflows#read-a-run",
 	"run_cancel":    "workflows#failure-and-compensation",
 	"run_supply":    "workflows#results",
+	"runs_rerun":    "monitoring#rerun-a-run",
+	"trends":        "monitoring",
+	"trend":         "monitoring#read-the-charts",
 	"run_signal":    "signals#send-a-signal",
 
 	"order":         "returns",

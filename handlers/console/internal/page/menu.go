@@ -34,6 +34,7 @@ var sections = map[string]section{
 	"orders":    {path: "/orders", pages: []string{"orders"}, above: "reports"},
 	"rail":      {path: "/rail", pages: []string{"rail", "ticket", "found"}, above: "technical"},
 	"runs":      {path: "/runs", pages: []string{"run"}},
+	"trends":    {path: "/trends", pages: []string{"trend"}, above: "technical"},
 	"attention": {path: "/attention", pages: []string{"attention"}},
 	"day":       {path: "/day", pages: []string{"day"}, above: "reports"},
 	"reports":   {path: "/reports", pages: []string{"reports"}},
@@ -66,6 +67,7 @@ func MenuOf(u uses.Set) (main, more []string) {
 		{"orders", takesOrders, false},
 		{"rail", u.Outbox, false},
 		{"runs", hasWorkflows && u.Outbox, hasWorkflows},
+		{"trends", u.NoShop(), u.Outbox || hasWorkflows},
 		{"attention", true, false},
 		{"day", u.Lesson(), false},
 		{"reports", u.Counter || u.WebShop, hasShop},
@@ -124,7 +126,7 @@ func (s Sheet) Menu() menu {
 // technical is GET /technical: the pages for the person who looks after the box.
 func (c *Site) technical(v *Visit) error {
 	var rows []technicalRow
-	for _, name := range []string{"rail", "relay", "graph", "truth", "sessions"} {
+	for _, name := range []string{"rail", "trends", "relay", "graph", "truth", "sessions"} {
 		rows = append(rows, technicalRow{Href: sections[name].path, Label: v.Lang.Say("nav." + name), About: v.Lang.Say("technical.of." + name)})
 	}
 	return v.Show(http.StatusOK, "technical", Sheet{Body: rows})

@@ -108,7 +108,7 @@ type targetHealthView struct {
 	Rate          string
 	OthersWait    bool
 	PausedSince   template.HTML
-	Response      template.HTML // that has paused it
+	Response      template.HTML // that has paused it, or keeps its circuit breaker open
 	PersonsReason string        // for a pause
 	Until         int64
 	UntilLabel    string
@@ -119,6 +119,13 @@ func (l *Language) targetHealth(t acts.Target) targetHealthView {
 	hasService := t.Real() && !IsWorkflow(t)
 	if hasService || t.State != store.TargetUp {
 		view.State = &chip{Class: "state-" + t.State, Label: l.SayOr("state."+t.State, t.State)}
+	}
+	responds := t.Response.ID != 0
+	if t.State == store.TargetOffline && (responds || store.IsOwnEffect(t.Name)) {
+		view.State.Label = l.Say("state.breaker_open")
+	}
+	if responds {
+		view.Response = l.Why(t.Response.Why())
 	}
 	if t.OfflineSince != nil {
 		view.OfflineSince = l.minuteAt(t.OfflineSince)

@@ -32,6 +32,10 @@ var mendedAt = map[trouble.Code]string{
 func (l *Language) TroubleSentences(troubles trouble.List) (all []Sentence) {
 	for _, t := range troubles {
 		line := Sentence{Level: "warn", Link: cmp.Or(mendedAt[t.Code], "/truth")}
+		if t.Code == trouble.RejectionsSpike || t.Code == trouble.RollbacksSpike {
+			all = append(all, Sentence{Level: "warn", Text: Visible(t.In(l.Code)), Link: TrendPath(t.Subject)}) // it may lead the page
+			continue
+		}
 		if t.Level >= trouble.Fault {
 			line.Level = "bad"
 		}

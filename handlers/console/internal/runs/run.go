@@ -32,6 +32,9 @@ func (c *Pages) run(v *page.Visit) error {
 	var story store.RunStory
 	var steps []StepOfRun
 	var at relayFacts
+	var spans []store.StepSpan
+	var fault *store.RunFault
+	var rerun store.Run
 	err := v.View(func(tx *store.Tx) (err error) {
 		story, err = tx.RunOutline(runID(v))
 		if err != nil {
@@ -43,12 +46,21 @@ func (c *Pages) run(v *page.Visit) error {
 		}
 		return tx.Together(
 			func() error { return readShownTickets(tx, story, steps) },
+			func() (err error) { spans, err = tx.StepSpans(story.ID); return err },
+			func() (err error) { fault, err = tx.RunFault(story.Run); return err },
+			func() (err error) { rerun, err = readRerunOf(tx, story.Run); return err },
 			func() error { return at.read(tx, c.TargetNames) })
 	})
 	if err != nil {
 		return err
 	}
 	view := newRunView(v, story, steps, at)
+	view.Offers = append(view.Offers, rerunOffers(v, story.Run, rerun)...)
+	view.Timeline = newTimelineView(v, story.Run, steps, spans, at.now)
+	addsToHeadline := fault != nil && (fault.Message != "" || fault.Status != 0) && view.ExpressionError == ""
+	if addsToHeadline {
+		view.Fault = wordFault(v.Lang, fault, excerptBytes)
+	}
 	return v.Show(http.StatusOK, "run", page.Sheet{Live: true, Every: 15, Title: RunTitle(v.Lang, story.Run), Body: view})
 }
 

@@ -38,7 +38,8 @@ type runView struct {
 	Offers          []runOffer
 	Drawings        []runDrawing
 	Facts           runFacts
-	Steps           []stepView
+	Fault           *store.RunFault // in the visitor's words; nil if Says has all
+	Timeline        timelineView
 }
 
 // runOffer is a button that leads to a page, or that does an act at once.
@@ -48,7 +49,7 @@ type runOffer struct {
 	IsPrimary   bool
 }
 
-// runFacts is the list below a run's drawing.
+// runFacts is the list below a run's timeline.
 type runFacts struct {
 	Workflow, Aggregate link
 	Key                 string
@@ -90,9 +91,6 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 	}
 	if v.MayOperate() {
 		view.Offers = append(view.Offers, actOffers(l, story)...)
-	}
-	for _, step := range steps {
-		view.Steps = append(view.Steps, newStepView(v, step))
 	}
 	return view
 }
@@ -138,7 +136,7 @@ func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
 
 func newRunFacts(l *page.Language, story store.RunStory) runFacts {
 	facts := runFacts{
-		Workflow:  link{Label: story.Workflow, Href: ListPath("workflow", story.Workflow)},
+		Workflow:  link{Label: story.Workflow, Href: page.TrendPath(story.Workflow)},
 		Aggregate: link{Label: story.AggregateID, Href: page.OrderPath(story.AggregateID)},
 		Key:       story.Key,
 		Relatives: relativesOf(l, story),

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
@@ -21,11 +22,13 @@ type runsSheet struct {
 	State    string
 	Waiting  string
 	Search   string // a key or an aggregate
-	Before   int64
+	runview.Period
+	Before int64
 
 	Counts RunCounts
-	Runs   []store.Run
+	Runs   []runview.Listed
 	Older  int64 // the id below which the next page begins; 0 on the last page
+	Keyed  int64 // the run whose key is Search, or 0
 
 	// If Search is a key without a run, one of these may say why.
 	Ticket *store.Ticket
@@ -38,6 +41,7 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 		State:    v.QueryParam("state"),
 		Waiting:  v.QueryParam("waiting"),
 		Search:   v.QueryParam("q"),
+		Period:   runview.Period{Since: v.QueryParam("since"), Until: v.QueryParam("until")},
 	}
 	knowsState := s.State == "" || slices.Contains(runview.States, workflow.State(s.State))
 	knowsCause := s.Waiting == "" || s.Waiting == anyCause || slices.Contains(CausesOfTheRun, workflow.WaitCause(s.Waiting))
@@ -49,10 +53,10 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 
 // filters has the pairs for ListPath.
 func (s *runsSheet) filters() []any {
-	return []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search}
+	return []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search, "since", s.Since, "until", s.Until}
 }
 
-// runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY.
+// runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY&since=2h.
 func (c *Pages) runs(v *page.Visit) error {
 	s, err := readFilters(v)
 	if err != nil {
@@ -62,21 +66,30 @@ func (c *Pages) runs(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
+	filter, err := s.storeFilter(c.DB.Now().In(c.Zone))
+	if err != nil {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter", Detail: err.Error()}
+	}
 	err = v.View(func(tx *store.Tx) error {
 		return tx.Together(
 			func() error { return s.Counts.Read(tx) },
-			func() error { return s.readRuns(tx) })
+			func() error { return s.readRuns(tx, filter) })
 	})
 	if err != nil {
 		return err
+	}
+	if s.Keyed != 0 && len(s.Runs) == 1 { // or else the key is also the aggregate of other runs
+		return v.Back(page.RunPath(s.Keyed))
 	}
 	return v.Show(http.StatusOK, "runs", page.Sheet{Live: s.Before == 0, Every: 30, Body: newRunsView(v, &s)})
 }
 
 // isFiltered reports whether the list leaves runs out.
-func (s *runsSheet) isFiltered() bool { return s.Workflow+s.State+s.Waiting+s.Search != "" }
+func (s *runsSheet) isFiltered() bool {
+	return s.Workflow+s.State+s.Waiting+s.Search+s.Since+s.Until != ""
+}
 
-func (s *runsSheet) readRuns(tx *store.Tx) error {
+func (s *runsSheet) storeFilter(now time.Time) (store.RunFilter, error) {
 	filter := store.RunFilter{
 		Workflow:    s.Workflow,
 		State:       workflow.State(s.State),
@@ -88,8 +101,12 @@ func (s *runsSheet) readRuns(tx *store.Tx) error {
 	if s.Waiting != anyCause {
 		filter.WaitsFor = workflow.WaitCause(s.Waiting)
 	}
-	var err error
-	s.Runs, err = tx.Runs(filter)
+	err := s.Apply(&filter, now)
+	return filter, err
+}
+
+func (s *runsSheet) readRuns(tx *store.Tx, filter store.RunFilter) (err error) {
+	s.Runs, err = runview.List(tx, filter)
 	if err != nil {
 		return err
 	}
@@ -112,9 +129,11 @@ func (s *runsSheet) findKey(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(s.Runs, func(r store.Run) bool { return r.ID == run.ID })
-	s.Runs = append([]store.Run{run}, others...)
-	return nil
+	s.Keyed = run.ID
+	others := slices.DeleteFunc(s.Runs, func(r runview.Listed) bool { return r.ID == run.ID })
+	first, err := runview.Describe(tx, run)
+	s.Runs = append(first, others...)
+	return err
 }
 
 // explainKey looks for what the database has of a key before its run has started, and after that was pruned.

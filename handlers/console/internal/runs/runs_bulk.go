@@ -75,10 +75,16 @@ func (s *runsSheet) matchingPath() string {
 	return fmt.Sprint("/runs/matching?", page.QueryWith(s.filters()...))
 }
 
-// actFilter is the zero value for a list without a filter, and for one of runs that have ended.
+func (s *runsSheet) isOfEndedRuns() bool {
+	return s.State != "" && workflow.State(s.State).Ended() && s.Waiting == ""
+}
+
+// actFilter is the zero value for a list without a filter, for one of runs that have ended, and for one with a period, beyond
+// which the act would reach.
 func (s *runsSheet) actFilter() runview.Filter {
 	state := workflow.State(s.State)
-	if state != "" && state.Ended() {
+	haveEnded := state != "" && state.Ended()
+	if haveEnded || s.Since+s.Until != "" {
 		return runview.Filter{}
 	}
 	f := runview.Filter{Workflow: s.Workflow, State: state, AggregateID: s.Search, Waiting: s.Waiting != ""}

@@ -23,25 +23,26 @@ type runsView struct {
 	OnlyTicket *onlyTicketView
 	IsPruned   bool
 
-	Runs         []store.Run // for the part runlist
-	EmptyText    string      // in place of Runs
-	OffersManual bool        // beside EmptyText
-	NewestHref   string      // "" on the first page
-	OlderHref    string      // "" on the last page
+	Runs         []Row
+	EmptyText    string // in place of Runs
+	OffersManual bool   // beside EmptyText
+	NewestHref   string // "" on the first page
+	OlderHref    string // "" on the last page
 }
 
 // runsTab is a state, or the runs that need a person, or all runs.
 type runsTab struct {
 	Label, Href string
-	Count       string // "" during a search, which the counts ignore
+	Count       string // "" with a search or a period, which the counts ignore
 	IsCurrent   bool
 }
 
 // filterView is the form above the list.
 type filterView struct {
 	State, Waiting, Search string
-	Workflows              []workflowOption
-	OffersClear            bool
+	runview.Period
+	Workflows   []workflowOption
+	OffersClear bool
 }
 
 type workflowOption struct {
@@ -63,7 +64,7 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 		Tabs:               newRunsTabs(l, s),
 		Filter:             newFilterView(s, v.Uses.Workflows),
 		IsPruned:           s.Pruned,
-		Runs:               s.Runs,
+		Runs:               NewRows(l, s.Runs),
 	}
 	if s.Ticket != nil {
 		view.OnlyTicket = &onlyTicketView{Link: ticketLink(l, s.Ticket.ID), Status: s.Ticket.State()}
@@ -78,11 +79,16 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 		view.EmptyText = l.Say("runs.empty")
 		view.OffersManual = true
 	}
-	isActedOn := func(r store.Run) bool { return !r.State.Ended() && r.AggregateID == cmp.Or(s.Search, r.AggregateID) } // a key is no filter
+	isActedOn := func(r runview.Listed) bool {
+		return !r.State.Ended() && r.AggregateID == cmp.Or(s.Search, r.AggregateID)
+	} // a key is no filter
 	if v.MayOperate() && s.actFilter().IsSet() && slices.ContainsFunc(s.Runs, isActedOn) {
 		for _, do := range []string{store.RunRefresh, store.RunCancel} {
 			view.BulkActs = append(view.BulkActs, link{Label: l.Say("runs_matching.offer." + do), Href: s.matchingPath() + "&do=" + do})
 		}
+	}
+	if v.MayOperate() && s.isOfEndedRuns() && len(s.Runs) > 0 {
+		view.BulkActs = append(view.BulkActs, link{Label: l.Say("rerun.offer_all"), Href: rerunPath(s.filters()...)})
 	}
 	filters := s.filters()
 	if s.Before != 0 {
@@ -96,8 +102,8 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 
 func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 	newTab := func(label, state, waiting string, n int64) runsTab {
-		tab := runsTab{Label: label, Href: ListPath("workflow", s.Workflow, "state", state, "waiting", waiting, "q", s.Search)}
-		if s.Search == "" {
+		tab := runsTab{Label: label, Href: ListPath("workflow", s.Workflow, "state", state, "waiting", waiting, "q", s.Search, "since", s.Since, "until", s.Until)}
+		if s.Search+s.Since+s.Until == "" {
 			tab.Count = l.Number(n)
 		}
 		if s.Waiting != "" { // a single cause has no tab of its own
@@ -119,7 +125,7 @@ func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 }
 
 func newFilterView(s *runsSheet, workflows []string) filterView {
-	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, OffersClear: s.isFiltered()}
+	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, Period: s.Period, OffersClear: s.isFiltered()}
 	if s.Workflow != "" && !slices.Contains(workflows, s.Workflow) {
 		workflows = append(slices.Clone(workflows), s.Workflow)
 	}

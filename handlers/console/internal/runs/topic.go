@@ -43,5 +43,7 @@ func (c *Pages) Routes() []access.Route {
 		c.Post(restoredPath, c.carryBulkAct),
 		c.Form("/runs/matching", c.confirmBulkAct),
 		c.Post("/runs/matching", c.carryBulkAct),
+		c.Form("/runs/rerun", c.previewRerun),
+		c.Post("/runs/rerun", c.rerun),
 	}
 }

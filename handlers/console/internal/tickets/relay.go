@@ -15,20 +15,21 @@ const logRows = 50
 
 // relayData is what is read for the page of the relays.
 type relayData struct {
-	Relays     []store.Relay
-	Paused     bool
-	Grounded   []page.Sentence // why no resume would help
-	Processing []store.Ticket  // the newest tickets first, page.PageRows at the most
-	Names      page.Aggregates // of Processing
-	Targets    []acts.Target
-	Settings   []page.Setting
-	Log        []store.OperatorAct
-	Older      int64 // the number below which the log's next page begins; 0 on the last
-	Database   string
-	IsOnServer bool // the database is no file
-	IsHeld     bool
-	Shop       string
-	Backup     store.BackupState
+	Relays       []store.Relay
+	Paused       bool
+	Grounded     []page.Sentence // why no resume would help
+	Processing   []store.Ticket  // the newest tickets first, page.PageRows at the most
+	Names        page.Aggregates // of Processing
+	Targets      []acts.Target
+	Settings     []page.Setting
+	Log          []store.OperatorAct
+	HasAdditions bool  // Log also says who has added tickets
+	Older        int64 // the number below which the log's next page begins; 0 on the last
+	Database     string
+	IsOnServer   bool // the database is no file
+	IsHeld       bool
+	Shop         string
+	Backup       store.BackupState
 }
 
 func (c *Pages) relay(v *page.Visit) error {
@@ -39,6 +40,7 @@ func (c *Pages) relay(v *page.Visit) error {
 		IsHeld:     c.Hold() != "",
 		Grounded:   v.Lang.TroubleSentences(c.DB.GroundTroubles()),
 	}
+	d.HasAdditions = v.QueryParam("log") == "all"
 	first, err := page.Before(v)
 	if err != nil {
 		return err
@@ -52,7 +54,7 @@ func (c *Pages) relay(v *page.Visit) error {
 				return err
 			},
 			func() (err error) { d.Targets, err = acts.Targets(tx, c.TargetNames); return err },
-			func() (err error) { d.Log, err = tx.OperatorLog(first, logRows+1); return err })
+			func() error { return d.readLog(tx, first) })
 	})
 	if err != nil {
 		return err
@@ -71,6 +73,15 @@ func (c *Pages) relay(v *page.Visit) error {
 		}
 	}
 	return v.Show(http.StatusOK, "relay", page.Sheet{Live: first == 0, Every: every, Body: newRelayView(v.Lang, &d)})
+}
+
+func (d *relayData) readLog(tx *store.Tx, before int64) (err error) {
+	read := tx.OperatorLogWithoutAdditions
+	if d.HasAdditions {
+		read = tx.OperatorLog
+	}
+	d.Log, err = read(before, logRows+1)
+	return err
 }
 
 // setRelay is POST /relay with do=pause or resume. The page's button sends do=ask, for the question before a pause.

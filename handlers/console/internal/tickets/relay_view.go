@@ -10,17 +10,18 @@ import (
 
 // relayView is the page of the relays, the targets, the operator log and this process's settings.
 type relayView struct {
-	Grounded     []page.Sentence // why no resume would help
-	OffersResume bool
-	OffersPause  bool
-	Relays       []store.Relay
-	Leases       *leaseTable // nil if no ticket is being processed
-	Targets      []targetRow
-	IsOnServer   bool        // the database is no file, so its backups are not ours
-	Backup       *lastBackup // nil without a folder for backups
-	Log          []store.OperatorAct
-	OlderHref    string // of the log; "" on its last page
-	Settings     processSettings
+	Grounded        []page.Sentence // why no resume would help
+	OffersResume    bool
+	OffersPause     bool
+	Relays          []store.Relay
+	Leases          *leaseTable // nil if no ticket is being processed
+	Targets         []targetRow
+	IsOnServer      bool        // the database is no file, so its backups are not ours
+	Backup          *lastBackup // nil without a folder for backups
+	Log             []store.OperatorAct
+	OlderHref       string // of the log; "" on its last page
+	OffersAdditions bool   // to the log
+	Settings        processSettings
 }
 
 type leaseTable struct {
@@ -74,12 +75,13 @@ type settingRow struct {
 
 func newRelayView(l *page.Language, d *relayData) relayView {
 	view := relayView{
-		Relays:     d.Relays,
-		Leases:     newLeaseTable(l, d),
-		IsOnServer: d.IsOnServer,
-		Backup:     newLastBackup(d.Backup),
-		Log:        d.Log,
-		Settings:   newProcessSettings(l, d),
+		Relays:          d.Relays,
+		Leases:          newLeaseTable(l, d),
+		IsOnServer:      d.IsOnServer,
+		Backup:          newLastBackup(d.Backup),
+		Log:             d.Log,
+		OffersAdditions: !d.HasAdditions,
+		Settings:        newProcessSettings(l, d),
 	}
 	switch {
 	case len(d.Grounded) == 0:
@@ -93,6 +95,9 @@ func newRelayView(l *page.Language, d *relayData) relayView {
 	}
 	if d.Older != 0 {
 		view.OlderHref = withQuery("/relay", "before", d.Older)
+		if d.HasAdditions {
+			view.OlderHref += "&log=all"
+		}
 	}
 	return view
 }
@@ -122,7 +127,7 @@ func newTargetRow(l *page.Language, t acts.Target) targetRow {
 		row.RunsHref = withQuery("/runs", "workflow", t.Name)
 	} else {
 		row.Address = t.Address
-		row.Delivery = t.DeliveryName
+		row.Delivery = t.Guarantee()
 	}
 	isPaused := t.Paused != nil
 	isUp := t.State == store.TargetUp

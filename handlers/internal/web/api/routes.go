@@ -48,6 +48,7 @@ func (s *Service) Routes() []access.Route {
 		act(http.MethodPost, "/api/runs/cancel", s.actOnManyRuns(store.RunCancel)),
 		act(http.MethodPost, "/api/runs/continue", s.actOnManyRuns(store.RunContinue)),
 		act(http.MethodPost, "/api/runs/refresh", s.actOnManyRuns(store.RunRefresh)),
+		act(http.MethodPost, "/api/runs/rerun", s.rerun),
 		act(http.MethodPost, "/api/runs/:id/cancel", s.cancelRun),
 		act(http.MethodPost, "/api/runs/:id/continue", s.actOnRun(store.RunContinue)),
 		act(http.MethodPost, "/api/runs/:id/end", s.actOnRun(store.RunEnd)),

@@ -24,7 +24,7 @@ import (
 
 // listRuns is GET /api/runs, newest first.
 func (s *Service) listRuns(c echo.Context) error {
-	l, err := readList(c, "workflow", "state", "aggregate_id", "waiting", "key", "results", "wait")
+	l, err := readList(c, "workflow", "state", "aggregate_id", "waiting", "key", "results", "wait", "since", "until")
 	if err != nil {
 		return err
 	}
@@ -50,14 +50,18 @@ func (s *Service) listRuns(c echo.Context) error {
 	if l.values.Has("waiting") && !f.Waiting {
 		return problem.BadRequest("waiting must be 1, for the runs that need a person; without it all are listed")
 	}
+	period := runview.Period{Since: l.values.Get("since"), Until: l.values.Get("until")}
+	if err := period.Apply(&f, s.DB.Now().UTC()); err != nil {
+		return actProblem(err)
+	}
 	f.Before, err = l.before("runs")
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.DB, l, "runs", func(r store.Run) string { return number(r.ID) },
-		func(tx *store.Tx, limit int) ([]store.Run, error) {
+	p, err := readPage(c.Request().Context(), s.DB, l, "runs", func(r runview.Listed) string { return number(r.ID) },
+		func(tx *store.Tx, limit int) ([]runview.Listed, error) {
 			f.Limit = limit
-			return tx.Runs(f)
+			return runview.List(tx, f)
 		})
 	return ok(c, p, err)
 }

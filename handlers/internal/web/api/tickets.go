@@ -28,6 +28,7 @@ func (s *Service) postTicket(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+	asked.Traceparent = strings.Join(c.Request().Header.Values("Traceparent"), ",") // two of them are malformed
 	inLibrary, err := s.isInLibrary(c.Request().Context(), asked.EffectType)
 	if err != nil {
 		return err

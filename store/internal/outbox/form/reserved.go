@@ -14,6 +14,7 @@ const (
 	stepPrefix     = "comanda.step"
 	periodicPrefix = "comanda.periodic"
 	endPrefix      = "comanda.end"
+	rerunPrefix    = "comanda.rerun"
 )
 
 // longestRunKey is in bytes, once it is escaped. A longer one is hashed, so that a step's key stays below 170 bytes.
@@ -63,10 +64,27 @@ func IsStepKey(key string) bool { return strings.HasPrefix(key, stepPrefix+":") 
 
 // PeriodicKey is the idempotency key of a schedule's slot, such as "comanda.periodic:nightly:20260301T030000Z".
 func PeriodicKey(name string, slot time.Time) string {
-	return Key(periodicPrefix, name, slot.UTC().Format("20060102T150405Z"))
+	return Key(periodicPrefix, name, slot.UTC().Format(slotLayout))
+}
+
+const slotLayout = "20060102T150405Z"
+
+// SlotOf returns the slot of a PeriodicKey, and the zero time for any other text.
+func SlotOf(key string) time.Time {
+	slot, _ := time.Parse(slotLayout, key[max(0, len(key)-len(slotLayout)):])
+	return slot
 }
 
 // EndKey is the idempotency key of the ticket that tells of a run's end, such as "comanda.end:checkout%3A17:completed".
 func EndKey(runKey, state string) string {
 	return endPrefix + strings.TrimPrefix(StepKeyPrefix(runKey), stepPrefix) + state
+}
+
+// RerunKey is the idempotency key of a run's one rerun. It follows from the run's key alone, so a second submission adds nothing,
+// and neither does one after a restore whose services still remember the steps' keys.
+func RerunKey(runKey string) string {
+	if len(runKey) > 2*longestRunKey {
+		return fmt.Sprintf("%s:%x", rerunPrefix, sha256.Sum256([]byte(runKey)))
+	}
+	return rerunPrefix + ":" + runKey
 }

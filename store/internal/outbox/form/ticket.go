@@ -18,6 +18,8 @@ type Ticket struct {
 	Payload     string // JSON text
 	Key         string
 	NotBefore   int64 // as NotBeforeMS returns it
+
+	Traceparent string // valid, or ""
 }
 
 // The bounds of the constraint outbox_not_before.
@@ -50,7 +52,7 @@ func CheckKey(t Ticket, ledgerType string) error {
 		return fmt.Errorf("idempotency_key must be visible text of at most %d bytes", longestKey)
 	case strings.ContainsRune(t.Key+t.AggregateID, unicode.ReplacementChar): // every half of a surrogate pair is read as this
 		return errors.New("aggregate_id and idempotency_key must be valid Unicode, without half of a surrogate pair")
-	case prefix == stepPrefix, prefix == periodicPrefix, prefix == endPrefix:
+	case prefix == stepPrefix, prefix == periodicPrefix, prefix == endPrefix, prefix == rerunPrefix:
 		return fmt.Errorf("keys that begin with %q are comanda's own: begin this one with %q", prefix+":", ledgerType+":")
 	case t.EffectType == TicketIssueRefund && t.Key != refundKey:
 		return fmt.Errorf("an order is refunded once: the idempotency_key of this refund must be %q", refundKey)

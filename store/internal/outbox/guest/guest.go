@@ -98,6 +98,8 @@ const (
 	sqlHas = `SELECT aggregate_id, effect_type, payload, not_before FROM outbox WHERE idempotency_key = $1`
 )
 
+var withTraceparent = strings.NewReplacer("not_before)", "not_before, traceparent)", "$5", "$5, $6")
+
 // Insert inserts a ticket inside an application's *sql.Tx or pgx.Tx, and reports whether its key was new. If not,
 // has is the content of the ticket with that key. schema is that of the tables on PostgreSQL, or "".
 //
@@ -110,6 +112,9 @@ func Insert(ctx context.Context, tx any, schema string, n form.Ticket) (has form
 		return has, false, err
 	}
 	in := func(text string) string {
+		if n.Traceparent != "" { // only then, since an older schema lacks the column
+			text = withTraceparent.Replace(text)
+		}
 		if schema == "" {
 			return text
 		}
@@ -117,6 +122,9 @@ func Insert(ctx context.Context, tx any, schema string, n form.Ticket) (has form
 		return strings.Replace(text, " outbox ", " "+quoted+".outbox ", 1)
 	}
 	args := []any{n.AggregateID, n.EffectType, n.Payload, n.Key, n.NotBefore}
+	if n.Traceparent != "" {
+		args = append(args, n.Traceparent)
+	}
 	rows, err := g.exec(in(sqlInsertIfSafe), args...)
 	if err != nil {
 		return has, false, withAdvice(err)

@@ -96,7 +96,7 @@
     refresh();
   }, true);
 
-  let began = 0, open = [];
+  let began = 0, open = new Map();
   document.addEventListener("htmx:beforeRequest", (e) => {
     if (e.target !== page) return;
     if (paused() || held()) return e.preventDefault(); // the timer's turn came at a bad moment
@@ -197,11 +197,11 @@
     const at = document.activeElement;
     focused = page.contains(at) && at !== page ? { like: names(at) } : null;
     if (focused) focused.nth = [...page.querySelectorAll(focused.like)].indexOf(at);
-    open = [...page.querySelectorAll("details")].map((d) => d.open);
+    open = new Map([...page.querySelectorAll("details")].map((d, i) => [d.id || i, d.open]));
   });
   document.addEventListener("htmx:afterSwap", (e) => {
     if (e.target !== page) return;
-    page.querySelectorAll("details").forEach((d, i) => { d.open = !!open[i]; });
+    page.querySelectorAll("details").forEach((d, i) => { d.open = !!open.get(d.id || i); });
     if (focused) page.querySelectorAll(focused.like)[focused.nth]?.focus({ preventScroll: true });
     const headline = page.querySelector("#headline");
     if (headline && say.textContent !== headline.textContent.trim()) say.textContent = headline.textContent.trim();

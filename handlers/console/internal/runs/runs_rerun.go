@@ -1,0 +1,136 @@
+package runs
+
+import (
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/internal/tickets/runview"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// rerunPath takes "id" and a run's id, or the filters of the list.
+func rerunPath(pairs ...any) string { return "/runs/rerun?" + string(page.QueryWith(pairs...)) }
+
+// readRerunOf returns the zero value unless a rerun has started.
+func readRerunOf(tx *store.Tx, run store.Run) (store.Run, error) {
+	rerun, err := tx.RunByKey(run.RerunKey())
+	if errors.Is(err, store.ErrNotFound) {
+		return store.Run{}, nil
+	}
+	return rerun, err
+}
+
+func rerunOffers(v *page.Visit, run, rerun store.Run) []runOffer {
+	standsAlone := run.ParentID == 0 && run.NextID == 0
+	switch {
+	case rerun.ID != 0:
+		return []runOffer{{Label: v.Lang.Say("rerun.open_new"), Href: page.RunPath(rerun.ID)}}
+	case v.MayOperate() && run.State.Ended() && standsAlone:
+		return []runOffer{{Label: v.Lang.Say("rerun.offer"), Href: rerunPath("id", run.ID)}}
+	}
+	return nil
+}
+
+// rerunView is the preview of a rerun.
+type rerunView struct {
+	Twice, Again, Signals []store.RepeatedStep
+	LeftAlone             []string
+	HasDoubts             bool
+	NewRun                *link  // of a single run that was rerun before
+	Previewed             string // "" if no run would start
+	Action, BackHref      string
+}
+
+// readRerun also returns the page that the visitor came from.
+func (c *Pages) readRerun(v *page.Visit) (act runview.Rerun, back string, err error) {
+	list, err := readFilters(v)
+	act = runview.Rerun{
+		State:       workflow.State(list.State),
+		Workflow:    list.Workflow,
+		AggregateID: list.Search,
+		Period:      list.Period,
+		Zone:        c.Zone,
+		Who:         v.Who(),
+	}
+	if v.QueryParam("id") == "" {
+		return act, ListPath(list.filters()...), err
+	}
+	act.ID = page.RowID(v.QueryParam("id"))
+	return act, page.RunPath(act.ID), err
+}
+
+// previewRerun is GET /runs/rerun?id=7, and GET /runs/rerun?state=rolled_back&since=2h.
+func (c *Pages) previewRerun(v *page.Visit) error {
+	act, back, err := c.readRerun(v)
+	if err != nil {
+		return err
+	}
+	report, err := act.Do(v.Request().Context(), c.DB)
+	if err != nil {
+		return page.ActRefusal(err)
+	}
+	view := rerunView{LeftAlone: objectionsOf(v.Lang, report), HasDoubts: report.HasDoubts(), Action: v.Request().URL.RequestURI(), BackHref: back}
+	for _, step := range report.Repeats {
+		if step.IsSignal {
+			view.Signals = append(view.Signals, step)
+			continue
+		}
+		if step.Standing > 0 {
+			view.Twice = append(view.Twice, step)
+		}
+		if step.Undone > 0 {
+			view.Again = append(view.Again, step)
+		}
+	}
+	if len(report.Refused) == 1 && report.Refused[0].Objection == runview.RerunBefore {
+		view.NewRun = &link{Label: v.Lang.Say("rerun.open_new"), Href: ListPath("q", report.Refused[0].NewKey)}
+	}
+	title := v.Lang.Say("rerun.none")
+	if len(report.Runs) > 0 {
+		view.Previewed = report.Previewed
+		title = v.Lang.Say("rerun.ask", "N", len(report.Runs))
+	}
+	return v.Show(http.StatusOK, "runs_rerun", page.Sheet{Title: title, Body: view})
+}
+
+// rerun is the POST of that page.
+func (c *Pages) rerun(v *page.Visit) error {
+	form, err := v.Form()
+	if err != nil {
+		return err
+	}
+	act, next, err := c.readRerun(v)
+	if err != nil {
+		return err
+	}
+	act.Previewed = form.Get("previewed")
+	report, err := act.Do(v.Request().Context(), c.DB)
+	if errors.Is(err, runview.ErrNotAsPreviewed) || report.Preview {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	if err != nil {
+		return page.ActRefusal(err)
+	}
+	flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: len(report.Runs) == 0, Notes: objectionsOf(v.Lang, report)}
+	if len(report.Runs) > 0 {
+		flash.Text = v.Lang.Say("rerun.did", "N", len(report.Runs))
+		next = ListPath("workflow", act.Workflow)
+	}
+	return v.Tell(next, flash)
+}
+
+// objectionsOf has a sentence for each reason for which runs are left alone.
+func objectionsOf(l *page.Language, report runview.RerunReport) (sentences []string) {
+	counts := map[string]int{}
+	for _, one := range report.Refused {
+		counts[one.Objection]++
+	}
+	for _, objection := range slices.Sorted(maps.Keys(counts)) {
+		sentences = append(sentences, l.Say("rerun.left_alone", "N", counts[objection])+" "+l.Say("rerun.objection."+objection))
+	}
+	return sentences
+}

@@ -1,0 +1,29 @@
+// Package trends has the throughput, failures and latency of effects and workflows, and the schedules.
+package trends
+
+import (
+	"embed"
+	"time"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/runs"
+	"comanda/store"
+)
+
+//go:embed templates words static
+var files embed.FS
+
+// Topic is the templates, texts and static files of these pages.
+var Topic = &page.Topic{Name: "trends", Files: files, Imports: []*page.Topic{runs.Topic}}
+
+// Pages has what these pages need. console.Options documents the fields of the same name.
+type Pages struct {
+	*page.Site
+	NextSlot func(store.Schedule, time.Time) (time.Time, error)
+}
+
+// Routes lists the pages with their access levels.
+func (c *Pages) Routes() []access.Route {
+	return []access.Route{c.Get("/trends", c.overview), c.Get("/trend", c.trend)}
+}

@@ -1,0 +1,141 @@
+package trends
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"time"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/handlers/console/internal/runs"
+	"comanda/handlers/internal/tickets/runview"
+	"comanda/schema/trouble"
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// span is how far the charts look back.
+type span struct {
+	name       string
+	step, tick time.Duration
+	points     int
+}
+
+var spans = []span{
+	{name: "hour", step: time.Minute, points: 60, tick: 15 * time.Minute},
+	{name: "day", step: 30 * time.Minute, points: 48, tick: 6 * time.Hour},
+	{name: "week", step: 3 * time.Hour, points: 56, tick: 24 * time.Hour},
+}
+
+// trendSheet is what is read for the page of an effect or a workflow.
+type trendSheet struct {
+	name       string
+	span       span
+	isWorkflow bool
+	now        int64
+
+	target    *acts.Target // nil if it is not set up
+	targets   []acts.Target
+	trend     store.Trend
+	hour      Hour
+	spikes    trouble.List
+	pending   []store.OpenTicket
+	failures  []store.Attempt
+	runs      []runview.Listed
+	runCounts runs.RunCounts
+	steps     []workflow.Step
+	schedules []scheduleRow
+}
+
+// trend is GET /trend?name=card.charge&span=day.
+func (c *Pages) trend(v *page.Visit) error {
+	chosen := slices.IndexFunc(spans, func(s span) bool { return s.name == cmp.Or(v.QueryParam("span"), spans[0].name) })
+	if chosen < 0 || !page.IsPlainText(v.QueryParams()) {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
+	}
+	s := trendSheet{name: v.QueryParam("name"), span: spans[chosen]}
+	readTarget := func(tx *store.Tx) error {
+		targets, err := acts.Targets(tx, c.TargetNames)
+		s.targets = targets
+		s.target = targetNamed(targets, c.targetOf(s.name))
+		return err
+	}
+	err := v.ViewByUses(readTarget, func(tx *store.Tx) error {
+		s.isWorkflow = slices.Contains(v.Uses.Workflows, s.name)
+		return s.read(tx, c)
+	})
+	if err != nil {
+		return err
+	}
+	isKnown := s.target != nil || s.isWorkflow || slices.Contains(v.Uses.Effects, s.name)
+	if !isKnown {
+		return store.ErrNotFound
+	}
+	return v.Show(http.StatusOK, "trend", page.Sheet{Live: true, Every: 15, Title: page.Visible(s.name), Body: newTrendView(v.Lang, &s)})
+}
+
+// targetOf is the name under which the requests of a ticket type are counted.
+func (c *Pages) targetOf(effectType string) string {
+	return cmp.Or(c.LedgerTypes[effectType], effectType)
+}
+
+func targetNamed(targets []acts.Target, name string) *acts.Target {
+	for i := range targets {
+		if targets[i].Name == name {
+			return &targets[i]
+		}
+	}
+	return nil
+}
+
+func (s *trendSheet) read(tx *store.Tx, c *Pages) error {
+	s.now = tx.Now()
+	target := c.targetOf(s.name)
+	return tx.Together(
+		store.Into(&s.spikes, tx.Spikes),
+		func() (err error) { s.trend, err = tx.Trend(target, s.span.step, s.span.points); return err },
+		func() (err error) { s.hour, err = ReadHour(tx, target); return err },
+		func() (err error) { s.failures, err = tx.LatestFailures(target); return err },
+		func() (err error) { s.schedules, err = c.readSchedules(tx); return err },
+		func() error { return s.readPending(tx, c.LedgerTypes) },
+		func() error { return s.readRuns(tx) })
+}
+
+// readPending reads all ticket types of a built-in target. The gateways of a family share theirs.
+func (s *trendSheet) readPending(tx *store.Tx, targetOf map[string]string) error {
+	types := []string{s.name}
+	for effectType, target := range targetOf {
+		if target == store.Family(s.name) && effectType != s.name {
+			types = append(types, effectType)
+		}
+	}
+	lists, err := store.Map(tx, types, tx.PendingTickets)
+	s.pending = slices.Concat(lists...)
+	return err
+}
+
+// readRuns reads a workflow's steps, its counts, and its latest runs that need a person or have not completed.
+func (s *trendSheet) readRuns(tx *store.Tx) error {
+	if !s.isWorkflow {
+		return nil
+	}
+	var definitions []workflow.Definition
+	if err := tx.Together(store.Into(&definitions, tx.Workflows), func() error { return s.runCounts.Read(tx) }); err != nil {
+		return err
+	}
+	for _, d := range definitions {
+		if d.Name == s.name {
+			s.steps = d.Steps
+		}
+	}
+	const ofEachKind = 5
+	filters := []store.RunFilter{{Waiting: true}, {State: workflow.Failed}, {State: workflow.RolledBack}}
+	lists, err := store.Map(tx, filters, func(f store.RunFilter) ([]runview.Listed, error) {
+		f.Workflow = s.name
+		f.Limit = ofEachKind
+		return runview.List(tx, f)
+	})
+	s.runs = slices.Concat(lists...)
+	return err
+}

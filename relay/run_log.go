@@ -1,0 +1,99 @@
+package relay
+
+import (
+	"context"
+	"log/slog"
+	"strings"
+	"sync"
+
+	"comanda/store"
+)
+
+// runLabel names a run in the log.
+type runLabel struct {
+	id       int64
+	workflow string
+}
+
+// runLabels caches the runs that this process has planned lately, so that a step's log line seldom costs a read. The keys are
+// those of store.StepKeyPrefix.
+type runLabels struct {
+	mu            sync.Mutex
+	recent, older map[string]runLabel
+}
+
+const labelsInGeneration = 8192
+
+func (c *runLabels) put(prefix string, label runLabel) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.recent == nil || len(c.recent) >= labelsInGeneration {
+		c.older = c.recent
+		c.recent = map[string]runLabel{}
+	}
+	c.recent[prefix] = label
+}
+
+func (c *runLabels) get(prefix string) (label runLabel, isCached bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	label, isCached = c.recent[prefix]
+	if !isCached {
+		label, isCached = c.older[prefix]
+	}
+	return label, isCached
+}
+
+// stepAttrs are the fields that a step adds to its ticket's log line.
+func (r *Runner) stepAttrs(t *store.Ticket) []slog.Attr {
+	prefix := store.StepKeyPrefix(t.Key)
+	label, isCached := r.runLabels.get(prefix)
+	if !isCached {
+		var run store.Run
+		err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+			run, err = runsOf(tx).RunOfTicket(t.ID)
+			return err
+		})
+		if err != nil { // the line still has the step's key
+			return nil
+		}
+		label = runLabel{run.ID, run.Workflow}
+		r.runLabels.put(prefix, label)
+	}
+	step, _, _ := strings.Cut(strings.TrimPrefix(t.Key, prefix), ":")
+	attrs := []slog.Attr{slog.Int64("run", label.id), slog.String("workflow", label.workflow), slog.String("step", step)}
+	if store.IsUndoKey(t.Key) {
+		attrs = append(attrs, slog.Bool("undo", true))
+	}
+	return attrs
+}
+
+// traceAttrs lets a log line be found by its trace.
+func traceAttrs(traceparent string) []slog.Attr {
+	if traceparent == "" {
+		return nil
+	}
+	return []slog.Attr{slog.String("trace_id", strings.Split(traceparent, "-")[1])}
+}
+
+// reportPlan follows the commit of a plan.
+func (r *Runner) reportPlan(run store.PlannedRun) {
+	wait := run.Plan.Wait
+	if wait.Cause.IsOfExpression() {
+		r.opt.Log.Error("a run can't be planned, and waits for an operator", "run", run.ID, "workflow", run.Workflow(), "step", wait.Step, "cause", wait.Cause)
+	}
+	if len(run.Plan.Add) > 0 {
+		r.runLabels.put(store.StepKeyPrefixOfRun(run.Run.Key), runLabel{run.ID, run.Workflow()})
+	}
+	end := run.Ending(r.opt.DB.Now().UnixMilli())
+	if end == nil {
+		return
+	}
+	attrs := []slog.Attr{slog.Int64("run", end.ID), slog.String("workflow", end.Workflow), slog.String("key", end.Key),
+		slog.String("state", string(end.State)), slog.Duration("took", end.Took)}
+	if end.FailedStep != "" {
+		attrs = append(attrs, slog.String("step", end.FailedStep))
+	}
+	r.opt.Log.LogAttrs(context.Background(), slog.LevelInfo, "run ended", append(attrs, traceAttrs(end.Traceparent)...)...)
+	r.opt.Observe.RunEnded(*end)
+}

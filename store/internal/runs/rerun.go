@@ -1,0 +1,149 @@
+package runs
+
+import (
+	"fmt"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/form"
+)
+
+// Rerun is what running an ended run again means. The new run has the same input and aggregate, and today's definition.
+type Rerun struct {
+	Workflow  string
+	Key       string // of the new run
+	Objection string // "", or one of unfinished, changed, child, followed, of_order, erased, superseded, no_workflow and rerun_before
+	Repeats   []RepeatedStep
+	IsInDoubt bool // a lost database may have rerun it
+
+	ticket outbox.NewTicket
+	endKey string // of the ticket that on-end has added, if any
+	gapSeq int64  // of the first epoch that may have lost a rerun, or 0
+}
+
+// RepeatedStep counts the tickets of one step of a run's tree that have happened, and would happen again.
+type RepeatedStep struct {
+	Workflow string `json:"workflow"`
+	Step     string `json:"step"`
+	Standing int64  `json:"standing"` // done, or given up in doubt, and not compensated: these would take effect twice
+	Undone   int64  `json:"undone"`
+	IsSignal bool   `json:"signal,omitempty"` // the new run waits for a new one, under its own key
+}
+
+const (
+	// The rerun would repeat a duplicate, apply an old input last, or displace a newer run.
+	isSuperseded = `r.cancelled_by = '` + byExclusive + `' OR coalesce(
+	(SELECT (SELECT exclusive IN ('latest', 'skip') FROM workflow_definitions WHERE digest = w.digest) FROM workflows AS w WHERE name = r.workflow)
+	AND (SELECT 1 FROM outbox AS later WHERE later.aggregate_id = outbox.aggregate_id AND later.id + 0 > r.id
+		AND later.effect_type || '' = r.workflow AND later.status || '' <> 'discarded'
+		AND coalesce((SELECT cancelled_by FROM runs WHERE id = later.id), '') <> '` + byExclusive + `' LIMIT 1) IS NOT NULL, FALSE)`
+
+	// No application adds a lost rerun again, so catching up does not end this doubt.
+	firstGapOfRun = `coalesce((SELECT min(e.seq) FROM epochs AS e WHERE e.id > 0
+	AND (e.caught_up_seq IS NULL OR outbox.seq < e.caught_up_seq OR r.doubted_seq BETWEEN 1 AND e.seq)), 0)`
+
+	sqlRerunFacts = `SELECT payload, coalesce(traceparent, ''), r.due = 1 OR r.ended_seq > $2,
+	` + outbox.PrivatePayload + ` <> '' OR coalesce((SELECT ` + outbox.OfRule + ` FROM outbox WHERE outbox.id = coalesce(r.first_id, r.id)), FALSE),
+	(SELECT 1 FROM workflows WHERE name = r.workflow AND removed = 0) IS NOT NULL,
+	r.erased = 1, ` + isSuperseded + `, ` + firstGapOfRun + `, coalesce(r.first_key, idempotency_key)
+	FROM runs AS r JOIN outbox ON outbox.id = r.id WHERE r.id = $1`
+
+	sqlRepeatedSteps = `SELECT workflow, step, count(*) FILTER (WHERE NOT is_undone), count(*) FILTER (WHERE is_undone) FROM (
+	SELECT (SELECT workflow FROM runs WHERE id = s.run_id) AS workflow, s.step,
+		coalesce((SELECT (SELECT status = 'done' FROM outbox AS t WHERE t.id = u.ticket_id) FROM run_steps AS u
+			WHERE u.run_id = s.run_id AND u.step = s.step AND u.undo = 1 AND u.item = s.item), FALSE) AS is_undone
+	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND s.undo = 0 AND s.child_id IS NULL
+		AND outbox.effect_type || '' <> '` + form.TicketSignal + `'
+		AND (outbox.status || '' = 'done' OR (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key) IS NOT NULL
+			OR (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + ` LIMIT 1) IS NOT NULL)
+	) AS happened GROUP BY 1, 2 ORDER BY 1, 2`
+)
+
+// RerunKey is the key that the run's rerun has, or would have.
+func (r Run) RerunKey() string { return form.RerunKey(r.Key) }
+
+// PreviewRerun writes nothing. asOf is the sequence number of the operator's preview, and a run that has changed since is refused.
+func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) {
+	rerun, err := tx.checkRerun(r, asOf)
+	if err != nil {
+		return rerun, err
+	}
+	if rerun.Objection != "" {
+		return rerun, nil
+	}
+	tree := []int64{r.ID}
+	if r.isInTree {
+		tree, err = WithDescendants(tx, r.ID)
+		if err != nil {
+			return rerun, err
+		}
+	}
+	rerun.Repeats, err = engine.Collect(tx.sql, sqlRepeatedSteps, []any{engine.IDList(tree)}, func(scan func(...any) error, s *RepeatedStep) error {
+		return scan(&s.Workflow, &s.Step, &s.Standing, &s.Undone)
+	})
+	if err != nil {
+		return rerun, err
+	}
+	_, hasEndTicket, err := outbox.KeyTakenBy(tx.outbox, rerun.endKey)
+	if hasEndTicket {
+		rerun.Repeats = append(rerun.Repeats, RepeatedStep{Workflow: r.Workflow, Step: "on-end", Standing: 1})
+	}
+	return rerun, err
+}
+
+func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
+	t := outbox.NewTicket{OrderID: r.AggregateID, EffectType: r.Workflow, Key: form.RerunKey(r.Key)}
+	var hasChanged, isOfOrder, isDeployed, isErased, isSuperseded, isTaken bool
+	var gapSeq int64
+	var firstKey string
+	err := tx.sql.Together(
+		func() error {
+			_, err := tx.sql.Find(outbox.Fill(tx.outbox, sqlRerunFacts), []any{r.ID, asOf},
+				&t.Payload, &t.Traceparent, &hasChanged, &isOfOrder, &isDeployed, &isErased, &isSuperseded, &gapSeq, &firstKey)
+			return err
+		},
+		func() (err error) { _, isTaken, err = outbox.KeyTakenBy(tx.outbox, t.Key); return err })
+	rerun := Rerun{Workflow: r.Workflow, Key: t.Key, IsInDoubt: gapSeq != 0, ticket: t, gapSeq: gapSeq}
+	rerun.endKey = form.EndKey(firstKey, string(r.State))
+	switch {
+	case isTaken:
+		rerun.Objection = "rerun_before"
+	case !r.State.Ended():
+		rerun.Objection = "unfinished"
+	case r.ParentID != 0: // its parent would neither use nor undo it
+		rerun.Objection = "child"
+	case r.NextID != 0: // there would be two chains
+		rerun.Objection = "followed"
+	case isOfOrder: // it would bypass the gate, and lack the buyer
+		rerun.Objection = "of_order"
+	case isErased || t.Payload == "": // the input or the preview would be incomplete
+		rerun.Objection = "erased"
+	case isSuperseded:
+		rerun.Objection = "superseded"
+	case !isDeployed:
+		rerun.Objection = "no_workflow"
+	case hasChanged:
+		rerun.Objection = "changed"
+	}
+	return rerun, err
+}
+
+// Rerun is PreviewRerun, and adds the ticket of the new run unless there is an objection.
+func (tx *Tx) Rerun(r Run, asOf int64, who string) (Rerun, error) {
+	rerun, err := tx.PreviewRerun(r, asOf)
+	if err != nil {
+		return rerun, err
+	}
+	if rerun.Objection != "" {
+		return rerun, nil
+	}
+	if _, err := tx.outbox.InsertTickets(rerun.ticket); err != nil {
+		return rerun, err
+	}
+	if rerun.IsInDoubt {
+		if err := outbox.PresumeSentSince(tx.outbox, rerun.Key, rerun.gapSeq); err != nil {
+			return rerun, err
+		}
+	}
+	return rerun, tx.outbox.Log(who, "run rerun", fmt.Sprint("run ", r.ID), "")
+}

@@ -1,0 +1,50 @@
+package store_test
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"comanda/store"
+	"comanda/store/storetest"
+)
+
+func TestTwoServersCountEachSampleOnce(t *testing.T) {
+	t.Parallel()
+	db := storetest.New(t, store.Options{})
+	other, err := storetest.Open(t, db.Path(), store.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	// These take several transactions. Half of them lie ahead, as after the clock was set back.
+	const samples = 2500
+	storetest.Exec(t, db.Path(), fmt.Sprintf(`WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
+		INSERT INTO samples (seq, at, lines) SELECT i, %d + (i %% 2) * 7200000, '0 ' || (i * 1000) || ' 1 mail' FROM n`, samples, db.Now().UnixMilli()))
+	var servers sync.WaitGroup
+	for _, server := range []*store.DB{db, other} {
+		servers.Go(func() {
+			if err := store.RollUpTrends(t.Context(), server); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	servers.Wait()
+
+	for _, step := range []time.Duration{time.Minute, time.Hour} {
+		var trend store.Trend
+		err := db.View(t.Context(), func(tx *store.Tx) (err error) {
+			trend, err = tx.Trend("mail", step, 60)
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		sum := trend.Sum(0, 60)
+		const p95 = samples * time.Millisecond * 95 / 100
+		if sum.Total() != samples || (sum.Quantile(0.95)-p95).Abs() > p95/20 {
+			t.Errorf("by %v: %d samples with a p95 of %v", step, sum.Total(), sum.Quantile(0.95))
+		}
+	}
+}
