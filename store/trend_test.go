@@ -48,3 +48,20 @@ func TestTwoServersCountEachSampleOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestTrendsKeepTheirLatestRows(t *testing.T) {
+	t.Parallel()
+	db := storetest.New(t, store.Options{})
+	storetest.Exec(t, db.Path(), `WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 200)
+		INSERT INTO samples (seq, at, lines) SELECT i, i * 3600000, '0 1 1 mail' FROM n`)
+	if err := store.RollUpTrends(t.Context(), db); err != nil {
+		t.Fatal(err)
+	}
+	hours, err := db.Query(t.Context(), `SELECT count(*), max(start) / 60 FROM trends WHERE minutes = 60`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if fmt.Sprint(hours.Rows) != "[[192 200]]" {
+		t.Errorf("the number of hours and the last one are %v", hours.Rows)
+	}
+}

@@ -42,7 +42,7 @@ func TestEffectInheritsDefaults(t *testing.T) {
 		{"key-ttl = '2h'\nremembers-refusals = true", atLeastOnce, "delivery at-least-once", "from"},
 		{atLeastOnce + "key-ttl = '2h'", "", "delivery at-least-once", "key-ttl"},
 		{atLeastOnce + "lookup-result = '.body'", "lookup-url = '/{key}'", "lookup-result = .body", "at-least-once"},
-		{"lookup-result = '.body'\nremembers-refusals = true", "key-ttl = '0s'", "exactly-once", "from"},
+		{"lookup-result = '.body'\nremembers-refusals = true", "key-ttl = '0s'", "at-most-once", "from"},
 		{"verbatim = true\nkey = 'X-A'\npending-for = '1h'", "send = '.'\nkey-header = 'X-B'\npending.for = '2h'", "exactly-once", "from"},
 		{"lookup-url = '/hidden/{key}'\nheaders = { X-A = 'hidden' }", "", "a lookup", "hidden"},
 	} {
