@@ -100,7 +100,7 @@ func TestDocumentsExplainDependencies(t *testing.T) {
 		}
 		return slices.Sorted(slices.Values(all))
 	}
-	if diff := cmp.Diff(modules(`(?m)^\t(\S+) v\S+$`, e2etest.ReadText(t, "../go.mod")), modules("`(\\w+\\.\\w+/[^`]+)`", table)); diff != "" {
+	if diff := cmp.Diff(modules(`(?m)^\t(\S+) v\S+$`, e2etest.ReadText(t, "../go.mod")), modules("`(\\w+\\.[\\w.]+/[^`]+)`", table)); diff != "" {
 		t.Errorf("-go.mod +RELEASE.md:\n%s", diff)
 	}
 }
