@@ -83,7 +83,7 @@ const (
 	// had no effect.
 	sqlClaimByTemplate = `WITH ` + withDue + `, ` + withJudged + `, ` + withChosen + `, ` + withClaimed + `, ` + withAttempts + `
 		SELECT ` + claimedColumns + `, body, coalesce(CAST((SELECT jsonb_object_agg(ticket_id, attempt) FROM begun) -> CAST(id AS text) AS bigint), 0) FROM claimed
-		UNION ALL SELECT 0, '', '', '', '', 0, 0, '', '', '', NULL, 0, NULL, -1
+		UNION ALL SELECT 0, '', '', '', '', 0, 0, '', '', '', NULL, 0, NULL, NULL, -1
 		WHERE (SELECT needs_general FROM judged WHERE place = 1) OR (SELECT count(*) FROM claimed) < (SELECT count(*) FROM chosen)`
 )
 
