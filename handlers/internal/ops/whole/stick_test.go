@@ -232,8 +232,9 @@ func TestAFullStick(t *testing.T) {
 	}
 	s.opens(yesterday, secretKey)
 
+	check(os.Remove(filepath.Join(s.folder, s.files()[0])))
 	before := s.files()
-	s.size = one + one/2 + slack
+	s.size = 2*one + slack/2
 	s.trade(MostLost)
 	s.fails(ErrStickFull)
 	if !slices.Equal(s.files(), before) {
@@ -241,7 +242,7 @@ func TestAFullStick(t *testing.T) {
 	}
 
 	check(os.Truncate(s.newest(), one/4096*4096))
-	good := filepath.Join(s.folder, before[1])
+	good := filepath.Join(s.folder, before[0])
 	s.size = 2*one + one/2 + slack
 	s.trade(MostLost)
 	s.fails(nil)
