@@ -260,7 +260,8 @@ func MissingAddresses(known []Target, addresses []TargetAddress) (missing []stri
 		if t.isGateway() { // see forgetGateways
 			continue
 		}
-		inFile := t.Real() && t.Address != "" && t.Address != InCode && t.Address != InWorkflow && !t.inLibrary
+		hasURL := t.Address != "" && t.Address != InCode && t.Address != InWorkflow
+		inFile := t.Real() && hasURL && !t.inLibrary
 		given := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
 		if inFile && !given {
 			missing = append(missing, t.Name)

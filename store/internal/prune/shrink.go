@@ -39,8 +39,11 @@ func (db *DB) Shrink(ctx context.Context, p *Courtesy) error {
 // DropFreePages is a step for InBatches that gives a few free pages back.
 func DropFreePages(tx *Tx, _ int) (more bool, err error) {
 	var free int64
-	if _, err := tx.sql.Find(`PRAGMA freelist_count`, nil, &free); err != nil || free == 0 {
+	if _, err := tx.sql.Find(`PRAGMA freelist_count`, nil, &free); err != nil {
 		return false, err
+	}
+	if free == 0 {
+		return false, nil
 	}
 	if _, err := tx.sql.Seq(); err != nil { // the sequence links a -wal to its file
 		return false, err

@@ -141,8 +141,11 @@ func (db *DB) pruneOrders(ctx context.Context, p shopJob, orders []string, r *pr
 
 func (tx *Tx) pruneIfOld(p shopJob, orderID string) (prune.Report, error) {
 	s, err := tx.views.Story(orderID)
-	if err != nil || !olderThan(s, p.Bodies) {
+	if err != nil {
 		return prune.Report{}, err
+	}
+	if !olderThan(s, p.Bodies) {
+		return prune.Report{}, nil
 	}
 	sum, open := sealStory(s, p.seal)
 	if open != "" {
