@@ -255,6 +255,9 @@ var allowed = map[string]map[string]string{
 		"removeMark: store.RemoveFile(mark.Path())":                                                                    "the same",
 		"RemoveUnsaved: store.RemoveFile(filepath.Join(dir, secret))":                                                  "the new secret that such a mark names",
 	},
+	"relay/queue/open.go": {
+		`arrive: sql.Open("sqlite", enqueue.SQLiteDSN(n.DB.Path()))`: "SQLite itself",
+	},
 	"store/internal/engine/snapshot.go": {
 		"begin: sql.Open(DriverName, dsn)": "SQLite itself; without its locks only where no process can have the file open",
 	},
