@@ -10,7 +10,7 @@ type (
 	Erasure      = retain.Erasure
 	ForgetReport = retain.ForgetReport
 	Horizon      = prune.Horizon
-	PruneReport  = prune.Report
+	PruneReport  = prune.PruneReport
 	Pruning      = retain.Pruning
 	Remnant      = retain.Remnant
 	Retention    = prune.Retention

@@ -28,13 +28,13 @@ type Job struct {
 }
 
 // Part prunes the rows of a higher layer.
-type Part func(context.Context, Job, *Report) error
+type Part func(context.Context, Job, *PruneReport) error
 
 // GivesWay is the usual Job.GiveWay.
 const GivesWay = time.Hour
 
-// Report is the result of a job.
-type Report struct {
+// PruneReport is the result of a job.
+type PruneReport struct {
 	Orders        int   `json:"orders"`
 	Bodies        int   `json:"bodies"`
 	Attempts      int   `json:"attempts"`
@@ -45,18 +45,18 @@ type Report struct {
 	BytesAfter    int64 `json:"bytes_after"`
 }
 
-func (r Report) String() string {
+func (r PruneReport) String() string {
 	return fmt.Sprintf("orders %d (bodies %d, attempts %d, tickets %d), left open %d; file %d KiB, now %d KiB",
 		r.Orders, r.Bodies, r.Attempts, r.Tickets, r.Open, r.BytesBefore>>10, r.BytesAfter>>10)
 }
 
 // Add adds the counts of o to r.
-func Add(r *Report, o Report) {
+func Add(r *PruneReport, o PruneReport) {
 	r.Orders, r.Bodies, r.Attempts, r.Tickets, r.Open = r.Orders+o.Orders, r.Bodies+o.Bodies, r.Attempts+o.Attempts, r.Tickets+o.Tickets, r.Open+o.Open
 }
 
 // Run prunes, and shrinks the file. Each ticket or run goes in one transaction, so a job may end anywhere.
-func (db *DB) Run(ctx context.Context, p Job) (r Report, err error) {
+func (db *DB) Run(ctx context.Context, p Job) (r PruneReport, err error) {
 	p.Bodies, err = db.horizonOf(ctx, inDays(p.BodiesDays), p.TrustClock)
 	if err != nil {
 		return r, err

@@ -87,7 +87,7 @@ func (db *DB) workflowHorizons(ctx context.Context, p Job) (map[string]Horizon, 
 	return horizons, nil
 }
 
-func (db *DB) pruneRuns(ctx context.Context, p Job, report *Report) (err error) {
+func (db *DB) pruneRuns(ctx context.Context, p Job, report *PruneReport) (err error) {
 	p.ofWorkflow, err = db.workflowHorizons(ctx, p)
 	if err != nil {
 		return err
@@ -195,7 +195,7 @@ func (tx *Tx) controlTickets() ([]int64, error) {
 	})
 }
 
-func (db *DB) pruneOldRuns(ctx context.Context, p Job, old, controls []int64, report *Report) error {
+func (db *DB) pruneOldRuns(ctx context.Context, p Job, old, controls []int64, report *PruneReport) error {
 	if len(old) == 0 {
 		return db.RestAfterRead(ctx, p)
 	}

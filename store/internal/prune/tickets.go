@@ -29,7 +29,7 @@ const sqlFinishedEffects = `SELECT DISTINCT c.effect_type, coalesce(r.keep_ms, 0
 	WHERE c.status IN ('done', 'discarded') AND c.n > 0 ORDER BY 1`
 
 // pruneOwnEffects prunes the finished tickets of all of an application's effects.
-func (db *DB) pruneOwnEffects(ctx context.Context, p Job, r *Report) error {
+func (db *DB) pruneOwnEffects(ctx context.Context, p Job, r *PruneReport) error {
 	var effects []ownEffect
 	err := db.View(ctx, func(tx *Tx) (err error) {
 		effects, err = engine.Collect(tx.sql, sqlFinishedEffects, nil, func(scan func(...any) error, e *ownEffect) error {
@@ -93,7 +93,7 @@ func (e ownEffect) loses(t ownTicket) (requests, row bool) {
 	return row || (hasRequests && e.requests.old(t.endedSeq, t.endedAt)), row
 }
 
-func (db *DB) pruneOwnEffect(ctx context.Context, p Job, e ownEffect, r *Report) (err error) {
+func (db *DB) pruneOwnEffect(ctx context.Context, p Job, e ownEffect, r *PruneReport) (err error) {
 	e.requests, e.rows = p.Bodies, p.Tickets
 	if e.keepMS > 0 {
 		e.rows, err = db.horizonOf(ctx, time.Duration(e.keepMS)*time.Millisecond, p.TrustClock)
@@ -158,7 +158,7 @@ func (e ownEffect) setsOf(slice []ownTicket) (sets [][]int64) {
 	return sets
 }
 
-func (db *DB) pruneSets(ctx context.Context, p Job, e ownEffect, sets [][]int64, r *Report) error {
+func (db *DB) pruneSets(ctx context.Context, p Job, e ownEffect, sets [][]int64, r *PruneReport) error {
 	if len(sets) == 0 { // young tickets must not use the patience up
 		return db.RestAfterRead(ctx, p)
 	}
@@ -184,10 +184,10 @@ func (db *DB) pruneSets(ctx context.Context, p Job, e ownEffect, sets [][]int64,
 }
 
 // reportCuts adds cuts that were made to the report, and takes their done tickets out of the chart's base.
-func (db *DB) reportCuts(ctx context.Context, p Job, cuts []ownCut, r *Report) error {
+func (db *DB) reportCuts(ctx context.Context, p Job, cuts []ownCut, r *PruneReport) error {
 	done := int64(0)
 	for _, c := range cuts {
-		Add(r, c.Report)
+		Add(r, c.PruneReport)
 		done += c.done
 	}
 	if p.DryRun || done == 0 {

@@ -7,7 +7,7 @@ import (
 
 // ownCut lists what a set of an application's tickets loses.
 type ownCut struct {
-	Report
+	PruneReport
 	thinned, deleted []int64 // ids of the tickets that lose only their requests, and of those that go
 	done             int64   // how many of the latter are done
 }

@@ -39,7 +39,7 @@ const sqlPruneRefused = `UPDATE refused_bodies SET body = ` + noBytes + `, detai
 // Prune removes the old bodies, attempts and done tickets of orders with nothing open, and an application's old finished
 // tickets, and shrinks the file. Each order or ticket is pruned in one transaction, so a run may end anywhere.
 // It returns ErrDamaged for a file that is.
-func (db *DB) Prune(ctx context.Context, p Pruning) (prune.Report, error) {
+func (db *DB) Prune(ctx context.Context, p Pruning) (prune.PruneReport, error) {
 	return db.prune.Run(ctx, prune.Job{Retention: p.Retention, TrustClock: p.TrustClock, DryRun: p.DryRun, GiveWay: p.GiveWay, First: db.shopPart(p.Seal)})
 }
 
@@ -74,13 +74,13 @@ func (db *DB) shopPart(seal Seal) prune.Part {
 	if seal == nil {
 		return nil
 	}
-	return func(ctx context.Context, job prune.Job, r *prune.Report) error {
+	return func(ctx context.Context, job prune.Job, r *prune.PruneReport) error {
 		return db.pruneShop(ctx, shopJob{job, seal}, r)
 	}
 }
 
 // pruneShop prunes the orders and the refused requests.
-func (db *DB) pruneShop(ctx context.Context, p shopJob, r *prune.Report) error {
+func (db *DB) pruneShop(ctx context.Context, p shopJob, r *prune.PruneReport) error {
 	err := outbox.BySlice(ctx, db.outboxDB, backup.SQLOrderSlice, sqlPrunable, []any{prune.YoungSeq(p.Bodies), prune.YoungSeq(p.Tickets)}, func(orders []string) error {
 		if len(orders) == 0 { // the years that are pruned already must not use the patience up
 			return db.prune.RestAfterRead(ctx, p.Job)
@@ -108,8 +108,8 @@ const sqlShiftActivity = `UPDATE activity SET effects = effects - $1 WHERE $1 <>
 // prunedTogether is how many orders share their round trips on a server.
 const prunedTogether = 8
 
-func (db *DB) pruneOrders(ctx context.Context, p shopJob, orders []string, r *prune.Report) error {
-	each := make([]prune.Report, len(orders))
+func (db *DB) pruneOrders(ctx context.Context, p shopJob, orders []string, r *prune.PruneReport) error {
+	each := make([]prune.PruneReport, len(orders))
 	atOnce := 1
 	if db.OnServer() {
 		atOnce = prunedTogether
@@ -139,23 +139,23 @@ func (db *DB) pruneOrders(ctx context.Context, p shopJob, orders []string, r *pr
 	})
 }
 
-func (tx *Tx) pruneIfOld(p shopJob, orderID string) (prune.Report, error) {
+func (tx *Tx) pruneIfOld(p shopJob, orderID string) (prune.PruneReport, error) {
 	s, err := tx.views.Story(orderID)
 	if err != nil {
-		return prune.Report{}, err
+		return prune.PruneReport{}, err
 	}
 	if !olderThan(s, p.Bodies) {
-		return prune.Report{}, nil
+		return prune.PruneReport{}, nil
 	}
 	sum, open := sealStory(s, p.seal)
 	if open != "" {
-		return prune.Report{Open: 1}, nil
+		return prune.PruneReport{Open: 1}, nil
 	}
 	cut, err := tx.planCut(s, p.Bodies, olderThan(s, p.Tickets))
 	if err != nil || p.DryRun || cut.Orders == 0 {
-		return cut.Report, err
+		return cut.PruneReport, err
 	}
-	return cut.Report, ApplyCut(tx, orderID, sum, cut)
+	return cut.PruneReport, ApplyCut(tx, orderID, sum, cut)
 }
 
 // olderThan reports whether an order's last change is old. A repeat of its event is no change.

@@ -13,7 +13,7 @@ import (
 // Cut lists the rows that one order loses. Its events, decision, ledger rows, simulated effects and book always stay:
 // they answer a repeated event, and keep a key from going out again.
 type Cut struct {
-	prune.Report
+	prune.PruneReport
 	letters, AttemptsOf, WholeTickets []int64 // ids of tickets
 	events                            []string
 }
