@@ -44,8 +44,10 @@ func openComandaCourier(ctx context.Context, b bench, d delivery, address string
 	}
 	c := &comandaCourier{delivery: d, bench: b}
 	c.comanda = &comanda{exe: b.exe, site: b.site, relays: true, flags: []string{"--config", settings}}
-	if err := c.serve(ctx); err != nil {
-		return nil, err
+	for range max(d.relays, 1) {
+		if err := c.serve(ctx); err != nil {
+			return nil, errors.Join(err, c.comanda.stop())
+		}
 	}
 	if c.application, err = openAsApplication(b.direct); err != nil {
 		return nil, errors.Join(err, c.comanda.stop())
@@ -123,9 +125,9 @@ func (c *comandaCourier) refundOrders(ctx context.Context, names []string) (time
 }
 
 const (
-	// It leaves out the tickets that lead to no request: those that start runs, and delayed steps.
+	// It leaves out the tickets that lead to no request: those that start runs, signals, and delayed steps.
 	countStates = `SELECT count(*) FILTER (WHERE status = 'done'), count(*) FILTER (WHERE status = 'pending') FROM outbox WHERE id > $1
-	AND effect_type <> 'flow' AND not_before = 0`
+	AND effect_type NOT IN ('flow', 'comanda.signal') AND not_before = 0`
 	discardRest = `UPDATE outbox SET status = 'discarded', processed_at = created_at WHERE status = 'pending'`
 )
 

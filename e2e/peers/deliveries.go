@@ -26,6 +26,7 @@ type delivery struct {
 	at      distance
 	errand  errand
 	workers int           // requests at once
+	relays  int           // processes, each with so many workers; 0 is one
 	delay   time.Duration // of the receiver's answers
 	peer    string        // names the courier; "" is comanda
 	large   bool          // the database has the plan's done tickets
@@ -46,6 +47,8 @@ const (
 	peerDBOS  = "DBOS"
 )
 
+func (d delivery) allWorkers() int { return d.workers * max(d.relays, 1) }
+
 func (d delivery) by(peer string) delivery {
 	d.peer = peer
 	d.atLeastOnce = false
@@ -56,6 +59,9 @@ func (d delivery) trial(figure string, take func(context.Context, bench, courier
 	name := fmt.Sprintf("%s, %s, %d workers", figure, d.at.database(), d.workers)
 	if d.delay > 0 {
 		name += fmt.Sprint(", delay ", d.delay)
+	}
+	if d.relays > 0 {
+		name += fmt.Sprintf(", %s, relays %d", d.at, d.relays)
 	}
 	if d.large {
 		name += ", large"
@@ -87,7 +93,7 @@ func (d delivery) run(ctx context.Context, b bench, take func(courier, *receiver
 		return 0, err
 	}
 	var figure float64
-	err = deliverAll(ctx, c, r, newNames(d.workers))
+	err = deliverAll(ctx, c, r, newNames(d.allWorkers()))
 	if err == nil {
 		figure, err = take(c, r)
 	}
@@ -99,6 +105,10 @@ func (d delivery) run(ctx context.Context, b bench, take func(courier, *receiver
 }
 
 func deliverAll(ctx context.Context, c courier, r *receiver, names []string) error {
+	if r.errand == (approval{}) {
+		_, _, err := approveAll(ctx, c, r, names, 0)
+		return err
+	}
 	r.expect(names)
 	if _, err := c.commit(ctx, names); err != nil {
 		return err
@@ -169,7 +179,7 @@ func (d delivery) size(p plan) int {
 		n /= 5 // each is made by an order, which takes longer than the trial
 	}
 	if d.delay > 0 {
-		n = min(n, d.workers*int(p.limit/d.delay)/2) // what the receiver can answer in half of the limit
+		n = min(n, d.allWorkers()*int(p.limit/d.delay)/2) // what the receiver can answer in half of the limit
 	}
 	return max(n, 1)
 }

@@ -53,6 +53,13 @@ func deliveryRows() []row {
 		large.large = true
 		return []cell{{of: backlog(large), by: backlog(fresh)}}
 	}
+	besideOneRelay := func(relays int) cell {
+		one := hooks(far, 16, 200*time.Millisecond)
+		one.relays = 1
+		several := one
+		several.relays = relays
+		return cell{of: backlog(several), by: backlog(one)}
+	}
 	memory := func(at distance) []cell {
 		cells := inBothModes(backlog, hooks(at, 64, 0))
 		return []cell{{of: cells[0].of, aside: asideMemory}, {of: cells[1].of, aside: asideMemory}}
@@ -69,6 +76,7 @@ func deliveryRows() []row {
 		{"pg-latency", "PostgreSQL, from COMMIT to arrival at 20 a second, as a multiple of River's" + modes, inBothModes(latency, hooks(near, 4, 0)), attempt},
 		{"sqlite-refunds", "SQLite, backlog of orders' refunds, 16 workers, beside River", besideRiver(backlog, refunds(inFile)), gate},
 		{"pg-refunds", "PostgreSQL, backlog of orders' refunds, 16 workers, beside River", besideRiver(backlog, refunds(near)), gate},
+		{"relays", "PostgreSQL 2.5 ms away, 16 workers a relay, 200 ms: two and four relays, as multiples of one", []cell{besideOneRelay(2), besideOneRelay(4)}, ""},
 		{"memory", "a server's own memory with 64 workers, MiB: both modes on SQLite, and both on PostgreSQL", slices.Concat(memory(inFile), memory(near)), ""},
 	}
 }
@@ -216,6 +224,14 @@ func printTable(w io.Writer, p plan, programs []string, got figures) error {
 		line(one.name, spread(one.name), "")
 		for _, name := range one.asides {
 			line("    "+name, spread(one.aside(name)), "")
+		}
+	}
+	if len(programs) > 1 {
+		line("\nas a multiple of the first program's", program, "")
+		for _, one := range trials(p.rows) {
+			if one.peer == "" {
+				line(one.name, func(column int) string { return ratio(got[one.name][column], got[one.name][0]) }, "")
+			}
 		}
 	}
 	return t.Flush()

@@ -46,8 +46,9 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 }
 
 // expect must be called before the tickets are committed.
-func (r *receiver) expect(tickets []string) {
-	names := arrivalsOf(r.errand, tickets)
+func (r *receiver) expect(tickets []string) { r.expectRequests(arrivalsOf(r.errand, tickets)) }
+
+func (r *receiver) expectRequests(names []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, name := range names {

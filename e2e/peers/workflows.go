@@ -112,18 +112,21 @@ func arrivalsOf(e errand, tickets []string) (all []string) {
 // workflowRows are what an application gets from a workflow.
 func workflowRows() []row {
 	const more = "each attempt and each result is on disk; jq"
+	const beyondDBOS = "each attempt is on disk before its send; jq"
 	of := func(e errand, at distance, workers int) delivery {
 		return delivery{at: at, errand: e, workers: workers}
 	}
-	var share, besideRiver, besideDBOS, stepLatencies []cell
+	var share, besideRiver, besideDBOS, signalled, stepLatencies []cell
 	for _, at := range []distance{inFile, near} {
 		for _, workers := range []int{4, 64} {
 			chains := of(chain{}, at, workers)
 			share = append(share, cell{of: stepBacklog(chains), by: backlog(of(hook{}, at, workers))})
 			besideRiver = append(besideRiver, cell{of: stepBacklog(chains), by: stepBacklog(chains.by(peerRiver))})
-			if at == near {
-				besideDBOS = append(besideDBOS, cell{of: stepBacklog(chains), by: stepBacklog(chains.by(peerDBOS))})
-			}
+			besideDBOS = append(besideDBOS, cell{of: stepBacklog(chains), by: stepBacklog(chains.by(peerDBOS))})
+		}
+		approvals := of(approval{}, at, 4)
+		for _, measure := range []func(delivery) trial{signalBacklog, signalLatency} {
+			signalled = append(signalled, cell{of: measure(approvals), by: measure(approvals.by(peerDBOS))})
 		}
 		stepLatencies = append(stepLatencies, cell{of: stepLatency(of(chain{}, at, 4)), by: latency(of(hook{}, at, 4))})
 	}
@@ -134,7 +137,10 @@ func workflowRows() []row {
 		{"pg-steps", "PostgreSQL, the same", share[2:], ""},
 		{"sqlite-runs", "SQLite, three-step runs beside River, whose workers insert the next job: 4 and 64 workers", besideRiver[:2], more},
 		{"pg-runs", "PostgreSQL, the same", besideRiver[2:], more},
-		{"pg-dbos", "PostgreSQL, three-step runs beside DBOS: 4 and 64 workers", besideDBOS, "each attempt is on disk before its send; jq"},
+		{"sqlite-dbos", "SQLite, three-step runs beside DBOS: 4 and 64 workers", besideDBOS[:2], beyondDBOS},
+		{"pg-dbos", "PostgreSQL, the same", besideDBOS[2:], beyondDBOS},
+		{"sqlite-signal", "SQLite, runs that wait for a signal beside DBOS, 4 workers: runs a second, a lone signal's latency", signalled[:2], beyondDBOS},
+		{"pg-signal", "PostgreSQL, the same", signalled[2:], beyondDBOS},
 		{"step-latency", "from a step's response to the next request, as a multiple of an isolated ticket's latency: SQLite, PostgreSQL", stepLatencies, ""},
 		{"elements", "SQLite, CPU time of a run with 1,000 elements, as a multiple of one with 100", []cell{elements}, ""},
 		{"waiting", "SQLite, waiting runs: the server's CPU time in ms a second, and its memory in MiB", []cell{{of: waiting}, {of: waiting, aside: asideMemory}}, ""},
