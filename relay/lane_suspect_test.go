@@ -58,6 +58,12 @@ func TestOneAggregateHoldsUpNoOther(t *testing.T) {
 			p.Errorf("%v were sent during the first Retry-After", early)
 		}
 		time.Sleep(75 * time.Second)
+		write(p.T, p.db, func(tx *store.Tx) error { // it becomes due after the breaker has closed, as at the end of a backoff
+			_, err := tx.InsertTickets(store.NewTicket{OrderID: "large", EffectType: "test", Payload: "{}", Key: "test:bad-later",
+				NotBefore: time.Now().Add(300 * time.Millisecond)})
+			return err
+		})
+		p.added++
 		p.g.forget()
 		for range 4 {
 			p.wantNewTicketDone(200 * time.Millisecond)

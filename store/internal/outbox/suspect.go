@@ -45,15 +45,15 @@ func (tx *Tx) noteSuspicion(t Target, ticket blame.Ticket, try Try) (_ blame.Sus
 }
 
 // By outbox_pending. If the suspect has more tickets than this reads, their failures open the breaker again.
-const sqlPostponeSuspect = `UPDATE outbox SET due_at = $4 WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT id FROM ` + fromOpenTickets + `
-	AND due_at <= $2 ORDER BY due_at, id LIMIT 1000) AS due WHERE aggregate_id = (SELECT aggregate_id FROM outbox WHERE id = $3)) /*SQLite*/ /*PostgreSQL )*/`
+const sqlPostponeSuspect = `UPDATE outbox SET due_at = $2 WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT id FROM ` + fromOpenTickets + `
+	AND due_at < $2 ORDER BY due_at, id LIMIT 1000) AS due WHERE aggregate_id = (SELECT aggregate_id FROM outbox WHERE id = $3)) /*SQLite*/ /*PostgreSQL )*/`
 
-// postponeSuspect keeps the suspect's due tickets waiting until the next probe would have gone, which honours its Retry-After.
+// postponeSuspect keeps the suspect's tickets waiting until the next probe would have gone, which honours its Retry-After.
 func (tx *Tx) postponeSuspect(t Target) error {
 	if t.Paused != nil || t.probeDue(tx.now) {
 		return nil
 	}
-	return tx.sql.Do(sqlPostponeSuspect, t.Name, tx.now, t.suspect, t.ProbeAt)
+	return tx.sql.Do(sqlPostponeSuspect, t.Name, t.ProbeAt, t.suspect)
 }
 
 // The oldest due tickets of other aggregates than that of ticket $3, by outbox_pending. Every poll of a failing target runs
