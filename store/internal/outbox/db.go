@@ -186,6 +186,9 @@ type Tx struct {
 	claiming   *claiming // nil outside ClaimWith
 	oneByOne   bool      // see forTickets
 	claimBegan time.Time // pauses that end after it still count, so that one claim tries a skipped ticket once
+
+	lastTarget engine.Memo[string, []Target]
+	lastEpoch  engine.Memo[struct{}, Epoch]
 }
 
 // Now is the transaction's one moment in Unix milliseconds.

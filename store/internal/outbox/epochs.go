@@ -58,9 +58,11 @@ const SQLEpoch = `SELECT id, cause, (SELECT known_at FROM epochs AS together WHE
 
 // Epoch returns the latest epoch. Its gap includes those of earlier epochs that are still open, or were closed with it. It
 // begins with the first of them: a restore knows when its backup was made, and the adoption after it only guesses.
-func (tx *Tx) Epoch() (e Epoch, err error) {
-	_, err = tx.sql.Find(SQLEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp, &e.Promoted)
-	return e, err
+func (tx *Tx) Epoch() (Epoch, error) {
+	return tx.lastEpoch.Get(tx.sql, struct{}{}, func() (e Epoch, err error) {
+		_, err = tx.sql.Find(SQLEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp, &e.Promoted)
+		return e, err
+	})
 }
 
 const (

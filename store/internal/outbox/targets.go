@@ -97,7 +97,10 @@ func scanTarget(scan func(...any) error, t *Target) error {
 		return err
 	}
 	t.Address = Veil(t.Name, t.url, t.url)
-	t.Proven = Veil(t.Name, t.provenURL, t.provenURL)
+	t.Proven = t.Address
+	if t.provenURL != t.url {
+		t.Proven = Veil(t.Name, t.provenURL, t.provenURL)
+	}
 	t.PausedWhy = Veil(t.Name, t.url, t.PausedWhy)
 	t.pausedCause.Args = VeilArgs(t.Name, t.url, t.pausedCause.Args)
 	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
@@ -120,11 +123,18 @@ const sqlTarget = `SELECT ` + targetColumns + ` FROM targets WHERE name = $1`
 
 // Target returns the state of a target. One that the file does not know is simulated.
 func (tx *Tx) Target(name string) (Target, error) {
-	t, found, err := engine.First(tx.sql, sqlTarget, []any{name}, scanTarget)
-	if !found {
-		t = Target{Name: name, Mode: "lab"}
+	rows, err := tx.rowOfTarget(name)
+	if len(rows) == 0 {
+		return Target{Name: name, Mode: "lab"}, err
 	}
-	return t, err
+	return rows[0], err
+}
+
+// rowOfTarget returns one row or none. A claim, its tickets' pasts and their attempts all ask for it before their first write.
+func (tx *Tx) rowOfTarget(name string) ([]Target, error) {
+	return tx.lastTarget.Get(tx.sql, name, func() ([]Target, error) {
+		return engine.Collect(tx.sql, sqlTarget, []any{name}, scanTarget)
+	})
 }
 
 // AllTargets lists the program's targets in the order of names, then those that only the file knows. A family's gateways
@@ -181,11 +191,11 @@ func (tx *Tx) targetsNamed(names ...string) (map[string]Target, error) {
 	if len(wanted) == 0 {
 		return map[string]Target{}, nil
 	}
-	text, arg := sqlTargetsNamed, engine.TextList(wanted)
 	if len(wanted) == 1 { // SQLite builds a temporary table for a list, which costs more than the row
-		text, arg = sqlTarget, wanted[0]
+		targets, err := tx.rowOfTarget(wanted[0])
+		return byName(targets), err
 	}
-	targets, err := engine.Collect(tx.sql, text, []any{arg}, scanTarget)
+	targets, err := engine.Collect(tx.sql, sqlTargetsNamed, []any{engine.TextList(wanted)}, scanTarget)
 	return byName(targets), err
 }
 

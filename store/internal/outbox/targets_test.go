@@ -378,3 +378,25 @@ func TestNewAddressEndsTheOldOnesTroubles(t *testing.T) {
 	start(gate)
 	wantPaused(t, db, "what an operator paused", "refund", "operator")
 }
+
+func TestTransactionSeesItsOwnChangeOfATarget(t *testing.T) {
+	db, _ := openAt(t)
+	update(t, db, func(tx *outbox.Tx) error {
+		if _, err := tx.Target("mail"); err != nil {
+			return err
+		}
+		if err := tx.HoldTarget("mail", 1000); err != nil {
+			return err
+		}
+		for _, name := range []string{"mail", "sms"} {
+			got, err := tx.Target(name)
+			if err != nil {
+				return err
+			}
+			if (got.HoldUntil > 0) != (name == "mail") {
+				t.Errorf("%s is held until %d", name, got.HoldUntil)
+			}
+		}
+		return nil
+	})
+}
