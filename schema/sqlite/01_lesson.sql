@@ -271,6 +271,7 @@ WHEN (OLD.status <> NEW.status OR OLD.effect_type <> NEW.effect_type OR OLD.id <
         NEW.status <> 'done'
         OR OLD.ended_seq = NEW.ended_seq
         OR NEW.effect_type <> 'inventory_sync' AND NEW.effect_type <> 'issue_refund'
+          AND (EXISTS (SELECT 1 FROM lines WHERE ticket_id = OLD.id) OR EXISTS (SELECT 1 FROM turns))
       )
   )
 BEGIN

@@ -17,8 +17,9 @@ type StepGate struct {
 }
 
 const (
-	isEnding  = `(r.cancelled = 1 AND r.state IN ('running', 'failed'))`
-	isStopped = `(` + isEnding + ` OR s.undo = 0 AND r.state IN ('rolling_back', 'rolled_back', 'cancelled'))`
+	isEnding = `(r.cancelled = 1 AND r.state IN ('running', 'failed'))`
+	// For a list of three SQLite would build a temporary table at every send.
+	isStopped = `(` + isEnding + ` OR s.undo = 0 AND (r.state IN ('rolling_back', 'rolled_back') OR r.state = 'cancelled'))`
 	// A pivot that has a ticket may turn out done, which stops every undo.
 	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
 	// deadlineAt is 0 for one that has fired, and NULL without one.
