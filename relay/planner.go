@@ -73,9 +73,11 @@ func (p *planner) signalsArePending() {
 	}
 }
 
-// gatherFor is the pause between two passes while a lane has a backlog. New steps would only queue there, and a pass over
-// many runs costs little more than one over a single run.
-const gatherFor = 25 * time.Millisecond
+// gatherFor is the pause after a pass while a lane has a backlog. New steps would only queue there, and a pass over many runs
+// costs little more than one over a single run. So the planner leaves the lanes five times as long as it has taken.
+func gatherFor(passTook time.Duration) time.Duration {
+	return min(max(5*passTook, 25*time.Millisecond), 75*time.Millisecond)
+}
 
 func (p *planner) round(ctx context.Context, why wake.Cause) wake.Next {
 	if why.Has(wake.Start) {
@@ -84,6 +86,7 @@ func (p *planner) round(ctx context.Context, why wake.Cause) wake.Next {
 	if !p.inUse.Load() {
 		return wake.Asleep()
 	}
+	began := time.Now()
 	result, err := p.pass(ctx)
 	if ctx.Err() != nil {
 		return wake.End()
@@ -98,7 +101,7 @@ func (p *planner) round(ctx context.Context, why wake.Cause) wake.Next {
 	}
 	laneHasBacklog := slices.ContainsFunc(p.r.lanes, func(l *lane) bool { return l.standingBacklog() != nil })
 	if laneHasBacklog && !result.wasFull {
-		wake.Sleep(ctx, gatherFor)
+		wake.Sleep(ctx, gatherFor(time.Since(began)))
 	}
 	return wake.In(0)
 }

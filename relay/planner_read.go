@@ -20,8 +20,7 @@ func (p *planner) nextDue(ctx context.Context, f store.DueFilter) (due []store.D
 		if f.After == 0 || len(due) == f.Limit {
 			return nil
 		}
-		earlier, err := p.readRuns(tx, store.DueFilter{Workflow: f.Workflow, Limit: f.Limit - len(due), Except: f.Except})
-		earlier = slices.DeleteFunc(earlier, func(run store.DueRun) bool { return run.ID > f.After })
+		earlier, err := p.readRuns(tx, store.DueFilter{Workflow: f.Workflow, Through: f.After, Limit: f.Limit - len(due), Except: f.Except})
 		due = append(due, earlier...)
 		return err
 	})

@@ -1,7 +1,9 @@
 package runs
 
 import (
+	"cmp"
 	"maps"
+	"math"
 	"slices"
 
 	"comanda/schema/workflow"
@@ -81,13 +83,14 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	coalesce(r.parent_id, 0), coalesce(r.root_id, r.id), coalesce((SELECT descendants FROM runs WHERE id = r.root_id), r.descendants),
 	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to IS NOT NULL, r.queue_place > 0,
 	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL
-	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2
+	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 AND id <= $5
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
 // DueFilter selects the oldest due runs of a workflow whose ids are above After.
 type DueFilter struct {
 	Workflow string
 	After    int64
+	Through  int64 // the highest id; 0 for any
 	Limit    int
 	Except   map[int64]int64 // the ids of runs that are left out for as long as they have these versions
 	Effects  []string        // those that the runs' definitions name. Any other counts as not set up
@@ -144,7 +147,8 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 		except = append(except, decimal(id)+":"+decimal(f.Except[id]))
 	}
 	room := dueBytes
-	err = tx.sql.Each(outbox.Fill(tx.outbox, sqlDueRuns), []any{f.Workflow, f.After, f.Limit, engine.TextList(except)}, func(scan func(...any) error) error {
+	args := []any{f.Workflow, f.After, f.Limit, engine.TextList(except), cmp.Or(f.Through, math.MaxInt64)}
+	err = tx.sql.Each(outbox.Fill(tx.outbox, sqlDueRuns), args, func(scan func(...any) error) error {
 		if room <= 0 {
 			return engine.ErrEnough
 		}
