@@ -55,6 +55,10 @@ func (a *answer) hasCredential(value []byte) bool {
 		return false
 	}
 	isIn := func(text string) bool { return masked(text, a.credentials) != text }
+	mayHaveEscapes := bytes.ContainsAny(value, `\&%`)
+	if !mayHaveEscapes {
+		return isIn(string(value))
+	}
 	tokens := json.NewDecoder(bytes.NewReader(value))
 	tokens.UseNumber()
 	for {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -92,7 +93,9 @@ func (r *reader) object() (all []member) {
 
 // fold maps names that differ only in case to one string. The two steps also catch the letters outside ASCII that have
 // k and s as their other case.
-func fold(name string) string { return strings.ToLower(strings.ToUpper(name)) }
+func fold(name string) string {
+	return strings.Map(func(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }, name)
+}
 
 // unquoted is a JSON string as text.
 func unquoted(raw []byte) (s string) {

@@ -48,9 +48,11 @@ func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 		j.effect = l.r.opt.Effects[j.ticket.EffectType]
 		j.outgoing = outgoing
 		j.outgoing.LedgerType = j.effect.Kind().LedgerType
-		j.outgoing.Goods, err = shopOf(tx).Goods(j.ticket)
-		if err != nil {
-			return err
+		if !l.remote.IgnoresGoods {
+			j.outgoing.Goods, err = shopOf(tx).Goods(j.ticket)
+			if err != nil {
+				return err
+			}
 		}
 		if l.remote.Vendor != "" {
 			j.outgoing.Article, err = shopOf(tx).ArticleAt(j.ticket, l.remote.Vendor)

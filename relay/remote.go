@@ -54,6 +54,9 @@ type Remote struct {
 	// Vendor is set for a warehouse whose letters find an article by its names at that vendor.
 	Vendor string
 
+	// IgnoresGoods says that the client never reads store.Outgoing.Goods, which saves each refund one read of its order's book.
+	IgnoresGoods bool
+
 	// RateSetting names Rate with its value, as a person writes it. The log and the console show it while the rate holds
 	// tickets back.
 	RateSetting string

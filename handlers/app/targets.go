@@ -136,6 +136,7 @@ func (a *Appliance) addHTTP(r *relay.Remote, t settings.TargetConfig) error {
 	if t.Dialect != nil {
 		r.CanFollow = t.Dialect.At.Follow != ""
 		r.Knows = t.Dialect.Knows
+		r.IgnoresGoods = t.Dialect.IgnoresGoods()
 	}
 
 	r.Serves = t.Serves()

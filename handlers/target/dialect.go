@@ -52,11 +52,16 @@ func New(family []Config, index int, url, lookupURL string) (d *Dialect, err err
 	return d, err
 }
 
+// formulaTexts pairs the key of each formula with its text.
+func (c Config) formulaTexts() [][2]string {
+	return [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"amend", c.Amend}, {"restocks", c.Restocks}, {"record", c.Record}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
+		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}, {"lookup-result", c.LookupResult}}
+}
+
 func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	formulas := map[string]*mapping.Formula{}
 	var faults []Problem
-	for _, f := range [][2]string{{"ask", c.Ask}, {"refs", c.Refs}, {"send", c.Send}, {"amend", c.Amend}, {"restocks", c.Restocks}, {"record", c.Record}, {"answer", c.Answer}, {"lookup", c.Lookup}, {"found", c.Found}, {"test", c.Test},
-		{"list", c.List}, {"listed", c.Listed}, {"paths", c.Paths}, {"lookup-result", c.LookupResult}} {
+	for _, f := range c.formulaTexts() {
 		var err error
 		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id", "$article"); err != nil {
 			faults = append(faults, problem(f[0], err))
@@ -78,6 +83,12 @@ func (d *Dialect) Plain() bool {
 	asks := d.At.Ask != "" || d.At.Also != ""
 	hasFormula := d.Config.Send != "" || d.Config.Refs != "" || d.Config.Paths != "" || len(d.headerFormulas) > 0
 	return !asks && !hasFormula
+}
+
+// IgnoresGoods reports whether no request depends on store.Outgoing.Goods. jq reaches a variable only by its name.
+func (d *Dialect) IgnoresGoods() bool {
+	namesGoods := slices.ContainsFunc(d.Config.formulaTexts(), func(f [2]string) bool { return strings.Contains(f[1], "$goods") })
+	return !namesGoods && d.At.Also == "" && len(d.Recorders) == 0
 }
 
 // Cause explains an answer whose status misleads, or returns "".
@@ -228,6 +239,9 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 	defer func() { err = unsent(err) }()
 	if d, err = d.routed(o); err != nil {
 		return l, err
+	}
+	if d.readsNothingOf(o.Payload) {
+		return d.fixedLetter(o.Payload), nil
 	}
 	t, err := d.ticket(o)
 	if err == nil && also != nil {

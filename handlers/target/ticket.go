@@ -49,9 +49,13 @@ func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 	if o.LedgerType == store.TicketRecord {
 		withOrdersGateway(t.refs, o)
 	}
-	goods, _ := mapping.Decode([]byte(o.Goods)) // other tickets have none
-	t.goods, _ = goods.(map[string]any)
-	t.article, _ = mapping.Decode([]byte(o.Article))
+	if o.Goods != "" {
+		goods, _ := mapping.Decode([]byte(o.Goods))
+		t.goods, _ = goods.(map[string]any)
+	}
+	if o.Article != "" {
+		t.article, _ = mapping.Decode([]byte(o.Article))
+	}
 	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.OrderID
 	fields["at"], fields["refs"] = t.at(), object(t.refs)
 	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && store.TargetOf(o.LedgerType) == store.LedgerRefund {
