@@ -45,6 +45,7 @@ func BenchmarkIdle(b *testing.B) {
 			figures[n].value = (figures[n].value - before[i][n].value) / watched.Minutes()
 		}
 		got = append(got, [][]figure{append(figures, figure{"memory of an idle server, MiB", residentMiB(b, m.pid)},
+			figure{"its own memory, without the mapped binary, MiB", procSum(b, m.pid, "status", "RssAnon:") / 1024},
 			figure{"memory of an idle server after 5,000 orders, MiB", residentMiB(b, m.rested)})})
 	}
 	printFigures(b, got...)
