@@ -17,7 +17,7 @@ CREATE OR REPLACE TRIGGER outbox_key_was_pruned BEFORE INSERT ON outbox FOR EACH
   )
   EXECUTE FUNCTION skip_pruned_key();
 
--- Most steps have only item 0, so no last element is searched for that. A step with elements pays one needless plan.
+-- Only a later element can be pending, so a step without elements reads no ticket.
 CREATE OR REPLACE FUNCTION mark_runs_after_successes(tickets bigint[]) RETURNS void LANGUAGE plpgsql SET search_path FROM CURRENT SET enable_seqscan = off AS $$
 DECLARE freed record;
 BEGIN
@@ -29,17 +29,17 @@ BEGIN
       SELECT run_id
       FROM run_steps AS own
       WHERE ticket_id = ANY (tickets)
-        AND (item = 0 OR 'pending' IS DISTINCT FROM (
+        AND 'pending' IS DISTINCT FROM (
           SELECT status
           FROM outbox
           WHERE id = (
             SELECT ticket_id
             FROM run_steps
-            WHERE run_id = own.run_id AND step = own.step AND undo = own.undo
+            WHERE run_id = own.run_id AND step = own.step AND undo = own.undo AND item > own.item
             ORDER BY item DESC
             LIMIT 1
           )
-        ))
+        )
     ));
   IF NOT EXISTS (SELECT FROM step_windows WHERE ticket_id = ANY (tickets)) THEN
     RETURN;

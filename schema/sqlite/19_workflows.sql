@@ -233,7 +233,7 @@ BEGIN
               LIMIT 1
             )
             FROM run_steps AS own
-            WHERE own.ticket_id = NEW.id AND own.item > 0
+            WHERE own.ticket_id = NEW.id
           )
       )
     );
