@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/storetest"
 )
 
 func ownService(r *Remote) { r.Own = true }
@@ -58,12 +59,8 @@ func TestOneAggregateHoldsUpNoOther(t *testing.T) {
 			p.Errorf("%v were sent during the first Retry-After", early)
 		}
 		time.Sleep(75 * time.Second)
-		write(p.T, p.db, func(tx *store.Tx) error { // it becomes due after the breaker has closed, as at the end of a backoff
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: "large", EffectType: "test", Payload: "{}", Key: "test:bad-later",
-				NotBefore: time.Now().Add(300 * time.Millisecond)})
-			return err
-		})
-		p.added++
+		backoffEnds := time.Now().Add(300 * time.Millisecond) // after the breaker has closed
+		storetest.Exec(p.T, p.db.Path(), fmt.Sprintf(`UPDATE outbox SET due_at = %d WHERE id = 1`, backoffEnds.UnixMilli()))
 		p.g.forget()
 		for range 4 {
 			p.wantNewTicketDone(200 * time.Millisecond)

@@ -74,7 +74,8 @@ func (p *planner) signalsArePending() {
 }
 
 // gatherFor is the pause after a pass while a lane has a backlog. New steps would only queue there, and a pass over many runs
-// costs little more than one over a single run. So the planner leaves the lanes five times as long as it has taken.
+// costs little more than one over a single run. So the planner leaves the lanes five times as long as it has taken, within
+// bounds that keep the latency of other workflows low.
 func gatherFor(passTook time.Duration) time.Duration {
 	return min(max(5*passTook, 25*time.Millisecond), 75*time.Millisecond)
 }

@@ -44,16 +44,18 @@ func (tx *Tx) noteSuspicion(t Target, ticket blame.Ticket, try Try) (_ blame.Sus
 	return suspicion, tx.sql.Do(sqlSetSuspect, t.Name, suspect, int64(suspicion))
 }
 
-// By outbox_pending. If the suspect has more tickets than this reads, their failures open the breaker again.
+// By outbox_pending. If the suspect has more tickets than this reads, their failures open the breaker again. A ticket that is
+// scheduled for later keeps its time, or it would count as a backoff, which a step of the clock can shorten.
 const sqlPostponeSuspect = `UPDATE outbox SET due_at = $2 WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT id FROM ` + fromOpenTickets + `
-	AND due_at < $2 ORDER BY due_at, id LIMIT 1000) AS due WHERE aggregate_id = (SELECT aggregate_id FROM outbox WHERE id = $3)) /*SQLite*/ /*PostgreSQL )*/`
+	AND due_at < $2 AND (due_at <= $4 OR due_at <> not_before)
+	ORDER BY due_at, id LIMIT 1000) AS due WHERE aggregate_id = (SELECT aggregate_id FROM outbox WHERE id = $3)) /*SQLite*/ /*PostgreSQL )*/`
 
 // postponeSuspect keeps the suspect's tickets waiting until the next probe would have gone, which honours its Retry-After.
 func (tx *Tx) postponeSuspect(t Target) error {
 	if t.Paused != nil || t.probeDue(tx.now) {
 		return nil
 	}
-	return tx.sql.Do(sqlPostponeSuspect, t.Name, t.ProbeAt, t.suspect)
+	return tx.sql.Do(sqlPostponeSuspect, t.Name, t.ProbeAt, t.suspect, tx.now)
 }
 
 // The oldest due tickets of other aggregates than that of ticket $3, by outbox_pending. Every poll of a failing target runs
