@@ -43,7 +43,7 @@ func openDBOSCourier(ctx context.Context, b bench, d delivery, address string) (
 		return nil, errors.Join(err, database.close())
 	}
 	if err := c.start(d); err != nil {
-		return nil, errors.Join(err, dbos.Shutdown(c.dbos, patience))
+		return nil, errors.Join(err, dbos.Shutdown(c.dbos, patience), c.database.close())
 	}
 	return c, nil
 }
@@ -133,5 +133,5 @@ func (c *dbosCourier) stop(ctx context.Context) (s states, err error) {
 		}
 		return count(ctx, db, countStoredSteps, &s.done)
 	})
-	return s, errors.Join(err, dbos.Shutdown(c.dbos, patience))
+	return s, errors.Join(err, dbos.Shutdown(c.dbos, patience), c.database.close())
 }

@@ -12,7 +12,7 @@ import (
 	"comanda/store"
 )
 
-// dbosDatabase is the pool that DBOS shares with its application. DBOS closes it when it shuts down.
+// dbosDatabase is the pool that DBOS shares with its application.
 type dbosDatabase struct {
 	config dbos.Config
 	inTx   func(ctx context.Context, fn func(tx any) error) error
@@ -20,7 +20,7 @@ type dbosDatabase struct {
 }
 
 // openDBOSDatabase gives a file the pragmas of all others. By itself DBOS takes synchronous=NORMAL, which loses commits at a
-// power cut.
+// power cut. It is faster with one connection than with its own eight.
 func openDBOSDatabase(ctx context.Context, s site) (dbosDatabase, error) {
 	if !store.IsURL(s.path) {
 		db, err := openFile(ctx, s.path)

@@ -106,7 +106,7 @@ func (d delivery) run(ctx context.Context, b bench, take func(courier, *receiver
 
 func deliverAll(ctx context.Context, c courier, r *receiver, names []string) error {
 	if r.errand == (approval{}) {
-		_, _, err := approveAll(ctx, c, r, names, 0)
+		_, err := approveAll(ctx, c, r, names)
 		return err
 	}
 	r.expect(names)
@@ -184,33 +184,42 @@ func (d delivery) size(p plan) int {
 	return max(n, 1)
 }
 
-// latency is the median time from a lone ticket's COMMIT to its arrival. The tickets come at random, 20 a second, since
-// an even pace could keep step with a poll. Every trial has the same gaps.
+// latency is the median time from a lone ticket's COMMIT to its arrival.
 func latency(d delivery) trial {
-	const meanGap = 50 * time.Millisecond
 	return d.trial("ms from COMMIT to arrival", func(ctx context.Context, b bench, c courier, r *receiver) (float64, error) {
 		names := newNames(int(b.limit/meanGap) + 1)
-		r.expect(names)
-		gaps, next := rand.New(rand.NewPCG(1, 2)), time.Now()
-		committed := map[string]time.Time{}
-		for _, name := range names {
-			next = next.Add(time.Duration(gaps.ExpFloat64() * float64(meanGap)))
-			time.Sleep(time.Until(next))
-			at, err := c.commit(ctx, []string{name})
-			if err != nil {
-				return 0, err
-			}
-			committed[name] = at
-		}
-		if err := r.await(ctx, time.Now().Add(patience)); err != nil {
+		return medianLatency(ctx, r, c.commit, names, names)
+	})
+}
+
+// committer writes for some names in one transaction, and returns the time at which it began to commit.
+type committer func(ctx context.Context, names []string) (time.Time, error)
+
+const meanGap = 50 * time.Millisecond
+
+// medianLatency commits for each name alone, and times the request of the same position. The commits come at random, 20 a
+// second, since an even pace could keep step with a poll. Every trial has the same gaps.
+func medianLatency(ctx context.Context, r *receiver, commit committer, names, requests []string) (float64, error) {
+	r.expectRequests(requests)
+	gaps, next := rand.New(rand.NewPCG(1, 2)), time.Now()
+	committed := map[string]time.Time{}
+	for i, name := range names {
+		next = next.Add(time.Duration(gaps.ExpFloat64() * float64(meanGap)))
+		time.Sleep(time.Until(next))
+		at, err := commit(ctx, []string{name})
+		if err != nil {
 			return 0, err
 		}
-		var waits []float64
-		for name, at := range committed {
-			waits = append(waits, milliseconds(r.since(at, name)[0]))
-		}
-		return median(waits), nil
-	})
+		committed[requests[i]] = at
+	}
+	if err := r.await(ctx, time.Now().Add(patience)); err != nil {
+		return 0, err
+	}
+	var waits []float64
+	for name, at := range committed {
+		waits = append(waits, milliseconds(r.since(at, name)[0]))
+	}
+	return median(waits), nil
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 )
@@ -62,56 +61,55 @@ func (c *comandaCourier) signal(ctx context.Context, runs []string) (began time.
 	return began, err
 }
 
-// approveAll starts runs, signals them so long after the last has made its first request, and awaits their second ones. It
-// returns the time from each of the two COMMITs to the last arrival that it has caused.
-func approveAll(ctx context.Context, c courier, r *receiver, runs []string, pause time.Duration) (toAsk, toAct time.Duration, err error) {
-	var acts []string
+// actsOf names the requests that follow the runs' signals.
+func actsOf(runs []string) (acts []string) {
 	for _, run := range runs {
 		acts = append(acts, run+nextMark)
 	}
-	phase := func(commit func(context.Context, []string) (time.Time, error), requests []string) (time.Duration, error) {
-		r.expectRequests(requests) // so a request that does not wait for its signal ends the trial
-		began, err := commit(ctx, runs)
-		if err != nil {
-			return 0, err
-		}
-		if err := r.await(ctx, began.Add(patience)); err != nil {
-			return 0, err
-		}
-		return slices.Max(r.since(began, requests...)), nil
-	}
-	toAsk, err = phase(c.commit, runs)
+	return acts
+}
+
+// timeToLast commits for all runs at once, and returns the time until the last of the requests has arrived. Only those are
+// expected, so a run that does not wait for its signal ends the trial.
+func timeToLast(ctx context.Context, r *receiver, commit committer, runs, requests []string) (time.Duration, error) {
+	r.expectRequests(requests)
+	began, err := commit(ctx, runs)
 	if err != nil {
-		return 0, 0, err
+		return 0, err
 	}
-	time.Sleep(pause)
-	toAct, err = phase(c.(signaller).signal, acts)
-	return toAsk, toAct, err
+	if err := r.await(ctx, began.Add(patience)); err != nil {
+		return 0, err
+	}
+	return slices.Max(r.since(began, requests...)), nil
+}
+
+// approveAll starts runs, and signals them once all have made their first request. It returns the time that both halves took.
+func approveAll(ctx context.Context, c courier, r *receiver, runs []string) (time.Duration, error) {
+	toAsk, err := timeToLast(ctx, r, c.commit, runs, runs)
+	if err != nil {
+		return 0, err
+	}
+	toAct, err := timeToLast(ctx, r, c.(signaller).signal, runs, actsOf(runs))
+	return toAsk + toAct, err
 }
 
 // signalBacklog counts runs a second. All of them wait at the same time.
 func signalBacklog(d delivery) trial {
 	return d.trial("signalled runs/s", func(ctx context.Context, b bench, c courier, r *receiver) (float64, error) {
 		runs := newNames(max(b.deliveries/5, 1))
-		toAsk, toAct, err := approveAll(ctx, c, r, runs, 0)
-		return float64(len(runs)) / (toAsk + toAct).Seconds(), err
+		took, err := approveAll(ctx, c, r, runs)
+		return float64(len(runs)) / took.Seconds(), err
 	})
 }
 
-// signalLatency is the median time from a lone signal's COMMIT to the next request. The pauses are random, since even ones could
-// keep step with a poll.
+// signalLatency is the median time from a lone signal's COMMIT to the next request.
 func signalLatency(d delivery) trial {
 	return d.trial("ms from a signal's COMMIT to arrival", func(ctx context.Context, b bench, c courier, r *receiver) (float64, error) {
-		pauses := rand.New(rand.NewPCG(1, 2))
-		var latencies []float64
-		for began := time.Now(); time.Since(began) < b.limit; {
-			pause := time.Duration(20+pauses.IntN(100)) * time.Millisecond
-			_, toAct, err := approveAll(ctx, c, r, newNames(1), pause)
-			if err != nil {
-				return 0, err
-			}
-			latencies = append(latencies, milliseconds(toAct))
+		runs := newNames(int(b.limit/meanGap) + 1)
+		if _, err := timeToLast(ctx, r, c.commit, runs, runs); err != nil {
+			return 0, err
 		}
-		return median(latencies), nil
+		time.Sleep(b.limit / 10) // the last runs begin to wait
+		return medianLatency(ctx, r, c.(signaller).signal, runs, actsOf(runs))
 	})
 }
