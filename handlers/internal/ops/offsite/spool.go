@@ -22,7 +22,7 @@ type spool struct {
 // spoolInMemory needs no disk, so a small shop's uploads don't wear one, and go on when it is nearly full.
 func spoolInMemory(ctx context.Context, c *whole.Copy, public string) (spool, error) {
 	const forTheRest = 256 << 10 // settings, secrets and age's own bytes
-	sealed := bytes.NewBuffer(make([]byte, 0, c.Bytes+forTheRest))
+	sealed := bytes.NewBuffer(make([]byte, 0, c.StoredBytes()+forTheRest))
 	if err := c.Encrypt(ctx, sealed, public); err != nil {
 		return spool{}, failure(NotMade, err)
 	}
@@ -34,7 +34,7 @@ const mostReserve = 256 << 20
 
 // spoolOnDisk writes into a scratch folder in dir, which the next start removes after a kill.
 func spoolOnDisk(ctx context.Context, c *whole.Copy, public, dir string, disk store.Options) (spool, error) {
-	scratch, err := store.NewScratch(dir, c.Bytes+min(c.Bytes, mostReserve), disk)
+	scratch, err := store.NewScratch(dir, c.StoredBytes()+min(c.StoredBytes(), mostReserve), disk)
 	if err != nil {
 		return spool{}, diskFailure(err)
 	}

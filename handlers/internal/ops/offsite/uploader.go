@@ -170,7 +170,7 @@ func (u *Uploader) upload(ctx context.Context) error {
 const partsInMemory = 2
 
 func (u *Uploader) seal(ctx context.Context, c *whole.Copy, public string) (spool, error) {
-	if c.Bytes <= partsInMemory*u.partBytes {
+	if c.StoredBytes() <= partsInMemory*u.partBytes {
 		return spoolInMemory(ctx, c, public)
 	}
 	return spoolOnDisk(ctx, c, public, filepath.Dir(u.opt.DB.Path()), u.opt.Disk)

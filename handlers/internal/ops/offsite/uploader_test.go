@@ -130,7 +130,7 @@ func (s *shop) sentBytes() (sum int64) {
 func TestACutUploadNeverCounts(t *testing.T) {
 	testrun.Slow(t, "makes several backups")
 	inShop(t, func(s *shop) {
-		s.partBytes = 64 << 10
+		s.partBytes = 4 << 10
 		for name, intercept := range map[string]func(http.ResponseWriter, *http.Request) bool{
 			"a part is cut": onSecondPart(mostTries, cut),
 			"a part hangs":  onSecondPart(mostTries, hang),
@@ -191,7 +191,7 @@ func TestOnlyAConfirmedUploadCounts(t *testing.T) {
 
 func TestAKeyThatMayNotSendPartsSendsOnePiece(t *testing.T) {
 	inShop(t, func(s *shop) {
-		s.partBytes = 64 << 10
+		s.partBytes = 4 << 10
 		s.wire.Intercept(refuseWith(403, "AccessDenied"))
 		s.wait(0)
 		if got := s.status().Failure; got.Code != Refused || s.sentBytes() != 0 {
@@ -291,7 +291,7 @@ func TestABucketThatHangsHoldsNoStop(t *testing.T) {
 func TestWhatTheBoxLacksIsAFailure(t *testing.T) {
 	inShop(t, func(s *shop) {
 		s.partBytes = 1000
-		s.opt.Disk.Space = func(string) (store.Space, error) { return store.Space{Total: 1 << 30, Free: 2 << 20}, nil }
+		s.opt.Disk.Space = func(string) (store.Space, error) { return store.Space{Total: 1 << 30, Free: 1 << 20}, nil }
 		s.wait(0)
 		if got := s.status().Failure; got.Code != NoRoom {
 			s.t.Errorf("on a full disk: %v", got)

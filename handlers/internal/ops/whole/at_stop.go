@@ -30,7 +30,7 @@ func (s Stop) LeftUnsaved() bool { return s.Outcome == StopFailed || s.Outcome =
 func (k *Keeper) LastStop() Stop { return k.note.Load().Stop }
 
 // SaveAtStop writes a backup to the stick if that lacks a change, however recent its last one is. It follows the last commit
-// and the end of Run. It blocks on a stick that hangs, so the caller bounds its own wait too.
+// and the end of Run, or comes before a suspend. It blocks on a stick that hangs, so the caller bounds its own wait too.
 func (k *Keeper) SaveAtStop(ctx context.Context) Stop {
 	k.readNote()
 	s, err := k.standing(ctx)

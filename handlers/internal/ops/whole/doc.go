@@ -4,7 +4,7 @@
 //	comanda.db.manifest.json   Facts; always first
 //	comanda.toml               the settings, with those of flags and variables
 //	secrets/NAME               each file that they name, and the settings as they were written
-//	comanda.db                 a checked copy
+//	comanda.db                 a checked copy; comanda.db.gz for the stick and the bucket
 //
 // Invariants, and the tests that hold them:
 //

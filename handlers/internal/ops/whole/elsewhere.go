@@ -24,7 +24,7 @@ func (k *Keeper) Take(ctx context.Context) (*Copy, Origin, error) {
 	if err != nil {
 		return nil, Origin{}, err
 	}
-	c, err := k.take(ctx, s.Record)
+	c, err := k.takeCompressed(ctx, s.Record)
 	if err != nil {
 		return nil, Origin{}, err
 	}

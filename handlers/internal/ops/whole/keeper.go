@@ -41,6 +41,7 @@ type Keeper struct {
 	writing     sync.Mutex   // to the stick
 	since       atomic.Int64 // when the running write began, in Unix milliseconds; 0 if none runs
 	hasWritten  atomic.Bool  // to a stick, since the keeper was made
+	maySleep    atomic.Bool  // see ExpectSleep
 	downloading atomic.Bool
 
 	tables atomic.Pointer[string] // the digest of the application's tables when they were last read; nil before that
@@ -185,6 +186,19 @@ func (k *Keeper) take(ctx context.Context, r Record) (*Copy, error) {
 	return c, err
 }
 
+// takeCompressed is take for the stick and the bucket.
+func (k *Keeper) takeCompressed(ctx context.Context, r Record) (*Copy, error) {
+	c, err := k.take(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.compress(); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
 // Download writes a backup to the writer that begin returns. One that a browser on the box itself has asked for is
 // recorded as such, since it stays on the shop's disk.
 func (k *Keeper) Download(ctx context.Context, who string, atTheBox bool, begin func(name string, size int64) io.Writer) error {
@@ -220,13 +234,29 @@ func (k *Keeper) Download(ctx context.Context, who string, atTheBox bool, begin 
 // Failure is why the latest backup did not reach the stick whole, or nil. It is remembered across a restart. It does not
 // block, whatever the stick does.
 func (k *Keeper) Failure() error {
-	if began := k.since.Load(); began != 0 && k.schedule.Stuck(time.UnixMilli(began)) {
+	if k.isStuck() {
 		return errStuck
 	}
 	if fault := k.note.Load().Fault; fault != (stickFailure{}) {
 		return fault
 	}
 	return nil
+}
+
+// ExpectSleep keeps a backup that a suspend interrupts overnight from passing for one that hangs. It gets its time once more.
+func (k *Keeper) ExpectSleep() { k.maySleep.Store(true) }
+
+func (k *Keeper) isStuck() bool {
+	began := k.since.Load()
+	if began == 0 || !k.schedule.Stuck(time.UnixMilli(began)) {
+		return false
+	}
+	if !k.maySleep.Load() {
+		return true
+	}
+	k.since.CompareAndSwap(began, k.db.Now().UnixMilli())
+	k.maySleep.Store(false)
+	return false
 }
 
 var errStuck = errors.New("a backup has not ended for hours: pull the stick, and take another")

@@ -149,7 +149,7 @@ func (c *Copy) readFacts(archive *tar.Reader) error {
 	switch {
 	case errors.Is(err, ErrCutShort), errors.Is(err, context.Canceled):
 		return err
-	case c.Format > format || !store.KnowsSchema(c.Schema):
+	case c.Format > compressedFormat || !store.KnowsSchema(c.Schema):
 		return ErrNewer
 	case err != nil || c.Format < 1 || c.Bytes <= 0 || c.Bytes > 1<<50:
 		return ErrNoBackup
@@ -169,11 +169,11 @@ func (c *Copy) unpack(archive *tar.Reader) error {
 		case err == io.EOF:
 			return ErrCutShort
 		case err != nil:
-		case h.Typeflag != tar.TypeReg, h.Name != databaseName && h.Name != settingsName && !secretName.MatchString(h.Name):
+		case h.Typeflag != tar.TypeReg, h.Name != c.member() && h.Name != settingsName && !secretName.MatchString(h.Name):
 			return ErrOutside
-		case h.Name == databaseName && !hasDatabase && h.Size == c.Bytes:
+		case h.Name == c.member() && !hasDatabase && (c.isCompressed() || h.Size == c.Bytes):
 			hasDatabase, err = true, c.unpackDatabase(archive)
-		case h.Name == databaseName, h.Size > mostSmall-small, len(c.files) >= mostFiles, c.files[h.Name] != nil:
+		case h.Name == c.member(), h.Size > mostSmall-small, len(c.files) >= mostFiles, c.files[h.Name] != nil:
 			return ErrNoBackup
 		default:
 			small += h.Size
@@ -190,7 +190,11 @@ func (c *Copy) unpackDatabase(from io.Reader) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(f, from)
+	if c.isCompressed() {
+		err = decompress(f, from, c.Bytes)
+	} else {
+		_, err = io.Copy(f, from)
+	}
 	return errors.Join(err, f.Close())
 }
 

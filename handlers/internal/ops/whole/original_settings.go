@@ -35,7 +35,7 @@ func OriginalSettings(ctx context.Context, r io.Reader, key string) (text []byte
 		if err != nil {
 			return nil, madeAt, classified(err)
 		}
-		if h.Name == databaseName { // it comes last
+		if h.Name == c.member() { // it comes last
 			break
 		}
 		if h.Name == originalName && h.Size <= config.MostBytes {

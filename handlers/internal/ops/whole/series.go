@@ -103,7 +103,7 @@ func beginsWithMagic(path string) bool {
 
 // plan names and numbers the next backup. previous is the name of the last one that the shop's file knows of.
 func (s *series) plan(f Facts, kind, previous string, zone *time.Location) onStick {
-	b := onStick{kind: kind, minute: minuteOfDay(f.MadeAt.In(zone)), madeAt: f.MadeAt, bytes: f.Bytes, intact: true}
+	b := onStick{kind: kind, minute: minuteOfDay(f.MadeAt.In(zone)), madeAt: f.MadeAt, intact: true}
 	if n := len(s.all); n > 0 && s.all[n-1].minute >= 0 {
 		last := s.all[n-1]
 		b.minute = minuteAfter(s.all, f.MadeAt)

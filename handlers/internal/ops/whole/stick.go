@@ -154,7 +154,7 @@ func (k *Keeper) write(ctx context.Context, s standing, dir, kind string) (path 
 	k.since.Store(k.db.Now().UnixMilli())
 	defer k.since.Store(0)
 	began, wasAsked := time.Now(), kind == asked
-	c, err := k.take(ctx, s.Record)
+	c, err := k.takeCompressed(ctx, s.Record)
 	if err != nil {
 		return "", err
 	}
@@ -174,7 +174,7 @@ func (k *Keeper) write(ctx context.Context, s standing, dir, kind string) (path 
 	}
 	next := series.plan(c.Facts, kind, previous, zone)
 	store.RemoveAbandoned(dir)
-	if err := series.remove(series.roomFor(next, store.RoomLacking(dir, next.bytes, k.disk))); err != nil {
+	if err := series.remove(series.roomFor(next, store.RoomLacking(dir, c.StoredBytes(), k.disk))); err != nil {
 		return "", stickFault(dir, err)
 	}
 	path = filepath.Join(dir, next.name)
@@ -183,8 +183,8 @@ func (k *Keeper) write(ctx context.Context, s standing, dir, kind string) (path 
 	}
 	c.Close()
 	k.changeNote(ctx, func(note *stickNote) {
-		*note = stickNote{File: path, Here: store.SameDisk(k.file, dir), Key: s.Key.Detail, MadeAt: c.MadeAt, Bytes: c.Bytes,
-			Pace: note.Pace.after(c.MadeAt, time.Since(began), c.Bytes, wasAsked), Series: s.Series, Epoch: s.epoch, Mark: c.Mark(), Fault: failureOf(flaws),
+		*note = stickNote{File: path, Here: store.SameDisk(k.file, dir), Key: s.Key.Detail, MadeAt: c.MadeAt, Bytes: c.StoredBytes(),
+			Pace: note.Pace.after(c.MadeAt, time.Since(began), c.StoredBytes(), wasAsked), Series: s.Series, Epoch: s.epoch, Mark: c.Mark(), Fault: failureOf(flaws),
 			Stop: note.Stop}
 	})
 	k.hasWritten.Store(true)

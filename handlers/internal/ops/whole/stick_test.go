@@ -197,7 +197,7 @@ func TestAPulledStick(t *testing.T) {
 
 	// A power cut has left half a backup in its scratch folder, and another under its name.
 	check(os.Rename(pulled, s.folder))
-	half := must(os.ReadFile(first))[:64<<10]
+	half := must(os.ReadFile(first))[:16<<10]
 	check(os.Mkdir(filepath.Join(s.folder, ".comanda-partial-1"), 0o700))
 	check(os.WriteFile(filepath.Join(s.folder, ".comanda-partial-1", "copy"), half, 0o600))
 	check(os.WriteFile(strings.Replace(first, "-auto-480", "-auto-490", 1), half, 0o600))
@@ -274,7 +274,8 @@ func TestForeignAndFormerFiles(t *testing.T) {
 			t.Errorf("%s: the stick has %q", ours[i], s.files())
 		}
 	}
-	s.size = int64(len(s.files())) * int64(len(backup))
+	const slack = 1 << 20 // that a write leaves free
+	s.size = int64(len(s.files()))*int64(len(backup)) + slack
 	s.trade(day)
 	s.fails(nil)
 	for _, name := range foreign {
@@ -420,4 +421,20 @@ func TestAStoppedBackupLeavesNothing(t *testing.T) {
 	}
 	s.wantFiles(0)
 	s.fails(nil)
+}
+
+func TestSuspendInTheMiddleOfABackup(t *testing.T) {
+	testrun.Slow(t, "makes several backups")
+	s := newStickShop(t).withStick()
+	s.onRoom = func() {
+		s.onRoom = func() {}
+		s.ExpectSleep()
+		s.now = s.now.Add(12 * time.Hour)
+		s.fails(nil)
+		s.now = s.now.Add(12 * time.Hour)
+		s.fails(errStuck)
+	}
+	s.trade(MostLost)
+	s.wantFiles(2)
+	s.opens(s.newest(), secretKey)
 }

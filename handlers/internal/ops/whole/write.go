@@ -21,8 +21,13 @@ import (
 // Suffix ends the name of a whole backup.
 const Suffix = ".tar.age"
 
+// The values of Facts.Format. A release refuses a higher one than it knows, and says that it needs an upgrade.
 const (
-	format       = 1
+	plainFormat      = 1
+	compressedFormat = 2
+)
+
+const (
 	databaseName = "comanda.db"
 	factsName    = databaseName + store.ManifestSuffix
 	settingsName = "comanda.toml"
@@ -51,13 +56,15 @@ type Copy struct {
 	plain    string          // the path of a backup that is only a database, or ""
 	scratch  store.Scratch
 	files    map[string][]byte // all but the facts and the database, by their names in the archive
+
+	compressedBytes int64 // see compress
 }
 
 // Take holds and checks the database at path as it is now, and collects the settings of line. The database may be in use,
 // and its disk full or read-only. Without a line the backup has no settings. A copy with Findings or Unread files is no
 // error. It can be encrypted until Close or the end of ctx.
 func Take(ctx context.Context, path string, line *settings.CommandLine, opt store.Options) (_ *Copy, err error) {
-	c := &Copy{Facts: Facts{Format: format, Version: build.Read(store.EngineVersion).Version}, files: map[string][]byte{}}
+	c := &Copy{Facts: Facts{Format: plainFormat, Version: build.Read(store.EngineVersion).Version}, files: map[string][]byte{}}
 	if line != nil {
 		if err := c.collect(*line); err != nil {
 			return nil, fmt.Errorf("collect the settings: %w", err)
@@ -94,6 +101,9 @@ func (c *Copy) Database() string { return cmp.Or(c.plain, c.scratch.File) }
 // Encrypt writes a backup of Take for the public half of a recovery key.
 func (c *Copy) Encrypt(ctx context.Context, w io.Writer, public string) error {
 	defer context.AfterFunc(ctx, c.Close)()
+	if c.isCompressed() {
+		return c.seal(w, public, c.writeCompressed)
+	}
 	return c.seal(w, public, c.snapshot.Copy)
 }
 
@@ -102,7 +112,7 @@ func (c *Copy) Size(public string) (int64, error) {
 	var n counter
 	err := c.seal(&n, public, func(w io.Writer) error {
 		blank := make([]byte, 64<<10)
-		for left := c.Bytes; left > 0; left -= int64(len(blank)) {
+		for left := c.StoredBytes(); left > 0; left -= int64(len(blank)) {
 			if _, err := w.Write(blank[:min(left, int64(len(blank)))]); err != nil {
 				return err
 			}
@@ -137,7 +147,7 @@ func (c *Copy) seal(w io.Writer, public string, database func(io.Writer) error) 
 			return err
 		}
 	}
-	if err := begin(databaseName, c.Bytes); err != nil {
+	if err := begin(c.member(), c.StoredBytes()); err != nil {
 		return err
 	}
 	if err := database(archive); err != nil {
@@ -172,7 +182,7 @@ func (f Facts) Flaws() []string {
 
 // Save writes the encrypted backup to a file, which gets its name only when it was read back.
 func (c *Copy) Save(ctx context.Context, path, public string, opt store.Options) error {
-	err := store.WriteFile(ctx, path, c.Bytes, opt, func(w io.Writer) error { return c.Encrypt(ctx, w, public) })
+	err := store.WriteFile(ctx, path, c.StoredBytes(), opt, func(w io.Writer) error { return c.Encrypt(ctx, w, public) })
 	if err != nil {
 		return err
 	}
