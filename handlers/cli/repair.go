@@ -91,6 +91,8 @@ func previewText(words Words, r store.RepairReport, backup *recovery.Found) stri
 // goneRows is how many rows could be neither read nor made again, at the least.
 func goneRows(l store.TableLoss) int64 { return max(0, l.Rows-l.Rebuilt) }
 
+func hasChangedRows(l store.TableLoss) bool { return l.Rebuilt+l.Dropped+l.Suspect > 0 }
+
 // goneText sums up the rows that are gone for good, before the details of each table.
 func goneText(words Words, losses []store.TableLoss) string {
 	var tables []string
@@ -105,10 +107,10 @@ func goneText(words Words, losses []store.TableLoss) string {
 		return words.Text("repair.gone-at-least", "Tables", strings.Join(tables, ", "))
 	case len(tables) > 0:
 		return words.Text("repair.gone", "Tables", strings.Join(tables, ", "))
-	case mayBeMore:
-		return words.Text("repair.gone-none-known")
+	case slices.ContainsFunc(losses, hasChangedRows):
+		return words.Text("repair.changed")
 	}
-	return words.Text("repair.gone-none")
+	return words.Text("repair.gone-none-known")
 }
 
 func lossText(words Words, l store.TableLoss) string {
@@ -121,16 +123,17 @@ func lossText(words Words, l store.TableLoss) string {
 	gone := goneRows(l)
 	add(l.Exact && gone > 0, words.Text("repair.lost", "Rows", gone))
 	add(!l.Exact && gone > 0, words.Text("repair.lost-at-least", "Rows", gone))
-	add(l.Exact && gone == 0, words.Text("repair.lost-none"))
+	add(l.Exact && gone == 0 && !hasChangedRows(l), words.Text("repair.lost-none"))
 	add(!l.Exact && gone == 0, words.Text("repair.lost-unknown"))
 	add(l.Rebuilt > 0, words.Text("repair.rebuilt", "Rows", l.Rebuilt))
+	add(l.Rebuilt > 0 && l.Table == "outbox", words.Text("repair.tickets"))
 	add(l.Dropped > 0, words.Text("repair.dropped", "Rows", l.Dropped))
 	add(l.Suspect > 0, words.Text("repair.suspect", "Rows", l.Suspect))
 	names := strings.Join(l.Names, ", ")
 	if int64(len(l.Names)) < l.Rows && l.Table != "till_journal" { // its names are ranges
 		names += ", …"
 	}
-	add(gone > 0 && len(l.Names) > 0, words.Text("repair.names", "Names", names))
+	add(len(l.Names) > 0, words.Text("repair.names", "Names", names))
 	return l.Table + ": " + strings.Join(parts, "; ")
 }
 

@@ -46,7 +46,8 @@ func TestRepairSaysFirstWhatIsGone(t *testing.T) {
 	rebuilt := store.TableLoss{Table: "ledger", Rows: 15, Rebuilt: 15}
 	partly := store.TableLoss{Table: "outbox", Rows: 15, Rebuilt: 12, Exact: true}
 	for _, c := range []struct{ got, want string }{
-		{lossText(Words{}, rebuilt), "ledger: no row is known to be gone"},
+		{lossText(Words{}, rebuilt), "ledger: some rows may be gone"},
+		{goneText(Words{}, []store.TableLoss{rebuilt}), "some rows are no longer as they were"},
 		{lossText(Words{}, partly), "outbox: rows that are gone: 3;"},
 		{goneText(Words{}, []store.TableLoss{rebuilt, partly}), "rows that are gone for good: outbox (3), and perhaps more"},
 	} {

@@ -45,7 +45,7 @@ func (db *DB) markLoss(n int64) {
 		return
 	}
 	db.MarkDamaged(fmt.Sprintf("the file is damaged and takes no orders: at least %d acknowledged changes are missing, so an order that is sent again "+
-		"could be carried out twice. Stop comanda and put the right file back (see `comanda help file`), or ask the gateway and the warehouse what they did and run `comanda doctor --accept-loss`", n))
+		"could be carried out twice. Stop comanda and put the right file back or run `comanda repair` (see `comanda help file`), or ask the gateway and the warehouse what they did and run `comanda doctor --accept-loss`", n))
 }
 
 // AcceptLost notes that an operator has accepted the missing commits and so many lost rows, begins an epoch, and marks the

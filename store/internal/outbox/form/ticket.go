@@ -69,6 +69,9 @@ func Same(asked, has Ticket, now time.Time) bool {
 	timeHasCome := has.NotBefore > 0 && has.NotBefore <= now.UnixMilli()
 	sameTime := asked.NotBefore == has.NotBefore || timeHasCome
 	sameSubject := asked.AggregateID == has.AggregateID && asked.EffectType == has.EffectType
+	if has.Payload == "" { // a repair has lost it and the time, so as with a pruned ticket nothing is left to differ
+		return sameSubject
+	}
 	return sameTime && sameSubject && reflect.DeepEqual(valueOf(asked.Payload), valueOf(has.Payload))
 }
 

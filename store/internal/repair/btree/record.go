@@ -1,9 +1,6 @@
 package btree
 
-import (
-	"bytes"
-	"math"
-)
+import "math"
 
 // reader takes bytes from the front of a slice. Once it has run over the end, it has failed and returns zeros.
 type reader struct {
@@ -74,6 +71,9 @@ func (r *reader) value(serial int64) any {
 type Row struct {
 	ID     int64 // 0 unless its table has rowids
 	record []byte
+
+	// IsBlanked says that the record has zeros just where a disk would leave them: see isBlanked.
+	IsBlanked bool
 }
 
 // Values returns nil, int64, float64, string or []byte for each stored column. ok is false if the record is malformed.
@@ -87,9 +87,3 @@ func (row Row) Values() (values []any, ok bool) {
 	}
 	return values, len(values) > 0 && !header.failed && !body.failed && len(body.rest) == 0
 }
-
-var blankSector [512]byte
-
-// HasBlankSector reports whether the record has as many zeros in a row as a disk's sector holds. That is the only sign of a
-// blank last overflow page, which SQLite's checks accept. The format puts more than a sector of the record on such a page.
-func (row Row) HasBlankSector() bool { return bytes.Contains(row.record, blankSector[:]) }

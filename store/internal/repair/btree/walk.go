@@ -134,32 +134,34 @@ func (w *walk) belowBrokenPage(ctx context.Context, number uint32, ids Range) er
 }
 
 func (w *walk) row(c cell, number uint32) error {
-	record, ok := w.wholeRecord(c, number)
+	row, ok := w.wholeRow(c, number)
 	if !ok {
 		w.damage.Pages++
 		w.damage.Rows++
 		return nil
 	}
-	return w.visit(Row{ID: c.rowID, record: record})
+	return w.visit(row)
 }
 
-// wholeRecord follows a cell's chain of overflow pages. The record grows page by page, so a wrong size allocates nothing.
-func (w *walk) wholeRecord(c cell, number uint32) ([]byte, bool) {
-	record := slices.Clip(c.local)
+// wholeRow follows a cell's chain of overflow pages. The record grows page by page, so a wrong size allocates nothing.
+func (w *walk) wholeRow(c cell, number uint32) (Row, bool) {
+	localOffset := pageSize - cap(c.local) // it is a slice of its page
+	row := Row{ID: c.rowID, record: slices.Clip(c.local), IsBlanked: isBlanked(c.local, localOffset)}
 	as := link{use: asFirstOverflow, parent: number}
 	next := c.overflow
-	for int64(len(record)) < c.size {
+	for int64(len(row.record)) < c.size {
 		if !w.enter(next, as) {
-			return nil, false
+			return Row{}, false
 		}
 		page := w.file.page(next)
 		if page == nil {
-			return nil, false
+			return Row{}, false
 		}
-		part := min(c.size-int64(len(record)), pageSize-4)
-		record = append(record, page[4:4+part]...)
+		end := 4 + min(c.size-int64(len(row.record)), pageSize-4)
+		row.record = append(row.record, page[4:end]...)
+		row.IsBlanked = row.IsBlanked || isBlankedOverflow(page, int(end))
 		as = link{use: asLaterOverflow, parent: next}
 		next = uint32At(page, 0)
 	}
-	return record, next == 0
+	return row, next == 0
 }

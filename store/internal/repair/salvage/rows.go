@@ -24,6 +24,12 @@ type tableCopy struct {
 // guardTables are copied with their CHECKs on, since such a row is another table's there, and would open a guard or stop a start.
 var guardTables = strings.Fields(`accounts tokens targets relay_state credit_limits credit_book shop retention home`)
 
+// binaryTables have the logo, and bodies that were stored before anything had read them.
+var binaryTables = strings.Fields(`letterhead refused_bodies delivery_bodies delivery_answers`)
+
+// holdsAnyBytes reports whether a long run of zeros may be a table's data.
+func (t *table) holdsAnyBytes() bool { return !t.isOwn || slices.Contains(binaryTables, t.name) }
+
 func (c *copier) copyTable(ctx context.Context, t *table) error {
 	if t.isEmpty {
 		return nil
@@ -77,7 +83,10 @@ func (tc *tableCopy) copyRow(ctx context.Context, row btree.Row) error {
 		return nil
 	}
 	isBlanked := row.HasBlankSector()
-	if isBlanked && tc.table.isOwn { // only an application has reason to store so many zeros
+	if tc.table.holdsAnyBytes() {
+		isBlanked = isBlanked && row.IsBlanked
+	}
+	if isBlanked && tc.table.isOwn { // an application judges its own rows
 		tc.BrokenPages++
 		tc.refused++
 		return nil

@@ -8,8 +8,9 @@ import (
 )
 
 // A lost ticket is made again from the indexes, under its id and its key. So its key stays taken, its attempts keep their
-// parent, and a refund that was still owed comes before a person. It is done if the ledger says so, and otherwise in review.
-// Its payload is "" unless its order tells it, and the relay sends no such ticket.
+// parent, and a refund that was still owed comes before a person. It is done if the ledger says so, discarded if an index says
+// that of an application's ticket, and otherwise in review. Its payload is "" unless its order tells it, and the relay sends
+// no such ticket.
 
 const (
 	isRebuilt = `outbox.created_at = -1` // until the last statement
@@ -72,6 +73,9 @@ func (c *copier) rebuildTickets(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := c.discardAgain(ctx, t); err != nil {
+		return err
+	}
 	if _, err := c.exec(ctx, sqlSetDetail, outbox.WhyRowLost.Detail); err != nil {
 		return err
 	}
@@ -81,6 +85,32 @@ func (c *copier) rebuildTickets(ctx context.Context) error {
 		}
 	}
 	c.Of(t.name).Rebuilt, err = c.exec(ctx, sqlDate, c.lastSeq, c.opt.Now().UnixMilli())
+	return err
+}
+
+const (
+	// The shop's own tickets stay in review, since its book depends on why they were discarded.
+	sqlDiscardAgain = `UPDATE outbox SET status = 'discarded', processed_at = -1 WHERE id = $1 AND $2 = 'discarded' AND ` + isRebuilt + `
+	AND status = 'review' AND effect_type NOT IN ('` + outbox.TicketIssueRefund + `', '` + outbox.TicketPartRefund + `', '` + outbox.Record + `',
+		'` + outbox.TicketInventorySync + `', '` + outbox.TicketInventoryRelease + `')`
+	sqlDateDiscarded = `UPDATE outbox SET processed_at = $1 WHERE ` + isRebuilt + ` AND status = 'discarded'`
+	// A step is discarded with an unknown outcome only when its run abandons it.
+	sqlAbandonAgain = `UPDATE outbox SET cause = $1 WHERE ` + isRebuilt + ` AND status = 'discarded' AND ` + outbox.StepIsInDoubt + `
+	AND idempotency_key LIKE 'comanda.step:%'`
+)
+
+// discardAgain keeps a ticket that was given up from coming back, and with it the rollback that it has ended.
+func (c *copier) discardAgain(ctx context.Context, t *table) error {
+	if err := c.eachValue(ctx, t, "status", sqlDiscardAgain); err != nil {
+		return err
+	}
+	if _, err := c.exec(ctx, sqlDateDiscarded, c.opt.Now().UnixMilli()); err != nil {
+		return err
+	}
+	if t.position("cause") < 0 { // so old a file has no runs
+		return nil
+	}
+	_, err := c.exec(ctx, sqlAbandonAgain, string(outbox.CauseRunInDoubt))
 	return err
 }
 
