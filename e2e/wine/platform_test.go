@@ -11,11 +11,12 @@ import (
 
 func TestPlatformsOwnTestsPass(t *testing.T) {
 	t.Parallel()
-	dir := newFolder(t, "platform")
-	exe := e2etest.BuiltForWindows(t, "platform.test.exe", "test", "-c", "-vet=off", "comanda/store/internal/platform")
-	said := start(t, dir, nil, exe, "-test.v").succeeds()
-	mustContain(t, said, "--- PASS")
-	if strings.Contains(said, "--- SKIP") {
-		t.Errorf("a test was skipped:\n%s", said)
+	for name, path := range map[string]string{"platform": "comanda/store/internal/platform", "power": "comanda/handlers/internal/ops/power"} {
+		exe := e2etest.BuiltForWindows(t, name+".test.exe", "test", "-c", "-vet=off", path)
+		said := start(t, newFolder(t, name), nil, exe, "-test.v").succeeds()
+		mustContain(t, said, "--- PASS")
+		if strings.Contains(said, "--- SKIP") {
+			t.Errorf("a test was skipped:\n%s", said)
+		}
 	}
 }

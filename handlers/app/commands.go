@@ -14,6 +14,7 @@ import (
 	"github.com/mattn/go-isatty"
 
 	"comanda/handlers/cli"
+	"comanda/handlers/internal/ops/power"
 	"comanda/handlers/internal/ops/systemd"
 	"comanda/handlers/internal/ops/winapp"
 	"comanda/handlers/internal/shop/uses"
@@ -60,6 +61,7 @@ func Process(env Env) int {
 	stopAtEOF(stop)
 	stderr := cli.NewSink(os.Stderr)
 	defer stderr.Close(time.Second)
+	env.machine = power.System
 	code, handled := winapp.Main(ctx, stderr, env.serveUnattended)
 	if handled {
 		return code

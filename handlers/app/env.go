@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/effects"
+	"comanda/handlers/internal/ops/power"
 	"comanda/handlers/internal/ops/systemd"
 	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
@@ -49,8 +50,9 @@ type Env struct {
 	// Lab is what proofs, the demo and the test kit add. A shop needs none of it.
 	Lab Lab
 
-	process *process // nil unless Process has made this Env
-	isReady bool     // the service manager was told so before the first start: see awaitSettings
+	process *process                       // nil unless Process has made this Env
+	machine func() (*power.Machine, error) // nil outside Process
+	isReady bool                           // the service manager was told so before the first start: see awaitSettings
 }
 
 // process is the part of the outside that exists once for a whole process.

@@ -3,6 +3,7 @@ package app
 import (
 	"syscall"
 
+	"comanda/handlers/internal/ops/power"
 	"comanda/handlers/internal/ops/systemd"
 )
 
@@ -13,4 +14,10 @@ var ErrWindowClosed = causeOf(syscall.SIGTERM, "windows")
 func UnderServiceManager(e Env) Env {
 	e.process = &process{service: systemd.NewService()}
 	return e
+}
+
+// OnMachine is env for a process that hears of a machine's power events.
+func OnMachine(env Env, m *power.Machine) Env {
+	env.machine = func() (*power.Machine, error) { return m, nil }
+	return env
 }

@@ -74,6 +74,9 @@ func (a *Appliance) services() (all []service) {
 	for _, run := range a.node.Services(a.nightlyTasks()...) {
 		add(run)
 	}
+	for _, run := range a.powerServices() {
+		add(run)
+	}
 	add(a.report)
 	if a.isHostedFile() {
 		add(a.watchFile)

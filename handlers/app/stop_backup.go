@@ -13,10 +13,13 @@ import (
 // An orderly stop saves the changes that no backup has yet. That comes after the process has recorded its clean stop, and
 // before the database is closed. So the backup has the last commit, and a kill in the middle of it leaves the stop a clean one.
 
-// lastBackups has one function for each destination. They run side by side, and ctx has their common deadline. Each decides
-// by itself whether it lacks a change (whole.Keeper.ChangedSince), and logs its outcome. One that outlasts ctx is abandoned.
-func (a *Appliance) lastBackups() []func(ctx context.Context) {
-	return []func(context.Context){a.saveToStick, a.server.uploader.Finish}
+// makeLastBackups serves the stick and the bucket side by side. Each decides by itself whether it lacks a change
+// (whole.Keeper.ChangedSince), and logs its outcome. One that hangs may outlast ctx.
+func (a *Appliance) makeLastBackups(ctx context.Context) {
+	var running sync.WaitGroup
+	running.Go(func() { a.saveToStick(ctx) })
+	running.Go(func() { a.server.uploader.Finish(ctx) })
+	running.Wait()
 }
 
 // orderlyStop is the end of an appliance that no other follows in its process.
@@ -54,13 +57,9 @@ func (a *Appliance) backUpAtStop() error {
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), a.lastBackupDeadline())
 	defer cancel()
-	var running sync.WaitGroup
-	for _, save := range a.lastBackups() {
-		running.Go(func() { save(ctx) })
-	}
 	ended := make(chan struct{})
 	go func() {
-		running.Wait()
+		a.makeLastBackups(ctx)
 		close(ended)
 	}()
 	deadline, _ := ctx.Deadline()

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/windows/svc"
+
+	"comanda/handlers/internal/ops/power"
 )
 
 // runService returns the exit code of the service's process.
@@ -38,11 +40,13 @@ const attendedStart = "attended"
 func (h handler) Execute(args []string, requests <-chan svc.ChangeRequest, statuses chan<- svc.Status) (ownCode bool, exitCode uint32) {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
+	machine, _ := power.System() // the server logs the error
 	go func() {
 		for request := range requests { // Interrogate needs no report, since every change was reported
 			if request.Cmd == svc.Stop || request.Cmd == svc.PreShutdown || request.Cmd == svc.Shutdown {
 				stop()
 			}
+			machine.Control(request)
 		}
 	}()
 	attended := slices.Contains(args, attendedStart)
@@ -50,7 +54,7 @@ func (h handler) Execute(args []string, requests <-chan svc.ChangeRequest, statu
 		status := svc.Status{State: svc.State(now), CheckPoint: checkpoint}
 		if now == running {
 			attended = false
-			status.Accepts = svc.AcceptStop | svc.AcceptPreShutdown | svc.AcceptShutdown
+			status.Accepts = svc.AcceptStop | svc.AcceptPreShutdown | svc.AcceptShutdown | power.ServiceControls
 		} else {
 			status.WaitHint = uint32(10 * checkpointEvery.Milliseconds())
 		}
