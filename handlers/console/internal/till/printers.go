@@ -186,9 +186,13 @@ func testFlash(l *page.Language, result printing.Result, opensDrawer bool) *page
 		if result.State == printing.NoAccess {
 			flash.Notes = []string{l.Say("printers.test.group")}
 		}
+		mayBeHeld := result.State == printing.Stalled || result.State == printing.Away || result.State == printing.Pending
+		if mayBeHeld {
+			flash.Notes = []string{l.Say("printers.test.secure")}
+		}
 		return flash
 	}
-	flash := &page.Flash{Text: l.Say("printers.test.sent")}
+	flash := &page.Flash{Text: l.Say("printers.test.sent"), Notes: []string{l.Say("printers.test.secure")}}
 	if opensDrawer {
 		flash.Notes = append(flash.Notes, l.Say("printers.test.kicked"))
 	}

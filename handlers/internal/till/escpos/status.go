@@ -35,3 +35,13 @@ func (s *Status) Read(q Query, answer byte) {
 		s.IsOutOfPaper = s.IsOutOfPaper || answer&0x60 == 0x60
 	}
 }
+
+// Marker is GS r 1. It asks for the paper sensor too, but waits in the printer's buffer. So its answer proves that all before it
+// is printed, and a printer that has stopped gives none.
+const Marker = "\x1dr\x01"
+
+// IsMarkerAnswer tells that answer from a query's, and from flow control.
+func IsMarkerAnswer(b byte) bool { return b&0x90 == 0 }
+
+// ReadMarker adds the answer to a Marker.
+func (s *Status) ReadMarker(answer byte) { s.IsOutOfPaper = s.IsOutOfPaper || answer&0x0c == 0x0c }

@@ -2,7 +2,6 @@ package printing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -121,18 +120,5 @@ func (s *Spooler) sendPaper(j *job, printer store.TillPrinter, session *session)
 	}
 	data, lacking := s.encoder.Encode(doc, escpos.Format{Columns: printer.Columns, Cuts: printer.Cuts})
 	j.result.Unprintable = lacking
-	err = session.deliver(data, time.Now().Add(s.timeouts.transfer))
-	if err != nil {
-		return err
-	}
-	if session.isSilent {
-		return nil
-	}
-	// The roll may have ended meanwhile. Being offline says nothing here, since some printers are while they cut.
-	status, _ := session.askStatus(s.timeouts.answer)
-	err = faultOf(status)
-	if errors.Is(err, Stopped) {
-		return nil
-	}
-	return err
+	return session.print(data)
 }

@@ -19,7 +19,8 @@
 // Each till has a bounded queue in memory, and tills that share a printer take turns. A job asks for the status, kicks the
 // drawer, and prints, in that order. The kick expires 5 s after the request arrived, and the paper after 10 s. Each step needs
 // proof that the printer took it: the response to a status query, or from a silent printer the close that follows our
-// half-close. Otherwise the connection is reset, so that the kernel delivers nothing later.
+// half-close. Otherwise the connection is reset, so that the kernel delivers nothing later. A printer that answers GS r must
+// also confirm the end of the paper (markers.go).
 //
 // # Limits
 //

@@ -41,6 +41,7 @@ type session struct {
 	stopWatching func() bool // ends the link's watch of ctx
 	wasOpen      bool
 	isSilent     bool
+	markers      markers
 }
 
 // checkStatus returns an error unless the printer reads, and does not say that it is stopped.
@@ -51,10 +52,11 @@ func (s *session) checkStatus() error {
 	}
 	status, err := s.askStatus(s.timeouts.answer)
 	if !errors.Is(err, os.ErrDeadlineExceeded) {
-		return cmp.Or(faultOf(status), err)
+		return s.probeIfReady(status, err)
 	}
 
 	// The printer is slow, or silent, or does not read at all.
+	_ = s.probeMarkers() // finish meets the same fault
 	said, err := s.finish(time.Now().Add(s.timeouts.probe))
 	isSlow := slices.ContainsFunc(said, escpos.IsAnswer)
 	if faultOf(status) != nil {
@@ -69,7 +71,16 @@ func (s *session) checkStatus() error {
 		return err
 	}
 	status, err = s.askStatus(s.timeouts.probe)
-	return cmp.Or(faultOf(status), err)
+	return s.probeIfReady(status, err)
+}
+
+// probeIfReady takes the result of askStatus. A stopped printer gets no marker, since it would answer that in a later job.
+func (s *session) probeIfReady(status escpos.Status, err error) error {
+	err = cmp.Or(faultOf(status), err)
+	if err != nil {
+		return err
+	}
+	return s.probeMarkers()
 }
 
 func faultOf(status escpos.Status) error {
@@ -101,10 +112,9 @@ func (s *session) ask(query escpos.Query, deadline time.Time) (answer byte, err 
 	if err != nil {
 		return 0, err
 	}
-	received := make([]byte, 64)
 	for {
-		n, err := s.link.Read(received)
-		for _, b := range slices.Backward(received[:n]) { // earlier ones answer queries that an earlier job gave up
+		received, err := s.read()
+		for _, b := range slices.Backward(received) { // earlier ones answer queries that an earlier job gave up
 			if escpos.IsAnswer(b) {
 				return b, nil
 			}
@@ -113,6 +123,14 @@ func (s *session) ask(query escpos.Query, deadline time.Time) (answer byte, err 
 			return 0, fmt.Errorf("%w: %w", Stalled, err)
 		}
 	}
+}
+
+// read returns the printer's next bytes. The answer to a marker may be among any of them.
+func (s *session) read() ([]byte, error) {
+	received := make([]byte, 64)
+	n, err := s.link.Read(received)
+	s.markers.note(received[:n])
+	return received[:n], err
 }
 
 // deliver returns nil if the printer has taken the data by the deadline. After an error the caller aborts the session.
@@ -173,6 +191,7 @@ func (s *session) finish(deadline time.Time) (said []byte, err error) {
 	err = s.link.SetDeadline(deadline)
 	if err == nil {
 		said, err = s.link.finish()
+		s.markers.note(said)
 	}
 	if err != nil {
 		s.abort()

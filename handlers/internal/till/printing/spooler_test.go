@@ -143,6 +143,29 @@ func TestPaperThatEndsInAJobIsTold(t *testing.T) {
 	}
 }
 
+func TestPaperIsDoneOnlyWhenItIsPrinted(t *testing.T) {
+	t.Parallel()
+	for _, scene := range []struct {
+		mode             printertest.Mode
+		answer, transfer time.Duration
+		want             State
+	}{
+		{printertest.CutsOff, time.Minute, time.Minute, NoPaper},
+		{printertest.Jams, time.Minute, 10 * short, Stalled},
+		{printertest.NoMarkers, short, time.Minute, Done},
+		{printertest.OnlyMarkers, short, time.Minute, NoPaper},
+	} {
+		printer := printertest.Listen(t, scene.mode)
+		c := newCounter(t, printer.Address)
+		c.timeouts.answer = scene.answer
+		c.timeouts.transfer = scene.transfer
+		result := c.ends(c.sell(), scene.want)
+		if result.PaperFailed != (scene.want != Done) || result.DrawerFailed || printer.Kicks() != 1 {
+			t.Errorf("%+v ends with %+v after %d kicks", scene, result, printer.Kicks())
+		}
+	}
+}
+
 // Its kernel would accept a whole job, and hand it over when the printer wakes up.
 func TestPrinterThatNeverReads(t *testing.T) {
 	t.Parallel()

@@ -19,15 +19,22 @@ const (
 	OutOfPaper      // only its sensor says so, as with cheap printers
 	CoverOpen
 	Offline
-	Silent     // it prints, and answers no query
-	NeverReads // it accepts connections, and reads them only once it has another mode
-	RunsOut    // it is ready until it gets a paper, and then OutOfPaper
+	Silent      // it prints, and answers no query
+	NeverReads  // it accepts connections, and reads them only once it has another mode
+	RunsOut     // it is ready until it gets a paper, and then OutOfPaper
+	CutsOff     // it calls itself ready for a while after it has got a paper, and then stops for lack of paper
+	Jams        // it calls itself ready, and never finishes a paper
+	NoMarkers   // it answers the queries, but not GS r
+	OnlyMarkers // it answers GS r alone, by which its paper ends in a job
 )
 
 // answers are a mode's answers to the queries 1, 2 and 4.
 var answers = map[Mode]map[byte]byte{
 	Ready:      {1: 0x16, 2: 0x12, 4: 0x12},
 	RunsOut:    {1: 0x16, 2: 0x12, 4: 0x12},
+	CutsOff:    {1: 0x16, 2: 0x12, 4: 0x12},
+	Jams:       {1: 0x16, 2: 0x12, 4: 0x12},
+	NoMarkers:  {1: 0x16, 2: 0x12, 4: 0x12},
 	OutOfPaper: {1: 0x16, 2: 0x12, 4: 0x7e},
 	CoverOpen:  {1: 0x1e, 2: 0x16, 4: 0x7e},
 	Offline:    {1: 0x1e, 2: 0x52, 4: 0x12},
@@ -37,12 +44,13 @@ var answers = map[Mode]map[byte]byte{
 type Printer struct {
 	Address string
 
-	mu       sync.Mutex
-	changed  *sync.Cond
-	mode     Mode
-	delay    time.Duration
-	received []byte
-	served   int
+	mu             sync.Mutex
+	changed        *sync.Cond
+	mode           Mode
+	delay          time.Duration
+	received       []byte
+	served         int
+	queriesInPaper int // since the first paper began
 }
 
 // New returns a printer without a port, for Serve.
@@ -108,6 +116,12 @@ func (p *Printer) take(data []byte) (answer []byte, delay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, b := range data {
+		beforeMarker, isMarker := bytes.CutSuffix(p.received, []byte("\x1dr"))
+		if isMarker && b == 1 {
+			p.received = beforeMarker
+			answer = append(answer, p.answerMarker()...)
+			continue
+		}
 		before, isQuery := bytes.CutSuffix(p.received, []byte{0x10, 0x04})
 		if !isQuery {
 			p.received = append(p.received, b)
@@ -117,11 +131,30 @@ func (p *Printer) take(data []byte) (answer []byte, delay time.Duration) {
 			continue
 		}
 		p.received = before
+		if p.mode == CutsOff && p.hasPaper() {
+			p.queriesInPaper++
+			if p.queriesInPaper > 6 {
+				p.mode = OutOfPaper
+			}
+		}
 		if answers[p.mode] != nil {
 			answer = append(answer, answers[p.mode][b])
 		}
 	}
 	return answer, p.delay
+}
+
+func (p *Printer) hasPaper() bool { return bytes.Contains(p.received, []byte("\x1b@")) }
+
+func (p *Printer) answerMarker() []byte {
+	isStuck := (p.mode == CutsOff || p.mode == Jams) && p.hasPaper()
+	switch {
+	case isStuck, p.mode == Silent, p.mode == NoMarkers, p.mode == CoverOpen, p.mode == Offline:
+		return nil
+	case p.mode == OutOfPaper, p.mode == OnlyMarkers && p.hasPaper():
+		return []byte{0x0c}
+	}
+	return []byte{0}
 }
 
 // Set changes the mode.
