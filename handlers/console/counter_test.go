@@ -144,6 +144,19 @@ func TestAllIsWellStandsAlone(t *testing.T) {
 	s.get("/").wants(200, `id="headline">The drawer of the till`, "12.00 short at the closing").lacks(well)
 }
 
+func TestHomeTellsOfCashMissingAtAHandover(t *testing.T) {
+	t.Parallel()
+	s := paperShop{newShop(t)}
+	s.update(func(tx *store.Tx) error {
+		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Name: "Coffee", Price: "5", Currency: "MXN"}, "test")
+		return err
+	})
+	books(s, `{"id":"a","kind":"float","amount":"800","currency":"MXN"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"a","kind":"closing","amount":"800","stays":"800","currency":"MXN"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"b","kind":"float","amount":"300","currency":"MXN"}`, (*store.Tx).MoveCash)
+	s.get("/").wants(200, "500.00 short at the handover").lacks("All is well")
+}
+
 // Each warning that keeps no customer waiting leads the page when it is the only one.
 func TestLaterWarningsLead(t *testing.T) {
 	t.Parallel()

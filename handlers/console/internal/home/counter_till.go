@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/console/internal/reports"
 	"comanda/handlers/internal/till/articlelist"
 	"comanda/handlers/internal/till/sales"
+	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
 )
@@ -29,11 +30,12 @@ const (
 // TillPart is what is read for the first page of a counter.
 type TillPart struct {
 	reports.ReportWords
-	Sales    []sales.Today
-	Behind   bool   // the sums are catching up
-	WeekAgo  string // the id of the word for last week's figure
-	Drawers  []till.Drawer
-	Closings []till.Entry // newest first
+	Sales     []sales.Today
+	Behind    bool   // the sums are catching up
+	WeekAgo   string // the id of the word for last week's figure
+	Drawers   []till.Drawer
+	Closings  []till.Entry // newest first
+	Handovers []till.Entry // the floats that have counted what a closing left, newest first
 
 	Debts     []reports.DebtSum
 	Debtors   []debtor // those who owe most
@@ -60,6 +62,7 @@ func (p *TillPart) read(tx *store.Tx, zone *time.Location, costs bool, ranked *l
 	return tx.Together(store.Into(&p.Behind, tx.SalesBehind), store.Into(&p.Drawers, tx.Drawers), store.Into(&p.KeepsStock, tx.KeepsStock),
 		func() (err error) { p.Sales, err = sales.ReadToday(tx, zone, costs, CardRows); return err },
 		func() error { return p.readClosings(tx) },
+		func() error { return p.readHandovers(tx) },
 		func() error { return p.readDebts(tx) },
 		func() error { return p.readLow(tx, ranked) })
 }
@@ -67,6 +70,14 @@ func (p *TillPart) read(tx *store.Tx, zone *time.Location, costs bool, ranked *l
 func (p *TillPart) readClosings(tx *store.Tx) error {
 	all, err := tx.TillEntries(store.JournalFilter{Kind: till.Closing, From: tx.Now() - lastClosingToldFor.Milliseconds(), Limit: closingsRead})
 	p.Closings = ClosingsToTell(all, tx.Now())
+	return err
+}
+
+// readHandovers reads the floats themselves, so that a shortage shows before their shifts are closed.
+func (p *TillPart) readHandovers(tx *store.Tx) error {
+	floats, err := tx.TillEntries(store.JournalFilter{Kind: till.Float, From: tx.Now() - lastClosingToldFor.Milliseconds(), Limit: closingsRead})
+	floats = slices.DeleteFunc(floats, func(e till.Entry) bool { return e.Current().Handover == nil })
+	p.Handovers = ClosingsToTell(floats, tx.Now())
 	return err
 }
 
@@ -125,13 +136,19 @@ func (p *TillPart) lowText() string {
 // shortSentences tells of the drawers that lacked cash when they were counted.
 func (p *TillPart) shortSentences(now int64) (all []page.Sentence) {
 	l := p.Lang
-	for _, booked := range p.Closings {
-		e := booked.Current()
-		if e.Closing.Difference.Sign() >= 0 {
-			continue
+	tell := func(word string, e till.Entry, difference money.Amount) {
+		if difference.Sign() >= 0 {
+			return
 		}
-		lacks := l.Amount(e.Closing.Difference.Neg().String(), string(e.Currency))
-		all = append(all, page.Sentence{Level: "warn", Text: l.Say("say.short", "Name", bareTillName(l, e.Till), "Sum", lacks, "Time", l.Near(e.At, now)), Link: page.PaperPath(e.Number)})
+		lacks := l.Amount(difference.Neg().String(), string(e.Currency))
+		text := l.Say(word, "Name", bareTillName(l, e.Till), "Sum", lacks, "Time", l.Near(e.At, now))
+		all = append(all, page.Sentence{Level: "warn", Text: text, Link: page.PaperPath(e.Number)})
+	}
+	for _, closing := range p.Closings {
+		tell("say.short", closing, closing.Current().Closing.Difference)
+	}
+	for _, float := range p.Handovers {
+		tell("say.short_handover", float, float.Current().Handover.Difference)
 	}
 	return all
 }
