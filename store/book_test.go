@@ -129,6 +129,17 @@ func TestOutsideRefundInPlaceOfOurs(t *testing.T) {
 	}
 }
 
+func TestRetryAfterResolveAnswersNoQuestion(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "500")
+	c.gateway("re_1", "300", book.Done)
+	c.do(func(tx *Tx) error {
+		_, err := tx.Act(2, TicketAct{Do: ActResolve, ThenRetry: true})
+		return err
+	})
+	c.wants("back 300, owed 500, left 200 | inventory:A pending; part_refund:a dead 500; instead?")
+}
+
 func TestNoSendsOnlyWhatIsCovered(t *testing.T) {
 	c := newCounter(t)
 	c.gateway("re_1", "400", book.Done)

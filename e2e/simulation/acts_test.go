@@ -51,7 +51,7 @@ func (w *walk) onTicket(o *order, t ticket, do string, body object) bool {
 func (w *walk) tryTicket(o *order, t ticket, do string, body object) answer {
 	w.tell(o, "the staff %s the ticket %s, which is %s %v", do, t.Key, t.Status, body)
 	body["reason"] = "asked"
-	if do == "retry" {
+	if do == "retry" || body["retry"] == true {
 		o.confirm(t.Key)
 	}
 	a := w.postOnTicket(t, do, body)
@@ -246,7 +246,7 @@ func (w *walk) retryTicket(o *order, t ticket) bool {
 	case t.inReview() && strings.Contains(t.Detail, "look there, and resolve it"), bytes.Contains(plain.body, []byte("resolve it first")),
 		bytes.Contains(plain.body, []byte("stored answer again")),
 		bytes.Contains(plain.body, []byte("outside comanda")): // to confirm would be to say No
-		return w.onTicket(o, t, "resolve", object{"happened": false})
+		return w.onTicket(o, t, "resolve", object{"happened": false, "retry": true})
 	}
 	if o.payment.gateway.garbledLong() {
 		return w.waiveRead(o, t)

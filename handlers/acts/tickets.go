@@ -92,6 +92,9 @@ func (a Act) kind() ticketact.Act {
 		return ticketact.Undo
 	}
 	kind, _ := ticketact.Find(a.Do)
+	if a.ThenRetry {
+		return kind.WithRetry()
+	}
 	return kind
 }
 
@@ -116,6 +119,8 @@ func (a Act) checkWords() error {
 		return Problem("the id of a resend may have up to 64 letters, digits, dots, dashes and underscores")
 	case !kind.ReasonOptional && strings.TrimSpace(a.Reason) == "":
 		return Problem("give a reason: it is kept in the operator log")
+	case a.ThenRetry && (a.Happened || a.Do != store.ActResolve):
+		return Problem("only what has not happened can be retried")
 	case a.Way != "" && !a.Happened:
 		return Problem("a way is given only for a refund that was paid")
 	}
@@ -322,6 +327,11 @@ func (a Act) resentAs(tx *store.Tx, id int64) (int64, error) {
 // InDoubtDiscarded is how many of the tickets are discarded although they may have happened.
 func (r Report) InDoubtDiscarded() int { return r.count(func(t One) bool { return t.MayHaveHappened }) }
 
+// NotRetried is how many tickets an act with ThenRetry has only resolved.
+func (r Report) NotRetried() int {
+	return r.count(func(t One) bool { return t.State != store.StatusPending })
+}
+
 // Repeats is how many of the tickets the same resend has sent before.
 func (r Report) Repeats() int { return r.count(func(t One) bool { return t.Repeat }) }
 
@@ -373,6 +383,9 @@ func (a Act) says(r Report) string {
 	default:
 		summary := a.kind().SummaryFor(a.Happened)
 		s = fmt.Sprintf(summary.Format, count(n, summary.Noun))
+	}
+	if a.ThenRetry && !r.Preview && r.NotRetried() > 0 {
+		s += fmt.Sprintf("; %s not retried: `comanda tickets retry` says why", count(r.NotRetried(), "ticket"))
 	}
 	if r.InDoubtDiscarded() > 0 {
 		s += fmt.Sprintf("; %d may have happened already", r.InDoubtDiscarded())

@@ -143,6 +143,15 @@ func TestDoubtIsNotSettled(t *testing.T) {
 	}
 }
 
+func TestOneFormResolvesAndSends(t *testing.T) {
+	t.Parallel()
+	s := pendingRefund(t)
+	form := s.get("/rail/confirm?do=resolve&id=1").wants(200, "Send it now")
+	form.press("/rail/act", "reason", "r", "happened", "retry").wants(200, "queued to be sent")
+	form.press("/rail/act", "reason", "r", "happened", "retry").wants(200, "Nothing was changed.")
+	s.get("/attention").wants(200, "Nothing needs you.")
+}
+
 func TestLateNewsOfARefundPaidByHand(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"errors"
 	"fmt"
 
 	"comanda/schema/book"
@@ -13,6 +14,7 @@ type TicketAct struct {
 	Do         string   // ActRetry or one of its fellows
 	SendAgain  bool     // retry: the operator has confirmed that it may go out a second time
 	Happened   bool     // resolve, settle
+	ThenRetry  bool     // resolve, if it has not happened: a retry follows, unless that is refused
 	Reference  string   // resolve: the target's own id, or whom was asked
 	Way        book.Way // resolve, settle: how a refund was paid; "" if the operator named no way
 	Reason     string
@@ -116,7 +118,21 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	if err := tx.hooks.AfterAct(t, a); err != nil {
 		return t, err
 	}
+	if a.Do == outbox.ActResolve && !a.Happened && a.ThenRetry {
+		return tx.retryResolved(id, a)
+	}
 	return tx.outbox.Ticket(id)
+}
+
+// retryResolved confirms nothing, so a question about the order's money still stops the ticket. The operator's statement then stands
+// alone.
+func (tx *Tx) retryResolved(id int64, resolve TicketAct) (outbox.Ticket, error) {
+	retry := TicketAct{Do: outbox.ActRetry, Reason: resolve.Reason, Who: resolve.Who, LedgerType: resolve.LedgerType}
+	t, err := tx.Act(id, retry)
+	if errors.As(err, new(*outbox.Conflict)) {
+		return tx.outbox.Ticket(id)
+	}
+	return t, err
 }
 
 func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {

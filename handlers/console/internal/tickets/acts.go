@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -28,7 +29,7 @@ type askedAct struct {
 	Reason    string
 	Reference string
 	Way       string // of a refund that was paid by hand
-	Happened  string // "yes", "no" or "" for not said
+	Happened  string // "yes", "no", "retry" for no with a retry, or "" for not said
 	SendAgain bool
 	ResendID  string // the same for each submission of one form, so that it sends once
 }
@@ -50,7 +51,7 @@ func (c *Pages) act(v *page.Visit) error {
 	if strings.TrimSpace(a.Reason) == "" {
 		return askToConfirm(v, http.StatusUnprocessableEntity, a, "confirm.needs_reason")
 	}
-	if a.Kind.AsksIfHappened() && a.Happened != "yes" && a.Happened != "no" {
+	if a.Kind.AsksIfHappened() && !slices.Contains([]string{"yes", "no", "retry"}, a.Happened) {
 		return askToConfirm(v, http.StatusUnprocessableEntity, a, "confirm.needs_happened")
 	}
 	r, err := a.act(v).Carry(v.Request().Context(), c.DB)
@@ -74,6 +75,7 @@ func (a *askedAct) act(v *page.Visit) acts.Act {
 		Reference: a.Reference,
 		SendAgain: a.SendAgain,
 		Happened:  a.Happened == "yes",
+		ThenRetry: a.Happened == "retry",
 		Who:       v.Who(),
 		ResendID:  a.ResendID,
 	}}

@@ -38,6 +38,14 @@ func (a *askedAct) result(v *page.Visit, r acts.Report) *page.Flash {
 	if len(r.Tickets) == 0 {
 		return f
 	}
+	if a.Happened == "retry" {
+		f.Text = l.Say("result.resolved_retried", "Things", page.Joined(", ", thingsText(l, r.Tickets), l.SumsText(r.Sums)))
+		if r.NotRetried() > 0 {
+			f.Text = l.Say("result.resolved_held", "Things", thingsText(l, r.Tickets), "Held", r.NotRetried())
+			f.Warn = true
+		}
+		return f
+	}
 	word := "result." + a.Kind.Name
 	if a.Kind.AsksIfHappened() {
 		word = map[string]string{"done": "result.happened", "dead": "result.not_happened", "discarded": "result.discard"}[r.Tickets[0].State]

@@ -213,6 +213,10 @@ func newOutcomeFields(v *page.Visit, a *askedAct, p *actPreview) *outcomeFields 
 	yes := choice{Value: "yes", Label: l.Say("confirm.yes." + wording), IsChosen: a.Happened == "yes"}
 	no := choice{Value: "no", Label: l.Say("confirm.no." + wording), IsChosen: a.Happened == "no"}
 	fields.Answers = []choice{yes, no}
+	if !byHand {
+		retry := choice{Value: "retry", Label: l.Say("confirm.retry.resolve"), IsChosen: a.Happened == "retry"}
+		fields.Answers = []choice{yes, retry, no}
+	}
 	if byHand && p.TakenBack == len(p.Lines) { // a line of an order that is taken back can't count as delivered
 		no.IsChosen = true
 		fields.Answers = []choice{no}

@@ -133,6 +133,13 @@ func Find(name string) (act Act, found bool) {
 	return All[i], true
 }
 
+// WithRetry is the act resolve when a retry follows it.
+func (a Act) WithRetry() Act {
+	a.Sends = true
+	a.Summary = Summary{"this notes %s as not happened, and retries each unless something else holds it", "effect"}
+	return a
+}
+
 // AddsCopy reports whether the act adds a new ticket and leaves the named one as it is.
 func (a Act) AddsCopy() bool { return a.Asks == CopyID }
 

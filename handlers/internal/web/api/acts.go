@@ -162,7 +162,9 @@ func actFields(kind ticketact.Act) []string {
 		return []string{"confirm", "reason", "seen"}
 	case ticketact.CopyID:
 		return []string{"id", "reason"}
-	case ticketact.Outcome, ticketact.DoneByHand:
+	case ticketact.Outcome:
+		return []string{"happened", "retry", "way", "reference", "reason", "seen"}
+	case ticketact.DoneByHand:
 		return []string{"happened", "way", "reference", "reason", "seen"}
 	}
 	return []string{"reason", "seen"}
@@ -185,7 +187,7 @@ func (s *Service) readAct(c echo.Context, kind ticketact.Act, more ...string) (a
 	var happened *bool
 	act.preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
 		"way": &act.Way, "happened": &happened, "preview": new(bool), "ids": &act.IDs, "seen": &act.Seen,
-		"id": &act.ResendID, "match": &act.match, "previewed": &act.previewed})
+		"retry": &act.ThenRetry, "id": &act.ResendID, "match": &act.match, "previewed": &act.previewed})
 	if err != nil {
 		return act, err
 	}
