@@ -74,6 +74,8 @@ type Row struct {
 
 	// IsBlanked says that the record has zeros just where a disk would leave them: see isBlanked.
 	IsBlanked bool
+	// EndsBlank says that its part on the leaf page has only zeros from a sector's border on. Padding can look the same.
+	EndsBlank bool
 }
 
 // Values returns nil, int64, float64, string or []byte for each stored column. ok is false if the record is malformed.

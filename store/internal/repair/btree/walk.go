@@ -147,6 +147,7 @@ func (w *walk) row(c cell, number uint32) error {
 func (w *walk) wholeRow(c cell, number uint32) (Row, bool) {
 	localOffset := pageSize - cap(c.local) // it is a slice of its page
 	row := Row{ID: c.rowID, record: slices.Clip(c.local), IsBlanked: isBlanked(c.local, localOffset)}
+	row.EndsBlank = endsBlank(c.local, localOffset)
 	as := link{use: asFirstOverflow, parent: number}
 	next := c.overflow
 	for int64(len(row.record)) < c.size {
@@ -159,7 +160,7 @@ func (w *walk) wholeRow(c cell, number uint32) (Row, bool) {
 		}
 		end := 4 + min(c.size-int64(len(row.record)), pageSize-4)
 		row.record = append(row.record, page[4:end]...)
-		row.IsBlanked = row.IsBlanked || isBlankedOverflow(page, int(end))
+		row.IsBlanked = row.IsBlanked || isBlanked(page[:end], 0) || endsBlank(page[:end], 0)
 		as = link{use: asLaterOverflow, parent: next}
 		next = uint32At(page, 0)
 	}

@@ -1,29 +1,46 @@
 package btree
 
-import "bytes"
+import (
+	"bytes"
+	"strings"
+)
 
 // Zeros are the only sign of a blank sector within a value, or of a blank last overflow page. SQLite's checks accept both.
 
-const sectorSize = 512
+const (
+	sectorSize = 512
+	// The first sector of an overflow page begins with a page number, so it has four bytes less of the record.
+	shortestBlank = sectorSize - 4
+	// The data beside a blank sector can end or begin with a few zeros of its own.
+	adjacentZeros = 3
+)
 
-var blankPage [pageSize]byte
+var zeros [sectorSize]byte
 
-// HasBlankSector reports whether the record has as many zeros in a row as a disk's sector holds. In a record of texts and
+// HasBlankSector reports whether the record has as many zeros in a row as a blank sector leaves. In a record of texts and
 // numbers that is damage.
-func (row Row) HasBlankSector() bool { return bytes.Contains(row.record, blankPage[:sectorSize]) }
+func (row Row) HasBlankSector() bool { return bytes.Contains(row.record, zeros[:shortestBlank]) }
+
+// IsBlankedText is HasBlankSector for one value. It is false for a blob.
+func IsBlankedText(value any) bool {
+	text, _ := value.(string)
+	return strings.Contains(text, string(zeros[:shortestBlank]))
+}
 
 // isBlanked is the test for binary data, such as a picture's padding or an R*Tree's node. part is a record's bytes on one page,
 // from an offset on. A disk blanks whole sectors, so its zeros begin and end at their borders, and those of data hardly ever do.
+// Zeros at the end of part are left to endsBlank.
 func isBlanked(part []byte, offset int) bool {
 	for {
-		start := bytes.Index(part, blankPage[:sectorSize])
+		start := bytes.Index(part, zeros[:])
 		if start < 0 {
 			return false
 		}
 		rest := bytes.TrimLeft(part[start:], "\x00")
 		end := len(part) - len(rest)
-		isAligned := (offset+start)%sectorSize == 0 && (offset+end)%sectorSize == 0
-		if isAligned && len(rest) > 0 { // a record often ends with its page
+		beginsAtBorder := (offset+start+adjacentZeros)%sectorSize <= adjacentZeros
+		endsAtBorder := (offset+end)%sectorSize <= adjacentZeros
+		if beginsAtBorder && endsAtBorder && len(rest) > 0 {
 			return true
 		}
 		part = rest
@@ -31,10 +48,8 @@ func isBlanked(part []byte, offset int) bool {
 	}
 }
 
-// isBlankedOverflow is isBlanked for an overflow page that is used up to end. Zeros from a sector's border to the end of the
-// page count too, which covers a page that is all blank.
-func isBlankedOverflow(page []byte, end int) bool {
-	tail := len(bytes.TrimRight(page, "\x00"))
-	hasBlankTail := tail%sectorSize == 0 && tail < end
-	return hasBlankTail || isBlanked(page[:end], 0)
+// endsBlank reports whether part has only zeros from a sector's border on. With one border for evidence, that must be exact.
+func endsBlank(part []byte, offset int) bool {
+	start := len(bytes.TrimRight(part, "\x00"))
+	return (offset+start)%sectorSize == 0 && start < len(part)
 }

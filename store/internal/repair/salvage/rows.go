@@ -24,12 +24,6 @@ type tableCopy struct {
 // guardTables are copied with their CHECKs on, since such a row is another table's there, and would open a guard or stop a start.
 var guardTables = strings.Fields(`accounts tokens targets relay_state credit_limits credit_book shop retention home`)
 
-// binaryTables have the logo, and bodies that were stored before anything had read them.
-var binaryTables = strings.Fields(`letterhead refused_bodies delivery_bodies delivery_answers`)
-
-// holdsAnyBytes reports whether a long run of zeros may be a table's data.
-func (t *table) holdsAnyBytes() bool { return !t.isOwn || slices.Contains(binaryTables, t.name) }
-
 func (c *copier) copyTable(ctx context.Context, t *table) error {
 	if t.isEmpty {
 		return nil
@@ -82,10 +76,7 @@ func (tc *tableCopy) copyRow(ctx context.Context, row btree.Row) error {
 		tc.refused++
 		return nil
 	}
-	isBlanked := row.HasBlankSector()
-	if tc.table.holdsAnyBytes() {
-		isBlanked = isBlanked && row.IsBlanked
-	}
+	isBlanked := tc.table.isBlanked(row, values)
 	if isBlanked && tc.table.isOwn { // an application judges its own rows
 		tc.BrokenPages++
 		tc.refused++
