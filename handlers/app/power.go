@@ -26,7 +26,7 @@ func (a *Appliance) powerServices() []func(context.Context) {
 		return nil
 	}
 	return []func(context.Context){
-		func(ctx context.Context) { machine.Serve(ctx, a.backUpAtSuspend) },
+		func(ctx context.Context) { machine.Serve(ctx, a.backUpAtSuspend, a.uploadAtSuspend) },
 		func(ctx context.Context) { a.keepAwake(ctx, machine) },
 	}
 }
@@ -38,7 +38,13 @@ func (a *Appliance) backUpAtSuspend(ctx context.Context) {
 	}
 	a.log.Info("the machine suspends or a user logs off, so comanda backs up as at a stop")
 	a.server.keeper.ExpectSleep()
-	a.makeLastBackups(ctx)
+	a.saveToStick(ctx)
+}
+
+func (a *Appliance) uploadAtSuspend(ctx context.Context) {
+	if a.keepsWholeBackups() {
+		a.server.uploader.Finish(ctx)
+	}
 }
 
 // keepAwake begins once the box is a counter, or serves other devices. Their requests don't count as activity for Windows.

@@ -6,6 +6,7 @@ package power
 
 import (
 	"context"
+	"sync"
 	"time"
 )
 
@@ -40,23 +41,28 @@ func (m *Machine) MaySwitchOff() {
 	}
 }
 
-// Serve calls save for each event, one at a time, until ctx ends. It does not wait for a save that hangs then.
-func (m *Machine) Serve(ctx context.Context, save func(context.Context)) {
-	for {
-		var saved chan struct{}
-		select {
-		case <-ctx.Done():
-			return
-		case saved = <-m.requests:
+// Serve calls the saves for each event until ctx ends, and does not wait for one that hangs then. A save waits only for its own
+// previous call, so the slow upload of a logoff does not delay the USB drive's backup at the suspend.
+func (m *Machine) Serve(ctx context.Context, saves ...func(context.Context)) {
+	busy := make([]sync.Mutex, len(saves))
+	saveAll := func(saved chan struct{}) {
+		var running sync.WaitGroup
+		for i, save := range saves {
+			running.Go(func() {
+				busy[i].Lock()
+				defer busy[i].Unlock()
+				save(ctx)
+			})
 		}
-		go func() {
-			defer close(saved)
-			save(ctx)
-		}()
+		running.Wait()
+		close(saved)
+	}
+	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-saved:
+		case saved := <-m.requests:
+			go saveAll(saved)
 		}
 	}
 }

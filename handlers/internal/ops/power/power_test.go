@@ -27,3 +27,18 @@ func TestSuspendWaitsOnlyAsLongAsWindowsAllows(t *testing.T) {
 		})
 	}
 }
+
+func TestSlowSaveDelaysNoOther(t *testing.T) {
+	m := New(nil)
+	calls := make(chan struct{})
+	hangs := func(ctx context.Context) { <-ctx.Done() }
+	go m.Serve(t.Context(), hangs, func(context.Context) { calls <- struct{}{} })
+	for _, event := range []string{"logoff", "suspend"} {
+		go m.MaySwitchOff()
+		select {
+		case <-calls:
+		case <-time.After(time.Minute):
+			t.Fatal("the quick save is not called at the", event)
+		}
+	}
+}
