@@ -134,3 +134,19 @@ func TestGatewaysFollowTheirFamily(t *testing.T) {
 	after(func(tx *Tx) error { return tx.ResumeTarget("refund", "test") }, "refund up, refund.a up, refund.b paused")
 	after(func(tx *Tx) error { return tx.MakeLab("test") }, "refund up")
 }
+
+func TestRefundThatIsRetriedAtOnceIsNotAnnouncedAsFailed(t *testing.T) {
+	for thenRetry, want := range map[bool]string{true: "", false: "failed:refund:O"} {
+		db := openNew(t)
+		update(t, db, addRefund)
+		ruleAll(t, db)
+		update(t, db, func(tx *Tx) error {
+			if _, err := tx.exec(`UPDATE outbox SET status = 'review'`); err != nil {
+				return err
+			}
+			_, err := tx.Act(1, TicketAct{Do: ActResolve, Reason: "not there", ThenRetry: thenRetry})
+			return err
+		})
+		wantNotes(t, db, "pending", want)
+	}
+}

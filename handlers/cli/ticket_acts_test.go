@@ -56,6 +56,7 @@ func TestHands(t *testing.T) {
 	run(1, "has nothing to resolve", "tickets", "resolve", "3", "--happened", "--reason", "asked Ana")
 	inserts(t, path, `UPDATE outbox SET status = 'review', processed_at = NULL WHERE id = 3`)
 	run(1, "send again", "tickets", "retry", "3")
+	run(2, "only what has not happened", "tickets", "resolve", "3", "--happened", "--retry", "--reason", "r")
 	run(0, "this notes 1 effect as happened", "tickets", "resolve", "3", "--happened", "--reference", "rf_1", "--reason", "asked Ana", "--json")
 	run(0, "ticket 3: done", "tickets", "show", "3")
 	run(0, "asked Ana (reference rf_1)", "order", "show", "O-C")

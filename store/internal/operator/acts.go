@@ -129,10 +129,14 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 func (tx *Tx) retryResolved(id int64, resolve TicketAct) (outbox.Ticket, error) {
 	retry := TicketAct{Do: outbox.ActRetry, Reason: resolve.Reason, Who: resolve.Who, LedgerType: resolve.LedgerType}
 	t, err := tx.Act(id, retry)
-	if errors.As(err, new(*outbox.Conflict)) {
-		return tx.outbox.Ticket(id)
+	if !errors.As(err, new(*outbox.Conflict)) {
+		return t, err
 	}
-	return t, err
+	resolve.ThenRetry = false
+	if err := tx.hooks.AfterAct(t, resolve); err != nil {
+		return t, err
+	}
+	return tx.outbox.Ticket(id)
 }
 
 func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {

@@ -81,11 +81,6 @@ func (h actHooks) AfterMove(code outbox.ActCode, t outbox.Ticket) error {
 			return err
 		}
 	}
-	if code == outbox.LogDidNotHappen {
-		if err := h.tx.rulesOnFailed(t.ID); err != nil {
-			return err
-		}
-	}
 	return h.tx.touchTicket(t.ID)
 }
 
@@ -96,6 +91,12 @@ func (h actHooks) BeforeResend(t outbox.Ticket) ([]int64, error) { return h.tx.h
 func (h actHooks) AfterAct(t outbox.Ticket, a operator.TicketAct) error {
 	if a.Do == outbox.ActResend {
 		h.tx.touch(t.AggregateID)
+	}
+	staysFailed := a.Do == outbox.ActResolve && !a.Happened && !a.ThenRetry // no customer is told of a failure that is retried
+	if staysFailed {
+		if err := h.tx.rulesOnFailed(t.ID); err != nil {
+			return err
+		}
 	}
 	if err := h.tx.touchStockOf(t); err != nil {
 		return err
