@@ -91,7 +91,7 @@ func previewText(words Words, r store.RepairReport, backup *recovery.Found) stri
 // goneRows is how many rows could be neither read nor made again, at the least.
 func goneRows(l store.TableLoss) int64 { return max(0, l.Rows-l.Rebuilt) }
 
-func hasChangedRows(l store.TableLoss) bool { return l.Rebuilt+l.Dropped+l.Suspect > 0 }
+func hasChangedRows(l store.TableLoss) bool { return l.Rebuilt+l.Dropped+l.Suspect > 0 || l.Emptied }
 
 // goneText sums up the rows that are gone for good, before the details of each table.
 func goneText(words Words, losses []store.TableLoss) string {
@@ -124,7 +124,8 @@ func lossText(words Words, l store.TableLoss) string {
 	add(l.Exact && gone > 0, words.Text("repair.lost", "Rows", gone))
 	add(!l.Exact && gone > 0, words.Text("repair.lost-at-least", "Rows", gone))
 	add(l.Exact && gone == 0 && !hasChangedRows(l), words.Text("repair.lost-none"))
-	add(!l.Exact && gone == 0, words.Text("repair.lost-unknown"))
+	add(l.Emptied, words.Text("repair.emptied", "Table", l.Table))
+	add(!l.Exact && gone == 0 && !l.Emptied, words.Text("repair.lost-unknown"))
 	add(l.Rebuilt > 0, words.Text("repair.rebuilt", "Rows", l.Rebuilt))
 	add(l.Rebuilt > 0 && l.Table == "outbox", words.Text("repair.tickets"))
 	add(l.Dropped > 0, words.Text("repair.dropped", "Rows", l.Dropped))

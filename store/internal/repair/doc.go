@@ -18,4 +18,21 @@
 // A table that follows from others is made anew, and its damage is no loss (topics.go). A lost ticket, ledger row, event or
 // customer is made again as far as other rows tell. A lost order is not, since its decision is unknown. Its events are left out,
 // so that its sender can repeat it, and the operator log names it, so that its refund still needs a person.
+//
+// SQLite has no checksums, so a blank sector within a blob is known only by where its zeros begin and end (btree/zeros.go). One
+// that adjoins a longer run of the blob's own zeros, or ends an R*Tree's node, passes as data.
+//
+// # What follows a loss
+//
+//   - Orders that left no trace, as in a file that was cut short: Until 90 days after you say that the old orders are in, the
+//     refund of each order that carries no time waits for a person too, since it may be one of them. If a sender repeats one
+//     later than that, it looks new, and could be refunded a second time. New orders that carry their time and sales at the
+//     till are not held.
+//   - Users, tokens, pauses or limits: They stay closed. The command says what you must open again.
+//   - A lost order can be sent again at any time, and its refund waits for a person. A lost ticket comes back for review,
+//     unless it was done. The money of the till's sales and returns is booked again from its journal. An application's own
+//     tables, views and triggers are copied too; a damaged full-text table begins empty, and its remains are in tables named
+//     damaged_…. "comanda doctor" goes on reporting the gaps, such as missing receipt numbers. SQLite's pages have no
+//     checksums, so a repair compares users, tokens, pauses and limits with the operator log, and tickets with the ledger. A
+//     row that contradicts them counts as lost. It can't see a changed digit elsewhere.
 package repair

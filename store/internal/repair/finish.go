@@ -150,7 +150,7 @@ func (m *mender) report() Report {
 		}
 		r.Money = r.Money || isMoney
 		r.Losses = append(r.Losses, Loss{Table: table, Topic: topic, Money: isMoney, Rows: max(l.Rows, l.Rebuilt), Exact: l.Exact,
-			Names: append([]string{}, l.Names...), Rebuilt: l.Rebuilt, Dropped: l.Dropped, Suspect: l.Suspect})
+			Names: append([]string{}, l.Names...), Rebuilt: l.Rebuilt, Dropped: l.Dropped, Suspect: l.Suspect, Emptied: l.Emptied})
 	}
 	r.Whole = len(r.Losses) == 0 && !r.NewestLost
 	return r

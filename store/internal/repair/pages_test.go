@@ -116,7 +116,7 @@ func TestRepairOfEachKindOfPage(t *testing.T) {
 	t.Run("a virtual table with a hole begins empty", func(t *testing.T) {
 		s := newShop(t)
 		s.blank(s.pages("words_data", "leaf")[0])
-		if r := s.repair(); lossOf(r, "words").Table == "" || r.Money {
+		if r := s.repair(); !lossOf(r, "words").Emptied || r.Money {
 			t.Errorf("%+v", r)
 		}
 		s.want(`SELECT count(*) FROM words`, "0")

@@ -66,4 +66,7 @@ type Loss struct {
 	Rebuilt int64 `json:"rebuilt"` // lost rows that were made again from other tables, perhaps with fewer details
 	Dropped int64 `json:"dropped"` // readable rows that were left out or changed, since they refer to a lost row
 	Suspect int64 `json:"suspect"` // rows that were kept, although a run of zeros in them may be damage
+
+	// Emptied is set for a virtual table with damaged data. Its remains are in tables whose names begin with damaged_.
+	Emptied bool `json:"emptied,omitempty"`
 }

@@ -5,7 +5,7 @@ import "testing"
 func TestZerosOfDataAreNoDamage(t *testing.T) {
 	s := newShop(t)
 	s.exec(`UPDATE letterhead SET logo = CAST('JFIF' || zeroblob(9000) || printf('%.5000c', 'x') AS BLOB);
-		INSERT INTO spare VALUES (zeroblob(512)), (zeroblob(3000));
+		INSERT INTO spare VALUES (zeroblob(512)), (zeroblob(3000)), (zeroblob(9000));
 		CREATE VIRTUAL TABLE places USING rtree (id, x0, x1, y0, y1);
 		INSERT INTO places SELECT note, note, note + 1, 0, 1 FROM tags;
 		CREATE VIRTUAL TABLE spans USING rtree_i32 (id, x0, x1);
@@ -27,8 +27,8 @@ func TestBlankSectorInAValueIsTold(t *testing.T) {
 	}{
 		{long, "leaf", 5}, {long, "overflow", 0}, {long, "overflow", 3}, {long, "overflow", 7},
 		{`CAST(printf('%.2000c', 'x') AS BLOB)`, "leaf", 7},
-		{`unhex(replace(printf('%.1000c', 'x'), 'x', '7800'))`, "leaf", 6}, // the sector touches a zero of the data
-		{`printf('%.900c', 'x') || zeroblob(600) || 'x'`, "leaf", 7},       // a text
+		{`unhex(replace(printf('%.250c', 'x'), 'x', '7800000000000000'))`, "leaf", 6}, // the sector touches a zero of the data
+		{`printf('%.900c', 'x') || zeroblob(600) || 'x'`, "leaf", 7},                  // a text
 	} {
 		s := newShop(t)
 		s.exec(`INSERT INTO spare VALUES (` + c.value + `)`)

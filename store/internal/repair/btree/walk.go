@@ -159,8 +159,8 @@ func (w *walk) wholeRow(c cell, number uint32) (Row, bool) {
 			return Row{}, false
 		}
 		end := 4 + min(c.size-int64(len(row.record)), pageSize-4)
+		row.IsBlanked = row.IsBlanked || isBlankedOverflow(page[:end], row.record)
 		row.record = append(row.record, page[4:end]...)
-		row.IsBlanked = row.IsBlanked || isBlanked(page[:end], 0) || endsBlank(page[:end], 0)
 		as = link{use: asLaterOverflow, parent: next}
 		next = uint32At(page, 0)
 	}

@@ -12,7 +12,9 @@ const (
 	// The first sector of an overflow page begins with a page number, so it has four bytes less of the record.
 	shortestBlank = sectorSize - 4
 	// The data beside a blank sector can end or begin with a few zeros of its own.
-	adjacentZeros = 3
+	adjacentZeros = 8
+	// So many zeros before a page show that its own zeros continue a padding.
+	shortestPadding = 64
 )
 
 var zeros [sectorSize]byte
@@ -52,4 +54,13 @@ func isBlanked(part []byte, offset int) bool {
 func endsBlank(part []byte, offset int) bool {
 	start := len(bytes.TrimRight(part, "\x00"))
 	return (offset+start)%sectorSize == 0 && start < len(part)
+}
+
+// isBlankedOverflow tests the used part of an overflow page, which follows the bytes of record.
+func isBlankedOverflow(used, record []byte) bool {
+	isAllZeros := len(bytes.TrimLeft(used, "\x00")) == 0
+	if isAllZeros && bytes.HasSuffix(record, zeros[:shortestPadding]) {
+		return false
+	}
+	return isBlanked(used, 0) || endsBlank(used, 0)
 }

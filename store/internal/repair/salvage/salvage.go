@@ -47,6 +47,7 @@ type Loss struct {
 	Rebuilt int64
 	Dropped int64
 	Suspect int64
+	Emptied bool
 }
 
 // Lost reports whether rows of any of these tables may be lost.

@@ -55,7 +55,7 @@ func (c *copier) createEmpty(ctx context.Context, plan *schemaPlan, virtual obje
 			return err
 		}
 	}
-	c.Losses[virtual.name] = &Loss{}
+	c.Losses[virtual.name] = &Loss{Emptied: true}
 	_, err := c.createForApplication(ctx, virtual)
 	return err
 }
