@@ -13,6 +13,7 @@ import (
 type port struct {
 	turn      chan struct{} // is full while a job has the printer
 	lastState State         // of the last job; the turn guards it
+	support   markerSupport // the turn guards it too
 }
 
 func (s *Spooler) portAt(address string) *port {
@@ -70,7 +71,7 @@ func (s *Spooler) carryOut(j *job) error {
 		return Busy
 	}
 
-	err = s.send(j, printer, kicks)
+	err = s.send(j, printer, port, kicks)
 	state := stateOf(err)
 	isNews := state != port.lastState && state != Done && state != Failed
 	if isNews && s.ctx.Err() == nil {
@@ -82,8 +83,8 @@ func (s *Spooler) carryOut(j *job) error {
 
 // send asks for the printer's status, opens the drawer, and prints, in that order: the cashier needs the drawer first, and a
 // kick behind a paper would wait for a new roll.
-func (s *Spooler) send(j *job, printer store.TillPrinter, kicks bool) error {
-	session := &session{ctx: s.ctx, timeouts: s.timeouts, connect: s.connector(printer.Address)}
+func (s *Spooler) send(j *job, printer store.TillPrinter, port *port, kicks bool) error {
+	session := &session{ctx: s.ctx, timeouts: s.timeouts, connect: s.connector(printer.Address), support: port.support}
 	defer session.abort()
 	err := session.checkStatus()
 	if err != nil {
@@ -105,6 +106,7 @@ func (s *Spooler) send(j *job, printer store.TillPrinter, kicks bool) error {
 			return err
 		}
 		j.result.PaperFailed = false
+		port.support = session.markers.support()
 	}
 	session.end()
 	if kicks && j.result.DrawerFailed {

@@ -26,4 +26,17 @@
 //
 // A printer that answers no status query may be out of paper unnoticed, and then keeps a job, its kick included, until it is
 // refilled. Any printer can do so with a job that arrives in the moment in which its paper ends.
+//
+// # For administrators
+//
+//   - USB: Only a device /dev/usb/lp0, lp1 and so on of the driver usblp is accepted. Two printers may swap their numbers at a
+//     restart. A print queue of CUPS for the same printer can take the device away.
+//   - several servers: The server that books a sale prints it, so each must reach the printer.
+//   - your own program: Add ?paper=1&drawer=1 to the first attempt of an act at the till, and read GET
+//     /api/till/print-jobs/NUMBER. A request without them prints nothing.
+//   - A character that printers lack, such as an emoji, is printed as a question mark. Only the first print of a receipt,
+//     within 15 minutes of the sale, is the original. Every other says "Printed again".
+//   - A cashier may open the drawer once for each count. If she then goes on selling, or an hour passes before the count, the
+//     next count puts it into the cashiers' report as an opening without a sale. So does any count in a foreign currency in
+//     which the shift has sold nothing.
 package printing

@@ -1,6 +1,7 @@
 package printing
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -13,11 +14,26 @@ import (
 // A printer answers a status query ahead of its buffer, and so calls itself ready while the roll has yet to end. A job therefore
 // sends two escpos.Markers. The first finds out whether the printer answers them, and the second follows the paper.
 
+// markerSupport is what a printer's last finished paper has shown. The zero value is unknown.
+type markerSupport int
+
+const (
+	answersMarkers markerSupport = iota + 1
+	ignoresMarkers
+)
+
 // markers are the answers to those of one job.
 type markers struct {
 	probedAt time.Time
 	answers  int
 	status   escpos.Status
+}
+
+func (m *markers) support() markerSupport {
+	if m.answers > 0 {
+		return answersMarkers
+	}
+	return ignoresMarkers
 }
 
 func (m *markers) note(received []byte) {
@@ -48,16 +64,33 @@ func (s *session) print(paper []byte) error {
 		return err
 	}
 	if s.isSilent {
-		err := s.awaitMarkers(2, deadline)
+		err := s.awaitMarkers(2, deadline.Add(timeToPrint(paper)))
 		return cmp.Or(err, faultOf(s.markers.status))
 	}
 	if _, err := s.ask(escpos.AskOnline, deadline); err != nil { // it has taken all
 		return err
 	}
-	if err := s.awaitMarkers(1, s.markers.probedAt.Add(s.timeouts.answer)); err != nil { // it knows no markers
+	if err := s.awaitMarkers(1, s.firstMarkerDue(deadline)); err != nil { // it knows no markers
 		return s.paperFault(s.timeouts.answer)
 	}
-	return s.awaitPrinted(deadline)
+	return s.awaitPrinted(deadline.Add(timeToPrint(paper)))
+}
+
+// firstMarkerDue is when silence comes to mean that the printer knows no markers.
+func (s *session) firstMarkerDue(endOfTransfer time.Time) time.Time {
+	switch s.support {
+	case answersMarkers: // it may still be printing what a new roll has released
+		return endOfTransfer
+	case ignoresMarkers:
+		return s.markers.probedAt.Add(s.timeouts.answer)
+	}
+	return s.markers.probedAt.Add(10 * s.timeouts.answer) // only its first paper waits so long
+}
+
+// timeToPrint allows for a long paper on a slow printer.
+func timeToPrint(paper []byte) time.Duration {
+	const perLine = 100 * time.Millisecond
+	return min(perLine*time.Duration(bytes.Count(paper, []byte("\n"))), time.Minute)
 }
 
 // statusEvery is how often a printer is asked, while it prints, whether it has stopped.

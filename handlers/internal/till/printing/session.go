@@ -42,6 +42,7 @@ type session struct {
 	wasOpen      bool
 	isSilent     bool
 	markers      markers
+	support      markerSupport
 }
 
 // checkStatus returns an error unless the printer reads, and does not say that it is stopped.
