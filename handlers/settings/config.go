@@ -62,7 +62,7 @@ type RelayConfig struct {
 
 // BackupConfig are the settings of a server's backups.
 type BackupConfig struct {
-	Dir   string        `placeholder:"DIR" help:"Make regular backups in this directory. It is best on another disk."`
+	Dir   string        `placeholder:"DIR" help:"Make unencrypted backups in this directory. It is best on another disk."`
 	Every time.Duration `default:"24h" placeholder:"DURATION" help:"The time between backups in --backup-dir, at least 1s. With 0, only the console's button makes one."`
 	Keep  int           `default:"7" placeholder:"N" help:"How many backups to keep, at least 1. On a stick it is the number of days, and of backups that you asked for."`
 }

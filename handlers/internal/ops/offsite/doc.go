@@ -23,4 +23,14 @@
 //
 // age does not say who has encrypted a file. A thief has the public key and the credential, and so can add a backup that
 // opens. Only the bucket's date tells it from the shop's own.
+//
+// # The schedule in figures
+//
+//   - The uploads of any 24 hours stay under 1 GB, with closings and retries. So from about 36 MB on the interval is longer,
+//     and the page "Backups" names it. A backup of over 1 GB goes out once a day. One of over 16 MB needs room on the box's
+//     disk while it is uploaded. The provider sees the size and the time of each backup, and not even your shop's name.
+//   - Without internet, comanda tries again every half hour at least, and then uploads only the newest data. It alerts you
+//     after three hours of failures. The box's clock must be right within 15 minutes.
+//   - The table [offsite] describes the bucket. It also takes region, for an address that does not name one, and insecure-http
+//     = true, for plain HTTP in your own network. A new box restores over plain HTTP only if it has such a table too.
 package offsite

@@ -101,6 +101,11 @@ func (u *Uploader) Finish(ctx context.Context) {
 	if !u.IsSetUp() || u.opt.DB.IsGrounded() {
 		return
 	}
+	for u.isUploading.Load() { // before a suspend the schedule still runs, and its snapshot may lack the last changes
+		if err := wake.Sleep(ctx, 100*time.Millisecond); err != nil {
+			return
+		}
+	}
 	s := u.state.get()
 	now := u.opt.DB.Now()
 	took := time.Duration(s.Last.TookMS) * time.Millisecond
@@ -122,6 +127,7 @@ func (u *Uploader) Finish(ctx context.Context) {
 	defer cancel()
 	if err := u.attempt(ctx); err != nil {
 		u.opt.Log.Warn("no backup was uploaded before the stop; the next start uploads what is unsaved", "error", err)
+		u.schedule.Ring() // after a suspend there is no next start
 		return
 	}
 	u.opt.Log.Info("uploaded a backup before the stop")

@@ -288,6 +288,17 @@ func TestABucketThatHangsHoldsNoStop(t *testing.T) {
 	})
 }
 
+func TestSuspendWaitsForTheRunningUpload(t *testing.T) {
+	inShop(t, func(s *shop) {
+		s.wait(0)
+		s.trade(time.Minute)
+		s.isUploading.Store(true)
+		time.AfterFunc(time.Second, func() { s.isUploading.Store(false) })
+		s.Finish(s.t.Context())
+		s.wantBackups(2, "before the suspend")
+	})
+}
+
 func TestWhatTheBoxLacksIsAFailure(t *testing.T) {
 	inShop(t, func(s *shop) {
 		s.partBytes = 1000

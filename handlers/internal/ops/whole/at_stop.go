@@ -49,6 +49,9 @@ func (k *Keeper) SaveAtStop(ctx context.Context) Stop {
 	s, err = k.standing(ctx) // that one may have ended after all
 	var path string
 	if err == nil {
+		if s.stickHasShop() && !k.lacksChange(ctx, s) {
+			return k.noteStop(ctx, "", "")
+		}
 		path, err = k.writeToChosen(ctx, s, scheduled)
 	}
 	if path != "" {
