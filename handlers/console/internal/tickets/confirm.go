@@ -14,6 +14,8 @@ import (
 
 // actPreview is what is read for the confirmation of an act.
 type actPreview struct {
+	Epoch store.Epoch // read only for resolve
+
 	Report             acts.Report
 	Lines              []orders.OrderLine // of Report.Tickets
 	TakenBack          int                // how many of them are lines of an order that is taken back
@@ -67,6 +69,9 @@ func (p *actPreview) read(v *page.Visit, a *askedAct) error {
 		reads := []func() error{func() error { return p.readLines(v, tx, a) }}
 		if a.Kind.Name == store.ActRetry {
 			reads = append(reads, func() error { return p.readQuestions(v, tx) }, func() error { return p.readTargets(v, tx) })
+		}
+		if a.Kind.Name == store.ActResolve {
+			reads = append(reads, store.Into(&p.Epoch, tx.Epoch))
 		}
 		return tx.Together(reads...)
 	})

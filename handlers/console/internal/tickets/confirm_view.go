@@ -215,6 +215,10 @@ func newOutcomeFields(v *page.Visit, a *askedAct, p *actPreview) *outcomeFields 
 	fields.Answers = []choice{yes, no}
 	if !byHand {
 		retry := choice{Value: "retry", Label: l.Say("confirm.retry.resolve"), IsChosen: a.Happened == "retry"}
+		hasRefund := slices.ContainsFunc(p.Report.Tickets, func(t acts.One) bool { return store.IsRefund(t.Effect) })
+		if hasRefund && p.Epoch.Number > 0 { // the retry lifts the hold of a restore, which the gateway's list alone does not justify
+			retry.Label = l.Say("confirm.retry.restored")
+		}
 		fields.Answers = []choice{yes, retry, no}
 	}
 	if byHand && p.TakenBack == len(p.Lines) { // a line of an order that is taken back can't count as delivered
