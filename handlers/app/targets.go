@@ -12,6 +12,7 @@ import (
 	"comanda/effects"
 	"comanda/handlers/graph"
 	"comanda/handlers/inbox"
+	"comanda/handlers/internal/tickets/contract"
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
 	"comanda/relay"
@@ -192,6 +193,20 @@ func (e Env) try(ctx context.Context, t settings.TargetConfig) (string, error) {
 		return "", err
 	}
 	return network.Target(client).Try(ctx)
+}
+
+// connect returns a target's client for a check. Each of its requests has a connection of its own.
+func (e Env) connect(t settings.TargetConfig) (contract.Client, error) {
+	alone := settings.RemoteConfig{Targets: []settings.TargetConfig{t}}
+	if err := alone.CheckAddresses(effects.CheckAddress); err != nil {
+		return nil, err
+	}
+	network := e.network()
+	client, err := clientOf(t, network)
+	if err != nil {
+		return nil, err
+	}
+	return effects.NewTarget(client, contract.Observe(network.Transport(0))), nil
 }
 
 // trySource reads the last minute of a source's list.

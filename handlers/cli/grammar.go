@@ -18,7 +18,7 @@ type grammar struct {
 	serveGrammar
 
 	Relay   relayCmd   `cmd:"" help:"Run a relay without the HTTP server."`
-	Demo    demoCmd    `cmd:"" help:"Run a sample shop with its console. It uses a temporary file."`
+	Demo    demoCmd    `cmd:"" help:"Watch the graph in a browser, and try to break it. The demo has a sample shop on a temporary file."`
 	Prove   proveCmd   `cmd:"" help:"Show that crashes and repeats lose and double nothing. The proofs start and kill real processes, on temporary files."`
 	Drill   drillCmd   `cmd:"" help:"Test a copy of your database with kills, power cuts and slow syncs, on the same disk."`
 	Graph   graphCmd   `cmd:"" help:"Print the graph of the program's parts, effects and workflows."`
@@ -32,7 +32,7 @@ type grammar struct {
 	Events  eventsCmd  `cmd:"" help:"Look at the events that orders came with."`
 	Tickets ticketsCmd `cmd:"" help:"Look at tickets, and deal with those that have failed."`
 	Runs    runsCmd    `cmd:"" help:"Look at the runs of workflows, and deal with those that wait for a person."`
-	Targets targetsCmd `cmd:"" help:"Manage the targets, such as the payment gateway and the warehouse."`
+	Targets targetsCmd `cmd:"" help:"Manage the services that comanda calls, such as your effects and the payment gateway."`
 	Passwd  passwdCmd  `cmd:"" help:"Add a user, or set a user's password. A user can log in to the console from other machines."`
 	Code    codeCmd    `cmd:"" help:"Print the address and the one-time code with which a new box is set up from a phone."`
 	Token   tokenCmd   `cmd:"" help:"Manage the tokens with which other programs use the API."`
@@ -66,7 +66,7 @@ type grammar struct {
 	Completion completionCmd `cmd:"" help:"Print the completion script of a shell."`
 	Man        manCmd        `cmd:"" help:"Print the man page."`
 
-	Manual  manualCmd  `cmd:"" name:"help" help:"Print a page of the manual, such as connect: how a shop is connected. Without a topic, list the pages."`
+	Manual  manualCmd  `cmd:"" name:"help" help:"Print a page of the manual, such as connect: how a shop is connected. Without a topic, list the usual commands and the pages."`
 	Version versionCmd `cmd:"" help:"Print the versions of comanda, its commit, Go and SQLite."`
 }
 
@@ -75,7 +75,7 @@ type serveGrammar struct {
 	Help    helpFlag    `short:"h" env:"-" help:"Show this help, or a command's after its name."`
 	HelpAll helpAllFlag `env:"-" help:"Show every command, or every flag of a command."`
 
-	Serve serveCmd `cmd:"" default:"withargs" help:"Take orders and carry them out. This is what comanda does without a command."`
+	Serve serveCmd `cmd:"" default:"withargs" help:"Run the server, the relay and the console. This is what comanda does without a command."`
 }
 
 // grammarFor returns the grammar that a command line needs.
@@ -197,6 +197,7 @@ type ticketsCmd struct {
 type targetsCmd struct {
 	List   targetListCmd   `cmd:"" help:"List the targets with their state."`
 	Test   targetTestCmd   `cmd:"" help:"Check a target's address and token. Only a lookup is sent."`
+	Check  targetCheckCmd  `cmd:"" help:"Test whether your service honours idempotency keys. The requests are real, and no ticket is written. The exit code is 0 only if the responses support the effect's settings."`
 	Pause  targetPauseCmd  `cmd:"" help:"Send nothing to a target until it is resumed."`
 	Resume targetResumeCmd `cmd:"" help:"Resume sending to a target. This ends its pause, its hold, and the waits of its tickets."`
 	Local  targetLocalCmd  `cmd:"" help:"Stop using a target's address, and only simulate its effects from now on."`

@@ -8,6 +8,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/graph"
+	"comanda/handlers/internal/tickets/contract"
 	"comanda/handlers/source"
 	"comanda/store"
 )
@@ -38,6 +39,8 @@ type Program struct {
 	Preview func(context.Context, TargetConfig, store.Outgoing) ([]byte, error)
 	// Try sends a target one read-only request, and says what that shows. The error says what is wrong.
 	Try func(context.Context, TargetConfig) (string, error)
+	// Connect returns the client with which `targets check` sends an effect's requests. It makes no connection yet.
+	Connect func(TargetConfig) (contract.Client, error)
 	// TrySource reads a source's list, and keeps nothing of it. It may be nil.
 	TrySource func(context.Context, source.Config) error
 
@@ -69,6 +72,8 @@ type ProveConfig struct {
 
 	DB          string // the URL of a PostgreSQL to prove on, or ""
 	OwnPostgres bool   // prove on a throw-away one
+
+	Verbose bool // print every step
 }
 
 // DrillConfig says what to try out and for how long.

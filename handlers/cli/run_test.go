@@ -226,7 +226,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 			want = "COMANDA_LANG"
 		} else if (f.Command == "reconcile" || f.Command == "credit import" || strings.HasPrefix(f.Command, "articles ")) && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
 			want = ""
-		} else if f.Command == "prove" || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] || f.Name == "--way" ||
+		} else if f.Command == "prove" || (f.Command == "targets check" && f.Name != "--db" && f.Name != "--config" && f.Name != "--json") || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] || f.Name == "--way" ||
 			(strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order")) || f.Name == "--hold-refunds" || (f.Name == "--xlsx" && f.Command == "till export") ||
 			((f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state")) { // over what it acts
 			want = ""
@@ -346,7 +346,7 @@ func TestHelpListsWhatExists(t *testing.T) {
 		"order money", "order answer", "order paid-back", "order note-refund", "order send-rest", "order give-up", "order cancel", "order strike", "order separate", "order join", "order pay-for-real",
 		"receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resend", "tickets resolve", "tickets settle", "tickets fail",
 		"runs list", "runs show", "runs start", "runs signal", "runs cancel", "runs continue", "runs end", "runs refresh", "runs supply", "runs rerun",
-		"targets list", "targets test", "targets pause", "targets resume", "targets local", "passwd", "code", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "repair", "upgrade", "migrate", "move", "service install", "service remove", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
+		"targets list", "targets test", "targets check", "targets pause", "targets resume", "targets local", "passwd", "code", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "repair", "upgrade", "migrate", "move", "service install", "service remove", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
 		"centre add", "centre revoke", "centre boxes", "centre orders", "centre report", "centre resend", "articles import", "articles list", "articles export", "articles unmatched", "articles match", "till export", "reconcile", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {

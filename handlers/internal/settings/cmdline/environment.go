@@ -85,7 +85,8 @@ func (e *Environment) readFile(k *kong.Context) error {
 	e.Path = path
 	file, err := e.load(path, FileSettings(k.Model.Node))
 	var problems *config.Problems
-	if errors.As(err, &problems) && (e.Lenient || (command.Name != "serve" && command.Name != "relay" && command.Path() != "targets test")) {
+	sendsRequests := slices.Contains([]string{"serve", "relay", "targets test", "targets check"}, command.Path())
+	if errors.As(err, &problems) && (e.Lenient || !sendsRequests) {
 		e.Problems, err = problems.List, nil
 	}
 	if file != nil {

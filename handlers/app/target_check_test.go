@@ -1,0 +1,214 @@
+package app_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"comanda/handlers/app"
+	"comanda/handlers/internal/tickets/contract"
+)
+
+// checkedService keeps the contract for services, except for one flaw.
+type checkedService struct {
+	flaw string
+
+	mu      sync.Mutex
+	stored  map[string]storedResponse
+	effects int
+}
+
+type storedResponse struct {
+	status int
+	body   string
+}
+
+func (s *checkedService) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var response storedResponse
+	if r.Method == http.MethodGet {
+		response = s.lookUp(r.URL.Query().Get("key"))
+	} else {
+		response = s.charge(r)
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(response.status)
+	_, _ = io.WriteString(w, response.body)
+}
+
+func (s *checkedService) lookUp(key string) storedResponse {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	response, isKnown := s.stored[key]
+	switch {
+	case s.flaw == "finds all":
+		return storedResponse{200, `{"id":"ch_1"}`}
+	case s.flaw == "finds nothing", !isKnown:
+		return storedResponse{404, `{"error":"unknown"}`}
+	}
+	return response
+}
+
+func (s *checkedService) charge(r *http.Request) storedResponse {
+	key := r.Header.Get("Idempotency-Key")
+	payload, _ := io.ReadAll(r.Body)
+	switch s.flaw {
+	case "hangs":
+		<-r.Context().Done()
+		return storedResponse{500, ""}
+	case "answers alike":
+		return storedResponse{200, `{"ok":true}`}
+	case "echoes the key":
+		return storedResponse{200, fmt.Sprintf(`{"id":%q}`, key)}
+	case "tells the time":
+		time.Sleep(400 * time.Millisecond)
+		return storedResponse{200, fmt.Sprintf(`{"at":%d}`, time.Now().Unix())}
+	}
+	earlier, isRepeat := s.reserve(key)
+	if isRepeat && s.flaw == "rejects repeats" {
+		return storedResponse{422, `{"error":"duplicate"}`}
+	}
+	if isRepeat && s.flaw != "ignores keys" {
+		return earlier
+	}
+	time.Sleep(100 * time.Millisecond)
+	if r.Context().Err() != nil && s.flaw == "stays locked" {
+		return storedResponse{500, ""}
+	}
+	return s.finish(key, strings.Contains(string(payload), "stolen"))
+}
+
+func (s *checkedService) reserve(key string) (earlier storedResponse, isRepeat bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	earlier, isRepeat = s.stored[key]
+	if !isRepeat && s.flaw != "races" {
+		s.stored[key] = storedResponse{409, `{"error":"in flight"}`}
+	}
+	return earlier, isRepeat
+}
+
+func (s *checkedService) finish(key string, isDeclined bool) storedResponse {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	response := storedResponse{402, `{"error":"card"}`}
+	if !isDeclined {
+		s.effects++
+		response = storedResponse{200, fmt.Sprintf(`{"id":"ch_%d"}`, s.effects)}
+	}
+	s.stored[key] = response
+	if isDeclined && s.flaw == "replays only successes" {
+		delete(s.stored, key)
+	}
+	return response
+}
+
+const checkedEffect = "[effect.charge]\nurl = 'http://127.0.0.1:9001/'\n"
+
+// checkTarget runs the command against a service. The files of args lie in the rig's directory, for which @ stands.
+func checkTarget(t *testing.T, service *checkedService, settings, args string) (code int, stdout, stderr string) {
+	r := newRig(t)
+	listener, err := r.listen("127.0.0.1:9001")
+	if err != nil {
+		t.Fatal(err)
+	}
+	service.stored = map[string]storedResponse{}
+	server := &http.Server{Handler: service}
+	go func() { _ = server.Serve(listener) }()
+	defer server.Close()
+	r.write("shop.toml", settings)
+	r.write("good", "\ufeff{\"card\": \"good\"}\r\n")
+	r.write("bad", `{"card": "stolen"}`)
+	r.write("list", `[1]`)
+	r.write("empty", "")
+
+	var out strings.Builder
+	r.env.Stdout = &out
+	line := []string{"targets", "check", "--db", r.db}
+	for arg := range strings.FieldsSeq(args) {
+		line = append(line, strings.Replace(arg, "@", r.dir+"/", 1))
+	}
+	began := time.Now()
+	code = app.Main(t.Context(), line, r.env)
+	if time.Since(began) > 2*time.Minute {
+		t.Errorf("the check took %v", time.Since(began))
+	}
+	time.Sleep(time.Second) // for the request whose connection was dropped
+	if _, err := os.Stat(r.db); err == nil {
+		t.Error("the check has made a database")
+	}
+	return code, out.String(), r.log.String()
+}
+
+func TestTargetCheckVerdicts(t *testing.T) {
+	const lookup = "lookup-url = 'http://127.0.0.1:9001/?key={key}'\nlookup-grace = '5s'\n"
+	const stores = "remembers-refusals = true\n"
+	marks := map[contract.Answer]string{contract.Yes: "y", contract.No: "n", contract.Unknown: "?", contract.NotTried: "-"}
+	for _, c := range []struct {
+		flaw     string
+		settings string
+		answers  string // first, new key, repeat, concurrent, dropped, rejection, lookup
+		code     int
+	}{
+		{"none", lookup + stores, "yyyyyyy", 0},
+		{"hangs", "timeout = '5m'", "?------", 1},
+		{"ignores keys", "", "yynnnn-", 1},
+		{"ignores keys", "key-ttl = '0s'", "yynnnn-", 0},
+		{"ignores keys", "delivery = 'at-least-once'", "yynnnn-", 0},
+		{"answers alike", "", "y?????-", 1},
+		{"echoes the key", "", "y?????-", 1},
+		{"tells the time", "", "y?????-", 1},
+		{"races", "", "yyynyy-", 1},
+		{"rejects repeats", "", "yynn??-", 1},
+		{"stays locked", "", "yyyy?y-", 1},
+		{"replays only successes", "", "yyyyyn-", 0},
+		{"replays only successes", stores, "yyyyyn-", 1},
+		{"finds all", lookup, "yyyyyyn", 1},
+		{"finds nothing", lookup, "yyyyyyn", 1},
+	} {
+		t.Run(c.flaw, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				code, stdout, stderr := checkTarget(t, &checkedService{flaw: c.flaw}, checkedEffect+c.settings,
+					"charge --payload @good --rejected-payload @bad --yes --json")
+				var report contract.Report
+				if err := json.Unmarshal([]byte(stdout), &report); err != nil {
+					t.Fatal(err, stderr)
+				}
+				answers := ""
+				for _, p := range report.Probes {
+					answers += marks[p.Answer]
+				}
+				if answers != c.answers || code != c.code {
+					t.Errorf("got %s and the exit code %d, want %s and %d:\n%s", answers, code, c.answers, c.code, stdout)
+				}
+			})
+		})
+	}
+}
+
+func TestTargetCheckRefusesBeforeItSends(t *testing.T) {
+	const settings = checkedEffect + "[refund]\nurl = 'http://127.0.0.1:9001/'\n[effect.plain]\nurl = 'http://pay.example/'\n"
+	for args, want := range map[string]string{
+		"charge --payload @good":          "Add --yes",
+		"refund --payload @good --yes":    "not an effect of your own",
+		"inventory --payload @good --yes": "not an effect of your own",
+		"in.go --payload @good --yes":     "A Go function",
+		"plain --payload @good --yes":     "https",
+		"charge --payload @list --yes":    "not a JSON object",
+		"charge --payload @empty --yes":   "not JSON",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			service := new(checkedService)
+			code, _, stderr := checkTarget(t, service, settings, args)
+			if code != 2 || !strings.Contains(stderr, want) || service.effects > 0 {
+				t.Errorf("%s exits with %d after %d effects: %s", args, code, service.effects, stderr)
+			}
+		})
+	}
+}

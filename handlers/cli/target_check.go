@@ -1,0 +1,193 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"golang.org/x/term"
+
+	"comanda/handlers/config"
+	"comanda/handlers/internal/text/textfile"
+	"comanda/handlers/internal/tickets/contract"
+	"comanda/handlers/settings"
+	"comanda/store"
+)
+
+type targetCheckCmd struct {
+	Effect          string        `arg:"" help:"An effect of the settings, such as card.charge."`
+	Payload         string        `env:"-" required:"" placeholder:"FILE" help:"A ticket's payload in JSON, which the service accepts several times."`
+	RejectedPayload string        `env:"-" placeholder:"FILE" help:"A payload that the service rejects, such as a declined card."`
+	Aggregate       string        `env:"-" default:"comanda-check" placeholder:"ID" help:"The aggregate id of the requests."`
+	Time            time.Duration `env:"-" default:"2m" placeholder:"DURATION" help:"The time limit of the whole check, 1s to 1h."`
+	Yes             bool          `env:"-" help:"Send the requests without asking first."`
+	fileFlag
+	jsonFlag
+}
+
+// Run exits with 0 only if the responses show all that the effect's settings rely on.
+func (c *targetCheckCmd) Run(s *session) error {
+	if c.Time < time.Second || c.Time > time.Hour {
+		return Usage(fmt.Errorf("--time %s is not between 1s and 1h", c.Time))
+	}
+	effect, err := httpEffect(s.file, c.Effect)
+	if err != nil {
+		return Usage(err)
+	}
+	options, err := c.options(effect)
+	if err != nil {
+		return Usage(err)
+	}
+	if s.program.Connect == nil {
+		return errors.New("this build of comanda can't do that: use a complete one")
+	}
+	client, err := s.program.Connect(effect)
+	if err != nil {
+		return err
+	}
+	if !c.Yes {
+		warning := fmt.Sprintf("the check has real effects at %s: up to %d, and more if the service ignores idempotency keys", effect.Host(), options.Keys())
+		if err := s.askToSend(warning); err != nil {
+			return err
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(s.ctx, c.Time)
+	defer cancel()
+	report := contract.Check(ctx, client, options)
+	if err := c.print(s, report); err != nil {
+		return err
+	}
+	switch report.Supported {
+	case contract.Yes:
+		return nil
+	case contract.No:
+		return fmt.Errorf("the service does not do what the settings of %s rely on", c.Effect)
+	}
+	return fmt.Errorf("the responses do not show all that the settings of %s rely on", c.Effect)
+}
+
+// httpEffect reads the settings of one effect, so the secrets of the others need not be there.
+func httpEffect(file *config.File, name string) (TargetConfig, error) {
+	if !store.IsOwnEffect(name) {
+		return TargetConfig{}, fmt.Errorf("%q is not an effect of your own, and a check must move none of a shop's money or stock: `comanda targets test` sends only a lookup", name)
+	}
+	var alone config.File
+	if file != nil {
+		alone = *file
+	}
+	alone.Targets = slices.DeleteFunc(slices.Clone(alone.Targets), func(t config.Target) bool { return t.Name != name })
+	found, err := settings.TargetSets{}.AllTargets(&alone, 24*time.Hour) // no claim is made, so any lease will do
+	if err != nil {
+		return TargetConfig{}, err
+	}
+	if len(found) == 0 {
+		return TargetConfig{}, fmt.Errorf("the settings have no effect %q with a url, and --config names another file. A Go function or a workflow can't be checked: `comanda help testing` shows how to test those", name)
+	}
+	return found[0], nil
+}
+
+func (c *targetCheckCmd) options(effect TargetConfig) (o contract.Options, err error) {
+	policy := effect.Policy()
+	o = contract.Options{
+		Effect:           effect.Name,
+		Aggregate:        c.Aggregate,
+		Deduplicates:     policy.Delivery != store.AtLeastOnce && effect.KeyTTL > 0,
+		StoresRejections: policy.RemembersRefusals,
+		HasLookup:        effect.LookupURL != "",
+		LookupGrace:      effect.LookupGrace,
+	}
+	o.Payload, err = readPayloadFile(c.Payload, effect)
+	if err != nil {
+		return o, fmt.Errorf("--payload: %w", err)
+	}
+	if c.RejectedPayload == "" {
+		return o, nil
+	}
+	o.Rejected, err = readPayloadFile(c.RejectedPayload, effect)
+	if err != nil {
+		return o, fmt.Errorf("--rejected-payload: %w", err)
+	}
+	return o, nil
+}
+
+func readPayloadFile(path string, effect TargetConfig) (string, error) {
+	const maxBytes = 1 << 20
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	content, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
+	if err != nil {
+		return "", err
+	}
+	if len(content) > maxBytes {
+		return "", fmt.Errorf("%s is larger than 1 MiB", path)
+	}
+	payload := strings.TrimSpace(string(textfile.Decode(content)))
+	if !utf8.ValidString(payload) {
+		return "", fmt.Errorf("%s is not text in UTF-8", path)
+	}
+	if err := json.Unmarshal([]byte(payload), new(json.RawMessage)); err != nil {
+		return "", fmt.Errorf("%s is not JSON: %w", path, err)
+	}
+	if payload[0] != '{' && !effect.Table().Verbatim {
+		return "", fmt.Errorf("%s is not a JSON object; other values need verbatim = true in the effect's table", path)
+	}
+	return payload, nil
+}
+
+// askToSend returns an error unless a person at a terminal agrees.
+func (s *session) askToSend(warning string) error {
+	input, isFile := s.program.Stdin.(*os.File)
+	if !isFile || !term.IsTerminal(int(input.Fd())) {
+		return Usage(fmt.Errorf("nothing was sent, since %s. Add --yes to go on", warning))
+	}
+	fmt.Fprintf(s.program.Stderr, "Use a sandbox if you can, since %s.\nSend the requests? [y/N] ", warning)
+	typed := make(chan string, 1)
+	go func() { // Ctrl-C does not end a read
+		line, _ := bufio.NewReader(input).ReadString('\n') // the end of the input is a no
+		typed <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case answer := <-typed:
+		if answer == "y" || answer == "yes" {
+			return nil
+		}
+	case <-s.ctx.Done():
+	}
+	return errors.New("nothing was sent")
+}
+
+const beyondResponses = "They can't show how long the service keeps a key, whether it keeps it through a crash, a rare race, or work that " +
+	"is done twice behind one id or a dropped connection. Check in its own records that none of these keys had two effects:"
+
+func (c *targetCheckCmd) print(s *session, r contract.Report) error {
+	if c.JSON {
+		return s.json(r)
+	}
+	s.printf("What the service did\n")
+	for _, p := range r.Probes {
+		s.printf("  %-11s%s.\n%s", p.Answer, p.Question, wrap(s.show(p.Saw), strings.Repeat(" ", 13), screenWidth))
+	}
+	s.printf("\nWhich settings that supports\n")
+	for _, sentence := range r.Settings {
+		s.printf("%s", wrap(sentence, "  ", screenWidth))
+	}
+	if len(r.Keys) > 0 {
+		s.printf("\nWhat responses can't show\n%s    %s\n", wrap(beyondResponses, "  ", screenWidth), strings.Join(r.Keys, "\n    "))
+	}
+	if r.Supported == contract.Yes {
+		s.printf("\nThe responses show all that the settings of %s rely on.\n", r.Effect)
+	}
+	return nil
+}

@@ -1,0 +1,93 @@
+// Package contract tests whether a service keeps the promises that an effect's settings make for it. It sends real requests
+// with the relay's own client, and touches no database.
+//
+// It sees only responses. Equal responses to one key count as deduplication only if a new key, sent between the two, got a
+// different one. That rules out a constant response and a clock. An echo of the key is removed before the comparison. A service
+// that derives its ids from the key and still does the work twice can't be told from a correct one, so the report lists the
+// keys for a look at the service's own records.
+package contract
+
+import (
+	"context"
+	"crypto/rand"
+	"strings"
+	"time"
+
+	"comanda/store"
+)
+
+// Client makes an effect's requests. Its transport must be wrapped by [Observe].
+type Client interface {
+	Letter(context.Context, store.Outgoing) (store.Letter, error)
+	Key(store.Outgoing) string
+	Send(context.Context, store.Letter) store.Reply
+	Lookup(context.Context, store.Outgoing) store.Finding
+}
+
+// Options say what to send, and what the settings promise.
+type Options struct {
+	Effect    string
+	Aggregate string
+	Payload   string // one that the service accepts
+	Rejected  string // one that it rejects, or ""
+
+	Deduplicates     bool
+	StoresRejections bool
+	HasLookup        bool
+	LookupGrace      time.Duration
+}
+
+// Keys is how many idempotency keys a check sends at most. A correct service has one effect for each.
+func (o Options) Keys() int {
+	if o.Rejected != "" {
+		return 5
+	}
+	return 4
+}
+
+// checker is one check of one service.
+type checker struct {
+	Options
+	client Client
+	id     string   // makes its keys differ from those of every other check
+	keys   []string // that were sent
+
+	first response
+	// tellsEffectsApart says that a new key got another response than the first, so equal responses mean something.
+	tellsEffectsApart bool
+}
+
+// Check runs the probes until ctx ends. A probe that is cut off has the answer Unknown.
+func Check(ctx context.Context, client Client, o Options) Report {
+	c := &checker{Options: o, client: client, id: strings.ToLower(rand.Text()[:12])}
+	probes := []struct {
+		name     string
+		question string
+		isNeeded bool
+		run      func(context.Context) finding
+	}{
+		{"first", "It accepts the payload", true, c.sendFirst},
+		{"new_key", "A new key is a new effect", o.Deduplicates, c.sendUnderNewKey},
+		{"repeat", "A repeat gets the first response", o.Deduplicates, c.sendAgain},
+		{"concurrent", "Two requests at once are one effect", o.Deduplicates, c.sendTwiceAtOnce},
+		{"dropped", "A retry after a dropped connection works", o.Deduplicates, c.dropConnection},
+		{"rejection", "It stores a rejection under its key", o.StoresRejections, c.sendRejected},
+		{"lookup", "The lookup tells used keys from new ones", o.HasLookup, c.lookUp},
+	}
+	r := Report{Effect: o.Effect}
+	for i, p := range probes {
+		var f finding
+		switch {
+		case i > 0 && !c.first.isSuccess():
+			f = found(NotTried, "The first request did not succeed.")
+		case ctx.Err() != nil:
+			f = found(NotTried, "The time was over.")
+		default:
+			f = p.run(ctx)
+		}
+		r.Probes = append(r.Probes, Probe{Name: p.name, Question: p.question, IsNeeded: p.isNeeded, Answer: f.answer, Saw: f.saw})
+	}
+	r.Keys = append([]string{}, c.keys...)
+	r.conclude()
+	return r
+}

@@ -1,0 +1,99 @@
+package contract
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Answer is what responses say to a question.
+type Answer string
+
+// The answers.
+const (
+	Yes      Answer = "yes"
+	No       Answer = "no"
+	Unknown  Answer = "unknown"
+	NotTried Answer = "not tried"
+)
+
+// Probe is one question to the service.
+type Probe struct {
+	Name     string `json:"name"`
+	Question string `json:"question"`
+	IsNeeded bool   `json:"needed"` // the effect's settings rely on a yes
+	Answer   Answer `json:"answer"`
+	Saw      string `json:"saw"`
+}
+
+// Report is the outcome of a check.
+type Report struct {
+	Effect    string   `json:"effect"`
+	Probes    []Probe  `json:"probes"`
+	Supported Answer   `json:"supported"` // whether the responses support the effect's settings; never NotTried
+	Settings  []string `json:"settings"`  // sentences about the settings that they support
+	Keys      []string `json:"keys"`      // each should have had one effect at most
+}
+
+// finding is the part of a Probe that its requests decide.
+type finding struct {
+	answer Answer
+	saw    string
+}
+
+func found(answer Answer, format string, args ...any) finding {
+	return finding{answer, fmt.Sprintf(format, args...)}
+}
+
+// answerTo combines the answers of some probes. One no decides, and a yes needs all of them.
+func (r *Report) answerTo(names ...string) Answer {
+	combined := Yes
+	for _, p := range r.Probes {
+		if !slices.Contains(names, p.Name) {
+			continue
+		}
+		if p.Answer == No {
+			return No
+		}
+		if p.Answer != Yes {
+			combined = Unknown
+		}
+	}
+	return combined
+}
+
+func (r *Report) conclude() {
+	var needed []string
+	for _, p := range r.Probes {
+		if p.IsNeeded {
+			needed = append(needed, p.Name)
+		}
+	}
+	r.Supported = r.answerTo(needed...)
+	if r.answerTo("first") != Yes {
+		r.Settings = []string{"No setting could be tested. Check the payload, the url, the token and the timeout."}
+		return
+	}
+	const withoutKeys = `set key-ttl = "0s" for at-most-once, or delivery = "at-least-once" if a duplicate does no harm.`
+	switch r.answerTo("new_key", "repeat", "concurrent", "dropped") {
+	case Yes:
+		r.advise("Exactly-once is supported. Set key-ttl to the time for which the service keeps its keys.")
+	case No:
+		r.advise("Exactly-once by idempotency key is not supported. Fix the service, or " + withoutKeys)
+	default:
+		r.advise("Exactly-once by idempotency key is not shown. Unless the service's own records show it, " + withoutKeys)
+	}
+	switch r.answerTo("rejection") {
+	case Yes:
+		r.advise("remembers-refusals = true is supported, if the service stores every kind of rejection like this one.")
+	case No:
+		r.advise("remembers-refusals = true is not supported.")
+	}
+	switch r.answerTo("lookup") {
+	case Yes:
+		r.advise("lookup-url is supported.")
+	case No:
+		r.advise("lookup-url is not supported. Fix or remove it, since a wrong lookup loses or doubles effects.")
+	}
+}
+
+func (r *Report) advise(sentence string) { r.Settings = append(r.Settings, sentence) }

@@ -1,0 +1,125 @@
+package contract
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http/httptrace"
+	"slices"
+	"strings"
+	"time"
+
+	"comanda/store"
+	"comanda/store/wake"
+)
+
+// request is a ticket that exists only in memory, with its letter.
+type request struct {
+	ticket store.Outgoing
+	letter store.Letter
+	err    error // why there is no letter
+}
+
+// response is the outcome of a send.
+type response struct {
+	store.Reply
+	request request
+	took    time.Duration
+
+	// Neither has the request's keys in it.
+	id   string // of the effect, or its Location; "" if the response names neither
+	body string
+}
+
+func (r response) isSuccess() bool {
+	return r.Evidence == store.Happened || r.Evidence == store.Accepted
+}
+
+// isTransient reports whether the service has responded, and a relay would retry.
+func (r response) isTransient() bool {
+	return r.Status != 0 && (r.Evidence == store.Unknown || r.Evidence == store.NotYet)
+}
+
+// isLike reports whether two responses speak of the same effect. Beside an id the body may differ, as a timestamp does.
+func (r response) isLike(other response) bool {
+	if r.id != "" && other.id != "" {
+		return r.id == other.id
+	}
+	return r.body == other.body
+}
+
+func (r response) String() string {
+	switch {
+	case r.Status == 0:
+		return "no response (" + r.Detail + ")"
+	case !r.isSuccess():
+		return fmt.Sprintf("the outcome %q (%s)", r.Evidence, r.Detail)
+	case r.Receipt != "":
+		return fmt.Sprintf("%d with the id %q", r.Status, r.Receipt)
+	}
+	return fmt.Sprint(r.Status)
+}
+
+// ticket gives the same idempotency key for the same name.
+func (c *checker) ticket(name, payload string) store.Outgoing {
+	work := store.Work{OrderID: c.Aggregate, EffectKey: "comanda-check-" + c.id + "-" + name, Payload: payload}
+	o := store.Outgoing{Work: work, LedgerType: c.Effect, CreatedAt: time.Now().UnixMilli()}
+	o.Key = c.client.Key(o)
+	return o
+}
+
+func (c *checker) newRequest(ctx context.Context, name, payload string) request {
+	r := request{ticket: c.ticket(name, payload)}
+	r.letter, r.err = c.client.Letter(ctx, r.ticket)
+	if r.err == nil && !slices.Contains(c.keys, r.ticket.Key) {
+		c.keys = append(c.keys, r.ticket.Key)
+	}
+	return r
+}
+
+func (c *checker) sendOnce(ctx context.Context, r request) response {
+	if r.err != nil {
+		return response{Reply: store.Reply{Evidence: store.NotSent, Detail: "the request could not be built: " + r.err.Error()}}
+	}
+	var seen observed
+	began := time.Now()
+	reply := c.client.Send(context.WithValue(ctx, observedKey{}, &seen), r.letter)
+	withoutKeys := strings.NewReplacer(r.ticket.Key, "KEY", r.ticket.EffectKey, "KEY")
+	return response{
+		Reply:   reply,
+		request: r,
+		took:    time.Since(began),
+		id:      withoutKeys.Replace(cmp.Or(reply.Receipt, seen.location)),
+		body:    withoutKeys.Replace(seen.body.String()),
+	}
+}
+
+// send retries a transient failure with backoff, as a relay would. A correct service may respond with 409 while it works on
+// the same key, so the waits grow with its latency.
+func (c *checker) send(ctx context.Context, r request) response {
+	const retries = 3
+	backoff := max(250*time.Millisecond, c.first.took)
+	got := c.sendOnce(ctx, r)
+	for range retries {
+		if !got.isTransient() {
+			break
+		}
+		if err := wake.Sleep(ctx, max(backoff, got.RetryAfter)); err != nil {
+			break
+		}
+		got = c.sendOnce(ctx, r)
+		backoff *= 2
+	}
+	return got
+}
+
+// sendAndHangUp closes the connection when the service should be halfway through the request. A quick service responds first.
+func (c *checker) sendAndHangUp(ctx context.Context, r request) response {
+	const timeToFlush = 5 * time.Millisecond // net/http reports a request as written before it has left the buffer
+	ctx, hangUp := context.WithCancel(ctx)
+	defer hangUp()
+	trace := &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) {
+		time.AfterFunc(max(timeToFlush, c.first.took/2), hangUp)
+	}}
+	return c.sendOnce(httptrace.WithClientTrace(ctx, trace), r)
+}
