@@ -27,7 +27,7 @@ func TestProveWorldAs(t *testing.T) {
 	for _, k := range prove.StandInKinds() {
 		names = append(names, k.Name)
 	}
-	stdout, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "world", "--as", strings.Join(names, ","), "--dir", t.TempDir())
+	stdout, stderr, code := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "--verbose", "world", "--as", strings.Join(names, ","), "--dir", t.TempDir())
 	if code != 0 || strings.Count(stdout, "✓ none") != len(names) {
 		t.Errorf("exit code %d: %s\n%s", code, stderr, stdout)
 	}

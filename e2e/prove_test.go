@@ -29,7 +29,7 @@ func TestProofs(t *testing.T) {
 				return
 			}
 			var out bytes.Buffer
-			c := Config{Exe: e2etest.BuiltProgram(t), Names: []string{e.Name}, Dir: t.TempDir(), Stdout: &out}
+			c := Config{Exe: e2etest.BuiltProgram(t), Names: []string{e.Name}, Dir: t.TempDir(), Verbose: true, Stdout: &out}
 			if testrun.All() { // a second build, for the negative control of proof B
 				c.Mutant = e2etest.BuiltMutant(t)
 			}

@@ -46,7 +46,7 @@ func prove(ctx context.Context, c cli.ProveConfig, env app.Env) error {
 	}
 	return e2e.Prove(ctx, e2e.Config{
 		DB: c.DB, OwnPostgres: c.OwnPostgres,
-		Exe: exe, Names: c.Names, As: c.As, All: c.All, Dir: c.Dir, Keep: c.Keep, SQL: c.SQL, JSON: c.JSON, Lang: c.Lang, Stdout: env.Stdout, Appliance: laboratory(env),
+		Exe: exe, Names: c.Names, As: c.As, All: c.All, Dir: c.Dir, Keep: c.Keep, Verbose: c.Verbose, SQL: c.SQL, JSON: c.JSON, Lang: c.Lang, Stdout: env.Stdout, Appliance: laboratory(env),
 	})
 }
 

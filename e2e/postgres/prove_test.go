@@ -18,7 +18,7 @@ import (
 // proveSays runs the command, which must pass and print each of parts.
 func proveSays(t *testing.T, env []string, args string, parts ...string) string {
 	t.Helper()
-	stdout, stderr, code := e2etest.Run(t, env, e2etest.BuiltProgram(t), strings.Fields("prove "+args)...)
+	stdout, stderr, code := e2etest.Run(t, env, e2etest.BuiltProgram(t), strings.Fields("prove --verbose "+args)...)
 	for _, part := range parts {
 		if code != 0 || !strings.Contains(strings.Join(strings.Fields(stdout), " "), part) {
 			t.Fatalf("want %q; exit code %d, stderr %q, stdout:\n%s", part, code, stderr, stdout)
@@ -67,7 +67,7 @@ func TestProveOnGivenPostgres(t *testing.T) {
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	if err := prove.Prove(ctx, prove.Config{Exe: e2etest.BuiltProgram(t), DB: url, Dir: t.TempDir(), Stdout: atFirstCheck(interrupt)}); !errors.Is(err, context.Canceled) {
+	if err := prove.Prove(ctx, prove.Config{Exe: e2etest.BuiltProgram(t), DB: url, Dir: t.TempDir(), Verbose: true, Stdout: atFirstCheck(interrupt)}); !errors.Is(err, context.Canceled) {
 		t.Errorf("an interrupted run ends with %v", err)
 	}
 	if after, err := shop.Answer(t.Context(), state); after != before {

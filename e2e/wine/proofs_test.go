@@ -18,7 +18,7 @@ import (
 func TestLessonsProofs(t *testing.T) {
 	t.Parallel()
 	dir := newFolder(t, "pruebas ñ 100% #1")
-	p := comanda(t, dir, "prove", "--dir", windowsPath(dir))
+	p := comanda(t, dir, "prove", "--verbose", "--dir", windowsPath(dir))
 	<-p.gone // the proofs limit each of their own waits
 	mustContain(t, p.succeeds(), "5 proofs, 5 passed", "killed by TerminateProcess")
 	if left := e2etest.Listing(t, dir); len(left) > 0 {

@@ -35,13 +35,14 @@ func (c *demoCmd) Run(s *session, line *kong.Context) error {
 }
 
 type proveCmd struct {
-	Names []string `arg:"" optional:"" name:"proof" help:"A, B, C, D, relays, world, sources, money, workflow, kills, power or disk. Without a name, the first five run."`
-	All   bool     `env:"-" help:"Run every proof there is."`
-	As    []string `env:"-" placeholder:"GATEWAY" help:"With the proof world: test the presets of these gateways. Separate them by commas, or give all."`
-	SQL   bool     `name:"sql" env:"-" help:"Show the query of every check. A check that fails always shows its query."`
-	JSON  bool     `name:"json" env:"-" help:"Print one JSON document."`
-	Dir   string   `env:"-" placeholder:"DIR" help:"The directory for temporary files. Without this flag it is the system's."`
-	Keep  string   `env:"-" placeholder:"DIR" help:"Keep the closed files of the proofs in this directory."`
+	Names   []string `arg:"" optional:"" name:"proof" help:"A, B, C, D, relays, world, sources, money, workflow, kills, power or disk. Without a name, the first five run."`
+	All     bool     `env:"-" help:"Run every proof there is."`
+	As      []string `env:"-" placeholder:"GATEWAY" help:"With the proof world: test the presets of these gateways. Separate them by commas, or give all."`
+	Verbose bool     `env:"-" help:"Show every step and every check."`
+	SQL     bool     `name:"sql" env:"-" help:"Show every step, with the query of every check. A check that fails always shows its query."`
+	JSON    bool     `name:"json" env:"-" help:"Print one JSON document."`
+	Dir     string   `env:"-" placeholder:"DIR" help:"The directory for temporary files. Without this flag it is the system's."`
+	Keep    string   `env:"-" placeholder:"DIR" help:"Keep the closed files of the proofs in this directory."`
 
 	DB          string `name:"db" env:"-" placeholder:"URL" help:"Prove on this PostgreSQL, in schemas that are dropped afterwards. Only the proofs' own sessions are ended."`
 	OwnPostgres bool   `env:"-" help:"Prove on a throw-away PostgreSQL, which is killed too. Its programs must be installed."`
@@ -64,7 +65,7 @@ func (c *proveCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return call(s, s.program.Prove, ProveConfig{Names: names, As: c.As, All: c.All, SQL: c.SQL, JSON: c.JSON, Dir: dir, Keep: keep, Lang: c.Lang, DB: c.DB, OwnPostgres: c.OwnPostgres})
+	return call(s, s.program.Prove, ProveConfig{Names: names, As: c.As, All: c.All, Verbose: c.Verbose, SQL: c.SQL, JSON: c.JSON, Dir: dir, Keep: keep, Lang: c.Lang, DB: c.DB, OwnPostgres: c.OwnPostgres})
 }
 
 func (c *proveCmd) checkPostgres() error {

@@ -56,7 +56,7 @@ type naive struct {
 // proveWithoutAtomicClaim lets two naive relays take turns, step by step, so that it comes out the
 // same every time. It is a negative control: its files are not kept.
 func proveWithoutAtomicClaim(ctx context.Context, p *Proof) error {
-	p.say("naive.intro", "Tickets", naiveTickets)
+	p.announce("naive.intro", "Tickets", naiveTickets)
 	if err := p.naiveRelays(ctx, "naive-check-then-act.db", actAfterChecking, naiveTickets); err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (p *Proof) naiveRelays(ctx context.Context, file string, act func(context.C
 		if err != nil {
 			return err
 		}
-		p.add(Step{label: p.text(q.label), SQL: q.sql, Answer: harness.RowsText(rows), Want: fmt.Sprint(q.want), OK: harness.RowsText(rows) == fmt.Sprint(q.want)})
+		p.add(Step{Text: p.text("naive.control"), inSummary: doubled > 0, label: p.text(q.label), SQL: q.sql, Answer: harness.RowsText(rows), Want: fmt.Sprint(q.want), OK: harness.RowsText(rows) == fmt.Sprint(q.want)})
 	}
 	return nil
 }

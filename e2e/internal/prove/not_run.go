@@ -16,7 +16,7 @@ func (c Config) lacksLinux() bool {
 func notRun(c Config, chosen []Entry) (results []Result) {
 	reason := c.words.text("proof.needs-linux")
 	for _, e := range chosen {
-		results = append(results, Result{Name: e.Name, Claim: c.words.text(e.claim), Needs: "linux", Steps: []Step{{Text: reason}}})
+		results = append(results, Result{Name: e.Name, Claim: c.words.text(e.claim), title: c.words.text(e.title), Needs: "linux", Steps: []Step{{Text: reason}}})
 		if !c.JSON {
 			fmt.Fprintf(c.Stdout, "── %s ── %s\n\n", e.Name, wrap(reason, len(e.Name)+7))
 		}

@@ -134,8 +134,8 @@ func (p *Proof) useSchema() (err error) {
 // sayWhere opens a proof on PostgreSQL.
 func (p *Proof) sayWhere() {
 	if p.pg.own != nil {
-		p.say("postgres.own")
+		p.announce("postgres.own")
 	} else {
-		p.say("postgres.given", "URL", store.Redact(p.File))
+		p.announce("postgres.given", "URL", store.Redact(p.File))
 	}
 }

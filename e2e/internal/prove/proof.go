@@ -28,6 +28,8 @@ type Step struct {
 	detail bool   // printed only if it fails, or if the SQL is asked for
 	row    bool   // a row of a table: text and answer on one line
 	table  string // the name of that table, where a proof has several
+
+	inSummary bool // printed without --verbose too
 }
 
 // isCheck reports whether the step can fail.
@@ -45,10 +47,13 @@ type Proof struct {
 	File    string // or the URL of a PostgreSQL schema
 	out     io.Writer
 	showSQL bool
+	verbose bool
 	Client  *harness.Client
 
 	pg        *postgres // nil for files
 	appliance Appliance // nil outside of the program
+
+	killPoints *killPoints // shared with its parts
 
 	Steps    []Step
 	faults   []FaultSummary
@@ -59,6 +64,8 @@ type Proof struct {
 // NewProof returns a proof whose files lie in dir. The caller must call End.
 func NewProof(c Config, e Entry, dir string) *Proof {
 	p := &Proof{words: c.words, pg: c.pg, Exe: c.Exe, mutant: c.Mutant, Without: c.without, as: c.As, Dir: dir, name: e.Name, File: filepath.Join(dir, e.Name+".db"), out: io.Discard, showSQL: c.SQL, Client: harness.NewClient(), appliance: c.Appliance}
+	p.verbose = c.Verbose || c.SQL
+	p.killPoints = new(killPoints)
 	if !c.JSON && c.Stdout != nil {
 		p.out = c.Stdout
 	}
@@ -90,6 +97,7 @@ func (p *Proof) add(s Step) {
 	switch {
 	case !s.OK:
 		s.print(p.out, p.words)
+	case !p.verbose && !s.inSummary:
 	case s.silent, s.detail && !p.showSQL:
 	case s.label != "" && !p.showSQL:
 		s.printLabelled(p.out, p.words)
@@ -103,6 +111,11 @@ func (p *Proof) say(id message, filled ...any) {
 	p.add(Step{Text: p.text(id, filled...), OK: true})
 }
 
+// announce is say for narration that the summary needs too.
+func (p *Proof) announce(id message, filled ...any) {
+	p.add(Step{Text: p.text(id, filled...), OK: true, inSummary: true})
+}
+
 // expect compares an answer that is not a query's.
 func (p *Proof) expect(text, got, want string) {
 	p.add(Step{Text: text, Answer: got, Want: want, OK: got == want})
@@ -110,8 +123,8 @@ func (p *Proof) expect(text, got, want string) {
 
 // measure runs one query on the live file and compares its answer: columns joined by " | ", rows by newlines, "no row"
 // where there is none.
-func (p *Proof) measure(ctx context.Context, label message, query, want string) {
-	p.askAs(ctx, Step{label: p.text(label), SQL: query, Want: want})
+func (p *Proof) measure(ctx context.Context, label message, query, want string) string {
+	return p.askAs(ctx, Step{label: p.text(label), SQL: query, Want: want})
 }
 
 // measureAll runs queries that must all give the same answer. Without their SQL, one line stands for those that do.
@@ -122,7 +135,8 @@ func (p *Proof) measureAll(ctx context.Context, queries []string, want string) {
 			right++
 		}
 	}
-	if !p.showSQL {
+	isShown := p.verbose || right < len(queries)
+	if isShown && !p.showSQL {
 		Step{label: p.text("measure.all", "Right", right, "All", len(queries)), Answer: want, OK: right == len(queries)}.printLabelled(p.out, p.words)
 	}
 }

@@ -34,6 +34,18 @@ func crashCases() []crashCase {
 const crashRow = "%-15s  %-10s  %s"
 
 func proveC(ctx context.Context, p *Proof) error {
+	worst := Step{Text: fmt.Sprintf("%-21s %-5s", afterSend, "relay"), row: true}
+	err := p.apart(ctx, "gateway", func(ctx context.Context, s *Proof) error {
+		before, after, err := crashAfterSend(ctx, s)
+		worst.Answer = fmt.Sprintf(crashRow, before, "–", after)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("killed at %s: %w", afterSend, err)
+	}
+	worst.Want = fmt.Sprintf(crashRow, "1 0 processing", "–", "1 1 done")
+	worst.OK = worst.Answer == worst.Want
+
 	p.say("c.lesson")
 	cases := crashCases()
 	rows := make([]Step, len(cases))
@@ -48,10 +60,11 @@ func proveC(ctx context.Context, p *Proof) error {
 			}
 		}
 	}
-	p.say("c.table")
-	p.add(Step{Text: fmt.Sprintf("%-21s %-5s", p.text("c.head-point"), p.text("c.head-who")), row: true, OK: true,
+	p.announce("c.table")
+	p.add(Step{Text: fmt.Sprintf("%-21s %-5s", p.text("c.head-point"), p.text("c.head-who")), row: true, OK: true, inSummary: true,
 		Answer: fmt.Sprintf(crashRow, p.text("c.head-left"), p.text("c.head-again"), p.text("c.after"))})
-	for _, row := range rows {
+	for _, row := range append(rows, worst) {
+		row.inSummary = true
 		p.add(row)
 	}
 	return proveKnownToTheLedger(ctx, p)

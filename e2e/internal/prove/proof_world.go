@@ -71,44 +71,53 @@ const worldRow = "%-11s %-12s %s"
 
 // proveLessonCrash is the lesson's test C: the effect has happened, the ledger lacks it, and the ticket is tried again.
 func proveLessonCrash(ctx context.Context, s *Proof) error {
+	_, _, err := crashAfterSend(ctx, s)
+	return err
+}
+
+const afterSend = "effect.after_send"
+
+// crashAfterSend returns the states after the kill and after the restart, in the form of a crashCase.
+func crashAfterSend(ctx context.Context, s *Proof) (before, after string, err error) {
 	s.say("world.lesson")
 	if err := s.MakeFile(ctx); err != nil {
-		return err
+		return "", "", err
 	}
 	w, err := s.World("24h")
 	if err != nil {
-		return err
+		return "", "", err
 	}
 	if err := s.InsertRefund(ctx, "refund:ORD-2041", "ORD-2041"); err != nil {
-		return err
+		return "", "", err
 	}
-	r, err := s.Relay("relay", "effect.after_send", s.ToWorld(w, nil)...)
+	r, err := s.Relay("relay", afterSend, s.ToWorld(w, nil)...)
 	if err != nil {
-		return err
+		return "", "", err
 	}
 	if err := r.WaitKilled(ctx); err != nil {
-		return err
+		return "", "", err
 	}
-	state := func(world, ledger, ticket string) {
+	state := func(world, ledger, ticket string) string {
 		n, err := s.WorldCount(ctx, w, "refund:ORD-2041")
 		if err != nil {
 			n = err.Error()
 		}
 		s.expect(s.text("world.effects"), n, world)
-		s.measure(ctx, "measure.entries", "SELECT count(*) FROM ledger WHERE effect_key='refund:ORD-2041';", ledger)
-		s.measure(ctx, "measure.state", "SELECT status FROM outbox WHERE idempotency_key='refund:ORD-2041';", ticket)
+		entries := s.measure(ctx, "measure.entries", "SELECT count(*) FROM ledger WHERE effect_key='refund:ORD-2041';", ledger)
+		status := s.measure(ctx, "measure.state", "SELECT status FROM outbox WHERE idempotency_key='refund:ORD-2041';", ticket)
+		return n + " " + entries + " " + status
 	}
-	state("1", "0", "processing")
+	before = state("1", "0", "processing")
 	s.say("world.same-bytes")
 	if _, err := s.Relay("relay", "", s.ToWorld(w, nil)...); err != nil {
-		return err
+		return "", "", err
 	}
 	if err := s.UntilDrained(ctx); err != nil {
-		return err
+		return "", "", err
 	}
-	state("1", "1", "done")
+	after = state("1", "1", "done")
 	s.measure(ctx, "measure.sends", "SELECT kind, outcome FROM attempts ORDER BY id;", "send | <nil>\nsend | done")
-	return nil
+	return before, after, nil
 }
 
 // WorldFile is the path of the practice gateway's database.

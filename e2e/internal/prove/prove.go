@@ -32,6 +32,8 @@ type Config struct {
 	DB          string // the URL of a PostgreSQL, whose temporary schemas take the place of files
 	OwnPostgres bool   // the same on a throw-away server, which is killed too
 
+	Verbose bool // print every step, and not only the summary of each proof; SQL implies it
+
 	Appliance Appliance // for the proofs that simulate the disk
 
 	pg      *postgres // nil for files
@@ -47,6 +49,7 @@ type part func(context.Context, *Proof) error
 type Entry struct {
 	Name  string
 	claim message
+	title message // the claim in one line, for the last table
 	run   part
 	// onPostgres are its further parts there, each in a schema of its own.
 	onPostgres []part
@@ -57,18 +60,18 @@ type Entry struct {
 // Registry lists every proof, beginning with those of the lesson.
 func Registry() []Entry {
 	return []Entry{
-		{Name: "A", claim: claimA, run: proveA},
-		{Name: "B", claim: claimB, run: proveB, onPostgres: []part{proveTwoServers}},
-		{Name: "C", claim: claimC, run: proveC, onPostgres: []part{proveOutageAtEachPoint, proveOutagesOfServer}},
-		{Name: "D", claim: claimD, run: proveD},
-		{Name: "relays", claim: claimRelays, run: proveRelays, onPostgres: []part{proveKillsInARow, proveOutagesOfRelays}},
-		{Name: "world", claim: claimWorld, run: proveWorld, onPostgres: []part{proveOutagesOfSends}},
-		{Name: "sources", claim: claimSources, run: proveSources},
-		{Name: "money", claim: claimMoney, run: proveMoney},
-		{Name: "workflow", claim: claimWorkflow, run: proveWorkflow},
-		{Name: "kills", claim: claimKills, run: proveKills},
-		{Name: "power", claim: claimPower, run: provePower, Inside: true},
-		{Name: "disk", claim: claimDisk, run: proveDisk, Inside: true},
+		{Name: "A", claim: claimA, title: "a.title", run: proveA},
+		{Name: "B", claim: claimB, title: "b.title", run: proveB, onPostgres: []part{proveTwoServers}},
+		{Name: "C", claim: claimC, title: "c.title", run: proveC, onPostgres: []part{proveOutageAtEachPoint, proveOutagesOfServer}},
+		{Name: "D", claim: claimD, title: "d.title", run: proveD},
+		{Name: "relays", claim: claimRelays, title: "relays.title", run: proveRelays, onPostgres: []part{proveKillsInARow, proveOutagesOfRelays}},
+		{Name: "world", claim: claimWorld, title: "world.title", run: proveWorld, onPostgres: []part{proveOutagesOfSends}},
+		{Name: "sources", claim: claimSources, title: "sources.title", run: proveSources},
+		{Name: "money", claim: claimMoney, title: "money.title", run: proveMoney},
+		{Name: "workflow", claim: claimWorkflow, title: "workflow.title", run: proveWorkflow},
+		{Name: "kills", claim: claimKills, title: "kills.title", run: proveKills},
+		{Name: "power", claim: claimPower, title: "power.title", run: provePower, Inside: true},
+		{Name: "disk", claim: claimDisk, title: "disk.title", run: proveDisk, Inside: true},
 	}
 }
 
@@ -86,9 +89,12 @@ type Result struct {
 	Steps   []Step         `json:"steps"`
 	Failed  []string       `json:"failed,omitempty"` // one line for each failed check, with the expected answer and the one found
 	Faults  []FaultSummary `json:"faults,omitempty"` // lost and doubled effects, by class of fault
+
+	title  string
+	checks int
 }
 
-// Prove runs proofs against the built program and prints each step and its answer. It
+// Prove runs proofs against the built program and prints a report. It
 // returns an error when any of them fails. The error and the last lines printed name the failed checks, each with the
 // expected answer and the one found.
 func Prove(ctx context.Context, c Config) error {
@@ -131,6 +137,7 @@ func verdict(c Config, results []Result) error {
 	checks := c.words.firstFailures(results)
 	if !c.JSON {
 		printFaults(c.Stdout, c.words, results)
+		printClaims(c.Stdout, c.words, results)
 		for _, check := range checks {
 			fmt.Fprintln(c.Stdout, check)
 		}
@@ -219,7 +226,7 @@ func runOne(ctx context.Context, c Config, e Entry, dir string) (Result, error) 
 		fmt.Fprintf(c.Stdout, "── %s ── %s\n", e.Name, wrap(p.text(e.claim), len(e.Name)+7))
 	}
 	if e.Inside && p.pg != nil {
-		p.say("postgres.no-disk")
+		p.announce("postgres.no-disk")
 		fmt.Fprintln(p.out)
 		return Result{Name: e.Name, Claim: p.text(e.claim), OK: true, Skipped: true, Steps: p.Steps}, nil
 	}
@@ -232,8 +239,12 @@ func runOne(ctx context.Context, c Config, e Entry, dir string) (Result, error) 
 	}
 	drained := p.End(ctx)
 	r := Result{Name: e.Name, Claim: p.text(e.claim), OK: p.OK(), Seconds: time.Since(began).Seconds(), Steps: p.Steps, Failed: p.Failures(p.Steps), Faults: p.faults}
+	r.title = p.text(e.title)
+	r.checks = p.checks()
 	if !c.JSON {
-		fmt.Fprintf(c.Stdout, "\n   %s %s\n\n", Tick(r.OK), p.text("proof.end", "Name", e.Name, "Checks", p.checks(), "Seconds", fmt.Sprintf("%.1f", r.Seconds)))
+		fmt.Fprintln(c.Stdout)
+		p.killPoints.print(c.Stdout, c.words)
+		fmt.Fprintf(c.Stdout, "   %s %s\n\n", Tick(r.OK), p.text("proof.end", "Name", e.Name, "Checks", p.checks(), "Seconds", fmt.Sprintf("%.1f", r.Seconds)))
 	}
 	if ctx.Err() != nil {
 		return r, fmt.Errorf("stopped during proof %s: %w", e.Name, ctx.Err())

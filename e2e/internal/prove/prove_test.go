@@ -253,7 +253,7 @@ func TestInterruptedLeavesNothing(t *testing.T) {
 func TestProveShowsSQLOnRequestOrFailure(t *testing.T) {
 	testrun.Slow(t, "runs proofs")
 	t.Parallel()
-	short, _, _ := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "A")
+	short, _, _ := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "A", "--verbose")
 	if strings.Contains(short, "SELECT") || !strings.Contains(short, "✓ refunds made: 1\n") || !strings.Contains(short, "queries answer: no row\n") {
 		t.Errorf("without --sql:\n%s", short)
 	}
@@ -274,6 +274,24 @@ func TestProveShowsSQLOnRequestOrFailure(t *testing.T) {
 	for part, want := range map[string]bool{"✗ SELECT 2\n": true, "✗ SELECT 3\n": true, "✗ 1 of 2 queries": true, "SELECT 0": false} {
 		if strings.Contains(out.String(), part) != want {
 			t.Errorf("%q is shown: %v, in\n%s", part, !want, &out)
+		}
+	}
+}
+
+func TestReportNamesTheKillsAndEndsWithItsClaims(t *testing.T) {
+	testrun.Slow(t, "runs proofs")
+	t.Parallel()
+	stdout, _, _ := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "C", "D")
+	report := strings.Join(strings.Fields(stdout), " ")
+	for part, want := range map[string]bool{
+		"✓ effect.after_send relay 1 0 processing – 1 1 done": true,
+		"effect.after_commit, effect.before_commit ✓ proof D": true,
+		"proof claim checks result C A crash loses nothing":   true,
+		"pass 2 proofs, 2 passed":                             true,
+		"entries in the ledger":                               false,
+	} {
+		if strings.Contains(report, part) != want {
+			t.Errorf("%q is shown: %v, in\n%s", part, !want, stdout)
 		}
 	}
 }

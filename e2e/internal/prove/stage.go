@@ -42,6 +42,7 @@ func (p *Proof) Start(name, plan string, args []string) (*harness.Child, error) 
 	p.GiveDatabase(&c)
 	if plan != "" {
 		c.Env = append(c.Env, crash.CrashVar+"="+plan)
+		p.killPoints.add(plan)
 	}
 	if p.Without != "" {
 		c.Env = append(c.Env, harness.BugVar+"="+p.Without)

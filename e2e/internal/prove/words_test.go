@@ -78,7 +78,7 @@ func TestEveryMessageExists(t *testing.T) {
 func checkCall(t *testing.T, fset *token.FileSet, call *ast.CallExpr, english map[string]string, known map[string]bool) {
 	t.Helper()
 	method, ok := call.Fun.(*ast.SelectorExpr)
-	if !ok || len(call.Args) == 0 || !slices.Contains([]string{"say", "text", "count"}, method.Sel.Name) {
+	if !ok || len(call.Args) == 0 || !slices.Contains([]string{"say", "announce", "text", "count"}, method.Sel.Name) {
 		return
 	}
 	id, ok := literal(call.Args[0])
@@ -137,7 +137,7 @@ func foreign(t *testing.T, lang, text string) (found []string) {
 func TestProveInSpanish(t *testing.T) {
 	testrun.Slow(t, "runs proofs")
 	t.Parallel()
-	stdout, stderr, code := e2etest.Run(t, []string{"COMANDA_LANG=fr"}, e2etest.BuiltProgram(t), "prove", "A", "C", "--lang", "es")
+	stdout, stderr, code := e2etest.Run(t, []string{"COMANDA_LANG=fr"}, e2etest.BuiltProgram(t), "prove", "A", "C", "--verbose", "--lang", "es")
 	if code != 0 {
 		t.Fatalf("exit code %d, stderr %q, stdout:\n%s", code, stderr, stdout)
 	}
