@@ -22,13 +22,18 @@ func TestDemoGreetsAVisitor(t *testing.T) {
 		t.Errorf("the demo is at %s, want %s", d.Base, addr)
 	}
 	page := e2etest.VisitPage(t, d.Base+"/demo", "", 200)
-	for _, text := range []string{"comanda is a till for your counter", "sample shop"} {
+	for _, text := range []string{"comanda runs dependent steps through crashes", "sample shop"} {
 		if !strings.Contains(page, text) || !strings.Contains(d.Said, text) {
 			t.Errorf("the page or the terminal does not say %q:\n%s\n%s", text, d.Said, page)
 		}
 	}
+	for part, want := range map[string]bool{"issue-refund": true, `value="kill"`: true, "part-refund": false} {
+		if strings.Contains(page, part) != want {
+			t.Errorf("the first page has %s: %v", part, !want)
+		}
+	}
 	ways := regexp.MustCompile(`(?:href|action)="([^"]+)">\s*(?:<button[^>]*>)?<b>(.+?)</b>`).FindAllStringSubmatch(page, -1)
-	shows := map[string]string{"The counter": "This is a sample shop. No money moves.", "The outbox": "user-6", "A checkout": "card that is declined", "Break it": "not_started", "The lesson": "ORD-2041"}
+	shows := map[string]string{"The counter": "This is a sample shop. No money moves.", "The outbox": "user-6", "A checkout": "card that is declined", "The lesson": "ORD-2041"}
 	if len(ways) != len(shows) {
 		t.Fatalf("the ways in are %q", ways)
 	}

@@ -128,19 +128,18 @@ func startsOne(declared map[string]bool, name string) bool {
 	return false
 }
 
-// The README's figures are rows of SPEED.md.
+// The README's ratios are among the comparisons of SPEED.md.
 func TestReadmeRepeatsTheFigures(t *testing.T) {
-	section := regexp.MustCompile(`(?s)\n## Figures\n.*?\n\|---\S*\n(.*?)\n\n`).FindStringSubmatch(e2etest.ReadText(t, readmePath))
-	if section == nil {
-		t.Fatal("the README has no table under Figures")
+	rows := regexp.MustCompile(`(?m)^\| (.+) \| ([\d.]+) \| ([\d.]+) \|$`).FindAllStringSubmatch(e2etest.ReadText(t, readmePath), -1)
+	if len(rows) == 0 {
+		t.Fatal("the README has no table of figures")
 	}
-	row, measured := regexp.MustCompile(`(?m)^\| (.+?) \| (.+?) \|`), map[string]string{}
-	for _, m := range row.FindAllStringSubmatch(e2etest.ReadText(t, "SPEED.md"), -1) {
-		measured[m[1]] = m[2]
-	}
-	for _, m := range row.FindAllStringSubmatch(section[1], -1) {
-		if measured[m[1]] != m[2] {
-			t.Errorf("%s: the README says %q, and SPEED.md %q", m[1], m[2], measured[m[1]])
+	_, measured, _ := strings.Cut(e2etest.ReadText(t, "SPEED.md"), "### Deliveries compared with River")
+	for _, row := range rows {
+		for _, ratio := range row[2:] {
+			if !regexp.MustCompile(`[( ]` + regexp.QuoteMeta(ratio) + `[), ]`).MatchString(measured) {
+				t.Errorf("%s: the README says %s, and SPEED.md does not", row[1], ratio)
+			}
 		}
 	}
 }

@@ -8,8 +8,10 @@ priority: optional
 maintainer: The comanda authors
 license: MIT
 description: |-
-  outbox for a shop's refunds and stock movements
-  Takes orders by webhook and carries out each effect once.
+  outbox and workflow engine, with a point of sale
+  comanda runs dependent steps through crashes, and each takes effect once at
+  a service that honours idempotency keys. It is one binary, on SQLite or
+  PostgreSQL, and a lesson's order system and a point of sale come with it.
   "comanda help setup" shows the first steps.
 depends: [ca-certificates, passwd, init-system-helpers, mount]
 contents:

@@ -19,7 +19,7 @@ func newGamer(t *testing.T, l screen) *person {
 	b.must(t, emulation.SetTouchEmulationEnabled(true))
 	b.open(t, d.Base+"/demo")
 	t.Cleanup(func() { b.stayedHome(t, d.Base) })
-	b.inFirstScreen(t, l, "demo", ".ways li")
+	b.inFirstScreen(t, l, "demo", "#kill")
 	b.looksRight(t, l, "demo")
 	return &person{browser: b, t: t, screen: l}
 }
@@ -35,7 +35,7 @@ func (p *person) counts(sentence string, ledger, paid int) {
 func TestBreakItOnAPhone(t *testing.T) {
 	t.Parallel()
 	p := newGamer(t, looksAt[2])
-	p.tap("Rómpala", "ahora rompa algo")
+	p.tap("Que lleguen pedidos", "ahora rompa algo")
 	p.counts("Llegan pedidos", 0, 0)
 	p.inFirstScreen(t, p.screen, "break", "#kill")
 	p.looksRight(t, p.screen, "break-flows")
@@ -74,7 +74,7 @@ func TestBreakItByKeyboard(t *testing.T) {
 		}
 		t.Fatalf("Tab does not reach %s", selector)
 	}
-	p.eval(t, `setTimeout(() => location = "/break"), true`, new(bool))
+	p.inFirstScreen(t, p.screen, "demo", "#wiring svg")
 	p.reads("Nothing flows yet")
 	p.looksRight(t, p.screen, "break-idle")
 	tabTo("[value=start]")

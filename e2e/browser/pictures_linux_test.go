@@ -7,22 +7,21 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
 	"comanda/e2e/internal/e2etest"
 )
 
-// Each use can be brought into the state that the README shows, and its picture stays small. -update saves the pictures.
+// The demo can be brought into the states that the README shows, and their pictures stay small. -update saves the pictures.
 func TestReadmePictures(t *testing.T) {
 	t.Parallel()
 	const mostBytes = 200 << 10
 	b := newBrowser(t)
-	p := &person{browser: b, t: t, screen: screen{"readme", 1040, 650, "light", "en"}}
+	p := &person{browser: b, t: t, screen: screen{"readme", 1152, 660, "light", "en"}}
 	b.lookLike(t, p.screen)
-	take := func(name, address, shows string) {
+	take := func(name string) {
 		var png []byte
-		b.open(t, address)
-		p.reads(shows)
 		p.await("a page at rest", `document.getAnimations().every(a => a.playState !== "running" || a.effect.getTiming().iterations === Infinity)`)
 		p.must(t, chromedp.Evaluate(`document.activeElement.blur(), scrollTo(0, 0)`, nil), chromedp.CaptureScreenshot(&png))
 		if len(png) > mostBytes {
@@ -33,9 +32,15 @@ func TestReadmePictures(t *testing.T) {
 		}
 	}
 	demo := e2etest.StartDemo(t).Base
-	e2etest.AwaitPage(t, demo+"/", `class="headline good"`)
-	take("counter.png", demo+"/", "This is a sample shop")
-	_, webShop := sampleShop(t)
-	take("web-shop.png", webShop+"/attention", "Needs attention")
-	take("outbox.png", sampleOutbox(t)+"/", "user.created")
+	b.must(t, emulation.SetTouchEmulationEnabled(true))
+	b.open(t, demo+"/demo/checkout")
+	p.tap("card that is declined", "Rolled back")
+	take("run.png")
+
+	b.open(t, demo+"/demo")
+	p.tap("Send a webhook twice")
+	p.await("a few refunds", `+document.querySelector("#paid b").textContent >= 4`)
+	p.tap("Kill the relay")
+	p.counts("SIGKILL ended the relay", -1, 0)
+	take("break-it.png")
 }

@@ -53,7 +53,7 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 		if err := e2e.Sample(ctx, base); err != nil {
 			return err
 		}
-		fmt.Fprintln(env.Stdout, words.Text("demo", "URL", base))
+		fmt.Fprintln(env.Stdout, words.Text("demo", "About", words.Text("about"), "URL", base))
 		return nil
 	})
 }

@@ -47,7 +47,7 @@ type BannerInfo struct {
 	Cashier bool
 }
 
-// Banner says where everything is and how to stop. On a new box it only says where to set the shop up.
+// Banner says where everything is and how to stop. On a new box it only says where to begin.
 func Banner(w io.Writer, b BannerInfo) {
 	var modes []string
 	for _, name := range slices.Sorted(maps.Keys(b.Targets)) {
@@ -66,7 +66,8 @@ func Banner(w io.Writer, b BannerInfo) {
 		login = b.Words.Text("cashier")
 	}
 	b.URL, b.WebhookURL = fromHere(b.URL), fromHere(b.WebhookURL)
-	_, _ = io.WriteString(w, b.Words.Text("banner", "URL", b.named(b.URL), "NoShop", b.NoShop, "Webhooks", b.webhooks(), "New", b.isNew(),
+	about := "  " + strings.ReplaceAll(b.Words.Text("about"), "\n", "\n  ") + "\n"
+	_, _ = io.WriteString(w, b.Words.Text("banner", "About", about, "URL", b.named(b.URL), "NoShop", b.NoShop, "Webhooks", b.webhooks(), "New", b.isNew(),
 		"File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "),
 		"HasOwnWebhooks", b.WebhookURL != "" || !b.Webhooks.Unsigned(), "Manual", b.readMore(), "Login", login, "Insecure", insecure))
 }

@@ -23,4 +23,9 @@
 //   - `config check` and `source test` open no database and make no connection: TestConfigCheck, TestSourceTest
 //   - no value can write to the terminal anything but visible characters: TestValuesAreMadeVisible
 //   - `sql` changes nothing, in this file or another: TestSQLOnlyReads
+//
+// # Exit codes of migrate
+//
+// It is idempotent, and safe to run from two machines at once. Its exit code is 0 when the schema is up to date, 2 for a
+// database that comanda must not use, and 1 for any other failure, such as an unreachable server.
 package cli

@@ -1,8 +1,12 @@
 package cli
 
 import (
+	"slices"
+
+	"comanda/handlers/config"
 	"comanda/handlers/graph"
 	"comanda/handlers/internal/settings/library"
+	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/settings"
 	"comanda/store"
 )
@@ -19,19 +23,40 @@ func (c *graphCmd) Run(s *session) error {
 		return Usage(err)
 	}
 	outline := settings.Outline(s.file)
+	var used uses.Set
 	_ = s.view(c.DB, "", func(tx *store.Tx) (err error) { // the graph of the settings needs no database
 		outline, err = library.Outline(tx, outline)
+		if err != nil {
+			return err
+		}
+		used, err = uses.Read(tx, s.program.LedgerTypes)
 		return err
 	})
-	switch g := s.program.Graph(outline); c.Format {
+	g := s.program.Graph(outline)
+	if c.Format == "json" { // programs may rely on the lesson's nodes
+		return s.json(g)
+	}
+	hasOwnEffect := slices.ContainsFunc(g.Nodes(), func(n graph.Node) bool { return n.TicketType != "" && store.IsOwnEffect(n.TicketType) })
+	hasShop := used.Counter || used.WebShop || setsShopUp(s.file)
+	if hasOwnEffect && !hasShop {
+		g = g.OfApplication(store.IsOwnEffect)
+	}
+	switch c.Format {
 	case "mermaid":
 		s.out.WriteString(g.In(words).Mermaid())
 	case "svg":
 		s.out.WriteString(g.SVG(graph.SVGOptions{Words: words}))
-	case "json":
-		return s.json(g)
 	default:
 		s.out.WriteString(g.In(words).Text())
 	}
 	return nil
+}
+
+// setsShopUp reports whether the settings, which may be nil, have anything to do with orders.
+func setsShopUp(file *config.File) bool {
+	if file == nil {
+		return false
+	}
+	hasShopTarget := slices.ContainsFunc(file.Targets, func(t config.Target) bool { return !t.Effect })
+	return hasShopTarget || len(file.Sources) > 0 || len(file.Rules) > 0
 }

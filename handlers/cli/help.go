@@ -10,7 +10,8 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-const aboutComanda = `comanda takes a shop's orders by webhook and decides each one. In the same transaction it writes a ticket for each refund or change of stock. A relay then carries each ticket out once, even after a crash or a repeated webhook.`
+// aboutComanda is the description in English, on one line.
+func aboutComanda() string { return strings.ReplaceAll(Words{}.Text("about"), "\n", " ") }
 
 const aboutEnvironment = `Each flag can be set by the variable that its help names; the flag wins, and an empty variable is none. prove, demo, drill and world read no COMANDA_* variable but COMANDA_LANG. Exit codes: 0 fine, 1 failed, 2 wrong usage or setting (78 with COMANDA_SYSEXITS=1).`
 
@@ -18,7 +19,7 @@ const aboutEnvironment = `Each flag can be set by the variable that its help nam
 func helpFor(n *kong.Node) string {
 	var b strings.Builder
 	if n.Parent == nil {
-		b.WriteString("Usage: comanda [COMMAND] [flags]\n\n" + wrap(aboutComanda, "", helpWidth) + "\nCommands:\n")
+		b.WriteString("Usage: comanda [COMMAND] [flags]\n\n" + wrap(aboutComanda(), "", helpWidth) + "\nCommands:\n")
 		writeCommands(&b, n)
 		b.WriteString("\n" + wrap("`comanda COMMAND --help-all` lists the flags of a command, and `comanda help` lists the pages of the manual.", "", helpWidth) + "\n" + wrap(aboutEnvironment, "", helpWidth))
 		return b.String()

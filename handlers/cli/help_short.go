@@ -17,8 +17,8 @@ var usualCommands = []struct {
 	names []string
 }{
 	{"Try it", []string{"demo", "prove"}},
-	{"Run a shop", []string{"serve", "config check", "passwd", "doctor", "backup"}},
-	{"Daily work", []string{"order show", "order refund", "tickets list", "runs list", "credit set", "report"}},
+	{"Run it", []string{"serve", "config check", "targets check", "doctor", "backup"}},
+	{"Daily work", []string{"runs list", "tickets list", "order show", "report"}},
 }
 
 // usualFlags are those that --help shows of a command with too many for a screen.
@@ -48,20 +48,26 @@ func shortHelp(n *kong.Node) string {
 }
 
 func writeOverview(b *strings.Builder, root *kong.Node) {
+	b.WriteString("Usage: comanda [COMMAND] [flags]\n")
+	b.WriteString(wrap(aboutComanda(), "", screenWidth))
+	b.WriteString(listUsualCommands(root))
+	b.WriteString("\nAll commands: comanda --help-all\n")
+	b.WriteString("A command's flags: comanda COMMAND --help. The manual: comanda help\n")
+}
+
+func listUsualCommands(root *kong.Node) string {
 	summaries := map[string]string{}
 	for _, leaf := range root.Leaves(true) {
 		summaries[commandName(leaf)] = firstSentence(leaf.Help)
 	}
-	b.WriteString("Usage: comanda [COMMAND] [flags]\n")
-	b.WriteString("comanda is an outbox: it makes each refund, stock change or other effect once.\n")
+	var b strings.Builder
 	for _, g := range usualCommands {
 		b.WriteString("\n" + g.group + ":\n")
 		for _, name := range g.names {
-			columns{16, screenWidth}.write(b, name, summaries[name])
+			columns{17, screenWidth}.write(&b, name, summaries[name])
 		}
 	}
-	b.WriteString("\nAll commands: comanda --help-all\n")
-	b.WriteString("A command's flags: comanda COMMAND --help. The manual: comanda help\n")
+	return b.String()
 }
 
 func writeUsage(b *strings.Builder, n *kong.Node) {

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/alecthomas/kong"
+
 	"comanda/handlers/manual"
 )
 
@@ -14,9 +16,9 @@ type manualCmd struct {
 }
 
 // Run prints a page as it is written, in Markdown, with its paragraphs wrapped.
-func (c *manualCmd) Run(s *session) error {
+func (c *manualCmd) Run(s *session, line *kong.Context) error {
 	if c.Topic == "" {
-		return s.listManual(c.Lang)
+		return s.listManual(c.Lang, line.Model.Node)
 	}
 	text, isFile := manual.File(c.Topic)
 	if isFile {
@@ -35,20 +37,20 @@ func (c *manualCmd) Run(s *session) error {
 	return nil
 }
 
-// listManual prints the table of contents.
-func (s *session) listManual(lang string) error {
+// listManual prints the usual commands, and then the table of contents.
+func (s *session) listManual(lang string, root *kong.Node) error {
 	words, err := Speak(lang)
 	if err != nil {
 		return err
 	}
-	s.printf("%s\n", words.Text("manual-first"))
+	s.printf("%s\n%s\n", words.Text("about"), listUsualCommands(root))
+	s.printf("%s\n\n%s\n", words.Text("manual-commands"), words.Text("manual-first"))
 	for _, g := range manual.Contents(lang) {
 		s.printf("\n%s\n", g.Title)
 		for _, p := range g.Pages {
 			s.printf("  %-14s%s\n", p.Topic, p.Title)
 		}
 	}
-	s.printf("\n%s\n", words.Text("manual-last"))
 	return nil
 }
 

@@ -26,4 +26,11 @@
 //   - a run's page stays small, whatever its steps hold: TestRunPageStaysSmall; a run and its stuck ticket count once: TestRunsThatNeedAPersonCountOnce
 //   - the rail's counters follow its filter: TestRailCounts
 //   - a stream ends with the server and misses no change: TestEvents; it outlives the server's time-outs: TestStreamOutlivesTimeouts
+//
+// # Limits of pages
+//
+//   - "Home" names who owes most among up to 2,000 debts, and what has run out among up to 500 low articles. With more, it
+//     links to the whole list. It tells of a till's last closing for 14 days at most.
+//   - An imported list may have 100,000 rows and 10 MB. Importing that many articles takes under 200 MB of memory, or about 230
+//     MB if an article is edited meanwhile.
 package console

@@ -100,7 +100,7 @@ func New(effects []Effect) Graph {
 }
 
 // OfApplication is the graph of a program that only an application gives tickets. The application stands in the place of
-// the director, and only the effects whose ticket type isOwn accepts remain. It is for SVG, Nodes and Edges.
+// the director, and only the effects whose ticket type isOwn accepts remain.
 func (g Graph) OfApplication(isOwn func(ticketType string) bool) Graph {
 	own := Graph{
 		nodes: []Node{{ID: application, Kind: "director", Does: "adds tickets"}, g.node(outbox), g.node(relay)},
@@ -118,8 +118,44 @@ func (g Graph) OfApplication(isOwn func(ticketType string) bool) Graph {
 			file.UsedBy = append(file.UsedBy, n.ID)
 		}
 	}
-	own.resources = []Resource{file}
+	services := slices.DeleteFunc(own.usedOf(g.resources), func(r Resource) bool { return slices.Contains(r.UsedBy, relay) })
+	own.resources = append([]Resource{file}, services...)
 	return own
+}
+
+// OfLesson has only the six nodes of the lesson.
+func (g Graph) OfLesson() Graph {
+	lesson := Graph{words: g.words}
+	for _, id := range []string{director, credit, outbox, relay, "issue-refund", "inventory-sync"} {
+		if g.has(id) {
+			lesson.nodes = append(lesson.nodes, g.node(id))
+		}
+	}
+	for _, e := range g.edges {
+		if e.From == relay {
+			e.Label = "Idempotency-Key" // short, so that the drawing fits half of a page
+		}
+		if lesson.has(e.From) && lesson.has(e.To) {
+			lesson.edges = append(lesson.edges, e)
+		}
+	}
+	lesson.resources = lesson.usedOf(g.resources)
+	return lesson
+}
+
+// usedOf narrows the resources of a larger graph to the nodes of g.
+func (g Graph) usedOf(resources []Resource) (used []Resource) {
+	for _, r := range resources {
+		r.UsedBy = slices.DeleteFunc(slices.Clone(r.UsedBy), func(id string) bool { return !g.has(id) })
+		if len(r.UsedBy) > 0 {
+			used = append(used, r)
+		}
+	}
+	return used
+}
+
+func (g Graph) has(id string) bool {
+	return slices.ContainsFunc(g.nodes, func(n Node) bool { return n.ID == id })
 }
 
 // share notes the effect's part of the outside world; effects that name the same one meet there.

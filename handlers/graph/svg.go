@@ -12,6 +12,8 @@ type SVGOptions struct {
 	Counts map[string]string   // node id, or edge id ("outbox-relay>issue-refund") → a short live figure drawn on it
 	Links  map[string]string   // node id → href
 	Words  func(string) string // translates the labels; may be nil
+
+	NoNotes bool // leaves out the legend and the shared resources
 }
 
 // SVG draws the graph as one self-contained element. Everything takes the colour of the text around it, and nothing in it
@@ -26,7 +28,9 @@ func (g Graph) SVG(o SVGOptions) string {
 	s.measure()
 	s.widenForWorkflows()
 	s.pieces()
-	s.notes()
+	if !o.NoNotes {
+		s.notes()
+	}
 	s.workflows()
 	return s.String()
 }

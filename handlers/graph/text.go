@@ -19,7 +19,7 @@ func (g Graph) Text() string {
 		return ""
 	}
 	effects := g.effects()
-	left := []Node{g.node(director), g.node(outbox), g.node(relay)}
+	left := []Node{g.top(), g.node(outbox), g.node(relay)}
 	right := append([]Node{g.node(credit)}, effects...)
 	leftWidth, rightWidth := g.boxWidth(left), g.boxWidth(right)
 	gap := max(width(g.label(director, credit)), width(g.label(relay, ""))) + 9
@@ -28,8 +28,10 @@ func (g Graph) Text() string {
 	var c canvas
 	y := 0
 	c.box(margin, y, leftWidth, g.lines(left[0]))
-	c.box(rightX, y, rightWidth, g.lines(right[0]))
-	c.arrow(margin+leftWidth-1, rightX, y+1, g.label(director, credit))
+	if g.has(credit) {
+		c.box(rightX, y, rightWidth, g.lines(right[0]))
+		c.arrow(margin+leftWidth-1, rightX, y+1, g.label(director, credit))
+	}
 	for i, n := range left[1:] {
 		c.down(margin+leftWidth/2, y+boxHeight-1, g.label(left[i].ID, n.ID))
 		y += boxHeight + stepDown

@@ -1,6 +1,7 @@
 package home
 
 import (
+	"html/template"
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
@@ -17,6 +18,7 @@ type breakView struct {
 	HasKey             bool   // the gateway gets the idempotency key
 	RelayPID           string // "" while none runs
 	Rows               []breakRow
+	Graph              template.HTML // of the lesson
 }
 
 // breakCount is a number of refunds in one of the three books.

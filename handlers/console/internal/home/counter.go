@@ -161,7 +161,7 @@ func (s *CounterSheet) FinishParts(v *page.Visit, c *Pages) {
 		s.Workflows.add(s)
 	}
 	if v.Uses.Lesson() {
-		s.Graph = template.HTML(c.Graph.SVG(graph.SVGOptions{Words: v.Lang.Graph})) // SVG escapes its input
+		s.Graph = template.HTML(c.Graph.OfLesson().SVG(graph.SVGOptions{Words: v.Lang.Graph})) // SVG escapes its input
 	}
 	showsIdle := s.Orders != nil && (s.Till == nil || s.needsGateway())
 	s.Standing = slices.DeleteFunc(slices.Clone(s.Targets), func(t acts.Target) bool {

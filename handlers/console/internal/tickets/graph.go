@@ -14,6 +14,9 @@ import (
 type graphView struct {
 	Picture template.HTML
 	Edges   []edgeRow
+
+	IsLesson    bool // it has only the lesson's nodes
+	OffersTrial bool // the first page shows how to send a trial order
 }
 
 type edgeRow struct {
@@ -52,10 +55,13 @@ func (c *Pages) graph(v *page.Visit) error {
 		return err
 	}
 	shown := c.Graph
-	if v.Uses.NoShop() {
+	view := graphView{IsLesson: v.Request().URL.Query().Has("lesson"), OffersTrial: v.Uses.Lesson()}
+	switch {
+	case view.IsLesson:
+		shown = shown.OfLesson()
+	case v.Uses.NoShop():
 		shown = shown.OfApplication(store.IsOwnEffect)
 	}
-	var view graphView
 	for _, edge := range shown.Edges() {
 		view.Edges = append(view.Edges, edgeRow{From: edge.From, To: edge.To, Count: labels[edge.To]})
 	}

@@ -1,4 +1,3 @@
-// Package trends has the throughput, failures and latency of effects and workflows, and the schedules.
 package trends
 
 import (
