@@ -25,4 +25,16 @@
 //     Go's own timer.
 //   - Every HTTP request goes to [Options.Services], in memory. Rate limits are off.
 //   - It has no API, no console and no nightly pruning, and it does not sync its file.
+//   - [CrashAtEveryPoint] starts subtests, so it does not work inside [testing/synctest].
+//
+// # The state at each crash point
+//
+//   - relay.claimed: A ticket is claimed.
+//   - effect.before_send: Its attempt is on disk, and its function or service has not been called.
+//   - effect.after_send: The call has returned, and its outcome is not on disk.
+//   - effect.after_commit: A simulated effect of the shop is on disk.
+//   - plan.before_write: The next steps of a run are planned, and are not on disk.
+//   - plan.after_commit: Those steps are on disk.
+//   - signal.before_write, signal.after_commit: A signal or a cancellation is about to reach its run, or has just reached it.
+//   - timeout.before_write, timeout.after_commit: A timeout or a deadline is about to fire, or has just fired.
 package comandatest

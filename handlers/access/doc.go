@@ -30,4 +30,11 @@
 //
 // A PIN is hashed like a password, and within the same bound. Ten wrong tries lock it until it is set again; package
 // store/internal/login has the rule. A thief with a copy of the database can try all PINs within minutes, which is why one is no login.
+//
+// # For owners
+//
+//   - A login ends 12 hours after its last use, and after 7 days in any case. Tokens of the role cashier have the same rights,
+//     and can't ask for an approval.
+//   - Ten wrong tries lock a PIN. Waiting or restarting gives no try back; twenty right tries give back one. A new password or
+//     role removes the user's PIN. A new PIN logs out the devices that the former one has opened.
 package access

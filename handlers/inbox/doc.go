@@ -62,4 +62,16 @@
 // unlogged table does. After a death, the next server maps each of these messages with no other beside it, and sets one aside
 // if it dies of it again (inbox/deadly.go). A message that a kill met by chance is simply decided. The expressions that take a
 // page of a list apart are not watched in this way.
+//
+// # Rare limits
+//
+//   - If you connect a source while the box's clock is hours fast, the orders of those first hours wait for you. They can be
+//     missed if its list has no right Date header, or if the clock is corrected before that list was first read. Set the clock
+//     first. Behind a proxy whose clock is slow, orders from before you connected wait for you too.
+//   - If you connect a source while the box's clock is slow, the last orders from before look new. They wait for you if its
+//     list brings them within ten minutes and has a right Date header. Otherwise they are decided, and may be refunded.
+//   - A message whose mapping needs more than a second or 128 MiB is set aside.
+//   - Without a webhook, comanda misses the sales of Square's other locations, and a WooCommerce order that is deleted for good
+//     between two reads of the list.
+//   - Shopify, Loyverse and n8n send no payment ids, so comanda can't tell that a second source reports the same orders.
 package inbox

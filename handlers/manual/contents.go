@@ -11,9 +11,9 @@ var groups = []struct {
 	en, es string
 	topics []string
 }{
+	{"Program with comanda", "Programe con comanda", []string{"effects", "workflows", "signals", "children", "recipes", "go", "testing", "monitoring", "orders", "api", "lesson"}},
 	{"Run a shop", "Atienda la tienda", []string{"setup", "windows", "sell", "printer", "articles", "returns", "credit", "console", "reports", "attention", "backup", "offsite"}},
 	{"Connect a web shop", "Conecte una tienda en línea", []string{"connect", "gateway", "mapping", "services"}},
-	{"Program with comanda", "Programe con comanda", []string{"effects", "workflows", "signals", "children", "recipes", "go", "testing", "monitoring", "orders", "api", "lesson"}},
 	{"Look after the server", "Cuide el servidor", []string{"operate", "upgrading", "file", "postgres", "failover", "centre"}},
 	{"Reference", "Referencia", []string{"limits", "glossary", "settings"}},
 }

@@ -30,4 +30,9 @@
 //   - spells a field differently, such as Event_ID
 //   - has an amount of -0, or more than 1,000,000,000 of one article
 //   - has a deposit above the amount, or a smaller one together with "unpaid":false
+//
+// # One payment for several orders
+//
+// shared_payment: Give true in each order if one payment covers several. Otherwise the second waits for a person, since it may
+// be the same order reported twice.
 package order

@@ -19,4 +19,9 @@
 //   - no text of a row can make a line, a field or another row's line: TestForgedIDs, FuzzQuote
 //   - a line a row, and the queries list the very rows: TestQueriesListTheRows
 //   - "exactly once" is said only where the file proves it: TestNeverOnceWithoutProof
+//
+// # The last line
+//
+// The audit trail ends with a verdict. It says "exactly once" of a simulated effect, and "effectively once" of one that a
+// gateway or a warehouse has confirmed.
 package receipt

@@ -13,4 +13,10 @@
 //   - another writer's change is not overwritten: TestConcurrentEditStands
 //   - no form names a file, and no secret is shown: TestSecretsOnlyGoIn
 //   - a stored secret never goes to a new address: TestStoredSecretStaysAtItsAddress
+//
+// # Trial orders
+//
+// Trial orders do not end the offer to set a shop up. They count in the figures of their day, and comanda never sends their
+// refunds by itself. The offer ends with the first user, article, customer, source, sale, ticket of your own effect or real
+// target.
 package setup

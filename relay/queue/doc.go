@@ -72,4 +72,8 @@
 // # Tests
 //
 // Package [comanda/e2e/comandatest] runs a [Config] with a fake clock, and crashes it at every point.
+//
+// # Deploys
+//
+// A process that lacks an effect leaves its tickets pending, so a rolling deploy is safe.
 package queue

@@ -19,4 +19,10 @@
 //
 // A move to another schema of the same database is one transaction instead (schema.go). Otherwise one side is a file,
 // and the move locks it for the whole run. That keeps out other programs and a second move.
+//
+// # For operators
+//
+//   - If the move lists rows that PostgreSQL can't store, such as invalid UTF-8, correct each with sqlite3, as in UPDATE
+//     attempts SET detail = 'unreadable' WHERE id = 7.
+//   - To take comanda out of public, name the same database twice, the second time with search_path=comanda.
 package move

@@ -24,6 +24,17 @@
 // the open drawer and the totals of the wrong entry's time. The sales sums subtract each restated entry's old exceptions and
 // add its new ones, so a recount gives the same result. A corrected charge gets an account entry of the kind correction, which
 // is in no total.
+//
+// # At the counter
+//
+//   - The first sale of a shift asks for the float. Only then is it compared with what the last closing has left, and a
+//     difference is recorded with both names. Without a float, the shift begins with what was left, and a later float is added
+//     to that.
+//   - A closing empties the carts that are parked on this device. The owner sees those, and all goods that were scanned and not
+//     sold.
+//   - After a typing error is corrected: The expected cash and the differences follow, on the day of the wrong entry. The wrong
+//     figure stays on record beside the right one, and you can correct it again.
+//   - The page asks again if a closing's count is far from the till's usual ones. That says nothing about the expected sum.
 package journal
 
 import (

@@ -15,4 +15,8 @@
 // jumped, so it counts towards no age without --trust-clock. forget keeps the refs order, payment, charge, intent, gateway,
 // location, variant and product. A target's answers are stored without tokens and query values, except for values shorter than
 // 8 bytes.
+//
+// # What forgetting leaves
+//
+// After a customer is forgotten: Some hashes and ids stay in the file, and could confirm a guess about who the customer was.
 package retain

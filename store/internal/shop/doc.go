@@ -58,4 +58,29 @@
 //
 // refused_bodies keeps 4 KiB of each of the newest 1,000. So that a flood can't wear the disk out, it takes one a second, up to
 // 100 different orders at once, and far fewer unsigned ones.
+//
+// # Rare limits
+//
+//   - A refund by hand in the moment of comanda's own can pass for a later one, and raise no warning, if the web shop reports
+//     it late, a proxy dates the shop's responses minutes too early, and the shop's clock is over a minute from the gateway's.
+//   - If a gateway or web shop gives no usable date, comanda may warn of a double payment that did not happen. If your web
+//     shop's clock is over 15 minutes slow, its copy of a refund can count as a second one, unless comanda has read both
+//     vendors' clocks for a refund of that order. "Home" warns you when a source's list shows a clock that is five minutes or
+//     more from the box's.
+//   - To tell a later refund from a double payment, comanda compares the dates that one gateway or web shop gives the two
+//     refunds.
+//   - If a refund is pending again, as when the buyer's bank has sent it back, comanda asks until it ends. It tells you if that
+//     takes too long, and also if it gives up after five weeks without a usable response.
+//   - If your staff record the cash of an Openpay order all the same, "Attention" warns that the customer may have been paid
+//     twice. Articles that you restock in comanda need no record: they return to comanda's stock, or to the web shop's if
+//     comanda moves that one.
+//   - A refund that the web shop has made itself has its record already, so a second record is never taken for its copy.
+//   - comanda also warns you when an article is refunded more often than it was sold, and for more than it cost.
+//   - When an order on account is returned: What the customer had already paid by payments of debt stays on the account in
+//     their favour, unless you enter the return as one that you pay in cash.
+//
+// # Keys of an application
+//
+// If your ticket has a key that an order needs later, the order's ticket gets that key with the suffix %comanda. Such a refund
+// waits in review, since your ticket may have paid the customer. If the order came first, your INSERT counts as a repeat.
 package shop

@@ -46,6 +46,15 @@
 // that its line was taken from. Ids that orders teach count for their source alone, and an imported id of WooCommerce counts
 // only for a line with a like name (TestAnotherShopsIDs). The ticket of a line that names no article waits in missed_moves
 // under its own key, so a match books it once (TestMatchBooksWhatWasMissed).
+//
+// # Corrections and costs
+//
+//   - A corrected cost changes the profit and the losses of the days that had it. If the article was counted after a wrong
+//     quantity, its stock stays, and that count's difference changes.
+//   - If you type costs with tax, what you pay stays too: a pack that costs you 104.40 still does at 16 %, and its cost without
+//     tax becomes 90.00.
+//   - The API always takes and keeps the cost without tax. Its PUT replaces the article, so send the price, the rate and the
+//     barcodes each time.
 package stock
 
 import (

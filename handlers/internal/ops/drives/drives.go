@@ -1,9 +1,3 @@
-// Package drives is the service's way to USB drives on an installed Linux box. The service has no privilege and sees no
-// block device, so it asks the program in the folder mounter, which runs as root behind a Unix socket. A connection
-// carries one Request and one Response, as JSON.
-//
-// The mounter remembers no choice. The service asks again whenever the folder of its drive is missing, which covers
-// replugging and a reboot alike. Of a drive the service gets only Folder.
 package drives
 
 import (

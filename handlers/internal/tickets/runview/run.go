@@ -1,5 +1,3 @@
-// Package runview is a workflow's run as the API and the command line show it: its steps, its results as JSON values, and
-// one sentence on what it waits for. It also has the acts on several runs at once, which the console shares.
 package runview
 
 import (

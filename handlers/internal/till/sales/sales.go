@@ -1,5 +1,3 @@
-// Package sales makes the owner's reports from the store's sums: sales and profit beside the period before, articles,
-// departments, cashiers and debts. The console and `comanda report` show the same figures, and offer the same tables.
 package sales
 
 import (

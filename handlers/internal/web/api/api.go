@@ -1,6 +1,3 @@
-// Package api is the JSON API under /api. Package handlers mounts its routes behind the access checks and limits of the
-// server, and turns the errors that they return into responses. The tests are in package handlers too, where they drive
-// the real server and check every response against openapi.json.
 package api
 
 import (

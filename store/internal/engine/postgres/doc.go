@@ -65,4 +65,13 @@
 // The doctor compares a server's schema by names, so it misses an index or a trigger that was redefined. DB.Path is a server's
 // URL without its secrets, and opens nothing. Print a value of --db only through Redact. store/move/doc.go describes a move
 // between the two.
+//
+// # For operators
+//
+//   - comanda writes a heartbeat every second. It polls every 75 ms. After ten idle seconds it polls once a second, for as long
+//     as LISTEN works.
+//   - With an asynchronous standby, a start or a command that writes waits up to four seconds until the running processes have
+//     seen it. If a proxy has disconnected them all, a failover within five minutes can lose its work unnoticed.
+//   - A bulk action on tickets is not atomic. If it is interrupted, repeat it for the rest.
+//   - PostgreSQL's log shows the error another write came first when comanda retries an optimistic transaction. It is harmless.
 package postgres

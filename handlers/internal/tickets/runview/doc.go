@@ -1,0 +1,8 @@
+// Package runview is a workflow's run as the API and the command line show it: its steps, its results as JSON values, and
+// one sentence on what it waits for. It also has the acts on several runs at once, which the console shares.
+//
+// # What a run shows
+//
+// Under steps, a ticket that is not done has a detail, such as the service's error. A rollback leaves rejected and unsent
+// tickets as discarded.
+package runview
