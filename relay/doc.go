@@ -249,8 +249,6 @@
 //   - A real refund is only as safe as the gateway's handling of idempotency keys and lookups. A process that is frozen just as
 //     it sends may wake up and send after a lookup has found nothing, and then only the idempotency key prevents a second
 //     refund.
-//   - If the clock was not synchronised before a restart and the gateway has no lookup, comanda repeats an unanswered refund
-//     that seems less than ten minutes old.
 //   - A target that fails on all waiting tickets looks like one that is down, so a new ticket waits too. An effect's service
 //     that answers 500 to fewer than five tickets is not seen as down, so those tickets use up their tries and wait for you.
 //   - With a wrong clock, a ticket may go out at once or up to 24 hours late.
@@ -265,25 +263,22 @@
 //
 // A schedule uses its CRON_TZ, or else --zone. Without either, all processes use the zone of the machine whose server has
 // started first. A daily entry runs once on the days when daylight saving time begins and ends. A new or changed schedule adds
-// none for the past.
+// no ticket for the past.
 //
 // # Changing or speeding up a delivery mode
 //
 //   - If an effect is switched to at-least-once, its sends in doubt that wait in review go out again. If it is switched back,
-//     sends in doubt go to review. In at-least-once mode: The relay prefetches up to 256 tickets for a quick service, and
+//     sends in doubt go to review. In at-least-once mode, the relay prefetches up to 256 tickets for a quick service, and
 //     records successes in the background. A pause stops the prefetched tickets within a quarter of a second. Each of them
 //     keeps an attempt that says "not sent", and spends none of its retry budget.
 //   - A ticket's attempts counts how often the relay has claimed it, also without a send. "comanda tickets show" lists the
 //     requests that were made.
-//   - A manual retry builds an at-least-once body with the current send, under the same key. In the default mode it repeats the
-//     first request, until that is resolved as not having happened. It then uses the current send, and a changed body gets a
-//     new key.
 //
 // # What the circuit breaker charges
 //
 //   - If an effect of your own fails for only one aggregate, the tickets of the others still go out. A 429 with Retry-After
 //     holds them too, until their successes have shown that only this aggregate fails.
-//   - While the breaker is open, tickets keep their retry budget. A ticket's first failure before that does count, and so do
+//   - While the breaker is open, tickets keep their retry budget. A ticket's first failure before it opens does count, and so do
 //     its failures while other tickets succeed. At an effect of your own, a ticket's repeated 500 counts too and opens no
 //     breaker. So a lone ticket can spend its budget during an outage, unless the outage shows as a 502, 503 or 504, a timeout
 //     or a refused connection.

@@ -33,8 +33,8 @@
 //
 // # For owners
 //
-//   - A login ends 12 hours after its last use, and after 7 days in any case. Tokens of the role cashier have the same rights,
+//   - A login ends 12 hours after its last use, and after 7 days in any case. Tokens of the role cashier have a cashier's rights,
 //     and can't ask for an approval.
-//   - Ten wrong tries lock a PIN. Waiting or restarting gives no try back; twenty right tries give back one. A new password or
+//   - Waiting or restarting gives no wrong try of a PIN back; twenty right tries give back one. A new password or
 //     role removes the user's PIN. A new PIN logs out the devices that the former one has opened.
 package access

@@ -22,8 +22,7 @@
 //
 // # The deadline of the backup at a stop
 //
-//   - under systemd, as a Windows service or at a terminal: 70 seconds.
-//   - in a window that is closed on Windows: 4 seconds.
-//   - elsewhere, as in Docker: about a second after --stop-wait, so raise that for a large database.
+//   - The backup gets 70 seconds under systemd, as a Windows service or at a terminal, and 4 when its window is closed on Windows.
+//   - Elsewhere, as in Docker, it must end about a second after --stop-wait, so raise that for a large database.
 //   - An unfinished backup is never used, and the next start reports it and makes another.
 package app

@@ -18,6 +18,5 @@
 // # Settings
 //
 // A table [classify] with a line such as families = { CF = "coffee" } gives each order a category by the beginnings of its
-// codes. With url, model and labels, a language model behind an OpenAI-compatible address chooses it instead. The category is
-// only shown, and decides nothing.
+// codes. With url, model and labels, a language model behind an OpenAI-compatible address chooses it instead.
 package classify

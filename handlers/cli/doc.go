@@ -26,6 +26,6 @@
 //
 // # Exit codes of migrate
 //
-// It is idempotent, and safe to run from two machines at once. Its exit code is 0 when the schema is up to date, 2 for a
+// The command is idempotent, and safe to run from two machines at once. Its exit code is 0 when the schema is up to date, 2 for a
 // database that comanda must not use, and 1 for any other failure, such as an unreachable server.
 package cli

@@ -12,7 +12,7 @@
 // # Files and variables
 //
 //   - Settings, secrets, certificates and saved messages may be in UTF-8 or in UTF-16 with a byte order mark, with either kind
-//     of line end. The console saves settings as UTF-8. Do not save as ANSI. Settings with accents are then refused, and a
+//     of line end. The console saves settings as UTF-8. In an ANSI file, settings with accents are refused, and a
 //     secret is taken byte for byte.
 //   - A misspelt variable of a target, such as COMANDA_REFUND_ULR, is refused. Otherwise its effects would only be simulated.
 //     Flags that confirm an action, such as --yes, have no variable. prove, demo, drill and world read no variable but

@@ -33,6 +33,6 @@
 //
 // # One payment for several orders
 //
-// shared_payment: Give true in each order if one payment covers several. Otherwise the second waits for a person, since it may
+// Set shared_payment to true in each order if one payment covers several. Otherwise the second waits for a person, since it may
 // be the same order reported twice.
 package order

@@ -5,15 +5,12 @@
 //
 // # Where net and sales less returns differ
 //
-//   - Each case says first what the page Day does, and then what "Sales less returns" does.
-//   - Shipping, fees, and lines without a price or an article of yours: Counts them. Leaves them out. A refund that names no
-//     article comes off shipping and fees first.
-//   - An order that arrived before you imported or added its articles: Counts it. Leaves those lines out, also after the
-//     import.
-//   - A refund or dispute that is not finished: Takes it off when the money has gone back. Takes it off at once.
-//   - An edit or an exchange at the web shop: Counts the difference when it is paid back, or when the web shop reports it as
-//     paid. WooCommerce reports no second payment. Counts the new lines on the day of the order.
-//   - An order in the trash that nobody has cancelled: Counts it as cancelled. Counts it as sold, because its goods are still
-//     out.
-//   - A refused order, or more given back than was paid: Counts all the money. Counts nothing for it.
+//   - Only net counts shipping, fees, and lines without a price or a known article. A refund that names no article comes off shipping
+//     and fees first.
+//   - Only net counts the lines of an order that arrived before their articles were imported or added.
+//   - An unfinished refund or dispute comes off sales at once, and off net when the money has gone back.
+//   - After an edit or an exchange at the web shop, sales count the new lines on the day of the order. Net counts the difference when
+//     it is paid back or reported as paid. WooCommerce reports no second payment.
+//   - An order in the trash that nobody has cancelled counts as cancelled in net. It stays in sales, because its goods are out.
+//   - Only net counts a refused order, or money given back beyond what was paid.
 package report

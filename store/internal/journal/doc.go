@@ -27,13 +27,10 @@
 //
 // # At the counter
 //
-//   - The first sale of a shift asks for the float. Only then is it compared with what the last closing has left, and a
-//     difference is recorded with both names. Without a float, the shift begins with what was left, and a later float is added
-//     to that.
-//   - A closing empties the carts that are parked on this device. The owner sees those, and all goods that were scanned and not
+//   - A difference between a float and what the last closing has left is recorded with both cashiers' names.
+//   - A closing empties the carts that are parked on its device. The owner sees those, and all goods that were scanned and not
 //     sold.
-//   - After a typing error is corrected: The expected cash and the differences follow, on the day of the wrong entry. The wrong
-//     figure stays on record beside the right one, and you can correct it again.
+//   - A corrected entry can be corrected again.
 //   - The page asks again if a closing's count is far from the till's usual ones. That says nothing about the expected sum.
 package journal
 

@@ -24,11 +24,11 @@
 //
 // # What follows a loss
 //
-//   - Orders that left no trace, as in a file that was cut short: Until 90 days after you say that the old orders are in, the
+//   - Orders may leave no trace, as in a file that was cut short. Then, until 90 days after --caught-up, the
 //     refund of each order that carries no time waits for a person too, since it may be one of them. If a sender repeats one
 //     later than that, it looks new, and could be refunded a second time. New orders that carry their time and sales at the
 //     till are not held.
-//   - Users, tokens, pauses or limits: They stay closed. The command says what you must open again.
+//   - Users, tokens, pauses and limits whose rows are lost stay closed. "comanda repair" says what you must open again.
 //   - A lost order can be sent again at any time, and its refund waits for a person. A lost ticket comes back for review,
 //     unless it was done. The money of the till's sales and returns is booked again from its journal. An application's own
 //     tables, views and triggers are copied too; a damaged full-text table begins empty, and its remains are in tables named

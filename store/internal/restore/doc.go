@@ -21,7 +21,7 @@
 //
 //   - If a person has sent an application's scheduled ticket early, and a restore loses that, the ticket goes out again at its
 //     scheduled time. Its service may have forgotten the key by then. The later steps of a run go out again too, also if that
-//     person has discarded an optional step or shortened a delay. With key-ttl = "0s", it is looked up or left to you instead.
+//     person has discarded an optional step or shortened a delay. With key-ttl = "0s", the ticket is looked up or left to you.
 //   - Two computers that were cloned from one disk image can have the same id, and then neither recognises a copy of the
 //     other's folder. Give each its own name in COMANDA_MACHINE.
 //   - If you restore on a box whose clock is slow, the last old orders look new. comanda recognises them by their source's
@@ -38,7 +38,8 @@
 //     older backup was restored after beginning anew, and the new shop's file is unreadable.
 //   - A ticket is repeated after a restore only for half of key-ttl. It needs proof of the backup's age, and an HTTP effect
 //     that had the same url, the same form of keys and at least this key-ttl in the backup.
-//   - A run that slept through the restore in a delay sends that step and the later ones as usual, with the same exceptions.
+//   - A run that slept through the restore in a delay sends that step and the later ones as usual, unless key-ttl is "0s". Before
+//     --caught-up that needs a reliable clock. Other steps that start afterwards are repeated under their keys.
 //   - A rollback repeats no step that the lost database may have sent. If it can't create a step's ticket, check that the step
 //     has not happened, and run "comanda runs cancel 12 --not-sent charge".
 package restore

@@ -18,5 +18,5 @@
 //
 // # What forgetting leaves
 //
-// After a customer is forgotten: Some hashes and ids stay in the file, and could confirm a guess about who the customer was.
+// After a customer is forgotten, some hashes and ids stay in the file, and could confirm a guess about who the customer was.
 package retain

@@ -29,10 +29,11 @@
 //
 // # Edge cases
 //
-//   - A result is missing, and never counts as null, in these cases. The step is done by "comanda tickets resolve", or by a
-//     lookup of an effect without lookup-result. The response has invalid JSON, or contains the effect's own credential. A
-//     response without JSON follows a send in doubt. The step's result expression has failed. The response is not kept, so a
-//     corrected expression helps only later ones. The result is larger than 64 KiB. In the default delivery mode, a response
+//   - A result is missing, and never counts as null, if its step is done by "comanda tickets resolve" or by a lookup without
+//     lookup-result. It is also missing if the response has invalid JSON, contains the effect's own credential, or has no JSON and
+//     follows a send in doubt.
+//   - A result is missing too if it exceeds 64 KiB, or if the step's result expression fails. The response is not kept, so a
+//     corrected expression helps only later ones. In the default delivery mode, a response
 //     that is too large to be read goes to review first.
 //   - With remembers-refusals, or the header Idempotent-Replayed, a rejection ends the doubt about an earlier send. This holds
 //     in the default mode for half of key-ttl, and not after a restore.
@@ -51,28 +52,29 @@
 //   - A signal that is committed before a timeout fires wins. If it beats an overdue deadline, that deadline begins again.
 //   - Timeouts and deadlines keep their lengths when the clock is set. Neither fires while the relays are paused, or between a
 //     restore and --caught-up.
-//   - output: This expression gives the result of a completed run, of up to 512 KiB. It does not see the buyer's data in the
+//   - The expression output gives the result of a completed run, of up to 512 KiB. It does not see the buyer's data in the
 //     input of an order's run. The default is .steps, which is null in runs_v, and also if a result is missing or on-end can't
 //     take its size.
 //   - A parent's rollback cancels its running children. One whose steps all turn out done is completed instead. A child without
 //     any undo that is cancelled halfway counts as failed if its step has an undo or is a pivot, since nothing would compensate
 //     that half. A step that is a pivot is in flight for as long as its child runs.
-//   - In a chain of runs: Cancelling an earlier run cancels the newest too. A comanda.cancel ticket that finds a run past its
+//   - In a chain of runs, cancelling an earlier run cancels the newest too. A comanda.cancel ticket that finds a run past its
 //     pivot cancels the next one. In runs_v, the later runs have the first key as first_key. A child's chain keeps its
 //     definition if the current one does not fit its parent's step. A chain that sends nothing advances once a second.
-//   - Under exclusive: A run in the queue is running with queued set, and its deadline begins with its turn. A dropped run ends
+//   - Under exclusive, a run in the queue is running with queued set, and its deadline begins with its turn. A dropped run ends
 //     as cancelled, with cancelled_by set to exclusive and the error cause dropped. After a restore, a run that the lost
 //     database may have begun waits for you instead of being dropped.
 //   - The runs that would start a removed workflow wait with no_effect.
 //
 // # Rare causes of a wait
 //
-//   - memory: A step's expressions need too much memory. Restart comanda with more, or proceed as for expression.
+//   - memory: A step's expressions need too much memory. Restart comanda with more, fix them and refresh the run, or cancel it.
 //   - crashes: Planning the run keeps crashing the process. Find the cause in the log, and run "comanda runs continue 12" to
-//     try again. Or proceed as for expression.
+//     try again. Or fix its expressions and refresh it, or cancel it.
 //   - no_effect: Configure the step's effect again, and restart comanda. A step is never simulated.
 //   - key_taken: Another program has inserted a ticket with the key of a step. Cancel the run.
 //   - late_pivot: The pivot has turned out done, which stopped a rollback. Check which undos have happened. Then go forward
 //     with "comanda runs continue 12", or end the run.
-//   - catch_up: A lost database may have had the signal of a run that is rolling back. Catch up.
+//   - catch_up: A lost database may have had the signal of a run that is rolling back. Send the lost signals again, and run "comanda
+//     restore --caught-up".
 package runs

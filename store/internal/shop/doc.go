@@ -71,12 +71,12 @@
 //     refunds.
 //   - If a refund is pending again, as when the buyer's bank has sent it back, comanda asks until it ends. It tells you if that
 //     takes too long, and also if it gives up after five weeks without a usable response.
-//   - If your staff record the cash of an Openpay order all the same, "Attention" warns that the customer may have been paid
+//   - If your staff record the cash of an Openpay order in WooCommerce, "Attention" warns that the customer may have been paid
 //     twice. Articles that you restock in comanda need no record: they return to comanda's stock, or to the web shop's if
 //     comanda moves that one.
 //   - A refund that the web shop has made itself has its record already, so a second record is never taken for its copy.
-//   - comanda also warns you when an article is refunded more often than it was sold, and for more than it cost.
-//   - When an order on account is returned: What the customer had already paid by payments of debt stays on the account in
+//   - comanda warns you when an article is refunded more often than it was sold, and for more than it cost.
+//   - When an order on account is returned, what the customer had already paid by payments of debt stays on the account in
 //     their favour, unless you enter the return as one that you pay in cash.
 //
 // # Keys of an application

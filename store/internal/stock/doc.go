@@ -51,8 +51,8 @@
 //
 //   - A corrected cost changes the profit and the losses of the days that had it. If the article was counted after a wrong
 //     quantity, its stock stays, and that count's difference changes.
-//   - If you type costs with tax, what you pay stays too: a pack that costs you 104.40 still does at 16 %, and its cost without
-//     tax becomes 90.00.
+//   - If you type costs with tax, a new tax rate keeps what you pay: a pack that costs 104.40 still does at 16 %, and its cost
+//     without tax becomes 90.00.
 //   - The API always takes and keeps the cost without tax. Its PUT replaces the article, so send the price, the rate and the
 //     barcodes each time.
 package stock

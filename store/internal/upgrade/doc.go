@@ -25,14 +25,14 @@
 // TestSumsAreKept). A further pass reads each order that has a question by today's book, and drops the questions that it no longer
 // asks (questions_anew.go). The last one revises the warnings of double payments (warnings.go).
 //
-// # Changes that need no action
+// # Smaller changes
 //
 //   - The backup of an upgrade replaces that of the one before, and its .manifest.json names the former schema.
 //   - From schema 71 or lower: "Attention" may show old orders of which an article was paid back twice. A WooCommerce order
 //     with cash on delivery is held while it is "On hold", also if you sell it on account. If comanda still asks you to collect
 //     for an earlier exchange at Shopify, go by the balance that Shopify shows. A stop can take up to 70 seconds longer,
 //     because it backs up unsaved changes. The Debian package adds comanda-mounter, which runs as root and mounts the USB stick
-//     that you choose. After a PostgreSQL promotion, the alert's cause is database failed over, and no longer file restored. A
+//     that you choose. After a PostgreSQL promotion, the alert's cause is "database failed over", and no longer "file restored". A
 //     database without a shop goes on by itself after an asynchronous standby has lost commits.
 //   - From exactly 71: woocommerce@3 records cash only for payment methods that are known to pay nothing on a record. For
 //     others, such as WooPayments, "Attention" asks you until you list them. Past profit and sales in "Reports" are corrected,

@@ -14,14 +14,13 @@
 //
 //   - comanda sees only the folder comanda-backups, and never offers the disk that the box runs from. A drive that was missing
 //     is opened within a minute.
-//   - FAT or exFAT: It works, and the box's desktop can't open it while it is chosen. FAT takes no backup larger than 4 GB.
-//   - ext4: It works. comanda becomes the owner of that folder and of its backups.
-//   - NTFS, another format, or none: The page says so. Format it as exFAT on a computer, which erases it. comanda formats
-//     nothing.
-//   - write-protected: It takes no backup. You can restore from it, but with ext4 you may have to lift the protection first.
-//   - a clone of another that is plugged in: Unplug one of the two.
-//   - named in /etc/fstab: That line counts. Remove it and choose the stick again, so that replugging works too.
+//   - FAT and exFAT work, and the box's desktop can't open the chosen drive. FAT takes no backup larger than 4 GB.
+//   - On ext4, comanda becomes the owner of comanda-backups and of its backups.
+//   - A drive with another format, or none, must be formatted as exFAT on a computer, which erases it. comanda formats nothing.
+//   - A write-protected drive takes no backup. You can restore from it, but with ext4 you may have to lift the protection first.
+//   - If a drive and its clone are both plugged in, unplug one.
+//   - A drive's line in /etc/fstab takes precedence. Remove it and choose the stick again, so that replugging works too.
 //   - comanda-mounter mounts the chosen drive under /run/media/comanda, and logs to the journal. The service can ask for that
-//     folder of any drive on the list, unless you mask comanda-mounter.socket. Without that program, the page offers the drives
+//     folder of any drive on the list, unless you mask comanda-mounter.socket. Without that program, "Backups" offers the drives
 //     that are mounted under /media or /mnt on Linux, and those that are plugged in on Windows and macOS.
 package drives

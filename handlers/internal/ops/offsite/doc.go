@@ -26,11 +26,12 @@
 //
 // # The schedule in figures
 //
-//   - The uploads of any 24 hours stay under 1 GB, with closings and retries. So from about 36 MB on the interval is longer,
+//   - Closings and retries count towards the daily 1 GB. For a backup of about 36 MB or more the interval is longer,
 //     and the page "Backups" names it. A backup of over 1 GB goes out once a day. One of over 16 MB needs room on the box's
 //     disk while it is uploaded. The provider sees the size and the time of each backup, and not even your shop's name.
 //   - Without internet, comanda tries again every half hour at least, and then uploads only the newest data. It alerts you
 //     after three hours of failures. The box's clock must be right within 15 minutes.
 //   - The table [offsite] describes the bucket. It also takes region, for an address that does not name one, and insecure-http
 //     = true, for plain HTTP in your own network. A new box restores over plain HTTP only if it has such a table too.
+//   - A restore also lists backups that were overwritten or hidden by a delete marker, and does not save its access key.
 package offsite

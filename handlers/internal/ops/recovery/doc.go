@@ -38,16 +38,16 @@
 //
 // # Edge cases
 //
-//   - A till without a settings file gets that page too, but only the code lets you in.
-//   - A backup that is cut short or was not whole is marked in the list, and never proposed. Nor is one without trade, if
-//     another may have some.
+//   - A till without a settings file gets the page for a lost file too, but only the code from "comanda code" lets you in.
+//   - A backup that is cut short or was not whole is marked in the list, and never proposed.
 //   - If the file only lacks its newest changes, as after a power cut on a bad card, you can still read everything but sell
 //     nothing. "Home" then leads to "Accept the loss and go on", which asks for your password. Follow the steps under
 //     "Attention" afterwards, as after a restore.
-//   - After beginning anew, a backup of the lost shop can still be restored. Today's users keep working, and refunds that the
+//   - After beginning anew, new backups never push out those of the lost shop. If one of those is restored, today's users keep
+//     working, and refunds that the
 //     new shop sent or settled stay closed. If the new shop sent anything else, or its file is lost too, the tickets of that
 //     time wait for an operator. If its file is lost or unreadable, the refunds of its orders wait too, and for at least 90
 //     days so do those of orders without a time.
-//   - At a terminal, or after a typing error in comanda.toml, comanda does not start, and its error names that backup. With
+//   - With damaged settings at a terminal, or a typing error in comanda.toml, the start fails and names the newest good backup. With
 //     your recovery key in the file KEY, age -d -i KEY BACKUP | tar xO secrets/original.toml prints the settings.
 package recovery

@@ -14,9 +14,9 @@
 //   - The log is comanda.db.log. At 10 MiB the log replaces comanda.db.log.1.
 //   - The program is copied to C:\Program Files\comanda, where only administrators can change it. The service runs as NT
 //     SERVICE\comanda, which is no administrator. It gets access to the shop's folder, so comanda refuses a folder with other
-//     uses, such as the Desktop or Downloads. Keep secrets and certificates in the shop's folder. It starts again five seconds
+//     uses, such as the Desktop or Downloads. Keep secrets and certificates in the shop's folder. The service restarts five seconds
 //     after a crash, and after it has hung for a minute. After a wrong setting it stays stopped, and the log's last line says
-//     why. After a removal, a double click finds the shop only in the other two places above.
+//     why. Without the service, a double click looks only beside the program, in its working directory and in %LOCALAPPDATA%\comanda.
 //   - A double click opens a comanda.db beside the program. If that file is lost but its settings remain, comanda stays with
 //     that shop.
 //   - In a terminal, and under the Task Scheduler, comanda behaves as on Linux: it uses comanda.db in the current directory,

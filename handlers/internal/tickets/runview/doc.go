@@ -3,6 +3,6 @@
 //
 // # What a run shows
 //
-// Under steps, a ticket that is not done has a detail, such as the service's error. A rollback leaves rejected and unsent
-// tickets as discarded.
+// In the field steps, a ticket that is not done has a detail, such as the service's error. A rollback leaves rejected and unsent
+// tickets as discarded. A child, or a run that a rule has started for an order, can't be rerun, and a run's tickets can't be resent.
 package runview

@@ -29,10 +29,10 @@
 //
 // # For administrators
 //
-//   - USB: Only a device /dev/usb/lp0, lp1 and so on of the driver usblp is accepted. Two printers may swap their numbers at a
-//     restart. A print queue of CUPS for the same printer can take the device away.
-//   - several servers: The server that books a sale prints it, so each must reach the printer.
-//   - your own program: Add ?paper=1&drawer=1 to the first attempt of an act at the till, and read GET
+//   - Two USB printers may swap their numbers at a restart.
+//     A print queue of CUPS for the same printer can take the device away.
+//   - Of several servers, the one that books a sale prints it, so each must reach the printer.
+//   - A client of the API adds ?paper=1&drawer=1 to the first attempt of an act at the till, and reads GET
 //     /api/till/print-jobs/NUMBER. A request without them prints nothing.
 //   - A character that printers lack, such as an emoji, is printed as a question mark. Only the first print of a receipt,
 //     within 15 minutes of the sale, is the original. Every other says "Printed again".

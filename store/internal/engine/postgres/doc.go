@@ -68,10 +68,9 @@
 //
 // # For operators
 //
-//   - comanda writes a heartbeat every second. It polls every 75 ms. After ten idle seconds it polls once a second, for as long
-//     as LISTEN works.
+//   - In PgBouncer's statement mode, an application's INSERT can't share a transaction with its own rows.
 //   - With an asynchronous standby, a start or a command that writes waits up to four seconds until the running processes have
 //     seen it. If a proxy has disconnected them all, a failover within five minutes can lose its work unnoticed.
 //   - A bulk action on tickets is not atomic. If it is interrupted, repeat it for the rest.
-//   - PostgreSQL's log shows the error another write came first when comanda retries an optimistic transaction. It is harmless.
+//   - PostgreSQL's log shows the error "another write came first" when comanda retries an optimistic transaction. It is harmless.
 package postgres
