@@ -51,6 +51,8 @@ func (s *checkedService) lookUp(key string) storedResponse {
 		return storedResponse{200, `{"id":"ch_1"}`}
 	case s.flaw == "finds nothing", !isKnown:
 		return storedResponse{404, `{"error":"unknown"}`}
+	case s.flaw == "finds another":
+		return storedResponse{200, `{"id":"ch_999"}`}
 	}
 	return response
 }
@@ -73,6 +75,9 @@ func (s *checkedService) charge(r *http.Request) storedResponse {
 	earlier, isRepeat := s.reserve(key)
 	if isRepeat && s.flaw == "rejects repeats" {
 		return storedResponse{422, `{"error":"duplicate"}`}
+	}
+	if s.flaw == "shortens repeats" {
+		earlier.body = strings.Replace(earlier.body, `,"fee":2`, "", 1)
 	}
 	if isRepeat && s.flaw != "ignores keys" {
 		return earlier
@@ -100,7 +105,7 @@ func (s *checkedService) finish(key string, isDeclined bool) storedResponse {
 	response := storedResponse{402, `{"error":"card"}`}
 	if !isDeclined {
 		s.effects++
-		response = storedResponse{200, fmt.Sprintf(`{"id":"ch_%d"}`, s.effects)}
+		response = storedResponse{200, fmt.Sprintf(`{"id":"ch_%d","fee":2}`, s.effects)}
 	}
 	s.stored[key] = response
 	if isDeclined && s.flaw == "replays only successes" {
@@ -153,24 +158,26 @@ func TestTargetCheckVerdicts(t *testing.T) {
 	for _, c := range []struct {
 		flaw     string
 		settings string
-		answers  string // first, new key, repeat, concurrent, dropped, rejection, lookup
+		answers  string // first, lookup, new key, repeat, concurrent, dropped, rejection
 		code     int
 	}{
 		{"none", lookup + stores, "yyyyyyy", 0},
 		{"hangs", "timeout = '5m'", "?------", 1},
-		{"ignores keys", "", "yynnnn-", 1},
-		{"ignores keys", "key-ttl = '0s'", "yynnnn-", 0},
-		{"ignores keys", "delivery = 'at-least-once'", "yynnnn-", 0},
-		{"answers alike", "", "y?????-", 1},
-		{"echoes the key", "", "y?????-", 1},
-		{"tells the time", "", "y?????-", 1},
-		{"races", "", "yyynyy-", 1},
-		{"rejects repeats", "", "yynn??-", 1},
-		{"stays locked", "", "yyyy?y-", 1},
-		{"replays only successes", "", "yyyyyn-", 0},
-		{"replays only successes", stores, "yyyyyn-", 1},
-		{"finds all", lookup, "yyyyyyn", 1},
-		{"finds nothing", lookup, "yyyyyyn", 1},
+		{"ignores keys", "", "y-ynnnn", 1},
+		{"ignores keys", "key-ttl = '0s'", "y-ynnnn", 0},
+		{"ignores keys", "delivery = 'at-least-once'", "y-ynnnn", 0},
+		{"answers alike", "", "y-?????", 1},
+		{"echoes the key", "", "y-?????", 1},
+		{"tells the time", "", "y-?????", 1},
+		{"races", "", "y-yynyy", 1},
+		{"rejects repeats", "", "y-ynn??", 1},
+		{"stays locked", "", "y-yyy?y", 1},
+		{"replays only successes", "", "y-yyyyn", 0},
+		{"replays only successes", stores, "y-yyyyn", 1},
+		{"shortens repeats", "", "y-y??yy", 1},
+		{"finds another", lookup, "y?yyyyy", 1},
+		{"finds all", lookup, "ynyyyyy", 1},
+		{"finds nothing", lookup, "ynyyyyy", 1},
 	} {
 		t.Run(c.flaw, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -24,7 +24,7 @@ import (
 
 type targetCheckCmd struct {
 	Effect          string        `arg:"" help:"An effect of the settings, such as card.charge."`
-	Payload         string        `env:"-" required:"" placeholder:"FILE" help:"A ticket's payload in JSON, which the service accepts several times."`
+	Payload         string        `env:"-" required:"" placeholder:"FILE" help:"Required: a ticket's payload in JSON, which the service accepts several times."`
 	RejectedPayload string        `env:"-" placeholder:"FILE" help:"A payload that the service rejects, such as a declined card."`
 	Aggregate       string        `env:"-" default:"comanda-check" placeholder:"ID" help:"The aggregate id of the requests."`
 	Time            time.Duration `env:"-" default:"2m" placeholder:"DURATION" help:"The time limit of the whole check, 1s to 1h."`
@@ -63,6 +63,9 @@ func (c *targetCheckCmd) Run(s *session) error {
 	ctx, cancel := context.WithTimeout(s.ctx, c.Time)
 	defer cancel()
 	report := contract.Check(ctx, client, options)
+	if s.ctx.Err() != nil {
+		return fmt.Errorf("the check was interrupted, and has no verdict. These keys were used: %s", strings.Join(report.Keys, ", "))
+	}
 	if err := c.print(s, report); err != nil {
 		return err
 	}
@@ -168,9 +171,6 @@ func (s *session) askToSend(warning string) error {
 	return errors.New("nothing was sent")
 }
 
-const beyondResponses = "They can't show how long the service keeps a key, whether it keeps it through a crash, a rare race, or work that " +
-	"is done twice behind one id or a dropped connection. Check in its own records that none of these keys had two effects:"
-
 func (c *targetCheckCmd) print(s *session, r contract.Report) error {
 	if c.JSON {
 		return s.json(r)
@@ -184,10 +184,14 @@ func (c *targetCheckCmd) print(s *session, r contract.Report) error {
 		s.printf("%s", wrap(sentence, "  ", screenWidth))
 	}
 	if len(r.Keys) > 0 {
-		s.printf("\nWhat responses can't show\n%s    %s\n", wrap(beyondResponses, "  ", screenWidth), strings.Join(r.Keys, "\n    "))
+		s.printf("\nWhat is left to you\n%s    %s\n", wrap(r.Unseen, "  ", screenWidth), strings.Join(r.Keys, "\n    "))
 	}
-	if r.Supported == contract.Yes {
-		s.printf("\nThe responses show all that the settings of %s rely on.\n", r.Effect)
+	if r.Supported != contract.Yes {
+		return nil
+	}
+	s.printf("\nThe responses fit the settings of %s.\n", r.Effect)
+	if slices.ContainsFunc(r.Probes, func(p contract.Probe) bool { return p.Answer == contract.No }) {
+		s.printf("The service has failed a probe, but those settings do not rely on it.\n")
 	}
 	return nil
 }

@@ -67,21 +67,21 @@ func Check(ctx context.Context, client Client, o Options) Report {
 		run      func(context.Context) finding
 	}{
 		{"first", "It accepts the payload", true, c.sendFirst},
+		{"lookup", "The lookup tells used keys from new ones", o.HasLookup, c.lookUp}, // at once, to test its grace
 		{"new_key", "A new key is a new effect", o.Deduplicates, c.sendUnderNewKey},
 		{"repeat", "A repeat gets the first response", o.Deduplicates, c.sendAgain},
 		{"concurrent", "Two requests at once are one effect", o.Deduplicates, c.sendTwiceAtOnce},
 		{"dropped", "A retry after a dropped connection works", o.Deduplicates, c.dropConnection},
 		{"rejection", "It stores a rejection under its key", o.StoresRejections, c.sendRejected},
-		{"lookup", "The lookup tells used keys from new ones", o.HasLookup, c.lookUp},
 	}
-	r := Report{Effect: o.Effect}
+	r := Report{Effect: o.Effect, Unseen: unseen}
 	for i, p := range probes {
 		var f finding
 		switch {
 		case i > 0 && !c.first.isSuccess():
 			f = found(NotTried, "The first request did not succeed.")
 		case ctx.Err() != nil:
-			f = found(NotTried, "The time was over.")
+			f = found(NotTried, "The check was interrupted, or its time was over.")
 		default:
 			f = p.run(ctx)
 		}

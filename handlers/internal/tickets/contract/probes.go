@@ -14,6 +14,8 @@ import (
 func (c *checker) sendFirst(ctx context.Context) finding {
 	c.first = c.sendOnce(ctx, c.newRequest(ctx, "1", c.Payload))
 	switch {
+	case c.first.Evidence == store.Accepted && !c.HasLookup:
+		return found(Unknown, "The request got %s and is pending, but no lookup-url can tell its end.", c.first)
 	case c.first.isSuccess():
 		return found(Yes, "The request got %s.", c.first)
 	case c.first.Status == 0, c.first.isTransient():
@@ -24,6 +26,9 @@ func (c *checker) sendFirst(ctx context.Context) finding {
 
 func (c *checker) sendUnderNewKey(ctx context.Context) finding {
 	got := c.send(ctx, c.newRequest(ctx, "2", c.Payload))
+	if got.Status == 0 || got.isTransient() {
+		return found(Unknown, "It got %s.", got)
+	}
 	if !got.isSuccess() {
 		return found(Unknown, "It got %s. The check needs a payload that can succeed several times.", got)
 	}
@@ -56,7 +61,7 @@ func (c *checker) dropConnection(ctx context.Context) finding {
 	dropped := c.sendAndHangUp(ctx, r)
 	if dropped.isSuccess() {
 		f := c.compare(dropped, c.send(ctx, r))
-		return found(f.answer, "The service responded before the connection was dropped. %s", f.saw)
+		return found(f.answer, "The service was too quick to interrupt, so only its response was dropped. %s", f.saw)
 	}
 	_ = wake.Sleep(ctx, c.first.took) // for the service to finish; if the time is over, the retry says so
 	retry := c.send(ctx, r)
@@ -70,14 +75,16 @@ func (c *checker) dropConnection(ctx context.Context) finding {
 
 // compare judges two responses to one key.
 func (c *checker) compare(first, repeat response) finding {
-	isOutage := repeat.Status == 0 || repeat.Status >= 500 || repeat.Evidence == store.NotYet
+	changed := changedMembers(first.body, repeat.body)
 	switch {
 	case !first.isSuccess():
 		return found(Unknown, "The key got %s.", first)
-	case isOutage:
+	case repeat.Status == 0, repeat.isTransient():
 		return found(Unknown, "The repeat got %s.", repeat)
 	case !repeat.isSuccess():
 		return found(No, "The key got %s, and then %s. After a lost response comanda would not learn of the success.", first, repeat)
+	case repeat.isLike(first) && len(changed) > 0:
+		return found(Unknown, "Both got %s, but they differ in %q. Replay the first response as it was.", first, changed)
 	case repeat.isLike(first) && c.tellsEffectsApart:
 		return found(Yes, "Both got %s.", first)
 	case repeat.isLike(first):
@@ -123,6 +130,7 @@ func (c *checker) lookUp(ctx context.Context) finding {
 	if !c.HasLookup {
 		return found(NotTried, "The effect has no lookup-url.")
 	}
+	endOfGrace := time.Now().Add(c.LookupGrace)
 	unused := c.client.Lookup(ctx, c.ticket("unused", c.Payload))
 	if unused.Knowledge == store.CouldNotAsk {
 		return found(Unknown, "The lookup failed (%s).", unused.Detail)
@@ -131,7 +139,6 @@ func (c *checker) lookUp(ctx context.Context) finding {
 		return found(No, "A key that was never sent is %q, where it must be absent (%s).", unused.Knowledge, unused.Detail)
 	}
 	// The key has no receipt here, since a relay looks up the sends whose responses it has lost.
-	endOfGrace := time.Now().Add(c.LookupGrace)
 	used := c.client.Lookup(ctx, c.first.request.ticket)
 	for used.Knowledge == store.Absent && time.Now().Before(endOfGrace) {
 		if err := wake.Sleep(ctx, time.Second); err != nil {
@@ -139,8 +146,14 @@ func (c *checker) lookUp(ctx context.Context) finding {
 		}
 		used = c.client.Lookup(ctx, c.first.request.ticket)
 	}
+	haveIDs := used.Receipt != "" && c.first.Receipt != ""
+	if haveIDs && used.Receipt != c.first.Receipt && used.Knowledge == store.Found {
+		return found(Unknown, "The first key got the id %q, but its lookup gives %q.", c.first.Receipt, used.Receipt)
+	}
 	switch used.Knowledge {
-	case store.Found, store.FoundPending:
+	case store.FoundPending:
+		return found(Yes, "The first key is pending, so its end was not seen. A key that was never sent is absent.")
+	case store.Found:
 		return found(Yes, "The first key is found, and a key that was never sent is absent.")
 	case store.CouldNotAsk:
 		return found(Unknown, "The lookup of the first key failed (%s).", used.Detail)

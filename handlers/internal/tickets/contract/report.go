@@ -32,7 +32,12 @@ type Report struct {
 	Supported Answer   `json:"supported"` // whether the responses support the effect's settings; never NotTried
 	Settings  []string `json:"settings"`  // sentences about the settings that they support
 	Keys      []string `json:"keys"`      // each should have had one effect at most
+	Unseen    string   `json:"unseen"`    // what responses can't show
 }
+
+const unseen = "Responses can't show how long the service keeps a key, whether it keeps it through a crash, or a rare race. Nor can " +
+	"they show work that is done twice behind a dropped connection, or behind an id that is derived from the key. Check in the " +
+	"service's own records that none of the keys had two effects."
 
 // finding is the part of a Probe that its requests decide.
 type finding struct {
@@ -76,7 +81,7 @@ func (r *Report) conclude() {
 	const withoutKeys = `set key-ttl = "0s" for at-most-once, or delivery = "at-least-once" if a duplicate does no harm.`
 	switch r.answerTo("new_key", "repeat", "concurrent", "dropped") {
 	case Yes:
-		r.advise("Exactly-once is supported. Set key-ttl to the time for which the service keeps its keys.")
+		r.advise("The responses fit exactly-once. Set key-ttl to the time for which the service keeps its keys.")
 	case No:
 		r.advise("Exactly-once by idempotency key is not supported. Fix the service, or " + withoutKeys)
 	default:

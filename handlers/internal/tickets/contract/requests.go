@@ -3,8 +3,12 @@ package contract
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http/httptrace"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -46,6 +50,25 @@ func (r response) isLike(other response) bool {
 		return r.id == other.id
 	}
 	return r.body == other.body
+}
+
+// volatileName matches the members in which a correct replay may differ: its time, its request, and the effect's progress.
+var volatileName = regexp.MustCompile(`(?i:request|trace|time|date|replay|duplicate|status|state|^ts$|^at$|_at$)|At$`)
+
+// changedMembers names the members that differ between two JSON objects. Other bodies have none.
+func changedMembers(first, repeat string) (names []string) {
+	var before, after map[string]any
+	_ = json.Unmarshal([]byte(first), &before)
+	_ = json.Unmarshal([]byte(repeat), &after)
+	all := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
+	slices.Sort(all)
+	for _, name := range slices.Compact(all) {
+		if !volatileName.MatchString(name) && !reflect.DeepEqual(before[name], after[name]) {
+			names = append(names, name)
+		}
+	}
+	const mostNamed = 5
+	return names[:min(len(names), mostNamed)]
 }
 
 func (r response) String() string {
