@@ -1,5 +1,5 @@
-// Command comanda takes orders by webhook, decides what follows from them, and carries that out
-// exactly once. This file names the effects in code; package handlers/app builds and runs the rest.
+// Command comanda runs dependent steps through crashes, and each takes effect once at a service that honours idempotency
+// keys. This file names the effects in code; package handlers/app builds and runs the rest.
 package main
 
 import (

@@ -34,7 +34,7 @@ func TestReadmePictures(t *testing.T) {
 	demo := e2etest.StartDemo(t).Base
 	b.must(t, emulation.SetTouchEmulationEnabled(true))
 	b.open(t, demo+"/demo/checkout")
-	p.tap("card that is declined", "Rolled back")
+	p.tap("card that is declined", "nothing is left to do")
 	take("run.png")
 
 	b.open(t, demo+"/demo")

@@ -63,7 +63,7 @@ func TestWelcomeLeadsToTheLessonsGraph(t *testing.T) {
 		const base = "http://127.0.0.1:8080"
 		r := newLessonRig(t)
 		defer r.start("serve")()
-		firstWay := regexp.MustCompile(`class="ways">\s*<li><a href="([^"]+)"`).FindStringSubmatch(r.ask("GET", base+"/welcome", ""))
+		firstWay := regexp.MustCompile(`class="ways">\s*<li>\s*<a href="([^"]+)"`).FindStringSubmatch(r.ask("GET", base+"/welcome", ""))
 		r.order(base, "O-1")
 		synctest.Wait()
 		status, page := r.try("GET", base+firstWay[1], "")

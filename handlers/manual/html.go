@@ -33,8 +33,8 @@ func (p Page) HTML() (template.HTML, error) {
 	return template.HTML(p.withOtherAnchors(page)), nil // the page is part of the program
 }
 
-// drawing matches the start of a block with boxes. Its lines must not wrap, so it slides sideways, also by the keyboard.
-var drawing = regexp.MustCompile(`<pre>(<code[^>]*>[^<]*┌)`)
+// drawing matches the start of a block with a diagram. Its lines must not wrap, so it slides sideways, also by the keyboard.
+var drawing = regexp.MustCompile(`<pre>(<code[^>]*>[^<]*│)`)
 
 // links turns links to the manual's files into the console's addresses.
 type links struct{}
