@@ -142,17 +142,18 @@ func TestLonePlanTakesFewStatements(t *testing.T) {
 		}
 		return false
 	})
+	// All runs start first, since a pass also prefetches the reads of a recent start.
+	const runs = 8
+	putRuns(t, s.db, "run", runs)
+	planOnce(t, r, runs)
 	// The first plans still learn their guesses, so the best one counts.
 	fewest := int64(1000)
-	for i := range 8 {
-		putRuns(t, s.db, fmt.Sprint("run", i, "-"), 1)
-		planOnce(t, r, 1)
+	for range runs {
 		planOnce(t, r, 0) // the planner's loop goes on until it finds nothing
 		s.succeed(l, s.claim(l, 1).jobs)
 		statements.Store(0)
 		planOnce(t, r, 1)
 		fewest = min(fewest, statements.Load())
-		s.claim(l, 1) // the second step stays in flight
 	}
 	const most = 27
 	if fewest == 0 || fewest > most {
