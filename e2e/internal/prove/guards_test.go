@@ -47,6 +47,10 @@ func proveFence(ctx context.Context, p *Proof) error {
 		return err
 	}
 	p.Ask(ctx, "SELECT status, attempts FROM outbox;", "processing | 2")
+	// Waiting the lease out would use up the late relay's busy timeout, and it would give up before it came to the fence.
+	if err := p.ExecOutside(ctx, "UPDATE outbox SET lease_ms = 100;", 1); err != nil {
+		return err
+	}
 	// The other relay starts only now, so that a slow start does not use up the late relay's lease.
 	other, err := p.Relay("other relay", "", "--lease", fenceLease)
 	if err != nil {
