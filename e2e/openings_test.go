@@ -118,6 +118,9 @@ var allowed = map[string]map[string]string{
 		`Run: store.CreatePrivate(c.XLSX)`: "a new file: O_EXCL opens none that is there",
 		`Run: store.RemoveFile(c.XLSX)`:    "the new file, if it could not be written whole",
 	},
+	"handlers/cli/target_check.go": {
+		`readPayloadFile: os.Open(path)`: "targets check opens no database",
+	},
 	"handlers/cli/source.go": {
 		`read: os.Open(c.Asked)`: "source test opens no database",
 	},
