@@ -131,6 +131,8 @@ func TestArticlesAreEvidence(t *testing.T) {
 		{"a restocking of 0", inCash("100", naming("COFFEE", record("51", "0"))), "back 100, left 900"},
 		{"a line of no article", inCash("100", naming("GONE", paidOut("51", "100"))), "back 200, left 800"},
 		{"a return that still waits", timed(sold, part("a", "100"), ofCoffee, coffee), "back 100, owed 100, left 800, instead?"},
+		{"and may be paid by a refund without lines", timed(sold, part("a", "60"), ofCoffee, coffee, paidOut("52", "60")),
+			"back 160, owed 60, left 780, twice?, instead?"},
 
 		{"a record of tea is no copy", byUs(naming("TEA", record("51", "100"))), "back 200, reported 100, left 800"},
 		{"nor if it closes the order", byUs(naming("TEA", record("51", "1000"))), "back 1100, reported 1000, stopped, overpaid?"},

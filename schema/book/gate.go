@@ -22,20 +22,24 @@ func (s Statement) Gate(key string) *Question {
 	objections := []func(*Promised) *Question{w.askUncollected, w.askHeld, w.askCorrected, w.askDisputed, w.askInstead, w.askUncovered, w.askDoubt}
 	for _, objection := range objections {
 		q := objection(p)
-		if q == nil {
-			continue
+		if q != nil {
+			return w.aboutReturn(q, p)
 		}
-		q.Return, q.TicketID = key, p.TicketID
-		q.Amount = q.Amount.Like(s.Amount)
-		q.ID = fmt.Sprintf("%s:%d:%d", q.Topic, p.Seq, q.Refund)
-		for _, news := range q.News { // so that an answer to the page of a moment ago is no answer to more news
-			if news.Refund != q.Refund {
-				q.ID += fmt.Sprintf("-%d", news.Refund)
-			}
-		}
-		return q
 	}
 	return nil
+}
+
+// aboutReturn completes an objection to paying a return.
+func (w *work) aboutReturn(q *Question, p *Promised) *Question {
+	q.Return, q.TicketID = p.Key, p.TicketID
+	q.Amount = q.Amount.Like(w.statement.Amount)
+	q.ID = fmt.Sprintf("%s:%d:%d", q.Topic, p.Seq, q.Refund)
+	for _, news := range q.News { // so that an answer to the page of a moment ago is no answer to more news
+		if news.Refund != q.Refund {
+			q.ID += fmt.Sprintf("-%d", news.Refund)
+		}
+	}
+	return q
 }
 
 // Covers reports whether a person's confirmation could let a return's ticket go: it is owed, and the payment covers it.

@@ -17,12 +17,14 @@ type payback struct {
 	byLine map[string]money.Amount // of amount, by SKU, as far as the shop says
 	of     *Promised               // nil for a refund
 	refund *entry                  // nil for a return
-	unsure bool                    // its pieces are those of a record that fits two refunds
+	unsure bool                    // its pieces are those of a record that fits two refunds, or its return only may be paid
 }
 
-// paybacks leaves out what has only put articles back into stock, or is only promised or simulated.
-func (w *work) paybacks() (all []payback) {
+// paybacks leaves out what has only put articles back into stock, or is only promised or simulated. With withUnanswered, a return
+// counts as paid by the refunds that may have been made in its place.
+func (w *work) paybacks(withUnanswered bool) (all []payback) {
 	paid := map[*Promised]money.Amount{}
+	maybePaid := map[*Promised]money.Amount{}
 	for _, p := range w.returns {
 		if len(w.first(p).Lines) == 0 || p.Promise == Undone {
 			continue
@@ -32,10 +34,14 @@ func (w *work) paybacks() (all []payback) {
 			amount = amount.Add(money.Min(p.Paid, p.Money()))
 		}
 		paid[w.first(p)] = paid[w.first(p)].Add(amount)
+		if withUnanswered {
+			maybePaid[w.first(p)] = maybePaid[w.first(p)].Add(w.maybePaidInstead(p))
+		}
 	}
 	for _, p := range w.returns {
-		if !paid[p].IsZero() {
-			all = append(all, payback{seq: p.Seq, amount: paid[p], pieces: w.piecesOf(p.Lines), of: p})
+		amount := paid[p].Add(maybePaid[p])
+		if !amount.IsZero() {
+			all = append(all, payback{seq: p.Seq, amount: amount, pieces: w.piecesOf(p.Lines), of: p, unsure: !maybePaid[p].IsZero()})
 		}
 	}
 	for _, e := range w.counted {
@@ -60,6 +66,26 @@ func (w *work) paybacks() (all []payback) {
 		}
 	}
 	return all
+}
+
+// maybePaidInstead is how much of a return's lack the unexplained refunds that name no article would cover. The return of one mug
+// waits, the shop refunds all five, and one mug's price goes back in the dashboard: that mug may be paid twice already. It is
+// zero while a refund with articles fits the return, since that is the likelier payment.
+func (w *work) maybePaidInstead(p *Promised) (amount money.Amount) {
+	untied := w.untiedSince(p)
+	for _, e := range w.counted {
+		isUntied := slices.ContainsFunc(untied, func(report *entry) bool { return report.likely.last() == e })
+		if !isUntied {
+			continue
+		}
+		namesArticles := len(e.reportedLines())+len(w.amountsByLine(e)) > 0
+		if !namesArticles {
+			amount = amount.Add(e.Free.Less(e.echoed))
+		} else if !e.Free.Above(p.Money()) {
+			return money.Amount{}
+		}
+	}
+	return money.Min(amount, p.Lacks)
 }
 
 // amountsByLine reads the first report of a refund that has any.
@@ -217,9 +243,14 @@ func (w *work) askOfArticles() (asked []Question) {
 	if !someNameArticles {
 		return nil
 	}
-	all := w.paybacks()
+	known := w.paybacks(false)
+	possible := w.paybacks(true)
 	for _, a := range w.statement.Articles {
-		asked = append(asked, w.askOfArticle(a, all)...)
+		warnings := w.askOfArticle(a, known)
+		if len(warnings) == 0 {
+			warnings = w.askOfArticle(a, possible)
+		}
+		asked = append(asked, warnings...)
 	}
 	return asked
 }
