@@ -137,7 +137,27 @@ func TestRetryAfterResolveAnswersNoQuestion(t *testing.T) {
 		_, err := tx.Act(2, TicketAct{Do: ActResolve, ThenRetry: true})
 		return err
 	})
-	c.wants("back 300, owed 500, left 200 | inventory:A pending; part_refund:a dead 500; instead?")
+	c.wants("back 300, owed 500, left 200 | inventory:A pending; part_refund:a review 500; instead?")
+	c.gateway("re_1", "300", book.Failed)
+	c.wants("back 0, owed 500, left 500 | inventory:A pending; part_refund:a pending 500; failed?")
+}
+
+func TestSecondManualRefundIsAskedAboutBeforeTheRest(t *testing.T) {
+	for answer, want := range map[book.Act]string{
+		book.ActYes: "back 500, owed 0, left 500 | inventory:A pending; part_refund:a discarded 500;",
+		book.ActNo:  "back 500, owed 200, left 300 | inventory:A pending; part_refund:a discarded 500; rest?",
+	} {
+		t.Run(string(answer), func(t *testing.T) {
+			c := newCounter(t, "A")
+			c.part("a", "500")
+			c.gateway("re_1", "300", book.Done)
+			c.act(MoneyAct{Do: book.ActYes})
+			c.gateway("re_2", "200", book.Done)
+			c.wants("back 500, owed 200, left 300 | inventory:A pending; part_refund:a discarded 500; instead?")
+			c.act(MoneyAct{Do: answer})
+			c.wants(want)
+		})
+	}
 }
 
 func TestNoSendsOnlyWhatIsCovered(t *testing.T) {

@@ -327,7 +327,7 @@ func (a Act) resentAs(tx *store.Tx, id int64) (int64, error) {
 // InDoubtDiscarded is how many of the tickets are discarded although they may have happened.
 func (r Report) InDoubtDiscarded() int { return r.count(func(t One) bool { return t.MayHaveHappened }) }
 
-// NotRetried is how many tickets an act with ThenRetry has only resolved.
+// NotRetried is how many tickets an act with ThenRetry has not made due.
 func (r Report) NotRetried() int {
 	return r.count(func(t One) bool { return t.State != store.StatusPending })
 }
@@ -385,7 +385,7 @@ func (a Act) says(r Report) string {
 		s = fmt.Sprintf(summary.Format, count(n, summary.Noun))
 	}
 	if a.ThenRetry && !r.Preview && r.NotRetried() > 0 {
-		s += fmt.Sprintf("; %s not retried: `comanda tickets retry` says why", count(r.NotRetried(), "ticket"))
+		s += fmt.Sprintf("; %s held back: `comanda tickets retry` says why", count(r.NotRetried(), "ticket"))
 	}
 	if r.InDoubtDiscarded() > 0 {
 		s += fmt.Sprintf("; %d may have happened already", r.InDoubtDiscarded())

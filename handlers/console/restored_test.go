@@ -152,3 +152,12 @@ func TestFailoverIsNotCalledARestoredBackup(t *testing.T) {
 		}
 	}
 }
+
+func TestSendItNowWarnsOfARestore(t *testing.T) {
+	t.Parallel()
+	s := newRestoredShop(t)
+	s.start()
+	s.decide("ORD-1")
+	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET status = 'review'`)
+	s.get("/rail/confirm?do=resolve&id=1").wants(200, "A restore or repair may have lost records")
+}

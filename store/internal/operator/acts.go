@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"errors"
 	"fmt"
 
 	"comanda/schema/book"
@@ -115,28 +114,44 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	if err != nil {
 		return t, err
 	}
-	if err := tx.hooks.AfterAct(t, a); err != nil {
+	t, err = tx.afterAct(t, a)
+	if err != nil {
 		return t, err
 	}
 	if a.Do == outbox.ActResolve && !a.Happened && a.ThenRetry {
 		return tx.retryResolved(id, a)
 	}
-	return tx.outbox.Ticket(id)
+	return t, nil
 }
 
-// retryResolved confirms nothing, so a question about the order's money still stops the ticket. The operator's statement then stands
-// alone.
+// retryResolved confirms nothing. A refund that the gate holds back is queued all the same, so that the gate parks it like any
+// other and releases it when the question ends. If the retry is refused for another reason, the operator's statement stands alone.
 func (tx *Tx) retryResolved(id int64, resolve TicketAct) (outbox.Ticket, error) {
 	retry := TicketAct{Do: outbox.ActRetry, Reason: resolve.Reason, Who: resolve.Who, LedgerType: resolve.LedgerType}
-	t, err := tx.Act(id, retry)
-	if !errors.As(err, new(*outbox.Conflict)) {
-		return t, err
+	facts, err := FactsOf(tx, id)
+	if err != nil {
+		return outbox.Ticket{}, err
+	}
+	t := facts.Ticket
+	if facts.Gate.Parks {
+		facts.Gate = outbox.GateFacts{}
+	}
+	if facts.Object(outbox.Wish{Do: outbox.ActRetry}) == nil {
+		if err := tx.logAndDo(t, retry); err != nil {
+			return t, err
+		}
+		return tx.afterAct(t, retry)
 	}
 	resolve.ThenRetry = false
-	if err := tx.hooks.AfterAct(t, resolve); err != nil {
+	return tx.afterAct(t, resolve)
+}
+
+// afterAct draws an act's consequences, and returns the ticket as it stands then.
+func (tx *Tx) afterAct(t outbox.Ticket, a TicketAct) (outbox.Ticket, error) {
+	if err := tx.hooks.AfterAct(t, a); err != nil {
 		return t, err
 	}
-	return tx.outbox.Ticket(id)
+	return tx.outbox.Ticket(t.ID)
 }
 
 func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {

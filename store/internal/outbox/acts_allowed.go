@@ -39,6 +39,7 @@ type GateFacts struct {
 	Says    string // the reason, for a person
 	Beyond  bool   // no confirmation lets it go
 	Waits   bool   // only for the outcome of another ticket
+	Parks   bool   // it would move the pending ticket to review, and back once its question has ended
 	Deaf    bool   // it could not read a confirmation
 }
 

@@ -32,8 +32,9 @@ func (h actHooks) Facts(t outbox.Ticket) (facts operator.OrderFacts, err error) 
 		func() (err error) { compensating, err = h.tx.Compensating(t.AggregateID); return err })
 	// In an order that is taken back only the lines are not sent again; its releases and its refund may be.
 	facts.TakenBack = compensating && t.EffectType == outbox.TicketInventorySync
+	parks := outbox.IsRefund(t.EffectType) && (gate.asked.Topic != "" || gate.asked.Waits)
 	facts.Gate = outbox.GateFacts{Refuses: gate.refuses(), Says: gate.why.Detail, Beyond: gate.beyond, Waits: gate.asked.Waits,
-		Deaf: gate.refuses() && gate.book == nil}
+		Parks: parks, Deaf: gate.refuses() && gate.book == nil}
 	return facts, err
 }
 
