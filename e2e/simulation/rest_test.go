@@ -250,7 +250,8 @@ func (w *walk) meet(o *order) {
 	}
 	decision := map[string]standing{"inventory": accepted, "refund": refused, "": held}[story.Decision]
 	// A box that nothing synchronises takes a step of its clock for a correction, and moves its first start with it.
-	goLiveHasMoved := story.Sale.Cause == "before go-live" && w.box.timekeeping != keptRight && w.misdatedTill.After(o.soldAt)
+	seemsOld := story.Sale.Cause == "before go-live" || story.Sale.Cause == "clock in doubt"
+	goLiveHasMoved := seemsOld && w.box.timekeeping != keptRight && w.misdatedTill.After(o.soldAt)
 	switch {
 	case decision == held && o.standing == held && story.Sale.State == "held" && o.firstSight("held"):
 		w.countQuestion("an order is held: "+story.Sale.Cause, true)
@@ -264,7 +265,7 @@ func (w *walk) meet(o *order) {
 		w.tell(o, "it is held: %s", story.Sale.Cause)
 		w.countQuestion("an order is held: "+story.Sale.Cause, !goLiveHasMoved)
 		o.wanted = o.standing
-		if !o.compared {
+		if !o.compared || o.onlyLooksOld { // no lost file has decided an order that only looks older than the restore
 			o.standing, o.whole = held, nil
 		}
 	default:

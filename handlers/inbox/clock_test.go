@@ -173,8 +173,22 @@ func TestGoLiveUnderAFastClockHidesNoOrder(t *testing.T) {
 			if overlap < -time.Minute || overlap > c.mostOverlap {
 				t.Errorf("the list is asked from %v before the go-live", overlap)
 			}
-			w.wants("held shop/1 before go-live | ")
+			w.wants("held shop/1 clock in doubt | ")
 		})
+	}
+}
+
+func TestGoLiveInTheFutureIsCorrectedByTwoClocks(t *testing.T) {
+	for proxyOff, want := range map[time.Duration]string{0: "decided shop/1 | ", -24 * time.Hour: "held shop/1 clock in doubt | "} {
+		w := newWrongClock(t)
+		w.exec(fmt.Sprintf(`UPDATE sources SET live_at = %d`, time.Now().Add(month).UnixMilli()))
+		w.bootWith(0)
+		list := &proxiedList{off: proxyOff}
+		w.source.API = list
+		w.pull(w.source)
+		list.items = []string{paidAgo("1", -time.Second)}
+		w.pull(w.source)
+		w.wants(want)
 	}
 }
 

@@ -8,6 +8,8 @@ import "time"
 const (
 	// clocksAgree is the difference up to which a shop's clock and ours count as the same, in milliseconds.
 	clocksAgree = 60_000
+	// clocksRoughlyAgree also allows for a wrong daylight saving time.
+	clocksRoughlyAgree = 2 * 60 * 60 * 1000
 	// mostClockError is the most by which an unchecked clock is assumed to be ahead, in milliseconds. It covers a wrong
 	// day or time zone. A header that is further ahead is believed, since a box that starts in 1970 must not read the shop's
 	// whole history at every turn.
@@ -61,7 +63,7 @@ func (t turn) asksFrom(s *Source, thorough bool) int64 {
 
 	_, readsHeaders := s.API.(datedAPI)
 	lacksHeader := readsHeaders && s.reader.responded && !byShop
-	oursIsUnchecked := thorough && (lacksHeader || ahead > 2*time.Hour.Milliseconds())
+	oursIsUnchecked := thorough && (lacksHeader || ahead > clocksRoughlyAgree)
 	isInTheFuture := byShop && t.from > began+clocksAgree // a fast clock has dated the last read, and is right now
 	if oursIsUnchecked || isInTheFuture {
 		from -= mostClockError
@@ -85,4 +87,19 @@ func (t turn) earliestGoLive(beganAtShop int64) int64 {
 	}
 	// It is in the future of both clocks, so ours was set back by an unknown amount.
 	return min(stored-mostClockError, beganAtShop)
+}
+
+// correctGoLive moves a go-live that lies in the future of both clocks, or every order would be held until then. This server's
+// last whole read is surely after the true go-live, and has brought the earlier orders. The clocks must roughly agree, since two
+// wrong ones would have old orders decided.
+func (t *turn) correctGoLive(s *Source) {
+	atShop, byShop := t.beganAt(s)
+	apart := max(atShop-t.began, t.began-atShop)
+	if !byShop || apart > clocksRoughlyAgree || s.reader.lastWhole.IsZero() {
+		return
+	}
+	present := max(t.began, atShop)
+	if t.row.LiveAt != nil && *t.row.LiveAt > present+clocksAgree {
+		t.row.LiveAt = new(present - t.start.Sub(s.reader.lastWhole).Milliseconds())
+	}
 }

@@ -26,6 +26,8 @@ const (
 	CauseOtherPayment    = "other payment"    // its id was used before, with another payment
 	CauseGivenBack       = "given back"       // the shop has given back a part
 	CauseCameBack        = "came back"        // the shop had cancelled it
+
+	causeClockInDoubt = "clock in doubt" // it seems older than a go-live that a fast clock may have dated
 )
 
 // The settings of Source.Unknown.
@@ -125,6 +127,8 @@ func (s *sale) timeCause(tx *store.Tx) (string, error) {
 		return CauseNoTime, nil
 	case datedByOurClock && ourClockIsBehind: // a webhook that has just come only seems old
 		return "", nil
+	case paid.UnixMilli() < *known.LiveAt && s.mayOnlySeemOld(known, tx.Now()):
+		return causeClockInDoubt, nil
 	case paid.UnixMilli() < *known.LiveAt, s.isOldByShopsClock(*known.LiveAt):
 		return CauseBeforeLive, nil
 	case paid.UnixMilli() < known.BackAt:
@@ -133,6 +137,18 @@ func (s *sale) timeCause(tx *store.Tx) (string, error) {
 		return CauseSkipped, nil
 	}
 	return "", nil
+}
+
+// mayOnlySeemOld reports whether an order may be newer than the true go-live. CauseBeforeLive raises no alert and advises doing
+// nothing, which would lose such an order.
+func (s *sale) mayOnlySeemOld(known store.Source, now int64) bool {
+	t := turn{row: known, began: now, start: time.Now()}
+	atShop, _ := t.beganAt(s.source)
+	earliest := t.earliestGoLive(atShop)
+	if *known.LiveAt > max(now, atShop)+clocksAgree { // it tells nothing, so every recent order may be new
+		earliest = min(earliest, atShop-mostClockError)
+	}
+	return s.paidAt().UnixMilli() >= earliest
 }
 
 // firstReads is the time after a go-live in which the list brings the orders from before it, in milliseconds.

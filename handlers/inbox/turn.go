@@ -31,6 +31,7 @@ type reader struct {
 
 	responded    bool      // a read has succeeded
 	lastOrder    time.Time // when a read last found an order
+	lastWhole    time.Time // when the last whole read began
 	thorough     time.Time // when the last whole read with the long overlap began
 	refusal      error     // with a Retry-After
 	refusedUntil time.Time
@@ -160,6 +161,7 @@ func (s *Source) newTurn(tx *store.Tx) (t turn, err error) {
 	}
 	t.epoch = epoch.Number
 	s.reader.note(&t.row)
+	t.correctGoLive(s)
 	t.from = t.row.PulledAt
 	if t.from == 0 && t.row.LiveAt != nil {
 		t.from = *t.row.LiveAt
@@ -198,6 +200,7 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 	slowest := max(s.Pace(t.row.ReliesOnList()), rest.Truncate(time.Second))
 	if whole {
 		r.from, r.byShop = t.beganAt(s)
+		r.lastWhole = t.start
 	}
 	sameLimits := got.noted(t.row, slowest) == t.row
 	relisted := whole && t.epoch > 0
