@@ -103,6 +103,7 @@ func (s *Spooler) send(j *job, printer store.TillPrinter, port *port, kicks bool
 	if j.subject != nil {
 		err = s.sendPaper(j, printer, session)
 		if err != nil {
+			port.support = session.support
 			return err
 		}
 		j.result.PaperFailed = false

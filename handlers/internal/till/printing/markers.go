@@ -14,11 +14,12 @@ import (
 // A printer answers a status query ahead of its buffer, and so calls itself ready while the roll has yet to end. A job therefore
 // sends two escpos.Markers. The first finds out whether the printer answers them, and the second follows the paper.
 
-// markerSupport is what a printer's last finished paper has shown. The zero value is unknown.
+// markerSupport is what a printer's last finished paper has shown.
 type markerSupport int
 
 const (
-	answersMarkers markerSupport = iota + 1
+	unknownSupport markerSupport = iota
+	answersMarkers
 	ignoresMarkers
 )
 
@@ -70,13 +71,22 @@ func (s *session) print(paper []byte) error {
 	if _, err := s.ask(escpos.AskOnline, deadline); err != nil { // it has taken all
 		return err
 	}
-	if err := s.awaitMarkers(1, s.firstMarkerDue(deadline)); err != nil { // it knows no markers
-		return s.paperFault(s.timeouts.answer)
+	silence := s.awaitMarkers(1, s.firstMarkerDue(deadline))
+	if silence == nil {
+		return s.awaitPrinted(deadline.Add(timeToPrint(paper)))
 	}
-	return s.awaitPrinted(deadline.Add(timeToPrint(paper)))
+	fault := s.paperFault(s.timeouts.answer)
+	if fault != nil {
+		return fault
+	}
+	if s.support != answersMarkers {
+		return nil
+	}
+	s.support = unknownSupport // it is stuck, or another printer has taken its address: the next paper finds out
+	return silence
 }
 
-// firstMarkerDue is when silence comes to mean that the printer knows no markers.
+// firstMarkerDue is when silence comes to mean that the printer is stuck or knows no markers.
 func (s *session) firstMarkerDue(endOfTransfer time.Time) time.Time {
 	switch s.support {
 	case answersMarkers: // it may still be printing what a new roll has released

@@ -35,7 +35,7 @@ func answerLate(conn net.Conn, delay time.Duration) {
 }
 
 func TestLateAnswerToAMarkerCounts(t *testing.T) {
-	for support, delay := range map[markerSupport]time.Duration{0: time.Second, answersMarkers: 10 * time.Second} {
+	for support, delay := range map[markerSupport]time.Duration{unknownSupport: time.Second, answersMarkers: 10 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			ours, theirs := net.Pipe()
 			defer ours.Close()
@@ -48,4 +48,20 @@ func TestLateAnswerToAMarkerCounts(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPrinterThatStopsAnsweringMarkersFailsOnePaper(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ours, theirs := net.Pipe()
+		defer ours.Close()
+		go answerLate(theirs, time.Hour)
+		s := &session{link: pipeLink{ours}, support: answersMarkers}
+		s.timeouts = timeouts{answer: 300 * time.Millisecond, probe: time.Second, transfer: 20 * time.Second}
+		for i, want := range []error{Stalled, nil} {
+			err := errors.Join(s.probeMarkers(), s.print([]byte("paper")))
+			if !errors.Is(err, want) {
+				t.Errorf("paper %d ends with %v, want %v", i+1, err, want)
+			}
+		}
+	})
 }
