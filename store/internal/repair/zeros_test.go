@@ -41,3 +41,17 @@ func TestBlankSectorInAValueIsTold(t *testing.T) {
 		}
 	}
 }
+
+func TestBlankSectorAtTheEndOfAnRTreeNodeIsTold(t *testing.T) {
+	s := newShop(t)
+	s.exec(`CREATE VIRTUAL TABLE places USING rtree (id, x0, x1, y0, y1);
+		INSERT INTO places SELECT note, note, note + 1, 0, 1 FROM tags LIMIT 40`)
+	number := s.pages("places_node", "leaf")[0]
+	page := s.page(number)
+	clear(page[len(page)-512:])
+	s.write(number, page)
+	report := s.repair()
+	if !lossOf(report, "places").Emptied {
+		t.Errorf("%+v", report)
+	}
+}

@@ -68,6 +68,11 @@ func NewRepairLosses(l *page.Language, report *store.RepairReport) *RepairLosses
 	if report.Unnamed && !l.NoShop {
 		view.Consequences = append(view.Consequences, l.Say("repair.unnamed"))
 	}
+	for _, loss := range report.Losses {
+		if loss.Emptied {
+			view.Consequences = append(view.Consequences, l.Say("repair.emptied", "Table", loss.Table))
+		}
+	}
 	for _, guard := range report.Closed {
 		view.Consequences = append(view.Consequences, l.SayOr("repair.closed."+guard, guard))
 	}

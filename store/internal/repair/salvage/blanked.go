@@ -2,6 +2,7 @@ package salvage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 	"strings"
 
@@ -21,9 +22,28 @@ func (t *table) isBlanked(row btree.Row, values []any) bool {
 		return true
 	}
 	// The first record of a leaf ends with its page, so padding of a round size begins at a sector's border too.
+	last := values[len(values)-1]
 	isRTreeNode := strings.HasSuffix(t.name, "_node") && t.position("nodeno") >= 0
-	isPadded := isRTreeNode || isZeroBlob(values[len(values)-1])
-	return row.EndsBlank && !isPadded
+	if isRTreeNode {
+		blank := blankCellsAtEnd(last)
+		return blank > 1 || (blank == 1 && row.EndsBlank) // ids are unique, so only one cell can be all zeros by right
+	}
+	return row.EndsBlank && !isZeroBlob(last)
+}
+
+// blankCellsAtEnd counts the last cells in use of an R*Tree's node that have only zeros. A node has its depth and its number of
+// cells in two bytes each, and then room for 51 cells. On pages too small for those, the result is 0.
+func blankCellsAtEnd(value any) int {
+	const headerSize, capacity = 4, 51
+	node, _ := value.([]byte)
+	room := len(node) - headerSize
+	if room <= 0 || room%capacity != 0 {
+		return 0
+	}
+	cellSize := room / capacity
+	used := int(binary.BigEndian.Uint16(node[2:])) * cellSize
+	written := len(bytes.TrimRight(node[headerSize:], "\x00"))
+	return max(0, used-written) / cellSize
 }
 
 func isZeroBlob(value any) bool {
