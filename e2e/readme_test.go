@@ -32,6 +32,20 @@ func TestReadmeRepeatsTheWorkflow(t *testing.T) {
 	}
 }
 
+func TestReadmeGoCompiles(t *testing.T) {
+	testrun.Long(t, "a build of its own")
+	t.Parallel()
+	const surroundings = `package readme
+import ("context"; "comanda/relay/queue")
+type Mail struct{}
+var mailer interface{ Send(context.Context, string, Mail) error }
+func example(ctx context.Context, id string, mail Mail) {
+`
+	code := surroundings + blockWith(t, readmePath, "queue.Open") + "}"
+	file := must(overlay.Add(t.TempDir(), "..", map[string]string{"e2e/readme/example.go": code}))(t)
+	e2etest.GoTool(t, "..", "build", "-overlay", file, "./e2e/readme")
+}
+
 // replaceAfter replaces the table or the code block that follows marker.
 func replaceAfter(t *testing.T, text, marker, block string) string {
 	t.Helper()
