@@ -51,6 +51,8 @@ func (s *checkedService) lookUp(key string) storedResponse {
 		return storedResponse{200, `{"id":"ch_1"}`}
 	case s.flaw == "finds nothing", !isKnown:
 		return storedResponse{404, `{"error":"unknown"}`}
+	case s.flaw == "finds it pending":
+		return storedResponse{200, `{"id":"ch_1","status":"pending"}`}
 	case s.flaw == "finds another":
 		return storedResponse{200, `{"id":"ch_999"}`}
 	}
@@ -176,6 +178,7 @@ func TestTargetCheckVerdicts(t *testing.T) {
 		{"replays only successes", stores, "y-yyyyn", 1},
 		{"shortens repeats", "", "y-y??yy", 1},
 		{"finds another", lookup, "y?yyyyy", 1},
+		{"finds it pending", lookup, "y?yyyyy", 1},
 		{"finds all", lookup, "ynyyyyy", 1},
 		{"finds nothing", lookup, "ynyyyyy", 1},
 	} {

@@ -140,9 +140,9 @@ func (c *checker) lookUp(ctx context.Context) finding {
 	}
 	// The key has no receipt here, since a relay looks up the sends whose responses it has lost.
 	used := c.client.Lookup(ctx, c.first.request.ticket)
-	for used.Knowledge == store.Absent && time.Now().Before(endOfGrace) {
+	for c.lagsBehind(used) && time.Now().Before(endOfGrace) {
 		if err := wake.Sleep(ctx, time.Second); err != nil {
-			return found(Unknown, "The first key was still absent when the time was over. lookup-grace allows %s.", c.LookupGrace)
+			return found(Unknown, "The first key was still %q when the time was over. lookup-grace allows %s.", used.Knowledge, c.LookupGrace)
 		}
 		used = c.client.Lookup(ctx, c.first.request.ticket)
 	}
@@ -152,6 +152,9 @@ func (c *checker) lookUp(ctx context.Context) finding {
 	}
 	switch used.Knowledge {
 	case store.FoundPending:
+		if c.lagsBehind(used) {
+			return found(Unknown, "The first key has succeeded, but its lookup stays pending. After a lost response its ticket would not end.")
+		}
 		return found(Yes, "The first key is pending, so its end was not seen. A key that was never sent is absent.")
 	case store.Found:
 		return found(Yes, "The first key is found, and a key that was never sent is absent.")
@@ -159,4 +162,10 @@ func (c *checker) lookUp(ctx context.Context) finding {
 		return found(Unknown, "The lookup of the first key failed (%s).", used.Detail)
 	}
 	return found(No, "The first key has succeeded, but the lookup says %q (%s).", used.Knowledge, used.Detail)
+}
+
+// lagsBehind reports whether a lookup of the first key knows less than its response has said.
+func (c *checker) lagsBehind(f store.Finding) bool {
+	isStillPending := f.Knowledge == store.FoundPending && c.first.Evidence == store.Happened
+	return f.Knowledge == store.Absent || isStillPending
 }
