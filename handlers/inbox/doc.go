@@ -43,6 +43,9 @@
 // such messages. An order on credit from before the go-live still waits once it is paid, since its goods did not wait for the
 // payment.
 //
+// An order that may only seem older than the go-live, because a fast clock has dated that, waits with the cause "clock in doubt"
+// and raises an alert. Without a Date header from the shop, only a go-live in our own future shows such a clock.
+//
 // An owner's confirmation that paid orders are refunded for a limit is a line of the operator log. A start with other settings
 // ends it, on PostgreSQL also that of one server among several. Simulated refunds of /webhooks/orders are the lesson, and need
 // no confirmation.
