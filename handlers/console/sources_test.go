@@ -117,7 +117,8 @@ func TestCalmCauses(t *testing.T) {
 func TestCausesSpeak(t *testing.T) {
 	t.Parallel()
 	causes := []string{inbox.CauseTrial, inbox.CauseBeforeLive, inbox.CauseAfterStop, inbox.CauseNoTime, inbox.CauseUnknownCustomer,
-		inbox.CauseSamePayment, inbox.CauseOtherPayment, inbox.CauseGivenBack, inbox.CauseCameBack, inbox.CauseOverLimit, inbox.CauseNameInDoubt}
+		inbox.CauseSamePayment, inbox.CauseOtherPayment, inbox.CauseGivenBack, inbox.CauseCameBack, inbox.CauseOverLimit, inbox.CauseNameInDoubt,
+		"clock in doubt"}
 	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for _, cause := range causes {

@@ -179,16 +179,23 @@ func TestGoLiveUnderAFastClockHidesNoOrder(t *testing.T) {
 }
 
 func TestGoLiveInTheFutureIsCorrectedByTwoClocks(t *testing.T) {
-	for proxyOff, want := range map[time.Duration]string{0: "decided shop/1 | ", -24 * time.Hour: "held shop/1 clock in doubt | "} {
+	for _, c := range []struct {
+		ahead, proxyOff time.Duration
+		want            string
+	}{
+		{month, 0, "decided shop/1 | "},
+		{month, -24 * time.Hour, "held shop/1 clock in doubt | "},
+		{24 * month, 0, "held shop/1 clock in doubt | "},
+	} {
 		w := newWrongClock(t)
-		w.exec(fmt.Sprintf(`UPDATE sources SET live_at = %d`, time.Now().Add(month).UnixMilli()))
+		w.exec(fmt.Sprintf(`UPDATE sources SET live_at = %d`, time.Now().Add(c.ahead).UnixMilli()))
 		w.bootWith(0)
-		list := &proxiedList{off: proxyOff}
+		list := &proxiedList{off: c.proxyOff}
 		w.source.API = list
 		w.pull(w.source)
 		list.items = []string{paidAgo("1", -time.Second)}
 		w.pull(w.source)
-		w.wants(want)
+		w.wants(c.want)
 	}
 }
 

@@ -10,6 +10,8 @@ const (
 	clocksAgree = 60_000
 	// clocksRoughlyAgree also allows for a wrong daylight saving time.
 	clocksRoughlyAgree = 2 * 60 * 60 * 1000
+	// mostGoLiveCorrection keeps a go-live when a box boots years in the past, and the shop or its proxy shares that clock.
+	mostGoLiveCorrection = 32 * 24 * 60 * 60 * 1000
 	// mostClockError is the most by which an unchecked clock is assumed to be ahead, in milliseconds. It covers a wrong
 	// day or time zone. A header that is further ahead is believed, since a box that starts in 1970 must not read the shop's
 	// whole history at every turn.
@@ -93,13 +95,17 @@ func (t turn) earliestGoLive(beganAtShop int64) int64 {
 // last whole read is surely after the true go-live, and has brought the earlier orders. The clocks must roughly agree, since two
 // wrong ones would have old orders decided.
 func (t *turn) correctGoLive(s *Source) {
+	if t.row.LiveAt == nil || s.reader.lastWhole.IsZero() {
+		return
+	}
 	atShop, byShop := t.beganAt(s)
 	apart := max(atShop-t.began, t.began-atShop)
-	if !byShop || apart > clocksRoughlyAgree || s.reader.lastWhole.IsZero() {
+	if !byShop || apart > clocksRoughlyAgree {
 		return
 	}
 	present := max(t.began, atShop)
-	if t.row.LiveAt != nil && *t.row.LiveAt > present+clocksAgree {
+	ahead := *t.row.LiveAt - present
+	if ahead > clocksAgree && ahead <= mostGoLiveCorrection {
 		t.row.LiveAt = new(present - t.start.Sub(s.reader.lastWhole).Milliseconds())
 	}
 }
