@@ -160,6 +160,16 @@ func TestSecondManualRefundIsAskedAboutBeforeTheRest(t *testing.T) {
 	}
 }
 
+func TestRepeatOfAFailedManualRefundIsAskedAbout(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "500")
+	c.gateway("re_1", "300", book.Done)
+	c.act(MoneyAct{Do: book.ActYes})
+	c.gateway("re_1", "300", book.Failed)
+	c.gateway("re_2", "300", book.Done)
+	c.wants("back 300, owed 500, left 200 | inventory:A pending; part_refund:a discarded 500; instead? rest?")
+}
+
 func TestNoSendsOnlyWhatIsCovered(t *testing.T) {
 	c := newCounter(t)
 	c.gateway("re_1", "400", book.Done)

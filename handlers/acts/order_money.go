@@ -142,6 +142,10 @@ func (a MoneyAct) says(r MoneyReport) string {
 	if a.Do == book.ActPart && a.Return != "" {
 		outcome = "the refund of %s counts by itself, and the return is owed again"
 	}
+	isRestOpen := slices.ContainsFunc(r.Statement.Questions, func(q book.Question) bool { return q.Topic == book.AskRest })
+	if a.Do == book.ActNo && isRestOpen {
+		outcome += "; the order's unpaid rest goes out only when you answer its own question"
+	}
 	s := fmt.Sprintf(outcome, r.Amount.String()+" "+r.Statement.Currency)
 	if r.Preview {
 		s = "if you do this, " + s

@@ -186,6 +186,20 @@ func TestAQuestionIsAskedOnce(t *testing.T) {
 	}
 }
 
+func TestNoAboutARestPromisesNoPayment(t *testing.T) {
+	testrun.Slow(t, "many pages")
+	t.Parallel()
+	s := newShop(t)
+	s.connect("refund")
+	s.sell("A")
+	s.promise("A", "R-1", "500")
+	s.told("A", atGateway("re_1", "300.00"))
+	s.get("/attention").open("Yes, in place of ours").confirm()
+	s.told("A", atGateway("re_2", "50.00"))
+	asks := s.get("/attention").wants(200, "in place of ours of MXN 200.00?").lacks("send ours too")
+	asks.open("No, ours is still owed").wants(200, "still owed MXN 200.00. This answer sends nothing").confirm()
+}
+
 func TestAnOverpaidOrderLeadsUntilItIsSeenTo(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)

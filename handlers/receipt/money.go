@@ -123,6 +123,13 @@ func (p purse) paidTwice(q book.Question) Verdict {
 
 // owing: money is still owed, and no ticket will pay it.
 func (f facts) owing() (Verdict, bool) {
+	for _, q := range f.money.Questions {
+		r := f.money.returns[q.Return]
+		hasOpenTicket := book.Ticket{ID: r.TicketID, Status: r.Status}.Open()
+		if q.Topic == book.AskInstead && !hasOpenTicket && f.money.recent {
+			return Verdict{Code: Owing, N: 1, Text: "needs a person: " + f.money.say(r.Lacks) + " may not have gone back"}, true
+		}
+	}
 	q, open := f.money.question(book.AskRest)
 	return f.owes(q.Amount), open && f.money.recent
 }

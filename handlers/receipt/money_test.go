@@ -101,6 +101,12 @@ var moneyPlays = []struct {
 		s.refund(theOrder)
 		s.act(store.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
 	}},
+	{"some in cash, and an unexplained refund", Owing, "needs a person: 1990.00 MXN may not have gone back",
+		"whole 154.00 noted cash, whole 1990.00 unclear, whole 10.00 confirmed re_1", func(s *shop) {
+			s.refund(theOrder)
+			s.act(store.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
+			s.atGateway("re_1", "10", book.Done)
+		}},
 	{"some in cash, and the rest sent", RefundedMixed, `refunded: 1 confirmed by the target, 1 noted by hand (receipt "re_1"); 2000.00 MXN sent as a rest`,
 		"whole 154.00 noted cash, whole 2000.00 confirmed re_1", func(s *shop) {
 			s.real()

@@ -75,6 +75,10 @@ func (w *work) askAbout(news []*entry, p *Promised) *Question {
 const mostNamed = 5
 
 func (w *work) insteadText(news []*entry, p *Promised) string {
+	owed := p.Money()
+	if !p.ticket.Open() {
+		owed = p.Lacks
+	}
 	if len(news) > 1 {
 		var each []string
 		for _, e := range news[:min(len(news), mostNamed)] {
@@ -83,15 +87,15 @@ func (w *work) insteadText(news []*entry, p *Promised) string {
 		if len(news) > mostNamed {
 			each = append(each, fmt.Sprintf("and %d more", len(news)-mostNamed))
 		}
-		return fmt.Sprintf("refunds of %s were reported outside comanda: was one of them made in place of this one of %s?", strings.Join(each, ", "), w.say(p.Money()))
+		return fmt.Sprintf("refunds of %s were reported outside comanda: was one of them made in place of this one of %s?", strings.Join(each, ", "), w.say(owed))
 	}
 	e := news[0]
 	original := w.takenFor(e)
 	if original != nil {
 		return fmt.Sprintf("a refund of %s was reported outside comanda%s: is that the known refund of %s%s, or was it made in place of this one of %s?",
-			w.say(e.askedAmount()), e.called(), w.say(original.Amount), original.called(), w.say(p.Money()))
+			w.say(e.askedAmount()), e.called(), w.say(original.Amount), original.called(), w.say(owed))
 	}
-	return fmt.Sprintf("a refund of %s was made outside comanda%s: was it made in place of this one of %s?", w.say(e.askedAmount()), e.called(), w.say(p.Money()))
+	return fmt.Sprintf("a refund of %s was made outside comanda%s: was it made in place of this one of %s?", w.say(e.askedAmount()), e.called(), w.say(owed))
 }
 
 // askDisputed holds the rule that a dispute parks waiting refunds. The customer disputes 400, and our refund of 100 may be

@@ -59,23 +59,27 @@ func (w *work) askOfReturn(p *Promised) []Question {
 		}
 		return []Question{*parks}
 	case !p.Lacks.IsZero():
-		return []Question{w.askOfLack(p)}
+		return w.askOfLack(p)
 	}
 	return nil
 }
 
 // askOfLack holds the rule that no rest is called unpaid while an unexplained refund may have paid it. The owner has paid a
-// return of 500 with 300 and 200. After the Yes to the 300, a cashier must not be told to pay 200. A failed payment is told first.
-func (w *work) askOfLack(p *Promised) Question {
+// return of 500 with 300 and 200. After the Yes to the 300, a cashier must not be told to pay 200.
+func (w *work) askOfLack(p *Promised) []Question {
 	hasFailedPayment := slices.ContainsFunc(w.certain, func(e *entry) bool {
 		return slices.Contains(e.Pays, p.Key) && e.likely.last().State == Failed
 	})
 	instead := w.askInstead(p)
 	hasOtherMoney := instead != nil && slices.ContainsFunc(instead.News, func(n News) bool { return n.CopyOf == 0 })
-	if hasOtherMoney && !hasFailedPayment {
-		return *w.aboutReturn(instead, p)
+	rest := w.askRest(p)
+	switch {
+	case !hasOtherMoney, rest.Maybe: // a Maybe already sends the owner to the gateway before anything is paid
+		return []Question{rest}
+	case hasFailedPayment: // no other question tells of that failure
+		return []Question{*w.aboutReturn(instead, p), rest}
 	}
-	return w.askRest(p)
+	return []Question{*w.aboutReturn(instead, p)}
 }
 
 // askRest asks about what a return lacks, when no ticket will pay it.

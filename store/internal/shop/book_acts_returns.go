@@ -176,6 +176,8 @@ func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, e
 	p.amount = r.Money()
 	if q.Return == "" {
 		p.amount = q.Amount
+	} else if !IsOpen(r) {
+		p.amount = r.Lacks
 	}
 	if a.Question == "" && len(q.News) > 1 { // the caller may have seen the question before the other reports came
 		oldest := slices.MinFunc(q.News, func(a, b book.News) int { return cmp.Compare(a.Refund, b.Refund) })

@@ -90,7 +90,7 @@ func (c *Pages) readMoneyAct(v *page.Visit, sent url.Values) (*moneySheet, error
 		s.Asked, s.topic = new(WordQuestion(v.Lang, s.Statement, s.Questions[i])), s.Questions[i].Topic
 		s.Asked.only(page.RowID(sent.Get("refund")))
 		s.goods = s.topic == book.AskHeld && s.Questions[i].Return == ""
-		s.Title = answerText(v.Lang, s.topic, s.Do)
+		s.Title = s.Asked.answerText(v.Lang, s.topic, s.Do)
 	}
 	if s.Do == book.ActJoin {
 		s.Partners = partners(s.Statement, page.RowID(sent.Get("refund")), shownEntries)
@@ -215,6 +215,9 @@ func detailsOf(l *page.Language, way book.Way, reference string) (all []string) 
 func (s *moneySheet) outcome(l *page.Language, tense string, r acts.MoneyReport) string {
 	if s.Do == book.ActCancel && r.Amount.IsZero() {
 		return l.Say(tense + "cancel_no_money")
+	}
+	if s.Do == book.ActNo && s.Asked != nil && s.Asked.isOfRest {
+		return l.Say("money.still_owed", "Sum", l.Amount(r.Amount.String(), s.Currency))
 	}
 	return l.Say(tense+s.word(), "Sum", l.Amount(r.Amount.String(), s.Currency))
 }

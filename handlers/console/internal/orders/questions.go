@@ -16,6 +16,8 @@ type Question struct {
 	News    []news       // the reports that it is about; they stand in place of Refund
 	Grave   bool         // too much money has left
 	Answers []page.Offer
+
+	isOfRest bool // no ticket waits for the answer, so a No sends nothing
 }
 
 // topicAnswers are the labels of buttons that read differently under one topic.
@@ -46,7 +48,7 @@ func QuestionsOf(v *page.Visit, s book.Statement, back string) (all []Question) 
 // a report is added, so the button of an older page is refused.
 func (one *Question) offerAnswers(l *page.Language, orderID string, q book.Question, back string) {
 	button := func(do book.Act, refund int64) page.Offer {
-		return page.Offer{Label: answerText(l, q.Topic, do), Path: MoneyPath(orderID, do, "question", q.ID, "refund", refund, "back", back)}
+		return page.Offer{Label: one.answerText(l, q.Topic, do), Path: MoneyPath(orderID, do, "question", q.ID, "refund", refund, "back", back)}
 	}
 	if q.Topic == book.AskCheaper {
 		one.Answers = append(one.Answers, page.Offer{Label: l.Say("answer.cheaper"), Path: amountAlonePath(l, orderID, q.Amount)})
@@ -59,7 +61,7 @@ func (one *Question) offerAnswers(l *page.Language, orderID string, q book.Quest
 			}
 		case do == book.ActYes && len(q.News) == 1:
 			one.Answers = append(one.Answers, button(do, q.News[0].Refund))
-		case do == book.ActNo && len(q.News) > 1:
+		case do == book.ActNo && len(q.News) > 1 && !one.isOfRest:
 			no := button(do, 0)
 			no.Label = l.Say("answer.instead.none")
 			one.Answers = append(one.Answers, no)
@@ -79,7 +81,11 @@ func (one *Question) only(refund int64) {
 
 func WordQuestion(l *page.Language, s book.Statement, q book.Question) Question {
 	word, ours, hint := "ask."+string(q.Topic), q.Amount, l.SayOr("hint."+string(q.Topic), "")
-	if p, found := s.Return(q.Return); found {
+	p, isOfReturn := s.Return(q.Return)
+	isOfRest := q.Topic == book.AskInstead && !book.Ticket{ID: p.TicketID, Status: p.Status}.Open()
+	if isOfRest {
+		ours = p.Lacks
+	} else if isOfReturn {
 		ours = p.Money()
 	}
 	r, about := s.Refund(q.Refund)
@@ -121,7 +127,7 @@ func WordQuestion(l *page.Language, s book.Statement, q book.Question) Question 
 		word = "ask.instead_of_several"
 	}
 	oursText := l.Amount(ours.String(), s.Currency)
-	one := Question{Grave: q.Topic == book.AskTwice || q.Topic == book.AskOverpaid, Hint: hint,
+	one := Question{Grave: q.Topic == book.AskTwice || q.Topic == book.AskOverpaid, Hint: hint, isOfRest: isOfRest,
 		Text: l.SayOr(word, q.Text, "Sum", l.Amount(q.Amount.String(), s.Currency), "Ours", oursText, "Article", q.SKU)}
 	one.News = askedNews(l, q, s.Currency, oursText)
 	if about && len(one.News) == 0 {
@@ -155,7 +161,10 @@ func (one *Question) askAlone(n book.News) {
 	one.Refund, one.News = &book.Refund{At: n.At, Reference: n.Reference}, nil
 }
 
-func answerText(l *page.Language, topic book.Topic, do book.Act) string {
+func (one *Question) answerText(l *page.Language, topic book.Topic, do book.Act) string {
+	if one.isOfRest && do == book.ActNo {
+		return l.Say("answer.instead.still_owed")
+	}
 	if word := topicAnswers[topic][do]; word != "" {
 		return l.Say(word)
 	}
