@@ -101,7 +101,7 @@ var moneyPlays = []struct {
 		s.refund(theOrder)
 		s.act(store.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
 	}},
-	{"some in cash, and an unexplained refund", Owing, "needs a person: 1990.00 MXN may not have gone back",
+	{"some in cash, and an unexplained refund", Owing, "needs a person: 1990.00 MXN may not have gone back; 10.00 MXN went back outside comanda",
 		"whole 154.00 noted cash, whole 1990.00 unclear, whole 10.00 confirmed re_1", func(s *shop) {
 			s.refund(theOrder)
 			s.act(store.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
