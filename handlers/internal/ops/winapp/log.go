@@ -96,6 +96,15 @@ func lastLine(text []byte) string {
 	return string(text[bytes.LastIndexByte(text, '\n')+1:])
 }
 
+// logSize is 0 for a log that is missing or that this user can't see.
+func logSize(path string) int64 {
+	info, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
 // lastLogged is the last line of another process's log, or "" if this user can't read it.
 func lastLogged(path string) string {
 	text, _ := os.ReadFile(path)

@@ -56,8 +56,8 @@ func startService(ctx context.Context, m manager) (address string, err error) {
 		case s.state == stopped && started:
 			return "", s.failure()
 		case s.state == stopped:
-			if err := m.start(); err != nil {
-				return "", fmt.Errorf("start the service: %w", err)
+			if err := s.requestStart(m); err != nil {
+				return "", err
 			}
 			started = true
 		}
@@ -65,6 +65,19 @@ func startService(ctx context.Context, m manager) (address string, err error) {
 			return "", err
 		}
 	}
+}
+
+// requestStart names the cause from the log if the service has failed so quickly that the request itself fails.
+func (s service) requestStart(m manager) error {
+	before := logSize(s.shop.log())
+	err := m.start()
+	if err == nil {
+		return nil
+	}
+	if logSize(s.shop.log()) != before {
+		return fmt.Errorf("start the service: %w; %w", err, s.failure())
+	}
+	return fmt.Errorf("start the service: %w", err)
 }
 
 func (s service) address() (string, error) {
