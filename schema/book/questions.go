@@ -65,7 +65,8 @@ func (w *work) askOfReturn(p *Promised) []Question {
 }
 
 // askOfLack holds the rule that no rest is called unpaid while an unexplained refund may have paid it. The owner has paid a
-// return of 500 with 300 and 200. After the Yes to the 300, a cashier must not be told to pay 200.
+// return of 500 with 300 and 200. After the Yes to the 300, a cashier must not be told to pay 200. A report that is
+// likely a copy raises no question here, but the gate asks about it before the rest is sent.
 func (w *work) askOfLack(p *Promised) []Question {
 	hasFailedPayment := slices.ContainsFunc(w.certain, func(e *entry) bool {
 		return slices.Contains(e.Pays, p.Key) && e.likely.last().State == Failed
