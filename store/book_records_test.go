@@ -1,11 +1,13 @@
 package store
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
 	"comanda/schema/book"
 	"comanda/schema/money"
+	"comanda/schema/till"
 )
 
 // shopSays books a report of the order's shop.
@@ -35,6 +37,30 @@ func TestYesOverrulesACopy(t *testing.T) {
 			c.act(MoneyAct{Do: book.ActYes})
 			c.wants("back 600, owed 0, left 400 | inventory:A pending; part_refund:a done 300; part_refund:b done 300;")
 		})
+	}
+}
+
+// The shop's 300 are a copy of the gateway's, or they were cash for the rest.
+func TestTillPaysNoRestThatAReportMayHavePaid(t *testing.T) {
+	c := newCounter(t, "A")
+	c.part("a", "600")
+	c.gateway("re_1", "300", book.Done)
+	c.act(MoneyAct{Do: book.ActYes})
+	previewCash := func() error {
+		back := till.Back{Request: till.Request{ID: "cash"}, Sale: "O", Pays: "part_refund:O:a"}
+		return c.db.Update(t.Context(), func(tx *Tx) error {
+			_, err := tx.BookReturn(back, true)
+			return err
+		})
+	}
+	c.check(previewCash())
+
+	c.shopSays(shopsRecord("51", "300"))
+	c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a discarded 600; rest?")
+	err := previewCash()
+	refusal, isRefused := errors.AsType[*till.Refusal](err)
+	if !isRefused || refusal.Code != till.NotAtTill {
+		t.Errorf("cash for the rest: %v", err)
 	}
 }
 

@@ -170,6 +170,11 @@ func (tx *Tx) planPaying(p *plan, b till.Back) error {
 	if err := asksOwner(r.Statement); err != nil {
 		return err
 	}
+	// A report that looks like a copy raises no question until the return is sent. Cash needs the same answer first.
+	objection := r.Statement.Gate(b.Pays)
+	if objection != nil && objection.Topic == book.AskInstead {
+		return errAsksOwner(*objection)
+	}
 	p.back.paying = &act
 	return nil
 }
@@ -282,13 +287,17 @@ var harmlessTopics = []book.Topic{book.AskRest, book.AskFailed, book.AskStopped,
 func asksOwner(s book.Statement) error {
 	for _, q := range s.Questions {
 		if !slices.Contains(harmlessTopics, q.Topic) || q.Maybe {
-			return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s", q.Text)
+			return errAsksOwner(q)
 		}
 	}
 	if !s.InDoubt.IsZero() {
 		return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s %s of it may have gone back already", s.InDoubt, s.Currency)
 	}
 	return nil
+}
+
+func errAsksOwner(q book.Question) error {
+	return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s", q.Text)
 }
 
 // whoAt is the name of an entry's cashier in the operator log and on accounts.
