@@ -187,6 +187,14 @@ func TestCompensatingLineIsNotRetried(t *testing.T) {
 	r.act("/api/tickets/1/retry", ``).wants(409, `"state":"compensating"`)
 }
 
+func TestResolveSaysWhyItsRetryIsHeldBack(t *testing.T) {
+	r := newHandsRig(t)
+	r.post(contractBody).wants(200)
+	r.state(1, "review", true)
+	r.act("/api/orders/ORD-2041/acts", `{"id":"n","do":"note","amount":"300","way":"gateway"}`).wants(201)
+	r.act("/api/tickets/resolve", `{"ids":[1],"happened":false,"retry":true,"reason":"r"}`).wants(200, "1 ticket held back (ticket 1 ", "in place of")
+}
+
 func TestRefundFailsAfterItWasDone(t *testing.T) {
 	r := newHandsRig(t)
 	r.post(contractBody).wants(200)

@@ -51,6 +51,7 @@ type One struct {
 	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
 	Payload   string          `json:"-"` // of a refund or of stock
 	retry     retry
+	whyHeld   string      // why the retry after a resolve has not made it due
 	releases  *[]Released // a pointer, so that One stays comparable
 }
 
@@ -308,8 +309,22 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 		one.MayHaveHappened = one.MayHaveHappened || t.Cause.Code == store.CauseGivenUp
 		return one, err
 	}
+	if a.ThenRetry && t.Status != store.StatusPending {
+		one.whyHeld, err = objectionToRetry(tx, id)
+		return one, err
+	}
 	one.ResentAs, err = a.resentAs(tx, id)
 	return one, err
+}
+
+// objectionToRetry returns "" if a retry is allowed.
+func objectionToRetry(tx *store.Tx, id int64) (string, error) {
+	_, err := tx.MayAct(id, store.TicketAct{Do: store.ActRetry})
+	conflict, isRefused := errors.AsType[*store.Conflict](err)
+	if isRefused {
+		return conflict.Why, nil
+	}
+	return "", err
 }
 
 // resentAs returns the ticket that this resend has added for a ticket. It is 0 if there is none, or the act is no resend.
@@ -330,6 +345,16 @@ func (r Report) InDoubtDiscarded() int { return r.count(func(t One) bool { retur
 // NotRetried is how many tickets an act with ThenRetry has not made due.
 func (r Report) NotRetried() int {
 	return r.count(func(t One) bool { return t.State != store.StatusPending })
+}
+
+// firstHoldText gives the reason of the first such ticket, in brackets.
+func (r Report) firstHoldText() string {
+	for _, t := range r.Tickets {
+		if t.whyHeld != "" {
+			return " (" + t.whyHeld + ")"
+		}
+	}
+	return ""
 }
 
 // Repeats is how many of the tickets the same resend has sent before.
@@ -385,7 +410,7 @@ func (a Act) says(r Report) string {
 		s = fmt.Sprintf(summary.Format, count(n, summary.Noun))
 	}
 	if a.ThenRetry && !r.Preview && r.NotRetried() > 0 {
-		s += fmt.Sprintf("; %s held back: `comanda tickets retry` says why", count(r.NotRetried(), "ticket"))
+		s += fmt.Sprintf("; %s held back%s", count(r.NotRetried(), "ticket"), r.firstHoldText())
 	}
 	if r.InDoubtDiscarded() > 0 {
 		s += fmt.Sprintf("; %d may have happened already", r.InDoubtDiscarded())
