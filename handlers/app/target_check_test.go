@@ -81,6 +81,10 @@ func (s *checkedService) charge(r *http.Request) storedResponse {
 	if s.flaw == "shortens repeats" {
 		earlier.body = strings.Replace(earlier.body, `,"fee":2`, "", 1)
 	}
+	member, addsMember := strings.CutPrefix(s.flaw, "adds to repeats ")
+	if addsMember {
+		earlier.body = strings.Replace(earlier.body, "{", fmt.Sprintf(`{%q:1,`, member), 1)
+	}
 	if isRepeat && s.flaw != "ignores keys" {
 		return earlier
 	}
@@ -177,6 +181,10 @@ func TestTargetCheckVerdicts(t *testing.T) {
 		{"replays only successes", "", "y-yyyyn", 0},
 		{"replays only successes", stores, "y-yyyyn", 1},
 		{"shortens repeats", "", "y-y??yy", 1},
+		{"adds to repeats mandate_id", "", "y-y??y?", 1},
+		{"adds to repeats paymentRequestId", "", "y-y??y?", 1},
+		{"adds to repeats requestId", "", "y-yyyy?", 0},
+		{"adds to repeats servedAt", "", "y-yyyy?", 0},
 		{"finds another", lookup, "y?yyyyy", 1},
 		{"finds it pending", lookup, "y?yyyyy", 1},
 		{"finds all", lookup, "ynyyyyy", 1},

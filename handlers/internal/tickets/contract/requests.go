@@ -52,8 +52,15 @@ func (r response) isLike(other response) bool {
 	return r.body == other.body
 }
 
-// volatileName matches the members in which a correct replay may differ: its time, its request, and the effect's progress.
-var volatileName = regexp.MustCompile(`(?i:request|trace|time|date|replay|duplicate|status|state|^ts$|^at$|_at$)|At$`)
+// volatileName matches the members in which a correct replay may differ: its time, its request, and the effect's progress. It
+// matches the last words of a name, since a second mandate_id or statement is a second effect.
+var volatileName = regexp.MustCompile(`(^|[_-])(at|ts|time|timestamp|date|updated|replay|replayed|duplicate|status|state)$|^(x[_-])?(request|trace)([_-]?id)?$`)
+
+var camelCaseBorder = regexp.MustCompile(`([a-z])([A-Z])`)
+
+func isVolatile(member string) bool {
+	return volatileName.MatchString(strings.ToLower(camelCaseBorder.ReplaceAllString(member, "${1}_$2")))
+}
 
 // changedMembers names the members that differ between two JSON objects. Other bodies have none.
 func changedMembers(first, repeat string) (names []string) {
@@ -63,7 +70,7 @@ func changedMembers(first, repeat string) (names []string) {
 	all := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
 	slices.Sort(all)
 	for _, name := range slices.Compact(all) {
-		if !volatileName.MatchString(name) && !reflect.DeepEqual(before[name], after[name]) {
+		if !isVolatile(name) && !reflect.DeepEqual(before[name], after[name]) {
 			names = append(names, name)
 		}
 	}
