@@ -11,16 +11,6 @@ import (
 // screenWidth bounds the lines of the short help.
 const screenWidth = 80
 
-// usualCommands are those that `comanda --help` shows. TestHelpFitsAScreen keeps them within 24 lines.
-var usualCommands = []struct {
-	group string
-	names []string
-}{
-	{"Try it", []string{"demo", "prove"}},
-	{"Run it", []string{"serve", "config check", "targets check", "doctor", "backup"}},
-	{"Daily work", []string{"runs list", "tickets list", "order show", "report"}},
-}
-
 // usualFlags are those that --help shows of a command with too many for a screen.
 var usualFlags = map[string][]string{
 	"serve": {"db", "config", "addr", "zone", "refund-url", "refund-token-file", "refund-limit", "inventory-url",
@@ -34,7 +24,7 @@ func shortHelp(n *kong.Node) string {
 	var b strings.Builder
 	switch {
 	case n.Parent == nil:
-		writeOverview(&b, n)
+		writeOverview(&b)
 	case n.Leaf():
 		writeUsage(&b, n)
 	default:
@@ -47,27 +37,12 @@ func shortHelp(n *kong.Node) string {
 	return b.String()
 }
 
-func writeOverview(b *strings.Builder, root *kong.Node) {
+func writeOverview(b *strings.Builder) {
 	b.WriteString("Usage: comanda [COMMAND] [flags]\n")
 	b.WriteString(wrap(aboutComanda(), "", screenWidth))
-	b.WriteString(listUsualCommands(root))
+	b.WriteString(Words{}.Text("usual-commands"))
 	b.WriteString("\nAll commands: comanda --help-all\n")
 	b.WriteString("A command's flags: comanda COMMAND --help. The manual: comanda help\n")
-}
-
-func listUsualCommands(root *kong.Node) string {
-	summaries := map[string]string{}
-	for _, leaf := range root.Leaves(true) {
-		summaries[commandName(leaf)] = firstSentence(leaf.Help)
-	}
-	var b strings.Builder
-	for _, g := range usualCommands {
-		b.WriteString("\n" + g.group + ":\n")
-		for _, name := range g.names {
-			columns{17, screenWidth}.write(&b, name, summaries[name])
-		}
-	}
-	return b.String()
 }
 
 func writeUsage(b *strings.Builder, n *kong.Node) {

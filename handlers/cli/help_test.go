@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -95,20 +96,37 @@ func TestHelpFitsAScreen(t *testing.T) {
 			}
 		}
 	}
-	overview := help("")
-	for _, g := range usualCommands {
-		for _, name := range g.names {
-			if !slices.Contains(commands, name) || !strings.Contains(overview, "\n  "+name+" ") {
-				t.Errorf("%s is no command, or is not in\n%s", name, overview)
-			}
-		}
-	}
 	for command, names := range usualFlags {
 		text := help(command)
 		for _, name := range append(names, "help-all") {
 			if !strings.Contains(text, " --"+name) {
 				t.Errorf("the help of %s lacks --%s", command, name)
 			}
+		}
+	}
+}
+
+func TestOverviewsListTheSameCommands(t *testing.T) {
+	commands, err := Commands()
+	if err != nil {
+		t.Fatal(err)
+	}
+	row := regexp.MustCompile(`(?m)^  (\w+(?: \w+)?)  `)
+	var usual []string
+	for _, line := range []string{"--help", "help --lang en", "help --lang es"} {
+		b := newBench()
+		b.run(strings.Fields(line)...)
+		beforeManual, _, _ := strings.Cut(b.out.String(), "--help-all")
+		var listed []string
+		for _, match := range row.FindAllStringSubmatch(beforeManual, -1) {
+			listed = append(listed, match[1])
+		}
+		if usual == nil {
+			usual = listed
+		}
+		hasUnknown := slices.ContainsFunc(listed, func(name string) bool { return !slices.Contains(commands, name) })
+		if len(listed) == 0 || hasUnknown || !slices.Equal(listed, usual) {
+			t.Errorf("%s lists %q", line, listed)
 		}
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/alecthomas/kong"
-
 	"comanda/handlers/manual"
 )
 
@@ -16,9 +14,9 @@ type manualCmd struct {
 }
 
 // Run prints a page as it is written, in Markdown, with its paragraphs wrapped.
-func (c *manualCmd) Run(s *session, line *kong.Context) error {
+func (c *manualCmd) Run(s *session) error {
 	if c.Topic == "" {
-		return s.listManual(c.Lang, line.Model.Node)
+		return s.listManual(c.Lang)
 	}
 	text, isFile := manual.File(c.Topic)
 	if isFile {
@@ -38,12 +36,12 @@ func (c *manualCmd) Run(s *session, line *kong.Context) error {
 }
 
 // listManual prints the usual commands, and then the table of contents.
-func (s *session) listManual(lang string, root *kong.Node) error {
+func (s *session) listManual(lang string) error {
 	words, err := Speak(lang)
 	if err != nil {
 		return err
 	}
-	s.printf("%s\n%s\n", words.Text("about"), listUsualCommands(root))
+	s.printf("%s\n%s\n", words.Text("about"), words.Text("usual-commands"))
 	s.printf("%s\n\n%s\n", words.Text("manual-commands"), words.Text("manual-first"))
 	for _, g := range manual.Contents(lang) {
 		s.printf("\n%s\n", g.Title)
