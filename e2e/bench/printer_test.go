@@ -72,7 +72,7 @@ func BenchmarkPrinter(b *testing.B) {
 			{"a sale with a printer that never reads, ms", took["stuck"]},
 			{"from the request to the printer's first byte, ms", ms(job.FirstAt.Sub(asked))},
 			{"from the request to the drawer's kick, ms", ms(job.KickAt.Sub(asked))},
-			{"from the request to the receipt's last byte, ms", ms(job.LastAt.Sub(asked))},
+			{"from the request to the last status query, if GS r gets no answer, ms", ms(job.LastAt.Sub(asked))},
 		})
 	}
 	printFigures(b, rounds)
