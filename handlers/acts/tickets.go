@@ -347,7 +347,7 @@ func (r Report) NotRetried() int {
 	return r.count(func(t One) bool { return t.State != store.StatusPending })
 }
 
-// firstHoldText gives the reason of the first such ticket, in brackets.
+// firstHoldText says in brackets why the first ticket that was not retried is held back.
 func (r Report) firstHoldText() string {
 	for _, t := range r.Tickets {
 		if t.whyHeld != "" {
