@@ -57,11 +57,23 @@ func TestTillPaysNoRestThatAReportMayHavePaid(t *testing.T) {
 
 	c.shopSays(shopsRecord("51", "300"))
 	c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a discarded 600; rest?")
-	err := previewCash()
-	refusal, isRefused := errors.AsType[*till.Refusal](err)
-	if !isRefused || refusal.Code != till.NotAtTill {
-		t.Errorf("cash for the rest: %v", err)
+	wantsRefusal := func() {
+		t.Helper()
+		err := previewCash()
+		refusal, isRefused := errors.AsType[*till.Refusal](err)
+		if !isRefused || refusal.Code != till.NotAtTill {
+			t.Errorf("cash for the rest: %v", err)
+		}
 	}
+	wantsRefusal()
+
+	// A dispute that the owner has seen is no open question, and the gate names it ahead of the report.
+	dispute := book.Movement{Kind: book.Chargeback, GatewayID: "dp_1", Amount: "50", Currency: "MXN", State: book.Pending}
+	c.do(func(tx *Tx) error {
+		return tx.Book("", "stripe", book.Report{Payments: []string{"pi_1"}, Movements: []book.Movement{dispute}})
+	})
+	c.act(MoneyAct{Do: book.ActSeen})
+	wantsRefusal()
 }
 
 // The shop's refund of 300 is deleted, and a waiting refund of 300 is then paid in cash.

@@ -170,13 +170,20 @@ func (tx *Tx) planPaying(p *plan, b till.Back) error {
 	if err := asksOwner(r.Statement); err != nil {
 		return err
 	}
-	// A report that looks like a copy raises no question until the return is sent. Cash needs the same answer first.
+	// The rest of a return has no ticket, so the gate's objections to it are not among the open questions.
 	objection := r.Statement.Gate(b.Pays)
-	if objection != nil && objection.Topic == book.AskInstead {
+	if objection != nil && stopsCash(*objection) {
 		return errAsksOwner(*objection)
 	}
 	p.back.paying = &act
 	return nil
+}
+
+// stopsCash holds the rule that what keeps a refund from being sent also keeps it from being paid in cash. Its amount is the
+// exception: the gate weighs the whole return, and cash may pay a part.
+func stopsCash(objection book.Question) bool {
+	needsAnswer := objection.Topic != "" && objection.Topic != book.AskUncovered
+	return needsAnswer || objection.Waits
 }
 
 // planPart makes a new return of the order.
