@@ -184,6 +184,8 @@ func TestTargetCheckVerdicts(t *testing.T) {
 		{"adds to repeats mandate_id", "", "y-y??y?", 1},
 		{"adds to repeats paymentRequestId", "", "y-y??y?", 1},
 		{"adds to repeats requestId", "", "y-yyyy?", 0},
+		{"adds to repeats traceparent", "", "y-yyyy?", 0},
+		{"adds to repeats time_ms", "", "y-yyyy?", 0},
 		{"adds to repeats servedAt", "", "y-yyyy?", 0},
 		{"finds another", lookup, "y?yyyyy", 1},
 		{"finds it pending", lookup, "y?yyyyy", 1},

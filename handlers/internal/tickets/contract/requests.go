@@ -54,7 +54,12 @@ func (r response) isLike(other response) bool {
 
 // volatileName matches the members in which a correct replay may differ: its time, its request, and the effect's progress. It
 // matches the last words of a name, since a second mandate_id or statement is a second effect.
-var volatileName = regexp.MustCompile(`(^|[_-])(at|ts|time|timestamp|date|updated|replay|replayed|duplicate|status|state)$|^(x[_-])?(request|trace)([_-]?id)?$`)
+var volatileName = regexp.MustCompile(strings.Join([]string{
+	`(^|[_-])(at|ts|time|timestamp|date|updated)([_-](ms|ns|unix|utc))?$`,
+	`^(x[_-])?(request|trace)([_-]?id)?$`,
+	`^traceparent$`,
+	`(^|[_-])(replay|replayed|duplicate|status|state)$`,
+}, "|"))
 
 var camelCaseBorder = regexp.MustCompile(`([a-z])([A-Z])`)
 
