@@ -131,6 +131,23 @@ func TestOverviewsListTheSameCommands(t *testing.T) {
 	}
 }
 
+// The overview's summaries stand in the catalogue, for the sake of their translation.
+func TestOverviewQuotesEachCommandsHelp(t *testing.T) {
+	rows := regexp.MustCompile(`(?m)^  (\w+(?: \w+)?)  +(.+)$`).FindAllStringSubmatch(Words{}.Text("usual-commands"), -1)
+	if len(rows) == 0 {
+		t.Fatal("the overview has no command")
+	}
+	b := newBench()
+	for _, row := range rows {
+		command, summary := row[1], row[2]
+		b.run(strings.Fields(command + " --help")...)
+		unwrapped := strings.Join(strings.Fields(b.out.String()), " ")
+		if !strings.Contains(unwrapped, summary) {
+			t.Errorf("%s --help lacks %q", command, summary)
+		}
+	}
+}
+
 // Of any other command --help shows every flag, and --help-all is the text that the documents are checked against.
 func TestHelpHidesNoFlag(t *testing.T) {
 	testrun.Slow(t, "runs every command")
