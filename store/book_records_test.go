@@ -46,23 +46,25 @@ func TestTillPaysNoRestThatAReportMayHavePaid(t *testing.T) {
 	c.part("a", "600")
 	c.gateway("re_1", "300", book.Done)
 	c.act(MoneyAct{Do: book.ActYes})
-	previewCash := func() error {
-		back := till.Back{Request: till.Request{ID: "cash"}, Sale: "O", Pays: "part_refund:O:a"}
+	previewCash := func(keyOrID string) error {
+		back := till.Back{Request: till.Request{ID: "cash"}, Sale: "O", Pays: keyOrID}
 		return c.db.Update(t.Context(), func(tx *Tx) error {
 			_, err := tx.BookReturn(back, true)
 			return err
 		})
 	}
-	c.check(previewCash())
+	c.check(previewCash("a"))
 
 	c.shopSays(shopsRecord("51", "300"))
 	c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a discarded 600; rest?")
 	wantsRefusal := func() {
 		t.Helper()
-		err := previewCash()
-		refusal, isRefused := errors.AsType[*till.Refusal](err)
-		if !isRefused || refusal.Code != till.NotAtTill {
-			t.Errorf("cash for the rest: %v", err)
+		for _, name := range []string{"part_refund:O:a", "a"} {
+			err := previewCash(name)
+			refusal, isRefused := errors.AsType[*till.Refusal](err)
+			if !isRefused || refusal.Code != till.NotAtTill {
+				t.Errorf("cash for the rest of %s: %v", name, err)
+			}
 		}
 	}
 	wantsRefusal()

@@ -170,16 +170,17 @@ func (tx *Tx) planPaying(p *plan, b till.Back) error {
 	if err := asksOwner(r.Statement); err != nil {
 		return err
 	}
+	owed, _ := r.Statement.Return(b.Pays) // by key or by id; PlanMoney has refused an unknown name
 	// The rest of a return has no ticket, so the gate's objections to it are not among the open questions.
-	objection := r.Statement.Gate(b.Pays)
+	objection := r.Statement.Gate(owed.Key)
 	if objection != nil && stopsCash(*objection) {
-		return errAsksOwner(*objection)
+		return till.Refuse(till.NotAtTill, "", "", "the owner must settle this refund on the order's page: %s", objection.Text)
 	}
 	p.back.paying = &act
 	return nil
 }
 
-// stopsCash holds the rule that what keeps a refund from being sent also keeps it from being paid in cash. Its amount is the
+// stopsCash holds the rule that what keeps a refund from being sent also keeps it from being paid in cash. AskUncovered is the
 // exception: the gate weighs the whole return, and cash may pay a part.
 func stopsCash(objection book.Question) bool {
 	needsAnswer := objection.Topic != "" && objection.Topic != book.AskUncovered
@@ -294,17 +295,13 @@ var harmlessTopics = []book.Topic{book.AskRest, book.AskFailed, book.AskStopped,
 func asksOwner(s book.Statement) error {
 	for _, q := range s.Questions {
 		if !slices.Contains(harmlessTopics, q.Topic) || q.Maybe {
-			return errAsksOwner(q)
+			return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s", q.Text)
 		}
 	}
 	if !s.InDoubt.IsZero() {
 		return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s %s of it may have gone back already", s.InDoubt, s.Currency)
 	}
 	return nil
-}
-
-func errAsksOwner(q book.Question) error {
-	return till.Refuse(till.NotAtTill, "", "", "the owner must look at this order first: %s", q.Text)
 }
 
 // whoAt is the name of an entry's cashier in the operator log and on accounts.
