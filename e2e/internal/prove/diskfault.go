@@ -50,6 +50,10 @@ func (f diskFault) strike(nth int, forGood bool) (fault crashdisk.Fault, struck 
 // them. Failed reads during the start are not tried: the program reports them and exits.
 func (l laboratory) breakDisk(ctx context.Context, howLong time.Duration) (once, forGood *faultCounts, err error) {
 	once, forGood = &faultCounts{class: "faults.disk-once"}, &faultCounts{class: "faults.disk-for-good"}
+	l.base, err = l.migratedFile(ctx)
+	if err != nil {
+		return once, forGood, err
+	}
 	deadline := time.Now().Add(howLong)
 	for next, struck := 1, true; struck && time.Now().Before(deadline); next += 2 {
 		var days []*faultyDay
@@ -72,6 +76,18 @@ func (l laboratory) breakDisk(ctx context.Context, howLong time.Duration) (once,
 		}
 	}
 	return once, forGood, nil
+}
+
+// migratedFile returns a closed database with a customer, for the days to copy. If twenty servers in one process each ran
+// all migrations, they would starve each other's reads into their timeout on a busy machine.
+func (l laboratory) migratedFile(ctx context.Context) (string, error) {
+	day, err := l.newDay("migrated")
+	if err != nil {
+		return "", err
+	}
+	return day.file, day.serve(ctx, func(ctx context.Context, base string) error {
+		return day.client.Credit(ctx, base, day.storm.rich(), "50000.00")
+	})
 }
 
 // faultyDay is a day with one fault.
@@ -107,9 +123,6 @@ const ordersPerFault = 6
 // bear sends orders while the disk fails, sends them again after it has recovered, and audits the file.
 func (w *labDay) bear(ctx context.Context, d *faultyDay) error {
 	err := w.serve(ctx, func(ctx context.Context, base string) error {
-		if err := w.client.Credit(ctx, base, w.storm.rich(), "50000.00"); err != nil {
-			return err
-		}
 		fault, struck := d.fault.strike(d.nth, d.forGood)
 		w.disk.Break(fault)
 		for i := range ordersPerFault {
