@@ -96,8 +96,10 @@ func TestTicketThatCrashesTheService(t *testing.T) {
 	withMailer(t, "several", "", func(m *mailer) {
 		m.answer("b", 500)
 		m.add(8, "bad#", time.Minute)
+		m.stand("b pending 8")
+		// A success closes the circuit breaker. From then on, jitter decides how soon each bad ticket spends its budget.
 		m.add(3, "good#", 10*time.Second)
-		m.stand("b pending 8; g done 3")
+		m.wantRows(`SELECT count(*) FROM outbox WHERE status = 'done'`, "3")
 		time.Sleep(3 * time.Minute)
 		m.stand("b review 8; g done 3")
 	})
