@@ -31,7 +31,8 @@ type bookRelease struct {
 	trade    func(*oldShop) // makes the data, and leaves the server running
 	inFlight bool           // a relay would send its tickets at once, so responses are compared without one
 	hasStaff bool           // it has users with PINs, and a printer
-	hasRuns  bool           // it has unfinished workflow runs, and a periodic entry
+
+	finishRuns func(*oldShop) []string // returns the requests that it took; nil if the shop has no workflow runs
 
 	undoubted []string                      // the orders that `upgrade --check` lists
 	corrected func(bookAnswers) bookAnswers // nil if today's responses are the released ones
@@ -46,7 +47,11 @@ var bookReleases = []bookRelease{
 	{commit: "a269e49b", settings: profitSettings, trade: (*oldShop).tradeForProfit, inFlight: true, check: (*oldShop).checkProfitShop},
 	{
 		commit: "6acd0954", settings: profitSettings + workflowSettings(), trade: (*oldShop).tradeWithWorkflows,
-		inFlight: true, hasStaff: true, hasRuns: true, check: (*oldShop).checkWorkflowShop,
+		inFlight: true, hasStaff: true, finishRuns: (*oldShop).finishRuns, check: (*oldShop).checkWorkflowShop,
+	},
+	{
+		commit: "e1059ec3", settings: signalSettings(), trade: (*oldShop).tradeWithSignals,
+		inFlight: true, finishRuns: (*oldShop).finishSignalRuns, check: (*oldShop).checkSignalShop,
 	},
 }
 
@@ -301,14 +306,14 @@ func (r bookRelease) record(t *testing.T, p *prove.Proof, answers string, saveDa
 	if r.hasStaff {
 		was.Staff = s.staffAnswers()
 	}
-	if r.hasRuns {
+	if r.finishRuns != nil {
 		was.Runs = s.runAnswers()
 	}
 	s.close()
 	saveData(s)
-	if r.hasRuns {
+	if r.finishRuns != nil {
 		done := slices.Clone(s.vendors.Steps.Done)
-		was.LaterRequests = s.finishRuns()
+		was.LaterRequests = r.finishRuns(s)
 		s.close()
 		s.vendors.Steps.Done = done // the service is recorded as it stood when the data was saved
 	}

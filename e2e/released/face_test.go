@@ -37,6 +37,7 @@ var releases = []struct {
 	{"93c415e8", "testdata/93c415e8/face.txt", bookFace},
 	{"a269e49b", "testdata/a269e49b/face.txt", profitFace},
 	{"6acd0954", "testdata/6acd0954/face.txt", workflowFace},
+	{"e1059ec3", "testdata/e1059ec3/face.txt", signalFace},
 }
 
 // widened turns the lines of a released face into today's, where something that was required has become optional.

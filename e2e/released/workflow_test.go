@@ -33,6 +33,15 @@ func (s *oldShop) runAnswers() runAnswers {
 	return a
 }
 
+func (s *oldShop) sameRuns(was runAnswers) {
+	s.t.Helper()
+	is := s.runAnswers()
+	s.noChanges("the rows of the runs", changedLines(was.Rows, is.Rows))
+	if !s.restored { // a restore makes the runs wait
+		s.noChanges("the runs", changes("", was.Responses, is.Responses))
+	}
+}
+
 // dropTimeDependent removes the fields of runs that change when a delay has passed.
 func dropTimeDependent(value any) {
 	switch value := value.(type) {
@@ -53,11 +62,7 @@ func dropTimeDependent(value any) {
 // checkWorkflowShop shows that today's program finishes the runs of 6acd0954 with the requests that the released program
 // sent from the same data: the same keys and bodies, in the same order. The periodic entry, the PINs and the printer work too.
 func (s *oldShop) checkWorkflowShop(was bookAnswers) {
-	is := s.runAnswers()
-	s.noChanges("the rows of the runs", changedLines(was.Runs.Rows, is.Rows))
-	if !s.restored { // a restore makes the runs wait
-		s.noChanges("the runs", changes("", was.Runs.Responses, is.Responses))
-	}
+	s.sameRuns(was.Runs)
 	s.noChanges("the staff and the printer", changes("", was.Staff, s.staffAnswers()))
 	s.close()
 

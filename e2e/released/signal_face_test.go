@@ -1,0 +1,52 @@
+//go:build integration
+
+package released
+
+import (
+	"slices"
+	"testing"
+
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
+)
+
+// signalFace is workflowFace, and what a program has for signals, child runs, reruns and trends.
+func signalFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
+	t.Helper()
+	face := workflowFace(t, p, server)
+	s := newOldShop(t, shoptest.OnFile(t, p.Exe), &oldVendors{})
+	s.settings = signalSettings() + unlistedSettings
+	s.open(oldGateway)
+	s.startRun("parcel", "paid")
+	s.pay("paid", "first")
+	s.awaitStates("paid", "completed")
+	s.startRun("purchase", "unpaid")
+	s.awaitRows(`SELECT status FROM run_steps_v WHERE run_key = 'unpaid' AND step = 'payment'`, "waiting")
+	return slices.Concat(face, jsonFace(t, s.Proof, signalJSON),
+		exitFace(t, s.Proof, s.server, signalExitCodes), pageFace(t, s.server, signalBookmarks))
+}
+
+// unlistedSettings use the keys that settingFace can't list. The server would not start if one of them were gone.
+const unlistedSettings = `
+[effect-defaults]
+remembers-refusals = true
+
+[workflow.notice]
+deadline = '2h'
+output = '.steps.survey'
+on-end = 'survey'
+step = [{ name = 'survey', effect = 'survey' }]
+`
+
+var signalJSON = []string{
+	"runs show --key unpaid --db FILE", "runs signal --key unpaid payment --db FILE", "runs rerun 1 --db FILE",
+	"runs start parcel --key paid --aggregate paid --wait --db FILE",
+}
+
+var signalExitCodes = []string{
+	"runs start parcel --db FILE", "runs start odd --db FILE", "runs start parcel --input odd --db FILE",
+	"runs start handover --wait --db FILE", "runs signal 99 payment --db FILE", "runs rerun 99 --db FILE", "runs end 1 --db FILE",
+}
+
+var signalBookmarks = []string{"/trends", "/manual/signals", "/manual/children", "/manual/recipes", "/manual/monitoring"}
