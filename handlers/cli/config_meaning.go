@@ -97,6 +97,8 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 	}
 	m.Warnings = append([]string{}, c.Warnings...)
 	m.Warnings = append(m.Warnings, pivotAdvice(m.Workflows)...)
+	m.Warnings = append(m.Warnings, childPivotAdvice(m.Workflows)...)
+	m.Warnings = append(m.Warnings, failWhenAdvice(m.Workflows)...)
 	if m.Problems == nil {
 		m.Problems = []config.Problem{}
 	}

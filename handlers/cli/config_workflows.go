@@ -106,7 +106,8 @@ func irreversibleSteps(w workflow.Definition) (names []string) {
 		}
 	}
 	for _, s := range w.Steps {
-		if s.Undo == "" && !s.Optional && followsUndo(s) {
+		checksSignal := s.Signal != "" && s.FailWhen != "" // it sends nothing, and can't be a pivot
+		if s.Undo == "" && !s.Optional && !checksSignal && followsUndo(s) {
 			names = append(names, s.Name)
 		}
 	}
