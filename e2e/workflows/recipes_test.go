@@ -13,12 +13,13 @@ import (
 	"comanda/handlers/ticket"
 )
 
-// recipe opens a box with the settings under a heading of the manual's page, and starts the run "run".
+// recipe opens a box with the settings under a heading of the manual's page, and starts the run "run". They must cause no warning.
 func recipe(t *testing.T, heading, workflow string, prepare func(*scene) http.Handler, flags ...string) *scene {
 	t.Helper()
 	t.Parallel()
 	sc := &scene{t: t, services: newServices()}
 	sc.Box = comandatest.Open(t, comandatest.Options{Settings: settingsInManual(t, "recipes", heading), Services: prepare(sc)})
+	sc.warns("")
 	sc.do(append([]string{"runs", "start", workflow, "--key", "run"}, flags...)...)
 	return sc
 }
@@ -42,19 +43,111 @@ func (sc *scene) heard(effect, part string) {
 	}
 }
 
-func TestRecipeWebhook(t *testing.T) {
-	sc := recipe(t, "Wait for a webhook", "checkout", plainServices)
-	sc.Signal("run", "payment", `{"id":"pay_1"}`)
+// responding gives one path a fixed body, which the test may change.
+func responding(path string, body *string) func(*scene) http.Handler {
+	return func(sc *scene) http.Handler {
+		mux := http.NewServeMux()
+		mux.Handle("/", sc.services)
+		mux.HandleFunc(path, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, *body)
+		})
+		return mux
+	}
+}
+
+func replying(effect string, replies ...reply) func(*scene) http.Handler {
+	return func(sc *scene) http.Handler {
+		sc.will(effect, replies...)
+		return sc.services
+	}
+}
+
+// signalPayment sends an id with some further members, and drains.
+func (sc *scene) signalPayment(id, members string) (key string) {
+	key = sc.Signal("run", "payment", fmt.Sprintf(`{"id":%q,%s}`, id, members))
 	sc.Drain()
+	return key
+}
+
+const fullPrice = `"amount":8000,"currency":"USD"`
+
+// badPayments must each be refunded. rejects says that the step after the payment is rejected.
+var badPayments = map[string]struct {
+	members string
+	after   time.Duration
+	rejects bool
+}{
+	"one cent":       {members: `"amount":1,"currency":"USD"`},
+	"other currency": {members: `"amount":8000,"currency":"MXN"`},
+	"late":           {members: fullPrice, after: 30 * day},
+	"rejected":       {members: fullPrice, rejects: true},
+}
+
+func TestRecipeWebhook(t *testing.T) {
+	sc := recipe(t, "Wait for a webhook", "checkout", plainServices, "--input", "{"+fullPrice+"}")
+	sc.signalPayment("pay_1", fullPrice)
+	second := sc.signalPayment("pay_2", fullPrice)
+	sc.Require(second, "dead")
 	sc.ends("completed", "reserve ship")
 	sc.heard("ship", "pay_1")
 
-	sc.do("runs", "start", "checkout", "--key", "late")
+	sc.do("runs", "start", "checkout", "--key", "unpaid")
 	sc.Advance(15 * time.Minute)
-	sc.Signal("late", "payment", `{"id":"pay_2"}`)
-	sc.Drain()
-	sc.did("reserve ship reserve free refund")
-	sc.heard("refund", "pay_2")
+	sc.did("reserve ship reserve free")
+}
+
+func TestRecipeWebhookRefunds(t *testing.T) {
+	for name, payment := range badPayments {
+		t.Run(name, func(t *testing.T) {
+			sc := recipe(t, "Wait for a webhook", "checkout", plainServices, "--input", "{"+fullPrice+"}")
+			if payment.rejects {
+				sc.will("ship", refuses)
+			}
+			sc.Advance(payment.after)
+			sc.signalPayment("pay_1", payment.members)
+			sc.Require("run", "rolled_back")
+			sc.counted("ship", 0)
+			sc.counted("free", 1)
+			sc.heard("refund", "pay_1")
+		})
+	}
+}
+
+func TestRecipeLoop(t *testing.T) {
+	sc := recipe(t, "Wait for a signal in a loop", "plan", plainServices, "--input", `{"round":1,`+fullPrice+"}")
+	for i, round := range []string{"1", "1", "3", "null", "2", "3"} {
+		sc.signalPayment(fmt.Sprint("pay_", i), fullPrice+`,"round":`+round)
+	}
+	sc.ends("completed", "credit refund refund refund credit credit ended")
+	sc.heard("refund", "pay_3")
+	sc.heard("credit", "pay_5")
+	extra := sc.signalPayment("pay_6", fullPrice+`,"round":4`)
+	sc.Require(extra, "dead")
+}
+
+func TestRecipeLoopRefunds(t *testing.T) {
+	for name, payment := range badPayments {
+		t.Run(name, func(t *testing.T) {
+			sc := recipe(t, "Wait for a signal in a loop", "plan", plainServices, "--input", `{"round":1,`+fullPrice+"}")
+			sc.signalPayment("pay_1", fullPrice+`,"round":1`)
+			if payment.rejects {
+				sc.will("credit", refuses)
+			}
+			sc.Advance(payment.after)
+			sc.signalPayment("pay_2", payment.members+`,"round":2`)
+			sc.counted("credit", 1)
+			sc.counted("refund", 1)
+			sc.heard("refund", "pay_2")
+			sc.heard("ended", "rolled_back")
+		})
+	}
+}
+
+func TestRecipeLoopAsksAboutARejectedRefund(t *testing.T) {
+	sc := recipe(t, "Wait for a signal in a loop", "plan", replying("refund", refuses, refuses), "--input", `{"round":2,`+fullPrice+"}")
+	sc.signalPayment("pay_1", fullPrice+`,"round":1`)
+	sc.waits("rolling_back", "refused", "paid")
 }
 
 func TestRecipeApproval(t *testing.T) {
@@ -70,6 +163,14 @@ func TestRecipeApproval(t *testing.T) {
 	sc.ends("completed", "ask ask ask pay")
 }
 
+func TestRecipeApprovalKeepsAPaymentInDoubt(t *testing.T) {
+	sc := recipe(t, "Ask for an approval", "expense", replying("pay", losesResponse))
+	sc.do("runs", "signal", "--key", "run", "approval", "--data", `{"approved":true}`)
+	sc.refused("pivot", "runs", "cancel", "--key", "run")
+	sc.Advance(time.Hour)
+	sc.ends("completed", "ask pay")
+}
+
 func TestRecipeResult(t *testing.T) {
 	sc := recipe(t, "Start a run and await its result", "quote", plainServices)
 	output := sc.command("runs", "start", "quote", "--key", "run", "--wait")
@@ -80,14 +181,31 @@ func TestRecipeResult(t *testing.T) {
 	sc.refused("has not started", "runs", "start", "quote", "--wait", "--timeout", "1ms")
 }
 
+func TestRecipeResultIsRejected(t *testing.T) {
+	sc := recipe(t, "Start a run and await its result", "quote", replying("price", refuses))
+	sc.waits("running", "refused", "price")
+	sc.refused("price", "runs", "start", "quote", "--key", "run", "--wait")
+}
+
 func TestRecipeFailure(t *testing.T) {
-	sc := recipe(t, "Handle a failure", "renewal", func(sc *scene) http.Handler {
-		sc.will("charge", refuses)
-		return sc.services
-	})
+	sc := recipe(t, "Handle a failure", "renewal", replying("charge", refuses))
 	sc.ends("completed", "remind ended")
 	sc.heard("remind", `"reason":"declined"`)
 	sc.heard("ended", `"output":{"paid":false}`)
+
+	sc.will("charge", refuses)
+	sc.will("remind", refuses)
+	sc.do("runs", "start", "renewal", "--key", "no-address")
+	sc.RequireDone("no-address")
+	sc.do("runs", "start", "renewal", "--key", "paid")
+	sc.did("remind ended ended charge ended")
+}
+
+func TestRecipeFailureRefundsACancelledCharge(t *testing.T) {
+	sc := recipe(t, "Handle a failure", "renewal", replying("charge", losesResponse))
+	sc.do("runs", "cancel", "--key", "run")
+	sc.Advance(time.Hour)
+	sc.ends("cancelled", "charge refund ended")
 }
 
 func TestRecipePolling(t *testing.T) {
@@ -113,6 +231,33 @@ func TestRecipePolling(t *testing.T) {
 	sc.heard("mail", "export.csv")
 }
 
+func TestRecipePollingAFailedJob(t *testing.T) {
+	job := `{"status":"pending"}`
+	sc := recipe(t, "Poll a slow job", "export", responding("/exports", &job))
+	job = `{"status":"failed"}`
+	sc.Advance(time.Hour)
+	sc.waits("running", "parked", "build")
+	sc.did("")
+}
+
+func TestRecipeDeadlineReadsTheAnswer(t *testing.T) {
+	for answer, want := range map[string]struct{ state, happened string }{
+		`{"confirmed":true}`:  {"completed", "book"},
+		`{"confirmed":false}`: {"rolled_back", "book cancel"},
+		`{}`:                  {"rolled_back", "book cancel"},
+	} {
+		t.Run(answer, func(t *testing.T) {
+			sc := recipe(t, "Give up after a deadline", "trip", plainServices)
+			sc.Signal("run", "confirmation", answer)
+			sc.Stop() // the answer is read only after the deadline
+			sc.Advance(3 * time.Hour)
+			sc.Start(comandatest.Options{Settings: settingsInManual(t, "recipes", "Give up after a deadline"), Services: sc.services})
+			sc.Drain()
+			sc.ends(want.state, want.happened)
+		})
+	}
+}
+
 func TestRecipeDeadline(t *testing.T) {
 	sc := recipe(t, "Give up after a deadline", "trip", plainServices)
 	sc.Advance(2*time.Hour - time.Second)
@@ -129,7 +274,17 @@ func TestRecipeChild(t *testing.T) {
 	sc.will("label", succeeds, refuses)
 	sc.do("runs", "start", "order", "--key", "bad", "--input", `{"skus":["A","B"]}`)
 	sc.Require("bad", "rolled_back")
-	sc.counted("free", 2)
+	sc.counted("free", 1)
+	sc.counted("cancel", 1)
+	sc.heard("cancel", `"label":"label-3"`)
+	sc.heard("cancel", `"reservation":"reserve-`)
+
+	sc.will("ship", refuses)
+	sc.do("runs", "start", "order", "--key", "heavy", "--input", `{"skus":["A","B"]}`)
+	sc.counted("cancel", 1+2)
+	sc.do("runs", "start", "order", "--key", "empty", "--input", `{"skus":[]}`)
+	sc.RequireDone("empty")
+	sc.counted("ship", 1)
 }
 
 func TestRecipeSubscription(t *testing.T) {
@@ -142,21 +297,63 @@ func TestRecipeSubscription(t *testing.T) {
 	sc.counted("charge", 12+2)
 }
 
+func TestRecipeSubscriptionOutlastsADeclinedMonth(t *testing.T) {
+	sc := recipe(t, "Bill a subscription", "subscription", replying("charge", refuses, refuses), "--input", `{"month":10}`)
+	sc.will("debt", refuses)
+	sc.Advance(91 * day)
+	sc.ends("completed", "debt charge")
+	sc.heard("debt", `"month":11`)
+}
+
+func TestRecipeSubscriptionRefundsACancelledCharge(t *testing.T) {
+	sc := recipe(t, "Bill a subscription", "subscription", replying("charge", succeeds, losesResponse), "--input", `{"month":1}`)
+	sc.Advance(60 * day)
+	sc.do("runs", "cancel", "--key", "run")
+	sc.Advance(60 * day)
+	sc.ends("cancelled", "charge charge refund")
+	sc.heard("refund", "charge-2")
+}
+
 func TestRecipeAccount(t *testing.T) {
+	balance := `{"available":0}`
+	sc := recipe(t, "Run one at a time", "payout", responding("/balance", &balance), "--aggregate", "ana")
+	sc.ends("completed", "")
+
+	balance = `{"available":50}`
+	sc.will("pay", losesResponse)
+	sc.do("runs", "start", "payout", "--aggregate", "ana", "--key", "first")
+	sc.do("runs", "start", "payout", "--aggregate", "ana", "--key", "second")
+	sc.refused("pivot", "runs", "cancel", "--key", "first")
+	balance = `{"available":"0.00"}`
+	sc.Advance(time.Hour)
+	sc.RequireDone("second")
+	sc.did("pay")
+	sc.heard("pay", `"amount":50`)
+}
+
+func TestRecipeAccountWaitsBehindARejectedPayout(t *testing.T) {
+	balance := `{"available":50}`
 	sc := recipe(t, "Run one at a time", "payout", func(sc *scene) http.Handler {
-		sc.will("pay", fails)
-		return sc.services
+		sc.will("pay", refuses)
+		return responding("/balance", &balance)(sc)
 	}, "--aggregate", "ana")
 	sc.do("runs", "start", "payout", "--aggregate", "ana")
-	sc.Advance(time.Hour)
-	sc.did("balance pay balance pay")
+	sc.waits("running", "refused", "pay")
+	sc.did("")
+	sc.do("tickets", "discard", sc.id("bank.pay"), "--reason", "wrong account number")
+	sc.ends("failed", "pay")
+}
+
+func TestRecipeSingletonIsRejected(t *testing.T) {
+	sc := recipe(t, "Debounce", "sync", replying("sync", refuses), "--aggregate", "crm")
+	sc.do("runs", "start", "sync", "--aggregate", "crm")
+	sc.waits("running", "refused", "sync")
+	sc.do("tickets", "retry", sc.id("crm.sync"))
+	sc.ends("completed", "sync")
 }
 
 func TestRecipeDebounce(t *testing.T) {
-	sc := recipe(t, "Debounce", "sync", func(sc *scene) http.Handler {
-		sc.will("sync", fails)
-		return sc.services
-	}, "--aggregate", "crm")
+	sc := recipe(t, "Debounce", "sync", replying("sync", fails), "--aggregate", "crm")
 	sc.do("runs", "start", "sync", "--aggregate", "crm")
 	for edit := range 4 {
 		sc.Add(ticket.Ticket{Type: "reindex", Key: fmt.Sprint("edit", edit), AggregateID: "doc", NotBefore: sc.Now().Add(time.Minute),
