@@ -58,7 +58,7 @@ func (a answered) runs() {
 	a.do("POST", "/api/tickets", fmt.Sprintf(asTicket, `,"signal":"payment"`), 201)
 
 	const supplied = `{"step":"reserve","result":null}`
-	for do, body := range map[string]string{"cancel": "", "continue": "", "end": "", "refresh": "", "supply": supplied, "signal": signal} {
+	for do, body := range map[string]string{"cancel": "", "continue": "", "dismiss": "", "end": "", "refresh": "", "supply": supplied, "signal": signal} {
 		a.do("POST", "/api/runs/99/"+do, body, 404)
 		a.do("POST", "/api/runs/4/"+do, body, 409).wants(409, `"state":"not_started"`)
 		a.do("POST", "/api/runs/1/"+do, `{"force":true}`, 400)
@@ -121,7 +121,28 @@ func (a answered) runs() {
 		a.do("GET", "/api/runs/1", "", 200).wants(200, advice, "comanda runs end 1", `"offers":["continue","end"]`)
 		a.do("POST", "/api/runs/1/end", "", 200).wants(200, "ending without a rollback", `"rolled_back":0`, `"outcome":"stays"`)
 	}
+	a.dismiss()
 	a.rerun()
+}
+
+func (a answered) dismiss() {
+	const path = "/api/runs/dismiss"
+	fail := func(id string) {
+		a.r.exec(`UPDATE runs SET state = 'failed', waits_for = 'uncompensated', due = 0, ended_at = 2 WHERE id = ` + id)
+	}
+	a.do("POST", "/api/runs/2/cancel", "", 200).wants(200, `"never_sent":[{"workflow":"checkout","step":"reserve"`)
+	for _, body := range []string{"", `{"restored":true}`, `{"waiting":true}`, `{"state":"done","preview":true}`} {
+		a.do("POST", path, body, 400)
+	}
+	fail("3")
+	var preview struct{ Previewed string }
+	a.do("POST", path, `{"workflow":"checkout","preview":true}`, 200).into(&preview)
+	confirmed := fmt.Sprintf(`{"workflow":"checkout","previewed":%q}`, preview.Previewed)
+	fail("1") // which the operator has not seen
+	a.do("POST", path, confirmed, 409)
+	a.do("GET", "/api/runs/1", "", 200).wants(200, `"stays_done":["reserve"]`, `"offers":["dismiss"]`)
+	a.do("POST", "/api/runs/1/dismiss", "", 200).wants(200, `"waits_for":""`)
+	a.do("POST", path, confirmed, 200).wants(200, "this dismisses 1 run")
 }
 
 func (a answered) rerun() {

@@ -124,7 +124,14 @@ func (l *lane) park(j *job, why store.Why) *end {
 
 func parkIn(tx *store.Tx, j *job, why store.Why) (end, error) {
 	ours, err := tx.ParkFor(j.claim.Token, j.ticket.ID, why)
-	return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
+	e := end{outcome: orLost(ours, outcomeReview), detail: why.Detail}
+	if err != nil {
+		return e, err
+	}
+	if ours && why.Cause.Code == store.CauseRetriesSpent {
+		return giveUpIn(tx, j, why, e)
+	}
+	return e, nil
 }
 
 // parkAs sends the ticket to review and adds an attempt with the given outcome to its story.
@@ -192,6 +199,10 @@ func (l *lane) buryIn(tx *store.Tx, j *job, v verdict) (end, error) {
 	}
 	if ours && v.endsDoubt {
 		return e, tx.CloseUnknown(j.ticket.ID)
+	}
+	staysInDoubt := j.next.past.Unknown > 0 && l.remote.policy(j.next.past) == repeatAlways
+	if ours && staysInDoubt { // it gets no further attempt, as if its retry budget were spent
+		return giveUpIn(tx, j, why, e)
 	}
 	return e, nil
 }

@@ -19,11 +19,15 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	// A rollback repeats its own send in doubt, to learn its outcome. After a presumed send the step must not happen now,
 	// since a lost database may have compensated the steps before it.
 	mayRepeat := !past.Presumed && !gate.NoRepeat
+	// The repeat of an irreversible step may cause the very effect that was cancelled. Without a lookup the alternative is an
+	// operator, who is not called for a mere deadline or failure.
+	isDefaultHTTP := l.remote.policy(past) == repeatWhileRemembered
+	mustNotCause := gate.Irreversible && isDefaultHTTP && (l.remote.CanLookup || gate.CalledOff)
 	isUnwanted := gate.Stopped || gate.PastDeadline
 	switch {
-	case gate.Held, isUnwanted && past.Unknown == 0:
+	case gate.Held, gate.CancelIsDue, isUnwanted && past.Unknown == 0, gate.PastDeadline && mustNotCause:
 		return step{do: stepHold}, true, nil
-	case !gate.Stopped, mayRepeat:
+	case !gate.Stopped, mayRepeat && !mustNotCause:
 		return step{}, false, nil
 	case l.remote.CanLookup:
 		return step{do: stepLookup}, true, nil
@@ -53,7 +57,7 @@ func (l *lane) hold(j *job) *end {
 			return end{}, err
 		}
 		isInDoubt := j.next.past.Unknown > 0
-		stillHolds := gate.Held || (gate.Stopped && !isInDoubt)
+		stillHolds := gate.Held || gate.CancelIsDue || (gate.Stopped && !isInDoubt)
 		if !stillHolds && gate.PastDeadline { // a signal or a pivot may yet lift that, and neither releases held steps
 			return requeueIn(tx, j, outcomeReleased, store.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})
 		}
@@ -63,6 +67,15 @@ func (l *lane) hold(j *job) *end {
 		ours, err := runsOf(tx).HoldStep(j.claim.Token, j.ticket.ID, gate)
 		return end{outcome: orLost(ours, outcomeReleased), detail: "its run holds it back"}, err
 	})
+}
+
+// giveUpIn follows the end e of an at-least-once ticket, and replaces it if the ticket's step has give-up.
+func giveUpIn(tx *store.Tx, j *job, why store.Why, e end) (end, error) {
+	isGivenUp, err := runsOf(tx).GiveUpStep(j.ticket, why)
+	if isGivenUp {
+		e = end{outcome: outcomeDead, detail: "its step gives up: " + why.Detail}
+	}
+	return e, err
 }
 
 // keepResults stores the results of the steps among jobs that have succeeded.

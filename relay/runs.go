@@ -30,6 +30,7 @@ type runsSide interface {
 	// To send a step.
 	AskStepGate(t store.Ticket) (store.StepGate, error)
 	HoldStep(token string, ticket int64, gate store.StepGate) (bool, error)
+	GiveUpStep(t store.Ticket, last store.Why) (bool, error)
 	ResultExpression(c store.Claim, ticket int64) (string, error)
 	RunOfTicket(ticket int64) (store.Run, error)
 	KeepStepResults(...store.StepResult) error

@@ -37,6 +37,7 @@ type (
 const (
 	RunCancel   = runs.RunCancel
 	RunContinue = runs.RunContinue
+	RunDismiss  = runs.RunDismiss
 	RunEnd      = runs.RunEnd
 	RunRefresh  = runs.RunRefresh
 	RunSupply   = runs.RunSupply

@@ -95,7 +95,7 @@ func TestLatePivotStopsAClaimedUndo(t *testing.T) {
 
 		f.succeed(pivot.Tickets[0])
 		f.gateSays(undo.Tickets[0], StepGate{Stopped: true, NoRepeat: true})
-		outboxtest.WantNumber(t, f.db, 1, `SELECT count(*) FROM outbox WHERE effect_type = 'unpack' AND `+runs.StepIsHeld)
+		outboxtest.WantNumber(t, f.db, 1, `SELECT count(*) FROM outbox WHERE effect_type = 'unpack' AND `+stepIsHeldAt(0))
 		f.backOff(undo)
 		f.planAll()
 		f.is("rolling_back pack:done unpack:discarded ship:done")

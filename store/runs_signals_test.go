@@ -135,6 +135,7 @@ func TestCancellationTicketAwaitsThePivot(t *testing.T) {
 		f.dispatch(f.claimSignals())
 		f.planAll()
 		ship := f.claim("ship", gate, 1)
+		attempt := f.beginSend(ship)
 		f.expire()
 		f.fire()
 		f.planAll()
@@ -150,6 +151,7 @@ func TestCancellationTicketAwaitsThePivot(t *testing.T) {
 			f.hasTicket("stop", "dead")
 			continue
 		}
+		update(t, f.db, func(tx *Tx) error { return tx.EndAttempt(Ended{ID: attempt, Outcome: string(Rejected)}) })
 		f.refuse(ship, 0)
 		f.planAll()
 		f.is("rolling_back paid:done unpaid:unsent ship:discarded")
@@ -192,4 +194,29 @@ func TestCommittedSignalIsNotOvertaken(t *testing.T) {
 	f.planAll()
 	f.is("completed paid:done")
 	f.hasTicket("stop", "dead")
+}
+
+func TestNoTimerFiresDuringAPause(t *testing.T) {
+	f := waitingFlow(t)
+	f.expire()
+	update(t, f.db, func(tx *Tx) error { return tx.Pause(true, "ana") })
+	f.fire()
+	f.is("running paid:waiting")
+	wantNumber(t, f.db, 2, `SELECT count(*) FROM run_timers`)
+}
+
+// The child's plan takes the signal before any relay looks at the timers.
+func TestChildsSignalRestartsItsParentsOverdueDeadline(t *testing.T) {
+	f := startFamily(t, workflow.Step{}, workflow.Definition{Name: "line", Steps: []workflow.Step{
+		{Name: "paid", Signal: "payment"},
+		{Name: "pack", Effect: "pack", After: []string{"paid"}},
+	}})
+	f.settle()
+	f.expire()
+	f.add("comanda.signal", "p1", `{"run":"comanda.step:flow%3A1:lines:0","signal":"payment"}`)
+	f.dispatch(f.claimSignals())
+	f.settle()
+	f.fire()
+	f.settle()
+	f.is("running lines:in_flight")
 }

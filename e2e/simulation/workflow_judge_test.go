@@ -76,6 +76,8 @@ func (w *walk) judgeWait(r *flowRun, l listedRun, ref callRef) {
 		isNeedless = !ref.Undo && (c.step.optional || mustRollBack)
 	case "irreversible":
 		isNeedless = !c.isIrreversible() || len(r.pivots()) > 0
+	case "stalled":
+		isNeedless = time.Since(r.startedAt) < time.Hour
 	case "catch_up":
 		isNeedless = r.payment() == nil || !r.wasRestored
 	case "late_pivot": // only a restore can hide a pivot's send from a cancellation
@@ -113,6 +115,9 @@ func (w *walk) judgeStepRequest(r *flowRun, asked stepRequest) {
 	wasCancelled := !r.cancelledAt.IsZero() && time.Since(r.cancelledAt) > time.Second
 	if wasCancelled && c.requests == 0 && !w.hasCrashedDuring(r) {
 		w.faultOfRun(r, outOfTurn, "%v is first sent after the run was cancelled", asked.callRef)
+	}
+	if wasCancelled && c.step.isBeyondRecall() {
+		w.faultOfRun(r, outOfTurn, "%v is sent after the run was cancelled, and can't be taken back", asked.callRef)
 	}
 	if wasCancelled && c.step.mayBeAbandoned() {
 		w.faultOfRun(r, outOfTurn, "%v is sent after the run was cancelled, although its outcome changes nothing", asked.callRef)
@@ -185,9 +190,7 @@ func (w *walk) judgeStepEffect(r *flowRun, asked stepRequest, key string) {
 // judgeRunEnd holds a run's final state against the services' records.
 func (w *walk) judgeRunEnd(r *flowRun, l listedRun) {
 	w.counts.add("a run's end is judged: " + l.State)
-	if l.waits() {
-		w.faultOfRun(r, needlessQuestion, "it is %s, and waits: %s", l.State, l.WaitsFor)
-	}
+	w.judgeCallToOperator(r, l)
 	if l.State == "completed" {
 		w.judgeCompleted(r)
 		return

@@ -66,6 +66,10 @@ func (w *walk) seeToRuns() bool {
 			r.cancelledAt = time.Time{}
 			w.actOnRun(r, "continue", fmt.Sprint("/api/runs/", l.ID), object{})
 		case "catch_up": // which follows
+		case "uncompensated":
+			r.wasDismissed = true
+			w.actOnRun(r, "dismiss", fmt.Sprint("/api/runs/", l.ID), object{})
+		case "stalled": // it ends with its service's outage
 		case "restored":
 			w.decideAfterRestore(r, l)
 		case "missing_result":
@@ -270,7 +274,10 @@ func (w *walk) cancelByFilter() bool {
 	w.must(a)
 	check(json.Unmarshal(a.body, &done))
 	for _, l := range done.Runs {
-		w.flows.byKey[l.Key].cancelledAt = time.Now()
+		w.flows.byKey[l.Key].noteCancelled()
+		if l.State == "running" {
+			w.faultOfRun(w.flows.byKey[l.Key], outOfTurn, "a filter ends it past its pivot")
+		}
 		w.counts.add("a run is cancelled by a filter")
 	}
 	return true
@@ -308,7 +315,7 @@ func (w *walk) cancelRun(r *flowRun, l listedRun) bool {
 		r.acceptDoneSteps()
 	}
 	if a.taken() {
-		r.cancelledAt = time.Now()
+		r.noteCancelled()
 		w.counts.add("a run gets a person's cancel")
 		return true
 	}

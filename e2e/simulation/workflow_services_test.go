@@ -217,7 +217,10 @@ type stepCall struct {
 	told       bool // the program has been told that it has happened
 	givenUp    bool // the operator has discarded it
 	accepted   bool // the operator could see it done when cancelling the run, or continuing the rollback
+	wasOpen    bool // the program had not been told of it when the run was cancelled
 	disproved  bool // the last response was a rejection that the program can know to be stored
+
+	confirmedAt time.Time // by its service, for the last time
 }
 
 func (c *stepCall) hasHappened() bool { return c.id != "" }
@@ -305,7 +308,10 @@ func (s *stepService) reject(c *stepCall, key string) reply {
 
 func (c *stepCall) confirmation() reply {
 	a := ok(object{"id": c.id})
-	a.given = func() { c.told = true }
+	a.given = func() {
+		c.told = true
+		c.confirmedAt = time.Now()
+	}
 	return a
 }
 

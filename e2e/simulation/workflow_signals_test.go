@@ -128,14 +128,9 @@ func (w *walk) repeatPayments() {
 func (w *walk) cancelByTicket() bool {
 	r := w.startRun()
 	w.pass(w.upTo(oneOf(w, time.Second, 10*time.Second)))
-	r.mayStop = true
-	w.tellRun(r, "the application cancels it")
-	key := w.newID("cancel-")
-	w.addForRun("comanda.cancel", key, object{"run": r.key})
-	w.pass(time.Second)
-	status := w.ticketForRun(key).Status
-	if status == "done" {
-		r.cancelledAt = time.Now()
+	status := w.ticketForRun(w.commitCancel(r)).Status
+	if status == "done" && r.cancelledAt.IsZero() { // its pivot has not happened
+		r.noteCancelled()
 	}
 	w.counts.add("a cancellation by a ticket is " + status)
 	return true

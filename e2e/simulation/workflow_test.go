@@ -33,6 +33,7 @@ type flowRun struct {
 	isHeld       bool      // it has an undo, and nobody has continued or cancelled it since the last restore
 	wasRestored  bool      // so a send of the lost database may be in doubt
 	wasResumed   bool      // it went forward again after a rollback had withdrawn steps
+	wasDismissed bool      // the operator has seen the steps that its end has left done
 	undoSeen     bool      // a service has been asked for an undo
 	isPaidInTime bool      // before anything could stop it
 	judged       bool      // its end, since the last restore
@@ -48,6 +49,7 @@ var troubleSteps = []step{
 	{"see to the runs that wait", 25, ordinary, (*walk).seeToRuns},
 	{"cancel a run", 10, ordinary, (*walk).cancelSomeRun},
 	{"cancel a run by a ticket", 6, ordinary, (*walk).cancelByTicket},
+	{"cancel a run behind a backlog of signals", 4, ordinary, (*walk).cancelBehindSignals},
 	{"start a run that awaits its payment", 20, ordinary, (*walk).startPrepaid},
 	{"pay a run", 15, ordinary, (*walk).paySomeRun},
 	{"cancel the runs of a workflow", 4, ordinary, (*walk).cancelByFilter},

@@ -94,3 +94,38 @@ func TestChildThatCompletesPastItsDeadlineEndsItsChain(t *testing.T) {
 	sc.waits("rolling_back", workflow.WaitsChildFailed, "lines")
 	sc.did("charge ship")
 }
+
+// reminders is an hour into its first reminder, between two waits for a payment.
+func reminders(t *testing.T, again string) *scene {
+	sc := newScene(t, setup{again: again, steps: []app.Step{
+		{Name: "paid", Signal: "payment", Timeout: "1h", Optional: true},
+		{Name: "remind", Effect: "recall", After: []string{"paid"}, When: ".steps.paid == null", Delay: "2h"},
+	}})
+	sc.begin()
+	sc.Advance(2 * time.Hour)
+	return sc
+}
+
+func TestChainKeepsASignalForItsNextRun(t *testing.T) {
+	t.Parallel()
+	sc := reminders(t, "if .steps.paid then null else .input end")
+	sc.Advance(3 * time.Hour)
+	forThatRun := sc.Signal("comanda.step:run:run-2", "payment", "1")
+	sc.Drain()
+	sc.stopped(forThatRun, "dead", "late_signal")
+	sc.pay("p1")
+	sc.pay("p2")
+	sc.stopped("p2", "dead", "second_signal")
+	sc.Advance(time.Hour)
+	sc.ends("completed", "recall recall")
+	sc.RequireDone("p1")
+}
+
+func TestKeptSignalIsADeadLetterWhenItsChainEnds(t *testing.T) {
+	t.Parallel()
+	sc := reminders(t, "null")
+	sc.pay("p1")
+	sc.Require("p1", "pending")
+	sc.Advance(time.Hour)
+	sc.stopped("p1", "dead", "late_signal")
+}

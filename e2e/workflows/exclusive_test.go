@@ -69,3 +69,18 @@ func TestExclusiveParentAwaitsExclusiveChildren(t *testing.T) {
 	sc.Advance(day)
 	sc.ends("completed", "charge reserve ship reserve ship charge reserve ship reserve ship")
 }
+
+func TestOlderRunNeverStartsAfterTheLatest(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, exclusiveCharge("latest"))
+	older := runTicket("run", "{}")
+	older.NotBefore = sc.Now().Add(50 * day)
+	sc.Add(older)
+	sc.startBehind("newer")
+	sc.Advance(40 * day)
+	sc.pruneMonth()
+	sc.Advance(10 * day)
+	sc.ends("cancelled", "charge")
+	sc.pruneMonth()
+	sc.hasRuns(1, "true")
+}

@@ -15,11 +15,14 @@ func TestCancellationDuringAnOutageAsksBeforeItVoids(t *testing.T) {
 		store.RunEnd:      {"failed", "reserve charge ship"},
 	} {
 		sc := newScene(t, setup{})
-		sc.will("ship", fails)
+		sc.will("ship", losesResponse)
 		sc.begin()
 		requireConflict(t, sc.try(store.RunAct{Do: store.RunEnd}), "not_asking")
 		sc.act(cancel)
 		sc.Advance(time.Hour)
+		sc.waits("rolling_back", workflow.WaitsInDoubt, "ship")
+		sc.got("reserve charge ship")
+		sc.do("tickets", "resolve", sc.id("ship"), "--happened", "--reason", "test")
 		sc.waits("rolling_back", workflow.WaitsIrreversible, "ship")
 		sc.did("reserve charge ship")
 		requireConflict(t, sc.try(cancel), "asks")

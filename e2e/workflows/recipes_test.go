@@ -163,12 +163,13 @@ func TestRecipeApproval(t *testing.T) {
 	sc.ends("completed", "ask ask ask pay")
 }
 
-func TestRecipeApprovalKeepsAPaymentInDoubt(t *testing.T) {
-	sc := recipe(t, "Ask for an approval", "expense", replying("pay", losesResponse))
+func TestRecipeApprovalDoesNotRepeatACancelledPayment(t *testing.T) {
+	sc := recipe(t, "Ask for an approval", "expense", replying("pay", fails))
 	sc.do("runs", "signal", "--key", "run", "approval", "--data", `{"approved":true}`)
-	sc.refused("pivot", "runs", "cancel", "--key", "run")
+	sc.cancelByTicket()
 	sc.Advance(time.Hour)
-	sc.ends("completed", "ask pay")
+	sc.waits("rolling_back", "in_doubt", "pay")
+	sc.did("ask")
 }
 
 func TestRecipeResult(t *testing.T) {
@@ -323,7 +324,6 @@ func TestRecipeAccount(t *testing.T) {
 	sc.will("pay", losesResponse)
 	sc.do("runs", "start", "payout", "--aggregate", "ana", "--key", "first")
 	sc.do("runs", "start", "payout", "--aggregate", "ana", "--key", "second")
-	sc.refused("pivot", "runs", "cancel", "--key", "first")
 	balance = `{"available":"0.00"}`
 	sc.Advance(time.Hour)
 	sc.RequireDone("second")

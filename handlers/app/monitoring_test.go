@@ -79,6 +79,21 @@ func respondToPay(body string) (status int, response string) {
 	return 200, `{"id":"1"}`
 }
 
+func TestMissedDeadlinesAreASpike(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newRunDesk(t, "[workflow.buy]\ndeadline = '90s'\nstep = [{ name = 'paid', signal = 'payment' }]\n")
+		defer d.stop()
+		const spike = `comanda_failure_spike{target="buy"} 1`
+		d.addMany("buy", "cancelled", 30)
+		d.says(0, "runs cancel --workflow buy --yes", "this cancels 30 runs")
+		d.addMany("buy", "late", 30)
+		d.lacks(d.get("/metrics"), spike)
+		time.Sleep(time.Minute)
+		d.has(d.get("/metrics"), spike)
+		d.has(d.get("/"), "The latest: deadline")
+	})
+}
+
 func TestHomeTellsWhatGetsWorse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newRunDesk(t, payWorkflow+"[[periodic]]\nname = 'tick'\ncron = '@every 1m'\nticket = 'free'\n")

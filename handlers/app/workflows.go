@@ -49,9 +49,15 @@ func (e Env) definitions(c settings.RemoteConfig) node.Definitions {
 		if t.Effect {
 			d.Ordered[t.Name] = t.Ordered
 		}
+		if t.Effect && t.Policy().Delivery == AtLeastOnce {
+			d.AtLeastOnce = append(d.AtLeastOnce, t.Name)
+		}
 	}
 	for _, f := range e.Funcs {
 		d.Ordered[f.Type] = f.Ordered
+		if f.Delivery == AtLeastOnce {
+			d.AtLeastOnce = append(d.AtLeastOnce, f.Type)
+		}
 	}
 	for _, w := range e.workflowsOf(c) {
 		d.Workflows = append(d.Workflows, w.Definition)

@@ -73,6 +73,7 @@ func stepMeaning(step workflow.Step) string {
 	add(step.Timeout != "", "for up to "+step.Timeout)
 	add(step.FailWhen != "", "may fail by its result")
 	add(step.Optional, "optional")
+	add(step.GiveUp, "gives up when its retry budget is spent")
 	add(step.Pivot, "pivot")
 	add(step.Undo != "", "undone by "+step.Undo)
 	return strings.Join(parts, ", ")

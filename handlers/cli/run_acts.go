@@ -59,6 +59,16 @@ type runEndCmd struct {
 	runActFlags
 }
 
+type runDismissCmd struct {
+	IDs       []int64             `arg:"" optional:"" name:"id" help:"The runs' numbers."`
+	Workflow  runview.FilterValue `env:"-" placeholder:"NAME" help:"Take such runs of this workflow, in place of numbers."`
+	State     runview.FilterValue `env:"-" placeholder:"STATE" help:"Take such runs in this state, such as failed or cancelled."`
+	Aggregate runview.FilterValue `env:"-" placeholder:"ID" help:"Take such runs with this aggregate_id."`
+	Waiting   bool                `env:"-" help:"Take all such runs."`
+	Previewed string              `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed."`
+	runActFlags
+}
+
 type runRefreshCmd struct {
 	chosenRuns
 	runFilterFlags
@@ -146,6 +156,15 @@ func (c *runEndCmd) Run(s *session) error {
 	return s.actOnRuns(runview.Act{RunAct: store.RunAct{Do: store.RunEnd}, IDs: c.IDs}, c.runActFlags)
 }
 
+func (c *runDismissCmd) Run(s *session) error {
+	filter := runFilterFlags{Workflow: c.Workflow, State: c.State, Aggregate: c.Aggregate, Waiting: c.Waiting}.filter()
+	if filter.IsSet() == (len(c.IDs) > 0) {
+		return Usage(errors.New("name runs by their numbers, or else by a filter such as --workflow or --waiting"))
+	}
+	chosen := chosenRuns{IDs: c.IDs, Previewed: c.Previewed}
+	return s.actOnRuns(chosen.act(store.RunAct{Do: store.RunDismiss}, filter), c.runActFlags)
+}
+
 func (c *runRefreshCmd) Run(s *session) error {
 	return s.actOnRuns(c.act(store.RunAct{Do: store.RunRefresh}, c.filter()), c.runActFlags)
 }
@@ -185,10 +204,10 @@ func (s *session) actOnRuns(a runview.Act, f runActFlags) error {
 	if err := s.told(f.JSON, r, r.Text, func(row func(...string)) { runReportRows(r, rows, row) }); err != nil {
 		return err
 	}
-	if preview && len(r.Runs) > 0 && isBulk {
+	if preview && r.HasEffect() && isBulk {
 		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this for these runs, or add --yes for all that match by then")
 	}
-	if preview && len(r.Runs) > 0 {
+	if preview && r.HasEffect() {
 		return errPreview
 	}
 	return leftAlone(len(r.Refused))
@@ -198,10 +217,13 @@ func runReportRows(r runview.Report, most int, row func(...string)) {
 	for _, one := range r.Runs[:min(len(r.Runs), most)] {
 		row("run "+strconv.FormatInt(one.ID, 10), one.State, one.Key)
 	}
+	for _, one := range r.PastPivot[:min(len(r.PastPivot), most)] {
+		row("left out", one.State, "run "+strconv.FormatInt(one.ID, 10)+" is past a pivot")
+	}
 	for _, one := range r.Refused[:min(len(r.Refused), most)] {
 		row("left alone", one.State, one.Why)
 	}
-	unlisted := max(len(r.Runs)-most, 0) + max(len(r.Refused)-most, 0)
+	unlisted := max(len(r.Runs)-most, 0) + max(len(r.PastPivot)-most, 0) + max(len(r.Refused)-most, 0)
 	if unlisted > 0 {
 		row("and " + strconv.Itoa(unlisted) + " more: --json lists them all")
 	}

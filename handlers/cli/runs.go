@@ -24,9 +24,10 @@ type runsCmd struct {
 
 	Start    runStartCmd    `cmd:"" help:"Start a run, which a running comanda carries out."`
 	Signal   runSignalCmd   `cmd:"" help:"Send a signal to a run, such as an approval."`
-	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone unless a pivot is done."`
+	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone unless a pivot is done. A filter leaves out the runs past their pivot."`
 	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A failed child then counts as not happened. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
 	End      runEndCmd      `cmd:"" help:"End runs as failed whose rollback has stopped at a step that can't be undone. Nothing more is compensated."`
+	Dismiss  runDismissCmd  `cmd:"" help:"Dismiss runs that have ended with steps that stay done, once you have seen to those. Nothing is sent."`
 	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's expressions and delays, for the steps that they have not started. Their steps and the order of those must be unchanged."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened, or have a failed child count as done."`
 	Rerun    runRerunCmd    `cmd:"" help:"Start ended runs again under new keys. It first previews which done steps would happen again."`
@@ -239,6 +240,9 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 			row("  if cancelled", compensates)
 		} else if r.WaitsFor == workflow.WaitsIrreversible {
 			row("  if continued", compensates)
+		}
+		if len(r.StaysDone) > 0 {
+			row("  stays done", strings.Join(r.StaysDone, ", "))
 		}
 		if r.DeadlineAt != 0 {
 			row("  deadline", instant(r.DeadlineAt))

@@ -67,7 +67,8 @@ func TestLatePivotNamesWhatWasUndone(t *testing.T) {
 	f.plan()
 	f.says("/runs/1", "has turned out done", "Undone already: charge.", "Go forward with", "pivot · pass.print")
 	f.actSays(store.RunContinue, "takes 1 run forward")
-	f.says("/runs/1/cancel", "The pivot “print” is done").lacks("Will be undone").press("/runs/1/act").wants(200, "ends as failed")
+	f.says("/runs/1/cancel", "The pivot “print” is done").lacks("Will be undone").press("/runs/1/act").
+		wants(200, "ends as failed", "Will never be sent: mail.")
 }
 
 func TestDiscardSaysWhatIsCompensated(t *testing.T) {
@@ -106,4 +107,19 @@ func TestCancelOfRestoredRunsLeavesAnOpenPivotAlone(t *testing.T) {
 	f.resolvePrint("no")
 	question.press("/runs/restored").wants(200, "no longer those that you saw")
 	f.says("/runs/restored?do=cancel", "Cancel 2 runs", "Will be undone: reserve, charge.")
+}
+
+func TestRunPastItsPivotIsSparedAndItsFailureIsTold(t *testing.T) {
+	t.Parallel()
+	f := chargedCheckout(t, true, false)
+	f.succeed("pass.print", `{}`)
+	f.says("/runs/matching?workflow=checkout&do=cancel", "1 run is left out").press("/runs/matching?workflow=checkout").wants(200, "left out")
+
+	f.get("/rail/confirm?do=discard&id=5").press("/rail/act", "reason", "no address").wants(200)
+	f.plan()
+	f.says("/runs/1", "needs a person", "These steps stay done: reserve, charge, print.", `value="dismiss"`)
+	f.says("/attention", "1 run has ended with steps that stay done", "do=dismiss").hasBadge("1")
+	const all = "/runs/matching?waiting=uncompensated"
+	f.says(all+"&do=dismiss", "Dismiss 1 run?").press(all).wants(200, "1 run is dismissed")
+	f.says("/runs/1", "These steps stay done").hasBadge("0")
 }

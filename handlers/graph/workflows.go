@@ -134,6 +134,9 @@ func stepDetails(s workflow.Step) (lines []string) {
 	if s.Optional {
 		add("optional", "true")
 	}
+	if s.GiveUp {
+		add("give-up", "true")
+	}
 	if s.Pivot {
 		add("pivot", "true")
 	}

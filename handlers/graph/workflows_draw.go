@@ -120,7 +120,8 @@ func (g Graph) workflowsMermaid(b *strings.Builder, ids map[string]string) {
 func stepMermaid(b *strings.Builder, prefix string, t tree, n int) (entry string) {
 	s := t.Steps[n]
 	id := fmt.Sprintf("%ss%d", prefix, n)
-	inBox := workflow.Step{Each: s.Each, Delay: s.Delay, NotBefore: s.NotBefore, Timeout: s.Timeout, FailWhen: s.FailWhen, Optional: s.Optional, Pivot: s.Pivot}
+	inBox := workflow.Step{Each: s.Each, Delay: s.Delay, NotBefore: s.NotBefore, Timeout: s.Timeout, FailWhen: s.FailWhen,
+		Optional: s.Optional, GiveUp: s.GiveUp, Pivot: s.Pivot}
 	label := mermaidLabel(append([]string{stepTitle(s)}, stepDetails(inBox)...)...)
 	child, hasChild := t.children[s.Name]
 	switch {

@@ -18,6 +18,8 @@ type Definitions struct {
 	Ordered   map[string]bool // has a key for each of the application's own effects
 	Workflows []workflow.Definition
 	Periodic  []store.Periodic
+
+	AtLeastOnce []string // the own effects with that delivery mode
 }
 
 // Problem is a fault of Definitions.
@@ -96,6 +98,11 @@ func (n *names) checkSteps(index int, w workflow.Definition, catalog workflow.Ca
 	for i, s := range w.Steps {
 		check(i, "effect", s.Effect)
 		check(i, "undo", s.Undo)
+		_, isOwn := n.Ordered[s.Effect]
+		if s.GiveUp && isOwn && !slices.Contains(n.AtLeastOnce, s.Effect) {
+			const says = "workflow %s: step %s: give-up needs an at-least-once effect, and a send of %s that is in doubt must be resolved"
+			n.refuse(inWorkflow(index, i, "give-up"), says, w.Name, s.Name, s.Effect)
+		}
 		if s.Workflow != "" && !slices.Contains(n.workflowNames, s.Workflow) {
 			n.refuse(inWorkflow(index, i, "workflow"), "workflow %s: step %s: %s", w.Name, s.Name, n.unknownWorkflow(s.Workflow))
 		}

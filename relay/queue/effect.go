@@ -142,6 +142,9 @@ func (e *Effect[P]) register(r *registry) string {
 	}
 	r.effects[e.name] = typedEffect{effects.Configured{Name: e.name, Verbatim: true}, e}
 	r.definitions.Ordered[e.name] = remote.Ordered
+	if remote.Delivery == store.AtLeastOnce {
+		r.definitions.AtLeastOnce = append(r.definitions.AtLeastOnce, e.name)
+	}
 	r.remotes = append(r.remotes, remote)
 	r.targets = append(r.targets, store.TargetAddress{
 		Name: e.name, URL: address, Credential: remote.Credential, Ordered: remote.Ordered, KeyTTL: remote.KeyTTL,

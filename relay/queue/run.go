@@ -100,7 +100,7 @@ func (r Run[I, O]) outcome(ctx context.Context, s snapshot) (output O, err error
 	switch {
 	case s.status.Err != nil:
 		return output, s.status.Err
-	case s.status.WaitsFor != "":
+	case s.status.WaitsFor != "" && !s.status.Ended:
 		return output, fmt.Errorf("%w (%s): %s says what to do", ErrNeedsOperator, s.waitDetail, show)
 	case isEmptyStruct[O]():
 		return output, nil

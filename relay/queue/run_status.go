@@ -27,11 +27,14 @@ type RunStatus struct {
 	Err *RunError
 
 	// WaitsFor is why the run needs an operator, such as "in_doubt" or "refused". It is "" while the run goes on by itself or
-	// waits for a signal.
+	// waits for a signal. The only cause of an ended run is "uncompensated", until "comanda runs dismiss" clears it.
 	WaitsFor string
 
 	// Results has the result of each step that has one, by the step's name. [Result] decodes it.
 	Results map[string]json.RawMessage
+
+	// StaysDone names the steps that are done and not compensated, once the run has ended without completing.
+	StaysDone []string
 }
 
 // RunError is the outcome of a run that has ended without completing. Find it with [errors.As].
@@ -138,7 +141,8 @@ func readSnapshot(tx *store.Tx, key string, readStory storyReader) (s snapshot, 
 		return s, err
 	}
 	s.isAtRest = len(atRest) > 0
-	if s.isAtRest && !s.status.Ended {
+	s.status.StaysDone = s.story.StaysDone()
+	if s.isAtRest {
 		s.status.WaitsFor = string(run.WaitsFor)
 		s.waitDetail = joinDetails(run.WaitsStep, s.status.WaitsFor, run.WaitsDetail)
 	}

@@ -100,6 +100,11 @@ type Step struct {
 	// Pivot marks a step that can't be undone. Once it is done, the run only goes forward and can't be cancelled. If a rollback
 	// meets a done step that has neither Undo nor Pivot, it may ask an operator first.
 	Pivot bool
+
+	// GiveUp lets the step fail when its retry budget is spent, where it would otherwise wait for an operator. Its cause under
+	// .errors.NAME is then "gave_up", which means that it may have happened. The step must be Optional and have no Undo, and its
+	// effect must be at-least-once.
+	GiveUp bool
 }
 
 // Undo is the default payload of [Step.Undo]. I is the workflow's input, and R is the result of the step, or struct{} if it
@@ -123,6 +128,9 @@ type End[O any] struct {
 		Status  int    `json:"status,omitempty"`
 		Message string `json:"message,omitempty"`
 	} `json:"error"`
+
+	// StaysDone is as in [RunStatus], and nil if there is no such step. It is a pointer so that an End can be compared.
+	StaysDone *[]string `json:"stays_done,omitempty"`
 }
 
 func (*Workflow[I, O]) isWorkflow() bool { return true }
@@ -162,7 +170,7 @@ func (r *registry) stepOf(of string, s Step) workflow.Step {
 	step := workflow.Step{
 		Name: s.Name, After: s.After, Payload: s.Payload, Timeout: durationText(s.Timeout), UndoPayload: s.UndoPayload,
 		When: s.When, Each: s.Each, Parallel: s.Parallel, Result: s.Result, FailWhen: s.FailWhen,
-		Delay: durationText(s.Delay), NotBefore: s.NotBefore, Optional: s.Optional, Pivot: s.Pivot,
+		Delay: durationText(s.Delay), NotBefore: s.NotBefore, Optional: s.Optional, Pivot: s.Pivot, GiveUp: s.GiveUp,
 	}
 	switch {
 	case (s.Do == nil) == (s.Signal == nil):

@@ -51,7 +51,7 @@ CREATE TABLE runs (
   stale_payloads      INTEGER NOT NULL DEFAULT 0,  -- its buyer has changed since it was last planned
   plan_crashes        INTEGER NOT NULL DEFAULT 0,  -- processes that have died while planning it, since its last whole plan
   refreshed_seq       INTEGER NOT NULL DEFAULT 0,  -- when it last got another definition
-  cancelled_by        TEXT    NOT NULL DEFAULT '', -- with order_cancelled: 'ticket', 'deadline', 'parent', 'exclusive', or '' for its order
+  cancelled_by        TEXT    NOT NULL DEFAULT '', -- with order_cancelled: 'ticket', 'deadline', 'parent', 'exclusive', 'filter', or '' for its order
   output              TEXT,                        -- JSON, once it is completed, if its definition has an expression for that
   parent_id           INTEGER,                     -- the run whose step has started it, or its chain
   root_id             INTEGER,                     -- its topmost ancestor; NULL without a parent
@@ -67,6 +67,7 @@ CREATE TABLE runs (
   deadline_above      INTEGER NOT NULL DEFAULT 0,  -- an ancestor has a deadline
   has_ended           INTEGER NOT NULL DEFAULT 0,  -- at least once; a late success may take its rollback up again
   erased              INTEGER NOT NULL DEFAULT 0,  -- its customer was forgotten, or a part of its tree was pruned
+  stalled             INTEGER NOT NULL DEFAULT 0,  -- it has stopped, and has awaited the outcome of a step for an hour
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -106,6 +107,7 @@ CREATE TABLE run_steps (
   child             TEXT    NOT NULL DEFAULT '', -- the outcome of that run
   child_decision    TEXT    NOT NULL DEFAULT '', -- discarded or done, for a child that has ended without completing
   unreached_seq     INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before this can have completed that child
+  known             INTEGER NOT NULL DEFAULT 0,  -- its outcome calls no operator: see store/internal/runs/uncompensated.go
   PRIMARY KEY (run_id, step, undo, item),
   CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NOT NULL) = (passed = '' OR passed = 'done_late'))
 ) STRICT;
@@ -123,6 +125,20 @@ CREATE INDEX runs_newest ON runs (first_key) WHERE first_key IS NOT NULL AND nex
 CREATE INDEX runs_exclusive ON runs (exclusive_to, workflow, queue_place) WHERE exclusive_to IS NOT NULL AND ended_at IS NULL;
 CREATE INDEX runs_by_start ON runs (started_at, id);
 
+-- Finds the newest run that has held an aggregate. The addition keeps other queries from using it.
+CREATE INDEX comanda_runs_begun ON runs (exclusive_to, workflow, id)
+  WHERE exclusive_to IS NOT NULL AND queue_place + 0 = 0 AND first_id IS NULL;
+
+-- Finds a cancellation by the key of its run before it is dispatched. Its payload is {"run": "KEY"}. The key is cut out with string
+-- functions, since every client that inserts a ticket compiles this expression, and its SQLite may lack those for JSON. A payload
+-- with a backslash, or a long one, stands under ''.
+CREATE INDEX comanda_open_cancellations ON outbox (
+  (status || ''),
+  (CASE WHEN instr(payload, char(92)) > 0 OR length(payload) > 600 THEN ''
+    ELSE trim(trim(substr(payload, instr(payload, ':') + 1), ' }' || char(9, 10, 13)), '"') END),
+  due_at
+) WHERE processed_at IS NULL AND effect_type || '' = 'comanda.cancel';
+
 -- The signals and cancellations that no step has taken, by the key of a run that need not have started.
 CREATE TABLE run_signals (
   ticket_id  INTEGER NOT NULL PRIMARY KEY REFERENCES outbox (id) ON DELETE CASCADE,
@@ -137,7 +153,7 @@ CREATE INDEX run_signals_by_run ON run_signals (run_key, kept);
 -- The timeouts of waiting steps, and the deadlines of runs.
 CREATE TABLE run_timers (
   run_id     INTEGER NOT NULL REFERENCES runs (id) ON DELETE CASCADE,
-  step       TEXT    NOT NULL, -- '' for the deadline, and '.' for a timer that only has the run planned
+  step       TEXT    NOT NULL, -- '' for the deadline, '.' for a timer that only has the run planned, '!' for one that sets stalled
   due_at     INTEGER NOT NULL,
   length_ms  INTEGER NOT NULL,
   PRIMARY KEY (run_id, step)

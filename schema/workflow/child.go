@@ -39,10 +39,11 @@ func (o Outcome) Status(decision Status) Status {
 
 // Parent is what a child's plan knows of the run that has started it.
 type Parent struct {
-	Step       Step
-	IsHeld     bool // after a restore
-	IsStopping bool // it rolls back, or has
-	HasDecided bool // the child had ended, and the parent has gone on
+	Step          Step
+	IsHeld        bool // after a restore
+	IsStopping    bool // it rolls back, or has
+	HasDecided    bool // the child had ended, and the parent has gone on
+	IsBeforePivot bool // a pivot of the parent depends on Step
 }
 
 func (c *compiler) checkChild(s *step) {

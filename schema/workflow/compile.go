@@ -61,6 +61,7 @@ func Compile(d Definition) (*Workflow, []Problem) {
 		c.compileKeys(s)
 		c.checkSignal(s)
 		c.checkChild(s)
+		c.checkGiveUp(s)
 		if c.graphIsWhole {
 			c.checkAgainstPivots(s)
 		}

@@ -80,6 +80,9 @@ type Step struct {
 	FailWhen string `toml:"fail-when" json:"fail_when,omitempty"`
 	// Workflow stands in place of Effect. Each ticket starts a child run with its payload, and has that run's output as its result.
 	Workflow string `toml:"workflow" json:"workflow,omitempty"`
+	// GiveUp lets the step fail when its retry budget is spent, although it may have happened. The step must be Optional and have
+	// no Undo, and its effect must be at-least-once.
+	GiveUp bool `toml:"give-up" json:"give_up,omitempty"`
 }
 
 // HasUndo reports whether a failure rolls a run back, unless the run has passed a pivot.

@@ -18,6 +18,7 @@
 //	failure.go     fail-when and .errors
 //	end.go         the output, the next run of a chain, and the ticket for on-end
 //	child.go       what a child run is to its parent
+//	stays_done.go  the steps that an end leaves done, and when they need an operator
 //
 // compile.go checks a definition, and calls.go how several start each other.
 // scope.go and expression.go run its jq, and reads.go finds the results that an expression needs.
@@ -26,7 +27,7 @@
 // # Rules, and the tests that hold them
 //
 //   - A step sees only the results of the steps that it depends on: TestStepSeesNoOtherBranch, TestWrongDefinitions.
-//   - A step fails only when it is known not to have happened, or by its fail-when: TestPlan.
+//   - A step fails only when it is known not to have happened, or by its fail-when or give-up: TestPlan.
 //   - A signal is taken, compensated, kept or a dead letter, and never two of these: TestSignalModel.
 //   - Nothing is compensated while a step is in flight or in doubt, unless its outcome can't matter: TestRollback.
 //   - Nothing is compensated once a pivot is done, and no rollback begins while its outcome is open: TestPivot.

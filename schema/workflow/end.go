@@ -128,9 +128,9 @@ func (p *planner) announceEnd() {
 		failedStep = name
 		failure = cmp.Or(p.failureOf(p.workflow.steps[i]), failure)
 	}
-	payload := fmt.Sprintf(`{"run":%s,"workflow":%s,"state":%q,"output":%s,"failed_step":%s,"error":%s}`,
+	payload := fmt.Sprintf(`{"run":%s,"workflow":%s,"state":%q,"output":%s,"failed_step":%s,"error":%s`,
 		encode(cmp.Or(p.run.FirstKey, p.run.Key)), encode(d.Name), p.plan.State, cmp.Or(p.output, "null"), encode(failedStep), encode(failure.value()))
-	p.plan.OnEnd = &EndTicket{Type: d.OnEnd, Payload: payload}
+	p.plan.OnEnd = &EndTicket{Type: d.OnEnd, Payload: payload + p.staysDoneMember() + "}"}
 }
 
 // cancellation returns nil unless one has ended the run.

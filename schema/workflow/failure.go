@@ -16,7 +16,7 @@ const (
 
 // Failure is why a step has failed. It is the value of .errors.NAME, and the error in the ticket of OnEnd.
 type Failure struct {
-	// Cause is rejected, discarded, timeout or fail_when. For a run that was cancelled, it is cancelled, deadline or dropped.
+	// Cause is rejected, discarded, timeout, fail_when or gave_up. For a run that was cancelled, it is cancelled, deadline or dropped.
 	Cause   string
 	Status  int    // of the service's response; 0 without one
 	Message string // the service's, or an operator's reason
@@ -39,6 +39,18 @@ func (f *Failure) value() any {
 
 // MarshalJSON writes the failure as jq sees it.
 func (f Failure) MarshalJSON() ([]byte, error) { return []byte(encode(f.value())), nil }
+
+func (c *compiler) checkGiveUp(s *step) {
+	switch {
+	case !s.GiveUp:
+	case s.Effect == "":
+		c.refuse(s, "give-up", "give-up needs effect, since only an effect has a retry budget")
+	case !s.Optional:
+		c.refuse(s, "give-up", "give-up needs optional = true, since a run must not fail by a step that may have happened")
+	case s.Undo != "":
+		c.refuse(s, "give-up", "a step that gives up may have happened, and would not be compensated: leave undo or give-up out")
+	}
+}
 
 // judgeResults gives the new results their verdicts. It returns the first Wait, which matters only if the run goes forward.
 func (p *planner) judgeResults(ctx context.Context) (first Wait) {

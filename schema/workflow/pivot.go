@@ -71,6 +71,10 @@ func (p *planner) awaitPivot() {
 	if isInDoubt {
 		p.waitForTicket(t)
 	}
+	t, isInFlight := p.pivotTicket(InFlight)
+	if isInFlight && t.Child == "" { // a child may take its time
+		p.awaitOutcome(t)
+	}
 }
 
 // stopRollback is for a pivot that has turned out done during or after a rollback. Only an operator can put right the

@@ -28,7 +28,7 @@ func TestPivot(t *testing.T) {
 	for _, c := range []planCase{
 		{"a rejected pivot rolls back", withPivot, Run{}, "charge:done ship:refused", "rolling_back -ship"},
 		{"a rejection behind it waits", withPivot, Run{}, "charge:done ship:done mail:refused", "running refused(mail)"},
-		{"a discard behind it fails the run", withPivot, Run{}, "charge:done ship:done mail:discarded", "failed"},
+		{"a discard behind it fails the run", withPivot, Run{}, "charge:done ship:done mail:discarded", "failed uncompensated(ship)"},
 		{"a skipped one is not passed", withPivot, Run{}, "charge:done ship:skipped mail:discarded", "rolling_back +void1"},
 		{"nor one without elements", withPivot, Run{}, "charge:done ship:empty mail:discarded", "rolling_back +void1"},
 
@@ -44,7 +44,7 @@ func TestPivot(t *testing.T) {
 		{"an ending run withdraws its steps", withPivot, Run{Ending: true}, "charge:done ship:done mail:unsent", "running -mail"},
 		{"and its undos", withoutPivot, Run{Ending: true}, "charge:done undo-charge:unsent", "running -charge"},
 		{"and awaits a doubt", withPivot, Run{Ending: true}, "charge:done ship:done mail:in_doubt", "running in_doubt(mail)"},
-		{"and then fails", withPivot, Run{Ending: true}, "charge:done ship:done", "failed"},
+		{"and then fails", withPivot, Run{Ending: true}, "charge:done ship:done", "failed uncompensated(ship)"},
 		{"unless a lost database may have gone on", withPivot, Run{Ending: true, UnplannedInDoubt: true}, "charge:done ship:done", "running +mail1"},
 
 		{"a late one stops the rollback", withPivot, rollingBack, "charge:done ship:done_late", "rolling_back late_pivot(ship)"},
@@ -70,7 +70,7 @@ func TestCancellationAsks(t *testing.T) {
 		{"nor an optional one", optional, cancelled, "charge:done ship:done", "rolling_back +void1"},
 		{"nor an independent one", independent, cancelled, "charge:done ship:done", "rolling_back +void1"},
 		{"nor one before a pivot", laterPivot, cancelled, "charge:done ship:done", "rolling_back +void1"},
-		{"nor with nothing to undo", withoutPivot, cancelled, "charge:skipped ship:done", "cancelled"},
+		{"nor with nothing to undo", withoutPivot, cancelled, "charge:skipped ship:done", "cancelled uncompensated(ship)"},
 		{"nor after a rejection", withoutPivot, Run{RollingBack: true}, "charge:done ship:done mail:discarded", "rolling_back +void1"},
 	} {
 		t.Run(c.name, c.check)

@@ -25,6 +25,7 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 	p.dismissSignals()
 	p.announceEnd()
 	p.plan.Outcome = p.outcome()
+	p.reportUncompensated() // after the outcome, since a parent does not wait for this
 
 	p.plan.Err = cmp.Or(ctx.Err(), p.loadErr)
 	if p.plan.Err == nil && p.meter.isExceeded && p.meter.Tentative {
@@ -269,7 +270,8 @@ func (p *planner) wait(w Wait) {
 		return
 	}
 	isFirstOwnCause := p.plan.Wait.Cause == WaitsChild && w.Cause != WaitsChild // a child's is listed under that child
-	if p.plan.Wait.Cause == "" || isFirstOwnCause {
+	outranksStall := p.plan.Wait.Cause == WaitsStalled && w.Cause != WaitsStalled && w.Cause != WaitsChild
+	if p.plan.Wait.Cause == "" || isFirstOwnCause || outranksStall {
 		p.plan.Wait = w
 	}
 }

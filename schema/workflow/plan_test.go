@@ -154,7 +154,7 @@ func TestRollback(t *testing.T) {
 		{"a failed undo holds those behind it", checkout, rollingBack, before + "undo-charge:refused", "rolling_back refused(charge)"},
 		{"its discard releases them", checkout, rollingBack, before + "undo-charge:discarded", "rolling_back +free7 incomplete"},
 		{"the end", checkout, rollingBack, before + "undo-charge:done undo-reserve:done", "rolled_back"},
-		{"the end of a cancellation", lesson, Run{RollingBack: true, Cancelled: true}, "credit:done:true", "cancelled"},
+		{"the end of a cancellation", lesson, Run{RollingBack: true, Cancelled: true}, "credit:done:true", "cancelled uncompensated(credit)"},
 		{"a late success is compensated", checkout, rollingBack, "reserve:done:1 charge:done_late:8 undo-reserve:done", `rolling_back +void{"input":1,"result":8}`},
 		{"an undo needs its result", checkout, rollingBack, "reserve:done", "rolling_back missing_result(reserve)"},
 		{"each element that was done", parcels, rollingBack, "pack.0:done:1 pack.1:discarded pack.2:done pack.3:done:4",

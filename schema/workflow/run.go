@@ -52,6 +52,9 @@ type Run struct {
 	FirstKey    string          // of its chain; "" in the first run
 	Queued      bool            // another run may hold its aggregate
 	Dropped     bool            // Exclusive has cancelled it
+
+	ForChain map[string]bool // those of Signals that name the first key of its chain
+	Stalled  bool            // its plans have said AwaitsOutcome for an hour
 }
 
 func (r Run) mayGoForward() bool { return !r.Held && !r.Queued && !r.RollingBack && !r.Ending }
@@ -72,6 +75,7 @@ type Ticket struct {
 	Unread  bool   // those two are left to Run.Load
 
 	Acknowledged bool // it was done when an operator cancelled the run, or continued its rollback
+	Known        bool // its outcome needs no WaitsUncompensated: it came before the cancellation, or an operator has seen it
 	Verdict      Verdict
 	Child        Outcome // "" unless it has started a run
 }
@@ -121,6 +125,7 @@ type Plan struct {
 	IsPartial      bool // the run is to be planned again, as when its new payloads have left no memory for further ones
 	RebuildIsOwed  bool // some private tickets could not be compared with the current personal data
 	DeadlineLapses bool // its definition has one, and a pivot is done
+	AwaitsOutcome  bool // the run has stopped, and can't end before a step in flight has
 
 	Add      []NewTicket
 	Rebuild  []NewTicket // private tickets that exist, with their current payloads
@@ -187,6 +192,9 @@ const (
 	WaitsChild         WaitCause = "child"          // a descendant needs the person, and has the cause
 	WaitsChildFailed   WaitCause = "child_failed"   // a child has ended without completing: continue the run without it, or supply its result
 	WaitsTreeLimit     WaitCause = "tree_limit"     // a step's children would exceed MaxDescendants: as for WaitsExpression
+
+	WaitsStalled       WaitCause = "stalled"       // a stopped run has awaited a step for an hour: wait on, or resolve the ticket
+	WaitsUncompensated WaitCause = "uncompensated" // the run has ended, and steps stay done: put them right by hand, and dismiss it
 )
 
 // IsOfExpression reports whether a step's expressions could not give it its tickets, so that other ones may help.

@@ -173,7 +173,7 @@ func (p *planner) isAllDone(s *step) bool {
 	return len(tickets) > 0 && !slices.ContainsFunc(tickets, func(t Ticket) bool { return t.Status != Done })
 }
 
-// dismissSignals keeps only the signals that a step may still take or compensate.
+// dismissSignals keeps only the signals that a step may still take or compensate, also in the next run of a chain.
 func (p *planner) dismissSignals() {
 	if p.run.Held {
 		return
@@ -203,10 +203,11 @@ func (p *planner) whyUntaken(signal string) Untaken {
 	t := p.waitOf(s)
 	mayBeTaken := (t.Status == "" || t.Status == Waiting) && !p.plan.State.Ended()
 	mayBeUndone := s.Undo != "" && mayRollBack
+	isForNextRun := p.run.ForChain[signal] && p.mayStartNextRun()
 	switch {
 	case t.hasHappened():
 		return UntakenSecond
-	case mayBeTaken, mayBeUndone:
+	case mayBeTaken, mayBeUndone, isForNextRun:
 		return ""
 	}
 	return UntakenLate

@@ -124,6 +124,9 @@ func (m *signalModel) plan() {
 		return
 	}
 	p := m.w.Plan(m.Context(), m.run)
+	if p.Wait.Cause == WaitsUncompensated && p.State.Ended() { // the operator dismisses it
+		p.Wait = Wait{}
+	}
 	if p.Wait.Cause == WaitsIrreversible { // the operator continues
 		t := m.ticket(p.Wait.Ref)
 		t.Acknowledged = true

@@ -65,8 +65,20 @@ func (p *planner) withdraw(t Ticket) (isFinal bool) {
 	case InDoubt:
 		p.waitForTicket(t)
 		return false
+	case InFlight:
+		p.awaitOutcome(t)
+		return false
 	}
-	return t.Status != InFlight
+	return true
+}
+
+// awaitOutcome is for a ticket in flight that holds up a stopped run. Its service may answer "later" or "pending" for days, and
+// nothing is compensated meanwhile.
+func (p *planner) awaitOutcome(t Ticket) {
+	p.plan.AwaitsOutcome = true
+	if p.run.Stalled {
+		p.wait(Wait{Cause: WaitsStalled, Ref: t.Ref})
+	}
 }
 
 // mayAbandon reports whether no outcome of a step can change what is compensated, and its effect asks no operator about a

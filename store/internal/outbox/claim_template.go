@@ -278,7 +278,7 @@ func (tx *Tx) reconsiderTemplate(c Claim, r ClaimRequest, tickets []int64) error
 	}
 	var fitting int
 	err := tx.sql.Glance(func() error {
-		_, err := tx.sql.Find(tx.db.orders.Fill(sqlCountFitting), []any{engine.IDList(tickets)}, &fitting)
+		_, err := tx.sql.Find(tx.db.orders.Fill(sqlCountFitting), []any{engine.IDList(tickets), tx.now}, &fitting)
 		return err
 	})
 	if err != nil {

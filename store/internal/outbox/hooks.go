@@ -82,7 +82,7 @@ type OrderSQL struct {
 	Private string // personal data for the request as a JSON object, or the empty text
 	OfRule  string // whether a rule of the shop has added the ticket to hand an order on
 
-	StepIsHeld      string // whether the ticket is a step that its run does not simply let go
+	StepIsHeld      string // whether the ticket is a step that its run does not simply let go; $2 is the current time
 	PlannedAsUnsent string // whether it is a step that no database which was lost before its plan can have sent
 }
 
@@ -92,7 +92,7 @@ const (
 	orderInGap   = `/* in gap */ outbox.seq < e.seq`
 	ofOrder      = `/* of order */ FALSE`
 	orderPrivate = `/* private */ ''`
-	stepIsHeld   = `/* step is held */ FALSE`
+	stepIsHeld   = `/* step is held */ (CAST($2 AS BIGINT) IS NULL)`
 
 	plannedAsUnsent = `/* planned as unsent */ FALSE`
 

@@ -32,6 +32,7 @@ const (
 const (
 	LogRunCancelled ActCode = "run.cancelled"
 	LogRunContinued ActCode = "run.continued"
+	LogRunDismissed ActCode = "run.dismissed"
 	LogRunEnded     ActCode = "run.ended"
 	LogRunRefreshed ActCode = "run.refreshed"
 	LogRunSupplied  ActCode = "run.supplied"  // its detail is the step
@@ -84,6 +85,7 @@ var actions = map[ActCode]string{
 	LogResent:            "ticket sent again",
 	LogRunCancelled:      "run cancelled",
 	LogRunContinued:      "run continued",
+	LogRunDismissed:      "run dismissed",
 	LogRunEnded:          "run ended",
 	LogRunRefreshed:      "run took new expressions",
 	LogRunSupplied:       "run got a result",

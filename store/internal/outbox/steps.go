@@ -65,12 +65,11 @@ const sqlAbandonSteps = `UPDATE outbox SET status = 'discarded', processed_at = 
 	WHERE ` + isAmong + ` AND status || '' IN ('pending', 'review', 'dead') AND NOT ` + StepHasHappened
 
 // AbandonSteps discards steps whose outcome their run does not need, unless a relay has them. Their sends stay in doubt.
-func AbandonSteps(tx *Tx, tickets []int64) error {
+func AbandonSteps(tx *Tx, tickets []int64, why Why) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	why := NewWhy("it may have happened, and is not sent again, since it is optional and its run has stopped", CauseRunInDoubt, "kind", "abandoned")
 	return tx.sql.Do(sqlAbandonSteps, why.after(engine.IDList(tickets), tx.now, seq)...)
 }
 
@@ -105,12 +104,12 @@ func HoldStep(tx *Tx, token string, ticket int64, why Why) (bool, error) {
 }
 
 const (
-	releaseSteps       = `UPDATE outbox SET due_at = 0, ` + noWhy + ` WHERE ` + HeldBack + ` AND cause = '` + string(CauseRunHolds) + `'`
+	releaseSteps       = `UPDATE outbox SET due_at = 0, ` + noWhy + ` WHERE cause = '` + string(CauseRunHolds) + `'`
 	sqlReleaseSteps    = releaseSteps + ` AND ` + isAmong + ` AND status || '' = 'pending'`
-	sqlReleaseAllSteps = releaseSteps + ` AND status = 'pending'`
+	sqlReleaseAllSteps = releaseSteps + ` AND ` + HeldBack + ` AND status = 'pending'`
 )
 
-// ReleaseSteps takes HoldStep back for some tickets.
+// ReleaseSteps makes due those of some tickets that their run has held back, by HoldStep or for a while.
 func ReleaseSteps(tx *Tx, tickets []int64) error {
 	tx.wake = true
 	return tx.sql.Do(sqlReleaseSteps, engine.IDList(tickets))

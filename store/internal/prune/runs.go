@@ -32,8 +32,9 @@ type endedRun struct {
 
 const (
 	// The steps of an order's chain meet the gate of its first ticket.
-	gatesChain     = `(SELECT ` + outbox.OfRule + ` AND (SELECT ended_at IS NULL FROM runs AS r WHERE r.id = ` + runs.NewestRun + `) FROM outbox WHERE outbox.id = runs.id)`
-	isFinalRun     = `ended_at IS NOT NULL AND due = 0 AND (next_id IS NULL OR NOT coalesce(` + gatesChain + `, FALSE))`
+	gatesChain = `(SELECT ` + outbox.OfRule + ` AND (SELECT ended_at IS NULL FROM runs AS r WHERE r.id = ` + runs.NewestRun + `) FROM outbox WHERE outbox.id = runs.id)`
+	isFinalRun = `ended_at IS NOT NULL AND due = 0 AND waits_for = '' AND NOT ` + runs.SupersedesOpenTicket + `
+	AND (next_id IS NULL OR NOT coalesce(` + gatesChain + `, FALSE))`
 	isStepOfParent = `parent_id IS NOT NULL AND first_id IS NULL`
 	goesWithParent = `parent_id IS NOT NULL AND (first_id IS NULL OR next_id IS NULL)`
 	hasChildren    = `(SELECT 1 FROM runs AS child WHERE child.parent_id = runs.id LIMIT 1) IS NOT NULL`

@@ -20,12 +20,18 @@ const (
 	RunRefresh  = "refresh"  // take today's expressions
 	RunSupply   = "supply"   // a result that is missing, or that of a failed child
 	RunSignal   = "signal"   // to a step that waits for it, or will
+	RunDismiss  = "dismiss"  // an ended run whose steps stay done, so that it no longer needs a person
 )
 
 // RunAct is a person's act on one run.
 type RunAct struct {
 	Do  string // RunCancel or one of its fellows
 	Who string
+
+	// InBulk says that the act takes several runs, so the person may not know which steps of this one are done.
+	InBulk bool
+	// ByFilter makes RunCancel leave out a run past its pivot. That run is returned as running and not cancelled.
+	ByFilter bool
 
 	// Of RunCancel, for a rollback that waits since it can't make the tickets of a step which a lost database may have sent:
 	// the name of that step, as the person's word that it was not sent.
@@ -49,6 +55,7 @@ type RunConflict struct {
 
 var runObjections = map[string]string{
 	"ended":          "has ended",
+	"no_alert":       "has not ended with steps that need a person, so there is nothing to dismiss",
 	"rolling_back":   "is being rolled back already",
 	"ending":         "is ending already",
 	"pivot_open":     "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and use `comanda tickets resolve`",
@@ -83,12 +90,26 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 		}
 		id = r.ID
 	}
+	if a.Do == RunCancel && a.ByFilter {
+		isSpared, err := tx.spareIfPastPivot(r, a.Who)
+		if err != nil {
+			return r, err
+		}
+		if isSpared {
+			return r, nil
+		}
+	}
 	objection, err := tx.objectionTo(r, a)
 	if err != nil {
 		return r, err
 	}
 	if objection != "" {
 		return r, &RunConflict{Run: id, State: r.State, Code: objection}
+	}
+	if !a.InBulk {
+		if err := tx.markSeen(r, a.Do); err != nil {
+			return r, err
+		}
 	}
 
 	var code outbox.ActCode
@@ -106,6 +127,9 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	case RunEnd:
 		code = outbox.LogRunEnded
 		err = tx.stop(r, sqlEnd)
+	case RunDismiss:
+		code = outbox.LogRunDismissed
+		err = tx.dismiss(id)
 	case RunRefresh:
 		code = outbox.LogRunRefreshed
 		err = tx.refresh(r)
@@ -132,6 +156,10 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 // objectionTo returns a key of runObjections, or "".
 func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 	switch {
+	case a.Do == RunDismiss && r.WaitsFor != workflow.WaitsUncompensated:
+		return "no_alert", nil
+	case a.Do == RunDismiss:
+		return "", nil
 	case r.State.Ended():
 		return "ended", nil
 	case a.Do == RunCancel:

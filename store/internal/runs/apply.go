@@ -88,6 +88,10 @@ func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
 	if err != nil {
 		return nil, err
 	}
+	all, err = tx.withoutDueCancels(all)
+	if err != nil {
+		return nil, err
+	}
 	var ids []int64
 	for _, r := range all {
 		ids = append(ids, r.ID)
@@ -133,14 +137,19 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	if pivot != beforePivot {
 		return false, nil
 	}
-	_, hasCancelTicket := r.signalIDs[cancellation]
-	if hasCancelTicket { // it may have come before the run
+	cause := stopCause{ticket: r.signalIDs[cancellation]}
+	if cause.ticket != 0 { // it may have come before the run
 		if err := tx.sql.Do(sqlRequestCancel, r.ID, byTicket); err != nil {
 			return false, err
 		}
 	}
 	if err := tx.storeVerdicts(r); err != nil { // no later plan would find the cause again
 		return false, err
+	}
+	if r.Run.CancelRequested {
+		if err := tx.markDoneBeforeCancel(r.ID, cause); err != nil {
+			return false, err
+		}
 	}
 	begun, err := tx.sql.Exec(sqlBeginRollback, r.ID, r.Plan.FailedStep)
 	if err != nil {
@@ -149,7 +158,7 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	if begun == 0 {
 		return true, nil
 	}
-	return true, tx.stopChildrenOf(r.ID)
+	return true, tx.stopChildrenOf(r.ID, cause)
 }
 
 // The plan of a run that is held rebuilds no payload.

@@ -36,7 +36,7 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if pivot == atPivot {
+	if pivot == pivotClaimed || pivot == atPivot {
 		return "pivot_open", nil
 	}
 	return "", nil
@@ -62,7 +62,7 @@ const (
 	sqlNotSent   = goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
 	sqlCancel    = goOn + byOperator + `, state = 'rolling_back' WHERE id = $1`
 	sqlEnd       = goOn + byOperator + `, state = 'running' WHERE id = $1`
-	sqlGoForward = goOn + `, cancelled = 0, state = 'running' WHERE id = $1`
+	sqlGoForward = goOn + `, cancelled = 0, stalled = 0, state = 'running' WHERE id = $1`
 
 	sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
 	AND (child = 'left_steps' OR (SELECT ` + hasHappened + ` FROM outbox WHERE outbox.id = s.ticket_id))`
@@ -94,13 +94,16 @@ func (tx *Tx) cancel(r Run, notSent string) error {
 
 // stop is goOn for an act that also stops the run's descendants.
 func (tx *Tx) stop(r Run, statement string) error {
+	if err := tx.markDoneBeforeCancel(r.ID, stopCause{}); err != nil {
+		return err
+	}
 	if err := tx.goOn(r, statement); err != nil {
 		return err
 	}
 	if !r.isInTree {
 		return nil
 	}
-	return tx.stopDescendants([]int64{r.ID}, true)
+	return tx.stopDescendants([]int64{r.ID}, stopCause{isOperator: true})
 }
 
 func (tx *Tx) resume(r Run) (err error) {
@@ -138,6 +141,7 @@ const (
 	byDeadline  = "deadline"
 	byParent    = "parent"
 	byExclusive = "exclusive"
+	byFilter    = "filter" // of an operator. It has found the run past its pivot, and is kept for the next run of its chain
 )
 
 // None of these acknowledges a step or ends the hold after a restore, since no operator has looked at the run.
@@ -159,18 +163,70 @@ func CancelWithOrder(tx *Tx, run int64) error {
 	if err != nil {
 		return err
 	}
-	return tx.requestCancel(run, pivot, byOrder)
+	return tx.requestCancel(run, pivot == beforePivot, byOrder, stopCause{})
 }
 
 // requestCancel is for a sender that can't be asked to try again. So at a pivot in flight or in doubt the planner keeps the
 // request until the outcome is known. A run past its pivot goes on, and hands the request to its next run.
-func (tx *Tx) requestCancel(run int64, pivot pivotState, by string) error {
+func (tx *Tx) requestCancel(run int64, atOnce bool, by string, cause stopCause) error {
 	outbox.MadeDue(tx.outbox)
-	if pivot != beforePivot {
+	if !atOnce {
 		return tx.sql.Do(sqlRequestCancel, run, by)
+	}
+	if err := tx.markDoneBeforeCancel(run, cause); err != nil {
+		return err
 	}
 	if err := tx.sql.Do(sqlCancelAtOnce, run, by); err != nil {
 		return err
 	}
-	return tx.stopChildrenOf(run)
+	return tx.stopChildrenOf(run, cause)
+}
+
+const (
+	sqlAnyPastPivot = `SELECT 1 FROM runs WHERE id` + inList + ` AND state || '' = 'running' AND cancelled = 0 AND ` + isPastPivot + ` LIMIT 1`
+	sqlEndChain     = requestCancel + `, cancelled_by = '` + byFilter + `' WHERE id = $1 AND ` + MayBeCancelled + ` AND ` + isPastPivot
+)
+
+// spareIfPastPivot lets a run finish that a cancellation by filter finds past its pivot, and ends its chain. The descendants of such
+// a run are spared too, since it can't finish without them.
+func (tx *Tx) spareIfPastPivot(r Run, who string) (isSpared bool, err error) {
+	if r.State != workflow.Running || r.Cancelled {
+		return false, nil
+	}
+	ancestors, err := tx.lineage(r.ParentID)
+	if err != nil {
+		return false, err
+	}
+	ids := []int64{r.ID}
+	for _, ancestor := range ancestors {
+		ids = append(ids, ancestor.ID)
+	}
+	isSpared, err = tx.sql.Find(sqlAnyPastPivot, []any{engine.IDList(ids)}, new(int64))
+	if err != nil {
+		return false, err
+	}
+	if !isSpared {
+		return false, nil
+	}
+	return true, tx.endChain(r, who)
+}
+
+// endChain has the next run start cancelled, if r is past its own pivot.
+func (tx *Tx) endChain(r Run, who string) error {
+	definition, err := tx.WorkflowDefinition(r.digest)
+	if err != nil {
+		return err
+	}
+	if definition.Again == "" {
+		return nil
+	}
+	ended, err := tx.sql.Exec(sqlEndChain, r.ID)
+	if err != nil {
+		return err
+	}
+	if ended == 0 {
+		return nil
+	}
+	outbox.MadeDue(tx.outbox)
+	return outbox.LogAs(tx.outbox, who, outbox.LogRunCancelled, "run "+decimal(r.ID), "it finishes, and its chain ends")
 }

@@ -25,7 +25,7 @@ const (
 	FROM runs WHERE id = $1`
 	sqlLinkNextRun = `UPDATE runs SET next_id = $2 WHERE id = $1`
 	sqlFollowChild = `UPDATE run_steps SET child_id = $2 WHERE ticket_id = (SELECT first_id FROM runs WHERE id = $2) AND child_id = $1`
-	sqlMoveCancel  = `UPDATE run_signals SET run_key = $2 WHERE run_key = $1 AND kept = 1 AND name = ''`
+	sqlMoveSignals = `UPDATE run_signals SET run_key = $2 WHERE run_key = $1 AND kept = 1`
 )
 
 // startNextRun adds the run that again has asked for, with a ticket that is done like that of any run.
@@ -55,6 +55,11 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 	}
 	if err := tx.sql.ExecAll([]string{sqlLinkNextRun, sqlFollowChild}, r.ID, ticket.ID); err != nil {
 		return err
+	}
+	if len(r.signalIDs) > 0 { // the plan has ended all but those for the next run
+		if err := tx.sql.Do(sqlMoveSignals, r.Run.Key, ticket.Key); err != nil {
+			return err
+		}
 	}
 	if err := tx.cancelNextRun(r, ticket); err != nil {
 		return err
@@ -107,12 +112,9 @@ func (tx *Tx) cancelNextRun(r PlannedRun, next outbox.Ticket) error {
 	if !r.cancelsChain() {
 		return nil
 	}
-	isByOperator := !r.Run.CancelRequested
+	isByOperator := !r.Run.CancelRequested || r.cancelledBy == byFilter
 	if isByOperator {
 		return tx.sql.Do(sqlCancel, next.ID)
-	}
-	if err := tx.sql.Do(sqlMoveCancel, r.Run.Key, next.Key); err != nil {
-		return err
 	}
 	return tx.sql.Do(sqlCancelAtOnce, next.ID, r.cancelledBy)
 }

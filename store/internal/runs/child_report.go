@@ -42,6 +42,7 @@ func (tx *Tx) readParents(all []DueRun) error {
 		if err != nil {
 			return err
 		}
+		r.IsBeforePivot = precedesPivot(definitions[r.digest], r.step)
 		children[r.ticket].Run.Parent = &r.Parent
 		children[r.ticket].reported = workflow.Outcome(r.outcome)
 		children[r.ticket].slots = r.slots

@@ -20,7 +20,7 @@ type childStart struct {
 
 const sqlChildStarts = `SELECT own.ticket_id, parent.id, own.step, parent.digest, parent.workflow, parent.parent_id IS NOT NULL, ` + StepIsHeld + `
 	FROM outbox JOIN run_steps AS own ON own.ticket_id = outbox.id JOIN runs AS parent ON parent.id = own.run_id
-	WHERE outbox.id` + inList + ` AND outbox.claim_token || '' = $2 ORDER BY outbox.id`
+	WHERE outbox.id` + inList + ` AND outbox.claim_token || '' = $3 ORDER BY outbox.id`
 
 // admitChildren is the gate for the steps among a workflow's tickets. It ends the claims of those that must not start now.
 func (tx *Tx) admitChildren(token string, tickets []outbox.Ticket) (admitted []outbox.Ticket, children []childStart, err error) {
@@ -36,7 +36,8 @@ func (tx *Tx) admitChildren(token string, tickets []outbox.Ticket) (admitted []o
 	if err := tx.sql.NoDraft(); err != nil {
 		return nil, nil, err
 	}
-	starts, err := engine.Collect(tx.sql, sqlChildStarts, []any{engine.IDList(steps), token}, func(scan func(...any) error, c *childStart) error {
+	args := []any{engine.IDList(steps), tx.sql.Now(), token}
+	starts, err := engine.Collect(tx.sql, sqlChildStarts, args, func(scan func(...any) error, c *childStart) error {
 		return scan(&c.ticket, &c.parent, &c.step, &c.digest, &c.workflow, &c.isNested, &c.meetsGate)
 	})
 	if err != nil {
@@ -78,7 +79,7 @@ func (tx *Tx) admitChild(token string, c childStart, misfit error) (mayStart boo
 		}
 	}
 	switch {
-	case c.gate.Held, c.gate.Stopped && !isInDoubt:
+	case c.gate.Held, c.gate.CancelIsDue, c.gate.Stopped && !isInDoubt:
 		_, err = tx.HoldStep(token, c.ticket, c.gate)
 	case c.gate.PastDeadline && !isInDoubt:
 		_, err = tx.outbox.Requeue(token, c.ticket, outbox.Requeue{WaitMS: lookAgainMS})
@@ -171,7 +172,7 @@ func (tx *Tx) adopt(children []childStart) error {
 	if err := tx.sql.ExecAll([]string{sqlAdopt, sqlChildrenRun}, engine.IDList(ids)); err != nil {
 		return err
 	}
-	return tx.stopDescendants(stopped, false)
+	return tx.stopDescendants(stopped, stopCause{})
 }
 
 const sqlCountChildren = `UPDATE runs SET descendants = descendants + $2 WHERE id = $1 AND descendants + $2 <= $3`

@@ -15,6 +15,7 @@
 //
 // A relay may claim a step between a cancellation and the next plan, so the transaction that begins a send asks the run
 // again (gate.go). Likewise, the transaction that begins a rollback reads the pivots again (pivot.go).
+// The gate also looks for a cancellation that is not yet dispatched (gate_cancel.go).
 //
 // A step that waits for a signal has a row without a ticket, so no relay and no restore concerns it. A signal is filed under its
 // run's key (signal_dispatch.go), and a plan makes it the step's ticket (signal_plan.go). timers.go decides between a signal and a
@@ -37,8 +38,8 @@
 //     that is too large to be read goes to review first.
 //   - With remembers-refusals, or the header Idempotent-Replayed, a rejection ends the doubt about an earlier send. This holds
 //     in the default mode for half of key-ttl, and not after a restore.
-//   - A rollback awaits the steps in flight or in doubt. It may retry a send in doubt to learn its outcome. An optional
-//     at-least-once step without undo is neither awaited nor sent again.
+//   - A rollback awaits the steps in flight or in doubt. It may retry a send in doubt to learn its outcome: see StepGate. An
+//     optional at-least-once step without undo is neither awaited nor sent again.
 //   - A refresh leaves the started steps alone. A step in its delay has started. A run that waits for an expression or a result
 //     is refreshed in all its steps.
 //   - During a deploy, the workflows, periodic tickets and rules of the latest start apply, and /readyz names those that

@@ -146,13 +146,29 @@ func (tx *Tx) moveQueue(q queue, unstarted int64) error {
 const sqlNewerIsScheduled = `SELECT 1 FROM outbox WHERE (SELECT own.not_before FROM outbox AS own WHERE own.id = $3) > 0
 	AND aggregate_id = $1 AND id > $3 AND effect_type || '' = $2 AND status || '' IN ('pending', 'processing') AND not_before > 0 LIMIT 1`
 
-// dropSuperseded keeps the last run of a queue. One that was scheduled also yields to a newer scheduled ticket, which debounces.
+// By comanda_runs_begun.
+const sqlNewerHasBegun = `SELECT 1 FROM outbox WHERE ` + commitOrder + ` > $3 AND id = (SELECT id FROM runs
+	WHERE exclusive_to = $1 AND workflow = $2 AND queue_place + 0 = 0 AND first_id IS NULL ORDER BY id DESC LIMIT 1)`
+
+// SupersedesOpenTicket selects the rows of runs that must not be pruned, since an older ticket would then start its run after all.
+const SupersedesOpenTicket = `CASE WHEN exclusive_to IS NOT NULL AND queue_place = 0 AND first_id IS NULL AND ` + itsMode + ` = 'latest'
+	AND runs.id = (SELECT max(b.id) FROM runs AS b
+		WHERE b.exclusive_to = runs.exclusive_to AND b.workflow = runs.workflow AND b.queue_place + 0 = 0 AND b.first_id IS NULL)
+	THEN (SELECT 1 FROM outbox AS older WHERE older.aggregate_id = runs.exclusive_to AND older.id + 0 < runs.id
+		AND older.effect_type || '' = runs.workflow AND older.status || '' NOT IN ('done', 'discarded') LIMIT 1) IS NOT NULL ELSE FALSE END`
+
+// dropSuperseded keeps the last run of a queue, unless a newer one has overtaken it. One that was scheduled also yields to a newer
+// scheduled ticket, which debounces.
 func (tx *Tx) dropSuperseded(q queue, last queuedRun) error {
 	yields, err := tx.sql.Find(sqlNewerIsScheduled, []any{q.aggregate, q.workflow, last.id}, new(int64))
 	if err != nil {
 		return err
 	}
-	if yields {
+	isOvertaken, err := tx.sql.Find(sqlNewerHasBegun, []any{q.aggregate, q.workflow, last.place}, new(int64))
+	if err != nil {
+		return err
+	}
+	if yields || isOvertaken {
 		return tx.drop(q, last.mode, last.place)
 	}
 	return tx.drop(q, last.mode, last.place-1)

@@ -35,6 +35,8 @@ func (tx *Tx) StepFailure(run int64, step string) (workflow.Failure, error) {
 		switch {
 		case outbox.IsRefusal(status, cause.Code), quotesRejection:
 			failure = workflow.Failure{Cause: "rejected", Status: httpStatus, Message: serviceMessage(cause, httpStatus)}
+		case cause.Code == outbox.CauseRunInDoubt && cause.Args.Get("kind") == "gave_up":
+			failure = workflow.Failure{Cause: "gave_up", Status: httpStatus, Message: serviceMessage(cause, httpStatus)}
 		case isWithdrawn:
 			return nil
 		default:

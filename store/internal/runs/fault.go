@@ -46,7 +46,8 @@ const (
 
 // RunFault returns nil for a run that neither waits for an operator nor has a failed step.
 func (tx *Tx) RunFault(r Run) (*RunFault, error) {
-	if r.WaitsFor != "" {
+	hasEndedByFailure := r.State.Ended() && r.FailedStep != ""
+	if r.WaitsFor != "" && !hasEndedByFailure {
 		fault := &RunFault{Step: r.WaitsStep, IsUndo: r.WaitsUndo, Cause: string(r.WaitsFor), Message: r.WaitsDetail}
 		_, err := tx.sql.Find(sqlAwaitedDetail, []any{r.ID, r.WaitsStep, r.WaitsUndo, r.WaitsItem}, &fault.Message)
 		fault.Message = outbox.Shortened(fault.Message)

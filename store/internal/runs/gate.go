@@ -14,6 +14,11 @@ type StepGate struct {
 	Stopped      bool // the run no longer wants the ticket. A send in doubt may still be repeated, to learn its outcome
 	NoRepeat     bool // with Stopped: not even that
 	PastDeadline bool // so its next plan is likely to withdraw the ticket
+
+	CancelIsDue bool // a cancellation of its run, its chain or an ancestor is committed, and not yet dispatched
+	// Irreversible says that its run is cancelled or past its deadline, and that the step is required, has no undo and is no pivot.
+	Irreversible bool
+	CalledOff    bool // with Irreversible: by a ticket, an operator or an order, and not merely by a deadline or a failure
 }
 
 const (
@@ -25,11 +30,12 @@ const (
 	// deadlineAt is 0 for one that has fired, and NULL without one.
 	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
 	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
-	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END
+	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
-	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value.
-	StepIsHeld = `coalesce((SELECT (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + `
+	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
+	StepIsHeld = `coalesce((SELECT ` + outbox.AnyCancellationIsDue + `
+		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + `
 		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )
@@ -39,11 +45,19 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if !outbox.IsStepKey(t.Key) {
 		return gate, nil
 	}
-	var undoAtPivot bool
+	var undoAtPivot, anyCancelIsDue bool
 	var deadlineAt *int64
 	var parent int64 // 0 unless an ancestor has a deadline
-	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID}, &gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent); err != nil {
+	var run int64
+	facts := []any{&gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run}
+	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
 		return gate, err
+	}
+	if anyCancelIsDue {
+		gate.CancelIsDue, err = tx.cancelIsDue(run)
+		if err != nil {
+			return gate, err
+		}
 	}
 	isOverdue := deadlineAt != nil && *deadlineAt <= tx.sql.Now()
 	if !isOverdue {
@@ -59,9 +73,11 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if err != nil {
 		return gate, err
 	}
+	isIrreversible := !step.Optional && step.Undo == "" && !step.Pivot
 	if isOverdue && !gate.Stopped { // after downtime the lanes may be quicker than the planner
 		areHeld, err := tx.timersAreHeld()
 		gate.PastDeadline = !areHeld && !step.runIsPastPivot
+		gate.Irreversible = gate.PastDeadline && isIrreversible
 		return gate, err
 	}
 	if undoAtPivot && step.runIsPastPivot {
@@ -72,7 +88,10 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		gate.NoRepeat = delivery == outbox.AtLeastOnce
 		return gate, err
 	}
-	return gate, nil
+	if isIrreversible {
+		gate.Irreversible, gate.CalledOff, err = tx.howCancelled(run)
+	}
+	return gate, err
 }
 
 const sqlDeadlineOfRun = `SELECT coalesce(` + deadlineAt + ` <= $2, FALSE), CASE deadline_above WHEN 1 THEN parent_id ELSE 0 END FROM runs AS r WHERE id = $1`
@@ -149,9 +168,17 @@ func (tx *Tx) factsOfStep(t outbox.Ticket) (outbox.StepFacts, error) {
 	return outbox.StepFacts{IsStep: step.Name != "", Held: gate.Held, Stopped: gate.Stopped, RefusalIsFinal: step.refusalIsFinal && !awaitsRetry}, err
 }
 
+// cancelDueWaitMS matters only if the cancellation is discarded or deleted, since its dispatch releases the steps. With a shorter
+// wait, held steps would use up their effect's rate.
+const cancelDueWaitMS = 60_000
+
 // HoldStep gives up the claim of a step that its run does not let go. It stays pending until a plan withdraws it, or a
 // person has its run go on. False means that the claim was lost.
 func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) {
+	if gate.CancelIsDue && !gate.Held {
+		why := outbox.NewWhy("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
+		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(why))
+	}
 	why := outbox.NewWhy("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
 	if gate.Held {
 		why = outbox.NewWhy("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")

@@ -221,7 +221,7 @@ type WaitingSteps struct {
 // By run_steps_waiting and run_timers_due.
 const sqlCountWaitingSteps = `SELECT (SELECT workflow FROM runs WHERE id = run_id), count(*) FILTER (WHERE overdue = 0), count(*) FILTER (WHERE overdue = 1)
 	FROM (SELECT run_id, 0 AS overdue FROM run_steps WHERE passed = '` + string(workflow.Waiting) + `'
-		UNION ALL SELECT run_id, 1 FROM run_timers WHERE due_at < $1 AND step <> '' AND step <> '` + lookAgain + `') AS steps GROUP BY 1`
+		UNION ALL SELECT run_id, 1 FROM run_timers WHERE due_at < $1 AND step NOT IN ('', '` + lookAgain + `', '` + stall + `')) AS steps GROUP BY 1`
 
 // CountWaitingSteps counts by workflow.
 func (tx *Tx) CountWaitingSteps() (map[string]WaitingSteps, error) {

@@ -63,6 +63,12 @@ func (tx *Tx) DispatchSignal(token string, t outbox.Ticket) error {
 	if !isOurs {
 		return nil
 	}
+	if t.EffectType == form.TicketCancel && r.NextID != 0 { // as for an operator, since a quick chain would outrun the sender
+		r, _, err = engine.First(tx.sql, sqlRunByKey, []any{cmp.Or(r.FirstKey, r.Key)}, scanRun)
+		if err != nil {
+			return err
+		}
+	}
 	s.Run = cmp.Or(r.Key, s.Run) // the first key of a chain names its newest run
 	if err := tx.sql.Do(sqlFileSignal, t.ID, s.Run, s.Name, false); err != nil {
 		return err
@@ -107,6 +113,13 @@ func (tx *Tx) dispatchEarly(d dispatch) error {
 }
 
 func (tx *Tx) dispatchCancel(d dispatch, r Run) error {
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return err
+	}
+	if err := tx.releaseSteps(tree); err != nil { // those that it has held meet the gate again
+		return err
+	}
 	pivot, err := tx.pivotState(r.ID)
 	if err != nil {
 		return err
@@ -127,17 +140,14 @@ func (tx *Tx) dispatchCancel(d dispatch, r Run) error {
 	if r.State != workflow.Running {
 		return tx.makeDone(d.ticket)
 	}
-	kept, err := tx.keptNames(r.Key)
+	atOnce, err := tx.mayCancelAtOnce(r, pivot)
 	if err != nil {
 		return err
 	}
-	if len(kept) > 0 { // an earlier signal may be that of a pivot, so the next plan decides
-		pivot = atPivot
-	}
-	if err := tx.requestCancel(r.ID, pivot, byTicket); err != nil {
+	if err := tx.requestCancel(r.ID, atOnce, byTicket, stopCause{ticket: d.ticket.ID}); err != nil {
 		return err
 	}
-	if pivot == beforePivot {
+	if atOnce {
 		return tx.makeDone(d.ticket)
 	}
 	_, err = tx.keep(d, outbox.LongestWait)

@@ -34,6 +34,7 @@ func (tx *Tx) readSignals(all []DueRun) error {
 
 func (tx *Tx) readSignalsOf(d *DueRun) error {
 	d.Run.Signals = map[string]string{}
+	d.Run.ForChain = map[string]bool{}
 	d.signalIDs = map[string]int64{}
 	return tx.sql.Each(sqlKeptSignals, []any{d.Run.Key}, func(scan func(...any) error) error {
 		var name, effectType, payload string
@@ -44,6 +45,7 @@ func (tx *Tx) readSignalsOf(d *DueRun) error {
 		s, _ := form.ReadSignal(effectType, payload) // if it was damaged since its dispatch, the step's result is missing
 		d.Run.Signals[name] = string(s.Data)
 		d.signalIDs[name] = id
+		d.Run.ForChain[name] = s.Run == d.firstKey()
 		if name == cancellation {
 			d.Run.CancelRequested = true
 			d.Run.PastDeadline = false

@@ -107,7 +107,7 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 	for i := range s.Steps {
 		s.Steps[i].Result = mask(s.Steps[i].Result)
 	}
-	for _, do := range []string{RunContinue, RunRefresh, RunCancel, RunEnd} {
+	for _, do := range []string{RunContinue, RunRefresh, RunCancel, RunEnd, RunDismiss} {
 		objection, err := tx.objectionTo(s.Run, RunAct{Do: do, NotSent: s.doubtedStep()})
 		if err != nil {
 			return s, err

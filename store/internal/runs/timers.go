@@ -18,9 +18,13 @@ import (
 const (
 	deadline  = ""
 	lookAgain = "." // it only has its run planned
+	stall     = "!" // it sets workflow.Run.Stalled
 )
 
-const lookAgainMS = 1000
+const (
+	lookAgainMS = 1000
+	stallMS     = 60 * 60 * 1000
+)
 
 const (
 	sqlSetDeadlines = `INSERT INTO run_timers (run_id, step, due_at, length_ms) SELECT id, '', $2 + length_ms, length_ms
@@ -30,7 +34,8 @@ const (
 	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, $2 + CAST(value ->> 2 AS BIGINT), CAST(value ->> 2 AS BIGINT)` + engine.InRows + `
 	ON CONFLICT DO NOTHING`
 	sqlDropTimer    = `DELETE FROM run_timers WHERE run_id = $1 AND step = $2`
-	sqlDropTimersOf = `DELETE FROM run_timers WHERE run_id` + inList
+	sqlDropTimersOf = `DELETE FROM run_timers WHERE run_id` + inList + `
+	AND (step <> '` + stall + `' OR run_id NOT IN (SELECT value FROM json_each($2)))`
 )
 
 // startDeadline and planLater must follow outbox.FollowClock.
@@ -46,8 +51,12 @@ func (tx *Tx) planLater(run int64) error {
 func (tx *Tx) storeTimers(all []PlannedRun) error {
 	var timeouts [][]string
 	var dropped [][]any
-	var stopped []int64
+	var stopped, awaiting []int64
 	for _, r := range all {
+		if r.Plan.AwaitsOutcome && !r.Run.Stalled {
+			awaiting = append(awaiting, r.ID)
+			timeouts = append(timeouts, []string{decimal(r.ID), stall, decimal(stallMS)})
+		}
 		if r.stops() || r.Plan.State.Ended() {
 			stopped = append(stopped, r.ID)
 			continue
@@ -65,7 +74,7 @@ func (tx *Tx) storeTimers(all []PlannedRun) error {
 		}
 	}
 	if len(stopped) > 0 {
-		if err := tx.sql.Do(sqlDropTimersOf, engine.IDList(stopped)); err != nil {
+		if err := tx.sql.Do(sqlDropTimersOf, engine.IDList(stopped), engine.IDList(awaiting)); err != nil {
 			return err
 		}
 	}
@@ -174,6 +183,9 @@ func (tx *Tx) FireTimers(limit int) (handled int, err error) {
 const sqlTimeOut = `UPDATE run_steps SET passed = '` + string(workflow.TimedOut) + `'
 	WHERE run_id = $1 AND step = $2 AND undo = 0 AND item = 0 AND passed || '' = '` + string(workflow.Waiting) + `'`
 
+// A run whose awaited pivot has turned out done still has its timer.
+const sqlStall = `UPDATE runs SET stalled = 1, due = 1, version = version + 1 WHERE id = $1 AND (cancelled = 1 OR NOT ` + isPastPivot + `)`
+
 func (tx *Tx) fire(t timer) error {
 	r, err := tx.Run(t.run)
 	if errors.Is(err, outbox.ErrNotFound) { // another program has deleted its ticket
@@ -191,6 +203,9 @@ func (tx *Tx) fire(t timer) error {
 	}
 	if err := tx.sql.Do(sqlDropTimer, t.run, t.step); err != nil {
 		return err
+	}
+	if t.step == stall {
+		return tx.sql.Do(sqlStall, t.run)
 	}
 	if r.State != workflow.Running || r.Cancelled {
 		return nil

@@ -76,13 +76,22 @@ const (
 	sqlHeldPastPivots   = `SELECT id` + ofParents + ifForward + ` AND held = 1 AND ` + isPastPivot + ` ORDER BY id`
 )
 
+// stopCause is the zero value for a failure, a deadline or an order's end.
+type stopCause struct {
+	isOperator bool
+	ticket     int64 // of a cancellation
+}
+
 // stopDescendants passes a rollback or an end on, in the transaction that begins it. Otherwise a relay could send a child's step
 // before the planner gets there. A child's pivot has its say, as against any cancellation.
 //
 // An operator's word also ends their hold after a restore. A child whose pivot is in doubt stays held, and asks by itself.
-func (tx *Tx) stopDescendants(level []int64, isByOperator bool) error {
+func (tx *Tx) stopDescendants(level []int64, cause stopCause) error {
 	for depth := 0; len(level) > 0 && depth < workflow.MaxDepth; depth++ {
 		parents := engine.IDList(level)
+		if err := tx.sql.Do(sqlChildrenDoneBeforeCancel, parents, cause.ticket); err != nil {
+			return err
+		}
 		if err := tx.sql.ExecAll([]string{sqlEndChildren, sqlCancelChildren}, parents); err != nil {
 			return err
 		}
@@ -97,7 +106,7 @@ func (tx *Tx) stopDescendants(level []int64, isByOperator bool) error {
 		if err != nil {
 			return err
 		}
-		if !isByOperator {
+		if !cause.isOperator {
 			continue
 		}
 		pastPivots, err := engine.Collect(tx.sql, sqlHeldPastPivots, []any{parents}, engine.ScanID)
@@ -114,7 +123,7 @@ func (tx *Tx) stopDescendants(level []int64, isByOperator bool) error {
 const sqlHasChild = `SELECT 1 FROM runs WHERE parent_id = $1 LIMIT 1`
 
 // stopChildrenOf is stopDescendants for a run that mostly has none.
-func (tx *Tx) stopChildrenOf(run int64) error {
+func (tx *Tx) stopChildrenOf(run int64, cause stopCause) error {
 	hasChild, err := tx.sql.Find(sqlHasChild, []any{run}, new(int64))
 	if err != nil {
 		return err
@@ -125,7 +134,7 @@ func (tx *Tx) stopChildrenOf(run int64) error {
 	if err := tx.sql.NoDraft(); err != nil {
 		return err
 	}
-	return tx.stopDescendants([]int64{run}, false)
+	return tx.stopDescendants([]int64{run}, cause)
 }
 
 func (tx *Tx) cancelAtPivot(child Run) error {
@@ -133,11 +142,11 @@ func (tx *Tx) cancelAtPivot(child Run) error {
 	if err != nil {
 		return err
 	}
-	kept, err := tx.keptNames(child.Key)
+	atOnce, err := tx.mayCancelAtOnce(child, pivot)
 	if err != nil {
 		return err
 	}
-	if pivot != beforePivot || len(kept) > 0 { // a kept signal may be the pivot's
+	if !atOnce {
 		return tx.sql.Do(sqlRequestCancel, child.ID, byParent)
 	}
 	return tx.sql.Do(sqlCancelAtOnce, child.ID, byParent)

@@ -58,7 +58,25 @@ func (tx *Tx) abandon(r PlannedRun) error {
 	if len(tickets) == 0 {
 		return nil
 	}
-	return outbox.AbandonSteps(tx.outbox, tickets)
+	const detail = "it may have happened, and is not sent again, since it is optional and its run has stopped"
+	return outbox.AbandonSteps(tx.outbox, tickets, outbox.NewWhy(detail, outbox.CauseRunInDoubt, "kind", "abandoned"))
+}
+
+// GiveUpStep discards an at-least-once ticket that this transaction has made a dead letter, if its step has give-up. So no operator
+// ever sees it. last is why it gets no further attempt.
+func (tx *Tx) GiveUpStep(t outbox.Ticket, last outbox.Why) (isGivenUp bool, err error) {
+	if !outbox.IsStepKey(t.Key) {
+		return false, nil
+	}
+	step, err := tx.stepOf(t.ID)
+	if err != nil {
+		return false, err
+	}
+	if !step.GiveUp {
+		return false, nil
+	}
+	why := outbox.NewWhy("it may have happened, and its step gives up: "+last.Detail, outbox.CauseRunInDoubt, "kind", "gave_up")
+	return true, outbox.AbandonSteps(tx.outbox, []int64{t.ID}, why.Quoting(last))
 }
 
 // endDelays is for the steps that can't be withdrawn, since a lost database may have sent them.

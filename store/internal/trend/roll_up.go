@@ -143,8 +143,12 @@ func (tx *Tx) updateState(name string, samples []datedSample) error {
 	if err != nil {
 		return err
 	}
+	byDeadline, err := tx.cancelledByDeadline(samples)
+	if err != nil {
+		return err
+	}
 	for _, sample := range samples {
-		s.add(sample)
+		s.add(sample, byDeadline[sample.ID])
 	}
 	s.Failures = s.Failures[max(0, len(s.Failures)-keptFailures):]
 	s.Detector.judge()
@@ -156,15 +160,38 @@ func (tx *Tx) updateState(name string, samples []datedSample) error {
 	return tx.sql.Do(sqlPutState, name, spikeAt, string(text))
 }
 
-func (s *state) add(sample datedSample) {
+const sqlCancelledByDeadline = `SELECT id FROM runs WHERE id IN (SELECT value FROM json_each($1)) AND cancelled_by = 'deadline' ORDER BY id`
+
+// cancelledByDeadline returns a set of run ids. The charts count these as cancelled, and a spike as failed.
+func (tx *Tx) cancelledByDeadline(samples []datedSample) (map[int64]bool, error) {
+	var cancelled []int64
+	for _, sample := range samples {
+		if sample.Kind == outbox.SampleCancelled {
+			cancelled = append(cancelled, sample.ID)
+		}
+	}
+	if len(cancelled) == 0 {
+		return nil, nil
+	}
+	ids, err := engine.Collect(tx.sql, sqlCancelledByDeadline, []any{engine.IDList(cancelled)}, engine.ScanID)
+	set := map[int64]bool{}
+	for _, id := range ids {
+		set[id] = true
+	}
+	return set, err
+}
+
+func (s *state) add(sample datedSample, isByDeadline bool) {
 	switch sample.Kind {
 	case outbox.SampleOK:
 		s.Detector.add(sample.at, false)
 		return
-	case outbox.SampleCancelled: // somebody has wanted that
-		return
+	case outbox.SampleCancelled:
+		if !isByDeadline { // somebody has wanted that
+			return
+		}
 	}
-	isOfRun := sample.Kind == outbox.SampleRolledBack || sample.Kind == outbox.SampleFailed
+	isOfRun := sample.Kind == outbox.SampleRolledBack || sample.Kind == outbox.SampleFailed || sample.Kind == outbox.SampleCancelled
 	if isOfRun != s.IsWorkflow { // the ids are of another table
 		s.Failures = nil
 		s.LastBad = 0

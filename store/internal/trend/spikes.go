@@ -59,6 +59,9 @@ func (tx *Tx) faultOfRun(id int64) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if run.CancelledBy == "deadline" {
+		return runs.RunFault{Cause: "deadline"}.String(), nil
+	}
 	fault, err := runs.In(tx.outbox).RunFault(run)
 	if fault == nil {
 		return "", err

@@ -95,10 +95,10 @@ func (tx *Tx) ticketTroubles() (trouble.List, error) {
 	), nil
 }
 
-// runTroubles counts the runs that need a person. A run that has ended, also by a rollback, needs none.
+// runTroubles counts the runs that need a person.
 func (tx *Tx) runTroubles() (trouble.List, error) {
 	counts, err := runs.In(tx.outboxTx).CountWaitingRuns()
-	var waiting, restored, irreversible int64
+	var waiting, restored, irreversible, uncompensated int64
 	for _, c := range counts {
 		waiting += c.N
 		if c.Cause == workflow.WaitsRestored {
@@ -107,8 +107,11 @@ func (tx *Tx) runTroubles() (trouble.List, error) {
 		if c.Cause == workflow.WaitsIrreversible || c.Cause == workflow.WaitsLatePivot {
 			irreversible += c.N
 		}
+		if c.Cause == workflow.WaitsUncompensated {
+			uncompensated += c.N
+		}
 	}
-	return counted(trouble.RunsWait, waiting, "Restored", restored, "Irreversible", irreversible), err
+	return counted(trouble.RunsWait, waiting, "Restored", restored, "Irreversible", irreversible, "Uncompensated", uncompensated), err
 }
 
 func (tx *Tx) asideTroubles() (trouble.List, error) {

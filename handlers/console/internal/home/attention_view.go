@@ -64,6 +64,7 @@ type runGroupView struct {
 	AllHref            string
 	Advice             string
 	OffersRestoredActs bool
+	OffersDismissal    bool
 }
 
 // noticesView lists the decided orders that their shop has changed.
@@ -166,6 +167,7 @@ func newRunGroupView(v *page.Visit, g waitingGroup) runGroupView {
 		AllHref:            runs.ListPath("waiting", g.Cause),
 		Advice:             v.Lang.Say("runs.advice." + g.Cause),
 		OffersRestoredActs: g.Cause == string(workflow.WaitsRestored) && v.MayOperate(),
+		OffersDismissal:    g.Cause == string(workflow.WaitsUncompensated) && v.MayOperate(),
 	}
 }
 

@@ -53,14 +53,14 @@ func newestOfChain(tx *store.Tx, id int64) (store.RunStory, error) {
 	return tx.RunOutline(story.NewestID)
 }
 
-// actOnRun is POST /runs/{id}/act with do=cancel, continue, end or refresh.
+// actOnRun is POST /runs/{id}/act with do=cancel, continue, end, refresh or dismiss.
 func (c *Pages) actOnRun(v *page.Visit) error {
 	f, err := v.Form()
 	if err != nil {
 		return err
 	}
 	do := f.Get("do")
-	if !slices.Contains([]string{store.RunCancel, store.RunContinue, store.RunEnd, store.RunRefresh}, do) {
+	if !slices.Contains([]string{store.RunCancel, store.RunContinue, store.RunEnd, store.RunRefresh, store.RunDismiss}, do) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	return carryOut(v, store.RunAct{Do: do, NotSent: f.Get("not_sent")}, f.Get("question"))
@@ -96,6 +96,7 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 	act.Who = v.Who()
 	id := runID(v)
 	var before, after store.Run
+	var cancelled compensation.Summary
 	err := v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
 		before, err = tx.Run(id)
 		if err != nil {
@@ -106,6 +107,12 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 			return errOtherQuestion
 		}
 		after, err = tx.ActOnRun(id, act)
+		if err != nil {
+			return err
+		}
+		if act.Do == store.RunCancel {
+			cancelled, err = compensation.OfCancel(tx, []int64{after.ID})
+		}
 		return err
 	})
 	refuse := func(why string) error {
@@ -119,10 +126,15 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 		return refuse(v.Lang.Say("run.other_question"))
 	case err != nil:
 		return err
-	case act.Do == store.RunCancel && compensation.IsEnding(after): // the pivot may have been done since the preview
-		return v.Done(page.RunPath(after.ID), v.Lang.Say("run.did.end"))
 	}
-	return v.Done(page.RunPath(after.ID), v.Lang.Say("run.did."+actWord(before, act.Do)))
+	did := v.Lang.Say("run.did." + actWord(before, act.Do))
+	if act.Do == store.RunCancel && compensation.IsEnding(after) { // the pivot may have been done since the preview
+		did = v.Lang.Say("run.did.end")
+	}
+	if len(cancelled.NeverSent) > 0 {
+		did += " " + v.Lang.Compensation(compensation.Summary{NeverSent: cancelled.NeverSent})
+	}
+	return v.Done(page.RunPath(after.ID), did)
 }
 
 // supplyForm is the fields of the form for a missing result.

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"slices"
+	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
@@ -31,7 +32,7 @@ func (f *relayFacts) read(tx *store.Tx, targetNames []string) error {
 
 func runSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
 	switch {
-	case story.State.Ended():
+	case story.State.Ended() && story.WaitsFor == "":
 		return endSentence(l, story)
 	case story.Blocker != nil && story.WaitsFor == "":
 		return blockerSentence(l, story)
@@ -81,6 +82,8 @@ func endSentence(l *page.Language, r store.RunStory) page.Sentence {
 		return page.Sentence{Level: "note", Text: l.Say("run.timed_out", "Step", r.FailedStep)}
 	case r.CancelledBy != "":
 		return page.Sentence{Level: "note", Text: l.Say("run.cancelled_by." + r.CancelledBy)}
+	case r.State == workflow.Cancelled && len(r.StaysDone()) > 0: // the next sentences say that nothing is left to do
+		return page.Sentence{Level: "note", Text: l.Say(cancelledWord(r.Run))}
 	case r.CancelledWithOrder:
 		return page.Sentence{Level: "note", Text: l.Say("run.ended_with_order")}
 	case r.State == workflow.Completed:
@@ -91,8 +94,22 @@ func endSentence(l *page.Language, r store.RunStory) page.Sentence {
 	return page.Sentence{Level: "note", Text: text}
 }
 
+func cancelledWord(r store.Run) string {
+	if r.CancelledWithOrder {
+		return "run.note.with_order"
+	}
+	return "run.note.by_person"
+}
+
 // runNotes follow the sentence. They say why the run stops or can't be stopped, and what that leaves behind.
 func runNotes(l *page.Language, story store.RunStory) (notes []string) {
+	if story.WaitsFor == workflow.WaitsUncompensated {
+		notes = append(notes, endSentence(l, story).Text)
+	}
+	staysDone := story.StaysDone()
+	if len(staysDone) > 0 {
+		notes = append(notes, l.Say("run.note.stays_done", "Steps", strings.Join(staysDone, ", ")))
+	}
 	if story.CancelledWithOrder && !story.State.Ended() {
 		notes = append(notes, l.Say("run.note.with_order"))
 	}

@@ -47,7 +47,7 @@ type definitionView struct {
 	Effect, After, When, Each, Delay, Undo string
 	Signal, Timeout, NotBefore, FailWhen   string
 	Workflow                               string
-	IsOptional, IsPivot                    bool
+	IsOptional, IsPivot, GivesUp           bool
 }
 
 // stateCountView is how many elements of a step are in a state.
@@ -83,6 +83,7 @@ func newStepView(v *page.Visit, step StepOfRun) stepView {
 			Delay:      step.Delay,
 			Undo:       step.Undo,
 			IsOptional: step.Optional,
+			GivesUp:    step.GiveUp,
 			IsPivot:    step.Pivot,
 			Signal:     step.Signal,
 			Workflow:   step.Workflow,

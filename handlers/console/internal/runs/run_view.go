@@ -75,7 +75,8 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 	if story.WaitsFor == workflow.WaitsExpression {
 		view.ExpressionError = story.WaitsDetail
 	}
-	if story.WaitsFor.IsOfExpression() || story.WaitsFor == workflow.WaitsRestored || view.Question != "" {
+	withAdvice := []workflow.WaitCause{workflow.WaitsRestored, workflow.WaitsStalled, workflow.WaitsUncompensated}
+	if story.WaitsFor.IsOfExpression() || slices.Contains(withAdvice, story.WaitsFor) || view.Question != "" {
 		view.Advice = l.Say("run.advice." + string(story.WaitsFor))
 	}
 	if story.Blocker != nil {
@@ -97,7 +98,8 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 
 // stuckTicket is the ticket that a person must see to before the run goes on, or 0.
 func stuckTicket(story store.RunStory) (id int64) {
-	if story.WaitsFor == "" || story.WaitsFor == workflow.WaitsChild || slices.Contains(CausesOfTheRun, story.WaitsFor) {
+	isOfTheRun := slices.Contains(CausesOfTheRun, story.WaitsFor) && story.WaitsFor != workflow.WaitsStalled
+	if story.WaitsFor == "" || story.WaitsFor == workflow.WaitsChild || isOfTheRun {
 		return 0
 	}
 	for _, t := range story.Steps {

@@ -19,10 +19,12 @@ type bulkActView struct {
 	Means        string // what the act does to them
 	Compensation string
 	LeftAlone    string // about the runs that refuse it
+	PastPivot    string // about those that a cancellation leaves out
 	Action       string // the form's address
 	Do           string
 	Previewed    string // binds the act to the runs that were counted
 	Button       string
+	HasEffect    bool
 }
 
 // workflowCount counts one workflow's runs among them.
@@ -63,7 +65,7 @@ func readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 		return bulkAct{}, err
 	}
 	act.Filter = list.actFilter()
-	if !act.Filter.IsSet() || (do != store.RunRefresh && do != store.RunCancel) {
+	if !act.Filter.IsSet() || !slices.Contains([]string{store.RunRefresh, store.RunCancel, store.RunDismiss}, do) {
 		return bulkAct{}, badForm
 	}
 	return bulkAct{Act: act, list: list, action: list.matchingPath(), words: matchingWords}, nil
@@ -101,10 +103,14 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 		Action:       act.action,
 		Do:           act.Do,
 		Previewed:    preview.Previewed,
+		HasEffect:    preview.HasEffect(),
 		Button:       l.Say("runs_restored.button." + act.Do),
 	}
 	if len(preview.Refused) > 0 {
 		view.LeftAlone = l.Say(act.words.leftAlone, "N", len(preview.Refused))
+	}
+	if len(preview.PastPivot) > 0 {
+		view.PastPivot = l.Say("runs_matching.past_pivot", "N", len(preview.PastPivot))
 	}
 	byWorkflow := map[string]int64{}
 	for _, r := range preview.Runs {
@@ -127,7 +133,7 @@ func (c *Pages) confirmBulkAct(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	if len(preview.Runs) == 0 && len(preview.Refused) == 0 {
+	if !preview.HasEffect() && len(preview.Refused) == 0 {
 		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("runs_matching.none")})
 	}
 	title := v.Lang.Say(act.words.ask+act.Do, "N", len(preview.Runs))
@@ -156,12 +162,15 @@ func (c *Pages) carryBulkAct(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: len(report.Runs) == 0}
-	if len(report.Runs) > 0 {
+	flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: !report.HasEffect()}
+	if report.HasEffect() {
 		flash.Text = v.Lang.Say("runs_restored.did."+act.Do, "N", len(report.Runs))
 	}
 	if len(report.Refused) > 0 {
 		flash.Notes = []string{v.Lang.Say(act.words.leftAlone, "N", len(report.Refused))}
+	}
+	if len(report.PastPivot) > 0 {
+		flash.Notes = append(flash.Notes, v.Lang.Say("runs_matching.past_pivot", "N", len(report.PastPivot)))
 	}
 	return v.Tell("/runs", flash)
 }

@@ -87,6 +87,12 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 			view.BulkActs = append(view.BulkActs, link{Label: l.Say("runs_matching.offer." + do), Href: s.matchingPath() + "&do=" + do})
 		}
 	}
+	isUncompensated := func(r runview.Listed) bool {
+		return r.WaitsFor == workflow.WaitsUncompensated && r.AggregateID == cmp.Or(s.Search, r.AggregateID)
+	}
+	if v.MayOperate() && s.actFilter().IsSet() && slices.ContainsFunc(s.Runs, isUncompensated) {
+		view.BulkActs = append(view.BulkActs, link{Label: l.Say("runs_matching.offer.dismiss"), Href: s.matchingPath() + "&do=dismiss"})
+	}
 	if v.MayOperate() && s.isOfEndedRuns() && len(s.Runs) > 0 {
 		view.BulkActs = append(view.BulkActs, link{Label: l.Say("rerun.offer_all"), Href: rerunPath(s.filters()...)})
 	}

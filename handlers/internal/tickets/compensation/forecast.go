@@ -71,6 +71,19 @@ func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
 	return counts
 }
 
+// NeverSent names the steps that do not go out, or not for all their elements, if the run is stopped now.
+func NeverSent(story store.RunStory) (names []string) {
+	forecast := Forecast(story)
+	for _, step := range story.Definition.Steps {
+		hasBegun := slices.ContainsFunc(story.Steps, func(t store.RunStep) bool { return t.Step == step.Name })
+		isUnsent := !hasBegun || forecast[step.Name][Withdrawn] > 0
+		if isUnsent && step.Signal == "" {
+			names = append(names, step.Name)
+		}
+	}
+	return names
+}
+
 // HasKeptSignal reports whether a step's signal has come, and the step has not taken it yet.
 func HasKeptSignal(story store.RunStory, step workflow.Step) bool {
 	return step.Signal != "" && slices.Contains(story.KeptSignals, step.Signal)

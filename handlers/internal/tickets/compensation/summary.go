@@ -21,6 +21,9 @@ type Summary struct {
 	RolledBack int    `json:"rolled_back"` // runs
 	Steps      []Step `json:"steps,omitempty"`
 	Unexamined int    `json:"unexamined,omitempty"` // further runs, which may be rolled back too
+
+	// NeverSent has the steps that a cancellation withdraws or does not begin. Their outcome is Withdrawn.
+	NeverSent []Step `json:"never_sent,omitempty"`
 }
 
 // Step is the number of runs in which a step has an outcome.
@@ -77,6 +80,7 @@ func OfDiscard(tx *store.Tx, keys map[int64]string) (s Summary, err error) {
 	}
 	isDiscarded := func(t store.RunStep) bool { return keys[t.TicketID] != "" }
 	err = s.examine(tx, runs, func(story store.RunStory) []reached { return s.addDiscard(story, isDiscarded) })
+	s.NeverSent = nil // it would name the discarded steps themselves
 	return s, err
 }
 
@@ -132,7 +136,7 @@ func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory) [
 		switch {
 		case r.isStopped:
 			story.Cancelled = story.Cancelled || r.isEnding
-			list(s.addRun(story)...)
+			list(s.addChild(story)...)
 		case r.failedChild != 0:
 			list(s.addRejection(story, r.failedChild)...)
 		default:
@@ -171,12 +175,28 @@ func (s *Summary) addDiscard(story store.RunStory, isLost func(store.RunStep) bo
 		return s.addRun(story)
 	}
 	for _, name := range slices.Sorted(maps.Keys(losesUndo)) {
-		s.count(story.Workflow, name, Stays)
+		s.Steps = counted(s.Steps, story.Workflow, name, Stays)
 	}
 	return nil
 }
 
+// addChild is for a run whose parent stops. One that has reached its pivot goes on, unless the parent ends without a rollback.
+func (s *Summary) addChild(story store.RunStory) []reached {
+	hasReachedPivot := DonePivot(story) != "" || BlockingPivot(story) != ""
+	if hasReachedPivot && !story.Cancelled {
+		return s.addOutcomes(story)
+	}
+	return s.addRun(story)
+}
+
 func (s *Summary) addRun(story store.RunStory) []reached {
+	for _, name := range NeverSent(story) {
+		s.NeverSent = counted(s.NeverSent, story.Workflow, name, Withdrawn)
+	}
+	return s.addOutcomes(story)
+}
+
+func (s *Summary) addOutcomes(story store.RunStory) []reached {
 	if rollsBack(story) {
 		s.RolledBack++
 	}
@@ -184,19 +204,20 @@ func (s *Summary) addRun(story store.RunStory) []reached {
 	for _, step := range story.Definition.Steps {
 		for _, outcome := range Outcomes {
 			if outcome != Withdrawn && forecast[step.Name][outcome] > 0 {
-				s.count(story.Workflow, step.Name, outcome)
+				s.Steps = counted(s.Steps, story.Workflow, step.Name, outcome)
 			}
 		}
 	}
 	return relatives(story)
 }
 
-func (s *Summary) count(workflowName, name string, outcome Outcome) {
-	for i, step := range s.Steps {
+// counted adds one run to a step's count.
+func counted(steps []Step, workflowName, name string, outcome Outcome) []Step {
+	for i, step := range steps {
 		if step.Workflow == workflowName && step.Name == name && step.Outcome == outcome {
-			s.Steps[i].Runs++
-			return
+			steps[i].Runs++
+			return steps
 		}
 	}
-	s.Steps = append(s.Steps, Step{Workflow: workflowName, Name: name, Outcome: outcome, Runs: 1})
+	return append(steps, Step{Workflow: workflowName, Name: name, Outcome: outcome, Runs: 1})
 }

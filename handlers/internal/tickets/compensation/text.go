@@ -11,9 +11,10 @@ const mostNamed = 10
 
 // Names lists the steps with an outcome, as in "reserve ×3, charge", or is "".
 func (s Summary) Names(outcome Outcome) string {
-	hasSeveralWorkflows := slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Workflow != s.Steps[0].Workflow })
+	steps := slices.Concat(s.Steps, s.NeverSent)
+	hasSeveralWorkflows := slices.ContainsFunc(steps, func(step Step) bool { return step.Workflow != steps[0].Workflow })
 	var names []string
-	for _, step := range s.Steps {
+	for _, step := range steps {
 		if step.Outcome != outcome {
 			continue
 		}
@@ -39,6 +40,7 @@ var labels = map[Outcome]string{
 	UndoneIfDone: "to be compensated if done",
 	Stays:        "done, and can't be compensated",
 	StaysIfDone:  "perhaps done, and can't be compensated",
+	Withdrawn:    "will never be sent",
 }
 
 // Clauses is the summary in English, as parts of a sentence.

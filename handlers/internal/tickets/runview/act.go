@@ -41,11 +41,17 @@ type Report struct {
 	Runs    []One  `json:"runs"`    // those that the act is for
 	Refused []One  `json:"refused"` // those whose state does not allow it
 
+	// PastPivot has the runs that a cancellation by filter leaves out. They finish, and their chains end.
+	PastPivot []One `json:"past_pivot,omitempty"`
+
 	Previewed string `json:"previewed,omitempty"` // of a preview with Restored or Filter: the mark that binds the act to these runs
 
 	// Compensation is what a cancellation does to the steps. A preview has it, and so has an act on one run, which needs no preview.
 	Compensation compensation.Summary `json:"compensation,omitzero"`
 }
+
+// HasEffect reports whether the act changes any run, or may.
+func (r Report) HasEffect() bool { return len(r.Runs) > 0 || len(r.PastPivot) > 0 }
 
 // One is the result of an act for one run.
 type One struct {
@@ -55,9 +61,10 @@ type One struct {
 	State    string `json:"state"`            // as it is now; NotStarted, or "unknown" if there is no such run
 	Why      string `json:"reason,omitempty"` // of a refusal
 
-	waitedFor workflow.WaitCause // before the act
-	startedAt int64
-	isCurrent bool // a refresh would change nothing
+	waitedFor   workflow.WaitCause // before the act
+	startedAt   int64
+	isCurrent   bool // a refresh would change nothing
+	isPastPivot bool // see Report.PastPivot
 }
 
 func oneOf(r store.Run) One {
@@ -129,7 +136,7 @@ func (a Act) compensationOf(tx *store.Tx, all []One) (compensation.Summary, erro
 
 func allowedIDs(all []One) (ids []int64) {
 	for _, one := range all {
-		if one.Why == "" {
+		if one.Why == "" && !one.isPastPivot {
 			ids = append(ids, one.ID)
 		}
 	}
@@ -295,6 +302,8 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 		one.Why = fmt.Sprintf("run %d no longer matches the filter", id)
 		return one, nil
 	}
+	a.ByFilter = a.Filter.IsSet()
+	a.InBulk = len(a.IDs) != 1
 	after, err := tx.ActOnRun(id, a.RunAct)
 	var conflict *store.RunConflict
 	switch {
@@ -304,12 +313,16 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 		return one, nil
 	case errors.Is(err, store.ErrRefused):
 		return One{}, acts.Problem(err.Error())
-	case isPreview:
-		return one, err
+	case err != nil:
+		return One{}, err
+	}
+	one.isPastPivot = a.Do == store.RunCancel && after.State == workflow.Running && !after.Cancelled
+	if isPreview {
+		return one, nil
 	}
 	one.ID = after.ID // the act may have gone to the newest run of a chain
 	one.State = string(after.State)
-	return one, err
+	return one, nil
 }
 
 func (a Act) refuseAbsent(tx *store.Tx, id int64) (One, error) {
@@ -329,6 +342,8 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 	r := Report{Preview: isPreview, Runs: []One{}, Refused: []One{}, Compensation: compensated}
 	for _, one := range all {
 		switch {
+		case one.isPastPivot:
+			r.PastPivot = append(r.PastPivot, one)
 		case one.Why == "":
 			r.Runs = append(r.Runs, one)
 		case one.isCurrent && a.Filter.IsSet(): // nobody has named it, and so a repeated act succeeds
@@ -340,6 +355,9 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 	for _, clause := range compensated.Clauses() {
 		r.Text += "; " + clause
 	}
+	if len(r.PastPivot) > 0 {
+		r.Text += "; " + countRuns(len(r.PastPivot)) + " left out, since a run past its pivot finishes, and only its chain ends"
+	}
 	if len(r.Refused) > 0 {
 		r.Text += "; " + countRuns(len(r.Refused)) + " left alone"
 	}
@@ -349,6 +367,10 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 func (a Act) says(r Report) string {
 	n := len(r.Runs)
 	switch {
+	case n == 0 && len(r.PastPivot) > 0:
+		return "this cancels no run"
+	case n == 0 && a.Do == store.RunDismiss && len(r.Refused) == 0:
+		return "this does nothing: no run that matches has ended with steps that need a person"
 	case n == 0 && a.Restored && len(r.Refused) == 0:
 		return "this does nothing: no run waits after a restore or a failover"
 	case n == 0 && a.Filter.IsSet() && len(r.Refused) == 0:
@@ -358,13 +380,15 @@ func (a Act) says(r Report) string {
 	case a.NotSent != "":
 		return "this goes on with the rollback, on your word that step " + a.NotSent + " was not sent"
 	case a.Do == store.RunCancel && r.Compensation.Names(compensation.StaysIfDone) != "":
-		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn, but a step in doubt may be sent again until you resolve its ticket"
+		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn, but a step in flight or in doubt may still happen"
 	case a.Do == store.RunCancel:
 		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn"
 	case a.Do == store.RunContinue:
 		return continuesText(r.Runs)
 	case a.Do == store.RunEnd:
 		return "this ends " + countRuns(n) + " as failed: done steps stay done, and nothing more is compensated"
+	case a.Do == store.RunDismiss:
+		return "this dismisses " + countRuns(n) + ": done steps stay done, and nothing is sent"
 	case a.Do == store.RunSignal:
 		return "this sends the signal " + a.Signal
 	case a.Do == store.RunRefresh:

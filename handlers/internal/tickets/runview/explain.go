@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/handlers/acts"
@@ -14,6 +15,10 @@ import (
 
 // explain says in one sentence what a run waits for or how it has ended, and names the command that helps, if one does.
 func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
+	if r.WaitsFor == workflow.WaitsUncompensated {
+		advice = fmt.Sprintf("finish or undo its work by hand, then `comanda runs dismiss %d`", r.ID)
+		return r.ending() + r.whyUncompensated() + r.notes(), advice, nil
+	}
 	if r.State.Ended() {
 		return r.ending() + r.notes(), "", nil
 	}
@@ -37,6 +42,14 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 		return fmt.Sprintf("the run is rolling back%s, and waits %s", r.whyRolledBack(), cause), advice, err
 	}
 	return "the run waits " + cause, advice, err
+}
+
+func (r Run) whyUncompensated() string {
+	why := "step " + r.WaitsStep + " has happened in spite of the cancellation"
+	if r.step(r.WaitsStep).Pivot {
+		why = "its pivot " + r.WaitsStep + " is done"
+	}
+	return "; it needs a person, because " + why + "; these steps stay done: " + strings.Join(r.StaysDone, ", ")
 }
 
 // notes are the last clauses of the summary.
@@ -161,6 +174,10 @@ func (r Run) waitForPerson() (cause, advice string) {
 		if slices.Contains(r.story.Offers, store.RunContinue) {
 			advice = fmt.Sprintf("`comanda runs continue %d` repeats it if its service still remembers the key; or else %s", r.ID, advice)
 		}
+	case workflow.WaitsStalled:
+		cause = fmt.Sprintf("the outcome of %s is still open after an hour, and the run can't stop without it", step)
+		advice = fmt.Sprintf("comanda keeps asking, and `comanda tickets show %d` has the responses. Once its service has a final outcome, "+
+			"`comanda tickets resolve %[1]d --happened --reason TEXT` states it, or the same with --not-happened", ticket)
 	case workflow.WaitsParked:
 		cause = step + " has not happened, and is no longer tried"
 		detail := r.ticket(ref).Detail
@@ -340,6 +357,8 @@ func waitOfTicket(tx *store.Tx, t store.Ticket) (clause, advice string, err erro
 		return clause, advice, nil
 	}
 	switch {
+	case t.Cause.Code == store.CauseRunHolds && t.Cause.Args.Get("kind") == "cancellation":
+		return "which is held until a relay has handled the run's cancellation", "that follows by itself, after the earlier signals", nil
 	case t.AtTarget():
 		return "which its service has accepted and not finished", show + " lists its attempts", nil
 	case t.DueAt > tx.Now() && t.Attempts > 0 && t.Cause.Code != store.CauseRunHolds:

@@ -13,7 +13,7 @@ import (
 	"comanda/store"
 )
 
-// Filter chooses unfinished runs for an act. An empty field chooses all, but the zero value is no filter.
+// Filter chooses unfinished runs for an act, or ended ones to dismiss. An empty field chooses all, but the zero value is no filter.
 type Filter struct {
 	Workflow    string
 	State       workflow.State
@@ -37,6 +37,11 @@ func (a Act) matching(ctx context.Context, db *store.DB) (all []One, err error) 
 	f := a.Filter
 	states := []workflow.State{workflow.Running, workflow.RollingBack}
 	switch {
+	case a.Do == store.RunDismiss && f.State != "" && !slices.Contains(States, f.State):
+		return nil, acts.Problem("the state must be " + StateNames)
+	case a.Do == store.RunDismiss:
+		states = []workflow.State{f.State}
+		f.WaitsFor = workflow.WaitsUncompensated
 	case slices.Contains(states, f.State):
 		states = []workflow.State{f.State}
 	case f.State != "":
@@ -70,7 +75,7 @@ func (c coverage) String() string {
 
 func (a Act) coverageOf(tried []One) (c coverage) {
 	f := a.Filter
-	olderRunsMayJoin := f.Waiting || f.WaitsFor != "" || f.State == workflow.RollingBack
+	olderRunsMayJoin := f.Waiting || f.WaitsFor != "" || f.State == workflow.RollingBack || a.Do == store.RunDismiss
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%s %#v", a.Do, f)
 	for _, one := range tried {

@@ -37,6 +37,8 @@ type Run struct {
 	Results map[string]json.RawMessage `json:"results"`
 	// MissingResults names the steps with a ticket that has happened and lacks its result.
 	MissingResults []string `json:"missing_results"`
+	// StaysDone names the steps that are done and not compensated, once the run has ended without completing.
+	StaysDone []string `json:"stays_done,omitempty"`
 
 	Steps  []Step   `json:"steps"`  // in the order of the definition
 	Offers []string `json:"offers"` // the acts that it allows now
@@ -116,6 +118,7 @@ func fromStory(story store.RunStory) Run {
 		BlockedBy:      story.Blocker,
 		NewestID:       story.NewestID,
 		MissingResults: []string{},
+		StaysDone:      story.StaysDone(),
 		Offers:         append([]string{}, story.Offers...),
 		blockingPivot:  compensation.BlockingPivot(story),
 		undoneSteps:    UndoneSteps(story),

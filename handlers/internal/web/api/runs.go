@@ -157,7 +157,11 @@ func (s *Service) getRun(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.writeRun(c, id, withResults)
+	return s.writeRun(c, id, func(run *runview.Run) {
+		if !withResults {
+			run.DropResults()
+		}
+	})
 }
 
 func runID(c echo.Context) (int64, error) {
@@ -168,7 +172,7 @@ func runID(c echo.Context) (int64, error) {
 	return id, nil
 }
 
-func (s *Service) writeRun(c echo.Context, id int64, withResults bool) error {
+func (s *Service) writeRun(c echo.Context, id int64, adjust func(*runview.Run)) error {
 	var found runview.Found
 	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
 		found, err = runview.Find(tx, id)
@@ -178,9 +182,7 @@ func (s *Service) writeRun(c echo.Context, id int64, withResults bool) error {
 	case err != nil:
 		return err
 	case found.Run != nil:
-		if !withResults {
-			found.Run.DropResults()
-		}
+		adjust(found.Run)
 		return s.streamRun(c, found.Run, found.Run)
 	case found.Pending != nil:
 		return httpjson.Write(c, http.StatusAccepted, found.Pending)
@@ -197,7 +199,7 @@ func (s *Service) cancelRun(c echo.Context) error {
 	return s.carryOnRun(c, act)
 }
 
-// actOnRun is POST /api/runs/{id}/continue|end|refresh.
+// actOnRun is POST /api/runs/{id}/continue|dismiss|end|refresh.
 func (s *Service) actOnRun(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		if _, err := s.readFields(c, nil, nil); err != nil {
@@ -252,10 +254,14 @@ func (s *Service) carryOnRun(c echo.Context, what store.RunAct) error {
 	if len(r.Refused) > 0 {
 		return refusalProblem(r.Refused[0].State, r.Refused[0].Why)
 	}
-	return s.writeRun(c, id, true)
+	return s.writeRun(c, id, func(run *runview.Run) {
+		if what.Do == store.RunCancel { // a relay may have withdrawn the steps already
+			run.Compensation = r.Compensation
+		}
+	})
 }
 
-// actOnManyRuns is POST /api/runs/cancel|continue|refresh. The body must name the runs, so that a path which lacks its id
+// actOnManyRuns is POST /api/runs/cancel|continue|dismiss|refresh. The body must name the runs, so that a path which lacks its id
 // does not act on all.
 func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
@@ -267,9 +273,15 @@ func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 			into["aggregate_id"] = (*runview.FilterValue)(&a.Filter.AggregateID)
 			into["waiting"] = &a.Filter.Waiting
 		}
+		if do == store.RunDismiss {
+			delete(into, "restored")
+		}
 		preview, err := s.readFields(c, slices.Sorted(maps.Keys(into)), into)
 		if err != nil {
 			return err
+		}
+		if do == store.RunDismiss && !a.Filter.IsSet() {
+			return problem.BadRequest(`give a filter such as {"waiting": true}; one run is POST /api/runs/{id}/dismiss`)
 		}
 		if a.Restored == a.Filter.IsSet() {
 			return problem.BadRequest(`give {"restored": true} for all runs that wait after a restore, or else for cancel and refresh a filter such as ` +

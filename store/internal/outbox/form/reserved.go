@@ -43,6 +43,11 @@ func NextRunKey(firstKey string, iteration int64) string {
 	return StepKeyPrefix(firstKey) + "run-" + strconv.FormatInt(iteration, 10)
 }
 
+// NextRunKeyRange returns the bounds between which every NextRunKey of a chain sorts.
+func NextRunKeyRange(firstKey string) (low, high string) {
+	return StepKeyPrefix(firstKey) + "run-0", StepKeyPrefix(firstKey) + "run-:" // the colon follows the digits
+}
+
 // hashedPrefix is unambiguous, since no escaped key has "%h".
 const hashedPrefix = stepPrefix + ":%h"
 

@@ -1,0 +1,109 @@
+package workflows
+
+import (
+	"testing"
+	"time"
+
+	"comanda/handlers/app"
+	"comanda/schema/workflow"
+)
+
+func failingCapture() setup {
+	s := shipAndCapture()
+	s.steps[1].FailWhen = "true"
+	return s
+}
+
+func TestFailurePastThePivotWaitsUntilItIsDismissed(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, failingCapture())
+	sc.begin()
+	sc.Add(runTicket("other", "{}"))
+	sc.refused("nothing to dismiss", "runs", "dismiss", "1")
+	sc.Advance(40 * day)
+	sc.pruneMonth()
+	sc.waits("failed", workflow.WaitsUncompensated, "ship")
+	sc.heard("recall", `"stays_done":["ship","capture"]`)
+	sc.prints("these steps stay done: ship, capture", "runs", "show", "1")
+
+	sc.do("runs", "dismiss", "1")
+	sc.waits("failed", "", "")
+	sc.hasRuns(1, "waits_for = 'uncompensated'")
+	sc.byFilter("runs", "dismiss", "--workflow", "checkout")
+	sc.pruneMonth()
+	sc.hasRuns(0, "true")
+}
+
+func TestOnlyARunThatIsEndedSinglyCallsNoOperator(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, shipAndCapture())
+	for _, key := range []string{"run", "second", "third"} {
+		sc.Add(runTicket(key, "{}"))
+	}
+	sc.Drain()
+	sc.prints("will never be sent: capture", "runs", "show", "1")
+	sc.prints("will never be sent: capture", "runs", "cancel", "1")
+	sc.do("runs", "cancel", "2", "3", "--yes")
+	sc.waits("failed", "", "")
+	sc.hasRuns(2, "state = 'failed' AND waits_for = 'uncompensated'")
+}
+
+func TestChildThatFailsPastItsPivotAsksOnce(t *testing.T) {
+	t.Parallel()
+	s := failingCapture().asChild().with(func(s *app.Step) { s.After, s.Pivot = []string{"fee"}, true })
+	s.steps = append(s.steps, app.Step{Name: "fee", Effect: "reserve", Pivot: true})
+	sc := newScene(t, s)
+	sc.begin()
+	sc.Advance(time.Hour)
+	sc.waits("running", workflow.WaitsChildFailed, "lines")
+	sc.act(goOn)
+	sc.Require("run", "failed")
+	sc.hasRuns(0, "waits_for <> ''")
+}
+
+func payoutAndReceipt() setup {
+	s := payout("")
+	s.steps = append(s.steps, app.Step{Name: "receipt", Signal: "payment", After: []string{"pay"}})
+	return s
+}
+
+func TestStepFromBeforeACancellationCallsNoOperator(t *testing.T) {
+	t.Parallel()
+	for _, s := range []setup{payoutAndReceipt(), payoutAndReceipt().asChild(), payoutAndReceipt().withDeadline()} {
+		sc := newScene(t, s)
+		sc.begin()
+		sc.Advance(time.Second)
+		sc.cancelByTicket()
+		sc.hasRuns(0, "state <> 'cancelled' OR waits_for <> ''")
+		sc.prints(`"stays_done"`, "runs", "show", "1", "--json")
+	}
+}
+
+// Behind a backlog the run would otherwise complete first, and only the next run of its chain would be cancelled.
+func TestRunDoesNotCompleteBeforeItsCancellationIsDispatched(t *testing.T) {
+	t.Parallel()
+	s := payout("")
+	s.again = ".input"
+	sc := newScene(t, s)
+	sc.during["charge"] = func() {
+		for _, other := range []string{"a", "b", "c"} {
+			sc.Signal(other, "payment", "")
+		}
+		sc.commitCancel("run")
+	}
+	sc.begin()
+	sc.waits("cancelled", workflow.WaitsUncompensated, "pay")
+}
+
+// The step is done between the cancellation's commit and its dispatch.
+func TestStepInFlightAtACancellationCallsAnOperator(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, payoutAndReceipt())
+	sc.during["charge"] = func() { sc.commitCancel("run") }
+	sc.begin()
+	sc.waits("cancelled", workflow.WaitsUncompensated, "pay")
+
+	sc.do("runs", "dismiss", "1")
+	sc.pay("late") // has the run planned again
+	sc.ends("cancelled", "charge")
+}

@@ -1,0 +1,93 @@
+package runs
+
+import (
+	"cmp"
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/form"
+)
+
+// This file has what the gate and a plan's transaction ask about the cancellations of a run and of its ancestors.
+
+// cancelIsDue is StepGate.CancelIsDue.
+func (tx *Tx) cancelIsDue(run int64) (bool, error) {
+	lineage, err := tx.lineage(run)
+	if err != nil {
+		return false, err
+	}
+	type keyRange struct{ low, high string }
+	var ranges []keyRange
+	for _, r := range lineage {
+		key := cmp.Or(r.FirstKey, r.Key)
+		ranges = append(ranges, keyRange{key, key})
+		if r.FirstKey != "" { // the key of any run of a chain cancels its newest
+			low, high := form.NextRunKeyRange(r.FirstKey)
+			ranges = append(ranges, keyRange{low, high})
+		}
+	}
+	areDue, err := engine.Map(tx.sql, ranges, func(keys keyRange) (bool, error) {
+		return outbox.CancellationIsDue(tx.outbox, keys.low, keys.high)
+	})
+	return slices.Contains(areDue, true), err
+}
+
+// The first argument is only there since AnyCancellationIsDue takes the second.
+const sqlAnyCancelIsDue = `SELECT CAST($1 AS BIGINT) WHERE ` + outbox.AnyCancellationIsDue
+
+// withoutDueCancels leaves out the plans that would complete a run before its cancellation is dispatched. Those runs stay due. So a
+// backlog of signals does not decide whether a last step is compensated.
+func (tx *Tx) withoutDueCancels(all []PlannedRun) (others []PlannedRun, err error) {
+	completes := func(r PlannedRun) bool { return r.Plan.State == workflow.Completed }
+	if !slices.ContainsFunc(all, completes) {
+		return all, nil
+	}
+	anyIsDue, err := tx.sql.Find(sqlAnyCancelIsDue, []any{1, tx.sql.Now()}, new(int64))
+	if err != nil {
+		return nil, err
+	}
+	if !anyIsDue {
+		return all, nil
+	}
+	mustWait, err := engine.Map(tx.sql, all, func(r PlannedRun) (bool, error) {
+		if !completes(r) {
+			return false, nil
+		}
+		return tx.cancelIsDue(r.ID)
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, r := range all {
+		if !mustWait[i] {
+			others = append(others, r)
+		}
+	}
+	return others, nil
+}
+
+// A cancellation that finds its run rolling back already leaves only this row.
+const sqlHasCancelTicket = `SELECT 1 FROM run_signals WHERE run_key = $1 AND name = ''
+	AND (SELECT status FROM outbox WHERE id = ticket_id) = 'done' LIMIT 1`
+
+// howCancelled is for a run that has stopped. isCalledOff is StepGate.CalledOff.
+func (tx *Tx) howCancelled(run int64) (isCancelled, isCalledOff bool, err error) {
+	lineage, err := tx.lineage(run)
+	if err != nil {
+		return false, false, err
+	}
+	for _, r := range lineage {
+		hasTicket, err := tx.sql.Find(sqlHasCancelTicket, []any{r.Key}, new(int64))
+		if err != nil {
+			return false, false, err
+		}
+		isAutomatic := r.CancelledBy == byDeadline || r.CancelledBy == byParent
+		if hasTicket || (r.Cancelled && !isAutomatic) {
+			return true, true, nil
+		}
+		isCancelled = isCancelled || r.Cancelled
+	}
+	return isCancelled, false, nil
+}

@@ -1,0 +1,97 @@
+package runs
+
+import (
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+)
+
+// A run that ends with steps left done may wait as workflow.WaitsUncompensated. The planner decides that by run_steps.known, which
+// marks the outcomes that are no news: a step was done before its run was cancelled, or an operator has seen it.
+
+const (
+	markKnown = `UPDATE run_steps AS s SET known = 1 WHERE undo = 0 AND known = 0`
+
+	// A cancellation by the ticket $2 counts from its commit, or from its not_before. PostgreSQL numbers that ticket a little
+	// later, so there the time counts too.
+	endedAfterTicket = `coalesce((SELECT outbox.processed_at >= c.not_before
+		AND (outbox.ended_seq > c.seq /*SQLite*/ /*PostgreSQL OR outbox.processed_at > c.created_at*/) FROM outbox AS c WHERE c.id = $2), FALSE)`
+	// An unfinished child is cancelled too, and then answers for its own steps.
+	markDoneBefore = markKnown + ` AND pivot = 0 AND (s.child || '' IN ('running', 'waiting')
+		OR (SELECT ` + hasHappened + ` AND NOT ` + endedAfterTicket + ` FROM outbox WHERE outbox.id = s.ticket_id))`
+
+	sqlDoneBeforeCancel         = markDoneBefore + ` AND run_id = (SELECT id FROM runs` + ifGoingForward + `)`
+	sqlChildrenDoneBeforeCancel = markDoneBefore + ` AND run_id IN (SELECT id` + ofParents + ifForward + `)`
+)
+
+// markDoneBeforeCancel must precede the statement that stops the run. It does nothing to a run that has stopped earlier.
+func (tx *Tx) markDoneBeforeCancel(run int64, cause stopCause) error {
+	return tx.sql.Do(sqlDoneBeforeCancel, run, cause.ticket)
+}
+
+const (
+	isDoneStep = `(SELECT ` + hasHappened + ` FROM outbox WHERE outbox.id = s.ticket_id)`
+	// Only a run that goes forward after a rollback needs its failures marked. In any other, one may still turn out done.
+	sqlFailuresSeen = markKnown + ` AND run_id = $1 AND (passed || '' IN ('timed_out', 'discarded') OR child_decision = 'discarded'
+		OR (SELECT status = 'discarded' FROM outbox WHERE outbox.id = s.ticket_id))`
+	sqlDoneSeen        = markKnown + ` AND run_id` + inList + ` AND ` + isDoneStep
+	sqlFailedChildSeen = markKnown + ` AND run_id = $1 AND (step = $2 AND item = $3 OR pivot = 1 AND ` + isDoneStep + `)`
+
+	sqlUncompensatedChildren = `SELECT child_id FROM run_steps WHERE run_id = $1 AND step = $2 AND undo = 0
+	AND (SELECT waits_for FROM runs WHERE id = child_id) = '` + string(workflow.WaitsUncompensated) + `' ORDER BY item`
+)
+
+// markSeen precedes an operator's act on a single run. It marks the steps that the run's question or the act's preview has named.
+func (tx *Tx) markSeen(r Run, do string) error {
+	isAnswer := do == RunContinue || do == RunEnd
+	switch {
+	case do == RunCancel && r.State == workflow.Running && !r.Cancelled:
+		tree, err := tx.unfinishedTree(r)
+		if err != nil {
+			return err
+		}
+		return tx.sql.Do(sqlDoneSeen, engine.IDList(tree))
+	case isAnswer && r.WaitsFor == workflow.WaitsChildFailed:
+		return tx.sql.Do(sqlFailedChildSeen, r.ID, r.WaitsStep, r.WaitsItem)
+	case isAnswer && r.awaitsDecision():
+		return tx.markDecided(r, do)
+	}
+	return nil
+}
+
+// markDecided is markSeen for the question about a step that can't be undone. That covers the step's children too.
+func (tx *Tx) markDecided(r Run, do string) error {
+	if do == RunContinue && r.WaitsFor == workflow.WaitsLatePivot {
+		if err := tx.sql.Do(sqlFailuresSeen, r.ID); err != nil {
+			return err
+		}
+	}
+	children, err := engine.Collect(tx.sql, sqlUncompensatedChildren, []any{r.ID, r.WaitsStep}, engine.ScanID)
+	if err != nil {
+		return err
+	}
+	if err := tx.dismiss(children...); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlDoneSeen, engine.IDList([]int64{r.ID}))
+}
+
+// The run does not become due, since a failed or completed one is never planned again.
+const sqlDismiss = `UPDATE runs SET waits_for = '', version = version + 1 WHERE id` + inList
+
+func (tx *Tx) dismiss(runs ...int64) error {
+	return tx.sql.ExecAll([]string{sqlDoneSeen, sqlDismiss}, engine.IDList(runs))
+}
+
+// StaysDone names the steps that the run has left done and not compensated. It is empty while the run goes on, and if the run has
+// completed and needs no operator.
+func (s RunStory) StaysDone() []string {
+	isSuccess := s.State == workflow.Completed && s.WaitsFor == ""
+	if !s.State.Ended() || isSuccess {
+		return nil
+	}
+	var tickets []workflow.Ticket
+	for _, row := range s.Steps {
+		tickets = append(tickets, workflow.Ticket{Ref: row.Ref, Status: row.Status, Child: row.Child})
+	}
+	return s.Definition.StaysDone(tickets)
+}
