@@ -44,6 +44,7 @@ func TestGateFindsACancellationHoweverItIsWritten(t *testing.T) {
 		`{"run":"flow:10"}`:                                 false,
 		`{"run":"flow:1 "}`:                                 false,
 		`{"run":"flow\u003a2"}`:                             false,
+		`{"run":"flow:1\ud800"}`:                            false,
 		`{"order":"flow:1"}`:                                false,
 		`{"run":"flow:1\`:                                   false,
 	} {

@@ -26,6 +26,7 @@ func (w *walk) cancelBehindSignals() bool {
 
 // commitCancel adds a comanda.cancel ticket, which counts from its commit on unless the run has reached its pivot.
 func (w *walk) commitCancel(r *flowRun) (key string) {
+	r.hasCancelTicket = true
 	r.mayStop = true
 	w.tellRun(r, "the application cancels it")
 	key = w.newID("cancel-")
@@ -52,9 +53,10 @@ func (s *flowStep) isBeyondRecall() bool {
 
 // judgeCallToOperator counts both errors: an end that leaves work standing in silence, and a call without need.
 func (w *walk) judgeCallToOperator(r *flowRun, l listedRun) {
+	isCancelled := l.Cancelled || (r.hasCancelTicket && l.State == "rolled_back")
 	var isLate, mayBeLate bool
 	for _, c := range r.calls {
-		if !l.Cancelled || !c.hasHappened() || !c.step.isBeyondRecall() {
+		if !isCancelled || !c.hasHappened() || !c.step.isBeyondRecall() {
 			continue
 		}
 		isLate = isLate || (c.wasOpen && !c.accepted && !r.cancelledAt.IsZero())

@@ -38,6 +38,8 @@ type flowRun struct {
 	isPaidInTime bool      // before anything could stop it
 	judged       bool      // its end, since the last restore
 	faulty       bool
+
+	hasCancelTicket bool // though a restore may have lost it
 }
 
 // troubleSteps are those that may also be taken between a backup and its restore.

@@ -123,6 +123,9 @@ func TestCancelledStepInDoubt(t *testing.T) {
 	}
 	undoable := func(s *app.Step) { s.Undo = "void" }
 	optional := func(s *app.Step) { s.Optional = true }
+	nested := payout(asFunc).asChild()
+	nested.children = append(nested.children, app.Workflow{Name: "box", Steps: nested.steps})
+	nested.steps = []app.Step{{Name: "boxes", Workflow: "box", Undo: "void"}}
 	beforePivot := payout(asFunc)
 	beforePivot.steps = append(beforePivot.steps, app.Step{Name: "ship", Effect: "ship", After: []string{"pay"}, Pivot: true})
 
@@ -146,6 +149,7 @@ func TestCancelledStepInDoubt(t *testing.T) {
 		"is optional":                    {payout("").with(optional), fails, byTicket, "charge charge", ""},
 		"has an undo":                    {payout("").with(undoable), fails, byTicket, "charge charge void", ""},
 		"is compensated by its parent":   {payout(asFunc).asChild().with(undoable), fails, byTicket, "charge charge void", ""},
+		"is compensated further up":      {nested, fails, byTicket, "charge charge void", ""},
 		"precedes a pivot":               {beforePivot, fails, byTicket, "charge charge", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -179,6 +183,7 @@ func TestCancellationByFilterLetsARunPastItsPivotFinish(t *testing.T) {
 	s.steps[1] = app.Step{Name: "lines", Workflow: "line", After: []string{"ship"}}
 	sc := newScene(t, s)
 	sc.begin()
+	sc.refused("this cancels 1 run", "runs", "cancel", "--workflow", "line")
 	sc.refused("2 runs left out", "runs", "cancel", "--state", "running")
 	sc.byFilter("runs", "cancel", "--state", "running")
 	sc.Advance(3 * time.Hour)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/relay/node"
+	relaynode "comanda/relay/node"
 	"comanda/schema/workflow"
 )
 
@@ -43,7 +43,7 @@ func TestOnlyAStepWithTheKeyGivesUp(t *testing.T) {
 
 func TestGiveUpNeedsAnAtLeastOnceEffect(t *testing.T) {
 	notify := app.Workflow{Name: "notify", Steps: withFallback(true).steps}
-	problems := node.Definitions{Ordered: map[string]bool{"charge": false, "ship": false}, Workflows: []app.Workflow{notify}}.Check()
+	problems := relaynode.Definitions{Ordered: map[string]bool{"charge": false, "ship": false}, Workflows: []app.Workflow{notify}}.Check()
 	if len(problems) != 1 || problems[0].Key != "give-up" {
 		t.Errorf("the problems are %+v", problems)
 	}

@@ -48,17 +48,19 @@ func TestOnlyARunThatIsEndedSinglyCallsNoOperator(t *testing.T) {
 	sc.hasRuns(2, "state = 'failed' AND waits_for = 'uncompensated'")
 }
 
-func TestChildThatFailsPastItsPivotAsksOnce(t *testing.T) {
+func TestChildThatFailsPastItsPivotIsLeftToItsParent(t *testing.T) {
 	t.Parallel()
 	s := failingCapture().asChild().with(func(s *app.Step) { s.After, s.Pivot = []string{"fee"}, true })
 	s.steps = append(s.steps, app.Step{Name: "fee", Effect: "reserve", Pivot: true})
-	sc := newScene(t, s)
-	sc.begin()
-	sc.Advance(time.Hour)
-	sc.waits("running", workflow.WaitsChildFailed, "lines")
-	sc.act(goOn)
-	sc.Require("run", "failed")
-	sc.hasRuns(0, "waits_for <> ''")
+	for act, calls := range map[string]int{"continue": 0, "cancel": 1} { // a cancellation names none of the child's steps
+		sc := newScene(t, s)
+		sc.begin()
+		sc.Advance(time.Hour)
+		sc.waits("running", workflow.WaitsChildFailed, "lines")
+		sc.do("runs", act, "1")
+		sc.Require("run", "failed")
+		sc.hasRuns(calls, "waits_for <> ''")
+	}
 }
 
 func payoutAndReceipt() setup {
@@ -106,4 +108,29 @@ func TestStepInFlightAtACancellationCallsAnOperator(t *testing.T) {
 	sc.do("runs", "dismiss", "1")
 	sc.pay("late") // has the run planned again
 	sc.ends("cancelled", "charge")
+}
+
+func TestDeadlineDoesNotOvertakeACancellation(t *testing.T) {
+	t.Parallel()
+	s := payoutAndReceipt().withDeadline()
+	sc := newScene(t, s)
+	sc.begin()
+	sc.cancelBehindSignals(s, "run")
+	sc.hasRuns(1, "cancelled_by = 'ticket'")
+}
+
+func TestStepThatIsDoneAfterAFailureAndACancellationCallsAnOperator(t *testing.T) {
+	t.Parallel()
+	s := payout(asFunc)
+	s.steps = append(s.steps, app.Step{Name: "check", Effect: "reserve", Undo: "free", Delay: "1ms"})
+	for _, s := range []setup{s, s.asChild().with(func(s *app.Step) { s.Undo = "recall" })} {
+		sc := newScene(t, s)
+		sc.will("charge", fails, fails)
+		sc.will("reserve", refuses)
+		sc.begin()
+		sc.Advance(time.Millisecond)
+		sc.cancelByTicket()
+		sc.Advance(time.Hour)
+		sc.hasRuns(1, "state = 'rolled_back' AND waits_for = 'uncompensated'")
+	}
 }

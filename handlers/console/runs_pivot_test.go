@@ -120,6 +120,6 @@ func TestRunPastItsPivotIsSparedAndItsFailureIsTold(t *testing.T) {
 	f.says("/runs/1", "needs a person", "These steps stay done: reserve, charge, print.", `value="dismiss"`)
 	f.says("/attention", "1 run has ended with steps that stay done", "do=dismiss").hasBadge("1")
 	const all = "/runs/matching?waiting=uncompensated"
-	f.says(all+"&do=dismiss", "Dismiss 1 run?").press(all).wants(200, "1 run is dismissed")
+	f.says(all+"&do=dismiss", "Dismiss 1 run?", "reserve, charge, print").press(all).wants(200, "1 run is dismissed")
 	f.says("/runs/1", "These steps stay done").hasBadge("0")
 }

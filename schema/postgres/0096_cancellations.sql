@@ -1,5 +1,6 @@
 -- Lets a cancellation hold its run's steps from its commit on, and a run tell an operator of the steps that stay done.
 ALTER TABLE runs ADD COLUMN stalled bigint NOT NULL DEFAULT 0;
+ALTER TABLE runs ADD COLUMN cancelled_late bigint NOT NULL DEFAULT 0;
 ALTER TABLE run_steps ADD COLUMN known bigint NOT NULL DEFAULT 0;
 
 -- A late signal may have an ended run planned again, and its old steps must then call no operator.
@@ -10,8 +11,7 @@ WHERE run_id IN (SELECT id FROM runs WHERE state IN ('running', 'rolling_back', 
 
 CREATE INDEX comanda_open_cancellations ON outbox (
   (status || ''),
-  (CASE WHEN strpos(payload, chr(92)) > 0 OR length(payload) > 600 THEN ''
-    ELSE trim(trim(substr(payload, strpos(payload, ':') + 1), ' }' || chr(9) || chr(10) || chr(13)), '"') END),
+  (CASE WHEN length(payload) > 600 THEN '' WHEN json_valid(payload) THEN json_extract(payload, '$.run') END),
   due_at
 ) WHERE processed_at IS NULL AND effect_type || '' = 'comanda.cancel';
 

@@ -68,6 +68,7 @@ CREATE TABLE runs (
   has_ended           INTEGER NOT NULL DEFAULT 0,  -- at least once; a late success may take its rollback up again
   erased              INTEGER NOT NULL DEFAULT 0,  -- its customer was forgotten, or a part of its tree was pruned
   stalled             INTEGER NOT NULL DEFAULT 0,  -- it has stopped, and has awaited the outcome of a step for an hour
+  cancelled_late      INTEGER NOT NULL DEFAULT 0,  -- a cancellation has found it rolling back after a failure
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 

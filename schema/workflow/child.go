@@ -39,11 +39,14 @@ func (o Outcome) Status(decision Status) Status {
 
 // Parent is what a child's plan knows of the run that has started it.
 type Parent struct {
-	Step          Step
-	IsHeld        bool // after a restore
-	IsStopping    bool // it rolls back, or has
-	HasDecided    bool // the child had ended, and the parent has gone on
-	IsBeforePivot bool // a pivot of the parent depends on Step
+	Step       Step
+	IsHeld     bool // after a restore
+	IsStopping bool // it rolls back, or has
+	HasDecided bool // the child had ended, and the parent has gone on
+
+	// CoversLateSteps says that an ancestor has not reached a pivot that depends on the child, or that a higher one than the parent
+	// compensates it.
+	CoversLateSteps bool
 }
 
 func (c *compiler) checkChild(s *step) {

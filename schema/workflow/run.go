@@ -53,8 +53,9 @@ type Run struct {
 	Queued      bool            // another run may hold its aggregate
 	Dropped     bool            // Exclusive has cancelled it
 
-	ForChain map[string]bool // those of Signals that name the first key of its chain
-	Stalled  bool            // its plans have said AwaitsOutcome for an hour
+	ForChain      map[string]bool // those of Signals that name the first key of its chain
+	Stalled       bool            // its plans have said AwaitsOutcome for an hour
+	CancelledLate bool            // a cancellation has come after a failure had begun its rollback
 }
 
 func (r Run) mayGoForward() bool { return !r.Held && !r.Queued && !r.RollingBack && !r.Ending }

@@ -60,6 +60,9 @@ func (p *planner) reportUncompensated() {
 	if !found {
 		t, found = p.doneAfterCancellation()
 	}
+	if !found {
+		t, found = p.undecidedChild()
+	}
 	if found {
 		p.wait(Wait{Cause: WaitsUncompensated, Ref: t.Ref})
 	}
@@ -73,10 +76,12 @@ func (p *planner) isLeftToParent() bool {
 		return false
 	case p.plan.Outcome == ChildFailed: // a tree that an operator has ended asks about no child
 		return !p.run.Ending
+	case parent.CoversLateSteps:
+		return true
 	case p.plan.State != Completed:
-		return parent.IsBeforePivot
+		return false
 	case parent.IsStopping:
-		return parent.IsBeforePivot || parent.Step.coversChild()
+		return parent.Step.coversChild()
 	}
 	return p.run.PastDeadline // it is merely late
 }
@@ -98,7 +103,7 @@ func (p *planner) pivotOfUnseenFailure() (pivot Ticket, found bool) {
 // doneAfterCancellation returns the first ticket of a required step without an undo that a cancellation came too late to stop. By
 // putting a step before a pivot, or by making it at-least-once, the user has said that it does no harm.
 func (p *planner) doneAfterCancellation() (late Ticket, found bool) {
-	if !p.run.Cancelled { // a plan that begins the rollback has only steps from before
+	if !p.run.Cancelled && !p.run.CancelledLate { // a plan that begins the rollback has only steps from before
 		return Ticket{}, false
 	}
 	for _, s := range p.workflow.steps {
@@ -117,4 +122,14 @@ func (p *planner) doneAfterCancellation() (late Ticket, found bool) {
 
 func (p *planner) precedesUnreachedPivot(s *step) bool {
 	return slices.ContainsFunc(p.workflow.steps, func(pivot *step) bool { return pivot.Pivot && pivot.dependsOn(s) && !p.hasEnded(pivot) })
+}
+
+// undecidedChild returns a child that has failed and left the question to this run, which an operator has then ended.
+func (p *planner) undecidedChild() (child Ticket, found bool) {
+	for _, t := range p.run.Tickets {
+		if t.Child == ChildFailed && t.Status == InDoubt && !t.Known {
+			return t, true
+		}
+	}
+	return Ticket{}, false
 }

@@ -14,8 +14,7 @@ const (
 	WHERE processed_at IS NULL AND effect_type || '' = '` + form.TicketCancel + `'`
 	indexedRunKey = `/*SQLite*/ CASE WHEN instr(payload, char(92)) > 0 OR length(payload) > 600 THEN ''
 		ELSE trim(trim(substr(payload, instr(payload, ':') + 1), ' }' || char(9, 10, 13)), '"') END
-	/*PostgreSQL CASE WHEN strpos(payload, chr(92)) > 0 OR length(payload) > 600 THEN ''
-		ELSE trim(trim(substr(payload, strpos(payload, ':') + 1), ' }' || chr(9) || chr(10) || chr(13)), '"') END*/`
+	/*PostgreSQL CASE WHEN length(payload) > 600 THEN '' WHEN json_valid(payload) THEN json_extract(payload, '$.run') END*/`
 )
 
 // AnyCancellationIsDue is false unless some run has one that awaits its dispatch. $2 is the current time.
@@ -38,8 +37,11 @@ func CancellationIsDue(tx *Tx, low, high string) (bool, error) {
 		return false, err
 	}
 	for _, payload := range payloads {
-		_, malformed := form.ReadSignal(form.TicketCancel, payload)
-		if malformed == nil {
+		s, malformed := form.ReadSignal(form.TicketCancel, payload)
+		if malformed != nil {
+			continue
+		}
+		if s.Run >= low && s.Run <= high { // SQL may decode an invalid escape in another way
 			return true, nil
 		}
 	}

@@ -32,6 +32,8 @@ type RunAct struct {
 	InBulk bool
 	// ByFilter makes RunCancel leave out a run past its pivot. That run is returned as running and not cancelled.
 	ByFilter bool
+	// ByWorkflow says that the filter names the run's workflow, so an ancestor's pivot does not spare it.
+	ByWorkflow bool
 
 	// Of RunCancel, for a rollback that waits since it can't make the tickets of a step which a lost database may have sent:
 	// the name of that step, as the person's word that it was not sent.
@@ -55,7 +57,7 @@ type RunConflict struct {
 
 var runObjections = map[string]string{
 	"ended":          "has ended",
-	"no_alert":       "has not ended with steps that need a person, so there is nothing to dismiss",
+	"no_alert":       "has nothing to dismiss: it is dismissed already, or has not ended with steps that need a person",
 	"rolling_back":   "is being rolled back already",
 	"ending":         "is ending already",
 	"pivot_open":     "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and use `comanda tickets resolve`",
@@ -91,7 +93,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 		id = r.ID
 	}
 	if a.Do == RunCancel && a.ByFilter {
-		isSpared, err := tx.spareIfPastPivot(r, a.Who)
+		isSpared, err := tx.spareIfPastPivot(r, a)
 		if err != nil {
 			return r, err
 		}

@@ -188,8 +188,8 @@ const (
 )
 
 // spareIfPastPivot lets a run finish that a cancellation by filter finds past its pivot, and ends its chain. The descendants of such
-// a run are spared too, since it can't finish without them.
-func (tx *Tx) spareIfPastPivot(r Run, who string) (isSpared bool, err error) {
+// a run are spared too, since it can't finish without them, unless the filter names their own workflow.
+func (tx *Tx) spareIfPastPivot(r Run, a RunAct) (isSpared bool, err error) {
 	if r.State != workflow.Running || r.Cancelled {
 		return false, nil
 	}
@@ -199,7 +199,9 @@ func (tx *Tx) spareIfPastPivot(r Run, who string) (isSpared bool, err error) {
 	}
 	ids := []int64{r.ID}
 	for _, ancestor := range ancestors {
-		ids = append(ids, ancestor.ID)
+		if !a.ByWorkflow {
+			ids = append(ids, ancestor.ID)
+		}
 	}
 	isSpared, err = tx.sql.Find(sqlAnyPastPivot, []any{engine.IDList(ids)}, new(int64))
 	if err != nil {
@@ -208,7 +210,7 @@ func (tx *Tx) spareIfPastPivot(r Run, who string) (isSpared bool, err error) {
 	if !isSpared {
 		return false, nil
 	}
-	return true, tx.endChain(r, who)
+	return true, tx.endChain(r, a.Who)
 }
 
 // endChain has the next run start cancelled, if r is past its own pivot.

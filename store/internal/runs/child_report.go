@@ -42,7 +42,13 @@ func (tx *Tx) readParents(all []DueRun) error {
 		if err != nil {
 			return err
 		}
-		r.IsBeforePivot = precedesPivot(definitions[r.digest], r.step)
+		run := children[r.ticket].Run
+		if run.Cancelled || run.CancelledLate {
+			r.CoversLateSteps, err = tx.coversLateSteps(r.ticket, definitions)
+			if err != nil {
+				return err
+			}
+		}
 		children[r.ticket].Run.Parent = &r.Parent
 		children[r.ticket].reported = workflow.Outcome(r.outcome)
 		children[r.ticket].slots = r.slots

@@ -82,7 +82,7 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	r.failed_step, r.cancelled_by, ` + keptBytes + `, ` + outbox.PrivatePayload + `, r.stale_payloads = 1,
 	coalesce(r.parent_id, 0), coalesce(r.root_id, r.id), coalesce((SELECT descendants FROM runs WHERE id = r.root_id), r.descendants),
 	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to IS NOT NULL, r.queue_place > 0,
-	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1
+	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1, r.cancelled_late = 1
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 AND id <= $5
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -157,7 +157,7 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 			&d.Run.CancelRequested, &d.Run.Ending, &d.Run.Key, &d.aggregate, &d.private.rest, &d.private.data,
 			&d.Run.FailedStep, &d.cancelledBy, &d.keptBytes, &d.private.built, &d.hasNewBuyer,
 			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.isExclusive, &d.Run.Queued,
-			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled)
+			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate)
 		d.traceparent = form.Traceparent(d.traceparent)
 		d.Run.PastDeadline = d.cancelledBy == byDeadline
 		d.Run.Dropped = d.cancelledBy == byExclusive

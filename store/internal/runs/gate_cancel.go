@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/form"
@@ -37,11 +36,11 @@ func (tx *Tx) cancelIsDue(run int64) (bool, error) {
 // The first argument is only there since AnyCancellationIsDue takes the second.
 const sqlAnyCancelIsDue = `SELECT CAST($1 AS BIGINT) WHERE ` + outbox.AnyCancellationIsDue
 
-// withoutDueCancels leaves out the plans that would complete a run before its cancellation is dispatched. Those runs stay due. So a
-// backlog of signals does not decide whether a last step is compensated.
+// withoutDueCancels leaves out the plans that would end a run or begin its rollback before its cancellation is dispatched. Those runs
+// stay due. So a backlog of signals does not decide how a run ends.
 func (tx *Tx) withoutDueCancels(all []PlannedRun) (others []PlannedRun, err error) {
-	completes := func(r PlannedRun) bool { return r.Plan.State == workflow.Completed }
-	if !slices.ContainsFunc(all, completes) {
+	decidesEnd := func(r PlannedRun) bool { return r.Plan.State.Ended() || r.beginsRollback() }
+	if !slices.ContainsFunc(all, decidesEnd) {
 		return all, nil
 	}
 	anyIsDue, err := tx.sql.Find(sqlAnyCancelIsDue, []any{1, tx.sql.Now()}, new(int64))
@@ -52,7 +51,7 @@ func (tx *Tx) withoutDueCancels(all []PlannedRun) (others []PlannedRun, err erro
 		return all, nil
 	}
 	mustWait, err := engine.Map(tx.sql, all, func(r PlannedRun) (bool, error) {
-		if !completes(r) {
+		if !decidesEnd(r) {
 			return false, nil
 		}
 		return tx.cancelIsDue(r.ID)

@@ -138,6 +138,9 @@ func (tx *Tx) dispatchCancel(d dispatch, r Run) error {
 		return tx.buryUntaken(d.ticket.ID, workflow.UntakenTooFar)
 	}
 	if r.State != workflow.Running {
+		if err := tx.cancelDuringRollback(r.ID, stopCause{ticket: d.ticket.ID}); err != nil {
+			return err
+		}
 		return tx.makeDone(d.ticket)
 	}
 	atOnce, err := tx.mayCancelAtOnce(r, pivot)

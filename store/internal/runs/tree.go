@@ -92,7 +92,7 @@ func (tx *Tx) stopDescendants(level []int64, cause stopCause) error {
 		if err := tx.sql.Do(sqlChildrenDoneBeforeCancel, parents, cause.ticket); err != nil {
 			return err
 		}
-		if err := tx.sql.ExecAll([]string{sqlEndChildren, sqlCancelChildren}, parents); err != nil {
+		if err := tx.sql.ExecAll([]string{sqlCancelChildrenLate, sqlEndChildren, sqlCancelChildren}, parents); err != nil {
 			return err
 		}
 		atPivots, err := engine.Collect(tx.sql, sqlChildrenAtPivots, []any{parents}, scanRun)

@@ -19,13 +19,56 @@ const (
 	markDoneBefore = markKnown + ` AND pivot = 0 AND (s.child || '' IN ('running', 'waiting')
 		OR (SELECT ` + hasHappened + ` AND NOT ` + endedAfterTicket + ` FROM outbox WHERE outbox.id = s.ticket_id))`
 
-	sqlDoneBeforeCancel         = markDoneBefore + ` AND run_id = (SELECT id FROM runs` + ifGoingForward + `)`
-	sqlChildrenDoneBeforeCancel = markDoneBefore + ` AND run_id IN (SELECT id` + ofParents + ifForward + `)`
+	ifUncancelled               = ` AND ended_at IS NULL AND cancelled = 0 AND cancelled_late = 0`
+	sqlDoneBeforeCancel         = markDoneBefore + ` AND run_id = (SELECT id FROM runs WHERE id = $1` + ifUncancelled + `)`
+	sqlChildrenDoneBeforeCancel = markDoneBefore + ` AND run_id IN (SELECT id` + ofParents + ifUncancelled + `)`
+
+	cancelLate            = `UPDATE runs SET cancelled_late = 1, due = 1, version = version + 1 WHERE state || '' = 'rolling_back'` + ifUncancelled
+	sqlCancelLate         = cancelLate + ` AND id = $1`
+	sqlCancelChildrenLate = cancelLate + ` AND parent_id` + inList
 )
 
-// markDoneBeforeCancel must precede the statement that stops the run. It does nothing to a run that has stopped earlier.
+// markDoneBeforeCancel must precede the statement that stops the run. It does nothing to a run that was cancelled earlier.
 func (tx *Tx) markDoneBeforeCancel(run int64, cause stopCause) error {
 	return tx.sql.Do(sqlDoneBeforeCancel, run, cause.ticket)
+}
+
+// cancelDuringRollback leaves the run its cause. Only a step that turns out done from now on is reported.
+func (tx *Tx) cancelDuringRollback(run int64, cause stopCause) error {
+	if err := tx.markDoneBeforeCancel(run, cause); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlCancelLate, run)
+}
+
+const sqlStepAbove = `SELECT s.step, parent.digest, parent.state IN ('rolling_back', 'rolled_back', 'cancelled'),
+	coalesce(parent.first_id, parent.id) FROM run_steps AS s JOIN runs AS parent ON parent.id = s.run_id WHERE s.ticket_id = $1`
+
+// coversLateSteps is that field of workflow.Parent, for the child that a ticket has started.
+func (tx *Tx) coversLateSteps(ticket int64, definitions definitionCache) (bool, error) {
+	// A cancelled run without an undo either completes or counts as failed, so its own parent compensates it or asks.
+	isPassedUp := true
+	for level := range workflow.MaxDepth {
+		var name, digest string
+		var isStopping bool
+		isStep, err := tx.sql.Find(sqlStepAbove, []any{ticket}, &name, &digest, &isStopping, &ticket)
+		if err != nil {
+			return false, err
+		}
+		if !isStep {
+			break
+		}
+		step, err := definitions.step(tx, digest, name)
+		if err != nil {
+			return false, err
+		}
+		isCompensated := level > 0 && isPassedUp && isStopping && step.Undo != ""
+		if isCompensated || precedesPivot(definitions[digest], name) {
+			return true, nil
+		}
+		isPassedUp = isPassedUp && isStopping && !step.Optional && !definitions[digest].HasUndo()
+	}
+	return false, nil
 }
 
 const (

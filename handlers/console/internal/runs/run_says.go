@@ -80,6 +80,8 @@ func endSentence(l *page.Language, r store.RunStory) page.Sentence {
 		return page.Sentence{Level: "warn", Text: l.Say("run.ended_incomplete")}
 	case r.State == workflow.RolledBack && kind == "timeout":
 		return page.Sentence{Level: "note", Text: l.Say("run.timed_out", "Step", r.FailedStep)}
+	case r.State == workflow.RolledBack && r.WaitsFor != "":
+		return page.Sentence{Level: "note", Text: l.Say("run.note.rolled_back", "Step", r.FailedStep)}
 	case r.CancelledBy != "":
 		return page.Sentence{Level: "note", Text: l.Say("run.cancelled_by." + r.CancelledBy)}
 	case r.State == workflow.Cancelled && len(r.StaysDone()) > 0: // the next sentences say that nothing is left to do

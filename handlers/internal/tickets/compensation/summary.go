@@ -54,6 +54,18 @@ func OfCancel(tx *store.Tx, runs []int64) (s Summary, err error) {
 	return s, err
 }
 
+// OfDismissal names the steps that the first of some ended runs have left done.
+func OfDismissal(tx *store.Tx, runs []int64) (s Summary, err error) {
+	err = s.examine(tx, runs, func(story store.RunStory) []reached {
+		for _, name := range story.StaysDone() {
+			s.Steps = counted(s.Steps, story.Workflow, name, Stays)
+		}
+		return nil
+	})
+	s.Unexamined = 0 // it would say that those may be rolled back
+	return s, err
+}
+
 // OfDiscard is the summary of discarding some steps and undos. It takes their idempotency keys by their ids.
 func OfDiscard(tx *store.Tx, keys map[int64]string) (s Summary, err error) {
 	var runs []int64

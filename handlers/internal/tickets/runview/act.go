@@ -128,10 +128,13 @@ func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, er
 }
 
 func (a Act) compensationOf(tx *store.Tx, all []One) (compensation.Summary, error) {
-	if a.Do != store.RunCancel {
-		return compensation.Summary{}, nil
+	switch a.Do {
+	case store.RunCancel:
+		return compensation.OfCancel(tx, allowedIDs(all))
+	case store.RunDismiss:
+		return compensation.OfDismissal(tx, allowedIDs(all))
 	}
-	return compensation.OfCancel(tx, allowedIDs(all))
+	return compensation.Summary{}, nil
 }
 
 func allowedIDs(all []One) (ids []int64) {
@@ -303,6 +306,7 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 		return one, nil
 	}
 	a.ByFilter = a.Filter.IsSet()
+	a.ByWorkflow = a.Filter.Workflow != ""
 	a.InBulk = len(a.IDs) != 1
 	after, err := tx.ActOnRun(id, a.RunAct)
 	var conflict *store.RunConflict
@@ -356,7 +360,7 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 		r.Text += "; " + clause
 	}
 	if len(r.PastPivot) > 0 {
-		r.Text += "; " + countRuns(len(r.PastPivot)) + " left out, since a run past its pivot finishes, and only its chain ends"
+		r.Text += "; " + countRuns(len(r.PastPivot)) + " left out, since a run past its pivot finishes with its children, and only its chain ends"
 	}
 	if len(r.Refused) > 0 {
 		r.Text += "; " + countRuns(len(r.Refused)) + " left alone"
@@ -388,7 +392,7 @@ func (a Act) says(r Report) string {
 	case a.Do == store.RunEnd:
 		return "this ends " + countRuns(n) + " as failed: done steps stay done, and nothing more is compensated"
 	case a.Do == store.RunDismiss:
-		return "this dismisses " + countRuns(n) + ": done steps stay done, and nothing is sent"
+		return "this dismisses " + countRuns(n) + ", and sends nothing"
 	case a.Do == store.RunSignal:
 		return "this sends the signal " + a.Signal
 	case a.Do == store.RunRefresh:

@@ -45,9 +45,15 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 }
 
 func (r Run) whyUncompensated() string {
-	why := "step " + r.WaitsStep + " has happened in spite of the cancellation"
-	if r.step(r.WaitsStep).Pivot {
+	t := r.ticket(workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem})
+	var why string
+	switch {
+	case t.ChildID != 0 && !HasHappened(t.Status):
+		why = fmt.Sprintf("its child, run %d, has failed halfway", t.ChildID)
+	case r.step(r.WaitsStep).Pivot:
 		why = "its pivot " + r.WaitsStep + " is done"
+	default:
+		why = "step " + r.WaitsStep + " has happened in spite of the cancellation"
 	}
 	return "; it needs a person, because " + why + "; these steps stay done: " + strings.Join(r.StaysDone, ", ")
 }
@@ -176,7 +182,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 		}
 	case workflow.WaitsStalled:
 		cause = fmt.Sprintf("the outcome of %s is still open after an hour, and the run can't stop without it", step)
-		advice = fmt.Sprintf("comanda keeps asking, and `comanda tickets show %d` has the responses. Once its service has a final outcome, "+
+		advice = fmt.Sprintf("any polling goes on, and `comanda tickets show %d` has the responses. Once its service has a final outcome, "+
 			"`comanda tickets resolve %[1]d --happened --reason TEXT` states it, or the same with --not-happened", ticket)
 	case workflow.WaitsParked:
 		cause = step + " has not happened, and is no longer tried"
