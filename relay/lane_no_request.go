@@ -32,6 +32,8 @@ func (l *lane) endWithoutRequest(j *job, next step, past store.Past) *end {
 		return l.keepWaiting(j, next.reason())
 	case stepAwait:
 		return l.finish(j, func(tx *store.Tx) (end, error) { return l.awaitIn(tx, j, past, store.Why{}) })
+	case stepCanary:
+		return l.requeue(j, outcomeReleased, store.Requeue{WaitMS: next.waitMS}.For(next.reason()))
 	case stepClock:
 		wait := min(clockPoll, l.remote.RetryMax)
 		return l.requeue(j, outcomeReleased, store.Requeue{WaitMS: wait.Milliseconds()}.For(next.reason()))

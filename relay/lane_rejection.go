@@ -30,7 +30,8 @@ func (r Remote) rejected(v verdict, t store.Ticket, p store.Past, reply store.Re
 // service stores rejections under the idempotency key, since that service would have replayed a success instead.
 func (r Remote) rejectionEndsDoubt(p store.Past, reply store.Reply) bool {
 	isStored := r.RemembersRefusals || reply.Replayed
-	return isStored && r.keyCoversEverySend(p)
+	isNoReplay := p.Unclear.Status != 0 && reply.Status != p.Unclear.Status // the service has given this key another response
+	return isStored && !isNoReplay && r.keyCoversEverySend(p)
 }
 
 // keyCoversEverySend reports whether the response stored under the ticket's key accounts for all its sends in doubt.

@@ -14,6 +14,7 @@ type step struct {
 	why     string
 	cause   store.TicketCause // of why, where the ticket keeps that
 	through int64             // of stepWait: the last delivery that the refund waits for, as in store.Wait
+	waitMS  int64             // of stepCanary
 }
 
 // parks is the step that sends a ticket to review.
@@ -33,6 +34,7 @@ const (
 	stepStop      stepKind = "stop"        // the gate has refused it
 	stepHold      stepKind = "hold"        // it is a step, and its run does not let it go
 	stepWait      stepKind = "wait"        // for news that may change the gate's answer
+	stepCanary    stepKind = "canary"      // another ticket is repeated first
 	stepAskOfList stepKind = "ask of list" // whether to send without looking
 	stepAwait     stepKind = "await"       // the effect is pending at a target that can't be asked
 	stepClock     stepKind = "clock"       // the age of a send can be proven once the clock is synchronised
@@ -58,6 +60,8 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "elsewhere", "address", p.Elsewhere))
 	case p.Renamed:
 		return parks(store.WordedFor(p.Promoted, store.NewWhy(p.Doubtful, store.CauseUnknown, "kind", "renamed")))
+	case p.Unclear.MayRepeat && r.remembers(p) && t.Failures < budget:
+		return step{do: stepSend}
 	case p.NeedsPerson:
 		return parks(unclear(store.Why{Detail: p.Doubtful, Cause: p.DoubtCause}))
 	case r.prefersLookup(p):

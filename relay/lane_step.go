@@ -2,6 +2,7 @@ package relay
 
 import (
 	"cmp"
+	"strconv"
 	"time"
 
 	"comanda/store"
@@ -23,9 +24,9 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	// operator, who is not called for a mere deadline or failure.
 	isDefaultHTTP := l.remote.policy(past) == repeatWhileRemembered
 	mustNotCause := gate.Irreversible && isDefaultHTTP && (l.remote.CanLookup || gate.CalledOff)
-	isUnwanted := gate.Stopped || gate.PastDeadline
+	allowsNoNewSend := gate.Stopped || gate.PastDeadline || gate.PayloadIsStale
 	switch {
-	case gate.Held, gate.CancelIsDue, isUnwanted && past.Unknown == 0, gate.PastDeadline && mustNotCause:
+	case gate.Held, gate.CancelIsDue, allowsNoNewSend && past.Unknown == 0, gate.PastDeadline && mustNotCause:
 		return step{do: stepHold}, true, nil
 	case !gate.Stopped, mayRepeat && !mustNotCause:
 		return step{}, false, nil
@@ -44,6 +45,29 @@ func (l *lane) stepMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
 	if w.Waits() {
 		return step{do: stepWait, why: w.Why, cause: w.Cause, through: w.Through}, nil
 	}
+	if past.Unclear.MayRepeat {
+		return afterCanary(tx, j)
+	}
+	return step{do: stepSend}, nil
+}
+
+// afterCanary is the step for the repeat of a request whose response was not understood.
+func afterCanary(tx *store.Tx, j *job) (step, error) {
+	canary, err := tx.AskCanary(j.ticket)
+	if err != nil {
+		return step{}, err
+	}
+	id := strconv.FormatInt(canary.Ticket, 10)
+	switch {
+	case canary.HasFailed:
+		why := "it is not repeated, since the repeat of ticket " + id + " has shown that its service ignores keys: ask the service, and resolve it"
+		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "keys_ignored", "ticket", id)), nil
+	case canary.WaitMS > 0:
+		why := "waits until the repeat of ticket " + id + " has shown that its service honours keys"
+		next := stepFor(stepCanary, store.NewWhy(why, store.CauseWaits, "kind", "canary", "ticket", id))
+		next.waitMS = canary.WaitMS
+		return next, nil
+	}
 	return step{do: stepSend}, nil
 }
 
@@ -57,7 +81,7 @@ func (l *lane) hold(j *job) *end {
 			return end{}, err
 		}
 		isInDoubt := j.next.past.Unknown > 0
-		stillHolds := gate.Held || gate.CancelIsDue || (gate.Stopped && !isInDoubt)
+		stillHolds := gate.Held || gate.CancelIsDue || ((gate.Stopped || gate.PayloadIsStale) && !isInDoubt)
 		if !stillHolds && gate.PastDeadline { // a signal or a pivot may yet lift that, and neither releases held steps
 			return requeueIn(tx, j, outcomeReleased, store.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})
 		}

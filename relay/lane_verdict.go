@@ -147,6 +147,12 @@ func hasFailed(answer store.Why) store.Why {
 func (r Remote) inLightOf(p store.Past, reply store.Reply) store.Reply {
 	refusal := reply.Evidence == store.Rejected || reply.Evidence == store.Failed
 	switch {
+	case p.Unclear.Contradicts(reply):
+		reply.Evidence = store.Doubtful
+		why := fmt.Sprintf("it has probably happened twice, as %s and as %s, since its service ignores keys: undo one there, and resolve it. It answered ",
+			p.Unclear.Receipt, reply.Receipt)
+		cause := []string{"kind", "second_receipt", "first", p.Unclear.Receipt, "second", reply.Receipt}
+		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, cause...), reply.Why()))
 	case reply.Replayed && !p.MayBeStored && !refusal:
 		// A look-up by this key would find the same effect, so only a person can tell whose it is.
 		reply.Evidence = store.Doubtful

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"comanda/schema/workflow"
@@ -69,7 +70,7 @@ func (p *planner) planSome(ctx context.Context, name string, due []store.DueRun)
 			if one.Plan.OnEnd != nil {
 				bytes += len(one.Plan.OnEnd.Payload)
 			}
-			for _, t := range one.Plan.Add {
+			for _, t := range slices.Concat(one.Plan.Add, one.Plan.Refreshed) {
 				bytes += len(t.Payload)
 			}
 		}

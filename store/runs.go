@@ -6,6 +6,7 @@ import (
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/form"
 	"comanda/store/internal/runs"
+	"comanda/store/internal/trend"
 )
 
 // The types of package runs. They are documented there.
@@ -24,6 +25,7 @@ type (
 	RunConflict  = runs.RunConflict
 	RunCount     = runs.RunCount
 	RunFilter    = runs.RunFilter
+	RunPosition  = runs.RunPosition
 	RunStep      = runs.RunStep
 	RunStory     = runs.RunStory
 	Schedule     = runs.Schedule
@@ -49,6 +51,12 @@ const InWorkflow = outbox.InWorkflow
 
 // ErrStepKeyTaken is Tx.StorePlans' answer if another program has inserted a ticket with the key of a step.
 var ErrStepKeyTaken = runs.ErrStepKeyTaken
+
+// RunCauses lists every cause of a RunPosition.
+func RunCauses() []string { return runs.RunCauses() }
+
+// QuoteResponse shortens a service's message, and masks its mail addresses, long numbers and ids.
+func QuoteResponse(message string) string { return trend.Quote(message) }
 
 // IsStepKey reports whether a ticket with this key is a step of a run.
 func IsStepKey(key string) bool { return outbox.IsStepKey(key) }

@@ -19,16 +19,23 @@ func (sc *scene) cancelByTicket() {
 	sc.Drain()
 }
 
-// cancelBehindSignals commits a cancellation during an hour of downtime. The box's planner yields to the lanes whenever it has
-// started a run, so they come to the due steps long before it comes to that cancellation.
-func (sc *scene) cancelBehindSignals(s setup, run string) {
-	s.settings = "[[workflow.idle.step]]\nname = 'end'\nsignal = 'end'\n"
-	sc.deploy(s)
+const idleWorkflow = "[[workflow.idle.step]]\nname = 'end'\nsignal = 'end'\n"
+
+// addSignalBacklog needs idleWorkflow.
+func (sc *scene) addSignalBacklog() {
 	for i := range 12 {
 		key := fmt.Sprint("idle-", i)
 		sc.Add(ticket.Ticket{Type: "idle", Key: key, AggregateID: key, Payload: []byte("{}")})
 		sc.Signal(key, "end", "")
 	}
+}
+
+// cancelBehindSignals commits a cancellation during an hour of downtime. The box's planner yields to the lanes whenever it has
+// started a run, so they come to the due steps long before it comes to that cancellation.
+func (sc *scene) cancelBehindSignals(s setup, run string) {
+	s.settings = idleWorkflow
+	sc.deploy(s)
+	sc.addSignalBacklog()
 	sc.commitCancel(run)
 	sc.Stop()
 	sc.Advance(time.Hour)

@@ -201,7 +201,7 @@ func TestRefreshByFilterChangesOnlyUnstartedSteps(t *testing.T) {
 	sc := newScene(t, setup{steps: delayedCharge()})
 	sc.begin()
 	changed := delayedCharge()
-	changed[1].UndoPayload = `{version: 2}`
+	changed[1].Payload = `{version: 2}`
 	changed[2].Payload = `{version: 2}`
 	sc.deploy(setup{steps: changed})
 	sc.byFilter("runs", "refresh", "--workflow", "checkout")
@@ -210,7 +210,7 @@ func TestRefreshByFilterChangesOnlyUnstartedSteps(t *testing.T) {
 	sc.will("ship", refuses)
 	sc.Advance(time.Hour)
 	sc.sent("ship", `{"version":2}`)
-	sc.sent("void", `{"total":12}`)
+	sc.sent("charge", `{"reservation":"reserve-1"}`)
 }
 
 func TestCancelByFilterTakesOnlyPreviewedRuns(t *testing.T) {

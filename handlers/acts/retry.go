@@ -18,10 +18,12 @@ const (
 	newKey    Way = "new_key"
 	keyByBody Way = "key_by_body"
 	lookedUp  Way = "looked_up"
+	readAgain Way = "read_again"
 )
 
 var wayWords = map[Way]string{neverSent: "never sent", sameKey: "with the same key", newKey: "with a new key",
-	keyByBody: "with today's settings, and a new key if they change the body"}
+	keyByBody: "with today's settings, and a new key if they change the body",
+	readAgain: "with the same key and bytes, to read the response with today's settings"}
 
 // Kind is so many calls of one effect that go out in one way.
 type Kind struct {
@@ -45,7 +47,7 @@ func (o One) NeedsSendAgain() bool {
 	if o.retry.atLeastOnce {
 		return o.retry.stopped
 	}
-	if o.retry.way == lookedUp {
+	if o.retry.way == lookedUp || o.retry.way == readAgain {
 		return false
 	}
 	return o.State == store.StatusReview || (o.State == store.StatusDead && o.retry.inDoubt)
@@ -78,6 +80,9 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 	inDoubt, err := tx.HasUnknown(id) // after a restore even without a send of this file's own
 	if err != nil {
 		return retry{}, err
+	}
+	if inDoubt && store.IsStepKey(t.Key) && t.Status == store.StatusReview { // the store allows no other retry of such a step
+		return retry{way: readAgain}, nil
 	}
 	if t.WireKey == nil && !inDoubt {
 		if retired, err := tx.RetiredKeys(id); err != nil || len(retired) > 0 {
@@ -126,6 +131,9 @@ func (r Report) retryText() string {
 	s := "this sends nothing"
 	if len(parts) > 0 {
 		s = fmt.Sprintf("this sends %s: %s", count(r.Calls(), "call"), strings.Join(parts, ", "))
+	}
+	if slices.ContainsFunc(r.Kinds, func(k Kind) bool { return k.Way == readAgain && k.N > 1 }) {
+		s += "; one such repeat goes first, and the others go back to review if it gets another receipt than its first response had"
 	}
 	if r.LookedUp > 0 {
 		s += fmt.Sprintf("; %s pending at the target will only be looked up, if there is a lookup address", count(r.LookedUp, "ticket"))

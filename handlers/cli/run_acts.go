@@ -6,7 +6,6 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/runview"
-	"comanda/schema/workflow"
 	"comanda/store"
 )
 
@@ -16,18 +15,6 @@ type chosenRuns struct {
 	Restored bool    `env:"-" help:"Take all runs that wait after a restore or a failover, in place of numbers."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. With it, the act takes only the runs of that preview."`
-}
-
-// runFilterFlags choose unfinished runs in place of their numbers.
-type runFilterFlags struct {
-	Workflow  runview.FilterValue `env:"-" placeholder:"NAME" help:"Take the unfinished runs of this workflow."`
-	State     runview.FilterValue `env:"-" placeholder:"STATE" help:"Take the runs in this state: running or rolling_back."`
-	Aggregate runview.FilterValue `env:"-" placeholder:"ID" help:"Take the unfinished runs with this aggregate_id."`
-	Waiting   bool                `env:"-" help:"Take the runs that wait for a person."`
-}
-
-func (f runFilterFlags) filter() runview.Filter {
-	return runview.Filter{Workflow: string(f.Workflow), State: workflow.State(f.State), AggregateID: string(f.Aggregate), Waiting: f.Waiting}
 }
 
 func (c chosenRuns) act(what store.RunAct, filter runview.Filter) runview.Act {
@@ -43,7 +30,7 @@ type runActFlags struct {
 
 type runCancelCmd struct {
 	chosenRuns
-	runFilterFlags
+	actFilterFlags
 	Key     string `env:"-" placeholder:"KEY" help:"A run's idempotency key, in place of its number."`
 	NotSent string `env:"-" placeholder:"STEP" help:"Say that a lost database has not sent this step, for which the run's rollback waits."`
 	runActFlags
@@ -60,18 +47,15 @@ type runEndCmd struct {
 }
 
 type runDismissCmd struct {
-	IDs       []int64             `arg:"" optional:"" name:"id" help:"The runs' numbers."`
-	Workflow  runview.FilterValue `env:"-" placeholder:"NAME" help:"Take such runs of this workflow, in place of numbers."`
-	State     runview.FilterValue `env:"-" placeholder:"STATE" help:"Take such runs in this state, such as failed or cancelled."`
-	Aggregate runview.FilterValue `env:"-" placeholder:"ID" help:"Take such runs with this aggregate_id."`
-	Waiting   bool                `env:"-" help:"Take all such runs."`
-	Previewed string              `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed."`
+	IDs []int64 `arg:"" optional:"" name:"id" help:"The runs' numbers."`
+	actFilterFlags
+	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed."`
 	runActFlags
 }
 
 type runRefreshCmd struct {
 	chosenRuns
-	runFilterFlags
+	actFilterFlags
 	runActFlags
 }
 
@@ -130,11 +114,11 @@ func (c *runCancelCmd) Run(s *session) error {
 	return s.actOnRuns(c.act(store.RunAct{Do: store.RunCancel, NotSent: c.NotSent}, c.filter()), c.runActFlags)
 }
 
-// runWithKey returns the id of a run, which may not have started yet.
+// runWithKey returns the id of the run that takes a signal or a cancellation for a key. It may not have started yet.
 func (s *session) runWithKey(file, key string) (int64, error) {
 	var found runview.Found
 	err := s.view(file, "", func(tx *store.Tx) (err error) {
-		found, err = runview.FindByKey(tx, key)
+		found, err = runview.FindRecipient(tx, key)
 		return err
 	})
 	switch {
@@ -157,7 +141,7 @@ func (c *runEndCmd) Run(s *session) error {
 }
 
 func (c *runDismissCmd) Run(s *session) error {
-	filter := runFilterFlags{Workflow: c.Workflow, State: c.State, Aggregate: c.Aggregate, Waiting: c.Waiting}.filter()
+	filter := c.filter()
 	if filter.IsSet() == (len(c.IDs) > 0) {
 		return Usage(errors.New("name runs by their numbers, or else by a filter such as --workflow or --waiting"))
 	}

@@ -3,38 +3,26 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"comanda/handlers/internal/tickets/runview"
-	"comanda/schema/workflow"
 	"comanda/store"
 )
 
-// periodFlags bound the starts of runs.
-type periodFlags struct {
-	Since runview.FilterValue `env:"-" placeholder:"TIME" help:"Take only runs that started since then: an age such as 2h or 7d, or a time such as 2030-01-31T09:00, in UTC unless it has a zone."`
-	Until runview.FilterValue `env:"-" placeholder:"TIME" help:"Take only runs that started before then."`
-}
-
-func (f periodFlags) period() runview.Period {
-	return runview.Period{Since: string(f.Since), Until: string(f.Until)}
-}
-
 type runRerunCmd struct {
-	ID        int64               `arg:"" optional:"" name:"id" help:"The run's number."`
-	State     runview.FilterValue `env:"-" placeholder:"STATE" help:"Take the runs in this state, in place of a number: rolled_back, failed, cancelled or completed."`
-	Workflow  runview.FilterValue `env:"-" placeholder:"NAME" help:"Take only those of this workflow."`
-	Aggregate runview.FilterValue `env:"-" placeholder:"ID" help:"Take only those with this aggregate_id."`
-	periodFlags
+	ID int64 `arg:"" optional:"" name:"id" help:"The run's number. In its place, give a filter with --state."`
+	actFilterFlags
+	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take a run whose aggregate has a later run of its workflow. Both may then take effect."`
+
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. Without it nothing is done."`
 	fileFlag
 	jsonFlag
 }
 
 func (c *runRerunCmd) Run(s *session) error {
-	act := runview.Rerun{ID: c.ID, State: workflow.State(c.State), Workflow: string(c.Workflow), AggregateID: string(c.Aggregate),
-		Period: c.period(), Zone: time.UTC, Who: who(), Previewed: c.Previewed}
+	act := runview.Rerun{ID: c.ID, Filter: c.filter(), IgnoreLaterRuns: c.IgnoreLaterRuns, Zone: time.UTC, Who: who(), Previewed: c.Previewed}
 	var r runview.RerunReport
 	err := s.withFile(c.DB, func(db *store.DB) (err error) {
 		r, err = act.Do(s.ctx, db)
@@ -53,18 +41,34 @@ func (c *runRerunCmd) Run(s *session) error {
 	if r.Preview && len(r.Runs) > 0 {
 		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this")
 	}
-	refused := slices.DeleteFunc(r.Refused, func(one runview.RerunOne) bool { return one.Objection == runview.RerunBefore })
-	return leftAlone(len(refused))
+	refused := len(r.Refused) - r.LeftOut[runview.RerunBefore]
+	if c.ID == 0 { // a filter is meant to leave these out
+		refused -= r.LeftOut[runview.RerunLaterRun] + r.LeftOut[runview.RerunCancelled]
+	}
+	return leftAlone(refused)
 }
 
 func rerunRows(r runview.RerunReport, row func(...string)) {
+	for _, group := range r.Failures[:min(len(r.Failures), matchingRows)] {
+		row(plural(group.N, "run")+" of "+group.Workflow, group.String())
+	}
+	for _, objection := range slices.Sorted(maps.Keys(r.LeftOut)) {
+		row(plural(r.LeftOut[objection], "run")+" left out", runview.RerunObjections[objection])
+	}
+	hasLaterRun, hasCancellation := r.Warnings()
+	if hasLaterRun {
+		row("WARNING", "the aggregate has a later run of this workflow, so its work may be done TWICE")
+	}
+	if hasCancellation {
+		row("WARNING", "the application has CANCELLED this run, and a rerun may do what its customer no longer wants")
+	}
 	if r.HasDoubts() {
 		row("after a restore", "the lost database may have rerun some, so the new runs count as restored, and may wait for you")
 	}
 	for _, step := range r.Repeats {
 		name := "step " + step.Step + " of " + step.Workflow
 		if step.IsSignal {
-			row(name, "needs a new signal, sent to the new key")
+			row(name, "needs a new signal, which may name the first run's key")
 			continue
 		}
 		if step.Standing > 0 {
@@ -80,7 +84,7 @@ func rerunRows(r runview.RerunReport, row func(...string)) {
 	for _, one := range r.Refused[:min(len(r.Refused), matchingRows)] {
 		row(fmt.Sprint("run ", one.ID), "left alone: "+one.Why)
 	}
-	if max(len(r.Runs), len(r.Refused)) > matchingRows {
+	if max(len(r.Runs), len(r.Refused), len(r.Failures)) > matchingRows {
 		row("and more", "--json lists them all")
 	}
 }

@@ -28,17 +28,13 @@ type runsCmd struct {
 	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A failed child then counts as not happened. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
 	End      runEndCmd      `cmd:"" help:"End runs as failed whose rollback has stopped at a step that can't be undone. Nothing more is compensated."`
 	Dismiss  runDismissCmd  `cmd:"" help:"Dismiss runs that have ended with steps that stay done, once you have seen to those. Nothing is sent."`
-	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's expressions and delays, for the steps that they have not started. Their steps and the order of those must be unchanged."`
+	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's expressions and delays, for the steps that they have not started. Rejected steps and unsent or rejected undos get new payloads. Their steps and the order of those must be unchanged."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened, or have a failed child count as done."`
-	Rerun    runRerunCmd    `cmd:"" help:"Start ended runs again under new keys. It first previews which done steps would happen again."`
+	Rerun    runRerunCmd    `cmd:"" help:"Start ended runs again under new keys, after a preview. A filter leaves out those that the application has cancelled, or has started again itself."`
 }
 
 type runListCmd struct {
-	Workflow  string `env:"-" placeholder:"NAME" help:"List only the runs of this workflow."`
-	State     string `env:"-" placeholder:"STATE" help:"List only runs in this state: running, rolling_back, completed, failed, rolled_back or cancelled."`
-	Aggregate string `env:"-" placeholder:"ID" help:"List only the runs with this aggregate_id."`
-	Waiting   bool   `env:"-" help:"List only the runs that wait for a person."`
-	periodFlags
+	runFilterFlags[string]
 	rowLimit
 	fileFlag
 	jsonFlag
@@ -52,19 +48,16 @@ type runShowCmd struct {
 }
 
 func (c *runListCmd) Run(s *session) error {
-	state := workflow.State(c.State)
-	if state != "" && !slices.Contains(runview.States, state) {
-		return Usage(fmt.Errorf("--state must be %s, not %q", runview.StateNames, c.State))
-	}
 	if err := c.check(); err != nil {
 		return err
 	}
-	filter := store.RunFilter{Workflow: c.Workflow, State: state, AggregateID: c.Aggregate, Waiting: c.Waiting, Limit: c.Limit + 1}
 	var runs []runview.Listed
-	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
-		if err := c.period().Apply(&filter, time.UnixMilli(tx.Now()).UTC()); err != nil {
+	err := s.view(c.DB, "", func(tx *store.Tx) error {
+		filter, err := c.filter().ForStore(time.UnixMilli(tx.Now()).UTC())
+		if err != nil {
 			return Usage(err)
 		}
+		filter.Limit = c.Limit + 1
 		runs, err = runview.List(tx, filter)
 		return err
 	})
@@ -113,6 +106,10 @@ func runCells(r store.Run) []string {
 	if r.WaitsFor != "" {
 		details = append(details, strings.TrimSuffix(fmt.Sprintf("waits for a person: %s at %s", r.WaitsFor, r.WaitsStep), " at "))
 	}
+	standsAtStep := r.At != nil && r.At.Step != "" && r.WaitsFor == "" && !r.State.Ended()
+	if standsAtStep {
+		details = append(details, "at "+r.At.String())
+	}
 	if r.FailedStep != "" {
 		details = append(details, r.FailedStep+" has failed")
 	}
@@ -132,6 +129,9 @@ func runCells(r store.Run) []string {
 	}
 	if compensation.IsEnding(r) {
 		details = append(details, "ending without a rollback")
+	}
+	if r.RerunAs != "" {
+		details = append(details, "was rerun")
 	}
 	if r.Incomplete {
 		details = append(details, "an undo was discarded")
@@ -232,6 +232,9 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 	err := s.table(func(row func(...string)) {
 		row("  key", r.Key)
 		row("  aggregate", r.AggregateID)
+		if r.RerunAs != "" {
+			row("  rerun", r.RerunAs)
+		}
 		relativeRows(row, r)
 		row("  input", shortJSON(r.Input))
 		row("  started at", instant(r.StartedAt))

@@ -35,6 +35,10 @@ type RunStatus struct {
 
 	// StaysDone names the steps that are done and not compensated, once the run has ended without completing.
 	StaysDone []string
+
+	// RerunKey is the key under which an operator has started the run again, or "". Signals and cancellations go on to that run,
+	// while Status and Await tell of this one.
+	RerunKey string
 }
 
 // RunError is the outcome of a run that has ended without completing. Find it with [errors.As].
@@ -132,7 +136,7 @@ func readSnapshot(tx *store.Tx, key string, readStory storyReader) (s snapshot, 
 	if err != nil {
 		return s, err
 	}
-	s = snapshot{workflow: run.Workflow, status: RunStatus{ID: run.ID, State: string(run.State), Ended: run.State.Ended()}}
+	s = snapshot{workflow: run.Workflow, status: RunStatus{ID: run.ID, State: string(run.State), Ended: run.State.Ended(), RerunKey: run.RerunAs}}
 	var atRest []string
 	err = tx.Together(
 		func() (err error) { s.story, err = readStory(tx, run.ID); return err },

@@ -71,6 +71,7 @@ CREATE TABLE targets (
   suspect_ticket     INTEGER NOT NULL DEFAULT 0,    -- a ticket of the one aggregate that has had the latest failures; or 0
   suspicion          INTEGER NOT NULL DEFAULT 0,    -- how strong the evidence against that aggregate is, from 0 to 3
   in_library         INTEGER NOT NULL DEFAULT 0,    -- 1: a queue.Config has it, so the appliance's settings need not
+  canary_ticket      INTEGER NOT NULL DEFAULT 0,    -- the step whose repeat shows whether the service honours keys; or 0
   CONSTRAINT targets_paused_has_time CHECK ((paused IS NULL) = (paused_at IS NULL))
 ) STRICT, WITHOUT ROWID;
 

@@ -69,6 +69,7 @@ CREATE TABLE runs (
   erased              INTEGER NOT NULL DEFAULT 0,  -- its customer was forgotten, or a part of its tree was pruned
   stalled             INTEGER NOT NULL DEFAULT 0,  -- it has stopped, and has awaited the outcome of a step for an hour
   cancelled_late      INTEGER NOT NULL DEFAULT 0,  -- a cancellation has found it rolling back after a failure
+  rerun_key           TEXT,                        -- of the ticket that starts it again
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -109,6 +110,7 @@ CREATE TABLE run_steps (
   child_decision    TEXT    NOT NULL DEFAULT '', -- discarded or done, for a child that has ended without completing
   unreached_seq     INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before this can have completed that child
   known             INTEGER NOT NULL DEFAULT 0,  -- its outcome calls no operator: see store/internal/runs/uncompensated.go
+  stale_payload     INTEGER NOT NULL DEFAULT 0,  -- a refresh has changed its expression, and no plan has rebuilt it yet
   PRIMARY KEY (run_id, step, undo, item),
   CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NOT NULL) = (passed = '' OR passed = 'done_late'))
 ) STRICT;
@@ -129,6 +131,9 @@ CREATE INDEX runs_by_start ON runs (started_at, id);
 -- Finds the newest run that has held an aggregate. The addition keeps other queries from using it.
 CREATE INDEX comanda_runs_begun ON runs (exclusive_to, workflow, id)
   WHERE exclusive_to IS NOT NULL AND queue_place + 0 = 0 AND first_id IS NULL;
+
+-- Finds the run that a rerun repeats.
+CREATE INDEX comanda_runs_by_rerun ON runs (rerun_key) WHERE rerun_key IS NOT NULL;
 
 -- Finds a cancellation by the key of its run before it is dispatched. Its payload is {"run": "KEY"}. The key is cut out with string
 -- functions, since every client that inserts a ticket compiles this expression, and its SQLite may lack those for JSON. A payload
@@ -346,7 +351,8 @@ SELECT
   r.iteration,
   r.next_id,
   CASE WHEN r.queue_place > 0 AND r.state = 'running' THEN 1 ELSE 0 END AS queued,
-  CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END AS cancelled_by
+  CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END AS cancelled_by,
+  CASE (SELECT status FROM outbox WHERE idempotency_key = r.rerun_key) WHEN 'discarded' THEN NULL ELSE r.rerun_key END AS rerun_key
 FROM runs AS r
 JOIN outbox AS o ON o.id = r.id;
 

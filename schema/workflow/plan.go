@@ -123,6 +123,7 @@ func (p *planner) goForward(ctx context.Context) {
 		} else if p.isPrivate(s) {
 			p.rebuild(ctx, s)
 		}
+		p.refreshPayloads(ctx, s)
 		p.deliver(ctx, s)
 		for _, t := range p.tickets[s.Name] {
 			switch {

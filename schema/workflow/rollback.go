@@ -111,6 +111,7 @@ func (s *step) staysUnacknowledged(t Ticket) bool { return s.staysDone(t) && !t.
 
 // undo adds the missing undos of a step unless they must wait, and reports whether it is fully compensated.
 func (p *planner) undo(ctx context.Context, s *step, mustWait bool) (hasEnded bool) {
+	p.refreshUndos(ctx, s) // first, since a failing expression says more than the rejection that it was to fix
 	hasEnded = true
 	var lacking []Ticket
 	for _, t := range p.tickets[s.Name] {
@@ -133,13 +134,13 @@ func (p *planner) undo(ctx context.Context, s *step, mustWait bool) (hasEnded bo
 		}
 	}
 	if len(lacking) > 0 && !mustWait {
-		p.addUndos(ctx, s, lacking)
+		p.buildUndos(ctx, s, lacking, &p.plan.Add)
 	}
 	return hasEnded
 }
 
-// addUndos adds the undo of each ticket for which it can. One that lacks its result holds up no other.
-func (p *planner) addUndos(ctx context.Context, s *step, tickets []Ticket) {
+// buildUndos appends the undo of each ticket for which it can to a list of the plan. One that lacks its result holds up no other.
+func (p *planner) buildUndos(ctx context.Context, s *step, tickets []Ticket, list *[]NewTicket) {
 	if !p.run.Effects[s.Undo] {
 		p.wait(Wait{Cause: WaitsNoEffect, Ref: Ref{Step: s.Name, Undo: true}, Detail: s.Undo})
 		return
@@ -162,7 +163,7 @@ func (p *planner) addUndos(ctx context.Context, s *step, tickets []Ticket) {
 			wait = p.checkPayload(undo)
 		}
 		if wait == nil {
-			p.plan.Add = append(p.plan.Add, undo)
+			*list = append(*list, undo)
 			continue
 		}
 		p.wait(*wait)

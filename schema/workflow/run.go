@@ -53,7 +53,7 @@ type Run struct {
 	Queued      bool            // another run may hold its aggregate
 	Dropped     bool            // Exclusive has cancelled it
 
-	ForChain      map[string]bool // those of Signals that name the first key of its chain
+	ForChain      map[string]bool // those of Signals that name the first key of its chain, or a key before a rerun
 	Stalled       bool            // its plans have said AwaitsOutcome for an hour
 	CancelledLate bool            // a cancellation has come after a failure had begun its rollback
 }
@@ -77,6 +77,7 @@ type Ticket struct {
 
 	Acknowledged bool // it was done when an operator cancelled the run, or continued its rollback
 	Known        bool // its outcome needs no WaitsUncompensated: it came before the cancellation, or an operator has seen it
+	IsStale      bool // a refresh has changed the expression of its payload
 	Verdict      Verdict
 	Child        Outcome // "" unless it has started a run
 }
@@ -127,6 +128,8 @@ type Plan struct {
 	RebuildIsOwed  bool // some private tickets could not be compared with the current personal data
 	DeadlineLapses bool // its definition has one, and a pivot is done
 	AwaitsOutcome  bool // the run has stopped, and can't end before a step in flight has
+
+	Refreshed []NewTicket // stale tickets that have had no effect, with their new payloads
 
 	Add      []NewTicket
 	Rebuild  []NewTicket // private tickets that exist, with their current payloads

@@ -134,8 +134,7 @@ func (p *planner) undoPayload(ctx context.Context, s *step, scope map[string]any
 	return payload, nil
 }
 
-// checkPayload keeps a ticket from being added with a payload that can never be sent. An expression can still be fixed,
-// and a ticket's payload can't.
+// checkPayload keeps a ticket from being added with a payload that can never be sent. Its run waits for a fixed expression instead.
 func (p *planner) checkPayload(t NewTicket) *Wait {
 	if p.run.CheckPayload == nil {
 		return nil

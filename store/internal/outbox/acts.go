@@ -110,7 +110,7 @@ func (t Ticket) DeclaredUndelivered() bool {
 }
 
 // PrepareRetry readies a ticket's key and letter for RetryByPerson. A confirmation clears up its unknown sends, except
-// those of an at-least-once effect: they hinder nothing, and stay on record.
+// those of an at-least-once effect: they hinder nothing, and stay on record. Nor those of a step, which its run may have to compensate.
 func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
 	delivery, err := tx.DeliveryOf(t)
 	if err != nil {
@@ -128,7 +128,7 @@ func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
 			return false, err
 		}
 	}
-	if confirmed {
+	if confirmed && !IsStepKey(t.Key) {
 		if err := tx.CloseUnknown(t.ID); err != nil {
 			return false, err
 		}

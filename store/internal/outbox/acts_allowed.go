@@ -25,6 +25,9 @@ type ActFacts struct {
 	simulated bool // its ledger row is of an effect in this file
 	keySpent  bool // a send of its own is in doubt, and the target only repeats its answer to that key
 
+	isUnclearStep bool      // a retry would repeat its request, to read the response again
+	againstRepeat Objection // of such a step
+
 	// The layer above fills in the rest.
 	TakenBack bool // it is a line of an order that is being taken back
 	Gate      GateFacts
@@ -60,8 +63,15 @@ func ReadActFacts(tx *Tx, t Ticket, more ...func() error) (ActFacts, error) {
 		func() (err error) { f.effect, err = tx.EffectState(t); return err },
 		func() (err error) { f.InLedger, err = tx.sql.Find(SQLInLedger, []any{t.Key}, &f.simulated); return err },
 		func() (err error) { _, err = tx.sql.Find(sqlSpentInDoubt, []any{t.ID}, &f.keySpent); return err },
+		func() (err error) { f.isUnclearStep, err = tx.isUnclearStep(t); return err },
 	}
 	err := tx.Together(append(reads, more...)...)
+	if err != nil {
+		return f, err
+	}
+	if f.isUnclearStep {
+		f.againstRepeat, err = tx.objectionToRepeat(t)
+	}
 	return f, err
 }
 
@@ -123,6 +133,10 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 	saysItHappened := w.Do == ActResolve && w.Happened
 	if f.InLedger && !saysItHappened {
 		return f.happened(), "in the ledger"
+	}
+	mayRepeat := f.isUnclearStep && f.delivery == ExactlyOnce && !f.Step.ForbidsRepeat && !f.Gate.Refuses
+	if w.Do == ActRetry && mayRepeat {
+		return f.againstRepeat, state
 	}
 	if objection := f.againstStep(w); objection != "" {
 		return objection, state

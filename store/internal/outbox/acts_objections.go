@@ -53,6 +53,12 @@ const (
 	stepIsStopped    Objection = "step_stopped" // against a retry
 	stepWasRefused   Objection = "step_refused" // against a retry
 	stepNotResent    Objection = "step_resend"  // against a resend
+
+	// Against the retry of a step whose response was not understood.
+	repeatTooLate      Objection = "repeat_too_late"
+	repeatAfterRestore Objection = "repeat_after_restore"
+	repeatElsewhere    Objection = "repeat_elsewhere"
+	keysIgnored        Objection = "keys_ignored"
 )
 
 // sentences say each objection of a ticket. A step that one names is allowed wherever it is given (TestAdviceCanBeFollowed).
@@ -95,11 +101,17 @@ var sentences = map[Objection]string{
 	stepWasRefused:  "is a step whose refusal is final, since its run is rolled back or goes on without it",
 	stepNotResent:   "belongs to a run, and goes out only as a part of it: to have it go out again, start a new run",
 	copyKeyTaken:    "is not sent again under this id, since another ticket has taken the key that its copy would get: give another id",
+
+	repeatTooLate:      "is not repeated, since it is not certain that less than half of its key-ttl has passed: ask its service, and resolve it",
+	repeatAfterRestore: "is not repeated, since a lost database may have gone on with it: ask its service, and resolve it",
+	repeatElsewhere:    "is not repeated, since it went to another url than today's: ask the service there, and resolve it",
+	keysIgnored:        "is not repeated, since its service has answered a repeat with a second receipt, and so ignores keys: ask it, and resolve it",
 }
 
 // AsksToResolve reports whether the ticket has to be resolved instead.
 func (o Objection) AsksToResolve() bool {
-	return slices.Contains([]Objection{resolveFirst, resolveIt, didHappen, notSentAgain, keyIsSpent}, o)
+	return slices.Contains([]Objection{resolveFirst, resolveIt, didHappen, notSentAgain, keyIsSpent,
+		repeatTooLate, repeatAfterRestore, repeatElsewhere, keysIgnored}, o)
 }
 
 // Objections are all that there are, by their word.

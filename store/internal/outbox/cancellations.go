@@ -30,9 +30,10 @@ const (
 	) AS due ORDER BY id`
 )
 
-// CancellationIsDue reports whether a well-formed cancellation awaits its dispatch, for a run key from low to high.
-func CancellationIsDue(tx *Tx, low, high string) (bool, error) {
-	payloads, err := engine.Collect(tx.sql, sqlDueCancellations, []any{low, high, tx.now, form.LargestSignal}, engine.ScanText)
+// HasOpenCancellation reports whether a well-formed cancellation awaits its dispatch, for a run key from low to high. It must be
+// due by a time, in Unix milliseconds.
+func HasOpenCancellation(tx *Tx, low, high string, dueBy int64) (bool, error) {
+	payloads, err := engine.Collect(tx.sql, sqlDueCancellations, []any{low, high, dueBy, form.LargestSignal}, engine.ScanText)
 	if err != nil {
 		return false, err
 	}

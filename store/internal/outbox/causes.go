@@ -187,14 +187,14 @@ const (
 
 // The causes that a workflow's run gives its steps and its signals.
 const (
-	CauseRunHolds      CauseCode = "run_holds" // kind: restored, rollback, stopped, outdated or cancellation
+	CauseRunHolds      CauseCode = "run_holds" // kind: restored, rollback, stopped, outdated, cancellation or refresh
 	CauseOutsideWindow CauseCode = "outside_window"
 	CauseRunRolledBack CauseCode = "run_rolled_back" // it is withdrawn; kind: refused, which quotes the refusal, or stopped, without a rollback
 	CauseOptionalStep  CauseCode = "optional_step"   // it was refused, and quotes that
 	CauseRunInDoubt    CauseCode = "run_in_doubt"    // it may have gone out, and its run allows no repeat; kind: stopped, abandoned or gave_up
 	CauseSignalKept    CauseCode = "signal_kept"     // until its run can take it
 	CauseNoRun         CauseCode = "no_run"          // for a signal; kind: unknown or pruned
-	CauseUntaken       CauseCode = "untaken"         // no step takes a signal; kind: a workflow.Untaken, too_many, or malformed with error
+	CauseUntaken       CauseCode = "untaken"         // no step takes a signal; kind: a workflow.Untaken, too_many, compensated, or malformed with error
 )
 
 // The causes that tell how a try has ended. Each has a kind, except a target's answer that stands by itself.

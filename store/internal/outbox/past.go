@@ -34,6 +34,8 @@ type Past struct {
 	Age          Proof  // how sure that age is
 	LastMS       int64  // how long ago the last byte of one can have left, at the least
 
+	Unclear UnclearResponse // of a step with NeedsPerson
+
 	RejectedStatus int // the HTTP status with which a repeat of them was last rejected, or 0
 
 	Accepted   bool  // the target has accepted the effect and has not finished
@@ -139,7 +141,10 @@ func (tx *Tx) addTries(p *Past, ticket int64, known Target, address string) erro
 	if err := tx.sumUnknown(p, ticket, known.Name, address); err != nil {
 		return err
 	}
-	return tx.addPresumed(p, ticket, known.Name, address)
+	if err := tx.addPresumed(p, ticket, known.Name, address); err != nil {
+		return err
+	}
+	return tx.addUnclear(p, ticket)
 }
 
 // By attempts_unknown.

@@ -1,10 +1,6 @@
 package outbox
 
-import (
-	"slices"
-
-	"comanda/store/internal/outbox/form"
-)
+import "comanda/store/internal/outbox/form"
 
 // A signal is never sent, so it is never in doubt. It stays pending until its run takes it or makes it a dead letter.
 
@@ -41,12 +37,12 @@ const sqlDueSignals = `SELECT CASE WHEN octet_length(payload) <= $2 THEN payload
 // DueSignals has the names of signals by the run key in their payloads.
 type DueSignals map[string][]string
 
-// For returns those of one run. firstKey is that of its chain, or "".
-func (s DueSignals) For(key, firstKey string) []string {
-	if firstKey == "" {
-		return s[key]
+// For returns those for any of some keys.
+func (s DueSignals) For(keys []string) (names []string) {
+	for _, key := range keys {
+		names = append(names, s[key]...)
 	}
-	return slices.Concat(s[key], s[firstKey])
+	return names
 }
 
 // RunsWithDueSignals returns the signals that are committed and not yet dispatched. With a backlog

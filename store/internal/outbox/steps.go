@@ -97,6 +97,25 @@ func DiscardRefusedStep(tx *Tx, ticket int64, why Why) error {
 	return tx.discardSteps([]int64{ticket}, why.Quoting(t.Why()))
 }
 
+const sqlReplacePayload = `UPDATE outbox SET payload = $2
+	WHERE id = $1 AND status || '' IN ('pending', 'review', 'dead') AND NOT ` + StepIsInDoubt + ` AND NOT ` + StepHasHappened
+
+// ReplacePayload changes a step that has certainly had no effect, and that no relay has. If the step was sent before, its next
+// request is built anew, and gets a new key.
+func ReplacePayload(tx *Tx, ticket int64, payload string) (isReplaced bool, err error) {
+	if err := tx.mindGapOfSteps([]int64{ticket}, math.MaxInt64); err != nil { // the original of a restored database may have sent it
+		return false, err
+	}
+	replaced, err := tx.sql.Exec(sqlReplacePayload, ticket, payload)
+	if err != nil {
+		return false, err
+	}
+	if replaced == 0 {
+		return false, nil
+	}
+	return true, tx.markStale(ticket)
+}
+
 // HoldStep makes a claimed step pending with a due time that never comes. False means that the claim was lost.
 func HoldStep(tx *Tx, token string, ticket int64, why Why) (bool, error) {
 	n, err := tx.sql.Exec(sqlRequeue, why.after(ticket, token, 0, 0, int64(heldDue))...)
@@ -124,6 +143,7 @@ type StepFacts struct {
 	StartedRun     bool // it is no step, and has started a run
 	Held           bool // its run waits for a person after a restore
 	Stopped        bool // its run no longer wants it
+	ForbidsRepeat  bool // not even to learn the outcome of a send in doubt
 	RefusalIsFinal bool // a refusal rolls its run back, or lets it go on without the step
 }
 

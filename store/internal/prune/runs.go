@@ -16,8 +16,11 @@ import (
 //
 // A tree goes once all its runs are old, from the leaves up, so that no transaction has to take ten thousand runs.
 
-// isOfRun selects the tickets that have started a run or are its steps.
-const isOfRun = `coalesce((SELECT 1 FROM runs WHERE runs.id = outbox.id), (SELECT 1 FROM run_steps WHERE ticket_id = outbox.id)) IS NOT NULL`
+// isOfRun selects the tickets that have started a run or are its steps. A cancellation stays as long as its run too, since it keeps
+// that run out of a bulk rerun.
+const isOfRun = `coalesce((SELECT 1 FROM runs WHERE runs.id = outbox.id), (SELECT 1 FROM run_steps WHERE ticket_id = outbox.id),
+	(SELECT (SELECT 1 FROM runs WHERE runs.id = (SELECT own.id FROM outbox AS own WHERE own.idempotency_key = run_key))
+		FROM run_signals WHERE ticket_id = outbox.id AND name = '')) IS NOT NULL`
 
 // endedRun is what pruning reads of a run.
 type endedRun struct {
@@ -34,6 +37,7 @@ const (
 	// The steps of an order's chain meet the gate of its first ticket.
 	gatesChain = `(SELECT ` + outbox.OfRule + ` AND (SELECT ended_at IS NULL FROM runs AS r WHERE r.id = ` + runs.NewestRun + `) FROM outbox WHERE outbox.id = runs.id)`
 	isFinalRun = `ended_at IS NOT NULL AND due = 0 AND waits_for = '' AND NOT ` + runs.SupersedesOpenTicket + `
+	AND NOT ` + runs.HasRerun + `
 	AND (next_id IS NULL OR NOT coalesce(` + gatesChain + `, FALSE))`
 	isStepOfParent = `parent_id IS NOT NULL AND first_id IS NULL`
 	goesWithParent = `parent_id IS NOT NULL AND (first_id IS NULL OR next_id IS NULL)`

@@ -2,7 +2,6 @@ package runs
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"unicode/utf8"
@@ -66,13 +65,14 @@ var runObjections = map[string]string{
 	"maybe_sent":     "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
 	"other_step":     "is in no rollback that waits to hear whether this step was sent",
 	"not_held":       "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
-	"not_waiting":    "has started all steps that have changed, and waits for no expression and no result",
+	"not_waiting":    "has started all steps that have changed, and has no payload that can be rebuilt",
 	"unchanged":      "has today's expressions already: fix the workflow in the settings, and start comanda with them",
 	"other_graph":    "has other steps than today's workflow, or another order of them: put those back, or cancel the run",
 	"in_doubt":       "may have started a step in a lost database, so that step must keep its each and its when",
 	"not_missing":    "has no such step that is done and lacks its result",
 	"unknown_signal": "has no step that waits for a signal with this name",
 	"second_signal":  "has this signal already",
+	"compensated":    "is a rerun, and an earlier run has compensated a signal with the same data",
 	"late_signal":    "does not wait for this signal any more",
 }
 
@@ -86,7 +86,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 		return r, err
 	}
 	if a.Do == RunCancel && r.NextID != 0 { // a quick chain would outrun its operator
-		r, err = tx.RunByKey(cmp.Or(r.FirstKey, r.Key))
+		r, err = tx.RunByKey(r.chainKey())
 		if err != nil {
 			return r, err
 		}
@@ -176,7 +176,7 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 	case a.Do == RunSupply:
 		return tx.objectionToSupply(r, a)
 	case a.Do == RunSignal:
-		return tx.objectionToNewSignal(r, a.Signal)
+		return tx.objectionToNewSignal(r, a)
 	}
 	return "", nil
 }

@@ -47,7 +47,8 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 			return nil, err
 		}
 	}
-	ofEachRun := []func(PlannedRun) error{tx.storeVerdicts, tx.endOtherSignals, tx.presumeSent, tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays, tx.passOn}
+	ofEachRun := []func(PlannedRun) error{tx.storeVerdicts, tx.endOtherSignals, tx.presumeSent, tx.storeRefreshed,
+		tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays, tx.passOn}
 	for _, r := range current {
 		for _, store := range ofEachRun {
 			if err := store(r); err != nil {
@@ -63,7 +64,7 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 func (r PlannedRun) readsWhatItWrites() bool {
 	endsTickets := len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
 	beginsOtherRun := r.Plan.Next != nil || r.movesQueue()
-	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun
+	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || len(r.Plan.Refreshed) > 0
 }
 
 // stops reports whether the plan withdraws the run's steps, with or without a rollback.

@@ -19,6 +19,8 @@ type StepGate struct {
 	// Irreversible says that its run is cancelled or past its deadline, and that the step is required, has no undo and is no pivot.
 	Irreversible bool
 	CalledOff    bool // with Irreversible: by a ticket, an operator or an order, and not merely by a deadline or a failure
+
+	PayloadIsStale bool // a refresh has changed its expression, so it may go out only to repeat a send in doubt
 }
 
 const (
@@ -30,11 +32,12 @@ const (
 	// deadlineAt is 0 for one that has fired, and NULL without one.
 	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
 	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
-	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id
+	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id,
+	s.stale_payload = 1
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
-	StepIsHeld = `coalesce((SELECT ` + outbox.AnyCancellationIsDue + `
+	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + `
 		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + `
 		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
@@ -49,7 +52,7 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	var deadlineAt *int64
 	var parent int64 // 0 unless an ancestor has a deadline
 	var run int64
-	facts := []any{&gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run}
+	facts := []any{&gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run, &gate.PayloadIsStale}
 	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
 		return gate, err
 	}
@@ -165,7 +168,9 @@ func (tx *Tx) factsOfStep(t outbox.Ticket) (outbox.StepFacts, error) {
 		func() (err error) { gate, err = tx.AskStepGate(t); return err },
 		func() (err error) { step, err = tx.stepOf(t.ID); return err })
 	awaitsRetry := step.runIsPastPivot && !step.Optional
-	return outbox.StepFacts{IsStep: step.Name != "", Held: gate.Held, Stopped: gate.Stopped, RefusalIsFinal: step.refusalIsFinal && !awaitsRetry}, err
+	facts := outbox.StepFacts{IsStep: step.Name != "", Held: gate.Held, Stopped: gate.Stopped, RefusalIsFinal: step.refusalIsFinal && !awaitsRetry}
+	facts.ForbidsRepeat = gate.NoRepeat || gate.CalledOff
+	return facts, err
 }
 
 // cancelDueWaitMS matters only if the cancellation is discarded or deleted, since its dispatch releases the steps. With a shorter
@@ -180,8 +185,14 @@ func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) 
 		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(why))
 	}
 	why := outbox.NewWhy("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
-	if gate.Held {
+	switch {
+	case gate.Held:
 		why = outbox.NewWhy("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
+	case gate.PayloadIsStale && !gate.Stopped:
+		why = outbox.NewWhy("it waits until its payload is rebuilt after a refresh", outbox.CauseRunHolds, "kind", "refresh")
+		if err := tx.sql.Do(sqlRunIsDue, ticket); err != nil {
+			return false, err
+		}
 	}
 	return outbox.HoldStep(tx.outbox, token, ticket, why)
 }

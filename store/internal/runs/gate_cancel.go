@@ -1,12 +1,10 @@
 package runs
 
 import (
-	"cmp"
 	"slices"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
-	"comanda/store/internal/outbox/form"
 )
 
 // This file has what the gate and a plan's transaction ask about the cancellations of a run and of its ancestors.
@@ -17,20 +15,22 @@ func (tx *Tx) cancelIsDue(run int64) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	type keyRange struct{ low, high string }
 	var ranges []keyRange
 	for _, r := range lineage {
-		key := cmp.Or(r.FirstKey, r.Key)
-		ranges = append(ranges, keyRange{key, key})
-		if r.FirstKey != "" { // the key of any run of a chain cancels its newest
-			low, high := form.NextRunKeyRange(r.FirstKey)
-			ranges = append(ranges, keyRange{low, high})
+		keys, err := tx.cancellationKeys(r)
+		if err != nil {
+			return false, err
 		}
+		ranges = append(ranges, keys...)
 	}
-	areDue, err := engine.Map(tx.sql, ranges, func(keys keyRange) (bool, error) {
-		return outbox.CancellationIsDue(tx.outbox, keys.low, keys.high)
+	return tx.hasOpenCancellation(ranges, tx.sql.Now())
+}
+
+func (tx *Tx) hasOpenCancellation(ranges []keyRange, dueBy int64) (bool, error) {
+	found, err := engine.Map(tx.sql, ranges, func(keys keyRange) (bool, error) {
+		return outbox.HasOpenCancellation(tx.outbox, keys.low, keys.high, dueBy)
 	})
-	return slices.Contains(areDue, true), err
+	return slices.Contains(found, true), err
 }
 
 // The first argument is only there since AnyCancellationIsDue takes the second.
@@ -67,7 +67,7 @@ func (tx *Tx) withoutDueCancels(all []PlannedRun) (others []PlannedRun, err erro
 	return others, nil
 }
 
-// A cancellation that finds its run rolling back already leaves only this row.
+// A cancellation that finds its run rolling back already leaves no other trace.
 const sqlHasCancelTicket = `SELECT 1 FROM run_signals WHERE run_key = $1 AND name = ''
 	AND (SELECT status FROM outbox WHERE id = ticket_id) = 'done' LIMIT 1`
 

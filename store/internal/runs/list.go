@@ -44,6 +44,11 @@ type Run struct {
 	PreviousID int64  `json:"previous_id,omitempty"`
 	NextID     int64  `json:"next_id,omitempty"`
 
+	// RerunAs is the key of its rerun, or "". Signals and cancellations for this run go there.
+	RerunAs string `json:"rerun_key,omitempty"`
+	// At is set only by Tx.LocateRuns, as for a list.
+	At *RunPosition `json:"at,omitempty"`
+
 	isInTree bool
 	digest   string
 	held     bool
@@ -52,12 +57,13 @@ type Run struct {
 const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step, r.incomplete = 1, r.started_at, r.ended_at,
 	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1, r.cancelled = 1 AND r.order_cancelled = 1 AND r.cancelled_by = '',
 	CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END, coalesce(r.parent_id, 0), r.queue_place > 0 AND r.state = 'running', coalesce(r.first_key, ''),
-	coalesce(nullif(r.iteration, 1), 0), coalesce(r.previous_id, 0), coalesce(r.next_id, 0), r.parent_id IS NOT NULL OR r.descendants > 0`
+	coalesce(nullif(r.iteration, 1), 0), coalesce(r.previous_id, 0), coalesce(r.next_id, 0), r.parent_id IS NOT NULL OR r.descendants > 0,
+	CASE WHEN r.rerun_key IS NULL THEN '' WHEN (SELECT status FROM outbox WHERE idempotency_key = r.rerun_key) = 'discarded' THEN '' ELSE r.rerun_key END`
 
 func scanRun(scan func(...any) error, r *Run) error {
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
 		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy,
-		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree)
+		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs)
 	if r.WaitsFor == "" { // an act has ended the wait, and the next plan clears the rest
 		r.WaitsStep = ""
 		r.WaitsItem = 0
@@ -108,7 +114,11 @@ type RunFilter struct {
 	Limit       int
 
 	Since, Until int64 // only those that started from Since and before Until, in Unix milliseconds; 0 is no bound
+
+	Step, Cause string // only those with such a RunPosition
 }
+
+func (f RunFilter) hasPosition() bool { return f.Step != "" || f.Cause != "" }
 
 // hasOwnCause leaves out the ancestors of a run that waits, so that one cause is listed and counted once.
 const hasOwnCause = `waits_for || '' <> '` + string(workflow.WaitsChild) + `'`
@@ -116,14 +126,15 @@ const hasOwnCause = `waits_for || '' <> '` + string(workflow.WaitsChild) + `'`
 // The lists run newest first. Each chooses its ids in one index. The concatenations keep the planner from the others.
 const (
 	inRange = `id < $1 AND id >= $3 AND started_at + 0 >= $4 AND started_at + 0 < $5`
-	matches = ` AND ` + inRange + ` AND ($6 = '' OR workflow || '' = $6) AND ($7 = '' OR state || '' = $7) AND ($8 = '' OR waits_for || '' = $8)`
-	newest  = ` ORDER BY id DESC LIMIT $2) ORDER BY r.id DESC`
+	matches = ` AND ` + inRange + ` AND ($6 = '' OR workflow || '' = $6) AND ($7 = '' OR state || '' = $7)
+	AND ($11 = '' OR waits_for || '' = $11) AND ` + standsAt
+	newest = ` ORDER BY id DESC LIMIT $2) ORDER BY r.id DESC`
 
 	sqlAllRuns       = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE ` + inRange + newest
-	sqlWaitingRuns   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE waits_for <> '' AND ($8 <> '' OR ` + hasOwnCause + `)` + matches + newest
-	sqlRunsInState   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE state = $7 AND workflow = $6 AND ` + inRange + newest
-	sqlAggregateRuns = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $9)
-	AND (NOT $10 OR waits_for || '' <> '' AND ` + hasOwnCause + `)` + matches + newest
+	sqlWaitingRuns   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE waits_for <> '' AND ($11 <> '' OR ` + hasOwnCause + `)` + matches + newest
+	sqlRunsInState   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE state = $7 AND workflow = $6 AND ` + inRange + ` AND ` + standsAt + newest
+	sqlAggregateRuns = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $12)
+	AND (NOT $13 OR waits_for || '' <> '' AND ` + hasOwnCause + `)` + matches + newest
 
 	// By runs_by_start. A run that was scheduled for later has an early id, so ids alone don't tell the time.
 	sqlIDsInTime = `SELECT coalesce(min(id + 0), 1), coalesce(max(id + 0), 0) FROM runs WHERE started_at >= $1 AND started_at < $2`
@@ -147,13 +158,16 @@ func (tx *Tx) Runs(f RunFilter) ([]Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	args := slices.Concat(bounds, []any{f.Workflow, string(f.State), string(f.WaitsFor)})
+	if f.WaitsFor == "" && slices.Contains(operatorCauses, workflow.WaitCause(f.Cause)) { // that has an index
+		f.WaitsFor = workflow.WaitCause(f.Cause)
+	}
+	args := slices.Concat(bounds, []any{f.Workflow, string(f.State), f.Step, f.Cause, tx.sql.Now(), string(f.WaitsFor)})
 	switch {
 	case f.AggregateID != "":
 		return engine.Collect(tx.sql, sqlAggregateRuns, append(args, f.AggregateID, f.Waiting), scanRun)
 	case f.Waiting, f.WaitsFor != "":
 		return engine.Collect(tx.sql, sqlWaitingRuns, args, scanRun)
-	case f.Workflow == "" && f.State == "":
+	case f.Workflow == "" && f.State == "" && !f.hasPosition():
 		return engine.Collect(tx.sql, sqlAllRuns, bounds, scanRun)
 	}
 	return tx.mergeRuns(f, bounds)
@@ -166,10 +180,12 @@ func (tx *Tx) mergeRuns(f RunFilter, bounds []any) ([]Run, error) {
 		return nil, err
 	}
 	counts = slices.DeleteFunc(counts, func(c RunCount) bool {
-		return c.Workflow != cmp.Or(f.Workflow, c.Workflow) || c.State != cmp.Or(f.State, c.State)
+		standsNowhere := f.hasPosition() && c.State == workflow.Completed
+		return c.Workflow != cmp.Or(f.Workflow, c.Workflow) || c.State != cmp.Or(f.State, c.State) || standsNowhere
 	})
 	lists, err := engine.Map(tx.sql, counts, func(c RunCount) ([]Run, error) {
-		return engine.Collect(tx.sql, sqlRunsInState, slices.Concat(bounds, []any{c.Workflow, string(c.State)}), scanRun)
+		args := slices.Concat(bounds, []any{c.Workflow, string(c.State), f.Step, f.Cause, tx.sql.Now()})
+		return engine.Collect(tx.sql, sqlRunsInState, args, scanRun)
 	})
 	if err != nil {
 		return nil, err

@@ -2,15 +2,13 @@ package runs
 
 import (
 	"reflect"
-	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
 const (
 	sqlTodaysDigest     = `SELECT digest FROM workflows WHERE name = $1`
-	sqlStartedSteps     = `SELECT step FROM run_steps WHERE run_id = $1 AND undo = 0 AND item = 0`
 	sqlUnplannedInDoubt = `SELECT 1 FROM runs WHERE id = $1 AND unplanned_in_doubt = 1`
 )
 
@@ -39,7 +37,7 @@ func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection strin
 	if r.waitsForExpression() {    // it may be the undo of a step that has started
 		return todays, "", nil
 	}
-	started, err := engine.Collect(tx.sql, sqlStartedSteps, []any{r.ID}, engine.ScanText)
+	started, err := tx.startedSteps(r.ID)
 	if err != nil {
 		return own, "", err
 	}
@@ -48,11 +46,12 @@ func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection strin
 		return own, "", err
 	}
 	for i, step := range todays.Steps {
-		old := own.Steps[slices.IndexFunc(own.Steps, func(s workflow.Step) bool { return s.Name == step.Name })]
+		old := stepNamed(own, step.Name)
+		facts, hasStarted := started[step.Name]
 		changesKeys := step.Each != old.Each || step.When != old.When
 		switch {
-		case slices.Contains(started, step.Name): // it keeps its undo too, which was written for the old element and result
-			todays.Steps[i] = old
+		case hasStarted:
+			todays.Steps[i] = facts.refreshed(old, step)
 		case isInDoubt && changesKeys: // an element that was sent could go again under another one's key
 			return own, "in_doubt", nil
 		}
@@ -63,6 +62,47 @@ func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection strin
 	return todays, "", nil
 }
 
+// startedStep has the facts that decide what a refresh may change in a step that has begun.
+type startedStep struct {
+	isRejected    bool // one of its tickets waits for an operator, and is not in doubt
+	undoMayBeLost bool // a lost database may have sent an undo that has no ticket here
+}
+
+const sqlStartedSteps = `SELECT s.step,
+	count(*) FILTER (WHERE outbox.status || '' IN ('dead', 'review') AND NOT ` + outbox.StepIsInDoubt + `) > 0,
+	count(*) FILTER (WHERE (SELECT doubted_seq > 0 FROM runs WHERE id = $1)
+		AND (SELECT 1 FROM run_steps AS u WHERE u.run_id = $1 AND u.step = s.step AND u.undo = 1 AND u.item = s.item) IS NULL
+		AND outbox.status || '' <> 'discarded') > 0
+	FROM ` + withTickets + ` WHERE s.run_id = $1 AND s.undo = 0 GROUP BY s.step`
+
+func (tx *Tx) startedSteps(run int64) (map[string]startedStep, error) {
+	all := map[string]startedStep{}
+	err := tx.sql.Each(sqlStartedSteps, []any{run}, func(scan func(...any) error) error {
+		var name string
+		var facts startedStep
+		err := scan(&name, &facts.isRejected, &facts.undoMayBeLost)
+		all[name] = facts
+		return err
+	})
+	return all, err
+}
+
+// refreshed returns the old step with those of today's payloads that fit what it has done so far.
+func (s startedStep) refreshed(old, todays workflow.Step) workflow.Step {
+	if s.isRejected && hasSameElements(old, todays) {
+		old.Payload = todays.Payload
+	}
+	if !s.undoMayBeLost && hasSameResults(old, todays) {
+		old.UndoPayload = todays.UndoPayload
+	}
+	return old
+}
+
+func hasSameElements(a, b workflow.Step) bool { return a.Each == b.Each }
+
+// hasSameResults reports whether an undo-payload that was written for one step can read the .result and .item of the other.
+func hasSameResults(a, b workflow.Step) bool { return hasSameElements(a, b) && a.Result == b.Result }
+
 func (r Run) waitsForExpression() bool {
 	return r.WaitsFor.IsOfExpression() || r.WaitsFor == workflow.WaitsMissingResult
 }
@@ -72,6 +112,9 @@ const sqlRefresh = `UPDATE runs SET ` + replan + `, plan_crashes = 0, digest = $
 func (tx *Tx) refresh(r Run) error {
 	definition, _, err := tx.refreshedDefinition(r)
 	if err != nil {
+		return err
+	}
+	if err := tx.markStalePayloads(r, definition); err != nil {
 		return err
 	}
 	digest, err := tx.addDefinition(definition)

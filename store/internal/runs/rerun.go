@@ -2,6 +2,8 @@ package runs
 
 import (
 	"fmt"
+	"math"
+	"slices"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -16,6 +18,10 @@ type Rerun struct {
 	Repeats   []RepeatedStep
 	IsInDoubt bool // a lost database may have rerun it
 
+	// Either of these suggests that the customer does not want the run any more. The caller decides.
+	HasLaterRun     bool // its aggregate has a later start ticket of the workflow, which need not have started
+	HasCancellation bool // a comanda.cancel for it is committed, perhaps since its end
+
 	ticket outbox.NewTicket
 	endKey string // of the ticket that on-end has added, if any
 	gapSeq int64  // of the first epoch that may have lost a rerun, or 0
@@ -27,16 +33,22 @@ type RepeatedStep struct {
 	Step     string `json:"step"`
 	Standing int64  `json:"standing"` // done, or given up in doubt, and not compensated: these would take effect twice
 	Undone   int64  `json:"undone"`
-	IsSignal bool   `json:"signal,omitempty"` // the new run waits for a new one, under its own key
+	IsSignal bool   `json:"signal,omitempty"` // the new run waits for a new one
 }
 
 const (
-	// The rerun would repeat a duplicate, apply an old input last, or displace a newer run.
-	isSuperseded = `r.cancelled_by = '` + byExclusive + `' OR coalesce(
-	(SELECT (SELECT exclusive IN ('latest', 'skip') FROM workflow_definitions WHERE digest = w.digest) FROM workflows AS w WHERE name = r.workflow)
-	AND (SELECT 1 FROM outbox AS later WHERE later.aggregate_id = outbox.aggregate_id AND later.id + 0 > r.id
-		AND later.effect_type || '' = r.workflow AND later.status || '' <> 'discarded'
-		AND coalesce((SELECT cancelled_by FROM runs WHERE id = later.id), '') <> '` + byExclusive + `' LIMIT 1) IS NOT NULL, FALSE)`
+	// A dropped run has done nothing. A ticket that was discarded since the preview ($2) counts, as it did for the preview.
+	hasLaterTicket = `(SELECT 1 FROM outbox AS later WHERE later.aggregate_id = outbox.aggregate_id AND later.id + 0 > r.id
+		AND later.effect_type || '' = r.workflow AND (later.status || '' <> 'discarded' OR later.ended_seq > $2)
+		AND coalesce((SELECT cancelled_by FROM runs WHERE id = later.id), '') <> '` + byExclusive + `' LIMIT 1) IS NOT NULL`
+	// By ledger_order_id, whose predicate it repeats.
+	hasLaterPrunedRun = `(SELECT 1 FROM ledger AS l WHERE l.order_id = outbox.aggregate_id AND l.effect_type || '' = r.workflow
+		AND effect_key NOT BETWEEN 'inventory:' || order_id || ':' AND 'inventory:' || order_id || ':~' AND effect_key <> 'refund:' || order_id
+		AND (SELECT ticket_id FROM pruned_keys AS p WHERE p.effect_key = l.effect_key) > r.id LIMIT 1) IS NOT NULL`
+
+	// With a later run, the rerun would repeat a duplicate, apply an old input last, or displace a newer run.
+	workflowDropsRuns = `coalesce((SELECT (SELECT exclusive IN ('latest', 'skip') FROM workflow_definitions WHERE digest = w.digest)
+		FROM workflows AS w WHERE name = r.workflow), FALSE)`
 
 	// No application adds a lost rerun again, so catching up does not end this doubt.
 	firstGapOfRun = `coalesce((SELECT min(e.seq) FROM epochs AS e WHERE e.id > 0
@@ -45,7 +57,7 @@ const (
 	sqlRerunFacts = `SELECT payload, coalesce(traceparent, ''), r.due = 1 OR r.ended_seq > $2,
 	` + outbox.PrivatePayload + ` <> '' OR coalesce((SELECT ` + outbox.OfRule + ` FROM outbox WHERE outbox.id = coalesce(r.first_id, r.id)), FALSE),
 	(SELECT 1 FROM workflows WHERE name = r.workflow AND removed = 0) IS NOT NULL,
-	r.erased = 1, ` + isSuperseded + `, ` + firstGapOfRun + `, coalesce(r.first_key, idempotency_key)
+	r.erased = 1, ` + hasLaterTicket + ` OR ` + hasLaterPrunedRun + `, ` + workflowDropsRuns + `, ` + firstGapOfRun + `, r.cancelled_by
 	FROM runs AS r JOIN outbox ON outbox.id = r.id WHERE r.id = $1`
 
 	sqlRepeatedSteps = `SELECT workflow, step, count(*) FILTER (WHERE NOT is_undone), count(*) FILTER (WHERE is_undone) FROM (
@@ -71,6 +83,12 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) {
 	if rerun.Objection != "" {
 		return rerun, nil
 	}
+	if !rerun.HasCancellation {
+		rerun.HasCancellation, err = tx.hasCancellation(r)
+		if err != nil {
+			return rerun, err
+		}
+	}
 	tree := []int64{r.ID}
 	if r.isInTree {
 		tree, err = WithDescendants(tx, r.ID)
@@ -91,20 +109,42 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) {
 	return rerun, err
 }
 
+// A dispatched cancellation counts even as a dead letter that was discarded: it came too late, but its sender has meant it.
+const sqlFiledCancellation = `SELECT 1 FROM run_signals WHERE run_key BETWEEN $1 AND $2 AND name = '' LIMIT 1`
+
+func (tx *Tx) hasCancellation(r Run) (bool, error) {
+	ranges, err := tx.cancellationKeys(r)
+	if err != nil {
+		return false, err
+	}
+	areFiled, err := engine.Map(tx.sql, ranges, func(keys keyRange) (bool, error) {
+		return tx.sql.Find(sqlFiledCancellation, []any{keys.low, keys.high}, new(int64))
+	})
+	if err != nil {
+		return false, err
+	}
+	if slices.Contains(areFiled, true) {
+		return true, nil
+	}
+	return tx.hasOpenCancellation(ranges, math.MaxInt64)
+}
+
 func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
 	t := outbox.NewTicket{OrderID: r.AggregateID, EffectType: r.Workflow, Key: form.RerunKey(r.Key)}
-	var hasChanged, isOfOrder, isDeployed, isErased, isSuperseded, isTaken bool
+	var hasChanged, isOfOrder, isDeployed, isErased, hasLaterRun, dropsRuns, isTaken bool
 	var gapSeq int64
-	var firstKey string
+	var cancelledBy string
 	err := tx.sql.Together(
 		func() error {
 			_, err := tx.sql.Find(outbox.Fill(tx.outbox, sqlRerunFacts), []any{r.ID, asOf},
-				&t.Payload, &t.Traceparent, &hasChanged, &isOfOrder, &isDeployed, &isErased, &isSuperseded, &gapSeq, &firstKey)
+				&t.Payload, &t.Traceparent, &hasChanged, &isOfOrder, &isDeployed, &isErased, &hasLaterRun, &dropsRuns, &gapSeq, &cancelledBy)
 			return err
 		},
 		func() (err error) { _, isTaken, err = outbox.KeyTakenBy(tx.outbox, t.Key); return err })
 	rerun := Rerun{Workflow: r.Workflow, Key: t.Key, IsInDoubt: gapSeq != 0, ticket: t, gapSeq: gapSeq}
-	rerun.endKey = form.EndKey(firstKey, string(r.State))
+	rerun.HasLaterRun = hasLaterRun
+	rerun.HasCancellation = cancelledBy == byTicket
+	rerun.endKey = form.EndKey(r.chainKey(), string(r.State))
 	switch {
 	case isTaken:
 		rerun.Objection = "rerun_before"
@@ -118,7 +158,7 @@ func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
 		rerun.Objection = "of_order"
 	case isErased || t.Payload == "": // the input or the preview would be incomplete
 		rerun.Objection = "erased"
-	case isSuperseded:
+	case cancelledBy == byExclusive, dropsRuns && hasLaterRun:
 		rerun.Objection = "superseded"
 	case !isDeployed:
 		rerun.Objection = "no_workflow"
@@ -127,6 +167,8 @@ func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
 	}
 	return rerun, err
 }
+
+const sqlLinkRerun = `UPDATE runs SET rerun_key = $2 WHERE id = $1`
 
 // Rerun is PreviewRerun, and adds the ticket of the new run unless there is an objection.
 func (tx *Tx) Rerun(r Run, asOf int64, who string) (Rerun, error) {
@@ -138,6 +180,9 @@ func (tx *Tx) Rerun(r Run, asOf int64, who string) (Rerun, error) {
 		return rerun, nil
 	}
 	if _, err := tx.outbox.InsertTickets(rerun.ticket); err != nil {
+		return rerun, err
+	}
+	if err := tx.sql.Do(sqlLinkRerun, r.ID, rerun.Key); err != nil {
 		return rerun, err
 	}
 	if rerun.IsInDoubt {

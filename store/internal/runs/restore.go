@@ -143,9 +143,16 @@ func (tx *Tx) markLackOfSignals(all []DueRun) error {
 		return err
 	}
 	signalled, isWhole, err := outbox.RunsWithDueSignals(tx.outbox)
+	if err != nil {
+		return err
+	}
 	for i, d := range all {
-		all[i].awaitsDispatch = !epoch.Open() && (len(signalled.For(d.Run.Key, d.Run.FirstKey)) > 0 || !isWhole)
+		keys, err := tx.signalKeys(Run{Key: d.Run.Key, FirstKey: d.Run.FirstKey})
+		if err != nil {
+			return err
+		}
+		all[i].awaitsDispatch = !epoch.Open() && (len(signalled.For(keys)) > 0 || !isWhole)
 		all[i].Run.MayLackSignals = epoch.Open() || all[i].awaitsDispatch
 	}
-	return err
+	return nil
 }

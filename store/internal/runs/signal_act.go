@@ -1,6 +1,8 @@
 package runs
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -34,15 +36,31 @@ func (tx *Tx) objectionToSignal(r Run, signal string) (string, error) {
 }
 
 // objectionToNewSignal also keeps an operator from overtaking the application's own signal while no relay runs.
-func (tx *Tx) objectionToNewSignal(r Run, signal string) (string, error) {
+func (tx *Tx) objectionToNewSignal(r Run, a RunAct) (string, error) {
 	due, _, err := outbox.RunsWithDueSignals(tx.outbox)
 	if err != nil {
 		return "", err
 	}
-	if slices.Contains(due.For(r.Key, r.FirstKey), signal) {
+	keys, err := tx.signalKeys(r)
+	if err != nil {
+		return "", err
+	}
+	if slices.Contains(due.For(keys), a.Signal) {
 		return string(workflow.UntakenSecond), nil
 	}
-	return tx.objectionToSignal(r, signal)
+	objection, err := tx.objectionToSignal(r, a.Signal)
+	if err != nil {
+		return "", err
+	}
+	data := []byte(cmp.Or(a.Result, "null"))
+	if objection != "" || !json.Valid(data) { // signal refuses invalid data
+		return objection, nil
+	}
+	isCompensated, err := tx.wasCompensated(r.chainKey(), form.Signal{Name: a.Signal, Data: data})
+	if isCompensated {
+		return string(compensatedBefore), err
+	}
+	return "", err
 }
 
 // signal adds an operator's signal. It is kept at once, so that a second operator is refused.

@@ -20,6 +20,9 @@ const keepWithoutRun = 24 * time.Hour
 // tooMany bounds what a plan reads for a run that has got signals with wrong names before its start.
 const tooMany workflow.Untaken = "too_many"
 
+// compensatedBefore is for the repeat of a signal that a rerun must not take. See wasCompensated.
+const compensatedBefore workflow.Untaken = "compensated"
+
 var whyUntaken = map[workflow.Untaken]outbox.Why{
 	workflow.UntakenUnknown:   outbox.NewWhy("no step of its run waits for a signal with this name", outbox.CauseUntaken, "kind", "unknown_signal"),
 	workflow.UntakenSecond:    outbox.NewWhy("its step has a signal already: if this is a second payment, refund it yourself, and then discard this ticket", outbox.CauseUntaken, "kind", "second_signal"),
@@ -27,6 +30,8 @@ var whyUntaken = map[workflow.Untaken]outbox.Why{
 	workflow.UntakenNoPayload: outbox.NewWhy("its run is rolled back, and the payload of its step's undo can't be built", outbox.CauseUntaken, "kind", "no_undo_payload"),
 	workflow.UntakenTooFar:    outbox.NewWhy("its run has ended or passed its pivot, and can't be cancelled", outbox.CauseUntaken, "kind", "too_far"),
 	tooMany:                   outbox.NewWhy("its run has more early signals than a workflow can have steps", outbox.CauseUntaken, "kind", "too_many"),
+	compensatedBefore: outbox.NewWhy("before the rerun, an undo has compensated a signal with the same data: if this is its repeat, discard this ticket",
+		outbox.CauseUntaken, "kind", "compensated"),
 }
 
 func (tx *Tx) buryUntaken(ticket int64, why workflow.Untaken) error {
@@ -56,7 +61,7 @@ func (tx *Tx) DispatchSignal(token string, t outbox.Ticket) error {
 	var r Run
 	err := tx.sql.Together(
 		func() (err error) { isOurs, err = tx.sql.Find(sqlClaimedSince, []any{t.ID, token}, &since); return err },
-		func() (err error) { r, _, err = engine.First(tx.sql, sqlRunByKey, []any{s.Run}, scanRun); return err })
+		func() (err error) { r, err = tx.runByKey(s.Run); return err })
 	if err != nil {
 		return err
 	}
@@ -64,19 +69,33 @@ func (tx *Tx) DispatchSignal(token string, t outbox.Ticket) error {
 		return nil
 	}
 	if t.EffectType == form.TicketCancel && r.NextID != 0 { // as for an operator, since a quick chain would outrun the sender
-		r, _, err = engine.First(tx.sql, sqlRunByKey, []any{cmp.Or(r.FirstKey, r.Key)}, scanRun)
+		r, err = tx.runByKey(r.chainKey())
 		if err != nil {
 			return err
 		}
 	}
-	s.Run = cmp.Or(r.Key, s.Run) // the first key of a chain names its newest run
+	r, err = tx.newestRerun(r)
+	if err != nil {
+		return err
+	}
+	s.Run = cmp.Or(r.Key, s.Run)
 	if err := tx.sql.Do(sqlFileSignal, t.ID, s.Run, s.Name, false); err != nil {
 		return err
 	}
 	d := dispatch{Signal: s, ticket: t, token: token, age: time.Duration(tx.sql.Now()-since) * time.Millisecond}
-	switch {
-	case malformed != nil:
+	if malformed != nil {
 		return outbox.BurySignal(tx.outbox, t.ID, outbox.NewWhy(malformed.Error(), outbox.CauseUntaken, "kind", "malformed", "error", malformed.Error()))
+	}
+	var isCompensated bool
+	if t.EffectType == form.TicketSignal {
+		isCompensated, err = tx.wasCompensated(r.chainKey(), s)
+		if err != nil {
+			return err
+		}
+	}
+	switch {
+	case isCompensated:
+		return tx.buryUntaken(t.ID, compensatedBefore)
 	case r.ID == 0:
 		return tx.dispatchEarly(d)
 	case t.EffectType == form.TicketCancel:

@@ -45,7 +45,7 @@ func (tx *Tx) readSignalsOf(d *DueRun) error {
 		s, _ := form.ReadSignal(effectType, payload) // if it was damaged since its dispatch, the step's result is missing
 		d.Run.Signals[name] = string(s.Data)
 		d.signalIDs[name] = id
-		d.Run.ForChain[name] = s.Run == d.firstKey()
+		d.Run.ForChain[name] = d.Run.FirstKey == "" || s.Run != d.Run.Key
 		if name == cancellation {
 			d.Run.CancelRequested = true
 			d.Run.PastDeadline = false
@@ -124,5 +124,8 @@ func (tx *Tx) endOtherSignals(r PlannedRun) error {
 	if !isCancelled || !r.rollsBack() || r.Plan.Untaken[cancellation] != "" {
 		return nil
 	}
-	return tx.take(outbox.Ticket{ID: id, EffectType: form.TicketCancel})
+	if err := tx.makeDone(outbox.Ticket{ID: id, EffectType: form.TicketCancel}); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlSetKept, id, false) // its row stays, and keeps the run out of a bulk rerun
 }

@@ -55,9 +55,13 @@ func (tx *Tx) lineage(id int64) (all []Run, err error) {
 	return all, nil
 }
 
-// lineageByKey returns nothing for the key of no run.
+// lineageByKey is for the run to which a signal with a key goes. It returns nothing if that has not started.
 func (tx *Tx) lineageByKey(key string) ([]Run, error) {
-	r, _, err := engine.First(tx.sql, sqlRunByKey, []any{key}, scanRun)
+	r, err := tx.runByKey(key)
+	if err != nil {
+		return nil, err
+	}
+	r, err = tx.newestRerun(r)
 	if err != nil {
 		return nil, err
 	}

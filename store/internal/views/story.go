@@ -118,8 +118,14 @@ func (tx *Tx) runsOf(aggregate string, brief bool) ([]runs.Run, error) {
 		filter.Limit = mostInStory
 	}
 	all, err := runs.In(tx.outboxTx).Runs(filter)
+	if err != nil {
+		return nil, err
+	}
 	slices.Reverse(all)
-	return all, err
+	if !brief { // a receipt needs no positions
+		return all, nil
+	}
+	return all, runs.In(tx.outboxTx).LocateRuns(all)
 }
 
 // storyRows reads the rows that name the order, and then those that follow from them.

@@ -162,6 +162,7 @@ type runRow struct {
 	ShortAggregate string
 	ShortKey       string
 	Cause          string // for which it needs a person, or ""
+	AtCause        string // of its position, if it needs none
 }
 
 func (l *Language) runRows(runs []store.Run) (rows []runRow) {
@@ -174,9 +175,14 @@ func (l *Language) runRows(runs []store.Run) (rows []runRow) {
 			ShortKey:       CutTo(Visible(r.Key), mostLetters),
 		}
 		if r.WaitsFor != "" {
-			row.Cause = l.Say("runs.cause." + string(r.WaitsFor))
+			row.Cause = l.RunCause(string(r.WaitsFor))
+		} else if r.At != nil {
+			row.AtCause = l.RunCause(r.At.Cause)
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
+
+// RunCause words the cause of a run's position or fault.
+func (l *Language) RunCause(cause string) string { return l.SayOr("runs.cause."+cause, cause) }

@@ -1,11 +1,11 @@
 package runs
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
@@ -18,10 +18,11 @@ const anyCause = "1"
 
 // runsSheet is the filters of a page of runs, and what was read for them.
 type runsSheet struct {
-	Workflow string
-	State    string
-	Waiting  string
-	Search   string // a key or an aggregate
+	Workflow    string
+	State       string
+	Waiting     string
+	Search      string // a key or an aggregate
+	Step, Cause string
 	runview.Period
 	Before int64
 
@@ -41,6 +42,8 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 		State:    v.QueryParam("state"),
 		Waiting:  v.QueryParam("waiting"),
 		Search:   v.QueryParam("q"),
+		Step:     strings.TrimSpace(v.QueryParam("step")),
+		Cause:    v.QueryParam("cause"),
 		Period:   runview.Period{Since: v.QueryParam("since"), Until: v.QueryParam("until")},
 	}
 	knowsState := s.State == "" || slices.Contains(runview.States, workflow.State(s.State))
@@ -53,7 +56,8 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 
 // filters has the pairs for ListPath.
 func (s *runsSheet) filters() []any {
-	return []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search, "since", s.Since, "until", s.Until}
+	return []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search, "step", s.Step, "cause", s.Cause,
+		"since", s.Since, "until", s.Until}
 }
 
 // runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY&since=2h.
@@ -66,10 +70,12 @@ func (c *Pages) runs(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	filter, err := s.storeFilter(c.DB.Now().In(c.Zone))
+	filter, err := s.filter().ForStore(c.DB.Now().In(c.Zone))
 	if err != nil {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter", Detail: err.Error()}
 	}
+	filter.Before = s.Before
+	filter.Limit = page.PageRows + 1
 	err = v.View(func(tx *store.Tx) error {
 		return tx.Together(
 			func() error { return s.Counts.Read(tx) },
@@ -84,25 +90,14 @@ func (c *Pages) runs(v *page.Visit) error {
 	return v.Show(http.StatusOK, "runs", page.Sheet{Live: s.Before == 0, Every: 30, Body: newRunsView(v, &s)})
 }
 
-// isFiltered reports whether the list leaves runs out.
-func (s *runsSheet) isFiltered() bool {
-	return s.Workflow+s.State+s.Waiting+s.Search+s.Since+s.Until != ""
-}
-
-func (s *runsSheet) storeFilter(now time.Time) (store.RunFilter, error) {
-	filter := store.RunFilter{
-		Workflow:    s.Workflow,
-		State:       workflow.State(s.State),
-		AggregateID: s.Search,
-		Waiting:     s.Waiting != "",
-		Before:      s.Before,
-		Limit:       page.PageRows + 1,
-	}
+// filter is that of the list, and of the acts that it offers.
+func (s *runsSheet) filter() runview.Filter {
+	f := runview.Filter{Workflow: s.Workflow, State: workflow.State(s.State), AggregateID: s.Search, Waiting: s.Waiting != "",
+		Step: s.Step, Cause: s.Cause, Period: s.Period}
 	if s.Waiting != anyCause {
-		filter.WaitsFor = workflow.WaitCause(s.Waiting)
+		f.Cause = cmp.Or(s.Cause, s.Waiting)
 	}
-	err := s.Apply(&filter, now)
-	return filter, err
+	return f
 }
 
 func (s *runsSheet) readRuns(tx *store.Tx, filter store.RunFilter) (err error) {

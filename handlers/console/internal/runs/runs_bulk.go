@@ -50,8 +50,8 @@ var (
 )
 
 // readBulkAct reads the runs of an act from the address, which has the filters of the list.
-func readBulkAct(v *page.Visit, do string) (bulkAct, error) {
-	act := runview.Act{RunAct: store.RunAct{Do: do, Who: v.Who()}}
+func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
+	act := runview.Act{RunAct: store.RunAct{Do: do, Who: v.Who()}, Zone: c.Zone}
 	badForm := page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	if v.Path() == restoredPath {
 		if do != store.RunContinue && do != store.RunCancel {
@@ -81,19 +81,12 @@ func (s *runsSheet) isOfEndedRuns() bool {
 	return s.State != "" && workflow.State(s.State).Ended() && s.Waiting == ""
 }
 
-// actFilter is the zero value for a list without a filter, for one of runs that have ended, and for one with a period, beyond
-// which the act would reach.
+// actFilter is the zero value for a list without a filter, and for one of runs that have ended.
 func (s *runsSheet) actFilter() runview.Filter {
-	state := workflow.State(s.State)
-	haveEnded := state != "" && state.Ended()
-	if haveEnded || s.Since+s.Until != "" {
+	if s.State != "" && workflow.State(s.State).Ended() {
 		return runview.Filter{}
 	}
-	f := runview.Filter{Workflow: s.Workflow, State: state, AggregateID: s.Search, Waiting: s.Waiting != ""}
-	if s.Waiting != anyCause {
-		f.WaitsFor = workflow.WaitCause(s.Waiting)
-	}
-	return f
+	return s.filter()
 }
 
 func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkActView {
@@ -125,13 +118,13 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 
 // confirmBulkAct is GET /runs/restored?do=continue, and GET /runs/matching?workflow=checkout&do=refresh.
 func (c *Pages) confirmBulkAct(v *page.Visit) error {
-	act, err := readBulkAct(v, v.QueryParam("do"))
+	act, err := c.readBulkAct(v, v.QueryParam("do"))
 	if err != nil {
 		return err
 	}
 	preview, err := act.Preview(v.Request().Context(), c.DB)
 	if err != nil {
-		return err
+		return page.ActRefusal(err)
 	}
 	if !preview.HasEffect() && len(preview.Refused) == 0 {
 		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("runs_matching.none")})
@@ -146,7 +139,7 @@ func (c *Pages) carryBulkAct(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	act, err := readBulkAct(v, f.Get("do"))
+	act, err := c.readBulkAct(v, f.Get("do"))
 	if err != nil {
 		return err
 	}
@@ -160,7 +153,7 @@ func (c *Pages) carryBulkAct(v *page.Visit) error {
 		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true, Notes: []string{why}})
 	}
 	if err != nil {
-		return err
+		return page.ActRefusal(err)
 	}
 	flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: !report.HasEffect()}
 	if report.HasEffect() {

@@ -8,7 +8,6 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
-	"comanda/schema/workflow"
 	"comanda/store"
 )
 
@@ -37,25 +36,23 @@ func rerunOffers(v *page.Visit, run, rerun store.Run) []runOffer {
 
 // rerunView is the preview of a rerun.
 type rerunView struct {
-	Twice, Again, Signals []store.RepeatedStep
-	LeftAlone             []string
-	HasDoubts             bool
-	NewRun                *link  // of a single run that was rerun before
-	Previewed             string // "" if no run would start
-	Action, BackHref      string
+	Twice, Again, Signals        []store.RepeatedStep
+	Failures                     []runview.FailureGroup // in the visitor's words
+	HasLaterRun, HasCancellation bool
+	IgnoreLaterHref              string // the preview with the runs that were left out for a later one; or ""
+	LeftAlone                    []string
+	HasDoubts                    bool
+	NewRun                       *link  // of a single run that was rerun before
+	Previewed                    string // "" if no run would start
+	Action, BackHref             string
 }
+
+const ignoreLaterRuns = "ignore_later_runs"
 
 // readRerun also returns the page that the visitor came from.
 func (c *Pages) readRerun(v *page.Visit) (act runview.Rerun, back string, err error) {
 	list, err := readFilters(v)
-	act = runview.Rerun{
-		State:       workflow.State(list.State),
-		Workflow:    list.Workflow,
-		AggregateID: list.Search,
-		Period:      list.Period,
-		Zone:        c.Zone,
-		Who:         v.Who(),
-	}
+	act = runview.Rerun{Filter: list.filter(), IgnoreLaterRuns: v.QueryParam(ignoreLaterRuns) == "1", Zone: c.Zone, Who: v.Who()}
 	if v.QueryParam("id") == "" {
 		return act, ListPath(list.filters()...), err
 	}
@@ -74,6 +71,14 @@ func (c *Pages) previewRerun(v *page.Visit) error {
 		return page.ActRefusal(err)
 	}
 	view := rerunView{LeftAlone: objectionsOf(v.Lang, report), HasDoubts: report.HasDoubts(), Action: v.Request().URL.RequestURI(), BackHref: back}
+	view.HasLaterRun, view.HasCancellation = report.Warnings()
+	for _, group := range report.Failures[:min(len(report.Failures), page.PageRows)] {
+		group.RunFault = *wordFault(v.Lang, &group.RunFault, 2*lettersInRow)
+		view.Failures = append(view.Failures, group)
+	}
+	if report.LeftOut[runview.RerunLaterRun] > 0 {
+		view.IgnoreLaterHref = view.Action + "&" + ignoreLaterRuns + "=1"
+	}
 	for _, step := range report.Repeats {
 		if step.IsSignal {
 			view.Signals = append(view.Signals, step)
@@ -118,19 +123,15 @@ func (c *Pages) rerun(v *page.Visit) error {
 	flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: len(report.Runs) == 0, Notes: objectionsOf(v.Lang, report)}
 	if len(report.Runs) > 0 {
 		flash.Text = v.Lang.Say("rerun.did", "N", len(report.Runs))
-		next = ListPath("workflow", act.Workflow)
+		next = ListPath("workflow", act.Filter.Workflow)
 	}
 	return v.Tell(next, flash)
 }
 
 // objectionsOf has a sentence for each reason for which runs are left alone.
 func objectionsOf(l *page.Language, report runview.RerunReport) (sentences []string) {
-	counts := map[string]int{}
-	for _, one := range report.Refused {
-		counts[one.Objection]++
-	}
-	for _, objection := range slices.Sorted(maps.Keys(counts)) {
-		sentences = append(sentences, l.Say("rerun.left_alone", "N", counts[objection])+" "+l.Say("rerun.objection."+objection))
+	for _, objection := range slices.Sorted(maps.Keys(report.LeftOut)) {
+		sentences = append(sentences, l.Say("rerun.left_alone", "N", report.LeftOut[objection])+" "+l.Say("rerun.objection."+objection))
 	}
 	return sentences
 }

@@ -16,6 +16,7 @@ type Row struct {
 	Run                            store.Run
 	Href, Aggregate, Key, Duration string
 	Fault                          *store.RunFault // in the visitor's words
+	At                             *store.RunFault // likewise; nil if Fault says where the run stands
 }
 
 // NewRows keeps the order of the runs.
@@ -28,9 +29,17 @@ func NewRows(l *page.Language, runs []runview.Listed) (rows []Row) {
 			Key:       page.CutTo(page.Visible(r.Key), lettersInRow),
 			Duration:  l.Duration(time.Duration(r.DurationMS) * time.Millisecond),
 			Fault:     wordFault(l, r.Fault, lettersInRow),
+			At:        wordPosition(l, r),
 		})
 	}
 	return rows
+}
+
+func wordPosition(l *page.Language, r runview.Listed) *store.RunFault {
+	if r.At == nil || (r.Fault != nil && r.Fault.Cause == r.At.Cause) {
+		return nil
+	}
+	return wordFault(l, &store.RunFault{Step: r.At.Step, IsUndo: r.At.IsUndo, Cause: r.At.Cause}, lettersInRow)
 }
 
 func wordFault(l *page.Language, fault *store.RunFault, mostLetters int) *store.RunFault {
@@ -38,7 +47,7 @@ func wordFault(l *page.Language, fault *store.RunFault, mostLetters int) *store.
 		return nil
 	}
 	worded := *fault
-	worded.Cause = l.SayOr("runs.cause."+fault.Cause, l.SayOr("runs.failure."+fault.Cause, fault.Cause))
+	worded.Cause = l.RunCause(fault.Cause)
 	worded.Message = page.CutTo(page.Visible(fault.Message), mostLetters)
 	return &worded
 }

@@ -33,21 +33,28 @@ type runsView struct {
 // runsTab is a state, or the runs that need a person, or all runs.
 type runsTab struct {
 	Label, Href string
-	Count       string // "" with a search or a period, which the counts ignore
+	Count       string // "" with a search, a position or a period, which the counts ignore
 	IsCurrent   bool
 }
 
 // filterView is the form above the list.
 type filterView struct {
 	State, Waiting, Search string
+	Step                   string
 	runview.Period
 	Workflows   []workflowOption
+	Causes      []causeOption
 	OffersClear bool
 }
 
 type workflowOption struct {
 	Name       string
 	IsSelected bool
+}
+
+type causeOption struct {
+	Cause, Label string
+	IsSelected   bool
 }
 
 // onlyTicketView is a ticket that has not started its run.
@@ -62,7 +69,7 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 		Restored:           CountWaiting(s.Counts.Waiting, "", workflow.WaitsRestored),
 		OffersRestoredActs: v.MayOperate(),
 		Tabs:               newRunsTabs(l, s),
-		Filter:             newFilterView(s, v.Uses.Workflows),
+		Filter:             newFilterView(l, s, v.Uses.Workflows),
 		IsPruned:           s.Pruned,
 		Runs:               NewRows(l, s.Runs),
 	}
@@ -73,7 +80,7 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 	case len(s.Runs) > 0:
 	case s.Before != 0:
 		view.EmptyText = l.Say("pages.end")
-	case s.isFiltered():
+	case s.filter().IsSet():
 		view.EmptyText = l.Say("runs.none")
 	default:
 		view.EmptyText = l.Say("runs.empty")
@@ -108,8 +115,11 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 
 func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 	newTab := func(label, state, waiting string, n int64) runsTab {
-		tab := runsTab{Label: label, Href: ListPath("workflow", s.Workflow, "state", state, "waiting", waiting, "q", s.Search, "since", s.Since, "until", s.Until)}
-		if s.Search+s.Since+s.Until == "" {
+		ofTab := *s
+		ofTab.State = state
+		ofTab.Waiting = waiting
+		tab := runsTab{Label: label, Href: ListPath(ofTab.filters()...)}
+		if s.Search+s.Step+s.Cause+s.Since+s.Until == "" {
 			tab.Count = l.Number(n)
 		}
 		if s.Waiting != "" { // a single cause has no tab of its own
@@ -130,8 +140,11 @@ func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 	return tabs
 }
 
-func newFilterView(s *runsSheet, workflows []string) filterView {
-	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, Period: s.Period, OffersClear: s.isFiltered()}
+func newFilterView(l *page.Language, s *runsSheet, workflows []string) filterView {
+	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, Step: s.Step, Period: s.Period, OffersClear: s.filter().IsSet()}
+	for _, cause := range store.RunCauses() {
+		view.Causes = append(view.Causes, causeOption{Cause: cause, Label: l.RunCause(cause), IsSelected: cause == s.Cause})
+	}
 	if s.Workflow != "" && !slices.Contains(workflows, s.Workflow) {
 		workflows = append(slices.Clone(workflows), s.Workflow)
 	}

@@ -1,6 +1,7 @@
 package runview
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -24,11 +25,14 @@ const (
 type Act struct {
 	store.RunAct
 	IDs      []int64
-	Restored bool   // in place of IDs
-	Filter   Filter // in place of both
+	Restored bool           // in place of IDs
+	Filter   Filter         // in place of both
+	Zone     *time.Location // of the times in Filter; nil means UTC
 
 	// Previewed is the mark of a preview with Restored or Filter, or "" for whichever runs match now.
 	Previewed string
+
+	previewedAt int64 // in Unix milliseconds; the time of the act if it has no preview
 }
 
 // ErrNotAsPreviewed refuses an act that would reach other runs than a person has seen.
@@ -76,6 +80,7 @@ var errOnlyTried = errors.New("the act was only previewed")
 
 // Preview tells what the act would do, and does nothing.
 func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
+	a.previewedAt = db.Now().UnixMilli()
 	chosen, err := a.choose(ctx, db)
 	if err != nil {
 		return Report{}, err
@@ -149,6 +154,7 @@ func allowedIDs(all []One) (ids []int64) {
 // Carry does the act in short transactions. A run whose state does not allow it is left alone and reported. The error is an
 // acts.Problem for an act that is invalid in itself, or ErrNotAsPreviewed.
 func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
+	a.previewedAt = cmp.Or(readCoverage(a.Previewed).previewedAt, db.Now().UnixMilli())
 	chosen, err := a.choose(ctx, db)
 	if err != nil {
 		return Report{}, err
@@ -301,7 +307,11 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 		one.Why = fmt.Sprintf("run %d no longer waits after the restore or failover", id)
 		return one, nil
 	}
-	if !a.Filter.stillMatches(before) {
+	stillMatches, err := a.Filter.stillMatches(tx, before)
+	if err != nil {
+		return One{}, err
+	}
+	if !stillMatches {
 		one.Why = fmt.Sprintf("run %d no longer matches the filter", id)
 		return one, nil
 	}
@@ -396,7 +406,7 @@ func (a Act) says(r Report) string {
 	case a.Do == store.RunSignal:
 		return "this sends the signal " + a.Signal
 	case a.Do == store.RunRefresh:
-		return "this gives " + countRuns(n) + " today's expressions"
+		return "this gives " + countRuns(n) + " today's expressions; a rejected step or undo gets a new payload, and then needs `comanda tickets retry`"
 	}
 	return "this stores the result of step " + a.Step
 }

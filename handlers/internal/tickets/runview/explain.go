@@ -2,6 +2,7 @@ package runview
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 		cause, advice = r.waitForOtherRun(*r.BlockedBy)
 	case r.WaitsFor != "":
 		cause, advice = r.waitForPerson()
+		advice, err = r.withAdviceToRepeat(tx, advice)
 	default:
 		cause, advice, err = r.waitForRelay(tx)
 	}
@@ -60,6 +62,9 @@ func (r Run) whyUncompensated() string {
 
 // notes are the last clauses of the summary.
 func (r Run) notes() (text string) {
+	if r.RerunAs != "" {
+		text += "; it was rerun under the key " + store.Shortened(r.RerunAs) + ", and its signals and cancellations go there"
+	}
 	if r.undoneSteps != "" {
 		text += "; compensated already: " + r.undoneSteps
 	}
@@ -194,6 +199,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsRefused:
 		cause = step + " was refused"
 		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
+		advice += fmt.Sprintf(". If its payload is wrong, first fix the expression, restart comanda and run `comanda runs refresh %d`", r.ID)
 	case workflow.WaitsMissingResult:
 		cause = step + " has happened, and its result is missing"
 		advice = r.supplyCommand(ref)
@@ -240,6 +246,23 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = string(r.WaitsFor)
 	}
 	return "for a person: " + cause, advice
+}
+
+// withAdviceToRepeat puts a retry first for a response that was not understood, since that gets the step's result too.
+func (r Run) withAdviceToRepeat(tx *store.Tx, advice string) (string, error) {
+	ticket := r.ticket(workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem, Undo: r.WaitsUndo})
+	if r.WaitsFor != workflow.WaitsInDoubt || !ticket.isInReview {
+		return advice, nil
+	}
+	offers, err := tx.TicketOffers(ticket.ID)
+	if errors.Is(err, store.ErrNotFound) { // another program has deleted it
+		return advice, nil
+	}
+	if !slices.Contains(offers, store.ActRetry) {
+		return advice, err
+	}
+	return fmt.Sprintf("`comanda tickets show %d` has its response. If you fix the effect's settings and restart comanda, "+
+		"`comanda tickets retry %[1]d` repeats the request under its key; or else %s", ticket.ID, advice), nil
 }
 
 // cancelAdvice is for a run that can't make the tickets of a step. It is "" where a cancellation would be refused.

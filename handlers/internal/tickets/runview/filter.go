@@ -7,38 +7,80 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
 
 	"comanda/handlers/acts"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
 
-// Filter chooses unfinished runs for an act, or ended ones to dismiss. An empty field chooses all, but the zero value is no filter.
+// Filter chooses runs for a list, an act or a rerun. An empty field chooses all.
 type Filter struct {
 	Workflow    string
 	State       workflow.State
 	AggregateID string
-	Waiting     bool               // only the runs that need an operator
-	WaitsFor    workflow.WaitCause // only those that need one for this cause
+	Waiting     bool   // only the runs that need an operator
+	Step, Cause string // only those with such a store.RunPosition
+	Period
 }
 
 // IsSet reports whether any field is.
 func (f Filter) IsSet() bool { return f != Filter{} }
 
-// stillMatches checks the parts of a run that may have changed since it was listed.
-func (f Filter) stillMatches(r store.Run) bool {
-	hasState := r.State == cmp.Or(f.State, r.State)
-	hasCause := r.WaitsFor == cmp.Or(f.WaitsFor, r.WaitsFor)
-	return hasState && hasCause && (!f.Waiting || r.WaitsFor != "")
+// Texts returns all fields but Waiting, by their names in the API.
+func (f *Filter) Texts() map[string]*FilterValue {
+	return map[string]*FilterValue{
+		"workflow":     (*FilterValue)(&f.Workflow),
+		"state":        (*FilterValue)(&f.State),
+		"aggregate_id": (*FilterValue)(&f.AggregateID),
+		"step":         (*FilterValue)(&f.Step),
+		"cause":        (*FilterValue)(&f.Cause),
+		"since":        (*FilterValue)(&f.Since),
+		"until":        (*FilterValue)(&f.Until),
+	}
 }
 
-// matching lists the runs of the act's filter, oldest first.
+// ForStore checks the filter, and reads its period in the zone of now. Its error is an acts.Problem.
+func (f Filter) ForStore(now time.Time) (store.RunFilter, error) {
+	filter := store.RunFilter{Workflow: f.Workflow, State: f.State, AggregateID: f.AggregateID, Waiting: f.Waiting, Step: f.Step, Cause: f.Cause}
+	isText := func(value string) bool { return utf8.ValidString(value) && !strings.ContainsRune(value, 0) } // as PostgreSQL needs
+	switch {
+	case f.State != "" && !slices.Contains(States, f.State):
+		return filter, acts.Problem(fmt.Sprintf("the state must be %s, not %.50q", StateNames, f.State))
+	case f.Cause != "" && !slices.Contains(store.RunCauses(), f.Cause):
+		return filter, acts.Problem(fmt.Sprintf("there is no cause %.50q; these are: %s", f.Cause, strings.Join(store.RunCauses(), ", ")))
+	case !isText(f.Workflow), !isText(f.AggregateID), !isText(f.Step):
+		return filter, acts.Problem("workflow, aggregate_id and step must be text in UTF-8")
+	}
+	err := f.apply(&filter, now)
+	return filter, err
+}
+
+// stillMatches checks the parts of a run that may have changed since it was listed.
+func (f Filter) stillMatches(tx *store.Tx, r store.Run) (bool, error) {
+	if r.State != cmp.Or(f.State, r.State) || (f.Waiting && r.WaitsFor == "") {
+		return false, nil
+	}
+	if f.Step == "" && f.Cause == "" {
+		return true, nil
+	}
+	positions, err := tx.RunPositions([]store.Run{r})
+	isChosen := func(p store.RunPosition) bool {
+		return p.Step == cmp.Or(f.Step, p.Step) && p.Cause == cmp.Or(f.Cause, p.Cause)
+	}
+	return slices.ContainsFunc(positions[r.ID], isChosen), err
+}
+
+// matching lists the runs of the act's filter, oldest first. Only a dismissal takes runs that have ended.
 func (a Act) matching(ctx context.Context, db *store.DB) (all []One, err error) {
-	f := a.Filter
+	f, err := a.Filter.ForStore(time.UnixMilli(a.previewedAt).In(cmp.Or(a.Zone, time.UTC)))
+	if err != nil {
+		return nil, err
+	}
 	states := []workflow.State{workflow.Running, workflow.RollingBack}
 	switch {
-	case a.Do == store.RunDismiss && f.State != "" && !slices.Contains(States, f.State):
-		return nil, acts.Problem("the state must be " + StateNames)
 	case a.Do == store.RunDismiss:
 		states = []workflow.State{f.State}
 		f.WaitsFor = workflow.WaitsUncompensated
@@ -50,7 +92,8 @@ func (a Act) matching(ctx context.Context, db *store.DB) (all []One, err error) 
 		states = []workflow.State{workflow.Running}
 	}
 	for _, state := range states {
-		some, err := listAll(ctx, db, store.RunFilter{Workflow: f.Workflow, State: state, AggregateID: f.AggregateID, Waiting: f.Waiting, WaitsFor: f.WaitsFor})
+		f.State = state
+		some, err := listAll(ctx, db, f)
 		if err != nil {
 			return nil, err
 		}
@@ -64,20 +107,28 @@ func (a Act) matching(ctx context.Context, db *store.DB) (all []One, err error) 
 // newer ones, and does not mind those that have ended.
 type coverage struct {
 	newest, startedAt int64
+	previewedAt       int64 // so that an age in the filter keeps its meaning
 	digest            string
 }
 
-const coverageFormat = "%x.%x.%s"
+const coverageFormat = "%x.%x.%x.%s"
 
 func (c coverage) String() string {
-	return fmt.Sprintf(coverageFormat, c.newest, c.startedAt, c.digest)
+	return fmt.Sprintf(coverageFormat, c.newest, c.startedAt, c.previewedAt, c.digest)
+}
+
+// readCoverage leaves the digest empty if the text is malformed, and no act has that digest.
+func readCoverage(text string) (c coverage) {
+	_, _ = fmt.Sscanf(text, coverageFormat, &c.newest, &c.startedAt, &c.previewedAt, &c.digest)
+	return c
 }
 
 func (a Act) coverageOf(tried []One) (c coverage) {
 	f := a.Filter
-	olderRunsMayJoin := f.Waiting || f.WaitsFor != "" || f.State == workflow.RollingBack || a.Do == store.RunDismiss
+	c.previewedAt = a.previewedAt
+	olderRunsMayJoin := f.Waiting || f.Step != "" || f.Cause != "" || f.State == workflow.RollingBack || a.Do == store.RunDismiss
 	hash := sha256.New()
-	fmt.Fprintf(hash, "%s %#v", a.Do, f)
+	fmt.Fprintf(hash, "%s %#v %d", a.Do, f, a.previewedAt)
 	for _, one := range tried {
 		c.newest = max(c.newest, one.ID)
 		c.startedAt = max(c.startedAt, one.startedAt)
@@ -92,10 +143,7 @@ func (a Act) coverageOf(tried []One) (c coverage) {
 
 // covered is asPreviewed for a filter.
 func (a Act) covered(ctx context.Context, db *store.DB, chosen []One) (_ []One, err error) {
-	var previewed coverage
-	if _, err := fmt.Sscanf(a.Previewed, coverageFormat, &previewed.newest, &previewed.startedAt, &previewed.digest); err != nil {
-		return nil, ErrNotAsPreviewed
-	}
+	previewed := readCoverage(a.Previewed)
 	chosen = slices.DeleteFunc(chosen, func(one One) bool { return one.ID > previewed.newest || one.startedAt > previewed.startedAt })
 	if a.Do == store.RunCancel {
 		chosen, err = a.try(ctx, db, chosen)

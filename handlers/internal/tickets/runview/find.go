@@ -54,6 +54,20 @@ func FindByKey(tx *store.Tx, key string) (Found, error) {
 	return Found{Run: &whole}, err
 }
 
+// FindRecipient is FindByKey for a signal or a cancellation, which goes on to the newest rerun.
+func FindRecipient(tx *store.Tx, key string) (Found, error) {
+	for {
+		found, err := FindByKey(tx, key)
+		if err != nil {
+			return Found{}, err
+		}
+		if found.Run == nil || found.Run.RerunAs == "" {
+			return found, nil
+		}
+		key = found.Run.RerunAs
+	}
+}
+
 func findWithoutRun(tx *store.Tx, key string) (Found, error) {
 	tickets, err := tx.Tickets(store.TicketFilter{Key: key, Brief: true})
 	if err != nil {

@@ -17,7 +17,7 @@ type Listed struct {
 	Fault      *store.RunFault `json:"fault,omitempty"`
 }
 
-// List reads runs with their durations and faults, newest first.
+// List reads runs with their positions, durations and faults, newest first.
 func List(tx *store.Tx, f store.RunFilter) ([]Listed, error) {
 	runs, err := tx.Runs(f)
 	if err != nil {
@@ -28,6 +28,9 @@ func List(tx *store.Tx, f store.RunFilter) ([]Listed, error) {
 
 // Describe is List for runs that were read already.
 func Describe(tx *store.Tx, runs ...store.Run) ([]Listed, error) {
+	if err := tx.LocateRuns(runs); err != nil {
+		return nil, err
+	}
 	return store.Map(tx, runs, func(r store.Run) (Listed, error) {
 		end := tx.Now()
 		if r.EndedAt != nil {
@@ -41,8 +44,8 @@ func Describe(tx *store.Tx, runs ...store.Run) ([]Listed, error) {
 // Period bounds the starts of runs. Each bound is "", a time, or an age such as "15m" or "7d".
 type Period struct{ Since, Until string }
 
-// Apply sets the bounds of a filter. A time without a zone is in that of now. Its error is an acts.Problem.
-func (p Period) Apply(f *store.RunFilter, now time.Time) (err error) {
+// apply sets the bounds of a filter. A time without a zone is in that of now.
+func (p Period) apply(f *store.RunFilter, now time.Time) (err error) {
 	f.Since, err = readBound("since", p.Since, now)
 	if err != nil {
 		return err

@@ -11,19 +11,17 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
-	"comanda/schema/workflow"
 	"comanda/store"
 )
 
-// Rerun starts ended runs again under new keys. It names either one run, or a state with further filters.
+// Rerun starts ended runs again under new keys. It names either one run, or a filter with a state.
 type Rerun struct {
-	ID          int64
-	State       workflow.State
-	Workflow    string
-	AggregateID string
-	Period
+	ID     int64
+	Filter Filter
+	// IgnoreLaterRuns has a filter also take the runs whose aggregate has a later run of their workflow.
+	IgnoreLaterRuns bool
 
-	Zone      *time.Location // of the times in Period
+	Zone      *time.Location // of the times in Filter
 	Who       string
 	Previewed string // the token of its preview; without one it is only previewed
 }
@@ -34,7 +32,9 @@ type RerunReport struct {
 	Previewed string               `json:"previewed"`
 	Runs      []RerunOne           `json:"runs"`
 	Refused   []RerunOne           `json:"refused"`
-	Repeats   []store.RepeatedStep `json:"repeats"` // of all Runs together
+	LeftOut   map[string]int       `json:"left_out"` // counts Refused by objection
+	Failures  []FailureGroup       `json:"failures"` // of Runs in a preview, the largest group first
+	Repeats   []store.RepeatedStep `json:"repeats"`  // of all Runs together
 }
 
 // RerunOne is one run of a RerunReport.
@@ -45,23 +45,39 @@ type RerunOne struct {
 	Why       string `json:"why,omitempty"`      // the objection in English
 	IsInDoubt bool   `json:"in_doubt,omitempty"` // a lost database may have rerun it
 
+	HasLaterRun     bool `json:"has_later_run,omitempty"`
+	HasCancellation bool `json:"has_cancellation,omitempty"`
+
 	workflow string
 }
 
-// RerunBefore is the objection to a second rerun. A repeated submission meets it, and has not failed.
-const RerunBefore = "rerun_before"
+// FailureGroup counts the runs of a workflow that have ended in the same way. Its message is masked, since ids would split it up.
+type FailureGroup struct {
+	Workflow string `json:"workflow"`
+	store.RunFault
+	N int `json:"n"`
+}
+
+// Some objections to a rerun.
+const (
+	RerunBefore    = "rerun_before" // a repeated submission meets it, and has not failed
+	RerunLaterRun  = "later_run"
+	RerunCancelled = "cancellation"
+)
 
 // RerunObjections words the objections of store.Rerun.
 var RerunObjections = map[string]string{
-	RerunBefore:   "it was rerun before; to try once more, rerun the new run",
-	"unfinished":  "it has not ended",
-	"changed":     "it has ended or changed since the preview",
-	"child":       "it is a child run: rerun its topmost ancestor",
-	"followed":    "another run of its chain has followed it",
-	"of_order":    "a rule has started it for an order, whose checks a rerun would bypass",
-	"erased":      "its customer was forgotten, or a part of its tree was pruned",
-	"superseded":  "its workflow is exclusive, and another run for its aggregate has taken its place",
-	"no_workflow": "its workflow is no longer set up",
+	RerunBefore:    "it was rerun before; to try once more, rerun the new run",
+	RerunLaterRun:  "its aggregate has a later run of this workflow",
+	RerunCancelled: "the application has cancelled it",
+	"unfinished":   "it has not ended",
+	"changed":      "it has ended or changed since the preview",
+	"child":        "it is a child run: rerun its topmost ancestor",
+	"followed":     "another run of its chain has followed it",
+	"of_order":     "a rule has started it for an order, whose checks a rerun would bypass",
+	"erased":       "its customer was forgotten, or a part of its tree was pruned",
+	"superseded":   "its workflow is exclusive, and another run for its aggregate has taken its place",
+	"no_workflow":  "its workflow is no longer set up",
 }
 
 // MostReruns bounds one Rerun.
@@ -69,15 +85,24 @@ const MostReruns = 10_000
 
 // rerunToken binds a Rerun to its preview. Runs that end later are left out, among them the reruns themselves, and an age in the
 // filter keeps its meaning.
-type rerunToken struct{ seq, at int64 }
+type rerunToken struct {
+	seq, at int64
+	// These say which warnings the operator accepts. For a single run they are those that its preview has shown.
+	takesLaterRun, takesCancelled bool
+}
+
+const rerunTokenFormat = "%x.%x.%1d%1d."
 
 func (a Rerun) sign(t rerunToken) string {
-	digest := sha256.Sum256(fmt.Appendf(nil, "%v %d %q %q %q %q", t, a.ID, a.State, a.Workflow, a.AggregateID, a.Period))
-	return fmt.Sprintf("%x.%x.%x", t.seq, t.at, digest[:6])
+	digit := map[bool]int{true: 1}
+	digest := sha256.Sum256(fmt.Appendf(nil, "%v %d %#v %t", t, a.ID, a.Filter, a.IgnoreLaterRuns))
+	return fmt.Sprintf(rerunTokenFormat+"%x", t.seq, t.at, digit[t.takesLaterRun], digit[t.takesCancelled], digest[:6])
 }
 
 func (a Rerun) token(ctx context.Context, db *store.DB) (t rerunToken, err error) {
 	if a.Previewed == "" {
+		t.takesLaterRun = a.ID != 0 || a.IgnoreLaterRuns
+		t.takesCancelled = a.ID != 0
 		err = db.View(ctx, func(tx *store.Tx) (err error) {
 			t.at = tx.Now()
 			t.seq, err = tx.LastSeq()
@@ -85,7 +110,10 @@ func (a Rerun) token(ctx context.Context, db *store.DB) (t rerunToken, err error
 		})
 		return t, err
 	}
-	_, _ = fmt.Sscanf(a.Previewed, "%x.%x.", &t.seq, &t.at) // a malformed one fails the comparison
+	var laterRun, cancelled int
+	_, _ = fmt.Sscanf(a.Previewed, rerunTokenFormat, &t.seq, &t.at, &laterRun, &cancelled) // a malformed one fails the comparison
+	t.takesLaterRun = laterRun == 1
+	t.takesCancelled = cancelled == 1
 	if a.sign(t) != a.Previewed {
 		return t, ErrNotAsPreviewed
 	}
@@ -103,16 +131,17 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 	if err != nil {
 		return RerunReport{}, err
 	}
-	report := RerunReport{Preview: a.Previewed == "", Previewed: a.sign(token), Runs: []RerunOne{}, Refused: []RerunOne{}, Repeats: []store.RepeatedStep{}}
+	report := RerunReport{Preview: a.Previewed == "", Runs: []RerunOne{}, Refused: []RerunOne{}, LeftOut: map[string]int{},
+		Failures: []FailureGroup{}, Repeats: []store.RepeatedStep{}}
 	inTransaction := db.Accept
 	if report.Preview {
 		inTransaction = db.View
 	}
 	const runsAtOnce = 25 // deliveries wait for them
 	for some := range slices.Chunk(ids, runsAtOnce) {
-		var reruns []store.Rerun
+		var reruns []checkedRerun
 		err := inTransaction(ctx, func(tx *store.Tx) (err error) {
-			reruns, err = store.Map(tx, some, func(id int64) (store.Rerun, error) { return a.one(tx, id, token.seq) })
+			reruns, err = store.Map(tx, some, func(id int64) (checkedRerun, error) { return a.one(tx, id, token) })
 			return err
 		})
 		if err != nil {
@@ -122,8 +151,22 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 			report.add(some[i], rerun)
 		}
 	}
+	if a.ID != 0 && report.Preview {
+		token.takesLaterRun, token.takesCancelled = report.Warnings()
+	}
+	report.Previewed = a.sign(token)
+	slices.SortStableFunc(report.Failures, func(a, b FailureGroup) int { return cmp.Compare(b.N, a.N) })
 	err = db.View(ctx, report.addSignals)
 	return report, err
+}
+
+// Warnings reports whether any of Runs has a later run, and whether any has a cancellation.
+func (r RerunReport) Warnings() (hasLaterRun, hasCancellation bool) {
+	for _, one := range r.Runs {
+		hasLaterRun = hasLaterRun || one.HasLaterRun
+		hasCancellation = hasCancellation || one.HasCancellation
+	}
+	return hasLaterRun, hasCancellation
 }
 
 // addSignals lists the signals of today's definitions, also those that the first runs have not come to.
@@ -141,18 +184,18 @@ func (r *RerunReport) addSignals(tx *store.Tx) error {
 }
 
 func (a Rerun) choose(ctx context.Context, db *store.DB, now time.Time) (ids []int64, err error) {
-	hasFilter := string(a.State)+a.Workflow+a.AggregateID+a.Since+a.Until != ""
-	isEndState := slices.Contains(States, a.State) && a.State.Ended()
-	if a.ID != 0 && !hasFilter {
+	if a.ID != 0 && !a.Filter.IsSet() {
 		return []int64{a.ID}, nil
 	}
+	isEndState := slices.Contains(States, a.Filter.State) && a.Filter.State.Ended()
 	if a.ID != 0 || !isEndState { // a filter that forgets the state must not repeat every completed run
 		return nil, acts.Problem("name one run, or else the state of the runs: rolled_back, failed, cancelled or completed")
 	}
-	f := store.RunFilter{State: a.State, Workflow: a.Workflow, AggregateID: a.AggregateID, Limit: MostReruns + 1}
-	if err := a.Apply(&f, now); err != nil {
+	f, err := a.Filter.ForStore(now)
+	if err != nil {
 		return nil, err
 	}
+	f.Limit = MostReruns + 1
 	f.Until = min(cmp.Or(f.Until, math.MaxInt64), now.UnixMilli()+1) // later runs were not previewed
 	var runs []store.Run
 	err = db.View(ctx, func(tx *store.Tx) (err error) {
@@ -168,28 +211,77 @@ func (a Rerun) choose(ctx context.Context, db *store.DB, now time.Time) (ids []i
 	return ids, err
 }
 
-func (a Rerun) one(tx *store.Tx, id, asOf int64) (store.Rerun, error) {
-	run, err := tx.Run(id)
-	if errors.Is(err, store.ErrNotFound) {
-		return store.Rerun{}, fmt.Errorf("run %d: %w", id, err)
-	}
-	if err != nil {
-		return store.Rerun{}, err
-	}
-	if a.Previewed == "" {
-		return tx.PreviewRerun(run, asOf)
-	}
-	return tx.Rerun(run, asOf, a.Who)
+// checkedRerun is a rerun with the reason why its run has ended.
+type checkedRerun struct {
+	store.Rerun
+	fault store.RunFault
 }
 
-func (r *RerunReport) add(id int64, rerun store.Rerun) {
-	one := RerunOne{ID: id, NewKey: rerun.Key, Objection: rerun.Objection, Why: RerunObjections[rerun.Objection], IsInDoubt: rerun.IsInDoubt}
-	one.workflow = rerun.Workflow
+func (a Rerun) one(tx *store.Tx, id int64, token rerunToken) (rerun checkedRerun, err error) {
+	run, err := tx.Run(id)
+	if errors.Is(err, store.ErrNotFound) {
+		return rerun, fmt.Errorf("run %d: %w", id, err)
+	}
+	if err != nil {
+		return rerun, err
+	}
+	rerun.Rerun, err = tx.PreviewRerun(run, token.seq)
+	if err != nil {
+		return rerun, err
+	}
+	switch {
+	case rerun.Objection != "":
+	case rerun.HasCancellation && !token.takesCancelled:
+		rerun.Objection = RerunCancelled
+	case rerun.HasLaterRun && !token.takesLaterRun:
+		rerun.Objection = RerunLaterRun
+	case a.Previewed == "":
+		rerun.fault, err = whyEnded(tx, run)
+	default:
+		rerun.Rerun, err = tx.Rerun(run, token.seq, a.Who)
+	}
+	return rerun, err
+}
+
+// whyEnded returns the failure of a run, or else its cancellation or its state.
+func whyEnded(tx *store.Tx, run store.Run) (store.RunFault, error) {
+	listed, err := Describe(tx, run)
+	if err != nil {
+		return store.RunFault{}, err
+	}
+	r := listed[0]
+	switch {
+	case r.Fault != nil:
+		r.Fault.Message = store.QuoteResponse(r.Fault.Message)
+		return *r.Fault, nil
+	case r.At != nil:
+		return store.RunFault{Cause: r.At.Cause}, nil
+	}
+	return store.RunFault{Cause: string(run.State)}, nil
+}
+
+func (r *RerunReport) countFailure(workflow string, fault store.RunFault) {
+	for i, group := range r.Failures {
+		if group.Workflow == workflow && group.RunFault == fault {
+			r.Failures[i].N++
+			return
+		}
+	}
+	r.Failures = append(r.Failures, FailureGroup{Workflow: workflow, RunFault: fault, N: 1})
+}
+
+func (r *RerunReport) add(id int64, rerun checkedRerun) {
+	one := RerunOne{ID: id, NewKey: rerun.Key, Objection: rerun.Objection, Why: RerunObjections[rerun.Objection], IsInDoubt: rerun.IsInDoubt,
+		HasLaterRun: rerun.HasLaterRun, HasCancellation: rerun.HasCancellation, workflow: rerun.Workflow}
 	if one.Objection != "" {
 		r.Refused = append(r.Refused, one)
+		r.LeftOut[one.Objection]++
 		return
 	}
 	r.Runs = append(r.Runs, one)
+	if r.Preview {
+		r.countFailure(rerun.Workflow, rerun.fault)
+	}
 	for _, step := range rerun.Repeats {
 		i := slices.IndexFunc(r.Repeats, func(s store.RepeatedStep) bool {
 			return s.Workflow == step.Workflow && s.Step == step.Step

@@ -18,13 +18,14 @@ import (
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/strictjson"
-	"comanda/schema/workflow"
 	"comanda/store"
 )
 
 // listRuns is GET /api/runs, newest first.
 func (s *Service) listRuns(c echo.Context) error {
-	l, err := readList(c, "workflow", "state", "aggregate_id", "waiting", "key", "results", "wait", "since", "until")
+	var filter runview.Filter
+	texts := filter.Texts()
+	l, err := readList(c, append(slices.Sorted(maps.Keys(texts)), "waiting", "key", "results", "wait")...)
 	if err != nil {
 		return err
 	}
@@ -38,20 +39,16 @@ func (s *Service) listRuns(c echo.Context) error {
 	if l.values.Has("wait") {
 		return problem.BadRequest("wait needs key, the run to wait for")
 	}
-	f := store.RunFilter{Workflow: l.values.Get("workflow"), State: workflow.State(l.values.Get("state")), AggregateID: l.values.Get("aggregate_id")}
-	if f.State != "" && !slices.Contains(runview.States, f.State) {
-		return problem.BadRequest("state must be " + runview.StateNames)
-	}
-	if !isText(f.Workflow) || !isText(f.AggregateID) {
-		return problem.BadRequest("workflow and aggregate_id must be text in UTF-8")
+	for name, field := range texts {
+		*field = runview.FilterValue(l.values.Get(name))
 	}
 	waiting := l.values.Get("waiting")
-	f.Waiting = waiting == "1" || waiting == "true"
-	if l.values.Has("waiting") && !f.Waiting {
+	filter.Waiting = waiting == "1" || waiting == "true"
+	if l.values.Has("waiting") && !filter.Waiting {
 		return problem.BadRequest("waiting must be 1, for the runs that need a person; without it all are listed")
 	}
-	period := runview.Period{Since: l.values.Get("since"), Until: l.values.Get("until")}
-	if err := period.Apply(&f, s.DB.Now().UTC()); err != nil {
+	f, err := filter.ForStore(s.DB.Now().UTC())
+	if err != nil {
 		return actProblem(err)
 	}
 	f.Before, err = l.before("runs")
@@ -261,6 +258,15 @@ func (s *Service) carryOnRun(c echo.Context, what store.RunAct) error {
 	})
 }
 
+// filterFields are the members of a body that choose runs, for readFields.
+func filterFields(f *runview.Filter) map[string]any {
+	fields := map[string]any{"waiting": &f.Waiting}
+	for name, text := range f.Texts() {
+		fields[name] = text
+	}
+	return fields
+}
+
 // actOnManyRuns is POST /api/runs/cancel|continue|dismiss|refresh. The body must name the runs, so that a path which lacks its id
 // does not act on all.
 func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
@@ -268,10 +274,7 @@ func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 		a := runview.Act{RunAct: store.RunAct{Do: do, Who: who(c)}}
 		into := map[string]any{"restored": &a.Restored, "preview": new(bool), "previewed": &a.Previewed}
 		if do != store.RunContinue {
-			into["workflow"] = (*runview.FilterValue)(&a.Filter.Workflow)
-			into["state"] = (*runview.FilterValue)(&a.Filter.State)
-			into["aggregate_id"] = (*runview.FilterValue)(&a.Filter.AggregateID)
-			into["waiting"] = &a.Filter.Waiting
+			maps.Copy(into, filterFields(&a.Filter))
 		}
 		if do == store.RunDismiss {
 			delete(into, "restored")
@@ -286,9 +289,6 @@ func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 		if a.Restored == a.Filter.IsSet() {
 			return problem.BadRequest(`give {"restored": true} for all runs that wait after a restore, or else for cancel and refresh a filter such as ` +
 				`{"workflow": "checkout"}; one run is POST /api/runs/{id}/` + do)
-		}
-		if !isText(a.Filter.Workflow) || !isText(a.Filter.AggregateID) {
-			return problem.BadRequest("workflow and aggregate_id must be text in UTF-8")
 		}
 		if a.Filter.IsSet() && !preview && a.Previewed == "" {
 			return problem.BadRequest(`an act on all runs that match needs the mark of its preview, as "previewed": preview it first`)

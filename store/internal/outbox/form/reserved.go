@@ -85,6 +85,9 @@ func EndKey(runKey, state string) string {
 	return endPrefix + strings.TrimPrefix(StepKeyPrefix(runKey), stepPrefix) + state
 }
 
+// IsRerunKey reports whether a key is one of RerunKey's.
+func IsRerunKey(key string) bool { return strings.HasPrefix(key, rerunPrefix+":") }
+
 // RerunKey is the idempotency key of a run's one rerun. It follows from the run's key alone, so a second submission adds nothing,
 // and neither does one after a restore whose services still remember the steps' keys.
 func RerunKey(runKey string) string {

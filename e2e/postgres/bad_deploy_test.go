@@ -1,0 +1,208 @@
+//go:build integration
+
+package postgres
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
+	"comanda/e2e/internal/shoptest"
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+const incidentCarts = 500
+
+// The recovery, as the manual's page on monitoring gives it.
+const (
+	refreshCommand = "runs refresh --workflow checkout"
+	retryCommand   = "tickets retry --all"
+	rerunCommand   = "runs rerun --workflow checkout --state rolled_back --since 2h"
+)
+
+const goodCheckout = `
+workflow.checkout.step = [
+  { name = "charge", effect = "charge", payload = '{ cart: .input.cart, basis: "card" }', undo = "void", undo-payload = '{ cart: .input.cart, basis: .result.id }' },
+  { name = "ship", effect = "ship", after = ["charge"], payload = '{ cart: .input.cart, basis: .steps.charge.id }', pivot = true },
+]
+[effect-defaults]
+verbatim = true
+rate = "0"
+[effect]
+charge = { url = "URL/charge", success-words = ["booked_ok"] }
+void.url = "URL/void"
+ship.url = "URL/ship"
+`
+
+const newEffect = `sms.url = "URL/sms"`
+
+// badCheckout has every parcel and every void rejected, and some charges too. Others get a response that it does not understand.
+var badCheckout = strings.NewReplacer(
+	".steps.charge.id", ".steps.charge.typo",
+	".result.id", ".result.typo",
+	`basis: "card"`, `basis: (if .input.cart % 7 == 0 then null else "card" end)`,
+	`, success-words = ["booked_ok"]`, "",
+).Replace(goodCheckout) + newEffect
+
+func mayStillComplete(cart int) bool { return cart%3 == 0 && cart%7 != 0 }
+func customerRetries(cart int) bool  { return cart%10 == 1 }
+func customerCancels(cart int) bool  { return cart%10 == 2 }
+
+// Each cart is paid and shipped once after a bad deploy, unless its customer has cancelled it.
+func TestRecoveryFromABadDeploy(t *testing.T) {
+	testrun.Long(t, "500 runs through four deploys")
+	t.Run("SQLite", func(t *testing.T) {
+		recoverFromBadDeploy(t, shoptest.OnFile(t, e2etest.BuiltProgram(t)))
+	})
+	t.Run("PostgreSQL", func(t *testing.T) {
+		pgtest.Long(t)
+		recoverFromBadDeploy(t, shoptest.OnURL(t, e2etest.BuiltProgram(t), pgtest.URL(t)))
+	})
+}
+
+func recoverFromBadDeploy(t *testing.T, p *prove.Proof) {
+	books := &cartBooks{responses: map[string]string{}, standing: map[string]int{}, shipped: map[int]int{}}
+	remote := httptest.NewServer(books)
+	defer remote.Close()
+	var server *harness.Child
+	deploy := func(settings string) {
+		if server != nil {
+			if err := p.EndAll(t.Context(), server); err != nil {
+				t.Fatal(err)
+			}
+		}
+		file := e2etest.FileWith(t, strings.ReplaceAll(settings, "URL", remote.URL))
+		server = must(p.Serve("", "--config", file, "--shop", "none"))(t)
+	}
+	add := func(effectType, key string, cart int, payload string) {
+		body := fmt.Sprintf(`{"effect_type":%q,"aggregate_id":"cart-%d","idempotency_key":"%s-%[2]d","payload":%[4]s}`, effectType, cart, key, payload)
+		if err := p.Client.Call(t.Context(), http.MethodPost, server.URL+"/api/tickets", body, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitRest := func() {
+		e2etest.Await(t, p.File, `SELECT (SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing')) +
+			(SELECT count(*) FROM runs WHERE due = 1)`, "0")
+	}
+
+	deploy(goodCheckout)
+	deploy(badCheckout)
+	for cart := range incidentCarts {
+		add("checkout", "first", cart, fmt.Sprintf(`{"cart":%d}`, cart))
+	}
+	awaitRest()
+	e2etest.Await(t, p.File, `SELECT DISTINCT state, waits_for FROM runs_v ORDER BY 1`, "rolled_back | \nrolling_back | refused\nrunning | in_doubt")
+
+	deploy(goodCheckout)
+	for cart := range incidentCarts {
+		switch {
+		case customerCancels(cart):
+			add("comanda.cancel", "cancel", cart, fmt.Sprintf(`{"run":"first-%d"}`, cart))
+		case customerRetries(cart):
+			if mayStillComplete(cart) { // only the application can know that the second checkout replaces it
+				add("comanda.cancel", "cancel", cart, fmt.Sprintf(`{"run":"first-%d"}`, cart))
+			}
+			add("checkout", "second", cart, fmt.Sprintf(`{"cart":%d}`, cart))
+		}
+	}
+	awaitRest()
+
+	deploy(goodCheckout + newEffect)
+	manual := e2etest.ReadText(t, "../../handlers/manual/monitoring.md")
+	for _, command := range []string{refreshCommand, retryCommand, rerunCommand} {
+		if !strings.Contains(manual, "`comanda "+command+"`") {
+			t.Errorf("the manual does not give %q", command)
+		}
+		previewAndConfirm(t, p, strings.Fields(command))
+		awaitRest()
+	}
+	e2etest.Await(t, p.File, `SELECT count(*) FROM runs_v WHERE ended_at IS NULL OR waits_for <> ''`, "0")
+	books.judge(t)
+}
+
+var previewToken = regexp.MustCompile(`--previewed ([\w.]+)`)
+
+func previewAndConfirm(t *testing.T, p *prove.Proof, args []string) {
+	t.Helper()
+	env := []string{"COMANDA_DB=" + p.File}
+	stdout, stderr, _ := e2etest.Run(t, env, e2etest.BuiltProgram(t), args...)
+	token := previewToken.FindStringSubmatch(stderr)
+	if token == nil {
+		t.Fatalf("%q previews nothing:\n%s%s", args, stdout, stderr)
+	}
+	stdout, stderr, code := e2etest.Run(t, env, e2etest.BuiltProgram(t), append(args, "--previewed", token[1])...)
+	if code != 0 {
+		t.Fatalf("%q exits with %d:\n%s%s", args, code, stdout, stderr)
+	}
+}
+
+// cartBooks are the bank and the carrier. They replay their successes.
+type cartBooks struct {
+	mu        sync.Mutex
+	responses map[string]string // by key
+	standing  map[string]int    // the carts of the charges that are not voided, by id
+	shipped   map[int]int       // by cart
+}
+
+func (b *cartBooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var sent struct {
+		Cart  int
+		Basis string
+	}
+	err := json.NewDecoder(r.Body).Decode(&sent)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	w.Header().Set("Content-Type", "application/json")
+	key := r.Header.Get("Idempotency-Key")
+	if b.responses[key] != "" {
+		fmt.Fprint(w, b.responses[key])
+		return
+	}
+	id := fmt.Sprint("id-", len(b.responses))
+	status := "succeeded"
+	_, isCharged := b.standing[sent.Basis]
+	switch {
+	case err == nil && r.URL.Path == "/charge" && sent.Basis == "card":
+		b.standing[id] = sent.Cart
+		if sent.Cart%3 == 0 {
+			status = "booked_ok"
+		}
+	case isCharged && r.URL.Path == "/void":
+		delete(b.standing, sent.Basis)
+	case isCharged && r.URL.Path == "/ship":
+		b.shipped[sent.Cart]++
+	default:
+		w.WriteHeader(http.StatusUnprocessableEntity)
+		fmt.Fprint(w, `{"error":"invalid basis"}`)
+		return
+	}
+	b.responses[key] = fmt.Sprintf(`{"id":%q,"status":%q}`, id, status)
+	fmt.Fprint(w, b.responses[key])
+}
+
+func (b *cartBooks) judge(t *testing.T) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	paid := map[int]int{}
+	for _, cart := range b.standing {
+		paid[cart]++
+	}
+	for cart := range incidentCarts {
+		want := 1
+		if customerCancels(cart) {
+			want = 0
+		}
+		if paid[cart] != want || b.shipped[cart] != want {
+			t.Errorf("cart %d is paid %d times and shipped %d times, want %d", cart, paid[cart], b.shipped[cart], want)
+		}
+	}
+}

@@ -1,0 +1,112 @@
+package workflows
+
+import (
+	"testing"
+	"time"
+
+	"comanda/handlers/app"
+	"comanda/schema/workflow"
+)
+
+// withVoid is checkout with another undo-payload for the charge.
+func withVoid(payload string) setup {
+	steps := checkout()
+	steps[1].UndoPayload = payload
+	return setup{steps: steps}
+}
+
+func TestRefreshRebuildsARejectedUndo(t *testing.T) {
+	for name, settings := range map[string]string{"default": "", "at-least-once": atLeastOnce, "function": asFunc} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			deployed := func(payload string) setup {
+				s := withVoid(payload)
+				s.effects = map[string]string{"void": settings}
+				return s
+			}
+			sc := newScene(t, deployed(".result.typo"))
+			sc.will("ship", refuses)
+			sc.will("void", refuses)
+			sc.begin()
+			sc.waits("rolling_back", workflow.WaitsRefused, "charge")
+
+			sc.deploy(deployed(`error("still wrong")`))
+			sc.command("runs", "refresh", "1")
+			sc.do("tickets", "retry", sc.id("void"))
+			sc.waits("rolling_back", workflow.WaitsExpression, "charge")
+			sc.got("reserve charge ship void")
+
+			sc.deploy(deployed(".result.id"))
+			sc.do("runs", "refresh", "1")
+			sc.ends("rolled_back", "reserve charge void free")
+			sc.sent("void", `"charge-1"`)
+		})
+	}
+}
+
+func TestRefreshRebuildsOnlyTheElementsThatHaveNotHappened(t *testing.T) {
+	t.Parallel()
+	lines := func(each, payload string) setup {
+		return setup{steps: []app.Step{{Name: "lines", Effect: "ship", Each: each, Payload: payload}}}
+	}
+	sc := newScene(t, lines("[1, 2]", "{old: .item}"))
+	sc.will("ship", succeeds, refuses)
+	sc.begin()
+
+	sc.deploy(lines("[2, 1]", "{new: .item}"))
+	sc.refused("no payload that can be rebuilt", "runs", "refresh", "1")
+	sc.deploy(lines("[1, 2]", "{new: .item}"))
+	sc.do("runs", "refresh", "1")
+	sc.waits("running", workflow.WaitsRefused, "lines") // a refresh sends nothing
+	sc.byFilter("tickets", "retry", "--status", "dead")
+	sc.Drain()
+	sc.ends("completed", "ship ship")
+	sc.sent("ship", `{"new":2}`)
+}
+
+func TestUndoInDoubtKeepsItsRequestThroughARefresh(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, withVoid(`"old"`))
+	sc.will("ship", refuses)
+	sc.will("void", fails, fails, fails)
+	sc.begin()
+	sc.deploy(withVoid(`"new"`))
+	sc.do("runs", "refresh", "1")
+	sc.Advance(time.Hour)
+	sc.waits("rolling_back", workflow.WaitsInDoubt, "charge")
+	sc.got("reserve charge ship void void void")
+	sc.sent("void", `"old"`)
+
+	sc.do("tickets", "resolve", sc.id("void"), "--not-happened", "--retry", "--reason", "test")
+	sc.ends("rolled_back", "reserve charge void free")
+	sc.sent("void", `"new"`)
+}
+
+func TestDoneStepGetsTodaysUndoPayload(t *testing.T) {
+	trimmed := withVoid(`"new"`)
+	trimmed.steps[1].Result = ".result.id"
+	for name, c := range map[string]struct {
+		todays     setup
+		isRestored bool
+		want       string
+	}{
+		"with the same result": {withVoid(`"new"`), false, `"new"`},
+		"with another result":  {trimmed, false, `"old"`},
+		"after a restore":      {withVoid(`"new"`), true, `"old"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sc := newScene(t, withVoid(`"old"`))
+			sc.command("targets", "pause", "ship")
+			sc.begin()
+			if c.isRestored {
+				sc.restore(sc.backup(), withVoid(`"old"`))
+			}
+			sc.deploy(c.todays)
+			_ = sc.try(refresh) // it is refused where it would change nothing
+			if got := sc.Run("run").Definition.Steps[1].UndoPayload; got != c.want {
+				t.Errorf("the undo-payload is %s, want %s", got, c.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,161 @@
+package outbox
+
+import (
+	"cmp"
+	"net/http"
+)
+
+// A step whose response was not understood stays in doubt. An operator who has fixed the settings may have its request repeated,
+// with the same bytes and key, so that the service replays its response. A service that ignores keys would do all that work twice.
+// So one repeat goes first, as a canary, and the others follow only if it gets the receipt of its first response.
+
+// UnclearResponse describes the first response that has left a step in doubt since it was not understood.
+type UnclearResponse struct {
+	Status  int
+	Receipt string // or ""
+	// MayRepeat says that the step was in review since its last such response, so only an operator's retry can have made it pending.
+	MayRepeat bool
+}
+
+// Contradicts reports whether a reply to the repeat names another effect than the first response did.
+func (u UnclearResponse) Contradicts(reply Reply) bool {
+	isError := reply.Status >= http.StatusBadRequest // its id may be that of the request
+	return u.Receipt != "" && reply.Receipt != "" && reply.Receipt != u.Receipt && !isError
+}
+
+const (
+	unclearSends = ` FROM attempts WHERE ticket_id = outbox.id AND kind = 'send' AND +outcome = 'unclear'`
+	// hasTwoReceipts selects the rows of outbox whose repeat has had a second effect.
+	hasTwoReceipts = `(SELECT count(DISTINCT receipt) > 1` + unclearSends + ` AND +receipt <> '')`
+
+	sqlUnclear = `SELECT http_status, receipt, (SELECT ended_seq > attempts.ended_seq FROM outbox WHERE outbox.id = $1)
+	FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND +outcome = 'unclear' AND (SELECT ` + isStep + ` FROM outbox WHERE outbox.id = $1)
+	ORDER BY id`
+)
+
+// addUnclear sets p.Unclear, and must follow the rest of p.
+func (tx *Tx) addUnclear(p *Past, ticket int64) error {
+	if !p.NeedsPerson {
+		return nil
+	}
+	// Without a send that the service can have stored, the response was that of another client's request with this key.
+	isOurs := p.MayBeStored && !p.Presumed
+	return tx.sql.Each(sqlUnclear, []any{ticket}, func(scan func(...any) error) error {
+		var status int
+		var receipt string
+		var wasInReview bool
+		err := scan(&status, &receipt, &wasInReview)
+		p.Unclear.Status = cmp.Or(p.Unclear.Status, status)
+		p.Unclear.Receipt = cmp.Or(p.Unclear.Receipt, receipt)
+		p.Unclear.MayRepeat = isOurs && wasInReview
+		return err
+	})
+}
+
+// Canary is the state of an effect's first repeat, as another repeat sees it.
+type Canary struct {
+	Ticket    int64
+	HasFailed bool  // it has got a second receipt, so the service ignores keys
+	WaitMS    int64 // not 0 while it is under way
+
+	hasPassed bool
+}
+
+// A response that is still not understood passes too, if its receipt is the same. $2 is the ended_seq of the ticket that asks.
+const sqlCanary = `SELECT id, status, due_at, ` + hasTwoReceipts + `,
+	(SELECT count(*) > 1 AND coalesce(max(ended_seq), 0) > $2 FROM attempts WHERE ticket_id = outbox.id AND kind = 'send'
+		AND +outcome IN ('done', 'pending', 'unclear'))
+	FROM outbox WHERE id = (SELECT canary_ticket FROM targets WHERE name = $1)`
+
+// The bounds of the wait for a canary, in milliseconds.
+const (
+	leastCanaryWait = 1000
+	mostCanaryWait  = 60_000
+)
+
+// readCanary ignores a result from before t went to review, so each incident has its own canary. A failure also counts for as long
+// as its ticket is in review, so that no second bulk retry doubles another effect unseen.
+func (tx *Tx) readCanary(t Ticket) (c Canary, err error) {
+	var status string
+	var dueAt int64
+	var hasTwoReceipts, wasRepeatedSince bool
+	_, err = tx.sql.Find(sqlCanary, []any{t.EffectType, t.EndedSeq}, &c.Ticket, &status, &dueAt, &hasTwoReceipts, &wasRepeatedSince)
+	isUnderWay := status == StatusPending || status == StatusProcessing
+	switch {
+	case hasTwoReceipts:
+		c.HasFailed = status == StatusReview || (wasRepeatedSince && t.Status != StatusReview)
+	case wasRepeatedSince:
+		c.hasPassed = true
+	case isUnderWay && c.Ticket != t.ID:
+		c.WaitMS = min(max(dueAt-tx.now, leastCanaryWait), mostCanaryWait)
+	}
+	return c, err
+}
+
+// AskCanary is the last check before the repeat of a claimed step. If there is no canary, that step becomes it.
+func (tx *Tx) AskCanary(t Ticket) (Canary, error) {
+	if err := tx.sql.NoDraft(); err != nil { // the next ticket of this transaction must see the choice
+		return Canary{}, err
+	}
+	c, err := tx.readCanary(t)
+	if err != nil {
+		return c, err
+	}
+	if c.HasFailed || c.hasPassed || c.WaitMS > 0 {
+		return c, nil
+	}
+	return Canary{Ticket: t.ID}, tx.SetCanary(t)
+}
+
+const sqlSetCanary = `UPDATE targets SET canary_ticket = $2 WHERE name = $1`
+
+// SetCanary makes the outcome of a step's repeat decide on the other repeats of its effect.
+func (tx *Tx) SetCanary(t Ticket) error { return tx.sql.Do(sqlSetCanary, t.EffectType, t.ID) }
+
+const (
+	sqlIsUnclear      = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND +outcome = 'unclear' LIMIT 1`
+	sqlHasTwoReceipts = `SELECT 1 FROM outbox WHERE id = $1 AND ` + hasTwoReceipts
+)
+
+// isUnclearStep reports whether a retry of the ticket would be such a repeat.
+func (tx *Tx) isUnclearStep(t Ticket) (bool, error) {
+	if !IsStepKey(t.Key) || t.Status != StatusReview || t.AcceptedAt != nil {
+		return false, nil
+	}
+	return tx.sql.Find(sqlIsUnclear, []any{t.ID}, new(int64))
+}
+
+// objectionToRepeat tells an operator at once what the relay would find before the send.
+func (tx *Tx) objectionToRepeat(t Ticket) (Objection, error) {
+	var target Target
+	var lifetime keyLifetime
+	var canary Canary
+	var hasTwoReceipts, isInGap bool
+	err := tx.Together(
+		func() (err error) { target, err = tx.Target(t.EffectType); return err },
+		func() (err error) { lifetime, err = tx.keyLifetime(t.EffectType); return err },
+		func() (err error) { canary, err = tx.readCanary(t); return err },
+		func() (err error) { isInGap, err = DuePresumed(tx, t.ID); return err },
+		func() (err error) {
+			hasTwoReceipts, err = tx.sql.Find(sqlHasTwoReceipts, []any{t.ID}, new(int64))
+			return err
+		})
+	if err != nil {
+		return "", err
+	}
+	p, err := tx.Past(t, target.Name, target.url)
+	ageIsKnown := p.Age == AgeProven || p.Age == AgeLikely
+	switch {
+	case p.Presumed, isInGap:
+		return repeatAfterRestore, err
+	case p.Elsewhere != "":
+		return repeatElsewhere, err
+	case hasTwoReceipts, canary.HasFailed:
+		return keysIgnored, err
+	case !p.Unclear.MayRepeat:
+		return resolveFirst, err
+	case !ageIsKnown, p.FirstMS >= min(p.KeyTTL, lifetime.ms)/2:
+		return repeatTooLate, err
+	}
+	return "", err
+}
