@@ -25,7 +25,7 @@ const (
 
 // ClaimRequest asks for tickets.
 type ClaimRequest struct {
-	Limit  int           // at most this many
+	Limit  int           // at most this many, and fewer if their payloads exceed claimBytes
 	Lease  time.Duration // counted from before the claim, whole milliseconds
 	Holder string
 	Token  string      // of the claim; "" makes a new one

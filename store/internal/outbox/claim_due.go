@@ -76,27 +76,37 @@ func (tx *Tx) due(kinds []string, limit int) ([]int64, error) {
 	return ids[:min(len(ids), limit)], nil
 }
 
-// Those of some tickets that must be claimed alone, or last, or not at all.
-const sqlSuspects = `SELECT id, crashes >= $2, fails_alone <> 0, ` + IsImpossible + ` FROM outbox WHERE id IN (SELECT value FROM json_each($1))
-	AND (crashes >= $2 OR fails_alone <> 0 OR ` + IsImpossible + `)`
+// claimBytes bounds the payloads of a claim, so that a backlog of large ones can't exhaust the memory. A payload is large if it
+// exceeds an equal share of these bytes. Only the large ones are added up, so an ordinary claim reads no sizes. The others can't
+// exceed claimBytes either, which makes twice as much in all.
+const claimBytes = 2 << 20
+
+// Those of some tickets that must be claimed alone, or last, or not at all, and those with more than $3 bytes. Neither database
+// reads a payload for its octet_length.
+const sqlSuspects = `SELECT id, crashes >= $2, fails_alone <> 0, ` + IsImpossible + `,
+	CASE WHEN octet_length(payload) > $3 THEN octet_length(payload) ELSE 0 END FROM outbox WHERE id IN (SELECT value FROM json_each($1))
+	AND (crashes >= $2 OR fails_alone <> 0 OR ` + IsImpossible + ` OR octet_length(payload) > $3)`
 
 // together returns the first ids that may share a claim, and whether any of the given ones fails alone. A ticket with
-// aloneAfter crashes is claimed alone, and an impossible row is an error.
+// aloneAfter crashes is claimed alone, large payloads share claimBytes, and an impossible row is an error.
 func (tx *Tx) together(ids []int64) (first []int64, someFailAlone bool, err error) {
 	if len(ids) == 0 {
 		return nil, false, nil
 	}
 	n := len(ids)
+	share := claimBytes / len(ids)
+	largeBytes := map[int64]int64{}
 	err = tx.forTickets(ids, "", func(some []int64) error {
-		return tx.sql.Each(sqlSuspects, []any{engine.IDList(some), aloneAfter}, func(scan func(...any) error) error {
-			var id int64
+		return tx.sql.Each(sqlSuspects, []any{engine.IDList(some), aloneAfter, share}, func(scan func(...any) error) error {
+			var id, bytes int64
 			var crashes, failsAlone, impossible bool
-			if err := scan(&id, &crashes, &failsAlone, &impossible); err != nil {
+			if err := scan(&id, &crashes, &failsAlone, &impossible, &bytes); err != nil {
 				return err
 			}
 			if impossible {
 				return errImpossible
 			}
+			largeBytes[id] = bytes
 			someFailAlone = someFailAlone || failsAlone
 			if crashes { // the claim ends before this ticket, or has it alone if it is the first
 				n = min(n, max(1, slices.Index(ids, id)))
@@ -104,5 +114,18 @@ func (tx *Tx) together(ids []int64) (first []int64, someFailAlone bool, err erro
 			return nil
 		})
 	})
-	return ids[:n], someFailAlone, err
+	return withinClaimBytes(ids[:n], largeBytes), someFailAlone, err
+}
+
+// withinClaimBytes ends a claim before the first ticket that does not fit, so that none is overtaken. It always keeps one ticket,
+// or a payload above claimBytes would block its queue.
+func withinClaimBytes(ids []int64, largeBytes map[int64]int64) []int64 {
+	var sum int64
+	for i, id := range ids {
+		sum += largeBytes[id]
+		if sum > claimBytes {
+			return ids[:max(1, i)]
+		}
+	}
+	return ids
 }

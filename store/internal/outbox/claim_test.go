@@ -41,6 +41,37 @@ func TestClaimGoesById(t *testing.T) {
 	}
 }
 
+func TestClaimIsBoundedByBytes(t *testing.T) {
+	request := outbox.ClaimRequest{Limit: 100, Holder: "tester", Lease: time.Minute}
+	for name, makeClaim := range map[string]func(*outbox.DB) (outbox.Claim, error){
+		"by itself": func(db *outbox.DB) (outbox.Claim, error) { return db.Claim(t.Context(), request) },
+		"with its attempts": func(db *outbox.DB) (outbox.Claim, error) {
+			return outbox.ClaimWith(t.Context(), db, request, nil, func(*outbox.Tx, outbox.Claim) error { return nil })
+		},
+	} {
+		db := openNew(t)
+		claim(t, db, request) // a server's first claim checks the floors, which ClaimWith leaves to it
+		const third = outbox.ClaimBytes / 3
+		outboxtest.Update(t, db, func(tx *outbox.Tx) error {
+			for i, bytes := range []int{third, 1, third, third, third, 1, outbox.ClaimBytes + 1, 1, 1} {
+				key := fmt.Sprint("document:", i)
+				ticket := outbox.NewTicket{OrderID: key, EffectType: "document", Key: key, Payload: strings.Repeat("7", bytes)}
+				if _, err := tx.InsertTickets(ticket); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		for _, want := range [][]int64{{1, 2, 3, 4}, {5, 6}, {7}, {8, 9}} {
+			got, err := makeClaim(db)
+			if err != nil {
+				t.Fatal(err)
+			}
+			wantIDs(t, name, got.Tickets, want...)
+		}
+	}
+}
+
 // 'processing' is visible to other processes before Claim returns.
 func TestClaimIsCommitted(t *testing.T) {
 	path := migratedPath(t)

@@ -11,6 +11,7 @@ import (
 // The tests are a package of their own, since their fixtures import this one. These are the inner names that they need.
 const (
 	AloneAfter      = aloneAfter
+	ClaimBytes      = claimBytes
 	FloorsTrustedMS = floorsTrustedMS
 	Handover        = handover
 	ReviewAfter     = reviewAfter
