@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -164,7 +165,10 @@ func (a *Alerts) raise(ctx context.Context, c store.Condition) (in time.Duration
 		return 0 // the next check reports a file that can't be written
 	}
 	n := Notice{Cause: c.Cause, State: "onset", Since: time.UnixMilli(alert.Since), Detail: c.Detail}
-	if alert.Times > 1 {
+	switch {
+	case len(alert.NewSubjects()) > 0:
+		n.Detail += "; new for " + shortList(alert.NewSubjects())
+	case alert.Times > 1:
 		n.State = "lasts"
 	}
 	if due && !a.tell(ctx, n) {
@@ -172,6 +176,15 @@ func (a *Alerts) raise(ctx context.Context, c store.Condition) (in time.Duration
 		return 0
 	}
 	return in
+}
+
+// shortList joins the first few names, so that an alert stays one line.
+func shortList(names []string) string {
+	const most = 5
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
 
 // over ends an alert, and returns false if that must be tried again.
@@ -184,7 +197,7 @@ func (a *Alerts) over(ctx context.Context, k store.Alert) bool {
 	if err != nil {
 		return false
 	}
-	if !ours || k.ToldAt == 0 { // another process tells of its end, or its onset was never sent
+	if !ours || k.Times == 0 { // another process tells of its end, or its onset was never sent
 		return true
 	}
 	if a.tell(ctx, Notice{Cause: k.Cause, State: "over", Since: time.UnixMilli(k.Since)}) {

@@ -4,6 +4,7 @@
 //
 //   - Watchdog notices a stuck writer, loop or disk, and stops feeding the service manager: TestWedgedWriterIsSeenAndStarves.
 //   - Alerts notifies a person once for each cause, even when the file can't be read: TestAlertsWithoutTheFile.
+//   - A further effect or workflow with the same cause gets an onset of its own: TestEachEffectHasItsOnset.
 //   - Care runs the nightly tasks, once a night across all processes: TestTaskRunsOnceOverProcesses.
 //   - BootReport verifies the file after a crash and reports the result: TestBootReport.
 //

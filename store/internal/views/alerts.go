@@ -2,6 +2,8 @@ package views
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"comanda/schema/trouble"
@@ -15,6 +17,8 @@ import (
 type Condition struct {
 	Cause  string // "dead letters", "review", "target refund paused", "target refund offline"
 	Detail string
+
+	subjects string // the effects or workflows that have it, one a line; a slice would make the type incomparable
 }
 
 // Conditions is the alerts' view of TroubleList.
@@ -22,7 +26,10 @@ func (tx *Tx) Conditions() ([]Condition, error) {
 	troubles, err := tx.TroubleList()
 	var all []Condition
 	for _, t := range troubles.AtLeast(trouble.Warning) {
-		all = append(all, Condition{t.Cause(), t.String()})
+		names, _ := t.Args["Subjects"].([]string)
+		names = slices.Compact(slices.Sorted(slices.Values(names)))
+		subjects := strings.ToValidUTF8(strings.Join(names, "\n"), "?") // or else JSON would store other names
+		all = append(all, Condition{Cause: t.Cause(), Detail: t.String(), subjects: subjects})
 	}
 	return all, err
 }
@@ -70,9 +77,11 @@ type Alert struct {
 	ToldAt int64 // 0 before the first message
 	Times  int64 // how often; a change of the condition sets it back to 1
 	Detail string
+
+	subjects *alertSubjects // nil if its condition has none
 }
 
-// DigestEvery is the pause before the first reminder of a lasting condition, and the least between two messages.
+// DigestEvery is the pause before the first reminder of a lasting condition, and the least before any other.
 const DigestEvery = time.Hour
 
 // RemindAfter is the pause after a condition was told so many times unchanged. It doubles, up to a day.
@@ -85,7 +94,15 @@ func (a Alert) DueIn(now int64) time.Duration {
 	if a.ToldAt == 0 || a.ToldAt > now { // or the clock was set back
 		return 0
 	}
-	return RemindAfter(a.Times) - time.Duration(now-a.ToldAt)*time.Millisecond
+	hasNewSubject := a.subjects != nil && len(a.subjects.Untold) > 0
+	sinceTold := time.Duration(now-a.ToldAt) * time.Millisecond
+	switch {
+	case !hasNewSubject:
+		return RemindAfter(a.Times) - sinceTold
+	case a.subjects.Onsets < immediateOnsets:
+		return 0
+	}
+	return onsetPause - sinceTold
 }
 
 const sqlAlerts = `SELECT cause, since, told_at, times, detail FROM alerts ORDER BY cause`
@@ -96,20 +113,23 @@ func (tx *Tx) Alerts() ([]Alert, error) {
 }
 
 func scanAlert(scan func(...any) error, a *Alert) error {
-	return scan(&a.Cause, &a.Since, &a.ToldAt, &a.Times, &a.Detail)
+	var stored string
+	err := scan(&a.Cause, &a.Since, &a.ToldAt, &a.Times, &stored)
+	a.Detail, a.subjects = parseDetail(stored)
+	return err
 }
 
 const (
-	sqlRaise = `INSERT INTO alerts (cause, since, detail) VALUES ($1, $2, $3)
-	ON CONFLICT (cause) DO UPDATE SET detail = excluded.detail, times = min(alerts.times, 1) WHERE alerts.detail <> excluded.detail`
+	sqlRaise = `INSERT INTO alerts (cause, since, told_at, times, detail) VALUES ($1, $2, $3, $4, $5)
+	ON CONFLICT (cause) DO UPDATE SET told_at = excluded.told_at, times = excluded.times, detail = excluded.detail`
 	sqlAlert = `SELECT cause, since, told_at, times, detail FROM alerts WHERE cause = $1`
-	sqlTell  = `UPDATE alerts SET told_at = $2, times = times + 1 WHERE cause = $1`
 	// By outbox_aside.
 	sqlLastParked = `SELECT coalesce(max(ended_seq), 0) FROM outbox WHERE status = $1` + outbox.AndAside
 )
 
-// RaiseAlert notes a condition that lasts, and reports whether it is this process's turn to tell it: at its onset, then
-// after RemindAfter. A change begins the reminders anew. Of several processes on one file one gets the turn.
+// RaiseAlert notes a condition that lasts, and reports whether it is this process's turn to tell it: at its onset, at
+// that of each further effect or workflow, and after RemindAfter. A change begins the reminders anew. Of several processes
+// on one file one gets the turn.
 func (tx *Tx) RaiseAlert(c Condition) (Alert, bool, error) {
 	if status := map[string]string{"review": outbox.StatusReview, "dead letters": outbox.StatusDead}[c.Cause]; status != "" {
 		var seq int64 // a ticket that takes the place of another leaves the count as it is
@@ -118,16 +138,35 @@ func (tx *Tx) RaiseAlert(c Condition) (Alert, bool, error) {
 		}
 		c.Detail += fmt.Sprintf(" (up to change %d)", seq)
 	}
-	if _, err := tx.sql.Exec(sqlRaise, c.Cause, tx.Now(), c.Detail); err != nil {
+	before, isOpen, err := engine.First(tx.sql, sqlAlert, []any{c.Cause}, scanAlert)
+	if err != nil {
 		return Alert{}, false, err
 	}
-	a, _, err := engine.First(tx.sql, sqlAlert, []any{c.Cause}, scanAlert)
-	if err != nil || a.DueIn(tx.Now()) > 0 {
-		return a, false, err
+	if !isOpen {
+		before = Alert{Cause: c.Cause, Since: tx.Now()}
 	}
-	a.ToldAt, a.Times = tx.Now(), a.Times+1
-	_, err = tx.sql.Exec(sqlTell, c.Cause, tx.Now())
-	return a, err == nil, err
+	a := before
+	a.Detail = c.Detail
+	a.subjects = before.subjectsAfter(c)
+	if a.Detail != before.Detail {
+		a.Times = min(a.Times, 1)
+	}
+	isDue := a.DueIn(tx.Now()) <= 0
+	if isDue {
+		a.markTold(tx.Now())
+	} else if a.storedDetail() == before.storedDetail() {
+		return a, false, nil // an idle server writes nothing
+	}
+	_, err = tx.sql.Exec(sqlRaise, a.Cause, a.Since, a.ToldAt, a.Times, a.storedDetail())
+	return a, isDue && err == nil, err
+}
+
+func (a *Alert) markTold(now int64) {
+	if a.subjects != nil {
+		a.subjects.markTold(time.Duration(now-a.ToldAt) * time.Millisecond)
+	}
+	a.ToldAt = now
+	a.Times++
 }
 
 // UntellAlert gives the turn back: the telling failed and is due again.
@@ -140,7 +179,7 @@ const sqlRestoreAlert = `INSERT INTO alerts (cause, since, told_at, times, detai
 
 // RestoreAlert puts back one that EndAlert removed: that it is over could not be told, and is due again.
 func (tx *Tx) RestoreAlert(a Alert) error {
-	_, err := tx.sql.Exec(sqlRestoreAlert, a.Cause, a.Since, a.ToldAt, a.Times, a.Detail)
+	_, err := tx.sql.Exec(sqlRestoreAlert, a.Cause, a.Since, a.ToldAt, a.Times, a.storedDetail())
 	return err
 }
 

@@ -47,7 +47,7 @@ func TestChanged(t *testing.T) {
 		{"a pause by hand", func() { mustExec(t, other, `UPDATE relay_state SET paused = 0`) }, "", true},
 		{"a target", func() { update(t, db, func(tx *Tx) error { return tx.HoldTarget("refund", 1000) }) }, "", true},
 		{"an alert", func() {
-			update(t, db, func(tx *Tx) error { _, _, err := tx.RaiseAlert(Condition{"review", "1"}); return err })
+			update(t, db, func(tx *Tx) error { _, _, err := tx.RaiseAlert(Condition{Cause: "review", Detail: "1"}); return err })
 		}, "", true},
 		{"an act", func() { update(t, db, func(tx *Tx) error { return tx.Log("me", "x", "", "") }) }, "", true},
 		{"a state by hand", func() { mustExec(t, other, `UPDATE outbox SET status = 'dead', processed_at = 1 WHERE id = 4`) }, "", true},

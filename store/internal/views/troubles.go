@@ -73,8 +73,8 @@ func (tx *Tx) HandledRejections() (map[string]int64, error) {
 }
 
 func (tx *Tx) ticketTroubles() (trouble.List, error) {
-	var counts Counts
-	if err := tx.count(&counts, []string{sqlCountsRest}); err != nil {
+	finished, err := tx.Finished()
+	if err != nil {
 		return nil, err
 	}
 	var late int64
@@ -85,12 +85,20 @@ func (tx *Tx) ticketTroubles() (trouble.List, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, n := range handled {
-		counts.Dead -= n
+	counts := map[string]int64{}     // by status
+	effects := map[string][]string{} // likewise
+	for _, d := range finished {
+		if d.Status == outbox.StatusDead {
+			d.N -= handled[d.EffectType]
+		}
+		if d.N > 0 {
+			counts[d.Status] += d.N
+			effects[d.Status] = append(effects[d.Status], d.EffectType)
+		}
 	}
 	return slices.Concat(
-		counted(trouble.DeadLetters, counts.Dead),
-		counted(trouble.InReview, counts.Review),
+		counted(trouble.DeadLetters, counts[outbox.StatusDead], "Subjects", effects[outbox.StatusDead]),
+		counted(trouble.InReview, counts[outbox.StatusReview], "Subjects", effects[outbox.StatusReview]),
 		counted(trouble.HappenedAfterAll, late),
 	), nil
 }
@@ -99,8 +107,10 @@ func (tx *Tx) ticketTroubles() (trouble.List, error) {
 func (tx *Tx) runTroubles() (trouble.List, error) {
 	counts, err := runs.In(tx.outboxTx).CountWaitingRuns()
 	var waiting, restored, irreversible, uncompensated int64
+	var workflows []string
 	for _, c := range counts {
 		waiting += c.N
+		workflows = append(workflows, c.Workflow)
 		if c.Cause == workflow.WaitsRestored {
 			restored += c.N
 		}
@@ -111,7 +121,8 @@ func (tx *Tx) runTroubles() (trouble.List, error) {
 			uncompensated += c.N
 		}
 	}
-	return counted(trouble.RunsWait, waiting, "Restored", restored, "Irreversible", irreversible, "Uncompensated", uncompensated), err
+	return counted(trouble.RunsWait, waiting, "Restored", restored, "Irreversible", irreversible, "Uncompensated", uncompensated,
+		"Subjects", workflows), err
 }
 
 func (tx *Tx) asideTroubles() (trouble.List, error) {
