@@ -141,7 +141,7 @@ func TestOwnEffectWithoutItsTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.types("comanda drill --time 2s", "0 lost · 0 doubled")
-	s.types("rm comanda.toml; ! comanda relay", "comanda targets local receipt")
+	s.types("rm comanda.toml")
 	s.types("comanda tickets resolve 1 --happened --reason cash --reference Ana")
 	e2etest.Await(t, s.File, receipts, "2 | pending | 1")
 	s.types("comanda targets list; comanda targets resume receipt", "receipt REAL paused", "receipt is resumed")

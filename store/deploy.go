@@ -16,6 +16,12 @@ func RecordDeployment(db *DB, tx *Tx, h *Holder, s SharedSettings) (*Deployment,
 	return deploy.Record(db.outboxDB, tx.outboxTx, h.ID, s)
 }
 
+// StartedWithoutSettings reports whether a process's settings seem to be lost, so that it must not remove the database's rules.
+// hasTargets says that they have any real target.
+func StartedWithoutSettings(tx *Tx, hasTargets bool) (bool, error) {
+	return outbox.StartedWithoutSettings(tx.outboxTx, hasTargets)
+}
+
 // RecordLibraryTargets is Tx.MakeReal for the start of a program on package queue. It leaves all other targets as they are.
 // names are those of its effects and workflows.
 func RecordLibraryTargets(tx *Tx, names []string, addresses []TargetAddress) error {

@@ -94,6 +94,27 @@ func TestProcessWithoutTheFunctionOrTheWorkflowLeavesThemWaiting(t *testing.T) {
 	}
 }
 
+func TestStepAndUndoOfAMissingEffectWait(t *testing.T) {
+	t.Parallel()
+	s := setup{steps: delayedCharge()}
+	sc := newScene(t, s)
+	sc.begin()
+	without := func(effect string) {
+		old := setup{steps: checkout()[2:], effects: map[string]string{effect: leftOut}}
+		old.steps[0].After = nil
+		sc.deploy(old)
+		sc.Advance(2 * time.Hour)
+		sc.Require(sc.Tickets(effect)[0].Key, "pending")
+	}
+	without("charge")
+	sc.commitCancel("run")
+	without("free")
+
+	sc.deploy(s)
+	sc.Drain()
+	sc.ends("cancelled", "reserve free")
+}
+
 func TestWorkflowMadeLocalIsNeverSimulated(t *testing.T) {
 	t.Parallel()
 	sc := newScene(t, setup{})

@@ -219,8 +219,13 @@ func (a *Appliance) relayOptions(remotes []relay.Remote) relay.Options {
 func (a *Appliance) record(ctx context.Context) (err error) {
 	remote := a.config.Remote
 	var warnOfRules func(*slog.Logger)
+	var missing []string
 	write := func(tx *store.Tx) (err error) {
 		if err := remote.MakeReal(tx); err != nil {
+			return err
+		}
+		missing, err = remote.Missing(tx)
+		if err != nil {
 			return err
 		}
 		if err := remote.NameShop(tx); err != nil {
@@ -243,6 +248,9 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 	if len(a.standIn) == 0 {
 		settings.LogShop(ctx, a.db, a.log)
 		warnOfRules(a.log)
+		for _, name := range missing {
+			a.log.Warn("a real target is missing from the settings; its tickets wait until a process has it again", "target", name)
+		}
 	}
 	return nil
 }

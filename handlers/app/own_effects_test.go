@@ -197,7 +197,6 @@ func TestAdviceNamesTheTable(t *testing.T) {
 		a := &application{rig: newRig(t)}
 		a.start("serve", "--config", a.write("first.toml", ownTable("mail", "204")))()
 		for settings, want := range map[string]string{
-			"": "give their table with its url",
 			"[effect.mail]\nurl = 'http://service.example/'": "insecure-http in [effect.mail]",
 			"[[refund]]\nserves = ['a']\nurl = 'http://service.example/'\n[[refund]]\nserves = ['b']\nurl = 'https://service.example/'": "insecure-http in the [[refund]] of a",
 		} {

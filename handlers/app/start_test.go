@@ -91,7 +91,7 @@ func TestFailedStartChangesNothing(t *testing.T) {
 		"sources that don't fit": {"serve", strings.ReplaceAll(goingLive[:strings.Index(goingLive, "[refund]")], "own-sales = true\n", ""), nil,
 			`INSERT INTO targets (name, mode) VALUES ('other', 'real')`, 2, "own-sales"},
 		"a real target left out": {"serve", goingLive, nil,
-			`INSERT INTO targets (name, mode, url) VALUES ('other', 'real', 'https://other.example')`, 2, "sends its other effects out for real"},
+			`INSERT INTO targets (name, mode, url) VALUES ('centre', 'real', 'https://centre.example')`, 2, "sends its centre effects"},
 		"the last write of a server": {"serve", goingLive, nil, refuseWrites("sources"), 1, "no more sources"},
 		"the write of the password":  {"serve", goingLive, nil, refuseWrites("accounts"), 1, "no more accounts"},
 		"the last write of a relay":  {"relay", goingLive, nil, refuseWrites("rules"), 1, "no more rules"},

@@ -123,7 +123,8 @@ func (c *targetLocalCmd) Run(s *session) error {
 		return Usage(err)
 	}
 	if !c.IKnow {
-		return Usage(fmt.Errorf("targets local %s makes %s effects a simulation in this file, and no request leaves for them any more: add --i-know if that is what you want", c.Name, c.Name))
+		return Usage(fmt.Errorf("targets local %[1]s marks the waiting and future tickets of %[1]s as done without sending them, "+
+			"and needs --i-know. To keep them waiting, use `comanda targets pause %[1]s`", c.Name))
 	}
 	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) {
 		before, err := tx.Target(c.Name)

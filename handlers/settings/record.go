@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"comanda/schema/translate"
 	"comanda/store"
@@ -45,15 +46,19 @@ func targetAddresses(targets []TargetConfig) (all []store.TargetAddress) {
 	return all
 }
 
-// refuseMissing is the error of a start that lacks the addresses of real targets.
+// refuseMissing is the error of a start that lacks the addresses of the shop's real targets.
 func refuseMissing(missing []string) error {
 	switch {
 	case len(missing) == 0:
 		return nil
 	case !store.MovesOrder(missing[0]):
-		return Usage(translate.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give their table with its url in the settings, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
+		return Usage(translate.Errorf(
+			"this file sends its %[1]s effects out for real, and nothing may simulate them: give their table with its url in the settings",
+			missing[0]))
 	}
-	return Usage(translate.Errorf("this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url or its table in the settings, or make them local with `comanda targets local %[1]s --i-know`", missing[0]))
+	return Usage(translate.Errorf(
+		"this file sends its %[1]s effects out for real, and nothing may simulate them: give --%[1]s-url or its table in the settings",
+		missing[0]))
 }
 
 // LogShop writes the shop's name into the log, where it outlives a lost file.
@@ -76,7 +81,7 @@ func (c RemoteConfig) CheckReal(tx *store.Tx) error {
 		return err
 	}
 	missing, err := c.Missing(tx)
-	return cmp.Or(err, refuseMissing(missing))
+	return cmp.Or(err, refuseMissing(slices.DeleteFunc(missing, store.IsOwnEffect)))
 }
 
 // Missing names the file's real targets for which these settings have no address.
@@ -85,8 +90,8 @@ func (c RemoteConfig) Missing(tx *store.Tx) ([]string, error) {
 	return store.MissingAddresses(known, targetAddresses(c.Targets)), err
 }
 
-// MakeReal records the real targets and their shops, and makes sure that a target that once was real is never simulated: the error is then
-// a *UsageError.
+// MakeReal records the real targets and their shops, and makes sure that a target that once was real is never simulated: if one
+// of the shop's is missing, the error is a *UsageError.
 func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 	missing, err := tx.MakeReal(targetAddresses(c.Targets), "start")
 	if err != nil {
@@ -104,11 +109,15 @@ func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 	return tx.SetShopStocks(c.ShopStocks)
 }
 
-// SetRules makes the settings' rules those of the file. It follows MakeReal, which refuses a start that lacks their
-// effects, so a forgotten --config removes none. After the commit, call warn to log the rules that were removed.
+// SetRules makes the settings' rules those of the file. It follows MakeReal. After the commit, call warn to log the rules that
+// were removed.
 func (c RemoteConfig) SetRules(tx *store.Tx) (warn func(log *slog.Logger), err error) {
-	if lacks, err := tx.LacksSettings(); err != nil || (lacks && len(c.Rules) == 0) { // a restored file keeps its own meanwhile
-		return func(*slog.Logger) {}, err
+	lacks, err := store.StartedWithoutSettings(tx, len(c.Targets) > 0)
+	if err != nil {
+		return nil, err
+	}
+	if lacks && len(c.Rules) == 0 { // the file keeps its own meanwhile
+		return func(*slog.Logger) {}, nil
 	}
 	removed, err := tx.SetRules(c.Rules, "start")
 	if err != nil {

@@ -143,15 +143,15 @@ func applyRules(tx *outbox.Tx, running []process) error {
 	if len(appliances) == 0 {
 		return nil
 	}
-	rules := appliances[len(appliances)-1].Rules
-	lacksSettings, err := tx.LacksSettings()
+	last := appliances[len(appliances)-1]
+	lacksSettings, err := outbox.StartedWithoutSettings(tx, len(last.Effects) > 0)
 	if err != nil {
 		return err
 	}
-	if lacksSettings && len(rules) == 0 { // a restored database keeps its own meanwhile
+	if lacksSettings && len(last.Rules) == 0 { // the database keeps its own meanwhile
 		return nil
 	}
-	_, err = shop.In(tx).SetRules(rules, "start")
+	_, err = shop.In(tx).SetRules(last.Rules, "start")
 	return err
 }
 

@@ -93,14 +93,14 @@ const sqlForgetEntries = `DELETE FROM periodic WHERE coalesce(nullif(role, ''), 
 // forgetEntries removes the entries that no running process has. One that only a server has must outlast that server's
 // downtime, so it takes a process of the same role to remove it.
 func forgetEntries(tx *outbox.Tx, running []process, kept []string) error {
-	lacksSettings, err := tx.LacksSettings()
-	if err != nil {
-		return err
-	}
-	if lacksSettings {
-		return nil
-	}
 	for _, p := range running {
+		lacksSettings, err := outbox.StartedWithoutSettings(tx, len(p.Effects) > 0)
+		if err != nil {
+			return err
+		}
+		if lacksSettings {
+			continue
+		}
 		if err := outbox.SQL(tx).Do(sqlForgetEntries, engine.TextList(kept), p.role()); err != nil {
 			return err
 		}

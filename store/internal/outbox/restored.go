@@ -56,6 +56,21 @@ func (tx *Tx) LacksSettings() (bool, error) {
 	return len(lines) > 0 && lines[len(lines)-1].Code == LogSettingsMissing, err
 }
 
+// StartedWithoutSettings reports whether a process's settings seem to be lost: the database LacksSettings, or it has real targets
+// and the process has none, as with a forgotten --config. Such a process must not remove the rules and schedules, since the
+// tickets that those would have added meanwhile can't be made up for.
+func StartedWithoutSettings(tx *Tx, hasTargets bool) (bool, error) {
+	lacks, err := tx.LacksSettings()
+	if err != nil {
+		return false, err
+	}
+	if lacks || hasTargets {
+		return lacks, nil
+	}
+	known, err := tx.Targets()
+	return len(MissingAddresses(known, nil)) > 0, err
+}
+
 const sqlJustRestored = `SELECT 1 FROM epochs WHERE cause <> '` + ByAdoption + `' AND ` + awaitsStart + ` UNION ALL SELECT 1 FROM home WHERE used_by = 'backup'`
 
 // MayLackSettings reports whether a start goes on without the address of a real target. That holds from a restore until the

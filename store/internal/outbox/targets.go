@@ -218,20 +218,27 @@ const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $
 	WHERE targets.mode <> 'real' OR ($2 <> '' AND targets.url <> $2)`
 
 // MakeReal makes the marked targets real for ever: an effect that a file once sent out for real is
-// never simulated. It returns the names that have an address in the file and none here; then nothing is
+// never simulated. It returns the shop's targets that have an address in the file and none here; then nothing is
 // marked, unless the file MayLackSettings. A target that an answer has paused goes on with another credential or address.
+//
+// An own effect may be missing, so that a deploy can be rolled back. It stays real, so its tickets wait for a process that has it.
 func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string, err error) {
 	known, err := tx.Targets()
 	if err != nil {
 		return nil, err
 	}
+	mayLack, err := tx.MayLackSettings()
+	if err != nil {
+		return nil, err
+	}
 	missing = MissingAddresses(known, addresses)
+	// A restored database may have lost its own effects with the settings. If the settings have any, they are not lost.
+	hasOwnEffect := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return IsOwnEffect(m.Name) })
+	if !mayLack || hasOwnEffect {
+		missing = slices.DeleteFunc(missing, IsOwnEffect)
+	}
 	if len(missing) > 0 {
-		may, err := tx.MayLackSettings()
-		if err != nil {
-			return missing, err
-		}
-		if !may {
+		if !mayLack {
 			return missing, nil
 		}
 		known = nil // so no gateway is forgotten

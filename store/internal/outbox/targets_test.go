@@ -86,6 +86,31 @@ func TestMarkTargetsMissing(t *testing.T) {
 	}
 }
 
+func TestOwnEffectMayBeMissing(t *testing.T) {
+	db := openNew(t)
+	mail := outbox.TargetAddress{Name: "mail", URL: "https://mail.example"}
+	makeAllReal(t, db, mail, outbox.TargetAddress{Name: "sms", URL: "https://sms.example"})
+	start := func(what string, wantLacks bool, addresses ...outbox.TargetAddress) {
+		t.Helper()
+		if missing := makeAllReal(t, db, addresses...); len(missing) > 0 {
+			t.Errorf("%s: refused for %v", what, missing)
+		}
+		wantTarget(t, db, "sms", "real", "https://sms.example")
+		if lacks := view(t, db, (*outbox.Tx).LacksSettings); lacks != wantLacks {
+			t.Errorf("%s: LacksSettings is %t", what, lacks)
+		}
+	}
+	start("without one effect", false, mail)
+	start("without any", false)
+
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "tester")
+		return err
+	})
+	start("restored, without any", true)
+	start("restored, without one that may have been removed long ago", false, mail)
+}
+
 // A target can be real without an address: it is not simulated, and no start is refused for it.
 func TestMarkWithoutAddress(t *testing.T) {
 	db := openNew(t)
