@@ -33,6 +33,8 @@ type (
 	StepResult   = runs.StepResult
 	WaitingRuns  = runs.WaitingRuns
 	WaitingSteps = runs.WaitingSteps
+
+	SignalsWithoutRun = runs.SignalsWithoutRun
 )
 
 // The acts of a person on a run.

@@ -216,3 +216,22 @@ func TestTraceparentReachesEveryRequest(t *testing.T) {
 		d.has(d.log.String(), `"run ended" run=2 workflow=buy`, "run=2 workflow=buy step=hold undo=true", "trace_id=4bf92f35")
 	})
 }
+
+func TestSignalsWithoutRunAndOldRunsShow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newRunDesk(t, "")
+		defer d.stop()
+		const warning = "1 signal has had no run"
+		d.ask("POST", runDeskURL+"/api/tickets",
+			`{"aggregate_id":"ana","effect_type":"comanda.signal","idempotency_key":"p1","payload":{"run":"later-ana","signal":"payment"}}`)
+		d.begin("later", "ana", "{}")
+		d.has(d.get("/metrics"), "comanda_signals_without_run 1\n", `comanda_runs_oldest_unfinished_seconds{workflow="checkout"} 0`+"\n")
+		d.lacks(d.get("/metrics"), `comanda_runs_oldest_unfinished_seconds{workflow="later"} 0`+"\n")
+		d.lacks(d.get("/"), warning)
+
+		time.Sleep(5 * time.Minute)
+		d.has(d.get("/"), warning)
+		d.lacks(d.get("/"), "All is well")
+		d.has(d.get("/rail?status=pending&type=comanda.signal"), "it is kept")
+	})
+}

@@ -46,6 +46,8 @@ var metrics = []struct {
 	{"outbox_tickets_created_total", "Tickets put on the rail since the file was made.", nil},
 	{"runs", "Runs that are not pruned, by workflow and state.", []string{"workflow", "state"}},
 	{"runs_waiting", "Runs that wait for a person, by workflow and cause.", []string{"workflow", "cause"}},
+	{"runs_oldest_unfinished_seconds", "Age of a workflow's oldest unfinished run; 0 when there is none.", []string{"workflow"}},
+	{"signals_without_run", "Kept signals whose key names neither a run nor a start ticket.", nil},
 	{"steps_awaiting_signal", "Steps of runs that wait for a signal, by workflow. They need no person.", []string{"workflow"}},
 	{"steps_past_timeout", "Steps that still wait although their timeout has passed, as after a restore, by workflow.", []string{"workflow"}},
 	{"steps_rejected", "Dead tickets that need no person, since their runs are about to roll back or go on; missing at 0.", []string{"target"}},

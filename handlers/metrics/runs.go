@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"time"
+
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/trouble"
 	"comanda/schema/workflow"
@@ -15,7 +17,7 @@ var waitCauses = []workflow.WaitCause{
 	workflow.WaitsStalled, workflow.WaitsUncompensated,
 }
 
-// runCounts are the figures of the workflows. A database without any has no series.
+// runCounts are the figures of the workflows. A database without any has only the series of signals without a run.
 type runCounts struct {
 	workflows      []workflow.Definition
 	byState        []store.RunCount
@@ -23,15 +25,19 @@ type runCounts struct {
 	awaitingSignal map[string]store.WaitingSteps
 	rejected       map[string]int64
 	spikes         trouble.List
+	oldest         map[string]time.Duration
+	withoutRun     store.SignalsWithoutRun
 }
 
 func (r *runCounts) read(tx *store.Tx) error {
 	return tx.Together(store.Into(&r.workflows, tx.Workflows), store.Into(&r.byState, tx.RunCounts), store.Into(&r.waiting, tx.CountWaitingRuns),
-		store.Into(&r.awaitingSignal, tx.CountWaitingSteps), store.Into(&r.rejected, tx.HandledRejections), store.Into(&r.spikes, tx.Spikes))
+		store.Into(&r.awaitingSignal, tx.CountWaitingSteps), store.Into(&r.rejected, tx.HandledRejections),
+		store.Into(&r.spikes, tx.Spikes), store.Into(&r.oldest, tx.OldestRunAges), store.Into(&r.withoutRun, tx.CountSignalsWithoutRun))
 }
 
 // collect gives each state and each cause a series, also at 0, so that an alert on it ends.
 func (r runCounts) collect(gauge func(name string, value float64, labels ...string)) {
+	gauge("signals_without_run", float64(r.withoutRun.N))
 	for effect, n := range r.rejected {
 		gauge("steps_rejected", float64(n), effect)
 	}
@@ -51,6 +57,7 @@ func (r runCounts) collect(gauge func(name string, value float64, labels ...stri
 		for _, state := range runview.States {
 			gauge("runs", float64(inState[series{w.Name, string(state)}]), w.Name, string(state))
 		}
+		gauge("runs_oldest_unfinished_seconds", r.oldest[w.Name].Seconds(), w.Name)
 		gauge("steps_awaiting_signal", float64(r.awaitingSignal[w.Name].N), w.Name)
 		gauge("steps_past_timeout", float64(r.awaitingSignal[w.Name].Overdue), w.Name)
 		for _, cause := range waitCauses {

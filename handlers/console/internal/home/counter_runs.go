@@ -14,6 +14,8 @@ import (
 type workflowsPart struct {
 	Cards []workflowCard
 	More  int // workflows without a card
+
+	signals store.SignalsWithoutRun
 }
 
 // workflowCard is how a workflow's runs stand.
@@ -28,7 +30,7 @@ type workflowCard struct {
 
 func (p *workflowsPart) read(tx *store.Tx, names []string) error {
 	var counts runs.RunCounts
-	if err := counts.Read(tx); err != nil {
+	if err := tx.Together(func() error { return counts.Read(tx) }, store.Into(&p.signals, tx.CountSignalsWithoutRun)); err != nil {
 		return err
 	}
 	shown := names[:min(len(names), MostEffects)]
@@ -69,6 +71,15 @@ func (p *workflowsPart) add(s *CounterSheet) {
 			}
 		}
 	}
+}
+
+// signalSentences warns of the signals that have had no run for five minutes. They go to review only after a day.
+func (p *workflowsPart) signalSentences(l *page.Language) []page.Sentence {
+	if p.signals.Overdue == 0 {
+		return nil
+	}
+	text := l.Say("say.signals_without_run", "N", p.signals.Overdue)
+	return []page.Sentence{{Level: "warn", Text: text, Link: "/rail?status=pending&type=comanda.signal"}}
 }
 
 // waitingGroup is the newest runs that need a person for one of runs.CausesOfTheRun.

@@ -43,6 +43,9 @@ func StatusSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 	if stop.Text == "" {
 		all = append(all, retryingSentences(v, s)...)
 	}
+	if s.Workflows != nil {
+		all = append(all, s.Workflows.signalSentences(l)...)
+	}
 	if s.Outbox != nil {
 		all = append(all, s.Outbox.symptomSentences(l, s.Targets)...)
 	}

@@ -1,0 +1,55 @@
+package runs
+
+import (
+	"time"
+
+	"comanda/store/internal/outbox/form"
+)
+
+// signalGrace is how long a signal may precede its run before it is overdue. An application may add the two in either order.
+const signalGrace = 5 * time.Minute
+
+// SignalsWithoutRun counts the kept signals whose key names neither a run nor a start ticket.
+type SignalsWithoutRun struct {
+	N       int64
+	Overdue int64 // those of N that have been due for five minutes
+}
+
+// By outbox_pending, since run_signals also has rows for runs that have ended. A start ticket that is discarded starts no run.
+const sqlSignalsWithoutRun = `SELECT count(*), count(*) FILTER (WHERE max(created_at, not_before) <= $1)
+	FROM outbox AS signal
+	WHERE status = 'pending' AND effect_type = '` + form.TicketSignal + `' AND (
+		SELECT kept = 1 AND (
+			SELECT 1 FROM outbox AS start
+			WHERE start.idempotency_key = run_key AND start.status || '' <> 'discarded'
+				AND (SELECT 1 FROM workflows WHERE name = start.effect_type) IS NOT NULL
+		) IS NULL
+		FROM run_signals WHERE ticket_id = signal.id
+	)`
+
+// CountSignalsWithoutRun finds the signals that no run will take, as after a deploy that misspells their keys.
+// Its cost grows with the pending signals alone.
+func (tx *Tx) CountSignalsWithoutRun() (SignalsWithoutRun, error) {
+	var signals SignalsWithoutRun
+	_, err := tx.sql.Find(sqlSignalsWithoutRun, []any{tx.sql.Now() - signalGrace.Milliseconds()}, &signals.N, &signals.Overdue)
+	return signals, err
+}
+
+// By runs_by_state. The lowest id will not do, since a scheduled run starts after runs with higher ones.
+const sqlOldestUnfinished = `SELECT workflow || '', min(started_at + 0) FROM runs WHERE ` + isUnfinished + ` GROUP BY 1`
+
+// OldestRunAges has the age of the oldest unfinished run of each workflow that has one. Its cost grows with the unfinished
+// runs alone.
+func (tx *Tx) OldestRunAges() (map[string]time.Duration, error) {
+	ages := map[string]time.Duration{}
+	err := tx.sql.Each(sqlOldestUnfinished, nil, func(scan func(...any) error) error {
+		var name string
+		var startedAt int64
+		if err := scan(&name, &startedAt); err != nil {
+			return err
+		}
+		ages[name] = time.Duration(max(0, tx.sql.Now()-startedAt)) * time.Millisecond
+		return nil
+	})
+	return ages, err
+}
