@@ -71,6 +71,11 @@ func TestTreeSurvivesEveryCrash(t *testing.T) {
 	})
 }
 
+func TestPauseNamesTheEffectsOfChildren(t *testing.T) {
+	t.Parallel()
+	newScene(t, withChild()).prints("also pause these effects: charge, reserve, ship\n", "targets", "pause", "checkout")
+}
+
 func TestParallelChildren(t *testing.T) {
 	t.Parallel()
 	s := withChild()

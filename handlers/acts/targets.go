@@ -3,8 +3,10 @@ package acts
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
+	"comanda/schema/workflow"
 	"comanda/store"
 )
 
@@ -19,6 +21,48 @@ type Target struct {
 	DeliveryName string `json:"delivery,omitempty"` // of a real effect, as the settings spell it; "" for any other target
 
 	Response store.Attempt `json:"-"` // see store.Tx.OutageResponse
+
+	// Only a paused workflow has these. A pause does not stop its runs, but a pause of the effects of their steps does.
+	PauseNote      string   `json:"pause_note,omitempty"`
+	EffectsToPause []string `json:"effects_to_pause,omitempty"`
+}
+
+// explainPause sets PauseNote and EffectsToPause.
+func (t *Target) explainPause(tx *store.Tx) error {
+	if t.Paused == nil || t.Address != store.InWorkflow {
+		return nil
+	}
+	workflows, err := tx.Workflows()
+	if err != nil {
+		return err
+	}
+	t.EffectsToPause = effectsOfSteps(workflows, t.Name)
+	t.PauseNote = "no new run starts, but the started runs, its chains and its queues go on"
+	if len(t.EffectsToPause) > 0 {
+		t.PauseNote += ". To hold their steps, also pause these effects: " + strings.Join(t.EffectsToPause, ", ")
+	}
+	return nil
+}
+
+// effectsOfSteps lists the effects of a workflow's steps and of its children's. It leaves out the undos, since a run that is
+// cancelled meanwhile should still give back what it has taken.
+func effectsOfSteps(all []workflow.Definition, name string) (effects []string) {
+	names := []string{name}
+	for i := 0; i < len(names); i++ { // names grows by the children
+		at := slices.IndexFunc(all, func(d workflow.Definition) bool { return d.Name == names[i] })
+		if at < 0 {
+			continue
+		}
+		for _, step := range all[at].Steps {
+			if step.Effect != "" && !slices.Contains(effects, step.Effect) {
+				effects = append(effects, step.Effect)
+			}
+			if step.Workflow != "" && !slices.Contains(names, step.Workflow) {
+				names = append(names, step.Workflow)
+			}
+		}
+	}
+	return effects
 }
 
 func deliveryName(t store.Target) string {
@@ -54,7 +98,13 @@ func Targets(tx *store.Tx, names []string) ([]Target, error) {
 		if err != nil {
 			return nil, err
 		}
-		all[i] = Target{t, t.State(tx.Now()), t.HoldEnds(tx.Now()), till, t.HeldByRate(tx.Now()), deliveryName(t), response}
+		all[i] = Target{
+			Target: t, State: t.State(tx.Now()), Until: t.HoldEnds(tx.Now()), Till: till, Rate: t.HeldByRate(tx.Now()),
+			DeliveryName: deliveryName(t), Response: response,
+		}
+		if err := all[i].explainPause(tx); err != nil {
+			return nil, err
+		}
 	}
 	return all, cmp.Or(err, unread)
 }

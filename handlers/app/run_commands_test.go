@@ -87,7 +87,8 @@ func TestRunsSayWhatTheyWaitFor(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
 	synctest.Test(t, func(t *testing.T) {
 		d := newRunDesk(t, "")
-		d.says(0, "targets pause checkout", "no new run starts")
+		d.says(0, "targets pause checkout", "no new run starts", "its chains and its queues go on", "these effects: reserve, charge\n")
+		d.has(d.ask("POST", runDeskURL+"/api/targets/checkout/pause", "{}"), "its queues go on", `"effects_to_pause":["reserve","charge"]`)
 		good := d.begin("checkout", "good", "{}")
 		d.says(0, "runs show --key checkout:good", "not_started", "while checkout is paused", "comanda targets resume checkout")
 		d.says(1, "runs cancel "+good, "discard its ticket")

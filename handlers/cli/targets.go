@@ -58,16 +58,14 @@ func (c *targetListCmd) Run(s *session) error {
 	})
 }
 
-const pausedWorkflow = "no new run starts, and those that have started go on"
-
 // whyWaiting names each reason for which a target is not sent to.
 func whyWaiting(t acts.Target) string {
 	var all []string
 	if t.PausedWhy != "" {
 		all = append(all, t.PausedWhy)
 	}
-	if t.Paused != nil && t.Address == store.InWorkflow {
-		all = append(all, pausedWorkflow)
+	if t.PauseNote != "" {
+		all = append(all, t.PauseNote)
 	}
 	if t.Response.HTTPStatus != 0 {
 		all = append(all, "circuit breaker open since "+instant(*t.OfflineSince)+": "+t.Response.Detail)
@@ -160,8 +158,8 @@ func (s *session) target(f targetFlag, path string, do func(*store.Tx) (string, 
 		return Usage(err)
 	case err == nil && t.Paused == nil && t.State == "paused":
 		s.printf("%s still waits, since all of %[2]s is paused: `comanda targets resume %[2]s` ends that\n", f.Name, store.Family(f.Name))
-	case err == nil && t.Paused != nil && t.Address == store.InWorkflow:
-		s.printf("%s is %s: %s\n", f.Name, becomes, pausedWorkflow)
+	case err == nil && t.PauseNote != "":
+		s.printf("%s is %s: %s\n", f.Name, becomes, t.PauseNote)
 	case err == nil:
 		s.printf("%s is %s\n", f.Name, becomes)
 	}

@@ -506,7 +506,8 @@ func TestWorkflowAmongTheTargets(t *testing.T) {
 	t.Parallel()
 	f := newFlows(t, checkout())
 	f.says("/relay", "Its tickets start runs.").lacks("<code>" + store.InWorkflow)
-	f.submit("/targets/checkout", url.Values{"do": {"pause"}}).wants(200, "workflow “checkout”")
+	f.submit("/targets/checkout", url.Values{"do": {"pause"}}).
+		wants(200, "workflow “checkout” is paused now. The started runs, its chains and its queues go on", "these effects: seat.reserve")
 	f.add("checkout", `{}`, "cart-1")
 	f.says("/", "The workflow “checkout”", "Not started")
 	f.says("/tickets/1", "Its workflow is paused")

@@ -97,7 +97,7 @@ func (c *Pages) setRelay(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	return tellPause(v, "/relay", paused, v.Lang.Say("party.all"))
+	return tellPause(v, "/relay", paused, v.Lang.Say("party.all"), "")
 }
 
 // setTarget is POST /targets/{name} with do=pause or resume, and a reason for a pause.
@@ -111,16 +111,20 @@ func (c *Pages) setTarget(v *page.Visit) error {
 	if err := acts.CheckReason(reason); err != nil {
 		return page.ActRefusal(err)
 	}
-	var was acts.Target
+	var was, is acts.Target
 	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
 		was, err = acts.FindTarget(tx, c.TargetNames, name)
 		if err != nil {
 			return err
 		}
-		if paused {
-			return tx.PauseTarget(name, v.Who(), reason)
+		if !paused {
+			return tx.ResumeTarget(name, v.Who())
 		}
-		return tx.ResumeTarget(name, v.Who())
+		if err := tx.PauseTarget(name, v.Who(), reason); err != nil {
+			return err
+		}
+		is, err = acts.FindTarget(tx, c.TargetNames, name)
+		return err
 	})
 	if err != nil {
 		return err
@@ -129,16 +133,20 @@ func (c *Pages) setTarget(v *page.Visit) error {
 		back := page.OwnPath(cmp.Or(v.Request().PostFormValue("back"), "/relay"))
 		return v.Done(back, page.Capitalized(v.Lang.Say("result.tries_next", "Target", page.Capitalized(v.Lang.Party(name)))))
 	}
-	return tellPause(v, targetPath(name), paused, v.Lang.PartyAt(was))
+	return tellPause(v, targetPath(name), paused, v.Lang.PartyAt(was), pauseNote(v.Lang, is))
 }
 
-// tellPause says that a target, or everything, was paused or resumed. path takes the form that resumes it.
-func tellPause(v *page.Visit, path string, paused bool, subject string) error {
+// tellPause says that a target, or everything, was paused or resumed. path takes the form that resumes it, and note follows a pause.
+func tellPause(v *page.Visit, path string, paused bool, subject, note string) error {
 	to := page.OwnPath(cmp.Or(v.Request().PostFormValue("back"), "/relay"))
 	if !paused {
 		return v.Done(to, page.Capitalized(v.Lang.Say("result.resumed", "Target", subject)))
 	}
-	return v.Done(to, page.Capitalized(v.Lang.Say("result.paused", "Target", subject)), page.Undo{Path: path, Fields: url.Values{"do": {"resume"}}})
+	text := page.Capitalized(v.Lang.Say("result.paused", "Target", subject))
+	if note != "" {
+		text += " " + note
+	}
+	return v.Done(to, text, page.Undo{Path: path, Fields: url.Values{"do": {"resume"}}})
 }
 
 // readPauses reads whether a form pauses or resumes.

@@ -2,6 +2,7 @@ package tickets
 
 import (
 	"net/url"
+	"strings"
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
@@ -43,6 +44,7 @@ type targetRow struct {
 	Name        string
 	Target      acts.Target // for the part "target"
 	RunsHref    string      // of a workflow
+	PauseNote   string
 	Address     string
 	Delivery    string
 	Action      string // of its forms
@@ -125,6 +127,7 @@ func newTargetRow(l *page.Language, t acts.Target) targetRow {
 	row := targetRow{Name: t.Name, Target: t, Action: targetPath(t.Name)}
 	if page.IsWorkflow(t) {
 		row.RunsHref = withQuery("/runs", "workflow", t.Name)
+		row.PauseNote = pauseNote(l, t)
 	} else {
 		row.Address = t.Address
 		row.Delivery = t.Guarantee()
@@ -141,6 +144,14 @@ func newTargetRow(l *page.Language, t acts.Target) targetRow {
 		row.PauseLabel = l.Say("target.pause", "Target", l.Target(t.Name))
 	}
 	return row
+}
+
+// pauseNote is acts.Target.PauseNote in the reader's language.
+func pauseNote(l *page.Language, t acts.Target) string {
+	if t.PauseNote == "" {
+		return ""
+	}
+	return l.Say("relay.workflow_paused", "Effects", strings.Join(t.EffectsToPause, ", "))
 }
 
 func targetPath(name string) string { return "/targets/" + url.PathEscape(name) }
