@@ -78,10 +78,13 @@ func TestWaitingRunsNameTheirWorkflowOnce(t *testing.T) {
 	f.add("flow", "flow:2", `{}`)
 	f.start()
 	f.exec(fmt.Sprintf(`UPDATE runs SET waits_for = 'stalled' WHERE id = %d`, f.id))
+	f.add("flow", "flow:3", `{}`)
+	f.start()
+	f.exec(fmt.Sprintf(`UPDATE runs SET waits_for = 'uncompensated' WHERE id = %d`, f.id))
 	conditions := view(t, f.db, (*Tx).Conditions)
 	var alert Alert
 	update(t, f.db, func(tx *Tx) (err error) { alert, _, err = tx.RaiseAlert(conditions[0]); return err })
-	if alert.Cause != "runs wait for a person" || strings.Join(alert.NewSubjects(), " ") != "flow" {
+	if alert.Cause != "runs wait for a person" || strings.Join(alert.NewSubjects(), ", ") != "flow, flow (steps stay done)" {
 		t.Errorf("the alert %q is new for %q", alert.Cause, alert.NewSubjects())
 	}
 }

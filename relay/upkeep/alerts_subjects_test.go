@@ -123,7 +123,7 @@ func TestAlertOfAnOlderVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		i := newIncident(t)
 		storeAsOlderVersion := func(n int) {
-			outside(t, i.db, fmt.Sprintf(`UPDATE alerts SET detail = '%d dead, rejected for good (up to change 7)'`, n))
+			outside(t, i.db, fmt.Sprintf(`UPDATE alerts SET subjects = '', detail = '%d dead, rejected for good (up to change 7)'`, n))
 		}
 		i.fail("crm", "dead")
 		outside(t, i.db, `UPDATE outbox SET ended_seq = 7`)

@@ -140,5 +140,6 @@ CREATE TABLE alerts (
   since    INTEGER NOT NULL,
   told_at  INTEGER NOT NULL DEFAULT 0, -- the last notification, or 0
   times    INTEGER NOT NULL DEFAULT 0 CONSTRAINT alerts_times CHECK (times >= 0), -- notifications so far
-  detail   TEXT    NOT NULL DEFAULT ''
+  detail   TEXT    NOT NULL DEFAULT '',
+  subjects TEXT    NOT NULL DEFAULT '' -- JSON: the effects or workflows that it has reported
 ) STRICT, WITHOUT ROWID;

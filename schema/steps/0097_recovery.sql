@@ -1,7 +1,8 @@
--- Lets a run's key reach its rerun, a refresh rebuild payloads, and a retry repeat a response that was not understood.
+-- Lets a run's key reach its rerun, a refresh rebuild payloads, a retry read a response again, and an alert name its effects.
 ALTER TABLE runs ADD COLUMN rerun_key TEXT;
 ALTER TABLE run_steps ADD COLUMN stale_payload INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE targets ADD COLUMN canary_ticket INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE alerts ADD COLUMN subjects TEXT NOT NULL DEFAULT '';
 
 -- The key of a rerun contains that of its run, unless that has over 200 bytes.
 UPDATE runs SET rerun_key = 'comanda.rerun:' || (SELECT idempotency_key FROM outbox WHERE outbox.id = runs.id)

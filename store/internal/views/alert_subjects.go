@@ -46,7 +46,7 @@ func (a Alert) subjectsAfter(c Condition) *alertSubjects {
 	switch {
 	case isFromOlderVersion && a.Detail == c.Detail: // nothing has happened since, so an upgrade sends no message
 		before.Told = present
-	case isFromOlderVersion: // any subject may be new; the pause holds even if that version still runs and erases this record
+	case isFromOlderVersion: // any subject may be new
 		before.Onsets = immediateOnsets
 	case a.subjects != nil:
 		before = *a.subjects
@@ -84,24 +84,11 @@ func (s *alertSubjects) markTold(sincePrevious time.Duration) {
 	s.Untold = nil
 }
 
-// storedDetail is the column detail: Detail, and the subjects as a last line of JSON. They have no rows of their own, since
-// an older version on the same database would report each as a cause that is over.
-func (a Alert) storedDetail() string {
+// storedSubjects is the column subjects.
+func (a Alert) storedSubjects() string {
 	if a.subjects == nil {
-		return a.Detail
+		return ""
 	}
-	line, _ := json.Marshal(a.subjects) // strings and numbers can't fail
-	return a.Detail + "\n" + string(line)
-}
-
-// parseDetail is the reverse of storedDetail.
-func parseDetail(stored string) (detail string, subjects *alertSubjects) {
-	end := strings.LastIndex(stored, "\n")
-	if end < 0 {
-		return stored, nil
-	}
-	if err := json.Unmarshal([]byte(stored[end+1:]), &subjects); err != nil {
-		return stored, nil // the detail itself has several lines
-	}
-	return stored[:end], subjects
+	text, _ := json.Marshal(a.subjects) // strings and numbers can't fail
+	return string(text)
 }

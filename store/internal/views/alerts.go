@@ -1,6 +1,7 @@
 package views
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -105,7 +106,7 @@ func (a Alert) DueIn(now int64) time.Duration {
 	return onsetPause - sinceTold
 }
 
-const sqlAlerts = `SELECT cause, since, told_at, times, detail FROM alerts ORDER BY cause`
+const sqlAlerts = `SELECT cause, since, told_at, times, detail, subjects FROM alerts ORDER BY cause`
 
 // Alerts lists the alerts that are not over.
 func (tx *Tx) Alerts() ([]Alert, error) {
@@ -113,16 +114,16 @@ func (tx *Tx) Alerts() ([]Alert, error) {
 }
 
 func scanAlert(scan func(...any) error, a *Alert) error {
-	var stored string
-	err := scan(&a.Cause, &a.Since, &a.ToldAt, &a.Times, &stored)
-	a.Detail, a.subjects = parseDetail(stored)
+	var subjects string
+	err := scan(&a.Cause, &a.Since, &a.ToldAt, &a.Times, &a.Detail, &subjects)
+	_ = json.Unmarshal([]byte(subjects), &a.subjects) // it stays nil without any
 	return err
 }
 
 const (
-	sqlRaise = `INSERT INTO alerts (cause, since, told_at, times, detail) VALUES ($1, $2, $3, $4, $5)
-	ON CONFLICT (cause) DO UPDATE SET told_at = excluded.told_at, times = excluded.times, detail = excluded.detail`
-	sqlAlert = `SELECT cause, since, told_at, times, detail FROM alerts WHERE cause = $1`
+	sqlRaise = `INSERT INTO alerts (cause, since, told_at, times, detail, subjects) VALUES ($1, $2, $3, $4, $5, $6)
+	ON CONFLICT (cause) DO UPDATE SET told_at = excluded.told_at, times = excluded.times, detail = excluded.detail, subjects = excluded.subjects`
+	sqlAlert = `SELECT cause, since, told_at, times, detail, subjects FROM alerts WHERE cause = $1`
 	// By outbox_aside.
 	sqlLastParked = `SELECT coalesce(max(ended_seq), 0) FROM outbox WHERE status = $1` + outbox.AndAside
 )
@@ -154,10 +155,10 @@ func (tx *Tx) RaiseAlert(c Condition) (Alert, bool, error) {
 	isDue := a.DueIn(tx.Now()) <= 0
 	if isDue {
 		a.markTold(tx.Now())
-	} else if a.storedDetail() == before.storedDetail() {
+	} else if a.Detail == before.Detail && a.storedSubjects() == before.storedSubjects() {
 		return a, false, nil // an idle server writes nothing
 	}
-	_, err = tx.sql.Exec(sqlRaise, a.Cause, a.Since, a.ToldAt, a.Times, a.storedDetail())
+	_, err = tx.sql.Exec(sqlRaise, a.Cause, a.Since, a.ToldAt, a.Times, a.Detail, a.storedSubjects())
 	return a, isDue && err == nil, err
 }
 
@@ -175,11 +176,12 @@ func (tx *Tx) UntellAlert(cause string) error {
 	return err
 }
 
-const sqlRestoreAlert = `INSERT INTO alerts (cause, since, told_at, times, detail) VALUES ($1, $2, $3, $4, $5) ON CONFLICT (cause) DO NOTHING`
+const sqlRestoreAlert = `INSERT INTO alerts (cause, since, told_at, times, detail, subjects) VALUES ($1, $2, $3, $4, $5, $6)
+	ON CONFLICT (cause) DO NOTHING`
 
 // RestoreAlert puts back one that EndAlert removed: that it is over could not be told, and is due again.
 func (tx *Tx) RestoreAlert(a Alert) error {
-	_, err := tx.sql.Exec(sqlRestoreAlert, a.Cause, a.Since, a.ToldAt, a.Times, a.storedDetail())
+	_, err := tx.sql.Exec(sqlRestoreAlert, a.Cause, a.Since, a.ToldAt, a.Times, a.Detail, a.storedSubjects())
 	return err
 }
 

@@ -110,7 +110,11 @@ func (tx *Tx) runTroubles() (trouble.List, error) {
 	var workflows []string
 	for _, c := range counts {
 		waiting += c.N
-		workflows = append(workflows, c.Workflow)
+		subject := c.Workflow
+		if c.Cause == workflow.WaitsUncompensated { // money may be out, so another wait in its workflow must not hide it
+			subject += " (steps stay done)"
+		}
+		workflows = append(workflows, subject)
 		if c.Cause == workflow.WaitsRestored {
 			restored += c.N
 		}
