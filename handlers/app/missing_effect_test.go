@@ -14,7 +14,7 @@ func TestTicketsOfAMissingEffectWait(t *testing.T) {
 		a.start("relay", "--config", a.write("old.toml", old))()
 		a.has(a.log.String(), "missing from the settings", "target=sms")
 
-		a.exec(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('user-7', 'sms', '{}', 'sms:1')`)
+		a.ask("POST", runDeskURL+"/api/tickets", `{"aggregate_id":"user-7","effect_type":"sms","idempotency_key":"sms:1","payload":{}}`)
 		time.Sleep(time.Minute)
 		a.wantRows(`SELECT status, attempts FROM outbox`, "pending 0")
 		a.has(a.page("/", "en"), "wait for the target sms")

@@ -29,11 +29,11 @@ func (s *Service) postTicket(c echo.Context) error {
 		return err
 	}
 	asked.Traceparent = strings.Join(c.Request().Header.Values("Traceparent"), ",") // two of them are malformed
-	inLibrary, err := s.isInLibrary(c.Request().Context(), asked.EffectType)
+	isElsewhere, err := s.isServedElsewhere(c.Request().Context(), asked.EffectType)
 	if err != nil {
 		return err
 	}
-	if err := s.checkTicket(asked, inLibrary); err != nil {
+	if err := s.checkTicket(asked, isElsewhere); err != nil {
 		return s.refuseUnlessRepeat(c, asked, err)
 	}
 	var t ticketStory
@@ -207,8 +207,9 @@ func (s *Service) typesToOffer() []string {
 	return own
 }
 
-// isInLibrary reports whether a type that this server lacks is one of a Go program on the same database.
-func (s *Service) isInLibrary(ctx context.Context, effectType string) (bool, error) {
+// isServedElsewhere reports whether a type that this server lacks is one of a Go program on the same database, or an effect of other
+// settings. The application may still add those tickets while a deploy is rolled back.
+func (s *Service) isServedElsewhere(ctx context.Context, effectType string) (bool, error) {
 	_, isKnown := s.LedgerTypes[effectType]
 	isPossible := store.CheckNewEffectName(effectType) == nil
 	if isKnown || !isPossible {
@@ -219,11 +220,12 @@ func (s *Service) isInLibrary(ctx context.Context, effectType string) (bool, err
 		target, err = tx.Target(effectType)
 		return err
 	})
-	return target.InLibrary(), err
+	isMissingEffect := len(store.MissingAddresses([]store.Target{target}, nil)) > 0
+	return target.InLibrary() || isMissingEffect, err
 }
 
 // checkTicket refuses a ticket that could only go to review.
-func (s *Service) checkTicket(t store.NewTicket, inLibrary bool) error {
+func (s *Service) checkTicket(t store.NewTicket, isElsewhere bool) error {
 	if t.EffectType == store.TicketPartRefund {
 		return problem.BadRequest("a part refund is weighed against its order: POST /api/orders/{id}/refunds")
 	}
@@ -233,7 +235,7 @@ func (s *Service) checkTicket(t store.NewTicket, inLibrary bool) error {
 	effect := ticketform.Effect{LedgerType: s.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.CheckPayload}
 	if store.GoesToRun(t.EffectType) {
 		effect = ticketform.Effect{LedgerType: t.EffectType, Verbatim: true, CheckPayload: store.CheckSignal}
-	} else if inLibrary {
+	} else if isElsewhere {
 		effect = ticketform.Effect{LedgerType: t.EffectType, Verbatim: true}
 	} else if _, known := s.LedgerTypes[t.EffectType]; !known {
 		return problem.BadRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
