@@ -54,6 +54,8 @@ func TestOptionalStepThatFailsByItsResultStaysDone(t *testing.T) {
 	sc.warns("Leave optional out")
 	sc.ends("completed", "charge")
 
+	startOrder(t, strings.Replace(settings, `undo = "void", `, "", 1)).warns("without any compensation")
+
 	sc = startOrder(t, strings.Replace(settings, ", optional = true", "", 1))
 	sc.warns("")
 	sc.ends("rolled_back", "charge void")

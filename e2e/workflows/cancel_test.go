@@ -122,11 +122,13 @@ func TestCancelledStepInDoubt(t *testing.T) {
 	byOperator := func(sc *scene) { sc.act(cancel) }
 	byTicket := (*scene).cancelByTicket
 	byDeadline := func(*scene) {}
-	byBoth := func(sc *scene) {
-		sc.command("targets", "pause", "charge")
-		sc.Advance(time.Second)
-		sc.cancelByTicket()
-		sc.command("targets", "resume", "charge")
+	afterDeadline := func(cancel func(*scene)) func(*scene) {
+		return func(sc *scene) {
+			sc.command("targets", "pause", "charge")
+			sc.Advance(time.Second)
+			cancel(sc)
+			sc.command("targets", "resume", "charge")
+		}
 	}
 	undoable := func(s *app.Step) { s.Undo = "void" }
 	optional := func(s *app.Step) { s.Optional = true }
@@ -150,7 +152,8 @@ func TestCancelledStepInDoubt(t *testing.T) {
 		"has none in a child":            {payout("").asChild(), fails, byOperator, "charge", workflow.WaitsInDoubt},
 		"has none after a deadline":      {payout("").withDeadline(), fails, byDeadline, "charge charge", workflow.WaitsUncompensated},
 		"has none after its parent's":    {payout("").asChild().withDeadline(), fails, byDeadline, "charge charge", workflow.WaitsUncompensated},
-		"gets a ticket after a deadline": {payout("").withDeadline(), fails, byBoth, "charge", workflow.WaitsInDoubt},
+		"gets a ticket after a deadline": {payout("").withDeadline(), fails, afterDeadline(byTicket), "charge", workflow.WaitsInDoubt},
+		"is cancelled after a deadline":  {payout("").withDeadline(), fails, afterDeadline(byOperator), "charge", workflow.WaitsInDoubt},
 		"is a function":                  {payout(asFunc), fails, byTicket, "charge charge", workflow.WaitsUncompensated},
 		"is at-least-once":               {payout(atLeastOnce), fails, byTicket, "charge charge", ""},
 		"is optional":                    {payout("").with(optional), fails, byTicket, "charge charge", ""},
@@ -227,4 +230,33 @@ func (sc *scene) setResults(result string) {
 	for key := range sc.results {
 		sc.results[key] = result
 	}
+}
+
+func TestOperatorStopsAPayoutThatAFailureWouldRepeat(t *testing.T) {
+	t.Parallel()
+	s := payout("")
+	s.steps = append(s.steps, app.Step{Name: "check", Effect: "reserve", Undo: "free", Delay: "1ms"})
+	sc := newScene(t, s)
+	sc.will("charge", fails)
+	sc.will("reserve", refuses)
+	sc.begin()
+	sc.command("targets", "pause", "charge")
+	sc.Advance(time.Millisecond)
+	sc.prints("tickets resolve "+sc.id("charge"), "runs", "show", "1")
+	sc.do("runs", "cancel", "1")
+	sc.refused("rolled back already", "runs", "cancel", "1")
+	sc.do("targets", "resume", "charge")
+	sc.Advance(time.Hour)
+	sc.waits("rolling_back", workflow.WaitsInDoubt, "pay")
+	sc.did("")
+}
+
+func TestCancellationOfAScheduledRunShowsAndHolds(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{})
+	sc.schedule("run", "cart")
+	sc.cancelByTicket()
+	sc.prints("its cancellation is committed", "runs", "show", "1")
+	sc.Advance(101 * day)
+	sc.ends("cancelled", "")
 }

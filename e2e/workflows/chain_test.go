@@ -129,3 +129,13 @@ func TestKeptSignalIsADeadLetterWhenItsChainEnds(t *testing.T) {
 	sc.Advance(time.Hour)
 	sc.stopped("p1", "dead", "late_signal")
 }
+
+func TestOperatorsSignalForTheFirstKeyIsKeptToo(t *testing.T) {
+	t.Parallel()
+	sc := reminders(t, "if .steps.paid then null else .input end")
+	sc.Advance(3 * time.Hour)
+	sc.refused("does not wait for this signal", "runs", "signal", "--key", "comanda.step:run:run-2", "payment", "--data", "1")
+	sc.do("runs", "signal", "--key", "run", "payment", "--data", "1")
+	sc.Advance(time.Hour)
+	sc.ends("completed", "recall recall")
+}

@@ -331,6 +331,13 @@ func TestRecipeAccount(t *testing.T) {
 	sc.heard("pay", `"amount":50`)
 }
 
+func TestRecipeAccountNeedsNoOperatorForACancelledQuery(t *testing.T) {
+	sc := recipe(t, "Run one at a time", "payout", replying("balance", fails), "--aggregate", "ana")
+	sc.cancelByTicket()
+	sc.Advance(time.Hour)
+	sc.waits("cancelled", "", "")
+}
+
 func TestRecipeAccountWaitsBehindARejectedPayout(t *testing.T) {
 	balance := `{"available":50}`
 	sc := recipe(t, "Run one at a time", "payout", func(sc *scene) http.Handler {

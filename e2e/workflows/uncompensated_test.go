@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -133,4 +134,30 @@ func TestStepThatIsDoneAfterAFailureAndACancellationCallsAnOperator(t *testing.T
 		sc.Advance(time.Hour)
 		sc.hasRuns(1, "state = 'rolled_back' AND waits_for = 'uncompensated'")
 	}
+}
+
+func TestChildrenThatFailPastTheirPivotsOutlastABulkContinue(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, failingCapture().asChild().with(func(s *app.Step) { s.Undo = "void" }))
+	sc.begin()
+	sc.Add(runTicket("other", "{}"))
+	sc.Advance(time.Hour)
+	sc.do("runs", "continue", "1", fmt.Sprint(sc.Run("other").ID), "--yes")
+	sc.hasRuns(2, "parent_id IS NOT NULL AND waits_for = 'uncompensated'")
+}
+
+func TestRestoreKeepsTheAlertOfAnEndedChild(t *testing.T) {
+	t.Parallel()
+	s := payoutAndReceipt().asChild()
+	s.steps = append(s.steps, app.Step{Name: "hold", Effect: "reserve", Undo: "free"})
+	s.steps[0].After = []string{"hold"}
+	s.steps[0].Optional = true
+	sc := newScene(t, s)
+	sc.command("targets", "pause", "free")
+	sc.during["charge"] = func() { sc.commitCancel("run") }
+	sc.begin()
+	sc.hasRuns(1, "waits_for = 'uncompensated'")
+	sc.restore(sc.backup(), s)
+	sc.hasRuns(1, "waits_for = 'restored'")
+	sc.hasRuns(1, "waits_for = 'uncompensated'")
 }

@@ -81,7 +81,7 @@ func (c *runSignalCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	what := store.RunAct{Do: store.RunSignal, Signal: c.Args[len(c.Args)-1], Result: c.Data}
+	what := store.RunAct{Do: store.RunSignal, Signal: c.Args[len(c.Args)-1], Result: c.Data, Key: c.Key}
 	return s.actOnRuns(runview.Act{RunAct: what, IDs: []int64{id}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
 }
 
@@ -162,7 +162,7 @@ func (c *runSupplyCmd) Run(s *session) error {
 func (s *session) actOnRuns(a runview.Act, f runActFlags) error {
 	isBulk := a.Restored || a.Filter.IsSet()
 	if isBulk == (len(a.IDs) > 0) || (a.Restored && a.Filter.IsSet()) {
-		return Usage(errors.New("name runs by their numbers or by --restored, and not by both. cancel and refresh also take a filter, such as --workflow"))
+		return Usage(errors.New("choose the runs in one way: by their numbers, by --restored, or for cancel and refresh by a filter such as --workflow"))
 	}
 	if a.Previewed != "" && !isBulk {
 		return Usage(errors.New("--previewed belongs to --restored, or to a filter"))

@@ -77,8 +77,8 @@ func TestDiscardSaysWhatIsCompensated(t *testing.T) {
 		hasPivot, isOptional bool
 		page, ending         string
 	}{
-		{false, false, "This rolls back 1 run. Will be undone: reserve, charge.", "; it rolls back 1 run; to be compensated: reserve, charge; done, and can't be compensated: print"},
-		{true, false, "past its pivot: print.", "; nothing is compensated in a run that is past its pivot: print; done, and can't be compensated: reserve, charge"},
+		{false, false, "This rolls back 1 run. Will be undone: reserve, charge.", "; it rolls back 1 run; to be compensated: reserve, charge; done, and not compensated: print"},
+		{true, false, "past its pivot: print.", "; nothing is compensated in a run that is past its pivot: print; done, and not compensated: reserve, charge"},
 		{false, true, `value="discard"`, ""},
 	} {
 		f := chargedCheckout(t, c.hasPivot, c.isOptional)

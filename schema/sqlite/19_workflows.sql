@@ -69,6 +69,7 @@ CREATE TABLE runs (
   erased              INTEGER NOT NULL DEFAULT 0,  -- its customer was forgotten, or a part of its tree was pruned
   stalled             INTEGER NOT NULL DEFAULT 0,  -- it has stopped, and has awaited the outcome of a step for an hour
   cancelled_late      INTEGER NOT NULL DEFAULT 0,  -- a cancellation has found it rolling back after a failure
+  called_off          INTEGER NOT NULL DEFAULT 0,  -- an operator has cancelled it during a rollback that had another cause
   rerun_key           TEXT,                        -- of the ticket that starts it again
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;

@@ -45,6 +45,7 @@ type RunAct struct {
 
 	// Of RunSignal, whose data is Result.
 	Signal string
+	Key    string // by which the operator has named the run, or "". The first key of a chain has the signal kept for its next run
 }
 
 // RunConflict is the reason why an act on a run is refused.
@@ -108,10 +109,12 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	if objection != "" {
 		return r, &RunConflict{Run: id, State: r.State, Code: objection}
 	}
-	if !a.InBulk {
-		if err := tx.markSeen(r, a.Do); err != nil {
-			return r, err
-		}
+	mark := tx.markSeen
+	if a.InBulk {
+		mark = tx.markUnseen
+	}
+	if err := mark(r, a.Do); err != nil {
+		return r, err
 	}
 
 	var code outbox.ActCode

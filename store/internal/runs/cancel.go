@@ -1,6 +1,8 @@
 package runs
 
 import (
+	"slices"
+
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -28,7 +30,7 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 	case r.State == workflow.RollingBack && r.held:
 		return "", nil
 	case r.State == workflow.RollingBack:
-		return "rolling_back", nil
+		return tx.objectionToCallOff(r)
 	case r.Cancelled:
 		return "ending", nil
 	}
@@ -40,6 +42,34 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 		return "pivot_open", nil
 	}
 	return "", nil
+}
+
+const sqlStepsToRepeat = `SELECT outbox.id FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND s.undo = 0
+	AND outbox.status || '' IN ('pending', 'processing') AND ` + outbox.StepIsInDoubt + ` ORDER BY outbox.id`
+
+// objectionToCallOff lets an operator cancel a run that a failure or a deadline has stopped, if its rollback would otherwise repeat
+// a step that it can't take back.
+func (tx *Tx) objectionToCallOff(r Run) (string, error) {
+	_, isCalledOff, err := tx.howCancelled(r.ID)
+	if err != nil {
+		return "", err
+	}
+	if isCalledOff {
+		return "rolling_back", nil
+	}
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return "", err
+	}
+	tickets, err := engine.Collect(tx.sql, sqlStepsToRepeat, []any{engine.IDList(tree)}, engine.ScanID)
+	if err != nil {
+		return "", err
+	}
+	steps, err := engine.Map(tx.sql, tickets, tx.stepOf)
+	if !slices.ContainsFunc(steps, ticketStep.isIrreversible) {
+		return "rolling_back", err
+	}
+	return "", err
 }
 
 // doubtedStep returns the step whose tickets a rollback can't make, or "". A rollback makes those only of a step that a lost
@@ -59,10 +89,11 @@ const (
 	byOperator = `, cancelled = 1, order_cancelled = 0, cancelled_by = ''`
 
 	sqlContinue  = goOn + ` WHERE id = $1`
+	sqlCallOff   = goOn + `, called_off = 1 WHERE id = $1`
 	sqlNotSent   = goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
 	sqlCancel    = goOn + byOperator + `, state = 'rolling_back' WHERE id = $1`
 	sqlEnd       = goOn + byOperator + `, state = 'running' WHERE id = $1`
-	sqlGoForward = goOn + `, cancelled = 0, stalled = 0, state = 'running' WHERE id = $1`
+	sqlGoForward = goOn + `, cancelled = 0, called_off = 0, stalled = 0, state = 'running' WHERE id = $1`
 
 	sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
 	AND (child = 'left_steps' OR (SELECT ` + hasHappened + ` FROM outbox WHERE outbox.id = s.ticket_id))`
@@ -72,8 +103,11 @@ func (tx *Tx) cancel(r Run, notSent string) error {
 	if notSent != "" {
 		return tx.goOn(r, sqlNotSent)
 	}
-	if r.State == workflow.RollingBack { // a restore has held it, and it keeps its cause
-		return tx.stop(r, sqlContinue)
+	if r.State == workflow.RollingBack { // it keeps its cause
+		if err := tx.cancelDuringRollback(r.ID, stopCause{}); err != nil {
+			return err
+		}
+		return tx.stop(r, sqlCallOff)
 	}
 	pivot, err := tx.pivotState(r.ID)
 	if err != nil {

@@ -76,11 +76,10 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if err != nil {
 		return gate, err
 	}
-	isIrreversible := !step.Optional && step.Undo == "" && !step.Pivot
 	if isOverdue && !gate.Stopped { // after downtime the lanes may be quicker than the planner
 		areHeld, err := tx.timersAreHeld()
 		gate.PastDeadline = !areHeld && !step.runIsPastPivot
-		gate.Irreversible = gate.PastDeadline && isIrreversible
+		gate.Irreversible = gate.PastDeadline && step.isIrreversible()
 		return gate, err
 	}
 	if undoAtPivot && step.runIsPastPivot {
@@ -91,7 +90,7 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		gate.NoRepeat = delivery == outbox.AtLeastOnce
 		return gate, err
 	}
-	if isIrreversible {
+	if step.isIrreversible() {
 		gate.Irreversible, gate.CalledOff, err = tx.howCancelled(run)
 	}
 	return gate, err
@@ -124,6 +123,8 @@ type ticketStep struct {
 	refusalIsFinal bool
 	runIsPastPivot bool
 }
+
+func (s ticketStep) isIrreversible() bool { return !s.Optional && s.Undo == "" && !s.Pivot }
 
 const sqlStepOfTicket = `SELECT (SELECT definition FROM workflow_definitions WHERE digest = runs.digest), own.step, own.refusal_is_final = 1, ` + isPastPivot + `
 	FROM run_steps AS own JOIN runs ON runs.id = own.run_id WHERE own.ticket_id = $1`

@@ -67,9 +67,9 @@ func (tx *Tx) withoutDueCancels(all []PlannedRun) (others []PlannedRun, err erro
 	return others, nil
 }
 
-// A cancellation that finds its run rolling back already leaves no other trace.
-const sqlHasCancelTicket = `SELECT 1 FROM run_signals WHERE run_key = $1 AND name = ''
-	AND (SELECT status FROM outbox WHERE id = ticket_id) = 'done' LIMIT 1`
+// A cancellation that finds its run rolling back already leaves only one of these traces.
+const sqlIsCalledOff = `SELECT 1 FROM runs WHERE id = $1 AND (called_off = 1 OR (SELECT 1 FROM run_signals WHERE run_key = $2 AND name = ''
+	AND (SELECT status FROM outbox WHERE id = ticket_id) = 'done' LIMIT 1) IS NOT NULL)`
 
 // howCancelled is for a run that has stopped. isCalledOff is StepGate.CalledOff.
 func (tx *Tx) howCancelled(run int64) (isCancelled, isCalledOff bool, err error) {
@@ -78,15 +78,32 @@ func (tx *Tx) howCancelled(run int64) (isCancelled, isCalledOff bool, err error)
 		return false, false, err
 	}
 	for _, r := range lineage {
-		hasTicket, err := tx.sql.Find(sqlHasCancelTicket, []any{r.Key}, new(int64))
+		hasTrace, err := tx.sql.Find(sqlIsCalledOff, []any{r.ID, r.Key}, new(int64))
 		if err != nil {
 			return false, false, err
 		}
 		isAutomatic := r.CancelledBy == byDeadline || r.CancelledBy == byParent
-		if hasTicket || (r.Cancelled && !isAutomatic) {
+		if hasTrace || (r.Cancelled && !isAutomatic) {
 			return true, true, nil
 		}
 		isCancelled = isCancelled || r.Cancelled
 	}
 	return isCancelled, false, nil
+}
+
+// CancellationAwaits reports whether a run's cancellation is committed, and no plan has acted on it yet. For a run that has not
+// started, it needs only the Key.
+func (tx *Tx) CancellationAwaits(r Run) (bool, error) {
+	kept, err := tx.keptNames(r.Key)
+	if err != nil {
+		return false, err
+	}
+	if slices.Contains(kept, cancellation) {
+		return true, nil
+	}
+	ranges, err := tx.cancellationKeys(r)
+	if err != nil {
+		return false, err
+	}
+	return tx.hasOpenCancellation(ranges, tx.sql.Now())
 }

@@ -13,7 +13,8 @@ import (
 )
 
 // objectionToSignal refuses what would be a dead letter or be compensated, since an operator is there to hear that.
-func (tx *Tx) objectionToSignal(r Run, signal string) (string, error) {
+func (tx *Tx) objectionToSignal(r Run, a RunAct) (string, error) {
+	signal := a.Signal
 	step, why, err := tx.stepForSignal(r, signal)
 	if err != nil {
 		return "", err
@@ -22,6 +23,11 @@ func (tx *Tx) objectionToSignal(r Run, signal string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	definition, err := tx.WorkflowDefinition(r.digest)
+	if err != nil {
+		return "", err
+	}
+	isForNextRun := a.namesChainOf(r) && definition.Again != "" && !r.State.Ended()
 	isStopping := r.State != workflow.Running || r.Cancelled
 	mayBeLost := r.held || r.WaitsFor == workflow.WaitsCatchUp
 	switch {
@@ -29,11 +35,13 @@ func (tx *Tx) objectionToSignal(r Run, signal string) (string, error) {
 		return string(why), nil
 	case slices.Contains(kept, signal):
 		return string(workflow.UntakenSecond), nil
-	case !mayTakeSignal(step.Status), isStopping && !mayBeLost:
+	case !mayTakeSignal(step.Status) && !isForNextRun, isStopping && !mayBeLost:
 		return string(workflow.UntakenLate), nil
 	}
 	return "", nil
 }
+
+func (a RunAct) namesChainOf(r Run) bool { return a.Key != "" && (r.FirstKey == "" || a.Key != r.Key) }
 
 // objectionToNewSignal also keeps an operator from overtaking the application's own signal while no relay runs.
 func (tx *Tx) objectionToNewSignal(r Run, a RunAct) (string, error) {
@@ -48,7 +56,7 @@ func (tx *Tx) objectionToNewSignal(r Run, a RunAct) (string, error) {
 	if slices.Contains(due.For(keys), a.Signal) {
 		return string(workflow.UntakenSecond), nil
 	}
-	objection, err := tx.objectionToSignal(r, a.Signal)
+	objection, err := tx.objectionToSignal(r, a)
 	if err != nil {
 		return "", err
 	}
@@ -65,7 +73,11 @@ func (tx *Tx) objectionToNewSignal(r Run, a RunAct) (string, error) {
 
 // signal adds an operator's signal. It is kept at once, so that a second operator is refused.
 func (tx *Tx) signal(r Run, a RunAct) error {
-	payload, err := form.Signal{Run: r.Key, Name: a.Signal, Data: []byte(a.Result)}.Encode()
+	runKey := r.Key
+	if a.namesChainOf(r) {
+		runKey = r.chainKey()
+	}
+	payload, err := form.Signal{Run: runKey, Name: a.Signal, Data: []byte(a.Result)}.Encode()
 	if err != nil {
 		return engine.Refuse("%s", err)
 	}

@@ -126,7 +126,9 @@ func (tx *Tx) openSignals(s RunStory) (names []string, err error) {
 		return nil, nil
 	}
 	steps := slices.DeleteFunc(slices.Clone(s.Definition.Steps), func(step workflow.Step) bool { return step.Signal == "" })
-	objections, err := engine.Map(tx.sql, steps, func(step workflow.Step) (string, error) { return tx.objectionToSignal(s.Run, step.Signal) })
+	objections, err := engine.Map(tx.sql, steps, func(step workflow.Step) (string, error) {
+		return tx.objectionToSignal(s.Run, RunAct{Signal: step.Signal})
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -158,7 +158,8 @@ func (tx *Tx) cancelAtPivot(child Run) error {
 
 const (
 	sqlHoldRuns = `UPDATE runs SET ` + setHeld + `, due = 1, version = version + 1 WHERE id` + inList + ` AND ended_at IS NULL AND held = 0`
-	sqlAskOnce  = `UPDATE runs SET waits_for = '' WHERE id` + inList + ` AND (SELECT parent.held FROM runs AS parent WHERE parent.id = runs.parent_id) = 1`
+	sqlAskOnce  = `UPDATE runs SET waits_for = '' WHERE id` + inList + ` AND ended_at IS NULL
+	AND (SELECT parent.held FROM runs AS parent WHERE parent.id = runs.parent_id) = 1`
 )
 
 // holdTrees holds the unfinished runs of some roots after a restore. Only the topmost ones ask for an operator.

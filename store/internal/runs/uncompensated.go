@@ -83,6 +83,20 @@ const (
 	AND (SELECT waits_for FROM runs WHERE id = child_id) = '` + string(workflow.WaitsUncompensated) + `' ORDER BY item`
 )
 
+const sqlAlertForChild = `UPDATE runs SET version = version + 1, waits_for = '` + string(workflow.WaitsUncompensated) + `', waits_item = 0,
+	waits_step = (SELECT min(s.step) FROM run_steps AS s WHERE s.run_id = runs.id AND s.pivot = 1 AND ` + isDoneStep + `)
+	WHERE id = (SELECT child_id FROM run_steps WHERE ` + isTheStep + `) AND state || '' = 'failed' AND waits_for = ''
+		AND (SELECT 1 FROM run_steps AS s WHERE s.run_id = runs.id AND s.pivot = 1 AND ` + isDoneStep + ` LIMIT 1) IS NOT NULL`
+
+// markUnseen is markSeen for an act on several runs. A child that has failed past its pivot has left the question to its parent, and
+// must ask by itself if that was answered in bulk.
+func (tx *Tx) markUnseen(r Run, do string) error {
+	if do != RunContinue || r.WaitsFor != workflow.WaitsChildFailed {
+		return nil
+	}
+	return tx.sql.Do(sqlAlertForChild, r.ID, r.WaitsStep, r.WaitsItem)
+}
+
 // markSeen precedes an operator's act on a single run. It marks the steps that the run's question or the act's preview has named.
 func (tx *Tx) markSeen(r Run, do string) error {
 	isAnswer := do == RunContinue || do == RunEnd

@@ -88,7 +88,8 @@ func actWord(r store.Run, do string) string {
 // isCancelledAgain reports whether a cancellation would be a person's word that a lost database has not sent a step.
 func isCancelledAgain(r store.Run) bool {
 	isStopping := r.State == workflow.RollingBack || compensation.IsEnding(r)
-	return isStopping && r.WaitsFor != workflow.WaitsRestored && r.WaitsFor != ""
+	cannotMakeTickets := r.WaitsFor.IsOfExpression() || r.WaitsFor == workflow.WaitsNoEffect || r.WaitsFor == workflow.WaitsKeyTaken
+	return isStopping && cannotMakeTickets && !r.WaitsUndo
 }
 
 // carryOut does an act on the run in the path, and leads to its page. That says what was done, or why nothing was.

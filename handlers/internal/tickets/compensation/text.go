@@ -38,7 +38,7 @@ var labels = map[Outcome]string{
 	PivotOpen:    "nothing is compensated in a run whose pivot turns out done",
 	Undone:       "to be compensated",
 	UndoneIfDone: "to be compensated if done",
-	Stays:        "done, and can't be compensated",
+	Stays:        "done, and not compensated",
 	StaysIfDone:  "perhaps done, and can't be compensated",
 	Withdrawn:    "will never be sent",
 }

@@ -33,6 +33,9 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 	default:
 		cause, advice, err = r.waitForRelay(tx)
 	}
+	if err != nil {
+		return "", "", err
+	}
 	cause += r.notes()
 	if compensation.IsEnding(r.Run) {
 		return "the run is ending without a rollback, and waits " + cause, advice, err
@@ -43,7 +46,16 @@ func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 	if r.State == workflow.RollingBack {
 		return fmt.Sprintf("the run is rolling back%s, and waits %s", r.whyRolledBack(), cause), advice, err
 	}
-	return "the run waits " + cause, advice, err
+	note, err := cancellationNote(tx, r.Run)
+	return "the run waits " + cause + note, advice, err
+}
+
+func cancellationNote(tx *store.Tx, r store.Run) (string, error) {
+	awaits, err := tx.CancellationAwaits(r)
+	if !awaits {
+		return "", err
+	}
+	return "; its cancellation is committed, so no new step begins unless it has reached its pivot", err
 }
 
 func (r Run) whyUncompensated() string {
@@ -270,6 +282,9 @@ func (r Run) cancelAdvice() string {
 	if !slices.Contains(r.Offers, store.RunCancel) {
 		return ""
 	}
+	if r.WaitsUndo {
+		return ""
+	}
 	if r.State == workflow.RollingBack || r.Cancelled {
 		return fmt.Sprintf("check that the lost database has not sent step %s, then `comanda runs cancel %d --not-sent %[1]s`", r.WaitsStep, r.ID)
 	}
@@ -312,6 +327,12 @@ func (r Run) waitForRelay(tx *store.Tx) (cause, advice string, err error) {
 	}
 	cause, advice, err = waitOfTicket(tx, t)
 	cause = "for " + r.name(open[0]) + ", " + cause
+	isStopping := r.State == workflow.RollingBack || r.Cancelled
+	awaitsOutcome := isStopping && !open[0].Undo && t.Status == store.StatusPending
+	if awaitsOutcome {
+		advice += fmt.Sprintf(". If its service tells you the outcome, `comanda tickets resolve %d --happened --reason TEXT` ends the wait, "+
+			"or the same with --not-happened", t.ID)
+	}
 	if len(open) > 1 {
 		cause += fmt.Sprintf(" (%d of its tickets are open)", len(open))
 	}
@@ -411,7 +432,11 @@ func explainPending(tx *store.Tx, t store.Ticket) (summary, advice string, err e
 	switch t.Status {
 	case store.StatusPending, store.StatusProcessing:
 		clause, advice, err := waitOfTicket(tx, t)
-		return fmt.Sprintf("the run has not started yet: it waits for ticket %d, %s", t.ID, clause), advice, err
+		if err != nil {
+			return "", "", err
+		}
+		note, err := cancellationNote(tx, store.Run{Key: t.Key})
+		return fmt.Sprintf("the run has not started yet: it waits for ticket %d, %s%s", t.ID, clause, note), advice, err
 	case store.StatusReview, store.StatusDead:
 		summary = fmt.Sprintf("the run has not started, and ticket %d waits for a person: %s", t.ID, t.Detail)
 	default:
