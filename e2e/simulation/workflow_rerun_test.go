@@ -31,6 +31,7 @@ func (s *wallet) settings() string {
 url = "%s/"
 verbatim = true
 remembers-refusals = true
+success-words = ["credited"]
 [[workflow.topup.step]]
 name = "credit"
 effect = "wallet"
@@ -42,6 +43,11 @@ name = "confirm"
 after = ["credit"]
 effect = "wallet"
 payload = '{add: 0}'
+[[workflow.topup.step]]
+name = "approval"
+after = ["confirm"]
+signal = "approval"
+when = '.input.needs_approval'
 `, s.url())
 }
 
@@ -54,9 +60,11 @@ func (s *wallet) respond(request *http.Request, body []byte, _ mishap) reply {
 	case isRepeat:
 	case asked.Add == 0 && s.isBroken:
 		s.byKey[key] = reply{status: http.StatusUnprocessableEntity, body: object{"message": "declined"}}
+	case asked.Add < -1:
+		s.byKey[key] = reply{status: http.StatusUnprocessableEntity, body: object{"message": "invalid amount"}}
 	default:
 		s.balance += asked.Add
-		s.byKey[key] = ok(object{"id": key})
+		s.byKey[key] = ok(object{"id": key, "status": "credited"})
 	}
 	return s.byKey[key]
 }
@@ -93,14 +101,20 @@ func (w *walk) rerunTopUp() bool {
 }
 
 func (w *walk) awaitTopUps(account string, atLeast int) []listedRun {
+	return w.awaitTopUpsUntil(account, func(runs []listedRun) bool {
+		return len(runs) >= atLeast && len(those(runs, listedRun.isUnfinished)) == 0
+	})
+}
+
+func (w *walk) awaitTopUpsUntil(account string, isReached func([]listedRun) bool) []listedRun {
 	for began := time.Now(); ; {
 		w.pass(5 * time.Second)
 		runs := items[listedRun](w.box, "/api/runs?aggregate_id="+account+"&")
-		if len(runs) >= atLeast && len(those(runs, listedRun.isUnfinished)) == 0 {
+		if isReached(runs) {
 			return runs
 		}
 		if time.Since(began) > alertWithin {
-			w.giveUpRun(neverEnds, "%s should have %d ended runs: %+v", account, atLeast, runs)
+			w.giveUpRun(neverEnds, "the runs of %s do not get on: %+v", account, runs)
 		}
 	}
 }

@@ -65,6 +65,7 @@ var workflowSteps = append([]step{
 	{"restore a backup with sleeping runs", 2, ordinary, (*walk).restoreSleepingRuns},
 	{"the runs come to rest", 2, ordinary, (*walk).calmRuns},
 	{"rerun an ended run", 5, ordinary, (*walk).rerunTopUp},
+	{"recover from a bad deploy", 4, ordinary, (*walk).recoverFromBadDeploy},
 }, troubleSteps...)
 
 func (w *walk) runWorkflows() { w.runSteps(w.workflowSettings(), workflowSteps, w.finishRuns) }

@@ -46,7 +46,7 @@ func (s *session) listManual(lang string) error {
 	for _, g := range manual.Contents(lang) {
 		s.printf("\n%s\n", g.Title)
 		for _, p := range g.Pages {
-			s.printf("  %-14s%s\n", p.Topic, p.Title)
+			s.printf("  %-13s %s\n", p.Topic, p.Title)
 		}
 	}
 	return nil
@@ -57,7 +57,7 @@ var bullet = regexp.MustCompile(`^(- |\d+\. )?`)
 
 // Links to another page of the manual, to a file beside the pages, and to a heading of the same page.
 var (
-	pageLink    = regexp.MustCompile(`\[([^]]+)\]\((\w+)(?:\.es)?\.md[^)]*\)`)
+	pageLink    = regexp.MustCompile(`\[([^]]+)\]\(([\w-]+)(?:\.es)?\.md[^)]*\)`)
 	fileLink    = regexp.MustCompile(`\[([^]]+)\]\(([\w-]+\.\w+)\)`)
 	headingLink = regexp.MustCompile(`\[([^]]+)\]\(#[^)]*\)`)
 )

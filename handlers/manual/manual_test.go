@@ -121,6 +121,9 @@ func TestTranslationsAreWhole(t *testing.T) {
 		return code, lines
 	}
 	for _, p := range manual.Pages("es") {
+		if strings.HasPrefix(p.Topic, "reference-") { // these are in English only
+			continue
+		}
 		if p.Lang != "es" {
 			t.Errorf("%s has no Spanish page", p.Topic)
 			continue
@@ -148,7 +151,10 @@ func TestLinks(t *testing.T) {
 				continue
 			}
 			if m[1] != "" {
-				other := page(t, strings.TrimPrefix(m[1], "/manual/"), p.Lang)
+				other, found := manual.Find(strings.TrimPrefix(m[1], "/manual/"), p.Lang)
+				if !found {
+					t.Fatalf("%s in %s leads to %s, which is no page", p.Topic, p.Lang, m[1])
+				}
 				if m[1] != "/manual/"+other.Topic {
 					t.Errorf("%s in %s leads to %s, which is a former topic", p.Topic, p.Lang, m[1])
 				}

@@ -24,6 +24,7 @@
 // A step's ticket for a workflow starts a child (child_start.go), whose plans write their outcome into that step's row
 // (child_report.go). So a parent's plan reads no other run. A cancellation and a hold reach a whole tree in one transaction
 // (tree.go). chain.go starts the run that again asks for, and exclusive.go passes an aggregate from run to run.
+// rerun_keys.go leads a run's key on to its rerun.
 //
 // This layer imports only the outbox. The shop's layer calls it where it hears of an epoch, checks a person's act, or
 // follows an order for which a rule has started a run.
@@ -40,7 +41,7 @@
 //     in the default mode for half of key-ttl, and not after a restore.
 //   - A rollback awaits the steps in flight or in doubt. It may retry a send in doubt to learn its outcome: see StepGate. An
 //     optional at-least-once step without undo is neither awaited nor sent again.
-//   - A refresh leaves the started steps alone. A step in its delay has started. A run that waits for an expression or a result
+//   - A refresh changes only the payloads of the started steps (refresh_payloads.go). A step in its delay has started. A run that waits for an expression or a result
 //     is refreshed in all its steps.
 //   - During a deploy, the workflows, periodic tickets and rules of the latest start apply, and /readyz names those that
 //     differ. When that process has gone, those of the remaining ones apply.
