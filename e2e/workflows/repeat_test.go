@@ -174,3 +174,9 @@ func TestRejectionOfARepeatDoesNotOutweighTheFirstResponse(t *testing.T) {
 	b.retryAll()
 	b.waits("running", workflow.WaitsInDoubt, "charge")
 }
+
+func TestRetryWarnsOfARunWhoseCustomerHasTriedAgain(t *testing.T) {
+	b := notUnderstood(t, 2)
+	b.schedule("again", "cart-run")
+	b.refused("has tried again: 1\n", "tickets", "retry", "--status", "review")
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"comanda/store"
@@ -118,6 +119,23 @@ func (a Act) sumUpRetry(r *Report) {
 		r.Kinds[i].N++
 	}
 	slices.SortFunc(r.Kinds, func(a, b Kind) int { return cmp.Compare(a.words(), b.words()) })
+}
+
+// OvertakenRuns lists each One.OvertakenRun, as `comanda runs cancel` takes them. It is "" without any.
+func (r Report) OvertakenRuns() string {
+	const most = 100
+	var ids []string
+	for _, t := range r.Tickets {
+		id := strconv.FormatInt(t.OvertakenRun, 10)
+		if t.OvertakenRun == 0 || slices.Contains(ids, id) {
+			continue
+		}
+		if len(ids) == most {
+			return strings.Join(ids, " ") + " …"
+		}
+		ids = append(ids, id)
+	}
+	return strings.Join(ids, " ")
 }
 
 // Calls is how many tickets a retry sends.

@@ -47,6 +47,9 @@ type One struct {
 	ResentAs        int64 `json:"resent_as,omitempty"`         // the new ticket of a resend
 	Repeat          bool  `json:"repeat,omitempty"`            // the same resend was made before
 
+	// OvertakenRun is the run that a retry lets go on, if its aggregate has a later run of the same workflow.
+	OvertakenRun int64 `json:"overtaken_run,omitempty"`
+
 	OrderID   string          `json:"-"`
 	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
 	Payload   string          `json:"-"` // of a refund or of stock
@@ -304,6 +307,10 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 	if store.MovesOrder(t.EffectType) {
 		one.Payload = t.Payload
 	}
+	if a.Do == store.ActRetry {
+		one.OvertakenRun, err = tx.OvertakenRun(t)
+		return one, err
+	}
 	if a.Do == store.ActDiscard && store.IsOwnEffect(t.EffectType) {
 		one.MayHaveHappened, err = tx.MayHaveHappened(t)
 		one.MayHaveHappened = one.MayHaveHappened || t.Cause.Code == store.CauseGivenUp
@@ -438,6 +445,9 @@ func (a Act) says(r Report) string {
 	}
 	if r.Stored {
 		s += "; the same key may get the target's stored answer again"
+	}
+	if r.OvertakenRuns() != "" {
+		s += "; WARNING: the aggregates of these runs have later runs, so cancel each whose customer has tried again: " + r.OvertakenRuns()
 	}
 	for _, w := range r.Waits {
 		s += "; " + w.String()

@@ -192,3 +192,31 @@ func (tx *Tx) Rerun(r Run, asOf int64, who string) (Rerun, error) {
 	}
 	return rerun, tx.outbox.Log(who, "run rerun", fmt.Sprint("run ", r.ID), "")
 }
+
+// Its second argument is that of hasLaterTicket.
+const sqlRunHasLaterRun = `SELECT 1 FROM runs AS r JOIN outbox ON outbox.id = r.id
+	WHERE r.id = $1 AND r.state || '' = 'running' AND r.cancelled = 0 AND r.exclusive_to IS NULL AND ` + hasLaterTicket
+
+// OvertakenRun returns the topmost run of a step if that goes forward although its aggregate has a later run of the workflow. Its
+// customer may have tried again. Otherwise it returns 0.
+func (tx *Tx) OvertakenRun(step outbox.Ticket) (int64, error) {
+	if !outbox.IsStepKey(step.Key) {
+		return 0, nil
+	}
+	run, _, err := engine.First(tx.sql, sqlRunOfOne, []any{step.ID}, scanRun)
+	if err != nil {
+		return 0, err
+	}
+	ancestors, err := tx.lineage(run.ParentID)
+	if err != nil {
+		return 0, err
+	}
+	if len(ancestors) > 0 {
+		run = ancestors[len(ancestors)-1]
+	}
+	isOvertaken, err := tx.sql.Find(sqlRunHasLaterRun, []any{run.ID, int64(math.MaxInt64)}, new(int64))
+	if !isOvertaken {
+		return 0, err
+	}
+	return run.ID, err
+}

@@ -168,6 +168,9 @@ func (c *consequences) describeRetry(l *page.Language, p *actPreview) {
 	if r.Stored {
 		c.Notes = append(c.Notes, l.Say("confirm.stored"))
 	}
+	if r.OvertakenRuns() != "" {
+		c.Notes = append(c.Notes, l.Say("confirm.overtaken_runs", "Runs", r.OvertakenRuns()))
+	}
 	if r.LookedUp > 0 {
 		c.Notes = append(c.Notes, l.Say("confirm.looked_up", "N", r.LookedUp))
 	}
