@@ -163,6 +163,27 @@ var All = []Bug{
 		"if now, _ := tx.Ticket(byToken[token][0]); now.ClaimToken != nil && BUG { byToken[*now.ClaimToken] = byToken[token]; token = *now.ClaimToken }; OLD",
 		onBothDatabases(Test{"relay", "TestGivingBackIsFenced"})),
 
+	// Workflows: the planner, the store of runs, and the Go library.
+	change("a rollback does not await a step in doubt", "schema/workflow/withdraw.go", "case InDoubt:", "OLD if BUG { return true }",
+		byTests(Test{"schema/workflow", "TestRollback"})),
+	change("a rollback begins past the pivot", "schema/workflow/plan.go", "case isPastPivot, !needsRollback:",
+		"case !needsRollback, isPastPivot && !BUG:",
+		byTests(Test{"schema/workflow", "TestPivot"})),
+	change("a late payment is not refunded", "schema/workflow/signal.go", `if !p.hasFirstSignal(s) || s.Undo == ""`, "OLD || BUG",
+		byTests(Test{"schema/workflow", "TestSignalModel"})),
+	change("a step overtakes a committed cancellation", "store/internal/runs/gate.go", "if anyCancelIsDue", "OLD && !BUG",
+		byTests(Test{"e2e/workflows", "TestCommittedCancellationHoldsSteps"})),
+	change("a timeout fires during a pause", "store/internal/runs/timers.go", "return isPaused || epoch.Open(), err",
+		"if isPaused && BUG { isPaused = false }; OLD",
+		onBothDatabases(Test{"store", "TestNoTimerFiresDuringAPause"})),
+	change("a rerun takes a payment that was refunded", "store/internal/runs/rerun_keys.go", "isSameJSON([]byte(data), s.Data)",
+		"OLD && !BUG",
+		byTests(Test{"e2e/workflows", "TestRerunTakesNoSignalThatWasCompensated"})),
+	change("a function gets a payload of another type", "relay/queue/effect.go", "e.task.checkPayload(payload); err != nil", "OLD && !BUG",
+		byTests(Test{"relay/queue", "TestPayloadOfAnotherTypeReachesNoFunction"})),
+	change("Await takes a rolled-back run for completed", "relay/queue/run.go", "case s.status.Err != nil", "OLD && !BUG",
+		byTests(Test{"relay/queue", "TestAwaitTellsHowARunHasEnded"})),
+
 	// The guards.
 	guard("unique-key", "WithUniqueKey", SeenBy{Proof: &Proof{
 		Name:   "B",
