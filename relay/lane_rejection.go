@@ -60,7 +60,7 @@ func (r Remote) isRejectedAgain(p store.Past, reply store.Reply) bool {
 func (r Remote) rejectedInDoubt(p store.Past, rejection store.Why) store.Why {
 	sentence := "it was rejected after a send in doubt: ask its service whether that send took effect, and resolve it"
 	setting := ""
-	if r.keyCoversEverySend(p) {
+	if !r.RemembersRefusals && r.keyCoversEverySend(p) {
 		setting = "remembers-refusals = true"
 		if r.inCode() {
 			setting = "app.Func.RemembersRefusals"

@@ -62,6 +62,8 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return parks(store.WordedFor(p.Promoted, store.NewWhy(p.Doubtful, store.CauseUnknown, "kind", "renamed")))
 	case p.Unclear.MayRepeat && r.remembers(p) && t.Failures < budget:
 		return step{do: stepSend}
+	case p.Unclear.MayRepeat && t.Failures >= budget:
+		return parks(retriesSpent(t.Failures, t.Why()))
 	case p.NeedsPerson:
 		return parks(unclear(store.Why{Detail: p.Doubtful, Cause: p.DoubtCause}))
 	case r.prefersLookup(p):

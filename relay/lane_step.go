@@ -62,6 +62,9 @@ func afterCanary(tx *store.Tx, j *job) (step, error) {
 	case canary.HasFailed:
 		why := "it is not repeated, since the repeat of ticket " + id + " has shown that its service ignores keys: ask the service, and resolve it"
 		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "keys_ignored", "ticket", id)), nil
+	case canary.IsStuck:
+		why := "it is not repeated, since the repeat of ticket " + id + " went first and is back in review: see to that one, and retry this one again"
+		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "canary_stuck", "ticket", id)), nil
 	case canary.WaitMS > 0:
 		why := "waits until the repeat of ticket " + id + " has shown that its service honours keys"
 		next := stepFor(stepCanary, store.NewWhy(why, store.CauseWaits, "kind", "canary", "ticket", id))

@@ -151,8 +151,8 @@ func (r Remote) inLightOf(p store.Past, reply store.Reply) store.Reply {
 		reply.Evidence = store.Doubtful
 		why := fmt.Sprintf("it has probably happened twice, as %s and as %s, since its service ignores keys: undo one there, and resolve it. It answered ",
 			p.Unclear.Receipt, reply.Receipt)
-		cause := []string{"kind", "second_receipt", "first", p.Unclear.Receipt, "second", reply.Receipt}
-		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, cause...), reply.Why()))
+		twice := store.NewWhy(why, store.CauseAnswered, "kind", "second_receipt", "first", p.Unclear.Receipt, "second", reply.Receipt)
+		return reply.Saying(followedBy(twice, reply.Why()))
 	case reply.Replayed && !p.MayBeStored && !refusal:
 		// A look-up by this key would find the same effect, so only a person can tell whose it is.
 		reply.Evidence = store.Doubtful

@@ -110,3 +110,72 @@ func TestDoneStepGetsTodaysUndoPayload(t *testing.T) {
 		})
 	}
 }
+
+func withShipment(payload string) setup {
+	steps := checkout()
+	steps[2].Payload = payload
+	return setup{steps: steps}
+}
+
+func TestRefreshRebuildsAStepOfAPausedEffect(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, withShipment(`"old"`))
+	sc.command("targets", "pause", "ship")
+	sc.begin()
+	sc.deploy(withShipment(`"new"`))
+	sc.do("runs", "refresh", "1")
+	sc.do("targets", "resume", "ship")
+	sc.ends("completed", "reserve charge ship")
+	sc.sent("ship", `"new"`)
+}
+
+func TestRefreshRebuildsPayloadsOfARunWithOtherSteps(t *testing.T) {
+	t.Parallel()
+	withCheck := func(payload string) setup {
+		s := withVoid(payload)
+		check := app.Step{Name: "check", Effect: "recall"}
+		s.steps[1].After = append(s.steps[1].After, check.Name)
+		s.steps = append([]app.Step{check}, s.steps...)
+		return s
+	}
+	sc := newScene(t, withVoid(".result.typo"))
+	sc.will("ship", refuses)
+	sc.will("void", refuses)
+	sc.begin()
+
+	sc.deploy(withCheck(".steps.check"))
+	requireConflict(t, sc.try(refresh), "other_graph")
+	sc.deploy(withCheck(".result.id"))
+	sc.do("runs", "refresh", "1")
+	sc.do("tickets", "retry", sc.id("void"))
+	sc.ends("rolled_back", "reserve charge void free")
+	sc.sent("void", `"charge-1"`)
+}
+
+func TestRefreshOfABrokenExpressionKeepsTheUndoOfAnotherResult(t *testing.T) {
+	t.Parallel()
+	deployed := func(result, void, shipment string) setup {
+		s := withVoid(void)
+		s.steps[1].Result = result
+		s.steps[2].Payload = shipment
+		return s
+	}
+	sc := newScene(t, deployed("{id: .result.id}", ".result.id", `error("typo")`))
+	sc.begin()
+	sc.waits("running", workflow.WaitsExpression, "ship")
+	sc.deploy(deployed("{ref: .result.id}", ".result.ref", "{}"))
+	sc.will("ship", refuses)
+	sc.do("runs", "refresh", "1")
+	sc.sent("void", `"charge-1"`)
+}
+
+func TestRefreshWarnsOfARunWhoseCustomerHasTriedAgain(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, withShipment(`error("typo")`))
+	sc.begin()
+	sc.Add(runTicket("alone", "{}"))
+	sc.schedule("again", "cart-run")
+	sc.Drain()
+	sc.deploy(withShipment("{}"))
+	sc.refused("has tried again: 1\n", "runs", "refresh", "--workflow", "checkout")
+}

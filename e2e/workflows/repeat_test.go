@@ -19,6 +19,7 @@ type bank struct {
 	ignoresKeys bool
 	failures    int // of its next requests
 	rejects     bool
+	omitsID     bool
 	charges     map[string]int // their numbers by key
 	made, asked int
 }
@@ -42,6 +43,10 @@ func (b *bank) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case b.ignoresKeys, b.charges[key] == 0:
 		b.made++
 		b.charges[key] = b.made
+	}
+	if b.omitsID {
+		fmt.Fprint(w, `{"status":"booked_ok"}`)
+		return
 	}
 	fmt.Fprintf(w, `{"id":"ch-%d","status":"booked_ok"}`, b.charges[key])
 }
@@ -126,7 +131,38 @@ func TestBulkRetryStopsAtASecondReceipt(t *testing.T) {
 	b.hasRuns(4, "waits_for = 'in_doubt'")
 	b.prints("happened twice, as ch-1 and as ch-5", "tickets", "show", b.id("charge"))
 	b.refused("ignores keys", "tickets", "retry", "--status", "review")
+	b.do("tickets", "resolve", b.id("charge"), "--happened", "--reason", "one of the two is refunded")
+	b.refused("ignores keys", "tickets", "retry", "--status", "review")
 	b.has(6, 5)
+}
+
+func TestBulkRetryStopsIfItsFirstRepeatGetsNoResponse(t *testing.T) {
+	b := notUnderstood(t, 3)
+	b.fix(knowsBooked)
+	b.failures = 100
+	b.retryAll()
+	b.hasRuns(3, "waits_for = 'in_doubt'")
+	b.has(3+3, 3) // one ticket's retry budget
+	b.prints("its retry budget is spent", "tickets", "show", b.id("charge"))
+
+	b.failures = 0
+	b.retryAll()
+	b.hasRuns(3, "state = 'completed'")
+}
+
+func TestRepeatWithoutAReceiptNeedsAConfirmation(t *testing.T) {
+	b := notUnderstood(t, 1)
+	b.do("tickets", "resolve", b.id("charge"), "--happened", "--reason", "test")
+	b.omitsID = true
+	b.Add(runTicket("bare", "{}"))
+	b.Drain()
+	b.fix(knowsBooked)
+	b.refused("without an id", "tickets", "retry", "--status", "review")
+	b.refused("WITHOUT AN ID TO COMPARE", "tickets", "retry", "--status", "review", "--confirm", "send again")
+	b.has(2, 2)
+	b.retryAll()
+	b.Require("bare", "completed")
+	b.has(3, 2)
 }
 
 func TestRepeatNeedsTheSameServiceAndALiveKey(t *testing.T) {
@@ -175,8 +211,17 @@ func TestRejectionOfARepeatDoesNotOutweighTheFirstResponse(t *testing.T) {
 	b.waits("running", workflow.WaitsInDoubt, "charge")
 }
 
-func TestRetryWarnsOfARunWhoseCustomerHasTriedAgain(t *testing.T) {
+func TestRepeatOfAnOvertakenRunNeedsAConfirmation(t *testing.T) {
 	b := notUnderstood(t, 2)
+	b.fix(knowsBooked)
 	b.schedule("again", "cart-run")
-	b.refused("has tried again: 1\n", "tickets", "retry", "--status", "review")
+	b.refused("has a later run", "tickets", "retry", b.id("charge"))
+	b.byFilter("tickets", "retry", "--status", "review")
+	b.Drain()
+	b.waits("running", workflow.WaitsInDoubt, "charge")
+	b.hasRuns(1, "state = 'completed'")
+
+	b.refused("has tried again: 1\n", "tickets", "retry", "--status", "review", "--confirm", "send again")
+	b.retryAll()
+	b.Require("run", "completed")
 }

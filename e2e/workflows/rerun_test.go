@@ -116,7 +116,7 @@ func TestSingleRerunNeedsItsWarnings(t *testing.T) {
 	sc.decline("run", "cart")
 	unwarned := sc.rerunJSON("1").Previewed
 	sc.schedule("retry", "cart")
-	sc.refused("has a later run", "runs", "rerun", "1", "--previewed", unwarned)
+	sc.refused("has a later or overlapping run", "runs", "rerun", "1", "--previewed", unwarned)
 	sc.refused("may be done TWICE", "runs", "rerun", "1")
 
 	halfWarned := sc.rerunJSON("1").Previewed
@@ -217,4 +217,20 @@ func TestFirstKeyCancelsTheChainOfARerun(t *testing.T) {
 	sc.pruneMonth()
 	sc.pruneMonth() // the first chain goes after its rerun
 	sc.hasRuns(0, "workflow = 'checkout'")
+}
+
+func TestBulkRerunLeavesOutTheSecondTryOfACustomerWhoseFirstWasStuck(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{})
+	sc.Add(runTicket("yesterday", "{}"))
+	sc.Drain()
+	sc.decline("today", "cart-yesterday")
+	sc.command("targets", "pause", "ship")
+	sc.begin()
+	sc.decline("second-try", "cart-run")
+	wantCounts(t, sc.rerunJSON("--state", "rolled_back"), 1, 1, 0)
+
+	sc.do("targets", "resume", "ship")
+	sc.Require("run", "completed")
+	wantCounts(t, sc.rerunJSON("--state", "rolled_back"), 1, 1, 0)
 }

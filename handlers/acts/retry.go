@@ -2,11 +2,12 @@ package acts
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
 )
 
@@ -14,17 +15,19 @@ import (
 type Way string
 
 const (
-	neverSent Way = "never_sent"
-	sameKey   Way = "same_key"
-	newKey    Way = "new_key"
-	keyByBody Way = "key_by_body"
-	lookedUp  Way = "looked_up"
-	readAgain Way = "read_again"
+	neverSent     Way = "never_sent"
+	sameKey       Way = "same_key"
+	newKey        Way = "new_key"
+	keyByBody     Way = "key_by_body"
+	lookedUp      Way = "looked_up"
+	readAgain     Way = "read_again"
+	readUnchecked Way = "read_unchecked"
 )
 
 var wayWords = map[Way]string{neverSent: "never sent", sameKey: "with the same key", newKey: "with a new key",
-	keyByBody: "with today's settings, and a new key if they change the body",
-	readAgain: "with the same key and bytes, to read the response with today's settings"}
+	keyByBody:     "with today's settings, and a new key if they change the body",
+	readAgain:     "with the same key and bytes, to read the response with today's settings",
+	readUnchecked: "with the same key and bytes, but WITHOUT AN ID TO COMPARE: if the service ignores keys, each happens twice unnoticed"}
 
 // Kind is so many calls of one effect that go out in one way.
 type Kind struct {
@@ -48,8 +51,11 @@ func (o One) NeedsSendAgain() bool {
 	if o.retry.atLeastOnce {
 		return o.retry.stopped
 	}
-	if o.retry.way == lookedUp || o.retry.way == readAgain {
+	if o.retry.way == lookedUp {
 		return false
+	}
+	if o.retry.way == readAgain {
+		return o.OvertakenRun != 0
 	}
 	return o.State == store.StatusReview || (o.State == store.StatusDead && o.retry.inDoubt)
 }
@@ -83,7 +89,7 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 		return retry{}, err
 	}
 	if inDoubt && store.IsStepKey(t.Key) && t.Status == store.StatusReview { // the store allows no other retry of such a step
-		return retry{way: readAgain}, nil
+		return planRepeat(tx, id)
 	}
 	if t.WireKey == nil && !inDoubt {
 		if retired, err := tx.RetiredKeys(id); err != nil || len(retired) > 0 {
@@ -100,6 +106,21 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 	}
 	r.stored, err = tx.WasSent(id)
 	return r, err
+}
+
+// noReceipt is the store's objection to the unconfirmed repeat of a step whose response had no id.
+const noReceipt store.Objection = "no_receipt"
+
+func planRepeat(tx *store.Tx, id int64) (retry, error) {
+	_, err := tx.MayAct(id, store.TicketAct{Do: store.ActRetry})
+	conflict, isRefused := errors.AsType[*store.Conflict](err)
+	if !isRefused {
+		return retry{way: readAgain}, err
+	}
+	if conflict.Objection == noReceipt {
+		return retry{way: readUnchecked}, nil
+	}
+	return retry{way: readAgain}, nil
 }
 
 // sumUpRetry counts the calls by effect and way.
@@ -123,19 +144,11 @@ func (a Act) sumUpRetry(r *Report) {
 
 // OvertakenRuns lists each One.OvertakenRun, as `comanda runs cancel` takes them. It is "" without any.
 func (r Report) OvertakenRuns() string {
-	const most = 100
-	var ids []string
+	var ids []int64
 	for _, t := range r.Tickets {
-		id := strconv.FormatInt(t.OvertakenRun, 10)
-		if t.OvertakenRun == 0 || slices.Contains(ids, id) {
-			continue
-		}
-		if len(ids) == most {
-			return strings.Join(ids, " ") + " …"
-		}
-		ids = append(ids, id)
+		ids = append(ids, t.OvertakenRun)
 	}
-	return strings.Join(ids, " ")
+	return ticketact.ListRuns(ids)
 }
 
 // Calls is how many tickets a retry sends.

@@ -447,7 +447,7 @@ func (a Act) says(r Report) string {
 		s += "; the same key may get the target's stored answer again"
 	}
 	if r.OvertakenRuns() != "" {
-		s += "; WARNING: the aggregates of these runs have later runs, so cancel each whose customer has tried again: " + r.OvertakenRuns()
+		s += "; " + ticketact.OvertakenWarning + r.OvertakenRuns()
 	}
 	for _, w := range r.Waits {
 		s += "; " + w.String()

@@ -56,7 +56,12 @@ func TestFailWhenAdvice(t *testing.T) {
 		{Name: "coupon", Optional: true, Undo: "restore"},
 		{Name: "charge", FailWhen: ".result.short", Undo: "void"},
 	}}})
-	if len(advice) != 1 || !strings.Contains(advice[0], "step wallet ") {
-		t.Errorf("got %q", advice)
+	if len(advice) != 2 {
+		t.Fatalf("got %q", advice)
+	}
+	for i, step := range []string{"step wallet ", "step score "} {
+		if !strings.Contains(advice[i], step) {
+			t.Errorf("%q does not name %s", advice[i], step)
+		}
 	}
 }

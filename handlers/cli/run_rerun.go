@@ -14,7 +14,7 @@ import (
 type runRerunCmd struct {
 	ID int64 `arg:"" optional:"" name:"id" help:"The run's number. In its place, give a filter with --state."`
 	actFilterFlags
-	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take a run whose aggregate has a later run of its workflow. Both may then take effect."`
+	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take a run whose aggregate has a later or overlapping run of its workflow. Both may then take effect."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. Without it nothing is done."`
 	fileFlag
@@ -50,14 +50,14 @@ func (c *runRerunCmd) Run(s *session) error {
 
 func rerunRows(r runview.RerunReport, row func(...string)) {
 	for _, group := range r.Failures[:min(len(r.Failures), matchingRows)] {
-		row(plural(group.N, "run")+" of "+group.Workflow, group.String())
+		row(plural(int(group.N), "run")+" of "+group.Workflow, group.String())
 	}
 	for _, objection := range slices.Sorted(maps.Keys(r.LeftOut)) {
 		row(plural(r.LeftOut[objection], "run")+" left out", runview.RerunObjections[objection])
 	}
 	hasLaterRun, hasCancellation := r.Warnings()
 	if hasLaterRun {
-		row("WARNING", "the aggregate has a later run of this workflow, so its work may be done TWICE")
+		row("WARNING", "the aggregate has a later or overlapping run of this workflow, so its work may be done TWICE")
 	}
 	if hasCancellation {
 		row("WARNING", "the application has CANCELLED this run, and a rerun may do what its customer no longer wants")

@@ -1,4 +1,6 @@
 -- Lets a run's key reach its rerun, a refresh rebuild payloads, a retry read a response again, and an alert name its effects.
+-- called_off tells a cancellation from a deadline or a failure.
+ALTER TABLE runs ADD COLUMN called_off bigint NOT NULL DEFAULT 0;
 ALTER TABLE runs ADD COLUMN rerun_key text COLLATE "C";
 ALTER TABLE run_steps ADD COLUMN stale_payload bigint NOT NULL DEFAULT 0;
 ALTER TABLE targets ADD COLUMN canary_ticket bigint NOT NULL DEFAULT 0;

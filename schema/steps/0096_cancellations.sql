@@ -1,7 +1,6 @@
 -- Lets a cancellation hold its run's steps from its commit on, and a run tell an operator of the steps that stay done.
 ALTER TABLE runs ADD COLUMN stalled INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE runs ADD COLUMN cancelled_late INTEGER NOT NULL DEFAULT 0;
-ALTER TABLE runs ADD COLUMN called_off INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE run_steps ADD COLUMN known INTEGER NOT NULL DEFAULT 0;
 
 -- A late signal may have an ended run planned again, and its old steps must then call no operator.

@@ -1,4 +1,6 @@
 -- Lets a run's key reach its rerun, a refresh rebuild payloads, a retry read a response again, and an alert name its effects.
+-- called_off tells a cancellation from a deadline or a failure.
+ALTER TABLE runs ADD COLUMN called_off INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE runs ADD COLUMN rerun_key TEXT;
 ALTER TABLE run_steps ADD COLUMN stale_payload INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE targets ADD COLUMN canary_ticket INTEGER NOT NULL DEFAULT 0;

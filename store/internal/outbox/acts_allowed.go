@@ -136,7 +136,7 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 	}
 	mayRepeat := f.isUnclearStep && f.delivery == ExactlyOnce && !f.Step.ForbidsRepeat && !f.Gate.Refuses
 	if w.Do == ActRetry && mayRepeat {
-		return f.againstRepeat, state
+		return f.againstRetryOfUnclear(w), state
 	}
 	if objection := f.againstStep(w); objection != "" {
 		return objection, state

@@ -59,6 +59,8 @@ const (
 	repeatAfterRestore Objection = "repeat_after_restore"
 	repeatElsewhere    Objection = "repeat_elsewhere"
 	keysIgnored        Objection = "keys_ignored"
+	runIsOvertaken     Objection = "run_overtaken"
+	noReceipt          Objection = "no_receipt"
 )
 
 // sentences say each objection of a ticket. A step that one names is allowed wherever it is given (TestAdviceCanBeFollowed).
@@ -106,6 +108,10 @@ var sentences = map[Objection]string{
 	repeatAfterRestore: "is not repeated, since a lost database may have gone on with it: ask its service, and resolve it",
 	repeatElsewhere:    "is not repeated, since it went to another url than today's: ask the service there, and resolve it",
 	keysIgnored:        "is not repeated, since its service has answered a repeat with a second receipt, and so ignores keys: ask it, and resolve it",
+	noReceipt: "has got a response without an id, so a repeat can't show whether its service honours keys. " +
+		`Retry one ticket alone with "send again" (--confirm), and check at the service that it has happened only once before you retry others`,
+	runIsOvertaken: "is of a run whose aggregate has a later run. If its customer has tried again, cancel this run and then retry it. " +
+		`To let both runs complete, confirm with "send again" (--confirm)`,
 }
 
 // AsksToResolve reports whether the ticket has to be resolved instead.

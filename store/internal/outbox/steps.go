@@ -144,6 +144,7 @@ type StepFacts struct {
 	Held           bool // its run waits for a person after a restore
 	Stopped        bool // its run no longer wants it
 	ForbidsRepeat  bool // not even to learn the outcome of a send in doubt
+	IsOvertaken    bool // of a step in review: its run goes forward, although its aggregate has a later run of the workflow
 	RefusalIsFinal bool // a refusal rolls its run back, or lets it go on without the step
 }
 

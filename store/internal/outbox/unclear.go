@@ -56,15 +56,17 @@ func (tx *Tx) addUnclear(p *Past, ticket int64) error {
 type Canary struct {
 	Ticket    int64
 	HasFailed bool  // it has got a second receipt, so the service ignores keys
+	IsStuck   bool  // it is back in review without a response that could be compared
 	WaitMS    int64 // not 0 while it is under way
 
 	hasPassed bool
 }
 
-// A response that is still not understood passes too, if its receipt is the same. $2 is the ended_seq of the ticket that asks.
-const sqlCanary = `SELECT id, status, due_at, ` + hasTwoReceipts + `,
-	(SELECT count(*) > 1 AND coalesce(max(ended_seq), 0) > $2 FROM attempts WHERE ticket_id = outbox.id AND kind = 'send'
-		AND +outcome IN ('done', 'pending', 'unclear'))
+// A response that is still not understood passes too, if its receipt is the same. $2 is the ticket that asks.
+const sqlCanary = `SELECT id, status, due_at, ended_seq, ` + hasTwoReceipts + `,
+	(SELECT CASE WHEN count(*) > 1 THEN coalesce(max(ended_seq), 0) ELSE 0 END FROM attempts WHERE ticket_id = outbox.id AND kind = 'send'
+		AND +outcome IN ('done', 'pending', 'unclear')),
+	(SELECT coalesce(min(ended_seq), 0) FROM attempts WHERE ticket_id = $2 AND ` + IsUnknown + ` AND +outcome = 'unclear')
 	FROM outbox WHERE id = (SELECT canary_ticket FROM targets WHERE name = $1)`
 
 // The bounds of the wait for a canary, in milliseconds.
@@ -73,21 +75,24 @@ const (
 	mostCanaryWait  = 60_000
 )
 
-// readCanary ignores a result from before t went to review, so each incident has its own canary. A failure also counts for as long
-// as its ticket is in review, so that no second bulk retry doubles another effect unseen.
+// readCanary ignores a result from before t went to review, so each incident has its own canary. A failure counts for every ticket
+// that was in doubt by then, and for all others while the canary is in review, so that no second bulk retry doubles another effect.
 func (tx *Tx) readCanary(t Ticket) (c Canary, err error) {
 	var status string
-	var dueAt int64
-	var hasTwoReceipts, wasRepeatedSince bool
-	_, err = tx.sql.Find(sqlCanary, []any{t.EffectType, t.EndedSeq}, &c.Ticket, &status, &dueAt, &hasTwoReceipts, &wasRepeatedSince)
+	var dueAt, endedSeq, repeatSeq, doubtSeq int64
+	var hasTwoReceipts bool
+	_, err = tx.sql.Find(sqlCanary, []any{t.EffectType, t.ID}, &c.Ticket, &status, &dueAt, &endedSeq, &hasTwoReceipts, &repeatSeq, &doubtSeq)
 	isUnderWay := status == StatusPending || status == StatusProcessing
 	switch {
 	case hasTwoReceipts:
-		c.HasFailed = status == StatusReview || (wasRepeatedSince && t.Status != StatusReview)
-	case wasRepeatedSince:
+		c.HasFailed = status == StatusReview || repeatSeq > doubtSeq
+	case repeatSeq > t.EndedSeq:
 		c.hasPassed = true
-	case isUnderWay && c.Ticket != t.ID:
+	case c.Ticket == t.ID:
+	case isUnderWay:
 		c.WaitMS = min(max(dueAt-tx.now, leastCanaryWait), mostCanaryWait)
+	case status == StatusReview:
+		c.IsStuck = endedSeq > t.EndedSeq
 	}
 	return c, err
 }
@@ -101,7 +106,7 @@ func (tx *Tx) AskCanary(t Ticket) (Canary, error) {
 	if err != nil {
 		return c, err
 	}
-	if c.HasFailed || c.hasPassed || c.WaitMS > 0 {
+	if c.HasFailed || c.IsStuck || c.hasPassed || c.WaitMS > 0 {
 		return c, nil
 	}
 	return Canary{Ticket: t.ID}, tx.SetCanary(t)
@@ -156,6 +161,20 @@ func (tx *Tx) objectionToRepeat(t Ticket) (Objection, error) {
 		return resolveFirst, err
 	case !ageIsKnown, p.FirstMS >= min(p.KeyTTL, lifetime.ms)/2:
 		return repeatTooLate, err
+	case p.Unclear.Receipt == "":
+		return noReceipt, err
 	}
 	return "", err
+}
+
+// againstRetryOfUnclear asks for a confirmation where the repeat may double the work unnoticed: the canary has no receipt to compare,
+// or the customer may have checked out again.
+func (f ActFacts) againstRetryOfUnclear(w Wish) Objection {
+	switch {
+	case f.againstRepeat == noReceipt && w.SendAgain:
+		return ""
+	case f.againstRepeat == "" && f.Step.IsOvertaken && !w.SendAgain:
+		return runIsOvertaken
+	}
+	return f.againstRepeat
 }

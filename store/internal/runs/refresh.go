@@ -2,6 +2,7 @@ package runs
 
 import (
 	"reflect"
+	"slices"
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/outbox"
@@ -30,16 +31,16 @@ func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection strin
 		return own, "", err
 	}
 	if !own.SameGraph(todays) {
-		return own, "other_graph", nil
+		return tx.refreshedPayloads(r, own, todays)
 	}
 	todays.Exclusive = own.Exclusive
 	todays.Deadline = own.Deadline // its timer is set
-	if r.waitsForExpression() {    // it may be the undo of a step that has started
-		return todays, "", nil
-	}
 	started, err := tx.startedSteps(r.ID)
 	if err != nil {
 		return own, "", err
+	}
+	if r.waitsForExpression() { // it may be the undo of a step that has started
+		return withOwnResults(r, own, todays, started), "", nil
 	}
 	isInDoubt, err := tx.sql.Find(sqlUnplannedInDoubt, []any{r.ID}, new(int64))
 	if err != nil {
@@ -62,14 +63,52 @@ func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection strin
 	return todays, "", nil
 }
 
+// withOwnResults returns today's definition, but keeps the undo of a started step from reading results of another shape. Only the
+// step at which the run waits gets every expression, since any of them may be the broken one.
+func withOwnResults(r Run, own, todays workflow.Definition, started map[string]startedStep) workflow.Definition {
+	for i, step := range todays.Steps {
+		old := stepNamed(own, step.Name)
+		_, hasStarted := started[step.Name]
+		if hasStarted && step.Name != r.WaitsStep && !hasSameResults(old, step) {
+			todays.Steps[i] = old
+		}
+	}
+	return todays
+}
+
+// refreshedPayloads is for a run whose deploy had other steps than today's. The run keeps its own, and those that have begun get the
+// payloads of today's steps with the same name and effects.
+func (tx *Tx) refreshedPayloads(r Run, own, todays workflow.Definition) (_ workflow.Definition, objection string, err error) {
+	started, err := tx.startedSteps(r.ID)
+	if err != nil {
+		return own, "", err
+	}
+	refreshed := own
+	refreshed.Steps = slices.Clone(own.Steps)
+	for i, old := range own.Steps {
+		step := stepNamed(todays, old.Name)
+		facts, hasStarted := started[old.Name]
+		hasSameEffects := step.Name != "" && step.Effect == old.Effect && step.Undo == old.Undo && step.Workflow == old.Workflow
+		if hasStarted && hasSameEffects {
+			refreshed.Steps[i] = facts.refreshed(old, step)
+		}
+	}
+	_, problems := workflow.Compile(refreshed) // a payload may read a step that this run lacks
+	if len(problems) > 0 || reflect.DeepEqual(refreshed, own) {
+		return own, "other_graph", nil
+	}
+	return refreshed, "", nil
+}
+
 // startedStep has the facts that decide what a refresh may change in a step that has begun.
 type startedStep struct {
-	isRejected    bool // one of its tickets waits for an operator, and is not in doubt
+	isRebuildable bool // one of its tickets is not in doubt, and waits for an operator or a relay, not for its delay
 	undoMayBeLost bool // a lost database may have sent an undo that has no ticket here
 }
 
 const sqlStartedSteps = `SELECT s.step,
-	count(*) FILTER (WHERE outbox.status || '' IN ('dead', 'review') AND NOT ` + outbox.StepIsInDoubt + `) > 0,
+	count(*) FILTER (WHERE outbox.status || '' IN ('pending', 'dead', 'review') AND NOT ` + outbox.StepIsInDoubt + `
+		AND outbox.accepted_at IS NULL AND (outbox.status || '' <> 'pending' OR coalesce(outbox.not_before, 0) <= $2)) > 0,
 	count(*) FILTER (WHERE (SELECT doubted_seq > 0 FROM runs WHERE id = $1)
 		AND (SELECT 1 FROM run_steps AS u WHERE u.run_id = $1 AND u.step = s.step AND u.undo = 1 AND u.item = s.item) IS NULL
 		AND outbox.status || '' <> 'discarded') > 0
@@ -77,10 +116,10 @@ const sqlStartedSteps = `SELECT s.step,
 
 func (tx *Tx) startedSteps(run int64) (map[string]startedStep, error) {
 	all := map[string]startedStep{}
-	err := tx.sql.Each(sqlStartedSteps, []any{run}, func(scan func(...any) error) error {
+	err := tx.sql.Each(sqlStartedSteps, []any{run, tx.sql.Now()}, func(scan func(...any) error) error {
 		var name string
 		var facts startedStep
-		err := scan(&name, &facts.isRejected, &facts.undoMayBeLost)
+		err := scan(&name, &facts.isRebuildable, &facts.undoMayBeLost)
 		all[name] = facts
 		return err
 	})
@@ -89,7 +128,7 @@ func (tx *Tx) startedSteps(run int64) (map[string]startedStep, error) {
 
 // refreshed returns the old step with those of today's payloads that fit what it has done so far.
 func (s startedStep) refreshed(old, todays workflow.Step) workflow.Step {
-	if s.isRejected && hasSameElements(old, todays) {
+	if s.isRebuildable && hasSameElements(old, todays) {
 		old.Payload = todays.Payload
 	}
 	if !s.undoMayBeLost && hasSameResults(old, todays) {

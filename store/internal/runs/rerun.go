@@ -19,7 +19,7 @@ type Rerun struct {
 	IsInDoubt bool // a lost database may have rerun it
 
 	// Either of these suggests that the customer does not want the run any more. The caller decides.
-	HasLaterRun     bool // its aggregate has a later start ticket of the workflow, which need not have started
+	HasLaterRun     bool // its aggregate has a later start ticket of the workflow, which need not have started, or an overlapping run
 	HasCancellation bool // a comanda.cancel for it is committed, perhaps since its end
 
 	ticket outbox.NewTicket
@@ -89,6 +89,12 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) {
 			return rerun, err
 		}
 	}
+	if !rerun.HasLaterRun {
+		rerun.HasLaterRun, err = tx.sql.Find(sqlOverlapsEarlierRun, []any{r.ID}, new(int64))
+		if err != nil {
+			return rerun, err
+		}
+	}
 	tree := []int64{r.ID}
 	if r.isInTree {
 		tree, err = WithDescendants(tx, r.ID)
@@ -108,6 +114,13 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) {
 	}
 	return rerun, err
 }
+
+// A customer whose first run was stuck may have started this one, and the first has gone on since. Exclusive runs never overlap.
+const sqlOverlapsEarlierRun = `SELECT 1 FROM runs AS r JOIN outbox ON outbox.id = r.id WHERE r.id = $1 AND r.exclusive_to IS NULL
+	AND (SELECT 1 FROM outbox AS earlier WHERE earlier.aggregate_id = outbox.aggregate_id AND earlier.id + 0 < r.id
+		AND earlier.effect_type || '' = r.workflow
+		AND (SELECT e.cancelled = 0 AND e.next_id IS NULL AND (e.state = 'running' OR e.state = 'completed' AND e.ended_seq > outbox.seq)
+			FROM runs AS e WHERE e.id = earlier.id) LIMIT 1) IS NOT NULL`
 
 // A dispatched cancellation counts even as a dead letter that was discarded: it came too late, but its sender has meant it.
 const sqlFiledCancellation = `SELECT 1 FROM run_signals WHERE run_key BETWEEN $1 AND $2 AND name = '' LIMIT 1`
@@ -207,6 +220,11 @@ func (tx *Tx) OvertakenRun(step outbox.Ticket) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+	return tx.OvertakenRoot(run)
+}
+
+// OvertakenRoot is OvertakenRun for any run of a tree.
+func (tx *Tx) OvertakenRoot(run Run) (int64, error) {
 	ancestors, err := tx.lineage(run.ParentID)
 	if err != nil {
 		return 0, err

@@ -20,6 +20,7 @@ type bulkActView struct {
 	Compensation string
 	LeftAlone    string // about the runs that refuse it
 	PastPivot    string // about those that a cancellation leaves out
+	Overtaken    string // about those whose customers may have tried again
 	Action       string // the form's address
 	Do           string
 	Previewed    string // binds the act to the runs that were counted
@@ -101,6 +102,9 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 	}
 	if len(preview.Refused) > 0 {
 		view.LeftAlone = l.Say(act.words.leftAlone, "N", len(preview.Refused))
+	}
+	if preview.OvertakenRuns() != "" {
+		view.Overtaken = l.Say("confirm.overtaken_runs", "Runs", preview.OvertakenRuns())
 	}
 	if len(preview.PastPivot) > 0 {
 		view.PastPivot = l.Say("runs_matching.past_pivot", "N", len(preview.PastPivot))

@@ -15,8 +15,7 @@ const lettersInRow = 80
 type Row struct {
 	Run                            store.Run
 	Href, Aggregate, Key, Duration string
-	Fault                          *store.RunFault // in the visitor's words
-	At                             *store.RunFault // likewise; nil if Fault says where the run stands
+	Causes                         []*store.RunFault // where it stands and why it has failed, in the visitor's words
 }
 
 // NewRows keeps the order of the runs.
@@ -28,18 +27,22 @@ func NewRows(l *page.Language, runs []runview.Listed) (rows []Row) {
 			Aggregate: page.CutTo(page.Visible(r.AggregateID), lettersInRow),
 			Key:       page.CutTo(page.Visible(r.Key), lettersInRow),
 			Duration:  l.Duration(time.Duration(r.DurationMS) * time.Millisecond),
-			Fault:     wordFault(l, r.Fault, lettersInRow),
-			At:        wordPosition(l, r),
+			Causes:    wordCauses(l, r),
 		})
 	}
 	return rows
 }
 
-func wordPosition(l *page.Language, r runview.Listed) *store.RunFault {
-	if r.At == nil || (r.Fault != nil && r.Fault.Cause == r.At.Cause) {
-		return nil
+func wordCauses(l *page.Language, r runview.Listed) (causes []*store.RunFault) {
+	faultSaysWhere := r.At != nil && r.Fault != nil && r.Fault.Cause == r.At.Cause
+	if r.At != nil && !faultSaysWhere {
+		position := &store.RunFault{Step: r.At.Step, IsUndo: r.At.IsUndo, Cause: r.At.Cause}
+		causes = append(causes, wordFault(l, position, lettersInRow))
 	}
-	return wordFault(l, &store.RunFault{Step: r.At.Step, IsUndo: r.At.IsUndo, Cause: r.At.Cause}, lettersInRow)
+	if r.Fault != nil {
+		causes = append(causes, wordFault(l, r.Fault, lettersInRow))
+	}
+	return causes
 }
 
 func wordFault(l *page.Language, fault *store.RunFault, mostLetters int) *store.RunFault {

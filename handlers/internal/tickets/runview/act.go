@@ -12,6 +12,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/compensation"
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -64,6 +65,9 @@ type One struct {
 	Workflow string `json:"workflow,omitempty"`
 	State    string `json:"state"`            // as it is now; NotStarted, or "unknown" if there is no such run
 	Why      string `json:"reason,omitempty"` // of a refusal
+
+	// OvertakenRun is the topmost run that a refresh may let go on, if its aggregate has a later run of the same workflow.
+	OvertakenRun int64 `json:"overtaken_run,omitempty"`
 
 	waitedFor   workflow.WaitCause // before the act
 	startedAt   int64
@@ -331,6 +335,12 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 		return One{}, err
 	}
 	one.isPastPivot = a.Do == store.RunCancel && after.State == workflow.Running && !after.Cancelled
+	if a.Do == store.RunRefresh {
+		one.OvertakenRun, err = tx.OvertakenRoot(before)
+		if err != nil {
+			return One{}, err
+		}
+	}
 	if isPreview {
 		return one, nil
 	}
@@ -375,7 +385,19 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 	if len(r.Refused) > 0 {
 		r.Text += "; " + countRuns(len(r.Refused)) + " left alone"
 	}
+	if r.OvertakenRuns() != "" {
+		r.Text += "; " + ticketact.OvertakenWarning + r.OvertakenRuns()
+	}
 	return r
+}
+
+// OvertakenRuns lists each One.OvertakenRun. It is "" without any.
+func (r Report) OvertakenRuns() string {
+	var ids []int64
+	for _, one := range r.Runs {
+		ids = append(ids, one.OvertakenRun)
+	}
+	return ticketact.ListRuns(ids)
 }
 
 func (a Act) says(r Report) string {

@@ -18,7 +18,7 @@ import (
 type Rerun struct {
 	ID     int64
 	Filter Filter
-	// IgnoreLaterRuns has a filter also take the runs whose aggregate has a later run of their workflow.
+	// IgnoreLaterRuns has a filter also take the runs whose aggregate has a later or overlapping run of their workflow.
 	IgnoreLaterRuns bool
 
 	Zone      *time.Location // of the times in Filter
@@ -55,7 +55,7 @@ type RerunOne struct {
 type FailureGroup struct {
 	Workflow string `json:"workflow"`
 	store.RunFault
-	N int `json:"n"`
+	N int64 `json:"n"`
 }
 
 // Some objections to a rerun.
@@ -68,7 +68,7 @@ const (
 // RerunObjections words the objections of store.Rerun.
 var RerunObjections = map[string]string{
 	RerunBefore:    "it was rerun before; to try once more, rerun the new run",
-	RerunLaterRun:  "its aggregate has a later run of this workflow",
+	RerunLaterRun:  "its aggregate has a later or overlapping run of this workflow",
 	RerunCancelled: "the application has cancelled it",
 	"unfinished":   "it has not ended",
 	"changed":      "it has ended or changed since the preview",

@@ -70,7 +70,7 @@ var (
 var All = []Act{
 	{
 		Name:           store.ActRetry,
-		Help:           "Retry dead tickets, or end the wait of pending ones. Tickets in review need --confirm, unless their effect is at-least-once.",
+		Help:           "Retry dead tickets, or end the wait of pending ones. Tickets in review need --confirm, unless they are steps or their effect is at-least-once.",
 		Asks:           SendAgain,
 		Sends:          true,
 		ReasonOptional: true,
