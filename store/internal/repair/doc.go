@@ -20,7 +20,8 @@
 // so that its sender can repeat it, and the operator log names it, so that its refund still needs a person.
 //
 // SQLite has no checksums, so a blank sector within a blob is known only by where its zeros begin and end (btree/zeros.go). One
-// that adjoins a longer run of the blob's own zeros, or ends an R*Tree's node, passes as data.
+// that adjoins a longer run of the blob's own zeros passes as data. One that ends an R*Tree's node is reported, since the node
+// counts its cells (salvage/blanked.go).
 //
 // # What follows a loss
 //
