@@ -15,7 +15,11 @@ var groups = []struct {
 	{"Run a shop", "Atienda la tienda", []string{"setup", "windows", "sell", "printer", "articles", "returns", "credit", "console", "reports", "attention", "backup", "offsite"}},
 	{"Connect a web shop", "Conecte una tienda en línea", []string{"connect", "gateway", "mapping", "services"}},
 	{"Look after the server", "Cuide el servidor", []string{"operate", "upgrading", "file", "postgres", "failover", "centre"}},
-	{"Reference", "Referencia", []string{"limits", "glossary", "settings", "reference-runs"}},
+	{"Basics", "Lo básico", []string{"limits", "glossary", "settings"}},
+	{"Reference", "Referencia (solo en inglés)", []string{
+		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-mappings",
+		"reference-presets", "reference-limits", "reference-restores", "reference-upgrades",
+	}},
 }
 
 // Contents returns all pages in lang, grouped by reader and in the order of reading.

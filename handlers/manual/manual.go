@@ -3,9 +3,12 @@
 //
 // This package serves comanda itself; applications use [comanda/relay/queue].
 //
-// A page is TOPIC.md, its translation TOPIC.es.md. Its first line is its title. Pages name each other by their files, as
-// [Sign orders](orders.md#sign-orders), so that they can be read on GitHub too. A picture stands on a line of its own, and
-// is pictures/TOPIC.LANG.png. moved.txt leads the addresses of earlier releases to their places.
+// A guide is TOPIC.md, and its translation TOPIC.es.md. A reference page is reference-TOPIC.md, in English only. No page
+// sends its reader to the source code.
+//
+// A page's first line is its title. Pages name each other by their files, as [Sign orders](orders.md#sign-orders), so that they
+// can be read on GitHub too. A picture stands on a line of its own, and is pictures/TOPIC.LANG.png. moved.txt leads the
+// addresses of earlier releases to their places.
 //
 // TestManual types each page's sh and console blocks in their order, in one fresh directory, and compares the answers
 // that a console block shows. Two marks may follow a block's language:
@@ -26,8 +29,6 @@ import (
 var files embed.FS
 
 // OnlyInEnglish tells a reader of Spanish that a page has no translation.
-//
-// Deprecated: Every page has one.
 const OnlyInEnglish = "Esta página de referencia solo existe en inglés."
 
 // Page is one topic in one language.

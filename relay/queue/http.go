@@ -66,7 +66,8 @@ type Endpoint struct {
 // key, and no redirect is followed. [Task] has the rules for name.
 //
 // A 2xx is done unless its body reports another state, and its JSON is a step's result. A 400 or a 422 is a rejection. A 401
-// pauses the effect, a 429 waits for its Retry-After, and a 5xx or a timeout is retried. "comanda help services" has the details.
+// pauses the effect, a 429 waits for its Retry-After, and a 5xx or a timeout is retried. "comanda help reference-responses" has
+// the details.
 func NewHTTPEffect[P any](name string, endpoint Endpoint, options *EffectOptions) *Effect[P] {
 	e := newEffect[P](name, options)
 	e.endpoint = &endpoint
