@@ -15,14 +15,4 @@
 //   - a server without a login listens on loopback only, however its settings were made: TestNewGuardsItsListeners
 //   - every connection and every date comes from the Env: TestEnvIsTheWholeOutside
 //   - only commands.go knows the command line: TestStar in package e2e
-//
-// # Memory
-//
-// The server aims at 52 MiB of memory for its own data, unless you set GOMEMLIMIT.
-//
-// # The deadline of the backup at a stop
-//
-//   - The backup gets 70 seconds under systemd, as a Windows service or at a terminal, and 4 when its window is closed on Windows.
-//   - Elsewhere, as in Docker, it must end about a second after --stop-wait, so raise that for a large database.
-//   - An unfinished backup is never used, and the next start reports it and makes another.
 package app

@@ -14,9 +14,4 @@
 //     without one, and orders are decided while it hangs: TestModelChangesNoEffect.
 //   - A model is told SKUs and quantities alone: TestQuestion.
 //   - An answer counts only if it is exactly one of the labels: TestChoose.
-//
-// # Settings
-//
-// A table [classify] with a line such as families = { CF = "coffee" } gives each order a category by the beginnings of its
-// codes. With url, model and labels, a language model behind an OpenAI-compatible address chooses it instead.
 package classify

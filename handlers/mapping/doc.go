@@ -21,7 +21,6 @@
 // results differ only in names and addresses, and is set aside otherwise (mapping/stray.go). Lists and batches hand such bytes
 // on unchanged, so they stop no other order.
 //
-// An expression may take 1 s and 128 MiB, which is checked between jq's instructions. An instruction that would repeat, join or
-// print more than 32 MiB, or fill an array that far, is refused before it runs. Others, such as a regular expression with a
-// million matches, can still take all memory.
+// An expression's bounds of time and memory are checked between jq's instructions. So an instruction that would repeat, join or
+// print more than 32 MiB, or fill an array that far, is refused before it runs.
 package mapping

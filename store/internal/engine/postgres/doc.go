@@ -34,11 +34,10 @@
 // After 10 s without work the poll slows to once a second, but only while notifications are known to arrive. A listener that
 // has had none for 5 s sends itself a probe through another session. If that does not arrive, the session is replaced and the
 // fast poll returns (TestFastPollReturnsWhenTheListenerIsCutOff). comanda's own commits ring no bell, but the first one with work
-// after a pause is announced on the same channel (notify.go). With max_prepared_transactions above 0 only a plain COMMIT rings,
-// so there an idle comanda may need a second to find a ticket.
+// after a pause is announced on the same channel (notify.go). With max_prepared_transactions above 0 only a plain COMMIT rings.
 //
 // The outbox's pages are filled by half (fillfactor), so that an admission writes to no index. A ticket's request takes up that
-// room later, and the table of a shop with local effects alone is up to twice as large for it.
+// room later.
 //
 // Admission looks at the first 500 arrivals, at the same cost on tables of any size (TestAdmissionDoesNotGrow). After a full
 // batch it pauses for as long as that took, so claims and orders come in between. While another transaction holds all of them,
@@ -48,29 +47,13 @@
 // first. A row that refuses even review is left to the claims, as a bad row.
 //
 // A write waits 20 ms for a row or a key that another client's open transaction holds. Then that member alone gets ErrBusy, and
-// a claim skips the ticket (held.go), with all the held ones among the next 1,000 (claim_held.go). More held tickets than that
-// make claims fail until the transaction ends. Of a ticket that is held during its send, the relay writes only the reply and
-// goes on. A later claim settles it by that reply, at the latest on the first tick of --schedule after its pause. Only a lock
-// on a whole table is awaited longer. A session of comanda's that has the write lock and only half of its batch is ended by the
-// next process that waits in vain (TestHalfSentDraftLosesTheLock).
+// a claim skips the ticket (held.go), with all the held ones among the next 1,000 (claim_held.go). Of a ticket that is held
+// during its send, the relay writes only the reply and goes on. A later claim settles it by that reply, at the latest on the
+// first tick of --schedule after its pause. Only a lock on a whole table is awaited longer. A session of comanda's that has the
+// write lock and only half of its batch is ended by the next process that waits in vain (TestHalfSentDraftLosesTheLock).
 //
-// # What goes unnoticed
+// # URLs
 //
-// A server reads the newest commit once a heartbeat, so a recovery that loses only that last second of another, stopped process
-// goes unnoticed. So does one within five minutes of the witness losing its connection, to a point just after that.
-// An asynchronous standby's loss of a command or of a new process goes unnoticed if a proxy had closed the witness's session, which
-// looks like the primary's end.
-// A copy of a stopped server's files passes for the original, with or without pg_upgrade.
-//
-// The doctor compares a server's schema by names, so it misses an index or a trigger that was redefined. DB.Path is a server's
-// URL without its secrets, and opens nothing. Print a value of --db only through Redact. store/move/doc.go describes a move
-// between the two.
-//
-// # For operators
-//
-//   - In PgBouncer's statement mode, an application's INSERT can't share a transaction with its own rows.
-//   - With an asynchronous standby, a start or a command that writes waits up to four seconds until the running processes have
-//     seen it. If a proxy has disconnected them all, a failover within five minutes can lose its work unnoticed.
-//   - A bulk action on tickets is not atomic. If it is interrupted, repeat it for the rest.
-//   - PostgreSQL's log shows the error "another write came first" when comanda retries an optimistic transaction. It is harmless.
+// DB.Path is a server's URL without its secrets, and opens nothing. Print a value of --db only through Redact.
+// store/move/doc.go describes a move between SQLite and PostgreSQL.
 package postgres
