@@ -11,7 +11,8 @@
 // (lane.go). It calls down into the files lane_*.go, and its rules are two pure functions: Remote.plan before a send,
 // Remote.judge after it. Loop drives both, on a schedule and after each commit of new tickets.
 //
-// Of store the relay calls the outbox, and the shop only through shopSide (shop.go). DESIGN.md has the flow and the reasons.
+// Of store the relay calls the outbox, and the shop only through shopSide (shop.go). DESIGN.md has the flow and the reasons,
+// and the manual's reference has what users see. This comment adds only the details of the code.
 //
 // # Invariants, and the tests that hold them
 //
@@ -53,10 +54,8 @@
 //
 // # Waking
 //
-// Another process's commit is noticed within 100 ms. The listener reads SQLite's data_version a millisecond after a write to
-// the -wal that inotify reports, every 10 ms on a busy file, and every 75 ms without inotify. On PostgreSQL it polls every 75
-// ms, and an application's ticket also rings a bell at its commit. The schedule covers a missed wake-up. A lane sleeps until
-// the lookout has work for it.
+// The listener reads SQLite's data_version a millisecond after a write to the -wal that inotify reports, every 10 ms on a busy
+// file, and every 75 ms without inotify. A lane sleeps until the lookout has work for it.
 //
 // A shop with many targets has many lanes, and most commits concern none of them. So the lookout (relay/lookout.go) reads the
 // queue once for all sleeping lanes, and then the targets that have tickets (store/internal/outbox/claim_outlook.go). It wakes
@@ -67,32 +66,21 @@
 // reads only the first 32 due refunds for all gateways together, so that a backlog delays no other target. Behind those, each
 // gateway's lane searches by itself.
 //
-// Orders wait while a local pass writes. So while they keep coming, the loop rests after each batch that is not full
-// (relay/rest.go): for up to 20 ms on SQLite, and 250 ms on PostgreSQL. The lanes do not rest.
+// Orders wait while a local pass writes, so the loop rests after each batch that is not full (rest.go). The lanes do not rest.
 //
 // # Sets, and fewer commits
 //
 // A step returns an end if the job is over, and nil if it goes on. relay/lane_end.go has the writes by which a job's ticket
 // leaves its claim.
 //
-// Steps 1, 4 and 7 of lane.send take a set of tickets, and cost one statement for each table of the outbox
-// (relay/lane_sets.go). A set is the workers that have reached the step while the set before was written, so a slow request
-// hardly delays another's result. A lone ticket is a set of one. If a set fails, each of its tickets repeats the step alone.
+// A set costs one statement for each table of the outbox (lane_sets.go), and a lone ticket is a set of one. It has at most half
+// of the workers, or 16 if that is more, so that the others send while it is written. In a backlog whose responses come sooner
+// than a commit ends, a set of results waits only 2 ms to fill up. A result that is no plain success is recorded alone, since it
+// changes how the next one is judged. Refunds also look for news as a set (TestCostOfRefundsInASet).
 //
-// A set has at most half of the workers, or 16 if that is more, so that the others send while it is written. In a backlog whose
-// responses come sooner than a commit ends, a set of results waits up to 2 ms to fill up. Where they come later, it waits up to
-// 10 ms for the other tickets of its claims.
-//
-// Refunds also look for news as a set, and read their books together (TestCostOfRefundsInASet). At each step a set of them
-// waits up to 10 ms for the other refunds of the same claims. One whose gate must see the attempt of another in its set begins
-// alone, after that set (relay/lane_begin_refunds.go). A result that is no plain success is recorded alone, since it changes
-// how the next one is judged.
-//
-// Where the letter needs no request and no formula, one transaction has the claim and steps 1 to 4. While claims come back
-// full, one has a set of successes and the claim for their workers. Such a claim reads its tickets with one statement, and if
-// all get a new letter, one more marks them and freezes those. A lone ticket takes two commits, and a set in a backlog one
-// (relay/lane_claim.go). Without prefetch, tickets are claimed for free workers only, so a crash puts no more in doubt than there
-// are workers. A ticket with an unknown send, a probe and any ticket that a restore may concern take the steps one by one.
+// A claim that shares its transaction with steps 1 to 4 (lane_claim.go) reads its tickets with one statement. If all get a new
+// letter, one more marks them and freezes those. A ticket with an unknown send, a probe and any ticket that a restore may
+// concern take the steps one by one.
 //
 // On PostgreSQL such a transaction is refused whole if another relay takes one of its tickets. The process then makes its
 // claims apart for two seconds (store/internal/outbox/claim_with.go). One claim in ten seconds is apart there too, since it
@@ -101,8 +89,7 @@
 // than half, or the first due ticket is large or may be poison, the target uses the general claim until its tickets fit again.
 //
 // While an at-least-once lane prefetches, its results claim nothing. Its passes make all claims, each when half of the queue is
-// gone (relay/lane_room.go). A target whose timeout is under 2.5 s is not prefetched, since the wait comes out of that timeout.
-// Neither is one whose letters ask it something first, nor a function with a retry budget of 1.
+// gone (relay/lane_room.go). The wait in that queue comes out of the target's timeout.
 //
 // # News before a refund
 //
@@ -110,24 +97,13 @@
 // (lane_records.go) is left out if the target is that very shop and its list can be read. The payment's list (lane_list.go) is
 // also read before a lost answer is looked up or left to a person.
 //
-// A refund waits at most two minutes for each unread message, and five for the lists, or 30 s if no server begins to read them.
-// A message that names its order, and waits for a lookup at the shop, holds it for as long as that is tried. One that came
-// after the ticket and was set aside holds it until a person has it read again or closes it.
-//
-// What follows if the payment's list can't be read depends on its answer:
-//
-//   - No answer, 408 or 5xx counts towards an outage; 425 or 429 holds the target.
-//   - After 401, a 403 that is empty or JSON, or the gateway's word that the payment has no list: the refund goes without it,
-//     and read_troubles says so until a read works.
-//   - After anything else that can't be understood, a refusal of a later page too: the ticket alone is tried again, without a
-//     charge (garbled_lists). After an hour it goes to review, and a confirmed retry sends it without the list.
+// A list that is refused is a row of read_troubles, and one that can't be understood a row of garbled_lists.
 //
 // The relay has no key of a shop. It leaves a wish in record_reads (store/internal/shop/record_reads.go) and keeps its claim
 // until a server has ended it, so each read belongs to one send, in a single pass too. The server keeps what is new as a
-// delivery, in the transaction that ends the wish. The relay waits 30 s for a server to begin and 90 s in all, or less if its
-// lease is short. After a read that was late it waits 5 s, since it holds a worker. A failed read lets the refund go, and is a
-// row of read_troubles. Where one order tells all that its source's lists would, as at WooCommerce, the refund waits for those
-// lists only if that read has failed.
+// delivery, in the transaction that ends the wish. A short lease shortens the wait for it. After a read that was late the relay
+// waits only 5 s, since it holds a worker. A failed read is a row of read_troubles. Where one order tells all that its source's
+// lists would, as at WooCommerce, the refund waits for those lists only if that read has failed.
 //
 // Only the messages that were there at a refund's first look count, so a stream of webhooks can't starve it. The lane keeps
 // that mark in memory; a new process sets a new one.
@@ -144,9 +120,8 @@
 //
 // # Checks after the send
 //
-// A refund that counts can still fail. Whenever an order's book gains such a refund, or one is finished, the same transaction
-// begins a round of checks in the table rechecks (store/internal/shop/rechecks.go). No ticket is needed, so outside refunds and
-// pruned ones are checked too.
+// Whenever an order's book gains a refund that counts, or one is finished, the same transaction begins a round of checks in the
+// table rechecks (store/internal/shop/rechecks.go). No ticket is needed, so outside refunds and pruned ones are checked too.
 //
 // One job of each relay makes the checks (relay/recheck.go). It reads the payment's list, or else looks our own refunds up, and
 // books the rows as a read before a send does. It takes no worker and no turn of the pace, and begins only while the lane is
@@ -157,29 +132,13 @@
 // A round's age is the sum of its waits. A check that is more than a year late, or further ahead than any wait, was dated by a
 // wrong clock and does not advance its round.
 //
-// # How old an unknown send is
+// # Sends in doubt
 //
-// If --refund-key-ttl has changed since an unknown send, the shorter value counts. The age depends on when it was made:
+// A lookup's control query asks for the newest effect that is known to be done before the grace period.
 //
-//   - If it was made in this boot, its age is proven by the boot clock.
-//   - If it was made in an earlier boot, and the wall clock was synchronised then and is now, its age is proven by the wall
-//     clock.
-//   - If it was made in an earlier boot with a synchronised clock, which is not synchronised yet, its age is awaited, for the
-//     first hour of this boot.
-//   - If it was made in an earlier boot without a synchronised clock, which is synchronised now, its age is believed if it is
-//     under ten minutes.
-//   - In any other case, such as after a move or a jump of PostgreSQL's clock, its age is unproven, so the key counts as
-//     forgotten.
-//
-// The ten minutes are wrong only if the clock was ahead by the key's whole lifetime, and the power stayed off for just as long.
-// A target with a lookup address is asked whenever the age is not proven. A lookup's "absent" counts only after the grace, and
-// only if the same lookup finds the newest effect known to be done before that grace. One ticket is sent anew twelve times at
-// most, and gets five new keys at most. After that it goes to review.
-//
-// A refused repeat leaves the outcome unknown, because the first request may have worked. lane_rejection.go has the
-// exception for a service that stores rejections (TestWhichRejectionEndsADoubt). Retrying a dead ticket confirms that
-// nothing was refunded, and so allows a new key. If the very first send gets a stored success (Idempotent-Replayed), a person
-// must check whose refund that is.
+// TestWhichRejectionEndsADoubt holds the rules of lane_rejection.go. Retrying a dead ticket confirms that nothing was refunded,
+// and so allows a new key. If the very first send gets a stored success (Idempotent-Replayed), a person must check whose refund
+// that is.
 //
 // A Go function (relay/node/func.go) is a real target at the address store.InCode, so it has a lane, attempts and presumed
 // sends. Its error is an unknown send. It is called again whatever the key's age, until RetryBudget calls have failed or
@@ -190,32 +149,23 @@
 //
 // A date in Retry-After counts from the answer's own Date, since our clock may be wrong.
 //
-// A ticket that fails alone counts once among the five between two successes, and its 500 never does. At an application's
-// service a repeated 500 is treated so without that proof. While a target fails, a ticket pays only for its first failure after
-// another's success. The same holds at any time for a lookup or a read that gets no answer, since it may never have left.
+// A ticket that fails alone counts once among the five failures that open the breaker, and its 500 never does. While a target
+// fails, a ticket pays only for its first failure after another's success. The same holds at any time for a lookup or a read
+// that gets no answer, since it may never have left.
 //
-// Tickets that fail alone stand at the back of the line (claim_line.go, relay/lane_back.go). They leave one worker free, since
-// they may hang. After a hundred other tickets one of them goes first, or a long backlog would outlast its key.
+// Tickets that fail alone (claim_line.go, lane_back.go) leave one worker free, since they may hang. After a hundred other
+// tickets one of them goes first, or a long backlog would outlast its key.
 //
-// A failing target gets single probes (claim_probe.go), whose pace and choice are Probing.Plan. The claim of a probe sets the
-// time of the next, so one that hangs delays no other, and one that ends without a request gives its turn back. After two
-// minutes of sends in doubt, the oldest's turn goes to tickets that were tried already.
+// Probing.Plan sets the pace and the choice of probes (claim_probe.go). The claim of a probe sets the time of the next, so one
+// that hangs delays no other, and one that ends without a request gives its turn back. After two minutes of sends in doubt, the
+// oldest's turn goes to tickets that were tried already.
 //
 // Without a lookup, a send in doubt needs a person once its key may be forgotten. From a 48th of the key's lifetime on, probes
 // therefore go one at a time, and each new ticket that they put in doubt waits a quarter longer than the one before. Five more
 // are kept for tickets that arrive during the outage.
 //
-// A refund limit counts from the time when it was set, for all gateways together, and an amount counts only its own currency. A
-// ticket that is being simulated when its target first becomes real stays simulated. When a target is made local again, tickets
-// that may have happened there stay in review.
-//
-// A letter keeps its method, address, headers, key and body; its token and its signature are added as it leaves. Only a new
-// address of the target makes it anew, and only while no send of it is in doubt. Processes that still have the old address then
-// stop sending. An at-least-once letter follows a new address in any case, with its first key and body.
-//
-// A person's retry marks the letter as stale if its effect is at-least-once, or is an own effect of which a person has said
-// that it did not happen. The next send makes it by today's settings. In the second case another body retires the key, and the
-// job begins again.
+// A person's retry may mark the frozen letter as stale. The next send then makes it by today's settings, and if that retires the
+// key, the job begins again.
 //
 // A pause remembers a hash of the credential that was refused. It ends at a start with another one, and a new address also ends
 // the outage and the hold. A running process ends it only when its own credential changes, or when a request returns that began
@@ -238,50 +188,7 @@
 //
 // # Clocks
 //
-// The wall clock never refuses, claims or orders anything. The one exception is a ticket's not_before, which is a time on that
-// clock (store/internal/outbox/scheduled.go). When the clock is set, any other waiting ticket keeps the length of its wait, and
-// a target's outage or pause keeps its age. A schedule ticks when the clock shows its time or its interval has passed,
-// whichever is first. Leases and sends count the time that the machine sleeps, and after a sleep no ticket is taken over for
-// two seconds.
-//
-// # Rare limits
-//
-//   - A real refund is only as safe as the gateway's handling of idempotency keys and lookups. A process that is frozen just as
-//     it sends may wake up and send after a lookup has found nothing, and then only the idempotency key prevents a second
-//     refund.
-//   - A target that fails on all waiting tickets looks like one that is down, so a new ticket waits too. An effect's service
-//     that answers 500 to fewer than five tickets is not seen as down, so those tickets use up their tries and wait for you.
-//   - With a wrong clock, a ticket may go out at once or up to 24 hours late.
-//
-// # Budgets of a plan
-//
-// The steps that start together share 500 million instructions and a minute of CPU time. A result expression gets two seconds.
-// A step's memory budget is half of the process's limit beyond 128 MiB, and at least 32 MiB. The results that it reads count,
-// and can take up to fifty times their size. An expression's own values get a fifth of the budget, up to 512 MiB.
-//
-// # The zone of a schedule
-//
-// A schedule uses its CRON_TZ, or else --zone. Without either, all processes use the zone of the machine whose server has
-// started first. A daily entry runs once on the days when daylight saving time begins and ends. A new or changed schedule adds
-// no ticket for the past.
-//
-// # Changing or speeding up a delivery mode
-//
-//   - If an effect is switched to at-least-once, its sends in doubt that wait in review go out again. If it is switched back,
-//     sends in doubt go to review. In at-least-once mode, the relay prefetches up to 256 tickets for a quick service, and
-//     records successes in the background. A pause stops the prefetched tickets within a quarter of a second. Each of them
-//     keeps an attempt that says "not sent", and spends none of its retry budget.
-//   - A ticket's attempts counts how often the relay has claimed it, also without a send. "comanda tickets show" lists the
-//     requests that were made.
-//
-// # What the circuit breaker charges
-//
-//   - If an effect of your own fails for only one aggregate, the tickets of the others still go out. A 429 with Retry-After
-//     holds them too, until their successes have shown that only this aggregate fails.
-//   - While the breaker is open, tickets keep their retry budget. A ticket's first failure before it opens does count, and so do
-//     its failures while other tickets succeed. At an effect of your own, a ticket's repeated 500 counts too and opens no
-//     breaker. So a lone ticket can spend its budget during an outage, unless the outage shows as a 502, 503 or 504, a timeout
-//     or a refused connection.
-//   - Single tickets probe the target, every five seconds at first and once a minute after two minutes. After a 401, a gateway
-//     or a warehouse gets one probe an hour, since more could lock the account.
+// The wall clock never refuses, claims or orders anything, except for a ticket's not_before (store/internal/outbox/scheduled.go).
+// A schedule ticks when the clock shows its time or its interval has passed, whichever is first. Leases and sends count the time
+// that the machine sleeps, and after a sleep no ticket is taken over for two seconds.
 package relay
