@@ -31,6 +31,9 @@ func (c *manualCmd) Run(s *session) error {
 	if !found {
 		return Usage(fmt.Errorf("the manual has no page %q: `comanda help` lists its pages, and `comanda COMMAND --help` tells of a command", c.Topic))
 	}
+	if c.Lang == "es" && p.Lang != "es" {
+		s.printf("%s\n\n", manual.OnlyInEnglish)
+	}
 	s.printf("%s", inLines(p.Text))
 	return nil
 }
@@ -43,10 +46,14 @@ func (s *session) listManual(lang string) error {
 	}
 	s.printf("%s\n%s\n", words.Text("about"), words.Text("usual-commands"))
 	s.printf("%s\n\n%s\n", words.Text("manual-commands"), words.Text("manual-first"))
+	width := 0
+	for _, p := range manual.Pages(lang) {
+		width = max(width, len(p.Topic))
+	}
 	for _, g := range manual.Contents(lang) {
 		s.printf("\n%s\n", g.Title)
 		for _, p := range g.Pages {
-			s.printf("  %-13s %s\n", p.Topic, p.Title)
+			s.printf("  %-*s  %s\n", width, p.Topic, p.Title)
 		}
 	}
 	return nil

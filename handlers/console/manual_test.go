@@ -66,6 +66,22 @@ func TestFormerTopicIsShown(t *testing.T) {
 	s.get("/manual/operate.md").wants(404)
 }
 
+// A reader of Spanish is told that a reference page is in English only.
+func TestReferenceSaysThatItIsInEnglish(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	for _, c := range []struct {
+		lang, topic string
+		isTold      bool
+	}{{"es", "reference-settings", true}, {"es", "settings", false}, {"en", "reference-settings", false}} {
+		s.lang = c.lang
+		isTold := strings.Contains(s.get("/manual/"+c.topic).wants(200).body, manual.OnlyInEnglish)
+		if isTold != c.isTold {
+			t.Errorf("%s in %s has the notice: %t, want %t", c.topic, c.lang, isTold, c.isTold)
+		}
+	}
+}
+
 // Every picture of the manual is served at the address that its page gives.
 func TestManualPicturesAreServed(t *testing.T) {
 	t.Parallel()

@@ -147,6 +147,7 @@ type manualSheet struct {
 	Groups []manual.Group
 	Lang   string // of Text
 	Text   template.HTML
+	Notice string // in the reader's language, if Text is in another
 
 	LinksToContents bool // false for a cashier, who may read only one page
 }
@@ -176,5 +177,8 @@ func (v *Visit) showManual(topic string) error {
 		return err
 	}
 	view := manualSheet{Lang: p.Lang, Text: p.WayFrom(topic) + text, LinksToContents: !access.VisitorOf(v.Context).IsCashier()}
+	if v.Lang.Code == "es" && p.Lang != "es" {
+		view.Notice = manual.OnlyInEnglish
+	}
 	return v.Show(http.StatusOK, "manual", Sheet{Title: p.Title, Body: view})
 }
