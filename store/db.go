@@ -88,6 +88,7 @@ type Tx struct {
 // Open opens or makes the file at path and brings its schema up to date. Several processes may do so at once. It returns
 // ErrRefused, and touches nothing, for a file that is not ours, is newer than this program, or lies on a network filesystem.
 func Open(ctx context.Context, path string, opt Options) (*DB, error) {
+	ctx = Starting(ctx)
 	if opt.BeforeUpgrade == nil && opt.VFS == "" { // a backup would bypass a simulated disk
 		opt.BeforeUpgrade = backup.BeforeUpgrade
 	}

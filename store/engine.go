@@ -42,6 +42,10 @@ var (
 	ErrTooLong        = engine.ErrTooLong
 )
 
+// Starting returns the context for a program's start. A read under it may last for a minute, whatever Options.ReadFor says, so
+// that a busy machine does not fail the start. Work that outlasts the start must not use it.
+func Starting(ctx context.Context) context.Context { return engine.Starting(ctx) }
+
 // IsDiskFault reports whether err blames the disk or the file rather than the program.
 func IsDiskFault(err error) bool { return engine.IsDiskFault(err) }
 

@@ -74,6 +74,7 @@ func NewRelay(ctx context.Context, c settings.RelayConfig, env Env) (*Appliance,
 }
 
 func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
+	ctx = store.Starting(ctx)
 	a.log, a.network = a.env.logger(a.config.Log), a.env.network()
 	a.versions = &apiversion.Watch{Log: a.log, Now: a.env.Now}
 	a.opened(func() error { a.network.Close(); return nil })

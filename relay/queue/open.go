@@ -41,7 +41,7 @@ func Open(ctx context.Context, c Config) (*Queue, error) {
 	for i, remote := range r.remotes {
 		r.remotes[i].Client = tracedClient{Client: remote.Client, name: remote.Name, tracer: q.tracer}
 	}
-	if err := q.open(ctx, r); err != nil {
+	if err := q.open(store.Starting(ctx), r); err != nil {
 		return nil, fmt.Errorf("open the queue: %w", err)
 	}
 	return q, nil

@@ -17,7 +17,7 @@ type Options struct {
 	Readers int
 	// BusyTimeout is how long a write waits for another process; 0 means 5 s.
 	BusyTimeout time.Duration
-	// ReadFor is how long one read may last; 0 means 5 s.
+	// ReadFor is how long one read may last; 0 means 5 s. A read of a start gets at least a minute: see Starting.
 	ReadFor time.Duration
 	// GroupMax is the most members that share one commit; 0 means 128.
 	GroupMax int

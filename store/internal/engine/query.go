@@ -58,7 +58,7 @@ func (f *firstRows) Row(values []any) error {
 // that a read may last (ErrTooLong). A statement that would write is refused by the connection itself.
 func (db *DB) Query(ctx context.Context, text string, args ...any) (Answer, error) {
 	var a Answer
-	err := db.query(ctx, db.opt.ReadFor, text, args, &a)
+	err := db.query(ctx, db.readLimit(ctx), text, args, &a)
 	return a, err
 }
 

@@ -12,6 +12,25 @@ import (
 // read would let it grow without bound.
 const readFor = 5 * time.Second
 
+// readAtStartFor takes the place of readFor during a start. A page or a job whose read has timed out is tried again, but a
+// start would fail for good, and a machine is often busiest while it boots. The limit still ends the wait for a silent server.
+const readAtStartFor = time.Minute
+
+type startingKey struct{}
+
+// Starting returns a context whose reads may last for readAtStartFor.
+func Starting(ctx context.Context) context.Context {
+	return context.WithValue(ctx, startingKey{}, true)
+}
+
+// readLimit is how long a read under ctx may last.
+func (db *DB) readLimit(ctx context.Context) time.Duration {
+	if ctx.Value(startingKey{}) != nil {
+		return max(db.opt.ReadFor, readAtStartFor)
+	}
+	return db.opt.ReadFor
+}
+
 // ErrTooLong says that a read ran into its time limit, which is shorter while the -wal is long. The returned error's
 // text is a sentence for the user.
 var ErrTooLong = errors.New("the question took too long")

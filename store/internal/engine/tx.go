@@ -222,7 +222,7 @@ func (tx *Tx) writeSeq() error {
 // Options.ReadFor, so longer work reads in pages, one View each. It returns fn's error, ctx's error, ErrTooLong,
 // ErrClosed, ErrMoved or ErrOtherSchema. After an error the results of fn must not be used.
 func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
-	return db.view(ctx, db.opt.ReadFor, fn)
+	return db.view(ctx, db.readLimit(ctx), fn)
 }
 
 func (db *DB) view(ctx context.Context, limit time.Duration, fn func(*Tx) error) (err error) {

@@ -1,0 +1,28 @@
+package queue_test
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"comanda/relay/node"
+	"comanda/relay/queue"
+	"comanda/store"
+	"comanda/store/storetest"
+)
+
+// No read fits into a nanosecond, which stands for a machine that is too busy for the usual limit.
+func TestOpenOutlastsTheReadTimeout(t *testing.T) {
+	path := storetest.Path(t)
+	busy := store.Options{ReadFor: time.Nanosecond}
+
+	db, err := store.Open(t.Context(), path, busy)
+	noError(t, err)
+	noError(t, db.Close())
+
+	ctx := node.WithHarness(t.Context(), &node.Harness{Disk: busy})
+	config := queue.Config{Database: path, Tasks: []queue.Task{nothing[int]("mail")}, Logger: slog.New(slog.DiscardHandler)}
+	q, err := queue.Open(ctx, config)
+	noError(t, err)
+	noError(t, q.Close())
+}
