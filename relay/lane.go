@@ -18,7 +18,7 @@ type lane struct {
 	r            *Runner
 	log          *slog.Logger
 	pace         *pacer
-	backoff      func(failures int64) time.Duration
+	backoff      func(ticketID, failures int64) time.Duration
 	workers      workers
 	prefetch     *prefetcher
 	announced    atomic.Bool   // a notification has told of a ticket for the next claim
@@ -68,9 +68,10 @@ func newLane(r *Runner, remote Remote) *lane {
 	}
 	l.failedPasses.log = l.log
 	l.keepRefundClaimsTogether()
-	l.backoff = r.opt.Backoff
+	l.backoff = r.opt.backoff
 	if hasOwnWaits {
-		l.backoff = backoff(remote.RetryBase, remote.RetryMax)
+		own := Options{RetryBase: remote.RetryBase, RetryMax: remote.RetryMax, SeededJitter: r.opt.SeededJitter}
+		l.backoff = own.backoff
 	}
 	return l
 }

@@ -88,11 +88,11 @@ func (l *lane) returnUnusedProbe(j *job) {
 
 // backoffAfter is the wait of a ticket that has failed so often. While nothing shows that the trouble is its own, the wait
 // grows with the target's misses.
-func (l *lane) backoffAfter(failures int64, blame store.Blame) time.Duration {
+func (l *lane) backoffAfter(ticketID, failures int64, blame store.Blame) time.Duration {
 	if blame.Failing {
-		return l.backoff(failures)
+		return l.backoff(ticketID, failures)
 	}
-	return l.backoff(max(failures, blame.Misses-1))
+	return l.backoff(ticketID, max(failures, blame.Misses-1))
 }
 
 // logTarget logs a committed change of the target's state.

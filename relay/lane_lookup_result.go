@@ -198,7 +198,7 @@ func applyAbsent(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, er
 
 // applyFailedLookup settles a ticket whose target could not be asked, though the trouble is not known to be the target's.
 func (l *lane) applyFailedLookup(tx *store.Tx, j *job, a lookupResult, blame store.Blame) (end, error) {
-	wait := cmp.Or(a.RetryAfter, l.backoffAfter(j.ticket.Lookups, blame))
+	wait := cmp.Or(a.RetryAfter, l.backoffAfter(j.ticket.ID, j.ticket.Lookups, blame))
 	again := store.Requeue{WaitMS: max(1, wait.Milliseconds())}.For(a.Why())
 	if blame.Charge {
 		again.Lookups = 1

@@ -20,7 +20,7 @@ func (l *lane) endByMissedRead(j *job, read missedRead) *end {
 		}
 		answer := read.reply.Why()
 		v := verdict{do: doRequeue, detail: answer.Detail, cause: answer.Cause, requeue: store.Requeue{}.For(answer)}
-		v = v.again(read.reply, l.backoffAfter(j.ticket.Failures, blame), blame)
+		v = v.again(read.reply, l.backoffAfter(j.ticket.ID, j.ticket.Failures, blame), blame)
 		// A read leaves no attempt by which its next refusal could be known as a repeat, so each pause that it causes is charged.
 		if blame.After == store.TargetPaused && !j.claim.Probe && read.reply.Evidence == store.Denied {
 			v.requeue.Failures = 1

@@ -132,7 +132,7 @@ func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
 // weigh sets a job's verdict, and the end of its attempt.
 func (l *lane) weigh(j *job, blame store.Blame) {
 	reply := j.result.reply
-	v := l.remote.judge(j.ticket, j.next.past, reply, l.backoffAfter(j.ticket.Failures, blame), blame)
+	v := l.remote.judge(j.ticket, j.next.past, reply, l.backoffAfter(j.ticket.ID, j.ticket.Failures, blame), blame)
 	if j.result.cutShort { // being stopped is not failing
 		v.requeue = store.Requeue{}.For(store.NewWhy("the process was stopped before an answer came", store.CauseUnanswered, "kind", "stopped"))
 	}

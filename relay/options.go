@@ -38,6 +38,9 @@ type Options struct {
 	Compensate   bool          // a rejected line takes its whole order back
 	RefundLimits []store.Limit // a refund beyond one of them goes to review
 	Backoff      func(failures int64) time.Duration
+
+	// SeededJitter is for tests: a ticket's waits follow from its id, so they are the same in every run.
+	SeededJitter bool
 }
 
 func (o Options) withDefaults() Options {
@@ -69,9 +72,6 @@ func (o Options) withDefaults() Options {
 	if o.RetryBudget == 0 {
 		o.RetryBudget = 12
 	}
-	if o.Backoff == nil {
-		o.Backoff = backoff(o.RetryBase, o.RetryMax)
-	}
 	return o
 }
 
@@ -84,16 +84,21 @@ func (o Options) localScope() store.Scope {
 
 // backoff tells how long a failed try waits: full jitter under a doubling ceiling, as in
 // https://aws.amazon.com/blogs/architecture/exponential-backoff-and-jitter/.
-func backoff(base, most time.Duration) func(failures int64) time.Duration {
-	return func(failures int64) time.Duration {
-		ceiling := base
-		for range min(failures, 62) {
-			if ceiling >= most/2 {
-				ceiling = most
-				break
-			}
-			ceiling *= 2
-		}
-		return rand.N(min(ceiling, most)) + time.Millisecond
+func (o Options) backoff(ticketID, failures int64) time.Duration {
+	if o.Backoff != nil {
+		return o.Backoff(failures)
 	}
+	ceiling := o.RetryBase
+	for range min(failures, 62) {
+		if ceiling >= o.RetryMax/2 {
+			ceiling = o.RetryMax
+			break
+		}
+		ceiling *= 2
+	}
+	draw := rand.Int64N
+	if o.SeededJitter { // a shared source would make the waits depend on the order of goroutines
+		draw = rand.New(rand.NewPCG(uint64(ticketID), uint64(failures))).Int64N
+	}
+	return time.Duration(draw(int64(min(ceiling, o.RetryMax)))) + time.Millisecond
 }

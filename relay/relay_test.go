@@ -59,7 +59,7 @@ func newRunner(t *testing.T, db *store.DB, carry func(context.Context, store.Wor
 	t.Helper()
 	opt := Options{
 		DB: db, Effects: map[string]Effect{"test": effect{"test", carry}}, Workers: 4,
-		Log: slog.New(slog.DiscardHandler), Backoff: func(int64) time.Duration { return time.Hour },
+		Log: slog.New(slog.DiscardHandler), Backoff: func(int64) time.Duration { return time.Hour }, SeededJitter: true,
 	}
 	for _, c := range change {
 		c(&opt)
@@ -245,8 +245,24 @@ func TestFailedTryWaitsAndInTheEndAsksAPerson(t *testing.T) {
 func TestBackoffDoublesUnderItsCeiling(t *testing.T) {
 	for failures, ceiling := range map[int64]time.Duration{0: 5 * time.Second, 3: 40 * time.Second, 12: 20480 * time.Second, 13: 6 * time.Hour, 100: 6 * time.Hour} {
 		for range 200 {
-			if d := backoff(5*time.Second, 6*time.Hour)(failures); d <= 0 || d > ceiling+time.Millisecond {
+			if d := (Options{}).withDefaults().backoff(1, failures); d <= 0 || d > ceiling+time.Millisecond {
 				t.Errorf("after %d failures %v, want within %v", failures, d, ceiling)
+			}
+		}
+	}
+}
+
+// With SeededJitter a wait follows from the ticket, also for an effect with waits of its own. Without it, it is random.
+func TestJitterIsSeededOnlyOnRequest(t *testing.T) {
+	db := openRemote(t, "test")
+	for _, isSeeded := range []bool{true, false} {
+		for _, ownBase := range []time.Duration{0, time.Hour} {
+			remote := remoteOf(newGateway())
+			remote.RetryBase = ownBase
+			l := remoteRunner(t, db, remote, func(o *Options) { o.Backoff, o.SeededJitter = nil, isSeeded }).lanes[0]
+			first, again, ofAnother := l.backoff(1, 9), l.backoff(1, 9), l.backoff(2, 9)
+			if (first == again) != isSeeded || first == ofAnother {
+				t.Errorf("seeded %t, own base %v: a ticket waits %v and then %v, and another %v", isSeeded, ownBase, first, again, ofAnother)
 			}
 		}
 	}

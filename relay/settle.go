@@ -194,7 +194,7 @@ func (r *Runner) writeOne(tx *store.Tx, token string, res result, did map[int64]
 		ours, err := tx.ReviewFor(token, res.ticket.ID, "gave up", followedBy(why, whyOf(res.err)))
 		return orLost(ours, outcomeReview), err
 	}
-	ours, err := tx.RetryFor(token, res.ticket.ID, r.opt.Backoff(res.ticket.Failures).Milliseconds(), whyOf(res.err))
+	ours, err := tx.RetryFor(token, res.ticket.ID, r.opt.backoff(res.ticket.ID, res.ticket.Failures).Milliseconds(), whyOf(res.err))
 	return orLost(ours, outcomeRetried), err
 }
 

@@ -95,7 +95,7 @@ func (b *box) start(vfs string) {
 	b.db = db
 	b.holder, err = b.db.NewHolder(ctx, 4)
 	b.must(err)
-	b.runner = relay.NewRunner(relay.Options{DB: b.db, Holder: b.holder,
+	b.runner = relay.NewRunner(relay.Options{DB: b.db, Holder: b.holder, SeededJitter: true,
 		Effects: relay.Effects{store.TicketIssueRefund: effects.IssueRefund{}, store.TicketInventorySync: effects.InventorySync{}},
 		Remotes: []relay.Remote{{Name: store.LedgerRefund, Address: oldGateway, Client: b.gateway, Timeout: time.Second,
 			KeyTTL: oneDay, CanLookup: true, LookupGrace: time.Minute}}})

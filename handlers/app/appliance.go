@@ -211,7 +211,8 @@ func (a *Appliance) relayOptions(remotes []relay.Remote) relay.Options {
 		Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
 		Remotes: remotes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
 		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash,
-		Observe: relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent, RunEnded: a.metrics.RunEnded},
+		SeededJitter: a.env.seededJitter || a.env.Lab.Drive != nil,
+		Observe:      relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent, RunEnded: a.metrics.RunEnded},
 	}
 }
 

@@ -42,7 +42,8 @@ type Lab struct {
 	Break breakit.Game
 
 	// Drive is for package comandatest, which makes the relay's passes itself in place of Run. It is called at the end of a
-	// start. Such an appliance has no rate limits, which wait on real timers, and speaks no TLS over Env.Dial.
+	// start. Such an appliance has no rate limits, which wait on real timers, and speaks no TLS over Env.Dial. The jitter
+	// of its backoff is seeded.
 	Drive func(*store.DB, *relay.Runner)
 }
 

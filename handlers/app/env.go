@@ -53,6 +53,8 @@ type Env struct {
 	process *process                       // nil unless Process has made this Env
 	machine func() (*power.Machine, error) // nil outside Process
 	isReady bool                           // the service manager was told so before the first start: see awaitSettings
+
+	seededJitter bool // for this package's tests, which run an appliance without Lab.Drive
 }
 
 // process is the part of the outside that exists once for a whole process.

@@ -21,3 +21,9 @@ func OnMachine(env Env, m *power.Machine) Env {
 	env.machine = func() (*power.Machine, error) { return m, nil }
 	return env
 }
+
+// WithSeededJitter makes an appliance's backoff the same in every run.
+func WithSeededJitter(env Env) Env {
+	env.seededJitter = true
+	return env
+}

@@ -54,6 +54,7 @@ func newRigOfEitherEngine(t *testing.T) *rig {
 		Synchronised: func() (bool, error) { return true, nil },
 		Disk:         store.Options{Readers: 2, Synchronous: "OFF", WatchWAL: func(context.Context, string) <-chan struct{} { return nil }},
 	}
+	r.env = app.WithSeededJitter(r.env)
 	return r
 }
 

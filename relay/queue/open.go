@@ -82,6 +82,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 	}
 	config.Disk = q.harness.Disk
 	config.Relay.Crash = q.harness.Crash
+	config.Relay.SeededJitter = true
 	config.Relay.Batch = 1 // so that every play of a test makes the same claims
 	for i := range config.Relay.Remotes {
 		config.Relay.Remotes[i].Rate = 0 // a limit would wait on a real timer
