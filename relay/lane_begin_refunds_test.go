@@ -7,7 +7,6 @@ import (
 	"math/big"
 	"strconv"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -228,8 +227,8 @@ func TestOnlyRefundsWaitForTheirClaimsAtEachStep(t *testing.T) {
 }
 
 // tillOnServer is a till on PostgreSQL in real time, whose relay has so many workers.
-func tillOnServer(t *testing.T, url string, workers int, limits ...store.Limit) *till {
-	s := &till{T: t, db: openOnServer(t, url), g: &listingGateway{gateway: newGateway(), can: true}}
+func tillOn(t *testing.T, db *store.DB, workers int, limits ...store.Limit) *till {
+	s := &till{T: t, db: db, g: &listingGateway{gateway: newGateway(), can: true}}
 	markReal(t, s.db, store.LedgerRefund)
 	s.remote = remoteOf(s.g.gateway)
 	s.remote.Name = store.LedgerRefund
@@ -271,7 +270,7 @@ func TestRefundByHandOvertakesASet(t *testing.T) {
 	pgtest.Long(t)
 	url := pgtest.URL(t)
 	line := pgtest.Proxy(t, url+"&sslmode=disable")
-	s := tillOnServer(t, line.URL(), setWorkers)
+	s := tillOn(t, openOnServer(t, line.URL()), setWorkers)
 	other := openOnServer(t, url)
 	s.refundOrders("O", 3)
 	var once sync.Once
@@ -295,27 +294,18 @@ func TestRefundByHandOvertakesASet(t *testing.T) {
 	}
 }
 
-// execute is the message of PostgreSQL's protocol that runs one statement.
-var execute = []byte("E\x00\x00\x00\x09\x00\x00\x00\x00\x00")
-
 func TestCostOfRefundsInASet(t *testing.T) {
 	pgtest.Long(t)
 	const refunds = 15
-	const mostStatements = 20 // of each refund, with its share of the claim and of the heartbeat
+	const mostStatements = 20 // of each refund, with its share of the claim
 	line := pgtest.Proxy(t, pgtest.URL(t)+"&sslmode=disable")
-	s := tillOnServer(t, line.URL(), refunds+1, store.Limit{Text: "100/h", Most: big.NewRat(100, 1), Within: time.Hour})
+	db := openWithoutHeartbeat(t, line.URL())
+	s := tillOn(t, db, refunds+1, store.Limit{Text: "100/h", Most: big.NewRat(100, 1), Within: time.Hour})
 	s.refundOrders("O", refunds)
 
-	var statements atomic.Int64
-	line.CutWhen(func(toServer bool, data []byte) bool {
-		if toServer {
-			statements.Add(int64(bytes.Count(data, execute)))
-		}
-		return false
-	})
 	locked := s.db.DraftCounts().Locked
-	s.passInFullSets(refunds, refunds)
-	each := float64(statements.Load()) / refunds
+	pass := line.CountOf(func() { s.passInFullSets(refunds, refunds) })
+	each := float64(pass.Statements) / refunds
 	t.Logf("%.1f statements a refund", each)
 
 	s.wantRefunds(refunds, refunds, 0)
@@ -333,7 +323,7 @@ func TestRehearsalsOfRefundsInABacklog(t *testing.T) {
 	const refunds, workers = 40, 4
 	const mostWrites = 3*refunds + 2*workers // a draft may be overtaken
 	url := pgtest.URL(t)
-	s := tillOnServer(t, url, workers)
+	s := tillOn(t, openOnServer(t, url), workers)
 	ask := func(query string) string {
 		answer, err := pglab.Ask(t.Context(), url, query)
 		if err != nil {

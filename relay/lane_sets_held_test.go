@@ -22,7 +22,7 @@ func TestHeldTicketsAreSkippedTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(line.Close)
-	db := openOnServer(t, line.URL())
+	db := openWithoutHeartbeat(t, line.URL())
 	put(t, db, held+free)
 	holder, err := pgx.Connect(t.Context(), url)
 	if err != nil {
@@ -37,15 +37,17 @@ func TestHeldTicketsAreSkippedTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	before := line.Flights()
-	claim, err := db.Claim(t.Context(), store.ClaimRequest{Limit: setWorkers, Lease: time.Minute, Holder: "test"})
+	var claim store.Claim
+	sent := line.CountOf(func() {
+		claim, err = db.Claim(t.Context(), store.ClaimRequest{Limit: setWorkers, Lease: time.Minute, Holder: "test"})
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(claim.Tickets) != free || len(db.SkippedTickets()) != held {
 		t.Errorf("%d tickets are claimed and %d skipped", len(claim.Tickets), len(db.SkippedTickets()))
 	}
-	if trips := line.Flights() - before; trips >= held {
-		t.Errorf("the claim took %d round trips", trips)
+	if sent.Trips >= held {
+		t.Errorf("the claim took %d round trips", sent.Trips)
 	}
 }

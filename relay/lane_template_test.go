@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -40,17 +41,23 @@ type templated struct {
 	remote Remote
 }
 
+// openWithoutHeartbeat opens a database that sends no heartbeats or polls, which a proxy would count.
+func openWithoutHeartbeat(t *testing.T, url string) *store.DB {
+	t.Helper()
+	db, err := store.Open(t.Context(), url, store.Options{Readers: 2, Synchronous: "OFF", Heartbeat: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = db.Close() })
+	return db
+}
+
 func newTemplated(t *testing.T) *templated {
 	pgtest.Long(t)
 	t.Parallel()
 	s := &templated{T: t, url: pgtest.URL(t) + "&sslmode=disable", g: newGateway()}
 	s.proxy = pgtest.Proxy(t, s.url)
-	var err error
-	s.db, err = store.Open(t.Context(), s.proxy.URL(), store.Options{Readers: 2, Synchronous: "OFF", Heartbeat: time.Hour})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = s.db.Close() })
+	s.db = openWithoutHeartbeat(t, s.proxy.URL())
 	markReal(t, s.db, "test")
 	s.ask(`UPDATE shop SET name = '';
 		CREATE TABLE claimed_by (ticket_id bigint, template boolean);
@@ -120,24 +127,29 @@ func (s *templated) awaitEnds(tickets int64) {
 func TestBatchTakesOneRoundTrip(t *testing.T) {
 	s := newTemplated(t)
 	put(t, s.db, 140)
-	if _, err := s.db.Listen(t.Context(), ListenEvery); err != nil { // as a relay does, or each claim would poll first
-		t.Fatal(err)
-	}
-	l, sent := s.warmLane()
-	// The listener's polls pass the proxy too, so the best of some batches counts.
-	fewest := 100
-	for range 12 {
-		before := s.proxy.Flights()
-		c := s.recordAndClaim(l, sent, setWorkers)
-		fewest = min(fewest, s.proxy.Flights()-before)
-		sent = c.jobs[0]
-		if len(c.jobs) != setWorkers || !sent.begunWithClaim {
-			t.Fatalf("%d tickets were claimed; begun: %t", len(c.jobs), sent.begunWithClaim)
+	// The bubble's clock stands still while a call waits for the server, so the listener's timer causes no poll.
+	synctest.Test(t, func(t *testing.T) {
+		s.T = t
+		s.db = openWithoutHeartbeat(t, s.proxy.URL())
+		if _, err := s.db.Listen(t.Context(), ListenEvery); err != nil { // as a relay does, or each claim would poll first
+			t.Fatal(err)
 		}
-	}
-	if fewest != 1 {
-		t.Errorf("a result and the next claim took %d round trips", fewest)
-	}
+		l, sent := s.warmLane()
+		// A notification can still cause a poll, so the best of some batches counts.
+		fewest := 100
+		for range 12 {
+			var c claimed
+			batch := s.proxy.CountOf(func() { c = s.recordAndClaim(l, sent, setWorkers) })
+			fewest = min(fewest, batch.Trips)
+			sent = c.jobs[0]
+			if len(c.jobs) != setWorkers || !sent.begunWithClaim {
+				t.Fatalf("%d tickets were claimed; begun: %t", len(c.jobs), sent.begunWithClaim)
+			}
+		}
+		if fewest != 1 {
+			t.Errorf("a result and the next claim took %d round trips", fewest)
+		}
+	})
 }
 
 // The response to its COMMIT holds the claim's rows.

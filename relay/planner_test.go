@@ -1,9 +1,7 @@
 package relay
 
 import (
-	"bytes"
 	"fmt"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -135,25 +133,17 @@ func TestLonePlanTakesFewStatements(t *testing.T) {
 	s := newTemplated(t)
 	r := remoteRunner(t, s.db, s.remote, addWorkflow(t, s.db))
 	l := r.lanes[0]
-	var statements atomic.Int64
-	s.proxy.CutWhen(func(toServer bool, data []byte) bool {
-		if toServer {
-			statements.Add(int64(bytes.Count(data, []byte("E\x00\x00\x00\x09\x00")))) // the protocol's Execute
-		}
-		return false
-	})
 	// All runs start first, since a pass also prefetches the reads of a recent start.
 	const runs = 8
 	putRuns(t, s.db, "run", runs)
 	planOnce(t, r, runs)
 	// The first plans still learn their guesses, so the best one counts.
-	fewest := int64(1000)
+	fewest := 1000
 	for range runs {
 		planOnce(t, r, 0) // the planner's loop goes on until it finds nothing
 		s.succeed(l, s.claim(l, 1).jobs)
-		statements.Store(0)
-		planOnce(t, r, 1)
-		fewest = min(fewest, statements.Load())
+		plan := s.proxy.CountOf(func() { planOnce(t, r, 1) })
+		fewest = min(fewest, plan.Statements)
 	}
 	const most = 27
 	if fewest == 0 || fewest > most {

@@ -28,12 +28,17 @@ type Proxy struct {
 	cutWhen func(toServer bool, data []byte) bool
 	swallow bool // in place of the cut
 	flights int
+	counted Count
 }
+
+// Count is what the calls of a process have sent.
+type Count struct{ Trips, Statements int }
 
 // link is the state of one connection, under the proxy's mutex.
 type link struct {
 	dead  bool // see SwallowWhen
 	asked bool // the last bytes were the client's
+	aside bool // see CountOf
 }
 
 // NewProxy listens on a free port of the loopback, for the server of a URL.
@@ -74,6 +79,38 @@ func (p *Proxy) Flights() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.flights
+}
+
+// CountOf counts what is sent during a call. It leaves out two things that comanda sends in the background, at times that
+// depend on the machine's speed: the ROLLBACK after a read, and the traffic of the session that announces commits.
+// The caller must keep polls away, by a long store.Options.Heartbeat.
+func (p *Proxy) CountOf(call func()) Count {
+	p.mu.Lock()
+	p.counted = Count{}
+	p.mu.Unlock()
+	call()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.counted
+}
+
+// count notes a client's bytes for CountOf.
+func (p *Proxy) count(data []byte, l *link) {
+	const (
+		announcement = "SELECT pg_notify("
+		rollback     = "Q\x00\x00\x00\x0dROLLBACK\x00"
+		execute      = "E\x00\x00\x00\x09\x00\x00\x00\x00\x00" // the protocol's message that runs one statement
+	)
+	if bytes.Contains(data, []byte(announcement)) {
+		l.aside = true
+	}
+	if l.aside || string(data) == rollback {
+		return
+	}
+	if !l.asked {
+		p.counted.Trips++
+	}
+	p.counted.Statements += bytes.Count(data, []byte(execute))
 }
 
 // Cut closes the present connections, and loses the bytes under way.
@@ -169,6 +206,9 @@ func (p *Proxy) pack(toServer bool, data []byte, l *link) packet {
 	}
 	if toServer && !l.asked && len(data) > 0 {
 		p.flights++
+	}
+	if toServer && len(data) > 0 {
+		p.count(data, l)
 	}
 	l.asked = toServer
 	next := packet{bytes.Clone(data), time.Now(), p.held.Done()}

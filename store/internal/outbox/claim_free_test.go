@@ -23,15 +23,16 @@ func TestVoidLeaseIsFreedInFewTrips(t *testing.T) {
 	})
 	trips := func(tickets int) int {
 		void := claim(t, db, outbox.ClaimRequest{Limit: tickets})
-		before := p.Flights()
-		c := claim(t, db, outbox.ClaimRequest{Limit: 1, Void: []outbox.VoidLease{{Token: void.Token, Begun: []int64{void.Tickets[tickets-1].ID}}}})
+		lease := outbox.VoidLease{Token: void.Token, Begun: []int64{void.Tickets[tickets-1].ID}}
+		var c outbox.Claim
+		sent := p.CountOf(func() { c = claim(t, db, outbox.ClaimRequest{Limit: 1, Void: []outbox.VoidLease{lease}}) })
 		if c.Freed != tickets {
 			t.Errorf("%d of %d tickets were freed", c.Freed, tickets)
 		}
-		return p.Flights() - before
+		return sent.Trips
 	}
 	trips(3) // prepares the statements
-	if few, many := trips(3), trips(60); many > few {
+	if few, many := trips(3), trips(60); few == 0 || many > few {
 		t.Errorf("%d round trips for 3 tickets, and %d for 60", few, many)
 	}
 }
