@@ -299,7 +299,7 @@ func TestNotSent(t *testing.T) {
 		"TLS to a port without it":  strings.Replace(plainText.url, "http:", "https:", 1),
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := NewTarget(TargetConfig{URL: address, Timeout: 500 * time.Millisecond}, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
+			r := NewTarget(TargetConfig{URL: address, Timeout: neverReached}, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
 			if r.Evidence != store.NotSent || !r.Unreachable || r.Status != 0 || r.Detail == "" {
 				t.Errorf("%+v", r)
 			}

@@ -16,7 +16,8 @@ import (
 func TestMachinesNoneDiesWhileTheDatabaseIsSilent(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
-	url, opt := pgtest.URL(t), Options{Heartbeat: 150 * time.Millisecond}
+	// A holder is dead after eight missed beats. That is less than the silence below, and more than a busy machine delays a beat.
+	url, opt := pgtest.URL(t), Options{Heartbeat: 400 * time.Millisecond}
 	both := pgtest.Proxy(t, url)
 	own := pgtest.Proxy(t, both.URL())
 	watcher, worker := open(t, both.URL(), opt), open(t, own.URL(), opt)

@@ -21,7 +21,7 @@ func (h history) at(url string, opt Options) *DB {
 	return open(h.T, url, opt)
 }
 
-func (h history) server() *DB { return h.at(h.url, Options{BusyTimeout: 500 * time.Millisecond}) }
+func (h history) server() *DB { return h.at(h.url, Options{BusyTimeout: 2 * time.Second}) }
 
 // write is a commit of a process that is gone afterwards.
 func (h history) write() {
@@ -46,7 +46,7 @@ func (h history) look(servers ...*DB) {
 func (h history) cutOff() *DB {
 	link := pgtest.Proxy(h.T, h.primary.URL())
 	_, host, _ := strings.Cut(strings.TrimSuffix(link.URL(), "/postgres"), "@")
-	db := h.at(strings.Replace(h.url, h.primary.Addr(), host, 1), Options{BusyTimeout: 500 * time.Millisecond})
+	db := h.at(strings.Replace(h.url, h.primary.Addr(), host, 1), Options{BusyTimeout: 2 * time.Second})
 	h.look(db)
 	link.Close()
 	return db

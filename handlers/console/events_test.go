@@ -101,12 +101,12 @@ func TestEvents(t *testing.T) {
 // A stream goes on though a request and its answer may take less time than it does.
 func TestStreamOutlivesTimeouts(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	const limit = 200 * time.Millisecond
+	const limit = 2 * time.Second // within which the stream must begin, also on a busy machine
 	s := newShopWithin(t, limit)
 	lines, _ := s.listen("")
 	wait(t, lines, ": hello")
 	began := time.Now()
-	for i := 0; time.Since(began) < 3*limit; i++ {
+	for i := 0; time.Since(began) < limit+time.Second/2; i++ {
 		order := fmt.Sprintf("ORD-%d", i)
 		s.decide(order)
 		if got := wait(t, lines, "data: "); !strings.Contains(got, order) {

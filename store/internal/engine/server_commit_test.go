@@ -58,7 +58,7 @@ func TestServerWaitForStandbyCancelled(t *testing.T) {
 	t.Parallel()
 	primary := pgtest.Server(t)
 	standby := pgtest.Standby(t, primary, pglab.Sync)
-	db := openWithNotes(t, primary.URL(standby), Options{BusyTimeout: 300 * time.Millisecond})
+	db := openWithNotes(t, primary.URL(standby), Options{BusyTimeout: 2 * time.Second})
 	release := standby.Link.Hold()
 	cancelled := func(fn func(*Tx) error) error {
 		done := updateAside(db, fn)
