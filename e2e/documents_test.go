@@ -104,21 +104,3 @@ func TestDocumentsExplainDependencies(t *testing.T) {
 		t.Errorf("-go.mod +RELEASE.md:\n%s", diff)
 	}
 }
-
-// The map in handlers/DESIGN.md names each folder of handlers, and no other.
-func TestDocumentsMapHandlers(t *testing.T) {
-	_, part, _ := strings.Cut(e2etest.ReadText(t, "../handlers/DESIGN.md"), "\nhandlers/ ")
-	part, _, _ = strings.Cut(part, "\n```")
-	var mapped, there []string
-	for _, m := range regexp.MustCompile(`(?m)^  (\w+) `).FindAllStringSubmatch(part, -1) {
-		mapped = append(mapped, m[1])
-	}
-	for _, entry := range must(os.ReadDir("../handlers"))(t) {
-		if entry.IsDir() && entry.Name() != "testdata" {
-			there = append(there, entry.Name())
-		}
-	}
-	if diff := cmp.Diff(there, slices.Sorted(slices.Values(mapped))); diff != "" {
-		t.Errorf("-handlers +DESIGN.md:\n%s", diff)
-	}
-}

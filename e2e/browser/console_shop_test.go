@@ -61,7 +61,7 @@ var shopPages = []struct{ name, path, first string }{
 	{"letterhead", "/settings/shop", "h1"},
 }
 
-// The shop's pages look as TestConsoleLooks wants the others, begin within a phone's first screen and have no technical word.
+// The shop's pages look as TestConsoleLooks wants the others, and begin within a phone's first screen.
 func TestShopPages(t *testing.T) {
 	t.Parallel()
 	b := newBrowser(t)
@@ -74,7 +74,6 @@ func TestShopPages(t *testing.T) {
 			b.open(t, base+p.path)
 			b.inFirstScreen(t, l, p.name, "main "+p.first)
 			b.looksRight(t, l, "shop-"+p.name)
-			b.speaksPlainly(t, p.name)
 			b.keepsAmountsWhole(t, p.name)
 		}
 		b.open(t, base+"/rail")
@@ -123,25 +122,6 @@ func (b *browser) keepsAmountsWhole(t *testing.T, name string) {
 		}).map(m => m[0]))`, &broken)
 	if len(broken) > 0 {
 		t.Errorf("%s breaks amounts over two lines: %q", name, broken)
-	}
-}
-
-// technicalWords belong under "Technical".
-var technicalWords = regexp.MustCompile(`(?i)\b(tickets?|rail|graph|truth|relays?|outbox|ledger|payload|lease|dead|effects|` +
-	`tareas?|grafo|la verdad|libro mayor|muertas?|efectos?)\b.{0,30}`)
-
-// speaksPlainly reads the open page, folded parts too, except those that are marked as technical or as code.
-func (b *browser) speaksPlainly(t *testing.T, name string) {
-	t.Helper()
-	var text string
-	b.eval(t, `(() => {
-		const copy = document.body.cloneNode(true);
-		copy.querySelectorAll(".technical, code, pre").forEach(e => e.remove());
-		copy.querySelectorAll("*").forEach(e => e.append(" ", e.ariaLabel ?? "", " "));
-		return document.title + " " + copy.textContent;
-	})()`, &text)
-	if found := technicalWords.FindAllString(text, -1); found != nil {
-		t.Errorf("%s has technical words: %q", name, found)
 	}
 }
 

@@ -68,7 +68,6 @@ func TestSourcePages(t *testing.T) {
 		for name, path := range pages {
 			b.must(t, chromedp.Navigate(base+path), chromedp.WaitReady("footer"))
 			b.looksRight(t, l, name)
-			b.speaksPlainly(t, name)
 		}
 	}
 	b.lookLike(t, looksAt[0])

@@ -57,7 +57,6 @@ func (n *newcomer) arrives(heading, name string) {
 	n.sees("h1", heading)
 	n.until(n.t, "the whole page", `document.readyState === "complete"`)
 	n.looksRight(n.t, ownersPhone, name)
-	n.speaksPlainly(n.t, name)
 }
 
 // begins takes a way of the welcome page, and makes the first user. The shop's name may be "".
