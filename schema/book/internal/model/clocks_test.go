@@ -160,14 +160,13 @@ func (w *world) hasDated(vendor book.Teller, ours *payout) bool {
 	})
 }
 
-// setClock makes the box's wall clock wrong, or right again. Whether its kernel calls it synchronised is left to chance.
+// setClock makes the box's wall clock wrong, or right again.
 func (w *world) setClock(s step) bool {
 	off := []int64{2 * hour, -2 * hour, 0}[s.how%3]
 	if off == w.clockOff {
 		return false
 	}
 	w.clockOff = off
-	w.clockDoubted = s.which%2 == 0
 	w.clockWasWrong = true
 	w.endRun()
 	w.tell("comanda's clock is now off by %d hours.", off/hour)

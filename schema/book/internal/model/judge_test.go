@@ -48,7 +48,7 @@ type breach struct {
 }
 
 func (w *world) breaks(r rule, format string, args ...any) {
-	if w.broken != nil || !w.judges(r) {
+	if w.broken != nil {
 		return
 	}
 	w.broken = &breach{rule: r}

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"regexp"
 	"runtime/debug"
 	"slices"
 	"testing"
@@ -14,7 +13,6 @@ import (
 var (
 	histories  = flag.Uint64("histories", 20_000, "how many histories are played")
 	firstSeed  = flag.Uint64("first", 1, "the seed of the first history")
-	onlyRules  = flag.String("rules", "", "judge only by the rules that match this pattern")
 	showCounts = flag.Bool("counts", false, "print the broken rules, the questions and the wrong sums, by kind")
 	showEach   = flag.Bool("each", false, "print the shortest story of each history that breaks a rule, as it is found")
 	showStory  = flag.Bool("tell", false, "print the story of each history")
@@ -22,8 +20,6 @@ var (
 
 // triesToShrink is how many of the histories that break one rule are shrunk. The shortest result is told.
 const triesToShrink = 8
-
-func (w *world) judges(r rule) bool { return w.only.MatchString(string(r)) }
 
 // failure is the histories that have broken one rule.
 type failure struct {
@@ -35,12 +31,8 @@ type failure struct {
 // In no history does the book break a rule.
 func TestBookKeepsItsRules(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is tiny, and would be collected all the time
-	only, err := regexp.Compile(*onlyRules)
-	if err != nil {
-		t.Fatalf("-rules: %v", err)
-	}
-	played := world{only: only, counts: &counts{by: map[count]int{}}}
-	replayed := world{only: only}
+	played := world{counts: &counts{by: map[count]int{}}}
+	var replayed world
 	failures := map[rule]*failure{}
 	for seed := *firstSeed; seed-*firstSeed < *histories; seed++ {
 		h := played.playSeed(seed)

@@ -182,7 +182,6 @@ func (w *world) bookOurs(p *payout, state book.Progress, receipt string) {
 	}
 	w.endRun()
 	r, at := p.ticket, w.moment()
-	at.doubted = at.doubted || r.firstTried.doubted
 	t := w.ticket(r)
 	m := book.Movement{Kind: book.Refunded, Teller: book.Comanda, Way: book.ByGateway, State: state, Amount: strconv.Itoa(p.amount),
 		Key: p.wireKey, GatewayID: receipt, Pays: r.key, SentSeq: t.SentSeq, SentAt: t.SentAt, Sent: r.began.uptime}

@@ -15,10 +15,9 @@ type store struct {
 	facts book.Facts
 	seq   int64
 
-	clockOff     int64 // comanda's clock, less the true time
-	clockDoubted bool  // only an older book reads it, see .ci/compare-book
-	boots        int
-	bootedAt     int64
+	clockOff int64 // comanda's clock, less the true time
+	boots    int
+	bootedAt int64
 
 	held bool // the order has another order's payment
 
@@ -67,7 +66,7 @@ const rowsAtOnce = 100
 // moment begins a change of the facts.
 func (w *world) moment() moment {
 	w.seq += rowsAtOnce
-	return moment{seq: w.seq, at: w.now + w.clockOff, doubted: w.clockDoubted, uptime: w.uptime(), truly: w.now}
+	return moment{seq: w.seq, at: w.now + w.clockOff, uptime: w.uptime(), truly: w.now}
 }
 
 // statement is the book's word on the present facts. Every statement that is worked out is judged.
@@ -106,7 +105,7 @@ func (w *world) setTicket(r *promise, status string, unknown bool) {
 }
 
 func (w *world) addMovement(m book.Movement, at moment) {
-	m.OrderID, m.Seq, m.KnownAt, m.ClockDoubted = orderID, at.seq, at.at, at.doubted
+	m.OrderID, m.Seq, m.KnownAt = orderID, at.seq, at.at
 	m.Known = at.uptime
 	w.facts.Movements, w.fresh = append(w.facts.Movements, m), false
 }

@@ -2,7 +2,6 @@ package model
 
 import (
 	"fmt"
-	"regexp"
 	"strconv"
 	"time"
 
@@ -36,7 +35,6 @@ type world struct {
 	remembered
 	counts *counts // nil unless the history is counted
 
-	only    *regexp.Regexp // the rules that are judged
 	broken  *breach
 	telling bool
 	story   []string
@@ -123,16 +121,15 @@ func (p *payout) knownAsOurs() bool { return p.isOurs() && p.answered.seq != 0 }
 
 // moment is a point of comanda's history, with the reading of its own clock.
 type moment struct {
-	seq     int64
-	at      int64
-	doubted bool
-	uptime  book.Uptime
-	truly   int64 // the true time
+	seq    int64
+	at     int64
+	uptime book.Uptime
+	truly  int64 // the true time
 }
 
 // begin starts a history. It keeps the room of the lists, since millions of histories are played.
 func (w *world) begin(s setup) {
-	*w = world{setup: s, now: opening, counts: w.counts, only: w.only, telling: w.telling, store: w.store.emptied(),
+	*w = world{setup: s, now: opening, counts: w.counts, telling: w.telling, store: w.store.emptied(),
 		promises: w.promises[:0], payouts: w.payouts[:0], records: w.records[:0], mail: w.mail[:0]}
 	w.ordinary = true
 	w.clockOff = s.boxOff
