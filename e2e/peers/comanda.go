@@ -28,13 +28,8 @@ func build(ctx context.Context, exe string) error {
 	if err != nil || !bytes.HasPrefix(mod, []byte("module comanda\n")) {
 		return fmt.Errorf("run this in e2e/peers of comanda's source: %s is not its directory", root)
 	}
-	return buildIn(ctx, root, exe)
-}
-
-// buildIn builds the program in dir.
-func buildIn(ctx context.Context, dir, exe string) error {
 	cmd := exec.CommandContext(ctx, "go", "build", "-o", exe, ".")
-	cmd.Dir = dir
+	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", exe, err, out)
 	}

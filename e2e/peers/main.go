@@ -1,12 +1,12 @@
-// Command peers measures comanda beside what a shop could pick instead. On SQLite these are River, goqite, backlite, the
-// plain version by hand with a transaction each, and on request PocketBase. All get the same tickets, the same pragmas
+// Command peers measures comanda beside what a shop could pick instead. On SQLite these are River, goqite, backlite and the
+// plain version by hand with a transaction each. All get the same tickets, the same pragmas
 // and a fresh file in the same directory. A table of ratios follows (ratios.go): real deliveries beside River's on both
 // databases, and orders on PostgreSQL beside River, a plain table, and fewer servers.
 // They are measured in turns, and medians are printed.
 // It is a module of its own, so that none of them is ever a dependency of comanda.
 //
 //	cd e2e/peers && go run . [-short] [-lone | -sqlite | -table | -rows A,B] [-program FILE]… [-rounds N] [-time D]
-//		[-tickets N] [-limit D] [-done N] [-pocketbase] [-dir DIR]
+//		[-tickets N] [-limit D] [-done N] [-dir DIR]
 package main
 
 import (
@@ -35,9 +35,8 @@ type plan struct {
 	limit      time.Duration // of one trial of deliveries; what has arrived by then counts
 	done       int           // tickets in a large database
 
-	sqlite     bool  // the comparison with all others on SQLite is made
-	rows       []row // of the table
-	pocketbase bool  // is measured too; it takes minutes to build
+	sqlite bool  // the comparison with all others on SQLite is made
+	rows   []row // of the table
 }
 
 var (
@@ -71,7 +70,6 @@ func main() {
 		programs = append(programs, path)
 		return err
 	})
-	pocketbase := flag.Bool("pocketbase", false, "PocketBase too, which takes minutes to build")
 	rounds := flag.Int("rounds", 0, "how often each is measured (default 3, and 7 with -lone)")
 	each := flag.Duration("time", 0, "how long orders are sent for one figure (default 1s)")
 	tickets := flag.Int("tickets", 0, "tickets in a backlog of deliveries; a fifth as many refunds, and fewer if the answers are slow (default 5000)")
@@ -90,7 +88,7 @@ func main() {
 	if *brief {
 		p = p.short()
 	}
-	p.rounds, p.accept, p.pocketbase = cmp.Or(max(*rounds, 0), p.rounds), cmp.Or(max(*each, 0), p.accept), *pocketbase
+	p.rounds, p.accept = cmp.Or(max(*rounds, 0), p.rounds), cmp.Or(max(*each, 0), p.accept)
 	p.deliveries, p.limit, p.done = cmp.Or(max(*tickets, 0), p.deliveries), cmp.Or(max(*limit, 0), p.limit), cmp.Or(max(*done, 0), p.done)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -121,13 +119,6 @@ func run(ctx context.Context, p plan, programs []string, parent string) (err err
 
 func runSQLite(ctx context.Context, p plan, exe, dir string) error {
 	ours, others := ours(exe, p.ours), others()
-	if p.pocketbase {
-		more, err := pocketbaseKinds(ctx, filepath.Join(dir, "pocketbase"))
-		if err != nil {
-			return err
-		}
-		others = append(others, more...)
-	}
 	figures, err := measure(ctx, p, slices.Concat(ours, others), dir)
 	if err != nil {
 		return err

@@ -32,9 +32,6 @@ func measure(ctx context.Context, p plan, all []kind, dir string) (figures, erro
 		for column := range columns {
 			for i := range all {
 				k := all[(i+round)%len(all)] // nobody is always first
-				if k.acceptOnly && column == len(callers) {
-					continue
-				}
 				rate, err := measureOne(ctx, p, k, column, dir)
 				if err != nil {
 					return nil, fmt.Errorf("%s: %w", k.name, err)

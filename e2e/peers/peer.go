@@ -17,8 +17,7 @@ type kind struct {
 	noKeys bool   // it knows no unique key: a ticket sent twice is two
 	work   int    // tickets of one measurement of working, if not the plan's
 
-	acceptOnly bool // it works nothing
-	open       func(ctx context.Context, path string) (peer, error)
+	open func(ctx context.Context, path string) (peer, error)
 }
 
 // The jobs.

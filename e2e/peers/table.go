@@ -45,7 +45,6 @@ func printAll(ctx context.Context, w io.Writer, p plan, ours, others []kind, f f
 func ratioRows(w io.Writer, ours, others []kind, f figures) {
 	for _, our := range ours {
 		like := slices.DeleteFunc(slices.Clone(others), func(k kind) bool { return k.job != our.job })
-		same := slices.DeleteFunc(slices.Clone(like), func(k kind) bool { return k.acceptOnly })
 		row := func(name string, beside func(column int) (figures []float64, note string)) {
 			fmt.Fprintf(w, "%s / %s\t", our.name, name)
 			for c := range columns {
@@ -54,9 +53,9 @@ func ratioRows(w io.Writer, ours, others []kind, f figures) {
 			}
 			fmt.Fprintln(w)
 		}
-		if len(same) > 1 {
+		if len(like) > 1 {
 			row("the best", func(c int) ([]float64, string) {
-				best := slices.MaxFunc(same, func(a, b kind) int { return cmp.Compare(median(f[a.name][c]), median(f[b.name][c])) })
+				best := slices.MaxFunc(like, func(a, b kind) int { return cmp.Compare(median(f[a.name][c]), median(f[b.name][c])) })
 				return f[best.name][c], " (" + best.name + ")"
 			})
 		}
@@ -108,7 +107,7 @@ func printSettings(ctx context.Context, w io.Writer, p plan, all []kind, dir str
 	fmt.Fprintf(w, "\n%s, comanda at %s\n", time.Now().UTC().Format("2006-01-02 15:04 UTC"), commit(ctx))
 	fmt.Fprintf(w, "%s, %d cores, load and all on the same; %s %s/%s; %s, one write and fsync takes %v\n",
 		cpu(), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, filesystem(dir), sync)
-	fmt.Fprintf(w, "modernc.org/sqlite %s for all but PocketBase; every file fresh, one connection that writes, %s, read back\n", version("modernc.org/sqlite"), strings.Join(set, " "))
+	fmt.Fprintf(w, "modernc.org/sqlite %s for all; every file fresh, one connection that writes, %s, read back\n", version("modernc.org/sqlite"), strings.Join(set, " "))
 	fmt.Fprintf(w, "an order is 3 tickets; accepting took %v each; work began with %d tickets waiting, comanda's with %d\n", p.accept, p.tickets, p.ours)
 	for _, k := range all {
 		fmt.Fprintf(w, "\n%s\n  gets: %s\n  how:  %s\n  does: %s\n", strings.TrimSpace(k.name+" "+version(k.module)), k.job, k.how, k.less)
