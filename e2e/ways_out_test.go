@@ -65,7 +65,7 @@ func TestEveryWayOut(t *testing.T) {
 		if strings.HasPrefix(f.path, "e2e/") {
 			continue
 		}
-		found[f.path] = uses(t, f.path, reaching, nil)
+		found[f.path] = uses(t, f.path, reaching)
 		for _, use := range found[f.path] {
 			if waysOut[f.path][use] == "" {
 				t.Errorf("%s, %s\n\tmay make a connection that effects/egress has not judged; if that is right, list it in waysOut and say where it leads", f.path, use)
