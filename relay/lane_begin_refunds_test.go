@@ -226,7 +226,7 @@ func TestOnlyRefundsWaitForTheirClaimsAtEachStep(t *testing.T) {
 	}
 }
 
-// tillOnServer is a till on PostgreSQL in real time, whose relay has so many workers.
+// tillOn is a till on PostgreSQL in real time, whose relay has so many workers.
 func tillOn(t *testing.T, db *store.DB, workers int, limits ...store.Limit) *till {
 	s := &till{T: t, db: db, g: &listingGateway{gateway: newGateway(), can: true}}
 	markReal(t, s.db, store.LedgerRefund)
