@@ -107,7 +107,8 @@ func printSettings(ctx context.Context, w io.Writer, p plan, all []kind, dir str
 	fmt.Fprintf(w, "\n%s, comanda at %s\n", time.Now().UTC().Format("2006-01-02 15:04 UTC"), commit(ctx))
 	fmt.Fprintf(w, "%s, %d cores, load and all on the same; %s %s/%s; %s, one write and fsync takes %v\n",
 		cpu(), runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH, filesystem(dir), sync)
-	fmt.Fprintf(w, "modernc.org/sqlite %s for all; every file fresh, one connection that writes, %s, read back\n", version("modernc.org/sqlite"), strings.Join(set, " "))
+	fmt.Fprintf(w, "modernc.org/sqlite %s for all; every file fresh, one connection that writes, %s, read back\n",
+		version("modernc.org/sqlite"), strings.Join(set, " "))
 	fmt.Fprintf(w, "an order is 3 tickets; accepting took %v each; work began with %d tickets waiting, comanda's with %d\n", p.accept, p.tickets, p.ours)
 	for _, k := range all {
 		fmt.Fprintf(w, "\n%s\n  gets: %s\n  how:  %s\n  does: %s\n", strings.TrimSpace(k.name+" "+version(k.module)), k.job, k.how, k.less)
