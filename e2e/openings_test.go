@@ -25,7 +25,7 @@ var opening = map[string][]string{
 }
 
 // besideTheDatabase matches the packages that know the database's path, and derive the names of other files from it.
-var besideTheDatabase = regexp.MustCompile(`^(store|relay|handlers/app|handlers/internal/ops/(recovery|whole))(/|$)`)
+var besideTheDatabase = regexp.MustCompile(`^(store|relay|handlers/(app|cli)|handlers/internal/ops/(recovery|whole))(/|$)`)
 
 // notWatched matches the tools of tests, the wrappers whose callers are watched, and the client of PostgreSQL, which gets no path.
 var notWatched = regexp.MustCompile(`^store/(crashdisk|pglab|pgtest|storetest|testrun|internal/(filetest|platform|engine/postgres))$`)
@@ -34,6 +34,14 @@ var notWatched = regexp.MustCompile(`^store/(crashdisk|pglab|pgtest|storetest|te
 // Closing any descriptor of these drops every lock that the process has on them (https://sqlite.org/howtocorrupt.html, 2.2),
 // and commits of another process can be lost.
 var mayOpen = map[string]map[string]string{
+	"handlers/cli": {
+		"saveKey":         "a directory",
+		"isWhole":         "a backup, read by a command that has no database open",
+		"whole":           "the same",
+		"read":            "source test opens no database",
+		"content":         "a spreadsheet, read and closed before the database is opened",
+		"readPayloadFile": "targets check opens no database",
+	},
 	"handlers/internal/ops/recovery": {
 		"readGuardsAt":    "the guards, by their ending",
 		"guardsBeside":    "the guards, by their ending",

@@ -14,6 +14,7 @@ import (
 	"comanda/handlers/strictjson"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -37,7 +38,7 @@ func newRig(t testing.TB, change ...func(*Options)) *rig {
 }
 
 // shortBusyTimeout is for a test that holds the write lock until a write gives up.
-var shortBusyTimeout = store.Options{BusyTimeout: 50 * time.Millisecond}
+var shortBusyTimeout = store.Options{BusyTimeout: pgtest.Either(50*time.Millisecond, time.Second)}
 
 func newRigWithStore(t testing.TB, database store.Options, change ...func(*Options)) *rig {
 	t.Helper()

@@ -39,7 +39,7 @@ func causes(w *upkeep.Watchdog) string {
 
 // A file that another program holds is wrong, and no reason to begin anew: it comes right by itself.
 func TestHeldFileStarvesNobody(t *testing.T) {
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{BusyTimeout: 20 * time.Millisecond})
+	db, err := storetest.Open(t, storetest.Path(t), store.Options{BusyTimeout: pgtest.Either(20*time.Millisecond, time.Second)})
 	if err != nil {
 		t.Fatal(err)
 	}

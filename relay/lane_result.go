@@ -185,7 +185,7 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, blame sto
 		return l.awaitIn(tx, j, past, v.reason())
 	case doPark:
 		if past.Unclear.Contradicts(j.result.reply) { // the other repeats stop, also if the canary has passed
-			if err := tx.SetCanary(j.ticket); err != nil {
+			if err := tx.NoteDoubled(j.ticket); err != nil {
 				return end{}, err
 			}
 		}

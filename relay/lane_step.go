@@ -46,14 +46,14 @@ func (l *lane) stepMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
 		return step{do: stepWait, why: w.Why, cause: w.Cause, through: w.Through}, nil
 	}
 	if past.Unclear.MayRepeat {
-		return afterCanary(tx, j)
+		return afterCanary(tx, j, past)
 	}
 	return step{do: stepSend}, nil
 }
 
 // afterCanary is the step for the repeat of a request whose response was not understood.
-func afterCanary(tx *store.Tx, j *job) (step, error) {
-	canary, err := tx.AskCanary(j.ticket)
+func afterCanary(tx *store.Tx, j *job, past store.Past) (step, error) {
+	canary, err := tx.AskCanary(j.ticket, past.Unclear)
 	if err != nil {
 		return step{}, err
 	}

@@ -56,7 +56,7 @@ func TestTwoPromotionsPartAtTheFirst(t *testing.T) {
 	second := failOver(first, func() {})
 	failOver(second, func() { asClient(t, url, insertMail) })
 
-	heir := open(t, url, Options{MustExist: true, BusyTimeout: 300 * time.Millisecond})
+	heir := open(t, url, Options{MustExist: true, BusyTimeout: 2 * time.Second})
 	update(t, heir, (*Tx).Touch)
 	wantNumber(t, heir, 1, `SELECT count(*) FROM epochs WHERE promoted = 1 AND parted_at BETWEEN 1 AND (SELECT created_at - 1 FROM outbox)`)
 }

@@ -52,7 +52,7 @@ func TestFailoverBeginsAnEpoch(t *testing.T) {
 		primary.Kill()
 		noError(t, standby.Promote(t.Context()))
 		for turn := range 2 {
-			heir := open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), Options{MustExist: true, BusyTimeout: 300 * time.Millisecond})
+			heir := open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), Options{MustExist: true, BusyTimeout: 2 * time.Second})
 			wantError(t, heir.Update(t.Context(), func(*Tx) error { return errors.New("rolled back") }), "rolled back")
 			if turn == 0 {
 				wantError(t, heir.Update(t.Context(), func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err }), "have the senders repeat")

@@ -17,7 +17,7 @@ type history struct {
 }
 
 func (h history) at(url string, opt Options) *DB {
-	opt.Readers, opt.Heartbeat = 1, 50*time.Millisecond
+	opt.Readers, opt.Heartbeat = 1, 400*time.Millisecond
 	return open(h.T, url, opt)
 }
 

@@ -225,3 +225,26 @@ func TestRepeatOfAnOvertakenRunNeedsAConfirmation(t *testing.T) {
 	b.retryAll()
 	b.Require("run", "completed")
 }
+
+func TestBulkRetryStopsIfItsFirstRepeatLosesItsReceipt(t *testing.T) {
+	b := notUnderstood(t, 3)
+	b.omitsID = true
+	b.retryAll()
+	b.hasRuns(3, "waits_for = 'in_doubt'")
+	b.has(3+1, 3)
+}
+
+func TestFixedServiceDoesNotFreeTheKeysThatItHasIgnored(t *testing.T) {
+	b := notUnderstood(t, 2)
+	b.ignoresKeys = true
+	b.do("tickets", "retry", b.id("charge"))
+	b.do("tickets", "resolve", b.id("charge"), "--happened", "--reason", "one of the two is refunded")
+	b.ignoresKeys = false
+	b.Add(runTicket("newer", "{}"))
+	b.Drain()
+	b.fix(knowsBooked)
+	b.retryAll()
+	b.Require("newer", "completed")
+	b.refused("ignores keys", "tickets", "retry", "--status", "review")
+	b.has(5, 4)
+}

@@ -95,7 +95,7 @@ func TestProblems(t *testing.T) {
 		{"addr: \"x\"", []string{"write = between"}},
 		{"[[sources]]\n" + good, []string{"line 1: there is no table [sources]: did you mean [[source]]?"}},
 		{"[Source]\n" + good, []string{"there is no table [Source]: did you mean [[source]]?"}},
-		{"strange = 5", []string{"line 1: there is no key strange here: `comanda serve --help-all`"}},
+		{"strange = 5", []string{"line 1: there is no key strange here: `comanda help reference-settings`"}},
 		{"[[source]]\n" + good + "credit = true\nCredit = false\nPull = { every = \"0s\" }\npull = { Every = \"0s\" }",
 			[]string{"line 6: there is no key Credit here: did you mean credit?", "line 7: there is no key Pull here: did you mean pull?", "line 8: there is no key Every here: did you mean every?"}},
 		{"adr = \"x\"\nbatch = 1.5\n[refund]\nulr = \"x\"\n[refnd]\nurl = \"x\"", []string{"line 1: there is no key adr here: did you mean addr?", "line 2: batch must be", "line 4: there is no key ulr here: did you mean url?", "line 6: there is no table [refnd]: did you mean refund?"}},

@@ -93,7 +93,7 @@ func noSetting(path, name string, flags []Flag) string {
 	return noSuchKey(key, known)
 }
 
-const whereSettingsAre = "`comanda serve --help-all` names the settings, and --refund-url is url in [refund]"
+const whereSettingsAre = "`comanda help reference-settings` names the settings, and --refund-url is url in [refund]"
 
 func noSuchTable(table string, flags []Flag) string {
 	known := []string{"source", "classify", "effect", defaultsTable, "rule", "offsite"}

@@ -4,6 +4,7 @@ ALTER TABLE runs ADD COLUMN called_off INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE runs ADD COLUMN rerun_key TEXT;
 ALTER TABLE run_steps ADD COLUMN stale_payload INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE targets ADD COLUMN canary_ticket INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE targets ADD COLUMN doubled_ticket INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE alerts ADD COLUMN subjects TEXT NOT NULL DEFAULT '';
 
 -- The key of a rerun contains that of its run, unless that has over 200 bytes.

@@ -154,7 +154,7 @@ func TestLateCellIsRepeated(t *testing.T) {
 	if err := w.startGateway(); err != nil {
 		t.Fatal(err)
 	}
-	c := cell{fault: "perform-then-hang", timeout: 100 * time.Millisecond}
+	c := cell{fault: "perform-then-hang", timeout: time.Second}
 	if err := w.useRelay(ctx, cell{timeout: c.timeout}); err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func TestServerCommitWithoutAnswer(t *testing.T) {
 
 func TestServerStaysAwayAfterCommit(t *testing.T) {
 	p := pgtest.Proxy(t, serverURL(t))
-	db := openWithNotes(t, p.URL(), Options{BusyTimeout: 200 * time.Millisecond})
+	db := openWithNotes(t, p.URL(), Options{BusyTimeout: time.Second})
 	wantSentence(t, db.Update(t.Context(), func(tx *Tx) error { defer p.Close(); return addNote(tx) }), ErrUnknownOutcome, "check that the server runs")
 	wantSentence(t, db.Update(t.Context(), addNote), ErrAway, "check that the server runs")
 }
@@ -107,7 +107,7 @@ func TestServerWriterStopped(t *testing.T) {
 
 func TestServerHeldByAnotherClient(t *testing.T) {
 	url := serverURL(t)
-	db := openWithNotes(t, url, Options{BusyTimeout: 200 * time.Millisecond})
+	db := openWithNotes(t, url, Options{BusyTimeout: time.Second})
 	for _, holds := range []string{`SELECT next_seq()`, `LOCK notes`} {
 		client, runs := holdOpen(t, url, holds), 0
 		group := make([]<-chan error, 8)

@@ -98,6 +98,9 @@ func (f ActFacts) Object(w Wish) *Conflict {
 	if o == HasQuestion || o == moreThanPaid || o == parkedBeyond || o == orderUnreadable {
 		why += ". The cause: " + f.Gate.Says
 	}
+	if o == noReceipt && f.Step.IsOvertaken { // the same confirmation lifts both
+		why += ". It also " + sentences[runIsOvertaken]
+	}
 	return &Conflict{State: state, Objection: o, Why: why}
 }
 

@@ -55,19 +55,28 @@ func (tx *Tx) addUnclear(p *Past, ticket int64) error {
 // Canary is the state of an effect's first repeat, as another repeat sees it.
 type Canary struct {
 	Ticket    int64
-	HasFailed bool  // it has got a second receipt, so the service ignores keys
+	HasFailed bool  // this or any other repeat has got a second receipt, so the service ignores keys
 	IsStuck   bool  // it is back in review without a response that could be compared
 	WaitMS    int64 // not 0 while it is under way
 
 	hasPassed bool
 }
 
-// A response that is still not understood passes too, if its receipt is the same. $2 is the ticket that asks.
-const sqlCanary = `SELECT id, status, due_at, ended_seq, ` + hasTwoReceipts + `,
-	(SELECT CASE WHEN count(*) > 1 THEN coalesce(max(ended_seq), 0) ELSE 0 END FROM attempts WHERE ticket_id = outbox.id AND kind = 'send'
-		AND +outcome IN ('done', 'pending', 'unclear')),
-	(SELECT coalesce(min(ended_seq), 0) FROM attempts WHERE ticket_id = $2 AND ` + IsUnknown + ` AND +outcome = 'unclear')
+const (
+	responses = ` FROM attempts WHERE ticket_id = outbox.id AND kind = 'send' AND +outcome IN ('done', 'pending', 'unclear')`
+
+	// A response that is still not understood passes too, if its receipt is the same.
+	sqlCanary = `SELECT id, status, due_at, ended_seq,
+	(SELECT CASE WHEN count(*) > 1 THEN coalesce(max(ended_seq), 0) ELSE 0 END` + responses + `),
+	(SELECT count(*) > 1 AND count(DISTINCT receipt) = 1` + responses + ` AND +receipt <> '')
 	FROM outbox WHERE id = (SELECT canary_ticket FROM targets WHERE name = $1)`
+
+	// The service may have ignored the key of any ticket that was in doubt by then, even if it has been fixed since. While the
+	// doubled ticket is in review, newer ones are not repeated either. $2 is the ticket that asks.
+	sqlDoubledTicket = `SELECT id FROM outbox WHERE id = (SELECT doubled_ticket FROM targets WHERE name = $1)
+	AND (status || '' = 'review' OR (SELECT max(ended_seq)` + unclearSends + `) >
+		(SELECT min(ended_seq) FROM attempts WHERE ticket_id = $2 AND ` + IsUnknown + ` AND +outcome = 'unclear'))`
+)
 
 // The bounds of the wait for a canary, in milliseconds.
 const (
@@ -75,21 +84,26 @@ const (
 	mostCanaryWait  = 60_000
 )
 
-// readCanary ignores a result from before t went to review, so each incident has its own canary. A failure counts for every ticket
-// that was in doubt by then, and for all others while the canary is in review, so that no second bulk retry doubles another effect.
-func (tx *Tx) readCanary(t Ticket) (c Canary, err error) {
+// readCanary ignores a result from before t went to review, so each incident has its own canary. Only equal receipts let it pass,
+// unless t has no receipt itself, and an operator has accepted that.
+func (tx *Tx) readCanary(t Ticket, hasReceipt bool) (c Canary, err error) {
+	c.HasFailed, err = tx.sql.Find(sqlDoubledTicket, []any{t.EffectType, t.ID}, &c.Ticket)
+	if err != nil {
+		return c, err
+	}
+	if c.HasFailed {
+		return c, nil
+	}
 	var status string
-	var dueAt, endedSeq, repeatSeq, doubtSeq int64
-	var hasTwoReceipts bool
-	_, err = tx.sql.Find(sqlCanary, []any{t.EffectType, t.ID}, &c.Ticket, &status, &dueAt, &endedSeq, &hasTwoReceipts, &repeatSeq, &doubtSeq)
-	isUnderWay := status == StatusPending || status == StatusProcessing
+	var dueAt, endedSeq, repeatSeq int64
+	var hasSameReceipt bool
+	_, err = tx.sql.Find(sqlCanary, []any{t.EffectType}, &c.Ticket, &status, &dueAt, &endedSeq, &repeatSeq, &hasSameReceipt)
+	wasRepeatedSince := repeatSeq > t.EndedSeq
 	switch {
-	case hasTwoReceipts:
-		c.HasFailed = status == StatusReview || repeatSeq > doubtSeq
-	case repeatSeq > t.EndedSeq:
+	case wasRepeatedSince && (hasSameReceipt || !hasReceipt):
 		c.hasPassed = true
 	case c.Ticket == t.ID:
-	case isUnderWay:
+	case status == StatusPending, status == StatusProcessing:
 		c.WaitMS = min(max(dueAt-tx.now, leastCanaryWait), mostCanaryWait)
 	case status == StatusReview:
 		c.IsStuck = endedSeq > t.EndedSeq
@@ -97,25 +111,28 @@ func (tx *Tx) readCanary(t Ticket) (c Canary, err error) {
 	return c, err
 }
 
+const (
+	sqlSetCanary   = `UPDATE targets SET canary_ticket = $2 WHERE name = $1`
+	sqlNoteDoubled = `UPDATE targets SET doubled_ticket = $2 WHERE name = $1`
+)
+
 // AskCanary is the last check before the repeat of a claimed step. If there is no canary, that step becomes it.
-func (tx *Tx) AskCanary(t Ticket) (Canary, error) {
+func (tx *Tx) AskCanary(t Ticket, first UnclearResponse) (Canary, error) {
 	if err := tx.sql.NoDraft(); err != nil { // the next ticket of this transaction must see the choice
 		return Canary{}, err
 	}
-	c, err := tx.readCanary(t)
+	c, err := tx.readCanary(t, first.Receipt != "")
 	if err != nil {
 		return c, err
 	}
 	if c.HasFailed || c.IsStuck || c.hasPassed || c.WaitMS > 0 {
 		return c, nil
 	}
-	return Canary{Ticket: t.ID}, tx.SetCanary(t)
+	return Canary{Ticket: t.ID}, tx.sql.Do(sqlSetCanary, t.EffectType, t.ID)
 }
 
-const sqlSetCanary = `UPDATE targets SET canary_ticket = $2 WHERE name = $1`
-
-// SetCanary makes the outcome of a step's repeat decide on the other repeats of its effect.
-func (tx *Tx) SetCanary(t Ticket) error { return tx.sql.Do(sqlSetCanary, t.EffectType, t.ID) }
+// NoteDoubled stops the other repeats of an effect, since that of this step has got a second receipt.
+func (tx *Tx) NoteDoubled(t Ticket) error { return tx.sql.Do(sqlNoteDoubled, t.EffectType, t.ID) }
 
 const (
 	sqlIsUnclear      = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND +outcome = 'unclear' LIMIT 1`
@@ -134,12 +151,14 @@ func (tx *Tx) isUnclearStep(t Ticket) (bool, error) {
 func (tx *Tx) objectionToRepeat(t Ticket) (Objection, error) {
 	var target Target
 	var lifetime keyLifetime
-	var canary Canary
-	var hasTwoReceipts, isInGap bool
+	var hasTwoReceipts, isAnyDoubled, isInGap bool
 	err := tx.Together(
 		func() (err error) { target, err = tx.Target(t.EffectType); return err },
 		func() (err error) { lifetime, err = tx.keyLifetime(t.EffectType); return err },
-		func() (err error) { canary, err = tx.readCanary(t); return err },
+		func() (err error) {
+			isAnyDoubled, err = tx.sql.Find(sqlDoubledTicket, []any{t.EffectType, t.ID}, new(int64))
+			return err
+		},
 		func() (err error) { isInGap, err = DuePresumed(tx, t.ID); return err },
 		func() (err error) {
 			hasTwoReceipts, err = tx.sql.Find(sqlHasTwoReceipts, []any{t.ID}, new(int64))
@@ -155,7 +174,7 @@ func (tx *Tx) objectionToRepeat(t Ticket) (Objection, error) {
 		return repeatAfterRestore, err
 	case p.Elsewhere != "":
 		return repeatElsewhere, err
-	case hasTwoReceipts, canary.HasFailed:
+	case hasTwoReceipts, isAnyDoubled:
 		return keysIgnored, err
 	case !p.Unclear.MayRepeat:
 		return resolveFirst, err
