@@ -91,6 +91,7 @@ func TestBulkRerunLeavesOutWhatCustomersHaveRetriedOrCancelled(t *testing.T) {
 	sc.command("tickets", "discard", fmt.Sprint(sc.Ticket("scheduled-2").ID), "--reason", "test")
 	sc.do(append([]string{"runs", "rerun", "--previewed", preview.Previewed}, filter...)...)
 	sc.hasRuns(3, "state = 'completed'")
+	sc.hasRuns(3, "rerun_key IS NOT NULL")
 	sc.hasRuns(3, "rerun_key IS NOT NULL AND idempotency_key IN ('plain', 'twice-2', 'discarded')")
 }
 
