@@ -122,11 +122,18 @@ func (w *walk) answerRun(r shownRun, t *tree) {
 		}
 	case r.WaitsFor == "restored", r.WaitsFor == "late_pivot" && t.wasRestored, r.WaitsFor == "child_failed" && t.workflow == "subscription":
 		w.box.post(path+"/continue", object{})
+	case r.WaitsFor == "uncompensated" && t.mayBeBilledLate():
+		w.box.post(path+"/dismiss", object{})
 	case r.WaitsFor == "in_doubt", r.WaitsFor == "parked", r.WaitsFor == "refused":
 		w.answerTickets(r, t, r.WaitsFor)
 	default:
 		w.faultOfTree(t, needlessQuestion, "run %d waits: %s", r.ID, r.WaitsFor)
 	}
+}
+
+// mayBeBilledLate reports whether a bill, which has no undo, may have turned out done after a cancellation.
+func (t *tree) mayBeBilledLate() bool {
+	return t.workflow == "subscription" && t.wasCancelled && len(t.steps) > 0
 }
 
 // answerTickets asks the service about a run's own tickets in some states.

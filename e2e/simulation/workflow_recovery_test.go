@@ -37,7 +37,7 @@ func (w *walk) recoverFromBadDeploy() bool {
 	if w.chance(50) {
 		w.box.kill(true, true, 1+w.dice.IntN(40))
 	}
-	w.confirmPreview("/api/tickets/retry", object{"effect_type": "wallet"})
+	w.confirmPreview("/api/tickets/retry", object{"match": object{"effect_type": "wallet"}})
 	for _, account := range accounts {
 		w.awaitTopUps(account, 1)
 	}
