@@ -115,7 +115,7 @@ func TestRecoveryIsNoFailover(t *testing.T) {
 		}},
 		"others_wrote_on_without_the_witness": {"1", func(h history) (_, _ func()) {
 			h.cutOff()
-			asClient(h.T, h.url, `SELECT pg_sleep(0.6)`) // twelve heartbeats
+			asClient(h.T, h.url, `SELECT pg_sleep(4.8)`) // twelve heartbeats
 			h.write()
 			return h.write, h.settled
 		}},
