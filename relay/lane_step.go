@@ -84,7 +84,8 @@ func (l *lane) hold(j *job) *end {
 			return end{}, err
 		}
 		isInDoubt := j.next.past.Unknown > 0
-		stillHolds := gate.Held || gate.CancelIsDue || ((gate.Stopped || gate.PayloadIsStale) && !isInDoubt)
+		allowsOnlyRepeats := gate.Stopped || gate.PayloadIsStale
+		stillHolds := gate.Held || gate.CancelIsDue || (allowsOnlyRepeats && !isInDoubt)
 		if !stillHolds && gate.PastDeadline { // a signal or a pivot may yet lift that, and neither releases held steps
 			return requeueIn(tx, j, outcomeReleased, store.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})
 		}

@@ -171,8 +171,11 @@ func (tx *Tx) factsOfStep(t outbox.Ticket) (outbox.StepFacts, error) {
 	awaitsRetry := step.runIsPastPivot && !step.Optional
 	facts := outbox.StepFacts{IsStep: step.Name != "", Held: gate.Held, Stopped: gate.Stopped, RefusalIsFinal: step.refusalIsFinal && !awaitsRetry}
 	facts.ForbidsRepeat = gate.NoRepeat || gate.CalledOff
-	if err != nil || t.Status != outbox.StatusReview {
+	if err != nil {
 		return facts, err
+	}
+	if t.Status != outbox.StatusReview {
+		return facts, nil
 	}
 	overtaken, err := tx.OvertakenRun(t)
 	facts.IsOvertaken = overtaken != 0

@@ -126,7 +126,8 @@ func readCoverage(text string) (c coverage) {
 func (a Act) coverageOf(tried []One) (c coverage) {
 	f := a.Filter
 	c.previewedAt = a.previewedAt
-	olderRunsMayJoin := f.Waiting || f.Step != "" || f.Cause != "" || f.State == workflow.RollingBack || a.Do == store.RunDismiss
+	filtersByPosition := f.Waiting || f.Step != "" || f.Cause != ""
+	olderRunsMayJoin := filtersByPosition || f.State == workflow.RollingBack || a.Do == store.RunDismiss
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%s %#v %d", a.Do, f, a.previewedAt)
 	for _, one := range tried {
