@@ -1,6 +1,10 @@
 package form
 
-import "strings"
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
 
 // Traceparent returns a value of the header traceparent in version 00, or "" if it is malformed. Such a value is ignored and
 // refuses no ticket, as https://www.w3.org/TR/trace-context/ asks.
@@ -23,5 +27,9 @@ func Traceparent(value string) string {
 	if version == "ff" || hasZeroID || isTooLong {
 		return ""
 	}
-	return "00-" + strings.Join(parts[1:4], "-")
+	flags, _ := strconv.ParseUint(parts[3], 16, 8) // they are two hex digits
+	return fmt.Sprintf("00-%s-%s-%02x", parts[1], parts[2], flags&knownTraceFlags)
 }
+
+// knownTraceFlags are sampled and random. W3C demands that the others be zeroed.
+const knownTraceFlags = 0x03

@@ -7,7 +7,7 @@ import (
 
 func TestTraceparent(t *testing.T) {
 	const good = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
-	for _, value := range []string{good, " " + good + "\t", "01" + good[2:] + "-more"} {
+	for _, value := range []string{good, " " + good + "\t", "01" + good[2:] + "-more", good[:53] + "fd"} {
 		if Traceparent(value) != good {
 			t.Errorf("%q gives %q", value, Traceparent(value))
 		}
