@@ -21,6 +21,7 @@
 //   - A ticket whose write fails gets growing pauses and holds up no other: TestTicketThatNeverSettles, TestSendThatCantBeWritten.
 //   - Being stopped is not failing: tickets that were not begun are released: TestStopReleasesWhatWasNotBegun.
 //   - A claim that shares an order's commit never makes that order fail: TestFaultyClaimFailsNoOrder.
+//   - A function's call that still runs keeps its lease: TestCallThatIgnoresItsContextIsNotStartedAgain in package queue.
 //   - A late worker settles nothing: TestLateRelayChangesNothing.
 //   - A loop that panics is started again and says so: TestLoopOutlivesAPanic.
 //   - Nothing is sent blindly after the target may have forgotten the key: TestPlan, TestKeyExpires.

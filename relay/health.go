@@ -10,8 +10,8 @@ import (
 	"comanda/schema/trouble"
 )
 
-// TroubleList has the loop and each lane that has not finished a pass within its limit, and a recent restart of one of them
-// after a panic. It does not block.
+// TroubleList has the loop and each lane that has not finished a pass within its limit, a recent restart of one of them
+// after a panic, and the overdue calls of functions. It does not block.
 func (l *Loop) TroubleList() (all trouble.List) {
 	over := func(code trouble.Code, target string, since, limit time.Duration) {
 		if since > limit {
@@ -26,7 +26,7 @@ func (l *Loop) TroubleList() (all trouble.List) {
 	if times > 0 {
 		all = append(all, trouble.New(trouble.RelayPanicked, "", "Ago", ago.Round(time.Second), "N", times))
 	}
-	return all
+	return append(all, l.runner.calls.troubles()...)
 }
 
 // Late is the sentences of TroubleList about the loop and the lanes that are overdue.

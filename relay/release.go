@@ -27,8 +27,8 @@ func (r *Runner) keepReleasing(ctx context.Context, fell func(error)) {
 	r.opt.DB.Jobs().Run(ctx, wake.Job{Own: firstReleaseGap, Others: firstReleaseGap, Recover: fell, Do: look})
 }
 
-// releaseParked releases the tickets that were parked by a process which lacked one of this one's effects, or its delivery
-// mode. A failure must not hold up other tickets, so it is only logged.
+// releaseParked releases the tickets that were parked by a process which lacked one of this one's effects, its delivery
+// mode or its payload's type. A failure must not hold up other tickets, so it is only logged.
 func (r *Runner) releaseParked(ctx context.Context) {
 	known := map[string]store.DeliveryMode{}
 	for effectType, effect := range r.opt.Effects {
@@ -39,12 +39,20 @@ func (r *Runner) releaseParked(ctx context.Context) {
 			known[effectType] = store.ExactlyOnce
 		}
 	}
+	var typed []string
 	for _, l := range r.lanes {
 		if l.remote.isAtLeastOnce() {
 			known[l.remote.Name] = store.AtLeastOnce
 		}
+		if l.remote.IsTyped {
+			typed = append(typed, l.remote.Name)
+		}
 	}
-	released, err := r.opt.DB.ReleaseParked(ctx, known)
+	if r.opt.CheckSignal != nil {
+		known[store.TicketSignal] = store.ExactlyOnce
+		typed = append(typed, store.TicketSignal)
+	}
+	released, err := store.ReleaseParkedWith(ctx, r.opt.DB, known, typed, r.canDecode)
 	if released > 0 {
 		r.opt.Log.Info("tickets released from review by new settings", "tickets", released)
 	}
@@ -54,4 +62,21 @@ func (r *Runner) releaseParked(ctx context.Context) {
 	if err != nil {
 		r.opt.Log.Warn("tickets in review could not be released", "error", err)
 	}
+}
+
+// canDecode reports whether this process takes the payload of a typed effect's ticket, or the data of a signal.
+func (r *Runner) canDecode(tx *store.Tx, ticket int64) (bool, error) {
+	t, err := tx.Ticket(ticket)
+	if err != nil {
+		return false, err
+	}
+	if t.EffectType == store.TicketSignal {
+		badData, err := r.planner.checkSignal(tx, t)
+		return badData == nil, err
+	}
+	outgoing, err := tx.Outgoing(ticket, t.EffectType) // which has the personal data too
+	if err != nil {
+		return false, err
+	}
+	return r.opt.Effects.Check(t.EffectType, outgoing.Payload) == nil, nil
 }

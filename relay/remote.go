@@ -75,6 +75,9 @@ type Remote struct {
 	// the tickets of an at-least-once effect can be prefetched.
 	LettersAskNothing bool
 
+	// IsTyped says that another build of the program may accept a payload that this one's Check refuses.
+	IsTyped bool
+
 	// Renewable is nil unless the credential can change while the process runs. It then takes the place of Credential.
 	Renewable Renewable
 

@@ -23,6 +23,7 @@ type Runner struct {
 	waiters    atomic.Int32  // passes that wait for that lock
 	lanes      []*lane       // one for each target with an address
 	lookout    lookout
+	calls      calls
 	targetOf   map[string]string        // the target of each effect type
 	elsewhere  atomic.Pointer[[]string] // see Loop.Unaddressed
 	rechecker  *rechecker
@@ -142,6 +143,7 @@ func (r *Runner) withVoidLeases(ctx context.Context, makeClaim func([]store.Void
 	if err != nil {
 		return err
 	}
+	void = slices.DeleteFunc(void, r.calls.holds)
 	freed := false
 	defer func() { r.watch.Done(void, freed) }() // also after an error: a dead holder's lock must be given back
 	claim, err := makeClaim(void)

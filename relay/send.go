@@ -123,7 +123,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	letter.IsUndo = store.IsUndoKey(j.ticket.Key)
 	letter.Traceparent = j.ticket.Traceparent()
 	letter.Attempt = int(l.remote.failedTries(j.ticket, j.next.past)) + 1
-	reply := l.remote.Client.Send(sending, letter)
+	reply := l.call(sending, j, letter)
 	j.answeredIn = time.Since(began)
 	l.prefetch.observe(j, l.remote.policy(j.next.past))
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), j.answeredIn)

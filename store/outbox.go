@@ -291,5 +291,27 @@ func PastEveryGap(tx *Tx, tickets []int64) ([]int64, error) {
 	return outbox.PastEveryGap(tx.outboxTx, tickets)
 }
 
+// RenewLease begins the lease of a ticket's claim again, unless the claim was lost.
+func RenewLease(tx *Tx, c Claim, ticket int64) error {
+	return outbox.RenewLease(tx.outboxTx, c, ticket)
+}
+
+// ReleaseParkedWith is DB.ReleaseParked, and also releases the tickets of some types whose payloads this process can decode.
+// canDecode gets a read-only transaction.
+func ReleaseParkedWith(ctx context.Context, db *DB, effects map[string]DeliveryMode, typed []string,
+	canDecode func(tx *Tx, ticket int64) (bool, error)) (released int, err error) {
+	decoders := map[string]outbox.Decoder{}
+	for _, effectType := range typed {
+		decoders[effectType] = func(tx *outbox.Tx, ticket int64) (isDecodable bool, err error) {
+			err = withLayers(func(tx *Tx) (err error) {
+				isDecodable, err = canDecode(tx, ticket)
+				return err
+			})(tx)
+			return isDecodable, err
+		}
+	}
+	return outbox.ReleaseParkedWith(ctx, db.outboxDB, effects, decoders)
+}
+
 // WordedFor returns a reason that speaks of a restore, or its counterpart if the gap began with a failover.
 func WordedFor(promoted bool, why Why) Why { return outbox.WordedFor(promoted, why) }

@@ -86,6 +86,9 @@ func LongestStepKey(runKey string, step workflow.Ref) string {
 	return form.LongestStepKey(runKey, step.Step, step.Item, step.Undo)
 }
 
+// TicketSignal is the type of a signal's ticket.
+const TicketSignal = form.TicketSignal
+
 // GoesToRun reports whether a ticket's type is that of a signal or a cancellation.
 func GoesToRun(effectType string) bool { return form.GoesToRun(effectType) }
 

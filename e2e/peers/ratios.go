@@ -26,7 +26,7 @@ type cell struct {
 	aside  string // names one of the further figures of the trial, which then stands in place of its own
 }
 
-func table() []row { return slices.Concat(deliveryRows(), workflowRows(), orderRows()) }
+func table() []row { return slices.Concat(deliveryRows(), workflowRows(), functionRows(), orderRows()) }
 
 // deliveryRows are what an application gets: it commits a ticket, and a request arrives.
 func deliveryRows() []row {

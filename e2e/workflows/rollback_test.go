@@ -165,7 +165,7 @@ func TestCancelAwaitsAStepInFlight(t *testing.T) {
 	}
 }
 
-// A function outlasts its lease, a person takes it for failed, and it succeeds after the rollback.
+// A function outlasts its lease while its process can't renew that, a person takes it for failed, and it succeeds after the rollback.
 func TestLateSuccessIsCompensated(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -186,6 +186,9 @@ func TestLateSuccessIsCompensated(t *testing.T) {
 			_, commandErr := sc.Command(args...)
 			err = errors.Join(err, commandErr)
 		}
+		_, err = sc.DB().Exec(`CREATE TRIGGER no_renewal BEFORE UPDATE OF claimed_at ON outbox WHEN OLD.status = NEW.status
+			BEGIN SELECT RAISE(IGNORE); END`)
+		check(t, err)
 		sc.during["charge"] = func() {
 			pass()
 			time.Sleep(3 * time.Minute)

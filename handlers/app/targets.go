@@ -86,55 +86,52 @@ func (e Env) graph(c settings.RemoteConfig) graph.Graph {
 // remotesOf gives the relay each target's settings, and the client that sends there or calls its function.
 func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remote, err error) {
 	for _, t := range targets {
-		r := relay.Remote{
+		e := node.Effect{Settings: relay.Remote{
 			Name: t.Name, EffectPolicy: t.Policy(), Ordered: t.Ordered,
 			Timeout: t.Timeout, Rate: t.Rate, Concurrency: t.Concurrency,
 			RetryBudget: t.Retry.Budget, RetryBase: t.Retry.Base, RetryMax: t.Retry.Max,
+		}}
+		if !t.Effect {
+			e.Check = node.ChecksQuickly
+		}
+		if a.env.Lab.Drive != nil {
+			e.Settings.Rate = 0
 		}
 		i := slices.IndexFunc(a.env.Funcs, func(f Func) bool { return f.Type == t.Name })
 		if i >= 0 {
-			r = node.WithFunc(r, a.env.Funcs[i].call)
-			r.RateSetting = fmt.Sprint("app.Func.Rate = ", t.Rate)
-		} else if err := a.addHTTP(&r, t); err != nil {
+			e.Func = a.env.Funcs[i].call
+			e.Settings.RateSetting = fmt.Sprint("app.Func.Rate = ", t.Rate)
+		} else if err := a.addHTTP(&e, t); err != nil {
 			return nil, err
 		}
-		if a.env.Lab.Drive != nil {
-			r.Rate = 0
-		}
-		all = append(all, r)
+		all = append(all, node.NewRemote(e, a.network))
 	}
 	return all, nil
 }
 
-// addHTTP adds the client of a target with a URL, and the settings that a function can't have.
-func (a *Appliance) addHTTP(r *relay.Remote, t settings.TargetConfig) error {
-	client, err := clientOf(t, a.network)
+// addHTTP adds the request of a target with a URL, and the settings that a function can't have.
+func (a *Appliance) addHTTP(e *node.Effect, t settings.TargetConfig) (err error) {
+	e.Request, err = clientOf(t, a.network)
 	if err != nil {
 		return err
 	}
-	c := renew(&client, t, a.network)
+	r := &e.Settings
+	c := renew(&e.Request, t, a.network)
 	if c.hasFiles() {
 		r.Renewable = c
 		a.credentials = append(a.credentials, c)
 	}
-	client.Heard = a.versions.Add(t.Table().Version(t.Name))
-	sender := a.network.Target(client)
-	r.Client = sender
+	e.Request.Heard = a.versions.Add(t.Table().Version(t.Name))
 	r.Address = store.Address(t.URL)
 	r.Credential = t.Presents()
 	r.RateSetting = t.SettingWith("rate", rateText(t.Rate))
-	r.Own = store.IsOwnEffect(t.Name)
 
 	r.KeyTTL = t.KeyTTL
-	r.CanLookup = t.LookupURL != ""
 	r.LookupGrace = t.LookupGrace
 	r.PendingFor = t.PendingFor
-	r.PlainLetters = t.Dialect == nil || t.Dialect.Plain()
-	r.LettersAskNothing = t.Dialect == nil || (t.Dialect.At.Ask == "" && t.Dialect.At.Also == "" && t.Dialect.Config.Paths == "")
-	if t.Effect && r.PlainLetters {
-		r.Template = sender.Template()
-	}
 	if t.Dialect != nil {
+		e.UsesFormula = !t.Dialect.Plain()
+		e.AsksFirst = t.Dialect.At.Ask != "" || t.Dialect.At.Also != "" || t.Dialect.Config.Paths != ""
 		r.CanFollow = t.Dialect.At.Follow != ""
 		r.Knows = t.Dialect.Knows
 		r.IgnoresGoods = t.Dialect.IgnoresGoods()
@@ -159,7 +156,7 @@ func vendorOfArticles(t settings.TargetConfig) string {
 func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.TargetConfig, err error) {
 	c = effects.TargetConfig{
 		Name: t.Name, URL: t.URL, Timeout: t.Timeout, Token: t.Token, LookupURL: t.LookupURL,
-		AcceptAny: t.AcceptAny, AcceptPlain: t.AcceptPlain, Webhook: t.Webhook, Setting: t.Setting, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey, Keep: t.KeptConnections(),
+		AcceptAny: t.AcceptAny, AcceptPlain: t.AcceptPlain, Webhook: t.Webhook, Setting: t.Setting, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey,
 		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202, EffectPolicy: t.Policy(),
 	}
 	if t.Dialect != nil {

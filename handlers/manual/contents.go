@@ -17,8 +17,8 @@ var groups = []struct {
 	{"Look after the server", "Cuide el servidor", []string{"operate", "upgrading", "file", "postgres", "failover", "centre"}},
 	{"Basics", "Lo básico", []string{"limits", "glossary", "settings"}},
 	{"Reference", "Referencia (solo en inglés)", []string{
-		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-try", "reference-mappings",
-		"reference-presets", "reference-access", "reference-limits", "reference-restores", "reference-upgrades",
+		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-try", "reference-go",
+		"reference-mappings", "reference-presets", "reference-access", "reference-limits", "reference-restores", "reference-upgrades",
 	}},
 }
 

@@ -181,6 +181,8 @@ func (t TargetConfig) SettingWith(key, value string) string {
 
 // KeptConnections is how many idle connections are kept for the target. One that honours no keys gets none: a request
 // that fails on a reused connection may have arrived, and could not be repeated safely.
+//
+// Deprecated: node.NewRemote decides that.
 func (t TargetConfig) KeptConnections() int {
 	if t.KeyTTL == 0 && !t.Table().IsRead() {
 		return 0

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -20,23 +21,36 @@ import (
 type Func func(ctx context.Context, t enqueue.Ticket, attempt int) (result any, err error)
 
 // WithFunc makes a target call a function.
+//
+// Deprecated: use NewRemote.
 func WithFunc(r relay.Remote, call Func) relay.Remote {
-	r.Address = store.InCode
-	r.Client = caller{r.Name, call}
-	r.LettersAskNothing = true
-	return r
+	return NewRemote(Effect{Settings: r, Func: call, Check: ChecksByUserCode}, nil)
+}
+
+type retiredKeysKey struct{}
+
+// RetiredKeys tells a Func how often an operator has retried its ticket after a rejection. It is 0 without Effect.RejectionSpendsKey.
+func RetiredKeys(ctx context.Context) int {
+	n, _ := ctx.Value(retiredKeysKey{}).(int)
+	return n
 }
 
 // caller is the relay.Client of a Func. Its letter is the ticket itself.
 type caller struct {
 	name string
 	call Func
+
+	rejectionSpendsKey bool
 }
 
 func (caller) Key(o store.Outgoing) string { return o.EffectKey }
 
 func (caller) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
-	return store.Letter{Key: o.EffectKey, Body: []byte(o.Payload), Header: map[string]string{"aggregate": o.OrderID}}, nil
+	header := map[string]string{"aggregate": o.OrderID}
+	if o.Retired > 0 {
+		header["retired"] = strconv.Itoa(o.Retired)
+	}
+	return store.Letter{Key: o.EffectKey, Body: []byte(o.Payload), Header: header}, nil
 }
 
 func (caller) Lookup(context.Context, store.Outgoing) store.Finding {
@@ -45,9 +59,15 @@ func (caller) Lookup(context.Context, store.Outgoing) store.Finding {
 
 func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
 	t := enqueue.Ticket{Type: c.name, Key: l.Key, AggregateID: l.Header["aggregate"], Payload: l.Body, Traceparent: l.Traceparent}
+	if c.rejectionSpendsKey {
+		retired, _ := strconv.Atoi(l.Header["retired"]) // it is absent for 0
+		ctx = context.WithValue(ctx, retiredKeysKey{}, retired)
+	}
 	result, err := c.call(ctx, t, l.Attempt)
 	if err != nil {
-		return replyOf(err)
+		reply := replyOf(err)
+		reply.Final = c.rejectionSpendsKey && reply.Evidence == store.Rejected
+		return reply
 	}
 	if !l.WantsResult {
 		return store.Reply{Evidence: store.Happened}

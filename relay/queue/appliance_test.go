@@ -89,8 +89,8 @@ func TestServerWithoutSettingsKeepsALibrarys(t *testing.T) {
 
 	// Only a library removes what a library has set up.
 	start(t, database, nothing[int]("other"))
-	left := rows(t, database, `SELECT name FROM periodic`, `SELECT name FROM workflows WHERE removed = 0`)
-	if left != "[][]" {
+	left := rows(t, database, `SELECT name FROM workflows WHERE removed = 0`)
+	if left != "[]" {
 		t.Errorf("left: %s", left)
 	}
 }

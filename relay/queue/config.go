@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"database/sql"
 	"log/slog"
 	"os"
 	"reflect"
@@ -25,7 +26,16 @@ type Config struct {
 	// Tasks are the effects and workflows. Those that a workflow or a Periodic names need not be listed.
 	Tasks []Task
 
-	// Periodic adds tickets on schedules.
+	// Strict has [Open] refuse a step whose payload certainly lacks a required field of its effect's type, as after a misspelt
+	// member. Without it, Open logs a warning, and the function gets a zero. A field is required unless it is a pointer, omitempty
+	// or omitzero. Set it in every new program.
+	Strict bool
+
+	// AppDB is the program's own database, on which the functions of [NewTxEffect] get their transactions. It is SQLite or
+	// PostgreSQL, and the queue does not close it. The default is [Queue.SQLite].
+	AppDB *sql.DB
+
+	// Periodic adds tickets on schedules. To remove a schedule, deploy once with its effect in Tasks.
 	Periodic []Periodic
 
 	// Zone is the time zone of those schedules, such as "America/Mexico_City". The default is "UTC".
@@ -44,11 +54,19 @@ type Config struct {
 	Retention time.Duration
 
 	// Lease is how long a process that hangs keeps its tickets from the others. Those of a dead process are freed without that
-	// wait. It must be at least twice the longest [EffectOptions.Timeout], and the default is 2 minutes.
+	// wait, and a running function renews its lease. It must be at least twice the longest [EffectOptions.Timeout], and the default is 2 minutes.
 	Lease time.Duration
 
 	// StopWait is how long [Queue.Close] waits for running calls before it cancels their contexts. The default is 8 seconds.
 	StopWait time.Duration
+
+	// OnAttempt is called after each call of a function and each request, before its outcome is on disk. Workers call it at the
+	// same time, and wait for it.
+	OnAttempt func(Attempt)
+
+	// NoMigrate has [Open] refuse a database with an older schema, where it would otherwise upgrade it. An upgrade stops the
+	// processes of the older release at once, so choose its moment with "comanda upgrade". A new database is still created.
+	NoMigrate bool
 
 	// Machine is a fixed name for this machine, by which a SQLite file notices that it was copied to another. Set it where the
 	// system's id changes, as in a container, and give the same name to comanda as --machine.
@@ -80,6 +98,8 @@ type Task interface {
 	register(*registry) string
 	// checkPayload returns why JSON does not decode into the task's payload or input.
 	checkPayload(text string) error
+	// payloadType is that of its payload or input.
+	payloadType() reflect.Type
 	// resultType is that of its result as a step, or nil if that is not known.
 	resultType() reflect.Type
 	isWorkflow() bool

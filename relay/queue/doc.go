@@ -12,7 +12,7 @@
 //		return mailer.Send(ctx, t.Key, t.Payload)
 //	}, nil)
 //
-//	q, err := queue.Open(ctx, queue.Config{Database: "app.db", Tasks: []queue.Task{welcome}})
+//	q, err := queue.Open(ctx, queue.Config{Database: "app.db", Tasks: []queue.Task{welcome}, Strict: true})
 //	...
 //	defer q.Close()
 //	q.Start()
@@ -26,7 +26,8 @@
 //	err = tx.Commit()
 //
 // A function must be idempotent, because it is called again if the process dies before its outcome is on disk. Pass
-// [Ticket.Key] to the service as an idempotency key, and the effect happens once.
+// [Ticket.Key] to the service as an idempotency key, and the effect happens once. A function that writes your own tables needs
+// no such care if [NewTxEffect] gives it its transaction.
 //
 // # Workflows
 //
@@ -58,16 +59,17 @@
 // Values are stored as JSON by [encoding/json], and the jq expressions of a workflow see their JSON names. Decoding ignores
 // unknown members and allows missing ones. It refuses two things that would hand a function a zero value by mistake: an
 // object that has none of a struct's fields, and a null for a value that can't be nil, unless that is tagged omitempty or
-// omitzero. The function is not called then, and the ticket or the run waits for an operator.
+// omitzero. A function is not given a whole number that was rounded either. It is not called then, and the ticket or the run
+// waits for an operator.
 //
 // # Operations
 //
-// The program comanda works on the same database while yours runs. "comanda serve --no-relay --db app.db" serves its console
-// and API, and "comanda tickets" and "comanda runs" retry, resolve or discard what waits for an operator.
+// [Queue.Tickets] and [Queue.Runs] list the work. [Queue.Retry], [Queue.Resolve] and [Queue.Discard] are an operator's acts, and
+// [Config.OnAttempt] feeds your metrics. The program comanda works on the same database while yours runs, and
+// "comanda serve --no-relay --db app.db" serves its console, API and alerts.
 //
 // After a restore or a failover, the lost database may have sent tickets that this one takes for unsent. They are repeated
-// where that is safe, and otherwise wait for an operator. Add the lost tickets again, and then run
-// "comanda restore --caught-up".
+// where that is safe, and otherwise wait for an operator. Add the lost tickets again, and then call [Queue.CatchUp].
 //
 // # Tests
 //
@@ -75,5 +77,9 @@
 //
 // # Deploys
 //
-// A process that lacks an effect leaves its tickets pending, so a rolling deploy is safe.
+// A process that lacks an effect leaves its tickets pending. One that can't decode a payload sends its ticket to review, and a
+// running process that can decode it frees it, unless it is older than a day. So a rolling deploy of your own code is safe.
+//
+// A new release of comanda may upgrade the schema at [Open], and the processes of the older release then stop working until they
+// are replaced. [Config.NoMigrate] keeps that from happening by accident.
 package queue

@@ -19,11 +19,14 @@ import (
 // Effect is one kind of work with a payload of type P. It has workers, a rate limit and a circuit breaker of its own, so a slow
 // effect holds up no other. It keeps no state, so it may be a package variable and serve several queues.
 type Effect[P any] struct {
-	name     string
-	options  EffectOptions
-	call     node.Func    // nil for an HTTP effect
-	result   reflect.Type // likewise
-	endpoint *Endpoint    // nil for a function
+	name    string
+	options EffectOptions
+	result  reflect.Type // nil for an HTTP effect
+
+	// One of these is set.
+	call     node.Func
+	inTx     txFunc
+	endpoint *Endpoint
 }
 
 // EffectOptions tune an [Effect]. A nil pointer and the zero value of each field give the defaults.
@@ -46,7 +49,8 @@ type EffectOptions struct {
 	// Rate is the number of calls a second in each process. The default is no limit.
 	Rate float64
 
-	// Timeout ends the context of a call. It is at most half of [Config.Lease], which is also the default.
+	// Timeout ends the context of a call. It is at most half of [Config.Lease], which is also the default. A function that ignores
+	// its context keeps its ticket and its worker until it returns, and [Queue.Health] reports it.
 	Timeout time.Duration
 
 	// RetryBudget is the number of failed calls after which the ticket waits for an operator, up to 1,000. The default is 12.
@@ -70,7 +74,7 @@ type EffectOptions struct {
 //   - [ErrUnavailable] or [Later]: it is retried without using its retry budget.
 //   - Any other: its outcome is unknown. It is retried with backoff, and waits for an operator once its budget is spent.
 //
-// After a panic the ticket waits for an operator.
+// After a panic the ticket waits for an operator. For a function that writes the program's own tables, use [NewTxEffect].
 func NewEffect[P any](name string, do func(context.Context, Ticket[P]) error, options *EffectOptions) *Effect[P] {
 	if do == nil {
 		return newEffect[P](name, options)
@@ -90,14 +94,20 @@ func NewEffectWithResult[P, R any](name string, do func(context.Context, Ticket[
 	}
 	e.result = reflect.TypeFor[R]()
 	e.call = func(ctx context.Context, t enqueue.Ticket, attempt int) (any, error) {
-		payload, err := decode[P](t.Payload)
-		if err != nil { // the type has changed since an earlier attempt, whose outcome stays unknown
+		ticket, err := typedTicket[P](t, attempt)
+		if err != nil {
 			return nil, err
 		}
-		result, err := do(ctx, Ticket[P]{Key: t.Key, Payload: payload, AggregateID: t.AggregateID, Attempt: attempt})
+		result, err := do(ctx, ticket)
 		return &result, err
 	}
 	return e
+}
+
+// typedTicket fails if the type has changed since an earlier attempt, whose outcome stays unknown.
+func typedTicket[P any](t enqueue.Ticket, attempt int) (Ticket[P], error) {
+	payload, err := decode[P](t.Payload)
+	return Ticket[P]{Key: t.Key, Payload: payload, AggregateID: t.AggregateID, Attempt: attempt}, err
 }
 
 func newEffect[P any](name string, options *EffectOptions) *Effect[P] {
@@ -110,36 +120,50 @@ func newEffect[P any](name string, options *EffectOptions) *Effect[P] {
 
 // Add adds a ticket inside tx, and the relay carries it out once tx has committed. With a nil tx, Add commits it by itself.
 //
+// A function must get the numbers that were added, so Add refuses one that the payload's type would round, such as a 19-digit id
+// in a map[string]any.
+//
 // added is false if the same ticket was added before, which is no error. After [ErrInvalid] or [ErrKeyTaken] the transaction is
 // as it was. After any other error, roll it back and try again with the same key.
 func (e *Effect[P]) Add(ctx context.Context, q *Queue, tx Tx, t Ticket[P]) (added bool, err error) {
-	return addTyped(ctx, q, tx, e.name, e.options.Ordered, t)
+	return addTyped(ctx, q, tx, e.name, addRules{needsAggregate: e.options.Ordered, keepsNumbers: e.endpoint == nil}, t)
 }
 
 func (*Effect[P]) isWorkflow() bool { return false }
 
 func (e *Effect[P]) resultType() reflect.Type { return e.result }
 
-func (*Effect[P]) checkPayload(text string) error {
-	_, err := decode[P]([]byte(text))
-	return err
+func (*Effect[P]) payloadType() reflect.Type { return reflect.TypeFor[P]() }
+
+// checkPayload lets a fraction be rounded, since a sender may print more digits than it means. A whole number may be an id.
+func (e *Effect[P]) checkPayload(text string) error {
+	payload, err := decode[P]([]byte(text))
+	if err != nil {
+		return err
+	}
+	if e.endpoint != nil { // its service gets the text
+		return nil
+	}
+	return checkNumbers([]byte(text), &payload, isWholeAndRounded)
 }
 
 func (e *Effect[P]) register(r *registry) string {
 	if !r.reserve(e.name, e) {
 		return e.name
 	}
-	remote := r.remoteOf(e.name, e.options)
+	described := node.Effect{Settings: r.remoteOf(e.name, e.options), Func: e.call, Check: payloadCheckOf(e.payloadType())}
 	address := store.InCode
 	switch {
 	case e.endpoint != nil:
-		remote = r.withEndpoint(remote, *e.endpoint)
+		r.addEndpoint(&described, *e.endpoint)
 		address = e.endpoint.URL
-	case e.call != nil:
-		remote = node.WithFunc(remote, e.call)
-	default:
+	case e.inTx != nil:
+		described.Func = r.transactions.wrap(e.inTx)
+		described.RejectionSpendsKey = true
+	case e.call == nil:
 		r.refuse("effect %s: its function is nil", e.name)
 	}
+	remote := node.NewRemote(described, r.network)
 	r.effects[e.name] = typedEffect{effects.Configured{Name: e.name, Verbatim: true}, e}
 	r.definitions.Ordered[e.name] = remote.Ordered
 	if remote.Delivery == store.AtLeastOnce {
@@ -183,6 +207,7 @@ func (r *registry) remoteOf(name string, o EffectOptions) relay.Remote {
 		RetryBudget: cmp.Or(o.RetryBudget, 12),
 		RetryBase:   cmp.Or(o.RetryBase, min(5*time.Second, retryMax)),
 		RetryMax:    retryMax,
+		IsTyped:     true,
 	}
 	remote.RemembersRefusals = o.RemembersRejections
 	remote.RejectionSetting = "queue.EffectOptions.RemembersRejections"
@@ -199,7 +224,7 @@ func (r *registry) remoteOf(name string, o EffectOptions) relay.Remote {
 	checkRange(r, of+"RetryBase", remote.RetryBase, effect.MinBackoff, effect.MaxBackoff)
 	checkRange(r, of+"RetryMax", remote.RetryMax, remote.RetryBase, effect.MaxBackoff)
 	if o.AtLeastOnce && o.RemembersRejections {
-		r.refuse("%sAtLeastOnce excludes RemembersRejections: leave one of them out", of)
+		r.refuse("%sAtLeastOnce excludes RemembersRejections, which NewTxEffect implies: leave one of them out", of)
 	}
 	return remote
 }

@@ -22,7 +22,8 @@ var welcome = queue.NewHTTPEffect[Mail]("welcome", queue.Endpoint{URL: os.Getenv
 func Example() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	q, err := queue.Open(ctx, queue.Config{Database: cmp.Or(os.Getenv("COMANDA_DB"), "comanda.db"), Tasks: []queue.Task{welcome}})
+	database := cmp.Or(os.Getenv("COMANDA_DB"), "comanda.db")
+	q, err := queue.Open(ctx, queue.Config{Database: database, Tasks: []queue.Task{welcome}, Strict: true})
 	check(err)
 	db := q.SQLite()
 	_, err = db.Exec(`CREATE TABLE IF NOT EXISTS my_users (id TEXT PRIMARY KEY, email TEXT NOT NULL UNIQUE)`)

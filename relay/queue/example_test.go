@@ -20,6 +20,7 @@ func startQueue(config queue.Config) (q *queue.Queue, stop func()) {
 	dir, err := os.MkdirTemp("", "example")
 	check(err)
 	config.Database = filepath.Join(dir, "app.db")
+	config.Strict = true
 	config.Logger = slog.New(slog.DiscardHandler)
 	q, err = queue.Open(context.Background(), config)
 	check(err)

@@ -34,6 +34,13 @@ func wantError(t *testing.T, err, sentinel error, advice string) {
 	}
 }
 
+func wantText(t *testing.T, text, part string) {
+	t.Helper()
+	if !strings.Contains(text, part) {
+		t.Fatalf("%q lacks %q", text, part)
+	}
+}
+
 func noError(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {

@@ -12,14 +12,15 @@ import (
 	"comanda/store"
 )
 
-// Health returns nil, or why this process can't do its work, such as a full disk, a damaged file or a database that is out of
-// reach. It runs no query, so it suits a readiness probe after [Queue.Start]. A failing service or a dead letter is no such
-// fault, and is only logged.
+// Health returns nil, or why this process can't do its work, such as a full disk, a damaged file, a database that is out of
+// reach, or a function that still runs after its timeout. It runs no query, so it suits a readiness probe after [Queue.Start].
+// A failing service or a dead letter is no such fault, and is only logged.
 func (q *Queue) Health() error {
 	if err := q.checkFile(); err != nil {
 		return err
 	}
-	faults := q.current().Watchdog.TroubleList().AtLeast(trouble.Fault)
+	troubles := q.current().Watchdog.TroubleList()
+	faults := append(troubles.AtLeast(trouble.Fault), troubles.Only(trouble.CallOverdue)...)
 	if !q.isStarted.Load() {
 		faults = faults.Without(trouble.LoopStalled, trouble.LaneStalled)
 	}

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"comanda/effects"
-	"comanda/relay"
+	"comanda/relay/node"
 	"comanda/schema/effect"
 	"comanda/store"
 )
@@ -58,6 +58,17 @@ type Endpoint struct {
 	// SuccessWords are further values of a response's "status" or "state" that mean done, beside usual ones such as "succeeded".
 	SuccessWords []string
 
+	// UnknownStates is "done" if every unknown state means done, which suits only an effect that moves no money. The default is
+	// "review". A ticket's reason calls it unknown-states.
+	UnknownStates string
+
+	// Accept says which 2xx responses are done. The default, "plain", takes all but a web page and a body that reports another
+	// state. "json" needs a JSON object, and "any" takes every body.
+	Accept string
+
+	// RejectStatuses are further 4xx statuses that are a rejection, as a 422 is, such as 409.
+	RejectStatuses []int
+
 	// RejectCodes are the values of a response's "code" that make a 404, 405 or 409 a rejection.
 	RejectCodes []string
 }
@@ -74,40 +85,50 @@ func NewHTTPEffect[P any](name string, endpoint Endpoint, options *EffectOptions
 	return e
 }
 
-// withEndpoint makes a target send requests, as an [effect.NAME] with verbatim = true does.
-func (r *registry) withEndpoint(remote relay.Remote, e Endpoint) relay.Remote {
+// addEndpoint makes an effect send requests, as an [effect.NAME] with verbatim = true does.
+func (r *registry) addEndpoint(described *node.Effect, e Endpoint) {
+	remote := &described.Settings
 	e.KeyHeader = cmp.Or(e.KeyHeader, "Idempotency-Key")
 	e.Method = strings.ToUpper(cmp.Or(e.Method, http.MethodPost))
+	e.Accept = cmp.Or(e.Accept, "plain")
 	of := "effect " + remote.Name + ": "
 	r.checkURLs(of, e)
 	r.checkHeaders(of, e)
 	r.checkDelivery(of, e, remote.EffectPolicy)
+	r.checkResponses(of, e)
 
 	remote.NeedsExactlyOnce = remote.NeedsExactlyOnce || e.needsExactlyOnce()
+	remote.UnknownStatesDone = e.UnknownStates == "done"
 	remote.KeyFormat = effect.KeyFormat(e.KeyHeader, false, false)
 	remote.Address = store.Address(e.URL)
 	remote.Credential = fmt.Sprintf("%q %q %q %q %q", e.Token, e.TokenHeader, e.Method, e.LookupURL, e.Header)
-	remote.Own = true
-	remote.CanLookup = e.LookupURL != ""
 	remote.LookupGrace = cmp.Or(e.LookupGrace, time.Minute)
-	remote.PlainLetters = true
-	remote.LettersAskNothing = true
-	client := effects.TargetConfig{
-		Name: remote.Name, URL: e.URL, Timeout: remote.Timeout, Token: e.Token, Auth: e.TokenHeader, KeyHeader: e.KeyHeader,
-		LookupURL: e.LookupURL, AcceptPlain: true, Done202: !remote.CanLookup, SuccessWords: e.SuccessWords, RejectCodes: e.RejectCodes,
-		Dialect: newDialect(e), EffectPolicy: remote.EffectPolicy,
-		Setting: func(key string) string { return key + " in the queue.Endpoint of " + remote.Name },
-	}
-	if !e.IgnoresKeys { // a request that fails on a reused connection may have arrived
+	if !e.IgnoresKeys {
 		remote.KeyTTL = cmp.Or(e.KeyTTL, 24*time.Hour)
-		client.Keep = remote.Concurrency
 	}
-	remote.Client = r.network.Target(client)
-	return remote
+	name := remote.Name
+	described.Request = effects.TargetConfig{
+		URL: e.URL, Token: e.Token, Auth: e.TokenHeader, KeyHeader: e.KeyHeader, LookupURL: e.LookupURL, Dialect: newDialect(e),
+		AcceptPlain: e.Accept == "plain", AcceptAny: e.Accept == "any", Done202: e.LookupURL == "",
+		SuccessWords: e.SuccessWords, RejectCodes: e.RejectCodes, RejectStatuses: e.RejectStatuses,
+		Setting: func(key string) string { return adviceFor(key) + " the queue.Endpoint of " + name },
+	}
+}
+
+// advisedFields are the fields for the keys of comanda.toml that a ticket's reason may advise.
+var advisedFields = map[string]string{"success-words": "SuccessWords", "accept": "Accept"}
+
+func adviceFor(key string) string {
+	field, exists := advisedFields[key]
+	if !exists {
+		return "up a function in place of" // it follows "set"
+	}
+	return field + " in"
 }
 
 func (e Endpoint) needsExactlyOnce() bool {
-	return e.KeyTTL != 0 || e.IgnoresKeys || e.LookupURL != "" || len(e.SuccessWords) > 0
+	readsBodies := len(e.SuccessWords) > 0 || e.Accept == "json" || e.UnknownStates == "review"
+	return e.KeyTTL != 0 || e.IgnoresKeys || e.LookupURL != "" || readsBodies
 }
 
 func (r *registry) checkDelivery(of string, e Endpoint, policy store.EffectPolicy) {
@@ -116,10 +137,25 @@ func (r *registry) checkDelivery(of string, e Endpoint, policy store.EffectPolic
 		checkRange(r, of+"KeyTTL", e.KeyTTL, time.Millisecond, effect.MaxKeyTTL)
 	}
 	if policy.Delivery == store.AtLeastOnce && e.needsExactlyOnce() {
-		r.refuse("%sAtLeastOnce repeats every request until it gets a 2xx: leave out KeyTTL, IgnoresKeys, LookupURL and SuccessWords", of)
+		const fields = "KeyTTL, IgnoresKeys, LookupURL, SuccessWords, UnknownStates and Accept"
+		r.refuse("%sAtLeastOnce repeats every request until it gets a 2xx: leave out %s", of, fields)
 	}
 	if e.IgnoresKeys && (e.KeyTTL != 0 || policy.RemembersRefusals) {
 		r.refuse("%sIgnoresKeys excludes KeyTTL and RemembersRejections", of)
+	}
+}
+
+func (r *registry) checkResponses(of string, e Endpoint) {
+	if !slices.Contains([]string{"plain", "json", "any"}, e.Accept) {
+		r.refuse(`%sAccept must be "plain", "json" or "any", not %.20q`, of, e.Accept)
+	}
+	if !slices.Contains([]string{"", "review", "done"}, e.UnknownStates) {
+		r.refuse(`%sUnknownStates must be "review" or "done", not %.20q`, of, e.UnknownStates)
+	}
+	for _, status := range e.RejectStatuses {
+		if !effect.IsVerdict(status) {
+			r.refuse("%sRejectStatuses takes statuses from 400 to 499 except 401, 408, 425 and 429, not %d", of, status)
+		}
 	}
 }
 

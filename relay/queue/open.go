@@ -36,10 +36,13 @@ func Open(ctx context.Context, c Config) (*Queue, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, warning := range r.missingFields {
+		q.config.Logger.Warn("a payload lacks a required field, which Config.Strict would refuse", "detail", warning)
+	}
 	q.tasks = r.tasks
 	q.tracer = q.config.TracerProvider.Tracer("comanda/relay/queue")
 	for i, remote := range r.remotes {
-		r.remotes[i].Client = tracedClient{Client: remote.Client, name: remote.Name, tracer: q.tracer}
+		r.remotes[i].Client = observedClient{Client: remote.Client, name: remote.Name, queue: q}
 	}
 	if err := q.open(store.Starting(ctx), r); err != nil {
 		return nil, fmt.Errorf("open the queue: %w", err)
@@ -68,7 +71,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 	c := q.config
 	config := node.Config{
 		Database: c.Database,
-		Disk:     store.Options{Ballast: true, Synchronised: store.ClockSynchronised},
+		Disk:     store.Options{Ballast: true, Synchronised: store.ClockSynchronised, NoMigrate: c.NoMigrate},
 		Log:      c.Logger,
 		Relay: relay.Options{RealOnly: true, Effects: r.effects, Remotes: r.remotes, Lease: c.Lease, StopWait: c.StopWait,
 			CheckSignal: r.checkSignal, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun}},
@@ -110,15 +113,23 @@ func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 	n.Watchdog.Loop = libraryLoop{n.Loop}
 	n.Watchdog.Others = q.troubles
 
+	if err := q.connect(); err != nil {
+		return err
+	}
+	return r.transactions.open(ctx, cmp.Or(q.config.AppDB, q.SQLite()))
+}
+
+// connect follows the commits of other processes, and opens the pool of Queue.SQLite. The test kit does both itself.
+func (q *Queue) connect() (err error) {
 	if q.harness != nil {
-		q.harness.Node = n
+		q.harness.Node = q.node
 		return nil
 	}
 	var listening context.Context
 	listening, q.stopListening = context.WithCancel(q.background)
-	n.Listen(listening)
+	q.node.Listen(listening)
 	if !store.IsURL(q.config.Database) {
-		q.sqlite, err = sql.Open("sqlite", enqueue.SQLiteDSN(n.DB.Path()))
+		q.sqlite, err = sql.Open("sqlite", enqueue.SQLiteDSN(q.node.DB.Path()))
 	}
 	return err
 }

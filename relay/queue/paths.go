@@ -1,8 +1,6 @@
 package queue
 
 import (
-	"cmp"
-	"encoding/json"
 	"maps"
 	"reflect"
 	"slices"
@@ -18,6 +16,7 @@ import (
 type scope struct {
 	input, result reflect.Type
 	steps         map[string]reflect.Type
+	stepNames     []string
 }
 
 // resultOf is the type of one ticket's result, before Step.Result has trimmed it.
@@ -34,11 +33,15 @@ func resultOf(s Step) reflect.Type {
 func (w *Workflow[I, O]) checkPaths(r *registry, of string) {
 	in := scope{input: reflect.TypeFor[I](), steps: map[string]reflect.Type{}}
 	for _, s := range w.Steps {
+		in.stepNames = append(in.stepNames, s.Name)
 		if s.Result == "" && s.Each == "" {
 			in.steps[s.Name] = resultOf(s)
 		}
 	}
 	in.check(r, of, w.Output, w.Again)
+	if w.Again != "" {
+		r.checkFields(of+"Again", in.shapeOf(w.Again, nil), w)
+	}
 	for _, s := range w.Steps {
 		of := of + "step " + s.Name + ": "
 		in.result = resultOf(s)
@@ -47,6 +50,7 @@ func (w *Workflow[I, O]) checkPaths(r *registry, of string) {
 			in.result = nil
 		}
 		in.check(r, of, s.Payload, s.UndoPayload, s.When, s.Each, s.FailWhen, s.NotBefore)
+		in.checkPayloads(r, of, s)
 	}
 }
 
@@ -83,23 +87,4 @@ func (in scope) checkPath(r *registry, of string, path []string) {
 		}
 		t = members[name]
 	}
-}
-
-// membersOf has a struct's fields by their JSON names, with those of embedded structs. It is empty for a type whose JSON is not known.
-func membersOf(t reflect.Type) map[string]reflect.Type {
-	if t != nil && t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
-	if t == nil || t.Kind() != reflect.Struct || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Marshaler]()) {
-		return nil
-	}
-	members := map[string]reflect.Type{}
-	for _, field := range reflect.VisibleFields(t) {
-		tag := field.Tag.Get("json")
-		name, _, _ := strings.Cut(tag, ",")
-		if tag != "-" && (field.IsExported() || name != "") {
-			members[cmp.Or(name, field.Name)] = field.Type
-		}
-	}
-	return members
 }

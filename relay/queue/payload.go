@@ -12,16 +12,16 @@ import (
 )
 
 // encode also decodes the value, since its ticket would otherwise fail only after the caller's commit.
-func encode[T any](value T) (json.RawMessage, error) {
-	text, err := json.Marshal(&value)
+func encode[T any](value T) (text json.RawMessage, decoded T, err error) {
+	text, err = json.Marshal(&value)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+		return nil, decoded, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	if hasOnlyUnexportedFields(reflect.TypeFor[T]()) && string(text) == "{}" {
-		return nil, fmt.Errorf("%w: %T has no exported field, so nothing of it would be stored", ErrInvalid, value)
+		return nil, decoded, fmt.Errorf("%w: %T has no exported field, so nothing of it would be stored", ErrInvalid, value)
 	}
-	_, err = decode[T](text)
-	return text, err
+	decoded, err = decode[T](text)
+	return text, decoded, err
 }
 
 func hasOnlyUnexportedFields(t reflect.Type) bool {
@@ -54,12 +54,16 @@ func decode[T any](text []byte) (T, error) {
 
 var errUnexpectedNull = errors.New("give it a value, or use a pointer")
 
+// recoverInto is deferred around a type's own JSON methods. They also run in the planner, where a panic would hold up every run.
+func recoverInto(err *error) {
+	cause := recover()
+	if cause != nil {
+		*err = fmt.Errorf("panic: %v", cause)
+	}
+}
+
 func unmarshal[T any](text []byte, value *T) (err error) {
-	defer func() { // a type's own UnmarshalJSON also runs in the planner, where a panic would hold up every run
-		if p := recover(); p != nil {
-			err = fmt.Errorf("panic: %v", p)
-		}
-	}()
+	defer recoverInto(&err)
 	if err := json.Unmarshal(text, value); err != nil {
 		return err
 	}
@@ -112,49 +116,65 @@ func checkEmptyObject(decoded any) error {
 	return nil
 }
 
-// checkNulls encodes a decoded value again, to find a null that has become a zero.
+// checkNulls finds a null that has become a zero.
 func checkNulls(text []byte, value any) error {
-	again, err := json.Marshal(value)
-	if err != nil { // a type may be made for decoding only
-		return nil
-	}
-	var given, kept any
-	_ = json.Unmarshal(text, &given) // both are valid JSON, and a number out of range does not matter here
-	_ = json.Unmarshal(again, &kept)
-	path, isLost := findLostNull(given, kept)
+	path, isLost := findChange(text, value, isLostNull)
 	if isLost {
-		return fmt.Errorf("it has null at .%.100s: %w", strings.TrimPrefix(path, "."), errUnexpectedNull)
+		return fmt.Errorf("it has null at %.100s: %w", path, errUnexpectedNull)
 	}
 	return nil
 }
 
-func findLostNull(given, kept any) (path string, isLost bool) {
+func isLostNull(given, kept any) bool {
 	keptMembers, isObject := kept.(map[string]any)
+	isEmptyObject := isObject && len(keptMembers) == 0
+	return given == nil && kept != nil && !isEmptyObject
+}
+
+// findChange encodes a decoded value again, and compares each leaf of the text with what has become of it.
+func findChange(text []byte, value any, hasChanged func(given, kept any) bool) (path string, isFound bool) {
+	again, err := json.Marshal(value)
+	if err != nil { // a type may be made for decoding only
+		return "", false
+	}
+	path, isFound = findLeaf(treeOf(text), treeOf(again), hasChanged)
+	return "." + strings.TrimPrefix(path, "."), isFound
+}
+
+// treeOf takes valid JSON.
+func treeOf(text []byte) (tree any) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	_ = decoder.Decode(&tree)
+	return tree
+}
+
+func findLeaf(given, kept any, hasChanged func(given, kept any) bool) (path string, isFound bool) {
 	switch given := given.(type) {
-	case nil:
-		isEmptyObject := isObject && len(keptMembers) == 0
-		return "", kept != nil && !isEmptyObject
 	case []any:
 		keptItems, _ := kept.([]any)
 		for i := range min(len(given), len(keptItems)) {
-			path, isLost = findLostNull(given[i], keptItems[i])
-			if isLost {
+			path, isFound = findLeaf(given[i], keptItems[i], hasChanged)
+			if isFound {
 				return fmt.Sprintf("[%d]%s", i, path), true
 			}
 		}
+		return "", false
 	case map[string]any:
+		keptMembers, _ := kept.(map[string]any)
 		for _, name := range slices.Sorted(maps.Keys(given)) {
-			path, isLost = findLostNull(given[name], member(keptMembers, name))
-			if isLost {
+			path, isFound = findLeaf(given[name], member(keptMembers, name), hasChanged)
+			if isFound {
 				return "." + name + path, true
 			}
 		}
+		return "", false
 	}
-	return "", false
+	return "", hasChanged(given, kept)
 }
 
 // member matches a name as encoding/json does: exactly, or else in any letter case.
-func member(object map[string]any, name string) any {
+func member[V any](object map[string]V, name string) (none V) {
 	value, isExact := object[name]
 	if isExact {
 		return value
@@ -164,5 +184,5 @@ func member(object map[string]any, name string) any {
 			return value
 		}
 	}
-	return nil
+	return none
 }

@@ -60,10 +60,10 @@ func TestDecodeGivesNoZeroValueByMistake(t *testing.T) {
 }
 
 func TestEncodeRefusesAValueThatWouldBeLost(t *testing.T) {
-	if _, err := encode(struct{ cents int }{5}); !errors.Is(err, ErrInvalid) {
+	if _, _, err := encode(struct{ cents int }{5}); !errors.Is(err, ErrInvalid) {
 		t.Errorf("unexported fields: %v", err)
 	}
-	if _, err := encode(struct{ Err error }{errors.New("text")}); !errors.Is(err, ErrInvalid) {
+	if _, _, err := encode(struct{ Err error }{errors.New("text")}); !errors.Is(err, ErrInvalid) {
 		t.Errorf("an interface that can't be decoded: %v", err)
 	}
 }

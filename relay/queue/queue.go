@@ -55,7 +55,7 @@ func (q *Queue) current() *node.Node {
 // example after your own migrations. A second call does nothing.
 //
 // A queue that is never started can still add tickets and await runs, which another process carries out. It needs the whole
-// [Config] too, since [Open] removes the workflows and schedules that no running process has.
+// [Config] too, since [Open] removes the workflows that no running process has, and the schedules of its effects.
 func (q *Queue) Start() {
 	q.lifecycle.Lock()
 	defer q.lifecycle.Unlock()

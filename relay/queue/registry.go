@@ -21,6 +21,9 @@ type registry struct {
 	tasks   map[string]Task
 	faults  []string
 
+	missingFields []string // faults with Config.Strict, and otherwise warnings
+	transactions  *transactions
+
 	effects     relay.Effects
 	remotes     []relay.Remote
 	targets     []store.TargetAddress
@@ -33,6 +36,7 @@ func newRegistry(c Config, network *effects.Network) (*registry, error) {
 	r := &registry{config: c, network: network, tasks: map[string]Task{}, effects: relay.Effects{}, keep: map[string]time.Duration{}}
 	r.definitions.Ordered = map[string]bool{}
 	r.signals = map[string]map[string]AnySignal{}
+	r.transactions = &transactions{}
 	r.checkSettings()
 	for i, task := range c.Tasks {
 		r.add(fmt.Sprintf("Tasks[%d]", i), task)
@@ -44,6 +48,13 @@ func newRegistry(c Config, network *effects.Network) (*registry, error) {
 		for _, problem := range r.definitions.Check() {
 			r.refuse("%s", problem.Says)
 		}
+	}
+	if c.Strict {
+		r.faults = append(r.faults, r.missingFields...)
+	}
+	needsAppDB := r.transactions.isUsed && store.IsURL(c.Database)
+	if needsAppDB && c.AppDB == nil {
+		r.refuse("AppDB is nil: on PostgreSQL, NewTxEffect needs your own *sql.DB")
 	}
 	if len(r.faults) > 0 {
 		return nil, fmt.Errorf("%w: %s", ErrConfig, strings.Join(r.faults, "\n"))

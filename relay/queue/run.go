@@ -41,7 +41,7 @@ func (r Run[I, O]) Start(ctx context.Context, tx Tx, input I, options *StartOpti
 		t.AggregateID = options.AggregateID
 		t.NotBefore = options.NotBefore
 	}
-	return addTyped(ctx, r.queue, tx, r.workflow.Name, r.workflow.Exclusive != "", t)
+	return addTyped(ctx, r.queue, tx, r.workflow.Name, addRules{needsAggregate: r.workflow.Exclusive != ""}, t)
 }
 
 // Await waits until the run has completed, in this process or another, and returns its output. Commit its start first.
@@ -53,7 +53,7 @@ func (r Run[I, O]) Start(ctx context.Context, tx Tx, input I, options *StartOpti
 //   - [ErrNotFound] or [ErrPruned]: there is no such run.
 //   - [ErrInvalid]: it has completed, and its output is missing or does not decode into O.
 func (r Run[I, O]) Await(ctx context.Context) (output O, err error) {
-	s, err := r.awaitRest(ctx)
+	s, err := r.awaitRest(ctx, "")
 	if err == nil {
 		output, err = r.outcome(ctx, s)
 	}
@@ -63,21 +63,51 @@ func (r Run[I, O]) Await(ctx context.Context) (output O, err error) {
 	return output, nil
 }
 
+// AwaitResult waits until one step of a run has its result, while the run goes on. R is as for [Result]:
+//
+//	session, err := queue.AwaitResult[Session](ctx, run, "session")
+//
+// If the step fails, it waits for the run. The errors are those of [Run.Await], and [ErrNotFound] if the workflow has no such step.
+func AwaitResult[R, I, O any](ctx context.Context, run Run[I, O], step string) (result R, err error) {
+	s, err := run.awaitRest(ctx, step)
+	if err == nil {
+		err = run.whyNoResult(s, step)
+	}
+	if err != nil {
+		return result, fmt.Errorf("await step %.64q of the run %.100q: %w", step, run.key, err)
+	}
+	return Result[R](s.status, step)
+}
+
+func (r Run[I, O]) whyNoResult(s snapshot, step string) error {
+	switch {
+	case s.status.Err != nil: // also if the step is done, since it may have been compensated
+		return s.status.Err
+	case s.hasResult(step):
+		return nil
+	case s.status.WaitsFor != "" && !s.status.Ended:
+		return r.needsOperator(s)
+	}
+	return ErrNotFound
+}
+
 var errWouldBlock = errors.New("it waits, and the test's clock stands still: send its signal, or call Advance")
 
-func (r Run[I, O]) awaitRest(ctx context.Context) (snapshot, error) {
+// awaitRest also returns once a step has its result. "" names none.
+func (r Run[I, O]) awaitRest(ctx context.Context, step string) (snapshot, error) {
 	q := r.queue
 	if q.harness != nil {
 		q.harness.Drain()
 	}
+	stepHasEnded := false
 	for {
-		s, err := r.read(ctx, (*store.Tx).RunOutline)
+		s, err := r.readAwaited(ctx, step)
 		switch {
 		case ctx.Err() != nil && !q.isStarted.Load():
 			return s, fmt.Errorf("%w; the run is not cancelled, but this process has not called Queue.Start", ctx.Err())
 		case ctx.Err() != nil:
 			return s, fmt.Errorf("%w; the run is not cancelled, and can be awaited again", ctx.Err())
-		case err == nil && s.isAtRest:
+		case err == nil && (s.isAtRest || s.hasResult(step) || s.lacksStep(step)):
 			return s, nil
 		case q.harness == nil && q.waiters.IsClosed():
 			return s, ErrClosed
@@ -87,7 +117,12 @@ func (r Run[I, O]) awaitRest(ctx context.Context) (snapshot, error) {
 			return s, errWouldBlock
 		}
 		waiting, cancel := context.WithTimeout(ctx, time.Minute) // only the next read would show a fault of the database
-		err = q.waiters.Await(waiting, q.node.DB, r.key)
+		if stepHasEnded {                                        // without a result, so its run is about to roll back or to wait, which says why
+			err = q.waiters.Await(waiting, q.node.DB, r.key)
+		} else {
+			err = q.waiters.AwaitStep(waiting, q.node.DB, r.key, step)
+		}
+		stepHasEnded = waiting.Err() == nil
 		cancel()
 		if err != nil {
 			return s, err
@@ -95,13 +130,30 @@ func (r Run[I, O]) awaitRest(ctx context.Context) (snapshot, error) {
 	}
 }
 
+// readAwaited reads the results only for a caller that awaits a step.
+func (r Run[I, O]) readAwaited(ctx context.Context, step string) (snapshot, error) {
+	if step == "" {
+		return r.read(ctx, (*store.Tx).RunOutline)
+	}
+	s, err := r.read(ctx, (*store.Tx).RunStory)
+	s.status.Results, _ = s.story.Results()
+	return s, err
+}
+
+func (r Run[I, O]) showCommand(s snapshot) string {
+	return fmt.Sprintf("`comanda runs show %d --db %s`", s.status.ID, r.queue.current().DB.Path())
+}
+
+func (r Run[I, O]) needsOperator(s snapshot) error {
+	return fmt.Errorf("%w (%s): %s says what to do", ErrNeedsOperator, s.waitDetail, r.showCommand(s))
+}
+
 func (r Run[I, O]) outcome(ctx context.Context, s snapshot) (output O, err error) {
-	show := fmt.Sprintf("`comanda runs show %d --db %s`", s.status.ID, r.queue.current().DB.Path())
 	switch {
 	case s.status.Err != nil:
 		return output, s.status.Err
 	case s.status.WaitsFor != "" && !s.status.Ended:
-		return output, fmt.Errorf("%w (%s): %s says what to do", ErrNeedsOperator, s.waitDetail, show)
+		return output, r.needsOperator(s)
 	case isEmptyStruct[O]():
 		return output, nil
 	}
@@ -114,7 +166,7 @@ func (r Run[I, O]) outcome(ctx context.Context, s snapshot) (output O, err error
 		_, text = s.story.Results()
 	}
 	if text == nil {
-		return output, errorOf(ErrInvalid, "it has completed, but a part of its output is missing: see %s", show)
+		return output, errorOf(ErrInvalid, "it has completed, but a part of its output is missing: see %s", r.showCommand(s))
 	}
 	output, err = decode[O](text)
 	if err != nil {

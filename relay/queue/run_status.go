@@ -108,6 +108,14 @@ type snapshot struct {
 	waitDetail string
 }
 
+func (s snapshot) hasResult(step string) bool { return s.status.Results[step] != nil }
+
+// lacksStep reports whether the run has started, and its definition has no such step. "" names none.
+func (s snapshot) lacksStep(step string) bool {
+	steps := s.story.Definition.Steps
+	return step != "" && len(steps) > 0 && !slices.ContainsFunc(steps, func(defined workflow.Step) bool { return defined.Name == step })
+}
+
 // storyReader is Tx.RunStory, or Tx.RunOutline where large results are not needed.
 type storyReader func(tx *store.Tx, id int64) (store.RunStory, error)
 

@@ -49,7 +49,7 @@ type Event struct {
 // key is its idempotency key, such as "payment:pay_1". Take it from the event and not from the run, so that a second payment is
 // not mistaken for a repeat of the first.
 func (s Signal[D]) Event(key string, data D) Event {
-	text, err := encode(data)
+	text, _, err := encode(data)
 	return Event{name: string(s), key: key, data: text, err: err}
 }
 

@@ -41,15 +41,24 @@ type Ticket[P any] struct {
 // [Queue.SQLite]. On PostgreSQL its role needs USAGE on the queue's schema, and INSERT and SELECT on the table outbox.
 type Tx any
 
+// addRules are what a task demands of a new ticket.
+type addRules struct {
+	needsAggregate bool
+	keepsNumbers   bool // a function gets the decoded payload
+}
+
 // addTyped adds the ticket of an effect or a workflow.
-func addTyped[P any](ctx context.Context, q *Queue, tx Tx, name string, needsAggregate bool, t Ticket[P]) (added bool, err error) {
+func addTyped[P any](ctx context.Context, q *Queue, tx Tx, name string, rules addRules, t Ticket[P]) (added bool, err error) {
 	if q.tasks[name] == nil {
 		return false, fmt.Errorf("%w: this queue has no effect or workflow %.64q: add it to Config.Tasks", ErrInvalid, name)
 	}
-	if needsAggregate && t.AggregateID == "" {
+	if rules.needsAggregate && t.AggregateID == "" {
 		return false, fmt.Errorf("%w: %s works on one aggregate at a time, so set AggregateID", ErrInvalid, name)
 	}
-	payload, err := encode(t.Payload)
+	payload, decoded, err := encode(t.Payload)
+	if err == nil && rules.keepsNumbers {
+		err = checkNumbers(payload, &decoded, isRounded)
+	}
 	if err != nil {
 		return false, fmt.Errorf("add the ticket %.100q: %w", t.Key, err)
 	}
@@ -113,8 +122,10 @@ var errUnknownKey = fmt.Errorf("%w: check the key, and commit the transaction th
 
 // isPossibleKey keeps texts from a query that PostgreSQL would refuse, and the empty one, which a filter takes for any key.
 func isPossibleKey(key string) bool {
-	return key != "" && utf8.ValidString(key) && !strings.Contains(key, "\x00")
+	return key != "" && isText(key)
 }
+
+func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
 
 func findTicket(tx *store.Tx, key string) (store.Ticket, error) {
 	if !isPossibleKey(key) {

@@ -3,6 +3,7 @@ package queue
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -11,7 +12,6 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
-	"comanda/relay"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/enqueue"
@@ -35,51 +35,52 @@ func withTraceparent(ctx context.Context, traceparent string) context.Context {
 	return trace.ContextWithRemoteSpanContext(ctx, trace.NewSpanContext(parent))
 }
 
-func messageAttributes(name, key string) trace.SpanStartOption {
+// messageAttributes follows https://opentelemetry.io/docs/specs/semconv/messaging/messaging-spans/.
+func messageAttributes(operation, name, key string) trace.SpanStartOption {
 	return trace.WithAttributes(
-		attribute.String("messaging.system", "comanda"), attribute.String("messaging.destination.name", name), attribute.String("messaging.message.id", key))
+		attribute.String("messaging.system", "comanda"),
+		attribute.String("messaging.operation.name", operation),
+		attribute.String("messaging.destination.name", name),
+		attribute.String("messaging.message.id", key))
+}
+
+// failSpan takes an errorType of few values, and a description that may have any.
+func failSpan(span trace.Span, errorType, description string) {
+	span.SetAttributes(attribute.String("error.type", errorType))
+	span.SetStatus(codes.Error, description)
 }
 
 // add gives a ticket the span of its addition as its parent.
 func (q *Queue) add(ctx context.Context, tx Tx, t enqueue.Ticket) (added bool, err error) {
-	ctx, span := q.tracer.Start(ctx, "send "+t.Type, trace.WithSpanKind(trace.SpanKindProducer), messageAttributes(t.Type, t.Key))
+	ctx, span := q.tracer.Start(ctx, "send "+t.Type, trace.WithSpanKind(trace.SpanKindProducer), messageAttributes("send", t.Type, t.Key))
 	defer span.End()
 	t.Traceparent = traceparentOf(ctx)
 	added, err = q.insert(ctx, tx, t)
 	span.SetAttributes(attribute.Bool("comanda.added", added))
 	if err != nil {
-		span.SetStatus(codes.Error, err.Error())
+		failSpan(span, errorTypeOf(err), err.Error())
 	}
 	return added, err
 }
 
-// tracedClient makes a span of each call or request.
-type tracedClient struct {
-	relay.Client
-	name   string
-	tracer trace.Tracer
-}
-
-func (c tracedClient) Send(ctx context.Context, l store.Letter) (reply store.Reply) {
-	ctx, span := c.tracer.Start(withTraceparent(ctx, l.Traceparent), "process "+c.name, trace.WithSpanKind(trace.SpanKindConsumer), messageAttributes(c.name, l.Key))
-	defer func() { // also after a panic
-		span.SetAttributes(attribute.Int("comanda.attempt", l.Attempt), attribute.Bool("comanda.undo", l.IsUndo), attribute.String("comanda.outcome", string(reply.Evidence)))
-		if reply.SampleKind(true) != store.SampleOK && reply.Later == 0 {
-			span.SetStatus(codes.Error, reply.Detail)
-		}
-		span.End()
-	}()
-	l.Traceparent = traceparentOf(ctx)
-	return c.Client.Send(ctx, l)
+func errorTypeOf(err error) string {
+	switch {
+	case errors.Is(err, ErrInvalid):
+		return "invalid"
+	case errors.Is(err, ErrKeyTaken):
+		return "key_taken"
+	}
+	return "_OTHER"
 }
 
 // traceRun records a run's span at its end, since no process need have lived through all of it.
 func (q *Queue) traceRun(end store.RunEnding) {
 	ctx := withTraceparent(context.Background(), end.Traceparent)
-	_, span := q.tracer.Start(ctx, "run "+end.Workflow, trace.WithTimestamp(time.Now().Add(-end.Took)), messageAttributes(end.Workflow, end.Key))
+	_, span := q.tracer.Start(ctx, "run "+end.Workflow, trace.WithTimestamp(time.Now().Add(-end.Took)),
+		messageAttributes("run", end.Workflow, end.Key))
 	span.SetAttributes(attribute.Int64("comanda.run", end.ID), attribute.String("comanda.state", string(end.State)))
 	if end.State == workflow.RolledBack || end.State == workflow.Failed {
-		span.SetStatus(codes.Error, joinDetails(string(end.State), end.FailedStep))
+		failSpan(span, string(end.State), joinDetails(string(end.State), end.FailedStep))
 	}
 	span.End()
 }

@@ -44,7 +44,8 @@ type Workflow[I, O any] struct {
 // Step is one node of a [Workflow]. It needs a Name, and either Do or Signal.
 //
 // Its expressions are jq. They see the run's .input, and under .steps.NAME the result of each step that it depends on, directly
-// or not. Members have their JSON names, and letter case matters. [Open] checks plain paths like these against your types:
+// or not. Members have their JSON names, and letter case matters. [Open] checks plain paths like these against your types,
+// and the members of a payload against the fields of its effect, as [Config.Strict] describes:
 //
 //	Payload: "{order: .input.id, charge: .steps.charge.id}"
 //
@@ -140,6 +141,8 @@ func (*Workflow[I, O]) isWorkflow() bool { return true }
 
 // resultType is nil, since jq builds the output, and O may decode only a part of it.
 func (*Workflow[I, O]) resultType() reflect.Type { return nil }
+
+func (*Workflow[I, O]) payloadType() reflect.Type { return reflect.TypeFor[I]() }
 
 func (*Workflow[I, O]) checkPayload(text string) error {
 	_, err := decode[I]([]byte(text))

@@ -71,6 +71,7 @@ var (
 	VersionsDiffer    = Code{"versions_differ", Notice, ""}
 	LoopStalled       = Code{"loop_stalled", Wedged, "relay stalled"}
 	LaneStalled       = Code{"lane_stalled", Wedged, "relay stalled"}
+	CallOverdue       = Code{"call_overdue", Warning, "call of * overdue"}
 	RelayPanicked     = Code{"relay_panicked", Warning, "relay panicked"}
 	TargetUnaddressed = Code{"target_unaddressed", Warning, "target * without address"}
 	TypeNotInQueue    = Code{"type_not_in_queue", Warning, "type * not in this queue"}

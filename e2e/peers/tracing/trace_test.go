@@ -8,8 +8,10 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
+	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/propagation"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/sdk/trace/tracetest"
@@ -67,6 +69,17 @@ func TestOneTraceFromTheCallerToTheLastUndo(t *testing.T) {
 		edges = append(edges, names[span.Parent().SpanID()]+" > "+span.Name())
 		if span.SpanContext().TraceID() != caller.SpanContext().TraceID() {
 			t.Errorf("%s is in another trace", span.Name())
+		}
+		attributes := attribute.NewSet(span.Attributes()...)
+		operation, _ := attributes.Value("messaging.operation.name")
+		errorType, _ := attributes.Value("error.type")
+		verb, _, isOurs := strings.Cut(span.Name(), " ")
+		if isOurs && operation.AsString() != verb {
+			t.Errorf("%s has the operation %q", span.Name(), operation.AsString())
+		}
+		errorTypes := map[string]string{"process charge": "rejected", "run payment": "rolled_back", "run checkout": "rolled_back"}
+		if errorType.AsString() != errorTypes[span.Name()] {
+			t.Errorf("%s has the error type %q", span.Name(), errorType.AsString())
 		}
 	}
 	slices.Sort(edges)

@@ -68,7 +68,9 @@ func (d *Deployment) check(ctx context.Context, log *slog.Logger) error {
 	}
 	// A failover may have lost the row, or another process has taken this one for dead.
 	isListed := slices.ContainsFunc(d.known, func(p process) bool { return p.holder == d.own.holder })
-	isOutdated := *d.differing.Load() != "" && slices.ContainsFunc(d.known, d.hasGone)
+	// Libraries with equal settings may differ in their Go types, and reapply has the runs planned again that the old types refused.
+	mayDiffer := *d.differing.Load() != "" || d.own.IsLibrary
+	isOutdated := mayDiffer && slices.ContainsFunc(d.known, d.hasGone)
 	if isListed && !isOutdated {
 		return nil
 	}

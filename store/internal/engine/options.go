@@ -33,6 +33,8 @@ type Options struct {
 	Space func(dir string) (Space, error)
 	// MustExist refuses to make a new file or to migrate an older one. It is for commands that inspect a file.
 	MustExist bool
+	// NoMigrate refuses to migrate an older schema. It still creates a new database.
+	NoMigrate bool
 	// Steps lists the schema's steps; nil means this program's. Tests play an older or a newer program with it.
 	Steps func() ([]schema.Step, error)
 	// VFS names a SQLite VFS, such as that of package crashdisk; empty means the default.

@@ -32,8 +32,8 @@ type Watch struct {
 	db    *DB
 	mine  string // the holder that this process is
 	mu    sync.Mutex
-	inUse map[string]bool    // tokens of claims that this process works on
-	seen  map[string]reading // token → when this process first saw it
+	inUse map[string]bool   // tokens of claims that this process works on
+	seen  map[Lease]reading // when this process first saw it; a renewed lease is a new one
 
 	last reading   // of the clocks
 	woke time.Time // the first call after the machine had slept
@@ -73,7 +73,7 @@ func (w *Watch) age(first, now reading) time.Duration {
 
 // NewWatch begins to watch the file's leases for the process that is holder.
 func (db *DB) NewWatch(holder string) *Watch {
-	return &Watch{db: db, mine: holder, inUse: map[string]bool{}, seen: map[string]reading{}, last: readClocks(db.opt.Boot)}
+	return &Watch{db: db, mine: holder, inUse: map[string]bool{}, seen: map[Lease]reading{}, last: readClocks(db.opt.Boot)}
 }
 
 // Take notes that this process works, or is about to work, on a claim. A claim in its name that it does not work on is
@@ -93,7 +93,8 @@ func (w *Watch) Drop(token string) {
 
 // SQLLeases runs at every pass of a relay; the partial index holds only claimed tickets. A row without a whole lease is left to
 // RailCheck.
-const SQLLeases = `SELECT claim_token, lease_holder, max(lease_ms) FROM outbox WHERE status = 'processing' AND ` + hasLease + ` GROUP BY claim_token, lease_holder`
+const SQLLeases = `SELECT claim_token, lease_holder, max(lease_ms), coalesce(max(claimed_at), 0) FROM outbox
+	WHERE status = 'processing' AND ` + hasLease + ` GROUP BY claim_token, lease_holder`
 
 const hasLease = `claim_token <> '' AND lease_holder IS NOT NULL AND lease_ms BETWEEN 1 AND 86400000`
 
@@ -101,16 +102,21 @@ const hasLease = `claim_token <> '' AND lease_holder IS NOT NULL AND lease_ms BE
 type Lease struct {
 	Token, Holder string
 	ms            int64
+	renewedAt     int64 // it is only compared with an earlier reading, so no clock need be right
+}
+
+func scanLease(scan func(...any) error, l *Lease) error {
+	return scan(&l.Token, &l.Holder, &l.ms, &l.renewedAt)
 }
 
 // Leases lists the claims that stand.
 func Leases(tx *Tx) ([]Lease, error) {
-	return engine.Collect(tx.sql, SQLLeases, nil, func(scan func(...any) error, l *Lease) error { return scan(&l.Token, &l.Holder, &l.ms) })
+	return engine.Collect(tx.sql, SQLLeases, nil, scanLease)
 }
 
 const (
 	sqlClaimedIDs = `SELECT id FROM outbox WHERE status = 'processing'`
-	sqlLeaseOf    = `SELECT claim_token, lease_holder, lease_ms FROM outbox WHERE id = $1 AND ` + hasLease
+	sqlLeaseOf    = `SELECT claim_token, lease_holder, lease_ms, coalesce(claimed_at, 0) FROM outbox WHERE id = $1 AND ` + hasLease
 )
 
 // readLeases returns the leases that can be read. After a bad page it reads ticket by ticket, and leaves the unreadable
@@ -130,8 +136,7 @@ func (db *DB) readLeases(ctx context.Context) (leases []Lease, err error) {
 	}
 	for _, id := range ids {
 		_ = db.View(ctx, func(tx *Tx) error {
-			var l Lease
-			found, err := tx.sql.Find(sqlLeaseOf, []any{id}, &l.Token, &l.Holder, &l.ms)
+			l, found, err := engine.First(tx.sql, sqlLeaseOf, []any{id}, scanLease)
 			if err != nil {
 				return err
 			}
@@ -161,14 +166,14 @@ func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
 	if w.db.OnServer() {
 		holders.alive[w.mine] = true // though another process may have missed its heartbeat
 	}
-	current := make(map[string]reading, len(leases))
+	current := make(map[Lease]reading, len(leases))
 	var void []VoidLease
 	for _, l := range leases {
-		first, ok := w.seen[l.Token]
+		first, ok := w.seen[l]
 		if !ok {
 			first = now
 		}
-		current[l.Token] = first
+		current[l] = first
 		if l.Holder == w.mine && !w.inUse[l.Token] {
 			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder})
 			continue
@@ -242,4 +247,15 @@ func (w *Watch) Done(void []VoidLease, freed bool) {
 		}
 		_ = v.lock.Unlock()
 	}
+}
+
+// claimed_at must change also if the clock stands still or was set back, since a Watch knows a renewal by that change.
+const sqlRenewLease = `UPDATE outbox SET claimed_at = max(claimed_at + 1, $3) WHERE id = $1 AND claim_token || '' = $2`
+
+// RenewLease begins the lease of a ticket's claim again, unless the claim was lost.
+func RenewLease(tx *Tx, c Claim, ticket int64) error {
+	if tx.Outlived(c) {
+		return nil
+	}
+	return tx.sql.Do(sqlRenewLease, ticket, c.Token, tx.now)
 }

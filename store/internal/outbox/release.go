@@ -12,6 +12,7 @@ import (
 // Some tickets are in review only because of the settings that a relay had then. New settings release them:
 //   - An application is often deployed before the comanda that knows its effect, so its first tickets are of an unknown type.
 //   - A send in doubt needs no person once its effect is at-least-once.
+//   - During a rolling deploy, the old process can't decode the payloads of the new one.
 //
 // A released ticket keeps its time, its place in line and its doubts, so a relay plans it like any other.
 
@@ -41,6 +42,8 @@ type releaseRule struct {
 	now           int64
 	clockIsBehind bool // so old tickets would look young
 	atLeastOnce   bool // says both the database and the relay
+
+	decodable []int64 // the tickets whose payloads the relay can decode
 }
 
 const sqlNewestAttemptAt = `SELECT begun_at FROM attempts ORDER BY id DESC LIMIT 1`
@@ -64,10 +67,18 @@ func (r releaseRule) noteFor(t inReview) (Why, bool) {
 	switch {
 	case wasUnknownType && r.isYoung(t):
 		return NewWhy("its effect has been set up, and the ticket is less than a day old, so it goes out", CauseNoted, "kind", "set_up"), true
+	case r.mayDecode(t) && slices.Contains(r.decodable, t.id):
+		return NewWhy("a running process can decode its payload, so it goes out", CauseNoted, "kind", "decodable"), true
 	case r.atLeastOnce && t.cause.asksWhatHappened():
 		return NewWhy("its effect is at-least-once now, so a send in doubt needs no person", CauseNoted, "kind", "at_least_once"), true
 	}
 	return Why{}, false
+}
+
+// mayDecode reports whether a ticket is released if the relay can decode its payload.
+func (r releaseRule) mayDecode(t inReview) bool {
+	wasUndecodable := t.cause.Code == CauseEffectFailed && t.cause.Args.Get("kind") == "undecodable"
+	return wasUndecodable && r.isYoung(t)
 }
 
 // isYoung counts a scheduled ticket's age from its time. One that was added more than a day ahead of the clock has no known age.
@@ -82,6 +93,14 @@ const sqlTypesInReview = `SELECT effect_type FROM ticket_counts WHERE status = '
 // ReleaseParked makes the tickets in review pending that a relay with these effects no longer leaves to a person, and
 // returns their number. effects has the delivery mode of each ticket type that the relay carries out.
 func (db *DB) ReleaseParked(ctx context.Context, effects map[string]DeliveryMode) (released int, err error) {
+	return ReleaseParkedWith(ctx, db, effects, nil)
+}
+
+// Decoder reports whether this process can decode a ticket's payload. It may run a user's code, so it gets a read-only transaction.
+type Decoder func(tx *Tx, ticket int64) (bool, error)
+
+// ReleaseParkedWith is DB.ReleaseParked, and also releases the tickets whose payloads their type's decoder takes.
+func ReleaseParkedWith(ctx context.Context, db *DB, effects map[string]DeliveryMode, decoders map[string]Decoder) (released int, err error) {
 	var types []string
 	err = db.View(ctx, func(tx *Tx) (err error) {
 		types, err = engine.Collect(tx.sql, sqlTypesInReview, nil, engine.ScanText)
@@ -95,7 +114,7 @@ func (db *DB) ReleaseParked(ctx context.Context, effects map[string]DeliveryMode
 		if !isKnown || !IsOwnEffect(effectType) {
 			continue
 		}
-		n, err := db.releaseType(ctx, effectType, mode)
+		n, err := db.releaseType(ctx, effectType, mode, decoders[effectType])
 		released += n
 		if err != nil {
 			return released, err
@@ -105,19 +124,21 @@ func (db *DB) ReleaseParked(ctx context.Context, effects map[string]DeliveryMode
 }
 
 // releaseType goes through a type's tickets in review, oldest first. It takes the write lock only for a page with work.
-func (db *DB) releaseType(ctx context.Context, effectType string, mode DeliveryMode) (released int, err error) {
+func (db *DB) releaseType(ctx context.Context, effectType string, mode DeliveryMode, decodes Decoder) (released int, err error) {
 	for after := int64(0); ; {
 		var page reviewPage
 		err := db.View(ctx, func(tx *Tx) (err error) {
-			page, err = tx.readReviewPage(effectType, mode, after)
+			page, err = tx.readReviewPage(effectType, mode, after, decodes)
 			return err
 		})
 		if err != nil {
 			return released, err
 		}
 		if len(page.toRelease) > 0 {
+			decodable := page.decodable
+			wasDecoded := func(_ *Tx, ticket int64) (bool, error) { return slices.Contains(decodable, ticket), nil }
 			err := db.Update(ctx, func(tx *Tx) (err error) {
-				page, err = tx.readReviewPage(effectType, mode, after) // a person or another relay may have been faster
+				page, err = tx.readReviewPage(effectType, mode, after, wasDecoded) // a person or another relay may have been faster
 				if err != nil {
 					return err
 				}
@@ -138,6 +159,7 @@ func (db *DB) releaseType(ctx context.Context, effectType string, mode DeliveryM
 // reviewPage is some of a type's tickets in review.
 type reviewPage struct {
 	toRelease []release
+	decodable []int64
 	next      int64 // the id after which the next page begins; 0 on the last
 }
 
@@ -150,7 +172,7 @@ type release struct {
 const sqlReviewPage = `SELECT ` + inReviewColumns + ` FROM outbox WHERE status = 'review' AND effect_type = $1 AND id > $2` + AndAside + `
 	ORDER BY id LIMIT $3`
 
-func (tx *Tx) readReviewPage(effectType string, mode DeliveryMode, after int64) (page reviewPage, err error) {
+func (tx *Tx) readReviewPage(effectType string, mode DeliveryMode, after int64, decodes Decoder) (page reviewPage, err error) {
 	rule, err := tx.releaseRuleOf(effectType, mode)
 	if err != nil {
 		return page, err
@@ -162,6 +184,11 @@ func (tx *Tx) readReviewPage(effectType string, mode DeliveryMode, after int64) 
 	if len(tickets) == releasePage {
 		page.next = tickets[releasePage-1].id
 	}
+	rule.decodable, err = tx.decodable(tickets, rule, decodes)
+	if err != nil {
+		return page, err
+	}
+	page.decodable = rule.decodable
 	for _, t := range tickets {
 		note, goes := rule.noteFor(t)
 		if !goes {
@@ -176,6 +203,22 @@ func (tx *Tx) readReviewPage(effectType string, mode DeliveryMode, after int64) 
 		}
 	}
 	return page, nil
+}
+
+func (tx *Tx) decodable(tickets []inReview, rule releaseRule, decodes Decoder) (ids []int64, err error) {
+	for _, t := range tickets {
+		if decodes == nil || !rule.mayDecode(t) {
+			continue
+		}
+		isDecodable, err := decodes(tx, t.id)
+		if err != nil {
+			return nil, err
+		}
+		if isDecodable {
+			ids = append(ids, t.id)
+		}
+	}
+	return ids, nil
 }
 
 const (

@@ -85,6 +85,10 @@ func (tx *Tx) ticketTroubles() (trouble.List, error) {
 	if err != nil {
 		return nil, err
 	}
+	overdue, err := tx.overdueCalls()
+	if err != nil {
+		return nil, err
+	}
 	counts := map[string]int64{}     // by status
 	effects := map[string][]string{} // likewise
 	for _, d := range finished {
@@ -100,7 +104,24 @@ func (tx *Tx) ticketTroubles() (trouble.List, error) {
 		counted(trouble.DeadLetters, counts[outbox.StatusDead], "Subjects", effects[outbox.StatusDead]),
 		counted(trouble.InReview, counts[outbox.StatusReview], "Subjects", effects[outbox.StatusReview]),
 		counted(trouble.HappenedAfterAll, late),
+		overdue,
 	), nil
+}
+
+// By outbox_processing and attempts_ticket_id.
+const sqlOverdueCalls = `SELECT effect_type, id FROM outbox WHERE status = 'processing'
+	AND (SELECT 1 FROM attempts AS a WHERE a.ticket_id = outbox.id AND a.claim_token = outbox.claim_token AND a.ended_at IS NULL
+		AND a.address = '` + outbox.InCode + `' AND a.begun_at + a.timeout_ms < outbox.claimed_at LIMIT 1) = 1 ORDER BY +id`
+
+// overdueCalls has a trouble for each call of a function that has renewed its lease after its timeout.
+func (tx *Tx) overdueCalls() (trouble.List, error) {
+	return engine.Collect(tx.sql, sqlOverdueCalls, nil, func(scan func(...any) error, t *trouble.Trouble) error {
+		var effectType string
+		var ticket int64
+		err := scan(&effectType, &ticket)
+		*t = trouble.New(trouble.CallOverdue, effectType, "Ticket", ticket)
+		return err
+	})
 }
 
 // runTroubles counts the runs that need a person.

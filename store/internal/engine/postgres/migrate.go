@@ -118,6 +118,11 @@ func (s *Server) missing(ctx context.Context, c *Conn, query string) ([]schema.S
 	if len(steps) > 0 && !s.config.Serves {
 		return nil, refuse("%s was made by an older comanda: back it up with pg_dump, then run `comanda migrate` or start `comanda serve` once, which brings it up to date", s)
 	}
+	isOlder := len(steps) > 0 && has.Newest > 0
+	if isOlder && s.config.NoMigrate {
+		const refusal = "%s has schema %d, this program needs %d, and NoMigrate is set: back it up with pg_dump, and run `comanda migrate`"
+		return nil, refuse(refusal, s, has.Newest, steps[len(steps)-1].Version)
+	}
 	return steps, nil
 }
 

@@ -1,0 +1,107 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"comanda/schema/trouble"
+	"comanda/store"
+)
+
+// A request ends with its timeout, but nothing can stop a function that ignores its context. If its lease ran out, the ticket
+// would take one worker after the other, and the undo of its step could overtake it. So a running call renews its lease.
+
+// calls are the calls of functions that are running in this process. It is safe for concurrent use.
+type calls struct {
+	mu        sync.Mutex
+	isOverdue map[*job]bool
+}
+
+// call sends a letter. If that calls a function, the job keeps its lease until the function returns.
+func (l *lane) call(ctx context.Context, j *job, letter store.Letter) store.Reply {
+	if !l.remote.inCode() {
+		return l.remote.Client.Send(ctx, letter)
+	}
+	l.r.calls.begin(j)
+	defer l.r.calls.end(j)
+	returned := make(chan struct{})
+	defer close(returned)
+	// Most calls have returned by then, also those that use up their timeout, so they cost no goroutine and no write.
+	renewal := time.AfterFunc(j.claim.Left()*2/3, func() { l.keepRenewing(j, returned) })
+	defer renewal.Stop()
+	return l.remote.Client.Send(ctx, letter)
+}
+
+func (l *lane) keepRenewing(j *job, returned <-chan struct{}) {
+	for {
+		if l.uptime()-j.next.at > l.remote.Timeout {
+			l.r.calls.markOverdue(j)
+		}
+		err := l.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return store.RenewLease(tx, j.claim, j.ticket.ID) })
+		if errors.Is(err, store.ErrClosed) {
+			return
+		}
+		if err != nil {
+			l.log.Warn("the lease of a running call could not be renewed", "id", j.ticket.ID, "error", err)
+		}
+		select {
+		case <-returned:
+			return
+		case <-time.After(l.r.opt.Lease / 4):
+		}
+	}
+}
+
+func (c *calls) begin(j *job) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.isOverdue == nil {
+		c.isOverdue = map[*job]bool{}
+	}
+	c.isOverdue[j] = false
+}
+
+func (c *calls) end(j *job) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.isOverdue, j)
+}
+
+func (c *calls) markOverdue(j *job) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	_, isRunning := c.isOverdue[j]
+	if isRunning {
+		c.isOverdue[j] = true
+	}
+}
+
+// holds reports whether a call of a lease is running. This process never frees such a lease, even if a renewal has failed.
+func (c *calls) holds(lease store.VoidLease) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for j := range c.isOverdue {
+		if j.claim.Token == lease.Token {
+			return true
+		}
+	}
+	return false
+}
+
+// troubles names the overdue calls, oldest ticket first.
+func (c *calls) troubles() (all trouble.List) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	byTicket := func(a, b *job) int { return cmp.Compare(a.ticket.ID, b.ticket.ID) }
+	for _, j := range slices.SortedFunc(maps.Keys(c.isOverdue), byTicket) {
+		if c.isOverdue[j] {
+			all = append(all, trouble.New(trouble.CallOverdue, j.ticket.EffectType, "Ticket", j.ticket.ID))
+		}
+	}
+	return all
+}

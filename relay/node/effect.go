@@ -1,0 +1,64 @@
+package node
+
+import (
+	"comanda/effects"
+	"comanda/relay"
+	"comanda/store"
+)
+
+// Effect has the checked settings of one real target, whether they come from comanda.toml or from Go.
+type Effect struct {
+	// Settings gets its Client, Own and CanLookup from NewRemote, and the fields that choose the relay's fast paths.
+	Settings relay.Remote
+
+	// Func is nil for a target that gets requests.
+	Func Func
+	// RejectionSpendsKey has an operator's retry of a rejected call retire the ticket's key. See RetiredKeys.
+	RejectionSpendsKey bool
+
+	// Request gets its Name, Timeout, EffectPolicy and Keep from Settings.
+	Request     effects.TargetConfig
+	UsesFormula bool // jq builds the request
+	AsksFirst   bool // building the request may take another one
+
+	Check PayloadCheck
+}
+
+// PayloadCheck says what the relay.Checker of an effect does.
+type PayloadCheck int
+
+// The checks, from the cheapest on.
+const (
+	ChecksNothing PayloadCheck = iota // it takes any JSON of which the request can be made, so SQL may claim without it
+	ChecksQuickly                     // it may run under the write lock
+	ChecksByUserCode
+)
+
+// NewRemote is the one constructor of real targets, so that each gets every fast path that its settings allow.
+func NewRemote(e Effect, network *effects.Network) relay.Remote {
+	r := e.Settings
+	r.PlainLetters = !e.UsesFormula && e.Check != ChecksByUserCode
+	r.LettersAskNothing = !e.AsksFirst
+	if e.Func != nil {
+		r.Address = store.InCode
+		r.Client = caller{name: r.Name, call: e.Func, rejectionSpendsKey: e.RejectionSpendsKey}
+		return r
+	}
+
+	request := e.Request
+	request.Name = r.Name
+	request.Timeout = r.Timeout
+	request.EffectPolicy = r.EffectPolicy
+	// A request that fails on a reused connection may have arrived, so only a target that can be sent it again keeps any.
+	if r.KeyTTL != 0 || r.ReadOnly {
+		request.Keep = r.Concurrency
+	}
+	client := network.Target(request)
+	r.Client = client
+	r.Own = store.IsOwnEffect(r.Name)
+	r.CanLookup = request.LookupURL != ""
+	if r.PlainLetters && e.Check == ChecksNothing {
+		r.Template = client.Template()
+	}
+	return r
+}

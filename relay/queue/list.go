@@ -1,0 +1,137 @@
+package queue
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// TicketFilter chooses the tickets of [Queue.Tickets]. An empty field chooses all.
+type TicketFilter struct {
+	Task        string // the name of an effect or a workflow
+	State       string // as in [TicketStatus]
+	AggregateID string
+
+	Before int64 // only IDs below this one. For the next page, give the last ID of a full one
+	Limit  int   // up to 1,000; the default is 100
+}
+
+// TicketInfo is one ticket of a list.
+type TicketInfo struct {
+	TicketStatus
+	Key         string
+	Task        string
+	AggregateID string
+	Payload     string // JSON, or "" if it has more than 64 KiB
+	Attempts    int
+	CreatedAt   time.Time
+}
+
+// Tickets lists tickets, newest first. Those that wait for an operator have the State "review" or "dead". A wrong filter gives
+// [ErrInvalid].
+func (q *Queue) Tickets(ctx context.Context, f TicketFilter) ([]TicketInfo, error) {
+	states := []string{"", store.StatusPending, store.StatusProcessing, store.StatusDone, store.StatusReview, store.StatusDead, store.StatusDiscarded}
+	if err := checkFilter(f.Limit, f.State, states, f.Task, f.AggregateID); err != nil {
+		return nil, fmt.Errorf("list tickets: %w", err)
+	}
+	filter := store.TicketFilter{
+		EffectType: f.Task, Status: f.State, OrderID: f.AggregateID, Before: f.Before, Limit: cmp.Or(f.Limit, defaultLimit), Brief: true,
+	}
+	var found []store.Ticket
+	err := q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+		found, err = tx.Tickets(filter)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list tickets: %w", err)
+	}
+	all := make([]TicketInfo, len(found))
+	for i, t := range found {
+		all[i] = TicketInfo{
+			TicketStatus: TicketStatus{ID: t.ID, State: t.Status, Detail: t.Detail},
+			Key:          t.Key, Task: t.EffectType, AggregateID: t.AggregateID, Payload: t.Payload,
+			Attempts: int(t.Attempts), CreatedAt: time.UnixMilli(t.CreatedAt),
+		}
+	}
+	return all, nil
+}
+
+// RunFilter chooses the runs of [Queue.Runs]. An empty field chooses all.
+type RunFilter struct {
+	Workflow      string
+	State         string // as in [RunStatus], except "not_started"
+	AggregateID   string
+	NeedsOperator bool
+
+	Before int64 // as in [TicketFilter]
+	Limit  int
+}
+
+// RunInfo is one run of a list. Give its Key to [Workflow.Run] for the rest.
+type RunInfo struct {
+	ID          int64
+	Key         string
+	Workflow    string
+	AggregateID string
+	State       string // as in [RunStatus]
+	WaitsFor    string // likewise
+	FailedStep  string // or ""
+	StartedAt   time.Time
+	EndedAt     time.Time // zero until it has ended
+}
+
+// Runs lists the runs that have started, newest first. A wrong filter gives [ErrInvalid].
+func (q *Queue) Runs(ctx context.Context, f RunFilter) ([]RunInfo, error) {
+	states := []workflow.State{"", workflow.Running, workflow.RollingBack, workflow.Completed, workflow.RolledBack, workflow.Cancelled, workflow.Failed}
+	if err := checkFilter(f.Limit, workflow.State(f.State), states, f.Workflow, f.AggregateID); err != nil {
+		return nil, fmt.Errorf("list runs: %w", err)
+	}
+	filter := store.RunFilter{
+		Workflow: f.Workflow, State: workflow.State(f.State), AggregateID: f.AggregateID, Waiting: f.NeedsOperator,
+		Before: f.Before, Limit: cmp.Or(f.Limit, defaultLimit),
+	}
+	var found []store.Run
+	err := q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+		found, err = tx.Runs(filter)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list runs: %w", err)
+	}
+	all := make([]RunInfo, len(found))
+	for i, r := range found {
+		all[i] = RunInfo{
+			ID: r.ID, Key: r.Key, Workflow: r.Workflow, AggregateID: r.AggregateID, State: string(r.State),
+			WaitsFor: string(r.WaitsFor), FailedStep: r.FailedStep, StartedAt: time.UnixMilli(r.StartedAt),
+		}
+		if r.EndedAt != nil {
+			all[i].EndedAt = time.UnixMilli(*r.EndedAt)
+		}
+	}
+	return all, nil
+}
+
+const (
+	defaultLimit = 100
+	largestLimit = 1000
+)
+
+func checkFilter[S ~string](limit int, state S, states []S, names ...string) error {
+	if limit < 0 || limit > largestLimit {
+		return errorOf(ErrInvalid, "Limit must be between 0 and %d, not %d", largestLimit, limit)
+	}
+	if !slices.Contains(states, state) {
+		return errorOf(ErrInvalid, "State must be one of %q, not %.50q", states[1:], state)
+	}
+	for _, name := range names {
+		if !isText(name) {
+			return errorOf(ErrInvalid, "%.50q is no text", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,138 @@
+package queue_test
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"comanda/relay/queue"
+	"comanda/store"
+	"comanda/store/storetest"
+)
+
+// ownDatabase is a program's database with a table of rows, apart from comanda's. It is on the engine that the tests run on.
+func ownDatabase(t *testing.T) *sql.DB {
+	t.Helper()
+	db := must(sql.Open("sqlite", filepath.Join(t.TempDir(), "own.db")+"?_busy_timeout=60000"))
+	other := storetest.Path(t)
+	if store.IsURL(other) {
+		db = must(sql.Open("pgx", other))
+	}
+	t.Cleanup(func() { noError(t, db.Close()) })
+	must(db.Exec(`CREATE TABLE app_rows (n INTEGER PRIMARY KEY)`))
+	return db
+}
+
+func ownRows(db *sql.DB) (n int) {
+	check(db.QueryRow(`SELECT count(*) FROM app_rows`).Scan(&n))
+	return n
+}
+
+// writer is a transactional effect that adds a row for each call, and then does what its test says.
+type writer struct {
+	*queue.Effect[int]
+	db    *sql.DB
+	calls atomic.Int32
+}
+
+func newWriter(t *testing.T, then func(ctx context.Context, tx *sql.Tx, call int) error) *writer {
+	w := &writer{db: ownDatabase(t)}
+	w.Effect = queue.NewTxEffect("write", func(ctx context.Context, tx *sql.Tx, _ queue.Ticket[int]) (int, error) {
+		call := int(w.calls.Add(1))
+		must(tx.ExecContext(ctx, `INSERT INTO app_rows VALUES ($1)`, call))
+		return call, then(ctx, tx, call)
+	}, &queue.EffectOptions{RetryBase: time.Millisecond, RetryBudget: 3})
+	return w
+}
+
+// startOnNewDatabase starts a queue that knows nothing of earlier ones, as after the loss of its database.
+func (w *writer) startOnNewDatabase(t *testing.T, more ...queue.Task) *queue.Queue {
+	q := open(t, queue.Config{Database: storetest.Path(t), AppDB: w.db, Tasks: append(more, w.Effect)})
+	q.Start()
+	return q
+}
+
+func (w *writer) want(t *testing.T, calls, rows int) {
+	t.Helper()
+	if int(w.calls.Load()) != calls || ownRows(w.db) != rows {
+		t.Fatalf("%d calls have left %d rows, want %d and %d", w.calls.Load(), ownRows(w.db), calls, rows)
+	}
+}
+
+func TestTxEffectReplaysItsResult(t *testing.T) {
+	w := newWriter(t, func(_ context.Context, _ *sql.Tx, call int) error {
+		if call == 1 {
+			return errors.New("a deadlock")
+		}
+		return nil
+	})
+	flow := &queue.Workflow[int, int]{Name: "w", Steps: []queue.Step{{Name: "a", Do: w.Effect}}, Output: ".steps.a"}
+	for range 2 {
+		run := flow.Run(w.startOnNewDatabase(t, flow), "1")
+		must(run.Start(t.Context(), nil, 0, nil))
+		call := must(run.Await(t.Context()))
+		if call != 2 {
+			t.Errorf("the result is that of call %d", call)
+		}
+		w.want(t, 2, 1)
+	}
+}
+
+func TestTxEffectStoresItsRejectionUntilARetry(t *testing.T) {
+	w := newWriter(t, func(ctx context.Context, tx *sql.Tx, call int) error {
+		if call > 2 {
+			return nil
+		}
+		_, err := tx.ExecContext(ctx, `INSERT INTO app_rows VALUES ($1)`, call) // on PostgreSQL this aborts the transaction
+		return fmt.Errorf("%w: sold\x00out: %w", queue.ErrPermanent, err)
+	})
+	ticket := queue.Ticket[int]{Key: "1"}
+	var q *queue.Queue
+	for range 2 {
+		q = w.startOnNewDatabase(t)
+		must(w.Add(t.Context(), q, nil, ticket))
+		wantText(t, awaitState(t, q, "1", "dead").Detail, "sold out")
+		w.want(t, 1, 0)
+	}
+	noError(t, q.Retry(t.Context(), "1", queue.Act{}))
+	awaitState(t, q, "1", "dead")
+	w.want(t, 2, 0)
+	noError(t, q.Retry(t.Context(), "1", queue.Act{}))
+	awaitState(t, q, "1", "done")
+	w.want(t, 3, 1)
+
+	// A restored database knows of no retry, and must not take the first rejection for the outcome.
+	q = w.startOnNewDatabase(t)
+	must(w.Add(t.Context(), q, nil, ticket))
+	awaitState(t, q, "1", "done")
+	w.want(t, 3, 1)
+}
+
+func TestTxEffectThatEndsItsTransaction(t *testing.T) {
+	w := newWriter(t, func(_ context.Context, tx *sql.Tx, _ int) error { return errors.Join(tx.Commit(), queue.ErrPermanent) })
+	q := w.startOnNewDatabase(t)
+	must(w.Add(t.Context(), q, nil, queue.Ticket[int]{Key: "1"}))
+	wantText(t, awaitState(t, q, "1", "review").Detail, "committed the transaction by itself")
+	w.want(t, 1, 1)
+}
+
+func TestTxEffectThatPanicsFreesItsConnection(t *testing.T) {
+	w := newWriter(t, func(_ context.Context, _ *sql.Tx, call int) error {
+		if call == 1 {
+			panic("a bug")
+		}
+		return nil
+	})
+	w.db.SetMaxOpenConns(1)
+	q := w.startOnNewDatabase(t)
+	for key, state := range []string{"review", "done"} {
+		must(w.Add(t.Context(), q, nil, queue.Ticket[int]{Key: fmt.Sprint(key)}))
+		awaitState(t, q, fmt.Sprint(key), state)
+	}
+	w.want(t, 2, 1)
+}
