@@ -47,7 +47,7 @@ func TestNewerSchemaUnderTheServer(t *testing.T) {
 	r.post(contractBody).wants(200, `"accepted"`)
 	known := r.count(`SELECT max(version) FROM schema_steps`)
 	setVersion := pgtest.Either(`PRAGMA user_version = %d`, `UPDATE writer SET oldest = %d, version = %[1]d`)
-	r.exec(fmt.Sprintf(setVersion, 99))
+	r.exec(fmt.Sprintf(setVersion, 999))
 	r.get("/readyz").wants(503, "another comanda has brought the file up to date")
 	r.post(contractBody).wants(503, `"reason":"schema"`)
 	r.post(body("E2", "O2", "1", oneLine)).problem(503, "not-now")

@@ -31,8 +31,8 @@ func (l *lane) call(ctx context.Context, j *job, letter store.Letter) store.Repl
 	defer l.r.calls.end(j)
 	returned := make(chan struct{})
 	defer close(returned)
-	// Most calls have returned by then, also those that use up their timeout, so they cost no goroutine and no write.
-	renewal := time.AfterFunc(j.claim.Left()*2/3, func() { l.keepRenewing(j, returned) })
+	// Most calls have returned by then, and cost no goroutine and no write.
+	renewal := time.AfterFunc(j.claim.Left()/3, func() { l.keepRenewing(j, returned) })
 	defer renewal.Stop()
 	return l.remote.Client.Send(ctx, letter)
 }
@@ -46,13 +46,15 @@ func (l *lane) keepRenewing(j *job, returned <-chan struct{}) {
 		if errors.Is(err, store.ErrClosed) {
 			return
 		}
+		wait := l.r.opt.Lease / 4
 		if err != nil {
 			l.log.Warn("the lease of a running call could not be renewed", "id", j.ticket.ID, "error", err)
+			wait = min(wait, time.Second)
 		}
 		select {
 		case <-returned:
 			return
-		case <-time.After(l.r.opt.Lease / 4):
+		case <-time.After(wait):
 		}
 	}
 }

@@ -34,6 +34,7 @@ const (
 	stepStop      stepKind = "stop"        // the gate has refused it
 	stepHold      stepKind = "hold"        // it is a step, and its run does not let it go
 	stepWait      stepKind = "wait"        // for news that may change the gate's answer
+	stepReadAppDB stepKind = "read app db" // and plan again
 	stepCanary    stepKind = "canary"      // another ticket is repeated first
 	stepAskOfList stepKind = "ask of list" // whether to send without looking
 	stepAwait     stepKind = "await"       // the effect is pending at a target that can't be asked

@@ -40,6 +40,13 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 
 // stepMayGo follows the gates. A step of an order's run still waits for the order's unprocessed news.
 func (l *lane) stepMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
+	needsRead, err := l.needsAppDBRead(tx, j)
+	if err != nil {
+		return step{}, err
+	}
+	if needsRead {
+		return step{do: stepReadAppDB}, nil
+	}
 	w, err := shopOf(tx).StepWait(l.waiter(j, past))
 	if err != nil {
 		return step{}, err

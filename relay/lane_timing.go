@@ -23,7 +23,8 @@ func (l *lane) timeRequest(ctx context.Context) (interrupted func() bool) {
 }
 
 func (l *lane) interruptedSince(ctx context.Context, began time.Duration) bool {
-	return context.Cause(ctx) == errStopped || l.uptime()-began > l.remote.Timeout+overslept
+	hasOverslept := l.uptime()-began > l.remote.Timeout+overslept && !l.remote.inCode() // a function may just ignore its timeout
+	return context.Cause(ctx) == errStopped || hasOverslept
 }
 
 // uptime includes the time that the machine has slept.

@@ -94,7 +94,8 @@ func (v verdict) again(reply store.Reply, wait time.Duration, blame store.Blame)
 // notTaken completes the verdict for a reply by which nothing has happened. If an earlier send is in doubt, plan minds the
 // budget.
 func (r Remote) notTaken(v verdict, t store.Ticket, p store.Past) verdict {
-	if r.policy(p) == repeatAlways {
+	wasRolledBack := r.inCode() && p.Unknown == 0
+	if r.policy(p) == repeatAlways || wasRolledBack {
 		return r.withinBudget(v, t, p)
 	}
 	failures := t.Failures + v.requeue.Failures
@@ -106,7 +107,7 @@ func (r Remote) notTaken(v verdict, t store.Ticket, p store.Past) verdict {
 	return v.parked(followedBy(store.NewWhy(why, store.CauseRefusedAlone, "kind", "budget", "times", fmt.Sprint(failures)), v.reason()))
 }
 
-// withinBudget sends a ticket of an at-least-once effect to review with the failure that spends its retry budget.
+// withinBudget sends a ticket that has no doubt to mind to review with the failure that spends its retry budget.
 func (r Remote) withinBudget(v verdict, t store.Ticket, p store.Past) verdict {
 	tries := r.failedTries(t, p) + v.requeue.Failures
 	if v.requeue.Failures == 0 || tries < int64(r.RetryBudget) {

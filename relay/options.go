@@ -23,6 +23,9 @@ type Options struct {
 	// CheckSignal sends a signal to review if its data does not suit its run's workflow. It must be quick, and may be nil.
 	CheckSignal func(workflow, signal string, data []byte) error
 
+	// AppDB is read before timers fire and steps begin, since it may have their signals and cancellations. It may be nil.
+	AppDB *store.AppDB
+
 	// RealOnly leaves every ticket pending that is not for one of Remotes or for a workflow. Nothing is simulated.
 	RealOnly bool
 

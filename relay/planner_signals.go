@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"comanda/store"
 )
@@ -45,7 +46,7 @@ func (p *planner) dispatchSignals(ctx context.Context, result *passResult) error
 }
 
 func (p *planner) dispatch(tx *store.Tx, token string, t store.Ticket) error {
-	badData, err := p.checkSignal(tx, t)
+	_, badData, err := p.checkSignal(tx, t)
 	if err != nil {
 		return err
 	}
@@ -57,9 +58,9 @@ func (p *planner) dispatch(tx *store.Tx, token string, t store.Ticket) error {
 }
 
 // checkSignal asks Options.CheckSignal. The workflow is "" for a signal that comes before its run.
-func (p *planner) checkSignal(tx *store.Tx, t store.Ticket) (badData, err error) {
+func (p *planner) checkSignal(tx *store.Tx, t store.Ticket) (workflow string, badData, err error) {
 	if p.r.opt.CheckSignal == nil || store.CheckSignal(t.EffectType, t.Payload) != nil { // DispatchSignal refuses a malformed one
-		return nil, nil
+		return "", nil, nil
 	}
 	signal := struct {
 		Run, Signal string
@@ -68,13 +69,18 @@ func (p *planner) checkSignal(tx *store.Tx, t store.Ticket) (badData, err error)
 	_ = json.Unmarshal([]byte(t.Payload), &signal) // it has been checked
 	starts, err := tx.Tickets(store.TicketFilter{Key: signal.Run, Brief: true, Limit: 1})
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
-	var name string
 	if len(starts) > 0 {
-		name = starts[0].EffectType
+		workflow = starts[0].EffectType
 	}
-	return p.r.opt.CheckSignal(name, signal.Signal, signal.Data), nil
+	return workflow, p.r.opt.CheckSignal(workflow, signal.Signal, signal.Data), nil
+}
+
+// canDecodeSignal is false for the workflow of another program, whose types this one does not know.
+func (p *planner) canDecodeSignal(tx *store.Tx, t store.Ticket) (bool, error) {
+	workflow, badData, err := p.checkSignal(tx, t)
+	return badData == nil && slices.Contains(p.names, workflow), err
 }
 
 // dispatchOneByOne keeps one bad row from holding up the other signals.
@@ -100,10 +106,15 @@ func (p *planner) dispatchOrPark(token string, t store.Ticket) error {
 
 // fireTimers fires a batch of timeouts and deadlines.
 func (p *planner) fireTimers(ctx context.Context, result *passResult) error {
+	readFrom, err := p.r.syncAppDB(ctx)
+	if err != nil { // its reader reports that
+		result.comeBackIn(pollAfter)
+		return nil
+	}
 	p.r.opt.Crash("timeout.before_write")
 	var handled int
-	err := p.r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		handled, err = runsOf(tx).FireTimers(signalsAtOnce)
+	err = p.r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+		handled, err = runsOf(tx).FireTimersDueBy(signalsAtOnce, readFrom)
 		return err
 	})
 	if err != nil {

@@ -71,8 +71,7 @@ func (r *Runner) canDecode(tx *store.Tx, ticket int64) (bool, error) {
 		return false, err
 	}
 	if t.EffectType == store.TicketSignal {
-		badData, err := r.planner.checkSignal(tx, t)
-		return badData == nil, err
+		return r.planner.canDecodeSignal(tx, t)
 	}
 	outgoing, err := tx.Outgoing(ticket, t.EffectType) // which has the personal data too
 	if err != nil {

@@ -59,6 +59,8 @@ func NewRunner(opt Options) *Runner {
 //
 // Before that it adds the periodic tickets that are due, and starts and plans runs. It plans again after its sends.
 func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
+	_, _ = r.syncAppDB(ctx)                    // its reader reports an error, and steps and timers wait
+	defer func() { _, _ = r.syncAppDB(ctx) }() // a function may have added rows
 	r.releaseParked(ctx)
 	_, periodicErr := r.addPeriodic(ctx)
 	sum := &tallies{}

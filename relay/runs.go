@@ -25,7 +25,7 @@ type runsSide interface {
 	// To give runs their signals, timeouts and deadlines.
 	DispatchSignal(token string, t store.Ticket) error
 	TimerOutlook() (store.Outlook, error)
-	FireTimers(limit int) (int, error)
+	FireTimersDueBy(limit int, dueBy int64) (int, error)
 
 	// To send a step.
 	AskStepGate(t store.Ticket) (store.StepGate, error)

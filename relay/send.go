@@ -54,6 +54,7 @@ type job struct {
 	result     sendResult    // set by judgeAndRecord
 
 	begunWithClaim bool // its claim's transaction has taken it through steps 1 to 4
+	hasReadAppDB   bool // or has tried to, since its claim
 	tried          bool // a request of it has shown how its target is
 
 	holds  holding
@@ -63,7 +64,8 @@ type job struct {
 // send takes a claimed ticket to its real target, and returns how the job has ended. The process may die between any two
 // steps. From step 4 on the file says that the effect may have happened, and the next relay's plan goes by that.
 //
-// It returns nil if a lookup has cleared up the ticket's earlier sends, or its key was retired, so that it is to be run again.
+// It returns nil if a lookup has cleared up the ticket's earlier sends, its key was retired, or the application's table was read, so
+// that it is to be run again.
 func (l *lane) send(ctx context.Context, j *job) *end {
 	j.credential = l.credential()
 
@@ -100,6 +102,9 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 		}
 		if j.next.do == stepLookup {
 			return l.findOut(ctx, j, j.next.past)
+		}
+		if j.next.do == stepReadAppDB {
+			return l.readAppDB(ctx, j)
 		}
 		if j.next.do != stepSend {
 			return l.endWithoutRequest(j, j.next.step, j.next.past)

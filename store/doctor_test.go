@@ -272,7 +272,7 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 func TestDoctorRefusesANewerFileInUse(t *testing.T) {
 	testrun.Slow(t, "runs every check of the doctor")
 	db := patient(t)
-	byHand(t, db.Path(), pgtest.Either(`PRAGMA user_version = 99`, `UPDATE writer SET oldest = 99, version = 99`))
+	byHand(t, db.Path(), pgtest.Either(`PRAGMA user_version = 999`, `UPDATE writer SET oldest = 999, version = 999`))
 	checks, err := Examine(t.Context(), pgtest.Address(t, db.Path()), "", Options{Readers: 1, MustExist: true})
 	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "newer comanda") {
 		t.Errorf("%v, %v", checks, err)

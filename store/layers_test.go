@@ -20,7 +20,7 @@ import (
 
 // layers is the table of who may import whom, among the packages in internal. All may use the engine and the platform.
 var layers = map[string][]string{
-	"doctor":   {"deploy", "retain", "centre", "views", "journal", "restore", "shop", "stock", "backup", "login", "outbox"},
+	"doctor":   {"appdb", "deploy", "retain", "centre", "views", "journal", "restore", "shop", "stock", "backup", "login", "outbox"},
 	"repair":   {"repair/salvage", "views", "journal", "restore", "shop", "stock", "backup", "login", "outbox"},
 	"retain":   {"prune", "centre", "views", "shop", "runs", "backup", "login", "outbox"},
 	"centre":   {"views", "shop", "outbox"},
@@ -30,7 +30,8 @@ var layers = map[string][]string{
 	"upgrade":  {"upgrade/oldbook", "shop", "outbox"},
 	"deploy":   {"shop", "runs", "outbox"},
 	"shop":     {"operator", "stock", "runs", "backup", "outbox", "outbox/form"},
-	"operator": {"runs", "outbox"},
+	"operator": {"appdb", "runs", "outbox"},
+	"appdb":    {"appdb", "outbox", "outbox/form"},
 	"trend":    {"runs", "outbox"},
 	"prune":    {"runs", "outbox"},
 	"runs":     {"outbox", "outbox/form"},

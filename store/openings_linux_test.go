@@ -153,7 +153,7 @@ func TestNothingOpensAnOpenFile(t *testing.T) {
 		"another schema": func() error {
 			client := raw(t, path)
 			defer client.Close()
-			if _, err := client.ExecContext(ctx, `PRAGMA user_version = 99`); err != nil {
+			if _, err := client.ExecContext(ctx, `PRAGMA user_version = 999`); err != nil {
 				return err
 			}
 			_, refused := Open(ctx, path, Options{})

@@ -16,7 +16,7 @@ func testPaysOnce(t *testing.T) {
 			paid++ // not idempotent: it ignores the ticket's key
 			return nil
 		}, nil)
-		box := open(comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{pay}}})
+		box := open(comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{pay}, Strict: true}})
 		box.Add(ticket.Ticket{Type: "pay", Key: "pay:1", AggregateID: "invoice-1"})
 		box.Drain()
 		box.RequireDone("pay:1")

@@ -9,8 +9,8 @@ import (
 )
 
 // Queue returns the queue of [Options.Queue]. It and its handles go on working after a crash or a restart. Its Start does
-// nothing, and the box closes it. [queue.Run.Await] drains the box, and returns an error instead of blocking, so call it from the
-// test's goroutine.
+// nothing, and the box closes it. [queue.Run.Await] and [queue.AwaitResult] drain the whole box, and return an error instead of
+// blocking, so call them from the test's goroutine.
 func (b *Box) Queue() *queue.Queue {
 	b.t.Helper()
 	b.mustRun("Queue")

@@ -63,7 +63,7 @@ func New(ctx context.Context, c settings.ServeConfig, env Env) (*Appliance, erro
 func newServer(c settings.ServeConfig, env Env, h *host) *Appliance {
 	return &Appliance{env: env.withDefaults(), server: &server{config: c, host: h}, config: settings.RelayConfig{
 		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
-		Remote: c.Remote, Home: c.Home, Log: c.Log,
+		Remote: c.Remote, Home: c.Home, Log: c.Log, AppDB: c.AppDB,
 	}}
 }
 
@@ -174,7 +174,7 @@ func (a *Appliance) openNode(ctx context.Context, progress func(string), schedul
 	home := a.config.Home
 	a.node, err = node.Open(ctx, node.Config{
 		Database: a.config.DB, Disk: disk, Log: a.log, Relay: a.relayOptions(remotes), Schedule: schedule, Shared: a.sharedSettings(),
-		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt,
+		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt, AppDB: store.AppDBOptions{Path: a.config.AppDB},
 	})
 	if err != nil {
 		return err

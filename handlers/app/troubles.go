@@ -8,7 +8,8 @@ import (
 
 // troubles asks each part of the appliance for the watchdog, in the order in which /readyz tells them. No part may block.
 func (a *Appliance) troubles() trouble.List {
-	return slices.Concat(a.startTroubles(), a.versions.TroubleList(), a.node.Deployment.TroubleList(), a.credentialTroubles(), a.server.troubles())
+	return slices.Concat(a.startTroubles(), a.versions.TroubleList(), a.node.Deployment.TroubleList(), a.node.AppDB.TroubleList(),
+		a.credentialTroubles(), a.server.troubles())
 }
 
 // startTroubles says how the start found the database. A stand-in is always held, which is no news beside its own reason.

@@ -195,6 +195,11 @@ func firstIDs(ids []string) string {
 
 // afterwards is restore without a file.
 func (c *restoreCmd) afterwards(s *session) error {
+	if !c.Adopt {
+		if err := refuseUnreadRows(s, c.DB); err != nil {
+			return err
+		}
+	}
 	var says, waitingRuns string
 	sent := store.GapRefunds{}
 	err := s.update(c.DB, func(tx *store.Tx) (err error) {

@@ -34,6 +34,7 @@ type grammar struct {
 	Tickets ticketsCmd `cmd:"" help:"Look at tickets, and deal with those that have failed."`
 	Runs    runsCmd    `cmd:"" help:"Look at the runs of workflows, and deal with those that wait for a person."`
 	Targets targetsCmd `cmd:"" help:"Manage the services that comanda calls, such as your effects and the payment gateway."`
+	AppDB   appDBCmd   `cmd:"" name:"app-db" help:"Look after the table that comanda reads in your application's own SQLite file."`
 	Passwd  passwdCmd  `cmd:"" help:"Add a user, or set a user's password. A user can log in to the console from other machines."`
 	Code    codeCmd    `cmd:"" help:"Print the address and the one-time code with which a new box is set up from a phone."`
 	Token   tokenCmd   `cmd:"" help:"Manage the tokens with which other programs use the API."`

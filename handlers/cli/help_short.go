@@ -15,7 +15,7 @@ const screenWidth = 80
 var usualFlags = map[string][]string{
 	"serve": {"db", "config", "addr", "zone", "refund-url", "refund-token-file", "refund-limit", "inventory-url",
 		"webhook-secret-file", "admin-password-file", "tls-cert", "tls-key", "backup-dir", "alert-url"},
-	"relay":        {"db", "config", "refund-url", "refund-token-file", "refund-limit", "inventory-url", "alert-url"},
+	"relay":        {"db", "app-db", "config", "refund-url", "refund-token-file", "refund-limit", "inventory-url", "alert-url"},
 	"targets test": {"db", "config"},
 }
 

@@ -18,7 +18,8 @@ var groups = []struct {
 	{"Basics", "Lo básico", []string{"limits", "glossary", "settings"}},
 	{"Reference", "Referencia (solo en inglés)", []string{
 		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-try", "reference-go",
-		"reference-mappings", "reference-presets", "reference-access", "reference-limits", "reference-restores", "reference-upgrades",
+		"reference-app-db", "reference-mappings", "reference-presets", "reference-access", "reference-limits", "reference-restores",
+		"reference-upgrades",
 	}},
 }
 

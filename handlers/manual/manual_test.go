@@ -98,7 +98,7 @@ func TestCommandsExist(t *testing.T) {
 	}
 	for _, p := range append(manual.Pages("en"), manual.Pages("es")...) {
 		typed := block.ReplaceAllStringFunc(p.Text, func(code string) string { return strings.ReplaceAll(code, "\n", "\n$ ") })
-		for _, m := range regexp.MustCompile("(?:`|\\$ )comanda ([a-z]+)(?: ([a-z][a-z-]*))?").FindAllStringSubmatch(typed, -1) {
+		for _, m := range regexp.MustCompile("(?:`|\\$ )comanda ([a-z][a-z-]*)(?: ([a-z][a-z-]*))?").FindAllStringSubmatch(typed, -1) {
 			if !slices.Contains(known, m[1]) && !slices.Contains(known, m[1]+" "+m[2]) {
 				t.Errorf("%s in %s names `comanda %s %s`, which does not exist", p.Topic, p.Lang, m[1], m[2])
 			}

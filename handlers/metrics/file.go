@@ -30,6 +30,7 @@ type reading struct {
 	done    chan struct{}
 	metrics store.Metrics // once it is done
 	runs    runCounts
+	appDB   store.AppDBStatus
 	err     error
 }
 
@@ -62,6 +63,8 @@ var metrics = []struct {
 	{"target_refuses", "1 while the target is paused because it refuses requests (401, 403, 404, 405); 0 if a person has paused it.", []string{"target"}},
 	{"target_hold_seconds", "Time until the end of the wait that the target asked for; 0 without one.", []string{"target"}},
 	{"catch_up_seconds", "Time for which an own effect's new tickets still go out by themselves; only between a restore or a failover and its catch-up.", []string{"target"}},
+	{"app_db_readable", "1 if the table of --app-db can be read and needs no choice; missing without such a file.", nil},
+	{"app_db_unread_rows", "Rows of that table that have yet to become tickets; missing while it can't be read.", nil},
 	{"database_bytes", "Size of the file without its WAL.", nil},
 	{"wal_bytes", "Size of the WAL.", nil},
 	{"disk_free_bytes", "Free room on the file's disk.", nil},
@@ -118,6 +121,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 		return
 	}
 	read.runs.collect(gauge)
+	collectAppDB(read.appDB, gauge)
 	d := read.metrics
 	total := func(name string, n int64) { send(prometheus.CounterValue, name, float64(n)) }
 	total("outbox_tickets_created_total", d.TicketsEver)
@@ -157,6 +161,16 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 		for _, state := range targetStates {
 			gauge("target_state", truth(t.State(d.At) == state), t.Name, state)
 		}
+	}
+}
+
+func collectAppDB(status store.AppDBStatus, gauge func(name string, value float64, labels ...string)) {
+	if status.Path == "" {
+		return
+	}
+	gauge("app_db_readable", truth(status.Error == "" && !status.AwaitsChoice))
+	if status.Error == "" {
+		gauge("app_db_unread_rows", float64(status.Unread))
 	}
 }
 
@@ -220,6 +234,9 @@ func (f *file) read(l *reading) {
 	l.metrics, l.err = f.db.Metrics(ctx, f.opt.Names...)
 	if l.err == nil {
 		l.err = f.db.View(ctx, l.runs.read)
+	}
+	if l.err == nil {
+		l.appDB, l.err = store.StatusOfAppDB(ctx, f.db)
 	}
 	f.mu.Lock()
 	f.under = nil

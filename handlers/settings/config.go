@@ -15,6 +15,7 @@ import (
 // ServeConfig are the checked settings of `comanda serve`.
 type ServeConfig struct {
 	DB       string
+	AppDB    string   // the application's own SQLite file, or ""
 	Addr     string   // host:port; beyond loopback an account exists, or Insecure or ByCode
 	ByCode   bool     // the one-time code stands in for an account: see access.Setup
 	Hosts    []string // names in lower case, and addresses, that the server answers to beside its own
@@ -52,6 +53,7 @@ type ServeConfig struct {
 // RelayConfig are the checked settings of `comanda relay`.
 type RelayConfig struct {
 	DB       string
+	AppDB    string
 	Schedule string
 	Batch    int
 	Lease    time.Duration

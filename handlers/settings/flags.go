@@ -27,6 +27,7 @@ type relayFlags struct {
 	Lease    time.Duration `default:"2m" placeholder:"DURATION" help:"How long a claim lasts, 100ms to 24h."`
 	Workers  int           `default:"4" placeholder:"N" help:"How many effects of your own Go code run at the same time, 1 to 256."`
 	StopWait time.Duration `default:"8s" placeholder:"DURATION" help:"How long a stop waits for a send that is under way before it cuts the send off, 100ms to 24h."`
+	AppDB    string        `name:"app-db" placeholder:"FILE" help:"Your application's own SQLite file. comanda only reads its table comanda_outbox, and sends each row as a ticket."`
 	remoteFlags
 	HomeConfig
 }
@@ -63,7 +64,7 @@ func (f *ServeFlags) Checked(db string, file *config.File) (ServeConfig, error) 
 	c := ServeConfig{
 		DB: db, Addr: cmp.Or(f.SetupAddr, f.Addr), ByCode: f.SetupAddr != "", Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers,
 		StopWait: f.StopWait, NoRelay: f.NoRelay, Insecure: f.Insecure, RequireLogin: f.RequireLogin, AdminPasswordFile: f.AdminPasswordFile,
-		Log: f.logFlags.config(), Home: f.HomeConfig,
+		Log: f.logFlags.config(), Home: f.HomeConfig, AppDB: f.AppDB,
 	}
 	var wrong [9]error
 	wrong[0] = f.check()
@@ -75,18 +76,18 @@ func (f *ServeFlags) Checked(db string, file *config.File) (ServeConfig, error) 
 	c.Webhooks, wrong[6] = f.webhooks()
 	wrong[7] = c.addFile(file)
 	c.Backup, wrong[8] = f.Backup.checked()
-	return c, errors.Join(append(wrong[:], checkDatabase(db, f.HomeConfig, f.Backup))...)
+	return c, errors.Join(append(wrong[:], f.checkDatabase(db, f.Backup))...)
 }
 
 // Checked is the meaning of the flags and of the file, which may be nil.
 func (f *RelayFlags) Checked(db string, file *config.File) (RelayConfig, error) {
-	if err := errors.Join(f.check(), checkDatabase(db, f.HomeConfig, BackupConfig{})); err != nil {
+	if err := errors.Join(f.check(), f.checkDatabase(db, BackupConfig{})); err != nil {
 		return RelayConfig{}, err
 	}
 	remote, err := f.remoteFlags.config(file, f.Lease)
 	return RelayConfig{
 		DB: db, Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers, StopWait: f.StopWait,
-		Remote: remote, Home: f.HomeConfig, Log: f.logFlags.config(),
+		Remote: remote, Home: f.HomeConfig, Log: f.logFlags.config(), AppDB: f.AppDB,
 	}, err
 }
 
@@ -146,12 +147,18 @@ func (f relayFlags) check() error {
 }
 
 // checkDatabase finds the faults of a start's settings for PostgreSQL. It makes no connection.
-func checkDatabase(db string, home HomeConfig, backup BackupConfig) error {
+func (f relayFlags) checkDatabase(db string, backup BackupConfig) error {
 	wrong := []error{Usage(store.CheckURL(db))}
 	if backup.Dir != "" {
 		wrong = append(wrong, NeedsFile(db, "--backup-dir", "leave it out, and back the database up with pg_dump"))
 	}
-	if home.Adopt {
+	if f.AppDB != "" {
+		wrong = append(wrong, NeedsFile(db, "--app-db", "leave it out, and have your application insert into comanda's table outbox"))
+	}
+	if store.IsURL(f.AppDB) {
+		wrong = append(wrong, Usage(errors.New("--app-db takes a SQLite file: give your application's PostgreSQL database as --db instead")))
+	}
+	if f.Adopt {
 		wrong = append(wrong, NeedsFile(db, "--adopt at a start", "leave it out; after a restore, run `comanda restore --adopt` once"))
 	}
 	return errors.Join(wrong...)

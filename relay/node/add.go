@@ -8,8 +8,15 @@ import (
 	"comanda/store/enqueue"
 )
 
-// AddWithin is enqueue.Outbox.Add, and also refuses a transaction on another file.
+// AddWithin is enqueue.Outbox.Add, and also takes a transaction on the application's own pool. It refuses one on any other file.
 func (n *Node) AddWithin(ctx context.Context, tx any, t enqueue.Ticket) (added bool, err error) {
+	isOfPool, added, err := n.AppDB.AddWithin(ctx, tx, t)
+	if err != nil {
+		return false, err
+	}
+	if isOfPool {
+		return added, nil
+	}
 	if err := n.host.Admit(ctx, tx); err != nil {
 		return false, err
 	}

@@ -110,8 +110,16 @@ func replyOf(err error) store.Reply {
 		reply.Unreachable = true
 		reply.ServiceDown = true
 	}
+	var proof evidenceError
+	if reply.Evidence == store.Unknown && errors.As(err, &proof) {
+		reply.Evidence = proof.Evidence()
+		reply.RolledBack = reply.Evidence == store.NotSent
+	}
 	return reply
 }
+
+// evidenceError is that of a transaction, which knows more than that its outcome is unknown.
+type evidenceError interface{ Evidence() store.Evidence }
 
 // storable makes one line of valid UTF-8, which both databases take.
 func storable(text string) string {

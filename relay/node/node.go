@@ -32,10 +32,11 @@ type Config struct {
 	Disk     store.Options
 	Log      *slog.Logger // required
 
-	// Relay gets its DB, Holder, Log, Listen and Periodic from Open, which also adds to its Effects.
+	// Relay gets its DB, AppDB, Holder, Log, Listen and Periodic from Open, which also adds to its Effects.
 	Relay    relay.Options
 	Schedule cron.Schedule // nil in a process without a relay loop
 	Shared   store.SharedSettings
+	AppDB    store.AppDBOptions
 
 	Machine string
 	Adopt   bool
@@ -44,6 +45,7 @@ type Config struct {
 // Node is one process on an open database.
 type Node struct {
 	DB         *store.DB
+	AppDB      *store.AppDB
 	Holder     *store.Holder
 	Runner     *relay.Runner
 	Loop       *relay.Loop // nil without Config.Schedule
@@ -82,6 +84,10 @@ func (n *Node) join(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	n.AppDB, err = store.NewAppDB(ctx, n.DB, n.config.AppDB)
+	if err != nil {
+		return err
+	}
 	if err := n.DB.View(ctx, n.addFormerEffects); err != nil {
 		return err
 	}
@@ -112,6 +118,7 @@ func (n *Node) buildRelay() {
 	c := n.config
 	opt := c.Relay
 	opt.DB = n.DB
+	opt.AppDB = n.AppDB
 	opt.Holder = n.Holder
 	opt.Log = c.Log
 	opt.Listen = relay.ListenEvery
@@ -128,6 +135,9 @@ func (n *Node) buildRelay() {
 
 // Record makes this process's workflows and schedules the current ones. The same transaction has recorded its targets.
 func (n *Node) Record(tx *store.Tx) (err error) {
+	if err := store.AttachAppDB(n.AppDB, tx); err != nil {
+		return err
+	}
 	n.Deployment, err = store.RecordDeployment(n.DB, tx, n.Holder, n.config.Shared)
 	return err
 }
@@ -138,6 +148,7 @@ func (n *Node) Arrive(ctx context.Context) {
 	c := n.config
 	n.Boot = upkeep.Arrive(ctx, n.DB, n.Holder, c.Machine, c.Adopt, c.Log)
 	n.Boot.Before(ctx, c.Disk.Report)
+	n.AppDB.FirstLook(ctx) // after the epoch of a restore has begun
 }
 
 // Depart releases the holder's lock once no effect is running, since that frees its tickets. It does not wait for an

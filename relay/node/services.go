@@ -29,7 +29,7 @@ func (n *Node) Services(nightly ...upkeep.Task) []func(context.Context) {
 		return all
 	}
 	care := upkeep.Care{DB: db, Schedule: relay.Nightly(), Tasks: slices.Concat(nightly, upkeep.FileTasks(db)), Log: log, Settle: 10 * time.Second}
-	return append(all, care.Run, n.keepTrends, func(ctx context.Context) { n.Deployment.Watch(ctx, log) })
+	return append(all, n.AppDB.Follow, care.Run, n.keepTrends, func(ctx context.Context) { n.Deployment.Watch(ctx, log) })
 }
 
 // trendsAfter is how soon after a commit its samples are counted. Each count costs a commit.

@@ -21,6 +21,7 @@ type Attempt struct {
 	// Outcome is "done", "rejected", "later", "unavailable", "panicked", or "failed" for any other error. A request can also be
 	// "pending" at its service.
 	Outcome string
+	Detail  string // the function's error or the service's response, in one line; it may be ""
 
 	Took time.Duration
 }
@@ -55,7 +56,10 @@ func (c observedClient) Send(ctx context.Context, l store.Letter) (reply store.R
 		trace.WithSpanKind(trace.SpanKindConsumer), messageAttributes("process", c.name, l.Key))
 	began := time.Now()
 	defer func() { // also after a panic
-		attempt := Attempt{Effect: c.name, Key: l.Key, Number: l.Attempt, IsUndo: l.IsUndo, Outcome: outcomeOf(reply), Took: time.Since(began)}
+		attempt := Attempt{
+			Effect: c.name, Key: l.Key, Number: l.Attempt, IsUndo: l.IsUndo,
+			Outcome: outcomeOf(reply), Detail: reply.Detail, Took: time.Since(began),
+		}
 		span.SetAttributes(attribute.Int("comanda.attempt", l.Attempt), attribute.Bool("comanda.undo", l.IsUndo),
 			attribute.String("comanda.outcome", string(reply.Evidence)))
 		if reply.SampleKind(true) != store.SampleOK && reply.Later == 0 {

@@ -40,7 +40,8 @@ func change(ctx context.Context, tx *sql.Tx, update string, args ...any) (struct
 }
 
 var charge = queue.NewTxEffect("wallet.charge", func(ctx context.Context, tx *sql.Tx, t queue.Ticket[Order]) (struct{}, error) {
-	return change(ctx, tx, `UPDATE my_wallets SET cents = cents - $1 WHERE customer = $2 AND cents >= $1`, t.Payload.Cents, t.Payload.Customer)
+	const update = `UPDATE my_wallets SET cents = cents - $1 WHERE customer = $2 AND cents >= $1`
+	return change(ctx, tx, update, t.Payload.Cents, t.Payload.Customer)
 }, nil)
 
 var refund = queue.NewTxEffect("wallet.refund", func(ctx context.Context, tx *sql.Tx, t queue.Ticket[Order]) (struct{}, error) {

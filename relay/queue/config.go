@@ -19,8 +19,9 @@ import (
 // Give all processes of a database the same Config. During a rolling deploy, the definitions of the latest [Open] apply, and a
 // process leaves the tickets pending whose effect it lacks. A program that only adds tickets can use [comanda/store/enqueue].
 type Config struct {
-	// Database is the path of a SQLite file, or a postgres:// URL. Open must be the one that creates the file. On PostgreSQL,
-	// add search_path=comanda to the URL to keep the tables in a schema of their own.
+	// Database is the path of a SQLite file, or a postgres:// URL. Open must be the one that creates the file, so give a
+	// SQLite database that you have already to AppDB. On PostgreSQL, add search_path=comanda to the URL to keep the tables in a
+	// schema of their own.
 	Database string
 
 	// Tasks are the effects and workflows. Those that a workflow or a Periodic names need not be listed.
@@ -31,8 +32,11 @@ type Config struct {
 	// or omitzero. Set it in every new program.
 	Strict bool
 
-	// AppDB is the program's own database, on which the functions of [NewTxEffect] get their transactions. It is SQLite or
-	// PostgreSQL, and the queue does not close it. The default is [Queue.SQLite].
+	// AppDB is the program's own database, with any driver for SQLite or PostgreSQL. The queue does not close it. The functions
+	// of [NewTxEffect] get their transactions on it, and by default on [Queue.SQLite].
+	//
+	// If it and Database are two SQLite files, tickets, runs and signals are added in its transactions too. They go into its table
+	// comanda_outbox, which your own migration creates as "comanda help effects" shows, and which the queue reads through this pool.
 	AppDB *sql.DB
 
 	// Periodic adds tickets on schedules. To remove a schedule, deploy once with its effect in Tasks.
@@ -54,7 +58,8 @@ type Config struct {
 	Retention time.Duration
 
 	// Lease is how long a process that hangs keeps its tickets from the others. Those of a dead process are freed without that
-	// wait, and a running function renews its lease. It must be at least twice the longest [EffectOptions.Timeout], and the default is 2 minutes.
+	// wait, and a running function renews its lease. It must be at least twice the longest [EffectOptions.Timeout], and the default
+	// is 2 minutes.
 	Lease time.Duration
 
 	// StopWait is how long [Queue.Close] waits for running calls before it cancels their contexts. The default is 8 seconds.
@@ -65,7 +70,7 @@ type Config struct {
 	OnAttempt func(Attempt)
 
 	// NoMigrate has [Open] refuse a database with an older schema, where it would otherwise upgrade it. An upgrade stops the
-	// processes of the older release at once, so choose its moment with "comanda upgrade". A new database is still created.
+	// processes of the older release at once, so choose its moment with "comanda migrate". A new database is still created.
 	NoMigrate bool
 
 	// Machine is a fixed name for this machine, by which a SQLite file notices that it was copied to another. Set it where the

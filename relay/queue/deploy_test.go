@@ -25,7 +25,7 @@ func TestCallThatIgnoresItsContextIsNotStartedAgain(t *testing.T) {
 		<-release
 		return nil
 	}, &queue.EffectOptions{Timeout: 100 * time.Millisecond})
-	const lease = 2 * time.Second
+	const lease = 3 * time.Second
 	config := queue.Config{Database: storetest.Path(t), Tasks: []queue.Task{mail, nothing[int]("other")}, Lease: lease}
 	q := open(t, config)
 	q.Start()
@@ -36,7 +36,7 @@ func TestCallThatIgnoresItsContextIsNotStartedAgain(t *testing.T) {
 	// Each process looks for void leases when it claims a ticket.
 	second := open(t, config)
 	second.Start()
-	for i, began := 0, time.Now(); time.Since(began) < 3*lease; i++ {
+	for i, began := 0, time.Now(); time.Since(began) < 2*lease; i++ {
 		key := fmt.Sprint(i)
 		must(nothing[int]("other").Add(t.Context(), second, nil, queue.Ticket[int]{Key: key}))
 		awaitState(t, second, key, "done")

@@ -59,8 +59,8 @@
 // Values are stored as JSON by [encoding/json], and the jq expressions of a workflow see their JSON names. Decoding ignores
 // unknown members and allows missing ones. It refuses two things that would hand a function a zero value by mistake: an
 // object that has none of a struct's fields, and a null for a value that can't be nil, unless that is tagged omitempty or
-// omitzero. A function is not given a whole number that was rounded either. It is not called then, and the ticket or the run
-// waits for an operator.
+// omitzero. Nor is a function given a whole number that an any or a float64 would round. It is not called then, and the
+// ticket or the run waits for an operator.
 //
 // # Operations
 //

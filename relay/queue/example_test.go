@@ -20,7 +20,6 @@ func startQueue(config queue.Config) (q *queue.Queue, stop func()) {
 	dir, err := os.MkdirTemp("", "example")
 	check(err)
 	config.Database = filepath.Join(dir, "app.db")
-	config.Strict = true
 	config.Logger = slog.New(slog.DiscardHandler)
 	q, err = queue.Open(context.Background(), config)
 	check(err)
@@ -36,7 +35,7 @@ func ExampleEffect_Add() {
 		sent <- t.Payload.To
 		return nil
 	}, nil)
-	q, stop := startQueue(queue.Config{Tasks: []queue.Task{welcome}})
+	q, stop := startQueue(queue.Config{Tasks: []queue.Task{welcome}, Strict: true})
 	defer stop()
 
 	ticket := queue.Ticket[Mail]{Key: "welcome:1", Payload: Mail{To: "user@example.com"}}
@@ -77,7 +76,7 @@ func ExampleWorkflow() {
 		},
 		Output: ".steps.charge",
 	}
-	q, stop := startQueue(queue.Config{Tasks: []queue.Task{checkout}})
+	q, stop := startQueue(queue.Config{Tasks: []queue.Task{checkout}, Strict: true})
 	defer stop()
 
 	ctx := context.Background()
@@ -118,7 +117,7 @@ func ExampleNewHTTPEffect() {
 	ship := &queue.Workflow[[]int, struct{}]{Name: "ship", Steps: []queue.Step{
 		{Name: "labels", Do: label, Each: ".input", Payload: "{Grams: .item}"},
 	}}
-	q, stop := startQueue(queue.Config{Tasks: []queue.Task{ship}})
+	q, stop := startQueue(queue.Config{Tasks: []queue.Task{ship}, Strict: true})
 	defer stop()
 
 	ctx := context.Background()

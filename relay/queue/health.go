@@ -13,14 +13,14 @@ import (
 )
 
 // Health returns nil, or why this process can't do its work, such as a full disk, a damaged file, a database that is out of
-// reach, or a function that still runs after its timeout. It runs no query, so it suits a readiness probe after [Queue.Start].
-// A failing service or a dead letter is no such fault, and is only logged.
+// reach, a [Config.AppDB] that is not read, or a function that still runs after its timeout. It runs no query, so it suits a
+// readiness probe after [Queue.Start]. A failing service or a dead letter is no such fault, and is only logged.
 func (q *Queue) Health() error {
 	if err := q.checkFile(); err != nil {
 		return err
 	}
 	troubles := q.current().Watchdog.TroubleList()
-	faults := append(troubles.AtLeast(trouble.Fault), troubles.Only(trouble.CallOverdue)...)
+	faults := append(troubles.AtLeast(trouble.Fault), troubles.Only(trouble.CallOverdue, trouble.AppDBUnreadable, trouble.AppDBUndecided)...)
 	if !q.isStarted.Load() {
 		faults = faults.Without(trouble.LoopStalled, trouble.LaneStalled)
 	}
@@ -48,7 +48,7 @@ type libraryLoop struct{ *relay.Loop }
 func (libraryLoop) Unaddressed() []string { return nil }
 
 func (q *Queue) troubles() trouble.List {
-	all := slices.Concat(q.node.Boot.TroubleList(), q.node.Deployment.TroubleList())
+	all := slices.Concat(q.node.Boot.TroubleList(), q.node.Deployment.TroubleList(), q.node.AppDB.TroubleList())
 	for _, ticketType := range q.node.Loop.Unaddressed() {
 		all = append(all, trouble.New(trouble.TypeNotInQueue, ticketType, "IsOwn", store.IsOwnEffect(ticketType)))
 	}

@@ -28,14 +28,16 @@ type TicketInfo struct {
 	Task        string
 	AggregateID string
 	Payload     string // JSON, or "" if it has more than 64 KiB
-	Attempts    int
+	Attempts    int    // how often a relay has claimed it
 	CreatedAt   time.Time
 }
 
-// Tickets lists tickets, newest first. Those that wait for an operator have the State "review" or "dead". A wrong filter gives
-// [ErrInvalid].
+// Tickets lists tickets, newest first. Those that wait for an operator have the State "review" or "dead". A workflow's ticket is
+// "done" once its run has started, and a rejected step is "discarded" once its run rolls back. A wrong filter gives [ErrInvalid].
 func (q *Queue) Tickets(ctx context.Context, f TicketFilter) ([]TicketInfo, error) {
-	states := []string{"", store.StatusPending, store.StatusProcessing, store.StatusDone, store.StatusReview, store.StatusDead, store.StatusDiscarded}
+	states := []string{
+		"", store.StatusPending, store.StatusProcessing, store.StatusDone, store.StatusReview, store.StatusDead, store.StatusDiscarded,
+	}
 	if err := checkFilter(f.Limit, f.State, states, f.Task, f.AggregateID); err != nil {
 		return nil, fmt.Errorf("list tickets: %w", err)
 	}
@@ -87,7 +89,9 @@ type RunInfo struct {
 
 // Runs lists the runs that have started, newest first. A wrong filter gives [ErrInvalid].
 func (q *Queue) Runs(ctx context.Context, f RunFilter) ([]RunInfo, error) {
-	states := []workflow.State{"", workflow.Running, workflow.RollingBack, workflow.Completed, workflow.RolledBack, workflow.Cancelled, workflow.Failed}
+	states := []workflow.State{
+		"", workflow.Running, workflow.RollingBack, workflow.Completed, workflow.RolledBack, workflow.Cancelled, workflow.Failed,
+	}
 	if err := checkFilter(f.Limit, workflow.State(f.State), states, f.Workflow, f.AggregateID); err != nil {
 		return nil, fmt.Errorf("list runs: %w", err)
 	}

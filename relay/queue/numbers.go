@@ -18,7 +18,8 @@ func checkNumbers(text []byte, decoded any, matters func(given, kept any) bool) 
 	defer recoverInto(&err)
 	path, isFound := findChange(text, decoded, matters)
 	if isFound {
-		return errorOf(ErrInvalid, "the payload's type would round the number at %.100s: use a field of the type int64 or json.Number, or a string", path)
+		const advice = "use a field of the type int64 or json.Number, or a string"
+		return errorOf(ErrInvalid, "the payload's type would round the number at %.100s: %s", path, advice)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package queue
 import (
 	"cmp"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"maps"
@@ -77,6 +76,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 			CheckSignal: r.checkSignal, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun}},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
+		AppDB:    store.AppDBOptions{Pool: c.AppDB, InApplication: true},
 		Machine:  c.Machine,
 		Adopt:    c.Adopt,
 	}
@@ -129,7 +129,7 @@ func (q *Queue) connect() (err error) {
 	listening, q.stopListening = context.WithCancel(q.background)
 	q.node.Listen(listening)
 	if !store.IsURL(q.config.Database) {
-		q.sqlite, err = sql.Open("sqlite", enqueue.SQLiteDSN(q.node.DB.Path()))
+		q.sqlite, err = store.OpenGuarded(enqueue.SQLiteDSN(q.node.DB.Path()), q.config.Logger)
 	}
 	return err
 }

@@ -25,7 +25,7 @@ type Act struct {
 }
 
 // Retry sends a dead ticket or one in review again, or ends the backoff of a pending one, as "comanda tickets retry" does. A ticket
-// in review needs [Act.Confirm], unless it is a step or its effect is at-least-once.
+// in review needs [Act.Confirm], unless its effect is at-least-once. A step whose outcome is unknown needs [Queue.Resolve] first.
 //
 // It returns [ErrNotAllowed], [ErrNotFound], [ErrPruned], or [ErrInvalid] for a wrong Act.
 func (q *Queue) Retry(ctx context.Context, key string, act Act) error {
@@ -75,6 +75,9 @@ func (q *Queue) act(ctx context.Context, key string, by Act, act store.TicketAct
 		}
 		act.LedgerType = t.EffectType
 		_, err = tx.Act(t.ID, act)
+		if err != nil && onlyLacksConfirmation(tx, t.ID, act) {
+			return fmt.Errorf("%w; in Go, that is Act.Confirm", err)
+		}
 		return err
 	})
 	_, isRefused := errors.AsType[*store.Conflict](err)
@@ -87,6 +90,15 @@ func (q *Queue) act(ctx context.Context, key string, by Act, act store.TicketAct
 	return nil
 }
 
+func onlyLacksConfirmation(tx *store.Tx, ticket int64, act store.TicketAct) bool {
+	if act.Do != store.ActRetry || act.SendAgain {
+		return false
+	}
+	act.SendAgain = true
+	_, err := tx.MayAct(ticket, act)
+	return err == nil
+}
+
 // CatchUp ends the doubt after a restore or a failover, as "comanda restore --caught-up" does. Call it once you have added the lost
 // tickets and signals again. Later tickets then count as new, and timeouts fire again. Without a restore it does nothing.
 //
@@ -94,6 +106,9 @@ func (q *Queue) act(ctx context.Context, key string, by Act, act store.TicketAct
 func (q *Queue) CatchUp(ctx context.Context, act Act) error {
 	if err := act.check(false); err != nil {
 		return fmt.Errorf("catch up: %w", err)
+	}
+	if _, err := q.current().AppDB.Sync(ctx); err != nil {
+		return errorOf(ErrNotAllowed, "catch up: %w", err)
 	}
 	err := q.current().DB.Update(ctx, func(tx *store.Tx) error {
 		refunds, err := tx.AwaitingCatchUp()

@@ -44,7 +44,7 @@ func TestOperatorsActs(t *testing.T) {
 	wantError(t, errOf(q.Tickets(ctx, queue.TicketFilter{State: "failed"})), queue.ErrInvalid, `"dead"`)
 
 	act := queue.Act{Who: "support", Reason: "asked the bank"}
-	wantError(t, q.Retry(ctx, "retry", act), queue.ErrNotAllowed, "review")
+	wantError(t, q.Retry(ctx, "retry", act), queue.ErrNotAllowed, "Act.Confirm")
 	wantError(t, q.Retry(ctx, "other", act), queue.ErrNotFound, "other")
 	wantError(t, q.Discard(ctx, "discard", queue.Act{}), queue.ErrInvalid, "Reason")
 	noError(t, q.Retry(ctx, "retry", queue.Act{Confirm: true}))
@@ -66,7 +66,10 @@ func TestAwaitResultAndListRuns(t *testing.T) {
 		}
 		return t.Payload + 1, nil
 	}, nil)
-	steps := []queue.Step{{Name: "session", Do: session}, {Name: "paid", After: []string{"session"}, Signal: queue.Signal[int]("paid")}}
+	steps := []queue.Step{
+		{Name: "session", Do: session, FailWhen: ".result == 1"},
+		{Name: "paid", After: []string{"session"}, Signal: queue.Signal[int]("paid")},
+	}
 	w := &queue.Workflow[int, any]{Name: "w", Steps: steps}
 	q := start(t, storetest.Path(t), w)
 	good, bad := w.Run(q, "good"), w.Run(q, "bad")
@@ -84,6 +87,13 @@ func TestAwaitResultAndListRuns(t *testing.T) {
 	waiting := must(q.Runs(ctx, queue.RunFilter{NeedsOperator: true}))
 	if len(all) != 2 || len(waiting) != 1 || waiting[0].Key != "bad" || waiting[0].WaitsFor != "refused" {
 		t.Errorf("all: %+v, waiting: %+v", all, waiting)
+	}
+
+	declined := w.Run(q, "declined")
+	must(declined.Start(ctx, nil, 0, nil))
+	result, err := queue.AwaitResult[int](ctx, declined, "session")
+	if err == nil {
+		t.Errorf("a step that has failed has the result %d", result)
 	}
 }
 

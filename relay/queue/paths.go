@@ -80,7 +80,8 @@ func (in scope) checkPath(r *registry, of string, path []string) {
 		if len(members) == 0 {
 			return
 		}
-		if members[name] == nil {
+		_, isMember := members[name]
+		if !isMember {
 			known := strings.Join(slices.Sorted(maps.Keys(members)), ", ")
 			r.refuse("%s.%s would always be null: the JSON of %s has the members %s", of, strings.Join(path, "."), t, known)
 			return

@@ -54,7 +54,7 @@ func decode[T any](text []byte) (T, error) {
 
 var errUnexpectedNull = errors.New("give it a value, or use a pointer")
 
-// recoverInto is deferred around a type's own JSON methods. They also run in the planner, where a panic would hold up every run.
+// recoverInto is deferred around a user's code. A type's JSON methods also run in the planner, where a panic would hold up every run.
 func recoverInto(err *error) {
 	cause := recover()
 	if cause != nil {

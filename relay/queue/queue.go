@@ -78,8 +78,9 @@ func (q *Queue) Start() {
 // PostgreSQL it returns nil, and you open a pool of your own.
 //
 // A transaction holds the file's one write lock, so keep it short, and pass it to every call that adds something meanwhile.
-// Give your tables a prefix such as app_, since plain names like orders and customers are taken. Never open the file with
-// another SQLite driver or with os.Open in this process, because that drops its locks.
+// Give your tables a prefix such as app_, since plain names like orders and customers are taken. A statement that drops or
+// alters one of comanda's fails as "not authorized". Never open the file with another SQLite driver or with os.Open in this
+// process, because that drops its locks. [Config.AppDB] has none of these rules.
 func (q *Queue) SQLite() *sql.DB {
 	if q.harness != nil {
 		return q.harness.SQLite

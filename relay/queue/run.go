@@ -67,8 +67,12 @@ func (r Run[I, O]) Await(ctx context.Context) (output O, err error) {
 //
 //	session, err := queue.AwaitResult[Session](ctx, run, "session")
 //
-// If the step fails, it waits for the run. The errors are those of [Run.Await], and [ErrNotFound] if the workflow has no such step.
+// A later step may still fail, and have this one undone. If this step fails, or the run is rolling back already, AwaitResult waits
+// for the run. The errors are those of [Run.Await], and [ErrNotFound] if the workflow has no such step.
 func AwaitResult[R, I, O any](ctx context.Context, run Run[I, O], step string) (result R, err error) {
+	if step == "" {
+		return result, fmt.Errorf("await a step of the run %.100q: %w: name the step", run.key, ErrNotFound)
+	}
 	s, err := run.awaitRest(ctx, step)
 	if err == nil {
 		err = run.whyNoResult(s, step)
@@ -87,8 +91,10 @@ func (r Run[I, O]) whyNoResult(s snapshot, step string) error {
 		return nil
 	case s.status.WaitsFor != "" && !s.status.Ended:
 		return r.needsOperator(s)
+	case s.lacksStep(step):
+		return fmt.Errorf("%w: its workflow has no such step", ErrNotFound)
 	}
-	return ErrNotFound
+	return fmt.Errorf("%w: it has no result, or one of more than 64 KiB: see %s", ErrNotFound, r.showCommand(s))
 }
 
 var errWouldBlock = errors.New("it waits, and the test's clock stands still: send its signal, or call Advance")
@@ -101,7 +107,7 @@ func (r Run[I, O]) awaitRest(ctx context.Context, step string) (snapshot, error)
 	}
 	stepHasEnded := false
 	for {
-		s, err := r.readAwaited(ctx, step)
+		s, err := afterAppDB(ctx, q, func() (snapshot, error) { return r.readAwaited(ctx, step) })
 		switch {
 		case ctx.Err() != nil && !q.isStarted.Load():
 			return s, fmt.Errorf("%w; the run is not cancelled, but this process has not called Queue.Start", ctx.Err())

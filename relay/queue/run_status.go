@@ -77,7 +77,7 @@ func joinDetails(parts ...string) string {
 
 // Status reads the run with all its results, and does not wait. It returns [ErrNotFound] or [ErrPruned] if there is no such run.
 func (r Run[I, O]) Status(ctx context.Context) (RunStatus, error) {
-	s, err := r.read(ctx, (*store.Tx).RunStory)
+	s, err := afterAppDB(ctx, r.queue, func() (snapshot, error) { return r.read(ctx, (*store.Tx).RunStory) })
 	if err != nil {
 		return RunStatus{}, fmt.Errorf("read the run %.100q: %w", r.key, err)
 	}
@@ -108,7 +108,16 @@ type snapshot struct {
 	waitDetail string
 }
 
-func (s snapshot) hasResult(step string) bool { return s.status.Results[step] != nil }
+// hasResult leaves out a result that has failed its step or may yet do so, and one that a rollback is about to take back.
+func (s snapshot) hasResult(step string) bool {
+	if s.status.Results[step] == nil || s.story.State == workflow.RollingBack {
+		return false
+	}
+	isJudged := slices.ContainsFunc(s.story.Definition.Steps, func(d workflow.Step) bool { return d.Name == step && d.FailWhen != "" })
+	return !isJudged || !slices.ContainsFunc(s.story.Steps, func(row store.RunStep) bool {
+		return row.Step == step && !row.Undo && row.Status == workflow.Done && row.Verdict != workflow.Passes
+	})
+}
 
 // lacksStep reports whether the run has started, and its definition has no such step. "" names none.
 func (s snapshot) lacksStep(step string) bool {

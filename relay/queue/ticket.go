@@ -38,7 +38,7 @@ type Ticket[P any] struct {
 }
 
 // Tx is the caller's transaction on the queue's database: a *sql.Tx, a pgx.Tx, or nil for none. On SQLite it comes from
-// [Queue.SQLite]. On PostgreSQL its role needs USAGE on the queue's schema, and INSERT and SELECT on the table outbox.
+// [Config.AppDB] or [Queue.SQLite]. On PostgreSQL its role needs USAGE on the queue's schema, and INSERT and SELECT on the table outbox.
 type Tx any
 
 // addRules are what a task demands of a new ticket.
@@ -103,8 +103,21 @@ type TicketStatus struct {
 
 // Ticket reads the ticket of an effect or a signal by its key. It returns [ErrNotFound] or [ErrPruned] if there is none.
 func (q *Queue) Ticket(ctx context.Context, key string) (TicketStatus, error) {
-	t, err := q.readTicket(ctx, key)
+	t, err := afterAppDB(ctx, q, func() (store.Ticket, error) { return q.readTicket(ctx, key) })
 	return TicketStatus{ID: t.ID, State: t.Status, Detail: t.Detail}, err
+}
+
+// afterAppDB repeats a read that has not found its key, since that may have been committed to Config.AppDB just now. It must not be
+// used for a call that takes a transaction, which may hold that pool's only connection.
+func afterAppDB[T any](ctx context.Context, q *Queue, read func() (T, error)) (T, error) {
+	found, err := read()
+	if !errors.Is(err, ErrNotFound) || q.config.AppDB == nil {
+		return found, err
+	}
+	if _, err := q.current().AppDB.Sync(ctx); err != nil {
+		return found, err
+	}
+	return read()
 }
 
 func (q *Queue) readTicket(ctx context.Context, key string) (t store.Ticket, err error) {

@@ -13,6 +13,7 @@ import (
 	"comanda/relay/queue"
 	"comanda/store"
 	"comanda/store/storetest"
+	"comanda/store/testrun"
 )
 
 // ownDatabase is a program's database with a table of rows, apart from comanda's. It is on the engine that the tests run on.
@@ -114,25 +115,63 @@ func TestTxEffectStoresItsRejectionUntilARetry(t *testing.T) {
 }
 
 func TestTxEffectThatEndsItsTransaction(t *testing.T) {
-	w := newWriter(t, func(_ context.Context, tx *sql.Tx, _ int) error { return errors.Join(tx.Commit(), queue.ErrPermanent) })
-	q := w.startOnNewDatabase(t)
-	must(w.Add(t.Context(), q, nil, queue.Ticket[int]{Key: "1"}))
-	wantText(t, awaitState(t, q, "1", "review").Detail, "committed the transaction by itself")
-	w.want(t, 1, 1)
+	for want, end := range map[string]func(context.Context, *sql.Tx, int) error{
+		"committed the transaction by itself": func(_ context.Context, tx *sql.Tx, _ int) error { return tx.Commit() },
+		"each later write was committed": func(ctx context.Context, tx *sql.Tx, call int) error {
+			must(tx.ExecContext(ctx, `ROLLBACK`)) // as SQLite does by itself after some errors
+			return errOf(tx.ExecContext(ctx, `INSERT INTO app_rows VALUES ($1)`, call))
+		},
+	} {
+		w := newWriter(t, end)
+		q := w.startOnNewDatabase(t)
+		must(w.Add(t.Context(), q, nil, queue.Ticket[int]{Key: "1"}))
+		wantText(t, awaitState(t, q, "1", "review").Detail, want)
+		w.want(t, 1, 1)
+	}
 }
 
-func TestTxEffectThatPanicsFreesItsConnection(t *testing.T) {
+func TestTxEffectThatKeepsFailingLeavesNoDoubt(t *testing.T) {
 	w := newWriter(t, func(_ context.Context, _ *sql.Tx, call int) error {
 		if call == 1 {
 			panic("a bug")
 		}
-		return nil
+		return errors.New("no such table")
 	})
 	w.db.SetMaxOpenConns(1)
-	q := w.startOnNewDatabase(t)
-	for key, state := range []string{"review", "done"} {
-		must(w.Add(t.Context(), q, nil, queue.Ticket[int]{Key: fmt.Sprint(key)}))
-		awaitState(t, q, fmt.Sprint(key), state)
+	flow := &queue.Workflow[int, any]{Name: "w", Steps: []queue.Step{{Name: "a", Do: w.Effect, Pivot: true}}}
+	run := flow.Run(w.startOnNewDatabase(t, flow), "1")
+	must(run.Start(t.Context(), nil, 0, nil))
+	wantError(t, errOf(run.Await(t.Context())), queue.ErrNeedsOperator, "parked")
+	must(run.Cancel(t.Context(), nil))
+	testrun.Await(t, "the cancellation", func() bool { return must(run.Status(t.Context())).State == "cancelled" })
+	w.want(t, 3, 0)
+}
+
+func TestTxEffectTakesNoOtherTicketsOutcome(t *testing.T) {
+	w := newWriter(t, func(context.Context, *sql.Tx, int) error { return nil })
+	for payload, state := range []string{"done", "review"} {
+		q := w.startOnNewDatabase(t)
+		must(w.Add(t.Context(), q, nil, queue.Ticket[int]{Key: "1", Payload: payload}))
+		awaitState(t, q, "1", state)
 	}
-	w.want(t, 2, 1)
+	w.want(t, 1, 1)
+}
+
+func TestHungTxEffectHoldsUpNoOther(t *testing.T) {
+	testrun.Slow(t, "waits for a timeout")
+	hasBegun, release := make(chan struct{}), make(chan struct{})
+	defer close(release)
+	hangs := queue.NewTxEffect("hangs", func(context.Context, *sql.Tx, queue.Ticket[int]) (int, error) {
+		close(hasBegun)
+		<-release
+		return 0, queue.ErrPermanent
+	}, &queue.EffectOptions{Timeout: 2 * time.Second, RetryBudget: 1})
+	w := newWriter(t, func(context.Context, *sql.Tx, int) error { return nil })
+	q := w.startOnNewDatabase(t, hangs)
+	must(hangs.Add(t.Context(), q, nil, queue.Ticket[int]{Key: "hangs"}))
+	<-hasBegun
+	must(w.Add(t.Context(), q, nil, queue.Ticket[int]{Key: "other"}))
+	awaitState(t, q, "other", "done")
+	release <- struct{}{}
+	awaitState(t, q, "hangs", "review") // an overdue call spends its budget like any other
 }

@@ -57,7 +57,8 @@ func runsUserCode(t reflect.Type, seen map[reflect.Type]bool) bool {
 }
 
 func isInJSON(field reflect.StructField) bool {
-	return field.Tag.Get("json") != "-" && (field.IsExported() || field.Anonymous)
+	isEmbeddedStruct := field.Anonymous && withoutPointer(field.Type).Kind() == reflect.Struct
+	return field.Tag.Get("json") != "-" && (field.IsExported() || isEmbeddedStruct)
 }
 
 func withoutPointer(t reflect.Type) reflect.Type {
@@ -81,6 +82,9 @@ func membersOf(t reflect.Type) map[string]reflect.Type {
 			members[cmp.Or(name, field.Name)] = field.Type
 		}
 	}
+	for name, field := range jsonFields(t) { // Go hides a field behind one of the same name, whatever their tags say
+		members[name] = field.goType
+	}
 	return members
 }
 
@@ -92,30 +96,59 @@ func requiredOf(t reflect.Type) map[string]reflect.Type {
 		return nil
 	}
 	required := map[string]reflect.Type{}
-	hidden := map[string]bool{} // a struct's own field hides that of an embedded one
-	var embedded []reflect.Type
-	for field := range t.Fields() {
-		tag := strings.Split(field.Tag.Get("json"), ",")
-		isOptional := field.Type.Kind() == reflect.Pointer || slices.Contains(tag[1:], "omitempty") || slices.Contains(tag[1:], "omitzero")
-		isFlattened := field.Anonymous && tag[0] == "" && withoutPointer(field.Type).Kind() == reflect.Struct
-		name := cmp.Or(tag[0], field.Name)
-		switch {
-		case !isInJSON(field), isFlattened && isOptional, !isFlattened && !field.IsExported():
-		case isFlattened:
-			embedded = append(embedded, field.Type)
-		case isOptional:
-			hidden[name] = true
-		default:
-			hidden[name] = true
-			required[name] = field.Type
-		}
-	}
-	for _, inner := range embedded {
-		for name, fieldType := range requiredOf(inner) {
-			if !hidden[name] {
-				required[name] = fieldType
-			}
+	for name, field := range jsonFields(t) {
+		if !field.isOptional {
+			required[name] = field.goType
 		}
 	}
 	return required
+}
+
+type jsonField struct {
+	goType     reflect.Type
+	isOptional bool
+}
+
+// jsonFields goes through a struct and its embedded ones, level by level. A name belongs to its first level. If two fields have it
+// there, JSON may have neither.
+func jsonFields(t reflect.Type) map[string]jsonField {
+	fields := map[string]jsonField{}
+	seen := map[reflect.Type]bool{}
+	for level := []jsonField{{goType: t}}; len(level) > 0; {
+		var next []jsonField
+		ofLevel := map[string]bool{}
+		for _, outer := range level {
+			seen[outer.goType] = true
+			for field := range outer.goType.Fields() {
+				name, found := describeField(field)
+				found.isOptional = found.isOptional || outer.isOptional
+				_, isTaken := fields[name]
+				switch {
+				case !isInJSON(field):
+				case name == "" && !seen[found.goType]:
+					next = append(next, found)
+				case ofLevel[name]:
+					fields[name] = jsonField{isOptional: true}
+				case name != "" && !isTaken:
+					fields[name] = found
+					ofLevel[name] = true
+				}
+			}
+		}
+		level = next
+	}
+	return fields
+}
+
+// describeField returns no name for an embedded struct whose fields stand in its place.
+func describeField(field reflect.StructField) (name string, described jsonField) {
+	tag := strings.Split(field.Tag.Get("json"), ",")
+	isOmitted := slices.Contains(tag[1:], "omitempty") || slices.Contains(tag[1:], "omitzero")
+	described = jsonField{goType: field.Type, isOptional: isOmitted || field.Type.Kind() == reflect.Pointer}
+	isStruct := withoutPointer(field.Type).Kind() == reflect.Struct
+	if field.Anonymous && isStruct && tag[0] == "" {
+		described.goType = withoutPointer(field.Type)
+		return "", described
+	}
+	return cmp.Or(tag[0], field.Name), described
 }

@@ -123,6 +123,24 @@ func TestMissingFields(t *testing.T) {
 	}
 }
 
+func TestEmbeddedFieldsGoByTheirJSONNames(t *testing.T) {
+	type First struct {
+		X int `json:"x"`
+		Z int
+	}
+	type Second struct{ Z int }
+	type Both struct {
+		First
+		Second
+		X int `json:"y"`
+	}
+	steps := []Step{{Name: "a", Do: idle[Both]("both", nil), When: ".input.x"}, {Name: "b", Do: idle[Both]("other", nil), Payload: "{y: 1}"}}
+	missing := registryOf(t, &Workflow[Both, any]{Name: "w", Steps: steps}).missingFields
+	if len(missing) != 1 || !strings.Contains(missing[0], "step b: Payload has no member x") {
+		t.Errorf("%q", missing)
+	}
+}
+
 func TestOnlyStrictRefusesAMissingField(t *testing.T) {
 	w := &Workflow[struct{ Cents int }, any]{Name: "w", Steps: []Step{{Name: "pay", Do: idle[struct{ Amount int }]("pay", nil)}}}
 	var log testrun.Log

@@ -80,6 +80,14 @@ var (
 	TicketsUnwritable = Code{"tickets_unwritable", Warning, "tickets unwritable"}
 )
 
+// The table that comanda reads in an application's own file.
+var (
+	AppDBUnreadable = Code{"app_db_unreadable", Warning, "app db unreadable"}
+	AppDBUndecided  = Code{"app_db_undecided", Warning, "app db waits for a choice"}
+	AppDBBehind     = Code{"app_db_behind", Notice, "app db has a backlog"}
+	AppDBNoTable    = Code{"app_db_no_table", Notice, ""}
+)
+
 // Tickets and orders that need a person.
 var (
 	DeadLetters      = Code{"dead_letters", Warning, "dead letters"}

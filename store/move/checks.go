@@ -62,6 +62,19 @@ func (m *move) checkTarget(ctx context.Context) error {
 	return notEmpty(m.To)
 }
 
+// checkDetached keeps a move from silently ending the reads of an application's file, which need comanda on SQLite.
+func (m *move) checkDetached(ctx context.Context) error {
+	var n int64
+	if err := m.from.scan(ctx, `SELECT count(*) FROM comanda_app_db`, &n); err != nil {
+		return err
+	}
+	if n == 0 {
+		return nil
+	}
+	const refusal = "%s reads an application's SQLite file, which comanda on PostgreSQL can't: let it read the last row, and run `comanda app-db detach`"
+	return engine.Refuse(refusal, m.from.name)
+}
+
 func (m *move) checkUnclaimed(ctx context.Context) error {
 	var n int64
 	if err := m.from.scan(ctx, `SELECT count(*) FROM outbox WHERE status = 'processing'`, &n); err != nil || n == 0 {

@@ -170,6 +170,9 @@ func (m *move) checkVersions(ctx context.Context) error {
 
 // begin checks both sides and closes them.
 func (m *move) begin(ctx context.Context) (err error) {
+	if err := m.checkDetached(ctx); err != nil {
+		return err
+	}
 	if err := m.checkUnclaimed(ctx); err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 
 var (
 	// staying are the tables about one machine's processes and clock. Any other table of the schema moves.
-	staying = []string{"processes", "deployments", "relays", "sessions", "approvals", "login_debts", "clock", "home"}
+	staying = []string{"processes", "deployments", "relays", "sessions", "approvals", "login_debts", "clock", "home", "comanda_app_db"}
 	// machinery are a file's own tables. The sequence's value is set last.
 	machinery = []string{"schema_steps", "sequence", "ticket_replaced"}
 )

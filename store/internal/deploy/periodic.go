@@ -88,8 +88,8 @@ func setEntries(tx *outbox.Tx, running []process, zoneOfShop string) (names []st
 }
 
 // An entry of an earlier release has no role.
-const sqlForgetEntries = `DELETE FROM periodic WHERE coalesce(nullif(role, ''), 'server') = $2 AND name NOT IN (SELECT value FROM json_each($1, '$'))
-	AND (role <> 'library' OR effect_type IN (SELECT value FROM json_each($3, '$')))`
+const sqlForgetEntries = `DELETE FROM periodic WHERE coalesce(nullif(role, ''), 'server') = $2
+	AND name NOT IN (SELECT value FROM json_each($1, '$')) AND (role <> 'library' OR effect_type IN (SELECT value FROM json_each($3, '$')))`
 
 // forgetEntries removes the entries that no running process has. One that only a server has must outlast that server's
 // downtime, so it takes a process of the same role to remove it. Several Go programs may share a database, so there it

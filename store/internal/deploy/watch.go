@@ -58,6 +58,9 @@ func (d *Deployment) Watch(ctx context.Context, log *slog.Logger) {
 		if *d.differing.Load() != "" { // a process that is killed commits nothing
 			return wake.Poll(time.Second)
 		}
+		if d.own.IsLibrary && len(d.known) > 1 {
+			return wake.Poll(time.Minute)
+		}
 		return wake.Asleep()
 	}})
 }

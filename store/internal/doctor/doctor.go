@@ -69,7 +69,7 @@ func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
 		return db.doctorOnServer(ctx)
 	}
 	all, err := db.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkCashiers, checkCentre,
-		checkExposure, CheckImpossible, twice(checkLeases), twice(checkStops), checkEpoch, checkTasks, checkDisk, checkMachine, checkClock)
+		checkAppDB, checkExposure, CheckImpossible, twice(checkLeases), twice(checkStops), checkEpoch, checkTasks, checkDisk, checkMachine, checkClock)
 	db.nameRepair(ctx, all)
 	return all, err
 }

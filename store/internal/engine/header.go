@@ -133,7 +133,8 @@ func checkHeader(path string, app, version int) error {
 		return err
 	}
 	if app != schema.ApplicationID {
-		return Refuse("%s is a SQLite file of another program (application_id %d): give --db another path; it was not touched", path, app)
+		return Refuse("%s is a SQLite file of another program (application_id %d): give --db another path; it was not touched. "+
+			"To have comanda read your application's tickets from it, give it as --app-db, or in Go as Config.AppDB", path, app)
 	}
 	if version > len(steps) {
 		return Refuse("%s was written by a newer comanda (schema %d, this one knows %d): use the newer program; it was not touched", path, version, len(steps))

@@ -77,8 +77,11 @@ func (db *DB) migrate(ctx context.Context) (version int, err error) {
 		return 0, Refuse("the file was made by an older comanda: run `comanda upgrade` or start `comanda serve` once, which brings it up to date")
 	}
 	if db.opt.NoMigrate {
-		const refusal = "the file has schema %d, this program needs %d, and NoMigrate is set: stop the older programs, and run `comanda upgrade`"
+		const refusal = "the file has schema %d, this program needs %d, and NoMigrate is set: stop the older programs, and run `comanda migrate`"
 		return 0, Refuse(refusal, len(steps)-len(todo), m.last)
+	}
+	if err := refuseTakenNames(ctx, m.conn, steps); err != nil {
+		return 0, err
 	}
 	if err := m.opt.whileBusy(ctx, func() error { return m.announce(ctx, db.path) }); err != nil {
 		return 0, err

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"comanda/store/internal/appdb"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/runs"
 )
@@ -14,6 +15,9 @@ type Release struct {
 // CatchUp ends the epochs of restores and failovers, so that later tickets count as new and runs no longer wait for lost
 // signals. It reports whether that changes anything, and returns ErrRefused before a copy's first start.
 func CatchUp(tx *outbox.Tx, who string, release Release) (changed bool, err error) {
+	if err := appdb.RefuseEarlyCatchUp(tx); err != nil {
+		return false, err
+	}
 	epochs, err := outbox.CloseEpochs(tx)
 	if err != nil {
 		return false, err

@@ -11,9 +11,20 @@ import (
 // The tickets of a claim, by outbox_processing alone.
 const sqlOfClaim = `SELECT id FROM outbox WHERE status = 'processing' AND claim_token = $1`
 
+const sqlWasRenewed = sqlOfClaim + ` AND claimed_at > $2 LIMIT 1`
+
 // Free makes the tickets of a void lease pending again. A ticket that was begun when its holder died
 // is charged with the crash; the others are not.
 func Free(tx *Tx, v VoidLease) (freed, parked int, err error) {
+	if v.renewedAt != 0 { // the renewal may have been waiting for the write lock too
+		wasRenewed, err := tx.sql.Find(sqlWasRenewed, []any{v.Token, v.renewedAt}, new(int64))
+		if err != nil {
+			return 0, 0, err
+		}
+		if wasRenewed {
+			return 0, 0, nil
+		}
+	}
 	ids, err := engine.Collect(tx.sql, sqlOfClaim, []any{v.Token}, engine.ScanID)
 	if err != nil {
 		return 0, 0, err

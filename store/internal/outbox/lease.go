@@ -21,6 +21,8 @@ type VoidLease struct {
 	Dead   bool    // the holder is dead, not merely late
 	Begun  []int64 // tickets that a dead holder had begun and not ended
 	lock   platform.Lock
+
+	renewedAt int64 // of a lease that has run out, as in Lease; otherwise 0
 }
 
 // Watch tells which leases are void. No wall clock takes part: a holder's death is told by its lock,
@@ -183,7 +185,7 @@ func (w *Watch) Void(ctx context.Context) ([]VoidLease, error) {
 		case dead:
 			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder, Dead: true, Begun: w.db.begunBy(l.Holder), lock: lock})
 		case w.age(first, now) >= time.Duration(l.ms)*time.Millisecond:
-			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder})
+			void = append(void, VoidLease{Token: l.Token, Holder: l.Holder, renewedAt: l.renewedAt})
 		}
 	}
 	w.seen = current

@@ -100,7 +100,8 @@ func (db *DB) ReleaseParked(ctx context.Context, effects map[string]DeliveryMode
 type Decoder func(tx *Tx, ticket int64) (bool, error)
 
 // ReleaseParkedWith is DB.ReleaseParked, and also releases the tickets whose payloads their type's decoder takes.
-func ReleaseParkedWith(ctx context.Context, db *DB, effects map[string]DeliveryMode, decoders map[string]Decoder) (released int, err error) {
+func ReleaseParkedWith(ctx context.Context, db *DB, effects map[string]DeliveryMode,
+	decoders map[string]Decoder) (released int, err error) {
 	var types []string
 	err = db.View(ctx, func(tx *Tx) (err error) {
 		types, err = engine.Collect(tx.sql, sqlTypesInReview, nil, engine.ScanText)

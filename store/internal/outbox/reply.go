@@ -53,6 +53,9 @@ type Reply struct {
 	ResultIsLost bool   // it is too large or unreadable, or contains a credential
 
 	caused string // the Detail that Saying has given with Cause
+
+	// RolledBack says of NotSent that a function has failed inside its transaction, which counts against its ticket.
+	RolledBack bool
 }
 
 // ResponseDates are the times in a response about a refund, in Unix milliseconds by the target's clock. Each may be 0.

@@ -29,6 +29,7 @@ var Moves = []Move{
 	// A new row.
 	{nil, StatusPending, "a promise", TicketInserts[0].Text},
 	{nil, StatusDone, "late news of a pruned refund", SQLRevive},
+	{nil, StatusDead, "a bad row in an application's table", sqlInsertDeadLetter},
 
 	// A relay.
 	{from(StatusPending), StatusProcessing, "a claim", sqlSetClaimed},

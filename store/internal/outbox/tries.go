@@ -50,7 +50,7 @@ func (t Try) mayLockAccount() bool {
 func (t Try) outcome() blame.Outcome {
 	r := t.Reply
 	turnedAway := (r.Evidence == Denied || r.Evidence == NoPlace) && !r.OwnPlace
-	neverLeft := r.Evidence == NotSent && r.Status == 0 && !t.Read
+	neverLeft := r.Evidence == NotSent && r.Status == 0 && !t.Read && !r.RolledBack
 	switch {
 	case r.Evidence == Happened, r.Evidence == Accepted:
 		return blame.Took

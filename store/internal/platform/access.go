@@ -26,3 +26,6 @@ func InheritOwner(path, like string) { inheritOwner(path, like) }
 // Exposure returns a mode whose last six bits say what other users may do with a file or a folder. On Windows it is derived
 // from the access list, and fix is the advice that takes the place of a chmod. Elsewhere fix is "".
 func Exposure(path string) (mode fs.FileMode, fix string, err error) { return exposure(path) }
+
+// IsOwn reports whether a file belongs to this process's user, so that its owner can use the files that this process makes beside it.
+func IsOwn(info *FileInfo) bool { return isOwn(info) }

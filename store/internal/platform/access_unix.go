@@ -41,3 +41,8 @@ func exposure(path string) (fs.FileMode, string, error) {
 	}
 	return info.Mode(), "", nil
 }
+
+func isOwn(info *FileInfo) bool {
+	stat, hasOwner := info.Sys().(*syscall.Stat_t)
+	return !hasOwner || int(stat.Uid) == os.Geteuid()
+}

@@ -13,6 +13,9 @@ import (
 
 func inheritOwner(_, _ string) {}
 
+// A new file inherits the rights of its folder, whichever user makes it.
+func isOwn(*FileInfo) bool { return true }
+
 func createPrivate(path string) (*os.File, error) {
 	security, err := privateAttributes(path)
 	if err != nil {

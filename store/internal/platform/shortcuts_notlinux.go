@@ -18,5 +18,8 @@ func fallocate(*os.File, int64) error { return errors.ErrUnsupported }
 // file is closed.
 func WatchWrites(context.Context, string) <-chan struct{} { return nil }
 
+// WatchDatabase returns false, for the same reasons.
+func WatchDatabase(context.Context, string, func()) bool { return false }
+
 // PIDNamespace returns "", so the end of another process shows only by its missing heartbeats.
 func PIDNamespace() string { return "" }

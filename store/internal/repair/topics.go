@@ -21,7 +21,7 @@ var topics = []struct{ name, money, other string }{
 	{"customers", `credit_entries`, `customers credit_limits credit_book forgettings`},
 	{"access", ``, `accounts sessions tokens approvals login_debts boxes`},
 	{"settings", `shop`, `schema_steps targets relay_state ordered_types sources shop_stocks shop_books rules statement_layouts till_settings till_printers
-		letterhead retention effect_retention home`},
+		letterhead retention effect_retention home comanda_app_db`},
 	{"history", `epochs losses`, `operator_log index_totals external_effects_log task_runs relays clock processes deployments unclean_stops alerts read_troubles activity nights samples trends trend_states`},
 	{"workflows", ``, `workflow_definitions workflows runs run_steps step_windows run_signals run_timers private_payloads periodic pruned_keys`},
 }

@@ -144,6 +144,11 @@ const sqlDueTimers = `SELECT run_id, step FROM run_timers WHERE due_at <= $1
 // FireTimers fires up to limit timeouts and deadlines, and returns how many are no longer due. It leaves those of runs with a
 // signal that has yet to be dispatched, and those of their ancestors.
 func (tx *Tx) FireTimers(limit int) (handled int, err error) {
+	return tx.FireTimersDueBy(limit, tx.sql.Now())
+}
+
+// FireTimersDueBy is FireTimers for those that were due at an earlier time, in Unix milliseconds.
+func (tx *Tx) FireTimersDueBy(limit int, dueBy int64) (handled int, err error) {
 	if err := outbox.FollowClock(tx.outbox); err != nil {
 		return 0, err
 	}
@@ -163,7 +168,7 @@ func (tx *Tx) FireTimers(limit int) (handled int, err error) {
 		return 0, err
 	}
 	spared := slices.Concat(lineages...)
-	due, err := engine.Collect(tx.sql, sqlDueTimers, []any{tx.sql.Now(), limit + len(spared)}, func(scan func(...any) error, t *timer) error {
+	due, err := engine.Collect(tx.sql, sqlDueTimers, []any{min(dueBy, tx.sql.Now()), limit + len(spared)}, func(scan func(...any) error, t *timer) error {
 		return scan(&t.run, &t.step)
 	})
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 )
 
 // ofTheBox are the settings that speak of a machine and not of a shop. A restore leaves them as the box has them.
-var ofTheBox = []string{"db", "addr", "setup-addr", "webhook-addr", "host", "tls-cert", "tls-key", "insecure", "machine", "no-relay", "backup-dir", "backup-every"}
+var ofTheBox = []string{"db", "app-db", "addr", "setup-addr", "webhook-addr", "host", "tls-cert", "tls-key", "insecure", "machine", "no-relay", "backup-dir", "backup-every"}
 
 func namesFile(name string) bool {
 	return strings.HasSuffix(name, "-file") || name == "tls-cert" || name == "tls-key"

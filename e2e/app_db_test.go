@@ -1,0 +1,248 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/harness"
+	"comanda/store/testrun"
+)
+
+// joinedApp is an application with its own SQLite file, and a server that reads it. Its effect "mail" honours idempotency keys, and
+// "pay" ignores them.
+type joinedApp struct {
+	t      *testing.T
+	dir    string
+	server *harness.Child
+	orders int
+
+	mu       sync.Mutex
+	happened map[string]int // by the ticket's key
+}
+
+func newJoinedApp(t *testing.T, journal string) *joinedApp {
+	a := &joinedApp{t: t, dir: t.TempDir(), happened: map[string]int{}}
+	service := httptest.NewServer(a.service())
+	t.Cleanup(service.Close)
+	const settings = "[effect.mail]\nurl = '%[1]s/mail'\nrate = '0'\n[effect.pay]\nurl = '%[1]s/pay'\nrate = '0'\nkey-ttl = '0s'\n"
+	e2etest.WriteText(t, a.path("comanda.toml"), fmt.Sprintf(settings, service.URL))
+	a.exec("app.db", "PRAGMA journal_mode = "+journal+`; CREATE TABLE comanda_outbox (id INTEGER PRIMARY KEY AUTOINCREMENT,
+		aggregate_id TEXT NOT NULL, effect_type TEXT NOT NULL, payload TEXT NOT NULL, idempotency_key TEXT NOT NULL UNIQUE)`)
+	a.start()
+	t.Cleanup(a.kill)
+	return a
+}
+
+func (a *joinedApp) service() http.HandlerFunc {
+	seenKeys := map[string]bool{}
+	return func(_ http.ResponseWriter, r *http.Request) {
+		var ticket struct{ Name string }
+		body, _ := io.ReadAll(r.Body)
+		if json.Unmarshal(body, &ticket) != nil { // a kill has cut it
+			return
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		key := r.Header.Get("Idempotency-Key")
+		if r.URL.Path == "/pay" || !seenKeys[key] {
+			a.happened[ticket.Name]++
+		}
+		seenKeys[key] = true
+	}
+}
+
+func (a *joinedApp) path(name string) string { return filepath.Join(a.dir, name) }
+
+func (a *joinedApp) exec(file, statements string) {
+	a.t.Helper()
+	db := must(harness.OpenOutside(a.path(file)))(a.t)
+	defer db.Close()
+	must(db.Exec(a.t.Context(), statements))(a.t)
+}
+
+func (a *joinedApp) keys(file, query string) (all []string) {
+	a.t.Helper()
+	db := must(harness.OpenOutside(a.path(file)))(a.t)
+	defer db.Close()
+	for _, row := range must(db.Query(a.t.Context(), query))(a.t) {
+		all = append(all, fmt.Sprint(row[0]))
+	}
+	return all
+}
+
+// order commits a mail and a payment. Their keys are new also after a restore.
+func (a *joinedApp) order() {
+	a.orders++
+	a.exec("app.db", fmt.Sprintf(`INSERT INTO comanda_outbox (aggregate_id, effect_type, payload, idempotency_key)
+		VALUES (%[1]d, 'mail', '{"name":"mail-%[1]d"}', 'mail-%[1]d'), (%[1]d, 'pay', '{"name":"pay-%[1]d"}', 'pay-%[1]d')`, a.orders))
+}
+
+func (a *joinedApp) start() {
+	args := []string{"serve", "--addr", "127.0.0.1:0", "--log-format", "json", "--app-db", "app.db"}
+	a.server = must(harness.Command{Exe: e2etest.BuiltProgram(a.t), Dir: a.dir, Name: "serve", Args: args}.Start())(a.t)
+}
+
+func (a *joinedApp) kill() {
+	a.server.Kill()
+	<-a.server.Gone
+}
+
+func (a *joinedApp) command(args ...string) (output string, code int) {
+	env := []string{"COMANDA_DB=" + a.path("comanda.db")}
+	stdout, stderr, code := e2etest.Run(a.t, env, e2etest.BuiltProgram(a.t), args...)
+	return stdout + stderr, code
+}
+
+func (a *joinedApp) wantOutput(code int, part string, args ...string) {
+	a.t.Helper()
+	output, got := a.command(args...)
+	if got != code || !strings.Contains(output, part) {
+		a.t.Fatalf("comanda %v: exit code %d, want %d and %q: %s", args, got, code, part, output)
+	}
+}
+
+func (a *joinedApp) awaitOutput(part string, args ...string) {
+	a.t.Helper()
+	var output string
+	e2etest.Patiently(func() string { return output }).Await(a.t, fmt.Sprint(args), func() bool {
+		var code int
+		output, code = a.command(args...)
+		return code == 0 && strings.Contains(output, part)
+	})
+}
+
+func (a *joinedApp) backUp(name string) string {
+	a.wantOutput(0, "", "backup", a.path(name))
+	return a.path(name)
+}
+
+func (a *joinedApp) lose(file string) {
+	for _, suffix := range []string{"", "-wal", "-shm"} {
+		must(0, os.RemoveAll(a.path(file+suffix)))(a.t)
+	}
+}
+
+func (a *joinedApp) restore(backup string) {
+	a.kill()
+	a.lose("comanda.db")
+	a.order()
+	a.wantOutput(0, "", "restore", backup)
+	output, code := a.command("restore", "--caught-up")
+	if code == 0 || !strings.Contains(output, "unread rows") {
+		a.t.Fatalf("a catch-up before the table was read: exit code %d: %s", code, output)
+	}
+	a.start()
+	a.awaitOutput("", "restore", "--caught-up")
+}
+
+// restoreApp puts a copy of the application's file in its place.
+func (a *joinedApp) restoreApp(backup, journal string) {
+	a.kill()
+	a.lose("app.db")
+	a.exec(backup, fmt.Sprintf("VACUUM INTO '%s'", a.path("app.db")))
+	a.exec("app.db", "PRAGMA journal_mode = "+journal)
+	a.order()
+	a.start()
+}
+
+// judge returns how many payments wait in review, where a kill or a restore has left their outcome unknown.
+func (a *joinedApp) judge() (inReview int) {
+	a.awaitOutput("unread rows: 0", "app-db", "status")
+	e2etest.Await(a.t, a.path("comanda.db"), `SELECT count(*) FROM outbox WHERE status <> 'done' AND (status <> 'review' OR effect_type <> 'pay')`, "0")
+	isInReview := map[string]bool{}
+	for _, key := range a.keys("comanda.db", `SELECT idempotency_key FROM outbox WHERE status = 'review'`) {
+		isInReview[key] = true
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, key := range a.keys("app.db", `SELECT idempotency_key FROM comanda_outbox`) {
+		if a.happened[key] == 0 && !isInReview[key] {
+			a.t.Errorf("%s is lost", key)
+		}
+	}
+	for key, times := range a.happened {
+		if times > 1 {
+			a.t.Errorf("%s has happened %d times", key, times)
+		}
+	}
+	return len(isInReview)
+}
+
+func TestAppDBSoak(t *testing.T) {
+	testrun.Long(t, "kills and restores")
+	t.Parallel()
+	for seed, journal := range []string{"WAL", "DELETE"} {
+		t.Run(journal, func(t *testing.T) {
+			t.Parallel()
+			random := rand.New(rand.NewPCG(uint64(seed), 1))
+			a := newJoinedApp(t, journal)
+			backup, appBackup := a.backUp("0.backup"), "0.app"
+			a.exec("app.db", fmt.Sprintf("VACUUM INTO '%s'", a.path(appBackup)))
+			var acts []int
+			for range testrun.FullSize(4, 20) {
+				acts = append(acts, random.Perm(7)...)
+			}
+			for round, act := range acts {
+				for range 1 + random.IntN(12) {
+					a.order()
+				}
+				time.Sleep(time.Duration(random.IntN(8)) * time.Millisecond)
+				switch act {
+				case 0:
+					backup = a.backUp(fmt.Sprint(round+1, ".backup"))
+				case 1:
+					appBackup = fmt.Sprint(round+1, ".app")
+					a.exec("app.db", fmt.Sprintf("VACUUM INTO '%s'", a.path(appBackup)))
+				case 2:
+					a.restore(backup)
+				case 3:
+					a.restoreApp(appBackup, journal)
+				case 4:
+					a.judge()
+				default:
+					a.kill()
+					a.start()
+				}
+			}
+			a.order()
+			t.Logf("%d acts, %d orders, and %d payments in review", len(acts), a.orders, a.judge())
+			lastPayment := fmt.Sprint("pay-", a.orders)
+			if a.happened[lastPayment] != 1 {
+				t.Errorf("%s came after the last catch-up, and was not sent", lastPayment)
+			}
+		})
+	}
+}
+
+func TestLostFileBesideAnAppDB(t *testing.T) {
+	testrun.Slow(t, "a server")
+	t.Parallel()
+	a := newJoinedApp(t, "WAL")
+	a.order()
+	a.judge()
+	a.kill()
+	for _, name := range must(filepath.Glob(a.path("comanda.db*")))(t) {
+		must(0, os.RemoveAll(name))(t)
+	}
+	a.start()
+	a.order()
+	a.wantOutput(0, "waits for `comanda app-db start", "app-db", "status")
+	report, _ := a.command("doctor")
+	metrics := e2etest.Fetched(t, a.server, "/metrics")
+	if !strings.Contains(report, "--rows new") || !strings.Contains(string(metrics), "comanda_app_db_unread_rows 4") {
+		t.Errorf("the doctor or the metrics do not tell of the four rows:\n%s\n%s", report, metrics)
+	}
+	a.wantOutput(0, "rows skipped: 2", "app-db", "start", "--rows", "new")
+	a.judge()
+}

@@ -1,0 +1,94 @@
+package cli
+
+import "comanda/store"
+
+type appDBCmd struct {
+	Status appDBStatusCmd `cmd:"" help:"Show which file is read, and how many of its rows are unread."`
+	Start  appDBStartCmd  `cmd:"" help:"Choose what becomes of the rows that the table had when comanda first saw it."`
+	Detach appDBDetachCmd `cmd:"" help:"Stop reading the file, so that timeouts and steps no longer wait for it."`
+}
+
+type appDBStatusCmd struct {
+	fileFlag
+	jsonFlag
+}
+
+func (c *appDBStatusCmd) Run(s *session) error {
+	var status store.AppDBStatus
+	err := s.withFile(c.DB, func(db *store.DB) (err error) {
+		status, err = store.StatusOfAppDB(s.ctx, db)
+		return err
+	})
+	path := s.show(status.Path)
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return s.json(status)
+	case status.Path == "":
+		s.printf("this database reads no application's file: give comanda serve --app-db\n")
+	case status.Error != "":
+		s.printf("%s can't be read: %s\n", path, s.show(status.Error))
+	case status.AwaitsChoice:
+		s.printf("%s waits for `comanda app-db start --rows new` or `--rows all`; unread rows: %d\n", path, status.Unread)
+	case !status.HasTable:
+		s.printf("%s has no table comanda_outbox yet\n", path)
+	default:
+		s.printf("%s; unread rows: %d\n", path, status.Unread)
+	}
+	return nil
+}
+
+type appDBStartCmd struct {
+	Rows string `required:"" enum:"new,all" placeholder:"WHICH" help:"With new, those rows are never sent. With all they are, so choose it only if no other comanda has sent them."`
+	fileFlag
+	jsonFlag
+}
+
+func (c *appDBStartCmd) Run(s *session) error {
+	var skipped int
+	err := s.withFile(c.DB, func(db *store.DB) (err error) {
+		skipped, err = store.ChooseAppDBRows(s.ctx, db, c.Rows == "all", who())
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return s.json(map[string]int{"skipped": skipped})
+	case c.Rows == "all":
+		s.printf("comanda sends every row of the table\n")
+	default:
+		s.printf("rows skipped: %d; comanda sends those that were added since it first saw the table\n", skipped)
+	}
+	return nil
+}
+
+type appDBDetachCmd struct {
+	fileFlag
+	jsonFlag
+}
+
+func (c *appDBDetachCmd) Run(s *session) error {
+	var path string
+	err := s.update(c.DB, func(tx *store.Tx) (err error) {
+		path, err = store.DetachAppDB(tx, who())
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case c.JSON:
+		return s.json(map[string]string{"detached": path})
+	case path == "":
+		s.printf("this database reads no application's file\n")
+	default:
+		s.printf("%s is no longer read, until a process starts with --app-db or Config.AppDB\n", s.show(path))
+	}
+	return nil
+}
+
+// refuseUnreadRows precedes a catch-up.
+func refuseUnreadRows(s *session, path string) error {
+	return s.withFile(path, func(db *store.DB) error { return store.RefuseUnreadAppDB(s.ctx, db) })
+}

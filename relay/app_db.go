@@ -1,0 +1,42 @@
+package relay
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"comanda/store"
+)
+
+// A signal or a cancellation is committed once it is in the application's own table. So no timer fires and no step begins on the
+// strength of an old read of that table.
+
+// syncAppDB returns the time, in Unix milliseconds, by which all committed rows have become tickets.
+func (r *Runner) syncAppDB(ctx context.Context) (readFrom int64, err error) {
+	if r.opt.AppDB == nil {
+		return math.MaxInt64, nil
+	}
+	return r.opt.AppDB.Sync(ctx)
+}
+
+// needsAppDBRead is asked in the transaction that would begin a step. An undo goes out in any case.
+func (l *lane) needsAppDBRead(tx *store.Tx, j *job) (bool, error) {
+	if l.r.opt.AppDB == nil || j.hasReadAppDB || store.IsUndoKey(j.ticket.Key) {
+		return false, nil
+	}
+	isAllowed, err := store.AppDBAllowsStep(l.r.opt.AppDB, tx, j.ticket.ID)
+	return !isAllowed, err
+}
+
+// readAppDB returns nil if the job is to begin again. A send in doubt goes on without the read, since its key may expire.
+func (l *lane) readAppDB(ctx context.Context, j *job) *end {
+	j.hasReadAppDB = true
+	_, err := l.r.syncAppDB(ctx)
+	if err == nil || j.next.past.Unknown > 0 {
+		return nil
+	}
+	backoff := min(max(l.r.opt.AppDB.FailingFor()/4, time.Second), time.Minute)
+	const sentence = "waits until the application's database can be read, which may have the cancellation of its run"
+	why := store.NewWhy(sentence, store.CauseWaits, "kind", "app_db")
+	return l.requeue(j, outcomeReleased, store.Requeue{WaitMS: backoff.Milliseconds()}.For(why))
+}

@@ -1,0 +1,139 @@
+package queue_test
+
+import (
+	"context"
+	"database/sql"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"comanda/relay/queue"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
+	"comanda/store/testrun"
+)
+
+// withAppDB is the Config of a program that has its own SQLite file, and a pool of one connection.
+func withAppDB(t *testing.T, tasks ...queue.Task) queue.Config {
+	pgtest.FileOnly(t, "only a file reads an application's table")
+	db := must(sql.Open("sqlite", filepath.Join(t.TempDir(), "own.db")+"?_busy_timeout=60000"))
+	t.Cleanup(func() { noError(t, db.Close()) })
+	db.SetMaxOpenConns(1)
+	must(db.Exec(`CREATE TABLE comanda_outbox (id INTEGER PRIMARY KEY AUTOINCREMENT, aggregate_id TEXT NOT NULL,
+		effect_type TEXT NOT NULL, payload TEXT NOT NULL, idempotency_key TEXT NOT NULL UNIQUE)`))
+	return queue.Config{Database: storetest.File(t, "comanda.db"), AppDB: db, Tasks: tasks}
+}
+
+// commitIn commits a transaction in which add has been called.
+func commitIn(db *sql.DB, add func(*sql.Tx) (bool, error)) (added bool, err error) {
+	tx := must(db.Begin())
+	defer func() { check(tx.Commit()) }()
+	return add(tx)
+}
+
+func TestTicketsInTheProgramsOwnFile(t *testing.T) {
+	ctx := t.Context()
+	pay := nothing[int]("pay")
+	double := queue.NewTxEffect("double", func(_ context.Context, _ *sql.Tx, t queue.Ticket[int]) (int, error) { return 2 * t.Payload, nil }, nil)
+	w := &queue.Workflow[int, int]{Name: "w", Steps: []queue.Step{{Name: "a", Do: double}}, Output: ".steps.a"}
+	config := withAppDB(t, pay, w)
+	q := open(t, config)
+	addPayment := func(amount int) (bool, error) {
+		return commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) { return pay.Add(ctx, q, tx, queue.Ticket[int]{Key: "1", Payload: amount}) })
+	}
+	wantRepeats := func() {
+		t.Helper()
+		if must(addPayment(5)) {
+			t.Error("a repeat was added")
+		}
+		wantError(t, errOf(addPayment(6)), queue.ErrKeyTaken, "")
+	}
+
+	tx := must(config.AppDB.Begin())
+	must(pay.Add(ctx, q, tx, queue.Ticket[int]{Key: "1", Payload: 4}))
+	wantError(t, errOf(pay.Add(ctx, q, tx, queue.Ticket[int]{Key: "2", NotBefore: time.Now().Add(time.Hour)})), queue.ErrInvalid, "not_before")
+	noError(t, tx.Rollback())
+	if !must(addPayment(5)) {
+		t.Error("the key of a rollback was taken")
+	}
+	wantRepeats()
+	wantText(t, must(q.Ticket(ctx, "1")).State, "pending") // nothing but this call reads the table
+	must(config.AppDB.Exec(`DELETE FROM comanda_outbox`))
+	wantRepeats()
+
+	q.Start()
+	run := w.Run(q, "run")
+	must(commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) { return run.Start(ctx, tx, 21, nil) }))
+	if must(run.Await(ctx)) != 42 {
+		t.Error("the run has another output")
+	}
+	awaitState(t, q, "1", "done")
+}
+
+// In these tests an open transaction has the pool's one connection. So the queue can't read the table until its commit.
+
+func TestSignalInTheProgramsFileBeatsATimeout(t *testing.T) {
+	ctx := t.Context()
+	const paid = queue.Signal[int]("paid")
+	w := &queue.Workflow[int, int]{Name: "w", Steps: []queue.Step{{Name: "a", Signal: paid, Timeout: time.Second}}, Output: ".steps.a"}
+	config := withAppDB(t, w)
+	q := open(t, config)
+	run := w.Run(q, "run")
+	must(run.Start(ctx, nil, 0, nil))
+	must(commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) {
+		q.Start()
+		testrun.Await(t, "the timer", func() bool { return rows(t, config.Database, `SELECT count(*) FROM run_timers`) == "[[1]]" })
+		time.Sleep(1200 * time.Millisecond)
+		return run.Signal(ctx, tx, paid.Event("payment", 7))
+	}))
+	if must(run.Await(ctx)) != 7 {
+		t.Error("the run has another output")
+	}
+}
+
+func TestCancellationInTheProgramsFileStopsADelayedStep(t *testing.T) {
+	ctx := t.Context()
+	var calls atomic.Int32
+	ship := queue.NewEffect("ship", func(context.Context, queue.Ticket[int]) error {
+		calls.Add(1)
+		return nil
+	}, nil)
+	w := &queue.Workflow[int, any]{Name: "w", Steps: []queue.Step{{Name: "ship", Do: ship, Delay: time.Second}}}
+	config := withAppDB(t, w)
+	q := open(t, config)
+	run := w.Run(q, "run")
+	must(run.Start(ctx, nil, 0, nil))
+	must(commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) {
+		q.Start()
+		testrun.Await(t, "the step's claim", func() bool {
+			return rows(t, config.Database, `SELECT count(*) FROM outbox WHERE effect_type = 'ship' AND status <> 'pending'`) == "[[1]]"
+		})
+		time.Sleep(100 * time.Millisecond)
+		return run.Cancel(ctx, tx)
+	}))
+	testrun.Await(t, "the run's end", func() bool { return must(run.Status(ctx)).Ended })
+	if calls.Load() != 0 {
+		t.Error("the step was called")
+	}
+}
+
+func TestProgramWithoutThePoolWaitsUntilADetach(t *testing.T) {
+	testrun.Slow(t, "two starts and a backoff")
+	ctx := t.Context()
+	pay := nothing[int]("pay")
+	w := &queue.Workflow[int, any]{Name: "w", Steps: []queue.Step{{Name: "pay", Do: pay}}}
+	config := withAppDB(t, w)
+	noError(t, open(t, config).Close())
+
+	q := start(t, config.Database, w)
+	wantText(t, q.Health().Error(), "Config.AppDB")
+	must(w.Run(q, "run").Start(ctx, nil, 0, nil))
+	must(pay.Add(ctx, q, nil, queue.Ticket[int]{Key: "plain"}))
+	awaitState(t, q, "plain", "done")
+	testrun.Await(t, "the step to wait", func() bool {
+		return rows(t, config.Database, `SELECT count(*) FROM outbox WHERE cause_args LIKE '%app_db%'`) == "[[1]]"
+	})
+	wantText(t, command(t, config.Database, "app-db", "detach"), "no longer read")
+	must(w.Run(q, "run").Await(ctx))
+}

@@ -1,0 +1,12 @@
+// Package appdb makes tickets of the rows that an application commits to the table comanda_outbox in its own SQLite file.
+//
+// The position in that table commits with the tickets, and keys deduplicate. So any row may be read again, and after any doubt
+// the table is read from its start. Every process of the database reads it, since each must have done so before it fires a timer.
+//
+// No transaction of comanda's database is open while the application's is read, and the reverse.
+//
+//   - A restored, rebuilt or emptied table loses no row: TestNoRowIsSkipped.
+//   - Rows that a database finds at its first look wait for an operator's choice: TestRowsOfTheFirstLookWaitForAChoice.
+//   - A bad row is one dead letter, and holds up no other: TestBadRowsAreDeadLetters.
+//   - An idle reader writes nothing, and its own reads do not wake it: TestIdleReaderRests.
+package appdb

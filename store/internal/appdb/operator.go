@@ -1,0 +1,165 @@
+package appdb
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"comanda/store/internal/appdb/apptable"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/wake"
+)
+
+// This file serves commands and the metrics, which open the file that the database remembers.
+
+// Status says how far the application's table has been read.
+type Status struct {
+	Path         string `json:"path"` // "" if the database reads none
+	AwaitsChoice bool   `json:"awaits_choice"`
+	HasTable     bool   `json:"has_table"`
+	Unread       int64  `json:"unread"` // rows
+	Error        string `json:"error"`  // why it can't be read, or ""
+
+	newestID int64
+}
+
+func sourceOf(ctx context.Context, db *outbox.DB) (r *Reader, s source, err error) {
+	r = &Reader{db: db}
+	if db.OnServer() {
+		return r, s, nil
+	}
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
+		s, err = readSource(tx)
+		return err
+	})
+	return r, s, err
+}
+
+// StatusOf returns an error only if comanda's own database can't be read.
+func StatusOf(ctx context.Context, db *outbox.DB) (Status, error) {
+	r, s, err := sourceOf(ctx, db)
+	if err != nil {
+		return Status{}, err
+	}
+	status := Status{Path: s.path, AwaitsChoice: s.awaitsChoice()}
+	if !s.isAttached() {
+		return status, nil
+	}
+	err = r.readTable(ctx, s, func(t *apptable.Table) (err error) {
+		status.HasTable = t.Exists
+		if !t.Exists && s.state == reading && s.last != atStart {
+			return errTableGone
+		}
+		page, err := t.After(ctx, s.last.id)
+		if err != nil {
+			return err
+		}
+		status.newestID = page.NewestID
+		from := s.last
+		isIntact := page.Previous == nil || s.last.isAt(page)
+		if s.awaitsChoice() || !isIntact {
+			from = atStart
+		}
+		status.Unread, err = t.CountAfter(ctx, from.id)
+		return err
+	})
+	if err != nil {
+		status.Error = err.Error()
+	}
+	return status, nil
+}
+
+// RefuseUnread precedes the command that catches up. It gives a running reader a second for the rows that are there now.
+func RefuseUnread(ctx context.Context, db *outbox.DB) error {
+	first, err := StatusOf(ctx, db)
+	if err != nil {
+		return err
+	}
+	if first.Unread == 0 && first.Error == "" {
+		return nil
+	}
+	if err := wake.Sleep(ctx, time.Second); err != nil {
+		return err
+	}
+	_, s, err := sourceOf(ctx, db)
+	if err != nil {
+		return err
+	}
+	hasCaughtUp := first.newestID != 0 && s.state == reading && s.last.id >= first.newestID
+	if !hasCaughtUp {
+		return unreadRefusal(s.path)
+	}
+	return nil
+}
+
+// Choose ends the wait of a table that had rows at the first look, and counts the rows that it skips. Rows that were committed since
+// that look are sent in either case.
+func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skipped int, err error) {
+	r, s, err := sourceOf(ctx, db)
+	switch {
+	case err != nil:
+		return 0, err
+	case !s.isAttached():
+		return 0, engine.Refuse("this database reads no application's file: start comanda once with --app-db, or your program with Config.AppDB")
+	case !s.awaitsChoice():
+		return 0, engine.Refuse("no row of %s waits for a choice: `comanda app-db status` says how it stands", s.path)
+	case sendsAll && s.state == skipping:
+		return 0, engine.Refuse("an interrupted command has skipped some rows of %s already: repeat it with --rows new", s.path)
+	}
+	next := s
+	next.last = atStart
+	if !sendsAll {
+		s, next.last, skipped, err = r.skipFound(ctx, s)
+		if err != nil {
+			return skipped, fmt.Errorf("skip the rows of %s: %w", s.path, err)
+		}
+	}
+	next.state = reading
+	return skipped, db.Update(ctx, func(tx *outbox.Tx) error {
+		if err := replaceSource(tx, s, next); err != nil {
+			return err
+		}
+		if sendsAll {
+			return tx.Log(who, "app db rows sent", "", s.path)
+		}
+		return tx.Log(who, "app db rows skipped", "", s.path)
+	})
+}
+
+// skipFound stores the keys of the rows that the first look has found. It returns the source as it stands then, and the last such row.
+func (r *Reader) skipFound(ctx context.Context, s source) (_ source, last position, skipped int, err error) {
+	through := s.last.id
+	err = r.readTable(ctx, s, func(t *apptable.Table) error {
+		page, err := t.After(ctx, s.last.id)
+		if err != nil {
+			return err
+		}
+		isOtherTable := page.Previous != nil && !s.last.isAt(page)
+		if isOtherTable { // so none of its rows is known to be new
+			through, err = t.IDBefore(ctx, math.MaxInt64, 0)
+		}
+		return err
+	})
+	if err != nil {
+		return s, last, 0, err
+	}
+	last = atStart
+	err = r.eachPage(ctx, s, apptable.BeforeFirst, through, func(rows []apptable.Row) error {
+		next := s
+		next.state = skipping
+		entries := entriesOf(rows)
+		err := r.db.Update(ctx, func(tx *outbox.Tx) error {
+			if err := replaceSource(tx, s, next); err != nil {
+				return err
+			}
+			return skipEntries(tx, entries)
+		})
+		s = next
+		last = positionOf(rows[len(rows)-1])
+		skipped += len(rows)
+		return err
+	})
+	return s, last, skipped, err
+}

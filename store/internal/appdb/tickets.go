@@ -1,0 +1,213 @@
+package appdb
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"comanda/store/enqueue"
+	"comanda/store/internal/appdb/apptable"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/form"
+)
+
+// This file decides what a row becomes: a ticket, a dead letter, or nothing, if comanda has it already.
+
+// entry is a row with its ticket, or with the reason why it can't have one.
+type entry struct {
+	row    apptable.Row
+	ticket outbox.NewTicket
+	fault  error
+}
+
+// badRowType is the type of a dead letter. With the row's own type it could hold up an ordered aggregate, and a retry would send it.
+const badRowType = "comanda.row"
+
+// key is that of the ticket or the dead letter. The latter comes from the content, so a second reading adds no other.
+func (e entry) key() string {
+	if e.fault != nil {
+		return badRowType + ":" + e.row.Digest()
+	}
+	return e.ticket.Key
+}
+
+// entriesOf checks the rows, which needs no transaction.
+func entriesOf(rows []apptable.Row) []entry {
+	entries := make([]entry, len(rows))
+	for i, row := range rows {
+		t, fault := ticketOf(row)
+		entries[i] = entry{row: row, ticket: newTicket(t), fault: fault}
+	}
+	return entries
+}
+
+func ticketOf(row apptable.Row) (t enqueue.Ticket, fault error) {
+	t = enqueue.Ticket{
+		Type: row.EffectType.Text, Key: row.Key.Text, AggregateID: row.AggregateID.Text,
+		Payload: json.RawMessage(row.Payload.Text), Traceparent: row.Traceparent.Text,
+	}
+	if row.Payload.Size > apptable.LargestValue {
+		return t, fmt.Errorf("its payload has %d bytes, and may have 1 MiB at most", row.Payload.Size)
+	}
+	if row.Payload.Text == "" {
+		return t, errors.New("its payload is empty, and must be JSON")
+	}
+	ms, err := strconv.ParseFloat(cmp.Or(row.NotBefore.Text, "0"), 64) // JavaScript binds every number as a float
+	isInRange := ms >= 0 && ms < 1<<53
+	if err != nil {
+		isInRange = false
+	}
+	if !isInRange {
+		return t, fmt.Errorf("not_before must be a number of Unix milliseconds, not %.40q", row.NotBefore.Text)
+	}
+	if ms != 0 {
+		t.NotBefore = time.UnixMilli(int64(ms))
+	}
+	return t, t.Check()
+}
+
+func newTicket(t enqueue.Ticket) outbox.NewTicket {
+	payload := cmp.Or(string(t.Payload), "{}")
+	return outbox.NewTicket{OrderID: t.AggregateID, EffectType: t.Type, Payload: payload, Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent}
+}
+
+// contentOf takes a ticket that has been checked.
+func contentOf(t outbox.NewTicket) form.Ticket {
+	notBefore, _ := t.NotBeforeMS()
+	return form.Ticket{
+		AggregateID: t.OrderID, EffectType: t.EffectType, Payload: t.Payload, Key: t.Key,
+		NotBefore: notBefore, Traceparent: form.Traceparent(t.Traceparent),
+	}
+}
+
+const (
+	amongKeys     = ` IN (SELECT value FROM json_each($1, '$'))`
+	sqlTicketsOf  = `SELECT idempotency_key, aggregate_id, effect_type, payload, not_before FROM outbox WHERE idempotency_key` + amongKeys
+	sqlPrunedKeys = `SELECT effect_key FROM pruned_keys WHERE effect_key` + amongKeys
+)
+
+// knownKeys has the content of the tickets under some keys. That of a pruned one is nil, since nothing is left to differ.
+type knownKeys map[string]*form.Ticket
+
+func readKnown(tx *outbox.Tx, keys ...string) (knownKeys, error) {
+	known := knownKeys{}
+	args := []any{engine.TextList(keys)}
+	err := outbox.SQL(tx).Each(sqlTicketsOf, args, func(scan func(...any) error) error {
+		var t form.Ticket
+		err := scan(&t.Key, &t.AggregateID, &t.EffectType, &t.Payload, &t.NotBefore)
+		known[t.Key] = &t
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	pruned, err := engine.Collect(outbox.SQL(tx), sqlPrunedKeys, args, engine.ScanText)
+	for _, key := range pruned {
+		known[key] = nil
+	}
+	return known, err
+}
+
+// compare reports whether a ticket's key is known, and returns enqueue.ErrKeyTaken if that is with other content.
+func (known knownKeys) compare(t form.Ticket, now int64) (isKnown bool, err error) {
+	has, isKnown := known[t.Key]
+	if has == nil || *has == t || form.Same(t, *has, time.UnixMilli(now)) {
+		return isKnown, nil
+	}
+	return true, enqueue.ErrKeyTaken
+}
+
+// unknownEntries leaves out those that the database has already.
+func unknownEntries(tx *outbox.Tx, entries []entry) (unknown []entry, err error) {
+	var keys []string
+	for _, e := range entries {
+		keys = append(keys, e.key())
+	}
+	known, err := readKnown(tx, keys...)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		var isKnown bool
+		if e.fault == nil {
+			isKnown, e.fault = known.compare(contentOf(e.ticket), tx.Now())
+		}
+		if e.fault != nil {
+			isKnown, err = known.hasDeadLetter(tx, e)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !isKnown {
+			unknown = append(unknown, e)
+			known[e.key()] = new(contentOf(e.ticket)) // the table may lack its UNIQUE
+		}
+	}
+	return unknown, nil
+}
+
+func (known knownKeys) hasDeadLetter(tx *outbox.Tx, e entry) (bool, error) {
+	_, isKnown := known[e.key()]
+	if isKnown {
+		return true, nil
+	}
+	found, err := readKnown(tx, e.key()) // a conflict has changed its key since that was read
+	return len(found) > 0, err
+}
+
+// addEntries adds the tickets in the order of their rows, and returns the dead letters.
+func addEntries(tx *outbox.Tx, entries []entry) (deadLetters []entry, err error) {
+	unknown, err := unknownEntries(tx, entries)
+	if err != nil {
+		return nil, err
+	}
+	var tickets []outbox.NewTicket
+	for _, e := range unknown {
+		if e.fault == nil {
+			tickets = append(tickets, e.ticket)
+			continue
+		}
+		if err := addDeadLetter(tx, e); err != nil {
+			return nil, err
+		}
+		deadLetters = append(deadLetters, e)
+	}
+	_, err = tx.InsertTickets(tickets...)
+	return deadLetters, err
+}
+
+func addDeadLetter(tx *outbox.Tx, e entry) error {
+	beginning := func(v apptable.Value) string { return fmt.Sprintf("%.1000s", v.Text) }
+	payload, _ := json.Marshal(map[string]any{ // texts always can be
+		"id": e.row.ID, "aggregate_id": beginning(e.row.AggregateID), "effect_type": beginning(e.row.EffectType),
+		"payload": beginning(e.row.Payload), "idempotency_key": beginning(e.row.Key),
+	})
+	complaint := strings.ToValidUTF8(e.complaint(), "?")
+	why := outbox.NewWhy(complaint, outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint)
+	return outbox.InsertDeadLetter(tx, outbox.NewTicket{OrderID: "comanda_outbox", EffectType: badRowType, Payload: string(payload), Key: e.key()}, why)
+}
+
+func (e entry) complaint() string {
+	return fmt.Sprintf("row %d of comanda_outbox was not sent: %s. Insert a correct row under a new key, and discard this ticket", e.row.ID, e.fault)
+}
+
+const sqlSkipKeys = `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) SELECT value, 0, 0 FROM json_each($1, '$') WHERE TRUE
+	ON CONFLICT DO NOTHING`
+
+// skipEntries stores the keys as pruning does, so that a later reading from the start adds nothing either.
+func skipEntries(tx *outbox.Tx, entries []entry) error {
+	unknown, err := unknownEntries(tx, entries)
+	if err != nil {
+		return err
+	}
+	var keys []string
+	for _, e := range unknown {
+		keys = append(keys, e.key())
+	}
+	return outbox.SQL(tx).Do(sqlSkipKeys, engine.TextList(keys))
+}

@@ -1,0 +1,33 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+
+	"comanda/store/internal/appdb"
+)
+
+// checkAppDB says nothing of a database that reads no application's file.
+func checkAppDB(ctx context.Context, db *DB) []Check {
+	c := Check{Code: "app_db", Name: "application's database", Level: LevelWarning}
+	status, err := appdb.StatusOf(ctx, db.outboxDB)
+	switch {
+	case err != nil:
+		c.Answer = "can't be read: " + err.Error()
+	case status.Path == "":
+		return nil
+	case status.Error != "":
+		c.Answer = status.Path + " can't be read: " + status.Error
+		c.Detail = "its new rows, timeouts and new steps wait; to stop reading it, run `comanda app-db detach`"
+	case status.AwaitsChoice:
+		c.Answer = fmt.Sprintf("%s has rows that another database may have sent; unread: %d", status.Path, status.Unread)
+		c.Detail = "run `comanda app-db start --rows new` to skip them, or `--rows all` to send them"
+	case !status.HasTable:
+		c.Answer = status.Path + " has no table comanda_outbox"
+		c.Detail = "create it in a migration, as `comanda help effects` shows"
+	default:
+		c.Level = LevelOK
+		c.Answer = fmt.Sprintf("%s; unread rows: %d", status.Path, status.Unread)
+	}
+	return []Check{c}
+}
