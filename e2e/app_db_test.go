@@ -159,7 +159,8 @@ func (a *joinedApp) restoreApp(backup, journal string) {
 // judge returns how many payments wait in review, where a kill or a restore has left their outcome unknown.
 func (a *joinedApp) judge() (inReview int) {
 	a.awaitOutput("unread rows: 0", "app-db", "status")
-	e2etest.Await(a.t, a.path("comanda.db"), `SELECT count(*) FROM outbox WHERE status <> 'done' AND (status <> 'review' OR effect_type <> 'pay')`, "0")
+	const unfinished = `SELECT idempotency_key, status, detail FROM outbox WHERE status <> 'done' AND (status <> 'review' OR effect_type <> 'pay')`
+	e2etest.Await(a.t, a.path("comanda.db"), unfinished, harness.NoRow)
 	isInReview := map[string]bool{}
 	for _, key := range a.keys("comanda.db", `SELECT idempotency_key FROM outbox WHERE status = 'review'`) {
 		isInReview[key] = true

@@ -40,7 +40,9 @@ func TestTicketsInTheProgramsOwnFile(t *testing.T) {
 	config := withAppDB(t, pay, w)
 	q := open(t, config)
 	addPayment := func(amount int) (bool, error) {
-		return commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) { return pay.Add(ctx, q, tx, queue.Ticket[int]{Key: "1", Payload: amount}) })
+		return commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) {
+			return pay.Add(ctx, q, tx, queue.Ticket[int]{Key: "1", Payload: amount})
+		})
 	}
 	wantRepeats := func() {
 		t.Helper()
