@@ -19,8 +19,8 @@ import (
 	"comanda/store/testrun"
 )
 
-// joinedApp is an application with its own SQLite file, and a server that reads it. Its effect "mail" honours idempotency keys, and
-// "pay" ignores them.
+// joinedApp is an application with its own SQLite file, and a server that reads it. Its effect "mail" honours idempotency keys and
+// can be looked up, and "pay" does neither.
 type joinedApp struct {
 	t      *testing.T
 	dir    string
@@ -35,7 +35,16 @@ func newJoinedApp(t *testing.T, journal string) *joinedApp {
 	a := &joinedApp{t: t, dir: t.TempDir(), happened: map[string]int{}}
 	service := httptest.NewServer(a.service())
 	t.Cleanup(service.Close)
-	const settings = "[effect.mail]\nurl = '%[1]s/mail'\nrate = '0'\n[effect.pay]\nurl = '%[1]s/pay'\nrate = '0'\nkey-ttl = '0s'\n"
+	const settings = `
+		[effect.mail]
+		url = '%[1]s/mail'
+		lookup-url = '%[1]s/sent?key={key}'
+		lookup-grace = '1s'
+		rate = '0'
+		[effect.pay]
+		url = '%[1]s/pay'
+		key-ttl = '0s'
+		rate = '0'`
 	e2etest.WriteText(t, a.path("comanda.toml"), fmt.Sprintf(settings, service.URL))
 	a.exec("app.db", "PRAGMA journal_mode = "+journal+`; CREATE TABLE comanda_outbox (id INTEGER PRIMARY KEY AUTOINCREMENT,
 		aggregate_id TEXT NOT NULL, effect_type TEXT NOT NULL, payload TEXT NOT NULL, idempotency_key TEXT NOT NULL UNIQUE)`)
@@ -46,14 +55,22 @@ func newJoinedApp(t *testing.T, journal string) *joinedApp {
 
 func (a *joinedApp) service() http.HandlerFunc {
 	seenKeys := map[string]bool{}
-	return func(_ http.ResponseWriter, r *http.Request) {
-		var ticket struct{ Name string }
+	return func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if r.URL.Path == "/sent" {
+			w.Header().Set("Content-Type", "application/json")
+			if !seenKeys[r.URL.Query().Get("key")] {
+				w.WriteHeader(http.StatusNotFound)
+			}
+			fmt.Fprint(w, "{}")
+			return
+		}
+		var ticket struct{ Name string }
 		if json.Unmarshal(body, &ticket) != nil { // a kill has cut it
 			return
 		}
-		a.mu.Lock()
-		defer a.mu.Unlock()
 		key := r.Header.Get("Idempotency-Key")
 		if r.URL.Path == "/pay" || !seenKeys[key] {
 			a.happened[ticket.Name]++
@@ -159,7 +176,8 @@ func (a *joinedApp) restoreApp(backup, journal string) {
 // judge returns how many payments wait in review, where a kill or a restore has left their outcome unknown.
 func (a *joinedApp) judge() (inReview int) {
 	a.awaitOutput("unread rows: 0", "app-db", "status")
-	const unfinished = `SELECT idempotency_key, status, detail FROM outbox WHERE status <> 'done' AND (status <> 'review' OR effect_type <> 'pay')`
+	const unfinished = `SELECT idempotency_key, status, detail FROM outbox
+		WHERE status <> 'done' AND (status <> 'review' OR effect_type <> 'pay')`
 	e2etest.Await(a.t, a.path("comanda.db"), unfinished, harness.NoRow)
 	isInReview := map[string]bool{}
 	for _, key := range a.keys("comanda.db", `SELECT idempotency_key FROM outbox WHERE status = 'review'`) {
@@ -238,12 +256,25 @@ func TestLostFileBesideAnAppDB(t *testing.T) {
 	}
 	a.start()
 	a.order()
-	a.wantOutput(0, "waits for `comanda app-db start", "app-db", "status")
+	a.wantOutput(0, "unread rows: 4, of the first look: 2", "app-db", "status")
 	report, _ := a.command("doctor")
 	metrics := e2etest.Fetched(t, a.server, "/metrics")
 	if !strings.Contains(report, "--rows new") || !strings.Contains(string(metrics), "comanda_app_db_unread_rows 4") {
 		t.Errorf("the doctor or the metrics do not tell of the four rows:\n%s\n%s", report, metrics)
 	}
 	a.wantOutput(0, "rows skipped: 2", "app-db", "start", "--rows", "new")
+	a.judge()
+}
+
+func TestForgottenRowIsNoConflict(t *testing.T) {
+	testrun.Slow(t, "a server")
+	t.Parallel()
+	a := newJoinedApp(t, "WAL")
+	a.order()
+	a.judge()
+	a.wantOutput(0, "", "forget", "1")
+	e2etest.Await(t, a.path("comanda.db"), `SELECT DISTINCT payload FROM outbox`, "{}")
+	a.exec("app.db", `CREATE TABLE users (id TEXT)`) // so the last rows are checked
+	a.order()
 	a.judge()
 }

@@ -28,11 +28,19 @@ func (l *lane) needsAppDBRead(tx *store.Tx, j *job) (bool, error) {
 	return !isAllowed, err
 }
 
-// readAppDB returns nil if the job is to begin again. A send in doubt goes on without the read, since its key may expire.
+// readAppDB returns nil if the job is to begin again. A send in doubt goes on without the read, since its key may expire. One that a
+// restore only presumes does not, since it may be the step's first.
 func (l *lane) readAppDB(ctx context.Context, j *job) *end {
 	j.hasReadAppDB = true
 	_, err := l.r.syncAppDB(ctx)
-	if err == nil || j.next.past.Unknown > 0 {
+	if err == nil {
+		return nil
+	}
+	ownSendsInDoubt := j.next.past.Unknown
+	if j.next.past.Presumed {
+		ownSendsInDoubt--
+	}
+	if ownSendsInDoubt > 0 {
 		return nil
 	}
 	backoff := min(max(l.r.opt.AppDB.FailingFor()/4, time.Second), time.Minute)

@@ -1,6 +1,10 @@
 package cli
 
-import "comanda/store"
+import (
+	"fmt"
+
+	"comanda/store"
+)
 
 type appDBCmd struct {
 	Status appDBStatusCmd `cmd:"" help:"Show which file is read, and how many of its rows are unread."`
@@ -19,18 +23,21 @@ func (c *appDBStatusCmd) Run(s *session) error {
 		status, err = store.StatusOfAppDB(s.ctx, db)
 		return err
 	})
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return s.json(status)
+	}
 	path := s.show(status.Path)
 	switch {
-	case err != nil:
-		return err
-	case c.JSON:
-		return s.json(status)
 	case status.Path == "":
 		s.printf("this database reads no application's file: give comanda serve --app-db\n")
 	case status.Error != "":
-		s.printf("%s can't be read: %s\n", path, s.show(status.Error))
+		return fmt.Errorf("%s can't be read: %s", path, s.show(status.Error))
 	case status.AwaitsChoice:
-		s.printf("%s waits for `comanda app-db start --rows new` or `--rows all`; unread rows: %d\n", path, status.Unread)
+		s.printf("%s waits for `comanda app-db start --rows new` or `--rows all`; unread rows: %d, of the first look: %d\n",
+			path, status.Unread, status.Found)
 	case !status.HasTable:
 		s.printf("%s has no table comanda_outbox yet\n", path)
 	default:

@@ -35,7 +35,9 @@ func commitIn(db *sql.DB, add func(*sql.Tx) (bool, error)) (added bool, err erro
 func TestTicketsInTheProgramsOwnFile(t *testing.T) {
 	ctx := t.Context()
 	pay := nothing[int]("pay")
-	double := queue.NewTxEffect("double", func(_ context.Context, _ *sql.Tx, t queue.Ticket[int]) (int, error) { return 2 * t.Payload, nil }, nil)
+	double := queue.NewTxEffect("double", func(_ context.Context, _ *sql.Tx, t queue.Ticket[int]) (int, error) {
+		return 2 * t.Payload, nil
+	}, nil)
 	w := &queue.Workflow[int, int]{Name: "w", Steps: []queue.Step{{Name: "a", Do: double}}, Output: ".steps.a"}
 	config := withAppDB(t, pay, w)
 	q := open(t, config)
@@ -71,6 +73,9 @@ func TestTicketsInTheProgramsOwnFile(t *testing.T) {
 		t.Error("the run has another output")
 	}
 	awaitState(t, q, "1", "done")
+
+	command(t, config.Database, "app-db", "detach")
+	wantText(t, errOf(addPayment(5)).Error(), "nothing reads")
 }
 
 // In these tests an open transaction has the pool's one connection. So the queue can't read the table until its commit.
@@ -138,4 +143,27 @@ func TestProgramWithoutThePoolWaitsUntilADetach(t *testing.T) {
 	})
 	wantText(t, command(t, config.Database, "app-db", "detach"), "no longer read")
 	must(w.Run(q, "run").Await(ctx))
+}
+
+func TestRestoredStepWaitsForTheProgramsFile(t *testing.T) {
+	testrun.Slow(t, "a restore")
+	ctx := t.Context()
+	mail := queue.NewEffect("mail", func(context.Context, queue.Ticket[int]) error { return nil }, &queue.EffectOptions{AtLeastOnce: true})
+	w := &queue.Workflow[int, any]{Name: "w", Steps: []queue.Step{{Name: "mail", Do: mail}}}
+	config := withAppDB(t, w)
+	noError(t, open(t, config).Close())
+	startWithoutPool := func() *queue.Queue {
+		q := start(t, config.Database, w)
+		must(w.Run(q, "run").Start(ctx, nil, 0, nil))
+		testrun.Await(t, "the step to wait", func() bool {
+			return rows(t, config.Database, `SELECT count(*) FROM outbox WHERE cause_args LIKE '%app_db%'`) == "[[1]]"
+		})
+		return q
+	}
+	noError(t, startWithoutPool().Close())
+	backup := filepath.Join(t.TempDir(), "backup.db")
+	storetest.Exec(t, config.Database, `UPDATE outbox SET cause_args = '', due_at = 0 WHERE effect_type = 'mail'`)
+	command(t, config.Database, "backup", backup)
+	command(t, config.Database, "restore", backup)
+	startWithoutPool()
 }

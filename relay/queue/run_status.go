@@ -76,6 +76,7 @@ func joinDetails(parts ...string) string {
 }
 
 // Status reads the run with all its results, and does not wait. It returns [ErrNotFound] or [ErrPruned] if there is no such run.
+// For an unknown key it needs a connection of [Config.AppDB], so do not call it inside a transaction on that.
 func (r Run[I, O]) Status(ctx context.Context) (RunStatus, error) {
 	s, err := afterAppDB(ctx, r.queue, func() (snapshot, error) { return r.read(ctx, (*store.Tx).RunStory) })
 	if err != nil {

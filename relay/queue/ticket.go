@@ -102,6 +102,7 @@ type TicketStatus struct {
 }
 
 // Ticket reads the ticket of an effect or a signal by its key. It returns [ErrNotFound] or [ErrPruned] if there is none.
+// For an unknown key it needs a connection of [Config.AppDB], so do not call it inside a transaction on that.
 func (q *Queue) Ticket(ctx context.Context, key string) (TicketStatus, error) {
 	t, err := afterAppDB(ctx, q, func() (store.Ticket, error) { return q.readTicket(ctx, key) })
 	return TicketStatus{ID: t.ID, State: t.Status, Detail: t.Detail}, err

@@ -71,7 +71,7 @@ const (
 	sqlProbeResults = `SELECT count(ticket_digest) FROM comanda_tx_results WHERE 1 = 0`
 
 	// A success is final. A rejection gives way to another payload, or to a call whose ticket has had more keys retired. So a
-	// rekept comanda, whose count is lower, can't repeat a success.
+	// restored comanda, whose count is lower, can't repeat a success.
 	sqlReserveKey = `INSERT INTO comanda_tx_results AS kept (idempotency_key, ticket_digest, retired_keys, created_at)
 	VALUES ($1, $2, $3, $4) ON CONFLICT (idempotency_key) DO UPDATE
 	SET ticket_digest = excluded.ticket_digest, retired_keys = excluded.retired_keys, created_at = excluded.created_at, rejection = NULL

@@ -3,6 +3,7 @@ package appdb
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"comanda/store/enqueue"
@@ -36,11 +37,20 @@ func (r *Reader) AddWithin(ctx context.Context, tx any, t enqueue.Ticket) (isOfP
 	return true, added, nil
 }
 
+var errDetached = errors.New("nothing reads Config.AppDB since `comanda app-db detach`: start the program again")
+
 // add asks comanda's keys first, since the application may have deleted their rows.
 func (r *Reader) add(ctx context.Context, table guest.AppTable, t enqueue.Ticket) (added bool, err error) {
 	asked := contentOf(newTicket(t))
 	var known knownKeys
-	err = r.db.View(ctx, func(tx *outbox.Tx) (err error) {
+	err = r.db.View(ctx, func(tx *outbox.Tx) error {
+		s, err := readSource(tx)
+		if err != nil {
+			return err
+		}
+		if !s.is(r.opt.Path) {
+			return errDetached
+		}
 		known, err = readKnown(tx, t.Key)
 		return err
 	})

@@ -25,7 +25,7 @@ const createTable = `CREATE TABLE comanda_outbox (id INTEGER PRIMARY KEY AUTOINC
 // insert is the statement that adds a row for each letter, with that letter as its key.
 func insert(letters string) (text string) {
 	for _, key := range letters {
-		text += fmt.Sprintf(`INSERT INTO comanda_outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('A', 'mail', '{}', '%c');`, key)
+		text += fmt.Sprintf(`INSERT INTO comanda_outbox VALUES (NULL, 'A', 'mail', '{}', '%c');`, key)
 	}
 	return text
 }

@@ -3,7 +3,6 @@ package appdb
 import (
 	"context"
 	"fmt"
-	"math"
 	"time"
 
 	"comanda/store/internal/appdb/apptable"
@@ -20,6 +19,7 @@ type Status struct {
 	AwaitsChoice bool   `json:"awaits_choice"`
 	HasTable     bool   `json:"has_table"`
 	Unread       int64  `json:"unread"` // rows
+	Found        int64  `json:"found"`  // those of them that the first look has found, while they wait for a choice
 	Error        string `json:"error"`  // why it can't be read, or ""
 
 	newestID int64
@@ -63,6 +63,14 @@ func StatusOf(ctx context.Context, db *outbox.DB) (Status, error) {
 			from = atStart
 		}
 		status.Unread, err = t.CountAfter(ctx, from.id)
+		if err != nil {
+			return err
+		}
+		if !s.awaitsChoice() {
+			return nil
+		}
+		newRows, err := t.CountAfter(ctx, s.last.id)
+		status.Found = max(0, status.Unread-newRows)
 		return err
 	})
 	if err != nil {
@@ -111,6 +119,9 @@ func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skip
 	next := s
 	next.last = atStart
 	if !sendsAll {
+		if err := r.refuseChangedTable(ctx, s); err != nil {
+			return 0, err
+		}
 		s, next.last, skipped, err = r.skipFound(ctx, s)
 		if err != nil {
 			return skipped, fmt.Errorf("skip the rows of %s: %w", s.path, err)
@@ -128,25 +139,33 @@ func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skip
 	})
 }
 
-// skipFound stores the keys of the rows that the first look has found. It returns the source as it stands then, and the last such row.
-func (r *Reader) skipFound(ctx context.Context, s source) (_ source, last position, skipped int, err error) {
-	through := s.last.id
-	err = r.readTable(ctx, s, func(t *apptable.Table) error {
-		page, err := t.After(ctx, s.last.id)
-		if err != nil {
-			return err
-		}
-		isOtherTable := page.Previous != nil && !s.last.isAt(page)
-		if isOtherTable { // so none of its rows is known to be new
-			through, err = t.IDBefore(ctx, math.MaxInt64, 0)
-		}
+// refuseChangedTable repeats the first look if its last row is no longer there as it was, since the rows that have come after that
+// look can't be told from the others then.
+func (r *Reader) refuseChangedTable(ctx context.Context, s source) error {
+	var atPosition, atEnd apptable.Page
+	err := r.readTable(ctx, s, func(t *apptable.Table) (err error) {
+		atPosition, atEnd, err = pagesAround(ctx, t, s.last)
 		return err
 	})
 	if err != nil {
-		return s, last, 0, err
+		return fmt.Errorf("read %s: %w", s.path, err)
 	}
+	if atPosition.Previous == nil || atEnd.Previous == nil || s.last.isAt(atPosition) {
+		return nil
+	}
+	next := s
+	next.last = positionOf(*atEnd.Previous)
+	if err := r.db.Update(ctx, func(tx *outbox.Tx) error { return replaceSource(tx, s, next) }); err != nil {
+		return err
+	}
+	return engine.Refuse("the table in %s has changed since the first look, so its new rows can't be told from the old ones, and none was "+
+		"skipped. Repeat this command to skip every row that it has now, or delete the old rows and choose --rows all", s.path)
+}
+
+// skipFound stores the keys of the rows that the first look has found. It returns the source as it stands then, and the last such row.
+func (r *Reader) skipFound(ctx context.Context, s source) (_ source, last position, skipped int, err error) {
 	last = atStart
-	err = r.eachPage(ctx, s, apptable.BeforeFirst, through, func(rows []apptable.Row) error {
+	err = r.eachPage(ctx, s, apptable.BeforeFirst, s.last.id, func(rows []apptable.Row) error {
 		next := s
 		next.state = skipping
 		entries := entriesOf(rows)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
+	"time"
 
 	"comanda/store/internal/appdb/apptable"
 	"comanda/store/internal/outbox"
@@ -17,15 +18,20 @@ var (
 	errTableGone = errors.New("its table comanda_outbox is gone")
 )
 
+func pagesAround(ctx context.Context, t *apptable.Table, p position) (atPosition, atEnd apptable.Page, err error) {
+	atPosition, err = t.After(ctx, p.id)
+	if err != nil {
+		return atPosition, atEnd, err
+	}
+	atEnd, err = t.After(ctx, math.MaxInt64)
+	return atPosition, atEnd, err
+}
+
 // lookFirst finds out whether the table has rows that another database may have sent.
 func (r *Reader) lookFirst(ctx context.Context, s source) (next source, err error) {
 	var atPosition, atEnd apptable.Page
 	err = r.readTable(ctx, s, func(t *apptable.Table) (err error) {
-		atPosition, err = t.After(ctx, s.last.id)
-		if err != nil {
-			return err
-		}
-		atEnd, err = t.After(ctx, math.MaxInt64)
+		atPosition, atEnd, err = pagesAround(ctx, t, s.last)
 		return err
 	})
 	if err != nil {
@@ -36,8 +42,6 @@ func (r *Reader) lookFirst(ctx context.Context, s source) (next source, err erro
 	case atEnd.Previous == nil:
 		next.state = reading
 		next.last = atStart
-	case s.awaitsChoice():
-		return s, nil
 	case s.last.isAt(atPosition): // the file has moved
 		next.state = reading
 	default:
@@ -63,7 +67,7 @@ func (r *Reader) readPage(ctx context.Context, s source) (page apptable.Page, ha
 	}
 	// Without any row up to the position, the application has deleted them all, and none can be unread.
 	isIntact := page.Previous == nil || s.last.isAt(page)
-	isVerified := r.verified != nil && *r.verified == identity
+	isVerified := r.verified != nil && r.verified.identity == identity && r.db.Jobs().Uptime() < r.verified.until
 	if isIntact && page.Previous != nil && !isVerified {
 		isIntact, err = r.knowsLastRows(ctx, s)
 		if err != nil {
@@ -78,11 +82,22 @@ func (r *Reader) readPage(ctx context.Context, s source) (page apptable.Page, ha
 	if err != nil {
 		return page, false, err
 	}
-	r.verified = &identity
+	if !isVerified {
+		r.verified = &verification{identity: identity, until: r.db.Jobs().Uptime() + verifiedFor}
+	}
 	return page, !isIntact, nil
 }
 
-const verifiedRows = 1000
+// verification says that the last rows were known. It expires, since a file that is copied over another keeps its identity.
+type verification struct {
+	identity apptable.Identity
+	until    time.Duration // an uptime
+}
+
+const (
+	verifiedRows = 1000
+	verifiedFor  = time.Minute
+)
 
 // knowsLastRows reports whether reading the last rows up to the position again would add nothing.
 func (r *Reader) knowsLastRows(ctx context.Context, s source) (bool, error) {

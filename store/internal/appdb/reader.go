@@ -32,8 +32,8 @@ type Reader struct {
 	log *slog.Logger
 	opt Options // Path is absolute, and that of Pool if there is one
 
-	turn     chan struct{}      // held during a read
-	verified *apptable.Identity // guarded by turn; see knowsLastRows
+	turn     chan struct{} // held during a read
+	verified *verification // guarded by turn; see knowsLastRows
 
 	begun      atomic.Int64
 	last       atomic.Pointer[outcome] // nil before the first read has ended
@@ -115,7 +115,7 @@ var errNeedsPool = errors.New("a Go program reads it only through its own pool: 
 const readWithin = 10 * time.Second
 
 func (r *Reader) readTable(ctx context.Context, s source, read func(*apptable.Table) error) error {
-	if r.opt.InApplication && s.path != r.opt.Path {
+	if r.opt.InApplication && !s.is(r.opt.Path) {
 		return errNeedsPool
 	}
 	ctx, cancel := context.WithTimeout(ctx, readWithin)
@@ -242,7 +242,7 @@ func (r *Reader) advance(ctx context.Context, s source) (page apptable.Page, has
 	if r.db.Grounding().Ground != outbox.NotGrounded { // its epoch has yet to begin
 		return page, false, errGrounded
 	}
-	if s.state != reading {
+	if s.state == unseen {
 		s, err = r.lookFirst(ctx, s)
 	}
 	if err != nil {

@@ -32,6 +32,10 @@ func TestNoRowIsSkipped(t *testing.T) {
 			execIn(s.t, s.app+".new", createTable+insert("axc"))
 			noError(s.t, os.Rename(s.app+".new", s.app))
 		}, "abcx"},
+		{"a copy over the file, a minute later", func(s *scene) {
+			s.exec(swapMiddle)
+			s.verified.until -= verifiedFor
+		}, "abcx"},
 		{"a restore while comanda was down", func(s *scene) {
 			s.exec(swapMiddle)
 			s.restart()
@@ -57,6 +61,9 @@ func TestRowsOfTheFirstLookWaitForAChoice(t *testing.T) {
 		s := newScene(t, createTable+insert("ab"))
 		s.exec(insert("c"))
 		s.restart()
+		s.exec(`ALTER TABLE comanda_outbox RENAME TO rebuilt`)
+		wantError(t, s.sync(), "comanda app-db start")
+		s.exec(`ALTER TABLE rebuilt RENAME TO comanda_outbox`)
 		wantError(t, s.sync(), "comanda app-db start")
 		if s.keys() != "" || s.TroubleList()[0].Code != trouble.AppDBUndecided {
 			t.Fatalf("before the choice: the tickets %q, and %v", s.keys(), s.TroubleList())
@@ -70,6 +77,32 @@ func TestRowsOfTheFirstLookWaitForAChoice(t *testing.T) {
 		_, err = Choose(t.Context(), s.db, true, "a test")
 		wantError(t, err, "no row")
 	}
+}
+
+func TestChoiceSkipsNoNewRowUnasked(t *testing.T) {
+	s := newScene(t, createTable+insert("ab"))
+	s.exec(insert("c") + `DELETE FROM comanda_outbox WHERE id = 2`)
+	_, err := Choose(t.Context(), s.db, false, "a test")
+	wantError(t, err, "has changed since the first look")
+	s.exec(insert("d"))
+	_, err = Choose(t.Context(), s.db, false, "a test")
+	noError(t, err)
+	s.wantKeys("d")
+}
+
+func TestAnotherFileIsRefusedWhileTheFirstExists(t *testing.T) {
+	s := newScene(t, createTable)
+	s.exec(insert("a"))
+	s.wantKeys("a")
+	moved, err := New(t.Context(), s.db, Options{Path: s.app + ".moved"})
+	noError(t, err)
+	wantError(t, s.db.Update(t.Context(), func(tx *outbox.Tx) error { return Attach(moved, tx) }), "app-db detach")
+
+	noError(t, os.Rename(s.app, s.app+".moved"))
+	s.app += ".moved"
+	s.exec(insert("b"))
+	s.restart()
+	s.wantKeys("ab")
 }
 
 func TestMissingTableNeedsNoChoice(t *testing.T) {
@@ -104,7 +137,8 @@ func TestUnreadableFileSettlesNothing(t *testing.T) {
 }
 
 func TestBadRowsAreDeadLetters(t *testing.T) {
-	s := newScene(t, `CREATE TABLE comanda_outbox (id INTEGER PRIMARY KEY, aggregate_id, effect_type, payload, idempotency_key, not_before, other)`)
+	s := newScene(t, `CREATE TABLE comanda_outbox (id INTEGER PRIMARY KEY,
+		aggregate_id, effect_type, payload, idempotency_key, not_before, other)`)
 	s.exec(`INSERT INTO comanda_outbox (aggregate_id, effect_type, payload, idempotency_key, not_before) VALUES
 		(17, 'mail', CAST('{"n":1}' AS BLOB), 'a', NULL),
 		('A', 'mail', '{', 'cut', 0),

@@ -42,6 +42,8 @@ type source struct {
 
 func (s source) isAttached() bool { return s.path != "" }
 
+func (s source) is(path string) bool { return s.path == path || platform.SameFile(s.path, path) }
+
 func (s source) awaitsChoice() bool { return s.state == undecided || s.state == skipping }
 
 const (
@@ -75,7 +77,8 @@ func replaceSource(tx *outbox.Tx, old, next source) error {
 	return writeSource(tx, next)
 }
 
-// attach makes the database remember a path. Another file has a first look of its own, which may find the same table there.
+// attach makes the database remember a path. A file in place of one that is gone has a first look of its own, which may
+// find the same table there.
 func attach(tx *outbox.Tx, path string) error {
 	s, err := readSource(tx)
 	if err != nil {
@@ -84,7 +87,11 @@ func attach(tx *outbox.Tx, path string) error {
 	if s.path == path {
 		return nil
 	}
-	if !platform.SameFile(s.path, path) {
+	if !s.is(path) {
+		if _, err := platform.Stat(s.path); err == nil { // it may have unread rows, and an application that still writes
+			return engine.Refuse("this database reads the application's file %s, and can't also read %s: "+
+				"name the first, or run `comanda app-db detach` once it has no unread rows", s.path, path)
+		}
 		wasRead := s.state == reading || s.state == unseen
 		if !wasRead {
 			s.last = atStart

@@ -73,7 +73,9 @@ func ticketOf(row apptable.Row) (t enqueue.Ticket, fault error) {
 
 func newTicket(t enqueue.Ticket) outbox.NewTicket {
 	payload := cmp.Or(string(t.Payload), "{}")
-	return outbox.NewTicket{OrderID: t.AggregateID, EffectType: t.Type, Payload: payload, Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent}
+	return outbox.NewTicket{
+		OrderID: t.AggregateID, EffectType: t.Type, Payload: payload, Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent,
+	}
 }
 
 // contentOf takes a ticket that has been checked.
@@ -86,8 +88,11 @@ func contentOf(t outbox.NewTicket) form.Ticket {
 }
 
 const (
-	amongKeys     = ` IN (SELECT value FROM json_each($1, '$'))`
-	sqlTicketsOf  = `SELECT idempotency_key, aggregate_id, effect_type, payload, not_before FROM outbox WHERE idempotency_key` + amongKeys
+	amongKeys = ` IN (SELECT value FROM json_each($1, '$'))`
+	// `comanda forget` changes a payload, and seals its aggregate. form.Same then gets none to compare.
+	sqlTicketsOf = `SELECT idempotency_key, aggregate_id, effect_type, not_before,
+	CASE WHEN EXISTS (SELECT 1 FROM pruned_orders AS p WHERE p.order_id = aggregate_id AND p.seq > outbox.seq) THEN '' ELSE payload END
+	FROM outbox WHERE idempotency_key` + amongKeys
 	sqlPrunedKeys = `SELECT effect_key FROM pruned_keys WHERE effect_key` + amongKeys
 )
 
@@ -99,7 +104,7 @@ func readKnown(tx *outbox.Tx, keys ...string) (knownKeys, error) {
 	args := []any{engine.TextList(keys)}
 	err := outbox.SQL(tx).Each(sqlTicketsOf, args, func(scan func(...any) error) error {
 		var t form.Ticket
-		err := scan(&t.Key, &t.AggregateID, &t.EffectType, &t.Payload, &t.NotBefore)
+		err := scan(&t.Key, &t.AggregateID, &t.EffectType, &t.NotBefore, &t.Payload)
 		known[t.Key] = &t
 		return err
 	})
@@ -183,17 +188,24 @@ func addEntries(tx *outbox.Tx, entries []entry) (deadLetters []entry, err error)
 
 func addDeadLetter(tx *outbox.Tx, e entry) error {
 	beginning := func(v apptable.Value) string { return fmt.Sprintf("%.1000s", v.Text) }
+	// The row's payload stays out, since it may have personal data.
 	payload, _ := json.Marshal(map[string]any{ // texts always can be
 		"id": e.row.ID, "aggregate_id": beginning(e.row.AggregateID), "effect_type": beginning(e.row.EffectType),
-		"payload": beginning(e.row.Payload), "idempotency_key": beginning(e.row.Key),
+		"idempotency_key": beginning(e.row.Key),
 	})
 	complaint := strings.ToValidUTF8(e.complaint(), "?")
 	why := outbox.NewWhy(complaint, outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint)
-	return outbox.InsertDeadLetter(tx, outbox.NewTicket{OrderID: "comanda_outbox", EffectType: badRowType, Payload: string(payload), Key: e.key()}, why)
+	deadLetter := outbox.NewTicket{OrderID: "comanda_outbox", EffectType: badRowType, Payload: string(payload), Key: e.key()}
+	return outbox.InsertDeadLetter(tx, deadLetter, why)
 }
 
 func (e entry) complaint() string {
-	return fmt.Sprintf("row %d of comanda_outbox was not sent: %s. Insert a correct row under a new key, and discard this ticket", e.row.ID, e.fault)
+	if errors.Is(e.fault, enqueue.ErrKeyTaken) {
+		return fmt.Sprintf("row %d of comanda_outbox has the key of an earlier ticket, and other content. "+
+			"If it is not that ticket's own row, insert it again under a new key. Then discard this ticket", e.row.ID)
+	}
+	const advice = "Insert a correct row under a new key, and discard this ticket"
+	return fmt.Sprintf("row %d of comanda_outbox was not sent: %s. %s", e.row.ID, e.fault, advice)
 }
 
 const sqlSkipKeys = `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) SELECT value, 0, 0 FROM json_each($1, '$') WHERE TRUE

@@ -20,7 +20,7 @@ func checkAppDB(ctx context.Context, db *DB) []Check {
 		c.Answer = status.Path + " can't be read: " + status.Error
 		c.Detail = "its new rows, timeouts and new steps wait; to stop reading it, run `comanda app-db detach`"
 	case status.AwaitsChoice:
-		c.Answer = fmt.Sprintf("%s has rows that another database may have sent; unread: %d", status.Path, status.Unread)
+		c.Answer = fmt.Sprintf("%s has rows that another database may have sent: %d", status.Path, status.Found)
 		c.Detail = "run `comanda app-db start --rows new` to skip them, or `--rows all` to send them"
 	case !status.HasTable:
 		c.Answer = status.Path + " has no table comanda_outbox"

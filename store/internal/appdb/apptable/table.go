@@ -51,7 +51,8 @@ func (s Source) Read(ctx context.Context, read func(*Table) error) (err error) {
 	pool := s.Pool
 	if pool == nil {
 		// With mode=ro SQLite could not roll a hot journal back, and would leave a WAL behind that corrupts a replaced file.
-		pool, err = sql.Open(engine.DriverName, engine.FileURI(s.Path, url.Values{"mode": {"rw"}, "_query_only": {"ON"}, "_busy_timeout": {"2000"}}))
+		options := url.Values{"mode": {"rw"}, "_query_only": {"ON"}, "_busy_timeout": {"2000"}}
+		pool, err = sql.Open(engine.DriverName, engine.FileURI(s.Path, options))
 		if err != nil {
 			return err
 		}
@@ -97,7 +98,8 @@ func CheckFile(info *platform.FileInfo) error {
 		return errors.New("it is not a file")
 	}
 	if !platform.IsOwn(info) {
-		return errors.New("it belongs to another system user, whom the files that SQLite makes beside it would lock out: run comanda as that user")
+		return errors.New("it belongs to another system user, whom the files that SQLite makes beside it would lock out: " +
+			"run comanda as that user")
 	}
 	return nil
 }
