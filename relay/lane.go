@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -25,7 +26,7 @@ type lane struct {
 	poke         chan struct{} // a ticket may have become due
 	halted       atomic.Value  // the store.Halt of the last poll
 	pulse        pulse         // a beat for each pass that ended well
-	failedPasses failedPasses
+	failedPasses background.Failures
 	soon         atomic.Int64        // time until the next ticket is due, by the last poll; 0 if unknown
 	looping      atomic.Bool         // run has begun
 	nap          atomic.Pointer[nap] // nil unless the lane sleeps
@@ -35,7 +36,7 @@ type lane struct {
 	looks        *gathering // of refunds, for lookAhead
 	back         backOfLine
 	backlog      atomic.Pointer[backlog] // nil while claims are not full
-	claiming     chanLock                // one claim at a time, so that each knows the tickets of those before it
+	claiming     background.Lock         // one claim at a time, so that each knows the tickets of those before it
 	claims       int64                   // so far; guarded by claiming
 	freedAt      time.Time               // when it last searched for void leases; guarded by claiming
 
@@ -53,7 +54,7 @@ func newLane(r *Runner, remote Remote) *lane {
 		poke:    make(chan struct{}, 1),
 		pulse:   newPulse(),
 
-		claiming: newChanLock(),
+		claiming: background.NewLock(),
 		looks:    newGathering(remote.Concurrency),
 		loads:    newGathering(remote.Concurrency),
 		begins:   newGathering(remote.Concurrency),
@@ -66,7 +67,7 @@ func newLane(r *Runner, remote Remote) *lane {
 		l.loads = newGathering(max(remote.Concurrency, mostPrefetched))
 		l.begins = newGathering(max(remote.Concurrency, mostPrefetched))
 	}
-	l.failedPasses.log = l.log
+	l.failedPasses.Log = l.log
 	l.keepRefundClaimsTogether()
 	l.backoff = r.opt.backoff
 	if hasOwnWaits {
@@ -75,9 +76,6 @@ func newLane(r *Runner, remote Remote) *lane {
 	}
 	return l
 }
-
-// pollAfter is how soon a ticket is looked for again that a poll has found and the claim has not.
-const pollAfter = time.Second
 
 // run makes passes until ctx ends, then waits for its workers. fell is told of a panic.
 func (l *lane) run(ctx context.Context, fell func(error)) {
@@ -88,7 +86,7 @@ func (l *lane) run(ctx context.Context, fell func(error)) {
 	defer running.Wait()
 	l.r.opt.DB.Jobs().Run(ctx, wake.Job{Bell: l.poke, Recover: fell, Do: func(ctx context.Context, why wake.Cause) wake.Next {
 		if l.nap.Load() != nil && !why.Has(wake.Rung) { // a due time or the clock, which may concern other lanes too
-			offer(l.r.lookout.bell)
+			background.Ring(l.r.lookout.bell)
 			return wake.Asleep()
 		}
 		return l.round(ctx, &polled, &running)
@@ -108,9 +106,9 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	if err != nil {
 		l.backlog.Store(nil)
 		l.prefetch.drop()
-		l.failedPasses.failed(err)
+		l.failedPasses.Failed(err)
 		l.failing.Store(true)
-		return wake.Pause(l.failedPasses.wait())
+		return wake.Pause(l.failedPasses.Wait())
 	}
 	claimsAreFull := !polled.IsZero()
 	if claimsAreFull {
@@ -118,14 +116,14 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	} else {
 		l.backlog.Store(nil)
 	}
-	l.failedPasses.passed()
+	l.failedPasses.Passed()
 	l.pulse.beat()
 	if started > 0 {
 		return wake.In(0)
 	}
 	l.pulse.asleep.Store(true)
 	l.nap.Store(&nap{})
-	return whenDue(time.Duration(l.soon.Load()))
+	return background.WhenDue(time.Duration(l.soon.Load()))
 }
 
 // limit is the longest healthy time of a pass, which waits for the target's pace and for a free worker, which
@@ -179,7 +177,7 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	}
 	if n == 0 {
 		if !knowsNextDue {
-			offer(l.poke) // the next pass polls, to learn when a ticket is due
+			background.Ring(l.poke) // the next pass polls, to learn when a ticket is due
 		}
 		return 0, nil
 	}
@@ -217,11 +215,11 @@ func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *
 // next ticket of its line may wait. After a step of a run it also wakes the planner.
 func (l *lane) pokeAfterTicket(j *job) {
 	if store.IsStepKey(j.ticket.Key) {
-		l.r.planner.stepEnded()
+		l.r.planner.StepEnded()
 	}
 	for _, other := range l.r.lanes {
 		if other == l || (other.remote.Ordered && l.remote.Ordered) {
-			offer(other.poke)
+			background.Ring(other.poke)
 		}
 	}
 }
@@ -233,7 +231,7 @@ func (l *lane) poll(ctx context.Context, scope store.Scope) (due bool, err error
 		return false, err
 	}
 	if outlook.Due { // should the claim find none all the same
-		outlook.NextIn = pollAfter
+		outlook.NextIn = background.PollAfter
 	}
 	l.soon.Store(int64(outlook.NextIn))
 	l.logHalt(outlook.Halted)

@@ -25,7 +25,7 @@ func (s *till) passAsOneSet(meanwhile func()) {
 	s.remote.Concurrency = setWorkers
 	s.passes(0, 0)
 	begins := s.runner.lanes[0].begins.serving
-	begins.lock()
+	begins.Lock()
 	var pass sync.WaitGroup
 	pass.Go(func() {
 		if _, err := s.runner.RunOnce(s.Context()); err != nil {
@@ -36,7 +36,7 @@ func (s *till) passAsOneSet(meanwhile func()) {
 	if meanwhile != nil {
 		meanwhile()
 	}
-	begins.unlock()
+	begins.Unlock()
 	pass.Wait()
 }
 
@@ -168,8 +168,8 @@ func TestEachRefundOfASetIsFollowed(t *testing.T) {
 		s.remote.Concurrency = setWorkers
 		s.passes(0, 0)
 		results := s.runner.lanes[0].results.serving
-		results.lock()
-		time.AfterFunc(time.Second, results.unlock)
+		results.Lock()
+		time.AfterFunc(time.Second, results.Unlock)
 		s.passes(1, 0)
 		checks := s.value(`SELECT count(*) FROM rechecks AS r JOIN movements AS m ON m.seq = r.movement AND m.order_id = r.order_id`)
 		dates := s.value(`SELECT count(*) FROM vendor_dates AS d JOIN outbox AS t ON t.idempotency_key = d.effect_key AND t.aggregate_id = d.order_id`)
@@ -245,7 +245,7 @@ func (s *till) passInFullSets(claimed, sent int) {
 	steps := []*gathering{l.loads, l.looks, l.begins, l.results}
 	sizes := []int{claimed, claimed, claimed, sent}
 	for _, g := range steps {
-		g.serving.lock()
+		g.serving.Lock()
 	}
 	passed := make(chan error, 1)
 	go func() {
@@ -258,7 +258,7 @@ func (s *till) passInFullSets(claimed, sent int) {
 			defer g.mu.Unlock()
 			return g.next != nil && len(g.next.jobs) >= sizes[i]
 		})
-		g.serving.unlock()
+		g.serving.Unlock()
 	}
 	if err := <-passed; err != nil {
 		s.Fatal(err)

@@ -39,8 +39,8 @@ func (l *lane) claimBy(room room, makeClaim func(store.ClaimRequest) (claimed, e
 		l.pace.giveBack(room.size()-len(c.jobs), taken)
 		c.turnsAt = l.pace.claimed(len(c.jobs), taken)
 	}()
-	l.claiming.lock()
-	defer l.claiming.unlock()
+	l.claiming.Lock()
+	defer l.claiming.Unlock()
 	want := l.r.newRequest(room.workers)
 	want.Prefetch = room.spare
 	want.Scope = l.back.narrow(l.scope(), l.remote.Concurrency)

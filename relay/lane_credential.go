@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -41,7 +42,7 @@ func (l *lane) followCredential(ctx context.Context, fell func(error)) {
 			return wake.Pause(time.Second) // the lane and the watchdog tell of a database that takes no writes
 		}
 		owed = false
-		offer(l.poke)
+		background.Ring(l.poke)
 		return wake.Asleep()
 	}})
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 )
 
@@ -166,7 +167,7 @@ func (p *prefetcher) handToFirst() {
 	p.queue = slices.Delete(p.queue, 0, 1)
 	p.spare.free(1)
 	first.queued.place <- aWorker
-	offer(p.shrunk)
+	background.Ring(p.shrunk)
 }
 
 // drop has all queued jobs give their tickets back.
@@ -177,7 +178,7 @@ func (p *prefetcher) drop() {
 		j.queued.place <- aSpareSlot
 	}
 	p.queue = nil
-	offer(p.shrunk)
+	background.Ring(p.shrunk)
 }
 
 // leave takes a job out of the queue, if it was there, and notes whether it has got a worker.
@@ -189,7 +190,7 @@ func (p *prefetcher) leave(j *job) {
 	defer p.mu.Unlock()
 	if at := slices.Index(p.queue, j); at >= 0 {
 		p.queue = slices.Delete(p.queue, at, at+1)
-		offer(p.shrunk)
+		background.Ring(p.shrunk)
 	}
 	select {
 	case j.holds = <-j.queued.place:

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 )
 
@@ -20,9 +21,9 @@ func (l *lane) sendsRefunds() bool { return store.Family(l.remote.Name) == store
 
 // gathering forms the sets of one step.
 type gathering struct {
-	most    int           // jobs in a set
-	serving chanLock      // held while a set is served
-	took    time.Duration // to serve the last set; guarded by serving
+	most    int             // jobs in a set
+	serving background.Lock // held while a set is served
+	took    time.Duration   // to serve the last set; guarded by serving
 
 	keepsClaims bool // awaitClaims precedes every set, since a refund has four steps in sets
 
@@ -35,7 +36,7 @@ type gathering struct {
 func newGathering(workers int) *gathering {
 	const leastHalf = 16
 	half := max(leastHalf, (workers+1)/2)
-	return &gathering{serving: newChanLock(), most: min(workers, half)}
+	return &gathering{serving: background.NewLock(), most: min(workers, half)}
 }
 
 // keepRefundClaimsTogether sets keepsClaims for each step of a lane that sends refunds.
@@ -53,16 +54,6 @@ type jobSet struct {
 	served chan struct{}
 	err    error
 }
-
-// chanLock is a lock that is held across a transaction. It is a channel, since a test's virtual clock stands still while a mutex
-// is waited for.
-type chanLock chan struct{}
-
-func newChanLock() chanLock { return make(chanLock, 1) }
-
-func (c chanLock) lock() { c <- struct{}{} }
-
-func (c chanLock) unlock() { <-c }
 
 // mostSetBytes bounds the payloads of a set that has several jobs. A larger set could not go as a draft, and would
 // hold PostgreSQL's write lock across many round trips.
@@ -82,8 +73,8 @@ func (g *gathering) join(j *job, bytes int, othersIn time.Duration, serve func([
 		return set.err
 	}
 	defer close(set.served)
-	g.serving.lock()
-	defer g.serving.unlock()
+	g.serving.Lock()
+	defer g.serving.Unlock()
 	g.awaitOthers(set, othersIn)
 	g.seal(set)
 	began := time.Now()
@@ -148,7 +139,7 @@ func (g *gathering) add(j *job, bytes int) (set *jobSet, isFirst bool) {
 	set.jobs = append(set.jobs, j)
 	j.lastJoined.Store(g)
 	set.bytes += bytes
-	offer(set.joined)
+	background.Ring(set.joined)
 	if len(set.jobs) == g.most {
 		g.sealNext()
 	}

@@ -16,8 +16,8 @@ func passAsOneSet(t *testing.T, r *Runner, step *gathering, meanwhile func()) {
 	t.Helper()
 	var pass sync.WaitGroup
 	defer pass.Wait()
-	step.serving.lock()
-	defer step.serving.unlock()
+	step.serving.Lock()
+	defer step.serving.Unlock()
 	pass.Go(func() { runOnce(t, r) })
 	synctest.Wait()
 	if step.next == nil || len(step.next.jobs) < 2 {

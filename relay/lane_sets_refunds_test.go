@@ -28,8 +28,8 @@ func TestEachRefundOfASetHearsItsNews(t *testing.T) {
 		s.remote.Concurrency = setWorkers
 		s.passes(0, 0)
 		results := s.runner.lanes[0].results.serving
-		results.lock()
-		time.AfterFunc(2*time.Second, results.unlock)
+		results.Lock()
+		time.AfterFunc(2*time.Second, results.Unlock)
 		s.passes(1, 0)
 		s.want(1, store.StatusReview, "says failed", 3)
 		s.want(2, store.StatusDone, "", 3)
@@ -52,7 +52,7 @@ func TestManyRefundsAreRecordedAsDrafts(t *testing.T) {
 	}
 	s.passes(0, 0)
 	results := s.runner.lanes[0].results.serving
-	results.lock()
+	results.Lock()
 	before := s.db.DraftCounts().Locked
 	passed := make(chan error, 1)
 	go func() {
@@ -63,7 +63,7 @@ func TestManyRefundsAreRecordedAsDrafts(t *testing.T) {
 		sent, _, _ := s.g.seen()
 		return sent == refunds
 	})
-	results.unlock()
+	results.Unlock()
 	if err := <-passed; err != nil {
 		t.Fatal(err)
 	}

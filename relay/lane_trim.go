@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"comanda/relay/internal/background"
+	"comanda/relay/internal/planner"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -19,22 +21,22 @@ const maxTrimCPUTime = 2 * time.Second
 // trimmers runs the expressions of all lanes. A decoded response can take tens of megabytes, so only one small and one large
 // one are trimmed at a time.
 type trimmers struct {
-	small    chanLock // also guards bySource
-	large    chanLock
+	small    background.Lock // also guards bySource
+	large    background.Lock
 	memory   int64 // for a large one
 	bySource map[string]*workflow.Trimmer
 }
 
 func newTrimmers(memory int64) trimmers {
-	return trimmers{small: newChanLock(), large: newChanLock(), memory: memory, bySource: map[string]*workflow.Trimmer{}}
+	return trimmers{small: background.NewLock(), large: background.NewLock(), memory: memory, bySource: map[string]*workflow.Trimmer{}}
 }
 
 // trim returns the part of a response that a job's step keeps.
 func (t trimmers) trim(j *job, response string) (string, error) {
 	kept, trimmer, err := t.trimSmall(j, response)
 	if errors.Is(err, workflow.ErrOverBudget) {
-		t.large.lock()
-		defer t.large.unlock()
+		t.large.Lock()
+		defer t.large.Unlock()
 		kept, err = trimmer.Trim(response, workflow.Budget{Memory: t.memory, CPUTime: maxTrimCPUTime})
 	}
 	if err == nil {
@@ -47,8 +49,8 @@ func (t trimmers) trim(j *job, response string) (string, error) {
 }
 
 func (t trimmers) trimSmall(j *job, response string) (kept string, trimmer *workflow.Trimmer, err error) {
-	t.small.lock()
-	defer t.small.unlock()
+	t.small.Lock()
+	defer t.small.Unlock()
 	source := j.resultExpression
 	trimmer = t.bySource[source]
 	if trimmer == nil {
@@ -59,7 +61,7 @@ func (t trimmers) trimSmall(j *job, response string) (kept string, trimmer *work
 		t.bySource[source] = trimmer
 	}
 	trimmer = trimmer.ForRun(j.runKey)
-	kept, err = trimmer.Trim(response, batchBudget)
+	kept, err = trimmer.Trim(response, planner.BatchBudget)
 	return kept, trimmer, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -23,23 +24,20 @@ type nap struct {
 	due atomic.Bool // a look has found a ticket or a plan has added one, so the lane need not poll
 }
 
-// lookAfter is how soon a look follows a commit of this process that did not ask for one, such as a pause.
-const lookAfter = time.Second
-
 // run looks after every commit, and when the next ticket or probe is due, until ctx ends. fell is told of a panic.
 func (o lookout) run(ctx context.Context, fell func(error)) {
-	o.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: lookAfter, Others: wake.AtOnce, Bell: o.bell, Recover: fell, Do: o.look})
+	o.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: background.LookAfter, Others: wake.AtOnce, Bell: o.bell, Recover: fell, Do: o.look})
 }
 
 // ticketsMayBeDue asks for a look, and ends the backoff of the lanes whose passes fail.
 func (o lookout) ticketsMayBeDue() {
 	for _, l := range o.r.lanes {
 		if l.failing.Load() {
-			offer(l.poke)
+			background.Ring(l.poke)
 		}
 	}
-	offer(o.bell)
-	o.r.planner.ticketsMayBeDue()
+	background.Ring(o.bell)
+	o.r.planner.TicketsMayBeDue()
 }
 
 // ticketArrived has the sleeping lane of a ticket type claim at once, if that takes it one round trip, and reports whether it
@@ -50,7 +48,7 @@ func (o lookout) ticketArrived(effectType string) bool {
 		isReady := l.nap.Load() != nil && halted == store.NotHalted
 		if l.remote.Name == effectType && l.remote.Template != nil && isReady {
 			l.announced.Store(true)
-			offer(l.poke)
+			background.Ring(l.poke)
 			return true
 		}
 	}
@@ -70,7 +68,7 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 		switch {
 		case l.failing.Load(): // it keeps to its backoff
 		case nap == nil:
-			offer(l.poke)
+			background.Ring(l.poke)
 		default:
 			sleepers = append(sleepers, sleeper{l, nap})
 		}
@@ -81,7 +79,7 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 	withTickets, outlooks, err := o.read(ctx, sleepers)
 	if err != nil { // the fault may be one lane's alone, so each polls by itself and reports what it meets
 		for _, s := range sleepers {
-			offer(s.lane.poke)
+			background.Ring(s.lane.poke)
 		}
 		return wake.Asleep()
 	}
@@ -92,7 +90,7 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 			soonest = outlook.NextIn
 		}
 	}
-	return whenDue(soonest)
+	return background.WhenDue(soonest)
 }
 
 // read returns the sleepers whose targets have pending tickets, and their outlooks. It reads nothing for the others.
@@ -133,14 +131,6 @@ func (s sleeper) wakeFor(outlook store.Outlook) {
 		s.nap.due.Store(true)
 	}
 	if outlook.Due || outlook.Crowded || outlook.Halted != halted {
-		offer(s.lane.poke)
+		background.Ring(s.lane.poke)
 	}
-}
-
-// whenDue is the sleep that an Outlook.NextIn asks for.
-func whenDue(in time.Duration) wake.Next {
-	if in == 0 {
-		return wake.Asleep()
-	}
-	return wake.In(in + time.Millisecond)
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 	"comanda/store/pgtest"
 )
@@ -70,7 +71,7 @@ func (m *manyGateways) update(fn func(*store.Tx) error) {
 // outside commits in another program.
 func (m *manyGateways) outside(text string) {
 	outside(m.t, m.db, text)
-	offer(m.written)
+	background.Ring(m.written)
 }
 
 func (m *manyGateways) wantSent(when, gateway string, want int) {
@@ -174,7 +175,7 @@ func TestLanesPollWhenTheLookFails(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		m.wantSent("while no look succeeds", "b", 0)
 		outside(t, m.db, `ALTER TABLE away RENAME TO clock`) // no write is reported, so only a lane's own retry finds it
-		time.Sleep(longestPassBackoff)
+		time.Sleep(background.LongestBackoff)
 		m.wantSent("afterwards", "b", 1)
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -20,7 +21,7 @@ type Loop struct {
 	pulse        pulse
 	period       time.Duration
 	restarts     restarts
-	failedPasses failedPasses
+	failedPasses background.Failures
 	alarm        alarm
 	standby      *func() store.Claim // ends the standby between two rounds; a pointer keeps Loop comparable
 	restsUntil   time.Time           // a round is owed then; zero without a rest
@@ -28,7 +29,7 @@ type Loop struct {
 
 // NewLoop returns a Loop. It starts nothing.
 func NewLoop(r *Runner, schedule cron.Schedule) *Loop {
-	return &Loop{runner: r, alarm: alarm{schedule: schedule}, log: r.opt.Log, pulse: newPulse(), period: period(schedule), failedPasses: failedPasses{log: r.opt.Log}}
+	return &Loop{runner: r, alarm: alarm{schedule: schedule}, log: r.opt.Log, pulse: newPulse(), period: period(schedule), failedPasses: background.Failures{Log: r.opt.Log}}
 }
 
 // Run works until ctx ends, then settles or releases its claimed tickets and returns nil. After a panic it logs and
@@ -54,7 +55,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	}
 	lanes.Go(func() { l.runner.rechecker.run(ctx, l.fell(l.log, "checks of refunds begin again")) })
 	lanes.Go(func() { l.runner.keepReleasing(ctx, l.fell(l.log, "relay begins again")) })
-	lanes.Go(func() { l.runner.planner.run(ctx, l.fell(l.log, "planner begins again")) })
+	lanes.Go(func() { l.runner.planner.Run(ctx, l.fell(l.log, "planner begins again")) })
 	if len(l.runner.opt.Periodic) > 0 {
 		lanes.Go(func() { l.runner.keepPeriodic(ctx, l.fell(l.log, "relay begins again")) })
 	}
@@ -92,14 +93,6 @@ func (l *Loop) Start(ctx context.Context, stopWithin time.Duration) (ended func(
 	}
 }
 
-// offer rings a bell without waiting for its listener.
-func offer(tick chan<- struct{}) {
-	select {
-	case tick <- struct{}{}:
-	default: // one is waiting already
-	}
-}
-
 // wakeUp makes a round if there is a reason for one, and says when to come again.
 func (l *Loop) wakeUp(ctx context.Context, why wake.Cause) wake.Next {
 	db := l.runner.opt.DB
@@ -123,7 +116,7 @@ func (l *Loop) nextWakeUp() wake.Next {
 		return wake.In(time.Until(l.restsUntil))
 	}
 	db := l.runner.opt.DB
-	in := l.failedPasses.wait() // 0 if no retry is needed
+	in := l.failedPasses.Wait() // 0 if no retry is needed
 	if !l.alarm.next.IsZero() {
 		untilTick := l.alarm.in(db.Now(), db.Jobs().Uptime())
 		if in == 0 || untilTick < in {
@@ -142,7 +135,7 @@ func (l *Loop) expectsTickets(ctx context.Context, why wake.Cause) bool {
 	if hasRested || why.Has(wake.Start|wake.Rung) {
 		return true
 	}
-	if why.Has(wake.Due) && l.failedPasses.failures > 0 {
+	if why.Has(wake.Due) && l.failedPasses.Wait() > 0 {
 		return true
 	}
 	// Another process's commit counts only if it has made a ticket due: two relays that record their passes would keep
@@ -158,9 +151,9 @@ func (l *Loop) round(ctx context.Context, mayBeEmpty bool) {
 		return
 	}
 	if err != nil {
-		l.failedPasses.failed(err)
+		l.failedPasses.Failed(err)
 	} else {
-		l.failedPasses.passed()
+		l.failedPasses.Passed()
 		l.pulse.beat()
 	}
 	if rest > 0 { // no standby, since the lease of its claim would run during the rest

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store/wake"
 )
 
@@ -144,7 +145,7 @@ func (p *pacer) noteWait(wait time.Duration) {
 	p.waitedUntil = time.Now().Add(wait)
 	if !p.watched {
 		p.watched = true
-		offer(p.waited)
+		background.Ring(p.waited)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -19,12 +20,12 @@ const periodicPoll = 10 * time.Second
 
 // periodicEntries are the entries that this process's settings name.
 type periodicEntries struct {
-	turn    chanLock // guards the entries
+	turn    background.Lock // guards the entries
 	entries map[string]*periodicEntry
 }
 
 func newPeriodicEntries(names []string) periodicEntries {
-	all := periodicEntries{turn: newChanLock(), entries: map[string]*periodicEntry{}}
+	all := periodicEntries{turn: background.NewLock(), entries: map[string]*periodicEntry{}}
 	for _, name := range names {
 		all.entries[name] = &periodicEntry{}
 	}
@@ -84,7 +85,7 @@ func (r *Runner) keepPeriodic(ctx context.Context, fell func(error)) {
 			r.opt.Log.Error("periodic tickets could not be added", "error", err)
 			return wake.In(min(periodicPoll, cmp.Or(nextIn, periodicPoll)))
 		}
-		return whenDue(nextIn)
+		return background.WhenDue(nextIn)
 	}})
 }
 
@@ -93,8 +94,8 @@ func (r *Runner) addPeriodic(ctx context.Context) (nextIn time.Duration, err err
 	if len(r.opt.Periodic) == 0 {
 		return 0, nil
 	}
-	r.periodic.turn.lock()
-	defer r.periodic.turn.unlock()
+	r.periodic.turn.Lock()
+	defer r.periodic.turn.Unlock()
 	var schedules []store.Schedule
 	var paused bool
 	err = r.opt.DB.View(ctx, func(tx *store.Tx) error {

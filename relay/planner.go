@@ -2,256 +2,105 @@ package relay
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
-	"sync/atomic"
-	"time"
 
-	"comanda/schema/workflow"
+	"comanda/relay/internal/background"
+	"comanda/relay/internal/planner"
 	"comanda/store"
-	"comanda/store/wake"
 )
 
-// planner starts the runs of workflows and plans those that are due. It sends nothing: the lanes send the steps.
-type planner struct {
-	r       *Runner
-	names   []string       // of the workflows whose runs this process starts. It plans the runs of any
-	workers map[string]int // by effect
-	bell    chan struct{}
-	inUse   atomic.Bool // the database has had a workflow, so commits may concern the planner
-
-	definitions *definitions
-	crashes     *planCrashes
-	slow        *slowPlans
-
-	turn         chanLock         // one pass at a time; it guards the fields below
-	after        map[string]int64 // by workflow: the last run that was planned, where its next pass goes on
-	failedPasses failedPasses
-}
-
-func newPlanner(r *Runner) *planner {
-	p := &planner{r: r, bell: make(chan struct{}, 1), turn: newChanLock(), failedPasses: failedPasses{log: r.opt.Log},
-		after: map[string]int64{}, definitions: newDefinitions(), crashes: &planCrashes{r: r}}
-	p.slow = newSlowPlans(p, r.planMemory)
-	p.workers = map[string]int{}
+func newPlanner(r *Runner) *planner.Planner {
+	opt := planner.Options{DB: r.opt.DB, Holder: r.opt.Holder, Log: r.opt.Log, Batch: r.opt.Batch, Crash: r.opt.Crash,
+		CheckSignal: r.opt.CheckSignal, Workers: map[string]int{}, TargetOf: r.targetOf, Memory: r.planMemory}
 	for _, l := range r.lanes {
-		p.workers[l.remote.Name] = l.remote.Concurrency
+		opt.Workers[l.remote.Name] = l.remote.Concurrency
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.opt.Effects)) {
 		if _, isWorkflow := r.opt.Effects[name].(Workflow); isWorkflow {
-			p.names = append(p.names, name)
+			opt.Workflows = append(opt.Workflows, name)
 		}
 	}
-	return p
+	return planner.New(opt, plannersRelay{r})
 }
 
-// run makes passes until ctx ends. fell is told of a panic.
-func (p *planner) run(ctx context.Context, fell func(error)) {
-	awaitWorkers := p.slow.start(ctx, fell)
-	defer awaitWorkers()
-	p.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: lookAfter, Others: wake.AtOnce, Bell: p.bell, Recover: fell, Do: p.round})
+// drainPlanner adds the tickets of the runs that it starts to sum.
+func (r *Runner) drainPlanner(ctx context.Context, sum *tallies) error {
+	started, err := r.planner.Drain(ctx)
+	sum.add(Tally{Claimed: started.Claimed, Done: started.Done, Review: started.Review})
+	return err
 }
 
-// ticketsMayBeDue asks for a pass, unless the database has no workflows.
-func (p *planner) ticketsMayBeDue() {
-	if p.inUse.Load() {
-		offer(p.bell)
-	}
+// plannersRelay implements planner.Relay, where its methods are documented.
+type plannersRelay struct{ r *Runner }
+
+func (p plannersRelay) NewRequest(limit int) (want store.ClaimRequest, drop func()) {
+	want = p.r.newRequest(limit)
+	return want, func() { p.r.watch.Drop(want.Token) }
 }
 
-// stepEnded asks for a pass. Another process may have added the first workflow since this one started.
-func (p *planner) stepEnded() {
-	p.inUse.Store(true)
-	offer(p.bell)
+func (p plannersRelay) Claim(ctx context.Context, want store.ClaimRequest) (store.Claim, error) {
+	return p.r.freeAndClaim(ctx, want)
 }
 
-// signalsArePending starts the planner of a database without workflows, where such a signal must still reach review.
-func (p *planner) signalsArePending() {
-	if !p.inUse.Swap(true) {
-		offer(p.bell)
-	}
+func (p plannersRelay) SyncAppDB(ctx context.Context) (readFrom int64, err error) {
+	return p.r.syncAppDB(ctx)
 }
 
-// gatherFor is the pause after a pass while a lane has a backlog. New steps would only queue there, and a pass over many runs
-// costs little more than one over a single run. So the planner leaves the lanes five times as long as it has taken, within
-// bounds that keep the latency of other workflows low.
-func gatherFor(passTook time.Duration) time.Duration {
-	return min(max(5*passTook, 25*time.Millisecond), 75*time.Millisecond)
+func (p plannersRelay) HasBacklog() bool {
+	return slices.ContainsFunc(p.r.lanes, func(l *lane) bool { return l.standingBacklog() != nil })
 }
 
-func (p *planner) round(ctx context.Context, why wake.Cause) wake.Next {
-	if why.Has(wake.Start) {
-		p.findOutIfInUse(ctx)
-	}
-	if !p.inUse.Load() {
-		return wake.Asleep()
-	}
-	began := time.Now()
-	result, err := p.pass(ctx)
-	if ctx.Err() != nil {
-		return wake.End()
-	}
+// Admit has a rule's ticket meet the shop's gate, as it would before a send.
+func (plannersRelay) Admit(tx *store.Tx, token string, t store.Ticket) (mayStart bool, err error) {
+	why, err := shopOf(tx).AskGate(t)
 	if err != nil {
-		p.failedPasses.failed(err)
-		return wake.In(p.failedPasses.wait()) // a commit ends this wait, since the fault may be one workflow's
+		return false, err
 	}
-	p.failedPasses.passed()
-	if !result.worked() {
-		return whenDue(result.nextIn)
+	if why == (store.Why{}) {
+		return true, nil
 	}
-	laneHasBacklog := slices.ContainsFunc(p.r.lanes, func(l *lane) bool { return l.standingBacklog() != nil })
-	if laneHasBacklog && !result.wasFull {
-		wake.Sleep(ctx, gatherFor(time.Since(began)))
-	}
-	return wake.In(0)
+	_, err = shopOf(tx).StopFor(token, t, why)
+	return false, err
 }
 
-// findOutIfInUse spares a database without workflows every further read. After an error it assumes that there are some.
-func (p *planner) findOutIfInUse(ctx context.Context) {
-	var all []workflow.Definition
-	err := p.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-		all, err = runsOf(tx).Workflows()
-		return err
-	})
-	if err != nil {
-		p.inUse.Store(true)
-		return
+func (p plannersRelay) CheckPayload(effect, payload string) error {
+	checker, canCheck := p.r.opt.Effects[effect].(Checker)
+	if !canCheck {
+		return nil
 	}
-	if len(all) > 0 {
-		p.inUse.Store(true)
-	}
+	return checker.Check(payload)
 }
 
-// passResult is what one pass has done.
-type passResult struct {
-	Tally                 // of the tickets that start runs
-	planned int           // runs, also those that were left to slowPlans
-	events  int           // signals, cancellations and timers
-	wasFull bool          // more runs are due
-	nextIn  time.Duration // until a ticket or a timer is due, or a run that was set aside is tried again; 0 if there is none
+func (p plannersRelay) PlansStored(stored []store.PlannedRun) {
+	for _, run := range stored {
+		p.r.reportPlan(run)
+	}
+	p.wakeLanes(stored)
 }
 
-func (r passResult) worked() bool { return r.Claimed > 0 || r.planned > 0 || r.events > 0 }
-
-func (r *passResult) comeBackIn(d time.Duration) {
-	if d > 0 && (r.nextIn == 0 || d < r.nextIn) {
-		r.nextIn = d
-	}
-}
-
-// pass starts one batch of each workflow's runs, and plans one batch. So workflows with backlogs take turns.
-func (p *planner) pass(ctx context.Context) (result passResult, err error) {
-	p.turn.lock()
-	defer p.turn.unlock()
-	if err := p.crashes.countOnce(ctx); err != nil {
-		return result, err
-	}
-	due, err := p.look(ctx, &result)
-	if err != nil {
-		return result, err
-	}
-	var failures []error
-	if due.signals { // first, so that a run starts with its early cancellation
-		failures = append(failures, p.dispatchSignals(ctx, &result))
-	}
-	if due.timers {
-		failures = append(failures, p.fireTimers(ctx, &result))
-	}
-	toPlan := due.toPlan
-	if result.events > 0 {
-		failures = append(failures, p.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
-			toPlan, err = runsOf(tx).DueWorkflows()
-			return err
-		}))
-	}
-	// A workflow without due runs has none that waits for its turn, so its next pass need not go round.
-	maps.DeleteFunc(p.after, func(name string, _ int64) bool { return !slices.Contains(toPlan, name) })
-	for _, name := range due.toStart {
-		failures = append(failures, p.startRuns(ctx, name, &result))
-		if !slices.Contains(toPlan, name) {
-			toPlan = append(toPlan, name)
-		}
-	}
-	for _, name := range toPlan {
-		failures = append(failures, p.planRuns(ctx, name, &result))
-	}
-	return result, errors.Join(failures...)
-}
-
-// dueWork is what a pass has to do.
-type dueWork struct {
-	toStart, toPlan []string // the workflows that have due tickets, and those that have due runs
-	signals, timers bool
-}
-
-func (p *planner) look(ctx context.Context, result *passResult) (due dueWork, err error) {
-	var withTickets []string
-	var outlooks []store.Outlook // of those workflows, and then that of the signals if there are any
-	var timers store.Outlook
-	err = p.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
-		due.toPlan, err = runsOf(tx).DueWorkflows()
-		if err != nil {
-			return err
-		}
-		timers, err = runsOf(tx).TimerOutlook()
-		if err != nil {
-			return err
-		}
-		kinds, err := tx.PendingTypes()
-		if err != nil {
-			return err
-		}
-		withTickets = nil
-		var scopes []store.Scope
-		for _, kind := range kinds {
-			if slices.Contains(p.names, kind) {
-				withTickets = append(withTickets, kind)
-				scopes = append(scopes, store.RealTarget(kind, store.InWorkflow))
+// wakeLanes wakes the lanes that have new steps, and nothing else. A lane need not poll for a step that is due at once. For a
+// delayed one it polls, and so learns how long to sleep.
+func (p plannersRelay) wakeLanes(stored []store.PlannedRun) {
+	hasNewStep := map[string]bool{} // by effect
+	hasDueStep := map[string]bool{}
+	for _, run := range stored {
+		for _, t := range run.Plan.Add {
+			hasNewStep[t.Effect] = true
+			if t.Delay == 0 && t.NotBefore.IsZero() {
+				hasDueStep[t.Effect] = true
 			}
 		}
-		if slices.ContainsFunc(kinds, store.GoesToRun) {
-			scopes = append(scopes, store.Signals())
-		}
-		outlooks, err = tx.Outlooks(scopes, p.r.targetOf)
-		return err
-	})
-	if err != nil {
-		return due, err
 	}
-	due.timers = timers.Due
-	result.comeBackIn(timers.NextIn)
-	for i, outlook := range outlooks {
-		result.comeBackIn(outlook.NextIn)
-		if i == len(withTickets) {
-			due.signals = outlook.Due
-		} else if outlook.Due {
-			due.toStart = append(due.toStart, withTickets[i])
+	for _, l := range p.r.lanes {
+		if !hasNewStep[l.remote.Name] {
+			continue
 		}
-	}
-	return due, nil
-}
-
-// mostPassesInDrain lets RunOnce return although a run keeps changing. What is left stays due.
-const mostPassesInDrain = 1000
-
-// drain makes passes until no run is due, it has started a batch of runs, or it has made mostPassesInDrain. It adds the
-// runs' tickets to sum.
-func (p *planner) drain(ctx context.Context, sum *tallies) error {
-	if !p.inUse.Load() {
-		p.findOutIfInUse(ctx)
-	}
-	started := 0
-	for passes := 0; passes < mostPassesInDrain && p.inUse.Load() && ctx.Err() == nil; passes++ {
-		result, err := p.pass(ctx)
-		sum.add(result.Tally)
-		if err != nil {
-			return err
+		nap := l.nap.Load()
+		halted, _ := l.halted.Load().(store.Halt)
+		if hasDueStep[l.remote.Name] && nap != nil && halted == store.NotHalted {
+			nap.due.Store(true)
 		}
-		started += result.Claimed
-		if !result.worked() || started >= p.r.opt.Batch {
-			break
-		}
+		background.Ring(l.poke)
 	}
-	return nil
 }

@@ -35,7 +35,7 @@ func planUnlessKilled(ctx context.Context, path string) error {
 		return nil
 	})
 	opt := Options{DB: db, Holder: holder, Effects: Effects{"flow": Workflow{Name: "flow"}, "test": deadly}}
-	return NewRunner(opt).planner.drain(ctx, &tallies{})
+	return NewRunner(opt).drainPlanner(ctx, &tallies{})
 }
 
 func TestPlanThatKillsTheProcess(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/relay/internal/planner"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -45,12 +46,12 @@ func putRuns(t *testing.T, db *store.DB, prefix string, n int) {
 
 func planOnce(t *testing.T, r *Runner, wantPlanned int) {
 	t.Helper()
-	result, err := r.planner.pass(t.Context())
+	result, err := r.planner.Pass(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if result.planned != wantPlanned {
-		t.Fatalf("%d runs were planned, want %d", result.planned, wantPlanned)
+	if result.Planned != wantPlanned {
+		t.Fatalf("%d runs were planned, want %d", result.Planned, wantPlanned)
 	}
 }
 
@@ -109,7 +110,7 @@ func TestBatchOfStepsCostsNoStatementForEachRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.wantDraft("the starts", "INSERT runs", func() {
-		if err := r.planner.startClaimed(claim.Token, "flow", claim.Tickets, &passResult{}); err != nil {
+		if err := r.planner.StartClaimed(claim.Token, "flow", claim.Tickets, &planner.Result{}); err != nil {
 			t.Fatal(err)
 		}
 	})

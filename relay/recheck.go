@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -53,17 +54,17 @@ func (k *rechecker) run(ctx context.Context, fell func(error)) {
 	if len(k.gateways) == 0 {
 		return
 	}
-	failedPasses := failedPasses{log: k.r.opt.Log}
+	failedPasses := background.Failures{Log: k.r.opt.Log}
 	do := func(ctx context.Context, why wake.Cause) wake.Next {
 		next, err := k.pass(ctx, why.Has(wake.Clock))
 		if ctx.Err() != nil {
 			return wake.End()
 		}
 		if err != nil {
-			failedPasses.failed(err)
+			failedPasses.Failed(err)
 			return wake.Pause(noticeRoundsWithin)
 		}
-		failedPasses.passed()
+		failedPasses.Passed()
 		return next
 	}
 	k.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: noticeRoundsWithin, Others: noticeRoundsWithin, Recover: fell, Do: do})

@@ -71,7 +71,7 @@ func (r *Runner) canDecode(tx *store.Tx, ticket int64) (bool, error) {
 		return false, err
 	}
 	if t.EffectType == store.TicketSignal {
-		return r.planner.canDecodeSignal(tx, t)
+		return r.planner.CanDecodeSignal(tx, t)
 	}
 	outgoing, err := tx.Outgoing(ticket, t.EffectType) // which has the personal data too
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 )
 
@@ -135,7 +136,7 @@ func TestReleasedTicketWaitsBehindAnOldOne(t *testing.T) {
 		defer d.startNewProgram(true)()
 		d.wantSent()
 		d.act(1, store.ActDiscard)
-		time.Sleep(2 * lookAfter)
+		time.Sleep(2 * background.LookAfter)
 		d.wantSent("test:young")
 	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 	"comanda/store/crashdisk"
 	"comanda/store/pgtest"
@@ -59,7 +60,7 @@ func linesWith(log *testrun.Log, part string) (n int) {
 }
 
 // The disk answers with errors, or has no room, for a minute. The relay stays, tries less and less often, says so
-// once for the local effects and once for the target, and goes on by itself within longestPassBackoff, though its
+// once for the local effects and once for the target, and goes on by itself within background.LongestBackoff, though its
 // schedule is hourly.
 func TestDiskFailsForAMinute(t *testing.T) {
 	for name, ill := range map[string]map[crashdisk.Kind]int32{"errors": noWrites, "no room": noRoom} {
@@ -103,7 +104,7 @@ func failForAMinute(t *testing.T, ill map[crashdisk.Kind]int32) {
 		disk.Break(nil)
 		began := time.Now()
 		for counts(t, db).Done < 4 {
-			if time.Since(began) > 3*longestPassBackoff {
+			if time.Since(began) > 3*background.LongestBackoff {
 				t.Fatalf("not recovered %s after the disk was well: %+v\n%s", time.Since(began), counts(t, db), log)
 			}
 			time.Sleep(100 * time.Millisecond)

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/relay/internal/planner"
 	"comanda/store"
 )
 
@@ -27,7 +28,7 @@ type Runner struct {
 	targetOf   map[string]string        // the target of each effect type
 	elsewhere  atomic.Pointer[[]string] // see Loop.Unaddressed
 	rechecker  *rechecker
-	planner    *planner
+	planner    *planner.Planner
 	planMemory int64 // bytes
 	trimmers   trimmers
 	periodic   periodicEntries
@@ -69,7 +70,7 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 		return local, err
 	}
 	sum.add(local)
-	planErr := r.planner.drain(ctx, sum)
+	planErr := r.drainPlanner(ctx, sum)
 	var under sync.WaitGroup
 	limit := r.opt.Batch - local.Claimed
 	for _, l := range r.lanes {
@@ -80,7 +81,7 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 		}
 	}
 	under.Wait()
-	err = cmp.Or(err, periodicErr, planErr, r.planner.drain(ctx, sum))
+	err = cmp.Or(err, periodicErr, planErr, r.drainPlanner(ctx, sum))
 	if err != nil {
 		return sum.total(), err
 	}
@@ -93,11 +94,11 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 // noteUnaddressed records for the watchdog those of the targets that have no lane in this process.
 func (r *Runner) noteUnaddressed(targets []string) {
 	if slices.ContainsFunc(targets, store.GoesToRun) {
-		r.planner.signalsArePending()
+		r.planner.SignalsArePending()
 	}
 	targets = slices.DeleteFunc(slices.Clone(targets), func(name string) bool {
 		hasLane := slices.ContainsFunc(r.lanes, func(l *lane) bool { return store.Family(l.remote.Name) == name })
-		return hasLane || slices.Contains(r.planner.names, name) || store.GoesToRun(name)
+		return hasLane || r.planner.Starts(name) || store.GoesToRun(name)
 	})
 	r.elsewhere.Store(&targets)
 }

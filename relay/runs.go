@@ -3,30 +3,12 @@ package relay
 import (
 	"time"
 
-	"comanda/schema/workflow"
 	"comanda/store"
 )
 
-// runsSide is all that the relay asks of the store about workflows and periodic tickets. Each call is part of the relay's
+// runsSide is all that the relay asks of the store about steps and periodic tickets. Each call is part of the relay's
 // own transaction. The methods are documented in store/internal/runs.
 type runsSide interface {
-	// To start and plan runs.
-	StartRuns(token, name string, tickets []store.Ticket) (int, error)
-	Workflows() ([]workflow.Definition, error)
-	WorkflowDefinition(digest string) (workflow.Definition, error)
-	DueWorkflows() ([]string, error)
-	RunsToPlan(store.DueFilter) ([]store.DueRun, error)
-	StepValues(run int64, from workflow.Ref, limit int) ([]workflow.Ticket, error)
-	StepFailure(run int64, step string) (workflow.Failure, error)
-	DueRunIDs() ([]int64, error)
-	CountPlanCrashes(ids []int64) error
-	StorePlans([]store.PlannedRun) ([]store.PlannedRun, error)
-
-	// To give runs their signals, timeouts and deadlines.
-	DispatchSignal(token string, t store.Ticket) error
-	TimerOutlook() (store.Outlook, error)
-	FireTimersDueBy(limit int, dueBy int64) (int, error)
-
 	// To send a step.
 	AskStepGate(t store.Ticket) (store.StepGate, error)
 	HoldStep(token string, ticket int64, gate store.StepGate) (bool, error)

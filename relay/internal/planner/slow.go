@@ -1,4 +1,4 @@
-package relay
+package planner
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/relay/internal/background"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/wake"
@@ -18,15 +19,15 @@ import (
 // starts again at the next level, which has one worker and a larger budget. So a plan waits only for others of its own size, and
 // any number of large runs need the memory of one.
 
-// batchBudget is enough for a plain fan-out of the largest width.
-var batchBudget = workflow.Budget{Memory: 8 << 20, Instructions: 200_000, CPUTime: 50 * time.Millisecond, Tentative: true}
+// BatchBudget is enough for a plain fan-out of the largest width.
+var BatchBudget = workflow.Budget{Memory: 8 << 20, Instructions: 200_000, CPUTime: 50 * time.Millisecond, Tentative: true}
 
 // setAsideWait is how long a run is left alone after its plan could not be made or stored.
 const setAsideWait = 5 * time.Second
 
 // slowPlans has the due runs that the planner's batches leave out: those at its levels, and those that were set aside.
 type slowPlans struct {
-	p         *planner
+	p         *Planner
 	levels    []*level
 	isRunning atomic.Bool
 
@@ -49,7 +50,7 @@ type slowPlan struct {
 }
 
 // newSlowPlans takes the memory of the full budget.
-func newSlowPlans(p *planner, memory int64) *slowPlans {
+func newSlowPlans(p *Planner, memory int64) *slowPlans {
 	s := &slowPlans{p: p, byRun: map[int64]*slowPlan{}}
 	for _, budget := range []workflow.Budget{
 		{Memory: memory / 4, Instructions: 5_000_000, CPUTime: time.Second, Tentative: true},
@@ -69,7 +70,7 @@ func (s *slowPlans) start(ctx context.Context, fell func(error)) (await func()) 
 	var workers sync.WaitGroup
 	for _, l := range s.levels {
 		workers.Go(func() {
-			s.p.r.opt.DB.Jobs().Run(ctx, wake.Job{Bell: l.bell, Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+			s.p.opt.DB.Jobs().Run(ctx, wake.Job{Bell: l.bell, Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 				return s.planNext(ctx, l)
 			}})
 		})
@@ -123,7 +124,7 @@ func (s *slowPlans) add(name string, run store.DueRun) {
 
 func (l *level) enqueue(plan *slowPlan) {
 	l.queue = append(l.queue, plan)
-	offer(l.bell)
+	background.Ring(l.bell)
 }
 
 func (s *slowPlans) setAside(run, version int64) {
@@ -186,7 +187,7 @@ func (s *slowPlans) take(l *level, cancel context.CancelFunc) *slowPlan {
 
 // finish passes a run on to the last level, or back to the batches.
 func (s *slowPlans) finish(plan *slowPlan, isOverBudget bool) {
-	defer offer(s.p.bell)
+	defer background.Ring(s.p.bell)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -202,7 +203,7 @@ func (s *slowPlans) finish(plan *slowPlan, isOverBudget bool) {
 func (s *slowPlans) planAndStore(ctx context.Context, plan *slowPlan, budget workflow.Budget) error {
 	p := s.p
 	var due []store.DueRun
-	err := p.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err := p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
 		due, err = p.readRuns(tx, store.DueFilter{Workflow: plan.workflow, After: plan.run - 1, Limit: 1})
 		return err
 	})

@@ -1,4 +1,4 @@
-package relay
+package planner
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func mustPlanAlone(run store.DueRun) bool {
 
 // planCrashes is guarded by the planner's turn, except for mark.
 type planCrashes struct {
-	r         *Runner
+	opt       Options
 	isCounted bool
 	suspects  map[int64]bool // the runs that were due at the start, and were not planned since; nil until they are read
 }
@@ -44,7 +44,7 @@ func (c *planCrashes) countOnce(ctx context.Context) error {
 		return nil
 	}
 	var due []int64
-	err := c.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err := c.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
 		due, err = runsOf(tx).DueRunIDs()
 		return err
 	})
@@ -60,7 +60,7 @@ func (c *planCrashes) countOnce(ctx context.Context) error {
 
 func (c *planCrashes) count(ctx context.Context) error {
 	var runs []int64
-	for _, mark := range c.r.opt.Holder.LeftMarks() {
+	for _, mark := range c.opt.Holder.LeftMarks() {
 		if mark%planMarkStep == 0 {
 			runs = append(runs, mark/planMarkStep)
 		}
@@ -68,8 +68,8 @@ func (c *planCrashes) count(ctx context.Context) error {
 	if len(runs) == 0 {
 		return nil
 	}
-	c.r.opt.Log.Warn("a process has died while it planned these runs", "runs", runs)
-	return c.r.opt.DB.Update(ctx, func(tx *store.Tx) error { return runsOf(tx).CountPlanCrashes(runs) })
+	c.opt.Log.Warn("a process has died while it planned these runs", "runs", runs)
+	return c.opt.DB.Update(ctx, func(tx *store.Tx) error { return runsOf(tx).CountPlanCrashes(runs) })
 }
 
 // takeSuspect reports whether this is the first plan of a run that was due at the start.
@@ -80,6 +80,6 @@ func (c *planCrashes) takeSuspect(run int64) bool {
 }
 
 func (c *planCrashes) mark(run int64) (unmark func()) {
-	end := c.r.opt.Holder.Mark(run * planMarkStep)
+	end := c.opt.Holder.Mark(run * planMarkStep)
 	return func() { end(false) }
 }

@@ -1,4 +1,4 @@
-package relay
+package planner
 
 import (
 	"context"
@@ -7,29 +7,30 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"comanda/relay/internal/background"
 	"comanda/schema/jq"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
 
 // startRuns claims a batch of a workflow's tickets, and starts their runs.
-func (p *planner) startRuns(ctx context.Context, name string, result *passResult) error {
-	want := p.r.newRequest(p.r.opt.Batch)
-	defer p.r.watch.Drop(want.Token)
+func (p *Planner) startRuns(ctx context.Context, name string, result *Result) error {
+	want, drop := p.relay.NewRequest(p.opt.Batch)
+	defer drop()
 	want.Scope = store.RealTarget(name, store.InWorkflow)
-	claim, err := p.r.freeAndClaim(ctx, want)
+	claim, err := p.relay.Claim(ctx, want)
 	if err != nil {
 		return err
 	}
 	if len(claim.Tickets) == 0 {
-		result.comeBackIn(pollAfter)
+		result.comeBackIn(background.PollAfter)
 		return nil
 	}
-	p.r.opt.Crash("relay.claimed")
+	p.opt.Crash("relay.claimed")
 	result.Claimed += len(claim.Tickets)
 	result.wasFull = result.wasFull || len(claim.Tickets) == want.Limit
 
-	err = p.startClaimed(claim.Token, name, claim.Tickets, result)
+	err = p.StartClaimed(claim.Token, name, claim.Tickets, result)
 	if !store.IsRowFault(err) {
 		return err
 	}
@@ -41,8 +42,8 @@ func (p *planner) startRuns(ctx context.Context, name string, result *passResult
 }
 
 // startOrPark leaves a ticket to a person if the database refuses its run.
-func (p *planner) startOrPark(token, name string, t store.Ticket, result *passResult) error {
-	refusal := p.startClaimed(token, name, []store.Ticket{t}, result)
+func (p *Planner) startOrPark(token, name string, t store.Ticket, result *Result) error {
+	refusal := p.StartClaimed(token, name, []store.Ticket{t}, result)
 	if !store.IsRowFault(refusal) {
 		return refusal
 	}
@@ -50,24 +51,25 @@ func (p *planner) startOrPark(token, name string, t store.Ticket, result *passRe
 	return p.park(token, t, refusal)
 }
 
-func (p *planner) park(token string, t store.Ticket, refusal error) error {
-	return p.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
-		_, err := tx.ReviewFor(token, t.ID, "failed", whyOf(refusal))
+func (p *Planner) park(token string, t store.Ticket, refusal error) error {
+	why := store.NewWhy(refusal.Error(), store.CauseEffectFailed, "kind", "error", "answer", refusal.Error())
+	return p.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
+		_, err := tx.ReviewFor(token, t.ID, "failed", why)
 		return err
 	})
 }
 
-// startClaimed goes on after the relay was asked to stop, so that it leaves no claim behind.
-func (p *planner) startClaimed(token, name string, tickets []store.Ticket, result *passResult) error {
+// StartClaimed goes on after the relay was asked to stop, so that it leaves no claim behind.
+func (p *Planner) StartClaimed(token, name string, tickets []store.Ticket, result *Result) error {
 	badInputs := map[int64]error{}
 	for _, t := range tickets {
 		badInputs[t.ID] = checkInput(t.Payload)
 	}
 	var started int
-	err := p.r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) error {
+	err := p.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) error {
 		var ready []store.Ticket
 		for _, t := range tickets {
-			mayStart, err := admit(tx, token, t, badInputs[t.ID])
+			mayStart, err := p.admit(tx, token, t, badInputs[t.ID])
 			if err != nil {
 				return err
 			}
@@ -101,19 +103,16 @@ func checkInput(payload string) error {
 	return nil
 }
 
-// admit ends the claim of a ticket that must start no run. A rule's ticket meets the shop's gate, as it would before a send.
-func admit(tx *store.Tx, token string, t store.Ticket, badInput error) (mayStart bool, err error) {
+// admit ends the claim of a ticket that must start no run.
+func (p *Planner) admit(tx *store.Tx, token string, t store.Ticket, badInput error) (mayStart bool, err error) {
 	if badInput != nil {
-		_, err := tx.ReviewFor(token, t.ID, "undecodable", undecodable(badInput.Error()))
-		return false, err
+		return false, reviewUndecodable(tx, token, t, badInput)
 	}
-	why, err := shopOf(tx).AskGate(t)
-	if err != nil {
-		return false, err
-	}
-	if why == (store.Why{}) {
-		return true, nil
-	}
-	_, err = shopOf(tx).StopFor(token, t, why)
-	return false, err
+	return p.relay.Admit(tx, token, t)
+}
+
+func reviewUndecodable(tx *store.Tx, token string, t store.Ticket, complaint error) error {
+	why := store.NewWhy(complaint.Error(), store.CauseEffectFailed, "kind", "undecodable", "answer", complaint.Error())
+	_, err := tx.ReviewFor(token, t.ID, "undecodable", why)
+	return err
 }

@@ -1,4 +1,4 @@
-package relay
+package planner
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 )
 
 // nextDue reads the due runs after f.After, and then those from the beginning. So a run that keeps changing takes no other's turn.
-func (p *planner) nextDue(ctx context.Context, f store.DueFilter) (due []store.DueRun, err error) {
-	err = p.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+func (p *Planner) nextDue(ctx context.Context, f store.DueFilter) (due []store.DueRun, err error) {
+	err = p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
 		due, err = p.readRuns(tx, f)
 		if err != nil {
 			return err
@@ -28,7 +28,7 @@ func (p *planner) nextDue(ctx context.Context, f store.DueFilter) (due []store.D
 }
 
 // readRuns reads due runs, and compiles their definitions. If one of those names a further effect, it reads them again with that.
-func (p *planner) readRuns(tx *store.Tx, f store.DueFilter) ([]store.DueRun, error) {
+func (p *Planner) readRuns(tx *store.Tx, f store.DueFilter) ([]store.DueRun, error) {
 	for {
 		f.Effects = p.definitions.effectsOf(f.Workflow)
 		due, err := runsOf(tx).RunsToPlan(f)
@@ -50,12 +50,12 @@ func (p *planner) readRuns(tx *store.Tx, f store.DueFilter) ([]store.DueRun, err
 const valuesInPage = 32
 
 // loader returns the workflow.Run.Load of a run. It keeps one page, since a plan reads a step's tickets in their order.
-func (p *planner) loader(ctx context.Context, run int64) func(workflow.Ref) (string, string, error) {
+func (p *Planner) loader(ctx context.Context, run int64) func(workflow.Ref) (string, string, error) {
 	var page []workflow.Ticket
 	return func(ref workflow.Ref) (result, element string, err error) {
 		isWanted := func(t workflow.Ticket) bool { return t.Ref == ref }
 		if !slices.ContainsFunc(page, isWanted) {
-			err := p.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+			err := p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
 				page, err = runsOf(tx).StepValues(run, ref, valuesInPage)
 				return err
 			})
@@ -72,9 +72,9 @@ func (p *planner) loader(ctx context.Context, run int64) func(workflow.Ref) (str
 }
 
 // failureLoader returns the workflow.Run.LoadFailure of a run.
-func (p *planner) failureLoader(ctx context.Context, run int64) func(string) (workflow.Failure, error) {
+func (p *Planner) failureLoader(ctx context.Context, run int64) func(string) (workflow.Failure, error) {
 	return func(step string) (failure workflow.Failure, err error) {
-		err = p.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+		err = p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
 			failure, err = runsOf(tx).StepFailure(run, step)
 			return err
 		})

@@ -1,12 +1,12 @@
-package relay
+package planner
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 
+	"comanda/relay/internal/background"
 	"comanda/store"
 )
 
@@ -15,14 +15,14 @@ const signalsAtOnce = 32
 
 // dispatchSignals hands a batch of signals and cancellations to their runs. Nothing leaves the database, so their claim shares
 // that transaction.
-func (p *planner) dispatchSignals(ctx context.Context, result *passResult) error {
-	want := p.r.newRequest(min(p.r.opt.Batch, signalsAtOnce))
-	defer p.r.watch.Drop(want.Token)
+func (p *Planner) dispatchSignals(ctx context.Context, result *Result) error {
+	want, drop := p.relay.NewRequest(min(p.opt.Batch, signalsAtOnce))
+	defer drop()
 	want.Scope = store.Signals()
 
-	p.r.opt.Crash("signal.before_write")
+	p.opt.Crash("signal.before_write")
 	var claim store.Claim
-	err := p.r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+	err := p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
 		claim, err = tx.Claim(want)
 		if err != nil {
 			return err
@@ -40,26 +40,25 @@ func (p *planner) dispatchSignals(ctx context.Context, result *passResult) error
 	if err != nil {
 		return fmt.Errorf("dispatch signals: %w", err)
 	}
-	p.r.opt.Crash("signal.after_commit")
+	p.opt.Crash("signal.after_commit")
 	result.countEvents(len(claim.Tickets))
 	return nil
 }
 
-func (p *planner) dispatch(tx *store.Tx, token string, t store.Ticket) error {
+func (p *Planner) dispatch(tx *store.Tx, token string, t store.Ticket) error {
 	_, badData, err := p.checkSignal(tx, t)
 	if err != nil {
 		return err
 	}
 	if badData != nil {
-		_, err := tx.ReviewFor(token, t.ID, "undecodable", undecodable(badData.Error()))
-		return err
+		return reviewUndecodable(tx, token, t, badData)
 	}
 	return runsOf(tx).DispatchSignal(token, t)
 }
 
 // checkSignal asks Options.CheckSignal. The workflow is "" for a signal that comes before its run.
-func (p *planner) checkSignal(tx *store.Tx, t store.Ticket) (workflow string, badData, err error) {
-	if p.r.opt.CheckSignal == nil || store.CheckSignal(t.EffectType, t.Payload) != nil { // DispatchSignal refuses a malformed one
+func (p *Planner) checkSignal(tx *store.Tx, t store.Ticket) (workflow string, badData, err error) {
+	if p.opt.CheckSignal == nil || store.CheckSignal(t.EffectType, t.Payload) != nil { // DispatchSignal refuses a malformed one
 		return "", nil, nil
 	}
 	signal := struct {
@@ -74,18 +73,18 @@ func (p *planner) checkSignal(tx *store.Tx, t store.Ticket) (workflow string, ba
 	if len(starts) > 0 {
 		workflow = starts[0].EffectType
 	}
-	return workflow, p.r.opt.CheckSignal(workflow, signal.Signal, signal.Data), nil
+	return workflow, p.opt.CheckSignal(workflow, signal.Signal, signal.Data), nil
 }
 
-// canDecodeSignal is false for the workflow of another program, whose types this one does not know.
-func (p *planner) canDecodeSignal(tx *store.Tx, t store.Ticket) (bool, error) {
+// CanDecodeSignal is false for the workflow of another program, whose types this one does not know.
+func (p *Planner) CanDecodeSignal(tx *store.Tx, t store.Ticket) (bool, error) {
 	workflow, badData, err := p.checkSignal(tx, t)
-	return badData == nil && slices.Contains(p.names, workflow), err
+	return badData == nil && p.Starts(workflow), err
 }
 
 // dispatchOneByOne keeps one bad row from holding up the other signals.
-func (p *planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest) (store.Claim, error) {
-	claim, err := p.r.freeAndClaim(ctx, want)
+func (p *Planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest) (store.Claim, error) {
+	claim, err := p.relay.Claim(ctx, want)
 	if err != nil {
 		return claim, err
 	}
@@ -96,8 +95,8 @@ func (p *planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest)
 	return claim, errors.Join(failures...)
 }
 
-func (p *planner) dispatchOrPark(token string, t store.Ticket) error {
-	refusal := p.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return p.dispatch(tx, token, t) })
+func (p *Planner) dispatchOrPark(token string, t store.Ticket) error {
+	refusal := p.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return p.dispatch(tx, token, t) })
 	if !store.IsRowFault(refusal) {
 		return refusal
 	}
@@ -105,31 +104,31 @@ func (p *planner) dispatchOrPark(token string, t store.Ticket) error {
 }
 
 // fireTimers fires a batch of timeouts and deadlines.
-func (p *planner) fireTimers(ctx context.Context, result *passResult) error {
-	readFrom, err := p.r.syncAppDB(ctx)
+func (p *Planner) fireTimers(ctx context.Context, result *Result) error {
+	readFrom, err := p.relay.SyncAppDB(ctx)
 	if err != nil { // its reader reports that
-		result.comeBackIn(pollAfter)
+		result.comeBackIn(background.PollAfter)
 		return nil
 	}
-	p.r.opt.Crash("timeout.before_write")
+	p.opt.Crash("timeout.before_write")
 	var handled int
-	err = p.r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+	err = p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
 		handled, err = runsOf(tx).FireTimersDueBy(signalsAtOnce, readFrom)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("fire timeouts and deadlines: %w", err)
 	}
-	p.r.opt.Crash("timeout.after_commit")
+	p.opt.Crash("timeout.after_commit")
 	result.countEvents(handled)
 	return nil
 }
 
 // countEvents asks for a later pass if a signal or a timer was due, and none could be handled.
-func (r *passResult) countEvents(n int) {
+func (r *Result) countEvents(n int) {
 	r.events += n
 	r.wasFull = r.wasFull || n >= signalsAtOnce
 	if n == 0 {
-		r.comeBackIn(pollAfter)
+		r.comeBackIn(background.PollAfter)
 	}
 }

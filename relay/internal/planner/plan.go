@@ -1,4 +1,4 @@
-package relay
+package planner
 
 import (
 	"context"
@@ -20,10 +20,10 @@ const (
 )
 
 // planRuns reads a batch of a workflow's due runs, plans them with no transaction open, and stores the plans.
-func (p *planner) planRuns(ctx context.Context, name string, result *passResult) error {
+func (p *Planner) planRuns(ctx context.Context, name string, result *Result) error {
 	except, backIn := p.slow.excluded()
 	result.comeBackIn(backIn)
-	due, err := p.nextDue(ctx, store.DueFilter{Workflow: name, After: p.after[name], Limit: p.r.opt.Batch, Except: except})
+	due, err := p.nextDue(ctx, store.DueFilter{Workflow: name, After: p.after[name], Limit: p.opt.Batch, Except: except})
 	if err != nil {
 		return fmt.Errorf("read the runs of %s: %w", name, err)
 	}
@@ -31,23 +31,23 @@ func (p *planner) planRuns(ctx context.Context, name string, result *passResult)
 	if ctx.Err() != nil || tried == 0 {
 		return nil
 	}
-	result.planned += tried
-	result.wasFull = result.wasFull || len(due) == p.r.opt.Batch || tried < len(due)
+	result.Planned += tried
+	result.wasFull = result.wasFull || len(due) == p.opt.Batch || tried < len(due)
 	p.after[name] = due[tried-1].ID
 	if len(planned) == 0 {
 		return nil
 	}
 
-	p.r.opt.Crash("plan.before_write")
+	p.opt.Crash("plan.before_write")
 	if err := p.storeAll(ctx, planned); err != nil {
 		return fmt.Errorf("plan the runs of %s: %w", name, err)
 	}
-	p.r.opt.Crash("plan.after_commit")
+	p.opt.Crash("plan.after_commit")
 	return nil
 }
 
 // planSome plans runs until one of a batch's bounds is reached. It has tried the first so many, and left the slow ones to p.slow.
-func (p *planner) planSome(ctx context.Context, name string, due []store.DueRun) (planned []store.PlannedRun, tried int) {
+func (p *Planner) planSome(ctx context.Context, name string, due []store.DueRun) (planned []store.PlannedRun, tried int) {
 	began := time.Now()
 	var tickets, bytes int
 	for _, run := range due {
@@ -82,14 +82,14 @@ func (p *planner) planSome(ctx context.Context, name string, due []store.DueRun)
 }
 
 // planInBatch plans a run within the smallest budget. Without a loop nothing would take a slow plan over, so it has the full one.
-func (p *planner) planInBatch(ctx context.Context, run store.DueRun) store.PlannedRun {
+func (p *Planner) planInBatch(ctx context.Context, run store.DueRun) store.PlannedRun {
 	p.slow.drop(run.ID) // it has changed, so a plan that is under way could not be stored
 	budget := p.slow.fullBudget()
 	if p.slow.isRunning.Load() {
 		if mustPlanAlone(run) {
 			return store.PlannedRun{Plan: workflow.Plan{Err: workflow.ErrOverBudget}}
 		}
-		budget = batchBudget
+		budget = BatchBudget
 	}
 	if p.crashes.takeSuspect(run.ID) {
 		unmark := p.crashes.mark(run.ID)
@@ -99,13 +99,13 @@ func (p *planner) planInBatch(ctx context.Context, run store.DueRun) store.Plann
 }
 
 // plan plans one run. A panic, as in an effect's check of a payload, makes the run wait like one that kills the process.
-func (p *planner) plan(ctx context.Context, run store.DueRun, budget workflow.Budget) (planned store.PlannedRun) {
+func (p *Planner) plan(ctx context.Context, run store.DueRun, budget workflow.Budget) (planned store.PlannedRun) {
 	run.Run.Budget = budget
 	run.Run.Crashes = run.Crashes >= mostPlanCrashes
-	planned = store.PlannedRun{DueRun: run, Workers: p.workers}
+	planned = store.PlannedRun{DueRun: run, Workers: p.opt.Workers}
 
 	input := run.Run // a copy, so that the batch does not keep the loader's page
-	input.CheckPayload = p.checkPayload
+	input.CheckPayload = p.relay.CheckPayload
 	input.Load = p.loader(ctx, run.ID)
 	input.LoadFailure = p.failureLoader(ctx, run.ID)
 	compiled := p.definitions.compiled(run.Digest)
@@ -114,7 +114,7 @@ func (p *planner) plan(ctx context.Context, run store.DueRun, budget workflow.Bu
 		if cause == nil {
 			return
 		}
-		p.r.opt.Log.Error("the plan of a run panicked", "run", run.ID, "workflow", run.Workflow(), "panic", cause, "stack", string(debug.Stack()))
+		p.opt.Log.Error("the plan of a run panicked", "run", run.ID, "workflow", run.Workflow(), "panic", cause, "stack", string(debug.Stack()))
 		input.Crashes = true
 		planned.Plan = compiled.Plan(ctx, input)
 	}()
@@ -123,22 +123,13 @@ func (p *planner) plan(ctx context.Context, run store.DueRun, budget workflow.Bu
 }
 
 // setAside leaves a run alone for a while, so that its fault holds up no other.
-func (p *planner) setAside(run store.DueRun, why error) {
-	p.r.opt.Log.Error("the plan of a run could not be made or stored, and is tried again", "run", run.ID, "workflow", run.Workflow(), "error", why)
+func (p *Planner) setAside(run store.DueRun, why error) {
+	p.opt.Log.Error("the plan of a run could not be made or stored, and is tried again", "run", run.ID, "workflow", run.Workflow(), "error", why)
 	p.slow.setAside(run.ID, run.Version)
 }
 
-// checkPayload accepts any payload for an effect that only another process has.
-func (p *planner) checkPayload(effect, payload string) error {
-	checker, canCheck := p.r.opt.Effects[effect].(Checker)
-	if !canCheck {
-		return nil
-	}
-	return checker.Check(payload)
-}
-
 // storeAll stores plans together, or else one by one, so that a run whose plan the database refuses holds up no other.
-func (p *planner) storeAll(ctx context.Context, planned []store.PlannedRun) error {
+func (p *Planner) storeAll(ctx context.Context, planned []store.PlannedRun) error {
 	err := p.store(ctx, planned...)
 	if !isFaultOfOneRun(err) {
 		return err
@@ -159,46 +150,17 @@ func (p *planner) storeAll(ctx context.Context, planned []store.PlannedRun) erro
 	return nil
 }
 
-func (p *planner) store(ctx context.Context, planned ...store.PlannedRun) error {
+func (p *Planner) store(ctx context.Context, planned ...store.PlannedRun) error {
 	var stored []store.PlannedRun
-	err := p.r.opt.DB.UpdateDraft(ctx, nil, func(tx *store.Tx) (err error) {
+	err := p.opt.DB.UpdateDraft(ctx, nil, func(tx *store.Tx) (err error) {
 		stored, err = runsOf(tx).StorePlans(planned)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	for _, run := range stored {
-		p.r.reportPlan(run)
-	}
-	p.wakeLanes(stored)
+	p.relay.PlansStored(stored)
 	return nil
-}
-
-// wakeLanes wakes the lanes that have new steps, and nothing else. A lane need not poll for a step that is due at once. For a
-// delayed one it polls, and so learns how long to sleep.
-func (p *planner) wakeLanes(stored []store.PlannedRun) {
-	hasNewStep := map[string]bool{} // by effect
-	hasDueStep := map[string]bool{}
-	for _, run := range stored {
-		for _, t := range run.Plan.Add {
-			hasNewStep[t.Effect] = true
-			if t.Delay == 0 && t.NotBefore.IsZero() {
-				hasDueStep[t.Effect] = true
-			}
-		}
-	}
-	for _, l := range p.r.lanes {
-		if !hasNewStep[l.remote.Name] {
-			continue
-		}
-		nap := l.nap.Load()
-		halted, _ := l.halted.Load().(store.Halt)
-		if hasDueStep[l.remote.Name] && nap != nil && halted == store.NotHalted {
-			nap.due.Store(true)
-		}
-		offer(l.poke)
-	}
 }
 
 func isFaultOfOneRun(err error) bool {
