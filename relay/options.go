@@ -20,7 +20,7 @@ type Options struct {
 	Log     *slog.Logger       // nil discards
 	Observe Observer           // its funcs may be nil
 
-	// CheckSignal sends a signal to review if its data does not suit its run's workflow. It must be quick, and may be nil.
+	// CheckSignal sends a signal to review if its data does not suit its run's workflow. It runs outside of any write, and may be nil.
 	CheckSignal func(workflow, signal string, data []byte) error
 
 	// AppDB is read before timers fire and steps begin, since it may have their signals and cancellations. It may be nil.

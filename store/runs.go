@@ -92,6 +92,11 @@ const TicketSignal = form.TicketSignal
 // GoesToRun reports whether a ticket's type is that of a signal or a cancellation.
 func GoesToRun(effectType string) bool { return form.GoesToRun(effectType) }
 
+// TypesOfKeys returns the types of those tickets that exist, by their keys. That of a run's key is its workflow.
+func TypesOfKeys(tx *Tx, keys []string) (map[string]string, error) {
+	return outbox.TypesOfKeys(tx.outboxTx, keys)
+}
+
 // CheckSignal refuses a payload that a ticket of such a type can't have.
 func CheckSignal(effectType, payload string) error {
 	_, err := form.ReadSignal(effectType, payload)

@@ -190,24 +190,39 @@ func (p *planner) whyUntaken(signal string) Untaken {
 	_, isPastPivot := p.pivotTicket(Done)
 	mayRollBack := !isPastPivot && !p.run.Ending && p.plan.State != Completed && p.plan.State != Failed
 	isCancellation := signal == ""
-	i := slices.IndexFunc(p.workflow.steps, func(s *step) bool { return s.Signal == signal })
-	switch {
-	case isCancellation && (mayRollBack || p.mayStartNextRun()): // that run is then cancelled before its first step
+	if isCancellation && (mayRollBack || p.mayStartNextRun()) { // that run is then cancelled before its first step
 		return ""
-	case isCancellation:
-		return UntakenTooFar
-	case i < 0:
-		return UntakenUnknown
 	}
-	s := p.workflow.steps[i]
-	t := p.waitOf(s)
-	mayBeTaken := (t.Status == "" || t.Status == Waiting) && !p.plan.State.Ended()
-	mayBeUndone := s.Undo != "" && mayRollBack
-	isForNextRun := p.run.ForChain[signal] && p.mayStartNextRun()
+	if isCancellation {
+		return UntakenTooFar
+	}
+	prospects := Prospects{GoesOn: !p.plan.State.Ended(), MayRollBack: mayRollBack, HasNextRun: p.run.ForChain[signal] && p.mayStartNextRun()}
+	for _, s := range p.workflow.steps {
+		if s.Signal == signal {
+			return prospects.WhyUntaken(s.Step, p.waitOf(s).Status)
+		}
+	}
+	return prospects.WhyUntaken(Step{}, "")
+}
+
+// Prospects are the ways in which a run may still use a signal.
+type Prospects struct {
+	GoesOn      bool // its step may take it
+	MayRollBack bool // its step's undo may compensate it
+	HasNextRun  bool // the next run of its chain may take it
+}
+
+// WhyUntaken decides whether a signal is unknown, second or late, and returns "" if it is none of these. It takes the step that
+// waits for the signal, or the zero value, and that step's status, which is "" before it has begun.
+func (p Prospects) WhyUntaken(s Step, status Status) Untaken {
+	mayBeTaken := p.GoesOn && (status == "" || status == Waiting)
+	mayBeUndone := p.MayRollBack && s.Undo != ""
 	switch {
-	case t.hasHappened():
+	case s.Signal == "":
+		return UntakenUnknown
+	case Ticket{Status: status}.hasHappened():
 		return UntakenSecond
-	case mayBeTaken, mayBeUndone, isForNextRun:
+	case mayBeTaken, mayBeUndone, p.HasNextRun:
 		return ""
 	}
 	return UntakenLate

@@ -56,7 +56,7 @@ type runsSide interface {
 	StorePlans([]store.PlannedRun) ([]store.PlannedRun, error)
 
 	// To give runs their signals, timeouts and deadlines.
-	DispatchSignal(token string, t store.Ticket) error
+	DispatchSignals(token string, tickets []store.Ticket) error
 	TimerOutlook() (store.Outlook, error)
 	FireTimersDueBy(limit int, dueBy int64) (int, error)
 }

@@ -164,7 +164,7 @@ func (p *Planner) store(ctx context.Context, planned ...store.PlannedRun) error 
 }
 
 func isFaultOfOneRun(err error) bool {
-	return errors.Is(err, store.ErrStepKeyTaken) || store.IsRowFault(err) || store.IsRowHeld(err)
+	return errors.Is(err, store.ErrStepKeyTaken) || isFaultOfOneRow(err)
 }
 
 // withoutNewTickets is the plan of a run that must wait for a person, since another ticket has the key of one of its steps

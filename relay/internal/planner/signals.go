@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -10,97 +9,96 @@ import (
 	"comanda/store"
 )
 
-// signalsAtOnce bounds a transaction of signals or timers, which has several statements for each.
-const signalsAtOnce = 32
-
-// dispatchSignals hands a batch of signals and cancellations to their runs. Nothing leaves the database, so their claim shares
-// that transaction.
+// dispatchSignals hands a batch of signals and cancellations to their runs.
 func (p *Planner) dispatchSignals(ctx context.Context, result *Result) error {
-	want, drop := p.relay.NewRequest(min(p.opt.Batch, signalsAtOnce))
+	want, drop := p.relay.NewRequest(p.opt.Batch)
 	defer drop()
 	want.Scope = store.Signals()
 
 	p.opt.Crash("signal.before_write")
-	var claim store.Claim
-	err := p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		claim, err = tx.Claim(want)
-		if err != nil {
-			return err
-		}
-		for _, t := range claim.Tickets {
-			if err := p.dispatch(tx, claim.Token, t); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if store.IsRowFault(err) || store.IsRowHeld(err) {
-		claim, err = p.dispatchOneByOne(ctx, want)
+	dispatch := p.dispatchWithClaim
+	if p.opt.CheckSignal != nil {
+		dispatch = p.dispatchAfterCheck
 	}
+	claimed, err := dispatch(ctx, want)
 	if err != nil {
 		return fmt.Errorf("dispatch signals: %w", err)
 	}
 	p.opt.Crash("signal.after_commit")
-	result.countEvents(len(claim.Tickets))
+	result.countEvents(claimed, p.opt.Batch)
 	return nil
 }
 
-func (p *Planner) dispatch(tx *store.Tx, token string, t store.Ticket) error {
-	_, badData, err := p.checkSignal(tx, t)
+func isFaultOfOneRow(err error) bool { return store.IsRowFault(err) || store.IsRowHeld(err) }
+
+// dispatchWithClaim needs one transaction, since nothing leaves the database.
+func (p *Planner) dispatchWithClaim(ctx context.Context, want store.ClaimRequest) (claimed int, err error) {
+	var claim store.Claim
+	err = p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+		claim, err = tx.Claim(want)
+		if err != nil {
+			return err
+		}
+		return runsOf(tx).DispatchSignals(claim.Token, claim.Tickets)
+	})
+	if !isFaultOfOneRow(err) {
+		return len(claim.Tickets), err
+	}
+	claim, err = p.relay.Claim(ctx, want)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	if badData != nil {
-		return reviewUndecodable(tx, token, t, badData)
-	}
-	return runsOf(tx).DispatchSignal(token, t)
+	return len(claim.Tickets), p.dispatchOneByOne(claim, nil)
 }
 
-// checkSignal asks Options.CheckSignal. The workflow is "" for a signal that comes before its run.
-func (p *Planner) checkSignal(tx *store.Tx, t store.Ticket) (workflow string, badData, err error) {
-	if p.opt.CheckSignal == nil || store.CheckSignal(t.EffectType, t.Payload) != nil { // DispatchSignal refuses a malformed one
-		return "", nil, nil
-	}
-	signal := struct {
-		Run, Signal string
-		Data        json.RawMessage
-	}{Data: []byte("null")}
-	_ = json.Unmarshal([]byte(t.Payload), &signal) // it has been checked
-	starts, err := tx.Tickets(store.TicketFilter{Key: signal.Run, Brief: true, Limit: 1})
+// dispatchAfterCheck commits its claim first, since no user's decoder may run under the write lock.
+func (p *Planner) dispatchAfterCheck(ctx context.Context, want store.ClaimRequest) (claimed int, err error) {
+	claim, err := p.relay.Claim(ctx, want)
 	if err != nil {
-		return "", nil, err
+		return 0, err
 	}
-	if len(starts) > 0 {
-		workflow = starts[0].EffectType
+	if len(claim.Tickets) == 0 {
+		return 0, nil
 	}
-	return workflow, p.opt.CheckSignal(workflow, signal.Signal, signal.Data), nil
+	badData, err := p.checkSignals(claim.Tickets)
+	if err != nil {
+		return 0, err
+	}
+	err = p.dispatchClaimed(claim.Token, claim.Tickets, badData)
+	if isFaultOfOneRow(err) {
+		err = p.dispatchOneByOne(claim, badData)
+	}
+	return len(claim.Tickets), err
 }
 
-// CanDecodeSignal is false for the workflow of another program, whose types this one does not know.
-func (p *Planner) CanDecodeSignal(tx *store.Tx, t store.Ticket) (bool, error) {
-	workflow, badData, err := p.checkSignal(tx, t)
-	return badData == nil && p.Starts(workflow), err
+// dispatchClaimed goes on after the relay was asked to stop, so that it leaves no claim behind.
+func (p *Planner) dispatchClaimed(token string, tickets []store.Ticket, badData map[int64]error) error {
+	return p.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
+		var good []store.Ticket
+		for _, t := range tickets {
+			if badData[t.ID] == nil {
+				good = append(good, t)
+				continue
+			}
+			if err := reviewUndecodable(tx, token, t, badData[t.ID]); err != nil {
+				return err
+			}
+		}
+		return runsOf(tx).DispatchSignals(token, good)
+	})
 }
 
 // dispatchOneByOne keeps one bad row from holding up the other signals.
-func (p *Planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest) (store.Claim, error) {
-	claim, err := p.relay.Claim(ctx, want)
-	if err != nil {
-		return claim, err
-	}
+func (p *Planner) dispatchOneByOne(claim store.Claim, badData map[int64]error) error {
 	var failures []error
 	for _, t := range claim.Tickets {
-		failures = append(failures, p.dispatchOrPark(claim.Token, t))
+		err := p.dispatchClaimed(claim.Token, []store.Ticket{t}, badData)
+		if store.IsRowFault(err) {
+			err = p.park(claim.Token, t, err)
+		}
+		failures = append(failures, err)
 	}
-	return claim, errors.Join(failures...)
-}
-
-func (p *Planner) dispatchOrPark(token string, t store.Ticket) error {
-	refusal := p.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return p.dispatch(tx, token, t) })
-	if !store.IsRowFault(refusal) {
-		return refusal
-	}
-	return p.park(token, t, refusal)
+	return errors.Join(failures...)
 }
 
 // fireTimers fires a batch of timeouts and deadlines.
@@ -113,21 +111,21 @@ func (p *Planner) fireTimers(ctx context.Context, result *Result) error {
 	p.opt.Crash("timeout.before_write")
 	var handled int
 	err = p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		handled, err = runsOf(tx).FireTimersDueBy(signalsAtOnce, readFrom)
+		handled, err = runsOf(tx).FireTimersDueBy(p.opt.Batch, readFrom)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("fire timeouts and deadlines: %w", err)
 	}
 	p.opt.Crash("timeout.after_commit")
-	result.countEvents(handled)
+	result.countEvents(handled, p.opt.Batch)
 	return nil
 }
 
 // countEvents asks for a later pass if a signal or a timer was due, and none could be handled.
-func (r *Result) countEvents(n int) {
+func (r *Result) countEvents(n, batch int) {
 	r.events += n
-	r.wasFull = r.wasFull || n >= signalsAtOnce
+	r.wasFull = r.wasFull || n >= batch
 	if n == 0 {
 		r.comeBackIn(background.PollAfter)
 	}

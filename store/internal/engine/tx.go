@@ -72,9 +72,11 @@ type Tx struct {
 	wrote bool  // a statement changed a row: the commit is a sync
 	roomy bool  // Accept has checked for room and damage for this group
 
-	previous int64 // the sequence when this write began, for behindWAL
-	invited  bool  // see InviteStandby
-	patient  bool  // see afterWait
+	previous   int64 // the sequence when this write began, for behindWAL
+	invited    bool  // see InviteStandby
+	patient    bool  // see afterWait
+	statements int   // see Statements
+
 	onCommit []func()
 	counts   postgres.Counts // see Decided and Delivered
 	draft    *drafting       // nil unless this is a run of a draft
@@ -83,6 +85,9 @@ type Tx struct {
 
 // Now is the transaction's one moment in Unix milliseconds.
 func (tx *Tx) Now() int64 { return tx.now.wall }
+
+// Statements counts those that the transaction has run so far.
+func (tx *Tx) Statements() int { return tx.statements }
 
 // OnCommit has the writer call fn once this transaction is on disk, before any of its members returns. fn must be quick.
 func (tx *Tx) OnCommit(fn func()) { tx.onCommit = append(tx.onCommit, fn) }
@@ -162,6 +167,7 @@ func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) er
 }
 
 func (tx *Tx) prepare(use postgres.Use, text string, args []any) (*sql.Stmt, error) {
+	tx.statements++
 	if tx.draft != nil && tx.err == nil {
 		tx.err = tx.draft.answer(tx.conn, use, text, args)
 	}

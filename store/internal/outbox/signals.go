@@ -1,6 +1,11 @@
 package outbox
 
-import "comanda/store/internal/outbox/form"
+import (
+	"time"
+
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox/form"
+)
 
 // A signal is never sent, so it is never in doubt. It stays pending until its run takes it or makes it a dead letter.
 
@@ -27,6 +32,33 @@ func BurySignal(tx *Tx, ticket int64, why Why) error {
 		tx.db.opt.Log.Warn("a signal or a cancellation is a dead letter", "ticket", ticket, "detail", why.Detail)
 	})
 	return tx.sql.Do(sqlBurySignal, why.after(ticket, tx.now, seq)...)
+}
+
+const sqlKeepSignals = `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
+	due_at = $3, detail = $4, cause = $5, cause_args = $6 WHERE ` + isAmong + ` AND status || '' = 'processing' AND claim_token = $2`
+
+// KeepSignals ends the claims of signals that wait for their runs. They are due again after backIn.
+func KeepSignals(tx *Tx, token string, tickets []int64, backIn time.Duration) error {
+	due, err := EndOfWait(tx, backIn.Milliseconds())
+	if err != nil {
+		return err
+	}
+	why := NewWhy("it is kept until its run can take it", CauseSignalKept)
+	return tx.sql.Do(sqlKeepSignals, why.after(engine.IDList(tickets), token, due)...)
+}
+
+const sqlTypesOfKeys = `SELECT idempotency_key, effect_type FROM outbox WHERE idempotency_key IN (SELECT value FROM json_each($1, '$'))`
+
+// TypesOfKeys returns the types of those tickets that exist, by their keys.
+func TypesOfKeys(tx *Tx, keys []string) (map[string]string, error) {
+	types := map[string]string{}
+	err := tx.sql.Each(sqlTypesOfKeys, []any{engine.TextList(keys)}, func(scan func(...any) error) error {
+		var key, effectType string
+		err := scan(&key, &effectType)
+		types[key] = effectType
+		return err
+	})
+	return types, err
 }
 
 // Unlike a claim, it also sees the rows that PostgreSQL has yet to admit.

@@ -74,6 +74,7 @@ var Moves = []Move{
 	// A workflow's run.
 	{from(StatusPending, StatusReview, StatusDead), StatusDiscarded, "a rollback, or an optional step's refusal", sqlDiscardSteps},
 	{from(StatusPending, StatusReview, StatusDead), StatusDiscarded, "a rollback that does not await an optional step", sqlAbandonSteps},
+	{from(StatusProcessing), StatusPending, "a signal that waits for its run", sqlKeepSignals},
 	{from(StatusPending, StatusProcessing), StatusDead, "a signal that no step takes", sqlBurySignal},
 
 	// A bad row. On a server, the schema's function park_unadmitted also takes one from pending to review.

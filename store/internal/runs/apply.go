@@ -47,16 +47,52 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 			return nil, err
 		}
 	}
-	ofEachRun := []func(PlannedRun) error{tx.storeVerdicts, tx.endOtherSignals, tx.presumeSent, tx.storeRefreshed,
-		tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays, tx.passOn}
-	for _, r := range current {
-		for _, store := range ofEachRun {
-			if err := store(r); err != nil {
-				return nil, err
-			}
-		}
+	if err := tx.endOtherSignals(current); err != nil {
+		return nil, err
+	}
+	if err := tx.forEachRun(current, tx.storeOwnPart); err != nil {
+		return nil, err
+	}
+	if err := tx.passOn(current); err != nil {
+		return nil, err
 	}
 	return current, tx.moveQueues(current)
+}
+
+// storeOwnPart stores what few plans have.
+func (tx *Tx) storeOwnPart(r PlannedRun) error {
+	parts := []func(PlannedRun) error{tx.storeVerdicts, tx.presumeSent, tx.storeRefreshed, tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays}
+	for _, store := range parts {
+		if err := store(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// forEachRun lets the runs share round trips, unless one may read what another writes.
+func (tx *Tx) forEachRun(all []PlannedRun, do func(PlannedRun) error) error {
+	if !tx.sql.SharesTrips() {
+		return tx.sql.ForAll(len(all), func(i int) error { return do(all[i]) })
+	}
+	runs := make([]*PlannedRun, len(all))
+	for i := range all {
+		runs[i] = &all[i]
+	}
+	for _, round := range inRounds(runs, (*PlannedRun).conflictsWith) {
+		if err := tx.sql.ForAll(len(round), func(i int) error { return do(*round[i]) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// conflictsWith is true for a run in doubt or with a new buyer, since its plan reaches the shop's hooks and the epoch.
+func (r *PlannedRun) conflictsWith(other *PlannedRun) bool {
+	goesAlone := func(r *PlannedRun) bool {
+		return r.doubtedSeq != 0 || len(r.Plan.Refreshed) > 0 || len(r.Plan.Outdated) > 0
+	}
+	return r.root == other.root || r.aggregate == other.aggregate || goesAlone(r) || goesAlone(other)
 }
 
 // readsWhatItWrites reports whether storing the plan reads tickets after it has written some. A draft would rehearse that
@@ -111,18 +147,21 @@ func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
 	if err := tx.sql.AwaitAnswers(); err != nil {
 		return nil, err
 	}
-	for _, r := range all {
-		if r.beginsRollback() {
-			isAllowed, err := tx.beginRollback(r)
-			if err != nil {
-				return nil, err
-			}
-			if !isAllowed {
-				continue
-			}
+	isRefused := map[int64]bool{}
+	err = tx.forEachRun(all, func(r PlannedRun) error {
+		if !r.beginsRollback() {
+			return nil
 		}
+		isAllowed, err := tx.beginRollback(r)
+		isRefused[r.ID] = !isAllowed
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range all {
 		version, exists := versions[r.ID]
-		if exists && version == r.Version {
+		if exists && version == r.Version && !isRefused[r.ID] {
 			current = append(current, r)
 		}
 	}

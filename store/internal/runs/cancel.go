@@ -185,7 +185,7 @@ const (
 	sqlRequestCancel = requestCancel + `, cancelled_by = $2` + ifGoingForward
 	sqlCancelAtOnce  = requestCancel + `, cancelled_by = $2, cancelled = 1, state = 'rolling_back'` + ifGoingForward
 	// A deadline is left to the next plan, since all steps may have ended.
-	sqlPassDeadline = requestCancel + `, cancelled_by = '` + byDeadline + `'` + ifGoingForward + ` AND order_cancelled = 0`
+	sqlPassDeadlines = requestCancel + `, cancelled_by = '` + byDeadline + `' WHERE id` + inList + ifForward + ` AND order_cancelled = 0`
 
 	// MayBeCancelled selects the rows of runs that CancelWithOrder takes.
 	MayBeCancelled = `runs.state || '' = 'running' AND runs.cancelled = 0 AND (runs.order_cancelled = 0 OR runs.cancelled_by = '` + byDeadline + `')`

@@ -2,6 +2,7 @@ package runs
 
 import (
 	"cmp"
+	"slices"
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
@@ -28,15 +29,47 @@ const (
 	sqlMoveSignals = `UPDATE run_signals SET run_key = $2 WHERE run_key = $1 AND kept = 1`
 )
 
-// startNextRun adds the run that again has asked for, with a ticket that is done like that of any run.
-func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
+// nextRun is one that again has asked for.
+type nextRun struct {
+	previous   PlannedRun
+	doubtedSeq int64
+	ticket     outbox.Ticket // with its ID, Key and EffectType
+}
+
+// startNextRuns gives each a ticket that is done like that of any run.
+func (tx *Tx) startNextRuns(all []nextRun) error {
+	if len(all) == 0 {
+		return nil
+	}
 	if err := outbox.FollowClock(tx.outbox); err != nil {
 		return err
 	}
-	ticket, err := tx.addNextTicket(r)
-	if err != nil {
+	if err := tx.addNextTickets(all); err != nil {
 		return err
 	}
+	if err := tx.sql.ForAll(len(all), func(i int) error { return tx.addNextRun(&all[i]) }); err != nil {
+		return err
+	}
+	var tickets []outbox.Ticket
+	var ids, doubted []int64
+	for _, next := range all {
+		tickets = append(tickets, next.ticket)
+		ids = append(ids, next.ticket.ID)
+		if next.doubtedSeq != 0 {
+			doubted = append(doubted, next.ticket.ID)
+		}
+	}
+	if err := tx.sql.Do(sqlSetDeadlines, engine.IDList(ids), tx.sql.Now()); err != nil {
+		return err
+	}
+	if err := tx.holdNewRuns(doubted); err != nil {
+		return err
+	}
+	return tx.makeDone(tickets...)
+}
+
+func (tx *Tx) addNextRun(next *nextRun) error {
+	r, ticket := next.previous, next.ticket
 	digest, err := tx.nextDigest(r)
 	if err != nil {
 		return err
@@ -47,10 +80,10 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 	}
 	isCancelled := r.cancelsChain()
 	if isCancelled && !hasSent { // or its rollback would follow a lost database through empty runs for ever
-		doubtedSeq = 0
+		next.doubtedSeq = 0
 	}
 	isDue := hasSent || isCancelled
-	if err := tx.sql.Do(sqlStartNextRun, r.ID, ticket.ID, tx.sql.Now(), isDue, r.firstKey(), doubtedSeq, digest); err != nil {
+	if err := tx.sql.Do(sqlStartNextRun, r.ID, ticket.ID, tx.sql.Now(), isDue, r.firstKey(), next.doubtedSeq, digest); err != nil {
 		return err
 	}
 	if err := tx.sql.ExecAll([]string{sqlLinkNextRun, sqlFollowChild}, r.ID, ticket.ID); err != nil {
@@ -64,20 +97,10 @@ func (tx *Tx) startNextRun(r PlannedRun, doubtedSeq int64) error {
 	if err := tx.cancelNextRun(r, ticket); err != nil {
 		return err
 	}
-	if err := tx.startDeadline(ticket.ID); err != nil {
-		return err
+	if isDue {
+		return nil
 	}
-	if !isDue { // nothing else would slow this chain down
-		if err := tx.planLater(ticket.ID); err != nil {
-			return err
-		}
-	}
-	if doubtedSeq != 0 {
-		if err := tx.holdNewRuns([]int64{ticket.ID}); err != nil {
-			return err
-		}
-	}
-	return tx.makeDone(ticket)
+	return tx.planLater(ticket.ID) // nothing else would slow this chain down
 }
 
 // nextDigest is that of the current definition. A child keeps its own if the current one does not fit its parent's step.
@@ -119,27 +142,46 @@ func (tx *Tx) cancelNextRun(r PlannedRun, next outbox.Ticket) error {
 	return tx.sql.Do(sqlCancelAtOnce, next.ID, r.cancelledBy)
 }
 
-func (tx *Tx) addNextTicket(r PlannedRun) (outbox.Ticket, error) {
-	next := *r.Plan.Next
-	key := form.NextRunKey(r.firstKey(), r.iteration+1)
-	payload := next.Payload
-	if r.Run.InputIsPrivate {
-		payload = hiddenPayload
-	}
-	added, err := outbox.InsertSteps(tx.outbox, []outbox.NewTicket{{OrderID: r.aggregate, EffectType: next.Effect, Payload: payload, Key: key, Traceparent: r.traceparent}})
-	if err != nil {
-		return outbox.Ticket{}, err
-	}
-	if added == 0 {
-		return outbox.Ticket{}, ErrStepKeyTaken
-	}
-	if next.Private { // only such a ticket gets its buyer
-		if err := tx.keepApart([][]string{{key, next.Payload}}); err != nil {
-			return outbox.Ticket{}, err
+const sqlIDsOfKeys = `SELECT idempotency_key, id FROM outbox WHERE idempotency_key` + inKeys
+
+// addNextTickets sets the tickets of the runs.
+func (tx *Tx) addNextTickets(all []nextRun) error {
+	var tickets []outbox.NewTicket
+	var keys []string
+	var private [][]string
+	for _, next := range all {
+		r, planned := next.previous, next.previous.Plan.Next
+		key := form.NextRunKey(r.firstKey(), r.iteration+1)
+		t := outbox.NewTicket{OrderID: r.aggregate, EffectType: planned.Effect, Payload: planned.Payload, Key: key, Traceparent: r.traceparent}
+		if r.Run.InputIsPrivate {
+			t.Payload = hiddenPayload
 		}
+		if planned.Private { // only such a ticket gets its buyer
+			private = append(private, []string{key, planned.Payload})
+		}
+		tickets = append(tickets, t)
+		keys = append(keys, key)
 	}
-	ticket, _, err := outbox.TicketByKey(tx.outbox, key)
-	return ticket, err
+	added, err := outbox.InsertSteps(tx.outbox, tickets)
+	if err != nil {
+		return err
+	}
+	if added < len(tickets) {
+		return ErrStepKeyTaken
+	}
+	if err := tx.keepApart(private); err != nil {
+		return err
+	}
+	return tx.sql.Each(sqlIDsOfKeys, []any{engine.TextList(keys)}, func(scan func(...any) error) error {
+		var t outbox.Ticket
+		if err := scan(&t.Key, &t.ID); err != nil {
+			return err
+		}
+		i := slices.Index(keys, t.Key)
+		t.EffectType = tickets[i].EffectType
+		all[i].ticket = t
+		return nil
+	})
 }
 
 const sqlHaveSent = `SELECT 1 FROM run_steps WHERE run_id` + inList + ` AND child = ''
@@ -159,30 +201,40 @@ func (tx *Tx) hasSent(r PlannedRun) (_ bool, err error) {
 
 const sqlMarkUnreached = `UPDATE run_steps SET unreached_seq = $2 WHERE ticket_id = $1`
 
-// passOn hands a completed run's doubt after a restore to its next run and its parent, unless the run has ended that doubt.
-func (tx *Tx) passOn(r PlannedRun) error {
-	hasHeir := r.Plan.Next != nil || r.Run.Parent != nil
-	if r.Plan.State != workflow.Completed || !hasHeir {
-		return nil
-	}
-	isUnreached, err := tx.endIsUnreached(r)
-	if err != nil {
-		return err
-	}
-	if isUnreached && r.Run.Parent != nil && !r.Run.Parent.Step.Optional {
-		seq, err := tx.sql.Seq()
+// passOn starts the next runs of those that have completed.
+func (tx *Tx) passOn(all []PlannedRun) error {
+	var nextRuns []nextRun
+	for _, r := range all {
+		hasHeir := r.Plan.Next != nil || r.Run.Parent != nil
+		if r.Plan.State != workflow.Completed || !hasHeir {
+			continue
+		}
+		doubtedSeq, err := tx.passDoubtOn(r)
 		if err != nil {
 			return err
 		}
-		if err := tx.sql.Do(sqlMarkUnreached, r.first, seq); err != nil {
-			return err
+		if r.Plan.Next != nil {
+			nextRuns = append(nextRuns, nextRun{previous: r, doubtedSeq: doubtedSeq})
 		}
 	}
-	switch {
-	case r.Plan.Next == nil:
-		return nil
-	case isUnreached:
-		return tx.startNextRun(r, 0)
+	return tx.startNextRuns(nextRuns)
+}
+
+// passDoubtOn tells a completed run's parent if the run has ended its doubt after a restore. It returns the doubt of a next run.
+func (tx *Tx) passDoubtOn(r PlannedRun) (doubtedSeq int64, err error) {
+	isUnreached, err := tx.endIsUnreached(r)
+	if err != nil {
+		return 0, err
 	}
-	return tx.startNextRun(r, r.doubtedSeq)
+	if !isUnreached {
+		return r.doubtedSeq, nil
+	}
+	if r.Run.Parent == nil || r.Run.Parent.Step.Optional {
+		return 0, nil
+	}
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return 0, err
+	}
+	return 0, tx.sql.Do(sqlMarkUnreached, r.first, seq)
 }

@@ -61,7 +61,7 @@ const (
 	sqlReport = `UPDATE run_steps SET child = $2, result = coalesce(result, nullif($3, '')),
 	child_decision = CASE WHEN $2 = 'failed' AND child_decision = 'discarded' THEN '' ELSE child_decision END WHERE ticket_id = $1`
 
-	sqlWakeParent = sqlMakeDue + ` AND state <> 'completed' AND state <> 'failed'`
+	sqlWakeParent = makeDue + ` WHERE id = $1 AND state <> 'completed' AND state <> 'failed'`
 	// As in the trigger outbox_step_changed, a success can't alter the plan while another element is under way.
 	sqlWakeAfterLast = sqlWakeParent + ` AND (SELECT 1 FROM run_steps WHERE run_id = $1 AND step = $2 AND child = 'running' LIMIT 1) IS NULL
 	AND (SELECT 1 FROM outbox WHERE status || '' = 'pending'

@@ -37,6 +37,9 @@ func In(tx *outbox.Tx) *Tx { return &Tx{outbox: tx, sql: outbox.SQL(tx)} }
 // inList follows a column whose value is among the ids of the JSON array $1.
 const inList = ` IN (SELECT value FROM json_each($1))`
 
+// inKeys is inList for texts.
+const inKeys = ` IN (SELECT value FROM json_each($1, '$'))`
+
 const isUnfinished = `state IN ('running', 'rolling_back')`
 
 // decimal and bit write values for engine.RowList.

@@ -19,7 +19,7 @@
 //
 // A step that waits for a signal has a row without a ticket, so no relay and no restore concerns it. A signal is filed under its
 // run's key (signal_dispatch.go), and a plan makes it the step's ticket (signal_plan.go). timers.go decides between a signal and a
-// timeout.
+// timeout. Both go by the batch (batch.go): TestBatchOfEventsCostsNoStatementForEachRun and TestOneBatchEndsLikeTwo in package store.
 //
 // A step's ticket for a workflow starts a child (child_start.go), whose plans write their outcome into that step's row
 // (child_report.go). So a parent's plan reads no other run. A cancellation and a hold reach a whole tree in one transaction

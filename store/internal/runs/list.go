@@ -50,6 +50,7 @@ type Run struct {
 	At *RunPosition `json:"at,omitempty"`
 
 	isInTree bool
+	root     int64 // of its tree; mostly its own id
 	digest   string
 	held     bool
 }
@@ -58,12 +59,13 @@ const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state
 	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1, r.cancelled = 1 AND r.order_cancelled = 1 AND r.cancelled_by = '',
 	CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END, coalesce(r.parent_id, 0), r.queue_place > 0 AND r.state = 'running', coalesce(r.first_key, ''),
 	coalesce(nullif(r.iteration, 1), 0), coalesce(r.previous_id, 0), coalesce(r.next_id, 0), r.parent_id IS NOT NULL OR r.descendants > 0,
-	CASE WHEN r.rerun_key IS NULL THEN '' WHEN (SELECT status FROM outbox WHERE idempotency_key = r.rerun_key) = 'discarded' THEN '' ELSE r.rerun_key END`
+	CASE WHEN r.rerun_key IS NULL THEN '' WHEN (SELECT status FROM outbox WHERE idempotency_key = r.rerun_key) = 'discarded' THEN '' ELSE r.rerun_key END,
+	coalesce(r.root_id, r.id)`
 
 func scanRun(scan func(...any) error, r *Run) error {
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
 		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy,
-		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs)
+		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs, &r.root)
 	if r.WaitsFor == "" { // an act has ended the wait, and the next plan clears the rest
 		r.WaitsStep = ""
 		r.WaitsItem = 0
@@ -78,6 +80,11 @@ const (
 	sqlRun      = selectRuns + ` WHERE r.id = $1`
 	sqlRunByKey = selectRuns + ` WHERE r.id = coalesce((SELECT id FROM runs WHERE first_key = $1 AND next_id IS NULL),
 	(SELECT id FROM outbox WHERE idempotency_key = $1))`
+	sqlRuns = selectRuns + ` WHERE r.id` + inList + ` ORDER BY r.id`
+	// PostgreSQL gets an array, for the reason that postgres.Text gives.
+	sqlRunsByKeys = selectRuns + ` WHERE r.id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT coalesce(
+		(SELECT runs.id FROM runs WHERE first_key = value AND next_id IS NULL), (SELECT outbox.id FROM outbox WHERE idempotency_key = value))
+	FROM json_each($1, '$')) /*SQLite*/ /*PostgreSQL )*/`
 	sqlRunOfOne = selectRuns + ` WHERE r.id = coalesce((SELECT id FROM runs WHERE id = $1), (SELECT run_id FROM run_steps WHERE ticket_id = $1),
 	(SELECT id FROM outbox WHERE idempotency_key = (SELECT run_key FROM run_signals WHERE ticket_id = $1)))`
 )

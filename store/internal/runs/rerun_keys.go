@@ -23,6 +23,19 @@ const HasRerun = `CASE WHEN rerun_key IS NULL THEN FALSE ELSE coalesce(
 // chainKey is the key of the first run of its chain.
 func (r Run) chainKey() string { return cmp.Or(r.FirstKey, r.Key) }
 
+// runsByKeys is runByKey for several keys.
+func (tx *Tx) runsByKeys(keys []string) (map[string]Run, error) {
+	found, err := engine.Collect(tx.sql, sqlRunsByKeys, []any{engine.TextList(keys)}, scanRun)
+	byKey := map[string]Run{}
+	for _, r := range found {
+		byKey[r.Key] = r
+		if r.FirstKey != "" && r.NextID == 0 {
+			byKey[r.FirstKey] = r
+		}
+	}
+	return byKey, err
+}
+
 // runByKey is RunByKey, and returns the zero value without a run.
 func (tx *Tx) runByKey(key string) (Run, error) {
 	r, _, err := engine.First(tx.sql, sqlRunByKey, []any{key}, scanRun)

@@ -116,12 +116,10 @@ func (tx *Tx) mayHaveStarted(ticket int64) (bool, error) {
 	return outbox.DuePresumed(tx.outbox, ticket)
 }
 
+// sqlDoubtEndedRun is for a late signal from before --caught-up, which the lost database may have compensated.
 const sqlDoubtEndedRun = `UPDATE runs SET doubted_seq = coalesce((SELECT min(e.seq) FROM epochs AS e WHERE e.id > 0 AND e.seq > runs.ended_seq
 	AND (e.caught_up_seq IS NULL OR (SELECT seq < e.caught_up_seq OR created_at < e.caught_up_at FROM outbox WHERE id = $2))), 0)
 	WHERE id = $1 AND doubted_seq = 0`
-
-// doubtEndedRun is for a late signal from before --caught-up, which the lost database may have compensated.
-func (tx *Tx) doubtEndedRun(run, signal int64) error { return tx.sql.Do(sqlDoubtEndedRun, run, signal) }
 
 // A due run may have a plan under way that has read the open epoch.
 const sqlReplanAtCatchUp = `UPDATE runs SET ` + replan + ` WHERE id IN (SELECT id FROM runs WHERE due = 1

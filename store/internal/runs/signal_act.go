@@ -15,10 +15,11 @@ import (
 // objectionToSignal refuses what would be a dead letter or be compensated, since an operator is there to hear that.
 func (tx *Tx) objectionToSignal(r Run, a RunAct) (string, error) {
 	signal := a.Signal
-	step, why, err := tx.stepForSignal(r, signal)
+	steps, err := tx.stepsFor([]signalOfRun{{run: r, name: signal}})
 	if err != nil {
 		return "", err
 	}
+	step := steps[0]
 	kept, err := tx.keptNames(r.Key)
 	if err != nil {
 		return "", err
@@ -31,11 +32,11 @@ func (tx *Tx) objectionToSignal(r Run, a RunAct) (string, error) {
 	isStopping := r.State != workflow.Running || r.Cancelled
 	mayBeLost := r.held || r.WaitsFor == workflow.WaitsCatchUp
 	switch {
-	case why != "":
-		return string(why), nil
+	case step.untaken != "":
+		return string(step.untaken), nil
 	case slices.Contains(kept, signal):
 		return string(workflow.UntakenSecond), nil
-	case !mayTakeSignal(step.Status) && !isForNextRun, isStopping && !mayBeLost:
+	case !mayTakeSignal(step.status) && !isForNextRun, isStopping && !mayBeLost:
 		return string(workflow.UntakenLate), nil
 	}
 	return "", nil
@@ -103,14 +104,16 @@ func (tx *Tx) signal(r Run, a RunAct) error {
 	if err != nil {
 		return err
 	}
-	if err := tx.sql.Do(sqlKeepInstead, r.Key, a.Signal); err != nil {
+	kept, err := tx.keptSignals([]string{r.Key})
+	if err != nil {
 		return err
 	}
-	if err := tx.sql.Do(sqlFileSignal, t.ID, r.Key, a.Signal, true); err != nil {
+	filed := filedSignal{ticket: t.ID, runKey: r.Key, name: a.Signal, isKept: true}
+	if err := tx.fileSignals([]filedSignal{filed}, ticketsNamed(kept[r.Key], a.Signal)); err != nil {
 		return err
 	}
 	if err := outbox.FollowClock(tx.outbox); err != nil {
 		return err
 	}
-	return tx.signalHasCome(r, true)
+	return tx.signalsHaveCome([]Run{r}, []Run{r})
 }

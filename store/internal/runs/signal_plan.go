@@ -15,33 +15,34 @@ import (
 // cancellation is the name under which one is kept.
 const cancellation = ""
 
-const sqlKeptSignals = `SELECT k.name, o.id, o.effect_type, o.payload FROM run_signals AS k JOIN outbox AS o ON o.id = k.ticket_id
-	WHERE k.run_key = $1 AND k.kept = 1 AND o.status || '' IN ('pending', 'processing')`
+const sqlKeptSignals = `SELECT k.run_key, k.name, o.id, o.effect_type, o.payload FROM run_signals AS k JOIN outbox AS o ON o.id = k.ticket_id
+	WHERE k.run_key` + inKeys + ` AND k.kept = 1 AND o.status || '' IN ('pending', 'processing')`
 
 // keptBytes is the size of those payloads, for the row of outbox that has started a run.
 const keptBytes = `CAST(coalesce((SELECT sum((SELECT octet_length(own.payload) FROM outbox AS own WHERE own.id = ticket_id))
 	FROM run_signals WHERE run_key = outbox.idempotency_key AND kept = 1), 0) AS BIGINT)`
 
 func (tx *Tx) readSignals(all []DueRun) error {
-	var signalled []*DueRun
+	byKey := map[string]*DueRun{}
 	for i := range all {
-		if all[i].keptBytes > 0 {
-			signalled = append(signalled, &all[i])
+		d := &all[i]
+		if d.keptBytes > 0 {
+			d.Run.Signals = map[string]string{}
+			d.Run.ForChain = map[string]bool{}
+			d.signalIDs = map[string]int64{}
+			byKey[d.Run.Key] = d
 		}
 	}
-	return tx.sql.ForAll(len(signalled), func(i int) error { return tx.readSignalsOf(signalled[i]) })
-}
-
-func (tx *Tx) readSignalsOf(d *DueRun) error {
-	d.Run.Signals = map[string]string{}
-	d.Run.ForChain = map[string]bool{}
-	d.signalIDs = map[string]int64{}
-	return tx.sql.Each(sqlKeptSignals, []any{d.Run.Key}, func(scan func(...any) error) error {
-		var name, effectType, payload string
+	if len(byKey) == 0 {
+		return nil
+	}
+	return tx.sql.Each(sqlKeptSignals, []any{engine.TextList(slices.Sorted(maps.Keys(byKey)))}, func(scan func(...any) error) error {
+		var runKey, name, effectType, payload string
 		var id int64
-		if err := scan(&name, &id, &effectType, &payload); err != nil {
+		if err := scan(&runKey, &name, &id, &effectType, &payload); err != nil {
 			return err
 		}
+		d := byKey[runKey]
 		s, _ := form.ReadSignal(effectType, payload) // if it was damaged since its dispatch, the step's result is missing
 		d.Run.Signals[name] = string(s.Data)
 		d.signalIDs[name] = id
@@ -81,6 +82,7 @@ const sqlSetSignalSteps = `INSERT INTO run_steps (run_id, step, undo, item, pivo
 func (tx *Tx) storeSignalSteps(all []PlannedRun) error {
 	var rows [][]string
 	var taken []outbox.Ticket
+	var takenIDs []int64
 	for _, r := range all {
 		for _, s := range r.Plan.SignalSteps {
 			var passed, ticket, result string
@@ -89,6 +91,7 @@ func (tx *Tx) storeSignalSteps(all []PlannedRun) error {
 			}
 			if s.Status == workflow.Done || s.Status == workflow.DoneLate {
 				taken = append(taken, outbox.Ticket{ID: r.signalIDs[s.Signal], EffectType: form.TicketSignal})
+				takenIDs = append(takenIDs, r.signalIDs[s.Signal])
 				ticket = decimal(r.signalIDs[s.Signal])
 				result = r.Run.Signals[s.Signal]
 			}
@@ -98,34 +101,37 @@ func (tx *Tx) storeSignalSteps(all []PlannedRun) error {
 	if err := tx.sql.ExecRows(sqlSetSignalSteps, rows); err != nil {
 		return err
 	}
-	return tx.take(taken...)
-}
-
-const sqlUnfileSignal = `DELETE FROM run_signals WHERE ticket_id = $1`
-
-func (tx *Tx) take(kept ...outbox.Ticket) error {
-	if err := tx.makeDone(kept...); err != nil {
+	if err := tx.makeDone(taken...); err != nil {
 		return err
 	}
-	return tx.sql.ForAll(len(kept), func(i int) error { return tx.sql.Do(sqlUnfileSignal, kept[i].ID) })
+	return tx.doForAll(sqlUnfileSignals, takenIDs)
 }
 
-// endOtherSignals ends the dead letters of a plan, and a cancellation that has led to a rollback.
-func (tx *Tx) endOtherSignals(r PlannedRun) error {
-	for _, name := range slices.Sorted(maps.Keys(r.Plan.Untaken)) {
-		if err := tx.buryUntaken(r.signalIDs[name], r.Plan.Untaken[name]); err != nil {
-			return err
+const sqlUnfileSignals = `DELETE FROM run_signals WHERE ticket_id` + inList
+
+// endOtherSignals ends the dead letters of the plans, and the cancellations that have led to a rollback. The row of such a
+// cancellation stays, and keeps its run out of a bulk rerun.
+func (tx *Tx) endOtherSignals(all []PlannedRun) error {
+	var ended []int64
+	var cancellations []outbox.Ticket
+	whyDead := map[int64]workflow.Untaken{}
+	for _, r := range all {
+		for name, why := range r.Plan.Untaken {
+			whyDead[r.signalIDs[name]] = why
 		}
-		if err := tx.sql.Do(sqlSetKept, r.signalIDs[name], false); err != nil {
-			return err
+		id, isCancelled := r.signalIDs[cancellation]
+		if isCancelled && r.rollsBack() && r.Plan.Untaken[cancellation] == "" {
+			cancellations = append(cancellations, outbox.Ticket{ID: id, EffectType: form.TicketCancel})
+			ended = append(ended, id)
 		}
 	}
-	id, isCancelled := r.signalIDs[cancellation]
-	if !isCancelled || !r.rollsBack() || r.Plan.Untaken[cancellation] != "" {
-		return nil
-	}
-	if err := tx.makeDone(outbox.Ticket{ID: id, EffectType: form.TicketCancel}); err != nil {
+	dead := slices.Sorted(maps.Keys(whyDead))
+	err := tx.sql.ForAll(len(dead), func(i int) error { return outbox.BurySignal(tx.outbox, dead[i], whyUntaken[whyDead[dead[i]]]) })
+	if err != nil {
 		return err
 	}
-	return tx.sql.Do(sqlSetKept, id, false) // its row stays, and keeps the run out of a bulk rerun
+	if err := tx.makeDone(cancellations...); err != nil {
+		return err
+	}
+	return tx.doForAll(sqlStopKeeping, append(ended, dead...))
 }

@@ -1,7 +1,6 @@
 package runs
 
 import (
-	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -33,7 +32,7 @@ const (
 	sqlSetTimeouts = `INSERT INTO run_timers (run_id, step, due_at, length_ms)
 	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, $2 + CAST(value ->> 2 AS BIGINT), CAST(value ->> 2 AS BIGINT)` + engine.InRows + `
 	ON CONFLICT DO NOTHING`
-	sqlDropTimer    = `DELETE FROM run_timers WHERE run_id = $1 AND step = $2`
+	sqlDropTimers   = `DELETE FROM run_timers` + ofTimers
 	sqlDropTimersOf = `DELETE FROM run_timers WHERE run_id` + inList + `
 	AND (step <> '` + stall + `' OR run_id NOT IN (SELECT value FROM json_each($2)))`
 )
@@ -50,7 +49,7 @@ func (tx *Tx) planLater(run int64) error {
 // storeTimers sets the timeouts of the steps that begin to wait, and drops the timers that can't fire any more.
 func (tx *Tx) storeTimers(all []PlannedRun) error {
 	var timeouts [][]string
-	var dropped [][]any
+	var dropped []timer
 	var stopped, awaiting []int64
 	for _, r := range all {
 		if r.Plan.AwaitsOutcome && !r.Run.Stalled {
@@ -62,12 +61,12 @@ func (tx *Tx) storeTimers(all []PlannedRun) error {
 			continue
 		}
 		if r.Plan.DeadlineLapses {
-			dropped = append(dropped, []any{r.ID, deadline})
+			dropped = append(dropped, timer{run: r.ID, step: deadline})
 		}
 		for _, s := range r.Plan.SignalSteps {
 			switch {
 			case s.Status != workflow.Waiting:
-				dropped = append(dropped, []any{r.ID, s.Step})
+				dropped = append(dropped, timer{run: r.ID, step: s.Step})
 			case s.Timeout > 0:
 				timeouts = append(timeouts, []string{decimal(r.ID), s.Step, decimal(s.Timeout.Milliseconds())})
 			}
@@ -78,7 +77,7 @@ func (tx *Tx) storeTimers(all []PlannedRun) error {
 			return err
 		}
 	}
-	if err := tx.sql.ExecEach(sqlDropTimer, dropped); err != nil {
+	if err := tx.doForTimers(sqlDropTimers, dropped); err != nil {
 		return err
 	}
 	if len(timeouts) == 0 {
@@ -136,6 +135,27 @@ type timer struct {
 	step string
 }
 
+// ofTimers selects the rows of some runs and steps. doForTimers gives it its arguments.
+const ofTimers = ` WHERE run_id` + inList + ` AND run_id || ':' || step IN (SELECT value FROM json_each($2, '$'))`
+
+func (tx *Tx) doForTimers(statement string, timers []timer, more ...any) error {
+	if len(timers) == 0 {
+		return nil
+	}
+	var names []string
+	for _, t := range timers {
+		names = append(names, decimal(t.run)+":"+t.step)
+	}
+	return tx.sql.Do(statement, append([]any{engine.IDList(runsOf(timers)), engine.TextList(names)}, more...)...)
+}
+
+func runsOf(timers []timer) (ids []int64) {
+	for _, t := range timers {
+		ids = append(ids, t.run)
+	}
+	return ids
+}
+
 // A run's second timer waits for the plan that follows its first, so the earlier one decides after downtime too.
 const sqlDueTimers = `SELECT run_id, step FROM run_timers WHERE due_at <= $1
 	AND (SELECT 1 FROM runs WHERE id = run_id AND due + 0 = 1 AND (cancelled_by = '` + byDeadline + `'
@@ -182,91 +202,8 @@ func (tx *Tx) FireTimersDueBy(limit int, dueBy int64) (handled int, err error) {
 			chosen = append(chosen, t)
 		}
 	}
-	return len(chosen), tx.sql.ForAll(len(chosen), func(i int) error { return tx.fire(chosen[i]) })
-}
-
-const sqlTimeOut = `UPDATE run_steps SET passed = '` + string(workflow.TimedOut) + `'
-	WHERE run_id = $1 AND step = $2 AND undo = 0 AND item = 0 AND passed || '' = '` + string(workflow.Waiting) + `'`
-
-// A run whose awaited pivot has turned out done still has its timer.
-const sqlStall = `UPDATE runs SET stalled = 1, due = 1, version = version + 1 WHERE id = $1 AND (cancelled = 1 OR NOT ` + isPastPivot + `)`
-
-func (tx *Tx) fire(t timer) error {
-	r, err := tx.Run(t.run)
-	if errors.Is(err, outbox.ErrNotFound) { // another program has deleted its ticket
-		return tx.sql.Do(sqlDropTimer, t.run, t.step)
+	if len(chosen) == 0 {
+		return 0, nil
 	}
-	if err != nil {
-		return err
-	}
-	hasLost, err := tx.losesInTree(r, t)
-	if err != nil {
-		return err
-	}
-	if hasLost {
-		return tx.restartTimer(t.run, t.step)
-	}
-	if err := tx.sql.Do(sqlDropTimer, t.run, t.step); err != nil {
-		return err
-	}
-	if t.step == stall {
-		return tx.sql.Do(sqlStall, t.run)
-	}
-	if r.State != workflow.Running || r.Cancelled {
-		return nil
-	}
-	if t.step == deadline {
-		return tx.sql.Do(sqlPassDeadline, t.run)
-	}
-	if err := tx.sql.Do(sqlTimeOut, t.run, t.step); err != nil {
-		return err
-	}
-	return tx.sql.Do(sqlMakeDue, t.run)
-}
-
-const sqlWithKeptSignals = selectRuns + ` WHERE r.id` + inList + ` AND (SELECT 1 FROM run_signals WHERE run_key = o.idempotency_key AND kept = 1 LIMIT 1) = 1`
-
-// losesInTree is losesToKeptSignal, for a deadline also in the run's descendants.
-func (tx *Tx) losesInTree(r Run, t timer) (bool, error) {
-	if !r.isInTree || t.step != deadline {
-		return tx.losesToKeptSignal(r, t)
-	}
-	tree, err := tx.unfinishedTree(r)
-	if err != nil {
-		return false, err
-	}
-	signalled, err := engine.Collect(tx.sql, sqlWithKeptSignals, []any{engine.IDList(tree)}, scanRun)
-	if err != nil {
-		return false, err
-	}
-	losses, err := engine.Map(tx.sql, signalled, func(r Run) (bool, error) { return tx.losesToKeptSignal(r, t) })
-	return slices.Contains(losses, true), err
-}
-
-// losesToKeptSignal reports whether a waiting step has a signal that only lacks its plan.
-func (tx *Tx) losesToKeptSignal(r Run, t timer) (bool, error) {
-	kept, err := tx.keptNames(r.Key)
-	if err != nil {
-		return false, err
-	}
-	for _, name := range kept {
-		step, why, err := tx.stepForSignal(r, name)
-		if err != nil {
-			return false, err
-		}
-		isRival := t.step == deadline || t.step == step.Step
-		if why == "" && step.Status == workflow.Waiting && isRival {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-// A held run may keep its signal for days, so even the shortest timer rests for a second.
-const sqlRestartTimer = `UPDATE run_timers SET due_at = $3 + max(length_ms, 1000), length_ms = max(length_ms, 1000) WHERE run_id = $1 AND step = $2 AND due_at + 0 <= $3`
-
-// restartTimer begins a timer again if it is due and a signal has beaten it. A deadline would otherwise take the signal's
-// victory back at once, and refund a buyer who has paid during downtime.
-func (tx *Tx) restartTimer(run int64, step string) error {
-	return tx.sql.Do(sqlRestartTimer, run, step, tx.sql.Now())
+	return len(chosen), tx.fire(chosen)
 }

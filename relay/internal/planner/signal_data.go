@@ -1,0 +1,62 @@
+package planner
+
+import (
+	"context"
+	"encoding/json"
+
+	"comanda/store"
+)
+
+// This file asks Options.CheckSignal whether the data of a signal suits its run's workflow.
+
+type signal struct {
+	Run, Signal string
+	Data        json.RawMessage
+}
+
+// signalsOf returns them by their tickets' ids. It leaves out cancellations, and the malformed ones that their dispatch refuses.
+func signalsOf(tickets []store.Ticket) (signals map[int64]signal, runKeys []string) {
+	signals = map[int64]signal{}
+	for _, t := range tickets {
+		if t.EffectType != store.TicketSignal || store.CheckSignal(t.EffectType, t.Payload) != nil {
+			continue
+		}
+		s := signal{Data: []byte("null")}
+		_ = json.Unmarshal([]byte(t.Payload), &s) // it has been checked
+		signals[t.ID] = s
+		runKeys = append(runKeys, s.Run)
+	}
+	return signals, runKeys
+}
+
+// checkSignals returns the complaints by the tickets' ids. A signal that comes before its run is checked without a workflow.
+func (p *Planner) checkSignals(tickets []store.Ticket) (badData map[int64]error, err error) {
+	signals, runKeys := signalsOf(tickets)
+	if len(signals) == 0 {
+		return nil, nil
+	}
+	var workflows map[string]string
+	err = p.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+		workflows, err = store.TypesOfKeys(tx, runKeys)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	badData = map[int64]error{}
+	for id, s := range signals {
+		badData[id] = p.opt.CheckSignal(workflows[s.Run], s.Signal, s.Data)
+	}
+	return badData, nil
+}
+
+// CanDecodeSignal is false for the workflow of another program, whose types this one does not know. It takes a read transaction.
+func (p *Planner) CanDecodeSignal(tx *store.Tx, t store.Ticket) (bool, error) {
+	signals, runKeys := signalsOf([]store.Ticket{t})
+	workflows, err := store.TypesOfKeys(tx, runKeys)
+	if err != nil {
+		return false, err
+	}
+	s := signals[t.ID]
+	return p.Starts(workflows[s.Run]) && p.opt.CheckSignal(workflows[s.Run], s.Signal, s.Data) == nil, nil
+}

@@ -1,0 +1,40 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"comanda/store"
+)
+
+func TestSignalDataIsCheckedOutsideTheWriteLock(t *testing.T) {
+	db := openFile(t)
+	r := newRunner(t, db, nil, addWorkflow(t, db), func(o *Options) {
+		o.CheckSignal = func(_, _ string, data []byte) error {
+			written := make(chan error, 1)
+			go func() { written <- db.Update(context.Background(), func(*store.Tx) error { return nil }) }()
+			select {
+			case <-written:
+			case <-time.After(30 * time.Second):
+				t.Error("no write goes on during the check")
+			}
+			if string(data) != "1" {
+				return errors.New("it is not a number")
+			}
+			return nil
+		}
+	})
+	write(t, db, func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(
+			store.NewTicket{OrderID: "A", EffectType: store.TicketSignal, Key: "bad", Payload: `{"run":"flow:1","signal":"paid","data":"one"}`},
+			store.NewTicket{OrderID: "A", EffectType: store.TicketSignal, Key: "good", Payload: `{"run":"flow:1","signal":"paid","data":1}`})
+		return err
+	})
+	planOnce(t, r, 0)
+	bad, good := ticket(t, db, 1), ticket(t, db, 2)
+	if bad.Status != store.StatusReview || good.Cause.Code != "signal_kept" {
+		t.Errorf("the bad signal is %s, and the good one has the cause %s", bad.Status, good.Cause.Code)
+	}
+}

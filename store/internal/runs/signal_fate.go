@@ -1,0 +1,165 @@
+package runs
+
+import (
+	"slices"
+	"time"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/outbox"
+)
+
+// fate is what becomes of the ticket of a signal or a cancellation at its dispatch.
+type fate struct {
+	status string        // pending if it is kept for a plan
+	why    outbox.Why    // if it is dead or in review
+	backIn time.Duration // until its next dispatch, if it is kept
+}
+
+func (f fate) isKept() bool { return f.status == outbox.StatusPending }
+
+var fulfilled = fate{status: outbox.StatusDone}
+
+func deadLetter(why outbox.Why) fate { return fate{status: outbox.StatusDead, why: why} }
+
+func untaken(why workflow.Untaken) fate { return deadLetter(whyUntaken[why]) }
+
+// keepWithoutRun is how long a signal waits for a run of which nothing is known.
+const keepWithoutRun = 24 * time.Hour
+
+// tooMany bounds what a plan reads for a run that has got signals with wrong names before its start.
+const tooMany workflow.Untaken = "too_many"
+
+// compensatedBefore is for the repeat of a signal that a rerun must not take. See wasCompensated.
+const compensatedBefore workflow.Untaken = "compensated"
+
+var whyUntaken = map[workflow.Untaken]outbox.Why{
+	workflow.UntakenUnknown:   outbox.NewWhy("no step of its run waits for a signal with this name", outbox.CauseUntaken, "kind", "unknown_signal"),
+	workflow.UntakenSecond:    outbox.NewWhy("its step has a signal already: if this is a second payment, refund it yourself, and then discard this ticket", outbox.CauseUntaken, "kind", "second_signal"),
+	workflow.UntakenLate:      outbox.NewWhy("its run does not wait for it any more, and no undo compensates it", outbox.CauseUntaken, "kind", "late_signal"),
+	workflow.UntakenNoPayload: outbox.NewWhy("its run is rolled back, and the payload of its step's undo can't be built", outbox.CauseUntaken, "kind", "no_undo_payload"),
+	workflow.UntakenTooFar:    outbox.NewWhy("its run has ended or passed its pivot, and can't be cancelled", outbox.CauseUntaken, "kind", "too_far"),
+	tooMany:                   outbox.NewWhy("its run has more early signals than a workflow can have steps", outbox.CauseUntaken, "kind", "too_many"),
+	compensatedBefore: outbox.NewWhy("before the rerun, an undo has compensated a signal with the same data: if this is its repeat, discard this ticket",
+		outbox.CauseUntaken, "kind", "compensated"),
+}
+
+// decide also carries a cancellation out. For the signal of a run that is no rerun, it needs no statement.
+func (tx *Tx) decide(d *dispatch) (fate, error) {
+	if d.malformed != nil {
+		return deadLetter(outbox.NewWhy(d.malformed.Error(), outbox.CauseUntaken, "kind", "malformed", "error", d.malformed.Error())), nil
+	}
+	if !d.isCancel() {
+		isCompensated, err := tx.wasCompensated(d.run.chainKey(), d.Signal)
+		if err != nil {
+			return fate{}, err
+		}
+		if isCompensated {
+			return untaken(compensatedBefore), nil
+		}
+	}
+	switch {
+	case d.run.ID == 0:
+		return tx.decideBeforeStart(d)
+	case d.isCancel():
+		return tx.cancelByTicket(d)
+	case d.step.untaken != "":
+		return untaken(d.step.untaken), nil
+	}
+	return d.keptFor(outbox.LongestWait), nil
+}
+
+// keptFor keeps only the first ticket with a name, since a plan reads one of each.
+func (d *dispatch) keptFor(backIn time.Duration) fate {
+	names := openNames(d.others)
+	isSecond := slices.Contains(names, d.Name)
+	switch {
+	case isSecond && d.isCancel(): // the first stands for both
+		return fulfilled
+	case isSecond:
+		return untaken(workflow.UntakenSecond)
+	case len(names) > workflow.MaxSteps:
+		return untaken(tooMany)
+	}
+	return fate{status: outbox.StatusPending, backIn: backIn}
+}
+
+const sqlRunWillStart = `SELECT 1 FROM outbox WHERE idempotency_key = $1 AND status || '' IN ('pending', 'processing')
+	AND (SELECT 1 FROM workflows WHERE name = effect_type) IS NOT NULL`
+
+func (tx *Tx) decideBeforeStart(d *dispatch) (fate, error) {
+	var isPruned, willStart bool
+	err := tx.sql.Together(
+		func() (err error) { _, isPruned, err = outbox.PrunedByKey(tx.outbox, d.runKey()); return err },
+		func() (err error) {
+			willStart, err = tx.sql.Find(sqlRunWillStart, []any{d.runKey()}, new(int64))
+			return err
+		})
+	switch {
+	case err != nil:
+		return fate{}, err
+	case isPruned:
+		return deadLetter(outbox.NewWhy("its run has ended, and was pruned", outbox.CauseNoRun, "kind", "pruned")), nil
+	case willStart:
+		return d.keptFor(outbox.LongestWait), nil
+	case d.age < keepWithoutRun:
+		return d.keptFor(keepWithoutRun - d.age), nil
+	}
+	const advice = "no run with its key has started within a day: start the run and retry this ticket, or discard it"
+	return fate{status: outbox.StatusReview, why: outbox.NewWhy(advice, outbox.CauseNoRun, "kind", "unknown")}, nil
+}
+
+func (tx *Tx) cancelByTicket(d *dispatch) (fate, error) {
+	r, cause := d.run, stopCause{ticket: d.ticket.ID}
+	var pivot pivotState
+	err := tx.sql.Together(
+		func() error { return tx.releaseTree(r) }, // the steps that the cancellation has held meet the gate again
+		func() (err error) { pivot, err = tx.pivotBeforeNextRun(r); return err })
+	if err != nil {
+		return fate{}, err
+	}
+	isEnding := r.State == workflow.Running && r.Cancelled
+	if pivot == pastPivot || isEnding || r.isClosed() {
+		return untaken(workflow.UntakenTooFar), nil
+	}
+	if r.State != workflow.Running {
+		return fulfilled, tx.cancelDuringRollback(r.ID, cause)
+	}
+	atOnce, err := tx.mayCancelAtOnce(r, pivot)
+	if err != nil {
+		return fate{}, err
+	}
+	if err := tx.requestCancel(r.ID, atOnce, byTicket, cause); err != nil {
+		return fate{}, err
+	}
+	if atOnce {
+		return fulfilled, nil
+	}
+	return d.keptFor(outbox.LongestWait), nil
+}
+
+func (tx *Tx) releaseTree(r Run) error {
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return err
+	}
+	return tx.releaseSteps(tree)
+}
+
+// pivotBeforeNextRun is pivotState, but atPivot for a run past its pivot that another may follow. The cancellation is kept for that.
+func (tx *Tx) pivotBeforeNextRun(r Run) (pivotState, error) {
+	pivot, err := tx.pivotState(r.ID)
+	if err != nil {
+		return pivot, err
+	}
+	if pivot != pastPivot || r.State != workflow.Running {
+		return pivot, nil
+	}
+	definition, err := tx.WorkflowDefinition(r.digest)
+	if definition.Again != "" {
+		return atPivot, err
+	}
+	return pivot, err
+}
+
+// isClosed reports whether a run is never planned again.
+func (r Run) isClosed() bool { return r.State == workflow.Completed || r.State == workflow.Failed }
