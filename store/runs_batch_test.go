@@ -12,7 +12,7 @@ import (
 func waitingRuns(t *testing.T, n int) family {
 	f := family{newFlow(t, workflow.Definition{Name: "flow", Deadline: "2h", Steps: []workflow.Step{
 		{Name: "paid", Signal: "payment", Timeout: "1h", Undo: "unpack"},
-		{Name: "line", Workflow: "line"},
+		{Name: "line", Workflow: "line", Undo: "unpack"},
 		{Name: "ship", Effect: "ship", After: []string{"paid", "line"}},
 	}})}
 	line := workflow.Definition{Name: "line", Steps: []workflow.Step{{Name: "labelled", Signal: "label", Pivot: true}}}

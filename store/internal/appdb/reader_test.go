@@ -197,6 +197,7 @@ func TestIdleReaderRests(t *testing.T) {
 			s.exec(insert("a"))
 			testrun.Await(t, "the ticket", func() bool { return s.keys() == "a" })
 
+			noError(t, s.sync()) // so the read with that ticket has ended
 			reads, commits := s.begun.Load(), s.db.Commits()
 			time.Sleep(2 * time.Second)
 			const mostReads = 20 // the pauses double from a millisecond, and a slow machine only makes fewer reads
