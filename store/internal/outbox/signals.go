@@ -37,12 +37,9 @@ func BurySignal(tx *Tx, ticket int64, why Why) error {
 const sqlKeepSignals = `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
 	due_at = $3, detail = $4, cause = $5, cause_args = $6 WHERE ` + isAmong + ` AND status || '' = 'processing' AND claim_token = $2`
 
-// KeepSignals ends the claims of signals that wait for their runs. They are due again after backIn.
+// KeepSignals ends the claims of signals that wait for their runs. They are due again after backIn. It must follow FollowClock.
 func KeepSignals(tx *Tx, token string, tickets []int64, backIn time.Duration) error {
-	due, err := EndOfWait(tx, backIn.Milliseconds())
-	if err != nil {
-		return err
-	}
+	due := tx.now + min(backIn, LongestWait).Milliseconds()
 	why := NewWhy("it is kept until its run can take it", CauseSignalKept)
 	return tx.sql.Do(sqlKeepSignals, why.after(engine.IDList(tickets), token, due)...)
 }

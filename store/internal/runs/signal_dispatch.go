@@ -127,6 +127,7 @@ func (tx *Tx) findRuns(all []*dispatch) error {
 // dispatchRound takes dispatches of which no two conflict.
 func (tx *Tx) dispatchRound(token string, all []*dispatch) error {
 	err := tx.sql.Together(
+		func() error { return outbox.FollowClock(tx.outbox) },
 		func() error { return tx.findOthers(all) },
 		func() error { return tx.findSteps(all) })
 	if err != nil {
@@ -137,9 +138,6 @@ func (tx *Tx) dispatchRound(token string, all []*dispatch) error {
 		return err
 	})
 	if err != nil {
-		return err
-	}
-	if err := outbox.FollowClock(tx.outbox); err != nil {
 		return err
 	}
 	err = tx.sql.Together(
