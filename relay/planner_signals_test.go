@@ -20,16 +20,21 @@ func TestSignalDataIsCheckedOutsideTheWriteLock(t *testing.T) {
 			case <-time.After(30 * time.Second):
 				t.Error("no write goes on during the check")
 			}
+			if counts(t, db).Processing > 0 {
+				t.Error("a claim was committed, so another process could dispatch a later event first")
+			}
 			if string(data) != "1" {
 				return errors.New("it is not a number")
 			}
 			return nil
 		}
 	})
+	signal := func(key, data string) store.NewTicket {
+		payload := `{"run":"flow:1","signal":"paid","data":` + data + `}`
+		return store.NewTicket{OrderID: "A", EffectType: store.TicketSignal, Key: key, Payload: payload}
+	}
 	write(t, db, func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(
-			store.NewTicket{OrderID: "A", EffectType: store.TicketSignal, Key: "bad", Payload: `{"run":"flow:1","signal":"paid","data":"one"}`},
-			store.NewTicket{OrderID: "A", EffectType: store.TicketSignal, Key: "good", Payload: `{"run":"flow:1","signal":"paid","data":1}`})
+		_, err := tx.InsertTickets(signal("bad", `"one"`), signal("good", "1"))
 		return err
 	})
 	planOnce(t, r, 0)

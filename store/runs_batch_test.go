@@ -37,7 +37,8 @@ type event struct{ run, signal string }
 func (f family) claimEvents(events []event) Claim {
 	var tickets []NewTicket
 	for i, e := range events {
-		t := NewTicket{OrderID: "ana", EffectType: "comanda.cancel", Payload: fmt.Sprintf(`{"run":%q}`, e.run), Key: fmt.Sprint("event:", i)}
+		t := NewTicket{OrderID: "ana", EffectType: "comanda.cancel", Key: fmt.Sprint("event:", i)}
+		t.Payload = fmt.Sprintf(`{"run":%q}`, e.run)
 		if e.signal != "" {
 			t.EffectType = "comanda.signal"
 			t.Payload = fmt.Sprintf(`{"run":%q,"signal":%q,"data":%d}`, e.run, e.signal, i)
@@ -82,10 +83,11 @@ func TestBatchOfEventsCostsNoStatementForEachRun(t *testing.T) {
 	}
 }
 
-// outcome has all that a dispatch decides.
+// outcome leaves out the times, which differ from one database to another.
 func (f family) outcome() (text string) {
 	for _, query := range []string{
-		`SELECT idempotency_key, status, cause, cause_args FROM outbox ORDER BY id`,
+		`SELECT idempotency_key, status, cause, cause_args, due_at > 0 FROM outbox ORDER BY id`,
+		`SELECT run_id, step, due_at > length_ms FROM run_timers ORDER BY run_id, step`,
 		`SELECT ticket_id, run_key, name, kept FROM run_signals ORDER BY ticket_id`,
 		`SELECT id, state, cancelled, cancelled_late, order_cancelled, cancelled_by, due FROM runs ORDER BY id`,
 		`SELECT run_id, step, undo, passed, ticket_id, result FROM run_steps ORDER BY run_id, step, undo`,
@@ -111,6 +113,9 @@ func TestOneBatchEndsLikeTwo(t *testing.T) {
 		{"flow:9", "payment"}, {"flow:9", "payment"}, {"flow:9", ""}, {"flow:9", ""}, // it has not started
 	}
 	together, apart := waitingRuns(t, 6), waitingRuns(t, 6)
+	for _, f := range []family{together, apart} {
+		f.exec(`UPDATE run_timers SET due_at = length_ms WHERE step = ''`) // a signal in time restarts its run's deadline
+	}
 	claimed := together.claimEvents(events)
 	update(t, together.db, func(tx *Tx) error { return tx.DispatchSignals(claimed.Token, claimed.Tickets) })
 	apart.dispatch(apart.claimEvents(events))
@@ -125,4 +130,22 @@ func TestOneBatchEndsLikeTwo(t *testing.T) {
 	together.hasTicket("event:1", "dead")
 	together.hasTicket("event:7", "done")
 	wantNumber(t, together.db, 1, `SELECT count(*) FROM runs WHERE workflow = 'line' AND state = 'completed'`)
+}
+
+func TestNextRunsOfOneBatch(t *testing.T) {
+	f := family{newFlow(t, workflow.Definition{Name: "flow", Deadline: "1h", Again: ".input + 10", Steps: []workflow.Step{
+		{Name: "paid", Signal: "payment"},
+	}})}
+	var payments []event
+	for i := 1; i <= 3; i++ {
+		f.add("flow", fmt.Sprint("flow:", i), fmt.Sprint(i))
+		payments = append(payments, event{fmt.Sprint("flow:", i), "payment"})
+	}
+	f.startClaimed("flow", f.claim("flow", InWorkflow, 3))
+	f.settle()
+	f.dispatch(f.claimEvents(payments))
+	f.settle()
+	wantNumber(t, f.db, 3, `SELECT count(*) FROM runs AS first JOIN runs AS next ON next.id = first.next_id AND next.previous_id = first.id
+		JOIN outbox ON outbox.id = next.id JOIN run_timers ON run_id = next.id AND step = ''
+		WHERE status = 'done' AND next.first_key = 'flow:' || (CAST(payload AS BIGINT) - 10)`)
 }

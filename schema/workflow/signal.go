@@ -196,7 +196,8 @@ func (p *planner) whyUntaken(signal string) Untaken {
 	if isCancellation {
 		return UntakenTooFar
 	}
-	prospects := Prospects{GoesOn: !p.plan.State.Ended(), MayRollBack: mayRollBack, HasNextRun: p.run.ForChain[signal] && p.mayStartNextRun()}
+	isForNextRun := p.run.ForChain[signal] && p.mayStartNextRun()
+	prospects := Prospects{GoesOn: !p.plan.State.Ended(), MayRollBack: mayRollBack, HasNextRun: isForNextRun}
 	for _, s := range p.workflow.steps {
 		if s.Signal == signal {
 			return prospects.WhyUntaken(s.Step, p.waitOf(s).Status)

@@ -29,12 +29,25 @@ func signalsOf(tickets []store.Ticket) (signals map[int64]signal, runKeys []stri
 	return signals, runKeys
 }
 
-// checkSignals returns the complaints by the tickets' ids. A signal that comes before its run is checked without a workflow.
-func (p *Planner) checkSignals(tickets []store.Ticket) (badData map[int64]error, err error) {
-	signals, runKeys := signalsOf(tickets)
-	if len(signals) == 0 {
+// verdicts has the complaint about each signal that was checked, or nil, by its ticket's id.
+type verdicts map[int64]error
+
+func (v verdicts) cover(tickets []store.Ticket) bool {
+	for _, t := range tickets {
+		_, isChecked := v[t.ID]
+		if t.EffectType == store.TicketSignal && !isChecked {
+			return false
+		}
+	}
+	return true
+}
+
+// checkSignals checks a signal that comes before its run without a workflow.
+func (p *Planner) checkSignals(tickets []store.Ticket) (all verdicts, err error) {
+	if p.opt.CheckSignal == nil {
 		return nil, nil
 	}
+	signals, runKeys := signalsOf(tickets)
 	var workflows map[string]string
 	err = p.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
 		workflows, err = store.TypesOfKeys(tx, runKeys)
@@ -43,11 +56,15 @@ func (p *Planner) checkSignals(tickets []store.Ticket) (badData map[int64]error,
 	if err != nil {
 		return nil, err
 	}
-	badData = map[int64]error{}
-	for id, s := range signals {
-		badData[id] = p.opt.CheckSignal(workflows[s.Run], s.Signal, s.Data)
+	all = verdicts{}
+	for _, t := range tickets {
+		all[t.ID] = nil
+		s, isWellFormed := signals[t.ID]
+		if isWellFormed {
+			all[t.ID] = p.opt.CheckSignal(workflows[s.Run], s.Signal, s.Data)
+		}
 	}
-	return badData, nil
+	return all, nil
 }
 
 // CanDecodeSignal is false for the workflow of another program, whose types this one does not know. It takes a read transaction.

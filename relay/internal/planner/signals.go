@@ -9,96 +9,101 @@ import (
 	"comanda/store"
 )
 
+// mostEvents bounds a transaction of signals or timers. Those of one run have their own statements.
+const mostEvents = 100
+
+func (p *Planner) eventBatch() int { return min(p.opt.Batch, mostEvents) }
+
 // dispatchSignals hands a batch of signals and cancellations to their runs.
 func (p *Planner) dispatchSignals(ctx context.Context, result *Result) error {
-	want, drop := p.relay.NewRequest(p.opt.Batch)
+	want, drop := p.relay.NewRequest(p.eventBatch())
 	defer drop()
 	want.Scope = store.Signals()
 
 	p.opt.Crash("signal.before_write")
-	dispatch := p.dispatchWithClaim
-	if p.opt.CheckSignal != nil {
-		dispatch = p.dispatchAfterCheck
+	claimed, err := p.dispatchBatch(ctx, want)
+	if isFaultOfOneRow(err) {
+		claimed, err = p.dispatchOneByOne(ctx, want)
 	}
-	claimed, err := dispatch(ctx, want)
 	if err != nil {
 		return fmt.Errorf("dispatch signals: %w", err)
 	}
 	p.opt.Crash("signal.after_commit")
-	result.countEvents(claimed, p.opt.Batch)
+	result.countEvents(claimed, p.eventBatch())
 	return nil
 }
 
 func isFaultOfOneRow(err error) bool { return store.IsRowFault(err) || store.IsRowHeld(err) }
 
-// dispatchWithClaim needs one transaction, since nothing leaves the database.
-func (p *Planner) dispatchWithClaim(ctx context.Context, want store.ClaimRequest) (claimed int, err error) {
-	var claim store.Claim
-	err = p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		claim, err = tx.Claim(want)
-		if err != nil {
-			return err
+var errUnchecked = errors.New("the data of a signal is still to be checked")
+
+// mostClaims ends the tries of a process whose batches another keeps taking.
+const mostClaims = 3
+
+// dispatchBatch claims in the transaction that dispatches, so no other process can overtake a payment with its cancellation. No user's
+// decoder may run under the write lock, so a claim with unchecked data is rolled back, and made again after the check.
+func (p *Planner) dispatchBatch(ctx context.Context, want store.ClaimRequest) (claimed int, err error) {
+	var verdicts verdicts
+	for range mostClaims {
+		var claim store.Claim
+		err := p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+			claim, err = tx.Claim(want)
+			if err != nil {
+				return err
+			}
+			if p.opt.CheckSignal != nil && !verdicts.cover(claim.Tickets) {
+				return errUnchecked
+			}
+			return dispatch(tx, claim.Token, claim.Tickets, verdicts)
+		})
+		if !errors.Is(err, errUnchecked) {
+			return len(claim.Tickets), err
 		}
-		return runsOf(tx).DispatchSignals(claim.Token, claim.Tickets)
-	})
-	if !isFaultOfOneRow(err) {
-		return len(claim.Tickets), err
+		verdicts, err = p.checkSignals(claim.Tickets)
+		if err != nil {
+			return 0, err
+		}
+		want.Limit = len(claim.Tickets) // so that later ones are left to the next batch
 	}
-	claim, err = p.relay.Claim(ctx, want)
-	if err != nil {
-		return 0, err
-	}
-	return len(claim.Tickets), p.dispatchOneByOne(claim, nil)
+	return 0, nil
 }
 
-// dispatchAfterCheck commits its claim first, since no user's decoder may run under the write lock.
-func (p *Planner) dispatchAfterCheck(ctx context.Context, want store.ClaimRequest) (claimed int, err error) {
+func dispatch(tx *store.Tx, token string, tickets []store.Ticket, verdicts verdicts) error {
+	var good []store.Ticket
+	for _, t := range tickets {
+		if verdicts[t.ID] == nil {
+			good = append(good, t)
+			continue
+		}
+		if err := reviewUndecodable(tx, token, t, verdicts[t.ID]); err != nil {
+			return err
+		}
+	}
+	return runsOf(tx).DispatchSignals(token, good)
+}
+
+// dispatchOneByOne keeps one bad row from holding up the other signals. It goes on after the relay was asked to stop, so that it
+// leaves no claim behind.
+func (p *Planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest) (claimed int, err error) {
 	claim, err := p.relay.Claim(ctx, want)
 	if err != nil {
 		return 0, err
 	}
-	if len(claim.Tickets) == 0 {
-		return 0, nil
-	}
-	badData, err := p.checkSignals(claim.Tickets)
+	verdicts, err := p.checkSignals(claim.Tickets)
 	if err != nil {
 		return 0, err
 	}
-	err = p.dispatchClaimed(claim.Token, claim.Tickets, badData)
-	if isFaultOfOneRow(err) {
-		err = p.dispatchOneByOne(claim, badData)
-	}
-	return len(claim.Tickets), err
-}
-
-// dispatchClaimed goes on after the relay was asked to stop, so that it leaves no claim behind.
-func (p *Planner) dispatchClaimed(token string, tickets []store.Ticket, badData map[int64]error) error {
-	return p.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
-		var good []store.Ticket
-		for _, t := range tickets {
-			if badData[t.ID] == nil {
-				good = append(good, t)
-				continue
-			}
-			if err := reviewUndecodable(tx, token, t, badData[t.ID]); err != nil {
-				return err
-			}
-		}
-		return runsOf(tx).DispatchSignals(token, good)
-	})
-}
-
-// dispatchOneByOne keeps one bad row from holding up the other signals.
-func (p *Planner) dispatchOneByOne(claim store.Claim, badData map[int64]error) error {
 	var failures []error
 	for _, t := range claim.Tickets {
-		err := p.dispatchClaimed(claim.Token, []store.Ticket{t}, badData)
+		err := p.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
+			return dispatch(tx, claim.Token, []store.Ticket{t}, verdicts)
+		})
 		if store.IsRowFault(err) {
 			err = p.park(claim.Token, t, err)
 		}
 		failures = append(failures, err)
 	}
-	return errors.Join(failures...)
+	return len(claim.Tickets), errors.Join(failures...)
 }
 
 // fireTimers fires a batch of timeouts and deadlines.
@@ -111,14 +116,14 @@ func (p *Planner) fireTimers(ctx context.Context, result *Result) error {
 	p.opt.Crash("timeout.before_write")
 	var handled int
 	err = p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		handled, err = runsOf(tx).FireTimersDueBy(p.opt.Batch, readFrom)
+		handled, err = runsOf(tx).FireTimersDueBy(p.eventBatch(), readFrom)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("fire timeouts and deadlines: %w", err)
 	}
 	p.opt.Crash("timeout.after_commit")
-	result.countEvents(handled, p.opt.Batch)
+	result.countEvents(handled, p.eventBatch())
 	return nil
 }
 

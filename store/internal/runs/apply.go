@@ -61,7 +61,8 @@ func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 
 // storeOwnPart stores what few plans have.
 func (tx *Tx) storeOwnPart(r PlannedRun) error {
-	parts := []func(PlannedRun) error{tx.storeVerdicts, tx.presumeSent, tx.storeRefreshed, tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays}
+	parts := []func(PlannedRun) error{tx.storeVerdicts, tx.presumeSent, tx.storeRefreshed,
+		tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays}
 	for _, store := range parts {
 		if err := store(r); err != nil {
 			return err
@@ -79,13 +80,18 @@ func (tx *Tx) forEachRun(all []PlannedRun, do func(PlannedRun) error) error {
 	for i := range all {
 		runs[i] = &all[i]
 	}
-	for _, round := range inRounds(runs, (*PlannedRun).conflictsWith) {
-		if err := tx.sql.ForAll(len(round), func(i int) error { return do(*round[i]) }); err != nil {
-			return err
+	for some := range slices.Chunk(runs, mostCompared) {
+		for _, round := range inRounds(some, (*PlannedRun).conflictsWith) {
+			if err := tx.sql.ForAll(len(round), func(i int) error { return do(*round[i]) }); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
+
+// mostCompared bounds the work of inRounds, which compares each run with all before it.
+const mostCompared = 100
 
 // conflictsWith is true for a run in doubt or with a new buyer, since its plan reaches the shop's hooks and the epoch.
 func (r *PlannedRun) conflictsWith(other *PlannedRun) bool {

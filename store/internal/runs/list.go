@@ -83,7 +83,8 @@ const (
 	sqlRuns = selectRuns + ` WHERE r.id` + inList + ` ORDER BY r.id`
 	// PostgreSQL gets an array, for the reason that postgres.Text gives.
 	sqlRunsByKeys = selectRuns + ` WHERE r.id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT coalesce(
-		(SELECT runs.id FROM runs WHERE first_key = value AND next_id IS NULL), (SELECT outbox.id FROM outbox WHERE idempotency_key = value))
+		(SELECT runs.id FROM runs WHERE first_key = value AND next_id IS NULL),
+		(SELECT outbox.id FROM outbox WHERE idempotency_key = value))
 	FROM json_each($1, '$')) /*SQLite*/ /*PostgreSQL )*/`
 	sqlRunOfOne = selectRuns + ` WHERE r.id = coalesce((SELECT id FROM runs WHERE id = $1), (SELECT run_id FROM run_steps WHERE ticket_id = $1),
 	(SELECT id FROM outbox WHERE idempotency_key = (SELECT run_key FROM run_signals WHERE ticket_id = $1)))`

@@ -134,7 +134,7 @@ func (tx *Tx) dispatchRound(token string, all []*dispatch) error {
 		return err
 	}
 	err = tx.sql.ForAll(len(all), func(i int) (err error) {
-		all[i].fate, err = tx.decide(all[i])
+		all[i].fate, err = tx.judgeAndCancel(all[i])
 		return err
 	})
 	if err != nil {

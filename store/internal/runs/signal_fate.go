@@ -43,8 +43,9 @@ var whyUntaken = map[workflow.Untaken]outbox.Why{
 		outbox.CauseUntaken, "kind", "compensated"),
 }
 
-// decide also carries a cancellation out. For the signal of a run that is no rerun, it needs no statement.
-func (tx *Tx) decide(d *dispatch) (fate, error) {
+// judgeAndCancel returns the fate of a ticket, and carries a cancellation out. For the signal of a run that is no rerun, it needs
+// no statement.
+func (tx *Tx) judgeAndCancel(d *dispatch) (fate, error) {
 	if d.malformed != nil {
 		return deadLetter(outbox.NewWhy(d.malformed.Error(), outbox.CauseUntaken, "kind", "malformed", "error", d.malformed.Error())), nil
 	}
@@ -155,10 +156,13 @@ func (tx *Tx) pivotBeforeNextRun(r Run) (pivotState, error) {
 		return pivot, nil
 	}
 	definition, err := tx.WorkflowDefinition(r.digest)
-	if definition.Again != "" {
-		return atPivot, err
+	if err != nil {
+		return pivot, err
 	}
-	return pivot, err
+	if definition.Again != "" {
+		return atPivot, nil
+	}
+	return pivot, nil
 }
 
 // isClosed reports whether a run is never planned again.

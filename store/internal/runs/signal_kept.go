@@ -17,7 +17,8 @@ type keptSignal struct {
 	isOpen bool // an operator's discard leaves the mark as it is
 }
 
-const sqlKept = `SELECT run_key, ticket_id, name, coalesce((SELECT status IN ('pending', 'processing') FROM outbox WHERE id = ticket_id), FALSE)
+const sqlKept = `SELECT run_key, ticket_id, name,
+	coalesce((SELECT status IN ('pending', 'processing') FROM outbox WHERE id = ticket_id), FALSE)
 	FROM run_signals WHERE run_key` + inKeys + ` AND kept = 1 ORDER BY name, ticket_id`
 
 // keptSignals returns them by the keys of their runs.
@@ -97,7 +98,8 @@ type signalStep struct {
 
 func mayTakeSignal(step workflow.Status) bool { return step == "" || step == workflow.Waiting }
 
-const sqlSignalSteps = `SELECT CAST(value ->> 2 AS BIGINT), coalesce((SELECT CASE WHEN ticket_id IS NULL THEN passed ELSE '` + string(workflow.Done) + `' END
+const sqlSignalSteps = `SELECT CAST(value ->> 2 AS BIGINT),
+	coalesce((SELECT CASE WHEN ticket_id IS NULL THEN passed ELSE '` + string(workflow.Done) + `' END
 	FROM run_steps WHERE run_id = CAST(value ->> 0 AS BIGINT) AND step = value ->> 1 AND undo = 0 AND item = 0), '')` + engine.InRows
 
 // stepsFor returns the step of each signal.

@@ -15,7 +15,8 @@ import (
 // cancellation is the name under which one is kept.
 const cancellation = ""
 
-const sqlKeptSignals = `SELECT k.run_key, k.name, o.id, o.effect_type, o.payload FROM run_signals AS k JOIN outbox AS o ON o.id = k.ticket_id
+const sqlKeptSignals = `SELECT k.run_key, k.name, o.id, o.effect_type, o.payload
+	FROM run_signals AS k JOIN outbox AS o ON o.id = k.ticket_id
 	WHERE k.run_key` + inKeys + ` AND k.kept = 1 AND o.status || '' IN ('pending', 'processing')`
 
 // keptBytes is the size of those payloads, for the row of outbox that has started a run.

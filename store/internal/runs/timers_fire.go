@@ -20,7 +20,7 @@ func (tx *Tx) fire(timers []timer) error {
 	if err != nil {
 		return err
 	}
-	byID := map[int64]Run{} // another program may have deleted a run's ticket
+	byID := map[int64]Run{}
 	for _, r := range runs {
 		byID[r.ID] = r
 	}
@@ -44,6 +44,7 @@ func (tx *Tx) fire(timers []timer) error {
 		fired = append(fired, t)
 		r := byID[t.run]
 		switch {
+		case r.ID == 0: // another program has deleted its ticket
 		case t.step == stall:
 			stalled = append(stalled, t.run)
 		case r.State != workflow.Running || r.Cancelled:
@@ -63,7 +64,8 @@ func (tx *Tx) fire(timers []timer) error {
 		func() error { return tx.doForAll(sqlMakeDueAll, runsOf(timedOut)) })
 }
 
-const sqlWithKeptSignals = selectRuns + ` WHERE r.id` + inList + ` AND (SELECT 1 FROM run_signals WHERE run_key = o.idempotency_key AND kept = 1 LIMIT 1) = 1`
+const sqlWithKeptSignals = selectRuns + ` WHERE r.id` + inList + `
+	AND (SELECT 1 FROM run_signals WHERE run_key = o.idempotency_key AND kept = 1 LIMIT 1) = 1`
 
 // losesToSignal takes the run's own answeredSteps. A deadline loses to those of the run's descendants too.
 func (tx *Tx) losesToSignal(t timer, r Run, answered []string) (bool, error) {
