@@ -60,11 +60,11 @@ func (a *joinedApp) service() http.HandlerFunc {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if r.URL.Path == "/sent" {
-			w.Header().Set("Content-Type", "application/json")
 			if !seenKeys[r.URL.Query().Get("key")] {
-				w.WriteHeader(http.StatusNotFound)
+				http.Error(w, "{}", http.StatusNotFound)
+				return
 			}
-			fmt.Fprint(w, "{}")
+			fmt.Fprintf(w, `{"id":%q}`, r.URL.Query().Get("key"))
 			return
 		}
 		var ticket struct{ Name string }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	_ "github.com/jackc/pgx/v5/stdlib"
+
 	"comanda/relay/queue"
 	"comanda/store"
 	"comanda/store/storetest"
