@@ -14,6 +14,7 @@ import (
 
 	"comanda/relay/queue"
 	"comanda/store"
+	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
 )
@@ -161,6 +162,7 @@ func TestTxEffectTakesNoOtherTicketsOutcome(t *testing.T) {
 
 func TestHungTxEffectHoldsUpNoOther(t *testing.T) {
 	testrun.Slow(t, "waits for a timeout")
+	pgtest.FileOnly(t, "only on SQLite do the transactions take turns")
 	hasBegun, release := make(chan struct{}), make(chan struct{})
 	defer close(release)
 	hangs := queue.NewTxEffect("hangs", func(context.Context, *sql.Tx, queue.Ticket[int]) (int, error) {
