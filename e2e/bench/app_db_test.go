@@ -43,6 +43,7 @@ func newInserter(b *testing.B, withAppDB bool, oldRows int) *inserter {
 	if withAppDB {
 		file, in.table = "app.db", "comanda_outbox"
 		args = append(args, "--app-db", file)
+		must(0, os.WriteFile(filepath.Join(dir, file), nil, 0o600))(b)
 	}
 	in.db = must(sql.Open("sqlite", enqueue.SQLiteDSN(filepath.Join(dir, file))))(b)
 	b.Cleanup(func() { must(0, in.db.Close())(b) })
