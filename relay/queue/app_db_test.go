@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/relay/queue"
+	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
@@ -145,7 +146,7 @@ func TestProgramWithoutThePoolWaitsUntilADetach(t *testing.T) {
 	must(w.Run(q, "run").Await(ctx))
 }
 
-func TestRestoredStepWaitsForTheProgramsFile(t *testing.T) {
+func TestStepAndCatchUpWaitForTheProgramsFileAfterARestore(t *testing.T) {
 	testrun.Slow(t, "a restore")
 	ctx := t.Context()
 	mail := queue.NewEffect("mail", func(context.Context, queue.Ticket[int]) error { return nil }, &queue.EffectOptions{AtLeastOnce: true})
@@ -166,4 +167,8 @@ func TestRestoredStepWaitsForTheProgramsFile(t *testing.T) {
 	command(t, config.Database, "backup", backup)
 	command(t, config.Database, "restore", backup)
 	startWithoutPool()
+
+	db := must(store.Open(ctx, config.Database, store.Options{MustExist: true, Readers: 1}))
+	defer db.Close()
+	wantError(t, db.Update(ctx, func(tx *store.Tx) error { return errOf(tx.CatchUp("a test")) }), store.ErrRefused, "unread rows")
 }
