@@ -36,10 +36,10 @@ func TestReadmeGoCompiles(t *testing.T) {
 	testrun.Long(t, "a build of its own")
 	t.Parallel()
 	const surroundings = `package readme
-import ("context"; "comanda/relay/queue")
+import ("context"; "database/sql"; "comanda/relay/queue")
 type Mail struct{}
 var mailer interface{ Send(context.Context, string, Mail) error }
-func example(ctx context.Context, id string, mail Mail) {
+func example(ctx context.Context, db *sql.DB, id string, mail Mail) {
 `
 	code := surroundings + blockWith(t, readmePath, "queue.Open") + "}"
 	file := must(overlay.Add(t.TempDir(), "..", map[string]string{"e2e/readme/example.go": code}))(t)

@@ -25,6 +25,7 @@ type inserter struct {
 	b       *testing.B
 	db      *sql.DB
 	table   string
+	dir     string
 	pid     int
 	added   int
 	arrived chan struct{}
@@ -33,7 +34,7 @@ type inserter struct {
 // newInserter with --app-db has so many rows in its own file, which the server has skipped. Otherwise it writes into comanda's.
 func newInserter(b *testing.B, withAppDB bool, oldRows int) *inserter {
 	dir, exe := b.TempDir(), e2etest.BuiltProgram(b)
-	in := &inserter{b: b, table: "outbox", arrived: make(chan struct{}, 1<<16)}
+	in := &inserter{b: b, dir: dir, table: "outbox", arrived: make(chan struct{}, 1<<16)}
 	service := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { in.arrived <- struct{}{} }))
 	b.Cleanup(service.Close)
 	settings := fmt.Sprintf("[effect.mail]\nurl = %q\nrate = '0'\nconcurrency = 16\n", service.URL)
@@ -115,10 +116,25 @@ func BenchmarkAppDB(b *testing.B) {
 func BenchmarkAppDBAtRest(b *testing.B) {
 	in := newInserter(b, true, scaled(1_000_000))
 	_ = wake.Sleep(b.Context(), time.Duration(scaled(75))*time.Second) // the start, and the jobs that its commits wake
-	cpu, written, watched := processorMs(b, in.pid), writtenKB(b, in.pid), time.Duration(scaled(60))*time.Second
+	changedFiles := in.watchFiles()
+	cpu, watched := processorMs(b, in.pid), time.Duration(scaled(60))*time.Second
 	_ = wake.Sleep(b.Context(), watched)
 	printFigures(b, [][]figure{{
 		{"CPU time of an idle server beside 1,000,000 old rows, ms per minute", (processorMs(b, in.pid) - cpu) / watched.Minutes()},
-		{"what it writes meanwhile, kB", writtenKB(b, in.pid) - written},
+		{"databases and WALs that it has written to meanwhile", float64(changedFiles())},
 	}})
+}
+
+// watchFiles leaves out the -shm files, which are shared memory that every reader writes.
+func (in *inserter) watchFiles() (changed func() int) {
+	began := time.Now()
+	return func() (n int) {
+		for _, name := range []string{"app.db", "app.db-wal", "comanda.db", "comanda.db-wal"} {
+			if must(os.Stat(filepath.Join(in.dir, name)))(in.b).ModTime().After(began) {
+				fmt.Println(name, "was written")
+				n++
+			}
+		}
+		return n
+	}
 }
