@@ -131,7 +131,7 @@ func (in *inserter) watchFiles() (changed func() int) {
 	return func() (n int) {
 		for _, name := range []string{"app.db", "app.db-wal", "comanda.db", "comanda.db-wal"} {
 			if must(os.Stat(filepath.Join(in.dir, name)))(in.b).ModTime().After(began) {
-				fmt.Println(name, "was written")
+				in.b.Log(name, "was written")
 				n++
 			}
 		}

@@ -75,7 +75,10 @@ func (q *Queue) act(ctx context.Context, key string, by Act, act store.TicketAct
 		}
 		act.LedgerType = t.EffectType
 		_, err = tx.Act(t.ID, act)
-		if err != nil && onlyLacksConfirmation(tx, t.ID, act) {
+		if err == nil {
+			return nil
+		}
+		if onlyLacksConfirmation(tx, t.ID, act) {
 			return fmt.Errorf("%w; in Go, that is Act.Confirm", err)
 		}
 		return err

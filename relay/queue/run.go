@@ -84,9 +84,10 @@ func AwaitResult[R, I, O any](ctx context.Context, run Run[I, O], step string) (
 }
 
 func (r Run[I, O]) whyNoResult(s snapshot, step string) error {
-	switch {
-	case s.status.Err != nil: // also if the step is done, since it may have been compensated
+	if s.status.Err != nil { // also if the step is done, since it may have been compensated
 		return s.status.Err
+	}
+	switch {
 	case s.hasResult(step):
 		return nil
 	case s.status.WaitsFor != "" && !s.status.Ended:
@@ -113,8 +114,12 @@ func (r Run[I, O]) awaitRest(ctx context.Context, step string) (snapshot, error)
 			return s, fmt.Errorf("%w; the run is not cancelled, but this process has not called Queue.Start", ctx.Err())
 		case ctx.Err() != nil:
 			return s, fmt.Errorf("%w; the run is not cancelled, and can be awaited again", ctx.Err())
-		case err == nil && (s.isAtRest || s.hasResult(step) || s.lacksStep(step)):
-			return s, nil
+		case err == nil:
+			if s.isAtRest || s.hasResult(step) || s.lacksStep(step) {
+				return s, nil
+			}
+		}
+		switch {
 		case q.harness == nil && q.waiters.IsClosed():
 			return s, ErrClosed
 		case err != nil:

@@ -56,11 +56,13 @@ func addTyped[P any](ctx context.Context, q *Queue, tx Tx, name string, rules ad
 		return false, fmt.Errorf("%w: %s works on one aggregate at a time, so set AggregateID", ErrInvalid, name)
 	}
 	payload, decoded, err := encode(t.Payload)
-	if err == nil && rules.keepsNumbers {
-		err = checkNumbers(payload, &decoded, isRounded)
-	}
 	if err != nil {
 		return false, fmt.Errorf("add the ticket %.100q: %w", t.Key, err)
+	}
+	if rules.keepsNumbers {
+		if err := checkNumbers(payload, &decoded, isRounded); err != nil {
+			return false, fmt.Errorf("add the ticket %.100q: %w", t.Key, err)
+		}
 	}
 	aggregateID := cmp.Or(t.AggregateID, shortID(t.Key))
 	return q.add(ctx, tx, enqueue.Ticket{Type: name, Key: t.Key, AggregateID: aggregateID, Payload: payload, NotBefore: t.NotBefore})

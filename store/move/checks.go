@@ -71,7 +71,8 @@ func (m *move) checkDetached(ctx context.Context) error {
 	if n == 0 {
 		return nil
 	}
-	const refusal = "%s reads an application's SQLite file, which comanda on PostgreSQL can't: let it read the last row, and run `comanda app-db detach`"
+	const refusal = "%s reads an application's SQLite file, which comanda on PostgreSQL can't: " +
+		"let it read the last row, and run `comanda app-db detach`"
 	return engine.Refuse(refusal, m.from.name)
 }
 

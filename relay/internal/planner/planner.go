@@ -32,8 +32,9 @@ type Planner struct {
 
 // New starts nothing.
 func New(opt Options, relay Relay) *Planner {
-	p := &Planner{opt: opt, relay: relay, bell: make(chan struct{}, 1), turn: background.NewLock(), failedPasses: background.Failures{Log: opt.Log},
-		after: map[string]int64{}, definitions: newDefinitions(), crashes: &planCrashes{opt: opt}}
+	p := &Planner{opt: opt, relay: relay, bell: make(chan struct{}, 1), turn: background.NewLock(),
+		failedPasses: background.Failures{Log: opt.Log}, after: map[string]int64{}, definitions: newDefinitions(),
+		crashes: &planCrashes{opt: opt}}
 	p.slow = newSlowPlans(p, opt.Memory)
 	return p
 }

@@ -88,7 +88,8 @@ func attach(tx *outbox.Tx, path string) error {
 		return nil
 	}
 	if !s.is(path) {
-		if _, err := platform.Stat(s.path); err == nil { // it may have unread rows, and an application that still writes
+		_, err := platform.Stat(s.path)
+		if err == nil { // it may have unread rows, and an application that still writes
 			return engine.Refuse("this database reads the application's file %s, and can't also read %s: "+
 				"name the first, or run `comanda app-db detach` once it has no unread rows", s.path, path)
 		}

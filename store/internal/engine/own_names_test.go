@@ -63,7 +63,9 @@ func TestGuardedPoolKeepsOwnTables(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer pool.Close()
-	for _, statement := range []string{`DROP TABLE orders`, `ALTER TABLE Sessions ADD COLUMN x`, `ALTER TABLE ledger RENAME TO old`, `DROP VIEW runs_v`} {
+	for _, statement := range []string{
+		`DROP TABLE orders`, `ALTER TABLE Sessions ADD COLUMN x`, `ALTER TABLE ledger RENAME TO old`, `DROP VIEW runs_v`,
+	} {
 		_, err := pool.Exec(statement)
 		if err == nil {
 			t.Errorf("%s was allowed", statement)

@@ -84,7 +84,10 @@ func (w *databaseWatch) handle(events []byte) (mayBeCommit bool) {
 		case created == name+"-wal":
 			w.watchFiles()
 			wal, err := os.Stat(w.path + "-wal")
-			if err == nil && wal.Size() > 0 { // it was written before its watch began
+			if err != nil { // a reader has deleted it again
+				continue
+			}
+			if wal.Size() > 0 { // it was written before its watch began
 				mayBeCommit = true
 			}
 		}

@@ -188,7 +188,8 @@ func (tx *Tx) FireTimersDueBy(limit int, dueBy int64) (handled int, err error) {
 		return 0, err
 	}
 	spared := slices.Concat(lineages...)
-	due, err := engine.Collect(tx.sql, sqlDueTimers, []any{min(dueBy, tx.sql.Now()), limit + len(spared)}, func(scan func(...any) error, t *timer) error {
+	args := []any{min(dueBy, tx.sql.Now()), limit + len(spared)}
+	due, err := engine.Collect(tx.sql, sqlDueTimers, args, func(scan func(...any) error, t *timer) error {
 		return scan(&t.run, &t.step)
 	})
 	if err != nil {

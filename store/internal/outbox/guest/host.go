@@ -47,7 +47,8 @@ func (h Host) Admit(ctx context.Context, tx any) error {
 	}
 	switch {
 	case its.file != h.file:
-		return fmt.Errorf("the transaction is on %q, and comanda runs on %q: open that file, or give your own database to queue.Config.AppDB", its.file, h.file)
+		return fmt.Errorf("the transaction is on %q, and comanda runs on %q: "+
+			"open that file, or give your own database to queue.Config.AppDB", its.file, h.file)
 	case its.sqlite != h.sqlite:
 		return errors.New(`the transaction is of another SQLite than comanda's, and two in one process damage the file: open it with the driver "sqlite" of modernc.org/sqlite`)
 	}
