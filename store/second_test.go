@@ -149,7 +149,7 @@ func TestUpkeepOnServer(t *testing.T) {
 	_, err = (&RailCheck{DB: db}).ParkImpossible(ctx)
 	noError(t, err)
 	update(t, db, func(tx *Tx) error {
-		_, err := tx.exec(sqlText("login.sqlSetAccount"), "ana", "view", "$argon2id$", 1)
+		_, err := tx.exec(sqlText("login.sqlSetAccount"), "ana", "view", "$argon2id$", 1, "")
 		return err
 	})
 	for url, want := range map[string]bool{url: true, pgtest.URL(t): false} {
