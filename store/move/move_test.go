@@ -326,6 +326,12 @@ func TestObstaclesAreListed(t *testing.T) {
 	refused(t, r, "orders.mine")
 }
 
+func TestApplicationsFileMustBeDetached(t *testing.T) {
+	r := there(t)
+	byHand(t, r.From, `INSERT INTO comanda_app_db VALUES (1, 'app.db', 'reading', 0, '', 0)`)
+	refused(t, r, "app-db detach")
+}
+
 func TestValueTooLongForAnIndexIsListed(t *testing.T) {
 	r := there(t)
 	insert := `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES `
