@@ -157,7 +157,8 @@ func TestExampleFromAnotherModule(t *testing.T) {
 		t.Run(name+" on SQLite", func(t *testing.T) { buildOwnProgram(t, program).liveThroughIt() })
 		t.Run(name+" on PostgreSQL", func(t *testing.T) {
 			pgtest.Long(t)
-			driver, open, _ := strings.Cut(code[2], "\n\n")
+			onPostgres := slices.IndexFunc(code, func(block string) bool { return strings.Contains(block, `sql.Open("pgx"`) })
+			driver, open, _ := strings.Cut(code[onPostgres], "\n\n")
 			text := regexp.MustCompile(`db(, err := sql.Open| := q.SQLite).*\n`).ReplaceAllLiteralString(program, open)
 			p := buildOwnProgram(t, strings.Replace(text, "import (", driver+"\nimport (", 1))
 			p.db = pgtest.URL(t)
