@@ -66,7 +66,7 @@ func TestAdviceNamesRealSettings(t *testing.T) {
 		known[name] = true
 	}
 	named := regexp.MustCompile(`(?:^|[^\w-])(--[a-z][a-z0-9-]*[a-z0-9]|COMANDA_[A-Z0-9_]*[A-Z0-9])\b`)
-	typed := regexp.MustCompile("(?:`|<code>)comanda ([a-z]+)( [a-z][a-z-]*)?([^`<|]*)")
+	typed := regexp.MustCompile("(?:`|<code>)comanda ([a-z][a-z-]*)( [a-z][a-z-]*)?([^`<|]*)")
 	keys, written := tableKeys(t), regexp.MustCompile(`\b(?:write|give|give it|add|set|needs?|has|with) ([a-z][a-z-]*) = `)
 	sentences(t, func(path, text string) {
 		for _, m := range written.FindAllStringSubmatch(text, -1) {

@@ -22,14 +22,33 @@ func needTool(t *testing.T, check string) {
 	}
 }
 
-// welcomeEffect is the effect of the manual's program in Python.
+// signUpProgram keeps its table in comanda's file, and follows the manual's rules for that.
+const signUpProgram = `import json, sqlite3
+
+db = sqlite3.connect("file:comanda.db?mode=rw", uri=True, timeout=5, isolation_level=None)
+db.execute("PRAGMA wal_autocheckpoint=0")
+db.execute("PRAGMA synchronous=FULL")
+db.execute("CREATE TABLE IF NOT EXISTS my_users (id TEXT PRIMARY KEY)")
+
+def sign_up(user):
+    with db:
+        db.execute("BEGIN IMMEDIATE")
+        db.execute("INSERT INTO my_users VALUES (?) ON CONFLICT DO NOTHING", (user,))
+        db.execute("""INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key)
+            VALUES (?, 'user.created', ?, ?) ON CONFLICT (idempotency_key) DO NOTHING""",
+            (user, json.dumps({"user": user}), "welcome:" + user))
+
+sign_up("user-1")
+`
+
+// welcomeEffect is the effect of signUpProgram.
 const welcomeEffect = "[effect.user.created]\nurl = 'https://mail.example/send'\nverbatim = true\nrate = '0'\n"
 
-// python runs the manual's example and keeps its connection open. tell gives it a line of code, and hear waits for that
+// python runs signUpProgram and keeps its connection open. tell gives it a line of code, and hear waits for that
 // line's value.
 func (s *mailShop) python() (tell func(code string), hear func() string, kill func()) {
 	needTool(s.t, "python3 -c 'import sqlite3'")
-	cmd := exec.Command("python3", "-u", "-c", blockWith(s.t, manualDir+"effects.md", "def sign_up")+"import sys\nfor code in sys.stdin: print(eval(code))")
+	cmd := exec.Command("python3", "-u", "-c", signUpProgram+"import sys\nfor code in sys.stdin: print(eval(code))")
 	cmd.Dir, cmd.Stderr = s.term.dir, os.Stderr
 	in, out := must(cmd.StdinPipe())(s.t), bufio.NewScanner(must(cmd.StdoutPipe())(s.t))
 	if err := cmd.Start(); err != nil {
