@@ -144,6 +144,9 @@ func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skip
 func (r *Reader) refuseChangedTable(ctx context.Context, s source) error {
 	var atPosition, atEnd apptable.Page
 	err := r.readTable(ctx, s, func(t *apptable.Table) (err error) {
+		if !t.Exists { // no key could be stored, so its old rows would be sent when it is back
+			return errTableGone
+		}
 		atPosition, atEnd, err = pagesAround(ctx, t, s.last)
 		return err
 	})

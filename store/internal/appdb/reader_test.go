@@ -63,12 +63,14 @@ func TestRowsOfTheFirstLookWaitForAChoice(t *testing.T) {
 		s.restart()
 		s.exec(`ALTER TABLE comanda_outbox RENAME TO rebuilt`)
 		wantError(t, s.sync(), "comanda app-db start")
+		_, err := Choose(t.Context(), s.db, false, "a test")
+		wantError(t, err, "is gone")
 		s.exec(`ALTER TABLE rebuilt RENAME TO comanda_outbox`)
 		wantError(t, s.sync(), "comanda app-db start")
 		if s.keys() != "" || s.TroubleList()[0].Code != trouble.AppDBUndecided {
 			t.Fatalf("before the choice: the tickets %q, and %v", s.keys(), s.TroubleList())
 		}
-		_, err := Choose(t.Context(), s.db, sendsAll, "a test")
+		_, err = Choose(t.Context(), s.db, sendsAll, "a test")
 		noError(t, err)
 		s.wantKeys(want)
 
