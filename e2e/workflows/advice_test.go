@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // warns requires `config check` to succeed with a warning that has a text, or with none if that text is empty.
@@ -27,6 +29,7 @@ func startOrder(t *testing.T, settings string) *scene {
 }
 
 func TestChildsPivotProtectsOnlyTheChild(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	const settings = `
 workflow.line.step = [
@@ -48,6 +51,7 @@ workflow.order.step = [
 }
 
 func TestOptionalStepThatFailsByItsResultStaysDone(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	const settings = `workflow.order.step = [{ name = "charge", effect = "charge", undo = "void", fail-when = "true", optional = true }]`
 	sc := startOrder(t, settings)

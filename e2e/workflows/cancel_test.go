@@ -8,6 +8,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/testrun"
 )
 
 func (sc *scene) commitCancel(run string) {
@@ -87,6 +88,7 @@ func shipAndCapture() setup {
 }
 
 func TestHeldRunPastItsPivotGoesOnAtOnce(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	sc := newScene(t, shipAndCapture())
 	sc.begin()

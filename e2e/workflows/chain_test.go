@@ -7,6 +7,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/testrun"
 )
 
 func TestFirstKeyReachesTheNewestRun(t *testing.T) {
@@ -42,6 +43,7 @@ func TestChainThatSendsNothingAdvancesOnceASecond(t *testing.T) {
 }
 
 func TestChainIsInDoubtAsFarAsTheLostDatabaseGot(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	s := setup{again: ".input", others: honoursNoKeys, steps: []app.Step{{Name: "charge", Effect: "charge", Delay: "1d"}}}
 	sc := newScene(t, s)

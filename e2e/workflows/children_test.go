@@ -165,6 +165,7 @@ func TestRestoredTreeIsDecidedAsOne(t *testing.T) {
 }
 
 func TestChildThatSleepsThroughARestoreEndsItsParentsDoubt(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	s := withChild()
 	s.children[0].Steps[1].Delay = "30d"
@@ -212,6 +213,7 @@ func TestChildsSignalBeatsItsParentsDeadline(t *testing.T) {
 }
 
 func TestRestoredChildWithASignalIsNotCompensatedOnAGuess(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	s := withChild()
 	s.children[0].Steps[1] = app.Step{Name: "paid", Signal: "payment", After: []string{"reserve"}}

@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
+	"comanda/store/testrun"
 )
 
 func exclusiveCharge(mode string) setup {
@@ -46,6 +47,7 @@ func TestRunInDoubtHoldsItsAggregate(t *testing.T) {
 }
 
 func TestRunFromBeforeARestoreIsNotDroppedUnseen(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	s := exclusiveCharge("skip")
 	s.steps[0].Delay = "1h"

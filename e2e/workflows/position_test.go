@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/ticket"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 const positionWorkflows = `
@@ -25,6 +26,7 @@ workflow.backoff.step = [{ name = "free", effect = "free" }]
 
 // Each workflow is called like the cause with which its run stands.
 func TestListsSayWhereEachRunStands(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{settings: positionWorkflows})
 	steps := map[string]string{"signal": "wait", "child_running": "call", "paused": "recall", "timeout": "wait", "fail_when": "ship",

@@ -6,6 +6,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
+	"comanda/store/testrun"
 )
 
 // withVoid is checkout with another undo-payload for the charge.
@@ -16,6 +17,7 @@ func withVoid(payload string) setup {
 }
 
 func TestRefreshRebuildsARejectedUndo(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	for name, settings := range map[string]string{"default": "", "at-least-once": atLeastOnce, "function": asFunc} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -45,6 +47,7 @@ func TestRefreshRebuildsARejectedUndo(t *testing.T) {
 }
 
 func TestRefreshRebuildsOnlyTheElementsThatHaveNotHappened(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	lines := func(each, payload string) setup {
 		return setup{steps: []app.Step{{Name: "lines", Effect: "ship", Each: each, Payload: payload}}}
@@ -65,6 +68,7 @@ func TestRefreshRebuildsOnlyTheElementsThatHaveNotHappened(t *testing.T) {
 }
 
 func TestUndoInDoubtKeepsItsRequestThroughARefresh(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, withVoid(`"old"`))
 	sc.will("ship", refuses)
@@ -83,6 +87,7 @@ func TestUndoInDoubtKeepsItsRequestThroughARefresh(t *testing.T) {
 }
 
 func TestDoneStepGetsTodaysUndoPayload(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	trimmed := withVoid(`"new"`)
 	trimmed.steps[1].Result = ".result.id"
 	for name, c := range map[string]struct {
@@ -118,6 +123,7 @@ func withShipment(payload string) setup {
 }
 
 func TestRefreshRebuildsAStepOfAPausedEffect(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, withShipment(`"old"`))
 	sc.command("targets", "pause", "ship")
@@ -130,6 +136,7 @@ func TestRefreshRebuildsAStepOfAPausedEffect(t *testing.T) {
 }
 
 func TestRefreshRebuildsPayloadsOfARunWithOtherSteps(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	withCheck := func(payload string) setup {
 		s := withVoid(payload)
@@ -153,6 +160,7 @@ func TestRefreshRebuildsPayloadsOfARunWithOtherSteps(t *testing.T) {
 }
 
 func TestRefreshOfABrokenExpressionKeepsTheUndoOfAnotherResult(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	deployed := func(result, void, shipment string) setup {
 		s := withVoid(void)
@@ -170,6 +178,7 @@ func TestRefreshOfABrokenExpressionKeepsTheUndoOfAnotherResult(t *testing.T) {
 }
 
 func TestRefreshWarnsOfARunWhoseCustomerHasTriedAgain(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, withShipment(`error("typo")`))
 	sc.begin()

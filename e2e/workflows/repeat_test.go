@@ -9,6 +9,7 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/schema/workflow"
+	"comanda/store/testrun"
 )
 
 const knowsBooked = `success-words = ["booked_ok"]`
@@ -98,6 +99,7 @@ func (b *bank) has(requests, charges int) {
 }
 
 func TestRetryReadsTheResponseWithTodaysSettings(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 3)
 	b.prints("repeats the request under its key", "runs", "show", "1")
 	b.retryAll() // before the fix, which ends no doubt
@@ -113,6 +115,7 @@ func TestRetryReadsTheResponseWithTodaysSettings(t *testing.T) {
 }
 
 func TestRepeatGivesACancelledRunTheResultForItsUndo(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 1)
 	b.cancelByTicket()
 	b.fix(knowsBooked)
@@ -122,6 +125,7 @@ func TestRepeatGivesACancelledRunTheResultForItsUndo(t *testing.T) {
 }
 
 func TestBulkRetryStopsAtASecondReceipt(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 4)
 	b.ignoresKeys = true
 	b.failures = 1 // the others must also wait for the canary's backoff
@@ -137,6 +141,7 @@ func TestBulkRetryStopsAtASecondReceipt(t *testing.T) {
 }
 
 func TestBulkRetryStopsIfItsFirstRepeatGetsNoResponse(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 3)
 	b.fix(knowsBooked)
 	b.failures = 100
@@ -151,6 +156,7 @@ func TestBulkRetryStopsIfItsFirstRepeatGetsNoResponse(t *testing.T) {
 }
 
 func TestRepeatWithoutAReceiptNeedsAConfirmation(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 1)
 	b.do("tickets", "resolve", b.id("charge"), "--happened", "--reason", "test")
 	b.omitsID = true
@@ -166,6 +172,7 @@ func TestRepeatWithoutAReceiptNeedsAConfirmation(t *testing.T) {
 }
 
 func TestRepeatNeedsTheSameServiceAndALiveKey(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	for objection, meanwhile := range map[string]func(*bank){
 		"half of its key-ttl": func(b *bank) { b.Advance(12 * time.Hour) },
 		"another url": func(b *bank) {
@@ -194,6 +201,7 @@ func TestRepeatNeedsTheSameServiceAndALiveKey(t *testing.T) {
 }
 
 func TestRelayDoesNotRepeatOnceTheKeyMayHaveExpired(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 1)
 	b.command("targets", "pause", "charge")
 	b.do("tickets", "retry", b.id("charge"))
@@ -204,6 +212,7 @@ func TestRelayDoesNotRepeatOnceTheKeyMayHaveExpired(t *testing.T) {
 }
 
 func TestRejectionOfARepeatDoesNotOutweighTheFirstResponse(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 1)
 	b.fix(knowsBooked + "\n" + remembersRefusals)
 	b.rejects = true
@@ -212,6 +221,7 @@ func TestRejectionOfARepeatDoesNotOutweighTheFirstResponse(t *testing.T) {
 }
 
 func TestRepeatOfAnOvertakenRunNeedsAConfirmation(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 2)
 	b.fix(knowsBooked)
 	b.schedule("again", "cart-run")
@@ -227,6 +237,7 @@ func TestRepeatOfAnOvertakenRunNeedsAConfirmation(t *testing.T) {
 }
 
 func TestBulkRetryStopsIfItsFirstRepeatLosesItsReceipt(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 3)
 	b.omitsID = true
 	b.retryAll()
@@ -235,6 +246,7 @@ func TestBulkRetryStopsIfItsFirstRepeatLosesItsReceipt(t *testing.T) {
 }
 
 func TestFixedServiceDoesNotFreeTheKeysThatItHasIgnored(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	b := notUnderstood(t, 2)
 	b.ignoresKeys = true
 	b.do("tickets", "retry", b.id("charge"))

@@ -10,6 +10,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
+	"comanda/store/testrun"
 )
 
 const rerunKey = "comanda.rerun:run"
@@ -66,6 +67,7 @@ func wantCounts(t *testing.T, r rerunReport, runs, laterRuns, cancellations int)
 }
 
 func TestBulkRerunLeavesOutWhatCustomersHaveRetriedOrCancelled(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{})
 	for _, cart := range []string{"plain", "twice", "scheduled", "discarded", "cancelled", "late-retry", "late-cancel"} {
@@ -96,6 +98,7 @@ func TestBulkRerunLeavesOutWhatCustomersHaveRetriedOrCancelled(t *testing.T) {
 }
 
 func TestPruningLetsNoBulkRerunForgetACustomersAct(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{})
 	sc.will("free", refuses, refuses)
@@ -112,6 +115,7 @@ func TestPruningLetsNoBulkRerunForgetACustomersAct(t *testing.T) {
 }
 
 func TestSingleRerunNeedsItsWarnings(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{})
 	sc.decline("run", "cart")
@@ -138,6 +142,7 @@ func timedOut(t *testing.T, s setup) *scene {
 }
 
 func TestFirstKeySignalsTheNewestRerun(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := timedOut(t, prepaid())
 	sc.rerun("run")
@@ -157,6 +162,7 @@ func TestFirstKeySignalsTheNewestRerun(t *testing.T) {
 }
 
 func TestSignalForTheFirstKeyBeatsTheRerunsTimeout(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := prepaid()
 	s.settings = idleWorkflow
@@ -173,6 +179,7 @@ func TestSignalForTheFirstKeyBeatsTheRerunsTimeout(t *testing.T) {
 }
 
 func TestRerunTakesNoSignalThatWasCompensated(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := timedOut(t, prepaid())
 	sc.Signal("run", "payment", `{"id":"p1","amount":5}`)
@@ -188,6 +195,7 @@ func TestRerunTakesNoSignalThatWasCompensated(t *testing.T) {
 }
 
 func TestDiscardedRerunGivesTheKeyBack(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := timedOut(t, prepaid())
 	sc.rerun("run")
@@ -198,6 +206,7 @@ func TestDiscardedRerunGivesTheKeyBack(t *testing.T) {
 
 // The chain's second run fails, and its rerun outlives the retention of the first chain.
 func TestFirstKeyCancelsTheChainOfARerun(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := setup{again: ".input", steps: []app.Step{{Name: "charge", Effect: "charge", Undo: "void", Delay: "20d"}}}
 	sc := newScene(t, s)
@@ -221,6 +230,7 @@ func TestFirstKeyCancelsTheChainOfARerun(t *testing.T) {
 }
 
 func TestBulkRerunLeavesOutTheSecondTryOfACustomerWhoseFirstWasStuck(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{})
 	sc.Add(runTicket("yesterday", "{}"))

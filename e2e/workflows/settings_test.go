@@ -12,9 +12,11 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/triage"
 	"comanda/schema/workflow"
+	"comanda/store/testrun"
 )
 
 func TestRunKeepsItsDefinition(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{steps: delayedCharge()})
 	sc.begin()
@@ -31,6 +33,7 @@ func TestRunKeepsItsDefinition(t *testing.T) {
 }
 
 func TestRefreshTakesTodaysExpressions(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	broken := checkout()
 	broken[1].Payload = `.input.total.cents`
@@ -50,6 +53,7 @@ func TestRefreshTakesTodaysExpressions(t *testing.T) {
 }
 
 func TestStepOfARemovedEffectIsNeverSimulated(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	for name, effect := range map[string]string{"planned": "charge", "not planned yet": "ship"} {
 		t.Run(name, func(t *testing.T) {
@@ -74,6 +78,7 @@ func TestStepOfARemovedEffectIsNeverSimulated(t *testing.T) {
 }
 
 func TestProcessWithoutTheFunctionOrTheWorkflowLeavesThemWaiting(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	s := setup{steps: delayedCharge(), others: asFunc}
 	sc := newScene(t, s)
@@ -95,6 +100,7 @@ func TestProcessWithoutTheFunctionOrTheWorkflowLeavesThemWaiting(t *testing.T) {
 }
 
 func TestStepAndUndoOfAMissingEffectWait(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	s := setup{steps: delayedCharge()}
 	sc := newScene(t, s)
@@ -116,6 +122,7 @@ func TestStepAndUndoOfAMissingEffectWait(t *testing.T) {
 }
 
 func TestWorkflowMadeLocalIsNeverSimulated(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{})
 	sc.Add(runTicket("run", `{}`))
@@ -131,6 +138,7 @@ func TestWorkflowMadeLocalIsNeverSimulated(t *testing.T) {
 }
 
 func TestRuleStartsARun(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{settings: `
 		[[rule]]
@@ -156,6 +164,7 @@ func TestRuleStartsARun(t *testing.T) {
 }
 
 func TestConfigCheckNamesTheLine(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	const valid = `[effect.mail]
 url = "https://mail.example/send"
@@ -196,6 +205,7 @@ name = "first"
 }
 
 func TestPayloadThatItsEffectRefusesCanBeFixed(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	takesObjects := "[effect.reserve]\nurl = 'https://services.example/reserve'\n[effect.free]\nurl = 'https://services.example/free'\n"
 	with := func(payload, undoPayload string) setup {
@@ -218,6 +228,7 @@ func TestPayloadThatItsEffectRefusesCanBeFixed(t *testing.T) {
 }
 
 func TestRefreshByFilterChangesOnlyUnstartedSteps(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{steps: delayedCharge()})
 	sc.begin()
@@ -235,6 +246,7 @@ func TestRefreshByFilterChangesOnlyUnstartedSteps(t *testing.T) {
 }
 
 func TestCancelByFilterTakesOnlyPreviewedRuns(t *testing.T) {
+	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{steps: delayedCharge()})
 	sc.Add(runTicket("ends", `{}`))

@@ -100,6 +100,7 @@ func TestEarlyCancellationSendsNothingAndRefunds(t *testing.T) {
 }
 
 func TestNoTimerFiresBeforeCaughtUp(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	s := prepaid()
 	s.deadline = "1h"
@@ -116,6 +117,7 @@ func TestNoTimerFiresBeforeCaughtUp(t *testing.T) {
 
 // The lost database has shipped, so a cancellation must neither free the stock nor refund.
 func TestRollbackAfterARestoreAwaitsTheLostSignal(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	s := prepaid()
 	s.others = honoursNoKeys

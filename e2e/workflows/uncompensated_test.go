@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
+	"comanda/store/testrun"
 )
 
 func failingCapture() setup {
@@ -16,6 +17,7 @@ func failingCapture() setup {
 }
 
 func TestFailurePastThePivotWaitsUntilItIsDismissed(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, failingCapture())
 	sc.begin()
@@ -36,6 +38,7 @@ func TestFailurePastThePivotWaitsUntilItIsDismissed(t *testing.T) {
 }
 
 func TestOnlyARunThatIsEndedSinglyCallsNoOperator(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, shipAndCapture())
 	for _, key := range []string{"run", "second", "third"} {
@@ -50,6 +53,7 @@ func TestOnlyARunThatIsEndedSinglyCallsNoOperator(t *testing.T) {
 }
 
 func TestChildThatFailsPastItsPivotIsLeftToItsParent(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := failingCapture().asChild().with(func(s *app.Step) { s.After, s.Pivot = []string{"fee"}, true })
 	s.steps = append(s.steps, app.Step{Name: "fee", Effect: "reserve", Pivot: true})
@@ -71,6 +75,7 @@ func payoutAndReceipt() setup {
 }
 
 func TestStepFromBeforeACancellationCallsNoOperator(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	for _, s := range []setup{payoutAndReceipt(), payoutAndReceipt().asChild(), payoutAndReceipt().withDeadline()} {
 		sc := newScene(t, s)
@@ -84,6 +89,7 @@ func TestStepFromBeforeACancellationCallsNoOperator(t *testing.T) {
 
 // Behind a backlog the run would otherwise complete first, and only the next run of its chain would be cancelled.
 func TestRunDoesNotCompleteBeforeItsCancellationIsDispatched(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := payout("")
 	s.again = ".input"
@@ -100,6 +106,7 @@ func TestRunDoesNotCompleteBeforeItsCancellationIsDispatched(t *testing.T) {
 
 // The step is done between the cancellation's commit and its dispatch.
 func TestStepInFlightAtACancellationCallsAnOperator(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, payoutAndReceipt())
 	sc.during["charge"] = func() { sc.commitCancel("run") }
@@ -112,6 +119,7 @@ func TestStepInFlightAtACancellationCallsAnOperator(t *testing.T) {
 }
 
 func TestDeadlineDoesNotOvertakeACancellation(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := payoutAndReceipt().withDeadline()
 	sc := newScene(t, s)
@@ -121,6 +129,7 @@ func TestDeadlineDoesNotOvertakeACancellation(t *testing.T) {
 }
 
 func TestStepThatIsDoneAfterAFailureAndACancellationCallsAnOperator(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := payout(asFunc)
 	s.steps = append(s.steps, app.Step{Name: "check", Effect: "reserve", Undo: "free", Delay: "1ms"})
@@ -137,6 +146,7 @@ func TestStepThatIsDoneAfterAFailureAndACancellationCallsAnOperator(t *testing.T
 }
 
 func TestChildrenThatFailPastTheirPivotsOutlastABulkContinue(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, failingCapture().asChild().with(func(s *app.Step) { s.Undo = "void" }))
 	sc.begin()
@@ -147,6 +157,7 @@ func TestChildrenThatFailPastTheirPivotsOutlastABulkContinue(t *testing.T) {
 }
 
 func TestRestoreKeepsTheAlertOfAnEndedChild(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := payoutAndReceipt().asChild()
 	s.steps = append(s.steps, app.Step{Name: "hold", Effect: "reserve", Undo: "free"})

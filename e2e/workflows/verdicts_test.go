@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
+	"comanda/store/testrun"
 )
 
 const rejects409 = "reject-statuses = [409]\n"
@@ -25,6 +26,7 @@ func TestListedStatusRejectsAStep(t *testing.T) {
 
 // The first charge works and loses its response. Its repeats are rejected, and then the service replays its success.
 func TestRejectionThatMayMeanStillRunningEndsNoDoubt(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	transient := response{status: 422, body: `{"errorCode":"704"}`, header: "Transient-Error"}
 	replayed := response{status: 409, body: conflict.body, header: "Idempotent-Replayed"}
@@ -52,6 +54,7 @@ func TestRejectionThatMayMeanStillRunningEndsNoDoubt(t *testing.T) {
 }
 
 func TestAlreadyDoneEndsAnUndoAndLeavesAStepWithoutAResult(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	const answer = `answer = 'if .status == 404 then "already done" else "as usual" end'`
 	gone := response{status: 404, body: `{"id":"of-the-error"}`}
@@ -69,6 +72,7 @@ func TestAlreadyDoneEndsAnUndoAndLeavesAStepWithoutAResult(t *testing.T) {
 }
 
 func TestAlreadyDoneByAnUnmarkedConflictEndsNoDoubt(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	sc := newScene(t, setup{effects: map[string]string{"reserve": `answer = 'if .status == 409 then "already done" else "as usual" end'`}})
 	sc.will("reserve", losesResponse)
@@ -79,6 +83,7 @@ func TestAlreadyDoneByAnUnmarkedConflictEndsNoDoubt(t *testing.T) {
 }
 
 func TestRejectionThatALookupFindsRollsBack(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	for word, want := range map[string]string{"rejected": "rolled_back", "failed": "running"} {
 		sc := newScene(t, setup{effects: map[string]string{"charge": hasLookup + "\nfound = '\"" + word + "\"'"}})
@@ -96,6 +101,7 @@ func TestRejectionThatALookupFindsRollsBack(t *testing.T) {
 var declinedCapture = response{status: 201, body: `{"id":"O1","status":"COMPLETED","units":[{"captures":[{"status":"DECLINED"}]}]}`}
 
 func TestNestedFailureHoldsOnlyAStepThatMoneyDependsOn(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	plain := app.Step{Name: "charge", Effect: "charge"}
 	with := func(change func(*app.Step)) []app.Step {
@@ -137,6 +143,7 @@ func TestNestedFailureHoldsOnlyAStepThatMoneyDependsOn(t *testing.T) {
 }
 
 func TestChildInheritsTheDoubtOfANestedFailure(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	children := []app.Workflow{{Name: "pay", Steps: []app.Step{{Name: "inner", Workflow: "capture"}}},
 		{Name: "capture", Steps: []app.Step{{Name: "charge", Effect: "charge"}}}}
@@ -152,6 +159,7 @@ func TestChildInheritsTheDoubtOfANestedFailure(t *testing.T) {
 const isRead = `method = "GET"`
 
 func TestReadIsNeverInDoubt(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	s := setup{effects: map[string]string{"ship": isRead}}
 
@@ -170,6 +178,7 @@ func TestReadIsNeverInDoubt(t *testing.T) {
 }
 
 func TestReadThatACancellationCameTooLateForCallsNoOperator(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	sc := newScene(t, setup{effects: map[string]string{"ship": isRead}})
 	sc.during["ship"] = func() {
@@ -182,6 +191,7 @@ func TestReadThatACancellationCameTooLateForCallsNoOperator(t *testing.T) {
 }
 
 func TestReadIsDoneInAnyStateUnlessItsAnswerSaysOtherwise(t *testing.T) {
+	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	const waitsWhileOpen = "\n" + `answer = 'if .body.status == "open" then "pending" else "as usual" end'`
 	open, expired := response{status: 200, body: `{"id":"first","status":"open"}`}, response{status: 200, body: `{"id":"second","status":"expired"}`}

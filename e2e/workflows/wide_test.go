@@ -8,10 +8,12 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 // The step has more elements than a window, and than a page of results.
 func TestWideStepIsReadInPages(t *testing.T) {
+	testrun.Slow(t, "a step with many elements")
 	t.Parallel()
 	steps := checkout()
 	steps[0].Each = "[range(42)]"

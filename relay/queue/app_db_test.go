@@ -82,6 +82,7 @@ func TestTicketsInTheProgramsOwnFile(t *testing.T) {
 // In these tests an open transaction has the pool's one connection. So the queue can't read the table until its commit.
 
 func TestSignalInTheProgramsFileBeatsATimeout(t *testing.T) {
+	testrun.Slow(t, "waits for a timer")
 	ctx := t.Context()
 	const paid = queue.Signal[int]("paid")
 	w := &queue.Workflow[int, int]{Name: "w", Steps: []queue.Step{{Name: "a", Signal: paid, Timeout: time.Second}}, Output: ".steps.a"}
@@ -101,6 +102,7 @@ func TestSignalInTheProgramsFileBeatsATimeout(t *testing.T) {
 }
 
 func TestCancellationInTheProgramsFileStopsADelayedStep(t *testing.T) {
+	testrun.Slow(t, "waits for a timer")
 	ctx := t.Context()
 	var calls atomic.Int32
 	ship := queue.NewEffect("ship", func(context.Context, queue.Ticket[int]) error {

@@ -11,10 +11,12 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/relay/queue"
+	"comanda/store/testrun"
 )
 
 func TestManualHasThisCheckout(t *testing.T) {
 	source := string(must(os.ReadFile("checkout_test.go")))
+	source = regexp.MustCompile(`(?m)^\ttestrun\.Slow.*\n`).ReplaceAllString(source, "") // a reader's own test has no such line
 	block := regexp.MustCompile("(?s)```go\n((?:type Order|func TestCheckout).*?)```")
 	for _, page := range []string{"go.md", "go.es.md"} {
 		blocks := block.FindAllStringSubmatch(string(must(os.ReadFile("../../handlers/manual/"+page))), -1)
@@ -58,6 +60,7 @@ var checkout = &queue.Workflow[Order, struct{}]{Name: "checkout", Steps: []queue
 }}
 
 func TestCheckout(t *testing.T) {
+	testrun.Slow(t, "a crash at every point")
 	comandatest.CrashAtEveryPoint(t, func(t *testing.T, open func(comandatest.Options) *comandatest.Box) {
 		box := open(comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{checkout}, Strict: true}})
 		_, err := box.DB().Exec(`CREATE TABLE my_wallets AS SELECT 'c1' AS customer, 1000 AS cents;

@@ -76,6 +76,7 @@ func oneStep(keys string) string {
 const nextStep = "\n[[workflow.w.step]]\nname = 'b'\neffect = 'do'\nafter = ['a']\n"
 
 func TestAbsentMembers(t *testing.T) {
+	testrun.Slow(t, "plays every row of several workflows")
 	t.Parallel()
 	const input = `{"total":80,"lines":[{"sku":"A"},{"SKU":"B"}],"card":null}`
 	const fault, warning, unchecked = "Faults:\n line ", "taken:\n line ", "responses):\n line "
@@ -105,6 +106,7 @@ func TestAbsentMembers(t *testing.T) {
 }
 
 func TestRowsOfElementsAndOfAFailedStepThatStaysDone(t *testing.T) {
+	testrun.Slow(t, "plays every row of several workflows")
 	t.Parallel()
 	settings := oneStep("each = '.input'\noptional = true\nfail-when = 'false'" + nextStep + "when = 'false'")
 	r := try(t, settings, "{}", "w", "--input", "[1,2,3]").says(0,
