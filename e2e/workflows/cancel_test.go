@@ -8,7 +8,6 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
 )
 
 func (sc *scene) commitCancel(run string) {
@@ -88,7 +87,6 @@ func shipAndCapture() setup {
 }
 
 func TestHeldRunPastItsPivotGoesOnAtOnce(t *testing.T) {
-	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	sc := newScene(t, shipAndCapture())
 	sc.begin()
