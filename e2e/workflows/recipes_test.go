@@ -17,6 +17,7 @@ import (
 // recipe opens a box with the settings under a heading of the manual's page, and starts the run "run". They must cause no warning.
 func recipe(t *testing.T, heading, workflow string, prepare func(*scene) http.Handler, flags ...string) *scene {
 	t.Helper()
+	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	t.Parallel()
 	sc := &scene{t: t, services: newServices()}
 	sc.Box = comandatest.Open(t, comandatest.Options{Settings: settingsInManual(t, "recipes", heading), Services: prepare(sc)})
@@ -86,7 +87,6 @@ var badPayments = map[string]struct {
 }
 
 func TestRecipeWebhook(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Wait for a webhook", "checkout", plainServices, "--input", "{"+fullPrice+"}")
 	sc.signalPayment("pay_1", fullPrice)
 	second := sc.signalPayment("pay_2", fullPrice)
@@ -100,7 +100,6 @@ func TestRecipeWebhook(t *testing.T) {
 }
 
 func TestRecipeWebhookRefunds(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	for name, payment := range badPayments {
 		t.Run(name, func(t *testing.T) {
 			sc := recipe(t, "Wait for a webhook", "checkout", plainServices, "--input", "{"+fullPrice+"}")
@@ -118,7 +117,6 @@ func TestRecipeWebhookRefunds(t *testing.T) {
 }
 
 func TestRecipeLoop(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Wait for a signal in a loop", "plan", plainServices, "--input", `{"round":1,`+fullPrice+"}")
 	for i, round := range []string{"1", "1", "3", "null", "2", "3"} {
 		sc.signalPayment(fmt.Sprint("pay_", i), fullPrice+`,"round":`+round)
@@ -131,7 +129,6 @@ func TestRecipeLoop(t *testing.T) {
 }
 
 func TestRecipeLoopRefunds(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	for name, payment := range badPayments {
 		t.Run(name, func(t *testing.T) {
 			sc := recipe(t, "Wait for a signal in a loop", "plan", plainServices, "--input", `{"round":1,`+fullPrice+"}")
@@ -150,14 +147,12 @@ func TestRecipeLoopRefunds(t *testing.T) {
 }
 
 func TestRecipeLoopAsksAboutARejectedRefund(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Wait for a signal in a loop", "plan", replying("refund", refuses, refuses), "--input", `{"round":2,`+fullPrice+"}")
 	sc.signalPayment("pay_1", fullPrice+`,"round":1`)
 	sc.waits("rolling_back", "refused", "paid")
 }
 
 func TestRecipeApproval(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Ask for an approval", "expense", plainServices)
 	sc.do("runs", "start", "expense", "--key", "denied")
 	sc.do("runs", "start", "expense", "--key", "ignored")
@@ -171,7 +166,6 @@ func TestRecipeApproval(t *testing.T) {
 }
 
 func TestRecipeApprovalDoesNotRepeatACancelledPayment(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Ask for an approval", "expense", replying("pay", fails))
 	sc.do("runs", "signal", "--key", "run", "approval", "--data", `{"approved":true}`)
 	sc.cancelByTicket()
@@ -181,7 +175,6 @@ func TestRecipeApprovalDoesNotRepeatACancelledPayment(t *testing.T) {
 }
 
 func TestRecipeResult(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Start a run and await its result", "quote", plainServices)
 	output := sc.command("runs", "start", "quote", "--key", "run", "--wait")
 	if !strings.Contains(output, `"quote": "price-1"`) {
@@ -192,14 +185,12 @@ func TestRecipeResult(t *testing.T) {
 }
 
 func TestRecipeResultIsRejected(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Start a run and await its result", "quote", replying("price", refuses))
 	sc.waits("running", "refused", "price")
 	sc.refused("price", "runs", "start", "quote", "--key", "run", "--wait")
 }
 
 func TestRecipeFailure(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Handle a failure", "renewal", replying("charge", refuses))
 	sc.ends("completed", "remind ended")
 	sc.heard("remind", `"reason":"declined"`)
@@ -214,7 +205,6 @@ func TestRecipeFailure(t *testing.T) {
 }
 
 func TestRecipeFailureRefundsACancelledCharge(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Handle a failure", "renewal", replying("charge", losesResponse))
 	sc.do("runs", "cancel", "--key", "run")
 	sc.Advance(time.Hour)
@@ -222,7 +212,6 @@ func TestRecipeFailureRefundsACancelledCharge(t *testing.T) {
 }
 
 func TestRecipePolling(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	polls := 0
 	sc := recipe(t, "Poll a slow job", "export", func(sc *scene) http.Handler {
 		mux := http.NewServeMux()
@@ -246,7 +235,6 @@ func TestRecipePolling(t *testing.T) {
 }
 
 func TestRecipePollingAFailedJob(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	job := `{"status":"pending"}`
 	sc := recipe(t, "Poll a slow job", "export", responding("/exports", &job))
 	job = `{"status":"failed"}`
@@ -256,7 +244,6 @@ func TestRecipePollingAFailedJob(t *testing.T) {
 }
 
 func TestRecipeDeadlineReadsTheAnswer(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	for answer, want := range map[string]struct{ state, happened string }{
 		`{"confirmed":true}`:  {"completed", "book"},
 		`{"confirmed":false}`: {"rolled_back", "book cancel"},
@@ -275,7 +262,6 @@ func TestRecipeDeadlineReadsTheAnswer(t *testing.T) {
 }
 
 func TestRecipeDeadline(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Give up after a deadline", "trip", plainServices)
 	sc.Advance(2*time.Hour - time.Second)
 	sc.ends("running", "book")
@@ -285,7 +271,6 @@ func TestRecipeDeadline(t *testing.T) {
 }
 
 func TestRecipeChild(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Call a sub-workflow", "order", plainServices, "--input", `{"skus":["A","B"]}`)
 	sc.RequireDone("run")
 	sc.heard("ship", `"labels":["label-1","label-2"]`)
@@ -306,7 +291,6 @@ func TestRecipeChild(t *testing.T) {
 }
 
 func TestRecipeSubscription(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Bill a subscription", "subscription", plainServices, "--input", `{"month":1}`)
 	sc.do("runs", "start", "subscription", "--key", "short", "--input", `{"month":1}`)
 	sc.Advance(70 * day)
@@ -317,7 +301,6 @@ func TestRecipeSubscription(t *testing.T) {
 }
 
 func TestRecipeSubscriptionOutlastsADeclinedMonth(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Bill a subscription", "subscription", replying("charge", refuses, refuses), "--input", `{"month":10}`)
 	sc.will("debt", refuses)
 	sc.Advance(91 * day)
@@ -326,7 +309,6 @@ func TestRecipeSubscriptionOutlastsADeclinedMonth(t *testing.T) {
 }
 
 func TestRecipeSubscriptionRefundsACancelledCharge(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Bill a subscription", "subscription", replying("charge", succeeds, losesResponse), "--input", `{"month":1}`)
 	sc.Advance(60 * day)
 	sc.do("runs", "cancel", "--key", "run")
@@ -336,7 +318,6 @@ func TestRecipeSubscriptionRefundsACancelledCharge(t *testing.T) {
 }
 
 func TestRecipeAccount(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	balance := `{"available":0}`
 	sc := recipe(t, "Run one at a time", "payout", responding("/balance", &balance), "--aggregate", "ana")
 	sc.ends("completed", "")
@@ -353,7 +334,6 @@ func TestRecipeAccount(t *testing.T) {
 }
 
 func TestRecipeAccountNeedsNoOperatorForACancelledQuery(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Run one at a time", "payout", replying("balance", fails), "--aggregate", "ana")
 	sc.cancelByTicket()
 	sc.Advance(time.Hour)
@@ -361,7 +341,6 @@ func TestRecipeAccountNeedsNoOperatorForACancelledQuery(t *testing.T) {
 }
 
 func TestRecipeAccountWaitsBehindARejectedPayout(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	balance := `{"available":50}`
 	sc := recipe(t, "Run one at a time", "payout", func(sc *scene) http.Handler {
 		sc.will("pay", refuses)
@@ -375,7 +354,6 @@ func TestRecipeAccountWaitsBehindARejectedPayout(t *testing.T) {
 }
 
 func TestRecipeSingletonIsRejected(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Debounce", "sync", replying("sync", refuses), "--aggregate", "crm")
 	sc.do("runs", "start", "sync", "--aggregate", "crm")
 	sc.waits("running", "refused", "sync")
@@ -384,7 +362,6 @@ func TestRecipeSingletonIsRejected(t *testing.T) {
 }
 
 func TestRecipeDebounce(t *testing.T) {
-	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	sc := recipe(t, "Debounce", "sync", replying("sync", fails), "--aggregate", "crm")
 	sc.do("runs", "start", "sync", "--aggregate", "crm")
 	for edit := range 4 {
