@@ -199,6 +199,17 @@ func TestGoLiveInTheFutureIsCorrectedByTwoClocks(t *testing.T) {
 	}
 }
 
+// After an outage, new orders are days old when they arrive. They must raise an alert, as those of the last hours do.
+func TestGoLiveInTheFutureLeavesOrdersOfAnyAgeInDoubt(t *testing.T) {
+	w := newWrongClock(t)
+	w.exec(fmt.Sprintf(`UPDATE sources SET live_at = %d`, time.Now().Add(month).UnixMilli()))
+	w.bootWith(0)
+	w.list.items = []string{paidAgo("1", 72*time.Hour)}
+	w.pull(w.source)
+	w.deliver(paidAgo("2", 2*month))
+	w.wants("held shop/1 clock in doubt; held shop/2 clock in doubt | ")
+}
+
 func TestGoLiveUnderASlowClockDecidesNoOldOrder(t *testing.T) {
 	for name, c := range map[string]struct {
 		slow, proxyAhead, paidAgo time.Duration

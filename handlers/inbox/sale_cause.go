@@ -144,11 +144,11 @@ func (s *sale) timeCause(tx *store.Tx) (string, error) {
 func (s *sale) mayOnlySeemOld(known store.Source, now int64) bool {
 	t := turn{row: known, began: now, start: time.Now()}
 	atShop, _ := t.beganAt(s.source)
-	earliest := t.earliestGoLive(atShop)
-	if *known.LiveAt > max(now, atShop)+clocksAgree { // it tells nothing, so every recent order may be new
-		earliest = min(earliest, atShop-mostClockError)
+	isInTheFuture := *known.LiveAt > max(now, atShop)+clocksAgree
+	if isInTheFuture { // it tells nothing of the true one, and after an outage a new order may be of any age
+		return true
 	}
-	return s.paidAt().UnixMilli() >= earliest
+	return s.paidAt().UnixMilli() >= t.earliestGoLive(atShop)
 }
 
 // firstReads is the time after a go-live in which the list brings the orders from before it, in milliseconds.
