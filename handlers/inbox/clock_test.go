@@ -204,10 +204,52 @@ func TestGoLiveInTheFutureLeavesOrdersOfAnyAgeInDoubt(t *testing.T) {
 	w := newWrongClock(t)
 	w.exec(fmt.Sprintf(`UPDATE sources SET live_at = %d`, time.Now().Add(month).UnixMilli()))
 	w.bootWith(0)
-	w.list.items = []string{paidAgo("1", 72*time.Hour)}
+	w.deliver(paidAgo("1", 2*month)) // before a pull has recorded the doubt
+	w.list.items = []string{paidAgo("2", 72*time.Hour)}
 	w.pull(w.source)
-	w.deliver(paidAgo("2", 2*month))
 	w.wants("held shop/1 clock in doubt; held shop/2 clock in doubt | ")
+}
+
+// goneLiveInTheFuture is a shop whose go-live a fast clock has dated a month ahead. The clock is right now.
+func goneLiveInTheFuture(t *testing.T, synchronised bool) (*rig, *Source, *datedList) {
+	list := &datedList{}
+	s := shopSource(t, func(c *source.Config) { c.Pull, c.TokenFile = &source.Pull{List: `"x"`}, "x" })
+	s.API = list
+	r := newRigOn(t, store.Options{Synchronised: func() (bool, error) { return synchronised, nil }}, s)
+	r.exec(fmt.Sprintf(`UPDATE sources SET live_at = %d`, time.Now().Add(month).UnixMilli()))
+	return r, s, list
+}
+
+// A correction only finds a time that is surely after the true go-live, so an order that arrives late may still be new.
+func TestOrderBeforeACorrectedGoLiveIsInDoubt(t *testing.T) {
+	for name, synchronised := range map[string]bool{"by two clocks": false, "by a synchronised clock": true} {
+		t.Run(name, func(t *testing.T) {
+			r, s, _ := goneLiveInTheFuture(t, synchronised)
+			r.pull(s)
+			r.pull(s)
+			r.deliver(paidAgo("1", time.Hour), paidAgo("2", -time.Minute))
+			r.wants("held shop/1 clock in doubt; decided shop/2 | ")
+		})
+	}
+}
+
+func TestFirstReadBeginsBeforeACorrectedGoLive(t *testing.T) {
+	r, s, list := goneLiveInTheFuture(t, true)
+	r.pull(s)
+	ago := time.Since(list.since)
+	if ago < 24*time.Hour {
+		t.Errorf("the list is asked from %v ago", ago)
+	}
+}
+
+func TestGoLiveAfterANewTrialIsNotInDoubt(t *testing.T) {
+	r, s, _ := goneLiveInTheFuture(t, true)
+	for _, isTrial := range []bool{true, false} {
+		s.Trial = isTrial
+		r.update(s.start)
+	}
+	r.deliver(paidAgo("1", time.Hour))
+	r.wants("held shop/1 before go-live | ")
 }
 
 func TestGoLiveUnderASlowClockDecidesNoOldOrder(t *testing.T) {

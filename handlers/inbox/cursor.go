@@ -58,6 +58,9 @@ func (t turn) asksFrom(s *Source, thorough bool) int64 {
 	if byShop {
 		goLive = t.earliestGoLive(began)
 	}
+	if t.first && t.row.LiveInDoubt { // a correction may have moved it past the first orders
+		return min(goLive, *t.row.LiveAt-mostClockError)
+	}
 	if t.first {
 		return goLive
 	}

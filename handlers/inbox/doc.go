@@ -51,7 +51,8 @@
 // payment.
 //
 // An order that may only seem older than the go-live, because a fast clock has dated that, waits with the cause "clock in doubt"
-// and raises an alert. Without a Date header from the shop, only a go-live in our own future shows such a clock.
+// and raises an alert. Without a Date header from the shop, only a go-live in our own future shows such a clock. Once a
+// go-live has been seen in the future, every order before it is in doubt, until a new trial ends in a new go-live.
 //
 // An owner's confirmation that paid orders are refunded for a limit is a line of the operator log. A start with other settings
 // ends it, on PostgreSQL also that of one server among several. Simulated refunds of /webhooks/orders are the lesson, and need

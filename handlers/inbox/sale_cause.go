@@ -145,7 +145,7 @@ func (s *sale) mayOnlySeemOld(known store.Source, now int64) bool {
 	t := turn{row: known, began: now, start: time.Now()}
 	atShop, _ := t.beganAt(s.source)
 	isInTheFuture := *known.LiveAt > max(now, atShop)+clocksAgree
-	if isInTheFuture { // it tells nothing of the true one, and after an outage a new order may be of any age
+	if isInTheFuture || known.LiveInDoubt { // the true go-live is unknown, and after an outage a new order may be of any age
 		return true
 	}
 	return s.paidAt().UnixMilli() >= t.earliestGoLive(atShop)

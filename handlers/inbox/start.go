@@ -64,7 +64,7 @@ func (s *Source) start(tx *store.Tx) error {
 		if s.Trial {
 			row.LiveAt = nil // a second trial ends in a go-live of its own
 		} else if row.LiveAt == nil {
-			row.LiveAt = &now
+			row.LiveAt, row.LiveInDoubt = &now, false
 		}
 		row.PullAt = 0
 		if row.Mapping != s.fingerprint() {

@@ -30,7 +30,8 @@ CREATE TABLE sources (
   gap_to           INTEGER NOT NULL DEFAULT 0,
   list_denied      TEXT    NOT NULL DEFAULT '', -- why its list of refunds or disputes is not read
   relisted_epoch   INTEGER NOT NULL DEFAULT 0,  -- the last epoch in which its list was read completely
-  relisted_through INTEGER NOT NULL DEFAULT 0   -- the newest delivery at the end of the first such read
+  relisted_through INTEGER NOT NULL DEFAULT 0,  -- the newest delivery at the end of the first such read
+  live_in_doubt    INTEGER NOT NULL DEFAULT 0   -- 1: live_at has been seen in the future, so the true go-live may be earlier
 ) STRICT, WITHOUT ROWID;
 
 -- The inbox of vendors' messages. A webhook is committed here before it gets its response.

@@ -27,16 +27,19 @@ type Source struct {
 	GapTo      int64  `json:"gap_to"`      // its end; both are 0 again once a person has seen to it
 	ListDenied string `json:"list_denied"` // why its list of refunds or disputes is not read, or ""
 
+	// LiveInDoubt says that LiveAt has been seen in the future, so the true go-live may be earlier. It outlasts a correction.
+	LiveInDoubt bool `json:"-"`
+
 	// ByShop says that a new PulledAt or BackAt is by the shop's clock, so that it does not follow ours.
 	ByShop bool `json:"-"`
 }
 
 const sourceColumns = `name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, mapped_at,
-	by_list = 1, pull_failures, missed_webhooks, count_from, pace_ms, gap_from, gap_to, list_denied`
+	by_list = 1, pull_failures, missed_webhooks, count_from, pace_ms, gap_from, gap_to, list_denied, live_in_doubt = 1`
 
 func scanSource(scan func(...any) error, s *Source) error {
 	return scan(&s.Name, &s.LiveAt, &s.BackAt, &s.SeenAt, &s.PulledAt, &s.PullAt, &s.PullError, &s.Mapping, &s.MappedAt,
-		&s.ByList, &s.PullFailures, &s.MissedWebhooks, &s.CountFrom, &s.PaceMS, &s.GapFrom, &s.GapTo, &s.ListDenied)
+		&s.ByList, &s.PullFailures, &s.MissedWebhooks, &s.CountFrom, &s.PaceMS, &s.GapFrom, &s.GapTo, &s.ListDenied, &s.LiveInDoubt)
 }
 
 const (
@@ -49,6 +52,9 @@ func (tx *Tx) Source(name string) (Source, bool, error) {
 	return engine.First(tx.sql, sqlSource, []any{name}, scanSource)
 }
 
+// usualClockError is the most by which two clocks that count as right differ, in milliseconds. The inbox allows the same.
+const usualClockError = 60_000
+
 // OpenSource is Source for a transaction that goes on to write the row. Its times have followed the last step of the
 // clock, and none is in the future of a clock that is kept right: a wrong clock of an earlier boot wrote those.
 func (tx *Tx) OpenSource(name string) (Source, bool, error) {
@@ -56,6 +62,9 @@ func (tx *Tx) OpenSource(name string) (Source, bool, error) {
 		return Source{}, false, err
 	}
 	s, found, err := tx.Source(name)
+	if s.LiveAt != nil && *s.LiveAt > tx.Now()+usualClockError {
+		s.LiveInDoubt = true
+	}
 	if outbox.Synchronised(tx.outboxTx) {
 		s.BackAt, s.SeenAt, s.MappedAt = min(s.BackAt, tx.Now()), min(s.SeenAt, tx.Now()), min(s.MappedAt, tx.Now())
 		if s.LiveAt != nil {
@@ -70,11 +79,12 @@ func (tx *Tx) Sources() ([]Source, error) { return engine.Collect(tx.sql, sqlSou
 
 // A time that has changed names the boot whose clock it follows, or none if it is known to be right.
 const sqlPutSource = `INSERT INTO sources (name, live_at, back_at, seen_at, pulled_at, pull_at, pull_error, mapping, live_boot, back_boot, seen_boot, pulled_boot, mapped_at,
-	by_list, pull_failures, missed_webhooks, count_from, pace_ms, gap_from, gap_to, list_denied)
-	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20)
+	by_list, pull_failures, missed_webhooks, count_from, pace_ms, gap_from, gap_to, list_denied, live_in_doubt)
+	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $11, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21)
 	ON CONFLICT (name) DO UPDATE SET pull_at = excluded.pull_at, pull_error = excluded.pull_error, mapping = excluded.mapping, mapped_at = excluded.mapped_at,
 	by_list = excluded.by_list, pull_failures = excluded.pull_failures, missed_webhooks = excluded.missed_webhooks, count_from = excluded.count_from,
 	pace_ms = excluded.pace_ms, gap_from = excluded.gap_from, gap_to = excluded.gap_to, list_denied = excluded.list_denied,
+	live_in_doubt = excluded.live_in_doubt,
 	live_boot   = CASE WHEN sources.live_at IS NOT DISTINCT FROM excluded.live_at THEN sources.live_boot ELSE excluded.live_boot END, live_at = excluded.live_at,
 	back_boot   = CASE WHEN sources.back_at = excluded.back_at     THEN sources.back_boot   ELSE excluded.back_boot   END, back_at   = excluded.back_at,
 	seen_boot   = CASE WHEN sources.seen_at = excluded.seen_at     THEN sources.seen_boot   ELSE excluded.seen_boot   END, seen_at   = excluded.seen_at,
@@ -94,8 +104,12 @@ func (tx *Tx) PutSource(s Source) error {
 	if s.ByList {
 		byList = 1
 	}
+	liveInDoubt := 0
+	if s.LiveInDoubt {
+		liveInDoubt = 1
+	}
 	_, err := tx.sql.Exec(sqlPutSource, s.Name, s.LiveAt, s.BackAt, s.SeenAt, s.PulledAt, s.PullAt, s.PullError, s.Mapping, liveBoot, boot, pulledBoot, s.MappedAt,
-		byList, s.PullFailures, s.MissedWebhooks, s.CountFrom, s.PaceMS, s.GapFrom, s.GapTo, s.ListDenied)
+		byList, s.PullFailures, s.MissedWebhooks, s.CountFrom, s.PaceMS, s.GapFrom, s.GapTo, s.ListDenied, liveInDoubt)
 	return err
 }
 
