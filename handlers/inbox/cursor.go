@@ -58,7 +58,7 @@ func (t turn) asksFrom(s *Source, thorough bool) int64 {
 	if byShop {
 		goLive = t.earliestGoLive(began)
 	}
-	if t.first && t.row.LiveInDoubt { // a correction may have moved it past the first orders
+	if t.first && t.row.LiveInDoubt { // a corrected go-live may be later than the first new orders
 		return min(goLive, *t.row.LiveAt-mostClockError)
 	}
 	if t.first {
