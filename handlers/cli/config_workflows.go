@@ -71,6 +71,7 @@ func stepMeaning(step workflow.Step) string {
 	add(step.Delay != "", "delayed by "+step.Delay)
 	add(step.NotBefore != "", "at a time from the data")
 	add(step.Timeout != "", "for up to "+step.Timeout)
+	add(step.OnlyWakes, "the signal only ends the wait")
 	add(step.FailWhen != "", "may fail by its result")
 	add(step.Optional, "optional")
 	add(step.GiveUp, "gives up when its retry budget is spent")
@@ -108,7 +109,7 @@ func irreversibleSteps(w workflow.Definition) (names []string) {
 	}
 	for _, s := range w.Steps {
 		checksSignal := s.Signal != "" && s.FailWhen != "" // it sends nothing, and can't be a pivot
-		staysDone := s.Undo == "" && !checksSignal && !s.ReadOnly
+		staysDone := s.Undo == "" && !checksSignal && !s.ReadOnly && !s.OnlyWakes
 		if staysDone && !s.Optional && followsUndo(s) {
 			names = append(names, s.Name)
 		}

@@ -131,6 +131,9 @@ func stepDetails(s workflow.Step) (lines []string) {
 	add("not-before", s.NotBefore)
 	add("timeout", s.Timeout)
 	add("fail-when", s.FailWhen)
+	if s.OnlyWakes {
+		add("only-wakes", "true")
+	}
 	if s.Optional {
 		add("optional", "true")
 	}

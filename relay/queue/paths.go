@@ -21,6 +21,9 @@ type scope struct {
 
 // resultOf is the type of one ticket's result, before Step.Result has trimmed it.
 func resultOf(s Step) reflect.Type {
+	if s.OnlyWakes {
+		return reflect.TypeFor[struct{}]() // it is null, so a path into it is a mistake
+	}
 	if s.Signal != nil {
 		return s.Signal.resultType()
 	}

@@ -56,7 +56,8 @@ func (s Signal[D]) Event(key string, data D) Event {
 // Signal sends an event to the run inside tx. tx and the results are as for [Effect.Add].
 //
 // The event may come before its step is ready, or before the run has started. If no step takes it, as after a timeout, it is
-// compensated by that step's Undo, or else becomes a dead letter. [Queue.Ticket] reads it by its key.
+// compensated by that step's Undo, or else becomes a dead letter, unless the step has [Step.OnlyWakes]. [Queue.Ticket] reads
+// it by its key.
 func (r Run[I, O]) Signal(ctx context.Context, tx Tx, e Event) (added bool, err error) {
 	if e.err != nil {
 		return false, fmt.Errorf("signal the run %.100q: %w", r.key, e.err)
@@ -104,6 +105,14 @@ func (r Run[I, O]) send(ctx context.Context, tx Tx, t enqueue.Ticket) (added boo
 		return false, errorOf(ErrKeyTaken, "the key %.100q belongs to %.64q, and not to %s", r.key, start.EffectType, r.workflow.Name)
 	}
 	return r.queue.add(ctx, tx, t)
+}
+
+// checkedSignal has the type that the data of the step's signal must suit.
+func (s Step) checkedSignal() AnySignal {
+	if s.OnlyWakes {
+		return Signal[struct{}](s.Signal.signalName()) // any data decodes into it
+	}
+	return s.Signal
 }
 
 // checkSignal is relay.Options.CheckSignal. Without a workflow, the type of any that has the signal will do.

@@ -70,6 +70,11 @@ type Step struct {
 	// Timeout fails the step if it has waited this long for its signal. By default it waits for as long as its run goes on.
 	Timeout time.Duration
 
+	// OnlyWakes says that the signal carries nothing, and only ends the wait early. Its data is neither decoded nor kept as the
+	// step's result, which is null. A late or second signal is done, and no dead letter. The step needs Signal and Timeout, and
+	// can't have Undo, FailWhen or Pivot.
+	OnlyWakes bool
+
 	// Undo is the effect that compensates the step if it is done and the run rolls back.
 	Undo Task
 
@@ -158,7 +163,7 @@ func (w *Workflow[I, O]) register(r *registry) string {
 	for _, step := range w.Steps {
 		d.Steps = append(d.Steps, r.stepOf(of+"step "+step.Name+": ", step))
 		if step.Signal != nil {
-			r.addSignal(w.Name, step.Signal)
+			r.addSignal(w.Name, step.checkedSignal())
 		}
 	}
 	if w.OnEnd != nil {
@@ -177,6 +182,7 @@ func (r *registry) stepOf(of string, s Step) workflow.Step {
 		Name: s.Name, After: s.After, Payload: s.Payload, Timeout: durationText(s.Timeout), UndoPayload: s.UndoPayload,
 		When: s.When, Each: s.Each, Parallel: s.Parallel, Result: s.Result, FailWhen: s.FailWhen,
 		Delay: durationText(s.Delay), NotBefore: s.NotBefore, Optional: s.Optional, Pivot: s.Pivot, GiveUp: s.GiveUp,
+		OnlyWakes: s.OnlyWakes,
 	}
 	switch {
 	case (s.Do == nil) == (s.Signal == nil):

@@ -60,6 +60,7 @@ func Compile(d Definition) (*Workflow, []Problem) {
 	for _, s := range c.steps {
 		c.compileKeys(s)
 		c.checkSignal(s)
+		c.checkOnlyWakes(s)
 		c.checkChild(s)
 		c.checkGiveUp(s)
 		if c.graphIsWhole {

@@ -84,6 +84,9 @@ type Step struct {
 	// GiveUp lets the step fail when its retry budget is spent, although it may have happened. The step must be Optional and have
 	// no Undo, and its effect must be at-least-once.
 	GiveUp bool `toml:"give-up" json:"give_up,omitempty"`
+	// OnlyWakes says that the step's signal carries nothing, and only ends the wait early. The step's result is null, and a late
+	// or second signal is done instead of a dead letter. It needs Signal and Timeout, and excludes Undo, FailWhen and Pivot.
+	OnlyWakes bool `toml:"only-wakes" json:"only_wakes,omitempty"`
 	// ReadOnly says that the step changes nothing, so a run that stops leaves nothing of it behind. comanda sets it for an
 	// effect whose method is GET.
 	ReadOnly bool `toml:"-" json:"read_only,omitempty"`
@@ -131,8 +134,8 @@ func (d Definition) DeadlineIn() time.Duration {
 	return length
 }
 
-// SameGraph reports whether two definitions differ at most in their expressions, delays and Parallel, so that a run of one can go
-// on with the other.
+// SameGraph reports whether two definitions differ at most in their expressions, delays, Parallel and OnlyWakes, so that a run of
+// one can go on with the other.
 func (d Definition) SameGraph(other Definition) bool {
 	if len(d.Steps) != len(other.Steps) {
 		return false

@@ -102,7 +102,7 @@ func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 // staysDone reports whether a required step's ticket has had an effect that no undo takes back.
 func (s *step) staysDone(t Ticket) bool {
 	if t.hasHappened() {
-		return !s.Optional && s.Undo == "" && !s.ReadOnly
+		return !s.Optional && s.Undo == "" && !s.ReadOnly && !s.OnlyWakes
 	}
 	return !s.Optional && t.Child == ChildLeftSteps
 }

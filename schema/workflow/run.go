@@ -142,6 +142,7 @@ type Plan struct {
 	Judged      []Ticket // done tickets with their new verdicts
 	SignalSteps []SignalStep
 	Untaken     map[string]Untaken // the signals that become dead letters, by name
+	Ignored     []string           // the names of the signals that are done although no step takes them
 	Output      string             // JSON, if the run is completed and its definition has an Output
 	OnEnd       *EndTicket         // nil unless the run has ended and its definition has an OnEnd
 	Next        *NewTicket         // starts the next run of its chain; mostly nil

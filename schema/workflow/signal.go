@@ -13,6 +13,7 @@ type SignalStep struct {
 	Status       Status        // Waiting, Discarded, Done or DoneLate
 	Timeout      time.Duration // 0 if there is none
 	Pivot        bool
+	Result       string // JSON, with Done and DoneLate
 }
 
 // Untaken is why a signal or a cancellation is a dead letter. These words are stored.
@@ -53,6 +54,22 @@ func (c *compiler) checkSignal(s *step) {
 	}
 }
 
+func (c *compiler) checkOnlyWakes(s *step) {
+	switch {
+	case !s.OnlyWakes:
+	case s.Signal == "":
+		c.refuse(s, "only-wakes", "only-wakes needs signal, since it says that the step's signal carries nothing")
+	case s.Timeout == "":
+		c.refuse(s, "only-wakes", "only-wakes needs timeout, since the run must not depend on the signal")
+	case s.Undo != "":
+		c.refuse(s, "only-wakes", "a signal that only wakes leaves nothing to compensate: leave undo or only-wakes out")
+	case s.FailWhen != "":
+		c.refuse(s, "only-wakes", "a signal that only wakes has no data to check: leave fail-when or only-wakes out")
+	case s.Pivot:
+		c.refuse(s, "only-wakes", "a signal that only wakes must not prevent a rollback: leave pivot or only-wakes out")
+	}
+}
+
 // waitOf returns the state of a step that has a Signal. Its Status is "" before the step has begun.
 func (p *planner) waitOf(s *step) Ticket {
 	if len(p.tickets[s.Name]) == 0 {
@@ -71,11 +88,15 @@ func (p *planner) moveSignalStep(s *step, to Status) {
 	t := Ticket{Ref: Ref{Step: s.Name}, Status: to}
 	if t.hasHappened() {
 		t.Result = p.signals[s.Signal]
+		if s.OnlyWakes {
+			t.Result = "null"
+		}
 		delete(p.signals, s.Signal)
 	}
 	p.tickets[s.Name] = []Ticket{t}
 	others := slices.DeleteFunc(p.plan.SignalSteps, func(earlier SignalStep) bool { return earlier.Step == s.Name })
-	p.plan.SignalSteps = append(others, SignalStep{Step: s.Name, Signal: s.Signal, Status: to, Timeout: s.timeout, Pivot: s.Pivot})
+	moved := SignalStep{Step: s.Name, Signal: s.Signal, Status: to, Timeout: s.timeout, Pivot: s.Pivot, Result: t.Result}
+	p.plan.SignalSteps = append(others, moved)
 }
 
 // deliver gives a waiting step its signal.
@@ -198,12 +219,18 @@ func (p *planner) whyUntaken(signal string) Untaken {
 	}
 	isForNextRun := p.run.ForChain[signal] && p.mayStartNextRun()
 	prospects := Prospects{GoesOn: !p.plan.State.Ended(), MayRollBack: mayRollBack, HasNextRun: isForNextRun}
-	for _, s := range p.workflow.steps {
-		if s.Signal == signal {
-			return prospects.WhyUntaken(s.Step, p.waitOf(s).Status)
+	s := p.workflow.definition.StepFor(signal)
+	return prospects.WhyUntaken(s, p.waitOf(&step{Step: s}).Status)
+}
+
+// StepFor returns the step that waits for a signal, or the zero value.
+func (d Definition) StepFor(signal string) Step {
+	for _, s := range d.Steps {
+		if signal != "" && s.Signal == signal {
+			return s
 		}
 	}
-	return prospects.WhyUntaken(Step{}, "")
+	return Step{}
 }
 
 // Prospects are the ways in which a run may still use a signal.
@@ -211,6 +238,7 @@ type Prospects struct {
 	GoesOn      bool // its step may take it
 	MayRollBack bool // its step's undo may compensate it
 	HasNextRun  bool // the next run of its chain may take it
+	HasEarlier  bool // it keeps another signal with this name, which has used up all of these
 }
 
 // WhyUntaken decides whether a signal is unknown, second or late, and returns "" if it is none of these. It takes the step that
@@ -221,7 +249,7 @@ func (p Prospects) WhyUntaken(s Step, status Status) Untaken {
 	switch {
 	case s.Signal == "":
 		return UntakenUnknown
-	case Ticket{Status: status}.hasHappened():
+	case Ticket{Status: status}.hasHappened(), p.HasEarlier:
 		return UntakenSecond
 	case mayBeTaken, mayBeUndone, p.HasNextRun:
 		return ""
@@ -230,17 +258,21 @@ func (p Prospects) WhyUntaken(s Step, status Status) Untaken {
 }
 
 func (p *planner) dismiss(signal string, why Untaken) {
+	delete(p.signals, signal)
+	if p.workflow.definition.StepFor(signal).OnlyWakes {
+		p.plan.Ignored = append(p.plan.Ignored, signal)
+		return
+	}
 	if p.plan.Untaken == nil {
 		p.plan.Untaken = map[string]Untaken{}
 	}
 	p.plan.Untaken[signal] = why
-	delete(p.signals, signal)
 }
 
 // IsApproval reports whether a FailWhen or a When reads the member approved of a signal's data.
 func (w *Workflow) IsApproval(signal string) bool {
 	i := slices.IndexFunc(w.steps, func(s *step) bool { return s.Signal == signal })
-	if i < 0 {
+	if i < 0 || w.steps[i].OnlyWakes {
 		return false
 	}
 	names := func(e *expression, path ...string) bool {

@@ -36,7 +36,7 @@ func TestSignalModel(t *testing.T) {
 		}
 		seen[string(m.state)] = true
 	}
-	for _, want := range []string{"done", "done_late", "second_signal", "late_signal", "completed", "failed", "rolled_back", "cancelled"} {
+	for _, want := range []string{"done", "done_late", "second_signal", "late_signal", "ignored", "completed", "failed", "rolled_back", "cancelled"} {
 		if !seen[want] {
 			t.Errorf("no seed has %s", want)
 		}
@@ -61,6 +61,9 @@ func newSignalModel(t *testing.T, seed uint64) *signalModel {
 		}
 		if m.oneIn(4) {
 			s.FailWhen = fmt.Sprint(m.oneIn(2))
+		}
+		if s.Signal != "" && m.oneIn(4) {
+			s = Step{Name: s.Name, Signal: s.Signal, When: s.When, Optional: s.Optional, Timeout: "1m", OnlyWakes: true}
 		}
 		for _, earlier := range m.steps {
 			if m.oneIn(2) {
@@ -128,6 +131,9 @@ func (m *signalModel) plan() {
 		p.Wait = Wait{}
 	}
 	if p.Wait.Cause == WaitsIrreversible { // the operator continues
+		if m.w.definition.StepFor(p.Wait.Ref.Step).OnlyWakes {
+			m.Errorf("an operator is asked about %s", p.Wait.Ref.Step)
+		}
 		t := m.ticket(p.Wait.Ref)
 		t.Acknowledged = true
 		m.put(t)
@@ -161,14 +167,13 @@ func (m *signalModel) plan() {
 }
 
 func (m *signalModel) storeSignals(p Plan) {
-	settle := func(signal, fate string) (data string) {
-		data = m.run.Signals[signal]
+	settle := func(signal, fate string) {
+		data := m.run.Signals[signal]
 		if data == "" {
 			m.Errorf("the signal %s is not there to be %s", signal, fate)
 		}
 		m.fates[data] = fate
 		delete(m.run.Signals, signal)
-		return data
 	}
 	for _, s := range p.SignalSteps {
 		t := Ticket{Ref: Ref{Step: s.Step}, Status: s.Status}
@@ -177,12 +182,16 @@ func (m *signalModel) storeSignals(p Plan) {
 			m.Errorf("%s was %s, and becomes %s", s.Step, before.Status, s.Status)
 		}
 		if t.hasHappened() {
-			t.Result = settle(s.Signal, string(s.Status))
+			settle(s.Signal, string(s.Status))
+			t.Result = s.Result
 		}
 		m.put(t)
 	}
 	for signal, why := range p.Untaken {
 		settle(signal, string(why))
+	}
+	for _, signal := range p.Ignored {
+		settle(signal, "ignored")
 	}
 }
 
@@ -205,8 +214,21 @@ func (m *signalModel) judge() {
 		if isOwed != m.ticket(Ref{Step: s.Name, Undo: true}).hasHappened() {
 			m.Errorf("%s: the undo is owed: %v", s.Name, isOwed)
 		}
-		if s.Signal != "" && t.hasHappened() && t.Result != signalData(s.Signal, 1) {
+		result := signalData(s.Signal, 1)
+		if s.OnlyWakes {
+			result = "null"
+		}
+		if s.Signal != "" && t.hasHappened() && t.Result != result {
 			m.Errorf("%s has taken %s", s.Name, t.Result)
+		}
+		for nth := 1; nth <= m.sent[s.Name]; nth++ {
+			fate := m.fates[signalData(s.Signal, nth)]
+			if fate != string(Done) && (fate == "ignored") != s.OnlyWakes {
+				m.Errorf("signal %d of %s is %s", nth, s.Name, fate)
+			}
+		}
+		if s.OnlyWakes && slices.Contains(Definition{Steps: m.steps}.StaysDone(m.run.Tickets), s.Name) {
+			m.Errorf("%s stays done", s.Name)
 		}
 		hasSucceeded := t.Status == Skipped || (t.Status == Done && s.FailWhen != "true")
 		if t.Status == Waiting || (m.state == Completed && !hasSucceeded && !s.Optional) {

@@ -24,7 +24,7 @@ func (d Definition) StaysDone(tickets []Ticket) (names []string) {
 		}
 	}
 	for _, s := range d.Steps {
-		if stays[s.Name] && !s.ReadOnly {
+		if stays[s.Name] && !s.ReadOnly && !s.OnlyWakes {
 			names = append(names, s.Name)
 		}
 	}

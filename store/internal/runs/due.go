@@ -26,6 +26,7 @@ type DueRun struct {
 	doubtedSeq     int64
 	ticketIDs      map[workflow.Ref]int64
 	signalIDs      map[string]int64 // by name
+	secondSignals  []keptSignal     // those that were kept behind one of these
 	keptBytes      int
 	awaitsDispatch bool // of a signal that was repeated just before --caught-up
 	hasNewBuyer    bool

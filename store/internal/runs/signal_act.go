@@ -12,7 +12,7 @@ import (
 	"comanda/store/internal/outbox/form"
 )
 
-// objectionToSignal refuses what would be a dead letter or be compensated, since an operator is there to hear that.
+// objectionToSignal refuses what would be a dead letter or be compensated or ignored, since an operator is there to hear that.
 func (tx *Tx) objectionToSignal(r Run, a RunAct) (string, error) {
 	signal := a.Signal
 	steps, err := tx.stepsFor([]signalOfRun{{run: r, name: signal}})
@@ -31,15 +31,9 @@ func (tx *Tx) objectionToSignal(r Run, a RunAct) (string, error) {
 	isForNextRun := a.namesChainOf(r) && definition.Again != "" && !r.State.Ended()
 	isStopping := r.State != workflow.Running || r.Cancelled
 	mayBeLost := r.held || r.WaitsFor == workflow.WaitsCatchUp
-	switch {
-	case step.untaken != "":
-		return string(step.untaken), nil
-	case slices.Contains(kept, signal):
-		return string(workflow.UntakenSecond), nil
-	case !mayTakeSignal(step.status) && !isForNextRun, isStopping && !mayBeLost:
-		return string(workflow.UntakenLate), nil
-	}
-	return "", nil
+	goesOn := !r.isClosed() && (!isStopping || mayBeLost)
+	prospects := workflow.Prospects{GoesOn: goesOn, HasNextRun: goesOn && isForNextRun, HasEarlier: slices.Contains(kept, signal)}
+	return string(prospects.WhyUntaken(step.Step, step.status)), nil
 }
 
 func (a RunAct) namesChainOf(r Run) bool { return a.Key != "" && (r.FirstKey == "" || a.Key != r.Key) }
@@ -66,10 +60,14 @@ func (tx *Tx) objectionToNewSignal(r Run, a RunAct) (string, error) {
 		return objection, nil
 	}
 	isCompensated, err := tx.wasCompensated(r.chainKey(), form.Signal{Name: a.Signal, Data: data})
-	if isCompensated {
-		return string(compensatedBefore), err
+	if err != nil || !isCompensated {
+		return "", err
 	}
-	return "", err
+	definition, err := tx.WorkflowDefinition(r.digest)
+	if err != nil || definition.StepFor(a.Signal).OnlyWakes {
+		return "", err
+	}
+	return string(compensatedBefore), nil
 }
 
 // signal adds an operator's signal. It is kept at once, so that a second operator is refused.
@@ -109,7 +107,7 @@ func (tx *Tx) signal(r Run, a RunAct) error {
 		return err
 	}
 	filed := filedSignal{ticket: t.ID, runKey: r.Key, name: a.Signal, isKept: true}
-	if err := tx.fileSignals([]filedSignal{filed}, ticketsNamed(kept[r.Key], a.Signal)); err != nil {
+	if err := tx.fileSignals([]filedSignal{filed}, discardedNamed(kept[r.Key], a.Signal)); err != nil {
 		return err
 	}
 	if err := outbox.FollowClock(tx.outbox); err != nil {

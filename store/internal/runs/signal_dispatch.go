@@ -30,6 +30,9 @@ type dispatch struct {
 
 func (d *dispatch) isCancel() bool { return d.ticket.EffectType == form.TicketCancel }
 
+// hasEarlier reports whether another ticket with its name is kept already.
+func (d *dispatch) hasEarlier() bool { return slices.Contains(openNames(d.others), d.Name) }
+
 // runKey is the key under which it is filed.
 func (d *dispatch) runKey() string { return cmp.Or(d.run.Key, d.Run) }
 
@@ -185,7 +188,7 @@ func (tx *Tx) file(all []*dispatch) error {
 	for _, d := range all {
 		filed = append(filed, filedSignal{ticket: d.ticket.ID, runKey: d.runKey(), name: d.Name, isKept: d.fate.isKept()})
 		if d.fate.isKept() {
-			replaced = append(replaced, ticketsNamed(d.others, d.Name)...)
+			replaced = append(replaced, discardedNamed(d.others, d.Name)...)
 		}
 	}
 	return tx.fileSignals(filed, replaced)

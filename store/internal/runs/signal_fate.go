@@ -1,7 +1,7 @@
 package runs
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
 	"comanda/schema/workflow"
@@ -23,6 +23,14 @@ func deadLetter(why outbox.Why) fate { return fate{status: outbox.StatusDead, wh
 
 func untaken(why workflow.Untaken) fate { return deadLetter(whyUntaken[why]) }
 
+// untakenBy is the fate of a signal that its step does not take. One that only wakes is no money, so no operator is needed.
+func untakenBy(s workflow.Step, why workflow.Untaken) fate {
+	if s.OnlyWakes {
+		return fulfilled
+	}
+	return untaken(why)
+}
+
 // keepWithoutRun is how long a signal waits for a run of which nothing is known.
 const keepWithoutRun = 24 * time.Hour
 
@@ -43,14 +51,14 @@ var whyUntaken = map[workflow.Untaken]outbox.Why{
 		outbox.CauseUntaken, "kind", "compensated"),
 }
 
-// judgeAndCancel returns the fate of a ticket, and carries a cancellation out. For the signal of a run that is no rerun, it needs
-// no statement.
+// judgeAndCancel returns the fate of a ticket, and carries a cancellation out. For the signal of a started run that is no rerun,
+// it needs no statement.
 func (tx *Tx) judgeAndCancel(d *dispatch) (fate, error) {
 	if d.malformed != nil {
 		return deadLetter(outbox.NewWhy(d.malformed.Error(), outbox.CauseUntaken, "kind", "malformed", "error", d.malformed.Error())), nil
 	}
 	if !d.isCancel() {
-		isCompensated, err := tx.wasCompensated(d.run.chainKey(), d.Signal)
+		isCompensated, err := tx.repeatsCompensated(d)
 		if err != nil {
 			return fate{}, err
 		}
@@ -63,22 +71,32 @@ func (tx *Tx) judgeAndCancel(d *dispatch) (fate, error) {
 		return tx.decideBeforeStart(d)
 	case d.isCancel():
 		return tx.cancelByTicket(d)
-	case d.step.untaken != "":
-		return untaken(d.step.untaken), nil
+	}
+	why := d.step.whyUntaken(d.run, d.hasEarlier())
+	if why != "" {
+		return untakenBy(d.step.Step, why), nil
 	}
 	return d.keptFor(outbox.LongestWait), nil
 }
 
-// keptFor keeps only the first ticket with a name, since a plan reads one of each.
+// repeatsCompensated is wasCompensated, and false for a step that ignores the data.
+func (tx *Tx) repeatsCompensated(d *dispatch) (bool, error) {
+	isCompensated, err := tx.wasCompensated(d.run.chainKey(), d.Signal)
+	if err != nil || !isCompensated {
+		return false, err
+	}
+	if d.run.ID != 0 {
+		return !d.step.OnlyWakes, nil
+	}
+	wakes, err := tx.wakesWithoutRun(d, "")
+	return wakes != surelyWakes, err
+}
+
 func (d *dispatch) keptFor(backIn time.Duration) fate {
-	names := openNames(d.others)
-	isSecond := slices.Contains(names, d.Name)
 	switch {
-	case isSecond && d.isCancel(): // the first stands for both
+	case d.isCancel() && d.hasEarlier(): // the first stands for both
 		return fulfilled
-	case isSecond:
-		return untaken(workflow.UntakenSecond)
-	case len(names) > workflow.MaxSteps:
+	case len(openNames(d.others)) > workflow.MaxSteps:
 		return untaken(tooMany)
 	}
 	return fate{status: outbox.StatusPending, backIn: backIn}
@@ -88,25 +106,79 @@ const sqlRunWillStart = `SELECT 1 FROM outbox WHERE idempotency_key = $1 AND sta
 	AND (SELECT 1 FROM workflows WHERE name = effect_type) IS NOT NULL`
 
 func (tx *Tx) decideBeforeStart(d *dispatch) (fate, error) {
+	var pruned outbox.Ticket
 	var isPruned, willStart bool
 	err := tx.sql.Together(
-		func() (err error) { _, isPruned, err = outbox.PrunedByKey(tx.outbox, d.runKey()); return err },
+		func() (err error) { pruned, isPruned, err = outbox.PrunedByKey(tx.outbox, d.runKey()); return err },
 		func() (err error) {
 			willStart, err = tx.sql.Find(sqlRunWillStart, []any{d.runKey()}, new(int64))
 			return err
 		})
+	if err != nil {
+		return fate{}, err
+	}
+	isSecond := !d.isCancel() && d.hasEarlier()
+	wakes := neverWakes
+	if isPruned || isSecond {
+		wakes, err = tx.wakesWithoutRun(d, pruned.EffectType)
+	}
 	switch {
 	case err != nil:
 		return fate{}, err
+	case wakes == surelyWakes:
+		return fulfilled, nil
 	case isPruned:
 		return deadLetter(outbox.NewWhy("its run has ended, and was pruned", outbox.CauseNoRun, "kind", "pruned")), nil
+	case isSecond && wakes == mayWake: // it is kept too, and the run's first plan ends it
+	case isSecond:
+		return untaken(workflow.UntakenSecond), nil
 	case willStart:
 		return d.keptFor(outbox.LongestWait), nil
-	case d.age < keepWithoutRun:
+	}
+	if d.age < keepWithoutRun {
 		return d.keptFor(keepWithoutRun - d.age), nil
 	}
 	const advice = "no run with its key has started within a day: start the run and retry this ticket, or discard it"
 	return fate{status: outbox.StatusReview, why: outbox.NewWhy(advice, outbox.CauseNoRun, "kind", "unknown")}, nil
+}
+
+// waking is whether the step of a signal has only-wakes, as far as that can be told without its run.
+type waking int
+
+const (
+	neverWakes waking = iota
+	mayWake           // its workflow is not known, and those that have the signal differ
+	surelyWakes
+)
+
+// wakesWithoutRun asks today's definition of the workflow that the run's key names, or else those of all workflows.
+// prunedType is the type of the run's ticket if that was pruned.
+func (tx *Tx) wakesWithoutRun(d *dispatch, prunedType string) (waking, error) {
+	types, err := outbox.TypesOfKeys(tx.outbox, []string{d.runKey()})
+	if err != nil {
+		return neverWakes, err
+	}
+	definitions, err := tx.Workflows()
+	if err != nil {
+		return neverWakes, err
+	}
+	name := cmp.Or(types[d.runKey()], prunedType)
+	var someWake, someCarry bool
+	for _, definition := range definitions {
+		step := definition.StepFor(d.Name)
+		if step.Signal == "" || (name != "" && name != definition.Name) {
+			continue
+		}
+		someWake = someWake || step.OnlyWakes
+		someCarry = someCarry || !step.OnlyWakes
+	}
+	switch {
+	case someWake && someCarry:
+		return mayWake, nil
+	case someWake:
+		return surelyWakes, nil
+	}
+	return neverWakes, nil
 }
 
 func (tx *Tx) cancelByTicket(d *dispatch) (fate, error) {

@@ -48,9 +48,9 @@ func openNames(kept []keptSignal) (names []string) {
 	return names
 }
 
-func ticketsNamed(kept []keptSignal, name string) (tickets []int64) {
+func discardedNamed(kept []keptSignal, name string) (tickets []int64) {
 	for _, k := range kept {
-		if k.name == name {
+		if k.name == name && !k.isOpen {
 			tickets = append(tickets, k.ticket)
 		}
 	}
@@ -91,9 +91,18 @@ type signalOfRun struct {
 
 // signalStep is the step that waits for a signal.
 type signalStep struct {
-	name    string
-	status  workflow.Status  // "" before it has begun
-	untaken workflow.Untaken // why no plan can take the signal, or ""
+	workflow.Step                 // the zero value if no step does
+	status        workflow.Status // "" before it has begun
+}
+
+// whyUntaken returns why no plan of a run can take the step's signal, or "". The run's next plan knows more.
+func (s signalStep) whyUntaken(r Run, hasEarlier bool) workflow.Untaken {
+	isOpen := !r.isClosed()
+	if s.OnlyWakes { // it has no undo for which a rollback would be taken up again
+		isOpen = !r.State.Ended()
+	}
+	prospects := workflow.Prospects{GoesOn: isOpen, MayRollBack: isOpen, HasNextRun: isOpen, HasEarlier: hasEarlier}
+	return prospects.WhyUntaken(s.Step, s.status)
 }
 
 func mayTakeSignal(step workflow.Status) bool { return step == "" || step == workflow.Waiting }
@@ -122,9 +131,7 @@ func (tx *Tx) stepsFor(signals []signalOfRun) ([]signalStep, error) {
 		if err := scan(&i, (*string)(&status)); err != nil {
 			return err
 		}
-		isOpen := !signals[i].run.isClosed() // its next plan knows more
-		prospects := workflow.Prospects{GoesOn: isOpen, MayRollBack: isOpen, HasNextRun: isOpen}
-		steps[i] = signalStep{name: defined[i].Name, status: status, untaken: prospects.WhyUntaken(defined[i], status)}
+		steps[i] = signalStep{Step: defined[i], status: status}
 		return nil
 	})
 	return steps, err
@@ -143,11 +150,7 @@ func (tx *Tx) definedSteps(signals []signalOfRun) ([]workflow.Step, error) {
 	}
 	steps := make([]workflow.Step, len(signals))
 	for i, s := range signals {
-		for _, step := range definitions[slices.Index(digests, s.run.digest)].Steps {
-			if s.name != cancellation && step.Signal == s.name {
-				steps[i] = step
-			}
-		}
+		steps[i] = definitions[slices.Index(digests, s.run.digest)].StepFor(s.name)
 	}
 	return steps, nil
 }
@@ -171,8 +174,8 @@ func (tx *Tx) answeredSteps(runs []Run) (map[int64][]string, error) {
 	steps, err := tx.stepsFor(signals)
 	answered := map[int64][]string{}
 	for i, step := range steps {
-		if step.untaken == "" && step.status == workflow.Waiting {
-			answered[signals[i].run.ID] = append(answered[signals[i].run.ID], step.name)
+		if step.status == workflow.Waiting && !signals[i].run.isClosed() {
+			answered[signals[i].run.ID] = append(answered[signals[i].run.ID], step.Name)
 		}
 	}
 	return answered, err

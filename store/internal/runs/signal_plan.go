@@ -44,6 +44,13 @@ func (tx *Tx) readSignals(all []DueRun) error {
 			return err
 		}
 		d := byKey[runKey]
+		other, hasOther := d.signalIDs[name]
+		if hasOther && name != cancellation { // see mayWake; the rows come in any order
+			d.secondSignals = append(d.secondSignals, keptSignal{ticket: max(id, other), name: name})
+			if other < id {
+				return nil
+			}
+		}
 		s, _ := form.ReadSignal(effectType, payload) // if it was damaged since its dispatch, the step's result is missing
 		d.Run.Signals[name] = string(s.Data)
 		d.signalIDs[name] = id
@@ -57,20 +64,29 @@ func (tx *Tx) readSignals(all []DueRun) error {
 	})
 }
 
+// signalTickets lists the signals and the cancellation that were read for the run's plan.
+func (d DueRun) signalTickets() []int64 {
+	ids := slices.Sorted(maps.Values(d.signalIDs))
+	for _, second := range d.secondSignals {
+		ids = append(ids, second.ticket)
+	}
+	return ids
+}
+
 const sqlEndedSignals = `SELECT id FROM outbox WHERE id` + inList + ` AND status || '' NOT IN ('pending', 'processing') ORDER BY id`
 
 // withOpenSignals leaves out the plans with a signal that an operator has discarded since, which changes no run's version.
 func (tx *Tx) withOpenSignals(all []PlannedRun) ([]PlannedRun, error) {
 	var ids []int64
 	for _, r := range all {
-		ids = append(ids, slices.Sorted(maps.Values(r.signalIDs))...)
+		ids = append(ids, r.signalTickets()...)
 	}
 	if len(ids) == 0 {
 		return all, nil
 	}
 	ended, err := engine.Collect(tx.sql, sqlEndedSignals, []any{engine.IDList(ids)}, engine.ScanID)
 	return slices.DeleteFunc(slices.Clone(all), func(r PlannedRun) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Values(r.signalIDs)), func(id int64) bool { return slices.Contains(ended, id) })
+		return slices.ContainsFunc(r.signalTickets(), func(id int64) bool { return slices.Contains(ended, id) })
 	}), err
 }
 
@@ -86,7 +102,7 @@ func (tx *Tx) storeSignalSteps(all []PlannedRun) error {
 	var takenIDs []int64
 	for _, r := range all {
 		for _, s := range r.Plan.SignalSteps {
-			var passed, ticket, result string
+			var passed, ticket string
 			if s.Status != workflow.Done {
 				passed = string(s.Status)
 			}
@@ -94,9 +110,8 @@ func (tx *Tx) storeSignalSteps(all []PlannedRun) error {
 				taken = append(taken, outbox.Ticket{ID: r.signalIDs[s.Signal], EffectType: form.TicketSignal})
 				takenIDs = append(takenIDs, r.signalIDs[s.Signal])
 				ticket = decimal(r.signalIDs[s.Signal])
-				result = r.Run.Signals[s.Signal]
 			}
-			rows = append(rows, []string{decimal(r.ID), s.Step, bit(s.Pivot), passed, ticket, result})
+			rows = append(rows, []string{decimal(r.ID), s.Step, bit(s.Pivot), passed, ticket, s.Result})
 		}
 	}
 	if err := tx.sql.ExecRows(sqlSetSignalSteps, rows); err != nil {
@@ -110,29 +125,47 @@ func (tx *Tx) storeSignalSteps(all []PlannedRun) error {
 
 const sqlUnfileSignals = `DELETE FROM run_signals WHERE ticket_id` + inList
 
-// endOtherSignals ends the dead letters of the plans, and the cancellations that have led to a rollback. The row of such a
+// endOtherSignals ends the signals that no step takes, and the cancellations that have led to a rollback. The row of such a
 // cancellation stays, and keeps its run out of a bulk rerun.
 func (tx *Tx) endOtherSignals(all []PlannedRun) error {
+	fates := map[int64]fate{}
 	var ended []int64
-	var cancellations []outbox.Ticket
-	whyDead := map[int64]workflow.Untaken{}
+	var done []outbox.Ticket
 	for _, r := range all {
 		for name, why := range r.Plan.Untaken {
-			whyDead[r.signalIDs[name]] = why
+			fates[r.signalIDs[name]] = untaken(why)
+		}
+		for _, name := range r.Plan.Ignored {
+			fates[r.signalIDs[name]] = fulfilled
+		}
+		for _, second := range r.secondSignals {
+			definition, err := tx.WorkflowDefinition(r.Digest)
+			if err != nil {
+				return err
+			}
+			fates[second.ticket] = untakenBy(definition.StepFor(second.name), workflow.UntakenSecond)
 		}
 		id, isCancelled := r.signalIDs[cancellation]
 		if isCancelled && r.rollsBack() && r.Plan.Untaken[cancellation] == "" {
-			cancellations = append(cancellations, outbox.Ticket{ID: id, EffectType: form.TicketCancel})
+			done = append(done, outbox.Ticket{ID: id, EffectType: form.TicketCancel})
 			ended = append(ended, id)
 		}
 	}
-	dead := slices.Sorted(maps.Keys(whyDead))
-	err := tx.sql.ForAll(len(dead), func(i int) error { return outbox.BurySignal(tx.outbox, dead[i], whyUntaken[whyDead[dead[i]]]) })
+	var dead []int64
+	for _, id := range slices.Sorted(maps.Keys(fates)) {
+		ended = append(ended, id)
+		if fates[id].status == outbox.StatusDead {
+			dead = append(dead, id)
+		} else {
+			done = append(done, outbox.Ticket{ID: id, EffectType: form.TicketSignal})
+		}
+	}
+	err := tx.sql.ForAll(len(dead), func(i int) error { return outbox.BurySignal(tx.outbox, dead[i], fates[dead[i]].why) })
 	if err != nil {
 		return err
 	}
-	if err := tx.makeDone(cancellations...); err != nil {
+	if err := tx.makeDone(done...); err != nil {
 		return err
 	}
-	return tx.doForAll(sqlStopKeeping, append(ended, dead...))
+	return tx.doForAll(sqlStopKeeping, ended)
 }

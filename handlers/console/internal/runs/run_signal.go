@@ -18,6 +18,7 @@ type signalView struct {
 	Typed      string
 	IsWrong    bool // Typed was refused
 	IsApproval bool // it offers two buttons, so that a manager needs no JSON
+	OnlyWakes  bool // it has one button, and no field
 	ShowsData  bool // its field is unfolded
 	Run        link
 	Input      excerptView
@@ -46,6 +47,7 @@ func showSignal(v *page.Visit, status int, view signalView) error {
 	}
 	compiled, problems := workflow.Compile(story.Definition)
 	view.IsApproval = len(problems) == 0 && compiled.IsApproval(view.Signal)
+	view.OnlyWakes = story.Definition.StepFor(view.Signal).OnlyWakes
 	view.ShowsData = view.IsWrong || !view.IsApproval
 	view.Run = link{Label: RunTitle(v.Lang, story.Run), Href: page.RunPath(story.ID)}
 	view.Input = newInputView(v, story)

@@ -44,10 +44,10 @@ type stepView struct {
 
 // definitionView is what the settings say of a step. What they leave out is "".
 type definitionView struct {
-	Effect, After, When, Each, Delay, Undo string
-	Signal, Timeout, NotBefore, FailWhen   string
-	Workflow                               string
-	IsOptional, IsPivot, GivesUp           bool
+	Effect, After, When, Each, Delay, Undo  string
+	Signal, Timeout, NotBefore, FailWhen    string
+	Workflow                                string
+	IsOptional, IsPivot, GivesUp, OnlyWakes bool
 }
 
 // stateCountView is how many elements of a step are in a state.
@@ -84,6 +84,7 @@ func newStepView(v *page.Visit, step StepOfRun) stepView {
 			Undo:       step.Undo,
 			IsOptional: step.Optional,
 			GivesUp:    step.GiveUp,
+			OnlyWakes:  step.OnlyWakes,
 			IsPivot:    step.Pivot,
 			Signal:     step.Signal,
 			Workflow:   step.Workflow,
