@@ -33,6 +33,9 @@ func (t *Target) search(ctx context.Context, o store.Outgoing) store.Finding {
 			return unwritten(err)
 		}
 		f = t.lookAt(ctx, o, q)
+		if ctx.Err() != nil { // the list is too long for the timeout, which must not open the circuit breaker
+			f.Unreachable = false
+		}
 	}
 	return f
 }

@@ -63,7 +63,8 @@ func readFailure(body []byte) statement {
 	return s
 }
 
-func (s statement) isFailure() bool { return s.state >= stateError }
+// isFailure includes stateStrange, since readFailure keeps no such word but a compound failure.
+func (s statement) isFailure() bool { return s.state >= stateStrange }
 
 // leaf is a plain value of a body, with its own name, and the name and the id of its object. Lists add no name.
 type leaf struct{ parent, id, name, value string }

@@ -23,6 +23,10 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 		{own, store.Letter{}, declined, "its status is DECLINED"},
 		{own, store.Letter{}, `{"data":{"capture":{"userErrors":[{"message":"no"}]}}}`, "it names usererrors"},
 		{own, store.Letter{}, `{"id":1,"status":"succeeded","payment":{"status":"FAILED"}}`, "its status is FAILED"},
+		{own, store.Letter{}, `{"data":{"charge":{"transaction":{"id":"T1","status":"PROCESSOR_DECLINED"}}}}`, "its status is PROCESSOR_DECLINED"},
+		{own, store.Letter{}, `{"capture":{"outcome":"gatewayRejected"}}`, "its outcome is gatewayRejected"},
+		{own, store.Letter{}, `{"capture":{"status":{"code":"Settlement Declined"}}}`, "its status is Settlement Declined"},
+		{own, store.Letter{}, `{"capture":{"status":"NO_ERROR","result":"the first of 2 tries was declined"}}`, ""},
 		{own, store.Letter{}, `[{"success":false}]`, "success is false"},
 		{own, store.Letter{}, `{"data":{"capture":{"userErrors":[],"status":"active"}},"address":{"state":"denied"}}`, ""},
 

@@ -92,8 +92,12 @@ func newTarget(c TargetConfig, letters, lookups http.RoundTripper) *Target {
 		most = maxPage
 	}
 	secrets, credentials := c.secrets()
-	return &Target{conf: c, letters: channel{letters, most}, lookups: channel{lookups, most}, lists: channel{lookups, maxPage},
+	t := &Target{conf: c, letters: channel{letters, most}, lookups: channel{lookups, most}, lists: channel{lookups, maxPage},
 		now: time.Now, secrets: secrets, credentials: credentials}
+	if t.isOwnEffect() { // its lookup may search a list, and a page of Stripe's sessions has several hundred KiB
+		t.lookups = t.lists
+	}
+	return t
 }
 
 // idleLetters is how long a connection is kept for the next letter. Servers wait longer before they close theirs:
