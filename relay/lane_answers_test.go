@@ -54,6 +54,7 @@ func TestPendingIsNeverSentAgain(t *testing.T) {
 		s.g.lookup = func(context.Context, string) store.Finding {
 			return store.Finding{Knowledge: store.CouldNotAsk, Status: 401}
 		}
+		s.remote.RetryBudget = 5
 		s.passes(6, time.Minute)
 		s.want("review", "2")
 	})

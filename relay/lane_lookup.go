@@ -63,13 +63,16 @@ func (l *lane) control(ctx context.Context, j *job, a lookupResult) lookupResult
 	if l.noTimeLeft(ctx, j.claim) {
 		return instead(store.CouldNotAsk, store.NewWhy("no time was left to test the lookup", store.CauseLookup, "kind", "no_time_to_test"))
 	}
+	receipt := done.Receipt
 	done.Receipt = "" // it must be found in the same way, by its key
 	test := l.lookup(ctx, done)
-	switch test.Knowledge {
-	case store.Found, store.FoundPending:
-		return a
-	case store.CouldNotAsk:
+	// A payment that was refunded since is no longer done, and the lookup has found it all the same.
+	hasChangedSince := test.Knowledge != store.Absent && receipt != "" && test.Receipt == receipt
+	switch {
+	case test.Knowledge == store.CouldNotAsk:
 		return test
+	case test.Knowledge == store.Found, test.Knowledge == store.FoundPending, hasChangedSince:
+		return a
 	}
 	why := "the lookup says that it never happened, but it does not find " + done.Key + " either, which is done"
 	return instead(store.Unclear, store.NewWhy(why, store.CauseLookup, "kind", "control_missing", "key", done.Key))

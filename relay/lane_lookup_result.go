@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	// lookupBudget is how many lookups may fail, while the target is reachable, before the ticket goes to review.
-	lookupBudget = 5
+	// leastLookupBudget is how many lookups may fail, while the target is reachable, before the ticket goes to review. A larger
+	// retry budget counts instead. A small one limits sends, and is no reason to give up on a read.
+	leastLookupBudget = 5
 	// keyBudget is how many keys of a ticket the relay retires by itself.
 	keyBudget = 5
 	// restartBudget is how often a ticket is sent anew because its target does not know it.
@@ -207,9 +208,10 @@ func (l *lane) applyFailedLookup(tx *store.Tx, j *job, a lookupResult, blame sto
 	if blame.Charge {
 		again.Lookups = 1
 	}
-	if j.ticket.Lookups+again.Lookups >= lookupBudget {
-		why := fmt.Sprintf("could not ask the target %d times whether it happened, last: %s", lookupBudget, a.Detail)
-		return parkIn(tx, j, store.NewWhy(why, store.CauseUnknown, "kind", "not_asked", "times", fmt.Sprint(lookupBudget)).Quoting(a.Why()))
+	budget := int64(max(leastLookupBudget, l.remote.RetryBudget))
+	if j.ticket.Lookups+again.Lookups >= budget {
+		why := fmt.Sprintf("could not ask the target %d times whether it happened: a retry asks it again; last: %s", budget, a.Detail)
+		return parkIn(tx, j, store.NewWhy(why, store.CauseUnknown, "kind", "not_asked", "times", fmt.Sprint(budget)).Quoting(a.Why()))
 	}
 	return requeueIn(tx, j, outcomeRetried, again)
 }

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -117,28 +118,73 @@ func TestLookupGrace(t *testing.T) {
 	})
 }
 
-func TestLookupThatCannotBeAskedIsLeftToAPersonAfterFiveTimes(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		db, g := openRemote(t, "test"), newGateway()
-		remote := remoteOf(g)
-		remote.CanLookup, remote.KeyTTL = true, 0
-		g.lookup = func(context.Context, string) store.Finding {
-			return store.Finding{Knowledge: store.CouldNotAsk, Status: 403, Detail: "403"}
-		}
-		r := remoteRunner(t, db, remote)
-		put(t, db, 1)
-		g.set(always(vague))
-		for range 7 {
-			runOnce(t, r)
-			time.Sleep(time.Hour)
-		}
-		if got := ticket(t, db, 1); got.Status != "review" {
-			t.Errorf("%+v", got)
-		}
-		if sent, asked, _ := g.seen(); sent != 1 || asked != 5 {
-			t.Errorf("%d sends, %d lookups", sent, asked)
-		}
-	})
+// refusesLookups gives ticket 2 a send in doubt, and a lookup that is refused.
+func (s *shop) refusesLookups() {
+	s.answers(vague)
+	s.remote.CanLookup = true
+	s.g.lookup = func(context.Context, string) store.Finding {
+		return store.Finding{Knowledge: store.CouldNotAsk, Status: 403, Detail: "403"}
+	}
+}
+
+func TestFailedLookupsHaveTheLargerOfFiveAndTheRetryBudget(t *testing.T) {
+	for budget, want := range map[int]int{2: 5, 9: 9} {
+		inShop(t, strconv.Itoa(budget), func(s *shop) {
+			s.refusesLookups()
+			s.remote.KeyTTL, s.remote.RetryBudget = 0, budget
+			s.passes(12, time.Hour)
+			s.want("review", "2")
+			_, asked, _ := s.g.seen()
+			if asked != want {
+				s.Errorf("%d lookups, want %d", asked, want)
+			}
+		})
+	}
+}
+
+// The key is still good, so a new retry budget would have the send repeated.
+func TestRetryAfterFailedLookupsOnlyLooksUp(t *testing.T) {
+	for name, act := range map[string]store.TicketAct{"plain": retry, "confirmed": sendAgain} {
+		inShop(t, name, func(s *shop) {
+			s.refusesLookups()
+			s.remote.RetryBudget = 1
+			s.passes(8, 20*time.Minute)
+			s.want("review", "2")
+			s.act(act)
+			s.passes(8, 20*time.Minute)
+			s.want("review", "2")
+			s.act(act)
+			s.finds(store.Found)
+			s.passes(1, 0)
+			s.want("done", "2")
+		})
+	}
+}
+
+// The newest done ticket may have been refunded since, which says nothing against the lookup.
+func TestControlThatHasChangedSinceStillProvesTheLookup(t *testing.T) {
+	for receipt, want := range map[string]string{"pi_2": "done", "pi_9": "review"} {
+		inShop(t, receipt, func(s *shop) {
+			s.remote.CanLookup, s.remote.KeyTTL = true, 0
+			s.answers(store.Reply{Evidence: store.Happened, Status: 200, Receipt: "pi_2"})
+			s.passes(1, time.Hour)
+			s.g.lookup = func(_ context.Context, key string) store.Finding {
+				if key == "test:O-2" {
+					return store.Finding{Knowledge: store.FoundFailed, Receipt: receipt}
+				}
+				return store.Finding{Knowledge: store.Absent}
+			}
+			put(s.T, s.db, 3)
+			s.g.set(always(vague))
+			s.passes(1, time.Hour)
+			s.g.set(nil)
+			s.passes(1, 0)
+			got := ticket(s.T, s.db, 5) // the two repeats of put have used up an id each
+			if got.Status != want {
+				s.Errorf("%s, want %s: %s", got.Status, want, got.Detail)
+			}
+		})
+	}
 }
 
 // A shop's record of a refund exists before its bank has answered.

@@ -81,7 +81,7 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 		stopped := refusal.Cause.Code != "" && t.Status != store.StatusPending
 		return retry{way: sameKey, atLeastOnce: true, stopped: stopped}, nil
 	}
-	if t.AcceptedAt != nil {
+	if t.AcceptedAt != nil || t.LookupsAreSpent() {
 		return retry{way: lookedUp}, nil
 	}
 	inDoubt, err := tx.HasUnknown(id) // after a restore even without a send of this file's own
@@ -167,7 +167,7 @@ func (r Report) retryText() string {
 		s += "; one such repeat goes first, and the others go back to review if it gets another receipt than its first response had"
 	}
 	if r.LookedUp > 0 {
-		s += fmt.Sprintf("; %s pending at the target will only be looked up, if there is a lookup address", count(r.LookedUp, "ticket"))
+		s += fmt.Sprintf("; %s will only be looked up, if there is a lookup address", count(r.LookedUp, "ticket"))
 	}
 	return s
 }

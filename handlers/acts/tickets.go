@@ -79,7 +79,7 @@ type Report struct {
 
 	Waits    []Wait            `json:"-"` // of a retry
 	Kinds    []Kind            `json:"-"` // the calls of a retry, by effect
-	LookedUp int               `json:"-"` // tickets of a retry that are pending at their target, and not sent
+	LookedUp int               `json:"-"` // tickets of a retry that are looked up, and not sent
 	Stored   bool              `json:"-"` // a retry repeats a key whose answer the target may have stored
 	InDoubt  bool              `json:"-"` // a retry sends an effect that may have happened
 	Sums     []currency.Amount `json:"-"` // of the refunds among Tickets, one a currency

@@ -34,7 +34,7 @@ func TestPendingRefundFails(t *testing.T) {
 	run := commandsOn(t, path)
 	run(0, "pending at target", "tickets", "list")
 	run(0, "accepted at", "tickets", "show", "1")
-	run(0, "this sends nothing; 1 ticket pending at the target will only be looked up", "tickets", "retry", "1")
+	run(0, "this sends nothing; 1 ticket will only be looked up", "tickets", "retry", "1")
 	run(2, "--reason", "tickets", "fail", "1")
 	run(0, "this notes 1 refund as failed", "tickets", "fail", "1", "--reason", "card closed")
 	run(0, "1 refund with a new key", "tickets", "retry", "1", "--confirm", "send again")

@@ -103,6 +103,9 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 	if err != nil {
 		return t, err
 	}
+	if t.LookupsAreSpent() { // a confirmation in the log would let the ticket go without a proof
+		a.SendAgain = false
+	}
 	switch a.Do {
 	case outbox.ActUndo:
 		err = tx.undo(t, last, a)
@@ -206,6 +209,9 @@ func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() 
 }
 
 func (tx *Tx) retry(t outbox.Ticket, a TicketAct) error {
+	if t.LookupsAreSpent() {
+		return outbox.RetryLookup(tx.outbox, t)
+	}
 	if _, err := outbox.PrepareRetry(tx.outbox, t, a.SendAgain); err != nil {
 		return err
 	}

@@ -109,6 +109,12 @@ func (t Ticket) DeclaredUndelivered() bool {
 	return IsOwnEffect(t.EffectType) && t.Status == StatusDead && t.Cause.Code == CauseDidNotHappen
 }
 
+// LookupsAreSpent reports whether a ticket is in review since too many of its lookups have failed. A retry then looks it up again,
+// and its sends stay in doubt.
+func (t Ticket) LookupsAreSpent() bool {
+	return t.Status == StatusReview && t.Cause.Code == CauseUnknown && t.Cause.Args.Get("kind") == "not_asked"
+}
+
 // PrepareRetry readies a ticket's key and letter for RetryByPerson. A confirmation clears up its unknown sends, except
 // those of an at-least-once effect: they hinder nothing, and stay on record. Nor those of a step, which its run may have to compensate.
 func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
@@ -141,14 +147,20 @@ func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
 
 // A ticket that is sent early waits from now on, unless the clock shows a time that not_before does not take.
 const sqlRetryByPerson = `UPDATE outbox SET status = 'pending', due_at = ` + endOfOvertaker + `,
-	failures = 0, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, processed_at = NULL, ` + noWhy + `,
+	failures = $4, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, processed_at = NULL, ` + noWhy + `,
 	not_before = CASE WHEN not_before > $3 THEN CASE WHEN $3 >= 100000000000 THEN $3 ELSE 0 END ELSE not_before END
 	WHERE id = $1 AND status || '' = $2 AND status || '' IN ('pending', 'review', 'dead')`
 
 // RetryByPerson makes a ticket due now. One that is still pending at its target is looked up, not sent.
-func RetryByPerson(tx *Tx, t Ticket) error {
+func RetryByPerson(tx *Tx, t Ticket) error { return tx.retryByPerson(t, 0) }
+
+// RetryLookup makes a ticket due for further lookups. It keeps the failures of its sends, since with a new retry budget the relay
+// would repeat the send instead.
+func RetryLookup(tx *Tx, t Ticket) error { return tx.retryByPerson(t, t.Failures) }
+
+func (tx *Tx) retryByPerson(t Ticket, failures int64) error {
 	tx.wake = true
-	_, err := tx.sql.Exec(sqlRetryByPerson, t.ID, t.Status, tx.now)
+	_, err := tx.sql.Exec(sqlRetryByPerson, t.ID, t.Status, tx.now, failures)
 	return err
 }
 

@@ -137,6 +137,10 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 	if f.InLedger && !saysItHappened {
 		return f.happened(), "in the ledger"
 	}
+	// A lookup causes nothing, so it needs no confirmation, and a run that has stopped needs its answer too.
+	if w.Do == ActRetry && f.Ticket.LookupsAreSpent() {
+		return "", state
+	}
 	mayRepeat := f.isUnclearStep && f.delivery == ExactlyOnce && !f.Step.ForbidsRepeat && !f.Gate.Refuses
 	if w.Do == ActRetry && mayRepeat {
 		return f.againstRetryOfUnclear(w), state

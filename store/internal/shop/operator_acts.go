@@ -112,8 +112,8 @@ func (h actHooks) liftHolds(t outbox.Ticket, a operator.TicketAct) error {
 	if err := tx.confirm(t, a); err != nil {
 		return err
 	}
-	// Without a confirmation, a ticket that is on its way or pending at its target is only made due.
-	onlyDue := t.Status == outbox.StatusPending || t.AcceptedAt != nil
+	// Without a confirmation, a ticket that is on its way, pending at its target or to be looked up is only made due.
+	onlyDue := t.Status == outbox.StatusPending || t.AcceptedAt != nil || t.LookupsAreSpent()
 	wantsItSent := a.SendAgain || !onlyDue
 	if wantsItSent && !h.onlyAnswersBook {
 		if err := ReleaseFromGap(tx, t.ID); err != nil {
