@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"comanda/handlers/acts"
 	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
 	"comanda/store"
@@ -125,6 +126,8 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 	say(!r.OnlyTill && !holdsUndated, "wait for the senders: "+store.EarlyCatchUp)
 	say(!r.OnlyTill && holdsUndated, undatedRefundsWait)
 	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))
+	lostWebhooks := c.lostWebhooks(s)
+	say(lostWebhooks != "", lostWebhooks)
 	waitingRuns := c.waitingRuns(s)
 	say(waitingRuns != "", waitingRuns)
 	say(r.Access.Changes > 0, "users and tokens stay as they were before the restore: "+plural(r.Access.Changes, "change")+" since the backup")
@@ -170,6 +173,27 @@ func (c *restoreCmd) waitingRuns(s *session) (text string) {
 		return err
 	})
 	return text
+}
+
+// lostWebhooks names the sources with tickets, or is "". Their senders got a 200 for the webhooks that the database has lost, and
+// repeat none by themselves. The settings may not be in place yet, so the restored database is asked too.
+func (c *restoreCmd) lostWebhooks(s *session) string {
+	inSettings, withTickets := s.sourceNames(c.fileFlag)
+	var names []string
+	_ = s.view(c.DB, "", func(tx *store.Tx) error { // the restore has succeeded, so a failure only leaves the line out
+		sources, err := acts.AllSources(tx, inSettings, withTickets)
+		for _, source := range sources {
+			if source.AddsTickets {
+				names = append(names, source.Name)
+			}
+		}
+		return err
+	})
+	if len(names) == 0 {
+		return ""
+	}
+	return "before --caught-up, have these sources send their webhooks since the backup again, or those tickets and signals are lost: " +
+		strings.Join(names, ", ")
 }
 
 func inUTC(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
@@ -239,6 +263,9 @@ func (c *restoreCmd) afterwards(s *session) error {
 	})
 	if err != nil {
 		return err
+	}
+	if c.Adopt {
+		says = strings.TrimSuffix(says+"; "+c.lostWebhooks(s), "; ")
 	}
 	if c.JSON {
 		return s.json(map[string]any{"ok": true, "detail": says, "refunds": sent, "sums": sent.Sums()})

@@ -30,6 +30,16 @@ func TestRestoreCommands(t *testing.T) {
 	run("restore b.db --db n.db", 0, store.EarlyCatchUp)
 	run("restore --caught-up --db n.db", 2, "has not been started")
 
+	const source = "[[source]]\nname = 'stripe'\nsignature = 'stripe'\nsecret-file = 's'\ntickets = ['comanda.signal']\nmap = 'skip(.type)'\n"
+	for name, text := range map[string]string{"hooks.toml": source, "s": "whsec_" + strings.Repeat("a", 32)} {
+		err := os.WriteFile(name, []byte(text), 0o600)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	run("restore b.db --db hooks.db --config hooks.toml", 0, "signals are lost: stripe")
+	run("restore --adopt --db hooks.db --config hooks.toml", 0, "signals are lost: stripe")
+
 	const foreign = "comes from another machine"
 	for _, c := range []struct{ file, owner, other string }{{"b.db", "new", "third"}, {"", "third", "new"}} {
 		run("restore "+c.file+" --db n.db --adopt --machine "+c.owner, 0, store.OldBoxOff)
