@@ -46,8 +46,14 @@ func settlesNothingElsewhere(t *testing.T, r *rig, step, body string) {
 			t.Errorf("%s, %s: %d %s is %s", r.config.Dialect.Config.Preset, step, status, body, got)
 		}
 	}
-	if got, _ := r.outcome(t, step, 200, body+strings.Repeat(" ", 64<<10+1-len(body))); settles(got) {
-		t.Errorf("%s, %s: over 64 KiB %s is %s", r.config.Dialect.Config.Preset, step, body, got)
+	limit := 64 << 10
+	isLookup := step != "send" && step != "replay"
+	if isLookup && r.isOwn {
+		limit = 2 << 20
+	}
+	got, _ := r.outcome(t, step, 200, body+strings.Repeat(" ", limit+1-len(body)))
+	if settles(got) {
+		t.Errorf("%s, %s: over %d bytes %s is %s", r.config.Dialect.Config.Preset, step, limit, body, got)
 	}
 }
 

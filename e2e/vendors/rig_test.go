@@ -28,6 +28,9 @@ type rig struct {
 	status int
 	answer string
 	seen   []request
+
+	isOwn    bool // it is an effect for steps
+	isReplay bool
 }
 
 type request struct {
@@ -59,7 +62,8 @@ func newRig(t *testing.T, preset string) *rig {
 	r := &rig{config: c, asked: usualAsked[preset], also: "[]"}
 	settings := effects.TargetConfig{URL: c.URL, Timeout: c.Timeout, Token: c.Token, LookupURL: c.LookupURL,
 		KeyHeader: c.KeyHeader, UUIDKey: c.UUIDKey, Auth: c.Dialect.Config.Auth, Dialect: c.Dialect}
-	if stepPayloads[preset] != "" {
+	r.isOwn = stepPayloads[preset] != ""
+	if r.isOwn {
 		settings.Name = c.Name // only an effect of the user's own can be already done
 	}
 	r.Target = effects.NewTarget(settings, r)
@@ -117,7 +121,11 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 	if strings.Contains(req.URL.RawQuery, "shipping_lines") {
 		answer = r.also
 	}
-	return &http.Response{StatusCode: r.status, Header: http.Header{"Content-Type": {"application/json"}},
+	header := http.Header{"Content-Type": {"application/json"}}
+	if r.isReplay {
+		header.Set("Idempotent-Replayed", "true")
+	}
+	return &http.Response{StatusCode: r.status, Header: header,
 		Body: io.NopCloser(strings.NewReader(strings.ReplaceAll(answer, "$KEY", r.ticket.Key)))}, nil
 }
 
@@ -161,7 +169,8 @@ func (r *rig) outcome(t *testing.T, step string, status int, answer string) (out
 	l, err := r.letter(t)
 	check(t, err)
 	r.status, r.answer = status, answer
-	if step == "send" {
+	r.isReplay = step == "replay"
+	if step == "send" || r.isReplay {
 		reply := r.Send(t.Context(), l)
 		switch {
 		case reply.MadeBefore:
@@ -174,6 +183,9 @@ func (r *rig) outcome(t *testing.T, step string, status int, answer string) (out
 	o := r.ticket
 	if step == "follow" {
 		o.Receipt = "71"
+	}
+	if step == "undo" {
+		o.EffectKey = "comanda.step:run:session:0:undo"
 	}
 	f := r.Lookup(t.Context(), o)
 	return strings.TrimSpace(string(f.Knowledge) + " " + f.Receipt), f.Detail

@@ -2,23 +2,31 @@ package vendors
 
 import (
 	"net/http"
+	"os"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"comanda/effects"
+	"comanda/handlers/target"
+	"comanda/store"
 )
 
 // stepPayloads are the usual payloads of the presets for a workflow's steps.
 var stepPayloads = map[string]string{
 	"effect/stripe-checkout": `{"mode":"payment","payment_method_types":["card"],"success_url":"https://shop.example/thanks",
 		"line_items":[{"price":"price_1","quantity":2}],"payment_intent_data":{"metadata":{"run":"checkout:1"}}}`,
-	"effect/stripe-checkout-expire": `{"session":"cs_1"}`,
-	"effect/stripe-authorize":       `{"amount":1990,"currency":"usd","payment_method":"pm_1"}`,
-	"effect/stripe-capture":         `{"payment_intent":"pi_1"}`,
-	"effect/stripe-cancel":          `{"payment_intent":"pi_1"}`,
-	"effect/stripe-refund":          `{"payment_intent":"pi_1","amount":1990,"metadata":{"cart":"7"}}`,
-	"effect/paypal-order":           `{"intent":"CAPTURE","purchase_units":[{"amount":{"value":"19.90","currency_code":"USD"}}]}`,
-	"effect/paypal-capture":         `{"order":"O1"}`,
-	"effect/paypal-refund":          `{"capture":"P1","amount":{"value":"19.90","currency_code":"USD"}}`,
-	"effect/graphql":                `{"query":"mutation($id: ID!) { drop(id: $id) }","variables":{"id":"7","note":null}}`,
+	"effect/stripe-checkout-expire":  `{"session":"cs_1"}`,
+	"effect/stripe-checkout-outcome": `{"session":"cs_1"}`,
+	"effect/stripe-authorize":        `{"amount":1990,"currency":"usd","payment_method":"pm_1"}`,
+	"effect/stripe-capture":          `{"payment_intent":"pi_1"}`,
+	"effect/stripe-cancel":           `{"payment_intent":"pi_1"}`,
+	"effect/stripe-refund":           `{"payment_intent":"pi_1","amount":1990,"metadata":{"cart":"7"}}`,
+	"effect/paypal-order":            `{"intent":"CAPTURE","purchase_units":[{"amount":{"value":"19.90","currency_code":"USD"}}]}`,
+	"effect/paypal-capture":          `{"order":"O1"}`,
+	"effect/paypal-refund":           `{"capture":"P1","amount":{"value":"19.90","currency_code":"USD"}}`,
+	"effect/graphql":                 `{"query":"mutation($id: ID!) { drop(id: $id) }","variables":{"id":"7","note":null}}`,
 }
 
 // stripe-mock takes every request of Stripe's presets for steps, and refuses a parameter that Stripe does not have.
@@ -80,12 +88,30 @@ func TestOnlyAnAbsentAmountMeansEverything(t *testing.T) {
 // A lookup finds a partial capture done by the amount that was asked for, and not by the amount that was held.
 func TestPartialCaptureIsFound(t *testing.T) {
 	r := newRig(t, "effect/stripe-capture")
-	const payment = `{"id":"71","object":"payment_intent","status":"succeeded","amount":1990,"amount_received":500}`
+	const payment = `{"id":"71","object":"payment_intent","status":"succeeded","amount":1990,"amount_received":500,"latest_charge":{}}`
 	for amount, want := range map[string]string{`500`: "found 71", `"500"`: "found 71", `501`: "unclear 71"} {
 		r.ticket.Payload = `{"payment_intent":"pi_1","amount_to_capture":` + amount + `}`
 		got, detail := r.outcome(t, "lookup", http.StatusOK, payment)
 		if got != want {
 			t.Errorf("a capture of %s is %s, want %s: %s", amount, got, want, detail)
+		}
+	}
+}
+
+// Slack reports a revoked token with a 200. The manual's answer must leave the ticket waiting, since a rejection rolls its run back.
+func TestSlackAnswerOfTheManual(t *testing.T) {
+	page, err := os.ReadFile("../../handlers/manual/reference-presets.md")
+	check(t, err)
+	answer := regexp.MustCompile(`(?s)# Slack\..*?'''(.*?)'''`).FindSubmatch(page)[1]
+	const url = "http://127.0.0.1:1/api/chat.postMessage"
+	dialect, err := target.New([]target.Config{{Answer: string(answer)}}, 0, url, "")
+	check(t, err)
+	r := &rig{ticket: store.Outgoing{Work: store.Work{Payload: "{}"}}}
+	r.Target = effects.NewTarget(effects.TargetConfig{Name: "slack", URL: url, Timeout: time.Minute, Dialect: dialect}, r)
+	for code, want := range map[string]store.Evidence{"token_revoked": store.NotSent, "channel_not_found": store.Rejected} {
+		got, detail := r.outcome(t, "send", http.StatusOK, `{"ok":false,"error":"`+code+`"}`)
+		if got != string(want) {
+			t.Errorf("%s is %s, want %s: %s", code, got, want, detail)
 		}
 	}
 }

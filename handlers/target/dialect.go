@@ -64,7 +64,7 @@ func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	var faults []Problem
 	for _, f := range c.formulaTexts() {
 		var err error
-		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id", "$article", "$payload"); err != nil {
+		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id", "$article", "$payload", "$undo"); err != nil {
 			faults = append(faults, problem(f[0], err))
 		}
 	}
@@ -76,7 +76,11 @@ func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
 	if t.Receipt != "" {
 		receipt = t.Receipt
 	}
-	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.OrderID, t.article, t.payload)
+	var isUndo any // null in answer, which has no ticket
+	if t.EffectKey != "" {
+		isUndo = store.IsUndoKey(t.EffectKey)
+	}
+	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.OrderID, t.article, t.payload, isUndo)
 }
 
 // Plain reports whether a letter is made without a request and without a formula, which may run for long.
