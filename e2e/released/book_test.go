@@ -53,6 +53,10 @@ var bookReleases = []bookRelease{
 		commit: "e1059ec3", settings: signalSettings(), trade: (*oldShop).tradeWithSignals,
 		inFlight: true, finishRuns: (*oldShop).finishSignalRuns, check: (*oldShop).checkSignalShop,
 	},
+	{
+		commit: "4f3bb9bc", settings: appSettings(), trade: (*oldShop).tradeWithApp,
+		inFlight: true, hasStaff: true, finishRuns: (*oldShop).finishCheckouts, check: (*oldShop).checkAppShop,
+	},
 }
 
 // The recordings of each such release.
@@ -312,10 +316,10 @@ func (r bookRelease) record(t *testing.T, p *prove.Proof, answers string, saveDa
 	s.close()
 	saveData(s)
 	if r.finishRuns != nil {
-		done := slices.Clone(s.vendors.Steps.Done)
+		done, refunds := slices.Clone(s.vendors.Steps.Done), slices.Clone(s.vendors.Refunds)
 		was.LaterRequests = r.finishRuns(s)
 		s.close()
-		s.vendors.Steps.Done = done // the service is recorded as it stood when the data was saved
+		s.vendors.Steps.Done, s.vendors.Refunds = done, refunds // the vendors are recorded as they stood when the data was saved
 	}
 	pack(t, must(json.MarshalIndent(was, "", " "))(t), r.path(t, answers))
 }

@@ -24,7 +24,7 @@ import (
 //
 // Those of 6c96126 are TestReleasedFace/6c96126 and TestReleasedFile. A release in bookReleases is recorded with
 // -run 'TestReleased(Face|Book|BookOnPostgreSQL)$/COMMIT' and COMANDA_TEST=all. Use the oldest PostgreSQL that is supported,
-// since a newer one reads its dump.
+// since a newer one reads its dump. From 4f3bb9bc on a recording also needs the release's source, for testdata/wallet.
 var released = flag.String("released", "", "write testdata with this program, built from a released commit")
 
 // releases are the released programs, oldest first. The file of each holds what it has added to the face.
@@ -38,6 +38,7 @@ var releases = []struct {
 	{"a269e49b", "testdata/a269e49b/face.txt", profitFace},
 	{"6acd0954", "testdata/6acd0954/face.txt", workflowFace},
 	{"e1059ec3", "testdata/e1059ec3/face.txt", signalFace},
+	{"4f3bb9bc", "testdata/4f3bb9bc/face.txt", appFace},
 }
 
 // widened turns the lines of a released face into today's, where something that was required has become optional.

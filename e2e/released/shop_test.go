@@ -31,6 +31,9 @@ type oldShop struct {
 	noRelay  bool   // the server sends no tickets
 	restored bool   // the database is an adopted copy
 	hasStaff bool   // every request needs a login
+
+	flags []string // further ones for the server
+	appDB string   // the database of the application beside it, if there is one
 }
 
 // oldMachine lets every machine open the shop's file.
@@ -94,6 +97,7 @@ func (s *oldShop) open(gateway string) {
 	s.t.Helper()
 	s.write(s.Beside(".toml"), strings.ReplaceAll(gateway+s.settings, "URL", s.vendors.url))
 	flags := []string{"--machine", oldMachine, "--zone", "UTC", "--on-line-failure", "compensate"}
+	flags = append(flags, s.flags...)
 	if s.noRelay {
 		flags = append(flags, "--no-relay")
 	}
@@ -165,12 +169,17 @@ func (s *oldShop) send(method, path string, body fields) {
 
 func (s *oldShop) hook(source string, doc fields) {
 	s.t.Helper()
-	res := must(s.Client.HTTP.Do(e2etest.SignedHook(s.t, s.server.URL+"/webhooks/"+source+"/orders", doc)))(s.t)
+	s.deliver("/webhooks/"+source+"/orders", doc)
+	s.calm()
+}
+
+func (s *oldShop) deliver(path string, doc fields) {
+	s.t.Helper()
+	res := must(s.Client.HTTP.Do(e2etest.SignedHook(s.t, s.server.URL+path, doc)))(s.t)
 	res.Body.Close()
 	if res.StatusCode != http.StatusOK {
-		s.t.Fatalf("a webhook of %s is answered %d", source, res.StatusCode)
+		s.t.Fatalf("a webhook to %s is answered %d", path, res.StatusCode)
 	}
-	s.calm()
 }
 
 // paymentOf is the intent by which an order was paid.

@@ -17,12 +17,14 @@ func (s *oldShop) checkSignalShop(was bookAnswers) {
 	s.checkOldFailureNeedsNoOperator()
 	s.close()
 
-	requests := s.finishSignalRuns()
-	s.noChanges("the requests of the runs", changedLines(strings.Join(was.LaterRequests, "\n"), strings.Join(requests, "\n")))
+	s.sameRequests(was, s.finishSignalRuns())
 	s.checkOldFailureNeedsNoOperator()
 	s.run("doctor")
 	s.close()
+	s.checkNothingHappenedTwice()
+}
 
+func (s *oldShop) checkNothingHappenedTwice() {
 	done := s.vendors.Steps.Done // includes the keys from before the upgrade
 	for i, key := range done {
 		if slices.Contains(done[:i], key) {
@@ -47,7 +49,7 @@ func (s *oldShop) checkOldFailureNeedsNoOperator() {
 // finishSignalRuns starts the server, brings every run to its end, and returns the requests that this took.
 func (s *oldShop) finishSignalRuns() []string {
 	// The recording may be of any age: its timeouts may have passed, and a relay keeps a signal without a run for only a day.
-	s.execute(`UPDATE run_timers SET due_at = $1 WHERE step = 'payment'`, time.Now().Add(24*time.Hour).UnixMilli())
+	s.endTimeoutsIn("payment", 24*time.Hour)
 	s.startRun("parcel", "not-started")
 	s.openWithRelay()
 	if s.restored {
@@ -75,9 +77,14 @@ func (s *oldShop) finishSignalRuns() []string {
 
 	s.wantRows(`SELECT aggregate_id FROM runs_v WHERE ended_at IS NULL`, "times-out")
 	s.close()
-	s.execute(`UPDATE run_timers SET due_at = $1 WHERE step = 'payment'`, time.Now().Add(-time.Minute).UnixMilli())
+	s.endTimeoutsIn("payment", -time.Minute)
 	s.open(oldGateway)
 	s.awaitStates("times-out", "rolled_back")
 	s.wantRows(`SELECT DISTINCT status FROM outbox WHERE effect_type = 'comanda.signal'`, "done")
 	return s.vendors.Steps.takeRequests()
+}
+
+func (s *oldShop) endTimeoutsIn(step string, d time.Duration) {
+	s.t.Helper()
+	s.execute(`UPDATE run_timers SET due_at = $1 WHERE step = $2`, time.Now().Add(d).UnixMilli(), step)
 }

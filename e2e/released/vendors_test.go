@@ -29,6 +29,7 @@ type oldVendors struct {
 	Orders  map[string]fields // as the web shops last told them, by comanda's id
 	Mails   []fields          // the requests that an application's service has carried out
 	Steps   stepService
+	App     oldApp
 
 	RecordedURL string // where the released program reached them
 
@@ -51,6 +52,9 @@ func (v *oldVendors) open(t testing.TB) {
 		"GET /v1/checkout/sessions/": func(*http.Request) (int, any) {
 			return http.StatusOK, fields{"has_more": false, "data": []fields{{"quantity": 5, "price": fields{"id": "MUG", "product": "prod_1"}}}}
 		},
+		"POST /v1/checkout/sessions":             v.Steps.openSession,
+		"POST /v1/checkout/sessions/{id}/expire": v.Steps.expireSession,
+		"GET /v1/checkout/sessions/{id}":         v.Steps.findSession,
 	} {
 		routes.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			v.mu.Lock()
@@ -139,7 +143,8 @@ func (v *oldVendors) postRefund(r *http.Request) (int, any) {
 			return http.StatusBadRequest, fields{"error": fields{"type": "invalid_request_error", "message": "the account lacks funds"}}
 		}
 		cents, _ := strconv.Atoi(r.FormValue("amount")) // 0 shows in every sum
-		v.keys[key] = v.add(payment, cents, status, fields{"comanda": r.FormValue("metadata[comanda]")})
+		metadata := fields{"comanda": r.FormValue("metadata[comanda]"), "comanda_key": r.FormValue("metadata[comanda_key]")}
+		v.keys[key] = v.add(payment, cents, status, metadata)
 	}
 	return http.StatusOK, v.keys[key]
 }
@@ -157,7 +162,7 @@ func (v *oldVendors) add(payment string, cents int, status string, metadata fiel
 func (v *oldVendors) listRefunds(r *http.Request) (int, any) {
 	all := v.of(intentOf(r))
 	slices.Reverse(all)
-	return http.StatusOK, fields{"has_more": false, "data": all}
+	return http.StatusOK, fields{"object": "list", "has_more": false, "data": all}
 }
 
 func (v *oldVendors) getRefund(r *http.Request) (int, any) {

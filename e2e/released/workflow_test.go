@@ -42,6 +42,11 @@ func (s *oldShop) sameRuns(was runAnswers) {
 	}
 }
 
+func (s *oldShop) sameRequests(was bookAnswers, requests []string) {
+	s.t.Helper()
+	s.noChanges("the requests of the runs", changedLines(strings.Join(was.LaterRequests, "\n"), strings.Join(requests, "\n")))
+}
+
 // dropTimeDependent removes the fields of runs that change when a delay has passed.
 func dropTimeDependent(value any) {
 	switch value := value.(type) {
@@ -66,8 +71,7 @@ func (s *oldShop) checkWorkflowShop(was bookAnswers) {
 	s.noChanges("the staff and the printer", changes("", was.Staff, s.staffAnswers()))
 	s.close()
 
-	requests := s.finishRuns()
-	s.noChanges("the requests of the runs", changedLines(strings.Join(was.LaterRequests, "\n"), strings.Join(requests, "\n")))
+	s.sameRequests(was, s.finishRuns())
 	s.checkPeriodic()
 	s.checkPINs()
 	s.checkPrinter()
