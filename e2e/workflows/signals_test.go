@@ -199,3 +199,53 @@ func TestForgetFollowsSignalsAndOnEnd(t *testing.T) {
 		t.Errorf("the file has %s", stored)
 	}
 }
+
+// woken is prepaid with a signal that only wakes its step.
+func woken() setup {
+	s := prepaid()
+	s.steps[1] = app.Step{Name: "charge", Signal: "payment", Timeout: "15m", After: []string{"reserve"}, OnlyWakes: true}
+	s.steps[2].Payload = ".input"
+	return s
+}
+
+func TestWakingSignalIsDoneWhenItsChainEnds(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{again: "null", steps: []app.Step{
+		{Name: "wait", Signal: "payment", Timeout: "15m", Optional: true, OnlyWakes: true},
+		{Name: "ship", Effect: "ship", After: []string{"wait"}, Delay: "1h"},
+	}})
+	sc.begin()
+	sc.Advance(20 * time.Minute)
+	sc.pay("p1")
+	sc.pay("p2")
+	sc.Require("p1", "pending") // for the next run
+	sc.Advance(2 * time.Hour)
+	sc.RequireDone("p1")
+	sc.RequireDone("p2")
+}
+
+func TestRerunIsWokenByDataThatWasCompensated(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	t.Parallel()
+	for name, wake := range map[string]func(*scene){
+		"before its start": func(sc *scene) {
+			sc.command("targets", "pause", "checkout")
+			sc.Signal("run", "payment", `"p1"`)
+			sc.Drain()
+			sc.do("targets", "resume", "checkout")
+		},
+		"after its start": func(sc *scene) { sc.Drain(); sc.Signal("run", "payment", `"p1"`); sc.Drain() },
+		"by an operator":  func(sc *scene) { sc.Drain(); sc.do("runs", "signal", "--key", "run", "payment", "--data", `"p1"`) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			sc := timedOut(t, prepaid())
+			sc.pay("p1")
+			sc.counted("void", 1)
+			sc.Stop()
+			sc.Start(sc.options(woken()))
+			sc.rerun("run")
+			wake(sc)
+			sc.Require(rerunKey, "completed")
+		})
+	}
+}

@@ -24,3 +24,15 @@ func TestManagerAnswersOnTheRunsPage(t *testing.T) {
 		f.says(run, outcome).lacks("Send the signal", "Deadline")
 	}
 }
+
+func TestSignalThatOnlyWakesHasNoField(t *testing.T) {
+	t.Parallel()
+	f := newFlows(t, workflow.Definition{Name: "visit", Steps: []workflow.Step{{Name: "buyer", Signal: "back", Timeout: "30m", OnlyWakes: true}}})
+	run := f.start("visit", `{}`, "1")
+	form := f.says(run, "only ends the wait").open("Send the signal “back”")
+	form.wants(200, "only ends the wait")
+	form.lacks("<textarea")
+	for _, says := range []string{"The signal is sent.", "has this signal already"} {
+		f.submit(run+"/signal", url.Values{"name": {"back"}}).wants(200, says)
+	}
+}

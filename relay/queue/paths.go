@@ -17,13 +17,11 @@ type scope struct {
 	input, result reflect.Type
 	steps         map[string]reflect.Type
 	stepNames     []string
+	onlyWake      []string // the steps whose result is always null
 }
 
 // resultOf is the type of one ticket's result, before Step.Result has trimmed it.
 func resultOf(s Step) reflect.Type {
-	if s.OnlyWakes {
-		return reflect.TypeFor[struct{}]() // it is null, so a path into it is a mistake
-	}
 	if s.Signal != nil {
 		return s.Signal.resultType()
 	}
@@ -37,7 +35,9 @@ func (w *Workflow[I, O]) checkPaths(r *registry, of string) {
 	in := scope{input: reflect.TypeFor[I](), steps: map[string]reflect.Type{}}
 	for _, s := range w.Steps {
 		in.stepNames = append(in.stepNames, s.Name)
-		if s.Result == "" && s.Each == "" {
+		if s.OnlyWakes {
+			in.onlyWake = append(in.onlyWake, s.Name)
+		} else if s.Result == "" && s.Each == "" {
 			in.steps[s.Name] = resultOf(s)
 		}
 	}
@@ -74,6 +74,8 @@ func (in scope) checkPath(r *registry, of string, path []string) {
 		t = in.input
 	case path[0] == "result":
 		t = in.result
+	case path[0] == "steps" && len(rest) > 1 && slices.Contains(in.onlyWake, rest[0]):
+		r.refuse("%s.%s would always be null: the step %s has OnlyWakes", of, strings.Join(path, "."), rest[0])
 	case path[0] == "steps" && len(rest) > 0:
 		t = in.steps[rest[0]]
 		rest = rest[1:]

@@ -49,6 +49,7 @@ func TestWrongConfigTouchesNoFile(t *testing.T) {
 		"workflow w: step a":                 steps(Step{Name: "a", Do: pay, Payload: "{"}),
 		".result.cents would always be null": steps(Step{Name: "a", Signal: Signal[line]("s"), FailWhen: ".result.cents < 5 | not"}),
 		".input.Gift.Price would":            steps(Step{Name: "a", Do: pay, Payload: `{id: "no. \(.input.Gift.Price)"}`}),
+		"the step a has OnlyWakes":           steps(Step{Name: "a", Signal: Signal[line]("s"), OnlyWakes: true}, Step{Name: "b", Do: pay, When: ".steps.a.id"}),
 		".steps.a.N would":                   steps(Step{Name: "a", Signal: Signal[line]("s")}, Step{Name: "b", Do: pay, Each: "[.steps.a.N]"}),
 		"workflow loop":                      tasks(loop),
 		"must be queue.Slot":                 {Periodic: []Periodic{{Name: "p", Cron: "@daily", Do: pay}}},
@@ -87,7 +88,7 @@ func TestEveryFieldOfADefinitionCanBeSet(t *testing.T) {
 	child := &Workflow[any, any]{Name: "child"}
 	w := &Workflow[any, any]{Name: "w", Output: ".", Deadline: 1, OnEnd: anything, Again: ".", Exclusive: "skip", Steps: []Step{
 		{Name: "a", After: []string{"b"}, Do: anything, Payload: ".", Undo: anything, UndoPayload: ".", When: ".", Each: ".", Parallel: 1,
-			Result: ".", FailWhen: ".", Delay: 1, NotBefore: ".", Optional: true, Pivot: true, Timeout: 1, GiveUp: true},
+			Result: ".", FailWhen: ".", Delay: 1, NotBefore: ".", Optional: true, Pivot: true, Timeout: 1, GiveUp: true, OnlyWakes: true},
 		{Signal: Signal[int]("s")},
 		{Do: child},
 	}}

@@ -103,6 +103,26 @@ func TestAwaitTellsHowARunHasEnded(t *testing.T) {
 	wantRunError(t, errOf(discarded.Await(ctx)), queue.RunError{State: "cancelled", Cause: "cancelled", Message: "a test"})
 }
 
+func TestSignalThatOnlyWakesMayHaveAnyData(t *testing.T) {
+	w := &queue.Workflow[int, map[string]any]{Name: "w", Steps: []queue.Step{
+		{Name: "wait", Signal: approved, Timeout: time.Hour, OnlyWakes: true},
+	}}
+	box := comandatest.Open(t, inBox(w))
+	keys := []string{box.Signal("1", "approved", `{"is":"no boolean"}`), box.Signal("1", "approved", `"`+strings.Repeat("x", 60_000)+`"`)}
+	box.Drain()
+	run := w.Run(box.Queue(), "1")
+	must(run.Start(t.Context(), nil, 0, nil))
+	output := must(run.Await(t.Context()))
+	if fmt.Sprint(output) != "map[wait:<nil>]" {
+		t.Errorf("the output is %v", output)
+	}
+	keys = append(keys, box.Signal("1", "approved", `null`))
+	box.Drain()
+	for _, key := range keys {
+		awaitState(t, box.Queue(), key, "done")
+	}
+}
+
 func TestDefaultOutputHasLargeResults(t *testing.T) {
 	large := strings.Repeat("x", 60_000)
 	fetch := queue.NewEffectWithResult("fetch", func(context.Context, queue.Ticket[int]) (string, error) { return large, nil }, nil)

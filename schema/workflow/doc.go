@@ -29,7 +29,8 @@
 //
 //   - A step sees only the results of the steps that it depends on: TestStepSeesNoOtherBranch, TestWrongDefinitions.
 //   - A step fails only when it is known not to have happened, or by its fail-when or give-up: TestPlan.
-//   - A signal is taken, compensated, kept or a dead letter, and never two of these: TestSignalModel.
+//   - A signal is taken, compensated, kept or a dead letter, and never two of these. Only one for a step with only-wakes is
+//     ignored: TestSignalModel.
 //   - Nothing is compensated while a step is in flight or in doubt, unless its outcome can't matter: TestRollback.
 //   - Nothing is compensated once a pivot is done, and no rollback begins while its outcome is open: TestPivot.
 //   - A cancellation asks before it undoes the basis of a step that can't be undone: TestCancellationAsks.
