@@ -27,7 +27,9 @@ func TestManagerAnswersOnTheRunsPage(t *testing.T) {
 
 func TestSignalThatOnlyWakesHasNoField(t *testing.T) {
 	t.Parallel()
-	f := newFlows(t, workflow.Definition{Name: "visit", Steps: []workflow.Step{{Name: "buyer", Signal: "back", Timeout: "30m", OnlyWakes: true}}})
+	f := newFlows(t, workflow.Definition{Name: "visit", Steps: []workflow.Step{
+		{Name: "buyer", Signal: "back", Timeout: "30m", OnlyWakes: true},
+	}})
 	run := f.start("visit", `{}`, "1")
 	form := f.says(run, "only ends the wait").open("Send the signal “back”")
 	form.wants(200, "only ends the wait")

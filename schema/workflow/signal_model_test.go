@@ -36,7 +36,8 @@ func TestSignalModel(t *testing.T) {
 		}
 		seen[string(m.state)] = true
 	}
-	for _, want := range []string{"done", "done_late", "second_signal", "late_signal", "ignored", "completed", "failed", "rolled_back", "cancelled"} {
+	for _, want := range []string{"done", "done_late", "second_signal", "late_signal", "ignored",
+		"completed", "failed", "rolled_back", "cancelled"} {
 		if !seen[want] {
 			t.Errorf("no seed has %s", want)
 		}
