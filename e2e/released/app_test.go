@@ -5,11 +5,15 @@ package released
 import (
 	"net/http"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
 	"comanda/e2e/internal/e2etest"
 )
+
+// keyInMetadata is what stripe-checkout adds to a new request since 4f3bb9bc, for its lookup.
+var keyInMetadata = regexp.MustCompile(`&metadata%5Bcomanda_key%5D=[0-9a-f-]+`)
 
 // checkAppShop shows that the checkouts, the source, the limited token, the application's table and the transactional results
 // of 4f3bb9bc go on with today's program.
@@ -17,7 +21,13 @@ func (s *oldShop) checkAppShop(was bookAnswers) {
 	s.sameRuns(was.Runs)
 	s.close()
 
-	s.sameRequests(was, s.finishCheckouts())
+	requests := s.finishCheckouts()
+	for i, request := range requests {
+		if strings.HasPrefix(request, "next open ") { // that run starts after the upgrade
+			requests[i] = keyInMetadata.ReplaceAllString(request, "")
+		}
+	}
+	s.sameRequests(was, requests)
 	s.checkTokenLimits()
 	s.run("doctor")
 	s.close()
