@@ -247,11 +247,13 @@ type example struct{ heading, workflow, input, responses, settings string }
 
 func examples(t *testing.T) (all []example) {
 	const manual = "../../../handlers/manual/"
-	pages := e2etest.ReadText(t, manual+"recipes.md") + e2etest.ReadText(t, manual+"payment.md")
+	checkout, _, _ := strings.Cut(e2etest.ReadText(t, manual+"payment.md"), "## Refunds") // the later blocks are additions
+	pages := e2etest.ReadText(t, manual+"recipes.md") + checkout
 	row := regexp.MustCompile("(?m)^\\| ([A-Z].+) \\| `(\\w+)` \\| `(.+)` \\| `(.+)` \\|$")
 	for _, cells := range row.FindAllStringSubmatch(e2etest.ReadText(t, manual+"reference-try.md"), -1) {
 		_, text, _ := strings.Cut(pages, "# "+cells[1]+"\n")
-		_, text, _ = strings.Cut(text, "```toml\n")
+		_, text, _ = strings.Cut(text, "```toml")
+		_, text, _ = strings.Cut(text, "\n")
 		settings, _, _ := strings.Cut(text, "```")
 		all = append(all, example{cells[1], cells[2], cells[3], cells[4], settings})
 	}
