@@ -2,178 +2,100 @@ package vendors
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
-	"net/http/httptest"
-	"path/filepath"
-	"strings"
 	"sync"
 	"testing"
 
 	"comanda/e2e/internal/e2etest"
-	"comanda/e2e/internal/harness"
 )
 
-// guidedShop is the built program with the settings of the manual's "Take a payment".
-type guidedShop struct {
-	*checkoutWorld
-	dir, settings string
-	isKilledOften bool
-	client        *harness.Client
-
-	starting sync.Mutex // a request can come before a start has returned, and its kill must meet the new server
-	server   *harness.Child
+// The code and the settings of the manual's "Take a payment" work as they stand, with a single worker.
+func TestTakeAPayment(t *testing.T) {
+	s := openDjangoShop(t, 1, `"35d"`, `"1s"`)
+	s.restart()
+	s.servesBuyersAtOnce(32)
+	s.refusesCallbackWithoutToken()
+	s.reportsRefunds()
+	s.keepsStockOfUnknownOrder()
+	s.awaitFinished()
+	s.refusesPaymentOfRerun()
 }
 
-// With kills, the server gets SIGKILL after each piece of work that it has caused, before it has read the response, and after
-// each webhook that it has acknowledged.
-func TestTakeAPayment(t *testing.T) {
-	mock := startStripeMock(t)
-	for name, isKilledOften := range map[string]bool{"calm": false, "kills": true} {
-		t.Run(name, func(t *testing.T) {
-			s := openGuidedShop(t, mock, isKilledOften)
-
-			s.checkOut("paid")
-			event := s.pay("paid")
-			s.deliver(paymentEvent(map[string]any{"id": "pi_of_another_application", "metadata": map[string]any{}}))
-			ofOtherShop := maps.Clone(event["data"].(map[string]any)["object"].(map[string]any)["metadata"].(map[string]any))
-			ofOtherShop["app"] = "another-shop" // which follows the same guide, and has a run with the same key
-			s.deliver(paymentEvent(map[string]any{"id": "pi_of_another_shop", "amount": 1, "currency": "eur", "metadata": ofOtherShop}))
-			s.deliver(event)
-			s.deliver(event)
-			s.ends("paid", "completed", "reserve open ship")
-
-			s.checkOut("unshippable")
-			s.deliver(s.pay("unshippable"))
-			s.ends("unshippable", "rolled_back", "reserve open refund free")
-
-			s.checkOut("discounted")
-			event = s.pay("discounted")
-			event["data"].(map[string]any)["object"].(map[string]any)["amount"] = 7999
-			s.deliver(event)
-			s.ends("discounted", "rolled_back", "reserve open refund free")
-
-			s.restartWith(`"30m"`, `"1s"`)
-			s.start("late") // and its webhook comes when the run has given up
-			s.ends("late", "rolled_back", "reserve open free")
-			s.deliver(s.eventOf("late"))
-			s.ends("late", "rolled_back", "reserve open free refund")
-
-			s.start("unpaid")
-			s.ends("unpaid", "rolled_back", "reserve open expire free")
-
-			e2etest.Await(t, s.file(), `SELECT count(*) FROM outbox WHERE status NOT IN ('done', 'discarded')`, "0")
-			e2etest.Await(t, s.file(), `SELECT count(*) FROM orders`, "0")
+// Every second buyer pays. All come back twice, and no webhook is sent.
+func (s *djangoShop) servesBuyersAtOnce(count int) {
+	var buyers sync.WaitGroup
+	for n := range count {
+		buyers.Go(func() {
+			order, session := s.buy()
+			if session == "" {
+				s.t.Errorf("the order %s has no session", order)
+				return
+			}
+			if n%2 == 0 {
+				s.stripe.pay(session, "succeeded")
+			}
+			s.comeBack(session)
+			s.comeBack(session)
 		})
 	}
-}
-
-func openGuidedShop(t *testing.T, mock string, isKilledOften bool) *guidedShop {
-	world := &checkoutWorld{t: t, mock: mock, responses: map[string]storedResponse{}, sessions: map[string]*session{},
-		work: map[string][]string{}}
-	s := &guidedShop{checkoutWorld: world, dir: t.TempDir(), isKilledOften: isKilledOften, client: harness.NewClient()}
-	world.afterWork = s.killIfOften
-	services := httptest.NewServer(world)
-	t.Cleanup(services.Close)
-	t.Cleanup(s.client.Close)
-	t.Cleanup(s.kill)
-
-	settings := e2etest.LastBlock(e2etest.ReadText(t, "../../handlers/manual/payment.md"), "toml")
-	settings = strings.ReplaceAll(settings, "http://127.0.0.1:8025", services.URL)
-	s.settings = strings.ReplaceAll(settings, `"stripe.key"`, fmt.Sprintf(`"stripe.key", url = %q`, services.URL))
-	files := map[string]string{"comanda.toml": s.settings, "stripe.key": "sk_test_123", "stripe.secret": e2etest.OldSecret}
-	check(t, harness.WriteFiles(s.dir, files))
-	return s
-}
-
-func (s *guidedShop) file() string { return filepath.Join(s.dir, "comanda.db") }
-
-// address is that of the server, which it starts if none is running.
-func (s *guidedShop) address() string {
-	s.starting.Lock()
-	defer s.starting.Unlock()
-	if s.server != nil {
-		return s.server.URL
-	}
-	command := harness.Command{Exe: e2etest.BuiltProgram(s.t), Dir: s.dir, Name: "serve", Env: []string{e2etest.AnyPort},
-		Args: append([]string{"serve", "--db", s.file()}, harness.Quick...)}
-	var err error
-	s.server, err = command.Start()
-	check(s.t, err)
-	return s.server.URL
-}
-
-func (s *guidedShop) kill() {
-	s.starting.Lock()
-	defer s.starting.Unlock()
-	if s.server != nil {
-		s.server.Kill()
-		<-s.server.Gone
-		s.server = nil
+	buyers.Wait()
+	e2etest.Await(s.t, s.appFile, `SELECT count(*) FROM shop_order WHERE status <> 'open'`, fmt.Sprint(count))
+	paid := s.audit()
+	if paid != count/2 {
+		s.t.Errorf("%d of %d orders are paid, want half", paid, count)
 	}
 }
 
-func (s *guidedShop) killIfOften() {
-	if s.isKilledOften {
-		s.kill()
+func (s *djangoShop) refusesCallbackWithoutToken() {
+	status, _ := s.visit("POST", s.site+"/comanda/ended")
+	if status != http.StatusUnauthorized {
+		s.t.Errorf("a callback without the token gets %d", status)
 	}
 }
 
-func (s *guidedShop) restartWith(setting, instead string) {
-	s.kill()
-	e2etest.WriteText(s.t, filepath.Join(s.dir, "comanda.toml"), strings.Replace(s.settings, setting, instead, 1))
-}
-
-// until repeats a request, through kills, until its response has a text.
-func (s *guidedShop) until(method, path, body, text string) {
-	s.t.Helper()
-	var last string
-	e2etest.Patiently(func() string { return last }).Await(s.t, text+" from "+path, func() bool {
-		response, err := s.client.Do(s.t.Context(), method, s.address()+path, body)
-		last = fmt.Sprint(response, err)
-		return strings.Contains(response.Text, text)
-	})
-}
-
-func (s *guidedShop) start(cart string) {
-	const ticket = `{"effect_type":"checkout","idempotency_key":"checkout:%s","aggregate_id":%[1]q,
-		"payload":{"cart":%[1]q,"amount":8000,"currency":"USD"}}`
-	s.until("POST", "/api/tickets", fmt.Sprintf(ticket, cart), `"checkout:`+cart)
-}
-
-// checkOut starts a run, and fetches its address as the guide does.
-func (s *guidedShop) checkOut(cart string) {
-	s.start(cart)
-	want := fmt.Sprintf(`"session":{"id":"cs_%s","url":"https://pay.example/%[1]s"}`, cart)
-	s.until("GET", "/api/runs?key=checkout:"+cart+"&step=session&wait=30s", "", want)
-}
-
-// deliver repeats a webhook until it is acknowledged, as Stripe does.
-func (s *guidedShop) deliver(event map[string]any) {
-	s.t.Helper()
-	var last string
-	e2etest.Patiently(func() string { return last }).Await(s.t, "a webhook to be acknowledged", func() bool {
-		response, err := s.client.HTTP.Do(e2etest.SignedHook(s.t, s.address()+"/webhooks/stripe", event))
-		if err != nil {
-			last = err.Error()
-			return false
+func (s *djangoShop) reportsRefunds() {
+	for refundFault, want := range map[string]string{"": "refunded", "bounces": "refund_failed", "rejected": "refund_failed"} {
+		order, id := s.buy()
+		s.stripe.pay(id, "succeeded")
+		s.comeBack(id)
+		s.awaitStatus(order, "paid")
+		s.stripe.edit(id, func(at *session) { at.refundFault = refundFault })
+		refund := pageBlocks(s.t, "python")[4]
+		s.manage("shell", "-c", fmt.Sprintf("from shop.views import *\norder = Order.objects.get(id=%q)\n%s", order, refund))
+		if refundFault == "rejected" { // its run then ends without an output
+			s.discard(s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'dead'`, order))
 		}
-		defer response.Body.Close()
-		last = response.Status
-		return response.StatusCode == http.StatusOK
-	})
-	s.killIfOften()
+		s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'done' AND payload ->> 'run' LIKE 'repay:%'`, order)
+		s.awaitStatus(order, want)
+	}
 }
 
-func (s *guidedShop) ends(cart, state, work string) {
+// An operator cancels a paid order, and discards the undo instead of refunding the payment.
+func (s *djangoShop) keepsStockOfUnknownOrder() {
+	order, session := s.buy()
+	stock := queryFile(s.t, s.appFile, `SELECT stock FROM shop_product`)[0][0]
+	s.stripe.pay(session, "succeeded")
+	s.command("runs", "cancel", s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ?`, order))
+	undo := s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'review'`, order)
+	s.command("tickets", "resolve", undo, "--not-happened", "--reason", "not refunded")
+	s.discard(undo)
+	s.awaitStatus(order, "unknown")
+	e2etest.Await(s.t, s.appFile, `SELECT stock FROM shop_product`, fmt.Sprint(stock))
+}
+
+// Only the webhook can end this wait, since the order is not open.
+func (s *djangoShop) refusesPaymentOfRerun() {
+	order, session := s.buy()
+	s.comeBack(session)
+	s.awaitStatus(order, "unpaid")
+	s.command("runs", "rerun", s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ?`, order))
+	event, _ := s.stripe.pay(s.sessionOf("comanda.rerun:checkout:"+order), "succeeded")
+	s.deliver(event)
+	s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'dead' AND detail LIKE '%Refund it at Stripe%'`, order)
+	s.awaitStatus(order, "unpaid")
+}
+
+func (s *djangoShop) discard(ticket string) {
 	s.t.Helper()
-	e2etest.Patiently(func() string { return s.workFor(cart) }).Await(s.t, cart+" to have "+work, func() bool {
-		s.address()
-		return s.workFor(cart) == work
-	})
-	s.until("GET", "/api/runs?key=checkout:"+cart+"&wait=30s", "", `"state":"`+state+`"`)
-	got := s.workFor(cart)
-	if got != work {
-		s.t.Errorf("%s has %s, want %s", cart, got, work)
-	}
+	s.command("tickets", "discard", ticket, "--reason", "given up")
 }
