@@ -23,6 +23,8 @@ type keepsOpen struct {
 	connections, closed atomic.Int64 // closed by the other side
 }
 
+const hangsUp = "the connection is closed in place of a response"
+
 func newKeepsOpen(t *testing.T, say func(n int64, req *http.Request) string) *keepsOpen {
 	t.Helper()
 	k := &keepsOpen{}
@@ -36,7 +38,12 @@ func newKeepsOpen(t *testing.T, say func(n int64, req *http.Request) string) *ke
 				return
 			}
 			_, _ = io.Copy(io.Discard, req.Body)
-			if _, err := io.WriteString(c, say(e.requests.Add(1), req)); err != nil {
+			response := say(e.requests.Add(1), req)
+			if response == hangsUp {
+				c.Close()
+				return
+			}
+			if _, err := io.WriteString(c, response); err != nil {
 				return
 			}
 		}
@@ -204,6 +211,24 @@ func TestKeyInAnotherForm(t *testing.T) {
 			if r := k.target(0).Send(t.Context(), letter(key)); r.Evidence != store.Happened {
 				t.Errorf("%+v", r)
 			}
+		}
+	})
+}
+
+// A hidden repeat would get a replayed response, which counts as that of another client.
+func TestRequestWithoutABodyIsSentOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		k := newKeepsOpen(t, func(n int64, req *http.Request) string {
+			if n == 2 && req.Header.Get("Idempotency-Key") == "b" {
+				return hangsUp
+			}
+			return done(n, req)
+		})
+		target := k.target(1)
+		target.Send(t.Context(), letter("a"))
+		reply := target.Send(t.Context(), store.Letter{Key: "b", Body: []byte{}, Mapped: true})
+		if reply.Evidence != store.Unknown || k.requests.Load() != 2 {
+			t.Errorf("%d requests, and the reply %+v", k.requests.Load(), reply)
 		}
 	})
 }

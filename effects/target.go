@@ -146,9 +146,12 @@ func (t *Target) roundTrip(ctx context.Context, by channel, req *http.Request) e
 	}}
 	req = req.WithContext(httptrace.WithClientTrace(ctx, trace))
 	req.GetBody = nil // otherwise net/http repeats a request with an idempotency key by itself
+	_, traced := by.RoundTripper.(*http.Transport)
+	if traced && req.ContentLength == 0 {
+		req.Header = withKeyInLowerCase(req.Header)
+	}
 	res, err := by.RoundTrip(req)
 	if err != nil {
-		_, traced := by.RoundTripper.(*http.Transport)
 		mayHaveLeftUntraced := !traced && !beforeFirstByte(err)
 		return exchange{err: err, sent: connected.Load() || mayHaveLeftUntraced}
 	}
@@ -157,6 +160,17 @@ func (t *Target) roundTrip(ctx context.Context, by channel, req *http.Request) e
 	}
 	defer res.Body.Close()
 	return exchange{answer: t.read(ctx, res, by.most), sent: true, kept: kept.Load()}
+}
+
+// withKeyInLowerCase keeps net/http from repeating a request that has no body, for which it needs no GetBody. It looks for the
+// idempotency key only under its canonical names.
+func withKeyInLowerCase(h http.Header) http.Header {
+	h = h.Clone()
+	for _, name := range []string{"Idempotency-Key", "X-Idempotency-Key"} {
+		h[strings.ToLower(name)] = h[name]
+		delete(h, name)
+	}
+	return h
 }
 
 // beforeFirstByte reports whether err alone proves that the request never left. It serves transports that don't trace
