@@ -16,7 +16,7 @@ func TestCopyOfTheReleasedPaymentGuide(t *testing.T) {
 	s := newGuidedServer(t)
 	s.stripe.refusesPaymentIntent = true
 	services := serveUntilCleanup(t, http.HandlerFunc(serveStockAndParcels))
-	settings := e2etest.ReadText(t, "testdata/released_guide.toml")
+	settings := e2etest.ReadText(t, "../released/testdata/4f3bb9bc/payment-guide.toml")
 	configure := func(changes ...string) {
 		s.configure(settings, append(changes, "http://127.0.0.1:8025", services)...)
 		s.restart()
