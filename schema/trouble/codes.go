@@ -86,6 +86,8 @@ var (
 	AppDBUndecided  = Code{"app_db_undecided", Warning, "app db waits for a choice"}
 	AppDBBehind     = Code{"app_db_behind", Notice, "app db has a backlog"}
 	AppDBNoTable    = Code{"app_db_no_table", Notice, ""}
+
+	AppDBMountedAlone = Code{"app_db_mounted_alone", Warning, "app db mounted alone"}
 )
 
 // Tickets and orders that need a person.

@@ -9,4 +9,6 @@
 //   - Rows that a database finds at its first look wait for an operator's choice: TestRowsOfTheFirstLookWaitForAChoice.
 //   - A bad row is one dead letter, and holds up no other: TestBadRowsAreDeadLetters.
 //   - An idle reader writes nothing, and its own reads do not wake it: TestIdleReaderRests.
+//   - No uncommitted row is read, in any journal mode: TestUncommittedRowIsNeverRead.
+//   - A read leaves the application's locks and files as they are: TestReadTakesNoLock, TestStoppedApplicationKeepsItsWAL.
 package appdb

@@ -121,6 +121,8 @@ func (r *Reader) TroubleList() trouble.List {
 		return trouble.List{trouble.New(trouble.AppDBUnreadable, "", "Path", o.path, "Error", o.err)}
 	case r.lacksTable.Load():
 		return trouble.List{trouble.New(trouble.AppDBNoTable, "", "Path", o.path)}
+	case r.isMountedAlone.Load():
+		return trouble.List{trouble.New(trouble.AppDBMountedAlone, "", "Path", o.path)}
 	}
 	return nil
 }

@@ -73,7 +73,8 @@ func StatusOf(ctx context.Context, db *outbox.DB) (Status, error) {
 		status.Found = max(0, status.Unread-newRows)
 		return err
 	})
-	if err != nil {
+	if err != nil { // the counts may be those of a read that was rejected
+		status = Status{Path: status.Path, AwaitsChoice: status.AwaitsChoice}
 		status.Error = err.Error()
 	}
 	return status, nil

@@ -40,6 +40,9 @@ type Reader struct {
 	backlog    atomic.Pointer[backlog] // nil unless a read has several pages
 	lacksTable atomic.Bool
 	readTook   atomic.Int64 // the last time for which the application's database was open
+
+	idle           idleRead // guarded by turn
+	isMountedAlone atomic.Bool
 }
 
 // outcome is that of one read to the table's end.
@@ -114,6 +117,7 @@ var errNeedsPool = errors.New("a Go program reads it only through its own pool: 
 // readWithin bounds the wait for a connection of the application's pool, and the reads on it.
 const readWithin = 10 * time.Second
 
+// readTable may call read several times: see apptable.Source.Read.
 func (r *Reader) readTable(ctx context.Context, s source, read func(*apptable.Table) error) error {
 	if r.opt.InApplication && !s.is(r.opt.Path) {
 		return errNeedsPool
@@ -121,10 +125,17 @@ func (r *Reader) readTable(ctx context.Context, s source, read func(*apptable.Ta
 	ctx, cancel := context.WithTimeout(ctx, readWithin)
 	defer cancel()
 	defer func(began time.Time) { r.readTook.Store(int64(time.Since(began))) }(time.Now())
-	return apptable.Source{Path: s.path, Pool: r.opt.Pool}.Read(ctx, func(t *apptable.Table) error {
-		r.lacksTable.Store(!t.Exists)
+	var last *apptable.Table
+	err := apptable.Source{Path: s.path, Pool: r.opt.Pool}.Read(ctx, func(t *apptable.Table) error {
+		last = t
 		return read(t)
 	})
+	if err != nil {
+		return err
+	}
+	r.lacksTable.Store(!last.Exists)
+	r.isMountedAlone.Store(last.IsMountedAlone)
+	return nil
 }
 
 // Sync makes tickets of all rows that were committed before its call. Timers that were due by the time that it returns, in Unix
@@ -251,7 +262,7 @@ func (r *Reader) advance(ctx context.Context, s source) (page apptable.Page, has
 	if s.awaitsChoice() {
 		return page, false, errUndecided
 	}
-	return r.readPage(ctx, s)
+	return r.readPageUnlessIdle(ctx, s)
 }
 
 // noteEnd allows the catch-up of an epoch.

@@ -79,6 +79,11 @@ func networkMount(table []mount, major, minor uint32) string {
 // mountedAlone reports whether the file itself is a mount point, as a container's single file is. Its -wal then lies in
 // the directory around the mount point, which the other side does not see and which may go with the container.
 func mountedAlone(path string) bool {
+	var st unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &st)
+	if err == nil && st.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0 { // since Linux 5.8, and much cheaper than the table
+		return st.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+	}
 	for _, m := range mounts() {
 		if m.point == path {
 			return true

@@ -7,12 +7,10 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"slices"
 	"strings"
 
-	"comanda/store/internal/engine"
 	"comanda/store/internal/platform"
 )
 
@@ -28,8 +26,8 @@ const InMemory = ":memory:"
 
 // Identity changes when the file is replaced, or its schema is changed.
 type Identity struct {
-	file          platform.FileID
-	schemaVersion int64
+	File          platform.FileID
+	SchemaVersion int64
 }
 
 // Table is open during one call of Source.Read. Each of its reads is one statement, so it holds a lock no longer than that.
@@ -37,27 +35,32 @@ type Table struct {
 	Identity Identity
 	Exists   bool
 
+	IsMountedAlone bool // so the application's journal is out of sight
+
 	conn    *sql.Conn
 	columns string // for scanRow
 }
 
 // Read opens the database, calls read, and closes it. A connection that stayed open would go on reading a replaced file.
-func (s Source) Read(ctx context.Context, read func(*Table) error) (err error) {
-	t := &Table{}
-	t.Identity.file, err = s.fileID()
-	if err != nil {
-		return err
+//
+// It may call read several times, and only the last call counts, if Read returns nil. The others may have seen uncommitted rows. So
+// read must do nothing but overwrite its results.
+func (s Source) Read(ctx context.Context, read func(*Table) error) error {
+	if s.Pool == nil {
+		return readFile(ctx, s.Path, read)
 	}
-	pool := s.Pool
-	if pool == nil {
-		// With mode=ro SQLite could not roll a hot journal back, and would leave a WAL behind that corrupts a replaced file.
-		options := url.Values{"mode": {"rw"}, "_query_only": {"ON"}, "_busy_timeout": {"2000"}}
-		pool, err = sql.Open(engine.DriverName, engine.FileURI(s.Path, options))
+	t := &Table{}
+	if s.Path != InMemory {
+		info, err := stat(s.Path)
 		if err != nil {
 			return err
 		}
-		defer func() { err = errors.Join(err, pool.Close()) }()
+		t.Identity.File = info.ID
 	}
+	return t.readThrough(ctx, s.Pool, read)
+}
+
+func (t *Table) readThrough(ctx context.Context, pool *sql.DB, read func(*Table) error) (err error) {
 	t.conn, err = pool.Conn(ctx)
 	if err != nil {
 		return fmt.Errorf("get a connection: %w", err)
@@ -69,27 +72,27 @@ func (s Source) Read(ctx context.Context, read func(*Table) error) (err error) {
 	return read(t)
 }
 
-func (s Source) fileID() (none platform.FileID, err error) {
-	if s.Pool != nil && s.Path == InMemory {
-		return none, nil
-	}
-	info, err := platform.Stat(s.Path)
+func stat(path string) (*platform.FileInfo, error) {
+	info, err := platform.Stat(path)
 	if errors.Is(err, os.ErrNotExist) {
-		return none, errors.New("there is no such file")
+		return nil, errors.New("there is no such file")
 	}
+	return info, err
+}
+
+// statFile is stat for a file that comanda is to open by itself.
+func statFile(path string) (*platform.FileInfo, error) {
+	info, err := stat(path)
 	if err != nil {
-		return none, err
-	}
-	if s.Pool != nil {
-		return info.ID, nil
+		return nil, err
 	}
 	if err := CheckFile(info); err != nil {
-		return none, err
+		return nil, err
 	}
 	if info.Size() == 0 { // it may be a copy that has only begun, and must not pass for a database without rows
-		return none, errors.New("the file is empty")
+		return nil, errors.New("the file is empty")
 	}
-	return info.ID, nil
+	return info, nil
 }
 
 // CheckFile refuses a file that comanda must not open.
@@ -118,7 +121,7 @@ var (
 
 func (t *Table) describe(ctx context.Context) error {
 	var sqliteVersion string
-	if err := t.conn.QueryRowContext(ctx, sqlVersions).Scan(&t.Identity.schemaVersion, &sqliteVersion); err != nil {
+	if err := t.conn.QueryRowContext(ctx, sqlVersions).Scan(&t.Identity.SchemaVersion, &sqliteVersion); err != nil {
 		return err
 	}
 	names, rowID, err := t.readColumns(ctx)
