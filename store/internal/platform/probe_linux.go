@@ -43,11 +43,12 @@ func probeDatabase(path string) (state DatabaseState, err error) {
 	if err != nil {
 		return state, err
 	}
-	reserved, err := lockAt(f, reservedByte)
+	// In the other order, a writer that is killed between the two would seem to be alive, and not to have written to the file.
+	shared, err := lockAt(f, sharedByte)
 	if err != nil {
 		return state, err
 	}
-	shared, err := lockAt(f, sharedByte)
+	reserved, err := lockAt(f, reservedByte)
 	if err != nil {
 		return state, err
 	}
