@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -26,6 +27,7 @@ type joinedApp struct {
 	dir    string
 	server *harness.Child
 	orders int
+	carts  int
 
 	mu       sync.Mutex
 	happened map[string]int // by the ticket's key
@@ -45,7 +47,8 @@ func newJoinedApp(t *testing.T, journal string) *joinedApp {
 		url = '%[1]s/pay'
 		key-ttl = '0s'
 		rate = '0'`
-	e2etest.WriteText(t, a.path("comanda.toml"), fmt.Sprintf(settings, service.URL))
+	workflows := fmt.Sprintf(cartWorkflow, "checkout", "1h") + fmt.Sprintf(cartWorkflow, "unpaid", "1s")
+	e2etest.WriteText(t, a.path("comanda.toml"), fmt.Sprintf(settings, service.URL)+workflows)
 	a.exec("app.db", "PRAGMA journal_mode = "+journal+`; CREATE TABLE comanda_outbox (id INTEGER PRIMARY KEY AUTOINCREMENT,
 		aggregate_id TEXT NOT NULL, effect_type TEXT NOT NULL, payload TEXT NOT NULL, idempotency_key TEXT NOT NULL UNIQUE)`)
 	a.start()
@@ -105,6 +108,91 @@ func (a *joinedApp) order() {
 		VALUES (%[1]d, 'mail', '{"name":"mail-%[1]d"}', 'mail-%[1]d'), (%[1]d, 'pay', '{"name":"pay-%[1]d"}', 'pay-%[1]d')`, a.orders))
 }
 
+// cartWorkflow takes a name and a timeout. Each of its requests has a name such as "ship-7".
+const cartWorkflow = `
+	[[workflow.%[1]s.step]]
+	name = 'reserve'
+	effect = 'mail'
+	payload = '{name: "reserve-\(.input.cart)"}'
+	undo = 'mail'
+	undo-payload = '{name: "free-\(.input.cart)"}'
+	[[workflow.%[1]s.step]]
+	name = 'paid'
+	after = ['reserve']
+	signal = 'payment'
+	timeout = '%[2]s'
+	undo = 'mail'
+	undo-payload = '{name: "refund-\(.input.cart)"}'
+	[[workflow.%[1]s.step]]
+	name = 'ship'
+	after = ['paid']
+	effect = 'mail'
+	payload = '{name: "ship-\(.input.cart)"}'`
+
+// A cart's number decides what its buyer does, so a row is the same after any restore.
+var buyers = []struct {
+	workflow         string
+	cancels, pays    bool // in this order
+	shipped, refunds int
+}{
+	{workflow: "checkout", pays: true, shipped: 1},
+	{workflow: "checkout", cancels: true},
+	{workflow: "checkout", cancels: true, pays: true, refunds: 1},
+	{workflow: "unpaid"},
+}
+
+// shop starts a cart's run, and commits what the buyer of an earlier cart has done. So kills and restores fall between the two.
+func (a *joinedApp) shop() {
+	row := func(cart int, effect, key, payload string) string {
+		return fmt.Sprintf(`INSERT OR IGNORE INTO comanda_outbox VALUES (NULL, 'cart-%[1]d', '%[2]s', '%[4]s', '%[3]s-%[1]d');`,
+			cart, effect, key, payload)
+	}
+	start := func(cart int) string {
+		return row(cart, buyers[cart%len(buyers)].workflow, "cart", fmt.Sprintf(`{"cart":%d}`, cart))
+	}
+	a.carts++
+	rows := start(a.carts)
+	earlier := a.carts - 5
+	if earlier > 0 {
+		rows += start(earlier) // a restore of the application's file may have lost it
+		buyer := buyers[earlier%len(buyers)]
+		if buyer.cancels {
+			rows += row(earlier, "comanda.cancel", "cancel", fmt.Sprintf(`{"run":"cart-%d"}`, earlier))
+		}
+		if buyer.pays {
+			rows += row(earlier, "comanda.signal", "payment", fmt.Sprintf(`{"run":"cart-%d","signal":"payment","data":{}}`, earlier))
+		}
+	}
+	a.exec("app.db", "BEGIN IMMEDIATE;"+rows+"COMMIT")
+}
+
+// judgeCarts waits for the run of each cart whose outcome is settled by the application's table, and returns their number.
+func (a *joinedApp) judgeCarts() int {
+	const settled = `SELECT DISTINCT aggregate_id FROM comanda_outbox WHERE effect_type IN ('comanda.signal', 'comanda.cancel', 'unpaid')`
+	carts := a.keys("app.db", settled)
+	unfinished := fmt.Sprintf(`SELECT value, state, waits_for FROM json_each('%s') LEFT JOIN runs_v ON idempotency_key = value
+		WHERE state IS NULL OR state NOT IN ('completed', 'rolled_back', 'cancelled')`, must(json.Marshal(carts))(a.t))
+	if len(carts) > 0 {
+		e2etest.Await(a.t, a.path("comanda.db"), unfinished, harness.NoRow)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for cart := 1; cart <= a.carts; cart++ {
+		times := func(name string) int { return a.happened[fmt.Sprint(name, "-", cart)] }
+		buyer := buyers[cart%len(buyers)]
+		isRight := times("ship") <= buyer.shipped && times("refund") <= buyer.refunds
+		if slices.Contains(carts, fmt.Sprint("cart-", cart)) {
+			stockTaken := times("reserve") - times("free")
+			isRight = times("ship") == buyer.shipped && times("refund") == buyer.refunds && stockTaken == buyer.shipped
+		}
+		if !isRight {
+			a.t.Errorf("cart %d of the buyer %+v: reserved %d, freed %d, shipped %d, refunded %d",
+				cart, buyer, times("reserve"), times("free"), times("ship"), times("refund"))
+		}
+	}
+	return len(carts)
+}
+
 func (a *joinedApp) start() {
 	args := []string{"serve", "--addr", "127.0.0.1:0", "--log-format", "json", "--app-db", "app.db"}
 	a.server = must(harness.Command{Exe: e2etest.BuiltProgram(a.t), Dir: a.dir, Name: "serve", Args: args}.Start())(a.t)
@@ -161,6 +249,7 @@ func (a *joinedApp) restore(backup string) {
 	}
 	a.start()
 	a.awaitOutput("", "restore", "--caught-up")
+	a.wantOutput(0, "", "runs", "continue", "--restored", "--yes")
 }
 
 // restoreApp puts a copy of the application's file in its place.
@@ -176,8 +265,9 @@ func (a *joinedApp) restoreApp(backup, journal string) {
 // judge returns how many payments wait in review, where a kill or a restore has left their outcome unknown.
 func (a *joinedApp) judge() (inReview int) {
 	a.awaitOutput("unread rows: 0", "app-db", "status")
+	a.judgeCarts()
 	const unfinished = `SELECT idempotency_key, status, detail FROM outbox
-		WHERE status <> 'done' AND (status <> 'review' OR effect_type <> 'pay')`
+		WHERE aggregate_id NOT LIKE 'cart-%' AND status <> 'done' AND (status <> 'review' OR effect_type <> 'pay')`
 	e2etest.Await(a.t, a.path("comanda.db"), unfinished, harness.NoRow)
 	isInReview := map[string]bool{}
 	for _, key := range a.keys("comanda.db", `SELECT idempotency_key FROM outbox WHERE status = 'review'`) {
@@ -185,7 +275,7 @@ func (a *joinedApp) judge() (inReview int) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for _, key := range a.keys("app.db", `SELECT idempotency_key FROM comanda_outbox`) {
+	for _, key := range a.keys("app.db", `SELECT idempotency_key FROM comanda_outbox WHERE aggregate_id NOT LIKE 'cart-%'`) {
 		if a.happened[key] == 0 && !isInReview[key] {
 			a.t.Errorf("%s is lost", key)
 		}
@@ -216,6 +306,9 @@ func TestAppDBSoak(t *testing.T) {
 				for range 1 + random.IntN(12) {
 					a.order()
 				}
+				for range 1 + random.IntN(6) {
+					a.shop()
+				}
 				time.Sleep(time.Duration(random.IntN(8)) * time.Millisecond)
 				switch act {
 				case 0:
@@ -235,7 +328,7 @@ func TestAppDBSoak(t *testing.T) {
 				}
 			}
 			a.order()
-			t.Logf("%d acts, %d orders, and %d payments in review", len(acts), a.orders, a.judge())
+			t.Logf("%d acts, %d orders, %d payments in review, and %d settled carts", len(acts), a.orders, a.judge(), a.judgeCarts())
 			lastPayment := fmt.Sprint("pay-", a.orders)
 			if a.happened[lastPayment] != 1 {
 				t.Errorf("%s came after the last catch-up, and was not sent", lastPayment)
