@@ -32,8 +32,8 @@ type inserter struct {
 }
 
 // newInserter with --app-db has so many rows in its own file, which the server has skipped. Otherwise it writes into comanda's.
-func newInserter(b *testing.B, withAppDB bool, oldRows int) *inserter {
-	dir, exe := b.TempDir(), e2etest.BuiltProgram(b)
+func newInserter(b *testing.B, exe string, withAppDB bool, oldRows int) *inserter {
+	dir := b.TempDir()
 	in := &inserter{b: b, dir: dir, table: "outbox", arrived: make(chan struct{}, 1<<16)}
 	service := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { in.arrived <- struct{}{} }))
 	b.Cleanup(service.Close)
@@ -97,24 +97,24 @@ func (in *inserter) latencyMS() float64 {
 
 // A table in the application's own file, in turns with an INSERT into comanda's.
 func BenchmarkAppDB(b *testing.B) {
-	direct, joined := newInserter(b, false, 0), newInserter(b, true, 0)
 	backlog := scaled(3000)
-	var rounds [][]figure
-	for range scaled(5) {
-		directTook, joinedTook := direct.deliver(backlog), joined.deliver(backlog)
-		directMS, joinedMS := direct.latencyMS(), joined.latencyMS()
-		rounds = append(rounds, []figure{
-			{"deliveries per second from a backlog", float64(backlog) / joinedTook.Seconds()},
-			{"that as a ratio to an INSERT into comanda's file", directTook.Seconds() / joinedTook.Seconds()},
-			{"latency from the INSERT to the request, ms", joinedMS},
-			{"what that adds to an INSERT into comanda's file, ms", joinedMS - directMS},
-		})
-	}
-	printFigures(b, rounds)
+	inTurns(b, 5, func(exe string) turn {
+		direct, joined := newInserter(b, exe, false, 0), newInserter(b, exe, true, 0)
+		return func() []figure {
+			directTook, joinedTook := direct.deliver(backlog), joined.deliver(backlog)
+			directMS, joinedMS := direct.latencyMS(), joined.latencyMS()
+			return []figure{
+				{"deliveries per second from a backlog", float64(backlog) / joinedTook.Seconds()},
+				{"that as a ratio to an INSERT into comanda's file", directTook.Seconds() / joinedTook.Seconds()},
+				{"latency from the INSERT to the request, ms", joinedMS},
+				{"what that adds to an INSERT into comanda's file, ms", joinedMS - directMS},
+			}
+		}
+	})
 }
 
 func BenchmarkAppDBAtRest(b *testing.B) {
-	in := newInserter(b, true, scaled(1_000_000))
+	in := newInserter(b, e2etest.BuiltProgram(b), true, scaled(1_000_000))
 	_ = wake.Sleep(b.Context(), time.Duration(scaled(75))*time.Second) // the start, and the jobs that its commits wake
 	changedFiles := in.watchFiles()
 	cpu, watched := processorMs(b, in.pid), time.Duration(scaled(60))*time.Second
@@ -122,6 +122,27 @@ func BenchmarkAppDBAtRest(b *testing.B) {
 	printFigures(b, [][]figure{{
 		{"CPU time of an idle server beside 1,000,000 old rows, ms per minute", (processorMs(b, in.pid) - cpu) / watched.Minutes()},
 		{"databases and WALs that it has written to meanwhile", float64(changedFiles())},
+	}})
+}
+
+// The application was killed, and has left a WAL that SQLite would scan at each read.
+func BenchmarkAppDBStopped(b *testing.B) {
+	in := newInserter(b, e2etest.BuiltProgram(b), true, 0)
+	const fill = `PRAGMA wal_autocheckpoint = 0; CREATE TABLE pictures AS SELECT zeroblob(%d) AS bytes`
+	must(in.db.Exec(fmt.Sprintf(fill, scaled(200)*1_000_000)))(b)
+	// A close deletes the WAL, so a second name keeps it. It goes back beside the checkpointed file, as after a kill in that close.
+	wal := filepath.Join(in.dir, "app.db-wal")
+	_ = wake.Sleep(b.Context(), time.Second)
+	must(0, os.Link(wal, wal+".kept"))(b)
+	must(0, in.db.Close())(b)
+	_ = wake.Sleep(b.Context(), time.Second)
+	must(0, os.Rename(wal+".kept", wal))(b)
+	_ = wake.Sleep(b.Context(), time.Duration(scaled(15))*time.Second)
+	cpu, watched := processorMs(b, in.pid), time.Duration(scaled(60))*time.Second
+	_ = wake.Sleep(b.Context(), watched)
+	printFigures(b, [][]figure{{
+		{"CPU time of an idle server beside a stopped application's WAL, ms per minute", (processorMs(b, in.pid) - cpu) / watched.Minutes()},
+		{"the size of that WAL afterwards, MB", float64(must(os.Stat(wal))(b).Size()) / 1e6},
 	}})
 }
 
