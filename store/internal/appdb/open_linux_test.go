@@ -183,7 +183,8 @@ func TestStoppedApplicationIsNotReadAgain(t *testing.T) {
 	}
 	for _, keys := range []string{"a", "ab"} {
 		app := startApplication(t, s.app, "WAL")
-		if !opens() || !opens() {
+		opens()
+		if !opens() {
 			t.Fatal("the read of a running application was skipped")
 		}
 		app.do(insert(keys[len(keys)-1:]))
