@@ -8,7 +8,7 @@ import (
 
 type appDBCmd struct {
 	Status appDBStatusCmd `cmd:"" help:"Show which file is read, and how many of its rows are unread."`
-	Start  appDBStartCmd  `cmd:"" help:"Choose what becomes of the rows that the table had when comanda first saw it."`
+	Start  appDBStartCmd  `cmd:"" help:"Choose what becomes of the rows that comanda has found in a new or a replaced file."`
 	Detach appDBDetachCmd `cmd:"" help:"Stop reading the file, so that timeouts and steps no longer wait for it."`
 }
 
@@ -64,9 +64,9 @@ func (c *appDBStartCmd) Run(s *session) error {
 	case c.JSON:
 		return s.json(map[string]int{"skipped": skipped})
 	case c.Rows == "all":
-		s.printf("comanda sends every row of the table\n")
+		s.printf("comanda sends every row of the table that it does not know yet\n")
 	default:
-		s.printf("rows skipped: %d; comanda sends those that were added since it first saw the table\n", skipped)
+		s.printf("rows skipped: %d; comanda sends those that were added since it found them\n", skipped)
 	}
 	return nil
 }

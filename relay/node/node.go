@@ -135,11 +135,11 @@ func (n *Node) buildRelay() {
 
 // Record makes this process's workflows and schedules the current ones. The same transaction has recorded its targets.
 func (n *Node) Record(tx *store.Tx) (err error) {
-	if err := store.AttachAppDB(n.AppDB, tx); err != nil {
+	n.Deployment, err = store.RecordDeployment(n.DB, tx, n.Holder, n.config.Shared)
+	if err != nil {
 		return err
 	}
-	n.Deployment, err = store.RecordDeployment(n.DB, tx, n.Holder, n.config.Shared)
-	return err
+	return store.AttachAppDB(n.AppDB, tx)
 }
 
 // Arrive registers the process, and examines the database after an unclean stop or a restore. What it finds is a warning, or

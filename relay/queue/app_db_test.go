@@ -174,3 +174,21 @@ func TestStepAndCatchUpWaitForTheProgramsFileAfterARestore(t *testing.T) {
 	defer db.Close()
 	wantError(t, db.Update(ctx, func(tx *store.Tx) error { return errOf(tx.CatchUp("a test")) }), store.ErrRefused, "unread rows")
 }
+
+func TestOnlyATaskThatTakesAStringGetsOne(t *testing.T) {
+	type order struct{ N int }
+	text := &queue.Workflow[string, any]{Name: "text", Steps: []queue.Step{{Name: "a", Do: nothing[any]("step")}}}
+	config := withAppDB(t, text, nothing[*string]("pointer"), nothing[order]("object"),
+		&queue.Workflow[order, any]{Name: "run", Steps: text.Steps})
+	q := open(t, config)
+	const wrapped = `"{\"N\":1}"`
+	for task, want := range map[string]string{"text": wrapped, "pointer": wrapped, "object": `{"N":1}`, "run": `{"N":1}`} {
+		must(config.AppDB.Exec(`INSERT INTO comanda_outbox VALUES (NULL, 'A', ?1, ?2, ?1)`, task, wrapped))
+		must(q.Ticket(t.Context(), task))
+		var got string
+		noError(t, q.SQLite().QueryRow(`SELECT payload FROM outbox WHERE idempotency_key = ?`, task).Scan(&got))
+		if got != want {
+			t.Errorf("%s gets %s, want %s", task, got, want)
+		}
+	}
+}

@@ -76,7 +76,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 			CheckSignal: r.checkSignal, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun}},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
-		AppDB:    store.AppDBOptions{Pool: c.AppDB, InApplication: true},
+		AppDB:    store.AppDBOptions{Pool: c.AppDB, InApplication: true, TakesString: r.stringTasks()},
 		Machine:  c.Machine,
 		Adopt:    c.Adopt,
 	}

@@ -102,6 +102,16 @@ func (r *registry) retention(field string, own time.Duration) time.Duration {
 	return own
 }
 
+// stringTasks says of each task whether its payload may be a JSON string. struct{} takes any JSON, and has no use for it.
+func (r *registry) stringTasks() map[string]bool {
+	takesString := map[string]bool{}
+	for name, task := range r.tasks {
+		t := task.payloadType()
+		takesString[name] = t.Kind() == reflect.String || t != reflect.TypeFor[struct{}]() && mayDecode(task, `"{}"`)
+	}
+	return takesString
+}
+
 func isNil(task Task) bool { return task == nil || reflect.ValueOf(task).IsZero() }
 
 // add registers the task in a field, and returns its name, or "" for nil.

@@ -328,7 +328,7 @@ func TestObstaclesAreListed(t *testing.T) {
 
 func TestApplicationsFileMustBeDetached(t *testing.T) {
 	r := there(t)
-	byHand(t, r.From, `INSERT INTO comanda_app_db VALUES (1, 'app.db', 'reading', 0, '', 0)`)
+	byHand(t, r.From, `INSERT INTO comanda_app_db VALUES (1, 'app.db', 'reading', 0, '', 0, '')`)
 	refused(t, r, "app-db detach")
 }
 

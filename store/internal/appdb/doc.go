@@ -7,7 +7,9 @@
 //
 //   - A restored, rebuilt or emptied table loses no row: TestNoRowIsSkipped.
 //   - Rows that a database finds at its first look wait for an operator's choice: TestRowsOfTheFirstLookWaitForAChoice.
+//   - So does the history in a replaced file: TestReplacedFileWaitsForAChoice.
 //   - A bad row is one dead letter, and holds up no other: TestBadRowsAreDeadLetters.
+//   - A bad row that is corrected is sent once, under its own key: TestCorrectedRowIsSentOnce.
 //   - An idle reader writes nothing, and its own reads do not wake it: TestIdleReaderRests.
 //   - No uncommitted row is read, in any journal mode: TestUncommittedRowIsNeverRead.
 //   - A read leaves the application's locks and files as they are: TestReadTakesNoLock, TestStoppedApplicationKeepsItsWAL.

@@ -103,8 +103,8 @@ func RefuseUnread(ctx context.Context, db *outbox.DB) error {
 	return nil
 }
 
-// Choose ends the wait of a table that had rows at the first look, and counts the rows that it skips. Rows that were committed since
-// that look are sent in either case.
+// Choose ends the wait of a table that had unknown rows at the first look at a new or a replaced file, and counts the rows that it
+// skips. Rows that were committed since that look are sent in either case, and known rows in neither.
 func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skipped int, err error) {
 	r, s, err := sourceOf(ctx, db)
 	switch {
@@ -119,7 +119,13 @@ func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skip
 	}
 	next := s
 	next.last = atStart
-	if !sendsAll {
+	if sendsAll {
+		// The choice is for the file as it is now. If that can't be read here, a change since the look may be asked about again.
+		_ = r.readTable(ctx, s, func(t *apptable.Table) error {
+			next.identity = textOf(t.Identity)
+			return nil
+		})
+	} else {
 		if err := r.refuseChangedTable(ctx, s); err != nil {
 			return 0, err
 		}
@@ -173,15 +179,17 @@ func (r *Reader) skipFound(ctx context.Context, s source) (_ source, last positi
 		next := s
 		next.state = skipping
 		entries := entriesOf(rows)
-		err := r.db.Update(ctx, func(tx *outbox.Tx) error {
+		var unknown []entry
+		err := r.db.Update(ctx, func(tx *outbox.Tx) (err error) {
 			if err := replaceSource(tx, s, next); err != nil {
 				return err
 			}
-			return skipEntries(tx, entries)
+			unknown, err = skipEntries(tx, entries)
+			return err
 		})
 		s = next
 		last = positionOf(rows[len(rows)-1])
-		skipped += len(rows)
+		skipped += len(unknown)
 		return err
 	})
 	return s, last, skipped, err

@@ -13,7 +13,7 @@ import (
 // This file has one step of a read: it looks at the application's table, and commits what follows.
 
 var (
-	errUndecided = errors.New("the rows that it had at the first look wait for a choice: " +
+	errUndecided = errors.New("it is new or replaced, and the rows that comanda does not know wait for a choice: " +
 		"run `comanda app-db start --rows new` to skip them, or `--rows all` to send them")
 	errTableGone = errors.New("its table comanda_outbox is gone")
 )
@@ -30,7 +30,9 @@ func pagesAround(ctx context.Context, t *apptable.Table, p position) (atPosition
 // lookFirst finds out whether the table has rows that another database may have sent.
 func (r *Reader) lookFirst(ctx context.Context, s source) (next source, err error) {
 	var atPosition, atEnd apptable.Page
+	var identity string
 	err = r.readTable(ctx, s, func(t *apptable.Table) (err error) {
+		identity = textOf(t.Identity)
 		atPosition, atEnd, err = pagesAround(ctx, t, s.last)
 		return err
 	})
@@ -38,12 +40,14 @@ func (r *Reader) lookFirst(ctx context.Context, s source) (next source, err erro
 		return s, err
 	}
 	next = s
+	next.identity = identity
 	switch {
 	case atEnd.Previous == nil:
 		next.state = reading
 		next.last = atStart
 	case s.last.isAt(atPosition): // the file has moved
 		next.state = reading
+		next.identity = s.identity
 	default:
 		next.state = undecided
 		next.last = positionOf(*atEnd.Previous)
@@ -51,15 +55,19 @@ func (r *Reader) lookFirst(ctx context.Context, s source) (next source, err erro
 	return next, r.db.Update(ctx, func(tx *outbox.Tx) error { return replaceSource(tx, s, next) })
 }
 
-// readPage commits the tickets of the next rows, and returns those rows. If the table is not as it was, it goes back to its start.
+// readPage commits the tickets of the next rows, and returns those rows. If the table is not as it was, it goes back to its start,
+// or waits for a choice.
 func (r *Reader) readPage(ctx context.Context, s source) (page apptable.Page, hasRewound bool, err error) {
 	var identity apptable.Identity
 	err = r.readTable(ctx, s, func(t *apptable.Table) (err error) {
 		if !t.Exists && s.last != atStart {
 			return errTableGone
 		}
-		identity = t.Identity
 		page, err = t.After(ctx, s.last.id)
+		if err != nil {
+			return err
+		}
+		identity, err = t.IdentityNow(ctx)
 		return err
 	})
 	if err != nil {
@@ -74,10 +82,12 @@ func (r *Reader) readPage(ctx context.Context, s source) (page apptable.Page, ha
 			return page, false, err
 		}
 	}
+	next := s
+	next.identity = r.identityToStore(s, identity, page)
 	if isIntact {
-		err = r.addRows(ctx, s, page.Rows)
+		err = r.goOn(ctx, s, next, identity, page)
 	} else {
-		err = r.rewind(ctx, s)
+		err = r.rewind(ctx, s, next, identity, page)
 	}
 	if err != nil {
 		return page, false, err
@@ -111,13 +121,21 @@ func (r *Reader) knowsLastRows(ctx context.Context, s source) (bool, error) {
 	}
 	knowsAll := true
 	err = r.eachPage(ctx, s, from, s.last.id, func(rows []apptable.Row) error {
-		return r.db.View(ctx, func(tx *outbox.Tx) error {
-			unknown, err := unknownEntries(tx, entriesOf(rows))
-			knowsAll = knowsAll && len(unknown) == 0
-			return err
-		})
+		unknown, err := r.unknownRows(ctx, rows)
+		knowsAll = knowsAll && len(unknown) == 0
+		return err
 	})
 	return knowsAll, err
+}
+
+func (r *Reader) unknownRows(ctx context.Context, rows []apptable.Row) ([]entry, error) {
+	entries := entriesOf(rows)
+	var judged []entry
+	err := r.db.View(ctx, func(tx *outbox.Tx) (err error) {
+		judged, err = judge(tx, entries)
+		return err
+	})
+	return unknownOf(judged), err
 }
 
 // eachPage calls do for the rows above one id and up to another. The application's database is closed meanwhile.
@@ -146,30 +164,69 @@ func (r *Reader) eachPage(ctx context.Context, s source, after, through int64, d
 	return nil
 }
 
-func (r *Reader) rewind(ctx context.Context, s source) error {
-	next := s
+func (r *Reader) rewind(ctx context.Context, s, next source, identity apptable.Identity, page apptable.Page) error {
+	if s.mayBeReplaced(identity, page) {
+		err := r.askIfHistory(ctx, s, apptable.BeforeFirst)
+		if err != nil {
+			return err
+		}
+	}
+	err := r.skipDiscardedRows(ctx, s, identity)
+	if err != nil {
+		return err
+	}
 	next.last = atStart
 	if err := r.db.Update(ctx, func(tx *outbox.Tx) error { return replaceSource(tx, s, next) }); err != nil {
 		return err
 	}
+	r.rereadAt = 0
 	r.log.Warn("the application's table differs from what was read, as after its restore; it is read again from its start", "app_db", s.path)
 	return nil
 }
 
-func (r *Reader) addRows(ctx context.Context, s source, rows []apptable.Row) error {
-	if len(rows) == 0 {
+// goOn commits the page above the position. At the table's end it also looks for corrections of bad rows.
+func (r *Reader) goOn(ctx context.Context, s, next source, identity apptable.Identity, page apptable.Page) (err error) {
+	hasRows := len(page.Rows) > 0
+	if hasRows && s.mayBeReplaced(identity, page) {
+		err = r.askIfHistory(ctx, s, s.last.id)
+		if err != nil {
+			return err
+		}
+	}
+	if hasRows {
+		next.last = positionOf(page.Rows[len(page.Rows)-1])
+		err = r.commitEntries(ctx, s, next, entriesOf(page.Rows), nil)
+	} else if next != s {
+		err = r.db.Update(ctx, func(tx *outbox.Tx) error { return replaceSource(tx, s, next) })
+	}
+	if err != nil {
+		return err
+	}
+	if hasRows && next.last.id < page.NewestID {
 		return nil
 	}
-	next := s
-	next.last = positionOf(rows[len(rows)-1])
-	entries := entriesOf(rows)
+	return r.rereadBadRows(ctx, next, identity)
+}
+
+// commitEntries adds the unknown entries, and calls also in the same transaction, unless that is nil.
+func (r *Reader) commitEntries(ctx context.Context, s, next source, entries []entry, also func(*outbox.Tx, []entry) error) error {
 	var deadLetters []entry
-	err := r.db.Accept(ctx, func(tx *outbox.Tx) (err error) {
+	err := r.db.Accept(ctx, func(tx *outbox.Tx) error {
 		if err := replaceSource(tx, s, next); err != nil {
 			return err
 		}
-		deadLetters, err = addEntries(tx, entries)
-		return err
+		judged, err := judge(tx, entries)
+		if err != nil {
+			return err
+		}
+		deadLetters, err = addEntries(tx, unknownOf(judged))
+		if err != nil {
+			return err
+		}
+		if also == nil {
+			return nil
+		}
+		return also(tx, judged)
 	})
 	if err != nil {
 		return err

@@ -24,6 +24,9 @@ type Options struct {
 
 	// InApplication says that this process may have the file open by itself, so it is only ever read through Pool.
 	InApplication bool
+
+	// TakesString has the Go tasks of this process. One that takes a JSON string gets it as it is, even with an object inside.
+	TakesString map[string]bool
 }
 
 // Reader is one process's part in reading the application's table. It is safe for concurrent use.
@@ -34,6 +37,9 @@ type Reader struct {
 
 	turn     chan struct{} // held during a read
 	verified *verification // guarded by turn; see knowsLastRows
+
+	rereadAt  time.Duration    // guarded by turn; the uptime from which bad rows are read again
+	firstFile *platform.FileID // guarded by turn; the file at the path when this process first read it
 
 	begun      atomic.Int64
 	last       atomic.Pointer[outcome] // nil before the first read has ended
@@ -69,6 +75,7 @@ func New(ctx context.Context, db *outbox.DB, opt Options) (_ *Reader, err error)
 	} else {
 		r.opt, err = withPath(db, opt)
 	}
+	r.opt.TakesString = opt.TakesString
 	return r, err
 }
 
@@ -105,7 +112,12 @@ func withPath(db *outbox.DB, opt Options) (_ Options, err error) {
 }
 
 // Attach is part of a start's transaction. It has the database remember this process's source, if that has one.
+// The process's effects and workflows must have been recorded.
 func Attach(r *Reader, tx *outbox.Tx) error {
+	err := recordStringTasks(tx, r.opt.TakesString)
+	if err != nil {
+		return err
+	}
 	if r.opt.Path == "" {
 		return nil
 	}

@@ -38,6 +38,7 @@ type source struct {
 	state     string
 	last      position
 	readEpoch int64
+	identity  string // of the file at the last read, by textOf; "" if none was stored
 }
 
 func (s source) isAttached() bool { return s.path != "" }
@@ -47,20 +48,21 @@ func (s source) is(path string) bool { return s.path == path || platform.SameFil
 func (s source) awaitsChoice() bool { return s.state == undecided || s.state == skipping }
 
 const (
-	sqlSource    = `SELECT path, state, last_id, last_digest, read_epoch FROM comanda_app_db WHERE id = 1`
-	sqlSetSource = `INSERT INTO comanda_app_db (id, path, state, last_id, last_digest, read_epoch) VALUES (1, $1, $2, $3, $4, $5)
+	sqlSource    = `SELECT path, state, last_id, last_digest, read_epoch, file_identity FROM comanda_app_db WHERE id = 1`
+	sqlSetSource = `INSERT INTO comanda_app_db (id, path, state, last_id, last_digest, read_epoch, file_identity)
+	VALUES (1, $1, $2, $3, $4, $5, $6)
 	ON CONFLICT (id) DO UPDATE SET path = excluded.path, state = excluded.state, last_id = excluded.last_id,
-		last_digest = excluded.last_digest, read_epoch = excluded.read_epoch`
+		last_digest = excluded.last_digest, read_epoch = excluded.read_epoch, file_identity = excluded.file_identity`
 	sqlDetach = `DELETE FROM comanda_app_db WHERE id = 1`
 )
 
 func readSource(tx *outbox.Tx) (s source, err error) {
-	_, err = outbox.SQL(tx).Find(sqlSource, nil, &s.path, &s.state, &s.last.id, &s.last.digest, &s.readEpoch)
+	_, err = outbox.SQL(tx).Find(sqlSource, nil, &s.path, &s.state, &s.last.id, &s.last.digest, &s.readEpoch, &s.identity)
 	return s, err
 }
 
 func writeSource(tx *outbox.Tx, s source) error {
-	return outbox.SQL(tx).Do(sqlSetSource, s.path, s.state, s.last.id, s.last.digest, s.readEpoch)
+	return outbox.SQL(tx).Do(sqlSetSource, s.path, s.state, s.last.id, s.last.digest, s.readEpoch, s.identity)
 }
 
 var errOvertaken = errors.New("another process has read the table meanwhile")

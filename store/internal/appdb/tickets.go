@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,7 +24,11 @@ type entry struct {
 	row    apptable.Row
 	ticket outbox.NewTicket
 	fault  error
+
+	isKnown bool // the database has its ticket or its dead letter; set by judge
 }
+
+func (e entry) isUnwrapped() bool { return e.fault == nil && e.ticket.Payload != e.row.Payload.Text }
 
 // badRowType is the type of a dead letter. With the row's own type it could hold up an ordered aggregate, and a retry would send it.
 const badRowType = "comanda.row"
@@ -49,7 +54,7 @@ func entriesOf(rows []apptable.Row) []entry {
 func ticketOf(row apptable.Row) (t enqueue.Ticket, fault error) {
 	t = enqueue.Ticket{
 		Type: row.EffectType.Text, Key: row.Key.Text, AggregateID: row.AggregateID.Text,
-		Payload: json.RawMessage(row.Payload.Text), Traceparent: row.Traceparent.Text,
+		Payload: json.RawMessage(unwrap(row.Payload.Text)), Traceparent: row.Traceparent.Text,
 	}
 	if row.Payload.Size > apptable.LargestValue {
 		return t, fmt.Errorf("its payload has %d bytes, and may have 1 MiB at most", row.Payload.Size)
@@ -124,11 +129,21 @@ func (known knownKeys) compare(t form.Ticket, now int64) (isKnown bool, err erro
 	if has == nil || *has == t || form.Same(t, *has, time.UnixMilli(now)) {
 		return isKnown, nil
 	}
+	// A ticket may have a payload that is unwrapped today, or the reverse, since releases and a task's types differ in that.
+	unwrapped := *has
+	unwrapped.Payload = unwrap(has.Payload)
+	t.Payload = unwrap(t.Payload)
+	if form.Same(t, unwrapped, time.UnixMilli(now)) {
+		return true, nil
+	}
 	return true, enqueue.ErrKeyTaken
 }
 
-// unknownEntries leaves out those that the database has already.
-func unknownEntries(tx *outbox.Tx, entries []entry) (unknown []entry, err error) {
+// errWasRefused stands for the fault of a signal in a string, which earlier releases did not unwrap.
+var errWasRefused = errors.New("it has a dead letter already, or was skipped")
+
+// judge returns a copy of the entries that says which of them the database has already, and which are key conflicts.
+func judge(tx *outbox.Tx, entries []entry) (judged []entry, err error) {
 	var keys []string
 	for _, e := range entries {
 		keys = append(keys, e.key())
@@ -137,23 +152,47 @@ func unknownEntries(tx *outbox.Tx, entries []entry) (unknown []entry, err error)
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range entries {
-		var isKnown bool
-		if e.fault == nil {
-			isKnown, e.fault = known.compare(contentOf(e.ticket), tx.Now())
-		}
-		if e.fault != nil {
-			isKnown, err = known.hasDeadLetter(tx, e)
-		}
+	judged = make([]entry, len(entries))
+	for i, e := range entries {
+		judged[i], err = known.judge(tx, e)
 		if err != nil {
 			return nil, err
 		}
-		if !isKnown {
-			unknown = append(unknown, e)
-			known[e.key()] = new(contentOf(e.ticket)) // the table may lack its UNIQUE
+		if !judged[i].isKnown {
+			known[judged[i].key()] = new(contentOf(e.ticket)) // the table may lack its UNIQUE
 		}
 	}
-	return unknown, nil
+	return judged, nil
+}
+
+func (known knownKeys) judge(tx *outbox.Tx, e entry) (_ entry, err error) {
+	if e.fault == nil {
+		e.isKnown, e.fault = known.compare(contentOf(e.ticket), tx.Now())
+	}
+	if e.fault != nil {
+		e.isKnown, err = known.hasDeadLetter(tx, e)
+		return e, err
+	}
+	mayHaveBeenRefused := !e.isKnown && e.isUnwrapped() && form.GoesToRun(e.ticket.EffectType)
+	if !mayHaveBeenRefused {
+		return e, nil
+	}
+	refused := e
+	refused.fault = errWasRefused
+	refused.isKnown, err = known.hasDeadLetter(tx, refused)
+	if refused.isKnown {
+		return refused, err
+	}
+	return e, err
+}
+
+func unknownOf(judged []entry) (unknown []entry) {
+	for _, e := range judged {
+		if !e.isKnown {
+			unknown = append(unknown, e)
+		}
+	}
+	return unknown
 }
 
 func (known knownKeys) hasDeadLetter(tx *outbox.Tx, e entry) (bool, error) {
@@ -165,9 +204,10 @@ func (known knownKeys) hasDeadLetter(tx *outbox.Tx, e entry) (bool, error) {
 	return len(found) > 0, err
 }
 
-// addEntries adds the tickets in the order of their rows, and returns the dead letters.
-func addEntries(tx *outbox.Tx, entries []entry) (deadLetters []entry, err error) {
-	unknown, err := unknownEntries(tx, entries)
+// addEntries adds the tickets in the order of their rows, and returns the dead letters. Those come last, so that the ticket with
+// which one conflicts is always older.
+func addEntries(tx *outbox.Tx, unknown []entry) (deadLetters []entry, err error) {
+	err = keepStrings(tx, unknown)
 	if err != nil {
 		return nil, err
 	}
@@ -175,24 +215,24 @@ func addEntries(tx *outbox.Tx, entries []entry) (deadLetters []entry, err error)
 	for _, e := range unknown {
 		if e.fault == nil {
 			tickets = append(tickets, e.ticket)
-			continue
+		} else {
+			deadLetters = append(deadLetters, e)
 		}
+	}
+	_, err = tx.InsertTickets(tickets...)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range deadLetters {
 		if err := addDeadLetter(tx, e); err != nil {
 			return nil, err
 		}
-		deadLetters = append(deadLetters, e)
 	}
-	_, err = tx.InsertTickets(tickets...)
-	return deadLetters, err
+	return deadLetters, nil
 }
 
 func addDeadLetter(tx *outbox.Tx, e entry) error {
-	beginning := func(v apptable.Value) string { return fmt.Sprintf("%.1000s", v.Text) }
-	// The row's payload stays out, since it may have personal data.
-	payload, _ := json.Marshal(map[string]any{ // texts always can be
-		"id": e.row.ID, "aggregate_id": beginning(e.row.AggregateID), "effect_type": beginning(e.row.EffectType),
-		"idempotency_key": beginning(e.row.Key),
-	})
+	payload, _ := json.Marshal(nameOf(e.row)) // texts always can be
 	complaint := strings.ToValidUTF8(e.complaint(), "?")
 	why := outbox.NewWhy(complaint, outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint)
 	deadLetter := outbox.NewTicket{OrderID: "comanda_outbox", EffectType: badRowType, Payload: string(payload), Key: e.key()}
@@ -204,7 +244,7 @@ func (e entry) complaint() string {
 		return fmt.Sprintf("row %d of comanda_outbox has the key of an earlier ticket, and other content. "+
 			"If it is not that ticket's own row, insert it again under a new key. Then discard this ticket", e.row.ID)
 	}
-	const advice = "Insert a correct row under a new key, and discard this ticket"
+	const advice = "Correct that row in place: comanda then sends it, and ends this ticket. Discard this ticket only to give the row up"
 	return fmt.Sprintf("row %d of comanda_outbox was not sent: %s. %s", e.row.ID, e.fault, advice)
 }
 
@@ -212,14 +252,23 @@ const sqlSkipKeys = `INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) 
 	ON CONFLICT DO NOTHING`
 
 // skipEntries stores the keys as pruning does, so that a later reading from the start adds nothing either.
-func skipEntries(tx *outbox.Tx, entries []entry) error {
-	unknown, err := unknownEntries(tx, entries)
+func skipEntries(tx *outbox.Tx, entries []entry) (skipped []entry, err error) {
+	judged, err := judge(tx, entries)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	skipped = unknownOf(judged)
 	var keys []string
-	for _, e := range unknown {
+	for _, e := range skipped {
 		keys = append(keys, e.key())
+		if e.fault != nil && e.row.Key.Text != "" { // or its correction would be sent
+			keys = append(keys, e.row.Key.Text)
+		}
 	}
-	return outbox.SQL(tx).Do(sqlSkipKeys, engine.TextList(keys))
+	known, err := readKnown(tx, keys...)
+	if err != nil {
+		return nil, err
+	}
+	keys = slices.DeleteFunc(keys, func(key string) bool { return known[key] != nil })
+	return skipped, outbox.SQL(tx).Do(sqlSkipKeys, engine.TextList(keys))
 }

@@ -122,3 +122,48 @@ func (t *Table) CountAfter(ctx context.Context, id int64) (n int64, err error) {
 	err = t.conn.QueryRowContext(ctx, `SELECT count(*) FROM comanda_outbox WHERE id > ?`, id).Scan(&n)
 	return n, err
 }
+
+// CountThrough counts the rows up to an id.
+func (t *Table) CountThrough(ctx context.Context, id int64) (n int64, err error) {
+	if !t.Exists {
+		return 0, nil
+	}
+	err = t.conn.QueryRowContext(ctx, `SELECT count(*) FROM comanda_outbox WHERE id <= ?`, id).Scan(&n)
+	return n, err
+}
+
+// WithIDs reads rows by their ids, until they fill a page. asked is the number of ids that it has looked for.
+func (t *Table) WithIDs(ctx context.Context, ids []int64) (found map[int64]Row, asked int, err error) {
+	found = map[int64]Row{}
+	if !t.Exists {
+		return found, len(ids), nil
+	}
+	statement, err := t.conn.PrepareContext(ctx, "SELECT "+t.columns+" FROM comanda_outbox WHERE id = ?")
+	if err != nil {
+		return nil, 0, err
+	}
+	defer statement.Close()
+	for room := pageBytes; room > 0 && asked < len(ids); asked++ {
+		rows, err := statement.QueryContext(ctx, ids[asked])
+		if err != nil {
+			return nil, 0, err
+		}
+		if rows.Next() {
+			var bytes int
+			found[ids[asked]], bytes, err = scanRow(rows)
+			room -= bytes
+		}
+		err = errors.Join(err, rows.Err(), rows.Close())
+		if err != nil {
+			return nil, 0, err
+		}
+	}
+	return found, asked, nil
+}
+
+// IdentityNow reads the schema version again. Rows that were read since Identity may be those of a restore in between.
+func (t *Table) IdentityNow(ctx context.Context) (Identity, error) {
+	identity := t.Identity
+	err := t.conn.QueryRowContext(ctx, `PRAGMA schema_version`).Scan(&identity.SchemaVersion)
+	return identity, err
+}
