@@ -143,7 +143,8 @@ func (r *Reader) rereadBadRows(ctx context.Context, s source, checked apptable.I
 }
 
 // readCorrections writes only if a row has changed. Its ticket, or its next dead letter, commits with the end of the old one.
-func (r *Reader) readCorrections(ctx context.Context, s source, letters []deadLetter, rows map[int64]apptable.Row) (stillBad int, err error) {
+func (r *Reader) readCorrections(ctx context.Context, s source, letters []deadLetter,
+	rows map[int64]apptable.Row) (stillBad int, err error) {
 	var found []apptable.Row
 	for _, letter := range letters {
 		row, exists := rows[letter.row.ID]

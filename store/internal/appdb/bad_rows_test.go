@@ -40,13 +40,14 @@ func TestCorrectedRowIsSentOnce(t *testing.T) {
 	}{
 		{"unchanged", nil, "dead", 0},
 		{"corrected", []string{setPayload(`{}`)}, "discarded", 1},
-		{"corrected with its key", []string{`UPDATE comanda_outbox SET payload = '{}', idempotency_key = 'good' WHERE id = 1`}, "discarded", 1},
+		{"corrected with its key", []string{`UPDATE comanda_outbox SET payload = '{}', idempotency_key = 'good' WHERE id = 1`},
+			"discarded", 1},
 		{"deleted", []string{`DELETE FROM comanda_outbox WHERE id = 1`}, "dead", 0},
 		{"inserted again", []string{`DELETE FROM comanda_outbox WHERE id = 1;` + insertBad + setPayload(`{}`)}, "discarded", 1},
 		{"bad in another way", []string{setPayload(`[`)}, "discarded dead", 0},
 		{"bad as at first, then corrected", []string{setPayload(`[`), setPayload(`{`), setPayload(`{}`)}, "discarded discarded", 1},
-		{"another row with its id", []string{`UPDATE comanda_outbox SET payload = '{}', aggregate_id = 'B', idempotency_key = 'b' WHERE id = 1`},
-			"dead", 1},
+		{"another row with its id",
+			[]string{`UPDATE comanda_outbox SET payload = '{}', aggregate_id = 'B', idempotency_key = 'b' WHERE id = 1`}, "dead", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -109,13 +110,16 @@ func TestObjectInAStringIsUnwrapped(t *testing.T) {
 	s := newScene(t, createTable)
 	// An earlier release has made a ticket of the first row, and a dead letter of the second.
 	value := func(text string) apptable.Value { return apptable.Value{Size: int64(len(text)), Text: text} }
-	refused := apptable.Row{ID: 2, AggregateID: value("A"), EffectType: value("comanda.signal"), Payload: value(signal), Key: value("refused")}
+	refused := apptable.Row{
+		ID: 2, AggregateID: value("A"), EffectType: value("comanda.signal"), Payload: value(signal), Key: value("refused"),
+	}
 	outboxtest.Update(t, s.db, func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: wrapped, Key: "old"})
 		noError(t, err)
 		return addDeadLetter(tx, entry{row: refused, fault: errWasRefused})
 	})
-	s.exec(`INSERT INTO comanda_outbox VALUES (1, 'A', 'mail', '` + wrapped + `', 'old'), (2, 'A', 'comanda.signal', '` + signal + `', 'refused'),
+	s.exec(`INSERT INTO comanda_outbox VALUES (1, 'A', 'mail', '` + wrapped + `', 'old'),
+		(2, 'A', 'comanda.signal', '` + signal + `', 'refused'),
 		(3, 'A', 'mail', '` + wrapped + `', 'new'), (4, 'A', 'comanda.signal', '` + signal + `', 'signal'),
 		(5, 'A', 'mail', '"[1]"', 'array'), (6, 'A', 'mail', '"{"', 'text')`)
 	s.wantKeys("oldnewsignalarraytext")

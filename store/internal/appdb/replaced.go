@@ -92,7 +92,8 @@ func (r *Reader) askIfHistory(ctx context.Context, s source, after int64) error 
 	if err != nil {
 		return err
 	}
-	r.log.Warn("the application's file seems to be replaced, so its rows wait for a choice", "app_db", s.path, "rows", all, "unknown", unknown)
+	r.log.Warn("the application's file seems to be replaced, so its rows wait for a choice",
+		"app_db", s.path, "rows", all, "unknown", unknown)
 	return errUndecided
 }
 
