@@ -43,7 +43,8 @@ type deadLetter struct {
 // These statements use the index outbox_aside.
 const (
 	selectLetters = `SELECT id, status, payload, EXISTS (SELECT 1 FROM outbox AS later WHERE later.id > outbox.id
-		AND later.idempotency_key = CASE WHEN json_valid(outbox.payload) THEN outbox.payload ->> 'idempotency_key' END)
+		AND later.idempotency_key = CASE WHEN json_valid(outbox.payload)
+			THEN /*SQLite*/ outbox.payload ->> 'idempotency_key' /*PostgreSQL ''*/ END)
 	FROM outbox WHERE status <> 'pending' AND status <> 'processing' AND status <> 'done' AND effect_type = 'comanda.row' AND id > $1`
 	sqlOpenLetters      = selectLetters + ` AND status = 'dead' ORDER BY id LIMIT 200`
 	sqlReviewLetters    = selectLetters + ` AND status = 'review' ORDER BY id LIMIT 200` // an operator has retried them
