@@ -248,8 +248,18 @@ func (a *joinedApp) restore(backup string) {
 		a.t.Fatalf("a catch-up before the table was read: exit code %d: %s", code, output)
 	}
 	a.start()
+	a.sendRowsIfAsked()
 	a.awaitOutput("", "restore", "--caught-up")
 	a.wantOutput(0, "", "runs", "continue", "--restored", "--yes")
+}
+
+// sendRowsIfAsked follows a restore. comanda asks if the application's file was replaced, and it does not know most of its rows.
+func (a *joinedApp) sendRowsIfAsked() {
+	output, _ := a.command("app-db", "status")
+	if strings.Contains(output, "--rows all") {
+		a.t.Log(output)
+		a.wantOutput(0, "", "app-db", "start", "--rows", "all")
+	}
 }
 
 // restoreApp puts a copy of the application's file in its place.
@@ -260,6 +270,7 @@ func (a *joinedApp) restoreApp(backup, journal string) {
 	a.exec("app.db", "PRAGMA journal_mode = "+journal)
 	a.order()
 	a.start()
+	a.sendRowsIfAsked()
 }
 
 // judge returns how many payments wait in review, where a kill or a restore has left their outcome unknown.
