@@ -22,6 +22,9 @@ func NewAppDB(ctx context.Context, db *DB, opt AppDBOptions) (*AppDB, error) {
 	return appdb.New(ctx, db.outboxDB, opt)
 }
 
+// RefuseAppDBURL returns ErrRefused if the value of --app-db is a URL, also one that was made an absolute path.
+func RefuseAppDBURL(path string) error { return appdb.RefuseURL(path) }
+
 // AttachAppDB is part of a start's transaction. It has the database remember the reader's source, if that has one.
 func AttachAppDB(r *AppDB, tx *Tx) error { return appdb.Attach(r, tx.outboxTx) }
 

@@ -33,15 +33,24 @@ func (c *appDBStatusCmd) Run(s *session) error {
 	switch {
 	case status.Path == "":
 		s.printf("this database reads no application's file: give comanda serve --app-db\n")
+	case status.Error != "" && status.FromServer:
+		return fmt.Errorf("%s can't be read by the running server: %s; check its user, mounts and sandbox", path, s.show(status.Error))
 	case status.Error != "":
 		return fmt.Errorf("%s can't be read: %s", path, s.show(status.Error))
+	case status.AwaitsChoice && status.FromServer:
+		s.printf("%s waits for `comanda app-db start --rows new` or `--rows all`; run that as the server's user and with its mounts\n", path)
 	case status.AwaitsChoice:
 		s.printf("%s waits for `comanda app-db start --rows new` or `--rows all`; unread rows: %d, of the first look: %d\n",
 			path, status.Unread, status.Found)
 	case !status.HasTable:
 		s.printf("%s has no table comanda_outbox yet\n", path)
+	case status.FromServer:
+		s.printf("%s is read by the running server; to count its unread rows, run this as the server's user and with its mounts\n", path)
 	default:
 		s.printf("%s; unread rows: %d\n", path, status.Unread)
+	}
+	if status.Warning != "" {
+		s.printf("warning: %s\n", s.show(status.Warning))
 	}
 	return nil
 }

@@ -51,6 +51,9 @@ func shownValue(f *kong.Flag) string {
 
 // withoutSecret shortens an address by the parts that may hold a password or a token in it.
 func withoutSecret(flag, value string) string {
+	if flag == "app-db" && store.RefuseAppDBURL(value) != nil {
+		return "…"
+	}
 	if store.IsURL(value) {
 		return store.Redact(value)
 	}

@@ -169,7 +169,7 @@ func collectAppDB(status store.AppDBStatus, gauge func(name string, value float6
 		return
 	}
 	gauge("app_db_readable", truth(status.Error == "" && !status.AwaitsChoice))
-	if status.Error == "" {
+	if status.Error == "" && !status.FromServer {
 		gauge("app_db_unread_rows", float64(status.Unread))
 	}
 }

@@ -155,9 +155,7 @@ func (f relayFlags) checkDatabase(db string, backup BackupConfig) error {
 	if f.AppDB != "" {
 		wrong = append(wrong, NeedsFile(db, "--app-db", "leave it out, and have your application insert into comanda's table outbox"))
 	}
-	if store.IsURL(f.AppDB) {
-		wrong = append(wrong, Usage(errors.New("--app-db takes a SQLite file: give your application's PostgreSQL database as --db instead")))
-	}
+	wrong = append(wrong, Usage(store.RefuseAppDBURL(f.AppDB)))
 	if f.Adopt {
 		wrong = append(wrong, NeedsFile(db, "--adopt at a start", "leave it out; after a restore, run `comanda restore --adopt` once"))
 	}

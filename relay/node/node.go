@@ -148,6 +148,7 @@ func (n *Node) Arrive(ctx context.Context) {
 	c := n.config
 	n.Boot = upkeep.Arrive(ctx, n.DB, n.Holder, c.Machine, c.Adopt, c.Log)
 	n.Boot.Before(ctx, c.Disk.Report)
+	n.AppDB.ReportAs(n.Holder.ID)
 	n.AppDB.FirstLook(ctx) // after the epoch of a restore has begun
 }
 

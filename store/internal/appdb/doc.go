@@ -10,6 +10,7 @@
 //   - So does the history in a replaced file: TestReplacedFileWaitsForAChoice.
 //   - A bad row is one dead letter, and holds up no other: TestBadRowsAreDeadLetters.
 //   - A bad row that is corrected is sent once, under its own key: TestCorrectedRowIsSentOnce.
+//   - Commands report what a running server sees, and nothing of one that has stopped: TestStatusIsTheRunningServers.
 //   - An idle reader writes nothing, and its own reads do not wake it: TestIdleReaderRests.
 //   - No uncommitted row is read, in any journal mode: TestUncommittedRowIsNeverRead.
 //   - A read leaves the application's locks and files as they are: TestReadTakesNoLock, TestStoppedApplicationKeepsItsWAL.

@@ -18,9 +18,14 @@ type Status struct {
 	Path         string `json:"path"` // "" if the database reads none
 	AwaitsChoice bool   `json:"awaits_choice"`
 	HasTable     bool   `json:"has_table"`
-	Unread       int64  `json:"unread"` // rows
+	Unread       int64  `json:"unread"` // rows, or -1 if only the running server can open the file
 	Found        int64  `json:"found"`  // those of them that the first look has found, while they wait for a choice
 	Error        string `json:"error"`  // why it can't be read, or ""
+
+	// Warning is the running server's on a file that it can read, or "".
+	Warning string `json:"warning"`
+	// FromServer says that this process sees something else than the running server, and that the status is the server's.
+	FromServer bool `json:"from_server"`
 
 	newestID int64
 }
@@ -37,8 +42,57 @@ func sourceOf(ctx context.Context, db *outbox.DB) (r *Reader, s source, err erro
 	return r, s, err
 }
 
-// StatusOf returns an error only if comanda's own database can't be read.
+// StatusOf says what the running server sees, or without one what this process sees. It returns an error only if comanda's own
+// database can't be read.
 func StatusOf(ctx context.Context, db *outbox.DB) (Status, error) {
+	status, err := statusNow(ctx, db)
+	if err != nil {
+		return Status{}, err
+	}
+	if !status.FromServer {
+		return status, nil
+	}
+	// The file may have been mended or removed since the server's last read, so wait for its next one.
+	err = wake.Sleep(ctx, retryRead+blindPoll)
+	if err != nil {
+		return Status{}, err
+	}
+	return statusNow(ctx, db)
+}
+
+func statusNow(ctx context.Context, db *outbox.DB) (Status, error) {
+	own, err := ownStatus(ctx, db)
+	if err != nil {
+		return Status{}, err
+	}
+	if own.Path == "" {
+		return own, nil
+	}
+	server, err := runningReport(ctx, db, own.Path)
+	if err != nil {
+		return Status{}, err
+	}
+	if server == nil {
+		return own, nil
+	}
+	own.Warning = server.Warning
+	hasSameView := server.View == viewOf(own.Path)
+	onlyServerFails := server.Error != "" && own.Error == ""
+	if hasSameView && !onlyServerFails {
+		return own, nil
+	}
+	status := Status{
+		Path: own.Path, AwaitsChoice: own.AwaitsChoice, Unread: -1,
+		HasTable: server.HasTable, Error: server.Error, Warning: server.Warning, FromServer: true,
+	}
+	if hasSameView {
+		status.Unread = own.Unread
+	}
+	return status, nil
+}
+
+// ownStatus opens the application's file.
+func ownStatus(ctx context.Context, db *outbox.DB) (Status, error) {
 	r, s, err := sourceOf(ctx, db)
 	if err != nil {
 		return Status{}, err

@@ -40,6 +40,8 @@ type Reader struct {
 
 	rereadAt  time.Duration    // guarded by turn; the uptime from which bad rows are read again
 	firstFile *platform.FileID // guarded by turn; the file at the path when this process first read it
+	holder    string           // see ReportAs
+	published report           // guarded by turn
 
 	begun      atomic.Int64
 	last       atomic.Pointer[outcome] // nil before the first read has ended
@@ -94,6 +96,10 @@ func withPath(db *outbox.DB, opt Options) (_ Options, err error) {
 	if opt.Path == "" {
 		return opt, nil
 	}
+	err = RefuseURL(opt.Path)
+	if err != nil {
+		return opt, err
+	}
 	opt.Path, err = filepath.Abs(opt.Path)
 	if err != nil {
 		return opt, err
@@ -131,6 +137,9 @@ const readWithin = 10 * time.Second
 
 // readTable may call read several times: see apptable.Source.Read.
 func (r *Reader) readTable(ctx context.Context, s source, read func(*apptable.Table) error) error {
+	if s.path == engine.HiddenURL {
+		return errStoredURL
+	}
 	if r.opt.InApplication && !s.is(r.opt.Path) {
 		return errNeedsPool
 	}
@@ -193,6 +202,7 @@ func (r *Reader) read(ctx context.Context, mostPages int) (*outcome, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
+	defer r.publish(ctx, o)
 	if errors.Is(o.err, errUnfinished) {
 		return nil, o.err
 	}

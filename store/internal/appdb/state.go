@@ -58,6 +58,7 @@ const (
 
 func readSource(tx *outbox.Tx) (s source, err error) {
 	_, err = outbox.SQL(tx).Find(sqlSource, nil, &s.path, &s.state, &s.last.id, &s.last.digest, &s.readEpoch, &s.identity)
+	s.path = engine.HideURL(s.path) // an earlier release took a URL for a path
 	return s, err
 }
 

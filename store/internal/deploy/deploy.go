@@ -37,7 +37,7 @@ type Settings struct {
 	TakesUnsigned bool `json:"takes_unsigned,omitempty"` // /webhooks/orders is open, and asks for no signature
 }
 
-// process is a row of deployments.
+// process is a row of deployments. Package appdb adds the member app_db to its settings.
 type process struct {
 	holder string
 	start  int64

@@ -46,6 +46,9 @@ func ScanAct(scan func(...any) error, a *OperatorAct) error {
 		a.Detail = Veil(a.Subject, address, a.Detail)
 		a.Args = VeilArgs(a.Subject, address, a.Args)
 	}
+	if a.Action == "app db detached" { // an earlier release took a URL for a path
+		a.Detail = engine.HideURL(a.Detail)
+	}
 	return err
 }
 

@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/internal/settings/tomldoc"
 	"comanda/handlers/settings"
+	"comanda/store"
 )
 
 // ofTheBox are the settings that speak of a machine and not of a shop. A restore leaves them as the box has them.
@@ -35,7 +36,8 @@ func (c *Copy) collect(line settings.CommandLine) error {
 	if err != nil {
 		return err
 	}
-	if len(file.Text) > 0 {
+	hasURL := store.RefuseAppDBURL(file.Settings["app-db"].Text()) != nil // its password belongs to the application
+	if len(file.Text) > 0 && !hasURL {
 		c.files[originalName] = file.Text
 	}
 	named := slices.Clone(file.Named)
@@ -52,6 +54,8 @@ func (c *Copy) collect(line settings.CommandLine) error {
 		}
 		switch {
 		case name == "db":
+			return nil
+		case name == "app-db" && store.RefuseAppDBURL(path) != nil:
 			return nil
 		case namesFile(name) && slices.Contains(named, path):
 			return c.addSecret(name, path)

@@ -377,3 +377,22 @@ func TestStandardToolsOpenIt(t *testing.T) {
 		return err
 	}))
 }
+
+func TestURLAsAppDBIsNotBackedUp(t *testing.T) {
+	const url = "mysql://shop:hunter2@db/shop"
+	inFile, inEnvironment := newBox(t, "centro", "comanda.toml", "app-db = '"+url+"'\n"), newBox(t, "centro")
+	inEnvironment.environ = []string{"COMANDA_APP_DB=" + url}
+	for _, b := range []*box{inFile, inEnvironment} {
+		_, _, err := b.line().Read(nil)
+		if err == nil || !strings.Contains(err.Error(), "not a URL") || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("a start with the URL: %v", err)
+		}
+		c := &Copy{files: map[string][]byte{}}
+		check(c.collect(*b.line()))
+		for name, text := range c.files {
+			if bytes.Contains(text, []byte("hunter2")) {
+				t.Errorf("%s has the password: %s", name, text)
+			}
+		}
+	}
+}
