@@ -22,6 +22,9 @@ func (r *Reader) readPageUnlessIdle(ctx context.Context, s source) (page apptabl
 	if isStopped && this == r.idle {
 		return page, false, nil
 	}
+	if isStopped { // this may be the last read, so it must not leave a corrected row for a later one
+		r.rereadAt = 0
+	}
 	page, hasRewound, err = r.readPage(ctx, s)
 	if err != nil {
 		return page, false, err

@@ -175,10 +175,14 @@ func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skip
 	next.last = atStart
 	if sendsAll {
 		// The choice is for the file as it is now. If that can't be read here, a change since the look may be asked about again.
-		_ = r.readTable(ctx, s, func(t *apptable.Table) error {
-			next.identity = textOf(t.Identity)
+		var identity string
+		err := r.readTable(ctx, s, func(t *apptable.Table) error {
+			identity = textOf(t.Identity)
 			return nil
 		})
+		if err == nil {
+			next.identity = identity
+		}
 	} else {
 		if err := r.refuseChangedTable(ctx, s); err != nil {
 			return 0, err
