@@ -83,12 +83,12 @@ func TestCreatedIsDone(t *testing.T) {
 		want      store.Evidence
 		responses []string
 	}{
-		{plainService, store.Happened, []string{`201 {"id":1,"status":"active"}`, `201 {"id":4,"state":"TX"}`, `201 {"status":["new"]}`,
+		{plainService, store.Happened, []string{`201 {"id":1,"status":"active"}`, `201 {"status":"BOOKING_CANCELLED"}`, `201 {"id":4,"state":"TX"}`, `201 {"status":["new"]}`,
 			`201 {"status":{"code":"open"}}`, `201 {"account_status":"trial"}`, `201 {"status":"open","data":{"status":"failed"}}`}},
 		{plainService, store.Accepted, []string{`201 {"status":"pending"}`, `201 {"status":"pending","state":"TX"}`, `201 {"state":"TX","job_status":"pending","kind_state":"new"}`}},
 		{plainService, store.Failed, []string{`201 {"id":1,"status":"failed","state":"TX"}`}},
 		{plainService, store.Unknown, []string{`201 {"status":"open","error":"no such user"}`}},
-		{plainService, store.Doubtful, []string{`200 {"status":"active"}`, `201 {"status":"CARD_DECLINED"}`, `201 <html>Log in`, `201 {"status":"active"`}},
+		{plainService, store.Doubtful, []string{`200 {"status":"active"}`, `201 <html>Log in`, `201 {"status":"active"`}},
 		{followed, store.Happened, []string{`201 {"status":"active"}`}},
 		{followed, store.Accepted, []string{`201 {"status":"active","jobs":[{"status":"queued"},{"status":"new"}]}`}},
 		{listed, store.Happened, []string{`201 {"status":"active"}`}},

@@ -23,10 +23,11 @@ func (t *Target) nestedFailure(a *answer, l store.Letter) store.Why {
 	}
 	body := bytes.TrimSpace(a.body)
 	isFlat := !bytes.ContainsAny(body[1:], "{[")
-	if isFlat {
+	topIsUnjudged := t.showsNewResource(a) // any unknown state has passed there, also a compound failure
+	if isFlat && !topIsUnjudged {
 		return store.Why{}
 	}
-	rest := requestLeaves(l).remove(nestedMembers(decoded(body)), "", "", "")
+	rest := requestLeaves(l).remove(nestedMembers(decoded(body), topIsUnjudged), "", "", "")
 	restAsJSON, _ := json.Marshal(rest) // it was decoded from JSON
 	s := readFailure(restAsJSON)
 	if !s.isFailure() {
@@ -42,23 +43,27 @@ func (t *Target) nestedFailure(a *answer, l store.Letter) store.Why {
 
 // nestedMembers drops the plain values of an object's top level, which have been judged. A success there would also hide the
 // state of a related object, such as a payment.
-func nestedMembers(body any) any {
+func nestedMembers(body any, keepsCompounds bool) any {
 	members, isObject := body.(map[string]any)
 	if !isObject {
 		return body
 	}
 	nested := map[string]any{}
 	for name, value := range members {
-		switch value.(type) {
+		switch value := value.(type) {
 		case map[string]any, []any:
 			nested[name] = value
+		case string:
+			if keepsCompounds && isCompoundFailure(value) {
+				nested[name] = value
+			}
 		}
 	}
 	return nested
 }
 
 func readFailure(body []byte) statement {
-	s := statement{readingRules: readingRules{ownEffect: true, knownOnly: true}}
+	s := statement{readingRules: readingRules{ownEffect: true, knownOnly: true, readsCompounds: true}}
 	s.read(body, nil, stateDepth)
 	return s
 }

@@ -24,6 +24,7 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 		{own, store.Letter{}, `{"data":{"capture":{"userErrors":[{"message":"no"}]}}}`, "it names usererrors"},
 		{own, store.Letter{}, `{"id":1,"status":"succeeded","payment":{"status":"FAILED"}}`, "its status is FAILED"},
 		{own, store.Letter{}, `{"data":{"charge":{"transaction":{"id":"T1","status":"PROCESSOR_DECLINED"}}}}`, "its status is PROCESSOR_DECLINED"},
+		{own, store.Letter{}, `{"capture":{"status":"NO_FUNDS_DECLINED"}}`, "its status is NO_FUNDS_DECLINED"},
 		{own, store.Letter{}, `{"capture":{"outcome":"gatewayRejected"}}`, "its outcome is gatewayRejected"},
 		{own, store.Letter{}, `{"capture":{"status":{"code":"Settlement Declined"}}}`, "its status is Settlement Declined"},
 		{own, store.Letter{}, `{"capture":{"status":"NO_ERROR","result":"the first of 2 tries was declined"}}`, ""},
@@ -51,6 +52,18 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 		got := target.nestedFailure(a, c.request).Detail
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s after %s gives %q, want %q", c.response, c.request.Body, got, c.want)
+		}
+	}
+}
+
+// The top level of a 201 may have any unknown state, so only this check sees a decline there.
+func TestCompoundFailureAtTheTopOfA201(t *testing.T) {
+	target := NewTarget(TargetConfig{Name: "charge", AcceptPlain: true}, failing{})
+	for body, want := range map[string]bool{`{"status":"CARD_DECLINED"}`: true, `{"status":"active","note":"was_declined"}`: false} {
+		a := target.read(t.Context(), &http.Response{StatusCode: 201, Body: io.NopCloser(strings.NewReader(body))}, maxAnswer)
+		got := target.nestedFailure(a, store.Letter{}).Detail
+		if (got != "") != want {
+			t.Errorf("%s gives %q", body, got)
 		}
 	}
 }

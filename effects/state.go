@@ -80,7 +80,8 @@ type statement struct {
 // readingRules are set before a body is read.
 type readingRules struct {
 	ownEffect         bool
-	knownOnly         bool // a value that is in no list names no state, unless it is a compound failure
+	knownOnly         bool // a value that is in no list names no state
+	readsCompounds    bool // with knownOnly: except for a compound failure
 	skipsUnknownWords bool // the same, for words alone
 }
 
@@ -115,7 +116,7 @@ func (s sign) isUnknownWord() bool {
 	return stateOf(bare(s.word), nil) == stateStrange && s.word != aList && !httpFault.MatchString(s.word)
 }
 
-// negations turn a compound's word of failure around, as in NO_ERROR.
+// negations turn the next part of a compound around, as in NO_ERROR.
 var negations = strings.Fields(`no not non without`)
 
 // isCompoundFailure reports whether a state has a word of failure as a part, as PROCESSOR_DECLINED has. That raises a doubt, and
@@ -125,20 +126,20 @@ func isCompoundFailure(word string) bool {
 	if isSentence {
 		return false
 	}
+	isNegated := false
 	for _, part := range wordPart.FindAllString(word, -1) {
-		if slices.Contains(negations, bare(part)) {
-			return false
-		}
-		if stateOf(bare(part), nil) >= stateError {
+		if !isNegated && stateOf(bare(part), nil) >= stateError {
 			return true
 		}
+		isNegated = slices.Contains(negations, bare(part))
 	}
 	return false
 }
 
 // note keeps the highest state that a body names.
 func (s *statement) note(is state, because sign) {
-	if is == stateStrange && s.knownOnly && !isCompoundFailure(because.word) {
+	raisesDoubt := s.readsCompounds && isCompoundFailure(because.word)
+	if is == stateStrange && s.knownOnly && !raisesDoubt {
 		return
 	}
 	if is == stateStrange && s.skipsUnknownWords && because.isUnknownWord() {
@@ -321,7 +322,7 @@ func (s *statement) readMember(m member, more []string) {
 		_ = json.Unmarshal(m.value, &inner) // an object always fits
 		text = cmp.Or(scalar(inner.Value), scalar(inner.Name), scalar(inner.Code))
 		s.note(stateOf(bare(text), more), itsValue(m.name, text))
-	case slices.Contains(stateNames, name), slices.Contains(resultNames, name) && (is != stateStrange || s.knownOnly):
+	case slices.Contains(stateNames, name), slices.Contains(resultNames, name) && (is != stateStrange || s.readsCompounds):
 		s.note(is, itsValue(m.name, text))
 	case word == "true" && (slices.Contains(pendingWords, name) || slices.Contains(failedWords, name)):
 		s.note(stateOf(name, more), itsFlag(m.folded, "true"))

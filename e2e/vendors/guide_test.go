@@ -16,6 +16,7 @@ func TestTakeAPayment(t *testing.T) {
 	s.servesBuyersAtOnce(32)
 	s.refusesCallbackWithoutToken()
 	s.reportsRefunds()
+	s.keepsRefundOfCancelledRun()
 	s.keepsStockOfUnknownOrder()
 	s.awaitFinished()
 	s.refusesPaymentOfRerun()
@@ -60,14 +61,32 @@ func (s *djangoShop) reportsRefunds() {
 		s.comeBack(id)
 		s.awaitStatus(order, "paid")
 		s.stripe.edit(id, func(at *session) { at.refundFault = refundFault })
-		refund := pageBlocks(s.t, "python")[4]
-		s.manage("shell", "-c", fmt.Sprintf("from shop.views import *\norder = Order.objects.get(id=%q)\n%s", order, refund))
+		s.refund(order)
 		if refundFault == "rejected" { // its run then ends without an output
 			s.discard(s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'dead'`, order))
 		}
 		s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'done' AND payload ->> 'run' LIKE 'repay:%'`, order)
 		s.awaitStatus(order, want)
 	}
+}
+
+// An operator cancels a run of repay before its check, which the pause holds back. The refund has been made all the same.
+func (s *djangoShop) keepsRefundOfCancelledRun() {
+	order, id := s.buy()
+	s.stripe.pay(id, "succeeded")
+	s.comeBack(id)
+	s.awaitStatus(order, "paid")
+	s.command("targets", "pause", "stripe.refunds")
+	s.refund(order)
+	s.awaitValue(`SELECT id FROM outbox WHERE idempotency_key LIKE ? AND status = 'done'`, "%"+order+":tell:0")
+	s.command("runs", "cancel", s.awaitValue(`SELECT id FROM runs_v WHERE idempotency_key = ?`, "repay:"+order))
+	s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'done' AND payload ->> 'run' LIKE 'repay:%'`, order)
+	s.awaitStatus(order, "refunded")
+	s.command("targets", "resume", "stripe.refunds")
+}
+
+func (s *djangoShop) refund(order string) {
+	s.manage("shell", "-c", fmt.Sprintf("from shop.views import *\norder = Order.objects.get(id=%q)\n%s", order, pageBlocks(s.t, "python")[4]))
 }
 
 // An operator cancels a paid order, and discards the undo instead of refunding the payment.

@@ -126,15 +126,23 @@ func TestCheckoutPutsItsKeyIntoAnyMetadata(t *testing.T) {
 	}
 }
 
-// A key without the right to read Charges can still follow a hold.
-func TestHoldReadsItsChargeOnlyAfterACapture(t *testing.T) {
-	r := newRig(t, "effect/stripe-authorize")
-	for status, want := range map[string]bool{"requires_capture": false, "succeeded": true} {
-		r.seen = nil
-		r.outcome(t, "follow", http.StatusOK, `{"id":"71","object":"payment_intent","latest_charge":"ch_1","status":"`+status+`"}`)
+// A key may lack the right to read Charges or PaymentIntents, so a lookup reads either only where nothing else can tell.
+func TestLookupReadsNoMoreThanItNeeds(t *testing.T) {
+	const payment = `{"id":"71","object":"payment_intent","latest_charge":"ch_1","amount":1990,`
+	const held, captured = payment + `"status":"requires_capture","amount_received":0}`, payment + `"status":"succeeded","amount_received":1990}`
+	for _, c := range []struct{ preset, response, lastPath string }{
+		{"stripe-authorize", held, "/v1/payment_intents/71"},
+		{"stripe-authorize", captured, "/v1/payment_intents/71?expand[]=latest_charge"},
+		{"stripe-capture", held, "/v1/payment_intents/pi_1"},
+		{"stripe-capture", captured, "/v1/payment_intents/71?expand[]=latest_charge"},
+		{"stripe-checkout-expire", `{"object":"list","data":[{"status":"succeeded"}]}`, "/v1/charges?limit=100&payment_intent=71"},
+		{"stripe-checkout-expire", `{"object":"list","data":[]}`, "/v1/payment_intents/71"},
+	} {
+		r := newRig(t, "effect/"+c.preset)
+		r.outcome(t, "follow", http.StatusOK, c.response)
 		last := r.seen[len(r.seen)-1].Path
-		if strings.HasSuffix(last, "/71?expand[]=latest_charge") != want {
-			t.Errorf("a payment that is %s is read by %s", status, last)
+		if last != c.lastPath {
+			t.Errorf("%+v is read by %s", c, last)
 		}
 	}
 }

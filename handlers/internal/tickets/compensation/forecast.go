@@ -47,6 +47,9 @@ func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
 			continue
 		}
 		step := steps[t.Step]
+		if step.OnlyWakes { // it leaves nothing behind
+			continue
+		}
 		getsUndo := compensates && step.Undo != "" && undo != workflow.Discarded
 		ifDone, ifOpen := Stays, StaysIfDone
 		if step.Pivot {
