@@ -27,8 +27,11 @@ func nameOf(row apptable.Row) rowName {
 
 // mayBecome reports whether the row with the same id can be a correction of this one. After a restore it may be another row.
 func (n rowName) mayBecome(now rowName) bool {
-	hasSameSubject := n.AggregateID == now.AggregateID && n.EffectType == now.EffectType
-	return n.Key == now.Key || n.Key == "" || hasSameSubject
+	return n.Key == now.Key || n.Key == "" || n.hasSubjectOf(now)
+}
+
+func (n rowName) hasSubjectOf(other rowName) bool {
+	return n.AggregateID == other.AggregateID && n.EffectType == other.EffectType
 }
 
 type deadLetter struct {
@@ -40,15 +43,18 @@ type deadLetter struct {
 	hasTicket bool
 }
 
-// These statements use the index outbox_aside.
+// The statements on open dead letters use the index outbox_aside, and the last one outbox_effect_type.
 const (
 	selectLetters = `SELECT id, status, payload, EXISTS (SELECT 1 FROM outbox AS later WHERE later.id > outbox.id
 		AND later.idempotency_key = CASE WHEN json_valid(outbox.payload)
 			THEN /*SQLite*/ outbox.payload ->> 'idempotency_key' /*PostgreSQL ''*/ END)
-	FROM outbox WHERE status <> 'pending' AND status <> 'processing' AND status <> 'done' AND effect_type = 'comanda.row' AND id > $1`
-	sqlOpenLetters      = selectLetters + ` AND status = 'dead' ORDER BY id LIMIT 200`
-	sqlReviewLetters    = selectLetters + ` AND status = 'review' ORDER BY id LIMIT 200` // an operator has retried them
-	sqlDiscardedLetters = selectLetters + ` AND status = 'discarded' AND cause = 'discarded' ORDER BY id LIMIT 200`
+	FROM outbox WHERE effect_type = 'comanda.row' AND id > $1`
+	isAside          = ` AND status <> 'pending' AND status <> 'processing' AND status <> 'done'`
+	sqlOpenLetters   = selectLetters + isAside + ` AND status = 'dead' ORDER BY id LIMIT 200`
+	sqlReviewLetters = selectLetters + isAside + ` AND status = 'review' ORDER BY id LIMIT 200` // an operator has retried them
+	// An operator has discarded these, or has said that they were done by hand.
+	sqlClosedLetters = selectLetters + ` AND effect_type <> ''
+	AND (status || '' = 'done' OR status || '' = 'discarded' AND cause = 'discarded') ORDER BY id LIMIT 200`
 )
 
 // eachDeadLetters calls do for each batch of dead letters, outside of any transaction.
@@ -192,7 +198,9 @@ func endedLetters(letters []deadLetter, judged []entry) (ended []deadLetter) {
 		hasEnded := letter.hasTicket
 		if exists && letter.row.mayBecome(nameOf(e.row)) {
 			// A row that is bad in a known way gets no new dead letter, so only this one has it read again.
-			hasEnded = e.fault == nil || !e.isKnown
+			// A key that is only remembered may be that of the ticket with which the row conflicts.
+			hasOwnTicket := e.fault == nil && !e.isPruned
+			hasEnded = hasOwnTicket || !e.isKnown
 		}
 		if hasEnded {
 			ended = append(ended, letter)
@@ -201,14 +209,36 @@ func endedLetters(letters []deadLetter, judged []entry) (ended []deadLetter) {
 	return ended
 }
 
-// skipDiscardedRows precedes a reading from the start. The operator who has discarded a row's dead letter may have had its effect
-// done in another way, so a later correction of that row must not send it.
-func (r *Reader) skipDiscardedRows(ctx context.Context, s source, checked apptable.Identity) error {
-	return r.eachRowOf(ctx, s, checked, sqlDiscardedLetters, func(letters []deadLetter, rows map[int64]apptable.Row) error {
+// openRows has the key of each row with an open dead letter, by its id.
+type openRows map[int64]string
+
+func (o openRows) has(row apptable.Row) bool {
+	key, isOpen := o[row.ID]
+	return isOpen && key == nameOf(row).Key
+}
+
+func (r *Reader) readOpenRows(ctx context.Context) (openRows, error) {
+	open := openRows{}
+	err := r.eachDeadLetters(ctx, sqlOpenLetters, func(letters []deadLetter) error {
+		for _, letter := range letters {
+			open[letter.row.ID] = letter.row.Key
+		}
+		return nil
+	})
+	return open, err
+}
+
+// skipClosedRows precedes a reading from the start. The operator who has closed a row's dead letter may have had its effect done in
+// another way, so a later correction of that row must not send it.
+func (r *Reader) skipClosedRows(ctx context.Context, s source, checked apptable.Identity) error {
+	return r.eachRowOf(ctx, s, checked, sqlClosedLetters, func(letters []deadLetter, rows map[int64]apptable.Row) error {
 		var found []apptable.Row
 		for _, letter := range letters {
 			row, exists := rows[letter.row.ID]
-			if exists && row.Key.Text != "" && nameOf(row).Key == letter.row.Key {
+			now := nameOf(row)
+			hasGotAKey := letter.row.Key == "" && letter.row.hasSubjectOf(now)
+			isSameRow := exists && (now.Key == letter.row.Key || hasGotAKey)
+			if isSameRow && now.Key != "" {
 				found = append(found, row)
 			}
 		}
@@ -222,7 +252,7 @@ func (r *Reader) skipDiscardedRows(ctx context.Context, s source, checked apptab
 			return err
 		}
 		for _, e := range skipped {
-			r.log.Warn("a changed row of the application's table is not sent, since its dead letter was discarded", "row", e.row.ID)
+			r.log.Warn("a changed row of the application's table is not sent, since its dead letter was closed", "row", e.row.ID)
 		}
 		return nil
 	})

@@ -84,16 +84,40 @@ func TestManyCorrectionsAreNoHistory(t *testing.T) {
 }
 
 func TestRowThatWasGivenUpStaysUnsent(t *testing.T) {
-	t.Run("discarded", func(t *testing.T) {
+	discard := func(tx *outbox.Tx) error {
+		why := outbox.NewWhy("sent by hand", outbox.CauseDiscarded, "reason", "sent by hand")
+		return outbox.Discard(tx, outbox.Ticket{ID: 1, Status: outbox.StatusDead}, why)
+	}
+	const insertWithoutKey = `INSERT INTO comanda_outbox VALUES (NULL, 'A', 'mail', '{}', '');`
+	for name, c := range map[string]struct {
+		row, correction string
+		close           func(*outbox.Tx) error
+	}{
+		"discarded":     {insertBad, setPayload(`{}`), discard},
+		"done by hand":  {insertBad, setPayload(`{}`), func(tx *outbox.Tx) error { return outbox.DoneByHand(tx, 1, badRowType) }},
+		"without a key": {insertWithoutKey, `UPDATE comanda_outbox SET idempotency_key = 'bad';`, discard},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(t, createTable)
+			s.exec(c.row)
+			noError(t, s.sync())
+			outboxtest.Update(t, s.db, c.close)
+			s.exec(c.correction + insert("a"))
+			noError(t, s.sync())
+			s.wantTickets(1)
+		})
+	}
+	t.Run("all rows are chosen", func(t *testing.T) {
 		s := newScene(t, createTable)
 		s.exec(insertBad)
 		noError(t, s.sync())
-		outboxtest.Update(t, s.db, func(tx *outbox.Tx) error {
-			why := outbox.NewWhy("sent by hand", outbox.CauseDiscarded, "reason", "sent by hand")
-			return outbox.Discard(tx, outbox.Ticket{ID: 1, Status: outbox.StatusDead}, why)
-		})
-		s.exec(setPayload(`{}`) + insert("a"))
-		s.wantKeys("a")
+		outboxtest.Update(t, s.db, discard)
+		s.replace(insertBad + setPayload(`{}`) + insertIDs("x", 5, 24))
+		wantError(t, s.sync(), "wait for a choice")
+		_, err := Choose(t.Context(), s.db, true, "a test")
+		noError(t, err)
+		noError(t, s.sync())
+		s.wantTickets(20)
 	})
 	t.Run("skipped", func(t *testing.T) {
 		s := newScene(t, createTable+insertBad)
@@ -128,4 +152,31 @@ func TestObjectInAStringIsUnwrapped(t *testing.T) {
 	if got != wrapped+` {"n":1} {"run":"r","signal":"paid"} "[1]" "{"` {
 		t.Errorf("the payloads are %s", got)
 	}
+}
+
+func TestCorrectedRowIsNotSkippedWithAHistory(t *testing.T) {
+	s := newScene(t, createTable)
+	s.exec(insertBad)
+	noError(t, s.sync())
+	s.replace(insertBad + setPayload(`{}`) + insertIDs("x", 5, 24))
+	wantError(t, s.sync(), "wait for a choice")
+	_, err := Choose(t.Context(), s.db, false, "a test")
+	noError(t, err)
+	s.reread()
+	s.wantKeys("bad")
+	s.wantLetters("discarded")
+}
+
+func TestConflictStaysOpenWhenItsOtherTicketIsPruned(t *testing.T) {
+	s := newScene(t, createTable)
+	outboxtest.Update(t, s.db, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "B", EffectType: "mail", Payload: "{}", Key: "a"})
+		return err
+	})
+	s.exec(insert("a"))
+	noError(t, s.sync())
+	s.wantLetters("dead")
+	s.execOwn(`INSERT INTO pruned_keys (effect_key, ticket_id, withdrawn) VALUES ('a', 1, 0)`)
+	s.reread()
+	s.wantLetters("dead")
 }

@@ -3,6 +3,7 @@ package appdb
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"comanda/store/internal/appdb/apptable"
@@ -31,7 +32,7 @@ type Status struct {
 }
 
 func sourceOf(ctx context.Context, db *outbox.DB) (r *Reader, s source, err error) {
-	r = &Reader{db: db}
+	r = &Reader{db: db, log: db.Options().Log}
 	if db.OnServer() {
 		return r, s, nil
 	}
@@ -174,14 +175,9 @@ func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skip
 	next := s
 	next.last = atStart
 	if sendsAll {
-		// The choice is for the file as it is now. If that can't be read here, a change since the look may be asked about again.
-		var identity string
-		err := r.readTable(ctx, s, func(t *apptable.Table) error {
-			identity = textOf(t.Identity)
-			return nil
-		})
-		if err == nil {
-			next.identity = identity
+		next.identity, err = r.prepareToSendAll(ctx, s)
+		if err != nil {
+			return 0, fmt.Errorf("read %s: %w", s.path, err)
 		}
 	} else {
 		if err := r.refuseChangedTable(ctx, s); err != nil {
@@ -202,6 +198,21 @@ func Choose(ctx context.Context, db *outbox.DB, sendsAll bool, who string) (skip
 		}
 		return tx.Log(who, "app db rows skipped", "", s.path)
 	})
+}
+
+// prepareToSendAll returns the identity of the file as it is now, for which the choice is made. The file is needed only if an
+// operator has closed dead letters. Without it, a change since the look may be asked about again.
+func (r *Reader) prepareToSendAll(ctx context.Context, s source) (identity string, err error) {
+	var now apptable.Identity
+	identity = s.identity
+	err = r.readTable(ctx, s, func(t *apptable.Table) error {
+		now = t.Identity
+		return nil
+	})
+	if err == nil {
+		identity = textOf(now)
+	}
+	return identity, r.skipClosedRows(ctx, s, now)
 }
 
 // refuseChangedTable repeats the first look if its last row is no longer there as it was, since the rows that have come after that
@@ -233,10 +244,14 @@ func (r *Reader) refuseChangedTable(ctx context.Context, s source) error {
 // skipFound stores the keys of the rows that the first look has found. It returns the source as it stands then, and the last such row.
 func (r *Reader) skipFound(ctx context.Context, s source) (_ source, last position, skipped int, err error) {
 	last = atStart
+	open, err := r.readOpenRows(ctx) // these were never sent, and are sent when they are corrected
+	if err != nil {
+		return s, last, 0, err
+	}
 	err = r.eachPage(ctx, s, apptable.BeforeFirst, s.last.id, func(rows []apptable.Row) error {
 		next := s
 		next.state = skipping
-		entries := entriesOf(rows)
+		entries := entriesOf(slices.DeleteFunc(slices.Clone(rows), open.has))
 		var unknown []entry
 		err := r.db.Update(ctx, func(tx *outbox.Tx) (err error) {
 			if err := replaceSource(tx, s, next); err != nil {

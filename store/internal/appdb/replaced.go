@@ -99,13 +99,7 @@ func (r *Reader) askIfHistory(ctx context.Context, s source, after int64) error 
 
 // countUnknown counts a bad row that was corrected as known, since its open dead letter has its id and its key.
 func (r *Reader) countUnknown(ctx context.Context, s source, after, through int64) (count int64, err error) {
-	badKeys := map[int64]string{}
-	err = r.eachDeadLetters(ctx, sqlOpenLetters, func(letters []deadLetter) error {
-		for _, letter := range letters {
-			badKeys[letter.row.ID] = letter.row.Key
-		}
-		return nil
-	})
+	open, err := r.readOpenRows(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -115,8 +109,7 @@ func (r *Reader) countUnknown(ctx context.Context, s source, after, through int6
 			return err
 		}
 		for _, e := range unknown {
-			key, wasBad := badKeys[e.row.ID]
-			if wasBad && key == nameOf(e.row).Key {
+			if open.has(e.row) {
 				continue
 			}
 			if count == 0 && s.last.isFollowedBy(e.row.ID) {

@@ -25,7 +25,8 @@ type entry struct {
 	ticket outbox.NewTicket
 	fault  error
 
-	isKnown bool // the database has its ticket or its dead letter; set by judge
+	isKnown  bool // the database has its ticket or its dead letter; set by judge
+	isPruned bool // with isKnown: it has only the key
 }
 
 func (e entry) isUnwrapped() bool { return e.fault == nil && e.ticket.Payload != e.row.Payload.Text }
@@ -168,6 +169,7 @@ func judge(tx *outbox.Tx, entries []entry) (judged []entry, err error) {
 func (known knownKeys) judge(tx *outbox.Tx, e entry) (_ entry, err error) {
 	if e.fault == nil {
 		e.isKnown, e.fault = known.compare(contentOf(e.ticket), tx.Now())
+		e.isPruned = e.isKnown && known[e.ticket.Key] == nil
 	}
 	if e.fault != nil {
 		e.isKnown, err = known.hasDeadLetter(tx, e)
