@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 	"time"
 
 	"comanda/store/internal/appdb/apptable"
@@ -230,30 +231,53 @@ func (r *Reader) readOpenRows(ctx context.Context) (openRows, error) {
 
 // skipClosedRows precedes a reading from the start. The operator who has closed a row's dead letter may have had its effect done in
 // another way, so a later correction of that row must not send it.
-func (r *Reader) skipClosedRows(ctx context.Context, s source, checked apptable.Identity) error {
-	return r.eachRowOf(ctx, s, checked, sqlClosedLetters, func(letters []deadLetter, rows map[int64]apptable.Row) error {
-		var found []apptable.Row
+func (r *Reader) skipClosedRows(ctx context.Context, s source) error {
+	keys := map[string]bool{} // a rebuilt table may have other ids
+	keyless := map[int64]rowName{}
+	err := r.eachDeadLetters(ctx, sqlClosedLetters, func(letters []deadLetter) error {
 		for _, letter := range letters {
-			row, exists := rows[letter.row.ID]
-			now := nameOf(row)
-			hasGotAKey := letter.row.Key == "" && letter.row.hasSubjectOf(now)
-			isSameRow := exists && (now.Key == letter.row.Key || hasGotAKey)
-			if isSameRow && now.Key != "" {
-				found = append(found, row)
+			if letter.row.Key == "" {
+				keyless[letter.row.ID] = letter.row
+			} else if !letter.hasTicket {
+				keys[letter.row.Key] = true
 			}
-		}
-		entries := entriesOf(found)
-		var skipped []entry
-		err := r.db.Update(ctx, func(tx *outbox.Tx) (err error) {
-			skipped, err = skipEntries(tx, entries)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-		for _, e := range skipped {
-			r.log.Warn("a changed row of the application's table is not sent, since its dead letter was closed", "row", e.row.ID)
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	if len(keys)+len(keyless) == 0 {
+		return nil
+	}
+	return r.eachPage(ctx, s, apptable.BeforeFirst, math.MaxInt64, func(rows []apptable.Row) error {
+		var closed []apptable.Row
+		for _, row := range rows {
+			was, hadNoKey := keyless[row.ID]
+			hasGotAKey := hadNoKey && row.Key.Text != "" && was.hasSubjectOf(nameOf(row))
+			if keys[row.Key.Text] || hasGotAKey {
+				closed = append(closed, row)
+			}
+		}
+		return r.skipRows(ctx, closed)
+	})
+}
+
+func (r *Reader) skipRows(ctx context.Context, rows []apptable.Row) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	entries := entriesOf(rows)
+	var skipped []entry
+	err := r.db.Update(ctx, func(tx *outbox.Tx) (err error) {
+		skipped, err = skipEntries(tx, entries)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, e := range skipped {
+		r.log.Warn("a changed row of the application's table is not sent, since its dead letter was closed", "row", e.row.ID)
+	}
+	return nil
 }

@@ -95,6 +95,7 @@ func TestRowThatWasGivenUpStaysUnsent(t *testing.T) {
 	}{
 		"discarded":     {insertBad, setPayload(`{}`), discard},
 		"done by hand":  {insertBad, setPayload(`{}`), func(tx *outbox.Tx) error { return outbox.DoneByHand(tx, 1, badRowType) }},
+		"renumbered":    {insertBad, setPayload(`{}`) + `UPDATE comanda_outbox SET id = 0;`, discard},
 		"without a key": {insertWithoutKey, `UPDATE comanda_outbox SET idempotency_key = 'bad';`, discard},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -212,7 +212,7 @@ func (r *Reader) prepareToSendAll(ctx context.Context, s source) (identity strin
 	if err == nil {
 		identity = textOf(now)
 	}
-	return identity, r.skipClosedRows(ctx, s, now)
+	return identity, r.skipClosedRows(ctx, s)
 }
 
 // refuseChangedTable repeats the first look if its last row is no longer there as it was, since the rows that have come after that

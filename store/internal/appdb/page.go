@@ -171,7 +171,7 @@ func (r *Reader) rewind(ctx context.Context, s, next source, identity apptable.I
 			return err
 		}
 	}
-	err := r.skipClosedRows(ctx, s, identity)
+	err := r.skipClosedRows(ctx, s)
 	if err != nil {
 		return err
 	}

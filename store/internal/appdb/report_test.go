@@ -71,6 +71,7 @@ func TestURLIsNoPath(t *testing.T) {
 		"mysql://shop:secret@db/shop", "MYSQL2://shop:secret@db", "jdbc:mysql://db/shop?password=secret",
 		"shop:secret@tcp(db:3306)/shop", "file:app.db?key=secret", "sqlite:///secret.db", "/srv/mysql:/shop:secret@db/shop",
 		`C:\srv\mysql:\shop:secret@db\shop`, "postgresql+asyncpg://shop:secret@db",
+		"host=db password=secret", "mysql:host=db;password=secret", "Server=db;Pwd=secret", "//shop:secret@db/shop",
 	} {
 		_, err := New(t.Context(), s.db, Options{Path: url})
 		if err == nil || !strings.Contains(err.Error(), "not a URL") || strings.Contains(err.Error(), "secret") {

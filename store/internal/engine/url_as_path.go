@@ -10,8 +10,9 @@ import (
 const HiddenURL = "(a URL, hidden)"
 
 // urlInPath also matches a URL that was made an absolute path, as /srv/mysql:/shop:password@host/shop. A scheme has two letters at
-// least, so a Windows drive is none. SQLite's URIs need no slash, and the addresses of Go's MySQL driver have no scheme.
-var urlInPath = regexp.MustCompile(`(?i)[a-z][a-z0-9+.-]+:[/\\]|(^|[/\\])(file|sqlite3?):|@(tcp[46]?|unix)\(`)
+// least, so a Windows drive is none. SQLite's URIs need no slash, and many drivers' connection strings have no scheme.
+var urlInPath = regexp.MustCompile(`(?i)[a-z][a-z0-9+.-]+:[/\\]|(^|[/\\])(file|sqlite3?):|@(tcp[46]?|unix)\(` +
+	`|:[^/\\]*@|\b(host|server|password|pwd) *=`)
 
 // HideURL returns HiddenURL for a path that is really a URL, and any other path as it is. A file that exists may have any name.
 func HideURL(path string) string {
