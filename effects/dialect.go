@@ -154,9 +154,11 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 		f.Dates.Made = word.At
 		f.Unreachable = is == "offline"
 		f.IsRejection = is == "rejected"
+		f.IsUnchanged = is == "unchanged"
 	}
 	return f, true
 }
 
 var findings = map[string]store.Knowledge{"done": store.Found, "pending": store.FoundPending, "failed": store.FoundFailed,
-	"rejected": store.FoundFailed, "absent": store.Absent, "not yet": store.CouldNotAsk, "offline": store.CouldNotAsk}
+	"rejected": store.FoundFailed, "absent": store.Absent, "unchanged": store.Absent,
+	"not yet": store.CouldNotAsk, "offline": store.CouldNotAsk}

@@ -40,7 +40,8 @@ func TestWordsWithinTheStatus(t *testing.T) {
 				t.Errorf("%q makes %+v of %d", word, got, status)
 			}
 			f := NewTarget(conf, failing{}).tell(&answer{status: status, json: true}, store.Outgoing{})
-			if (f.Knowledge == store.Found) != (ok && word == "done") || (f.Knowledge == store.Absent) != ((ok || status == 404) && word == "absent") {
+			isAbsent := (ok || status == 404) && word == "absent" || ok && word == "unchanged"
+			if (f.Knowledge == store.Found) != (ok && word == "done") || (f.Knowledge == store.Absent) != isAbsent {
 				t.Errorf("%q makes %+v of a lookup's %d", word, f, status)
 			}
 		}

@@ -222,3 +222,16 @@ func TestAnUnclearLookupIsRepeatedThroughTheGrace(t *testing.T) {
 		})
 	}
 }
+
+// The first undo of a shop has no finished ticket to test its lookup with.
+func TestUnchangedObjectNeedsNoControl(t *testing.T) {
+	inShop(t, "an open session", func(s *shop) {
+		s.remote.CanLookup, s.remote.KeyTTL = true, 0
+		s.g.lookup = func(context.Context, string) store.Finding { // it would fail the control
+			return store.Finding{Knowledge: store.Absent, IsUnchanged: true}
+		}
+		s.answers(vague, store.Reply{Evidence: store.Happened, Status: 200})
+		s.passes(2, time.Hour)
+		s.want("done", "2 2")
+	})
+}

@@ -42,6 +42,17 @@ func TestOutcomeOfACheckout(t *testing.T) {
 	}
 }
 
+func TestOpenSessionIsUnchanged(t *testing.T) {
+	for _, preset := range []string{"effect/stripe-checkout-outcome", "effect/stripe-checkout-expire"} {
+		r := newRig(t, preset)
+		r.answer = `{"id":"cs_1","object":"checkout.session","status":"open"}`
+		got := r.Lookup(t.Context(), r.ticket)
+		if !got.IsUnchanged {
+			t.Errorf("%s: %+v", preset, got)
+		}
+	}
+}
+
 // sessionList is an account with endless pages of sessions, as large as Stripe's. Each page is an hour older than the one before.
 type sessionList struct {
 	newest  int64 // in Unix seconds

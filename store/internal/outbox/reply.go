@@ -87,8 +87,9 @@ type Word struct {
 
 // Words are the meanings that settings can give to an answer. Only that of a lookup can be "absent". "refused" is "rejected" in
 // words that only the gateway itself has, so it holds with a 404 too. "already done" is "done" that holds with a 4xx too.
+// "unchanged" is "absent" by the very object that the request would have changed.
 var Words = []string{"done", "pending", "failed", "rejected", "refused", "not yet", "offline", "unknown", "unclear", "ask", "absent",
-	"already done"}
+	"already done", "unchanged"}
 
 // Knowledge is the finding of a look-up: whether the target knows a key.
 type Knowledge string
@@ -118,6 +119,7 @@ type Finding struct {
 	Result string // of Found, for a step of a workflow: JSON, or "" if the result is missing
 
 	IsRejection bool // of FoundFailed: the settings call it a rejection
+	IsUnchanged bool // of Absent: the target has shown the object, so the lookup's address is right
 
 	caused string // as in Reply
 }
