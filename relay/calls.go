@@ -27,6 +27,9 @@ func (l *lane) call(ctx context.Context, j *job, letter store.Letter) store.Repl
 	if !l.remote.inCode() {
 		return l.remote.Client.Send(ctx, letter)
 	}
+	if l.remote.Transactional {
+		ctx = l.withLeaseCheck(ctx, j)
+	}
 	l.r.calls.begin(j)
 	defer l.r.calls.end(j)
 	returned := make(chan struct{})

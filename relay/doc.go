@@ -144,7 +144,7 @@
 // A Go function (relay/node/func.go) is a real target at the address store.InCode, so it has a lane, attempts and presumed
 // sends. Its error is an unknown send. It is called again whatever the key's age, until RetryBudget calls have failed or
 // never ended, and its refusal closes them; that of a step only with RemembersRefusals. A call that asks for a later one,
-// or reports an outage, is not counted.
+// or reports an outage, is not counted. A transactional function is looked up first (lane_fence.go).
 //
 // # Failures and probes
 //

@@ -37,7 +37,7 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) *end {
 		}
 	}
 	// A person's confirmation needs no proof from the lookup, which only gets the chance to contradict it.
-	needsProof := !past.Accepted && !past.MadeBefore && !past.Confirmed && !sendsIfAbsent
+	needsProof := !past.Accepted && !past.MadeBefore && !past.Confirmed && !sendsIfAbsent && !l.remote.Transactional
 	if a.Knowledge == store.Absent && graceOver && needsProof && !a.IsUnchanged {
 		a = l.control(ctx, j, a)
 	}

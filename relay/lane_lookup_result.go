@@ -43,6 +43,10 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}
+		if l.remote.Transactional {
+			e, err = l.applyFencedLookup(tx, j, past, a, blame)
+			return err
+		}
 		if a.Knowledge == store.Absent && l.remote.sendsIfAbsent(past) { // its presumed send stays in doubt
 			sendAnew = true
 			return nil

@@ -67,7 +67,7 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return parks(retriesSpent(t.Failures, t.Why()))
 	case p.NeedsPerson:
 		return parks(unclear(store.Why{Detail: p.Doubtful, Cause: p.DoubtCause}))
-	case r.prefersLookup(p):
+	case r.Transactional, r.prefersLookup(p):
 		return step{do: stepLookup}
 	case p.Accepted:
 		return step{do: stepAwait}

@@ -180,6 +180,10 @@ func (r Remote) unknown(v verdict, reply store.Reply, wait time.Duration, blame 
 	switch {
 	case reply.MadeBefore: // due at once, for its lookup
 		return v
+	case r.Transactional: // likewise, so that a cancellation finds no doubt. The backoff follows the lookup.
+		v = v.again(reply, wait, blame)
+		v.requeue.WaitMS = 0
+		return v
 	case !canAsk && !canRepeat:
 		return v.parked(followedBy(store.NewWhy(honoursNoKeys+". ", store.CauseUnknown, "kind", "no_keys"), reply.Why()))
 	}

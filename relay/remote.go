@@ -75,6 +75,9 @@ type Remote struct {
 	// the tickets of an at-least-once effect can be prefetched.
 	LettersAskNothing bool
 
+	// Transactional says that the target is a function that commits its outcome with its writes. See lane_fence.go.
+	Transactional bool
+
 	// IsTyped says that another build of the program may accept a payload that this one's Check refuses.
 	IsTyped bool
 

@@ -15,6 +15,9 @@ type Effect struct {
 	Func Func
 	// RejectionSpendsKey has an operator's retry of a rejected call retire the ticket's key. See RetiredKeys.
 	RejectionSpendsKey bool
+	// Lookup makes Func transactional, as in relay.Remote. It returns what the committed call of a ticket has returned, or an error.
+	// If that has the Evidence store.NotSent, there is no such call, and the key is fenced.
+	Lookup Func
 
 	// Request gets its Name, Timeout, EffectPolicy and Keep from Settings.
 	Request     effects.TargetConfig
@@ -41,7 +44,8 @@ func NewRemote(e Effect, network *effects.Network) relay.Remote {
 	r.LettersAskNothing = !e.AsksFirst
 	if e.Func != nil {
 		r.Address = store.InCode
-		r.Client = caller{name: r.Name, call: e.Func, rejectionSpendsKey: e.RejectionSpendsKey}
+		r.Client = caller{name: r.Name, call: e.Func, lookup: e.Lookup, rejectionSpendsKey: e.RejectionSpendsKey}
+		r.Transactional = e.Lookup != nil
 		return r
 	}
 

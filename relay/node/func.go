@@ -35,10 +35,33 @@ func RetiredKeys(ctx context.Context) int {
 	return n
 }
 
+type resultLimitKey struct{}
+
+// CheckResult tells a transactional Func whether its run could keep a result, while the call can still be rolled back.
+func CheckResult(ctx context.Context, result json.RawMessage) error {
+	maxBytes, isKept := ctx.Value(resultLimitKey{}).(int)
+	if !isKept {
+		return nil
+	}
+	reply := replyWith(result, maxBytes)
+	if reply.ResultIsLost {
+		return errors.New(reply.Detail)
+	}
+	return nil
+}
+
+func resultLimit(isTrimmed bool) int {
+	if isTrimmed {
+		return workflow.MaxResponse
+	}
+	return workflow.MaxResult
+}
+
 // caller is the relay.Client of a Func. Its letter is the ticket itself.
 type caller struct {
-	name string
-	call Func
+	name   string
+	call   Func
+	lookup Func // nil unless call is transactional
 
 	rejectionSpendsKey bool
 }
@@ -53,8 +76,29 @@ func (caller) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) 
 	return store.Letter{Key: o.EffectKey, Body: []byte(o.Payload), Header: header}, nil
 }
 
-func (caller) Lookup(context.Context, store.Outgoing) store.Finding {
-	return store.Finding{Knowledge: store.Unclear, Detail: "a function can't be asked"}
+func (c caller) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
+	if c.lookup == nil {
+		return store.Finding{Knowledge: store.Unclear, Detail: "a function can't be asked"}
+	}
+	t := enqueue.Ticket{Type: c.name, Key: o.EffectKey, AggregateID: o.OrderID, Payload: []byte(o.Payload)}
+	result, err := c.lookup(context.WithValue(ctx, retiredKeysKey{}, o.Retired), t, 0)
+	if err == nil && !store.IsStepKey(t.Key) {
+		return store.Finding{Knowledge: store.Found}
+	}
+	if err == nil {
+		reply := replyWith(result, resultLimit(o.TrimsResult))
+		return store.Finding{Knowledge: store.Found, Result: reply.Result, Detail: reply.Detail}
+	}
+	reply := replyOf(err)
+	switch reply.Evidence {
+	case store.NotSent:
+		return store.Finding{Knowledge: store.Absent, Detail: reply.Detail}
+	case store.Rejected:
+		return store.Finding{Knowledge: store.FoundFailed, Detail: reply.Detail}
+	case store.Doubtful:
+		return store.Finding{Knowledge: store.Unclear, Detail: reply.Detail}
+	}
+	return store.Finding{Knowledge: store.CouldNotAsk, Detail: reply.Detail, Unreachable: true}
 }
 
 func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
@@ -62,6 +106,9 @@ func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
 	if c.rejectionSpendsKey {
 		retired, _ := strconv.Atoi(l.Header["retired"]) // it is absent for 0
 		ctx = context.WithValue(ctx, retiredKeysKey{}, retired)
+	}
+	if c.lookup != nil && l.WantsResult && !l.IsUndo { // nothing reads the result of an undo
+		ctx = context.WithValue(ctx, resultLimitKey{}, resultLimit(l.TrimsResult))
 	}
 	result, err := c.call(ctx, t, l.Attempt)
 	if err != nil {
@@ -72,10 +119,7 @@ func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
 	if !l.WantsResult {
 		return store.Reply{Evidence: store.Happened}
 	}
-	if l.TrimsResult {
-		return replyWith(result, workflow.MaxResponse)
-	}
-	return replyWith(result, workflow.MaxResult)
+	return replyWith(result, resultLimit(l.TrimsResult))
 }
 
 // replyWith is the reply of a success. A result that can't be stored is missing, since the effect has happened all the same.

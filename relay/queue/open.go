@@ -116,7 +116,7 @@ func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 	if err := q.connect(); err != nil {
 		return err
 	}
-	return r.transactions.open(ctx, cmp.Or(q.config.AppDB, q.SQLite()))
+	return r.transactions.open(ctx, cmp.Or(q.config.AppDB, q.SQLite()), q.config.Logger)
 }
 
 // connect follows the commits of other processes, and opens the pool of Queue.SQLite. The test kit does both itself.

@@ -7,10 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"reflect"
 	"strings"
 	"time"
 
+	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/store"
 	"comanda/store/enqueue"
@@ -20,11 +22,12 @@ import (
 //
 // The function gets a transaction on [Config.AppDB], and must neither commit nor roll it back. The ticket's key and the result
 // commit together with the function's rows, in the table comanda_tx_results. A repeat of the ticket, as after a crash, gets that
-// result without a call. Use struct{} for R if there is none.
+// result without a call. Use struct{} for R if there is none. After a crash or a restore that table says whether the function
+// has committed, so no operator is asked. The commit is durable whatever the pool's settings are.
 //
 // Errors mean what they do for [NewEffect], and a panic counts as one. Each rolls the function's writes back, and so leaves no
 // doubt. [ErrPermanent] is stored like a result, so [EffectOptions.RemembersRejections] is implied. Only an operator's retry
-// calls the function again after it.
+// calls the function again after it. A commit that the database refuses, and a step's result of over 64 KiB, are ordinary errors.
 //
 // Do nothing outside the database in the function, since its transaction may yet fail. Add a ticket in tx instead.
 func NewTxEffect[P, R any](name string, do func(context.Context, *sql.Tx, Ticket[P]) (R, error), options *EffectOptions) *Effect[P] {
@@ -52,8 +55,9 @@ type txFunc func(ctx context.Context, tx *sql.Tx, t enqueue.Ticket, attempt int)
 
 // transactions runs the functions of NewTxEffect on the program's database.
 type transactions struct {
-	isUsed bool
-	db     *sql.DB
+	isUsed   bool
+	db       *sql.DB
+	isSQLite bool
 	// turn is nil on PostgreSQL. SQLite has one writer, and its busy handler would have the others sleep for up to 100 ms at a time.
 	turn chan struct{}
 }
@@ -70,18 +74,21 @@ const (
 )`
 	sqlProbeResults = `SELECT count(ticket_digest) FROM comanda_tx_results WHERE 1 = 0`
 
-	// A success is final. A rejection gives way to another payload, or to a call whose ticket has had more keys retired. So a
-	// restored comanda, whose count is lower, can't repeat a success.
-	sqlReserveKey = `INSERT INTO comanda_tx_results AS kept (idempotency_key, ticket_digest, retired_keys, created_at)
-	VALUES ($1, $2, $3, $4) ON CONFLICT (idempotency_key) DO UPDATE
-	SET ticket_digest = excluded.ticket_digest, retired_keys = excluded.retired_keys, created_at = excluded.created_at, rejection = NULL
-	WHERE kept.rejection IS NOT NULL AND (kept.retired_keys < excluded.retired_keys OR kept.ticket_digest <> excluded.ticket_digest)`
-	sqlReadOutcome  = `SELECT ticket_digest, result, rejection FROM comanda_tx_results WHERE idempotency_key = $1`
+	// The update changes nothing. On PostgreSQL it locks a row that exists.
+	sqlLockKey = `INSERT INTO comanda_tx_results AS kept (idempotency_key, ticket_digest, retired_keys, created_at)
+	VALUES ($1, $2, $3, $4) ON CONFLICT (idempotency_key) DO UPDATE SET created_at = kept.created_at WHERE 1 = 0`
+	sqlReplaceRow = `UPDATE comanda_tx_results SET ticket_digest = $1, retired_keys = $2, created_at = $3, rejection = NULL
+	WHERE idempotency_key = $4`
+	sqlReadOutcome  = `SELECT ticket_digest, retired_keys, result, rejection FROM comanda_tx_results WHERE idempotency_key = $1`
 	sqlStoreOutcome = `UPDATE comanda_tx_results SET result = $1, rejection = $2 WHERE idempotency_key = $3`
 )
 
+// fenceDigest marks a row as a fence, which has neither a result nor a rejection. A program that knows no fences takes it for the
+// row of another ticket, so it neither calls the function nor reports an outcome.
+const fenceDigest = "fence"
+
 // open creates the table unless it exists, so a role that may not create one can be given it by a migration.
-func (t *transactions) open(ctx context.Context, db *sql.DB) error {
+func (t *transactions) open(ctx context.Context, db *sql.DB, log *slog.Logger) error {
 	if !t.isUsed {
 		return nil
 	}
@@ -90,8 +97,13 @@ func (t *transactions) open(ctx context.Context, db *sql.DB) error {
 	if err != nil {
 		return fmt.Errorf("reach Config.AppDB: %w", err)
 	}
+	t.isSQLite = isSQLite
 	if isSQLite {
 		t.turn = make(chan struct{}, 1)
+	}
+	err = t.warnOfWeakCommits(ctx, log)
+	if err != nil {
+		return fmt.Errorf("read the durability of Config.AppDB: %w", err)
 	}
 	probe := func() error { return db.QueryRowContext(ctx, sqlProbeResults).Scan(new(int)) }
 	if probe() == nil {
@@ -119,7 +131,7 @@ func rolledBack(err error) error { return provenError{err, store.NotSent} }
 // needsReview sends the ticket to review at once.
 func needsReview(text string) error { return provenError{errors.New(text), store.Doubtful} }
 
-func (t *transactions) wrap(do txFunc) node.Func {
+func (t *transactions) wrap(do txFunc, timeout time.Duration) node.Func {
 	t.isUsed = true
 	return func(ctx context.Context, ticket enqueue.Ticket, attempt int) (any, error) {
 		endTurn, err := t.takeTurn(ctx)
@@ -127,19 +139,14 @@ func (t *transactions) wrap(do txFunc) node.Func {
 			return nil, err
 		}
 		defer endTurn()
-		outcome, err := t.runOnce(ctx, ticket, func(tx *sql.Tx) (_ json.RawMessage, err error) {
+		return t.runOnce(ctx, ticket, timeout, func(tx *sql.Tx) (_ json.RawMessage, err error) {
 			defer recoverInto(&err)
-			return do(ctx, tx, ticket, attempt)
+			result, err := do(ctx, tx, ticket, attempt)
+			if err != nil {
+				return nil, err
+			}
+			return result, node.CheckResult(ctx, result)
 		})
-		switch {
-		case err != nil:
-			return nil, err
-		case outcome.rejection.Valid:
-			return nil, errorOf(ErrPermanent, "%s", outcome.rejection.String)
-		case !outcome.result.Valid:
-			return nil, needsReview("its function has committed the transaction by itself, so its outcome was not stored")
-		}
-		return json.RawMessage(outcome.result.String), nil
 	}
 }
 
@@ -162,7 +169,31 @@ func (t *transactions) takeTurn(ctx context.Context) (end func(), err error) {
 }
 
 // txOutcome is a row of comanda_tx_results.
-type txOutcome struct{ result, rejection sql.NullString }
+type txOutcome struct {
+	digest            string
+	retiredKeys       int
+	result, rejection sql.NullString
+}
+
+// givesWay reports whether a row holds no outcome for a ticket. A success is final. A rejection gives way to another payload, or to
+// a ticket that has had more keys retired. So a restored comanda, whose count is lower, can't repeat a success.
+func (o txOutcome) givesWay(digest string, retiredKeys int) bool {
+	isOfEarlierCall := o.retiredKeys < retiredKeys || o.digest != digest
+	return o.digest == fenceDigest || (o.rejection.Valid && isOfEarlierCall)
+}
+
+// replay returns what the function has returned, if the row is that of the ticket with this digest.
+func (o txOutcome) replay(digest string) (json.RawMessage, error) {
+	switch {
+	case o.digest != digest:
+		return nil, needsReview("its function was not called, since comanda_tx_results has its key for another effect or payload")
+	case o.rejection.Valid:
+		return nil, errorOf(ErrPermanent, "%s", o.rejection.String)
+	case !o.result.Valid:
+		return nil, needsReview("its function has committed the transaction by itself, so its outcome was not stored")
+	}
+	return json.RawMessage(o.result.String), nil
+}
 
 // digestOf tells two tickets apart that have one key, as those of two comanda databases may. It ignores the order of members.
 func digestOf(ticket enqueue.Ticket) string {
@@ -170,67 +201,141 @@ func digestOf(ticket enqueue.Ticket) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(append([]byte(ticket.Type+" "), payload...)))
 }
 
-// runOnce returns the committed outcome of a ticket, after a call of do if there is none yet.
-func (t *transactions) runOnce(ctx context.Context, ticket enqueue.Ticket, do func(*sql.Tx) (json.RawMessage, error)) (txOutcome, error) {
-	var none txOutcome
-	tx, err := t.db.BeginTx(ctx, nil)
+// runOnce returns the committed outcome of a ticket, after a call of do if there is none yet. An error that proves nothing has the
+// relay look the ticket up.
+func (t *transactions) runOnce(
+	ctx context.Context, ticket enqueue.Ticket, timeout time.Duration, do func(*sql.Tx) (json.RawMessage, error),
+) (json.RawMessage, error) {
+	tx, end, err := t.begin(ctx, timeout)
 	if err != nil {
-		return none, rolledBack(errorOf(ErrUnavailable, "begin a transaction: %w", err))
+		return nil, rolledBack(errorOf(ErrUnavailable, "begin a transaction: %w", err))
 	}
-	defer func() { _ = tx.Rollback() }() // it does nothing after the commit
+	defer end()
 
-	isNew, err := reserve(ctx, tx, ticket)
+	digest := digestOf(ticket)
+	kept, err := lockKey(ctx, tx, ticket.Key, digest)
 	if err != nil {
-		return none, rolledBack(fmt.Errorf("reserve the key in comanda_tx_results: %w", err))
+		return nil, rolledBack(fmt.Errorf("reserve the key in comanda_tx_results: %w", err))
 	}
-	if !isNew {
-		return readOutcome(ctx, tx, ticket)
+	if kept != nil && !kept.givesWay(digest, node.RetiredKeys(ctx)) {
+		return kept.replay(digest)
 	}
-	outcome, err := callBehindSavepoint(ctx, tx, do)
+	if kept != nil {
+		err := passFence(ctx, tx, ticket.Key, digest)
+		if err != nil {
+			return nil, rolledBack(err)
+		}
+	}
+	outcome, err := t.callBehindSavepoint(ctx, tx, ticket.Key, do)
 	if err != nil {
-		return none, err
+		return nil, err
 	}
-	if _, err := tx.ExecContext(ctx, sqlStoreOutcome, outcome.result, outcome.rejection, ticket.Key); err != nil {
-		return none, rolledBack(fmt.Errorf("store the outcome: %w", err))
+	_, err = tx.ExecContext(ctx, sqlStoreOutcome, outcome.result, outcome.rejection, ticket.Key)
+	if err != nil {
+		return nil, rolledBack(fmt.Errorf("store the outcome: %w", err))
 	}
-	if err := tx.Commit(); err != nil {
-		return none, fmt.Errorf("commit: %w", err)
+	err = tx.Commit()
+	if err != nil {
+		return nil, fmt.Errorf("commit: %w", err)
 	}
-	return outcome, nil
+	outcome.digest = digest
+	return outcome.replay(digest)
 }
 
-// reserve is the transaction's first statement. It has a second call with the key wait, and on SQLite it takes the write lock
-// before any read.
-func reserve(ctx context.Context, tx *sql.Tx, ticket enqueue.Ticket) (isNew bool, err error) {
-	reserved, err := tx.ExecContext(ctx, sqlReserveKey, ticket.Key, digestOf(ticket), node.RetiredKeys(ctx), time.Now().UnixMilli())
+// lookup is the effect's node.Effect.Lookup.
+func (t *transactions) lookup(ctx context.Context, ticket enqueue.Ticket, _ int) (any, error) {
+	endTurn, err := t.takeTurn(ctx)
 	if err != nil {
-		return false, err
+		return nil, fmt.Errorf("wait for other transactions on Config.AppDB: %w", ctx.Err())
 	}
-	rows, err := reserved.RowsAffected()
-	return rows > 0, err
+	defer endTurn()
+	deadline, _ := ctx.Deadline() // the relay sets one
+	tx, end, err := t.begin(ctx, time.Until(deadline))
+	if err != nil {
+		return nil, fmt.Errorf("begin a transaction on Config.AppDB: %w", err)
+	}
+	defer end()
+
+	digest := digestOf(ticket)
+	kept, err := lockKey(ctx, tx, ticket.Key, fenceDigest)
+	if err != nil {
+		return nil, fmt.Errorf("lock the key in comanda_tx_results: %w", err)
+	}
+	if kept != nil && !kept.givesWay(digest, node.RetiredKeys(ctx)) {
+		return kept.replay(digest)
+	}
+	if kept != nil {
+		err := replaceRow(ctx, tx, ticket.Key, fenceDigest)
+		if err != nil {
+			return nil, err
+		}
+	}
+	err = tx.Commit()
+	if err != nil {
+		return nil, fmt.Errorf("commit a fence in comanda_tx_results: %w", err)
+	}
+	return nil, rolledBack(errors.New("comanda_tx_results has no outcome, so its function has committed nothing"))
 }
 
-func readOutcome(ctx context.Context, tx *sql.Tx, ticket enqueue.Ticket) (o txOutcome, err error) {
-	var digest string
-	if err := tx.QueryRowContext(ctx, sqlReadOutcome, ticket.Key).Scan(&digest, &o.result, &o.rejection); err != nil {
-		return o, fmt.Errorf("read the stored outcome: %w", err)
+// lockKey inserts a key's row and returns nil, or returns the row that exists. It has any other transaction with the key wait.
+// It comes before any read, so that on SQLite it takes the write lock.
+func lockKey(ctx context.Context, tx *sql.Tx, key, digest string) (*txOutcome, error) {
+	locked, err := tx.ExecContext(ctx, sqlLockKey, key, digest, node.RetiredKeys(ctx), time.Now().UnixMilli())
+	if err != nil {
+		return nil, err
 	}
-	if digest != digestOf(ticket) {
-		return o, needsReview("its function was not called, since comanda_tx_results has its key for another effect or payload")
+	inserted, err := locked.RowsAffected()
+	if err != nil {
+		return nil, err
 	}
-	return o, nil
+	if inserted > 0 {
+		return nil, nil
+	}
+	kept, err := readOutcome(ctx, tx, key)
+	return &kept, err
 }
 
-// callBehindSavepoint keeps the key's row, and none of the function's, after a rejection.
-func callBehindSavepoint(ctx context.Context, tx *sql.Tx, do func(*sql.Tx) (json.RawMessage, error)) (o txOutcome, err error) {
+func readOutcome(ctx context.Context, tx *sql.Tx, key string) (o txOutcome, err error) {
+	err = tx.QueryRowContext(ctx, sqlReadOutcome, key).Scan(&o.digest, &o.retiredKeys, &o.result, &o.rejection)
+	return o, err
+}
+
+// passFence lets a call replace a locked row, unless the relay has given up on that call. The row may also be a rejection that has
+// replaced the fence since.
+func passFence(ctx context.Context, tx *sql.Tx, key, digest string) error {
+	err := relay.CheckLease(ctx)
+	if err != nil {
+		return err
+	}
+	return replaceRow(ctx, tx, key, digest)
+}
+
+func replaceRow(ctx context.Context, tx *sql.Tx, key, digest string) error {
+	_, err := tx.ExecContext(ctx, sqlReplaceRow, digest, node.RetiredKeys(ctx), time.Now().UnixMilli(), key)
+	if err != nil {
+		return fmt.Errorf("replace the key's row in comanda_tx_results: %w", err)
+	}
+	return nil
+}
+
+// callBehindSavepoint keeps the key's row, and none of the function's, after a rejection. The savepoint also proves that the
+// function has not ended the transaction.
+func (t *transactions) callBehindSavepoint(
+	ctx context.Context, tx *sql.Tx, key string, do func(*sql.Tx) (json.RawMessage, error),
+) (o txOutcome, err error) {
 	if _, err := tx.ExecContext(ctx, `SAVEPOINT comanda_step`); err != nil {
 		return o, rolledBack(fmt.Errorf("set a savepoint: %w", err))
 	}
 	end := `RELEASE SAVEPOINT comanda_step`
 	result, failure := do(tx)
-	switch {
-	case errors.Is(failure, ErrPermanent):
+	if failure != nil {
 		end = `ROLLBACK TO SAVEPOINT comanda_step`
+	}
+	_, err = tx.ExecContext(ctx, end)
+	switch {
+	case err != nil:
+		return o, t.explainLostSavepoint(ctx, tx, key, failure, err)
+	case errors.Is(failure, ErrPermanent):
 		text := strings.ReplaceAll(fmt.Sprintf("%.500s", failure), "\x00", " ") // PostgreSQL stores only text
 		o.rejection = sql.NullString{String: strings.ToValidUTF8(text, "?"), Valid: true}
 	case failure != nil:
@@ -238,22 +343,37 @@ func callBehindSavepoint(ctx context.Context, tx *sql.Tx, do func(*sql.Tx) (json
 	default:
 		o.result = sql.NullString{String: string(result), Valid: true}
 	}
-	if _, err := tx.ExecContext(ctx, end); err != nil {
-		return o, explainLostSavepoint(ctx, tx, err)
-	}
 	return o, nil
 }
 
-func explainLostSavepoint(ctx context.Context, tx *sql.Tx, cause error) error {
-	if ctx.Err() != nil {
-		const advice = "its function has outlasted its timeout; an Add in it must be given its tx, or waits for the write lock"
-		return rolledBack(fmt.Errorf("%s: %w", advice, ctx.Err()))
+// explainLostSavepoint leaves it to the lookup whether the function has committed, so it never wraps the function's failure, which
+// might say that nothing has happened. Only writes after a rollback leave no trace for the lookup.
+func (t *transactions) explainLostSavepoint(ctx context.Context, tx *sql.Tx, key string, failure, cause error) error {
+	isOrdinaryFailure := failure != nil && !errors.Is(failure, ErrPermanent)
+	// SQLite rolls back by itself after some errors, such as a full disk, and a sound function returns that error.
+	mayHaveStopped := t.isSQLite && isOrdinaryFailure
+	if !mayHaveStopped && isRolledBack(ctx, tx, key) {
+		return needsReview("its transaction was rolled back while its function went on, so any later write of it has stayed")
 	}
-	if errors.Is(cause, sql.ErrTxDone) { // the repeat finds out whether that was a commit
+	switch {
+	case errors.Is(failure, ErrUnavailable):
+		return errorOf(ErrUnavailable, "%s", failure)
+	case isOrdinaryFailure:
+		return errors.New(failure.Error())
+	case ctx.Err() != nil:
+		const advice = "its function has outlasted its timeout; an Add in it must be given its tx, or waits for the write lock"
+		return fmt.Errorf("%s: %w", advice, ctx.Err())
+	case errors.Is(cause, sql.ErrTxDone):
 		return errors.New("its function has ended the transaction by itself")
 	}
-	if _, err := tx.ExecContext(ctx, `SELECT 1`); err != nil { // the connection is lost, or PostgreSQL has aborted the transaction
-		return rolledBack(fmt.Errorf("its transaction has failed: %w", cause))
+	return fmt.Errorf("its transaction has failed, as when its function ignores an error or leaves rows open: %w", cause)
+}
+
+// isRolledBack reports whether the connection still answers, and no longer has the row that this call has reserved.
+func isRolledBack(ctx context.Context, tx *sql.Tx, key string) bool {
+	row, err := readOutcome(ctx, tx, key)
+	if err != nil {
+		return errors.Is(err, sql.ErrNoRows)
 	}
-	return needsReview("its transaction was rolled back while its function went on, so each later write was committed by itself")
+	return row.digest == fenceDigest || row.rejection.Valid || row.result.Valid
 }

@@ -120,7 +120,7 @@ func TestTxEffectStoresItsRejectionUntilARetry(t *testing.T) {
 func TestTxEffectThatEndsItsTransaction(t *testing.T) {
 	for want, end := range map[string]func(context.Context, *sql.Tx, int) error{
 		"committed the transaction by itself": func(_ context.Context, tx *sql.Tx, _ int) error { return tx.Commit() },
-		"each later write was committed": func(ctx context.Context, tx *sql.Tx, call int) error {
+		"any later write of it has stayed": func(ctx context.Context, tx *sql.Tx, call int) error {
 			must(tx.ExecContext(ctx, `ROLLBACK`)) // as SQLite does by itself after some errors
 			return errOf(tx.ExecContext(ctx, `INSERT INTO app_rows VALUES ($1)`, call))
 		},
