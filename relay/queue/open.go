@@ -116,7 +116,14 @@ func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 	if err := q.connect(); err != nil {
 		return err
 	}
-	return r.transactions.open(ctx, cmp.Or(q.config.AppDB, q.SQLite()), q.config.Logger)
+	err = r.transactions.open(ctx, cmp.Or(q.config.AppDB, q.SQLite()))
+	if err != nil {
+		return err
+	}
+	if r.transactions.isUsed && q.config.AppDB != nil {
+		return r.transactions.warnOfWeakCommits(ctx, q.config.Logger)
+	}
+	return nil
 }
 
 // connect follows the commits of other processes, and opens the pool of Queue.SQLite. The test kit does both itself.

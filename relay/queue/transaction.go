@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"reflect"
 	"strings"
 	"time"
@@ -88,7 +87,7 @@ const (
 const fenceDigest = "fence"
 
 // open creates the table unless it exists, so a role that may not create one can be given it by a migration.
-func (t *transactions) open(ctx context.Context, db *sql.DB, log *slog.Logger) error {
+func (t *transactions) open(ctx context.Context, db *sql.DB) error {
 	if !t.isUsed {
 		return nil
 	}
@@ -100,10 +99,6 @@ func (t *transactions) open(ctx context.Context, db *sql.DB, log *slog.Logger) e
 	t.isSQLite = isSQLite
 	if isSQLite {
 		t.turn = make(chan struct{}, 1)
-	}
-	err = t.warnOfWeakCommits(ctx, log)
-	if err != nil {
-		return fmt.Errorf("read the durability of Config.AppDB: %w", err)
 	}
 	probe := func() error { return db.QueryRowContext(ctx, sqlProbeResults).Scan(new(int)) }
 	if probe() == nil {

@@ -125,7 +125,7 @@ func (t *transactions) warnOfWeakCommits(ctx context.Context, log *slog.Logger) 
 	var level string
 	err := t.db.QueryRowContext(ctx, query).Scan(&level)
 	if err != nil {
-		return err
+		return fmt.Errorf("read the durability of Config.AppDB: %w", err)
 	}
 	switch level {
 	case "off", "0", "1": // SQLite's OFF and NORMAL

@@ -19,16 +19,31 @@ import (
 	"comanda/store/testrun"
 )
 
+const sqlOwnTable = `CREATE TABLE app_rows (n INTEGER PRIMARY KEY)`
+
 // ownDatabase is a program's database with a table of rows, apart from comanda's. It is on the engine that the tests run on.
 func ownDatabase(t *testing.T) *sql.DB {
 	t.Helper()
-	db := must(sql.Open("sqlite", filepath.Join(t.TempDir(), "own.db")+"?_busy_timeout=60000"))
+	db := openOwn(t, ownAddress(t))
+	must(db.Exec(sqlOwnTable))
+	return db
+}
+
+func ownAddress(t *testing.T) string {
 	other := storetest.Path(t)
 	if store.IsURL(other) {
-		db = must(sql.Open("pgx", other))
+		return other
 	}
+	return filepath.Join(t.TempDir(), "own.db") + "?_busy_timeout=60000&_pragma=foreign_keys(1)"
+}
+
+func openOwn(t *testing.T, address string) *sql.DB {
+	driver := "sqlite"
+	if store.IsURL(address) {
+		driver = "pgx"
+	}
+	db := must(sql.Open(driver, address))
 	t.Cleanup(func() { noError(t, db.Close()) })
-	must(db.Exec(`CREATE TABLE app_rows (n INTEGER PRIMARY KEY)`))
 	return db
 }
 
@@ -45,12 +60,16 @@ type writer struct {
 }
 
 func newWriter(t *testing.T, then func(ctx context.Context, tx *sql.Tx, call int) error) *writer {
-	w := &writer{db: ownDatabase(t)}
+	return newWriterOn(ownDatabase(t), then)
+}
+
+func newWriterOn(db *sql.DB, then func(ctx context.Context, tx *sql.Tx, call int) error) *writer {
+	w := &writer{db: db}
 	w.Effect = queue.NewTxEffect("write", func(ctx context.Context, tx *sql.Tx, _ queue.Ticket[int]) (int, error) {
 		call := int(w.calls.Add(1))
 		must(tx.ExecContext(ctx, `INSERT INTO app_rows VALUES ($1)`, call))
 		return call, then(ctx, tx, call)
-	}, &queue.EffectOptions{RetryBase: time.Millisecond, RetryBudget: 3})
+	}, &queue.EffectOptions{RetryBase: time.Millisecond, RetryBudget: 3, Concurrency: 1})
 	return w
 }
 
@@ -120,6 +139,7 @@ func TestTxEffectStoresItsRejectionUntilARetry(t *testing.T) {
 func TestTxEffectThatEndsItsTransaction(t *testing.T) {
 	for want, end := range map[string]func(context.Context, *sql.Tx, int) error{
 		"committed the transaction by itself": func(_ context.Context, tx *sql.Tx, _ int) error { return tx.Commit() },
+		"its outcome was not stored":          func(_ context.Context, tx *sql.Tx, _ int) error { return errors.Join(tx.Commit(), queue.Later(0)) },
 		"any later write of it has stayed": func(ctx context.Context, tx *sql.Tx, call int) error {
 			must(tx.ExecContext(ctx, `ROLLBACK`)) // as SQLite does by itself after some errors
 			return errOf(tx.ExecContext(ctx, `INSERT INTO app_rows VALUES ($1)`, call))

@@ -15,7 +15,7 @@ type StepGate struct {
 	NoRepeat     bool // with Stopped: not even that
 	PastDeadline bool // so its next plan is likely to withdraw the ticket
 
-	CancelIsDue bool // a cancellation of its run, its chain or an ancestor is committed, and not yet dispatched
+	CancelIsDue bool // a cancellation of its run, its chain or an ancestor is committed, and has yet to stop the run
 	// Irreversible says that its run is cancelled or past its deadline, and that the step is required, has no undo and is no pivot.
 	Irreversible bool
 	CalledOff    bool // with Irreversible: by a ticket, an operator or an order, and not merely by a deadline or a failure
@@ -29,16 +29,18 @@ const (
 	isStopped = `(` + isEnding + ` OR s.undo = 0 AND (r.state IN ('rolling_back', 'rolled_back') OR r.state = 'cancelled'))`
 	// A pivot that has a ticket may turn out done, which stops every undo.
 	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
+	// The next plan decides on this cancellation. That of a deadline is PastDeadline.
+	hasKeptCancel = `(s.undo = 0 AND r.order_cancelled = 1 AND r.cancelled = 0 AND r.state = 'running' AND r.cancelled_by <> '` + byDeadline + `')`
 	// deadlineAt is 0 for one that has fired, and NULL without one.
 	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
 	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
 	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id,
-	s.stale_payload = 1
+	s.stale_payload = 1, ` + hasKeptCancel + `
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
 	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + `
-		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + `
+		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
 		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )
@@ -48,11 +50,11 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if !outbox.IsStepKey(t.Key) {
 		return gate, nil
 	}
-	var undoAtPivot, anyCancelIsDue bool
+	var undoAtPivot, anyCancelIsDue, cancelIsKept bool
 	var deadlineAt *int64
 	var parent int64 // 0 unless an ancestor has a deadline
 	var run int64
-	facts := []any{&gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run, &gate.PayloadIsStale}
+	facts := []any{&gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run, &gate.PayloadIsStale, &cancelIsKept}
 	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
 		return gate, err
 	}
@@ -61,6 +63,13 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		if err != nil {
 			return gate, err
 		}
+	}
+	if cancelIsKept { // once a pivot's doubt has ended, its next send may be quicker than the planner
+		pivot, err := tx.pivotState(run)
+		if err != nil {
+			return gate, err
+		}
+		gate.CancelIsDue = gate.CancelIsDue || pivot < atPivot
 	}
 	isOverdue := deadlineAt != nil && *deadlineAt <= tx.sql.Now()
 	if !isOverdue {

@@ -27,6 +27,10 @@ func FindAppTable(ctx context.Context, tx any) (t AppTable, err error) {
 	if err != nil {
 		return t, err
 	}
+	err = t.tx.mustBeOn(sqlite)
+	if err != nil {
+		return t, err
+	}
 	var columns string
 	if err := t.tx.row(sqlAppTable).Scan(&t.File, &columns); err != nil {
 		return t, fmt.Errorf("ask which database the transaction is on: %w", err)

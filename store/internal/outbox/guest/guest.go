@@ -126,6 +126,12 @@ func Insert(ctx context.Context, tx any, schema string, n form.Ticket) (has form
 		args = append(args, n.Traceparent)
 	}
 	rows, err := g.exec(in(sqlInsertIfSafe), args...)
+	if err != nil && schema != "" { // asked only now, which saves each ticket a round trip
+		refusal := g.mustBeOn(postgreSQL)
+		if errors.Is(refusal, errOtherDatabase) {
+			return has, false, refusal
+		}
+	}
 	if err != nil {
 		return has, false, withAdvice(err)
 	}
@@ -171,7 +177,8 @@ func withAdvice(err error) error {
 	var file interface{ Code() int }
 	switch {
 	case errors.As(err, &server) && server.SQLState() == "42P01":
-		return fmt.Errorf("%w: start comanda on this database once, and name the schema of its tables", err)
+		return fmt.Errorf("%w: this transaction can't add tickets, since its database lacks comanda's tables: "+
+			"start comanda on this database once, and name the schema of its tables", err)
 	case errors.As(err, &server) && server.SQLState() == "42501":
 		return fmt.Errorf("%w: the role needs USAGE on comanda's schema, and INSERT and SELECT on its table outbox", err)
 	case errors.As(err, &file) && file.Code()&0xff == sqliteBusy:

@@ -41,6 +41,10 @@ func (h Host) Admit(ctx context.Context, tx any) error {
 	if h.file == "" { // the host is a server
 		return nil
 	}
+	err = g.mustBeOn(sqlite)
+	if err != nil {
+		return err
+	}
 	var its Host
 	if err := g.row(sqlFile).Scan(&its.Schema, &its.sqlite, &its.file); err != nil {
 		return fmt.Errorf("ask whether the transaction is on %s: %w", h.file, err)
@@ -51,6 +55,33 @@ func (h Host) Admit(ctx context.Context, tx any) error {
 			"open that file, or give your own database to queue.Config.AppDB", its.file, h.file)
 	case its.sqlite != h.sqlite:
 		return errors.New(`the transaction is of another SQLite than comanda's, and two in one process damage the file: open it with the driver "sqlite" of modernc.org/sqlite`)
+	}
+	return nil
+}
+
+const (
+	sqlite     = "SQLite"
+	postgreSQL = "PostgreSQL"
+
+	// PostgreSQL's comments nest and SQLite's do not, so only PostgreSQL adds the 1.
+	sqlIsPostgreSQL = "SELECT 0 /* /* */ -- */ + 1\n"
+)
+
+var errOtherDatabase = errors.New("this transaction can't add tickets, since it is not on comanda's database")
+
+// mustBeOn refuses a transaction on the other engine, and leaves it usable.
+func (g guest) mustBeOn(engine string) error {
+	var isPostgreSQL int
+	err := g.row(sqlIsPostgreSQL).Scan(&isPostgreSQL)
+	if err != nil {
+		return fmt.Errorf("ask which database the transaction is on: %w", err)
+	}
+	its := sqlite
+	if isPostgreSQL == 1 {
+		its = postgreSQL
+	}
+	if its != engine {
+		return fmt.Errorf("%w: it is on %s, and comanda on %s. Keep both in one database, or use a later step", errOtherDatabase, its, engine)
 	}
 	return nil
 }
