@@ -208,6 +208,10 @@ func TestFenceStopsALateCall(t *testing.T) {
 	noError(t, held.Close())
 	wantText(t, (<-ended).Detail, "lost its lease")
 	w.want(t, 0, 0)
+
+	// Released programs would replace a rejection, and take a result or the ticket's own digest for an outcome.
+	const sqlFence = `SELECT 1 FROM comanda_tx_results WHERE ticket_digest = 'fence' AND result IS NULL AND rejection IS NULL`
+	noError(t, w.db.QueryRow(sqlFence).Scan(new(int)))
 }
 
 func TestLookupWaitsForTheDatabase(t *testing.T) {
