@@ -44,7 +44,8 @@ func benchmarkTxStep(b *testing.B, database, driver, address string) {
 		return t.Payload, err
 	}, nil)
 	flow := &queue.Workflow[int, struct{}]{Name: "w", Steps: []queue.Step{{Name: "a", Do: write, Payload: ".input"}}}
-	q, err := queue.Open(b.Context(), queue.Config{Database: database, AppDB: db, Tasks: []queue.Task{flow}, Logger: slog.New(slog.DiscardHandler)})
+	config := queue.Config{Database: database, AppDB: db, Tasks: []queue.Task{flow}, Logger: slog.New(slog.DiscardHandler)}
+	q, err := queue.Open(b.Context(), config)
 	check(q, err)
 	defer q.Close()
 	for n := range b.N {

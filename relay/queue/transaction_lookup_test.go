@@ -79,7 +79,8 @@ func cancelCheckoutAtCrash(t *testing.T, open func(comandatest.Options) *comanda
 			t.Errorf("%s was called after the cancellation", a.Effect)
 		}
 	}
-	box = open(comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{checkout}, TracerProvider: atOpen{do: cancel}, OnAttempt: refuseCalls}})
+	config := queue.Config{Tasks: []queue.Task{checkout}, TracerProvider: atOpen{do: cancel}, OnAttempt: refuseCalls}
+	box = open(comandatest.Options{Queue: config})
 	must(box.DB().Exec(`CREATE TABLE my_wallets AS SELECT 'c1' AS customer, 1000 AS cents`))
 	must(box.DB().Exec(`CREATE TABLE my_stock AS SELECT 'mug' AS sku, $1 AS units`, stock))
 	run := checkout.Run(box.Queue(), "order")
@@ -102,6 +103,7 @@ func cancelCheckoutAtCrash(t *testing.T, open func(comandatest.Options) *comanda
 }
 
 func TestTxEffectWhoseCommitFailsLeavesNoDoubt(t *testing.T) {
+	testrun.Slow(t, "several starts")
 	type function = func(context.Context, *sql.Tx, queue.Ticket[int]) (json.RawMessage, error)
 	for want, do := range map[string]function{
 		"foreign key": func(ctx context.Context, tx *sql.Tx, _ queue.Ticket[int]) (json.RawMessage, error) {
@@ -191,7 +193,8 @@ func TestFenceStopsALateCall(t *testing.T) {
 	database := storetest.Path(t)
 	flow := oneStep(w.Effect)
 	ended := make(chan queue.Attempt, 1)
-	late := open(t, queue.Config{Database: database, AppDB: slowPool, Tasks: []queue.Task{flow}, OnAttempt: func(a queue.Attempt) { ended <- a }})
+	report := func(a queue.Attempt) { ended <- a }
+	late := open(t, queue.Config{Database: database, AppDB: slowPool, Tasks: []queue.Task{flow}, OnAttempt: report})
 	other := open(t, queue.Config{Database: database, AppDB: w.db, Tasks: []queue.Task{flow}})
 	held := must(slowPool.Conn(t.Context()))
 	defer held.Close()
@@ -201,8 +204,8 @@ func TestFenceStopsALateCall(t *testing.T) {
 	testrun.Await(t, "the call", func() bool { return rows(t, database, `SELECT count(*) FROM attempts WHERE kind = 'send'`) == "[[1]]" })
 
 	must(run.Cancel(t.Context(), nil))
-	storetest.Exec(t, database, `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, claimed_at = NULL
-		WHERE effect_type = 'write'`)
+	storetest.Exec(t, database, `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL,
+		lease_ms = NULL, claimed_at = NULL WHERE effect_type = 'write'`)
 	other.Start()
 	awaitRun(t, run, "cancelled")
 	noError(t, held.Close())

@@ -139,7 +139,9 @@ func TestTxEffectStoresItsRejectionUntilARetry(t *testing.T) {
 func TestTxEffectThatEndsItsTransaction(t *testing.T) {
 	for want, end := range map[string]func(context.Context, *sql.Tx, int) error{
 		"committed the transaction by itself": func(_ context.Context, tx *sql.Tx, _ int) error { return tx.Commit() },
-		"its outcome was not stored":          func(_ context.Context, tx *sql.Tx, _ int) error { return errors.Join(tx.Commit(), queue.Later(0)) },
+		"its outcome was not stored": func(_ context.Context, tx *sql.Tx, _ int) error {
+			return errors.Join(tx.Commit(), queue.Later(0))
+		},
 		"any later write of it has stayed": func(ctx context.Context, tx *sql.Tx, call int) error {
 			must(tx.ExecContext(ctx, `ROLLBACK`)) // as SQLite does by itself after some errors
 			return errOf(tx.ExecContext(ctx, `INSERT INTO app_rows VALUES ($1)`, call))

@@ -30,7 +30,8 @@ const (
 	// A pivot that has a ticket may turn out done, which stops every undo.
 	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
 	// The next plan decides on this cancellation. That of a deadline is PastDeadline.
-	hasKeptCancel = `(s.undo = 0 AND r.order_cancelled = 1 AND r.cancelled = 0 AND r.state = 'running' AND r.cancelled_by <> '` + byDeadline + `')`
+	hasKeptCancel = `(s.undo = 0 AND r.order_cancelled = 1 AND r.cancelled = 0 AND r.state = 'running'
+	AND r.cancelled_by <> '` + byDeadline + `')`
 	// deadlineAt is 0 for one that has fired, and NULL without one.
 	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
 	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,

@@ -81,7 +81,8 @@ func (g guest) mustBeOn(engine string) error {
 		its = postgreSQL
 	}
 	if its != engine {
-		return fmt.Errorf("%w: it is on %s, and comanda on %s. Keep both in one database, or use a later step", errOtherDatabase, its, engine)
+		const advice = "keep both in one database, or use a later step"
+		return fmt.Errorf("%w: it is on %s, and comanda on %s: %s", errOtherDatabase, its, engine, advice)
 	}
 	return nil
 }
