@@ -185,12 +185,16 @@ func TestTxEffectAfterARestoreNeedsNoOperator(t *testing.T) {
 // The first queue's call waits for its pool's only connection, as a frozen process might, and goes on after the cancellation.
 func TestFenceStopsALateCall(t *testing.T) {
 	testrun.Slow(t, "two queues")
+	database := storetest.Path(t)
+	noError(t, open(t, queue.Config{Database: database, Tasks: []queue.Task{nothing[int]("write")}}).Close())
 	address := ownAddress(t)
+	if !pgtest.On() { // the relay would read another file through the slow pool before each step
+		address = enqueue.SQLiteDSN(database)
+	}
 	w := newWriterOn(openOwn(t, address), succeeds)
 	must(w.db.Exec(sqlOwnTable))
 	slowPool := openOwn(t, address)
 	slowPool.SetMaxOpenConns(1)
-	database := storetest.Path(t)
 	flow := oneStep(w.Effect)
 	ended := make(chan queue.Attempt, 1)
 	report := func(a queue.Attempt) { ended <- a }
