@@ -155,6 +155,8 @@ func TestEveryStatementPrepares(t *testing.T) {
 		t.Fatalf("only %d statements were found in the source", len(texts))
 	}
 	client := raw(t, openNew(t).Path())
+	_, err := client.Exec(`CREATE TABLE comanda_tx_results (idempotency_key, result, rejection)`) // a Go program's
+	noError(t, err)
 	// Four are only parts of statements, and one is for an older schema.
 	unfit := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop")}

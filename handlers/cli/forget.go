@@ -28,7 +28,7 @@ func (c *forgetCmd) Run(s *session) error {
 		}
 		r.Remnants = append(r.Remnants, c.outside(s, db)...)
 		if r.ForgetReport == (store.ForgetReport{}) {
-			return c.unknown(db)
+			return c.unknown(db, r.Remnants)
 		}
 		answer := struct {
 			store.Erasure
@@ -57,10 +57,15 @@ func forgotten(r store.ForgetReport) string {
 	return text
 }
 
-func (c *forgetCmd) unknown(db *store.DB) error {
+func (c *forgetCmd) unknown(db *store.DB, remnants []store.Remnant) error {
 	elsewhere := append([]string{"logs and earlier backups"}, db.EarlierFiles()...)
 	if kept := db.BeyondErasing(); kept != "" {
 		elsewhere = append(elsewhere, kept)
+	}
+	for _, one := range remnants {
+		if one.Kind == "application" {
+			elsewhere = append(elsewhere, "the application's "+one.Where)
+		}
 	}
 	return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207 (`comanda order find` shows it); these were not searched: %s",
 		c.Customer, store.Redact(c.DB), strings.Join(elsewhere, ", "))

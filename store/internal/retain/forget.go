@@ -75,6 +75,7 @@ const (
 type traces struct {
 	spellings, orders, deliveries, refused []string
 	tickets                                []string // beside those that are found by their orders
+	prunedKeys                             []string // of transactional results that have outlived their tickets
 	others                                 []string // the customers whose orders hold the e-mail address that was asked for
 }
 
@@ -103,6 +104,10 @@ func (db *DB) tracesOf(ctx context.Context, c shop.Customer) (t traces, err erro
 			}
 		}
 		*search.into = distinct(*search.into)
+	}
+	err = db.traceTxResults(ctx, &t)
+	if err != nil {
+		return t, err
 	}
 	t.tickets, err = db.withWholeRuns(ctx, t.tickets)
 	return t, err
@@ -146,6 +151,7 @@ func (db *DB) Erase(ctx context.Context, customer, who string, seal Seal) (e Era
 		return e, fmt.Errorf("search for the customer: %w", err)
 	}
 	f.report.Orders, f.report.Deliveries, f.report.Refused, f.report.Tickets = len(f.orders), len(f.deliveries), len(f.refused), len(f.tickets)
+	f.report.Tickets += len(f.prunedKeys)
 	err = db.View(ctx, func(tx *Tx) (err error) {
 		e.Remnants, err = db.remnants(tx, f.traces)
 		return err
@@ -232,8 +238,12 @@ func (f *forgetting) step(tx *Tx, i int, checkOnly bool) (more bool, err error) 
 	return false, f.rest(tx)
 }
 
-// rest clears the refused bodies and the customer's account.
+// rest clears the results of pruned tickets, the refused bodies and the customer's account.
 func (f *forgetting) rest(tx *Tx) error {
+	err := tx.forgetTxResults(f.prunedKeys...)
+	if err != nil {
+		return err
+	}
 	subjects := make([]string, len(f.refused))
 	for i, id := range f.refused {
 		subjects[i] = "refused body " + id

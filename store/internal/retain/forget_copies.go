@@ -18,6 +18,9 @@ type Remnant struct {
 
 const sqlHasLitestream = `SELECT 1 FROM sqlite_schema WHERE name = '_litestream_seq'`
 
+// An application's file is read, or a target is a Go function, whose address is $1.
+const sqlHasApplication = `SELECT 1 WHERE EXISTS (SELECT 1 FROM comanda_app_db) OR EXISTS (SELECT 1 FROM targets WHERE url = $1)`
+
 // remnants lists the places that the database knows of.
 func (db *DB) remnants(tx *Tx, t traces) (all []Remnant, err error) {
 	for _, id := range distinct(t.others) {
@@ -28,6 +31,14 @@ func (db *DB) remnants(tx *Tx, t traces) (all []Remnant, err error) {
 		return nil, err
 	}
 	all = append(all, keys...)
+	hasApplication, err := tx.sql.Find(sqlHasApplication, []any{outbox.InCode}, new(int))
+	if err != nil {
+		return nil, err
+	}
+	if hasApplication {
+		all = append(all, Remnant{"application", "comanda_outbox and comanda_tx_results, if its own database has them",
+			"after the new backup, delete the customer's rows from the first, and clear the second as `comanda help reference-go` shows"})
+	}
 	for _, path := range backup.On(db.outboxDB).EarlierFiles() {
 		all = append(all, Remnant{"earlier file", path, "delete it: `comanda help file` says when"})
 	}

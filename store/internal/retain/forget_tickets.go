@@ -67,6 +67,10 @@ func (tx *Tx) forgetTicket(t outbox.Ticket) error {
 			return err
 		}
 	}
+	err := tx.forgetTxResults(t.Key)
+	if err != nil {
+		return err
+	}
 	return tx.sql.ExecAll(sqlForgetTicket, t.ID)
 }
 
