@@ -83,3 +83,15 @@ func (all Effects) Check(ticketType, payload string) error {
 	}
 	return nil
 }
+
+// checkPayload is asked when a step is planned, and again before it is sent, since another program may have planned it.
+func (r *Runner) checkPayload(ticketType, payload string, isStep bool) error {
+	err := r.opt.Effects.Check(ticketType, payload)
+	if err != nil {
+		return err
+	}
+	if !isStep || r.opt.CheckStep == nil {
+		return nil
+	}
+	return r.opt.CheckStep(ticketType, payload)
+}

@@ -77,7 +77,7 @@ func (l *lane) checkedLetter(ctx context.Context, j *job) (store.Letter, error) 
 	var err error
 	switch effect := j.effect.(type) {
 	case Checker:
-		err = effect.Check(j.outgoing.Payload)
+		err = l.r.checkPayload(j.ticket.EffectType, j.outgoing.Payload, store.IsStepKey(j.ticket.Key))
 	case Carrier: // it shares the key prefix of a target, and Carry is its only check
 		_, err = effect.Carry(ctx, j.outgoing.Work)
 	}

@@ -23,6 +23,9 @@ type Options struct {
 	// CheckSignal sends a signal to review if its data does not suit its run's workflow. It runs outside of any write, and may be nil.
 	CheckSignal func(workflow, signal string, data []byte) error
 
+	// CheckStep refuses the payload of a step or an undo that a plain ticket may have. It is as quick as a Checker, and may be nil.
+	CheckStep func(effect, payload string) error
+
 	// AppDB is read before timers fire and steps begin, since it may have their signals and cancellations. It may be nil.
 	AppDB *store.AppDB
 

@@ -65,11 +65,7 @@ func (plannersRelay) Admit(tx *store.Tx, token string, t store.Ticket) (mayStart
 }
 
 func (p plannersRelay) CheckPayload(effect, payload string) error {
-	checker, canCheck := p.r.opt.Effects[effect].(Checker)
-	if !canCheck {
-		return nil
-	}
-	return checker.Check(payload)
+	return p.r.checkPayload(effect, payload, true)
 }
 
 func (p plannersRelay) PlansStored(stored []store.PlannedRun) {

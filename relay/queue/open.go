@@ -73,7 +73,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 		Disk:     store.Options{Ballast: true, Synchronised: store.ClockSynchronised, NoMigrate: c.NoMigrate},
 		Log:      c.Logger,
 		Relay: relay.Options{RealOnly: true, Effects: r.effects, Remotes: r.remotes, Lease: c.Lease, StopWait: c.StopWait,
-			CheckSignal: r.checkSignal, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun}},
+			CheckSignal: r.checkSignal, CheckStep: r.checkStep, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun}},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
 		AppDB:    store.AppDBOptions{Pool: c.AppDB, InApplication: true, TakesString: r.stringTasks()},

@@ -162,6 +162,32 @@ func TestOnlyStrictRefusesAMissingField(t *testing.T) {
 	}
 }
 
+func TestFindMissingMember(t *testing.T) {
+	type Line struct{ Amount int }
+	type Cart struct {
+		Lines  []Line
+		ByName map[string]*Line `json:",omitempty"`
+		Gift   *Line
+		At     time.Time `json:",omitzero"`
+		Lower  int       `json:"id,omitempty"`
+		ID     int
+	}
+	for payload, want := range map[string]string{
+		`{"ID":0,"lines":[{"amount":0}],"Gift":null}`:    "",
+		`{"ID":0,"Lines":null,"At":{}}`:                  "",
+		`{"ID":0}`:                                       ".Lines",
+		`{"id":1,"Lines":[]}`:                            ".ID",
+		`{"ID":0,"Lines":[{"Amount":1},{"Amuont":1}]}`:   ".Lines[1].Amount",
+		`{"ID":0,"Lines":[],"Gift":{}}`:                  ".Gift.Amount",
+		`{"ID":0,"Lines":[],"ByName":{"a":{"Cents":1}}}`: ".ByName.a.Amount",
+	} {
+		got := findMissingMember(treeOf([]byte(payload)), reflect.TypeFor[Cart]())
+		if got != want {
+			t.Errorf("%s lacks %q, want %q", payload, got, want)
+		}
+	}
+}
+
 func TestFunctionGetsNoRoundedNumber(t *testing.T) {
 	function := idle[map[string]any]("function", nil)
 	hook := NewHTTPEffect[map[string]any]("hook", Endpoint{URL: "https://service.example/"}, nil)
