@@ -143,9 +143,10 @@ func (p *ownProgram) signUp(id, email, refusal string) {
 	}
 }
 
-func (p *ownProgram) awaitRest() {
+// awaitRest counts the tickets, since those in the program's own file reach comanda after their commit.
+func (p *ownProgram) awaitRest(tickets int) {
 	testrun.Await(p, "every ticket", func() bool {
-		return p.rows(`SELECT count(*) FROM outbox WHERE status IN ('pending', 'processing')`) == "0"
+		return p.rows(`SELECT count(*) FROM outbox WHERE status NOT IN ('pending', 'processing')`) == fmt.Sprint(tickets)
 	})
 }
 
@@ -159,7 +160,8 @@ func TestExampleFromAnotherModule(t *testing.T) {
 			pgtest.Long(t)
 			onPostgres := slices.IndexFunc(code, func(block string) bool { return strings.Contains(block, `sql.Open("pgx"`) })
 			driver, open, _ := strings.Cut(code[onPostgres], "\n\n")
-			text := regexp.MustCompile(`db(, err := sql.Open| := q.SQLite).*\n`).ReplaceAllLiteralString(program, open)
+			text := regexp.MustCompile(`db, err := sql.Open.*\n`).ReplaceAllLiteralString(program, open)
+			text = regexp.MustCompile("CREATE TABLE IF NOT EXISTS comanda_outbox[^`]*").ReplaceAllString(text, "")
 			p := buildOwnProgram(t, strings.Replace(text, "import (", driver+"\nimport (", 1))
 			p.db = pgtest.URL(t)
 			p.environ = append(p.environ, "COMANDA_DB="+p.db, "DATABASE_URL="+pgtest.URL(t))
@@ -192,14 +194,14 @@ func (p *ownProgram) liveThroughIt() {
 		})
 	}
 	crowd.Wait()
-	p.awaitRest()
+	p.awaitRest(28)
 
 	p.signUp("5", "slow@x", "")
 	<-p.hanging
 	_, _ = p.cmd.Process.Kill(), p.cmd.Wait()
 	p.launch()
 	p.signUp("5", "slow@x", "")
-	p.awaitRest()
+	p.awaitRest(29)
 
 	p.wantRows(`SELECT idempotency_key, status FROM outbox WHERE aggregate_id NOT LIKE 'crowd%' ORDER BY id`, "welcome:1 done; welcome:3 dead; welcome:4 done; welcome:5 done")
 	p.mu.Lock()

@@ -12,14 +12,24 @@
 //		return mailer.Send(ctx, t.Key, t.Payload)
 //	}, nil)
 //
-//	q, err := queue.Open(ctx, queue.Config{Database: "app.db", Tasks: []queue.Task{welcome}, Strict: true})
+//	q, err := queue.Open(ctx, queue.Config{Database: "comanda.db", AppDB: db, Tasks: []queue.Task{welcome}, Strict: true})
 //	...
 //	defer q.Close()
 //	q.Start()
 //
+// db is your own database. If it is a SQLite file, your migration creates this table in it, and comanda.db is a second file:
+//
+//	CREATE TABLE comanda_outbox (
+//		id              INTEGER PRIMARY KEY AUTOINCREMENT,
+//		aggregate_id    TEXT NOT NULL,
+//		effect_type     TEXT NOT NULL,
+//		payload         TEXT NOT NULL,
+//		idempotency_key TEXT NOT NULL UNIQUE
+//	)
+//
 // Then add tickets in your own transactions. A key that was added before adds nothing.
 //
-//	tx, err := q.SQLite().BeginTx(ctx, nil) // on PostgreSQL, use your own pool
+//	tx, err := db.BeginTx(ctx, nil)
 //	...
 //	added, err := welcome.Add(ctx, q, tx, queue.Ticket[Mail]{Key: "welcome:" + id, Payload: mail})
 //	...
@@ -27,7 +37,8 @@
 //
 // A function must be idempotent, because it is called again if the process dies before its outcome is on disk. Pass
 // [Ticket.Key] to the service as an idempotency key, and the effect happens once. A function that writes your own tables needs
-// no such care if [NewTxEffect] gives it its transaction.
+// no such care if [NewTxEffect] gives it its transaction. That has the database's default isolation level, which is READ COMMITTED
+// on PostgreSQL. So change a row in one UPDATE there, or read it with SELECT ... FOR UPDATE, or a concurrent update can be lost.
 //
 // # Workflows
 //
@@ -60,13 +71,13 @@
 // unknown members and allows missing ones. It refuses two things that would hand a function a zero value by mistake: an
 // object that has none of a struct's fields, and a null for a value that can't be nil, unless that is tagged omitempty or
 // omitzero. Nor is a function given a whole number that an any or a float64 would round. It is not called then, and the
-// ticket or the run waits for an operator.
+// ticket or the run waits for an operator. With [Config.Strict], the same holds for a step or an undo that lacks a member.
 //
 // # Operations
 //
 // [Queue.Tickets] and [Queue.Runs] list the work. [Queue.Retry], [Queue.Resolve] and [Queue.Discard] are an operator's acts, and
 // [Config.OnAttempt] feeds your metrics. The program comanda works on the same database while yours runs, and
-// "comanda serve --no-relay --db app.db" serves its console, API and alerts.
+// "comanda serve --no-relay --db comanda.db" serves its console, API and alerts.
 //
 // After a restore or a failover, the lost database may have sent tickets that this one takes for unsent. They are repeated
 // where that is safe, and otherwise wait for an operator. Add the lost tickets again, and then call [Queue.CatchUp].

@@ -17,7 +17,7 @@ func ExampleAttempt() {
 
 	charge := queue.NewEffect("card.charge", func(context.Context, queue.Ticket[int]) error { return queue.ErrPermanent }, nil)
 	checkout := &queue.Workflow[int, struct{}]{Name: "checkout", Steps: []queue.Step{{Name: "charge", Do: charge, Optional: true}}}
-	q, stop := startQueue(queue.Config{
+	q, _, stop := startQueue(queue.Config{
 		Tasks:     []queue.Task{checkout},
 		OnAttempt: func(a queue.Attempt) { attempts.WithLabelValues(a.Effect, a.Outcome).Observe(a.Took.Seconds()) },
 	})

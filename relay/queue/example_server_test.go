@@ -10,8 +10,20 @@ import (
 	"os/signal"
 	"syscall"
 
+	_ "modernc.org/sqlite"
+
 	"comanda/relay/queue"
 )
+
+const tables = `
+CREATE TABLE IF NOT EXISTS users (id TEXT PRIMARY KEY, email TEXT NOT NULL UNIQUE);
+CREATE TABLE IF NOT EXISTS comanda_outbox (
+	id              INTEGER PRIMARY KEY AUTOINCREMENT,
+	aggregate_id    TEXT NOT NULL,
+	effect_type     TEXT NOT NULL,
+	payload         TEXT NOT NULL,
+	idempotency_key TEXT NOT NULL UNIQUE
+)`
 
 type Mail struct {
 	To string `json:"to"`
@@ -22,11 +34,13 @@ var welcome = queue.NewHTTPEffect[Mail]("welcome", queue.Endpoint{URL: os.Getenv
 func Example() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	database := cmp.Or(os.Getenv("COMANDA_DB"), "comanda.db")
-	q, err := queue.Open(ctx, queue.Config{Database: database, Tasks: []queue.Task{welcome}, Strict: true})
+	db, err := sql.Open("sqlite", "app.db?_journal_mode=WAL&_synchronous=FULL&_busy_timeout=10000&_txlock=immediate")
 	check(err)
-	db := q.SQLite()
-	_, err = db.Exec(`CREATE TABLE IF NOT EXISTS my_users (id TEXT PRIMARY KEY, email TEXT NOT NULL UNIQUE)`)
+	defer db.Close()
+	_, err = db.Exec(tables)
+	check(err)
+	database := cmp.Or(os.Getenv("COMANDA_DB"), "comanda.db")
+	q, err := queue.Open(ctx, queue.Config{Database: database, AppDB: db, Tasks: []queue.Task{welcome}, Strict: true})
 	check(err)
 	q.Start()
 
@@ -54,7 +68,7 @@ func signUp(ctx context.Context, q *queue.Queue, db *sql.DB, id, email string) e
 	if !added { // the request is a repeat
 		return nil
 	}
-	if _, err := tx.ExecContext(ctx, `INSERT INTO my_users VALUES ($1, $2)`, id, email); err != nil {
+	if _, err := tx.ExecContext(ctx, `INSERT INTO users VALUES ($1, $2)`, id, email); err != nil {
 		return err
 	}
 	return tx.Commit()

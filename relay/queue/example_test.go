@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"io"
@@ -15,16 +16,21 @@ import (
 	"comanda/relay/queue"
 )
 
-// startQueue starts a queue on a temporary file.
-func startQueue(config queue.Config) (q *queue.Queue, stop func()) {
+// startQueue starts a queue on temporary files. db is the program's own, with the tables of the package's example.
+func startQueue(config queue.Config) (q *queue.Queue, db *sql.DB, stop func()) {
 	dir, err := os.MkdirTemp("", "example")
 	check(err)
-	config.Database = filepath.Join(dir, "app.db")
+	config.Database = filepath.Join(dir, "comanda.db")
+	db, err = sql.Open("sqlite", filepath.Join(dir, "app.db")+"?_synchronous=FULL&_busy_timeout=10000")
+	check(err)
+	_, err = db.Exec(tables)
+	check(err)
+	config.AppDB = db
 	config.Logger = slog.New(slog.DiscardHandler)
 	q, err = queue.Open(context.Background(), config)
 	check(err)
 	q.Start()
-	return q, func() { check(errors.Join(q.Close(), os.RemoveAll(dir))) }
+	return q, db, func() { check(errors.Join(q.Close(), db.Close(), os.RemoveAll(dir))) }
 }
 
 // A row and its ticket are saved together, and a repeat adds nothing.
@@ -35,13 +41,13 @@ func ExampleEffect_Add() {
 		sent <- t.Payload.To
 		return nil
 	}, nil)
-	q, stop := startQueue(queue.Config{Tasks: []queue.Task{welcome}, Strict: true})
+	q, db, stop := startQueue(queue.Config{Tasks: []queue.Task{welcome}, Strict: true})
 	defer stop()
 
 	ticket := queue.Ticket[Mail]{Key: "welcome:1", Payload: Mail{To: "user@example.com"}}
-	tx, err := q.SQLite().BeginTx(ctx, nil)
+	tx, err := db.BeginTx(ctx, nil)
 	check(err)
-	_, err = tx.Exec(`CREATE TABLE app_users AS SELECT 1 AS id`)
+	_, err = tx.Exec(`INSERT INTO users VALUES ('1', 'user@example.com')`)
 	check(err)
 	fmt.Println(welcome.Add(ctx, q, tx, ticket))
 	check(tx.Commit())
@@ -76,7 +82,7 @@ func ExampleWorkflow() {
 		},
 		Output: ".steps.charge",
 	}
-	q, stop := startQueue(queue.Config{Tasks: []queue.Task{checkout}, Strict: true})
+	q, _, stop := startQueue(queue.Config{Tasks: []queue.Task{checkout}, Strict: true})
 	defer stop()
 
 	ctx := context.Background()
@@ -117,7 +123,7 @@ func ExampleNewHTTPEffect() {
 	ship := &queue.Workflow[[]int, struct{}]{Name: "ship", Steps: []queue.Step{
 		{Name: "labels", Do: label, Each: ".input", Payload: "{Grams: .item}"},
 	}}
-	q, stop := startQueue(queue.Config{Tasks: []queue.Task{ship}, Strict: true})
+	q, _, stop := startQueue(queue.Config{Tasks: []queue.Task{ship}, Strict: true})
 	defer stop()
 
 	ctx := context.Background()
@@ -138,7 +144,7 @@ func ExamplePeriodic() {
 		slots <- t.Payload
 		return nil
 	}, nil)
-	_, stop := startQueue(queue.Config{Periodic: []queue.Periodic{{Name: "heartbeat", Cron: "@every 1s", Do: report}}})
+	_, _, stop := startQueue(queue.Config{Periodic: []queue.Periodic{{Name: "heartbeat", Cron: "@every 1s", Do: report}}})
 	defer stop()
 	fmt.Println((<-slots).Name)
 	// Output: heartbeat
