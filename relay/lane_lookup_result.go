@@ -122,6 +122,10 @@ func (l *lane) maySendAnew(j *job, past store.Past, a lookupResult) bool {
 func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, blame store.Blame) (end, error) {
 	switch a.Knowledge {
 	case store.Found:
+		err := l.expectTxRows(tx, j)
+		if err != nil {
+			return end{}, err
+		}
 		return applyFound(tx, j, a.Result)
 	case store.FoundFailed:
 		// A lost database may have got this rejection too, and then succeeded under a new key.

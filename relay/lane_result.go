@@ -125,7 +125,7 @@ func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
 	}
 
 	if last.result.verdict.do == doMarkDone {
-		err = succeededIn(tx, jobs)
+		err = l.succeededIn(tx, jobs)
 	} else {
 		last.result.end, err = l.apply(tx, last, last.result.verdict, last.next.past, blame)
 	}
@@ -151,7 +151,7 @@ func (l *lane) weigh(j *job, blame store.Blame) {
 }
 
 // succeededIn ends the jobs whose sends have succeeded. That also clears up their earlier unknown sends.
-func succeededIn(tx *store.Tx, jobs []*job) error {
+func (l *lane) succeededIn(tx *store.Tx, jobs []*job) error {
 	for _, j := range jobs {
 		if j.next.past.Unknown == 0 {
 			continue
@@ -166,6 +166,10 @@ func succeededIn(tx *store.Tx, jobs []*job) error {
 	}
 	for _, j := range jobs {
 		j.result.end = ends[j.ticket.ID]
+	}
+	err = l.expectTxRows(tx, jobs...)
+	if err != nil {
+		return err
 	}
 	return keepResults(tx, jobs)
 }

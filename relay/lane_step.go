@@ -137,6 +137,17 @@ func (l *lane) doubtNestedFailure(j *job, reply store.Reply) store.Reply {
 	return reply.Saying(reply.NestedFailure)
 }
 
+// expectTxRows marks the steps whose success has come from comanda_tx_results. Only those can lose a row there.
+func (l *lane) expectTxRows(tx *store.Tx, jobs ...*job) error {
+	var steps []int64
+	for _, j := range jobs {
+		if l.remote.Transactional && store.IsStepKey(j.ticket.Key) {
+			steps = append(steps, j.ticket.ID)
+		}
+	}
+	return runsOf(tx).ExpectTxRows(steps)
+}
+
 // keepResults stores the results of the steps among jobs that have succeeded.
 func keepResults(tx *store.Tx, jobs []*job) error {
 	var results []store.StepResult

@@ -17,6 +17,7 @@ type runsSide interface {
 	StepDoubtsNestedFailure(ticket int64) (bool, error)
 	RunOfTicket(ticket int64) (store.Run, error)
 	KeepStepResults(...store.StepResult) error
+	ExpectTxRows(tickets []int64) error
 
 	// To add periodic tickets.
 	Schedules() ([]store.Schedule, error)

@@ -33,6 +33,7 @@ type (
 	SentSignal   = runs.SentSignal
 	StepGate     = runs.StepGate
 	StepResult   = runs.StepResult
+	TxStep       = runs.TxStep
 	WaitingRuns  = runs.WaitingRuns
 	WaitingSteps = runs.WaitingSteps
 

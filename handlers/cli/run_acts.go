@@ -32,7 +32,7 @@ type runCancelCmd struct {
 	chosenRuns
 	actFilterFlags
 	Key     string `env:"-" placeholder:"KEY" help:"A run's idempotency key, in place of its number."`
-	NotSent string `env:"-" placeholder:"STEP" help:"Say that a lost database has not sent this step, for which the run's rollback waits."`
+	NotSent string `env:"-" placeholder:"STEP" help:"Say that a lost database has not sent this step, for which the run's rollback waits, or that a restore has taken back this step, whose row is lost."`
 	runActFlags
 }
 

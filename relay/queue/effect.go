@@ -158,7 +158,8 @@ func (e *Effect[P]) register(r *registry) string {
 		r.addEndpoint(&described, *e.endpoint)
 		address = e.endpoint.URL
 	case e.inTx != nil:
-		described.Func = r.transactions.wrap(e.inTx, described.Settings.Timeout)
+		call := r.transactions.wrap(r.rowCheck.guardUndos(e.inTx), described.Settings.Timeout)
+		described.Func = r.rowCheck.watch(e.name, call)
 		described.Lookup = r.transactions.lookup
 		described.RejectionSpendsKey = true
 	case e.call == nil:

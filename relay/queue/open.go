@@ -76,7 +76,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 			CheckSignal: r.checkSignal, CheckStep: r.checkStep, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun}},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
-		AppDB:    store.AppDBOptions{Pool: c.AppDB, InApplication: true, TakesString: r.stringTasks()},
+		AppDB:    store.AppDBOptions{Pool: c.AppDB, InApplication: true, WentBack: r.rowCheck.checkAll, TakesString: r.stringTasks()},
 		Machine:  c.Machine,
 		Adopt:    c.Adopt,
 	}
@@ -116,7 +116,12 @@ func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 	if err := q.connect(); err != nil {
 		return err
 	}
-	err = r.transactions.open(ctx, cmp.Or(q.config.AppDB, q.SQLite()))
+	appDB := cmp.Or(q.config.AppDB, q.SQLite())
+	err = r.transactions.open(ctx, appDB)
+	if err != nil {
+		return err
+	}
+	err = r.rowCheck.open(ctx, q, appDB)
 	if err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ type registry struct {
 
 	missingFields []string // faults with Config.Strict, and otherwise warnings
 	transactions  *transactions
+	rowCheck      *rowCheck
 
 	effects     relay.Effects
 	remotes     []relay.Remote
@@ -37,6 +38,7 @@ func newRegistry(c Config, network *effects.Network) (*registry, error) {
 	r.definitions.Ordered = map[string]bool{}
 	r.signals = map[string]map[string]AnySignal{}
 	r.transactions = &transactions{}
+	r.rowCheck = &rowCheck{}
 	r.checkSettings()
 	for i, task := range c.Tasks {
 		r.add(fmt.Sprintf("Tasks[%d]", i), task)

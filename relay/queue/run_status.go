@@ -110,8 +110,9 @@ type snapshot struct {
 }
 
 // hasResult leaves out a result that has failed its step or may yet do so, and one that a rollback is about to take back.
+// While a row is lost, a restore may have taken any back.
 func (s snapshot) hasResult(step string) bool {
-	if s.status.Results[step] == nil || s.story.State == workflow.RollingBack {
+	if s.status.Results[step] == nil || s.story.State == workflow.RollingBack || s.story.WaitsFor == workflow.WaitsLostRow {
 		return false
 	}
 	isJudged := slices.ContainsFunc(s.story.Definition.Steps, func(d workflow.Step) bool { return d.Name == step && d.FailWhen != "" })

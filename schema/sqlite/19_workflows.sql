@@ -71,6 +71,7 @@ CREATE TABLE runs (
   cancelled_late      INTEGER NOT NULL DEFAULT 0,  -- a cancellation has found it rolling back after a failure
   called_off          INTEGER NOT NULL DEFAULT 0,  -- an operator has cancelled it during a rollback that had another cause
   rerun_key           TEXT,                        -- of the ticket that starts it again
+  has_lost_row        INTEGER NOT NULL DEFAULT 0,  -- of a root: a step of its tree has lost its row in comanda_tx_results
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -112,6 +113,7 @@ CREATE TABLE run_steps (
   unreached_seq     INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before this can have completed that child
   known             INTEGER NOT NULL DEFAULT 0,  -- its outcome calls no operator: see store/internal/runs/uncompensated.go
   stale_payload     INTEGER NOT NULL DEFAULT 0,  -- a refresh has changed its expression, and no plan has rebuilt it yet
+  tx_row            TEXT    NOT NULL DEFAULT '', -- of its row in comanda_tx_results: see store/internal/runs/lost_rows.go
   PRIMARY KEY (run_id, step, undo, item),
   CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NOT NULL) = (passed = '' OR passed = 'done_late'))
 ) STRICT;

@@ -48,6 +48,9 @@ func (p *planner) chooseDirection(ctx context.Context) {
 	needsRollback := mustCancel || (hasFailed && p.workflow.hasUndo) || p.stepFailedForGood() != ""
 
 	switch {
+	case run.LostRow != nil: // the application's database may have been restored, or merely pruned
+		p.hold()
+		p.plan.Wait = Wait{Cause: WaitsLostRow, Ref: *run.LostRow}
 	case run.Held: // the lost database may have rolled it back
 		p.hold()
 	case run.Ending:

@@ -115,10 +115,14 @@ func (p *planner) undo(ctx context.Context, s *step, mustWait bool) (hasEnded bo
 	hasEnded = true
 	var lacking []Ticket
 	for _, t := range p.tickets[s.Name] {
+		undo, exists := p.undos[Ref{Step: t.Step, Item: t.Item, Undo: true}]
+		if t.IsLost && exists { // it was planned before the loss was found
+			isFinal := p.withdraw(undo)
+			hasEnded = hasEnded && isFinal
+		}
 		if !t.hasHappened() {
 			continue
 		}
-		undo, exists := p.undos[Ref{Step: t.Step, Item: t.Item, Undo: true}]
 		switch {
 		case !exists:
 			lacking = append(lacking, t)

@@ -32,6 +32,8 @@ type Run struct {
 	UnplannedInDoubt bool
 	// MayLackSignals says that the application has yet to repeat the signals which that database had.
 	MayLackSignals bool
+	// LostRow names a done ticket whose row is missing in the application's table comanda_tx_results. Mostly it is nil.
+	LostRow *Ref
 
 	Key        string
 	FailedStep string // as the plan that began its rollback has said
@@ -58,7 +60,10 @@ type Run struct {
 	CancelledLate bool            // a cancellation has come after a failure had begun its rollback
 }
 
-func (r Run) mayGoForward() bool { return !r.Held && !r.Queued && !r.RollingBack && !r.Ending }
+func (r Run) mayGoForward() bool { return !r.standsStill() && !r.Queued && !r.RollingBack && !r.Ending }
+
+// standsStill reports whether the run's record may be wrong, so that only an operator can give it a direction.
+func (r Run) standsStill() bool { return r.Held || r.LostRow != nil }
 
 // Ref names a ticket within its run.
 type Ref struct {
@@ -78,6 +83,7 @@ type Ticket struct {
 	Acknowledged bool // it was done when an operator cancelled the run, or continued its rollback
 	Known        bool // its outcome needs no WaitsUncompensated: it came before the cancellation, or an operator has seen it
 	IsStale      bool // a refresh has changed the expression of its payload
+	IsLost       bool // it was done, and counts as Discarded since an operator has confirmed the loss of its row
 	Verdict      Verdict
 	Child        Outcome // "" unless it has started a run
 }
@@ -197,6 +203,7 @@ const (
 	WaitsChild         WaitCause = "child"          // a descendant needs the person, and has the cause
 	WaitsChildFailed   WaitCause = "child_failed"   // a child has ended without completing: continue the run without it, or supply its result
 	WaitsTreeLimit     WaitCause = "tree_limit"     // a step's children would exceed MaxDescendants: as for WaitsExpression
+	WaitsLostRow       WaitCause = "lost_row"       // a done step lacks its row in comanda_tx_results: continue, or cancel and name it
 
 	WaitsStalled       WaitCause = "stalled"       // a stopped run has awaited a step for an hour: wait on, or resolve the ticket
 	WaitsUncompensated WaitCause = "uncompensated" // the run has ended, and steps stay done: put them right by hand, and dismiss it

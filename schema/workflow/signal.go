@@ -196,7 +196,7 @@ func (p *planner) isAllDone(s *step) bool {
 
 // dismissSignals keeps only the signals that a step may still take or compensate, also in the next run of a chain.
 func (p *planner) dismissSignals() {
-	if p.run.Held {
+	if p.run.standsStill() {
 		return
 	}
 	for name := range p.signals {

@@ -82,6 +82,15 @@ func (r *Reader) readPage(ctx context.Context, s source) (page apptable.Page, ha
 			return page, false, err
 		}
 	}
+	// Another process may have gone back to the start already, and a restore need not have removed a row of this table.
+	hasOtherIdentity := r.verified != nil && r.verified.identity != identity
+	mayHaveGoneBack := !isIntact || hasOtherIdentity
+	if mayHaveGoneBack && r.opt.WentBack != nil {
+		err = r.opt.WentBack(ctx)
+		if err != nil {
+			return page, false, err
+		}
+	}
 	next := s
 	next.identity = r.identityToStore(s, identity, page)
 	if isIntact {

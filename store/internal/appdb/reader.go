@@ -27,6 +27,9 @@ type Options struct {
 
 	// TakesString has the Go tasks of this process. One that takes a JSON string gets it as it is, even with an object inside.
 	TakesString map[string]bool
+
+	// WentBack is called when the file may have been restored under this process. No step begins until it has succeeded. It may be nil.
+	WentBack func(context.Context) error
 }
 
 // Reader is one process's part in reading the application's table. It is safe for concurrent use.
@@ -78,6 +81,7 @@ func New(ctx context.Context, db *outbox.DB, opt Options) (_ *Reader, err error)
 		r.opt, err = withPath(db, opt)
 	}
 	r.opt.TakesString = opt.TakesString
+	r.opt.WentBack = opt.WentBack
 	return r, err
 }
 

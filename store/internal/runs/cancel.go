@@ -21,6 +21,8 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 	switch {
 	case notSent != "" && notSent != doubted:
 		return "other_step", nil
+	case r.WaitsFor == workflow.WaitsLostRow:
+		return tx.objectionToLoss(r, notSent)
 	case notSent != "":
 		return "", nil
 	case doubted != "":
@@ -73,8 +75,11 @@ func (tx *Tx) objectionToCallOff(r Run) (string, error) {
 }
 
 // doubtedStep returns the step whose tickets a rollback can't make, or "". A rollback makes those only of a step that a lost
-// database may have sent.
+// database may have sent. A step that has lost its row is in doubt too.
 func (r Run) doubtedStep() string {
+	if r.WaitsFor == workflow.WaitsLostRow {
+		return r.WaitsStep
+	}
 	lacksTickets := r.WaitsFor.IsOfExpression() || r.WaitsFor == workflow.WaitsNoEffect || r.WaitsFor == workflow.WaitsKeyTaken
 	cannotPlanStep := lacksTickets && !r.WaitsUndo
 	isStopping := r.State == workflow.RollingBack || r.Cancelled
@@ -100,9 +105,16 @@ const (
 )
 
 func (tx *Tx) cancel(r Run, notSent string) error {
+	if r.WaitsFor == workflow.WaitsLostRow {
+		return tx.cancelWithoutStep(r)
+	}
 	if notSent != "" {
 		return tx.goOn(r, sqlNotSent)
 	}
+	return tx.cancelAsItStands(r)
+}
+
+func (tx *Tx) cancelAsItStands(r Run) error {
 	if r.State == workflow.RollingBack { // it keeps its cause
 		if err := tx.cancelDuringRollback(r.ID, stopCause{}); err != nil {
 			return err
@@ -142,6 +154,8 @@ func (tx *Tx) stop(r Run, statement string) error {
 
 func (tx *Tx) resume(r Run) (err error) {
 	switch {
+	case r.WaitsFor == workflow.WaitsLostRow: // a hold after a restore is another question, and stays
+		return tx.takeStepAsDone(r)
 	case r.held, r.WaitsFor == workflow.WaitsInDoubt, r.WaitsFor == workflow.WaitsChild:
 		err = tx.continueAfterRestore(r)
 	case r.WaitsFor == workflow.WaitsLatePivot:

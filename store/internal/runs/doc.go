@@ -26,6 +26,8 @@
 // (tree.go). chain.go starts the run that again asks for, and exclusive.go passes an aggregate from run to run.
 // rerun_keys.go leads a run's key on to its rerun.
 //
+// lost_rows.go holds a tree in which a done step lacks its row in the application's table comanda_tx_results.
+//
 // This layer imports only the outbox. The shop's layer calls it where it hears of an epoch, checks a person's act, or
 // follows an order for which a rule has started a run.
 package runs

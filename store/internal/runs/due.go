@@ -30,6 +30,7 @@ type DueRun struct {
 	keptBytes      int
 	awaitsDispatch bool // of a signal that was repeated just before --caught-up
 	hasNewBuyer    bool
+	treeHasLostRow bool
 	cancelledBy    string
 
 	workflow    string
@@ -83,7 +84,8 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	r.failed_step, r.cancelled_by, ` + keptBytes + `, ` + outbox.PrivatePayload + `, r.stale_payloads = 1,
 	coalesce(r.parent_id, 0), coalesce(r.root_id, r.id), coalesce((SELECT descendants FROM runs WHERE id = r.root_id), r.descendants),
 	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to IS NOT NULL, r.queue_place > 0,
-	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1, r.cancelled_late = 1
+	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1, r.cancelled_late = 1,
+	` + treeHasLostRow + `
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 AND id <= $5
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -134,6 +136,10 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	if err := tx.readParents(all); err != nil {
 		return nil, err
 	}
+	err = tx.readLostRows(all)
+	if err != nil {
+		return nil, err
+	}
 	for i := range all {
 		all[i].Run.Workflows = effects.workflows
 		all[i].Run.Effects = effects.real
@@ -158,7 +164,7 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 			&d.Run.CancelRequested, &d.Run.Ending, &d.Run.Key, &d.aggregate, &d.private.rest, &d.private.data,
 			&d.Run.FailedStep, &d.cancelledBy, &d.keptBytes, &d.private.built, &d.hasNewBuyer,
 			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.isExclusive, &d.Run.Queued,
-			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate)
+			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate, &d.treeHasLostRow)
 		d.traceparent = form.Traceparent(d.traceparent)
 		d.Run.PastDeadline = d.cancelledBy == byDeadline
 		d.Run.Dropped = d.cancelledBy == byExclusive
@@ -199,6 +205,7 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 		room -= ticketBytes + len(t.Result) + len(t.Element)
 		t.Status = facts.forPlanner()
 		t.Child = facts.child
+		t.IsLost = facts.txRow == rowLost
 		d.Run.Tickets = append(d.Run.Tickets, t)
 		d.ticketIDs[t.Ref] = ticketID
 		return nil

@@ -10,7 +10,7 @@ import (
 
 // StepGate is what a run says to a send of one of its tickets. The zero value lets it go.
 type StepGate struct {
-	Held         bool // the run waits for a person after a restore
+	Held         bool // the run waits for a person after a restore, or its tree does for a lost row
 	Stopped      bool // the run no longer wants the ticket. A send in doubt may still be repeated, to learn its outcome
 	NoRepeat     bool // with Stopped: not even that
 	PastDeadline bool // so its next plan is likely to withdraw the ticket
@@ -34,7 +34,8 @@ const (
 	AND r.cancelled_by <> '` + byDeadline + `')`
 	// deadlineAt is 0 for one that has fired, and NULL without one.
 	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
-	sqlStepFacts = `SELECT r.held = 1, ` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
+	sqlStepFacts = `SELECT r.held = 1 OR ` + treeHasLostRow + `, ` + undoesLostStep + `,
+	` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
 	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id,
 	s.stale_payload = 1, ` + hasKeptCancel + `
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
@@ -42,6 +43,7 @@ const (
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
 	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + `
 		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
+		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + `
 		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )
@@ -51,13 +53,17 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if !outbox.IsStepKey(t.Key) {
 		return gate, nil
 	}
-	var undoAtPivot, anyCancelIsDue, cancelIsKept bool
+	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept bool
 	var deadlineAt *int64
 	var parent int64 // 0 unless an ancestor has a deadline
 	var run int64
-	facts := []any{&gate.Held, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run, &gate.PayloadIsStale, &cancelIsKept}
+	facts := []any{&gate.Held, &undoesLoss, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run,
+		&gate.PayloadIsStale, &cancelIsKept}
 	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
 		return gate, err
+	}
+	if undoesLoss {
+		return StepGate{Held: gate.Held, Stopped: true, NoRepeat: true}, nil
 	}
 	if anyCancelIsDue {
 		gate.CancelIsDue, err = tx.cancelIsDue(run)

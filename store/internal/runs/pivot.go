@@ -35,6 +35,7 @@ func (tx *Tx) pivotState(run int64) (state pivotState, err error) {
 		}
 		status := facts.forPlanner()
 		switch {
+		case facts.txRow == rowLost: // it has not happened, whatever the ledger says
 		case status == workflow.Done, status == workflow.DoneLate, facts.happened && facts.child == "":
 			state = pastPivot
 		case status == workflow.InFlight && facts.child == "" && !facts.inDoubt:

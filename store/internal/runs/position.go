@@ -24,6 +24,7 @@ func (p RunPosition) String() string {
 // The causes of a position. A list shows the position whose cause comes first here.
 var (
 	operatorCauses = []workflow.WaitCause{
+		workflow.WaitsLostRow,
 		workflow.WaitsRestored, workflow.WaitsInDoubt, workflow.WaitsParked, workflow.WaitsRefused, workflow.WaitsMissingResult,
 		workflow.WaitsExpression, workflow.WaitsMemory, workflow.WaitsCrashes, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 		workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp, workflow.WaitsChild, workflow.WaitsChildFailed,

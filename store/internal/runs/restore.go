@@ -15,7 +15,11 @@ const (
 	hasUndo = `(SELECT has_undo FROM workflow_definitions WHERE digest = runs.digest) = 1`
 	// A run that was past its pivot in the copy, or was ending as it stood, has been rolled back nowhere.
 	onlyGoesForward = `(state = 'running' AND (cancelled = 1 OR ` + isPastPivot + `))`
-	setHeld         = `held = 1, waits_for = '` + string(workflow.WaitsRestored) + `', waits_step = '', waits_item = 0, waits_undo = 0, waits_detail = ''`
+	setHeld         = `held = 1, waits_detail = '',
+	waits_for = CASE WHEN ` + asksAboutRow + ` THEN waits_for ELSE '` + string(workflow.WaitsRestored) + `' END,
+	waits_step = CASE WHEN ` + asksAboutRow + ` THEN waits_step ELSE '' END,
+	waits_item = CASE WHEN ` + asksAboutRow + ` THEN waits_item ELSE 0 END,
+	waits_undo = CASE WHEN ` + asksAboutRow + ` THEN waits_undo ELSE 0 END`
 
 	// A run that was rolling back or ending in the copy has started no further step anywhere.
 	sqlDoubtUnfinished = `UPDATE runs SET due = 1, version = version + 1, continued = 0, doubted_seq = CASE doubted_seq WHEN 0 THEN $1 ELSE doubted_seq END,

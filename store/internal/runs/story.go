@@ -48,6 +48,7 @@ type RunStep struct {
 	Verdict  workflow.Verdict
 	ChildID  int64 // the run that its ticket has started, or the newest of that chain; otherwise 0
 	Child    workflow.Outcome
+	LacksRow bool // it is done, and its row is missing in comanda_tx_results
 }
 
 const (
@@ -149,6 +150,7 @@ func scanStep(scan func(...any) error, s *RunStep) error {
 	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, (*string)(&s.Verdict), &s.ChildID, &s.Detail}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
 	s.Child = facts.child
+	s.LacksRow = facts.txRow == rowMissing
 	s.InReview = facts.status == outbox.StatusReview || facts.cause == string(outbox.CauseGoodsStopped)
 	return err
 }

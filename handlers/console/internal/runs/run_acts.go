@@ -72,7 +72,7 @@ func (c *Pages) actOnRun(v *page.Visit) error {
 // questionOf identifies the decision that a run waits for, or is "". A form repeats it, since continue goes on with the
 // rollback after one question, and forward after another.
 func questionOf(r store.Run) string {
-	if !runview.AwaitsDecision(r) && r.WaitsFor != workflow.WaitsChildFailed {
+	if !runview.AwaitsDecision(r) && r.WaitsFor != workflow.WaitsChildFailed && r.WaitsFor != workflow.WaitsLostRow {
 		return ""
 	}
 	return fmt.Sprintf("%s:%s:%d", r.WaitsFor, r.WaitsStep, r.WaitsItem)
@@ -138,6 +138,9 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 		return refuse(v.Lang.Say("run.past_pivot"))
 	}
 	did := v.Lang.Say("run.did." + actWord(before, act.Do))
+	if act.Do == store.RunCancel && before.WaitsFor == workflow.WaitsLostRow {
+		did = v.Lang.Say("run.did.cancel_lost_row")
+	}
 	if act.Do == store.RunCancel && compensation.IsEnding(after) { // the pivot may have been done since the preview
 		did = v.Lang.Say("run.did.end")
 	}

@@ -29,8 +29,8 @@ type stepTally struct {
 	Fate     string // "" where the list's heading says all
 }
 
-// notSentView asks for a person's word that a lost database has not sent a step.
-type notSentView struct{ Step, Warning string }
+// notSentView asks for a person's word that a lost database has not sent a step, or that a restore has taken one back.
+type notSentView struct{ Step, Warning, Button string }
 
 func newCancelView(l *page.Language, story store.RunStory) cancelView {
 	view := cancelView{
@@ -48,7 +48,11 @@ func newCancelView(l *page.Language, story store.RunStory) cancelView {
 	slices.Reverse(view.Undone) // as they will be undone
 	if isCancelledAgain(story.Run) {
 		warning := l.Say("run_cancel.unsent", "Name", cmp.Or(story.WaitsStep, "?"))
-		view.NotSent = &notSentView{Step: story.WaitsStep, Warning: warning}
+		view.NotSent = &notSentView{Step: story.WaitsStep, Warning: warning, Button: l.Say("run.act.not_sent")}
+	}
+	if story.WaitsFor == workflow.WaitsLostRow {
+		warning := l.Say("run_cancel.lost_row", "Step", stepPhrase(l, story.WaitsStep, story.WaitsUndo))
+		view.NotSent = &notSentView{Step: story.WaitsStep, Warning: warning, Button: l.Say("run.act.cancel_lost_row")}
 	}
 	return view
 }

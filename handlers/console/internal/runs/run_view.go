@@ -129,6 +129,8 @@ func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
 		switch {
 		case do != store.RunCancel:
 			offers = append(offers, runOffer{Label: l.Say("run.act." + actWord(story.Run, do)), Href: actPath(story.ID), Do: do})
+		case story.WaitsFor == workflow.WaitsLostRow:
+			offers = append(offers, runOffer{Label: l.Say("run.act.cancel_lost_row"), Href: cancelPath})
 		case isCancelledAgain(story.Run):
 			offers = append(offers, runOffer{Label: l.Say("run.act.say_not_sent"), Href: cancelPath})
 		default:

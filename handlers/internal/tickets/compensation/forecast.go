@@ -36,6 +36,9 @@ func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
 	}
 	undos := map[workflow.Ref]workflow.Status{}
 	for _, t := range story.Steps {
+		if t.Undo && isNamedAsLost(story, t) {
+			t.Status = workflow.Discarded
+		}
 		if t.Undo {
 			undos[workflow.Ref{Step: t.Step, Item: t.Item}] = t.Status
 		}
@@ -43,7 +46,7 @@ func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
 	compensates := rollsBack(story)
 	for _, t := range story.Steps {
 		undo := undos[t.Ref]
-		if t.Undo || undo == workflow.Done || undo == workflow.DoneLate {
+		if t.Undo || isNamedAsLost(story, t) || undo == workflow.Done || undo == workflow.DoneLate {
 			continue
 		}
 		step := steps[t.Step]
@@ -72,6 +75,11 @@ func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
 		}
 	}
 	return counts
+}
+
+// isNamedAsLost reports whether a cancellation must name a ticket's step, and then counts the ticket as not happened.
+func isNamedAsLost(story store.RunStory, t store.RunStep) bool {
+	return t.LacksRow && t.Step == story.WaitsStep
 }
 
 // NeverSent names the steps that do not go out, or not for all their elements, if the run is stopped now.
@@ -110,7 +118,9 @@ func BlockingPivot(story store.RunStory) string {
 
 func pivotIn(story store.RunStory, statuses ...workflow.Status) string {
 	for _, step := range story.Definition.Steps {
-		matches := func(t store.RunStep) bool { return t.Step == step.Name && slices.Contains(statuses, t.Status) }
+		matches := func(t store.RunStep) bool {
+			return t.Step == step.Name && slices.Contains(statuses, t.Status) && !isNamedAsLost(story, t)
+		}
 		if step.Pivot && slices.ContainsFunc(story.Steps, matches) {
 			return step.Name
 		}

@@ -429,6 +429,8 @@ func (a Act) says(r Report) string {
 		return "this does nothing: no unfinished run matches and needs it"
 	case n == 0:
 		return "this does nothing"
+	case a.NotSent != "" && r.Runs[0].waitedFor == workflow.WaitsLostRow:
+		return "this cancels the run, on your word that a restore has taken back what lacks its row of step " + a.NotSent + ": no undo goes out for that"
 	case a.NotSent != "":
 		return "this goes on with the rollback, on your word that step " + a.NotSent + " was not sent"
 	case a.Do == store.RunCancel && r.Compensation.Names(compensation.StaysIfDone) != "":
@@ -469,6 +471,7 @@ func continuesText(runs []One) string {
 	add(workflow.WaitsIrreversible, "this continues the rollback of %s, although a step without an undo stays done")
 	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or compensated are not sent again")
 	add(workflow.WaitsMemory, "this plans %s again, with the memory that the process has now")
+	add(workflow.WaitsLostRow, "this continues %s, and takes the step that lacks its row as done, so a rollback would undo it")
 	add(workflow.WaitsCrashes, "this plans %s again, which may crash the process again")
 	return strings.Join(clauses, "; ")
 }

@@ -251,6 +251,17 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
 		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+
 			"`comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
+	case workflow.WaitsLostRow:
+		cause = step + " is done, but its row is missing in the application's table comanda_tx_results"
+		outcome := "cancels the run, and does not undo that step"
+		if ref.Undo {
+			outcome = "lets the rollback end without that undo, which you then redo by hand"
+		}
+		advice = fmt.Sprintf("look for its work in the application's tables. If a restore has taken that back, `comanda runs cancel %d --not-sent %s` %s. "+
+			"If the row was only pruned, or you have redone the work by hand, `comanda runs continue %[1]d` takes it as done", r.ID, ref.Step, outcome)
+		if r.blockingPivot != "" {
+			advice = "say by `comanda tickets resolve` whether step " + r.blockingPivot + " has happened, and " + advice
+		}
 	case workflow.WaitsCatchUp:
 		cause = fmt.Sprintf("a lost database may have had the signal of %s, and gone on", step)
 		advice = "send the lost signals again, then `comanda restore --caught-up`"

@@ -1,0 +1,219 @@
+package queue
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"comanda/relay/node"
+	"comanda/store"
+	"comanda/store/enqueue"
+)
+
+// rowCheck looks in comanda_tx_results for the rows of done steps, since a restore of the application's database takes such
+// steps back. The store makes their runs wait.
+type rowCheck struct {
+	effects []string // the transactional ones of this program
+
+	queue  *Queue
+	appDB  *sql.DB
+	isOpen atomic.Bool // the two fields above are set
+}
+
+const (
+	runsPerCheck = 500
+	keysPerQuery = 500
+	// rowsWithin bounds the wait for a connection of the application's pool, and for its locks.
+	rowsWithin = 30 * time.Second
+)
+
+func (c *rowCheck) open(ctx context.Context, q *Queue, appDB *sql.DB) error {
+	if len(c.effects) == 0 {
+		return nil
+	}
+	c.queue = q
+	c.appDB = appDB
+	c.isOpen.Store(true)
+	return c.checkAll(ctx)
+}
+
+// checkAll checks every unfinished run. Before open it does nothing, since open calls it.
+func (c *rowCheck) checkAll(ctx context.Context) error {
+	if !c.isOpen.Load() {
+		return nil
+	}
+	var runs []int64
+	err := c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+		runs, err = tx.UnfinishedRuns()
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("list the unfinished runs: %w", err)
+	}
+	for some := range slices.Chunk(runs, runsPerCheck) {
+		err := c.checkRuns(ctx, some)
+		if err != nil {
+			return fmt.Errorf("look for the rows of done steps in comanda_tx_results: %w", err)
+		}
+	}
+	return nil
+}
+
+// checkRuns reads the steps first. A row commits before its step is done, so a step that ends meanwhile is not taken for lost.
+func (c *rowCheck) checkRuns(ctx context.Context, runs []int64) error {
+	var steps []store.TxStep
+	err := c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+		steps, err = tx.TxSteps(runs, c.effects)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	isStored, err := findRows(ctx, c.appDB, keysOf(steps))
+	if err != nil {
+		return err
+	}
+	return c.record(ctx, steps, isStored)
+}
+
+func (c *rowCheck) record(ctx context.Context, steps []store.TxStep, isStored map[string]bool) error {
+	steps = slices.DeleteFunc(steps, func(s store.TxStep) bool { return !s.IsNews(isStored) })
+	if len(steps) == 0 {
+		return nil
+	}
+	err := c.queue.current().DB.Update(ctx, func(tx *store.Tx) error { return tx.RecordTxRows(steps, isStored) })
+	if err != nil {
+		return err
+	}
+	lost := slices.DeleteFunc(steps, func(s store.TxStep) bool { return !s.IsLost(isStored) })
+	if len(lost) > 0 {
+		c.queue.config.Logger.Warn("done steps lack their rows in comanda_tx_results, as after a restore of the application's database, "+
+			"so their runs wait: see `comanda runs list --waiting`", "steps", len(lost), "first_run", lost[0].Run, "first_step", lost[0].Name)
+	}
+	return nil
+}
+
+func keysOf(steps []store.TxStep) (keys []string) {
+	for _, s := range steps {
+		keys = append(keys, s.Keys...)
+	}
+	return keys
+}
+
+// rowReader is the application's pool, or a transaction on it.
+type rowReader interface {
+	QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error)
+}
+
+// findRows returns those keys that have a success. A rejection and a fence are none.
+func findRows(ctx context.Context, db rowReader, keys []string) (isStored map[string]bool, err error) {
+	isStored = map[string]bool{}
+	for some := range slices.Chunk(keys, keysPerQuery) {
+		err := findSomeRows(ctx, db, some, isStored)
+		if err != nil {
+			return nil, err
+		}
+	}
+	return isStored, nil
+}
+
+func findSomeRows(ctx context.Context, db rowReader, keys []string, isStored map[string]bool) error {
+	ctx, cancel := context.WithTimeout(ctx, rowsWithin)
+	defer cancel()
+	var marks []string
+	var args []any
+	for i, key := range keys {
+		marks = append(marks, "$"+strconv.Itoa(i+1))
+		args = append(args, key)
+	}
+	const query = `SELECT idempotency_key FROM comanda_tx_results WHERE result IS NOT NULL AND idempotency_key IN (%s)`
+	rows, err := db.QueryContext(ctx, fmt.Sprintf(query, strings.Join(marks, ", ")), args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var key string
+		err := rows.Scan(&key)
+		if err != nil {
+			return err
+		}
+		isStored[key] = true
+	}
+	return rows.Err()
+}
+
+// lostRowError ends the transaction of an undo before its function is called.
+type lostRowError struct {
+	steps    []store.TxStep
+	isStored map[string]bool
+}
+
+func (lostRowError) Error() string {
+	return "the step that it undoes lacks its row in comanda_tx_results"
+}
+
+// guardUndos keeps a function from undoing a step that has lost its row.
+func (c *rowCheck) guardUndos(do txFunc) txFunc {
+	return func(ctx context.Context, tx *sql.Tx, t enqueue.Ticket, attempt int) (json.RawMessage, error) {
+		if store.IsUndoKey(t.Key) {
+			err := c.checkUndoneStep(ctx, tx, strings.TrimSuffix(t.Key, ":undo"))
+			if err != nil {
+				return nil, err
+			}
+		}
+		return do(ctx, tx, t, attempt)
+	}
+}
+
+// watch adds an effect to those that are checked, and stops the run of an undo that guardUndos has refused.
+func (c *rowCheck) watch(effect string, call node.Func) node.Func {
+	c.effects = append(c.effects, effect)
+	return func(ctx context.Context, t enqueue.Ticket, attempt int) (any, error) {
+		result, err := call(ctx, t, attempt)
+		lost, isLost := errors.AsType[lostRowError](err)
+		if !isLost {
+			return result, err
+		}
+		// The transaction has ended by now. On Queue.SQLite it held the write lock that this needs.
+		err = c.record(ctx, lost.steps, lost.isStored)
+		if err != nil {
+			return nil, rolledBack(fmt.Errorf("%w, and its run could not be stopped: %w", lost, err))
+		}
+		return nil, Later(0) // its run holds the next attempt back
+	}
+}
+
+// checkUndoneStep reads comanda's database only for a step without a row, which need not be a transactional one.
+func (c *rowCheck) checkUndoneStep(ctx context.Context, appTx *sql.Tx, key string) error {
+	isStored, err := findRows(ctx, appTx, []string{key})
+	if err != nil {
+		return fmt.Errorf("look for the row of the step that it undoes: %w", err)
+	}
+	if isStored[key] {
+		return nil
+	}
+	var steps []store.TxStep
+	err = c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+		steps, err = tx.TxStepsByKey(key, c.effects)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("read the step that it undoes: %w", err)
+	}
+	isStored, err = findRows(ctx, appTx, keysOf(steps))
+	if err != nil {
+		return fmt.Errorf("look for the rows of the step that it undoes: %w", err)
+	}
+	if slices.ContainsFunc(steps, func(s store.TxStep) bool { return s.IsLost(isStored) }) {
+		return lostRowError{steps, isStored}
+	}
+	return nil
+}
