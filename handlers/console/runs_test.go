@@ -443,6 +443,45 @@ func TestSecondCancellationAsksItsOwnQuestion(t *testing.T) {
 	f.says(run, "A person has cancelled the run")
 }
 
+func TestLostRowAsksItsOwnQuestion(t *testing.T) {
+	testrun.Slow(t, "many pages")
+	t.Parallel()
+	d := oneStep(workflow.Step{Undo: "seat.free"})
+	d.Steps = append(d.Steps, workflow.Step{Name: "approval", After: []string{"mail"}, Signal: "approved"})
+	f := newFlows(t, d)
+	lost, pruned := f.start("notify", `{}`, "ana"), f.start("notify", `{}`, "bea")
+	effect := d.Steps[0].Effect
+	f.succeed(effect, "null")
+	stale := f.says(lost + "/cancel")
+	f.update(func(tx *store.Tx) error {
+		tickets, err := tx.Tickets(store.TicketFilter{EffectType: effect, Limit: 2})
+		if err != nil {
+			return err
+		}
+		err = tx.ExpectTxRows([]int64{tickets[0].ID, tickets[1].ID})
+		if err != nil {
+			return err
+		}
+		ids, err := tx.UnfinishedRuns()
+		if err != nil {
+			return err
+		}
+		steps, err := tx.TxSteps(ids, []string{effect})
+		if err != nil {
+			return err
+		}
+		return tx.RecordTxRows(steps, nil)
+	})
+	f.plan()
+	f.says("/attention", "2 runs wait because done steps are missing")
+	stale.press(lost+"/act").wants(200, "Nothing was changed.")
+	question := f.says(lost, "its row is missing").open("A restore has taken it back: cancel")
+	question.wants(200, "So far there is nothing to undo.", "“mail”").press(lost+"/act").wants(200, "counts as not happened")
+	f.plan()
+	f.says(lost, "A person has cancelled the run")
+	f.says(pruned, "Take it as done, and continue").press(pruned+"/act").wants(200, "The step counts as done.")
+}
+
 func TestRunsAreFilteredAndPaged(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()

@@ -1,0 +1,306 @@
+package queue_test
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/handlers/app"
+	"comanda/relay/queue"
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
+	"comanda/store/testrun"
+)
+
+// movement is money or goods of one order.
+type movement struct {
+	Order string `json:"order"`
+	Cents int    `json:"cents"`
+}
+
+// wallets has two checkouts that charge 100 and 200 cents, await an approval, and then take the goods. In "gift" a child charges.
+type wallets struct {
+	checkout, gift *queue.Workflow[string, any]
+	approved       queue.Signal[bool]
+}
+
+const sqlCreateBooks = `CREATE TABLE app_books (ticket TEXT NOT NULL, order_key TEXT NOT NULL, cents INTEGER NOT NULL, goods INTEGER NOT NULL)`
+
+func bookEffect(name string, sign, goods int) *queue.Effect[movement] {
+	return queue.NewTxEffect(name, func(ctx context.Context, tx *sql.Tx, t queue.Ticket[movement]) (int, error) {
+		_, err := tx.ExecContext(ctx, `INSERT INTO app_books VALUES ($1, $2, $3, $4)`, t.Key, t.Payload.Order, sign*t.Payload.Cents, goods)
+		return 0, err
+	}, soon)
+}
+
+func newWallets() wallets {
+	const part = `{order: .input, cents: .item}`
+	w := wallets{approved: "approved"}
+	refund := bookEffect("wallet.refund", 1, 0)
+	charge := queue.Step{Name: "charge", Do: bookEffect("wallet.charge", -1, 0), Each: `[100, 200]`, Payload: part}
+	child := &queue.Workflow[string, any]{Name: "payment", Steps: []queue.Step{charge}}
+	charge.Undo, charge.UndoPayload = refund, part
+	approval := queue.Step{Name: "approval", After: []string{"charge"}, Signal: w.approved, FailWhen: ".result != true"}
+	take := queue.Step{Name: "take", After: []string{"approval"}, Do: bookEffect("stock.take", 0, 1), Pivot: true,
+		Payload: `{order: .input, cents: 0}`}
+	pickup := queue.Step{Name: "pickup", After: []string{"take"}, Signal: queue.Signal[bool]("picked")}
+	w.checkout = &queue.Workflow[string, any]{Name: "checkout", Steps: []queue.Step{charge, approval, take, pickup}}
+	byChild := queue.Step{Name: "charge", Do: child, Undo: refund, UndoPayload: `{order: .input, cents: 300}`}
+	w.gift = &queue.Workflow[string, any]{Name: "gift", Steps: []queue.Step{byChild, approval, take}}
+	return w
+}
+
+// books is what an order has done to its wallet and to the stock.
+type books struct{ cents, goods int }
+
+func booksOf(db *sql.DB, order string) (b books) {
+	const sums = `SELECT coalesce(sum(cents), 0), coalesce(sum(goods), 0) FROM app_books WHERE order_key = $1`
+	check(db.QueryRow(sums, order).Scan(&b.cents, &b.goods))
+	return b
+}
+
+// tryCommand reports whether a command has succeeded.
+func tryCommand(t *testing.T, database string, args ...string) bool {
+	return app.Main(t.Context(), args, app.Env{Stdout: io.Discard, Stderr: io.Discard, Environ: []string{"COMANDA_DB=" + database}}) == 0
+}
+
+// chargedRun is the run "1" of a workflow, which has charged and awaits its approval.
+type chargedRun struct {
+	queue.Run[string, any]
+	t      *testing.T
+	flow   *queue.Workflow[string, any]
+	config queue.Config
+	q      *queue.Queue
+	id     string
+}
+
+func newChargedRun(t *testing.T, flow *queue.Workflow[string, any]) *chargedRun {
+	r := &chargedRun{t: t, flow: flow, config: queue.Config{Database: storetest.Path(t), AppDB: ownDatabase(t), Tasks: []queue.Task{flow}}}
+	r.config.AppDB.SetMaxOpenConns(1)
+	must(r.config.AppDB.Exec(sqlCreateBooks))
+	r.open()
+	r.q.Start()
+	must(r.Start(t.Context(), nil, "1", nil))
+	must(queue.AwaitResult[any](t.Context(), r.Run, "charge"))
+	r.id = fmt.Sprint(must(r.Status(t.Context())).ID)
+	return r
+}
+
+func (r *chargedRun) open() {
+	r.q = open(r.t, r.config)
+	r.Run = r.flow.Run(r.q, "1")
+}
+
+func (r *chargedRun) restart() {
+	noError(r.t, r.q.Close())
+	r.open()
+	r.q.Start()
+}
+
+func (r *chargedRun) prune(keys string) {
+	must(r.config.AppDB.Exec(`DELETE FROM comanda_tx_results WHERE idempotency_key LIKE $1`, keys))
+}
+
+// takeBack does to some tickets what a restore would.
+func (r *chargedRun) takeBack(keys string) {
+	r.prune(keys)
+	must(r.config.AppDB.Exec(`DELETE FROM app_books WHERE ticket LIKE $1`, keys))
+}
+
+func (r *chargedRun) decide(isApproved bool) {
+	must(r.Signal(r.t.Context(), nil, newWallets().approved.Event("decision", isApproved)))
+}
+
+func (r *chargedRun) command(args string) string {
+	r.t.Helper()
+	return command(r.t, r.config.Database, strings.Fields(strings.ReplaceAll(args, "ID", r.id))...)
+}
+
+func (r *chargedRun) await(state, waitsFor string) (status queue.RunStatus) {
+	r.t.Helper()
+	testrun.Await(r.t, "the run to be "+state+" "+waitsFor, func() bool {
+		status = must(r.Status(r.t.Context()))
+		isPlanned := rows(r.t, r.config.Database, `SELECT id FROM runs WHERE due = 1`) == "[]"
+		return isPlanned && status.State == state && status.WaitsFor == waitsFor
+	})
+	return status
+}
+
+func (r *chargedRun) wantBooks(cents, goods int) {
+	r.t.Helper()
+	got := booksOf(r.config.AppDB, "1")
+	if got != (books{cents, goods}) {
+		r.t.Fatalf("the books are %+v, want %d cents and %d goods", got, cents, goods)
+	}
+}
+
+func TestUndoOfALostChargeWaits(t *testing.T) {
+	for _, flow := range []*queue.Workflow[string, any]{newWallets().checkout, newWallets().gift} {
+		r := newChargedRun(t, flow)
+		r.takeBack("%")
+		r.decide(false)
+		r.await("rolling_back", "lost_row")
+		wantError(t, errOf(r.Await(t.Context())), queue.ErrNeedsOperator, "charge: lost_row")
+		wantText(t, r.command("runs show ID"), "--not-sent charge")
+		for _, wrong := range [][]string{nil, {"--not-sent", "take"}} {
+			if tryCommand(t, r.config.Database, append([]string{"runs", "cancel", r.id}, wrong...)...) {
+				t.Fatalf("the cancellation %v was accepted", wrong)
+			}
+		}
+		r.command("runs cancel ID --not-sent charge")
+		status := r.await("rolled_back", "")
+		r.wantBooks(0, 0)
+		if status.Err.Incomplete || len(status.StaysDone) > 1 {
+			t.Errorf("%s ends as %+v", flow.Name, status)
+		}
+	}
+}
+
+func TestOnlyTheLostElementIsNotRefunded(t *testing.T) {
+	r := newChargedRun(t, newWallets().checkout)
+	r.takeBack("%:charge:1")
+	r.restart()
+	r.decide(true)
+	r.await("running", "lost_row")
+	must(r.Cancel(t.Context(), nil))
+	r.await("rolling_back", "lost_row")
+	r.wantBooks(-100, 0)
+	r.command("runs cancel ID --not-sent charge")
+	r.await("cancelled", "")
+	r.wantBooks(0, 0)
+}
+
+func TestPrunedStepIsTakenAsDone(t *testing.T) {
+	for _, flow := range []*queue.Workflow[string, any]{newWallets().checkout, newWallets().gift} {
+		r := newChargedRun(t, flow)
+		r.prune("%")
+		r.restart()
+		r.await("running", "lost_row")
+		r.command("runs continue ID")
+		r.restart()
+		r.decide(false)
+		r.await("rolled_back", "")
+		r.wantBooks(0, 0)
+	}
+}
+
+func TestLostPivotIsAskedAboutFirst(t *testing.T) {
+	r := newChargedRun(t, newWallets().checkout)
+	r.decide(true)
+	must(queue.AwaitResult[int](t.Context(), r.Run, "take"))
+	r.takeBack("%:take:0")
+	r.takeBack("%:charge:1")
+	r.restart()
+	r.command("runs cancel ID --not-sent take")
+	r.await("rolling_back", "lost_row")
+	r.command("runs cancel ID --not-sent charge")
+	r.await("cancelled", "")
+	r.wantBooks(0, 0)
+}
+
+func TestLostUndoLeavesItsStepDone(t *testing.T) {
+	flow := newWallets().checkout
+	stuck := queue.NewEffect("app.release", func(context.Context, queue.Ticket[string]) error { return queue.ErrPermanent }, nil)
+	flow.Steps[0].After = []string{"reserve"}
+	flow.Steps = append(flow.Steps, queue.Step{Name: "reserve", Do: nothing[string]("reserve"), Undo: stuck, UndoPayload: ".input"})
+	r := newChargedRun(t, flow)
+	r.decide(false)
+	r.await("rolling_back", "refused")
+	r.takeBack("%:undo")
+	r.restart()
+	wantText(t, r.command("runs show ID"), "the undo of")
+	r.command("runs cancel ID --not-sent charge")
+	r.await("rolling_back", "refused")
+	noError(t, r.q.Discard(t.Context(), "comanda.step:1:reserve:0:undo", queue.Act{Reason: "by hand"}))
+	wantText(t, fmt.Sprint(r.await("rolled_back", "").StaysDone), "charge")
+}
+
+func TestLostRowOutlastsARestoreAndItsDeadline(t *testing.T) {
+	pgtest.FileOnly(t, "the command restore")
+	flow := newWallets().checkout
+	flow.Deadline = time.Hour
+	r := newChargedRun(t, flow)
+	r.takeBack("%")
+	noError(t, r.q.Close())
+	r.open()
+	storetest.Exec(t, r.config.Database, `UPDATE run_timers SET due_at = 1`)
+	r.q.Start()
+	testrun.Await(t, "the deadline", func() bool { return rows(t, r.config.Database, `SELECT cancelled_by FROM runs`) == "[[deadline]]" })
+	r.await("running", "lost_row")
+	noError(t, r.q.Close())
+
+	backup := filepath.Join(t.TempDir(), "backup.db")
+	command(t, r.config.Database, "backup", backup)
+	command(t, r.config.Database, "restore", backup)
+	wantText(t, r.command("runs continue --restored --yes"), "no run waits")
+	r.open()
+	r.command("runs continue ID")
+	wantText(t, must(r.Status(t.Context())).WaitsFor, "restored")
+	r.wantBooks(0, 0)
+}
+
+func TestLostRowHoldsAPlannedStepUntilItIsBack(t *testing.T) {
+	r := newChargedRun(t, newWallets().checkout)
+	r.command("targets pause stock.take")
+	r.decide(true)
+	awaitState(t, r.q, "comanda.step:1:take:0", "pending")
+	must(r.config.AppDB.Exec(`CREATE TABLE app_copy AS SELECT * FROM comanda_tx_results`))
+	r.prune("%")
+	r.restart()
+	r.command("targets resume stock.take")
+	testrun.Await(t, "the gate", func() bool {
+		return strings.Contains(must(r.q.Ticket(t.Context(), "comanda.step:1:take:0")).Detail, "waits for a person")
+	})
+	r.wantBooks(-300, 0)
+
+	must(r.config.AppDB.Exec(`INSERT INTO comanda_tx_results SELECT * FROM app_copy`))
+	r.restart()
+	awaitState(t, r.q, "comanda.step:1:take:0", "done")
+}
+
+func TestFileThatGoesBackUnderTheProgramIsChecked(t *testing.T) {
+	pgtest.FileOnly(t, "only a file reads an application's table")
+	r := newChargedRun(t, newWallets().checkout)
+	r.takeBack("%")
+	must(r.config.AppDB.Exec(`VACUUM`)) // like a restore by SQLite's backup API, it changes the schema version
+	r.await("running", "lost_row")
+}
+
+func TestStepWithAnotherSuccessIsNotChecked(t *testing.T) {
+	flow := newWallets().checkout
+	transactional := flow.Steps[0].Do
+	flow.Steps[0].Do = nothing[movement]("wallet.charge")
+	r := newChargedRun(t, flow)
+	flow.Steps[0].Do = transactional
+	r.restart()
+	r.decide(false)
+	r.await("rolled_back", "")
+}
+
+func TestStepThatWasResolvedByHandIsNotChecked(t *testing.T) {
+	w := newWriter(t, func(_ context.Context, tx *sql.Tx, _ int) error { return tx.Commit() })
+	flow := &queue.Workflow[int, any]{Name: "w", Steps: []queue.Step{
+		{Name: "a", Do: w.Effect}, {Name: "b", After: []string{"a"}, Signal: newWallets().approved}}}
+	config := queue.Config{Database: storetest.Path(t), AppDB: w.db, Tasks: []queue.Task{flow}}
+	q := open(t, config)
+	q.Start()
+	must(flow.Run(q, "1").Start(t.Context(), nil, 0, nil))
+	awaitState(t, q, "comanda.step:1:a:0", "review")
+	noError(t, q.Resolve(t.Context(), "comanda.step:1:a:0", true, queue.Act{Reason: "looked"}))
+	status := must(flow.Run(open(t, config), "1").Status(t.Context()))
+	if status.WaitsFor == "lost_row" {
+		t.Error("the run waits for a row that never had a result")
+	}
+}
+
+func TestProgramWithoutTheEffectChecksNoRow(t *testing.T) {
+	r := newChargedRun(t, newWallets().checkout)
+	r.prune("%")
+	open(t, queue.Config{Database: r.config.Database, AppDB: r.config.AppDB, Tasks: []queue.Task{bookEffect("other", 1, 0)}})
+	r.await("running", "")
+}
