@@ -479,7 +479,7 @@ func TestLostRowAsksItsOwnQuestion(t *testing.T) {
 	question.wants(200, "So far there is nothing to undo.", "“mail”").press(lost+"/act").wants(200, "counts as not happened")
 	f.plan()
 	f.says(lost, "A person has cancelled the run")
-	f.says(pruned, "Take it as done, and continue").press(pruned+"/act").wants(200, "The step counts as done.")
+	f.says(pruned, "Take it as done, and continue").press(pruned+"/act", "do", "continue").wants(200, "The step counts as done.")
 }
 
 func TestRunsAreFilteredAndPaged(t *testing.T) {

@@ -131,6 +131,17 @@ func (r *chargedRun) await(state, waitsFor string) (status queue.RunStatus) {
 	return status
 }
 
+func (r *chargedRun) awaitHeld(key string) {
+	r.t.Helper()
+	testrun.Await(r.t, key+" to be held back", func() bool {
+		status, _ := r.q.Ticket(r.t.Context(), key) // it may not be planned yet
+		if status.State == "done" {
+			r.t.Fatalf("%s was sent", key)
+		}
+		return strings.Contains(status.Detail, "waits for a person")
+	})
+}
+
 func (r *chargedRun) wantBooks(cents, goods int) {
 	r.t.Helper()
 	got := booksOf(r.config.AppDB, "1")
@@ -240,7 +251,7 @@ func TestLostRowOutlastsARestoreAndItsDeadline(t *testing.T) {
 	wantText(t, r.command("runs continue --restored --yes"), "no run waits")
 	r.open()
 	r.command("runs continue ID")
-	wantText(t, must(r.Status(t.Context())).WaitsFor, "restored")
+	wantText(t, rows(t, r.config.Database, `SELECT waits_for FROM runs`), "restored")
 	r.wantBooks(0, 0)
 }
 
@@ -253,9 +264,7 @@ func TestLostRowHoldsAPlannedStepUntilItIsBack(t *testing.T) {
 	r.prune("%")
 	r.restart()
 	r.command("targets resume stock.take")
-	testrun.Await(t, "the gate", func() bool {
-		return strings.Contains(must(r.q.Ticket(t.Context(), "comanda.step:1:take:0")).Detail, "waits for a person")
-	})
+	r.awaitHeld("comanda.step:1:take:0")
 	r.wantBooks(-300, 0)
 
 	must(r.config.AppDB.Exec(`INSERT INTO comanda_tx_results SELECT * FROM app_copy`))
@@ -292,10 +301,40 @@ func TestStepThatWasResolvedByHandIsNotChecked(t *testing.T) {
 	must(flow.Run(q, "1").Start(t.Context(), nil, 0, nil))
 	awaitState(t, q, "comanda.step:1:a:0", "review")
 	noError(t, q.Resolve(t.Context(), "comanda.step:1:a:0", true, queue.Act{Reason: "looked"}))
-	status := must(flow.Run(open(t, config), "1").Status(t.Context()))
-	if status.WaitsFor == "lost_row" {
+	open(t, config)
+	if strings.Contains(rows(t, config.Database, `SELECT waits_for FROM runs`), "lost_row") {
 		t.Error("the run waits for a row that never had a result")
 	}
+}
+
+func TestStepOfAnEarlierReleaseIsCheckedOnceItsRowWasSeen(t *testing.T) {
+	r := newChargedRun(t, newWallets().checkout)
+	storetest.Exec(t, r.config.Database, `UPDATE run_steps SET tx_row = ''`)
+	r.prune("%:charge:0")
+	r.restart()
+	r.await("running", "")
+	r.takeBack("%")
+	r.restart()
+	r.await("running", "lost_row")
+}
+
+func TestLostRowOfARunningChildHoldsItsTree(t *testing.T) {
+	child := newWallets().checkout
+	sibling := queue.Step{Name: "ship", After: []string{"go"}, Do: bookEffect("ship", 0, 1), Payload: `{order: .input, cents: 0}`}
+	parent := &queue.Workflow[string, any]{Name: "parent", Steps: []queue.Step{
+		{Name: "charge", Do: nothing[string]("first")}, {Name: "buy", Do: child}, {Name: "go", Signal: child.Steps[1].Signal}, sibling}}
+	r := newChargedRun(t, parent)
+	must(queue.AwaitResult[any](t.Context(), child.Run(r.q, "comanda.step:1:buy:0"), "charge"))
+	r.takeBack("%")
+	r.restart()
+	r.decide(true)
+	r.awaitHeld("comanda.step:1:ship:0")
+	r.command("runs cancel ID")
+	r.await("rolling_back", "child")
+	childID := must(child.Run(r.q, "comanda.step:1:buy:0").Status(t.Context())).ID
+	r.command(fmt.Sprint("runs cancel ", childID, " --not-sent charge"))
+	r.await("cancelled", "")
+	r.wantBooks(0, 0)
 }
 
 func TestProgramWithoutTheEffectChecksNoRow(t *testing.T) {

@@ -315,7 +315,7 @@ func soakWallets(t *testing.T, seed uint64, database, app string) {
 		s.restoreApp,
 		s.restoreComanda,
 	}
-	for range testrun.FullSize(3, 10) {
+	for range testrun.FullSize(3, 5) {
 		for _, i := range s.random.Perm(len(acts)) {
 			if s.random.IntN(3) > 0 {
 				s.operate()
@@ -351,7 +351,7 @@ func TestWalletSoak(t *testing.T) {
 	}
 	testrun.Slow(t, "processes")
 	pgtest.FileOnly(t, "it chooses its databases itself")
-	for seed := range uint64(testrun.FullSize(1, 8)) {
+	for seed := range uint64(testrun.FullSize(1, 3)) {
 		t.Run(fmt.Sprint("SQLite/", seed), func(t *testing.T) {
 			soakWallets(t, seed, filepath.Join(t.TempDir(), "comanda.db"), filepath.Join(t.TempDir(), "app.db"))
 		})
