@@ -214,6 +214,19 @@ func TestLostPivotIsAskedAboutFirst(t *testing.T) {
 	r.wantBooks(0, 0)
 }
 
+func TestLostPivotRefundsNoParcelThatHasLeft(t *testing.T) {
+	flow := newWallets().checkout
+	flow.Steps = append(flow.Steps, queue.Step{Name: "ship", After: []string{"take"}, Do: nothing[string]("ship")})
+	r := newChargedRun(t, flow)
+	r.decide(true)
+	must(queue.AwaitResult[any](t.Context(), r.Run, "ship"))
+	r.takeBack("%:take:0")
+	r.restart()
+	r.command("runs cancel ID --not-sent take")
+	r.await("rolling_back", "irreversible")
+	r.wantBooks(-300, 0)
+}
+
 func TestLostUndoLeavesItsStepDone(t *testing.T) {
 	flow := newWallets().checkout
 	stuck := queue.NewEffect("app.release", func(context.Context, queue.Ticket[string]) error { return queue.ErrPermanent }, nil)
@@ -322,7 +335,8 @@ func TestLostRowOfARunningChildHoldsItsTree(t *testing.T) {
 	child := newWallets().checkout
 	sibling := queue.Step{Name: "ship", After: []string{"go"}, Do: bookEffect("ship", 0, 1), Payload: `{order: .input, cents: 0}`}
 	parent := &queue.Workflow[string, any]{Name: "parent", Steps: []queue.Step{
-		{Name: "charge", Do: nothing[string]("first")}, {Name: "buy", Do: child}, {Name: "go", Signal: child.Steps[1].Signal}, sibling}}
+		{Name: "charge", Do: nothing[string]("first")}, {Name: "buy", Do: child, Undo: nothing[any]("unbuy")},
+		{Name: "go", Signal: child.Steps[1].Signal}, sibling}}
 	r := newChargedRun(t, parent)
 	must(queue.AwaitResult[any](t.Context(), child.Run(r.q, "comanda.step:1:buy:0"), "charge"))
 	r.takeBack("%")

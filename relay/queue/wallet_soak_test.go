@@ -250,7 +250,7 @@ func (s *walletSoak) operate() (allEnded bool) {
 			}
 		case r.WaitsFor == workflow.WaitsRestored && s.isCancelled[r.Key]:
 			tryCommand(s.t, s.database, "runs", "cancel", id)
-		case r.WaitsFor == workflow.WaitsRestored:
+		case r.WaitsFor == workflow.WaitsRestored, r.WaitsFor == workflow.WaitsIrreversible:
 			tryCommand(s.t, s.database, "runs", "continue", id)
 		case r.WaitsFor == workflow.WaitsChildFailed:
 			s.settleChild(r)

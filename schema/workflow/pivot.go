@@ -86,7 +86,9 @@ func (p *planner) stopRollback(pivot Ticket) {
 	}
 }
 
-// reliesOnPivot reports whether a pivot marks the run's point of no return. One that was skipped marks nothing.
+// reliesOnPivot reports whether a pivot marks the run's point of no return. One that was skipped marks nothing. Nor does
+// one that was lost, since the steps after it may have happened.
 func (p *planner) reliesOnPivot() bool {
-	return slices.ContainsFunc(p.workflow.steps, func(s *step) bool { return s.Pivot && !p.hasEnded(s) })
+	hasLostPivot := p.hasTicket(func(s *step, t Ticket) bool { return s.Pivot && t.IsLost })
+	return !hasLostPivot && slices.ContainsFunc(p.workflow.steps, func(s *step) bool { return s.Pivot && !p.hasEnded(s) })
 }

@@ -295,5 +295,33 @@ func (tx *Tx) cancelWithoutStep(r Run) error {
 	if err != nil {
 		return err
 	}
+	err = tx.keepQuestionsAfterPivot(r)
+	if err != nil {
+		return err
+	}
 	return tx.askAboutRows(r.ID)
+}
+
+const sqlUnacknowledge = `UPDATE run_steps SET acknowledged = 0 WHERE run_id = $1 AND step = $2 AND undo = 0`
+
+// keepQuestionsAfterPivot has the rollback ask before it refunds a parcel that has left after a lost pivot. The operator has only
+// answered for the pivot.
+func (tx *Tx) keepQuestionsAfterPivot(r Run) error {
+	definition, err := tx.WorkflowDefinition(r.digest)
+	if err != nil {
+		return err
+	}
+	if !stepNamed(definition, r.WaitsStep).Pivot {
+		return nil
+	}
+	for _, s := range definition.Steps {
+		if !slices.Contains(ancestorsOf(definition, s.Name), r.WaitsStep) {
+			continue
+		}
+		err := tx.sql.Do(sqlUnacknowledge, r.ID, s.Name)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
