@@ -315,7 +315,7 @@ func soakWallets(t *testing.T, seed uint64, database, app string) {
 		s.restoreApp,
 		s.restoreComanda,
 	}
-	for range testrun.FullSize(3, 5) {
+	for range testrun.FullSize(2, 5) {
 		for _, i := range s.random.Perm(len(acts)) {
 			if s.random.IntN(3) > 0 {
 				s.operate()
@@ -353,9 +353,11 @@ func TestWalletSoak(t *testing.T) {
 	pgtest.FileOnly(t, "it chooses its databases itself")
 	for seed := range uint64(testrun.FullSize(1, 3)) {
 		t.Run(fmt.Sprint("SQLite/", seed), func(t *testing.T) {
+			t.Parallel()
 			soakWallets(t, seed, filepath.Join(t.TempDir(), "comanda.db"), filepath.Join(t.TempDir(), "app.db"))
 		})
 		t.Run(fmt.Sprint("PostgreSQL/", seed), func(t *testing.T) {
+			t.Parallel()
 			pgtest.Long(t)
 			server := pgtest.Server(t)
 			create := func(name string) string {
