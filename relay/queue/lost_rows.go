@@ -95,7 +95,8 @@ func (c *rowCheck) record(ctx context.Context, steps []store.TxStep, isStored ma
 	lost := slices.DeleteFunc(steps, func(s store.TxStep) bool { return !s.IsLost(isStored) })
 	if len(lost) > 0 {
 		c.queue.config.Logger.Warn("done steps lack their rows in comanda_tx_results, as after a restore of the application's database, "+
-			"so their runs wait: see `comanda runs list --waiting`", "steps", len(lost), "first_run", lost[0].Run, "first_step", lost[0].Name)
+			"so their runs wait: see `comanda runs list --waiting`",
+			"steps", len(lost), "first_run", lost[0].Run, "first_step", lost[0].Name)
 	}
 	return nil
 }

@@ -29,7 +29,8 @@ type wallets struct {
 	approved       queue.Signal[bool]
 }
 
-const sqlCreateBooks = `CREATE TABLE app_books (ticket TEXT NOT NULL, order_key TEXT NOT NULL, cents INTEGER NOT NULL, goods INTEGER NOT NULL)`
+const sqlCreateBooks = `CREATE TABLE app_books (
+	ticket TEXT NOT NULL, order_key TEXT NOT NULL, cents INTEGER NOT NULL, goods INTEGER NOT NULL)`
 
 func bookEffect(name string, sign, goods int) *queue.Effect[movement] {
 	return queue.NewTxEffect(name, func(ctx context.Context, tx *sql.Tx, t queue.Ticket[movement]) (int, error) {

@@ -14,7 +14,7 @@ import (
 // The acts of a person on a run.
 const (
 	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
-	RunContinue = "continue" // after a restore, a lost row, a rollback's question, a failed child, or a plan that has crashed or lacked memory
+	RunContinue = "continue" // after a restore, a lost row, a rollback's question, a failed child, or a plan that has failed
 	RunEnd      = "end"      // after a rollback's question: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's expressions
 	RunSupply   = "supply"   // a result that is missing, or that of a failed child
@@ -65,7 +65,7 @@ var runObjections = map[string]string{
 	"not_asking":     "waits for no decision about a step that can't be undone: to stop a run, cancel it",
 	"maybe_sent":     "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
 	"other_step":     "is in no rollback that waits to hear whether this step was sent",
-	"lost_row":       "has a done step without its row in comanda_tx_results: continue it if that row was pruned, or else name the step as not sent",
+	"lost_row":       "has a done step without its row in comanda_tx_results: continue it if that was pruned, or name the step as not sent",
 	"not_held":       "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
 	"not_waiting":    "has started all steps that have changed, and has no payload that can be rebuilt",
 	"unchanged":      "has today's expressions already: fix the workflow in the settings, and start comanda with them",

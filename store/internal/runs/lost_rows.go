@@ -59,7 +59,8 @@ const (
 	FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id`
 	// A step of an earlier release is marked once its row is found. One that an operator has resolved has no successful send.
 	mayHaveRows = `(s.tx_row IN ('` + rowStored + `', '` + rowMissing + `') OR s.tx_row = '' AND (s.child || '' = 'completed'
-		OR s.child = '' AND (SELECT 1 FROM attempts WHERE ticket_id = s.ticket_id AND kind = 'send' AND outcome || '' = 'done' LIMIT 1) IS NOT NULL))`
+		OR s.child = '' AND (SELECT 1 FROM attempts WHERE ticket_id = s.ticket_id
+			AND kind = 'send' AND outcome || '' = 'done' LIMIT 1) IS NOT NULL))`
 
 	sqlTxSteps     = selectTxSteps + ` WHERE s.run_id` + inList + ` AND ` + mayHaveRows
 	sqlTxStepByKey = selectTxSteps + ` WHERE outbox.idempotency_key = $1 AND s.tx_row <> '` + rowPruned + `'`

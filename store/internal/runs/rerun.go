@@ -63,7 +63,8 @@ const (
 	sqlRepeatedSteps = `SELECT workflow, step, count(*) FILTER (WHERE NOT is_undone), count(*) FILTER (WHERE is_undone) FROM (
 	SELECT (SELECT workflow FROM runs WHERE id = s.run_id) AS workflow, s.step,
 		coalesce((SELECT (SELECT status = 'done' FROM outbox AS t WHERE t.id = u.ticket_id) FROM run_steps AS u
-			WHERE u.run_id = s.run_id AND u.step = s.step AND u.undo = 1 AND u.item = s.item AND u.tx_row <> '` + rowLost + `'), FALSE) AS is_undone
+			WHERE u.run_id = s.run_id AND u.step = s.step AND u.undo = 1 AND u.item = s.item
+			AND u.tx_row <> '` + rowLost + `'), FALSE) AS is_undone
 	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND s.undo = 0 AND s.child_id IS NULL AND s.tx_row <> '` + rowLost + `'
 		AND outbox.effect_type || '' <> '` + form.TicketSignal + `'
 		AND (outbox.status || '' = 'done' OR (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key) IS NOT NULL

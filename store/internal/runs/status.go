@@ -21,8 +21,8 @@ type ticketFacts struct {
 const (
 	factColumns = `s.passed, coalesce(outbox.status, 'review'), coalesce(outbox.cause, ''),
 	CASE WHEN outbox.id IS NULL THEN TRUE WHEN outbox.status = 'done' THEN FALSE ELSE ` + outbox.StepIsInDoubt + ` END,
-	CASE WHEN outbox.id IS NULL THEN FALSE WHEN outbox.status = 'done' THEN TRUE ELSE ` + outbox.StepHasHappened + ` END, s.child, s.child_decision,
-	s.tx_row`
+	CASE WHEN outbox.id IS NULL THEN FALSE WHEN outbox.status = 'done' THEN TRUE ELSE ` + outbox.StepHasHappened + ` END,
+	s.child, s.child_decision, s.tx_row`
 	// hasHappened goes by a child's outcome, since its ticket is done from its start.
 	hasHappened = `CASE WHEN s.tx_row = '` + rowLost + `' THEN FALSE
 	WHEN s.child = '' THEN ` + outbox.StepHasHappened + ` ELSE s.child = 'completed' OR s.child_decision = 'done' END`

@@ -430,7 +430,7 @@ func (a Act) says(r Report) string {
 	case n == 0:
 		return "this does nothing"
 	case a.NotSent != "" && r.Runs[0].waitedFor == workflow.WaitsLostRow:
-		return "this cancels the run, on your word that a restore has taken back what lacks its row of step " + a.NotSent + ": no undo goes out for that"
+		return "this cancels the run, on your word that a restore has taken back the missing work of step " + a.NotSent
 	case a.NotSent != "":
 		return "this goes on with the rollback, on your word that step " + a.NotSent + " was not sent"
 	case a.Do == store.RunCancel && r.Compensation.Names(compensation.StaysIfDone) != "":

@@ -257,8 +257,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 		if ref.Undo {
 			outcome = "lets the rollback end without that undo, which you then redo by hand"
 		}
-		advice = fmt.Sprintf("look for its work in the application's tables. If a restore has taken that back, `comanda runs cancel %d --not-sent %s` %s. "+
-			"If the row was only pruned, or you have redone the work by hand, `comanda runs continue %[1]d` takes it as done", r.ID, ref.Step, outcome)
+		advice = fmt.Sprintf("look for its work in the application's tables. If a restore has taken that back, "+
+			"`comanda runs cancel %d --not-sent %s` %s. If the row was only pruned, or you have redone the work by hand, "+
+			"`comanda runs continue %[1]d` takes it as done", r.ID, ref.Step, outcome)
 		if r.blockingPivot != "" {
 			advice = "say by `comanda tickets resolve` whether step " + r.blockingPivot + " has happened, and " + advice
 		}
