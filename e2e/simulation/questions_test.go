@@ -214,7 +214,7 @@ func (w *walk) causeOfStop(o *order, t ticket) string {
 		return "a refund is beyond the limit"
 	case t.refund() && o.payment.gateway.garbledLong():
 		return "a gateway's list is garbled for an hour"
-	case o.shaken && (t.Failures+1 >= w.settings.budget || t.LookupsAreSpent()):
+	case o.shaken && (t.Failures+1 >= w.settings.budget || t.failedLookups(max(5, w.settings.budget))):
 		return "a ticket has failed as often as the settings allow"
 	case o.shaken && (!finds || strings.Contains(t.Detail, "no finished one to test the lookup with")):
 		return unknownOutcome

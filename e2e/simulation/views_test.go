@@ -4,6 +4,7 @@ package simulation
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -44,6 +45,10 @@ func (t ticket) handsOn() bool  { return t.Effect == "courier" }
 func (t ticket) stopped() bool  { return t.Status == "dead" || t.Status == "review" }
 func (t ticket) inReview() bool { return t.Status == "review" }
 func (t ticket) onRail() bool   { return t.Status == "pending" || t.Status == "processing" }
+
+func (t ticket) failedLookups(times int) bool {
+	return strings.HasPrefix(t.Detail, fmt.Sprintf("could not ask the target %d times", times))
+}
 
 // awaitsCatchUp reports whether it is in the list of a restore.
 func (t ticket) awaitsCatchUp() bool {

@@ -64,7 +64,7 @@ var runObjections = map[string]string{
 	"asks":           "waits for your decision about a step that can't be undone: continue the run, or end it",
 	"not_asking":     "waits for no decision about a step that can't be undone: to stop a run, cancel it",
 	"maybe_sent":     "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
-	"other_step":     "is in no rollback that waits to hear whether this step was sent",
+	"other_step":     "is in no rollback that waits to hear whether this step was sent, and has not lost that step's row: `comanda runs show` names the step",
 	"lost_row":       "has a done step without its row in comanda_tx_results: continue it if that was pruned, or name the step as not sent",
 	"not_held":       "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
 	"not_waiting":    "has started all steps that have changed, and has no payload that can be rebuilt",

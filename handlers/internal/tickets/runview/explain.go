@@ -223,7 +223,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 		advice += fmt.Sprintf("; `comanda tickets show %d` says how it was done, and a lookup gives a result only with lookup-result", ticket)
 	case workflow.WaitsExpression:
 		cause = fmt.Sprintf("an expression of %s has failed: %s", r.wholeName(ref), r.WaitsDetail)
-		advice = fmt.Sprintf("fix it in the settings, restart comanda, then `comanda runs refresh %d`%s", r.ID, orCancel)
+		advice = fmt.Sprintf("fix it in the settings or in your Go program, restart, then `comanda runs refresh %d`%s", r.ID, orCancel)
 	case workflow.WaitsMemory:
 		cause = fmt.Sprintf("the expressions of %s, with the results that they read, need more memory than the process can spare", r.wholeName(ref))
 		advice = fmt.Sprintf("restart comanda with more memory, or with expressions that need less and then `comanda runs refresh %d`%s", r.ID, orCancel)
