@@ -68,11 +68,35 @@ func (w *walk) pay(r *flowRun) {
 	c.id = w.newID("pay-")
 	c.happenedAt = time.Now()
 	c.told = true
+	isByHand := crc32.ChecksumIEEE([]byte(c.id))%3 == 0 && w.signalByHand(r, c.id)
 	w.sendPayment(r, c.id)
 	r.noteExpiry()
 	r.isPaidInTime = !r.mayStop
 	r.judged = false
 	w.counts.add(fmt.Sprint("a payment is in time: ", r.isPaidInTime))
+	if isByHand && w.awaitPayment(r, c.id, "done") {
+		w.counts.add("a payment repeats an operator's signal")
+	}
+}
+
+// signalByHand reports whether the operator's signal is accepted, which it is not before the run's start or after its end.
+func (w *walk) signalByHand(r *flowRun, id string) bool {
+	for _, l := range items[listedRun](w.box, "/api/runs?key="+r.key+"&") {
+		w.tellRun(r, "the operator signals the payment %s", id)
+		return w.box.post(fmt.Sprint("/api/runs/", l.ID, "/signal"), object{"signal": "paid", "data": object{"id": id}}).taken()
+	}
+	return false
+}
+
+// awaitPayment reports whether a payment's ticket reaches a status in time.
+func (w *walk) awaitPayment(r *flowRun, id, status string) bool {
+	for began := time.Now(); w.ticketForRun(id).Status != status; w.pass(time.Second) {
+		if time.Since(began) > alertWithin {
+			w.faultOfRun(r, lostAcknowledged, "its payment %s is %s, want %s", id, w.ticketForRun(id).Status, status)
+			return false
+		}
+	}
+	return true
 }
 
 func (w *walk) sendPayment(r *flowRun, id string) {
@@ -115,13 +139,9 @@ func (w *walk) ticketForRun(key string) (found ticket) {
 func (w *walk) payAgain(r *flowRun) {
 	id := w.newID("pay-")
 	w.sendPayment(r, id)
-	for began := time.Now(); w.ticketForRun(id).Status != "dead"; w.pass(time.Second) {
-		if time.Since(began) > alertWithin {
-			w.faultOfRun(r, lostAcknowledged, "its second payment is %s", w.ticketForRun(id).Status)
-			return
-		}
+	if w.awaitPayment(r, id, "dead") {
+		w.counts.add("a second payment is a dead letter")
 	}
-	w.counts.add("a second payment is a dead letter")
 }
 
 // withOpenPayments lists the runs that a payment may still take up again.

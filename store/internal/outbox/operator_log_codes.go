@@ -37,6 +37,8 @@ const (
 	LogRunRefreshed ActCode = "run.refreshed"
 	LogRunSupplied  ActCode = "run.supplied"  // its detail is the step
 	LogRunSignalled ActCode = "run.signalled" // its detail is the signal
+
+	LogSignalRepeated ActCode = "signal.repeated" // its subject is the ticket of an operator's signal, and its detail the repeat's key
 )
 
 // The other lines that the store reads.
@@ -90,6 +92,7 @@ var actions = map[ActCode]string{
 	LogRunRefreshed:      "run took new expressions",
 	LogRunSupplied:       "run got a result",
 	LogRunSignalled:      "run got a signal",
+	LogSignalRepeated:    "signal repeated",
 	LogSettingsMissing:   "settings missing",
 	LogSettingsComplete:  "settings complete",
 	LogTookOver:          "copy took over",

@@ -75,6 +75,7 @@ var runObjections = map[string]string{
 	"unknown_signal": "has no step that waits for a signal with this name",
 	"second_signal":  "has this signal already",
 	"compensated":    "is a rerun, and an earlier run has compensated a signal with the same data",
+	repeated:         "has taken a signal with the same data already, or another run of its chain has",
 	"late_signal":    "does not wait for this signal any more",
 }
 

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"reflect"
 	"slices"
+	"strings"
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
@@ -139,14 +140,34 @@ func (tx *Tx) wasCompensated(chainKey string, s form.Signal) (bool, error) {
 	return false, nil
 }
 
-// isSameJSON ignores white space, escapes and the order of members. It compares numbers as they are written, since a float
-// would make two long ids equal.
+// isSameJSON ignores white space, escapes and the order of members, and the zeros that end a fraction. Otherwise it compares numbers
+// as they are written, since a float would make two long ids equal.
 func isSameJSON(a, b []byte) bool {
 	decode := func(text []byte) (value any) {
 		decoder := json.NewDecoder(bytes.NewReader(text))
 		decoder.UseNumber()
 		_ = decoder.Decode(&value) // form.ReadSignal has checked both
-		return value
+		return withoutTrailingZeros(value)
 	}
 	return reflect.DeepEqual(decode(a), decode(b))
+}
+
+// withoutTrailingZeros turns each 80.50 in a decoded value into 80.5, and 80.00 into 80.
+func withoutTrailingZeros(value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for name, member := range v {
+			v[name] = withoutTrailingZeros(member)
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = withoutTrailingZeros(element)
+		}
+	case json.Number:
+		text := string(v)
+		if strings.Contains(text, ".") && !strings.ContainsAny(text, "eE") {
+			return json.Number(strings.TrimSuffix(strings.TrimRight(text, "0"), "."))
+		}
+	}
+	return value
 }

@@ -59,15 +59,33 @@ func (tx *Tx) objectionToNewSignal(r Run, a RunAct) (string, error) {
 	if objection != "" || !json.Valid(data) { // signal refuses invalid data
 		return objection, nil
 	}
-	isCompensated, err := tx.wasCompensated(r.chainKey(), form.Signal{Name: a.Signal, Data: data})
-	if err != nil || !isCompensated {
-		return "", err
-	}
+	return tx.objectionToData(r, form.Signal{Name: a.Signal, Data: data})
+}
+
+// objectionToData refuses a payment that has come before.
+func (tx *Tx) objectionToData(r Run, s form.Signal) (string, error) {
 	definition, err := tx.WorkflowDefinition(r.digest)
-	if err != nil || definition.StepFor(a.Signal).OnlyWakes {
+	if err != nil {
 		return "", err
 	}
-	return string(compensatedBefore), nil
+	if definition.StepFor(s.Name).OnlyWakes {
+		return "", nil
+	}
+	isCompensated, err := tx.wasCompensated(r.chainKey(), s)
+	if err != nil {
+		return "", err
+	}
+	if isCompensated {
+		return string(compensatedBefore), nil
+	}
+	isTaken, err := tx.chainHasTaken(r, s)
+	if err != nil {
+		return "", err
+	}
+	if isTaken {
+		return repeated, nil
+	}
+	return "", nil
 }
 
 // signal adds an operator's signal. It is kept at once, so that a second operator is refused.
@@ -87,7 +105,7 @@ func (tx *Tx) signal(r Run, a RunAct) error {
 	if err != nil {
 		return err
 	}
-	key := form.Key(form.TicketSignal, decimal(r.ID), a.Signal, decimal(seq))
+	key := operatorKeyPrefix(r, a.Signal) + decimal(seq)
 	added, err := tx.outbox.InsertTickets(outbox.NewTicket{OrderID: r.AggregateID, EffectType: form.TicketSignal, Payload: payload, Key: key})
 	if err != nil {
 		return err

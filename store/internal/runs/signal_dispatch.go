@@ -18,6 +18,7 @@ import (
 type dispatch struct {
 	form.Signal
 	malformed error
+	hasID     bool // in its data
 	ticket    outbox.Ticket
 	age       time.Duration
 
@@ -39,7 +40,8 @@ func (d *dispatch) runKey() string { return cmp.Or(d.run.Key, d.Run) }
 // conflictsWith reports whether the order of two dispatches matters. A cancellation reaches the whole tree of its run.
 func (d *dispatch) conflictsWith(other *dispatch) bool {
 	isSameTree := d.run.ID != 0 && d.run.root == other.run.root
-	return d.runKey() == other.runKey() || (isSameTree && (d.isCancel() || other.isCancel()))
+	mayHaveOneOriginal := d.run.ID != 0 && d.run.first == other.run.first && d.hasID && other.hasID
+	return d.runKey() == other.runKey() || mayHaveOneOriginal || (isSameTree && (d.isCancel() || other.isCancel()))
 }
 
 // DispatchSignal is DispatchSignals for one ticket.
@@ -57,6 +59,7 @@ func (tx *Tx) DispatchSignals(token string, tickets []outbox.Ticket) error {
 	for i, t := range tickets {
 		all[i] = &dispatch{ticket: t}
 		all[i].Signal, all[i].malformed = form.ReadSignal(t.EffectType, t.Payload)
+		all[i].hasID = hasID(all[i].Data)
 	}
 	var ages map[int64]time.Duration
 	err := tx.sql.Together(

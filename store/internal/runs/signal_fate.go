@@ -52,18 +52,18 @@ var whyUntaken = map[workflow.Untaken]outbox.Why{
 }
 
 // judgeAndCancel returns the fate of a ticket, and carries a cancellation out. For the signal of a started run that is no rerun,
-// it needs no statement.
+// it needs one statement if the data has an id, and otherwise none.
 func (tx *Tx) judgeAndCancel(d *dispatch) (fate, error) {
 	if d.malformed != nil {
 		return deadLetter(outbox.NewWhy(d.malformed.Error(), outbox.CauseUntaken, "kind", "malformed", "error", d.malformed.Error())), nil
 	}
 	if !d.isCancel() {
-		isCompensated, err := tx.repeatsCompensated(d)
+		ofRepeat, isRepeat, err := tx.judgeRepeat(d)
 		if err != nil {
 			return fate{}, err
 		}
-		if isCompensated {
-			return untaken(compensatedBefore), nil
+		if isRepeat {
+			return ofRepeat, nil
 		}
 	}
 	switch {
@@ -79,17 +79,37 @@ func (tx *Tx) judgeAndCancel(d *dispatch) (fate, error) {
 	return d.keptFor(outbox.LongestWait), nil
 }
 
-// repeatsCompensated is wasCompensated, and false for a step that ignores the data.
-func (tx *Tx) repeatsCompensated(d *dispatch) (bool, error) {
-	isCompensated, err := tx.wasCompensated(d.run.chainKey(), d.Signal)
-	if err != nil || !isCompensated {
-		return false, err
+// judgeRepeat decides a signal whose data has come before: from an operator, or to a run that has compensated it and was rerun.
+func (tx *Tx) judgeRepeat(d *dispatch) (_ fate, isRepeat bool, err error) {
+	original, err := tx.findOriginal(d)
+	if err != nil {
+		return fate{}, false, err
 	}
+	isCompensated, err := tx.wasCompensated(d.run.chainKey(), d.Signal)
+	if err != nil {
+		return fate{}, false, err
+	}
+	if original == 0 && !isCompensated {
+		return fate{}, false, nil
+	}
+	ignoresData, err := tx.ignoresData(d)
+	switch {
+	case err != nil:
+		return fate{}, false, err
+	case ignoresData:
+		return fate{}, false, nil
+	case original != 0:
+		return fulfilled, true, tx.noteRepeat(original, d.ticket)
+	}
+	return untaken(compensatedBefore), true, nil
+}
+
+func (tx *Tx) ignoresData(d *dispatch) (bool, error) {
 	if d.run.ID != 0 {
-		return !d.step.OnlyWakes, nil
+		return d.step.OnlyWakes, nil
 	}
 	wakes, err := tx.wakesWithoutRun(d, "")
-	return wakes != surelyWakes, err
+	return wakes == surelyWakes, err
 }
 
 func (d *dispatch) keptFor(backIn time.Duration) fate {
