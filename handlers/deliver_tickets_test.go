@@ -120,9 +120,15 @@ func TestWebhookAddsItsTickets(t *testing.T) {
 	}
 	r.webhook(paid).wants(200, "duplicate")
 	r.webhook(paymentEvent("evt_2", "pi_1", 9007199254740993)).wants(200, "received")
-	r.lastDelivery(store.DeliveryKnown, "paid:pi_1", 1)
+	known := r.lastDelivery(store.DeliveryKnown, "paid:pi_1", 1)
+	if known.News != "" {
+		t.Errorf("its tickets' keys pass for news of a refund: %s", known.News)
+	}
 	r.webhook(paymentEvent("evt_3", "pi_1", 5)).wants(200)
-	r.lastDelivery(store.DeliveryAside, `has the key "paid:pi_1" and other content`, 1)
+	aside := r.lastDelivery(store.DeliveryAside, `has the key "paid:pi_1" and other content`, 1)
+	if fmt.Sprint(aside.TicketKeys) != "[paid:pi_1]" {
+		t.Errorf("it is linked to the tickets %q", aside.TicketKeys)
+	}
 	r.webhook(`{"type":"payment_intent.succeeded","data":{"object":{"id":"pi_of_another_application","metadata":{}}}}`).wants(200)
 	r.lastDelivery(store.DeliverySkipped, "payment_intent.succeeded", 1)
 

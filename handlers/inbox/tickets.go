@@ -180,7 +180,10 @@ func (b *Inbox) refusedByDatabase(r ticketReading, err error) ticketReading {
 
 // keys name what write reads and then changes.
 func (r ticketReading) keys() []string {
-	keys := []string{string(r.delivery.Digest)}
+	return append([]string{string(r.delivery.Digest)}, r.ticketKeys()...)
+}
+
+func (r ticketReading) ticketKeys() (keys []string) {
 	for _, t := range r.tickets {
 		keys = append(keys, t.Key)
 	}
@@ -246,6 +249,7 @@ func (r ticketReading) outcome(tx *store.Tx) (d store.Delivery, newTickets []sto
 	if len(r.tickets) == 0 {
 		return d, nil, nil
 	}
+	d.TicketKeys = r.ticketKeys()
 	for _, t := range r.tickets {
 		holder, isTaken, err := tx.KeyHolder(t.Key)
 		if err != nil {

@@ -75,6 +75,7 @@ const (
 type traces struct {
 	spellings, orders, deliveries, refused []string
 	tickets                                []string // beside those that are found by their orders
+	webhooks                               []string // the deliveries that are found only by those tickets
 	prunedKeys                             []string // of transactional results that have outlived their tickets
 	others                                 []string // the customers whose orders hold the e-mail address that was asked for
 }
@@ -109,7 +110,15 @@ func (db *DB) tracesOf(ctx context.Context, c shop.Customer) (t traces, err erro
 	if err != nil {
 		return t, err
 	}
+	err = db.traceFromWebhooks(ctx, &t)
+	if err != nil {
+		return t, err
+	}
 	t.tickets, err = db.withWholeRuns(ctx, t.tickets)
+	if err != nil {
+		return t, err
+	}
+	err = db.traceToWebhooks(ctx, &t)
 	return t, err
 }
 
@@ -151,6 +160,7 @@ func (db *DB) Erase(ctx context.Context, customer, who string, seal Seal) (e Era
 		return e, fmt.Errorf("search for the customer: %w", err)
 	}
 	f.report.Orders, f.report.Deliveries, f.report.Refused, f.report.Tickets = len(f.orders), len(f.deliveries), len(f.refused), len(f.tickets)
+	f.report.Deliveries += len(f.webhooks)
 	f.report.Tickets += len(f.prunedKeys)
 	err = db.View(ctx, func(tx *Tx) (err error) {
 		e.Remnants, err = db.remnants(tx, f.traces)
@@ -207,7 +217,7 @@ func (f *forgetting) find(tx *Tx, typed string) error {
 // check refuses before anything is cleared. It needs no write lock, since each step checks again.
 func (f *forgetting) check(ctx context.Context, db *DB) (err error) {
 	const atOnce = 50
-	steps := len(f.tickets) + len(f.deliveries) + len(f.orders) + 1
+	steps := len(f.webhooks) + len(f.tickets) + len(f.deliveries) + len(f.orders) + 1
 	for first := 0; first < steps && err == nil; first += atOnce {
 		err = db.View(ctx, func(tx *Tx) error {
 			return tx.sql.ForAll(min(atOnce, steps-first), func(i int) error { _, err := f.step(tx, first+i, true); return err })
@@ -217,6 +227,7 @@ func (f *forgetting) check(ctx context.Context, db *DB) (err error) {
 }
 
 // step checks or clears the i-th trace. The orders come late, since a guest's other traces are found through them.
+// For the same reason the webhooks come before their tickets.
 func (f *forgetting) step(tx *Tx, i int, checkOnly bool) (more bool, err error) {
 	tickets, deliveries, orders := len(f.tickets), len(f.deliveries), len(f.orders)
 	if i == 0 && !checkOnly && tickets+deliveries+orders > 0 {
@@ -224,6 +235,11 @@ func (f *forgetting) step(tx *Tx, i int, checkOnly bool) (more bool, err error) 
 			return false, err
 		}
 	}
+	if i < len(f.webhooks) {
+		id, _ := strconv.ParseInt(f.webhooks[i], 10, 64) // a rowid
+		return true, tx.forgetDelivery(id, checkOnly)
+	}
+	i -= len(f.webhooks)
 	switch {
 	case i < tickets:
 		return true, tx.forgetLooseTicket(f.tickets[i], f.seal, checkOnly)

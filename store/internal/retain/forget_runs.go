@@ -26,27 +26,17 @@ const (
 func (db *DB) withWholeRuns(ctx context.Context, tickets []string) ([]string, error) {
 	all := slices.Clone(tickets)
 	reached := map[int64]bool{}
-	for some := range slices.Chunk(tickets, 50) {
-		err := db.View(ctx, func(tx *Tx) error {
-			for _, ticket := range some {
-				id, _ := strconv.ParseInt(ticket, 10, 64) // a rowid
-				if reached[id] {
-					continue
-				}
-				others, err := runs.TicketsWithData(runs.In(tx.outboxTx), id)
-				if err != nil {
-					return err
-				}
-				for _, other := range others {
-					reached[other] = true
-					all = append(all, strconv.FormatInt(other, 10))
-				}
-			}
+	err := db.viewEach(ctx, tickets, func(tx *Tx, ticket string) error {
+		id, _ := strconv.ParseInt(ticket, 10, 64) // a rowid
+		if reached[id] {
 			return nil
-		})
-		if err != nil {
-			return nil, err
 		}
-	}
-	return distinct(all), nil
+		others, err := runs.TicketsWithData(runs.In(tx.outboxTx), id)
+		for _, other := range others {
+			reached[other] = true
+			all = append(all, strconv.FormatInt(other, 10))
+		}
+		return err
+	})
+	return distinct(all), err
 }

@@ -2,8 +2,10 @@ package shop
 
 import (
 	"cmp"
+	"encoding/json"
 	"math"
 	"slices"
+	"strings"
 
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -58,22 +60,49 @@ type Delivery struct {
 	SettledAt  *int64 `json:"settled_at"`
 	Copies     int64  `json:"copies"` // how often the same came again
 	Seq        int64  `json:"seq"`
+
+	// TicketKeys are the keys of all tickets that its mapping has given, new or not. Only a source with tickets has any.
+	TicketKeys []string `json:"-"`
+}
+
+// storedNews is the column news. A source with tickets has no news of refunds, and keeps TicketKeys there as a JSON array.
+func (d Delivery) storedNews() string {
+	if len(d.TicketKeys) == 0 {
+		return d.News
+	}
+	keys, _ := json.Marshal(d.TicketKeys) // strings always can be
+	return string(keys)
+}
+
+// readTicketKeys reverses storedNews.
+func (d *Delivery) readTicketKeys() {
+	wasMapped := d.State == DeliveryDecided || d.State == DeliveryKnown
+	switch {
+	case strings.HasPrefix(d.News, "["):
+		_ = json.Unmarshal([]byte(d.News), &d.TicketKeys) // a damaged list links nothing
+		d.News = ""
+	case wasMapped && d.OrderID == "" && d.Reason != "": // up to schema 100, the first five keys were stored only as the reason
+		d.TicketKeys = strings.Split(d.Reason, ", ")
+	}
 }
 
 const deliveryColumns = `id, source, came_by, received_at, coalesce(headers, '{}'), body, answer, has_body = 0, digest, coalesce(batch, 0), state, reason, order_id, payment_id, news, tries, due_at, settled_at, copies, seq`
 
 // ScanDelivery reads a row of ListedColumns, or a whole delivery.
 func ScanDelivery(scan func(...any) error, d *Delivery) error {
-	return scan(&d.ID, &d.Source, &d.CameBy, &d.ReceivedAt, (*[]byte)(&d.Headers), (*[]byte)(&d.Body), (*[]byte)(&d.Asked), &d.Dropped, &d.Digest, &d.Batch, &d.State, &d.Reason,
+	err := scan(&d.ID, &d.Source, &d.CameBy, &d.ReceivedAt, (*[]byte)(&d.Headers), (*[]byte)(&d.Body), (*[]byte)(&d.Asked),
+		&d.Dropped, &d.Digest, &d.Batch, &d.State, &d.Reason,
 		&d.OrderID, &d.PaymentID, &d.News, &d.Tries, &d.DueAt, &d.SettledAt, &d.Copies, &d.Seq)
+	d.readTicketKeys()
+	return err
 }
 
 // WholeDeliveries joins deliveries with their bodies and look-ups.
 const WholeDeliveries = ` FROM deliveries LEFT JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id `
 
 const (
-	sqlKeepDelivery = `INSERT INTO deliveries (source, came_by, received_at, digest, batch, seq, state, reason, settled_at)
-	VALUES ($1, $2, $3, $4, NULLIF($5, 0), $6, $7, $8, $9) ON CONFLICT (source, digest) DO NOTHING`
+	sqlKeepDelivery = `INSERT INTO deliveries (source, came_by, received_at, digest, batch, seq, state, reason, settled_at, news)
+	VALUES ($1, $2, $3, $4, NULLIF($5, 0), $6, $7, $8, $9, $10) ON CONFLICT (source, digest) DO NOTHING`
 	sqlKeepBody  = `INSERT INTO delivery_bodies (delivery_id, headers, body) VALUES (last_insert_rowid(), $1, $2)`
 	sqlCountCopy = `UPDATE deliveries SET copies = copies + 1 WHERE source = $1 AND digest = $2`
 )
@@ -107,7 +136,8 @@ func (tx *Tx) insertDelivery(d Delivery) (fresh bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(sqlKeepDelivery, d.Source, d.CameBy, tx.Now(), d.Digest, d.Batch, seq, d.State, d.Reason, d.SettledAt)
+	n, err := tx.sql.Exec(sqlKeepDelivery, d.Source, d.CameBy, tx.Now(), d.Digest, d.Batch, seq,
+		d.State, d.Reason, d.SettledAt, d.storedNews())
 	if err != nil {
 		return false, err
 	}
@@ -160,7 +190,7 @@ func (tx *Tx) SettleDelivery(d Delivery) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.Digest, d.State, d.Reason, d.OrderID, d.News, tx.Now(), seq, d.PaymentID)
+	n, err := tx.sql.Exec(sqlSettleDelivery, d.ID, d.Digest, d.State, d.Reason, d.OrderID, d.storedNews(), tx.Now(), seq, d.PaymentID)
 	if err != nil {
 		return false, err
 	}

@@ -1,0 +1,76 @@
+package store
+
+import (
+	"crypto/sha256"
+	"testing"
+
+	"comanda/schema/workflow"
+)
+
+// paidFlows has two completed runs, of CUS-7 and of CUS-8, which took the signals p7 and p8.
+func paidFlows(t *testing.T) flow {
+	f := newFlow(t, workflow.Definition{Name: "flow", Steps: []workflow.Step{{Name: "paid", Signal: "payment"}}})
+	for _, n := range []string{"7", "8"} {
+		f.add("flow", "flow:"+n, `{"customer_id":"CUS-`+n+`","email":"buyer`+n+`@shop.example"}`)
+		f.start()
+		f.add("comanda.signal", "p"+n, `{"run":"flow:`+n+`","signal":"payment"}`)
+	}
+	f.dispatchBatch()
+	f.planAll()
+	wantNumber(t, f.db, 2, `SELECT count(*) FROM runs WHERE state = 'completed'`)
+	return f
+}
+
+func (f flow) keepWebhook(body string, d Delivery) int64 {
+	digest := sha256.Sum256([]byte(body))
+	d.Source, d.CameBy, d.Headers, d.Body, d.Digest = "stripe", ByWebhook, JSON(`{}`), Text(body), digest[:]
+	update(f, f.db, func(tx *Tx) error {
+		_, err := tx.KeepSettledDelivery(d)
+		return err
+	})
+	return view(f.T, f.db, func(tx *Tx) (int64, error) { return tx.DeliveryID(d.Source, d.Digest) })
+}
+
+func (f flow) forget(customer string) ForgetReport {
+	f.Helper()
+	report, err := f.db.Forget(f.Context(), customer, "ana", sealFinished)
+	if err != nil {
+		f.Fatal(err)
+	}
+	return report
+}
+
+func TestForgetFollowsARunToItsWebhooks(t *testing.T) {
+	f := paidFlows(t)
+	batch := f.keepWebhook(`["a batch"]`, Delivery{State: DeliverySplit})
+	f.keepWebhook(`"its part"`, Delivery{State: DeliveryDecided, Batch: batch, TicketKeys: []string{"p8", "p7"}})
+	f.keepWebhook(`"a second event"`, Delivery{State: DeliveryKnown, TicketKeys: []string{"p7"}})
+	f.keepWebhook(`"from before the upgrade"`, Delivery{State: DeliveryDecided, Reason: "other, flow:7"})
+	f.keepWebhook(`"another buyer's"`, Delivery{State: DeliveryDecided, TicketKeys: []string{"p8"}})
+	report := f.forget("CUS-7")
+	if report.Deliveries != 4 {
+		t.Errorf("the report counts %d deliveries, want 4", report.Deliveries)
+	}
+	wantNumber(t, f.db, 1, `SELECT count(*) FROM delivery_bodies`)
+	wantNumber(t, f.db, 1, `SELECT count(*) FROM outbox WHERE payload LIKE '%buyer8@%'`)
+}
+
+func TestForgetFollowsAWebhookBackToOneRun(t *testing.T) {
+	for _, c := range []struct {
+		state      string
+		keys       []string
+		wantInputs int64
+	}{
+		{DeliveryDecided, []string{"flow:7", "p7"}, 1},
+		{DeliveryDecided, []string{"p7", "p8"}, 2},
+		{DeliveryDecided, []string{"p7", "pruned"}, 2},
+		{DeliveryClosed, []string{"p7"}, 2}, // its key was another ticket's
+	} {
+		f := paidFlows(t)
+		f.keepWebhook(`{"customer":"cus_1"}`, Delivery{State: c.state, TicketKeys: c.keys})
+		f.keepWebhook(`"a second event"`, Delivery{State: DeliveryKnown, TicketKeys: []string{"p7"}})
+		f.forget("stripe/cus_1")
+		wantNumber(t, f.db, c.wantInputs, `SELECT count(*) FROM outbox WHERE payload LIKE '%@shop.example%'`)
+		wantNumber(t, f.db, c.wantInputs-1, `SELECT count(*) FROM delivery_bodies`)
+	}
+}
