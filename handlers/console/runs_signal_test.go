@@ -3,8 +3,10 @@ package console
 import (
 	"net/url"
 	"testing"
+	"time"
 
 	"comanda/schema/workflow"
+	"comanda/store"
 )
 
 func TestManagerAnswersOnTheRunsPage(t *testing.T) {
@@ -37,4 +39,37 @@ func TestSignalThatOnlyWakesHasNoField(t *testing.T) {
 	for _, says := range []string{"The signal is sent.", "has this signal already"} {
 		f.submit(run+"/signal", url.Values{"name": {"back"}}).wants(200, says)
 	}
+}
+
+func TestRunsPageShowsItsCallback(t *testing.T) {
+	t.Parallel()
+	f := newFlows(t, workflow.Definition{Name: "visit", OnEnd: "mail.send", Steps: []workflow.Step{{Name: "seat", Effect: "seat.reserve"}}})
+	delivered := f.start("visit", `{}`, "1")
+	f.says(delivered, "Callback", "It is sent when the run ends")
+	f.succeed("seat.reserve", `{}`)
+	f.says(delivered, "not delivered yet")
+	f.succeed("mail.send", `{}`)
+	f.says(delivered, `class="chip done">delivered`)
+
+	refused := f.start("visit", `{}`, "2")
+	f.succeed("seat.reserve", `{}`)
+	f.refuse("mail.send")
+	f.says(refused, `class="chip dead">not delivered`)
+}
+
+func TestLateCancellationGetsNoAdviceToRefund(t *testing.T) {
+	t.Parallel()
+	f := newFlows(t, workflow.Definition{Name: "visit", Steps: []workflow.Step{{Name: "seat", Effect: "seat.reserve"}}})
+	f.start("visit", `{}`, "1")
+	f.succeed("seat.reserve", `{}`)
+	f.update(func(tx *store.Tx) error {
+		_, err := tx.InsertTickets(store.NewTicket{OrderID: "1", EffectType: "comanda.cancel", Key: "stop", Payload: `{"run":"visit:1"}`})
+		return err
+	})
+	claim, err := f.db.Claim(f.Context(), store.ClaimRequest{Holder: f.holder.ID, Limit: 1, Lease: time.Hour, Scope: store.Signals()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.update(func(tx *store.Tx) error { return tx.DispatchSignals(claim.Token, claim.Tickets) })
+	f.says("/attention", "the cancellation came too late").lacks("refunding")
 }

@@ -287,3 +287,21 @@ func TestStoredEnglishOfASourceIsFolded(t *testing.T) {
 		}
 	}
 }
+
+func TestSourceThatHasRefusedItsLatestWebhookIsNotGreen(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	refuse := func(body string) {
+		s.update(func(tx *store.Tx) error {
+			return tx.KeepRefused(store.Refused{Problem: "unsigned", Source: "shop", Digest: []byte(body), Body: []byte(body)})
+		})
+	}
+	s.deliver(`{"n":1}`, store.DeliveryDecided, "", "")
+	refuse(`{"n":2}`)
+	s.get("/sources").wants(200, "Its latest webhook was refused", "delivery-refused").lacks("delivery-decided")
+	s.get("/").wants(200, "needs a look")
+
+	s.deliver(`{"n":3}`, store.DeliveryDecided, "", "")
+	s.get("/sources").wants(200, "delivery-decided").lacks("was refused")
+	s.get("/").wants(200).lacks("needs a look")
+}

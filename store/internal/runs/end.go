@@ -96,6 +96,45 @@ func (tx *Tx) addEndInDoubt(r PlannedRun, t outbox.NewTicket) error {
 	return outbox.PresumeSentSince(tx.outbox, t.Key, r.doubtedSeq)
 }
 
+// endKeys are the keys that the tickets for the on-end of its chain can have.
+func (r Run) endKeys() (keys []string) {
+	for _, state := range []workflow.State{workflow.Completed, workflow.Failed, workflow.RolledBack, workflow.Cancelled} {
+		keys = append(keys, form.EndKey(r.chainKey(), string(state)))
+	}
+	return keys
+}
+
+// EndTicket is a ticket for a run's on-end.
+type EndTicket struct {
+	ID       int64
+	Status   string
+	IsPruned bool // so it has no page
+}
+
+// endTicketsOf returns nothing for a run that another follows, since only the last run of a chain announces its end.
+func (tx *Tx) endTicketsOf(s RunStory) ([]EndTicket, error) {
+	if s.Definition.OnEnd == "" || s.NextID != 0 {
+		return nil, nil
+	}
+	all, err := engine.Map(tx.sql, s.endKeys(), tx.endTicket)
+	all = slices.DeleteFunc(all, func(t EndTicket) bool { return t.Status == "" })
+	slices.SortFunc(all, func(a, b EndTicket) int { return cmp.Compare(a.ID, b.ID) })
+	return all, err
+}
+
+// endTicket returns the zero value if no ticket has had the key.
+func (tx *Tx) endTicket(key string) (EndTicket, error) {
+	t, found, err := outbox.TicketByKey(tx.outbox, key)
+	if err != nil {
+		return EndTicket{}, err
+	}
+	if found {
+		return EndTicket{ID: t.ID, Status: t.Status}, nil
+	}
+	t, found, err = outbox.PrunedByKey(tx.outbox, key)
+	return EndTicket{ID: t.ID, Status: t.Status, IsPruned: found}, err
+}
+
 const (
 	sqlTicketsByKeys = `SELECT id FROM outbox WHERE idempotency_key IN (SELECT value FROM json_each($1, '$'))`
 	sqlSignalsOfRun  = `SELECT ticket_id FROM run_signals WHERE run_key = $1`
@@ -117,17 +156,13 @@ func TicketsWithData(tx *Tx, ticket int64) (all []int64, err error) {
 			continue
 		}
 		seen[r.ID] = true
-		var keys []string
-		for _, state := range []workflow.State{workflow.Completed, workflow.Failed, workflow.RolledBack, workflow.Cancelled} {
-			keys = append(keys, form.EndKey(cmp.Or(r.FirstKey, r.Key), string(state)))
-		}
 		own := []int64{r.ID}
 		var steps, signals, ends, children []int64
 		err = tx.sql.Together(
 			engine.CollectInto(&steps, tx.sql, sqlStepsOfRuns, []any{engine.IDList(own)}, engine.ScanID),
 			engine.CollectInto(&children, tx.sql, sqlChildren, []any{engine.IDList(own)}, engine.ScanID),
 			engine.CollectInto(&signals, tx.sql, sqlSignalsOfRun, []any{r.Key}, engine.ScanID),
-			engine.CollectInto(&ends, tx.sql, sqlTicketsByKeys, []any{engine.TextList(keys)}, engine.ScanID))
+			engine.CollectInto(&ends, tx.sql, sqlTicketsByKeys, []any{engine.TextList(r.endKeys())}, engine.ScanID))
 		if err != nil {
 			return nil, err
 		}

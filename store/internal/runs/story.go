@@ -25,6 +25,7 @@ type RunStory struct {
 	AwaitsCatchUp bool     // no timeout or deadline fires until then
 
 	Signals []SentSignal // oldest first
+	Ends    []EndTicket  // for on-end, oldest first; a run whose rollback was taken up again may have several
 
 	// Blocker is the descendant that needs an operator or has failed, the ancestor that is held after a restore, or the run that
 	// holds its aggregate. Mostly it is nil.
@@ -122,6 +123,7 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 	s.AwaitsCatchUp = epoch.Open()
 	err = tx.sql.Together(
 		func() (err error) { s.OpenSignals, err = tx.openSignals(s); return err },
+		func() (err error) { s.Ends, err = tx.endTicketsOf(s); return err },
 		func() (err error) { s.Signals, err = tx.sentSignals(s); return err })
 	return s, err
 }

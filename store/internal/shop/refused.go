@@ -104,6 +104,27 @@ func (tx *Tx) RefusedCount() (n int64, err error) {
 	return n, err
 }
 
+// The seq of a delivery changes when it is settled, so it only breaks a tie of the times. By deliveries_of, for each state.
+const sqlRefusedLast = `SELECT source, at FROM (SELECT source, max(received_at) AS at, max(seq) AS seq FROM refused_bodies
+		WHERE source IS NOT NULL AND id IN (` + SQLOpenRefusals + `) GROUP BY source) AS refused
+	WHERE NOT EXISTS (SELECT 1 FROM json_each($1, '$') AS states
+		WHERE (SELECT received_at > refused.at OR (received_at = refused.at AND seq > refused.seq)
+		FROM deliveries WHERE source = refused.source AND state = states.value AND came_by = 'webhook' ORDER BY id DESC LIMIT 1))`
+
+// RefusedLast names the sources that have taken no new webhook since they refused one, each with the time of that refusal in
+// Unix milliseconds. A refusal that a person has dismissed does not count.
+func (tx *Tx) RefusedLast() (map[string]int64, error) {
+	times := map[string]int64{}
+	err := tx.sql.Each(sqlRefusedLast, []any{engine.TextList(DeliveryStates())}, func(scan func(...any) error) error {
+		var source string
+		var at int64
+		err := scan(&source, &at)
+		times[source] = at
+		return err
+	})
+	return times, err
+}
+
 const sqlRefusedTooLarge = `SELECT source, max(body_bytes) FROM refused_bodies
 	WHERE problem = 'too-large' AND source IS NOT NULL AND id IN (` + SQLOpenRefusals + `) GROUP BY source ORDER BY source`
 

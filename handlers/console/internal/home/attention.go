@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
+	"comanda/schema/workflow"
 	"comanda/store"
 )
 
@@ -183,12 +184,21 @@ func allowedRemedy(tx *store.Tx, c store.Cause, delivery store.DeliveryMode) (ad
 	return "check", []string{store.ActSettle}, err
 }
 
+func cancellationAdvice(c store.Cause) string {
+	if c.Why().Cause.Args.Get("kind") == string(workflow.UntakenTooFar) {
+		return "late_cancellation"
+	}
+	return "untaken_cancellation"
+}
+
 // remedy returns the advice for a cause, and the acts that can end it.
 func remedy(c store.Cause, delivery store.DeliveryMode) (advice string, offered []string) {
 	_, sold := till.NumberOf(c.OrderID)
 	switch word := page.ReasonWord(c.Why(), c.Stopped()); {
 	case word == "unknown_type" && c.EffectState == store.EffectUntaken:
 		return word, []string{store.ActRetry, store.ActDiscard}
+	case word == "untaken" && c.EffectType == "comanda.cancel": // no money has come with it
+		return cancellationAdvice(c), []string{store.ActDiscard}
 	case word == "untaken":
 		return word, []string{store.ActDiscard}
 	case delivery == store.AtLeastOnce && !c.Happened:

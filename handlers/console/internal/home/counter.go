@@ -63,7 +63,9 @@ type CounterSheet struct {
 	Restore  afterRestore
 	Left     []string // of the owner's steps
 	Signed   bool     // orders need a signature, so the sample curl command would be refused
-	ByCode   bool     // the visitor came in by the code, and there is no user
+
+	refusedAt map[string]int64 // by source, if its latest webhook was refused
+	ByCode    bool             // the visitor came in by the code, and there is no user
 
 	SourceVendors, TargetVendors map[string]string // by name, for those that a preset has set up
 
@@ -229,7 +231,7 @@ func (s *CounterSheet) read(tx *store.Tx, c *Pages) (err error) {
 	err = tx.Together(store.Into(&s.empty, tx.IsEmptyShop), store.Into(&s.Stuck, tx.StuckTickets), store.Into(&s.Waiting, tx.WaitingTickets),
 		store.Into(&s.AtTarget, tx.CountAtTarget), store.Into(&s.Boxes, tx.Boxes), store.Into(&s.Sources, tx.Sources), store.Into(&s.Shop, tx.Shop),
 		store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays), store.Into(&s.Unread, tx.ReadTroubles),
-		store.Into(&s.BelowZero, tx.DrawersBelowZero), store.Into(&s.localLogin, tx.LocalLogin),
+		store.Into(&s.BelowZero, tx.DrawersBelowZero), store.Into(&s.localLogin, tx.LocalLogin), store.Into(&s.refusedAt, tx.RefusedLast),
 		func() (err error) { s.Needs, err = readNeeds(tx); return err },
 		func() (err error) { s.Targets, err = acts.Targets(tx, c.TargetNames); return err },
 		func() (err error) { s.To, err = acts.ReadConnected(tx); return err },

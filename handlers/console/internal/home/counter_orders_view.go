@@ -108,7 +108,7 @@ func newConnectionsView(l *page.Language, s *CounterSheet) *connectionsView {
 	}
 	view := &connectionsView{}
 	for _, source := range served {
-		view.Sources = append(view.Sources, newSourceRow(l, source, s.SourceVendors[source.Name]))
+		view.Sources = append(view.Sources, newSourceRow(l, source, s.SourceVendors[source.Name], s.refusedAt[source.Name] != 0))
 	}
 	for _, t := range s.Standing {
 		row := targetRow{Target: t, Vendor: s.TargetVendors[t.Name], IsSimplyConnected: s.isSimplyConnected(t)}
@@ -117,13 +117,13 @@ func newConnectionsView(l *page.Language, s *CounterSheet) *connectionsView {
 	return view
 }
 
-func newSourceRow(l *page.Language, source store.Source, vendor string) sourceRow {
+func newSourceRow(l *page.Language, source store.Source, vendor string, isRefusing bool) sourceRow {
 	row := sourceRow{Vendor: page.Visible(vendor), Name: source.Name, PulledAt: source.PulledAt}
 	if vendor == "" {
 		row.Vendor = l.Say("settings.kind.source")
 	}
 	switch {
-	case len(source.TroubleList()) > 0:
+	case isRefusing, len(source.TroubleList()) > 0:
 		row.State = l.Say("home.source_troubled")
 		row.Level = "warning"
 	case source.LiveAt != nil:

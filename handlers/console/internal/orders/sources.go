@@ -26,6 +26,7 @@ type sourceSheet struct {
 	Aside       []store.Delivery
 	AsideN      int64
 	Waiting     int64
+	RefusedAt   int64  // 0 unless its latest webhook was refused
 	Silent      bool   // no running server has this source
 	Advice      string // the id of the text that says why its list can't be read, or ""
 }
@@ -37,10 +38,15 @@ func (c *Pages) sources(v *page.Visit) error {
 		if err != nil {
 			return err
 		}
+		refusedAt, err := tx.RefusedLast()
+		if err != nil {
+			return err
+		}
 		counts, err := tx.DeliveryCounts()
 		all = make([]sourceSheet, len(known))
 		for i := 0; i < len(known) && err == nil; i++ {
 			all[i], err = readSource(tx, known[i], counts)
+			all[i].RefusedAt = refusedAt[known[i].Name]
 		}
 		return err
 	})

@@ -20,6 +20,7 @@ type sourceCard struct {
 	TicketFacts     *ticketSourceFacts // in place of Facts, for a source with tickets
 	Unserved        *unservedNote      // nil while a running server has this source
 	IsWebhookSilent bool
+	IsRefusing      bool     // its latest webhook was refused
 	Gap             *gapForm // nil unless its list has lost days
 	Facts           *sourceFacts
 	PullError       string
@@ -81,7 +82,9 @@ type asideRow struct {
 func newSourcesView(l *page.Language, all []sourceSheet) *sourcesView {
 	view := &sourcesView{}
 	for _, s := range all {
-		view.Sources = append(view.Sources, newSourceCard(l, s))
+		card := newSourceCard(l, s)
+		card.IsRefusing = s.RefusedAt != 0
+		view.Sources = append(view.Sources, card)
 		view.HasShops = view.HasShops || !s.AddsTickets
 	}
 	return view
@@ -118,9 +121,7 @@ func newTicketSourceCard(l *page.Language, s sourceSheet) sourceCard {
 	if !s.Silent {
 		facts.Path = "/webhooks/" + s.Name
 	}
-	if s.Last != nil {
-		facts.Last = new(newDeliveryRow(l, *s.Last, true))
-	}
+	facts.Last = lastDelivery(l, s)
 	return sourceCard{Name: s.Name, TicketFacts: facts, Counts: deliveryCounts(l, s), Aside: newAsideView(l, s)}
 }
 
@@ -147,10 +148,20 @@ func newSourceFacts(l *page.Language, s sourceSheet) sourceFacts {
 	if !s.Silent && s.PullError == "" {
 		facts.Latency = lateness(l, s.Source)
 	}
-	if s.Last != nil {
-		facts.Last = new(newDeliveryRow(l, *s.Last, false))
-	}
+	facts.Last = lastDelivery(l, s)
 	return facts
+}
+
+// lastDelivery is the refusal if that has come last, and nil before anything has come.
+func lastDelivery(l *page.Language, s sourceSheet) *deliveryRow {
+	if s.RefusedAt != 0 {
+		refused := deliveryState{Code: "refused", Label: l.Say("sources.refused")}
+		return &deliveryRow{Href: "/attention", ReceivedAt: s.RefusedAt, State: refused}
+	}
+	if s.Last == nil {
+		return nil
+	}
+	return new(newDeliveryRow(l, *s.Last, s.AddsTickets))
 }
 
 // lateness says how long an order of a source's list can take to arrive; "" without a list.

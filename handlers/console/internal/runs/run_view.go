@@ -63,6 +63,33 @@ type runFacts struct {
 	Output              string        // "" unless an expression has given one
 	Relatives           []link        // its parent, and the other runs of its chain
 	Signals             []string      // each with its real sender
+	OnEnd               *onEndView    // nil unless this run is to announce its end
+}
+
+// onEndView says whether the application has heard of a run's end.
+type onEndView struct {
+	Effect  string
+	Tickets []onEndTicket // none before the end
+}
+
+type onEndTicket struct {
+	Status, Label string
+	Link          link // without Href if it can't be opened
+}
+
+func newOnEndView(v *page.Visit, story store.RunStory) *onEndView {
+	if story.Definition.OnEnd == "" || story.NextID != 0 {
+		return nil
+	}
+	view := &onEndView{Effect: story.Definition.OnEnd}
+	for _, t := range story.Ends {
+		shown := onEndTicket{Status: t.Status, Label: v.Lang.Say("run.on_end." + t.Status), Link: ticketLink(v.Lang, t.ID)}
+		if t.IsPruned || v.Limits() != nil {
+			shown.Link.Href = ""
+		}
+		view.Tickets = append(view.Tickets, shown)
+	}
+	return view
 }
 
 func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relayFacts) runView {
@@ -182,6 +209,7 @@ func newRunFacts(v *page.Visit, story store.RunStory) runFacts {
 		Started:   l.When(story.StartedAt),
 		Ticket:    ticketLink(l, story.ID),
 		Input:     newInputView(v, story),
+		OnEnd:     newOnEndView(v, story),
 	}
 	if v.Limits() != nil { // those pages would be refused
 		facts.Workflow.Href, facts.Aggregate.Href, facts.Ticket.Href = "", "", ""
