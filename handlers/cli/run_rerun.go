@@ -15,6 +15,7 @@ type runRerunCmd struct {
 	ID int64 `arg:"" optional:"" name:"id" help:"The run's number. In its place, give a filter with --state."`
 	actFilterFlags
 	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take a run whose aggregate has a later or overlapping run of its workflow. Both may then take effect."`
+	KeepDone        bool `env:"-" help:"Keep the steps that stay done, with their results. A run is refused if a step would still take effect twice."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. Without it nothing is done."`
 	fileFlag
@@ -23,6 +24,7 @@ type runRerunCmd struct {
 
 func (c *runRerunCmd) Run(s *session) error {
 	act := runview.Rerun{ID: c.ID, Filter: c.filter(), IgnoreLaterRuns: c.IgnoreLaterRuns, Zone: time.UTC, Who: who(), Previewed: c.Previewed}
+	act.KeepDone = c.KeepDone
 	var r runview.RerunReport
 	err := s.withFile(c.DB, func(db *store.DB) (err error) {
 		r, err = act.Do(s.ctx, db)
@@ -34,6 +36,9 @@ func (c *runRerunCmd) Run(s *session) error {
 	text := fmt.Sprint("runs started again: ", len(r.Runs))
 	if r.Preview {
 		text = fmt.Sprint("runs that would start again, with all their steps: ", len(r.Runs))
+	}
+	if r.Preview && c.KeepDone {
+		text = fmt.Sprint("runs that would start again, keeping what is done: ", len(r.Runs))
 	}
 	if err := s.told(c.JSON, r, text, func(row func(...string)) { rerunRows(r, row) }); err != nil {
 		return err
@@ -71,6 +76,9 @@ func rerunRows(r runview.RerunReport, row func(...string)) {
 			row(name, "needs a new signal, which may name the first run's key")
 			continue
 		}
+		if step.Kept > 0 {
+			row(name, fmt.Sprintf("is kept: %d done, and not repeated", step.Kept))
+		}
 		if step.Standing > 0 {
 			row(name, fmt.Sprintf("HAPPENS TWICE: %d done or in doubt, and not undone", step.Standing))
 		}
@@ -78,11 +86,18 @@ func rerunRows(r runview.RerunReport, row func(...string)) {
 			row(name, fmt.Sprintf("happens again: %d done and undone", step.Undone))
 		}
 	}
+	if r.ProposesKeepDone {
+		row("to avoid that", "add --keep-done, which does not repeat the steps that stay done")
+	}
 	for _, one := range r.Runs[:min(len(r.Runs), matchingRows)] {
 		row(fmt.Sprint("run ", one.ID), "new key "+one.NewKey)
 	}
 	for _, one := range r.Refused[:min(len(r.Refused), matchingRows)] {
-		row(fmt.Sprint("run ", one.ID), "left alone: "+one.Why)
+		why := one.Why
+		if one.Step != "" {
+			why += " (step " + one.Step + ")"
+		}
+		row(fmt.Sprint("run ", one.ID), "left alone: "+why)
 	}
 	if max(len(r.Runs), len(r.Refused), len(r.Failures)) > matchingRows {
 		row("and more", "--json lists them all")

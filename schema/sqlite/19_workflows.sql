@@ -72,6 +72,10 @@ CREATE TABLE runs (
   called_off          INTEGER NOT NULL DEFAULT 0,  -- an operator has cancelled it during a rollback that had another cause
   rerun_key           TEXT,                        -- of the ticket that starts it again
   has_lost_row        INTEGER NOT NULL DEFAULT 0,  -- of a root: a step of its tree has lost its row in comanda_tx_results
+  dismissed           INTEGER NOT NULL DEFAULT 0,  -- an operator has put its steps right by hand
+  kept_digest         TEXT    NOT NULL DEFAULT '', -- its rerun keeps what is done, and was confirmed under this definition
+  kept_from           INTEGER,                     -- of such a rerun: the run that it repeats
+  definition_changed  INTEGER NOT NULL DEFAULT 0,  -- such a rerun has found another definition at its start, and waits
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -114,6 +118,10 @@ CREATE TABLE run_steps (
   known             INTEGER NOT NULL DEFAULT 0,  -- its outcome calls no operator: see store/internal/runs/uncompensated.go
   stale_payload     INTEGER NOT NULL DEFAULT 0,  -- a refresh has changed its expression, and no plan has rebuilt it yet
   tx_row            TEXT    NOT NULL DEFAULT '', -- of its row in comanda_tx_results: see store/internal/runs/lost_rows.go
+  at_rerun          TEXT    NOT NULL DEFAULT '', -- kept or seen: see store/internal/runs/rerun_keep.go
+  kept_from         INTEGER,                     -- the earlier run in which it was done or skipped
+  kept_ticket       INTEGER,                     -- its ticket there; passed is done then
+  elements          INTEGER NOT NULL DEFAULT 0,  -- with kept_ticket: how many tickets its step had there
   PRIMARY KEY (run_id, step, undo, item),
   CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NOT NULL) = (passed = '' OR passed = 'done_late'))
 ) STRICT;
@@ -137,6 +145,9 @@ CREATE INDEX comanda_runs_begun ON runs (exclusive_to, workflow, id)
 
 -- Finds the run that a rerun repeats.
 CREATE INDEX comanda_runs_by_rerun ON runs (rerun_key) WHERE rerun_key IS NOT NULL;
+
+-- Finds the copies that reruns have of a step.
+CREATE INDEX comanda_kept_steps ON run_steps (kept_ticket) WHERE kept_ticket IS NOT NULL;
 
 -- Finds a cancellation by the key of its run before it is dispatched. Its payload is {"run": "KEY"}. The key is cut out with string
 -- functions, since every client that inserts a ticket compiles this expression, and its SQLite may lack those for JSON. A payload

@@ -118,6 +118,11 @@ func (p *planner) failedStep() string {
 // goForward starts the steps that are ready. They are sorted by their dependencies, so a step that is skipped lets the
 // next one start in the same plan.
 func (p *planner) goForward(ctx context.Context) {
+	if p.run.RerunWait.Cause != "" {
+		p.plan.State = Running
+		p.plan.Wait = p.run.RerunWait
+		return
+	}
 	allEnded := true
 	isBusy := false
 	for _, s := range p.workflow.steps {
@@ -155,7 +160,7 @@ func (p *planner) goForward(ctx context.Context) {
 
 // isReady reports whether a step has not begun, and all before it have ended.
 func (p *planner) isReady(s *step) bool {
-	if len(p.tickets[s.Name]) > 0 {
+	if len(p.tickets[s.Name]) > 0 && !p.lacksElements(s) {
 		return false
 	}
 	return p.haveEnded(s.parents)
@@ -174,12 +179,15 @@ func (p *planner) hasEnded(s *step) bool {
 			return false
 		}
 	}
-	return len(p.tickets[s.Name]) > 0
+	return len(p.tickets[s.Name]) > 0 && !p.lacksElements(s)
 }
 
 // start adds all tickets of a step that is ready, or none.
 func (p *planner) start(ctx context.Context, s *step) {
 	tickets, pass, wait := p.ticketsOf(ctx, s)
+	if wait == nil && p.lacksElements(s) {
+		tickets, wait = p.withoutKept(s, tickets)
+	}
 	if wait != nil {
 		p.wait(*wait)
 		return
@@ -199,6 +207,7 @@ func (p *planner) start(ctx context.Context, s *step) {
 	for _, t := range tickets {
 		p.tickets[s.Name] = append(p.tickets[s.Name], Ticket{Ref: t.Ref, Status: Unsent})
 	}
+	slices.SortFunc(p.tickets[s.Name], func(a, b Ticket) int { return a.Item - b.Item }) // some may have been kept
 }
 
 func (p *planner) pass(s *step, status Status) {
@@ -232,7 +241,7 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 	if !p.isSetUp(s) {
 		return nil, "", &Wait{Cause: WaitsNoEffect, Ref: Ref{Step: s.Name}, Detail: s.ticketType()}
 	}
-	addsChildren := s.Workflow != "" && len(p.tickets[s.Name]) == 0
+	addsChildren := s.Workflow != "" && (len(p.tickets[s.Name]) == 0 || p.lacksElements(s))
 	if addsChildren && p.run.Descendants+len(elements) > MaxDescendants {
 		return nil, "", &Wait{Cause: WaitsTreeLimit, Ref: Ref{Step: s.Name}}
 	}

@@ -34,6 +34,8 @@ type Run struct {
 	MayLackSignals bool
 	// LostRow names a done ticket whose row is missing in the application's table comanda_tx_results. Mostly it is nil.
 	LostRow *Ref
+	// RerunWait is why a rerun that has kept steps must not go forward. Mostly it is the zero value.
+	RerunWait Wait
 
 	Key        string
 	FailedStep string // as the plan that began its rollback has said
@@ -60,7 +62,9 @@ type Run struct {
 	CancelledLate bool            // a cancellation has come after a failure had begun its rollback
 }
 
-func (r Run) mayGoForward() bool { return !r.standsStill() && !r.Queued && !r.RollingBack && !r.Ending }
+func (r Run) mayGoForward() bool {
+	return !r.standsStill() && !r.Queued && !r.RollingBack && !r.Ending && r.RerunWait.Cause == ""
+}
 
 // standsStill reports whether the run's record may be wrong, so that only an operator can give it a direction.
 func (r Run) standsStill() bool { return r.Held || r.LostRow != nil }
@@ -84,6 +88,7 @@ type Ticket struct {
 	Known        bool // its outcome needs no WaitsUncompensated: it came before the cancellation, or an operator has seen it
 	IsStale      bool // a refresh has changed the expression of its payload
 	IsLost       bool // it was done, and counts as Discarded since an operator has confirmed the loss of its row
+	Elements     int  // of a ticket that a rerun has kept: how many its step had in the earlier run
 	Verdict      Verdict
 	Child        Outcome // "" unless it has started a run
 }
@@ -204,6 +209,9 @@ const (
 	WaitsChildFailed   WaitCause = "child_failed"   // a child has ended without completing: continue the run without it, or supply its result
 	WaitsTreeLimit     WaitCause = "tree_limit"     // a step's children would exceed MaxDescendants: as for WaitsExpression
 	WaitsLostRow       WaitCause = "lost_row"       // a done step lacks its row in comanda_tx_results: continue, or cancel and name it
+
+	WaitsDefinition  WaitCause = "definition_changed" // today's definition does not fit a rerun's kept steps: continue or cancel it
+	WaitsLateSuccess WaitCause = "late_success"       // a step that a rerun has not kept has turned out done in the earlier run: likewise
 
 	WaitsStalled       WaitCause = "stalled"       // a stopped run has awaited a step for an hour: wait on, or resolve the ticket
 	WaitsUncompensated WaitCause = "uncompensated" // the run has ended, and steps stay done: put them right by hand, and dismiss it

@@ -191,7 +191,7 @@ func (p *planner) undoPayloadFails(ctx context.Context, s *step) bool {
 
 func (p *planner) isAllDone(s *step) bool {
 	tickets := p.tickets[s.Name]
-	return len(tickets) > 0 && !slices.ContainsFunc(tickets, func(t Ticket) bool { return t.Status != Done })
+	return len(tickets) > 0 && !p.lacksElements(s) && !slices.ContainsFunc(tickets, func(t Ticket) bool { return t.Status != Done })
 }
 
 // dismissSignals keeps only the signals that a step may still take or compensate, also in the next run of a chain.

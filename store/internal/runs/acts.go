@@ -188,7 +188,8 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 
 func (r Run) mayContinue() bool {
 	mayPlanAgain := r.WaitsFor == workflow.WaitsCrashes || r.WaitsFor == workflow.WaitsMemory
-	return r.held || r.awaitsDecision() || mayPlanAgain || r.WaitsFor == workflow.WaitsChildFailed || r.WaitsFor == workflow.WaitsLostRow
+	asks := r.awaitsDecision() || r.waitsAsRerun() || r.WaitsFor == workflow.WaitsChildFailed || r.WaitsFor == workflow.WaitsLostRow
+	return r.held || asks || mayPlanAgain
 }
 
 const (

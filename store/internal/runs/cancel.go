@@ -101,7 +101,7 @@ const (
 	sqlGoForward = goOn + `, cancelled = 0, called_off = 0, stalled = 0, state = 'running' WHERE id = $1`
 
 	sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
-	AND (child = 'left_steps' OR (SELECT ` + hasHappened + ` FROM outbox WHERE outbox.id = s.ticket_id))`
+	AND (child = 'left_steps' OR ` + isDoneStep + `)`
 )
 
 func (tx *Tx) cancel(r Run, notSent string) error {
@@ -158,6 +158,8 @@ func (tx *Tx) resume(r Run) (err error) {
 		return tx.takeStepAsDone(r)
 	case r.held, r.WaitsFor == workflow.WaitsInDoubt, r.WaitsFor == workflow.WaitsChild:
 		err = tx.continueAfterRestore(r)
+	case r.waitsAsRerun():
+		err = tx.continueRerun(r)
 	case r.WaitsFor == workflow.WaitsLatePivot:
 		return tx.goOn(r, sqlGoForward)
 	case r.WaitsFor == workflow.WaitsIrreversible:

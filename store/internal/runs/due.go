@@ -33,6 +33,9 @@ type DueRun struct {
 	treeHasLostRow bool
 	cancelledBy    string
 
+	keptFrom          int64
+	definitionChanged bool
+
 	workflow    string
 	parent      int64 // 0 without one
 	root, first int64 // of its tree and of its chain; mostly its own id
@@ -85,7 +88,7 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	coalesce(r.parent_id, 0), coalesce(r.root_id, r.id), coalesce((SELECT descendants FROM runs WHERE id = r.root_id), r.descendants),
 	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to IS NOT NULL, r.queue_place > 0,
 	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1, r.cancelled_late = 1,
-	` + treeHasLostRow + `
+	` + treeHasLostRow + `, coalesce(r.kept_from, 0), r.definition_changed = 1
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 AND id <= $5
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -140,6 +143,10 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	if err != nil {
 		return nil, err
 	}
+	err = tx.readRerunWaits(all)
+	if err != nil {
+		return nil, err
+	}
 	for i := range all {
 		all[i].Run.Workflows = effects.workflows
 		all[i].Run.Effects = effects.real
@@ -164,7 +171,8 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 			&d.Run.CancelRequested, &d.Run.Ending, &d.Run.Key, &d.aggregate, &d.private.rest, &d.private.data,
 			&d.Run.FailedStep, &d.cancelledBy, &d.keptBytes, &d.private.built, &d.hasNewBuyer,
 			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.isExclusive, &d.Run.Queued,
-			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate, &d.treeHasLostRow)
+			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate, &d.treeHasLostRow,
+			&d.keptFrom, &d.definitionChanged)
 		d.traceparent = form.Traceparent(d.traceparent)
 		d.Run.PastDeadline = d.cancelledBy == byDeadline
 		d.Run.Dropped = d.cancelledBy == byExclusive
@@ -177,7 +185,8 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 }
 
 const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
-	CASE WHEN ` + isChosen + ` THEN s.element ELSE '' END, NOT ` + isChosen + `, s.acknowledged = 1, s.known = 1, s.stale_payload = 1, s.verdict, ` + factColumns + `
+	CASE WHEN ` + isChosen + ` THEN s.element ELSE '' END, NOT ` + isChosen + `, s.acknowledged = 1, s.known = 1, s.stale_payload = 1, s.verdict,
+	s.elements, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` ORDER BY s.run_id, s.step, s.undo, s.item`
 
 // withTickets reads the tickets of runs that are sorted by id, and leaves out the runs for which there is no room.
@@ -193,7 +202,7 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 		var t workflow.Ticket
 		var facts ticketFacts
 		fields := []any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element, &t.Unread,
-			&t.Acknowledged, &t.Known, &t.IsStale, (*string)(&t.Verdict)}
+			&t.Acknowledged, &t.Known, &t.IsStale, (*string)(&t.Verdict), &t.Elements}
 		if err := scan(append(fields, facts.fields()...)...); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 
 // StepGate is what a run says to a send of one of its tickets. The zero value lets it go.
 type StepGate struct {
-	Held         bool // the run waits for a person after a restore, or its tree does for a lost row
+	Held         bool // the run waits for a person after a restore, or its tree does for a lost row or a late success
 	Stopped      bool // the run no longer wants the ticket. A send in doubt may still be repeated, to learn its outcome
 	NoRepeat     bool // with Stopped: not even that
 	PastDeadline bool // so its next plan is likely to withdraw the ticket
@@ -21,6 +21,8 @@ type StepGate struct {
 	CalledOff    bool // with Irreversible: by a ticket, an operator or an order, and not merely by a deadline or a failure
 
 	PayloadIsStale bool // a refresh has changed its expression, so it may go out only to repeat a send in doubt
+
+	rerunToPlan int64 // with Held: the rerun that is to ask about a late success
 }
 
 const (
@@ -37,13 +39,13 @@ const (
 	sqlStepFacts = `SELECT r.held = 1 OR ` + treeHasLostRow + `, ` + undoesLostStep + `,
 	` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
 	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id,
-	s.stale_payload = 1, ` + hasKeptCancel + `
+	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
 	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + `
 		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
-		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + `
+		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + ` OR ` + treeKeepsDone + `
 		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )
@@ -53,17 +55,24 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if !outbox.IsStepKey(t.Key) {
 		return gate, nil
 	}
-	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept bool
+	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept, keepsDone bool
 	var deadlineAt *int64
 	var parent int64 // 0 unless an ancestor has a deadline
 	var run int64
 	facts := []any{&gate.Held, &undoesLoss, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run,
-		&gate.PayloadIsStale, &cancelIsKept}
+		&gate.PayloadIsStale, &cancelIsKept, &keepsDone}
 	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
 		return gate, err
 	}
 	if undoesLoss {
 		return StepGate{Held: gate.Held, Stopped: true, NoRepeat: true}, nil
+	}
+	if keepsDone && !gate.Stopped {
+		gate.rerunToPlan, err = tx.rerunWithLateSuccess(run, t.ID)
+		if err != nil {
+			return gate, err
+		}
+		gate.Held = gate.Held || gate.rerunToPlan != 0
 	}
 	if anyCancelIsDue {
 		gate.CancelIsDue, err = tx.cancelIsDue(run)
@@ -213,6 +222,13 @@ func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) 
 	if gate.CancelIsDue && !gate.Held {
 		why := outbox.NewWhy("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
 		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(why))
+	}
+	if gate.rerunToPlan != 0 {
+		outbox.MadeDue(tx.outbox)
+		err := tx.sql.Do(sqlWakeParent, gate.rerunToPlan)
+		if err != nil {
+			return false, err
+		}
 	}
 	why := outbox.NewWhy("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
 	switch {

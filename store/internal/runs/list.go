@@ -46,6 +46,8 @@ type Run struct {
 
 	// RerunAs is the key of its rerun, or "". Signals and cancellations for this run go there.
 	RerunAs string `json:"rerun_key,omitempty"`
+	// KeptFrom is the run that this one repeats, if it has kept what was done there. Otherwise it is 0.
+	KeptFrom int64 `json:"kept_from,omitempty"`
 	// At is set only by Tx.LocateRuns, as for a list.
 	At *RunPosition `json:"at,omitempty"`
 
@@ -54,6 +56,8 @@ type Run struct {
 	first    int64 // of its chain; mostly its own id
 	digest   string
 	held     bool
+
+	isDismissed bool
 }
 
 const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step, r.incomplete = 1, r.started_at, r.ended_at,
@@ -61,12 +65,13 @@ const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state
 	CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END, coalesce(r.parent_id, 0), r.queue_place > 0 AND r.state = 'running', coalesce(r.first_key, ''),
 	coalesce(nullif(r.iteration, 1), 0), coalesce(r.previous_id, 0), coalesce(r.next_id, 0), r.parent_id IS NOT NULL OR r.descendants > 0,
 	CASE WHEN r.rerun_key IS NULL THEN '' WHEN (SELECT status FROM outbox WHERE idempotency_key = r.rerun_key) = 'discarded' THEN '' ELSE r.rerun_key END,
-	coalesce(r.root_id, r.id), coalesce(r.first_id, r.id)`
+	coalesce(r.root_id, r.id), coalesce(r.first_id, r.id), coalesce(r.kept_from, 0), r.dismissed = 1`
 
 func scanRun(scan func(...any) error, r *Run) error {
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
 		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy,
-		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs, &r.root, &r.first)
+		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs, &r.root, &r.first,
+		&r.KeptFrom, &r.isDismissed)
 	if r.WaitsFor == "" { // an act has ended the wait, and the next plan clears the rest
 		r.WaitsStep = ""
 		r.WaitsItem = 0

@@ -29,6 +29,7 @@ var (
 		workflow.WaitsExpression, workflow.WaitsMemory, workflow.WaitsCrashes, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 		workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp, workflow.WaitsChild, workflow.WaitsChildFailed,
 		workflow.WaitsTreeLimit, workflow.WaitsStalled, workflow.WaitsUncompensated,
+		workflow.WaitsDefinition, workflow.WaitsLateSuccess,
 	}
 	openStepCauses = []string{"paused", "offline", "backoff", "pending", "signal", "delay", "child_running", "in_flight", "unsent"}
 	wholeRunCauses = []string{"rejected", "discarded", "timeout", "fail_when", "cancelled", "deadline", "dropped", "queued", "planning"}

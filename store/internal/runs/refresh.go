@@ -68,8 +68,9 @@ func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection strin
 func withOwnResults(r Run, own, todays workflow.Definition, started map[string]startedStep) workflow.Definition {
 	for i, step := range todays.Steps {
 		old := stepNamed(own, step.Name)
-		_, hasStarted := started[step.Name]
-		if hasStarted && step.Name != r.WaitsStep && !hasSameResults(old, step) {
+		facts, hasStarted := started[step.Name]
+		takesAll := step.Name == r.WaitsStep && !facts.isKept
+		if hasStarted && !takesAll && !hasSameResults(old, step) {
 			todays.Steps[i] = old
 		}
 	}
@@ -104,6 +105,7 @@ func (tx *Tx) refreshedPayloads(r Run, own, todays workflow.Definition) (_ workf
 type startedStep struct {
 	isRebuildable bool // one of its tickets is not in doubt, and waits for an operator or a relay, not for its delay
 	undoMayBeLost bool // a lost database may have sent an undo that has no ticket here
+	isKept        bool // a rerun has kept some of its tickets, which are known by their positions
 }
 
 const sqlStartedSteps = `SELECT s.step,
@@ -111,7 +113,8 @@ const sqlStartedSteps = `SELECT s.step,
 		AND outbox.accepted_at IS NULL AND (outbox.status || '' <> 'pending' OR coalesce(outbox.not_before, 0) <= $2)) > 0,
 	count(*) FILTER (WHERE (SELECT doubted_seq > 0 FROM runs WHERE id = $1)
 		AND (SELECT 1 FROM run_steps AS u WHERE u.run_id = $1 AND u.step = s.step AND u.undo = 1 AND u.item = s.item) IS NULL
-		AND outbox.status || '' <> 'discarded') > 0
+		AND (outbox.status || '' <> 'discarded' OR ` + isKeptStep + `)) > 0,
+	count(s.kept_ticket) > 0
 	FROM ` + withTickets + ` WHERE s.run_id = $1 AND s.undo = 0 GROUP BY s.step`
 
 func (tx *Tx) startedSteps(run int64) (map[string]startedStep, error) {
@@ -119,7 +122,7 @@ func (tx *Tx) startedSteps(run int64) (map[string]startedStep, error) {
 	err := tx.sql.Each(sqlStartedSteps, []any{run, tx.sql.Now()}, func(scan func(...any) error) error {
 		var name string
 		var facts startedStep
-		err := scan(&name, &facts.isRebuildable, &facts.undoMayBeLost)
+		err := scan(&name, &facts.isRebuildable, &facts.undoMayBeLost, &facts.isKept)
 		all[name] = facts
 		return err
 	})

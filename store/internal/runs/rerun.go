@@ -15,6 +15,8 @@ type Rerun struct {
 	Workflow  string
 	Key       string // of the new run
 	Objection string // "", or one of unfinished, changed, child, followed, of_order, erased, superseded, no_workflow and rerun_before
+	// Step is the one that keeps a rerun from keeping what is done. That adds the objections incomplete, dismissed, step_in_doubt and twice.
+	Step      string
 	Repeats   []RepeatedStep
 	IsInDoubt bool // a lost database may have rerun it
 
@@ -22,6 +24,7 @@ type Rerun struct {
 	HasLaterRun     bool // its aggregate has a later start ticket of the workflow, which need not have started, or an overlapping run
 	HasCancellation bool // a comanda.cancel for it is committed, perhaps since its end
 
+	kept   keeping
 	ticket outbox.NewTicket
 	endKey string // of the ticket that on-end has added, if any
 	gapSeq int64  // of the first epoch that may have lost a rerun, or 0
@@ -33,6 +36,7 @@ type RepeatedStep struct {
 	Step     string `json:"step"`
 	Standing int64  `json:"standing"` // done, or given up in doubt, and not compensated: these would take effect twice
 	Undone   int64  `json:"undone"`
+	Kept     int64  `json:"kept,omitempty"`   // done, and not repeated
 	IsSignal bool   `json:"signal,omitempty"` // the new run waits for a new one
 }
 
@@ -65,7 +69,8 @@ const (
 		coalesce((SELECT (SELECT status = 'done' FROM outbox AS t WHERE t.id = u.ticket_id) FROM run_steps AS u
 			WHERE u.run_id = s.run_id AND u.step = s.step AND u.undo = 1 AND u.item = s.item
 			AND u.tx_row <> '` + rowLost + `'), FALSE) AS is_undone
-	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND s.undo = 0 AND s.child_id IS NULL AND s.tx_row <> '` + rowLost + `'
+	FROM run_steps AS s JOIN outbox ON outbox.id = coalesce(s.ticket_id, s.kept_ticket)
+	WHERE s.run_id` + inList + ` AND s.undo = 0 AND s.child_id IS NULL AND s.tx_row <> '` + rowLost + `'
 		AND outbox.effect_type || '' <> '` + form.TicketSignal + `'
 		AND (outbox.status || '' = 'done' OR (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key) IS NOT NULL
 			OR (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + ` LIMIT 1) IS NOT NULL)
@@ -76,13 +81,32 @@ const (
 func (r Run) RerunKey() string { return form.RerunKey(r.Key) }
 
 // PreviewRerun writes nothing. asOf is the sequence number of the operator's preview, and a run that has changed since is refused.
-func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) {
+func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) { return tx.previewRerun(r, asOf, false) }
+
+// PreviewRerunKeepingDone is PreviewRerun for a rerun that does not repeat what stays done.
+func (tx *Tx) PreviewRerunKeepingDone(r Run, asOf int64) (Rerun, error) {
+	return tx.previewRerun(r, asOf, true)
+}
+
+func (tx *Tx) previewRerun(r Run, asOf int64, keepsDone bool) (Rerun, error) {
 	rerun, err := tx.checkRerun(r, asOf)
 	if err != nil {
 		return rerun, err
 	}
 	if rerun.Objection != "" {
 		return rerun, nil
+	}
+	if keepsDone {
+		var found obstacle
+		rerun.kept, found, err = tx.chooseKept(r)
+		if err != nil {
+			return rerun, fmt.Errorf("choose what a rerun of run %d keeps: %w", r.ID, err)
+		}
+		if found.objection != "" {
+			rerun.Objection = found.objection
+			rerun.Step = found.step
+			return rerun, nil
+		}
 	}
 	if !rerun.HasCancellation {
 		rerun.HasCancellation, err = tx.hasCancellation(r)
@@ -96,12 +120,9 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) {
 			return rerun, err
 		}
 	}
-	tree := []int64{r.ID}
-	if r.isInTree {
-		tree, err = WithDescendants(tx, r.ID)
-		if err != nil {
-			return rerun, err
-		}
+	tree, err := tx.runsToRepeat(r, rerun.kept)
+	if err != nil {
+		return rerun, err
 	}
 	rerun.Repeats, err = engine.Collect(tx.sql, sqlRepeatedSteps, []any{engine.IDList(tree)}, func(scan func(...any) error, s *RepeatedStep) error {
 		return scan(&s.Workflow, &s.Step, &s.Standing, &s.Undone)
@@ -109,11 +130,27 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) {
 	if err != nil {
 		return rerun, err
 	}
+	rerun.Repeats = rerun.kept.count(r.Workflow, rerun.Repeats)
 	_, hasEndTicket, err := outbox.KeyTakenBy(tx.outbox, rerun.endKey)
 	if hasEndTicket {
 		rerun.Repeats = append(rerun.Repeats, RepeatedStep{Workflow: r.Workflow, Step: "on-end", Standing: 1})
 	}
 	return rerun, err
+}
+
+const sqlKeptChildren = `SELECT child_id FROM run_steps AS s WHERE run_id = $1 AND child_id IS NOT NULL AND ` + isKeptStep
+
+// runsToRepeat lists a run's tree with the children that it has kept from earlier runs, and without those that its rerun keeps.
+func (tx *Tx) runsToRepeat(r Run, k keeping) ([]int64, error) {
+	if !r.isInTree && r.KeptFrom == 0 {
+		return []int64{r.ID}, nil
+	}
+	children, err := engine.Collect(tx.sql, sqlKeptChildren, []any{r.ID}, engine.ScanID)
+	if err != nil {
+		return nil, err
+	}
+	trees, err := engine.Map(tx.sql, append(children, r.ID), func(top int64) ([]int64, error) { return WithDescendants(tx, top) })
+	return slices.DeleteFunc(slices.Concat(trees...), func(id int64) bool { return slices.Contains(k.runs, id) }), err
 }
 
 // A customer whose first run was stuck may have started this one, and the first has gone on since. Exclusive runs never overlap.
@@ -186,7 +223,16 @@ const sqlLinkRerun = `UPDATE runs SET rerun_key = $2 WHERE id = $1`
 
 // Rerun is PreviewRerun, and adds the ticket of the new run unless there is an objection.
 func (tx *Tx) Rerun(r Run, asOf int64, who string) (Rerun, error) {
-	rerun, err := tx.PreviewRerun(r, asOf)
+	return tx.rerun(r, asOf, who, false)
+}
+
+// RerunKeepingDone is Rerun for a rerun that does not repeat what stays done.
+func (tx *Tx) RerunKeepingDone(r Run, asOf int64, who string) (Rerun, error) {
+	return tx.rerun(r, asOf, who, true)
+}
+
+func (tx *Tx) rerun(r Run, asOf int64, who string, keepsDone bool) (Rerun, error) {
+	rerun, err := tx.previewRerun(r, asOf, keepsDone)
 	if err != nil {
 		return rerun, err
 	}
@@ -204,7 +250,15 @@ func (tx *Tx) Rerun(r Run, asOf int64, who string) (Rerun, error) {
 			return rerun, err
 		}
 	}
-	return rerun, tx.outbox.Log(who, "run rerun", fmt.Sprint("run ", r.ID), "")
+	var detail string
+	if keepsDone {
+		detail = "--keep-done"
+		err = tx.fixKept(r, rerun.kept)
+		if err != nil {
+			return rerun, fmt.Errorf("mark what the rerun of run %d keeps: %w", r.ID, err)
+		}
+	}
+	return rerun, tx.outbox.Log(who, "run rerun", fmt.Sprint("run ", r.ID), detail)
 }
 
 // Its second argument is that of hasLaterTicket.

@@ -38,13 +38,17 @@ func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started in
 	if err := tx.adopt(children); err != nil {
 		return 0, err
 	}
+	tickets = slices.DeleteFunc(slices.Clone(tickets), func(t outbox.Ticket) bool { return !slices.Contains(ids, t.ID) })
+	err = tx.takeOverKept(tickets)
+	if err != nil {
+		return 0, err
+	}
 	if err := tx.doubtNewRuns(ids); err != nil {
 		return 0, err
 	}
 	if err := tx.sql.Do(sqlSetDeadlines, engine.IDList(ids), tx.sql.Now()); err != nil {
 		return 0, err
 	}
-	tickets = slices.DeleteFunc(slices.Clone(tickets), func(t outbox.Ticket) bool { return !slices.Contains(ids, t.ID) })
 	outbox.RunsStarted(tx.outbox, tickets)
 	_, err = tx.outbox.RememberAll(tickets, name, "remote")
 	return len(ids), err

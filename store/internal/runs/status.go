@@ -24,7 +24,7 @@ const (
 	CASE WHEN outbox.id IS NULL THEN FALSE WHEN outbox.status = 'done' THEN TRUE ELSE ` + outbox.StepHasHappened + ` END,
 	s.child, s.child_decision, s.tx_row`
 	// hasHappened goes by a child's outcome, since its ticket is done from its start.
-	hasHappened = `CASE WHEN s.tx_row = '` + rowLost + `' THEN FALSE
+	hasHappened = `CASE WHEN s.tx_row = '` + rowLost + `' THEN FALSE WHEN ` + isKeptStep + ` THEN TRUE
 	WHEN s.child = '' THEN ` + outbox.StepHasHappened + ` ELSE s.child = 'completed' OR s.child_decision = 'done' END`
 	withTickets = `run_steps AS s LEFT JOIN outbox ON outbox.id = s.ticket_id`
 )

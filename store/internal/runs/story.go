@@ -49,7 +49,8 @@ type RunStep struct {
 	Verdict  workflow.Verdict
 	ChildID  int64 // the run that its ticket has started, or the newest of that chain; otherwise 0
 	Child    workflow.Outcome
-	LacksRow bool // it is done, and its row is missing in comanda_tx_results
+	KeptFrom int64 // the earlier run in which it was done or skipped; otherwise 0
+	LacksRow bool  // it is done, and its row is missing in comanda_tx_results
 }
 
 const (
@@ -62,7 +63,7 @@ const (
 	NOT ` + isChosen + ` AND ` + resultBytes + ` > 0, coalesce(outbox.attempts, 0),
 	CASE WHEN outbox.status = 'pending' AND due_at > $4 AND ` + outbox.NotHeldBack + ` THEN due_at
 		WHEN s.ticket_id IS NULL THEN coalesce((SELECT t.due_at FROM run_timers AS t WHERE t.run_id = s.run_id AND t.step = s.step), 0) ELSE 0 END, s.verdict, coalesce(s.child_id, 0),
-	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, ` + factColumns + `
+	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, coalesce(s.kept_from, 0), ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id = $1 ORDER BY s.step, s.undo, s.item`
 )
 
@@ -149,7 +150,8 @@ func (tx *Tx) openSignals(s RunStory) (names []string, err error) {
 
 func scanStep(scan func(...any) error, s *RunStep) error {
 	var facts ticketFacts
-	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, (*string)(&s.Verdict), &s.ChildID, &s.Detail}, facts.fields()...)...)
+	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, (*string)(&s.Verdict), &s.ChildID, &s.Detail,
+		&s.KeptFrom}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
 	s.Child = facts.child
 	s.LacksRow = facts.txRow == rowMissing

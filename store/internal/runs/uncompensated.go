@@ -72,7 +72,7 @@ func (tx *Tx) coversLateSteps(ticket int64, definitions definitionCache) (bool, 
 }
 
 const (
-	isDoneStep = `(SELECT ` + hasHappened + ` FROM outbox WHERE outbox.id = s.ticket_id)`
+	isDoneStep = `(SELECT ` + hasHappened + ` FROM outbox WHERE outbox.id = coalesce(s.ticket_id, s.kept_ticket))`
 	// Only a run that goes forward after a rollback needs its failures marked. In any other, one may still turn out done.
 	sqlFailuresSeen = markKnown + ` AND run_id = $1 AND (passed || '' IN ('timed_out', 'discarded') OR child_decision = 'discarded'
 		OR (SELECT status = 'discarded' FROM outbox WHERE outbox.id = s.ticket_id))`
@@ -133,7 +133,7 @@ func (tx *Tx) markDecided(r Run, do string) error {
 }
 
 // The run does not become due, since a failed or completed one is never planned again.
-const sqlDismiss = `UPDATE runs SET waits_for = '', version = version + 1 WHERE id` + inList
+const sqlDismiss = `UPDATE runs SET waits_for = '', dismissed = 1, version = version + 1 WHERE id` + inList
 
 func (tx *Tx) dismiss(runs ...int64) error {
 	return tx.sql.ExecAll([]string{sqlDoneSeen, sqlDismiss}, engine.IDList(runs))

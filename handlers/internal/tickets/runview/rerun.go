@@ -20,6 +20,8 @@ type Rerun struct {
 	Filter Filter
 	// IgnoreLaterRuns has a filter also take the runs whose aggregate has a later or overlapping run of their workflow.
 	IgnoreLaterRuns bool
+	// KeepDone has the new runs take over the steps that stay done, and refuses a run that would repeat one.
+	KeepDone bool
 
 	Zone      *time.Location // of the times in Filter
 	Who       string
@@ -35,6 +37,9 @@ type RerunReport struct {
 	LeftOut   map[string]int       `json:"left_out"` // counts Refused by objection
 	Failures  []FailureGroup       `json:"failures"` // of Runs in a preview, the largest group first
 	Repeats   []store.RepeatedStep `json:"repeats"`  // of all Runs together
+
+	// ProposesKeepDone says that a preview without Rerun.KeepDone has found a step that would take effect twice.
+	ProposesKeepDone bool `json:"proposes_keep_done,omitempty"`
 }
 
 // RerunOne is one run of a RerunReport.
@@ -43,6 +48,7 @@ type RerunOne struct {
 	NewKey    string `json:"new_key"`
 	Objection string `json:"objection,omitempty"`
 	Why       string `json:"why,omitempty"`      // the objection in English
+	Step      string `json:"step,omitempty"`     // that the objection is about
 	IsInDoubt bool   `json:"in_doubt,omitempty"` // a lost database may have rerun it
 
 	HasLaterRun     bool `json:"has_later_run,omitempty"`
@@ -78,6 +84,11 @@ var RerunObjections = map[string]string{
 	"erased":       "its customer was forgotten, or a part of its tree was pruned",
 	"superseded":   "its workflow is exclusive, and another run for its aggregate has taken its place",
 	"no_workflow":  "its workflow is no longer set up",
+
+	"incomplete":    "an undo was discarded, so it is not known what stays done",
+	"dismissed":     "it was dismissed, so its steps may have been finished or undone by hand",
+	"step_in_doubt": "it has a step that may or may not have happened",
+	"twice":         "a step that stays done can't be kept, and would take effect twice",
 }
 
 // MostReruns bounds one Rerun.
@@ -95,7 +106,7 @@ const rerunTokenFormat = "%x.%x.%1d%1d."
 
 func (a Rerun) sign(t rerunToken) string {
 	digit := map[bool]int{true: 1}
-	digest := sha256.Sum256(fmt.Appendf(nil, "%v %d %#v %t", t, a.ID, a.Filter, a.IgnoreLaterRuns))
+	digest := sha256.Sum256(fmt.Appendf(nil, "%v %d %#v %t %t", t, a.ID, a.Filter, a.IgnoreLaterRuns, a.KeepDone))
 	return fmt.Sprintf(rerunTokenFormat+"%x", t.seq, t.at, digit[t.takesLaterRun], digit[t.takesCancelled], digest[:6])
 }
 
@@ -155,10 +166,14 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 		token.takesLaterRun, token.takesCancelled = report.Warnings()
 	}
 	report.Previewed = a.sign(token)
+	report.ProposesKeepDone = report.Preview && !a.KeepDone && slices.ContainsFunc(report.Repeats, takesEffectTwice)
 	slices.SortStableFunc(report.Failures, func(a, b FailureGroup) int { return cmp.Compare(b.N, a.N) })
 	err = db.View(ctx, report.addSignals)
 	return report, err
 }
+
+// takesEffectTwice is false for on-end, which every run has anew.
+func takesEffectTwice(s store.RepeatedStep) bool { return s.Standing > 0 && s.Step != "on-end" }
 
 // Warnings reports whether any of Runs has a later run, and whether any has a cancellation.
 func (r RerunReport) Warnings() (hasLaterRun, hasCancellation bool) {
@@ -169,13 +184,22 @@ func (r RerunReport) Warnings() (hasLaterRun, hasCancellation bool) {
 	return hasLaterRun, hasCancellation
 }
 
-// addSignals lists the signals of today's definitions, also those that the first runs have not come to.
+// addSignals lists the signals of today's definitions, also those that the first runs have not come to. It leaves out a signal
+// that all of them keep.
 func (r *RerunReport) addSignals(tx *store.Tx) error {
 	definitions, err := tx.Workflows()
 	for _, d := range definitions {
-		isRerun := slices.ContainsFunc(r.Runs, func(one RerunOne) bool { return one.workflow == d.Name })
+		var reruns int64
+		for _, one := range r.Runs {
+			if one.workflow == d.Name {
+				reruns++
+			}
+		}
 		for _, step := range d.Steps {
-			if isRerun && step.Signal != "" {
+			isKeptByAll := slices.ContainsFunc(r.Repeats, func(s store.RepeatedStep) bool {
+				return s.Workflow == d.Name && s.Step == step.Name && s.Kept == reruns
+			})
+			if reruns > 0 && step.Signal != "" && !isKeptByAll {
 				r.Repeats = append(r.Repeats, store.RepeatedStep{Workflow: d.Name, Step: step.Name, IsSignal: true})
 			}
 		}
@@ -225,7 +249,11 @@ func (a Rerun) one(tx *store.Tx, id int64, token rerunToken) (rerun checkedRerun
 	if err != nil {
 		return rerun, err
 	}
-	rerun.Rerun, err = tx.PreviewRerun(run, token.seq)
+	preview, start := tx.PreviewRerun, tx.Rerun
+	if a.KeepDone {
+		preview, start = tx.PreviewRerunKeepingDone, tx.RerunKeepingDone
+	}
+	rerun.Rerun, err = preview(run, token.seq)
 	if err != nil {
 		return rerun, err
 	}
@@ -238,7 +266,7 @@ func (a Rerun) one(tx *store.Tx, id int64, token rerunToken) (rerun checkedRerun
 	case a.Previewed == "":
 		rerun.fault, err = whyEnded(tx, run)
 	default:
-		rerun.Rerun, err = tx.Rerun(run, token.seq, a.Who)
+		rerun.Rerun, err = start(run, token.seq, a.Who)
 	}
 	return rerun, err
 }
@@ -272,7 +300,7 @@ func (r *RerunReport) countFailure(workflow string, fault store.RunFault) {
 
 func (r *RerunReport) add(id int64, rerun checkedRerun) {
 	one := RerunOne{ID: id, NewKey: rerun.Key, Objection: rerun.Objection, Why: RerunObjections[rerun.Objection], IsInDoubt: rerun.IsInDoubt,
-		HasLaterRun: rerun.HasLaterRun, HasCancellation: rerun.HasCancellation, workflow: rerun.Workflow}
+		HasLaterRun: rerun.HasLaterRun, HasCancellation: rerun.HasCancellation, Step: rerun.Step, workflow: rerun.Workflow}
 	if one.Objection != "" {
 		r.Refused = append(r.Refused, one)
 		r.LeftOut[one.Objection]++
@@ -292,6 +320,7 @@ func (r *RerunReport) add(id int64, rerun checkedRerun) {
 		}
 		r.Repeats[i].Standing += step.Standing
 		r.Repeats[i].Undone += step.Undone
+		r.Repeats[i].Kept += step.Kept
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 func (s *Service) rerun(c echo.Context) error {
 	a := runview.Rerun{Zone: time.UTC, Who: who(c)}
 	into := map[string]any{"id": &a.ID, "ignore_later_runs": &a.IgnoreLaterRuns, "preview": new(bool), "previewed": &a.Previewed}
+	into["keep_done"] = &a.KeepDone
 	maps.Copy(into, filterFields(&a.Filter))
 	preview, err := s.readFields(c, slices.Sorted(maps.Keys(into)), into)
 	if err != nil {
