@@ -25,6 +25,9 @@ type Options struct {
 
 	// CheckStep refuses the payload of a step or an undo that a plain ticket may have. It is as quick as a Checker, and may be nil.
 	CheckStep func(effect, payload string) error
+	// FindKeptRows looks for the rows of the transactional steps that some reruns are about to keep. What it returns is called in the
+	// transaction that starts them. Without it, such a rerun waits for an operator.
+	FindKeptRows func(reruns []store.Ticket) (record func(*store.Tx) error)
 
 	// AppDB is read before timers fire and steps begin, since it may have their signals and cancellations. It may be nil.
 	AppDB *store.AppDB

@@ -12,7 +12,8 @@ import (
 
 func newPlanner(r *Runner) *planner.Planner {
 	opt := planner.Options{DB: r.opt.DB, Holder: r.opt.Holder, Log: r.opt.Log, Batch: r.opt.Batch, Crash: r.opt.Crash,
-		CheckSignal: r.opt.CheckSignal, Workers: map[string]int{}, TargetOf: r.targetOf, Memory: r.planMemory}
+		CheckSignal: r.opt.CheckSignal, Workers: map[string]int{}, TargetOf: r.targetOf, Memory: r.planMemory,
+		FindKeptRows: r.opt.FindKeptRows}
 	for _, l := range r.lanes {
 		opt.Workers[l.remote.Name] = l.remote.Concurrency
 	}

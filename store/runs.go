@@ -66,6 +66,9 @@ func QuoteResponse(message string) string { return trend.Quote(message) }
 // IsStepKey reports whether a ticket with this key is a step of a run.
 func IsStepKey(key string) bool { return outbox.IsStepKey(key) }
 
+// IsRerunKey reports whether a ticket with this key starts a rerun.
+func IsRerunKey(key string) bool { return form.IsRerunKey(key) }
+
 // IsUndoKey reports whether a ticket with this key is the undo of a step.
 func IsUndoKey(key string) bool { return IsStepKey(key) && strings.HasSuffix(key, ":undo") }
 

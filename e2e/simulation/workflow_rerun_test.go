@@ -17,6 +17,7 @@ type wallet struct {
 	*service
 	isBroken bool // it rejects every confirmation
 	balance  int
+	gifts    int // that it has sent, which nothing takes back
 	byKey    map[string]reply
 }
 
@@ -33,7 +34,13 @@ verbatim = true
 remembers-refusals = true
 success-words = ["credited"]
 [[workflow.topup.step]]
+name = "welcome"
+when = '.input.gift'
+effect = "wallet"
+payload = '{gift: true}'
+[[workflow.topup.step]]
 name = "credit"
+after = ["welcome"]
 effect = "wallet"
 payload = '{add: 1}'
 undo = "wallet"
@@ -52,12 +59,18 @@ when = '.input.needs_approval'
 }
 
 func (s *wallet) respond(request *http.Request, body []byte, _ mishap) reply {
-	var asked struct{ Add int }
+	var asked struct {
+		Add  int
+		Gift bool
+	}
 	check(json.Unmarshal(body, &asked))
 	key := request.Header.Get("Idempotency-Key")
 	_, isRepeat := s.byKey[key]
 	switch {
 	case isRepeat:
+	case asked.Gift:
+		s.gifts++
+		s.byKey[key] = ok(object{"id": key, "status": "credited"})
 	case asked.Add == 0 && s.isBroken:
 		s.byKey[key] = reply{status: http.StatusUnprocessableEntity, body: object{"message": "declined"}}
 	case asked.Add < -1:
@@ -70,12 +83,15 @@ func (s *wallet) respond(request *http.Request, body []byte, _ mishap) reply {
 }
 
 // rerunTopUp submits a rerun twice, perhaps through a kill. The account must get one credit more than the preview calls standing.
+// If the rerun keeps what is done, it must get one credit and one gift.
 func (w *walk) rerunTopUp() bool {
 	s := w.flows.wallet
 	s.balance = 0
+	s.gifts = 0
+	keepsDone := w.chance(50)
 	s.isBroken = w.chance(60)
 	account := w.newID("account-")
-	w.must(w.box.post("/api/tickets", object{"aggregate_id": account, "effect_type": topUpWorkflow, "idempotency_key": account, "payload": object{}}))
+	w.addTopUpTicket(topUpWorkflow, account, account, object{"gift": true})
 	state := w.awaitTopUps(account, 1)[0].State
 	s.isBroken = false
 
@@ -83,19 +99,23 @@ func (w *walk) rerunTopUp() bool {
 		Previewed string
 		Repeats   []struct{ Standing int }
 	}
-	a := w.box.post("/api/runs/rerun", object{"state": state, "aggregate_id": account, "preview": true})
+	a := w.box.post("/api/runs/rerun", object{"state": state, "aggregate_id": account, "keep_done": keepsDone, "preview": true})
 	w.must(a)
 	check(json.Unmarshal(a.body, &preview))
 	if w.chance(50) {
 		w.box.kill(true, true, 1+w.dice.IntN(20))
 	}
 	for range 2 {
-		w.must(w.box.post("/api/runs/rerun", object{"state": state, "aggregate_id": account, "previewed": preview.Previewed}))
+		request := object{"state": state, "aggregate_id": account, "keep_done": keepsDone, "previewed": preview.Previewed}
+		w.must(w.box.post("/api/runs/rerun", request))
 		w.pass(w.upTo(10 * time.Second))
 	}
 	runs := w.awaitTopUps(account, 2)
 	if len(runs) != 2 || s.balance != preview.Repeats[0].Standing+1 {
 		w.breaks(doubled, "%s has %d runs and %d credits after the preview %s", account, len(runs), s.balance, a.body)
+	}
+	if keepsDone && (s.gifts != 1 || s.balance != 1) {
+		w.breaks(doubled, "%s has %d gifts and %d credits, although its rerun has kept what was done: %s", account, s.gifts, s.balance, a.body)
 	}
 	return true
 }

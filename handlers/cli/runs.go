@@ -329,7 +329,11 @@ func ticketRows(row func(...string), step runview.Step, name, effect string, tic
 		if t.ChildID != 0 {
 			result = strings.TrimSuffix(fmt.Sprintf("run %d: %s", t.ChildID, result), ": -")
 		}
-		row(label, effect, string(t.Status), strconv.FormatInt(t.ID, 10), strconv.FormatInt(t.Attempts, 10), result)
+		ticket := strconv.FormatInt(t.ID, 10)
+		if t.KeptFrom != 0 {
+			ticket = fmt.Sprint("kept from run ", t.KeptFrom)
+		}
+		row(label, effect, string(t.Status), ticket, strconv.FormatInt(t.Attempts, 10), result)
 	}
 }
 

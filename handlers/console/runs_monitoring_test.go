@@ -76,6 +76,19 @@ func TestRerunIsBoundToItsPreview(t *testing.T) {
 	f.get("/runs/rerun?id=1").wants(200, "Open its rerun")
 }
 
+func TestRerunShowsWhatItKeeps(t *testing.T) {
+	t.Parallel()
+	f := newFlows(t, oneStep(workflow.Step{Each: "[1]"}))
+	f.start("notify", "{}", "A")
+	f.succeed("mail.send", `{"id":"m-17"}`)
+	preview := f.get("/runs/rerun?id=1").open("Keep what is done…").wants(200, "are not sent again", "1 × <b>mail</b>").lacks("happen twice")
+	token := regexp.MustCompile(`name="previewed" value="(.*?)"`).FindStringSubmatch(preview.body)[1]
+	f.do("POST", "/runs/rerun?id=1", url.Values{"previewed": {token}}).wants(400)
+	f.do("POST", "/runs/rerun?id=1&keep_done=1", url.Values{"previewed": {token}}).wants(303)
+	f.start("notify", "{}", "B")
+	f.get("/runs/1").open("Open its rerun").wants(200, "has kept these steps from an earlier run: mail", "Kept from run 1", "m-17")
+}
+
 func TestPartialOutageIsASymptomWhileItLasts(t *testing.T) {
 	t.Parallel()
 	english := newShop(t).console.site.Languages()["en"]

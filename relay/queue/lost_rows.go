@@ -101,6 +101,46 @@ func (c *rowCheck) record(ctx context.Context, steps []store.TxStep, isStored ma
 	return nil
 }
 
+// findKept is relay.Options.FindKeptRows. If it can't look, the reruns wait as for a lost row.
+func (c *rowCheck) findKept(reruns []store.Ticket) (record func(*store.Tx) error) {
+	recordNothing := func(*store.Tx) error { return nil }
+	if !c.isOpen.Load() {
+		return recordNothing
+	}
+	isStored, err := c.findRowsKeptBy(context.Background(), reruns)
+	if err != nil {
+		c.queue.config.Logger.Warn("the rows of kept steps can't be read in comanda_tx_results, so their reruns wait", "error", err)
+		return recordNothing
+	}
+	var ids []int64
+	for _, t := range reruns {
+		ids = append(ids, t.ID)
+	}
+	return func(tx *store.Tx) error {
+		steps, err := tx.TxSteps(ids, c.effects)
+		if err != nil {
+			return err
+		}
+		return tx.RecordTxRows(steps, isStored)
+	}
+}
+
+func (c *rowCheck) findRowsKeptBy(ctx context.Context, reruns []store.Ticket) (isStored map[string]bool, err error) {
+	var steps []store.TxStep
+	err = c.queue.current().DB.View(ctx, func(tx *store.Tx) error {
+		ended, err := tx.RunsKeptBy(reruns)
+		if err != nil {
+			return err
+		}
+		steps, err = tx.TxSteps(ended, c.effects)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return findRows(ctx, c.appDB, keysOf(steps))
+}
+
 func keysOf(steps []store.TxStep) (keys []string) {
 	for _, s := range steps {
 		keys = append(keys, s.Keys...)

@@ -358,3 +358,52 @@ func TestProgramWithoutTheEffectChecksNoRow(t *testing.T) {
 	open(t, queue.Config{Database: r.config.Database, AppDB: r.config.AppDB, Tasks: []queue.Task{bookEffect("other", 1, 0)}})
 	r.await("running", "")
 }
+
+// keepDone confirms a rerun that keeps what is done, and follows it from then on.
+func (r *chargedRun) keepDone() {
+	var preview strings.Builder
+	env := app.Env{Stdout: io.Discard, Stderr: &preview, Environ: []string{"COMANDA_DB=" + r.config.Database}}
+	app.Main(r.t.Context(), []string{"runs", "rerun", r.id, "--keep-done"}, env)
+	_, token, _ := strings.Cut(preview.String(), "--previewed ")
+	r.command("runs rerun ID --keep-done --previewed " + strings.Fields(token)[0])
+	r.Run = r.flow.Run(r.q, must(r.Status(r.t.Context())).RerunKey)
+	testrun.Await(r.t, "the rerun to start", func() bool {
+		status, _ := r.Status(r.t.Context())
+		r.id = fmt.Sprint(status.ID)
+		return status.State == "running"
+	})
+}
+
+// newKeptCharge is a run that has completed with its charge, and is then given the rest of its workflow.
+func newKeptCharge(t *testing.T, flow *queue.Workflow[string, any]) *chargedRun {
+	r := newChargedRun(t, &queue.Workflow[string, any]{Name: flow.Name, Steps: flow.Steps[:1]})
+	r.await("completed", "")
+	r.flow = flow
+	r.config.Tasks = []queue.Task{flow}
+	r.restart()
+	return r
+}
+
+func TestRerunKeepsNoChargeOnTrust(t *testing.T) {
+	for _, flow := range []*queue.Workflow[string, any]{newWallets().checkout, newWallets().gift} {
+		r := newKeptCharge(t, flow)
+		r.takeBack("%")
+		r.keepDone()
+		r.await("running", "lost_row")
+		r.command("runs cancel ID --not-sent charge")
+		r.await("cancelled", "")
+		r.wantBooks(0, 0)
+	}
+}
+
+func TestUndoOfAKeptChargeLooksForItsRow(t *testing.T) {
+	for _, flow := range []*queue.Workflow[string, any]{newWallets().checkout, newWallets().gift} {
+		r := newKeptCharge(t, flow)
+		r.keepDone()
+		r.await("running", "")
+		r.takeBack("%")
+		r.command("runs cancel ID")
+		r.await("rolling_back", "lost_row")
+		r.wantBooks(0, 0)
+	}
+}

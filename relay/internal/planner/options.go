@@ -17,6 +17,8 @@ type Options struct {
 	Crash       func(point string)
 	CheckSignal func(workflow, signal string, data []byte) error
 
+	FindKeptRows func(reruns []store.Ticket) (record func(*store.Tx) error) // see relay.Options
+
 	Workflows []string          // whose runs this process starts. It plans the runs of any
 	Workers   map[string]int    // by effect
 	TargetOf  map[string]string // by effect type

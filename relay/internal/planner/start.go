@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"unicode/utf8"
 
 	"comanda/relay/internal/background"
@@ -65,6 +66,7 @@ func (p *Planner) StartClaimed(token, name string, tickets []store.Ticket, resul
 	for _, t := range tickets {
 		badInputs[t.ID] = checkInput(t.Payload)
 	}
+	recordKeptRows := p.findKeptRows(tickets)
 	var started int
 	err := p.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) error {
 		var ready []store.Ticket
@@ -79,7 +81,10 @@ func (p *Planner) StartClaimed(token, name string, tickets []store.Ticket, resul
 		}
 		var err error
 		started, err = runsOf(tx).StartRuns(token, name, ready)
-		return err
+		if err != nil {
+			return err
+		}
+		return recordKeptRows(tx)
 	})
 	if err != nil {
 		return fmt.Errorf("start the runs of %s: %w", name, err)
@@ -87,6 +92,14 @@ func (p *Planner) StartClaimed(token, name string, tickets []store.Ticket, resul
 	result.Done += started
 	result.Review += len(tickets) - started
 	return nil
+}
+
+func (p *Planner) findKeptRows(tickets []store.Ticket) (record func(*store.Tx) error) {
+	reruns := slices.DeleteFunc(slices.Clone(tickets), func(t store.Ticket) bool { return !store.IsRerunKey(t.Key) })
+	if len(reruns) == 0 || p.opt.FindKeptRows == nil {
+		return func(*store.Tx) error { return nil }
+	}
+	return p.opt.FindKeptRows(reruns)
 }
 
 // checkInput refuses the payloads that only an INSERT can have brought.

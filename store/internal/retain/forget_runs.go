@@ -15,10 +15,12 @@ const (
 	sqlStepSlice = `SELECT max(n) FROM (SELECT ticket_id AS n FROM run_steps WHERE ticket_id > $1 ORDER BY ticket_id LIMIT $2) AS slice`
 	// The steps whose results name customer $3.
 	sqlResultsOf = `SELECT ticket_id FROM (SELECT ticket_id, result AS doc, CAST($3 AS TEXT) AS wanted FROM run_steps
-		WHERE ticket_id > $1 AND ticket_id <= $2 AND result IS NOT NULL) AS results WHERE ` + namesWanted
+		WHERE ticket_id > $1 AND ticket_id <= $2 AND result IS NOT NULL
+		UNION ALL SELECT kept_ticket, result, CAST($3 AS TEXT) FROM run_steps
+		WHERE kept_ticket > $1 AND kept_ticket <= $2 AND result IS NOT NULL) AS results WHERE ` + namesWanted
 
 	// A result that is gone counts as missing, so no late undo takes it for null.
-	sqlForgetResult = `UPDATE run_steps SET result = NULL, element = '' WHERE ticket_id = $1`
+	sqlForgetResult = `UPDATE run_steps SET result = NULL, element = '' WHERE ticket_id = $1 OR kept_ticket = $1`
 	sqlForgetOutput = `UPDATE runs SET output = NULL, erased = 1 WHERE id = $1`
 )
 

@@ -141,7 +141,8 @@ const (
 )
 
 // TicketsWithData lists the tickets to which a ticket's run may have passed its data: those of its whole tree with their signals,
-// and those of the runs that follow by again and on-end. It lists nothing for a ticket of no run.
+// and those of the runs that follow by again, on-end and a rerun. A run from which it has kept results counts too. It lists nothing
+// for a ticket of no run.
 func TicketsWithData(tx *Tx, ticket int64) (all []int64, err error) {
 	seen := map[int64]bool{}
 	for open := []int64{ticket}; len(open) > 0; open = open[1:] {
@@ -168,6 +169,14 @@ func TicketsWithData(tx *Tx, ticket int64) (all []int64, err error) {
 		}
 		all = append(all, slices.Concat(own, steps, signals, ends)...)
 		open = append(open, slices.Concat(children, ends, []int64{r.ParentID, r.NextID})...)
+		if r.KeptFrom != 0 || r.RerunAs != "" {
+			reruns, err := engine.Collect(tx.sql, sqlTicketsByKeys, []any{engine.TextList([]string{r.RerunAs})}, engine.ScanID)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, reruns...)
+			open = slices.Concat(open, reruns, []int64{r.KeptFrom})
+		}
 	}
 	return all, nil
 }

@@ -55,17 +55,19 @@ type TxStep struct {
 }
 
 const (
-	selectTxSteps = `SELECT s.run_id, s.step, s.ticket_id, coalesce(s.child_id, 0), outbox.idempotency_key, outbox.effect_type, s.tx_row
-	FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id`
+	selectTxSteps = `SELECT s.run_id, s.step, outbox.id, coalesce(s.child_id, 0), outbox.idempotency_key, outbox.effect_type, s.tx_row
+	FROM run_steps AS s JOIN outbox ON outbox.id = coalesce(s.ticket_id, s.kept_ticket)`
 	// A step of an earlier release is marked once its row is found. One that an operator has resolved has no successful send.
 	mayHaveRows = `(s.tx_row IN ('` + rowStored + `', '` + rowMissing + `') OR s.tx_row = '' AND (s.child || '' = 'completed'
 		OR s.child = '' AND (SELECT 1 FROM attempts WHERE ticket_id = s.ticket_id
 			AND kind = 'send' AND outcome || '' = 'done' LIMIT 1) IS NOT NULL))`
 
-	sqlTxSteps     = selectTxSteps + ` WHERE s.run_id` + inList + ` AND ` + mayHaveRows
-	sqlTxStepByKey = selectTxSteps + ` WHERE outbox.idempotency_key = $1 AND s.tx_row <> '` + rowPruned + `'`
-	sqlStoredRows  = selectTxSteps + ` WHERE s.run_id` + inList + ` AND s.tx_row = '` + rowStored + `' AND s.child_id IS NULL`
-	sqlUnfinished  = `SELECT id FROM runs WHERE ` + isUnfinished
+	sqlTxSteps    = selectTxSteps + ` WHERE s.run_id` + inList + ` AND ` + mayHaveRows
+	sqlStoredRows = selectTxSteps + ` WHERE s.run_id` + inList + ` AND s.tx_row = '` + rowStored + `' AND s.child_id IS NULL`
+	// It goes by the undo, since a step that a rerun has kept has the key of an earlier run.
+	sqlTxStepByKey = selectTxSteps + ` JOIN run_steps AS u ON u.run_id = s.run_id AND u.step = s.step AND u.item = s.item
+	WHERE u.ticket_id = (SELECT id FROM outbox AS own WHERE own.idempotency_key = $1) AND s.undo = 0 AND s.tx_row <> '` + rowPruned + `'`
+	sqlUnfinished = `SELECT id FROM runs WHERE ` + isUnfinished
 )
 
 func scanTxStep(scan func(...any) error, s *TxStep) error {
@@ -86,9 +88,9 @@ func (tx *Tx) TxSteps(runs []int64, effects []string) ([]TxStep, error) {
 	return tx.withKeys(steps, effects)
 }
 
-// TxStepsByKey is TxSteps for the one step with a key.
+// TxStepsByKey is TxSteps for the one step with a key, which has an undo ticket.
 func (tx *Tx) TxStepsByKey(key string, effects []string) ([]TxStep, error) {
-	steps, err := engine.Collect(tx.sql, sqlTxStepByKey, []any{key}, scanTxStep)
+	steps, err := engine.Collect(tx.sql, sqlTxStepByKey, []any{key + ":undo"}, scanTxStep)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +151,7 @@ func (s TxStep) stateBy(isStored map[string]bool) string {
 }
 
 // The step is left alone if an operator or another process has changed it since it was read, or if its run has ended.
-const sqlSetRowState = `UPDATE run_steps SET tx_row = $3 WHERE ticket_id = $1 AND tx_row = $2
+const sqlSetRowState = `UPDATE run_steps SET tx_row = $3 WHERE (ticket_id = $1 OR kept_ticket = $1) AND run_id + 0 = $4 AND tx_row = $2
 	AND (SELECT ended_at FROM runs WHERE id = run_id) IS NULL`
 
 // RecordTxRows stores what a look at comanda_tx_results has found. The steps must have been read before that look.
@@ -157,7 +159,7 @@ func (tx *Tx) RecordTxRows(steps []TxStep, isStored map[string]bool) error {
 	var runs []int64
 	for _, s := range steps {
 		state := s.stateBy(isStored)
-		changed, err := tx.sql.Exec(sqlSetRowState, s.ticket, s.state, state)
+		changed, err := tx.sql.Exec(sqlSetRowState, s.ticket, s.state, state, s.Run)
 		if err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ const treeKeepsDone = `(coalesce((SELECT root.kept_from FROM runs AS root WHERE 
 // earlierTrees lists a run, and the runs from which it has kept steps, each with its descendants.
 func (tx *Tx) earlierTrees(id int64) (all []int64, err error) {
 	for id != 0 {
-		r, err := tx.Run(id)
+		r, _, err := engine.First(tx.sql, sqlRun, []any{id}, scanRun) // a repair may have lost it
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/outbox/form"
 )
@@ -85,7 +86,48 @@ func (tx *Tx) copyKept(from, to int64, confirmedDigest string) error {
 	if err != nil {
 		return err
 	}
-	return tx.sql.Do(sqlSetKeptFrom, to, from, digest, !fits)
+	err = tx.sql.Do(sqlSetKeptFrom, to, from, digest, !fits)
+	if err != nil {
+		return err
+	}
+	return tx.doubtKeptRows(to)
+}
+
+const sqlKeptTxSteps = selectTxSteps + ` WHERE s.run_id = $1 AND ` + isKeptStep + `
+	AND (s.tx_row = '` + rowStored + `' OR s.tx_row = '' AND s.child_id IS NOT NULL)`
+
+// doubtKeptRows counts the rows of a new rerun's transactional steps as missing, since nobody looks for those of an ended run.
+// A relay that has found them says so in the same transaction, by RecordTxRows.
+func (tx *Tx) doubtKeptRows(rerun int64) error {
+	steps, err := engine.Collect(tx.sql, sqlKeptTxSteps, []any{rerun}, scanTxStep)
+	if err != nil {
+		return err
+	}
+	for i, s := range steps {
+		rows, err := tx.rowsOf(s)
+		if err != nil {
+			return err
+		}
+		for _, row := range rows {
+			steps[i].Keys = append(steps[i].Keys, row.key)
+		}
+	}
+	return tx.RecordTxRows(slices.DeleteFunc(steps, func(s TxStep) bool { return len(s.Keys) == 0 }), nil)
+}
+
+// RunsKeptBy lists the runs from which some tickets will keep steps when they start their own.
+func (tx *Tx) RunsKeptBy(tickets []outbox.Ticket) (runs []int64, err error) {
+	for _, t := range tickets {
+		var from int64
+		keepsDone, err := tx.sql.Find(sqlKeptRun, []any{t.Key}, &from, new(string))
+		if err != nil {
+			return nil, err
+		}
+		if keepsDone {
+			runs = append(runs, from)
+		}
+	}
+	return runs, nil
 }
 
 // asConfirmed returns the run's tickets as if only those had happened that its rerun's confirmation has kept.

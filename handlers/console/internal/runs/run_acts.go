@@ -72,7 +72,8 @@ func (c *Pages) actOnRun(v *page.Visit) error {
 // questionOf identifies the decision that a run waits for, or is "". A form repeats it, since continue goes on with the
 // rollback after one question, and forward after another.
 func questionOf(r store.Run) string {
-	if !runview.AwaitsDecision(r) && r.WaitsFor != workflow.WaitsChildFailed && r.WaitsFor != workflow.WaitsLostRow {
+	questions := []workflow.WaitCause{workflow.WaitsChildFailed, workflow.WaitsLostRow, workflow.WaitsDefinition, workflow.WaitsLateSuccess}
+	if !runview.AwaitsDecision(r) && !slices.Contains(questions, r.WaitsFor) {
 		return ""
 	}
 	return fmt.Sprintf("%s:%s:%d", r.WaitsFor, r.WaitsStep, r.WaitsItem)

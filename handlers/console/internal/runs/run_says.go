@@ -112,6 +112,10 @@ func runNotes(l *page.Language, story store.RunStory) (notes []string) {
 	if len(staysDone) > 0 {
 		notes = append(notes, l.Say("run.note.stays_done", "Steps", strings.Join(staysDone, ", ")))
 	}
+	kept := keptSteps(story)
+	if len(kept) > 0 {
+		notes = append(notes, l.Say("run.note.kept", "Steps", strings.Join(kept, ", ")))
+	}
 	if story.CancelledWithOrder && !story.State.Ended() {
 		notes = append(notes, l.Say("run.note.with_order"))
 	}
@@ -140,6 +144,19 @@ func runNotes(l *page.Language, story store.RunStory) (notes []string) {
 		notes = append(notes, l.Say("run.note.if_continued")+" "+l.Compensation(remaining))
 	}
 	return notes
+}
+
+// keptSteps names the steps of a rerun that are done in an earlier run, wholly or in part.
+func keptSteps(story store.RunStory) (names []string) {
+	for _, step := range story.Definition.Steps {
+		isKept := func(t store.RunStep) bool {
+			return t.Step == step.Name && t.KeptFrom != 0 && runview.HasHappened(t.Status)
+		}
+		if slices.ContainsFunc(story.Steps, isKept) {
+			names = append(names, step.Name)
+		}
+	}
+	return names
 }
 
 func personSentence(l *page.Language, story store.RunStory) page.Sentence {

@@ -258,9 +258,14 @@ func (s *StepOfRun) showMostUrgent() {
 	s.Shown = sorted[:min(len(sorted), elementsOfAStep)]
 }
 
+// hasTicket is also true if that ticket is of an earlier run.
+func (t *stepTicket) hasTicket() bool {
+	return t.TicketID != 0 || (t.KeptFrom != 0 && t.Status == workflow.Done)
+}
+
 // elements is the number of the step's tickets, without their undos.
 func (s StepOfRun) elements() int {
-	if len(s.all) == 0 || s.all[0].Do.TicketID == 0 {
+	if len(s.all) == 0 || !s.all[0].Do.hasTicket() {
 		return 0
 	}
 	return len(s.all)
@@ -302,7 +307,7 @@ func shownTickets(steps []StepOfRun) (all []*stepTicket) {
 func readShownTickets(tx *store.Tx, run store.RunStory, steps []StepOfRun) error {
 	var reads []func() error
 	for _, t := range shownTickets(steps) {
-		if t.TicketID != 0 {
+		if t.hasTicket() {
 			reads = append(reads, func() error { return t.read(tx, run) })
 		}
 	}
@@ -316,6 +321,9 @@ func (t *stepTicket) read(tx *store.Tx, run store.RunStory) (err error) {
 	t.Result, err = readResult(tx, run, t.RunStep)
 	if err != nil {
 		return err
+	}
+	if t.KeptFrom != 0 {
+		return nil
 	}
 	t.Ticket, err = tx.LightTicket(t.TicketID)
 	if errors.Is(err, store.ErrNotFound) { // another program has deleted it, and the run must still be shown

@@ -130,6 +130,7 @@ func newElementView(v *page.Visit, step StepOfRun, e stepElement) elementView {
 type ticketView struct {
 	Deleted string // in place of all else, if another program has deleted the ticket
 
+	IsKept       bool // so Link leads to the run that has its payload and its attempts
 	Link         *link
 	Status       string
 	Processed    template.HTML // "" until it is
@@ -156,6 +157,13 @@ type attemptsView struct {
 }
 
 func newTicketView(l *page.Language, t *stepTicket) ticketView {
+	if t.KeptFrom != 0 {
+		view := ticketView{Link: new(runLink(l, "run.kept_from", t.KeptFrom)), IsKept: true}
+		if t.Result != "" || t.lacksResult() {
+			view.Result = new(newExcerptView(t.Result, view.Link.Href+stepAnchor(t.Step)))
+		}
+		return view
+	}
 	if t.TicketID == 0 {
 		return ticketView{}
 	}

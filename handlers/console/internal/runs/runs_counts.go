@@ -15,7 +15,7 @@ var CausesOfTheRun = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 	workflow.WaitsMemory, workflow.WaitsCrashes,
 	workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp, workflow.WaitsChildFailed, workflow.WaitsTreeLimit,
-	workflow.WaitsStalled, workflow.WaitsUncompensated, workflow.WaitsLostRow,
+	workflow.WaitsStalled, workflow.WaitsUncompensated, workflow.WaitsLostRow, workflow.WaitsDefinition, workflow.WaitsLateSuccess,
 }
 
 // RunCounts are the numbers of runs by workflow.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
@@ -36,7 +37,9 @@ func rerunOffers(v *page.Visit, run, rerun store.Run) []runOffer {
 
 // rerunView is the preview of a rerun.
 type rerunView struct {
-	Twice, Again, Signals        []store.RepeatedStep
+	Twice, Again, Signals, Kept  []store.RepeatedStep
+	KeepsDone                    bool
+	KeepDoneHref                 string                 // the preview of a rerun that keeps what is done; or ""
 	Failures                     []runview.FailureGroup // in the visitor's words
 	HasLaterRun, HasCancellation bool
 	IgnoreLaterHref              string // the preview with the runs that were left out for a later one; or ""
@@ -47,12 +50,16 @@ type rerunView struct {
 	Action, BackHref             string
 }
 
-const ignoreLaterRuns = "ignore_later_runs"
+const (
+	ignoreLaterRuns = "ignore_later_runs"
+	keepDone        = "keep_done"
+)
 
 // readRerun also returns the page that the visitor came from.
 func (c *Pages) readRerun(v *page.Visit) (act runview.Rerun, back string, err error) {
 	list, err := readFilters(v)
 	act = runview.Rerun{Filter: list.filter(), IgnoreLaterRuns: v.QueryParam(ignoreLaterRuns) == "1", Zone: c.Zone, Who: v.Who()}
+	act.KeepDone = v.QueryParam(keepDone) == "1"
 	if v.QueryParam("id") == "" {
 		return act, ListPath(list.filters()...), err
 	}
@@ -79,10 +86,17 @@ func (c *Pages) previewRerun(v *page.Visit) error {
 	if report.LeftOut[runview.RerunLaterRun] > 0 {
 		view.IgnoreLaterHref = view.Action + "&" + ignoreLaterRuns + "=1"
 	}
+	view.KeepsDone = act.KeepDone
+	if report.ProposesKeepDone {
+		view.KeepDoneHref = view.Action + "&" + keepDone + "=1"
+	}
 	for _, step := range report.Repeats {
 		if step.IsSignal {
 			view.Signals = append(view.Signals, step)
 			continue
+		}
+		if step.Kept > 0 {
+			view.Kept = append(view.Kept, step)
 		}
 		if step.Standing > 0 {
 			view.Twice = append(view.Twice, step)
@@ -131,7 +145,14 @@ func (c *Pages) rerun(v *page.Visit) error {
 // objectionsOf has a sentence for each reason for which runs are left alone.
 func objectionsOf(l *page.Language, report runview.RerunReport) (sentences []string) {
 	for _, objection := range slices.Sorted(maps.Keys(report.LeftOut)) {
-		sentences = append(sentences, l.Say("rerun.left_alone", "N", report.LeftOut[objection])+" "+l.Say("rerun.objection."+objection))
+		var steps []string
+		for _, one := range report.Refused {
+			if one.Objection == objection && !slices.Contains(steps, one.Step) {
+				steps = append(steps, one.Step)
+			}
+		}
+		why := l.Say("rerun.objection."+objection, "Steps", strings.Join(steps, ", "))
+		sentences = append(sentences, l.Say("rerun.left_alone", "N", report.LeftOut[objection])+" "+why)
 	}
 	return sentences
 }

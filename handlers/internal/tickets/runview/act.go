@@ -472,6 +472,8 @@ func continuesText(runs []One) string {
 	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or compensated are not sent again")
 	add(workflow.WaitsMemory, "this plans %s again, with the memory that the process has now")
 	add(workflow.WaitsLostRow, "this continues %s, and takes the step that lacks its row as done, so a rollback would undo it")
+	add(workflow.WaitsDefinition, "this continues %s with the definition under which the rerun was confirmed")
+	add(workflow.WaitsLateSuccess, "this continues %s, although a step then takes effect TWICE")
 	add(workflow.WaitsCrashes, "this plans %s again, which may crash the process again")
 	return strings.Join(clauses, "; ")
 }

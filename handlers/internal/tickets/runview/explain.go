@@ -77,6 +77,9 @@ func (r Run) notes() (text string) {
 	if r.RerunAs != "" {
 		text += "; it was rerun under the key " + store.Shortened(r.RerunAs) + ", and its signals and cancellations go there"
 	}
+	if r.KeptFrom != 0 {
+		text += fmt.Sprintf("; it keeps what was done in run %d", r.KeptFrom)
+	}
 	if r.undoneSteps != "" {
 		text += "; compensated already: " + r.undoneSteps
 	}
@@ -251,6 +254,13 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
 		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+
 			"`comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
+	case workflow.WaitsDefinition:
+		cause = "its workflow has changed since the rerun was confirmed, and no longer fits the steps that it has kept"
+		advice = fmt.Sprintf("`comanda runs continue %d` goes on with the definition of that time%s", r.ID, orCancel)
+	case workflow.WaitsLateSuccess:
+		cause = "step " + ref.Step + " has turned out done in the run that it repeats, and would take effect twice"
+		advice = fmt.Sprintf("`comanda runs show %d` has that run. Undo its step by hand, then `comanda runs continue %d`%s",
+			r.KeptFrom, r.ID, orCancel)
 	case workflow.WaitsLostRow:
 		cause = step + " is done, but its row is missing in the application's table comanda_tx_results"
 		outcome := "cancels the run, and does not undo that step"

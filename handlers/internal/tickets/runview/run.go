@@ -86,6 +86,7 @@ type Ticket struct {
 	ResultMissing bool            `json:"result_missing,omitempty"` // it has happened, and its result is not known
 	ResultFails   bool            `json:"result_fails,omitempty"`   // by its step's fail-when
 	ChildID       int64           `json:"child_id,omitempty"`       // the run that it has started, or the newest of that chain
+	KeptFrom      int64           `json:"kept_from,omitempty"`      // the earlier run in which it was done. Its ID is 0 then
 
 	isInReview bool
 }
@@ -166,6 +167,7 @@ func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 		t := Ticket{
 			ID: row.TicketID, Item: row.Item, Status: row.Status, Attempts: row.Attempts, DueAt: row.DueAt, ChildID: row.ChildID,
 			Detail: row.Detail, Result: jsonOrNil(row.Result), isInReview: row.InReview, ResultFails: row.Verdict == workflow.Fails,
+			KeptFrom: row.KeptFrom,
 		}
 		if row.Undo { // nothing reads an undo's result, so it is never missed
 			step.Undos = append(step.Undos, t)
@@ -176,7 +178,7 @@ func stepOf(defined workflow.Step, rows []store.RunStep) Step {
 			step.TimeoutAt = row.DueAt
 		}
 		t.ResultMissing = HasHappened(t.Status) && t.Result == nil
-		if t.ID != 0 {
+		if t.ID != 0 || (t.KeptFrom != 0 && HasHappened(t.Status)) {
 			step.Tickets = append(step.Tickets, t)
 		}
 	}

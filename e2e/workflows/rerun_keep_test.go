@@ -1,0 +1,286 @@
+package workflows
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/handlers/app"
+	"comanda/schema/workflow"
+	"comanda/store/testrun"
+)
+
+// confirmedPayout charges, awaits a confirmation for a minute, and ships. It has no undo, so a timeout leaves the charge done.
+func confirmedPayout() setup {
+	return setup{steps: []app.Step{
+		{Name: "charge", Effect: "charge"},
+		{Name: "confirmed", Signal: "payment", After: []string{"charge"}, Timeout: "1m"},
+		{Name: "ship", Effect: "ship", After: []string{"confirmed"}, Payload: "{paid: .steps.charge}"},
+	}}
+}
+
+func newKeepScene(t *testing.T, s setup) *scene {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	t.Parallel()
+	return newScene(t, s)
+}
+
+func unconfirmed(t *testing.T, s setup) *scene {
+	sc := newKeepScene(t, s)
+	sc.begin()
+	sc.Advance(time.Hour)
+	return sc
+}
+
+func (sc *scene) runID(key string) string { return fmt.Sprint(sc.Run(key).ID) }
+
+// keepDone is rerun with --keep-done.
+func (sc *scene) keepDone(key string) {
+	sc.t.Helper()
+	id := sc.runID(key)
+	sc.command("runs", "rerun", id, "--keep-done", "--previewed", sc.rerunJSON(id, "--keep-done").Previewed)
+}
+
+func (sc *scene) refusesToKeep(key, reason string) {
+	sc.t.Helper()
+	id := sc.runID(key)
+	sc.refused(reason, "runs", "rerun", id, "--keep-done", "--previewed", sc.rerunJSON(id, "--keep-done").Previewed)
+}
+
+func (sc *scene) rerunWaits(cause workflow.WaitCause) {
+	sc.t.Helper()
+	sc.Drain()
+	got := sc.Run(rerunKey).WaitsFor
+	if got != cause {
+		sc.t.Fatalf("the rerun waits for %q, want %q", got, cause)
+	}
+}
+
+func TestKeptRerunOfAKeptRerun(t *testing.T) {
+	sc := unconfirmed(t, confirmedPayout())
+	sc.refused("add --keep-done", "runs", "rerun", "1")
+	sc.refused("preview", "runs", "rerun", "1", "--previewed", sc.rerunJSON("1", "--keep-done").Previewed)
+	sc.keepDone("run")
+	sc.Advance(time.Hour)
+	sc.Require(rerunKey, "failed")
+	sc.refused("HAPPENS TWICE", "runs", "rerun", sc.runID(rerunKey))
+	sc.keepDone(rerunKey)
+	sc.pay("bank-1")
+	sc.did("charge ship")
+	sc.sent("ship", `{"paid":{"id":"charge-1"}}`)
+	sc.prints("kept from run 1", "runs", "show", sc.runID("comanda.rerun:"+rerunKey))
+}
+
+func TestRenamedStepIsRefused(t *testing.T) {
+	sc := unconfirmed(t, confirmedPayout())
+	sc.deploy(renamedPayout())
+	sc.refusesToKeep("run", "would take effect twice (step charge)")
+	sc.hasRuns(0, "rerun_key IS NOT NULL")
+}
+
+func renamedPayout() setup {
+	s := confirmedPayout()
+	s.steps[0].Name = "debit"
+	s.steps[1].After = []string{"debit"}
+	s.steps[2].Payload = ""
+	return s
+}
+
+func TestRerunWaitsIfItsDefinitionNoLongerFits(t *testing.T) {
+	sc := unconfirmed(t, confirmedPayout())
+	sc.keepDone("run")
+	sc.deploy(renamedPayout())
+	sc.pay("bank-1")
+	sc.rerunWaits(workflow.WaitsDefinition)
+	sc.did("charge")
+	sc.do("runs", "continue", sc.runID(rerunKey))
+	sc.Require(rerunKey, "completed")
+	sc.did("charge ship")
+}
+
+func TestStepOfAnEarlierPlainRerunIsNotRepeated(t *testing.T) {
+	sc := unconfirmed(t, confirmedPayout())
+	sc.will("charge", refuses)
+	sc.rerun("run")
+	sc.Drain()
+	sc.do("runs", "cancel", sc.runID(rerunKey))
+	sc.refusesToKeep(rerunKey, "twice (step charge)")
+}
+
+func TestRunThatWasPutRightByHandIsRefused(t *testing.T) {
+	t.Run("discarded undo", func(t *testing.T) {
+		sc := newKeepScene(t, setup{})
+		sc.will("ship", refuses)
+		sc.will("void", refuses)
+		sc.begin()
+		sc.do("tickets", "discard", sc.id("void"), "--reason", "refunded by hand")
+		sc.refusesToKeep("run", "an undo was discarded")
+	})
+	t.Run("dismissed", func(t *testing.T) {
+		sc := unconfirmed(t, pastPivot())
+		sc.do("runs", "dismiss", "1")
+		sc.refusesToKeep("run", "it was dismissed")
+	})
+}
+
+// pastPivot is confirmedPayout after a reservation that has an undo, with the charge as its pivot.
+func pastPivot() setup {
+	s := confirmedPayout()
+	s.steps[0].Pivot = true
+	s.steps[0].After = []string{"reserve"}
+	s.steps = append(s.steps, checkout()[0])
+	return s
+}
+
+func TestKeptPivotIsPassed(t *testing.T) {
+	sc := unconfirmed(t, pastPivot())
+	sc.waits("failed", workflow.WaitsUncompensated, "charge")
+	sc.keepDone("run")
+	sc.waits("failed", "", "")
+	sc.Drain()
+	sc.cancelKey("run")
+	sc.Advance(time.Hour)
+	sc.stopped("stop:run", "dead", "too_far")
+	sc.rerunWaits(workflow.WaitsUncompensated)
+	sc.did("reserve charge")
+}
+
+func TestOnlyTheRerunCompensatesAKeptStep(t *testing.T) {
+	s := pastPivot()
+	sc := unconfirmed(t, s)
+	s.steps[0].Pivot = false
+	sc.deploy(s)
+	sc.keepDone("run")
+	sc.Advance(time.Hour)
+	sc.Require(rerunKey, "rolled_back")
+	sc.did("reserve charge free")
+	sc.sent("free", `{"reservation":"reserve-1"}`)
+	sc.refusesToKeep(rerunKey, "twice (step charge)") // it was for a reservation that is gone
+}
+
+func TestDoneElementsAreKept(t *testing.T) {
+	s := confirmedPayout()
+	s.steps[0].Each = "[{n: 1}, {n: 2}, {n: 3}]"
+	s.steps[0].Parallel = 1
+	sc := newKeepScene(t, s)
+	sc.will("charge", succeeds, refuses)
+	sc.begin()
+	sc.do("tickets", "discard", fmt.Sprint(sc.Ticket("comanda.step:run:charge:1").ID), "--reason", "test")
+	sc.keepDone("run")
+	sc.pay("bank-1")
+	sc.sent("charge", `{"n":2}`)
+	sc.sent("ship", `{"paid":[{"id":"charge-1"},{"id":"charge-3"},{"id":"charge-2"}]}`)
+	sc.got("charge charge charge charge ship")
+}
+
+func TestSignalChildAndMissingResultAreKept(t *testing.T) {
+	sc := newKeepScene(t, setup{
+		steps: []app.Step{
+			{Name: "paid", Signal: "payment"},
+			{Name: "charge", Effect: "charge"},
+			{Name: "line", Workflow: "line", After: []string{"paid", "charge"}},
+			{Name: "check", Effect: "void", After: []string{"line"}},
+			{Name: "ship", Effect: "ship", After: []string{"check"}, Payload: "{all: [.steps.paid, .steps.line, .steps.charge]}"},
+		},
+		children: []app.Workflow{{Name: "line", Output: ".steps.reserve.id", Steps: []app.Step{{Name: "reserve", Effect: "reserve"}}}},
+	})
+	sc.will("charge", saysALot)
+	sc.will("void", refuses)
+	sc.begin()
+	sc.pay("bank-1")
+	sc.do("tickets", "discard", sc.id("void"), "--reason", "test")
+	sc.keepDone("run")
+	sc.rerunWaits(workflow.WaitsMissingResult)
+	sc.pay("bank-2")
+	sc.stopped("bank-2", "dead", "second_signal")
+	sc.do("runs", "supply", sc.runID(rerunKey), "charge", "--result", "7")
+	sc.did("charge reserve void ship")
+	sc.sent("ship", `{"all":["bank-1","reserve-1",7]}`)
+}
+
+func TestHalfDoneChildIsRefused(t *testing.T) {
+	sc := newKeepScene(t, setup{steps: []app.Step{{Name: "line", Workflow: "line"}},
+		children: []app.Workflow{{Name: "line", Steps: confirmedPayout().steps}}})
+	sc.begin()
+	sc.Advance(time.Hour)
+	sc.do("runs", "continue", "1")
+	sc.refusesToKeep("run", "twice (step line)")
+}
+
+func TestLateSuccessStopsTheRerun(t *testing.T) {
+	s := confirmedPayout()
+	s.steps[0].Delay = "1h"
+	sc := newKeepScene(t, s)
+	sc.will("charge", refuses)
+	sc.begin()
+	sc.Advance(2 * time.Hour)
+	first := sc.Tickets("charge")[0]
+	sc.do("tickets", "discard", fmt.Sprint(first.ID), "--reason", "test")
+	sc.keepDone("run")
+	sc.Drain()
+	// This is what a relay leaves whose response arrives after its ticket was discarded.
+	_, err := sc.DB().Exec(`UPDATE attempts SET outcome = 'done', closed_seq = 0 WHERE ticket_id = $1`, first.ID)
+	check(t, err)
+	sc.Advance(2 * time.Hour)
+	sc.rerunWaits(workflow.WaitsLateSuccess)
+	sc.got("charge")
+	sc.do("runs", "continue", sc.runID(rerunKey))
+	sc.got("charge charge")
+}
+
+func TestPruningSparesWhatARerunKeeps(t *testing.T) {
+	sc := unconfirmed(t, confirmedPayout())
+	sc.Advance(40 * day)
+	sc.keepDone("run")
+	sc.pruneMonth()
+	sc.pay("bank-1")
+	sc.sent("ship", `{"paid":{"id":"charge-1"}}`)
+	sc.Advance(40 * day)
+	sc.pruneMonth()
+	sc.pruneMonth()
+	sc.hasRuns(0, "TRUE")
+	sc.did("charge ship")
+}
+
+func TestRestoreAroundAKeptRerun(t *testing.T) {
+	for _, backupHasIt := range []bool{false, true} {
+		t.Run(fmt.Sprint("confirmed in the backup: ", backupHasIt), func(t *testing.T) {
+			sc := unconfirmed(t, confirmedPayout())
+			file := sc.backup()
+			sc.keepDone("run")
+			if backupHasIt {
+				file = sc.backup()
+			}
+			sc.pay("bank-1")
+			sc.restore(file, confirmedPayout())
+			if !backupHasIt {
+				sc.keepDone("run")
+			}
+			sc.pay("bank-1")
+			sc.do("restore", "--caught-up")
+			sc.Advance(time.Minute)
+			if sc.Run(rerunKey).WaitsFor != "" {
+				sc.do("runs", "continue", sc.runID(rerunKey))
+			}
+			sc.Require(rerunKey, "completed")
+			sc.did("charge ship")
+		})
+	}
+}
+
+func TestForgetReachesKeptResults(t *testing.T) {
+	sc := newKeepScene(t, confirmedPayout())
+	sc.results["comanda.step:run:charge:0"] = `{"customer_id":"CUS-7","email":"ana@shop.example"}`
+	sc.begin()
+	sc.Advance(time.Hour)
+	sc.keepDone("run")
+	sc.Drain()
+	sc.refused("", "forget", "CUS-7")
+	sc.pay("bank-1")
+	sc.command("forget", "CUS-7")
+	stored := sc.command("sql", `SELECT payload FROM outbox UNION SELECT result FROM run_steps`)
+	if strings.Contains(stored, "ana@") {
+		t.Errorf("the file has %s", stored)
+	}
+}
