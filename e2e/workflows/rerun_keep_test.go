@@ -270,13 +270,15 @@ func TestRestoreAroundAKeptRerun(t *testing.T) {
 }
 
 func TestForgetReachesKeptResults(t *testing.T) {
-	sc := newKeepScene(t, confirmedPayout())
+	s := confirmedPayout()
+	s.others = asFunc
+	sc := newKeepScene(t, s)
 	sc.results["comanda.step:run:charge:0"] = `{"customer_id":"CUS-7","email":"ana@shop.example"}`
 	sc.begin()
 	sc.Advance(time.Hour)
 	sc.keepDone("run")
 	sc.Drain()
-	sc.refused("", "forget", "CUS-7")
+	sc.refused("has not ended", "forget", "CUS-7")
 	sc.pay("bank-1")
 	sc.command("forget", "CUS-7")
 	stored := sc.command("sql", `SELECT payload FROM outbox UNION SELECT result FROM run_steps`)

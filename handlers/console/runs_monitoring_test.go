@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"comanda/handlers/console/internal/trends"
+	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/storetest"
 )

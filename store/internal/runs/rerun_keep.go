@@ -138,7 +138,7 @@ func (tx *Tx) obstacleInEarlierRuns(r Run, isKept map[workflow.Ref]bool) (obstac
 		if err != nil {
 			return obstacle{}, err
 		}
-		found, err := tx.obstacleIn(ended, isKept)
+		found, err := tx.obstacleInSteps(ended, isKept)
 		if err != nil {
 			return found, err
 		}
@@ -151,14 +151,21 @@ func (tx *Tx) obstacleInEarlierRuns(r Run, isKept map[workflow.Ref]bool) (obstac
 
 // obstacleIn looks at a run, and at those of its children that would start again.
 func (tx *Tx) obstacleIn(e endedRun, isKept map[workflow.Ref]bool) (obstacle, error) {
-	inDoubt, standing := e.definition.Unsettled(e.tickets, e.atLeastOnce)
 	switch {
-	case !e.State.Ended(): // a late success has taken it up again
-		return obstacle{objection: "unfinished"}, nil
 	case e.Incomplete:
 		return obstacle{objection: "incomplete"}, nil
 	case e.isDismissed:
 		return obstacle{objection: "dismissed"}, nil
+	}
+	return tx.obstacleInSteps(e, isKept)
+}
+
+func (tx *Tx) obstacleInSteps(e endedRun, isKept map[workflow.Ref]bool) (obstacle, error) {
+	inDoubt, standing := e.definition.Unsettled(e.tickets, e.atLeastOnce)
+	inDoubt = slices.DeleteFunc(inDoubt, func(t workflow.Ticket) bool { return isKept[t.Ref] }) // a later run has done it anew
+	switch {
+	case !e.State.Ended(): // a late success has taken it up again
+		return obstacle{objection: "unfinished"}, nil
 	case len(inDoubt) > 0:
 		return obstacle{"step_in_doubt", inDoubt[0].Step}, nil
 	}
