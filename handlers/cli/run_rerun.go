@@ -15,7 +15,7 @@ type runRerunCmd struct {
 	ID int64 `arg:"" optional:"" name:"id" help:"The run's number. In its place, give a filter with --state."`
 	actFilterFlags
 	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take a run whose aggregate has a later or overlapping run of its workflow. Both may then take effect."`
-	KeepDone        bool `env:"-" help:"Keep the steps that stay done, with their results. A run is refused if a step would still take effect twice."`
+	KeepDone        bool `env:"-" help:"Keep the steps that stay done, and refuse a run in which one would take effect twice."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. Without it nothing is done."`
 	fileFlag

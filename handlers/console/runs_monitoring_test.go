@@ -82,7 +82,8 @@ func TestRerunShowsWhatItKeeps(t *testing.T) {
 	f := newFlows(t, oneStep(workflow.Step{Each: "[1]"}))
 	f.start("notify", "{}", "A")
 	f.succeed("mail.send", `{"id":"m-17"}`)
-	preview := f.get("/runs/rerun?id=1").open("Keep what is done…").wants(200, "are not sent again", "1 × <b>mail</b>").lacks("happen twice")
+	preview := f.get("/runs/rerun?id=1").open("Keep what is done…")
+	preview.wants(200, "are not sent again", "1 × <b>mail</b>").lacks("happen twice")
 	token := regexp.MustCompile(`name="previewed" value="(.*?)"`).FindStringSubmatch(preview.body)[1]
 	f.do("POST", "/runs/rerun?id=1", url.Values{"previewed": {token}}).wants(400)
 	f.do("POST", "/runs/rerun?id=1&keep_done=1", url.Values{"previewed": {token}}).wants(303)
