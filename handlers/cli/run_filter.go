@@ -14,6 +14,7 @@ type runFilterFlags[T ~string] struct {
 	Waiting   bool `env:"-" help:"Take only the runs that wait for a person."`
 	Step      T    `env:"-" placeholder:"NAME" help:"Take only the runs that stand at this step or its undo, or have failed there."`
 	Cause     T    `env:"-" placeholder:"CAUSE" help:"Take only the runs with this cause, such as rejected, in_doubt, offline or signal. 'comanda runs list' shows each run's."`
+	Status    T    `env:"-" placeholder:"CODE" help:"Take only the runs that have failed, or wait for a person, after this HTTP status, such as 400."`
 
 	Since runview.FilterValue `env:"-" placeholder:"TIME" help:"Take only runs that started since then: an age such as 2h or 7d, or a time such as 2030-01-31T09:00, in UTC unless it has a zone."`
 	Until runview.FilterValue `env:"-" placeholder:"TIME" help:"Take only runs that started before then."`
@@ -27,6 +28,7 @@ func (f runFilterFlags[T]) filter() runview.Filter {
 		Waiting:     f.Waiting,
 		Step:        string(f.Step),
 		Cause:       string(f.Cause),
+		Status:      string(f.Status),
 		Period:      runview.Period{Since: string(f.Since), Until: string(f.Until)},
 	}
 }

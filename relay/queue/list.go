@@ -70,8 +70,41 @@ type RunFilter struct {
 	AggregateID   string
 	NeedsOperator bool
 
+	// Step chooses the runs that stand at this step or its undo, or have failed there.
+	Step string
+	// Cause chooses the runs that stand or have failed for this cause, such as "rejected", "in_doubt" or "signal". The manual's
+	// reference on runs lists them. With Step, it must be that step's.
+	Cause string
+	// HTTPStatus chooses the runs that have failed, or wait for an operator, after a response with this status, such as 400.
+	HTTPStatus int
+	// Since and Until choose the runs that started at Since or later, and before Until.
+	Since, Until time.Time
+
 	Before int64 // as in [TicketFilter]
 	Limit  int
+}
+
+func (f RunFilter) check() error {
+	switch {
+	case f.Cause != "" && !slices.Contains(store.RunCauses(), f.Cause):
+		return errorOf(ErrInvalid, "Cause must be one of %q, not %.50q", store.RunCauses(), f.Cause)
+	case f.HTTPStatus != 0 && (f.HTTPStatus < 100 || f.HTTPStatus > 599):
+		return errorOf(ErrInvalid, "HTTPStatus must be between 100 and 599, not %d", f.HTTPStatus)
+	case !f.Until.IsZero() && f.Until.Before(f.Since):
+		return errorOf(ErrInvalid, "Until lies before Since")
+	}
+	states := []workflow.State{
+		"", workflow.Running, workflow.RollingBack, workflow.Completed, workflow.RolledBack, workflow.Cancelled, workflow.Failed,
+	}
+	return checkFilter(f.Limit, workflow.State(f.State), states, f.Workflow, f.AggregateID, f.Step)
+}
+
+// timeBound gives Unix milliseconds. The store takes 0 for no bound, so only the zero time gives that.
+func timeBound(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return max(1, t.UnixMilli())
 }
 
 // RunInfo is one run of a list. Give its Key to [Workflow.Run] for the rest.
@@ -89,18 +122,17 @@ type RunInfo struct {
 
 // Runs lists the runs that have started, newest first. A wrong filter gives [ErrInvalid].
 func (q *Queue) Runs(ctx context.Context, f RunFilter) ([]RunInfo, error) {
-	states := []workflow.State{
-		"", workflow.Running, workflow.RollingBack, workflow.Completed, workflow.RolledBack, workflow.Cancelled, workflow.Failed,
-	}
-	if err := checkFilter(f.Limit, workflow.State(f.State), states, f.Workflow, f.AggregateID); err != nil {
+	err := f.check()
+	if err != nil {
 		return nil, fmt.Errorf("list runs: %w", err)
 	}
 	filter := store.RunFilter{
 		Workflow: f.Workflow, State: workflow.State(f.State), AggregateID: f.AggregateID, Waiting: f.NeedsOperator,
+		Step: f.Step, Cause: f.Cause, HTTPStatus: f.HTTPStatus, Since: timeBound(f.Since), Until: timeBound(f.Until),
 		Before: f.Before, Limit: cmp.Or(f.Limit, defaultLimit),
 	}
 	var found []store.Run
-	err := q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
 		found, err = tx.Runs(filter)
 		return err
 	})

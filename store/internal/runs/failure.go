@@ -9,8 +9,11 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-const sqlFailedTickets = `SELECT outbox.status, outbox.cause, outbox.cause_args,
-	coalesce((SELECT http_status FROM attempts WHERE ticket_id = outbox.id AND kind = 'send' ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), 0)
+// lastSendStatus is for a row of outbox. It is 0 without a response.
+const lastSendStatus = `coalesce((SELECT http_status FROM attempts WHERE ticket_id = outbox.id AND kind = 'send'
+	ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), 0)`
+
+const sqlFailedTickets = `SELECT outbox.status, outbox.cause, outbox.cause_args, ` + lastSendStatus + `
 	FROM ` + withTickets + ` WHERE s.run_id = $1 AND s.step = $2 AND s.undo = 0 AND outbox.status || '' IN ('dead', 'discarded') ORDER BY s.item`
 
 // StepFailure tells why the first ticket of a step has failed. It passes over those that a rollback has withdrawn.

@@ -56,6 +56,10 @@ func (tx *Tx) RunFault(r Run) (*RunFault, error) {
 	if r.FailedStep == "" || r.State == workflow.Completed {
 		return nil, nil
 	}
+	return tx.failedStepFault(r)
+}
+
+func (tx *Tx) failedStepFault(r Run) (*RunFault, error) {
 	fault := &RunFault{Step: r.FailedStep}
 	byItself, err := tx.sql.Find(sqlFailedByItself, []any{r.ID, r.FailedStep}, &fault.Cause)
 	if err != nil {

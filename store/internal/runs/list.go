@@ -130,9 +130,10 @@ type RunFilter struct {
 	Since, Until int64 // only those that started from Since and before Until, in Unix milliseconds; 0 is no bound
 
 	Step, Cause string // only those with such a RunPosition
+	HTTPStatus  int    // only those for which Tx.RunHasStatus holds
 }
 
-func (f RunFilter) hasPosition() bool { return f.Step != "" || f.Cause != "" }
+func (f RunFilter) hasPosition() bool { return f.Step != "" || f.Cause != "" || f.HTTPStatus != 0 }
 
 // hasOwnCause leaves out the ancestors of a run that waits, so that one cause is listed and counted once.
 const hasOwnCause = `waits_for || '' <> '` + string(workflow.WaitsChild) + `'`
@@ -168,6 +169,13 @@ func (tx *Tx) rangeOf(f RunFilter) ([]any, error) {
 
 // Runs lists runs, newest first.
 func (tx *Tx) Runs(f RunFilter) ([]Run, error) {
+	if f.HTTPStatus != 0 {
+		return tx.runsWithStatus(f)
+	}
+	return tx.runsOfAnyStatus(f)
+}
+
+func (tx *Tx) runsOfAnyStatus(f RunFilter) ([]Run, error) {
 	bounds, err := tx.rangeOf(f)
 	if err != nil {
 		return nil, err

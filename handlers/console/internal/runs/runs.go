@@ -23,6 +23,7 @@ type runsSheet struct {
 	Waiting     string
 	Search      string // a key or an aggregate
 	Step, Cause string
+	Status      string
 	runview.Period
 	Before int64
 
@@ -48,6 +49,7 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 		Search:   v.QueryParam("q"),
 		Step:     strings.TrimSpace(v.QueryParam("step")),
 		Cause:    v.QueryParam("cause"),
+		Status:   strings.TrimSpace(v.QueryParam("status")),
 		Period:   runview.Period{Since: v.QueryParam("since"), Until: v.QueryParam("until")},
 	}
 	knowsState := s.State == "" || slices.Contains(runview.States, workflow.State(s.State))
@@ -61,7 +63,7 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 // filters has the pairs for ListPath.
 func (s *runsSheet) filters() []any {
 	return []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search, "step", s.Step, "cause", s.Cause,
-		"since", s.Since, "until", s.Until}
+		"status", s.Status, "since", s.Since, "until", s.Until}
 }
 
 // runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY&since=2h.
@@ -100,7 +102,7 @@ func (c *Pages) runs(v *page.Visit) error {
 // filter is that of the list, and of the acts that it offers.
 func (s *runsSheet) filter() runview.Filter {
 	f := runview.Filter{Workflow: s.Workflow, State: workflow.State(s.State), AggregateID: s.Search, Waiting: s.Waiting != "",
-		Step: s.Step, Cause: s.Cause, Period: s.Period}
+		Step: s.Step, Cause: s.Cause, Status: s.Status, Period: s.Period}
 	if s.Waiting != anyCause {
 		f.Cause = cmp.Or(s.Cause, s.Waiting)
 	}

@@ -40,7 +40,7 @@ type runsTab struct {
 // filterView is the form above the list.
 type filterView struct {
 	State, Waiting, Search string
-	Step                   string
+	Step, Status           string
 	runview.Period
 	Workflows   []workflowOption
 	Causes      []causeOption
@@ -119,7 +119,7 @@ func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 		ofTab.State = state
 		ofTab.Waiting = waiting
 		tab := runsTab{Label: label, Href: ListPath(ofTab.filters()...)}
-		if s.Search+s.Step+s.Cause+s.Since+s.Until == "" {
+		if s.Search+s.Step+s.Cause+s.Status+s.Since+s.Until == "" {
 			tab.Count = l.Number(n)
 		}
 		if s.Waiting != "" { // a single cause has no tab of its own
@@ -141,7 +141,8 @@ func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 }
 
 func newFilterView(l *page.Language, s *runsSheet, workflows []string) filterView {
-	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, Step: s.Step, Period: s.Period, OffersClear: s.filter().IsSet()}
+	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, Step: s.Step, Status: s.Status, Period: s.Period,
+		OffersClear: s.filter().IsSet()}
 	for _, cause := range store.RunCauses() {
 		view.Causes = append(view.Causes, causeOption{Cause: cause, Label: l.RunCause(cause), IsSelected: cause == s.Cause})
 	}

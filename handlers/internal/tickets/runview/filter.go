@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -23,6 +24,7 @@ type Filter struct {
 	AggregateID string
 	Waiting     bool   // only the runs that need an operator
 	Step, Cause string // only those with such a store.RunPosition
+	Status      string // only those that have failed or wait after this HTTP status, in decimal
 	Period
 }
 
@@ -37,6 +39,7 @@ func (f *Filter) Texts() map[string]*FilterValue {
 		"aggregate_id": (*FilterValue)(&f.AggregateID),
 		"step":         (*FilterValue)(&f.Step),
 		"cause":        (*FilterValue)(&f.Cause),
+		"status":       (*FilterValue)(&f.Status),
 		"since":        (*FilterValue)(&f.Since),
 		"until":        (*FilterValue)(&f.Until),
 	}
@@ -54,14 +57,38 @@ func (f Filter) ForStore(now time.Time) (store.RunFilter, error) {
 	case !isText(f.Workflow), !isText(f.AggregateID), !isText(f.Step):
 		return filter, acts.Problem("workflow, aggregate_id and step must be text in UTF-8")
 	}
-	err := f.apply(&filter, now)
+	status, err := f.httpStatus()
+	if err != nil {
+		return filter, err
+	}
+	filter.HTTPStatus = status
+	err = f.apply(&filter, now)
 	return filter, err
+}
+
+// httpStatus is 0 for a filter without a status.
+func (f Filter) httpStatus() (int, error) {
+	if f.Status == "" {
+		return 0, nil
+	}
+	status, err := strconv.Atoi(f.Status)
+	if err != nil || status < 100 || status > 599 {
+		return 0, acts.Problem(fmt.Sprintf("the status must be an HTTP status from 100 to 599, not %.50q", f.Status))
+	}
+	return status, nil
 }
 
 // stillMatches checks the parts of a run that may have changed since it was listed.
 func (f Filter) stillMatches(tx *store.Tx, r store.Run) (bool, error) {
 	if r.State != cmp.Or(f.State, r.State) || (f.Waiting && r.WaitsFor == "") {
 		return false, nil
+	}
+	status, err := f.httpStatus()
+	if err != nil {
+		return false, err
+	}
+	if status != 0 {
+		return tx.RunHasStatus(r, store.RunFilter{Step: f.Step, Cause: f.Cause, HTTPStatus: status})
 	}
 	if f.Step == "" && f.Cause == "" {
 		return true, nil
@@ -126,7 +153,7 @@ func readCoverage(text string) (c coverage) {
 func (a Act) coverageOf(tried []One) (c coverage) {
 	f := a.Filter
 	c.previewedAt = a.previewedAt
-	filtersByPosition := f.Waiting || f.Step != "" || f.Cause != ""
+	filtersByPosition := f.Waiting || f.Step != "" || f.Cause != "" || f.Status != ""
 	olderRunsMayJoin := filtersByPosition || f.State == workflow.RollingBack || a.Do == store.RunDismiss
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%s %#v %d", a.Do, f, a.previewedAt)

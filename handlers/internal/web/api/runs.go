@@ -288,6 +288,7 @@ func filterFields(f *runview.Filter) map[string]any {
 	for name, text := range f.Texts() {
 		fields[name] = text
 	}
+	fields["status"] = (*json.Number)(&f.Status)
 	return fields
 }
 
