@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"database/sql"
+	"fmt"
 	"log/slog"
 
 	"comanda/store/internal/appdb"
@@ -44,6 +45,16 @@ func StatusOfAppDB(ctx context.Context, db *DB) (AppDBStatus, error) {
 // RefuseUnreadAppDB returns ErrRefused while the application's table has unread rows. It opens that file too.
 func RefuseUnreadAppDB(ctx context.Context, db *DB) error {
 	return appdb.RefuseUnread(ctx, db.outboxDB)
+}
+
+// AppDBHasUnreadRows waits briefly for a running reader, and reports whether the application's table may still have unread rows. That
+// includes a table that can't be read. It opens that file too.
+func AppDBHasUnreadRows(ctx context.Context, db *DB) (bool, error) {
+	hasUnread, err := appdb.HasUnread(ctx, db.outboxDB)
+	if err != nil {
+		return false, fmt.Errorf("look for the application's unread rows: %w", err)
+	}
+	return hasUnread, nil
 }
 
 // ChooseAppDBRows ends the wait of a table that had rows at the first look, and counts the rows that it skips.

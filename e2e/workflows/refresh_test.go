@@ -177,14 +177,32 @@ func TestRefreshOfABrokenExpressionKeepsTheUndoOfAnotherResult(t *testing.T) {
 	sc.sent("void", `"charge-1"`)
 }
 
-func TestRefreshWarnsOfARunWhoseCustomerHasTriedAgain(t *testing.T) {
+func TestRefreshGivesAWaitingSignalTodaysFailWhen(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	withCheck := func(failWhen string, more ...app.Step) setup {
+		return setup{steps: append([]app.Step{{Name: "paid", Signal: "payment", FailWhen: failWhen, Undo: "void"}}, more...)}
+	}
+	for name, fixed := range map[string]setup{
+		"same steps":  withCheck(`.result != "p1"`),
+		"other steps": withCheck(`.result != "p1"`, app.Step{Name: "ship", Effect: "ship"}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sc := newScene(t, withCheck("true"))
+			sc.begin()
+			sc.deploy(fixed)
+			sc.do("runs", "refresh", "1")
+			sc.pay("p1")
+			sc.Require("run", "completed")
+		})
+	}
+}
+
+func TestRefreshGivesNoFailWhenToASignalThatOnlyWakes(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	sc := newScene(t, withShipment(`error("typo")`))
+	sc := newScene(t, setup{steps: []app.Step{{Name: "paid", Signal: "payment", Timeout: "1h", OnlyWakes: true}}})
 	sc.begin()
-	sc.Add(runTicket("alone", "{}"))
-	sc.schedule("again", "cart-run")
-	sc.Drain()
-	sc.deploy(withShipment("{}"))
-	sc.refused("has tried again: 1\n", "runs", "refresh", "--workflow", "checkout")
+	sc.deploy(setup{steps: []app.Step{{Name: "paid", Signal: "payment", Timeout: "1h", FailWhen: "true"}}})
+	sc.refused("has started all steps", "runs", "refresh", "1")
 }

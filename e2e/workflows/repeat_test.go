@@ -226,13 +226,15 @@ func TestRepeatOfAnOvertakenRunNeedsAConfirmation(t *testing.T) {
 	b.fix(knowsBooked)
 	b.schedule("again", "cart-run")
 	b.refused("has a later run", "tickets", "retry", b.id("charge"))
-	b.byFilter("tickets", "retry", "--status", "review")
-	b.Drain()
+	b.retryAll()
 	b.waits("running", workflow.WaitsInDoubt, "charge")
 	b.hasRuns(1, "state = 'completed'")
+	b.refused("1 run left out", "tickets", "retry", "--status", "review", "--confirm", "send again")
 
-	b.refused("has tried again: 1\n", "tickets", "retry", "--status", "review", "--confirm", "send again")
-	b.retryAll()
+	include := []string{"tickets", "retry", "--status", "review", "--ignore-later-runs"}
+	b.refused("has tried again: 1\n", include...)
+	b.byFilter(include...)
+	b.Advance(time.Hour)
 	b.Require("run", "completed")
 }
 

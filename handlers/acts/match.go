@@ -49,9 +49,19 @@ func (m Match) check() error {
 	return m.checkWords()
 }
 
+func (m *Match) prepare(ctx context.Context, db *store.DB) error {
+	m.ByFilter = true
+	err := m.check()
+	if err != nil {
+		return err
+	}
+	return m.checkAppDB(ctx, db)
+}
+
 // Preview tells what the act would do, and does nothing.
 func (m Match) Preview(ctx context.Context, db *store.DB) (Report, error) {
-	if err := m.check(); err != nil {
+	err := m.prepare(ctx, db)
+	if err != nil {
 		return Report{}, err
 	}
 	found, err := m.find(ctx, db)
@@ -75,7 +85,8 @@ func (m Match) Preview(ctx context.Context, db *store.DB) (Report, error) {
 // Carry does the act on the tickets that the preview with this mark has covered, and that are untouched since. It takes
 // many short transactions. If one fails, the error says how many tickets are done.
 func (m Match) Carry(ctx context.Context, db *store.DB, previewed string) (Report, error) {
-	if err := m.check(); err != nil {
+	err := m.prepare(ctx, db)
+	if err != nil {
 		return Report{}, err
 	}
 	covered, err := parseCoverage(previewed)
@@ -171,7 +182,7 @@ func (m Match) previewCovered(ctx context.Context, db *store.DB, found matches, 
 
 // carryInTurns acts on the tickets of a plan, each as the plan saw it.
 func (m Match) carryInTurns(ctx context.Context, db *store.DB, plan Report) (Report, error) {
-	r := Report{Tickets: []One{}, Refused: plan.Refused, Changed: plan.Changed}
+	r := Report{Tickets: []One{}, Refused: plan.Refused, LeftOut: plan.LeftOut, Changed: plan.Changed}
 	if m.endsTickets() { // the newest first, or discarding the head of a line would let the next one go out
 		slices.Reverse(plan.Tickets)
 	}
@@ -201,6 +212,7 @@ func (m Match) carryInTurns(ctx context.Context, db *store.DB, plan Report) (Rep
 func (r *Report) add(part Report) {
 	r.Tickets = append(r.Tickets, part.Tickets...)
 	r.Refused = append(r.Refused, part.Refused...)
+	r.LeftOut = append(r.LeftOut, part.LeftOut...)
 	for _, w := range part.Waits {
 		if !slices.Contains(r.Waits, w) {
 			r.Waits = append(r.Waits, w)

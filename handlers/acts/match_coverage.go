@@ -46,7 +46,7 @@ func (c coverage) isUntouched(t store.TicketTrace) bool {
 // what their order allows can change while they stay untouched.
 func (m Match) digest(tickets []One) string {
 	h := sha256.New()
-	fmt.Fprintf(h, "%s %t %q %q %q", m.Do, m.SendAgain, m.Status, m.EffectType, m.AggregateID)
+	fmt.Fprintf(h, "%s %t %t %q %q %q", m.Do, m.SendAgain, m.IgnoreLaterRuns, m.Status, m.EffectType, m.AggregateID)
 	for _, t := range tickets {
 		if !store.IsOwnEffect(t.Effect) {
 			fmt.Fprintf(h, " %d %s", t.ID, t.Version)

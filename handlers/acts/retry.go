@@ -44,6 +44,8 @@ type retry struct {
 	stored, inDoubt bool
 	atLeastOnce     bool
 	stopped         bool // of at-least-once: the gate holds it back, as its order is on hold or cancelled
+
+	ignoresLaterRuns bool
 }
 
 // NeedsSendAgain reports whether the previewed retry of a ticket is only carried out with SendAgain.
@@ -55,7 +57,7 @@ func (o One) NeedsSendAgain() bool {
 		return false
 	}
 	if o.retry.way == readAgain {
-		return o.OvertakenRun != 0
+		return o.OvertakenRun != 0 && !o.retry.ignoresLaterRuns
 	}
 	return o.State == store.StatusReview || (o.State == store.StatusDead && o.retry.inDoubt)
 }
@@ -89,7 +91,9 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 		return retry{}, err
 	}
 	if inDoubt && store.IsStepKey(t.Key) && t.Status == store.StatusReview { // the store allows no other retry of such a step
-		return planRepeat(tx, id)
+		repeat, err := planRepeat(tx, id)
+		repeat.ignoresLaterRuns = a.IgnoreLaterRuns
+		return repeat, err
 	}
 	if t.WireKey == nil && !inDoubt {
 		if retired, err := tx.RetiredKeys(id); err != nil || len(retired) > 0 {

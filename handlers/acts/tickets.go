@@ -32,6 +32,11 @@ type Act struct {
 	IDs         []int64
 	LedgerTypes map[string]string // the ledger's effect type for each ticket type
 	Seen        map[int64]string  // One.Version by id, as the operator saw it; a changed ticket is left alone
+
+	// ByFilter says that a filter has chosen the tickets. A retry then leaves out the steps of overtaken runs, unless IgnoreLaterRuns.
+	ByFilter bool
+
+	hasCheckedAppDB, hasUnreadRows bool
 }
 
 // One is the result of an act for one ticket.
@@ -47,13 +52,14 @@ type One struct {
 	ResentAs        int64 `json:"resent_as,omitempty"`         // the new ticket of a resend
 	Repeat          bool  `json:"repeat,omitempty"`            // the same resend was made before
 
-	// OvertakenRun is the run that a retry lets go on, if its aggregate has a later run of the same workflow.
+	// OvertakenRun is the run that a retry lets go on or leaves out, if its aggregate has a later run of the same workflow.
 	OvertakenRun int64 `json:"overtaken_run,omitempty"`
 
 	OrderID   string          `json:"-"`
 	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
 	Payload   string          `json:"-"` // of a refund or of stock
 	retry     retry
+	isLeftOut bool        // see Report.LeftOut
 	whyHeld   string      // why the retry after a resolve has not made it due
 	releases  *[]Released // a pointer, so that One stays comparable
 }
@@ -67,6 +73,9 @@ type Report struct {
 	Preview bool   `json:"preview"`
 	Tickets []One  `json:"tickets"` // those that the act is for
 	Refused []One  `json:"refused"` // those whose state does not allow it
+
+	// LeftOut has the steps that a retry by filter does not take, since their runs are overtaken.
+	LeftOut []One `json:"left_out,omitempty"`
 
 	Releases []Released `json:"releases,omitempty"` // the tickets that waited behind those which the act ends
 
@@ -125,6 +134,8 @@ func (a Act) checkWords() error {
 		return Problem("give a reason: it is kept in the operator log")
 	case a.ThenRetry && (a.Happened || a.Do != store.ActResolve):
 		return Problem("only what has not happened can be retried")
+	case a.IgnoreLaterRuns && !a.isRetryByFilter():
+		return Problem("later runs are ignored only by a retry with a filter")
 	case a.Way != "" && !a.Happened:
 		return Problem("a way is given only for a refund that was paid")
 	}
@@ -164,6 +175,10 @@ func (a Act) previewEach(ctx context.Context, db *store.DB) (r Report, err error
 	if err := a.check(); err != nil {
 		return r, err
 	}
+	err = a.checkAppDB(ctx, db)
+	if err != nil {
+		return r, err
+	}
 	err = db.View(ctx, func(tx *store.Tx) error {
 		all, err := store.Map(tx, a.sorted(), func(id int64) (One, error) { return a.try(tx, id, tx.MayAct) })
 		r = reportOf(all)
@@ -179,6 +194,10 @@ func (a Act) previewEach(ctx context.Context, db *store.DB) (r Report, err error
 // transaction, so that none goes out because another was ended first. On a file all do: see store.DB.InTurns.
 func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	if err := a.check(); err != nil {
+		return r, err
+	}
+	err = a.checkAppDB(ctx, db)
+	if err != nil {
 		return r, err
 	}
 	ids := a.sorted()
@@ -289,6 +308,13 @@ func (a Act) try(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.
 }
 
 func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.Ticket, error)) (One, error) {
+	held, err := a.holdBack(tx, id)
+	if err != nil {
+		return One{}, err
+	}
+	if held.ID != 0 {
+		return held, nil
+	}
 	plan, err := a.planRetry(tx, id) // first: the act retires the key
 	if err != nil {
 		return One{}, err
@@ -298,9 +324,9 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 		return One{}, err
 	}
 	t, err := do(id, a.on(id))
-	// A report lists many tickets, so their ids are shortened. The act itself has read them whole.
-	one := One{ID: id, Key: store.Shortened(t.Key), Effect: store.Shortened(t.EffectType), OrderID: store.Shortened(t.AggregateID),
-		State: t.Status, Version: t.Version(), retry: plan, Repeat: copyBefore != 0}
+	one := oneOf(id, t)
+	one.retry = plan
+	one.Repeat = copyBefore != 0
 	if err != nil {
 		return one, err
 	}
@@ -322,6 +348,12 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 	}
 	one.ResentAs, err = a.resentAs(tx, id)
 	return one, err
+}
+
+// oneOf shortens the ticket's ids, since a report lists many. The act itself has read them whole.
+func oneOf(id int64, t store.Ticket) One {
+	return One{ID: id, Key: store.Shortened(t.Key), Effect: store.Shortened(t.EffectType), OrderID: store.Shortened(t.AggregateID),
+		State: t.Status, Version: t.Version()}
 }
 
 // objectionToRetry returns "" if a retry is allowed.
@@ -392,9 +424,12 @@ func (r Report) resendText() string {
 func reportOf(all []One) Report {
 	r := Report{Tickets: []One{}, Refused: []One{}}
 	for _, one := range all {
-		if one.Why != "" {
+		switch {
+		case one.isLeftOut:
+			r.LeftOut = append(r.LeftOut, one)
+		case one.Why != "":
 			r.Refused = append(r.Refused, one)
-		} else {
+		default:
 			r.Tickets = append(r.Tickets, one)
 		}
 	}
@@ -445,6 +480,9 @@ func (a Act) says(r Report) string {
 	}
 	if r.Stored {
 		s += "; the same key may get the target's stored answer again"
+	}
+	if len(r.LeftOut) > 0 {
+		s += "; " + ticketact.LeftOutText(r.LeftOutRuns())
 	}
 	if r.OvertakenRuns() != "" {
 		s += "; " + ticketact.OvertakenWarning + r.OvertakenRuns()

@@ -56,6 +56,7 @@ type runDismissCmd struct {
 type runRefreshCmd struct {
 	chosenRuns
 	actFilterFlags
+	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take a waiting run whose aggregate has a later run. Both may then complete."`
 	runActFlags
 }
 
@@ -150,7 +151,9 @@ func (c *runDismissCmd) Run(s *session) error {
 }
 
 func (c *runRefreshCmd) Run(s *session) error {
-	return s.actOnRuns(c.act(store.RunAct{Do: store.RunRefresh}, c.filter()), c.runActFlags)
+	act := c.act(store.RunAct{Do: store.RunRefresh}, c.filter())
+	act.IgnoreLaterRuns = c.IgnoreLaterRuns
+	return s.actOnRuns(act, c.runActFlags)
 }
 
 func (c *runSupplyCmd) Run(s *session) error {

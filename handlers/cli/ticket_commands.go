@@ -96,6 +96,8 @@ func (*noAnswer) fill(*store.TicketAct) error { return nil }
 
 type sendAgainFlags struct {
 	Confirm string `env:"-" placeholder:"'send again'" help:"Confirm that tickets with an unknown outcome may be sent again."`
+
+	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take the steps of a run whose aggregate has a later run. Both may then complete."`
 }
 
 func (f *sendAgainFlags) fill(a *store.TicketAct) error {
@@ -103,6 +105,7 @@ func (f *sendAgainFlags) fill(a *store.TicketAct) error {
 		return Usage(errors.New("--confirm takes the words 'send again' and no others"))
 	}
 	a.SendAgain = f.Confirm != ""
+	a.IgnoreLaterRuns = f.IgnoreLaterRuns
 	return nil
 }
 

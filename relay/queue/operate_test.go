@@ -89,6 +89,18 @@ func TestAwaitResultAndListRuns(t *testing.T) {
 		t.Errorf("all: %+v, waiting: %+v", all, waiting)
 	}
 
+	hence := time.Now().Add(time.Hour)
+	for filter, want := range map[queue.RunFilter]int{
+		{Cause: "refused"}: 1, {Step: "none"}: 0, {HTTPStatus: 400}: 0, {Since: hence}: 0, {Until: hence}: 2, {Until: time.UnixMilli(0)}: 0,
+	} {
+		found := must(q.Runs(ctx, filter))
+		if len(found) != want {
+			t.Errorf("%+v finds %d runs, want %d", filter, len(found), want)
+		}
+	}
+	wantError(t, errOf(q.Runs(ctx, queue.RunFilter{Cause: "typo"})), queue.ErrInvalid, "typo")
+	wantError(t, errOf(q.Runs(ctx, queue.RunFilter{HTTPStatus: 4})), queue.ErrInvalid, "HTTPStatus")
+
 	declined := w.Run(q, "declined")
 	must(declined.Start(ctx, nil, 0, nil))
 	result, err := queue.AwaitResult[int](ctx, declined, "session")

@@ -29,6 +29,7 @@ type Status struct {
 	FromServer bool `json:"from_server"`
 
 	newestID int64
+	position position // of the reader
 }
 
 func sourceOf(ctx context.Context, db *outbox.DB) (r *Reader, s source, err error) {
@@ -112,6 +113,7 @@ func ownStatus(ctx context.Context, db *outbox.DB) (Status, error) {
 			return err
 		}
 		status.newestID = page.NewestID
+		status.position = s.last
 		from := s.last
 		isIntact := page.Previous == nil || s.last.isAt(page)
 		if s.awaitsChoice() || !isIntact {
@@ -135,27 +137,51 @@ func ownStatus(ctx context.Context, db *outbox.DB) (Status, error) {
 	return status, nil
 }
 
-// RefuseUnread precedes the command that catches up. It gives a running reader a second for the rows that are there now.
+// RefuseUnread precedes the command that catches up.
 func RefuseUnread(ctx context.Context, db *outbox.DB) error {
-	first, err := StatusOf(ctx, db)
+	hasUnread, err := HasUnread(ctx, db)
 	if err != nil {
 		return err
 	}
-	if first.Unread == 0 && first.Error == "" {
+	if !hasUnread {
 		return nil
-	}
-	if err := wake.Sleep(ctx, time.Second); err != nil {
-		return err
 	}
 	_, s, err := sourceOf(ctx, db)
 	if err != nil {
 		return err
 	}
-	hasCaughtUp := first.newestID != 0 && s.state == reading && s.last.id >= first.newestID
-	if !hasCaughtUp {
-		return unreadRefusal(s.path)
+	return unreadRefusal(s.path)
+}
+
+// HasUnread gives a running reader two seconds for the rows that are there now, and reports whether any may still be unread. It makes
+// no tickets itself, since a command may see another file at that path than the application does.
+func HasUnread(ctx context.Context, db *outbox.DB) (bool, error) {
+	const polls, pollInterval = 40, 50 * time.Millisecond
+	first, err := StatusOf(ctx, db)
+	if err != nil {
+		return false, err
 	}
-	return nil
+	if first.Unread == 0 && first.Error == "" {
+		return false, nil
+	}
+	if first.newestID == 0 { // this process can't read the table
+		return true, nil
+	}
+	for range polls {
+		err := wake.Sleep(ctx, pollInterval)
+		if err != nil {
+			return false, err
+		}
+		_, s, err := sourceOf(ctx, db)
+		if err != nil {
+			return false, err
+		}
+		hasMoved := s.last != first.position // an old position may be above all rows of a table that was rebuilt
+		if s.state == reading && hasMoved && s.last.id >= first.newestID {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 // Choose ends the wait of a table that had unknown rows at the first look at a new or a replaced file, and counts the rows that it

@@ -21,6 +21,8 @@ type TicketAct struct {
 	LedgerType string // of the ticket's effect type
 	Seen       string // the ticket's Version as the operator saw it; "" accepts any
 	ResendID   string // resend: one with the same id is a repeat, and adds nothing; "" is the id "1"
+
+	IgnoreLaterRuns bool // retry: a step may go although its run's aggregate has a later run
 }
 
 // FactsOf reads the facts that an act on a ticket is checked against.
@@ -85,6 +87,9 @@ func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.Oper
 		if copyID != 0 { // a repeat adds nothing, so nothing that has happened since speaks against it
 			return t, last, nil
 		}
+	}
+	if a.IgnoreLaterRuns {
+		s.Step.IsOvertaken = false
 	}
 	conflict := s.Object(outbox.Wish{Do: a.Do, SendAgain: a.SendAgain, Happened: a.Happened, Seen: a.Seen})
 	if err := tx.hooks.Check(t, a, conflict); err != nil {

@@ -105,6 +105,7 @@ func (tx *Tx) refreshedPayloads(r Run, own, todays workflow.Definition) (_ workf
 type startedStep struct {
 	isRebuildable bool // one of its tickets is not in doubt, and waits for an operator or a relay, not for its delay
 	undoMayBeLost bool // a lost database may have sent an undo that has no ticket here
+	awaitsSignal  bool // so it has no verdict yet
 	isKept        bool // a rerun has kept some of its tickets, which are known by their positions
 }
 
@@ -114,6 +115,7 @@ const sqlStartedSteps = `SELECT s.step,
 	count(*) FILTER (WHERE (SELECT doubted_seq > 0 FROM runs WHERE id = $1)
 		AND (SELECT 1 FROM run_steps AS u WHERE u.run_id = $1 AND u.step = s.step AND u.undo = 1 AND u.item = s.item) IS NULL
 		AND (outbox.status || '' <> 'discarded' OR ` + isKeptStep + `)) > 0,
+	count(*) FILTER (WHERE s.passed || '' = '` + string(workflow.Waiting) + `') > 0,
 	count(s.kept_ticket) > 0
 	FROM ` + withTickets + ` WHERE s.run_id = $1 AND s.undo = 0 GROUP BY s.step`
 
@@ -122,20 +124,23 @@ func (tx *Tx) startedSteps(run int64) (map[string]startedStep, error) {
 	err := tx.sql.Each(sqlStartedSteps, []any{run, tx.sql.Now()}, func(scan func(...any) error) error {
 		var name string
 		var facts startedStep
-		err := scan(&name, &facts.isRebuildable, &facts.undoMayBeLost, &facts.isKept)
+		err := scan(&name, &facts.isRebuildable, &facts.undoMayBeLost, &facts.awaitsSignal, &facts.isKept)
 		all[name] = facts
 		return err
 	})
 	return all, err
 }
 
-// refreshed returns the old step with those of today's payloads that fit what it has done so far.
+// refreshed returns the old step with those of today's expressions that fit what it has done so far.
 func (s startedStep) refreshed(old, todays workflow.Step) workflow.Step {
 	if s.isRebuildable && hasSameElements(old, todays) {
 		old.Payload = todays.Payload
 	}
 	if !s.undoMayBeLost && hasSameResults(old, todays) {
 		old.UndoPayload = todays.UndoPayload
+	}
+	if s.awaitsSignal && old.Signal == todays.Signal && !old.OnlyWakes { // a signal that only wakes can't have a fail-when
+		old.FailWhen = todays.FailWhen
 	}
 	return old
 }

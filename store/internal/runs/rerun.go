@@ -263,7 +263,8 @@ func (tx *Tx) rerun(r Run, asOf int64, who string, keepsDone bool) (Rerun, error
 
 // Its second argument is that of hasLaterTicket.
 const sqlRunHasLaterRun = `SELECT 1 FROM runs AS r JOIN outbox ON outbox.id = r.id
-	WHERE r.id = $1 AND r.state || '' = 'running' AND r.cancelled = 0 AND r.exclusive_to IS NULL AND ` + hasLaterTicket
+	WHERE r.id = $1 AND r.state || '' = 'running' AND r.cancelled = 0 AND r.exclusive_to IS NULL
+	AND (` + hasLaterTicket + ` OR ` + hasLaterPrunedRun + `)`
 
 // OvertakenRun returns the topmost run of a step if that goes forward although its aggregate has a later run of the workflow. Its
 // customer may have tried again. Otherwise it returns 0.

@@ -65,6 +65,11 @@ func (l *Language) LeftAlone(refused []acts.One) (all []string) {
 	return all
 }
 
+// LeftOutRuns tells of the overtaken runs that a refresh or a retry by filter does not take.
+func (l *Language) LeftOutRuns(n int, list string) string {
+	return l.Say("overtaken.left_out", "N", n, "Runs", list)
+}
+
 // Releases tells of the tickets that go out because an act ends those before them.
 type Releases struct {
 	Text    string

@@ -21,6 +21,9 @@ type bulkActView struct {
 	LeftAlone    string // about the runs that refuse it
 	PastPivot    string // about those that a cancellation leaves out
 	Overtaken    string // about those whose customers may have tried again
+	LeftOut      string // about those of them that a refresh does not take
+	IncludeHref  string // the preview with those
+	UnreadRows   bool
 	Action       string // the form's address
 	Do           string
 	Previewed    string // binds the act to the runs that were counted
@@ -69,7 +72,12 @@ func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 	if !act.Filter.IsSet() || !slices.Contains([]string{store.RunRefresh, store.RunCancel, store.RunDismiss}, do) {
 		return bulkAct{}, badForm
 	}
-	return bulkAct{Act: act, list: list, action: list.matchingPath(), words: matchingWords}, nil
+	action := list.matchingPath()
+	if v.QueryParam(ignoreLaterRuns) == "1" {
+		act.IgnoreLaterRuns = true
+		action += "&" + ignoreLaterRuns + "=1"
+	}
+	return bulkAct{Act: act, list: list, action: action, words: matchingWords}, nil
 }
 
 const restoredPath = "/runs/restored"
@@ -97,6 +105,7 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 		Action:       act.action,
 		Do:           act.Do,
 		Previewed:    preview.Previewed,
+		UnreadRows:   preview.AwaitsUnreadRows(),
 		HasEffect:    preview.HasEffect(),
 		Button:       l.Say("runs_restored.button." + act.Do),
 	}
@@ -105,6 +114,10 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 	}
 	if preview.OvertakenRuns() != "" {
 		view.Overtaken = l.Say("confirm.overtaken_runs", "Runs", preview.OvertakenRuns())
+	}
+	if len(preview.LeftOut) > 0 {
+		view.LeftOut = l.LeftOutRuns(preview.LeftOutRuns())
+		view.IncludeHref = act.action + "&do=" + act.Do + "&" + ignoreLaterRuns + "=1"
 	}
 	if len(preview.PastPivot) > 0 {
 		view.PastPivot = l.Say("runs_matching.past_pivot", "N", len(preview.PastPivot))
@@ -130,7 +143,7 @@ func (c *Pages) confirmBulkAct(v *page.Visit) error {
 	if err != nil {
 		return page.ActRefusal(err)
 	}
-	if !preview.HasEffect() && len(preview.Refused) == 0 {
+	if !preview.HasEffect() && len(preview.Refused) == 0 && len(preview.LeftOut) == 0 {
 		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("runs_matching.none")})
 	}
 	title := v.Lang.Say(act.words.ask+act.Do, "N", len(preview.Runs))
@@ -168,6 +181,12 @@ func (c *Pages) carryBulkAct(v *page.Visit) error {
 	}
 	if len(report.PastPivot) > 0 {
 		flash.Notes = append(flash.Notes, v.Lang.Say("runs_matching.past_pivot", "N", len(report.PastPivot)))
+	}
+	if len(report.LeftOut) > 0 {
+		flash.Notes = append(flash.Notes, v.Lang.LeftOutRuns(report.LeftOutRuns()))
+	}
+	if report.AwaitsUnreadRows() {
+		flash.Notes = append(flash.Notes, v.Lang.Say("refused.unread_rows"))
 	}
 	return v.Tell("/runs", flash)
 }

@@ -25,6 +25,9 @@ type askedAct struct {
 	Back string // where the visitor came from
 	Next string // the confirmation of further matches, or ""
 
+	ByFilter, IgnoreLaterRuns bool   // as in acts.Act
+	IncludeHref               string // the same confirmation with IgnoreLaterRuns, or ""
+
 	Seen      map[int64]string // each ticket's version when it was shown
 	Reason    string
 	Reference string
@@ -68,7 +71,7 @@ func (c *Pages) act(v *page.Visit) error {
 }
 
 func (a *askedAct) act(v *page.Visit) acts.Act {
-	return acts.Act{IDs: a.IDs, Seen: a.Seen, LedgerTypes: v.Site.LedgerTypes, TicketAct: store.TicketAct{
+	return acts.Act{IDs: a.IDs, Seen: a.Seen, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAct: store.TicketAct{
 		Do:        a.Kind.Name,
 		Reason:    a.Reason,
 		Way:       book.Way(a.Way),
@@ -78,6 +81,8 @@ func (a *askedAct) act(v *page.Visit) acts.Act {
 		ThenRetry: a.Happened == "retry",
 		Who:       v.Who(),
 		ResendID:  a.ResendID,
+
+		IgnoreLaterRuns: a.IgnoreLaterRuns,
 	}}
 }
 
@@ -88,6 +93,8 @@ func readAct(f url.Values) (*askedAct, error) {
 		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	a := &askedAct{Kind: kind, Back: page.OwnPath(f.Get("back"))}
+	a.ByFilter = f.Has("all") || f.Has("cause") || f.Has("by_filter") // the last is the confirmed form's, which names its tickets
+	a.IgnoreLaterRuns = f.Get("ignore_later_runs") == "1"
 	if a.Back == "/" {
 		a.Back = "/rail"
 	}

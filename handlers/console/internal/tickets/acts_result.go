@@ -35,6 +35,9 @@ func (a *askedAct) result(v *page.Visit, r acts.Report) *page.Flash {
 	l := v.Lang
 	f := &page.Flash{Text: l.Say("result.nothing"), Notes: l.WaitTexts(r.Waits), Next: a.Next, Releases: l.Releases("result.releases", r.Releases)}
 	f.AddLeftAlone(l, l.LeftAlone(r.Refused))
+	if len(r.LeftOut) > 0 {
+		f.Notes = append(f.Notes, l.LeftOutRuns(r.LeftOutRuns()))
+	}
 	if len(r.Tickets) == 0 {
 		return f
 	}

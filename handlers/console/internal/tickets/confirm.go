@@ -34,6 +34,7 @@ func (c *Pages) confirm(v *page.Visit) error {
 		return err
 	}
 	if f.Has("all") || f.Has("cause") {
+		a.IncludeHref = v.Request().URL.RequestURI() + "&ignore_later_runs=1"
 		err = a.takeMatching(v, f)
 	} else {
 		a.IDs, err = readIDs(f)
@@ -80,13 +81,15 @@ func (p *actPreview) read(v *page.Visit, a *askedAct) error {
 // preview tries the act with the answers that the most tickets allow.
 func (a *askedAct) preview(v *page.Visit) (acts.Report, error) {
 	ctx := v.Request().Context()
-	trial := acts.Act{IDs: a.IDs, LedgerTypes: v.Site.LedgerTypes, TicketAct: store.TicketAct{
+	trial := acts.Act{IDs: a.IDs, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAct: store.TicketAct{
 		Do:        a.Kind.Name,
 		Reason:    "-",
 		SendAgain: true,
 		Happened:  a.Kind.Asks == ticketact.Outcome,
 		Who:       v.Who(),
 		ResendID:  a.ResendID,
+
+		IgnoreLaterRuns: a.IgnoreLaterRuns,
 	}}
 	r, err := trial.Preview(ctx, v.Site.DB)
 	if err != nil {

@@ -28,6 +28,8 @@ type confirmView struct {
 	NextHref    string // the confirmation of further matches
 	LeftAlone   []string
 	ResolveHref string // for the tickets that are left alone until their outcome is stated
+	LeftOut     string // about the overtaken runs that a retry does not take
+	IncludeHref string // the confirmation with those
 }
 
 // consequences tell what the act will do.
@@ -67,6 +69,8 @@ type confirmForm struct {
 	SendAgain *sendAgainField // nil unless a ticket needs that confirmation
 	Reason    string
 	Submit    string
+
+	ByFilter, IgnoreLaterRuns bool
 }
 
 type outcomeFields struct {
@@ -96,6 +100,10 @@ func newConfirmView(v *page.Visit, a *askedAct, p *actPreview, errorID string) c
 	}
 	if errorID != "" {
 		view.Error = l.Say(errorID)
+	}
+	if len(p.Report.LeftOut) > 0 {
+		view.LeftOut = l.LeftOutRuns(p.Report.LeftOutRuns())
+		view.IncludeHref = a.IncludeHref
 	}
 	if len(p.Report.Tickets) > 0 {
 		view.Consequences = newConsequences(l, a.Kind, p)
@@ -187,6 +195,9 @@ func newConfirmForm(v *page.Visit, a *askedAct, p *actPreview) *confirmForm {
 		Tickets:  r.Tickets,
 		Reason:   a.Reason,
 		Submit:   l.Say("confirm.do."+a.Kind.Name, "Things", thingsText(l, r.Tickets)),
+
+		ByFilter:        a.ByFilter,
+		IgnoreLaterRuns: a.IgnoreLaterRuns,
 	}
 	if a.Kind.AsksIfHappened() {
 		form.Outcome = newOutcomeFields(v, a, p)

@@ -31,10 +31,14 @@ type Act struct {
 	Zone     *time.Location // of the times in Filter; nil means UTC
 	Limits   *store.Limits  // of the login that acts, or nil
 
+	// IgnoreLaterRuns has a refresh by filter also take the runs of Report.LeftOut.
+	IgnoreLaterRuns bool
+
 	// Previewed is the mark of a preview with Restored or Filter, or "" for whichever runs match now.
 	Previewed string
 
-	previewedAt int64 // in Unix milliseconds; the time of the act if it has no preview
+	previewedAt   int64 // in Unix milliseconds; the time of the act if it has no preview
+	hasUnreadRows bool  // in the application's table; only a refresh by filter looks
 }
 
 // ErrNotAsPreviewed refuses an act that would reach other runs than a person has seen.
@@ -49,6 +53,8 @@ type Report struct {
 
 	// PastPivot has the runs that a cancellation by filter leaves out. They finish, and their chains end.
 	PastPivot []One `json:"past_pivot,omitempty"`
+	// LeftOut has the overtaken runs that a refresh by filter does not take. They wait for an operator, and have not passed their pivots.
+	LeftOut []One `json:"left_out,omitempty"`
 
 	Previewed string `json:"previewed,omitempty"` // of a preview with Restored or Filter: the mark that binds the act to these runs
 
@@ -67,13 +73,15 @@ type One struct {
 	State    string `json:"state"`            // as it is now; NotStarted, or "unknown" if there is no such run
 	Why      string `json:"reason,omitempty"` // of a refusal
 
-	// OvertakenRun is the topmost run that a refresh may let go on, if its aggregate has a later run of the same workflow.
+	// OvertakenRun is the topmost run that a refresh may let go on or leaves out, if its aggregate has a later run of the same workflow.
 	OvertakenRun int64 `json:"overtaken_run,omitempty"`
 
 	waitedFor   workflow.WaitCause // before the act
 	startedAt   int64
 	isCurrent   bool // a refresh would change nothing
 	isPastPivot bool // see Report.PastPivot
+	isLeftOut   bool // see Report.LeftOut
+	isHeldBack  bool // it is refused because of unread rows
 }
 
 func oneOf(r store.Run) One {
@@ -86,6 +94,10 @@ var errOnlyTried = errors.New("the act was only previewed")
 // Preview tells what the act would do, and does nothing.
 func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	a.previewedAt = db.Now().UnixMilli()
+	err := a.checkAppDB(ctx, db)
+	if err != nil {
+		return Report{}, err
+	}
 	chosen, err := a.choose(ctx, db)
 	if err != nil {
 		return Report{}, err
@@ -160,6 +172,10 @@ func allowedIDs(all []One) (ids []int64) {
 // acts.Problem for an act that is invalid in itself, or ErrNotAsPreviewed.
 func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
 	a.previewedAt = cmp.Or(readCoverage(a.Previewed).previewedAt, db.Now().UnixMilli())
+	err := a.checkAppDB(ctx, db)
+	if err != nil {
+		return Report{}, err
+	}
 	chosen, err := a.choose(ctx, db)
 	if err != nil {
 		return Report{}, err
@@ -320,6 +336,13 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 		one.Why = fmt.Sprintf("run %d no longer matches the filter", id)
 		return one, nil
 	}
+	one, err = a.holdBack(tx, before, one)
+	if err != nil {
+		return One{}, err
+	}
+	if one.isLeftOut || one.isHeldBack {
+		return one, nil
+	}
 	a.ByFilter = a.Filter.IsSet()
 	a.ByWorkflow = a.Filter.Workflow != ""
 	a.InBulk = len(a.IDs) != 1
@@ -384,6 +407,8 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 		switch {
 		case one.isPastPivot:
 			r.PastPivot = append(r.PastPivot, one)
+		case one.isLeftOut:
+			r.LeftOut = append(r.LeftOut, one)
 		case one.Why == "":
 			r.Runs = append(r.Runs, one)
 		case one.isCurrent && a.Filter.IsSet(): // nobody has named it, and so a repeated act succeeds
@@ -400,6 +425,9 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 	}
 	if len(r.Refused) > 0 {
 		r.Text += "; " + countRuns(len(r.Refused)) + " left alone"
+	}
+	if len(r.LeftOut) > 0 {
+		r.Text += "; " + ticketact.LeftOutText(r.LeftOutRuns())
 	}
 	if r.OvertakenRuns() != "" {
 		r.Text += "; " + ticketact.OvertakenWarning + r.OvertakenRuns()
@@ -421,6 +449,8 @@ func (a Act) says(r Report) string {
 	switch {
 	case n == 0 && len(r.PastPivot) > 0:
 		return "this cancels no run"
+	case n == 0 && len(r.LeftOut) > 0:
+		return "this refreshes no run"
 	case n == 0 && a.Do == store.RunDismiss && len(r.Refused) == 0:
 		return "this does nothing: no run that matches has ended with steps that need a person"
 	case n == 0 && a.Restored && len(r.Refused) == 0:

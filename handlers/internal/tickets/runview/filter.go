@@ -156,7 +156,7 @@ func (a Act) coverageOf(tried []One) (c coverage) {
 	filtersByPosition := f.Waiting || f.Step != "" || f.Cause != "" || f.Status != ""
 	olderRunsMayJoin := filtersByPosition || f.State == workflow.RollingBack || a.Do == store.RunDismiss
 	hash := sha256.New()
-	fmt.Fprintf(hash, "%s %#v %d", a.Do, f, a.previewedAt)
+	fmt.Fprintf(hash, "%s %#v %d %t %t", a.Do, f, a.previewedAt, a.IgnoreLaterRuns, a.hasUnreadRows)
 	for _, one := range tried {
 		c.newest = max(c.newest, one.ID)
 		c.startedAt = max(c.startedAt, one.startedAt)
@@ -179,7 +179,10 @@ func (a Act) covered(ctx context.Context, db *store.DB, chosen []One) (_ []One, 
 			return nil, err
 		}
 	}
-	if a.coverageOf(chosen).digest != previewed.digest {
+	// Rows that are unread only now narrow the act. If only the preview had some, the act would take runs that it has not shown.
+	withAllRead := a
+	withAllRead.hasUnreadRows = false
+	if a.coverageOf(chosen).digest != previewed.digest && withAllRead.coverageOf(chosen).digest != previewed.digest {
 		return nil, ErrNotAsPreviewed
 	}
 	return chosen, nil

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
 )
 
@@ -26,6 +27,8 @@ type Rerun struct {
 	Zone      *time.Location // of the times in Filter
 	Who       string
 	Previewed string // the token of its preview; without one it is only previewed
+
+	hasUnreadRows bool // in the application's table, where a later run or a cancellation may be
 }
 
 // RerunReport says what a Rerun has done, or would do.
@@ -69,6 +72,7 @@ const (
 	RerunBefore    = "rerun_before" // a repeated submission meets it, and has not failed
 	RerunLaterRun  = "later_run"
 	RerunCancelled = "cancellation"
+	rerunUnread    = "unread_rows"
 )
 
 // RerunObjections words the objections of store.Rerun.
@@ -76,6 +80,7 @@ var RerunObjections = map[string]string{
 	RerunBefore:    "it was rerun before; to try once more, rerun the new run",
 	RerunLaterRun:  "its aggregate has a later or overlapping run of this workflow",
 	RerunCancelled: "the application has cancelled it",
+	rerunUnread:    ticketact.UnreadRows,
 	"unfinished":   "it has not ended",
 	"changed":      "it has ended or changed since the preview",
 	"child":        "it is a child run: rerun its topmost ancestor",
@@ -134,6 +139,11 @@ func (a Rerun) token(ctx context.Context, db *store.DB) (t rerunToken, err error
 // Do previews the rerun, or carries it out. It returns an acts.Problem, ErrNotAsPreviewed or store.ErrNotFound. If it is cut off,
 // the same call does the rest.
 func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
+	hasUnreadRows, err := store.AppDBHasUnreadRows(ctx, db)
+	if err != nil {
+		return RerunReport{}, err
+	}
+	a.hasUnreadRows = hasUnreadRows
 	token, err := a.token(ctx, db)
 	if err != nil {
 		return RerunReport{}, err
@@ -165,7 +175,9 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 	if a.ID != 0 && report.Preview {
 		token.takesLaterRun, token.takesCancelled = report.Warnings()
 	}
-	report.Previewed = a.sign(token)
+	if !a.hasUnreadRows { // or else the token would start runs that this preview has not shown
+		report.Previewed = a.sign(token)
+	}
 	report.ProposesKeepDone = report.Preview && !a.KeepDone && slices.ContainsFunc(report.Repeats, takesEffectTwice)
 	slices.SortStableFunc(report.Failures, func(a, b FailureGroup) int { return cmp.Compare(b.N, a.N) })
 	err = db.View(ctx, report.addSignals)
@@ -259,6 +271,8 @@ func (a Rerun) one(tx *store.Tx, id int64, token rerunToken) (rerun checkedRerun
 	}
 	switch {
 	case rerun.Objection != "":
+	case a.hasUnreadRows:
+		rerun.Objection = rerunUnread
 	case rerun.HasCancellation && !token.takesCancelled:
 		rerun.Objection = RerunCancelled
 	case rerun.HasLaterRun && !token.takesLaterRun:

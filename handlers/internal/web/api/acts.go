@@ -94,6 +94,9 @@ func (s *Service) actOnMany(kind ticketact.Act) echo.HandlerFunc {
 	if kind.TakesFilter {
 		fields = append(fields, "match", "previewed")
 	}
+	if kind.Name == store.ActRetry {
+		fields = append(fields, "ignore_later_runs")
+	}
 	return func(c echo.Context) error {
 		asked, err := s.readAct(c, kind, fields...)
 		if err != nil {
@@ -187,7 +190,8 @@ func (s *Service) readAct(c echo.Context, kind ticketact.Act, more ...string) (a
 	var happened *bool
 	act.preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,
 		"way": &act.Way, "happened": &happened, "preview": new(bool), "ids": &act.IDs, "seen": &act.Seen,
-		"retry": &act.ThenRetry, "id": &act.ResendID, "match": &act.match, "previewed": &act.previewed})
+		"retry": &act.ThenRetry, "id": &act.ResendID, "match": &act.match, "previewed": &act.previewed,
+		"ignore_later_runs": &act.IgnoreLaterRuns})
 	if err != nil {
 		return act, err
 	}

@@ -301,6 +301,9 @@ func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 		if do != store.RunContinue {
 			maps.Copy(into, filterFields(&a.Filter))
 		}
+		if do == store.RunRefresh {
+			into["ignore_later_runs"] = &a.IgnoreLaterRuns
+		}
 		if do == store.RunDismiss {
 			delete(into, "restored")
 		}
