@@ -87,6 +87,13 @@ func (a answered) runs() {
 	for _, body := range []string{`{"preview":true}`, `{"workflow":"checkout"}`, `{"state":"failed","preview":true}`, `{"restored":true,"waiting":true}`} {
 		a.do("POST", "/api/runs/refresh", body, 400)
 	}
+	for _, body := range []string{`{"status":40,"preview":true}`, `{"status":"","preview":true}`, `{"restored":true,"ignore_later_runs":true}`} {
+		a.do("POST", "/api/runs/refresh", body, 400)
+	}
+	a.do("GET", "/api/runs?status=402", "", 200).wants(200, `"items":[]`)
+	a.do("POST", "/api/runs/refresh", `{"status":402,"ignore_later_runs":true,"preview":true}`, 200).wants(200, `"runs":[]`)
+	a.do("POST", "/api/tickets/retry", `{"match":{},"ignore_later_runs":true,"preview":true}`, 200)
+	a.do("POST", "/api/tickets/retry", `{"ids":[1],"ignore_later_runs":true}`, 400)
 	var matching struct{ Previewed string }
 	a.do("POST", "/api/runs/refresh", `{"workflow":"checkout","preview":true}`, 200).into(&matching)
 	confirmed := fmt.Sprintf(`{"workflow":"checkout","previewed":%q}`, matching.Previewed)

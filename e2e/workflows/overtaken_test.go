@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +15,7 @@ func TestRefreshByFilterLeavesOutAnOvertakenRun(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	inChild := func(payload string) setup {
 		child := app.Workflow{Name: "child", Steps: withShipment(payload).steps}
-		return setup{steps: []app.Step{{Name: "call", Workflow: "child"}}, children: []app.Workflow{child}}
+		return setup{steps: []app.Step{{Name: "call", Workflow: "child", Undo: "recall"}}, children: []app.Workflow{child}}
 	}
 	for name, with := range map[string]func(string) setup{"own step": withShipment, "step of a child": inChild} {
 		t.Run(name, func(t *testing.T) {
@@ -66,14 +67,17 @@ func TestRetryByFilterLeavesOutAnOvertakenRunWhoseLookupsAreSpent(t *testing.T) 
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{effects: map[string]string{"charge": honoursNoKeys + "\n" + hasLookup}})
+	sc.Add(runTicket("earlier", "{}")) // comanda tests a lookup with a finished ticket
+	sc.Drain()
 	sc.will("charge", fails)
-	sc.lookupsFail = true
+	sc.willRespond("lookup", slices.Repeat([]response{{status: 500, body: "{}"}}, 100)...)
 	sc.begin()
 	sc.Advance(10 * day)
-	if !sc.Tickets("charge")[0].LookupsAreSpent() {
-		t.Fatalf("the charge has lookups left: %+v", sc.Tickets("charge")[0])
+	charge := sc.Ticket("comanda.step:run:charge:0")
+	if !charge.LookupsAreSpent() {
+		t.Fatalf("the charge has lookups left: %+v", charge)
 	}
-	sc.lookupsFail = false
+	sc.willRespond("lookup")
 	sc.schedule("again", "cart-run")
 	sc.byFilter("tickets", "retry", "--all")
 	sc.Advance(time.Hour)
@@ -88,7 +92,7 @@ func TestRunsAreFilteredByHTTPStatus(t *testing.T) {
 	t.Parallel()
 	sc := newScene(t, setup{})
 	sc.decline("unprocessable", "cart-1") // with 422
-	sc.willRespond("charge", response{402, `{"error":"declined"}`})
+	sc.willRespond("charge", response{status: 402, body: `{"error":"declined"}`})
 	sc.will("free", refuses)
 	sc.begin()
 	for filter, want := range map[string]int{

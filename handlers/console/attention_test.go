@@ -50,7 +50,7 @@ func (p response) press(action string, typed ...string) response {
 	for i := 0; i < len(typed); i += 2 {
 		form.Set(typed[i], typed[i+1])
 	}
-	return p.submit(action, form)
+	return p.submit(html.UnescapeString(action), form)
 }
 
 // stick adds a dead ticket to an order.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"comanda/relay/queue"
 	"comanda/store/pgtest"
