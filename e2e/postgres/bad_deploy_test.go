@@ -5,9 +5,11 @@ package postgres
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -26,7 +28,7 @@ const incidentCarts = 500
 const (
 	refreshCommand = "runs refresh --workflow checkout"
 	retryCommand   = "tickets retry --all"
-	rerunCommand   = "runs rerun --workflow checkout --state rolled_back --since 2h"
+	rerunCommand   = "runs rerun --workflow checkout --state rolled_back --since 2h --status 400 --keep-done"
 )
 
 const goodCheckout = `
@@ -53,11 +55,11 @@ var badCheckout = strings.NewReplacer(
 	`, success-words = ["booked_ok"]`, "",
 ).Replace(goodCheckout) + newEffect
 
-func mayStillComplete(cart int) bool { return cart%3 == 0 && cart%7 != 0 }
-func customerRetries(cart int) bool  { return cart%10 == 1 }
-func customerCancels(cart int) bool  { return cart%10 == 2 }
+func customerRetries(cart int) bool { return cart%10 == 1 }
+func customerCancels(cart int) bool { return cart%10 == 2 }
+func isDeclined(cart int) bool      { return cart%10 == 3 && cart%7 != 0 } // the bank has got a valid charge
 
-// Each cart is paid and shipped once after a bad deploy, unless its customer has cancelled it.
+// Each cart is paid and shipped once after a bad deploy, unless its customer has cancelled it or was told that the card was declined.
 func TestRecoveryFromABadDeploy(t *testing.T) {
 	testrun.Long(t, "500 runs through four deploys")
 	t.Run("SQLite", func(t *testing.T) {
@@ -70,7 +72,7 @@ func TestRecoveryFromABadDeploy(t *testing.T) {
 }
 
 func recoverFromBadDeploy(t *testing.T, p *prove.Proof) {
-	books := &cartBooks{responses: map[string]string{}, standing: map[string]int{}, shipped: map[int]int{}}
+	books := &cartBooks{responses: map[string]string{}, standing: map[string]int{}, shipped: map[int]int{}, declined: map[int]bool{}}
 	remote := httptest.NewServer(books)
 	defer remote.Close()
 	var server *harness.Child
@@ -108,9 +110,6 @@ func recoverFromBadDeploy(t *testing.T, p *prove.Proof) {
 		case customerCancels(cart):
 			add("comanda.cancel", "cancel", cart, fmt.Sprintf(`{"run":"first-%d"}`, cart))
 		case customerRetries(cart):
-			if mayStillComplete(cart) { // only the application can know that the second checkout replaces it
-				add("comanda.cancel", "cancel", cart, fmt.Sprintf(`{"run":"first-%d"}`, cart))
-			}
 			add("checkout", "second", cart, fmt.Sprintf(`{"cart":%d}`, cart))
 		}
 	}
@@ -118,31 +117,62 @@ func recoverFromBadDeploy(t *testing.T, p *prove.Proof) {
 
 	deploy(goodCheckout + newEffect)
 	manual := e2etest.ReadText(t, "../../handlers/manual/monitoring.md")
-	for _, command := range []string{refreshCommand, retryCommand, rerunCommand} {
+	commands := []string{refreshCommand, retryCommand, rerunCommand}
+	leftOut := map[string]bool{}
+	for _, command := range commands {
 		if !strings.Contains(manual, "`comanda "+command+"`") {
 			t.Errorf("the manual does not give %q", command)
 		}
-		previewAndConfirm(t, p, strings.Fields(command))
+		for _, id := range previewAndConfirm(t, p, command) {
+			leftOut[id] = true
+		}
+		awaitRest()
+	}
+	if len(leftOut) == 0 {
+		t.Fatal("no run was left out")
+	}
+	operate(t, p, append([]string{"runs", "cancel", "--yes"}, slices.Collect(maps.Keys(leftOut))...))
+	awaitRest()
+	for _, command := range commands {
+		previewAndConfirm(t, p, command)
 		awaitRest()
 	}
 	e2etest.Await(t, p.File, `SELECT count(*) FROM runs_v WHERE ended_at IS NULL OR waits_for <> ''`, "0")
 	books.judge(t)
 }
 
-var previewToken = regexp.MustCompile(`--previewed ([\w.]+)`)
+var (
+	previewToken = regexp.MustCompile(`--previewed ([\w.]+)`)
+	leftOutRuns  = regexp.MustCompile(`include the others with --ignore-later-runs: ([\d ]+)`)
+)
 
-func previewAndConfirm(t *testing.T, p *prove.Proof, args []string) {
+// previewAndConfirm confirms whatever the preview offers, and returns the numbers of the runs that the act has left out.
+func previewAndConfirm(t *testing.T, p *prove.Proof, command string) (leftOut []string) {
 	t.Helper()
-	env := []string{"COMANDA_DB=" + p.File}
-	stdout, stderr, _ := e2etest.Run(t, env, e2etest.BuiltProgram(t), args...)
+	args := strings.Fields(command)
+	stdout, stderr, code := e2etest.Run(t, []string{"COMANDA_DB=" + p.File}, e2etest.BuiltProgram(t), args...)
 	token := previewToken.FindStringSubmatch(stderr)
-	if token == nil {
-		t.Fatalf("%q previews nothing:\n%s%s", args, stdout, stderr)
+	switch {
+	case token != nil:
+		stdout = operate(t, p, append(args, "--previewed", token[1]))
+	case code != 0:
+		t.Fatalf("%q exits with %d:\n%s%s", args, code, stdout, stderr)
 	}
-	stdout, stderr, code := e2etest.Run(t, env, e2etest.BuiltProgram(t), append(args, "--previewed", token[1])...)
+	listed := leftOutRuns.FindStringSubmatch(stdout)
+	if listed == nil {
+		return nil
+	}
+	return strings.Fields(listed[1])
+}
+
+// operate runs a command that must succeed.
+func operate(t *testing.T, p *prove.Proof, args []string) string {
+	t.Helper()
+	stdout, stderr, code := e2etest.Run(t, []string{"COMANDA_DB=" + p.File}, e2etest.BuiltProgram(t), args...)
 	if code != 0 {
 		t.Fatalf("%q exits with %d:\n%s%s", args, code, stdout, stderr)
 	}
+	return stdout
 }
 
 // cartBooks are the bank and the carrier. They replay their successes.
@@ -151,6 +181,7 @@ type cartBooks struct {
 	responses map[string]string // by key
 	standing  map[string]int    // the carts of the charges that are not voided, by id
 	shipped   map[int]int       // by cart
+	declined  map[int]bool      // by cart; such a card would work at its next charge
 }
 
 func (b *cartBooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -170,8 +201,14 @@ func (b *cartBooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	id := fmt.Sprint("id-", len(b.responses))
 	status := "succeeded"
 	_, isCharged := b.standing[sent.Basis]
+	isValidCharge := err == nil && r.URL.Path == "/charge" && sent.Basis == "card"
 	switch {
-	case err == nil && r.URL.Path == "/charge" && sent.Basis == "card":
+	case isValidCharge && isDeclined(sent.Cart) && !b.declined[sent.Cart]:
+		b.declined[sent.Cart] = true
+		w.WriteHeader(http.StatusPaymentRequired)
+		fmt.Fprint(w, `{"error":"card declined"}`)
+		return
+	case isValidCharge:
 		b.standing[id] = sent.Cart
 		if sent.Cart%3 == 0 {
 			status = "booked_ok"
@@ -181,7 +218,7 @@ func (b *cartBooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case isCharged && r.URL.Path == "/ship":
 		b.shipped[sent.Cart]++
 	default:
-		w.WriteHeader(http.StatusUnprocessableEntity)
+		w.WriteHeader(http.StatusBadRequest)
 		fmt.Fprint(w, `{"error":"invalid basis"}`)
 		return
 	}
@@ -198,7 +235,7 @@ func (b *cartBooks) judge(t *testing.T) {
 	}
 	for cart := range incidentCarts {
 		want := 1
-		if customerCancels(cart) {
+		if customerCancels(cart) || isDeclined(cart) {
 			want = 0
 		}
 		if paid[cart] != want || b.shipped[cart] != want {
