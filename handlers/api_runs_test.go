@@ -99,7 +99,11 @@ func (a answered) runs() {
 	confirmed := fmt.Sprintf(`{"workflow":"checkout","previewed":%q}`, matching.Previewed)
 	a.do("POST", "/api/runs/cancel", confirmed, 409)
 	a.do("POST", "/api/runs/refresh", `{"workflow":"checkout","previewed":"1"}`, 409)
-	a.do("POST", "/api/runs/refresh", confirmed, 200).wants(200, "this gives 2 runs")
+	a.do("POST", "/api/runs/refresh", confirmed, 200).wants(200, "2 runs left out", `"runs":[]`, `"left_out":[{"id":2,`)
+	const including = `{"workflow":"checkout","ignore_later_runs":true,`
+	a.do("POST", "/api/runs/refresh", including+fmt.Sprintf(`"previewed":%q}`, matching.Previewed), 409)
+	a.do("POST", "/api/runs/refresh", including+`"preview":true}`, 200).into(&matching)
+	a.do("POST", "/api/runs/refresh", including+fmt.Sprintf(`"previewed":%q}`, matching.Previewed), 200).wants(200, "this gives 2 runs")
 
 	a.do("POST", "/api/runs/cancel", "", 400)
 	previewed := func(says string) (body string) {
