@@ -345,8 +345,8 @@ func (t *transactions) callBehindSavepoint(
 // might say that nothing has happened. Only writes after a rollback leave no trace for the lookup.
 func (t *transactions) explainLostSavepoint(ctx context.Context, tx *sql.Tx, key string, failure, cause error) error {
 	isOrdinaryFailure := failure != nil && !errors.Is(failure, ErrPermanent)
-	// SQLite rolls back by itself after some errors, such as a full disk, and a sound function returns that error.
-	mayHaveStopped := t.isSQLite && isOrdinaryFailure
+	// A sound function returns the error after which SQLite has rolled back. With any other error, it may have gone on.
+	mayHaveStopped := t.isSQLite && isOrdinaryFailure && causesRollback(failure)
 	if !mayHaveStopped && isRolledBack(ctx, tx, key) {
 		return needsReview("its transaction was rolled back while its function went on, so any later write of it has stayed")
 	}
@@ -362,6 +362,43 @@ func (t *transactions) explainLostSavepoint(ctx context.Context, tx *sql.Tx, key
 		return errors.New("its function has ended the transaction by itself")
 	}
 	return fmt.Errorf("its transaction has failed, as when its function ignores an error or leaves rows open: %w", cause)
+}
+
+// The codes of https://sqlite.org/rescode.html after which SQLite may roll back by itself. SQLITE_BUSY is left out: the transaction
+// had the write lock, so that error comes from a write after the rollback.
+const (
+	sqliteNoMemory  = 7
+	sqliteInterrupt = 9
+	sqliteIOError   = 10
+	sqliteFull      = 13
+)
+
+func causesRollback(err error) bool {
+	for ; err != nil; err = errors.Unwrap(err) {
+		switch extendedCodeOf(err) & 0xff {
+		case sqliteNoMemory, sqliteInterrupt, sqliteIOError, sqliteFull:
+			return true
+		}
+	}
+	return false
+}
+
+// extendedCodeOf returns 0 unless err is an error of modernc.org/sqlite or of mattn/go-sqlite3. The latter has only a field for its
+// code, and can't be imported without cgo.
+func extendedCodeOf(err error) int64 {
+	modernc, isModernc := err.(interface{ Code() int })
+	if isModernc {
+		return int64(modernc.Code())
+	}
+	value := reflect.ValueOf(err)
+	if value.Kind() != reflect.Struct {
+		return 0
+	}
+	code := value.FieldByName("ExtendedCode")
+	if !code.CanInt() {
+		return 0
+	}
+	return code.Int()
 }
 
 // isRolledBack reports whether the connection still answers, and no longer has the row that this call has reserved.
