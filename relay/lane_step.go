@@ -27,8 +27,10 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	isDefaultHTTP := l.remote.policy(past) == repeatWhileRemembered
 	mustNotCause := gate.Irreversible && isDefaultHTTP && (l.remote.CanLookup || gate.CalledOff)
 	allowsNoNewSend := gate.Stopped || gate.PastDeadline || gate.PayloadIsStale
+	// A cancelled run calls no transactional function. The elements of any other pivot go on while one of them is open.
+	awaitsPivot := gate.CancelAwaitsPivot && l.remote.Transactional && past.Unknown == 0
 	switch {
-	case gate.Held, gate.CancelIsDue, allowsNoNewSend && past.Unknown == 0, gate.PastDeadline && mustNotCause:
+	case gate.Held, gate.CancelIsDue, awaitsPivot, allowsNoNewSend && past.Unknown == 0, gate.PastDeadline && mustNotCause:
 		return step{do: stepHold}, true, nil
 	case !gate.Stopped, mayRepeat && !mustNotCause:
 		return step{}, false, nil
@@ -95,7 +97,8 @@ func (l *lane) hold(j *job) *end {
 		isInDoubt := j.next.past.Unknown > 0
 		allowsOnlyRepeats := gate.Stopped || gate.PayloadIsStale
 		stillHolds := gate.Held || gate.CancelIsDue || (allowsOnlyRepeats && !isInDoubt)
-		if !stillHolds && gate.PastDeadline { // a signal or a pivot may yet lift that, and neither releases held steps
+		mayBeLifted := gate.PastDeadline || gate.CancelAwaitsPivot // by a signal or a pivot, and neither releases held steps
+		if !stillHolds && mayBeLifted {
 			return requeueIn(tx, j, outcomeReleased, store.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})
 		}
 		if !stillHolds {

@@ -76,3 +76,33 @@ func TestCancellationStopsAClaimedPivotAtEveryStage(t *testing.T) {
 	f.dispatch(c)
 	f.gateSays(ship, StepGate{Stopped: true})
 }
+
+// Both elements were in doubt when the cancellation came. The first has been looked up, and is claimed again.
+func TestKeptCancellationHoldsAPivotUntilAnElementIsDone(t *testing.T) {
+	betweenLookups := func() (f flow, first Ticket, second Claim) {
+		f = packedFlow(t, `[1, 2]`)
+		c := f.claim("ship", gate, 1)
+		second = f.claim("ship", gate, 1)
+		f.beginSend(c)
+		f.beginSend(second)
+		f.add("comanda.cancel", "stop", `{"run":"flow:1"}`)
+		f.dispatch(f.claimSignals())
+		f.endDoubt(c)
+		f.gateSays(c.Tickets[0], StepGate{CancelAwaitsPivot: true})
+		return f, c.Tickets[0], second
+	}
+	f, first, second := betweenLookups()
+	f.endDoubt(second)
+	f.gateSays(first, StepGate{CancelIsDue: true})
+
+	f, first, second = betweenLookups()
+	f.succeed(second.Tickets[0])
+	f.gateSays(first, StepGate{})
+}
+
+func (f flow) endDoubt(c Claim) {
+	update(f, f.db, func(tx *Tx) error {
+		_, err := tx.ResetUnknownSends(c.Token, c.Tickets[0].ID)
+		return err
+	})
+}

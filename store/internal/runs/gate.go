@@ -16,6 +16,9 @@ type StepGate struct {
 	PastDeadline bool // so its next plan is likely to withdraw the ticket
 
 	CancelIsDue bool // a cancellation of its run, its chain or an ancestor is committed, and has yet to stop the run
+	// CancelAwaitsPivot is for a ticket of a pivot. A cancellation is kept until the open tickets of the pivot have ended, and would
+	// lapse with this one's success.
+	CancelAwaitsPivot bool
 	// Irreversible says that its run is cancelled or past its deadline, and that the step is required, has no undo and is no pivot.
 	Irreversible bool
 	CalledOff    bool // with Irreversible: by a ticket, an operator or an order, and not merely by a deadline or a failure
@@ -39,7 +42,7 @@ const (
 	sqlStepFacts = `SELECT r.held = 1 OR ` + treeHasLostRow + `, ` + undoesLostStep + `,
 	` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
 	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id,
-	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `
+	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `, s.pivot = 1
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
@@ -55,12 +58,12 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if !outbox.IsStepKey(t.Key) {
 		return gate, nil
 	}
-	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept, keepsDone bool
+	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept, keepsDone, isPivot bool
 	var deadlineAt *int64
 	var parent int64 // 0 unless an ancestor has a deadline
 	var run int64
 	facts := []any{&gate.Held, &undoesLoss, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run,
-		&gate.PayloadIsStale, &cancelIsKept, &keepsDone}
+		&gate.PayloadIsStale, &cancelIsKept, &keepsDone, &isPivot}
 	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
 		return gate, err
 	}
@@ -86,6 +89,7 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 			return gate, err
 		}
 		gate.CancelIsDue = gate.CancelIsDue || pivot < atPivot
+		gate.CancelAwaitsPivot = isPivot && pivot == atPivot
 	}
 	isOverdue := deadlineAt != nil && *deadlineAt <= tx.sql.Now()
 	if !isOverdue {
